@@ -50,8 +50,10 @@ std::string EncodeEvent(const Event& event) {
   for (const ScopeRemoval& scope : event.scopes) EncodeScope(scope, &out);
   out.PutVarint(event.changes.size());
   for (const RowChange& change : event.changes) EncodeChange(change, &out);
-  if (gathered.size() > kBufferBytesKept) return std::exchange(gathered, {});
-  return gathered;
+  if (gathered.size() <= kBufferBytesKept) return gathered;
+  std::string large;
+  large.swap(gathered);
+  return large;
 }
 
 EventPtr MakeEventPtr(const Event& event) {
