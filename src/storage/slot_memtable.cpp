@@ -34,7 +34,7 @@ class ArenaMemory final : public rocksdb::MemTableRep {
   // only base class (RocksDB's memory/arena.h), but the public headers only declare the two classes.
   explicit ArenaMemory(rocksdb::Arena* arena) : MemTableRep(reinterpret_cast<rocksdb::Allocator*>(arena)) {}
 
-  void* Allocate(size_t bytes) {
+  void* AllocateAligned(size_t bytes) {
     char* memory = nullptr;
     MemTableRep::Allocate(bytes + alignof(std::max_align_t), &memory);
     void* aligned = memory;
@@ -404,7 +404,7 @@ class SlotMemTable::PointRead final : public Walk {
 
 rocksdb::MemTableRep::Iterator* SlotMemTable::GetIterator(rocksdb::Arena* arena) {
   if (arena == nullptr) return new CountedWalk(*this);
-  return new (ArenaMemory(arena).Allocate(sizeof(CountedWalk))) CountedWalk(*this);
+  return new (ArenaMemory(arena).AllocateAligned(sizeof(CountedWalk))) CountedWalk(*this);
 }
 
 rocksdb::MemTableRep::Iterator* SlotMemTable::GetDynamicPrefixIterator(rocksdb::Arena* arena) {

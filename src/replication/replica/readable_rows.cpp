@@ -22,11 +22,7 @@ bool IsReadable(std::string_view bytes) {
 }  // namespace
 
 ReadableRows::ReadableRows(SlotId slot, Scan scan, bool go_on)
-    : slot_(slot),
-      prefix_(storage::SlotPrefix(slot)),
-      scan_(std::move(scan)),
-      go_on_(go_on),
-      behind_(prefix_) {
+    : prefix_(storage::SlotPrefix(slot)), scan_(std::move(scan)), go_on_(go_on), behind_(prefix_) {
   cursor_ = scan_(prefix_, prefix_);
   Settle();
 }

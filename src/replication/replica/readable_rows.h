@@ -43,7 +43,6 @@ class ReadableRows {
   char DamagedByte(const std::string& key, const std::string& begin, bool widest) const;
   bool FindDamaged(const std::string& begin, bool widest, std::string* last) const;
 
-  SlotId slot_;
   std::string prefix_;
   Scan scan_;
   bool go_on_;
