@@ -1,4 +1,4 @@
-# Everything of the client side: settings, connections, the commands that a node answers by itself.
+# The client side: settings, connections, and the commands that a node answers itself.
 orrery_module(server
   SOURCES clients/client_memory.cpp clients/command_index.cpp clients/connection.cpp clients/connection_process.cpp clients/connection_replies.cpp clients/connection_unread.cpp
           process/container_limits.cpp process/file_limit.cpp process/log.cpp process/memory_facts.cpp process/process.cpp clients/redirection.cpp clients/refused_commands.cpp server.cpp worker.cpp
@@ -18,7 +18,7 @@ orrery_module(server
        orrery_types orrery_causality orrery_base
        spdlog::spdlog fmt::fmt PkgConfig::crypto)
 
-# The node itself: shards, links and store assembled on loops, and the program.
+# The program, and the code that assembles shards, links and the store into a node.
 add_executable(orrery-server
   main.cpp node_main.cpp node/access.cpp node/facts.cpp node/later_version.cpp node/node.cpp node/node_loop.cpp
   node/node_reset.cpp)

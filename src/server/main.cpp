@@ -58,7 +58,7 @@ int RunWith(Startup startup) {
   std::optional<PidFile> pid_file;
   std::optional<StartInProgress> start(std::in_place, config.supervised);
   const int code = RunNode(store, **log, [&] {
-    if (pid_file) return;  // a new life of the same process
+    if (pid_file) return;  // a new incarnation in the same process
     start.reset();
     pid_file.emplace(config.pidfile);
     if (!pid_file->status().ok()) (*log)->Warning("{}", pid_file->status().message());
@@ -68,7 +68,7 @@ int RunWith(Startup startup) {
   return code;
 }
 
-/// Prints the report; its exit code is Redis's.
+/// Prints the report and returns the same exit code as Redis.
 int Report(bool well, const std::string& report) {
   std::fputs(report.c_str(), stdout);
   return well ? 0 : 1;
@@ -77,7 +77,7 @@ int Report(bool well, const std::string& report) {
 int Main(int argc, char** argv) {
   std::setlocale(LC_ALL, "C");
   const std::vector<std::string> args(argv + 1, argv + argc);
-  // How the container image sets what a configuration file of its user may say otherwise.
+  // The container image uses this for defaults that the user's configuration file can override.
   const char* defaults = std::getenv("ORRERY_DEFAULTS");
   const auto startup = LoadStartup(args, std::cin, defaults == nullptr ? "" : defaults);
   if (!startup.ok()) return Fail(startup.status().message());
@@ -104,10 +104,9 @@ int Main(int argc, char** argv) {
 }  // namespace
 }  // namespace orrery::server
 
-// What jemalloc begins with; its environment variable MALLOC_CONF goes before. A node's memory is met here
-// and there, slot by slot and row by row: with pages of 4 KB a good part of the time went to finding the
-// pages. And what tables and logs free they soon take again: for five minutes it is kept, since a page that
-// comes back from the kernel is cleared first.
+// Default options for jemalloc; the MALLOC_CONF environment variable overrides them. Memory accesses are
+// scattered across slots and rows, so 4 KB pages waste much time on TLB misses. Freed memory is kept for five
+// minutes, because tables and logs soon need it again and the kernel zeroes every page that it hands back.
 extern "C" {
 extern const char* malloc_conf;
 const char* malloc_conf = "thp:always,dirty_decay_ms:300000";

@@ -10,7 +10,8 @@
 namespace orrery::server {
 namespace {
 
-/// What a reset, this process's or an earlier one's, has left to do. Whether the directory may be opened.
+/// Finishes a pending reset, started by this process or an earlier one. Returns whether the directory may be
+/// opened.
 bool EndReset(const std::string& dir, Log& log) {
   const auto wiped = storage::FinishWipe(ResetMarkPath(dir), RowsPath(dir));
   if (!wiped.ok()) {
@@ -23,7 +24,7 @@ bool EndReset(const std::string& dir, Log& log) {
 
 }  // namespace
 
-// A new life is a new node over the same directory: everything is read from the disk again, as after a
+// Each incarnation is a new Node on the same directory. It reads everything from disk again, as after a
 // restart.
 int RunNode(ConfigStore& config, Log& log, const std::function<void()>& on_ready) {
   NodeOrigin origin = NodeOrigin::kProcess;
@@ -32,7 +33,7 @@ int RunNode(ConfigStore& config, Log& log, const std::function<void()>& on_ready
     auto node = Node::Open(&config, &log, origin);
     if (!node.ok()) {
       log.Warning("Cannot start: {}", node.status().message());
-      // A damaged table file is taken out by the next opening, once.
+      // Retry once, because the next open removes a damaged table file.
       if (node.status().code() == StatusCode::kCorruption && std::exchange(again, false)) continue;
       return 1;
     }

@@ -9,8 +9,8 @@ namespace orrery::server {
 
 /// Assembles a node from the settings: opens its store, starts its loops and their threads, joins its peers,
 /// serves clients through a Server, and shuts all of it down in order on SIGTERM, SIGINT or SHUTDOWN. Returns
-/// when everything is stopped; the result is the process's exit code, not 0 with a line in the log if the
-/// node could not start. on_ready: called once clients are served.
+/// the exit code once everything has stopped. If the node cannot start, logs the reason and returns nonzero.
+/// on_ready: called once clients are served.
 int RunNode(ConfigStore& config, Log& log, const std::function<void()>& on_ready);
 
 }  // namespace orrery::server

@@ -116,7 +116,7 @@ Status Server::Impl::ListenOn(const runtime::ListenAddress& address) {
 
 Status Server::Impl::ListenOnPath(const Config& config) {
   const std::string path =
-      std::filesystem::absolute(config.unixsocket);  // ClientConnection::IsLocal() knows it by its '/'
+      std::filesystem::absolute(config.unixsocket);  // ClientConnection::IsLocal() looks for the '/'
   auto listener = runtime::TcpListener::ListenOnPath(*options.loops.front().loop, path, config.unixsocketperm,
                                                      static_cast<int>(config.tcp_backlog),
                                                      [this](int fd) { OnAccept(fd); });
@@ -192,7 +192,7 @@ Status Server::Listen() {
   const Config& config = impl_->state.workers.front()->config();
   if (!config.unixsocket.empty()) {
     if (Status s = impl_->ListenOnPath(config); !s.ok()) return s;
-    if (config.port == 0) return Status::Ok();  // by the socket alone, as in Redis
+    if (config.port == 0) return Status::Ok();  // Unix socket only, as in Redis
   }
   for (const std::string& text : config.bind) {
     const runtime::ListenAddress address = runtime::ParseListenAddress(text);

@@ -14,8 +14,8 @@
 
 namespace orrery::server {
 
-/// What one loop brings to the server. All of it is there as long as the Server is, and calls back no more
-/// once the Server is gone: commands under way hold pointers to their connections.
+/// The parts that one loop provides to the server. They must outlive the Server and must not call back after
+/// it is destroyed, because commands in flight point to their connections.
 struct LoopParts {
   runtime::UvLoop* loop = nullptr;
   CommandRunner* runner = nullptr;
@@ -26,19 +26,18 @@ struct ServerOptions {
   ConfigStore* config = nullptr;
   Log* log = nullptr;
   std::vector<LoopParts> loops;
-  /// Called once, on the first loop, when a shutdown that a client or BeginShutdown() asked for, or
-  /// CloseClients(), has answered every client: what is left is to sync the store, tell the peers and stop
-  /// the loops.
+  /// Called once, on the first loop, when every client has been answered after SHUTDOWN, BeginShutdown() or
+  /// CloseClients(). The owner must still sync the store, notify the peers and stop the loops.
   std::function<void()> on_stopped;
   /// See ClientMemory. 0: half of the memory that the process may use.
   uint64_t unread_bytes_max = 0;
 };
 
 /// The client side of a node: listens, spreads connections over the loops, and answers. The first loop
-/// accepts and deals the sockets out in turn; from then on a connection stays on its loop.
+/// accepts sockets and assigns them round-robin. After that, a connection stays on its loop.
 ///
-/// Made and destroyed by main while the loops do not run (before their threads start, after they were
-/// joined). What else it does is said of each call.
+/// main creates it before the loop threads start and destroys it after joining them. Each method documents
+/// its own threading rules.
 class Server {
  public:
   explicit Server(ServerOptions options);
@@ -52,11 +51,11 @@ class Server {
   /// The port that clients connect to; the system's choice if the setting is 0. After Listen().
   uint16_t port() const;
 
-  /// Any thread: stops accepting, finishes what is under way within shutdown-timeout, closes the connections,
-  /// then calls on_stopped. Harmless twice.
+  /// Stops accepting connections, gives commands in flight up to shutdown-timeout to finish, closes the
+  /// connections, then calls on_stopped. Idempotent and thread-safe.
   void BeginShutdown();
-  /// Any thread: the same, but nobody asked for a shutdown: the process is to go on with another Server. A
-  /// shutdown may still be asked for meanwhile.
+  /// Like BeginShutdown, but the process will continue with another Server. A shutdown can still be requested
+  /// in the meantime. Thread-safe.
   void CloseClients();
   /// Whether a client or BeginShutdown() has asked for a shutdown. Any thread.
   bool is_shutting_down() const;

@@ -23,11 +23,11 @@ namespace orrery::server {
 
 class Worker;
 
-/// What SAVE, BGSAVE, LASTSAVE and INFO know of checkpoints.
+/// Checkpoint status for SAVE, BGSAVE, LASTSAVE and INFO.
 struct CheckpointState {
   std::mutex mutex;
   bool in_progress = false;
-  bool shutdown_follows = false;  ///< SHUTDOWN SAVE waits for it, and was not aborted
+  bool shutdown_follows = false;  ///< a SHUTDOWN SAVE is waiting and has not been aborted
   bool last_ok = true;
   uint64_t last_save_s = 0;
   uint64_t started_us = 0;
@@ -35,8 +35,8 @@ struct CheckpointState {
   uint64_t saves = 0;
 };
 
-/// What the loops of a server share. Constant pointers, atomics, or behind a lock that only rare commands
-/// take. Belongs to the Server and outlives its workers.
+/// State shared by a server's loops. Each field is a constant pointer, an atomic, or guarded by a lock that
+/// only rare commands take. Owned by the Server; outlives its workers.
 struct ServerState {
   explicit ServerState(uint64_t unread_max) : client_memory(unread_max) {}
 
@@ -54,7 +54,7 @@ struct ServerState {
   std::atomic<uint32_t> client_count{0};
   ClientMemory client_memory;
   std::atomic<uint64_t> peak_memory_bytes{0};
-  std::atomic<uint64_t> next_foreign_warning_us{0};  ///< connections that speak HTTP
+  std::atomic<uint64_t> next_foreign_warning_us{0};  ///< rate-limits warnings about HTTP connections
   Slowlog slowlog;
   LatencyMonitor latency;
   CheckpointState checkpoint;
@@ -62,7 +62,7 @@ struct ServerState {
   std::mutex blocked_mutex;
   std::set<NodeId> blocked_links;  ///< DEBUG LINK DROP
 
-  /// Any thread; see Server::BeginShutdown. kNow does not wait for what is under way.
+  /// Any thread; see Server::BeginShutdown. kNow does not wait for commands in flight.
   enum class Shutdown : uint8_t { kGraceful, kNow };
   std::function<void(Shutdown)> begin_shutdown;
 
@@ -78,7 +78,7 @@ struct ServerState {
   template <typename T>
   void ReadAside(Worker& asking, std::function<T()> read, std::function<void(T)> done);
 
-  runtime::TaskThread reader;  ///< of ReadAside; last, for its tasks use the above
+  runtime::TaskThread reader;  ///< runs ReadAside; declared last because its tasks use the fields above
 };
 
 }  // namespace orrery::server

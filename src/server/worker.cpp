@@ -128,7 +128,7 @@ void Worker::OnAnswerForClosed(ClientConnection& client) {
 
 void Worker::ScheduleBurial() {
   if (std::exchange(burial_scheduled_, true)) return;
-  // In a task of its own, for the connection may be in the middle of a call.
+  // Use a separate task, because the connection may be in the middle of a call.
   loop().Post([self = self_] {
     if (*self != nullptr) (*self)->Bury();
   });
@@ -147,7 +147,7 @@ void Worker::Drain(std::function<void()> done) {
   std::vector<ClientConnection*> all;
   for (const auto& [id, client] : clients_) all.push_back(client.get());
   for (ClientConnection* client : all) {
-    // What waits for a key would wait on; its client asks elsewhere.
+    // A blocked command would keep waiting. Close its connection, so that the client tries another node.
     if (client->is_waiting()) client->Close();
     client->CloseAfterReplies();
   }

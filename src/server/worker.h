@@ -47,17 +47,17 @@ class Worker {
   LoopMetrics& metrics() { return metrics_; }
   const PauseState& pause() const { return pause_; }
 
-  /// Takes over an accepted socket, counted in state().client_count already.
+  /// Takes ownership of an accepted socket that state().client_count already includes.
   void Adopt(int fd, uint64_t id);
   void SetConfig(ConfigPtr config);
   void Pause(uint64_t until_us, bool writes_only);
   void Unpause();
 
-  /// The living clients, by id.
+  /// The connected clients, by id.
   const std::map<uint64_t, std::unique_ptr<ClientConnection>>& clients() const { return clients_; }
   ClientConnection* FindClient(uint64_t id);
 
-  /// Counters, brought up to date.
+  /// Returns an up-to-date copy of the counters.
   LoopMetrics SnapshotMetrics();
 
   /// Lets every client finish, and calls done() when none is left.
@@ -69,7 +69,7 @@ class Worker {
   /// Closes a client that takes too much memory.
   void Evict(uint64_t id);
 
-  // From connections.
+  // Called by connections.
   /// Calls the function after the delay, always in a later turn, if the client is still connected.
   void CallLater(ClientConnection& client, uint64_t delay_us, void (ClientConnection::*call)());
   void OnClientClosed(ClientConnection& client);
@@ -96,12 +96,12 @@ class Worker {
   runtime::TimerId unpause_timer_ = runtime::kNoTimer;
 
   std::map<uint64_t, std::unique_ptr<ClientConnection>> clients_;
-  /// Closed, kept until no command of theirs is under way.
+  /// Closed connections that still have commands in flight.
   std::map<uint64_t, std::unique_ptr<ClientConnection>> dead_;
   bool burial_scheduled_ = false;
   bool draining_ = false;
   std::function<void()> on_drained_;
-  /// Cleared when the worker goes, so that tasks already posted do nothing.
+  /// Cleared when the worker is destroyed, so that tasks already posted do nothing.
   std::shared_ptr<Worker*> self_;
 
   runtime::TimerId tick_timer_ = runtime::kNoTimer;

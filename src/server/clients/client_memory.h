@@ -32,7 +32,7 @@ class ClientMemory {
   std::atomic<bool> evicting_{false};
 };
 
-/// maxmemory-clients in bytes, a percentage being one of maxmemory; 0: no limit.
+/// maxmemory-clients in bytes; 0 means no limit. A percentage is relative to maxmemory.
 uint64_t ClientMemoryLimit(const Config& config);
 
 }  // namespace orrery::server

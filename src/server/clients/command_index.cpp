@@ -6,7 +6,7 @@
 namespace orrery::server {
 namespace {
 
-/// They are few and rare: looked for when the table has nothing.
+/// Refused commands are few and rarely sent, so they are looked up only if the table has no match.
 const commands::CommandSpec* FindRefused(std::string_view name) {
   for (const commands::CommandSpec& spec : RefusedCommands()) {
     if (commands::EqualsIgnoringCase(spec.name, name)) return &spec;
@@ -48,7 +48,7 @@ void CommandIndex::Add(const commands::CommandSpec& spec, const commands::Comman
   entry.id = entries_.size();
   // These take several steps over several slots, which later commands of the same client must not overtake.
   entry.alone = commands::Dispatcher::RunsAlone(spec);
-  // PFCOUNT keeps its result in the key in Redis, and so waits for the end of a pause of writes.
+  // Redis caches the result of PFCOUNT in the key, so CLIENT PAUSE WRITE blocks it too.
   entry.may_write = (spec.flags & commands::kWrite) != 0 || entry.full_name == "pfcount";
   by_spec_.emplace(&spec, entry.id);
   entries_.push_back(std::move(entry));

@@ -15,23 +15,23 @@ namespace orrery::server {
 struct ServerCall;
 /// Answers one command at once through call.reply, or later after call.Defer().
 using ServerHandler = void (*)(ServerCall& call);
-/// Replaces the arguments that nobody but the server should see, such as passwords, by kHiddenArgument. The
-/// command may be wrong in any way but its name.
+/// Replaces secret arguments, such as passwords, with kHiddenArgument. Only the command's name is known to be
+/// valid.
 using SecretHider = void (*)(std::span<std::string_view> args);
 inline constexpr std::string_view kHiddenArgument = "(redacted)";
 
-/// What the server knows of a command besides its spec.
+/// A command's spec, plus what the server needs to run it.
 struct CommandEntry {
   const commands::CommandSpec* spec = nullptr;
   std::string full_name;               ///< "get", "client|kill"
   size_t id = 0;                       ///< index into LoopMetrics
-  ServerHandler handler = nullptr;     ///< nullptr: for the CommandRunner
-  SecretHider hide_secrets = nullptr;  ///< nullptr: there are none
-  bool alone = false;  ///< runs when all earlier ones of its client are answered, and before any later one
-  bool may_write = false;  ///< waits for the end of CLIENT PAUSE WRITE
+  ServerHandler handler = nullptr;     ///< nullptr: the CommandRunner runs it
+  SecretHider hide_secrets = nullptr;  ///< nullptr: the command has no secrets
+  bool alone = false;                  ///< never overlaps with earlier or later commands of the same client
+  bool may_write = false;              ///< blocked by CLIENT PAUSE WRITE
 };
 
-/// A handler of this module for a command of the table.
+/// Binds a command in the table to a handler in this module.
 struct ServerCommand {
   std::string_view full_name;
   ServerHandler handler;
@@ -39,14 +39,14 @@ struct ServerCommand {
   SecretHider hide_secrets = nullptr;
 };
 
-/// Every command and subcommand with a number, for counters, and the server's own handlers. Made once,
-/// constant; any thread.
+/// Gives every command and subcommand an id for its counters, and holds the server's own handlers. Built once
+/// and immutable, so it is thread-safe.
 class CommandIndex {
  public:
   static const CommandIndex& Get();
 
-  /// The entry of a command as typed. nullptr: unknown; *error says so in Redis's words, wrong arity
-  /// included, in which case the entry is returned all the same.
+  /// Looks up a command as the client sent it. For an unknown command, returns nullptr and sets *error to
+  /// Redis's error text. For wrong arity, sets *error but still returns the entry.
   const CommandEntry* Find(commands::Args args, std::string* error) const;
   const CommandEntry* FindByName(std::string_view full_name) const;
   const std::vector<CommandEntry>& entries() const { return entries_; }
@@ -59,7 +59,7 @@ class CommandIndex {
   std::unordered_map<const commands::CommandSpec*, size_t> by_spec_;
 };
 
-/// The handlers, by family. A new file of server commands is listed here.
+/// The handlers, by family. Add each new file of server commands here.
 std::span<const ServerCommand> ConnectionHandlers();
 std::span<const ServerCommand> ClientHandlers();
 std::span<const ServerCommand> ConfigHandlers();

@@ -9,9 +9,10 @@
 namespace orrery::server {
 namespace {
 
-/// Replies owed at most while their sizes are unknown; with small ones it doubles each time that it was full.
+/// The initial limit on pending replies, while their sizes are unknown. If replies are small, the window
+/// doubles each time it fills up.
 constexpr size_t kFirstWindow = 16;
-/// After so long without a command, what is known of sizes is forgotten.
+/// Reply sizes are forgotten after the client has been idle this long.
 constexpr uint64_t kSizesKnownUs = 100'000;
 
 /// Redis has a fixed buffer of this size, and a list of replies for the rest.
@@ -150,14 +151,16 @@ void ClientConnection::OnDrained() {
 }
 
 bool ClientConnection::OnEnd() {
-  // What it has sent before is still answered, as far as it reads; but nobody waits on for ever.
+  // Commands already received are still answered if the client keeps reading, but blocking commands stop
+  // waiting.
   ended_ = true;
   StopWaiting();
   Process();
   return !closed_;
 }
 
-/// After the client's end: WAIT says what it has, and who would wait for a key gets no reply, as in Redis.
+/// Called at EOF from the client. WAIT replies with its current count. A command that is blocked on a key
+/// gets no reply, as in Redis.
 void ClientConnection::StopWaiting() {
   if (blocked_ == nullptr) return;
   const bool is_wait = replies_.At(*alone_).command->handler != nullptr;
@@ -173,7 +176,7 @@ void ClientConnection::OnClosed(const Status& reason) {
   worker_.OnClientClosed(*this);
 }
 
-/// The client does something again.
+/// Called when the client becomes active again.
 void ClientConnection::WakeUp() {
   const uint64_t now_us = worker_.loop().MonotonicUs();
   if (replies_.empty() && now_us - last_active_us_ > kSizesKnownUs) {

@@ -18,16 +18,15 @@ namespace orrery::server {
 
 class Worker;
 
-/// One client on one loop: cuts its bytes into commands, hands them on as they come, and sends the replies in
-/// the order of the commands, whatever the order in which they are ready. Belongs to its Worker, which
-/// destroys it once it is closed and no command of it is under way any more: callbacks may therefore point to
-/// it.
+/// One client on one loop. Parses input into commands, dispatches them as they arrive, and sends the replies
+/// in command order even if they complete out of order. The Worker owns the connection and destroys it only
+/// after it is closed and has no commands in flight, so callbacks may point to it.
 ///
-/// While a client reads its replies, few of them wait: the node takes more commands when the client has
-/// caught up. While it does not read, the node goes on and keeps the replies, as Redis does.
-/// client-output-buffer-limit, maxmemory-clients and ClientMemory limit how many. Commands under way are
-/// bounded, too. The size of a reply is unknown until it comes, so their window begins narrow, widens with
-/// small replies and narrows with large ones.
+/// If a client is reading its replies, the node buffers only a few and accepts more commands once the client
+/// catches up. If it is not reading, the node keeps going and buffers the replies, as Redis does, within
+/// client-output-buffer-limit, maxmemory-clients and the ClientMemory limit. A window also limits the
+/// commands in flight. Reply sizes are not known in advance, so the window starts small, grows with small
+/// replies and shrinks with large ones.
 class ClientConnection final : public runtime::TcpHandler {
  public:
   ClientConnection(Worker& worker, uint64_t id, int fd);
@@ -42,36 +41,36 @@ class ClientConnection final : public runtime::TcpHandler {
   bool IsLocal() const;
   uint64_t AgeSeconds() const;
 
-  /// The line of CLIENT LIST, without its line end.
+  /// This client's line in CLIENT LIST, without the newline.
   std::string Describe() const;
 
-  /// Answers a command that was deferred. Any later call, also after the connection was closed.
+  /// Answers a deferred command. May be called at any later time, even after the connection is closed.
   void Answer(uint64_t number, std::string reply);
-  /// Sends the error and closes when it has left; for clients that are not let in.
+  /// Rejects the client: sends the error, then closes the connection.
   void Refuse(std::string_view error);
-  /// No more commands; closes when all replies have left.
+  /// Stops accepting commands, and closes once all replies are sent.
   void CloseAfterReplies();
-  /// Ends it now.
+  /// Closes the connection immediately.
   void Close();
   bool closed() const { return closed_; }
-  /// Commands under way: while there are any the object must live.
+  /// The number of commands in flight. The object must stay alive until this is zero.
   size_t under_way() const { return under_way_; }
 
-  /// Goes on with what waited for the end of CLIENT PAUSE.
+  /// Resumes the command that CLIENT PAUSE postponed.
   void OnUnpaused();
   bool is_postponed() const { return !postponed_.empty(); }
   /// For INFO's blocked_clients: in BLPOP and the like, in WAIT, or until CLIENT PAUSE is over.
   bool is_blocked() const { return is_waiting() || is_paused(); }
   bool is_waiting() const { return blocked_ != nullptr && blocked_->waits(); }
-  /// CLIENT UNBLOCK: false if no command of it waits for a key.
+  /// Implements CLIENT UNBLOCK. Returns false if the client is not blocked.
   bool Unblock(commands::BlockedCall::End end) { return blocked_ != nullptr && blocked_->Unblock(end); }
-  /// Called once a second: timeout, soft output limit, memory.
+  /// Called once a second to check the timeout, the soft output limit and memory usage.
   void OnTick(uint64_t now_us);
-  /// Brings the session back to its start, for RESET.
+  /// Restores the session's initial state, for RESET.
   void ResetSession();
-  /// The password was right, or the opposite.
+  /// Records whether the client has authenticated.
   void SetAuthenticated(bool authenticated);
-  /// Whether commands are run: it said the password, or none is asked for.
+  /// True if the client has authenticated or no password is required.
   bool may_run_commands() const { return session_.authenticated || !asks_for_password(); }
   /// The settings have changed.
   void OnConfig();
@@ -150,29 +149,29 @@ class ClientConnection final : public runtime::TcpHandler {
   const CommandEntry* last_command_ = nullptr;
 
   ReplyQueue replies_;
-  size_t under_way_ = 0;        ///< places not done
-  size_t under_way_bytes_ = 0;  ///< of their requests
-  size_t running_bytes_ = 0;    ///< of the request that a handler is at
-  size_t held_bytes_ = 0;       ///< of replies that are ready but not first
-  size_t window_ = 0;           ///< replies owed at most
+  size_t under_way_ = 0;        ///< commands in flight
+  size_t under_way_bytes_ = 0;  ///< total size of their requests
+  size_t running_bytes_ = 0;    ///< size of the request that a handler is running
+  size_t held_bytes_ = 0;       ///< size of finished replies that wait for earlier ones
+  size_t window_ = 0;           ///< limit on pending replies
   size_t typical_reply_bytes_ = 0;
   uint64_t soft_limit_since_us_ = 0;
   size_t output_before_ = 0;  ///< output_bytes() when Process() began
-  uint64_t sent_before_ = 0;  ///< bytes sent to it when WatchReader() was called
-  size_t noted_bytes_ = 0;    ///< what ClientMemory knows of this client
+  uint64_t sent_before_ = 0;  ///< bytes sent when WatchReader() was called
+  size_t noted_bytes_ = 0;    ///< usage last reported to ClientMemory
 
-  std::vector<std::string> postponed_;  ///< a command that waits for its moment; empty: none
+  std::vector<std::string> postponed_;  ///< a command that cannot run yet; empty if none
   size_t postponed_bytes_ = 0;
-  std::optional<uint64_t> alone_;                   ///< the place of the command that runs alone
-  std::shared_ptr<commands::BlockedCall> blocked_;  ///< of that one, if it is a blocking command
+  std::optional<uint64_t> alone_;                   ///< reply number of the command that runs alone
+  std::shared_ptr<commands::BlockedCall> blocked_;  ///< set if that command is a blocking one
   bool processing_ = false;
   bool stalled_ = false;        ///< commands may be waiting in the input
-  bool leaves_unread_ = false;  ///< it does not read, so the node goes on without waiting for it
+  bool leaves_unread_ = false;  ///< the client is not reading, so the node does not wait for it
   bool is_watched_ = false;     ///< until OnWatched()
   bool yields_ = false;         ///< until Continue()
   bool reading_ = true;
-  bool ended_ = false;    ///< the client sends no more
-  bool closing_ = false;  ///< takes no more commands
+  bool ended_ = false;    ///< the client has sent EOF
+  bool closing_ = false;  ///< no more commands are accepted
   bool closed_ = false;
 
   friend struct ServerCall;
@@ -185,7 +184,7 @@ struct ReplyTicket {
   void Answer(std::string reply) const { client->Answer(number, std::move(reply)); }
 };
 
-/// One command that a ServerHandler answers. Lives for the handler's call; args as long.
+/// One call to a ServerHandler. The object and its args are valid only during that call.
 struct ServerCall {
   ClientConnection& client;
   Worker& worker;
@@ -195,13 +194,13 @@ struct ServerCall {
   resp::ReplyWriter& reply;
   uint64_t started_us;
 
-  /// Instead of writing to `reply`: gives the ticket with which the answer comes later.
+  /// Call this instead of writing to `reply` to answer later, through the returned ticket.
   ReplyTicket Defer();
-  /// After Defer: how CLIENT UNBLOCK, and the client's end, end the wait for the answer.
+  /// Call this after Defer. Returns the handle through which CLIENT UNBLOCK or a disconnect ends the wait.
   const std::shared_ptr<commands::BlockedCall>& Unblockable();
-  /// CLIENT REPLY OFF and SKIP are not answered themselves.
+  /// CLIENT REPLY OFF and SKIP get no reply themselves.
   void SuppressReply() { silent = true; }
-  /// What turns replies on is answered although they were off.
+  /// A command that turns replies back on gets a reply itself.
   void AnswerAnyway() { silent = false; }
 
   Session& session() { return client.session(); }
@@ -210,7 +209,7 @@ struct ServerCall {
   bool ArgIs(size_t i, std::string_view word) const { return commands::EqualsIgnoringCase(args[i], word); }
 
   bool deferred = false;
-  bool silent = false;  ///< the reply is to be dropped, now or when it comes
+  bool silent = false;  ///< drop the reply, even a deferred one
 };
 
 }  // namespace orrery::server

@@ -6,15 +6,15 @@
 namespace orrery::server {
 namespace {
 
-/// What is read ahead of a command that waits.
+/// How far to read ahead while a command waits.
 constexpr size_t kReadAheadBytes = size_t{64} << 10;
-/// Requests under way are copies: no more of them are taken beyond this, but always one.
+/// Requests in flight are copied, so their total size is limited. One request is always allowed.
 constexpr size_t kUnderWayPauseBytes = size_t{8} << 20;
-/// The log names strangers who speak HTTP at most once in this time.
+/// The minimum interval between warnings about HTTP connections.
 constexpr uint64_t kForeignWarningUs = 60'000'000;
 
-/// The request line of an HTTP POST, or HTTP's header of the host: a web page, or a server that is made to
-/// fetch an address, speaks to this port, and what follows could be commands of an attacker's.
+/// Detects an HTTP POST line or Host header. Either means that a web page, or a server tricked into fetching
+/// a URL, has connected to this port. The rest of the request could contain an attacker's commands.
 bool IsForeignProtocol(std::string_view command) {
   return commands::EqualsIgnoringCase(command, "post") || commands::EqualsIgnoringCase(command, "host:");
 }
@@ -38,7 +38,7 @@ void ClientConnection::Process() {
   if (processing_ || closed_) return;
   processing_ = stalled_ = true;
   output_before_ = output_bytes();
-  batch_us_ = worker_.loop().MonotonicUs();  // once for all of them: reading the clock is not free
+  batch_us_ = worker_.loop().MonotonicUs();  // once per batch, because reading the clock is not free
   while (MayTakeCommand() && TakeNext()) {
   }
   processing_ = false;
@@ -204,7 +204,7 @@ void ClientConnection::Hand(const CommandEntry& entry, commands::Args args, size
     caller.blocked = blocked_ = std::make_shared<commands::BlockedCall>();
   }
   if (ended_) StopWaiting();
-  // Two words, so that no memory is taken for the callback.
+  // Capture only two words, so that the callback does not allocate.
   worker_.runner().Run(*entry.spec, args, caller,
                        [this, number](std::string reply) { Answer(number, std::move(reply)); });
 }
@@ -231,7 +231,7 @@ void ClientConnection::UpdateReading() {
   if (closed_) return;
   const bool room = replies_.size() < window_ && HasOutputRoom() &&
                     (under_way_ == 0 || under_way_bytes_ < kUnderWayPauseBytes);
-  // While a command waits, reading goes on for a while, for else the client's end would not be noticed.
+  // Keep reading for a while when a command waits. Otherwise we would miss a disconnect.
   const bool waits = is_postponed() || alone_.has_value();
   const bool wanted = !closing_ && !ended_ && (waits ? input_.size() < kReadAheadBytes : room);
   if (wanted == reading_) return;

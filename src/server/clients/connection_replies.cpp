@@ -8,7 +8,7 @@
 namespace orrery::server {
 namespace {
 
-/// Replies owed to one client: few while they are large, so that together they stay near this size.
+/// The target for the total size of one client's pending replies. The larger they are, the fewer are allowed.
 constexpr size_t kWindowBytes = size_t{4} << 20;
 constexpr size_t kWindowMin = 4;
 constexpr size_t kWindowMax = 1024;
@@ -35,7 +35,7 @@ uint64_t ClientConnection::AddPlace(const CommandEntry& entry, commands::Args ar
   place.started_us = started_us;
   place.request_bytes = request_bytes;
   place.silent = silent;
-  // What the server itself answers may turn the log on.
+  // A server command may turn the slow log on.
   if (worker_.config().slowlog_log_slower_than_us >= 0 || entry.handler != nullptr) {
     Preview(entry, args, &place.preview);
   } else {
@@ -46,7 +46,7 @@ uint64_t ClientConnection::AddPlace(const CommandEntry& entry, commands::Args ar
   return number;
 }
 
-/// The reply to the command that was read last.
+/// Replies to the most recently read command.
 void ClientConnection::ReplyNow(std::string_view reply, bool silent) {
   if (silent || closed_) return;
   if (replies_.empty()) return Send(std::string(reply));
@@ -69,7 +69,7 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
     place.silent = true;
     CloseAfterReplies();
   }
-  // Waiting for others is no time that the command took.
+  // Time spent blocked does not count toward the command's duration.
   if (blocked != nullptr && blocked->has_waited()) place.started_us = worker_.loop().MonotonicUs();
   Account(*place.command, reply, place.started_us, &place.preview, {});
   NarrowWindow(reply.size());
@@ -79,7 +79,7 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   }
   SendReady();
   if (closed_) return;
-  // Not for each single reply: half a window of room makes the next batch worth its while.
+  // Resume only when half the window is free, so that the next batch is worthwhile.
   if (stalled_ && replies_.size() <= window_ / 2) Process();
 }
 
@@ -144,7 +144,7 @@ void ClientConnection::Account(const CommandEntry& entry, std::string_view reply
     Preview(entry, args, &here);
     preview = &here;
   }
-  if (preview->empty()) return;  // the log was off when it came
+  if (preview->empty()) return;  // the slow log was off when the command arrived
   worker_.state().slowlog.Add(
       {0, worker_.loop().WallMs() / 1000, usec, preview->Words(), address_, session_.name},
       config.slowlog_max_len);

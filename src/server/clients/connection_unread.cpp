@@ -8,26 +8,26 @@
 namespace orrery::server {
 namespace {
 
-/// Less output than this never stops a client. After as much new output the other clients of the loop have
-/// their turn.
+/// A client with less output than this is never throttled. After producing this much new output, it yields to
+/// the loop's other clients.
 constexpr size_t kOutputStepBytes = size_t{1} << 20;
-/// A client that has taken nothing for this time does not read.
+/// A client that accepts no output for this long counts as not reading.
 constexpr uint64_t kPatienceUs = 50'000;
 /// Smaller changes of a client's memory are reported once a second.
 constexpr size_t kDeferredStepBytes = size_t{64} << 10;
-/// What a client that has not said the password may leave unread.
+/// The limit on unread output for an unauthenticated client.
 constexpr size_t kUnauthenticatedOutputMax = size_t{64} << 10;
-/// Up to this client-output-buffer-limit counts nothing: in Redis it is the buffer that a connection has in
-/// any case.
+/// client-output-buffer-limit ignores this much output. It matches the fixed buffer of every Redis
+/// connection.
 constexpr size_t kUncountedOutputBytes = size_t{16} << 10;
 
 }  // namespace
 
-/// Waits for a client that reads, which saves memory. Never waits for one that writes all its commands before
-/// it reads the first reply: both sides would wait for ever.
+/// Waits for a client that is reading, to save memory. Never waits for a client that writes all its commands
+/// before reading the first reply, because that would deadlock.
 bool ClientConnection::MayOweMore() {
   if (output_bytes() < kOutputStepBytes) return true;
-  tcp_->Flush();  // what the kernel does not take now makes OnDrained() come
+  tcp_->Flush();  // OnDrained() follows if the kernel does not accept everything now
   if (closing_) return false;
   NoteMemory();
   if (output_bytes() < kOutputStepBytes) return true;
@@ -56,7 +56,7 @@ void ClientConnection::OnWatched() {
   Process();
 }
 
-/// The other clients had their turn.
+/// Resumes after yielding to the other clients.
 void ClientConnection::Continue() {
   yields_ = false;
   Process();
@@ -83,7 +83,7 @@ bool ClientConnection::CheckOutputLimit(uint64_t now_us) {
   return false;
 }
 
-/// Reports the memory of this client, if it has changed much or if `exactly`.
+/// Reports this client's memory usage if it has changed significantly or `exactly` is set.
 void ClientConnection::NoteMemory(bool exactly) {
   const size_t now = closed_ ? 0 : memory_bytes();
   const size_t before = noted_bytes_;

@@ -6,8 +6,8 @@
 
 namespace orrery::server {
 
-/// Commands of Redis that do not exist here and are refused with a reason instead of being unknown. COMMAND
-/// does not list them. Static data; any thread.
+/// Unsupported Redis commands that fail with an explanation instead of "unknown command". COMMAND does not
+/// list them. Static data; thread-safe.
 std::span<const commands::CommandSpec> RefusedCommands();
 
 }  // namespace orrery::server

@@ -11,9 +11,8 @@
 
 namespace orrery::server {
 
-/// The replies that a connection owes, in the order of its commands; each has a place from the moment its
-/// command was read. A ring that keeps its memory, so a busy connection allocates nothing here. One
-/// connection's.
+/// One connection's pending replies, in command order. Each command reserves a place when it is read. The
+/// ring buffer reuses its memory, so a busy connection does not allocate here.
 class ReplyQueue {
  public:
   struct Place {
@@ -29,7 +28,7 @@ class ReplyQueue {
   bool empty() const { return size_ == 0; }
   size_t size() const { return size_; }
 
-  /// A new place at the end, and its number.
+  /// Appends a place and returns its number.
   uint64_t Push() {
     if (size_ == ring_.size()) Grow();
     Place& place = ring_[(first_ + size_) & (ring_.size() - 1)];
@@ -56,7 +55,7 @@ class ReplyQueue {
     ++first_;
     --size_;
   }
-  /// Gives the memory back. REQUIRES: empty().
+  /// Frees the memory. REQUIRES: empty().
   void Shrink() {
     ORRERY_CHECK(empty());
     ring_ = {};
@@ -75,7 +74,7 @@ class ReplyQueue {
     ring_ = std::move(larger);
   }
 
-  std::vector<Place> ring_;  ///< a power of two
+  std::vector<Place> ring_;  ///< the size is a power of two
   uint64_t first_ = 0;
   size_t size_ = 0;
 };

@@ -9,21 +9,21 @@
 
 namespace orrery::server {
 
-/// Which clients CLIENT LIST and CLIENT KILL mean: those that match everything that is set. A value, sent to
-/// all loops.
+/// Selects clients for CLIENT LIST and CLIENT KILL. A client must match every field that is set. Each loop
+/// gets a copy.
 struct ClientFilter {
   std::set<uint64_t> ids;     ///< empty: any
   std::string address;        ///< empty: any
-  std::string local_address;  ///< likewise
+  std::string local_address;  ///< empty: any
   std::optional<uint64_t> age_min_s;
   std::optional<uint64_t> spared_id;
-  bool nobody = false;  ///< a type that no client here has, or ids that none can have
+  bool nobody = false;  ///< no client can have the requested type or ids
 
   bool Matches(const ClientConnection& client) const;
 };
 
-/// The options of CLIENT LIST, or of the newer form of CLIENT KILL by client `asking_id`. Return the error to
-/// answer, or nothing.
+/// Parse the options of CLIENT LIST and of the newer form of CLIENT KILL, sent by client `asking_id`. Both
+/// return the error reply, or an empty string on success.
 std::string ParseListFilter(commands::Args args, ClientFilter* filter);
 std::string ParseKillFilter(commands::Args args, uint64_t asking_id, ClientFilter* filter);
 

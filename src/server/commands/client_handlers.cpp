@@ -98,7 +98,7 @@ void List(ServerCall& call) {
   call.worker.state().Gather<Lines>(call.worker, ask, done);
 }
 
-/// Closes what matches on this loop, and says how many; the asking client itself is left for later.
+/// Closes the matching clients on this loop and returns their count. The requesting client is closed later.
 uint64_t KillMatching(Worker& worker, const ClientFilter& filter, uint64_t asking_id) {
   std::vector<uint64_t> found;
   for (const auto& [id, client] : worker.clients()) {
@@ -127,7 +127,7 @@ void Kill(ServerCall& call) {
   const auto done = [=](std::vector<uint64_t> counts) {
     uint64_t total = 0;
     for (uint64_t count : counts) total += count;
-    if (kills_self && !self->closed()) self->CloseAfterReplies();  // this one is the last
+    if (kills_self && !self->closed()) self->CloseAfterReplies();  // this is its last reply
     ticket.Answer(MakeReply(resp::Protocol::kResp2, [&](resp::ReplyWriter& reply) {
       if (!old_form) return reply.Integer(static_cast<int64_t>(total));
       total > 0 ? reply.Ok() : reply.Error("ERR No such client");
@@ -199,7 +199,7 @@ void Quorum(ServerCall& call) {
   call.reply.Integer(write_quorum);
 }
 
-/// The options of CLIENT TRACKING; false when an error is written.
+/// Checks the options of CLIENT TRACKING. Writes an error and returns false if they are invalid.
 bool CheckTrackingOptions(ServerCall& call) {
   for (size_t i = 3; i < call.argc(); ++i) {
     const bool more = i + 1 < call.argc();
@@ -215,7 +215,7 @@ bool CheckTrackingOptions(ServerCall& call) {
   return true;
 }
 
-/// CLIENT TRACKING ON|OFF [options]: off is what it is.
+/// CLIENT TRACKING ON|OFF [options]. Tracking is always off.
 void Tracking(ServerCall& call) {
   if (!CheckTrackingOptions(call)) return;
   if (call.ArgIs(2, "off")) return call.reply.Ok();

@@ -12,8 +12,8 @@ namespace {
 using membership::Member;
 using replication::ClusterView;
 
-/// Redis's config epochs order claims to slots; here the version of a node's own entry plays that part in
-/// what is shown.
+/// In Redis, config epochs order claims to slots. We report the version of the node's membership entry
+/// instead.
 uint64_t ConfigEpoch(const Member& member) {
   return member.version;
 }
@@ -89,9 +89,9 @@ void WriteSlotNode(const Member& member, resp::ReplyWriter& reply) {
   reply.Map(0);
 }
 
-/// The coordinators alone, here and in Shards: the other homes coordinate slots of their own, and a client
-/// that finds a node as a replica here and as a master in Nodes cannot tell whom to ask. Reads from replicas
-/// would be passed on anyway.
+/// Lists only coordinators, as Shards does. The other homes coordinate slots of their own, and clients get
+/// confused if a node is a replica here but a master in Nodes. Reads sent to replicas would be forwarded
+/// anyway.
 void Slots(ServerCall& call) {
   call.session().is_cluster_client = true;
   const auto view = call.worker.node().View();
@@ -214,13 +214,14 @@ void Forget(ServerCall& call) {
   Operate(call, {NodeAccess::Operation::kForget, *id});
 }
 
-/// SOFT or HARD: an id stands for what the others know of a disk, so it never stays when the rows go.
+/// SOFT and HARD both change the node id. Peers associate the id with the data on disk, so it must not
+/// outlive the rows.
 void Reset(ServerCall& call) {
   if (call.argc() > 3) return SubcommandSyntaxError(call);
   if (call.argc() == 3 && !call.ArgIs(2, "hard") && !call.ArgIs(2, "soft")) return SyntaxError(call);
   const ReplyTicket ticket = call.Defer();
   call.worker.node().Operate({NodeAccess::Operation::kReset, {}}, [ticket](const Status& status) {
-    // What the client has sent behind it is meant for the new node.
+    // Any later commands from this client are meant for the new node.
     if (status.ok() && !ticket.client->closed()) ticket.client->CloseAfterReplies();
     AnswerStatus(ticket, status);
   });

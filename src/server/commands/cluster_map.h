@@ -9,15 +9,16 @@
 
 namespace orrery::server {
 
-/// Neighbouring slots that the same node coordinates now.
+/// Adjacent slots that currently have the same coordinator.
 struct SlotRun {
   ring::SlotRange slots;
   NodeId coordinator;
 };
 
-/// The whole ring as it works at this moment; slots that nobody coordinates are left out.
+/// The current runs of the whole ring. Omits slots that have no coordinator.
 std::vector<SlotRun> SlotRuns(const NodeAccess& node);
-/// Who coordinates the slot now: the first of its preference list that is alive; nobody if none is.
+/// The slot's current coordinator: the first live node in its preference list. Returns an empty id if there
+/// is none.
 NodeId CoordinatorOf(const NodeAccess& node, SlotId slot);
 /// How many slots each node is a home of.
 std::map<NodeId, uint32_t> HomeCounts(const NodeAccess& node);
@@ -25,10 +26,10 @@ std::map<NodeId, uint32_t> HomeCounts(const NodeAccess& node);
 std::map<NodeId, std::vector<ring::SlotRange>> CoordinatedSlots(const NodeAccess& node);
 uint32_t CountSlots(const std::vector<ring::SlotRange>& ranges);
 
-/// Members without those that were removed for good, by id.
+/// All members except permanently removed ones, sorted by id.
 std::vector<const membership::Member*> PresentMembers(const replication::ClusterView& view);
-/// A node as an operator may name it: 40 or 16 hexadecimal digits, or host:port of its clients' port. nullptr
-/// if it is no member.
+/// Finds a member by its id (40 or 16 hex digits) or its client address (host:port). Returns nullptr if there
+/// is no such member.
 const membership::Member* FindMember(const replication::ClusterView& view, std::string_view text);
 /// "127.0.0.1:7001".
 std::string ClientAddress(const membership::Member& member);

@@ -15,8 +15,8 @@ void Get(ServerCall& call) {
   }
 }
 
-/// Every loop takes over what is in force; answered when all of them have. They read it when they come to it,
-/// so that of two changes from two loops the later one is everywhere the last.
+/// Tells every loop to load the current settings, and replies once all have. Each loop reads them when its
+/// task runs, so if two loops make changes concurrently, the later change wins everywhere.
 void Publish(ServerCall& call) {
   const ReplyTicket ticket = call.Defer();
   call.worker.state().Gather<bool>(
@@ -40,7 +40,8 @@ void Set(ServerCall& call) {
   Publish(call);
 }
 
-/// The values of secret settings, and of those that are none: a misspelt name may stand before a password.
+/// Hides the values of secret settings. Also hides those of unknown settings, because a password may follow a
+/// misspelled name.
 void HideSecretSettings(std::span<std::string_view> args) {
   for (size_t i = 2; i + 1 < args.size(); i += 2) {
     const Setting* setting = FindSetting(args[i]);

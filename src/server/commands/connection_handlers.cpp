@@ -39,7 +39,7 @@ void Select(ServerCall& call) {
   call.reply.Ok();
 }
 
-/// Takes the same time whether few or many bytes are right.
+/// Takes the same time regardless of how many bytes match.
 bool SamePassword(std::string_view a, std::string_view b) {
   unsigned difference = a.size() == b.size() ? 0 : 1;
   for (size_t i = 0; i < a.size(); ++i) {
@@ -49,7 +49,7 @@ bool SamePassword(std::string_view a, std::string_view b) {
   return difference == 0;
 }
 
-/// There is one user, "default", whose password is requirepass; without one any password is right.
+/// The only user is "default", and its password is requirepass. If that is not set, any password is accepted.
 bool Authenticate(ServerCall& call, std::string_view user, std::string_view password) {
   const std::string& required = call.worker.config().requirepass;
   const bool right = user == "default" && (required.empty() || SamePassword(password, required));
@@ -76,7 +76,7 @@ void HideCredentials(std::span<std::string_view> args) {
   std::fill(args.begin() + 1, args.end(), kHiddenArgument);
 }
 
-/// The two words after each AUTH, from the last one on: a name may be "auth", too.
+/// Hides the two words after each AUTH. Scans backward, because a name may also be "auth".
 void HideHelloCredentials(std::span<std::string_view> args) {
   for (size_t i = args.size(); i-- > 1;) {
     if (!commands::EqualsIgnoringCase(args[i], "auth")) continue;
@@ -92,7 +92,7 @@ struct HelloOptions {
   std::optional<std::string_view> name;
 };
 
-/// False when an error is written.
+/// Writes an error and returns false if the arguments are invalid.
 bool ParseHello(ServerCall& call, HelloOptions* options) {
   if (call.argc() >= 2) {
     const auto version = resp::ParseInteger(call.arg(1));
@@ -161,8 +161,8 @@ void Monitor(ServerCall& call) {
   call.reply.Error("ERR MONITOR is not supported: a node sees only the commands that come in or run here");
 }
 
-/// Clients of Redis Cluster send these. Every node answers for every slot, so they have no other effect than
-/// to show what kind of client it is.
+/// Redis Cluster clients send these. Every node serves every slot, so they only tell us what kind of client
+/// this is.
 void ReadOnly(ServerCall& call) {
   call.session().readonly = call.session().is_cluster_client = true;
   call.reply.Ok();

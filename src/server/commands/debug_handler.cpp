@@ -26,8 +26,8 @@ bool IsAllowed(ServerCall& call) {
   return false;
 }
 
-/// As Redis reads them: a number as far as there is one, and nothing is no sleep. nullopt: too long to be
-/// meant.
+/// Parses seconds as Redis does: uses the numeric prefix, or zero if there is none. Returns nullopt if the
+/// duration is implausibly long.
 std::optional<double> SecondsArg(std::string_view arg) {
   constexpr double kDaySeconds = 86400;
   const double seconds = std::strtod(std::string(arg).c_str(), nullptr);
@@ -60,9 +60,9 @@ void Sleep(ServerCall& call) {
   AnswerOkAfterAll(call, [s = *seconds](Worker&) { SleepSeconds(s); });
 }
 
-/// DEBUG LINK DROP node [node ...] cuts the links to these nodes and refuses new ones; DEBUG LINK HEAL [node
-/// ...] ends that, for all nodes if none is named. Only this side is told, and that is enough: a link needs
-/// both.
+/// DEBUG LINK DROP node [node ...] closes the links to these nodes and refuses new ones. DEBUG LINK HEAL
+/// [node ...] undoes that, for all nodes if none is named. Running it on one side is enough, because a link
+/// needs both.
 void Link(ServerCall& call) {
   const bool drop = call.ArgIs(2, "drop");
   if ((!drop && !call.ArgIs(2, "heal")) || (drop && call.argc() == 3)) return SyntaxError(call);
@@ -90,8 +90,7 @@ void Link(ServerCall& call) {
   AnswerOkAfterAll(call, [blocked](Worker& worker) { worker.node().BlockLinks(blocked); });
 }
 
-/// DEBUG RELOAD: from now on rows are read from table files. What is on the disk is the same before and
-/// after.
+/// DEBUG RELOAD: makes later reads come from table files. The stored data does not change.
 void Reload(ServerCall& call) {
   const ReplyTicket ticket = call.Defer();
   const auto forget = [](Worker& worker) {
@@ -111,7 +110,7 @@ void SetActiveExpire(ServerCall& call) {
   AnswerOkAfterAll(call, [on = *active != 0](Worker& worker) { worker.node().SetActiveExpiry(on); });
 }
 
-/// The same keys, as arguments of another command, which then answers.
+/// Passes the same keys to another command, which sends the reply.
 void HandOn(ServerCall& call, const commands::CommandSpec& command) {
   std::vector<std::string_view> words{command.name};
   words.insert(words.end(), call.args.begin() + 2, call.args.end());
@@ -141,7 +140,7 @@ void Error(ServerCall& call) {
   call.reply.Error(call.arg(2));
 }
 
-/// The size of the nodes of Redis's lists: there is nothing here that it could change.
+/// In Redis, this sets the size of list nodes. It has no effect here.
 void Accept(ServerCall& call) {
   call.reply.Ok();
 }

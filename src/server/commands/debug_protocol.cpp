@@ -32,7 +32,7 @@ void WritePush(resp::ReplyWriter& reply) {
   reply.Push(2);
   reply.BulkString("server-cpu-usage");
   reply.Integer(42);
-  // A push is no answer: whoever waits for one gets it, too.
+  // A push does not count as a reply, so send a real one too.
   reply.BulkString("Some real reply following the push reply");
 }
 
@@ -43,7 +43,7 @@ struct TypeOfReply {
 
 using Writer = resp::ReplyWriter;
 
-/// What Redis answers, for each type, so that tests of clients find the same here.
+/// Redis's reply for each type. Client test suites expect exactly these.
 constexpr TypeOfReply kTypes[] = {
     {"string", [](Writer& reply) { reply.BulkString("Hello World"); }},
     {"integer", [](Writer& reply) { reply.Integer(12345); }},

@@ -12,7 +12,7 @@
 
 namespace orrery::server {
 
-// What handlers share. Error texts are Redis's.
+// Helpers shared by the handlers. Error texts match Redis.
 
 inline void SyntaxError(ServerCall& call) {
   call.reply.Error("ERR syntax error");
@@ -21,10 +21,10 @@ inline void NotAnInteger(ServerCall& call) {
   call.reply.Error("ERR value is not an integer or out of range");
 }
 
-/// Of a subcommand with a number of arguments that it never takes.
+/// Reports that a subcommand has the wrong number of arguments.
 void SubcommandSyntaxError(ServerCall& call);
 
-/// Printable, no blanks: what CLIENT LIST can show.
+/// A name must be printable and have no spaces, so that CLIENT LIST can show it.
 inline bool IsClientName(std::string_view name) {
   for (char c : name) {
     if (c < '!' || c > '~') return false;
@@ -34,22 +34,22 @@ inline bool IsClientName(std::string_view name) {
 inline constexpr std::string_view kBadClientName =
     "ERR Client names cannot contain spaces, newlines or special characters.";
 
-/// A HELP subcommand: what the command table says of the command's subcommands.
+/// Implements a HELP subcommand from the descriptions in the command table.
 void Help(ServerCall& call);
 
-// Handlers with a source of their own.
+// Handlers that have their own source file.
 void Wait(ServerCall& call);
 void Debug(ServerCall& call);
 void DebugProtocol(ServerCall& call);
 void Lolwut(ServerCall& call);
 
-/// OK, or the reason why not.
+/// Replies with OK or the error.
 void AnswerStatus(const ReplyTicket& ticket, const Status& status);
 
-/// Asks the node for it and answers OK, or the reason why not.
+/// Asks the node to perform the operation, and replies with OK or the error.
 void Operate(ServerCall& call, const NodeAccess::OperationRequest& request);
 
-/// Bytes of one reply, for answers that come later.
+/// Serializes one reply, for deferred answers.
 template <typename Write>
 std::string MakeReply(resp::Protocol protocol, const Write& write) {
   std::string bytes;
@@ -58,7 +58,7 @@ std::string MakeReply(resp::Protocol protocol, const Write& write) {
   return bytes;
 }
 
-/// "12.35M", as INFO's *_human fields.
+/// Formats a size like INFO's *_human fields, for example "12.35M".
 std::string HumanBytes(uint64_t bytes);
 
 }  // namespace orrery::server

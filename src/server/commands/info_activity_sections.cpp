@@ -15,8 +15,8 @@ double KiloBytes(double bytes) {
 
 }  // namespace
 
-// Redis's fields in Redis's order, then ours. What is 0 counts what there is not: evictions, forks,
-// defragmentation, client tracking, and the effort of purging, which is not measured.
+// Redis's fields in Redis's order, then ours. Evictions, forks, defragmentation and client tracking do not
+// exist here and are reported as 0. So is the cost of purging, which is not measured.
 std::string InfoStats(const InfoData& data) {
   const LoopMetrics& metrics = data.metrics;
   const ActivityFacts& activity = data.activity;
@@ -59,7 +59,7 @@ std::string InfoStats(const InfoData& data) {
   return text;
 }
 
-/// Every node is a master in Redis's words; its peers are in the sections Cluster and Dynamo.
+/// In Redis terms, every node is a master. The Cluster and Dynamo sections describe its peers.
 std::string InfoReplication(const InfoData& data) {
   return fmt::format(
       "role:master\r\nconnected_slaves:0\r\nmaster_failover_state:no-failover\r\nmaster_replid:{}\r\nmaster_"

@@ -21,16 +21,16 @@ struct CpuTimes {
   timeval user{};
 };
 
-/// Facts that have to be read from files, which no loop may wait for.
+/// Facts that come from files. Loops must not block on reading them.
 struct FileFacts {
   MemoryFacts memory{};
   std::map<std::string, uint64_t> store{};  ///< NodeAccess::StoreProperties()
   DatabasesFacts databases{};
 };
-using KeyCounters = std::vector<std::function<DatabasesFacts()>>;  ///< of all loops
+using KeyCounters = std::vector<std::function<DatabasesFacts()>>;  ///< one per loop
 FileFacts ReadFileFacts(const NodeAccess& node, const KeyCounters& key_counters);
 
-/// What INFO is written from: the sums over all loops, and what the node as a whole knows.
+/// The input for INFO: totals over all loops, and node-wide state.
 struct InfoData {
   Worker& worker;
   LoopMetrics metrics{};
@@ -45,7 +45,7 @@ struct InfoData {
   }
 };
 
-/// Adds what another loop says of itself.
+/// Adds another loop's facts to the sum.
 void AddFacts(const LoopFacts& other, LoopFacts* sum);
 
 /// Which sections the arguments of INFO ask for: names, or default, all, everything.
@@ -53,7 +53,7 @@ std::set<std::string> ChosenSections(commands::Args names);
 /// The text of the sections, in their fixed order.
 std::string WriteInfo(const InfoData& data, const std::set<std::string>& sections);
 
-// Sections, without their titles; "name:value\r\n" each line.
+// Each returns one section without its title, as "name:value\r\n" lines.
 std::string InfoServer(const InfoData& data);
 std::string InfoClients(const InfoData& data);
 std::string InfoMemory(const InfoData& data);

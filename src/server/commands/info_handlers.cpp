@@ -15,7 +15,7 @@ struct Section {
   std::string_view name;
   std::string_view title;
   bool by_default;
-  bool shows_files;  ///< FileFacts
+  bool shows_files;  ///< needs FileFacts
   std::string (*write)(const InfoData& data);
 };
 

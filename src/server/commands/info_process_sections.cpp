@@ -139,7 +139,7 @@ std::string InfoPersistence(const InfoData& data) {
       "rdb_last_cow_size:0\r\nrdb_last_load_keys_expired:0\r\nrdb_last_load_keys_loaded:0\r\n",
       checkpoint.in_progress ? 1 : 0, checkpoint.last_save_s, checkpoint.last_ok ? "ok" : "err",
       checkpoint.last_duration_s, running_s, checkpoint.saves);
-  // The append-only file is the write-ahead log, which nothing rewrites.
+  // The write-ahead log serves as the append-only file. It is never rewritten.
   text += fmt::format(
       "aof_enabled:1\r\naof_rewrite_in_progress:0\r\naof_rewrite_scheduled:0\r\naof_last_rewrite_time_sec:-"
       "1\r\n"

@@ -20,7 +20,7 @@ struct MemoryPicture {
   uint64_t backlog_bytes = 0;
   uint64_t link_bytes = 0;
   uint64_t keys = 0;
-  std::set<size_t> databases;  ///< that have keys
+  std::set<size_t> databases;  ///< non-empty ones only
 };
 
 struct LoopPart {
@@ -82,8 +82,8 @@ void GatherPicture(ServerCall& call, std::function<void(const MemoryPicture&, re
   call.worker.state().Gather<LoopPart>(call.worker, ask, done);
 }
 
-/// What Redis's hash tables take beside the keys. Here keys are rows on the disk, and no table in memory has
-/// them.
+/// Redis reports the overhead of its hash tables here. Our keys are rows on disk, so there are no such
+/// tables.
 void WriteDatabase(size_t db, resp::ReplyWriter& reply) {
   reply.BulkString("db." + std::to_string(db));
   reply.Map(3);

@@ -80,7 +80,7 @@ void LatencyGraph(ServerCall& call) {
   call.reply.Verbatim("txt", server::LatencyGraph(call.arg(2), series, now_s));
 }
 
-/// Whether LATENCY HISTOGRAM was asked for this command: by its name, or its container's for all of its
+/// Whether the arguments of LATENCY HISTOGRAM select this command. The name of a container selects all its
 /// subcommands.
 bool IsAskedFor(const std::vector<std::string>& names, std::string_view full_name) {
   if (names.empty()) return true;

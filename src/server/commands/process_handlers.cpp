@@ -18,7 +18,7 @@ void Command(ServerCall& call) {
   commands::RunCommandCommand(call.args, &call.reply);
 }
 
-/// False if another one is running.
+/// Returns false if a checkpoint is already in progress.
 bool BeginCheckpoint(Worker& worker) {
   CheckpointState& state = worker.state().checkpoint;
   const std::lock_guard lock(state.mutex);
@@ -45,7 +45,7 @@ void EndCheckpoint(Worker& worker, const Status& status) {
   worker.log().Notice("Checkpoint made in {} ms", took_us / 1000);
 }
 
-/// Makes a checkpoint, keeps the books, and calls done(). REQUIRES: BeginCheckpoint().
+/// Makes a checkpoint, records the result, and calls done(). REQUIRES: BeginCheckpoint().
 void RunCheckpoint(Worker& worker, std::function<void(const Status&)> done) {
   worker.node().Checkpoint([&worker, done = std::move(done)](const Status& status) {
     EndCheckpoint(worker, status);
@@ -107,7 +107,7 @@ bool ParseShutdown(ServerCall& call, ShutdownOptions* options) {
 
 constexpr std::string_view kShutdownFailed = "-ERR Errors trying to SHUTDOWN. Check logs.\r\n";
 
-/// Ends the wait of a SHUTDOWN SAVE. False if there is none, or not any more.
+/// Clears a pending SHUTDOWN SAVE. Returns false if none is pending.
 bool TakeShutdown(ServerState& state) {
   const std::lock_guard lock(state.checkpoint.mutex);
   return std::exchange(state.checkpoint.shutdown_follows, false);
@@ -119,8 +119,8 @@ void AbortShutdown(ServerCall& call) {
   call.reply.Ok();
 }
 
-/// The write-ahead log is synced in any case; SAVE makes a checkpoint before. While it is being made, any
-/// client may abort; afterwards the connections are closed, and nobody is left who could.
+/// Always syncs the write-ahead log. With SAVE, makes a checkpoint first. Any client may abort the shutdown
+/// during the checkpoint. After that it is too late, because the connections are closed.
 void Shutdown(ServerCall& call) {
   ShutdownOptions options;
   if (!ParseShutdown(call, &options)) return SyntaxError(call);

@@ -89,7 +89,7 @@ void Slot(ServerCall& call) {
   });
 }
 
-/// What one replica has of one slot.
+/// One replica's digest of one slot.
 struct SlotLine {
   SlotId slot;
   NodeAccess::Digest digest;
@@ -130,8 +130,8 @@ std::vector<SlotLine> LoopDigests(Worker& worker, const DigestOptions& options) 
   return lines;
 }
 
-/// The slot takes part, so that rows that moved to another slot do not go unnoticed; empty slots do not, so a
-/// node that never had one agrees with a node that lost its last row.
+/// Includes the slot number, to detect rows that moved to another slot. Skips empty slots, so a node that
+/// never had a slot agrees with one that deleted the slot's last row.
 uint64_t Combine(const std::vector<SlotLine>& lines) {
   uint64_t sum = 0;
   for (const SlotLine& line : lines) {
@@ -197,7 +197,7 @@ uint64_t CounterOf(const LoopFacts& sum, const char* name) {
   return counter == sum.counters.end() ? 0 : counter->second;
 }
 
-/// How far the operation is; nothing if there is none.
+/// Describes the progress of the operation. Empty if there is none.
 std::string Progress(const std::string& what, const LoopFacts& sum) {
   const auto counter = [&](const char* name) { return CounterOf(sum, (what + name).c_str()); };
   const replication::TransferProgress::Facts facts{counter("_seats_done"),       counter("_seats_left"),
@@ -249,7 +249,7 @@ void RingStatus(ServerCall& call) {
   });
 }
 
-// ---- what operators want ----
+// ---- operator commands ----
 
 void Leave(ServerCall& call) {
   Operate(call, {NodeAccess::Operation::kLeave, {}});

@@ -8,13 +8,13 @@
 namespace orrery::server {
 namespace {
 
-/// The client that waits; it is answered once.
+/// The waiting client. It gets exactly one reply.
 struct Waiter {
   explicit Waiter(ReplyTicket its_ticket) : ticket(std::move(its_ticket)) {}
 
   ReplyTicket ticket;
   bool answered = false;
-  /// For the loops that count.
+  /// Tells the loops to stop counting.
   std::shared_ptr<std::atomic<bool>> given_up = std::make_shared<std::atomic<bool>>(false);
 
   void Answer(std::string reply) {
@@ -23,14 +23,14 @@ struct Waiter {
   }
 };
 
-/// Answers of the loops that own the slots; the least of them is the client's.
+/// Collects the counts from the loops that own the slots. The client gets the minimum.
 struct PendingCount {
   std::shared_ptr<Waiter> waiter;
   size_t missing;
   uint64_t least = UINT64_MAX;
 };
 
-/// Nothing was written: every replica that can be reached has all of it.
+/// If the client has written nothing, every reachable replica counts as up to date.
 uint64_t ReachableReplicas(const replication::ClusterView& view) {
   return std::min(view.Homes(), view.alive.size()) - (view.alive.empty() ? 0 : 1);
 }
@@ -70,7 +70,7 @@ void AskLoops(Worker& asking, const SlotLists& slots, uint64_t replicas, uint64_
   }
 }
 
-/// CLIENT UNBLOCK, or the client's end.
+/// Called on CLIENT UNBLOCK or when the client disconnects.
 void Unblock(Worker& worker, const SlotLists& slots, const std::shared_ptr<Waiter>& waiter,
              commands::BlockedCall::End end) {
   using End = commands::BlockedCall::End;

@@ -6,13 +6,12 @@
 
 namespace orrery::server {
 
-/// What peers and clients are told: cluster-announce-ip; else the first address of `bind` that is one, those
-/// that the machine may lack after the others; else, where all addresses are listened on, the machine's own.
-/// Never an address that only means "any".
+/// The address advertised to peers and clients, never a wildcard. In order of preference:
+/// cluster-announce-ip, the first required address in `bind`, the machine's own address if `bind` has a
+/// wildcard, and the first optional address in `bind`.
 std::string AnnouncedHost(const Config& config);
 
-/// Whether all addresses are listened on, and others are told one that means their own machine: no other was
-/// found.
+/// Whether the node listens on all addresses but advertises loopback because it found no other address.
 bool AnnouncesLoopbackForAll(const Config& config);
 
 }  // namespace orrery::server

@@ -12,7 +12,7 @@ bool IsOption(const std::string& arg) {
   return arg.starts_with("--");
 }
 
-/// Whether name and value are one word, as they come from a list in JSON or YAML.
+/// Whether one argument holds both name and value, as often happens in JSON or YAML lists.
 bool HasValue(const std::string& option) {
   std::vector<std::string> words;
   return !SplitWords(option, &words) || words.size() > 1;

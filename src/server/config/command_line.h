@@ -5,10 +5,10 @@
 
 namespace orrery::server {
 
-/// The command line's settings as lines of a configuration file, as redis-server makes them: "--port", "7001"
-/// is `port "7001"`, and "--port 7001" in one word is `port 7001`. What follows a setting is its value,
-/// whatever it looks like; what follows that is another one if it begins with "--". `--save` without a value
-/// means no save points.
+/// Converts command-line settings to configuration file lines, as redis-server does: "--port", "7001" becomes
+/// `port "7001"`, and the single argument "--port 7001" becomes `port 7001`. The argument after a setting's
+/// name is always a value. After that, an argument that begins with "--" starts the next setting. `--save`
+/// without a value means no save points.
 std::string OptionLines(std::span<const std::string> args);
 
 }  // namespace orrery::server

@@ -8,8 +8,8 @@
 namespace orrery::server {
 namespace {
 
-/// Commands of Redis 7.0 that may be missing here. Files that take them away are right, and a misspelt name
-/// is still an error: it would leave the command that was meant open to everybody.
+/// Redis 7.0 commands that may not exist here. A configuration file may still disable them. A misspelled name
+/// remains an error, because it would leave the intended command open to everyone.
 constexpr std::string_view kOfRedis[] = {
     "acl",          "bgrewriteaof", "discard",      "eval",       "eval_ro",  "evalsha",     "evalsha_ro",
     "exec",         "failover",     "fcall",        "fcall_ro",   "function", "migrate",     "module",

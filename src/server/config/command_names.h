@@ -6,14 +6,14 @@
 
 namespace orrery::server {
 
-/// What `rename-command` has made of the commands' names: in lower case, the name that clients send -> the
-/// command's own; empty where nothing answers to it any more. Names that are not in it are as ever.
+/// The result of `rename-command`. Maps the lowercase name that clients send to the original name, or to an
+/// empty string if the name is disabled. Names not in the map are unchanged.
 using CommandNames = std::map<std::string, std::string, std::less<>>;
 
-/// Gives a command another name, or none. What is wrong, in Redis's wording; empty if nothing is.
+/// Renames or disables a command. Returns Redis's error text, or an empty string on success.
 std::string RenameCommand(std::string_view name, std::string_view new_name, CommandNames* names);
 
-/// The command's own name for the one that a client sent; empty if there is no such command any more.
+/// Maps the name that a client sent to the original name. Empty if that name is disabled.
 std::string_view OwnName(const CommandNames& names, std::string_view sent);
 
 }  // namespace orrery::server

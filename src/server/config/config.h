@@ -25,8 +25,8 @@ enum class AppendFsync : uint8_t { kAlways, kEverySecond, kNo };
 enum class DebugCommand : uint8_t { kNo, kYes, kLocal };
 enum class Supervised : uint8_t { kNo, kAuto, kSystemd, kUpstart };
 
-/// A limit on what a client leaves unread: closed beyond `hard`, or beyond `soft` for so many seconds. 0:
-/// none.
+/// A limit on a client's unread output. The connection is closed if it exceeds the hard limit, or stays above
+/// the soft limit for soft_seconds. 0 means no limit.
 struct OutputLimit {
   uint64_t hard_bytes = 0;
   uint64_t soft_bytes = 0;
@@ -35,8 +35,7 @@ struct OutputLimit {
 };
 enum class ClientClass : uint8_t { kNormal, kReplica, kPubsub };
 
-/// A node's peers connect to its client port plus this, unless settings say otherwise; as Redis Cluster's bus
-/// port.
+/// By default, the peer port is the client port plus this offset, like Redis Cluster's bus port.
 inline constexpr uint32_t kPeerPortOffset = 10000;
 
 /// Another node's address, written host:port or host:port@peer-port, as CLUSTER NODES writes addresses.
@@ -46,12 +45,12 @@ struct SeedAddress {
   uint16_t peer_port = 0;
   bool operator==(const SeedAddress&) const = default;
 };
-/// kInvalid with a reason in one line.
+/// Fails with kInvalid and a one-line reason.
 Result<SeedAddress> ParseSeedAddress(std::string_view text);
 std::string ToText(const SeedAddress& address);
 
 /// Every setting of a node, with its default. docs/configuration.md and config/orrery.conf say what each one
-/// means. A value: once published by ConfigStore it does not change any more.
+/// means. Immutable once ConfigStore has published it.
 struct Config {
   // Network.
   std::vector<std::string> bind = {"127.0.0.1", "-::1"};
@@ -62,7 +61,7 @@ struct Config {
   uint16_t announce_port = 0;
   uint16_t announce_peer_port = 0;
   std::string unixsocket;
-  uint32_t unixsocketperm = 0;  ///< 0: by the umask
+  uint32_t unixsocketperm = 0;  ///< 0: use the umask
   uint32_t tcp_backlog = 511;
   uint32_t tcp_keepalive_s = 300;
   uint32_t timeout_s = 0;
@@ -89,7 +88,7 @@ struct Config {
   std::string requirepass;
   uint32_t databases = 16;
 
-  // Observation.
+  // Monitoring.
   int64_t slowlog_log_slower_than_us = 10000;
   uint64_t slowlog_max_len = 128;
   uint64_t latency_monitor_threshold_ms = 0;
@@ -97,7 +96,7 @@ struct Config {
   std::vector<double> latency_percentiles = {50, 99, 99.9};
   DebugCommand enable_debug_command = DebugCommand::kNo;
 
-  // What OBJECT ENCODING says.
+  // These decide what OBJECT ENCODING reports.
   uint64_t hash_max_listpack_entries = 512;
   uint64_t hash_max_listpack_value = 64;
   uint64_t set_max_intset_entries = 512;
@@ -110,9 +109,9 @@ struct Config {
   std::vector<SeedAddress> seeds;
   std::string zone;
   uint32_t weight = 1;
-  bool slot_transfer = true;      ///< members come and go while there is data
-  uint32_t leave_timeout_s = 30;  ///< a node that leaves forwards its clients' commands for so long
-  uint64_t transfer_latency_target_ms = 50;  ///< 0: slots change hands as fast as they can
+  bool slot_transfer = true;                 ///< nodes may join and leave a cluster that has data
+  uint32_t leave_timeout_s = 30;             ///< how long a leaving node keeps forwarding commands
+  uint64_t transfer_latency_target_ms = 50;  ///< 0: transfer slots at full speed
   uint8_t replication_factor = 3;
   uint8_t read_quorum = 2;
   uint8_t write_quorum = 2;
@@ -131,8 +130,8 @@ struct Config {
   uint64_t scrub_interval_s = 86'400;  ///< 0: off
   uint64_t scrub_bytes_per_s = uint64_t{16} << 20;
 
-  /// Commands that rename-command has renamed or taken away: name as clients send it -> the command's own, or
-  /// empty.
+  /// Commands renamed or disabled by rename-command. Maps the name that clients send to the original name, or
+  /// to an empty string.
   std::map<std::string, std::string, std::less<>> command_names;
 
   /// Settings of redis.conf that have no effect here, as they were given: name -> value.
@@ -152,26 +151,26 @@ using ConfigPtr = std::shared_ptr<const Config>;
 struct Startup {
   enum class Action : uint8_t { kRun, kHelp, kVersion, kCheckSystem, kTestMemory };
   Action action = Action::kRun;
-  int64_t test_megabytes = 0;  ///< of kTestMemory; not above 0: none were given
+  int64_t test_megabytes = 0;  ///< for kTestMemory; 0 or less if not given
   Config config;
   std::string file;  ///< absolute path of the configuration file; empty without one
-  /// One line for each setting that was given and has no effect here, with the reason; none for those with a
-  /// value that Redis's own files have.
+  /// One line for each given setting that has no effect here, with the reason. Omits settings whose value
+  /// matches Redis's stock files.
   std::vector<std::string> notes;
 };
 
-/// Reads the command line as redis-server does: [config-file] [--setting value ...] [-], `-` being standard
-/// input. defaults: lines of settings that hold unless anything of this says otherwise. kInvalid carries the
-/// whole text for the user, in the form of redis-server's fatal configuration errors.
+/// Parses the command line as redis-server does: [config-file] [--setting value ...] [-], where `-` is
+/// standard input. defaults: configuration lines that any of these sources can override. Fails with kInvalid
+/// and a complete message for the user, formatted like redis-server's fatal configuration errors.
 Result<Startup> LoadStartup(std::span<const std::string> args, std::istream& standard_input,
                             std::string_view defaults = {});
-/// The same from a text, for tests and for `config/orrery.conf`'s own check.
+/// Parses settings from a string. Used by tests and to check `config/orrery.conf`.
 Result<Config> ParseConfig(std::string_view text);
 std::string UsageText();
 std::string VersionText();
 
-/// The settings in force. Get() gives what holds now, as an immutable value; each loop keeps a copy of the
-/// pointer and gets the next one by message. Any thread.
+/// Holds the current settings. Get() returns an immutable snapshot. Each loop keeps a copy of the pointer and
+/// is notified when there is a new one. Thread-safe.
 class ConfigStore {
  public:
   explicit ConfigStore(Config initial, std::string file = {});
@@ -179,19 +178,19 @@ class ConfigStore {
   ConfigStore& operator=(const ConfigStore&) = delete;
 
   ConfigPtr Get() const;
-  /// What the process must be able to do before settings change: called with those in force and those to
-  /// come, under the store's lock, on whatever thread sets. Its error refuses all changes, as one of the
-  /// named setting. Set before the loops run; nullptr: nothing.
+  /// A check that must pass before settings change. It gets the current and the proposed settings, and runs
+  /// under the store's lock on the thread that calls Set. A refusal rejects all changes and is reported as an
+  /// error in the named setting. Install it before the loops run; nullptr means no check.
   struct Refusal {
     std::string_view setting;
     std::string reason;
   };
   using Check = std::function<std::optional<Refusal>(const Config& now, const Config& next)>;
   void SetCheck(Check check) { check_ = std::move(check); }
-  /// All changes or none. An error is CONFIG SET's reply line, with its code.
+  /// Applies all changes or none. The error message is the reply for CONFIG SET, including the error code.
   Status Set(std::span<const std::pair<std::string, std::string>> changes);
-  /// Writes what is in force into the configuration file, keeping its comments and order. An error is CONFIG
-  /// REWRITE's reply line.
+  /// Writes the current settings to the configuration file, preserving its comments and order. The error
+  /// message is the reply for CONFIG REWRITE.
   Status Rewrite() const;
   const std::string& file() const { return file_; }
 

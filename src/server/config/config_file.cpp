@@ -21,7 +21,7 @@ namespace orrery::server {
 namespace {
 
 constexpr int kIncludeDepthMax = 16;
-/// Editors on Windows put it before UTF-8.
+/// Windows editors put this at the start of UTF-8 files.
 constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
 std::string_view Trim(std::string_view line) {

@@ -13,7 +13,7 @@ namespace orrery::server {
 /// redis-server's fatal configuration errors. Used once, at start, by one thread.
 class ConfigReader {
  public:
-  /// What lines `user ...` say holds at the end, wherever they stand, as in Redis.
+  /// As in Redis, `user ...` lines are applied last, wherever they appear.
   Status ReadText(std::string_view text);
   Status ReadFile(const std::string& path);
 
@@ -42,8 +42,7 @@ Result<std::string> ReadWholeFile(const std::string& path);
 /// Replaces the file atomically and durably.
 Status ReplaceFile(const std::string& path, std::string_view text);
 
-/// The text with every setting of `config` that it does not already say: comments, order and unchanged lines
-/// stay.
+/// Returns the text, updated to match `config`. Preserves comments, order and unchanged lines.
 Result<std::string> RewriteConfigText(std::string_view text, const Config& config);
 
 }  // namespace orrery::server

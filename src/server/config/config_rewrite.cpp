@@ -31,8 +31,8 @@ std::vector<std::string> LinesOf(const Setting& setting, const Config& config) {
   return lines;
 }
 
-/// The setting that a line is about; nullptr for comments, blank lines and include. `user default ...` is
-/// about the password.
+/// The setting that a line sets; nullptr for comments, blank lines and includes. `user default ...` sets the
+/// password.
 const Setting* SettingOf(const std::string& line) {
   std::vector<std::string> words;
   if (!SplitWords(line, &words) || words.empty() || words[0].starts_with('#')) return nullptr;
@@ -58,7 +58,7 @@ Result<Config> Read(const std::vector<std::string>& lines) {
   return reader.config();
 }
 
-/// Puts the new value where the setting stood first, and drops its other lines.
+/// Puts the new value on the setting's first line and drops its other lines.
 std::vector<std::string> ReplaceInPlace(const std::vector<std::string>& lines, const Config& config,
                                         const std::set<const Setting*>& changed) {
   std::vector<std::string> out;
@@ -92,7 +92,7 @@ Result<std::string> RewriteConfigText(std::string_view text, const Config& confi
   const Result<Config> before = Read(lines);
   if (!before.ok()) return before.status();
   lines = ReplaceInPlace(lines, config, Differences(*before, config));
-  // What the file never said, or an included file says otherwise later on, comes last and so holds.
+  // Append settings that the file lacks or that a later include overrides. The last line wins.
   const Result<Config> after = Read(lines);
   if (!after.ok()) return after.status();
   AppendSettings(Differences(*after, config), config, &lines);

@@ -22,7 +22,7 @@ std::optional<uint16_t> ParsePort(std::string_view text) {
   return static_cast<uint16_t>(*port);
 }
 
-/// Whether the words mean what is in force already.
+/// Whether the value is equivalent to the current one.
 bool IsInForce(const Setting& setting, const std::string& value, const Config& config) {
   Config changed = config;
   return ApplySetting(setting, {&value, 1}, &changed).empty() &&

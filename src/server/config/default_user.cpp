@@ -12,7 +12,7 @@
 namespace orrery::server {
 namespace {
 
-/// What Redis keeps of a password.
+/// The password hash that Redis stores.
 std::string HashOf(std::string_view password) {
   std::array<unsigned char, SHA256_DIGEST_LENGTH> digest;
   SHA256(reinterpret_cast<const unsigned char*>(password.data()), password.size(), digest.data());
@@ -25,7 +25,7 @@ std::string HashOf(std::string_view password) {
   return hex;
 }
 
-/// What the rules of one line add up to.
+/// The combined effect of the rules on one line.
 struct User {
   bool on = false;
   bool needs_password = true;
@@ -81,7 +81,7 @@ struct User {
       case '%':
       case '&':
       case '(':
-        return true;  // adds to what is allowed
+        return true;  // only grants permissions
       default:
         return rule == "allchannels" || rule == "resetchannels" || rule == "clearselectors" ||
                rule == "sanitize-payload" || rule == "skip-sanitize-payload";
@@ -89,7 +89,7 @@ struct User {
   }
 };
 
-/// The one password that fits all that the line says; nullopt if there is none.
+/// The single password that satisfies all rules on the line; nullopt if there is none.
 std::optional<std::string> PasswordOf(const User& user, const std::string& known) {
   const std::string password = user.passwords.empty() ? known : user.passwords.front();
   const std::string hash = HashOf(password);
@@ -108,7 +108,7 @@ std::string ReadUser(std::span<const std::string> words, Config* config) {
     if (!user.Apply(rule)) return "Error in user declaration '" + rule + "': Syntax error";
   }
   if (words[0] != "default") {
-    if (!user.on) return {};  // nobody can log in as one that is off, nor as one that does not exist
+    if (!user.on) return {};  // a disabled user cannot log in, so it need not exist
     return "there is no user but 'default': '" + words[0] + "' could not log in";
   }
   if (!user.on || (user.needs_password && user.passwords.empty() && user.hashes.empty()))

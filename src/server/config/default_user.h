@@ -7,10 +7,10 @@
 
 namespace orrery::server {
 
-/// Reads a line `user NAME rule ...`. Redis's CONFIG REWRITE adds one for "default" to every file. That is
-/// the only user here, and may do everything. A line that gives it these rights sets its password, in place
-/// of `requirepass`, as in Redis. A line for a user who is off changes nothing, any other is refused. words:
-/// those after "user". Returns what is wrong with them, or nothing.
+/// Parses a `user NAME rule ...` line. Redis's CONFIG REWRITE adds one for "default" to every file. That is
+/// our only user, and it has full permissions. A line that grants it full permissions sets its password and
+/// overrides `requirepass`, as in Redis. A line for a disabled user is ignored, and any other line is
+/// rejected. words: the words after "user". Returns an error text, or an empty string on success.
 std::string ReadUser(std::span<const std::string> words, Config* config);
 
 }  // namespace orrery::server

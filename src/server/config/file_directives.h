@@ -8,9 +8,9 @@
 
 namespace orrery::server {
 
-/// Reads lines that are no settings, so that CONFIG does not know them: rename-command, loadmodule, sentinel
-/// and the settings of modules. Returns nullopt for any other line, else what is wrong with it, or nothing.
-/// REQUIRES: words.
+/// Parses directives that are not settings and so are unknown to CONFIG: rename-command, loadmodule, sentinel
+/// and module settings. Returns an error text, an empty string on success, or nullopt for any other line.
+/// REQUIRES: words is not empty.
 std::optional<std::string> ReadFileDirective(std::span<const std::string> words, Config* config);
 
 }  // namespace orrery::server

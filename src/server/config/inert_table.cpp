@@ -191,7 +191,7 @@ constexpr Inert kInert[] = {
     {"crash-memcheck-enabled", kYesNo, "yes", kSystem},
     {"sanitize-dump-payload", Choice(kSanitizing), "no", "RESTORE checks all of what it is given"},
 
-    // Who may do what, and who is known by which name.
+    // Access control and identity.
     {"masterauth", kText, "", kPeerSecret, {}, Setting::kSecret},
     {"masteruser", kText, "", kPeerSecret, {}, Setting::kSecret},
     {"cluster-announce-hostname", Of(Kind::kHostName), "", kOneAddress},
@@ -201,7 +201,7 @@ constexpr Inert kInert[] = {
     {"enable-module-command", Choice(kAllowed), "no", "there are no modules", {}, Setting::kImmutable},
     {"enable-protected-configs", Choice(kAllowed), "no", kFixedDir, {}, Setting::kImmutable},
 
-    // TLS: what would let data travel in the clear is refused.
+    // TLS. Settings are rejected if ignoring them would send data in the clear.
     {"tls-port", Integer(0, 65535), "0", kNoTlsPort, {}, Setting::kRefused},
     {"tls-cluster", kYesNo, "no", kNoTlsBetweenNodes, {}, Setting::kRefused},
     {"tls-replication", kYesNo, "no", kNoTlsBetweenNodes, {}, Setting::kRefused},
@@ -242,7 +242,7 @@ constexpr Inert kInert[] = {
     {"ignore-warnings", kText, "", "what it silences is not checked here"},
     {"aof-disable-auto-gc", kYesNo, "no", kNoAof},
 
-    // What Redis 7.0 does not have yet, or no more.
+    // Settings from Redis versions before or after 7.0.
     {"set-max-listpack-entries", Integer(0, INT64_MAX), "128", kNoEncodings, {}, Setting::kHidden},
     {"set-max-listpack-value", Memory(), "64", kNoEncodings, {}, Setting::kHidden},
     {"locale-collate", kText, "", "texts are compared byte by byte", {}, Setting::kHidden},

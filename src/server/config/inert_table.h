@@ -8,19 +8,20 @@
 
 namespace orrery::server {
 
-/// A setting that Redis's files have and that has nothing to set here.
+/// A Redis setting that has no effect here.
 struct Inert {
   std::string_view name;
   InertValue allowed;
   std::string_view value;  ///< shown by CONFIG GET until set
   std::string_view reason;
   std::string_view alias = {};
-  uint32_t flags = 0;  ///< Setting's: whether Redis lets it be set while it runs, whether it is a secret
-  /// What Redis's own files have, where it is not `value`; '|' between those of several versions.
+  uint32_t flags = 0;  ///< Setting flags, such as kImmutable and kSecret
+  /// The value in Redis's stock files, if it differs from `value`. '|' separates the values of different
+  /// versions.
   std::string_view stock = {};
 };
 
-/// All of them. Static data.
+/// All inert settings. Static data.
 std::span<const Inert> InertTable();
 
 }  // namespace orrery::server

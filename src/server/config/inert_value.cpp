@@ -61,7 +61,7 @@ std::string CheckInteger(const InertValue& value, const std::string& word) {
   return *number < value.min || *number > value.max ? OutOfRange(value.min, value.max) : "";
 }
 
-/// Of "70%"; nullopt if it is nothing of the kind.
+/// Parses a percentage such as "70%". Returns nullopt for anything else.
 std::optional<int64_t> PercentOf(std::string_view text) {
   if (!text.ends_with('%')) return std::nullopt;
   const auto number = resp::ParseInteger(text.substr(0, text.size() - 1));
@@ -127,7 +127,7 @@ bool IsTitleTemplate(std::string_view text) {
   return true;
 }
 
-// In Redis's order, each once.
+// Lists each class once, in Redis's order.
 std::string ShowEventClasses(std::string_view word) {
   std::string shown;
   const auto has = [&](char c) { return word.find(c) != std::string_view::npos; };

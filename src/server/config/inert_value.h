@@ -7,7 +7,7 @@
 
 namespace orrery::server {
 
-/// One of the words that a setting may be, and the word that CONFIG GET shows for it: a synonym's is another.
+/// An allowed value and the word that CONFIG GET shows for it. The two differ for synonyms.
 struct InertChoice {
   std::string_view text;
   std::string_view shown = text;
@@ -27,16 +27,16 @@ struct InertValue {
     kMemoryOrPercent,
     kChoice,
     kChoices,        ///< one or several
-    kEventClasses,   ///< of notify-keyspace-events
-    kTitleTemplate,  ///< of proc-title-template
+    kEventClasses,   ///< for notify-keyspace-events
+    kTitleTemplate,  ///< for proc-title-template
     kOomScores,      ///< three numbers
-    kSavePoints,     ///< pairs of numbers; several lines add up
+    kSavePoints,     ///< pairs of numbers; multiple lines accumulate
     kNoReplica,      ///< "no one"
   };
   Kind kind = Kind::kText;
   int64_t min = 0;
   int64_t max = INT64_MAX;
-  /// Redis takes the number and uses the nearest one between these.
+  /// Redis accepts the number but clamps it to this range.
   int64_t used_min = INT64_MIN;
   int64_t used_max = INT64_MAX;
   std::span<const InertChoice> choices = {};
@@ -47,10 +47,10 @@ struct InertValue {
   }
 };
 
-/// What is wrong with the words, in Redis's wording; empty if nothing is. name: the setting's. REQUIRES:
-/// words.
+/// Validates the words for the setting `name`. Returns Redis's error text, or an empty string on success.
+/// REQUIRES: words is not empty.
 std::string CheckInert(const InertValue& value, std::string_view name, std::span<const std::string> words);
-/// As CONFIG GET shows them. before: the value so far. REQUIRES: CheckInert found nothing.
+/// Formats the words for CONFIG GET. before: the previous value. REQUIRES: CheckInert succeeded.
 std::string ShowInert(const InertValue& value, std::span<const std::string> words, std::string_view before);
 
 }  // namespace orrery::server

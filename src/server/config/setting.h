@@ -11,21 +11,23 @@
 
 namespace orrery::server {
 
-/// One setting: its name in files and CONFIG, how its words become a value and back. Static data, any thread.
+/// One setting: its name in files and CONFIG, and how to parse and format its value. Static data;
+/// thread-safe.
 struct Setting {
   enum Flag : uint32_t {
-    kImmutable = 1 << 0,  ///< only at start
-    kProtected = 1 << 1,  ///< only at start, for it would let a client reach the file system
+    kImmutable = 1 << 0,  ///< can be set only at startup
+    kProtected = 1 << 1,  ///< startup only, because it would give clients file system access
     kManyWords = 1 << 2,  ///< takes any number of words
-    kInert = 1 << 3,      ///< accepted for redis.conf's sake
+    kInert = 1 << 3,      ///< accepted only for compatibility with redis.conf
     kSecret = 1 << 4,     ///< not shown in SLOWLOG
-    kHidden = 1 << 5,     ///< CONFIG GET shows it under its own name alone: Redis 7.0 does not have it
-    kRefused = 1 << 6,    ///< of inert ones: nothing but the default is accepted
+    kHidden = 1 << 5,     ///< not in Redis 7.0, so CONFIG GET shows it only by exact name
+    kRefused = 1 << 6,    ///< inert, and only the default is accepted
   };
-  /// Changes the configuration, or returns what is wrong with the words, in Redis's wording.
+  /// Updates the configuration, or returns Redis's error text.
   using Parse = std::function<std::string(std::span<const std::string> words, Config* config)>;
   using Format = std::function<std::string(const Config& config)>;
-  /// The lines, without the name, that CONFIG REWRITE writes, where they are not the quoted value.
+  /// The lines that CONFIG REWRITE writes, without the name. Needed only if they differ from the quoted
+  /// value.
   using Lines = std::function<std::vector<std::string>(const Config& config)>;
 
   std::string_view name;
@@ -36,7 +38,7 @@ struct Setting {
   Lines lines = {};
   /// For inert settings: why they have no effect, or why they are refused.
   std::string_view reason = {};
-  /// For inert settings: the values that Redis's own files have, with '|' between them.
+  /// For inert settings: the values in Redis's stock files, separated by '|'.
   std::string_view stock = {};
 
   bool has(Flag flag) const { return (flags & flag) != 0; }
@@ -44,7 +46,7 @@ struct Setting {
 
 /// Every setting, in the order of config/orrery.conf.
 const std::vector<Setting>& AllSettings();
-/// By name or alias, in any case; nullptr if there is none.
+/// Looks up a name or alias, ignoring case. Returns nullptr if there is no match.
 const Setting* FindSetting(std::string_view name);
 /// Checks the number of words and applies them.
 std::string ApplySetting(const Setting& setting, std::span<const std::string> words, Config* config);
@@ -52,17 +54,17 @@ std::string ApplySetting(const Setting& setting, std::span<const std::string> wo
 /// The part of AllSettings() that is accepted without effect.
 std::vector<Setting> InertSettings();
 
-/// "64mb", "1GB", "100": bytes. False if it is nothing of the kind.
+/// Parses a size such as "64mb", "1GB" or "100". Returns false if it is invalid.
 bool ParseMemory(std::string_view text, uint64_t* bytes);
 /// The shortest exact form: 67108864 is "64mb".
 std::string FormatMemory(uint64_t bytes);
 
-/// Words of one configuration line: blanks separate, "..." with escapes and '...' hold together. False when a
-/// quote is not closed or is followed by something.
+/// Splits a configuration line at whitespace. "..." (with escapes) and '...' each form one word. Returns
+/// false if a quote is unclosed, or if text directly follows a closing quote.
 bool SplitWords(std::string_view line, std::vector<std::string>* words);
-/// As one word of a configuration line: quoted where it has to be.
+/// Formats a word for a configuration line, with quotes if necessary.
 std::string QuoteWord(std::string_view word);
-/// The same with quotes in any case.
+/// Like QuoteWord, but always adds quotes.
 std::string Quoted(std::string_view word);
 
 }  // namespace orrery::server

@@ -12,7 +12,7 @@
 
 namespace orrery::server {
 
-/// Makers of settings, one per kind of value. Error texts are Redis's.
+/// Factories for settings, one per kind of value. Error texts match Redis.
 
 inline std::string OutOfRange(int64_t min, int64_t max) {
   return "argument must be between " + std::to_string(min) + " and " + std::to_string(max) + " inclusive";

@@ -146,7 +146,7 @@ Setting Percentiles() {
   return setting;
 }
 
-/// One word without blanks, for what travels between nodes.
+/// A single word without spaces, for names that nodes send each other.
 Setting Name(std::string_view name, std::string Config::*member, size_t length_max, bool may_be_empty) {
   Setting setting = Text(name, member, kImmutable);
   setting.parse = [=](std::span<const std::string> words, Config* config) -> std::string {
@@ -181,7 +181,7 @@ Setting SocketRights() {
   return setting;
 }
 
-/// Redis 7.2 knows one more than its error text of 7.0 names: "nothing".
+/// Also accepts "nothing" from Redis 7.2, which the 7.0 error text does not list.
 Setting Level() {
   Setting setting = OneOf<LogLevel>("loglevel", &Config::loglevel,
                                     {{"debug", LogLevel::kDebug},
@@ -349,7 +349,7 @@ std::string ApplySetting(const Setting& setting, std::span<const std::string> wo
     return "wrong number of arguments";
   if (words.size() > 1 || words[0].empty() || !setting.has(Setting::kManyWords))
     return setting.parse(words, config);
-  std::vector<std::string> split;  // `--save "900 1"` and CONFIG SET give all words in one
+  std::vector<std::string> split;  // `--save "900 1"` and CONFIG SET pass all words as one
   if (!SplitWords(words[0], &split)) return "Unbalanced quotes in configuration line";
   if (split.empty()) split.emplace_back();
   return setting.parse(split, config);

@@ -23,7 +23,7 @@ std::string AbsolutePath(const std::string& path) {
   return absolute;
 }
 
-/// Whether Redis's own files have this value, so that there is nothing to tell.
+/// Whether the value matches Redis's stock files and therefore needs no note.
 bool IsStock(const Setting& setting, const Config& config) {
   const std::string value = setting.format(config);
   for (std::string_view rest = setting.stock;;) {
@@ -46,7 +46,7 @@ std::vector<std::string> Notes(const ConfigReader& reader) {
   return notes;
 }
 
-/// Whether the first word asks for something else than a node.
+/// Whether the first argument requests an action other than running a node.
 bool ReadAction(std::span<const std::string> args, Startup* startup) {
   using Action = Startup::Action;
   const std::string& word = args[0];
@@ -73,7 +73,7 @@ Result<Startup> LoadStartup(std::span<const std::string> args, std::istream& sta
   if (!args.empty() && ReadAction(args, &startup)) return startup;
   std::string text;
   if (!args.empty() && !args[0].starts_with('-')) {
-    // An empty word is what an unset variable leaves in a container's command.
+    // An unset variable in a container's command leaves an empty argument.
     if (!args[0].empty()) {
       startup.file = AbsolutePath(args[0]);
       Result<std::string> file = ReadWholeFile(args[0]);

@@ -49,7 +49,7 @@ std::string CheckBacklog() {
          "). Raise net.core.somaxconn with sysctl.";
 }
 
-/// Whether all words read as what Pattern(i) wrote.
+/// Whether every word reads back the pattern that was written to it.
 template <typename Pattern>
 bool Holds(std::span<volatile uint64_t> words, Pattern pattern) {
   for (size_t i = 0; i < words.size(); ++i) words[i] = pattern(i);

@@ -5,12 +5,12 @@
 
 namespace orrery::server {
 
-/// `--check-system`: looks at what slows a node down or limits it on this machine. *report: a line for each
-/// check, and what to do where it failed. Whether all is well.
+/// `--check-system`: looks for machine settings that slow down or limit a node. *report gets a line for each
+/// check, with advice if it failed. Returns true if all checks pass.
 bool CheckSystem(std::string* report);
 
-/// `--test-memory`: writes patterns to so much memory and reads them again. False if other bytes come back or
-/// the system does not give that much; *report says which.
+/// `--test-memory`: writes patterns to the given amount of memory and reads them back. Returns false if the
+/// data differs or the allocation fails; *report says which.
 bool TestMemory(size_t megabytes, std::string* report);
 
 }  // namespace orrery::server

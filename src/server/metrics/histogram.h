@@ -7,8 +7,9 @@
 
 namespace orrery::server {
 
-/// How many samples fell where, in 8 steps per power of two (so a percentile is at most an eighth too high),
-/// up to about an hour in microseconds. A value; Add costs one increment. One loop's, merged by addition.
+/// Counts samples in 8 buckets per power of two, so a percentile is at most one eighth too high. The range
+/// covers about an hour in microseconds. Add costs one increment. Each loop has its own histograms, which can
+/// be copied and summed.
 class Histogram {
  public:
   void Add(uint64_t value) {
@@ -19,9 +20,9 @@ class Histogram {
   void Merge(const Histogram& other);
 
   uint64_t count() const { return count_; }
-  /// The least bucket bound that `percent` of the samples do not exceed; 0 without samples.
+  /// The smallest bucket bound that `percent` of the samples do not exceed; 0 without samples.
   uint64_t Percentile(double percent) const;
-  /// (power of two, samples not above it), where the number changes: LATENCY HISTOGRAM.
+  /// For LATENCY HISTOGRAM: pairs of (power of two, samples at or below it), wherever the count changes.
   std::vector<std::pair<uint64_t, uint64_t>> CumulativePowers() const;
 
  private:
@@ -32,7 +33,7 @@ class Histogram {
   /// The greatest value of the bucket.
   static uint64_t BoundOf(size_t bucket);
 
-  std::vector<uint64_t> counts_;  ///< none before the first sample
+  std::vector<uint64_t> counts_;  ///< empty until the first sample
   uint64_t count_ = 0;
 };
 

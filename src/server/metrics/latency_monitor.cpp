@@ -115,7 +115,7 @@ std::string LatencyGraph(std::string_view event, const LatencySeries& series, ui
     }
     text += '\n';
   }
-  // Ages are written downwards, one column each.
+  // Ages are written vertically, one column each.
   std::vector<std::string> ages;
   size_t longest = 0;
   for (size_t i = first; i < samples.size(); ++i) {

@@ -16,8 +16,7 @@ struct LatencySample {
   uint64_t latency_ms = 0;
 };
 
-/// The latest samples of one kind of event: at most one per second, the worst of it, 160 in all, as Redis
-/// keeps them.
+/// The last 160 samples of one kind of event. Like Redis, keeps only the worst sample of each second.
 struct LatencySeries {
   static constexpr size_t kSamplesMax = 160;
 
@@ -27,16 +26,16 @@ struct LatencySeries {
   void Add(uint64_t time_s, uint64_t latency_ms);
 };
 
-/// Latency spikes of the node by kind of event: "command", "fast-command", "loop-turn", "checkpoint". Whoever
-/// measures compares with latency-monitor-threshold itself and tells only what is above it; the lock is thus
-/// rarely taken. Any thread.
+/// Latency spikes of the node by kind of event: "command", "fast-command", "loop-turn", "checkpoint". Callers
+/// check latency-monitor-threshold themselves and report only spikes, so the lock is rarely taken.
+/// Thread-safe.
 class LatencyMonitor {
  public:
   void Add(std::string_view event, uint64_t time_s, uint64_t latency_ms);
   std::map<std::string, LatencySeries> All() const;
   /// Empty if there is none of that kind.
   LatencySeries Of(std::string_view event) const;
-  /// How many kinds were forgotten. No names: all.
+  /// Resets the named events, or all if none is named. Returns how many were reset.
   size_t Reset(const std::vector<std::string>& events);
 
  private:
@@ -46,7 +45,7 @@ class LatencyMonitor {
 
 /// The report of LATENCY DOCTOR.
 std::string LatencyReport(const std::map<std::string, LatencySeries>& all, uint64_t threshold_ms);
-/// The picture of LATENCY GRAPH: one column per sample, oldest left, its age below.
+/// The output of LATENCY GRAPH: one column per sample, oldest first, with its age below.
 std::string LatencyGraph(std::string_view event, const LatencySeries& series, uint64_t now_s);
 
 }  // namespace orrery::server

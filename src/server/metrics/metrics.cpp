@@ -5,7 +5,7 @@
 namespace orrery::server {
 namespace {
 
-/// A hostile stream of different error words must not grow the table; Redis draws the same line.
+/// Keeps a hostile stream of distinct error codes from growing the table. Redis has the same limit.
 constexpr size_t kErrorKindsMax = 128;
 
 }  // namespace

@@ -10,8 +10,8 @@
 
 namespace orrery::server {
 
-/// What one command cost so far, as INFO commandstats and latencystats show it. Time runs from reading the
-/// command to having its reply, quorum included.
+/// One command's totals, for INFO commandstats and latencystats. Time is measured from reading the command
+/// until its reply is ready, including the wait for the quorum.
 struct CommandStats {
   uint64_t calls = 0;
   uint64_t usec = 0;
@@ -22,8 +22,8 @@ struct CommandStats {
   void Merge(const CommandStats& other);
 };
 
-/// Counters of one loop, written by its thread alone, so counting costs an increment. Whoever wants the
-/// node's totals copies them on each loop and merges the copies. A value.
+/// One loop's counters. Only the loop's thread writes them, so counting is a plain increment. To get the
+/// node's totals, copy them on each loop and merge the copies.
 struct LoopMetrics {
   uint64_t connections_received = 0;
   uint64_t connections_rejected = 0;
@@ -38,7 +38,7 @@ struct LoopMetrics {
   uint64_t timed_out = 0;
   uint64_t evicted_clients = 0;      ///< by maxmemory-clients
   uint64_t blocked_clients = 0;      ///< waiting now: WAIT, CLIENT PAUSE
-  uint64_t pending_replies = 0;      ///< commands under way now
+  uint64_t pending_replies = 0;      ///< commands currently in flight
   uint64_t input_buffer_bytes = 0;   ///< of all clients, at the last tick
   uint64_t output_buffer_bytes = 0;  ///< likewise
   uint64_t input_buffer_max = 0;     ///< of one client, at the last tick
@@ -54,10 +54,10 @@ struct LoopMetrics {
   std::map<std::string, uint64_t, std::less<>> errors;  ///< by the error's first word
 
   CommandStats& stats(size_t command_id) { return commands_by_id[command_id]; }
-  /// reply: an error reply, from its '-' on.
+  /// reply: an error reply, including the leading '-'.
   void CountError(std::string_view reply);
   void Merge(const LoopMetrics& other);
-  /// CONFIG RESETSTAT: what counts events goes to zero, what describes the present stays.
+  /// For CONFIG RESETSTAT: zeroes the counters and keeps the gauges.
   void ResetCounts();
 };
 

@@ -10,8 +10,8 @@
 
 namespace orrery::server {
 
-/// A command as SLOWLOG shows it: at most 32 arguments of at most 128 bytes, what is left out being counted,
-/// as Redis does. Kept beside each command under way, so it reuses its memory.
+/// A command as SLOWLOG shows it: at most 32 arguments of at most 128 bytes each, with a count of what was
+/// omitted, as in Redis. Every command in flight has one, so it reuses its memory.
 class ArgumentPreview {
  public:
   void Assign(std::span<const std::string_view> args);

@@ -8,13 +8,13 @@
 
 namespace orrery::server {
 
-/// What tests of rolling upgrades let a node pretend to be: a later program. Both are asked for by the node's
-/// environment, and nothing else sets them (docs/fault-tests.md).
+/// Lets a node pretend to be a later version, for rolling upgrade tests. Both options can be set only through
+/// environment variables (docs/fault-tests.md).
 
-/// ORRERY_TEST_PEER_VERSIONS="lowest-highest": the versions of the peer protocol that it says it speaks.
+/// ORRERY_TEST_PEER_VERSIONS="lowest-highest": the peer protocol versions to advertise.
 std::optional<runtime::PeerVersions> PretendedVersions();
 
-/// ORRERY_TEST_UNKNOWN_MESSAGES=1: every frame ends with a message of a type that nobody knows yet.
+/// ORRERY_TEST_UNKNOWN_MESSAGES=1: every frame ends with a message of an unknown type.
 bool PretendsUnknownMessages();
 
 class UnknownMessageTransport final : public runtime::Transport {

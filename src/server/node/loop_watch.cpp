@@ -3,7 +3,7 @@
 namespace orrery::server {
 namespace {
 
-// If this loop did not look for that long, the whole process was stopped, the other loops included.
+// A gap this long between checks means that the whole process was paused, including the other loops.
 constexpr uint64_t kOwnPauseUs = 400'000;
 
 }  // namespace

@@ -6,11 +6,11 @@
 
 namespace orrery::server {
 
-/// What a loop shows of itself to the other loops of its node. Its own thread writes it, and only stores:
-/// this is done for every commit. Any thread may read it.
+/// Shows a loop's progress to the node's other loops. Only the loop's own thread writes it, with plain stores
+/// because this happens on every commit. Any thread may read it.
 class LoopPulse {
  public:
-  /// Some times a second while the loop turns, and within steps that may take long.
+  /// Call this several times a second while the loop runs, and during long steps.
   void Beat() { beats_.store(beats_.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed); }
   /// A step that may wait for the disk.
   void BeginStep() { in_step_.store(true, std::memory_order_relaxed); }
@@ -24,22 +24,22 @@ class LoopPulse {
   std::atomic<bool> in_step_ = false;
 };
 
-/// Notices that another loop of the node hangs in a step, as on a disk that neither takes a write nor fails.
-/// The node still looks alive then, but does not answer for that loop's slots. Pure: time is an argument. One
-/// thread.
+/// Detects that another loop is stuck in a step, for example on a disk write that neither completes nor
+/// fails. Such a node still looks alive but does not serve that loop's slots. The caller supplies the time.
+/// Not thread-safe.
 class LoopWatch {
  public:
-  /// The pulses outlive this. hang_us: a step without a beat that takes longer hangs.
+  /// The pulses must outlive this object. A step counts as hung after hang_us without a beat.
   LoopWatch(const std::vector<const LoopPulse*>& others, uint64_t hang_us);
 
-  /// To be called every tenth of a second or so. Whether one of them hangs.
+  /// Returns whether any of the loops is hung. Call this about ten times a second.
   bool Look(uint64_t now_us);
 
  private:
   struct Watched {
     const LoopPulse* pulse;
     uint64_t beats = 0;
-    uint64_t since_us = 0;  ///< it has beaten so often, or has not been in a step
+    uint64_t since_us = 0;  ///< when the loop was last seen beating or outside a step
   };
 
   std::vector<Watched> watched_;

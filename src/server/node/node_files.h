@@ -4,13 +4,13 @@
 
 namespace orrery::server {
 
-// What a node keeps in its directory, beside checkpoints.
+// The files in a node's directory, other than checkpoints.
 
-/// The folder of its database: everything that makes it this node.
+/// The database directory, which holds the node's identity and all its state.
 inline std::string RowsPath(const std::string& dir) {
   return dir + "/rows";
 }
-/// While this file is there, CLUSTER RESET has ended the life that the rows are of (storage/rocks_wipe.h).
+/// This file marks the rows as left over from before a CLUSTER RESET (storage/rocks_wipe.h).
 inline std::string ResetMarkPath(const std::string& dir) {
   return dir + "/reset-pending";
 }

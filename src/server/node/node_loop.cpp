@@ -19,19 +19,18 @@ namespace {
 constexpr uint64_t kDiskRetryUs = 1'000'000;
 constexpr uint64_t kHoldingsUs = 500'000;
 constexpr uint64_t kLookAtLoopsUs = 100'000;
-// Large values take the store some time after they are committed: they fill memtables, which are written to
-// files.
+// Large values keep the store busy after the commit, because they fill memtables that must be flushed.
 constexpr uint64_t kAfterLargeUs = 10'000'000;
-// Not rarer than heartbeats; and what is being sent goes on meanwhile.
+// At least as frequent as heartbeats. Pending output also makes progress each time.
 constexpr uint64_t kSignEveryUs = 20'000;
 constexpr uint64_t kStepUsMax = 5'000'000;
 constexpr size_t kProbeBytes = size_t{1} << 20;
-// As much as a frame's header can say: what a frame holds is bounded where it is made (ShardOptions). The
-// same on all nodes, whatever their settings, for one must take what another one has accepted.
+// The largest size that a frame header can express. The sender limits the contents (ShardOptions). This does
+// not depend on settings, because every node must accept whatever another node has accepted.
 constexpr size_t kFrameBytesMax = UINT32_MAX;
 constexpr size_t kOutputBytesMax = size_t{2} << 30;
-// What a turn touches for so much input still fits the processor's caches, and other nodes get their share of
-// a large pipeline while we work on the rest of it.
+// With this much input, a turn's working set still fits in the CPU caches. Other nodes can also start on a
+// large pipeline while we work on the rest.
 constexpr size_t kTurnBytes = 8192;
 
 replication::SyncPolicy SyncPolicyOf(AppendFsync fsync) {
@@ -62,7 +61,7 @@ replication::ShardOptions ShardOptionsOf(const Config& config, size_t index, siz
   return options;
 }
 
-// Writes and syncs a small file, as a full or failing disk would refuse.
+// Writes and syncs a small file, to detect a full or failing disk.
 bool DiskTakesWrites(const std::string& dir) {
   const std::string path = dir + "/disk-probe";
   std::FILE* file = std::fopen(path.c_str(), "w");
@@ -126,7 +125,7 @@ runtime::PeerTransportHooks NodeLoop::TransportHooks() {
     }
   };
   hooks.on_self = [this](const std::string& host, uint16_t port) {
-    // Or an operator has told us to meet ourselves.
+    // The address may also come from an operator who told this node to meet itself.
     const ConfigPtr config = shared_.config->Get();
     const auto is_it = [&](const SeedAddress& seed) { return seed.host == host && seed.peer_port == port; };
     const bool is_seed = std::any_of(config->seeds.begin(), config->seeds.end(), is_it);
@@ -176,7 +175,7 @@ Status NodeLoop::Open(replication::ClusterViewPtr view) {
   for (const auto& each : shared_.loops) {
     if (each.get() != this) others.push_back(&each->pulse_);
   }
-  // As long as other nodes wait for one that is silent.
+  // Slightly less than the time that other nodes wait for a silent peer.
   watch_.emplace(others, uint64_t{config->failure_detection_timeout_ms} * 900);
   WatchOtherLoops();
   return Status::Ok();
@@ -193,7 +192,7 @@ void NodeLoop::Close() {
 void NodeLoop::OnConfig(const Config& config) {
   if (dispatcher_) dispatcher_->SetEncodingLimits(config.Encodings());
   if (shard_) shard_->SetLiveOptions(ShardOptionsOf(config, index_, count_));
-  // Where each turn waits for the disk, the more commands share it the better.
+  // If every turn waits for the disk, it should include as many commands as possible.
   loop().LimitTurn(config.appendfsync == AppendFsync::kAlways ? SIZE_MAX : kTurnBytes);
 }
 
@@ -224,7 +223,7 @@ void NodeLoop::OnPartOfFrame(NodeId peer) {
   shard_->OnPartOfFrame(peer);
 }
 
-// Within a long turn. What leaves early is worked on by others meanwhile.
+// Called during a long turn. Sends output early, so that other nodes can start working on it.
 void NodeLoop::SignOfLife() {
   pulse_.Beat();
   if (index_ == 0) shared_.control->SignOfLife();
@@ -245,7 +244,7 @@ void NodeLoop::RunWithSigns(size_t bytes, const std::function<void()>& step) {
   const uint64_t now_us = loop().MonotonicUs();
   if (!is_long && now_us >= until_us) return step();
   if (is_long) shared_.large_until_us.store(now_us + kAfterLargeUs, std::memory_order_relaxed);
-  // Who hangs for longer than its bytes account for is to be missed after all.
+  // If the step takes longer than its size justifies, go silent so that peers detect the hang.
   const uint64_t silent_from_us = now_us + kStepUsMax + replication::ShardContext::TransportUs(bytes);
   side_thread_.Run(step, kSignEveryUs, [this, silent_from_us] {
     if (loop().MonotonicUs() < silent_from_us) SignOfLife();
@@ -299,7 +298,7 @@ void NodeLoop::Run(const commands::CommandSpec& command, std::span<const std::st
   dispatcher_->Dispatch(command, options, args, std::move(done));
 }
 
-// The survey ends after a turn's commit; what the command does with it belongs to the next turn.
+// The survey finishes after a turn's commit, so the command must continue in the next turn.
 void NodeLoop::SurveyKeys(const commands::SurveyQuery& query,
                           std::function<void(const commands::KeySurvey&)> done) {
   shard_->survey().Ask(query, [this, done = std::move(done)](const commands::KeySurvey& survey) {
@@ -324,7 +323,8 @@ void NodeLoop::CutLinks(std::set<NodeId> peers) {
   ApplyCuts();
 }
 
-// Peers must not wait for a node that cannot write: without links they turn to the next home at once.
+// Peers must not wait for a node that cannot write. Dropping the links makes them switch to the next home
+// immediately.
 void NodeLoop::ApplyCuts() {
   std::set<NodeId> cut = cut_by_hand_;
   if (shard_->failed() || other_hangs_) {
@@ -333,8 +333,8 @@ void NodeLoop::ApplyCuts() {
   transport_->SetBlocked(cut);
 }
 
-// A loop that hangs in a write cannot say so, and as long as others of its node speak, peers would wait for
-// it.
+// A loop that is stuck in a write cannot report it, and peers would keep waiting while the node's other loops
+// respond.
 void NodeLoop::WatchOtherLoops() {
   pulse_.Beat();
   loop().After(kLookAtLoopsUs, [this] { WatchOtherLoops(); });
@@ -343,8 +343,8 @@ void NodeLoop::WatchOtherLoops() {
   ApplyCuts();
   if (shared_.hang_is_told.exchange(hangs) == hangs) return;
   shared_.log->Warning("{}",
-                       hangs ? "The disk hangs: a write does not end. This node serves nothing until it does"
-                             : "The disk answers again");
+                       hangs ? "The disk hangs: a write is stuck. This node serves nothing until it completes"
+                             : "The disk is responding again");
 }
 
 void NodeLoop::CountHoldings() {

@@ -31,7 +31,8 @@ namespace orrery::server {
 
 class NodeLoop;
 
-/// What all loops of a node share. Set up before the loops run; afterwards constant, but for the atomics.
+/// State shared by all loops of a node. Set up before the loops run, and constant afterward except for the
+/// atomics.
 struct NodeShared {
   ConfigStore* config = nullptr;
   Log* log = nullptr;
@@ -40,24 +41,24 @@ struct NodeShared {
   std::vector<std::unique_ptr<NodeLoop>> loops;
   /// Lives on the first loop.
   replication::ClusterControl* control = nullptr;
-  /// Of all loops together; on the first loop.
+  /// Totals over all loops. Used on the first loop.
   replication::TransferProgress taking{"taking"}, giving{"giving"};
   std::atomic<bool> has_data = false;
-  /// Until then, on the monotonic clock, commits may wait for a large one of some loop and what the store
-  /// does after it.
+  /// Until this monotonic time, commits may be delayed by a large commit on any loop, or by the store's work
+  /// after it.
   std::atomic<uint64_t> large_until_us = 0;
-  /// Whether the log says that a loop hangs.
+  /// Whether the current hang has been logged.
   std::atomic<bool> hang_is_told = false;
-  /// Any thread: the node must begin a new life.
+  /// Makes the node start a new incarnation. Thread-safe.
   std::function<void(const std::string& why)> new_life;
   /// First loop: CLUSTER RESET, see NodeReset::Ask.
   std::function<void(std::function<void(const Status&)> done)> reset;
 
-  /// Runs the task on each loop that is open, later.
+  /// Posts the task to every open loop.
   void OnEachLoop(const std::function<void(NodeLoop&)>& task) const;
 };
 
-/// One loop of a node and everything that lives on it. The loops talk by posted tasks only.
+/// One loop of a node and everything that lives on it. The loops communicate only by posting tasks.
 class NodeLoop final : public runtime::PeerEvents,
                        public replication::LoopMessenger,
                        public CommandRunner,
@@ -70,22 +71,23 @@ class NodeLoop final : public runtime::PeerEvents,
   [[nodiscard]] Status Open(replication::ClusterViewPtr view);
   /// After the loop has stopped.
   void Close();
-  /// Settings that act while the node runs. On this loop.
+  /// Applies the settings that can change at runtime. Call it on this loop.
   void OnConfig(const Config& config);
   void SetView(const replication::ClusterViewPtr& view);
 
-  /// What a node that leaves still has to hand over, as of the last look at it. Any thread.
+  /// How much a leaving node still had to hand over at the last check. Thread-safe.
   uint64_t holdings() const { return holdings_.load(std::memory_order_relaxed); }
-  /// Commands that waited for something then. Any thread.
+  /// The number of pending commands at the last check. Thread-safe.
   uint64_t requests() const { return requests_.load(std::memory_order_relaxed); }
-  /// Commands that this loop had sent to other nodes by then. Any thread.
+  /// The number of commands that this loop had forwarded by the last check. Thread-safe.
   uint64_t forwarded() const { return forwarded_.load(std::memory_order_relaxed); }
-  /// Commands that were not run because the node leaves or has left.
+  /// Commands that were not run because the node is leaving or has left.
   uint64_t redirected() const { return redirected_; }
-  /// Keeps no links to these peers, until it is told others: a cut network, made by hand. On this loop.
+  /// Simulates a network partition by blocking links to these peers. Replaces the previous set. Call it on
+  /// this loop.
   void CutLinks(std::set<NodeId> peers);
 
-  /// Adds how far this loop was then with placements that it takes and gives. Any thread.
+  /// Adds this loop's progress on incoming and outgoing placements, as of the last check. Thread-safe.
   void AddTransfers(replication::TransferProgress::Totals* taking,
                     replication::TransferProgress::Totals* giving) const;
   bool opened() const { return shard_ != nullptr; }

@@ -13,7 +13,7 @@
 namespace orrery::server {
 namespace {
 
-/// Version 1 says "no limit" with the largest multiple of a page.
+/// cgroup v1 represents "no limit" as the largest multiple of the page size.
 constexpr uint64_t kNoMemoryLimit = uint64_t{1} << 60;
 constexpr size_t kCoresMax = 8192;
 
@@ -34,7 +34,7 @@ struct Mount {
   std::string folder;
 };
 
-/// controller: of version 1; empty for the one hierarchy of version 2.
+/// controller: a cgroup v1 controller, or empty for the unified v2 hierarchy.
 std::optional<Mount> FindMount(const std::string& root, std::string_view controller) {
   std::ifstream in(root + "/proc/self/mountinfo");
   for (std::string line; std::getline(in, line);) {
@@ -77,7 +77,7 @@ std::vector<std::string> GroupFolders(const std::string& root, std::string_view 
   return folders;
 }
 
-/// The numbers in a file; none where it says "max" or is not there.
+/// The numbers in a file. Empty if the file is missing or contains "max".
 std::vector<double> NumbersIn(const std::string& path) {
   std::ifstream in(path);
   return {std::istream_iterator<double>(in), {}};
@@ -123,7 +123,7 @@ ContainerLimits ReadContainerLimits(const std::string& root) {
   return limits;
 }
 
-// Rounded down: the kernel stops a loop, heartbeats included, whenever its part of a core is used up.
+// Rounds down, because the kernel pauses a loop, and its heartbeats, whenever the CPU quota runs out.
 uint32_t UsableCores(uint32_t allowed_cores, const ContainerLimits& limits) {
   const double cores = std::min<double>(allowed_cores, limits.cores.value_or(allowed_cores));
   return std::max<uint32_t>(1, static_cast<uint32_t>(cores));

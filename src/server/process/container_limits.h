@@ -16,10 +16,9 @@ struct ContainerLimits {
 /// Reads control groups of version 1 and 2. root: a folder to use instead of "/", for tests.
 ContainerLimits ReadContainerLimits(const std::string& root = "");
 
-/// The number of cores that the quota allows to keep busy, of those that the process may run on. At least
-/// one.
+/// How many of the allowed cores the process can keep busy within its quota. At least one.
 uint32_t UsableCores(uint32_t allowed_cores, const ContainerLimits& limits);
-/// The same of this process.
+/// The same for this process.
 uint32_t UsableCores();
 /// The machine's memory, or the container's limit if that is lower.
 uint64_t UsableMemoryBytes();

@@ -14,7 +14,7 @@ namespace {
 /// least that a node can work with.
 constexpr uint64_t kOwnFiles = 2048;
 constexpr uint64_t kOwnFilesMin = 96;
-/// More for each loop: its own and its links.
+/// Extra files per loop, for the loop itself and its links.
 constexpr uint64_t kFilesOfLoop = 6;
 /// A reserve that clients never take, in case the node needs more than its share.
 constexpr uint64_t kLastFiles = 24;
@@ -25,7 +25,7 @@ Status SystemError(const std::string& what) {
 
 rlimit FileLimit() {
   rlimit limit{};
-  getrlimit(RLIMIT_NOFILE, &limit);  // fails for nothing that could be given here
+  getrlimit(RLIMIT_NOFILE, &limit);  // cannot fail with these arguments
   return limit;
 }
 

@@ -21,7 +21,7 @@ Status RaiseFileLimit(uint32_t maxclients, uint32_t loops);
 uint64_t ClientsThatFit(uint32_t loops);
 /// How many table files the storage may keep open.
 int TableFilesThatFit(uint32_t loops);
-/// Whether hardly any files can be opened after this one. The system always gives out the lowest free number.
+/// Whether this descriptor is close to the limit. The system always assigns the lowest free number.
 bool IsAmongLastFiles(int fd);
 
 }  // namespace orrery::server

@@ -34,7 +34,7 @@ spdlog::level::level_enum ToSpdlog(LogLevel level) {
     case LogLevel::kNotice:
       return spdlog::level::warn;
     case LogLevel::kWarning:
-    case LogLevel::kNothing:  // of no message
+    case LogLevel::kNothing:  // no message has this level
       break;
   }
   return spdlog::level::err;

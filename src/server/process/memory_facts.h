@@ -5,8 +5,8 @@
 
 namespace orrery::server {
 
-/// What the allocator and the operating system say of this process. Bytes. Without jemalloc the allocator's
-/// numbers are glibc's, as far as it has them.
+/// This process's memory usage in bytes, according to the allocator and the operating system. Without
+/// jemalloc, uses glibc's figures where available.
 struct MemoryFacts {
   uint64_t allocated = 0;
   uint64_t active = 0;
@@ -17,13 +17,13 @@ struct MemoryFacts {
 };
 
 MemoryFacts ReadMemoryFacts();
-/// jemalloc's own report; a sentence where another allocator is in use.
+/// jemalloc's own report, or a short notice if another allocator is in use.
 std::string AllocatorReport();
 /// Starts or stops jemalloc's thread that returns unused memory to the system. Without it jemalloc returns
 /// memory only while the program allocates, so an idle process keeps what it had at its peak. Call it after
-/// Daemonize(): the thread does not survive a fork. False where the allocator has no such thread.
+/// Daemonize(): the thread does not survive a fork. Returns false if the allocator has no such thread.
 bool SetPurgingThread(bool on);
-/// Gives unused pages back. False where the allocator cannot.
+/// Releases unused pages to the system. Returns false if the allocator cannot do that.
 bool PurgeMemory();
 
 }  // namespace orrery::server

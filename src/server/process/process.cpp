@@ -112,7 +112,7 @@ PidFile::PidFile(std::string path) : path_(std::move(path)) {
 }
 
 PidFile::~PidFile() {
-  // Another process may have put its own there.
+  // Another process may have overwritten the file.
   pid_t written = 0;
   if (!path_.empty() && std::ifstream(path_) >> written && written == getpid()) unlink(path_.c_str());
 }

@@ -11,27 +11,27 @@
 
 namespace orrery::server {
 
-// What a node does with the process around it. Called by main, before threads start where that matters.
+// Process-level setup. main calls these, before starting threads where that matters.
 
-/// Makes the directory where it is missing and goes there, as Redis does. *dir becomes the absolute path.
-/// kIoError if the system refuses.
+/// Creates the directory if needed. Changes into it, as Redis does. *dir becomes the absolute path. kIoError
+/// if the system refuses.
 ///
-/// files: names of the log and of the pid file. Relative ones begin in the directory, as in Redis. The first
-/// release of Orrery took them from where the process was started; a name whose folder exists only there
-/// still works and becomes absolute.
+/// files: the paths of the log and the pid file. Relative paths are resolved against the directory, as in
+/// Redis. The first Orrery release resolved them against the initial working directory, so a path whose
+/// folder exists only there still works and is made absolute.
 Status EnterDirectory(std::string* dir, std::initializer_list<std::string*> files);
 
-/// Why `daemonize yes` must not take this process into the background, where something waits for it; empty if
-/// nothing does. A systemd unit of Type=forking waits for the opposite, and sets no NOTIFY_SOCKET.
+/// If something is waiting on this process, returns the reason to ignore `daemonize yes`; otherwise empty. A
+/// systemd unit with Type=forking expects the fork and does not set NOTIFY_SOCKET.
 std::string_view ReasonToStay(Supervised supervised);
 
 /// Goes into the background: forks, lets the parent exit, leaves the terminal. kIoError if the system
 /// refuses.
 Status Daemonize();
 
-/// Writes the process id; the file goes when the object goes, if it still has that id. A file that cannot be
-/// written is reported by status() and otherwise no obstacle, as in Redis. REQUIRES: the node serves, so that
-/// a start that fails beside a running node leaves that one's file alone.
+/// Writes the pid file. The destructor removes it if it still contains our pid. A write error is reported by
+/// status() but is not fatal, as in Redis. REQUIRES: the node is serving, so that a failed start does not
+/// touch a running node's file.
 class PidFile {
  public:
   /// path: empty for none.
@@ -46,18 +46,17 @@ class PidFile {
   Status status_;
 };
 
-/// From now on SIGHUP does nothing: a terminal that closes, or a logrotate that sends it to every daemon,
-/// does not end a node.
+/// Ignores SIGHUP, so that the node survives a closed terminal or a logrotate that signals every daemon.
 void IgnoreHangUps();
 
-/// Until a loop listens to signals again: SIGTERM and SIGINT are remembered, and do not end the process
-/// between two lives.
+/// Records SIGTERM and SIGINT until a loop handles signals again, so that they do not kill the process
+/// between incarnations.
 void RememberTermination();
-/// Whether one of them came meanwhile.
+/// Whether either signal has been recorded.
 bool WasToldToTerminate();
 
-/// While it lives, systemd is told every few seconds that the node still starts, so that a long repair does
-/// not end at the unit's TimeoutStartSec. Nothing without `supervised`.
+/// While this object exists, it tells systemd every few seconds that the node is still starting. This keeps a
+/// long repair from hitting the unit's TimeoutStartSec. Does nothing without `supervised`.
 class StartInProgress {
  public:
   explicit StartInProgress(Supervised supervised);
