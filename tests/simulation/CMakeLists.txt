@@ -1,5 +1,5 @@
-# The product is the one that everybody links. Its coverage marks and the deliberate mistakes that the checkers must catch
-# are there with ORRERY_CHECKS.
+# The simulation links the regular product libraries. ORRERY_CHECKS enables their coverage marks and the mutations
+# (deliberate bugs) that the checkers must catch.
 if(NOT ORRERY_CHECKS)
   file(GLOB_RECURSE sources RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cpp)
   orrery_note_listed(${sources})
@@ -32,7 +32,7 @@ orrery_test(simulation_scale_test
   SOURCES scale/scale_test.cpp
   DEPS orrery_simulation)
 
-# All deliberate mistakes that scenarios notice, and a few of the others; the script alone runs all of them.
+# Runs all mutations that scenarios detect, and a few others. Run the script directly to try them all.
 add_test(NAME simulation_mutations
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutations $<TARGET_FILE:simulate> 300
           scenarios no-commit-point voided-by-bare-dot clock-advanced-on-partial-merge)

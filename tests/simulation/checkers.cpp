@@ -45,7 +45,7 @@ void Checkers::AfterTurn(Port port) {
   }
   CheckHints(port);
   CheckBounds(port);
-  // Replies leave during the turn, but the books are up to date only after it.
+  // Replies are sent during the turn, but our records are updated only after it.
   for (Operation* operation : std::exchange(replied_, {})) CheckReply(operation);
 }
 
@@ -156,7 +156,7 @@ void Checkers::CheckRowsDeeply() {
     for (SlotId slot : cluster_.slots()) {
       const SlotReplica* replica = cluster_.node(node).ShardOf(slot).slots().Find(slot);
       if (replica == nullptr || replica->is_aside()) continue;
-      // The replica may have raised floors in the turn that is still running; they are not in the books yet.
+      // The replica may have raised floors in the turn that is still running; they are not recorded yet.
       if (books_[node].known[slot].clock != replica->clock()) continue;
       const auto expected = history_.At(slot, replica->clock());
       if (!expected) continue;

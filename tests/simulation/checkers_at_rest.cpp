@@ -56,7 +56,7 @@ std::string Checkers::NotConverged() {
       const SlotReplica* replica = cluster_.node(node).ShardOf(slot).slots().Find(slot);
       if (replica == nullptr) replica = &kEmpty;
       if (first == nullptr) first = replica;
-      // The replica may have raised floors in the turn that is still running; they are not in the books yet.
+      // The replica may have raised floors in the turn that is still running; they are not recorded yet.
       if (books_[node].known[slot].clock != replica->clock())
         return At(node, slot) + " is in the middle of a turn";
       if (cluster_.node(node).ShardOf(slot).catch_up().Merging(slot))
@@ -136,12 +136,12 @@ std::string Checkers::NotDrained() {
   return {};
 }
 
-// A clock covers the events that its floors represent, but not those that the floors only skip.
+// A clock covers the events that its floors represent, but not those that the floors merely skip.
 bool Checkers::Covers(const SlotReplica* replica, SlotId slot, const Dot& dot) const {
   return replica != nullptr && history_.Applied(slot, replica->clock()).Covers(dot);
 }
 
-// A stranded event can never be applied: power failures took an earlier event of the same actor from every
+// A stranded event can never be applied: power failures erased an earlier event of the same actor from every
 // node that had it.
 bool Checkers::IsStranded(SlotId slot, const Dot& dot) const {
   const size_t home = cluster_.IndexOf(cluster_.Homes(slot).front());
@@ -185,7 +185,7 @@ void Checkers::CheckSurvivors() {
     if (Covers(replica, operation->slot, made)) continue;
     const auto owing = copies_.Owing(operation->slot, made);
     if ((owing.empty() || IsStranded(operation->slot, made)) && !always) {
-      ++lost_excused_;  // power failures took it from every node before it was synced
+      ++lost_excused_;  // power failures erased it from every node before it was synced
       continue;
     }
     std::string who;

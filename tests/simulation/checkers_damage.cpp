@@ -12,9 +12,9 @@ using causality::Dot;
 using replication::SlotImage;
 using replication::SlotReplica;
 
-// A damaged slot that was rebuilt without the events that only it had has lost a copy of them, as in a power
-// failure. From then on the node is responsible for what it has now. The product does not promise how little
-// an unreadable disk loses; the checkers verify that nothing else is lost.
+// A damaged slot may be rebuilt without the events that only this replica had. That loses a copy, like a
+// power failure, and the node is then responsible only for what remains. The product does not limit how much
+// an unreadable disk loses, but the checkers verify that nothing else is lost.
 void Checkers::NoteDamage(size_t node, SlotId slot, const SlotReplica& replica) {
   auto& aside = books_[node].aside;
   if (!replica.is_aside()) {
@@ -27,8 +27,8 @@ void Checkers::NoteDamage(size_t node, SlotId slot, const SlotReplica& replica) 
   aside.emplace(slot, remains.ok() ? std::move(*remains) : SlotImage());
 }
 
-// Whether any disk can still tell what the event did to the row. That can be a replica that covers the event
-// and can read the row (including what remains of the damaged one), or a hint.
+// Whether the event's effect on the row can still be recovered from any disk: from a hint, or from a replica
+// that covers the event and can read the row (including the remains of the damaged replica).
 bool Checkers::IsReadableAnywhere(size_t node, SlotId slot, const std::string& row_key, const Dot& dot) {
   for (size_t i = 0; i < cluster_.size(); ++i) {
     if (!cluster_.node(i).up()) continue;
@@ -48,8 +48,7 @@ bool Checkers::IsReadableAnywhere(size_t node, SlotId slot, const std::string& r
   return false;
 }
 
-// Whether a slot that has just come back from damage lacks only the effects of events that no disk could tell
-// any more.
+// Whether a slot that was just repaired lacks only changes that could not be recovered from any disk.
 bool Checkers::IsDestroyed(size_t node, SlotId slot, const SlotReplica& replica, const Expected& expected) {
   if (replica.is_aside() || !books_[node].aside.contains(slot)) return false;
   std::map<std::string, std::string> rows;

@@ -44,7 +44,7 @@ void ClientGate::Submit(Request request, replication::Callback done) {
   TagRequest(op, &request);
   shard_.router().Submit(std::move(request), [this, call, op, done = std::move(done)](Response response) {
     listener_.OnResponse(op, response);
-    // A command with several rounds goes on from here. The response may have arrived during Submit().
+    // A command with several rounds continues from here. The response may have arrived during Submit().
     const uint64_t outer = std::exchange(current_call_, call);
     done(std::move(response));
     current_call_ = outer;

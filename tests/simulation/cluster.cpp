@@ -287,7 +287,7 @@ void Cluster::Finish(const std::string& why) {
   Note("finished", 0, 0, [&] { return why; });
 }
 
-// ---- what the network asks ----
+// ---- calls from the network ----
 
 bool Cluster::IsResponsive(Port port) const {
   SimNode& node = *nodes_[port.node];
@@ -340,7 +340,7 @@ void Cluster::Deliver(Port port, Port peer, std::string_view frame) {
   nodes_[port.node]->OnFrame(port.loop, nodes_[peer.node]->id(), frame);
 }
 
-// ---- what the nodes ask ----
+// ---- calls from the nodes ----
 
 void Cluster::Send(Port from, NodeId to, std::string frame, bool quiet) {
   if (watcher_ != nullptr && !quiet) watcher_->OnSend(from.node, frame);
@@ -349,7 +349,8 @@ void Cluster::Send(Port from, NodeId to, std::string frame, bool quiet) {
   network_.Send(from, {peer, from.loop % nodes_[peer]->loops()}, std::move(frame), quiet);
 }
 
-// Before clients arrive, rings of only some members decide nothing. There are many of them, so none is built.
+// Before clients arrive, the rings of partial memberships have no effect. There are many, so skip building
+// them.
 std::shared_ptr<const ring::Ring> Cluster::RingOf(const std::vector<ring::RingMember>& members, uint8_t n) {
   static const auto kNoRing = std::make_shared<const ring::Ring>();
   if (!founded_ && members.size() < options_.nodes) return kNoRing;

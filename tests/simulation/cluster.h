@@ -88,7 +88,7 @@ class Cluster final : private NetworkUser, private NodeHost {
   /// no transfer is under way.
   std::string NotSettled();
 
-  // Faults and their ends.
+  // Injecting and healing faults.
   /// Starts a spare machine that has this seed and asks to join. Does nothing if the machine is already up or
   /// the cluster does not know yet that it holds data.
   void StartStranger(size_t seed);

@@ -136,7 +136,7 @@ void Cluster::RemoveGone(size_t index, bool comes_back) {
     };
     const bool all_know =
         all([&](const replication::ClusterView& view) { return view.removed.contains(node); });
-    // If the node died before the remaining members had learned about it, there is nothing to remove.
+    // If the node died before the remaining members learned about it, there is nothing to remove.
     const bool all_never_heard = all([&](const replication::ClusterView& view) {
       return !view.removed.contains(node) &&
              std::none_of(view.members.begin(), view.members.end(),

@@ -13,7 +13,7 @@ namespace orrery::simulation {
 
 /// Records which nodes have, or have had, which events, according to their slot clocks and hints. `had` never
 /// forgets, so it tells how many copies existed when a client got its reply. `owes` forgets only what a crash
-/// took, so it tells which nodes must still have an event.
+/// erased, so it tells which nodes must still have an event.
 class Copies {
  public:
   explicit Copies(size_t nodes) : nodes_(nodes) {}

@@ -52,11 +52,11 @@ void Tell(const Operation& operation, const SlotClock& saw, const Dot& made, Ele
   }
 }
 
-// The values of which the element must show one. Empty if the element must not be there.
+// The values that the element may have. Empty if the element must not exist.
 std::set<std::string> Standing(const Element& element, const std::vector<const SlotClock*>& cleared) {
   std::set<std::string> values;
   for (const Write& write : element.added) {
-    // An addition without an event has no dot. A later command is taken to have seen it if it saw everything
+    // An addition without an event has no dot. A later command counts as having seen it if it saw everything
     // that the addition saw.
     const auto saw_it = [&](const SlotClock* clock) {
       return write.dot.counter != 0 ? clock->Covers(write.dot) : clock->CoversEveryDotOf(*write.saw);

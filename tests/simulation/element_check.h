@@ -10,9 +10,9 @@
 namespace orrery::simulation {
 
 /// Whether the collection has exactly the elements that it must have at this clock, judged only by the
-/// clients' commands and what each of them saw. An element must be there if a command added it and no command
-/// that had seen it removed it. A hash field must show a value that no command that had seen it has
-/// overwritten. Returns the difference; empty if there is none.
+/// clients' commands and what each of them saw. An added element must exist unless a command saw it and then
+/// removed it. A hash field must not show a value that a command saw and then overwrote. Returns the
+/// difference; empty if there is none.
 ///
 /// REQUIRES: IsElementKind() is true for the key's kind; `operations` contains all operations on the key.
 std::string ElementDifference(const History& history, SlotId slot, const causality::SlotClock& clock,

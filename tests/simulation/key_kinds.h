@@ -14,7 +14,7 @@ namespace orrery::simulation {
 struct Draw {
   runtime::Random& random;
   uint64_t number;   ///< grows with every command, to make values distinct
-  uint64_t wall_ms;  ///< of an exact clock
+  uint64_t wall_ms;  ///< without clock skew
   /// The causal contexts of the key that clients have received, oldest first.
   const std::vector<std::string>& contexts;
   /// Returns a random key of the given kind, in any slot.

@@ -13,7 +13,7 @@ namespace orrery::simulation {
 namespace {
 
 const std::string kNull = "$-1\r\n", kOk = "+OK\r\n", kSomeError = "-";
-/// Not a client's command: the time reaches this expiry time.
+/// A pseudo-command: the clock reaches this expiry time.
 const std::string kEndComes = "(end)";
 
 std::string Bulk(const std::string& text) {

@@ -127,8 +127,8 @@ void Nemesis::Slow() {
   Later(Duration(), [this, from, to] { cluster_.network().SetSlow(from, to, 0); });
 }
 
-// A killed process keeps what it has committed. A power failure takes some or all of the unsynced commits, on
-// one machine or sometimes on several that share a power supply.
+// A killed process keeps what it has committed. A power failure erases some or all of the unsynced commits,
+// on one machine or sometimes on several that share a power supply.
 void Nemesis::Crash(bool power) {
   std::vector<size_t> victims = {AnyNode()};
   if (power && cluster_.random().Below(5) == 0) {
@@ -177,7 +177,7 @@ void Nemesis::Stall() {
   });
 }
 
-// The least number of nodes that have each acknowledged event. Below W while the cluster has fewer than N
+// The minimum number of nodes that have each acknowledged event. Below W while the cluster has fewer than N
 // nodes.
 size_t Nemesis::Copies() {
   size_t copies = cluster_.options().w;
@@ -188,7 +188,7 @@ size_t Nemesis::Copies() {
 
 // Damages one row of one replica. The slot loses this copy when a command or a background task next reads the
 // row. Always strikes the same node, so that the other copies remain, and does nothing if there may be only
-// one copy. If `rot` is also active, which leaves each row readable on all homes but one, this fault keeps to
+// one copy. If `rot` is also active, which leaves each row readable on all homes but one, this fault follows
 // the same rule.
 void Nemesis::Corrupt() {
   if (Copies() < 2) return;
@@ -243,8 +243,8 @@ void Nemesis::Image() {
   const size_t node = cluster_.options().seed % cluster_.options().nodes;
   if (!cluster_.IsMember(node)) return;
   if (image_ == nullptr || cluster_.random().Below(3) == 0) {
-    // A node that reaches no other node serves with the members that its disk image names
-    // (docs/membership.md). If these are fewer than N, so are the copies. Such an image is not taken.
+    // An isolated node serves with the members listed in its disk image (docs/membership.md). With fewer than
+    // N members it would make fewer than N copies, so skip such images.
     SimNode& taken = cluster_.node(node);
     if (taken.up() && taken.view().members.size() >= cluster_.options().n) image_ = taken.disk().CopyImage();
     return;

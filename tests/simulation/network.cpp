@@ -86,7 +86,7 @@ void Network::PlanConnect(Port a, Port b) {
   });
 }
 
-// Does nothing if an obstacle is in the way. Its removal plans the next attempt.
+// Does nothing while the link is obstructed. Removing the obstacle schedules the next attempt.
 void Network::Connect(Port a, Port b) {
   Link& link = LinkOf(a, b);
   if (link.whole || IsBlocked(a.node, b.node) || IsBlocked(b.node, a.node)) return;
@@ -122,8 +122,8 @@ void Network::RaiseEnd(Port port, Port peer, uint64_t epoch) {
   });
 }
 
-// A loop has only one link of its own to a peer. If the peer had another number of loops before its restart,
-// the old link may lead to another loop. It ends now.
+// A loop has only one link of its own to a peer. If the peer had a different number of loops before its
+// restart, the old link may lead to another loop. Close it now.
 void Network::DropOwnLinks(Port port, size_t peer) {
   for (size_t loop = 0; loop < loops_; ++loop) {
     End& end = EndOf(port, {peer, loop});

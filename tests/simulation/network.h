@@ -85,7 +85,7 @@ class Network {
   };
   struct Direction {
     uint64_t last_arrival_us = 0;
-    std::vector<Frame> held;  ///< frames that wait for the obstacle to go, in order
+    std::vector<Frame> held;  ///< frames queued until the obstacle is removed, in order
   };
   struct End {
     uint64_t epoch = 0;  ///< of the connection that this end uses; 0: none

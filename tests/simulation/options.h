@@ -24,10 +24,10 @@ struct Options {
   /// Kinds of keys by letter (key_kinds.h). The keys of a slot take these kinds in turn.
   std::string kinds = "abcdefghjklmnopq";
   uint64_t think_us = 20'000;     ///< mean pause of a client between two commands
-  size_t loops = 1;               ///< of each node, at most
+  size_t loops = 1;               ///< maximum per node
   bool loops_vary = false;        ///< each start of a node draws a new number of loops
   size_t zones = 0;               ///< 0: each node is its own zone
-  std::vector<uint32_t> weights;  ///< of the nodes in turn; empty: all equal
+  std::vector<uint32_t> weights;  ///< assigned to the nodes round-robin; empty: all equal
   size_t spares = 1;              ///< machines that can join
   bool whole_ring = true;         ///< false: only the used slots and a few others have homes
   bool transfer = false;          ///< members can join and leave while there is data
@@ -38,7 +38,7 @@ struct Options {
 };
 
 /// partition pair asymmetric flap slow crash power pause skew disk image suspect stranger
-/// Three more faults exist only by name: corrupt rot stall
+/// Not included, but available by name: corrupt rot stall
 const std::set<std::string>& AllFaults();
 
 /// What operators do to the members while there is data: join leave replace weight

@@ -13,7 +13,7 @@ namespace {
 using causality::Event;
 using causality::RowChange;
 
-/// Whether the command puts the element that it takes back into a list, in addition to replying it.
+/// Whether the command pushes the popped element onto a list as well as returning it.
 bool Rotates(const Operation& operation) {
   return operation.args[0] == "BLMOVE" || operation.args[0] == "BRPOPLPUSH";
 }
@@ -76,8 +76,8 @@ class Queue {
   std::string CheckRemoval(const Event& event, const RowChange& change) {
     const auto found = values_.find(change.row_key);
     const auto maker = makers_.find(event.dot);
-    // Skips the change if a power failure took the event that added the row, or if the operation behind this
-    // event is unknown.
+    // Skips the change if a power failure erased the event that added the row, or if the operation behind
+    // this event is unknown.
     if (found == values_.end() || maker == makers_.end()) return {};
     const std::string& value = found->second;
     const Operation& operation = *maker->second;

@@ -10,7 +10,7 @@
 namespace orrery::simulation {
 namespace {
 
-constexpr size_t kRingsMax = 300;  // some hundred kilobytes each
+constexpr size_t kRingsMax = 300;  // a few hundred kilobytes each
 
 }  // namespace
 

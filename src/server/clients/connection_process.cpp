@@ -120,8 +120,8 @@ void ClientConnection::CloseForeign() {
   if (now_us >= next_us &&
       worker_.state().next_foreign_warning_us.compare_exchange_strong(next_us, now_us + kForeignWarningUs)) {
     worker_.log().Warning(
-        "Closed the connection from {}: it speaks HTTP (POST or Host:). Perhaps somebody uses a browser or "
-        "another server to send commands to this node. More of the kind are closed without a word for a "
+        "Closed the connection from {}: it speaks HTTP (POST or Host:). Someone may be using a browser or "
+        "another server to send commands to this node. Further such connections are not logged for a "
         "minute.",
         address_);
   }

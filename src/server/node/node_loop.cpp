@@ -121,7 +121,7 @@ runtime::PeerTransportHooks NodeLoop::TransportHooks() {
     const runtime::PeerAddress& at = greeting.dialled_address;
     if (index_ == 0 && greeting.dialled) shared_.control->OnDialled(greeting.id, at.host, at.port);
     if (greeting.known_incarnation > shared_.self.incarnation) {
-      shared_.new_life("a peer knows a later life of this node: its disk is an old image");
+      shared_.new_life("a peer knows a later incarnation of this node: its disk is an old image");
     }
   };
   hooks.on_self = [this](const std::string& host, uint16_t port) {
@@ -391,7 +391,7 @@ void NodeLoop::CountTransfers() {
 void NodeLoop::WatchDisk() {
   loop().After(kDiskRetryUs, [this] {
     if (DiskTakesWrites(shared_.config->Get()->dir)) {
-      shared_.new_life("the disk takes writes again");
+      shared_.new_life("the disk accepts writes again");
     } else {
       WatchDisk();
     }

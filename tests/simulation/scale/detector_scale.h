@@ -7,7 +7,7 @@ namespace orrery::simulation {
 
 struct DetectorScale {
   size_t observers = 0;   ///< nodes whose failure detectors are measured
-  double pair_hours = 0;  ///< observed time of living peers, summed over all pairs
+  double pair_hours = 0;  ///< observed time of live peers, summed over all pairs
   uint64_t false_suspicions = 0;
   double noticed_ms = 0;  ///< mean time from a silent death until an observer notices it
   double noticed_ms_most = 0;

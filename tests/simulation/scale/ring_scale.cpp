@@ -64,7 +64,7 @@ RingScale GrowingRing::Measure(size_t trials) const {
   for (const RingMember& newcomer : Newcomers(trials)) {
     std::vector<RingMember> joined = members_;
     joined.push_back(newcomer);
-    // The least that has to move is the newcomer's even share.
+    // At a minimum, the newcomer's fair share has to move.
     join.Add(ring, Ring::Build(joined, kHomes),
              mean * kHomes * static_cast<double>(members_.size()) / static_cast<double>(joined.size()));
   }

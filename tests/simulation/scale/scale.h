@@ -24,7 +24,7 @@ inline constexpr double kScaleLoss = 0.01;
 
 /// Measures each size, in ascending order.
 std::vector<ScaleRow> MeasureScale(const std::vector<size_t>& sizes, uint64_t seed);
-/// 10, 30, 100, 300 and 1000, as far as they are below `nodes`, and `nodes` itself.
+/// The sizes 10, 30, 100, 300 and 1000 that are below `nodes`, followed by `nodes` itself.
 std::vector<size_t> SizesUpTo(size_t nodes);
 /// Measures each size and prints its row at once.
 void PrintScale(const std::vector<size_t>& sizes, uint64_t seed);

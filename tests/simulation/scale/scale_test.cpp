@@ -22,7 +22,7 @@ TEST(ScaleTest, MembershipAndRingKeepTheirPromisesAsTheClusterGrows) {
     EXPECT_GT(row.gossip.bytes_to_know, 0u);
     EXPECT_LE(row.gossip.bytes_at_rest, 10.0);
     EXPECT_EQ(row.lost.false_suspicions, 0u);
-    // Two retransmissions in a row cause a silence that the detector takes for a death.
+    // Two retransmissions in a row cause a silence that the detector mistakes for a failure.
     EXPECT_LE(static_cast<double>(row.late.false_suspicions), 3 * row.late.pair_hours);
     EXPECT_GT(row.lost.noticed_ms, 0);
     EXPECT_LE(row.lost.noticed_ms_most, 1000);

@@ -43,7 +43,7 @@ TEST(FoundScenario, WriteThatMayHaveRunIsNeverReportedAsRefused) {
 }
 
 // Regression: a SET got stuck on its way to a paused node, was tried on another node and acknowledged, and
-// was followed by a second SET. When the first node resumed, it took the old SET for a recent one, because
+// was followed by a second SET. When the first node resumed, it mistook the old SET for a recent one, because
 // its wall clock was behind the sender's, and overwrote the newer value. Found with real processes whose
 // clocks jump.
 TEST(FoundScenario, NodeWhoseClockIsBehindDoesNotRunAWriteThatWasRetriedElsewhere) {
@@ -119,8 +119,8 @@ TEST(FoundScenario, FallbackWithoutRoomForHintsRefusesWrites) {
 }
 
 // Regression: each start of a node numbered its requests from one. A client waited for a key when its entry
-// node crashed and restarted. The reply to a request from before the crash was then taken for the reply to a
-// new request with the same number.
+// node crashed and restarted. The reply to a request from before the crash was then mistaken for the reply to
+// a new request with the same number.
 TEST(FoundScenario, ReplyToAnEarlierIncarnationIsIgnored) {
   Options options = Scenario::Sizes();
   options.kinds = "abcdefghjklm";

@@ -234,7 +234,7 @@ void Suspect(Scenario* s, size_t node, const std::vector<size_t>& peers, uint64_
 }
 
 // The disks of all homes are slow, so the last event of home(0) is only in memory when its incarnation ends.
-// If a floor were raised now, a power failure could take both the floor and the event from all homes. The
+// If a floor were raised now, a power failure could erase both the floor and the event from all homes. The
 // same floor, raised again, would then represent fewer events.
 TEST(IncarnationScenario, NothingIsPrunedBeforeItsEventsAreOnDisk) {
   Scenario s;

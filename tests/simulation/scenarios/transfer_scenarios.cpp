@@ -51,7 +51,7 @@ TEST(TransferScenario, ClusterGrowsFromOneNodeToFourWithoutLoss) {
 }
 
 // A single node's write needs one copy. When the slot gets a second placement, replies that depend on that
-// write need both copies. Here the way to the second node is slow.
+// write need both copies. Here the link to the second node is slow.
 TEST(TransferScenario, OldEventsNeedTwoCopiesWhenTheSlotGetsASecondPlacement) {
   Scenario s(Growing(1));
   EXPECT_EQ(s.Do(0, 'b', "INCR"), ":1\r\n");
@@ -107,7 +107,7 @@ TEST(TransferScenario, NewcomerWithoutAPlacementIsAFallbackForADeadHome) {
   s.Settle();
 }
 
-// Regression: a newcomer knew only one member and took the other homes for removed nodes. It ran a blind
+// Regression: a newcomer knew only one member and mistook the other homes for removed nodes. It ran a blind
 // write itself and acknowledged it, but no home had the event.
 TEST(TransferScenario, WritesThroughANewcomerWaitUntilItReachesAHome) {
   Options options = Growing(5);
@@ -165,7 +165,7 @@ TEST(TransferScenario, TwoNodesThatLeaveAtOnceServeUntilANodeIsAdded) {
   }
 }
 
-// Regression: a newcomer did not know some owners yet and took them for removed nodes. So it claimed all
+// Regression: a newcomer did not know some owners yet and mistook them for removed nodes. So it claimed all
 // their placements at once.
 TEST(TransferScenario, NewcomerIsGivenPlacementsAndClaimsNone) {
   for (uint64_t seed = 1; seed <= 5; ++seed) {
@@ -312,7 +312,7 @@ TEST(TransferScenario, NewOwnerOfALostNodesPlacementHasWhatOnlyAHintHad) {
     const auto owner = [&] { return s.cluster().Homes(s.slot())[0]; };
     for (int i = 0; i < 1000 && owner() == lost_id; ++i) s.RunFor(1'000);
     const size_t transfer_target = s.cluster().IndexOf(owner());
-    if (transfer_target == lost) continue;  // away(0) itself is to get the placement, and it reaches no home
+    if (transfer_target == lost) continue;  // away(0) itself would get the placement but reaches no home
     ++told;
     EXPECT_EQ(s.Do(transfer_target, 'b', "GET"), "$1\r\n2\r\n") << "seed " << seed;
     s.Settle();
