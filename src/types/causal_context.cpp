@@ -23,7 +23,7 @@ std::optional<CausalContext> Parse(std::string_view text, const ParseClock& pars
   if (!clock) return std::nullopt;
   CausalContext context{std::move(*clock), std::nullopt};
   if (split == std::string_view::npos) return context;
-  // One way to write each context: a clock is there, and the dot lies beyond it.
+  // Accept only the canonical form: a non-empty clock, and a dot that lies beyond it.
   const std::optional<VersionVector> beyond = parse(text.substr(split + 1));
   if (split == 0 || !beyond || beyond->entries().size() != 1) return std::nullopt;
   const Dot dot{beyond->entries()[0].actor, beyond->entries()[0].counter};

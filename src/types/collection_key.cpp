@@ -58,8 +58,8 @@ std::vector<std::string> CollectionKey::AllElements() const {
   return elements;
 }
 
-// The element that stands so many elements behind that place in the order, once around. REQUIRES: there are
-// as many.
+// The element `steps` places after this point in the hash order, wrapping around once. REQUIRES: there are
+// enough elements.
 std::string CollectionKey::ElementBehind(uint64_t order, uint64_t steps) const {
   std::optional<std::string> found;
   const auto walk = [&](std::string_view element, const storage::Transaction::ShownRow&) {
@@ -71,15 +71,15 @@ std::string CollectionKey::ElementBehind(uint64_t order, uint64_t steps) const {
   return std::move(found).value_or(std::string());
 }
 
-// An element behind a larger gap of the order would come more often if it were taken for itself; a few dozen
-// together have gaps that are nearly equal.
+// Always picking the next element would favor those after large gaps in the hash order. Picking among the
+// next few dozen evens out the gaps.
 std::string CollectionKey::SampleOne(Chance* chance) const {
   constexpr uint64_t kWindow = 64;
   if (Count() <= kSampleAllMax) return ElementBehind(0, chance->Below(Count()));
   return ElementBehind(chance->Next() >> (64 - kElementOrderBits), chance->Below(kWindow));
 }
 
-// Walking all of them once is cheaper than a walk for each.
+// Whether one full scan is cheaper than a scan per sample.
 bool CollectionKey::SamplesAll(uint64_t n) const {
   return n > 1 && (Count() <= kSampleAllMax || n > Count() / kSampleAllMax);
 }
@@ -108,11 +108,10 @@ std::vector<std::string> CollectionKey::SampleDistinct(uint64_t n, Chance* chanc
 }
 
 bool CollectionKey::PrepareElement(const std::string& element_key) {
-  // Elements of ours that are hidden by another type come to light with what is written now: it is the
-  // newest.
+  // This write will be the newest, so it reveals any elements of our type that another type hides.
   PrepareWrite();
   if (Elements() == 0 && HasCollectionRows()) {
-    // An end that outlived its key must not govern the new one.
+    // An expiry left over from the old key must not apply to the new one.
     transaction().Clear(TagPrefix(RowTag::kHead));
     Changed();
   }

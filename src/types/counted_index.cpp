@@ -12,13 +12,13 @@ using storage::Table;
 
 namespace {
 
-// A node with less than that is merged with its neighbour, if both together leave room to grow.
+// A node with fewer entries is merged with its neighbor, if the result still has room to grow.
 constexpr size_t kMergeBelow = kIndexNodeEntriesMax / 4;
 constexpr size_t kMergedMax = kIndexNodeEntriesMax * 3 / 4;
-// No tree of nodes this wide is higher, unless its bytes are damaged.
+// With nodes this wide, only a corrupt tree can be taller.
 constexpr uint8_t kLevelsMax = 40;
 
-// A node's place behind the index's prefix.
+// A node's key, without the index's prefix.
 std::string NameOf(uint8_t level, std::string_view separator) {
   std::string name(1, static_cast<char>(level));
   name.append(separator);
@@ -40,7 +40,7 @@ RankRange RangeOfRanks(int64_t first, int64_t last, uint64_t count) {
   return {static_cast<uint64_t>(first), static_cast<uint64_t>(last) + 1};
 }
 
-// A node on the way from the root to a leaf, and which of its entries the way goes through.
+// A node on the path from the root to a leaf, and the entry that the path follows.
 struct CountedIndexWriter::Step {
   std::string name;  // empty: the root
   IndexNode node;
@@ -93,7 +93,7 @@ Status CountedIndexWriter::Insert(std::string_view key) {
   return Status::Ok();
 }
 
-// From the leaf up: a node that is too large gives its upper half to a new one behind it.
+// Splits oversized nodes from the leaf up. The upper half moves to a new right sibling.
 void CountedIndexWriter::SplitUp(Path* path) {
   for (size_t i = path->size(); i-- > 0 && (*path)[i].node.IsTooLarge();) {
     Step& full = (*path)[i];
@@ -108,7 +108,7 @@ void CountedIndexWriter::SplitUp(Path* path) {
       parent.node.InsertAt(parent.child + 1, separator, right_count);
       continue;
     }
-    // The root stays where it is and gets a level more.
+    // The root stays where it is and gains a level.
     IndexNode root(static_cast<uint8_t>(level + 1));
     root.InsertAt(0, "", full.node.Total());
     root.InsertAt(1, separator, right_count);
@@ -130,9 +130,9 @@ Status CountedIndexWriter::Erase(std::string_view key) {
   return MergeUp(&path);
 }
 
-// From the leaf up: a node that has become small is joined with the one beside it below the same parent.
+// Merges undersized nodes with an adjacent sibling, from the leaf up.
 Status CountedIndexWriter::MergeUp(Path* path) {
-  size_t changed = path->size();  // steps before that are still to be written
+  size_t changed = path->size();  // earlier steps still have to be written
   while (changed > 1) {
     Step& child = (*path)[changed - 1];
     if (child.node.size() >= kMergeBelow) break;
@@ -145,14 +145,14 @@ Status CountedIndexWriter::MergeUp(Path* path) {
   return ShrinkRoot(&path->front());
 }
 
-// Whether it was merged; then both nodes below the parent are written.
+// Returns whether it merged the nodes. If so, it has written both children.
 Result<bool> CountedIndexWriter::MergeWithSibling(Step* parent, Step* child) {
   IndexNode& above = parent->node;
   if (above.size() < 2) return false;
   const size_t left_at = parent->child > 0 ? parent->child - 1 : 0;
   const bool child_is_left = left_at == parent->child;
   const size_t sibling_at = child_is_left ? left_at + 1 : left_at;
-  // Of a leaf the parent knows the size; it need not be read in vain.
+  // The parent knows a leaf's size, which can save a read.
   const bool is_leaf = child->node.is_leaf();
   const uint64_t below = above.count(sibling_at);
   if (is_leaf && child->node.size() > 0 && child->node.size() + below > kMergedMax) return false;
@@ -168,7 +168,7 @@ Result<bool> CountedIndexWriter::MergeWithSibling(Step* parent, Step* child) {
 
   Step& left = child_is_left ? *child : sibling;
   Step& right = child_is_left ? sibling : *child;
-  // Above the leaves the first entry of a node stands for all that is less, whatever its separator was.
+  // In an inner node, the first entry also covers all smaller keys, regardless of its separator.
   left.node.Append(right.node);
   right.node = IndexNode(right.node.level());
   Write(left);
@@ -178,7 +178,7 @@ Result<bool> CountedIndexWriter::MergeWithSibling(Step* parent, Step* child) {
   return true;
 }
 
-// A root with one entry is no better than the node below.
+// Replaces a root that has a single entry with its child.
 Status CountedIndexWriter::ShrinkRoot(Step* root) {
   while (!root->node.is_leaf() && root->node.size() == 1) {
     const std::string name = NameOf(static_cast<uint8_t>(root->node.level() - 1), root->node.key(0));

@@ -8,7 +8,7 @@ namespace {
 
 constexpr uint64_t kReflectedPolynomial = 0x95ac9329ac4bc9b5;
 
-/// What each byte does to the checksum; a byte each round.
+/// The lookup table for processing one byte at a time.
 constexpr std::array<uint64_t, 256> MakeTable() {
   std::array<uint64_t, 256> table{};
   for (size_t byte = 0; byte < table.size(); ++byte) {

@@ -43,7 +43,7 @@ Result<KeyCounts> ReadCounts(SlotId slot, uint8_t db, const storage::RowStore& s
   return *bytes ? ParseCounts(**bytes) : KeyCounts();
 }
 
-// Nothing is kept of an empty database, so that what was emptied equals what was never filled.
+// An empty database has no entry, so an emptied database looks the same as an unused one.
 void PutCounts(SlotId slot, uint8_t db, const KeyCounts& counts, storage::RowStore* store) {
   if (counts.keys == 0) return store->Delete(Table::kCounts, CountKey(slot, db));
   std::string bytes;
@@ -53,7 +53,8 @@ void PutCounts(SlotId slot, uint8_t db, const KeyCounts& counts, storage::RowSto
   store->Put(Table::kCounts, CountKey(slot, db), bytes);
 }
 
-// What a key counts for in its database: any type of it, and the end of any of them.
+// A key's contribution to its database's counts: whether any of its types exists, and whether any has an
+// expiry.
 struct Counted {
   bool string = false;
   bool string_ends = false;
@@ -79,7 +80,7 @@ Status Recount(SlotId slot, std::string_view row_key, const Counted& before, con
   return Status::Ok();
 }
 
-// Whether the row has something to show, and no end.
+// Whether the row has a value and no expiry.
 bool StaysShown(const Row& row) {
   return !row.empty() && std::none_of(row.cells.begin(), row.cells.end(),
                                       [](const Cell& cell) { return cell.kind == CellKind::kExpiry; });
@@ -95,7 +96,7 @@ void CountCollection(const KeySummary& summary, Counted* counted) {
   counted->collection_ends = summary.has_head;
 }
 
-// The row as the store has it now, which is how it is before a change of another one of its key.
+// Reads the key's string row from the store. A change to another row of the key does not affect it.
 Status ReadString(SlotId slot, std::string_view key_prefix, const storage::RowStore& store, Row* row) {
   std::string key = storage::WithSlot(slot, key_prefix);
   key.push_back(static_cast<char>(RowTag::kString));
@@ -132,7 +133,7 @@ void CountElement(const ObservedChange& change, TagSummary* tag) {
   }
 }
 
-// A string's row in a slot that has collections: one may stand beside it.
+// Handles a string row in a slot that has collections, where the same key may also hold a collection.
 Status OnStringChange(const ObservedChange& change, std::string_view key_prefix, storage::RowStore* store) {
   Counted before, after;
   CountString(change.before, &before);
@@ -150,7 +151,7 @@ Status OnStringChange(const ObservedChange& change, std::string_view key_prefix,
   return Recount(change.slot, change.row_key, before, after, store);
 }
 
-// What the key counts for changes only when its first element or head comes, or its last one goes.
+// The key's contribution changes only when its first element or head is added, or its last one is removed.
 Status RecountCollection(SlotId slot, std::string_view key_prefix, const KeySummary& was, KeySummary* is,
                          storage::RowStore* store) {
   Counted before, after;
@@ -170,7 +171,7 @@ Status RecountCollection(SlotId slot, std::string_view key_prefix, const KeySumm
   return Status::Ok();
 }
 
-// Rows of the one order that a type may keep beside its rows.
+// Updates the CountedIndex, if the type has one.
 Status Reorder(const ObservedChange& change, const storage::RowKeyParts& parts, storage::RowStore* store) {
   const auto before = CountedOrderOf(parts.tag, parts.element, change.before);
   const auto after = CountedOrderOf(parts.tag, parts.element, change.after);
@@ -214,7 +215,7 @@ void VisitCounts(storage::Cursor* counts, const CountVisitor& visit) {
 }
 
 Status DerivedIndex::OnRowChange(const ObservedChange& change, storage::RowStore* store) {
-  // Most writes: a string is there and stays, which changes nothing that is kept here.
+  // The common case: overwriting an existing string changes no derived data.
   if (!change.slot_has_collections && StaysShown(change.before) && StaysShown(change.after))
     return Status::Ok();
   const std::optional<uint64_t> old_deadline = DeadlineOf(change.before);
@@ -258,7 +259,7 @@ Status DerivedIndex::Rebuild(SlotId slot, storage::RowStore* store) {
   const std::string prefix = storage::SlotPrefix(slot);
   for (const Table table : {Table::kCounts, Table::kExpiry, Table::kIndex})
     store->DeletePrefix(table, prefix);
-  // The walk is over the rows; what changes meanwhile is in other tables.
+  // It is safe to write during this scan, because the writes go to other tables.
   auto cursor = store->Scan(Table::kRows, prefix);
   for (; cursor->Valid(); cursor->Next()) {
     Row row;

@@ -34,7 +34,7 @@ enum Form : uint8_t {
 
 constexpr size_t kVersionBytes = 2;
 constexpr size_t kFooterBytes = kVersionBytes + 8;
-/// How a node of a list of listpacks stands: its one element, or a listpack.
+/// A node in a list of listpacks holds either a single element or a listpack.
 constexpr uint64_t kPlainNode = 1;
 constexpr uint64_t kPackedNode = 2;
 
@@ -93,7 +93,7 @@ Entries GetNodes(uint8_t form, Decoder* in) {
   return entries;
 }
 
-/// What a value that is one packed string holds, or one that is a row of strings.
+/// Reads the entries of a value that is either one packed string or a sequence of strings.
 Entries GetEntries(uint8_t form, Decoder* in) {
   Entries entries;
   switch (form) {
@@ -147,7 +147,7 @@ bool HasTwice(std::vector<std::string_view> names) {
   return std::adjacent_find(names.begin(), names.end()) != names.end();
 }
 
-/// A collection has elements; members and fields differ from each other, and scores are numbers.
+/// A collection must not be empty, members and fields must be distinct, and scores must be numbers.
 bool MakesSense(const DumpValue& value) {
   std::vector<std::string_view> names;
   switch (value.type) {

@@ -30,7 +30,7 @@ Increments SumOf(const Row& row) {
   return increments;
 }
 
-// Sums of concurrent increments may pass the range of one; what shows then is the end of the range.
+// Concurrent increments may add up to more than an int64_t holds. The visible value is then clamped.
 std::string_view IntegerText(Wide value, std::string* scratch) {
   scratch->clear();
   AppendInteger(ClampToInt64(value), scratch);

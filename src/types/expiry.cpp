@@ -55,7 +55,7 @@ void SetDeadline(storage::Transaction* transaction, std::string_view row_key, ui
 
 namespace {
 
-// A head row's end is that of all collections of the key; a string has its own.
+// A head row's expiry applies to all of the key's collections. A string has its own.
 void Purge(storage::Transaction* transaction, const std::string& row_key) {
   const auto parts = storage::SplitRowKey(row_key);
   if (parts && parts->tag == storage::RowTag::kHead) {
@@ -77,7 +77,7 @@ void Purge(storage::Transaction* transaction, const std::string& row_key) {
 }  // namespace
 
 size_t PurgeExpired(storage::Transaction* transaction, size_t rows_max) {
-  // The index leads to rows that were due when it was written; the row itself decides.
+  // The index only supplies candidates. The row itself decides whether it has expired.
   std::vector<std::string> due;
   auto cursor = transaction->ScanDerived(storage::Table::kExpiry, "", "");
   for (; cursor->Valid() && due.size() < rows_max; cursor->Next()) {

@@ -10,14 +10,14 @@ namespace {
 
 constexpr int kSteps = 26;  // bits of each coordinate
 constexpr double kFields = double{1 << kSteps};
-constexpr double kEarthRadius = 6372797.560856;  // Redis's, in metres
+constexpr double kEarthRadius = 6372797.560856;  // in meters; the value that Redis uses
 constexpr double kRadiansPerDegree = std::numbers::pi / 180;
 
 double Radians(double degrees) {
   return degrees * kRadiansPerDegree;
 }
 
-/// Moves the bits of a coordinate to the even places, and back.
+/// Moves the bits of a coordinate to the even bit positions, and back.
 uint64_t SpreadBits(uint64_t bits) {
   bits = (bits | bits << 16) & 0x0000ffff0000ffff;
   bits = (bits | bits << 8) & 0x00ff00ff00ff00ff;
@@ -38,8 +38,7 @@ uint64_t Interleave(uint64_t row, uint64_t column) {
   return SpreadBits(row) | SpreadBits(column) << 1;
 }
 
-/// The field in which a coordinate of [-max, max] lies. That of max itself is one beyond the last, as in
-/// Redis.
+/// The grid cell of a coordinate in [-max, max]. As in Redis, max itself maps to one past the last cell.
 uint64_t FieldOf(double coordinate, double max) {
   return static_cast<uint64_t>((coordinate + max) / (2 * max) * kFields);
 }
@@ -58,24 +57,25 @@ double LatitudeDistance(double a, double b) {
   return kEarthRadius * std::fabs(Radians(b) - Radians(a));
 }
 
-// ---- what a shape may reach ----
+// ---- the bounding box of a shape ----
 
-/// In degrees; west and east may pass the map's ends.
+/// In degrees. West and east may extend past the edges of the map.
 struct Bounds {
   double south, north, west, east;
 };
 
-/// Computed distances are only so exact; no shape must lose a point for that.
+/// A margin, so that rounding errors in distances never exclude a point.
 constexpr double kSlackDegrees = 1e-6;
 
-/// How far west and east of its center a circle of that angle reaches: where its meridians touch it.
+/// How far a circle with this angular radius extends west and east of its center, to the tangent meridians.
 double CircleReach(double latitude, double angle) {
   const double rest = std::fabs(Radians(latitude)) + angle;
   if (rest >= std::numbers::pi / 2) return kLongitudeMax;
   return std::asin(std::min(1.0, std::sin(angle) / std::cos(Radians(latitude)))) / kRadiansPerDegree;
 }
 
-/// How far a box reaches that is half_angle wide along a parallel: farthest where the parallels are shortest.
+/// The same for a box that extends half_angle along a parallel. It spans the most degrees where the parallels
+/// are shortest.
 double BoxReach(double latitude, double half_height, double half_angle) {
   const double farthest = std::min(std::fabs(latitude) + half_height, kLatitudeMax + kSlackDegrees);
   const double shortest = std::cos(Radians(farthest));
@@ -102,7 +102,7 @@ struct Cells {
   uint64_t size() const { return last - first + 1; }
 };
 
-/// Those that [from, to] touches when [-max, max] has 2^steps of them.
+/// The cells that [from, to] overlaps when [-max, max] is divided into 2^steps cells.
 Cells CellsOf(double from, double to, double max, int steps) {
   const double cells = std::ldexp(1.0, steps);
   const auto cell = [&](double at) {
@@ -111,7 +111,7 @@ Cells CellsOf(double from, double to, double max, int steps) {
   return {cell(from), cell(to)};
 }
 
-/// The bounds cut where they pass the map's ends, which meet on the earth.
+/// Splits the bounds where they wrap around the edges of the map.
 std::vector<Bounds> CutAtEnds(const Bounds& bounds) {
   const auto& [south, north, west, east] = bounds;
   constexpr double kTurn = 2 * kLongitudeMax;
@@ -126,7 +126,7 @@ std::vector<Bounds> CutAtEnds(const Bounds& bounds) {
 
 using Scores = GeoShape::Scores;
 
-/// The smallest cells of which two or three of each direction cover the bounds.
+/// Uses the smallest cell size at which two or three cells per direction cover the bounds.
 void Cover(const Bounds& bounds, std::vector<Scores>* scores) {
   constexpr uint64_t kCellsMax = 3;
   for (int steps = kSteps;; --steps) {
@@ -167,7 +167,7 @@ GeoPoint PointOfScore(double score) {
 
 std::string GeohashText(const GeoPoint& point) {
   constexpr char kLetters[] = "0123456789bcdefghjkmnpqrstuvwxyz";
-  // Elsewhere the map goes up to the poles.
+  // Standard geohashes extend to the poles.
   const uint64_t bits = BitsOf(point, 90);
   std::string text;
   for (int shift = 2 * kSteps - 5; shift >= 0; shift -= 5) text.push_back(kLetters[(bits >> shift) & 31]);
@@ -199,7 +199,7 @@ std::optional<double> GeoShape::DistanceInside(const GeoPoint& point) const {
 std::vector<Scores> GeoShape::ScoresInside() const {
   std::vector<Scores> scores;
   for (const Bounds& bounds : CutAtEnds(BoundsOf(*this))) Cover(bounds, &scores);
-  // Points on the map's very end have scores beyond its last field.
+  // Points on the very edge of the map have scores past its last cell.
   scores.push_back({kFields * kFields, 4 * kFields * kFields});
   std::sort(scores.begin(), scores.end(), [](const Scores& a, const Scores& b) { return a.begin < b.begin; });
   std::vector<Scores> joined;

@@ -36,7 +36,7 @@ uint64_t LittleEndian(std::string_view bytes) {
   return value;
 }
 
-/// Ertl's sigma: what registers that are still zero say.
+/// Ertl's sigma: the correction for registers that are still zero.
 double ZerosTerm(double share) {
   if (share == 1) return std::numeric_limits<double>::infinity();
   double power = share;
@@ -51,7 +51,7 @@ double ZerosTerm(double share) {
   return sum;
 }
 
-/// Ertl's tau: what registers that can grow no more say.
+/// Ertl's tau: the correction for saturated registers.
 double FullTerm(double rest) {
   if (rest == 0 || rest == 1) return 0;
   double root = rest;
@@ -97,7 +97,7 @@ std::optional<HyperLogLog> HyperLogLog::Parse(std::string_view text) {
   return whole ? std::optional(parsed) : std::nullopt;
 }
 
-// Four registers are three bytes.
+// Four registers fit in three bytes.
 bool HyperLogLog::ReadDense(std::string_view bytes) {
   if (bytes.size() != kDenseBytes) return false;
   const auto* in = reinterpret_cast<const uint8_t*>(bytes.data());
@@ -177,7 +177,7 @@ std::string HyperLogLog::Text() const {
 
 bool HyperLogLog::Add(std::string_view element) {
   const uint64_t hash = MurmurHash64A(element, kHashSeed);
-  // The bit behind the last one ends a run that has none.
+  // A sentinel bit ends the run if all other bits are zero.
   const uint64_t rest = (hash >> kIndexBits) | uint64_t{1} << kRunBits;
   const auto run = static_cast<uint8_t>(std::countr_zero(rest) + 1);
   uint8_t& held = registers_[hash % kRegisters];
@@ -194,7 +194,7 @@ void HyperLogLog::Join(const HyperLogLog& other) {
 uint64_t HyperLogLog::Count() const {
   constexpr double kAlpha = 0.721347520444481703680;  // 1 / (2 ln 2)
   constexpr auto kM = static_cast<double>(kRegisters);
-  // Neighbours are often equal: counted in one place they would wait for each other.
+  // Adjacent registers are often equal. With a single histogram, their increments would stall on each other.
   std::array<std::array<uint32_t, 64>, 4> quarters{};
   for (size_t i = 0; i < kRegisters; i += 4) {
     for (size_t k = 0; k < 4; ++k) ++quarters[k][registers_[i + k]];

@@ -10,7 +10,7 @@ namespace orrery::types {
 namespace {
 
 constexpr size_t kCountBytes = 8;
-// Long keys make for nodes of fewer entries.
+// Nodes with long keys hold fewer entries.
 constexpr size_t kNodeBytesMax = 8192;
 constexpr size_t kEntriesMin = 4;
 
@@ -22,7 +22,7 @@ std::string EncodeEntry(std::string_view key, uint64_t count, bool is_leaf) {
   return bytes;
 }
 
-/// Where a key stands; begin 0: its length does not decode.
+/// The location of a key. begin is 0 if its length does not decode.
 struct KeyPlace {
   size_t begin = 0;
   size_t size = 0;
@@ -53,7 +53,7 @@ bool IndexNode::FindEntries() {
     if (size_ == kEntriesMax) return false;
     begins_[size_] = static_cast<uint32_t>(at);
     const KeyPlace key = KeyAt(bytes_, at);
-    // No sum of two sizes that could pass the range: both lie in the node, or it is none.
+    // Check that both sizes fit in the node without adding them, which could overflow.
     if (key.begin == 0 || key.size > end - key.begin || after_key > end - key.begin - key.size) return false;
     at = key.begin + key.size + after_key;
   }

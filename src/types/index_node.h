@@ -11,27 +11,27 @@
 
 namespace orrery::types {
 
-/// A node of a CountedIndex, as its bytes (counted_index.h) and where the entries begin in them. Reading one
-/// costs a few instructions for each entry and no memory of its own; changes splice the bytes, so that a node
-/// is neither taken apart nor built anew for one key.
+/// A node of a CountedIndex: its encoded bytes (counted_index.h) and the offsets of its entries. Parsing
+/// takes a few instructions per entry and does not allocate. Changes splice the bytes, so changing one key
+/// does not decode or rebuild the node.
 class IndexNode {
  public:
   /// An empty node.
   explicit IndexNode(uint8_t level) : bytes_(1, static_cast<char>(level)) {}
-  /// nullopt if the bytes are no node.
+  /// nullopt if the bytes are not a valid node.
   static std::optional<IndexNode> Parse(std::string bytes);
 
   uint8_t level() const { return static_cast<uint8_t>(bytes_[0]); }
   bool is_leaf() const { return level() == 0; }
   const std::string& bytes() const { return bytes_; }
   size_t size() const { return size_; }
-  /// A view of bytes(): it lives until the node changes or moves.
+  /// A view into bytes(), valid until the node changes or moves.
   std::string_view key(size_t position) const;
   /// Keys below the entry; 1 in a leaf.
   uint64_t count(size_t position) const;
-  /// Keys below it.
+  /// The number of keys below this node.
   uint64_t Total() const;
-  /// More than a node should hold.
+  /// Whether the node should be split.
   bool IsTooLarge() const;
 
   /// First entry that is not less than the key.
@@ -43,13 +43,13 @@ class IndexNode {
   void EraseAt(size_t position);
   /// REQUIRES: an inner node.
   void SetCount(size_t position, uint64_t count);
-  /// Takes the entries from the position on into a node of their own.
+  /// Moves the entry at this position and all later ones to a new node.
   IndexNode SplitAt(size_t position);
-  /// REQUIRES: all of it fits.
+  /// REQUIRES: the entries of both nodes fit in one.
   void Append(const IndexNode& next);
 
  private:
-  /// One more than a node keeps, until it is split.
+  /// A node may hold one extra entry until it is split.
   static constexpr size_t kEntriesMax = kIndexNodeEntriesMax + 1;
 
   IndexNode() = default;
@@ -58,7 +58,7 @@ class IndexNode {
   size_t count_bytes() const { return is_leaf() ? 0 : sizeof(uint64_t); }
 
   std::string bytes_;
-  std::array<uint32_t, kEntriesMax> begins_;  // the first size_, in bytes_
+  std::array<uint32_t, kEntriesMax> begins_;  // offsets into bytes_; the first size_ are valid
   size_t size_ = 0;
 };
 

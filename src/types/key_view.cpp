@@ -29,7 +29,7 @@ constexpr TypeRow kTypes[] = {
     {KeyType::kZset, RowTag::kZset, "zset"}, {KeyType::kList, RowTag::kList, "list"},
 };
 
-// Rows that are read to estimate the size of all.
+// How many rows to sample when estimating the total size.
 constexpr size_t kSampledRows = 100;
 
 HybridTime NewestValueTime(const Row& row) {
@@ -91,7 +91,7 @@ const KeyView::Collections& KeyView::collections() const {
   return *collections_;
 }
 
-// What the summary says, less what scopes of this command take, and what this command itself changed.
+// Starts from the summary, drops what this command's scopes remove, and applies the command's own changes.
 void KeyView::CountRows(Collections* found) const {
   if (const auto bytes = transaction_->GetDerived(storage::Table::kIndex, key_prefix())) {
     auto summary = KeySummary::Decode(*bytes);
@@ -176,9 +176,9 @@ bool KeyView::HasCollectionRows() const {
   return std::any_of(has_rows.begin(), has_rows.end(), [](bool has) { return has; });
 }
 
-// A head shows nothing, and what it hides shows something but for it.
+// Counts the key only if the expiry hides a value. A head row alone does not count.
 void KeyView::NoteIfEnded() const {
-  // A value and its end are two cells.
+  // A value with an expiry takes at least two cells.
   const bool ended = row().cells.size() > 1 && row().HasValue() && IsExpired(row(), transaction_->now_ms());
   if (ended || (transaction_->MayHaveCollections() && HasEndedElements())) transaction_->NoteEndedKey();
 }

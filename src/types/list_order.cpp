@@ -5,8 +5,7 @@
 namespace orrery::types {
 namespace {
 
-/// How many of n things come first for which the predicate holds. REQUIRES: it holds for none behind one for
-/// which it does not.
+/// The length of the prefix of [0, n) for which the predicate holds. REQUIRES: once false, it stays false.
 template <typename Predicate>
 size_t CountWhile(size_t n, const Predicate& holds) {
   size_t least = 0;
@@ -35,7 +34,7 @@ uint64_t ListOrder::Count() {
   return (has_base_ ? index_.Count() : 0) + made_.size() - removed_.size();
 }
 
-// What stood before, without those that were removed.
+// Counts the earlier positions that existed before the command and were not removed.
 uint64_t ListOrder::BaseBefore(std::string_view position) {
   if (!has_base_) return 0;
   const auto removed = std::lower_bound(removed_.begin(), removed_.end(), position) - removed_.begin();
@@ -44,7 +43,7 @@ uint64_t ListOrder::BaseBefore(std::string_view position) {
 
 std::optional<std::string> ListOrder::BaseAt(uint64_t rank) {
   if (!has_base_) return std::nullopt;
-  // The i-th removed one has as many others that stay before it as all before it, less i.
+  // The number of surviving positions before the i-th removed one is its old rank minus i.
   const size_t removed =
       CountWhile(removed_.size(), [&](size_t i) { return index_.CountBefore(removed_[i]) - i <= rank; });
   return index_.At(rank + removed);

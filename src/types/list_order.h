@@ -11,20 +11,20 @@
 
 namespace orrery::types {
 
-/// The positions of a list as one command sees them, until that changes the key: those of its counted index,
-/// which shows what stood before the command, less those that the command removed, and with those that it
-/// made or brought along. Lives on a command's stack.
+/// The positions of a list as one command sees them, valid until the command changes the key. The counted
+/// index has the positions from before the command. This class omits those that the command removed and adds
+/// those that it created or attached. Lives on a command's stack.
 ///
-/// n: positions in the list, m: rows of the list that the command has touched. Making one costs O(m), every
-/// call O(log m log n).
+/// n: positions in the list, m: rows of the list that the command has touched. Construction costs O(m), and
+/// each call costs O(log m log n).
 class ListOrder {
  public:
-  /// prefix: of the list's element rows.
+  /// prefix: the common prefix of the list's element rows.
   ListOrder(storage::Transaction* transaction, const std::string& prefix);
 
-  /// Positions before this one.
+  /// The number of positions before this one.
   uint64_t CountBefore(std::string_view position);
-  /// The position of that rank, from 0; nullopt beyond the end.
+  /// The position with this zero-based rank; nullopt if it is out of range.
   std::optional<std::string> At(uint64_t rank);
   uint64_t Count();
 
@@ -34,7 +34,7 @@ class ListOrder {
 
   bool has_base_;
   CountedIndexReader index_;
-  /// In their order; of the transaction's own row keys.
+  /// Sorted views into the transaction's row keys.
   std::vector<std::string_view> made_;
   std::vector<std::string_view> removed_;
 };

@@ -14,7 +14,7 @@ namespace {
 
 constexpr uint8_t kZero = 128;
 constexpr int64_t kGreatest = std::numeric_limits<int64_t>::max();
-// One less would have no amount of its sign.
+// The absolute value of the next lower number would overflow.
 constexpr int64_t kLeast = -kGreatest;
 
 void AppendNumber(int64_t number, std::string* out) {
@@ -45,8 +45,8 @@ struct Step {
   std::string_view bytes;
 };
 
-/// The step at the beginning of what is left of a path; nullopt behind the last one, and then *ok says
-/// whether there is nothing else.
+/// The first step of the remaining path, or nullopt at its end. Also returns nullopt and clears *ok if the
+/// step is malformed.
 std::optional<Step> FirstStep(std::string_view path, bool* ok) {
   if (path.empty()) return std::nullopt;
   Decoder in(path);
@@ -69,7 +69,7 @@ std::string PathOf(std::string_view prefix, int64_t number, const Dot& dot) {
   return path;
 }
 
-/// Behind all that goes on from the first `shared` bytes of left, which go on there themselves or end.
+/// Returns a position after `left` that keeps its first `shared` bytes.
 std::optional<std::string> BehindWithin(std::string_view left, size_t shared, const Dot& dot) {
   bool ok = true;
   while (const auto step = FirstStep(left.substr(shared), &ok)) {

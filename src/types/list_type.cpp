@@ -13,14 +13,14 @@ using causality::Row;
 
 namespace {
 
-// Elements that a walk downwards reads at once: rows are read upwards only.
+// Rows can only be scanned forward, so a reverse scan reads blocks of this many elements.
 constexpr uint64_t kBlock = 128;
-// More than that go by one removal of all, if they are all.
+// When emptying a list longer than this, use a single removal instead of one per element.
 constexpr size_t kOneByOneMax = 128;
 
 }  // namespace
 
-// ---- places ----
+// ---- positions ----
 
 std::optional<std::string> ListKey::PositionOf(int64_t index) const {
   const auto count = static_cast<int64_t>(Count());
@@ -129,7 +129,7 @@ std::vector<std::string> ListKey::Pop(End end, uint64_t count) {
   return values;
 }
 
-// First there, then here: a list that moves its only element within itself does not end.
+// Push before popping, so that rotating a one-element list does not delete the key.
 std::optional<std::string> ListKey::Move(End from, ListKey* target, End to) {
   const auto position = PositionOf(IndexOf(from));
   if (!position) return std::nullopt;

@@ -33,7 +33,7 @@ void AddText(Decoder* in, size_t size, Entries* entries) {
 
 // ---- listpack ----
 
-/// Bytes of the number that stands behind an entry of that size.
+/// The size of the length field that follows an entry of this size.
 size_t BackLengthSize(size_t entry) {
   if (entry <= 127) return 1;
   if (entry < 16383) return 2;
@@ -41,7 +41,7 @@ size_t BackLengthSize(size_t entry) {
   return entry < 268435455 ? 4 : 5;
 }
 
-/// Seven bits a byte, the highest first, each but the first marked.
+/// Seven bits per byte, most significant first. Every byte but the first has its high bit set.
 bool SkipBackLength(Decoder* in, size_t entry) {
   const size_t size = BackLengthSize(entry);
   uint64_t value = 0;
@@ -53,7 +53,7 @@ bool SkipBackLength(Decoder* in, size_t entry) {
   return in->ok() && value == entry;
 }
 
-// The first byte says what follows; false: nothing that a listpack holds.
+// The first byte gives the encoding. Returns false if it is invalid.
 bool GetListpackEntry(uint8_t head, Decoder* in, Entries* entries) {
   if (head < 0x80) {
     AddInteger(head, entries);
@@ -77,7 +77,7 @@ bool GetListpackEntry(uint8_t head, Decoder* in, Entries* entries) {
 
 // ---- ziplist ----
 
-/// The length of the entry before, which is none for the first one.
+/// The length of the previous entry, or zero for the first entry.
 bool SkipLengthBefore(Decoder* in, size_t before) {
   constexpr uint8_t kLong = 0xfe;
   const uint8_t head = in->GetU8();
@@ -104,7 +104,7 @@ bool GetZiplistEntry(Decoder* in, Entries* entries) {
   return in->ok();
 }
 
-/// A count of 65535 stands for any number.
+/// A count of 65535 means that the count is unknown.
 bool CountFits(uint16_t stated, size_t counted) {
   return stated == counted || stated == 0xffff;
 }

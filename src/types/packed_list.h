@@ -7,20 +7,19 @@
 
 namespace orrery::types {
 
-/// The forms in which Redis packs small collections into one string, and which stand as such in its dumps.
-/// Each reader returns all entries, integers as their decimal text, or nullopt if the bytes are anything but
-/// one whole such string: every length in it is checked. Pure.
+/// Readers for the encodings that Redis uses to pack a small collection into one string, in memory and in
+/// dumps. Each returns all entries, with integers as decimal text. It checks every length and returns nullopt
+/// unless the input is exactly one valid string. Pure.
 using Entries = std::vector<std::string>;
 
-/// Since 7.0: total bytes (4), entries (2), entries with their own length behind them, 0xff. All
-/// little-endian.
+/// Since 7.0: total bytes (4), entry count (2), entries each followed by its length, 0xff. All little-endian.
 std::optional<Entries> ReadListpack(std::string_view bytes);
-/// Before: bytes (4), place of the last entry (4), entries (2), entries behind the length of the one before,
-/// 0xff.
+/// Before 7.0: total bytes (4), offset of the last entry (4), entry count (2), entries each preceded by the
+/// previous entry's length, 0xff.
 std::optional<Entries> ReadZiplist(std::string_view bytes);
 /// Hashes before 2.6: entries (1), then lengths, texts and unused bytes, 0xff.
 std::optional<Entries> ReadZipmap(std::string_view bytes);
-/// Sets of integers: bytes of each (4), how many (4), then they, ascending.
+/// Sets of integers: bytes per integer (4), count (4), then the integers in ascending order.
 std::optional<Entries> ReadIntset(std::string_view bytes);
 
 }  // namespace orrery::types

@@ -20,10 +20,10 @@ constexpr uint8_t kLength64 = 0x81;
 
 enum Special : uint8_t { kInteger8 = 0, kInteger16 = 1, kInteger32 = 2, kCompressed = 3 };
 
-/// No integer of 32 bits is longer.
+/// The longest decimal form of a 32-bit integer.
 constexpr size_t kIntegerTextBytesMax = 11;
 constexpr size_t kCompressedTextBytesMin = 21;
-/// Three bytes of compressed text stand for at most 264 of plain text.
+/// Three compressed bytes expand to at most 264 bytes.
 constexpr uint64_t kCompressionMax = 90;
 constexpr uint64_t kTextBytesMax = uint64_t{512} << 20;
 

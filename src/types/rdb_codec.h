@@ -9,20 +9,20 @@
 
 namespace orrery::types {
 
-/// Lengths, strings and scores as they stand in Redis's RDB files (format 10). Reads fail like those of
-/// Decoder: in->ok() is false from then on, whatever the bytes are. Pure.
+/// The encoding of lengths, strings and scores in Redis's RDB files (format 10). As with Decoder, any input
+/// is safe to read, and in->ok() stays false after a failure. Pure.
 
 void PutRdbLength(uint64_t length, Encoder* out);
-/// An integer of 32 bits as such; a longer text compressed, where that makes it shorter.
+/// Writes 32-bit integers in binary. Compresses longer strings if that saves space.
 void PutRdbString(std::string_view text, Encoder* out);
 void PutRdbScore(double score, Encoder* out);
 
 uint64_t GetRdbLength(Decoder* in);
-/// A length of things that take a byte each at least: fails if the input cannot hold them.
+/// Reads a count of items that take at least one byte each. Fails if the input is too short for them.
 uint64_t GetRdbCount(Decoder* in);
 std::string GetRdbString(Decoder* in);
 double GetRdbScore(Decoder* in);
-/// As Redis wrote scores before 4.0: as text.
+/// Reads a score in the text format that Redis used before 4.0.
 double GetRdbTextScore(Decoder* in);
 
 }  // namespace orrery::types

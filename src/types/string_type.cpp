@@ -17,8 +17,8 @@ using causality::VersionVector;
 
 namespace {
 
-// What a new cell of `own` must remember of the clock: all but its own actor, whose entry the new dot says.
-// The oldest lives go first beyond the limit.
+// The part of the clock that a new cell by `own` must store: every entry except its own actor's, which the
+// new dot implies. Above the size limit, the oldest incarnations are dropped first.
 VersionVector PastOf(const VersionVector& clock, const causality::Actor& own) {
   std::vector<VersionVector::Entry> entries;
   for (const auto& entry : clock.entries()) {
@@ -34,7 +34,7 @@ VersionVector PastOf(const VersionVector& clock, const causality::Actor& own) {
   return past;
 }
 
-// As PastOf(row.Clock(), own), at no cost where nobody else has written.
+// Like PastOf(row.Clock(), own), with a fast path for rows that no other actor has written.
 VersionVector PastOf(const Row& row, const causality::Actor& own) {
   const bool all_own = std::all_of(row.cells.begin(), row.cells.end(), [&](const Cell& cell) {
     return cell.dot.actor == own && cell.past.empty();
@@ -69,7 +69,7 @@ void StringKey::Set(std::string_view value, const Lifetime& lifetime) {
   VersionVector past = PastOf(row(), transaction().context().dot.actor);
   Remove();
   transaction().AddValue(row_key(), std::string(value), std::move(past));
-  // What governs must be as new as the value.
+  // A deadline applies only if it is at least as new as the value.
   if (kept) AddDeadline(&transaction(), row_key(), *kept);
   if (lifetime.kind == Lifetime::Kind::kUntil) AddDeadline(&transaction(), row_key(), lifetime.deadline_ms);
   Changed();
@@ -100,7 +100,7 @@ CausalContext StringKey::Context() const {
   return exists() ? CausalContext{row().Clock(), std::nullopt} : CausalContext();
 }
 
-// A forged context must not reach what is yet to come.
+// A forged context must not cover future events.
 CausalContext StringKey::CutToClock(const CausalContext& seen) const {
   const causality::SlotClock& clock = *transaction().context().clock;
   CausalContext cut;
@@ -112,7 +112,8 @@ CausalContext StringKey::CutToClock(const CausalContext& seen) const {
   return cut;
 }
 
-// An increment is covered by its latest dot: one that has grown since the context was read stays whole.
+// An increment counts as covered only if its latest dot is. If it has changed since the context was read, all
+// of it remains.
 size_t StringKey::RemoveCovered(const CausalContext& seen) {
   PrepareWrite();
   const CausalContext cut = CutToClock(seen);
@@ -130,8 +131,8 @@ CausalContext StringKey::Put(std::string_view value, const CausalContext& seen,
   RemoveCovered(seen);
   const causality::Dot& dot = transaction().context().dot;
   CausalContext written{CutToClock(seen).clock, std::nullopt};
-  // Where a sibling of our own actor stays that the writer has not read, a clock with the new dot would cover
-  // it, too.
+  // If an unread sibling from our own actor remains, a clock that included the new dot would wrongly cover
+  // it.
   const bool unread = std::any_of(row().cells.begin(), row().cells.end(),
                                   [&](const Cell& cell) { return cell.dot.actor == dot.actor; });
   transaction().AddValue(row_key(), std::string(value), PastOf(written.clock, dot.actor));
@@ -152,7 +153,8 @@ void RemoveSeen(storage::Transaction* transaction, std::string_view row_key, con
   for (const Cell& cell : seen.cells) {
     const Cell* now = transaction->Get(row_key).Find(cell.id());
     if (now == nullptr) continue;
-    // The same birth has counted on: its id covers both versions, so what came later is counted anew.
+    // The increment has changed since it was read. Removing its id removes both versions, so add the
+    // difference back.
     if (now->dot.counter > cell.dot.counter) {
       counted_since = AddToSum(tag, counted_since, now->payload, cell.payload);
     }

@@ -18,7 +18,7 @@ inline int64_t ClampToInt64(Wide value) {
 
 /// The decimal text of an increment's sum.
 std::string WideToText(Wide value);
-/// What WideToText wrote; 0 for the empty text, which is where a sum starts.
+/// The inverse of WideToText. An empty string, the initial sum, is 0.
 Wide WideFromText(std::string_view text);
 
 }  // namespace orrery::types

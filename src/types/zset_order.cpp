@@ -6,7 +6,7 @@
 namespace orrery::types {
 namespace {
 
-/// The least bytes of that length that are greater. REQUIRES: not all of them are 255, which no score's are.
+/// The next greater string of the same length. REQUIRES: not all bytes are 255, which holds for every score.
 std::string After(std::string bytes) {
   for (size_t i = bytes.size(); i-- > 0;) {
     if (++bytes[i] != 0) break;
@@ -50,7 +50,7 @@ uint64_t ZsetOrder::LexPlace(const LexBound& bound, bool is_end, std::string_vie
   if (bound.kind == LexBound::Kind::kAfterAll) return key_.Count();
   std::string order(score_order);
   order.append(bound.member);
-  // Nothing stands between a member and itself with one more zero.
+  // Appending a zero byte gives the member's immediate successor.
   if (bound.exclusive != is_end) order.push_back('\0');
   return CountBefore(order);
 }

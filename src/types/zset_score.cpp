@@ -28,12 +28,12 @@ double DoubleAt(std::string_view bytes, size_t from) {
   return std::bit_cast<double>(BitsAt(bytes, from));
 }
 
-// Zero has no sign here.
+// Converts -0 to 0.
 double Unsigned(double score) {
   return score == 0 ? 0.0 : score;
 }
 
-/// high + low, low being what high lost by rounding.
+/// Represents high + low, where low is the rounding error of high.
 struct Sum {
   double high = 0;
   double low = 0;

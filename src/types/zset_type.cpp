@@ -27,14 +27,14 @@ double ZsetKey::Increment(std::string_view member, double delta) {
     Add(member, [&](std::string_view old_sum) { return GrownScoreSum(old_sum, base, wanted); });
     if (Score(member) == wanted) return wanted;
   }
-  // Nothing can be added to an infinity, nor counted back from it; and sums of numbers that are too far apart
-  // may miss a last bit.
+  // Increments cannot move a score to or from infinity, and a sum of very different magnitudes may be off in
+  // the last bit.
   Set(member, wanted);
   return wanted;
 }
 
-// The index shows what stood before the command. A row that this command changed, or brought along, stands
-// elsewhere.
+// The index reflects the state before the command, so it is wrong for rows that this command changed or
+// attached.
 std::optional<std::vector<std::string>> ZsetKey::OwnOrder() const {
   bool same = !transaction().IsRemoved(elements_prefix());
   transaction().VisitOwn(elements_prefix(), [&](std::string_view row_key, bool, const Row& now) {

@@ -8,10 +8,11 @@
 
 namespace orrery::types {
 
-/// What a client has seen of a key, as DGET and DPUT hand it out: all events that a clock covers, and perhaps
-/// one beyond it whose forerunners it has not seen (Preguiça et al., "Dotted Version Vectors"). Two clients
-/// that write from the same context through one coordinator make siblings of one actor; the later writer has
-/// seen its own, and not the earlier one, which no plain clock can say. Value type.
+/// What a client has seen of a key, as returned by DGET and DPUT: all events that a clock covers, and
+/// optionally one later event whose predecessors the client has not seen (Preguiça et al., "Dotted Version
+/// Vectors"). Two clients that write with the same context through one coordinator create siblings with the
+/// same actor. The second writer has seen its own sibling but not the first, which a plain clock cannot
+/// express. Value type.
 struct CausalContext {
   causality::VersionVector clock;
   std::optional<causality::Dot> beyond;
@@ -20,16 +21,16 @@ struct CausalContext {
   bool operator==(const CausalContext&) const = default;
 };
 
-/// Never kBefore or kAfter wrongly; a context that another one replaced while siblings were unread may be
-/// kConcurrent.
+/// kBefore and kAfter are always correct. The result may be kConcurrent if one context replaced the other
+/// while there were unread siblings.
 causality::Causality Compare(const CausalContext& a, const CausalContext& b);
 
-/// As causality::FormatContext, of the clock; where there is a dot beyond it, '+' and that dot in the same
-/// form follow.
+/// Formats the clock with causality::FormatContext. If `beyond` is set, appends '+' and that dot in the same
+/// format.
 std::string FormatContext(std::string_view key, const CausalContext& context);
-/// nullopt for "ERR invalid context". The empty text is the empty context.
+/// Returns nullopt for "ERR invalid context". An empty string is the empty context.
 std::optional<CausalContext> ParseContext(std::string_view key, std::string_view text);
-/// As ParseContext without a key, so that only the shape can be verified.
+/// Like ParseContext, but without a key, so it can check only the syntax.
 std::optional<CausalContext> ParseContextShape(std::string_view text);
 
 }  // namespace orrery::types

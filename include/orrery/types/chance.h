@@ -6,8 +6,9 @@
 
 namespace orrery::types {
 
-/// Choices by chance inside one command (HRANDFIELD, SPOP): a sequence that is given by the event's dot and
-/// time, so that a simulation repeats it (splitmix64). Not for secrets. Lives on a command's stack.
+/// Random numbers for one command, such as HRANDFIELD or SPOP. The generator (splitmix64) is seeded with the
+/// event's dot and time, so simulations are reproducible. Not cryptographically secure. Lives on a command's
+/// stack.
 class Chance {
  public:
   explicit Chance(uint64_t seed) : state_(seed) {}

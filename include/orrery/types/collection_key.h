@@ -14,50 +14,50 @@
 
 namespace orrery::types {
 
-/// What hashes, sets, sorted sets and lists have in common: a key of many rows, one for each element, that
-/// exists as long as one of them shows. Each operation on one element costs one row, however many there are.
+/// The base of hashes, sets, sorted sets and lists. The key has one row per element and exists as long as any
+/// element is visible. An operation on one element touches one row, regardless of the collection's size.
 ///
-/// Reads see what plain commands show: of several concurrent Values of one element the newest, plus its
-/// Increments. Where the key shows nothing or another type (commands answer WRONGTYPE then), there are no
-/// elements. An element here is what the type says it is, a field or a member; how it stands in the row key
-/// is in element.h.
+/// Reads return what plain commands see: the newest of an element's concurrent Values, plus its Increments.
+/// There are no elements if the key is absent or has another type (commands then reply WRONGTYPE). An element
+/// is a field or a member, depending on the type. element.h describes its encoding in the row key.
 class CollectionKey : public KeyView {
  public:
   CollectionKey(storage::Transaction* transaction, uint8_t db, std::string_view key, KeyType own_type);
 
-  /// Of elements that show. O(1).
+  /// The number of visible elements. O(1).
   uint64_t Count() const;
   bool empty() const { return Count() == 0; }
 
-  /// The element's row if it shows, else nullptr. Lives until the element is next changed.
+  /// The element's row, or nullptr if it is not visible. Valid until the element changes.
   const causality::Row* Find(std::string_view element) const;
   bool Contains(std::string_view element) const { return Find(element) != nullptr; }
 
-  /// Calls visit for each element that shows, in the order of their row keys (for types in hash order,
-  /// uniform and the same everywhere; for lists, the list's), from that element part on (element.h; empty:
-  /// from the first), until it returns false. visit must not change the key.
+  /// Calls visit for each visible element until it returns false. Follows row key order: list order for
+  /// lists, otherwise hash order, which is uniform and the same on every node. Starts at from_bytes (see
+  /// element.h), or at the first element if that is empty. visit must not change the key.
   using Visitor = std::function<bool(std::string_view element, const causality::Row& row)>;
   void Visit(std::string_view from_bytes, const Visitor& visit) const;
 
-  /// As Visit, without taking apart rows that are nothing but one value.
+  /// Like Visit, but does not decode rows that consist of a single value.
   using ShownVisitor =
       std::function<bool(std::string_view element, const storage::Transaction::ShownRow& shown)>;
   void VisitShown(std::string_view from_bytes, const ShownVisitor& visit) const;
 
-  /// Elements chosen by chance: n of them one by one, so that one may come twice; or, distinct, min(n,
-  /// Count()) different ones in no particular order. Of a collection of kSampleAllMax elements or fewer each
-  /// is equally likely; of a larger one nearly so: a place in the hash order is chosen, and one of the
-  /// elements behind it. O(n) rows of a large one. REQUIRES: a type in hash order.
+  /// Sample picks n random elements and may repeat some. SampleDistinct picks min(n, Count()) different
+  /// elements, in no particular order. The choice is uniform for up to kSampleAllMax elements. For larger
+  /// collections it is nearly uniform and reads O(n) rows: it picks a point in the hash order, then one of
+  /// the elements after it. REQUIRES: a type in hash order.
   std::vector<std::string> Sample(uint64_t n, Chance* chance) const;
   std::vector<std::string> SampleDistinct(uint64_t n, Chance* chance) const;
   static constexpr uint64_t kSampleAllMax = 512;
 
-  /// Replaces what the element has by one Value. True if the element is new.
+  /// Replaces the element's cells with one Value. Returns true if the element is new.
   bool Put(std::string_view element, std::string payload);
-  /// Adds to this actor's own sum of the element, beside whatever is there
-  /// (storage::Transaction::AddIncrement). True if the element is new.
+  /// Adds to this actor's sum for the element and keeps all other cells (storage::Transaction::AddIncrement).
+  /// Returns true if the element is new.
   bool Add(std::string_view element, const storage::Transaction::Combine& combine);
-  /// Removes what the element has. Whether it was there. The last one takes the key's end with it.
+  /// Removes the element and returns whether it existed. Removing the last element also removes the key's
+  /// expiry.
   bool Erase(std::string_view element);
 
   KeyType own_type() const { return own_type_; }
@@ -74,7 +74,7 @@ class CollectionKey : public KeyView {
   std::string SampleOne(Chance* chance) const;
   bool SamplesAll(uint64_t n) const;
   bool Shows() const { return type() == own_type_; }
-  /// Before an element is written: whether it was there.
+  /// Prepares to write an element. Returns whether it already exists.
   bool PrepareElement(const std::string& element_key);
 
   KeyType own_type_;

@@ -13,35 +13,33 @@
 
 namespace orrery::types {
 
-/// An ordered set of byte strings that knows ranks: for ZRANK, ZRANGE and LINDEX, whose elements stand in no
-/// order, or in one that nobody has counted, among the rows. One for each key and type that wants it, in
-/// Table::kIndex.
+/// An ordered set of byte strings with lookup by rank. ZRANK, ZRANGE and LINDEX need it, because rows are
+/// either in the wrong order or carry no ranks. Table::kIndex holds one for each key and type that needs it.
 ///
 /// It is a B+ tree with counts (each inner entry knows how many keys are below it; Knuth, "The Art of
 /// Computer Programming", vol. 3, section 6.2.4, and the order statistics of section 6.2.3). A node is one
 /// entry of the table and holds at most kIndexNodeEntriesMax keys, so with n keys the tree has about
-/// log_32(n) levels. Node boundaries depend on the order of changes: the set is a pure function of rows, its
-/// nodes are not, and they are never compared or sent.
+/// log_32(n) levels. Node boundaries depend on the order of changes: the set is a pure function of the rows,
+/// but its nodes are not, so they are never compared or sent.
 ///
 ///     at the prefix itself            the root
-///     prefix | level (1) | separator  any other node: it has the keys from its separator up to the next
-///     one's;
-///                                     level 0 holds keys. The first separator of each level is empty.
+///     prefix | level (1) | separator  any other node; covers the keys from its separator up to the next
+///                                     node's. Level 0 holds the keys. Each level's first separator is empty.
 ///     a node                          level (1), then entries: length (varint), key, and above level 0 a
-///     count (8)
+///                                     count (8)
 ///
-/// n: keys of the set; costs in node reads and writes.
+/// Below, n is the number of keys, and costs are measured in node reads and writes.
 inline constexpr size_t kIndexNodeEntriesMax = 64;
 
-/// Places in an order, from 0: begin is in it, end is not.
+/// A half-open range [begin, end) of zero-based ranks.
 struct RankRange {
   uint64_t begin = 0;
   uint64_t end = 0;
 
   uint64_t size() const { return end > begin ? end - begin : 0; }
 };
-/// From first to last, both in it, counted from the end if negative, as in ZRANGE and LRANGE; empty where
-/// there is nothing.
+/// Converts an inclusive range as in ZRANGE and LRANGE, where negative indexes count from the end. The result
+/// may be empty.
 RankRange RangeOfRanks(int64_t first, int64_t last, uint64_t count);
 
 /// Changes the set; for DerivedIndex. Lives on the stack. The prefix begins with the slot; the store must
@@ -51,9 +49,9 @@ class CountedIndexWriter {
   CountedIndexWriter(storage::RowStore* store, std::string prefix)
       : store_(*store), prefix_(std::move(prefix)) {}
 
-  /// Nothing changes if the key is there. O(log n).
+  /// Does nothing if the key exists. O(log n).
   [[nodiscard]] Status Insert(std::string_view key);
-  /// Nothing changes if it is not. O(log n).
+  /// Does nothing if the key does not exist. O(log n).
   [[nodiscard]] Status Erase(std::string_view key);
 
  private:
@@ -72,23 +70,23 @@ class CountedIndexWriter {
   const std::string prefix_;
 };
 
-/// Reads the set as it stood before a command; what the command itself changed does not show. Lives on a
-/// command's stack; a node that does not decode fails the transaction and reads as empty.
+/// Reads the set as it was before the command, without the command's own changes. Lives on a command's stack.
+/// A node that does not decode fails the transaction and reads as empty.
 class CountedIndexReader {
  public:
-  /// prefix: without the slot, as the transaction's row keys.
+  /// prefix: without the slot, like the transaction's row keys.
   CountedIndexReader(storage::Transaction* transaction, std::string prefix)
       : transaction_(*transaction), prefix_(std::move(prefix)) {}
 
-  /// Keys in the set. One node.
+  /// The number of keys. Reads one node.
   uint64_t Count();
-  /// Keys less than this one, which need not be there: the rank of one that is. O(log n).
+  /// The number of keys less than this one, which is its rank if it exists. O(log n).
   uint64_t CountBefore(std::string_view key);
-  /// The key of that rank, counted from 0; nullopt beyond the end. O(log n).
+  /// The key with this zero-based rank; nullopt if it is out of range. O(log n).
   std::optional<std::string> At(uint64_t rank);
 
-  /// Visits keys upwards from the rank on, or downwards from it, until visit returns false. O(log n) for
-  /// every few dozen keys.
+  /// Visits keys in ascending or descending order, starting at the rank, until visit returns false. O(log n)
+  /// for every few dozen keys.
   using Visitor = std::function<bool(std::string_view key)>;
   void Ascend(uint64_t from_rank, const Visitor& visit);
   void Descend(uint64_t from_rank, const Visitor& visit);

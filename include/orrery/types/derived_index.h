@@ -9,11 +9,11 @@
 
 namespace orrery::types {
 
-/// Keeps what can be computed from rows but is wanted without reading them: keys per slot and database
-/// (DBSIZE), the deadlines in order (purging), what each collection amounts to (KeySummary: type, HLEN, DEL),
-/// and the orders of those types that have one (CountedIndex). In kCounts, kExpiry and kIndex, by the slot's
-/// prefix; never replicated. Everything in the first two and in the summaries' counts is a pure function of
-/// the slot's rows.
+/// Maintains data derived from rows, so that commands need not scan them: key counts per slot and database
+/// (for DBSIZE), sorted deadlines (for purging), a KeySummary per collection (for the type, HLEN and DEL),
+/// and a CountedIndex for ordered types. The data is stored under the slot's prefix in kCounts, kExpiry and
+/// kIndex, and is never replicated. The first two tables and the summaries' counts are pure functions of the
+/// slot's rows.
 class DerivedIndex final : public storage::RowObserver {
  public:
   [[nodiscard]] Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override;
@@ -22,19 +22,18 @@ class DerivedIndex final : public storage::RowObserver {
                                                               storage::RowStore* store) override;
   std::optional<uint64_t> CountKeys(SlotId slot, uint8_t db, const storage::RowStore& store) const override;
 
-  /// Computes the slot's entries anew from its rows, into the pending batch.
+  /// Recomputes the slot's entries from its rows and adds them to the pending batch.
   [[nodiscard]] Status Rebuild(SlotId slot, storage::RowStore* store);
 };
 
 struct KeyCounts {
-  uint64_t keys = 0;     ///< expired ones that are not purged yet included, as in Redis
-  uint64_t expires = 0;  ///< of them, those with an end
+  uint64_t keys = 0;     ///< includes expired keys that are not purged yet, as in Redis
+  uint64_t expires = 0;  ///< keys that have an expiry
 };
 
-/// Of one database of a slot, as committed or pending in the store.
+/// The counts for one database of a slot, including pending changes.
 KeyCounts CountKeys(SlotId slot, uint8_t db, const storage::RowStore& store);
-/// All databases of all slots that hold keys, in one walk over the counts, however many slots there are.
-/// counts: at the begin of kCounts.
+/// Visits every non-empty database of every slot in a single scan. counts: a cursor at the start of kCounts.
 using CountVisitor = std::function<void(SlotId slot, uint8_t db, const KeyCounts& counts)>;
 void VisitCounts(storage::Cursor* counts, const CountVisitor& visit);
 

@@ -10,30 +10,30 @@
 
 namespace orrery::types {
 
-/// Values in Redis's own serialisation, as DUMP gives and RESTORE takes them, so that keys move from and to a
-/// Redis: one value of an RDB file (type, then what belongs to it), the format's version (2, little-endian),
-/// and a checksum of both (CRC-64/Jones, 8, little-endian).
+/// Redis's serialization format for DUMP and RESTORE, which lets keys move to and from Redis. A dump consists
+/// of one RDB value (type, then data), the format version (2 bytes), and a CRC-64/Jones checksum of both (8
+/// bytes). Version and checksum are little-endian.
 ///
-/// Written are the plain forms, which every Redis since 7.0 reads; read is every form that a Redis up to 7.0
-/// writes, the packed ones of small collections included (listpack, ziplist, zipmap, intset), but no streams
-/// and no modules. The bytes may be anybody's: whatever they are, reading ends, and takes memory in
-/// proportion to them. Pure.
+/// We write the plain encodings, which Redis 7.0 and later can read. We read every encoding that Redis writes
+/// up to 7.0, including the packed ones for small collections (listpack, ziplist, zipmap, intset), but not
+/// streams or modules. Input may be untrusted: parsing always terminates and uses memory proportional to the
+/// input. Pure.
 struct DumpValue {
   KeyType type = KeyType::kNone;
-  std::string text;                   ///< of a string
-  std::vector<std::string> elements;  ///< of a list, in order; members of a set; field, value, ... of a hash
-  std::vector<ScoredMember> scored;   ///< of a sorted set
+  std::string text;                   ///< for a string
+  std::vector<std::string> elements;  ///< list elements in order, set members, or a hash's field, value, ...
+  std::vector<ScoredMember> scored;   ///< for a sorted set
 };
 
 inline constexpr uint16_t kDumpVersion = 10;
 
 std::string WriteDump(const DumpValue& value);
-/// Whether the version is one that we know and the checksum fits.
+/// Whether the version is supported and the checksum matches.
 bool DumpIsSound(std::string_view dump);
-/// nullopt: not a value of ours. REQUIRES: DumpIsSound().
+/// nullopt: the value is invalid or unsupported. REQUIRES: DumpIsSound().
 std::optional<DumpValue> ReadDump(std::string_view dump);
 
-/// The parts of a dump, for tests: version and checksum behind a value's bytes.
+/// Appends the version and checksum to a serialized value. Exposed for tests.
 std::string SealDump(std::string body, uint16_t version = kDumpVersion);
 
 }  // namespace orrery::types

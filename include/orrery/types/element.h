@@ -11,45 +11,45 @@
 
 namespace orrery::types {
 
-/// How elements of collections stand in row keys and what their rows show. Pure.
+/// How collection elements are encoded in row keys, and how their visible values are computed. Pure.
 
-/// The row key's element part. Fields and members (hash, set, zset) stand behind 48 bits of their hash, so
-/// that a walk meets them in a uniform order that a cursor can name; list positions are already in their
-/// order.
+/// The element part of the row key. Fields and members (hash, set, zset) are prefixed with 48 bits of their
+/// hash, so scans visit them in a uniform order and a cursor can identify a point in it. List positions are
+/// already ordered.
 std::string ElementBytes(storage::RowTag tag, std::string_view element);
-/// The element of such a part; empty for what ElementBytes never writes. A view into it.
+/// The inverse of ElementBytes. Returns a view into bytes, or an empty view if they are invalid.
 std::string_view ElementOf(storage::RowTag tag, std::string_view bytes);
-/// Whether elements of the tag stand in hash order.
+/// Whether elements of the tag are stored in hash order.
 bool HasElementOrder(storage::RowTag tag);
 
 inline constexpr int kElementOrderBits = 48;
-/// By which elements in hash order stand.
+/// The hash that such elements are sorted by.
 uint64_t ElementOrder(std::string_view element);
-/// The order that an element part begins with. REQUIRES: a part that ElementBytes wrote, of a tag in hash
+/// The hash at the start of an element part. REQUIRES: ElementBytes produced the part, for a tag in hash
 /// order.
 uint64_t OrderOfElementBytes(std::string_view bytes);
-/// What all parts from that order on are not before.
+/// A lower bound for all element parts with this hash or a greater one.
 std::string ElementOrderBytes(uint64_t order);
 
-/// What plain commands show of a row of values and integer increments: the newest Value, plus all Increments
-/// if it is an integer. REQUIRES: row.HasValue(). The view is of the row, or of *scratch.
+/// The visible value of a row with values and integer increments: the newest Value, plus all Increments if it
+/// is an integer. The result points into the row or into *scratch. REQUIRES: row.HasValue().
 std::string_view ShowValue(const causality::Row& row, std::string* scratch);
-/// ShowValue as an integer; nullopt if it is none.
+/// ShowValue as an integer; nullopt if it is not an integer.
 std::optional<int64_t> ShowInteger(const causality::Row& row);
 
-/// What a copy of an element (COPY, RENAME) is written with, in one Value cell: what the row shows, with the
-/// increments counted in.
+/// The payload of the single Value cell that COPY and RENAME write for an element: the row's visible value,
+/// including increments.
 std::string CopiedPayload(storage::RowTag tag, const causality::Row& row);
 
-/// sum + (now - seen), for Increment payloads of a row of that tag; "" stands for none, and is given for
-/// nothing.
+/// Returns sum + (now - seen) for the Increment payloads of this tag. "" means zero, both in the arguments
+/// and in the result.
 std::string AddToSum(storage::RowTag tag, std::string_view sum, std::string_view now, std::string_view seen);
 
-/// Transaction::FoldIncrements with the sums of that tag.
+/// Calls Transaction::FoldIncrements with the addition for this tag.
 void FoldIncrements(storage::Transaction* transaction, storage::RowTag tag, std::string_view row_key);
 
-/// Where an element stands in its key's counted order (counted_index.h), which DerivedIndex keeps; nullopt if
-/// the row shows nothing or the type keeps no such order.
+/// The element's key in the CountedIndex that DerivedIndex maintains (counted_index.h). nullopt if the row
+/// has no visible value or the type has no index.
 std::optional<std::string> CountedOrderOf(storage::RowTag tag, std::string_view element_bytes,
                                           const causality::Row& row);
 

@@ -9,22 +9,21 @@
 
 namespace orrery::types {
 
-/// When keys end. An Expiry cell's payload is its deadline, milliseconds since the epoch, in decimal text. Of
-/// several the newest governs, unless a Value cell is strictly newer: whoever set the value later meant it
-/// without that end; SET ... EX writes both cells with one hybrid time (docs/data-model.md).
+/// Key expiry. An Expiry cell's payload is its deadline, in decimal milliseconds since the epoch. The newest
+/// Expiry cell applies unless a Value cell is strictly newer, because a later write of the value clears the
+/// expiry. SET ... EX writes both cells with the same hybrid time (docs/data-model.md).
 
-/// The deadline that governs the row, if any.
+/// The deadline that applies to the row, if any.
 std::optional<uint64_t> DeadlineOf(const causality::Row& row);
-/// Hidden since its instant, on every node, purged or not.
+/// An expired row is hidden on every node, whether or not it has been purged.
 bool IsExpired(const causality::Row& row, uint64_t now_ms);
-/// Adds an end beside those that are there; it is the newest, so it governs.
+/// Adds a deadline and keeps the existing ones. The new one applies because it is the newest.
 void AddDeadline(storage::Transaction* transaction, std::string_view row_key, uint64_t deadline_ms);
-/// Makes the row end at the deadline, in place of every other end.
+/// Replaces all of the row's deadlines with this one.
 void SetDeadline(storage::Transaction* transaction, std::string_view row_key, uint64_t deadline_ms);
 void RemoveDeadline(storage::Transaction* transaction, std::string_view row_key);
 
-/// Removes the cells of rows of the transaction's slot that are due, at most so many rows. How many were
-/// removed.
+/// Removes up to rows_max expired rows from the transaction's slot. Returns how many it removed.
 size_t PurgeExpired(storage::Transaction* transaction, size_t rows_max);
 
 }  // namespace orrery::types

@@ -7,33 +7,32 @@
 
 namespace orrery::types {
 
-/// Places on the earth as scores of a sorted set (https://en.wikipedia.org/wiki/Geohash): 26 bits of latitude
-/// and 26 of longitude, interleaved (Morton, "A Computer Oriented Geodetic Data Base", 1966), so that places
-/// of near scores are near each other. The numbers are those of Redis, whose sets may be moved here and back.
-/// Pure.
+/// Encodes coordinates as scores of a sorted set (https://en.wikipedia.org/wiki/Geohash): 26 bits of latitude
+/// and 26 of longitude, interleaved (Morton, "A Computer Oriented Geodetic Data Base", 1966), so that similar
+/// scores mean nearby points. The scores match Redis's, so sets can move in either direction. Pure.
 struct GeoPoint {
-  double longitude = 0;  ///< degrees, as latitude
+  double longitude = 0;  ///< both in degrees
   double latitude = 0;
 };
 
-/// What a score can hold: the square map of the Mercator projection.
+/// The area that scores can represent: the square map of the Mercator projection.
 inline constexpr double kLongitudeMax = 180;
 inline constexpr double kLatitudeMax = 85.05112878;
 bool IsOnMap(const GeoPoint& point);
 
 /// REQUIRES: IsOnMap(point).
 double ScoreOfPoint(const GeoPoint& point);
-/// The middle of the field that the score names, less than a metre from what was scored. Of any score, one
-/// that no point has included.
+/// The center of the score's grid cell, less than a meter from the original point. Accepts any score, even
+/// one that no point produces.
 GeoPoint PointOfScore(double score);
-/// Eleven letters as on geohash.org; the last one is always 0.
+/// Eleven characters as on geohash.org; the last one is always 0.
 std::string GeohashText(const GeoPoint& point);
 
-/// Metres along the surface of a sphere, by the haversine formula.
+/// The great-circle distance in meters, using the haversine formula.
 double GeoDistance(const GeoPoint& a, const GeoPoint& b);
 
-/// What a search looks for: a circle, or a box whose height lies north and south and whose width is measured
-/// along the latitude of the point in question. Metres.
+/// A search area, in meters: a circle or a box. The box's height runs north to south, and its width is
+/// measured at the latitude of the point being tested.
 struct GeoShape {
   GeoPoint center;
   bool is_box = false;
@@ -41,11 +40,11 @@ struct GeoShape {
   double width = 0;
   double height = 0;
 
-  /// How far from the center; nullopt outside.
+  /// The distance from the center; nullopt if the point is outside.
   std::optional<double> DistanceInside(const GeoPoint& point) const;
 
-  /// Ranges of scores, begin inclusive and end exclusive, that have all points inside and, as a rule, not
-  /// many others: first that of the center, then the others upwards. Twenty at most.
+  /// At most twenty half-open score ranges that contain all points in the shape and usually few others. The
+  /// center's range comes first, then the rest in ascending order.
   struct Scores {
     double begin = 0;
     double end = 0;

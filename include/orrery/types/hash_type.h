@@ -11,23 +11,23 @@
 namespace orrery::types {
 
 /// A hash key, inside one command's transaction: each field is a row like a string key's
-/// (docs/data-types.md). A field's value is its newest Value cell; an integer grows by the Increment cells
-/// beside it, so that increments on both sides of a cut add up.
+/// (docs/data-types.md). A field's value is its newest Value cell; if that is an integer, the row's Increment
+/// cells are added to it, so increments from both sides of a partition add up.
 class HashKey : public CollectionKey {
  public:
   HashKey(storage::Transaction* transaction, uint8_t db, std::string_view key)
       : CollectionKey(transaction, db, key, KeyType::kHash) {}
 
-  /// What HGET shows; nullopt if the field is absent.
+  /// What HGET returns; nullopt if the field is absent.
   std::optional<std::string> Get(std::string_view field) const;
-  /// As an integer: 0 if absent. False if it is none.
+  /// Reads the field as an integer, or 0 if it is absent. Returns false if it is not an integer.
   bool GetInteger(std::string_view field, int64_t* value) const;
   /// True if the field is new.
   bool Set(std::string_view field, std::string_view value) { return Put(field, std::string(value)); }
   /// REQUIRES: GetInteger() and no overflow.
   void Increment(std::string_view field, int64_t delta);
 
-  /// Calls visit for each field and what it shows, until it returns false.
+  /// Calls visit for each field and its value, until it returns false.
   using FieldVisitor = std::function<bool(std::string_view field, std::string_view value)>;
   void VisitFields(const FieldVisitor& visit) const;
 };

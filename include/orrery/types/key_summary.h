@@ -13,27 +13,27 @@
 
 namespace orrery::types {
 
-/// What the elements of one type of a key amount to.
+/// Totals for a key's elements of one type.
 struct TagSummary {
   uint64_t elements = 0;  ///< rows that show a value
   uint64_t rows = 0;
   uint64_t digest = 0;  ///< their share of the slot's digest
-  /// No value of theirs is newer than this, and one is as new if it is exact. Which type of two shows is
-  /// decided by it; after the newest value went it is only a bound, until a newer one is written.
+  /// An upper bound on the time of the newest value. If the key has two types, this decides which is visible.
+  /// Removing the newest value makes it inexact until a newer one is written.
   causality::HybridTime newest = 0;
   bool newest_is_exact = true;
 
   bool operator==(const TagSummary&) const = default;
 };
 
-/// What is derived of a key that has rows of a collection: so that the number of its elements and its type
-/// are known without walking them, and all of them can go at once. Kept by DerivedIndex in Table::kIndex
-/// under the key's prefix; a key that is nothing but a string has none.
+/// Derived data for a key that has collection rows. It provides the element count and type without a scan,
+/// and lets a command remove all elements at once. DerivedIndex stores it in Table::kIndex under the key's
+/// prefix. A plain string key has no summary.
 struct KeySummary {
   bool has_string = false;  ///< its string row shows a value
   bool has_head = false;
   std::array<TagSummary, std::size(storage::kRowTags)>
-      tags;  ///< by RowTag; those of head and string stay empty
+      tags;  ///< indexed by RowTag; the head and string entries stay empty
 
   TagSummary& of(storage::RowTag tag) { return tags[static_cast<size_t>(tag)]; }
   const TagSummary& of(storage::RowTag tag) const { return tags[static_cast<size_t>(tag)]; }
@@ -48,7 +48,7 @@ struct KeySummary {
 
 /// Empty if there is none. The key prefix is storage::KeyPrefix.
 Result<KeySummary> ReadSummary(SlotId slot, std::string_view key_prefix, const storage::RowStore& store);
-/// An empty one is deleted.
+/// Deletes the entry if the summary is empty.
 void WriteSummary(SlotId slot, std::string_view key_prefix, const KeySummary& summary,
                   storage::RowStore* store);
 

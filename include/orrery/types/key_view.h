@@ -13,37 +13,37 @@
 
 namespace orrery::types {
 
-/// What a key visibly holds.
+/// The visible type of a key.
 enum class KeyType : uint8_t { kNone, kString, kHash, kSet, kZset, kList };
 
-/// As TYPE prints it.
+/// The name that TYPE returns.
 std::string_view TypeName(KeyType type);
 /// The type whose rows have the tag.
 KeyType TypeOfTag(storage::RowTag tag);
 storage::RowTag TagOfType(KeyType type);
 
-/// A key of whatever type, inside one command's transaction: what it shows, when it ends, and how it goes.
-/// Reads judge expiry by the transaction's instant and see the command's own changes. A string is one row; a
-/// collection has a row for each element, and a head row with its end, and its numbers are in a derived
-/// KeySummary, which is read only where the slot holds collections at all.
+/// A key of any type inside one command's transaction: its visible type, its expiry and its removal. Reads
+/// check expiry against the transaction's time and include the command's own changes. A string is one row. A
+/// collection has one row per element and a head row for its expiry. Its counts are in a derived KeySummary,
+/// which is read only if the slot has collections.
 ///
-/// Two sides of a cut may have made two types of one key. The one with the newest value shows (of two equally
-/// new ones that with the greater tag); the other stays hidden until the key is overwritten or deleted, or
-/// the first one goes.
+/// The two sides of a partition may give a key different types. The type with the newest value is visible,
+/// and the greater tag breaks ties. The other stays hidden until the key is overwritten or deleted, or the
+/// visible type disappears.
 ///
 /// Lives on a command's stack; the transaction must outlive it. Several views of one key may be used one
-/// after the other: each reads anew.
+/// after the other: each reads the current state.
 class KeyView {
  public:
   KeyView(storage::Transaction* transaction, uint8_t db, std::string_view key);
 
   KeyType type() const;
   bool exists() const { return type() != KeyType::kNone; }
-  /// When it ends; nullopt if it does not, or is absent.
+  /// The expiry time; nullopt if the key has none or does not exist.
   std::optional<uint64_t> deadline() const;
-  /// Elements of a collection that shows, 0 of anything else. O(1).
+  /// The number of elements in the visible collection, or 0 if there is none. O(1).
   uint64_t Elements() const;
-  /// Bytes of its rows and their keys, before compression; of a large collection an estimate.
+  /// The uncompressed size of the rows and their keys. Estimated for large collections.
   size_t StoredBytes() const;
 
   /// Removes every cell that this coordinator sees, of all types, expired ones included. O(1).
@@ -52,8 +52,8 @@ class KeyView {
   void ExpireAt(uint64_t deadline_ms);
   void Persist();
 
-  /// Adds what `from` shows, its end included. REQUIRES: that is a collection, of another key; this key was
-  /// removed.
+  /// Copies the visible elements and the expiry of `from`. REQUIRES: `from` is a different key that holds a
+  /// collection, and this key has been removed.
   void CopyElementsOf(const KeyView& from);
 
  protected:
@@ -63,28 +63,28 @@ class KeyView {
   std::string_view key_prefix() const { return std::string_view(row_key_).substr(0, row_key_.size() - 1); }
   std::string TagPrefix(storage::RowTag tag) const;
 
-  /// Whether any row of a collection is there, hidden and expired ones included.
+  /// Whether the key has any collection rows, including hidden and expired ones.
   bool HasCollectionRows() const;
-  /// Before a write that keeps what is there: what has ended goes in the same event.
+  /// Call this before a write that keeps existing data. Removes expired data in the same event.
   void PrepareWrite();
-  /// Removes all collections of the key and their end, and leaves a string.
+  /// Removes all of the key's collections and their expiry. Keeps the string, if there is one.
   void RemoveCollections();
-  /// Counts a key that ended and now goes.
+  /// Counts the key if it has expired and is now being removed.
   void NoteIfEnded() const;
   bool HasEndedElements() const;
-  /// After every change of rows.
+  /// Call this after every change to the rows.
   void Changed();
-  /// After an element came or went that did not change what the key shows.
+  /// Call this after adding or removing an element, if the key's visible type stays the same.
   void Recount(storage::RowTag tag, int64_t difference);
 
  private:
   template <typename T>
   using ByTag = std::array<T, std::size(storage::kRowTags)>;
-  /// What of the collections stands or was made by this command.
+  /// The state of the key's collections, including this command's changes.
   struct Collections {
     ByTag<bool> has_rows{};
     ByTag<uint64_t> elements{};
-    ByTag<causality::HybridTime> newest{};  // as TagSummary
+    ByTag<causality::HybridTime> newest{};  // as in TagSummary
     ByTag<bool> newest_is_exact{};
     bool expired = false;
     KeyType shown = KeyType::kNone;
@@ -100,7 +100,7 @@ class KeyView {
   mutable std::optional<Collections> collections_;
 };
 
-/// Whether the row shows a value, were it not expired. A row with nothing but an Expiry cell does not.
+/// Whether the row has a value, ignoring expiry. A row with only an Expiry cell has none.
 inline bool HasValue(const causality::Row& row) {
   return row.HasValue();
 }

@@ -8,26 +8,27 @@
 
 namespace orrery::types {
 
-/// Places in a list: byte strings that sort as the elements stand, made between any two neighbours, and never
-/// made twice. Pure.
+/// List positions: unique byte strings that sort in list order. A new one fits between any two neighbors.
+/// Pure.
 ///
-/// A position is a path of steps, each a whole number and the dot of the event that made the step. Steps sort
-/// by number, then by dot; a path stands before those that go on from it. So there is always room: before the
-/// first step of a list and behind the last one, since numbers go both ways, and between two neighbours, by a
-/// further step behind the left one. It is the identifier of Logoot (Weiss, Urso, Molli, "Logoot: a scalable
-/// optimistic replication algorithm for collaborative editing on P2P networks", ICDCS 2009) with numbers that
-/// do not run out, so that pushing at one end, or inserting again and again before or behind one element,
-/// never makes a path longer; only inserting between two that were inserted just now does.
+/// A position is a path of steps. Each step is an integer and the dot of the event that created it. Steps
+/// sort by number, then by dot, and a path sorts before its extensions. There is always room at both ends of
+/// a list, because numbers can grow in both directions, and between two neighbors, by appending a step to the
+/// left one. This is the Logoot identifier (Weiss, Urso, Molli, "Logoot: a scalable optimistic replication
+/// algorithm for collaborative editing on P2P networks", ICDCS 2009) with numbers that do not run out.
+/// Pushing at one end, or repeatedly inserting before or after the same element, never lengthens a path. Only
+/// inserting between two newly inserted elements does.
 ///
-/// The dot makes it unique: of what two sides of a cut push at one end, elements with equal numbers stand in
-/// the order of their dots. So they interleave, the same way on every replica.
+/// The dot makes a position unique. If both sides of a partition push at the same end, elements with equal
+/// numbers sort by dot, so they interleave the same way on every replica.
 ///
-///     step    number, dot (causality::Encode), neither of which another number or dot begins with
-///     number  128 + n (1), n bytes, most significant first: of a negative one 128 - n, and the complement of
-///             its amount
+///     step    number, dot (causality::Encode); both encodings are prefix-free
+///     number  128 + n (1 byte), then n bytes, big-endian. If negative: 128 - n, then the complement of the
+///             absolute value
 
-/// A position between two others, or at an end of the list where there is none. dot: of the event that puts
-/// an element there. nullopt: one of them is not a position. REQUIRES: before < behind where both are given.
+/// Returns a position between two others. A missing neighbor means that end of the list. dot: the event that
+/// inserts the element. Returns nullopt if a neighbor is not a valid position. REQUIRES: before < behind if
+/// both are given.
 std::optional<std::string> PositionBetween(std::optional<std::string_view> before,
                                            std::optional<std::string_view> behind, const causality::Dot& dot);
 

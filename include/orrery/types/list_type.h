@@ -13,12 +13,12 @@
 
 namespace orrery::types {
 
-/// A list, inside one command's transaction: each element is a row whose place in the key says where it
-/// stands (list_position.h, docs/data-types.md). Its positions are counted (CountedIndex), so that an index
-/// costs O(log n), pushes and pops at the ends as much, and a range that and its length. All of it shows the
-/// command's own changes, and keys of other slots that were brought along.
+/// A list, inside one command's transaction. Each element is a row whose key contains its position
+/// (list_position.h, docs/data-types.md). With a CountedIndex of the positions, indexing, pushing and popping
+/// cost O(log n), and a range costs O(log n) plus its length. Reads include the command's own changes and
+/// keys attached from other slots.
 ///
-/// n: elements of the list.
+/// Below, n is the length of the list.
 class ListKey : public CollectionKey {
  public:
   enum class End : uint8_t { kHead, kTail };
@@ -28,29 +28,31 @@ class ListKey : public CollectionKey {
 
   /// Puts the values at that end, one after the other.
   void Push(End end, std::span<const std::string_view> values);
-  /// Removes the elements at that end, at most count, and returns them, the outermost first.
+  /// Removes and returns up to count elements from that end, outermost first.
   std::vector<std::string> Pop(End end, uint64_t count);
-  /// Takes the element at one end of this list to an end of another, which may be the same; nullopt if there
-  /// is none.
+  /// Moves an element from one end of this list to an end of the target, which may be the same list. Returns
+  /// nullopt if this list is empty.
   std::optional<std::string> Move(End from, ListKey* target, End to);
 
-  /// Where the outermost element stands, as Find() takes it; nullopt if there is none.
+  /// The position of the outermost element, for Find(); nullopt if the list is empty.
   std::optional<std::string> Outermost(End end) const { return PositionOf(IndexOf(end)); }
-  /// At() of the outermost element.
+  /// The index of the outermost element, for At().
   static int64_t IndexOf(End end) { return end == End::kHead ? 0 : -1; }
   /// The index counts from 0, or, if negative, from the end.
   std::optional<std::string> At(int64_t index) const;
   /// False: there is no such element.
   bool Set(int64_t index, std::string_view value);
-  /// Puts a value before or behind the first element that equals pivot. False: there is none. O(n).
+  /// Inserts a value before or after the first element that equals pivot. Returns false if there is none.
+  /// O(n).
   bool Insert(std::string_view pivot, bool behind, std::string_view value);
-  /// Removes elements that equal value: the first `count`, the last if negative, all if 0. How many. O(n).
+  /// Removes `count` elements that equal value: from the head if positive, from the tail if negative, or all
+  /// if 0. Returns how many it removed. O(n).
   uint64_t RemoveEqual(std::string_view value, int64_t count);
-  /// Removes what is not in the range. O(log n) for each that it removes.
+  /// Removes the elements outside the range. O(log n) per removed element.
   void Trim(const RankRange& kept);
 
   RankRange Range(int64_t first, int64_t last) const { return RangeOfRanks(first, last, Count()); }
-  /// Calls visit for those elements, upwards or (reverse) downwards, until it returns false. visit must not
+  /// Calls visit for the elements in the range, forward or in reverse, until it returns false. visit must not
   /// change the key.
   using ValueVisitor = std::function<bool(uint64_t rank, std::string_view value)>;
   void VisitRange(const RankRange& range, bool reverse, const ValueVisitor& visit) const;
@@ -61,7 +63,7 @@ class ListKey : public CollectionKey {
   bool VisitUpwards(const RankRange& range, const PlaceVisitor& visit) const;
   std::optional<std::string> PositionOf(int64_t index) const;
   std::string ValueAt(std::string_view position) const;
-  /// The position that the value got; nullopt if a neighbour's was none.
+  /// Returns the new element's position, or nullopt if a neighbor's position is invalid.
   std::optional<std::string> PutBetween(std::optional<std::string_view> before,
                                         std::optional<std::string_view> behind, std::string_view value);
   void EraseAll(const std::vector<std::string>& positions);

@@ -7,15 +7,15 @@
 namespace orrery::types {
 
 /// A set key, inside one command's transaction: each member is a row with an empty value
-/// (docs/data-types.md). A member that one side of a cut adds while the other removes it stays: the removal
-/// takes the additions that it saw.
+/// (docs/data-types.md). If one side of a partition adds a member while the other removes it, the member
+/// stays. A removal affects only the additions that it saw.
 class SetKey : public CollectionKey {
  public:
   SetKey(storage::Transaction* transaction, uint8_t db, std::string_view key)
       : CollectionKey(transaction, db, key, KeyType::kSet) {}
 
-  /// True if the member is new. One that is there is written again: whoever removes it meanwhile has not seen
-  /// that.
+  /// Returns true if the member is new. An existing member is rewritten, so that it survives a concurrent
+  /// removal.
   bool Insert(std::string_view member) { return Put(member, {}); }
 };
 

@@ -11,7 +11,7 @@
 
 namespace orrery::types {
 
-/// What becomes of a key's end when its value is written.
+/// What happens to a key's expiry when its value is written.
 struct Lifetime {
   enum class Kind : uint8_t { kForever, kKeep, kUntil };
   Kind kind = Kind::kForever;
@@ -22,43 +22,43 @@ struct Lifetime {
   static Lifetime Until(uint64_t deadline_ms) { return {Kind::kUntil, deadline_ms}; }
 };
 
-/// A string key as a row of cells, inside one command's transaction: what plain commands see of it, and how
-/// they write. A value is the newest Value cell; an integer grows by the Increment cells beside it
+/// A string key inside one command's transaction. Maps the reads and writes of plain commands to a row of
+/// cells. The value is the newest Value cell, plus the row's Increment cells if it is an integer
 /// (docs/data-model.md).
 class StringKey : public KeyView {
  public:
   using KeyView::KeyView;
 
-  /// What GET shows. REQUIRES: exists(). The view is of the row, or of *scratch where increments make the
-  /// text, and lives until either changes.
+  /// What GET returns. The result points into the row, or into *scratch if increments apply, and is valid
+  /// until either changes. REQUIRES: exists().
   std::string_view Show(std::string* scratch) const;
   std::string Value() const;
   size_t Length() const;
-  /// The visible value as an integer; 0 if absent, nullopt if it is none.
+  /// The visible value as an integer; 0 if absent, nullopt if it is not an integer.
   std::optional<int64_t> AsInteger() const;
 
-  /// Replaces all that this coordinator sees.
+  /// Replaces every cell that this coordinator sees.
   void Set(std::string_view value, const Lifetime& lifetime);
   /// REQUIRES: AsInteger() and no overflow.
   void Increment(int64_t delta);
 
-  /// The Dynamo side: every sibling, newest first, the newest with the increments.
+  /// The Dynamo view: all siblings, newest first. The newest one includes the increments.
   std::vector<std::string> Siblings() const;
   /// Dots of all live cells and what their writers had seen: DGET's context.
   CausalContext Context() const;
-  /// Replaces what the context covers and nothing else. The context of what was written: it covers the new
-  /// value and what the clock of `seen` covers, and never a sibling that was not read.
+  /// Replaces only the cells that the context covers. The returned context covers the new value and the clock
+  /// of `seen`, but never an unread sibling.
   CausalContext Put(std::string_view value, const CausalContext& seen, std::optional<uint64_t> deadline_ms);
-  /// Removes what the context covers. How many cells.
+  /// Removes the cells that the context covers, and returns their count.
   size_t RemoveCovered(const CausalContext& seen);
 
  private:
   CausalContext CutToClock(const CausalContext& seen) const;
 };
 
-/// Removes from the row exactly what `seen`, an earlier reading of it, shows: cells made since stay, and so
-/// does what was counted since. For RENAME between slots, whose source may be written between reading and
-/// removing it.
+/// Removes exactly the contents of `seen`, an earlier copy of the row. Cells and increments added since then
+/// remain. RENAME across slots needs this, because its source may be written between the read and the
+/// removal.
 void RemoveSeen(storage::Transaction* transaction, std::string_view row_key, const causality::Row& seen);
 
 }  // namespace orrery::types

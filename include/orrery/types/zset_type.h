@@ -18,7 +18,7 @@ struct ScoreBound {
   bool exclusive = false;
 };
 
-/// One end of a range of members that have one score.
+/// One end of a range of members that all have the same score.
 struct LexBound {
   enum class Kind : uint8_t { kBeforeAll, kMember, kAfterAll };
   Kind kind = Kind::kMember;
@@ -33,22 +33,22 @@ struct ScoredMember {
 
 class ZsetKey;
 
-/// The order of a sorted set as one command sees it, until that changes the key: whoever asks for several
-/// places makes it once. The key must outlive it. Costs as ZsetKey's; making it costs nothing, or the
-/// sorting.
+/// The order of a sorted set as one command sees it, valid until the command changes the key. Construct it
+/// once for several lookups. The key must outlive it. Costs are the same as for ZsetKey. Construction is free
+/// unless the members must be sorted.
 class ZsetOrder {
  public:
   explicit ZsetOrder(const ZsetKey& key);
 
   RankRange ByScore(const ScoreBound& min, const ScoreBound& max);
-  /// By the bytes of members, all of which should have one score. Of others, what Redis shows of small sets:
-  /// a run of neighbours, from the first that is not before min (downwards: not behind max) up to the one
-  /// that passes the other end; O(n).
+  /// Selects members by their bytes. All members should have the same score. If they do not, this takes O(n)
+  /// and behaves like Redis with small sets: the range starts at the first member that is not below min (in
+  /// reverse: not above max) and stops at the first one past the other bound.
   RankRange ByLex(const LexBound& min, const LexBound& max, bool reverse = false);
-  /// Members before this one, which need not be there.
+  /// The number of members before this one, which need not exist.
   uint64_t RankOf(std::string_view member, double score);
 
-  /// Calls visit for those places, upwards or (reverse) downwards, until it returns false. visit must not
+  /// Calls visit for the members in the range, forward or in reverse, until it returns false. visit must not
   /// change the key.
   using MemberVisitor = std::function<bool(std::string_view member, double score)>;
   void Visit(const RankRange& range, bool reverse, const MemberVisitor& visit);
@@ -60,17 +60,18 @@ class ZsetOrder {
   RankRange LexRun(const LexBound& min, const LexBound& max, bool reverse);
 
   const ZsetKey& key_;
-  /// The order, if it is not what the index says.
+  /// The order, if it differs from the index.
   std::optional<std::vector<std::string>> own_;
   CountedIndexReader index_;
 };
 
 /// A sorted set, inside one command's transaction: each member is a row whose cells add up to its score
 /// (zset_score.h, docs/data-types.md); the order is derived from the rows (CountedIndex), so that a rank
-/// costs O(log n) and a range that and its length. Score and writes do not depend on n.
+/// costs O(log n) and a range costs O(log n) plus its length. The cost of Score and of writes does not depend
+/// on n.
 ///
-/// Ranks and ranges show the command's own changes, too; after own changes to this key, and for a key of
-/// another slot that was brought along, they cost O(n log n).
+/// Ranks and ranges include the command's own changes. They cost O(n log n) if the command has changed this
+/// key or attached it from another slot.
 class ZsetKey : public CollectionKey {
  public:
   ZsetKey(storage::Transaction* transaction, uint8_t db, std::string_view key)
@@ -78,14 +79,14 @@ class ZsetKey : public CollectionKey {
 
   /// nullopt if the member is absent.
   std::optional<double> Score(std::string_view member) const;
-  /// True if the member is new. An equal score is written again: whoever removes the member meanwhile has not
-  /// seen that.
+  /// Returns true if the member is new. An unchanged score is rewritten, so that the member survives a
+  /// concurrent removal.
   bool Set(std::string_view member, double score);
-  /// Adds to the score, from 0 if the member is absent, and gives the sum. What others add at the same time
-  /// is added, too, unless there is an infinity: that replaces the score. REQUIRES: the sum is no NaN.
+  /// Adds to the score (0 if the member is absent) and returns the sum. Concurrent increments add up, but an
+  /// infinity replaces the score. REQUIRES: the sum is not NaN.
   double Increment(std::string_view member, double delta);
 
-  /// Members before this one; nullopt if it is absent.
+  /// The number of members before this one; nullopt if it is absent.
   std::optional<uint64_t> Rank(std::string_view member) const;
   RankRange ByRank(int64_t first, int64_t last) const { return RangeOfRanks(first, last, Count()); }
   RankRange ByScore(const ScoreBound& min, const ScoreBound& max) const {
@@ -99,15 +100,15 @@ class ZsetKey : public CollectionKey {
   }
   std::vector<ScoredMember> Slice(const RankRange& range, bool reverse) const;
 
-  /// REQUIRES: different members, all of which are there.
+  /// REQUIRES: the members are distinct and all exist.
   void EraseAll(const std::vector<ScoredMember>& members);
   enum class End : uint8_t { kMin, kMax };
-  /// Removes the members at that end, at most count, and returns them, the outermost first.
+  /// Removes and returns up to count members from that end, outermost first.
   std::vector<ScoredMember> Pop(End end, uint64_t count);
 
  private:
   friend ZsetOrder;
-  /// The order as this command sees it, if that is not what the index says.
+  /// The order as this command sees it, if it differs from the index.
   std::optional<std::vector<std::string>> OwnOrder() const;
 };
 
