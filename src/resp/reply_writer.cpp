@@ -8,8 +8,8 @@
 namespace orrery::resp {
 namespace {
 
-// For blobs from this size on, room for the line end is reserved together with the blob. Otherwise, appending
-// the line end could copy the whole blob.
+// For blobs of this size or larger, room for the line end is reserved together with the blob. Otherwise,
+// appending the line end could copy the whole blob.
 constexpr size_t kLargeBytes = size_t{64} << 10;
 constexpr size_t kHeaderMax = 1 + kIntegerTextMax + 2;
 

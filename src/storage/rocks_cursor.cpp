@@ -13,7 +13,7 @@
 namespace orrery::storage {
 namespace {
 
-/// Counts the deleted entries that RocksDB has passed on this thread since the object was created.
+/// Counts the deleted entries that RocksDB has skipped on this thread since the object was created.
 class SkipCount {
  public:
   SkipCount() {
@@ -91,7 +91,7 @@ void RocksCursor::Next() {
   position_.assign(key());
   position_.push_back('\0');
   // If a collection was deleted and filled again, a known range follows each key, but has no deleted entries
-  // to skip. So ranges are looked up only after the walk has met one with many deleted entries.
+  // to skip. So ranges are looked up only after the walk has found one with many deleted entries.
   if (!counts_) {
     iterator_.Next();
     if (!HasMetGap()) return;
@@ -105,7 +105,7 @@ void RocksCursor::Next() {
   if (skipped.Get() >= DeletedRanges::kWorthNoting) NoteGap(position_);
 }
 
-// Whether the iterator has given up because it would have had to pass more than kWorthNoting deleted entries.
+// Whether the iterator has given up because it would have had to skip more than kWorthNoting deleted entries.
 bool RocksCursor::HasMetGap() const {
   return !iterator_.Valid() && iterator_.status().IsIncomplete();
 }

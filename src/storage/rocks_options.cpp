@@ -97,13 +97,13 @@ rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
   // their predecessors.
   db.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
   // Overwriting the same rows again and again does not fill a memtable, but makes the log grow, which the
-  // next start must read. At this size, memtables are flushed and the log is cut.
+  // next start must read. At this size, memtables are flushed and the log is truncated.
   db.max_total_wal_size = 2 * options.write_buffer_bytes;
   db.wal_bytes_per_sync = kMegabyte;  // leaves little to write for the sync once a second
   db.bytes_per_sync = kMegabyte;
   db.db_write_buffer_size = options.write_buffer_bytes;
 
-  // Measured with tests/bench/storage_bench: with one batch per turn, a second write queue brings no gain.
+  // Measured with tests/bench/storage_bench: with one batch per turn, a second write queue does not help.
   db.enable_pipelined_write = false;
   db.allow_concurrent_memtable_write = false;  // slot_memtable.h
   db.flush_verify_memtable_count = false;      // the same
@@ -153,7 +153,7 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(const RocksOptions& options, Tabl
     family.memtable_prefix_bloom_size_ratio = 0.05;
   }
   // In these tables, entries are often deleted in the order in which they were written. Files with many
-  // deletions are compacted early, so that walks need not pass them all.
+  // deletions are compacted early, so that walks need not step over them all.
   if (IsQueueLike(table)) {
     family.table_properties_collector_factories.push_back(
         rocksdb::NewCompactOnDeletionCollectorFactory(/*sliding_window_size=*/8192, /*deletion_trigger=*/4096,

@@ -14,7 +14,7 @@ namespace {
 constexpr size_t kOverheadBytes = 32;
 // Rows with counters or clocks sometimes grow by a byte. With rounded capacities, they rarely have to move.
 constexpr size_t kCapacityUnit = 32;
-// No entry may take more than one part in 16 of the cache.
+// No entry may take more than a sixteenth of the cache.
 constexpr size_t kLargestShare = 16;
 // For larger entries, a saved lookup is negligible compared with the time to read the value.
 constexpr size_t kLargestEntryBytes = size_t{1} << 20;

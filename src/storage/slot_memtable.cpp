@@ -156,8 +156,8 @@ class SlotMemTable final : public rocksdb::MemTableRep {
   Bucket& BucketAt(size_t number) const { return buckets_->buckets[number]; }
   Node* FirstOf(size_t number) const { return BucketAt(number).first.load(std::memory_order_acquire); }
 
-  // Whether the key sorts before all entries of the bucket. This is so for a new version of a
-  // bucket's only key.
+  // Whether the key sorts before all entries of the bucket. This is true for a new version of a bucket's only
+  // key.
   bool IsBeforeAll(const Bucket& bucket, const Slice& internal_key) const {
     const Node* const first = bucket.first.load(std::memory_order_acquire);
     return first == nullptr || compare_(first->entry, internal_key) > 0;

@@ -98,7 +98,7 @@ void UvLoop::Impl::RunDueTimers() {
 void UvLoop::Impl::EndTurn() {
   read_bytes = 0;
   const bool may_wait = active && turns_waited < kTurnsWaitedMax;
-  if (!active) FlushAll(false);  // the loop has no more work, so waiting output must leave
+  if (!active) FlushAll(false);  // the loop has no more work, so waiting output must be sent
   for (int pass = 0; pass < kEndPassesMax && active; ++pass) {
     RunTurnEndCallbacks();
     // This also flushes what the callbacks have written. Another pass is needed only if flushing has called
