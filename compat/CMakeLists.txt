@@ -1,5 +1,5 @@
-# Clients, suites and applications that others wrote (compat/run). Each entry is one test here, in its quick form; what it
-# needs and cannot be installed makes it "Skipped", not passed.
+# Third-party clients, test suites and applications (compat/run). Each entry runs here as one test, in its quick form.
+# If its dependencies cannot be installed, it is reported as skipped, not passed.
 add_test(NAME compat_frame COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/frame/tap_test.py)
 
 # orrery_compat_test(ENTRY): an entry is a folder below compat/.
@@ -14,14 +14,14 @@ endfunction()
 add_test(NAME compat_redis_suite_reader COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/redis-suite/suite_test.py)
 orrery_compat_test(redis-suite)
 
-# Client libraries; those of npm, Ruby and PHP are compat/run's alone.
+# Client libraries. Only compat/run tests the ones for Node, Ruby and PHP.
 add_executable(compat_hiredis clients/hiredis/checks.cpp)
 target_link_libraries(compat_hiredis PRIVATE PkgConfig::hiredis orrery_flags)
 orrery_note_listed(clients/hiredis/checks.cpp)
 foreach(client redis-cli hiredis redis-py)
   orrery_compat_test(clients/${client})
 endforeach()
-# Beside redis-server.
+# Comparisons with redis-server.
 orrery_compat_test(command-info)
 orrery_compat_test(differential)
 orrery_compat_test(reply-types)

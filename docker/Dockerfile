@@ -1,4 +1,5 @@
-# Two stages: build with the compilers, run with the libraries alone, as an ordinary user (by the entry point).
+# Two stages. The first has the compilers, and the second only the runtime libraries. The entry point switches to an
+# unprivileged user.
 FROM debian:12-slim AS build
 WORKDIR /src
 COPY .ci/install .ci/install
@@ -18,7 +19,8 @@ COPY --chown=orrery config/orrery.conf /etc/orrery/orrery.conf
 WORKDIR /data
 VOLUME /data
 EXPOSE 6379 16379
-# With a requirepass, give the same one to the check: docker run -e REDISCLI_AUTH=... orrery --requirepass ...
+# If you set requirepass, give the health check the same password:
+#   docker run -e REDISCLI_AUTH=... orrery --requirepass ...
 HEALTHCHECK --interval=5s --timeout=2s --start-period=10s \
     CMD [ -n "$REDISCLI_AUTH" ] || unset REDISCLI_AUTH; redis-cli cluster info | grep -q cluster_state:ok
 ENTRYPOINT ["entrypoint"]

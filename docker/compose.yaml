@@ -1,6 +1,6 @@
-# Three nodes; every one of them answers for all: redis-cli -p 7001
-# ORRERY_PEER_SECRET is what nodes know each other by. With ORRERY_PASSWORD clients have to AUTH, and so does the health
-# check; without it there is no password. The ports are published to this machine alone.
+# Three nodes. Any of them serves every key: redis-cli -p 7001
+# Nodes authenticate each other with ORRERY_PEER_SECRET. If ORRERY_PASSWORD is set, clients and the health check must
+# AUTH; otherwise there is no password. The ports are published only on this machine.
 x-node: &node
   build:
     context: ..

@@ -4,7 +4,7 @@
     compat/differential/run [--commands N] [--seed S] [--verbose]
 
 The cluster's ports are in COMPAT_PORTS (compat/frame/cluster.py). Each batch of commands goes to a random node. Known
-differences (docs/differences.md) are evened out before the comparison: the order of sets and hashes, random choices,
+differences (docs/differences.md) are normalized before the comparison: the order of sets and hashes, random choices,
 cursors, and the milliseconds of expiry times. Prints its seed; the same seed gives the same commands.
 """
 import argparse

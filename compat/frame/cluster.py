@@ -68,7 +68,7 @@ def free_ports(count):
 
 
 def ask(port, line, seconds=5.0, password=""):
-    """Returns the bulk reply to an inline command, or an empty text."""
+    """Returns the bulk reply to an inline command, or an empty string."""
     try:
         with socket.create_connection(("127.0.0.1", port), timeout=seconds) as connection:
             stream = connection.makefile("rb")
@@ -157,7 +157,7 @@ class Cluster:
             file.write(str(child.pid))
 
     def pid(self, node):
-        """Returns 0 if the node does not run."""
+        """Returns 0 if the node is not running."""
         try:
             with open(os.path.join(self.dir(node), "pid")) as file:
                 pid = int(file.read())
@@ -166,7 +166,7 @@ class Cluster:
         return pid if runs(pid) else 0
 
     def end(self, node, how=signal.SIGTERM):
-        """Sends the signal and waits for the end of the process."""
+        """Sends the signal and waits for the process to exit."""
         pid = self.pid(node)
         if pid == 0:
             return

@@ -3,7 +3,6 @@
 
 There is one test for each command and subcommand in the table of a node (the first in COMPAT_PORTS). It fails if
 cases.py has no calls for the command. Values are not compared; compat/differential does that.
-calls in cases.py. Values are not compared: that is the work of compat/differential.
 """
 import os
 import re

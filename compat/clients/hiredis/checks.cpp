@@ -335,7 +335,7 @@ void Async() {
   Equal(std::to_string(state.answered) + (state.in_order ? " in order" : ""), "1000 in order");
 }
 
-// Writes rising values to 40 keys while a node is killed. When the connection breaks, the client uses the
+// Writes increasing values to 40 keys while a node is killed. When the connection breaks, the client uses the
 // next node in its list.
 void GoOn() {
   std::map<std::string, int> acknowledged;

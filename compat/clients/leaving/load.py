@@ -38,7 +38,7 @@ def work(worker):
             if client.get(f"key:{i}") != value:
                 note("a key does not have its last value")
             done[worker] += 2
-        except Exception as error:  # whatever a client may throw
+        except Exception as error:  # clients may raise anything
             note(f"{type(error).__name__}: {error}")
             stopped.wait(0.01)
 

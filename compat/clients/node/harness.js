@@ -52,10 +52,10 @@ async function eventually(condition, what) {
   }
 }
 
-/// Writes rising values to 40 keys, increments a counter, and reads, while `kill` kills a node. Then compares
-/// the results with the data that `look(key)` returns. `write(key, value)`, `count(key)` and `read(key)`
-/// reject on errors. The counter may exceed the acknowledged increments: a client that repeats commands after
-/// a broken connection may increment it twice.
+/// Writes increasing values to 40 keys, increments a counter, and reads, while `kill` kills a node. Then
+/// compares the results with the data that `look(key)` returns. `write(key, value)`, `count(key)` and
+/// `read(key)` reject on errors. The counter may exceed the acknowledged increments: a client that repeats
+/// commands after a broken connection may increment it twice.
 async function goOn(name, { write, count, read, look, kill }) {
   const acknowledged = new Map();
   const unknown = new Map();

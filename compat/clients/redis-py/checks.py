@@ -214,7 +214,7 @@ def large(c):
 
 
 def go_on(name, client_of, kill, repeats=False):
-    """Writes rising numbers while a node is killed, and checks that all acknowledged values are there. repeats: the
+    """Writes increasing numbers while a node is killed, and checks that all acknowledged values are there. repeats: the
     client repeats commands after a broken connection, so it may increment the counter twice."""
     acknowledged, unknown, counted, unsure = {}, {}, 0, 0
     target, value, deadline = None, 0, time.monotonic() + GIVE_UP_SECONDS

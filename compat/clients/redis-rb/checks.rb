@@ -192,9 +192,9 @@ def blocking_lists(c)
   equal(c.blpop('none', '{w}list', timeout: 20), ['{w}list', 'x'])
 end
 
-# Writes rising values while a node is killed. `client_of` returns the client to use; its argument says
-# whether the last one failed. The counter may exceed the acknowledged increments: a client that repeats
-# commands after a broken connection may increment it twice.
+# Writes increasing values while a node is killed. `client_of` returns the client to use; its argument says whether the
+# last one failed. The counter may exceed the acknowledged increments: a client that repeats commands after a broken
+# connection may increment it twice.
 def go_on(name, client_of, victim)
   acknowledged = {}
   unknown = Hash.new { |hash, key| hash[key] = [] }
