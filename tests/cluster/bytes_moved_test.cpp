@@ -1,4 +1,4 @@
-// Compares the bytes that are copied when nodes join and leave with the least that must be copied: the rows
+// Compares the bytes that are copied when nodes join and leave with the minimum that must be copied: the rows
 // of each slot, for every node that becomes a home of it.
 
 #include <gtest/gtest.h>

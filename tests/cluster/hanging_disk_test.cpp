@@ -89,8 +89,8 @@ TEST_F(HangingDiskTest, NodeKilledWhileItsDiskHangsCatchesUp) {
   ExpectNothingLost(&nodes, load);
 }
 
-// Regression: the first loop, which writes nothing, kept telling the other nodes that the node was well. So
-// they waited for it, and clients of the second loop's slots got an error after some seconds.
+// Regression: the first loop, which writes nothing, kept telling the other nodes that the node was healthy.
+// So they waited for it, and clients of the second loop's slots got an error after a few seconds.
 TEST_F(HangingDiskTest, NodeWithOneHangingLoopIsReportedDownAndSaysWhy) {
   Processes nodes(3, {"--threads", "2"}, {.prepare = Prepare});
   ASSERT_TRUE(nodes.WaitUntilServing());

@@ -21,7 +21,7 @@ struct Ledger {
   int64_t doubtful_counts = 0;
 };
 
-/// Clients on threads that write until they are stopped. Each sets its own keys to rising values, and all
+/// Clients on threads that write until they are stopped. Each sets its own keys to increasing values, and all
 /// increment a common counter. A client that loses its node uses the next one. REQUIRES: Stop() before the
 /// ledgers are read.
 class Load {

@@ -17,11 +17,11 @@ namespace orrery::cluster {
 /// Requires root or unprivileged user namespaces, TUN devices, and the program `ip`.
 class Namespaces final : public Network {
  public:
-  /// Moves this process into a new network namespace, once. Returns what is missing, or an empty text.
+  /// Moves this process into a new network namespace, once. Returns what is missing, or an empty string.
   /// REQUIRES: the process has a single thread.
   static std::string Enter();
 
-  /// The seed decides which packets a lossy link drops. REQUIRES: Enter() has returned an empty text.
+  /// The seed decides which packets a lossy link drops. REQUIRES: Enter() has returned an empty string.
   explicit Namespaces(uint64_t seed = 1);
   ~Namespaces() override;
 

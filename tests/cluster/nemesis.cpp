@@ -168,9 +168,9 @@ void Nemesis::StopSome(size_t how_many) {
   }
 }
 
-// A node comes back with an old copy of its disk. Events that it has acknowledged since then have one copy
-// less. So there must be no other fault before, until every event is on all its homes, nor afterwards, until
-// this node has caught up.
+// A node comes back with an old copy of its disk. Events that it has acknowledged since then have one fewer
+// copy. So every event must be on all its homes first, and no other fault may follow until this node has
+// caught up.
 void Nemesis::PutOldImageBack() {
   if (!BeginLoss()) return;
   std::set<size_t> with_room = Members();

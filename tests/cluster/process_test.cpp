@@ -20,8 +20,8 @@ pid_t PidIn(const std::string& path) {
   return pid;
 }
 
-/// Starts another process with the first node's settings and waits for its end. Returns the exit code, or -1
-/// if a signal ended it.
+/// Starts another process with the first node's settings and waits for it to exit. Returns the exit code, or
+/// -1 if a signal ended it.
 int StartRival(const Processes& nodes, const std::string& pidfile) {
   const char* server = std::getenv("ORRERY_SERVER");
   std::vector<std::string> args = {server != nullptr ? server : ORRERY_SERVER,

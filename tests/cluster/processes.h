@@ -52,7 +52,7 @@ class Network {
   virtual ~Network() = default;
   virtual std::string HostOf(size_t node) const = 0;
   /// The steps of a node's start. LeaveHome(), called in the node's process, leaves the test's network. Then
-  /// the test connects the process with Plug(). At last MoveIn(), called in the node's process again, sets up
+  /// the test connects the process with Plug(). Finally MoveIn(), called in the node's process again, sets up
   /// its end.
   virtual void LeaveHome(size_t node) = 0;
   virtual void Plug(size_t node, pid_t process) = 0;
@@ -61,7 +61,7 @@ class Network {
 
 /// The nodes of a cluster as child processes, each with its own directory. The directories are deleted with
 /// this object unless the test has failed; then their path is printed. Concurrent test runs use different
-/// ports. The environment variable ORRERY_SERVER selects another server program than the one of this build.
+/// ports. The environment variable ORRERY_SERVER selects a server program other than this build's.
 class Processes {
  public:
   /// The network must outlive this object.
@@ -100,10 +100,9 @@ class Processes {
   /// Keeps data and logs after this object is gone, as if the test had failed.
   void KeepData() { keep_data_ = true; }
   void Kill(size_t node, int signal);
-  /// Waits for the end of the process after a deadly signal. Returns its exit code, or -1 if the signal ended
-  /// it.
+  /// Waits for the process to exit after a fatal signal. Returns its exit code, or -1 if the signal ended it.
   int Reap(size_t node);
-  /// Kills the process with SIGKILL and waits for its end.
+  /// Kills the process with SIGKILL and waits for it to exit.
   void Crash(size_t node) {
     Kill(node, SIGKILL);
     Reap(node);

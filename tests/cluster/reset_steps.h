@@ -33,7 +33,7 @@ inline bool IsNewAndServes(const Processes& nodes, size_t node, const std::strin
   return IsNew(nodes, node, old_id) && nodes.ClientOf(node).Run({"GET", "key0"}) == "(nil)" &&
          nodes.ClientOf(node).Run({"DBSIZE"}) == "0";
 }
-/// The node is new, and it waits for a meeting.
+/// The node is new, and it waits for CLUSTER MEET.
 inline bool IsNewAndWaits(const Processes& nodes, size_t node, const std::string& old_id) {
   return IsNew(nodes, node, old_id) && nodes.ClientOf(node).Run({"SET", "key0", "lost"}) == kAwaitsMeeting &&
          nodes.ClientOf(node).Run({"CLUSTER", "SLOTS"}).empty();

@@ -18,7 +18,7 @@
 namespace orrery::cluster {
 namespace {
 
-/// During the life of this object, nodes start with this hard limit of open files.
+/// While this object exists, nodes start with this hard limit of open files.
 class LowFileLimit {
  public:
   explicit LowFileLimit(int files)

@@ -18,8 +18,8 @@ struct Outcomes {
   int64_t refused = 0;  // nothing was applied
 };
 
-/// One kind of data that many clients change during faults, with a ledger of the replies that they got. From
-/// the ledger follows which data must exist at rest and which must not. Thread-safe.
+/// One kind of data that many clients change during faults, with a ledger of the replies that they got. The
+/// ledger determines which data must exist at rest and which must not. Thread-safe.
 class Workload {
  public:
   virtual ~Workload() = default;

@@ -9,9 +9,9 @@
 
 namespace orrery::cluster {
 
-/// SET of rising values; each key has a single writer. The siblings must include the last acknowledged value
-/// or one of unknown outcome: a stopped node may run an old command late, after newer ones. The nodes' clocks
-/// decide which sibling GET shows, and they may be wrong.
+/// SET of increasing values; each key has a single writer. The siblings must include the last acknowledged
+/// value or one of unknown outcome: a stopped node may run an old command late, after newer ones. The nodes'
+/// clocks decide which sibling GET shows, and they may be wrong.
 class Registers final : public Workload {
  public:
   Registers(const std::string& prefix, size_t clients)

@@ -12,7 +12,7 @@ orrery_test(server_metrics_test
   DEPS orrery_server
   LABELS quick)
 
-# A Server on real sockets of 127.0.0.1, with keys in memory and a pretended cluster behind it.
+# A Server on real loopback sockets, backed by in-memory keys and a fake cluster.
 orrery_test(server_test
   SOURCES bad_input_test.cpp client_commands_test.cpp cluster_commands_test.cpp info_test.cpp limits_test.cpp pipeline_test.cpp
           redirection_test.cpp

@@ -13,7 +13,7 @@ namespace {
 struct BadInput {
   std::string name;
   std::string bytes;
-  std::string reply;  ///< all that the server says before it closes
+  std::string reply;  ///< everything that the server sends before it closes
 };
 
 const BadInput kBadInputs[] = {

@@ -20,7 +20,7 @@ std::vector<std::string> Lines(const std::string& text) {
   return lines;
 }
 
-/// Slots in the ranges at the end of a line of CLUSTER NODES.
+/// Counts the slots in the ranges at the end of a CLUSTER NODES line.
 uint32_t SlotsInLine(const std::string& line) {
   std::istringstream in(line);
   std::string word;
@@ -65,7 +65,7 @@ TEST(ClusterNodesTest, ShowsWhomOthersFindDown) {
   TestServer server("", 1);
   server.OnEveryLoop([&](size_t i) {
     server.nodes[i]->FindDown(NodeId{2}, NodeId{3});
-    server.nodes[i]->FindDown(NodeId{1}, NodeId{2});  // ourselves: not another's opinion
+    server.nodes[i]->FindDown(NodeId{1}, NodeId{2});  // our own report does not count
   });
   TestClient client(server.port());
   const auto lines = Lines(client.Ask("cluster nodes"));
@@ -195,7 +195,7 @@ TEST(ClusterResetTest, ARefusalIsPassedOnAndTheConnectionStays) {
   EXPECT_EQ(client.Ask("ping"), "PONG");
 }
 
-// So that clients turn to another node for the map of the cluster.
+// This makes clients ask another node for the slot map.
 TEST(ClusterResetTest, ANodeThatWaitsToBeMetShowsNoSlots) {
   TestServer server("", 1);
   server.OnEveryLoop([&](size_t i) { server.nodes[i]->AwaitMeeting(); });

@@ -1,5 +1,5 @@
-// The command line beside that of a real redis-server: the same words give the same settings, or the same
-// error.
+// Compares command-line parsing with a real redis-server. The same arguments must give the same settings or
+// the same error.
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -64,7 +64,7 @@ const Case kCases[] = {
     {{"--timeout", "9", "-", "--maxmemory", "1mb"}, "timeout 7\n"},
 };
 
-/// What is compared: those that the cases set.
+/// The settings to compare: those that the test cases set.
 const Words kNames = {"timeout",
                       "tcp-keepalive",
                       "maxmemory",
@@ -76,7 +76,7 @@ const Words kNames = {"timeout",
                       "shutdown-on-sigterm",
                       "proc-title-template"};
 
-/// From the line's number on: before it stands the program's name.
+/// Returns the error from the line number on, because the text before it includes the program's name.
 std::string ReasonIn(const std::string& text) {
   const size_t at = text.find("at line ");
   return at == std::string::npos ? text : text.substr(at, text.find_last_not_of('\n') + 1 - at);
@@ -151,7 +151,7 @@ class RealRedis {
 TEST(CommandLineBesideRedisTest, GivesTheSameSettingsOrTheSameError) {
   if (std::system("command -v redis-server >/dev/null") != 0) GTEST_SKIP() << "there is no redis-server";
   const std::string file = testing::TempDir() + "orrery_words_" + std::to_string(getpid()) + ".conf";
-  std::ofstream(file) << "port 7001\ntcp-backlog 511\n";  // as many lines as Redis's has
+  std::ofstream(file) << "port 7001\ntcp-backlog 511\n";  // same line count as Redis's file
   for (const Case& each : kCases) {
     Words args = each.args;
     SCOPED_TRACE(testing::PrintToString(args));
@@ -165,7 +165,7 @@ TEST(CommandLineBesideRedisTest, GivesTheSameSettingsOrTheSameError) {
       continue;
     }
     for (const std::string& name : kNames) {
-      // Without save points here; Redis has some of its own.
+      // Redis has default save points, and we have none.
       if (name == "save" && !startup->config.inert.contains(name)) continue;
       EXPECT_EQ(FindSetting(name)->format(startup->config), redis.Get(name, startup->config.requirepass))
           << name;

@@ -129,7 +129,7 @@ TEST(ConfigFileTest, ReadsEveryKindOfValue) {
   for (const Case& c : cases) EXPECT_EQ(Value(Parse(c.line), c.name), c.value) << c.line;
 }
 
-// What a file from before Redis 5 says of replicas and encodings.
+// Names for replica and encoding settings in files from before Redis 5.
 TEST(ConfigFileTest, TakesTheOlderNames) {
   const std::string lines =
       "slave-serve-stale-data yes\nslave-read-only yes\nslave-priority 100\nslave-lazy-flush no\n"

@@ -19,7 +19,7 @@
 
 namespace orrery::server {
 
-/// Keys in memory for all loops of a test's server, and a hand on when commands are answered.
+/// In-memory keys shared by all loops of a test server.
 class FakeKeys {
  public:
   std::string Execute(std::span<const std::string> args) {
@@ -58,7 +58,7 @@ class FakeKeys {
   std::map<std::string, std::string> values_;
 };
 
-/// Answers in the next turn, or, while held, when the test says so, in the order that it says.
+/// Answers in the next turn. For held commands, the test controls the time and order of the replies.
 class FakeRunner final : public CommandRunner {
  public:
   FakeRunner(runtime::UvLoop* loop, FakeKeys* keys) : loop_(loop), keys_(keys) {}
@@ -80,7 +80,7 @@ class FakeRunner final : public CommandRunner {
     }
   }
 
-  /// On the loop: answers what was held, last one first if `backwards`.
+  /// Answers the held commands, in reverse order if `backwards`. Call it on the loop.
   void Release(bool backwards) {
     held.clear();
     std::deque<Task> tasks = std::exchange(held_tasks, {});
@@ -104,7 +104,7 @@ class FakeRunner final : public CommandRunner {
   FakeKeys* keys_;
 };
 
-/// Three members, one of them this node; alive as the test says.
+/// Three members, including this node. The test decides which are alive.
 class FakeNode : public NodeAccess {
  public:
   static constexpr NodeId kSelf{1};
@@ -129,7 +129,7 @@ class FakeNode : public NodeAccess {
     view_ = view;
   }
 
-  /// Before anything is asked: what the node knows is another thing.
+  /// Changes the node's view of the cluster. Call it before sending any commands.
   void Change(const std::function<void(replication::ClusterView*)>& change) {
     auto view = std::make_shared<replication::ClusterView>(*view_);
     change(view.get());
@@ -139,7 +139,7 @@ class FakeNode : public NodeAccess {
   void FindDown(NodeId observer, NodeId node) {
     Change([=](replication::ClusterView* view) { view->found_down[node].insert(observer); });
   }
-  /// As after CLUSTER RESET of a node that was taken out of a cluster.
+  /// Simulates CLUSTER RESET on a node that was removed from a cluster.
   void AwaitMeeting() {
     Change([](replication::ClusterView* view) { view->awaits_meeting = true; });
   }

@@ -1,4 +1,4 @@
-// INFO's sections and fields beside those of redis-server 7.0.
+// Compares INFO's sections and fields with those of redis-server 7.0.
 
 #include <gtest/gtest.h>
 

@@ -17,7 +17,7 @@ std::string FieldOf(TestClient& asking, const std::string& id, const std::string
   return list.substr(begin, list.find(' ', begin) - begin);
 }
 
-/// A node whose clients already use all the memory that they may.
+/// A node whose clients are already at the memory limit.
 class FullServer : public TestServer {
  public:
   FullServer() : TestServer("", 1, {NodeId{1}, NodeId{2}, NodeId{3}}, 1) {}
@@ -45,7 +45,7 @@ TEST(LimitsTest, RepliesPileUpForWhoDoesNotRead) {
   const std::string id = slow.Ask("client id");
   LeaveUnread(slow, 500);
   ASSERT_TRUE(TestServer::Until([&] { return server.Started() == 501 && server.runners[0]->waiting == 0; }));
-  // But for what the kernel has taken.
+  // Allow for the bytes in the kernel's buffers.
   EXPECT_GE(std::stoull(FieldOf(writer, id, "omem")), 35'000'000u);
   EXPECT_GE(std::stoull(FieldOf(writer, id, "tot-mem")), 35'000'000u);
   EXPECT_GE(std::stoull(FieldOf(writer, id, "oll")), 350u);
@@ -100,7 +100,7 @@ TEST(LimitsTest, SlowReaderIsBoundedWhereMemoryIsShort) {
   TestClient slow(server.port(), 4096);
   const std::string id = slow.Ask("client id");
   const std::string request = TestClient::Encode("get big");
-  // Asks for a gigabyte, as far as the server takes the requests.
+  // Request a gigabyte, or as much as the server accepts.
   size_t sent = 0;
   for (int round = 0; round < 200 && sent < 10'000; ++round) {
     std::string batch;
@@ -110,7 +110,7 @@ TEST(LimitsTest, SlowReaderIsBoundedWhereMemoryIsShort) {
     ASSERT_LE(output, 40u << 20);
   }
   EXPECT_EQ(writer.Ask("ping"), "PONG");
-  // It is only held back: once it reads, it gets everything.
+  // The client is only throttled. Once it reads, it gets everything.
   for (size_t i = 0; i < 500; ++i) {
     const auto reply = slow.ReadReply();
     ASSERT_TRUE(reply.has_value());
@@ -128,7 +128,7 @@ TEST(LimitsTest, LargeRepliesUnreadAreBoundedFromTheFirstOnWhereMemoryIsShort) {
     std::string batch;
     for (int i = 0; i < 100; ++i) batch += TestClient::Encode("get big");
     ASSERT_TRUE(slow.Send(batch));
-    // The server has looked at them, and takes no more.
+    // The server has started on the requests and accepts no more.
     ASSERT_TRUE(TestServer::Until([&] {
       return server.Started() > started && server.runners[0]->waiting == 0 &&
              FieldOf(writer, id, "events").find('r') == std::string::npos;
@@ -138,7 +138,7 @@ TEST(LimitsTest, LargeRepliesUnreadAreBoundedFromTheFirstOnWhereMemoryIsShort) {
   };
   ask_for_50_megabytes(server.Started());
   for (int i = 0; i < 100; ++i) ASSERT_EQ(slow.ReadReply()->text().size(), 500'000u);
-  // After a rest, small replies from before say nothing.
+  // After an idle period, earlier small replies no longer count.
   std::string small;
   for (int i = 0; i < 3000; ++i) small += TestClient::Encode("get k");
   ASSERT_TRUE(slow.Send(small));

@@ -10,7 +10,7 @@ constexpr uint64_t kLookUs = 100'000;
 
 class LoopWatchTest : public testing::Test {
  protected:
-  /// Looks for so long; whether a loop hangs at the end.
+  /// Keeps checking for this long, and returns whether a loop is hung at the end.
   bool HangsAfter(uint64_t us) {
     bool hangs = false;
     for (const uint64_t end_us = now_us_ + us; now_us_ < end_us;) hangs = watch_.Look(now_us_ += kLookUs);

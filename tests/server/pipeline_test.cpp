@@ -41,7 +41,7 @@ TEST(PipelineTest, TakesAPipelineOfAnyDepth) {
   constexpr int kDepth = 20'000;
   std::string bytes;
   for (int i = 0; i < kDepth; ++i) bytes += TestClient::Encode("incr n");
-  // As much as the socket takes goes out while replies are read.
+  // Send as much as the socket accepts while reading replies.
   size_t sent = 0;
   for (int next = 1; next <= kDepth; ++next) {
     sent += client.SendSome(std::string_view(bytes).substr(sent));
@@ -60,7 +60,7 @@ TEST(PipelineTest, TakesAWholePipelineBeforeTheFirstReplyIsRead) {
     bytes += TestClient::Encode({"echo", std::to_string(i) + value});
     bytes += TestClient::Encode("get k");
   }
-  // More than what the kernel keeps for both sides. Who is not read from gives up.
+  // Send more than the kernel buffers on both sides. The send times out if the server stops reading.
   const timeval patience{20, 0};
   setsockopt(client.fd(), SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
   ASSERT_TRUE(client.Send(bytes));
@@ -77,17 +77,17 @@ TEST(PipelineTest, WindowBoundsWhatIsUnderWay) {
   std::string bytes;
   for (int i = 0; i < 5000; ++i) bytes += TestClient::Encode("get k");
   client.Send(bytes);
-  // Nobody knows yet how large the replies are.
+  // The reply sizes are still unknown.
   ASSERT_TRUE(TestServer::Until([&] { return server.runners[0]->waiting >= 16; }));
   server.OnEveryLoop([&](size_t) { EXPECT_EQ(server.runners[0]->waiting, 16u); });
   server.Release();
   for (int i = 0; i < 5000; ++i) ASSERT_EQ(client.Reply(), "(nil)");
-  // They are small.
+  // The replies are small, so the window has grown.
   EXPECT_GT(server.runners[0]->max_waiting, 500u);
   EXPECT_LE(server.runners[0]->max_waiting, 1024u);
 }
 
-// What a command changes or shows of the node, it does in its place among its client's commands.
+// Commands that change or inspect the node run in order with the client's other commands.
 
 TEST(PipelineOrderTest, LaterCommandsSeeChangedSettings) {
   TestServer server("slowlog-log-slower-than 0\n", 2);
@@ -227,7 +227,7 @@ TEST(PipelineTest, AnswersCommandsThatRunAloneAfterTheClientEnded) {
   const std::string id = "1";
   client.EndInput();
   TestClient other(server.port());
-  // Its end has been seen: it is read no more.
+  // The server has seen the EOF and stopped reading.
   ASSERT_TRUE(TestServer::Until(
       [&] { return other.Ask("client list id " + id).find(" events= ") != std::string::npos; }));
   server.Release();

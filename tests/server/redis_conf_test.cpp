@@ -1,4 +1,4 @@
-// Files that people bring from a Redis: every directive of five versions, and files as editors leave them.
+// Configuration files from Redis: every directive of five versions, and the quirks that editors introduce.
 
 #include <gtest/gtest.h>
 
@@ -75,7 +75,7 @@ TEST(RedisConfTest, ConfigGetShowsWhatRedisShows) {
     const std::string_view pattern[] = {directive.name};
     EXPECT_EQ(MatchSettings(Config(), pattern).size(), 1u) << directive.name;
     const Setting* setting = FindSetting(directive.name);
-    // What Redis 7.0 does not show under a pattern is not shown here either.
+    // A setting that Redis 7.0 omits from pattern matches is omitted here too.
     EXPECT_EQ(shown.contains(directive.name), !setting->has(Setting::kHidden)) << directive.name;
   }
 }
@@ -157,7 +157,7 @@ TEST(RedisConfTest, TellsOnceWhatHasNoEffectAndNothingOfDefaults) {
           .empty());
   EXPECT_EQ(notes({"--masterauth", "s3cret", "--masterauth", "s3cret"}),
             (std::vector<std::string>{"'masterauth' has no effect: nodes know each other by peer-secret"}));
-  EXPECT_EQ(notes({"--save", ""}).size(), 1u);  // who wants nothing on disk should know
+  EXPECT_EQ(notes({"--save", ""}).size(), 1u);  // warn users who want nothing on disk
   EXPECT_EQ(notes({"--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru"}).size(), 2u);
 }
 

@@ -132,7 +132,7 @@ TEST(ConfigSetTest, ALoopTakesOverWhatIsInForceWhenItComesToIt) {
   on_first.Send(TestClient::Encode("config set slowlog-max-len 71"));
   ASSERT_TRUE(TestServer::Until([&] { return server.config->Get()->slowlog_max_len == 71; }));
   server.threads[0]->Call([] {});
-  // The second loop has not seen it yet, and the next change, from another loop, is in force already.
+  // Another loop applies the next change before the second loop has seen this one.
   const std::vector<std::pair<std::string, std::string>> next = {{"slowlog-max-len", "72"}};
   EXPECT_TRUE(server.config->Set(next).ok());
   go_on.set_value();
@@ -206,7 +206,7 @@ TEST(LatencyTest, WatchesSlowMoments) {
   EXPECT_EQ(client.Ask("config set latency-monitor-threshold 10"), "OK");
   EXPECT_EQ(client.Ask("latency latest"), "[]");
   EXPECT_EQ(client.Ask("debug sleep 0.03"), "OK");
-  // What is no number is no sleep, as in Redis.
+  // An invalid number means no sleep, as in Redis.
   for (const char* none : {"debug sleep abc", "debug sleep -1", "debug sleep nan", "debug sleep 0x"}) {
     EXPECT_EQ(client.Ask(none), "OK") << none;
   }

@@ -29,7 +29,7 @@ TEST(ListenTest, TakesClientsOnAUnixSocket) {
   const std::string path = testing::TempDir() + "orrery_" + std::to_string(getpid()) + ".sock";
   {
     TestServer server("unixsocket " + path + "\nunixsocketperm 700\n");
-    EXPECT_EQ(server.port(), 0);  // as in Redis, `port 0` is no port then
+    EXPECT_EQ(server.port(), 0);  // as in Redis, `port 0` then disables TCP
     struct stat file {};
     ASSERT_EQ(stat(path.c_str(), &file), 0);
     EXPECT_EQ(file.st_mode & 0777, 0700u);
@@ -195,7 +195,8 @@ TEST(AuthTest, WithoutAPasswordAnyMoreEverybodyIsIn) {
   EXPECT_EQ(stranger.Ask({"set", "k", std::string(100'000, 'x')}), "OK");
   EXPECT_EQ(other.Ask("get k").size(), 100'000u);
   EXPECT_TRUE(stranger.Ask("hello 2").starts_with("[server redis"));
-  // Whoever has never said it is out again with the next one; who came without one stays.
+  // A new password again locks out clients that never authenticated. Clients that connected while no password
+  // was set keep their access.
   TestClient late(server.port());
   EXPECT_EQ(late.Ask("ping"), "PONG");
   EXPECT_EQ(operator_.Ask("config set requirepass another"), "OK");

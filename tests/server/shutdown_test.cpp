@@ -52,7 +52,7 @@ TEST(ShutdownTest, GivesUpOnSlowCommandsAfterItsTimeout) {
   server.Release();
 }
 
-// Between two lives of one process.
+// This happens between two incarnations in the same process.
 TEST(ShutdownTest, ClientsThatAreClosedForANewIncarnationAreNoShutdownUnlessOneComes) {
   TestServer server("", 2);
   server.Hold("get");

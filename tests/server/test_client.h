@@ -21,7 +21,7 @@
 namespace orrery::server {
 
 /// A blocking client over a plain socket: sends bytes as they are and reads replies as trees. Every wait has
-/// an end, so a broken server fails a test instead of hanging it.
+/// a timeout, so a broken server fails a test instead of hanging it.
 class TestClient {
  public:
   explicit TestClient(uint16_t port, int receive_buffer = 0) : fd_(socket(AF_INET, SOCK_STREAM, 0)) {
@@ -52,13 +52,13 @@ class TestClient {
     }
     return true;
   }
-  /// Sends what the socket takes now, and says how much.
+  /// Sends as much as the socket accepts now, and returns the byte count.
   size_t SendSome(std::string_view bytes) {
     const ssize_t n = send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
     return n < 0 ? 0 : static_cast<size_t>(n);
   }
 
-  /// Any bytes, as they come; empty at the end of the connection.
+  /// Returns the next available bytes, or an empty string at EOF.
   std::string ReadSome() {
     if (!WaitReadable()) return {};
     char bytes[65536];
@@ -100,7 +100,7 @@ class TestClient {
     for (const std::string& arg : args) bytes += "$" + std::to_string(arg.size()) + "\r\n" + arg + "\r\n";
     return bytes;
   }
-  /// Words separated by blanks.
+  /// Encodes a command given as space-separated words.
   static std::string Encode(std::string_view line) {
     std::vector<std::string> args;
     size_t at = 0;

@@ -1,4 +1,4 @@
-# One replica of one slot, for whoever tests what commands do to rows.
+# One replica of one slot, for testing how commands change rows.
 add_library(orrery_test_slot STATIC test_slot.cpp)
 target_include_directories(orrery_test_slot PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(orrery_test_slot PUBLIC orrery_types orrery_replication orrery_memory_store PRIVATE orrery_flags)

@@ -1,5 +1,5 @@
-// Replicas that hear of each other's events late, in any order that keeps each actor's own: in the end they
-// are equal.
+// Replicas must converge even if they receive each other's events late, in any order that preserves each
+// actor's sequence.
 
 #include <gtest/gtest.h>
 
@@ -89,7 +89,7 @@ class ConvergenceTest : public testing::TestWithParam<int> {
     replicas_[at].Advance(Chance(10));
   }
 
-  /// On a key that strings are made under, too.
+  /// Uses a key that string commands also write to.
   void RandomZsetCommand(size_t at) {
     Run(at, [&](Transaction& transaction) {
       ZsetKey key(&transaction, 0, Key());
@@ -114,7 +114,7 @@ class ConvergenceTest : public testing::TestWithParam<int> {
     if (Chance(20) == 0) replicas_[at].RaiseBirthFloor();
   }
 
-  /// On a key that strings are made under, too.
+  /// Uses a key that string commands also write to.
   void RandomListCommand(size_t at) {
     Run(at, [&](Transaction& transaction) {
       ListKey key(&transaction, 0, Key());

@@ -15,7 +15,7 @@ namespace {
 using storage::Table;
 using storage::Transaction;
 
-/// An index beside a set that must always have the same keys.
+/// An index and a reference set, which must always have the same keys.
 class CountedIndexTest : public testing::Test {
  protected:
   CountedIndexTest() : random_(seed_) {}

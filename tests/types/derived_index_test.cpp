@@ -15,7 +15,7 @@ using causality::Event;
 using storage::Table;
 using storage::Transaction;
 
-/// Two replicas whose observers are told of everything, and that hear of each other's events late.
+/// Two replicas that report every change to their observers and receive each other's events late.
 class DerivedIndexTest : public testing::Test {
  protected:
   DerivedIndexTest() {
@@ -105,7 +105,7 @@ TEST_F(DerivedIndexTest, CountsAnExpiredKeyUntilItIsPurged) {
   EXPECT_EQ(0u, CountKeys(a_.slot(), 0, a_.store()).expires);
 }
 
-// A count that cannot be read was taken for none, and written back.
+// Regression: an unreadable count was treated as zero and written back.
 TEST_F(DerivedIndexTest, CountsThatCannotBeReadAreNotMadeUp) {
   storage::MemoryDatabase database;
   const auto store = database.OpenShard();

@@ -1,5 +1,5 @@
-// What RESTORE reads of a real Redis is in the commands' transcripts, older forms included. Here: what DUMP
-// writes is read as it was, and broken bytes are refused.
+// Checks that dumps round-trip and that corrupt ones are rejected. The command transcripts cover restoring
+// dumps from a real Redis, including older encodings.
 
 #include "orrery/types/dump.h"
 
@@ -188,13 +188,13 @@ TEST(PackedListTest, ListpacksAreCheckedToTheLastByte) {
   EXPECT_EQ(ReadListpack(Listpack("", 0)), Entries());
   EXPECT_EQ(ReadListpack(Listpack("\x05\x01", 65'535)), Entries{"5"});
   EXPECT_EQ(ReadListpack(Listpack("\xdf\xff\x02", 1)), Entries{"-1"});
-  EXPECT_FALSE(ReadListpack(Listpack("\x05\x01", 2)));  // another number of entries
-  EXPECT_FALSE(ReadListpack(Listpack("\x05\x02", 1)));  // another length behind it
-  EXPECT_FALSE(ReadListpack(Listpack("\xf5\x01", 1)));  // no such entry
+  EXPECT_FALSE(ReadListpack(Listpack("\x05\x01", 2)));  // wrong entry count
+  EXPECT_FALSE(ReadListpack(Listpack("\x05\x02", 1)));  // wrong trailing length
+  EXPECT_FALSE(ReadListpack(Listpack("\xf5\x01", 1)));  // invalid encoding
   EXPECT_FALSE(
       ReadListpack(Listpack("\x8a"
                             "a\x02",
-                            1)));  // longer than what is there
+                            1)));  // longer than the input
   EXPECT_FALSE(ReadListpack(Listpack("\x05\x01", 1) + "x"));
   EXPECT_FALSE(ReadListpack(Listpack("\x05\x01", 1).substr(0, 8)));
   EXPECT_FALSE(ReadListpack(""));

@@ -1,4 +1,4 @@
-// Increments of a node's closed lives, and of its earlier births, are counted into the one that it continues.
+// Increments from a node's pruned incarnations and earlier births are folded into its current increment.
 
 #include <gtest/gtest.h>
 
@@ -36,7 +36,7 @@ class FoldingTest : public ::testing::Test {
   static Row RowOf(const TestSlot& slot) {
     return slot.Row(storage::EncodeRowKey({0, kKey, storage::RowTag::kString, {}}));
   }
-  /// 40 in a life that is over, 2 in the present one; the latest birth is the second event of it.
+  /// Adds 40 in an old incarnation and 2 in the current one, whose second event is the latest birth.
   void CountInTwoIncarnations() {
     Increment(slot_, 40);
     slot_.BeginNewLife();

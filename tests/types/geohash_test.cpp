@@ -53,7 +53,7 @@ class GeoShapeTest : public testing::Test {
   GeoShapeTest() : seed_(std::random_device()()), random_(seed_) {}
 
   double Uniform(double from, double to) { return std::uniform_real_distribution<double>(from, to)(random_); }
-  /// Now and then where the map ends.
+  /// Sometimes returns a value at the edge of the map.
   double Coordinate(double max) {
     const double edge = random_() % 2 == 0 ? max : -max;
     return random_() % 8 == 0 ? edge : random_() % 8 == 0 ? edge * 0.9999 : Uniform(-max, max);
@@ -70,7 +70,7 @@ class GeoShapeTest : public testing::Test {
     shape.height = Metres();
     return shape;
   }
-  /// Most of them near the center, since few others are inside.
+  /// Most points are near the center, because few others would fall inside.
   GeoPoint PointNear(const GeoShape& shape) {
     if (random_() % 4 == 0) return Point();
     const double reach = (shape.is_box ? std::max(shape.width, shape.height) / 2 : shape.radius) / 111000;

@@ -1,4 +1,4 @@
-// Hashes on two sides of a cut; each test exchanges the events of both and looks at both.
+// Hashes on both sides of a partition. Each test exchanges the events and checks both sides.
 
 #include "orrery/types/hash_type.h"
 
@@ -34,7 +34,7 @@ class HashTypeTest : public testing::Test {
     });
   }
   void RunEverywhere(const HashCommand& command) { b_.Apply(*Run(a_, command)); }
-  /// Both commands, neither side having heard of the other's.
+  /// Runs the commands concurrently, so neither side sees the other's.
   void RunApart(const HashCommand& on_a, const HashCommand& on_b) {
     const auto event_a = Run(a_, on_a);
     const auto event_b = Run(b_, on_b);

@@ -73,7 +73,7 @@ TEST(ListPositionTest, ThereIsRoomBetweenAnyTwo) {
   std::mt19937_64 random(seed);
   std::vector<std::string> list;
   for (uint64_t i = 0; i < 5000; ++i) {
-    // Sometimes far away, often beside what came last.
+    // Usually insert next to the latest element, and sometimes far away.
     const size_t at = random() % 4 == 0 || list.empty()
                           ? random() % (list.size() + 1)
                           : std::min(list.size(), random() % 3 + list.size() / 2);
@@ -88,8 +88,8 @@ TEST(ListPositionTest, ThereIsRoomBetweenAnyTwo) {
 }
 
 TEST(ListPositionTest, NumbersOfAllSizesSort) {
-  // Two elements far apart, with all between them removed: what comes next takes the number beside the left
-  // one.
+  // Two elements are far apart, with everything between them removed. A new one takes the number after the
+  // left one.
   std::string last = *PositionBetween({}, {}, DotOf(1, 1));
   std::vector<std::string> kept = {last};
   for (uint64_t i = 2; i < 70'000; ++i) {

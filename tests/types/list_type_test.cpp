@@ -1,4 +1,4 @@
-// Lists on one replica and on two sides of a cut.
+// Lists on one replica and on both sides of a partition.
 
 #include "orrery/types/list_type.h"
 
@@ -35,7 +35,7 @@ class ListTypeTest : public testing::Test {
     });
   }
   void RunEverywhere(const ListCommand& command) { b_.Apply(*Run(a_, command)); }
-  /// Both commands, neither side having heard of the other's.
+  /// Runs the commands concurrently, so neither side sees the other's.
   void RunApart(const ListCommand& on_a, const ListCommand& on_b) {
     const auto event_a = Run(a_, on_a);
     const auto event_b = Run(b_, on_b);
@@ -177,7 +177,7 @@ TEST_F(ListTypeTest, ALongListIsReadFromAnyPlaceInBothDirections) {
   EXPECT_EQ(0u, a_.replica().row_count());
 }
 
-// ---- chance ----
+// ---- randomized tests ----
 
 class RandomListTest : public ListTypeTest {
  protected:
@@ -185,7 +185,7 @@ class RandomListTest : public ListTypeTest {
   uint64_t Chance(uint64_t n) { return random_() % n; }
   std::string Value() { return std::to_string(Chance(12)); }
 
-  /// The same change to a list and to what it should be.
+  /// Applies the same change to the list and its model.
   void Change(ListKey& list, std::deque<std::string>* model) {
     const End end = Chance(2) == 0 ? End::kHead : End::kTail;
     const std::string value = Value();

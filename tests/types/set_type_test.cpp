@@ -83,7 +83,7 @@ TEST_F(SetTypeTest, WhatWasRemovedStaysRemoved) {
   sides_[1].Apply(added);
   const Event removed = Remove(1, "a");
   sides_[0].Apply(removed);
-  sides_[0].Apply(added);  // late, once more
+  sides_[0].Apply(added);  // a late duplicate
   ExpectBoth({});
 }
 

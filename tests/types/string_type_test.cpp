@@ -168,7 +168,7 @@ TEST(StringKeyTest, IncrementsOnBothSidesOfAPartitionAddUp) {
 TEST(StringKeyTest, AnIncrementThatARemoverHadNotSeenOutlivesTheRemoval) {
   TestSlot a(1), b(2);
   b.Apply(*Increment(a, 10));
-  // The cut: what b counts from here on must not go with what a removes.
+  // A partition begins. The removal on a must not affect b's later increments.
   b.RaiseBirthFloor();
   const auto more = Increment(b, 3);
   const auto removal = Remove(a);

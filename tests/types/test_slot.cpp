@@ -13,7 +13,7 @@ using causality::Event;
 using causality::Row;
 using storage::Table;
 
-// Hands on to whatever a test has set, if anything.
+// Forwards to the test's observer, if there is one.
 class TestSlot::Observer final : public storage::RowObserver {
  public:
   Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override {

@@ -29,11 +29,12 @@ class TestSlot {
   using Command = std::function<void(storage::Transaction& transaction)>;
   /// Runs the command and applies its event; nullopt if it changed nothing.
   std::optional<causality::Event> Run(const Command& command);
-  /// An event of another replica. Duplicates are ignored; one that comes early breaks a check.
+  /// Applies another replica's event. Duplicates are ignored, and an event that arrives too early fails a
+  /// check.
   void Apply(const causality::Event& event);
 
   causality::Row Row(std::string_view row_key) const;
-  /// Everything in a table, as one text: equal texts, equal tables.
+  /// Serializes a whole table. Equal strings mean equal tables.
   std::string Dump(storage::Table table) const;
 
   void set_now_ms(uint64_t now_ms) { now_ms_ = now_ms; }
@@ -41,19 +42,19 @@ class TestSlot {
   void Advance(uint64_t ms) { now_ms_ += ms; }
   /// From now on increments start new births.
   void RaiseBirthFloor() { birth_floor_ = clock().Get(actor_); }
-  /// As homes agree to do when the node has begun a new life: the clock keeps one floor for all lives up to
-  /// this one.
+  /// Replaces all incarnations up to this one with a single floor in the clock, as homes agree to do after a
+  /// node restarts.
   void PruneIncarnationsOf(const causality::Actor& actor) {
     replica_->PruneIncarnations(actor.node, actor.incarnation + 1);
   }
-  /// Starts anew, under the next incarnation.
+  /// Restarts with the next incarnation.
   void BeginNewLife() {
     ++actor_.incarnation;
     birth_floor_ = 0;
   }
-  /// All lives of this node before the present one.
+  /// Prunes all of this node's incarnations before the current one.
   void PruneEarlierIncarnations() { replica_->PruneIncarnations(actor_.node, actor_.incarnation); }
-  /// What may be folded; nothing without it.
+  /// Sets the rule for folding increments. Without one, nothing is folded.
   void set_folding(const storage::FoldRule* folding) { folding_ = folding; }
   /// Called inside Apply, too.
   void set_observer(storage::RowObserver* observer);

@@ -1,4 +1,4 @@
-// Sorted sets on one replica and on two sides of a cut.
+// Sorted sets on one replica and on both sides of a partition.
 
 #include "orrery/types/zset_type.h"
 
@@ -41,7 +41,7 @@ class ZsetTypeTest : public testing::Test {
     });
   }
   void RunEverywhere(const ZsetCommand& command) { b_.Apply(*Run(a_, command)); }
-  /// Both commands, neither side having heard of the other's.
+  /// Runs the commands concurrently, so neither side sees the other's.
   void RunApart(const ZsetCommand& on_a, const ZsetCommand& on_b) {
     const auto event_a = Run(a_, on_a);
     const auto event_b = Run(b_, on_b);
@@ -248,7 +248,7 @@ TEST_F(ZsetTypeTest, PopsFromEitherEnd) {
   EXPECT_EQ(0u, a_.replica().row_count());
 }
 
-// ---- chance ----
+// ---- randomized tests ----
 
 TEST_F(ZsetTypeTest, RandomCommandsApartEndEqualAndTheOrderIsThatOfTheRows) {
   const uint64_t seed = std::random_device()();
