@@ -1,6 +1,6 @@
-# orrery_fuzz(NAME SOURCES a_fuzz.cpp ... DEPS library ... [RUNS n]): the target with its own driver, run by ctest on RUNS
-# (20000) inputs of one seed. With clang and ORRERY_FUZZ=ON also NAME_libfuzzer, and DEPS are built with coverage feedback
-# and sanitizers. To fuzz in earnest:
+# orrery_fuzz(NAME SOURCES a_fuzz.cpp ... DEPS library ... [RUNS n]) builds a fuzz target with our own driver. ctest
+# runs it on RUNS inputs (default 20000) from one seed. With clang and ORRERY_FUZZ=ON, it also builds NAME_libfuzzer and
+# instruments DEPS with coverage feedback and sanitizers. For a longer fuzzing run:
 #   cmake -S . -B build/fuzz -DCMAKE_CXX_COMPILER=clang++ -DORRERY_FUZZ=ON
 #   cmake --build build/fuzz --target NAME NAME_libfuzzer
 #   build/fuzz/tests/fuzz/NAME --write-seeds seeds && build/fuzz/tests/fuzz/NAME_libfuzzer seeds
@@ -16,7 +16,7 @@ target_include_directories(orrery_fuzz_driver PUBLIC ${PROJECT_SOURCE_DIR}/tests
 target_link_libraries(orrery_fuzz_driver PRIVATE orrery_flags)
 orrery_note_listed(fuzz_driver.cpp mutator.cpp)
 
-# Everything that links an instrumented library needs the sanitizers' runtime, so they travel with it.
+# Everything that links an instrumented library needs the sanitizers' runtime, so the link options propagate.
 function(orrery_fuzz_instrument library)
   get_target_property(done ${library} ORRERY_FUZZ_INSTRUMENTED)
   if(library MATCHES "^orrery_" AND NOT done)

@@ -64,8 +64,8 @@ std::optional<Value> NullValue(const ReplyToken& token) {
   return Value::Null();
 }
 
-/// The value of a token that is a complete reply, which all are except headers of non-empty aggregates.
-/// nullopt if the token's text is malformed.
+/// The value of a token that forms a complete reply, meaning anything but the header of a non-empty
+/// aggregate. nullopt if the token is malformed.
 std::optional<Value> WholeValue(const ReplyToken& token) {
   if (token.is_null) return NullValue(token);
   if (token.is_aggregate) return Value::Aggregate(AggregateType(token.type), {});

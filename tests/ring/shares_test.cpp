@@ -47,8 +47,8 @@ TEST(SharesTest, LimitLoadsToFivePercentAboveTheFairShare) {
   std::vector<RingMember> members;
   for (uint64_t id = 1; id <= 1000; ++id) members.push_back({NodeId{id}});
   for (const Share& share : Shares(members, 3)) {
-    EXPECT_EQ(share.home_max, 51u);         // of 49.152
-    EXPECT_EQ(share.coordinator_max, 17u);  // of 16.384
+    EXPECT_EQ(share.home_max, 51u);         // the fair share is 49.152
+    EXPECT_EQ(share.coordinator_max, 17u);  // the fair share is 16.384
   }
 }
 

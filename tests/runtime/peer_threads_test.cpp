@@ -10,7 +10,7 @@
 namespace orrery::runtime {
 namespace {
 
-/// With this, a loop notifies the test's thread that something has changed.
+/// Lets a loop notify the test's thread that something has changed.
 class Bell {
  public:
   void Ring() {
@@ -18,8 +18,7 @@ class Bell {
     ++rings_;
     changed_.notify_all();
   }
-  /// Checks the condition after each ring. Returns false if it does not hold for so long that
-  /// something must hang.
+  /// Checks the condition after each ring. Returns false on timeout.
   bool WaitUntil(const std::function<bool()>& condition) {
     for (uint64_t seen = 0;;) {
       if (condition()) return true;

@@ -32,7 +32,7 @@ class RangeDeletionCleanerTest : public testing::Test {
     EXPECT_TRUE(opened.ok()) << opened.status().message();
     return *opened;
   }
-  /// Makes a database in which rows 100 to 899 of 1000 were deleted as a range, as by earlier versions.
+  /// Makes a database in which rows 100 to 899 of 1000 were deleted as a range, as earlier versions did.
   void MakeEarlierDatabase() {
     const auto instance = OpenInstance();
     auto* const family = instance->family(Table::kRows);
