@@ -9,6 +9,7 @@ set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 list(APPEND CMAKE_MODULE_PATH ${CMAKE_CURRENT_SOURCE_DIR}/cmake)
 include(OrreryOptions)
 include(OrreryDependencies)
+include(OrreryUnity)
 include(OrreryTargets)
 
 add_subdirectory(src)

@@ -25,6 +25,25 @@ function(orrery_check_listed folder)
   endforeach()
 endfunction()
 
+# orrery_compile(TARGET): what every target with sources gets: warnings, the unity build, a place in the list of sources.
+function(orrery_compile target)
+  target_link_libraries(${target} PRIVATE orrery_flags)
+  orrery_unity(${target})
+  get_target_property(sources ${target} SOURCES)
+  orrery_note_listed(${sources})
+endfunction()
+
+# orrery_test_code(TARGET [HOT]): the same for test code. Optimizing a test takes far longer than running it, so only HOT
+# targets, in which the tests spend their time, are optimized.
+function(orrery_test_code target)
+  orrery_compile(${target})
+  if("HOT" IN_LIST ARGN)
+    target_compile_options(${target} PRIVATE ${ORRERY_HOT_TEST_FLAGS})
+  else()
+    target_compile_options(${target} PRIVATE ${ORRERY_TEST_FLAGS})
+  endif()
+endfunction()
+
 # orrery_check_includes(MODULE [MAY_USE module ...] [FOLDERS folder ...]): fails the build at the first #include of a file in
 # src/MODULE or include/orrery/MODULE that the module table of docs/architecture.md does not allow (CheckIncludes.cmake).
 function(orrery_check_includes module)
@@ -51,9 +70,9 @@ function(orrery_module name)
   cmake_parse_arguments(ARG "" "" "SOURCES;DEPS;FOLDERS" ${ARGN})
   add_library(orrery_${name} STATIC ${ARG_SOURCES})
   target_include_directories(orrery_${name} PUBLIC ${PROJECT_SOURCE_DIR}/include PRIVATE ${PROJECT_SOURCE_DIR}/src)
-  target_link_libraries(orrery_${name} PUBLIC ${ARG_DEPS} PRIVATE orrery_flags)
+  target_link_libraries(orrery_${name} PUBLIC ${ARG_DEPS})
   orrery_precompile(orrery_${name})
-  orrery_note_listed(${ARG_SOURCES})
+  orrery_compile(orrery_${name})
   if(IS_DIRECTORY ${PROJECT_SOURCE_DIR}/include/orrery/${name} OR name STREQUAL "server")
     set(modules ${ARG_DEPS})
     list(FILTER modules INCLUDE REGEX "^orrery_")
@@ -63,24 +82,27 @@ function(orrery_module name)
   endif()
 endfunction()
 
-# orrery_test(NAME SOURCES a_test.cpp ... DEPS library ... LABELS label ...): one gtest binary, one ctest entry.
-# LABELS quick: also run in the sanitizer builds.
-add_custom_target(quick_tests)
-function(orrery_test name)
-  cmake_parse_arguments(ARG "" "TIMEOUT" "SOURCES;DEPS;LABELS" ${ARGN})
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 300)
-  endif()
+# orrery_test_program(NAME SOURCES a_test.cpp ... DEPS library ...): one GoogleTest binary.
+function(orrery_test_program name)
+  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/tests)
-  target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gmock GTest::gtest_main orrery_flags)
+  target_link_libraries(${name} PRIVATE ${ARG_DEPS} GTest::gmock GTest::gtest_main)
   orrery_precompile(${name} TEST)
-  orrery_note_listed(${ARG_SOURCES})
+  orrery_test_code(${name})
+endfunction()
+
+# orrery_test(NAME SOURCES a_test.cpp ... DEPS library ... LABELS label ...): such a binary and its ctest entry.
+# LABELS quick: fast enough for the test presets of the sanitizers.
+add_custom_target(quick_tests)
+function(orrery_test name)
+  cmake_parse_arguments(ARG "" "" "SOURCES;DEPS;LABELS" ${ARGN})
+  orrery_test_program(${name} SOURCES ${ARG_SOURCES} DEPS ${ARG_DEPS})
   add_test(NAME ${name} COMMAND ${name} --gtest_brief=1)
   if("quick" IN_LIST ARG_LABELS)
     add_dependencies(quick_tests ${name})
   endif()
-  set_tests_properties(${name} PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS "${ARG_LABELS}")
+  set_tests_properties(${name} PROPERTIES TIMEOUT 600 LABELS "${ARG_LABELS}")
 endfunction()
 
 # orrery_bench(NAME SOURCES a_bench.cpp ... DEPS library ... [BRIEFLY regex]): one Google Benchmark binary, run briefly by
@@ -92,8 +114,8 @@ function(orrery_bench name)
   endif()
   add_executable(${name} ${ARG_SOURCES})
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR}/src ${PROJECT_SOURCE_DIR}/tests)
-  target_link_libraries(${name} PRIVATE ${ARG_DEPS} benchmark::benchmark_main orrery_flags)
-  orrery_note_listed(${ARG_SOURCES})
+  target_link_libraries(${name} PRIVATE ${ARG_DEPS} benchmark::benchmark_main)
+  orrery_compile(${name})
   add_test(NAME ${name} COMMAND ${name} --benchmark_min_time=0.01 --benchmark_filter=${ARG_BRIEFLY})
   set_tests_properties(${name} PROPERTIES TIMEOUT 600 LABELS bench)
 endfunction()

@@ -16,8 +16,8 @@ orrery_compat_test(redis-suite)
 
 # Client libraries. Only compat/run tests the ones for Node, Ruby and PHP.
 add_executable(compat_hiredis clients/hiredis/checks.cpp)
-target_link_libraries(compat_hiredis PRIVATE PkgConfig::hiredis orrery_flags)
-orrery_note_listed(clients/hiredis/checks.cpp)
+target_link_libraries(compat_hiredis PRIVATE PkgConfig::hiredis)
+orrery_test_code(compat_hiredis)
 foreach(client redis-cli hiredis redis-py)
   orrery_compat_test(clients/${client})
 endforeach()

@@ -33,6 +33,11 @@ void DecodeChange(Decoder* in, RowChange* change) {
   for (uint64_t i = 0; i < added && in->ok(); ++i) DecodeCell(in, &change->added.emplace_back());
 }
 
+// Not inlined: GCC 12 gives a false warning when it sees the move of a string that it knows to be long.
+[[gnu::noinline]] std::string TakeBuffer(std::string* buffer) {
+  return std::exchange(*buffer, {});
+}
+
 }  // namespace
 
 // Backlogs keep events for a long time, so the returned string should have no spare capacity. The bytes are
@@ -51,9 +56,7 @@ std::string EncodeEvent(const Event& event) {
   out.PutVarint(event.changes.size());
   for (const RowChange& change : event.changes) EncodeChange(change, &out);
   if (gathered.size() <= kBufferBytesKept) return gathered;
-  std::string large;
-  large.swap(gathered);
-  return large;
+  return TakeBuffer(&gathered);
 }
 
 EventPtr MakeEventPtr(const Event& event) {

@@ -23,6 +23,5 @@ add_executable(orrery-server
   main.cpp node_main.cpp node/access.cpp node/facts.cpp node/later_version.cpp node/node.cpp node/node_loop.cpp
   node/node_reset.cpp)
 target_include_directories(orrery-server PRIVATE ${PROJECT_SOURCE_DIR}/src)
-target_link_libraries(orrery-server PRIVATE orrery_server orrery_storage orrery_types PkgConfig::jemalloc orrery_flags)
-orrery_note_listed(main.cpp node_main.cpp node/access.cpp node/facts.cpp node/later_version.cpp node/node.cpp node/node_loop.cpp
-                   node/node_reset.cpp)
+target_link_libraries(orrery-server PRIVATE orrery_server orrery_storage orrery_types PkgConfig::jemalloc)
+orrery_compile(orrery-server)

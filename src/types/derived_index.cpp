@@ -11,6 +11,7 @@
 #include "orrery/types/element.h"
 #include "orrery/types/expiry.h"
 #include "orrery/types/key_summary.h"
+#include "types/value_time.h"
 
 namespace orrery::types {
 
@@ -104,14 +105,6 @@ Status ReadString(SlotId slot, std::string_view key_prefix, const storage::RowSt
   if (!bytes.ok()) return bytes.status();
   if (*bytes && !causality::DecodeRow(**bytes, row)) return Status::Corruption("row does not decode");
   return Status::Ok();
-}
-
-HybridTime NewestValueTime(const Row& row) {
-  HybridTime newest = 0;
-  for (const Cell& cell : row.cells) {
-    if (cell.kind != CellKind::kExpiry) newest = std::max(newest, cell.hlc);
-  }
-  return newest;
 }
 
 void CountElement(const ObservedChange& change, TagSummary* tag) {

@@ -7,6 +7,7 @@
 #include "orrery/types/element.h"
 #include "orrery/types/expiry.h"
 #include "orrery/types/key_summary.h"
+#include "types/value_time.h"
 
 namespace orrery::types {
 
@@ -31,14 +32,6 @@ constexpr TypeRow kTypes[] = {
 
 // How many rows to sample when estimating the total size.
 constexpr size_t kSampledRows = 100;
-
-HybridTime NewestValueTime(const Row& row) {
-  HybridTime newest = 0;
-  for (const Cell& cell : row.cells) {
-    if (cell.kind != CellKind::kExpiry) newest = std::max(newest, cell.hlc);
-  }
-  return newest;
-}
 
 }  // namespace
 

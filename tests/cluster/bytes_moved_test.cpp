@@ -17,8 +17,8 @@
 namespace orrery::cluster {
 namespace {
 
-constexpr size_t kKeys = 5'000;
-constexpr size_t kValueBytes = 5'000;
+constexpr size_t kStoredKeys = 5'000;
+constexpr size_t kStoredValueBytes = 5'000;
 constexpr size_t kPipeline = 200;
 // The overhead: row keys, cells, clocks, and the hashes for comparing rows.
 constexpr double kMostMore = 1.10;
@@ -32,7 +32,7 @@ class BytesMovedTest : public testing::Test {
   void SetUp() override {
     ASSERT_TRUE(nodes_.WaitUntilServing());
     Client client = nodes_.ClientOf(0, 30);
-    for (size_t first = 0; first < kKeys; first += kPipeline) {
+    for (size_t first = 0; first < kStoredKeys; first += kPipeline) {
       for (size_t i = first; i < first + kPipeline; ++i) client.Send({"SET", Key(i), Value(i)});
       for (size_t i = first; i < first + kPipeline; ++i) ASSERT_EQ(client.Receive(), "OK");
     }
@@ -41,7 +41,7 @@ class BytesMovedTest : public testing::Test {
   static std::string Key(size_t i) { return "row:" + std::to_string(i); }
   static std::string Value(size_t i) {
     std::mt19937_64 random(i);
-    std::string value(kValueBytes, 0);
+    std::string value(kStoredValueBytes, 0);
     for (char& byte : value) byte = static_cast<char>(random() >> 56);
     return value;
   }
@@ -50,7 +50,7 @@ class BytesMovedTest : public testing::Test {
   }
   Homes HomesOfAllKeys() {
     Homes homes;
-    for (size_t i = 0; i < kKeys; ++i) {
+    for (size_t i = 0; i < kStoredKeys; ++i) {
       const std::vector<std::string> of_key = nodes_.HomesOf(Key(i));
       homes[Key(i)] = {of_key.begin(), of_key.end()};
     }
@@ -61,7 +61,7 @@ class BytesMovedTest : public testing::Test {
     double bytes = 0;
     for (const auto& [key, homes] : after) {
       for (const std::string& home : homes) {
-        if (!before.at(key).contains(home)) bytes += static_cast<double>(key.size() + kValueBytes);
+        if (!before.at(key).contains(home)) bytes += static_cast<double>(key.size() + kStoredValueBytes);
       }
     }
     return bytes;
@@ -93,8 +93,8 @@ class BytesMovedTest : public testing::Test {
   void ExpectAllThere() {
     Client client = nodes_.ClientOf(0, 30);
     size_t wrong = 0;
-    for (size_t i = 0; i < kKeys; ++i) wrong += client.Run({"GET", Key(i)}) == Value(i) ? 0 : 1;
-    EXPECT_EQ(wrong, 0u) << "of " << kKeys;
+    for (size_t i = 0; i < kStoredKeys; ++i) wrong += client.Run({"GET", Key(i)}) == Value(i) ? 0 : 1;
+    EXPECT_EQ(wrong, 0u) << "of " << kStoredKeys;
   }
   void Stop(size_t node, int signal) {
     nodes_.Kill(node, signal);
@@ -134,7 +134,7 @@ TEST_F(BytesMovedTest, JoinLeaveAndReplacementMoveOnlyTheDifferenceOfTheRings) {
   const Homes four = HomesOfAllKeys();
   Compare("3 nodes, and a fourth joins:", CopiedSince(copied), Minimum(three, four), kMostMore);
   // About the newcomer's share: a quarter of the three copies.
-  EXPECT_LE(Minimum(three, four), 1.1 * 3 * kKeys * kValueBytes / 4);
+  EXPECT_LE(Minimum(three, four), 1.1 * 3 * kStoredKeys * kStoredValueBytes / 4);
 
   copied = Copied();
   nodes_.Start(4);

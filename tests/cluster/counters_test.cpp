@@ -13,7 +13,7 @@
 namespace orrery::cluster {
 namespace {
 
-constexpr size_t kNodes = 5;
+constexpr size_t kCountingNodes = 5;
 constexpr size_t kClients = 8;
 
 struct Count {
@@ -38,7 +38,7 @@ class Counting {
 
  private:
   void Work(const Processes& nodes, size_t c) {
-    Client client(nodes.port(c % kNodes));
+    Client client(nodes.port(c % kCountingNodes));
     while (!stop_) {
       const std::string reply = client.Run({"INCR", "visits"});
       if (!reply.starts_with("-")) {
@@ -57,13 +57,13 @@ class Counting {
 class Links {
  public:
   explicit Links(Processes* nodes) : nodes_(nodes) {
-    for (size_t i = 0; i < kNodes; ++i) ids_.push_back(nodes->Run(i, {"CLUSTER", "MYID"}));
+    for (size_t i = 0; i < kCountingNodes; ++i) ids_.push_back(nodes->Run(i, {"CLUSTER", "MYID"}));
   }
   // Cuts about a third of the links, at one end or at both.
   void PartitionAtRandom(std::mt19937_64* random) {
-    for (size_t i = 0; i < kNodes; ++i) {
+    for (size_t i = 0; i < kCountingNodes; ++i) {
       std::vector<std::string> args = {"DEBUG", "LINK", "DROP"};
-      for (size_t j = 0; j < kNodes; ++j) {
+      for (size_t j = 0; j < kCountingNodes; ++j) {
         if (j != i && (*random)() % 5 == 0) args.push_back(ids_[j]);
       }
       if (args.size() > 3) {
@@ -72,7 +72,7 @@ class Links {
     }
   }
   void Heal() {
-    for (size_t i = 0; i < kNodes; ++i) EXPECT_EQ(nodes_->Run(i, {"DEBUG", "LINK", "HEAL"}), "OK");
+    for (size_t i = 0; i < kCountingNodes; ++i) EXPECT_EQ(nodes_->Run(i, {"DEBUG", "LINK", "HEAL"}), "OK");
   }
 
  private:
@@ -88,7 +88,7 @@ TEST(CountersTest, AddUpWhileLinksAreCutAndHealedAtRandom) {
   std::mt19937_64 random(seed);
   const int rounds = std::getenv("ORRERY_LONG_TESTS") != nullptr ? 80 : 8;
 
-  Processes nodes(kNodes, {});
+  Processes nodes(kCountingNodes, {});
   ASSERT_TRUE(nodes.WaitUntilServing());
   Links links(&nodes);
   Counting counting(nodes);
@@ -118,7 +118,7 @@ TEST(CountersTest, AddUpWhileLinksAreCutAndHealedAtRandom) {
   const int64_t shown = std::atoll(nodes.Run(0, {"GET", "visits"}).c_str());
   EXPECT_GE(shown, count.acknowledged);
   EXPECT_LE(shown, count.acknowledged + count.unknown);
-  for (size_t i = 1; i < kNodes; ++i) {
+  for (size_t i = 1; i < kCountingNodes; ++i) {
     EXPECT_EQ(nodes.Run(i, {"GET", "visits"}), std::to_string(shown)) << "on node " << i;
   }
 }

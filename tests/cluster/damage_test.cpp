@@ -16,7 +16,7 @@ namespace orrery::cluster {
 namespace {
 
 constexpr size_t kVictim = 2;
-constexpr int kKeys = 1'000;
+constexpr int kKeysOnDisk = 1'000;
 
 class DamageTest : public ::testing::Test {
  protected:
@@ -38,7 +38,7 @@ class DamageTest : public ::testing::Test {
   void Fill() {
     ASSERT_TRUE(nodes_.WaitUntilServing());
     Client client = nodes_.ClientOf(0);
-    for (int i = 0; i < kKeys; ++i) {
+    for (int i = 0; i < kKeysOnDisk; ++i) {
       // On a busy machine the outcome of a write may be unknown.
       ASSERT_TRUE(Eventually([&] { return client.Run({"SET", Key(i), Value(i)}) == "OK"; })) << Key(i);
     }
@@ -108,7 +108,7 @@ class DamageTest : public ::testing::Test {
     std::vector<std::string> keys;
     for (size_t node = 0; node < nodes_.size(); ++node) {
       Client client = nodes_.ClientOf(node);
-      for (int i = 0; i < kKeys; i += 7) {
+      for (int i = 0; i < kKeysOnDisk; i += 7) {
         // An error reply says nothing about the key.
         std::string shown;
         EXPECT_TRUE(Eventually([&] {

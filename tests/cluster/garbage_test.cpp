@@ -69,14 +69,6 @@ class RawClient {
   int fd_;
 };
 
-int64_t ResidentBytes(pid_t pid) {
-  std::ifstream status("/proc/" + std::to_string(pid) + "/status");
-  for (std::string line; std::getline(status, line);) {
-    if (line.starts_with("VmRSS:")) return std::atoll(line.c_str() + 6) * 1024;
-  }
-  return 0;
-}
-
 struct Garbage {
   std::string name;
   std::string bytes;
@@ -128,12 +120,12 @@ class GarbageTest : public testing::Test {
   void SetUp() override {
     ASSERT_TRUE(nodes_.WaitUntilServing());
     ASSERT_EQ(bystander_.Run({"SET", "k", "v"}), "OK");
-    resident_ = ResidentBytes(nodes_.pid(0));
+    resident_ = nodes_.ResidentBytes(0);
   }
   void ExpectUndisturbed() {
     EXPECT_EQ(bystander_.Run({"GET", "k"}), "v");
     EXPECT_EQ(bystander_.Run({"INCR", "n"}), std::to_string(++counted_));
-    EXPECT_LT(ResidentBytes(nodes_.pid(0)) - resident_, kMemoryGrowthBytesMax);
+    EXPECT_LT(nodes_.ResidentBytes(0) - resident_, kMemoryGrowthBytesMax);
   }
   int PeerPort() const { return nodes_.port(0) + kPeerPortOffset; }
 

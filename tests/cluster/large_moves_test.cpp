@@ -16,7 +16,7 @@ namespace {
 
 constexpr int kLargeKeys = 6;
 
-std::vector<std::string> Keys() {
+std::vector<std::string> LargeKeys() {
   std::vector<std::string> keys;
   for (int i = 0; i < kLargeKeys; ++i) keys.push_back("large:" + std::to_string(i));
   return keys;
@@ -27,12 +27,12 @@ class LargeMovesTest : public testing::Test {
   void Write(size_t node, int round) {
     Client client = nodes_.ClientOf(node, kPatienceSeconds);
     for (int i = 0; i < kLargeKeys; ++i)
-      ASSERT_EQ(client.Run({"SET", Keys()[i], LargeValue(i, round)}), "OK");
+      ASSERT_EQ(client.Run({"SET", LargeKeys()[i], LargeValue(i, round)}), "OK");
   }
   void ExpectAll(size_t node, int round) {
     Client client = nodes_.ClientOf(node, kPatienceSeconds);
     for (int i = 0; i < kLargeKeys; ++i)
-      EXPECT_TRUE(client.Run({"GET", Keys()[i]}) == LargeValue(i, round)) << Keys()[i];
+      EXPECT_TRUE(client.Run({"GET", LargeKeys()[i]}) == LargeValue(i, round)) << LargeKeys()[i];
   }
   void Lose(size_t node) {
     nodes_.Crash(node);
@@ -46,7 +46,7 @@ class LargeMovesTest : public testing::Test {
     Errors errors;
     {
       SmallCommands small(nodes_, &errors);
-      EXPECT_TRUE(Eventually([this] { return nodes_.HaveConverged(Keys()); }, 120));
+      EXPECT_TRUE(Eventually([this] { return nodes_.HaveConverged(LargeKeys()); }, 120));
     }
     EXPECT_EQ(errors.texts(), std::vector<std::string>());
     for (const size_t node : nodes_.running()) EXPECT_EQ(CountDowns(nodes_, node), downs[node]) << node;

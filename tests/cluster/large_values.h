@@ -2,9 +2,7 @@
 
 #include <atomic>
 #include <cstddef>
-#include <fstream>
 #include <mutex>
-#include <sstream>
 #include <string>
 #include <thread>
 #include <vector>
@@ -25,11 +23,9 @@ inline std::string LargeValue(int client, int round) {
 
 /// How often the node has reported another one as down.
 inline size_t CountDowns(const Processes& nodes, size_t node) {
-  std::ifstream log(nodes.dir(node) + "/log");
-  std::stringstream text;
-  text << log.rdbuf();
+  const std::string log = nodes.Log(node);
   size_t count = 0;
-  for (size_t at = 0; (at = text.str().find(" is down", at)) != std::string::npos; ++at) ++count;
+  for (size_t at = 0; (at = log.find(" is down", at)) != std::string::npos; ++at) ++count;
   return count;
 }
 

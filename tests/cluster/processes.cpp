@@ -13,6 +13,7 @@
 #include <chrono>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <iostream>
 #include <map>
 #include <set>
@@ -53,15 +54,28 @@ void Wait(int pipe) {
   ORRERY_CHECK(::read(pipe, &byte, 1) == 1);
 }
 
-bool IsFree(int port) {
-  const int fd = ::socket(AF_INET, SOCK_STREAM, 0);
+// Returns a socket that is bound to the port, or -1.
+int BoundSocket(int type, int port) {
+  const int fd = ::socket(AF_INET, type | SOCK_CLOEXEC, 0);
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(static_cast<uint16_t>(port));
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  const bool bound = ::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+  if (::bind(fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0) return fd;
   ::close(fd);
-  return bound;
+  return -1;
+}
+
+bool IsFree(int port) {
+  const int fd = BoundSocket(SOCK_STREAM, port);
+  if (fd >= 0) ::close(fd);
+  return fd >= 0;
+}
+
+// The port of a node that is down looks free to other tests. A test therefore claims it by holding the UDP
+// port of the same number until it exits.
+bool Claim(int port) {
+  return BoundSocket(SOCK_DGRAM, port) >= 0;
 }
 
 // Returns a free port whose peer port is free as well. Both are below the range from which the system assigns
@@ -73,7 +87,7 @@ int FreePort() {
   for (int tries = 0; tries < kCount; ++tries) {
     const int port = kFirst + next;
     next = (next + 1) % kCount;
-    if (IsFree(port) && IsFree(port + kPeerPortOffset)) return port;
+    if (IsFree(port) && IsFree(port + kPeerPortOffset) && Claim(port)) return port;
   }
   ORRERY_CHECK(!"no free port");
   return 0;
@@ -257,6 +271,18 @@ int Processes::Reap(size_t node) {
   ::waitpid(nodes_[node].pid, &status, 0);
   nodes_[node].pid = 0;
   return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
+}
+
+std::string Processes::Log(size_t node) const {
+  std::ostringstream text;
+  text << std::ifstream(dir(node) + "/log").rdbuf();
+  return text.str();
+}
+
+int64_t Processes::ResidentBytes(size_t node) const {
+  int64_t total_pages = 0, resident_pages = 0;
+  std::ifstream("/proc/" + std::to_string(pid(node)) + "/statm") >> total_pages >> resident_pages;
+  return resident_pages * ::sysconf(_SC_PAGESIZE);
 }
 
 bool Processes::AllServe() {

@@ -119,6 +119,9 @@ class Processes {
   }
   /// The directory with the node's rows, its log and its output.
   const std::string& dir(size_t node) const { return nodes_[node].dir; }
+  /// Everything that the node has logged so far.
+  std::string Log(size_t node) const;
+  int64_t ResidentBytes(size_t node) const;
   /// The addresses of the key's homes, according to the first running node.
   std::vector<std::string> HomesOf(const std::string& key);
   std::string Run(size_t node, const std::vector<std::string>& args) { return ClientOf(node).Run(args); }

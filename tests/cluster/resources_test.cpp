@@ -115,12 +115,6 @@ TEST(MemoryTest, RowCachesOfAllLoopsTogetherHaveTheConfiguredSize) {
   EXPECT_LE(bytes, 4u << 20);
 }
 
-uint64_t ResidentBytes(pid_t process) {
-  uint64_t total = 0, resident = 0;
-  std::ifstream("/proc/" + std::to_string(process) + "/statm") >> total >> resident;
-  return resident * static_cast<uint64_t>(::sysconf(_SC_PAGESIZE));
-}
-
 TEST(MemoryTest, IdleNodeReleasesMemory) {
   Processes nodes(1, {}, {.prepare = [](Processes* processes) {
                     processes->SetEnvironment(0, "MALLOC_CONF", "dirty_decay_ms:1000");
@@ -128,14 +122,14 @@ TEST(MemoryTest, IdleNodeReleasesMemory) {
   ASSERT_TRUE(nodes.WaitUntilServing());
   Client client = nodes.ClientOf(0);
   ASSERT_EQ(client.Run({"SET", "k", std::string(10'000, 'v')}), "OK");
-  const uint64_t before = ResidentBytes(nodes.pid(0));
+  const int64_t before = nodes.ResidentBytes(0);
   {
     Client greedy = nodes.ClientOf(0);
     for (int i = 0; i < 30'000; ++i) ASSERT_TRUE(greedy.Send({"GET", "k"}));
-    ASSERT_TRUE(Eventually([&] { return ResidentBytes(nodes.pid(0)) > before + (200 << 20); }));
+    ASSERT_TRUE(Eventually([&] { return nodes.ResidentBytes(0) > before + (200 << 20); }));
   }
   // From here on the node is idle.
-  EXPECT_TRUE(Eventually([&] { return ResidentBytes(nodes.pid(0)) < before + (50 << 20); }));
+  EXPECT_TRUE(Eventually([&] { return nodes.ResidentBytes(0) < before + (50 << 20); }));
 }
 
 TEST(LongPipelineTest, ThreeNodesAnswerAllOfItInOrder) {

@@ -35,23 +35,17 @@ std::string WithoutPlaces(std::istream& in) {
   return text;
 }
 
-std::string LogOf(const Processes& nodes) {
-  std::ostringstream text;
-  text << std::ifstream(nodes.dir(0) + "/log").rdbuf();
-  return text.str();
-}
-
 /// Starts a node with these settings, writes and reads.
 void ExpectServes(const std::string& lines, const std::string& unwanted_in_log) {
   const std::string path = TemporaryPath("redis.conf");
   std::ofstream(path) << lines;
   {
     Processes nodes(1, {"--include", path});
-    ASSERT_TRUE(nodes.WaitUntilServing()) << LogOf(nodes);
+    ASSERT_TRUE(nodes.WaitUntilServing()) << nodes.Log(0);
     EXPECT_EQ(nodes.Run(0, {"SET", "k", "v"}), "OK");
     EXPECT_EQ(nodes.Run(0, {"GET", "k"}), "v");
-    const bool is_there = !unwanted_in_log.empty() && LogOf(nodes).find(unwanted_in_log) != std::string::npos;
-    EXPECT_FALSE(is_there) << LogOf(nodes);
+    const bool is_there = !unwanted_in_log.empty() && nodes.Log(0).find(unwanted_in_log) != std::string::npos;
+    EXPECT_FALSE(is_there) << nodes.Log(0);
   }
   ::unlink(path.c_str());
 }
@@ -117,7 +111,7 @@ TEST(StartupTest, StaysInTheForegroundUnderSystemdAndReportsItsState) {
   ASSERT_TRUE(systemd.Hears("READY=1\n"));
   EXPECT_TRUE(systemd.Heard().starts_with("STATUS=Starting\nEXTEND_TIMEOUT_USEC=")) << systemd.Heard();
   EXPECT_EQ(FieldOf(nodes.Run(0, {"INFO", "server"}), "process_id"), std::to_string(nodes.pid(0)));
-  EXPECT_NE(LogOf(nodes).find("'daemonize' has no effect: systemd waits"), std::string::npos);
+  EXPECT_NE(nodes.Log(0).find("'daemonize' has no effect: systemd waits"), std::string::npos);
   EXPECT_EQ(systemd.Heard().find("STOPPING=1"), std::string::npos);
   nodes.Kill(0, SIGTERM);
   EXPECT_TRUE(systemd.Hears("STOPPING=1\n"));

@@ -16,16 +16,9 @@
 namespace orrery::cluster {
 namespace {
 
-constexpr size_t kNodes = 3;
+constexpr size_t kUpgradedNodes = 3;
 const std::vector<std::string> kPatient = {"--failure-detection-timeout", "3000", "--request-timeout",
                                            "20000"};
-
-std::string LogOf(const Processes& nodes, size_t node) {
-  std::ifstream file(nodes.dir(node) + "/log");
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
-}
 
 bool HintsAreHandedOver(Processes* nodes) {
   for (const size_t node : nodes->running()) {
@@ -49,11 +42,11 @@ uint64_t Sum(Processes* nodes, const std::string& field) {
 // A write may have an unknown outcome if its coordinator got it right before the stop: at most one per client
 // and node.
 TEST(UpgradeTest, NodesAreUpgradedOneByOneUnderLoadAndNothingIsLost) {
-  Processes nodes(kNodes, kPatient);
+  Processes nodes(kUpgradedNodes, kPatient);
   ASSERT_TRUE(nodes.WaitUntilServing());
   StrictClients clients(nodes, nodes.running(), {.keys = 100, .may_be_unknown = true});
   clients.WaitForMore(300);
-  for (size_t node = 0; node < kNodes; ++node) {
+  for (size_t node = 0; node < kUpgradedNodes; ++node) {
     std::set<size_t> others = nodes.running();
     others.erase(node);
     clients.Use(others);
@@ -70,7 +63,7 @@ TEST(UpgradeTest, NodesAreUpgradedOneByOneUnderLoadAndNothingIsLost) {
   }
   clients.Stop();
   std::cout << clients.unknown() << " writes of unknown outcome" << std::endl;
-  EXPECT_LE(clients.unknown(), static_cast<int64_t>(kNodes * StrictClients::Options().clients));
+  EXPECT_LE(clients.unknown(), static_cast<int64_t>(kUpgradedNodes * StrictClients::Options().clients));
   clients.ExpectNoFailure();
   clients.ExpectAllThere(nodes.running());
   EXPECT_TRUE(Eventually([&] { return nodes.HaveConverged(clients.Keys()); }))
@@ -80,14 +73,14 @@ TEST(UpgradeTest, NodesAreUpgradedOneByOneUnderLoadAndNothingIsLost) {
 }
 
 TEST(UpgradeTest, NodesWithoutACommonVersionRefuseEachOtherAndSayWhy) {
-  Processes nodes(kNodes, kPatient, {.started = 2});
+  Processes nodes(kUpgradedNodes, kPatient, {.started = 2});
   ASSERT_TRUE(nodes.WaitUntilServing());
   nodes.SetEnvironment(2, "ORRERY_TEST_PEER_VERSIONS", "3-4");
   nodes.Start(2);
   const std::string says = "it speaks version 2 of the peer protocol, we speak 3 to 4";
-  EXPECT_TRUE(Eventually([&] { return LogOf(nodes, 2).find(says) != std::string::npos; }));
+  EXPECT_TRUE(Eventually([&] { return nodes.Log(2).find(says) != std::string::npos; }));
   const std::string hears = "it speaks version 3 to 4 of the peer protocol, we speak 2";
-  EXPECT_TRUE(Eventually([&] { return LogOf(nodes, 0).find(hears) != std::string::npos; }));
+  EXPECT_TRUE(Eventually([&] { return nodes.Log(0).find(hears) != std::string::npos; }));
   // The other two nodes keep serving, and the refused one accepts no members.
   EXPECT_EQ(nodes.Run(0, {"SET", "k", "v"}), "OK");
   EXPECT_EQ(FieldOf(nodes.Run(0, {"INFO", "dynamo"}), "members"), "2");
@@ -95,15 +88,15 @@ TEST(UpgradeTest, NodesWithoutACommonVersionRefuseEachOtherAndSayWhy) {
 }
 
 TEST(UpgradeTest, NodesUseTheHighestVersionThatBothSpeak) {
-  Processes nodes(kNodes, kPatient, {.started = 0});
-  const char* versions[kNodes] = {"2-3", "3-4", "2-4"};
-  for (size_t node = 0; node < kNodes; ++node) {
+  Processes nodes(kUpgradedNodes, kPatient, {.started = 0});
+  const char* versions[kUpgradedNodes] = {"2-3", "3-4", "2-4"};
+  for (size_t node = 0; node < kUpgradedNodes; ++node) {
     nodes.SetEnvironment(node, "ORRERY_TEST_PEER_VERSIONS", versions[node]);
     nodes.Start(node);
   }
   ASSERT_TRUE(nodes.WaitUntilServing());
   EXPECT_EQ(nodes.Run(0, {"SET", "k", "v"}), "OK");
-  for (size_t node = 0; node < kNodes; ++node) EXPECT_EQ(nodes.Run(node, {"GET", "k"}), "v");
+  for (size_t node = 0; node < kUpgradedNodes; ++node) EXPECT_EQ(nodes.Run(node, {"GET", "k"}), "v");
 }
 
 }  // namespace

@@ -11,7 +11,7 @@
 namespace orrery::cluster {
 namespace {
 
-const std::vector<std::string>& Keys() {
+const std::vector<std::string>& AwaitedKeys() {
   static const std::vector<std::string> keys = {"a", "b", "c", "d", "e", "f"};
   return keys;
 }
@@ -21,7 +21,7 @@ TEST(WaitTest, CountsTheCopiesThroughAnyNode) {
   ASSERT_TRUE(nodes.WaitUntilServing());
   for (size_t node : {0u, 1u, 2u}) {
     Client client = nodes.ClientOf(node);
-    for (const std::string& key : Keys()) {
+    for (const std::string& key : AwaitedKeys()) {
       ASSERT_EQ(client.Run({"SET", key, "v"}), "OK");
       EXPECT_EQ(client.Run({"WAIT", "2", "0"}), "2") << key << " through node " << node;
     }
@@ -35,7 +35,7 @@ TEST(WaitTest, CountsTheCopiesThroughAnyNode) {
   }
   for (size_t node : {0u, 1u}) {
     Client client = nodes.ClientOf(node);
-    for (const std::string& key : Keys()) {
+    for (const std::string& key : AwaitedKeys()) {
       ASSERT_EQ(client.Run({"SET", key, "w"}), "OK");
       EXPECT_EQ(client.Run({"WAIT", "2", "50"}), "1") << key << " through node " << node;
     }

@@ -1,8 +1,8 @@
 # Everything below a client: dispatcher, executor and slots of one node in memory.
 add_library(orrery_command_harness STATIC command_harness.cpp transcript.cpp)
 target_include_directories(orrery_command_harness PUBLIC ${PROJECT_SOURCE_DIR}/tests PRIVATE ${PROJECT_SOURCE_DIR}/src)
-target_link_libraries(orrery_command_harness PUBLIC orrery_commands orrery_test_slot orrery_resp_values PRIVATE orrery_flags)
-orrery_note_listed(command_harness.cpp transcript.cpp)
+target_link_libraries(orrery_command_harness PUBLIC orrery_commands orrery_test_slot orrery_resp_values)
+orrery_test_code(orrery_command_harness)
 
 orrery_test(command_transcript_test
   SOURCES transcript_test.cpp

@@ -1,8 +1,8 @@
 # Parses replies into values.
 add_library(orrery_resp_values STATIC value.cpp value_parser.cpp)
 target_include_directories(orrery_resp_values PUBLIC ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(orrery_resp_values PUBLIC orrery_resp PRIVATE orrery_flags)
-orrery_note_listed(value.cpp value_parser.cpp)
+target_link_libraries(orrery_resp_values PUBLIC orrery_resp)
+orrery_test_code(orrery_resp_values)
 
 orrery_test(resp_test
   SOURCES input_buffer_test.cpp inline_splitter_test.cpp reply_scanner_test.cpp reply_writer_test.cpp

@@ -9,10 +9,6 @@ namespace {
 
 const std::set<NodeId> kWithoutThird = {NodeId{1}, NodeId{2}};
 
-bool Has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
-
 std::vector<std::string> Lines(const std::string& text) {
   std::vector<std::string> lines;
   std::istringstream in(text);

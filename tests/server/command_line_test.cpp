@@ -22,12 +22,12 @@ namespace {
 
 using Words = std::vector<std::string>;
 
-struct Case {
+struct CommandLineCase {
   Words args;
   std::string input = {};
 };
 
-const Case kCases[] = {
+const CommandLineCase kCases[] = {
     {{"--maxmemory 128mb"}},
     {{"--maxmemory", "128mb"}},
     {{"--maxmemory=128mb"}},
@@ -152,7 +152,7 @@ TEST(CommandLineBesideRedisTest, GivesTheSameSettingsOrTheSameError) {
   if (std::system("command -v redis-server >/dev/null") != 0) GTEST_SKIP() << "there is no redis-server";
   const std::string file = testing::TempDir() + "orrery_words_" + std::to_string(getpid()) + ".conf";
   std::ofstream(file) << "port 7001\ntcp-backlog 511\n";  // same line count as Redis's file
-  for (const Case& each : kCases) {
+  for (const CommandLineCase& each : kCases) {
     Words args = each.args;
     SCOPED_TRACE(testing::PrintToString(args));
     RealRedis redis(args, each.input);

@@ -47,7 +47,7 @@ std::string ErrorOf(const std::string& text) {
   return ParseConfig(text).status().message();
 }
 
-std::string Value(const std::string& text, std::string_view name) {
+std::string ParsedValue(const std::string& text, std::string_view name) {
   const auto config = ParseConfig(text);
   return config.ok() ? FindSetting(name)->format(*config) : config.status().message();
 }
@@ -135,11 +135,11 @@ TEST(RedisConfTest, TheDefaultUserHasThePasswordOfItsLine) {
   const std::string rights = " ~* &* +@all\n";
   const std::string hash =
       " #db6b24692506611e2549894ab528b028af27e114f74fabf2fcb2b0e740fe5a04";  // of "sesam"
-  EXPECT_EQ(Value("user default on nopass" + rights, "requirepass"), "");
-  EXPECT_EQ(Value("user default on" + hash + rights + "requirepass sesam\n", "requirepass"), "sesam");
-  EXPECT_EQ(Value("requirepass sesam\nuser default on" + hash + rights, "requirepass"), "sesam");
-  EXPECT_EQ(Value("user default on >abc sanitize-payload" + rights, "requirepass"), "abc");
-  EXPECT_EQ(Value("user default on >abc allkeys allcommands\nuser bob off\n", "requirepass"), "abc");
+  EXPECT_EQ(ParsedValue("user default on nopass" + rights, "requirepass"), "");
+  EXPECT_EQ(ParsedValue("user default on" + hash + rights + "requirepass sesam\n", "requirepass"), "sesam");
+  EXPECT_EQ(ParsedValue("requirepass sesam\nuser default on" + hash + rights, "requirepass"), "sesam");
+  EXPECT_EQ(ParsedValue("user default on >abc sanitize-payload" + rights, "requirepass"), "abc");
+  EXPECT_EQ(ParsedValue("user default on >abc allkeys allcommands\nuser bob off\n", "requirepass"), "abc");
   for (const std::string& text :
        {"user default on" + hash + rights, "requirepass x\nuser default on" + hash + rights,
         "user default on >a >b" + rights}) {

@@ -7,10 +7,6 @@
 namespace orrery::server {
 namespace {
 
-bool Has(const std::string& text, const std::string& part) {
-  return text.find(part) != std::string::npos;
-}
-
 TEST(InfoTest, HasSectionsAndFieldsOfRedis) {
   TestServer server;
   TestClient client(server.port());

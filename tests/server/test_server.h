@@ -87,4 +87,8 @@ class TestServer {
   std::atomic<bool> stopped{false};
 };
 
+inline bool Has(const std::string& text, const std::string& part) {
+  return text.find(part) != std::string::npos;
+}
+
 }  // namespace orrery::server

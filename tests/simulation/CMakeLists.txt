@@ -13,12 +13,12 @@ set(simulation_sources
   workload.cpp)
 add_library(orrery_simulation STATIC ${simulation_sources})
 target_include_directories(orrery_simulation PUBLIC ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(orrery_simulation PUBLIC orrery_commands orrery_replication orrery_memory_store orrery_ring_diff PRIVATE orrery_flags)
-orrery_note_listed(${simulation_sources})
+target_link_libraries(orrery_simulation PUBLIC orrery_commands orrery_replication orrery_memory_store orrery_ring_diff)
+orrery_test_code(orrery_simulation HOT)
 
 add_executable(simulate simulate.cpp)
-target_link_libraries(simulate PRIVATE orrery_simulation orrery_flags)
-orrery_note_listed(simulate.cpp)
+target_link_libraries(simulate PRIVATE orrery_simulation)
+orrery_test_code(simulate HOT)
 
 orrery_test(simulation_seeds_test
   SOURCES linearizability_test.cpp seeds_test.cpp

@@ -1,8 +1,9 @@
 # The disk of a simulated node. It can fail on demand.
 add_library(orrery_memory_store STATIC memory_row_store.cpp memory_tables.cpp)
 target_include_directories(orrery_memory_store PUBLIC ${PROJECT_SOURCE_DIR}/tests ${PROJECT_SOURCE_DIR}/src)
-target_link_libraries(orrery_memory_store PUBLIC orrery_storage PRIVATE orrery_flags)
-orrery_note_listed(memory_row_store.cpp memory_tables.cpp)
+target_link_libraries(orrery_memory_store PUBLIC orrery_storage)
+# Optimized like the product, because benchmarks run on it.
+orrery_compile(orrery_memory_store)
 
 orrery_test(storage_test
   SOURCES

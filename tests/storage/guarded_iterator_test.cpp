@@ -18,11 +18,7 @@
 namespace orrery::storage {
 namespace {
 
-constexpr uint64_t kKeys = 3000;
-
-std::string Key(uint64_t i) {
-  return "row " + std::to_string(10'000 + i);
-}
+constexpr uint64_t kNumberedKeys = 3000;
 
 /// A database with rows, range deletions and newer rows in several table files. Nothing is cached, so every
 /// walk reads the files.
@@ -40,11 +36,11 @@ class GuardedIteratorTest : public testing::Test {
     rocksdb::DB* db = nullptr;
     EXPECT_TRUE(rocksdb::DB::Open(options, path_, &db).ok());
     db_.reset(db);
-    for (uint64_t i = 0; i < kKeys; ++i) Put(i);
+    for (uint64_t i = 0; i < kNumberedKeys; ++i) Put(i);
     EXPECT_TRUE(db_->CompactRange({}, nullptr, nullptr).ok());
     for (int file = 0; file < 4; ++file) {
-      for (int i = 0; i < 3; ++i) DeleteRange(random_.Below(kKeys), 1 + random_.Below(400));
-      for (int i = 0; i < 600; ++i) Put(random_.Below(kKeys));
+      for (int i = 0; i < 3; ++i) DeleteRange(random_.Below(kNumberedKeys), 1 + random_.Below(400));
+      for (int i = 0; i < 600; ++i) Put(random_.Below(kNumberedKeys));
       EXPECT_TRUE(db_->Flush({}).ok());
     }
   }
@@ -54,13 +50,13 @@ class GuardedIteratorTest : public testing::Test {
   }
 
   void Put(uint64_t i, size_t padding = 0) {
-    rows_[Key(i)] = random_.Bytes(100, "abcdefgh") + std::string(padding, '.');
-    EXPECT_TRUE(db_->Put({}, Key(i), rows_[Key(i)]).ok());
+    rows_[NumberedKey(i)] = random_.Bytes(100, "abcdefgh") + std::string(padding, '.');
+    EXPECT_TRUE(db_->Put({}, NumberedKey(i), rows_[NumberedKey(i)]).ok());
   }
   void DeleteRange(uint64_t first, uint64_t count) {
-    const uint64_t end = std::min(first + count, kKeys);
-    EXPECT_TRUE(db_->DeleteRange({}, db_->DefaultColumnFamily(), Key(first), Key(end)).ok());
-    rows_.erase(rows_.lower_bound(Key(first)), rows_.lower_bound(Key(end)));
+    const uint64_t end = std::min(first + count, kNumberedKeys);
+    EXPECT_TRUE(db_->DeleteRange({}, db_->DefaultColumnFamily(), NumberedKey(first), NumberedKey(end)).ok());
+    rows_.erase(rows_.lower_bound(NumberedKey(first)), rows_.lower_bound(NumberedKey(end)));
   }
 
   enum class Outcome { kAllRows, kError, kRowsSkipped };
@@ -89,7 +85,7 @@ TEST_F(GuardedIteratorTest, AWalkOverADamagedBlockEndsWithAnError) {
     for (int i = 0; i < 30; ++i) {
       const auto offset = static_cast<std::streamoff>(random_.Below(entry.file_size()));
       FlipByte(entry.path(), offset);
-      for (const std::string& from : {Key(0), Key(random_.Below(kKeys))}) {
+      for (const std::string& from : {NumberedKey(0), NumberedKey(random_.Below(kNumberedKeys))}) {
         const Outcome outcome = Walk(from, true);
         ASSERT_NE(outcome, Outcome::kRowsSkipped)
             << entry.path().filename() << " at " << offset << " from " << from;
@@ -103,7 +99,7 @@ TEST_F(GuardedIteratorTest, AWalkOverADamagedBlockEndsWithAnError) {
 
 // RocksDB 7.8 forgets the error if it meets the damaged block just where a range deletion begins.
 TEST_F(GuardedIteratorTest, KeepsTheErrorWhereARangeDeletionBegins) {
-  for (uint64_t i = 0; i < kKeys; ++i) Put(i);
+  for (uint64_t i = 0; i < kNumberedKeys; ++i) Put(i);
   ASSERT_TRUE(db_->Flush({}).ok());
   const uint64_t older = db_->GetLatestSequenceNumber();
   DeleteRange(1000, 1000);
@@ -118,8 +114,8 @@ TEST_F(GuardedIteratorTest, KeepsTheErrorWhereARangeDeletionBegins) {
   int skipped_without_guard = 0;
   for (std::streamoff offset = 0; offset < static_cast<std::streamoff>(newest->size); offset += 200) {
     FlipByte(file, offset);
-    ASSERT_NE(Walk(Key(0), true), Outcome::kRowsSkipped) << "at " << offset;
-    skipped_without_guard += Walk(Key(0), false) == Outcome::kRowsSkipped;
+    ASSERT_NE(Walk(NumberedKey(0), true), Outcome::kRowsSkipped) << "at " << offset;
+    skipped_without_guard += Walk(NumberedKey(0), false) == Outcome::kRowsSkipped;
     FlipByte(file, offset);
   }
 #if ROCKSDB_MAJOR < 8 || (ROCKSDB_MAJOR == 8 && ROCKSDB_MINOR < 7)

@@ -15,10 +15,6 @@
 namespace orrery::storage {
 namespace {
 
-std::string Key(int i) {
-  return "row " + std::to_string(10'000 + i);
-}
-
 class RangeDeletionCleanerTest : public testing::Test {
  protected:
   RangeDeletionCleanerTest() {
@@ -36,9 +32,9 @@ class RangeDeletionCleanerTest : public testing::Test {
   void MakeEarlierDatabase() {
     const auto instance = OpenInstance();
     auto* const family = instance->family(Table::kRows);
-    for (int i = 0; i < 1000; ++i) ASSERT_TRUE(instance->db().Put({}, family, Key(i), "value").ok());
+    for (int i = 0; i < 1000; ++i) ASSERT_TRUE(instance->db().Put({}, family, NumberedKey(i), "value").ok());
     ASSERT_TRUE(instance->Flush().ok());
-    ASSERT_TRUE(instance->db().DeleteRange({}, family, Key(100), Key(900)).ok());
+    ASSERT_TRUE(instance->db().DeleteRange({}, family, NumberedKey(100), NumberedKey(900)).ok());
   }
   static bool WaitUntilClean(const RocksDatabase& database) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);
@@ -72,12 +68,12 @@ TEST_F(RangeDeletionCleanerTest, OnlyManyRowsAreDeletedAsARange) {
   ASSERT_TRUE(WaitUntilClean(**database));
   const auto store = (*database)->OpenShard();
   for (const int rows : {1'000, 2'000}) {
-    for (int i = 0; i < rows; ++i) store->Put(Table::kRows, Key(i), "value");
+    for (int i = 0; i < rows; ++i) store->Put(Table::kRows, NumberedKey(i), "value");
     ASSERT_TRUE(store->Commit(Durability::kMemory).ok());
     store->DeletePrefix(Table::kRows, "row");
-    store->Put(Table::kRows, Key(7), "newer");
+    store->Put(Table::kRows, NumberedKey(7), "newer");
     ASSERT_TRUE(store->Commit(Durability::kMemory).ok());
-    EXPECT_EQ(ReadAll(*store, Table::kRows), (Rows{{Key(7), "newer"}}));
+    EXPECT_EQ(ReadAll(*store, Table::kRows), (Rows{{NumberedKey(7), "newer"}}));
     EXPECT_EQ((*database)->Properties().at("guarded_walks"), rows > 1'024 ? 1u : 0u);
   }
 }

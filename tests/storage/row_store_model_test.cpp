@@ -25,13 +25,13 @@ constexpr size_t kTablesUsed = std::size(kTables);
 using TableModel = std::map<std::string, std::string>;
 using State = std::array<TableModel, kTablesUsed>;
 
-struct Implementation {
+struct ModelRun {
   const char* name;
   std::unique_ptr<StoreHarness> (*make)();
   int steps;
 };
 
-class RowStoreModel : public testing::TestWithParam<Implementation> {
+class RowStoreModel : public testing::TestWithParam<ModelRun> {
  protected:
   static constexpr size_t kShards = StoreHarness::kShards;
 
@@ -196,8 +196,8 @@ TEST_P(RowStoreModel, BehavesLikeAMapThatCanLoseUnsyncedCommits) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Stores, RowStoreModel,
-                         testing::Values(Implementation{"Memory", MakeMemoryHarness, 30000},
-                                         Implementation{"RocksDb", MakeRocksHarness, 2500}),
+                         testing::Values(ModelRun{"Memory", MakeMemoryHarness, 30000},
+                                         ModelRun{"RocksDb", MakeRocksHarness, 2500}),
                          [](const auto& instance) { return instance.param.name; });
 
 }  // namespace

@@ -73,4 +73,9 @@ void FlipByte(const std::filesystem::path& file, std::streamoff offset);
 /// The path of a new directory for this test. The directory does not exist yet.
 std::string NewTestDirectory();
 
+/// Keys that sort like their numbers.
+inline std::string NumberedKey(uint64_t i) {
+  return "row " + std::to_string(10'000 + i);
+}
+
 }  // namespace orrery::storage

@@ -1,8 +1,8 @@
 # One replica of one slot, for testing how commands change rows.
 add_library(orrery_test_slot STATIC test_slot.cpp)
 target_include_directories(orrery_test_slot PUBLIC ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(orrery_test_slot PUBLIC orrery_types orrery_replication orrery_memory_store PRIVATE orrery_flags)
-orrery_note_listed(test_slot.cpp)
+target_link_libraries(orrery_test_slot PUBLIC orrery_types orrery_replication orrery_memory_store)
+orrery_test_code(orrery_test_slot)
 
 orrery_test(types_test
   SOURCES causal_context_test.cpp collection_key_test.cpp convergence_test.cpp counted_index_test.cpp derived_index_test.cpp dump_test.cpp expiry_test.cpp folding_test.cpp geohash_test.cpp hash_type_test.cpp hyperloglog_test.cpp list_position_test.cpp list_type_test.cpp

@@ -13,7 +13,7 @@ using causality::Event;
 using causality::Row;
 using storage::Transaction;
 
-constexpr std::string_view kKey = "n";
+constexpr std::string_view kCounterKey = "n";
 
 class FixedRule final : public storage::FoldRule {
  public:
@@ -26,15 +26,16 @@ class FoldingTest : public ::testing::Test {
   FoldingTest() { slot_.set_folding(&rule_); }
 
   static std::optional<Event> Increment(TestSlot& slot, int64_t delta) {
-    return slot.Run([&](Transaction& transaction) { StringKey(&transaction, 0, kKey).Increment(delta); });
+    return slot.Run(
+        [&](Transaction& transaction) { StringKey(&transaction, 0, kCounterKey).Increment(delta); });
   }
   static std::string Shown(TestSlot& slot) {
     std::string shown;
-    slot.Run([&](Transaction& transaction) { shown = StringKey(&transaction, 0, kKey).Value(); });
+    slot.Run([&](Transaction& transaction) { shown = StringKey(&transaction, 0, kCounterKey).Value(); });
     return shown;
   }
   static Row RowOf(const TestSlot& slot) {
-    return slot.Row(storage::EncodeRowKey({0, kKey, storage::RowTag::kString, {}}));
+    return slot.Row(storage::EncodeRowKey({0, kCounterKey, storage::RowTag::kString, {}}));
   }
   /// Adds 40 in an old incarnation and 2 in the current one, whose second event is the latest birth.
   void CountInTwoIncarnations() {
@@ -111,7 +112,8 @@ TEST_F(FoldingTest, ARemovalOnTheOtherSideTakesWhatWasFolded) {
   const auto second = Increment(slot_, 2);
   other.Apply(*first);
   other.Apply(*second);
-  const auto removal = other.Run([](Transaction& transaction) { StringKey(&transaction, 0, kKey).Remove(); });
+  const auto removal =
+      other.Run([](Transaction& transaction) { StringKey(&transaction, 0, kCounterKey).Remove(); });
   const auto folded = Increment(slot_, 1);
   slot_.Apply(*removal);
   other.Apply(*folded);

@@ -10,7 +10,6 @@
 namespace orrery::types {
 namespace {
 
-constexpr double kInfinity = std::numeric_limits<double>::infinity();
 constexpr GeoPoint kPalermo{13.361389, 38.115556};
 constexpr GeoPoint kCatania{15.087269, 37.502669};
 
@@ -34,7 +33,7 @@ TEST(GeohashTest, OnlyTheMapHasScores) {
 }
 
 TEST(GeohashTest, AnyScoreNamesAPlaceOnTheMap) {
-  for (const double score : {-1.0, -kInfinity, 0.5, std::ldexp(1.0, 60), 1e300, kInfinity}) {
+  for (const double score : {-1.0, -HUGE_VAL, 0.5, std::ldexp(1.0, 60), 1e300, HUGE_VAL}) {
     EXPECT_TRUE(IsOnMap(PointOfScore(score))) << score;
   }
 }

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "orrery/types/string_type.h"
+#include "types/string_steps.h"
 #include "types/test_slot.h"
 
 namespace orrery::types {
@@ -11,10 +12,6 @@ namespace {
 using causality::Event;
 using storage::Transaction;
 using Values = std::vector<std::string>;
-
-StringKey At(Transaction& transaction) {
-  return {&transaction, 0, "key"};
-}
 
 struct Written {
   CausalContext context;
@@ -28,14 +25,6 @@ Written Put(TestSlot& slot, std::string_view value, const CausalContext& context
       [&](Transaction& transaction) { written.context = At(transaction).Put(value, context, deadline_ms); });
   written.event = std::move(*event);
   return written;
-}
-
-std::optional<Event> Set(TestSlot& slot, std::string_view value) {
-  return slot.Run([&](Transaction& transaction) { At(transaction).Set(value, Lifetime::Forever()); });
-}
-
-std::optional<Event> Increment(TestSlot& slot, int64_t delta) {
-  return slot.Run([&](Transaction& transaction) { At(transaction).Increment(delta); });
 }
 
 struct Read {

@@ -5,6 +5,7 @@
 #include <limits>
 
 #include "orrery/storage/row_key.h"
+#include "types/string_steps.h"
 #include "types/test_slot.h"
 
 namespace orrery::types {
@@ -13,20 +14,6 @@ namespace {
 using causality::CellKind;
 using causality::Event;
 using storage::Transaction;
-
-constexpr std::string_view kKey = "key";
-
-StringKey At(Transaction& transaction, std::string_view key = kKey) {
-  return {&transaction, 0, key};
-}
-
-std::optional<Event> Set(TestSlot& slot, std::string_view value, Lifetime lifetime = Lifetime::Forever()) {
-  return slot.Run([&](Transaction& transaction) { At(transaction).Set(value, lifetime); });
-}
-
-std::optional<Event> Increment(TestSlot& slot, int64_t delta) {
-  return slot.Run([&](Transaction& transaction) { At(transaction).Increment(delta); });
-}
 
 std::optional<Event> Remove(TestSlot& slot) {
   return slot.Run([](Transaction& transaction) { At(transaction).Remove(); });

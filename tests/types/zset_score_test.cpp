@@ -15,8 +15,6 @@ using causality::Cell;
 using causality::CellKind;
 using causality::Row;
 
-constexpr double kInfinity = std::numeric_limits<double>::infinity();
-
 Cell ValueCell(uint64_t counter, double score) {
   return {CellKind::kValue, {{1, 1}, counter}, counter, counter, ScorePayload(score), {}};
 }
@@ -30,8 +28,8 @@ Row RowOf(const std::vector<Cell>& cells) {
 }
 
 TEST(ZsetScoreTest, OrderBytesSortAsScoresDo) {
-  const std::vector<double> scores = {-kInfinity, -1e308, -2,  -1.5, -1e-300, 0,        5e-324,
-                                      1e-300,     1,      1.5, 2,    1e308,   kInfinity};
+  const std::vector<double> scores = {-HUGE_VAL, -1e308, -2,  -1.5, -1e-300, 0,       5e-324,
+                                      1e-300,    1,      1.5, 2,    1e308,   HUGE_VAL};
   for (size_t i = 0; i < scores.size(); ++i) {
     EXPECT_EQ(scores[i], ScoreOfOrder(ScoreOrder(scores[i])));
   }
@@ -85,7 +83,7 @@ TEST(ZsetScoreTest, WhatASumHasCountedSinceIsItsDifference) {
 }
 
 TEST(ZsetScoreTest, ForeignPayloadsShowNumbers) {
-  EXPECT_EQ(0, ShowScore(RowOf({ValueCell(1, kInfinity), IncrementCell(1, 2, ScorePayload(-kInfinity))})));
+  EXPECT_EQ(0, ShowScore(RowOf({ValueCell(1, HUGE_VAL), IncrementCell(1, 2, ScorePayload(-HUGE_VAL))})));
   Cell shortened = ValueCell(1, 2);
   shortened.payload.clear();
   EXPECT_EQ(0, ShowScore(RowOf({shortened})));

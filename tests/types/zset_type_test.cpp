@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cmath>
 #include <limits>
 #include <map>
 #include <random>
@@ -23,8 +24,6 @@ using storage::Table;
 using storage::Transaction;
 using Scores = std::vector<std::pair<double, std::string>>;  // in their order
 using Places = std::pair<uint64_t, uint64_t>;
-
-constexpr double kInfinity = std::numeric_limits<double>::infinity();
 
 class ZsetTypeTest : public testing::Test {
  protected:
@@ -132,14 +131,14 @@ TEST_F(ZsetTypeTest, DeletingLeavesWhatTheDeleterHadNotSeen) {
 
 TEST_F(ZsetTypeTest, AnInfinityReplacesAndIsNeverCountedToANumber) {
   RunEverywhere([](ZsetKey& zset) { zset.Set("x", 1); });
-  RunApart([](ZsetKey& zset) { EXPECT_EQ(kInfinity, zset.Increment("x", kInfinity)); },
+  RunApart([](ZsetKey& zset) { EXPECT_EQ(HUGE_VAL, zset.Increment("x", HUGE_VAL)); },
            [](ZsetKey& zset) { zset.Set("y", 0); });
-  RunEverywhere([](ZsetKey& zset) { EXPECT_EQ(kInfinity, zset.Increment("x", -1e308)); });
-  ExpectBoth({{0, "y"}, {kInfinity, "x"}});
+  RunEverywhere([](ZsetKey& zset) { EXPECT_EQ(HUGE_VAL, zset.Increment("x", -1e308)); });
+  ExpectBoth({{0, "y"}, {HUGE_VAL, "x"}});
   b_.Advance(1);
-  RunApart([](ZsetKey& zset) { zset.Increment("y", kInfinity); },
-           [](ZsetKey& zset) { zset.Increment("y", -kInfinity); });
-  ExpectBoth({{-kInfinity, "y"}, {kInfinity, "x"}});
+  RunApart([](ZsetKey& zset) { zset.Increment("y", HUGE_VAL); },
+           [](ZsetKey& zset) { zset.Increment("y", -HUGE_VAL); });
+  ExpectBoth({{-HUGE_VAL, "y"}, {HUGE_VAL, "x"}});
 }
 
 TEST_F(ZsetTypeTest, RemovingWhatWasReadKeepsWhatWasCountedSince) {
@@ -174,7 +173,7 @@ TEST_F(ZsetTypeTest, RangesAndRanksBeforeAndAfterOwnChanges) {
     EXPECT_EQ(Places(3, 9), by_score({1, false}, {2, false}));
     EXPECT_EQ(Places(6, 9), by_score({1, true}, {2, false}));
     EXPECT_EQ(Places(3, 6), by_score({1, false}, {2, true}));
-    EXPECT_EQ(Places(0, 300), by_score({-kInfinity, false}, {kInfinity, false}));
+    EXPECT_EQ(Places(0, 300), by_score({-HUGE_VAL, false}, {HUGE_VAL, false}));
     EXPECT_EQ(0u, zset.ByScore({5, false}, {4, false}).size());
     EXPECT_EQ(0u, zset.ByScore({1, true}, {1, true}).size());
     EXPECT_EQ(2u, zset.ByRank(-2, -1).size());
