@@ -144,9 +144,8 @@ RequestParser::Step RequestParser::ParseArguments(std::string_view in) {
 
 RequestParser::Step RequestParser::ParseBulkHeader(std::string_view in) {
   int64_t length = 0;
-  const char* after = nullptr;
-  if (at_ < in.size() && in[at_] == '$' &&
-      (after = QuickCount(in.data() + at_, in.data() + in.size(), &length)) != nullptr) {
+  const bool is_bulk = at_ < in.size() && in[at_] == '$';
+  if (const char* after = is_bulk ? QuickCount(in.data() + at_, in.data() + in.size(), &length) : nullptr) {
     at_ = static_cast<size_t>(after - in.data());
     return StartBulk(length);
   }

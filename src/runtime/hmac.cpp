@@ -20,7 +20,7 @@ std::string HmacSha256(std::string_view key, std::string_view message) {
   std::string mac(kHmacBytes, '\0');
   unsigned int length = 0;
   // The pointer must not be null, even if the key is empty.
-  const std::string_view usable = key.empty() ? std::string_view("", 0) : key;
+  const std::string_view usable = key.empty() ? std::string_view("") : key;
   const unsigned char* made =
       HMAC(EVP_sha256(), usable.data(), static_cast<int>(usable.size()), Bytes(message), message.size(),
            reinterpret_cast<unsigned char*>(mac.data()), &length);

@@ -133,7 +133,7 @@ Status RocksRowStore::GatherDeletedPrefix(Table table, std::string_view prefix) 
     if (IsCached(table)) cache_.Erase(table, cursor.key(), HashRow(table, cursor.key()));
     gathered_.Delete(family, ToSlice(cursor.key())).PermitUncheckedError();  // has no size limit
   }
-  const Status walked = cursor.status();
+  Status walked = cursor.status();
   if ((walked.ok() && !cursor.Valid()) || end.empty()) {
     gathered_.PopSavePoint().PermitUncheckedError();
     return walked;

@@ -101,7 +101,7 @@ void KeyView::CountRows(Collections* found) const {
   }
   const size_t tag_at = key_prefix().size();
   transaction_->VisitOwn(key_prefix(), [&](std::string_view own_key, bool stood, const Row& now) {
-    const auto i = static_cast<size_t>(own_key[tag_at]);
+    const size_t i = static_cast<uint8_t>(own_key[tag_at]);
     if (i >= found->elements.size() || i == static_cast<size_t>(RowTag::kString)) return;
     found->has_rows[i] = found->has_rows[i] || !now.empty();
     found->elements[i] = found->elements[i] + (now.HasValue() ? 1 : 0) - (stood ? 1 : 0);

@@ -93,7 +93,7 @@ class RecordingTransport : public PeerEvents {
 
 /// A node with a single loop, and its listener.
 struct TestNode : RecordingTransport {
-  TestNode(UvLoop& loop, const PeerTransportOptions& options, PeerListenerOptions listen = {})
+  TestNode(UvLoop& loop, const PeerTransportOptions& options, const PeerListenerOptions& listen = {})
       : RecordingTransport(loop, options), id(options.id) {
     auto made = PeerListener::Listen(loop, listen, {transport.get()},
                                      [this](const std::string& line) { notes.push_back(line); });

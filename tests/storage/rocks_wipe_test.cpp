@@ -91,7 +91,8 @@ TEST_F(WipeTest, CompletesAWipeAfterACrash) {
   // The crash has left only half of the files, and not CURRENT, without which the database cannot open.
   bool odd = false;
   for (const auto& entry : std::filesystem::directory_iterator(rows_)) {
-    if ((odd = !odd) || entry.path().filename() == "CURRENT") std::filesystem::remove_all(entry.path());
+    odd = !odd;
+    if (odd || entry.path().filename() == "CURRENT") std::filesystem::remove_all(entry.path());
   }
   ExpectWiped();
 

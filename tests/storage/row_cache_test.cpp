@@ -14,7 +14,7 @@ namespace {
 
 class RowCacheTest : public testing::Test {
  protected:
-  void Put(const std::string& key, std::optional<std::string> value) {
+  void Put(const std::string& key, const std::optional<std::string>& value) {
     cache_.Put(Table::kRows, key, HashRow(Table::kRows, key), value);
   }
   std::string Find(const std::string& key) {

@@ -114,7 +114,7 @@ void RowStoreModel::Commit() {
   const Durability durability = random_.OneIn(4) ? Durability::kDisk : Durability::kMemory;
   ASSERT_TRUE(harness_->shard(shard).Commit(durability).ok());
   State committed = states_.back();
-  const std::string own = std::to_string(shard), other = std::to_string(1 - shard);
+  const std::string own = std::to_string(shard);
   for (size_t t = 0; t < kTablesUsed; ++t) {
     for (TableModel* model : {&committed[t], &seen_[1 - shard][t]}) {
       std::erase_if(*model, [&](const auto& row) { return row.first.starts_with(own); });

@@ -91,7 +91,7 @@ TEST_P(SlotMemTableTest, AgreesWithAMapInBothDirections) {
     return EncodeRowKey(static_cast<SlotId>(random.Below(3) * 8191),
                         {static_cast<uint8_t>(random.Below(2)), key, RowTag::kString, {}});
   };
-  const auto it_is_at = [](const rocksdb::Iterator& it, auto expected, auto end) {
+  const auto it_is_at = [](const rocksdb::Iterator& it, const auto& expected, const auto& end) {
     ASSERT_EQ(it.Valid(), expected != end);
     if (!it.Valid()) return;
     ASSERT_EQ(it.key().ToString(), expected->first);
