@@ -8,28 +8,28 @@
 
 namespace orrery::commands {
 
-/// Ends a blocking command before its time: held by the connection that waits for it. One loop.
+/// Lets a connection interrupt the blocking command that it is waiting for. Used on one loop.
 class BlockedCall {
  public:
   enum class End : uint8_t {
-    kTimeout,  ///< as if its time were over (CLIENT UNBLOCK id TIMEOUT)
+    kTimeout,  ///< as if it had timed out (CLIENT UNBLOCK id TIMEOUT)
     kError,    ///< with the error UNBLOCKED (CLIENT UNBLOCK id ERROR)
-    kGone,     ///< the client is gone: it must not take anything any more
+    kGone,     ///< the client has disconnected, so the command must not pop anything
   };
 
-  /// What End::kError says, unless Fail() gave another text.
+  /// The error for End::kError, unless Fail() sets another.
   static constexpr std::string_view kErrorText = "UNBLOCKED client unblocked via CLIENT UNBLOCK";
 
-  /// Whether the command waits. While it is taking something it does not.
+  /// Whether the command is blocked. False while it is trying to pop.
   bool waits() const { return unblock_ != nullptr; }
-  /// False: it does not wait. The reply comes later, as always.
+  /// Returns false if the command is not blocked. The reply goes to the command's callback as usual.
   bool Unblock(End end) {
     if (!unblock_) return false;
     std::exchange(unblock_, nullptr)(end);
     return true;
   }
-  /// This node stops serving: the command ends with this error instead of waiting (on). An element that it is
-  /// taking it still gets.
+  /// Makes the command fail with this error instead of blocking, because the node is going out of service. A
+  /// pop that is already in flight still delivers its element.
   void Fail(std::string error) {
     error_ = std::move(error);
     has_failed_ = true;
@@ -38,23 +38,23 @@ class BlockedCall {
   bool has_failed() const { return has_failed_; }
   std::string_view error() const { return has_failed_ ? error_ : kErrorText; }
 
-  /// The client is gone, whether the command waits or will. What it has begun to take it takes.
+  /// Call when the client disconnects, even if the command has not blocked yet. A pop in flight completes.
   void Abandon() {
     abandoned_ = true;
     Unblock(End::kGone);
   }
   bool abandoned() const { return abandoned_; }
-  /// It ends where it would wait (on), but still takes what is there.
+  /// Keeps the command from blocking any longer. It may still pop an element that is already there.
   void StopWaiting() {
     never_waits_ = true;
     was_stopped_ = waits();
     Unblock(End::kGone);
   }
-  /// Whether it ended for that reason: its reply says nothing.
+  /// Whether StopWaiting() cut the command short. If so, its reply is meaningless.
   bool was_stopped() const { return was_stopped_; }
   bool has_waited() const { return has_waited_; }
 
-  /// For the command itself: false where it has to end as by End::kGone instead of waiting.
+  /// The command calls this before it blocks. On false it must finish as for End::kGone.
   bool MayWait() {
     was_stopped_ = was_stopped_ || never_waits_;
     return !abandoned_ && !never_waits_;

@@ -11,15 +11,15 @@ namespace orrery::commands {
 using replication::KeySurvey;
 using replication::SurveyQuery;
 
-/// What commands over the whole keyspace need of the node beside single-slot requests. One per loop, used on
-/// its thread; implemented where the nodes' links are known, and by fakes in tests. Outlives the Dispatcher.
+/// The node services that multi-slot commands need besides single-slot requests. One per loop, used on its
+/// thread. Must outlive the Dispatcher.
 class ClusterAccess {
  public:
   virtual ~ClusterAccess() = default;
 
-  /// Asks every member and every loop at once. Calls done exactly once, on this loop and never inside
-  /// SurveyKeys, at the latest when the cluster's timeout has passed; nodes that were silent until then are
-  /// doubt, not an error.
+  /// Queries every loop of every member in parallel. Calls done exactly once, on this loop, after SurveyKeys
+  /// has returned and within the cluster's timeout. A node that does not answer makes the result less
+  /// certain, but causes no error.
   virtual void SurveyKeys(const SurveyQuery& query, std::function<void(const KeySurvey&)> done) = 0;
 
   /// Runs a step that handles this many bytes, and returns when it is done. However long that takes, the node
@@ -29,11 +29,11 @@ class ClusterAccess {
   /// Runs the task on this loop, later.
   virtual void Post(std::function<void()> task) = 0;
 
-  /// Runs the task once on this loop, that long from now or later. Never 0.
+  /// Runs the task once on this loop, after at least `ms` milliseconds. Returns a nonzero timer id.
   virtual uint64_t StartTimer(uint64_t ms, std::function<void()> task) = 0;
-  /// Forgets the task; harmless when it has run.
+  /// Cancels the timer. Does nothing if it has already fired.
   virtual void StopTimer(uint64_t id) = 0;
-  /// Milliseconds since the epoch, to compare with those of other nodes.
+  /// Milliseconds since the epoch. Comparable between nodes.
   virtual uint64_t WallMs() = 0;
 };
 

@@ -5,13 +5,13 @@
 
 namespace orrery::commands {
 
-/// COMMAND and its subcommands (https://redis.io/commands/command/), shaped as Redis 7.0 shapes them, so that
-/// client libraries find the keys of commands and redis-cli shows its hints. REQUIRES: args were resolved to
-/// COMMAND or one of its subcommands. Writes exactly one reply. Pure; any thread.
+/// Runs COMMAND or one of its subcommands (https://redis.io/commands/command/) and writes one reply. The
+/// format is that of Redis 7.0, which client libraries use to find keys and redis-cli uses for hints.
+/// Thread-safe.
+/// REQUIRES: args resolve to COMMAND or one of its subcommands.
 void RunCommandCommand(Args args, resp::ReplyWriter* reply);
 
-/// The reply of "CLIENT HELP" and its like: one line for each subcommand and its arguments, one for what it
-/// does.
+/// Writes the reply to a HELP subcommand: a syntax line and a summary line for each subcommand.
 void WriteHelp(const CommandSpec& container, resp::ReplyWriter* reply);
 
 }  // namespace orrery::commands

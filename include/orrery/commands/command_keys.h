@@ -11,9 +11,9 @@
 
 namespace orrery::commands {
 
-/// Where the keys of a command are among its arguments. Pure; any thread.
+/// Finds the keys among a command's arguments. All functions are pure.
 
-/// Walks the key positions that a KeyRange means for that many arguments, in order, without allocating:
+/// Iterates over the key positions of a KeyRange in order, without allocating:
 ///
 ///     for (KeyWalk walk(spec.keys, args.size()); walk.valid(); walk.Next()) Use(args[walk.position()]);
 class KeyWalk {
@@ -22,7 +22,7 @@ class KeyWalk {
   bool valid() const { return position_ < end_; }
   size_t position() const { return position_; }
   void Next() { position_ += step_; }
-  /// Positions that are left.
+  /// The number of remaining positions.
   size_t count() const { return valid() ? (end_ - position_ + step_ - 1) / step_ : 0; }
 
  private:
@@ -31,13 +31,12 @@ class KeyWalk {
   size_t step_ = 1;
 };
 
-/// Where the keys of this call are: the spec's own range, or what a count among the arguments says. A count
-/// that is no number of keys that there are gives the first key alone, so that the handler can say what is
-/// wrong.
+/// The range given by the call's numkeys argument, or the spec's range if it has none. An invalid numkeys
+/// yields only the first key, so that the call reaches a handler, which reports the error.
 KeyRange RangeOfCall(const CommandSpec& spec, Args args);
 
-/// As KeyWalk, over all keys of a call: those of the spec's range, those that a count among the arguments
-/// announces, and the one that an option names.
+/// Like KeyWalk, but covers all keys of a call: the spec's range, the keys after numkeys, and the key of a
+/// STORE option.
 class CallKeyWalk {
  public:
   CallKeyWalk(const CommandSpec& spec, Args args);
@@ -47,20 +46,20 @@ class CallKeyWalk {
 
  private:
   size_t argc_;
-  std::array<KeyRange, 2> behind_;  // empty ones are passed over
+  std::array<KeyRange, 2> behind_;  // empty ranges are skipped
   size_t next_ = 0;
   KeyWalk walk_;
 };
 
-/// A group of keys and what becomes of them, as the key specifications of Redis 7.0 say it
+/// A key specification of Redis 7.0: where a group of keys is and how the command uses them
 /// (https://redis.io/docs/reference/key-specs/).
 struct KeySpec {
   int first = 0;  ///< position of the first key
-  int last = 0;   ///< of the last one: counted from the first, or from the end if negative
+  int last = 0;   ///< position of the last key, relative to the first, or to the end if negative
   int step = 1;
   std::string_view flags;  ///< "RW access update", as COMMAND INFO prints them
-  /// How they are found: by place, by the number that stands at `first`, or behind this option, from `first`
-  /// on; or only the command itself can say.
+  /// How to find the keys: by position, by the count at `first`, or by searching for `option` from `first`
+  /// on. With kUnknown, only the command itself can tell.
   enum class Search : uint8_t { kRange, kCount, kOption, kUnknown };
   Search search = Search::kRange;
   std::string_view option = {};
@@ -71,10 +70,10 @@ std::vector<KeySpec> KeySpecsOf(const CommandSpec& spec, std::string_view full_n
 /// A key of one particular call.
 struct KeyUse {
   std::string_view key;
-  std::string_view flags;  ///< static; where they depend on the arguments (SET with GET), those of this call
+  std::string_view flags;  ///< how this call uses the key; static storage
 };
 
-/// REQUIRES: the arity allows args. Empty if the arguments are too few for the command's keys.
+/// Returns nothing if the call has too few arguments to hold a key. REQUIRES: args satisfy the arity.
 std::vector<KeyUse> KeysOfCall(const CommandSpec& spec, std::string_view full_name, Args args);
 
 }  // namespace orrery::commands

@@ -14,39 +14,39 @@ namespace orrery::commands {
 /// A command's arguments as a client sent them, its name first.
 using Args = std::span<const std::string_view>;
 
-/// What Resolve found: a command that may run with these arguments, or the error to answer.
+/// The result of Resolve: a command that accepts the arguments, or an error for the client.
 struct Resolved {
-  const CommandSpec* command = nullptr;  ///< the subcommand, where there is one
-  const CommandSpec* parent = nullptr;   ///< of a subcommand
+  const CommandSpec* command = nullptr;  ///< the subcommand, if there is one
+  const CommandSpec* parent = nullptr;   ///< set for a subcommand
   std::string error;                     ///< without the leading '-'; set exactly when command is nullptr
 
   explicit operator bool() const { return command != nullptr; }
 };
 
-/// Every command and subcommand of the server, by name. Made once, never changed: any thread. Finding a
-/// command compares without regard to case and does not allocate; only errors do, in the words of Redis 7.0.
+/// Maps names to commands and subcommands. Immutable and thread-safe. Lookups ignore case and allocate only
+/// for errors, whose texts match Redis 7.0.
 class CommandTable {
  public:
   static const CommandTable& Get();
 
-  /// A table of other commands than the server's own, for tests. The specs must outlive it; names are unique.
+  /// Builds a table from the given specs, which must outlive it and have unique names.
   explicit CommandTable(std::vector<std::span<const CommandSpec>> families);
 
-  /// The command of that name, nullptr if there is none. A name as "client|kill" is not looked into.
+  /// Returns nullptr for an unknown name. For a name such as "client|kill", use FindFull.
   const CommandSpec* Find(std::string_view name) const;
-  /// The subcommand of that name, nullptr if there is none.
+  /// Returns nullptr for an unknown name.
   static const CommandSpec* FindSubcommand(const CommandSpec& parent, std::string_view name);
-  /// By full name, "get" or "client|kill", as COMMAND INFO takes it. *parent is set for a subcommand.
+  /// Looks up a full name such as "get" or "client|kill". Sets *parent for a subcommand.
   const CommandSpec* FindFull(std::string_view full_name, const CommandSpec** parent) const;
 
-  /// The command or subcommand that args ask for, its arity checked. A container that is called without a
-  /// subcommand ("COMMAND") is itself the command. REQUIRES: !args.empty().
+  /// Finds the command or subcommand and checks its arity. A container that is called without a subcommand
+  /// (COMMAND) resolves to itself. REQUIRES: !args.empty().
   Resolved Resolve(Args args) const;
-  /// As Resolve without looking at arity: nullptr if there is no such command or subcommand. *parent is set
-  /// when args name a subcommand of a command that exists.
+  /// Like Resolve, but ignores the arity and returns nullptr for an unknown name. Sets *parent if args ask
+  /// for a subcommand of a known container, even an unknown subcommand.
   const CommandSpec* Lookup(Args args, const CommandSpec** parent) const;
 
-  /// Commands without subcommands, as COMMAND COUNT counts them, in the order of their families.
+  /// The top-level commands, in family order.
   const std::vector<const CommandSpec*>& commands() const { return commands_; }
 
  private:
@@ -58,11 +58,11 @@ class CommandTable {
   std::array<uint16_t, kBuckets> buckets_{};  // index into commands_, plus one; linear probing
 };
 
-/// Whether the arity allows that many arguments, the name included (for a subcommand: its parent's, too).
+/// argc includes the names of the command and its subcommand.
 bool ArityAllows(const CommandSpec& spec, size_t argc);
 /// "get", or "client|kill" with a parent.
 std::string FullName(const CommandSpec& spec, const CommandSpec* parent);
-/// "ERR wrong number of arguments for 'get' command", in which name is the full one.
+/// For example, "ERR wrong number of arguments for 'get' command".
 std::string WrongArityText(std::string_view full_name);
 std::string UnknownCommandText(Args args);
 /// ASCII only, as Redis compares names and options.

@@ -4,15 +4,14 @@
 
 namespace orrery::commands {
 
-/// What DEBUG asks of keys, as commands of their own, which clients cannot send: the server checks first
-/// whether DEBUG is allowed. Their names are theirs alone; the arguments are keys. Static data.
+/// Internal commands for the DEBUG subcommands that read keys. Clients cannot send them directly, because the
+/// server must first check that DEBUG is allowed. All their arguments are keys.
 
-/// For each key 16 hexadecimal digits that are the same for values that look the same, whatever their keys
-/// are called; zeros if there is no key.
+/// Replies with 16 hex digits for each key: a digest of the value alone, or zeros for a missing key.
 const CommandSpec& DigestValueCommand();
-/// All keys of the database, their names included, in one such digest.
+/// Replies with one digest of all keys and values in the database.
 const CommandSpec& DigestCommand();
-/// Of one key, in a line: encoding, and bytes of its DUMP.
+/// Replies with one line that gives a key's encoding and the size of its DUMP.
 const CommandSpec& DescribeObjectCommand();
 
 }  // namespace orrery::commands

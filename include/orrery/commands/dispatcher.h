@@ -23,49 +23,48 @@ struct SessionOptions {
   uint32_t timeout_ms = 0;   ///< likewise
 };
 
-/// What operations of the Dispatcher work with.
+/// The services and state that a Dispatcher shares with its operations.
 struct DispatchEnvironment {
   replication::RequestRouter& router;
   ClusterAccess& cluster;
   uint64_t random_state;
-  uint64_t blocking_calls = 0;  ///< made so far
+  uint64_t blocking_calls = 0;  ///< number started so far
 
-  /// For choices by chance: RANDOMKEY. The same sequence for the same seed (splitmix64).
+  /// A pseudorandom number (splitmix64). The same seed gives the same sequence.
   uint64_t NextRandom();
 };
 
-/// The entry node's side of commands with keys: turns one command into requests of single slots, and their
-/// replies into one reply. A command whose keys share a slot is one request and atomic. Keys in several slots
-/// are split and gathered as CommandSpec::spread says; of several errors the one whose key comes first in the
-/// command is the reply. What other slots wrote stays done, and makes it UNKNOWN (docs/differences.md).
-/// Commands over the whole keyspace (SCAN, KEYS, DBSIZE, RANDOMKEY, FLUSHDB, FLUSHALL, CLUSTER
-/// COUNTKEYSINSLOT and GETKEYSINSLOT) visit slots by internal requests.
+/// Turns a command into single-slot requests at the entry node, and combines their replies.
 ///
-/// One per loop, used on its thread. Must outlive every callback that it gave to router and cluster.
+/// If all keys share a slot, the command is one atomic request. Otherwise CommandSpec::routing decides how to
+/// split it. If several parts fail, the client gets the error for the earliest key. Writes to other slots are
+/// not rolled back, so they turn the error into UNKNOWN (docs/differences.md). Commands that cover the whole
+/// keyspace, such as SCAN and FLUSHALL, send internal requests to the slots.
+///
+/// One per loop, used on its thread. Must outlive every callback that it gives to the router and the cluster.
 class Dispatcher {
  public:
   using Done = std::function<void(std::string reply)>;
 
   Dispatcher(replication::RequestRouter* router, ClusterAccess* cluster, uint64_t random_seed);
 
-  /// What OBJECT ENCODING goes by from now on, whichever node it runs on.
+  /// Sets the limits for later OBJECT ENCODING calls, regardless of which node executes them.
   void SetEncodingLimits(const EncodingLimits& limits);
 
-  /// spec: found by CommandTable with these args; not one that the node answers itself (Spread::kServer),
-  /// OBJECT HELP excepted. args need to live only during the call. Calls done exactly once, later, with one
-  /// whole RESP reply in the session's protocol. Requests to one slot are submitted in the order of the
-  /// Dispatch calls, except by commands that RunAlone.
+  /// Runs the command and later calls done exactly once, with a complete reply in the session's protocol.
+  /// args must stay valid only until Dispatch returns. Requests for the same slot are submitted in call
+  /// order, except for commands where RunsAlone() is true.
+  /// REQUIRES: args resolve to spec, and its routing is not kServer (HELP subcommands are allowed).
   void Dispatch(const CommandSpec& spec, const SessionOptions& session, Args args, Done done);
-  /// As above, for a command that is still to be looked up; its errors become the reply. REQUIRES: not a
-  /// command that the node answers itself.
+  /// Resolves the command first. A lookup error becomes the reply.
   void Dispatch(const SessionOptions& session, Args args, Done done);
 
-  /// As above, for a command of Spread::kBlocking, whose wait the caller can end by *blocked.
+  /// Like Dispatch, for RoutingPolicy::kBlocking. The caller can interrupt the wait through `blocked`.
   void Block(const CommandSpec& spec, const SessionOptions& session, Args args,
              std::shared_ptr<BlockedCall> blocked, Done done);
 
-  /// Commands that may take several rounds. To keep a client's order, the caller dispatches one only when all
-  /// earlier commands of that client are answered, and later ones only when it is answered itself.
+  /// Whether the command may take several rounds. To keep a client's commands in order, the caller must not
+  /// overlap such a command with any other from that client.
   static bool RunsAlone(const CommandSpec& spec);
 
  private:
@@ -79,8 +78,8 @@ class Dispatcher {
   void Complete(uint32_t ticket, replication::Response response);
 
   DispatchEnvironment environment_;
-  std::string encoding_limits_;  ///< as text; empty: the usual ones
-  /// Callers of single requests, by ticket: a callback of two words needs no memory of its own.
+  std::string encoding_limits_;  ///< encoded; empty for the defaults
+  /// The callbacks of single requests, by ticket. Capturing only a ticket saves an allocation per request.
   std::vector<Done> waiting_;
   std::vector<uint32_t> free_tickets_;
 };

@@ -7,8 +7,8 @@
 
 namespace orrery::commands {
 
-/// Runs single-slot requests, clients' and internal ones, at the slot's coordinator. One per loop; it keeps
-/// nothing but counts.
+/// Executes client and internal requests at the slot's coordinator. One per loop. Its only state is its
+/// counters.
 class Executor final : public replication::CommandExecutor {
  public:
   void Execute(const replication::Request& request, storage::Transaction* transaction,

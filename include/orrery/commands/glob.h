@@ -4,10 +4,9 @@
 
 namespace orrery::commands {
 
-/// Redis's patterns (https://redis.io/commands/keys/): '*' any bytes, '?' one byte, [ae], [a-e], [^e] one of
-/// a class,
-/// '\' the next byte as it is. Takes time in the order of pattern times text, whatever the pattern. Pure; any
-/// thread.
+/// Matches a Redis pattern (https://redis.io/commands/keys/). '*' matches any bytes and '?' one byte. [ae],
+/// [a-e] and [^e] are classes, and a backslash escapes the next byte. The worst case takes O(pattern * text)
+/// time.
 bool GlobMatches(std::string_view pattern, std::string_view text);
 /// ASCII letters match either case.
 bool GlobMatchesIgnoringCase(std::string_view pattern, std::string_view text);

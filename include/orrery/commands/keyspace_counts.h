@@ -4,13 +4,12 @@
 
 namespace orrery::commands {
 
-/// What became of keys that single-slot commands asked for, counted where they run: at the slot's
-/// coordinator, so once in the cluster (https://redis.io/commands/info/: keyspace_hits, keyspace_misses,
-/// expired_keys). A value.
+/// INFO's keyspace_hits, keyspace_misses and expired_keys. Only the slot's coordinator counts, so the cluster
+/// counts each event once.
 struct KeyspaceCounts {
-  uint64_t hits = 0;     ///< looked up for reading, and there
-  uint64_t misses = 0;   ///< looked up for reading, and absent or hidden
-  uint64_t expired = 0;  ///< removed because they had ended, in the background or by a write
+  uint64_t hits = 0;     ///< reads that found the key
+  uint64_t misses = 0;   ///< reads of a missing or hidden key
+  uint64_t expired = 0;  ///< expired keys removed in the background or by a write
 
   void Add(const KeyspaceCounts& other) {
     hits += other.hits;

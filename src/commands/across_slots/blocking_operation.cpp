@@ -13,10 +13,9 @@
 namespace orrery::commands {
 namespace {
 
-/// Whoever waits asks again after this time even if nobody called: what was lost on the way costs no more
-/// than that.
+/// A blocked client renews its request at this interval, which bounds the delay from a lost wake-up.
 constexpr uint32_t kRenewMs = 6'000;
-/// After an error that may be over soon.
+/// The delay after a transient error.
 constexpr uint64_t kRetryMs = 250;
 
 bool IsNothing(std::string_view reply) {
@@ -43,7 +42,7 @@ void BlockingOperation::Start(const CommandSpec& spec, Args args, std::shared_pt
   Try(parts_);
 }
 
-/// By wall clock, since it is compared between nodes; then in the order of this loop; then by chance.
+/// Places sort by wall clock, which nodes can compare, then by arrival on this loop, then randomly.
 void BlockingOperation::TakePlace() {
   AppendBigEndian(environment().cluster.WallMs(), &place_);
   AppendBigEndian(environment().blocking_calls++, &place_);
@@ -92,8 +91,8 @@ void BlockingOperation::Take(const Part& part) {
          [this](replication::Response response) { OnTried(TakeReply(std::move(response))); });
 }
 
-// Between two slots. Whoever was called keeps the source until all three steps are done, so that nobody who
-// waits gets the same element.
+// Moves an element between two slots. A woken client keeps the source reserved through all three steps, so
+// that no other blocked client gets the same element.
 void BlockingOperation::Move(Args args) {
   std::make_shared<GatherOperation>(&environment(), session(), [self = self()](std::string reply) {
     if (self->finished()) return;
@@ -109,8 +108,8 @@ void BlockingOperation::OnTried(std::string reply) {
   Finish(std::move(reply));
 }
 
-/// Nothing was applied, and it may go better soon. A key that has become something else is nothing to a
-/// client that waits already.
+/// True for transient errors that applied nothing. A client that is already blocked also ignores a key whose
+/// type has changed.
 bool BlockingOperation::MayWaitOn(std::string_view error) const {
   if (ORRERY_MUTATION("keeps-waiting-after-an-unknown-outcome") && error.starts_with("-UNKNOWN")) return true;
   return error.starts_with("-CLUSTERDOWN") || error.starts_with("-NOREPLICAS") ||
@@ -136,17 +135,17 @@ void BlockingOperation::Block(const Part& part) {
 void BlockingOperation::OnCalled(uint64_t round, const replication::Response& response) {
   if (round != round_) return;
   if (response.outcome != replication::Outcome::kReply) return WaitLater();
-  // It has waited for long enough there, or somebody else coordinates now.
+  // The request is due for renewal, or the slot has a new coordinator.
   if (response.reply.empty()) return Wait();
   const auto ready = ParseReadyReply(response.reply);
   if (!ready) return WaitLater();
   const SlotId slot = SlotOf(*ready);
-  // What becomes ready elsewhere meanwhile must not be kept for this client.
+  // Other slots must not reserve keys for this client in the meantime.
   Leave(slot);
   Try({{slot, {*ready}}});
 }
 
-/// The timer keeps the operation alive, which has no request under way.
+/// No request is in flight, so the timer keeps the operation alive.
 void BlockingOperation::WaitLater() {
   if (!BecomeEndable()) return;
   retry_timer_ = environment().cluster.StartTimer(kRetryMs, [self = self()] {
@@ -167,7 +166,8 @@ void BlockingOperation::Leave(SlotId but_not) {
 
 // ---- the end ----
 
-/// A new round of waiting, in which the client may go or time be over. False: it has ended already.
+/// Starts a round of waiting, which a disconnect or timeout can interrupt. Returns false if the operation
+/// finished instead.
 bool BlockingOperation::BecomeEndable() {
   ++round_;
   has_waited_ = waiting_ = true;

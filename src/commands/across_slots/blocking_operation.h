@@ -11,22 +11,22 @@
 
 namespace orrery::commands {
 
-/// A blocking command (https://redis.io/commands/blpop/): tries to take something from its keys, in their
-/// order; while there is nothing, waits at the coordinators of all their slots until one calls it for a key,
-/// and takes from that.
+/// Runs a blocking command (https://redis.io/commands/blpop/). It first tries to pop from each key in order.
+/// If all are empty, it waits at the coordinator of every slot until one reports a ready key, and then pops
+/// from that key.
 ///
-/// Waiting reads only, so it is repeated as often as need be: when a coordinator is lost or another takes
-/// over, and every few seconds in any case. Its place among all that wait is fixed when it starts and goes
-/// with it. Taking is a plain command; nothing is taken for a client that is known to be gone.
+/// Waiting only reads, so it is safe to repeat after a change of coordinator, and every few seconds anyway.
+/// The client gets its place in the queue at the start and keeps it throughout. The pop is an ordinary
+/// command, and is never sent for a client that is known to have disconnected.
 class BlockingOperation final : public Operation {
  public:
   using Operation::Operation;
 
-  /// blocked: where the client's connection ends the wait; may be null.
+  /// The connection uses `blocked` to interrupt the wait. It may be null.
   void Start(const CommandSpec& spec, Args args, std::shared_ptr<BlockedCall> blocked);
 
  private:
-  /// Keys of one slot, in their order.
+  /// The keys of one slot, in argument order.
   struct Part {
     SlotId slot = 0;
     std::vector<std::string> keys;
@@ -55,14 +55,14 @@ class BlockingOperation final : public Operation {
 
   const CommandSpec* spec_ = nullptr;
   BlockingPlan plan_;
-  std::vector<Part> parts_;   ///< of all keys, in the order of their first ones
-  std::vector<Part> to_try_;  ///< those that are still to be tried in this round, the last one first
+  std::vector<Part> parts_;   ///< all keys, ordered by each part's first key
+  std::vector<Part> to_try_;  ///< parts left in this round, in reverse order
   std::string place_;
   std::shared_ptr<BlockedCall> blocked_;
-  uint64_t round_ = 0;  ///< what belongs to an earlier one is ignored
+  uint64_t round_ = 0;  ///< replies from earlier rounds are ignored
   bool has_waited_ = false;
-  bool waiting_ = false;  ///< not trying
-  bool late_ = false;     ///< its time was over while something was tried
+  bool waiting_ = false;  ///< false while a pop is in flight
+  bool late_ = false;     ///< the timeout fired during a pop
   uint64_t end_timer_ = 0;
   uint64_t retry_timer_ = 0;
 };

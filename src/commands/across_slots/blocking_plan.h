@@ -9,25 +9,25 @@
 
 namespace orrery::commands {
 
-/// What the arguments of a blocking command say to the entry node: how long to wait, for which keys of which
-/// type, and what to run to take something without waiting.
+/// The parsed arguments of a blocking command: how long to wait, which keys to wait for, and how to build the
+/// command that pops.
 struct BlockingPlan {
-  /// False: the timeout is none. The command itself knows when it is that error's turn.
+  /// False if the timeout is invalid. The handler reports that, so errors come in the same order as in Redis.
   bool may_wait = true;
-  uint64_t timeout_ms = 0;  ///< 0: for ever
-  std::string_view type;    ///< of the keys that are waited for, "list" or "zset"
-  bool moves = false;       ///< to a second key, which is not waited for
+  uint64_t timeout_ms = 0;  ///< 0 means forever
+  std::string_view type;    ///< the type to wait for: "list" or "zset"
+  bool moves = false;       ///< has a destination key, which it does not wait for
   std::vector<std::string> keys;
-  /// The command around its keys: name and what stands before them, and what stands behind.
+  /// The arguments before the keys, including the command name, and those after them.
   std::vector<std::string> before;
   std::vector<std::string> after;
-  size_t count_at = 0;  ///< place in `before` of the number of keys; 0: it has none
+  size_t count_at = 0;  ///< index of numkeys in `before`, or 0 if there is none
 
-  /// The command for some of its keys.
+  /// Builds the command for a subset of its keys.
   std::vector<std::string> ArgumentsFor(const std::vector<std::string>& some) const;
 };
 
-/// spec: of Spread::kBlocking.
+/// REQUIRES: spec.routing is kBlocking.
 BlockingPlan PlanOf(const CommandSpec& spec, Args args);
 
 }  // namespace orrery::commands

@@ -8,7 +8,7 @@
 namespace orrery::commands {
 namespace {
 
-// Of "$16\r\n<digits>\r\n".
+// Parses a bulk string of 16 hex digits.
 std::optional<uint64_t> ParseDigest(std::string_view reply) {
   constexpr std::string_view kHead = "$16\r\n";
   if (!reply.starts_with(kHead) || reply.size() < kHead.size() + kDigestDigits) return std::nullopt;

@@ -6,8 +6,8 @@
 
 namespace orrery::commands {
 
-/// DEBUG DIGEST: one number for everything that the keys of a database show, names included, in whatever
-/// order they come. Asks all slots that may have keys.
+/// DEBUG DIGEST: an order-independent digest of all keys and values in a database. Visits every slot that may
+/// have keys.
 class DigestOperation final : public SlotFanOperation {
  public:
   using SlotFanOperation::SlotFanOperation;

@@ -23,7 +23,7 @@ bool TakesEncodingLimits(const CommandSpec& spec) {
   return spec.name == "encoding";
 }
 
-/// MSET with a key that has no value.
+/// Detects an MSET whose last key has no value.
 bool HasHalfGroup(const CommandSpec& spec, size_t argc) {
   const KeyRange& range = spec.keys;
   if (range.last >= 0 || range.step <= 1) return false;
@@ -113,7 +113,7 @@ void Dispatcher::DispatchSort(const CommandSpec& spec, const SessionOptions& ses
 
 replication::Request Dispatcher::MakeRequest(const CommandSpec& spec, const SessionOptions& session,
                                              SlotId slot, Args args) {
-  constexpr size_t kLongBytes = size_t{1} << 20;  // takes long to copy
+  constexpr size_t kLongBytes = size_t{1} << 20;  // slow to copy
   size_t bytes = 0;
   for (const std::string_view arg : args) bytes += arg.size();
   if (bytes < kLongBytes) return WholeRequest(spec, session, slot, args);
@@ -146,7 +146,7 @@ void Dispatcher::Complete(uint32_t ticket, replication::Response response) {
   done(TakeReply(std::move(response)));
 }
 
-/// OBJECT HELP is the one command here that needs neither keys nor the node.
+/// A HELP subcommand needs neither keys nor node state.
 void Dispatcher::AnswerHelp(const SessionOptions& session, Args args, Done done) {
   const CommandSpec* container = nullptr;
   const CommandSpec* spec = CommandTable::Get().Lookup(args, &container);

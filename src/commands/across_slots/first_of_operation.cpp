@@ -12,7 +12,7 @@ bool IsNull(std::string_view reply) {
   return reply == "*-1\r\n" || reply == "$-1\r\n" || reply == "_\r\n";
 }
 
-/// The same call for the keys of [first, end) alone.
+/// Builds the same call with only the keys in [first, end).
 std::vector<std::string> CallFor(const CommandSpec& spec, Args args, size_t first, size_t end,
                                  size_t keys_end) {
   std::vector<std::string> call(args.begin(), args.begin() + spec.key_count_arg);

@@ -9,12 +9,12 @@
 
 namespace orrery::commands {
 
-/// A command of Spread::kFirstOf whose keys lie in several slots (ZMPOP): takes from the first of its keys
-/// that has something. Keys of one slot that follow each other are asked as one command, one such run after
-/// the other; the first reply that is not null is the client's, errors included. Not atomic: a key that was
-/// empty when it was asked may have something by the time that a later one gives.
+/// Runs a RoutingPolicy::kFirstOf command (ZMPOP) across slots: pops from the first nonempty key. Adjacent
+/// keys of the same slot share a request, and requests go out one at a time. The client gets the first
+/// non-null reply, which may be an error. Not atomic: an earlier key may gain elements before a later one is
+/// popped.
 ///
-/// REQUIRES: a command whose keys are counted by key_count_arg and nothing else.
+/// REQUIRES: key_count_arg covers all keys of the command.
 class FirstOfOperation final : public Operation {
  public:
   using Operation::Operation;
@@ -24,7 +24,7 @@ class FirstOfOperation final : public Operation {
  private:
   void AskNext();
 
-  std::vector<replication::Request> requests_;  ///< what is still to be asked, the last one first
+  std::vector<replication::Request> requests_;  ///< not yet sent, in reverse order
 };
 
 }  // namespace orrery::commands

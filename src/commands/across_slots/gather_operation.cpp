@@ -36,7 +36,7 @@ GatherRule RuleOf(std::string_view name) {
   return it == std::end(kRules) ? GatherRule{name, 0, false} : *it;
 }
 
-/// Whether a command that moves has done so. Elements of lists are what it replies.
+/// Whether the reply reports a successful move. List commands reply with the moved element.
 bool Moved(std::string_view reply) {
   return reply == "+OK\r\n" || reply == ":1\r\n" || (reply.starts_with('$') && reply != "$-1\r\n");
 }

@@ -11,17 +11,18 @@
 
 namespace orrery::commands {
 
-/// A command of Spread::kGather whose keys lie in several slots: fetches the rows of the other keys, runs at
-/// the slot of its home key with those rows attached, and then, if it moves a key (RENAME), removes from the
-/// source's slot exactly what was fetched (SMOVE: of its member; LMOVE fetches no more than the element). Not
-/// atomic: what others write in between to the source stays there, and between the last two steps the key can
-/// be seen under both names.
+/// Runs a RoutingPolicy::kGather command across slots:
+/// 1. Fetch the rows of the keys in other slots.
+/// 2. Run the command at the home key's slot, with those rows attached.
+/// 3. If the command moved a key or element, remove exactly the fetched versions of it from the source.
+///
+/// Not atomic: concurrent writes to the source survive, and between steps 2 and 3 the data is visible under
+/// both keys.
 class GatherOperation final : public Operation {
  public:
   using Operation::Operation;
 
-  /// place: of a blocking command that moves, while it has not waited yet; it takes nothing that is held for
-  /// others.
+  /// A blocking move that has not waited yet passes its `place`, so that it skips keys reserved for others.
   void Start(const CommandSpec& spec, Args args, const std::vector<SlotPart>& parts, std::string place = {});
 
  private:
@@ -44,7 +45,7 @@ class GatherOperation final : public Operation {
   replication::Request home_request_;
   std::string place_;
   bool moves_ = false;
-  /// Of a moved key, only this element moves (SMOVE).
+  /// The member that SMOVE moves. The rest of the source stays.
   std::optional<std::string> moved_element_;
   std::string reply_;
 };

@@ -10,9 +10,9 @@ namespace {
 using replication::Request;
 using resp::ElementWalker;
 
-/// A read that is the same whenever it is asked.
+/// A read that is safe to repeat.
 constexpr replication::Traits kReads{.reads = true, .writes = false, .blind = false, .idempotent = true};
-/// A removal: it sees all that was acknowledged before it, and twice is as good as once.
+/// A removal that sees all acknowledged writes and is safe to repeat.
 constexpr replication::Traits kRemoves{.reads = true, .writes = true, .blind = false, .idempotent = true};
 
 void AppendNumber(uint64_t number, Request* request) {

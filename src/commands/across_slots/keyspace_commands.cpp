@@ -15,9 +15,9 @@
 namespace orrery::commands {
 namespace {
 
-/// Keys of one page, where all keys are wanted in the end.
+/// The page size for commands that read all keys.
 constexpr uint64_t kWalkPageKeys = 1000;
-/// What one request of a SCAN looks at, however great its COUNT is.
+/// The most keys that one SCAN request examines, regardless of COUNT.
 constexpr uint64_t kScanPageKeysMax = 10'000;
 
 /// One call of a keyspace command, while it is being parsed.
@@ -76,7 +76,7 @@ void Keys(Call call) {
                      });
 }
 
-// DBSIZE: what the slots' coordinators have counted, and a walk over those that nobody has counted.
+// DBSIZE adds up the coordinators' counts, and scans the slots that have no count.
 void DbSize(Call call) {
   ClusterAccess& cluster = call.environment->cluster;
   const SurveyQuery survey_query = SurveyOf(call.session);
@@ -92,7 +92,7 @@ void DbSize(Call call) {
   });
 }
 
-// FLUSHDB [ASYNC|SYNC], FLUSHALL [ASYNC|SYNC]. Both modes answer when every slot has done it.
+// FLUSHDB [ASYNC|SYNC], FLUSHALL [ASYNC|SYNC]. Both modes reply after every slot is flushed.
 void Flush(Call call, bool all_databases) {
   const bool has_mode = call.args.size() == 2 && (EqualsIgnoringCase(call.args[1], "async") ||
                                                   EqualsIgnoringCase(call.args[1], "sync"));

@@ -4,8 +4,7 @@
 
 namespace orrery::commands {
 
-/// Starts a command of Spread::kCluster: SCAN, KEYS, DBSIZE, RANDOMKEY, FLUSHDB, FLUSHALL, CLUSTER
-/// COUNTKEYSINSLOT and GETKEYSINSLOT. Contract as of Dispatcher::Dispatch.
+/// Starts a RoutingPolicy::kCluster command. Has the same contract as Dispatcher::Dispatch.
 void RunKeyspaceCommand(DispatchEnvironment* environment, const CommandSpec& spec,
                         const SessionOptions& session, Args args, Dispatcher::Done done);
 

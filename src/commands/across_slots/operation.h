@@ -10,13 +10,13 @@
 
 namespace orrery::commands {
 
-/// What a survey for the session's database must make sure of.
+/// A survey of the session's database, with the session's quorums.
 inline SurveyQuery SurveyOf(const SessionOptions& session) {
   return {session.db, session.read_quorum, session.write_quorum};
 }
 
-/// A command that takes more than one request. Kept alive by the callbacks of its requests; finishes exactly
-/// once. What comes back after that is ignored.
+/// A command that takes more than one request. The callbacks of its requests keep it alive. It finishes
+/// exactly once and ignores any later responses.
 class Operation : public std::enable_shared_from_this<Operation> {
  public:
   Operation(DispatchEnvironment* environment, const SessionOptions& session, Dispatcher::Done done)
@@ -47,7 +47,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
   DispatchEnvironment& environment() { return environment_; }
   const SessionOptions& session() const { return session_; }
   resp::Protocol protocol() const { return static_cast<resp::Protocol>(session_.resp); }
-  /// A request of this session; slot, traits and arguments are left to fill in.
+  /// A request with this session's options. The caller fills in the traits and arguments.
   replication::Request NewRequest(SlotId slot) const { return RequestOf(session_, slot); }
 
  public:
@@ -68,7 +68,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
   Dispatcher::Done done_;
 };
 
-/// The reply of a finished request, errors of any kind as RESP. An error begins with '-'.
+/// Converts a response to RESP. A failed outcome becomes an error reply.
 inline std::string TakeReply(replication::Response response) {
   if (response.outcome == replication::Outcome::kReply) return std::move(response.reply);
   return replication::ErrorText(response);

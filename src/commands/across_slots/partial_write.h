@@ -6,18 +6,18 @@
 
 namespace orrery::commands {
 
-/// What a command of several steps replies when one of them fails after another has written. NOREPLICAS,
-/// CLUSTERDOWN and MISCONF promise that nothing was applied, so clients repeat the command: then what was
-/// done already is done twice. The reply says instead that the outcome is unknown, and why.
+/// Replies for a multi-step command that fails after one of its steps has written. NOREPLICAS, CLUSTERDOWN
+/// and MISCONF promise that nothing was applied, so a client would retry and apply that step twice. These
+/// replies report an unknown outcome instead, along with the cause.
 
-/// error: the reply of the step that failed.
+/// `error` is the reply of the failed step.
 std::string UnknownAfterAWrite(std::string_view error);
 
-/// Of a command whose parts write to several slots: `reply` as it is, unless it is an error and one of the
-/// parts wrote or may have. parts: their replies.
+/// Returns `reply`, or an UNKNOWN error if it is an error and any part may have written. `parts` holds the
+/// reply from each slot.
 std::string ReplyOfWrites(std::string reply, const std::vector<std::string>& parts);
 
-/// Whether a part that writes, and was answered like this, changed something or may have.
+/// Whether a write that got this reply may have changed anything.
 bool MayHaveWritten(std::string_view reply);
 
 }  // namespace orrery::commands

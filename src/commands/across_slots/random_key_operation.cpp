@@ -67,7 +67,7 @@ void RandomKeyOperation::OnPage(SlotId slot, Lap lap, const std::string& reply) 
     scanner.Scan(page->keys);
     return Finish(std::string(page->keys.substr(0, scanner.reply_bytes())));
   }
-  // What was looked at may be hidden: go on to the slot's end, and then once around.
+  // The examined keys may all be hidden. Continue to the end of the slot, then wrap around once.
   if (page && page->next_order > 0) return Ask(slot, page->next_order, lap);
   if (page && lap == Lap::kFirst) return Ask(slot, 0, Lap::kSecond);
   if (!page) error_ = IsError(reply) ? reply : std::string(kMalformed);

@@ -8,9 +8,9 @@
 
 namespace orrery::commands {
 
-/// RANDOMKEY: picks slots by chance among those that may have keys, and in each a key by chance, until there
-/// is one. Few slots at first, more and more while all turn out empty; after the first of them asks once
-/// which slots have any keys at all. Keys of sparse slots come up somewhat more often than others.
+/// RANDOMKEY: probes random positions in random slots until it finds a key. Each round probes more slots. If
+/// the first few are empty, a survey narrows the search to slots that may have keys. Keys in sparse slots are
+/// somewhat more likely to be picked.
 class RandomKeyOperation final : public Operation {
  public:
   using Operation::Operation;
@@ -18,10 +18,10 @@ class RandomKeyOperation final : public Operation {
   void Start();
 
  private:
-  /// A slot is walked from a key by chance to its end, and then from its start.
+  /// The first lap scans from a random position to the end of the slot; the second starts at the beginning.
   enum class Lap : uint8_t { kFirst, kSecond };
 
-  /// Slots that are tried before asking which have keys.
+  /// The number of slots to try before a survey.
   static constexpr size_t kTriedFirst = 20;
 
   void NextRound();

@@ -19,7 +19,7 @@ size_t FirstQuorumOption(const CommandSpec& spec) {
   return spec.name == "dput" ? 4 : 0;
 }
 
-/// A quorum greater than the members is as good as all of them, so what does not fit may be cut.
+/// Clamping is safe: any quorum above the number of members means all of them.
 template <typename T>
 void Assign(std::string_view text, T* out) {
   const auto number = resp::ParseInteger(text);

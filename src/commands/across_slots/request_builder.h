@@ -6,12 +6,11 @@
 
 namespace orrery::commands {
 
-/// The whole command as one request to one slot.
+/// Builds one request that carries the whole command.
 replication::Request WholeRequest(const CommandSpec& spec, const SessionOptions& session, SlotId slot,
                                   Args args);
 
-/// Copies R, W and TIMEOUT of DGET, DPUT and DDEL into the request. What is malformed is left to the command
-/// itself, which answers the error.
+/// Copies the R, W and TIMEOUT options into the request. Skips malformed ones, which the handler reports.
 void ApplyQuorumOptions(const CommandSpec& spec, replication::Request* request);
 
 }  // namespace orrery::commands

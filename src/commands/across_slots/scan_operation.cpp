@@ -20,8 +20,8 @@ bool ScanOperation::EnoughDone() const {
   return (examined_ >= query_.count || visited_ >= kVisitedMax) && CursorGoesOn();
 }
 
-/// Older nodes end a page between keys that a cursor cannot tell apart. The next call shows some of them
-/// again, so this one goes on until it has passed the place where it began.
+/// Older nodes may end a page between keys that share a cursor. The next call would repeat some of them, so
+/// this call continues until the cursor has advanced.
 bool ScanOperation::CursorGoesOn() const {
   return position_.slot != start_.slot || CutOrder(position_.order) > start_.order;
 }
@@ -46,13 +46,13 @@ void ScanOperation::NextRound() {
   for (size_t i = 0; i < round_.size(); ++i) AskSlot(i);
 }
 
-// How many slots will probably bring what is still missing, judged by those before.
+// Estimates how many more slots it takes to reach COUNT, from the slots seen so far.
 size_t ScanOperation::SlotsExpected() const {
   const uint64_t left = query_.count - examined_;
   return examined_ == 0 ? kSlotCount : static_cast<size_t>((left * visited_ + examined_ - 1) / examined_);
 }
 
-/// As many slots as will probably bring what is still missing, judged by those before.
+/// Picks the slots for the next round.
 std::vector<SlotId> ScanOperation::SlotsOfRound() const {
   size_t wanted = kFirstRound;
   if (position_.order > 0) {
@@ -63,7 +63,7 @@ std::vector<SlotId> ScanOperation::SlotsOfRound() const {
   wanted = std::clamp<size_t>(wanted, 1, kRoundMax);
   std::vector<SlotId> slots;
   for (uint32_t slot = position_.slot; slot < kSlotCount && slots.size() < wanted; ++slot) {
-    // Where the walk stands inside a slot, there were keys.
+    // A cursor inside a slot means that the slot had keys.
     const bool inside = slot == position_.slot && position_.order > 0;
     if (inside || !survey_ || survey_->may_have_keys[slot]) slots.push_back(static_cast<SlotId>(slot));
   }
@@ -87,7 +87,7 @@ void ScanOperation::OnPage(size_t index, std::string reply) {
 void ScanOperation::OnRoundDone() {
   for (size_t i = 0; i < round_.size(); ++i) {
     if (!TakePage(replies_[i], round_[i])) return;
-    // After a slot that has more, later ones are out of order: they will be asked again.
+    // This slot has more pages, so discard the replies of later slots and ask them again later.
     if (position_.order > 0) break;
   }
   NextRound();

@@ -10,13 +10,13 @@
 
 namespace orrery::commands {
 
-/// One call of SCAN. Visits slots in order from the cursor on, several at once, until about COUNT keys have
-/// been looked at. Where keys are dense the first requests bring enough; where they are not, it asks once
-/// which slots have any, and visits those alone, so that an almost empty keyspace takes one call.
+/// One call of SCAN. Visits slots in order from the cursor, several at a time, until it has examined about
+/// COUNT keys. If keys are sparse, a survey finds the slots that have any, so an almost empty keyspace takes
+/// one call.
 ///
-/// A key that is there from the first call to the last is shown at least once, because pages are cut by the
-/// keys' order and a slot is left only when its last page has come. A key may come twice; one that comes or
-/// goes meanwhile may or may not be shown.
+/// A key that exists throughout the iteration is returned at least once, because pages follow the key order
+/// and the cursor leaves a slot only after its last page. A key may be returned twice. A key that is added or
+/// removed during the iteration may or may not be returned.
 class ScanOperation final : public Operation {
  public:
   using Operation::Operation;
@@ -24,13 +24,13 @@ class ScanOperation final : public Operation {
   void Start(ScanPosition position, ScanQuery query);
 
  private:
-  /// Slots that may be visited at once.
+  /// The most slots to visit in parallel.
   static constexpr size_t kRoundMax = 256;
-  /// Slots that one call visits at most, where nobody can say which of them are empty.
+  /// The most slots to visit in one call, when it is unknown which are empty.
   static constexpr size_t kVisitedMax = 4096;
-  /// Slots that are visited before asking which have keys.
+  /// The number of slots to visit before a survey.
   static constexpr size_t kFirstRound = 4;
-  /// Asking which have keys costs about as much as visiting so many.
+  /// A survey costs about as much as visiting this many slots.
   static constexpr size_t kWorthASurvey = 1024;
 
   void NextRound();
@@ -50,7 +50,7 @@ class ScanOperation final : public Operation {
   ScanQuery query_;
   std::optional<KeySurvey> survey_;
   std::vector<SlotId> round_;
-  std::vector<std::string> replies_;  ///< of the round
+  std::vector<std::string> replies_;  ///< for the current round
   size_t missing_ = 0;
   size_t visited_ = 0;
   uint64_t examined_ = 0;

@@ -8,9 +8,8 @@
 
 namespace orrery::commands {
 
-/// An operation that visits a list of slots, many at once but no more than a bound, so that neither the
-/// routers nor the memory of this node are flooded. After an error no further slot is visited; the reply is
-/// the error of the earliest slot, when those under way have come back.
+/// Visits a list of slots with bounded parallelism, to limit the load on routers and memory. After an error
+/// it starts no more visits, waits for those in flight, and replies with the error of the lowest slot.
 class SlotFanOperation : public Operation {
  public:
   using Operation::Operation;
@@ -23,11 +22,11 @@ class SlotFanOperation : public Operation {
   virtual void Visit(SlotId slot) = 0;
   void SlotDone(SlotId slot);
   void SlotFailed(SlotId slot, std::string error);
-  /// A slot has changed, or may have: an error from now on leaves the outcome unknown.
+  /// Records that a slot may have changed. Any error then means that the outcome is unknown.
   void NoteWrite() { has_written_ = true; }
-  /// No more slots than those under way are needed.
+  /// Starts no more visits.
   void SkipRest() { next_ = slots_.size(); }
-  /// Every slot is done and none failed; finishes the operation.
+  /// Called when all slots have succeeded. Must finish the operation.
   virtual void AllDone() = 0;
 
  private:
@@ -41,8 +40,7 @@ class SlotFanOperation : public Operation {
   std::string error_;
 };
 
-/// Walks all keys of its slots, page by page, and answers with the keys or with their number. KEYS, and what
-/// counts.
+/// Scans its slots page by page, and replies with the keys (KEYS) or their number (DBSIZE).
 class WalkOperation final : public SlotFanOperation {
  public:
   enum class Answer : uint8_t { kKeys, kCount };
@@ -54,7 +52,7 @@ class WalkOperation final : public SlotFanOperation {
     ScanQuery query;
     Answer answer = Answer::kKeys;
     uint64_t counted_before = 0;            ///< added to the count
-    uint64_t keys_max = uint64_t{1} << 62;  ///< of kKeys
+    uint64_t keys_max = uint64_t{1} << 62;  ///< applies to kKeys
   };
   void Start(Plan plan);
 

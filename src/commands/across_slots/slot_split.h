@@ -12,18 +12,18 @@ namespace orrery::commands {
 /// The keys of one command that share a slot.
 struct SlotPart {
   SlotId slot = 0;
-  std::vector<uint32_t> keys;  ///< which of the command's keys: 0 is the first one. Ascending, not empty
+  std::vector<uint32_t> keys;  ///< zero-based indexes into the command's keys; ascending, never empty
 };
 
-/// The slot of all keys, if it is one. Allocates nothing. nullopt without keys, too.
+/// The slot that all keys share, or nullopt if they differ or there are none. Does not allocate.
 std::optional<SlotId> CommonSlot(const KeyRange& range, Args args);
 std::optional<SlotId> CommonSlot(const CommandSpec& spec, Args args);
 
-/// The keys by slot, parts in the order of their first keys.
+/// Groups the keys by slot. Parts are ordered by their first key.
 std::vector<SlotPart> SplitBySlot(const KeyRange& range, Args args);
 std::vector<SlotPart> SplitBySlot(const CommandSpec& spec, Args args);
 
-/// The arguments of one part: the name, then each of its keys with the values that belong to it.
+/// The arguments for one part: the command name, then each key with its values.
 replication::Arguments PartArguments(const KeyRange& range, Args args, const SlotPart& part);
 
 }  // namespace orrery::commands

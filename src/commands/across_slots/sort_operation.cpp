@@ -22,8 +22,7 @@ SlotId HomeOf(const SortArguments& sort, Args args) {
   return SlotOf(args[sort.store_arg != 0 ? sort.store_arg : 1]);
 }
 
-/// Those that name keys. BY alone decides whether anything is sorted, so what its pattern names is not asked
-/// for if not.
+/// The patterns that refer to keys. Omits the BY pattern if nothing is sorted.
 std::vector<std::string> PatternsOf(const SortArguments& sort) {
   std::vector<std::string> patterns;
   if (sort.sorts && NamesKeys(sort.by)) patterns.emplace_back(sort.by);
@@ -33,7 +32,7 @@ std::vector<std::string> PatternsOf(const SortArguments& sort) {
   return patterns;
 }
 
-/// What is an element of some type, in a row of that key.
+/// The collection element that a row stores, if any.
 std::optional<std::string> ElementIn(std::string_view row_key, std::string_view bytes) {
   const auto key = storage::ParseRowKey(row_key);
   if (!key) return std::nullopt;

@@ -13,16 +13,17 @@
 
 namespace orrery::commands {
 
-/// A SORT that needs more than its key's slot. It runs at the home, the slot of the destination or else of
-/// the key, after two rounds: the rows of the key, whose elements say what the patterns name; then of each
-/// other slot the rows that show this, a few hundred slots at a time. Not atomic: what others change in
-/// between may or may not be seen, and an element that came meanwhile finds nothing by patterns of other
-/// slots.
+/// Runs a SORT that spans slots. It first fetches the source key, and expands the patterns for its elements.
+/// Then it fetches the resulting keys, a few hundred slots at a time. Finally it runs SORT at the
+/// destination's slot, or at the source's if there is no STORE.
+///
+/// Not atomic: it may miss concurrent changes. For an element added in the meantime, pattern keys in other
+/// slots appear to be missing.
 class SortOperation final : public SlotFanOperation {
  public:
   using SlotFanOperation::SlotFanOperation;
 
-  /// Whether one slot alone cannot answer. What is no SORT needs nothing: the slot replies the error.
+  /// Whether the call spans slots. False for invalid arguments, which the handler reports.
   static bool IsNeeded(const CommandSpec& spec, Args args);
   void Start(const CommandSpec& spec, Args args);
 
@@ -36,7 +37,7 @@ class SortOperation final : public SlotFanOperation {
 
   void OnSource(std::string reply);
   void AddNamedBy(std::string_view element);
-  /// Takes the rows along; the text of an error otherwise.
+  /// Attaches the fetched rows to the request. Returns an error, or an empty string on success.
   std::string Attach(const std::string& reply);
 
   replication::Request home_request_;

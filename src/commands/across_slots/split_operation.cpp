@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kMalformed = "-ERR A node sent a malformed reply\r\n";
 
-/// The first error in the order of the parts, and so of their first keys.
+/// The error of the part with the earliest key, or nullptr.
 const std::string* FirstError(const std::vector<std::string>& replies) {
   const auto it =
       std::find_if(replies.begin(), replies.end(), [](const std::string& r) { return IsError(r); });

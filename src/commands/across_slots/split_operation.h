@@ -8,8 +8,8 @@
 
 namespace orrery::commands {
 
-/// A command of Spread::kSum, kEach or kAllOk whose keys lie in several slots: one request for each slot, all
-/// at once, and their replies made into one.
+/// Runs a RoutingPolicy::kSum, kEach or kAllOk command across slots. Sends one request per slot in parallel
+/// and combines the replies.
 class SplitOperation final : public Operation {
  public:
   using Operation::Operation;
@@ -18,7 +18,7 @@ class SplitOperation final : public Operation {
 
  private:
   void OnReply(size_t part, std::string reply);
-  /// The reply to the client when all parts are here.
+  /// Combines the replies once all have arrived.
   std::string Join() const;
   std::string JoinSum() const;
   std::string JoinElements() const;
@@ -31,8 +31,7 @@ class SplitOperation final : public Operation {
   size_t missing_ = 0;
 };
 
-/// MSETNX over several slots, which is not atomic: asks all slots whether a key exists, and writes when none
-/// does.
+/// MSETNX across slots: checks that none of the keys exists, then writes them. Not atomic.
 class SetIfNoneExistsOperation final : public Operation {
  public:
   using Operation::Operation;
@@ -45,8 +44,8 @@ class SetIfNoneExistsOperation final : public Operation {
   void Write();
   void OnWritten(size_t part, std::string reply);
 
-  std::vector<replication::Request> writes_;  ///< by part, until no key is known to exist
-  std::vector<std::string> replies_;          ///< by part, of the round
+  std::vector<replication::Request> writes_;  ///< by part; held until the check passes
+  std::vector<std::string> replies_;          ///< by part, for the current round
   int64_t existing_ = 0;
   size_t missing_ = 0;
 };

@@ -92,7 +92,7 @@ class SyntaxParser {
     return argument;
   }
 
-  /// "[...]" or "(...)": one argument, or with a name in front several alternatives or a block.
+  /// Parses "[...]" or "(...)": a single argument or, after "name=", a choice or a block.
   Argument ParseGroup() {
     const bool optional = rest_[0] == '[';
     rest_.remove_prefix(1);

@@ -8,20 +8,16 @@
 
 namespace orrery::commands {
 
-/// A command's arguments as a tree, in the terms of COMMAND DOCS
-/// (https://redis.io/docs/reference/command-arguments/).
+/// A command's arguments as the tree that COMMAND DOCS returns
+/// (https://redis.io/docs/reference/command-arguments/). It is parsed on demand from this notation:
 ///
-/// The tree is written as one line of text:
-///
-///     key value:i             arguments; the type follows the colon: k key, i integer, d double, p pattern,
-///                             u unix time, s string. Without one it is a string, but "key" is a key. A digit
-///                             after k is the index of the key specification.
-///     EX seconds:i            a token and the argument that it introduces; a word of capitals alone is a
-///     pure token [WITHMATCHLEN]          optional (name=NX|XX)            one of several; in brackets
-///     instead, [name=NX|XX], optional as well (name=field value)...   a block of several arguments,
-///     repeated; "...." repeats its token each time
-///
-/// Parsed when a client asks for documentation. Pure; any thread.
+///     key value:i            Arguments. The type follows the colon: k key, i integer, d double,
+///                            p pattern, u Unix time, s string. The default is string, except for "key".
+///                            A digit after k is the index of the key specification.
+///     EX seconds:i           A token and its argument. An uppercase word on its own is a pure token.
+///     [WITHMATCHLEN]         An optional argument.
+///     (name=NX|XX)           A choice. [name=NX|XX] is an optional choice.
+///     (name=field value)...  A repeated block. With "....", its token repeats too.
 struct Argument {
   std::string_view name;  ///< empty for a pure token, whose name is the token in lower case
   std::string_view type;
@@ -30,13 +26,13 @@ struct Argument {
   bool optional = false;
   bool multiple = false;
   bool multiple_token = false;
-  std::vector<Argument> children;  ///< of "oneof" and "block"
+  std::vector<Argument> children;  ///< for "oneof" and "block"
 };
 
-/// Aborts on a text that is not of this language: the texts are ours.
+/// Aborts on invalid notation, which is a bug in the command table.
 std::vector<Argument> ParseArgumentSyntax(std::string_view text);
 
-/// As the value of "arguments" in COMMAND DOCS.
+/// Writes the "arguments" field of COMMAND DOCS.
 void WriteArguments(const std::vector<Argument>& arguments, resp::ReplyWriter* reply);
 
 }  // namespace orrery::commands

@@ -53,7 +53,7 @@ void WriteDocs(Args names, ReplyWriter* reply) {
 
 using Filter = std::function<bool(const CommandSpec& spec, const std::string& full_name)>;
 
-/// The names of all commands and subcommands that pass.
+/// Writes the names of all commands and subcommands that pass the filter.
 void WriteFiltered(const Filter& passes, ReplyWriter* reply) {
   std::vector<std::string> names;
   const auto visit = [&](const CommandSpec& spec, const CommandSpec* parent) {

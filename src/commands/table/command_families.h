@@ -7,14 +7,13 @@
 
 namespace orrery::commands {
 
-/// The specs of commands that the node itself answers (module server), and of those that ask the whole
-/// cluster (keyspace operations of this module). Static data; any thread.
+/// Commands without keys, which the server module answers or which cover the whole keyspace.
 std::span<const CommandSpec> ConnectionCommands();
 std::span<const CommandSpec> ServerCommands();
 std::span<const CommandSpec> ClusterCommands();
 std::span<const CommandSpec> KeyspaceCommands();
 
-/// The specs of commands that slots run.
+/// Commands that run at a slot's coordinator.
 std::span<const CommandSpec> StringCommands();
 std::span<const CommandSpec> LcsCommands();
 std::span<const CommandSpec> BitmapCommands();
@@ -38,10 +37,10 @@ std::span<const CommandSpec> ZsetPopCommands();
 std::span<const CommandSpec> GeoCommands();
 std::span<const CommandSpec> GeoSearchCommands();
 
-/// MEMORY USAGE key [SAMPLES count], which slots run; the other subcommands of MEMORY are the node's own.
+/// Handlers of subcommands that are defined apart from their container's table.
 void MemoryUsage(CommandContext& context);
 
-/// Every family of the server, those with handlers included. A new file of commands is listed here.
+/// All families. Add each new file of commands here.
 std::vector<std::span<const CommandSpec>> CommandFamilies();
 
 }  // namespace orrery::commands

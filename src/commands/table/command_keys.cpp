@@ -13,7 +13,7 @@ constexpr std::string_view kReadsKey = "RO access";
 constexpr std::string_view kWritesKey = "RW update";
 constexpr std::string_view kVariableFlags = "variable_flags";
 
-/// Whether BITFIELD's operations are GETs alone. What is malformed counts as a write, as in Redis.
+/// Whether a BITFIELD call only reads. A malformed call counts as a write, as in Redis.
 bool OnlyGetsBits(Args args) {
   for (size_t i = 2; i < args.size();) {
     const size_t after = args.size() - i - 1;
@@ -43,7 +43,7 @@ std::string_view FlagsOfCall(std::string_view full_name, std::string_view flags,
 
 constexpr std::string_view kStoreOptions[] = {"STORE", "STOREDIST"};
 
-/// No range if the option is not there.
+/// Returns an empty range if the call has no STORE option.
 KeyRange StoreKeyOf(const CommandSpec& spec, Args args) {
   if (spec.routing == RoutingPolicy::kPatterns) {
     const auto arg = static_cast<int>(ParseSort(args, true).store_arg);

@@ -138,7 +138,7 @@ void WriteCommandInfo(const CommandSpec& spec, const CommandSpec* parent, ReplyW
   const auto key_specs = KeySpecsOf(spec, full_name);
   reply->Set(key_specs.size());
   for (const KeySpec& keys : key_specs) WriteKeySpec(keys, reply);
-  // In RESP3 an empty set, and an array if there are any, as Redis has it.
+  // Like Redis, use a set if there are no subcommands and an array otherwise.
   spec.subcommands.empty() ? reply->Set(0) : reply->Array(spec.subcommands.size());
   for (const CommandSpec& sub : spec.subcommands) WriteCommandInfo(sub, &spec, reply);
 }

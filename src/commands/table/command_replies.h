@@ -5,7 +5,7 @@
 
 namespace orrery::commands {
 
-/// The two descriptions of a command that COMMAND gives; of subcommands, too. parent: nullptr for a command.
+/// The two ways in which COMMAND describes a command. `parent` is nullptr except for a subcommand.
 
 /// An element of COMMAND INFO: ten fields.
 void WriteCommandInfo(const CommandSpec& spec, const CommandSpec* parent, resp::ReplyWriter* reply);

@@ -8,7 +8,7 @@
 namespace orrery::commands {
 namespace {
 
-/// How much of what a client sent an error quotes, in bytes.
+/// The most bytes of client input that an error quotes.
 constexpr size_t kQuotedMax = 128;
 
 constexpr char Lower(char c) {
@@ -21,7 +21,7 @@ uint32_t HashIgnoringCase(std::string_view name) {
   return hash ^ (hash >> 15);
 }
 
-/// As printf's "%.*s": at most that many bytes, and none from the first zero on.
+/// Truncates like printf's "%.*s": at `max` bytes or at the first NUL.
 std::string_view Quoted(std::string_view text, size_t max) {
   text = text.substr(0, max);
   return text.substr(0, std::min(text.find('\0'), text.size()));

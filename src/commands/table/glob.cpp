@@ -12,8 +12,8 @@ struct IgnoringCase {
   char operator()(char c) const { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c; }
 };
 
-/// Whether c is in the class that starts after '['. *rest is what follows the class; one that is never closed
-/// reaches to the end of the pattern.
+/// Whether c is in the class that starts after '['. Sets *rest to the text after the class. An unclosed class
+/// extends to the end of the pattern.
 template <typename Fold>
 bool ClassMatches(std::string_view pattern, char c, Fold fold, std::string_view* rest) {
   const auto order = [&](char x) { return static_cast<unsigned char>(fold(x)); };
@@ -52,7 +52,7 @@ bool ElementMatches(std::string_view pattern, char c, Fold fold, std::string_vie
   return fold(pattern[0]) == fold(c);
 }
 
-/// Only the latest '*' is ever tried again: what an earlier one could take, the latest one can take as well.
+/// Backtracks only to the latest '*', which can match anything that an earlier one could.
 template <typename Fold>
 bool Matches(std::string_view pattern, std::string_view text, Fold fold) {
   bool has_star = false;

@@ -51,7 +51,7 @@ PatternKey KeyOfPattern(std::string_view pattern, std::string_view element) {
   const size_t star = pattern.find('*');
   const size_t arrow = pattern.find(kArrow, star + 1);
   PatternKey named;
-  // An arrow with nothing behind it is a part of the key.
+  // A trailing arrow is part of the key.
   if (arrow != std::string_view::npos && arrow + kArrow.size() < pattern.size()) {
     named.field = pattern.substr(arrow + kArrow.size());
     pattern = pattern.substr(0, arrow);

@@ -23,16 +23,16 @@ struct Caller {
   std::shared_ptr<commands::BlockedCall> blocked = {};
 };
 
-/// Runs the commands that the server does not answer by itself: whatever has to do with keys. One per loop,
-/// used on its thread; outlives the Server's connections.
+/// Runs the commands that touch keys, which the server does not answer itself. One per loop, used on its
+/// thread. Must outlive the server's connections.
 class CommandRunner {
  public:
   using Done = std::function<void(std::string reply)>;
 
   virtual ~CommandRunner() = default;
-  /// command: found by commands::CommandTable, arity checked. args are valid until Run returns. Calls done
-  /// exactly once, on this loop and never inside Run, with a whole RESP reply. Commands of one caller on one
-  /// slot run in order.
+  /// Calls done exactly once with a complete RESP reply, on this loop and after Run has returned. args must
+  /// stay valid only until Run returns. Commands from one caller for one slot run in order.
+  /// REQUIRES: args resolve to `command` and satisfy its arity.
   virtual void Run(const commands::CommandSpec& command, std::span<const std::string_view> args,
                    const Caller& caller, Done done) = 0;
 };

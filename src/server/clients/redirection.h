@@ -14,17 +14,16 @@
 
 namespace orrery::server {
 
-/// What a node that leaves, or has left, answers its clients instead of running their commands
-/// (docs/operations.md). Errors are without their leading "-". One loop.
+/// The errors with which a node turns clients away while it leaves the cluster, and afterwards
+/// (docs/operations.md). They omit the leading "-". Used on one loop.
 
-/// "MOVED slot host:port" with a member that serves the slot, if all keys of the command are in one slot;
-/// else the reason why this node does not run it. Empty: the command is to be run, as always on a node that
-/// stays.
+/// Returns "MOVED slot host:port" if all keys share a slot that another member serves, or else the reason why
+/// this node refuses the command. Returns an empty string if the command should run here.
 std::string ErrorInstead(const NodeAccess& node, const commands::CommandSpec& command,
                          std::span<const std::string_view> args, const Caller& caller);
 
-/// Blocking commands of this node's clients. When the node stops serving, they end with the error that new
-/// commands get.
+/// Tracks the blocking commands of this node's clients. When the node stops serving, they fail with the same
+/// error as new commands.
 class WaitingCalls {
  public:
   void Add(const commands::CommandSpec& command, std::span<const std::string_view> args,
@@ -37,7 +36,7 @@ class WaitingCalls {
     std::optional<SlotId> slot;
   };
   std::vector<Call> calls_;
-  size_t tidy_at_ = 64;  ///< at this size, calls that have ended are removed
+  size_t tidy_at_ = 64;  ///< finished calls are removed at this size
 };
 
 }  // namespace orrery::server

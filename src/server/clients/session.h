@@ -10,7 +10,7 @@
 
 namespace orrery::server {
 
-/// What a client has told its connection. RESET brings most of it back to this.
+/// The state of a client's connection. RESET restores most of these defaults.
 struct Session {
   std::string name;
   std::string lib_name;
@@ -19,17 +19,16 @@ struct Session {
   resp::Protocol protocol = resp::Protocol::kResp2;
   uint8_t read_quorum = 0;   ///< CLIENT QUORUM; 0: the cluster's
   uint8_t write_quorum = 0;  ///< likewise
-  /// The password was right, or there was none when it connected.
+  /// The client gave the right password, or none was required when it connected.
   bool authenticated = false;
   bool replies_off = false;  ///< CLIENT REPLY OFF
   bool skip_next = false;    ///< CLIENT REPLY SKIP
   bool no_evict = false;
   bool no_touch = false;
   bool readonly = false;
-  /// It has asked for the map of slots, or sent a command that only clients of Redis Cluster send: it
-  /// understands MOVED.
+  /// The client understands MOVED: it has asked for the slot map or sent another cluster-only command.
   bool is_cluster_client = false;
-  /// Slots that this connection has written to, for WAIT. Made by the first write.
+  /// The slots that this connection has written to, for WAIT. Allocated on the first write.
   std::unique_ptr<std::bitset<kSlotCount>> written;
 };
 
