@@ -2,10 +2,9 @@
 orrery_module(commands
   FOLDERS table handlers across_slots
   SOURCES
-    table/argument_syntax.cpp table/cluster_specs.cpp table/command_command.cpp table/command_details.cpp
-    table/command_details_collections.cpp table/command_details_table.cpp table/command_details_zset.cpp
+    table/argument_syntax.cpp table/cluster_specs.cpp table/command_command.cpp table/command_flags.cpp
     table/command_families.cpp table/command_help.cpp table/command_keys.cpp table/command_replies.cpp
-    table/command_table.cpp table/connection_specs.cpp table/glob.cpp table/keyspace_specs.cpp table/server_specs.cpp
+    table/command_table.cpp table/connection_specs.cpp table/glob.cpp table/server_specs.cpp
     table/sort_arguments.cpp
     handlers/bitfield_commands.cpp handlers/bitmap_commands.cpp handlers/blocking_timeout.cpp
     handlers/collection_support.cpp handlers/debug_commands.cpp handlers/dump_commands.cpp

@@ -21,7 +21,7 @@ std::string Keys(const Words& args) {
   const CommandSpec* spec = CommandTable::Get().Lookup(args, &parent);
   if (spec == nullptr) return "unknown";
   std::string text;
-  for (const KeyUse& use : KeysOfCall(*spec, FullName(*spec, parent), args)) {
+  for (const KeyUse& use : KeysOfCall(*spec, args)) {
     text.append(use.key).append(":").append(use.flags).append(";");
   }
   return text;

@@ -5,8 +5,7 @@
 #include <set>
 
 #include "commands/table/argument_syntax.h"
-#include "commands/table/command_details.h"
-#include "commands/table/command_details_table.h"
+#include "commands/table/command_flags.h"
 #include "orrery/commands/command_keys.h"
 
 namespace orrery::commands {
@@ -112,6 +111,8 @@ TEST(CommandTableTest, EverySpecIsConsistent) {
         spec.routing != RoutingPolicy::kServer && spec.routing != RoutingPolicy::kCluster;
     EXPECT_EQ(spec.handler != nullptr, runs_at_slot);
     EXPECT_EQ(spec.keys.step > 0 || spec.key_count_arg > 0, runs_at_slot);
+    EXPECT_EQ(spec.cluster_handler != nullptr, spec.routing == RoutingPolicy::kCluster);
+    EXPECT_EQ(!spec.awaited_type.empty(), spec.routing == RoutingPolicy::kBlocking);
     if (!runs_at_slot) return;
     // The first key is always there, so that every call has a slot.
     EXPECT_GT(std::abs(spec.arity), spec.key_count_arg > 0 ? spec.key_count_arg + 1 : spec.keys.first);
@@ -124,27 +125,23 @@ TEST(CommandTableTest, CommandsThatAreSplitEndWithTheirKeys) {
   ForEachSpec([&](const CommandSpec& spec, const std::string& name) {
     SCOPED_TRACE(name);
     const bool split = spec.routing == RoutingPolicy::kSum || spec.routing == RoutingPolicy::kEach ||
-                       spec.routing == RoutingPolicy::kAllOk;
+                       spec.routing == RoutingPolicy::kAllOk || spec.routing == RoutingPolicy::kIfNoneExists;
     if (!split) return;
     EXPECT_EQ(spec.keys.first, 1);
     EXPECT_EQ(spec.keys.last, -1);
   });
 }
 
-TEST(CommandTableTest, EveryRowOfDetailsBelongsToACommandAndParses) {
-  std::set<std::string_view> seen;
-  const auto check = [&](const CommandDetails& row) {
-    SCOPED_TRACE(row.full_name);
-    EXPECT_TRUE(seen.insert(row.full_name).second);
-    const CommandSpec* parent = nullptr;
-    EXPECT_NE(CommandTable::Get().FindFull(row.full_name, &parent), nullptr);
-    EXPECT_EQ(ParseArgumentSyntax(row.syntax).empty(), row.syntax.empty());
-    for (std::string_view category : Words(row.categories))
+TEST(CommandTableTest, EverySpecHasValidDocumentation) {
+  ForEachSpec([&](const CommandSpec& spec, const std::string& name) {
+    SCOPED_TRACE(name);
+    EXPECT_EQ(ParseArgumentSyntax(spec.syntax).empty(), spec.syntax.empty());
+    EXPECT_EQ(spec.key_flags.empty(), KeySpecsOf(spec).empty());
+    EXPECT_EQ(spec.key_flags.ends_with("variable_flags"), spec.key_flags_of_call != nullptr);
+    for (std::string_view category : Words(spec.categories)) {
       EXPECT_TRUE(category == "-" || IsCategory(category));
-  };
-  for (const auto& family : AllCommandDetails()) {
-    for (const CommandDetails& row : family) check(row);
-  }
+    }
+  });
 }
 
 TEST(CommandTableTest, KeySpecsCoverTheKeyRange) {
@@ -154,7 +151,7 @@ TEST(CommandTableTest, KeySpecsCoverTheKeyRange) {
     const std::vector<std::string_view> args(words.begin(), words.end());
     size_t wanted = 0;
     for (CallKeyWalk walk(spec, args); walk.valid(); walk.Next()) ++wanted;
-    EXPECT_EQ(KeysOfCall(spec, name, args).size(), wanted);
+    EXPECT_EQ(KeysOfCall(spec, args).size(), wanted);
   });
 }
 

@@ -15,7 +15,7 @@ using replication::Redirects;
 const std::string kLeaves = "CLUSTERDOWN this node is about to leave the cluster";
 const std::string kHasLeft = "CLUSTERDOWN this node was removed from the cluster";
 const Caller kPlain;
-const Caller kCluster{.is_cluster_client = true};
+const Caller kCluster{{}, /*is_cluster_client=*/true};
 
 std::string Instead(const FakeNode& node, const std::vector<std::string_view>& args,
                     const Caller& caller = kPlain) {

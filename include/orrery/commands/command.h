@@ -13,12 +13,17 @@
 
 namespace orrery::commands {
 
-/// What a single-slot command runs with, at the slot's coordinator. Lives for one call.
+using replication::SessionOptions;
+
+/// A command's arguments as the client sent them, starting with its name.
+using Args = std::span<const std::string_view>;
+
+/// The inputs and outputs of a handler at the slot's coordinator. Valid for one call.
 struct CommandContext {
   const replication::Request& request;
   storage::Transaction& transaction;
   resp::ReplyWriter& reply;
-  /// Where a command that reads counts the keys that it looks up; nullptr for all others.
+  /// The hit and miss counters, or nullptr if this command's lookups do not count.
   KeyspaceCounts* lookups = nullptr;
 
   void CountLookup(bool found) {
@@ -29,26 +34,41 @@ struct CommandContext {
   uint8_t db() const { return request.db; }
 };
 
-/// Parses arguments, calls types, writes one reply. Pure.
+/// Executes a command in one slot and writes exactly one reply. Depends only on the context.
 using Handler = void (*)(CommandContext& context);
 
-/// What a command needs of a quorum if that depends on its arguments.
+/// Starts a RoutingPolicy::kCluster command at the entry node.
+struct ClusterCall;
+using ClusterHandler = void (*)(ClusterCall& call);
+
+/// Adjusts a command's traits to the arguments of one call.
 using TraitsOfCall = replication::Traits (*)(const replication::Traits& traits,
                                              const replication::Arguments& args);
+/// Returns the key flags for one call, as a static string.
+using KeyFlagsOfCall = std::string_view (*)(Args args);
 
-/// What the entry node does with a command whose keys lie in several slots.
+/// How the entry node runs a command, especially when its keys are in several slots.
 enum class RoutingPolicy : uint8_t {
-  kServer,  ///< no keys: answered by the node that the client is connected to (module server)
-  kOneKey,  ///< one key, or keys of which the first decides and others need not exist (OBJECT)
-  kSum,     ///< split by slot, integer replies add up (DEL, EXISTS, TOUCH, UNLINK)
-  kEach,    ///< split by slot, array replies are put back in the order of the keys (MGET)
-  kAllOk,   ///< split by slot, every part answers OK (MSET)
-  kGather,  ///< runs at the slot of its home key with the rows of the other keys attached (BITOP, LCS, COPY,
-            ///< RENAME)
-  kPatterns,  ///< SORT: as kOneKey, or with what its patterns name in other slots attached
-  kFirstOf,   ///< asks slot by slot, in the order of the keys, until one has something (ZMPOP)
-  kBlocking,  ///< as kFirstOf, and waits until a key has something (BLPOP)
-  kCluster,   ///< asks every slot or node (SCAN, KEYS, DBSIZE, FLUSHALL, RANDOMKEY)
+  kServer,        ///< has no keys; the server module answers it
+  kOneKey,        ///< runs at the slot of its first key
+  kSum,           ///< splits by slot and adds up the integer replies (DEL, EXISTS)
+  kEach,          ///< splits by slot and merges the array replies in key order (MGET)
+  kAllOk,         ///< splits by slot; every part must reply OK (MSET)
+  kIfNoneExists,  ///< like kAllOk, after checking that none of the keys exists (MSETNX)
+  kGather,        ///< runs at its home key's slot, with the other keys' rows attached (BITOP, RENAME)
+  kPatterns,      ///< like kGather, and also fetches the keys that its patterns refer to (SORT)
+  kFirstOf,       ///< tries the keys in order until one is not empty (ZMPOP)
+  kBlocking,      ///< like kFirstOf, but waits if all keys are empty (BLPOP)
+  kCluster,       ///< queries many slots or nodes through its cluster_handler (SCAN, FLUSHALL)
+};
+
+/// What a successful command removes from its first key.
+enum class MoveKind : uint8_t {
+  kNone,
+  kKey,        ///< the whole key (RENAME)
+  kSetMember,  ///< the member in argument 3 (SMOVE)
+  kListEnd,    ///< the first or last element, as argument 3 says: LEFT or RIGHT (LMOVE)
+  kListTail,   ///< the last element (RPOPLPUSH)
 };
 
 /// Redis's flags, as COMMAND INFO prints them (https://redis.io/commands/command/).
@@ -69,6 +89,7 @@ enum CommandFlag : uint32_t {
   kNoAsyncLoading = 1 << 13,
   kAllowBusy = 1 << 14,
   kAsking = 1 << 15,
+  kMayReplicate = 1 << 16,  ///< not printed; CLIENT PAUSE WRITE also holds this command back
 };
 
 /// Positions of keys, as in COMMAND INFO: last may be negative (from the end), step 0 means no keys.
@@ -78,34 +99,59 @@ struct KeyRange {
   int step = 0;
 };
 
-/// One command or subcommand: everything that the server knows about it before running it. Static data.
+/// The complete description of a command or subcommand. Static data, built with table/spec_builder.h.
 struct CommandSpec {
-  std::string_view name;  ///< lower case; a subcommand's own name, without its parent
-  int arity = 0;          ///< as in Redis: negative means at least
+  std::string_view name;  ///< lowercase; for a subcommand, without its parent
+  int arity = 0;          ///< the number of arguments, including the name; -n means at least n
   uint32_t flags = 0;
+  std::span<const CommandSpec> subcommands = {};
+
+  // ---- keys ----
+
   KeyRange keys;
-  /// The argument that says how many keys follow it (SINTERCARD), after those of the KeyRange (ZUNIONSTORE);
-  /// 0: none.
+  /// The position of numkeys, or 0. The keys that follow it are in addition to `keys` (ZUNIONSTORE).
   uint8_t key_count_arg = 0;
-  /// From this argument on an option STORE or STOREDIST names one more key, the last one if there are several
-  /// (GEORADIUS); 0: there is no such option.
+  /// The first position where a STORE or STOREDIST option may add a key, or 0. The last such option wins.
   uint8_t store_option_arg = 0;
+
+  // ---- routing ----
+
   RoutingPolicy routing = RoutingPolicy::kServer;
+  uint8_t home_key = 0;  ///< index of the key whose slot runs a gathered command
+  MoveKind moves = MoveKind::kNone;
+  uint8_t timeout_arg = 0;        ///< for kBlocking: position of the timeout; 0 means last
+  std::string_view awaited_type;  ///< for kBlocking: "list" or "zset"
+
+  // ---- execution ----
+
   replication::Traits traits;
-  /// nullptr: `traits`, whatever the arguments are.
-  TraitsOfCall traits_of_call = nullptr;
-  /// A command that writes, but whose lookups of keys count as reading nevertheless, as in Redis (GETDEL,
-  /// BITOP). Those of commands with the flag kReadonly always do.
-  bool looks_up = false;
-  Handler handler = nullptr;  ///< nullptr for kServer and kCluster
-  std::string_view group;     ///< "string", "generic", "bitmap", "connection", "server", "cluster", "dynamo"
+  uint8_t quorum_options_arg = 0;      ///< where the R, W and TIMEOUT options start, or 0
+  bool takes_encoding_limits = false;  ///< the entry node appends its EncodingLimits to the arguments
+  /// Whether lookups count as keyspace hits and misses. As in Redis, some writes count too (GETDEL).
+  bool counts_lookups = false;
+  TraitsOfCall traits_of_call = nullptr;     ///< set if the traits depend on the arguments
+  Handler handler = nullptr;                 ///< nullptr for kServer and kCluster
+  ClusterHandler cluster_handler = nullptr;  ///< set for kCluster
+
+  // ---- documentation, for COMMAND and HELP ----
+
+  /// How the command uses its keys, such as "RO access". Flags after a '/' apply to all keys but the first.
+  std::string_view key_flags;
+  KeyFlagsOfCall key_flags_of_call = nullptr;  ///< set if key_flags ends in "variable_flags"
+  std::string_view syntax;                     ///< in the notation of table/argument_syntax.h
+  /// Space-separated ACL categories besides those implied by the flags. Defaults to the group's; "-" is none.
+  std::string_view categories;
+  std::string_view tips;   ///< space-separated (https://redis.io/docs/reference/command-tips/)
+  std::string_view group;  ///< such as "string", "generic" or "server"
   std::string_view since;
   std::string_view complexity;
-  std::string_view summary;  ///< in our own words
-  std::span<const CommandSpec> subcommands = {};
+  std::string_view summary;
+  std::string_view deprecated_since;  ///< empty unless deprecated
+  std::string_view replaced_by;
+  bool is_system = false;  ///< meant for servers and developers, not for applications
 };
 
-/// What the command needs of a quorum with these arguments.
+/// The command's traits for a call with these arguments.
 inline replication::Traits TraitsOf(const CommandSpec& spec, const replication::Arguments& args) {
   return spec.traits_of_call == nullptr ? spec.traits : spec.traits_of_call(spec.traits, args);
 }

@@ -46,7 +46,7 @@ class CallKeyWalk {
 
  private:
   size_t argc_;
-  std::array<KeyRange, 2> behind_;  // empty ranges are skipped
+  std::array<KeyRange, 2> extra_ranges_;  // empty ranges are skipped
   size_t next_ = 0;
   KeyWalk walk_;
 };
@@ -65,7 +65,7 @@ struct KeySpec {
   std::string_view option = {};
 };
 
-std::vector<KeySpec> KeySpecsOf(const CommandSpec& spec, std::string_view full_name);
+std::vector<KeySpec> KeySpecsOf(const CommandSpec& spec);
 
 /// A key of one particular call.
 struct KeyUse {
@@ -74,6 +74,6 @@ struct KeyUse {
 };
 
 /// Returns nothing if the call has too few arguments to hold a key. REQUIRES: args satisfy the arity.
-std::vector<KeyUse> KeysOfCall(const CommandSpec& spec, std::string_view full_name, Args args);
+std::vector<KeyUse> KeysOfCall(const CommandSpec& spec, Args args);
 
 }  // namespace orrery::commands

@@ -11,9 +11,6 @@
 
 namespace orrery::commands {
 
-/// A command's arguments as a client sent them, its name first.
-using Args = std::span<const std::string_view>;
-
 /// The result of Resolve: a command that accepts the arguments, or an error for the client.
 struct Resolved {
   const CommandSpec* command = nullptr;  ///< the subcommand, if there is one

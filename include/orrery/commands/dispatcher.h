@@ -14,15 +14,6 @@
 
 namespace orrery::commands {
 
-/// What a connection's state adds to each of its commands.
-struct SessionOptions {
-  uint8_t db = 0;
-  uint8_t resp = 2;
-  uint8_t read_quorum = 0;   ///< 0: the cluster's
-  uint8_t write_quorum = 0;  ///< likewise
-  uint32_t timeout_ms = 0;   ///< likewise
-};
-
 /// The services and state that a Dispatcher shares with its operations.
 struct DispatchEnvironment {
   replication::RequestRouter& router;

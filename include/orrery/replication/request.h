@@ -61,22 +61,30 @@ class Arguments {
 
 struct Request;
 
-/// Tells which keys are reserved for clients that have waited longer than others.
+/// Tells which keys are reserved for clients that have waited longer than others. Lets handlers consult
+/// the coordinator's queue without depending on the coordinator.
 class KeyReservations {
  public:
   virtual ~KeyReservations() = default;
   virtual bool IsReserved(const Request& request, std::string_view key) const = 0;
 };
 
-/// One command for one slot, as the entry node sends it to the coordinator.
-struct Request {
-  SlotId slot = 0;
+/// The connection settings that travel with each command, from the client's session to the coordinator.
+struct SessionOptions {
   uint8_t db = 0;
-  uint8_t resp = 2;  ///< protocol version of the reply: 2 or 3
-  Traits traits;
+  uint8_t resp = 2;          ///< protocol version of the reply: 2 or 3
   uint8_t read_quorum = 0;   ///< 0: the cluster's R
   uint8_t write_quorum = 0;  ///< 0: the cluster's W
   uint32_t timeout_ms = 0;   ///< 0: as configured
+};
+
+/// One command for one slot, as the entry node sends it to the coordinator.
+struct Request : SessionOptions {
+  Request() = default;
+  Request(const SessionOptions& options, SlotId target) : SessionOptions(options), slot(target) {}
+
+  SlotId slot = 0;
+  Traits traits;
   /// For a forwarded request: when the other node sent it, on this node's monotonic clock. Calculated from
   /// the frame (FrameDelay), so it is not encoded. 0: the request comes from a client of this node.
   uint64_t sent_ms = 0;

@@ -35,7 +35,7 @@ void BlockingOperation::Start(const CommandSpec& spec, Args args, std::shared_pt
   TakePlace();
   SplitKeys();
   if (plan_.timeout_ms != 0) {
-    end_timer_ = environment().cluster.StartTimer(plan_.timeout_ms, [weak = std::weak_ptr(self())] {
+    timeout_timer_ = environment().cluster.StartTimer(plan_.timeout_ms, [weak = std::weak_ptr(self())] {
       if (const auto operation = weak.lock()) operation->End(BlockedCall::End::kTimeout);
     });
   }
@@ -71,9 +71,9 @@ void BlockingOperation::Try(std::vector<Part> parts) {
 
 void BlockingOperation::TryNext() {
   const bool gone = blocked_ != nullptr && blocked_->abandoned();
-  if (gone || (late_ && to_try_.empty())) {
+  if (gone || (timed_out_ && to_try_.empty())) {
     StopTimers();
-    return Finish(NothingReply());
+    return Finish(NullReply());
   }
   if (to_try_.empty()) return Wait();
   const Part part = std::move(to_try_.back());
@@ -103,14 +103,14 @@ void BlockingOperation::Move(Args args) {
 
 void BlockingOperation::OnTried(std::string reply) {
   if (IsNothing(reply)) return TryNext();
-  if (has_waited_ && !late_ && MayWaitOn(reply)) return WaitLater();
+  if (has_waited_ && !timed_out_ && KeepsWaitingAfter(reply)) return WaitLater();
   StopTimers();
   Finish(std::move(reply));
 }
 
 /// True for transient errors that applied nothing. A client that is already blocked also ignores a key whose
 /// type has changed.
-bool BlockingOperation::MayWaitOn(std::string_view error) const {
+bool BlockingOperation::KeepsWaitingAfter(std::string_view error) const {
   if (ORRERY_MUTATION("keeps-waiting-after-an-unknown-outcome") && error.starts_with("-UNKNOWN")) return true;
   return error.starts_with("-CLUSTERDOWN") || error.starts_with("-NOREPLICAS") ||
          error.starts_with("-MISCONF") || (error.starts_with("-WRONGTYPE") && !plan_.moves);
@@ -119,7 +119,7 @@ bool BlockingOperation::MayWaitOn(std::string_view error) const {
 // ---- waiting ----
 
 void BlockingOperation::Wait() {
-  if (!BecomeEndable()) return;
+  if (!BeginWaiting()) return;
   for (const Part& part : parts_) Block(part);
 }
 
@@ -129,10 +129,10 @@ void BlockingOperation::Block(const Part& part) {
   request.place = place_;
   request.timeout_ms = kRenewMs;
   Submit(std::move(request),
-         [this, round = round_](const replication::Response& response) { OnCalled(round, response); });
+         [this, round = round_](const replication::Response& response) { OnWoken(round, response); });
 }
 
-void BlockingOperation::OnCalled(uint64_t round, const replication::Response& response) {
+void BlockingOperation::OnWoken(uint64_t round, const replication::Response& response) {
   if (round != round_) return;
   if (response.outcome != replication::Outcome::kReply) return WaitLater();
   // The request is due for renewal, or the slot has a new coordinator.
@@ -147,16 +147,16 @@ void BlockingOperation::OnCalled(uint64_t round, const replication::Response& re
 
 /// No request is in flight, so the timer keeps the operation alive.
 void BlockingOperation::WaitLater() {
-  if (!BecomeEndable()) return;
+  if (!BeginWaiting()) return;
   retry_timer_ = environment().cluster.StartTimer(kRetryMs, [self = self()] {
     self->retry_timer_ = 0;
     self->Wait();
   });
 }
 
-void BlockingOperation::Leave(SlotId but_not) {
+void BlockingOperation::Leave(SlotId except) {
   for (const Part& part : parts_) {
-    if (part.slot == but_not) continue;
+    if (part.slot == except) continue;
     replication::Request request = NewRequest(part.slot);
     BuildLeave(&request);
     request.place = place_;
@@ -168,7 +168,7 @@ void BlockingOperation::Leave(SlotId but_not) {
 
 /// Starts a round of waiting, which a disconnect or timeout can interrupt. Returns false if the operation
 /// finished instead.
-bool BlockingOperation::BecomeEndable() {
+bool BlockingOperation::BeginWaiting() {
   ++round_;
   has_waited_ = waiting_ = true;
   if (blocked_ == nullptr) return true;
@@ -183,7 +183,7 @@ bool BlockingOperation::BecomeEndable() {
 void BlockingOperation::End(BlockedCall::End end) {
   if (finished()) return;
   if (!waiting_) {
-    late_ = true;
+    timed_out_ = true;
     return;
   }
   ++round_;
@@ -193,16 +193,16 @@ void BlockingOperation::End(BlockedCall::End end) {
   if (end == BlockedCall::End::kError) {
     return FinishWithError(blocked_->error());
   }
-  Finish(NothingReply());
+  Finish(NullReply());
 }
 
 void BlockingOperation::StopTimers() {
-  for (uint64_t* timer : {&end_timer_, &retry_timer_}) {
+  for (uint64_t* timer : {&timeout_timer_, &retry_timer_}) {
     if (*timer != 0) environment().cluster.StopTimer(std::exchange(*timer, 0));
   }
 }
 
-std::string BlockingOperation::NothingReply() const {
+std::string BlockingOperation::NullReply() const {
   std::string reply;
   resp::ReplyWriter(&reply, protocol()).NullArray();
   return reply;

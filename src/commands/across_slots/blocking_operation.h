@@ -39,16 +39,16 @@ class BlockingOperation final : public Operation {
   void Take(const Part& part);
   void Move(Args args);
   void OnTried(std::string reply);
-  bool MayWaitOn(std::string_view error) const;
+  bool KeepsWaitingAfter(std::string_view error) const;
   void Wait();
   void Block(const Part& part);
-  void OnCalled(uint64_t round, const replication::Response& response);
+  void OnWoken(uint64_t round, const replication::Response& response);
   void WaitLater();
-  void Leave(SlotId but_not);
+  void Leave(SlotId except);
   void End(BlockedCall::End end);
-  bool BecomeEndable();
+  bool BeginWaiting();
   void StopTimers();
-  std::string NothingReply() const;
+  std::string NullReply() const;
   std::shared_ptr<BlockingOperation> self() {
     return std::static_pointer_cast<BlockingOperation>(shared_from_this());
   }
@@ -61,9 +61,9 @@ class BlockingOperation final : public Operation {
   std::shared_ptr<BlockedCall> blocked_;
   uint64_t round_ = 0;  ///< replies from earlier rounds are ignored
   bool has_waited_ = false;
-  bool waiting_ = false;  ///< false while a pop is in flight
-  bool late_ = false;     ///< the timeout fired during a pop
-  uint64_t end_timer_ = 0;
+  bool waiting_ = false;    ///< false while a pop is in flight
+  bool timed_out_ = false;  ///< the timeout fired during a pop
+  uint64_t timeout_timer_ = 0;
   uint64_t retry_timer_ = 0;
 };
 

@@ -7,18 +7,18 @@ namespace orrery::commands {
 
 BlockingPlan PlanOf(const CommandSpec& spec, Args args) {
   BlockingPlan plan;
-  // BLMPOP and BZMPOP say their timeout first, all others last.
-  const BlockingTimeout timeout = ParseBlockingTimeout(args[spec.key_count_arg != 0 ? 1 : args.size() - 1]);
+  const BlockingTimeout timeout =
+      ParseBlockingTimeout(args[spec.timeout_arg != 0 ? spec.timeout_arg : args.size() - 1]);
   plan.may_wait = timeout.error.empty();
   plan.timeout_ms = timeout.ms;
-  plan.type = spec.group == "list" ? "list" : "zset";
+  plan.type = spec.awaited_type;
   plan.count_at = spec.key_count_arg;
   const KeyRange range = RangeOfCall(spec, args);
-  plan.moves = spec.key_count_arg == 0 && range.last == range.first + 1;
+  plan.moves = spec.moves != MoveKind::kNone;
   const auto first = static_cast<size_t>(range.first);
-  const size_t behind = first + (plan.moves ? 1 : KeyWalk(range, args.size()).count());
+  const size_t end = first + (plan.moves ? 1 : KeyWalk(range, args.size()).count());
   for (size_t i = 0; i < args.size(); ++i) {
-    (i < first ? plan.before : i < behind ? plan.keys : plan.after).emplace_back(args[i]);
+    (i < first ? plan.before : i < end ? plan.keys : plan.after).emplace_back(args[i]);
   }
   return plan;
 }

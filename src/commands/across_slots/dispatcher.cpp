@@ -14,17 +14,8 @@
 namespace orrery::commands {
 namespace {
 
-/// MSETNX asks before it writes, whatever its spread says of its parts.
-bool AsksFirst(const CommandSpec& spec) {
-  return spec.name == "msetnx";
-}
-
-bool TakesEncodingLimits(const CommandSpec& spec) {
-  return spec.name == "encoding";
-}
-
 /// Detects an MSET whose last key has no value.
-bool HasHalfGroup(const CommandSpec& spec, size_t argc) {
+bool LacksLastValue(const CommandSpec& spec, size_t argc) {
   const KeyRange& range = spec.keys;
   if (range.last >= 0 || range.step <= 1) return false;
   return (argc - static_cast<size_t>(range.first)) % static_cast<size_t>(range.step) != 0;
@@ -49,7 +40,7 @@ void Dispatcher::SetEncodingLimits(const EncodingLimits& limits) {
 bool Dispatcher::RunsAlone(const CommandSpec& spec) {
   return spec.routing == RoutingPolicy::kCluster || spec.routing == RoutingPolicy::kGather ||
          spec.routing == RoutingPolicy::kFirstOf || spec.routing == RoutingPolicy::kBlocking ||
-         spec.routing == RoutingPolicy::kPatterns || AsksFirst(spec);
+         spec.routing == RoutingPolicy::kPatterns || spec.routing == RoutingPolicy::kIfNoneExists;
 }
 
 void Dispatcher::Dispatch(const SessionOptions& session, Args args, Done done) {
@@ -85,14 +76,14 @@ void Dispatcher::Block(const CommandSpec& spec, const SessionOptions& session, A
 }
 
 void Dispatcher::DispatchKeys(const CommandSpec& spec, const SessionOptions& session, Args args, Done done) {
-  if (HasHalfGroup(spec, args.size())) {
+  if (LacksLastValue(spec, args.size())) {
     std::string reply;
     resp::ReplyWriter(&reply).Error(WrongArityText(spec.name));
     return AnswerLater(std::move(reply), std::move(done));
   }
   if (const auto slot = CommonSlot(spec, args)) return SubmitOne(spec, session, *slot, args, std::move(done));
   std::vector<SlotPart> parts = SplitBySlot(spec, args);
-  if (AsksFirst(spec)) {
+  if (spec.routing == RoutingPolicy::kIfNoneExists) {
     std::make_shared<SetIfNoneExistsOperation>(&environment_, session, std::move(done))
         ->Start(spec.keys, args, parts);
   } else if (spec.routing == RoutingPolicy::kGather) {
@@ -134,7 +125,7 @@ void Dispatcher::SubmitOne(const CommandSpec& spec, const SessionOptions& sessio
     waiting_[ticket] = std::move(done);
   }
   replication::Request request = MakeRequest(spec, session, slot, args);
-  if (!encoding_limits_.empty() && TakesEncodingLimits(spec)) request.args.Append(encoding_limits_);
+  if (spec.takes_encoding_limits && !encoding_limits_.empty()) request.args.Append(encoding_limits_);
   environment_.router.Submit(std::move(request), [this, ticket](replication::Response response) {
     Complete(ticket, std::move(response));
   });

@@ -12,41 +12,9 @@ namespace {
 
 constexpr std::string_view kMalformed = "-ERR A node sent malformed rows\r\n";
 
-/// Commands whose home is not the slot of their first key.
-struct GatherRule {
-  std::string_view name;
-  uint32_t home_key;  ///< 0: the first one
-  bool moves;         ///< removes its other key when it succeeds
-};
-constexpr GatherRule kRules[] = {{"rename", 1, true},
-                                 {"renamenx", 1, true},
-                                 {"copy", 1, false},
-                                 {"smove", 1, true},
-                                 {"lmove", 1, true},
-                                 {"rpoplpush", 1, true},
-                                 {"blmove", 1, true},
-                                 {"brpoplpush", 1, true},
-                                 // with STORE, the one case of two keys
-                                 {"georadius", 1, false},
-                                 {"georadiusbymember", 1, false}};
-
-GatherRule RuleOf(std::string_view name) {
-  const auto it =
-      std::find_if(std::begin(kRules), std::end(kRules), [&](const auto& rule) { return rule.name == name; });
-  return it == std::end(kRules) ? GatherRule{name, 0, false} : *it;
-}
-
 /// Whether the reply reports a successful move. List commands reply with the moved element.
 bool Moved(std::string_view reply) {
   return reply == "+OK\r\n" || reply == ":1\r\n" || (reply.starts_with('$') && reply != "$-1\r\n");
-}
-
-bool MovesEndOfList(std::string_view name) {
-  return name == "lmove" || name == "rpoplpush" || name == "blmove" || name == "brpoplpush";
-}
-/// Which end it is.
-bool MovesLast(std::string_view name, Args args) {
-  return name.ends_with("rpoplpush") || EqualsIgnoringCase(args[3], "right");
 }
 
 }  // namespace
@@ -54,20 +22,21 @@ bool MovesLast(std::string_view name, Args args) {
 void GatherOperation::Start(const CommandSpec& spec, Args args, const std::vector<SlotPart>& parts,
                             std::string place) {
   place_ = std::move(place);
-  const GatherRule rule = RuleOf(spec.name);
   std::vector<size_t> positions;
   for (CallKeyWalk walk(spec, args); walk.valid(); walk.Next()) positions.push_back(walk.position());
-  moves_ = rule.moves;
-  if (spec.name == "smove") moved_element_ = types::ElementBytes(storage::RowTag::kSet, args[3]);
+  moves_ = spec.moves != MoveKind::kNone;
+  if (spec.moves == MoveKind::kSetMember)
+    moved_element_ = types::ElementBytes(storage::RowTag::kSet, args[3]);
   const auto key_at = [&](uint32_t key) { return args[positions[key]]; };
-  const SlotId home = SlotOf(key_at(rule.home_key));
+  const SlotId home = SlotOf(key_at(spec.home_key));
   home_request_ = WholeRequest(spec, session(), home, args);
   missing_ = parts.size() - 1;
   fetched_.reserve(missing_);
   for (const SlotPart& part : parts) {
     if (part.slot == home) continue;
-    if (MovesEndOfList(spec.name)) {
-      FetchEnd(part.slot, MovesLast(spec.name, args), args[1]);
+    if (spec.moves == MoveKind::kListEnd || spec.moves == MoveKind::kListTail) {
+      const bool last = spec.moves == MoveKind::kListTail || EqualsIgnoringCase(args[3], "right");
+      FetchEnd(part.slot, last, args[1]);
       continue;
     }
     std::vector<std::string_view> keys;

@@ -8,20 +8,15 @@
 #include "commands/across_slots/random_key_operation.h"
 #include "commands/across_slots/scan_operation.h"
 #include "commands/across_slots/slot_fan_operation.h"
+#include "commands/table/command_families.h"
 #include "commands/table/error_texts.h"
-#include "orrery/commands/debug_commands.h"
+#include "commands/table/spec_builder.h"
 #include "orrery/resp/numbers.h"
 
 namespace orrery::commands {
-namespace {
 
-/// The page size for commands that read all keys.
-constexpr uint64_t kWalkPageKeys = 1000;
-/// The most keys that one SCAN request examines, regardless of COUNT.
-constexpr uint64_t kScanPageKeysMax = 10'000;
-
-/// One call of a keyspace command, while it is being parsed.
-struct Call {
+/// The input of a ClusterHandler, which must either start one operation or call Fail.
+struct ClusterCall {
   DispatchEnvironment* environment;
   const SessionOptions& session;
   Args args;
@@ -38,8 +33,15 @@ struct Call {
   }
 };
 
+namespace {
+
+/// The page size for commands that read all keys.
+constexpr uint64_t kWalkPageKeys = 1000;
+/// The most keys that one SCAN request examines, regardless of COUNT.
+constexpr uint64_t kScanPageKeysMax = 10'000;
+
 // SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]
-void Scan(Call call) {
+void ScanKeyspace(ClusterCall& call) {
   const auto position = ParseCursor(call.args[1]);
   if (!position) return call.Fail("ERR invalid cursor");
   ScanQuery query;
@@ -63,7 +65,7 @@ void Scan(Call call) {
 }
 
 // KEYS pattern
-void Keys(Call call) {
+void MatchKeys(ClusterCall& call) {
   ClusterAccess& cluster = call.environment->cluster;
   const SurveyQuery survey_query = SurveyOf(call.session);
   WalkOperation::Plan plan;
@@ -77,7 +79,7 @@ void Keys(Call call) {
 }
 
 // DBSIZE adds up the coordinators' counts, and scans the slots that have no count.
-void DbSize(Call call) {
+void DbSize(ClusterCall& call) {
   ClusterAccess& cluster = call.environment->cluster;
   const SurveyQuery survey_query = SurveyOf(call.session);
   cluster.SurveyKeys(survey_query, [operation = call.Make<WalkOperation>()](const KeySurvey& survey) {
@@ -93,11 +95,22 @@ void DbSize(Call call) {
 }
 
 // FLUSHDB [ASYNC|SYNC], FLUSHALL [ASYNC|SYNC]. Both modes reply after every slot is flushed.
-void Flush(Call call, bool all_databases) {
+void FlushDatabases(ClusterCall& call, bool all_databases) {
   const bool has_mode = call.args.size() == 2 && (EqualsIgnoringCase(call.args[1], "async") ||
                                                   EqualsIgnoringCase(call.args[1], "sync"));
   if (call.args.size() > 1 && !has_mode) return call.Fail(kSyntaxError);
   call.Make<FlushOperation>()->Start(all_databases);
+}
+
+void FlushDb(ClusterCall& call) {
+  FlushDatabases(call, false);
+}
+void FlushAll(ClusterCall& call) {
+  FlushDatabases(call, true);
+}
+
+void RandomKey(ClusterCall& call) {
+  call.Make<RandomKeyOperation>()->Start();
 }
 
 std::optional<SlotId> SlotArg(std::string_view text) {
@@ -106,8 +119,10 @@ std::optional<SlotId> SlotArg(std::string_view text) {
   return static_cast<SlotId>(*number);
 }
 
+}  // namespace
+
 // CLUSTER COUNTKEYSINSLOT slot
-void CountKeysInSlot(Call call) {
+void CountKeysInSlot(ClusterCall& call) {
   if (!resp::ParseInteger(call.args[2])) return call.Fail(kNotInteger);
   const auto slot = SlotArg(call.args[2]);
   if (!slot) return call.Fail("ERR Invalid slot");
@@ -119,7 +134,7 @@ void CountKeysInSlot(Call call) {
 }
 
 // CLUSTER GETKEYSINSLOT slot count
-void GetKeysInSlot(Call call) {
+void GetKeysInSlot(ClusterCall& call) {
   const auto count = resp::ParseInteger(call.args[3]);
   if (!count || !resp::ParseInteger(call.args[2])) return call.Fail(kNotInteger);
   const auto slot = SlotArg(call.args[2]);
@@ -131,21 +146,49 @@ void GetKeysInSlot(Call call) {
   call.Make<WalkOperation>()->Start(std::move(plan));
 }
 
-}  // namespace
+// DEBUG DIGEST
+void DigestDatabase(ClusterCall& call) {
+  call.Make<DigestOperation>()->Start();
+}
 
 void RunKeyspaceCommand(DispatchEnvironment* environment, const CommandSpec& spec,
                         const SessionOptions& session, Args args, Dispatcher::Done done) {
-  Call call{environment, session, args, std::move(done)};
-  if (spec.name == "scan") return Scan(std::move(call));
-  if (spec.name == "keys") return Keys(std::move(call));
-  if (spec.name == "dbsize") return DbSize(std::move(call));
-  if (spec.name == "randomkey") return call.Make<RandomKeyOperation>()->Start();
-  if (spec.name == "flushdb") return Flush(std::move(call), false);
-  if (spec.name == "flushall") return Flush(std::move(call), true);
-  if (spec.name == "countkeysinslot") return CountKeysInSlot(std::move(call));
-  if (spec.name == DigestCommand().name) return call.Make<DigestOperation>()->Start();
-  if (spec.name == "getkeysinslot") return GetKeysInSlot(std::move(call));
-  call.Fail("ERR this node cannot run the command");
+  ClusterCall call{environment, session, args, std::move(done)};
+  spec.cluster_handler(call);
+}
+
+std::span<const CommandSpec> KeyspaceCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("dbsize", 1, kReadonly | kFast, DbSize)
+          .Categories("keyspace")
+          .Tips("request_policy:all_shards response_policy:agg_sum")
+          .Docs("server", "1.0.0", "O(N) with N nodes",
+                "The number of keys in the database, over the whole cluster"),
+      Command("flushall", -1, kWrite, FlushAll)
+          .Syntax("[async=ASYNC|SYNC]")
+          .Categories("keyspace dangerous")
+          .Tips(kToAllShards)
+          .Docs("server", "1.0.0", "O(N) with N slots that hold keys", "Removes all keys of all databases"),
+      Command("flushdb", -1, kWrite, FlushDb)
+          .Syntax("[async=ASYNC|SYNC]")
+          .Categories("keyspace dangerous")
+          .Tips(kToAllShards)
+          .Docs("server", "1.0.0", "O(N) with N slots that hold keys", "Removes all keys of this database"),
+      Command("keys", 2, kReadonly, MatchKeys)
+          .Syntax("pattern:p")
+          .Categories("keyspace dangerous")
+          .Tips("request_policy:all_shards nondeterministic_output_order")
+          .Docs("generic", "1.0.0", "O(N) with N keys in the database", "All keys that match a pattern"),
+      Command("randomkey", 1, kReadonly, RandomKey)
+          .Tips("request_policy:all_shards nondeterministic_output")
+          .Docs("generic", "1.0.0", "O(N) with N nodes", "A key, chosen by chance"),
+      Command("scan", -2, kReadonly, ScanKeyspace)
+          .Syntax("cursor:i [MATCH pattern:p] [COUNT count:i] [TYPE type]")
+          .Tips("nondeterministic_output request_policy:special")
+          .Docs("generic", "2.8.0", "O(1) for a call, O(N) for all N keys of the database",
+                "Some of the keys, and where to go on"),
+  };
+  return kSpecs;
 }
 
 }  // namespace orrery::commands

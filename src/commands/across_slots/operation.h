@@ -52,14 +52,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
 
  public:
   static replication::Request RequestOf(const SessionOptions& session, SlotId slot) {
-    replication::Request request;
-    request.slot = slot;
-    request.db = session.db;
-    request.resp = session.resp;
-    request.read_quorum = session.read_quorum;
-    request.write_quorum = session.write_quorum;
-    request.timeout_ms = session.timeout_ms;
-    return request;
+    return {session, slot};
   }
 
  private:

@@ -9,16 +9,6 @@
 namespace orrery::commands {
 namespace {
 
-constexpr std::string_view kVersionsGroup = "dynamo";
-
-/// Where the options of a command begin that takes R, W and TIMEOUT; 0 for one that does not.
-size_t FirstQuorumOption(const CommandSpec& spec) {
-  if (spec.group != kVersionsGroup) return 0;
-  if (spec.name == "dget") return 2;
-  if (spec.name == "ddel") return 3;
-  return spec.name == "dput" ? 4 : 0;
-}
-
 /// Clamping is safe: any quorum above the number of members means all of them.
 template <typename T>
 void Assign(std::string_view text, T* out) {
@@ -39,7 +29,7 @@ replication::Request WholeRequest(const CommandSpec& spec, const SessionOptions&
 }
 
 void ApplyQuorumOptions(const CommandSpec& spec, replication::Request* request) {
-  const size_t first = FirstQuorumOption(spec);
+  const size_t first = spec.quorum_options_arg;
   if (first == 0) return;
   for (size_t i = first; i + 1 < request->args.size(); i += 2) {
     const std::string_view option = request->args[i];

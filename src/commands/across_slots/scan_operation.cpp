@@ -17,12 +17,12 @@ void ScanOperation::Start(ScanPosition position, ScanQuery query) {
 
 bool ScanOperation::EnoughDone() const {
   if (position_.slot >= kSlotCount) return true;
-  return (examined_ >= query_.count || visited_ >= kVisitedMax) && CursorGoesOn();
+  return (examined_ >= query_.count || visited_ >= kVisitedMax) && CursorAdvanced();
 }
 
 /// Older nodes may end a page between keys that share a cursor. The next call would repeat some of them, so
 /// this call continues until the cursor has advanced.
-bool ScanOperation::CursorGoesOn() const {
+bool ScanOperation::CursorAdvanced() const {
   return position_.slot != start_.slot || CutOrder(position_.order) > start_.order;
 }
 

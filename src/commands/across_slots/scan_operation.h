@@ -35,7 +35,7 @@ class ScanOperation final : public Operation {
 
   void NextRound();
   bool EnoughDone() const;
-  bool CursorGoesOn() const;
+  bool CursorAdvanced() const;
   size_t SlotsExpected() const;
   std::vector<SlotId> SlotsOfRound() const;
   void AskSlot(size_t index);

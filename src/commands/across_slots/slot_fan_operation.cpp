@@ -26,17 +26,17 @@ void SlotFanOperation::VisitAll(std::vector<SlotId> slots) {
 }
 
 void SlotFanOperation::Continue() {
-  while (under_way_ < kParallelMax && next_ < slots_.size()) {
-    ++under_way_;
+  while (in_flight_ < kParallelMax && next_ < slots_.size()) {
+    ++in_flight_;
     Visit(slots_[next_++]);
   }
-  if (under_way_ > 0) return;
+  if (in_flight_ > 0) return;
   if (failed_slot_ == kSlotCount) return AllDone();
   Finish(has_written_ ? UnknownAfterAWrite(error_) : std::move(error_));
 }
 
 void SlotFanOperation::SlotDone(SlotId) {
-  --under_way_;
+  --in_flight_;
   Continue();
 }
 

@@ -34,7 +34,7 @@ class SlotFanOperation : public Operation {
 
   std::vector<SlotId> slots_;
   size_t next_ = 0;
-  size_t under_way_ = 0;
+  size_t in_flight_ = 0;
   bool has_written_ = false;
   uint32_t failed_slot_ = kSlotCount;
   std::string error_;

@@ -29,7 +29,7 @@ std::optional<int64_t> IntegerOfReply(std::string_view reply) {
 }
 
 void SplitOperation::Start(const CommandSpec& spec, Args args, std::vector<SlotPart> parts) {
-  spread_ = spec.routing;
+  routing_ = spec.routing;
   writes_ = (spec.flags & kWrite) != 0;
   parts_ = std::move(parts);
   replies_.resize(parts_.size());
@@ -52,7 +52,7 @@ void SplitOperation::OnReply(size_t part, std::string reply) {
 
 std::string SplitOperation::Join() const {
   if (const std::string* error = FirstError(replies_)) return *error;
-  switch (spread_) {
+  switch (routing_) {
     case RoutingPolicy::kSum:
       return JoinSum();
     case RoutingPolicy::kEach:

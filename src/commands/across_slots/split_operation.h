@@ -23,7 +23,7 @@ class SplitOperation final : public Operation {
   std::string JoinSum() const;
   std::string JoinElements() const;
 
-  RoutingPolicy spread_ = RoutingPolicy::kSum;
+  RoutingPolicy routing_ = RoutingPolicy::kSum;
   bool writes_ = false;
   std::vector<SlotPart> parts_;
   std::vector<std::string> replies_;  ///< by part

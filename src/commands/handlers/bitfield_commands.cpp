@@ -202,16 +202,43 @@ void BitFieldRo(CommandContext& context) {
   Run(context, true);
 }
 
-constexpr CommandSpec kSpecs[] = {
-    LooksUp(Keyed("bitfield", -2, kWrite | kDenyOom, kFirstKey, BitField, "bitmap", "3.2.0",
-                  "O(N) with N bytes of the value", "Reads and changes integers inside a value")),
-    Keyed("bitfield_ro", -2, kReadonly | kFast, kFirstKey, BitFieldRo, "bitmap", "6.0.0",
-          "O(N) with N bytes of the value", "Reads integers inside a value"),
-};
+/// Whether a BITFIELD call only reads. A malformed call counts as a write, as in Redis.
+bool OnlyGetsBits(Args args) {
+  for (size_t i = 2; i < args.size();) {
+    const size_t after = args.size() - i - 1;
+    if (EqualsIgnoringCase(args[i], "get") && after >= 2) {
+      i += 3;
+    } else if (EqualsIgnoringCase(args[i], "overflow") && after >= 1) {
+      i += 2;
+    } else {
+      return false;
+    }
+  }
+  return true;
+}
+
+std::string_view KeyFlagsOfBitField(Args args) {
+  return OnlyGetsBits(args) ? "RO access" : "RW access update";
+}
 
 }  // namespace
 
 std::span<const CommandSpec> BitfieldCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("bitfield", -2, kWrite | kDenyOom, BitField)
+          .Keys(kFirstKey, "RW access update variable_flags")
+          .CountsLookups()
+          .KeyFlagsFrom(KeyFlagsOfBitField)
+          .Syntax("key [operation=GET (encoding_offset=encoding offset:i)|(write=[OVERFLOW "
+                  "(wrap_sat_fail=WRAP|SAT|FAIL)] (write_operation=SET (encoding_offset_value=encoding "
+                  "offset:i value:i)|INCRBY (encoding_offset_increment=encoding offset:i increment:i)))]...")
+          .Docs("bitmap", "3.2.0", "O(N) with N bytes of the value",
+                "Reads and changes integers inside a value"),
+      Command("bitfield_ro", -2, kReadonly | kFast, BitFieldRo)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key [GET (encoding_offset=encoding offset:i)]....")
+          .Docs("bitmap", "6.0.0", "O(N) with N bytes of the value", "Reads integers inside a value"),
+  };
   return kSpecs;
 }
 

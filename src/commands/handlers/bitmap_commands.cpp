@@ -240,22 +240,33 @@ void BitOp(CommandContext& context) {
   context.reply.Integer(static_cast<int64_t>(size));
 }
 
-constexpr CommandSpec kSpecs[] = {
-    Keyed("bitcount", -2, kReadonly, kFirstKey, BitCount, "bitmap", "2.6.0", "O(N) with N bytes of the value",
-          "How many bits are set"),
-    LooksUp(With(Keyed("bitop", -4, kWrite | kDenyOom, {2, -1, 1}, BitOp, "bitmap", "2.6.0",
-                       "O(N) with N bytes of the values", "Combines values bit by bit"),
-                 RoutingPolicy::kGather)),
-    Keyed("bitpos", -3, kReadonly, kFirstKey, BitPos, "bitmap", "2.8.7", "O(N) with N bytes of the value",
-          "The first bit that is set, or clear"),
-    Keyed("getbit", 3, kReadonly | kFast, kFirstKey, GetBit, "bitmap", "2.2.0", "O(1)", "One bit of a value"),
-    Keyed("setbit", 4, kWrite | kDenyOom, kFirstKey, SetBit, "bitmap", "2.2.0",
-          "O(N) with N bytes of the value", "Sets or clears one bit of a value"),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> BitmapCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("bitcount", -2, kReadonly, BitCount)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key [index=start:i end:i [index_unit=BYTE|BIT]]")
+          .Docs("bitmap", "2.6.0", "O(N) with N bytes of the value", "How many bits are set"),
+      Command("bitop", -4, kWrite | kDenyOom, BitOp)
+          .Keys({2, -1, 1}, "OW update/RO access")
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .Syntax("operation destkey:k key:k1...")
+          .Docs("bitmap", "2.6.0", "O(N) with N bytes of the values", "Combines values bit by bit"),
+      Command("bitpos", -3, kReadonly, BitPos)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key bit:i [index=start:i [end_index=end:i [index_unit=BYTE|BIT]]]")
+          .Docs("bitmap", "2.8.7", "O(N) with N bytes of the value", "The first bit that is set, or clear"),
+      Command("getbit", 3, kReadonly | kFast, GetBit)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key offset:i")
+          .Docs("bitmap", "2.2.0", "O(1)", "One bit of a value"),
+      Command("setbit", 4, kWrite | kDenyOom, SetBit)
+          .Keys(kFirstKey, "RW access update")
+          .Syntax("key offset:i value:i")
+          .Docs("bitmap", "2.2.0", "O(N) with N bytes of the value", "Sets or clears one bit of a value"),
+  };
   return kSpecs;
 }
 

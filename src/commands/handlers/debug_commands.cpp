@@ -7,6 +7,7 @@
 #include "commands/handlers/handler_support.h"
 #include "commands/handlers/object_encoding.h"
 #include "commands/handlers/slot_digest.h"
+#include "commands/table/command_families.h"
 #include "commands/table/spec_builder.h"
 #include "orrery/base/hash.h"
 #include "orrery/storage/row_key.h"
@@ -51,18 +52,18 @@ std::vector<std::string> KeysOfSlot(CommandContext& context) {
   return keys;
 }
 
-constexpr KeyRange kEveryKey{1, -1, 1};
-
 constexpr CommandSpec kDigestValue =
-    With(Keyed("orrery.digest", -2, kReadonly, kEveryKey, DigestValues, "server", "1.0.0",
-               "O(N) with N bytes", "What values look like, in short"),
-         RoutingPolicy::kEach);
+    Command("orrery.digest", -2, kReadonly, DigestValues)
+        .Keys(kAllKeys, "RO access")
+        .Routing(RoutingPolicy::kEach)
+        .Docs("server", "1.0.0", "O(N) with N bytes", "What values look like, in short");
 constexpr CommandSpec kDigest =
-    AskingCluster(NodeCommand("orrery.digestall", 1, kReadonly, "server", "1.0.0", "O(N) with N bytes",
-                              "What all values look like, in short"));
+    Command("orrery.digestall", 1, kReadonly, DigestDatabase)
+        .Docs("server", "1.0.0", "O(N) with N bytes", "What all values look like, in short");
 constexpr CommandSpec kDescribeObject =
-    Keyed("orrery.object", 2, kReadonly, {1, 1, 1}, DescribeObject, "server", "1.0.0", "O(N) with N bytes",
-          "How Redis would store a value");
+    Command("orrery.object", 2, kReadonly, DescribeObject)
+        .Keys(kFirstKey, "RO access")
+        .Docs("server", "1.0.0", "O(N) with N bytes", "How Redis would store a value");
 
 }  // namespace
 

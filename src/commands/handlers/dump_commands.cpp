@@ -128,18 +128,6 @@ void Restore(CommandContext& context) {
   context.reply.Ok();
 }
 
-constexpr CommandSpec RestoreSpec(std::string_view name, uint32_t more_flags, std::string_view group,
-                                  std::string_view since, std::string_view summary) {
-  return Keyed(name, -4, kWrite | kDenyOom | more_flags, kFirstKey, Restore, group, since,
-               "O(N) with N bytes of the value", summary);
-}
-constexpr CommandSpec kSpecs[] = {
-    Keyed("dump", 2, kReadonly, kFirstKey, Dump, "generic", "2.6.0", "O(N) with N bytes of the value",
-          "A value as bytes that RESTORE takes, here and in Redis"),
-    RestoreSpec("restore", 0, "generic", "2.6.0", "Makes a key of what DUMP gave, here or in Redis"),
-    RestoreSpec("restore-asking", kAsking, "server", "3.0.0", "RESTORE, as nodes of a Redis Cluster send it"),
-};
-
 }  // namespace
 
 types::DumpValue DumpValueOf(CommandContext& context, const StringKey& key, std::string_view name) {
@@ -156,6 +144,27 @@ types::DumpValue DumpValueOf(CommandContext& context, const StringKey& key, std:
 }
 
 std::span<const CommandSpec> DumpCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("dump", 2, kReadonly, Dump)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key")
+          .Tips(kNondeterministic)
+          .Docs("generic", "2.6.0", "O(N) with N bytes of the value",
+                "A value as bytes that RESTORE takes, here and in Redis"),
+      Command("restore", -4, kWrite | kDenyOom, Restore)
+          .Keys(kFirstKey, "OW update")
+          .Syntax("key ttl:i serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds:i] [FREQ frequency:i]")
+          .Categories("keyspace dangerous")
+          .Docs("generic", "2.6.0", "O(N) with N bytes of the value",
+                "Makes a key of what DUMP gave, here or in Redis"),
+      Command("restore-asking", -4, kWrite | kDenyOom | kAsking, Restore)
+          .Keys(kFirstKey, "OW update")
+          .SystemCommand()
+          .Syntax("key ttl:i serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds:i] [FREQ frequency:i]")
+          .Categories("keyspace dangerous")
+          .Docs("server", "3.0.0", "O(N) with N bytes of the value",
+                "RESTORE, as nodes of a Redis Cluster send it"),
+  };
   return kSpecs;
 }
 

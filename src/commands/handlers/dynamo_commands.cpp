@@ -92,34 +92,40 @@ void DCompare(CommandContext& context) {
   }
 }
 
-// DCOMPARE needs no row; the first context stands in as its key, so that some slot runs it without asking
-// anybody.
-constexpr CommandSpec WithoutRows(CommandSpec spec) {
-  spec.traits = {false, false, false, true};
-  return spec;
-}
-
-// Done twice, a DPUT would be its own sibling.
-constexpr CommandSpec NotRetried(CommandSpec spec) {
-  spec.traits.idempotent = false;
-  return spec;
-}
-
-constexpr CommandSpec kSpecs[] = {
-    WithoutRows(Keyed("dcompare", 3, kReadonly | kFast, kFirstKey, DCompare, "dynamo", "7.0.0",
-                      "O(N) with N entries of the contexts",
-                      "How two contexts relate: equal, before, after, concurrent")),
-    Keyed("ddel", -3, kWrite | kFast, kFirstKey, DDel, "dynamo", "7.0.0", "O(N) with N siblings",
-          "Removes the siblings that a context covers"),
-    Keyed("dget", -2, kReadonly | kFast, kFirstKey, DGet, "dynamo", "7.0.0", "O(N) with N siblings",
-          "All siblings of a key, and the context that covers them"),
-    NotRetried(Blind(Keyed("dput", -4, kWrite | kDenyOom | kFast, kFirstKey, DPut, "dynamo", "7.0.0",
-                           "O(N) with N siblings", "Replaces the siblings that a context covers"))),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> DynamoCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("dcompare", 3, kReadonly | kFast, DCompare)
+          .Keys(kFirstKey, "RO access")
+          .ReadsNothing()
+          .Syntax("context1 context2")
+          .Docs("dynamo", "7.0.0", "O(N) with N entries of the contexts",
+                "How two contexts relate: equal, before, after, concurrent"),
+      Command("ddel", -3, kWrite | kFast, DDel)
+          .Keys(kFirstKey, "RW delete")
+          .QuorumOptionsFrom(3)
+          .Syntax("key context [W write-quorum:i] [TIMEOUT milliseconds:i]")
+          .Categories("keyspace")
+          .Docs("dynamo", "7.0.0", "O(N) with N siblings", "Removes the siblings that a context covers"),
+      Command("dget", -2, kReadonly | kFast, DGet)
+          .Keys(kFirstKey, "RO access")
+          .QuorumOptionsFrom(2)
+          .Syntax("key [R read-quorum:i] [TIMEOUT milliseconds:i]")
+          .Categories("keyspace")
+          .Docs("dynamo", "7.0.0", "O(N) with N siblings",
+                "All siblings of a key, and the context that covers them"),
+      // A repeated DPUT would become its own sibling.
+      Command("dput", -4, kWrite | kDenyOom | kFast, DPut)
+          .Keys(kFirstKey, "RW update")
+          .Blind()
+          .NotIdempotent()
+          .QuorumOptionsFrom(4)
+          .Syntax("key context value [W write-quorum:i] [TIMEOUT milliseconds:i] [expiration=EX seconds:i|PX "
+                  "milliseconds:i]")
+          .Categories("keyspace")
+          .Docs("dynamo", "7.0.0", "O(N) with N siblings", "Replaces the siblings that a context covers"),
+  };
   return kSpecs;
 }
 

@@ -7,7 +7,7 @@
 namespace orrery::commands {
 namespace {
 
-// An internal command's name holds a dot, which no client's command does.
+// No client command has a dot in its name.
 constexpr std::string_view kInternalPrefix = "orrery.";
 
 struct Runnable {
@@ -22,7 +22,7 @@ Runnable Find(const replication::Request& request) {
   const CommandSpec* parent = nullptr;
   const CommandSpec* spec = CommandTable::Get().Lookup(Args(names, request.args.size() > 1 ? 2 : 1), &parent);
   if (spec == nullptr) return {};
-  return {spec->handler, (spec->flags & kReadonly) != 0 || spec->looks_up};
+  return {spec->handler, spec->counts_lookups};
 }
 
 }  // namespace
@@ -31,14 +31,14 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
                        std::string* reply) {
   resp::ReplyWriter writer(reply, static_cast<resp::Protocol>(request.resp));
   const Runnable command = Find(request);
-  // Only a newer node can have sent what this one does not know.
+  // An unknown command can only come from a newer node.
   if (command.handler == nullptr) return writer.Error("ERR this node does not know the command");
   CommandContext context{request, *transaction, writer, command.counts_lookups ? &counts_ : nullptr};
   command.handler(context);
   counts_.expired += transaction->ended_keys();
 }
 
-// As if it were about a string under its first argument, which most are.
+// Guesses that the first argument is a string key, as it is for most requests.
 uint64_t Executor::Prefetch(const replication::Request& request, const storage::RowStore& store) const {
   if (request.args.size() < 2) return 0;
   static thread_local std::string key;

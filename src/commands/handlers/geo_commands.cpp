@@ -110,23 +110,27 @@ void GeoDist(CommandContext& context) {
   ReplyDistance(context, types::GeoDistance(*from, *to) / *unit);
 }
 
-constexpr CommandSpec GeoSpec(std::string_view name, int arity, uint32_t flags, Handler handler,
-                              std::string_view complexity, std::string_view summary) {
-  return Keyed(name, arity, flags, kFirstKey, handler, "geo", "3.2.0", complexity, summary);
-}
-
-constexpr CommandSpec kSpecs[] = {
-    GeoSpec("geoadd", -5, kWrite | kDenyOom, GeoAdd, "O(log(N)) for each place, with N members",
-            "Adds places"),
-    GeoSpec("geodist", -4, kReadonly, GeoDist, "O(1)", "The distance between two members"),
-    GeoSpec("geohash", -2, kReadonly, GeoHash, "O(N) with N members given", "The geohashes of members"),
-    GeoSpec("geopos", -2, kReadonly, GeoPos, "O(N) with N members given",
-            "Longitude and latitude of members"),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> GeoCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("geoadd", -5, kWrite | kDenyOom, GeoAdd)
+          .Keys(kFirstKey, "RW update")
+          .Syntax("key [condition=NX|XX] [CH] (longitude_latitude_member=longitude:d latitude:d member)...")
+          .Docs("geo", "3.2.0", "O(log(N)) for each place, with N members", "Adds places"),
+      Command("geodist", -4, kReadonly, GeoDist)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key member1 member2 [unit=M|KM|FT|MI]")
+          .Docs("geo", "3.2.0", "O(1)", "The distance between two members"),
+      Command("geohash", -2, kReadonly, GeoHash)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key member...")
+          .Docs("geo", "3.2.0", "O(N) with N members given", "The geohashes of members"),
+      Command("geopos", -2, kReadonly, GeoPos)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key member...")
+          .Docs("geo", "3.2.0", "O(N) with N members given", "Longitude and latitude of members"),
+  };
   return kSpecs;
 }
 

@@ -105,37 +105,63 @@ void GeoRadiusByMemberRo(CommandContext& context) {
 
 constexpr std::string_view kCost = "O(log(N)+M) with N members, M of which are in a box around the area";
 
-constexpr CommandSpec Searching(std::string_view name, int arity, uint32_t flags, KeyRange keys,
-                                Handler handler, std::string_view since, std::string_view summary) {
-  return LooksUp(
-      With(Keyed(name, arity, flags, keys, handler, "geo", since, kCost, summary), RoutingPolicy::kGather));
-}
-// Options from store_arg on may name a key to store to.
-constexpr CommandSpec MayStore(CommandSpec spec, uint8_t store_arg) {
-  spec.flags |= kMovableKeys;
-  spec.store_option_arg = store_arg;
-  return spec;
-}
-
-constexpr CommandSpec kSpecs[] = {
-    MayStore(Searching("georadius", -6, kWrite | kDenyOom, kFirstKey, GeoRadius, "3.2.0",
-                       "Members within a distance of a point"),
-             6),
-    Searching("georadius_ro", -6, kReadonly, kFirstKey, GeoRadiusRo, "3.2.10",
-              "Members within a distance of a point"),
-    MayStore(Searching("georadiusbymember", -5, kWrite | kDenyOom, kFirstKey, GeoRadiusByMember, "3.2.0",
-                       "Members within a distance of a member"),
-             5),
-    Searching("georadiusbymember_ro", -5, kReadonly, kFirstKey, GeoRadiusByMemberRo, "3.2.10",
-              "Members within a distance of a member"),
-    Searching("geosearch", -7, kReadonly, kFirstKey, GeoSearch, "6.2.0", "Members in a circle or a box"),
-    Searching("geosearchstore", -8, kWrite | kDenyOom, {1, 2, 1}, GeoSearchStore, "6.2.0",
-              "Stores the members in a circle or a box"),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> GeoSearchCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("georadius", -6, kWrite | kDenyOom, GeoRadius)
+          .Keys(kFirstKey, "RO access/OW update")
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .StoreOptionFrom(6)
+          .RunsAtSecondKey()
+          .Syntax("key longitude:d latitude:d radius:d (unit=M|KM|FT|MI) [WITHCOORD] [WITHDIST] [WITHHASH] "
+                  "[count=COUNT count:i [ANY]] [order=ASC|DESC] [STORE key:k1] [STOREDIST key:k2]")
+          .Deprecated("6.2.0", "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` argument")
+          .Docs("geo", "3.2.0", kCost, "Members within a distance of a point"),
+      Command("georadius_ro", -6, kReadonly, GeoRadiusRo)
+          .Keys(kFirstKey, "RO access")
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("key longitude:d latitude:d radius:d (unit=M|KM|FT|MI) [WITHCOORD] [WITHDIST] [WITHHASH] "
+                  "[count=COUNT count:i [ANY]] [order=ASC|DESC]")
+          .Deprecated("6.2.0", "`GEOSEARCH` with the `BYRADIUS` argument")
+          .Docs("geo", "3.2.10", kCost, "Members within a distance of a point"),
+      Command("georadiusbymember", -5, kWrite | kDenyOom, GeoRadiusByMember)
+          .Keys(kFirstKey, "RO access/OW update")
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .StoreOptionFrom(5)
+          .RunsAtSecondKey()
+          .Syntax("key member radius:d (unit=M|KM|FT|MI) [WITHCOORD] [WITHDIST] [WITHHASH] [count=COUNT "
+                  "count:i [ANY]] [order=ASC|DESC] [STORE key:k1] [STOREDIST key:k2]")
+          .Deprecated("6.2.0",
+                      "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` and `FROMMEMBER` arguments")
+          .Docs("geo", "3.2.0", kCost, "Members within a distance of a member"),
+      Command("georadiusbymember_ro", -5, kReadonly, GeoRadiusByMemberRo)
+          .Keys(kFirstKey, "RO access")
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("key member radius:d (unit=M|KM|FT|MI) [WITHCOORD] [WITHDIST] [WITHHASH] [count=COUNT "
+                  "count:i [ANY]] [order=ASC|DESC]")
+          .Deprecated("6.2.0", "`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments")
+          .Docs("geo", "3.2.10", kCost, "Members within a distance of a member"),
+      Command("geosearch", -7, kReadonly, GeoSearch)
+          .Keys(kFirstKey, "RO access")
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("key (from=FROMMEMBER member|FROMLONLAT (longitude_latitude=longitude:d latitude:d)) "
+                  "(by=(circle=BYRADIUS radius:d (unit=M|KM|FT|MI))|(box=BYBOX width:d height:d "
+                  "(unit=M|KM|FT|MI))) [order=ASC|DESC] [count=COUNT count:i [ANY]] [WITHCOORD] [WITHDIST] "
+                  "[WITHHASH]")
+          .Docs("geo", "6.2.0", kCost, "Members in a circle or a box"),
+      Command("geosearchstore", -8, kWrite | kDenyOom, GeoSearchStore)
+          .Keys(kTwoKeys, "OW update/RO access")
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .Syntax(
+              "destination:k source:k1 (from=FROMMEMBER member|FROMLONLAT (longitude_latitude=longitude:d "
+              "latitude:d)) (by=(circle=BYRADIUS radius:d (unit=M|KM|FT|MI))|(box=BYBOX width:d height:d "
+              "(unit=M|KM|FT|MI))) [order=ASC|DESC] [count=COUNT count:i [ANY]] [STOREDIST]")
+          .Docs("geo", "6.2.0", kCost, "Stores the members in a circle or a box"),
+  };
   return kSpecs;
 }
 

@@ -199,40 +199,82 @@ void HScan(CommandContext& context) {
             });
 }
 
-constexpr uint32_t kGrow = kWrite | kDenyOom | kFast;
-
-constexpr CommandSpec HashSpec(std::string_view name, int arity, uint32_t flags, Handler handler,
-                               std::string_view since, std::string_view complexity,
-                               std::string_view summary) {
-  return Keyed(name, arity, flags, kFirstKey, handler, "hash", since, complexity, summary);
-}
-
-constexpr CommandSpec kSpecs[] = {
-    HashSpec("hdel", -3, kWrite | kFast, HDel, "2.0.0", "O(N) with N fields given", "Removes fields"),
-    HashSpec("hexists", 3, kReadonly | kFast, HExists, "2.0.0", "O(1)", "Whether a field is there"),
-    HashSpec("hget", 3, kReadonly | kFast, HGet, "2.0.0", "O(1)", "The value of a field"),
-    HashSpec("hgetall", 2, kReadonly, HGetAll, "2.0.0", "O(N) with N fields", "All fields and their values"),
-    HashSpec("hincrby", 4, kGrow, HIncrBy, "2.0.0", "O(1)", "Counts a field up"),
-    HashSpec("hincrbyfloat", 4, kGrow, HIncrByFloat, "2.6.0", "O(1)",
-             "Adds a number with a fraction to a field"),
-    HashSpec("hkeys", 2, kReadonly, HKeys, "2.0.0", "O(N) with N fields", "All fields"),
-    HashSpec("hlen", 2, kReadonly | kFast, HLen, "2.0.0", "O(1)", "How many fields there are"),
-    HashSpec("hmget", -3, kReadonly | kFast, HMGet, "2.0.0", "O(N) with N fields given",
-             "The values of fields"),
-    HashSpec("hmset", -4, kGrow, HMSet, "2.0.0", "O(N) with N fields given", "Sets fields"),
-    HashSpec("hrandfield", -2, kReadonly, HRandField, "6.2.0", "O(N) with N fields returned",
-             "Fields chosen by chance"),
-    HashSpec("hscan", -3, kReadonly, HScan, "2.8.0", "O(1) for a call, O(N) for all N fields",
-             "Some of the fields, and where to go on"),
-    HashSpec("hset", -4, kGrow, HSet, "2.0.0", "O(N) with N fields given", "Sets fields"),
-    HashSpec("hsetnx", 4, kGrow, HSetNx, "2.0.0", "O(1)", "Sets a field if it is absent"),
-    HashSpec("hstrlen", 3, kReadonly | kFast, HStrLen, "3.2.0", "O(1)", "The length of a field's value"),
-    HashSpec("hvals", 2, kReadonly, HVals, "2.0.0", "O(N) with N fields", "All values"),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> HashCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("hdel", -3, kWrite | kFast, HDel)
+          .Keys(kFirstKey, "RW delete")
+          .Syntax("key field...")
+          .Docs("hash", "2.0.0", "O(N) with N fields given", "Removes fields"),
+      Command("hexists", 3, kReadonly | kFast, HExists)
+          .Keys(kFirstKey, "RO")
+          .Syntax("key field")
+          .Docs("hash", "2.0.0", "O(1)", "Whether a field is there"),
+      Command("hget", 3, kReadonly | kFast, HGet)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key field")
+          .Docs("hash", "2.0.0", "O(1)", "The value of a field"),
+      Command("hgetall", 2, kReadonly, HGetAll)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key")
+          .Tips(kUnordered)
+          .Docs("hash", "2.0.0", "O(N) with N fields", "All fields and their values"),
+      Command("hincrby", 4, kWrite | kDenyOom | kFast, HIncrBy)
+          .Keys(kFirstKey, "RW access update")
+          .Syntax("key field increment:i")
+          .Docs("hash", "2.0.0", "O(1)", "Counts a field up"),
+      Command("hincrbyfloat", 4, kWrite | kDenyOom | kFast, HIncrByFloat)
+          .Keys(kFirstKey, "RW access update")
+          .Syntax("key field increment:d")
+          .Docs("hash", "2.6.0", "O(1)", "Adds a number with a fraction to a field"),
+      Command("hkeys", 2, kReadonly, HKeys)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key")
+          .Tips(kUnordered)
+          .Docs("hash", "2.0.0", "O(N) with N fields", "All fields"),
+      Command("hlen", 2, kReadonly | kFast, HLen)
+          .Keys(kFirstKey, "RO")
+          .Syntax("key")
+          .Docs("hash", "2.0.0", "O(1)", "How many fields there are"),
+      Command("hmget", -3, kReadonly | kFast, HMGet)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key field...")
+          .Docs("hash", "2.0.0", "O(N) with N fields given", "The values of fields"),
+      Command("hmset", -4, kWrite | kDenyOom | kFast, HMSet)
+          .Keys(kFirstKey, "RW update")
+          .Syntax("key (field_value=field value)...")
+          .Deprecated("4.0.0", "`HSET` with multiple field-value pairs")
+          .Docs("hash", "2.0.0", "O(N) with N fields given", "Sets fields"),
+      Command("hrandfield", -2, kReadonly, HRandField)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key [options=count:i [WITHVALUES]]")
+          .Tips(kNondeterministic)
+          .Docs("hash", "6.2.0", "O(N) with N fields returned", "Fields chosen by chance"),
+      Command("hscan", -3, kReadonly, HScan)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key cursor:i [MATCH pattern:p] [COUNT count:i]")
+          .Tips(kNondeterministic)
+          .Docs("hash", "2.8.0", "O(1) for a call, O(N) for all N fields",
+                "Some of the fields, and where to go on"),
+      Command("hset", -4, kWrite | kDenyOom | kFast, HSet)
+          .Keys(kFirstKey, "RW update")
+          .Syntax("key (field_value=field value)...")
+          .Docs("hash", "2.0.0", "O(N) with N fields given", "Sets fields"),
+      Command("hsetnx", 4, kWrite | kDenyOom | kFast, HSetNx)
+          .Keys(kFirstKey, "RW insert")
+          .Syntax("key field value")
+          .Docs("hash", "2.0.0", "O(1)", "Sets a field if it is absent"),
+      Command("hstrlen", 3, kReadonly | kFast, HStrLen)
+          .Keys(kFirstKey, "RO")
+          .Syntax("key field")
+          .Docs("hash", "3.2.0", "O(1)", "The length of a field's value"),
+      Command("hvals", 2, kReadonly, HVals)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key")
+          .Tips(kUnordered)
+          .Docs("hash", "2.0.0", "O(N) with N fields", "All values"),
+  };
   return kSpecs;
 }
 

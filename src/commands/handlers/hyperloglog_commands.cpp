@@ -96,22 +96,32 @@ void PfDebug(CommandContext& context) {
   for (size_t i = 0; i < HyperLogLog::kRegisters; ++i) context.reply.Integer(registers->at(i));
 }
 
-constexpr CommandSpec kSpecs[] = {
-    Keyed("pfadd", -2, kWrite | kDenyOom | kFast, kFirstKey, PfAdd, "hyperloglog", "2.8.9",
-          "O(1) for each element", "Counts elements in, each once"),
-    With(Keyed("pfcount", -2, kReadonly, kAllKeys, PfCount, "hyperloglog", "2.8.9", "O(N) with N keys",
-               "About how many different elements were counted in"),
-         RoutingPolicy::kGather),
-    Keyed("pfdebug", 3, kWrite | kDenyOom | kAdmin, {2, 2, 1}, PfDebug, "hyperloglog", "2.8.9", "N/A",
-          "Shows what is in a HyperLogLog"),
-    LooksUp(With(Keyed("pfmerge", -2, kWrite | kDenyOom, kAllKeys, PfMerge, "hyperloglog", "2.8.9",
-                       "O(N) with N keys", "Joins HyperLogLogs into one"),
-                 RoutingPolicy::kGather)),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> HyperLogLogCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("pfadd", -2, kWrite | kDenyOom | kFast, PfAdd)
+          .Keys(kFirstKey, "RW insert")
+          .Syntax("key [element]...")
+          .Docs("hyperloglog", "2.8.9", "O(1) for each element", "Counts elements in, each once"),
+      Command("pfcount", -2, kReadonly | kMayReplicate, PfCount)
+          .Keys(kAllKeys, "RW access")
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("key...")
+          .Docs("hyperloglog", "2.8.9", "O(N) with N keys",
+                "About how many different elements were counted in"),
+      Command("pfdebug", 3, kWrite | kDenyOom | kAdmin, PfDebug)
+          .Keys({2, 2, 1}, "RW access")
+          .SystemCommand()
+          .Syntax("subcommand key")
+          .Docs("hyperloglog", "2.8.9", "N/A", "Shows what is in a HyperLogLog"),
+      Command("pfmerge", -2, kWrite | kDenyOom, PfMerge)
+          .Keys(kAllKeys, "RW access insert/RO access")
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .Syntax("destkey:k sourcekey:k1...")
+          .Docs("hyperloglog", "2.8.9", "O(N) with N keys", "Joins HyperLogLogs into one"),
+  };
   return kSpecs;
 }
 

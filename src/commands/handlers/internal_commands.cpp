@@ -24,7 +24,7 @@ using types::ListKey;
 
 constexpr size_t kPurgeRowsMax = 1000;
 
-// orrery.fetch key [key...]: row key, encoded row, ... of all rows of these keys.
+// orrery.fetch key [key...]: replies with the row key and encoded row of every row of these keys.
 void Fetch(CommandContext& context) {
   const size_t start = context.reply.Position();
   size_t elements = 0;
@@ -40,8 +40,8 @@ void Fetch(CommandContext& context) {
   context.reply.InsertArray(start, elements);
 }
 
-// orrery.pick key field [key field...]: as orrery.fetch, of the rows that show a string (field is empty) or
-// one field.
+// orrery.pick key field [key field...]: like orrery.fetch, for one hash field or, if field is empty, a
+// string.
 void Pick(CommandContext& context) {
   const size_t start = context.reply.Position();
   size_t elements = 0;
@@ -64,8 +64,8 @@ void Pick(CommandContext& context) {
   context.reply.InsertArray(start, elements);
 }
 
-// orrery.fetchend LEFT|RIGHT key: row key and row of the outermost element of a list; of any other type one
-// row that shows which it is. Nothing of a key that shows nothing, or is held for others.
+// orrery.fetchend LEFT|RIGHT key: fetches a list's first or last element. For another type, fetches one row
+// that reveals the type. Fetches nothing if the key is missing or reserved for other clients.
 void FetchEnd(CommandContext& context) {
   const types::ListKey list(&context.transaction, context.db(), context.arg(2));
   const auto reply_row = [&](std::string_view row_key, const Row& row) {
@@ -78,7 +78,7 @@ void FetchEnd(CommandContext& context) {
   const std::string prefix = storage::TagPrefix(context.db(), context.arg(2), tag);
   if (const auto end =
           list.Outermost(Is(context.arg(1), "left") ? ListKey::End::kHead : ListKey::End::kTail)) {
-    // What the order says is there and cannot be read fails the command, whatever is replied.
+    // If an indexed row cannot be read, the command fails regardless of this reply.
     const Row* row = list.Find(*end);
     return row == nullptr ? context.reply.Array(0) : reply_row(prefix + *end, *row);
   }
@@ -89,7 +89,7 @@ void FetchEnd(CommandContext& context) {
   });
 }
 
-// orrery.drop row-key row [row-key row...]: removes exactly what these rows show.
+// orrery.drop row-key row [row-key row...]: removes exactly the cells in these rows.
 void Drop(CommandContext& context) {
   for (size_t i = 1; i + 1 < context.argc(); i += 2) {
     Row row;
@@ -109,7 +109,7 @@ struct Page {
   std::vector<std::string> keys;
 };
 
-// Rows of one key that a walk passes before it goes on behind the key by a walk of its own.
+// After this many rows of one key, a scan seeks past the key instead of stepping through it.
 constexpr size_t kRowsPassedMax = 16;
 
 // Gathers keys up to the page's count. Keys that a cursor cannot tell apart must be in one page.
@@ -182,13 +182,13 @@ void Flush(CommandContext& context) {
   context.reply.Ok();
 }
 
-// orrery.purge: removes rows that have ended.
+// orrery.purge: removes expired rows.
 void Purge(CommandContext& context) {
   context.reply.Integer(static_cast<int64_t>(types::PurgeExpired(&context.transaction, kPurgeRowsMax)));
 }
 
-// orrery.ready type key [key...]: the first key that has something for the client of the request's place; an
-// empty reply if there is none.
+// orrery.ready type key [key...]: replies with the first key that the client may pop from, given its place in
+// the queue. The reply is empty if there is none.
 void Ready(CommandContext& context) {
   for (size_t i = replication::Request::kBlockedKeys; i < context.argc(); ++i) {
     const std::string_view key = context.arg(i);
@@ -198,7 +198,7 @@ void Ready(CommandContext& context) {
   }
 }
 
-// orrery.leave: by its place alone the request ends the wait of that place.
+// orrery.leave: has nothing to do, because any request with a place cancels the one blocked under that place.
 void Leave(CommandContext& context) {
   context.reply.Ok();
 }
@@ -206,16 +206,16 @@ void Leave(CommandContext& context) {
 }  // namespace
 
 Handler FindInternal(std::string_view name) {
-  if (name == "orrery.fetch") return Fetch;
-  if (name == "orrery.pick") return Pick;
-  if (name == "orrery.fetchend") return FetchEnd;
-  if (name == "orrery.drop") return Drop;
-  if (name == "orrery.scan") return Scan;
-  if (name == "orrery.flush") return Flush;
-  if (name == "orrery.ready") return Ready;
-  if (name == "orrery.leave") return Leave;
-  if (name == "orrery.purge") return Purge;
-  if (name == "orrery.digestslot") return DigestSlot;
+  static constexpr std::pair<std::string_view, Handler> kHandlers[] = {
+      {"orrery.fetch", Fetch},       {"orrery.pick", Pick},
+      {"orrery.fetchend", FetchEnd}, {"orrery.drop", Drop},
+      {"orrery.scan", Scan},         {"orrery.flush", Flush},
+      {"orrery.ready", Ready},       {"orrery.leave", Leave},
+      {"orrery.purge", Purge},       {"orrery.digestslot", DigestSlot},
+  };
+  for (const auto& [known, handler] : kHandlers) {
+    if (name == known) return handler;
+  }
   for (const CommandSpec* debug : {&DigestValueCommand(), &DescribeObjectCommand()}) {
     if (name == debug->name) return debug->handler;
   }

@@ -6,8 +6,8 @@
 
 namespace orrery::commands {
 
-/// The handlers of requests that nodes make for themselves (internal_requests.h builds them): orrery.fetch,
-/// .drop, .scan, .flush, .purge, and those of debug_commands.h. nullptr for another name.
+/// Finds the handler of a request that only nodes send (internal_requests.h, debug_commands.h). Returns
+/// nullptr for an unknown name.
 Handler FindInternal(std::string_view name);
 
 }  // namespace orrery::commands

@@ -254,70 +254,133 @@ void ObjectFreq(CommandContext& context) {
       "between policies at runtime LRU and LFU data will take some time to adjust.");
 }
 
-constexpr KeyRange kTwoKeys{1, 2, 1};
-constexpr KeyRange kSecondKey{2, 2, 1};
-
-constexpr CommandSpec ExpireSpec(std::string_view name, Handler handler, std::string_view since,
-                                 std::string_view summary) {
-  return Keyed(name, -3, kWrite | kFast, kFirstKey, handler, "generic", since, "O(1)", summary);
-}
-constexpr CommandSpec ReadSpec(std::string_view name, Handler handler, std::string_view since,
-                               std::string_view summary) {
-  return Keyed(name, 2, kReadonly | kFast, kFirstKey, handler, "generic", since, "O(1)", summary);
-}
-
-constexpr CommandSpec ObjectSpec(std::string_view name, Handler handler, std::string_view since,
-                                 std::string_view summary) {
-  return Keyed(name, 3, kReadonly, kSecondKey, handler, "generic", since, "O(1)", summary);
-}
-constexpr CommandSpec kObjectSpecs[] = {
-    ObjectSpec("encoding", ObjectEncoding, "2.2.3", "How Redis would store the value"),
-    ObjectSpec("freq", ObjectFreq, "4.0.0", "How often a key is used"),
-    NodeCommand("help", 2, kAnytime, "generic", "6.2.0", "O(1)", "Lists the subcommands of OBJECT"),
-    ObjectSpec("idletime", ObjectIdleTime, "2.2.3", "How long a key was not used"),
-    ObjectSpec("refcount", ObjectRefCount, "2.2.3", "How many references a value has"),
-};
-
-constexpr CommandSpec kSpecs[] = {
-    LooksUp(With(Keyed("copy", -3, kWrite | kDenyOom, kTwoKeys, Copy, "generic", "6.2.0",
-                       "O(N) with N bytes of the value", "Copies a key"),
-                 RoutingPolicy::kGather)),
-    With(Keyed("del", -2, kWrite, kAllKeys, Del, "generic", "1.0.0", "O(N) with N keys", "Removes keys"),
-         RoutingPolicy::kSum),
-    With(Keyed("exists", -2, kReadonly | kFast, kAllKeys, Exists, "generic", "1.0.0", "O(N) with N keys",
-               "How many of the keys there are"),
-         RoutingPolicy::kSum),
-    ExpireSpec("expire", ExpireIn, "1.0.0", "Sets a key's end, in seconds from now"),
-    ExpireSpec("expireat", ExpireAt, "1.2.0", "Sets a key's end, as a time in seconds"),
-    ReadSpec("expiretime", ExpireTime, "7.0.0", "A key's end, as a time in seconds"),
-    Keyed("move", 3, kWrite | kFast, kFirstKey, MoveDatabase, "generic", "1.0.0", "O(1)",
-          "Moves a key to another database"),
-    Keyed("persist", 2, kWrite | kFast, kFirstKey, Persist, "generic", "2.2.0", "O(1)",
-          "Takes a key's end away"),
-    Container("object", "generic", "2.2.3", "How a key is stored", kObjectSpecs),
-    ExpireSpec("pexpire", PExpireIn, "2.6.0", "Sets a key's end, in milliseconds from now"),
-    ExpireSpec("pexpireat", PExpireAt, "2.6.0", "Sets a key's end, as a time in milliseconds"),
-    ReadSpec("pexpiretime", PExpireTime, "7.0.0", "A key's end, as a time in milliseconds"),
-    ReadSpec("pttl", PTtl, "2.6.0", "What is left of a key's time, in milliseconds"),
-    With(Keyed("rename", 3, kWrite, kTwoKeys, Rename, "generic", "1.0.0", "O(N) with N bytes of the value",
-               "Gives a key another name"),
-         RoutingPolicy::kGather),
-    With(Keyed("renamenx", 3, kWrite | kFast, kTwoKeys, RenameNx, "generic", "1.0.0",
-               "O(N) with N bytes of the value", "Gives a key another name if that is free"),
-         RoutingPolicy::kGather),
-    With(Keyed("touch", -2, kReadonly | kFast, kAllKeys, Exists, "generic", "3.2.1", "O(N) with N keys",
-               "How many of the keys there are"),
-         RoutingPolicy::kSum),
-    ReadSpec("ttl", Ttl, "1.0.0", "What is left of a key's time, in seconds"),
-    ReadSpec("type", Type, "1.0.0", "What kind of value a key holds"),
-    With(Keyed("unlink", -2, kWrite | kFast, kAllKeys, Del, "generic", "4.0.0", "O(N) with N keys",
-               "Removes keys"),
-         RoutingPolicy::kSum),
+constexpr CommandSpec kObjectSubcommands[] = {
+    Command("encoding", 3, kReadonly, ObjectEncoding)
+        .Keys({2, 2, 1}, "RO")
+        .TakesEncodingLimits()
+        .Syntax("key")
+        .Categories("keyspace")
+        .Tips(kNondeterministic)
+        .Docs("generic", "2.2.3", "O(1)", "How Redis would store the value"),
+    Command("freq", 3, kReadonly, ObjectFreq)
+        .Keys({2, 2, 1}, "RO")
+        .Syntax("key")
+        .Categories("keyspace")
+        .Tips(kNondeterministic)
+        .Docs("generic", "4.0.0", "O(1)", "How often a key is used"),
+    Command("help", 2, kAnytime)
+        .Categories("keyspace")
+        .Docs("generic", "6.2.0", "O(1)", "Lists the subcommands of OBJECT"),
+    Command("idletime", 3, kReadonly, ObjectIdleTime)
+        .Keys({2, 2, 1}, "RO")
+        .Syntax("key")
+        .Categories("keyspace")
+        .Tips(kNondeterministic)
+        .Docs("generic", "2.2.3", "O(1)", "How long a key was not used"),
+    Command("refcount", 3, kReadonly, ObjectRefCount)
+        .Keys({2, 2, 1}, "RO")
+        .Syntax("key")
+        .Categories("keyspace")
+        .Tips(kNondeterministic)
+        .Docs("generic", "2.2.3", "O(1)", "How many references a value has"),
 };
 
 }  // namespace
 
 std::span<const CommandSpec> KeyCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("copy", -3, kWrite | kDenyOom, Copy)
+          .Keys(kTwoKeys, "RO access/OW update")
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .RunsAtSecondKey()
+          .Syntax("source:k destination:k1 [DB destination-db:i] [REPLACE]")
+          .Docs("generic", "6.2.0", "O(N) with N bytes of the value", "Copies a key"),
+      Command("del", -2, kWrite, Del)
+          .Keys(kAllKeys, "RM delete")
+          .Routing(RoutingPolicy::kSum)
+          .Syntax("key...")
+          .Tips(kSumOverShards)
+          .Docs("generic", "1.0.0", "O(N) with N keys", "Removes keys"),
+      Command("exists", -2, kReadonly | kFast, Exists)
+          .Keys(kAllKeys, "RO")
+          .Routing(RoutingPolicy::kSum)
+          .Syntax("key...")
+          .Tips(kSumOverShards)
+          .Docs("generic", "1.0.0", "O(N) with N keys", "How many of the keys there are"),
+      Command("expire", -3, kWrite | kFast, ExpireIn)
+          .Keys(kFirstKey, "RW update")
+          .Syntax("key seconds:i [condition=NX|XX|GT|LT]")
+          .Docs("generic", "1.0.0", "O(1)", "Sets a key's end, in seconds from now"),
+      Command("expireat", -3, kWrite | kFast, ExpireAt)
+          .Keys(kFirstKey, "RW update")
+          .Syntax("key unix-time-seconds:u [condition=NX|XX|GT|LT]")
+          .Docs("generic", "1.2.0", "O(1)", "Sets a key's end, as a time in seconds"),
+      Command("expiretime", 2, kReadonly | kFast, ExpireTime)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key")
+          .Docs("generic", "7.0.0", "O(1)", "A key's end, as a time in seconds"),
+      Command("move", 3, kWrite | kFast, MoveDatabase)
+          .Keys(kFirstKey, "RW access update")
+          .Syntax("key db:i")
+          .Docs("generic", "1.0.0", "O(1)", "Moves a key to another database"),
+      Command("persist", 2, kWrite | kFast, Persist)
+          .Keys(kFirstKey, "RW update")
+          .Syntax("key")
+          .Docs("generic", "2.2.0", "O(1)", "Takes a key's end away"),
+      Container("object", "generic", "2.2.3", "How a key is stored", kObjectSubcommands),
+      Command("pexpire", -3, kWrite | kFast, PExpireIn)
+          .Keys(kFirstKey, "RW update")
+          .Syntax("key milliseconds:i [condition=NX|XX|GT|LT]")
+          .Docs("generic", "2.6.0", "O(1)", "Sets a key's end, in milliseconds from now"),
+      Command("pexpireat", -3, kWrite | kFast, PExpireAt)
+          .Keys(kFirstKey, "RW update")
+          .Syntax("key unix-time-milliseconds:u [condition=NX|XX|GT|LT]")
+          .Docs("generic", "2.6.0", "O(1)", "Sets a key's end, as a time in milliseconds"),
+      Command("pexpiretime", 2, kReadonly | kFast, PExpireTime)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key")
+          .Docs("generic", "7.0.0", "O(1)", "A key's end, as a time in milliseconds"),
+      Command("pttl", 2, kReadonly | kFast, PTtl)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key")
+          .Tips(kNondeterministic)
+          .Docs("generic", "2.6.0", "O(1)", "What is left of a key's time, in milliseconds"),
+      Command("rename", 3, kWrite, Rename)
+          .Keys(kTwoKeys, "RW access delete/OW update")
+          .Routing(RoutingPolicy::kGather)
+          .Moves(MoveKind::kKey)
+          .Syntax("key newkey:k1")
+          .Docs("generic", "1.0.0", "O(N) with N bytes of the value", "Gives a key another name"),
+      Command("renamenx", 3, kWrite | kFast, RenameNx)
+          .Keys(kTwoKeys, "RW access delete/OW insert")
+          .Routing(RoutingPolicy::kGather)
+          .Moves(MoveKind::kKey)
+          .Syntax("key newkey:k1")
+          .Docs("generic", "1.0.0", "O(N) with N bytes of the value",
+                "Gives a key another name if that is free"),
+      Command("touch", -2, kReadonly | kFast, Exists)
+          .Keys(kAllKeys, "RO")
+          .Routing(RoutingPolicy::kSum)
+          .Syntax("key...")
+          .Tips(kSumOverShards)
+          .Docs("generic", "3.2.1", "O(N) with N keys", "How many of the keys there are"),
+      Command("ttl", 2, kReadonly | kFast, Ttl)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key")
+          .Tips(kNondeterministic)
+          .Docs("generic", "1.0.0", "O(1)", "What is left of a key's time, in seconds"),
+      Command("type", 2, kReadonly | kFast, Type)
+          .Keys(kFirstKey, "RO")
+          .Syntax("key")
+          .Docs("generic", "1.0.0", "O(1)", "What kind of value a key holds"),
+      Command("unlink", -2, kWrite | kFast, Del)
+          .Keys(kAllKeys, "RM delete")
+          .Routing(RoutingPolicy::kSum)
+          .Syntax("key...")
+          .Tips(kSumOverShards)
+          .Docs("generic", "4.0.0", "O(N) with N keys", "Removes keys"),
+  };
   return kSpecs;
 }
 

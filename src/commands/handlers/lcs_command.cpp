@@ -133,15 +133,17 @@ void Lcs(CommandContext& context) {
   context.reply.BulkString(common);
 }
 
-constexpr CommandSpec kSpecs[] = {
-    With(Keyed("lcs", -3, kReadonly, {1, 2, 1}, Lcs, "string", "7.0.0",
-               "O(N*M) with N and M bytes of the values", "The longest common subsequence of two values"),
-         RoutingPolicy::kGather),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> LcsCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("lcs", -3, kReadonly, Lcs)
+          .Keys(kTwoKeys, "RO access")
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("key1:k key2:k [LEN] [IDX] [MINMATCHLEN len:i] [WITHMATCHLEN]")
+          .Docs("string", "7.0.0", "O(N*M) with N and M bytes of the values",
+                "The longest common subsequence of two values"),
+  };
   return kSpecs;
 }
 

@@ -54,35 +54,49 @@ void BRPopLPush(CommandContext& context) {
   if (IsTimeout(context, 3)) MoveInTurn(context, End::kTail, End::kHead);
 }
 
-constexpr CommandSpec Waiting(std::string_view name, int arity, uint32_t flags, KeyRange keys,
-                              Handler handler, std::string_view since, std::string_view complexity,
-                              std::string_view summary) {
-  return With(
-      Keyed(name, arity, flags | kWrite | kBlocking, keys, handler, "list", since, complexity, summary),
-      RoutingPolicy::kBlocking);
-}
-
 constexpr std::string_view kPopped = "O(K+log(L)) with K keys and L elements in the list";
 constexpr std::string_view kMoved = "O(log(L)) with L elements in the lists";
-
-constexpr CommandSpec kSpecs[] = {
-    Waiting("blmove", 6, kDenyOom | kNoscript, {1, 2, 1}, BLMove, "6.2.0", kMoved,
-            "Moves an element from one end of a list to an end of another, or waits for one"),
-    Counted(Waiting("blmpop", -5, 0, {}, BLMPop, "7.0.0",
-                    "O(K+N*log(L)) with K keys, N elements returned and L in the list",
-                    "Removes elements of the first list that has any, or waits for some"),
-            2),
-    Waiting("blpop", -3, kNoscript, {1, -2, 1}, BPop<End::kHead>, "2.0.0", kPopped,
-            "Removes the first element of the first list that has any, or waits for one"),
-    Waiting("brpop", -3, kNoscript, {1, -2, 1}, BPop<End::kTail>, "2.0.0", kPopped,
-            "Removes the last element of the first list that has any, or waits for one"),
-    Waiting("brpoplpush", 4, kDenyOom | kNoscript, {1, 2, 1}, BRPopLPush, "2.2.0", kMoved,
-            "Moves the last element of a list before the first one of another, or waits for one"),
-};
 
 }  // namespace
 
 std::span<const CommandSpec> ListBlockingCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("blmove", 6, kDenyOom | kNoscript | kWrite | kBlocking, BLMove)
+          .Keys(kTwoKeys, "RW access delete/RW insert")
+          .WaitsFor("list")
+          .Moves(MoveKind::kListEnd)
+          .Syntax("source:k destination:k1 (wherefrom=LEFT|RIGHT) (whereto=LEFT|RIGHT) timeout:d")
+          .Docs("list", "6.2.0", kMoved,
+                "Moves an element from one end of a list to an end of another, or waits for one"),
+      Command("blmpop", -5, kWrite | kBlocking, BLMPop)
+          .Keys(kCountedKeysOnly, "RW access delete")
+          .KeyCountAt(2)
+          .WaitsFor("list")
+          .TimeoutAt(1)
+          .Syntax("timeout:d numkeys:i key... (where=LEFT|RIGHT) [COUNT count:i]")
+          .Docs("list", "7.0.0", "O(K+N*log(L)) with K keys, N elements returned and L in the list",
+                "Removes elements of the first list that has any, or waits for some"),
+      Command("blpop", -3, kNoscript | kWrite | kBlocking, BPop<End::kHead>)
+          .Keys({1, -2, 1}, "RW access delete")
+          .WaitsFor("list")
+          .Syntax("key... timeout:d")
+          .Docs("list", "2.0.0", kPopped,
+                "Removes the first element of the first list that has any, or waits for one"),
+      Command("brpop", -3, kNoscript | kWrite | kBlocking, BPop<End::kTail>)
+          .Keys({1, -2, 1}, "RW access delete")
+          .WaitsFor("list")
+          .Syntax("key... timeout:d")
+          .Docs("list", "2.0.0", kPopped,
+                "Removes the last element of the first list that has any, or waits for one"),
+      Command("brpoplpush", 4, kDenyOom | kNoscript | kWrite | kBlocking, BRPopLPush)
+          .Keys(kTwoKeys, "RW access delete/RW insert")
+          .WaitsFor("list")
+          .Moves(MoveKind::kListTail)
+          .Syntax("source:k destination:k1 timeout:d")
+          .Deprecated("6.2.0", "`BLMOVE` with the `RIGHT` and `LEFT` arguments")
+          .Docs("list", "2.2.0", kMoved,
+                "Moves the last element of a list before the first one of another, or waits for one"),
+  };
   return kSpecs;
 }
 

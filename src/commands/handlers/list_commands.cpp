@@ -71,39 +71,63 @@ void LMPop(CommandContext& context) {
   if (ParseMultiPop(context, 1, &pop)) PopFirst(context, pop);
 }
 
-constexpr uint32_t kGrow = kWrite | kDenyOom;
 constexpr std::string_view kPushed = "O(N*log(L)) with N elements given and L in the list";
 constexpr std::string_view kPopped = "O(N*log(L)) with N elements returned and L in the list";
 constexpr std::string_view kMoved = "O(log(L)) with L elements in the lists";
 
-constexpr CommandSpec kSpecs[] = {
-    ListSpec("llen", 2, kReadonly | kFast, LLen, "1.0.0", "O(1)", "How many elements there are"),
-    With(Keyed("lmove", 5, kGrow, {1, 2, 1}, LMove, "list", "6.2.0", kMoved,
-               "Moves an element from one end of a list to an end of another"),
-         RoutingPolicy::kGather),
-    With(Counted(Keyed("lmpop", -4, kWrite, {}, LMPop, "list", "7.0.0",
-                       "O(K+N*log(L)) with K keys, N elements returned and L in the list",
-                       "Removes elements of the first list that has any"),
-                 1),
-         RoutingPolicy::kFirstOf),
-    ListSpec("lpop", -2, kWrite | kFast, Pop<End::kHead>, "1.0.0", kPopped, "Removes the first elements"),
-    ListSpec("lpush", -3, kGrow | kFast, Push<End::kHead, Absent::kIsMade>, "1.0.0", kPushed,
-             "Puts elements before the first one"),
-    ListSpec("lpushx", -3, kGrow | kFast, Push<End::kHead, Absent::kStaysAbsent>, "2.2.0", kPushed,
-             "Puts elements before the first one, if there is one"),
-    ListSpec("rpop", -2, kWrite | kFast, Pop<End::kTail>, "1.0.0", kPopped, "Removes the last elements"),
-    With(Keyed("rpoplpush", 3, kGrow, {1, 2, 1}, RPopLPush, "list", "1.2.0", kMoved,
-               "Moves the last element of a list before the first one of another"),
-         RoutingPolicy::kGather),
-    ListSpec("rpush", -3, kGrow | kFast, Push<End::kTail, Absent::kIsMade>, "1.0.0", kPushed,
-             "Puts elements behind the last one"),
-    ListSpec("rpushx", -3, kGrow | kFast, Push<End::kTail, Absent::kStaysAbsent>, "2.2.0", kPushed,
-             "Puts elements behind the last one, if there is one"),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> ListCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("llen", 2, kReadonly | kFast, LLen)
+          .Keys(kFirstKey, "RO")
+          .Syntax("key")
+          .Docs("list", "1.0.0", "O(1)", "How many elements there are"),
+      Command("lmove", 5, kWrite | kDenyOom, LMove)
+          .Keys(kTwoKeys, "RW access delete/RW insert")
+          .Routing(RoutingPolicy::kGather)
+          .Moves(MoveKind::kListEnd)
+          .Syntax("source:k destination:k1 (wherefrom=LEFT|RIGHT) (whereto=LEFT|RIGHT)")
+          .Docs("list", "6.2.0", kMoved, "Moves an element from one end of a list to an end of another"),
+      Command("lmpop", -4, kWrite, LMPop)
+          .Keys(kCountedKeysOnly, "RW access delete")
+          .KeyCountAt(1)
+          .Routing(RoutingPolicy::kFirstOf)
+          .Syntax("numkeys:i key... (where=LEFT|RIGHT) [COUNT count:i]")
+          .Docs("list", "7.0.0", "O(K+N*log(L)) with K keys, N elements returned and L in the list",
+                "Removes elements of the first list that has any"),
+      Command("lpop", -2, kWrite | kFast, Pop<End::kHead>)
+          .Keys(kFirstKey, "RW access delete")
+          .Syntax("key [count:i]")
+          .Docs("list", "1.0.0", kPopped, "Removes the first elements"),
+      Command("lpush", -3, kWrite | kDenyOom | kFast, Push<End::kHead, Absent::kIsMade>)
+          .Keys(kFirstKey, "RW insert")
+          .Syntax("key element...")
+          .Docs("list", "1.0.0", kPushed, "Puts elements before the first one"),
+      Command("lpushx", -3, kWrite | kDenyOom | kFast, Push<End::kHead, Absent::kStaysAbsent>)
+          .Keys(kFirstKey, "RW insert")
+          .Syntax("key element...")
+          .Docs("list", "2.2.0", kPushed, "Puts elements before the first one, if there is one"),
+      Command("rpop", -2, kWrite | kFast, Pop<End::kTail>)
+          .Keys(kFirstKey, "RW access delete")
+          .Syntax("key [count:i]")
+          .Docs("list", "1.0.0", kPopped, "Removes the last elements"),
+      Command("rpoplpush", 3, kWrite | kDenyOom, RPopLPush)
+          .Keys(kTwoKeys, "RW access delete/RW insert")
+          .Routing(RoutingPolicy::kGather)
+          .Moves(MoveKind::kListTail)
+          .Syntax("source:k destination:k1")
+          .Deprecated("6.2.0", "`LMOVE` with the `RIGHT` and `LEFT` arguments")
+          .Docs("list", "1.2.0", kMoved, "Moves the last element of a list before the first one of another"),
+      Command("rpush", -3, kWrite | kDenyOom | kFast, Push<End::kTail, Absent::kIsMade>)
+          .Keys(kFirstKey, "RW insert")
+          .Syntax("key element...")
+          .Docs("list", "1.0.0", kPushed, "Puts elements behind the last one"),
+      Command("rpushx", -3, kWrite | kDenyOom | kFast, Push<End::kTail, Absent::kStaysAbsent>)
+          .Keys(kFirstKey, "RW insert")
+          .Syntax("key element...")
+          .Docs("list", "2.2.0", kPushed, "Puts elements behind the last one, if there is one"),
+  };
   return kSpecs;
 }
 

@@ -160,26 +160,43 @@ void LPos(CommandContext& context) {
   found.empty() ? context.reply.Null() : context.reply.Integer(static_cast<int64_t>(found.front()));
 }
 
-constexpr uint32_t kGrow = kWrite | kDenyOom;
 constexpr std::string_view kAll = "O(L) with L elements in the list";
-
-constexpr CommandSpec kSpecs[] = {
-    ListSpec("lindex", 3, kReadonly, LIndex, "1.0.0", "O(log(L)) with L elements in the list",
-             "The element of an index"),
-    ListSpec("linsert", 5, kGrow, LInsert, "2.2.0", kAll, "Puts an element before or behind another"),
-    ListSpec("lpos", -3, kReadonly, LPos, "6.0.6", kAll, "Where an element stands"),
-    ListSpec("lrange", 4, kReadonly, LRange, "1.0.0",
-             "O(log(L)+N) with L elements in the list and N in the range", "The elements of a range"),
-    ListSpec("lrem", 4, kWrite, LRem, "1.0.0", kAll, "Removes elements that equal a value"),
-    ListSpec("lset", 4, kGrow, LSet, "1.0.0", "O(log(L)) with L elements in the list",
-             "Replaces the element of an index"),
-    ListSpec("ltrim", 4, kWrite, LTrim, "1.0.0", "O(N*log(L)) with N elements removed and L in the list",
-             "Removes what is not in a range"),
-};
 
 }  // namespace
 
 std::span<const CommandSpec> ListElementCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("lindex", 3, kReadonly, LIndex)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key index:i")
+          .Docs("list", "1.0.0", "O(log(L)) with L elements in the list", "The element of an index"),
+      Command("linsert", 5, kWrite | kDenyOom, LInsert)
+          .Keys(kFirstKey, "RW insert")
+          .Syntax("key (where=BEFORE|AFTER) pivot element")
+          .Docs("list", "2.2.0", kAll, "Puts an element before or behind another"),
+      Command("lpos", -3, kReadonly, LPos)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key element [RANK rank:i] [COUNT num-matches:i] [MAXLEN len:i]")
+          .Docs("list", "6.0.6", kAll, "Where an element stands"),
+      Command("lrange", 4, kReadonly, LRange)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key start:i stop:i")
+          .Docs("list", "1.0.0", "O(log(L)+N) with L elements in the list and N in the range",
+                "The elements of a range"),
+      Command("lrem", 4, kWrite, LRem)
+          .Keys(kFirstKey, "RW delete")
+          .Syntax("key count:i element")
+          .Docs("list", "1.0.0", kAll, "Removes elements that equal a value"),
+      Command("lset", 4, kWrite | kDenyOom, LSet)
+          .Keys(kFirstKey, "RW update")
+          .Syntax("key index:i element")
+          .Docs("list", "1.0.0", "O(log(L)) with L elements in the list", "Replaces the element of an index"),
+      Command("ltrim", 4, kWrite, LTrim)
+          .Keys(kFirstKey, "RW delete")
+          .Syntax("key start:i stop:i")
+          .Docs("list", "1.0.0", "O(N*log(L)) with N elements removed and L in the list",
+                "Removes what is not in a range"),
+  };
   return kSpecs;
 }
 

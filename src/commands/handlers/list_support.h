@@ -40,10 +40,4 @@ bool ParseMultiPop(CommandContext& context, size_t count_arg, MultiPop* pop);
 /// Pops from the first list that has elements, and replies its key and them, or a null array.
 void PopFirst(CommandContext& context, const MultiPop& pop);
 
-constexpr CommandSpec ListSpec(std::string_view name, int arity, uint32_t flags, Handler handler,
-                               std::string_view since, std::string_view complexity,
-                               std::string_view summary) {
-  return Keyed(name, arity, flags, kFirstKey, handler, "list", since, complexity, summary);
-}
-
 }  // namespace orrery::commands

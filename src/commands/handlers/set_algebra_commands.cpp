@@ -117,36 +117,59 @@ void SInterCard(CommandContext& context) {
   if (sets) context.reply.Integer(static_cast<int64_t>(Intersection(*sets, limit).size()));
 }
 
-constexpr uint32_t kStores = kWrite | kDenyOom;
-
-constexpr CommandSpec Several(std::string_view name, int arity, uint32_t flags, Handler handler,
-                              std::string_view since, std::string_view complexity, std::string_view summary) {
-  return LooksUp(With(Keyed(name, arity, flags, kAllKeys, handler, "set", since, complexity, summary),
-                      RoutingPolicy::kGather));
-}
-
-constexpr CommandSpec kSpecs[] = {
-    Several("sdiff", -2, kReadonly, Reply<Algebra::kDiff>, "1.0.0", "O(N) with N members of all sets",
-            "Members of the first set that no other one has"),
-    Several("sdiffstore", -3, kStores, Store<Algebra::kDiff>, "1.0.0", "O(N) with N members of all sets",
-            "Stores the members of the first set that no other one has"),
-    Several("sinter", -2, kReadonly, Reply<Algebra::kInter>, "1.0.0",
-            "O(N*M) with N members of the smallest of M sets", "Members that all sets have"),
-    With(Counted(Keyed("sintercard", -3, kReadonly, {}, SInterCard, "set", "7.0.0",
-                       "O(N*M) with N members of the smallest of M sets", "How many members all sets have"),
-                 1),
-         RoutingPolicy::kGather),
-    Several("sinterstore", -3, kStores, Store<Algebra::kInter>, "1.0.0",
-            "O(N*M) with N members of the smallest of M sets", "Stores the members that all sets have"),
-    Several("sunion", -2, kReadonly, Reply<Algebra::kUnion>, "1.0.0", "O(N) with N members of all sets",
-            "Members that any of the sets has"),
-    Several("sunionstore", -3, kStores, Store<Algebra::kUnion>, "1.0.0", "O(N) with N members of all sets",
-            "Stores the members that any of the sets has"),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> SetAlgebraCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("sdiff", -2, kReadonly, Reply<Algebra::kDiff>)
+          .Keys(kAllKeys, "RO access")
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("key...")
+          .Tips(kUnordered)
+          .Docs("set", "1.0.0", "O(N) with N members of all sets",
+                "Members of the first set that no other one has"),
+      Command("sdiffstore", -3, kWrite | kDenyOom, Store<Algebra::kDiff>)
+          .Keys(kAllKeys, "OW update/RO access")
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .Syntax("destination:k key:k1...")
+          .Docs("set", "1.0.0", "O(N) with N members of all sets",
+                "Stores the members of the first set that no other one has"),
+      Command("sinter", -2, kReadonly, Reply<Algebra::kInter>)
+          .Keys(kAllKeys, "RO access")
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("key...")
+          .Tips(kUnordered)
+          .Docs("set", "1.0.0", "O(N*M) with N members of the smallest of M sets",
+                "Members that all sets have"),
+      Command("sintercard", -3, kReadonly, SInterCard)
+          .Keys(kCountedKeysOnly, "RO access")
+          .KeyCountAt(1)
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("numkeys:i key... [LIMIT limit:i]")
+          .Docs("set", "7.0.0", "O(N*M) with N members of the smallest of M sets",
+                "How many members all sets have"),
+      Command("sinterstore", -3, kWrite | kDenyOom, Store<Algebra::kInter>)
+          .Keys(kAllKeys, "RW update/RO access")
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .Syntax("destination:k key:k1...")
+          .Docs("set", "1.0.0", "O(N*M) with N members of the smallest of M sets",
+                "Stores the members that all sets have"),
+      Command("sunion", -2, kReadonly, Reply<Algebra::kUnion>)
+          .Keys(kAllKeys, "RO access")
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("key...")
+          .Tips(kUnordered)
+          .Docs("set", "1.0.0", "O(N) with N members of all sets", "Members that any of the sets has"),
+      Command("sunionstore", -3, kWrite | kDenyOom, Store<Algebra::kUnion>)
+          .Keys(kAllKeys, "OW update/RO access")
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .Syntax("destination:k key:k1...")
+          .Docs("set", "1.0.0", "O(N) with N members of all sets",
+                "Stores the members that any of the sets has"),
+  };
   return kSpecs;
 }
 

@@ -136,34 +136,59 @@ void SScan(CommandContext& context) {
             });
 }
 
-constexpr CommandSpec SetSpec(std::string_view name, int arity, uint32_t flags, Handler handler,
-                              std::string_view since, std::string_view complexity, std::string_view summary) {
-  return Keyed(name, arity, flags, kFirstKey, handler, "set", since, complexity, summary);
-}
-
-constexpr CommandSpec kSpecs[] = {
-    SetSpec("sadd", -3, kWrite | kDenyOom | kFast, SAdd, "1.0.0", "O(N) with N members given",
-            "Adds members"),
-    SetSpec("scard", 2, kReadonly | kFast, SCard, "1.0.0", "O(1)", "How many members there are"),
-    SetSpec("sismember", 3, kReadonly | kFast, SIsMember, "1.0.0", "O(1)", "Whether a member is there"),
-    SetSpec("smembers", 2, kReadonly, SMembers, "1.0.0", "O(N) with N members", "All members"),
-    SetSpec("smismember", -3, kReadonly | kFast, SMIsMember, "6.2.0", "O(N) with N members given",
-            "Which of these members are there"),
-    With(Keyed("smove", 4, kWrite | kFast, {1, 2, 1}, SMove, "set", "1.0.0",
-               "O(1) within a slot, else O(N) with N members of the source", "Moves a member to another set"),
-         RoutingPolicy::kGather),
-    SetSpec("spop", -2, kWrite | kFast, SPop, "1.0.0", "O(N) with N members returned",
-            "Removes members chosen by chance"),
-    SetSpec("srandmember", -2, kReadonly, SRandMember, "1.0.0", "O(N) with N members returned",
-            "Members chosen by chance"),
-    SetSpec("srem", -3, kWrite | kFast, SRem, "1.0.0", "O(N) with N members given", "Removes members"),
-    SetSpec("sscan", -3, kReadonly, SScan, "2.8.0", "O(1) for a call, O(N) for all N members",
-            "Some of the members, and where to go on"),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> SetCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("sadd", -3, kWrite | kDenyOom | kFast, SAdd)
+          .Keys(kFirstKey, "RW insert")
+          .Syntax("key member...")
+          .Docs("set", "1.0.0", "O(N) with N members given", "Adds members"),
+      Command("scard", 2, kReadonly | kFast, SCard)
+          .Keys(kFirstKey, "RO")
+          .Syntax("key")
+          .Docs("set", "1.0.0", "O(1)", "How many members there are"),
+      Command("sismember", 3, kReadonly | kFast, SIsMember)
+          .Keys(kFirstKey, "RO")
+          .Syntax("key member")
+          .Docs("set", "1.0.0", "O(1)", "Whether a member is there"),
+      Command("smembers", 2, kReadonly, SMembers)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key")
+          .Tips(kUnordered)
+          .Docs("set", "1.0.0", "O(N) with N members", "All members"),
+      Command("smismember", -3, kReadonly | kFast, SMIsMember)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key member...")
+          .Docs("set", "6.2.0", "O(N) with N members given", "Which of these members are there"),
+      Command("smove", 4, kWrite | kFast, SMove)
+          .Keys(kTwoKeys, "RW access delete/RW insert")
+          .Routing(RoutingPolicy::kGather)
+          .Moves(MoveKind::kSetMember)
+          .Syntax("source:k destination:k1 member")
+          .Docs("set", "1.0.0", "O(1) within a slot, else O(N) with N members of the source",
+                "Moves a member to another set"),
+      Command("spop", -2, kWrite | kFast, SPop)
+          .Keys(kFirstKey, "RW access delete")
+          .Syntax("key [count:i]")
+          .Tips(kNondeterministic)
+          .Docs("set", "1.0.0", "O(N) with N members returned", "Removes members chosen by chance"),
+      Command("srandmember", -2, kReadonly, SRandMember)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key [count:i]")
+          .Tips(kNondeterministic)
+          .Docs("set", "1.0.0", "O(N) with N members returned", "Members chosen by chance"),
+      Command("srem", -3, kWrite | kFast, SRem)
+          .Keys(kFirstKey, "RW delete")
+          .Syntax("key member...")
+          .Docs("set", "1.0.0", "O(N) with N members given", "Removes members"),
+      Command("sscan", -3, kReadonly, SScan)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key cursor:i [MATCH pattern:p] [COUNT count:i]")
+          .Tips(kNondeterministic)
+          .Docs("set", "2.8.0", "O(1) for a call, O(N) for all N members",
+                "Some of the members, and where to go on"),
+  };
   return kSpecs;
 }
 

@@ -207,14 +207,6 @@ void SortReadOnly(CommandContext& context) {
   SortAny(context, false);
 }
 
-constexpr CommandSpec SortSpec(std::string_view name, uint32_t flags, uint8_t store_option_arg,
-                               Handler handler, std::string_view since, std::string_view summary) {
-  CommandSpec spec = With(Keyed(name, -2, flags | kMovableKeys, kFirstKey, handler, "generic", since,
-                                "O(N+M*log(M)) with N elements, M of which are shown", summary),
-                          RoutingPolicy::kPatterns);
-  spec.store_option_arg = store_option_arg;
-  return spec;
-}
 // Without STORE it only reads.
 replication::Traits TraitsOfSort(const replication::Traits& traits, const replication::Arguments& args) {
   std::vector<std::string_view> views;
@@ -223,16 +215,30 @@ replication::Traits TraitsOfSort(const replication::Traits& traits, const replic
   return {.reads = true, .idempotent = true};
 }
 
-constexpr CommandSpec kSpecs[] = {
-    WithTraitsOfCall(LooksUp(SortSpec("sort", kWrite | kDenyOom, 2, Sort, "1.0.0",
-                                      "Sorts a list, a set or a sorted set, or by other keys")),
-                     TraitsOfSort),
-    SortSpec("sort_ro", kReadonly, 0, SortReadOnly, "7.0.0", "As SORT, without storing"),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> SortCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("sort", -2, kWrite | kDenyOom | kMovableKeys, Sort)
+          .Keys(kFirstKey, "RO access/OW update")
+          .Routing(RoutingPolicy::kPatterns)
+          .CountsLookups()
+          .TraitsFrom(TraitsOfSort)
+          .StoreOptionFrom(2)
+          .Syntax("key [BY pattern:p1] [LIMIT (offset_count=offset:i count:i)] [GET pattern:p1].... "
+                  "[order=ASC|DESC] [ALPHA] [STORE destination:k2]")
+          .Categories("set sortedset list dangerous")
+          .Docs("generic", "1.0.0", "O(N+M*log(M)) with N elements, M of which are shown",
+                "Sorts a list, a set or a sorted set, or by other keys"),
+      Command("sort_ro", -2, kReadonly | kMovableKeys, SortReadOnly)
+          .Keys(kFirstKey, "RO access")
+          .Routing(RoutingPolicy::kPatterns)
+          .Syntax("key [BY pattern:p1] [LIMIT (offset_count=offset:i count:i)] [GET pattern:p1].... "
+                  "[order=ASC|DESC] [ALPHA]")
+          .Categories("set sortedset list dangerous")
+          .Docs("generic", "7.0.0", "O(N+M*log(M)) with N elements, M of which are shown",
+                "As SORT, without storing"),
+  };
   return kSpecs;
 }
 

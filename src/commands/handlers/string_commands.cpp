@@ -268,9 +268,6 @@ void MSetNx(CommandContext& context) {
   context.reply.Integer(1);
 }
 
-constexpr uint32_t kGrow = kWrite | kDenyOom;
-constexpr KeyRange kPairs{1, -1, 2};
-
 // SET reads if its options make it depend on what the key holds.
 replication::Traits TraitsOfSet(const replication::Traits& traits, const replication::Arguments& args) {
   for (size_t i = 3; i < args.size(); ++i) {
@@ -281,54 +278,123 @@ replication::Traits TraitsOfSet(const replication::Traits& traits, const replica
   return traits;
 }
 
-constexpr CommandSpec kSpecs[] = {
-    Keyed("append", 3, kGrow | kFast, kFirstKey, Append, "string", "2.0.0", "O(N) with N bytes of the value",
-          "Adds to the end of a value"),
-    Keyed("decr", 2, kGrow | kFast, kFirstKey, Decr, "string", "1.0.0", "O(1)", "Counts down by one"),
-    Keyed("decrby", 3, kGrow | kFast, kFirstKey, DecrBy, "string", "1.0.0", "O(1)", "Counts down"),
-    Keyed("get", 2, kReadonly | kFast, kFirstKey, Get, "string", "1.0.0", "O(1)", "The value of a key"),
-    LooksUp(Keyed("getdel", 2, kWrite | kFast, kFirstKey, GetDel, "string", "6.2.0", "O(1)",
-                  "The value of a key, which goes")),
-    LooksUp(Keyed("getex", -2, kWrite | kFast, kFirstKey, GetEx, "string", "6.2.0", "O(1)",
-                  "The value of a key, whose end is set")),
-    Keyed("getrange", 4, kReadonly, kFirstKey, GetRange, "string", "2.4.0", "O(N) with N bytes returned",
-          "A part of a value"),
-    LooksUp(Keyed("getset", 3, kGrow | kFast, kFirstKey, GetSet, "string", "1.0.0", "O(1)",
-                  "Sets a value and returns the old one")),
-    Keyed("incr", 2, kGrow | kFast, kFirstKey, Incr, "string", "1.0.0", "O(1)", "Counts up by one"),
-    Keyed("incrby", 3, kGrow | kFast, kFirstKey, IncrBy, "string", "1.0.0", "O(1)", "Counts up"),
-    Keyed("incrbyfloat", 3, kGrow | kFast, kFirstKey, IncrByFloat, "string", "2.6.0", "O(1)",
-          "Adds a number with a fraction"),
-    With(Keyed("mget", -2, kReadonly | kFast, kAllKeys, MGet, "string", "1.0.0", "O(N) with N keys",
-               "The values of several keys"),
-         RoutingPolicy::kEach),
-    Blind(With(
-        Keyed("mset", -3, kGrow, kPairs, MSet, "string", "1.0.1", "O(N) with N keys", "Sets several keys"),
-        RoutingPolicy::kAllOk)),
-    With(Keyed("msetnx", -3, kGrow, kPairs, MSetNx, "string", "1.0.1", "O(N) with N keys",
-               "Sets several keys if none of them exists"),
-         RoutingPolicy::kAllOk),
-    Blind(Keyed("psetex", 4, kGrow, kFirstKey, PSetEx, "string", "2.6.0", "O(1)",
-                "Sets a value and its end in milliseconds")),
-    // With GET it does.
-    WithTraitsOfCall(
-        LooksUp(Blind(Keyed("set", -3, kGrow, kFirstKey, Set, "string", "1.0.0", "O(1)", "Sets a value"))),
-        TraitsOfSet),
-    Blind(Keyed("setex", 4, kGrow, kFirstKey, SetEx, "string", "2.0.0", "O(1)",
-                "Sets a value and its end in seconds")),
-    Keyed("setnx", 3, kGrow | kFast, kFirstKey, SetNx, "string", "1.0.0", "O(1)",
-          "Sets a value if there is none"),
-    Keyed("setrange", 4, kGrow, kFirstKey, SetRange, "string", "2.2.0", "O(N) with N bytes of the value",
-          "Overwrites a part of a value"),
-    Keyed("strlen", 2, kReadonly | kFast, kFirstKey, StrLen, "string", "2.2.0", "O(1)",
-          "The length of a value"),
-    Keyed("substr", 4, kReadonly, kFirstKey, GetRange, "string", "1.0.0", "O(N) with N bytes returned",
-          "A part of a value; the older name of GETRANGE"),
-};
+std::string_view KeyFlagsOfSet(Args args) {
+  for (size_t i = 3; i < args.size(); ++i) {
+    if (Is(args[i], "get")) return "RW access update";
+  }
+  return "OW update";
+}
 
 }  // namespace
 
 std::span<const CommandSpec> StringCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("append", 3, kWrite | kDenyOom | kFast, Append)
+          .Keys(kFirstKey, "RW insert")
+          .Syntax("key value")
+          .Docs("string", "2.0.0", "O(N) with N bytes of the value", "Adds to the end of a value"),
+      Command("decr", 2, kWrite | kDenyOom | kFast, Decr)
+          .Keys(kFirstKey, "RW access update")
+          .Syntax("key")
+          .Docs("string", "1.0.0", "O(1)", "Counts down by one"),
+      Command("decrby", 3, kWrite | kDenyOom | kFast, DecrBy)
+          .Keys(kFirstKey, "RW access update")
+          .Syntax("key decrement:i")
+          .Docs("string", "1.0.0", "O(1)", "Counts down"),
+      Command("get", 2, kReadonly | kFast, Get)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key")
+          .Docs("string", "1.0.0", "O(1)", "The value of a key"),
+      Command("getdel", 2, kWrite | kFast, GetDel)
+          .Keys(kFirstKey, "RW access delete")
+          .CountsLookups()
+          .Syntax("key")
+          .Docs("string", "6.2.0", "O(1)", "The value of a key, which goes"),
+      Command("getex", -2, kWrite | kFast, GetEx)
+          .Keys(kFirstKey, "RW access update")
+          .CountsLookups()
+          .Syntax("key [expiration=EX seconds:i|PX milliseconds:i|EXAT unix-time-seconds:u|PXAT "
+                  "unix-time-milliseconds:u|PERSIST]")
+          .Docs("string", "6.2.0", "O(1)", "The value of a key, whose end is set"),
+      Command("getrange", 4, kReadonly, GetRange)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key start:i end:i")
+          .Docs("string", "2.4.0", "O(N) with N bytes returned", "A part of a value"),
+      Command("getset", 3, kWrite | kDenyOom | kFast, GetSet)
+          .Keys(kFirstKey, "RW access update")
+          .CountsLookups()
+          .Syntax("key value")
+          .Deprecated("6.2.0", "`SET` with the `!GET` argument")
+          .Docs("string", "1.0.0", "O(1)", "Sets a value and returns the old one"),
+      Command("incr", 2, kWrite | kDenyOom | kFast, Incr)
+          .Keys(kFirstKey, "RW access update")
+          .Syntax("key")
+          .Docs("string", "1.0.0", "O(1)", "Counts up by one"),
+      Command("incrby", 3, kWrite | kDenyOom | kFast, IncrBy)
+          .Keys(kFirstKey, "RW access update")
+          .Syntax("key increment:i")
+          .Docs("string", "1.0.0", "O(1)", "Counts up"),
+      Command("incrbyfloat", 3, kWrite | kDenyOom | kFast, IncrByFloat)
+          .Keys(kFirstKey, "RW access update")
+          .Syntax("key increment:d")
+          .Docs("string", "2.6.0", "O(1)", "Adds a number with a fraction"),
+      Command("mget", -2, kReadonly | kFast, MGet)
+          .Keys(kAllKeys, "RO access")
+          .Routing(RoutingPolicy::kEach)
+          .Syntax("key...")
+          .Tips("request_policy:multi_shard")
+          .Docs("string", "1.0.0", "O(N) with N keys", "The values of several keys"),
+      Command("mset", -3, kWrite | kDenyOom, MSet)
+          .Keys({1, -1, 2}, "OW update")
+          .Routing(RoutingPolicy::kAllOk)
+          .Blind()
+          .Syntax("(key_value=key value)...")
+          .Tips("request_policy:multi_shard response_policy:all_succeeded")
+          .Docs("string", "1.0.1", "O(N) with N keys", "Sets several keys"),
+      Command("msetnx", -3, kWrite | kDenyOom, MSetNx)
+          .Keys({1, -1, 2}, "OW insert")
+          .Routing(RoutingPolicy::kIfNoneExists)
+          .Syntax("(key_value=key value)...")
+          .Tips("request_policy:multi_shard response_policy:agg_min")
+          .Docs("string", "1.0.1", "O(N) with N keys", "Sets several keys if none of them exists"),
+      Command("psetex", 4, kWrite | kDenyOom, PSetEx)
+          .Keys(kFirstKey, "OW update")
+          .Blind()
+          .Syntax("key milliseconds:i value")
+          .Docs("string", "2.6.0", "O(1)", "Sets a value and its end in milliseconds"),
+      Command("set", -3, kWrite | kDenyOom, Set)
+          .Keys(kFirstKey, "RW access update variable_flags")
+          .Blind()
+          .CountsLookups()
+          .TraitsFrom(TraitsOfSet)
+          .KeyFlagsFrom(KeyFlagsOfSet)
+          .Syntax("key value [condition=NX|XX] [GET] [expiration=EX seconds:i|PX milliseconds:i|EXAT "
+                  "unix-time-seconds:u|PXAT unix-time-milliseconds:u|KEEPTTL]")
+          .Docs("string", "1.0.0", "O(1)", "Sets a value"),
+      Command("setex", 4, kWrite | kDenyOom, SetEx)
+          .Keys(kFirstKey, "OW update")
+          .Blind()
+          .Syntax("key seconds:i value")
+          .Docs("string", "2.0.0", "O(1)", "Sets a value and its end in seconds"),
+      Command("setnx", 3, kWrite | kDenyOom | kFast, SetNx)
+          .Keys(kFirstKey, "OW insert")
+          .Syntax("key value")
+          .Docs("string", "1.0.0", "O(1)", "Sets a value if there is none"),
+      Command("setrange", 4, kWrite | kDenyOom, SetRange)
+          .Keys(kFirstKey, "RW update")
+          .Syntax("key offset:i value")
+          .Docs("string", "2.2.0", "O(N) with N bytes of the value", "Overwrites a part of a value"),
+      Command("strlen", 2, kReadonly | kFast, StrLen)
+          .Keys(kFirstKey, "RO")
+          .Syntax("key")
+          .Docs("string", "2.2.0", "O(1)", "The length of a value"),
+      Command("substr", 4, kReadonly, GetRange)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key start:i end:i")
+          .Deprecated("2.0.0", "`GETRANGE`")
+          .Docs("string", "1.0.0", "O(N) with N bytes returned",
+                "A part of a value; the older name of GETRANGE"),
+  };
   return kSpecs;
 }
 

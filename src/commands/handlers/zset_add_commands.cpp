@@ -109,18 +109,20 @@ void ZAdd(CommandContext& context) {
   AddPairs(context, options, from);
 }
 
-constexpr uint32_t kGrow = kWrite | kDenyOom | kFast;
-
-constexpr CommandSpec kSpecs[] = {
-    ZsetSpec("zadd", -4, kGrow, ZAdd<false>, "1.2.0", "O(log(N)) for each member, with N members",
-             "Adds members, or gives them other scores"),
-    ZsetSpec("zincrby", 4, kGrow, ZAdd<true>, "1.2.0", "O(log(N)) with N members",
-             "Adds to a member's score"),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> ZsetAddCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("zadd", -4, kWrite | kDenyOom | kFast, ZAdd<false>)
+          .Keys(kFirstKey, "RW update")
+          .Syntax("key [condition=NX|XX] [comparison=GT|LT] [CH] [INCR] (score_member=score:d member)...")
+          .Docs("sorted-set", "1.2.0", "O(log(N)) for each member, with N members",
+                "Adds members, or gives them other scores"),
+      Command("zincrby", 4, kWrite | kDenyOom | kFast, ZAdd<true>)
+          .Keys(kFirstKey, "RW access update")
+          .Syntax("key increment:i member")
+          .Docs("sorted-set", "1.2.0", "O(log(N)) with N members", "Adds to a member's score"),
+  };
   return kSpecs;
 }
 

@@ -237,35 +237,60 @@ void ZInterCard(CommandContext& context) {
 constexpr std::string_view kAllCost = "O(N*log(N)) with N members of all sets";
 constexpr std::string_view kSmallestCost = "O(N*M) with N members of the smallest of M sets";
 
-constexpr CommandSpec Read(std::string_view name, Handler handler, std::string_view since,
-                           std::string_view complexity, std::string_view summary) {
-  return With(Counted(Keyed(name, -3, kReadonly, {}, handler, "sorted-set", since, complexity, summary), 1),
-              RoutingPolicy::kGather);
-}
-constexpr CommandSpec Store(std::string_view name, Handler handler, std::string_view since,
-                            std::string_view complexity, std::string_view summary) {
-  return LooksUp(With(Counted(Keyed(name, -4, kWrite | kDenyOom, kFirstKey, handler, "sorted-set", since,
-                                    complexity, summary),
-                              2),
-                      RoutingPolicy::kGather));
-}
-
-constexpr CommandSpec kSpecs[] = {
-    Read("zdiff", ZDiff, "6.2.0", kAllCost, "Members of the first set that no other one has"),
-    Store("zdiffstore", ZDiffStore, "6.2.0", kAllCost,
-          "Stores the members of the first set that no other one has"),
-    Read("zinter", ZInter, "6.2.0", kSmallestCost, "Members that all sets have, their scores combined"),
-    Read("zintercard", ZInterCard, "7.0.0", kSmallestCost, "How many members all sets have"),
-    Store("zinterstore", ZInterStore, "2.0.0", kSmallestCost,
-          "Stores the members that all sets have, their scores combined"),
-    Read("zunion", ZUnion, "6.2.0", kAllCost, "Members that any of the sets has, their scores combined"),
-    Store("zunionstore", ZUnionStore, "2.0.0", kAllCost,
-          "Stores the members that any of the sets has, their scores combined"),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> ZsetAlgebraCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("zdiff", -3, kReadonly, ZDiff)
+          .Keys(kCountedKeysOnly, "RO access")
+          .KeyCountAt(1)
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("numkeys:i key... [WITHSCORES]")
+          .Docs("sorted-set", "6.2.0", kAllCost, "Members of the first set that no other one has"),
+      Command("zdiffstore", -4, kWrite | kDenyOom, ZDiffStore)
+          .Keys(kFirstKey, "OW update/RO access")
+          .KeyCountAt(2)
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .Syntax("destination:k numkeys:i key:k1...")
+          .Docs("sorted-set", "6.2.0", kAllCost, "Stores the members of the first set that no other one has"),
+      Command("zinter", -3, kReadonly, ZInter)
+          .Keys(kCountedKeysOnly, "RO access")
+          .KeyCountAt(1)
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("numkeys:i key... [WEIGHTS weight:i...] [AGGREGATE (aggregate=SUM|MIN|MAX)] [WITHSCORES]")
+          .Docs("sorted-set", "6.2.0", kSmallestCost, "Members that all sets have, their scores combined"),
+      Command("zintercard", -3, kReadonly, ZInterCard)
+          .Keys(kCountedKeysOnly, "RO access")
+          .KeyCountAt(1)
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("numkeys:i key... [LIMIT limit:i]")
+          .Docs("sorted-set", "7.0.0", kSmallestCost, "How many members all sets have"),
+      Command("zinterstore", -4, kWrite | kDenyOom, ZInterStore)
+          .Keys(kFirstKey, "OW update/RO access")
+          .KeyCountAt(2)
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .Syntax(
+              "destination:k numkeys:i key:k1... [WEIGHTS weight:i...] [AGGREGATE (aggregate=SUM|MIN|MAX)]")
+          .Docs("sorted-set", "2.0.0", kSmallestCost,
+                "Stores the members that all sets have, their scores combined"),
+      Command("zunion", -3, kReadonly, ZUnion)
+          .Keys(kCountedKeysOnly, "RO access")
+          .KeyCountAt(1)
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("numkeys:i key... [WEIGHTS weight:i...] [AGGREGATE (aggregate=SUM|MIN|MAX)] [WITHSCORES]")
+          .Docs("sorted-set", "6.2.0", kAllCost, "Members that any of the sets has, their scores combined"),
+      Command("zunionstore", -4, kWrite | kDenyOom, ZUnionStore)
+          .Keys(kFirstKey, "OW update/RO access")
+          .KeyCountAt(2)
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .Syntax(
+              "destination:k numkeys:i key:k1... [WEIGHTS weight:i...] [AGGREGATE (aggregate=SUM|MIN|MAX)]")
+          .Docs("sorted-set", "2.0.0", kAllCost,
+                "Stores the members that any of the sets has, their scores combined"),
+  };
   return kSpecs;
 }
 

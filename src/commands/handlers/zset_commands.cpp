@@ -118,35 +118,66 @@ void ZScan(CommandContext& context) {
             });
 }
 
-constexpr CommandSpec kSpecs[] = {
-    ZsetSpec("zcard", 2, kReadonly | kFast, ZCard, "1.2.0", "O(1)", "How many members there are"),
-    ZsetSpec("zcount", 4, kReadonly | kFast, ZCount, "2.0.0", "O(log(N)) with N members",
-             "How many members have a score in a range"),
-    ZsetSpec("zlexcount", 4, kReadonly | kFast, ZLexCount, "2.8.9", "O(log(N)) with N members",
-             "How many members of one score are in a range of members"),
-    ZsetSpec("zmscore", -3, kReadonly | kFast, ZMScore, "6.2.0", "O(N) with N members given",
-             "The scores of members"),
-    ZsetSpec("zpopmax", -2, kWrite | kFast, ZPop<ZsetKey::End::kMax>, "5.0.0",
-             "O(M*log(N)) with N members, M of which are returned",
-             "Removes members with the highest scores"),
-    ZsetSpec("zpopmin", -2, kWrite | kFast, ZPop<ZsetKey::End::kMin>, "5.0.0",
-             "O(M*log(N)) with N members, M of which are returned", "Removes members with the lowest scores"),
-    ZsetSpec("zrandmember", -2, kReadonly, ZRandMember, "6.2.0", "O(N) with N members returned",
-             "Members chosen by chance"),
-    ZsetSpec("zrank", 3, kReadonly | kFast, ZRank<false>, "2.0.0", "O(log(N)) with N members",
-             "How many members stand before one"),
-    ZsetSpec("zrem", -3, kWrite | kFast, ZRem, "1.2.0", "O(M*log(N)) with N members, M of which are given",
-             "Removes members"),
-    ZsetSpec("zrevrank", 3, kReadonly | kFast, ZRank<true>, "2.0.0", "O(log(N)) with N members",
-             "How many members stand behind one"),
-    ZsetSpec("zscan", -3, kReadonly, ZScan, "2.8.0", "O(1) for a call, O(N) for all N members",
-             "Some of the members and their scores, and where to go on"),
-    ZsetSpec("zscore", 3, kReadonly | kFast, ZScore, "1.2.0", "O(1)", "The score of a member"),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> ZsetCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("zcard", 2, kReadonly | kFast, ZCard)
+          .Keys(kFirstKey, "RO")
+          .Syntax("key")
+          .Docs("sorted-set", "1.2.0", "O(1)", "How many members there are"),
+      Command("zcount", 4, kReadonly | kFast, ZCount)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key min:d max:d")
+          .Docs("sorted-set", "2.0.0", "O(log(N)) with N members",
+                "How many members have a score in a range"),
+      Command("zlexcount", 4, kReadonly | kFast, ZLexCount)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key min max")
+          .Docs("sorted-set", "2.8.9", "O(log(N)) with N members",
+                "How many members of one score are in a range of members"),
+      Command("zmscore", -3, kReadonly | kFast, ZMScore)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key member...")
+          .Docs("sorted-set", "6.2.0", "O(N) with N members given", "The scores of members"),
+      Command("zpopmax", -2, kWrite | kFast, ZPop<ZsetKey::End::kMax>)
+          .Keys(kFirstKey, "RW access delete")
+          .Syntax("key [count:i]")
+          .Docs("sorted-set", "5.0.0", "O(M*log(N)) with N members, M of which are returned",
+                "Removes members with the highest scores"),
+      Command("zpopmin", -2, kWrite | kFast, ZPop<ZsetKey::End::kMin>)
+          .Keys(kFirstKey, "RW access delete")
+          .Syntax("key [count:i]")
+          .Docs("sorted-set", "5.0.0", "O(M*log(N)) with N members, M of which are returned",
+                "Removes members with the lowest scores"),
+      Command("zrandmember", -2, kReadonly, ZRandMember)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key [options=count:i [WITHSCORES]]")
+          .Tips(kNondeterministic)
+          .Docs("sorted-set", "6.2.0", "O(N) with N members returned", "Members chosen by chance"),
+      Command("zrank", 3, kReadonly | kFast, ZRank<false>)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key member")
+          .Docs("sorted-set", "2.0.0", "O(log(N)) with N members", "How many members stand before one"),
+      Command("zrem", -3, kWrite | kFast, ZRem)
+          .Keys(kFirstKey, "RW delete")
+          .Syntax("key member...")
+          .Docs("sorted-set", "1.2.0", "O(M*log(N)) with N members, M of which are given", "Removes members"),
+      Command("zrevrank", 3, kReadonly | kFast, ZRank<true>)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key member")
+          .Docs("sorted-set", "2.0.0", "O(log(N)) with N members", "How many members stand behind one"),
+      Command("zscan", -3, kReadonly, ZScan)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key cursor:i [MATCH pattern:p] [COUNT count:i]")
+          .Tips(kNondeterministic)
+          .Docs("sorted-set", "2.8.0", "O(1) for a call, O(N) for all N members",
+                "Some of the members and their scores, and where to go on"),
+      Command("zscore", 3, kReadonly | kFast, ZScore)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key member")
+          .Docs("sorted-set", "1.2.0", "O(1)", "The score of a member"),
+  };
   return kSpecs;
 }
 

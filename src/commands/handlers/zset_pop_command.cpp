@@ -90,34 +90,40 @@ void BZPop(CommandContext& context) {
   context.reply.NullArray();
 }
 
-constexpr CommandSpec BZPopSpec(std::string_view name, Handler handler, std::string_view summary) {
-  return With(Keyed(name, -3, kWrite | kFast | kNoscript | kBlocking, {1, -2, 1}, handler, "sorted-set",
-                    "5.0.0", "O(log(N)) with N members", summary),
-              RoutingPolicy::kBlocking);
-}
-
-constexpr CommandSpec kSpecs[] = {
-    BZPopSpec(
-        "bzpopmax", BZPop<ZsetKey::End::kMax>,
-        "Removes the member with the highest score of the first sorted set that has any, or waits for one"),
-    BZPopSpec(
-        "bzpopmin", BZPop<ZsetKey::End::kMin>,
-        "Removes the member with the lowest score of the first sorted set that has any, or waits for one"),
-    With(Counted(Keyed("bzmpop", -5, kWrite | kBlocking, {}, ZMPop<true>, "sorted-set", "7.0.0",
-                       "O(K+M*log(N)) with K keys, N members and M of them returned",
-                       "Removes members of the first sorted set that has any, or waits for some"),
-                 2),
-         RoutingPolicy::kBlocking),
-    With(Counted(Keyed("zmpop", -4, kWrite, {}, ZMPop<false>, "sorted-set", "7.0.0",
-                       "O(K+M*log(N)) with K keys, N members and M of them returned",
-                       "Removes members of the first sorted set that has any"),
-                 1),
-         RoutingPolicy::kFirstOf),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> ZsetPopCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("bzpopmax", -3, kWrite | kFast | kNoscript | kBlocking, BZPop<ZsetKey::End::kMax>)
+          .Keys({1, -2, 1}, "RW access delete")
+          .WaitsFor("zset")
+          .Syntax("key... timeout:d")
+          .Docs("sorted-set", "5.0.0", "O(log(N)) with N members",
+                "Removes the member with the highest score of the first sorted set that has any, or waits "
+                "for one"),
+      Command("bzpopmin", -3, kWrite | kFast | kNoscript | kBlocking, BZPop<ZsetKey::End::kMin>)
+          .Keys({1, -2, 1}, "RW access delete")
+          .WaitsFor("zset")
+          .Syntax("key... timeout:d")
+          .Docs("sorted-set", "5.0.0", "O(log(N)) with N members",
+                "Removes the member with the lowest score of the first sorted set that has any, or waits for "
+                "one"),
+      Command("bzmpop", -5, kWrite | kBlocking, ZMPop<true>)
+          .Keys(kCountedKeysOnly, "RW access delete")
+          .KeyCountAt(2)
+          .WaitsFor("zset")
+          .TimeoutAt(1)
+          .Syntax("timeout:d numkeys:i key... (where=MIN|MAX) [COUNT count:i]")
+          .Docs("sorted-set", "7.0.0", "O(K+M*log(N)) with K keys, N members and M of them returned",
+                "Removes members of the first sorted set that has any, or waits for some"),
+      Command("zmpop", -4, kWrite, ZMPop<false>)
+          .Keys(kCountedKeysOnly, "RW access delete")
+          .KeyCountAt(1)
+          .Routing(RoutingPolicy::kFirstOf)
+          .Syntax("numkeys:i key... (where=MIN|MAX) [COUNT count:i]")
+          .Docs("sorted-set", "7.0.0", "O(K+M*log(N)) with K keys, N members and M of them returned",
+                "Removes members of the first sorted set that has any"),
+  };
   return kSpecs;
 }
 

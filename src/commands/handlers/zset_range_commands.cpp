@@ -178,35 +178,63 @@ void ZRemRange(CommandContext& context) {
 
 constexpr std::string_view kRangeCost = "O(log(N)+M) with N members, M of which are in the range";
 
-constexpr CommandSpec Read(std::string_view name, Handler handler, std::string_view since,
-                           std::string_view summary) {
-  return ZsetSpec(name, -4, kReadonly, handler, since, kRangeCost, summary);
-}
-constexpr CommandSpec Removal(std::string_view name, Handler handler, std::string_view since,
-                              std::string_view summary) {
-  return ZsetSpec(name, 4, kWrite, handler, since, "O(M*log(N)) with N members, M of which are removed",
-                  summary);
-}
-
-constexpr CommandSpec kSpecs[] = {
-    Read("zrange", ZRange, "1.2.0", "Members in a range of places, scores or members"),
-    Read("zrangebylex", ZRangeByLex, "2.8.9", "Members in a range of members of one score"),
-    Read("zrangebyscore", ZRangeByScore, "1.0.5", "Members in a range of scores"),
-    LooksUp(With(Keyed("zrangestore", -5, kWrite | kDenyOom, {1, 2, 1}, ZRangeStore, "sorted-set", "6.2.0",
-                       kRangeCost, "Stores the members of a range"),
-                 RoutingPolicy::kGather)),
-    Removal("zremrangebylex", ZRemRange<By::kLex>, "2.8.9", "Removes a range of members of one score"),
-    Removal("zremrangebyrank", ZRemRange<By::kRank>, "2.0.0", "Removes a range of places"),
-    Removal("zremrangebyscore", ZRemRange<By::kScore>, "1.2.0", "Removes a range of scores"),
-    Read("zrevrange", ZRevRange, "1.2.0", "Members in a range of places, counted from the last one"),
-    Read("zrevrangebylex", ZRevRangeByLex, "2.8.9",
-         "Members in a range of members of one score, the last one first"),
-    Read("zrevrangebyscore", ZRevRangeByScore, "2.2.0", "Members in a range of scores, the highest first"),
-};
-
 }  // namespace
 
 std::span<const CommandSpec> ZsetRangeCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("zrange", -4, kReadonly, ZRange)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key start stop [sortby=BYSCORE|BYLEX] [REV] [LIMIT (offset_count=offset:i count:i)] "
+                  "[WITHSCORES]")
+          .Docs("sorted-set", "1.2.0", kRangeCost, "Members in a range of places, scores or members"),
+      Command("zrangebylex", -4, kReadonly, ZRangeByLex)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key min max [LIMIT (offset_count=offset:i count:i)]")
+          .Deprecated("6.2.0", "`ZRANGE` with the `BYLEX` argument")
+          .Docs("sorted-set", "2.8.9", kRangeCost, "Members in a range of members of one score"),
+      Command("zrangebyscore", -4, kReadonly, ZRangeByScore)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key min:d max:d [WITHSCORES] [LIMIT (offset_count=offset:i count:i)]")
+          .Deprecated("6.2.0", "`ZRANGE` with the `BYSCORE` argument")
+          .Docs("sorted-set", "1.0.5", kRangeCost, "Members in a range of scores"),
+      Command("zrangestore", -5, kWrite | kDenyOom, ZRangeStore)
+          .Keys(kTwoKeys, "OW update/RO access")
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .Syntax("dst:k src:k1 min max [sortby=BYSCORE|BYLEX] [REV] [LIMIT (offset_count=offset:i count:i)]")
+          .Docs("sorted-set", "6.2.0", kRangeCost, "Stores the members of a range"),
+      Command("zremrangebylex", 4, kWrite, ZRemRange<By::kLex>)
+          .Keys(kFirstKey, "RW delete")
+          .Syntax("key min max")
+          .Docs("sorted-set", "2.8.9", "O(M*log(N)) with N members, M of which are removed",
+                "Removes a range of members of one score"),
+      Command("zremrangebyrank", 4, kWrite, ZRemRange<By::kRank>)
+          .Keys(kFirstKey, "RW delete")
+          .Syntax("key start:i stop:i")
+          .Docs("sorted-set", "2.0.0", "O(M*log(N)) with N members, M of which are removed",
+                "Removes a range of places"),
+      Command("zremrangebyscore", 4, kWrite, ZRemRange<By::kScore>)
+          .Keys(kFirstKey, "RW delete")
+          .Syntax("key min:d max:d")
+          .Docs("sorted-set", "1.2.0", "O(M*log(N)) with N members, M of which are removed",
+                "Removes a range of scores"),
+      Command("zrevrange", -4, kReadonly, ZRevRange)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key start:i stop:i [WITHSCORES]")
+          .Deprecated("6.2.0", "`ZRANGE` with the `REV` argument")
+          .Docs("sorted-set", "1.2.0", kRangeCost, "Members in a range of places, counted from the last one"),
+      Command("zrevrangebylex", -4, kReadonly, ZRevRangeByLex)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key max min [LIMIT (offset_count=offset:i count:i)]")
+          .Deprecated("6.2.0", "`ZRANGE` with the `REV` and `BYLEX` arguments")
+          .Docs("sorted-set", "2.8.9", kRangeCost,
+                "Members in a range of members of one score, the last one first"),
+      Command("zrevrangebyscore", -4, kReadonly, ZRevRangeByScore)
+          .Keys(kFirstKey, "RO access")
+          .Syntax("key max:d min:d [WITHSCORES] [LIMIT (offset_count=offset:i count:i)]")
+          .Deprecated("6.2.0", "`ZRANGE` with the `REV` and `BYSCORE` arguments")
+          .Docs("sorted-set", "2.2.0", kRangeCost, "Members in a range of scores, the highest first"),
+  };
   return kSpecs;
 }
 

@@ -44,10 +44,4 @@ void ReplyMemberCount(resp::ReplyWriter& reply, size_t members, Scores scores);
 void StoreMembers(CommandContext& context, std::string_view key,
                   const std::vector<types::ScoredMember>& members);
 
-constexpr CommandSpec ZsetSpec(std::string_view name, int arity, uint32_t flags, Handler handler,
-                               std::string_view since, std::string_view complexity,
-                               std::string_view summary) {
-  return Keyed(name, arity, flags, kFirstKey, handler, "sorted-set", since, complexity, summary);
-}
-
 }  // namespace orrery::commands

@@ -4,8 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "commands/table/command_details.h"
+#include "commands/table/command_flags.h"
 #include "commands/table/command_replies.h"
+#include "commands/table/error_texts.h"
 #include "orrery/commands/command_keys.h"
 #include "orrery/commands/glob.h"
 
@@ -68,8 +69,8 @@ void WriteFiltered(const Filter& passes, ReplyWriter* reply) {
   for (const std::string& name : names) reply->BulkString(name);
 }
 
-bool InCategory(const CommandSpec& spec, const std::string& full_name, std::string_view category) {
-  for (std::string_view own : CategoriesOf(spec, DetailsOf(full_name))) {
+bool InCategory(const CommandSpec& spec, std::string_view category) {
+  for (std::string_view own : CategoriesOf(spec)) {
     if (EqualsIgnoringCase(own.substr(1), category)) return true;
   }
   return false;
@@ -80,20 +81,19 @@ void WriteList(Args options, ReplyWriter* reply) {
   if (options.empty()) {
     return WriteFiltered([](const CommandSpec&, const std::string&) { return true; }, reply);
   }
-  if (options.size() != 3 || !EqualsIgnoringCase(options[0], "filterby"))
-    return reply->Error("ERR syntax error");
+  if (options.size() != 3 || !EqualsIgnoringCase(options[0], "filterby")) return reply->Error(kSyntaxError);
   const std::string_view wanted = options[2];
   if (EqualsIgnoringCase(options[1], "module")) return reply->Array(0);  // there are no modules
   if (EqualsIgnoringCase(options[1], "aclcat")) {
     return WriteFiltered(
-        [&](const CommandSpec& spec, const std::string& n) { return InCategory(spec, n, wanted); }, reply);
+        [&](const CommandSpec& spec, const std::string&) { return InCategory(spec, wanted); }, reply);
   }
   if (EqualsIgnoringCase(options[1], "pattern")) {
     return WriteFiltered(
         [&](const CommandSpec&, const std::string& name) { return GlobMatchesIgnoringCase(wanted, name); },
         reply);
   }
-  reply->Error("ERR syntax error");
+  reply->Error(kSyntaxError);
 }
 
 /// COMMAND GETKEYS and GETKEYSANDFLAGS
@@ -101,12 +101,11 @@ void WriteKeys(Args call, bool with_flags, ReplyWriter* reply) {
   const CommandSpec* parent = nullptr;
   const CommandSpec* spec = CommandTable::Get().Lookup(call, &parent);
   if (spec == nullptr) return reply->Error("ERR Invalid command specified");
-  const std::string full_name = FullName(*spec, parent);
-  if (KeySpecsOf(*spec, full_name).empty()) return reply->Error("ERR The command has no key arguments");
+  if (KeySpecsOf(*spec).empty()) return reply->Error("ERR The command has no key arguments");
   if (!ArityAllows(*spec, call.size())) {
     return reply->Error("ERR Invalid number of arguments specified for command");
   }
-  const auto uses = KeysOfCall(*spec, full_name, call);
+  const auto uses = KeysOfCall(*spec, call);
   if (uses.empty()) return reply->Error("ERR Invalid arguments specified for command");
   reply->Array(uses.size());
   for (const KeyUse& use : uses) {

@@ -39,6 +39,9 @@ std::span<const CommandSpec> GeoSearchCommands();
 
 /// Handlers of subcommands that are defined apart from their container's table.
 void MemoryUsage(CommandContext& context);
+void CountKeysInSlot(ClusterCall& call);
+void GetKeysInSlot(ClusterCall& call);
+void DigestDatabase(ClusterCall& call);
 
 /// All families. Add each new file of commands here.
 std::vector<std::span<const CommandSpec>> CommandFamilies();

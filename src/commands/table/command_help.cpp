@@ -3,7 +3,6 @@
 #include <vector>
 
 #include "commands/table/argument_syntax.h"
-#include "commands/table/command_details.h"
 #include "orrery/commands/command_command.h"
 
 namespace orrery::commands {
@@ -18,7 +17,7 @@ std::string Upper(std::string_view text) {
 
 std::string Join(const std::vector<Argument>& arguments, std::string_view between);
 
-/// As manuals write it: <key>, [WITHMATCHLEN], NX|XX.
+/// Formats an argument in manual style: <key>, [WITHMATCHLEN], NX|XX.
 std::string Render(const Argument& argument) {
   std::string body;
   if (argument.type == "oneof") {
@@ -50,7 +49,7 @@ void WriteHelp(const CommandSpec& container, resp::ReplyWriter* reply) {
   std::vector<std::string> lines;
   lines.push_back(Upper(container.name) + " <subcommand> [<arg> [value] [opt] ...]. Subcommands are:");
   for (const CommandSpec& sub : container.subcommands) {
-    const auto arguments = ParseArgumentSyntax(DetailsOf(FullName(sub, &container)).syntax);
+    const auto arguments = ParseArgumentSyntax(sub.syntax);
     const std::string shape = Join(arguments, " ");
     lines.push_back(Upper(sub.name) + (shape.empty() ? "" : " " + shape));
     lines.push_back("    " + std::string(sub.summary) + ".");

@@ -2,44 +2,11 @@
 
 #include <algorithm>
 
-#include "commands/table/command_details.h"
 #include "commands/table/sort_arguments.h"
 #include "orrery/base/numbers.h"
 
 namespace orrery::commands {
 namespace {
-
-constexpr std::string_view kReadsKey = "RO access";
-constexpr std::string_view kWritesKey = "RW update";
-constexpr std::string_view kVariableFlags = "variable_flags";
-
-/// Whether a BITFIELD call only reads. A malformed call counts as a write, as in Redis.
-bool OnlyGetsBits(Args args) {
-  for (size_t i = 2; i < args.size();) {
-    const size_t after = args.size() - i - 1;
-    if (EqualsIgnoringCase(args[i], "get") && after >= 2) {
-      i += 3;
-    } else if (EqualsIgnoringCase(args[i], "overflow") && after >= 1) {
-      i += 2;
-    } else {
-      return false;
-    }
-  }
-  return true;
-}
-
-bool ShowsOldValue(Args args) {
-  return std::any_of(args.begin() + std::min<ptrdiff_t>(3, std::ssize(args)), args.end(),
-                     [](std::string_view arg) { return EqualsIgnoringCase(arg, "get"); });
-}
-
-/// Of SET and BITFIELD, whose arguments decide whether the old value is shown and whether a new one is
-/// written.
-std::string_view FlagsOfCall(std::string_view full_name, std::string_view flags, Args args) {
-  if (full_name == "set") return ShowsOldValue(args) ? "RW access update" : "OW update";
-  if (full_name == "bitfield") return OnlyGetsBits(args) ? "RO access" : "RW access update";
-  return flags;
-}
 
 constexpr std::string_view kStoreOptions[] = {"STORE", "STOREDIST"};
 
@@ -79,20 +46,19 @@ KeyWalk::KeyWalk(const KeyRange& range, size_t argc) {
 
 CallKeyWalk::CallKeyWalk(const CommandSpec& spec, Args args)
     : argc_(args.size()), walk_(spec.keys, args.size()) {
-  if (spec.key_count_arg != 0) behind_[0] = RangeOfCall(spec, args);
-  if (spec.store_option_arg != 0) behind_[1] = StoreKeyOf(spec, args);
+  if (spec.key_count_arg != 0) extra_ranges_[0] = RangeOfCall(spec, args);
+  if (spec.store_option_arg != 0) extra_ranges_[1] = StoreKeyOf(spec, args);
   if (!walk_.valid()) Next();
 }
 
 void CallKeyWalk::Next() {
   if (walk_.valid()) walk_.Next();
-  while (!walk_.valid() && next_ < behind_.size()) walk_ = KeyWalk(behind_[next_++], argc_);
+  while (!walk_.valid() && next_ < extra_ranges_.size()) walk_ = KeyWalk(extra_ranges_[next_++], argc_);
 }
 
-std::vector<KeySpec> KeySpecsOf(const CommandSpec& spec, std::string_view full_name) {
+std::vector<KeySpec> KeySpecsOf(const CommandSpec& spec) {
   const KeyRange& range = spec.keys;
-  std::string_view flags = DetailsOf(full_name).key_flags;
-  if (flags.empty()) flags = (spec.flags & kWrite) != 0 ? kWritesKey : kReadsKey;
+  const std::string_view flags = spec.key_flags;
   const size_t slash = flags.find('/');
   const std::string_view later_flags = slash == std::string_view::npos ? flags : flags.substr(slash + 1);
   const auto relative = [&](int first) { return range.last < 0 ? range.last : range.last - first; };
@@ -120,14 +86,14 @@ std::vector<KeySpec> KeySpecsOf(const CommandSpec& spec, std::string_view full_n
   return specs;
 }
 
-std::vector<KeyUse> KeysOfCall(const CommandSpec& spec, std::string_view full_name, Args args) {
+std::vector<KeyUse> KeysOfCall(const CommandSpec& spec, Args args) {
   std::vector<KeyUse> uses;
-  const std::vector<KeySpec> specs = KeySpecsOf(spec, full_name);
+  const std::vector<KeySpec> specs = KeySpecsOf(spec);
   for (CallKeyWalk walk(spec, args); walk.valid(); walk.Next()) {
     // The first key may have flags of its own.
     const std::string_view flags = uses.empty() ? specs.front().flags : specs.back().flags;
-    const bool variable = flags.ends_with(kVariableFlags);
-    uses.push_back({args[walk.position()], variable ? FlagsOfCall(full_name, flags, args) : flags});
+    uses.push_back(
+        {args[walk.position()], spec.key_flags_of_call != nullptr ? spec.key_flags_of_call(args) : flags});
   }
   return uses;
 }

@@ -1,52 +1,16 @@
 #include "commands/table/command_replies.h"
 
-#include <algorithm>
 #include <string>
 #include <vector>
 
 #include "commands/table/argument_syntax.h"
-#include "commands/table/command_details.h"
+#include "commands/table/command_flags.h"
 #include "orrery/commands/command_keys.h"
 
 namespace orrery::commands {
 namespace {
 
 using resp::ReplyWriter;
-
-/// What Redis keeps for old clients, since when, and what to use instead.
-struct Deprecation {
-  std::string_view full_name;
-  std::string_view since;
-  std::string_view replaced_by;
-};
-constexpr Deprecation kDeprecated[] = {
-    {"brpoplpush", "6.2.0", "`BLMOVE` with the `RIGHT` and `LEFT` arguments"},
-    {"cluster|slots", "7.0.0", "`CLUSTER SHARDS`"},
-    {"georadius", "6.2.0", "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` argument"},
-    {"georadius_ro", "6.2.0", "`GEOSEARCH` with the `BYRADIUS` argument"},
-    {"georadiusbymember", "6.2.0",
-     "`GEOSEARCH` and `GEOSEARCHSTORE` with the `BYRADIUS` and `FROMMEMBER` arguments"},
-    {"georadiusbymember_ro", "6.2.0", "`GEOSEARCH` with the `BYRADIUS` and `FROMMEMBER` arguments"},
-    {"getset", "6.2.0", "`SET` with the `!GET` argument"},
-    {"hmset", "4.0.0", "`HSET` with multiple field-value pairs"},
-    {"rpoplpush", "6.2.0", "`LMOVE` with the `RIGHT` and `LEFT` arguments"},
-    {"substr", "2.0.0", "`GETRANGE`"},
-    {"zrangebylex", "6.2.0", "`ZRANGE` with the `BYLEX` argument"},
-    {"zrangebyscore", "6.2.0", "`ZRANGE` with the `BYSCORE` argument"},
-    {"zrevrange", "6.2.0", "`ZRANGE` with the `REV` argument"},
-    {"zrevrangebylex", "6.2.0", "`ZRANGE` with the `REV` and `BYLEX` arguments"},
-    {"zrevrangebyscore", "6.2.0", "`ZRANGE` with the `REV` and `BYSCORE` arguments"},
-};
-const Deprecation* DeprecationOf(std::string_view full_name) {
-  const auto* found = std::find_if(std::begin(kDeprecated), std::end(kDeprecated),
-                                   [&](const Deprecation& row) { return row.full_name == full_name; });
-  return found == std::end(kDeprecated) ? nullptr : found;
-}
-
-/// Commands for servers and developers, not for applications.
-bool IsForTheSystem(std::string_view full_name) {
-  return full_name == "debug" || full_name == "pfdebug" || full_name == "restore-asking";
-}
 
 void WriteStatusSet(const std::vector<std::string_view>& words, ReplyWriter* reply) {
   reply->Set(words.size());
@@ -123,7 +87,6 @@ void WriteText(std::string_view name, std::string_view text, ReplyWriter* reply)
 
 void WriteCommandInfo(const CommandSpec& spec, const CommandSpec* parent, ReplyWriter* reply) {
   const std::string full_name = FullName(spec, parent);
-  const CommandDetails& details = DetailsOf(full_name);
   reply->Array(10);
   reply->BulkString(full_name);
   reply->Integer(spec.arity);
@@ -131,11 +94,11 @@ void WriteCommandInfo(const CommandSpec& spec, const CommandSpec* parent, ReplyW
   reply->Integer(spec.keys.first);
   reply->Integer(spec.keys.last);
   reply->Integer(spec.keys.step);
-  WriteStatusSet(CategoriesOf(spec, details), reply);
-  const auto tips = Words(details.tips);
+  WriteStatusSet(CategoriesOf(spec), reply);
+  const auto tips = Words(spec.tips);
   reply->Set(tips.size());
   for (std::string_view tip : tips) reply->BulkString(tip);
-  const auto key_specs = KeySpecsOf(spec, full_name);
+  const auto key_specs = KeySpecsOf(spec);
   reply->Set(key_specs.size());
   for (const KeySpec& keys : key_specs) WriteKeySpec(keys, reply);
   // Like Redis, use a set if there are no subcommands and an array otherwise.
@@ -145,23 +108,22 @@ void WriteCommandInfo(const CommandSpec& spec, const CommandSpec* parent, ReplyW
 
 void WriteCommandDocs(const CommandSpec& spec, const CommandSpec* parent, ReplyWriter* reply) {
   const std::string full_name = FullName(spec, parent);
-  const auto arguments = ParseArgumentSyntax(DetailsOf(full_name).syntax);
-  const Deprecation* deprecated = DeprecationOf(full_name);
-  const bool for_system = IsForTheSystem(full_name);
+  const auto arguments = ParseArgumentSyntax(spec.syntax);
+  const bool deprecated = !spec.deprecated_since.empty();
   reply->BulkString(full_name);
-  reply->Map(size_t{4} + (deprecated != nullptr ? 3u : 0u) + size_t{for_system} + size_t{!arguments.empty()} +
+  reply->Map(size_t{4} + (deprecated ? 3u : 0u) + size_t{spec.is_system} + size_t{!arguments.empty()} +
              size_t{!spec.subcommands.empty()});
   WriteText("summary", spec.summary, reply);
   WriteText("since", spec.since, reply);
   WriteText("group", spec.group, reply);
   WriteText("complexity", spec.complexity, reply);
-  if (deprecated != nullptr || for_system) {
+  if (deprecated || spec.is_system) {
     reply->BulkString("doc_flags");
-    WriteStatusSet({for_system ? "syscmd" : "deprecated"}, reply);
+    WriteStatusSet({spec.is_system ? "syscmd" : "deprecated"}, reply);
   }
-  if (deprecated != nullptr) {
-    WriteText("deprecated_since", deprecated->since, reply);
-    WriteText("replaced_by", deprecated->replaced_by, reply);
+  if (deprecated) {
+    WriteText("deprecated_since", spec.deprecated_since, reply);
+    WriteText("replaced_by", spec.replaced_by, reply);
   }
   if (!arguments.empty()) {
     reply->BulkString("arguments");

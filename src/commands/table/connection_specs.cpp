@@ -4,56 +4,90 @@
 namespace orrery::commands {
 namespace {
 
-constexpr std::string_view kGroup = "connection";
 constexpr uint32_t kPlain = kNoscript | kAnytime;
 constexpr uint32_t kBeforeAuth = kNoscript | kAnytime | kFast | kNoAuth | kAllowBusy;
 
-constexpr CommandSpec kClient[] = {
-    NodeCommand("caching", 3, kPlain, kGroup, "6.0.0", "O(1)", "Refused: there is no client-side caching"),
-    NodeCommand("getname", 2, kPlain, kGroup, "2.6.9", "O(1)", "The name of this connection"),
-    NodeCommand("getredir", 2, kPlain, kGroup, "6.0.0", "O(1)", "Tells that client-side caching is off"),
-    NodeCommand("help", 2, kAnytime, kGroup, "5.0.0", "O(1)", "Lists the subcommands of CLIENT"),
-    NodeCommand("id", 2, kPlain, kGroup, "5.0.0", "O(1)", "The number of this connection"),
-    NodeCommand("info", 2, kPlain, kGroup, "6.2.0", "O(1)", "What the node knows of this connection"),
-    NodeCommand("kill", -3, kOperator, kGroup, "2.4.0", "O(N) with N connections",
-                "Closes connections that match a filter"),
-    NodeCommand("list", -2, kOperator, kGroup, "2.4.0", "O(N) with N connections",
-                "Lists the connections of this node"),
-    NodeCommand("no-evict", 3, kOperator, kGroup, "7.0.0", "O(1)",
-                "Exempts this connection from being closed for its memory"),
-    NodeCommand("no-touch", 3, kPlain, kGroup, "7.2.0", "O(1)",
-                "Lets this connection read without counting as a use of the key"),
-    NodeCommand("pause", -3, kOperator, kGroup, "2.9.50", "O(1)", "Holds commands back for some time"),
-    NodeCommand("quorum", -2, kPlain, kGroup, "7.0.0", "O(1)", "Sets or shows R and W of this connection"),
-    NodeCommand("reply", 3, kPlain, kGroup, "3.2.0", "O(1)", "Switches replies on this connection on or off"),
-    NodeCommand("setinfo", 4, kPlain, kGroup, "7.2.0", "O(1)",
-                "Tells name or version of the client's library"),
-    NodeCommand("setname", 3, kPlain, kGroup, "2.6.9", "O(1)", "Names this connection"),
-    NodeCommand("tracking", -3, kPlain, kGroup, "6.0.0", "O(1)", "Refused: there is no client-side caching"),
-    NodeCommand("trackinginfo", 2, kPlain, kGroup, "6.2.0", "O(1)", "Tells that client-side caching is off"),
-    NodeCommand("unblock", -3, kOperator, kGroup, "5.0.0", "O(1)",
-                "Ends a command of another client that blocks; no command does"),
-    NodeCommand("unpause", 2, kOperator, kGroup, "6.2.0", "O(N) with N connections that wait",
-                "Ends CLIENT PAUSE"),
-};
-
-constexpr CommandSpec kSpecs[] = {
-    NodeCommand("auth", -2, kBeforeAuth, kGroup, "1.0.0", "O(1)", "Authenticates this connection"),
-    Container("client", kGroup, "2.4.0", "Commands about connections", kClient),
-    NodeCommand("echo", 2, kAnytime | kFast, kGroup, "1.0.0", "O(1)", "Sends the message back"),
-    NodeCommand("hello", -1, kBeforeAuth, kGroup, "6.0.0", "O(1)",
-                "Chooses the protocol, and may authenticate and name the connection"),
-    NodeCommand("ping", -1, kFast, kGroup, "1.0.0", "O(1)", "Answers that the node is there"),
-    NodeCommand("quit", -1, kBeforeAuth, kGroup, "1.0.0", "O(1)", "Closes this connection"),
-    NodeCommand("reset", 1, kBeforeAuth, kGroup, "6.2.0", "O(1)",
-                "Brings this connection back to its first state"),
-    NodeCommand("select", 2, kAnytime | kFast, kGroup, "1.0.0", "O(1)",
-                "Chooses the database of this connection"),
+constexpr CommandSpec kClientSubcommands[] = {
+    Command("caching", 3, kPlain)
+        .Syntax("(mode=YES|NO)")
+        .Docs("connection", "6.0.0", "O(1)", "Refused: there is no client-side caching"),
+    Command("getname", 2, kPlain).Docs("connection", "2.6.9", "O(1)", "The name of this connection"),
+    Command("getredir", 2, kPlain)
+        .Docs("connection", "6.0.0", "O(1)", "Tells that client-side caching is off"),
+    Command("help", 2, kAnytime).Docs("connection", "5.0.0", "O(1)", "Lists the subcommands of CLIENT"),
+    Command("id", 2, kPlain).Docs("connection", "5.0.0", "O(1)", "The number of this connection"),
+    Command("info", 2, kPlain)
+        .Tips(kNondeterministic)
+        .Docs("connection", "6.2.0", "O(1)", "What the node knows of this connection"),
+    Command("kill", -3, kOperator)
+        .Syntax("(filter=ip:port|(new-format=[ID client-id:i]|[TYPE "
+                "(normal_master_slave_pubsub=NORMAL|MASTER|SLAVE|REPLICA|PUBSUB)]|[USER username]|[ADDR "
+                "ip:port]|[LADDR ip:port]|[SKIPME yes/no])...)")
+        .Docs("connection", "2.4.0", "O(N) with N connections", "Closes connections that match a filter"),
+    Command("list", -2, kOperator)
+        .Syntax("[TYPE (normal_master_replica_pubsub=NORMAL|MASTER|REPLICA|PUBSUB)] [ID (id=client-id:i...)]")
+        .Tips(kNondeterministic)
+        .Docs("connection", "2.4.0", "O(N) with N connections", "Lists the connections of this node"),
+    Command("no-evict", 3, kOperator)
+        .Syntax("(enabled=ON|OFF)")
+        .Docs("connection", "7.0.0", "O(1)", "Exempts this connection from being closed for its memory"),
+    Command("no-touch", 3, kPlain)
+        .Syntax("(enabled=ON|OFF)")
+        .Docs("connection", "7.2.0", "O(1)",
+              "Lets this connection read without counting as a use of the key"),
+    Command("pause", -3, kOperator)
+        .Syntax("timeout:i [mode=WRITE|ALL]")
+        .Docs("connection", "2.9.50", "O(1)", "Holds commands back for some time"),
+    Command("quorum", -2, kPlain)
+        .Syntax("[R read-quorum:i] [W write-quorum:i]")
+        .Docs("connection", "7.0.0", "O(1)", "Sets or shows R and W of this connection"),
+    Command("reply", 3, kPlain)
+        .Syntax("(on_off_skip=ON|OFF|SKIP)")
+        .Docs("connection", "3.2.0", "O(1)", "Switches replies on this connection on or off"),
+    Command("setinfo", 4, kPlain)
+        .Syntax("(attr=LIB-NAME libname|LIB-VER libver)")
+        .Docs("connection", "7.2.0", "O(1)", "Tells name or version of the client's library"),
+    Command("setname", 3, kPlain)
+        .Syntax("connection-name")
+        .Docs("connection", "2.6.9", "O(1)", "Names this connection"),
+    Command("tracking", -3, kPlain)
+        .Syntax("(status=ON|OFF)")
+        .Docs("connection", "6.0.0", "O(1)", "Refused: there is no client-side caching"),
+    Command("trackinginfo", 2, kPlain)
+        .Docs("connection", "6.2.0", "O(1)", "Tells that client-side caching is off"),
+    Command("unblock", -3, kOperator)
+        .Syntax("client-id:i [timeout_error=TIMEOUT|ERROR]")
+        .Docs("connection", "5.0.0", "O(1)", "Ends a command of another client that blocks; no command does"),
+    Command("unpause", 2, kOperator)
+        .Docs("connection", "6.2.0", "O(N) with N connections that wait", "Ends CLIENT PAUSE"),
 };
 
 }  // namespace
 
 std::span<const CommandSpec> ConnectionCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("auth", -2, kBeforeAuth)
+          .Syntax("[username] password")
+          .Docs("connection", "1.0.0", "O(1)", "Authenticates this connection"),
+      Container("client", "connection", "2.4.0", "Commands about connections", kClientSubcommands),
+      Command("echo", 2, kAnytime | kFast)
+          .Syntax("message")
+          .Docs("connection", "1.0.0", "O(1)", "Sends the message back"),
+      Command("hello", -1, kBeforeAuth)
+          .Syntax("[arguments=protover:i [AUTH (username_password=username password)] [SETNAME clientname]]")
+          .Docs("connection", "6.0.0", "O(1)",
+                "Chooses the protocol, and may authenticate and name the connection"),
+      Command("ping", -1, kFast)
+          .Syntax("[message]")
+          .Tips(kToAllShards)
+          .Docs("connection", "1.0.0", "O(1)", "Answers that the node is there"),
+      Command("quit", -1, kBeforeAuth).Docs("connection", "1.0.0", "O(1)", "Closes this connection"),
+      Command("reset", 1, kBeforeAuth)
+          .Docs("connection", "6.2.0", "O(1)", "Brings this connection back to its first state"),
+      Command("select", 2, kAnytime | kFast)
+          .Syntax("index:i")
+          .Docs("connection", "1.0.0", "O(1)", "Chooses the database of this connection"),
+  };
   return kSpecs;
 }
 

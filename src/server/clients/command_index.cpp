@@ -49,7 +49,7 @@ void CommandIndex::Add(const commands::CommandSpec& spec, const commands::Comman
   // These take several steps over several slots, which later commands of the same client must not overtake.
   entry.alone = commands::Dispatcher::RunsAlone(spec);
   // Redis caches the result of PFCOUNT in the key, so CLIENT PAUSE WRITE blocks it too.
-  entry.may_write = (spec.flags & commands::kWrite) != 0 || entry.full_name == "pfcount";
+  entry.may_write = (spec.flags & (commands::kWrite | commands::kMayReplicate)) != 0;
   by_spec_.emplace(&spec, entry.id);
   entries_.push_back(std::move(entry));
 }

@@ -12,14 +12,10 @@
 
 namespace orrery::server {
 
-/// What a connection's state adds to a command.
-struct Caller {
-  uint8_t db = 0;
-  uint8_t resp = 2;
-  uint8_t read_quorum = 0;         ///< of the connection (CLIENT QUORUM); 0: the cluster's
-  uint8_t write_quorum = 0;        ///< likewise
-  bool is_cluster_client = false;  ///< it understands MOVED
-  /// Where a blocking command says how its wait can be ended; set for those only.
+/// The client on whose behalf a command runs.
+struct Caller : commands::SessionOptions {
+  bool is_cluster_client = false;  ///< understands MOVED
+  /// Lets the connection interrupt a blocking command. Null for other commands.
   std::shared_ptr<commands::BlockedCall> blocked = {};
 };
 

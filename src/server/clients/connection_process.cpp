@@ -198,8 +198,7 @@ void ClientConnection::Hand(const CommandEntry& entry, commands::Args args, size
   if ((entry.spec->flags & commands::kWrite) != 0) NoteWrites(entry, args);
   const uint64_t number = AddPlace(entry, args, request_bytes, started_us, silent);
   if (entry.alone) alone_ = number;
-  Caller caller{session_.db, static_cast<uint8_t>(session_.protocol), session_.read_quorum,
-                session_.write_quorum, session_.is_cluster_client};
+  Caller caller{session_.options(), session_.is_cluster_client};
   if ((entry.spec->flags & commands::kBlocking) != 0) {
     caller.blocked = blocked_ = std::make_shared<commands::BlockedCall>();
   }

@@ -46,17 +46,17 @@ std::string ErrorFor(const NodeAccess& node, std::optional<SlotId> slot) {
 std::string ErrorInstead(const NodeAccess& node, const commands::CommandSpec& command,
                          std::span<const std::string_view> args, const Caller& caller) {
   const Redirects redirects = node.View()->redirects;
-  const bool is_meant =
+  const bool applies =
       redirects == Redirects::kAll || (redirects == Redirects::kClusterClients && caller.is_cluster_client);
-  if (!is_meant || command.routing == commands::RoutingPolicy::kServer) return "";
+  if (!applies || command.routing == commands::RoutingPolicy::kServer) return "";
   return ErrorFor(node, SlotToMove(command, args, caller));
 }
 
 void WaitingCalls::Add(const commands::CommandSpec& command, std::span<const std::string_view> args,
                        const Caller& caller) {
-  if (calls_.size() >= tidy_at_) {
+  if (calls_.size() >= prune_at_) {
     std::erase_if(calls_, [](const Call& call) { return call.blocked.expired(); });
-    tidy_at_ = std::max<size_t>(64, 2 * calls_.size());
+    prune_at_ = std::max<size_t>(64, 2 * calls_.size());
   }
   calls_.push_back({caller.blocked, SlotToMove(command, args, caller)});
 }

@@ -36,7 +36,7 @@ class WaitingCalls {
     std::optional<SlotId> slot;
   };
   std::vector<Call> calls_;
-  size_t tidy_at_ = 64;  ///< finished calls are removed at this size
+  size_t prune_at_ = 64;  ///< finished calls are removed at this size
 };
 
 }  // namespace orrery::server

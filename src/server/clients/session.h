@@ -6,6 +6,7 @@
 #include <string>
 
 #include "orrery/base/slot.h"
+#include "orrery/commands/command.h"
 #include "orrery/resp/reply_writer.h"
 
 namespace orrery::server {
@@ -30,6 +31,10 @@ struct Session {
   bool is_cluster_client = false;
   /// The slots that this connection has written to, for WAIT. Allocated on the first write.
   std::unique_ptr<std::bitset<kSlotCount>> written;
+
+  commands::SessionOptions options() const {
+    return {db, static_cast<uint8_t>(protocol), read_quorum, write_quorum};
+  }
 };
 
 }  // namespace orrery::server

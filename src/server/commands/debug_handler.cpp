@@ -114,9 +114,7 @@ void SetActiveExpire(ServerCall& call) {
 void HandOn(ServerCall& call, const commands::CommandSpec& command) {
   std::vector<std::string_view> words{command.name};
   words.insert(words.end(), call.args.begin() + 2, call.args.end());
-  const Session& session = call.session();
-  const Caller caller{session.db, static_cast<uint8_t>(session.protocol), session.read_quorum,
-                      session.write_quorum};
+  const Caller caller{call.session().options()};
   const ReplyTicket ticket = call.Defer();
   call.worker.runner().Run(command, words, caller,
                            [ticket](std::string reply) { ticket.Answer(std::move(reply)); });

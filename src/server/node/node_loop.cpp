@@ -286,16 +286,11 @@ void NodeLoop::Run(const commands::CommandSpec& command, std::span<const std::st
     redirected_ += error.empty() ? 0 : 1;
     if (!error.empty()) return answer("-" + error + "\r\n");
   }
-  commands::SessionOptions options;
-  options.db = caller.db;
-  options.resp = caller.resp;
-  options.read_quorum = caller.read_quorum;
-  options.write_quorum = caller.write_quorum;
   if (caller.blocked) {
     waiting_calls_.Add(command, args, caller);
-    return dispatcher_->Block(command, options, args, caller.blocked, std::move(done));
+    return dispatcher_->Block(command, caller, args, caller.blocked, std::move(done));
   }
-  dispatcher_->Dispatch(command, options, args, std::move(done));
+  dispatcher_->Dispatch(command, caller, args, std::move(done));
 }
 
 // The survey finishes after a turn's commit, so the command must continue in the next turn.

@@ -1,9 +1,6 @@
-#include "commands/table/command_details.h"
+#include "commands/table/command_flags.h"
 
 #include <algorithm>
-#include <unordered_map>
-
-#include "commands/table/command_details_table.h"
 
 namespace orrery::commands {
 namespace {
@@ -66,22 +63,9 @@ bool FollowsFromFlags(uint32_t flags, std::string_view category) {
 
 }  // namespace
 
-const CommandDetails& DetailsOf(std::string_view full_name) {
-  static const CommandDetails none;
-  static const auto by_name = [] {
-    std::unordered_map<std::string_view, const CommandDetails*> rows;
-    for (const auto& family : AllCommandDetails()) {
-      for (const CommandDetails& row : family) rows.emplace(row.full_name, &row);
-    }
-    return rows;
-  }();
-  const auto it = by_name.find(full_name);
-  return it == by_name.end() ? none : *it->second;
-}
-
-std::vector<std::string_view> CategoriesOf(const CommandSpec& spec, const CommandDetails& details) {
+std::vector<std::string_view> CategoriesOf(const CommandSpec& spec) {
   const bool container = !spec.subcommands.empty();
-  std::string_view own = details.categories;
+  std::string_view own = spec.categories;
   if (own.empty() && !container) own = CategoryOfGroup(spec.group);
   std::vector<std::string_view> found;
   for (std::string_view category : kCategories) {
