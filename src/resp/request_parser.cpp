@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <cstring>
 
+#include "orrery/resp/inline_splitter.h"
 #include "orrery/resp/numbers.h"
-#include "resp/inline_splitter.h"
 
 namespace orrery::resp {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "orrery/base/check.h"
 #include "orrery/base/numbers.h"
-#include "resp/inline_splitter.h"
+#include "orrery/resp/inline_splitter.h"
 #include "resp/value_parser.h"
 
 namespace orrery::commands {

@@ -1,4 +1,4 @@
-#include "resp/inline_splitter.h"
+#include "orrery/resp/inline_splitter.h"
 
 #include <gtest/gtest.h>
 

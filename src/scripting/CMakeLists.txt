@@ -1,0 +1,11 @@
+orrery_module(scripting
+  SOURCES cjson.cpp cmsgpack.cpp coroutines.cpp dialect.cpp engine.cpp interpreter.cpp key_order.cpp redis_api.cpp
+          registration.cpp replies.cpp run.cpp sandbox.cpp sha1.cpp shebang.cpp string_format.cpp struct.cpp
+  DEPS orrery_resp orrery_base)
+target_link_libraries(orrery_scripting PRIVATE ${ORRERY_LUA_CJSON} PkgConfig::luajit PkgConfig::crypto)
+
+# The Lua half of the sandbox becomes a string literal.
+file(READ sandbox.lua sandbox)
+file(CONFIGURE OUTPUT embedded/sandbox_lua.inc CONTENT "R\"lua(@sandbox@)lua\"\n" @ONLY)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS sandbox.lua)
+target_include_directories(orrery_scripting PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/embedded)

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <bit>
+#include <string>
+
+#include "scripting/interpreter.h"
+
+namespace orrery::scripting {
+
+/// A string that a library function builds. It ends the script instead of growing beyond the memory limit.
+class Output {
+ public:
+  explicit Output(lua_State* lua) : lua_(lua) {}
+
+  size_t size() const { return bytes_.size(); }
+  void Append(std::string_view bytes) {
+    CheckRoom(bytes.size());
+    bytes_.append(bytes);
+  }
+  void Append(char byte) {
+    CheckRoom(1);
+    bytes_.push_back(byte);
+  }
+  /// Bytes beyond the eighth are zero.
+  void AppendUnsigned(uint64_t value, size_t width, bool big_endian) {
+    for (size_t i = 0; i < width; ++i) {
+      const size_t place = big_endian ? width - 1 - i : i;
+      Append(static_cast<char>(place < 8 ? value >> (8 * place) : 0));
+    }
+  }
+  void Push() const { PushText(lua_, bytes_); }
+
+ private:
+  void CheckRoom(size_t more) const {
+    if (size() + more > bytes_.capacity()) Interpreter::Of(lua_).CheckBuffer(lua_, size() + more);
+  }
+
+  lua_State* lua_;
+  std::string bytes_;
+};
+
+/// The reverse of Output::AppendUnsigned.
+inline uint64_t ReadUnsigned(std::string_view bytes, bool big_endian) {
+  uint64_t value = 0;
+  for (size_t i = 0; i < bytes.size(); ++i) {
+    value = value << 8 | static_cast<uint8_t>(bytes[big_endian ? i : bytes.size() - 1 - i]);
+  }
+  return value;
+}
+
+inline int64_t ReadSigned(std::string_view bytes, bool big_endian) {
+  const size_t unused = bytes.empty() || bytes.size() >= 8 ? 0 : 64 - 8 * bytes.size();
+  return static_cast<int64_t>(ReadUnsigned(bytes, big_endian) << unused) >> unused;
+}
+
+/// Pushes a float or a double, depending on the number of bytes.
+inline void PushFloat(lua_State* lua, std::string_view bytes, bool big_endian) {
+  const uint64_t bits = ReadUnsigned(bytes, big_endian);
+  lua_pushnumber(lua, bytes.size() == 4 ? std::bit_cast<float>(static_cast<uint32_t>(bits))
+                                        : std::bit_cast<double>(bits));
+}
+
+}  // namespace orrery::scripting

@@ -1,0 +1,128 @@
+#include "orrery/scripting/engine.h"
+
+#include <random>
+
+#include "scripting/program_cache.h"
+#include "scripting/registration.h"
+#include "scripting/shebang.h"
+
+namespace orrery::scripting {
+
+struct Script {
+  Flags flags;
+  Reference function;
+};
+
+namespace {
+
+Result<Script> LoadScript(Interpreter* interpreter, std::string_view source) {
+  const Result<Flags> flags = ParseScriptFlags(source);
+  if (!flags.ok()) return flags.status();
+  lua_State* main = interpreter->main();
+  if (!interpreter->sandbox().Compile(main, WithoutShebang(source), "@user_script")) {
+    return Status::Invalid("ERR Error compiling script (new function): " + PopText(main));
+  }
+  return Script{*flags, Reference(main)};
+}
+
+void PushArguments(lua_State* lua, Arguments arguments) {
+  lua_createtable(lua, static_cast<int>(arguments.size()), 0);
+  int index = 0;
+  for (const std::string_view argument : arguments) {
+    PushText(lua, argument);
+    lua_rawseti(lua, -2, ++index);
+  }
+}
+
+std::unique_ptr<RunState> FailedRun(Interpreter* interpreter, std::string_view error) {
+  std::unique_ptr<RunState> run = interpreter->NewRun();
+  resp::ReplyWriter(&run->reply).Error(error);
+  return run;
+}
+
+std::unique_ptr<RunState> StartScript(ProgramCache<Script>* cache, const Program& program, Arguments keys,
+                                      Arguments args) {
+  const Result<const Script*> script = cache->Get(program.sha, program.source);
+  Interpreter& interpreter = cache->interpreter();
+  if (!script.ok()) return FailedRun(&interpreter, script.status().message());
+  std::unique_ptr<RunState> run = interpreter.NewRun();
+  run->name = program.sha;
+  (*script)->function.Push(run->coroutines.front().lua);
+  PushArguments(interpreter.main(), keys);
+  run->keys = Reference(interpreter.main());
+  PushArguments(interpreter.main(), args);
+  run->args = Reference(interpreter.main());
+  return run;
+}
+
+std::unique_ptr<RunState> StartFunction(ProgramCache<Library>* cache, const Program& program, Arguments keys,
+                                        Arguments args) {
+  const Result<const Library*> library = cache->Get(program.sha, program.source);
+  Interpreter& interpreter = cache->interpreter();
+  if (!library.ok()) return FailedRun(&interpreter, library.status().message());
+  const auto callback = (*library)->callbacks.find(program.function);
+  if (callback == (*library)->callbacks.end()) return FailedRun(&interpreter, "ERR Function not found");
+  std::unique_ptr<RunState> run = interpreter.NewRun();
+  run->name = program.function;
+  lua_State* lua = run->coroutines.front().lua;
+  callback->second.Push(lua);
+  PushArguments(lua, keys);
+  PushArguments(lua, args);
+  return run;
+}
+
+}  // namespace
+
+struct Engine::Parts {
+  explicit Parts(EngineOptions given) : options(std::move(given)) {}
+
+  EngineOptions options;
+  std::mt19937_64 seeds{options.random_seed};
+  ProgramCache<Script> scripts{options, Purpose::kScripts, options.scripts_max, LoadScript};
+  ProgramCache<Library> libraries{options, Purpose::kFunctions, options.libraries_max, LoadLibrary};
+};
+
+Engine::Engine(EngineOptions options) : parts_(std::make_unique<Parts>(std::move(options))) {}
+Engine::~Engine() = default;
+
+Result<Flags> Engine::CheckScript(std::string_view sha, std::string_view source) {
+  const Result<const Script*> script = parts_->scripts.Get(sha, source);
+  if (!script.ok()) return script.status();
+  return (*script)->flags;
+}
+
+Result<LibraryInfo> Engine::InspectLibrary(std::string_view source) {
+  const Result<const Library*> library = parts_->libraries.Get(Sha1Hex(source), source);
+  if (!library.ok()) return library.status();
+  return (*library)->info;
+}
+
+Run Engine::Start(const Program& program, Arguments keys, Arguments args, resp::Protocol client_protocol) {
+  std::unique_ptr<RunState> state = program.function.empty()
+                                        ? StartScript(&parts_->scripts, program, keys, args)
+                                        : StartFunction(&parts_->libraries, program, keys, args);
+  state->client_protocol = client_protocol;
+  state->random = parts_->seeds();
+  Run run;
+  run.state_.reset(state.release());
+  return run;
+}
+
+void Engine::FlushScripts() {
+  parts_->scripts.Flush();
+}
+void Engine::FlushLibraries() {
+  parts_->libraries.Flush();
+}
+void Engine::set_memory_bytes_max(size_t bytes) {
+  parts_->options.memory_bytes_max = bytes;
+}
+
+EngineStats Engine::stats() const {
+  return {.script_memory_bytes = parts_->scripts.memory_bytes(),
+          .function_memory_bytes = parts_->libraries.memory_bytes(),
+          .scripts = parts_->scripts.size(),
+          .libraries = parts_->libraries.size()};
+}
+
+}  // namespace orrery::scripting
