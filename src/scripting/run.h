@@ -16,7 +16,7 @@ struct Coroutine {
   Reference reference;
 };
 
-/// The part of a run that starts anew when the interpreter reuses a RunState.
+/// The part of a run that is reset when the interpreter reuses a RunState.
 struct RunProgress {
   /// Why the engine has suspended the run. A script's own coroutine.yield leaves this at kNone.
   enum class Suspension : uint8_t { kNone, kCall, kPause };

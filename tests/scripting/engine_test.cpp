@@ -132,7 +132,7 @@ TEST(EngineTest, MemoryLimitEndsScriptAndFreesItsMemory) {
   EXPECT_EQ(Eval(engine, "return #('x'):rep(1e7)"), ":10000000\r\n");
 }
 
-TEST(EngineTest, LibraryThatHoardsMemoryStartsAnew) {
+TEST(EngineTest, LibraryThatHoardsMemoryIsReloaded) {
   constexpr std::string_view kLibrary = R"(#!lua name=a
     local t
     redis.register_function('hoard', function() while true do t = {t} end end)
