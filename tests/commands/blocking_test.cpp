@@ -64,7 +64,7 @@ TEST(Blocking, ListsServeWhoeverWaits) {
   EXPECT_EQ(cluster.Run({"LRANGE", "l", "0", "-1"}), Array({"b", "c"}));
 }
 
-// Whatever makes a list under the key, not pushes alone.
+// Any command that creates the list wakes the client, not only a push.
 TEST(Blocking, AnyCommandThatMakesTheListServes) {
   for (const std::vector<std::string_view>& maker : {std::vector<std::string_view>{"RENAME", "other", "l"},
                                                      {"COPY", "other", "l"},
@@ -98,7 +98,7 @@ TEST(Blocking, MovesBetweenSlots) {
   }
 }
 
-// What a move takes over to another slot, the next who waits does not get as well.
+// The next blocked client must not also get an element that is moving to another slot.
 TEST(Blocking, AMoveBetweenSlotsKeepsItsTurn) {
   for (uint64_t seed = 1; seed <= 100; ++seed) {
     SCOPED_TRACE(seed);
@@ -152,8 +152,7 @@ TEST(Blocking, AKeyOfAnotherTypeServesNobodyWhoWaitsForAList) {
   EXPECT_FALSE(list);
   EXPECT_FALSE(zset);
   cluster.Run({"DEL", "k"});
-  // The first who waits for the key does not want a sorted set, and those behind it have their turn when it
-  // goes.
+  // The first blocked client cannot use a sorted set. Those after it are served once it leaves.
   cluster.Run({"RPUSH", "k", "a"});
   EXPECT_EQ(list, Array({"k", "a"}));
   cluster.Run({"ZADD", "k", "1", "m"});
@@ -168,7 +167,7 @@ TEST(Blocking, EndsWithItsTime) {
   EXPECT_FALSE(reply);
   cluster.Advance(1);
   EXPECT_EQ(reply, kNothing);
-  // Nothing of it is left behind.
+  // The client is no longer queued.
   EXPECT_EQ(cluster.Run({"ZADD", "z", "1", "a"}), ":1\r\n");
   EXPECT_EQ(cluster.Run({"ZCARD", "z"}), ":1\r\n");
 }
@@ -196,7 +195,7 @@ TEST(Blocking, WaitsForKeysOfSeveralSlots) {
     cluster.Run({"ZADD", keys[1], "1", "a"});
     ASSERT_TRUE(reply);
     EXPECT_NE(reply->find("\r\na\r\n"), std::string::npos) << *reply;
-    // It does not wait for the others any more.
+    // The client no longer waits for the other keys.
     for (const std::string& key : keys) {
       cluster.Run({"ZADD", key, "1", "later"});
       EXPECT_EQ(cluster.Run({"ZCARD", key}), ":1\r\n");
@@ -247,7 +246,7 @@ TEST(Blocking, ALateComerDoesNotTakeWhatIsKeptForTheFirst) {
   Reply first;
   cluster.Start({"BZPOPMIN", "z", "0"}, &first);
   cluster.Settle();
-  // The first one is called, and before it comes another one asks.
+  // Another client arrives after the first is woken, but before it pops.
   Reply second;
   cluster.on_run = [&](const replication::Request& request) {
     if (request.args[0] == "ZADD") cluster.Start({"BZPOPMIN", "z", "0"}, &second);
@@ -278,7 +277,7 @@ TEST(Blocking, AsksAgainWhenItsCoordinatorForgotIt) {
   Reply reply;
   cluster.Start({"BZPOPMIN", "z", "0"}, &reply);
   cluster.Settle();
-  // The request is lost, and its entry node hears of it, as the router does when a link breaks.
+  // The request is lost and the entry node is told so, as when a link breaks.
   cluster.Fail(SlotOf("z"), replication::Response{Outcome::kClusterDown, ""});
   cluster.SendBlockedAway(SlotOf("z"));
   cluster.Advance(1'000);
@@ -297,7 +296,7 @@ TEST(Blocking, WhoNeverComesKeepsAKeyNotForLong) {
   cluster.Settle();
   cluster.Start({"BZPOPMIN", "z", "0"}, &behind);
   cluster.Settle();
-  // Its place is called, but whoever waited there is gone with its node.
+  // The first client in the queue is woken, but its entry node is gone.
   replication::Request ghost;
   ghost.slot = SlotOf("z");
   ghost.place = std::string(24, '\0');
@@ -413,7 +412,7 @@ TEST(Blocking, WhoMayNotWaitTakesWhatIsThereAndElseEnds) {
     EXPECT_EQ(reply, expected);
     EXPECT_EQ(blocked->was_stopped(), expected == kNothing);
   }
-  // Or it waits already.
+  // The same for a client that is already blocked.
   Reply reply;
   auto blocked = std::make_shared<BlockedCall>();
   cluster.Start({"BZPOPMIN", "z", "0"}, &reply, blocked);
@@ -427,7 +426,7 @@ TEST(Blocking, WhoMayNotWaitTakesWhatIsThereAndElseEnds) {
   EXPECT_EQ(cluster.Run({"ZCARD", "z"}), ":1\r\n");
 }
 
-// Whatever the order of everything: as many elements are taken as there are replies with one, each once.
+// In any interleaving, each popped element appears in exactly one reply.
 struct Queue {
   std::string add, take, count;
   std::vector<std::string_view> Add(const std::string& key, const std::string& element) const {

@@ -113,7 +113,7 @@ std::string CommandHarness::RunArgs(Args args) {
     ++replies;
   });
   RunTasks();
-  // It waits for a key that nobody else fills: until its time is over.
+  // The command is blocked and nothing will wake it, so run it to its timeout.
   while (replies == 0) {
     ORRERY_CHECK(!timers_.empty());
     Advance(timers_.next_due_ms() - std::min(timers_.next_due_ms(), now_ms_));
@@ -154,7 +154,7 @@ std::string CommandHarness::Execute(const replication::Request& request) {
 }
 
 void CommandHarness::Submit(replication::Request request, replication::Callback done) {
-  // As it travels between nodes.
+  // Round-trip through the wire format.
   std::string bytes;
   Encoder out(&bytes);
   replication::EncodeRequest(request, &out);

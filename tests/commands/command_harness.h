@@ -17,17 +17,16 @@
 
 namespace orrery::commands {
 
-/// All slots of one node in memory, behind the real dispatcher and executor: commands run as a client sends
-/// them, their events are applied as everywhere, and nothing is between them but a queue. Time moves only
-/// when a test moves it.
+/// One in-memory node with the real dispatcher and executor, connected by a queue. Runs client commands and
+/// applies their events. Time advances only when the test says so.
 class CommandHarness final : public replication::RequestRouter, public ClusterAccess {
  public:
   CommandHarness();
 
-  /// Runs one command, written with redis-cli's quoting, and returns its reply as RenderReply shows it.
-  /// SELECT is understood here; other commands that a node answers itself are not.
+  /// Runs a command in redis-cli syntax and formats the reply with RenderReply. Of the server module's
+  /// commands, only SELECT is supported.
   std::string Run(std::string_view line);
-  /// The reply as it goes to the client.
+  /// Returns the raw RESP reply.
   std::string RunArgs(Args args);
 
   void Advance(uint64_t ms);
@@ -40,9 +39,9 @@ class CommandHarness final : public replication::RequestRouter, public ClusterAc
   /// Runs one request at its slot, as replication would.
   std::string Execute(const replication::Request& request);
   const KeyspaceCounts& counts() const { return executor_.counts(); }
-  /// Requests that slots ran so far.
+  /// The number of requests executed so far.
   size_t executed() const { return executed_; }
-  /// Every row of a slot, and what is derived from rows: rebuilding must change nothing.
+  /// Checks that rebuilding the derived tables from the rows changes nothing.
   bool DerivedTablesAreTrue();
 
   // replication::RequestRouter
@@ -66,7 +65,7 @@ class CommandHarness final : public replication::RequestRouter, public ClusterAc
   std::map<SlotId, std::unique_ptr<types::TestSlot>> slots_;
   std::deque<std::function<void()>> tasks_;
   TestTimers timers_;
-  std::vector<replication::Callback> blocked_;  ///< wait for a key: nobody calls them
+  std::vector<replication::Callback> blocked_;  ///< blocked requests, which are never woken
   Dispatcher dispatcher_;
   SessionOptions session_;
   uint64_t now_ms_ = 1'700'000'000'000;

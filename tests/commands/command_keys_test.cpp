@@ -62,7 +62,7 @@ TEST(CommandKeysTest, FindsCountedKeysAndThoseBeforeThem) {
   EXPECT_EQ(Keys({"georadius", "a", "1", "2", "3", "km", "STORE", "d"}), "a:RO access;d:OW update;");
   EXPECT_EQ(Keys({"georadiusbymember", "a", "store", "3", "km", "STORE", "d", "storedist", "e"}),
             "a:RO access;e:OW update;");
-  // The handler says what is wrong; until then the first key tells the slot.
+  // The first key picks the slot, and the handler reports the bad count.
   EXPECT_EQ(Keys({"zunionstore", "d", "9", "a", "b"}), "d:OW update;a:RO access;");
 }
 

@@ -91,7 +91,7 @@ TEST(CommandTableTest, ErrorsQuoteLittleOfWhatWasSent) {
   const std::string name(300, 'n');
   EXPECT_EQ(ErrorOf({name}),
             "ERR unknown command '" + std::string(128, 'n') + "', with args beginning with: ");
-  // Of the second argument only what is left of 128 bytes; of a third nothing.
+  // The 128-byte limit truncates the second argument and omits the third.
   const std::string first(100, 'a');
   const std::string second(100, 'b');
   EXPECT_EQ(ErrorOf({"x", first, second, "c"}), "ERR unknown command 'x', with args beginning with: '" +

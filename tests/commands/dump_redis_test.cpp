@@ -1,4 +1,4 @@
-// Keys move from a real redis-server to us and back, by DUMP and RESTORE. Skipped where there is none.
+// Moves keys to and from a real redis-server with DUMP and RESTORE. Skipped if it is not installed.
 
 #include <gtest/gtest.h>
 #include <hiredis/hiredis.h>
@@ -24,7 +24,7 @@ std::vector<std::string_view> Views(const Words& words) {
   return {words.begin(), words.end()};
 }
 
-/// A redis-server of this test alone, on a socket in a folder of its own.
+/// A private redis-server, listening on a socket in its own directory.
 class RealRedis {
  public:
   RealRedis() {
@@ -54,7 +54,7 @@ class RealRedis {
 
   bool is_there() const { return context_ != nullptr; }
 
-  /// Texts of the reply, those of an array one after the other.
+  /// Returns the reply as a flat list of strings.
   Words Run(const Words& args) {
     std::vector<const char*> texts;
     std::vector<size_t> sizes;
@@ -118,7 +118,7 @@ class DumpRedisTest : public testing::Test {
     return Random(random_() % 10 == 0 ? 20'000 : 100);
   }
 
-  /// A command that makes a key of that kind, and the one that shows it.
+  /// The commands that create and read a key of the given kind.
   Words Make(const std::string& kind, const std::string& key) {
     const size_t n = 1 + random_() % (random_() % 5 == 0 ? 700 : 10);
     if (kind == "string") return {"SET", key, Text()};
@@ -143,7 +143,7 @@ class DumpRedisTest : public testing::Test {
     if (kind == "set") return {"SMEMBERS", key};
     return {"ZRANGE", key, "0", "-1", "WITHSCORES"};
   }
-  /// What does not depend on the order of fields and members.
+  /// Normalizes the order of fields and members.
   static Words Comparable(const std::string& kind, Words shown) {
     if (kind == "set") std::sort(shown.begin(), shown.end());
     if (kind != "hash") return shown;

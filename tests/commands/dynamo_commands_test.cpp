@@ -21,7 +21,7 @@ class DynamoCommandsTest : public testing::Test {
  protected:
   std::string Run(std::string_view line) { return harness_.Run(line); }
 
-  /// What DGET says of the key: its context (quoted), and the rest of the reply.
+  /// The parts of DGET's reply: the quoted context, and the rest.
   std::string ContextOf(std::string_view key) {
     const std::string reply = Run("DGET " + std::string(key));
     return reply.substr(1, reply.find(' ') - 1);

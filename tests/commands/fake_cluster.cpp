@@ -126,7 +126,7 @@ void FakeCluster::RunRequest(Waiting waiting) {
   CallBlocked(slot);
 }
 
-// As Coordinator does it.
+// Mirrors the coordinator.
 void FakeCluster::Block(Waiting waiting) {
   const uint64_t until_us = (now_ms_ + waiting.request.timeout_ms) * 1000;
   blocked_.Block(std::move(waiting.request), std::move(waiting.done), until_us);
@@ -180,7 +180,7 @@ Response FakeCluster::Execute(const Request& request) {
     executor_.Execute(request, &transaction, &response.reply);
   });
   if (event) ORRERY_CHECK(request.traits.writes);
-  if (!event && !known) slots_.erase(request.slot);  // thousands of empty slots are asked
+  if (!event && !known) slots_.erase(request.slot);  // scans visit thousands of empty slots
   return response;
 }
 

@@ -22,9 +22,9 @@
 
 namespace orrery::commands {
 
-/// A cluster without nodes: every slot is one replica in memory that runs requests by the real Executor.
-/// Requests and replies wait in queues until a test lets them go on, by chance if it wants to: requests of
-/// one slot keep their order, everything else may overtake. Requests travel through their wire format.
+/// A cluster without nodes: each slot is one in-memory replica with the real Executor. Requests and replies
+/// stay queued until the test delivers them, optionally in random order. Only requests for the same slot keep
+/// their order. Requests pass through the wire format.
 class FakeCluster final : public replication::RequestRouter, public ClusterAccess {
  public:
   explicit FakeCluster(uint64_t seed = 1) : random_(seed), dispatcher_(this, this, seed) {}
@@ -40,24 +40,24 @@ class FakeCluster final : public replication::RequestRouter, public ClusterAcces
   void StopTimer(uint64_t id) override { timers_.Stop(id); }
   uint64_t WallMs() override { return now_ms_; }
 
-  /// Starts a command; its reply will be in *reply. blocked: to end the wait of a blocking one.
+  /// Starts a command, which later sets *reply. Use `blocked` to interrupt a blocking command.
   void Start(const std::vector<std::string_view>& args, std::optional<std::string>* reply,
              const std::shared_ptr<BlockedCall>& blocked = nullptr);
-  /// Starts a command and lets everything go on until nothing is left.
+  /// Starts a command and runs until the queues are empty.
   std::string Run(const std::vector<std::string_view>& args);
   /// The same for a command that clients cannot send.
   std::string Run(const CommandSpec& spec, const std::vector<std::string_view>& args);
   Dispatcher& dispatcher() { return dispatcher_; }
-  /// One step of what is waiting, chosen by chance; false if nothing waits.
+  /// Runs one randomly chosen pending step. Returns false if there is none.
   bool Step();
   void Settle() {
     while (Step()) {
     }
   }
 
-  /// Requests to that slot end like this from now on, without being run; nullopt: no more.
+  /// Answers the slot's requests with this response instead of running them. nullopt restores the slot.
   void Fail(SlotId slot, std::optional<replication::Response> response);
-  /// Its coordinator is another one now, which does not know who waits: they are sent away, or forgotten.
+  /// Simulates a change of coordinator, in which blocked requests are either turned away or lost.
   void SendBlockedAway(SlotId slot);
   void ForgetBlocked(SlotId slot) { blocked_.LeaveAll(slot); }
   /// Called before a request is run, after it was taken from its queue.
@@ -66,16 +66,16 @@ class FakeCluster final : public replication::RequestRouter, public ClusterAcces
   /// Every request that was run or failed, "name slot".
   const std::vector<std::string>& log() const { return log_; }
   void ClearLog() { log_.clear(); }
-  /// Greatest number of requests that were waiting or under way at once.
+  /// The peak number of requests in flight.
   size_t under_way_max() const { return under_way_max_; }
   size_t surveys() const { return surveys_; }
   const replication::Request& last_request() const { return last_request_; }
   types::TestSlot& slot(SlotId slot);
-  /// Time passes; what becomes due runs, and whatever it sets going.
+  /// Advances the clock, and runs the timers that fire and all the work that they cause.
   void Advance(uint64_t ms);
 
   SessionOptions session;
-  /// The survey knows nothing, or has not counted these slots.
+  /// Make the survey inconclusive for all slots, or leave some slots uncounted.
   bool in_doubt = false;
   std::bitset<kSlotCount> uncounted;
 

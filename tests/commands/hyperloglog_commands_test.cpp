@@ -1,4 +1,4 @@
-// HyperLogLogs written on two sides of a cut, and such of several slots; single ones are in the transcripts.
+// HyperLogLogs across partitions and across slots. The transcripts cover single keys.
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -43,7 +43,7 @@ TEST_F(HyperLogLogCommandsTest, WhatBothSidesCountedCounts) {
   ArriveFrom(5, "visits", TextOf({"alan", "grace", "edsger"}), 1);
   ArriveFrom(6, "visits", TextOf({"barbara"}), 2);
   EXPECT_EQ(":5", Run("PFCOUNT visits"));
-  // What was counted on the other side is known here.
+  // Elements added on the other side are already counted.
   EXPECT_EQ(":0", Run("PFADD visits grace ada barbara"));
   EXPECT_EQ("\"HYLL\\x01", Run("GET visits").substr(0, 9));
   EXPECT_EQ(":1", Run("PFADD visits donald"));

@@ -1,5 +1,5 @@
-// Commands with many keys or elements take them in the order of their rows (row_order.h). What they do must
-// be what the same words do one after the other.
+// Large commands process their keys or elements in row order (row_order.h). The result must be the same as
+// processing them one at a time.
 
 #include <gtest/gtest.h>
 
@@ -13,9 +13,9 @@
 namespace orrery::commands {
 namespace {
 
-using Groups = std::vector<std::string>;  // each an element with its value, or alone
+using Groups = std::vector<std::string>;  // each holds an element and its value, if any
 
-/// A command, the words of one element, and what shows the contents afterwards.
+/// A command, the arguments for one element, and the command that reads the result.
 struct Form {
   const char* before;  ///< the words of an element
   std::string command;
@@ -42,7 +42,7 @@ std::string Filled(std::string text, const std::string& member, const std::strin
   return text;
 }
 
-/// The sum of integer replies, or the last other one.
+/// Returns the sum of the replies if they are integers, or else the last reply.
 std::string RunOneByOne(CommandHarness* harness, const std::string& command, const Groups& groups) {
   int64_t sum = 0;
   std::string reply;
@@ -63,7 +63,7 @@ TEST(LargeCallsTest, DoWhatTheirElementsDoOneByOne) {
     const Form& form = kForms[random() % std::size(kForms)];
     Groups groups;
     std::string line = form.command;
-    // Some come several times, with other values.
+    // Some elements repeat with different values.
     for (size_t i = 50 + random() % 300; i > 0; --i) {
       groups.push_back(Filled(form.before, std::to_string(random() % 300), std::to_string(random() % 10)));
       line += " " + groups.back();

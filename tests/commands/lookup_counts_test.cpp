@@ -42,7 +42,7 @@ Lookups ReadLookups() {
   return lookups;
 }
 
-// Keys of the file stand in several slots, so that splitting and gathering must count each key once, too.
+// The keys span several slots, so this also checks that splitting and gathering count each key once.
 TEST(LookupCountsTest, CountsWhatRedisCounts) {
   const Lookups lookups = ReadLookups();
   ASSERT_GT(lookups.commands.size(), 300u);
@@ -61,7 +61,7 @@ TEST(LookupCountsTest, CountsWhatRedisCounts) {
 void AddKeyed(const CommandSpec& spec, const std::string& name, std::set<std::string>* names) {
   for (const CommandSpec& subcommand : spec.subcommands)
     AddKeyed(subcommand, name + " " + std::string(subcommand.name), names);
-  // Commands of ours have no example in Redis.
+  // Orrery's own commands cannot be recorded from Redis.
   const bool in_redis = spec.group != "dynamo" && spec.name != "pfdebug" && !spec.name.starts_with("restore");
   if (spec.handler != nullptr && in_redis) names->insert(name);
 }
@@ -79,7 +79,7 @@ TEST(LookupCountsTest, EveryCommandWithKeysIsRecorded) {
   EXPECT_EQ(std::set<std::string>(), names) << "are not in lookups.txt";
 }
 
-// Documented in docs/differences.md: it has to ask first, with EXISTS.
+// MSETNX first runs EXISTS in each slot (docs/differences.md).
 TEST(LookupCountsTest, MsetnxOverSeveralSlotsCountsItsQuestions) {
   CommandHarness harness;
   harness.Run("SET a 1");
@@ -90,7 +90,7 @@ TEST(LookupCountsTest, MsetnxOverSeveralSlotsCountsItsQuestions) {
 
 class ExpiredKeysTest : public testing::Test {
  protected:
-  /// A string, a hash and a list that have ended and are still there.
+  /// Creates a string, a hash and a list that have expired but are still stored.
   void MakeEnded() {
     harness_.Run("SET s v PX 100");
     harness_.Run("HSET h f v g w");

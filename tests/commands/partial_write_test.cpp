@@ -1,5 +1,5 @@
-// Commands that write in several slots, when one of their steps is refused: who repeats what was answered
-// with a plain error must do nothing twice.
+// Fails each step of each multi-slot write. A client that retries after a plain error must never apply
+// anything twice.
 
 #include <gtest/gtest.h>
 
@@ -16,14 +16,14 @@ namespace {
 using replication::Outcome;
 using replication::Response;
 
-// Names that begin alike have one type; all of them lie in different slots.
+// Keys with the same prefix have the same type. Each key is in a different slot.
 constexpr const char* kContents[] = {
     "set string1 v",     "set string2 w",   "rpush list1 a b c",   "rpush list2 d",
     "sadd set1 a b",     "sadd set2 b c",   "zadd zset1 1 a 2 b",  "zadd zset2 3 b",
     "pfadd sketch1 a b", "pfadd sketch2 c", "geoadd geo1 13 38 a", "geoadd geo2 13 38 b",
 };
 
-/// Each command that writes and whose keys may lie in several slots, with keys that do.
+/// A multi-slot call of every write command that can span slots.
 constexpr const char* kCalls[] = {
     "bitop or new string1 string2",
     "blmove list1 list2 left right 0",
@@ -77,11 +77,11 @@ std::string Contents(FakeCluster* cluster) {
   return cluster->Run(DigestCommand(), {DigestCommand().name});
 }
 
-/// What became of a call whose request number `refused`, counted from 0, was refused.
+/// The result of a call in which the request with index `refused` failed.
 struct Refusal {
   std::string reply;
   bool changed = false;
-  bool reached = false;  ///< it had that many requests
+  bool reached = false;  ///< the call got as far as that request
 };
 
 Refusal RunWithARefusal(const std::string& line, size_t refused, uint64_t seed) {
@@ -155,8 +155,7 @@ TEST(PartialWriteTest, TheReplySaysWhatWentWrong) {
             "(CLUSTERDOWN away)\r\n");
 }
 
-// It has waited, and is called: an error that may be over soon makes it wait on, and take again, only if
-// nothing was taken.
+// After a transient error, a woken client may wait and try again only if nothing was moved.
 TEST(PartialWriteTest, WhoWaitsDoesNotMoveAnElementTwice) {
   FakeCluster cluster;
   std::optional<std::string> reply;

@@ -54,7 +54,7 @@ Walk ScanAll(FakeCluster* cluster, const std::vector<std::string_view>& options,
   return walk;
 }
 
-// What a double holds exactly, and with it JavaScript.
+// The limit of exact integers in a double, and thus in JavaScript.
 constexpr uint64_t kExactEnd = uint64_t{1} << 53;
 constexpr uint64_t kOrderEnd = uint64_t{1} << 48;
 
@@ -75,7 +75,7 @@ TEST(ScanCursorTest, NamesTheLastPlaceThatItCanBeforeAPosition) {
   EXPECT_EQ(ParseCursor(std::to_string(cursor)), (ScanPosition{7, 4 * kOrderStep}));
 }
 
-// Older nodes gave the whole order, in 62 bits.
+// Older nodes put the whole order in a 62-bit cursor.
 TEST(ScanCursorTest, UnderstandsWhatOlderNodesGave) {
   std::mt19937_64 random(1);
   for (int i = 0; i < 1000; ++i) {
@@ -90,7 +90,7 @@ TEST(ScanCursorTest, RefusesWhatNoNodeEverGave) {
   for (const char* text : {"x", "1x", " 1", "--1", "+", "0x10", "99999999999999999999"}) {
     EXPECT_EQ(ParseCursor(text), std::nullopt) << text;
   }
-  // What Redis takes for a number shows nothing more.
+  // Other numbers that Redis accepts end the scan.
   for (const char* text : {"-1", "4611686018427387904"})
     EXPECT_EQ(ParseCursor(text), (ScanPosition{kSlotCount, 0}));
   for (const char* text : {"", "+0", "-0"}) EXPECT_EQ(ParseCursor(text), (ScanPosition{0, 0}));
@@ -153,7 +153,7 @@ TEST(ScanTest, LargeSlotsAreCutIntoPages) {
   EXPECT_GE(walk.calls, 12u);
 }
 
-// Names of one slot whose hashes agree in the 24 bits that a cursor has of them.
+// Keys in one slot whose hashes share the 24 bits that a cursor stores.
 std::vector<std::string> KeysOfOneCursor() {
   std::vector<std::string> keys;
   for (const int number :
@@ -179,13 +179,13 @@ TEST(ScanTest, KeysThatACursorCannotTellApartAreShownOnceEach) {
     const Walk walk = ScanAll(&cluster, {"COUNT", count});
     EXPECT_EQ(walk.keys.size(), alike.size() + 300);
     EXPECT_EQ(std::set<std::string>(walk.keys.begin(), walk.keys.end()).size(), alike.size() + 300);
-    // Pages end as soon as they can: only those of equal cursors are longer than COUNT.
+    // A page exceeds COUNT only if its keys share a cursor.
     EXPECT_GE(walk.calls, 300 / static_cast<size_t>(std::stoi(count)));
     EXPECT_LE(walk.largest_page, static_cast<size_t>(std::stoi(count)) + alike.size());
   }
 }
 
-// As nodes did whose cursors had the whole order: a page ends behind any key.
+// Imitates an older node, which may end a page after any key.
 std::string PageOfAnOlderNode(const std::vector<std::string>& keys, const replication::Request& request) {
   std::vector<std::pair<uint64_t, std::string>> ordered;
   for (const std::string& key : keys) ordered.emplace_back(storage::KeyOrder(key), key);
@@ -264,11 +264,11 @@ TEST(ScanTest, FirstErrorInSlotOrderIsTheReply) {
   EXPECT_EQ(cluster.Run({"scan", "0", "count", "100"}), "-CLUSTERDOWN away\r\n");
 }
 
-/// Keys come and go all the time; those that are there throughout must be shown.
+/// Adds and removes keys during a scan, which must return every key that exists throughout.
 void ScanUnderChange(uint64_t seed, bool in_doubt) {
   std::cout << "seed " << seed << (in_doubt ? " in doubt" : "") << "\n";
   std::mt19937_64 random(seed);
-  std::deque<std::optional<std::string>> replies;  // of changes; they stay where they are
+  std::deque<std::optional<std::string>> replies;  // a deque keeps their addresses stable
   FakeCluster cluster(seed);
   cluster.in_doubt = in_doubt;
   const size_t stable_count = 1 + random() % 400;
@@ -306,12 +306,12 @@ TEST(ScanTest, ShowsEveryKeyThatStaysEvenInDoubt) {
   for (uint64_t seed = 101; seed <= 102; ++seed) ScanUnderChange(seed, true);
 }
 
-/// HSCAN and its kin over a collection whose elements come and go.
+/// HSCAN, SSCAN and ZSCAN while elements are added and removed.
 void ScanElementsUnderChange(uint64_t seed) {
   std::mt19937_64 random(seed);
   struct Kind {
     const char *scan, *add, *remove;
-    size_t replies;  ///< of one element
+    size_t replies;  ///< per element
   };
   for (const Kind& kind : {Kind{"hscan", "hset", "hdel", 2}, Kind{"sscan", "sadd", "srem", 1},
                            Kind{"zscan", "zadd", "zrem", 2}}) {

@@ -1,4 +1,4 @@
-// SORT whose patterns and destination lie in other slots; one slot's are in the transcripts.
+// SORT with patterns and destinations in other slots. The transcripts cover a single slot.
 
 #include <gtest/gtest.h>
 

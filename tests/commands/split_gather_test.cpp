@@ -16,7 +16,7 @@ Response Fails(const std::string& detail) {
   return {Outcome::kClusterDown, detail};
 }
 
-/// The command's name, then keys and what stands between them.
+/// Builds a call from a command name, keys, and the arguments between them.
 std::vector<std::string_view> Call(std::string_view name, const std::vector<std::string>& words) {
   std::vector<std::string_view> args = {name};
   args.insert(args.end(), words.begin(), words.end());
@@ -90,7 +90,7 @@ TEST(SplitTest, FirstErrorInKeyOrderIsTheReply) {
       EXPECT_TRUE(reply.starts_with("-CLUSTERDOWN early") || reply.ends_with("(CLUSTERDOWN early)\r\n"))
           << reply;
     }
-    // What the other slots did stays done.
+    // Writes to the other slots are not rolled back.
     cluster.Fail(SlotOf(keys[2]), std::nullopt);
     cluster.Fail(SlotOf(keys[4]), std::nullopt);
     EXPECT_EQ(cluster.Run({"get", keys[0]}), Bulk(keys[1]));
@@ -284,7 +284,7 @@ TEST(FirstOfTest, TakesFromTheFirstKeyThatHasSomethingWhereverItLies) {
   cluster.ClearLog();
   EXPECT_EQ(cluster.Run({"zmpop", "3", "a", "b", "c", "MIN"}),
             "*2\r\n" + Bulk("b") + "*1\r\n*2\r\n" + Bulk("m") + Bulk("1"));
-  // Nobody asks further than need be.
+  // The search stops at the first nonempty key.
   EXPECT_EQ(cluster.log().size(), 2u);
   EXPECT_EQ(cluster.Run({"zmpop", "3", "b", "c", "a", "MAX", "COUNT", "5"}),
             "*2\r\n" + Bulk("c") + "*1\r\n*2\r\n" + Bulk("n") + Bulk("2"));

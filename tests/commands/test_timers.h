@@ -7,7 +7,7 @@
 
 namespace orrery::commands {
 
-/// Timers of a fake node, by a clock that the test moves.
+/// Timers for a fake node, driven by the test's clock.
 class TestTimers {
  public:
   uint64_t Start(uint64_t due_ms, std::function<void()> task) {
@@ -19,7 +19,7 @@ class TestTimers {
 
   /// When the next one is due. REQUIRES: !empty().
   uint64_t next_due_ms() const { return Next()->second.due_ms; }
-  /// Takes out what is due next. REQUIRES: !empty().
+  /// Removes and returns the next task that is due. REQUIRES: !empty().
   std::function<void()> TakeNext() {
     const auto next = Next();
     std::function<void()> task = next->second.task;

@@ -6,12 +6,13 @@
 
 namespace orrery::commands {
 
-/// A conversation with redis-server 7.0, recorded by record_transcripts.py and read by tests: what Redis
-/// answers is what we answer. Lines:
+/// A session with redis-server 7.0, recorded by record_transcripts.py. Orrery must give the same replies.
+/// Empty lines are ignored, and the others are:
 ///
-///     # a remark                        > a command, in redis-cli's quoting
-///     ! advance 100    time passes      the reply to it, as RenderReply writes it
-///     ! resp 3         the protocol     (an empty line starts a new paragraph; nothing is forgotten there)
+///     # text          a comment
+///     > GET key       a command in redis-cli syntax; the next line is its reply, as RenderReply prints it
+///     ! advance 100   advances the clock
+///     ! resp 3        switches the protocol
 struct TranscriptStep {
   enum class Kind { kCommand, kAdvance, kProtocol };
   Kind kind = Kind::kCommand;
@@ -21,7 +22,7 @@ struct TranscriptStep {
   uint64_t number = 0;
 };
 
-/// Aborts on a file that cannot be read or is not of this form.
+/// Aborts if the file is unreadable or malformed.
 std::vector<TranscriptStep> ReadTranscript(const std::string& path);
 
 }  // namespace orrery::commands

@@ -1,4 +1,4 @@
-// What redis-server 7.0 answered is what we answer: see transcript.h, and transcripts/ for the conversations.
+// Replays the sessions in transcripts/ and expects the replies of redis-server 7.0. See transcript.h.
 
 #include "commands/transcript.h"
 

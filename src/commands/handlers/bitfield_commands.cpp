@@ -47,7 +47,7 @@ bool ParseType(CommandContext& context, std::string_view arg, FieldType* type) {
   return true;
 }
 
-// "#3" counts in fields of the type.
+// An offset such as "#3" is in units of the field's width.
 bool ParseOffset(CommandContext& context, std::string_view arg, const FieldType& type, uint64_t* offset) {
   const bool in_fields = arg.starts_with('#');
   const auto number = ParseInteger(in_fields ? arg.substr(1) : arg);
@@ -136,7 +136,7 @@ void WriteField(const FieldType& type, uint64_t offset, int64_t field, std::stri
   }
 }
 
-// What is stored of a number that may not fit; nullopt: nothing is.
+// Applies the overflow policy. Returns nullopt if nothing should be stored.
 std::optional<int64_t> Fit(Wide number, const FieldType& type, Overflow overflow) {
   if (number >= type.Min() && number <= type.Max()) return static_cast<int64_t>(number);
   if (overflow == Overflow::kFail) return std::nullopt;
@@ -149,15 +149,14 @@ std::optional<int64_t> Fit(Wide number, const FieldType& type, Overflow overflow
   return static_cast<int64_t>(wrapped);
 }
 
-// What is to be stored, before it is made to fit. A negative number for an unsigned field is a very large
-// one.
+// The new value, before overflow handling. An unsigned field treats a negative number as a very large one.
 Wide NewNumber(const FieldOperation& operation, int64_t old) {
   if (operation.action == Action::kIncrement) return static_cast<Wide>(old) + operation.operand;
   return operation.type.is_signed ? static_cast<Wide>(operation.operand)
                                   : static_cast<uint64_t>(operation.operand);
 }
 
-// Whatever is written or fails to be, the value reaches as far as the operations do.
+// The string grows to cover every write, even one that fails.
 uint64_t BytesReached(const std::vector<FieldOperation>& operations) {
   uint64_t bytes = 0;
   for (const FieldOperation& operation : operations) {
@@ -167,7 +166,7 @@ uint64_t BytesReached(const std::vector<FieldOperation>& operations) {
   return bytes;
 }
 
-// Replies for one operation. Whether it wrote.
+// Runs one operation and writes its reply. Returns whether it wrote.
 bool RunOne(CommandContext& context, const FieldOperation& operation, std::string* value) {
   const int64_t old = ReadField(*value, operation.type, operation.offset);
   if (operation.action == Action::kGet) return context.reply.Integer(old), false;

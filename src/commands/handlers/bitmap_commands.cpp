@@ -68,7 +68,7 @@ struct BitRange {
   bool empty = false;
 };
 
-// Turns what the client gave, which may count from the end, into bits of a value of that size.
+// Converts the client's indexes, which may be negative, to bit positions in a value of the given size.
 void Resolve(size_t bytes, BitRange* range) {
   const int64_t total = static_cast<int64_t>(bytes) * (range->in_bits ? 8 : 1);
   range->first = std::max<int64_t>(range->first < 0 ? total + range->first : range->first, 0);
@@ -101,7 +101,7 @@ int64_t CountBits(std::string_view value, const BitRange& range) {
   return count;
 }
 
-// False: an error was replied, or 0 for a range that is empty whatever its unit.
+// Returns false if it has already replied, with an error or with 0 for an empty range.
 bool BitCountRange(CommandContext& context, BitRange* range) {
   if (context.argc() != 4 && context.argc() != 5) return context.reply.Error(kSyntaxError), false;
   const auto first = IntegerArg(context, 2);
@@ -114,7 +114,7 @@ bool BitCountRange(CommandContext& context, BitRange* range) {
   return UnitArg(context, 4, range);
 }
 
-// Redis looks for the key before it looks at the range, here and in BITPOS.
+// Like Redis, BITCOUNT and BITPOS look up the key before they parse the range.
 void BitCount(CommandContext& context) {
   const StringKey key = KeyAt(context, 1);
   if (!TypeFits(context, key, KeyType::kString)) return;
@@ -141,7 +141,7 @@ int64_t FindBit(std::string_view value, const BitRange& range, bool wanted) {
   return -1;
 }
 
-// False: an error was replied.
+// Returns false after replying with an error.
 bool BitPosRange(CommandContext& context, BitRange* range) {
   if (context.argc() > 6) return context.reply.Error(kSyntaxError), false;
   if (context.argc() > 3) {
@@ -163,7 +163,7 @@ void BitPos(CommandContext& context) {
   if (*bit != 0 && *bit != 1) return context.reply.Error("ERR The bit argument must be 1 or 0.");
   const StringKey key = KeyAt(context, 1);
   if (!TypeFits(context, key, KeyType::kString)) return;
-  // An absent key is zeros without end.
+  // A missing key reads as endless zeros.
   if (!key.exists()) return context.reply.Integer(*bit == 1 ? -1 : 0);
   BitRange range;
   if (!BitPosRange(context, &range)) return;
@@ -172,7 +172,7 @@ void BitPos(CommandContext& context) {
   Resolve(value.size(), &range);
   if (range.empty) return context.reply.Integer(-1);
   const int64_t found = FindBit(value, range, *bit == 1);
-  // A value of ones alone is followed by zeros, unless the client said where to end.
+  // The value is padded with zeros, unless the client gave an end index.
   const bool has_end = context.argc() > 4;
   if (found < 0 && *bit == 0 && !has_end)
     return context.reply.Integer(static_cast<int64_t>(value.size()) * 8);

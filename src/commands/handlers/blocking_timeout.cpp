@@ -7,7 +7,7 @@
 namespace orrery::commands {
 
 BlockingTimeout ParseBlockingTimeout(std::string_view text) {
-  // Timers count in microseconds: what lies beyond is for ever all the same.
+  // Keeps the timers' microseconds from overflowing. This is as good as forever.
   constexpr long double kLongestMs = 1e15L;
   constexpr long double kGreatestMs = 9.2233720368547758e18L;
   const auto seconds = ParseLongDouble(text);

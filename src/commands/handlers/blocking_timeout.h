@@ -7,17 +7,17 @@
 
 namespace orrery::commands {
 
-/// The timeout of a blocking command: seconds with fractions, 0 for ever.
+/// The timeout of a blocking command. Clients give it in fractional seconds; 0 means forever.
 struct BlockingTimeout {
   uint64_t ms = 0;
-  std::string_view error;  ///< Redis's; empty: there is none
+  std::string_view error;  ///< empty if the timeout is valid
 };
 
-/// Rounded up to milliseconds, so that what is above zero never becomes for ever. What does not fit Redis
-/// takes for negative.
+/// Rounds up to milliseconds, so that a tiny timeout never means forever. Like Redis, reports an overflow as
+/// a negative timeout.
 BlockingTimeout ParseBlockingTimeout(std::string_view text);
 
-/// Whether the argument is a timeout; if not, the reply says so.
+/// Replies with an error and returns false unless the argument is a valid timeout.
 bool IsTimeout(CommandContext& context, size_t arg);
 
 }  // namespace orrery::commands

@@ -12,7 +12,7 @@
 namespace orrery::commands {
 namespace {
 
-/// Elements that are chosen one by one for one reply, and those chosen between looks at their bytes.
+/// For sampling with replacement: the most elements per reply, and the number between size checks.
 constexpr uint64_t kOneByOneMax = uint64_t{1} << 20;
 constexpr uint64_t kOneByOnePart = 1024;
 
@@ -22,7 +22,7 @@ struct ScanOptions {
   std::string_view pattern = "*";
 };
 
-// False: an error was replied.
+// Returns false after replying with an error.
 bool ParseScanOptions(CommandContext& context, ScanOptions* options) {
   for (size_t i = 3; i < context.argc(); i += 2) {
     if (i + 1 == context.argc()) return context.reply.Error(kSyntaxError), false;
@@ -54,7 +54,7 @@ void ReplyScan(CommandContext& context, const types::CollectionKey& key, size_t 
   resp::ReplyWriter writer(&elements, context.reply.protocol());
   uint64_t looked_at = 0, shown = 0, next_order = 0, last_order = 0;
   const auto visit = [&](std::string_view element, const causality::Row& row) {
-    // Elements of equal order must be in one page: the order is all that a cursor remembers.
+    // A cursor stores only the hash order, so elements with the same order must share a page.
     const uint64_t order = types::ElementOrder(element);
     if (looked_at >= options.count && order != last_order) {
       next_order = order;

@@ -17,7 +17,7 @@ namespace {
 
 using types::StringKey;
 
-// That a key has an end counts, when it ends does not: as in Redis.
+// As in Redis, the digest covers whether the key expires, but not when.
 uint64_t DigestOf(CommandContext& context, std::string_view name) {
   const StringKey key(&context.transaction, context.db(), name);
   if (!key.exists()) return 0;
@@ -30,7 +30,7 @@ void DigestValues(CommandContext& context) {
     context.reply.SimpleString(HexDigits(DigestOf(context, context.arg(i))));
 }
 
-// The fields of Redis's line that have a meaning here.
+// Reports only those of Redis's fields that apply here.
 void DescribeObject(CommandContext& context) {
   const StringKey key = KeyAt(context, 1);
   if (!key.exists()) return context.reply.Error(kNoSuchKey);

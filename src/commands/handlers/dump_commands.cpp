@@ -30,7 +30,7 @@ std::vector<types::ScoredMember> ScoredOf(CommandContext& context, std::string_v
   return zset.Slice({0, zset.Count()}, false);
 }
 
-// Members; values of a list; fields and values of a hash.
+// The members of a set, the values of a list, or the fields and values of a hash.
 std::vector<std::string> ElementsOf(const CollectionKey& key) {
   std::vector<std::string> elements;
   key.Visit({}, [&](std::string_view element, const causality::Row& row) {
@@ -55,8 +55,7 @@ struct RestoreOptions {
   bool has_frequency = false;
 };
 
-// What is said of the use of a key is checked and not kept: nothing here is evicted by it. False: an error
-// was replied.
+// Validates IDLETIME or FREQ, or replies with an error. The value is ignored because nothing is evicted.
 bool UseArg(CommandContext& context, size_t arg, int64_t max, std::string_view error) {
   const auto number = IntegerArg(context, arg);
   if (!number) return false;
@@ -85,7 +84,7 @@ bool ParseRestoreOptions(CommandContext& context, RestoreOptions* options) {
   return true;
 }
 
-// In place of what the key holds.
+// Replaces the key's value.
 void Write(CommandContext& context, DumpValue value, const Lifetime& lifetime) {
   StringKey key = KeyAt(context, 1);
   if (value.type == KeyType::kString) return key.Set(value.text, lifetime);

@@ -8,7 +8,7 @@
 
 namespace orrery::commands {
 
-/// All that the key shows, as DUMP has it. `name` is the key.
+/// The value of the key called `name`, in the form that DUMP serializes.
 types::DumpValue DumpValueOf(CommandContext& context, const types::StringKey& key, std::string_view name);
 
 }  // namespace orrery::commands

@@ -1,5 +1,5 @@
-// DGET, DPUT, DDEL, DCOMPARE: the paper's get and put (Dynamo, section 4.1), on the keys of all other
-// commands. docs/dget-dput.md describes them.
+// DGET, DPUT, DDEL, DCOMPARE: Dynamo's get and put (section 4.1 of the paper) for ordinary keys. See
+// docs/dget-dput.md.
 
 #include <string>
 
@@ -14,7 +14,7 @@ using causality::Causality;
 using types::CausalContext;
 using types::StringKey;
 
-// The values of R, W and TIMEOUT are used on the way; here they are only checked. `quorum`: "r" or "w".
+// Only validates R, W and TIMEOUT, which the entry node has already applied. `quorum` is "r" or "w".
 bool QuorumOptionsAreValid(CommandContext& context, size_t first, std::string_view quorum,
                            std::optional<uint64_t>* end_ms) {
   for (size_t i = first; i < context.argc(); i += 2) {

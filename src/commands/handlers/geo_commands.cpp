@@ -1,4 +1,4 @@
-// https://redis.io/commands/?group=geo: places as members of a sorted set.
+// https://redis.io/commands/?group=geo. Locations are stored as members of a sorted set.
 
 #include <cstdio>
 #include <utility>

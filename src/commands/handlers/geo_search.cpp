@@ -8,7 +8,7 @@ namespace {
 using Sort = GeoQuery::Sort;
 using types::GeoPoint;
 
-/// Reads the arguments from left to right, as Redis does, so that of several mistakes the same one is told.
+/// Parses from left to right, so that a call with several mistakes gets the same error as in Redis.
 class Parser {
  public:
   Parser(CommandContext& context, const GeoForm& form, const types::ZsetKey& key)
@@ -32,7 +32,7 @@ class Parser {
   size_t behind() const { return context_.argc() - at_ - 1; }
   bool searches() const { return form_.from == GeoForm::From::kOptions; }
 
-  // What stands at fixed places: of GEORADIUS and GEORADIUSBYMEMBER center and radius.
+  // Parses the positional arguments: the center and radius of GEORADIUS and GEORADIUSBYMEMBER.
   bool TakePlaces() {
     if (searches()) {
       at_ = form_.stores ? 3 : 2;
@@ -41,7 +41,7 @@ class Parser {
     }
     const bool by_member = form_.from == GeoForm::From::kMember;
     at_ = by_member ? 5 : 6;
-    // Without a source there is nowhere to start from, and only the options are looked at.
+    // A missing source has no member to search from, so only the options are checked.
     if (by_member && !key_.exists()) return true;
     return (by_member ? TakeMember(2) : TakePoint(2)) && TakeRadius(at_ - 2);
   }

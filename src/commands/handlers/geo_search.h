@@ -10,15 +10,15 @@
 
 namespace orrery::commands {
 
-/// Which of the searches a command is (https://redis.io/commands/geosearch/).
+/// Distinguishes the search commands (https://redis.io/commands/geosearch/).
 struct GeoForm {
   enum class From : uint8_t { kPoint, kMember, kOptions };
   From from = From::kOptions;
-  bool may_store = false;  ///< GEORADIUS: by an option STORE or STOREDIST
+  bool may_store = false;  ///< GEORADIUS: accepts STORE and STOREDIST
   bool stores = false;     ///< GEOSEARCHSTORE: the first key is the target
 };
 
-/// What a search's arguments ask for.
+/// The parsed arguments of a search.
 struct GeoQuery {
   types::GeoShape shape;
   double unit = 1;
@@ -28,13 +28,13 @@ struct GeoQuery {
   enum class Sort : uint8_t { kNone, kNearestFirst, kFarthestFirst };
   Sort sort = Sort::kNone;
   uint64_t count = 0;  ///< 0: all
-  bool any = false;    ///< the first that are found
+  bool any = false;    ///< stop after the first `count` matches
   std::optional<std::string_view> store_key;
   bool stores_distance = false;
 };
 
-/// Reads all arguments, the member that a search starts from included. key: the source, which is a sorted set
-/// or absent. nullopt: Redis's error was replied.
+/// Parses the arguments and looks up the center member, if any. `key` must be a sorted set or missing. On
+/// failure, replies with an error and returns nullopt.
 std::optional<GeoQuery> ParseGeoQuery(CommandContext& context, const GeoForm& form,
                                       const types::ZsetKey& key);
 

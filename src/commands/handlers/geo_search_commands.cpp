@@ -1,5 +1,5 @@
-// GEOSEARCH, GEORADIUS and their kin (https://redis.io/commands/geosearch/): candidates are the members in a
-// few ranges of scores that cover the shape, of which those are kept that lie inside.
+// GEOSEARCH, GEORADIUS and their variants (https://redis.io/commands/geosearch/). A search scans a few score
+// ranges that cover the shape, and keeps the members that are inside it.
 
 #include <algorithm>
 #include <string>

@@ -9,15 +9,15 @@
 
 namespace orrery::commands {
 
-/// What GEOADD and the searches share.
+/// Helpers for GEOADD and the searches.
 
-/// Longitude and latitude; otherwise Redis's error reply.
+/// Parses a longitude and a latitude, or replies with an error.
 std::optional<types::GeoPoint> PointArgs(CommandContext& context, size_t arg);
-/// Metres in M, KM, FT or MI; otherwise Redis's error reply.
+/// Parses M, KM, FT or MI into meters per unit, or replies with an error.
 std::optional<double> UnitArg(CommandContext& context, size_t arg);
-/// Where a member lies; nullopt if it is absent.
+/// The member's location, or nullopt if it is missing.
 std::optional<types::GeoPoint> PointOf(const types::ZsetKey& key, std::string_view member);
-/// With four places, as Redis prints distances.
+/// Prints four decimal places, like Redis.
 void ReplyDistance(CommandContext& context, double distance);
 void ReplyPoint(CommandContext& context, const types::GeoPoint& point);
 

@@ -34,7 +34,7 @@ void ReplyField(CommandContext& context, const HashKey& key, std::string_view fi
 
 // ---- writing ----
 
-// How many fields are new; nullopt: an error was replied.
+// Returns the number of new fields, or nullopt after replying with an error.
 std::optional<int64_t> SetFields(CommandContext& context, std::string_view name) {
   if (context.argc() % 2 == 1) {
     context.reply.Error(WrongArityText(name));

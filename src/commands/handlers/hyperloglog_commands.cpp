@@ -1,5 +1,5 @@
-// https://redis.io/commands/?group=hyperloglog. A key of this kind is a string; concurrent writes of it leave
-// siblings, which the commands here join register by register, where other commands show the newest one.
+// https://redis.io/commands/?group=hyperloglog. A HyperLogLog is a string, so concurrent writes leave
+// siblings. These commands merge the siblings register by register; other commands see only the newest.
 
 #include <string>
 #include <vector>
@@ -20,8 +20,8 @@ using types::StringKey;
 constexpr std::string_view kNotOne = "WRONGTYPE Key is not a valid HyperLogLog string value.";
 constexpr std::string_view kBroken = "INVALIDOBJ Corrupted HLL object detected";
 
-// What all siblings of the key amount to, an empty one if it is absent; nullopt: what GET would show is none,
-// the error was replied. An older sibling that is none counts nothing.
+// Merges the key's siblings. A missing key yields an empty sketch. If the newest sibling is not a
+// HyperLogLog, replies with an error and returns nullopt. Invalid older siblings are ignored.
 std::optional<HyperLogLog> ReadJoined(CommandContext& context, const StringKey& key) {
   if (!TypeFits(context, key, KeyType::kString)) return std::nullopt;
   std::optional<HyperLogLog> joined;
@@ -52,7 +52,7 @@ void PfAdd(CommandContext& context) {
   context.reply.Integer(changed ? 1 : 0);
 }
 
-// Keys from `first` on, joined with `joined`; nullopt: an error was replied.
+// Merges the keys from argument `first` on into `joined`, or replies with an error.
 std::optional<HyperLogLog> JoinFrom(CommandContext& context, size_t first) {
   auto joined = ReadJoined(context, KeyAt(context, first));
   for (size_t i = first + 1; joined && i < context.argc(); ++i) {
@@ -76,7 +76,7 @@ void PfMerge(CommandContext& context) {
   context.reply.Ok();
 }
 
-// PFDEBUG subcommand key: of one sketch, for tests of clients.
+// PFDEBUG subcommand key: inspects a sketch. Client test suites use it.
 void PfDebug(CommandContext& context) {
   StringKey key = KeyAt(context, 2);
   if (!key.exists()) return context.reply.Error("ERR The specified key does not exist");

@@ -1,4 +1,4 @@
-// https://redis.io/commands/?group=generic: keys of whatever type.
+// https://redis.io/commands/?group=generic: commands for keys of any type.
 
 #include <string>
 #include <vector>
@@ -74,7 +74,7 @@ bool ParseExpireCondition(CommandContext& context, ExpireCondition* condition) {
   return true;
 }
 
-// A key without an end counts as one that never comes.
+// A key without an expiry counts as having an infinite TTL.
 bool Meets(const ExpireCondition& condition, std::optional<uint64_t> current, int64_t moment) {
   if (condition.nx && current) return false;
   if (condition.xx && !current) return false;
@@ -142,7 +142,7 @@ void Persist(CommandContext& context) {
 
 // ---- moving ----
 
-// What shows under the one key, under the other one in place of whatever that holds.
+// Replaces the value of `to` with the visible value of `from`.
 void CopyValue(const StringKey& from, StringKey* to) {
   const auto deadline = from.deadline();
   if (from.type() == KeyType::kString) {
@@ -152,7 +152,7 @@ void CopyValue(const StringKey& from, StringKey* to) {
   to->CopyElementsOf(from);
 }
 
-// A source of another slot came with the request, read-only; the entry node removes it afterwards.
+// A source in another slot is attached to the request, read-only. The entry node removes it afterwards.
 bool IsHere(CommandContext& context, size_t arg) {
   return SlotOf(context.arg(arg)) == context.request.slot;
 }
@@ -227,7 +227,7 @@ void MoveDatabase(CommandContext& context) {
 
 // ---- introspection ----
 
-// The entry node may add its limits.
+// The entry node may have appended its encoding limits.
 void ObjectEncoding(CommandContext& context) {
   const StringKey key = KeyAt(context, 2);
   if (!Finds(context, key)) return context.reply.Null();

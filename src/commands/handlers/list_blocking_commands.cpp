@@ -1,5 +1,5 @@
-// Commands of lists that wait (https://redis.io/commands/blpop/). Here they take what there is; the entry
-// node asks slot after slot and does the waiting (BlockingOperation).
+// Blocking list commands (https://redis.io/commands/blpop/). These handlers only pop what is available. The
+// entry node tries each slot and does the waiting (BlockingOperation).
 
 #include <string>
 #include <string_view>
@@ -36,7 +36,7 @@ void BLMPop(CommandContext& context) {
   if (ParseMultiPop(context, 2, &pop) && IsTimeout(context, 1)) PopFirst(context, pop);
 }
 
-// Nothing is moved for a client whose turn it is not; what is wrong with the source it is told all the same.
+// Moves nothing if the source is reserved for another client, but still reports a wrong type.
 void MoveInTurn(CommandContext& context, End from, End to) {
   if (context.request.MayTake(context.arg(1))) return MoveElement(context, from, to);
   if (IsList(context, ListAt(context, 1))) context.reply.Null();

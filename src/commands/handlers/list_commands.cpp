@@ -1,4 +1,4 @@
-// https://redis.io/commands/?group=list: what happens at the ends of lists.
+// https://redis.io/commands/?group=list: pushes, pops and moves.
 
 #include <string>
 #include <string_view>

@@ -93,7 +93,7 @@ struct PosOptions {
   int64_t maxlen = 0;  // 0: no limit
 };
 
-// False: an error was replied.
+// Returns false after replying with an error.
 bool ParseRank(CommandContext& context, size_t arg, PosOptions* options) {
   const auto rank = IntegerArg(context, arg);
   if (!rank) return false;
@@ -127,7 +127,7 @@ bool ParsePosOptions(CommandContext& context, PosOptions* options) {
   return true;
 }
 
-// Indexes of elements that equal the value, in the order in which they were met.
+// The indexes of the elements that equal the value, in search order.
 std::vector<uint64_t> Matches(const ListKey& key, std::string_view value, const PosOptions& options) {
   const bool reverse = options.rank < 0;
   const auto wanted = static_cast<uint64_t>(options.count.value_or(1));

@@ -9,7 +9,7 @@
 
 namespace orrery::commands {
 
-/// What the commands of lists share, those that wait included.
+/// Helpers for blocking and nonblocking list commands.
 
 inline types::ListKey ListAt(CommandContext& context, size_t arg) {
   return types::ListKey(&context.transaction, context.db(), context.arg(arg));
@@ -18,26 +18,26 @@ inline bool IsList(CommandContext& context, const types::KeyView& key) {
   return TypeFits(context, key, types::KeyType::kList);
 }
 
-/// LEFT or RIGHT; otherwise the reply is an error, and false.
+/// Parses LEFT or RIGHT, or replies with an error and returns false.
 bool ListEndArg(CommandContext& context, size_t arg, types::ListKey::End* end);
-/// The end of an option; nullopt: it is none.
+/// Parses LEFT or RIGHT. Returns nullopt for anything else.
 std::optional<types::ListKey::End> EndOf(std::string_view option);
 
-/// LMOVE and its kin: moves an element from the list of argument 1 to that of argument 2 and replies it, or
-/// null. Where the source is of another slot, its outermost element is attached, and the entry node removes
-/// it there once it is here (GatherOperation).
+/// Moves an element from the list in argument 1 to the list in argument 2, and replies with it or with null.
+/// If the source is in another slot, the entry node attaches the element and removes it from the source
+/// afterwards (GatherOperation).
 void MoveElement(CommandContext& context, types::ListKey::End from, types::ListKey::End to);
 
-/// LMPOP and its kin: numkeys key [key...] LEFT|RIGHT [COUNT count].
+/// The arguments of LMPOP and BLMPOP: numkeys key [key...] LEFT|RIGHT [COUNT count].
 struct MultiPop {
   size_t first_key = 0;
   size_t end_key = 0;
   types::ListKey::End end = types::ListKey::End::kHead;
   uint64_t count = 1;
 };
-/// count_arg: that of numkeys. False: an error was replied.
+/// count_arg is the position of numkeys. Returns false after replying with an error.
 bool ParseMultiPop(CommandContext& context, size_t count_arg, MultiPop* pop);
-/// Pops from the first list that has elements, and replies its key and them, or a null array.
+/// Pops from the first nonempty list. Replies with its key and the elements, or with a null array.
 void PopFirst(CommandContext& context, const MultiPop& pop);
 
 }  // namespace orrery::commands

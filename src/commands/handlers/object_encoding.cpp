@@ -21,7 +21,7 @@ std::string_view StringEncoding(const types::StringKey& key) {
   return value.size() <= kEmbeddedBytesMax ? "embstr" : "raw";
 }
 
-// The value of a sorted set's member is its score, which does not count.
+// A sorted set's values are scores, which do not count toward the limit.
 bool IsSmall(const CollectionKey& key, uint64_t elements_max, uint64_t bytes_max) {
   const bool with_values = key.own_type() == KeyType::kHash;
   if (key.Count() > elements_max) return false;

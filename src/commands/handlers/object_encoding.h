@@ -8,9 +8,9 @@
 
 namespace orrery::commands {
 
-/// What OBJECT ENCODING says of a key that exists: the name that Redis 7.0 would use for such a value, made
-/// at once, with these limits (https://redis.io/commands/object-encoding/). Here every type is stored in one
-/// way. `name` is the key.
+/// The encoding that Redis 7.0 would choose for a new copy of the key called `name`
+/// (https://redis.io/commands/object-encoding/). Orrery itself has only one encoding per type. REQUIRES: the
+/// key exists.
 std::string_view EncodingOf(CommandContext& context, const types::StringKey& key, std::string_view name,
                             const EncodingLimits& limits);
 

@@ -13,16 +13,15 @@
 
 namespace orrery::commands {
 
-/// Rows are stored in the order of a hash of their key, and those of a hash, set or sorted set by a hash of
-/// their element. Thousands of rows are written in nearly half the time in that order, because neighbours in
-/// the store are neighbours in memory. So commands with many keys or elements sort them first. Pure; any
-/// thread.
+/// Rows are stored in the hash order of their keys and, within a hash, set or sorted set, of their elements.
+/// Writing thousands of rows in that order takes about half the time, thanks to memory locality. Commands
+/// with many keys or elements therefore sort them first.
 
-/// Fewer take no time worth saving.
+/// Sorting fewer items does not pay off.
 inline constexpr size_t kWorthSorting = 64;
 
-/// Puts items into the order of their rows; those of one name become neighbours and keep their order. name_of
-/// gives the name of an item's key or element.
+/// Stably sorts items into row order, so that equal names become adjacent. name_of returns an item's key or
+/// element.
 template <typename Item, typename NameOf>
 void SortInRowOrder(std::vector<Item>* items, const NameOf& name_of) {
   struct Place {
@@ -45,8 +44,7 @@ void SortInRowOrder(std::vector<Item>* items, const NameOf& name_of) {
   *items = std::move(sorted);
 }
 
-/// Calls visit for the arguments first, first + step, ..., each of which names a key or element: many of them
-/// in the order of their rows.
+/// Visits the keys or elements in arguments first, first + step, and so on. Uses row order if there are many.
 template <typename Visit>
 void VisitInRowOrder(const CommandContext& context, size_t first, size_t step, const Visit& visit) {
   if (context.argc() < first + step * kWorthSorting) {

@@ -16,8 +16,7 @@ using types::KeyType;
 using types::SetKey;
 using Members = std::vector<std::string>;
 
-// The sets that the arguments from first up to last name; nullopt: one of them is none, the error was
-// replied.
+// The sets in the arguments from first up to last. Replies with an error if a key has another type.
 std::optional<std::vector<SetKey>> SetsAt(CommandContext& context, size_t first, size_t last) {
   std::vector<SetKey> sets;
   for (size_t i = first; i < last; ++i) {
@@ -32,7 +31,7 @@ void VisitMembers(const SetKey& set, const Visit& visit) {
   set.VisitShown({}, [&](std::string_view member, const auto&) { return visit(member); });
 }
 
-// At most limit members, 0 for all. Looks at each member of the smallest set only.
+// Returns at most `limit` members; 0 means no limit. Iterates only over the smallest set.
 Members Intersection(const std::vector<SetKey>& sets, uint64_t limit) {
   const auto smallest = std::min_element(
       sets.begin(), sets.end(), [](const SetKey& a, const SetKey& b) { return a.Count() < b.Count(); });
@@ -54,7 +53,7 @@ Members Union(const std::vector<SetKey>& sets) {
       return true;
     });
   }
-  // Equal ones are neighbours then.
+  // Sorting makes duplicates adjacent.
   SortInRowOrder(&members, [](const std::string& member) { return std::string_view(member); });
   members.erase(std::unique(members.begin(), members.end()), members.end());
   return members;

@@ -68,8 +68,8 @@ void SPop(CommandContext& context) {
   ReplyMembers(context, popped);
 }
 
-// SMOVE source destination member. Where the source is of another slot, its rows are attached, and the entry
-// node removes the member there once it is here (GatherOperation).
+// SMOVE source destination member. If the source is in another slot, the entry node attaches its rows and
+// removes the member from it afterwards (GatherOperation).
 void SMove(CommandContext& context) {
   const std::string_view member = context.arg(3);
   SetKey source = SetAt(context, 1);

@@ -8,7 +8,7 @@
 
 namespace orrery::commands {
 
-/// DEBUG DIGEST's part at one slot, orrery.digestslot: the digest of the slot's keys as a bulk string.
+/// orrery.digestslot: replies with one slot's share of DEBUG DIGEST, as a bulk string.
 void DigestSlot(CommandContext& context);
 
 /// A digest as text.

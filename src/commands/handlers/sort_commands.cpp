@@ -1,5 +1,5 @@
-// https://redis.io/commands/sort/ and sort_ro. Keys of other slots that patterns name, and a source of
-// another slot than the destination's, are attached by the entry node (SortOperation).
+// SORT and SORT_RO (https://redis.io/commands/sort/). The entry node attaches the source and the pattern keys
+// if they are in other slots (SortOperation).
 
 #include <algorithm>
 #include <cerrno>
@@ -30,7 +30,7 @@ using Texts = std::vector<std::string>;
 
 constexpr std::string_view kNotNumbers = "ERR One or more scores can't be converted into double";
 
-/// Places of the elements that are wanted, counted from 0; end is not among them.
+/// The half-open range of indexes that LIMIT selects.
 struct Window {
   size_t begin = 0;
   size_t end = 0;
@@ -44,7 +44,7 @@ Window WindowOf(const SortArguments& sort, uint64_t elements) {
   return window;
 }
 
-// In the key's own order: of a set, its rows'.
+// The elements in their natural order, which for a set is row order.
 Texts ElementsOf(const CollectionKey& key) {
   Texts elements;
   elements.reserve(key.Count());
@@ -56,8 +56,7 @@ Texts ElementsOf(const CollectionKey& key) {
   return elements;
 }
 
-// Places of lists and sorted sets are counted, so only the wanted ones are read, and they may be asked for
-// backwards.
+// Lists and sorted sets are indexed by rank, so this reads only the requested elements, in either direction.
 Texts Unsorted(CommandContext& context, const CollectionKey& key, const Window& window, bool reverse) {
   const uint64_t count = key.Count();
   const types::RankRange range = reverse ? types::RankRange{count - window.end, count - window.begin}
@@ -80,7 +79,7 @@ Texts Unsorted(CommandContext& context, const CollectionKey& key, const Window& 
   return wanted;
 }
 
-// What a pattern shows for an element; nullopt: nothing.
+// The value that the pattern refers to for this element, if any.
 std::optional<std::string> LookUp(CommandContext& context, std::string_view pattern,
                                   const std::string& element) {
   if (pattern == "#") return element;
@@ -94,14 +93,14 @@ std::optional<std::string> LookUp(CommandContext& context, std::string_view patt
   return Finds(context, key) && key.type() == KeyType::kString ? std::optional(key.Value()) : std::nullopt;
 }
 
-/// What the elements are sorted by, in their order: with ALPHA the texts, else the numbers.
+/// The sort key of each element: a string with ALPHA, otherwise a number.
 struct Weights {
   std::vector<std::optional<std::string>> texts;
   std::vector<double> numbers;
   bool all_are_numbers = true;
 };
 
-// As strtod reads it, all of it; the empty text is 0.
+// Parses the whole text like strtod. An empty text is 0.
 bool ReadWeight(const std::string& text, double* number) {
   char* end = nullptr;
   errno = 0;
@@ -126,7 +125,7 @@ Texts Sorted(const SortArguments& sort, const Weights& weights, const Window& wi
   std::iota(order.begin(), order.end(), size_t{0});
   const auto is_before = [&](size_t a, size_t b) {
     if (sort.descending) std::swap(a, b);
-    // Whoever has no text comes first.
+    // Missing values sort first.
     if (sort.alpha) return weights.texts[a] < weights.texts[b];
     return std::pair(weights.numbers[a], std::string_view(elements[a])) <
            std::pair(weights.numbers[b], std::string_view(elements[b]));
@@ -137,7 +136,7 @@ Texts Sorted(const SortArguments& sort, const Weights& weights, const Window& wi
   return sorted;
 }
 
-// nullopt: an error was replied.
+// Returns nullopt after replying with an error.
 std::optional<Texts> Chosen(CommandContext& context, const SortArguments& sort) {
   const KeyType type = AnyKeyAt(context, 1).type();
   context.CountLookup(type != KeyType::kNone);
@@ -146,7 +145,7 @@ std::optional<Texts> Chosen(CommandContext& context, const SortArguments& sort) 
   if (type == KeyType::kNone) return Texts();
   const CollectionKey key(&context.transaction, context.db(), context.arg(1), type);
   const Window window = WindowOf(sort, key.Count());
-  // What is stored of a set must not depend on how it is kept.
+  // The stored result must not depend on the set's internal order.
   const bool sorts_set = !sort.sorts && type == KeyType::kSet && sort.store_arg != 0;
   if (!sort.sorts && !sorts_set) return Unsorted(context, key, window, sort.descending);
   SortArguments by = sort;
@@ -160,7 +159,7 @@ std::optional<Texts> Chosen(CommandContext& context, const SortArguments& sort) 
   return Sorted(by, weights, window, std::move(elements));
 }
 
-// Calls emit for each value that SORT answers with; nullopt for one that a pattern does not find.
+// Calls emit for each result, with nullopt where a pattern finds nothing.
 template <typename Emit>
 void ForEachResult(CommandContext& context, const SortArguments& sort, const Texts& chosen,
                    const Emit& emit) {
@@ -177,8 +176,7 @@ void ReplyResults(CommandContext& context, const SortArguments& sort, const Text
   });
 }
 
-// In place of what the destination holds, which may be one of the sources. What a pattern does not find is
-// empty.
+// Replaces the destination, which may also be a source. Missing values become empty strings.
 void StoreResults(CommandContext& context, const SortArguments& sort, const Texts& chosen) {
   Texts values;
   ForEachResult(context, sort, chosen, [&](const std::optional<std::string>& value) {

@@ -37,7 +37,7 @@ struct SetOptions {
   std::optional<EndOption> end;
 };
 
-// False: no SET is written so.
+// Returns false on a syntax error.
 bool ParseSetOptions(CommandContext& context, SetOptions* options) {
   for (size_t i = 3; i < context.argc(); ++i) {
     const std::string_view option = context.arg(i);

@@ -17,9 +17,9 @@ struct AddOptions {
   bool increment = false;      ///< INCR
 };
 
-/// False: the argument is none of them.
+/// Returns false if the argument is not one of these options.
 bool TakeAddOption(std::string_view arg, AddOptions* options);
-/// Redis's error where options exclude each other; empty if they do not.
+/// The error for mutually exclusive options, or an empty string.
 std::string_view WrongTogether(const AddOptions& options);
 
 struct AddedScore {
@@ -27,8 +27,8 @@ struct AddedScore {
   std::string_view member;
 };
 
-/// Adds to the key that the first argument names and replies how many members are new (with CH: or changed);
-/// or that it is no sorted set.
+/// Adds members to the key in argument 1. Replies with the number of new members (with CH, also changed
+/// ones), or with a type error.
 void AddScores(CommandContext& context, const AddOptions& options, std::vector<AddedScore> pairs);
 
 }  // namespace orrery::commands

@@ -41,7 +41,7 @@ std::string_view WrongTogether(const AddOptions& options) {
 
 namespace {
 
-// Whether the options let a member of score `was` (nullopt: absent) get the score.
+// Whether the options allow the update. `was` is the old score, or nullopt for a new member.
 bool MayBecome(const AddOptions& options, std::optional<double> was, double score) {
   if (!was) return !options.only_present;
   if (options.only_new) return false;
@@ -79,8 +79,8 @@ void AddPairs(CommandContext& context, AddOptions options, size_t from) {
 
 }  // namespace
 
-// A score that is there already is written again, although it does not count as a change: whoever removes the
-// member at the same time has not seen this.
+// An unchanged score is still written, so that the member survives a concurrent removal. It does not count as
+// a change in the reply.
 void AddScores(CommandContext& context, const AddOptions& options, std::vector<AddedScore> pairs) {
   ZsetKey key = ZsetAt(context, 1);
   if (!IsZset(context, key)) return;

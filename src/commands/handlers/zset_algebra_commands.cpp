@@ -1,5 +1,5 @@
-// Commands over several sorted sets, or sets, whose members count as scored 1
-// (https://redis.io/commands/zunion/). Keys of other slots are attached by the entry node (GatherOperation).
+// Commands that combine sorted sets (https://redis.io/commands/zunion/). Members of plain sets have score 1.
+// The entry node attaches keys from other slots (GatherOperation).
 
 #include <algorithm>
 #include <cmath>
@@ -34,7 +34,7 @@ struct Source {
   double WeightedIn(const Row& row) const { return weight * ScoreIn(row); }
 };
 
-/// What follows the name, or the target: numkeys key [key...] and the options.
+/// The parsed arguments, from numkeys on.
 struct Call {
   std::vector<Source> sources;
   Aggregate aggregate = Aggregate::kSum;
@@ -49,7 +49,7 @@ struct Form {
   bool counts = false;
 };
 
-// Infinite weights and scores may make no number: that counts as none.
+// Infinite weights and scores can produce NaN, which counts as 0.
 double NumberOr0(double score) {
   return std::isnan(score) ? 0 : score;
 }
@@ -60,7 +60,7 @@ double Aggregated(Aggregate aggregate, double a, double b) {
   return NumberOr0(a + b);
 }
 
-// False: an error was replied.
+// Returns false after replying with an error.
 bool ParseSources(CommandContext& context, std::string_view name, size_t count_arg, Call* call) {
   const auto keys = IntegerArg(context, count_arg);
   if (!keys) return false;
@@ -127,8 +127,7 @@ bool ParseOptions(CommandContext& context, const Form& form, size_t from, Call* 
   return true;
 }
 
-// The smallest source decides what is looked at, and the order in which scores are added what is lost by
-// rounding.
+// Starting with the smallest source minimizes lookups. The order also determines how sums are rounded.
 void SortBySize(std::vector<Source>* sources) {
   std::stable_sort(sources->begin(), sources->end(),
                    [](const Source& a, const Source& b) { return a.key.Count() < b.key.Count(); });
@@ -143,7 +142,7 @@ Members Union(Call* call) {
       return true;
     });
   }
-  // Those of one member are neighbours then, in the order of the sources.
+  // Sorting groups each member's scores, in source order.
   SortInRowOrder(&members, [](const ScoredMember& each) { return std::string_view(each.member); });
   size_t kept = 0;
   for (size_t i = 1; i < members.size(); ++i) {

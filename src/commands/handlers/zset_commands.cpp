@@ -1,4 +1,4 @@
-// https://redis.io/commands/?group=sorted-set: single members, counts, and what is left of them.
+// https://redis.io/commands/?group=sorted-set: lookups, counts, removals and scans.
 
 #include <string>
 #include <vector>

@@ -1,6 +1,5 @@
-// Pops from the first of several sorted sets that has members: ZMPOP (https://redis.io/commands/zmpop/) and
-// the commands that wait. Here they take what there is; the entry node asks slot after slot and does the
-// waiting (FirstOfOperation, BlockingOperation).
+// ZMPOP (https://redis.io/commands/zmpop/) and the blocking pops. These handlers only pop what is available.
+// The entry node tries each slot and does the waiting (FirstOfOperation, BlockingOperation).
 
 #include <string>
 
@@ -19,7 +18,7 @@ struct PopOptions {
   uint64_t count = 1;
 };
 
-// MIN|MAX [COUNT count]. False: an error was replied.
+// MIN|MAX [COUNT count]. Returns false after replying with an error.
 bool ParsePopOptions(CommandContext& context, size_t from, PopOptions* options) {
   if (from >= context.argc()) return context.reply.Error(kSyntaxError), false;
   if (Is(context.arg(from), "max")) {
@@ -57,7 +56,7 @@ void PopFirst(CommandContext& context, size_t first_key, size_t end_key, const P
   context.reply.NullArray();
 }
 
-// ZMPOP numkeys key [key...] MIN|MAX [COUNT count], behind a timeout if it waits.
+// ZMPOP numkeys key [key...] MIN|MAX [COUNT count]. BZMPOP takes a timeout first.
 template <bool kWaits>
 void ZMPop(CommandContext& context) {
   constexpr size_t kCountArg = kWaits ? 2 : 1;

@@ -1,6 +1,5 @@
-// Ranges of sorted sets: ZRANGE and what it replaces, ZRANGESTORE, ZREMRANGEBY*
-// (https://redis.io/commands/zrange/). Every range is two places in the order, found by the key's counted
-// index; only what is replied is read.
+// ZRANGE and its older variants, ZRANGESTORE and ZREMRANGEBY* (https://redis.io/commands/zrange/). The key's
+// index turns every range into two ranks, so only the returned members are read.
 
 #include <algorithm>
 #include <limits>
@@ -19,7 +18,7 @@ using types::ZsetKey;
 
 enum class By : uint8_t { kRank, kScore, kLex };
 
-// What a command's name says, nullopt where its options do.
+// The settings that the command's name implies. nullopt leaves a setting to the options.
 struct Form {
   std::optional<By> by;
   std::optional<bool> reverse;
@@ -34,7 +33,7 @@ struct RangeOptions {
   int64_t limit = -1;
 };
 
-// The options behind key, min and max. False: an error was replied.
+// Parses the options after key, min and max. Returns false after replying with an error.
 bool ParseRangeOptions(CommandContext& context, const Form& form, size_t from, RangeOptions* options) {
   std::optional<By> by = form.by;
   std::optional<bool> reverse = form.reverse;
@@ -73,11 +72,11 @@ bool ParseRangeOptions(CommandContext& context, const Form& form, size_t from, R
   return true;
 }
 
-// The two ends, as their arguments say; parsed before the key is looked at.
+// The bounds of a range, which are parsed before the key is looked up.
 class Ends {
  public:
-  // False: an error was replied. first_arg names the lower end, unless scores or members are walked
-  // downwards.
+  // first_arg holds the lower bound, except in a reversed score or lex range. Returns false after replying
+  // with an error.
   bool Parse(CommandContext& context, By by, size_t first_arg, bool swapped) {
     by_ = by;
     const size_t min = first_arg + (swapped ? 1 : 0), max = first_arg + (swapped ? 0 : 1);
@@ -105,8 +104,8 @@ class Ends {
   std::optional<LexRange> members_;
 };
 
-// LIMIT: a negative offset leaves nothing, a negative limit everything. Of places there is none, and an
-// offset that was given with -1 does nothing.
+// Applies LIMIT. A negative offset selects nothing, and a negative count everything. Rank ranges accept only
+// a count of -1, and ignore its offset.
 RankRange Limited(RankRange range, const RangeOptions& options) {
   if (options.by == By::kRank) return range;
   const uint64_t size = range.size();
@@ -118,7 +117,7 @@ RankRange Limited(RankRange range, const RangeOptions& options) {
   return {range.begin + skipped, range.begin + skipped + taken};
 }
 
-// Replies straight from the walk: a range may be large.
+// Writes the reply while iterating, because the range may be large.
 void ReplyRange(CommandContext& context, const ZsetKey& key, const RankRange& range,
                 const RangeOptions& options) {
   const Scores scores = options.with_scores ? Scores::kShown : Scores::kHidden;

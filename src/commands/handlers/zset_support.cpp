@@ -12,7 +12,7 @@ using types::ScoredMember;
 
 namespace {
 
-// What strtod reads up to the end, of "" nothing, which is 0.
+// Parses the whole text like strtod. An empty text is 0.
 std::optional<ScoreBound> ScoreBoundOf(std::string_view text) {
   ScoreBound bound;
   if (text.starts_with('(')) {

@@ -11,7 +11,7 @@
 
 namespace orrery::commands {
 
-/// What the commands of sorted sets and geo share.
+/// Helpers for sorted set and geo commands.
 
 inline types::ZsetKey ZsetAt(CommandContext& context, size_t arg) {
   return types::ZsetKey(&context.transaction, context.db(), context.arg(arg));
@@ -20,19 +20,19 @@ inline bool IsZset(CommandContext& context, const types::KeyView& key) {
   return TypeFits(context, key, types::KeyType::kZset);
 }
 
-/// A score, or the reply that it is no float.
+/// Parses a score, or replies with an error.
 std::optional<double> ScoreArg(CommandContext& context, size_t arg,
                                std::string_view error = "ERR value is not a valid float");
 
-/// "1.5", "(1.5", "-inf": the ends of a range of scores; otherwise Redis's error reply.
+/// Parses score bounds such as "1.5", "(1.5" and "-inf", or replies with an error.
 using ScoreRange = std::pair<types::ScoreBound, types::ScoreBound>;
 std::optional<ScoreRange> ScoreRangeArgs(CommandContext& context, size_t min_arg, size_t max_arg);
-/// "[member", "(member", "-", "+": the ends of a range of members; otherwise Redis's error reply. Views into
-/// the arguments.
+/// Parses lex bounds such as "[member", "(member", "-" and "+", or replies with an error. The result points
+/// into the arguments.
 using LexRange = std::pair<types::LexBound, types::LexBound>;
 std::optional<LexRange> LexRangeArgs(CommandContext& context, size_t min_arg, size_t max_arg);
 
-/// Members with their scores: pairs in RESP3, one after the other in RESP2.
+/// An array of members with scores is nested in RESP3 and flat in RESP2.
 enum class Scores : bool { kHidden, kShown };
 void ReplyMembers(CommandContext& context, const std::vector<types::ScoredMember>& members, Scores scores);
 /// One element of such an array, whose header has been written.
@@ -40,7 +40,7 @@ void ReplyMember(resp::ReplyWriter& reply, std::string_view member, double score
 /// Such an array's header.
 void ReplyMemberCount(resp::ReplyWriter& reply, size_t members, Scores scores);
 
-/// Replaces whatever the key holds by these members, and replies how many they are.
+/// Replaces the key's value with these members, and replies with their number.
 void StoreMembers(CommandContext& context, std::string_view key,
                   const std::vector<types::ScoredMember>& members);
 
