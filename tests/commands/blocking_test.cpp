@@ -29,7 +29,7 @@ std::string Popped(std::string_view key, std::string_view member, std::string_vi
   return reply;
 }
 
-TEST(Blocking, TakesAtOnceWhatIsThere) {
+TEST(Blocking, PopsImmediatelyIfNotEmpty) {
   FakeCluster cluster;
   cluster.Run({"ZADD", "z", "2", "b", "1", "a"});
   EXPECT_EQ(cluster.Run({"BZPOPMIN", "z", "0"}), Popped("z", "a", "1"));
@@ -42,7 +42,7 @@ std::string Array(const std::vector<std::string>& parts) {
   return reply;
 }
 
-TEST(Blocking, ListsServeWhoeverWaits) {
+TEST(Blocking, PushWakesABlockedClient) {
   FakeCluster cluster;
   std::vector<Reply> replies(5);
   cluster.Start({"BLPOP", "l", "0"}, &replies[0]);
@@ -122,7 +122,7 @@ TEST(Blocking, AMoveBetweenSlotsKeepsItsTurn) {
   }
 }
 
-TEST(Blocking, AMoveToWhatIsNoListLeavesTheElement) {
+TEST(Blocking, MoveToAWrongTypeLeavesTheElement) {
   for (const size_t slots : {1, 2}) {
     FakeCluster cluster;
     const auto keys = slots == 1 ? std::vector<std::string>{"{l}1", "{l}2"} : KeysOfDistinctSlots("l", 2);
@@ -140,7 +140,7 @@ TEST(Blocking, AMoveToWhatIsNoListLeavesTheElement) {
   }
 }
 
-TEST(Blocking, AKeyOfAnotherTypeServesNobodyWhoWaitsForAList) {
+TEST(Blocking, OtherTypesDoNotWakeAListPop) {
   FakeCluster cluster;
   Reply list;
   Reply zset;
@@ -159,7 +159,7 @@ TEST(Blocking, AKeyOfAnotherTypeServesNobodyWhoWaitsForAList) {
   EXPECT_EQ(zset, Popped("k", "m", "1"));
 }
 
-TEST(Blocking, EndsWithItsTime) {
+TEST(Blocking, TimesOut) {
   FakeCluster cluster;
   Reply reply;
   cluster.Start({"BZPOPMIN", "z", "1.5"}, &reply);
@@ -172,7 +172,7 @@ TEST(Blocking, EndsWithItsTime) {
   EXPECT_EQ(cluster.Run({"ZCARD", "z"}), ":1\r\n");
 }
 
-TEST(Blocking, IsServedByWhoeverAdds) {
+TEST(Blocking, AddWakesABlockedClient) {
   FakeCluster cluster;
   Reply reply;
   cluster.Start({"BZPOPMIN", "z", "0"}, &reply);
@@ -203,7 +203,7 @@ TEST(Blocking, WaitsForKeysOfSeveralSlots) {
   }
 }
 
-TEST(Blocking, FirstKeyOfTheCommandWinsAmongThoseThatHaveSomething) {
+TEST(Blocking, FirstNonemptyKeyWins) {
   FakeCluster cluster;
   const auto keys = KeysOfDistinctSlots("z", 3);
   cluster.Run({"ZADD", keys[2], "1", "c"});
@@ -288,7 +288,7 @@ TEST(Blocking, AsksAgainWhenItsCoordinatorForgotIt) {
   EXPECT_EQ(reply, Popped("z", "a", "1"));
 }
 
-TEST(Blocking, WhoNeverComesKeepsAKeyNotForLong) {
+TEST(Blocking, UnclaimedReservationExpires) {
   FakeCluster cluster;
   Reply lost;
   Reply behind;
@@ -312,7 +312,7 @@ TEST(Blocking, WhoNeverComesKeepsAKeyNotForLong) {
   EXPECT_FALSE(behind);
 }
 
-TEST(Blocking, KeyOfAnotherTypeIsNothingToWhoWaits) {
+TEST(Blocking, BlockedClientIgnoresAWrongType) {
   FakeCluster cluster;
   Reply reply;
   cluster.Start({"BZPOPMIN", "z", "0"}, &reply);
@@ -400,7 +400,7 @@ TEST(Blocking, NothingIsTakenForAClientThatIsGone) {
   }
 }
 
-TEST(Blocking, WhoMayNotWaitTakesWhatIsThereAndElseEnds) {
+TEST(Blocking, StoppedCallPopsButNeverBlocks) {
   FakeCluster cluster;
   cluster.Run({"ZADD", "z", "1", "a"});
   for (const std::string& expected : {Popped("z", "a", "1"), std::string(kNothing)}) {

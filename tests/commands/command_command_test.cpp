@@ -164,7 +164,7 @@ TEST(CommandGetKeysTest, NamesTheKeys) {
             "*2\r\n*2\r\n$1\r\nd\r\n~2\r\n+OW\r\n+update\r\n*2\r\n$1\r\na\r\n~2\r\n+RO\r\n+access\r\n");
 }
 
-TEST(CommandGetKeysTest, ErrorsHaveTheWordsOfRedis) {
+TEST(CommandGetKeysTest, ErrorsMatchRedis) {
   EXPECT_EQ(Reply({"command", "getkeys", "xx", "a"}), "-ERR Invalid command specified\r\n");
   EXPECT_EQ(Reply({"command", "getkeys", "client", "xx"}), "-ERR Invalid command specified\r\n");
   EXPECT_EQ(Reply({"command", "getkeys", "ping", "a"}), "-ERR The command has no key arguments\r\n");

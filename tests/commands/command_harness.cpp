@@ -7,6 +7,7 @@
 #include "orrery/base/check.h"
 #include "orrery/base/numbers.h"
 #include "orrery/resp/inline_splitter.h"
+#include "orrery/types/string_type.h"
 #include "resp/value_parser.h"
 
 namespace orrery::commands {
@@ -136,6 +137,16 @@ void CommandHarness::RunTasks() {
 std::string CommandHarness::Select(Args args) {
   session_.db = static_cast<uint8_t>(ParseInteger(args[1]).value());
   return "+OK\r\n";
+}
+
+void CommandHarness::ApplyConcurrentSet(uint64_t node, std::string_view key, std::string_view value,
+                                        int64_t later_ms) {
+  types::TestSlot other(node, SlotOf(key));
+  other.set_now_ms(now_ms() + static_cast<uint64_t>(later_ms));
+  const auto event = other.Run([&](storage::Transaction& transaction) {
+    types::StringKey(&transaction, 0, key).Set(value, types::Lifetime::Forever());
+  });
+  SlotOfKey(key).Apply(*event);
 }
 
 std::string CommandHarness::Execute(const replication::Request& request) {

@@ -36,6 +36,9 @@ class CommandHarness final : public replication::RequestRouter, public ClusterAc
   types::TestSlot& SlotAt(SlotId slot);
   /// Where a key lives.
   types::TestSlot& SlotOfKey(std::string_view key) { return SlotAt(SlotOf(key)); }
+  /// Applies a SET from another node that has seen none of this node's writes and whose clock is later_ms
+  /// ahead.
+  void ApplyConcurrentSet(uint64_t node, std::string_view key, std::string_view value, int64_t later_ms);
   /// Runs one request at its slot, as replication would.
   std::string Execute(const replication::Request& request);
   const KeyspaceCounts& counts() const { return executor_.counts(); }

@@ -43,7 +43,7 @@ TEST(KeyWalkTest, StaysWithinTheArguments) {
   EXPECT_TRUE(Positions({1, -2, 1}, 1).empty());
 }
 
-TEST(CommandKeysTest, TellsWhatBecomesOfKeys) {
+TEST(CommandKeysTest, ReportsKeyFlags) {
   EXPECT_EQ(Keys({"get", "a"}), "a:RO access;");
   EXPECT_EQ(Keys({"mset", "a", "1", "b", "2"}), "a:OW update;b:OW update;");
   EXPECT_EQ(Keys({"bitop", "and", "d", "a", "b"}), "d:OW update;a:RO access;b:RO access;");

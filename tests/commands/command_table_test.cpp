@@ -75,7 +75,7 @@ TEST(CommandTableTest, FindsFullNames) {
   EXPECT_EQ(table.FindFull("nothing|x", &parent), nullptr);
 }
 
-TEST(CommandTableTest, ErrorsHaveTheWordsOfRedis) {
+TEST(CommandTableTest, ErrorsMatchRedis) {
   EXPECT_EQ(ErrorOf({"foo", "a", "b"}), "ERR unknown command 'foo', with args beginning with: 'a' 'b' ");
   EXPECT_EQ(ErrorOf({"foo"}), "ERR unknown command 'foo', with args beginning with: ");
   EXPECT_EQ(ErrorOf({"GET"}), "ERR wrong number of arguments for 'get' command");

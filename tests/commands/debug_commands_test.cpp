@@ -62,7 +62,7 @@ TEST(DigestValueTest, TellsApartWhatDiffers) {
   EXPECT_EQ(digests[3], "0000000000000000");
 }
 
-TEST(DigestTest, IsOfAllKeysWithTheirNames) {
+TEST(DigestTest, CoversAllKeysAndTheirNames) {
   FakeCluster cluster;
   EXPECT_EQ(DigestOfAll(&cluster), "+0000000000000000\r\n");
   for (int i = 0; i < 50; ++i) cluster.Run({"set", "key" + std::to_string(i), "v"});
@@ -91,7 +91,7 @@ TEST(DescribeObjectTest, TellsEncodingAndLengthOfTheDump) {
   EXPECT_EQ(cluster.Run(DescribeObjectCommand(), {name, "none"}), "-ERR no such key\r\n");
 }
 
-TEST(EncodingLimitsTest, TextGoesThereAndBack) {
+TEST(EncodingLimitsTest, RoundTripsThroughText) {
   const EncodingLimits limits{1, 2, 3, 4, uint64_t{1} << 40};
   EXPECT_EQ(ParseEncodingLimits(ToText(limits)), limits);
   for (const std::string_view bad : {"", "1", "1,2,3,4", "1,2,3,4,5,6", "1,2,3,4,x", "1,2,3,4,-5", ",,,,"}) {

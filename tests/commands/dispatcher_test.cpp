@@ -31,7 +31,7 @@ TEST(DispatcherTest, RequestsCarryTheSession) {
   EXPECT_EQ(request.traits, (replication::Traits{true, false, false, true}));
 }
 
-TEST(DispatcherTest, OptionsOfVersionCommandsRuleTheirRequest) {
+TEST(DispatcherTest, QuorumOptionsOverrideTheSession) {
   FakeCluster cluster;
   cluster.session.read_quorum = 2;
   cluster.Run({"dget", "k", "R", "1", "timeout", "90"});

@@ -31,15 +31,6 @@ class DynamoCommandsTest : public testing::Test {
     const size_t begin = reply.find(' ') + 1;
     return reply.substr(begin, reply.size() - begin - 1);
   }
-  /// A write of another node that arrives now, made without having seen anything of this one.
-  void ArriveFrom(uint64_t node, std::string_view key, std::string_view value, uint64_t later_ms) {
-    TestSlot other(node, SlotOf(key));
-    other.set_now_ms(harness_.now_ms() + later_ms);
-    const auto event = other.Run([&](storage::Transaction& transaction) {
-      types::StringKey(&transaction, 0, key).Set(value, types::Lifetime::Forever());
-    });
-    harness_.SlotOfKey(key).Apply(*event);
-  }
 
   CommandHarness harness_;
 };
@@ -71,7 +62,7 @@ TEST_F(DynamoCommandsTest, TheContextOfAWriteServesTheNextOne) {
 
 TEST_F(DynamoCommandsTest, ShowsSiblingsAndReplacesThemByTheirJointContext) {
   Run("SET key ours");
-  ArriveFrom(9, "key", "theirs", 5);
+  harness_.ApplyConcurrentSet(9, "key", "theirs", 5);
   EXPECT_EQ("[\"theirs\" \"ours\"]", ValuesOf("key"));
   EXPECT_EQ("\"theirs\"", Run("GET key"));
   Run("DPUT key " + ContextOf("key") + " joined");
@@ -101,7 +92,7 @@ TEST_F(DynamoCommandsTest, ARacingWriterGoesOnFromItsOwnContext) {
 
 TEST_F(DynamoCommandsTest, ASetOverwritesAllSiblings) {
   Run("SET key ours");
-  ArriveFrom(9, "key", "theirs", 5);
+  harness_.ApplyConcurrentSet(9, "key", "theirs", 5);
   harness_.Advance(10);
   Run("SET key one");
   EXPECT_EQ("[\"one\"]", ValuesOf("key"));
@@ -118,7 +109,7 @@ TEST_F(DynamoCommandsTest, CountersShowTheirSum) {
 TEST_F(DynamoCommandsTest, RemovesWhatTheContextCovers) {
   const std::string first = Run("DPUT key \"\" one");
   harness_.Advance(1);
-  ArriveFrom(9, "key", "theirs", 0);
+  harness_.ApplyConcurrentSet(9, "key", "theirs", 0);
   EXPECT_EQ(":1", Run("DDEL key " + first));
   EXPECT_EQ("[\"theirs\"]", ValuesOf("key"));
   EXPECT_EQ(":0", Run("DDEL key " + first));
@@ -135,7 +126,7 @@ TEST_F(DynamoCommandsTest, AContextServesItsOwnKeyAlone) {
   EXPECT_EQ(":0", Run("EXISTS other"));
 }
 
-TEST_F(DynamoCommandsTest, RefusesContextsThatAreNone) {
+TEST_F(DynamoCommandsTest, RejectsInvalidContexts) {
   Run("SET key value");
   std::string mangled = ContextOf("key");
   mangled[3] = mangled[3] == '0' ? '1' : '0';
@@ -147,7 +138,7 @@ TEST_F(DynamoCommandsTest, RefusesContextsThatAreNone) {
   EXPECT_EQ("\"value\"", Run("GET key"));
 }
 
-TEST_F(DynamoCommandsTest, APutMayHaveAnEnd) {
+TEST_F(DynamoCommandsTest, PutCanSetAnExpiry) {
   const std::string context = Run("DPUT key \"\" value EX 100");
   EXPECT_EQ(":100", Run("TTL key"));
   Run("DPUT key " + context + " value px 5000");
@@ -164,7 +155,7 @@ TEST_F(DynamoCommandsTest, TakesQuorumsAndTimeouts) {
   EXPECT_EQ(":0", Run("DDEL key \"\" W 1 TIMEOUT 5"));
 }
 
-TEST_F(DynamoCommandsTest, RefusesOptionsThatAreNone) {
+TEST_F(DynamoCommandsTest, RejectsInvalidOptions) {
   for (const std::string quorum : {"0", "-1", "x", "1.5", "\"\"", "99999999999999999999"}) {
     EXPECT_EQ(kBadQuorum, Run("DGET key R " + quorum)) << quorum;
     EXPECT_EQ(kBadQuorum, Run("DPUT key \"\" value W " + quorum)) << quorum;
@@ -191,7 +182,7 @@ TEST_F(DynamoCommandsTest, ComparesContexts) {
   const std::string none = "\"\"";
   const std::string one = Run("DPUT key \"\" one");
   const std::string two = Run("DPUT key " + one + " two");
-  ArriveFrom(9, "key", "theirs", 5);
+  harness_.ApplyConcurrentSet(9, "key", "theirs", 5);
   const std::string both = ContextOf("key");
   TestSlot elsewhere(8, SlotOf("key"));
   EXPECT_EQ("\"equal\"", Run("DCOMPARE " + one + " " + one));

@@ -52,7 +52,7 @@ TEST(TraitsTest, OptionsMakeASetDependOnTheValue) {
   EXPECT_EQ(kReadAndWrite, TraitsOfCall({"set", "key", "value", "EX", "10", "NX"}));
 }
 
-TEST(TraitsTest, ValuesAreNoOptions) {
+TEST(TraitsTest, ValuesAreNotMistakenForOptions) {
   EXPECT_EQ(kBlindWrite, TraitsOfCall({"set", "nx", "xx"}));
 }
 
@@ -60,7 +60,7 @@ TEST(TraitsTest, APutIsBlindButWouldBeItsOwnSiblingIfRepeated) {
   EXPECT_EQ((Traits{false, true, true, false}), TraitsOfCall({"dput", "key", "", "value"}));
 }
 
-TEST(TraitsTest, ComparingContextsNeedsNobody) {
+TEST(TraitsTest, ComparingContextsNeedsNoQuorum) {
   EXPECT_EQ((Traits{false, false, false, true}), TraitsOfCall({"dcompare", "", ""}));
 }
 
@@ -168,7 +168,7 @@ TEST_F(ExecutorTest, FlushingAnEmptySlotIsNoEvent) {
   EXPECT_EQ(before, harness_.SlotOfKey("key").clock());
 }
 
-TEST_F(ExecutorTest, AReplyOfElementsChosenOneByOneHasABound) {
+TEST_F(ExecutorTest, SamplingWithRepeatsIsBounded) {
   const std::string too_large = "-ERR the reply would be too large";
   harness_.Run("HSET h f " + std::string(size_t{1} << 20, 'v'));
   harness_.Run("SADD s m");
@@ -182,7 +182,7 @@ TEST_F(ExecutorTest, AReplyOfElementsChosenOneByOneHasABound) {
   EXPECT_EQ(too_large, harness_.Run("HRANDFIELD h -600 WITHVALUES"));
 }
 
-TEST_F(ExecutorTest, PurgesWhatHasEnded) {
+TEST_F(ExecutorTest, PurgesExpiredRows) {
   harness_.Run("SET key value PX 10");
   harness_.Run("SET {key}2 value");
   EXPECT_EQ(":0\r\n", Execute({"orrery.purge"}));

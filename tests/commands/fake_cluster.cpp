@@ -21,7 +21,7 @@ void FakeCluster::Submit(Request request, replication::Callback done) {
   ORRERY_CHECK(in.done());
   const SlotId slot = received.slot;
   requests_[slot].push_back({std::move(received), std::move(done)});
-  under_way_max_ = std::max(under_way_max_, ++under_way_);
+  in_flight_max_ = std::max(in_flight_max_, ++in_flight_);
 }
 
 types::TestSlot& FakeCluster::slot(SlotId slot) {
@@ -148,7 +148,7 @@ void FakeCluster::SendBlockedAway(SlotId slot) {
 
 void FakeCluster::Answer(replication::Callback done, Response response) {
   Post([this, done = std::move(done), response = std::move(response)] {
-    --under_way_;
+    --in_flight_;
     done(response);
   });
 }

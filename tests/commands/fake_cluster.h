@@ -67,7 +67,7 @@ class FakeCluster final : public replication::RequestRouter, public ClusterAcces
   const std::vector<std::string>& log() const { return log_; }
   void ClearLog() { log_.clear(); }
   /// The peak number of requests in flight.
-  size_t under_way_max() const { return under_way_max_; }
+  size_t in_flight_max() const { return in_flight_max_; }
   size_t surveys() const { return surveys_; }
   const replication::Request& last_request() const { return last_request_; }
   types::TestSlot& slot(SlotId slot);
@@ -103,8 +103,8 @@ class FakeCluster final : public replication::RequestRouter, public ClusterAcces
   TestTimers timers_;
   replication::BlockedRequests blocked_;
   uint64_t now_ms_ = 1'700'000'000'000;
-  size_t under_way_ = 0;
-  size_t under_way_max_ = 0;
+  size_t in_flight_ = 0;
+  size_t in_flight_max_ = 0;
   size_t surveys_ = 0;
   Dispatcher dispatcher_;
 };

@@ -37,7 +37,7 @@ TEST(KeysTest, FindsEveryMatchingKeyThroughAllPages) {
   EXPECT_EQ(SetOf(cluster.Run({"keys", "key1?"})).size(), 10u);
   EXPECT_EQ(SetOf(cluster.Run({"keys", "{big}2499"})), (std::set<std::string>{"{big}2499"}));
   EXPECT_EQ(cluster.Run({"keys", "nothing*"}), "*0\r\n");
-  EXPECT_LE(cluster.under_way_max(), 256u);
+  EXPECT_LE(cluster.in_flight_max(), 256u);
 }
 
 TEST(KeysTest, ErrorOfTheEarliestSlotIsTheReply) {
@@ -62,7 +62,7 @@ TEST(DbSizeTest, TakesTheCoordinatorsCounts) {
   EXPECT_EQ(cluster.Run({"dbsize"}), ":0\r\n");
 }
 
-TEST(DbSizeTest, WalksWhatNobodyHasCounted) {
+TEST(DbSizeTest, ScansUncountedSlots) {
   FakeCluster cluster;
   Fill(&cluster, 300);
   for (int i = 0; i < 100; ++i) cluster.uncounted.set(SlotOf("key" + std::to_string(i)));
@@ -121,7 +121,7 @@ TEST(FlushTest, FlushAllTakesEveryDatabase) {
   EXPECT_EQ(cluster.Run({"dbsize"}), ":0\r\n");
   cluster.session.db = 0;
   EXPECT_EQ(cluster.Run({"dbsize"}), ":0\r\n");
-  EXPECT_LE(cluster.under_way_max(), 256u);
+  EXPECT_LE(cluster.in_flight_max(), 256u);
 }
 
 TEST(FlushTest, VisitsEverySlotInDoubt) {
@@ -130,7 +130,7 @@ TEST(FlushTest, VisitsEverySlotInDoubt) {
   cluster.in_doubt = true;
   EXPECT_EQ(cluster.Run({"flushall"}), "+OK\r\n");
   EXPECT_EQ(cluster.log().size(), kSlotCount);
-  EXPECT_LE(cluster.under_way_max(), 256u);
+  EXPECT_LE(cluster.in_flight_max(), 256u);
 }
 
 TEST(FlushTest, FailureIsReported) {

@@ -91,7 +91,7 @@ TEST(LookupCountsTest, MsetnxOverSeveralSlotsCountsItsQuestions) {
 class ExpiredKeysTest : public testing::Test {
  protected:
   /// Creates a string, a hash and a list that have expired but are still stored.
-  void MakeEnded() {
+  void MakeExpired() {
     harness_.Run("SET s v PX 100");
     harness_.Run("HSET h f v g w");
     harness_.Run("RPUSH l a b c");
@@ -113,20 +113,20 @@ class ExpiredKeysTest : public testing::Test {
 };
 
 TEST_F(ExpiredKeysTest, ReadingHidesAndDoesNotCount) {
-  MakeEnded();
+  MakeExpired();
   for (const char* command : {"GET s", "HGET h f", "LLEN l", "TTL s"}) harness_.Run(command);
   EXPECT_EQ(0u, expired());
   EXPECT_EQ(4u, harness_.counts().misses);
 }
 
 TEST_F(ExpiredKeysTest, PurgingCountsEachKeyOnce) {
-  MakeEnded();
+  MakeExpired();
   for (const char* key : {"s", "h", "l", "stays", "s", "h", "l"}) Purge(key);
   EXPECT_EQ(3u, expired());
 }
 
-TEST_F(ExpiredKeysTest, AWriteThatReplacesWhatEndedCountsIt) {
-  MakeEnded();
+TEST_F(ExpiredKeysTest, OverwritingAnExpiredKeyCountsIt) {
+  MakeExpired();
   EXPECT_EQ("+OK", harness_.Run("SET s new"));
   EXPECT_EQ(1u, expired());
   EXPECT_EQ(":1", harness_.Run("HSET h x y"));
@@ -139,15 +139,15 @@ TEST_F(ExpiredKeysTest, AWriteThatReplacesWhatEndedCountsIt) {
   EXPECT_EQ(3u, expired());
 }
 
-TEST_F(ExpiredKeysTest, DeletingWhatEndedCountsIt) {
-  MakeEnded();
+TEST_F(ExpiredKeysTest, DeletingAnExpiredKeyCountsIt) {
+  MakeExpired();
   EXPECT_EQ(":0", harness_.Run("DEL s h l"));
   EXPECT_EQ(3u, expired());
   EXPECT_EQ(":1", harness_.Run("DEL stays"));
   EXPECT_EQ(3u, expired());
 }
 
-TEST_F(ExpiredKeysTest, AnEndInThePastIsADeletion) {
+TEST_F(ExpiredKeysTest, ExpiryInThePastIsADeletion) {
   harness_.Run("SET s v");
   EXPECT_EQ(":1", harness_.Run("EXPIRE s -1"));
   EXPECT_EQ(0u, expired());

@@ -156,7 +156,7 @@ TEST(PartialWriteTest, TheReplySaysWhatWentWrong) {
 }
 
 // After a transient error, a woken client may wait and try again only if nothing was moved.
-TEST(PartialWriteTest, WhoWaitsDoesNotMoveAnElementTwice) {
+TEST(PartialWriteTest, BlockedMoveNeverMovesTwice) {
   FakeCluster cluster;
   std::optional<std::string> reply;
   cluster.Start({"blmove", "from", "to", "LEFT", "LEFT", "0"}, &reply);

@@ -70,7 +70,7 @@ TEST(ScanCursorTest, RoundTripsWithinADouble) {
   EXPECT_EQ(ParseCursor("0"), (ScanPosition{0, 0}));
 }
 
-TEST(ScanCursorTest, NamesTheLastPlaceThatItCanBeforeAPosition) {
+TEST(ScanCursorTest, RoundsPositionsDown) {
   const uint64_t cursor = CursorOf({7, 5 * kOrderStep - 1});
   EXPECT_EQ(ParseCursor(std::to_string(cursor)), (ScanPosition{7, 4 * kOrderStep}));
 }
@@ -96,7 +96,7 @@ TEST(ScanCursorTest, RefusesWhatNoNodeEverGave) {
   for (const char* text : {"", "+0", "-0"}) EXPECT_EQ(ParseCursor(text), (ScanPosition{0, 0}));
 }
 
-TEST(ScanTest, OptionErrorsHaveTheWordsOfRedis) {
+TEST(ScanTest, OptionErrorsMatchRedis) {
   FakeCluster cluster;
   EXPECT_EQ(cluster.Run({"scan", "x"}), "-ERR invalid cursor\r\n");
   EXPECT_EQ(cluster.Run({"scan", "0", "count"}), "-ERR syntax error\r\n");
@@ -128,7 +128,7 @@ TEST(ScanTest, SparseKeyspaceInDoubtTakesFewCalls) {
   const Walk walk = ScanAll(&cluster, {});
   EXPECT_EQ(walk.keys.size(), 5u);
   EXPECT_LE(walk.calls, 5u);
-  EXPECT_LE(cluster.under_way_max(), 256u);
+  EXPECT_LE(cluster.in_flight_max(), 256u);
 }
 
 TEST(ScanTest, PagesAreAboutAsLongAsCountSays) {

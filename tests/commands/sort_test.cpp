@@ -69,7 +69,7 @@ TEST_F(SortTest, KeysThatDoNotFitThePatternFindNothing) {
   EXPECT_EQ(Run({"sort", "s", "get", "h_*"}), Bulks({"(nil)", "string", "(nil)", "(nil)"}));
 }
 
-TEST_F(SortTest, WhatHasEndedIsNotFound) {
+TEST_F(SortTest, IgnoresExpiredKeys) {
   Run({"sadd", "s", "1", "2"});
   Run({"set", "w_1", "one", "px", "100"});
   Run({"hset", "h_2", "f", "two"});
@@ -139,7 +139,7 @@ TEST(SortArgumentsTest, APatternsSlotIsKnownByItsHashTag) {
   EXPECT_EQ(SlotOfPattern("{}w_*"), std::nullopt);
 }
 
-TEST(SortArgumentsTest, FindsTheDestinationBehindOtherOptions) {
+TEST(SortArgumentsTest, FindsTheDestinationAfterOtherOptions) {
   const std::vector<std::string_view> args = {"sort",  "k",     "get",    "store", "by",
                                               "store", "STORE", "target", "desc"};
   const SortArguments sort = ParseSort(args, true);

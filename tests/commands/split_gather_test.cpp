@@ -142,7 +142,7 @@ TEST(MsetNxTest, ASlotThatCannotBeAskedKeepsAllFromBeingWritten) {
   EXPECT_EQ(cluster.Run({"exists", keys[0]}), ":0\r\n");
 }
 
-TEST(GatherTest, RenameMovesAKeyToAnotherSlotWithItsEnd) {
+TEST(GatherTest, RenameAcrossSlotsKeepsTheExpiry) {
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     SCOPED_TRACE(seed);
     FakeCluster cluster(seed);
@@ -266,7 +266,7 @@ TEST(GatherTest, LcsComparesKeysOfTwoSlots) {
   EXPECT_EQ(cluster.Run({"lcs", "key1", "key2", "LEN"}), ":6\r\n");
 }
 
-TEST(GatherTest, KeysOfOtherDatabasesAreOthers) {
+TEST(GatherTest, DatabasesStaySeparate) {
   FakeCluster cluster;
   cluster.Run({"set", "from", "zero"});
   cluster.session.db = 1;
@@ -277,7 +277,7 @@ TEST(GatherTest, KeysOfOtherDatabasesAreOthers) {
   EXPECT_EQ(cluster.Run({"mget", "from", "to"}), "*2\r\n" + Bulk("zero") + "$-1\r\n");
 }
 
-TEST(FirstOfTest, TakesFromTheFirstKeyThatHasSomethingWhereverItLies) {
+TEST(FirstOfTest, PopsFromTheFirstNonemptyKeyInAnySlot) {
   FakeCluster cluster;
   EXPECT_EQ(cluster.Run({"zadd", "b", "1", "m"}), ":1\r\n");
   EXPECT_EQ(cluster.Run({"zadd", "c", "2", "n"}), ":1\r\n");

@@ -52,7 +52,7 @@ TEST(SplitListsTest, AMoveFetchesOneElementHoweverLongTheList) {
   EXPECT_EQ(cluster.Run({"llen", "from"}), ":299\r\n");
 }
 
-TEST(SplitListsTest, TheSourceKeepsItsEndAndWhatComesMeanwhile) {
+TEST(SplitListsTest, SourceKeepsItsExpiryAndConcurrentPushes) {
   FakeCluster cluster;
   cluster.Run({"rpush", "from", "a", "b"});
   cluster.Run({"pexpire", "from", "5000"});
@@ -81,7 +81,7 @@ TEST(SplitListsTest, AKeyOfAnotherTypeAtEitherSideChangesNothing) {
   EXPECT_EQ(List(cluster, "list"), Array({"a"}));
 }
 
-TEST(SplitListsTest, PopsFromTheFirstListThatHasElementsWhereverItLies) {
+TEST(SplitListsTest, PopsFromTheFirstNonemptyListInAnySlot) {
   FakeCluster cluster;
   cluster.Run({"rpush", "third", "a", "b", "c"});
   EXPECT_EQ(cluster.Run({"lmpop", "3", "first", "second", "third", "RIGHT", "COUNT", "2"}),

@@ -54,7 +54,7 @@ bool ParseOffset(CommandContext& context, std::string_view arg, const FieldType&
   int64_t bits = number.value_or(-1);
   const bool overflows = in_fields && __builtin_mul_overflow(bits, type.bits, &bits);
   if (!number || overflows || bits < 0 || static_cast<uint64_t>(bits) / 8 >= kValueBytesMax) {
-    context.reply.Error("ERR bit offset is not an integer or out of range");
+    context.reply.Error(kBadBitOffset);
     return false;
   }
   *offset = static_cast<uint64_t>(bits);

@@ -15,8 +15,6 @@ using types::KeyType;
 using types::Lifetime;
 using types::StringKey;
 
-constexpr std::string_view kBadBitOffset = "ERR bit offset is not an integer or out of range";
-
 std::optional<uint64_t> BitOffsetArg(CommandContext& context, size_t arg) {
   const auto offset = ParseInteger(context.arg(arg));
   if (!offset || *offset < 0 || static_cast<uint64_t>(*offset) / 8 >= kValueBytesMax) {

@@ -13,8 +13,8 @@ namespace orrery::commands {
 namespace {
 
 /// For sampling with replacement: the most elements per reply, and the number between size checks.
-constexpr uint64_t kOneByOneMax = uint64_t{1} << 20;
-constexpr uint64_t kOneByOnePart = 1024;
+constexpr uint64_t kRepeatedSamplesMax = uint64_t{1} << 20;
+constexpr uint64_t kSampleBatch = 1024;
 
 struct ScanOptions {
   uint64_t order = 0;
@@ -102,9 +102,9 @@ std::optional<std::vector<std::string>> SampleToReply(
   if (key.empty()) return chosen;
   types::Chance chance(context.transaction);
   uint64_t left = static_cast<uint64_t>(-count);
-  uint64_t bytes = left > kOneByOneMax ? kValueBytesMax + 1 : 0;
+  uint64_t bytes = left > kRepeatedSamplesMax ? kValueBytesMax + 1 : 0;
   while (left > 0 && bytes <= kValueBytesMax) {
-    const uint64_t part = std::min(left, kOneByOnePart);
+    const uint64_t part = std::min(left, kSampleBatch);
     for (std::string& element : key.Sample(part, &chance)) {
       bytes += element.size() + (bytes_beside ? bytes_beside(element) : 0);
       chosen.push_back(std::move(element));

@@ -56,7 +56,7 @@ struct RestoreOptions {
 };
 
 // Validates IDLETIME or FREQ, or replies with an error. The value is ignored because nothing is evicted.
-bool UseArg(CommandContext& context, size_t arg, int64_t max, std::string_view error) {
+bool EvictionHintArg(CommandContext& context, size_t arg, int64_t max, std::string_view error) {
   const auto number = IntegerArg(context, arg);
   if (!number) return false;
   if (*number >= 0 && *number <= max) return true;
@@ -73,10 +73,11 @@ bool ParseRestoreOptions(CommandContext& context, RestoreOptions* options) {
       options->absolute = true;
     } else if (Is(context.arg(i), "idletime") && has_value && !options->has_frequency) {
       options->has_idle_time = true;
-      if (!UseArg(context, ++i, INT64_MAX, "ERR Invalid IDLETIME value, must be >= 0")) return false;
+      if (!EvictionHintArg(context, ++i, INT64_MAX, "ERR Invalid IDLETIME value, must be >= 0")) return false;
     } else if (Is(context.arg(i), "freq") && has_value && !options->has_idle_time) {
       options->has_frequency = true;
-      if (!UseArg(context, ++i, 255, "ERR Invalid FREQ value, must be >= 0 and <= 255")) return false;
+      if (!EvictionHintArg(context, ++i, 255, "ERR Invalid FREQ value, must be >= 0 and <= 255"))
+        return false;
     } else {
       return context.reply.Error(kSyntaxError), false;
     }

@@ -16,11 +16,11 @@ using types::StringKey;
 
 // Only validates R, W and TIMEOUT, which the entry node has already applied. `quorum` is "r" or "w".
 bool QuorumOptionsAreValid(CommandContext& context, size_t first, std::string_view quorum,
-                           std::optional<uint64_t>* end_ms) {
+                           std::optional<uint64_t>* expiry_ms) {
   for (size_t i = first; i < context.argc(); i += 2) {
     const std::string_view option = context.arg(i);
     if (i + 1 >= context.argc()) return context.reply.Error(kSyntaxError), false;
-    auto end = EndOptionOf(option);
+    auto expiry = ExpiryOptionOf(option);
     if (Is(option, quorum)) {
       const auto number = ParseInteger(context.arg(i + 1));
       if (!number || *number < 1) return context.reply.Error("ERR invalid quorum"), false;
@@ -28,10 +28,10 @@ bool QuorumOptionsAreValid(CommandContext& context, size_t first, std::string_vi
       const auto number = ParseInteger(context.arg(i + 1));
       if (!number || *number < 1)
         return context.reply.Error("ERR timeout is not an integer or out of range"), false;
-    } else if (end_ms != nullptr && end && end->base == TimeBase::kRelative && !*end_ms) {
-      end->number_arg = i + 1;
-      *end_ms = EndArg(context, *end, "dput");
-      if (!*end_ms) return false;
+    } else if (expiry_ms != nullptr && expiry && expiry->base == TimeBase::kRelative && !*expiry_ms) {
+      expiry->number_arg = i + 1;
+      *expiry_ms = ExpiryArg(context, *expiry, "dput");
+      if (!*expiry_ms) return false;
     } else {
       return context.reply.Error(kSyntaxError), false;
     }
@@ -57,13 +57,13 @@ void DGet(CommandContext& context) {
 }
 
 void DPut(CommandContext& context) {
-  std::optional<uint64_t> end_ms;
-  if (!QuorumOptionsAreValid(context, 4, "w", &end_ms)) return;
+  std::optional<uint64_t> expiry_ms;
+  if (!QuorumOptionsAreValid(context, 4, "w", &expiry_ms)) return;
   const auto seen = ContextArg(context);
   if (!seen) return;
   StringKey key = KeyAt(context, 1);
   if (!TypeFits(context, key, types::KeyType::kString)) return;
-  const CausalContext written = key.Put(context.arg(3), *seen, end_ms);
+  const CausalContext written = key.Put(context.arg(3), *seen, expiry_ms);
   context.reply.BulkString(types::FormatContext(context.arg(1), written));
 }
 

@@ -15,7 +15,7 @@ class Parser {
       : context_(context), form_(form), key_(key) {}
 
   std::optional<GeoQuery> Parse() {
-    if (!TakePlaces()) return std::nullopt;
+    if (!TakePositional()) return std::nullopt;
     while (at_ < context_.argc()) {
       if (!TakeOption()) return std::nullopt;
     }
@@ -33,7 +33,7 @@ class Parser {
   bool searches() const { return form_.from == GeoForm::From::kOptions; }
 
   // Parses the positional arguments: the center and radius of GEORADIUS and GEORADIUSBYMEMBER.
-  bool TakePlaces() {
+  bool TakePositional() {
     if (searches()) {
       at_ = form_.stores ? 3 : 2;
       if (form_.stores) query_.store_key = context_.arg(1);

@@ -31,33 +31,51 @@ std::optional<uint64_t> PositiveArg(CommandContext& context, size_t arg, std::st
   return std::nullopt;
 }
 
-std::optional<int64_t> MomentOf(int64_t number, TimeUnit unit, TimeBase base, uint64_t now_ms) {
-  int64_t moment = number;
-  if (unit == TimeUnit::kSeconds && __builtin_mul_overflow(moment, 1000, &moment)) return std::nullopt;
-  if (base == TimeBase::kRelative && __builtin_add_overflow(moment, static_cast<int64_t>(now_ms), &moment)) {
-    return std::nullopt;
+bool ParsePopCount(CommandContext& context, size_t arg, uint64_t* count) {
+  if (arg == context.argc()) return true;
+  if (Is(context.arg(arg), "count") && arg + 1 < context.argc()) {
+    const auto number = PositiveArg(context, arg + 1, "ERR count should be greater than 0");
+    if (!number) return false;
+    *count = *number;
+    if (arg + 2 == context.argc()) return true;
   }
-  return moment;
+  context.reply.Error(kSyntaxError);
+  return false;
 }
 
-std::optional<EndOption> EndOptionOf(std::string_view option) {
-  if (Is(option, "ex")) return EndOption{TimeUnit::kSeconds, TimeBase::kRelative};
-  if (Is(option, "px")) return EndOption{TimeUnit::kMilliseconds, TimeBase::kRelative};
-  if (Is(option, "exat")) return EndOption{TimeUnit::kSeconds, TimeBase::kAbsolute};
-  if (Is(option, "pxat")) return EndOption{TimeUnit::kMilliseconds, TimeBase::kAbsolute};
+void ReplyInvalidExpiry(CommandContext& context, std::string_view name) {
+  context.reply.Error("ERR invalid expire time in '" + std::string(name) + "' command");
+}
+
+std::optional<int64_t> ToUnixMs(int64_t number, TimeUnit unit, TimeBase base, uint64_t now_ms) {
+  int64_t unix_ms = number;
+  if (unit == TimeUnit::kSeconds && __builtin_mul_overflow(unix_ms, 1000, &unix_ms)) return std::nullopt;
+  if (base == TimeBase::kRelative &&
+      __builtin_add_overflow(unix_ms, static_cast<int64_t>(now_ms), &unix_ms)) {
+    return std::nullopt;
+  }
+  return unix_ms;
+}
+
+std::optional<ExpiryOption> ExpiryOptionOf(std::string_view option) {
+  if (Is(option, "ex")) return ExpiryOption{TimeUnit::kSeconds, TimeBase::kRelative};
+  if (Is(option, "px")) return ExpiryOption{TimeUnit::kMilliseconds, TimeBase::kRelative};
+  if (Is(option, "exat")) return ExpiryOption{TimeUnit::kSeconds, TimeBase::kAbsolute};
+  if (Is(option, "pxat")) return ExpiryOption{TimeUnit::kMilliseconds, TimeBase::kAbsolute};
   return std::nullopt;
 }
 
-std::optional<uint64_t> EndArg(CommandContext& context, const EndOption& option, std::string_view name) {
+std::optional<uint64_t> ExpiryArg(CommandContext& context, const ExpiryOption& option,
+                                  std::string_view name) {
   const std::optional<int64_t> number = IntegerArg(context, option.number_arg);
   if (!number) return std::nullopt;
-  const auto moment =
-      *number <= 0 ? std::nullopt : MomentOf(*number, option.unit, option.base, context.transaction.now_ms());
-  if (!moment || *moment <= 0) {
-    context.reply.Error("ERR invalid expire time in '" + std::string(name) + "' command");
+  const auto unix_ms =
+      *number <= 0 ? std::nullopt : ToUnixMs(*number, option.unit, option.base, context.transaction.now_ms());
+  if (!unix_ms || *unix_ms <= 0) {
+    ReplyInvalidExpiry(context, name);
     return std::nullopt;
   }
-  return static_cast<uint64_t>(*moment);
+  return static_cast<uint64_t>(*unix_ms);
 }
 
 }  // namespace orrery::commands

@@ -42,26 +42,32 @@ std::optional<int64_t> IntegerArg(CommandContext& context, size_t arg);
 /// Parses a positive integer, or replies with `error`.
 std::optional<uint64_t> PositiveArg(CommandContext& context, size_t arg, std::string_view error);
 
+/// Parses the optional "COUNT count" that ends LMPOP and ZMPOP. Returns false after replying with an error.
+bool ParsePopCount(CommandContext& context, size_t arg, uint64_t* count);
+
+/// Replies that the command `name` was given an invalid expiry time.
+void ReplyInvalidExpiry(CommandContext& context, std::string_view name);
+
 enum class TimeUnit : uint8_t { kSeconds, kMilliseconds };
 enum class TimeBase : uint8_t { kRelative, kAbsolute };
 
 /// Converts a client's time to milliseconds since the epoch, which may be negative. Returns nullopt on
 /// overflow.
-std::optional<int64_t> MomentOf(int64_t number, TimeUnit unit, TimeBase base, uint64_t now_ms);
+std::optional<int64_t> ToUnixMs(int64_t number, TimeUnit unit, TimeBase base, uint64_t now_ms);
 
 /// EX, PX, EXAT or PXAT, and the position of its value.
-struct EndOption {
+struct ExpiryOption {
   TimeUnit unit;
   TimeBase base;
   size_t number_arg = 0;
 
   /// Redis allows an option to repeat (the last one wins), but rejects two different ones.
-  bool IsSameAs(const EndOption& other) const { return unit == other.unit && base == other.base; }
+  bool IsSameAs(const ExpiryOption& other) const { return unit == other.unit && base == other.base; }
 };
 /// Returns nullopt for any other argument.
-std::optional<EndOption> EndOptionOf(std::string_view option);
+std::optional<ExpiryOption> ExpiryOptionOf(std::string_view option);
 /// Parses the option's value into a positive Unix time in milliseconds, or replies with an error that
 /// mentions the command `name`.
-std::optional<uint64_t> EndArg(CommandContext& context, const EndOption& option, std::string_view name);
+std::optional<uint64_t> ExpiryArg(CommandContext& context, const ExpiryOption& option, std::string_view name);
 
 }  // namespace orrery::commands

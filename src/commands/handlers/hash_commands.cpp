@@ -84,7 +84,7 @@ void HIncrBy(CommandContext& context) {
 
 void HIncrByFloat(CommandContext& context) {
   const auto delta = ParseLongDouble(context.arg(3));
-  if (!delta) return context.reply.Error("ERR value is not a valid float");
+  if (!delta) return context.reply.Error(kNotFloat);
   if (std::isnan(*delta) || std::isinf(*delta)) return context.reply.Error("ERR value is NaN or Infinity");
   HashKey key = HashAt(context);
   if (!IsHash(context, key)) return;
@@ -93,7 +93,7 @@ void HIncrByFloat(CommandContext& context) {
   if (!value) return context.reply.Error("ERR hash value is not a float");
   const long double sum = *value + *delta;
   if (std::isnan(sum) || std::isinf(sum)) {
-    return context.reply.Error("ERR increment would produce NaN or Infinity");
+    return context.reply.Error(kNotFinite);
   }
   const std::string text = LongDoubleToText(sum);
   key.Set(context.arg(2), text);

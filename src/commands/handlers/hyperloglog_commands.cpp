@@ -17,7 +17,7 @@ using types::KeyType;
 using types::Lifetime;
 using types::StringKey;
 
-constexpr std::string_view kNotOne = "WRONGTYPE Key is not a valid HyperLogLog string value.";
+constexpr std::string_view kNotHyperLogLog = "WRONGTYPE Key is not a valid HyperLogLog string value.";
 constexpr std::string_view kBroken = "INVALIDOBJ Corrupted HLL object detected";
 
 // Merges the key's siblings. A missing key yields an empty sketch. If the newest sibling is not a
@@ -28,7 +28,7 @@ std::optional<HyperLogLog> ReadJoined(CommandContext& context, const StringKey& 
   for (const std::string& sibling : key.Siblings()) {
     const bool looks = HyperLogLog::LooksLikeOne(sibling);
     const auto parsed = looks ? HyperLogLog::Parse(sibling) : std::nullopt;
-    if (!joined && !parsed) return context.reply.Error(looks ? kBroken : kNotOne), std::nullopt;
+    if (!joined && !parsed) return context.reply.Error(looks ? kBroken : kNotHyperLogLog), std::nullopt;
     if (!joined) {
       joined = parsed;
     } else if (parsed && !ORRERY_MUTATION("hyperloglog-of-the-newest-sibling-only")) {

@@ -75,11 +75,11 @@ bool ParseExpireCondition(CommandContext& context, ExpireCondition* condition) {
 }
 
 // A key without an expiry counts as having an infinite TTL.
-bool Meets(const ExpireCondition& condition, std::optional<uint64_t> current, int64_t moment) {
+bool Meets(const ExpireCondition& condition, std::optional<uint64_t> current, int64_t unix_ms) {
   if (condition.nx && current) return false;
   if (condition.xx && !current) return false;
-  if (condition.gt && (!current || moment <= static_cast<int64_t>(*current))) return false;
-  return !(condition.lt && current && moment >= static_cast<int64_t>(*current));
+  if (condition.gt && (!current || unix_ms <= static_cast<int64_t>(*current))) return false;
+  return !(condition.lt && current && unix_ms >= static_cast<int64_t>(*current));
 }
 
 void Expire(CommandContext& context, TimeUnit unit, TimeBase base, std::string_view name) {
@@ -87,14 +87,14 @@ void Expire(CommandContext& context, TimeUnit unit, TimeBase base, std::string_v
   if (!ParseExpireCondition(context, &condition)) return;
   const auto number = IntegerArg(context, 2);
   if (!number) return;
-  const auto moment = MomentOf(*number, unit, base, context.transaction.now_ms());
-  if (!moment) return context.reply.Error("ERR invalid expire time in '" + std::string(name) + "' command");
+  const auto unix_ms = ToUnixMs(*number, unit, base, context.transaction.now_ms());
+  if (!unix_ms) return ReplyInvalidExpiry(context, name);
   KeyView key = AnyKeyAt(context, 1);
-  if (!key.exists() || !Meets(condition, key.deadline(), *moment)) return context.reply.Integer(0);
-  if (*moment <= static_cast<int64_t>(context.transaction.now_ms())) {
+  if (!key.exists() || !Meets(condition, key.deadline(), *unix_ms)) return context.reply.Integer(0);
+  if (*unix_ms <= static_cast<int64_t>(context.transaction.now_ms())) {
     key.Remove();
   } else {
-    key.ExpireAt(static_cast<uint64_t>(*moment));
+    key.ExpireAt(static_cast<uint64_t>(*unix_ms));
   }
   context.reply.Integer(1);
 }
@@ -111,7 +111,7 @@ void PExpireAt(CommandContext& context) {
   Expire(context, TimeUnit::kMilliseconds, TimeBase::kAbsolute, "pexpireat");
 }
 
-void ReplyEnd(CommandContext& context, TimeUnit unit, TimeBase base) {
+void ReplyExpiry(CommandContext& context, TimeUnit unit, TimeBase base) {
   const KeyView key = AnyKeyAt(context, 1);
   if (!Finds(context, key)) return context.reply.Integer(-2);
   const auto deadline = key.deadline();
@@ -121,23 +121,23 @@ void ReplyEnd(CommandContext& context, TimeUnit unit, TimeBase base) {
   context.reply.Integer(static_cast<int64_t>(unit == TimeUnit::kSeconds ? (ms + 500) / 1000 : ms));
 }
 void Ttl(CommandContext& context) {
-  ReplyEnd(context, TimeUnit::kSeconds, TimeBase::kRelative);
+  ReplyExpiry(context, TimeUnit::kSeconds, TimeBase::kRelative);
 }
 void PTtl(CommandContext& context) {
-  ReplyEnd(context, TimeUnit::kMilliseconds, TimeBase::kRelative);
+  ReplyExpiry(context, TimeUnit::kMilliseconds, TimeBase::kRelative);
 }
 void ExpireTime(CommandContext& context) {
-  ReplyEnd(context, TimeUnit::kSeconds, TimeBase::kAbsolute);
+  ReplyExpiry(context, TimeUnit::kSeconds, TimeBase::kAbsolute);
 }
 void PExpireTime(CommandContext& context) {
-  ReplyEnd(context, TimeUnit::kMilliseconds, TimeBase::kAbsolute);
+  ReplyExpiry(context, TimeUnit::kMilliseconds, TimeBase::kAbsolute);
 }
 
 void Persist(CommandContext& context) {
   KeyView key = AnyKeyAt(context, 1);
-  const bool had_end = key.deadline().has_value();
-  if (had_end) key.Persist();
-  context.reply.Integer(had_end ? 1 : 0);
+  const bool had_expiry = key.deadline().has_value();
+  if (had_expiry) key.Persist();
+  context.reply.Integer(had_expiry ? 1 : 0);
 }
 
 // ---- moving ----
@@ -153,7 +153,7 @@ void CopyValue(const StringKey& from, StringKey* to) {
 }
 
 // A source in another slot is attached to the request, read-only. The entry node removes it afterwards.
-bool IsHere(CommandContext& context, size_t arg) {
+bool IsInThisSlot(CommandContext& context, size_t arg) {
   return SlotOf(context.arg(arg)) == context.request.slot;
 }
 
@@ -165,7 +165,7 @@ void Move(CommandContext& context, bool only_if_absent) {
   if (only_if_absent && (same || to.exists())) return context.reply.Integer(0);
   if (!same) {
     CopyValue(from, &to);
-    if (IsHere(context, 1)) from.Remove();
+    if (IsInThisSlot(context, 1)) from.Remove();
   }
   only_if_absent ? context.reply.Integer(1) : context.reply.Ok();
 }
@@ -180,7 +180,7 @@ bool DatabaseArg(CommandContext& context, size_t arg, uint8_t* db) {
   constexpr int64_t kDatabases = 16;
   const auto number = ParseInteger(context.arg(arg));
   if (!number) {
-    context.reply.Error("ERR value is not an integer or out of range");
+    context.reply.Error(kNotInteger);
     return false;
   }
   if (*number < 0 || *number >= kDatabases) {
@@ -205,7 +205,7 @@ void Copy(CommandContext& context) {
   }
   const StringKey from = KeyAt(context, 1);
   if (db == context.db() && context.arg(1) == context.arg(2)) {
-    return context.reply.Error("ERR source and destination objects are the same");
+    return context.reply.Error(kSameObject);
   }
   StringKey to(&context.transaction, db, context.arg(2));
   if (!Finds(context, from) || (to.exists() && !replace)) return context.reply.Integer(0);
@@ -216,7 +216,7 @@ void Copy(CommandContext& context) {
 void MoveDatabase(CommandContext& context) {
   uint8_t db = 0;
   if (!DatabaseArg(context, 2, &db)) return;
-  if (db == context.db()) return context.reply.Error("ERR source and destination objects are the same");
+  if (db == context.db()) return context.reply.Error(kSameObject);
   StringKey from = KeyAt(context, 1);
   StringKey to(&context.transaction, db, context.arg(1));
   if (!from.exists() || to.exists()) return context.reply.Integer(0);

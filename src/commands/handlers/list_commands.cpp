@@ -13,8 +13,6 @@ namespace {
 using types::ListKey;
 using End = ListKey::End;
 
-constexpr std::string_view kNotPositive = "ERR value is out of range, must be positive";
-
 enum class Absent : bool { kIsMade, kStaysAbsent };
 
 // LPUSH key element [element...]

@@ -33,21 +33,13 @@ void MoveElement(CommandContext& context, ListKey::End from, ListKey::End to) {
 }
 
 bool ParseMultiPop(CommandContext& context, size_t count_arg, MultiPop* pop) {
-  const auto keys = PositiveArg(context, count_arg, "ERR numkeys should be greater than 0");
+  const auto keys = PositiveArg(context, count_arg, kBadKeyCount);
   if (!keys) return false;
   pop->first_key = count_arg + 1;
   if (*keys > context.argc() - pop->first_key) return context.reply.Error(kSyntaxError), false;
   pop->end_key = pop->first_key + static_cast<size_t>(*keys);
   if (!ListEndArg(context, pop->end_key, &pop->end)) return false;
-  const size_t option = pop->end_key + 1;
-  if (option == context.argc()) return true;
-  if (!Is(context.arg(option), "count") || option + 2 > context.argc()) {
-    return context.reply.Error(kSyntaxError), false;
-  }
-  const auto count = PositiveArg(context, option + 1, "ERR count should be greater than 0");
-  if (!count) return false;
-  pop->count = *count;
-  return option + 2 == context.argc() || (context.reply.Error(kSyntaxError), false);
+  return ParsePopCount(context, pop->end_key + 1, &pop->count);
 }
 
 void PopFirst(CommandContext& context, const MultiPop& pop) {

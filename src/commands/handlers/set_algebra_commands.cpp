@@ -100,7 +100,7 @@ void Store(CommandContext& context) {
 // SINTERCARD numkeys key [key...] [LIMIT limit]
 void SInterCard(CommandContext& context) {
   const auto keys = ParseInteger(context.arg(1));
-  if (!keys || *keys <= 0) return context.reply.Error("ERR numkeys should be greater than 0");
+  if (!keys || *keys <= 0) return context.reply.Error(kBadKeyCount);
   if (static_cast<uint64_t>(*keys) > context.argc() - 2) {
     return context.reply.Error("ERR Number of keys can't be greater than number of args");
   }
@@ -109,7 +109,7 @@ void SInterCard(CommandContext& context) {
   for (size_t i = end; i < context.argc(); i += 2) {
     if (!Is(context.arg(i), "limit") || i + 1 == context.argc()) return context.reply.Error(kSyntaxError);
     const auto number = ParseInteger(context.arg(i + 1));
-    if (!number || *number < 0) return context.reply.Error("ERR LIMIT can't be negative");
+    if (!number || *number < 0) return context.reply.Error(kNegativeLimit);
     limit = static_cast<uint64_t>(*number);
   }
   const auto sets = SetsAt(context, 2, end);

@@ -52,7 +52,7 @@ void SPop(CommandContext& context) {
   int64_t count = 1;
   if (!one) {
     const auto number = ParseInteger(context.arg(2));
-    if (!number || *number < 0) return context.reply.Error("ERR value is out of range, must be positive");
+    if (!number || *number < 0) return context.reply.Error(kNotPositive);
     count = *number;
   }
   SetKey key = SetAt(context, 1);

@@ -32,29 +32,33 @@ void GetDel(CommandContext& context) {
   if (key.exists()) key.Remove();
 }
 
+// Consumes the expiry option at *arg, and advances *arg to its value. Returns false on a syntax error.
+bool TakeExpiryOption(CommandContext& context, size_t* arg, std::optional<ExpiryOption>* expiry) {
+  auto option = ExpiryOptionOf(context.arg(*arg));
+  if (!option || *arg + 1 >= context.argc() || !option->IsSameAs(expiry->value_or(*option))) return false;
+  option->number_arg = ++*arg;
+  *expiry = option;
+  return true;
+}
+
 struct SetOptions {
   bool nx = false, xx = false, get = false, keep = false;
-  std::optional<EndOption> end;
+  std::optional<ExpiryOption> expiry;
 };
 
 // Returns false on a syntax error.
 bool ParseSetOptions(CommandContext& context, SetOptions* options) {
   for (size_t i = 3; i < context.argc(); ++i) {
     const std::string_view option = context.arg(i);
-    auto end = EndOptionOf(option);
     if (Is(option, "nx") && !options->xx) {
       options->nx = true;
     } else if (Is(option, "xx") && !options->nx) {
       options->xx = true;
     } else if (Is(option, "get")) {
       options->get = true;
-    } else if (Is(option, "keepttl") && !options->end) {
+    } else if (Is(option, "keepttl") && !options->expiry) {
       options->keep = true;
-    } else if (end && i + 1 < context.argc() && !options->keep &&
-               end->IsSameAs(options->end.value_or(*end))) {
-      end->number_arg = ++i;
-      options->end = end;
-    } else {
+    } else if (options->keep || !TakeExpiryOption(context, &i, &options->expiry)) {
       return false;
     }
   }
@@ -65,10 +69,10 @@ void Set(CommandContext& context) {
   SetOptions options;
   if (!ParseSetOptions(context, &options)) return context.reply.Error(kSyntaxError);
   Lifetime lifetime = options.keep ? Lifetime::Keep() : Lifetime::Forever();
-  if (options.end) {
-    const auto end_ms = EndArg(context, *options.end, "set");
-    if (!end_ms) return;
-    lifetime = Lifetime::Until(*end_ms);
+  if (options.expiry) {
+    const auto expiry_ms = ExpiryArg(context, *options.expiry, "set");
+    if (!expiry_ms) return;
+    lifetime = Lifetime::Until(*expiry_ms);
   }
   StringKey key = KeyAt(context, 1);
   if (options.get && !TypeFits(context, key, KeyType::kString)) return;
@@ -86,17 +90,17 @@ void SetNx(CommandContext& context) {
   context.reply.Integer(absent ? 1 : 0);
 }
 
-void SetWithEnd(CommandContext& context, TimeUnit unit, std::string_view name) {
-  const auto end_ms = EndArg(context, {unit, TimeBase::kRelative, 2}, name);
-  if (!end_ms) return;
-  KeyAt(context, 1).Set(context.arg(3), Lifetime::Until(*end_ms));
+void SetWithExpiry(CommandContext& context, TimeUnit unit, std::string_view name) {
+  const auto expiry_ms = ExpiryArg(context, {unit, TimeBase::kRelative, 2}, name);
+  if (!expiry_ms) return;
+  KeyAt(context, 1).Set(context.arg(3), Lifetime::Until(*expiry_ms));
   context.reply.Ok();
 }
 void SetEx(CommandContext& context) {
-  SetWithEnd(context, TimeUnit::kSeconds, "setex");
+  SetWithExpiry(context, TimeUnit::kSeconds, "setex");
 }
 void PSetEx(CommandContext& context) {
-  SetWithEnd(context, TimeUnit::kMilliseconds, "psetex");
+  SetWithExpiry(context, TimeUnit::kMilliseconds, "psetex");
 }
 
 void GetSet(CommandContext& context) {
@@ -108,19 +112,14 @@ void GetSet(CommandContext& context) {
 
 struct GetExOptions {
   bool persist = false;
-  std::optional<EndOption> end;
+  std::optional<ExpiryOption> expiry;
 };
 
 bool ParseGetExOptions(CommandContext& context, GetExOptions* options) {
   for (size_t i = 2; i < context.argc(); ++i) {
-    auto end = EndOptionOf(context.arg(i));
-    if (Is(context.arg(i), "persist") && !options->end) {
+    if (Is(context.arg(i), "persist") && !options->expiry) {
       options->persist = true;
-    } else if (end && i + 1 < context.argc() && !options->persist &&
-               end->IsSameAs(options->end.value_or(*end))) {
-      end->number_arg = ++i;
-      options->end = end;
-    } else {
+    } else if (options->persist || !TakeExpiryOption(context, &i, &options->expiry)) {
       return false;
     }
   }
@@ -133,10 +132,10 @@ void GetEx(CommandContext& context) {
   StringKey key = KeyAt(context, 1);
   if (!TypeFits(context, key, KeyType::kString)) return;
   if (!key.exists()) return context.reply.Null();
-  std::optional<uint64_t> end_ms;
-  if (options.end && !(end_ms = EndArg(context, *options.end, "getex"))) return;
+  std::optional<uint64_t> expiry_ms;
+  if (options.expiry && !(expiry_ms = ExpiryArg(context, *options.expiry, "getex"))) return;
   ReplyValue(context, key);
-  if (end_ms) *end_ms <= context.transaction.now_ms() ? key.Remove() : key.ExpireAt(*end_ms);
+  if (expiry_ms) *expiry_ms <= context.transaction.now_ms() ? key.Remove() : key.ExpireAt(*expiry_ms);
   if (options.persist && key.deadline()) key.Persist();
 }
 
@@ -224,10 +223,10 @@ void IncrByFloat(CommandContext& context) {
   if (!TypeFits(context, key, KeyType::kString)) return;
   const auto value = key.exists() ? ParseLongDouble(key.Value()) : std::optional<long double>(0);
   const auto delta = ParseLongDouble(context.arg(2));
-  if (!value || !delta) return context.reply.Error("ERR value is not a valid float");
+  if (!value || !delta) return context.reply.Error(kNotFloat);
   const long double sum = *value + *delta;
   if (std::isnan(sum) || std::isinf(sum)) {
-    return context.reply.Error("ERR increment would produce NaN or Infinity");
+    return context.reply.Error(kNotFinite);
   }
   const std::string text = LongDoubleToText(sum);
   key.Set(text, Lifetime::Keep());
@@ -242,9 +241,9 @@ void MGet(CommandContext& context) {
   }
 }
 
-bool PairsAreWhole(CommandContext& context, std::string_view name) {
+bool HasCompletePairs(CommandContext& context, std::string_view name) {
   if (context.argc() % 2 == 1) return true;
-  context.reply.Error("ERR wrong number of arguments for '" + std::string(name) + "' command");
+  context.reply.Error(WrongArityText(name));
   return false;
 }
 
@@ -254,13 +253,13 @@ void SetPairs(CommandContext& context) {
 }
 
 void MSet(CommandContext& context) {
-  if (!PairsAreWhole(context, "mset")) return;
+  if (!HasCompletePairs(context, "mset")) return;
   SetPairs(context);
   context.reply.Ok();
 }
 
 void MSetNx(CommandContext& context) {
-  if (!PairsAreWhole(context, "msetnx")) return;
+  if (!HasCompletePairs(context, "msetnx")) return;
   for (size_t i = 1; i < context.argc(); i += 2) {
     if (KeyAt(context, i).exists()) return context.reply.Integer(0);
   }

@@ -20,7 +20,7 @@ struct AddOptions {
 /// Returns false if the argument is not one of these options.
 bool TakeAddOption(std::string_view arg, AddOptions* options);
 /// The error for mutually exclusive options, or an empty string.
-std::string_view WrongTogether(const AddOptions& options);
+std::string_view OptionConflict(const AddOptions& options);
 
 struct AddedScore {
   double score = 0;

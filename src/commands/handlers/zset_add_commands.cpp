@@ -28,7 +28,7 @@ bool TakeAddOption(std::string_view arg, AddOptions* options) {
   return true;
 }
 
-std::string_view WrongTogether(const AddOptions& options) {
+std::string_view OptionConflict(const AddOptions& options) {
   const bool ordered = options.only_greater || options.only_less;
   if (options.only_new && options.only_present) {
     return "ERR XX and NX options at the same time are not compatible";
@@ -42,7 +42,7 @@ std::string_view WrongTogether(const AddOptions& options) {
 namespace {
 
 // Whether the options allow the update. `was` is the old score, or nullopt for a new member.
-bool MayBecome(const AddOptions& options, std::optional<double> was, double score) {
+bool AllowsUpdate(const AddOptions& options, std::optional<double> was, double score) {
   if (!was) return !options.only_present;
   if (options.only_new) return false;
   return !(options.only_greater && score <= *was) && !(options.only_less && score >= *was);
@@ -55,7 +55,7 @@ void Increase(CommandContext& context, const AddOptions& options, std::string_vi
   if (was && options.only_new) return context.reply.Null();
   const double sum = was ? *was + delta : delta;
   if (std::isnan(sum)) return context.reply.Error("ERR resulting score is not a number (NaN)");
-  if (!MayBecome(options, was, sum)) return context.reply.Null();
+  if (!AllowsUpdate(options, was, sum)) return context.reply.Null();
   context.reply.Double(key.Increment(member, delta));
 }
 
@@ -63,7 +63,7 @@ void Increase(CommandContext& context, const AddOptions& options, std::string_vi
 void AddPairs(CommandContext& context, AddOptions options, size_t from) {
   const size_t count = context.argc() - from;
   if (count % 2 == 1 || count == 0) return context.reply.Error(kSyntaxError);
-  if (const auto wrong = WrongTogether(options); !wrong.empty()) return context.reply.Error(wrong);
+  if (const auto wrong = OptionConflict(options); !wrong.empty()) return context.reply.Error(wrong);
   if (options.increment && count > 2) {
     return context.reply.Error("ERR INCR option supports a single increment-element pair");
   }
@@ -89,7 +89,7 @@ void AddScores(CommandContext& context, const AddOptions& options, std::vector<A
   int64_t added = 0, changed = 0;
   for (const auto& [score, member] : pairs) {
     const auto was = key.Score(member);
-    if (!MayBecome(options, was, score)) continue;
+    if (!AllowsUpdate(options, was, score)) continue;
     key.Set(member, score);
     added += was ? 0 : 1;
     changed += was && *was != score ? 1 : 0;

@@ -50,14 +50,14 @@ struct Form {
 };
 
 // Infinite weights and scores can produce NaN, which counts as 0.
-double NumberOr0(double score) {
+double NanToZero(double score) {
   return std::isnan(score) ? 0 : score;
 }
 
 double Aggregated(Aggregate aggregate, double a, double b) {
   if (aggregate == Aggregate::kMin) return b < a ? b : a;
   if (aggregate == Aggregate::kMax) return b > a ? b : a;
-  return NumberOr0(a + b);
+  return NanToZero(a + b);
 }
 
 // Returns false after replying with an error.
@@ -101,7 +101,7 @@ bool ParseAggregate(std::string_view arg, Call* call) {
 
 bool ParseLimit(CommandContext& context, size_t arg, Call* call) {
   const auto limit = ParseInteger(context.arg(arg));
-  if (!limit || *limit < 0) return context.reply.Error("ERR LIMIT can't be negative"), false;
+  if (!limit || *limit < 0) return context.reply.Error(kNegativeLimit), false;
   call->limit = static_cast<uint64_t>(*limit);
   return true;
 }
@@ -138,7 +138,7 @@ Members Union(Call* call) {
   Members members;
   for (const Source& source : call->sources) {
     source.key.Visit({}, [&](std::string_view member, const Row& row) {
-      members.push_back({std::string(member), NumberOr0(source.WeightedIn(row))});
+      members.push_back({std::string(member), NanToZero(source.WeightedIn(row))});
       return true;
     });
   }
@@ -158,7 +158,7 @@ Members Union(Call* call) {
 
 // nullopt: another source lacks the member.
 std::optional<double> ScoreInAll(const Call& call, std::string_view member, double first) {
-  double score = NumberOr0(first);
+  double score = NanToZero(first);
   for (size_t i = 1; i < call.sources.size(); ++i) {
     const Row* row = call.sources[i].key.Find(member);
     if (row == nullptr) return std::nullopt;

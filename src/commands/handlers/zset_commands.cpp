@@ -75,7 +75,7 @@ void ZPop(CommandContext& context) {
   if (context.argc() > 3) return context.reply.Error(kSyntaxError);
   const bool one = context.argc() == 2;
   const auto count = one ? std::optional<int64_t>(1) : ParseInteger(context.arg(2));
-  if (!count || *count < 0) return context.reply.Error("ERR value is out of range, must be positive");
+  if (!count || *count < 0) return context.reply.Error(kNotPositive);
   ZsetKey key = ZsetAt(context, 1);
   if (!IsZset(context, key)) return;
   const auto popped = key.Pop(kEnd, static_cast<uint64_t>(*count));

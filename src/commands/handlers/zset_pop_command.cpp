@@ -26,14 +26,7 @@ bool ParsePopOptions(CommandContext& context, size_t from, PopOptions* options) 
   } else if (!Is(context.arg(from), "min")) {
     return context.reply.Error(kSyntaxError), false;
   }
-  if (from + 1 == context.argc()) return true;
-  if (!Is(context.arg(from + 1), "count") || from + 2 >= context.argc()) {
-    return context.reply.Error(kSyntaxError), false;
-  }
-  const auto count = PositiveArg(context, from + 2, "ERR count should be greater than 0");
-  if (!count) return false;
-  options->count = *count;
-  return from + 3 == context.argc() || (context.reply.Error(kSyntaxError), false);
+  return ParsePopCount(context, from + 1, &options->count);
 }
 
 // Pops from the first of the keys that has members.
@@ -61,7 +54,7 @@ template <bool kWaits>
 void ZMPop(CommandContext& context) {
   constexpr size_t kCountArg = kWaits ? 2 : 1;
   constexpr size_t kFirst = kCountArg + 1;
-  const auto keys = PositiveArg(context, kCountArg, "ERR numkeys should be greater than 0");
+  const auto keys = PositiveArg(context, kCountArg, kBadKeyCount);
   if (!keys) return;
   if (*keys > context.argc() - kFirst) return context.reply.Error(kSyntaxError);
   const size_t end_key = kFirst + static_cast<size_t>(*keys);

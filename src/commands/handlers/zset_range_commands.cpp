@@ -73,7 +73,7 @@ bool ParseRangeOptions(CommandContext& context, const Form& form, size_t from, R
 }
 
 // The bounds of a range, which are parsed before the key is looked up.
-class Ends {
+class RangeBounds {
  public:
   // first_arg holds the lower bound, except in a reversed score or lex range. Returns false after replying
   // with an error.
@@ -132,7 +132,7 @@ void Range(CommandContext& context, const Form& form) {
   const size_t key_arg = form.stores ? 2 : 1;
   RangeOptions options;
   if (!ParseRangeOptions(context, form, key_arg + 3, &options)) return;
-  Ends ends;
+  RangeBounds ends;
   if (!ends.Parse(context, options.by, key_arg + 1, options.reverse)) return;
   const ZsetKey key = ZsetAt(context, key_arg);
   if (!IsZset(context, key)) return;
@@ -165,7 +165,7 @@ void ZRevRangeByLex(CommandContext& context) {
 
 template <By kBy>
 void ZRemRange(CommandContext& context) {
-  Ends ends;
+  RangeBounds ends;
   if (!ends.Parse(context, kBy, 2, false)) return;
   ZsetKey key = ZsetAt(context, 1);
   if (!IsZset(context, key)) return;

@@ -21,8 +21,7 @@ inline bool IsZset(CommandContext& context, const types::KeyView& key) {
 }
 
 /// Parses a score, or replies with an error.
-std::optional<double> ScoreArg(CommandContext& context, size_t arg,
-                               std::string_view error = "ERR value is not a valid float");
+std::optional<double> ScoreArg(CommandContext& context, size_t arg, std::string_view error = kNotFloat);
 
 /// Parses score bounds such as "1.5", "(1.5" and "-inf", or replies with an error.
 using ScoreRange = std::pair<types::ScoreBound, types::ScoreBound>;
