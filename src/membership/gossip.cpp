@@ -1,4 +1,5 @@
 #include "orrery/membership/gossip.h"
+#include "membership/member_size.h"
 
 #include <algorithm>
 #include <utility>
@@ -11,7 +12,6 @@ constexpr uint8_t kVersions = 2;
 constexpr uint8_t kEntries = 3;
 constexpr size_t kFanOut = 3;
 constexpr size_t kDownMax = 64;
-constexpr size_t kMemberBytesMin = 23;
 
 void PutIds(const std::vector<NodeId>& ids, Encoder* out) {
   out->PutVarint(ids.size());

@@ -5,13 +5,12 @@
 #include <tuple>
 #include <utility>
 
+#include "membership/member_size.h"
 #include "orrery/base/hash.h"
 
 namespace orrery::membership {
 namespace {
 
-// id, two ports, and eleven fields of a byte or more
-constexpr size_t kMemberBytesMin = 23;
 constexpr size_t kFounderBytesMin = 11;
 
 std::string Bytes(const Member& member) {

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "commands/fake_cluster.h"
+#include "commands/reply_bytes.h"
 #include "orrery/commands/blocked_call.h"
 
 // Blocking commands from the entry node to the slots' coordinators, with virtual time.
@@ -34,12 +35,6 @@ TEST(Blocking, PopsImmediatelyIfNotEmpty) {
   cluster.Run({"ZADD", "z", "2", "b", "1", "a"});
   EXPECT_EQ(cluster.Run({"BZPOPMIN", "z", "0"}), Popped("z", "a", "1"));
   EXPECT_EQ(cluster.Run({"BZPOPMAX", "z", "0"}), Popped("z", "b", "2"));
-}
-
-std::string Array(const std::vector<std::string>& parts) {
-  std::string reply = "*" + std::to_string(parts.size()) + "\r\n";
-  for (const std::string& part : parts) reply += "$" + std::to_string(part.size()) + "\r\n" + part + "\r\n";
-  return reply;
 }
 
 TEST(Blocking, PushWakesABlockedClient) {

@@ -15,7 +15,7 @@ namespace {
 using resp::Protocol;
 using resp::Value;
 
-std::string Reply(const std::vector<std::string_view>& args, Protocol protocol = Protocol::kResp3) {
+std::string CommandReply(const std::vector<std::string_view>& args, Protocol protocol = Protocol::kResp3) {
   std::string reply;
   resp::ReplyWriter writer(&reply, protocol);
   const Resolved found = CommandTable::Get().Resolve(args);
@@ -24,7 +24,7 @@ std::string Reply(const std::vector<std::string_view>& args, Protocol protocol =
 }
 
 Value Parsed(const std::vector<std::string_view>& args, Protocol protocol = Protocol::kResp3) {
-  const auto value = resp::ParseValue(Reply(args, protocol));
+  const auto value = resp::ParseValue(CommandReply(args, protocol));
   EXPECT_TRUE(value.ok());
   return value.ok() ? *value : Value();
 }
@@ -48,7 +48,7 @@ const Value* Field(const Value& map, std::string_view name) {
 
 TEST(CommandInfoTest, OneCommandHasTheShapeOfRedis) {
   EXPECT_EQ(
-      Reply({"command", "info", "get"}),
+      CommandReply({"command", "info", "get"}),
       "*1\r\n*10\r\n$3\r\nget\r\n:2\r\n~2\r\n+readonly\r\n+fast\r\n:1\r\n:1\r\n:1\r\n"
       "~3\r\n+@read\r\n+@string\r\n+@fast\r\n~0\r\n"
       "~1\r\n%3\r\n$5\r\nflags\r\n~2\r\n+RO\r\n+access\r\n"
@@ -58,23 +58,23 @@ TEST(CommandInfoTest, OneCommandHasTheShapeOfRedis) {
 }
 
 TEST(CommandInfoTest, SubcommandsAndUnknownNames) {
-  EXPECT_EQ(Reply({"command", "info", "client|kill", "nosuch"}),
+  EXPECT_EQ(CommandReply({"command", "info", "client|kill", "nosuch"}),
             "*2\r\n*10\r\n$11\r\nclient|kill\r\n:-3\r\n~4\r\n+admin\r\n+noscript\r\n+loading\r\n+stale\r\n:"
             "0\r\n:0\r\n:0\r\n"
             "~4\r\n+@admin\r\n+@slow\r\n+@dangerous\r\n+@connection\r\n~0\r\n~0\r\n~0\r\n_\r\n");
-  EXPECT_EQ(Reply({"command", "info", "nosuch"}, Protocol::kResp2), "*1\r\n$-1\r\n");
-  EXPECT_EQ(Reply({"command", "info", "nosuch"}, Protocol::kResp3), "*1\r\n_\r\n");
+  EXPECT_EQ(CommandReply({"command", "info", "nosuch"}, Protocol::kResp2), "*1\r\n$-1\r\n");
+  EXPECT_EQ(CommandReply({"command", "info", "nosuch"}, Protocol::kResp3), "*1\r\n_\r\n");
 }
 
 TEST(CommandInfoTest, RestoreAskingHasTheFlagOfAClustersNodes) {
   EXPECT_TRUE(
-      Reply({"command", "info", "restore-asking"})
+      CommandReply({"command", "info", "restore-asking"})
           .starts_with(
               "*1\r\n*10\r\n$14\r\nrestore-asking\r\n:-4\r\n~3\r\n+write\r\n+denyoom\r\n+asking\r\n"));
 }
 
 TEST(CommandInfoTest, InResp2EverythingIsAnArray) {
-  EXPECT_EQ(Reply({"command", "info", "client|kill"}, Protocol::kResp2),
+  EXPECT_EQ(CommandReply({"command", "info", "client|kill"}, Protocol::kResp2),
             "*1\r\n*10\r\n$11\r\nclient|kill\r\n:-3\r\n*4\r\n+admin\r\n+noscript\r\n+loading\r\n+stale\r\n:"
             "0\r\n:0\r\n:0\r\n"
             "*4\r\n+@admin\r\n+@slow\r\n+@dangerous\r\n+@connection\r\n*0\r\n*0\r\n*0\r\n");
@@ -91,17 +91,17 @@ TEST(CommandInfoTest, CommandAloneListsEveryCommandAsCountCounts) {
 }
 
 TEST(CommandDocsTest, SubcommandHasTheShapeOfRedis) {
-  const std::string reply = Reply({"command", "docs", "client|id", "nosuch"});
+  const std::string reply = CommandReply({"command", "docs", "client|id", "nosuch"});
   EXPECT_TRUE(reply.starts_with("%1\r\n$9\r\nclient|id\r\n%4\r\n$7\r\nsummary\r\n")) << reply;
   EXPECT_TRUE(
       reply.ends_with("$5\r\nsince\r\n$5\r\n5.0.0\r\n$5\r\ngroup\r\n$10\r\nconnection\r\n"
                       "$10\r\ncomplexity\r\n$4\r\nO(1)\r\n"))
       << reply;
-  EXPECT_EQ(Reply({"command", "docs", "nosuch"}), "%0\r\n");
+  EXPECT_EQ(CommandReply({"command", "docs", "nosuch"}), "%0\r\n");
 }
 
 TEST(CommandDocsTest, ArgumentsHaveTheShapeOfRedis) {
-  const std::string reply = Reply({"command", "docs", "mset"});
+  const std::string reply = CommandReply({"command", "docs", "mset"});
   EXPECT_TRUE(reply.ends_with(
       "$9\r\narguments\r\n*1\r\n%4\r\n$4\r\nname\r\n$9\r\nkey_value\r\n$4\r\ntype\r\n$5\r\nblock\r\n"
       "$5\r\nflags\r\n~1\r\n+multiple\r\n$9\r\narguments\r\n*2\r\n"
@@ -136,8 +136,8 @@ TEST(CommandListTest, FiltersByCategoryAndPattern) {
                                       "setbit"}));
   EXPECT_EQ(Names(Parsed({"command", "list", "filterby", "pattern", "CL*K*L"})),
             (std::vector<std::string>{"client|kill"}));
-  EXPECT_EQ(Reply({"command", "list", "filterby", "aclcat", "bogus"}), "*0\r\n");
-  EXPECT_EQ(Reply({"command", "list", "filterby", "module", "x"}, Protocol::kResp2), "*0\r\n");
+  EXPECT_EQ(CommandReply({"command", "list", "filterby", "aclcat", "bogus"}), "*0\r\n");
+  EXPECT_EQ(CommandReply({"command", "list", "filterby", "module", "x"}, Protocol::kResp2), "*0\r\n");
 }
 
 TEST(CommandListTest, NamesCommandsAndSubcommands) {
@@ -149,28 +149,28 @@ TEST(CommandListTest, NamesCommandsAndSubcommands) {
 
 TEST(CommandListTest, RefusesOtherOptions) {
   const std::string error = "-ERR syntax error\r\n";
-  EXPECT_EQ(Reply({"command", "list", "x"}), error);
-  EXPECT_EQ(Reply({"command", "list", "filterby"}), error);
-  EXPECT_EQ(Reply({"command", "list", "filterby", "bogus", "x"}), error);
-  EXPECT_EQ(Reply({"command", "list", "filterby", "pattern", "a", "b"}), error);
+  EXPECT_EQ(CommandReply({"command", "list", "x"}), error);
+  EXPECT_EQ(CommandReply({"command", "list", "filterby"}), error);
+  EXPECT_EQ(CommandReply({"command", "list", "filterby", "bogus", "x"}), error);
+  EXPECT_EQ(CommandReply({"command", "list", "filterby", "pattern", "a", "b"}), error);
 }
 
 TEST(CommandGetKeysTest, NamesTheKeys) {
-  EXPECT_EQ(Reply({"command", "getkeys", "mset", "a", "1", "b", "2"}), "*2\r\n$1\r\na\r\n$1\r\nb\r\n");
-  EXPECT_EQ(Reply({"command", "getkeys", "object", "encoding", "x"}), "*1\r\n$1\r\nx\r\n");
-  EXPECT_EQ(Reply({"command", "getkeysandflags", "set", "a", "b"}),
+  EXPECT_EQ(CommandReply({"command", "getkeys", "mset", "a", "1", "b", "2"}), "*2\r\n$1\r\na\r\n$1\r\nb\r\n");
+  EXPECT_EQ(CommandReply({"command", "getkeys", "object", "encoding", "x"}), "*1\r\n$1\r\nx\r\n");
+  EXPECT_EQ(CommandReply({"command", "getkeysandflags", "set", "a", "b"}),
             "*1\r\n*2\r\n$1\r\na\r\n~2\r\n+OW\r\n+update\r\n");
-  EXPECT_EQ(Reply({"command", "getkeysandflags", "bitop", "and", "d", "a"}),
+  EXPECT_EQ(CommandReply({"command", "getkeysandflags", "bitop", "and", "d", "a"}),
             "*2\r\n*2\r\n$1\r\nd\r\n~2\r\n+OW\r\n+update\r\n*2\r\n$1\r\na\r\n~2\r\n+RO\r\n+access\r\n");
 }
 
 TEST(CommandGetKeysTest, ErrorsMatchRedis) {
-  EXPECT_EQ(Reply({"command", "getkeys", "xx", "a"}), "-ERR Invalid command specified\r\n");
-  EXPECT_EQ(Reply({"command", "getkeys", "client", "xx"}), "-ERR Invalid command specified\r\n");
-  EXPECT_EQ(Reply({"command", "getkeys", "ping", "a"}), "-ERR The command has no key arguments\r\n");
-  EXPECT_EQ(Reply({"command", "getkeys", "get", "a", "b"}),
+  EXPECT_EQ(CommandReply({"command", "getkeys", "xx", "a"}), "-ERR Invalid command specified\r\n");
+  EXPECT_EQ(CommandReply({"command", "getkeys", "client", "xx"}), "-ERR Invalid command specified\r\n");
+  EXPECT_EQ(CommandReply({"command", "getkeys", "ping", "a"}), "-ERR The command has no key arguments\r\n");
+  EXPECT_EQ(CommandReply({"command", "getkeys", "get", "a", "b"}),
             "-ERR Invalid number of arguments specified for command\r\n");
-  EXPECT_EQ(Reply({"command", "getkeys", "get"}),
+  EXPECT_EQ(CommandReply({"command", "getkeys", "get"}),
             "-ERR wrong number of arguments for 'command|getkeys' command\r\n");
 }
 

@@ -7,7 +7,7 @@
 namespace orrery::commands {
 namespace {
 
-using Words = std::vector<std::string_view>;
+using Texts = std::vector<std::string_view>;
 
 std::vector<size_t> Positions(const KeyRange& range, size_t argc) {
   std::vector<size_t> positions;
@@ -16,7 +16,7 @@ std::vector<size_t> Positions(const KeyRange& range, size_t argc) {
   return positions;
 }
 
-std::string Keys(const Words& args) {
+std::string Keys(const Texts& args) {
   const CommandSpec* parent = nullptr;
   const CommandSpec* spec = CommandTable::Get().Lookup(args, &parent);
   if (spec == nullptr) return "unknown";
@@ -75,16 +75,16 @@ TEST(CommandKeysTest, FlagsThatDependOnOptionsAreThoseOfTheCall) {
 }
 
 TEST(SlotSplitTest, KeysOfOneTagShareASlot) {
-  const Words args = {"mget", "{t}a", "{t}b", "x{t}c"};
+  const Texts args = {"mget", "{t}a", "{t}b", "x{t}c"};
   EXPECT_EQ(CommonSlot({1, -1, 1}, args), SlotOf("t"));
-  const Words others = {"mget", "a", "b"};
+  const Texts others = {"mget", "a", "b"};
   EXPECT_EQ(CommonSlot({1, -1, 1}, others), std::nullopt);
-  EXPECT_EQ(CommonSlot({1, -1, 1}, Words{"mget"}), std::nullopt);
+  EXPECT_EQ(CommonSlot({1, -1, 1}, Texts{"mget"}), std::nullopt);
 }
 
 TEST(SlotSplitTest, PartsKeepTheOrderOfKeysAndTheirValues) {
   const KeyRange pairs{1, -1, 2};
-  const Words args = {"MSET", "{b}1", "v1", "{a}1", "v2", "{b}2", "v3"};
+  const Texts args = {"MSET", "{b}1", "v1", "{a}1", "v2", "{b}2", "v3"};
   const auto parts = SplitBySlot(pairs, args);
   ASSERT_EQ(parts.size(), 2u);
   EXPECT_EQ(parts[0].slot, SlotOf("b"));

@@ -112,4 +112,7 @@ class FakeCluster final : public replication::RequestRouter, public ClusterAcces
 /// Keys "name:0", "name:1", ... of distinct slots.
 std::vector<std::string> KeysOfDistinctSlots(std::string_view name, size_t count);
 
+/// How many seeds a test tries if the order of replies matters.
+inline constexpr uint64_t kSeeds = 20;
+
 }  // namespace orrery::commands

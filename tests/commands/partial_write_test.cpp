@@ -63,13 +63,13 @@ constexpr const char* kCalls[] = {
     "zunionstore new 2 zset1 zset2",
 };
 
-std::vector<std::string> Words(const std::string& line) {
+std::vector<std::string> WordsOfLine(const std::string& line) {
   std::istringstream in(line);
   return {std::istream_iterator<std::string>(in), {}};
 }
 
 std::string Run(FakeCluster* cluster, const std::string& line) {
-  const std::vector<std::string> words = Words(line);
+  const std::vector<std::string> words = WordsOfLine(line);
   return cluster->Run({words.begin(), words.end()});
 }
 
@@ -122,7 +122,7 @@ TEST(PartialWriteTest, APlainErrorMeansThatNothingWasWritten) {
         const bool is_unknown = result.reply.starts_with("-UNKNOWN ");
         EXPECT_TRUE(is_unknown || result.reply.starts_with("-NOREPLICAS ")) << result.reply;
         EXPECT_EQ(is_unknown, result.changed) << result.reply;
-        if (is_unknown) unknown.insert(Words(line)[0]);
+        if (is_unknown) unknown.insert(WordsOfLine(line)[0]);
       }
     }
   }
@@ -135,7 +135,7 @@ TEST(PartialWriteTest, APlainErrorMeansThatNothingWasWritten) {
 TEST(PartialWriteTest, EveryCommandThatWritesInSeveralSlotsIsTried) {
   std::set<std::string_view> tried;
   std::vector<std::vector<std::string>> words;
-  for (const char* line : kCalls) words.push_back(Words(line));
+  for (const char* line : kCalls) words.push_back(WordsOfLine(line));
   for (const auto& call : words) tried.insert(call[0]);
   for (const CommandSpec* spec : CommandTable::Get().commands()) {
     const bool several = spec->routing != RoutingPolicy::kServer && spec->routing != RoutingPolicy::kOneKey;

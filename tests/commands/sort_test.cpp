@@ -12,8 +12,6 @@ namespace {
 
 using replication::Outcome;
 
-constexpr uint64_t kSeeds = 20;
-
 std::string Bulks(const std::vector<std::string>& texts) {
   std::string reply = "*" + std::to_string(texts.size()) + "\r\n";
   for (const std::string& text : texts) {

@@ -3,14 +3,13 @@
 #include <algorithm>
 
 #include "commands/fake_cluster.h"
+#include "commands/reply_bytes.h"
 
 namespace orrery::commands {
 namespace {
 
 using replication::Outcome;
 using replication::Response;
-
-constexpr uint64_t kSeeds = 20;
 
 Response Fails(const std::string& detail) {
   return {Outcome::kClusterDown, detail};
@@ -21,10 +20,6 @@ std::vector<std::string_view> Call(std::string_view name, const std::vector<std:
   std::vector<std::string_view> args = {name};
   args.insert(args.end(), words.begin(), words.end());
   return args;
-}
-
-std::string Bulk(std::string_view text) {
-  return "$" + std::to_string(text.size()) + "\r\n" + std::string(text) + "\r\n";
 }
 
 TEST(SplitTest, RepliesAreInTheOrderOfTheKeysWhateverTheOrderOfArrival) {

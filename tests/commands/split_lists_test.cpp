@@ -3,21 +3,10 @@
 #include <gtest/gtest.h>
 
 #include "commands/fake_cluster.h"
+#include "commands/reply_bytes.h"
 
 namespace orrery::commands {
 namespace {
-
-constexpr uint64_t kSeeds = 20;
-
-std::string Bulk(std::string_view text) {
-  return "$" + std::to_string(text.size()) + "\r\n" + std::string(text) + "\r\n";
-}
-
-std::string Array(const std::vector<std::string_view>& texts) {
-  std::string reply = "*" + std::to_string(texts.size()) + "\r\n";
-  for (const std::string_view text : texts) reply += Bulk(text);
-  return reply;
-}
 
 std::string List(FakeCluster& cluster, std::string_view key) {
   return cluster.Run({"lrange", key, "0", "-1"});

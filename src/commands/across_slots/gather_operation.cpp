@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "commands/across_slots/malformed.h"
 #include "commands/across_slots/partial_write.h"
 #include "commands/across_slots/request_builder.h"
 #include "orrery/storage/row_key.h"
@@ -9,8 +10,6 @@
 
 namespace orrery::commands {
 namespace {
-
-constexpr std::string_view kMalformed = "-ERR A node sent malformed rows\r\n";
 
 /// Whether the reply reports a successful move. List commands reply with the moved element.
 bool Moved(std::string_view reply) {
@@ -70,7 +69,7 @@ void GatherOperation::OnFetched(size_t index, std::string reply) {
   if (rows) {
     fetched_[index].rows = std::move(*rows);
   } else {
-    fetched_[index].error = IsError(reply) ? std::move(reply) : std::string(kMalformed);
+    fetched_[index].error = IsError(reply) ? std::move(reply) : std::string(kMalformedRows);
   }
   if (--missing_ == 0) Run();
 }

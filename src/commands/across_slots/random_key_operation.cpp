@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 
+#include "commands/across_slots/malformed.h"
 #include "commands/across_slots/slot_fan_operation.h"
 #include "orrery/resp/reply_scanner.h"
 
@@ -11,7 +12,6 @@ namespace {
 
 constexpr uint64_t kOrderMask = (uint64_t{1} << 48) - 1;
 constexpr size_t kRoundMax = 256;
-constexpr std::string_view kMalformed = "-ERR A node sent a malformed page of keys\r\n";
 
 }  // namespace
 
@@ -70,7 +70,7 @@ void RandomKeyOperation::OnPage(SlotId slot, Lap lap, const std::string& reply) 
   // The examined keys may all be hidden. Continue to the end of the slot, then wrap around once.
   if (page && page->next_order > 0) return Ask(slot, page->next_order, lap);
   if (page && lap == Lap::kFirst) return Ask(slot, 0, Lap::kSecond);
-  if (!page) error_ = IsError(reply) ? reply : std::string(kMalformed);
+  if (!page) error_ = IsError(reply) ? reply : std::string(kMalformedPage);
   if (--missing_ == 0) NextRound();
 }
 

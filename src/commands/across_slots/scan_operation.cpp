@@ -1,13 +1,10 @@
 #include "commands/across_slots/scan_operation.h"
+#include "commands/across_slots/malformed.h"
 
 #include <algorithm>
 
 namespace orrery::commands {
-namespace {
-
-constexpr std::string_view kMalformed = "-ERR A node sent a malformed page of keys\r\n";
-
-}  // namespace
+namespace {}  // namespace
 
 void ScanOperation::Start(ScanPosition position, ScanQuery query) {
   start_ = position_ = position;
@@ -96,7 +93,7 @@ void ScanOperation::OnRoundDone() {
 bool ScanOperation::TakePage(const std::string& reply, SlotId slot) {
   const auto page = ParseScanReply(reply);
   if (!page) {
-    Finish(IsError(reply) ? reply : std::string(kMalformed));
+    Finish(IsError(reply) ? reply : std::string(kMalformedPage));
     return false;
   }
   keys_.append(page->keys);

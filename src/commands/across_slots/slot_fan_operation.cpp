@@ -2,15 +2,12 @@
 
 #include <algorithm>
 
+#include "commands/across_slots/malformed.h"
 #include "commands/across_slots/partial_write.h"
 #include "orrery/resp/reply_scanner.h"
 
 namespace orrery::commands {
-namespace {
-
-constexpr std::string_view kMalformed = "-ERR A node sent a malformed page of keys\r\n";
-
-}  // namespace
+namespace {}  // namespace
 
 std::vector<SlotId> SlotsWithKeys(const KeySurvey& survey) {
   std::vector<SlotId> slots;
@@ -66,7 +63,7 @@ void WalkOperation::Ask(SlotId slot, uint64_t order) {
 
 void WalkOperation::OnPage(SlotId slot, const std::string& reply) {
   const auto page = ParseScanReply(reply);
-  if (!page) return SlotFailed(slot, IsError(reply) ? reply : std::string(kMalformed));
+  if (!page) return SlotFailed(slot, IsError(reply) ? reply : std::string(kMalformedPage));
   TakeKeys(*page);
   const bool full = plan_.answer == Answer::kKeys && key_count_ >= plan_.keys_max;
   if (page->next_order > 0 && !full) return Ask(slot, page->next_order);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "commands/across_slots/malformed.h"
 #include "commands/across_slots/request_builder.h"
 #include "commands/table/sort_arguments.h"
 #include "orrery/causality/row.h"
@@ -11,8 +12,6 @@
 
 namespace orrery::commands {
 namespace {
-
-constexpr std::string_view kMalformed = "-ERR A node sent malformed rows\r\n";
 
 SortArguments Parse(const CommandSpec& spec, Args args) {
   return ParseSort(args, spec.store_option_arg != 0);
@@ -70,7 +69,7 @@ void SortOperation::Start(const CommandSpec& spec, Args args) {
 
 void SortOperation::OnSource(std::string reply) {
   const auto rows = ParseFetchReply(reply);
-  if (!rows) return Finish(IsError(reply) ? std::move(reply) : std::string(kMalformed));
+  if (!rows) return Finish(IsError(reply) ? std::move(reply) : std::string(kMalformedRows));
   for (const auto& [row_key, row] : *rows) {
     if (const auto element = ElementIn(row_key, row)) AddNamedBy(*element);
   }
@@ -100,7 +99,7 @@ void SortOperation::Visit(SlotId slot) {
 
 std::string SortOperation::Attach(const std::string& reply) {
   auto rows = ParseFetchReply(reply);
-  if (!rows) return IsError(reply) ? reply : std::string(kMalformed);
+  if (!rows) return IsError(reply) ? reply : std::string(kMalformedRows);
   std::move(rows->begin(), rows->end(), std::back_inserter(home_request_.attachments));
   return {};
 }

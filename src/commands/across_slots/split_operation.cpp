@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "commands/across_slots/malformed.h"
 #include "commands/across_slots/partial_write.h"
 #include "commands/across_slots/request_builder.h"
 #include "orrery/base/check.h"
@@ -11,8 +12,6 @@
 
 namespace orrery::commands {
 namespace {
-
-constexpr std::string_view kMalformed = "-ERR A node sent a malformed reply\r\n";
 
 /// The error of the part with the earliest key, or nullptr.
 const std::string* FirstError(const std::vector<std::string>& replies) {
@@ -66,7 +65,7 @@ std::string SplitOperation::JoinSum() const {
   int64_t sum = 0;
   for (const std::string& reply : replies_) {
     const auto number = IntegerOfReply(reply);
-    if (!number) return std::string(kMalformed);
+    if (!number) return std::string(kMalformedReply);
     sum += *number;
   }
   std::string joined;
@@ -79,10 +78,11 @@ std::string SplitOperation::JoinElements() const {
   size_t bytes = 0;
   for (size_t i = 0; i < parts_.size(); ++i) {
     resp::ElementWalker walker(replies_[i]);
-    if (!walker.is_aggregate() || walker.count() != parts_[i].keys.size()) return std::string(kMalformed);
+    if (!walker.is_aggregate() || walker.count() != parts_[i].keys.size())
+      return std::string(kMalformedReply);
     for (uint32_t key : parts_[i].keys) {
       const auto element = walker.Next();
-      if (!element) return std::string(kMalformed);
+      if (!element) return std::string(kMalformedReply);
       elements[key] = *element;
     }
     bytes += replies_[i].size();
@@ -122,7 +122,7 @@ void SetIfNoneExistsOperation::Start(const KeyRange& range, Args args, const std
 
 void SetIfNoneExistsOperation::OnExists(size_t part, const std::string& reply) {
   const auto count = IntegerOfReply(reply);
-  replies_[part] = count || IsError(reply) ? reply : std::string(kMalformed);
+  replies_[part] = count || IsError(reply) ? reply : std::string(kMalformedReply);
   existing_ += count.value_or(0);
   if (--missing_ == 0) OnAllAnswered();
 }

@@ -31,7 +31,7 @@ std::vector<types::ScoredMember> ScoredOf(CommandContext& context, std::string_v
 }
 
 // The members of a set, the values of a list, or the fields and values of a hash.
-std::vector<std::string> ElementsOf(const CollectionKey& key) {
+std::vector<std::string> ElementsToDump(const CollectionKey& key) {
   std::vector<std::string> elements;
   key.Visit({}, [&](std::string_view element, const causality::Row& row) {
     std::string scratch;
@@ -138,7 +138,7 @@ types::DumpValue DumpValueOf(CommandContext& context, const StringKey& key, std:
   } else if (value.type == KeyType::kZset) {
     value.scored = ScoredOf(context, name);
   } else {
-    value.elements = ElementsOf(CollectionKey(&context.transaction, context.db(), name, value.type));
+    value.elements = ElementsToDump(CollectionKey(&context.transaction, context.db(), name, value.type));
   }
   return value;
 }

@@ -5,7 +5,7 @@
 namespace orrery::commands {
 namespace {
 
-using Sort = GeoQuery::Sort;
+using GeoSort = GeoQuery::Sort;
 using types::GeoPoint;
 
 /// Parses from left to right, so that a call with several mistakes gets the same error as in Redis.
@@ -20,7 +20,8 @@ class Parser {
       if (!TakeOption()) return std::nullopt;
     }
     if (!Check()) return std::nullopt;
-    if (query_.count > 0 && query_.sort == Sort::kNone && !query_.any) query_.sort = Sort::kNearestFirst;
+    if (query_.count > 0 && query_.sort == GeoSort::kNone && !query_.any)
+      query_.sort = GeoSort::kNearestFirst;
     query_.shape.radius *= query_.unit;
     query_.shape.width *= query_.unit;
     query_.shape.height *= query_.unit;
@@ -112,8 +113,8 @@ class Parser {
     if (Is(arg, "withhash")) return query_.with_score = true;
     if (Is(arg, "withcoord")) return query_.with_point = true;
     if (Is(arg, "any")) return query_.any = true;
-    if (Is(arg, "asc")) return query_.sort = Sort::kNearestFirst, true;
-    if (Is(arg, "desc")) return query_.sort = Sort::kFarthestFirst, true;
+    if (Is(arg, "asc")) return query_.sort = GeoSort::kNearestFirst, true;
+    if (Is(arg, "desc")) return query_.sort = GeoSort::kFarthestFirst, true;
     return form_.stores && Is(arg, "storedist") && (query_.stores_distance = true);
   }
 

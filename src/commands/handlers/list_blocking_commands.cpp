@@ -54,8 +54,8 @@ void BRPopLPush(CommandContext& context) {
   if (IsTimeout(context, 3)) MoveInTurn(context, End::kTail, End::kHead);
 }
 
-constexpr std::string_view kPopped = "O(K+log(L)) with K keys and L elements in the list";
-constexpr std::string_view kMoved = "O(log(L)) with L elements in the lists";
+constexpr std::string_view kBlockingPopCost = "O(K+log(L)) with K keys and L elements in the list";
+constexpr std::string_view kBlockingMoveCost = "O(log(L)) with L elements in the lists";
 
 }  // namespace
 
@@ -66,7 +66,7 @@ std::span<const CommandSpec> ListBlockingCommands() {
           .WaitsFor("list")
           .Moves(MoveKind::kListEnd)
           .Syntax("source:k destination:k1 (wherefrom=LEFT|RIGHT) (whereto=LEFT|RIGHT) timeout:d")
-          .Docs("list", "6.2.0", kMoved,
+          .Docs("list", "6.2.0", kBlockingMoveCost,
                 "Moves an element from one end of a list to an end of another, or waits for one"),
       Command("blmpop", -5, kWrite | kBlocking, BLMPop)
           .Keys(kCountedKeysOnly, "RW access delete")
@@ -80,13 +80,13 @@ std::span<const CommandSpec> ListBlockingCommands() {
           .Keys({1, -2, 1}, "RW access delete")
           .WaitsFor("list")
           .Syntax("key... timeout:d")
-          .Docs("list", "2.0.0", kPopped,
+          .Docs("list", "2.0.0", kBlockingPopCost,
                 "Removes the first element of the first list that has any, or waits for one"),
       Command("brpop", -3, kNoscript | kWrite | kBlocking, BPop<End::kTail>)
           .Keys({1, -2, 1}, "RW access delete")
           .WaitsFor("list")
           .Syntax("key... timeout:d")
-          .Docs("list", "2.0.0", kPopped,
+          .Docs("list", "2.0.0", kBlockingPopCost,
                 "Removes the last element of the first list that has any, or waits for one"),
       Command("brpoplpush", 4, kDenyOom | kNoscript | kWrite | kBlocking, BRPopLPush)
           .Keys(kTwoKeys, "RW access delete/RW insert")
@@ -94,7 +94,7 @@ std::span<const CommandSpec> ListBlockingCommands() {
           .Moves(MoveKind::kListTail)
           .Syntax("source:k destination:k1 timeout:d")
           .Deprecated("6.2.0", "`BLMOVE` with the `RIGHT` and `LEFT` arguments")
-          .Docs("list", "2.2.0", kMoved,
+          .Docs("list", "2.2.0", kBlockingMoveCost,
                 "Moves the last element of a list before the first one of another, or waits for one"),
   };
   return kSpecs;

@@ -70,15 +70,15 @@ Members Difference(const std::vector<SetKey>& sets) {
   return members;
 }
 
-enum class Algebra : uint8_t { kInter, kUnion, kDiff };
+enum class SetAlgebra : uint8_t { kInter, kUnion, kDiff };
 
-Members Combine(Algebra algebra, const std::vector<SetKey>& sets) {
-  if (algebra == Algebra::kInter) return Intersection(sets, 0);
-  return algebra == Algebra::kUnion ? Union(sets) : Difference(sets);
+Members Combine(SetAlgebra algebra, const std::vector<SetKey>& sets) {
+  if (algebra == SetAlgebra::kInter) return Intersection(sets, 0);
+  return algebra == SetAlgebra::kUnion ? Union(sets) : Difference(sets);
 }
 
-template <Algebra kAlgebra>
-void Reply(CommandContext& context) {
+template <SetAlgebra kAlgebra>
+void ReplySet(CommandContext& context) {
   const auto sets = SetsAt(context, 1, context.argc());
   if (!sets) return;
   const Members members = Combine(kAlgebra, *sets);
@@ -86,8 +86,8 @@ void Reply(CommandContext& context) {
   for (const std::string& member : members) context.reply.BulkString(member);
 }
 
-template <Algebra kAlgebra>
-void Store(CommandContext& context) {
+template <SetAlgebra kAlgebra>
+void StoreSet(CommandContext& context) {
   const auto sets = SetsAt(context, 2, context.argc());
   if (!sets) return;
   const Members members = Combine(kAlgebra, *sets);
@@ -120,21 +120,21 @@ void SInterCard(CommandContext& context) {
 
 std::span<const CommandSpec> SetAlgebraCommands() {
   static constexpr CommandSpec kSpecs[] = {
-      Command("sdiff", -2, kReadonly, Reply<Algebra::kDiff>)
+      Command("sdiff", -2, kReadonly, ReplySet<SetAlgebra::kDiff>)
           .Keys(kAllKeys, "RO access")
           .Routing(RoutingPolicy::kGather)
           .Syntax("key...")
           .Tips(kUnordered)
           .Docs("set", "1.0.0", "O(N) with N members of all sets",
                 "Members of the first set that no other one has"),
-      Command("sdiffstore", -3, kWrite | kDenyOom, Store<Algebra::kDiff>)
+      Command("sdiffstore", -3, kWrite | kDenyOom, StoreSet<SetAlgebra::kDiff>)
           .Keys(kAllKeys, "OW update/RO access")
           .Routing(RoutingPolicy::kGather)
           .CountsLookups()
           .Syntax("destination:k key:k1...")
           .Docs("set", "1.0.0", "O(N) with N members of all sets",
                 "Stores the members of the first set that no other one has"),
-      Command("sinter", -2, kReadonly, Reply<Algebra::kInter>)
+      Command("sinter", -2, kReadonly, ReplySet<SetAlgebra::kInter>)
           .Keys(kAllKeys, "RO access")
           .Routing(RoutingPolicy::kGather)
           .Syntax("key...")
@@ -148,20 +148,20 @@ std::span<const CommandSpec> SetAlgebraCommands() {
           .Syntax("numkeys:i key... [LIMIT limit:i]")
           .Docs("set", "7.0.0", "O(N*M) with N members of the smallest of M sets",
                 "How many members all sets have"),
-      Command("sinterstore", -3, kWrite | kDenyOom, Store<Algebra::kInter>)
+      Command("sinterstore", -3, kWrite | kDenyOom, StoreSet<SetAlgebra::kInter>)
           .Keys(kAllKeys, "RW update/RO access")
           .Routing(RoutingPolicy::kGather)
           .CountsLookups()
           .Syntax("destination:k key:k1...")
           .Docs("set", "1.0.0", "O(N*M) with N members of the smallest of M sets",
                 "Stores the members that all sets have"),
-      Command("sunion", -2, kReadonly, Reply<Algebra::kUnion>)
+      Command("sunion", -2, kReadonly, ReplySet<SetAlgebra::kUnion>)
           .Keys(kAllKeys, "RO access")
           .Routing(RoutingPolicy::kGather)
           .Syntax("key...")
           .Tips(kUnordered)
           .Docs("set", "1.0.0", "O(N) with N members of all sets", "Members that any of the sets has"),
-      Command("sunionstore", -3, kWrite | kDenyOom, Store<Algebra::kUnion>)
+      Command("sunionstore", -3, kWrite | kDenyOom, StoreSet<SetAlgebra::kUnion>)
           .Keys(kAllKeys, "OW update/RO access")
           .Routing(RoutingPolicy::kGather)
           .CountsLookups()

@@ -45,7 +45,7 @@ Window WindowOf(const SortArguments& sort, uint64_t elements) {
 }
 
 // The elements in their natural order, which for a set is row order.
-Texts ElementsOf(const CollectionKey& key) {
+Texts ElementsToSort(const CollectionKey& key) {
   Texts elements;
   elements.reserve(key.Count());
   key.Visit({}, [&](std::string_view element, const causality::Row& row) {
@@ -72,7 +72,7 @@ Texts Unsorted(CommandContext& context, const CollectionKey& key, const Window& 
       return true;
     });
   } else {
-    Texts all = ElementsOf(key);
+    Texts all = ElementsToSort(key);
     wanted.assign(std::make_move_iterator(all.begin() + static_cast<ptrdiff_t>(window.begin)),
                   std::make_move_iterator(all.begin() + static_cast<ptrdiff_t>(window.end)));
   }
@@ -153,7 +153,7 @@ std::optional<Texts> Chosen(CommandContext& context, const SortArguments& sort) 
     by.by = {};
     by.alpha = true;
   }
-  Texts elements = ElementsOf(key);
+  Texts elements = ElementsToSort(key);
   const Weights weights = WeightsOf(context, by, elements);
   if (!weights.all_are_numbers) return context.reply.Error(kNotNumbers), std::nullopt;
   return Sorted(by, weights, window, std::move(elements));

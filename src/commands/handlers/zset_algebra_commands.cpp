@@ -19,7 +19,7 @@ using causality::Row;
 using types::CollectionKey;
 using types::KeyType;
 using types::ScoredMember;
-using Members = std::vector<ScoredMember>;
+using ScoredMembers = std::vector<ScoredMember>;
 
 enum class Algebra : uint8_t { kUnion, kInter, kDiff };
 enum class Aggregate : uint8_t { kSum, kMin, kMax };
@@ -133,9 +133,9 @@ void SortBySize(std::vector<Source>* sources) {
                    [](const Source& a, const Source& b) { return a.key.Count() < b.key.Count(); });
 }
 
-Members Union(Call* call) {
+ScoredMembers Union(Call* call) {
   SortBySize(&call->sources);
-  Members members;
+  ScoredMembers members;
   for (const Source& source : call->sources) {
     source.key.Visit({}, [&](std::string_view member, const Row& row) {
       members.push_back({std::string(member), NanToZero(source.WeightedIn(row))});
@@ -167,9 +167,9 @@ std::optional<double> ScoreInAll(const Call& call, std::string_view member, doub
   return score;
 }
 
-Members Intersection(Call* call) {
+ScoredMembers Intersection(Call* call) {
   SortBySize(&call->sources);
-  Members members;
+  ScoredMembers members;
   const Source& smallest = call->sources.front();
   smallest.key.Visit({}, [&](std::string_view member, const Row& row) {
     if (const auto score = ScoreInAll(*call, member, smallest.WeightedIn(row))) {
@@ -180,8 +180,8 @@ Members Intersection(Call* call) {
   return members;
 }
 
-Members Difference(const Call& call) {
-  Members members;
+ScoredMembers Difference(const Call& call) {
+  ScoredMembers members;
   const auto& sources = call.sources;
   sources.front().key.Visit({}, [&](std::string_view member, const Row& row) {
     const bool elsewhere = std::any_of(sources.begin() + 1, sources.end(),
@@ -192,7 +192,7 @@ Members Difference(const Call& call) {
   return members;
 }
 
-Members Combine(Algebra algebra, Call* call) {
+ScoredMembers Combine(Algebra algebra, Call* call) {
   if (algebra == Algebra::kUnion) return Union(call);
   return algebra == Algebra::kInter ? Intersection(call) : Difference(*call);
 }
@@ -202,7 +202,7 @@ void Run(CommandContext& context, std::string_view name, const Form& form) {
   Call call;
   if (!ParseSources(context, name, count_arg, &call)) return;
   if (!ParseOptions(context, form, count_arg + 1 + call.sources.size(), &call)) return;
-  Members members = Combine(form.algebra, &call);
+  ScoredMembers members = Combine(form.algebra, &call);
   if (form.counts) return context.reply.Integer(static_cast<int64_t>(members.size()));
   if (form.stores) return StoreMembers(context, context.arg(1), members);
   std::sort(members.begin(), members.end(), [](const ScoredMember& a, const ScoredMember& b) {

@@ -19,7 +19,7 @@ using types::ZsetKey;
 enum class By : uint8_t { kRank, kScore, kLex };
 
 // The settings that the command's name implies. nullopt leaves a setting to the options.
-struct Form {
+struct RangeForm {
   std::optional<By> by;
   std::optional<bool> reverse;
   bool stores = false;
@@ -34,7 +34,7 @@ struct RangeOptions {
 };
 
 // Parses the options after key, min and max. Returns false after replying with an error.
-bool ParseRangeOptions(CommandContext& context, const Form& form, size_t from, RangeOptions* options) {
+bool ParseRangeOptions(CommandContext& context, const RangeForm& form, size_t from, RangeOptions* options) {
   std::optional<By> by = form.by;
   std::optional<bool> reverse = form.reverse;
   for (size_t i = from; i < context.argc(); ++i) {
@@ -128,7 +128,7 @@ void ReplyRange(CommandContext& context, const ZsetKey& key, const RankRange& ra
   });
 }
 
-void Range(CommandContext& context, const Form& form) {
+void Range(CommandContext& context, const RangeForm& form) {
   const size_t key_arg = form.stores ? 2 : 1;
   RangeOptions options;
   if (!ParseRangeOptions(context, form, key_arg + 3, &options)) return;

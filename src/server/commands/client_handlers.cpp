@@ -10,7 +10,7 @@ void Id(ServerCall& call) {
   call.reply.Integer(static_cast<int64_t>(call.client.id()));
 }
 
-void Info(ServerCall& call) {
+void ClientInfo(ServerCall& call) {
   call.reply.Verbatim("txt", call.client.Describe() + "\n");
 }
 
@@ -136,17 +136,6 @@ void Kill(ServerCall& call) {
   call.worker.state().Gather<uint64_t>(call.worker, ask, done);
 }
 
-void AnswerOkAfterAll(ServerCall& call, const std::function<void(Worker&)>& act) {
-  const ReplyTicket ticket = call.Defer();
-  call.worker.state().Gather<bool>(
-      call.worker,
-      [act](Worker& worker) {
-        act(worker);
-        return true;
-      },
-      [ticket](const std::vector<bool>&) { ticket.Answer("+OK\r\n"); });
-}
-
 void Pause(ServerCall& call) {
   bool writes_only = false;
   if (call.argc() > 4) return SubcommandSyntaxError(call);
@@ -267,9 +256,9 @@ void Unblock(ServerCall& call) {
       });
 }
 
-constexpr ServerCommand kHandlers[] = {
+constexpr ServerCommand kClientHandlers[] = {
     {"client|id", Id},
-    {"client|info", Info},
+    {"client|info", ClientInfo},
     {"client|getname", GetName},
     {"client|setname", SetName},
     {"client|setinfo", SetInfo},
@@ -292,7 +281,7 @@ constexpr ServerCommand kHandlers[] = {
 }  // namespace
 
 std::span<const ServerCommand> ClientHandlers() {
-  return kHandlers;
+  return kClientHandlers;
 }
 
 }  // namespace orrery::server

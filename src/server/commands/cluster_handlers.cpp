@@ -41,7 +41,7 @@ std::string InfoText(const InfoData& data) {
       data.counter("frames_sent"), data.counter("frames_received"), data.counter("slow_links"));
 }
 
-void Info(ServerCall& call) {
+void ClusterInfo(ServerCall& call) {
   const ReplyTicket ticket = call.Defer();
   const auto done = [ticket, &worker = call.worker,
                      protocol = call.session().protocol](const std::vector<LoopFacts>& loops) {
@@ -216,7 +216,7 @@ void Forget(ServerCall& call) {
 
 /// SOFT and HARD both change the node id. Peers associate the id with the data on disk, so it must not
 /// outlive the rows.
-void Reset(ServerCall& call) {
+void ClusterReset(ServerCall& call) {
   if (call.argc() > 3) return SubcommandSyntaxError(call);
   if (call.argc() == 3 && !call.ArgIs(2, "hard") && !call.ArgIs(2, "soft")) return SyntaxError(call);
   const ReplyTicket ticket = call.Defer();
@@ -227,17 +227,24 @@ void Reset(ServerCall& call) {
   });
 }
 
-constexpr ServerCommand kHandlers[] = {
-    {"cluster|info", Info, true},     {"cluster|nodes", Nodes},       {"cluster|slots", Slots},
-    {"cluster|shards", Shards},       {"cluster|links", Links, true}, {"cluster|myid", MyId},
-    {"cluster|forget", Forget, true}, {"cluster|reset", Reset, true}, {"cluster|meet", Meet, true},
-    {"cluster|help", Help},           {"cluster|keyslot", KeySlot},
+constexpr ServerCommand kClusterHandlers[] = {
+    {"cluster|info", ClusterInfo, true},
+    {"cluster|nodes", Nodes},
+    {"cluster|slots", Slots},
+    {"cluster|shards", Shards},
+    {"cluster|links", Links, true},
+    {"cluster|myid", MyId},
+    {"cluster|forget", Forget, true},
+    {"cluster|reset", ClusterReset, true},
+    {"cluster|meet", Meet, true},
+    {"cluster|help", Help},
+    {"cluster|keyslot", KeySlot},
 };
 
 }  // namespace
 
 std::span<const ServerCommand> ClusterHandlers() {
-  return kHandlers;
+  return kClusterHandlers;
 }
 
 }  // namespace orrery::server

@@ -71,7 +71,7 @@ void ResetStat(ServerCall& call) {
       [ticket](const std::vector<bool>&) { ticket.Answer("+OK\r\n"); });
 }
 
-constexpr ServerCommand kHandlers[] = {
+constexpr ServerCommand kConfigHandlers[] = {
     {"config|get", Get},         {"config|set", Set, true, HideSecretSettings},
     {"config|rewrite", Rewrite}, {"config|resetstat", ResetStat, true},
     {"config|help", Help},
@@ -80,7 +80,7 @@ constexpr ServerCommand kHandlers[] = {
 }  // namespace
 
 std::span<const ServerCommand> ConfigHandlers() {
-  return kHandlers;
+  return kConfigHandlers;
 }
 
 }  // namespace orrery::server

@@ -177,7 +177,7 @@ void Asking(ServerCall& call) {
   call.reply.Ok();
 }
 
-constexpr ServerCommand kHandlers[] = {
+constexpr ServerCommand kConnectionHandlers[] = {
     {"ping", Ping},
     {"echo", Echo},
     {"quit", Quit},
@@ -194,7 +194,7 @@ constexpr ServerCommand kHandlers[] = {
 }  // namespace
 
 std::span<const ServerCommand> ConnectionHandlers() {
-  return kHandlers;
+  return kConnectionHandlers;
 }
 
 }  // namespace orrery::server

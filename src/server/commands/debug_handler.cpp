@@ -43,16 +43,6 @@ void SleepSeconds(double seconds) {
   }
 }
 
-void AnswerOkAfterAll(ServerCall& call, const std::function<void(Worker&)>& act) {
-  const ReplyTicket ticket = call.Defer();
-  const auto ask = [act](Worker& worker) {
-    act(worker);
-    return true;
-  };
-  call.worker.state().Gather<bool>(call.worker, ask,
-                                   [ticket](const std::vector<bool>&) { ticket.Answer("+OK\r\n"); });
-}
-
 /// Blocks every loop of the node, as if the process were stopped.
 void Sleep(ServerCall& call) {
   const auto seconds = SecondsArg(call.arg(2));
@@ -122,7 +112,7 @@ void HandOn(ServerCall& call, const commands::CommandSpec& command) {
 void DigestValue(ServerCall& call) {
   HandOn(call, commands::DigestValueCommand());
 }
-void Digest(ServerCall& call) {
+void DebugDigest(ServerCall& call) {
   HandOn(call, commands::DigestCommand());
 }
 void DescribeObject(ServerCall& call) {
@@ -154,7 +144,7 @@ constexpr size_t kAnyNumber = SIZE_MAX;
 void DebugHelp(ServerCall& call);
 
 constexpr Subcommand kSubcommands[] = {
-    {"digest", 2, 2, Digest},
+    {"digest", 2, 2, DebugDigest},
     {"digest-value", 3, kAnyNumber, DigestValue},
     {"error", 3, 3, Error},
     {"help", 2, 2, DebugHelp},

@@ -40,4 +40,18 @@ void Operate(ServerCall& call, const NodeAccess::OperationRequest& request) {
   call.worker.node().Operate(request, [ticket](const Status& status) { AnswerStatus(ticket, status); });
 }
 
+void AnswerOkAfterAll(ServerCall& call, const std::function<void(Worker&)>& act) {
+  const ReplyTicket ticket = call.Defer();
+  const auto ask = [act](Worker& worker) {
+    act(worker);
+    return true;
+  };
+  call.worker.state().Gather<bool>(call.worker, ask,
+                                   [ticket](const std::vector<bool>&) { ticket.Answer("+OK\r\n"); });
+}
+
+double Ratio(uint64_t a, uint64_t b) {
+  return b == 0 ? 0 : static_cast<double>(a) / static_cast<double>(b);
+}
+
 }  // namespace orrery::server

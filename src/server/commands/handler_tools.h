@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <span>
 #include <string>
@@ -46,6 +47,9 @@ void Lolwut(ServerCall& call);
 /// Replies with OK or the error.
 void AnswerStatus(const ReplyTicket& ticket, const Status& status);
 
+/// Runs `act` on every loop, then replies with OK.
+void AnswerOkAfterAll(ServerCall& call, const std::function<void(Worker&)>& act);
+
 /// Asks the node to perform the operation, and replies with OK or the error.
 void Operate(ServerCall& call, const NodeAccess::OperationRequest& request);
 
@@ -60,5 +64,8 @@ std::string MakeReply(resp::Protocol protocol, const Write& write) {
 
 /// Formats a size like INFO's *_human fields, for example "12.35M".
 std::string HumanBytes(uint64_t bytes);
+
+/// Returns a / b, or 0 if b is 0.
+double Ratio(uint64_t a, uint64_t b);
 
 }  // namespace orrery::server

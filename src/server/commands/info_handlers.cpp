@@ -100,7 +100,7 @@ void Info(ServerCall& call) {
   call.worker.state().Gather<LoopPart>(call.worker, ask, done);
 }
 
-constexpr ServerCommand kHandlers[] = {{"info", Info, true}};
+constexpr ServerCommand kInfoHandlers[] = {{"info", Info, true}};
 
 }  // namespace
 
@@ -179,7 +179,7 @@ std::string WriteInfo(const InfoData& data, const std::set<std::string>& section
 }
 
 std::span<const ServerCommand> InfoHandlers() {
-  return kHandlers;
+  return kInfoHandlers;
 }
 
 }  // namespace orrery::server

@@ -36,9 +36,6 @@ std::string_view SupervisedName(Supervised supervised) {
 uint64_t Minus(uint64_t a, uint64_t b) {
   return a - std::min(a, b);
 }
-double Ratio(uint64_t a, uint64_t b) {
-  return b == 0 ? 0 : static_cast<double>(a) / static_cast<double>(b);
-}
 double Seconds(const timeval& time) {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
 }

@@ -23,15 +23,12 @@ struct MemoryPicture {
   std::set<size_t> databases;  ///< non-empty ones only
 };
 
-struct LoopPart {
+struct LoopMemory {
   uint64_t client_bytes = 0;
   LoopFacts facts;
   std::function<DatabasesFacts()> key_counter;
 };
 
-double Ratio(uint64_t a, uint64_t b) {
-  return b == 0 ? 0 : static_cast<double>(a) / static_cast<double>(b);
-}
 double Percent(uint64_t a, uint64_t b) {
   return 100 * Ratio(a, b);
 }
@@ -41,14 +38,14 @@ uint64_t StoreBytes(const std::map<std::string, uint64_t>& store, std::string_vi
   return found == store.end() ? 0 : found->second;
 }
 
-MemoryPicture MakePicture(Worker& worker, const std::vector<LoopPart>& loops, FileFacts files) {
+MemoryPicture MakePicture(Worker& worker, const std::vector<LoopMemory>& loops, FileFacts files) {
   MemoryPicture picture;
   picture.files = std::move(files);
   auto& peak = worker.state().peak_memory_bytes;
   peak = std::max(peak.load(), picture.files.memory.allocated);
   picture.peak = peak;
   picture.startup = worker.state().startup_memory_bytes;
-  for (const LoopPart& part : loops) {
+  for (const LoopMemory& part : loops) {
     picture.client_bytes += part.client_bytes;
     picture.backlog_bytes += part.facts.backlog_bytes;
     for (const LinkFacts& link : part.facts.links) picture.link_bytes += link.queued_bytes;
@@ -65,13 +62,13 @@ void GatherPicture(ServerCall& call, std::function<void(const MemoryPicture&, re
   const ReplyTicket ticket = call.Defer();
   const auto ask = [](Worker& worker) {
     const LoopMetrics metrics = worker.SnapshotMetrics();
-    return LoopPart{metrics.input_buffer_bytes + metrics.output_buffer_bytes, worker.node().Facts(),
-                    worker.node().KeyCounter()};
+    return LoopMemory{metrics.input_buffer_bytes + metrics.output_buffer_bytes, worker.node().Facts(),
+                      worker.node().KeyCounter()};
   };
   const auto done = [ticket, write, &worker = call.worker,
-                     protocol = call.session().protocol](const std::vector<LoopPart>& loops) {
+                     protocol = call.session().protocol](const std::vector<LoopMemory>& loops) {
     KeyCounters counters;
-    for (const LoopPart& part : loops) counters.push_back(part.key_counter);
+    for (const LoopMemory& part : loops) counters.push_back(part.key_counter);
     worker.state().ReadAside<FileFacts>(
         worker, [&node = worker.node(), counters] { return ReadFileFacts(node, counters); },
         [ticket, write, &worker, protocol, loops](FileFacts files) {
@@ -79,7 +76,7 @@ void GatherPicture(ServerCall& call, std::function<void(const MemoryPicture&, re
           ticket.Answer(MakeReply(protocol, [&](resp::ReplyWriter& reply) { write(picture, reply); }));
         });
   };
-  call.worker.state().Gather<LoopPart>(call.worker, ask, done);
+  call.worker.state().Gather<LoopMemory>(call.worker, ask, done);
 }
 
 /// Redis reports the overhead of its hash tables here. Our keys are rows on disk, so there are no such
@@ -203,7 +200,7 @@ void Purge(ServerCall& call) {
   });
 }
 
-constexpr ServerCommand kHandlers[] = {
+constexpr ServerCommand kMemoryHandlers[] = {
     {"memory|stats", Stats, true}, {"memory|doctor", Doctor, true}, {"memory|malloc-stats", MallocStats},
     {"memory|purge", Purge, true}, {"memory|help", Help},
 };
@@ -211,7 +208,7 @@ constexpr ServerCommand kHandlers[] = {
 }  // namespace
 
 std::span<const ServerCommand> MemoryHandlers() {
-  return kHandlers;
+  return kMemoryHandlers;
 }
 
 }  // namespace orrery::server

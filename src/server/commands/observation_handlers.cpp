@@ -129,7 +129,7 @@ void LatencyHistogram(ServerCall& call) {
       call.worker, [](Worker& worker) { return worker.SnapshotMetrics(); }, done);
 }
 
-constexpr ServerCommand kHandlers[] = {
+constexpr ServerCommand kObservationHandlers[] = {
     {"slowlog|get", SlowlogGet, true},
     {"slowlog|len", SlowlogLen, true},
     {"slowlog|reset", SlowlogReset, true},
@@ -146,7 +146,7 @@ constexpr ServerCommand kHandlers[] = {
 }  // namespace
 
 std::span<const ServerCommand> ObservationHandlers() {
-  return kHandlers;
+  return kObservationHandlers;
 }
 
 }  // namespace orrery::server

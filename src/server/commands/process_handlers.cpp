@@ -144,7 +144,7 @@ void Shutdown(ServerCall& call) {
   });
 }
 
-constexpr ServerCommand kHandlers[] = {
+constexpr ServerCommand kProcessHandlers[] = {
     {"time", Time},
     {"save", Save, true},
     {"bgsave", BgSave},
@@ -166,7 +166,7 @@ constexpr ServerCommand kHandlers[] = {
 }  // namespace
 
 std::span<const ServerCommand> ProcessHandlers() {
-  return kHandlers;
+  return kProcessHandlers;
 }
 
 }  // namespace orrery::server

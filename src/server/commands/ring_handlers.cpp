@@ -277,7 +277,7 @@ void Zone(ServerCall& call) {
   Operate(call, {NodeAccess::Operation::kZone, {}, 1, std::string(call.arg(2))});
 }
 
-constexpr ServerCommand kHandlers[] = {
+constexpr ServerCommand kRingHandlers[] = {
     {"ring|leave", Leave, true},   {"ring|replace", Replace, true}, {"ring|weight", Weight, true},
     {"ring|zone", Zone, true},     {"ring|preflist", PrefList},     {"ring|slot", Slot, true},
     {"ring|digest", Digest, true}, {"ring|hints", Hints, true},     {"ring|status", RingStatus, true},
@@ -287,7 +287,7 @@ constexpr ServerCommand kHandlers[] = {
 }  // namespace
 
 std::span<const ServerCommand> RingHandlers() {
-  return kHandlers;
+  return kRingHandlers;
 }
 
 }  // namespace orrery::server

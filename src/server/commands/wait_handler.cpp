@@ -71,8 +71,8 @@ void AskLoops(Worker& asking, const SlotLists& slots, uint64_t replicas, uint64_
 }
 
 /// Called on CLIENT UNBLOCK or when the client disconnects.
-void Unblock(Worker& worker, const SlotLists& slots, const std::shared_ptr<Waiter>& waiter,
-             commands::BlockedCall::End end) {
+void UnblockWaiter(Worker& worker, const SlotLists& slots, const std::shared_ptr<Waiter>& waiter,
+                   commands::BlockedCall::End end) {
   using End = commands::BlockedCall::End;
   if (end == End::kTimeout) return AskLoops(worker, slots, 0, 1, waiter);
   waiter->Answer(end == End::kGone ? ":0\r\n"
@@ -96,7 +96,7 @@ void Wait(ServerCall& call) {
   const auto slots = SlotsByLoop(*written, call.worker.state().workers.size());
   const auto waiter = std::make_shared<Waiter>(call.Defer());
   call.Unblockable()->OnUnblock([&worker = call.worker, slots, waiter](commands::BlockedCall::End end) {
-    Unblock(worker, slots, waiter, end);
+    UnblockWaiter(worker, slots, waiter, end);
   });
   AskLoops(call.worker, slots, static_cast<uint64_t>(std::max<int64_t>(*replicas, 0)),
            static_cast<uint64_t>(*timeout_ms), waiter);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "orrery/base/text.h"
 #include "orrery/commands/command_table.h"
 
 namespace orrery::server {
@@ -19,12 +20,6 @@ constexpr std::string_view kOfRedis[] = {
     "watch",        "xack",         "xadd",         "xautoclaim", "xclaim",   "xdel",        "xgroup",
     "xinfo",        "xlen",         "xpending",     "xrange",     "xread",    "xreadgroup",  "xrevrange",
     "xsetid",       "xtrim"};
-
-std::string LowerCase(std::string_view text) {
-  std::string lower(text);
-  for (char& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return lower;
-}
 
 bool IsCommand(std::string_view name) {
   return commands::CommandTable::Get().Find(name) != nullptr ||

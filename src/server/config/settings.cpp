@@ -4,6 +4,7 @@
 #include <limits>
 #include <unordered_map>
 
+#include "orrery/base/text.h"
 #include "orrery/commands/command_table.h"
 #include "server/config/inert_value.h"
 #include "server/config/setting.h"
@@ -307,12 +308,6 @@ std::vector<Setting> StorageSettings() {
       Number("scrub-interval", &Config::scrub_interval_s, 0, kInt32Max),
       Memory("scrub-rate", &Config::scrub_bytes_per_s, uint64_t{64} << 10),
   };
-}
-
-std::string LowerCase(std::string_view text) {
-  std::string lower;
-  for (char c : text) lower += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return lower;
 }
 
 std::unordered_map<std::string, const Setting*> IndexSettings() {

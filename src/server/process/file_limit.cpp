@@ -1,4 +1,5 @@
 #include "server/process/file_limit.h"
+#include "server/process/system_error.h"
 
 #include <sys/resource.h>
 
@@ -18,10 +19,6 @@ constexpr uint64_t kOwnFilesMin = 96;
 constexpr uint64_t kFilesOfLoop = 6;
 /// A reserve that clients never take, in case the node needs more than its share.
 constexpr uint64_t kLastFiles = 24;
-
-Status SystemError(const std::string& what) {
-  return Status::IoError(what + ": " + std::strerror(errno));
-}
 
 rlimit FileLimit() {
   rlimit limit{};

@@ -19,6 +19,7 @@
 #include <string_view>
 
 #include "server/process/container_limits.h"
+#include "server/process/system_error.h"
 
 namespace orrery::server {
 namespace {
@@ -27,10 +28,6 @@ namespace {
 constexpr uint32_t kLoopsMax = 128;
 
 volatile std::sig_atomic_t told_to_terminate = 0;
-
-Status SystemError(const std::string& what) {
-  return Status::IoError(what + ": " + std::strerror(errno));
-}
 
 /// The protocol of sd_notify(3): a datagram to the socket that systemd names.
 void TellSystemd(std::string_view message) {

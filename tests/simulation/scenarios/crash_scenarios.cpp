@@ -5,8 +5,6 @@
 namespace orrery::simulation {
 namespace {
 
-constexpr uint64_t kNoticedUs = 6'000'000;
-
 // The coordinator loses power before anything is synced. The other copies keep the acknowledged write.
 TEST(CrashScenario, AcknowledgedWriteSurvivesItsCoordinator) {
   Scenario s;

@@ -8,8 +8,6 @@
 namespace orrery::simulation {
 namespace {
 
-constexpr uint64_t kNoticedUs = 6'000'000;
-
 // Makes the rows of one key unreadable on one node.
 void Damage(Scenario* s, size_t node, char key) {
   const std::string prefix = storage::WithSlot(s->slot(), storage::KeyPrefix(0, s->Key(key)));

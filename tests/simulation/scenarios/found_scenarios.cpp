@@ -5,8 +5,6 @@
 namespace orrery::simulation {
 namespace {
 
-constexpr uint64_t kNoticedUs = 6'000'000;
-
 // Regression: when a commit changed the row under a snapshot's cursor, the in-memory store showed the new
 // value. An image that was sent in parts then had rows that were newer than its clock.
 TEST(FoundScenario, ImageSentInPartsIgnoresNewCommits) {

@@ -10,20 +10,11 @@
 namespace orrery::simulation {
 namespace {
 
-constexpr uint64_t kNoticedUs = 6'000'000;
 constexpr uint64_t kClosedWithinUs = 8'000'000;
 // Delays within the two seconds of a pruning round. The fallback delivers its hint before it is asked, and
 // the acknowledgement of the home arrives after the round.
 constexpr uint64_t kAskedLateUs = 700'000;
 constexpr uint64_t kHeardLateUs = 700'000;
-
-// The number of times that the product has taken a rare path. Scenarios about such a path check that it was
-// taken.
-uint64_t Times(const std::string& mark) {
-  const auto marks = Mark::All();
-  const auto found = marks.find(mark);
-  return found == marks.end() ? 0 : found->second;
-}
 
 const causality::SlotClock& ClockAt(Scenario* s, size_t node) {
   return s->cluster().node(node).ShardOf(s->slot()).slots().At(s->slot()).clock();

@@ -25,12 +25,6 @@ TEST(MembershipScenario, MemberThatLosesPowerRightAfterJoiningStaysAMember) {
   }
 }
 
-uint64_t Times(const std::string& mark) {
-  const auto marks = Mark::All();
-  const auto found = marks.find(mark);
-  return found == marks.end() ? 0 : found->second;
-}
-
 uint64_t Forgotten() {
   return Times("member that has forgotten the cluster");
 }

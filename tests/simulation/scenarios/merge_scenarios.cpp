@@ -10,8 +10,6 @@
 namespace orrery::simulation {
 namespace {
 
-constexpr uint64_t kNoticedUs = 6'000'000;
-
 using Words = std::vector<std::string>;
 
 /// Two sides of a partition. Side A has the key's coordinator. Keys are named by their kinds.

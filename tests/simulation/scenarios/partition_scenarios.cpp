@@ -6,8 +6,6 @@
 namespace orrery::simulation {
 namespace {
 
-constexpr uint64_t kNoticedUs = 6'000'000;
-
 TEST(PartitionScenario, CountersOfBothSidesAddUp) {
   Scenario s;
   EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");

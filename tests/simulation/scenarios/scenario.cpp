@@ -106,4 +106,10 @@ void Scenario::Settle() {
   RunToRest(&cluster_, &checkers_, &workload_);
 }
 
+uint64_t Times(const std::string& mark) {
+  const auto marks = Mark::All();
+  const auto found = marks.find(mark);
+  return found == marks.end() ? 0 : found->second;
+}
+
 }  // namespace orrery::simulation

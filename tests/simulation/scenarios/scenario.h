@@ -51,4 +51,10 @@ class Scenario {
   Workload workload_;
 };
 
+/// After this time, all nodes have noticed a failure.
+inline constexpr uint64_t kNoticedUs = 6'000'000;
+
+/// How often this process has reached the mark.
+uint64_t Times(const std::string& mark);
+
 }  // namespace orrery::simulation

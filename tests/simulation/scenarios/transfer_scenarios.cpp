@@ -8,12 +8,6 @@
 namespace orrery::simulation {
 namespace {
 
-uint64_t Times(const std::string& mark) {
-  const auto marks = Mark::All();
-  const auto found = marks.find(mark);
-  return found == marks.end() ? 0 : found->second;
-}
-
 Options Growing(size_t nodes) {
   Options options = Scenario::Sizes();
   options.nodes = nodes;
