@@ -1,6 +1,7 @@
 #include "storage/rocks_row_store.h"
 
 #include <algorithm>
+#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
@@ -20,15 +21,37 @@ constexpr size_t kLargeBatchBytes = size_t{1} << 20;
 
 }  // namespace
 
+/// Takes tasks from the sync thread to the store's loop. A sync may outlive both the store and the loop, so
+/// the store closes its mailbox when it is destroyed.
+class RocksRowStore::Mailbox {
+ public:
+  using Task = std::function<void()>;
+  explicit Mailbox(std::function<void(Task)> post) : post_(std::move(post)) {}
+
+  void Post(Task task) {
+    const std::lock_guard lock(mutex_);
+    if (post_) post_(std::move(task));
+  }
+  void Close() {
+    const std::lock_guard lock(mutex_);
+    post_ = nullptr;
+  }
+
+ private:
+  std::mutex mutex_;
+  std::function<void(Task)> post_;
+};
+
 RocksRowStore::RocksRowStore(RocksEngine* engine, ShardOptions options)
     : engine_(engine),
-      post_(std::move(options.post)),
+      mailbox_(options.post ? std::make_shared<Mailbox>(std::move(options.post)) : nullptr),
       counters_(engine->AddShard()),
       instance_(engine->instance()),
       cache_(options.row_cache_bytes),
       self_(std::make_shared<RocksRowStore*>(this)) {}
 
 RocksRowStore::~RocksRowStore() {
+  if (mailbox_ != nullptr) mailbox_->Close();
   ForgetCachedRows();
 }
 
@@ -234,10 +257,10 @@ Status RocksRowStore::OpenAnew() {
 void RocksRowStore::SyncSoon(std::function<void(Status)> done) {
   if (!failure().ok() || commits_ == synced_commits_) return done(failure());
   const uint64_t opening = opening_, commits = commits_;
-  if (post_ == nullptr) return done(FinishSync(opening, commits, instance_->SyncWal()));
-  engine_->SyncSoon([post = post_, self = std::weak_ptr(self_), opening, commits,
+  if (mailbox_ == nullptr) return done(FinishSync(opening, commits, instance_->SyncWal()));
+  engine_->SyncSoon([mailbox = mailbox_, self = std::weak_ptr(self_), opening, commits,
                      done = std::move(done)](const Status& outcome) {
-    post([self, opening, commits, done, outcome] {
+    mailbox->Post([self, opening, commits, done, outcome] {
       if (const auto store = self.lock()) done((*store)->FinishSync(opening, commits, outcome));
     });
   });

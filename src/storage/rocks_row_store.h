@@ -39,6 +39,8 @@ class RocksRowStore final : public BufferedRowStore {
   Status OpenAnew() override;
 
  private:
+  class Mailbox;
+
   static bool IsCached(Table table) { return table == Table::kRows || table == Table::kCounts; }
   void NoteCacheSize() const;
   void ForgetLastRead() const;
@@ -54,7 +56,7 @@ class RocksRowStore final : public BufferedRowStore {
   Status FinishSync(uint64_t opening, uint64_t commits, const Status& outcome);
 
   RocksEngine* const engine_;
-  const std::function<void(std::function<void()>)> post_;
+  const std::shared_ptr<Mailbox> mailbox_;  // null if syncs run on the caller's thread
   const std::shared_ptr<ShardCounters> counters_;
   std::shared_ptr<RocksInstance> instance_;  // null after a failed Reopen, until one succeeds
   uint64_t opening_ = 1;                     // the number of instances that this store has used

@@ -6,6 +6,7 @@
 
 #include <atomic>
 #include <filesystem>
+#include <future>
 #include <thread>
 #include <vector>
 
@@ -242,6 +243,24 @@ TEST_F(RocksDatabaseTest, ShardsWriteAtTheSameTimeAndSyncTogether) {
   second.join();
   EXPECT_EQ(ReadAll(*store_, Table::kRows).size(), 2u * kCommits);
   EXPECT_EQ(ReadAll(*store_, Table::kSlots), (Rows{{"a", "299"}, {"b", "299"}}));
+}
+
+// Regression: a node that shut down during a sync crashed, because the sync reported to a destroyed loop.
+TEST_F(RocksDatabaseTest, SyncPostsNothingAfterItsShardIsDestroyed) {
+  const auto start_sync = [this](const std::function<void()>& on_post) {
+    auto shard = database_->OpenShard({.post = [on_post](const std::function<void()>&) { on_post(); }});
+    shard->Put(Table::kRows, "key", "value");
+    EXPECT_TRUE(shard->Commit(Durability::kMemory).ok());
+    shard->SyncSoon([](const Status&) {});
+    return shard;
+  };
+  // Syncs report in order. The first holds up the others until the second shard is gone.
+  std::promise<void> destroyed, finished;
+  const auto first = start_sync([&] { destroyed.get_future().wait(); });
+  start_sync([] { ADD_FAILURE() << "posted for a destroyed shard"; }).reset();
+  const auto last = start_sync([&] { finished.set_value(); });
+  destroyed.set_value();
+  finished.get_future().wait();
 }
 
 TEST_F(RocksDatabaseTest, WorksWithoutARowCache) {
