@@ -17,7 +17,9 @@ namespace {
 // Regression: with values of 30 MB or more, nodes reported each other as down, and all clients got UNKNOWN,
 // NOREPLICAS and CLUSTERDOWN errors.
 TEST(LargeValuesTest, FourClientsWriteAndReadThemWhileSmallCommandsContinue) {
-  Processes nodes(3, {});
+  // Small commands queue behind large ones, for as long as the machine takes. Failure detection keeps its
+  // default.
+  Processes nodes(3, {"--request-timeout", std::to_string(kPatienceSeconds * 1000)});
   ASSERT_TRUE(nodes.WaitUntilServing());
   size_t downs_before = 0;
   for (size_t node = 0; node < 3; ++node) downs_before += CountDowns(nodes, node);
