@@ -1,6 +1,6 @@
 # FOLDERS in order: each may include those before it.
 orrery_module(replication
-  FOLDERS slots messages replica cluster context catch_up hints incarnations coordinator transfer keyspace shard
+  FOLDERS slots messages replica cluster context catch_up hints coordinator incarnations transfer keyspace shard
   SOURCES
     slots/frozen_incarnations.cpp slots/key_range.cpp slots/old_incarnations.cpp slots/ownership_table.cpp
     slots/remote_changes.cpp slots/slot_image.cpp slots/slot_loss.cpp
@@ -16,12 +16,12 @@ orrery_module(replication
     catch_up/merge_source.cpp catch_up/merge_staging.cpp catch_up/merge_tree.cpp catch_up/missing_events_sender.cpp
     catch_up/slot_repair.cpp
     hints/hint_delivery.cpp hints/hint_runs.cpp hints/hint_service.cpp
+    coordinator/admission.cpp coordinator/blocked_requests.cpp coordinator/command_runner.cpp
+    coordinator/commit_tracker.cpp coordinator/coordinator.cpp coordinator/coordinator_inputs.cpp
+    coordinator/copy_counter.cpp coordinator/held_replies.cpp coordinator/preference_list.cpp
+    coordinator/read_quorum.cpp coordinator/replicator.cpp coordinator/router.cpp coordinator/slot_prefetcher.cpp
+    coordinator/slot_quorum.cpp coordinator/turn_probes.cpp
     incarnations/incarnation_pruner.cpp incarnations/incarnation_pruner_answers.cpp
-    coordinator/blocked_requests.cpp coordinator/coordinator.cpp coordinator/coordinator_blocked.cpp
-    coordinator/coordinator_execute.cpp coordinator/coordinator_hand_over.cpp coordinator/coordinator_participants.cpp
-    coordinator/coordinator_reads.cpp coordinator/coordinator_run.cpp coordinator/copy_counter.cpp
-    coordinator/held_replies.cpp coordinator/preference_list.cpp coordinator/quorum.cpp coordinator/router.cpp
-    coordinator/turn_probes.cpp
     transfer/ownership_sync.cpp transfer/reach_check.cpp transfer/transfer_progress.cpp transfer/transfer_source.cpp
     transfer/transfer_target.cpp
     keyspace/expiry_sweeper.cpp keyspace/key_survey.cpp

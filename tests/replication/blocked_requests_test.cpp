@@ -51,7 +51,7 @@ TEST(BlockedRequests, ACalledOneKeepsItsKeysFromThoseBehindIt) {
   BlockedRequests blocked;
   blocked.Block(Waiting("1", {"a"}), kNobody, 100);
   blocked.Block(Waiting("2", {"a"}), kNobody, 100);
-  EXPECT_TRUE(blocked.Call(7, "1", 0));
+  EXPECT_TRUE(blocked.Wake(7, "1", 0));
   blocked.Touch(7);
   EXPECT_TRUE(blocked.Candidates(7).empty());
   EXPECT_TRUE(blocked.IsReserved(Waiting("2", {}), "a"));
@@ -69,7 +69,7 @@ TEST(BlockedRequests, ACalledOneThatNeverComesLosesItsPlace) {
   BlockedRequests blocked;
   blocked.Block(Waiting("1", {"a"}), kNobody, 100);
   blocked.Block(Waiting("2", {"a"}), kNobody, 10'000'000);
-  blocked.Call(7, "1", 1'000);
+  blocked.Wake(7, "1", 1'000);
   EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs - 1).empty());
   blocked.Candidates(7);
   EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs).empty()) << "nobody is left to be told";
@@ -102,7 +102,7 @@ TEST(BlockedRequests, AllOfASlotAreSentAwayAndNothingIsHeldAfterwards) {
   blocked.Block(Waiting("1", {"a"}), kNobody, 100);
   blocked.Block(Waiting("2", {"a"}), kNobody, 100);
   blocked.Block(Waiting("3", {"x"}, 8), kNobody, 100);
-  blocked.Call(7, "1", 0);
+  blocked.Wake(7, "1", 0);
   EXPECT_EQ(blocked.LeaveAll(7).size(), 1u);
   EXPECT_FALSE(blocked.IsReserved(Waiting("9", {}), "a"));
   EXPECT_EQ(blocked.slots(), std::vector<SlotId>{8});

@@ -50,11 +50,11 @@ class HeldRepliesTest : public testing::Test, private runtime::Transport {
   HeldReplies held_{&context_};
   uint64_t forgotten_ = 0;
   std::vector<std::string> frames_;
-  std::vector<uint64_t> shown_;
-  const HeldReplies::Show show_ = [this](uint64_t request_id, const Response& response) {
+  std::vector<uint64_t> released_;
+  const HeldReplies::Release release_ = [this](uint64_t request_id, const Response& response) {
     EXPECT_EQ(response.reply, "+OK\r\n");
     EXPECT_EQ(response.after, 0u);
-    shown_.push_back(request_id);
+    released_.push_back(request_id);
   };
 };
 
@@ -62,9 +62,9 @@ TEST_F(HeldRepliesTest, AReplyIsShownInTheTurnThatItsEventIsCommittedIn) {
   const auto event = Made("v");
   Arrive(event);
   Add(7, event->dot);
-  EXPECT_TRUE(shown_.empty());
-  held_.AfterCommit({slot_}, show_);
-  EXPECT_EQ(shown_, std::vector<uint64_t>{7});
+  EXPECT_TRUE(released_.empty());
+  held_.AfterCommit({slot_}, release_);
+  EXPECT_EQ(released_, std::vector<uint64_t>{7});
   EXPECT_EQ(context_.stats.replies_held, 1u);
 }
 
@@ -73,14 +73,14 @@ TEST_F(HeldRepliesTest, AReplyThatOvertookItsEventWaitsForIt) {
   const auto second = Made("2");
   Add(7, first->dot);
   Add(8, second->dot);
-  held_.AfterCommit({}, show_);
+  held_.AfterCommit({}, release_);
   Arrive(first);
-  held_.AfterCommit({slot_}, show_);
-  EXPECT_EQ(shown_, std::vector<uint64_t>{7});
-  held_.AfterCommit({}, show_);
+  held_.AfterCommit({slot_}, release_);
+  EXPECT_EQ(released_, std::vector<uint64_t>{7});
+  held_.AfterCommit({}, release_);
   Arrive(second);
-  held_.AfterCommit({slot_}, show_);
-  EXPECT_EQ(shown_, (std::vector<uint64_t>{7, 8}));
+  held_.AfterCommit({slot_}, release_);
+  EXPECT_EQ(released_, (std::vector<uint64_t>{7, 8}));
   Tick();
   Tick();
   EXPECT_TRUE(Asked().empty());
@@ -91,7 +91,7 @@ TEST_F(HeldRepliesTest, WhereTheEventDoesNotComeItsCoordinatorIsAsked) {
   const auto second = Made("2");
   Add(7, first->dot);
   Add(8, second->dot);
-  held_.AfterCommit({}, show_);
+  held_.AfterCommit({}, release_);
   Tick();
   EXPECT_TRUE(Asked().empty()) << "it may be on its way";
   Tick();
@@ -99,10 +99,10 @@ TEST_F(HeldRepliesTest, WhereTheEventDoesNotComeItsCoordinatorIsAsked) {
   ASSERT_EQ(asked.size(), 1u) << "one question does for both";
   EXPECT_EQ(asked[0].slot, slot_);
   EXPECT_EQ(asked[0].upto, second->dot);
-  held_.OnCommitTell({slot_, {{maker_, 99}, 5}}, show_);
-  EXPECT_TRUE(shown_.empty()) << "that is another life's";
-  held_.OnCommitTell({slot_, first->dot}, show_);
-  EXPECT_EQ(shown_, std::vector<uint64_t>{7});
+  held_.OnCommitTell({slot_, {{maker_, 99}, 5}}, release_);
+  EXPECT_TRUE(released_.empty()) << "that is another life's";
+  held_.OnCommitTell({slot_, first->dot}, release_);
+  EXPECT_EQ(released_, std::vector<uint64_t>{7});
   Tick();
   EXPECT_EQ(Asked().size(), 1u);
 }
@@ -110,14 +110,14 @@ TEST_F(HeldRepliesTest, WhereTheEventDoesNotComeItsCoordinatorIsAsked) {
 TEST_F(HeldRepliesTest, WhatNobodyWaitsForAnyMoreIsForgotten) {
   const auto event = Made("v");
   Add(7, event->dot);
-  held_.AfterCommit({}, show_);
+  held_.AfterCommit({}, release_);
   forgotten_ = 7;
   Tick();
   Tick();
   EXPECT_TRUE(Asked().empty());
   Arrive(event);
-  held_.AfterCommit({slot_}, show_);
-  EXPECT_TRUE(shown_.empty());
+  held_.AfterCommit({slot_}, release_);
+  EXPECT_TRUE(released_.empty());
 }
 
 }  // namespace

@@ -203,7 +203,7 @@ TEST_F(LargeValuesTest, OnlyTheClientOfATooLargeRequestGetsAnError) {
 // heartbeats.
 TEST_F(LargeValuesTest, LongTurnSendsHeartbeatsAndItsEventsBeforeTheCommit) {
   Start({});
-  const std::string large = std::to_string(ShardContext::kSilentBytesMax);
+  const std::string large = std::to_string(WorkMeter::kSilentBytesMax);
   EXPECT_EQ(Run(coordinator_, {"SET", "k", "1000"}), "+OK\r\n");
   EXPECT_TRUE(coordinator_->committed.empty());
   EXPECT_EQ(Run(coordinator_, {"SET", "k", large}), "+OK\r\n");

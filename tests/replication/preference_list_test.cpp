@@ -34,7 +34,7 @@ TEST_F(PreferenceListTest, HomesInReachTakePart) {
   const Participants all = Choose();
   ASSERT_EQ(all.others.size(), 3u);
   for (size_t i = 0; i < 3; ++i) EXPECT_EQ(all.others[i], (Participant{homes_[i], homes_[i]}));
-  EXPECT_FALSE(all.we_stand_for);
+  EXPECT_FALSE(all.we_replace);
   EXPECT_EQ(CoordinatorInReach(context_, slot_), homes_[0]);
 }
 
@@ -42,7 +42,7 @@ TEST_F(PreferenceListTest, AFallbackStandsInForAHomeOutOfReach) {
   Lose(homes_[0]);
   Lose(homes_[1]);
   const Participants now = Choose();
-  EXPECT_EQ(now.we_stand_for, homes_[0]) << "we are a fallback that is in reach";
+  EXPECT_EQ(now.we_replace, homes_[0]) << "we are a fallback that is in reach";
   EXPECT_EQ(now.others, (std::vector<Participant>{{homes_[2], homes_[2]}, {fallbacks_[0], homes_[1]}}));
   EXPECT_EQ(CoordinatorInReach(context_, slot_), homes_[2]);
 }

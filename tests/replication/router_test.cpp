@@ -75,7 +75,7 @@ TEST_F(RouterTest, ARelayPassesARequestOnAsOldAsItIs) {
 TEST_F(RouterTest, ARelayDoesNotPassOnWhatItsSenderMayHaveGivenUp) {
   router_.OnForward(NodeId{3}, Forwarded(context_.options.forward_age_max_ms + 1));
   EXPECT_TRUE(SentTo<ForwardMessage>(net_.view->ring->Coordinator(ForeignSlot())).empty());
-  router_.TellEnded();
+  router_.DeliverEnded();
   const auto replies = SentTo<ForwardReplyMessage>(NodeId{3});
   ASSERT_EQ(replies.size(), 1u);
   EXPECT_EQ(replies[0].request_id, 9u);
@@ -97,7 +97,7 @@ TEST_F(RouterTest, ARequestThatGrowsOldWhileItWaitsForACoordinatorIsGivenBack) {
   router_.OnForwardReply(coordinator, {sent[0].request_id, {Outcome::kNotHere, ""}});
   net_.clock.Advance((context_.options.forward_age_max_ms + 100) * 1000);
   router_.OnTick(net_.clock.MonotonicUs());
-  router_.TellEnded();
+  router_.DeliverEnded();
   EXPECT_EQ(SentTo<ForwardMessage>(coordinator).size(), 1u);
   ASSERT_EQ(SentTo<ForwardReplyMessage>(NodeId{3}).size(), 1u);
   EXPECT_EQ(SentTo<ForwardReplyMessage>(NodeId{3})[0].response.outcome, Outcome::kNotHere);
@@ -143,7 +143,7 @@ TEST_F(RouterTest, ABusyCoordinatorIsAskedAgainForLonger) {
     }
     net_.clock.Advance(100'000);
     router_.OnTick(net_.clock.MonotonicUs());
-    router_.TellEnded();
+    router_.DeliverEnded();
   }
   ASSERT_EQ(responses.size(), 1u);
   EXPECT_EQ(responses[0].outcome, Outcome::kClusterDown);
@@ -166,7 +166,7 @@ TEST_F(RouterTest, AReplyOnItsWayIsWaitedFor) {
       net_.clock.Advance(100'000);
       if (parts) router_.OnPartOfFrame(coordinator);
       router_.OnTick(net_.clock.MonotonicUs());
-      router_.TellEnded();
+      router_.DeliverEnded();
     }
   };
   const uint64_t timeout_us = context_.options.request_timeout_us + 600'000;
@@ -264,7 +264,7 @@ TEST_F(LostCoordinatorTest, AllThatWasLostIsHeldBeforeAnybodyHearsOfIt) {
   Submit({"SET", "k", "1"}, write_);
   net_.Unlink(1, first_.value);
   router_.OnReachChanged();
-  router_.TellEnded();
+  router_.DeliverEnded();
   EXPECT_EQ(outcomes_, std::vector{Outcome::kUnknown});
   EXPECT_EQ(SentElsewhere(), 0u);
   Pass(1000);
@@ -362,7 +362,7 @@ TEST_F(LostCoordinatorTest, AHeldReplyIsNoReplyIfTheCoordinatorIsLost) {
   router_.AfterCommit({});
   net_.Unlink(1, first_.value);
   router_.OnReachChanged();
-  router_.TellEnded();
+  router_.DeliverEnded();
   EXPECT_EQ(outcomes_, std::vector{Outcome::kUnknown});
   EXPECT_EQ(router_.pending(), 0u);
 }
@@ -375,7 +375,7 @@ TEST_F(LostCoordinatorTest, WithoutADiskEverybodyIsAnsweredAtOnce) {
   EXPECT_EQ(outcomes_, (std::vector{Outcome::kUnknown, Outcome::kDiskError}));
   Submit({"SET", "k", "2"}, write_);
   EXPECT_EQ(outcomes_.size(), 2u);
-  router_.TellEnded();
+  router_.DeliverEnded();
   EXPECT_EQ(outcomes_.back(), Outcome::kDiskError);
   EXPECT_EQ(router_.pending(), 0u);
 }

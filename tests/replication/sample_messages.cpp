@@ -139,7 +139,7 @@ std::vector<Message> SampleMessages() {
                       PruneAskMessage::Step::kConfirm,
                       77,
                       {{3, 4, SampleIncarnations()}, {kSlot, 5, {}}}},
-      PruneAnswerMessage{0xfeedfacecafebeef, PruneAskMessage::Step::kClose, {{3, true}, {kSlot, false}}},
+      PruneAnswerMessage{0xfeedfacecafebeef, PruneAskMessage::Step::kPrune, {{3, true}, {kSlot, false}}},
       MergeAskMessage{kSlot, 0xfeedfacecafebeef, 2, {{{"a", "b"}, 0}, {{"b", ""}, 300}}},
       SampleTree(0),
       SampleTree(1),

@@ -33,7 +33,7 @@ namespace orrery::replication {
 /// In each turn of the loop, any number of events and requests arrive. Then EndTurn is called once: it runs
 /// what can run, sends messages, commits all changes in one batch and, only after that, sends
 /// acknowledgements and replies. One per loop; not thread-safe.
-class Shard final : public runtime::PeerEvents, private CatchUpListener, private IncarnationPrunerListener {
+class Shard final : public runtime::PeerEvents, private CatchUpListener {
  public:
   /// What a shard needs from its node. Everything that is pointed to must outlive the shard.
   struct Parts {
@@ -95,7 +95,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener, private
 
   void EndTurn();
   /// Syncs the commit of this turn to disk, whatever the policy is. For rare changes that must not be lost.
-  void SyncTurn() { context_.sync_turn = true; }
+  void SyncTurn() { sync_turn_ = true; }
 
   /// Whether the last turn has left work for another turn. The caller must start one, because there may be no
   /// other event soon.
@@ -145,10 +145,6 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener, private
   void OnPeerClock(NodeId peer, SlotId slot, const causality::SlotClock& clock) override {
     coordinator_.OnPeerClock(peer, slot, clock);
   }
-  void OnIncarnationsPruned(SlotId slot, const OldIncarnations& incarnations) override {
-    coordinator_.OnIncarnationsPruned(slot, incarnations);
-  }
-  void OnPeerPruned(NodeId home, SlotId slot, const OldIncarnations& incarnations) override;
   void PaceTransfers(uint64_t now_us);
   void Handle(NodeId from, Message& message);
   template <typename M>
@@ -212,6 +208,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener, private
   std::array<Ahead, kMessagesAhead> ahead_;  ///< reused memory of OnFrame
   std::vector<SlotId> touched_;              ///< reused memory of CommitTurn
   SlotSet unsynced_;                         ///< changed since the last sync began
+  bool sync_turn_ = false;
   bool syncing_ = false;
   uint64_t ticked_us_ = 0;
   uint64_t last_sync_us_ = 0;

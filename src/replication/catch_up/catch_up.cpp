@@ -36,7 +36,7 @@ void CatchUp::OnEvent(NodeId from, const EventMessage& message) {
   if (replica.is_aside()) return repair_.Keep(message.event);
   const causality::Dot& dot = message.event->dot;
   if (context_.frozen.Forbids(slot, dot)) {
-    ORRERY_MARK("event of an incarnation that is being closed");
+    ORRERY_MARK("event of an incarnation that is being pruned");
     return;
   }
   switch (replica.Classify(dot)) {
@@ -60,18 +60,18 @@ void CatchUp::OnEvent(NodeId from, const EventMessage& message) {
 void CatchUp::Apply(NodeId from, const EventMessage& message) {
   const causality::EncodedEvent& event = *message.event;
   Status applied;
-  context_.RunStep(event.bytes.size(), [&] { applied = context_.slots->Apply(message.event, from); });
+  context_.work.RunStep(event.bytes.size(), [&] { applied = context_.slots->Apply(message.event, from); });
   if (applied.code() == StatusCode::kInvalid) {
     ++context_.stats.bad_frames;
     if (context_.log) context_.log("malformed event from " + from.ToHex());
     return;
   }
   if (!applied.ok()) return OnHalfDone(event.slot, applied);
-  context_.NoteWork(event.bytes.size());
-  if (event.bytes.size() >= ShardContext::kLongStepBytes) context_.large_values.Insert(event.slot);
+  context_.work.Add(event.bytes.size());
+  if (event.bytes.size() >= WorkMeter::kLongStepBytes) large_values_.Insert(event.slot);
   ++context_.stats.events_applied;
   if (!asked_us_.empty()) asked_us_.erase({from, event.slot});
-  if (context_.incarnations.IsOver(event.dot.actor)) context_.perhaps_ended.Insert(event.slot);
+  if (context_.incarnations.IsOver(event.dot.actor)) context_.prune_candidates.Add(event.slot);
   listener_.OnSlotAdvanced(event.slot);
 }
 
@@ -79,8 +79,7 @@ void CatchUp::OnGap(NodeId from, SlotId slot, const causality::Actor& actor) {
   ORRERY_MARK("early event");
   ++context_.stats.events_early;
   if (context_.incarnations.IsOver(actor)) {
-    context_.heard_of[slot].insert(actor);
-    context_.perhaps_ended.Insert(slot);
+    context_.prune_candidates.AddUnapplied(slot, actor);
   }
   if (Merging(slot)) return;
   if (context_.IsHome(slot, from)) return AskFor(from, slot);
@@ -182,7 +181,7 @@ void CatchUp::TakeImage(SlotId slot, MergeRequester::Fetched fetched) {
   if (!context_.Takes(slot)) return;
   if (!fetched.image.holes.empty()) return AskHomes(slot);  // only the repair of a damaged slot can use holes
   if (context_.frozen.Forbids(slot, fetched.image.clock)) {
-    ORRERY_MARK("image with events of an incarnation that is being closed");
+    ORRERY_MARK("image with events of an incarnation that is being pruned");
     return;
   }
   context_.slots->Touch(slot);
@@ -193,7 +192,7 @@ void CatchUp::TakeImage(SlotId slot, MergeRequester::Fetched fetched) {
   }
   ++context_.stats.merges_done;
   context_.stats.merge_rows += fetched.image.rows.size();
-  context_.perhaps_ended.Insert(slot);
+  context_.prune_candidates.Add(slot);
   listener_.OnSlotAdvanced(slot);
   listener_.OnCopied(slot);
   // With our clock, the source can send the events that it has applied since it took the image, and can ask
@@ -233,7 +232,7 @@ void CatchUp::Repair() {
     if (const auto home = repair_.NextSource(slot)) {
       requester_.Want(slot, *home, MergeRequester::What::kWhole);
     } else if (repair_.TryFinish(slot)) {
-      context_.perhaps_ended.Insert(slot);
+      context_.prune_candidates.Add(slot);
       listener_.OnSlotAdvanced(slot);
       AskHomes(slot);
     }

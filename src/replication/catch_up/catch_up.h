@@ -92,6 +92,12 @@ class CatchUp {
   void FlushAcks();
   /// Takes snapshots for the peers that merge from this node.
   void AfterCommit();
+  /// Whether another node has sent a large value for the slot since the last call.
+  bool TakeLargeValueFlag(SlotId slot) {
+    if (large_values_.empty() || !large_values_.Contains(slot)) return false;
+    large_values_.Erase(slot);
+    return true;
+  }
 
  private:
   /// One acknowledgement at the end of the turn. It covers all earlier events of the actor.
@@ -120,6 +126,7 @@ class CatchUp {
   SlotRepair repair_;
   std::vector<Ack> acks_;
   std::map<std::pair<NodeId, SlotId>, uint64_t> asked_us_;
+  SlotSet large_values_;
 };
 
 }  // namespace orrery::replication

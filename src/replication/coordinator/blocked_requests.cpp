@@ -76,7 +76,7 @@ std::vector<const Request*> BlockedRequests::Candidates(SlotId id) {
   return candidates;
 }
 
-Callback BlockedRequests::Call(SlotId id, std::string_view place, uint64_t now_us) {
+Callback BlockedRequests::Wake(SlotId id, std::string_view place, uint64_t now_us) {
   Blocked& blocked = slots_.at(id).by_place.find(place)->second;
   blocked.until_us = now_us + kPatienceUs;
   return std::exchange(blocked.done, nullptr);

@@ -13,46 +13,43 @@
 
 namespace orrery::replication {
 
-/// Requests that wait at their coordinator until one of their keys has something for them: the waiting half
-/// of blocking commands (https://redis.io/commands/blpop/). They read only, so they may be lost, repeated or
-/// answered for nothing: whoever waits asks again. Taking what there is is a request of its own, by the same
-/// place.
+/// The waiting half of blocking commands such as BLPOP: requests that wait at the coordinator until one of
+/// their keys has data. They only read, so it is safe to lose them, repeat them or wake them needlessly. The
+/// sender asks again. It takes the data with a separate request that has the same place.
 ///
-/// First come, first served, by Request::place, whichever node the clients are connected to: of the requests
-/// that wait for a key only the first is called, and until it has come for the key, or kPatienceUs have
-/// passed, the key is held for it.
+/// Clients are served in the order of Request::place, whichever nodes they are connected to. Only the first
+/// request for a key is woken. The key is then reserved until its client returns or kPatienceUs has passed.
 ///
-/// The coordinator's; one loop.
+/// Owned by the Coordinator; used on its loop.
 class BlockedRequests final : public KeyReservations {
  public:
-  /// So long a key is held for a client that was called: many round trips, yet short for those behind a node
-  /// that died.
+  /// How long a key stays reserved: many round trips, but only a short delay if the client's node has died.
   static constexpr uint64_t kPatienceUs = 500'000;
 
   struct Blocked {
     Request request;
-    Callback done;  ///< empty: it was called, and its keys are held for it
+    Callback done;  ///< empty once the request is woken and its keys are reserved
     uint64_t until_us = 0;
   };
 
   bool empty() const { return slots_.empty(); }
-  /// REQUIRES: nothing of the same place is blocked in the slot.
+  /// REQUIRES: the slot has no blocked request with the same place.
   void Block(Request request, Callback done, uint64_t until_us);
-  /// Takes out what waits in the slot by that place. Gives its callback, empty if there is none to call.
+  /// Removes the request with this place. Returns its callback, which is empty if it is unknown or woken.
   Callback Leave(SlotId slot, std::string_view place);
-  /// What is blocked in the slot leaves, all of it.
+  /// Removes all requests of the slot.
   std::vector<Callback> LeaveAll(SlotId slot);
 
-  /// The slot's rows have changed: who waits there may have something now.
+  /// The slot's rows have changed, so its requests must be checked again.
   void Touch(SlotId slot);
   bool IsTouched(SlotId slot) const;
-  /// Those to ask now whether there is something for them: the first of each key, if it was not called yet.
-  /// The slot counts as untouched afterwards. Pointers are good until something is blocked or leaves.
+  /// Returns the first request for each key, unless it is woken already, and marks the slot as untouched. The
+  /// pointers are valid until a request is added or removed.
   std::vector<const Request*> Candidates(SlotId slot);
-  /// It is called: keeps its keys for it, and gives the callback.
-  Callback Call(SlotId slot, std::string_view place, uint64_t now_us);
+  /// Reserves the request's keys and returns its callback.
+  Callback Wake(SlotId slot, std::string_view place, uint64_t now_us);
 
-  /// Takes out what has waited for too long; slots whose keys became free by that are touched.
+  /// Removes expired requests and reservations, and touches their slots.
   std::vector<Callback> TakeLate(uint64_t now_us);
   std::vector<SlotId> slots() const;
 
@@ -62,7 +59,7 @@ class BlockedRequests final : public KeyReservations {
   using Key = std::pair<uint8_t, std::string>;
   struct Slot {
     std::map<std::string, Blocked, std::less<>> by_place;
-    std::map<Key, std::set<std::string, std::less<>>> places;  ///< of those who wait for the key, in order
+    std::map<Key, std::set<std::string, std::less<>>> places;  ///< the queue of each key
     bool touched = true;
   };
 

@@ -1,369 +1,343 @@
 #include "replication/coordinator/coordinator.h"
-
 #include <algorithm>
+#include <memory>
 #include <utility>
-
 #include "orrery/base/marks.h"
+#include "replication/coordinator/admission.h"
 
 namespace orrery::replication {
 
-using causality::Dot;
-using causality::EventPtr;
-using causality::SlotClock;
-
-Coordinator::Slot& Coordinator::At(SlotId id) {
-  auto& slot = slots_[id];
-  if (!slot) {
-    slot = std::make_unique<Slot>();
-    slot->seen = context_.slots->At(id).clock();
-    slot->quorum.Rebase(slot->seen);
-    slot->counted_for = context_.W(id);
-  }
-  if (deferred_acks_.Has(id)) CountDeferred(id, slot.get());
-  if (!slot->known_participants) RefreshParticipants(id, slot.get());
+CoordinatedSlot& Coordinator::At(SlotId id) {
+  if (CoordinatedSlot* known = Find(id)) return *known;
+  slots_[id] = std::make_unique<CoordinatedSlot>(id);
+  CoordinatedSlot* const slot = slots_[id].get();
+  commits_.Open(slot);
+  replicator_.UpdateParticipants(slot);
+  runner_.OnParticipantsChanged(slot);
   return *slot;
 }
 
 void Coordinator::Submit(Request&& request, Callback&& done, bool may_hand_over) {
-  ++pending_;
-  Waiting& waiting = arrived_.emplace_back();
-  waiting.request = std::move(request);
-  waiting.done = std::move(done);
-  waiting.may_hand_over = may_hand_over;
+  completions_.Open();
+  PendingRequest& pending = arrived_.emplace_back();
+  pending.request = std::move(request);
+  pending.done = std::move(done);
+  pending.may_hand_over = may_hand_over;
 }
 
-void Coordinator::TakeArrived() {
-  if (arrived_.empty()) return;
-  for (size_t place = 0; place < arrived_.size(); ++place) {
-    PrefetchArrived(place);
-    Enqueue(std::move(arrived_[place]));
+// ---- the turn ----
+
+void Coordinator::BeginTurn() {
+  if (std::exchange(turn_begun_, true)) return;
+  turn_.monotonic_us = context_.clock->MonotonicUs();
+  turn_.wall_ms = context_.clock->WallMs();
+}
+
+void Coordinator::BeforeCommit() {
+  BeginTurn();
+  EnqueueArrived();
+  // By index, because running a command may add slots.
+  for (size_t i = 0; i < to_visit_.size(); ++i) {
+    prefetcher_.AheadOf(to_visit_, i);
+    CoordinatedSlot& slot = At(to_visit_[i]);
+    slot.quorum.Recheck(context_.slots->At(slot.id).clock());
+    RunQueue(&slot);
+    WakeBlocked(slot);
+    reads_.SendProbes(&slot);
+    UpdateBusy(slot);
   }
-  ConcludeArrived();
+  to_visit_.Clear();
+  reads_.SendTurnProbes();
+  turn_begun_ = false;
+  ++turn_.number;
+  for (PendingRequest& pending : std::exchange(redirected_, {})) PassOn(&pending);
+}
+
+void Coordinator::AfterCommit() {
+  for (const SlotId id : commits_.TakeDue()) {
+    CoordinatedSlot& slot = At(id);
+    commits_.Release(&slot);
+    UpdateBusy(slot);
+  }
+  commits_.ReleaseEarlyReplies();
+  completions_.Deliver();
+}
+
+void Coordinator::CommitFailed(const std::string& why) {
+  disk_error_ = why;
+  commits_.FailEarlyReplies(why);
+  EnqueueArrived();
+  for (PendingRequest& pending : std::exchange(redirected_, {}))
+    completions_.Finish(std::move(pending.done), {Outcome::kDiskError, why});
+  for (const SlotId id : busy_.slots()) {
+    CoordinatedSlot& slot = At(id);
+    commits_.OnDiskError(&slot, why);
+    for (PendingRequest& pending : slot.queue)
+      completions_.Finish(std::move(pending.done), {Outcome::kDiskError, why});
+    slot.queue.clear();
+  }
+  for (const SlotId id : blocked_.slots()) {
+    for (Callback& done : blocked_.LeaveAll(id))
+      completions_.Add(std::move(done), {Outcome::kDiskError, why});
+  }
+  busy_.Clear();
+  to_visit_.Clear();
+  commits_.TakeDue();
+  completions_.Deliver();
+}
+
+void Coordinator::OnTick(uint64_t now_us) {
+  ExpireBlocked(now_us);
+  for (const SlotId id : replicator_.SlotsWithRefusals()) {
+    CoordinatedSlot& slot = At(id);
+    if (replicator_.RetryFallbacks(&slot, now_us)) UpdateParticipants(&slot);
+  }
+  for (const SlotId id : commits_.SweepDeferredAcks(now_us)) CountDeferred(id);
+  for (const SlotId id : busy_.slots()) {
+    CoordinatedSlot& slot = At(id);
+    commits_.FailExpiredReplies(&slot, now_us);
+    ExpireQueue(&slot, now_us);
+    // A node may be silent but not yet down, or an event may lack copies with no acknowledgement on its way.
+    if (reads_.IsOverdue(slot, now_us)) ReadQuorum::ProbeAgain(&slot);
+    Revisit(id);
+  }
+  completions_.Deliver();
+}
+
+// ---- the queue ----
+
+void Coordinator::EnqueueArrived() {
+  for (size_t i = 0; i < arrived_.size(); ++i) {
+    prefetcher_.AheadOf(&arrived_, i);
+    Enqueue(std::move(arrived_[i]));
+  }
+  CompleteBatch();
   arrived_.clear();
 }
 
-// What the commands a few places behind this one will need.
-void Coordinator::PrefetchArrived(size_t place) {
-  if (place + kPrefetchPlaceAhead < arrived_.size())
-    PrefetchPlace(arrived_[place + kPrefetchPlaceAhead].request.slot);
-  if (place + kPrefetchAhead < arrived_.size()) {
-    Waiting& waiting = arrived_[place + kPrefetchAhead];
-    PrefetchSlot(waiting.request.slot);
-    waiting.row_hint = context_.executor->Prefetch(waiting.request, *context_.store);
-  }
-  if (place + kPrefetchQueuesAhead < arrived_.size()) {
-    const Waiting& waiting = arrived_[place + kPrefetchQueuesAhead];
-    PrefetchQueues(waiting.request.slot);
-    if (waiting.row_hint != 0) context_.store->PrefetchRow(waiting.row_hint);
-  }
-}
-
-void Coordinator::Enqueue(Waiting&& waiting) {
-  const Request& request = waiting.request;
+void Coordinator::Enqueue(PendingRequest&& pending) {
+  const Request& request = pending.request;
   const SlotId id = request.slot;
-  Slot& slot = At(id);
-  if (slot.has_unapplied && !ORRERY_MUTATION("commands-run-on-unapplied-rows")) ConcludeArrived();
-  if (!Admit(&slot, &waiting)) return;
-  waiting.begun_us = request.sent_ms == 0 ? turn_us_ : std::min(turn_us_, request.sent_ms * 1000);
-  waiting.deadline_us = turn_us_ + context_.TimeoutUs(request);
-  if (request.traits.reads) {
-    waiting.reads_needed = context_.R(id, request.read_quorum) - 1;
-    if (waiting.reads_needed > 0 && !HasEntryAnswered(slot, waiting)) WantProbe(&slot, &waiting);
-  }
+  CoordinatedSlot& slot = At(id);
+  if (slot.has_unapplied && !ORRERY_MUTATION("commands-run-on-unapplied-rows")) CompleteBatch();
+  if (!Admit(slot, &pending)) return;
+  const uint64_t now_us = turn_.monotonic_us;
+  pending.begun_us = request.sent_ms == 0 ? now_us : std::min(now_us, request.sent_ms * 1000);
+  pending.deadline_us = now_us + context_.TimeoutUs(request);
+  reads_.Plan(&slot, &pending);
   busy_.Insert(id);
-  if (slot.queue.empty() && waiting.probe_id == 0 && disk_error_.empty()) {
-    // What waits for nobody runs at once, while its slot is at hand.
-    if (!blocked_.empty() || !waiting.request.place.empty()) turn_.Insert(id);
-    if (TryHandOver(id, &slot, &waiting)) return NoteDone(id, slot);
-    if (CanRun(id, &slot, waiting)) return ExecuteArrived(id, &slot, std::move(waiting));
+  if (slot.queue.empty() && pending.probe_id == 0 && disk_error_.empty()) {
+    // Skip the queue and run the command while its slot is in the cache.
+    if (!blocked_.empty() || !request.place.empty()) to_visit_.Insert(id);
+    if (TryHandOver(&slot, &pending)) return UpdateBusy(slot);
+    if (CanRun(&slot, pending)) {
+      Run(&slot, std::move(pending), Apply::kInBatch);
+      if (!slot.has_unapplied) UpdateBusy(slot);
+      return;
+    }
   }
-  const bool only_waits = waiting.probe_id != 0 && slot.ready && !catch_up_.Merging(id);
-  slot.queue.push_back(std::move(waiting));
-  if (!only_waits) {
-    turn_.Insert(id);
-  } else if (slot.probe_wanted) {
-    SendProbes(id, &slot);
+  const bool only_needs_answers = pending.probe_id != 0 && slot.read.ready && !catch_up_.Merging(id);
+  slot.queue.push_back(std::move(pending));
+  if (only_needs_answers) {
+    reads_.SendProbes(&slot);
+  } else {
+    to_visit_.Insert(id);
   }
 }
 
-// Whether it says that it is, and is one for us.
-bool Coordinator::IsEntryAHome(const Slot& slot, const Request& request) {
-  if (request.entry_count == 0) return false;
-  const Participant* entry = slot.participants.FindOther(request.entry);
-  return entry != nullptr && !entry->pending && !entry->is_fallback();
+// Returns false if it has refused or redirected the request.
+bool Coordinator::Admit(const CoordinatedSlot& slot, PendingRequest* pending) {
+  if (!slot.participants.we_are_home && TryRedirect(pending)) return false;
+  const auto refusal = FindRefusal(context_, hints_, slot, pending->request);
+  if (!refusal) return true;
+  ++(refusal->outcome == Outcome::kNoReplicas ? context_.stats.no_replicas : context_.stats.cluster_down);
+  completions_.Finish(std::move(pending->done), {refusal->outcome, refusal->detail});
+  return false;
 }
 
-// A home that forwards a command has said with it whether anything has come to it that we may lack, since its
-// client sent the command: just what it would answer if we asked.
-bool Coordinator::HasEntryAnswered(const Slot& slot, const Waiting& waiting) const {
-  const Request& request = waiting.request;
-  if (waiting.reads_needed > 1 || !IsEntryAHome(slot, request)) return false;
-  if (slot.quorum.CurrentUnder(request.entry) != request.entry_count &&
-      !ORRERY_MUTATION("entry-nodes-count-as-current"))
+bool Coordinator::CanRun(CoordinatedSlot* slot, const PendingRequest& pending) {
+  return context_.MayCoordinate(slot->id) && slot->handed_over == 0 && runner_.CanRun(*slot) &&
+         reads_.Check(slot, pending);
+}
+
+void Coordinator::RunQueue(CoordinatedSlot* slot) {
+  while (!slot->queue.empty()) {
+    PendingRequest& front = slot->queue.front();
+    // Nodes may have gone down while the command waited.
+    if (!Admit(*slot, &front) || TryHandOver(slot, &front)) {
+      slot->queue.pop_front();
+      continue;
+    }
+    if (!CanRun(slot, front)) return;
+    PendingRequest pending = std::move(front);
+    slot->queue.pop_front();
+    Run(slot, std::move(pending), Apply::kNow);
+  }
+}
+
+// Runs reads as soon as their probe is answered, while the slot is in the cache.
+void Coordinator::RunAnswered(CoordinatedSlot* slot) {
+  BeginTurn();
+  RunQueue(slot);
+  UpdateBusy(*slot);
+  if (slot->read.probe_wanted || !blocked_.empty()) to_visit_.Insert(slot->id);
+}
+
+void Coordinator::ExpireQueue(CoordinatedSlot* slot, uint64_t now_us) {
+  while (!slot->queue.empty() && slot->queue.front().deadline_us <= now_us) {
+    ++context_.stats.cluster_down;
+    completions_.Finish(std::move(slot->queue.front().done),
+                        {Outcome::kClusterDown, "no quorum answered in time"});
+    slot->queue.pop_front();
+  }
+}
+
+// ---- running ----
+
+// Every request comes here once it is first in its slot and has its read quorum.
+//
+// Small writes to different slots are executed in a batch and then applied in a batch. The code of each step
+// fits the instruction cache, but the code of both does not.
+void Coordinator::Run(CoordinatedSlot* slot, PendingRequest&& pending, Apply apply) {
+  if (!Prepare(&pending)) return;
+  Execution& execution = batch_.emplace_back();
+  if (!runner_.Execute(slot, std::move(pending), &execution)) return batch_.pop_back();
+  const bool may_wait = apply == Apply::kInBatch && execution.has_event && !slot->participants.we_replace &&
+                        execution.step_bytes < WorkMeter::kLongStepBytes;
+  if (may_wait) {
+    slot->has_unapplied = true;
+    if (batch_.size() == kBatchCommands) CompleteBatch();
+  } else {
+    Complete(&execution);
+    batch_.pop_back();
+  }
+}
+
+// Returns false if it has refused or blocked the request.
+bool Coordinator::Prepare(PendingRequest* pending) {
+  Request& request = pending->request;
+  if (request.traits.writes && !disk_error_.empty()) {
+    completions_.Finish(std::move(pending->done), {Outcome::kDiskError, disk_error_});
     return false;
-  ORRERY_MARK("quorum read answered by the node that forwarded it");
-  ++context_.stats.probes_spared;
-  return true;
-}
-
-// One probe does for all commands of a turn: it leaves when the turn ends.
-void Coordinator::WantProbe(Slot* slot, Waiting* waiting) {
-  if (waiting->request.entry_count != 0) slot->ask_first = waiting->request.entry;
-  if (slot->probed_turn == turn_number_ && slot->probed_count >= waiting->reads_needed) {
-    waiting->probe_id = slot->next_probe - 1;
-    return;
   }
-  waiting->probe_id = slot->next_probe;
-  slot->probe_wanted = true;
+  if (context_.IsStale(request)) {
+    ORRERY_MARK("forwarded request too old to run");
+    completions_.Finish(std::move(pending->done), {Outcome::kNotHere, ""});
+    return false;
+  }
+  if (request.place.empty()) return true;
+  FinishBlocked(blocked_.Leave(request.slot, request.place), {});
+  request.holds = &blocked_;
+  if (!request.traits.blocks) return true;
+  Block(pending);
+  return false;
 }
 
-// Whether commands of the slot wait for anything is kept in busy_.
-void Coordinator::NoteDone(SlotId id, const Slot& slot) {
-  if (slot.queue.empty() && slot.replies.empty()) busy_.Erase(id);
+void Coordinator::Complete(Execution* execution) {
+  if (runner_.Complete(execution)) blocked_.Touch(execution->slot->id);
 }
 
-// The slot's placement went to another home while the command was on its way here, or waited for its turn:
-// nothing was applied. Another node's is given back, so that no two nodes with different views play it to
-// each other.
-bool Coordinator::SendOn(Waiting* waiting) {
-  const NodeId coordinator = CoordinatorInReach(context_, waiting->request.slot);
-  if (!coordinator || !context_.IsHome(waiting->request.slot, coordinator)) return false;
-  if (waiting->request.sent_ms != 0) {
+void Coordinator::CompleteBatch() {
+  for (Execution& execution : batch_) {
+    execution.slot->has_unapplied = false;
+    Complete(&execution);
+    UpdateBusy(*execution.slot);
+  }
+  batch_.clear();
+}
+
+// ---- requests that run on another node ----
+
+// Our placement went to another node before the command could run. A forwarded request goes back to its
+// sender, so that two nodes with different views cannot bounce it between them.
+bool Coordinator::TryRedirect(PendingRequest* pending) {
+  const NodeId coordinator = CoordinatorInReach(context_, pending->request.slot);
+  if (!coordinator || !context_.IsHome(pending->request.slot, coordinator)) return false;
+  if (pending->request.sent_ms != 0) {
     ORRERY_MARK("command given back by a node whose placement is another's");
-    Refuse(Outcome::kNotHere, "", std::move(waiting->done));
+    completions_.Finish(std::move(pending->done), {Outcome::kNotHere, ""});
     return true;
   }
   if (!pass_on_) return false;
   ORRERY_MARK("command of an own client passed on when its turn came");
-  moved_on_.emplace_back(std::move(waiting->request), std::move(waiting->done));
+  redirected_.push_back(std::move(*pending));
   return true;
 }
 
-void Coordinator::PassOn(Request&& request, Callback&& done) {
-  --pending_;
-  pass_on_(std::move(request), std::move(done));
+void Coordinator::PassOn(PendingRequest* pending) {
+  completions_.Withdraw();
+  pass_on_(std::move(pending->request), std::move(pending->done));
 }
 
-void Coordinator::PassOnMoved() {
-  if (moved_on_.empty()) return;
-  for (auto& [request, done] : std::exchange(moved_on_, {})) PassOn(std::move(request), std::move(done));
-}
-
-// Refuses, before anything is applied, what cannot reach its quorum now.
-bool Coordinator::Admit(Slot* slot, Waiting* waiting) {
-  const Request& request = waiting->request;
-  Callback* const done = &waiting->done;
-  const Participants& participants = slot->participants;
-  if (!participants.we_are_home && SendOn(waiting)) return false;
-  if (!participants.we_are_home && (participants.homes_in_reach > 0 || !request.traits.blind)) {
-    ++context_.stats.cluster_down;
-    Refuse(Outcome::kClusterDown, "no home of the slot is in reach", std::move(*done));
+// While we merge a slot, the home that is ahead runs its commands. A command is handed over at most once, so
+// it cannot bounce between two merging nodes. Later commands follow it or wait for its reply, which keeps
+// them in order.
+bool Coordinator::TryHandOver(CoordinatedSlot* slot, PendingRequest* pending) {
+  const SlotId id = slot->id;
+  const auto ahead = catch_up_.Ahead(id);
+  if (!ahead || !hand_over_ || !pending->may_hand_over || !pending->request.place.empty()) return false;
+  if (!context_.InReach(*ahead) || !context_.IsHome(id, *ahead) || context_.IsStale(pending->request))
     return false;
-  }
-  if (!participants.we_are_home && context_.slots->At(request.slot).clock().Get(context_.self) < slot->made) {
-    // What we made as a home is gone from here with the placement: our next event would follow nothing.
-    ORRERY_MARK("coordinator that gave its placement away does not stand in");
-    ++context_.stats.cluster_down;
-    Refuse(Outcome::kClusterDown, "no home of the slot is in reach", std::move(*done));
-    return false;
-  }
-  if (context_.slots->At(request.slot).clock().IsPruned(context_.self)) {
-    // Our disk and clock were set back, so that we are in a life that everybody takes for over: what we made
-    // would count as seen. Peers tell us of the later life when they greet, and we start anew.
-    ORRERY_MARK("coordinator whose incarnation is closed makes nothing");
-    ++context_.stats.cluster_down;
-    Refuse(Outcome::kClusterDown, "this node has to start anew", std::move(*done));
-    return false;
-  }
-  if (request.traits.writes && participants.we_stand_for && hints_.full()) {
-    ORRERY_MARK("coordinator that is no home has no room for hints");
-    ++context_.stats.no_replicas;
-    Refuse(Outcome::kNoReplicas, "", std::move(*done));
-    return false;
-  }
-  if (request.traits.writes && participants.count() < context_.W(request.slot, request.write_quorum)) {
-    ++context_.stats.no_replicas;
-    Refuse(Outcome::kNoReplicas, "", std::move(*done));
-    return false;
-  }
-  if (request.traits.reads && participants.count() < context_.R(request.slot, request.read_quorum)) {
-    ++context_.stats.cluster_down;
-    Refuse(Outcome::kClusterDown, "not enough nodes to read", std::move(*done));
-    return false;
-  }
-  return true;
-}
-
-void Coordinator::Refuse(Outcome outcome, std::string why, Callback done) {
-  Finish(std::move(done), {outcome, std::move(why)});
-}
-
-void Coordinator::Finish(Callback done, Response response) {
-  --pending_;
-  finished_.emplace_back(std::move(done), std::move(response));
-}
-
-void Coordinator::RunFinished() {
-  while (!finished_.empty()) {
-    auto finished = std::exchange(finished_, std::move(calling_));
-    for (auto& [done, response] : finished) done(std::move(response));
-    finished.clear();
-    calling_ = std::move(finished);
-  }
-}
-
-// ---- knowledge of peers ----
-
-void Coordinator::OnAck(NodeId from, const AckMessage& ack) {
-  if (slots_[ack.slot] == nullptr) return;
-  // Whoever does not own a placement, or not any more, counts for nothing: the placement's owner does.
-  if (!context_.IsHome(ack.slot, from)) return;
-  const bool is_awaited = busy_.Contains(ack.slot) || ack.upto.actor != context_.self;
-  if (!is_awaited && deferred_acks_.Add(ack.slot, from, ack.upto.counter)) return;
-  Slot* const slot = Find(ack.slot);
-  slot->quorum.LearnDot(from, ack.upto);
-  if (slot->quorum.all_settled() && slot->replies.empty()) return;
-  // What this turn has applied is not committed yet; everything else was in an earlier turn.
-  if (context_.slots->IsTouched(ack.slot)) return Changed(ack.slot);
-  Release(ack.slot, slot);
-  NoteDone(ack.slot, *slot);
-}
-
-// The placement may have gone to another home since. Of our own copies, those that this turn makes do not
-// count yet.
-void Coordinator::CountDeferred(SlotId id, Slot* slot) {
-  deferred_acks_.Take(id, [&](NodeId home, uint64_t counter) {
-    ORRERY_MARK("acknowledgement counted that nothing waited for");
-    if (context_.IsHome(id, home)) slot->quorum.LearnDot(home, {context_.self, counter});
-  });
-  context_.slots->IsTouched(id) ? release_.Insert(id) : void(Settle(id, slot));
-}
-
-// The entry node of a bound reply, which has not got the event.
-void Coordinator::OnCommitAsk(NodeId from, const CommitAskMessage& ask) {
-  Slot* slot = Find(ask.slot);
-  if (slot == nullptr || !slot->participants.we_are_home || ask.upto.actor != context_.self) return;
-  const uint64_t committed =
-      slot->quorum.base_settled() ? context_.slots->At(ask.slot).committed().Get(context_.self) : 0;
-  if (committed != 0)
-    context_.outbox->SendDurable(from, CommitTellMessage{ask.slot, {context_.self, committed}});
-  if (committed >= ask.upto.counter) return;
-  if (context_.clock->MonotonicUs() <= slot->probe_sent_us + context_.options.probe_patience_us) return;
-  ORRERY_MARK("homes asked what they have for a reply that is bound elsewhere");
-  slot->probe_wanted = true;
-  slot->probe_everybody = true;
-  Changed(ask.slot);
-}
-
-void Coordinator::OnHintAck(NodeId from, const HintAckMessage& ack) {
-  Slot* slot = Find(ack.slot);
-  if (slot == nullptr) return;
-  if (ack.refused && !ORRERY_MUTATION("refused-hints-counted")) return TurnElsewhere(ack.slot, slot, from);
-  slot->retry_pause_us = 0;
-  slot->quorum.LearnHint(from, ack.home, ack.upto);
-  Changed(ack.slot);
-}
-
-void Coordinator::OnPeerClock(NodeId peer, SlotId id, const SlotClock& clock) {
-  Slot* slot = Find(id);
-  if (slot == nullptr || !context_.IsHome(id, peer)) return;
-  slot->quorum.LearnClock(peer, clock);
-  Changed(id);
-}
-
-void Coordinator::OnIncarnationsPruned(SlotId id, const OldIncarnations& incarnations) {
-  Slot* slot = Find(id);
-  if (slot == nullptr) return;
-  SlotClock durable;
-  durable.JoinCounters(incarnations.counters);
-  for (const NodeId home : context_.Homes(id)) {
-    if (home != context_.self.node) slot->quorum.LearnClock(home, durable);
-  }
-  Changed(id);
-}
-
-void Coordinator::OnSlotAdvanced(SlotId id) {
-  Slot* slot = Find(id);
-  if (slot == nullptr) return;
-  const SlotClock& clock = context_.slots->At(id).clock();
-  // Of each actor the newest event stands for all before it: copies are cumulative.
-  for (const auto& entry : clock.counters().entries()) {
-    if (slot->seen.Covers({entry.actor, entry.counter})) continue;
-    const uint64_t sequence = slot->quorum.Saw({entry.actor, entry.counter});
-    if (entry.actor != context_.self) slot->others_saw = sequence;
-  }
-  slot->seen = clock;
-  slot->quorum.Recheck(clock);
-  blocked_.Touch(id);
-  Changed(id);
-}
-
-bool Coordinator::IsIdle(SlotId id) const {
-  const auto is_its = [id](const auto& held) { return held.first == id; };
-  return slots_[id] == nullptr ||
-         (slots_[id]->replies.empty() && std::none_of(held_.begin(), held_.end(), is_its));
-}
-
-void Coordinator::EndReply(Executed&& executed, const std::string& why) {
-  const bool wrote = executed.own.counter != 0;
-  ++(wrote ? context_.stats.unknown_outcomes : context_.stats.cluster_down);
-  Finish(std::move(executed.done), {wrote ? Outcome::kUnknown : Outcome::kClusterDown, wrote ? "" : why});
-}
-
-void Coordinator::EndReplies(SlotId id, Slot* slot, const std::string& why) {
-  for (Executed& executed : slot->replies) EndReply(std::move(executed), why);
-  slot->replies.clear();
-  for (auto& [held_slot, executed] : held_) {
-    if (held_slot == id) EndReply(std::move(executed), why);
-  }
-  std::erase_if(held_, [id](const auto& held) { return held.first == id; });
-}
-
-// While a cluster grows to N nodes W grows with the slot's placements, and what was on W nodes is not any
-// more: hints must not begin behind it, and no reply may rest on it.
-void Coordinator::CountAnew(SlotId id, Slot* slot) {
-  const size_t wanted = context_.W(id);
-  if (std::exchange(slot->counted_for, wanted) >= wanted) return;
-  ORRERY_MARK("a slot with more placements needs more copies of what it has");
-  slot->quorum.Rebase(slot->seen);
-}
-
-void Coordinator::OnPlacementsChanged(SlotId id) {
-  Slot* slot = Find(id);
-  if (slot == nullptr) return;
-  if (!ORRERY_MUTATION("copies-of-fewer-placements-count")) CountAnew(id, slot);
-  ForgetCounts(slot);
-  const bool was_home = slot->participants.we_are_home;
-  RefreshParticipants(id, slot);
-  if (was_home && !slot->participants.we_are_home) {
-    // Our own copy was counted among the homes'.
-    if (!slot->replies.empty()) ORRERY_MARK("reply waited for copies when its placement was somebody else's");
-    EndReplies(id, slot, "the slot moved to another node");
-  }
-  const NodeId coordinator = CoordinatorInReach(context_, id);
-  if (coordinator && coordinator != context_.self.node && pass_on_) {
-    for (Waiting& waiting : slot->queue) {
-      ORRERY_MARK("command passed on to the next owner of the placement");
-      PassOn(std::move(waiting.request), std::move(waiting.done));
+  ORRERY_MARK("command handed to the home that is ahead");
+  ++context_.stats.handed_over;
+  ++slot->handed_over;
+  // We need the command's event before we run anything here.
+  ReadQuorum::ResetReadiness(slot);
+  auto on_response = [this, id, request = pending->request,
+                      done = std::move(pending->done)](Response response) mutable {
+    --At(id).handed_over;
+    to_visit_.Insert(id);
+    if (response.outcome == Outcome::kNotHere || ORRERY_MUTATION("handed-over-command-also-run-here")) {
+      ORRERY_MARK("handed command comes back");
+      completions_.Withdraw();
+      return Submit(std::move(request), std::move(done), /*may_hand_over=*/false);
     }
-    slot->queue.clear();
-  }
-  SendBlockedAway();
-  Changed(id);
+    completions_.Finish(std::move(done), std::move(response));
+  };
+  hand_over_(*ahead, std::move(pending->request), pending->deadline_us, std::move(on_response));
+  return true;
 }
 
-void Coordinator::OnSlotReset(SlotId id) {
-  Slot* slot = Find(id);
-  if (slot == nullptr) return;
-  if (!slot->replies.empty()) ORRERY_MARK("reply waited for copies when its slot was emptied");
-  EndReplies(id, slot, "the slot's rows are damaged on this node and are being repaired");
-  ForgetCounts(slot);
-  slot->seen = context_.slots->At(id).clock();
-  slot->quorum.Rebase(slot->seen);
-  slot->ready = false;
-  slot->ready_probe = 0;
-  if (!slot->queue.empty()) AskEverybody(slot);
-  OnSlotAdvanced(id);
+// ---- blocking commands ----
+
+void Coordinator::Block(PendingRequest* pending) {
+  // A graceful stop does not wait for blocked requests.
+  completions_.Withdraw();
+  const uint64_t now_us = context_.clock->MonotonicUs();
+  // Answer before the deadline, so that the sender does not time out.
+  const uint64_t until_us = now_us + (pending->deadline_us - std::min(now_us, pending->deadline_us)) * 5 / 6;
+  blocked_.Block(std::move(pending->request), std::move(pending->done), until_us);
+}
+
+void Coordinator::WakeBlocked(const CoordinatedSlot& slot) {
+  if (!blocked_.IsTouched(slot.id)) return;
+  for (const Request* request : blocked_.Candidates(slot.id)) {
+    std::string reply = runner_.DryRun(slot, *request);
+    if (reply.empty()) continue;
+    ORRERY_MARK("blocked request called");
+    FinishBlocked(blocked_.Wake(slot.id, request->place, context_.clock->MonotonicUs()), std::move(reply));
+  }
+}
+
+// A new coordinator does not know our blocked requests. An empty reply makes their senders ask again there.
+void Coordinator::RedirectBlocked() {
+  for (const SlotId id : blocked_.slots()) {
+    if (CoordinatorInReach(context_, id) == context_.self.node) continue;
+    ORRERY_MARK("blocked requests sent to another coordinator");
+    for (Callback& done : blocked_.LeaveAll(id)) FinishBlocked(std::move(done), {});
+  }
+}
+
+void Coordinator::ExpireBlocked(uint64_t now_us) {
+  if (blocked_.empty()) return;
+  for (Callback& done : blocked_.TakeLate(now_us)) FinishBlocked(std::move(done), {});
+  for (const SlotId id : blocked_.slots()) {
+    if (blocked_.IsTouched(id)) to_visit_.Insert(id);
+  }
+}
+
+void Coordinator::FinishBlocked(Callback done, std::string reply) {
+  if (done) completions_.Add(std::move(done), {Outcome::kReply, std::move(reply)});
 }
 
 }  // namespace orrery::replication

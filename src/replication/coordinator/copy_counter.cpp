@@ -23,7 +23,7 @@ void CopyCounter::Await(const std::vector<SlotId>& slots, uint64_t replicas, uin
   Arm();
 }
 
-// Homes that have what is wanted already are not asked again, nor are fallbacks once that is known.
+// Once the target is known, asks only the homes that have not reached it.
 void CopyCounter::Ask(uint64_t id, SlotId slot, Slot* asked) {
   const auto ask = [&](NodeId node) {
     if (node == context_.self.node || !context_.InReach(node)) return false;
@@ -48,7 +48,7 @@ void CopyCounter::Ask(uint64_t id, SlotId slot, Slot* asked) {
 void CopyCounter::OnAsk(NodeId from, const ClockAskMessage& ask) {
   ClockTellMessage tell{ask.slot, ask.ask_id, false, {}};
   if (context_.InService(ask.slot)) {
-    // What it had it may have lost: it says nothing until it has it again.
+    // A damaged replica may have lost events. It stays silent until it is repaired.
     if (context_.slots->At(ask.slot).is_aside()) return;
     tell.is_home = true;
     tell.clock = context_.slots->At(ask.slot).clock();
@@ -120,7 +120,7 @@ void CopyCounter::AfterCommit() {
   }
 }
 
-// Less and less often, while nothing changes.
+// Polls with exponential backoff.
 void CopyCounter::AskAgain(uint64_t id, Wait* wait, uint64_t now_us) {
   const bool answered = std::all_of(wait->slots.begin(), wait->slots.end(),
                                     [](const auto& slot) { return slot.second.awaited.empty(); });

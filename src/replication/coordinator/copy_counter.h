@@ -14,34 +14,35 @@
 
 namespace orrery::replication {
 
-/// How many other homes have what has been written to some slots so far: WAIT (redis.io/commands/wait).
+/// Implements WAIT: counts the other homes that have all writes so far to some slots.
 ///
-/// The node that is asked need not be a home, and knows no dots. So it asks all homes, and as many fallbacks,
-/// for their clocks. What was acknowledged is on W of these, and N-W+1 homes and the hints tell of all of it:
-/// what they cover together is what has to be on the homes. That may be more than the client wrote; it is
-/// never less. Then it asks again until enough homes, one more than the other copies that are wanted, cover
-/// that. Part of a shard; one loop.
+/// This node need not be a home, and does not know the client's events. It therefore asks all homes, and as
+/// many fallbacks, for their clocks. Every acknowledged write is on W of them, so the clocks of N - W + 1
+/// homes and of the hints cover it. Their union is the target. It may include more than the client wrote, but
+/// never less. The counter then polls until `replicas` + 1 homes have reached the target.
+///
+/// Owned by the Shard; used on its loop.
 class CopyCounter {
  public:
   using Done = std::function<void(uint64_t copies)>;
-  /// Set by whoever does not want to know any more; any thread.
+  /// Set from any thread to cancel a wait.
   using GivenUp = std::shared_ptr<const std::atomic<bool>>;
 
   CopyCounter(ShardContext* context, const HintService* hints) : context_(*context), hints_(*hints) {}
 
-  /// done is called once, on this loop, never inside Await: when `replicas` other homes have everything of
-  /// each of these slots of this loop, or after timeout_ms (0: no limit), with the least number of them;
-  /// never, if given up.
+  /// Waits until `replicas` other homes have all events of each slot, or for timeout_ms (0: no limit). Then
+  /// calls done with the lowest count of any slot, on this loop and after Await has returned. A canceled wait
+  /// does not call done. REQUIRES: the slots belong to this loop.
   void Await(const std::vector<SlotId>& slots, uint64_t replicas, uint64_t timeout_ms, GivenUp given_up,
              Done done);
 
   void OnAsk(NodeId from, const ClockAskMessage& ask);
   void OnTell(NodeId from, const ClockTellMessage& tell);
-  /// The turn is committed: own clocks count.
+  /// Call this after each commit, when our own clocks count.
   void AfterCommit();
 
  private:
-  /// Who does not answer for so long is not waited for.
+  /// How long to wait for a node's answer.
   static constexpr uint64_t kPatienceUs = 300'000;
   static constexpr uint64_t kPauseMinUs = 5'000;
   static constexpr uint64_t kPauseMaxUs = 100'000;
@@ -50,7 +51,7 @@ class CopyCounter {
     std::map<NodeId, causality::SlotClock> homes;
     causality::SlotClock hinted;
     std::set<NodeId> awaited;
-    bool is_known = false;  ///< what has to be covered
+    bool is_known = false;  ///< whether `wanted` is set
     causality::SlotClock wanted;
     uint64_t copies = 0;
   };
@@ -61,7 +62,7 @@ class CopyCounter {
     GivenUp given_up;
     Done done;
     uint64_t begun_us = 0;
-    uint64_t asked_us = 0;  ///< last
+    uint64_t asked_us = 0;  ///< when the nodes were last asked
     uint64_t pause_us = kPauseMinUs;
   };
 
@@ -77,7 +78,7 @@ class CopyCounter {
   const HintService& hints_;
   uint64_t next_id_ = 1;
   std::map<uint64_t, Wait> waits_;
-  std::set<uint64_t> changed_;  ///< waits to look at when the turn is committed
+  std::set<uint64_t> changed_;  ///< waits to check after the commit
   bool armed_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< for the timer, which may outlive us
 };

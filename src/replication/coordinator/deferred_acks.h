@@ -12,17 +12,17 @@
 
 namespace orrery::replication {
 
-/// Acknowledgements of a coordinator's own events that nothing waits for, kept until somebody looks at the
-/// slot: to note one takes a cache line, to count one in the slot's quorum a dozen. One loop.
+/// Saves acknowledgements that no reply waits for, until their slot is next used. Saving one touches a single
+/// cache line; counting it touches a dozen. Owned by CommitTracker; used on its loop.
 class DeferredAcks {
  public:
-  /// So often Old() takes what nobody has looked at.
+  /// The interval between sweeps.
   static constexpr uint64_t kSweepUs = 1'000'000;
 
   DeferredAcks() : notes_(kSlotCount) {}
 
-  /// The home has everything that we made in the slot, up to and with the counter. False, and nothing is
-  /// noted, if other homes take the room that a slot has here.
+  /// The home has our events up to and including the counter. Returns false, and saves nothing, if other
+  /// homes use all of the slot's entries.
   bool Add(SlotId slot, NodeId home, uint64_t counter) {
     for (Note& note : notes_[slot]) {
       if (note.home && note.home != home) continue;
@@ -43,8 +43,7 @@ class DeferredAcks {
     }
   }
 
-  /// When a sweep is due: the slots that had notes at the last one, too. Whoever wants those counted takes
-  /// them.
+  /// If a sweep is due, returns the slots that have notes now and also had some at the last sweep.
   std::vector<SlotId> Old(uint64_t now_us) {
     if (now_us < swept_us_ + kSweepUs) return {};
     swept_us_ = now_us;
@@ -60,7 +59,7 @@ class DeferredAcks {
     NodeId home;
     uint64_t counter = 0;
   };
-  /// With N=3 there are two other homes. Two slots in a cache line.
+  /// With N = 3 there are two other homes. Two slots fit in a cache line.
   using Notes = std::array<Note, 2>;
 
   std::vector<Notes> notes_;

@@ -8,28 +8,28 @@ namespace orrery::replication {
 
 void HeldReplies::Add(SlotId slot, uint64_t request_id, NodeId coordinator, const causality::Dot& after,
                       Response response) {
-  came_.emplace_back(slot, Held{request_id, coordinator, after, std::move(response)});
+  arrived_.emplace_back(slot, Held{request_id, coordinator, after, std::move(response)});
 }
 
-// As what a home acknowledges.
+// The same condition under which a home acknowledges an event.
 bool HeldReplies::IsHere(SlotId slot, const causality::Dot& dot) const {
   if (ORRERY_MUTATION("held-replies-shown-at-once")) return true;
   const SlotReplica* replica = context_.slots->Find(slot);
   return replica != nullptr && context_.IsHome(slot) && replica->clock().Get(dot.actor) >= dot.counter;
 }
 
-template <typename MayShow>
-void HeldReplies::ShowLate(SlotId slot, const MayShow& may_show, const Show& show) {
+template <typename MayRelease>
+void HeldReplies::ReleaseLate(SlotId slot, const MayRelease& may_release, const Release& release) {
   for (auto [at, end] = late_.equal_range(slot); at != end;) {
     const auto held = at++;
-    if (!may_show(held->second.after)) continue;
-    show(held->second.request_id, std::move(held->second.response));
+    if (!may_release(held->second.after)) continue;
+    release(held->second.request_id, std::move(held->second.response));
     late_.erase(held);
   }
 }
 
-// Events travel before the replies that are bound to them: hardly ever is one not here yet.
-void HeldReplies::AfterCommit(const std::vector<SlotId>& changed, const Show& show) {
+// An event is sent before its reply, so it is nearly always here already.
+void HeldReplies::AfterCommit(const std::vector<SlotId>& changed, const Release& release) {
   const auto count_if_here = [this](SlotId slot, const causality::Dot& after) {
     const bool is_here = IsHere(slot, after);
     context_.stats.replies_held += is_here ? 1 : 0;
@@ -37,31 +37,31 @@ void HeldReplies::AfterCommit(const std::vector<SlotId>& changed, const Show& sh
   };
   if (!late_.empty()) {
     for (const SlotId slot : changed) {
-      ShowLate(
-          slot, [&](const causality::Dot& after) { return count_if_here(slot, after); }, show);
+      ReleaseLate(
+          slot, [&](const causality::Dot& after) { return count_if_here(slot, after); }, release);
     }
   }
-  for (auto& [slot, held] : came_) {
+  for (auto& [slot, held] : arrived_) {
     if (count_if_here(slot, held.after)) {
-      show(held.request_id, std::move(held.response));
+      release(held.request_id, std::move(held.response));
     } else {
       ORRERY_MARK("reply came before the event that it is bound to");
       late_.emplace(slot, std::move(held));
     }
   }
-  came_.clear();
+  arrived_.clear();
 }
 
-void HeldReplies::OnCommitTell(const CommitTellMessage& tell, const Show& show) {
+void HeldReplies::OnCommitTell(const CommitTellMessage& tell, const Release& release) {
   const auto is_told = [&](const causality::Dot& after) {
     if (after.actor != tell.upto.actor || after.counter > tell.upto.counter) return false;
     ORRERY_MARK("reply shown on its coordinator's word that enough others have the event");
     return true;
   };
-  ShowLate(tell.slot, is_told, show);
+  ReleaseLate(tell.slot, is_told, release);
 }
 
-// One question for all replies of a slot that are bound to events of one coordinator.
+// Sends one question to each coordinator, for all its replies in the slot.
 void HeldReplies::AskFor(SlotId slot) {
   std::map<NodeId, causality::Dot> newest;
   for (auto [at, end] = late_.equal_range(slot); at != end; ++at) {

@@ -11,24 +11,24 @@
 
 namespace orrery::replication {
 
-/// Replies of other coordinators to requests that we forwarded, each bound to an event of its slot: it may be
-/// shown when we, as a home of the slot, have committed that (docs/consistency.md, bound replies). The entry
-/// node's half of the commit point. Part of a Router; one loop.
+/// Holds the early replies of other coordinators to requests that we forwarded. Each is bound to an event,
+/// and is released when we have committed that event as a home (docs/consistency.md, bound replies). Owned by
+/// the Router; used on its loop.
 class HeldReplies {
  public:
-  using Show = std::function<void(uint64_t request_id, Response response)>;
+  using Release = std::function<void(uint64_t request_id, Response response)>;
 
   explicit HeldReplies(ShardContext* context) : context_(*context) {}
 
-  /// A reply of that coordinator came in this turn. after: the coordinator's event.
+  /// Adds a reply that arrived in this turn. after: the event that it waits for.
   void Add(SlotId slot, uint64_t request_id, NodeId coordinator, const causality::Dot& after,
            Response response);
-  /// The turn is committed, and with it what it changed in these slots: shows what may be shown.
-  void AfterCommit(const std::vector<SlotId>& changed, const Show& show);
-  /// The coordinator's events of the slot up to this one are on W nodes, with or without us.
-  void OnCommitTell(const CommitTellMessage& tell, const Show& show);
-  /// Asks the coordinators of replies that have waited since the last tick, and forgets those that nobody
-  /// waits for.
+  /// Releases the replies whose events are now committed. changed: the slots that the turn changed.
+  void AfterCommit(const std::vector<SlotId>& changed, const Release& release);
+  /// The coordinator reports that W nodes have its events up to this one, so our copy is not needed.
+  void OnCommitTell(const CommitTellMessage& tell, const Release& release);
+  /// Asks the coordinators about replies that have waited since the last tick. Drops replies whose requests
+  /// have ended.
   void OnTick(const std::function<bool(uint64_t request_id)>& is_wanted);
 
  private:
@@ -40,15 +40,14 @@ class HeldReplies {
     bool has_ticked = false;
   };
 
-  /// Of those of the slot whose event was late.
-  template <typename MayShow>
-  void ShowLate(SlotId slot, const MayShow& may_show, const Show& show);
+  template <typename MayRelease>
+  void ReleaseLate(SlotId slot, const MayRelease& may_release, const Release& release);
   void AskFor(SlotId slot);
   bool IsHere(SlotId slot, const causality::Dot& dot) const;
 
   ShardContext& context_;
-  std::vector<std::pair<SlotId, Held>> came_;  ///< in this turn
-  std::multimap<SlotId, Held> late_;           ///< whose event was not here by the end of their turn
+  std::vector<std::pair<SlotId, Held>> arrived_;  ///< in this turn
+  std::multimap<SlotId, Held> late_;              ///< replies that arrived before their events
 };
 
 }  // namespace orrery::replication

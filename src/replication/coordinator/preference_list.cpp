@@ -26,7 +26,7 @@ Participants ChooseParticipants(const ShardContext& context, SlotId slot, const 
   }
   if (absent.empty()) return participants;
   auto next_absent = absent.begin();
-  if (!participants.we_are_home) participants.we_stand_for = *next_absent++;
+  if (!participants.we_are_home) participants.we_replace = *next_absent++;
   for (NodeId node : context.Fallbacks(slot)) {
     if (next_absent == absent.end()) break;
     if (node == context.self.node || !context.InReach(node) || refused.contains(node)) continue;
@@ -41,7 +41,7 @@ NodeId CoordinatorInReach(const ShardContext& context, SlotId slot) {
     if (!context.InReach(home)) continue;
     if (context.InService(slot, home) || context.IsPatientWith(slot)) return home;
   }
-  // Better late than never.
+  // A home that is not in service yet is still better than a fallback.
   for (NodeId home : homes) {
     if (context.InReach(home)) return home;
   }

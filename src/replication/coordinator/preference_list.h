@@ -8,35 +8,41 @@
 
 namespace orrery::replication {
 
-/// A node that takes part for a slot: a home in reach, or a fallback in place of a home that is not.
+/// A node that gets a slot's events: a home in reach, or a fallback that replaces an absent home.
 struct Participant {
   NodeId node;
-  NodeId home;           ///< whom it stands for: itself, if it is a home
-  bool pending = false;  ///< a home that is not in service yet: it keeps events and answers nothing
+  NodeId home;           ///< the home that it replaces, or the node itself
+  bool pending = false;  ///< a home that is not in service yet: it stores events but answers no probes
   bool is_fallback() const { return node != home; }
   bool operator==(const Participant&) const = default;
 };
 
-/// Everybody but ourselves who takes part for a slot now, homes first: the sloppy quorum (Dynamo,
-/// section 4.6). The i-th absent home is represented by the i-th fallback in reach. refused: fallbacks that
-/// could not take our hints.
+/// The sloppy quorum of a slot (Dynamo, section 4.6): the homes in reach, then the fallbacks. The i-th
+/// fallback in reach replaces the i-th absent home.
 struct Participants {
   std::vector<Participant> others;
-  /// Set if we are no home: the absent home for which we keep our own events.
-  std::optional<NodeId> we_stand_for;
-  size_t homes_in_reach = 0;  ///< in service; ourselves not counted
+  /// If we are not a home: the absent home for which we keep our own events as hints.
+  std::optional<NodeId> we_replace;
+  size_t homes_in_reach = 0;  ///< other homes that are in service
   bool we_are_home = false;
 
-  /// nullptr: it does not take part.
+  /// Returns nullptr if the node is not among `others`.
   const Participant* FindOther(NodeId node) const;
-  size_t count() const { return others.size() + (we_are_home || we_stand_for ? 1 : 0); }
+  /// Whether the node that forwarded the request is a home in service, both in its view and in ours.
+  bool IsEntryAHome(const Request& request) const {
+    if (request.entry_count == 0) return false;
+    const Participant* entry = FindOther(request.entry);
+    return entry != nullptr && !entry->pending && !entry->is_fallback();
+  }
+  size_t count() const { return others.size() + (we_are_home || we_replace ? 1 : 0); }
   bool operator==(const Participants&) const = default;
 };
 
+/// refused: fallbacks to skip, because they refused our hints.
 Participants ChooseParticipants(const ShardContext& context, SlotId slot, const std::set<NodeId>& refused);
 
-/// Who should coordinate the slot in our opinion: the first home in reach, else the first fallback in reach.
-/// A home whose placement is not in service yet is passed over if that takes long.
+/// The slot's coordinator in our view: the first home in reach, or else the first fallback in reach. Skips a
+/// home whose placement takes too long to enter service.
 NodeId CoordinatorInReach(const ShardContext& context, SlotId slot);
 
 }  // namespace orrery::replication

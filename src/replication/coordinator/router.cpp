@@ -9,20 +9,19 @@
 namespace orrery::replication {
 namespace {
 
-// Two nodes with different views may each think that the other coordinates; after this many hops whoever has
-// the request runs it: concurrent coordinators are safe, endless relays are not.
+// Two nodes with different views may each take the other for the coordinator. After this many hops, the
+// receiver runs the request itself. Concurrent coordinators are safe.
 constexpr uint8_t kHopsMax = 2;
 // The entry node gives a coordinator time to report that the outcome is unknown before it says so itself.
 constexpr uint64_t kGraceUs = 500'000;
-// A receiver may take a request for so much younger than it is: it does not know how long the quickest way
-// takes.
+// A receiver may underestimate a request's age by this much, because it does not know the link's latency.
 constexpr uint64_t kAgeErrorMs = 250;
-// So long a reply may be on its way beyond the deadline, and so long ago what last came of a long frame:
-// between two of them a node may work on the value of one.
+// A large reply may overrun its deadline by kReplyUsMax, as long as its parts arrive at most kPartsApartUs
+// apart. The sender may be busy with a large value between two parts.
 constexpr uint64_t kReplyUsMax = 60'000'000;
 constexpr uint64_t kPartsApartUs = 5'000'000;
 
-// A write that was sent once may have been applied there, now or later: nobody may call it refused any more.
+// A write that was sent once may have been applied, or may still be. We can no longer report it as refused.
 Callback MaybeApplied(Callback done) {
   return [done = std::move(done)](Response response) {
     if (response.outcome != Outcome::kReply) response = {Outcome::kUnknown, ""};
@@ -46,7 +45,7 @@ Router::Router(ShardContext* context, Coordinator* coordinator, LoopMessenger* m
   });
 }
 
-// With all its hops, so that the peer runs it whoever it takes for the coordinator.
+// Uses up the request's hops, so that the peer does not forward it.
 void Router::HandOver(NodeId peer, Request request, uint64_t deadline_us, Callback done) {
   Sent sent{peer, std::move(request), std::move(done), kHopsMax - 1, true, deadline_us + kGraceUs};
   Forward(peer, std::move(sent));
@@ -69,13 +68,12 @@ void Router::Route(Request&& request, uint8_t hops, Callback&& done) {
   Dispatch(std::move(sent));
 }
 
-// Whoever hears of an end may have its next request ready, which must find everything in its place; and
-// whoever has just submitted something expects to hear of it later.
+// Defers the callback. It may submit another request, and it must not run inside Submit.
 void Router::End(Sent&& sent, Response response) {
   ended_.emplace_back(std::move(sent.done), std::move(response));
 }
 
-void Router::TellEnded() {
+void Router::DeliverEnded() {
   if (ended_.empty()) return;
   for (auto& [done, response] : std::exchange(ended_, {})) done(std::move(response));
 }
@@ -90,11 +88,10 @@ void Router::Fail(const std::string& why) {
     const bool wrote = sent.request.traits.writes;
     End(std::move(sent), wrote ? Response{Outcome::kUnknown, ""} : Response{Outcome::kDiskError, why});
   }
-  TellEnded();
+  DeliverEnded();
 }
 
-// Whether too few take part for the request, or no home, only because this node has just started or heard of
-// the first other members.
+// Whether the request lacks a quorum or a home only because this node has just started or joined.
 bool Router::LacksLinks(const Request& request) const {
   if (!just_started_ || context_.clock->MonotonicUs() >= started_until_us_) return false;
   const size_t needed = std::max(request.traits.writes ? context_.W(request.slot, request.write_quorum) : 0,
@@ -103,7 +100,7 @@ bool Router::LacksLinks(const Request& request) const {
   bool may_have = false;
   for (const NodeId home : context_.Homes(request.slot)) {
     has_home |= context_.InReach(home);
-    // Of whom a newcomer has not heard yet it does not know that he was removed.
+    // A newcomer may not have heard of the home yet, so only a known removal rules it out.
     may_have |= home && !context_.view->removed.contains(home);
   }
   return (may_have && !has_home) || ChooseParticipants(context_, request.slot, {}).count() < needed;
@@ -129,12 +126,11 @@ void Router::DispatchStarting() {
 
 void Router::Dispatch(Sent&& sent) {
   if (disk_error_) return End(std::move(sent), {Outcome::kDiskError, *disk_error_});
-  // A node that leaves refuses new commands where they come in. What comes here then belongs to a command
-  // that has begun.
+  // A leaving node refuses new commands earlier, so a local request belongs to a command in progress.
   const bool has_begun =
       sent.request.sent_ms == 0 && !context_.view->is_removed && context_.view->redirects == Redirects::kAll;
   if (const char* why = has_begun ? nullptr : context_.view->WhyNothingIsServed()) {
-    // Another node's client is not to blame for that node's old view.
+    // The sender's view is out of date. Let it retry, so that its client sees no error.
     if (sent.request.sent_ms != 0) return End(std::move(sent), {Outcome::kNotHere, ""});
     return End(std::move(sent), {Outcome::kClusterDown, why});
   }
@@ -176,25 +172,25 @@ void Router::Forward(NodeId peer, Sent&& sent) {
   sent.peer = peer;
   sent.sent_us = context_.clock->MonotonicUs();
   SetDeadline(&sent);
-  // Nothing is copied for the message: it only borrows the request.
+  // The message borrows the request, which avoids a copy.
   Message message = ForwardMessage{id, static_cast<uint8_t>(sent.hops + 1), context_.AgeMs(sent.request),
                                    CountFor(peer, sent), std::move(sent.request)};
-  context_.NoteWork(bytes);
+  context_.work.Add(bytes);
   context_.outbox->Send(peer, message);
   sent.request = std::move(std::get<ForwardMessage>(message).request);
   sent_.push_back(std::make_unique<Sent>(std::move(sent)));
   ++unanswered_;
 }
 
-// What we would answer to the peer's question for the slot; 0 if nothing, or if we would not take what it
-// makes of the request, as while we merge, for which reason a request is handed over.
+// The change count that we would report to the peer's probe. 0 if we would not answer, or could not apply the
+// request's event right away, as during a merge.
 uint64_t Router::CountFor(NodeId peer, const Sent& sent) const {
   const SlotId slot = sent.request.slot;
   if (sent.handed_over || !context_.Owns(slot) || !context_.InService(slot)) return 0;
   return coordinator_.TakesEvents(slot) ? context_.remote_changes->CountOf(peer) : 0;
 }
 
-// Null if nobody waits for the answer.
+// Returns null if the request has ended.
 std::unique_ptr<Router::Sent>* Router::FindSent(uint64_t request_id) {
   if (LoopOfRequest(request_id) != context_.options.loop_index) return nullptr;
   const uint64_t place = (request_id - first_sent_) & kIdMask;
@@ -219,14 +215,14 @@ void Router::OnForward(NodeId from, ForwardMessage message) {
   message.request.entry = from;
   message.request.entry_count = message.count;
   Route(std::move(message.request), message.hops, [this, from, id, slot](Response response) {
-    // Whoever thought that we coordinate learns first who does.
+    // The sender mistook us for the coordinator. Update its placements before it retries.
     if (response.outcome == Outcome::kNotHere) context_.TellPlacements(from, slot);
     const uint64_t after = response.after;
     Answer(from, {id, std::move(response), {context_.self, after}});
   });
 }
 
-// A peer with more loops than we have may have asked over a link of its own before ours to it is up.
+// A peer with more loops may send a request before this loop's link to it is up.
 void Router::Answer(NodeId to, ForwardReplyMessage message) {
   if (message.response.reply.size() > context_.options.reply_bytes_max) {
     ORRERY_MARK("reply too large to be passed on");
@@ -261,7 +257,7 @@ void Router::OnForwardReply(NodeId from, ForwardReplyMessage message) {
   sent.done(std::move(message.response));
 }
 
-void Router::Show(uint64_t request_id, Response response) {
+void Router::Release(uint64_t request_id, Response response) {
   std::unique_ptr<Sent>* const found = FindSent(request_id);
   if (found == nullptr) return;
   Sent sent = TakeSent(found);
@@ -270,23 +266,23 @@ void Router::Show(uint64_t request_id, Response response) {
 }
 
 void Router::OnCommitTell(const CommitTellMessage& tell) {
-  held_replies_.OnCommitTell(tell, show_);
+  held_replies_.OnCommitTell(tell, release_);
 }
 
 void Router::AfterCommit(const std::vector<SlotId>& changed) {
-  held_replies_.AfterCommit(changed, show_);
+  held_replies_.AfterCommit(changed, release_);
 }
 
-// Before what its client has sent for the slot since, which waits behind it.
+// Queues the request for a retry, ahead of later requests for its slot.
 void Router::TryAgain(Sent&& sent) {
-  // A receiver that is busy with large values may find each request too old. It has not run it, and is alive:
-  // what it took to say so does not count.
+  // A receiver that is busy with large values may find every request too old. It is alive and has not run the
+  // request, so the lost time does not count toward the deadline.
   const uint64_t took_us = context_.clock->MonotonicUs() - sent.sent_us;
   if (sent.request.timeout_ms == 0 && took_us > context_.AgeMaxUs(sent.request)) {
     ORRERY_MARK("request given back by a busy node");
-    const uint64_t more_us = std::min(took_us, sent.lenience_us);
+    const uint64_t more_us = std::min(took_us, sent.extension_us);
     sent.deadline_us += more_us;
-    sent.lenience_us -= more_us;
+    sent.extension_us -= more_us;
   }
   const auto is_later = [&](const Sent& other) {
     return !other.peer && other.request.slot == sent.request.slot;
@@ -353,10 +349,10 @@ std::vector<Router::Sent> Router::TakeSentIf(const std::function<bool(const Sent
   return taken;
 }
 
-// A large reply is waited for as long as something comes.
+// Keeps waiting while parts of a large reply arrive.
 bool Router::IsOverdue(const Sent& sent, uint64_t now_us) const {
   if (now_us < sent.deadline_us) return false;
-  return now_us >= sent.deadline_us + kReplyUsMax || !part_came_us_.contains(sent.peer);
+  return now_us >= sent.deadline_us + kReplyUsMax || !last_part_us_.contains(sent.peer);
 }
 
 void Router::OnJoined() {
@@ -366,12 +362,11 @@ void Router::OnJoined() {
 
 void Router::OnTick(uint64_t now_us) {
   just_started_ = just_started_ && now_us < started_until_us_;
-  if (now_us >= compare_until_us_) context_.placements_compared = true;  // what we know has to do
   SendAnswers();
   DispatchStarting();
   DispatchWaiting(now_us);
   held_replies_.OnTick([this](uint64_t request_id) { return FindSent(request_id) != nullptr; });
-  std::erase_if(part_came_us_, [now_us](const auto& part) { return now_us > part.second + kPartsApartUs; });
+  std::erase_if(last_part_us_, [now_us](const auto& part) { return now_us > part.second + kPartsApartUs; });
   for (Sent& sent : TakeSentIf([&](const Sent& s) { return IsOverdue(s, now_us); })) {
     const bool wrote = sent.request.traits.writes;
     End(std::move(sent), {wrote ? Outcome::kUnknown : Outcome::kClusterDown, ""});

@@ -18,8 +18,7 @@
 
 namespace orrery::replication {
 
-/// Reaches the other loops of this node. Implemented by the server with one mailbox per loop, by tests
-/// directly.
+/// Sends work to the other loops of this node. The server implements it with one mailbox per loop.
 class LoopMessenger {
  public:
   virtual ~LoopMessenger() = default;
@@ -29,47 +28,47 @@ class LoopMessenger {
   virtual void PostMessage(size_t loop, NodeId from, Message message) = 0;
 };
 
-/// Brings requests to their coordinators: the entry node's part (DESIGN: writing, step 1), and the relay's,
-/// when another node thought that we coordinate. One loop.
+/// Takes requests to their coordinators. It also relays requests from nodes that mistook us for the
+/// coordinator. Owned by the Shard; used on its loop.
 ///
-/// A request that was sent and got no answer is tried elsewhere only if running it twice is as good as once;
-/// else its outcome is unknown. A write is tried only when it is too old for its first receiver to run it any
-/// more: run late, it would undo what its client wrote after it was answered. Meanwhile what comes after it
-/// for its slot waits behind it. A request that no coordinator took was not applied and is always tried again
-/// until its deadline.
+/// A request that no coordinator accepted is retried until its deadline. A request that got no answer is
+/// retried only if it is idempotent; otherwise its outcome is unknown. The retry of a write waits until the
+/// original is too old to run, because a late run could undo the client's next write. Later requests for the
+/// slot wait behind it.
 ///
-/// A node that has just started, or heard of the first other members, has no links yet: what lacks
-/// participants then waits for them a moment, in order, instead of being refused. Until it has compared
-/// members and placements with another member, everything waits: an old disk may know of fewer copies than
-/// there are.
+/// A node that has just started or joined has no links yet. Requests that lack a quorum then wait briefly, in
+/// order, instead of failing. All requests wait until the node has compared members and placements with
+/// another member, because an old disk may list too few homes.
 class Router final : public RequestRouter {
  public:
   Router(ShardContext* context, Coordinator* coordinator, LoopMessenger* messenger);
 
   void Submit(Request request, Callback done) override;
-  /// As Submit, after this many hops between nodes.
+  /// Like Submit, for a request that has already made this many hops between nodes.
   void Route(Request&& request, uint8_t hops, Callback&& done);
 
   void OnForward(NodeId from, ForwardMessage message);
-  /// Some reply of the peer may be on its way.
-  void OnPartOfFrame(NodeId peer) { part_came_us_[peer] = context_.clock->MonotonicUs(); }
+  /// Part of a long frame has arrived. It may contain a reply.
+  void OnPartOfFrame(NodeId peer) { last_part_us_[peer] = context_.clock->MonotonicUs(); }
   void OnForwardReply(NodeId from, ForwardReplyMessage message);
   void OnCommitTell(const CommitTellMessage& tell);
-  /// The turn is committed, and what it changed in these slots.
+  /// Call this after each commit, with the slots that it changed.
   void AfterCommit(const std::vector<SlotId>& changed);
-  /// A link or the view changed: what was sent to a node now out of reach is lost.
+  /// A link or the view has changed. Requests sent to nodes that are now out of reach count as lost.
   void OnReachChanged();
-  /// We belong to a cluster from now on, of which we know as little as if we had just started.
+  /// This node has joined a cluster. Requests wait as they do after a start.
   void OnJoined();
   void OnTick(uint64_t now_us);
-  /// What waited for links, or to hear who belongs to the cluster, may not have to any more.
+  /// Retries the requests that wait for links or for the comparison with another member.
   void DispatchStarting();
-  /// Answers what has been answered without anybody else, at the end of the turn.
-  void TellEnded();
+  /// Delivers the responses that the router made itself. Call this at the end of each turn.
+  void DeliverEnded();
   bool has_ended() const { return !ended_.empty(); }
-  /// The disk refused a commit: whatever waits here is answered, and nothing is taken any more.
+  /// A commit has failed. Ends all waiting requests and refuses new ones.
   void Fail(const std::string& why);
 
+  /// Requests wait until this time at most for placements to be compared with another member.
+  uint64_t compare_until_us() const { return compare_until_us_; }
   static size_t LoopOfRequest(uint64_t request_id) { return request_id >> 48; }
   size_t pending() const { return unanswered_ + waiting_.size() + starting_.size(); }
 
@@ -80,14 +79,14 @@ class Router final : public RequestRouter {
     Callback done;
     uint8_t hops = 0;
     bool handed_over = false;  ///< by our coordinator, which gets it back if the peer does not run it
-    uint64_t deadline_us = 0;  ///< 0: not yet set, which it is when the request has to wait for anybody
+    uint64_t deadline_us = 0;  ///< 0 until the request is forwarded or has to wait
     uint64_t sent_us = 0;      ///< to the peer
     uint64_t not_before_us = 0;
-    uint64_t lenience_us = kLenienceUs;  ///< so much longer it may take where receivers are busy
+    uint64_t extension_us = kExtensionMaxUs;  ///< how far busy receivers may still extend the deadline
   };
-  static constexpr uint64_t kLenienceUs = 25'000'000;
+  static constexpr uint64_t kExtensionMaxUs = 25'000'000;
 
-  /// An answer to a peer that no link leads to yet.
+  /// A reply that waits for a link to its peer.
   struct Unsent {
     NodeId to;
     ForwardReplyMessage message;
@@ -108,7 +107,7 @@ class Router final : public RequestRouter {
   void End(Sent&& sent, Response response);
   std::unique_ptr<Sent>* FindSent(uint64_t request_id);
   Sent TakeSent(std::unique_ptr<Sent>* sent);
-  void Show(uint64_t request_id, Response response);
+  void Release(uint64_t request_id, Response response);
   void TrimSent();
   bool IsOverdue(const Sent& sent, uint64_t now_us) const;
   std::vector<Sent> TakeSentIf(const std::function<bool(const Sent&)>& condition);
@@ -118,27 +117,28 @@ class Router final : public RequestRouter {
 
   ShardContext& context_;
   Coordinator& coordinator_;
-  LoopMessenger* messenger_;  ///< null where one loop owns all slots
-  /// Begins elsewhere in each life: a peer may answer what an earlier life asked it.
+  LoopMessenger* messenger_;  ///< null if there is only one loop
+  /// Starts at a different value in each incarnation, because a peer may still answer the previous one.
   uint64_t next_id_;
-  /// Request first_sent_ first; null where the answer has come. Requests are numbered one by one, so that
-  /// this needs no search.
+  /// Indexed by request id minus first_sent_. Null once the request is answered.
   std::deque<std::unique_ptr<Sent>> sent_;
   uint64_t first_sent_ = 0;
   size_t unanswered_ = 0;
-  std::vector<Sent> waiting_;    ///< to be tried again at the next tick or when the reach changes, in order
-  std::set<SlotId> held_slots_;  ///< of those in waiting_ whose time has not come
+  std::vector<Sent> waiting_;    ///< retried in order at the next tick, or when the reach changes
+  std::set<SlotId> held_slots_;  ///< slots with a request in waiting_ that may not be retried yet
   std::vector<std::pair<Callback, Response>> ended_;  ///< in this turn
   std::optional<std::string> disk_error_;
-  std::vector<Sent> starting_;  ///< for links to come up, in the order of arrival
+  std::vector<Sent> starting_;  ///< requests that wait for links, in order of arrival
   std::vector<Unsent> unsent_;
   HeldReplies held_replies_;
-  const HeldReplies::Show show_ = [this](uint64_t id, Response response) { Show(id, std::move(response)); };
-  std::map<NodeId, uint64_t> part_came_us_;  ///< when part of a frame last came, where that was just now
+  const HeldReplies::Release release_ = [this](uint64_t id, Response response) {
+    Release(id, std::move(response));
+  };
+  std::map<NodeId, uint64_t> last_part_us_;  ///< when each peer last sent part of a frame, if recently
   uint64_t started_until_us_;
   bool was_alone_;
   uint64_t compare_until_us_;
-  bool just_started_ = true;  ///< spares looking at the clock later on
+  bool just_started_ = true;  ///< saves reading the clock after the grace period
 };
 
 }  // namespace orrery::replication

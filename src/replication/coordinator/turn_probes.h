@@ -11,31 +11,28 @@
 
 namespace orrery::replication {
 
-/// The quorum reads, of one turn or of a few, that one question to a peer answers: "has anything come to my
-/// slots but from me?" A slot may join it if the peer's answer to a probe of that slot came with the peer's
-/// present count (RemoteChanges); docs/consistency.md, quorum reads. Which slots asked, and what each peer
-/// said last. One loop.
+/// Lets the quorum reads of many slots share one question to a peer: "Has any other node changed my slots?"
+/// The peer answers with its change count (RemoteChanges). A slot may join if it was current at the count
+/// that the peer last reported (docs/consistency.md, quorum reads). Owned by ReadQuorum; used on its loop.
 class TurnProbes {
  public:
-  /// Several times what a question takes between nodes that stand side by side, and little where the way is
-  /// long.
+  /// Several round trips on a local network, but a small part of one between distant nodes.
   static constexpr uint64_t kShareUs = 500;
 
   struct Asked {
     SlotId slot = 0;
-    uint64_t probe_id = 0;  ///< the slot's
+    uint64_t probe_id = 0;  ///< in the slot's own numbering
   };
 
-  /// Whether a slot of which the peer said that it has nothing new, under this count, may join. 0: it has not
-  /// said so.
+  /// Whether a slot may join. count: the peer's change count at which the slot was current; 0 if unknown.
   bool MayJoin(NodeId peer, uint64_t count) const;
   void Join(NodeId peer, SlotId slot, uint64_t probe_id) { At(peer).joining.push_back({slot, probe_id}); }
-  /// The peer is asked in this turn even if no slot joins: so it learns that its count is of use.
+  /// Asks the peer in this turn even if no slot joins, so that it starts to report its count.
   void Want(NodeId peer) { At(peer).is_wanted = true; }
-  /// The turn's questions. What joins while a question to the peer is under way waits for the answer and then
-  /// shares the next one, but for no longer than kShareUs.
+  /// Sends the turn's questions. While a question to a peer is in flight, the next one waits up to kShareUs
+  /// for the answer and collects more slots.
   void Send(uint16_t loop, uint16_t loops, uint64_t now_us, Outbox* outbox);
-  /// What the peer answers. Earlier questions that it has passed over go, too: their slots ask again.
+  /// Returns the slots of an answered question. Drops earlier, unanswered questions; their slots ask again.
   std::vector<Asked> Take(NodeId peer, uint64_t id);
   void Learn(NodeId peer, uint64_t count) { At(peer).count = count; }
   void Forget(NodeId peer);

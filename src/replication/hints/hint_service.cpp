@@ -33,7 +33,7 @@ void HintService::OnHint(NodeId from, const HintMessage& message) {
     return Refuse(from, message);
   }
   if (context_.frozen.Forbids(slot, dot)) {
-    ORRERY_MARK("hint of an incarnation that is being closed");
+    ORRERY_MARK("hint of an incarnation that is being pruned");
     return Refuse(from, message);
   }
   uint64_t safe = runs_.SafeThrough(message.home, slot, dot.actor, message.since);

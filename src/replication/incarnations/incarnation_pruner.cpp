@@ -1,4 +1,4 @@
-// Who asks: which slots have ended lives, and the steps of a round.
+// The leader's side: finds slots with ended incarnations and runs the rounds.
 
 #include "replication/incarnations/incarnation_pruner.h"
 
@@ -11,28 +11,28 @@ namespace orrery::replication {
 
 namespace {
 
-// A life that is over was often that of a node which has just come back: its last events are still on their
-// way to the homes that lack them, and seals would only hold them up.
+// An incarnation usually ends with a restart, and its last events may still be on their way to some homes.
+// Freezing it at once would only delay them.
 constexpr uint64_t kSettleUs = 5'000'000;
 
 }  // namespace
 
 IncarnationPruner::IncarnationPruner(ShardContext* context, const HintService* hints,
-                                     IncarnationPrunerListener* listener)
-    : context_(*context), hints_(*hints), listener_(*listener) {
+                                     Coordinator* coordinator)
+    : context_(*context), hints_(*hints), coordinator_(*coordinator) {
   context_.incarnations.Learn(context_.self.node, context_.self.incarnation);
   OnViewChanged();
 }
 
-// ---- what there is to close ----
+// ---- finding ended incarnations ----
 
 void IncarnationPruner::OnPeerUp(NodeId peer, uint64_t incarnation) {
   context_.incarnations.Learn(peer, incarnation);
-  look_ = true;
+  rescan_ = true;
 }
 
 void IncarnationPruner::OnPeerDown(NodeId /*peer*/) {
-  // What it said holds no more: it may come back with less.
+  // The peer's answers are void: it may come back with fewer events.
   if (round_) GiveUpRound();
 }
 
@@ -40,7 +40,7 @@ void IncarnationPruner::OnViewChanged() {
   members_.clear();
   for (const auto& member : context_.view->members) members_.insert(member.id);
   context_.incarnations.SetRemoved(context_.view->removed);
-  look_ = true;
+  rescan_ = true;
 }
 
 void IncarnationPruner::OnSlotReset(SlotId slot) {
@@ -51,52 +51,48 @@ void IncarnationPruner::OnSlotReset(SlotId slot) {
 void IncarnationPruner::Tick(uint64_t now_us) {
   context_.frozen.Tick();
   if (round_ && now_us > round_->until_us) {
-    ORRERY_MARK("round of closing incarnations ran out of time");
+    ORRERY_MARK("round of pruning incarnations ran out of time");
     GiveUpRound();
   }
-  std::vector<SlotId> late;
-  context_.perhaps_ended.TakeInto(&late);
-  for (const SlotId slot : late) Note(slot, now_us);
-  if (look_ && EverybodyIsLinked()) LookForEnded(now_us);
-  if (!round_ && !due_.empty() && EverybodyIsLinked()) Begin(now_us);
+  for (const SlotId slot : context_.prune_candidates.Take()) Schedule(slot, now_us);
+  if (rescan_ && AllInReach()) Rescan(now_us);
+  if (!round_ && !due_.empty() && AllInReach()) Begin(now_us);
 }
 
-bool IncarnationPruner::EverybodyIsLinked() const {
+bool IncarnationPruner::AllInReach() const {
   return std::all_of(members_.begin(), members_.end(),
                      [&](NodeId member) { return context_.InReach(member); });
 }
 
-// Whoever failed before may be right now.
-void IncarnationPruner::LookForEnded(uint64_t now_us) {
-  look_ = false;
+// Also resets the backoff, because rounds that failed may succeed now.
+void IncarnationPruner::Rescan(uint64_t now_us) {
+  rescan_ = false;
   due_.clear();
-  for (const SlotId slot : context_.slots->known()) Note(slot, now_us);
+  for (const SlotId slot : context_.slots->known()) Schedule(slot, now_us);
 }
 
-void IncarnationPruner::Note(SlotId slot, uint64_t now_us) {
+void IncarnationPruner::Schedule(SlotId slot, uint64_t now_us) {
   if (HasEnded(slot)) due_.try_emplace(slot, Due{now_us + kSettleUs, 0});
 }
 
-// Whether we are the one to ask about it.
+// Whether the slot has ended incarnations and it is our job to prune them.
 bool IncarnationPruner::HasEnded(SlotId slot) const {
   const SlotReplica* replica = context_.slots->Find(slot);
   const auto homes = context_.Homes(slot);
   if (replica == nullptr || homes.empty() || homes.front() != context_.self.node) return false;
-  // While a placement is between two owners a third node has what only it may know.
+  // During a transfer, the former owner may have events that no home has.
   if (context_.placements.HasPending(slot)) return false;
   return !FindEnded(*replica).empty();
 }
 
 OldIncarnations IncarnationPruner::FindEnded(const SlotReplica& replica) const {
-  const auto heard_of = context_.heard_of.find(replica.id());
-  if (heard_of == context_.heard_of.end())
-    return context_.incarnations.FindEnded(replica.clock(), replica.voided());
-  return context_.incarnations.FindEnded(replica.clock(), replica.voided(), heard_of->second);
+  return context_.incarnations.FindEnded(replica.clock(), replica.voided(),
+                                         context_.prune_candidates.Unapplied(replica.id()));
 }
 
 // ---- a round ----
 
-std::optional<OldIncarnations> IncarnationPruner::Closable(SlotId slot) const {
+std::optional<OldIncarnations> IncarnationPruner::Prunable(SlotId slot) const {
   const SlotReplica& replica = context_.slots->At(slot);
   OldIncarnations incarnations = FindEnded(replica);
   if (incarnations.empty() || replica.is_aside() || !context_.InService(slot) ||
@@ -118,8 +114,8 @@ void IncarnationPruner::Begin(uint64_t now_us) {
       due_.erase(slot);
       continue;
     }
-    if (auto incarnations = Closable(slot)) round.slots.emplace(slot, Asked{std::move(*incarnations), {}});
-    due.at_us = now_us + (kAgainUs << std::min(due.failures, kDoublingsMax));
+    if (auto incarnations = Prunable(slot)) round.slots.emplace(slot, Asked{std::move(*incarnations), {}});
+    due.at_us = now_us + (kRetryUs << std::min(due.failures, kDoublingsMax));
     ++due.failures;
   }
   if (round.slots.empty()) return;
@@ -151,11 +147,10 @@ void IncarnationPruner::Ask(Step step) {
 }
 
 void IncarnationPruner::OnAnswer(NodeId from, const PruneAnswerMessage& answer) {
-  if (answer.step == Step::kClose) {
+  if (answer.step == Step::kPrune) {
     for (const auto& entry : answer.entries) {
-      const auto incarnations = closing_.find(entry.slot);
-      if (incarnations != closing_.end() && entry.agrees)
-        listener_.OnPeerPruned(from, entry.slot, incarnations->second);
+      const auto incarnations = pruned_.find(entry.slot);
+      if (incarnations != pruned_.end() && entry.agrees) OnPeerPruned(from, entry.slot, incarnations->second);
     }
     return;
   }
@@ -172,7 +167,7 @@ void IncarnationPruner::OnAnswer(NodeId from, const PruneAnswerMessage& answer) 
   Advance();
 }
 
-// To the next step once nobody is awaited any more.
+// Moves to the next step once all answers are in.
 void IncarnationPruner::Advance() {
   if (!round_) return;
   const bool all = std::all_of(round_->slots.begin(), round_->slots.end(),
@@ -192,11 +187,11 @@ void IncarnationPruner::Advance() {
   }
 }
 
-// All homes had the same events at one instant, and since then nobody has had another one.
+// All homes had the same events at one instant, and no node has accepted another since.
 void IncarnationPruner::Decide() {
   if (round_->members_hash != MembersHash() || context_.clock->MonotonicUs() > round_->until_us)
     return GiveUpRound();
-  closing_.clear();
+  pruned_.clear();
   std::map<NodeId, PruneAskMessage> asks;
   for (const auto& [slot, asked] : std::exchange(round_->slots, {})) {
     const SlotReplica& replica = context_.slots->At(slot);
@@ -207,29 +202,35 @@ void IncarnationPruner::Decide() {
       if (home != context_.self.node)
         asks[home].entries.push_back({slot, HomesHash(slot), asked.incarnations});
     }
-    Close(slot, asked.incarnations);
-    closing_.emplace(slot, asked.incarnations);
+    Prune(slot, asked.incarnations);
+    pruned_.emplace(slot, asked.incarnations);
     due_.erase(slot);
   }
   for (auto& [home, ask] : asks) {
     ask.round = round_->id;
-    ask.step = Step::kClose;
+    ask.step = Step::kPrune;
     context_.outbox->SendDurable(home, ask);
   }
   round_.reset();
 }
 
-void IncarnationPruner::Close(SlotId slot, const OldIncarnations& incarnations) {
-  context_.heard_of.erase(slot);
-  ORRERY_MARK("incarnations closed");
+void IncarnationPruner::Prune(SlotId slot, const OldIncarnations& incarnations) {
+  context_.prune_candidates.OnPruned(slot);
+  ORRERY_MARK("incarnations pruned");
   context_.slots->PruneIncarnations(slot, incarnations);
   context_.frozen.Drop(slot);
   ++context_.stats.incarnations_pruned;
-  listener_.OnIncarnationsPruned(slot, incarnations);
+  coordinator_.OnIncarnationsPruned(slot, incarnations);
+}
+
+void IncarnationPruner::OnPeerPruned(NodeId home, SlotId slot, const OldIncarnations& incarnations) {
+  causality::SlotClock floors;
+  for (const auto& span : incarnations.spans) floors.RaiseFloor(span.node, span.to);
+  coordinator_.OnPeerClock(home, slot, floors);
 }
 
 void IncarnationPruner::GiveUp(SlotId slot) {
-  ORRERY_MARK("incarnations not closed: somebody has more or less");
+  ORRERY_MARK("incarnations not pruned: somebody has more or less");
   const auto asked = round_->slots.extract(slot);
   if (round_->step == Step::kHints) return;
   context_.frozen.Thaw(slot, context_.self.node, round_->id);

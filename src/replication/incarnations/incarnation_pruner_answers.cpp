@@ -1,4 +1,4 @@
-// Who answers: what a member, and what a home says about lives that are to be closed.
+// How homes and other members answer the leader of a round.
 
 #include <string>
 
@@ -23,15 +23,15 @@ void IncarnationPruner::OnAsk(NodeId from, const PruneAskMessage& ask) {
 }
 
 bool IncarnationPruner::Agrees(NodeId from, const PruneAskMessage& ask, const PruneAskMessage::Entry& entry) {
-  if (ask.step == Step::kClose) return TakesClose(entry);
+  if (ask.step == Step::kPrune) return AcceptPrune(entry);
   if (ask.members_hash != MembersHash() || HomesHash(entry.slot) != entry.homes_hash) {
-    ORRERY_MARK("incarnations not closed: members or homes differ");
+    ORRERY_MARK("incarnations not pruned: members or homes differ");
     return false;
   }
   const bool is_home = context_.IsHome(entry.slot);
   if (ask.step == Step::kAgree) {
     if (!is_home || !AgreesAsHome(entry)) {
-      ORRERY_MARK("incarnations not closed: a home got an event since it was asked for hints");
+      ORRERY_MARK("incarnations not pruned: a home got an event since it was asked for hints");
       return false;
     }
     context_.frozen.Freeze(entry.slot, from, ask.round, entry.incarnations);
@@ -39,11 +39,11 @@ bool IncarnationPruner::Agrees(NodeId from, const PruneAskMessage& ask, const Pr
   }
   if (hints_.HoldsNext(entry.slot, entry.incarnations) &&
       !ORRERY_MUTATION("incarnations-pruned-without-asking-for-hints")) {
-    ORRERY_MARK("incarnations not closed: a hint of them is on its way");
+    ORRERY_MARK("incarnations not pruned: a hint of them is on its way");
     return false;
   }
   if (ask.step == Step::kHints) return !is_home || AgreesAsHome(entry);
-  // A home that has been stopped since, or whose slot was damaged, has forgotten what it promised.
+  // A home forgets its promise if it restarts or its slot is damaged.
   if (is_home) {
     return context_.frozen.IsInForce(entry.slot, from, ask.round) ||
            ORRERY_MUTATION("incarnations-pruned-without-agreement");
@@ -57,8 +57,8 @@ bool IncarnationPruner::AgreesAsHome(const PruneAskMessage::Entry& entry) const 
   return !replica.is_aside() && context_.InService(entry.slot) && HasOnDisk(entry.slot, entry.incarnations);
 }
 
-// Whoever has other counters now came back with less, and takes the floor with the rows.
-bool IncarnationPruner::TakesClose(const PruneAskMessage::Entry& entry) {
+// A home whose counters differ now has lost events. It gets the floor later, when it merges the slot.
+bool IncarnationPruner::AcceptPrune(const PruneAskMessage::Entry& entry) {
   const SlotReplica& replica = context_.slots->At(entry.slot);
   if (!context_.IsHome(entry.slot) || replica.is_aside()) return false;
   if (HasPruned(replica.clock(), entry.incarnations)) return true;
@@ -66,7 +66,7 @@ bool IncarnationPruner::TakesClose(const PruneAskMessage::Entry& entry) {
     ORRERY_MARK("floor refused by a home that has other events");
     return false;
   }
-  Close(entry.slot, entry.incarnations);
+  Prune(entry.slot, entry.incarnations);
   return true;
 }
 
@@ -77,7 +77,7 @@ bool IncarnationPruner::HasOnDisk(SlotId slot, const OldIncarnations& incarnatio
          ORRERY_MUTATION("incarnations-pruned-on-unsynced-counters");
 }
 
-// Whoever knows other members may know of one that nobody has asked.
+// If the hashes differ, there may be a member that the leader has not asked.
 uint64_t IncarnationPruner::MembersHash() const {
   std::string bytes;
   Encoder out(&bytes);

@@ -17,7 +17,7 @@ void SurveyTally::Add(NodeId from, const SurveyReplyMessage& reply) {
   }
   for (uint32_t slot = reply.loop; slot < kSlotCount; slot += reply.loops) {
     node.heard.set(slot);
-    if (reply.standing[slot]) node.standing.set(slot);
+    if (reply.standing[slot]) node.in_service.set(slot);
   }
   for (const auto& entry : reply.entries) node.entries[entry.slot] = entry;
   for (SlotId slot : reply.hinted) hinted_.set(slot);
@@ -40,7 +40,7 @@ void SurveyTally::Judge(SlotId slot, const ShardContext& context, const SurveyQu
     const auto it = nodes_.find(home);
     if (it == nodes_.end() || !it->second.heard[slot]) continue;
     // The home is merging, was damaged, or knows other homes: it may still learn of keys.
-    if (!it->second.standing[slot]) return;
+    if (!it->second.in_service[slot]) return;
     const SurveyReplyMessage::Entry& entry = it->second.entries[slot];
     if (said != nullptr && (said->clock_hash != entry.clock_hash || said->keys != entry.keys)) return;
     said = &entry;

@@ -34,8 +34,8 @@ class SurveyTally {
 
  private:
   struct Node {
-    std::bitset<kSlotCount> heard;     ///< slots of the loops that have answered
-    std::bitset<kSlotCount> standing;  ///< of these, the slots of which the node is a home in service
+    std::bitset<kSlotCount> heard;       ///< slots of the loops that have answered
+    std::bitset<kSlotCount> in_service;  ///< of these, the slots of which the node is a home in service
     std::vector<SurveyReplyMessage::Entry> entries;  ///< by slot; with the empty clock if the node sent none
   };
   void Judge(SlotId slot, const ShardContext& context, const SurveyQuery& query, KeySurvey* survey) const;

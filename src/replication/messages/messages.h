@@ -299,7 +299,7 @@ struct PruneAskMessage {
     kHints = 1,    ///< Do you keep a hint that would be their next event? Homes: would you also agree?
     kAgree = 2,    ///< Homes: do you have exactly these events, on disk? If so, take no more in this round.
     kConfirm = 3,  ///< Is that still so, and do you keep no such hint? If so, take none in this round.
-    kClose = 4,    ///< Homes: all nodes agreed. Prune the incarnations.
+    kPrune = 4,    ///< Homes: all nodes agreed. Prune the incarnations.
     kGiveUp = 5,   ///< A node did not agree: the freeze ends.
   };
   struct Entry {

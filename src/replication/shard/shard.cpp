@@ -16,23 +16,17 @@ ShardContext MakeContext(const ShardOptions& options, const Shard::Parts& parts,
                          ClusterViewPtr view) {
   ShardContext context;
   context.options = options;
-  context.placements_compared = false;
   context.clock = parts.clock;
   context.timers = parts.timers;
   context.random = parts.random;
   context.store = parts.store;
   context.executor = parts.executor;
   context.log = parts.log;
-  context.sign_of_life = parts.sign_of_life;
-  context.run_step = parts.run_step;
+  context.work = WorkMeter(parts.sign_of_life, parts.run_step);
   context.pace.SetTarget(options.transfer_latency_target_us);
   context.self = self;
   context.view = std::move(view);
   return context;
-}
-
-const std::shared_ptr<const ring::Ring>& FoundersOf(const ClusterView& view) {
-  return view.founders ? view.founders : view.ring;
 }
 
 }  // namespace
@@ -63,7 +57,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       expiry_(&context_, &coordinator_),
       survey_(&context_, &catch_up_, &hints_, parts.observer, parts.messenger),
       copies_(&context_, &hints_),
-      pruner_(&context_, &hints_, this),
+      pruner_(&context_, &hints_, &coordinator_),
       ownership_sync_(&context_, parts.messenger),
       transfer_target_(&context_, &catch_up_, &hints_, &ownership_sync_),
       transfer_source_(&context_, &catch_up_, &coordinator_, &ownership_sync_),
@@ -73,7 +67,8 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
   context_.outbox = &outbox_;
   context_.slots = &slots_;
   context_.remote_changes = &remote_changes_;
-  context_.placements.SetFounders(FoundersOf(*context_.view));
+  ownership_sync_.UpdateFounders();
+  ownership_sync_.StartComparing();
   slots_.CountRemote(&remote_changes_);
   coordinator_.SetPassOn(
       [this](Request request, Callback done) { router_.Route(std::move(request), 0, std::move(done)); });
@@ -125,6 +120,7 @@ void Shard::Tick() {
   const uint64_t now_us = context_.clock->MonotonicUs();
   PaceTransfers(now_us);
   coordinator_.OnTick(now_us);
+  if (now_us >= router_.compare_until_us()) ownership_sync_.StopComparing();
   router_.OnTick(now_us);
   catch_up_.Tick(now_us);
   hints_.Tick(now_us);
@@ -149,7 +145,7 @@ void Shard::PaceTransfers(uint64_t now_us) {
 
 void Shard::SetView(ClusterViewPtr view) {
   const ClusterViewPtr before = std::exchange(context_.view, std::move(view));
-  context_.placements.SetFounders(FoundersOf(*context_.view));
+  ownership_sync_.UpdateFounders();
   const bool wants_others = before->ring != context_.view->ring ||
                             before->founders != context_.view->founders ||
                             before->members.size() != context_.view->members.size();
@@ -157,7 +153,7 @@ void Shard::SetView(ClusterViewPtr view) {
   // As a newcomer, this node can only have learned about placements from another newcomer.
   const bool has_joined = before->awaits_meeting && !context_.view->awaits_meeting;
   if (has_joined) {
-    context_.placements_compared = false;
+    ownership_sync_.StartComparing();
     router_.OnJoined();
   }
   coordinator_.OnReachChanged();
@@ -236,7 +232,7 @@ void Shard::OnPlacementsChanged(SlotId slot) {
   coordinator_.OnPlacementsChanged(slot);
   PlanPlacements(slot);
   // The first home prunes old incarnations, and another node may be the first home now.
-  context_.perhaps_ended.Insert(slot);
+  context_.prune_candidates.Add(slot);
 }
 
 // Ignores nodes that are not members: until such a node is refused, it has a link, and its placements may be

@@ -17,7 +17,7 @@ constexpr size_t kLongFrameBytes = size_t{4} << 20;
 
 void Shard::OnFrame(NodeId peer, std::string_view frame) {
   if (failed_) return;
-  context_.NoteWork(frame.size());
+  context_.work.Add(frame.size());
   FrameReader reader(frame);
   if (Status s = hybrid_.Observe(reader.time(), context_.clock->WallMs()); !s.ok()) {
     if (context_.stats.clock_refused++ == 0 && context_.log) context_.log(peer.ToHex() + ": " + s.message());
@@ -33,14 +33,14 @@ void Shard::OnFrame(NodeId peer, std::string_view frame) {
   bool more = true;
   for (size_t place = 0; more || place < read + 3 * kStageMessages; ++place) {
     if (more) {
-      context_.RunStep(long_bytes, [&] { more = ReadAhead(&reader, left_ms, &at(place)); });
+      context_.work.RunStep(long_bytes, [&] { more = ReadAhead(&reader, left_ms, &at(place)); });
       read += more ? 1 : 0;
     }
     if (const size_t i = place - kStageMessages; place >= kStageMessages && i < read && at(i).slot) {
-      coordinator_.PrefetchSlot(*at(i).slot);
+      coordinator_.prefetcher().State(*at(i).slot);
     }
     if (const size_t i = place - 2 * kStageMessages; place >= 2 * kStageMessages && i < read && at(i).slot) {
-      coordinator_.PrefetchQueues(*at(i).slot);
+      coordinator_.prefetcher().Queues(*at(i).slot);
       if (at(i).row_hint != 0) context_.store->PrefetchRow(at(i).row_hint);
     }
     if (const size_t i = place - 3 * kStageMessages; place >= 3 * kStageMessages && i < read) {
@@ -61,7 +61,7 @@ bool Shard::ReadAhead(FrameReader* reader, uint64_t left_ms, Ahead* ahead) {
     ahead->slot.reset();
     return true;
   }
-  if (ahead->slot) coordinator_.PrefetchPlace(*ahead->slot);
+  if (ahead->slot) coordinator_.prefetcher().Pointers(*ahead->slot);
   if (auto* forward = std::get_if<ForwardMessage>(&ahead->message)) {
     forward->request.sent_ms = left_ms > forward->age_ms ? left_ms - forward->age_ms : 1;
   } else if (const auto* message = std::get_if<EventMessage>(&ahead->message)) {
@@ -187,12 +187,6 @@ void Shard::Handle(NodeId from, Message& message) {
     void operator()(ReachCheckMessage& m) { shard.transfer_target_.OnReach(from, m); }
   };
   std::visit(Visitor{*this, from}, message);
-}
-
-void Shard::OnPeerPruned(NodeId home, SlotId slot, const OldIncarnations& incarnations) {
-  causality::SlotClock closed;
-  for (const auto& span : incarnations.spans) closed.RaiseFloor(span.node, span.to);
-  coordinator_.OnPeerClock(home, slot, closed);
 }
 
 // Answers the probe of a quorum read. The events that the asker lacks go out first, then the clock that was

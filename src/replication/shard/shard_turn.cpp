@@ -14,7 +14,7 @@ constexpr uint64_t kSyncIntervalUs = 1'000'000;
 }  // namespace
 
 void Shard::EndTurn() {
-  router_.TellEnded();
+  router_.DeliverEnded();
   if (failed_) return;
   coordinator_.BeforeCommit();
   transfer_target_.BeforeCommit();
@@ -33,7 +33,7 @@ void Shard::EndTurn() {
   copies_.AfterCommit();
   FlushDurable();
   FlushNow();
-  context_.turn_bytes = 0;
+  context_.work.EndTurn();
 }
 
 void Shard::FlushNow() {
@@ -46,19 +46,16 @@ void Shard::FlushDurable() {
 
 void Shard::CommitTurn() {
   slots_.SaveTouched(&touched_);
-  const bool to_disk =
-      std::exchange(context_.sync_turn, false) || context_.options.sync == SyncPolicy::kAlways;
+  const bool to_disk = std::exchange(sync_turn_, false) || ownership_sync_.needs_sync() ||
+                       context_.options.sync == SyncPolicy::kAlways;
   if (!context_.store->HasPending()) return;
-  context_.NoteWork(context_.turn_bytes);
+  context_.work.Add(context_.work.turn_bytes());
   Status status;
-  const auto commit = [&] {
+  context_.work.RunCommit([&] {
     status = context_.store->Commit(to_disk ? storage::Durability::kDisk : storage::Durability::kMemory);
-  };
-  // Even a small commit may take long: it may wait for a large one of another loop, or until the store has
-  // made room after one.
-  context_.run_step ? context_.run_step(context_.turn_bytes, commit) : commit();
+  });
   if (!status.ok()) return Fail("commit", status);
-  context_.NoteWork(context_.turn_bytes);
+  context_.work.Add(context_.work.turn_bytes());
   for (SlotId slot : touched_) {
     if (to_disk) {
       slots_.At(slot).MarkSynced(slots_.At(slot).clock());

@@ -28,10 +28,15 @@ Status OwnershipSync::Load() {
   for (; cursor->Valid(); cursor->Next()) {
     Decoder in(cursor->value());
     const PlacementRecord record = DecodePlacementRecord(&in);
-    if (!in.done()) return Status::Corruption("a stored seat does not decode");
+    if (!in.done()) return Status::Corruption("cannot decode a stored placement record");
     Merge(record);
   }
   return cursor->status();
+}
+
+void OwnershipSync::UpdateFounders() {
+  const ClusterView& view = *context_.view;
+  context_.placements.SetFounders(view.founders ? view.founders : view.ring);
 }
 
 bool OwnershipSync::Merge(const PlacementRecord& record) {
@@ -51,8 +56,6 @@ void OwnershipSync::Record(const PlacementRecord& record) {
   EncodePlacementRecord(record, &out);
   context_.store->Put(storage::Table::kNode, KeyOf(record), bytes);
   written_.push_back(record);
-  // A placement changes hands on the disk, whatever else may wait.
-  context_.sync_turn = true;
 }
 
 std::vector<SlotId> OwnershipSync::Learn(const std::vector<PlacementRecord>& records) {
@@ -84,13 +87,13 @@ std::vector<SlotId> OwnershipSync::AfterCommit() {
 
 // ---- comparing ----
 
-// An old disk may know of no record, or a newcomer, and is to hear of them before it serves.
+// A newcomer, or a node with an old disk, must learn the missing records before it serves clients.
 void OwnershipSync::Compare(NodeId peer) {
   context_.outbox->Send(peer, OwnershipDigestsMessage{false, context_.placements.digests()});
 }
 
-// The answer comes to the loop whose link leads here; what we lacked has come before it, by the same queue,
-// to all loops.
+// Only one loop gets the answer, so it tells the others. The missing records went through the same queues
+// earlier.
 void OwnershipSync::OnCompared(NodeId with) {
   if (context_.placements_compared || context_.view->awaits_meeting || context_.view->Find(with) == nullptr)
     return;
@@ -112,7 +115,7 @@ void OwnershipSync::OnPeerUp(NodeId peer) {
     context_.outbox->Send(peer, OwnershipHashMessage{context_.placements.Hash()});
 }
 
-// Without records there is nothing to compare: whoever has some says so.
+// A node without records stays silent. The nodes that have some start the comparison.
 void OwnershipSync::Tick(uint64_t now_us) {
   if (context_.options.loop_index != 0 || now_us < next_us_) return;
   next_us_ = now_us + kCompareUs;
@@ -135,11 +138,11 @@ void OwnershipSync::OnDigests(NodeId from, const OwnershipDigestsMessage& messag
     const auto of_chunk = context_.placements.RecordsOfChunk(chunk);
     records.records.insert(records.records.end(), of_chunk.begin(), of_chunk.end());
   }
-  // What we know of our own placements may be of this turn: it leaves when that is on the disk.
+  // Some records may be from this turn, so they must wait for the commit.
   if (!records.records.empty()) context_.outbox->SendDurable(from, records);
   if (message.answer) OnCompared(from);
-  // Behind the records: whoever has compared serves by what it knows then. What a newcomer knows is nothing
-  // to compare with.
+  // The answer follows the records, because the peer starts to serve when it arrives. A newcomer does not
+  // answer, since its table proves nothing.
   if (!message.answer && !context_.view->awaits_meeting)
     context_.outbox->SendDurable(from, OwnershipDigestsMessage{true, context_.placements.digests()});
 }

@@ -9,22 +9,29 @@
 
 namespace orrery::replication {
 
-/// Keeps the shard's placement table: loads it, makes it durable (each loop the records of its own slots),
-/// spreads what is new, and compares it with the peers' (docs/ownership-transfer.md). Records that we write
-/// ourselves go to all peers once they are on the disk; what gets lost is found by comparing hashes. Every
-/// loop has the whole table. One loop.
+/// Loads, stores and spreads the ownership table (docs/ownership-transfer.md). Every loop has the whole
+/// table, but stores only the records of its own slots. Our new records go to all peers once they are on
+/// disk. Nodes compare hashes to find lost records. Owned by the Shard; used on its loop.
 class OwnershipSync {
  public:
-  /// messenger: null where one loop owns all slots.
+  /// messenger: null if there is only one loop.
   OwnershipSync(ShardContext* context, LoopMessenger* messenger)
       : context_(*context), messenger_(messenger), next_us_(0) {}
 
-  /// What the store has. To be called before anything else.
+  /// Loads the stored records. Call this before the first turn.
   [[nodiscard]] Status Load();
+  /// Takes the founders' ring from the view. It decides who owns the placements that have no record.
+  void UpdateFounders();
+  /// After a start or a join, the table may be out of date until it is compared with another member's.
+  void StartComparing() { context_.placements_compared = false; }
+  /// Stops waiting for the comparison, and trusts the table as it is.
+  void StopComparing() { context_.placements_compared = true; }
 
-  /// A record of our own, in the pending batch, which has to be synced. It counts here at once.
+  /// Adds our own record to the pending batch. It takes effect here at once.
   void Record(const PlacementRecord& record);
-  /// Others' records. Returns our slots whose placements changed.
+  /// Whether this turn has called Record. Its commit must then be synced, whatever the policy is.
+  bool needs_sync() const { return !written_.empty(); }
+  /// Merges records from other nodes. Returns this loop's slots whose placements changed.
   std::vector<SlotId> Learn(const std::vector<PlacementRecord>& records);
 
   void OnHash(NodeId from, const OwnershipHashMessage& message);
@@ -33,7 +40,7 @@ class OwnershipSync {
   void OnViewChanged();
   void Tick(uint64_t now_us);
 
-  /// The turn is on the disk: tells everybody what we wrote. Returns our slots whose placements that changed.
+  /// Sends this turn's records to all peers and loops. Returns their slots.
   std::vector<SlotId> AfterCommit();
 
  private:

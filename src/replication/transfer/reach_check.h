@@ -9,22 +9,22 @@
 
 namespace orrery::replication {
 
-/// Whether the other homes of a slot reach this node: a newcomer that took a placement while another home has
-/// no link to it yet would be passed over there, and both would coordinate. Asks them, for a moment; one that
-/// does not answer then is away, as far as anybody can tell. Events in, messages out; one loop.
+/// Checks that the other homes of a slot can reach this node before it takes a placement. A home without a
+/// link to us would skip us, and both nodes would coordinate. A home that does not answer in time counts as
+/// absent. Owned by TransferTarget; used on its loop.
 class ReachCheck {
  public:
   explicit ReachCheck(ShardContext* context) : context_(*context) {}
 
-  /// Whether all other homes have said that they reach us, or have had their time. Asks those that have not.
+  /// Whether all other homes have confirmed or timed out. Asks the rest.
   bool HomesReachUs(SlotId slot);
-  /// Whether it was an answer.
+  /// Returns true for an answer, false for a question.
   bool OnMessage(NodeId from, const ReachCheckMessage& message);
   void OnPeerUp(NodeId peer) { peers_.erase(peer); }
   void OnPeerDown(NodeId peer) { peers_.erase(peer); }
 
  private:
-  /// Slots are the business of that loop of the peer which has the number slot % loops.
+  /// Each loop of a peer has its own links. Loop number slot % loops answers for a slot.
   struct Peer {
     size_t loops = 0;  ///< 0: not known yet
     std::set<size_t> reaching;

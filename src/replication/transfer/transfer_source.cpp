@@ -8,11 +8,10 @@ namespace orrery::replication {
 
 namespace {
 
-// So much may be missing at the target when the placement is given: it is sent in between, while nobody
-// coordinates.
+// The target may lack this many bytes when it gets the placement. Commands wait while they are sent.
 constexpr size_t kNearBytes = size_t{256} << 10;
-// Commands are held so long at most for what was begun before them.
-constexpr uint64_t kClosingUs = 300'000;
+// The longest time that new commands wait for running ones to drain.
+constexpr uint64_t kDrainUs = 300'000;
 constexpr uint64_t kOfferUs = 300'000;
 constexpr size_t kOffersPerTick = 1024;
 
@@ -34,7 +33,7 @@ void TransferSource::AnswerAsks() {
   asks_.merge(again);
 }
 
-// Returns what to answer with the next tick, if that is more than a pause for clients may bring.
+// If a handover now would pause clients for too long, returns the request to retry at the next tick.
 std::optional<TransferAskMessage> TransferSource::Answer(NodeId from, const TransferAskMessage& ask) {
   const SlotId slot = ask.slot;
   const Placement placement = context_.placements.PlacementAt(slot, ask.index);
@@ -49,7 +48,7 @@ std::optional<TransferAskMessage> TransferSource::Answer(NodeId from, const Tran
     context_.TellPlacements(from, slot);
     return std::nullopt;
   }
-  if (closings_.contains(slot) || catch_up_.Merging(slot)) return std::nullopt;
+  if (drains_.contains(slot) || catch_up_.Merging(slot)) return std::nullopt;
   const Distance distance = DistanceOf(from, ask);
   if (distance == Distance::kOnItsWay) {
     ORRERY_MARK("a placement of a busy slot waits for what its target lacks");
@@ -59,8 +58,8 @@ std::optional<TransferAskMessage> TransferSource::Answer(NodeId from, const Tran
   }
   if (distance == Distance::kFar) return std::nullopt;
   const bool keeps = KeepsAPlacement(slot, ask.index);
-  closings_[slot] = {ask, from, keeps, context_.clock->MonotonicUs() + kClosingUs};
-  if (!keeps) context_.closing.Insert(slot);
+  drains_[slot] = {ask, from, keeps, context_.clock->MonotonicUs() + kDrainUs};
+  if (!keeps) context_.draining.Insert(slot);
   return std::nullopt;
 }
 
@@ -74,7 +73,7 @@ bool TransferSource::Agrees(SlotId slot, NodeId target, const TransferAskMessage
   });
 }
 
-// Sends what the target lacks. If that is so little that the placement may be given at once: kNear.
+// Sends the events that the target lacks. kNear: there are so few that it can have the placement now.
 TransferSource::Distance TransferSource::DistanceOf(NodeId target, const TransferAskMessage& ask) {
   const SlotReplica* replica = context_.slots->Find(ask.slot);
   if (replica == nullptr || ask.clock.CoversEveryDotOf(replica->clock())) return Distance::kNear;
@@ -95,44 +94,44 @@ bool TransferSource::KeepsAPlacement(SlotId slot, uint8_t index) const {
   return false;
 }
 
-void TransferSource::StopClosing(SlotId slot) {
-  if (closings_.erase(slot) == 0) return;
-  context_.closing.Erase(slot);
-  coordinator_.LookAt(slot);
+void TransferSource::CancelDrain(SlotId slot) {
+  if (drains_.erase(slot) == 0) return;
+  context_.draining.Erase(slot);
+  coordinator_.Revisit(slot);
 }
 
 void TransferSource::BeforeCommit() {
-  const uint64_t now_us = closings_.empty() ? 0 : context_.clock->MonotonicUs();
-  for (auto it = closings_.begin(); it != closings_.end();) {
-    const auto& [slot, closing] = *it;
-    if (!Agrees(slot, closing.target, closing.ask) || now_us > closing.until_us) {
+  const uint64_t now_us = drains_.empty() ? 0 : context_.clock->MonotonicUs();
+  for (auto it = drains_.begin(); it != drains_.end();) {
+    const auto& [slot, drain] = *it;
+    if (!Agrees(slot, drain.target, drain.ask) || now_us > drain.until_us) {
       ORRERY_MARK("a placement was not given after all");
       const SlotId stopped = (it++)->first;
-      StopClosing(stopped);
+      CancelDrain(stopped);
       continue;
     }
-    if (!closing.keeps_a_placement && !coordinator_.IsIdle(slot) &&
+    if (!drain.keeps_a_placement && !coordinator_.IsIdle(slot) &&
         !ORRERY_MUTATION("ownership-given-while-commands-run")) {
       ++it;
       continue;
     }
-    const uint64_t version = closing.ask.version + 1;
-    catch_up_.SendMissing(closing.target, slot, closing.ask.clock);
-    book_.Record({slot, closing.ask.index, {version, closing.target, false, context_.self.node}});
-    given_.push_back({closing.target, {slot, closing.ask.index, version, context_.slots->At(slot).clock()}});
+    const uint64_t version = drain.ask.version + 1;
+    catch_up_.SendMissing(drain.target, slot, drain.ask.clock);
+    ownership_.Record({slot, drain.ask.index, {version, drain.target, false, context_.self.node}});
+    given_.push_back({drain.target, {slot, drain.ask.index, version, context_.slots->At(slot).clock()}});
     ++context_.stats.placements_given;
-    context_.closing.Erase(slot);
-    it = closings_.erase(it);
+    context_.draining.Erase(slot);
+    it = drains_.erase(it);
   }
 }
 
-// The records have left before.
+// OwnershipSync has already sent the records.
 void TransferSource::AfterCommit() {
   for (const Given& given : given_) context_.outbox->SendDurable(given.target, given.message);
   given_.clear();
 }
 
-// Once given, nothing is added to the slot here, so that its clock is still the last one.
+// We add no events after giving a placement away, so our clock is still the final one.
 void TransferSource::SendGiven(NodeId target, SlotId slot, uint8_t index, uint64_t version) {
   ORRERY_MARK("a placement that was given is asked for again");
   context_.outbox->SendDurable(target, OwnershipMessage{context_.placements.RecordsOf(slot)});
@@ -140,9 +139,9 @@ void TransferSource::SendGiven(NodeId target, SlotId slot, uint8_t index, uint64
                                TransferGrantMessage{slot, index, version, context_.slots->At(slot).clock()});
 }
 
-// ---- what is left ----
+// ---- leftover rows ----
 
-void TransferSource::PlanGift(SlotId slot) {
+void TransferSource::PlanGiving(SlotId slot) {
   to_give_.Erase(slot);
   if (!context_.IsHome(slot)) return;
   for (const PlannedTransfer& handover :
@@ -152,15 +151,15 @@ void TransferSource::PlanGift(SlotId slot) {
 }
 
 void TransferSource::Plan(SlotId slot, bool was_copied) {
-  PlanGift(slot);
+  PlanGiving(slot);
   const SlotReplica* replica = context_.slots->Find(slot);
-  // Without records it has only what it made itself in place of homes, which is all in hints, too.
+  // Without records, the slot has only events that we made as a fallback. The hints have those, too.
   const bool has_rows = (was_copied || context_.placements.HasRecords(slot)) && replica != nullptr &&
                         (!replica->clock().empty() || replica->is_aside());
   if (!has_rows || context_.IsHome(slot) || context_.taking.Contains(slot)) {
     leftovers_.erase(slot);
   } else {
-    // What was true for other owners is not for these.
+    // The new owners must confirm again.
     leftovers_[slot].clear();
   }
 }
@@ -180,11 +179,11 @@ void TransferSource::Tick(uint64_t now_us) {
   next_leftover_ = it == leftovers_.end() ? SlotId{0} : it->first;
 }
 
-// Nothing is dropped that is not on W homes' disks, whoever gave the placement to whom.
+// Drops a slot only when W homes have its events on disk.
 void TransferSource::OnWant(NodeId from, const HintWantMessage& want) {
   const auto it = leftovers_.find(want.slot);
   if (it == leftovers_.end() || !context_.IsHome(want.slot, from)) return;
-  // A placement of it is coming back, and what we have counts there.
+  // We are taking a placement of the slot again, and need the rows for it.
   if (context_.taking.Contains(want.slot)) return;
   const SlotReplica& replica = context_.slots->At(want.slot);
   if (replica.is_aside()) return;

@@ -16,31 +16,31 @@
 
 namespace orrery::replication {
 
-/// Gives this node's placements to whom the ring wants to have them, and drops what is left of a slot once
-/// others have it on their disks (docs/ownership-transfer.md). Events in, messages out; one loop.
+/// Gives this node's placements to the nodes that the ring assigns them to. Drops a slot's rows once its
+/// homes have them on disk (docs/ownership-transfer.md). Owned by the Shard; used on its loop.
 class TransferSource {
  public:
-  TransferSource(ShardContext* context, CatchUp* catch_up, Coordinator* coordinator, OwnershipSync* book)
-      : context_(*context), catch_up_(*catch_up), coordinator_(*coordinator), book_(*book) {}
+  TransferSource(ShardContext* context, CatchUp* catch_up, Coordinator* coordinator, OwnershipSync* ownership)
+      : context_(*context), catch_up_(*catch_up), coordinator_(*coordinator), ownership_(*ownership) {}
 
-  /// What is wanted of one of our slots, or who owns it, has changed. was_copied: its rows may be a copy that
-  /// nobody wants any more.
+  /// Call this when the ring or the slot's owners change. was_copied: the rows may be left over from a
+  /// canceled transfer.
   void Plan(SlotId slot, bool was_copied);
 
-  /// Answered with the next Tick, as far as the pace allows: so that one sync serves many placements.
+  /// The next Tick answers, if the pace allows, so that many placements share one sync.
   void OnAsk(NodeId from, const TransferAskMessage& ask) {
     asks_.insert_or_assign({ask.slot, ask.index}, Ask{from, ask});
   }
-  /// A home's answer to our HintOffer: what it has, and has on its disk.
+  /// A home has answered our HintOffer with its committed and synced clocks.
   void OnWant(NodeId from, const HintWantMessage& want);
   void Tick(uint64_t now_us);
-  /// Gives what can be given: our last clock is that of this commit.
+  /// Gives away the placements of drained slots. This commit fixes our final clock.
   void BeforeCommit();
   void AfterCommit();
 
-  /// Slots that we own no placement of and still have rows of.
+  /// The number of slots that still have rows here although we are not a home.
   size_t leftovers() const { return leftovers_.size(); }
-  /// Our slots that we are to give a placement of.
+  /// The number of slots in which we must give a placement away.
   size_t to_give() const { return to_give_.size(); }
 
  private:
@@ -49,7 +49,7 @@ class TransferSource {
     NodeId from;
     TransferAskMessage message;
   };
-  struct Closing {
+  struct Drain {
     TransferAskMessage ask;
     NodeId target;
     bool keeps_a_placement = false;  ///< we stay a home of the slot
@@ -57,36 +57,35 @@ class TransferSource {
   };
   enum class Distance : uint8_t {
     kNear,
-    kOnItsWay,  ///< all that the target lacks has been sent, but more than may be given at once
-    kFar,       ///< it takes an image
+    kOnItsWay,  ///< the missing events are sent, but are too large to hand over right away
+    kFar,       ///< the target needs an image
   };
   struct Given {
     NodeId target;
     TransferGrantMessage message;
   };
 
-  void PlanGift(SlotId slot);
+  void PlanGiving(SlotId slot);
   void AnswerAsks();
   std::optional<TransferAskMessage> Answer(NodeId from, const TransferAskMessage& ask);
   bool Agrees(SlotId slot, NodeId target, const TransferAskMessage& ask) const;
   Distance DistanceOf(NodeId target, const TransferAskMessage& ask);
   bool KeepsAPlacement(SlotId slot, uint8_t index) const;
   void SendGiven(NodeId target, SlotId slot, uint8_t index, uint64_t version);
-  void StopClosing(SlotId slot);
+  void CancelDrain(SlotId slot);
   void Drop(SlotId slot);
 
   ShardContext& context_;
   CatchUp& catch_up_;
   Coordinator& coordinator_;
-  OwnershipSync& book_;
-  /// By placement: two that ask for placements of one slot at one pace must not take each other's place for
-  /// ever.
+  OwnershipSync& ownership_;
+  /// Keyed by placement, so that two targets in the same slot cannot keep displacing each other.
   std::map<PlacementId, Ask> asks_;
-  PlacementId next_ask_{};  ///< where the last ones that could be answered ended
-  std::map<SlotId, Closing> closings_;
+  PlacementId next_ask_{};  ///< where the next tick resumes
+  std::map<SlotId, Drain> drains_;
   SlotSet to_give_;
   std::vector<Given> given_;                      ///< in this turn
-  std::map<SlotId, std::set<NodeId>> leftovers_;  ///< with the homes that have all of it on their disks
+  std::map<SlotId, std::set<NodeId>> leftovers_;  ///< and the homes that have synced all their events
   SlotId next_leftover_ = 0;
   uint64_t next_us_ = 0;
 };

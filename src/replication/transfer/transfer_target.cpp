@@ -10,9 +10,9 @@ using causality::SlotClock;
 
 namespace {
 
-// Of images fewer are fetched at a time (MergeRequester).
+// MergeRequester has a lower limit for images.
 constexpr size_t kUnderWayMax = 512;
-// What was asked for and not answered is asked for again.
+// Unanswered requests are repeated after this time.
 constexpr uint64_t kAgainUs = 500'000;
 
 }  // namespace
@@ -21,7 +21,7 @@ const SlotClock& TransferTarget::ClockOf(SlotId slot) const {
   return context_.slots->At(slot).clock();
 }
 
-// ---- what to take ----
+// ---- planning ----
 
 void TransferTarget::Plan(SlotId slot) {
   if (context_.IsHome(slot)) {
@@ -34,22 +34,22 @@ void TransferTarget::Plan(SlotId slot) {
   const auto ours = std::find_if(handovers.begin(), handovers.end(),
                                  [&](const PlannedTransfer& h) { return h.target == context_.self.node; });
   if (ours == handovers.end()) return Cancel(slot);
-  const auto known = takes_.find(slot);
-  if (known != takes_.end() && !known->second.is_ours && known->second.handover == *ours) return;
+  const auto known = transfers_.find(slot);
+  if (known != transfers_.end() && !known->second.is_ours && known->second.handover == *ours) return;
   Forget(slot);
   todo_.insert(slot);
   may_begin_ = true;
 }
 
-// A placement that is ours and waits for us to cover what its source promised.
+// Returns whether we own a placement that is not in service yet, and resumes its transfer.
 bool TransferTarget::PlanOwn(SlotId slot) {
   if (!context_.placements.HasRecords(slot)) return false;
   for (uint8_t index = 0; index < context_.placements.PlacementsEnd(slot); ++index) {
     const Placement placement = context_.placements.PlacementAt(slot, index);
     if (placement.owner != context_.self.node || placement.in_service) continue;
     const PlannedTransfer handover{index, placement.version, placement.source, context_.self.node, false};
-    const auto known = takes_.find(slot);
-    if (known == takes_.end() || !known->second.is_ours || known->second.handover != handover) {
+    const auto known = transfers_.find(slot);
+    if (known == transfers_.end() || !known->second.is_ours || known->second.handover != handover) {
       Begin(slot, handover, true);
     }
     return true;
@@ -59,30 +59,30 @@ bool TransferTarget::PlanOwn(SlotId slot) {
 
 void TransferTarget::Cancel(SlotId slot) {
   todo_.erase(slot);
-  if (takes_.contains(slot)) ORRERY_MARK("a copy under way is not wanted any more");
+  if (transfers_.contains(slot)) ORRERY_MARK("a copy under way is not wanted any more");
   Forget(slot);
   context_.taking.Erase(slot);
 }
 
 void TransferTarget::Forget(SlotId slot) {
-  takes_.erase(slot);
+  transfers_.erase(slot);
   context_.transferring.Erase(slot);
 }
 
 void TransferTarget::Begin(SlotId slot, const PlannedTransfer& handover, bool is_ours) {
   context_.transferring.Insert(slot);
-  Take& take = takes_[slot] = Take{};
-  take.handover = handover;
-  take.is_ours = is_ours;
+  Transfer& transfer = transfers_[slot] = Transfer{};
+  transfer.handover = handover;
+  transfer.is_ours = is_ours;
   if (!is_ours) {
     context_.taking.Insert(slot);
     copied_.Insert(slot);
   }
-  Push(slot, &take, context_.clock->MonotonicUs());
+  Push(slot, &transfer, context_.clock->MonotonicUs());
 }
 
 void TransferTarget::BeginMore() {
-  for (auto it = todo_.begin(); it != todo_.end() && takes_.size() < kUnderWayMax;) {
+  for (auto it = todo_.begin(); it != todo_.end() && transfers_.size() < kUnderWayMax;) {
     const SlotId slot = *it;
     const auto handovers = PlanTransfers(context_.placements, slot, context_.view->ring->Homes(slot));
     const auto ours = std::find_if(handovers.begin(), handovers.end(),
@@ -91,8 +91,8 @@ void TransferTarget::BeginMore() {
       it = todo_.erase(it);
       continue;
     }
-    const bool has_giver = IsRemoved(ours->source) || context_.linked.contains(ours->source);
-    if (!has_giver || !reach_.HomesReachUs(slot)) {
+    const bool has_source = IsRemoved(ours->source) || context_.linked.contains(ours->source);
+    if (!has_source || !reach_.HomesReachUs(slot)) {
       ++it;
       continue;
     }
@@ -100,72 +100,72 @@ void TransferTarget::BeginMore() {
     it = todo_.erase(it);
     Begin(slot, *ours, false);
   }
-  may_begin_ = takes_.size() >= kUnderWayMax;
+  may_begin_ = transfers_.size() >= kUnderWayMax;
 }
 
-// ---- one take ----
+// ---- one transfer ----
 
-// Known to be, that is: of whom we have not heard yet we know nothing.
+// A node that we have not heard of does not count as removed.
 bool TransferTarget::IsRemoved(NodeId node) const {
   return context_.view->removed.contains(node);
 }
 
-// Whether nobody is left to give the placement, or to say how far it had come.
-bool TransferTarget::IsClaim(const Take& take) const {
-  return !take.handover.source || IsRemoved(take.handover.source);
+// Whether the source is gone, so that it can neither give the placement nor report its clock.
+bool TransferTarget::IsClaim(const Transfer& transfer) const {
+  return !transfer.handover.source || IsRemoved(transfer.handover.source);
 }
 
-void TransferTarget::Push(SlotId slot, Take* take, uint64_t now_us) {
-  take->next_us = now_us + kAgainUs;
-  if (IsClaim(*take)) return PushClaim(slot, take);
-  const PlannedTransfer& handover = take->handover;
-  if (take->last) {
-    if (!ClockOf(slot).CoversEveryDotOf(*take->last)) catch_up_.AskFor(handover.source, slot);
+void TransferTarget::Push(SlotId slot, Transfer* transfer, uint64_t now_us) {
+  transfer->next_us = now_us + kAgainUs;
+  if (IsClaim(*transfer)) return PushClaim(slot, transfer);
+  const PlannedTransfer& handover = transfer->handover;
+  if (transfer->last) {
+    if (!ClockOf(slot).CoversEveryDotOf(*transfer->last)) catch_up_.AskFor(handover.source, slot);
     checks_.Insert(slot);
     return;
   }
   if (catch_up_.Merging(slot)) return;
-  const uint64_t version = take->is_ours ? handover.version - 1 : handover.version;
+  const uint64_t version = transfer->is_ours ? handover.version - 1 : handover.version;
   context_.outbox->SendDurable(handover.source,
                                TransferAskMessage{slot, handover.index, version, ClockOf(slot)});
 }
 
 void TransferTarget::OnGiven(NodeId from, const TransferGrantMessage& message) {
-  const auto it = takes_.find(message.slot);
-  if (it == takes_.end() || !it->second.is_ours) return;
-  Take& take = it->second;
-  const bool fits = take.handover.index == message.index && take.handover.version == message.version &&
-                    take.handover.source == from;
+  const auto it = transfers_.find(message.slot);
+  if (it == transfers_.end() || !it->second.is_ours) return;
+  Transfer& transfer = it->second;
+  const bool fits = transfer.handover.index == message.index &&
+                    transfer.handover.version == message.version && transfer.handover.source == from;
   if (!fits) return;
-  take.last = message.clock;
-  Push(message.slot, &take, context_.clock->MonotonicUs());
+  transfer.last = message.clock;
+  Push(message.slot, &transfer, context_.clock->MonotonicUs());
 }
 
 void TransferTarget::OnAdvanced(SlotId slot) {
-  if (takes_.contains(slot)) checks_.Insert(slot);
+  if (transfers_.contains(slot)) checks_.Insert(slot);
 }
 
 void TransferTarget::OnSlotReset(SlotId slot) {
-  const auto it = takes_.find(slot);
-  if (it == takes_.end()) return;
+  const auto it = transfers_.find(slot);
+  if (it == transfers_.end()) return;
   it->second.homes_covered.clear();
   it->second.hints_covered.clear();
 }
 
 void TransferTarget::OnCopied(SlotId slot) {
-  const auto it = takes_.find(slot);
-  if (it == takes_.end() || it->second.is_ours) return;
+  const auto it = transfers_.find(slot);
+  if (it == transfers_.end() || it->second.is_ours) return;
   it->second.next_us = 0;
   checks_.Insert(slot);
 }
 
 // ---- claiming ----
 
-// Whatever was acknowledged is on W placements or in hints. Of the placements at least W-1 are among the
-// others, and N-W+1 of these meet every W-1 of them.
-void TransferTarget::PushClaim(SlotId slot, Take* take) {
+// Every acknowledged event is on W homes or in hints. At least W - 1 of those homes remain, and any N - W + 1
+// of the remaining homes include one of them.
+void TransferTarget::PushClaim(SlotId slot, Transfer* transfer) {
   const uint64_t probe = ++next_probe_;
-  if (take->first_probe == 0) take->first_probe = probe;
+  if (transfer->first_probe == 0) transfer->first_probe = probe;
   for (const auto& event : hints_.Missing(slot, ClockOf(slot))) {
     catch_up_.OnEvent(context_.self.node, EventMessage{0, event});
   }
@@ -181,8 +181,8 @@ void TransferTarget::PushClaim(SlotId slot, Take* take) {
 }
 
 void TransferTarget::OnWant(NodeId from, const HintWantMessage& want) {
-  const auto it = takes_.find(want.slot);
-  if (it == takes_.end() || !IsClaim(it->second) || !context_.InService(want.slot, from)) return;
+  const auto it = transfers_.find(want.slot);
+  if (it == transfers_.end() || !IsClaim(it->second) || !context_.InService(want.slot, from)) return;
   if (ClockOf(want.slot).CoversEveryDotOf(want.clock)) {
     it->second.homes_covered.insert(from);
     checks_.Insert(want.slot);
@@ -192,18 +192,18 @@ void TransferTarget::OnWant(NodeId from, const HintWantMessage& want) {
 }
 
 void TransferTarget::OnHints(NodeId from, const ProbeReplyMessage& reply) {
-  const auto it = takes_.find(reply.slot);
-  // An answer may take longer than it takes us to ask again.
-  if (it == takes_.end() || !IsClaim(it->second) || reply.probe_id < it->second.first_probe) return;
+  const auto it = transfers_.find(reply.slot);
+  // An answer may arrive after we have asked again.
+  if (it == transfers_.end() || !IsClaim(it->second) || reply.probe_id < it->second.first_probe) return;
   if (!ClockOf(reply.slot).CoversEveryDotOf(reply.clock)) return;
   it->second.hints_covered.insert(from);
   checks_.Insert(reply.slot);
 }
 
-bool TransferTarget::MayClaim(SlotId slot, const Take& take) const {
+bool TransferTarget::MayClaim(SlotId slot, const Transfer& transfer) const {
   const auto& members = context_.view->members;
   const bool all_hints = std::all_of(members.begin(), members.end(), [&](const auto& member) {
-    return member.id == context_.self.node || take.hints_covered.contains(member.id);
+    return member.id == context_.self.node || transfer.hints_covered.contains(member.id);
   });
   if (!all_hints && !ORRERY_MUTATION("claimed-without-hints")) return false;
   size_t others = 0;
@@ -211,7 +211,7 @@ bool TransferTarget::MayClaim(SlotId slot, const Take& take) const {
   for (const NodeId home : context_.Homes(slot)) {
     if (home == context_.self.node || !context_.InService(slot, home) || IsRemoved(home)) continue;
     ++others;
-    covered += take.homes_covered.contains(home) ? 1 : 0;
+    covered += transfer.homes_covered.contains(home) ? 1 : 0;
   }
   const size_t needed = context_.placements.PlacementCount(slot) - context_.W(slot) + 1;
   return covered >= std::min(needed, others);
@@ -219,50 +219,51 @@ bool TransferTarget::MayClaim(SlotId slot, const Take& take) const {
 
 // ---- in service ----
 
-bool TransferTarget::IsReady(SlotId slot, const Take& take) const {
+bool TransferTarget::IsReady(SlotId slot, const Transfer& transfer) const {
   if (catch_up_.Merging(slot) || context_.slots->At(slot).is_aside()) return false;
-  // Whoever owns the first placement gives new ones: that has to be somebody first.
-  if (IsClaim(take)) return !take.handover.is_new && MayClaim(slot, take);
-  if (!take.is_ours || !take.last) return false;
-  return ClockOf(slot).CoversEveryDotOf(*take.last) || ORRERY_MUTATION("in-service-before-the-last-clock");
+  // A new placement cannot be claimed. It waits until the first placement has an owner to grant it.
+  if (IsClaim(transfer)) return !transfer.handover.is_new && MayClaim(slot, transfer);
+  if (!transfer.is_ours || !transfer.last) return false;
+  return ClockOf(slot).CoversEveryDotOf(*transfer.last) ||
+         ORRERY_MUTATION("in-service-before-the-last-clock");
 }
 
 void TransferTarget::BeforeCommit() {
   std::vector<SlotId> checks;
   checks_.TakeInto(&checks);
   for (const SlotId slot : checks) {
-    const auto it = takes_.find(slot);
-    if (it == takes_.end()) continue;
-    Take& take = it->second;
-    if (take.next_us == 0) Push(slot, &take, context_.clock->MonotonicUs());
-    if (!IsReady(slot, take)) continue;
-    const bool claims = IsClaim(take);
+    const auto it = transfers_.find(slot);
+    if (it == transfers_.end()) continue;
+    Transfer& transfer = it->second;
+    if (transfer.next_us == 0) Push(slot, &transfer, context_.clock->MonotonicUs());
+    if (!IsReady(slot, transfer)) continue;
+    const bool claims = IsClaim(transfer);
     if (claims) ORRERY_MARK("the placement of a removed node is claimed");
-    const uint64_t version = take.handover.version + (take.is_ours ? 0 : 1);
+    const uint64_t version = transfer.handover.version + (transfer.is_ours ? 0 : 1);
     ++context_.stats.placements_taken;
     context_.stats.placements_claimed += claims ? 1 : 0;
-    book_.Record({slot,
-                  take.handover.index,
-                  {version, context_.self.node, true, claims ? NodeId{} : take.handover.source}});
+    ownership_.Record({slot,
+                       transfer.handover.index,
+                       {version, context_.self.node, true, claims ? NodeId{} : transfer.handover.source}});
   }
 }
 
 void TransferTarget::OnPeerUp(NodeId peer) {
   reach_.OnPeerUp(peer);
   may_begin_ = true;
-  for (auto& [slot, take] : takes_) {
-    if (IsClaim(take) || take.handover.source == peer) take.next_us = 0;
+  for (auto& [slot, transfer] : transfers_) {
+    if (IsClaim(transfer) || transfer.handover.source == peer) transfer.next_us = 0;
   }
 }
 
 void TransferTarget::Tick(uint64_t now_us) {
-  for (auto& [slot, take] : takes_) {
-    if (now_us >= take.next_us) Push(slot, &take, now_us);
+  for (auto& [slot, transfer] : transfers_) {
+    if (now_us >= transfer.next_us) Push(slot, &transfer, now_us);
   }
-  // Who waits for a source that is away leaves its place to others.
+  // Transfers whose source is absent make room for others.
   std::vector<SlotId> waiting;
-  for (const auto& [slot, take] : takes_) {
-    if (!take.is_ours && !IsClaim(take) && !context_.linked.contains(take.handover.source))
+  for (const auto& [slot, transfer] : transfers_) {
+    if (!transfer.is_ours && !IsClaim(transfer) && !context_.linked.contains(transfer.handover.source))
       waiting.push_back(slot);
   }
   for (const SlotId slot : waiting) {

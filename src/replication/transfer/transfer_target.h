@@ -15,20 +15,21 @@
 
 namespace orrery::replication {
 
-/// Gets this node the placements that the ring wants it to have (docs/ownership-transfer.md): copies the slot
-/// from the placement's owner, asks for the placement, catches up to the owner's last clock, and is in
-/// service. A placement whose owner was removed is claimed once the other homes' clocks and all members'
-/// hints are covered. All that counts is in the placement records, so a restart goes on where the records
-/// say. A bounded number of slots at a time. Events in, messages out; one loop.
+/// Takes the placements that the ring assigns to this node (docs/ownership-transfer.md). It copies the slot
+/// from the owner, asks for the placement, catches up to the owner's final clock, and enters service. If the
+/// owner was removed, it claims the placement once it covers the other homes' clocks and all members' hints.
+///
+/// The placement records hold all essential state, so transfers resume after a restart. A limited number run
+/// at a time. Owned by the Shard; used on its loop.
 class TransferTarget {
  public:
-  /// Probes of ours have this bit; the coordinator's do not get that far.
+  /// Marks our probe ids. The coordinator's ids never grow this large.
   static constexpr uint64_t kProbeBit = uint64_t{1} << 62;
 
-  TransferTarget(ShardContext* context, CatchUp* catch_up, HintService* hints, OwnershipSync* book)
-      : context_(*context), catch_up_(*catch_up), hints_(*hints), book_(*book), reach_(context) {}
+  TransferTarget(ShardContext* context, CatchUp* catch_up, HintService* hints, OwnershipSync* ownership)
+      : context_(*context), catch_up_(*catch_up), hints_(*hints), ownership_(*ownership), reach_(context) {}
 
-  /// What is wanted of one of our slots, or who owns it, has changed.
+  /// Call this when the ring or the slot's owners change.
   void Plan(SlotId slot);
 
   void OnGiven(NodeId from, const TransferGrantMessage& message);
@@ -42,34 +43,34 @@ class TransferTarget {
   void OnHints(NodeId from, const ProbeReplyMessage& reply);
   /// The slot's clock moved.
   void OnAdvanced(SlotId slot);
-  /// The slot is empty again: it covers nothing of what others had.
+  /// The slot was emptied, so it no longer covers the clocks of other nodes.
   void OnSlotReset(SlotId slot);
   /// An image of the slot was merged.
   void OnCopied(SlotId slot);
   void OnPeerUp(NodeId peer);
   void OnPeerDown(NodeId peer) { reach_.OnPeerDown(peer); }
   void Tick(uint64_t now_us);
-  /// Writes down which placements are in service from now on.
+  /// Records the placements that enter service.
   void BeforeCommit();
-  /// Begins what there is room for.
+  /// Starts more transfers if there is room.
   void AfterCommit() {
     if (!todo_.empty() && may_begin_) BeginMore();
   }
 
-  /// Whether, in this life, the slot was copied for a placement that we do not own.
+  /// Whether this incarnation has copied the slot for a placement that it did not own.
   bool WasCopied(SlotId slot) const { return copied_.Contains(slot); }
 
-  /// Slots still to be begun, and under way.
+  /// The numbers of transfers that are waiting and running.
   size_t waiting() const { return todo_.size(); }
-  size_t under_way() const { return takes_.size(); }
+  size_t under_way() const { return transfers_.size(); }
 
  private:
-  struct Take {
+  struct Transfer {
     PlannedTransfer handover;
     bool is_ours = false;                      ///< the placement is ours, but not in service yet
-    std::optional<causality::SlotClock> last;  ///< covers all that the source ever promised
+    std::optional<causality::SlotClock> last;  ///< covers every event that the source acknowledged
     uint64_t next_us = 0;
-    uint64_t first_probe = 0;        ///< of a claim; answers to any one from here on count
+    uint64_t first_probe = 0;        ///< of a claim; answers to this probe and later ones count
     std::set<NodeId> homes_covered;  ///< of a claim
     std::set<NodeId> hints_covered;
   };
@@ -79,24 +80,24 @@ class TransferTarget {
   void Forget(SlotId slot);
   void Begin(SlotId slot, const PlannedTransfer& handover, bool is_ours);
   void BeginMore();
-  void Push(SlotId slot, Take* take, uint64_t now_us);
+  void Push(SlotId slot, Transfer* transfer, uint64_t now_us);
   bool IsRemoved(NodeId node) const;
-  bool IsClaim(const Take& take) const;
-  void PushClaim(SlotId slot, Take* take);
-  bool MayClaim(SlotId slot, const Take& take) const;
-  bool IsReady(SlotId slot, const Take& take) const;
+  bool IsClaim(const Transfer& transfer) const;
+  void PushClaim(SlotId slot, Transfer* transfer);
+  bool MayClaim(SlotId slot, const Transfer& transfer) const;
+  bool IsReady(SlotId slot, const Transfer& transfer) const;
   const causality::SlotClock& ClockOf(SlotId slot) const;
 
   ShardContext& context_;
   CatchUp& catch_up_;
   HintService& hints_;
-  OwnershipSync& book_;
-  std::map<SlotId, Take> takes_;
+  OwnershipSync& ownership_;
+  std::map<SlotId, Transfer> transfers_;
   std::set<SlotId> todo_;
   ReachCheck reach_;
-  bool may_begin_ = true;  ///< something has changed since nothing more could begin
+  bool may_begin_ = true;  ///< false until a change may let another transfer start
   SlotSet copied_;
-  SlotSet checks_;  ///< takes that may be ready
+  SlotSet checks_;  ///< transfers that may be complete
   uint64_t next_probe_ = kProbeBit;
 };
 

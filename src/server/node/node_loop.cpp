@@ -238,7 +238,7 @@ void NodeLoop::RunStep(size_t bytes, const std::function<void()>& step) {
 }
 
 void NodeLoop::RunWithSigns(size_t bytes, const std::function<void()>& step) {
-  const bool is_long = bytes >= replication::ShardContext::kLongStepBytes;
+  const bool is_long = bytes >= replication::WorkMeter::kLongStepBytes;
   const uint64_t until_us = shared_.large_until_us.load(std::memory_order_relaxed);
   if (!is_long && until_us == 0) return step();
   const uint64_t now_us = loop().MonotonicUs();

@@ -199,7 +199,7 @@ TEST(IncarnationScenario, NothingIsPrunedWhenAHomeGetsTheNextEventBetweenTheQues
   Network& network = s.cluster().network();
   network.SetSlow(asker, keeper, kAskedLateUs);
   s.RunFor(kClosedWithinUs);
-  const std::string refused = "incarnations not closed: a home got an event since it was asked for hints";
+  const std::string refused = "incarnations not pruned: a home got an event since it was asked for hints";
   const uint64_t refused_before = Times(refused);
   const std::string answer = NodeName(others[0]) + " -> " + NodeName(asker) + " | prune! 1 ";
   ASSERT_TRUE(RunUntilFrame(&s, answer, 4 * kClosedWithinUs));

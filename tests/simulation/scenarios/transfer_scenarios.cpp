@@ -447,7 +447,7 @@ TEST(TransferScenario, FormerOwnerIsNotAFallbackForItsOldPlacement) {
 // An incarnation is due for pruning while only some members know a newcomer. The newcomer may have an event
 // that none of the asked nodes has, so pruning has to wait.
 TEST(TransferScenario, NothingIsPrunedWhileMembersDiffer) {
-  const uint64_t before = Times("incarnations not closed: members or homes differ");
+  const uint64_t before = Times("incarnations not pruned: members or homes differ");
   for (uint64_t moment = 0; moment < 16; ++moment) {
     Scenario s(Growing(4));
     const size_t ended = s.home(0);
@@ -463,7 +463,7 @@ TEST(TransferScenario, NothingIsPrunedWhileMembersDiffer) {
     s.Settle();
     EXPECT_EQ(s.Do(s.home(1), 'b', "GET"), "$1\r\n1\r\n");
   }
-  EXPECT_GT(Times("incarnations not closed: members or homes differ"), before);
+  EXPECT_GT(Times("incarnations not pruned: members or homes differ"), before);
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-#include "replication/coordinator/quorum.h"
+#include "replication/coordinator/slot_quorum.h"
 
 #include <algorithm>
 #include <set>
@@ -35,7 +35,7 @@ void SlotQuorum::LearnClock(NodeId home, const SlotClock& clock) {
 }
 
 void SlotQuorum::LearnDot(NodeId home, const Dot& upto) {
-  // Cumulative acknowledgements may skip counters; that is no event, so Advance does not fit.
+  // Acknowledgements are cumulative and may skip counters, which Advance does not allow.
   At(home).holds.Raise(upto);
 }
 
@@ -79,7 +79,7 @@ size_t SlotQuorum::OtherCopies(const Dot& dot) const {
       holders.insert(node.id);
     }
   }
-  // A fallback that first stood for one home and then for another too has one disk all the same.
+  // A fallback with hints for two homes is still only one copy.
   if (ORRERY_MUTATION("copies-counted-by-home")) return homes.size();
   return std::min(homes.size(), holders.size());
 }

@@ -12,66 +12,65 @@
 
 namespace orrery::replication {
 
-/// Pure quorum counting for one slot at its coordinator: which node holds what, and up to where everything
-/// that this coordinator has seen is on W nodes (the commit point). No messages, no time.
+/// What a coordinator knows about the other nodes of one slot: which events they have, and which probes they
+/// have answered. An event is settled when it and all events applied before it are on W nodes. Pure: no
+/// messages, no clock.
 class SlotQuorum {
  public:
-  /// A home said that it durably holds this much.
+  /// A home has committed these events.
   void LearnClock(NodeId home, const causality::SlotClock& clock);
   void LearnDot(NodeId home, const causality::Dot& upto);
-  /// A fallback keeps, for an absent home, everything of the actor from the commit point up to here.
+  /// A fallback has hints for an absent home: the actor's events from the commit point up to this one.
   void LearnHint(NodeId fallback, NodeId home, const causality::Dot& upto);
-  /// The link broke: what the node holds now is unknown (it may have lost what was not synced).
+  /// The link broke. The node may have lost events that it had not synced.
   void Forget(NodeId node);
   uint64_t KnownOf(NodeId home, const causality::Actor& actor) const;
-  /// The floor of the node that the home is known to have.
+  /// The home's floor for `node`, as far as we know.
   uint64_t FloorKnownOf(NodeId home, NodeId node) const;
 
-  /// How many homes other than us have the dot, themselves or by a fallback's hint. A home and its hint are
-  /// one copy: the fallback drops the hint once the home has it.
+  /// How many other homes have the event, directly or as a hint on a fallback. A home and its hint count as
+  /// one copy, because the fallback drops the hint once the home has it.
   size_t OtherCopies(const causality::Dot& dot) const;
 
-  /// The clock changed by more than single events (start, merge): all of it must be found on W nodes again.
+  /// Starts over with this clock as the base. All its events must be found on W nodes again.
   void Rebase(const causality::SlotClock& clock);
-  /// One more event was applied here. Returns its sequence number: a reply that saw it waits for Settled() >=
-  /// it.
+  /// Records an event that was applied here, and returns its sequence number. A reply that depends on the
+  /// event waits until settled() reaches that number.
   uint64_t Saw(const causality::Dot& dot);
   uint64_t last_seen() const { return last_seen_; }
-  /// Everything up to this sequence number is on write_quorum nodes, ours included.
+  /// Returns the sequence number up to which all events are on write_quorum nodes, including this one.
   uint64_t Settle(size_t write_quorum);
-  /// What Settle last said.
+  /// The last result of Settle.
   uint64_t settled() const { return settled_; }
   bool base_settled() const { return base_settled_; }
-  /// Whether nothing waits to be settled.
   bool all_settled() const { return base_settled_ && unsettled_.empty(); }
-  /// Dots that are not known to be on W nodes yet, oldest first, the base's latest ones included.
+  /// The unsettled events, oldest first. An unsettled base contributes the newest event of each actor.
   std::vector<causality::Dot> Unsettled() const;
-  /// The counter of the actor's first event among them; 0 if there is none. REQUIRES: base_settled().
+  /// The counter of the actor's first unsettled event, or 0. REQUIRES: base_settled().
   uint64_t OldestUnsettled(const causality::Actor& actor) const;
 
-  /// Quorum reads. A node answered the probe: it has nothing that this clock lacks, once ours covers it.
+  /// A node has answered a probe. The answer counts once our clock covers the node's.
   void Answered(NodeId node, uint64_t probe_id, const causality::SlotClock& theirs,
                 const causality::SlotClock& ours);
   /// Our clock advanced: answers that waited for it may count now.
   void Recheck(const causality::SlotClock& ours);
-  /// It has nothing that our clock lacks, without a look at its clock.
+  /// A node has answered that we lack none of its events.
   void AnsweredCurrent(NodeId node, uint64_t probe_id);
-  /// Whether the node's "you are current" holds for this probe.
+  /// Whether we have all events that the node had when it answered this probe or a later one.
   bool IsCurrent(NodeId node, uint64_t probe_id) const;
-  /// Under this count of foreign changes the node had nothing that our clock lacks; 0 if that is not known.
+  /// The node's change count (RemoteChanges) at which we lacked none of its events; 0 if unknown.
   uint64_t CurrentUnder(NodeId node) const;
   void LearnCurrentUnder(NodeId node, uint64_t count) { At(node).current_under = count; }
-  /// Our clock is not what it was.
   void ForgetCurrentUnder();
 
-  /// Asks for the memory that the next event needs.
+  /// Prefetches the memory that the next event needs.
   void Prefetch() const {
     PrefetchBytes(nodes_.data(), nodes_.size() * sizeof(Node));
     unsettled_.PrefetchEnd();
   }
 
  private:
-  /// What few slots ever have of a node.
+  /// State that few slots need.
   struct Rare {
     std::map<NodeId, causality::VersionVector> hints;  ///< by the home that they are for
     uint64_t waiting_probe = 0;
@@ -95,7 +94,7 @@ class SlotQuorum {
   Node& At(NodeId id);
   const Node* Find(NodeId id) const;
 
-  // What every command needs stands first.
+  // Members that every command needs come first.
   std::vector<Node> nodes_;
   Fifo<Seen> unsettled_;
   uint64_t last_seen_ = 0;

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include "orrery/causality/hybrid_clock.h"
+#include "orrery/replication/request.h"
+#include "orrery/runtime/clock.h"
+#include "orrery/runtime/random.h"
+#include "orrery/runtime/timers.h"
+#include "orrery/storage/row_store.h"
+#include "replication/messages/outbox.h"
+#include "replication/replica/slot_table.h"
+
+namespace orrery::replication {
+
+/// A shard's identity and the services that its parts use. Constant once the Shard is constructed. The
+/// services outlive the parts.
+struct ShardEnvironment {
+  causality::Actor self;
+
+  // Provided by the node.
+  runtime::Clock* clock = nullptr;
+  runtime::Timers* timers = nullptr;
+  runtime::Random* random = nullptr;
+  storage::RowStore* store = nullptr;
+  CommandExecutor* executor = nullptr;
+  std::function<void(const std::string&)> log;
+
+  // Owned by the Shard.
+  causality::HybridClock* hybrid = nullptr;
+  Outbox* outbox = nullptr;
+  SlotTable* slots = nullptr;
+  const RemoteChanges* remote_changes = nullptr;
+};
+
+}  // namespace orrery::replication

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+namespace orrery::replication {
+
+/// When a commit counts as durable (redis.conf: appendfsync).
+enum class SyncPolicy : uint8_t { kAlways, kEverySecond, kNo };
+
+/// The settings of a shard. Most of them come from the node's configuration; tests change the others.
+struct ShardOptions {
+  size_t loop_index = 0;  ///< this shard owns the slots with slot % loop_count == loop_index
+  size_t loop_count = 1;
+  SyncPolicy sync = SyncPolicy::kEverySecond;
+  uint64_t request_timeout_us = 5'000'000;
+  uint64_t anti_entropy_interval_us = 10'000'000;
+  /// The time that 99 of 100 commands should not exceed while slots change hands. 0: no limit.
+  uint64_t transfer_latency_target_us = 50'000;
+  size_t backlog_bytes_max = 64 << 20;
+  /// Fill the backlog even if no other member could ask for its events. For tests that read them there.
+  bool lone_backlog = false;
+  size_t hint_bytes_max = size_t{1} << 30;
+  /// Size limits. A command is refused if it would make a larger event or leave a larger row. Larger requests
+  /// and replies are not forwarded. Links and stores take up to 4 GiB at once, so a row still fits if both
+  /// sides of a partition have filled it.
+  size_t event_bytes_max = size_t{1} << 30;
+  size_t row_bytes_max = size_t{1} << 30;
+  size_t request_bytes_max = size_t{2} << 30;
+  size_t reply_bytes_max = size_t{2} << 30;
+  size_t merge_part_bytes = 256 << 10;
+  size_t merge_whole_bytes = 8 << 10;  ///< an image up to this size is sent whole, without comparing
+  size_t merge_leaf_bytes = 4 << 10;   ///< a range up to this size is not divided further
+  size_t merge_fanout = 32;            ///< the number of pieces into which a range is divided
+  uint64_t max_clock_ahead_ms = 300'000;
+  /// A forwarded request that is older than this is not run. The sender may have turned to another
+  /// coordinator, and a late run by a node that was paused could undo writes acknowledged since. Must be less
+  /// than the time after which a silent node counts as down.
+  uint64_t forward_age_max_ms = 500;
+  /// For this long after its start, a node holds commands that it would refuse because links to other members
+  /// are not up yet.
+  uint64_t start_grace_us = 1'000'000;
+  uint64_t probe_patience_us = 50'000;  ///< after this, all homes are asked, not just R - 1
+};
+
+}  // namespace orrery::replication

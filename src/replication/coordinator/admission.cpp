@@ -1,0 +1,37 @@
+#include "replication/coordinator/admission.h"
+#include "orrery/base/marks.h"
+
+namespace orrery::replication {
+
+std::optional<Refusal> FindRefusal(const ShardContext& context, const HintService& hints,
+                                   const CoordinatedSlot& slot, const Request& request) {
+  constexpr Refusal kNoHome{Outcome::kClusterDown, "no home of the slot is in reach"};
+  constexpr Refusal kTooFewCopies{Outcome::kNoReplicas, ""};
+  const Participants& participants = slot.participants;
+  const causality::SlotClock& clock = context.slots->At(slot.id).clock();
+  if (!participants.we_are_home) {
+    if (participants.homes_in_reach > 0 || !request.traits.blind) return kNoHome;
+    if (clock.Get(context.self) < slot.run.last_counter) {
+      // We dropped our earlier events together with the placement, so the next one would follow a gap.
+      ORRERY_MARK("coordinator that gave its placement away does not stand in");
+      return kNoHome;
+    }
+  }
+  if (clock.IsPruned(context.self)) {
+    // Our disk and clock were set back to an incarnation that has been pruned, so peers would ignore our
+    // events as duplicates. Their greetings name the later incarnation, and this node then restarts.
+    ORRERY_MARK("coordinator whose incarnation is pruned makes nothing");
+    return Refusal{Outcome::kClusterDown, "this node has to start anew"};
+  }
+  if (request.traits.writes && participants.we_replace && hints.full()) {
+    ORRERY_MARK("coordinator that is no home has no room for hints");
+    return kTooFewCopies;
+  }
+  if (request.traits.writes && participants.count() < context.W(slot.id, request.write_quorum))
+    return kTooFewCopies;
+  if (request.traits.reads && participants.count() < context.R(slot.id, request.read_quorum))
+    return Refusal{Outcome::kClusterDown, "not enough nodes to read"};
+  return std::nullopt;
+}
+
+}  // namespace orrery::replication

@@ -1,0 +1,191 @@
+#include "replication/coordinator/command_runner.h"
+#include <algorithm>
+#include <utility>
+#include "orrery/base/marks.h"
+
+namespace orrery::replication {
+namespace {
+
+// A short command may read or write a large value. Once a slot has shown one, we expect this many of its
+// commands to take long.
+constexpr int kLargeCommands = 100;
+
+void NoteCommandSize(size_t bytes, RunState* state) {
+  if (bytes >= WorkMeter::kLongStepBytes) {
+    state->large_commands = kLargeCommands;
+  } else if (state->large_commands > 0) {
+    --state->large_commands;
+  }
+}
+
+bool AttachRows(const Request& request, storage::Transaction* transaction) {
+  for (const auto& [row_key, bytes] : request.attachments) {
+    causality::Row row;
+    if (!causality::DecodeRow(bytes, &row)) return false;
+    transaction->Attach(row_key, std::move(row));
+  }
+  return true;
+}
+
+}  // namespace
+
+bool CommandRunner::CanRun(const CoordinatedSlot& slot) const {
+  return !catch_up_.Merging(slot.id) &&
+         context_.slots->At(slot.id).clock().Get(context_.self) >= slot.run.last_counter;
+}
+
+// Later increments must survive a removal by a node that cannot see them.
+void CommandRunner::OnParticipantsChanged(CoordinatedSlot* slot) const {
+  slot->run.birth_floor = context_.slots->At(slot->id).clock().Get(context_.self);
+}
+
+// ---- executing ----
+
+storage::Transaction CommandRunner::Begin(const CoordinatedSlot& slot) {
+  SlotReplica& replica = context_.slots->At(slot.id);
+  context_.hybrid->ObserveStored(replica.newest());
+  const causality::Dot dot{context_.self, replica.clock().Get(context_.self) + 1};
+  const uint64_t birth_floor =
+      ORRERY_MUTATION("birth-continued-after-a-partition") ? 0 : slot.run.birth_floor;
+  return storage::Transaction(
+      *context_.store, {slot.id, &replica.clock(), dot, context_.hybrid->Next(turn_.wall_ms), turn_.wall_ms,
+                        birth_floor, replica.collection_rows() > 0, this});
+}
+
+// Called only if a row has increments to fold.
+storage::FoldRule::Foldable CommandRunner::FoldableIn(SlotId id) const {
+  const SlotReplica* replica = context_.slots->Find(id);
+  const CoordinatedSlot* slot = slots_[id].get();
+  if (replica == nullptr || slot == nullptr || !context_.IsHome(id)) return {};
+  const causality::Actor& self = context_.self;
+  Foldable foldable{replica->clock().Get(self), replica->clock().FloorOf(self.node) == self.incarnation};
+  for (const NodeId home : context_.Homes(id)) {
+    if (home == self.node) continue;
+    foldable.births_everywhere = std::min(foldable.births_everywhere, slot->quorum.KnownOf(home, self));
+    foldable.pruned_incarnations =
+        foldable.pruned_incarnations && slot->quorum.FloorKnownOf(home, self.node) >= self.incarnation;
+  }
+  return foldable;
+}
+
+bool CommandRunner::Execute(CoordinatedSlot* slot, PendingRequest&& pending, Execution* execution) {
+  const Request& request = pending.request;
+  storage::Transaction transaction = Begin(*slot);
+  if (!AttachRows(request, &transaction)) {
+    completions_.Finish(std::move(pending.done), {Outcome::kClusterDown, "malformed rows of another slot"});
+    return false;
+  }
+  PendingReply& reply = execution->reply;
+  if (catch_up_.TakeLargeValueFlag(slot->id)) slot->run.large_commands = kLargeCommands;
+  execution->step_bytes = slot->run.large_commands > 0 ? WorkMeter::kLongStepBytes : request.args.bytes();
+  context_.work.RunStep(execution->step_bytes,
+                        [&] { context_.executor->Execute(request, &transaction, &reply.response.reply); });
+  execution->bytes = request.args.bytes() + reply.response.reply.size();
+  context_.work.Add(execution->bytes);
+
+  reply.done = std::move(pending.done);
+  reply.begun_us = pending.begun_us;
+  reply.deadline_us = pending.deadline_us;
+  reply.sequence = slot->quorum.last_seen();
+  execution->slot = slot;
+  execution->has_own_timeout = request.timeout_ms != 0;
+  execution->entry_is_home = slot->participants.IsEntryAHome(request);
+  execution->status = transaction.status();
+  if (!execution->status.ok() || !transaction.changed()) return true;
+  reply.write_quorum = request.write_quorum != 0 ? context_.W(slot->id, request.write_quorum) : 0;
+  execution->event = transaction.TakeEvent(&execution->rows);
+  execution->has_event = true;
+  return true;
+}
+
+std::string CommandRunner::DryRun(const CoordinatedSlot& slot, const Request& request) {
+  storage::Transaction transaction = Begin(slot);
+  std::string reply;
+  context_.executor->Execute(request, &transaction, &reply);
+  // The next real command on these rows starts the repair.
+  if (!transaction.status().ok()) reply.clear();
+  return reply;
+}
+
+// ---- applying ----
+
+bool CommandRunner::Complete(Execution* execution) {
+  CoordinatedSlot* const slot = execution->slot;
+  PendingReply& reply = execution->reply;
+  if (!execution->status.ok()) {
+    Fail(execution, execution->status);
+    return false;
+  }
+  size_t bytes = execution->bytes;
+  if (execution->has_event) {
+    const AppliedEvent applied = ApplyEvent(slot, execution->event, execution->rows, execution->step_bytes);
+    if (!applied.status.ok()) {
+      Fail(execution, applied.status);
+      return false;
+    }
+    reply.event = execution->event.dot;
+    // A request's own W applies only to its event. Earlier events still need the slot's W.
+    if (reply.write_quorum == 0) reply.sequence = applied.sequence;
+    // A short command may have made a large event.
+    if (!execution->has_own_timeout) reply.deadline_us += ShardContext::TransportUs(applied.bytes);
+    bytes += applied.bytes;
+  }
+  NoteCommandSize(bytes, &slot->run);
+  commits_.AddReply(slot, std::move(reply), execution->entry_is_home);
+  return execution->has_event;
+}
+
+AppliedEvent CommandRunner::ApplyEvent(CoordinatedSlot* slot, const causality::Event& event,
+                                       const std::vector<storage::RowUpdate>& rows, size_t step_bytes) {
+  // A lone node needs no backlog: a node that joins later copies the whole slot.
+  const bool alone = context_.view->members.size() == 1 && slot->participants.others.empty() &&
+                     !context_.options.lone_backlog;
+  causality::EventPtr encoded;
+  AppliedEvent applied;
+  context_.work.RunStep(step_bytes, [&] {
+    if (!alone) encoded = causality::MakeEventPtr(event);
+    applied.status = CheckSizes(encoded.get(), rows);
+    if (applied.status.ok()) applied.status = context_.slots->ApplyOwn(event, rows, encoded);
+  });
+  if (!applied.status.ok()) return applied;
+  ++context_.stats.events_made;
+  applied.sequence = commits_.Track(slot, event.dot);
+  if (event.dot.actor == context_.self) slot->run.last_counter = event.dot.counter;
+  if (alone) return applied;
+  applied.bytes = encoded->bytes.size();
+  context_.work.Add(applied.bytes);
+  replicator_.Send(*slot, encoded);
+  return applied;
+}
+
+// We must not store what is too large to send to other nodes.
+Status CommandRunner::CheckSizes(const causality::EncodedEvent* event,
+                                 const std::vector<storage::RowUpdate>& rows) const {
+  if (event != nullptr && event->bytes.size() > context_.options.event_bytes_max) {
+    ORRERY_MARK("event too large");
+    return Status::Refused(TooLarge("what the command writes", context_.options.event_bytes_max).reply);
+  }
+  for (const storage::RowUpdate& row : rows) {
+    size_t bytes = 0;
+    for (const causality::Cell& cell : row.after.cells) bytes += cell.payload.size();
+    if (bytes <= context_.options.row_bytes_max) continue;
+    ORRERY_MARK("row too large");
+    return Status::Refused(TooLarge("the value with its siblings", context_.options.row_bytes_max).reply);
+  }
+  return Status::Ok();
+}
+
+void CommandRunner::Fail(Execution* execution, const Status& status) {
+  Callback& done = execution->reply.done;
+  if (status.code() == StatusCode::kRefused) {
+    completions_.Finish(std::move(done), {Outcome::kReply, status.message()});
+  } else if (execution->has_event) {
+    catch_up_.OnHalfDone(execution->slot->id, status);
+    completions_.Finish(std::move(done), {Outcome::kUnknown, kSlotDamaged});
+  } else {
+    catch_up_.OnCorruption(execution->slot->id, status);
+    completions_.Finish(std::move(done), {Outcome::kClusterDown, kSlotDamaged});
+  }
+}
+
+}  // namespace orrery::replication

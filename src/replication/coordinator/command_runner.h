@@ -1,0 +1,88 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+#include "replication/catch_up/catch_up.h"
+#include "replication/context/shard_context.h"
+#include "replication/coordinator/commit_tracker.h"
+#include "replication/coordinator/completions.h"
+#include "replication/coordinator/coordinated_slot.h"
+#include "replication/coordinator/replicator.h"
+
+namespace orrery::replication {
+
+/// The error detail for commands whose slot turns out to be damaged.
+inline constexpr char kSlotDamaged[] = "the slot's rows are damaged on this node and are being repaired";
+
+/// A command that has run, with the changes that are not applied yet.
+struct Execution {
+  CoordinatedSlot* slot = nullptr;
+  PendingReply reply;
+  Status status;
+  bool has_event = false;
+  causality::Event event;
+  std::vector<storage::RowUpdate> rows;  ///< one for each change of the event
+  size_t bytes = 0;                      ///< of the request and the reply
+  size_t step_bytes = 0;                 ///< about how many bytes it takes to apply the event
+  bool has_own_timeout = false;
+  bool entry_is_home = false;
+};
+
+/// The result of CommandRunner::ApplyEvent.
+struct AppliedEvent {
+  /// kRefused: the event is too large and nothing has changed; the message is a RESP error. After any other
+  /// error, the event may be partly applied, and the caller must call CatchUp::OnHalfDone.
+  Status status;
+  uint64_t sequence = 0;  ///< for PendingReply::sequence
+  size_t bytes = 0;       ///< of the encoded event; 0 on a lone node, which does not encode it
+};
+
+/// Runs commands in two steps. Execute calls the handler and changes nothing. Complete applies and replicates
+/// the event, and passes the reply to the CommitTracker. The slot must not change between the two.
+///
+/// Owned by the Coordinator; used on its loop.
+class CommandRunner final : private storage::FoldRule {
+ public:
+  CommandRunner(ShardContext* context, CatchUp* catch_up, const CoordinatedSlots* slots, const TurnTime* turn,
+                CommitTracker* commits, Replicator* replicator, Completions* completions)
+      : context_(*context),
+        catch_up_(*catch_up),
+        slots_(*slots),
+        turn_(*turn),
+        commits_(*commits),
+        replicator_(*replicator),
+        completions_(*completions) {}
+
+  /// False while the slot is being merged, or lacks events that we made.
+  bool CanRun(const CoordinatedSlot& slot) const;
+  /// Returns false if the request is malformed. It is then already answered.
+  bool Execute(CoordinatedSlot* slot, PendingRequest&& pending, Execution* execution);
+  /// Returns whether it applied an event.
+  bool Complete(Execution* execution);
+  /// Returns the reply that the request would get now, or an empty string if its rows are damaged.
+  std::string DryRun(const CoordinatedSlot& slot, const Request& request);
+
+  /// Applies an event to our replica, tracks its copies, and sends it to the participants. REQUIRES: it is
+  /// the next event of its actor; `rows` come from TakeEvent, and the slot has not changed since.
+  [[nodiscard]] AppliedEvent ApplyEvent(CoordinatedSlot* slot, const causality::Event& event,
+                                        const std::vector<storage::RowUpdate>& rows, size_t step_bytes);
+
+  void OnParticipantsChanged(CoordinatedSlot* slot) const;
+
+ private:
+  Foldable FoldableIn(SlotId id) const override;
+  storage::Transaction Begin(const CoordinatedSlot& slot);
+  Status CheckSizes(const causality::EncodedEvent* event, const std::vector<storage::RowUpdate>& rows) const;
+  void Fail(Execution* execution, const Status& status);
+
+  ShardContext& context_;
+  CatchUp& catch_up_;
+  const CoordinatedSlots& slots_;
+  const TurnTime& turn_;
+  CommitTracker& commits_;
+  Replicator& replicator_;
+  Completions& completions_;
+};
+
+}  // namespace orrery::replication

@@ -1,0 +1,197 @@
+#include "replication/coordinator/commit_tracker.h"
+#include <algorithm>
+#include "orrery/base/marks.h"
+
+namespace orrery::replication {
+namespace {
+
+Response FailureOf(const PendingReply& reply, const std::string& why) {
+  return reply.wrote() ? Response{Outcome::kUnknown, ""} : Response{Outcome::kClusterDown, why};
+}
+
+}  // namespace
+
+// ---- events ----
+
+void CommitTracker::Open(CoordinatedSlot* slot) const {
+  Reset(slot);
+  slot->commit.write_quorum = context_.W(slot->id);
+}
+
+void CommitTracker::Reset(CoordinatedSlot* slot) const {
+  slot->commit.tracked = context_.slots->At(slot->id).clock();
+  slot->quorum.Rebase(slot->commit.tracked);
+}
+
+// While a cluster grows to N nodes, W grows with the slot's placements. Events that had enough copies may
+// now have too few. No reply may depend on them, and hints must not skip them.
+void CommitTracker::OnPlacementsChanged(CoordinatedSlot* slot) const {
+  if (ORRERY_MUTATION("copies-of-fewer-placements-count")) return;
+  const size_t wanted = context_.W(slot->id);
+  if (std::exchange(slot->commit.write_quorum, wanted) >= wanted) return;
+  ORRERY_MARK("a slot with more placements needs more copies of what it has");
+  slot->quorum.Rebase(slot->commit.tracked);
+}
+
+uint64_t CommitTracker::AssignSequence(CoordinatedSlot* slot, const causality::Dot& dot) const {
+  const uint64_t sequence = slot->quorum.Saw(dot);
+  if (dot.actor != context_.self) slot->commit.last_remote_sequence = sequence;
+  return sequence;
+}
+
+uint64_t CommitTracker::Track(CoordinatedSlot* slot, const causality::Dot& dot) const {
+  slot->commit.tracked.Advance(dot);
+  return AssignSequence(slot, dot);
+}
+
+// A node that has an actor's event also has the earlier ones, so it is enough to track the newest.
+void CommitTracker::TrackRemoteEvents(CoordinatedSlot* slot) const {
+  const causality::SlotClock& clock = context_.slots->At(slot->id).clock();
+  for (const auto& entry : clock.counters().entries()) {
+    const causality::Dot newest{entry.actor, entry.counter};
+    if (!slot->commit.tracked.Covers(newest)) AssignSequence(slot, newest);
+  }
+  slot->commit.tracked = clock;
+}
+
+uint64_t CommitTracker::CommitPoint(const CoordinatedSlot& slot) const {
+  return slot.quorum.base_settled() ? context_.slots->At(slot.id).committed().Get(context_.self) : 0;
+}
+
+// Advances the commit point. Returns the sequence number up to which all events are on W nodes.
+uint64_t CommitTracker::Settle(CoordinatedSlot* slot) const {
+  size_t wanted = context_.W(slot->id);
+  if (ORRERY_MUTATION("one-copy-too-few") && wanted > 1) --wanted;
+  const uint64_t settled = slot->quorum.Settle(wanted);
+  SlotReplica& replica = context_.slots->At(slot->id);
+  if (slot->quorum.base_settled()) {
+    uint64_t own = replica.clock().Get(context_.self);
+    const uint64_t unsettled = slot->quorum.OldestUnsettled(context_.self);
+    if (unsettled != 0 && !ORRERY_MUTATION("commit-point-too-high")) own = std::min(own, unsettled - 1);
+    replica.committed().Raise(context_.self, own);
+  }
+  return settled;
+}
+
+void CommitTracker::CountDeferredAcks(CoordinatedSlot* slot) {
+  deferred_acks_.Take(slot->id, [&](NodeId home, uint64_t counter) {
+    ORRERY_MARK("acknowledgement counted that nothing waited for");
+    // The node may have given its placement away since.
+    if (context_.IsHome(slot->id, home)) slot->quorum.LearnDot(home, {context_.self, counter});
+  });
+  if (context_.slots->IsTouched(slot->id)) return MarkDue(slot->id);
+  Settle(slot);
+}
+
+// ---- replies ----
+
+void CommitTracker::AddReply(CoordinatedSlot* slot, PendingReply&& reply, bool entry_is_home) {
+  const SlotId id = slot->id;
+  const bool settled = slot->quorum.all_settled();
+  if (!reply.wrote() && slot->commit.replies.empty() && settled && !context_.slots->IsTouched(id))
+    return completions_.Finish(std::move(reply.done), std::move(reply.response));
+  if (entry_is_home && MayReplyEarly(*slot, reply)) {
+    reply.response.after = context_.slots->At(id).clock().Get(context_.self);
+    early_replies_.emplace_back(id, std::move(reply));
+    return;
+  }
+  // A reply that needs other nodes is checked when they answer.
+  const bool needs_others = !settled && reply.write_quorum == 0 && context_.W(id) > 1;
+  if (!needs_others) MarkDue(id);
+  slot->commit.replies.push_back(std::move(reply));
+}
+
+// With W = 2, an entry node that is a home makes the second copy itself, so it can hold the reply for us. It
+// checks only our events. Those of other actors must be settled already.
+bool CommitTracker::MayReplyEarly(const CoordinatedSlot& slot, const PendingReply& reply) const {
+  if (reply.write_quorum != 0 || context_.W(slot.id) != 2) return false;
+  if (slot.quorum.all_settled()) return false;  // the reply waits only for our own commit
+  if (!slot.quorum.base_settled() || slot.quorum.settled() < slot.commit.last_remote_sequence) return false;
+  return slot.participants.we_are_home && context_.slots->At(slot.id).clock().Get(context_.self) != 0;
+}
+
+bool CommitTracker::HasReplies(const CoordinatedSlot& slot) const {
+  return !slot.commit.replies.empty() ||
+         std::any_of(early_replies_.begin(), early_replies_.end(),
+                     [&](const auto& early) { return early.first == slot.id; });
+}
+
+const std::vector<SlotId>& CommitTracker::TakeDue() {
+  due_.TakeInto(&taken_);
+  return taken_;
+}
+
+void CommitTracker::Release(CoordinatedSlot* slot) {
+  const uint64_t settled = Settle(slot);
+  auto& replies = slot->commit.replies;
+  for (auto it = replies.begin(); it != replies.end();) {
+    if (HasEnoughCopies(*slot, *it, settled)) {
+      Finish(&*it);
+      it = replies.erase(it);
+    } else if (it->write_quorum != 0) {
+      ++it;  // a write with its own W does not hold up later replies
+    } else {
+      break;
+    }
+  }
+}
+
+bool CommitTracker::HasEnoughCopies(const CoordinatedSlot& slot, const PendingReply& reply,
+                                    uint64_t settled) const {
+  if (ORRERY_MUTATION("no-commit-point"))
+    return !reply.wrote() || slot.quorum.OtherCopies(reply.event) + 1 >= context_.W(slot.id);
+  if (reply.sequence > settled) return false;
+  return reply.write_quorum == 0 || slot.quorum.OtherCopies(reply.event) + 1 >= reply.write_quorum;
+}
+
+void CommitTracker::ReleaseEarlyReplies() {
+  for (auto& [id, reply] : early_replies_) Finish(&reply);
+  early_replies_.clear();
+}
+
+void CommitTracker::Finish(PendingReply* reply) {
+  if (context_.pace.is_moving()) {
+    const uint64_t now_us = context_.clock->MonotonicUs();
+    context_.pace.NoteForeground(now_us - std::min(now_us, reply->begun_us));
+  }
+  completions_.Finish(std::move(reply->done), std::move(reply->response));
+}
+
+// ---- failures ----
+
+void CommitTracker::Fail(PendingReply* reply, const std::string& why) {
+  ++(reply->wrote() ? context_.stats.unknown_outcomes : context_.stats.cluster_down);
+  completions_.Finish(std::move(reply->done), FailureOf(*reply, why));
+}
+
+void CommitTracker::FailReplies(CoordinatedSlot* slot, const std::string& why) {
+  for (PendingReply& reply : slot->commit.replies) Fail(&reply, why);
+  slot->commit.replies.clear();
+  for (auto& [id, reply] : early_replies_) {
+    if (id == slot->id) Fail(&reply, why);
+  }
+  std::erase_if(early_replies_, [slot](const auto& early) { return early.first == slot->id; });
+}
+
+void CommitTracker::FailExpiredReplies(CoordinatedSlot* slot, uint64_t now_us) {
+  auto& replies = slot->commit.replies;
+  while (!replies.empty() && replies.front().deadline_us <= now_us) {
+    Fail(&replies.front(), "what was read is not known to be on enough nodes");
+    replies.pop_front();
+  }
+}
+
+void CommitTracker::FailEarlyReplies(const std::string& why) {
+  for (auto& [id, reply] : early_replies_) Fail(&reply, why);
+  early_replies_.clear();
+}
+
+void CommitTracker::OnDiskError(CoordinatedSlot* slot, const std::string& why) {
+  for (PendingReply& reply : slot->commit.replies) {
+    if (reply.wrote()) ++context_.stats.unknown_outcomes;
+    completions_.Finish(std::move(reply.done), FailureOf(reply, why));
+  }
+  slot->commit.replies.clear();
+}
+
+}  // namespace orrery::replication

@@ -1,0 +1,112 @@
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <memory>
+#include <set>
+#include <vector>
+#include "orrery/base/prefetch.h"
+#include "orrery/replication/request.h"
+#include "replication/coordinator/preference_list.h"
+#include "replication/coordinator/slot_quorum.h"
+
+namespace orrery::replication {
+
+/// The current turn of the loop. All its commands run at the same instant.
+struct TurnTime {
+  uint64_t number = 1;
+  uint64_t monotonic_us = 0;
+  uint64_t wall_ms = 0;
+};
+
+/// A request that has not run yet.
+struct PendingRequest {
+  Request request;
+  Callback done;
+  uint64_t begun_us = 0;  ///< when the entry node sent it, or when it arrived
+  uint64_t deadline_us = 0;
+  uint64_t probe_id = 0;      ///< the probe that it waits for; 0: none
+  size_t answers_needed = 0;  ///< R - 1 if it reads
+  uint64_t row_hint = 0;      ///< for RowStore::PrefetchRow
+  bool may_hand_over = true;
+};
+
+/// The reply of a command that has run. It waits until its data is on enough nodes.
+struct PendingReply {
+  Response response;
+  Callback done;
+  uint64_t begun_us = 0;
+  uint64_t deadline_us = 0;
+  uint64_t sequence = 0;    ///< SlotQuorum must settle this far before the reply leaves
+  causality::Dot event;     ///< counter 0: the command made no event
+  size_t write_quorum = 0;  ///< the request's own W; 0: the slot's
+
+  bool wrote() const { return event.counter != 0; }
+};
+
+/// ReadQuorum's state of a slot. A full probe goes to all participants, not just R - 1.
+struct ReadState {
+  bool ready = false;  ///< compared with other homes since the participants last changed
+  bool probe_wanted = false;
+  bool full_probe_wanted = false;
+  uint32_t probed_nodes = 0;  ///< how many nodes got the last probe
+  uint64_t probed_turn = 0;
+  uint64_t probed_us = 0;
+  uint64_t next_probe = 1;
+  uint64_t ready_probe = 0;        ///< the probe whose answers make the slot ready
+  uint64_t full_probe = 0;         ///< the last full probe
+  uint64_t counts_valid_from = 0;  ///< change counts in answers to earlier probes are obsolete
+  NodeId ask_first;                ///< the last entry node: its answer saves later probes
+};
+
+/// CommandRunner's state of a slot.
+struct RunState {
+  uint64_t birth_floor = 0;  ///< see Transaction::Context
+  /// The counter of our last event. A repair may set the slot's clock back, but no dot may be used twice.
+  uint64_t last_counter = 0;
+  int large_commands = 0;  ///< how many more commands are expected to touch a large value
+};
+
+/// CommitTracker's state of a slot.
+struct CommitState {
+  std::list<PendingReply> replies;
+  uint64_t last_remote_sequence = 0;  ///< of the last event of another actor
+  size_t write_quorum = 0;            ///< W when the placements last changed
+  causality::SlotClock tracked;       ///< the events that SlotQuorum knows about
+};
+
+/// Replicator's state of a slot.
+struct FallbackState {
+  std::set<NodeId> refused;  ///< fallbacks that refused our hints; skipped until retry_us
+  uint64_t retry_us = 0;
+  uint64_t retry_pause_us = 0;
+};
+
+/// Everything that the coordinator and its parts keep for one slot. A turn of many small commands touches as
+/// many cold slots, so the parts share one allocation, which is prefetched.
+struct CoordinatedSlot {
+  /// Members that every command needs come first, within this many bytes.
+  static constexpr size_t kHotBytes = 6 * kCacheLineBytes;
+
+  explicit CoordinatedSlot(SlotId slot) : id(slot) {}
+  bool is_busy() const { return !queue.empty() || !commit.replies.empty(); }
+
+  const SlotId id;
+  bool has_unapplied = false;  ///< a command has run, but its event is not applied yet
+  uint32_t handed_over = 0;    ///< commands that a peer is running for us; later ones wait for them
+  /// A list, because nearly all queues are empty, and an empty list owns no memory.
+  std::list<PendingRequest> queue;
+  Participants participants;  ///< chosen by Replicator
+  ReadState read;
+  RunState run;
+  CommitState commit;
+  SlotQuorum quorum;  ///< what the other nodes are known to have
+
+  causality::SlotClock full_probe_clock;  ///< the clock that ReadQuorum sent with read.full_probe
+  FallbackState fallbacks;
+};
+
+/// By slot id. Null until the first request for the slot arrives.
+using CoordinatedSlots = std::vector<std::unique_ptr<CoordinatedSlot>>;
+
+}  // namespace orrery::replication

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+#include "replication/context/shard_context.h"
+#include "replication/coordinator/coordinated_slot.h"
+#include "replication/hints/hint_service.h"
+#include "replication/slots/slot_set.h"
+
+namespace orrery::replication {
+
+/// Chooses the participants of a slot and sends them its events. Homes get the event itself. Fallbacks get it
+/// as a hint for the home that they replace (Dynamo, section 4.6).
+///
+/// Owned by the Coordinator; used on its loop.
+class Replicator {
+ public:
+  Replicator(ShardContext* context, HintService* hints) : context_(*context), hints_(*hints) {}
+
+  /// Sends an event that was just applied here.
+  void Send(const CoordinatedSlot& slot, const causality::EventPtr& event);
+  /// Chooses the participants again, and returns whether they changed. A new fallback gets the events that
+  /// are still in flight.
+  bool UpdateParticipants(CoordinatedSlot* slot);
+
+  static void OnHintAccepted(CoordinatedSlot* slot, NodeId fallback, const HintAckMessage& ack);
+
+  // Call UpdateParticipants after each of the next four.
+
+  /// Skips the fallback for a while.
+  void OnHintRefused(CoordinatedSlot* slot, NodeId fallback);
+  /// Gives skipped fallbacks another chance if their pause is over and no other node has replaced them.
+  /// Returns whether it did.
+  bool RetryFallbacks(CoordinatedSlot* slot, uint64_t now_us);
+  void ForgetRefusals(CoordinatedSlot* slot);
+  /// The peer's copies no longer count, so its replacement will get those events, too.
+  static void OnPeerDown(CoordinatedSlot* slot, NodeId peer);
+
+  std::vector<SlotId> SlotsWithRefusals() const { return with_refusals_.slots(); }
+
+ private:
+  uint64_t HintsBegin(const CoordinatedSlot& slot, NodeId home, const causality::Actor& actor) const;
+  void SendUnsettled(const CoordinatedSlot& slot, const Participant& fallback);
+  void SendHints(const CoordinatedSlot& slot, const Participant& fallback, const causality::Dot& upto);
+
+  ShardContext& context_;
+  HintService& hints_;
+  SlotSet with_refusals_;
+};
+
+}  // namespace orrery::replication

@@ -1,0 +1,65 @@
+#include "replication/coordinator/slot_prefetcher.h"
+
+namespace orrery::replication {
+namespace {
+
+// How many elements each stage runs ahead of the walk.
+constexpr size_t kPointersAhead = 9;
+constexpr size_t kStateAhead = 6;
+constexpr size_t kQueuesAhead = 3;
+
+}  // namespace
+
+void SlotPrefetcher::State(SlotId id) const {
+  PrefetchBytes(slots_[id].get(), CoordinatedSlot::kHotBytes);
+  PrefetchBytes(context_.slots->Find(id), SlotReplica::kHotBytes);
+}
+
+void SlotPrefetcher::Queues(SlotId id) const {
+  if (const CoordinatedSlot* slot = slots_[id].get()) slot->quorum.Prefetch();
+  if (const SlotReplica* replica = context_.slots->Find(id)) replica->backlog().Prefetch();
+}
+
+// The key was prefetched when the command arrived, but that may be several turns ago.
+void SlotPrefetcher::QueuedKey(SlotId id) const {
+  const CoordinatedSlot* slot = slots_[id].get();
+  if (slot != nullptr && !slot->queue.empty()) context_.store->PrefetchAgain(slot->queue.front().row_hint);
+}
+
+void SlotPrefetcher::QueuedRow(SlotId id) const {
+  const CoordinatedSlot* slot = slots_[id].get();
+  if (slot != nullptr && !slot->queue.empty()) context_.store->PrefetchRow(slot->queue.front().row_hint);
+}
+
+void SlotPrefetcher::AheadOf(std::vector<PendingRequest>* arrived, size_t at) const {
+  if (at + kPointersAhead < arrived->size()) Pointers((*arrived)[at + kPointersAhead].request.slot);
+  if (at + kStateAhead < arrived->size()) {
+    PendingRequest& pending = (*arrived)[at + kStateAhead];
+    State(pending.request.slot);
+    pending.row_hint = context_.executor->Prefetch(pending.request, *context_.store);
+  }
+  if (at + kQueuesAhead < arrived->size()) {
+    const PendingRequest& pending = (*arrived)[at + kQueuesAhead];
+    Queues(pending.request.slot);
+    if (pending.row_hint != 0) context_.store->PrefetchRow(pending.row_hint);
+  }
+}
+
+void SlotPrefetcher::AheadOf(const SlotSet& slots, size_t at) const {
+  if (at + kPointersAhead < slots.size()) Pointers(slots[at + kPointersAhead]);
+  if (at + kStateAhead < slots.size()) State(slots[at + kStateAhead]);
+  if (at + kQueuesAhead < slots.size()) {
+    Queues(slots[at + kQueuesAhead]);
+    QueuedKey(slots[at + kQueuesAhead]);
+  }
+  if (at + 1 < slots.size()) QueuedRow(slots[at + 1]);
+}
+
+void SlotPrefetcher::AheadOf(const std::vector<TurnProbes::Asked>& asked, size_t at) const {
+  if (at + kPointersAhead < asked.size()) Pointers(asked[at + kPointersAhead].slot);
+  if (at + kStateAhead < asked.size()) State(asked[at + kStateAhead].slot);
+  if (at + kQueuesAhead < asked.size()) QueuedKey(asked[at + kQueuesAhead].slot);
+  if (at + 1 < asked.size()) QueuedRow(asked[at + 1].slot);
+}
+
+}  // namespace orrery::replication

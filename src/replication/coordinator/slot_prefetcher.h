@@ -1,0 +1,43 @@
+#pragma once
+
+#include <vector>
+#include "orrery/base/prefetch.h"
+#include "replication/context/shard_context.h"
+#include "replication/coordinator/coordinated_slot.h"
+#include "replication/coordinator/turn_probes.h"
+#include "replication/slots/slot_set.h"
+
+namespace orrery::replication {
+
+/// Prefetches the slots that a walk over commands or messages is about to reach (docs/performance.md). Each
+/// stage follows the pointers that the previous one has loaded. Owned by the Coordinator; used on its loop.
+class SlotPrefetcher {
+ public:
+  SlotPrefetcher(const ShardContext* context, const CoordinatedSlots* slots)
+      : context_(*context), slots_(*slots) {}
+
+  /// Stage 1: the pointers to the slot's state.
+  void Pointers(SlotId id) const {
+    PrefetchBytes(&slots_[id], sizeof(slots_[id]));
+    context_.slots->PrefetchFind(id);
+    context_.placements.PrefetchOwners(id);
+  }
+  /// Stage 2: the state itself.
+  void State(SlotId id) const;
+  /// Stage 3: the queues that the next event is added to.
+  void Queues(SlotId id) const;
+
+  /// These run all stages for the elements after index `at`, and prefetch their first rows.
+  void AheadOf(std::vector<PendingRequest>* arrived, size_t at) const;
+  void AheadOf(const SlotSet& slots, size_t at) const;
+  void AheadOf(const std::vector<TurnProbes::Asked>& asked, size_t at) const;
+
+ private:
+  void QueuedKey(SlotId id) const;
+  void QueuedRow(SlotId id) const;
+
+  const ShardContext& context_;
+  const CoordinatedSlots& slots_;
+};
+
+}  // namespace orrery::replication
