@@ -29,7 +29,7 @@ void FailureDetector::OnHeard(NodeId peer, uint64_t now_us) {
   const auto it = peers_.find(peer);
   if (it == peers_.end() || !it->second.connected) return;
   Peer& p = it->second;
-  // A long absence counts as one long gap; in full it would hide shorter ones for a long time.
+  // Cap the gap. Otherwise one long absence would hide shorter ones for a long time.
   const auto gap = static_cast<double>(std::min(SilenceOf(p.heard_us, now_us), options_.silence_max_us));
   // Requests come between heartbeats; their short gaps say nothing about how late a heartbeat may be.
   if (gap >= static_cast<double>(options_.heartbeat_interval_us) / 2) {

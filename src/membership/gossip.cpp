@@ -24,7 +24,7 @@ std::vector<NodeId> GetIds(Decoder* in) {
   return ids;
 }
 
-/// Entries of different rank supersede by it; of equal rank, by their bytes.
+/// The entry with the greater rank wins. With equal ranks, the bytes decide.
 uint64_t Rank(const Member& member) {
   return member.version + (member.state == MemberState::kRemoved ? kVersionEnd : 0);
 }
@@ -159,7 +159,7 @@ std::vector<Gossip::Message> Gossip::OnEntries(NodeId from, Decoder* in, bool* c
   return messages;
 }
 
-/// Merges an entry; but nobody else writes ours while we live.
+/// Merges an entry. Other nodes cannot change ours, except to remove us.
 bool Gossip::Take(const Member& entry) {
   const Member* own = entry.id == self_ ? map_.Find(self_) : nullptr;
   if (own == nullptr || entry.state == MemberState::kRemoved) return map_.Merge(entry);

@@ -44,7 +44,7 @@ MemberState GetState(Decoder* in) {
   return state;
 }
 
-// By id, each once: a ring can be built of them.
+// The ids must be sorted and unique, as the ring requires.
 std::vector<ring::RingMember> GetFounders(Decoder* in) {
   std::vector<ring::RingMember> founders;
   const uint64_t count = in->GetCount(kFounderBytesMin);
@@ -74,8 +74,8 @@ void EncodeMember(const Member& member, Encoder* out) {
   out->PutVarint(member.incarnation);
   out->PutVarint(member.version);
   out->PutU8(member.has_data ? 1 : 0);
-  out->PutVarint(member.protocol_min);
-  out->PutVarint(member.protocol_max);
+  out->PutVarint(member.feature_stamp);
+  out->PutVarint(member.feature_level);
   out->PutVarint(member.founders.size());
   for (const ring::RingMember& founder : member.founders) {
     out->PutU64(founder.id.value);
@@ -98,8 +98,8 @@ Member DecodeMember(Decoder* in) {
   member.incarnation = in->GetVarint();
   member.version = in->GetVarint();
   member.has_data = GetBool(in);
-  member.protocol_min = GetUint32(in);
-  member.protocol_max = GetUint32(in);
+  member.feature_stamp = GetUint32(in);
+  member.feature_level = GetUint32(in);
   member.founders = GetFounders(in);
   if (!member.id || member.version >= kVersionEnd) in->Fail();
   return in->ok() ? member : Member();
@@ -153,8 +153,8 @@ std::vector<Member> MembershipMap::Present() const {
   return members;
 }
 
-// Two that had data first at the same time may name different ones: the lesser list counts, whoever looks.
-// What then lies with a node that owns no placement is brought to those that do.
+// Two nodes that take their first writes at the same time may list different founders. The smaller list wins
+// on every node. Rows on a node that then owns no placement move to the owners.
 const std::vector<ring::RingMember>* MembershipMap::Founders() const {
   const std::vector<ring::RingMember>* founders = nullptr;
   const auto key = [](const std::vector<ring::RingMember>& list) {

@@ -1,6 +1,6 @@
 # FOLDERS in order: each may include those before it.
 orrery_module(replication
-  FOLDERS slots messages replica cluster context catch_up hints coordinator incarnations transfer keyspace shard
+  FOLDERS slots messages replica catalog cluster context catch_up hints coordinator incarnations transfer keyspace shard
   SOURCES
     slots/frozen_incarnations.cpp slots/key_range.cpp slots/old_incarnations.cpp slots/ownership_table.cpp
     slots/remote_changes.cpp slots/slot_image.cpp slots/slot_loss.cpp
@@ -9,8 +9,9 @@ orrery_module(replication
     messages/request.cpp
     replica/backlog.cpp replica/readable_rows.cpp replica/slot_damage.cpp replica/slot_journal.cpp
     replica/slot_replica.cpp replica/slot_table.cpp
-    cluster/client_drain.cpp cluster/cluster_admission.cpp cluster/cluster_control.cpp cluster/cluster_operations.cpp
-    cluster/cluster_view.cpp cluster/node_state.cpp cluster/reset_rule.cpp
+    catalog/catalog.cpp catalog/catalog_format.cpp catalog/catalog_replica.cpp
+    cluster/admission.cpp cluster/client_drain.cpp cluster/cluster_control.cpp cluster/departure.cpp
+    cluster/cluster_view.cpp cluster/node_state.cpp cluster/reset_rule.cpp cluster/roster.cpp
     context/shard_context.cpp context/transfer_pace.cpp
     catch_up/anti_entropy.cpp catch_up/catch_up.cpp catch_up/merge_answer.cpp catch_up/merge_requester.cpp
     catch_up/merge_source.cpp catch_up/merge_staging.cpp catch_up/merge_tree.cpp catch_up/missing_events_sender.cpp

@@ -15,7 +15,7 @@ constexpr NodeId kPeer{1};
 constexpr NodeId kOther{2};
 constexpr uint64_t kBeatUs = 100'000;
 
-/// A detector that is looked at, and peers that beat, once per interval.
+/// Sends heartbeats to a detector and evaluates it, once per interval.
 class FailureDetectorTest : public ::testing::Test {
  protected:
   FailureDetectorTest() : detector_(FailureDetectorOptions()) {}
@@ -63,7 +63,7 @@ TEST_F(FailureDetectorTest, ALostConnectionIsDownAtOnce) {
   EXPECT_FALSE(detector_.IsAlive(kPeer));
   EXPECT_EQ(detector_.Phi(kPeer, now_us_), std::numeric_limits<double>::infinity());
   EXPECT_EQ(detector_.Evaluate(now_us_), (Changes{{kPeer, false}}));
-  // A frame that was still on its way revives nobody; a new connection does.
+  // A late frame does not revive the peer, but a new connection does.
   detector_.OnHeard(kPeer, now_us_);
   EXPECT_FALSE(detector_.IsAlive(kPeer));
   detector_.OnConnected(kPeer, now_us_);

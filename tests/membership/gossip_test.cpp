@@ -22,7 +22,7 @@ struct Talker {
   Gossip gossip;
 };
 
-/// Delivers everything between two nodes until both are quiet. The bytes that travelled.
+/// Delivers messages between two nodes until both are quiet. Returns the number of bytes sent.
 size_t Converse(Talker* a, Talker* b, std::vector<Gossip::Message> first) {
   size_t bytes = 0;
   std::deque<std::pair<Talker*, Gossip::Message>> queue;  // sender, message

@@ -36,7 +36,7 @@ TEST(MemberTest, ReadsBackWhatItWrote) {
   member.state = MemberState::kLeaving;
   member.incarnation = ~uint64_t{0};
   member.has_data = true;
-  member.protocol_max = 3;
+  member.feature_level = 3;
   const std::string bytes = Encoded(member);
   Decoder in(bytes);
   EXPECT_EQ(DecodeMember(&in), member);

@@ -19,7 +19,7 @@ inline Member SampleMember(uint64_t id, uint64_t version = 1) {
   return member;
 }
 
-/// One of few, so that two of them often concern one node, and often have one version.
+/// Picks from few values, so that two entries often have the same id and version.
 inline Member RandomMember(runtime::Random* random) {
   Member member = SampleMember(1 + random->Below(4), random->Below(3));
   member.state = static_cast<MemberState>(1 + random->Below(4));

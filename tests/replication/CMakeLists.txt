@@ -4,8 +4,6 @@ orrery_test(replication_test
     backlog_test.cpp held_replies_test.cpp
     frame_delay_test.cpp
     catch_up_test.cpp
-    cluster_admission_test.cpp
-    cluster_control_test.cpp
     coordinator_turn_test.cpp
     copy_counter_test.cpp
     old_incarnations_test.cpp
@@ -37,5 +35,11 @@ orrery_test(replication_test
     transfer_pace_test.cpp
     transfer_progress_test.cpp
     turn_probes_test.cpp
+  DEPS orrery_replication orrery_memory_store
+  LABELS quick)
+
+orrery_test(cluster_control_test
+  SOURCES catalog_test.cpp cluster_admission_test.cpp cluster_catalog_test.cpp cluster_control_test.cpp
+          cluster_versions_test.cpp
   DEPS orrery_replication orrery_memory_store
   LABELS quick)

@@ -1,4 +1,4 @@
-// Who may serve alone, who waits until a member has taken it in, and who is taken back.
+// Which nodes may serve alone, which wait to be admitted, and which are readmitted.
 
 #include <gtest/gtest.h>
 
@@ -33,8 +33,7 @@ bool Knows(ControlNet& net, size_t node, size_t other) {
   return net.control(node).view()->Find(net.node(other).id) != nullptr;
 }
 
-// Clients of the cluster that it was in still know its address: what they wrote to a cluster of one would be
-// lost to theirs.
+// Clients of its former cluster still know its address. That cluster would never see their writes.
 TEST(ClusterAdmissionTest, ANodeThatWasTakenOutServesNothingUntilItIsMet) {
   ControlNet net(3, [](size_t node, ClusterOptions* options) { options->awaits_meeting = node == 3; });
   Gather(&net, 2);
@@ -44,14 +43,14 @@ TEST(ClusterAdmissionTest, ANodeThatWasTakenOutServesNothingUntilItIsMet) {
   net.Pass(3'000'000);
   EXPECT_EQ(net.control(3).view()->members.size(), 3u);
   EXPECT_FALSE(Awaits(net, 3));
-  // From then on it is as any other, whoever else goes.
+  // From now on it is an ordinary member, even if others go away.
   for (size_t other : {1, 2}) net.Unlink(3, other);
   net.Pass(3'000'000);
   for (size_t other : {1, 2}) EXPECT_TRUE(net.control(3).Remove(net.node(other).id).ok());
   EXPECT_FALSE(Awaits(net, 3));
 }
 
-// It served alone after three seconds, and with data of its own nobody took it in any more.
+// If it served alone after three seconds, it would have data and could never join.
 TEST(ClusterAdmissionTest, ANewNodeWithSeedsServesNothingUntilAMemberHasTakenItIn) {
   ControlNet net(3, WithSeeds({3}));
   Gather(&net, 2);
@@ -73,12 +72,12 @@ TEST(ClusterAdmissionTest, AClientOfANewNodeWaitsWhileItMayStillBeTakenIn) {
   net.Settle();
   EXPECT_TRUE(net.control(2).view()->is_compared);
   EXPECT_FALSE(Awaits(net, 2));
-  // Not even for a moment: all that waits would be refused in it.
+  // Even a brief view like this would refuse all waiting commands.
   for (const ClusterViewPtr& view : net.node(2).views)
     EXPECT_FALSE(view->awaits_meeting && view->is_compared);
 }
 
-// The member forgot it when its disk failed in the turn of the admission.
+// If the commit of the admission fails, the member forgets the newcomer.
 TEST(ClusterAdmissionTest, WhoIsNotOnAMembersDiskIsNotToldThatItBelongs) {
   ControlNet net(2, WithSeeds({2}));
   net.node(1).commits = false;
@@ -95,7 +94,7 @@ TEST(ClusterAdmissionTest, OneOfItsOwnSeedsFoundsACluster) {
   EXPECT_FALSE(Awaits(net, 1));
   EXPECT_FALSE(net.control(1).view()->is_compared) << "others may be there";
   EXPECT_TRUE(Awaits(net, 2));
-  net.control(2).OnOwnSeed();  // which was given by another name
+  net.control(2).OnOwnSeed();  // the seeds list it under another name
   EXPECT_FALSE(Awaits(net, 2));
   net.Pass(4'000'000);
   EXPECT_TRUE(net.control(1).view()->is_compared);
@@ -229,7 +228,7 @@ TEST(ClusterAdmissionTest, MalformedMessagesOfPeersChangeNothing) {
   EXPECT_FALSE(Awaits(net, 2));
 }
 
-// Both had saved that they know each other, and so took themselves for members of something.
+// Both have stored each other's entries, but that does not make them a cluster.
 TEST(ClusterAdmissionTest, NewcomersThatMetGoOnWaitingWhenTheyAreRestarted) {
   ControlNet net(3, WithSeeds({2, 3}));
   net.Link(2, 3);
@@ -249,7 +248,7 @@ TEST(ClusterAdmissionTest, NewcomersThatMetGoOnWaitingWhenTheyAreRestarted) {
   EXPECT_FALSE(Awaits(net, 3));
 }
 
-// It has just started from nothing itself, and the cluster may answer in a moment.
+// The seed has just started with an empty disk, and its cluster may answer in a moment.
 TEST(ClusterAdmissionTest, TheWordOfASeedThatHasNotComparedItselfCountsForNothing) {
   ControlNet net(2, FirstIsASeed());
   net.Link(1, 2);
@@ -272,8 +271,8 @@ TEST(ClusterAdmissionTest, SeedsThatStartTogetherServeAtOnce) {
   }
 }
 
-// A cluster's member that has data introduced itself while the newcomer still waited, and was forgotten when
-// another newcomer answered first.
+// A member with data introduces itself while the newcomer still waits. The newcomer must remember this, even
+// if another newcomer answers first.
 TEST(ClusterAdmissionTest, ANewcomerAmongNewcomersJoinsAClusterWithData) {
   ControlNet net(4, WithSeeds({2, 3}));
   net.node(1).has_data = true;
@@ -291,7 +290,7 @@ TEST(ClusterAdmissionTest, ANewcomerAmongNewcomersJoinsAClusterWithData) {
   EXPECT_TRUE(Knows(net, 3, 1));
 }
 
-// Each answers that it belongs to them if it gets that far: then the two clusters would be one.
+// If both admitted it, the two clusters would merge.
 TEST(ClusterAdmissionTest, ANewcomerThatMeetsTwoClustersJoinsOne) {
   ControlNet net(3, WithSeeds({3}));
   for (size_t node : {1, 2}) net.node(node).has_data = true;
@@ -305,7 +304,7 @@ TEST(ClusterAdmissionTest, ANewcomerThatMeetsTwoClustersJoinsOne) {
   EXPECT_FALSE(Knows(net, 2, 1));
 }
 
-// The one who only waits for that is stopped too early, and is dead for the others, which wait for it.
+// An operator would stop the node too early, and the others would wait for a dead member.
 TEST(ClusterAdmissionTest, WhoHasLeftDoesNotSaySoBeforeSomebodyKnows) {
   ControlNet net(4);
   Gather(&net, 4);
@@ -328,7 +327,7 @@ TEST(ClusterAdmissionTest, WhoHasLeftDoesNotSaySoBeforeSomebodyKnows) {
   EXPECT_FALSE(Knows(net, 2, 4));
 }
 
-// Told to meet a member that is out of reach, it took the next best newcomer at its word.
+// CLUSTER MEET makes it trust only the named node, even if that is out of reach.
 TEST(ClusterAdmissionTest, ANewcomerThatIsToMeetAMemberBelievesNoOtherNewcomer) {
   ControlNet net(3, WithSeeds({2, 3}));
   net.Link(2, 3);
@@ -342,7 +341,7 @@ TEST(ClusterAdmissionTest, ANewcomerThatIsToMeetAMemberBelievesNoOtherNewcomer) 
   EXPECT_FALSE(Awaits(net, 3));
 }
 
-// With its first write, which had waited for it to serve, it shut out who had been waiting for it.
+// Otherwise the seed's first write would lock out the waiting nodes.
 TEST(ClusterAdmissionTest, WhoWaitsForASeedIsTakenInBeforeItServes) {
   ControlNet net(2, FirstIsASeed());
   net.Pass(2'500'000);
@@ -397,7 +396,7 @@ TEST(ClusterAdmissionTest, TheWordOfWhoHasLeftCountsForNothing) {
   EXPECT_FALSE(Awaits(net, 5));
 }
 
-// The member had taken it in, and data, before its answer got through.
+// The member admits it and takes a write before its answer gets through.
 TEST(ClusterAdmissionTest, ANewcomerWhoseAnswerWasLostAsksAgain) {
   ControlNet net(3, [](size_t node, ClusterOptions* options) { options->has_seeds = node > 1; });
   net.Link(2, 3);

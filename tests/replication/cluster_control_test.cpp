@@ -32,7 +32,7 @@ TEST(ClusterControlTest, SignsOfLifeAreHeartbeatsAndNoMoreOfThem) {
   EXPECT_EQ(net.on_the_way(), 2u);
 }
 
-// It was called down while it worked on a large value.
+// A node that works on a large value must not seem down.
 TEST(ClusterControlTest, ANodeInALongTurnIsAliveAsLongAsItGivesSignsOfLife) {
   ControlNet net(3);
   Gather(&net, 3);
@@ -103,7 +103,7 @@ TEST(ClusterControlTest, AClusterWithDataRefusesANewNode) {
   EXPECT_NE(net.control(5).last_refusal(), "");
 }
 
-// Its links were cut under the writes that it had sent to others for its clients.
+// Its links must stay up until the writes that it has forwarded are answered.
 TEST(ClusterControlTest, ANodeThatLeavesRefusesNewRequestsAndWaitsForOldOnesBeforeItIsRemoved) {
   ControlNet net(4);
   Gather(&net, 4);
@@ -153,7 +153,7 @@ TEST(ClusterControlTest, ANodeThatHasLeftKnowsWhoServes) {
   net.Pass(5'000'000);
   ASSERT_TRUE(net.control(5).view()->is_removed);
   EXPECT_EQ(serving(), (std::set<size_t>{1, 2, 3, 4}));
-  // All cut their links and take new ones, but for one that is dead.
+  // All members reconnect, except a dead one.
   for (size_t other : {1, 2, 3, 4}) net.Unlink(5, other);
   net.Pass(1'000'000);
   EXPECT_EQ(serving(), (std::set<size_t>{1, 2, 3, 4}));
@@ -164,7 +164,7 @@ TEST(ClusterControlTest, ANodeThatHasLeftKnowsWhoServes) {
   ASSERT_TRUE(net.control(3).Leave().ok());
   net.Pass(6'000'000);
   EXPECT_EQ(serving(), (std::set<size_t>{1, 2}));
-  // Cut off, it has nothing better than what it knew.
+  // Once it is cut off, it keeps its last answer.
   for (size_t other : {1, 2, 3}) net.Unlink(5, other);
   net.Pass(10'000'000);
   EXPECT_EQ(serving(), (std::set<size_t>{1, 2}));
@@ -183,7 +183,7 @@ TEST(ClusterControlTest, ANodeThatStartsAgainAfterItHasLeftSendsNobodyAway) {
   EXPECT_EQ(net.control(4).view()->redirects, Redirects::kNone);
 }
 
-// Each was granted what it asked by what it knew, together they leave too few: an operator has to hear of it.
+// Each may leave on its own, but together they leave too few members. The operator must be told.
 TEST(ClusterControlTest, NodesThatLeaveAtOnceSayThatTheOthersAreTooFew) {
   ControlNet net(5);
   Gather(&net, 5);
@@ -221,7 +221,7 @@ TEST(ClusterControlTest, ANodeThatGotSomethingAgainWhileItSaidDrainServesAgain) 
   net.Pass(200'000);
   EXPECT_FALSE(net.control(4).view()->is_draining);
   net.node(4).holdings = 0;
-  // Nobody waits for ever.
+  // The wait has a limit.
   net.Pass(15'000'000);
   EXPECT_EQ(net.control(4).members().Find(net.node(4).id)->state, membership::MemberState::kRemoved);
 }
@@ -261,7 +261,7 @@ TEST(ClusterControlTest, NobodyLeavesWhoHasAShareAgainOrIsNeeded) {
   ASSERT_TRUE(net.control(4).SetShare(0, "").ok());
   net.Pass(3'000'000);
   ASSERT_TRUE(net.control(1).Remove(net.node(4).id).ok());
-  // What it is asked arrives after it was given a share again.
+  // The request to leave arrives after it has a share again.
   ASSERT_TRUE(net.control(4).SetShare(1, "").ok());
   net.Pass(3'000'000);
   EXPECT_EQ(net.control(1).members().Find(net.node(4).id)->state, membership::MemberState::kUp);
@@ -278,7 +278,7 @@ TEST(ClusterControlTest, NobodyLeavesWhoHasAShareAgainOrIsNeeded) {
   EXPECT_TRUE(net.control(1).Remove(net.node(4).id).ok());
   net.Pass(5'000'000);
   EXPECT_EQ(net.control(1).members().Find(net.node(4).id)->state, membership::MemberState::kUp);
-  EXPECT_NE(net.node(4).logged.back().find("cannot be"), std::string::npos) << net.node(4).logged.back();
+  EXPECT_NE(net.node(4).logged.back().find("but we cannot"), std::string::npos) << net.node(4).logged.back();
 }
 
 // It may run on until it is reset or stopped.

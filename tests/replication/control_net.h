@@ -11,17 +11,24 @@
 #include <vector>
 
 #include "orrery/replication/cluster_control.h"
-#include "replication/test_net.h"
 #include "storage/memory_database.h"
 
 namespace orrery::replication {
 
 inline constexpr uint64_t kHeartbeatUs = 100'000;
 
-/// Controls of some nodes; what they say arrives when Settle is called, over the links that are up.
+/// The ClusterControls of several nodes. Settle delivers their messages over the links that are up.
 class ControlNet {
  public:
+  struct SkewedClock final : runtime::Clock {
+    uint64_t WallMs() const override { return us / 1000 + ahead_ms; }
+    uint64_t MonotonicUs() const override { return us; }
+    uint64_t us = 10'000'000;
+    uint64_t ahead_ms = 0;
+  };
+
   struct Node {
+    SkewedClock clock;
     NodeId id;
     storage::MemoryDatabase database;
     std::unique_ptr<storage::RowStore> store = database.OpenShard();
@@ -30,12 +37,24 @@ class ControlNet {
     bool has_data = false;
     uint64_t holdings = 0, requests = 0, forwarded = 0;
     std::set<NodeId> links;
-    bool silent = false;  ///< its links stand, but nothing comes out of them
+    bool silent = false;  ///< its links are up, but its messages are lost
     bool commits = true;  ///< its disk works
     std::vector<std::string> logged;
-    std::vector<ClusterViewPtr> views;  ///< all that it published in this life
+    std::vector<ClusterViewPtr> views;  ///< all views of this incarnation
     ClusterOptions options;
+    bool syncs_turn = false;
+    CatalogPtr visible;       ///< the catalog that its loops see
+    bool loops_busy = false;  ///< while set, they take no new catalog
+    std::vector<std::pair<CatalogPtr, CatalogReplica::Done>> unpublished;
   };
+
+  struct Sent {
+    NodeId from;
+    NodeId to;
+    std::string bytes;
+  };
+  /// Sees each message before it is delivered. Returns true to lose it.
+  std::function<bool(const Sent&)> loses;
 
   using Change = std::function<void(size_t node, ClusterOptions*)>;
   /// Nodes are numbered from 1.
@@ -67,13 +86,21 @@ class ControlNet {
       for (size_t b = a + 1; b <= nodes_.size(); ++b) Link(a, b);
     }
   }
-  /// A new life from what its disk has; its links are down.
+  /// Starts a new incarnation from the node's disk. Its links are down.
   void Restart(size_t number) {
+    ASSERT_TRUE(node(number).store->Commit(storage::Durability::kDisk).ok());
+    LosePower(number);
+  }
+  /// Like Restart, but loses what was not synced.
+  void LosePower(size_t number) {
     Node& node = this->node(number);
     for (size_t other = 1; other <= nodes_.size(); ++other) {
       if (node.links.contains(this->node(other).id)) Unlink(number, other);
     }
-    ASSERT_TRUE(node.store->Commit(storage::Durability::kDisk).ok());
+    node.unpublished.clear();
+    node.store.reset();
+    node.database.Crash(0);
+    node.store = node.database.OpenShard();
     auto state = LoadNodeState(*node.store);
     ASSERT_TRUE(state.ok());
     ++state->incarnation;
@@ -81,33 +108,41 @@ class ControlNet {
     Begin(&node, std::move(*state));
   }
   void Settle() {
+    for (auto& node : nodes_) EndTurn(node.get());
     while (!sent_.empty()) {
       const Sent sent = std::move(sent_.front());
       sent_.pop_front();
       Node& to = ById(sent.to);
-      if (!to.links.contains(sent.from) || ById(sent.from).silent) continue;
+      if (!to.links.contains(sent.from) || ById(sent.from).silent || (loses && loses(sent))) continue;
       to.control->OnHeard(sent.from);
       to.control->OnMessage(sent.from, sent.bytes);
+      EndTurn(&to);
     }
   }
-  /// Time passes in which nobody gets round to anything.
-  void Advance(uint64_t us) { clock_.Advance(us); }
+  /// Moves the clocks without ticks or deliveries.
+  void Advance(uint64_t us) {
+    for (auto& node : nodes_) node->clock.us += us;
+  }
   /// Sent, and not delivered yet.
   size_t on_the_way() const { return sent_.size(); }
   void Pass(uint64_t us) {
     for (uint64_t passed = 0; passed < us; passed += kHeartbeatUs) {
-      clock_.Advance(kHeartbeatUs);
+      Advance(kHeartbeatUs);
       for (auto& node : nodes_) node->control->Tick();
       Settle();
     }
   }
 
  private:
-  struct Sent {
-    NodeId from;
-    NodeId to;
-    std::string bytes;
-  };
+  static void EndTurn(Node* node) {
+    const bool syncs = std::exchange(node->syncs_turn, false);
+    EXPECT_TRUE(node->store->Commit(syncs ? storage::Durability::kDisk : storage::Durability::kMemory).ok());
+    if (node->loops_busy) return;
+    for (const auto& [catalog, done] : std::exchange(node->unpublished, {})) {
+      if (node->commits) node->visible = catalog;
+      done(node->commits ? Status::Ok() : Status::IoError("the disk has failed"));
+    }
+  }
 
   void Add(NodeId id, ClusterOptions options) {
     nodes_.push_back(std::make_unique<Node>());
@@ -136,9 +171,15 @@ class ControlNet {
     hooks.requests = [node] { return node->requests; };
     hooks.forwarded = [node] { return node->forwarded; };
     hooks.log = [node](const std::string& line) { node->logged.push_back(line); };
+    hooks.sync_turn = [node] { node->syncs_turn = true; };
+    hooks.publish_catalog = [node](const CatalogPtr& catalog, CatalogReplica::Done done) {
+      node->unpublished.emplace_back(catalog, std::move(done));
+    };
+    node->visible = state.catalog;
     node->control = std::make_unique<ClusterControl>(node->options, std::move(state), node->store.get(),
-                                                     &clock_, &node->random, std::move(hooks));
+                                                     &node->clock, &node->random, std::move(hooks));
     node->control->Start();
+    EndTurn(node);
   }
   Node& ById(NodeId id) {
     for (auto& node : nodes_) {
@@ -148,12 +189,11 @@ class ControlNet {
     return *nodes_.front();
   }
 
-  HandClock clock_;
   std::vector<std::unique_ptr<Node>> nodes_;
   std::deque<Sent> sent_;
 };
 
-/// 1 to n know each other.
+/// Makes a cluster of nodes 1 to n.
 inline void Gather(ControlNet* net, size_t n) {
   for (size_t a = 1; a <= n; ++a) {
     for (size_t b = a + 1; b <= n; ++b) net->Link(a, b);

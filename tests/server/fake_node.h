@@ -160,6 +160,12 @@ class FakeNode : public NodeAccess {
     loop_->Post([done = std::move(done), status = operation_status] { done(status); });
   }
   void BlockLinks(const std::set<NodeId>& peers) override { blocked = peers; }
+  const replication::CatalogPtr& Catalog() const override { return catalog; }
+  void ChangeCatalog(std::vector<replication::CatalogChange> changes,
+                     std::function<void(Status)> done) override {
+    if (catalog_status.ok()) catalog = catalog->Merge(catalog->Stamp(std::move(changes), kSelf, 0));
+    loop_->Post([done = std::move(done), status = catalog_status] { done(status); });
+  }
   LoopFacts Facts() const override {
     LoopFacts facts;
     facts.hints = {{NodeId{3}, 5, 100}};
@@ -204,6 +210,8 @@ class FakeNode : public NodeAccess {
   void ResetCounts() override { activity = {}; }
   void OnConfig(const ConfigPtr& config) override { seen_config = config; }
 
+  replication::CatalogPtr catalog = std::make_shared<const replication::Catalog>();  ///< of this loop only
+  Status catalog_status;  ///< what ChangeCatalog answers
   ActivityFacts activity;
   std::string met;
   std::optional<OperationRequest> operated;

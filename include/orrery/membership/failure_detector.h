@@ -14,34 +14,32 @@ struct FailureDetectorOptions {
   uint64_t heartbeat_interval_us = 100'000;
   /// Suspicion above which a peer counts as down: -log10 of the chance that it is merely late.
   double phi_threshold = 8.0;
-  /// However regular the heartbeats were, jitter below this is no news.
+  /// The least jitter that the detector expects, however regular the heartbeats were.
   uint64_t deviation_min_us = 100'000;
-  /// Silence after which a peer is down whatever phi says: with one interval more, the promise of how long
-  /// errors last.
+  /// After this much silence, a peer is down whatever phi says. Errors last at most one interval longer.
   uint64_t silence_max_us = 900'000;
-  /// If we ourselves did not look for this long, the silence was ours (a stopped process, a sleeping
-  /// machine).
+  /// If Evaluate was not called for this long, this node itself was paused or asleep.
   uint64_t own_pause_us = 400'000;
 };
 
-/// Phi-accrual failure detector (Hayashibara et al., 2004), one per node, local: an opinion about peers,
-/// drawn from how regularly frames arrive (Dynamo, section 4.8.3). Any frame proves that the peer lives; only
-/// gaps as long as between heartbeats teach how late the next may be. Pure: time is an argument and must not
-/// go back. One loop.
+/// A phi-accrual failure detector (Hayashibara et al., 2004). Each node judges its peers by how regularly
+/// their frames arrive (Dynamo, section 4.8.3). Any frame proves that a peer is alive, but the detector
+/// learns only from gaps of about a heartbeat interval or more. Callers pass in the time, which must not go
+/// back. Used on one loop.
 class FailureDetector {
  public:
   explicit FailureDetector(const FailureDetectorOptions& options) : options_(options) {}
 
-  /// A link to the peer exists: it is alive from now on, unless it falls silent. What was learned of it is
-  /// forgotten, as it may be another life.
+  /// A link is up: the peer is alive until it falls silent. Forgets its history, because it may have
+  /// restarted.
   void OnConnected(NodeId peer, uint64_t now_us);
-  /// Anything arrived from the peer.
+  /// Call when anything arrives from the peer.
   void OnHeard(NodeId peer, uint64_t now_us);
   /// The link broke or was refused: down at once.
   void OnDisconnected(NodeId peer);
   void Forget(NodeId peer) { peers_.erase(peer); }
 
-  /// 0 for one that was just heard; grows with silence. Infinite when down by disconnection or unknown.
+  /// 0 right after a frame; grows with silence. Infinite for a disconnected or unknown peer.
   double Phi(NodeId peer, uint64_t now_us) const;
   /// As of the last event or Evaluate.
   bool IsAlive(NodeId peer) const;
@@ -52,12 +50,12 @@ class FailureDetector {
 
     bool operator==(const Change&) const = default;
   };
-  /// Judges all peers; call once per heartbeat interval. What changed since the last call, connections
-  /// included. After a pause of our own nobody is judged by it: everybody has as long as if just heard.
+  /// Judges all peers; call it every heartbeat interval. Returns the changes since the last call, including
+  /// those caused by links. After a pause of our own, live peers count as just heard.
   std::vector<Change> Evaluate(uint64_t now_us);
 
  private:
-  // Mean and deviation of the gaps between arrivals, exponentially forgotten.
+  // Has the exponentially weighted mean and variance of the gaps between frames.
   struct Peer {
     bool connected = false;
     bool alive = false;

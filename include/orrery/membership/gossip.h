@@ -18,8 +18,8 @@ namespace orrery::membership {
 ///     hash of my map -> (if it differs) id, version and hash of each of my entries -> the entries that you
 ///     lack, and the ids of those that I lack -> those entries
 ///
-/// Whoever learns something new tells a few others at once, so a change crosses the cluster in a few round
-/// trips. With the hash travels whom the sender finds down; that is for display and decides nothing.
+/// A node that learns something new tells a few others at once, so a change crosses the cluster in a few
+/// round trips. The hash message also lists the nodes that the sender finds down, for display only.
 ///
 /// Pure: events in, messages out. One loop. Malformed bytes are counted and ignored. docs/membership.md has
 /// the format.
@@ -34,19 +34,19 @@ class Gossip {
   Gossip(MembershipMap* map, NodeId self, runtime::Random* random)
       : map_(*map), self_(self), random_(*random) {}
 
-  /// Once a second: one random peer of these, which are in reach.
+  /// Call once a second with the peers in reach. Starts an exchange with a random one.
   std::vector<Message> OnTick(const std::vector<NodeId>& peers);
-  /// An entry or the opinion changed here: tell a few at once.
+  /// Call when an entry or the list of down nodes has changed here. Tells a few peers at once.
   std::vector<Message> OnLocalChange(const std::vector<NodeId>& peers);
-  /// changed tells whether the map did. An entry of our own from an earlier life that outlived this one's
-  /// memory makes our own entry newer still; only a removal of us is taken as it is.
+  /// Sets `changed` if the map has changed. If a peer has a newer entry for this node, which we must have
+  /// lost, we raise our own version above it. The only such entry that we accept is our removal.
   std::vector<Message> OnMessage(NodeId from, std::string_view bytes, bool* changed);
 
-  /// Whom this node finds down; told to peers with the next messages.
+  /// Sets the nodes that we find down. Peers get the list with the next messages.
   void SetDown(std::vector<NodeId> down);
-  /// Of each node that anybody finds down: who last said so, ourselves included.
+  /// For each node that is reported down, the nodes that say so, including this one.
   std::map<NodeId, std::set<NodeId>> FoundDown() const;
-  /// What an unreachable or removed observer last said counts no more.
+  /// Drops the reports of an unreachable or removed observer.
   void ForgetOpinionOf(NodeId observer) { down_.erase(observer); }
 
   uint64_t malformed() const { return malformed_; }

@@ -16,11 +16,16 @@ enum class MemberState : uint8_t {
   kJoining = 1,  ///< known, but holds nothing yet
   kUp = 2,       ///< holds its share of the ring
   kLeaving = 3,  ///< gives its share away
-  kRemoved = 4,  ///< gone for good; kept so that it cannot come back by an old entry
+  kRemoved = 4,  ///< gone for good; kept so that an old entry cannot bring it back
 };
 
-/// What everybody knows of a member. Written only by the member itself, which raises `version` each time; an
-/// operator's removal of a dead member excepted. Value type.
+/// The feature levels at which nodes learned something new. The first release has level 1.
+inline constexpr uint32_t kCatalogLevel = 2;
+inline constexpr uint32_t kTransactionsLevel = 2;
+inline constexpr uint32_t kCurrentFeatureLevel = 2;
+
+/// What all nodes know about a member. Only the member itself changes its entry, raising `version` each time.
+/// The exception is an operator's removal of a dead member. Value type.
 struct Member {
   NodeId id;
   std::string host;
@@ -32,20 +37,30 @@ struct Member {
   MemberState state = MemberState::kUp;
   uint64_t incarnation = 0;
   uint64_t version = 0;
-  bool has_data = false;  ///< holds rows: it cannot be merged into another cluster as if it were empty
-  uint32_t protocol_min = 1;
-  uint32_t protocol_max = 1;
-  /// In the entry of who had data first, and of newcomers until they know that one: the members that there
-  /// were then, by whose ring the owners of placements are counted from on (docs/ownership-transfer.md). Else
-  /// empty.
+  bool has_data = false;       ///< holds rows: it cannot be merged into another cluster as if it were empty
+  uint32_t feature_stamp = 1;  ///< the low bits of the incarnation that has set feature_level
+  uint32_t feature_level = 1;
+  /// The members at the time of the first write. Their ring gives the first owners of the placements
+  /// (docs/ownership-transfer.md). Set only by the node that had data first, and by newcomers that do not
+  /// know its entry yet.
   std::vector<ring::RingMember> founders;
+
+  /// Call after setting the incarnation.
+  void DeclareFeatures(uint32_t level) {
+    feature_stamp = static_cast<uint32_t>(incarnation);
+    feature_level = level;
+  }
+  /// After a downgrade, the first release keeps both fields from the stored entry. The stamp reveals this.
+  bool Supports(uint32_t level) const {
+    return feature_level >= level && feature_stamp == static_cast<uint32_t>(incarnation);
+  }
 
   bool operator==(const Member&) const = default;
 };
 
 inline constexpr size_t kHostBytesMax = 255;
 inline constexpr size_t kZoneBytesMax = 64;
-/// Versions stay below, so that one can always be raised.
+/// All versions are less than this, so raising one cannot overflow.
 inline constexpr uint64_t kVersionEnd = uint64_t{1} << 62;
 
 /// Equal members have equal bytes. REQUIRES: host and zone within their limits.
@@ -53,10 +68,9 @@ void EncodeMember(const Member& member, Encoder* out);
 /// Fails the decoder on anything that EncodeMember cannot have written.
 Member DecodeMember(Decoder* in);
 
-/// Whether entry replaces known, both of one node. A removal is final: it replaces every entry that is none,
-/// whatever the versions. Then the greater version counts; ties, which only an operator's removal or a node
-/// that lost its last writes can make, go to the greater bytes. A total order, so merging commutes,
-/// associates and repeats harmlessly.
+/// Whether `entry` replaces `known`, an entry of the same node. A removal beats any other state. Otherwise
+/// the greater version wins, and then the greater bytes. Versions tie only after a removal by an operator or
+/// after lost writes. This is a total order, so merging is commutative, associative and idempotent.
 bool Supersedes(const Member& entry, const Member& known);
 
 /// The entry by which an operator removes a member.
@@ -66,14 +80,14 @@ Member RemovalOf(const Member& member);
 /// times. Value type.
 class MembershipMap {
  public:
-  /// Whether the map changed.
+  /// Returns whether the map has changed.
   bool Merge(const Member& entry);
   const Member* Find(NodeId id) const;
   std::vector<Member> List() const;     ///< by id, removed ones included
   std::vector<Member> Present() const;  ///< by id, without the removed
   size_t size() const { return entries_.size(); }
   const std::map<NodeId, Member>& entries() const { return entries_; }
-  /// Whom the entries name as founders; the same for equal maps. nullptr if nobody names any.
+  /// The founders that the entries list, or null if none does. Equal maps give the same answer.
   const std::vector<ring::RingMember>* Founders() const;
   /// Equal for equal maps. Constant time.
   uint64_t Hash() const { return hash_; }
@@ -87,7 +101,7 @@ class MembershipMap {
   uint64_t hash_ = 0;  // sum of the entries' hashes
 };
 
-/// Of the entry's bytes: tells two entries of one version apart.
+/// Hashes the encoded entry, to distinguish entries with the same version.
 uint64_t HashOf(const Member& member);
 
 }  // namespace orrery::membership

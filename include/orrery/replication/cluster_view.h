@@ -12,45 +12,44 @@
 
 namespace orrery::replication {
 
-/// Which clients a node that leaves, or has left, sends to the other members (MOVED) instead of running their
-/// commands.
+/// Which clients a departing node redirects to the other members with MOVED.
 enum class Redirects : uint8_t {
   kNone,
   kClusterClients,  ///< those known to be clients of Redis Cluster: their applications see no error
   kAll,
 };
 
-/// What a node knows of the cluster at one instant: the ring, the members, and who is alive in its own
-/// opinion. Immutable; made by the node's first loop, shared by pointer with the others; replaced as a whole
-/// on any change.
+/// What a node knows about the cluster at one instant: the ring, the members, and which of them it finds
+/// alive. Immutable. The first loop makes a new one for every change and shares it with the other loops.
 struct ClusterView {
   NodeId self;
   std::vector<membership::Member> members;
-  std::set<NodeId> removed;  ///< who has been a member and never will be again
-  /// Of the members that are up: where the slots belong. The nodes that hold them are the owners of their
-  /// placements (placements.h).
+  std::set<NodeId> removed;  ///< former members, which can never return
+  /// The ring of the members that are up. It says where slots belong; the ownership table says where they are
+  /// now.
   std::shared_ptr<const ring::Ring> ring;
-  /// Of the members that were admitted before there was data: who owned the placements first. Null: as
+  /// The ring at the time of the first write, which gives the first owners of the placements. If null, use
   /// `ring`.
   std::shared_ptr<const ring::Ring> founders;
   std::set<NodeId> alive;  ///< self included
-  /// Whether somebody has said in this life who belongs to the cluster, or nobody was there to say it:
-  /// nothing is served before, as an old disk may know fewer members than there are (docs/membership.md).
+  /// Whether this incarnation has compared its members and catalog with another member's, or has given up
+  /// waiting. Commands wait until then, because the disk may be out of date (docs/membership.md).
   bool is_compared = true;
   bool is_removed = false;  ///< we were removed from the cluster: nothing is served
-  /// If we removed ourselves: whether a member has said that it knows. Before, nobody should stop us.
+  /// False while we have left but no member has confirmed it. The node should keep running until then.
   bool is_removal_known = true;
-  /// We are to join others, by our seeds or because we were reset after we were taken out of a cluster, and
-  /// no member has said yet that we belong to them. Nothing is served: what our clients wrote would be lost
-  /// to theirs.
+  /// We are a newcomer that no member has admitted yet. We serve nothing, because the cluster would never see
+  /// our clients' writes.
   bool awaits_meeting = false;
-  bool is_draining = false;  ///< we have nothing left and are about to be removed: nothing new is begun
+  bool is_draining = false;  ///< we are about to be removed or reset, and start no new requests
   Redirects redirects = Redirects::kNone;
   /// If we are removed: the members that serve, as far as we know. `alive` is of no use then: members send us
   /// no heartbeats.
   std::set<NodeId> serving;
-  /// Who says of a member that it is down, ourselves included. For display; decides nothing.
+  /// For each member, the nodes that find it down, including this one. Only for display.
   std::map<NodeId, std::set<NodeId>> found_down;
+  /// Whether every member, dead or alive, last ran a version that knows transactions.
+  bool has_transactions = true;
   /// N, R, W as configured; use the functions, which cap them by the number of members.
   uint8_t replication_factor = 3;
   uint8_t read_quorum = 2;
@@ -59,7 +58,7 @@ struct ClusterView {
   bool IsAlive(NodeId node) const { return alive.contains(node); }
   /// Whether clients may be sent to the node.
   bool Serves(NodeId node) const { return is_removed ? serving.contains(node) : IsAlive(node); }
-  /// Why this node runs no commands for its clients; null if nothing speaks against it.
+  /// Why this node refuses its clients' commands, or null if it does not.
   const char* WhyNothingIsServed() const;
   const membership::Member* Find(NodeId node) const;
   /// How many other members say that the node is down.

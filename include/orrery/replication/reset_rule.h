@@ -6,35 +6,33 @@
 
 namespace orrery::replication {
 
-/// What decides whether a node may give up its life for CLUSTER RESET
-/// (https://redis.io/commands/cluster-reset).
+/// The facts that decide whether CLUSTER RESET (https://redis.io/commands/cluster-reset) may proceed.
 struct ResetSituation {
   bool is_removed = false;  ///< it was removed from the cluster, or has left it
-  bool is_known = true;     ///< that it has left; else the others would miss a dead node
+  bool is_known = true;     ///< another member knows that it has left
   bool is_leaving = false;
   size_t others = 0;      ///< other members, dead ones included
   uint64_t rows = 0;      ///< stored here
-  bool is_quiet = false;  ///< it refuses new commands, and none is under way
+  bool is_quiet = false;  ///< it refuses new commands, and none is in flight
 };
 
 enum class ResetStep : uint8_t {
-  kNow,       ///< nothing here is needed by anybody: its rows may be wiped
-  kWait,      ///< it hands over what it has, or says that it has; ask again when that is done
+  kNow,       ///< no other node needs its rows: wipe them
+  kWait,      ///< it is leaving, or waits for confirmation; ask again later
   kLeave,     ///< as RING LEAVE, then ask again
-  kBeQuiet,   ///< refuse new commands, wait for those under way, and ask again
+  kBeQuiet,   ///< refuse new commands, wait for those in flight, and ask again
   kHasKeys,   ///< refused: the only member has keys
   kIsMember,  ///< refused: a member of several has keys
 };
 
-/// The next step of a reset. An id stands for what the others know of a disk, so it must never live on with
-/// forgotten rows: SOFT and HARD alike end the node's life, and a node with another id begins one. Hence only
-/// who owes nobody anything may. What a removed node still has is given up already: the others have made its
-/// copies from their own, take nothing from it any more, and have closed its lives without asking for its
-/// hints. A member first leaves, so that its hints and its placements go to others; one with keys is to be
-/// told so (RING LEAVE), as Redis refuses masters with keys. Pure.
+/// Returns the next step of a reset. Other nodes rely on what a node id has acknowledged, so an id must not
+/// outlive its rows. Both SOFT and HARD therefore give the node a new id, which is safe only if no other node
+/// needs its data. This holds for a removed node: the others have rebuilt its copies and accept nothing from
+/// it. A member must first leave, to hand over its hints and placements. If it has keys, the reset is
+/// refused, as in Redis, and the error recommends RING LEAVE.
 ResetStep NextResetStep(const ResetSituation& situation);
 
-/// Why it is refused, in Redis's words as far as they go; empty for a step that refuses nothing.
+/// The error text, which begins like that of Redis. Empty if the step is not a refusal.
 std::string_view WhyNoReset(ResetStep step);
 
 }  // namespace orrery::replication

@@ -5,11 +5,11 @@
 namespace orrery::replication {
 namespace {
 
-// How long nothing may come before the node counts as empty, or as unused by clients. Until then others may
-// send it something because they do not know yet that it leaves.
+// How long the node must be idle before it counts as empty, or as unused by clients. Until then, nodes that
+// do not know that it is leaving may still send it something.
 constexpr uint64_t kQuietUs = 2'000'000;
-// How long it waits for commands in flight: at least until the loops have updated their counts, and no longer
-// than this for a client that blocks.
+// How long it waits for commands in flight. The minimum lets the loops update their counts. The maximum ends
+// the wait for blocked clients.
 constexpr uint64_t kRefusesUs = 1'000'000;
 constexpr uint64_t kRefusesMaxUs = 10'000'000;
 

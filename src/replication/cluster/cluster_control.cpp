@@ -1,335 +1,258 @@
 #include "orrery/replication/cluster_control.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "orrery/base/marks.h"
-#include "orrery/ring/token_seed.h"
-#include "replication/cluster/control_parts.h"
 
 namespace orrery::replication {
-
-using membership::Member;
-using membership::MembershipMap;
-using membership::MemberState;
-
 namespace {
 
 constexpr uint64_t kGossipIntervalUs = 1'000'000;
-// A new node does not wait longer to hear whom others know.
-constexpr uint64_t kAnswerPatienceUs = 1'000'000;
-// Nor does a node wait longer to serve what it knows; one that knows nobody gives its seeds more time.
-constexpr uint64_t kComparePatienceUs = 1'000'000;
-constexpr uint64_t kSeedPatienceUs = 3'000'000;
-constexpr const char* kWaitsForSeeds =
-    "no member has taken this node in yet, so it serves nothing; if it is to found a new cluster, its own "
-    "address belongs among its seeds";
 
 }  // namespace
 
-ring::RingMember RingMemberOf(const Member& member) {
-  return {member.id, member.weight, member.zone, member.token_seed};
-}
-
-std::vector<ring::RingMember> RingMembersOf(const membership::MembershipMap& map) {
-  std::vector<ring::RingMember> members;
-  for (const Member& member : map.Present()) {
-    if (member.state == MemberState::kUp) members.push_back(RingMemberOf(member));
-  }
-  return members;
-}
-
 ClusterControl::ClusterControl(const ClusterOptions& options, NodeState state, storage::RowStore* store,
                                runtime::Clock* clock, runtime::Random* random, Hooks hooks)
-    : options_(options),
-      state_(std::move(state)),
-      store_(*store),
-      clock_(*clock),
-      random_(*random),
-      hooks_(std::move(hooks)),
-      detector_(options.failure_detector),
-      gossip_(&state_.members, state_.id, random) {
-  if (!hooks_.build_ring) {
-    hooks_.build_ring = [](const std::vector<ring::RingMember>& members, uint8_t n) {
-      return std::make_shared<const ring::Ring>(ring::Ring::Build(members, n));
-    };
-  }
-  if (!hooks_.send_committed) hooks_.send_committed = hooks_.send;
-  if (!hooks_.choose_token_seed) hooks_.choose_token_seed = ring::ChooseTokenSeed;
-}
+    : context_{options, std::move(hooks), clock, [this] { Publish(true); }},
+      catalog_(state.id, std::exchange(state.catalog, nullptr), options.catalog_bytes_max, store, clock,
+               CatalogHooks()),
+      roster_(&context_, std::move(state), store, random),
+      admission_(&context_, &roster_, &catalog_),
+      departure_(&context_, &roster_) {}
 
 void ClusterControl::Start() {
-  WriteOwnEntry();
-  const bool is_alone = state_.members.size() == 1;
-  is_new_ = is_alone && !hooks_.has_data();
-  const bool joins_others = options_.awaits_meeting || (options_.has_seeds && !options_.is_seed);
-  const bool belongs = hooks_.has_data() || !(is_alone || state_.awaits_meeting);
-  state_.awaits_meeting = !belongs && joins_others && !ORRERY_MUTATION("newcomers-serve-alone");
-  is_newcomer_ = state_.awaits_meeting && !is_new_;
-  has_left_unheard_ = !IsMember(state_.id) && !state_.members.Present().empty();
-  is_compared_ =
-      (state_.is_first_incarnation && !options_.has_seeds) || ORRERY_MUTATION("served-without-comparing");
-  const uint64_t patience_us = is_alone && options_.has_seeds ? kSeedPatienceUs : kComparePatienceUs;
-  compare_until_us_ = clock_.MonotonicUs() + patience_us;
-  OnMembersChanged();
+  roster_.WriteOwnEntry();
+  admission_.Start();
+  departure_.Start();
+  roster_.Apply();
 }
 
-// Our entry of this life: the stored one with what the configuration says now.
-void ClusterControl::WriteOwnEntry() {
-  const Member* stored = state_.members.Find(state_.id);
-  Member own = stored != nullptr ? *stored : Member();
-  own.id = state_.id;
-  own.host = options_.host;
-  own.client_port = options_.client_port;
-  own.peer_port = options_.peer_port;
-  own.weight = options_.weight;
-  own.zone = options_.zone;
-  own.incarnation = state_.incarnation;
-  own.has_data = hooks_.has_data();
-  if (own.has_data && state_.members.Founders() == nullptr) {
-    MembershipMap with_own = state_.members;
-    ++own.version;
-    with_own.Merge(own);
-    own.founders = RingMembersOf(with_own);
-  }
-  if (stored != nullptr && own == *stored) return;
-  ++own.version;
-  state_.members.Merge(own);
-}
-
-bool ClusterControl::IsMember(NodeId node) const {
-  const Member* member = state_.members.Find(node);
-  return member != nullptr && member->state != MemberState::kRemoved;
-}
-
-std::vector<NodeId> ClusterControl::LinkedMembers() const {
-  std::vector<NodeId> peers;
-  for (NodeId node : linked_) {
-    if (IsMember(node)) peers.push_back(node);
-  }
-  return peers;
-}
-
-// ---- links ----
-
-void ClusterControl::OnPeerUp(NodeId peer) {
-  if (is_silent_) return;
-  linked_.insert(peer);
-  if (is_new_) {
-    if (asked_us_ == 0) asked_us_ = clock_.MonotonicUs();
-    hooks_.send(peer, std::string(1, kAskMembers));
-  } else {
-    if (!is_compared_ || state_.awaits_meeting) hooks_.send(peer, std::string(1, kAskMembers));
-    SendIntroduction(peer);
-  }
-  if (!IsMember(peer)) return;
-  detector_.OnConnected(peer, clock_.MonotonicUs());
-  Publish(false);
-}
-
-void ClusterControl::OnPeerDown(NodeId peer) {
-  if (linked_.erase(peer) > 0 && !IsMember(state_.id)) link_lost_us_[peer] = clock_.MonotonicUs();
-  claims_.erase(peer);
-  early_.erase(peer);
-  detector_.OnDisconnected(peer);
-  gossip_.ForgetOpinionOf(peer);
-  Publish(false);
-}
-
-void ClusterControl::OnHeard(NodeId peer) {
-  const bool was_alive = detector_.IsAlive(peer);
-  detector_.OnHeard(peer, clock_.MonotonicUs());
-  if (!was_alive && detector_.IsAlive(peer)) Publish(false);
-}
+// ---- time ----
 
 void ClusterControl::Tick() {
-  const uint64_t now_us = clock_.MonotonicUs();
-  const auto changes = detector_.Evaluate(now_us);
-  for (const auto& change : changes) {
-    // Who was removed is linked and cut off again for as long as it runs.
-    if (hooks_.log && IsMember(state_.id)) {
-      hooks_.log("node " + change.peer.ToHex() + (change.alive ? " is alive" : " is down"));
-    }
+  const uint64_t now_us = context_.NowUs();
+  DetectFailures(now_us);
+  admission_.Tick(now_us);
+  catalog_.Tick();
+  if (context_.state.phase == StartPhase::kFetchingCatalog) PublishIfChanged();
+  SendHeartbeats(now_us);
+  if (roster_.own().has_data != context_.hooks.has_data()) {
+    roster_.WriteOwnEntry();
+    roster_.ApplyAndSpread();
   }
-  if (!changes.empty()) Publish(false);
-  const bool has_waited_enough = !is_compared_ && now_us >= compare_until_us_;
-  // Who has been waiting for us comes before our clients.
-  const bool is_answer_late = has_waited_enough || now_us > asked_us_ + kAnswerPatienceUs;
-  if (is_new_ && asked_us_ != 0 && is_answer_late) IntroduceToAll();
-  if (has_waited_enough) {
-    if (state_.awaits_meeting && options_.has_seeds && hooks_.log) hooks_.log(kWaitsForSeeds);
-    SetCompared();
-  }
-  const std::vector<NodeId> peers = LinkedMembers();
-  SendHeartbeats(peers, now_us);
-  const Member* own = state_.members.Find(state_.id);
-  if (own != nullptr && own->has_data != hooks_.has_data()) {
-    WriteOwnEntry();
-    TellOfOwnEntry();
-  }
-  FinishLeaving(now_us);
+  departure_.Tick(now_us);
   if (now_us < last_gossip_us_ + kGossipIntervalUs) return;
   last_gossip_us_ = now_us;
   AskAgain();
-  Gossip(gossip_.OnTick(peers));
+  GossipRound();
 }
 
-// What was asked for may have been lost with a link, or the answer did not say it yet.
-void ClusterControl::AskAgain() {
-  if (is_new_) return;
-  // Who knows that we have left refuses us and says what it knows.
-  for (NodeId peer : has_left_unheard_ ? linked_ : std::set<NodeId>()) SendIntroduction(peer);
-  std::set<NodeId> asked;
-  const bool is_removed = !IsMember(state_.id);
-  if (is_removed) Publish(false);
-  if (state_.awaits_meeting || !is_compared_ || is_removed) {
-    for (NodeId peer : LinkedMembers()) asked.insert(peer);
+void ClusterControl::DetectFailures(uint64_t now_us) {
+  const auto changes = roster_.detector().Evaluate(now_us);
+  if (changes.empty()) return;
+  // The links of a removed node come and go all the time, which would flood its log.
+  if (!roster_.is_removed()) {
+    for (const auto& change : changes) {
+      context_.hooks.log("node " + change.peer.ToHex() + (change.alive ? " is alive" : " is down"));
+    }
   }
-  for (const auto& [peer, introduction] : early_) asked.insert(peer);
-  for (NodeId peer : asked) hooks_.send(peer, std::string(1, kAskMembers));
+  PublishIfChanged();
 }
 
 void ClusterControl::SignOfLife() {
-  const uint64_t now_us = clock_.MonotonicUs();
-  if (now_us < last_heartbeat_us_ + options_.failure_detector.heartbeat_interval_us) return;
-  SendHeartbeats(LinkedMembers(), now_us);
+  const uint64_t now_us = context_.NowUs();
+  if (now_us < last_heartbeat_us_ + context_.options.failure_detector.heartbeat_interval_us) return;
+  SendHeartbeats(now_us);
 }
 
-void ClusterControl::SendHeartbeats(const std::vector<NodeId>& peers, uint64_t now_us) {
+void ClusterControl::SendHeartbeats(uint64_t now_us) {
   last_heartbeat_us_ = now_us;
-  for (NodeId peer : peers) hooks_.send(peer, std::string(1, kHeartbeat));
+  for (NodeId peer : roster_.LinkedMembers()) context_.Send(peer, ControlKind::kHeartbeat);
 }
 
-// ---- messages ----
+void ClusterControl::AskAgain() {
+  if (context_.state.is_unintroduced()) return;
+  if (!is_removal_known()) {
+    // A member that knows of our removal refuses us and sends its map, which confirms the removal.
+    for (NodeId peer : roster_.linked()) admission_.SendIntroduction(peer);
+  }
+  if (roster_.is_removed()) PublishIfChanged();
+  admission_.AskAgain();
+}
+
+void ClusterControl::GossipRound() {
+  const auto messages = roster_.gossip().OnTick(roster_.LinkedMembers());
+  roster_.SendGossip(messages);
+  if (ORRERY_MUTATION("catalog-not-gossiped")) return;
+  for (const auto& message : messages) catalog_.Announce(message.to);
+}
+
+// ---- links and messages ----
+
+void ClusterControl::OnPeerUp(NodeId peer) {
+  if (context_.state.reset == ResetPhase::kEnded) return;
+  roster_.AddLink(peer);
+  admission_.OnPeerUp(peer);
+  if (!roster_.IsMember(peer)) return;
+  roster_.detector().OnConnected(peer, context_.NowUs());
+  PublishIfChanged();
+}
+
+void ClusterControl::OnPeerDown(NodeId peer) {
+  if (roster_.linked().contains(peer)) departure_.OnLinkLost(peer);
+  roster_.RemoveLink(peer);
+  admission_.OnPeerDown(peer);
+  catalog_.OnLinkDown(peer);
+  PublishIfChanged();
+}
+
+void ClusterControl::OnHeard(NodeId peer) {
+  membership::FailureDetector& detector = roster_.detector();
+  const bool was_alive = detector.IsAlive(peer);
+  detector.OnHeard(peer, context_.NowUs());
+  if (!was_alive && detector.IsAlive(peer)) PublishIfChanged();
+}
 
 void ClusterControl::OnMessage(NodeId from, std::string_view bytes) {
-  if (bytes.empty() || is_silent_) return;
-  const char type = bytes.front();
-  bytes.remove_prefix(1);
-  Decoder in(bytes);
-  if (type == kIntroduction) return OnIntroduction(from, bytes);
-  if (type == kAskMembers) return SendMembers(from);
-  if (type == kMembers) return OnMembers(from, &in);
-  if (type == kAskToLeave) return OnAskedToLeave(from);
-  if (type == kRefusal) {
-    return NoteRefusal(std::string(bytes), "node " + from.ToHex() + " refused us: " + std::string(bytes));
+  if (bytes.empty() || context_.state.reset == ResetPhase::kEnded) return;
+  const std::string_view body = bytes.substr(1);
+  switch (static_cast<ControlKind>(bytes.front())) {
+    case ControlKind::kHeartbeat:
+      return departure_.OnHeartbeat(from);
+    case ControlKind::kGossip:
+      return OnGossip(from, body);
+    case ControlKind::kIntroduction:
+      return admission_.OnIntroduction(from, body);
+    case ControlKind::kRefusal:
+      return admission_.OnRefusal(from, std::string(body));
+    case ControlKind::kAskMembers:
+      return admission_.SendMembers(from);
+    case ControlKind::kMembers:
+      return OnMembers(from, body);
+    case ControlKind::kAskToLeave:
+      return departure_.OnAskedToLeave(from);
+    case ControlKind::kCatalog:
+      catalog_.OnMessage(from, body);
+      if (context_.state.phase == StartPhase::kFetchingCatalog) PublishIfChanged();
+      return;
   }
-  // Only members get heartbeats.
-  if (type == kHeartbeat && IsMember(from)) was_member_ = true;
-  if (type != kGossip || !IsMember(from)) return;
+}
+
+void ClusterControl::OnGossip(NodeId from, std::string_view bytes) {
+  if (!roster_.IsMember(from)) return;
   bool changed = false;
-  auto answers = gossip_.OnMessage(from, bytes, &changed);
-  Gossip(std::move(answers));
+  roster_.SendGossip(roster_.gossip().OnMessage(from, bytes, &changed));
   if (changed) {
-    OnMembersChanged();
-  } else if (gossip_.FoundDown() != view_->found_down) {
-    Publish(false);
+    roster_.Apply();
+  } else if (roster_.gossip().FoundDown() != view_->found_down) {
+    PublishIfChanged();
   }
 }
 
-// One that comes again and again, from whomever, is told once.
-void ClusterControl::NoteRefusal(const std::string& why, const std::string& line) {
-  if (std::exchange(last_refusal_, why) != why && hooks_.log) hooks_.log(line);
+void ClusterControl::OnMembers(NodeId from, std::string_view bytes) {
+  Decoder in(bytes);
+  const auto known = membership::MembershipMap::Decode(&in);
+  const auto standing = in.done() ? Standing::kServes : static_cast<Standing>(in.GetU8());
+  if (!in.done() || standing > Standing::kStarts) return;
+  if (!departure_.OnMembers(from, known, standing)) admission_.OnMembers(from, known, standing);
 }
 
-void ClusterControl::Gossip(std::vector<membership::Gossip::Message> messages) {
-  for (auto& message : messages) hooks_.send(message.to, std::string(1, kGossip) + message.bytes);
+// ---- settings ----
+
+void ClusterControl::SetQuorums(uint8_t n, uint8_t r, uint8_t w) {
+  if (std::exchange(context_.options.replication_factor, n) != n) roster_.InvalidateRings();
+  context_.options.read_quorum = r;
+  context_.options.write_quorum = w;
+  roster_.Apply();
+}
+
+Status ClusterControl::SetShare(uint32_t weight, const std::string& zone) {
+  if (weight == 0 && departure_.IsShareNeeded()) {
+    return Status::Invalid(
+        "the other members with a share are fewer than the copies of each slot; add a node first");
+  }
+  context_.options.weight = weight;
+  context_.options.zone = zone;
+  roster_.WriteOwnEntry();
+  roster_.ApplyAndSpread();
+  return Status::Ok();
+}
+
+void ClusterControl::RefuseRequests(bool refuses) {
+  if (context_.state.reset == ResetPhase::kEnded) return;
+  const ResetPhase phase = refuses ? ResetPhase::kRefusing : ResetPhase::kNone;
+  if (std::exchange(context_.state.reset, phase) != phase) Publish(true);
+}
+
+// ---- the catalog ----
+
+CatalogReplica::Hooks ClusterControl::CatalogHooks() {
+  CatalogReplica::Hooks hooks;
+  hooks.send = [this](NodeId to, const std::string& bytes) {
+    context_.hooks.send_committed(to, ControlMessage(ControlKind::kCatalog, bytes));
+  };
+  hooks.is_member = [this](NodeId node) {
+    return roster_.IsMember(node) || ORRERY_MUTATION("catalog-shared-with-strangers");
+  };
+  hooks.sync_turn = context_.hooks.sync_turn;
+  hooks.publish = context_.hooks.publish_catalog;
+  return hooks;
+}
+
+void ClusterControl::ChangeCatalog(std::vector<CatalogChange> changes, CatalogReplica::Done done) {
+  if (const char* why = view_->WhyNothingIsServed()) return done(Status::Unavailable(why));
+  // A change must get a greater version than the changes that we missed while we were down.
+  if (context_.state.holds_commands() && !ORRERY_MUTATION("catalog-changed-before-catching-up")) {
+    held_changes_.emplace_back(std::move(changes), std::move(done));
+    return;
+  }
+  catalog_.Change(std::move(changes), std::move(done));
+}
+
+void ClusterControl::UpdateCatalogPeers(const ClusterView& next) {
+  std::set<NodeId> peers;
+  for (const membership::Member& member : next.members) {
+    if (next.is_removed || member.id == self() || !next.IsAlive(member.id)) continue;
+    if (member.Supports(membership::kCatalogLevel)) peers.insert(member.id);
+  }
+  catalog_.SetPeers(std::move(peers));
 }
 
 // ---- views ----
 
-void ClusterControl::OnMembersChanged() {
-  // Whoever forgot that there is data would take in a newcomer for which nothing is moved.
-  if (ClusterHasData() && !std::exchange(knew_of_data_, true) && hooks_.sync_turn) hooks_.sync_turn();
-  // Nor would whoever has left come back if the only one that knows it forgot it.
-  const size_t removals = state_.members.size() - state_.members.Present().size();
-  if (removals > std::exchange(removals_, removals) && hooks_.sync_turn) hooks_.sync_turn();
-  SaveNodeState(state_, &store_);
-  std::vector<Member> peers;
-  for (const Member& member : state_.members.Present()) {
-    if (member.id == state_.id) continue;
-    peers.push_back(member);
-    // Learned by gossip while a link stood already. One that we knew and find down stays down until it
-    // speaks.
-    const bool is_new = !view_ || view_->Find(member.id) == nullptr;
-    if (linked_.contains(member.id) && is_new && !detector_.IsAlive(member.id)) {
-      detector_.OnConnected(member.id, clock_.MonotonicUs());
-    }
+void ClusterControl::Publish(bool always) {
+  auto next = std::make_shared<ClusterView>();
+  roster_.Describe(next.get());
+  departure_.Describe(view_.get(), next.get());
+  UpdateCatalogPeers(*next);
+  admission_.CheckCatalog();
+  next->is_compared = !context_.state.holds_commands();
+  next->awaits_meeting = context_.state.awaits_meeting();
+  next->replication_factor = context_.options.replication_factor;
+  next->read_quorum = context_.options.read_quorum;
+  next->write_quorum = context_.options.write_quorum;
+  const bool down_list_changed = UpdateDownList(*next);
+  next->found_down = roster_.gossip().FoundDown();
+  if (always || next->alive != view_->alive || next->found_down != view_->found_down ||
+      next->serving != view_->serving || next->is_compared != view_->is_compared) {
+    view_ = std::move(next);
+    context_.hooks.on_view(view_);
   }
-  hooks_.set_peers(peers);
-  std::vector<ring::RingMember> members = RingMembersOf(state_.members);
-  const bool ring_changed = !ring_ || members != ring_members_;
-  if (ring_changed) {
-    ring_members_ = std::move(members);
-    ring_ = hooks_.build_ring(ring_members_, options_.replication_factor);
-    if (hooks_.sync_turn && !ORRERY_MUTATION("members-not-synced")) hooks_.sync_turn();
-  }
-  UpdateFounders();
-  Publish(true);
+  if (down_list_changed) roster_.Spread();
+  for (auto& [changes, done] : std::exchange(held_changes_, {}))
+    ChangeCatalog(std::move(changes), std::move(done));
 }
 
-void ClusterControl::Publish(bool members_changed) {
-  auto view = std::make_shared<ClusterView>();
-  view->self = state_.id;
-  view->members = state_.members.Present();
-  for (const auto& [id, member] : state_.members.entries()) {
-    if (member.state == membership::MemberState::kRemoved) view->removed.insert(id);
-  }
-  view->ring = ring_;
-  view->founders = founders_;
-  const Member* own = state_.members.Find(state_.id);
-  view->is_compared = is_compared_;
-  view->is_removed = own != nullptr && own->state == MemberState::kRemoved;
-  view->awaits_meeting = state_.awaits_meeting;
-  view->is_draining = (is_leaving() && drain_.stage() == DrainStage::kRefuses) || refuses_requests_;
-  view->redirects = WhoIsRedirected();
-  view->is_removal_known = is_removal_known();
-  view->replication_factor = options_.replication_factor;
-  view->read_quorum = options_.read_quorum;
-  view->write_quorum = options_.write_quorum;
-  view->alive.insert(state_.id);
-  for (const Member& member : view->members) {
-    if (detector_.IsAlive(member.id)) view->alive.insert(member.id);
-  }
-  if (view->is_removed) view->serving = WhoServes(view->members);
-  const bool told = SayWhoIsDown(*view);
-  view->found_down = gossip_.FoundDown();
-  const bool same = view_ && view->alive == view_->alive && view->found_down == view_->found_down &&
-                    view->serving == view_->serving;
-  if (members_changed || !same) {
-    view_ = std::move(view);
-    hooks_.on_view(view_);
-  }
-  if (told) Gossip(gossip_.OnLocalChange(LinkedMembers()));
-}
-
-// For display elsewhere. Whether it is news.
-bool ClusterControl::SayWhoIsDown(const ClusterView& view) {
+// Tells gossip which members we find down, for display on other nodes. Returns whether the list has changed.
+bool ClusterControl::UpdateDownList(const ClusterView& next) {
   std::vector<NodeId> down;
-  for (const Member& member : view.members) {
-    if (!view.IsAlive(member.id)) down.push_back(member.id);
+  for (const membership::Member& member : next.members) {
+    if (!next.IsAlive(member.id)) down.push_back(member.id);
   }
-  if (down == said_down_) return false;
-  said_down_ = down;
-  gossip_.SetDown(std::move(down));
+  if (down == reported_down_) return false;
+  reported_down_ = down;
+  roster_.gossip().SetDown(std::move(down));
   return true;
-}
-
-void ClusterControl::SetQuorums(uint8_t n, uint8_t r, uint8_t w) {
-  const bool ring_changed = n != options_.replication_factor;
-  options_.replication_factor = n;
-  options_.read_quorum = r;
-  options_.write_quorum = w;
-  if (ring_changed) {
-    ring_members_.clear();
-    founder_members_.clear();
-  }
-  OnMembersChanged();
-}
-
-uint64_t ClusterControl::KnownIncarnation(NodeId node) const {
-  const Member* member = state_.members.Find(node);
-  return member == nullptr ? 0 : member->incarnation;
 }
 
 }  // namespace orrery::replication

@@ -13,7 +13,7 @@ const membership::Member* ClusterView::Find(NodeId node) const {
 const char* ClusterView::WhyNothingIsServed() const {
   if (is_draining || !is_removal_known) return "this node is about to leave the cluster";
   if (is_removed) return "this node was removed from the cluster";
-  // Who has just started is likely to hear soon.
+  // A node that has just started holds commands instead, because it will probably be admitted soon.
   if (awaits_meeting && is_compared)
     return "this node belongs to no cluster yet: it waits for its seeds or CLUSTER MEET";
   return nullptr;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orrery/base/marks.h"
+#include "replication/catalog/catalog_format.h"
 #include "replication/replica/slot_journal.h"
 
 namespace orrery::replication {
@@ -10,7 +11,7 @@ namespace {
 
 constexpr std::string_view kKey = "node";
 constexpr uint8_t kFormat = 1;
-constexpr uint8_t kAwaitsMeeting = 1;  // behind the members
+constexpr uint8_t kAwaitsMeeting = 1;  // follows the members
 constexpr int kRandomBits = 12;
 constexpr int kRandomBitsOfOldClocks = 20;  // a quarter of a second
 
@@ -28,6 +29,9 @@ Result<NodeState> LoadNodeState(const storage::RowStore& store) {
   state.members = membership::MembershipMap::Decode(&in);
   state.awaits_meeting = !in.done() && in.GetU8() == kAwaitsMeeting;
   if (!in.done() || format != kFormat || !state.id) return Status::Corruption("node state does not decode");
+  auto catalog = LoadCatalog(store);
+  if (!catalog.ok()) return catalog.status();
+  state.catalog = std::move(*catalog);
   return state;
 }
 

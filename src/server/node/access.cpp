@@ -40,18 +40,24 @@ class Access final : public NodeAccess {
 
   void Operate(const OperationRequest& request, std::function<void(Status)> done) override {
     NodeShared& shared = loop_.shared();
-    auto answer = [this, alive = alive_, done = std::move(done)](const Status& status) {
-      loop_.loop().Post([alive, status, done] {
-        if (*alive) done(status);
-      });
-    };
-    shared.loops.front()->loop().Post([&shared, request, answer = std::move(answer)] {
+    shared.loops.front()->loop().Post([&shared, request, answer = OnThisLoop(std::move(done))] {
       if (request.operation == Operation::kReset) return shared.reset(answer);
       answer(Operate(&shared, request));
     });
   }
 
   void BlockLinks(const std::set<NodeId>& peers) override { loop_.CutLinks(peers); }
+
+  const replication::CatalogPtr& Catalog() const override { return loop_.catalog(); }
+
+  void ChangeCatalog(std::vector<replication::CatalogChange> changes,
+                     std::function<void(Status)> done) override {
+    NodeShared& shared = loop_.shared();
+    shared.loops.front()->loop().Post(
+        [&shared, batch = std::move(changes), answer = OnThisLoop(std::move(done))]() mutable {
+          shared.control->ChangeCatalog(std::move(batch), std::move(answer));
+        });
+  }
 
   LoopFacts Facts() const override { return GatherFacts(&loop_); }
   std::function<DatabasesFacts()> KeyCounter() const override { return MakeKeyCounter(&loop_); }
@@ -74,7 +80,7 @@ class Access final : public NodeAccess {
   }
 
   void Checkpoint(std::function<void(Status)> done) override {
-    // RocksDB's checkpoint waits for the disk: it runs beside the loops, which go on.
+    // A checkpoint waits for the disk, so it runs on its own thread.
     storage::RocksDatabase* database = loop_.shared().database;
     const std::string path =
         loop_.shared().config->Get()->dir + "/checkpoints/" + std::to_string(loop_.loop().WallMs());
@@ -115,6 +121,16 @@ class Access final : public NodeAccess {
   }
 
  private:
+  // Returns a function that any thread may call once. `done` then runs, and is destroyed, on this loop.
+  std::function<void(const Status&)> OnThisLoop(std::function<void(Status)> done) {
+    auto callback = std::make_shared<std::function<void(Status)>>(std::move(done));
+    return [this, alive = alive_, callback](const Status& status) {
+      loop_.loop().Post([alive, status, callback] {
+        if (*alive) std::exchange(*callback, nullptr)(status);
+      });
+    };
+  }
+
   ActivityFacts Counted() const {
     const runtime::PeerTransportStats& links = loop_.transport().stats();
     const replication::ShardStats& stats = loop_.shard().stats();

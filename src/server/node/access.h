@@ -8,7 +8,7 @@ namespace orrery::server {
 
 class NodeLoop;
 
-/// What the server's own commands may ask of this loop. The worker outlives it.
+/// Creates the NodeAccess of a loop. The loop must outlive it.
 std::unique_ptr<NodeAccess> MakeNodeAccess(NodeLoop* loop);
 
 }  // namespace orrery::server

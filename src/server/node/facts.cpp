@@ -50,7 +50,7 @@ std::map<std::string, uint64_t> CountersOf(const replication::ShardStats& stats)
 }
 
 std::string ClockText(const causality::SlotClock& clock) {
-  // A context without its check: for people, not for DPUT.
+  // Like a causal context, but without the checksum: people read it, DPUT does not.
   const std::string text = causality::FormatContext("", clock.counters());
   return text.substr(0, text.rfind('~'));
 }

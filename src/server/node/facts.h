@@ -6,7 +6,7 @@ namespace orrery::server {
 
 class NodeLoop;
 
-/// What INFO and RING show of one loop. On its thread.
+/// Gathers what INFO and RING show about one loop. Call it on that loop.
 LoopFacts GatherFacts(NodeLoop* worker);
 /// See NodeAccess::KeyCounter.
 std::function<DatabasesFacts()> MakeKeyCounter(NodeLoop* worker);

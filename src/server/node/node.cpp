@@ -38,9 +38,15 @@ replication::ClusterOptions ClusterOptionsOf(const Config& config) {
   options.failure_detector.heartbeat_interval_us =
       std::min<uint64_t>(kHeartbeatUs, config.failure_detection_timeout_ms * 100);
   options.failure_detector.silence_max_us = uint64_t{config.failure_detection_timeout_ms} * 900;
-  // Who is to be patient does not take short pauses for news, however regular heartbeats were.
+  // With a long timeout, short pauses must not raise suspicion, however regular the heartbeats were.
   options.failure_detector.deviation_min_us = uint64_t{config.failure_detection_timeout_ms} * 100;
   return options;
+}
+
+uint64_t SumOverLoops(const NodeShared& shared, uint64_t (NodeLoop::*count)() const) {
+  uint64_t sum = 0;
+  for (const auto& loop : shared.loops) sum += (*loop.*count)();
+  return sum;
 }
 
 }  // namespace
@@ -58,6 +64,8 @@ struct Node::Impl {
   NodeOrigin origin = NodeOrigin::kProcess;
   uint64_t heartbeat_us = 0;
   std::unique_ptr<NodeReset> reset;
+  /// Tasks that wait for the first loop's next commit. A posted task could still run in the same turn.
+  std::vector<std::function<void()>> after_commit;
 
   NodeLoop& first() { return *shared.loops.front(); }
   ~Impl();
@@ -74,18 +82,20 @@ struct Node::Impl {
   void DialSeeds();
   void Heartbeat();
   void PublishView(const replication::ClusterViewPtr& view);
+  void PublishCatalog(const replication::CatalogPtr& catalog, const std::function<void(const Status&)>& done);
   void KeepLinks(const std::vector<membership::Member>& members);
   void NewLife(const std::string& why);
   void Stop();
   void SyncAndStop();
 };
 
-// Everything that lives on a loop goes before its loop; what the loops share, last.
+// Destroys the objects on each loop first, then the loops, then what they share.
 Node::Impl::~Impl() {
   if (database != nullptr) database->StopScrub();
   for (auto& owned : shared.loops) owned->thread().Stop();
   server.reset();
   listener.reset();
+  after_commit.clear();
   control.reset();
   for (auto& owned : shared.loops) owned->Close();
   shared.loops.clear();
@@ -109,7 +119,7 @@ Status Node::Impl::OpenStore() {
   return Status::Ok();
 }
 
-// What went with damaged table files is noted for each slot before anything of it is believed.
+// Marks the slots that lost rows with damaged table files, before anything reads them.
 Status Node::Impl::NoteLosses() {
   if (database->lost_ranges().empty()) return Status::Ok();
   log->Warning("Table files were damaged or missing: what they had is made anew from other nodes");
@@ -119,8 +129,7 @@ Status Node::Impl::NoteLosses() {
   return database->ForgetLostRanges();
 }
 
-// Alone, a node has nowhere to get the rows from: it keeps the file and what of it can be read, for as long
-// as it goes.
+// A single node cannot get the rows from anywhere else, so it keeps the file and reads what it can.
 void Node::Impl::OnDamagedFile(const std::string& file, const std::string& why) {
   if (stopping) return;
   if (control->view()->ring->Homes(0).size() < 2) {
@@ -153,7 +162,7 @@ Status Node::Impl::Open() {
   return OpenPorts();
 }
 
-// The new life is on disk before its first event can be made.
+// The new incarnation must be on disk before it makes its first event.
 Result<replication::NodeState> Node::Impl::TakeIncarnation() {
   runtime::Random& random = first().random();
   auto state = replication::BeginIncarnation(&first().store(), NodeId{random.Next64() | 1},
@@ -167,27 +176,19 @@ Result<replication::NodeState> Node::Impl::TakeIncarnation() {
 void Node::Impl::MakeControl(replication::NodeState state) {
   replication::ClusterControl::Hooks hooks;
   hooks.on_view = [this](const replication::ClusterViewPtr& view) { PublishView(view); };
+  hooks.publish_catalog = [this](const replication::CatalogPtr& catalog,
+                                 const std::function<void(const Status&)>& done) {
+    after_commit.emplace_back([this, catalog, done] { PublishCatalog(catalog, done); });
+  };
   hooks.set_peers = [this](const std::vector<membership::Member>& members) { KeepLinks(members); };
   hooks.send = [this](NodeId to, std::string bytes) { first().shard().SendGossip(to, std::move(bytes)); };
   hooks.send_committed = [this](NodeId to, std::string bytes) {
     first().shard().SendCommittedGossip(to, std::move(bytes));
   };
   hooks.has_data = [this] { return shared.has_data.load(std::memory_order_relaxed); };
-  hooks.holdings = [this] {
-    uint64_t sum = 0;
-    for (const auto& loop : shared.loops) sum += loop->holdings();
-    return sum;
-  };
-  hooks.requests = [this] {
-    uint64_t sum = 0;
-    for (const auto& loop : shared.loops) sum += loop->requests();
-    return sum;
-  };
-  hooks.forwarded = [this] {
-    uint64_t sum = 0;
-    for (const auto& loop : shared.loops) sum += loop->forwarded();
-    return sum;
-  };
+  hooks.holdings = [this] { return SumOverLoops(shared, &NodeLoop::holdings); };
+  hooks.requests = [this] { return SumOverLoops(shared, &NodeLoop::requests); };
+  hooks.forwarded = [this] { return SumOverLoops(shared, &NodeLoop::forwarded); };
   hooks.log = [this](const std::string& line) { log->Notice("cluster: {}", line); };
   hooks.sync_turn = [this] {
     if (first().opened()) first().shard().SyncTurn();
@@ -195,7 +196,7 @@ void Node::Impl::MakeControl(replication::NodeState state) {
   replication::ClusterOptions options = ClusterOptionsOf(*config->Get());
   const std::vector<SeedAddress>& seeds = config->Get()->seeds;
   options.has_seeds = origin == NodeOrigin::kProcess && !seeds.empty();
-  // By the name that others use; else dialling it shows it.
+  // If the seeds list us under another name, we find out when we dial it.
   options.is_seed = std::any_of(seeds.begin(), seeds.end(), [&](const SeedAddress& seed) {
     return seed.host == options.host && seed.peer_port == options.peer_port;
   });
@@ -220,9 +221,20 @@ void Node::Impl::MakeReset() {
   shared.reset = [this](NodeReset::Done done) { reset->Ask(std::move(done)); };
 }
 
-// In the first loop's next turn: what the view rests on is committed by then.
 void Node::Impl::PublishView(const replication::ClusterViewPtr& view) {
-  first().loop().Post([this, view] { shared.OnEachLoop([view](NodeLoop& each) { each.SetView(view); }); });
+  after_commit.emplace_back(
+      [this, view] { shared.OnEachLoop([view](NodeLoop& each) { each.SetView(view); }); });
+}
+
+// Gives each loop the snapshot, then calls done on the first loop.
+void Node::Impl::PublishCatalog(const replication::CatalogPtr& catalog,
+                                const std::function<void(const Status&)>& done) {
+  if (first().shard().failed()) return done(Status::IoError(first().shard().disk_error()));
+  auto left = std::make_shared<std::atomic<size_t>>(shared.loops.size());
+  shared.OnEachLoop([this, catalog, done, left](NodeLoop& each) {
+    each.SetCatalog(catalog);
+    if (left->fetch_sub(1) == 1) first().loop().Post([done] { done(Status::Ok()); });
+  });
 }
 
 void Node::Impl::KeepLinks(const std::vector<membership::Member>& members) {
@@ -235,8 +247,13 @@ void Node::Impl::KeepLinks(const std::vector<membership::Member>& members) {
 
 Status Node::Impl::OpenLoops() {
   for (auto& owned : shared.loops) {
+    owned->SetCatalog(control->catalog());
     if (Status s = owned->Open(control->view()); !s.ok()) return s;
   }
+  // This runs after the loop's own callback, which commits.
+  first().loop().OnTurnEnd([this] {
+    for (const auto& task : std::exchange(after_commit, {})) task();
+  });
   return Status::Ok();
 }
 
@@ -267,7 +284,7 @@ Status Node::Impl::OpenPorts() {
 }
 
 void Node::Impl::DialSeeds() {
-  // Who was taken out does not go back by itself.
+  // A node that was reset does not rejoin by itself.
   if (origin != NodeOrigin::kProcess) return;
   for (const SeedAddress& seed : config->Get()->seeds) {
     shared.OnEachLoop([seed](NodeLoop& each) { each.transport().Dial(seed.host, seed.peer_port); });
@@ -309,7 +326,7 @@ Result<std::unique_ptr<Node>> Node::Open(ConfigStore* config, Log* log, NodeOrig
   impl->log = log;
   impl->origin = origin;
   if (Status s = impl->Open(); !s.ok()) {
-    // Bytes that are needed to start: the next try takes the file out that has them.
+    // Data that we need to start is damaged. The next attempt sets that file aside.
     if (s.code() == StatusCode::kCorruption && impl->database != nullptr) {
       if (Status noted = impl->database->Suspect(s.message()); !noted.ok())
         log->Warning("{}", noted.message());

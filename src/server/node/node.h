@@ -11,31 +11,31 @@ namespace orrery::server {
 
 /// Why Node::Run returned.
 enum class NodeEnd {
-  kStopped,  ///< a shutdown was asked for, and everything is on disk
-  kNewLife,  ///< the node must begin a new life: its disk works again, or a peer knows a later life of it
-  kReset,    ///< CLUSTER RESET: the node is over, another one begins over the same directory, wiped
+  kStopped,  ///< it was shut down, and everything is on disk
+  kNewLife,  ///< it needs a new incarnation: its disk works again, or a peer knows a later one
+  kReset,    ///< CLUSTER RESET: a new node starts in the same directory, after it is wiped
 };
 
 /// Where a node comes from.
 enum class NodeOrigin {
-  kProcess,   ///< the process has just started: the configuration says whom to join
+  kProcess,   ///< the process has just started: the configuration lists the seeds
   kReset,     ///< it was reset when it was alone: it does not dial seeds, and serves alone
-  kTakenOut,  ///< it was reset after it had been taken out of a cluster: it serves nobody until it is met
+  kTakenOut,  ///< it was reset after it had left a cluster: it serves nothing until CLUSTER MEET
 };
 
-/// A whole node on libuv and RocksDB: loops, store, links, shards, clients. Made, run and destroyed on the
-/// main thread; a new life is a new Node over the same directory.
+/// A whole node on libuv and RocksDB: loops, store, links, shards and clients. Create, run and destroy it on
+/// the main thread. Each incarnation is a new Node in the same directory.
 class Node {
  public:
-  /// Opens the store, takes a new incarnation, binds both ports. Errors are for the log, then exit.
+  /// Opens the store, takes a new incarnation, and binds both ports. After an error, log it and exit.
   static Result<std::unique_ptr<Node>> Open(ConfigStore* config, Log* log, NodeOrigin origin);
   ~Node();
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
-  /// Serves until a shutdown (SIGTERM, SIGINT, SHUTDOWN), a reset, or until a new life is due.
+  /// Serves until it is shut down (SIGTERM, SIGINT, SHUTDOWN), is reset, or needs a new incarnation.
   NodeEnd Run();
-  /// After Run: that of the next node in this process.
+  /// After Run: the origin of the next node in this process.
   NodeOrigin next_origin() const;
 
  private:

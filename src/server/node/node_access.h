@@ -15,12 +15,13 @@
 #include "orrery/base/slot.h"
 #include "orrery/base/status.h"
 #include "orrery/commands/keyspace_counts.h"
+#include "orrery/replication/catalog.h"
 #include "orrery/replication/cluster_view.h"
 #include "server/config/config.h"
 
 namespace orrery::server {
 
-/// One slot as its replica here has it.
+/// The state of this node's replica of a slot.
 struct SlotFacts {
   SlotId slot = 0;
   bool is_home = false;
@@ -39,7 +40,7 @@ struct HintFacts {
   uint64_t bytes = 0;
 };
 
-/// A standing link to a peer.
+/// An open link to a peer.
 struct LinkFacts {
   NodeId peer;
   bool dialled = false;      ///< by us
@@ -52,10 +53,10 @@ struct DatabaseFacts {
   uint64_t expires = 0;
 };
 
-/// By number.
+/// Indexed by database number.
 using DatabasesFacts = std::vector<DatabaseFacts>;
 
-/// What one loop knows of itself; the sums over all loops are the node's.
+/// The figures of one loop. Add them up to get those of the node.
 struct LoopFacts {
   std::vector<HintFacts> hints;
   std::vector<LinkFacts> links;
@@ -69,7 +70,7 @@ struct LoopFacts {
   std::map<std::string, uint64_t> counters;
 };
 
-/// What INFO's section stats counts beside the clients' commands: since the start, or the last ResetCounts().
+/// Counters for INFO's `stats` section, since the start or the last ResetCounts().
 struct ActivityFacts {
   commands::KeyspaceCounts keyspace;  ///< of commands that ran here, at their slot's coordinator
   uint64_t peer_bytes_received = 0;
@@ -80,10 +81,10 @@ struct ActivityFacts {
   void Add(const ActivityFacts& other);
 };
 
-/// The one door from the server's own commands into the node: one object per loop, made by the node's
-/// assembly, used on its loop's thread only. Calls answer at once, from this loop's own state, unless they
-/// take a callback; callbacks come on this loop, exactly once, and may come inside the call. The server
-/// itself asks the loop that owns a slot (slot % loops) and adds up what the loops say.
+/// How the server's own commands reach the node. Each loop has one, for use on its thread only. Calls without
+/// a callback answer at once from this loop's state. Callbacks run exactly once, on this loop, possibly
+/// before the call returns. The caller must ask the loop that owns a slot (slot % loops), and add up the
+/// answers of several loops.
 class NodeAccess {
  public:
   virtual ~NodeAccess() = default;
@@ -91,28 +92,38 @@ class NodeAccess {
   // The cluster.
   virtual replication::ClusterViewPtr View() const = 0;
   virtual uint64_t Incarnation() const = 0;
-  /// The nodes that hold the slot now, in the order in which they coordinate; until the next turn of the
-  /// loop.
+  /// The slot's current homes, in the order in which they coordinate. Valid until the end of the turn.
   virtual std::span<const NodeId> HomesOf(SlotId slot) const = 0;
-  /// All others, in the order in which they stand in.
+  /// All other nodes, in the order in which they serve as fallbacks.
   virtual std::vector<NodeId> FallbacksOf(SlotId slot) const = 0;
-  /// Asks the node at that address into the cluster, or this one into its cluster. The greeting goes on after
-  /// done(); kInvalid if the address is malformed.
+  /// Introduces this node to the one at that address, so that one joins the other's cluster. The handshake
+  /// continues after done(). kInvalid: the address is malformed.
   virtual void Meet(const std::string& host, uint16_t port, uint16_t peer_port,
                     std::function<void(Status)> done) = 0;
-  /// What an operator wants of the members; done is called on this loop, kInvalid with the reason if it
-  /// cannot be. kReset may take as long as a node needs to leave; once it is done, all connections are about
-  /// to end.
+  /// An operator's change to the membership. A refusal is kInvalid, with the reason. kReset may take as long
+  /// as leaving the cluster, and closes all connections afterward.
   enum class Operation { kLeave, kForget, kReplace, kWeight, kZone, kReset };
   struct OperationRequest {
     Operation operation = Operation::kLeave;
-    NodeId node;  ///< whom to forget or replace
+    NodeId node;  ///< the node to forget or replace
     uint32_t weight = 1;
     std::string zone{};
   };
   virtual void Operate(const OperationRequest& request, std::function<void(Status)> done) = 0;
   /// Cuts this loop's links to exactly these peers, and refuses new ones, until called without them.
   virtual void BlockLinks(const std::set<NodeId>& peers) = 0;
+
+  // The catalog (docs/catalog.md).
+  /// This loop's snapshot; never null. Copy the pointer to keep it. While View()->is_compared is false, the
+  /// node is starting and the snapshot may be out of date: call AwaitCatalog first.
+  virtual const replication::CatalogPtr& Catalog() const = 0;
+  /// Applies the changes atomically and in order. Calls done when they are on this node's disk, and all loops
+  /// of all reachable members see them. Waits at most a second for other members.
+  /// Errors: kFull (size limit), kUnavailable (this node serves nothing), kIoError (the disk has failed).
+  virtual void ChangeCatalog(std::vector<replication::CatalogChange> changes,
+                             std::function<void(Status)> done) = 0;
+  /// Calls done when a starting node has caught up, or has given up waiting. Errors are as above.
+  void AwaitCatalog(std::function<void(Status)> done) { ChangeCatalog({}, std::move(done)); }
 
   // This loop's slots.
   virtual LoopFacts Facts() const = 0;
@@ -121,15 +132,15 @@ class NodeAccess {
   virtual std::function<DatabasesFacts()> KeyCounter() const = 0;
   /// REQUIRES: the slot is this loop's.
   virtual SlotFacts DescribeSlot(SlotId slot) const = 0;
-  /// The cheap part of it: rows and digest of the slot, zero where this node is no home. REQUIRES: as above.
+  /// Only the row count and digest, which are cheap. Zero if this node is not a home. REQUIRES: as above.
   struct Digest {
     uint64_t digest = 0;
     uint64_t rows = 0;
   };
   virtual Digest SlotDigest(SlotId slot) const = 0;
-  /// WAIT: when at least `replicas` other homes have everything that has been written to these slots of this
-  /// loop, or after timeout_ms (0: no limit), says how many have. Never, once given_up is set, from any
-  /// thread.
+  /// For WAIT: waits until `replicas` other homes have all writes to these slots of this loop, or for
+  /// timeout_ms (0: no limit). Then reports how many do. Any thread may set given_up; done is then not
+  /// called.
   virtual void AwaitReplicas(const std::vector<SlotId>& slots, uint64_t replicas, uint64_t timeout_ms,
                              std::shared_ptr<const std::atomic<bool>> given_up,
                              std::function<void(uint64_t)> done) = 0;
@@ -140,16 +151,16 @@ class NodeAccess {
   /// Makes a checkpoint in the background, on this node alone.
   virtual void Checkpoint(std::function<void(Status)> done) = 0;
 
-  /// Forgets what this loop keeps in memory of committed rows beside the store's own caches.
+  /// Empties this loop's cache of committed rows. RocksDB's caches stay.
   virtual void ForgetCachedRows() = 0;
   /// Moves what is in memory to table files, and waits for it.
   virtual Status FlushStore() = 0;
-  /// Whether this loop purges keys that have ended, in the background.
+  /// Sets whether this loop purges expired keys in the background.
   virtual void SetActiveExpiry(bool active) = 0;
 
   /// Cheap: copies counters.
   virtual ActivityFacts Activity() const = 0;
-  /// CONFIG RESETSTAT: Activity() begins at zero again; what Facts() counts goes on. Called on every loop.
+  /// CONFIG RESETSTAT: resets Activity(), but not the counters in Facts(). Called on every loop.
   virtual void ResetCounts() = 0;
 
   /// Settings have changed; called on every loop.

@@ -100,6 +100,9 @@ class NodeLoop final : public runtime::PeerEvents,
   commands::Executor& executor() { return executor_; }
   runtime::Random& random() { return random_; }
   NodeAccess& access() { return *access_; }
+  /// This loop's snapshot of the catalog.
+  const replication::CatalogPtr& catalog() const { return catalog_; }
+  void SetCatalog(replication::CatalogPtr snapshot) { catalog_ = std::move(snapshot); }
   size_t index() const { return index_; }
   NodeShared& shared() { return shared_; }
 
@@ -159,6 +162,7 @@ class NodeLoop final : public runtime::PeerEvents,
   std::unique_ptr<replication::Shard> shard_;
   std::unique_ptr<commands::Dispatcher> dispatcher_;
   std::unique_ptr<NodeAccess> access_;
+  replication::CatalogPtr catalog_;
   runtime::SideThread side_thread_;
   bool watching_disk_ = false;
   LoopPulse pulse_;

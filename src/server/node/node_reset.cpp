@@ -13,9 +13,9 @@ using replication::ResetStep;
 namespace {
 
 constexpr uint64_t kAgainUs = 50'000;
-// Who has left waits no longer until another member knows it; then an operator has to tell them.
+// How long a node that has left waits for a member to confirm it. After that, an operator must remove it.
 constexpr uint64_t kUnheardMaxUs = 5'000'000;
-// Commands that are under way have their own, shorter, limit.
+// Commands in flight have a shorter timeout of their own.
 constexpr uint64_t kQuietMaxUs = 10'000'000;
 
 uint64_t RowsOf(NodeLoop* loop) {
@@ -28,10 +28,10 @@ uint64_t RowsOf(NodeLoop* loop) {
 
 }  // namespace
 
-/// What all loops have and do, each at a moment of its own.
+/// The totals of all loops. Each loop counts at a slightly different moment.
 struct NodeReset::Look {
   size_t missing = 0;
-  bool refused_requests = false;  ///< when it began
+  bool refused_requests = false;  ///< whether the node refused requests when the count began
   uint64_t rows = 0;
   uint64_t requests = 0;
 };
@@ -45,8 +45,8 @@ void NodeReset::Ask(Done done) {
   if (waiting_.size() == 1) TakeALook();
 }
 
-// What a view says is posted to each loop before this is: a loop that looks refuses new requests already, if
-// any.
+// Each loop gets the latest view before this task. So if the node refuses new requests, each loop already
+// does when it counts.
 void NodeReset::TakeALook() {
   auto look = std::make_shared<Look>();
   look->missing = shared_.loops.size();
@@ -113,7 +113,7 @@ void NodeReset::ServeAgain() {
   if (std::exchange(quiet_since_us_, 0) != 0) shared_.control->RefuseRequests(false);
 }
 
-// It may have been alone a moment ago.
+// The node may have been alone a moment ago, and may still be refusing requests.
 void NodeReset::Leave() {
   ServeAgain();
   if (!slot_transfer_)

@@ -11,18 +11,16 @@
 
 namespace orrery::server {
 
-/// CLUSTER RESET of a node: finds out whether the node may give up its life, leaves the cluster first where
-/// that is called for, marks the end on the disk, answers, and ends the node. On the first loop; nothing of
-/// it outlives the loops.
+/// Runs CLUSTER RESET: checks that it is allowed, leaves the cluster if necessary, records the reset on disk,
+/// replies, and ends the node. Used on the first loop.
 class NodeReset {
  public:
   using Done = std::function<void(const Status&)>;
   struct Hooks {
-    /// Whether somebody has told the process to stop.
+    /// Whether the process is shutting down.
     std::function<bool()> is_shutting_down;
-    /// The mark is on the disk and everybody has been answered: the node is to close its clients' connections
-    /// and to end.
-    /// was_taken_out: it was in a cluster whose clients may still know it.
+    /// Closes the client connections and ends the node. By then, the mark is on disk and all callers have
+    /// their answer. was_taken_out: the node was in a cluster whose clients may still use its address.
     std::function<void(bool was_taken_out)> end;
   };
 
@@ -30,8 +28,8 @@ class NodeReset {
   /// this.
   NodeReset(NodeShared* shared, std::string dir, bool slot_transfer, Hooks hooks);
 
-  /// done is called on this loop: ok when the life is over on the disk, kInvalid with the reason if it may
-  /// not end. May take as long as a RING LEAVE. Whoever asks while a reset is under way waits for that one.
+  /// Calls done on this loop: with Ok when the reset is on disk, or with kInvalid and the reason for a
+  /// refusal. May take as long as RING LEAVE. A second caller waits for the reset in progress.
   void Ask(Done done);
 
  private:
@@ -53,8 +51,8 @@ class NodeReset {
   const bool slot_transfer_;
   const Hooks hooks_;
   std::vector<Done> waiting_;
-  uint64_t quiet_since_us_ = 0;    ///< since when new requests are refused; 0: they are not
-  uint64_t unheard_since_us_ = 0;  ///< since when we have left and wait until somebody knows
+  uint64_t quiet_since_us_ = 0;    ///< when we began to refuse requests; 0 if we accept them
+  uint64_t unheard_since_us_ = 0;  ///< when we began to wait for a member to confirm our removal
   bool is_over_ = false;
 };
 

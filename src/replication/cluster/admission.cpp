@@ -1,0 +1,348 @@
+#include "replication/cluster/admission.h"
+
+#include <algorithm>
+
+#include "orrery/base/marks.h"
+
+namespace orrery::replication {
+
+using membership::Member;
+using membership::MembershipMap;
+using membership::MemberState;
+
+namespace {
+
+// How long a new node waits for a member map before it introduces itself anyway.
+constexpr uint64_t kAnswerPatienceUs = 1'000'000;
+// How long a starting node waits for another member, or for its seeds if it knows no member.
+constexpr uint64_t kComparePatienceUs = 1'000'000;
+constexpr uint64_t kSeedPatienceUs = 3'000'000;
+constexpr uint64_t kCatalogPatienceUs = 5'000'000;
+constexpr const char* kWaitsForSeeds =
+    "no member has taken this node in yet, so it serves nothing; if it is to found a new cluster, its own "
+    "address belongs among its seeds";
+
+}  // namespace
+
+void Admission::Start() {
+  const ClusterOptions& options = context_.options;
+  const bool is_alone = roster_.members().size() == 1;
+  const bool has_data = context_.hooks.has_data();
+  const bool joins_others = options.awaits_meeting || (options.has_seeds && !options.is_seed);
+  const bool belongs = has_data || !(is_alone || roster_.stored().awaits_meeting);
+  if (!belongs && joins_others && !ORRERY_MUTATION("newcomers-serve-alone")) {
+    state_.phase = StartPhase::kJoining;
+    state_.identity = NodeIdentity::kNewcomer;
+  }
+  if (is_alone && !has_data) state_.identity = NodeIdentity::kUnintroduced;
+  const bool expects_no_peers = roster_.stored().is_first_incarnation && !options.has_seeds;
+  if (expects_no_peers || ORRERY_MUTATION("served-without-comparing")) state_.EndComparing();
+  compare_until_us_ =
+      context_.NowUs() + (is_alone && options.has_seeds ? kSeedPatienceUs : kComparePatienceUs);
+}
+
+void Admission::Tick(uint64_t now_us) {
+  const bool has_waited_enough = state_.is_comparing() && now_us >= compare_until_us_;
+  // Admit the nodes that wait for us before we serve clients: the first write may lock them out.
+  const bool is_answer_late = has_waited_enough || now_us > asked_us_ + kAnswerPatienceUs;
+  if (state_.is_unintroduced() && asked_us_ != 0 && is_answer_late) IntroduceToAll();
+  if (!has_waited_enough) return;
+  if (state_.awaits_meeting() && context_.options.has_seeds) context_.hooks.log(kWaitsForSeeds);
+  EndComparing();
+}
+
+void Admission::AskAgain() {
+  std::set<NodeId> asked;
+  if (state_.needs_members() || roster_.is_removed()) {
+    for (NodeId peer : roster_.LinkedMembers()) asked.insert(peer);
+  }
+  for (const auto& [peer, introduction] : deferred_) asked.insert(peer);
+  for (NodeId peer : asked) context_.Send(peer, ControlKind::kAskMembers);
+}
+
+void Admission::OnPeerUp(NodeId peer) {
+  if (state_.is_unintroduced()) {
+    if (asked_us_ == 0) asked_us_ = context_.NowUs();
+    return context_.Send(peer, ControlKind::kAskMembers);
+  }
+  if (state_.needs_members()) context_.Send(peer, ControlKind::kAskMembers);
+  SendIntroduction(peer);
+}
+
+void Admission::OnPeerDown(NodeId peer) {
+  claims_.erase(peer);
+  deferred_.erase(peer);
+}
+
+void Admission::SendIntroduction(NodeId to) {
+  std::string body;
+  Encoder out(&body);
+  membership::EncodeMember(roster_.own(), &out);
+  if (!roster_.own().has_data && roster_.ClusterHasData()) out.PutU8(kOthersHaveData);
+  context_.Send(to, ControlKind::kIntroduction, body);
+}
+
+// A node that finds itself in our map starts to serve. So the map leaves only after the commit, and after the
+// digest that tells the node whether it must fetch the catalog first.
+void Admission::SendMembers(NodeId to) {
+  catalog_.Announce(to);
+  std::string bytes = ControlMessage(ControlKind::kMembers);
+  Encoder out(&bytes);
+  roster_.members().Encode(&out);
+  const Standing standing = OwnStanding();
+  if (standing != Standing::kServes) out.PutU8(static_cast<uint8_t>(standing));
+  context_.hooks.send_committed(to, std::move(bytes));
+}
+
+// ---- joining ----
+
+Standing Admission::OwnStanding() const {
+  if (state_.awaits_meeting() || roster_.is_removed()) return Standing::kAwaitsMeeting;
+  return state_.phase == StartPhase::kReady ? Standing::kServes : Standing::kStarts;
+}
+
+// Whether we believe this node when it says that we are a member, and who the others are.
+bool Admission::Trusts(NodeId from, Standing standing) const {
+  if (standing == Standing::kServes || IsMet(from)) return true;
+  return standing == Standing::kStarts && !state_.awaits_meeting();
+}
+
+// Whether CLUSTER MEET has named the peer, by the address that it announces or the one that we dialed.
+bool Admission::IsMet(NodeId peer) const {
+  const Member* member = roster_.members().Find(peer);
+  if (member != nullptr && met_.contains({member->host, member->peer_port})) return true;
+  const auto found = dialled_.find(peer);
+  return found != dialled_.end() && met_.contains(found->second);
+}
+
+void Admission::OnMembers(NodeId from, const MembershipMap& known, Standing standing) {
+  AdoptFounders(known);
+  JudgeClaim(from, known);
+  if (state_.is_unintroduced()) {
+    // Another newcomer cannot tell us whether our disk is old. Ignore it while a better answer may come.
+    const bool is_useful = standing != Standing::kAwaitsMeeting || IsMet(from) || !state_.is_comparing();
+    if (is_useful) OnFirstAnswer(known, Trusts(from, standing));
+    return;
+  }
+  if (roster_.members().Founders() != nullptr && (!state_.is_comparing() || state_.is_newcomer()))
+    JudgeDeferred();
+  if (state_.needs_members() && Trusts(from, standing) && MayCompare(from, known)) Compare(known);
+}
+
+// A newcomer must know the founders before it becomes a member. Otherwise it would assume that it owns slots.
+void Admission::AdoptFounders(const MembershipMap& known) {
+  const auto* founders = known.Founders();
+  if (founders == nullptr || context_.hooks.has_data()) return;
+  if (roster_.members().Founders() == nullptr) {
+    Member own = roster_.own();
+    own.founders = *founders;
+    roster_.UpdateOwnEntry(std::move(own));
+    if (!state_.is_unintroduced()) roster_.Apply();
+  }
+  if (roster_.own().founders != *founders) return;
+  for (const auto& [id, member] : known.entries()) joining_.insert(id);
+}
+
+// The first answer only settles our tokens. It admits us only if we were a member before.
+void Admission::OnFirstAnswer(const MembershipMap& known, bool is_trusted) {
+  const bool was_member =
+      known.Find(roster_.self()) != nullptr && !ORRERY_MUTATION("forgotten-members-choose-new-tokens");
+  was_member ? ResumeMembership(known) : ChooseTokens(known);
+  IntroduceToAll();
+  if (was_member && is_trusted) FinishJoining();
+}
+
+void Admission::ChooseTokens(const MembershipMap& known) {
+  Member own = roster_.own();
+  own.token_seed = context_.hooks.choose_token_seed(RingMembersOf(known), RingMemberOf(own),
+                                                    context_.options.replication_factor);
+  if (own == roster_.own()) return;
+  roster_.UpdateOwnEntry(std::move(own));
+  roster_.Apply();
+}
+
+// Our disk is old. Take over the members and our own tokens as the others know them.
+void Admission::ResumeMembership(const MembershipMap& known) {
+  ORRERY_MARK("member that has forgotten the cluster");
+  const Member before = roster_.own();
+  roster_.Merge(known);
+  Member own = *known.Find(roster_.self());
+  if (own.state != MemberState::kRemoved) {
+    roster_.DescribeProcess(&own);
+    own.has_data = before.has_data;
+    own.version = std::max(own.version, before.version);
+    roster_.UpdateOwnEntry(std::move(own));
+  }
+  roster_.Apply();
+}
+
+void Admission::IntroduceToAll() {
+  state_.identity = roster_.members().size() == 1 ? NodeIdentity::kNewcomer : NodeIdentity::kEstablished;
+  for (NodeId peer : roster_.linked()) SendIntroduction(peer);
+  JudgeDeferred();
+}
+
+// We compare maps with members. A newcomer also accepts any unknown node that lists it. If slots can move, so
+// does a node that is listed with an earlier incarnation. If they cannot, the sender may be a stranger that
+// we once refused. A disk that knows none of the current members then has no data, and simply joins again.
+bool Admission::MayCompare(NodeId from, const MembershipMap& known) const {
+  const Member* own = known.Find(roster_.self());
+  if (own == nullptr) return false;
+  if (roster_.IsMember(from)) return true;
+  if (state_.is_newcomer()) return !roster_.Knows(from);
+  return context_.options.transfer && own->incarnation < roster_.stored().incarnation;
+}
+
+void Admission::Compare(const MembershipMap& known) {
+  // The versions may even be equal, if we lost an entry of our own in a crash.
+  if (membership::Supersedes(*known.Find(roster_.self()), roster_.own())) {
+    ResumeMembership(known);
+  } else if (roster_.Merge(known)) {
+    roster_.Apply();
+  }
+  FinishJoining();
+}
+
+void Admission::EndComparing() {
+  if (!state_.EndComparing()) return;
+  context_.publish_view();
+  if (!state_.is_unintroduced()) JudgeDeferred();
+}
+
+// The order matters: passing through kUnadmitted would refuse the commands that we hold.
+void Admission::FinishJoining() {
+  const bool has_joined = state_.Admit();
+  EndComparing();
+  if (has_joined) AnnounceJoined();
+}
+
+void Admission::OnOwnSeed() {
+  if (context_.options.has_seeds && state_.Admit()) AnnounceJoined();
+}
+
+// Other newcomers may be waiting for us.
+void Admission::AnnounceJoined() {
+  roster_.Save();
+  context_.publish_view();
+  for (NodeId peer : roster_.linked()) SendMembers(peer);
+}
+
+void Admission::CheckCatalog() {
+  if (state_.phase != StartPhase::kFetchingCatalog) return;
+  if (catalog_.is_fetching() && !ORRERY_MUTATION("served-without-the-catalog")) {
+    if (fetch_until_us_ == 0) fetch_until_us_ = context_.NowUs() + kCatalogPatienceUs;
+    if (context_.NowUs() < fetch_until_us_) return;
+    context_.hooks.log("the catalog has not arrived in time; serving with the stored one for now");
+  }
+  state_.phase = StartPhase::kReady;
+  if (fetch_until_us_ == 0) return;
+  // Newcomers did not trust our answers while we were fetching.
+  for (NodeId peer : roster_.linked()) SendMembers(peer);
+}
+
+// ---- admitting others ----
+
+void Admission::OnIntroduction(NodeId from, std::string_view bytes) {
+  if (state_.is_unintroduced()) {
+    deferred_[from] = bytes;
+    return;
+  }
+  Decoder in(bytes);
+  const Member member = membership::DecodeMember(&in);
+  const bool others_have_data = !in.done();
+  if (others_have_data && in.GetU8() != kOthersHaveData) in.Fail();
+  if (!in.done() || member.id != from) return;
+  const bool is_unknown = !roster_.Knows(from);
+  if (is_unknown && state_.is_comparing() && !state_.is_newcomer()) {
+    // It may be a member that our old disk does not know.
+    ORRERY_MARK("somebody unknown waits until the members are compared");
+    deferred_[from] = bytes;
+    return;
+  }
+  // Different founders suggest another cluster with data.
+  const auto* founders = roster_.members().Founders();
+  const bool founders_differ =
+      !member.founders.empty() && (founders == nullptr || *founders != member.founders);
+  Judge(member, member.has_data || others_have_data || (is_unknown && founders_differ), bytes);
+}
+
+void Admission::JudgeDeferred() {
+  for (const auto& [from, bytes] : std::exchange(deferred_, {})) OnIntroduction(from, bytes);
+}
+
+// brings_data: the node has data, or other members of its cluster do.
+void Admission::Judge(const Member& member, bool brings_data, std::string_view introduction) {
+  const bool is_stranger_with_data = brings_data && !roster_.Knows(member.id);
+  if (const std::string why = WhyNotAdmitted(member, brings_data); !why.empty()) {
+    if (!is_stranger_with_data || !context_.options.transfer) return Refuse(member, why);
+    claims_[member.id] = member;
+  } else if (is_stranger_with_data && roster_.members().Founders() == nullptr) {
+    // We are joining its cluster, and must first learn who owns the slots there.
+    deferred_[member.id] = introduction;
+  } else {
+    return Admit(member);
+  }
+  context_.Send(member.id, ControlKind::kAskMembers);
+}
+
+// An unknown node with data may still be one of ours: the member that admitted it may have been lost before
+// it told the others, or may have had an old disk. A node in both maps proves this, because no node is a
+// member of two clusters.
+void Admission::JudgeClaim(NodeId from, const MembershipMap& known) {
+  const auto claim = claims_.extract(from);
+  if (claim.empty()) return;
+  const Member& member = claim.mapped();
+  const std::string why = WhyNotAdmitted(member, true);
+  if (why.empty()) return Admit(member);
+  const bool is_ours = std::any_of(known.entries().begin(), known.entries().end(),
+                                   [this](const auto& entry) { return roster_.Knows(entry.first); });
+  if (roster_.Knows(from) || !is_ours || ORRERY_MUTATION("forgotten-members-refused"))
+    return Refuse(member, why);
+  if (member.has_data) {
+    ORRERY_MARK("member that all others had forgotten");
+    context_.hooks.log("node " + from.ToHex() + " belongs to this cluster, which had forgotten it");
+  }
+  Admit(member);
+}
+
+std::string Admission::WhyNotAdmitted(const Member& member, bool brings_data) const {
+  if (roster_.IsMember(member.id)) return "";
+  if (roster_.Knows(member.id)) return "this node was removed from the cluster";
+  const bool slots_move = context_.options.transfer;
+  const bool we_join = slots_move && (!roster_.ClusterHasData() || joining_.contains(member.id));
+  if (brings_data && !we_join) {
+    return member.has_data ? "a node that holds data cannot join; start it with an empty directory"
+                           : "it is a member of another cluster that holds data";
+  }
+  if (!roster_.ClusterHasData() || slots_move || ORRERY_MUTATION("strangers-admitted")) return "";
+  return "the cluster holds data and has slot-transfer no: its members must all join before the first write";
+}
+
+void Admission::Admit(const Member& member) {
+  const bool is_unknown = !roster_.Knows(member.id);
+  if (!roster_.Merge(member)) return;
+  if (is_unknown) roster_.detector().OnConnected(member.id, context_.NowUs());
+  roster_.Apply();
+  // The node waits until it finds itself in our map.
+  if (is_unknown) SendMembers(member.id);
+  roster_.Spread();
+}
+
+void Admission::Refuse(const Member& member, const std::string& why) {
+  const std::string line = "node " + member.id.ToHex() + " may not join: " + why;
+  NoteRefusal(line, line);
+  context_.Send(member.id, ControlKind::kRefusal, why);
+  // A node that was removed while it was away learns this from our map.
+  if (roster_.Knows(member.id)) SendMembers(member.id);
+}
+
+void Admission::OnRefusal(NodeId from, const std::string& why) {
+  NoteRefusal(why, "node " + from.ToHex() + " refused us: " + why);
+}
+
+// Logs a repeated reason only once.
+void Admission::NoteRefusal(const std::string& why, const std::string& line) {
+  if (std::exchange(last_refusal_, why) != why) context_.hooks.log(line);
+}
+
+}  // namespace orrery::replication
