@@ -32,6 +32,10 @@ orrery_test(replication_test
     slot_replica_test.cpp
     test_net.cpp
     test_replica.cpp
+    command_runner_test.cpp
+    commit_tracker_test.cpp
+    read_quorum_test.cpp
+    replicator_test.cpp
     transfer_pace_test.cpp
     transfer_progress_test.cpp
     turn_probes_test.cpp

@@ -27,7 +27,7 @@ std::vector<std::string> PlacesOf(const std::vector<const Request*>& requests) {
 
 const Callback kNobody = [](const Response&) {};
 
-TEST(BlockedRequests, OnlyTheFirstOfEachKeyIsAsked) {
+TEST(BlockedRequests, ChecksOnlyTheFirstRequestOfEachKey) {
   BlockedRequests blocked;
   blocked.Block(Waiting("2", {"a", "b"}), kNobody, 100);
   blocked.Block(Waiting("1", {"a"}), kNobody, 100);
@@ -35,7 +35,7 @@ TEST(BlockedRequests, OnlyTheFirstOfEachKeyIsAsked) {
   EXPECT_EQ(PlacesOf(blocked.Candidates(7)), (std::vector<std::string>{"1", "2"}));
 }
 
-TEST(BlockedRequests, AskedAgainOnlyAfterAChange) {
+TEST(BlockedRequests, ChecksAgainOnlyAfterAChange) {
   BlockedRequests blocked;
   blocked.Block(Waiting("1", {"a"}), kNobody, 100);
   EXPECT_TRUE(blocked.IsTouched(7));
@@ -47,7 +47,7 @@ TEST(BlockedRequests, AskedAgainOnlyAfterAChange) {
   EXPECT_FALSE(blocked.IsTouched(8));
 }
 
-TEST(BlockedRequests, ACalledOneKeepsItsKeysFromThoseBehindIt) {
+TEST(BlockedRequests, WokenRequestReservesItsKeys) {
   BlockedRequests blocked;
   blocked.Block(Waiting("1", {"a"}), kNobody, 100);
   blocked.Block(Waiting("2", {"a"}), kNobody, 100);
@@ -61,23 +61,24 @@ TEST(BlockedRequests, ACalledOneKeepsItsKeysFromThoseBehindIt) {
   EXPECT_FALSE(blocked.IsReserved(Waiting("3", {}), "b"));
   EXPECT_FALSE(blocked.IsReserved(Waiting("3", {}, 7, 1), "a")) << "a key of another database";
 
-  EXPECT_FALSE(blocked.Leave(7, "1")) << "it was called already";
+  EXPECT_FALSE(blocked.Leave(7, "1")) << "it is already woken";
   EXPECT_EQ(PlacesOf(blocked.Candidates(7)), std::vector<std::string>{"2"});
 }
 
-TEST(BlockedRequests, ACalledOneThatNeverComesLosesItsPlace) {
+TEST(BlockedRequests, UnusedReservationExpires) {
   BlockedRequests blocked;
   blocked.Block(Waiting("1", {"a"}), kNobody, 100);
   blocked.Block(Waiting("2", {"a"}), kNobody, 10'000'000);
   blocked.Wake(7, "1", 1'000);
   EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs - 1).empty());
   blocked.Candidates(7);
-  EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs).empty()) << "nobody is left to be told";
+  EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs).empty())
+      << "a woken request has no callback";
   EXPECT_TRUE(blocked.IsTouched(7));
   EXPECT_EQ(PlacesOf(blocked.Candidates(7)), std::vector<std::string>{"2"});
 }
 
-TEST(BlockedRequests, LeaveWhenTheirTimeIsOver) {
+TEST(BlockedRequests, RequestsExpire) {
   BlockedRequests blocked;
   blocked.Block(Waiting("1", {"a"}), kNobody, 100);
   blocked.Block(Waiting("2", {"b"}, 9), kNobody, 200);
@@ -88,7 +89,7 @@ TEST(BlockedRequests, LeaveWhenTheirTimeIsOver) {
   EXPECT_TRUE(blocked.empty());
 }
 
-TEST(BlockedRequests, AKeyNamedTwiceIsOne) {
+TEST(BlockedRequests, DuplicateKeyCountsOnce) {
   BlockedRequests blocked;
   blocked.Block(Waiting("1", {"a", "a"}), kNobody, 100);
   EXPECT_EQ(PlacesOf(blocked.Candidates(7)), std::vector<std::string>{"1"});
@@ -97,7 +98,7 @@ TEST(BlockedRequests, AKeyNamedTwiceIsOne) {
   EXPECT_FALSE(blocked.IsReserved(Waiting("2", {}), "a"));
 }
 
-TEST(BlockedRequests, AllOfASlotAreSentAwayAndNothingIsHeldAfterwards) {
+TEST(BlockedRequests, LeaveAllRemovesRequestsAndReservations) {
   BlockedRequests blocked;
   blocked.Block(Waiting("1", {"a"}), kNobody, 100);
   blocked.Block(Waiting("2", {"a"}), kNobody, 100);

@@ -1,4 +1,4 @@
-// Commands that come to a coordinator in one turn: some of them run before what they made is applied.
+// Commands that arrive in the same turn, and are executed and applied in batches.
 
 #include <gtest/gtest.h>
 
@@ -52,12 +52,12 @@ class CoordinatorTurnTest : public testing::Test, protected OneCoordinator {
   std::map<SlotId, std::vector<Outcome>> outcomes_;
 };
 
-TEST_F(CoordinatorTurnTest, EachCommandSeesWhatCameBeforeItInItsSlot) {
+TEST_F(CoordinatorTurnTest, CommandsSeeEarlierWritesToTheirSlot) {
   constexpr SlotId kSlots = 50;
   constexpr int kRounds = 4;
   for (int round = 0; round < kRounds; ++round) {
     for (SlotId slot = 0; slot < kSlots; ++slot) {
-      // Every fifth slot is met twice in a row, by two writes or by a write and a read.
+      // Some slots get two commands in a row: two writes, or a write and a read.
       Submit(slot, {"APPEND", "k", std::to_string(round)});
       if (slot % 5 == 0) Submit(slot, {"GET", "k"});
       if (slot % 5 == 1) Submit(slot, {"APPEND", "k", "x"});
@@ -80,7 +80,7 @@ TEST_F(CoordinatorTurnTest, EachCommandSeesWhatCameBeforeItInItsSlot) {
   EXPECT_EQ(coordinator_.pending(), 0u);
 }
 
-TEST_F(CoordinatorTurnTest, WhatIsRefusedWhenItIsAppliedIsRefusedAlone) {
+TEST_F(CoordinatorTurnTest, RefusedWriteDoesNotAffectItsBatch) {
   context_.options.event_bytes_max = 1'000;
   const std::string large(2'000, 'v');
   constexpr SlotId kSlots = 40;
@@ -101,7 +101,7 @@ TEST_F(CoordinatorTurnTest, WhatIsRefusedWhenItIsAppliedIsRefusedAlone) {
   }
 }
 
-TEST_F(CoordinatorTurnTest, ARowThatCannotBeReadStopsItsSlotAlone) {
+TEST_F(CoordinatorTurnTest, UnreadableRowStopsOnlyItsSlot) {
   constexpr SlotId kSlots = 20, kDamaged = 7;
   for (SlotId slot = 0; slot < kSlots; ++slot) Submit(slot, {"APPEND", "k", "a"});
   Turn();
@@ -119,7 +119,7 @@ TEST_F(CoordinatorTurnTest, ARowThatCannotBeReadStopsItsSlotAlone) {
   }
 }
 
-TEST_F(CoordinatorTurnTest, ATurnThatCannotBeCommittedLeavesNoOutcomeOpen) {
+TEST_F(CoordinatorTurnTest, FailedCommitAnswersEveryRequest) {
   constexpr SlotId kSlots = 20;
   for (SlotId slot = 0; slot < kSlots; ++slot) Submit(slot, {"APPEND", "k", "a"});
   coordinator_.BeforeCommit();

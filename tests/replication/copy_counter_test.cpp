@@ -20,7 +20,7 @@ class CopyCounterTest : public ::testing::Test {
   TestNode& fallback() { return net_.node(net_.Fallback(kSlot)); }
   void Give(TestNode& from, TestNode& to, const EventPtr& event) { from.Send(to.id, EventMessage{0, event}); }
 
-  /// What the node says within 400 ms; nothing, if nothing.
+  /// The count that the node reports within 400 ms, if any.
   std::optional<uint64_t> Copies(TestNode& asked, uint64_t replicas, uint64_t timeout_ms = 0) {
     told_.reset();
     given_up_ = std::make_shared<std::atomic<bool>>(false);
@@ -36,7 +36,7 @@ class CopyCounterTest : public ::testing::Test {
   std::shared_ptr<std::atomic<bool>> given_up_;
 };
 
-TEST_F(CopyCounterTest, CountsOtherHomesWhoeverIsAsked) {
+TEST_F(CopyCounterTest, AnyNodeCanCountCopies) {
   const EventPtr event = home(0).Set(kSlot, "k", "v");
   Give(home(0), home(1), event);
   net_.Settle();
@@ -58,7 +58,7 @@ TEST_F(CopyCounterTest, WaitsUntilTheHomesHaveIt) {
   EXPECT_EQ(told_, 2u);
 }
 
-TEST_F(CopyCounterTest, SaysHowManyThereAreWhenTheTimeIsUp) {
+TEST_F(CopyCounterTest, ReportsTheCountOnTimeout) {
   net_.Unlink(home(0).id.value, home(2).id.value);
   net_.Unlink(home(1).id.value, home(2).id.value);
   Give(home(0), home(1), home(0).Set(kSlot, "k", "v"));
@@ -66,8 +66,8 @@ TEST_F(CopyCounterTest, SaysHowManyThereAreWhenTheTimeIsUp) {
   EXPECT_EQ(Copies(fallback(), 2, 100), 1u);
 }
 
-// The home that ran the write is away, another one coordinates now. Only one of them has what it wrote.
-TEST_F(CopyCounterTest, OneThatWasBackBeforeTheOthersWriteIsNoCopy) {
+// The home that ran the write is away. Only one of the other two has the write.
+TEST_F(CopyCounterTest, HomeThatMissedTheWriteDoesNotCount) {
   Give(home(0), home(1), home(0).Set(kSlot, "old", "v"));
   net_.Settle();
   home(1).Set(kSlot, "new", "v");
@@ -75,8 +75,8 @@ TEST_F(CopyCounterTest, OneThatWasBackBeforeTheOthersWriteIsNoCopy) {
   EXPECT_EQ(Copies(fallback(), 0), 0u);
 }
 
-// Both homes that could tell of a write are away; the hint of one of them tells.
-TEST_F(CopyCounterTest, WhatIsHintedHasToBeOnTheHomesToo) {
+// Both homes that know of the write are away, but a hint reveals it.
+TEST_F(CopyCounterTest, HintedEventsMustReachTheHomes) {
   const EventPtr event = home(0).Set(kSlot, "k", "v");
   home(0).Send(fallback().id, HintMessage{home(1).id, 0, event});
   net_.Unlink(fallback().id.value, home(1).id.value);
@@ -96,7 +96,7 @@ TEST_F(CopyCounterTest, NothingIsKnownWithTooFewHomes) {
   EXPECT_EQ(Copies(asked, 1, 150), 0u);
 }
 
-TEST_F(CopyCounterTest, NobodyIsToldWhoHasGivenUp) {
+TEST_F(CopyCounterTest, CanceledWaitGetsNoAnswer) {
   home(0).Set(kSlot, "k", "v");
   EXPECT_EQ(Copies(fallback(), 3), std::nullopt);
   *given_up_ = true;

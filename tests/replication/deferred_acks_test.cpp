@@ -1,4 +1,4 @@
-// Acknowledgements that nothing waits for: noted, and counted when somebody looks at the slot.
+// Acknowledgements that no reply waits for are counted when their slot is next used.
 
 #include "replication/coordinator/deferred_acks.h"
 
@@ -39,7 +39,7 @@ TEST(DeferredAcksOnlyTest, KeepsTheHighestCounterOfEachHome) {
   EXPECT_EQ(Take(&notes, 8), (Counted{{NodeId{9}, 1}}));
 }
 
-TEST(DeferredAcksOnlyTest, ASweepTakesWhatNobodyHasLookedAtSinceTheLastOne) {
+TEST(DeferredAcksOnlyTest, SweepReturnsSlotsUnusedSinceTheLastOne) {
   using Slots = std::vector<SlotId>;
   DeferredAcks notes;
   uint64_t now_us = DeferredAcks::kSweepUs;
@@ -66,7 +66,7 @@ class SetExecutor final : public CommandExecutor {
   }
 };
 
-/// Node 1 of three, all homes of every slot, W=2; the test is the others.
+/// Node 1 of three; N = 3, W = 2. The test plays the other nodes.
 class DeferredAcksTest : public testing::Test, protected OneCoordinator {
  protected:
   DeferredAcksTest() : OneCoordinator(3, 3, &executor_) {
@@ -83,8 +83,7 @@ class DeferredAcksTest : public testing::Test, protected OneCoordinator {
     }
   }
 
-  /// Entry: a home that forwards the command and answers its client when it has the event; nobody: an own
-  /// client.
+  /// entry: the home that forwards the command and holds its reply, or none for a local client.
   void Set(NodeId entry) {
     Request request;
     request.slot = kSlot;
@@ -130,7 +129,7 @@ TEST_F(DeferredAcksTest, AReplyThatWaitsLeavesWithTheFirstAcknowledgement) {
 
 TEST_F(DeferredAcksTest, TheNextCommandCountsWhatWasDeferred) {
   Set(NodeId{2});
-  EXPECT_EQ(replies_, 1) << "bound to the event, it has left";
+  EXPECT_EQ(replies_, 1) << "the reply left early";
   EXPECT_TRUE(coordinator_.PrefetchDeferred(kSlot));
   Ack(3, 1);
   Ack(2, 1);
@@ -141,7 +140,7 @@ TEST_F(DeferredAcksTest, TheNextCommandCountsWhatWasDeferred) {
   EXPECT_EQ(committed_sent_, 1u) << "the homes hear of it with the next event";
 }
 
-TEST_F(DeferredAcksTest, WhatNobodyLooksAtIsCountedInTime) {
+TEST_F(DeferredAcksTest, AcksOfIdleSlotsAreCountedEventually) {
   Set(NodeId{2});
   Ack(3, 1);
   coordinator_.OnTick(net_.clock.MonotonicUs());
@@ -151,14 +150,14 @@ TEST_F(DeferredAcksTest, WhatNobodyLooksAtIsCountedInTime) {
   EXPECT_EQ(Committed(), 1u);
 }
 
-TEST_F(DeferredAcksTest, WhoAsksForTheCommitPointGetsThatOfTheNotes) {
+TEST_F(DeferredAcksTest, CountDeferredAdvancesTheCommitPoint) {
   Set(NodeId{2});
   Ack(3, 1);
   coordinator_.CountDeferred(kSlot);
   EXPECT_EQ(Committed(), 1u);
 }
 
-TEST_F(DeferredAcksTest, AnAcknowledgementCountsAsOfTheTimeWhenItCame) {
+TEST_F(DeferredAcksTest, AckCountsAsOfItsArrival) {
   Set(NodeId{2});
   Ack(3, 1);
   coordinator_.OnPeerDown(NodeId{3});
@@ -171,7 +170,7 @@ TEST_F(DeferredAcksTest, AnAcknowledgementCountsAsOfTheTimeWhenItCame) {
   EXPECT_EQ(Committed(), 2u);
 }
 
-TEST_F(DeferredAcksTest, AnAcknowledgementOfSomebodyElsesPlacementIsNotDeferred) {
+TEST_F(DeferredAcksTest, AckOfANonHomeIsIgnored) {
   Set(NodeId{2});
   Ack(4, 1);
   coordinator_.CountDeferred(kSlot);

@@ -10,7 +10,7 @@
 namespace orrery::replication {
 namespace {
 
-/// Replies that the second node made for clients of the first one; what the first one sends stays here.
+/// Node 1 holds replies from node 2. The fixture records what node 1 sends.
 class HeldRepliesTest : public testing::Test, private runtime::Transport {
  protected:
   HeldRepliesTest() {
@@ -58,7 +58,7 @@ class HeldRepliesTest : public testing::Test, private runtime::Transport {
   };
 };
 
-TEST_F(HeldRepliesTest, AReplyIsShownInTheTurnThatItsEventIsCommittedIn) {
+TEST_F(HeldRepliesTest, ReleasesAReplyWhenItsEventIsCommitted) {
   const auto event = Made("v");
   Arrive(event);
   Add(7, event->dot);
@@ -86,7 +86,7 @@ TEST_F(HeldRepliesTest, AReplyThatOvertookItsEventWaitsForIt) {
   EXPECT_TRUE(Asked().empty());
 }
 
-TEST_F(HeldRepliesTest, WhereTheEventDoesNotComeItsCoordinatorIsAsked) {
+TEST_F(HeldRepliesTest, AsksTheCoordinatorAboutAMissingEvent) {
   const auto first = Made("1");
   const auto second = Made("2");
   Add(7, first->dot);
@@ -96,18 +96,18 @@ TEST_F(HeldRepliesTest, WhereTheEventDoesNotComeItsCoordinatorIsAsked) {
   EXPECT_TRUE(Asked().empty()) << "it may be on its way";
   Tick();
   const auto asked = Asked();
-  ASSERT_EQ(asked.size(), 1u) << "one question does for both";
+  ASSERT_EQ(asked.size(), 1u) << "one question covers both";
   EXPECT_EQ(asked[0].slot, slot_);
   EXPECT_EQ(asked[0].upto, second->dot);
   held_.OnCommitTell({slot_, {{maker_, 99}, 5}}, release_);
-  EXPECT_TRUE(released_.empty()) << "that is another life's";
+  EXPECT_TRUE(released_.empty()) << "the event belongs to another incarnation";
   held_.OnCommitTell({slot_, first->dot}, release_);
   EXPECT_EQ(released_, std::vector<uint64_t>{7});
   Tick();
   EXPECT_EQ(Asked().size(), 1u);
 }
 
-TEST_F(HeldRepliesTest, WhatNobodyWaitsForAnyMoreIsForgotten) {
+TEST_F(HeldRepliesTest, DropsRepliesOfEndedRequests) {
   const auto event = Made("v");
   Add(7, event->dot);
   held_.AfterCommit({}, release_);

@@ -10,7 +10,7 @@
 
 namespace orrery::replication {
 
-/// The coordinator of node 1; what it sends goes to the test.
+/// The coordinator of node 1. Its messages go to the test.
 class OneCoordinator : protected runtime::Transport {
  protected:
   OneCoordinator(size_t nodes, int replication_factor, CommandExecutor* executor)
@@ -21,7 +21,7 @@ class OneCoordinator : protected runtime::Transport {
   }
   void Send(NodeId /*to*/, std::string /*frame*/) override {}
 
-  /// Commits what ran and lets replies leave.
+  /// Commits the turn and delivers replies.
   void CommitTurn() {
     std::vector<SlotId> touched;
     net_.node(1).slots().SaveTouched(&touched);

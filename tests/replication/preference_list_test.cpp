@@ -9,7 +9,7 @@
 namespace orrery::replication {
 namespace {
 
-/// Six nodes and one slot with three homes, seen by a node that is none of them and has links to all others.
+/// Six linked nodes and a slot with three homes, from the view of a node that is not a home.
 class PreferenceListTest : public testing::Test {
  protected:
   PreferenceListTest() { net_.LinkAll(); }
@@ -38,7 +38,7 @@ TEST_F(PreferenceListTest, HomesInReachTakePart) {
   EXPECT_EQ(CoordinatorInReach(context_, slot_), homes_[0]);
 }
 
-TEST_F(PreferenceListTest, AFallbackStandsInForAHomeOutOfReach) {
+TEST_F(PreferenceListTest, FallbackReplacesAnAbsentHome) {
   Lose(homes_[0]);
   Lose(homes_[1]);
   const Participants now = Choose();
@@ -47,7 +47,7 @@ TEST_F(PreferenceListTest, AFallbackStandsInForAHomeOutOfReach) {
   EXPECT_EQ(CoordinatorInReach(context_, slot_), homes_[2]);
 }
 
-TEST_F(PreferenceListTest, AFallbackThatRefusedHintsIsPassedOver) {
+TEST_F(PreferenceListTest, SkipsAFallbackThatRefusedHints) {
   Lose(homes_[0]);
   Lose(homes_[1]);
   EXPECT_EQ(Choose({fallbacks_[0]}).others.back(), (Participant{fallbacks_[1], homes_[1]}));

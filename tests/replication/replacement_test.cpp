@@ -1,4 +1,4 @@
-// Events that are replacements: what comes of their bytes is what would come of them taken apart.
+// Events that replace a value are applied without decoding. The result must be the same as with decoding.
 
 #include <gtest/gtest.h>
 
@@ -29,7 +29,7 @@ class ReplacementTest : public testing::Test {
     const auto replacement = causality::ReplacementIn(event->bytes);
     return replacement && replica_.slot().TryReplace(*replacement, event);
   }
-  /// Refused as bytes, it is taken all the same.
+  /// The fast path declines the event, but it is still applied.
   void ExpectTakenApart(const EventPtr& event) {
     const auto rows = replica_.Rows();
     const uint64_t digest = replica_.slot().digest();
@@ -55,7 +55,7 @@ class ReplacementTest : public testing::Test {
   TestReplica replica_{{NodeId{2}, 1}};
 };
 
-TEST_F(ReplacementTest, AValueInThePlaceOfTheOneThatItRemoves) {
+TEST_F(ReplacementTest, NewValueReplacesTheRemovedOne) {
   ASSERT_TRUE(replica_.Take(Set(&writer_, "first")));
   for (const std::string& value : {std::string("second"), std::string(), std::string(100'000, 'v')}) {
     EXPECT_TRUE(TryReplace(Set(&writer_, value)));
@@ -76,7 +76,7 @@ TEST_F(ReplacementTest, ARowWithMoreThanTheRemovedValueKeepsTheRest) {
   ExpectTakenApart(second);
 }
 
-TEST_F(ReplacementTest, AnotherValueThanTheRemovedOneStaysBesideIt) {
+TEST_F(ReplacementTest, ConcurrentValueSurvives) {
   ASSERT_TRUE(replica_.Take(Set(&writer_, "first")));
   const EventPtr second = Set(&writer_, "second");
   const EventPtr other = Set(&replica_, "other");
@@ -85,12 +85,12 @@ TEST_F(ReplacementTest, AnotherValueThanTheRemovedOneStaysBesideIt) {
   EXPECT_EQ(replica_.slot().row_count(), 1u);
 }
 
-TEST_F(ReplacementTest, AnEndIsToldToWhoeverKeepsEnds) {
+TEST_F(ReplacementTest, ExpiryIsReportedToTheObserver) {
   Both([](Transaction* t) {
     t->AddValue(StringRow("k"), "v");
     t->AddExpiry(StringRow("k"), "5");
   });
-  // Both cells go, which is no replacement; and one of two, which is one where nothing else stands.
+  // Removing both cells is not a replacement. Removing one of them is, if the row has no other cell.
   const EventPtr one = writer_.Run([&](Transaction* t) {
     const causality::CellId value = t->Get(StringRow("k")).NewestValue()->id();
     t->Remove(StringRow("k"), value);
@@ -101,13 +101,13 @@ TEST_F(ReplacementTest, AnEndIsToldToWhoeverKeepsEnds) {
   ExpectTakenApart(Set(&writer_, "x"));
 }
 
-TEST_F(ReplacementTest, WhereThereAreCollectionsAStringMayStandBesideOne) {
+TEST_F(ReplacementTest, StringMayCoexistWithACollection) {
   ASSERT_TRUE(replica_.Take(Set(&writer_, "first")));
   Both([](Transaction* t) { t->AddValue(SetRow("s", "a"), ""); });
   ExpectTakenApart(Set(&writer_, "second"));
 }
 
-TEST_F(ReplacementTest, ARowOfACollectionIsToldOf) {
+TEST_F(ReplacementTest, CollectionRowIsReportedToTheObserver) {
   const auto set = [&](const std::string& value) {
     return writer_.Run([&](Transaction* t) {
       t->Clear(SetRow("s", "a"));
@@ -127,7 +127,7 @@ TEST_F(ReplacementTest, ARemovalAheadOfItsAdditionIsRemembered) {
   EXPECT_FALSE(TryReplace(second));
   ASSERT_TRUE(replica_.Take(second));
   EXPECT_FALSE(replica_.slot().voided().empty());
-  // And while anything is voided, rows are taken apart.
+  // The fast path is off while the voided set is not empty.
   const EventPtr third = Set(&writer_, "third");
   EXPECT_FALSE(TryReplace(third));
   ASSERT_TRUE(replica_.Take(third));
@@ -138,7 +138,7 @@ TEST_F(ReplacementTest, ARemovalAheadOfItsAdditionIsRemembered) {
   ExpectAsWriter();
 }
 
-TEST_F(ReplacementTest, WhoeverWatchesTheRowsIsTold) {
+TEST_F(ReplacementTest, RowWatchIsNotified) {
   class Watch final : public RowWatch {
    public:
     void OnRowChange(std::string_view, const causality::Row& before) override {

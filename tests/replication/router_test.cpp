@@ -12,7 +12,7 @@
 namespace orrery::replication {
 namespace {
 
-/// The router of the first of some nodes; what it sends stays here.
+/// The router of node 1. The fixture records what it sends.
 class RouterTest : public testing::Test, private runtime::Transport {
  protected:
   explicit RouterTest(size_t nodes = 3) : net_(nodes) {
@@ -29,7 +29,7 @@ class RouterTest : public testing::Test, private runtime::Transport {
     }
     return 0;
   }
-  /// From the third node, so many milliseconds ago.
+  /// A request that node 3 sent this many milliseconds ago.
   ForwardMessage Forwarded(uint64_t age_ms) const {
     ForwardMessage message;
     message.request_id = 9;
@@ -64,7 +64,7 @@ class RouterTest : public testing::Test, private runtime::Transport {
   std::map<NodeId, std::vector<std::string>> frames_;
 };
 
-TEST_F(RouterTest, ARelayPassesARequestOnAsOldAsItIs) {
+TEST_F(RouterTest, RelayPreservesTheAgeOfARequest) {
   router_.OnForward(NodeId{3}, Forwarded(200));
   const auto sent = SentTo<ForwardMessage>(net_.view->ring->Coordinator(ForeignSlot()));
   ASSERT_EQ(sent.size(), 1u);
@@ -72,7 +72,7 @@ TEST_F(RouterTest, ARelayPassesARequestOnAsOldAsItIs) {
   EXPECT_EQ(sent[0].age_ms, 200u);
 }
 
-TEST_F(RouterTest, ARelayDoesNotPassOnWhatItsSenderMayHaveGivenUp) {
+TEST_F(RouterTest, RelayDoesNotForwardAStaleRequest) {
   router_.OnForward(NodeId{3}, Forwarded(context_.options.forward_age_max_ms + 1));
   EXPECT_TRUE(SentTo<ForwardMessage>(net_.view->ring->Coordinator(ForeignSlot())).empty());
   router_.DeliverEnded();
@@ -89,7 +89,7 @@ TEST_F(RouterTest, ALargeRequestMayBeOlder) {
   EXPECT_EQ(SentTo<ForwardMessage>(net_.view->ring->Coordinator(ForeignSlot())).size(), 1u);
 }
 
-TEST_F(RouterTest, ARequestThatGrowsOldWhileItWaitsForACoordinatorIsGivenBack) {
+TEST_F(RouterTest, ReturnsARequestThatGoesStaleWhileWaiting) {
   router_.OnForward(NodeId{3}, Forwarded(0));
   const NodeId coordinator = net_.view->ring->Coordinator(ForeignSlot());
   const auto sent = SentTo<ForwardMessage>(coordinator);
@@ -103,7 +103,7 @@ TEST_F(RouterTest, ARequestThatGrowsOldWhileItWaitsForACoordinatorIsGivenBack) {
   EXPECT_EQ(SentTo<ForwardReplyMessage>(NodeId{3})[0].response.outcome, Outcome::kNotHere);
 }
 
-TEST_F(RouterTest, ARequestOfOurOwnClientNeverGrowsOld) {
+TEST_F(RouterTest, LocalRequestNeverGoesStale) {
   Request request = Forwarded(0).request;
   request.sent_ms = 0;
   router_.Submit(request, [](Response) {});
@@ -112,7 +112,7 @@ TEST_F(RouterTest, ARequestOfOurOwnClientNeverGrowsOld) {
   EXPECT_EQ(sent[0].age_ms, 0u);
 }
 
-TEST_F(RouterTest, TakesTheReplyOfTheNodeThatItAskedAlone) {
+TEST_F(RouterTest, IgnoresRepliesFromOtherNodes) {
   const NodeId coordinator = net_.view->ring->Coordinator(ForeignSlot());
   int replies = 0;
   router_.Submit(Forwarded(0).request, [&](Response) { ++replies; });
@@ -124,9 +124,9 @@ TEST_F(RouterTest, TakesTheReplyOfTheNodeThatItAskedAlone) {
   EXPECT_EQ(replies, 1);
 }
 
-// A node that works on large values for half a second finds each small request too old; its client was told
-// that there is no coordinator.
-TEST_F(RouterTest, ABusyCoordinatorIsAskedAgainForLonger) {
+// Regression: a node that was busy with large values found every small request too old, and the client was
+// told that there was no coordinator.
+TEST_F(RouterTest, BusyCoordinatorExtendsTheDeadline) {
   const NodeId coordinator = net_.view->ring->Coordinator(ForeignSlot());
   Request request = Forwarded(0).request;
   request.sent_ms = 0;
@@ -151,9 +151,8 @@ TEST_F(RouterTest, ABusyCoordinatorIsAskedAgainForLonger) {
   EXPECT_LT(net_.clock.MonotonicUs(), begun_us + context_.options.request_timeout_us + 30'000'000);
 }
 
-// A large reply that took longer than the timeout was read to its end, and its client had been told that
-// nobody answers.
-TEST_F(RouterTest, AReplyOnItsWayIsWaitedFor) {
+// Regression: the client got a timeout while its large reply was still arriving.
+TEST_F(RouterTest, WaitsForAReplyThatIsArriving) {
   const NodeId coordinator = net_.view->ring->Coordinator(ForeignSlot());
   Request request = Forwarded(0).request;
   request.sent_ms = 0;
@@ -180,7 +179,7 @@ TEST_F(RouterTest, AReplyOnItsWayIsWaitedFor) {
   EXPECT_EQ(responses.size(), 1u);
   router_.OnForwardReply(coordinator, {SentTo<ForwardMessage>(coordinator).back().request_id, {}});
   EXPECT_EQ(responses.size(), 2u);
-  // Not for ever, though.
+  // The wait has a limit.
   submit();
   pass(timeout_us + 61'000'000, true);
   EXPECT_EQ(responses.size(), 3u);
@@ -218,9 +217,9 @@ class LostCoordinatorTest : public RouterTest {
   std::vector<Outcome> outcomes_;
 };
 
-// A node that was cut off from the entry node alone ran it half a second later, over what the client had
-// written since.
-TEST_F(LostCoordinatorTest, AWriteWaitsUntilItsFirstReceiverWouldNotRunItAnyMore) {
+// Regression: a node that had lost only its link to the entry node ran the write half a second late, and
+// overwrote the client's next write.
+TEST_F(LostCoordinatorTest, RetriesAWriteOnlyWhenTheOriginalIsStale) {
   Submit({"SET", "k", "1"}, write_);
   Lose();
   Pass(context_.options.forward_age_max_ms);
@@ -241,7 +240,7 @@ TEST_F(LostCoordinatorTest, ALargeWriteWaitsForLonger) {
   EXPECT_EQ(SentElsewhere(), 1u);
 }
 
-TEST_F(LostCoordinatorTest, WhatComesAfterItForItsSlotStaysBehindIt) {
+TEST_F(LostCoordinatorTest, LaterRequestsWaitBehindALostWrite) {
   Submit({"SET", "k", "1"}, write_);
   Lose();
   Submit({"GET", "k"}, read_);
@@ -250,9 +249,9 @@ TEST_F(LostCoordinatorTest, WhatComesAfterItForItsSlotStaysBehindIt) {
   EXPECT_EQ(SentElsewhere(), 2u);
 }
 
-// Its client had its next command ready when it heard that the outcome of an earlier one is unknown, and that
-// command ran before a write that was lost with it.
-TEST_F(LostCoordinatorTest, AllThatWasLostIsHeldBeforeAnybodyHearsOfIt) {
+// Regression: a client learned that an outcome was unknown and sent its next command at once. That command
+// overtook another lost write.
+TEST_F(LostCoordinatorTest, QueuesAllLostRequestsBeforeAnyCallback) {
   Request increment;
   increment.slot = ForeignSlot();
   increment.traits = {true, true, false, false};
@@ -271,9 +270,9 @@ TEST_F(LostCoordinatorTest, AllThatWasLostIsHeldBeforeAnybodyHearsOfIt) {
   EXPECT_EQ(SentElsewhere(), 2u);
 }
 
-// A placement moved: the first command was given back, and the second one, which knew the new owner already,
-// overtook it.
-TEST_F(LostCoordinatorTest, WhatComesAfterACommandThatWasGivenBackStaysBehindIt) {
+// Regression: after a placement moved, the first command was returned. The second went straight to the new
+// owner and overtook it.
+TEST_F(LostCoordinatorTest, LaterRequestsWaitBehindAReturnedOne) {
   Submit({"SET", "k", "1"}, write_);
   const auto sent = SentTo<ForwardMessage>(first_);
   ASSERT_EQ(sent.size(), 1u);
@@ -287,9 +286,8 @@ TEST_F(LostCoordinatorTest, WhatComesAfterACommandThatWasGivenBackStaysBehindIt)
   EXPECT_EQ(again[2].request.args[2], "2");
 }
 
-// A coordinator that needs one more copy than its own replies at once to a home, which shows the reply when
-// it has that.
-TEST_F(LostCoordinatorTest, AHomeShowsAReplyWhenItHasWhatItIsBoundTo) {
+// With W = 2, the coordinator replies to a home at once. The home holds the reply until it has the event.
+TEST_F(LostCoordinatorTest, HomeReleasesAReplyWhenItHasTheEvent) {
   Submit({"SET", "k", "1"}, write_);
   const auto sent = SentTo<ForwardMessage>(first_);
   ASSERT_EQ(sent.size(), 1u);
@@ -304,9 +302,8 @@ TEST_F(LostCoordinatorTest, AHomeShowsAReplyWhenItHasWhatItIsBoundTo) {
   EXPECT_EQ(router_.pending(), 0u);
 }
 
-// The other side of it: asked whether its event is on enough nodes, a coordinator asks the homes, and tells
-// when it knows.
-TEST_F(RouterTest, ACoordinatorTellsWhenEnoughNodesHaveWhatAReplyIsBoundTo) {
+// When asked whether its event is on W nodes, the coordinator probes the homes and answers once it knows.
+TEST_F(RouterTest, CoordinatorReportsItsCommitPoint) {
   SlotId slot = 0;
   while (net_.view->ring->Coordinator(slot) != NodeId{1}) ++slot;
   const causality::Dot dot = net_.node(1).Set(slot, "k", "v")->dot;
@@ -330,7 +327,7 @@ TEST_F(RouterTest, ACoordinatorTellsWhenEnoughNodesHaveWhatAReplyIsBoundTo) {
   coordinator_.OnAck(NodeId{3}, {slot, dot});
   coordinator_.AfterCommit();
   coordinator_.OnCommitAsk(NodeId{2}, {slot, {{NodeId{1}, 99}, 1}});
-  EXPECT_TRUE(SentTo<CommitTellMessage>(NodeId{2}).empty()) << "that is another life's";
+  EXPECT_TRUE(SentTo<CommitTellMessage>(NodeId{2}).empty()) << "the event belongs to another incarnation";
   coordinator_.OnCommitAsk(NodeId{2}, {slot, {dot.actor, dot.counter + 5}});
   const auto told = SentTo<CommitTellMessage>(NodeId{2});
   ASSERT_EQ(told.size(), 1u);
@@ -338,7 +335,7 @@ TEST_F(RouterTest, ACoordinatorTellsWhenEnoughNodesHaveWhatAReplyIsBoundTo) {
   EXPECT_EQ(told[0].upto, dot);
 }
 
-// What it would be bound to could not be applied before the merge is over.
+// The home could not apply the reply's event until the merge ends.
 TEST_F(LostCoordinatorTest, AHomeThatMergesDoesNotOfferItsCopy) {
   Submit({"SET", "k", "1"}, write_);
   net_.node(1).catch_up.OnBehind(first_, {ForeignSlot()});
@@ -350,7 +347,7 @@ TEST_F(LostCoordinatorTest, AHomeThatMergesDoesNotOfferItsCopy) {
 }
 
 // Its coordinator is lost before the event comes: the write may have been applied.
-TEST_F(LostCoordinatorTest, AHeldReplyIsNoReplyIfTheCoordinatorIsLost) {
+TEST_F(LostCoordinatorTest, HeldReplyIsDroppedIfTheCoordinatorIsLost) {
   Request increment;
   increment.slot = ForeignSlot();
   increment.traits = {true, true, false, false};
@@ -367,8 +364,8 @@ TEST_F(LostCoordinatorTest, AHeldReplyIsNoReplyIfTheCoordinatorIsLost) {
   EXPECT_EQ(router_.pending(), 0u);
 }
 
-// Whoever waited for a loop whose disk was full got no answer until there was room again.
-TEST_F(LostCoordinatorTest, WithoutADiskEverybodyIsAnsweredAtOnce) {
+// Regression: requests on a loop with a full disk got no answer until there was room again.
+TEST_F(LostCoordinatorTest, DiskErrorAnswersAllRequestsAtOnce) {
   Submit({"SET", "k", "1"}, write_);
   Submit({"GET", "k"}, read_);
   router_.Fail("no space left");
@@ -386,7 +383,7 @@ TEST_F(LostCoordinatorTest, AReadIsTriedElsewhereAtOnce) {
   EXPECT_EQ(SentElsewhere(), 1u);
 }
 
-/// One node more than homes: there are slots that this one is no home of.
+/// N + 1 nodes, so that this node is not a home of every slot.
 class MovedPlacementTest : public RouterTest {
  protected:
   MovedPlacementTest() : RouterTest(4) {
@@ -400,8 +397,8 @@ class MovedPlacementTest : public RouterTest {
   }
 };
 
-// By way of a node that had it from an older owner, it was refused: "no home of the slot is in reach".
-TEST_F(MovedPlacementTest, ACommandOfTooManyHopsIsGivenBackByWhoIsNoHome) {
+// Regression: a command relayed by a former owner failed with "no home of the slot is in reach".
+TEST_F(MovedPlacementTest, NonHomeReturnsACommandWithNoHopsLeft) {
   ForwardMessage message = Forwarded(0);
   message.hops = 2;
   message.request.slot = MovedSlot();
@@ -417,8 +414,8 @@ TEST_F(MovedPlacementTest, ACommandOfTooManyHopsIsGivenBackByWhoIsNoHome) {
   EXPECT_EQ(context_.stats.cluster_down, 0u);
 }
 
-// It came between the commit that gave the placement away and the news of that.
-TEST_F(MovedPlacementTest, ACommandOfAnOwnClientIsPassedOnWhenItsTurnComes) {
+// The command arrives after the placement is given away, but before the coordinator is told.
+TEST_F(MovedPlacementTest, QueuedLocalCommandIsPassedOn) {
   Request request = Forwarded(0).request;
   request.slot = MovedSlot();
   request.sent_ms = 0;
@@ -430,7 +427,7 @@ TEST_F(MovedPlacementTest, ACommandOfAnOwnClientIsPassedOnWhenItsTurnComes) {
   EXPECT_EQ(coordinator_.pending(), 0u);
 }
 
-TEST_F(RouterTest, NumbersOfTwoIncarnationsDoNotMeet) {
+TEST_F(RouterTest, IncarnationsUseDifferentRequestIds) {
   const NodeId coordinator = net_.view->ring->Coordinator(ForeignSlot());
   router_.Submit(Forwarded(0).request, [](Response) {});
   ++context_.self.incarnation;

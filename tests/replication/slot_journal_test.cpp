@@ -91,15 +91,15 @@ TEST_F(SlotJournalTest, ALongJournalDropsItsOldestRecordsButNoState) {
 
 TEST_F(SlotJournalTest, SlotMayBelongToAnotherLoopAfterARestart) {
   SlotJournal first(store_.get(), 3, 1 << 20);
-  Save(&first, Many("first life"));
+  Save(&first, Many("first run"));
   ASSERT_TRUE(FoldSlotJournals(store_.get()).ok());
   SlotJournal second(store_.get(), 0, 1 << 20);
   const auto own = store_->Get(Table::kSlots, storage::SlotPrefix(10));
   ASSERT_TRUE(own.ok() && *own);
   second.StartAfter(SlotJournal::ParseOwn(**own)->as_of);
-  Save(&second, Many("second life"));
+  Save(&second, Many("second run"));
   ASSERT_TRUE(FoldSlotJournals(store_.get()).ok());
-  EXPECT_EQ(Loaded(10), "second life");
+  EXPECT_EQ(Loaded(10), "second run");
 }
 
 TEST_F(SlotJournalTest, RandomTurnsWithCrashesLoadWhatWasSavedLast) {

@@ -9,7 +9,7 @@ constexpr uint64_t kTargetUs = 50'000;
 
 class TransferPaceTest : public testing::Test {
  protected:
-  /// So many tenths of a second in each of which `commands` took so long.
+  /// Runs ticks of a tenth of a second, each with `commands` commands of the given duration.
   void Pass(int ticks, int commands, uint64_t took_us) {
     for (int tick = 0; tick < ticks; ++tick) {
       for (int i = 0; i < commands; ++i) pace_.NoteForeground(took_us);
@@ -33,17 +33,17 @@ TEST_F(TransferPaceTest, NothingIsTakenBeforeTheFirstTick) {
   EXPECT_TRUE(pace_.TryTake());
 }
 
-TEST_F(TransferPaceTest, WithoutClientsItRisesToTheMost) {
+TEST_F(TransferPaceTest, RisesToTheMaximumWithoutClients) {
   Pass(30, 0, 0);
   EXPECT_EQ(pace_.slices_per_second(), TransferPace::kMost);
 }
 
-TEST_F(TransferPaceTest, WithQuickCommandsToo) {
+TEST_F(TransferPaceTest, RisesWithFastCommands) {
   Pass(30, 100, kTargetUs / 2);
   EXPECT_EQ(pace_.slices_per_second(), TransferPace::kMost);
 }
 
-TEST_F(TransferPaceTest, SlowCommandsHalveItDownToTheLeast) {
+TEST_F(TransferPaceTest, SlowCommandsHalveItToTheMinimum) {
   Pass(10, 100, 1'000);
   const uint64_t before = pace_.slices_per_second();
   Pass(1, 100, kTargetUs + 1);
@@ -52,7 +52,7 @@ TEST_F(TransferPaceTest, SlowCommandsHalveItDownToTheLeast) {
   EXPECT_EQ(pace_.slices_per_second(), TransferPace::kLeast);
 }
 
-TEST_F(TransferPaceTest, OneSlowCommandOfAHundredIsWhatThe99thPercentileAllows) {
+TEST_F(TransferPaceTest, ToleratesOneSlowCommandInAHundred) {
   pace_.Tick(now_us_, true);
   const uint64_t before = pace_.slices_per_second();
   for (int i = 0; i < 99; ++i) pace_.NoteForeground(1'000);
@@ -64,7 +64,7 @@ TEST_F(TransferPaceTest, OneSlowCommandOfAHundredIsWhatThe99thPercentileAllows) 
   EXPECT_LT(pace_.slices_per_second(), before + before / 4);
 }
 
-TEST_F(TransferPaceTest, NearTheTargetItStays) {
+TEST_F(TransferPaceTest, HoldsSteadyNearTheTarget) {
   Pass(5, 100, 1'000);
   Pass(1, 100, kTargetUs / 2 + 1);
   const uint64_t before = pace_.slices_per_second();
@@ -80,7 +80,7 @@ TEST_F(TransferPaceTest, RisesAgainWhenCommandsAreQuickAgain) {
   EXPECT_EQ(pace_.slices_per_second(), TransferPace::kMost);
 }
 
-TEST_F(TransferPaceTest, GivesAsManySlicesAsThePaceSaysAndSavesLittle) {
+TEST_F(TransferPaceTest, GrantsSlicesAtItsRateAndLimitsBursts) {
   Pass(1, 0, 0);
   Pass(20, 100, kTargetUs + 1);
   TakeAll();
@@ -94,7 +94,7 @@ TEST_F(TransferPaceTest, GivesAsManySlicesAsThePaceSaysAndSavesLittle) {
   EXPECT_EQ(TakeAll(), TransferPace::kLeast / 5);
 }
 
-TEST_F(TransferPaceTest, BytesAreSlicesThatCannotBeTakenAnyMore) {
+TEST_F(TransferPaceTest, SentBytesUseUpSlices) {
   Pass(1, 0, 0);
   Pass(20, 100, kTargetUs + 1);
   TakeAll();
@@ -105,7 +105,7 @@ TEST_F(TransferPaceTest, BytesAreSlicesThatCannotBeTakenAnyMore) {
   EXPECT_EQ(TakeAll(), TransferPace::kLeast / 10);
 }
 
-TEST_F(TransferPaceTest, WhatIsSlowWhileNothingMovesDoesNotCount) {
+TEST_F(TransferPaceTest, IgnoresSlowCommandsWhileNothingMoves) {
   pace_.Tick(now_us_, false);
   EXPECT_FALSE(pace_.is_moving());
   for (int i = 0; i < 100; ++i) pace_.NoteForeground(kTargetUs * 10);
@@ -113,9 +113,8 @@ TEST_F(TransferPaceTest, WhatIsSlowWhileNothingMovesDoesNotCount) {
   EXPECT_GE(pace_.slices_per_second(), TransferPace::kFirst);
 }
 
-// A home that a claimed placement is copied from had nothing to move itself, and so never a slice for who
-// asked.
-TEST_F(TransferPaceTest, WhoHasNothingToMoveHasSlicesForOthersAndIsMeasuredWhileTheyUseThem) {
+// Regression: a home with no transfers of its own had no slices for a node that was claiming a placement.
+TEST_F(TransferPaceTest, IdleNodePacesTheTransfersOfOthers) {
   pace_.Tick(now_us_, false);
   EXPECT_FALSE(pace_.is_moving());
   size_t taken = 0;

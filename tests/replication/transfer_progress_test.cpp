@@ -15,7 +15,7 @@ TEST(TransferProgressTest, SaysNothingWhileNothingMoves) {
   EXPECT_EQ(progress.facts().placements_done, 0u);
 }
 
-TEST(TransferProgressTest, TellsRateAndTimeLeft) {
+TEST(TransferProgressTest, ReportsRateAndTimeLeft) {
   TransferProgress progress("taking");
   EXPECT_EQ(progress.Update(kSecondUs, {1000, 500, 0, 9'000'000}), "taking: 1000 seats are to move");
   std::optional<std::string> line;
@@ -45,7 +45,7 @@ TEST(TransferProgressTest, EndsWhenNothingHasBeenLeftForASecond) {
   EXPECT_EQ(progress.Update(4 * kSecondUs, {0, 10, 4, 2'500'000}),
             "giving: done: 10 seats, of them 4 of removed nodes, 2.5 MB, in 2.0 s");
   EXPECT_EQ(progress.facts().placements_done, 0u);
-  // The next one counts from where it begins.
+  // The next transfer counts from zero.
   progress.Update(10 * kSecondUs, {5, 10, 4, 2'500'000});
   progress.Update(12 * kSecondUs, {1, 14, 4, 2'600'000});
   EXPECT_EQ(progress.facts().placements_done, 4u);
@@ -54,7 +54,7 @@ TEST(TransferProgressTest, EndsWhenNothingHasBeenLeftForASecond) {
             "giving: done: 5 seats, 0.1 MB, in 3.0 s");
 }
 
-TEST(TransferProgressTest, APauseIsNoEnd) {
+TEST(TransferProgressTest, ShortPauseDoesNotEndATransfer) {
   TransferProgress progress("giving");
   progress.Update(kSecondUs, {10, 0, 0, 0});
   progress.Update(2 * kSecondUs, {0, 10, 0, 0});

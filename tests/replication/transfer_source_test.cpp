@@ -10,8 +10,8 @@
 namespace orrery::replication {
 namespace {
 
-/// The first of four nodes, which was there alone when the data came: it is to give each slot two or three
-/// placements.
+/// Node 1 of four, which was alone when the data was written. It must give out two or three placements of
+/// each slot.
 class TransferSourceTest : public testing::Test, private runtime::Transport {
  protected:
   TransferSourceTest() {
@@ -44,13 +44,13 @@ class TransferSourceTest : public testing::Test, private runtime::Transport {
   OwnershipSync book_{&context_, nullptr};
   TransferSource source_{&context_, &net_.node(1).catch_up, &coordinator_, &book_};
   std::vector<std::string> frames_;
-  /// The ring does not want the first node there: its own placement goes, and two new ones.
+  /// A slot that node 1 must leave: it gives away its own placement and two new ones.
   const SlotId slot_ = net_.SlotOf(1, false);
   const std::vector<NodeId> wanted_{net_.view->ring->Homes(slot_).begin(),
                                     net_.view->ring->Homes(slot_).end()};
 };
 
-TEST_F(TransferSourceTest, GivesItsPlacementToWhomTheRingWants) {
+TEST_F(TransferSourceTest, GivesItsPlacementToTheAssignedNode) {
   Ask(wanted_[0], 0, 0);
   Tick();
   const Placement placement = context_.placements.PlacementAt(slot_, 0);
@@ -60,9 +60,9 @@ TEST_F(TransferSourceTest, GivesItsPlacementToWhomTheRingWants) {
   EXPECT_FALSE(placement.in_service);
 }
 
-// Whoever asked last before a tick took the place of the one who asked for another placement of the slot, in
-// every tick: here the one whose turn has not come, since placements are added one at a time.
-TEST_F(TransferSourceTest, TwoThatAskAtOnePaceDoNotTakeEachOthersPlace) {
+// Regression: the last request before each tick displaced a request for another placement of the slot.
+// Placements are added one at a time, so the last request could never be granted.
+TEST_F(TransferSourceTest, RequestsForOneSlotDoNotDisplaceEachOther) {
   for (int i = 0; i < 3; ++i) {
     Ask(wanted_[0], 0, 0);
     Ask(wanted_[2], 2, 0);

@@ -12,7 +12,7 @@ namespace {
 const NodeId kPeer{2};
 const NodeId kOther{3};
 
-/// Keeps the questions that were sent, by whom they were sent to.
+/// Records the questions sent to each peer.
 class TurnProbesTest : public testing::Test, private runtime::Transport {
  protected:
   void EndTurn() {
@@ -38,7 +38,7 @@ class TurnProbesTest : public testing::Test, private runtime::Transport {
   Outbox outbox_{this};
 };
 
-TEST_F(TurnProbesTest, ASlotJoinsUnderThePeersPresentCountOnly) {
+TEST_F(TurnProbesTest, SlotJoinsOnlyAtThePeersCurrentCount) {
   EXPECT_FALSE(probes_.MayJoin(kPeer, 7));
   probes_.Learn(kPeer, 7);
   EXPECT_TRUE(probes_.MayJoin(kPeer, 7));
@@ -65,7 +65,7 @@ TEST_F(TurnProbesTest, AllReadsOfATurnShareOneQuestionToAPeer) {
   EXPECT_EQ(SlotsOf(kOther, sent_[kOther][0].id), (std::vector<SlotId>{5}));
 }
 
-TEST_F(TurnProbesTest, WithoutReadsNobodyIsAsked) {
+TEST_F(TurnProbesTest, SendsNothingWithoutReads) {
   probes_.Want(kPeer);
   EndTurn();
   EndTurn();
@@ -73,7 +73,7 @@ TEST_F(TurnProbesTest, WithoutReadsNobodyIsAsked) {
   EXPECT_TRUE(SlotsOf(kPeer, sent_[kPeer][0].id).empty());
 }
 
-TEST_F(TurnProbesTest, AnAnswerTellsOfItsOwnQuestionOnly) {
+TEST_F(TurnProbesTest, AnswerCoversOnlyItsOwnQuestion) {
   for (const SlotId slot : std::vector<SlotId>{1, 2, 3}) {
     probes_.Join(kPeer, slot, 1);
     EndTurn();
@@ -87,7 +87,7 @@ TEST_F(TurnProbesTest, AnAnswerTellsOfItsOwnQuestionOnly) {
   EXPECT_TRUE(SlotsOf(kPeer, asked[2].id + 1).empty()) << "never asked";
 }
 
-TEST_F(TurnProbesTest, WhatComesWhileAQuestionIsUnderWaySharesTheNextOne) {
+TEST_F(TurnProbesTest, ReadsDuringAQuestionShareTheNextOne) {
   probes_.Join(kPeer, 1, 1);
   EndTurn();
   for (const SlotId slot : std::vector<SlotId>{2, 3}) {
@@ -95,7 +95,7 @@ TEST_F(TurnProbesTest, WhatComesWhileAQuestionIsUnderWaySharesTheNextOne) {
     probes_.Want(kPeer);
     EndTurn();
   }
-  // Each peer is asked for itself.
+  // Peers do not wait for each other.
   probes_.Join(kOther, 4, 1);
   EndTurn();
   ASSERT_EQ(sent_[kPeer].size(), 1u);
@@ -108,7 +108,7 @@ TEST_F(TurnProbesTest, WhatComesWhileAQuestionIsUnderWaySharesTheNextOne) {
   EXPECT_EQ(sent_[kPeer].size(), 2u);
 }
 
-TEST_F(TurnProbesTest, NothingWaitsLongForAnAnswerToShare) {
+TEST_F(TurnProbesTest, WaitToShareIsLimited) {
   probes_.Join(kPeer, 1, 1);
   EndTurn();
   probes_.Join(kPeer, 2, 1);
@@ -121,7 +121,7 @@ TEST_F(TurnProbesTest, NothingWaitsLongForAnAnswerToShare) {
   EXPECT_EQ(SlotsOf(kPeer, sent_[kPeer][1].id), (std::vector<SlotId>{2}));
 }
 
-TEST_F(TurnProbesTest, WhatALostPeerWasAskedIsForgotten) {
+TEST_F(TurnProbesTest, ForgetsQuestionsToALostPeer) {
   probes_.Join(kPeer, 1, 1);
   EndTurn();
   probes_.Join(kPeer, 2, 1);

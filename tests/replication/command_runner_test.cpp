@@ -1,0 +1,75 @@
+#include "replication/coordinator/command_runner.h"
+#include "replication/coordinator_parts.h"
+
+namespace orrery::replication {
+namespace {
+
+/// Every command adds a value to one row.
+class CommandRunnerTest : public CoordinatorPartsTest, private CommandExecutor {
+ protected:
+  CommandRunnerTest() { context_.executor = this; }
+  void Execute(const Request& /*request*/, storage::Transaction* transaction, std::string* reply) override {
+    transaction->AddValue(StringRow("k"), "value");
+    *reply = "OK";
+  }
+  void ExecuteWrite(uint8_t write_quorum = 0) {
+    PendingRequest pending;
+    pending.request.write_quorum = write_quorum;
+    pending.done = OpenRequest();
+    ASSERT_TRUE(runner_.Execute(slot_, std::move(pending), &execution_));
+  }
+  uint64_t RowCount() { return context_.slots->At(id_).row_count(); }
+
+  CommandRunner runner_{&context_, &net_.node(1).catch_up, &slots_,      &turn_,
+                        &commits_, &replicator_,           &completions_};
+  Execution execution_;
+};
+
+TEST_F(CommandRunnerTest, NothingChangesUntilComplete) {
+  ExecuteWrite();
+  EXPECT_EQ(RowCount(), 0u);
+  EXPECT_TRUE(SentTo<EventMessage>(second_).empty());
+  EXPECT_TRUE(runner_.Complete(&execution_));
+  EXPECT_EQ(RowCount(), 1u);
+  EXPECT_EQ(Commit(), 0u);
+  slot_->quorum.LearnDot(second_, SentTo<EventMessage>(second_).at(0).event->dot);
+  EXPECT_EQ(Commit(), 1u);
+}
+
+TEST_F(CommandRunnerTest, RequestMayLowerItsWriteQuorum) {
+  ExecuteWrite(1);
+  runner_.Complete(&execution_);
+  EXPECT_EQ(Commit(), 1u);
+}
+
+TEST_F(CommandRunnerTest, OversizedEventChangesNothing) {
+  context_.options.event_bytes_max = 4;
+  ExecuteWrite();
+  EXPECT_FALSE(runner_.Complete(&execution_));
+  EXPECT_EQ(RowCount(), 0u);
+  ASSERT_EQ(Commit(), 1u);
+  EXPECT_TRUE(responses_[0].reply.starts_with("-ERR"));
+}
+
+TEST_F(CommandRunnerTest, DoesNotReuseADotAfterTheSlotIsEmptied) {
+  ExecuteWrite();
+  runner_.Complete(&execution_);
+  EXPECT_TRUE(runner_.CanRun(*slot_));
+  context_.slots->Drop(id_);
+  EXPECT_FALSE(runner_.CanRun(*slot_));
+}
+
+TEST_F(CommandRunnerTest, AppliesTracksAndSendsAnEventOfAnotherActor) {
+  const causality::Dot dot{{NodeId{99}, 1}, 1};
+  storage::Transaction transaction(*context_.store, {id_, &context_.slots->At(id_).clock(), dot, 1, 1, 0});
+  transaction.AddValue(StringRow("k"), "v");
+  std::vector<storage::RowUpdate> rows;
+  const causality::Event event = transaction.TakeEvent(&rows);
+  ASSERT_TRUE(runner_.ApplyEvent(slot_, event, rows, 0).status.ok());
+  EXPECT_EQ(SentTo<EventMessage>(third_).at(0).event->dot, dot);
+  EXPECT_EQ(slot_->quorum.OldestUnsettled(dot.actor), 1u);
+  EXPECT_TRUE(runner_.CanRun(*slot_));
+}
+
+}  // namespace
+}  // namespace orrery::replication
