@@ -1,6 +1,6 @@
 # FOLDERS in order: each may include those before it.
 orrery_module(commands
-  FOLDERS table handlers across_slots
+  FOLDERS table handlers across_slots batches
   SOURCES
     table/argument_syntax.cpp table/cluster_specs.cpp table/command_command.cpp table/command_flags.cpp
     table/command_families.cpp table/command_help.cpp table/command_keys.cpp table/command_replies.cpp
@@ -22,5 +22,7 @@ orrery_module(commands
     across_slots/internal_requests.cpp across_slots/keyspace_commands.cpp across_slots/partial_write.cpp
     across_slots/random_key_operation.cpp across_slots/request_builder.cpp across_slots/scan_operation.cpp
     across_slots/slot_fan_operation.cpp across_slots/slot_split.cpp across_slots/sort_operation.cpp
-    across_slots/split_operation.cpp
-  DEPS orrery_replication orrery_types orrery_resp orrery_storage orrery_causality orrery_base)
+    across_slots/split_operation.cpp across_slots/transaction_scope.cpp
+    batches/batch_executor.cpp batches/batch_requests.cpp batches/batch_runner.cpp batches/held_batch.cpp
+    batches/script_session.cpp
+  DEPS orrery_replication orrery_scripting orrery_types orrery_resp orrery_storage orrery_causality orrery_base)

@@ -1,12 +1,13 @@
 # FOLDERS in order: each may include those before it.
 orrery_module(replication
-  FOLDERS slots messages replica catalog cluster context catch_up hints coordinator incarnations transfer keyspace shard
+  FOLDERS slots messages replica catalog cluster context catch_up hints coordinator transactions
+          incarnations transfer keyspace shard
   SOURCES
     slots/frozen_incarnations.cpp slots/key_range.cpp slots/old_incarnations.cpp slots/ownership_table.cpp
-    slots/remote_changes.cpp slots/slot_image.cpp slots/slot_loss.cpp
+    slots/pending_parts.cpp slots/remote_changes.cpp slots/slot_image.cpp slots/slot_loss.cpp
     messages/message_bodies_commands.cpp messages/message_bodies_hints.cpp messages/message_bodies_merge.cpp
     messages/message_bodies_ownership.cpp messages/message_bodies_survey.cpp messages/messages.cpp messages/outbox.cpp
-    messages/request.cpp
+    messages/request.cpp messages/step.cpp
     replica/backlog.cpp replica/readable_rows.cpp replica/slot_damage.cpp replica/slot_journal.cpp
     replica/slot_replica.cpp replica/slot_table.cpp
     catalog/catalog.cpp catalog/catalog_format.cpp catalog/catalog_replica.cpp
@@ -21,7 +22,10 @@ orrery_module(replication
     coordinator/commit_tracker.cpp coordinator/coordinator.cpp coordinator/coordinator_inputs.cpp
     coordinator/copy_counter.cpp coordinator/held_replies.cpp coordinator/preference_list.cpp
     coordinator/read_quorum.cpp coordinator/replicator.cpp coordinator/router.cpp coordinator/slot_prefetcher.cpp
-    coordinator/slot_quorum.cpp coordinator/turn_probes.cpp
+    coordinator/slot_quorum.cpp coordinator/turn_probes.cpp coordinator/coordinator_holds.cpp
+    coordinator/request_rows.cpp coordinator/slot_holds.cpp
+    transactions/attempt_leader.cpp transactions/commit_record.cpp transactions/record_index.cpp
+    transactions/record_recovery.cpp transactions/transaction_runner.cpp
     incarnations/incarnation_pruner.cpp incarnations/incarnation_pruner_answers.cpp
     transfer/ownership_sync.cpp transfer/reach_check.cpp transfer/transfer_progress.cpp transfer/transfer_source.cpp
     transfer/transfer_target.cpp

@@ -24,6 +24,7 @@ orrery_module(storage
     row_cache.cpp
     row_key.cpp
     slot_memtable.cpp
+    staged_changes.cpp
     stored_row.cpp
     transaction.cpp
     wal_syncer.cpp

@@ -5,6 +5,7 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/storage/row_key.h"
+#include "storage/staged_changes.h"
 
 namespace orrery::storage {
 
@@ -12,6 +13,57 @@ using causality::Cell;
 using causality::CellId;
 using causality::CellKind;
 using causality::Row;
+
+Transaction::Transaction(const RowStore& store, const Context& context)
+    : stored_(store), store_(&store), context_(context) {}
+Transaction::Transaction(Transaction&&) noexcept = default;
+Transaction::~Transaction() = default;
+
+void Transaction::NextCommand() {
+  ++command_index_;
+  ended_keys_ = 0;
+  std::erase_if(touched_, [](const auto& entry) { return entry.second.attached; });
+  if (SlowsDownReads()) Stage();
+}
+
+// A read corrects the derived tables for each touched row, and sorts a changed sorted set from scratch.
+// Staging ends that, but costs as much as applying the changes.
+bool Transaction::SlowsDownReads() const {
+  constexpr size_t kTouchedMax = 32;
+  if (touched_.size() + scopes_.size() > kTouchedMax) return true;
+  return MayHaveCollections() && std::any_of(touched_.begin(), touched_.end(), [](const auto& entry) {
+           const auto parts = entry.second.differs ? SplitRowKey(entry.first) : std::nullopt;
+           return parts && parts->tag == RowTag::kZset;
+         });
+}
+
+void Transaction::Stage() {
+  if (changed()) {
+    ORRERY_CHECK(context_.observer != nullptr);
+    if (!staged_)
+      staged_ = std::make_unique<StagedChanges>(stored_, context_.observer, context_.slot, context_.dot);
+    store_ = &staged_->view();
+    has_changes_ = true;
+    for (causality::ScopeRemoval& scope : scopes_) {
+      if (status_.ok()) status_ = staged_->RemoveScope(std::move(scope));
+    }
+    for (auto& [row_key, touched] : touched_) {
+      if (status_.ok() && touched.differs)
+        status_ = staged_->ChangeRow(row_key, touched.removed, std::move(touched.now));
+    }
+  }
+  scopes_.clear();
+  touched_.clear();
+}
+
+void Transaction::Discard() {
+  store_ = &stored_;
+  staged_.reset();
+  scopes_.clear();
+  touched_.clear();
+  has_changes_ = false;
+  ended_keys_ = 0;
+}
 
 causality::Row& Transaction::Touched::Modify() {
   if (!std::exchange(differs, true)) now = before.row;
@@ -30,7 +82,7 @@ Transaction::Touched& Transaction::Load(std::string_view row_key) {
 
 Transaction::Touched Transaction::ReadRow(std::string_view row_key) {
   Touched touched;
-  if (Status s = ReadStoredRow(store_, context_.slot, row_key, &touched.before); !s.ok()) {
+  if (Status s = ReadStoredRow(*store_, context_.slot, row_key, &touched.before); !s.ok()) {
     status_ = s;
     touched.before = StoredRow();
   }
@@ -42,7 +94,7 @@ Transaction::Touched Transaction::ReadRow(std::string_view row_key) {
 
 Row Transaction::GetBefore(std::string_view row_key) {
   StoredRow stored;
-  if (Status s = ReadStoredRow(store_, context_.slot, row_key, &stored); !s.ok()) status_ = s;
+  if (Status s = ReadStoredRow(*store_, context_.slot, row_key, &stored); !s.ok()) status_ = s;
   return std::move(stored.row);
 }
 
@@ -57,7 +109,7 @@ void Transaction::Walk(std::string_view prefix, std::string_view from, const OnR
                        const OnBytes& on_bytes) {
   const std::string slot = SlotPrefix(context_.slot);
   const std::string start = from.empty() ? std::string() : slot + std::string(from);
-  auto cursor = store_.Scan(Table::kRows, slot + std::string(prefix), start);
+  auto cursor = store_->Scan(Table::kRows, slot + std::string(prefix), start);
   auto own = touched_.lower_bound(std::max(prefix, from));
   const auto own_valid = [&] { return own != touched_.end() && own->first.starts_with(prefix); };
   while (cursor->Valid() || own_valid()) {
@@ -100,7 +152,7 @@ void Transaction::ScanShown(std::string_view prefix, std::string_view from, cons
 }
 
 std::optional<std::string> Transaction::GetDerived(Table table, std::string_view key) {
-  auto bytes = store_.Get(table, WithSlot(context_.slot, key));
+  auto bytes = store_->Get(table, WithSlot(context_.slot, key));
   if (bytes.ok()) return *bytes;
   status_ = bytes.status();
   return std::nullopt;
@@ -109,7 +161,7 @@ std::optional<std::string> Transaction::GetDerived(Table table, std::string_view
 std::unique_ptr<Cursor> Transaction::ScanDerived(Table table, std::string_view prefix,
                                                  std::string_view from) {
   const std::string start = from.empty() ? std::string() : WithSlot(context_.slot, from);
-  return store_.Scan(table, WithSlot(context_.slot, prefix), start);
+  return store_->Scan(table, WithSlot(context_.slot, prefix), start);
 }
 
 void Transaction::AddValue(std::string_view row_key, std::string payload, causality::VersionVector past) {
@@ -243,6 +295,12 @@ causality::Event Transaction::TakeEvent(std::vector<RowUpdate>* rows) {
   event.slot = context_.slot;
   event.dot = context_.dot;
   event.hlc = context_.hlc;
+  if (staged_) {
+    Stage();
+    staged_->MoveInto(&event, rows);
+    Discard();
+    return event;
+  }
   event.scopes = std::move(scopes_);
   while (!touched_.empty()) {
     auto node = touched_.extract(touched_.begin());

@@ -163,6 +163,18 @@ size_t KeyView::StoredBytes() const {
   return rows < kSampledRows ? bytes : bytes * Elements() / rows;
 }
 
+uint64_t KeyView::Version() const {
+  if (!exists()) return 0;
+  uint64_t version = storage::RowHash(row_key_, causality::EncodeRow(row()));
+  if (type() == KeyType::kString) return version;
+  const std::string head = TagPrefix(RowTag::kHead);
+  version += storage::RowHash(head, causality::EncodeRow(transaction_->Get(head)));
+  const auto summary =
+      KeySummary::Decode(transaction_->GetDerived(storage::Table::kIndex, key_prefix()).value_or(""));
+  if (!summary.ok()) transaction_->Fail(summary.status());
+  return summary.ok() ? version + summary->of(TagOfType(type())).digest : 0;
+}
+
 bool KeyView::HasCollectionRows() const {
   if (!transaction_->MayHaveCollections()) return false;
   const auto& has_rows = collections().has_rows;

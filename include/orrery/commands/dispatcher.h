@@ -3,14 +3,17 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "orrery/commands/atomic_commands.h"
 #include "orrery/commands/blocked_call.h"
 #include "orrery/commands/cluster_access.h"
 #include "orrery/commands/command_table.h"
 #include "orrery/commands/encoding_limits.h"
 #include "orrery/replication/request.h"
+#include "orrery/replication/transactions.h"
 
 namespace orrery::commands {
 
@@ -20,7 +23,12 @@ struct DispatchEnvironment {
   ClusterAccess& cluster;
   uint64_t random_state;
   uint64_t blocking_calls = 0;  ///< number started so far
+  /// nullptr inside a transaction.
+  replication::Transactions* transactions = nullptr;
+  AtomicCommands atomic_commands = AtomicCommands::kWrites;
+  std::string encoding_limits = {};  ///< encoded; empty for the defaults
 
+  bool HasTransactions() const { return transactions != nullptr && transactions->available(); }
   /// A pseudorandom number (splitmix64). The same seed gives the same sequence.
   uint64_t NextRandom();
 };
@@ -28,17 +36,21 @@ struct DispatchEnvironment {
 /// Turns a command into single-slot requests at the entry node, and combines their replies.
 ///
 /// If all keys share a slot, the command is one atomic request. Otherwise CommandSpec::routing decides how to
-/// split it. If several parts fail, the client gets the error for the earliest key. Writes to other slots are
-/// not rolled back, so they turn the error into UNKNOWN (docs/differences.md). Commands that cover the whole
-/// keyspace, such as SCAN and FLUSHALL, send internal requests to the slots.
+/// split it. AtomicCommands decides whether the parts form a transaction. If they do not and several fail,
+/// the client gets the error for the earliest key, or UNKNOWN if another part has written
+/// (docs/differences.md). Commands that cover the whole keyspace, such as SCAN and FLUSHALL, send internal
+/// requests to the slots.
 ///
 /// One per loop, used on its thread. Must outlive every callback that it gives to the router and the cluster.
 class Dispatcher {
  public:
   using Done = std::function<void(std::string reply)>;
 
-  Dispatcher(replication::RequestRouter* router, ClusterAccess* cluster, uint64_t random_seed);
+  Dispatcher(replication::RequestRouter* router, ClusterAccess* cluster, uint64_t random_seed,
+             replication::Transactions* transactions = nullptr);
 
+  DispatchEnvironment& environment() { return environment_; }
+  void SetAtomicCommands(AtomicCommands setting) { environment_.atomic_commands = setting; }
   /// Sets the limits for later OBJECT ENCODING calls, regardless of which node executes them.
   void SetEncodingLimits(const EncodingLimits& limits);
 
@@ -53,23 +65,27 @@ class Dispatcher {
   /// Like Dispatch, for RoutingPolicy::kBlocking. The caller can interrupt the wait through `blocked`.
   void Block(const CommandSpec& spec, const SessionOptions& session, Args args,
              std::shared_ptr<BlockedCall> blocked, Done done);
+  /// Like Dispatch, but a blocking command replies at once if it finds nothing, as inside MULTI.
+  void DispatchWithoutWaiting(const CommandSpec& spec, const SessionOptions& session, Args args, Done done);
 
   /// Whether the command may take several rounds. To keep a client's commands in order, the caller must not
   /// overlap such a command with any other from that client.
   static bool RunsAlone(const CommandSpec& spec);
+  /// The same for one call. MSET, for example, runs alone only if it becomes a transaction.
+  static bool RunsAlone(const CommandSpec& spec, Args args, AtomicCommands setting);
+  /// The slot in which the command's handler can do all the work, if there is one.
+  static std::optional<SlotId> SoleSlot(const CommandSpec& spec, Args args);
 
  private:
   replication::Request MakeRequest(const CommandSpec& spec, const SessionOptions& session, SlotId slot,
                                    Args args);
   void SubmitOne(const CommandSpec& spec, const SessionOptions& session, SlotId slot, Args args, Done done);
   void DispatchKeys(const CommandSpec& spec, const SessionOptions& session, Args args, Done done);
-  void DispatchSort(const CommandSpec& spec, const SessionOptions& session, Args args, Done done);
   void AnswerHelp(const SessionOptions& session, Args args, Done done);
   void AnswerLater(std::string reply, Done done);
   void Complete(uint32_t ticket, replication::Response response);
 
   DispatchEnvironment environment_;
-  std::string encoding_limits_;  ///< encoded; empty for the defaults
   /// The callbacks of single requests, by ticket. Capturing only a ticket saves an allocation per request.
   std::vector<Done> waiting_;
   std::vector<uint32_t> free_tickets_;

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -34,15 +35,19 @@ struct Traits {
 class Arguments {
  public:
   Arguments() = default;
-  explicit Arguments(std::span<const std::string_view> args) {
+  explicit Arguments(std::span<const std::string_view> args) { Assign(args); }
+  explicit Arguments(std::initializer_list<std::string_view> args)
+      : Arguments(std::span<const std::string_view>(args.begin(), args.size())) {}
+  /// Replaces the arguments and reuses the memory.
+  void Assign(std::span<const std::string_view> args) {
     size_t bytes = 0;
     for (std::string_view arg : args) bytes += arg.size();
+    bytes_.clear();
+    ends_.clear();
     bytes_.reserve(bytes);
     ends_.reserve(args.size());
     for (std::string_view arg : args) Append(arg);
   }
-  explicit Arguments(std::initializer_list<std::string_view> args)
-      : Arguments(std::span<const std::string_view>(args.begin(), args.size())) {}
   void Append(std::string_view arg) {
     bytes_.append(arg);
     ends_.push_back(bytes_.size());
@@ -60,6 +65,7 @@ class Arguments {
 };
 
 struct Request;
+struct Step;
 
 /// Tells which keys are reserved for clients that have waited longer than others. Lets handlers consult
 /// the coordinator's queue without depending on the coordinator.
@@ -102,6 +108,8 @@ struct Request : SessionOptions {
   const KeyReservations* holds = nullptr;
   /// Rows of other slots that the command needs: (row key, encoded row). Read-only at the coordinator.
   std::vector<std::pair<std::string, std::string>> attachments;
+  /// Set if the request is a step of a transaction over several slots.
+  std::shared_ptr<const Step> step;
 
   /// Whether the command may take elements from the key, or must leave them to clients that came earlier.
   bool MayTake(std::string_view key) const {
@@ -123,6 +131,10 @@ enum class Outcome : uint8_t {
   kNotHere = 4,      ///< between nodes only: the receiver does not run the request; nothing was applied
   kDiskError = 5,    ///< the coordinator's disk refuses writes; nothing was applied
 };
+
+/// Details of Outcome::kClusterDown that a blind write would not have got.
+inline constexpr char kNoHomeInReach[] = "no home of the slot is in reach";
+inline constexpr char kTooFewNodesToRead[] = "not enough nodes to read";
 
 struct Response {
   Outcome outcome = Outcome::kReply;

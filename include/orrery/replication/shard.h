@@ -20,6 +20,8 @@
 #include "replication/keyspace/expiry_sweeper.h"
 #include "replication/keyspace/key_survey.h"
 #include "replication/messages/frame_delay.h"
+#include "replication/transactions/record_recovery.h"
+#include "replication/transactions/transaction_runner.h"
 #include "replication/transfer/ownership_sync.h"
 #include "replication/transfer/transfer_source.h"
 #include "replication/transfer/transfer_target.h"
@@ -44,7 +46,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
     storage::RowStore* store = nullptr;
     storage::RowObserver* observer = nullptr;
     CommandExecutor* executor = nullptr;
-    LoopMessenger* messenger = nullptr;  ///< may be null if there is only one loop
+    LoopMessenger* messenger = nullptr;     ///< may be null if there is only one loop
+    PendingParts* pending_parts = nullptr;  ///< the same for all loops; may be null if there is only one
     /// Receives the messages for membership. Set on the first loop only.
     std::function<void(NodeId from, std::string_view bytes)> on_gossip;
     /// Called during turns that process many bytes. May send gossip, and should pass the transport's output
@@ -60,7 +63,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   static Result<std::unique_ptr<Shard>> Open(const ShardOptions& options, const Parts& parts,
                                              causality::Actor self, ClusterViewPtr view);
   ~Shard() override;
-  /// Cancels the timer. After this, only the destructor may be called.
+  /// Cancels the timer and drops running transactions. After this, only the destructor may be called.
   void Stop();
 
   void SetView(ClusterViewPtr view);
@@ -86,6 +89,9 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void SendEarly() { FlushNow(); }
 
   RequestRouter& router() { return router_; }
+  Transactions& transactions() { return transactions_; }
+  size_t held_slots() const { return coordinator_.holds().size(); }
+  size_t commit_records() const { return records_.count(); }
   KeySurveyor& survey() { return survey_; }
   CopyCounter& copies() { return copies_; }
   /// Runs a request from another loop of this node, for a slot of this loop.
@@ -175,6 +181,9 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
 
   causality::HybridClock hybrid_;
   Outbox outbox_;
+  PendingParts lone_pending_parts_;
+  PendingParts& pending_parts_;
+  RecordIndex records_;
   SlotTable slots_;
   std::unique_ptr<storage::HintStore> hint_store_;
   ShardContext context_;
@@ -184,6 +193,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   HintService hints_;
   Coordinator coordinator_;
   Router router_;
+  TransactionRunner transactions_;
+  RecordRecovery recovery_;
   ExpirySweeper expiry_;
   KeySurveyor survey_;
   CopyCounter copies_;

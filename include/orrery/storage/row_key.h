@@ -56,6 +56,10 @@ void EncodeStringKey(SlotId slot, uint8_t db, std::string_view key, std::string*
 
 inline constexpr size_t kSlotPrefixBytes = 2;
 
+/// The row that holds a slot's commit records (docs/transactions.md). It looks like the row of the empty key
+/// in the last database, but has another hash, so no command can name it.
+inline constexpr std::string_view kCommitRecordsRow{"\xff\xff\xff\xff\xff\xff\xff\x00\x01\x01", 10};
+
 /// A key of Table::kExpiry: slot, expiration time in milliseconds (8, big-endian), row key. With an empty row
 /// key, it sorts before all rows that expire at that time.
 std::string ExpiryKey(SlotId slot, uint64_t deadline_ms, std::string_view row_key);

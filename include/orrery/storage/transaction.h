@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,6 +17,9 @@
 #include "orrery/storage/stored_row.h"
 
 namespace orrery::storage {
+
+class RowObserver;
+class StagedChanges;
 
 /// Decides which increments of this node may be folded into a later one (docs/data-model.md). Owned by
 /// the coordinator.
@@ -36,6 +40,8 @@ class FoldRule {
 /// What one command reads and changes. It reads rows of one slot, collects cells to remove and to add, and
 /// finally becomes one event. Reads include the command's own changes, but the store does not change. The
 /// coordinator applies the event afterwards, by the same rules as every replica.
+///
+/// Several commands can share one transaction, and thus one event: see NextCommand.
 ///
 /// A transaction exists while its command runs, on the slot's loop. Row keys are those of
 /// storage::EncodeRowKey without the slot. If a row cannot be read, status() is set and the row seems to be
@@ -59,9 +65,21 @@ class Transaction {
     bool slot_has_collections = true;
     /// nullptr: no increments are folded.
     const FoldRule* folding = nullptr;
+    /// Needed only by NextCommand.
+    RowObserver* observer = nullptr;
   };
 
-  Transaction(const RowStore& store, const Context& context) : store_(store), context_(context) {}
+  Transaction(const RowStore& store, const Context& context);
+  Transaction(Transaction&&) noexcept;
+  ~Transaction();
+
+  /// Call this between two commands. The next one sees the changes of the earlier ones, but not their
+  /// attachments. "This command" in the comments below may include some of the earlier commands.
+  void NextCommand();
+  /// The number of calls of NextCommand.
+  uint64_t command_index() const { return command_index_; }
+  /// Drops the changes of all commands.
+  void Discard();
 
   const Context& context() const { return context_; }
   uint64_t now_ms() const { return context_.now_ms; }
@@ -133,7 +151,7 @@ class Transaction {
   void Fail(Status status) { status_ = std::move(status); }
   /// Returns the event and leaves the transaction empty. If `rows` is given, it gets the row before and after
   /// each of the event's changes, in the same order. The coordinator can then apply the event without reading
-  /// the rows again. REQUIRES: changed().
+  /// the rows again. May set status(). REQUIRES: changed().
   causality::Event TakeEvent(std::vector<RowUpdate>* rows = nullptr);
 
  private:
@@ -161,8 +179,13 @@ class Transaction {
   Touched ReadRow(std::string_view row_key);
   void AddCell(std::string_view row_key, causality::Cell cell);
   void NoteCollection(std::string_view row_key);
+  bool SlowsDownReads() const;
+  void Stage();
 
-  const RowStore& store_;
+  const RowStore& stored_;
+  std::unique_ptr<StagedChanges> staged_;  // nullptr until Stage has something to keep
+  const RowStore* store_;                  // the view of staged_ if there is one, otherwise stored_
+  uint64_t command_index_ = 0;
   Context context_;
   std::map<std::string, Touched, std::less<>> touched_;
   std::vector<causality::ScopeRemoval> scopes_;

@@ -13,7 +13,8 @@ class Chance {
  public:
   explicit Chance(uint64_t seed) : state_(seed) {}
   explicit Chance(const storage::Transaction& transaction)
-      : state_(transaction.context().hlc ^ (transaction.context().dot.counter << 48)) {}
+      : state_(transaction.context().hlc ^ (transaction.context().dot.counter << 48) ^
+               (transaction.command_index() << 24)) {}
 
   uint64_t Next() {
     uint64_t z = state_ += 0x9e3779b97f4a7c15;

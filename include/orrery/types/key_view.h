@@ -45,6 +45,10 @@ class KeyView {
   uint64_t Elements() const;
   /// The uncompressed size of the rows and their keys. Estimated for large collections.
   size_t StoredBytes() const;
+  /// A hash of the key's stored cells, dots included, for WATCH. Every write changes it, and replicas with
+  /// the same rows agree on it. 0 if the key does not exist. O(1) for a collection. REQUIRES: the transaction
+  /// has not changed the key.
+  uint64_t Version() const;
 
   /// Removes every cell that this coordinator sees, of all types, expired ones included. O(1).
   void Remove();

@@ -7,6 +7,7 @@
 #include "commands/across_slots/internal_requests.h"
 #include "commands/across_slots/request_builder.h"
 #include "commands/across_slots/slot_split.h"
+#include "commands/across_slots/transaction_scope.h"
 #include "orrery/base/marks.h"
 #include "orrery/resp/reply_writer.h"
 
@@ -94,11 +95,16 @@ void BlockingOperation::Take(const Part& part) {
 // Moves an element between two slots. A woken client keeps the source reserved through all three steps, so
 // that no other blocked client gets the same element.
 void BlockingOperation::Move(Args args) {
-  std::make_shared<GatherOperation>(&environment(), session(), [self = self()](std::string reply) {
+  const auto start = [spec = spec_, options = session(), place = has_waited_ ? std::string() : place_](
+                         DispatchEnvironment* inside, Args words, Dispatcher::Done done) {
+    std::make_shared<GatherOperation>(inside, options, std::move(done))
+        ->Start(*spec, words, SplitBySlot(*spec, words), place);
+  };
+  RunAcrossSlots(&environment(), *spec_, session(), args, start, [self = self()](std::string reply) {
     if (self->finished()) return;
     if (self->has_waited_ && !IsNothing(reply)) self->Leave(kSlotCount);
     self->OnTried(std::move(reply));
-  })->Start(*spec_, args, SplitBySlot(*spec_, args), has_waited_ ? std::string() : place_);
+  });
 }
 
 void BlockingOperation::OnTried(std::string reply) {

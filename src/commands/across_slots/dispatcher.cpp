@@ -9,6 +9,7 @@
 #include "commands/across_slots/slot_split.h"
 #include "commands/across_slots/sort_operation.h"
 #include "commands/across_slots/split_operation.h"
+#include "commands/across_slots/transaction_scope.h"
 #include "orrery/commands/command_command.h"
 
 namespace orrery::commands {
@@ -21,6 +22,31 @@ bool LacksLastValue(const CommandSpec& spec, size_t argc) {
   return (argc - static_cast<size_t>(range.first)) % static_cast<size_t>(range.step) != 0;
 }
 
+std::optional<SlotId> SlotOfAllKeys(const CommandSpec& spec, Args args) {
+  if (spec.routing != RoutingPolicy::kPatterns) return CommonSlot(spec, args);
+  return SortOperation::IsNeeded(spec, args) ? std::nullopt : std::optional(SlotOf(args[1]));
+}
+
+void StartAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec,
+                      const SessionOptions& session, Args args, Dispatcher::Done done) {
+  switch (spec.routing) {
+    case RoutingPolicy::kPatterns:
+      return std::make_shared<SortOperation>(environment, session, std::move(done))->Start(spec, args);
+    case RoutingPolicy::kFirstOf:
+      return std::make_shared<FirstOfOperation>(environment, session, std::move(done))->Start(spec, args);
+    case RoutingPolicy::kIfNoneExists:
+      return std::make_shared<SetIfNoneExistsOperation>(environment, session, std::move(done))
+          ->Start(spec.keys, args, SplitBySlot(spec, args));
+    case RoutingPolicy::kGather:
+    case RoutingPolicy::kBlocking:  // a move that does not wait
+      return std::make_shared<GatherOperation>(environment, session, std::move(done))
+          ->Start(spec, args, SplitBySlot(spec, args));
+    default:
+      return std::make_shared<SplitOperation>(environment, session, std::move(done))
+          ->Start(spec, args, SplitBySlot(spec, args));
+  }
+}
+
 }  // namespace
 
 uint64_t DispatchEnvironment::NextRandom() {
@@ -30,17 +56,29 @@ uint64_t DispatchEnvironment::NextRandom() {
   return z ^ (z >> 31);
 }
 
-Dispatcher::Dispatcher(replication::RequestRouter* router, ClusterAccess* cluster, uint64_t random_seed)
-    : environment_{*router, *cluster, random_seed, 0} {}
+Dispatcher::Dispatcher(replication::RequestRouter* router, ClusterAccess* cluster, uint64_t random_seed,
+                       replication::Transactions* transactions)
+    : environment_{*router, *cluster, random_seed, 0, transactions} {}
 
 void Dispatcher::SetEncodingLimits(const EncodingLimits& limits) {
-  encoding_limits_ = limits == EncodingLimits() ? std::string() : ToText(limits);
+  environment_.encoding_limits = limits == EncodingLimits() ? std::string() : ToText(limits);
 }
 
 bool Dispatcher::RunsAlone(const CommandSpec& spec) {
   return spec.routing == RoutingPolicy::kCluster || spec.routing == RoutingPolicy::kGather ||
          spec.routing == RoutingPolicy::kFirstOf || spec.routing == RoutingPolicy::kBlocking ||
          spec.routing == RoutingPolicy::kPatterns || spec.routing == RoutingPolicy::kIfNoneExists;
+}
+
+bool Dispatcher::RunsAlone(const CommandSpec& spec, Args args, AtomicCommands setting) {
+  if (spec.routing == RoutingPolicy::kOneKey || spec.routing == RoutingPolicy::kServer) return false;
+  return RunsAlone(spec) || (IsAtomicAcrossSlots(spec, setting) && !CommonSlot(spec, args));
+}
+
+std::optional<SlotId> Dispatcher::SoleSlot(const CommandSpec& spec, Args args) {
+  if (spec.handler == nullptr || spec.takes_encoding_limits) return std::nullopt;
+  if (spec.routing == RoutingPolicy::kOneKey) return SlotOf(args[static_cast<size_t>(spec.keys.first)]);
+  return LacksLastValue(spec, args.size()) ? std::nullopt : SlotOfAllKeys(spec, args);
 }
 
 void Dispatcher::Dispatch(const SessionOptions& session, Args args, Done done) {
@@ -62,8 +100,6 @@ void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session
                        std::move(done));
     case RoutingPolicy::kBlocking:
       return Block(spec, session, args, nullptr, std::move(done));
-    case RoutingPolicy::kPatterns:
-      return DispatchSort(spec, session, args, std::move(done));
     default:
       return DispatchKeys(spec, session, args, std::move(done));
   }
@@ -75,31 +111,28 @@ void Dispatcher::Block(const CommandSpec& spec, const SessionOptions& session, A
       ->Start(spec, args, std::move(blocked));
 }
 
+void Dispatcher::DispatchWithoutWaiting(const CommandSpec& spec, const SessionOptions& session, Args args,
+                                        Done done) {
+  if (spec.routing != RoutingPolicy::kBlocking) return Dispatch(spec, session, args, std::move(done));
+  if (spec.moves != MoveKind::kNone || CommonSlot(spec, args))
+    return DispatchKeys(spec, session, args, std::move(done));
+  auto call = std::make_shared<BlockedCall>();
+  call->StopWaiting();
+  Block(spec, session, args, std::move(call), std::move(done));
+}
+
 void Dispatcher::DispatchKeys(const CommandSpec& spec, const SessionOptions& session, Args args, Done done) {
   if (LacksLastValue(spec, args.size())) {
     std::string reply;
     resp::ReplyWriter(&reply).Error(WrongArityText(spec.name));
     return AnswerLater(std::move(reply), std::move(done));
   }
-  if (const auto slot = CommonSlot(spec, args)) return SubmitOne(spec, session, *slot, args, std::move(done));
-  std::vector<SlotPart> parts = SplitBySlot(spec, args);
-  if (spec.routing == RoutingPolicy::kIfNoneExists) {
-    std::make_shared<SetIfNoneExistsOperation>(&environment_, session, std::move(done))
-        ->Start(spec.keys, args, parts);
-  } else if (spec.routing == RoutingPolicy::kGather) {
-    std::make_shared<GatherOperation>(&environment_, session, std::move(done))->Start(spec, args, parts);
-  } else if (spec.routing == RoutingPolicy::kFirstOf) {
-    std::make_shared<FirstOfOperation>(&environment_, session, std::move(done))->Start(spec, args);
-  } else {
-    std::make_shared<SplitOperation>(&environment_, session, std::move(done))
-        ->Start(spec, args, std::move(parts));
-  }
-}
-
-void Dispatcher::DispatchSort(const CommandSpec& spec, const SessionOptions& session, Args args, Done done) {
-  if (!SortOperation::IsNeeded(spec, args))
-    return SubmitOne(spec, session, SlotOf(args[1]), args, std::move(done));
-  std::make_shared<SortOperation>(&environment_, session, std::move(done))->Start(spec, args);
+  if (const auto slot = SlotOfAllKeys(spec, args))
+    return SubmitOne(spec, session, *slot, args, std::move(done));
+  const auto start = [&spec, session](DispatchEnvironment* inside, Args words, Done finished) {
+    StartAcrossSlots(inside, spec, session, words, std::move(finished));
+  };
+  RunAcrossSlots(&environment_, spec, session, args, start, std::move(done));
 }
 
 replication::Request Dispatcher::MakeRequest(const CommandSpec& spec, const SessionOptions& session,
@@ -125,7 +158,8 @@ void Dispatcher::SubmitOne(const CommandSpec& spec, const SessionOptions& sessio
     waiting_[ticket] = std::move(done);
   }
   replication::Request request = MakeRequest(spec, session, slot, args);
-  if (spec.takes_encoding_limits && !encoding_limits_.empty()) request.args.Append(encoding_limits_);
+  if (spec.takes_encoding_limits && !environment_.encoding_limits.empty())
+    request.args.Append(environment_.encoding_limits);
   environment_.router.Submit(std::move(request), [this, ticket](replication::Response response) {
     Complete(ticket, std::move(response));
   });

@@ -82,7 +82,7 @@ void CatchUp::OnGap(NodeId from, SlotId slot, const causality::Actor& actor) {
     context_.prune_candidates.AddUnapplied(slot, actor);
   }
   if (Merging(slot)) return;
-  if (context_.IsHome(slot, from)) return AskFor(from, slot);
+  if (from != context_.self.node && context_.IsHome(slot, from)) return AskFor(from, slot);
   // A fallback has only the events that it kept. The homes have the earlier ones.
   AskHomes(slot);
 }

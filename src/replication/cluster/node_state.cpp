@@ -5,6 +5,7 @@
 #include "orrery/base/marks.h"
 #include "replication/catalog/catalog_format.h"
 #include "replication/replica/slot_journal.h"
+#include "replication/slots/old_incarnations.h"
 
 namespace orrery::replication {
 namespace {
@@ -50,7 +51,7 @@ uint64_t NextIncarnation(uint64_t stored, uint64_t known_to_peers, uint64_t wall
                          runtime::Random* random) {
   if (ORRERY_MUTATION("reused-incarnation") && stored != 0) return stored;
   const uint64_t by_clock = (wall_ms << kRandomBits) | random->Below(uint64_t{1} << kRandomBits);
-  const uint64_t known = std::max(stored, known_to_peers);
+  const uint64_t known = std::max(stored, known_to_peers) + kActorsPerIncarnation;
   if (by_clock > known) return by_clock;
   // The clock was set back. If the disk was, too, an earlier life may have begun from the same state.
   return known + 1 + random->Below(uint64_t{1} << kRandomBitsOfOldClocks);

@@ -10,6 +10,7 @@
 #include "orrery/storage/row_store.h"
 #include "replication/messages/outbox.h"
 #include "replication/replica/slot_table.h"
+#include "replication/slots/pending_parts.h"
 
 namespace orrery::replication {
 
@@ -23,6 +24,8 @@ struct ShardEnvironment {
   runtime::Timers* timers = nullptr;
   runtime::Random* random = nullptr;
   storage::RowStore* store = nullptr;
+  storage::RowObserver* observer = nullptr;
+  PendingParts* pending_parts = nullptr;
   CommandExecutor* executor = nullptr;
   std::function<void(const std::string&)> log;
 

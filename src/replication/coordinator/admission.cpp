@@ -5,13 +5,13 @@ namespace orrery::replication {
 
 std::optional<Refusal> FindRefusal(const ShardContext& context, const HintService& hints,
                                    const CoordinatedSlot& slot, const Request& request) {
-  constexpr Refusal kNoHome{Outcome::kClusterDown, "no home of the slot is in reach"};
+  constexpr Refusal kNoHome{Outcome::kClusterDown, kNoHomeInReach};
   constexpr Refusal kTooFewCopies{Outcome::kNoReplicas, ""};
   const Participants& participants = slot.participants;
   const causality::SlotClock& clock = context.slots->At(slot.id).clock();
   if (!participants.we_are_home) {
     if (participants.homes_in_reach > 0 || !request.traits.blind) return kNoHome;
-    if (clock.Get(context.self) < slot.run.last_counter) {
+    if (clock.Get(slot.run.ActorOf(context.self)) < slot.run.last_counter) {
       // We dropped our earlier events together with the placement, so the next one would follow a gap.
       ORRERY_MARK("coordinator that gave its placement away does not stand in");
       return kNoHome;
@@ -23,6 +23,8 @@ std::optional<Refusal> FindRefusal(const ShardContext& context, const HintServic
     ORRERY_MARK("coordinator whose incarnation is pruned makes nothing");
     return Refusal{Outcome::kClusterDown, "this node has to start anew"};
   }
+  if (slot.run.retired_actors >= kActorsPerIncarnation)
+    return Refusal{Outcome::kClusterDown, "this node must be restarted"};
   if (request.traits.writes && participants.we_replace && hints.full()) {
     ORRERY_MARK("coordinator that is no home has no room for hints");
     return kTooFewCopies;
@@ -30,7 +32,7 @@ std::optional<Refusal> FindRefusal(const ShardContext& context, const HintServic
   if (request.traits.writes && participants.count() < context.W(slot.id, request.write_quorum))
     return kTooFewCopies;
   if (request.traits.reads && participants.count() < context.R(slot.id, request.read_quorum))
-    return Refusal{Outcome::kClusterDown, "not enough nodes to read"};
+    return Refusal{Outcome::kClusterDown, kTooFewNodesToRead};
   return std::nullopt;
 }
 

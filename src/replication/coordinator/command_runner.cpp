@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 #include "orrery/base/marks.h"
+#include "replication/coordinator/request_rows.h"
 
 namespace orrery::replication {
 namespace {
@@ -18,25 +19,16 @@ void NoteCommandSize(size_t bytes, RunState* state) {
   }
 }
 
-bool AttachRows(const Request& request, storage::Transaction* transaction) {
-  for (const auto& [row_key, bytes] : request.attachments) {
-    causality::Row row;
-    if (!causality::DecodeRow(bytes, &row)) return false;
-    transaction->Attach(row_key, std::move(row));
-  }
-  return true;
-}
-
 }  // namespace
 
 bool CommandRunner::CanRun(const CoordinatedSlot& slot) const {
   return !catch_up_.Merging(slot.id) &&
-         context_.slots->At(slot.id).clock().Get(context_.self) >= slot.run.last_counter;
+         context_.slots->At(slot.id).clock().Get(slot.run.ActorOf(context_.self)) >= slot.run.last_counter;
 }
 
 // Later increments must survive a removal by a node that cannot see them.
 void CommandRunner::OnParticipantsChanged(CoordinatedSlot* slot) const {
-  slot->run.birth_floor = context_.slots->At(slot->id).clock().Get(context_.self);
+  slot->run.birth_floor = context_.slots->At(slot->id).clock().Get(slot->run.ActorOf(context_.self));
 }
 
 // ---- executing ----
@@ -44,12 +36,13 @@ void CommandRunner::OnParticipantsChanged(CoordinatedSlot* slot) const {
 storage::Transaction CommandRunner::Begin(const CoordinatedSlot& slot) {
   SlotReplica& replica = context_.slots->At(slot.id);
   context_.hybrid->ObserveStored(replica.newest());
-  const causality::Dot dot{context_.self, replica.clock().Get(context_.self) + 1};
+  const causality::Actor actor = slot.run.ActorOf(context_.self);
+  const causality::Dot dot{actor, replica.clock().Get(actor) + 1};
   const uint64_t birth_floor =
       ORRERY_MUTATION("birth-continued-after-a-partition") ? 0 : slot.run.birth_floor;
   return storage::Transaction(
       *context_.store, {slot.id, &replica.clock(), dot, context_.hybrid->Next(turn_.wall_ms), turn_.wall_ms,
-                        birth_floor, replica.collection_rows() > 0, this});
+                        birth_floor, replica.collection_rows() > 0, this, context_.observer});
 }
 
 // Called only if a row has increments to fold.
@@ -57,7 +50,9 @@ storage::FoldRule::Foldable CommandRunner::FoldableIn(SlotId id) const {
   const SlotReplica* replica = context_.slots->Find(id);
   const CoordinatedSlot* slot = slots_[id].get();
   if (replica == nullptr || slot == nullptr || !context_.IsHome(id)) return {};
-  const causality::Actor& self = context_.self;
+  // Only our first actor matches the floor, and folds pruned incarnations. A later one must not: a part in
+  // doubt may have folded the same increments.
+  const causality::Actor self = slot->run.ActorOf(context_.self);
   Foldable foldable{replica->clock().Get(self), replica->clock().FloorOf(self.node) == self.incarnation};
   for (const NodeId home : context_.Homes(id)) {
     if (home == self.node) continue;
@@ -71,15 +66,24 @@ storage::FoldRule::Foldable CommandRunner::FoldableIn(SlotId id) const {
 bool CommandRunner::Execute(CoordinatedSlot* slot, PendingRequest&& pending, Execution* execution) {
   const Request& request = pending.request;
   storage::Transaction transaction = Begin(*slot);
-  if (!AttachRows(request, &transaction)) {
+  if (!request.step && !AttachRows(request, &transaction)) {
     completions_.Finish(std::move(pending.done), {Outcome::kClusterDown, "malformed rows of another slot"});
     return false;
   }
   PendingReply& reply = execution->reply;
   if (catch_up_.TakeLargeValueFlag(slot->id)) slot->run.large_commands = kLargeCommands;
   execution->step_bytes = slot->run.large_commands > 0 ? WorkMeter::kLongStepBytes : request.args.bytes();
-  context_.work.RunStep(execution->step_bytes,
-                        [&] { context_.executor->Execute(request, &transaction, &reply.response.reply); });
+  execution->slot = slot;
+  if (request.step) {
+    ExecuteStep(request, std::move(transaction), execution);
+  } else {
+    context_.work.RunStep(execution->step_bytes,
+                          [&] { context_.executor->Execute(request, &transaction, &reply.response.reply); });
+    const bool changed = transaction.changed();
+    if (changed) execution->event = transaction.TakeEvent(&execution->rows);
+    execution->status = transaction.status();
+    execution->has_event = changed && execution->status.ok();
+  }
   execution->bytes = request.args.bytes() + reply.response.reply.size();
   context_.work.Add(execution->bytes);
 
@@ -87,14 +91,10 @@ bool CommandRunner::Execute(CoordinatedSlot* slot, PendingRequest&& pending, Exe
   reply.begun_us = pending.begun_us;
   reply.deadline_us = pending.deadline_us;
   reply.sequence = slot->quorum.last_seen();
-  execution->slot = slot;
   execution->has_own_timeout = request.timeout_ms != 0;
   execution->entry_is_home = slot->participants.IsEntryAHome(request);
-  execution->status = transaction.status();
-  if (!execution->status.ok() || !transaction.changed()) return true;
-  reply.write_quorum = request.write_quorum != 0 ? context_.W(slot->id, request.write_quorum) : 0;
-  execution->event = transaction.TakeEvent(&execution->rows);
-  execution->has_event = true;
+  if (execution->has_event && request.write_quorum != 0)
+    reply.write_quorum = context_.W(slot->id, request.write_quorum);
   return true;
 }
 
@@ -105,6 +105,50 @@ std::string CommandRunner::DryRun(const CoordinatedSlot& slot, const Request& re
   // The next real command on these rows starts the repair.
   if (!transaction.status().ok()) reply.clear();
   return reply;
+}
+
+// ---- steps of transactions ----
+
+void CommandRunner::ExecuteStep(const Request& request, storage::Transaction fresh, Execution* execution) {
+  execution->step_bytes += RequestBytes(request) + holds_.BytesOf(request.slot);
+  SlotHolds::Effect effect;
+  context_.work.RunStep(execution->step_bytes, [&] { effect = holds_.Run(request, std::move(fresh)); });
+  if (effect.brings_late_part && !AdoptPart(*execution->slot, PayloadOf(request))) {
+    effect.reply.verdict = StepReply::Verdict::kLost;
+  }
+  execution->reply.response.reply = EncodeStepReply(std::move(effect.reply));
+  execution->status = std::move(effect.status);
+  if (!effect.event || !execution->status.ok()) return;
+  execution->has_event = true;
+  execution->is_part = request.step->kind == Step::Kind::kApply;
+  execution->event = std::move(*effect.event);
+  execution->rows = std::move(effect.rows);
+}
+
+// Applies and replicates a part whose hold is gone. Returns whether the slot has the part now.
+bool CommandRunner::AdoptPart(const CoordinatedSlot& slot, std::string_view bytes) {
+  const auto has_it = [&] { return context_.slots->At(slot.id).clock().Covers(IdOfPart(bytes).second); };
+  if (has_it()) return true;
+  const causality::EventPtr part = causality::EventPtrFromBytes(bytes);
+  if (part == nullptr || part->slot != slot.id) return false;
+  catch_up_.OnEvent(context_.self.node, EventMessage{0, part});
+  if (!has_it()) return false;
+  ORRERY_MARK("part applied after its hold was gone");
+  replicator_.Send(slot, part);
+  return true;
+}
+
+void CommandRunner::OnHoldLapsed(CoordinatedSlot* slot, bool in_doubt) const {
+  RunState& run = slot->run;
+  // Another coordinator may have brought our part.
+  const uint64_t applied = context_.slots->At(slot->id).clock().Get(run.ActorOf(context_.self));
+  run.last_counter = std::max(run.last_counter, applied);
+  if (!in_doubt || ORRERY_MUTATION("actor-kept-after-a-hold-in-doubt")) return;
+  ORRERY_MARK("slot goes on under a new actor");
+  ++context_.stats.holds_abandoned;
+  ++run.retired_actors;
+  run.last_counter = 0;
+  run.birth_floor = 0;
 }
 
 // ---- applying ----
@@ -120,6 +164,7 @@ bool CommandRunner::Complete(Execution* execution) {
   if (execution->has_event) {
     const AppliedEvent applied = ApplyEvent(slot, execution->event, execution->rows, execution->step_bytes);
     if (!applied.status.ok()) {
+      if (execution->is_part) OnHoldLapsed(slot, /*in_doubt=*/true);
       Fail(execution, applied.status);
       return false;
     }
@@ -144,35 +189,18 @@ AppliedEvent CommandRunner::ApplyEvent(CoordinatedSlot* slot, const causality::E
   AppliedEvent applied;
   context_.work.RunStep(step_bytes, [&] {
     if (!alone) encoded = causality::MakeEventPtr(event);
-    applied.status = CheckSizes(encoded.get(), rows);
+    applied.status = CheckEventSize(context_.options, alone ? 0 : encoded->bytes.size(), rows);
     if (applied.status.ok()) applied.status = context_.slots->ApplyOwn(event, rows, encoded);
   });
   if (!applied.status.ok()) return applied;
   ++context_.stats.events_made;
   applied.sequence = commits_.Track(slot, event.dot);
-  if (event.dot.actor == context_.self) slot->run.last_counter = event.dot.counter;
+  if (event.dot.actor == slot->run.ActorOf(context_.self)) slot->run.last_counter = event.dot.counter;
   if (alone) return applied;
   applied.bytes = encoded->bytes.size();
   context_.work.Add(applied.bytes);
   replicator_.Send(*slot, encoded);
   return applied;
-}
-
-// We must not store what is too large to send to other nodes.
-Status CommandRunner::CheckSizes(const causality::EncodedEvent* event,
-                                 const std::vector<storage::RowUpdate>& rows) const {
-  if (event != nullptr && event->bytes.size() > context_.options.event_bytes_max) {
-    ORRERY_MARK("event too large");
-    return Status::Refused(TooLarge("what the command writes", context_.options.event_bytes_max).reply);
-  }
-  for (const storage::RowUpdate& row : rows) {
-    size_t bytes = 0;
-    for (const causality::Cell& cell : row.after.cells) bytes += cell.payload.size();
-    if (bytes <= context_.options.row_bytes_max) continue;
-    ORRERY_MARK("row too large");
-    return Status::Refused(TooLarge("the value with its siblings", context_.options.row_bytes_max).reply);
-  }
-  return Status::Ok();
 }
 
 void CommandRunner::Fail(Execution* execution, const Status& status) {

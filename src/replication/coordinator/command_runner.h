@@ -9,6 +9,7 @@
 #include "replication/coordinator/completions.h"
 #include "replication/coordinator/coordinated_slot.h"
 #include "replication/coordinator/replicator.h"
+#include "replication/coordinator/slot_holds.h"
 
 namespace orrery::replication {
 
@@ -21,6 +22,7 @@ struct Execution {
   PendingReply reply;
   Status status;
   bool has_event = false;
+  bool is_part = false;  ///< the event belongs to a committed transaction
   causality::Event event;
   std::vector<storage::RowUpdate> rows;  ///< one for each change of the event
   size_t bytes = 0;                      ///< of the request and the reply
@@ -69,11 +71,16 @@ class CommandRunner final : private storage::FoldRule {
                                         const std::vector<storage::RowUpdate>& rows, size_t step_bytes);
 
   void OnParticipantsChanged(CoordinatedSlot* slot) const;
+  /// See SlotHolds::Lapsed.
+  void OnHoldLapsed(CoordinatedSlot* slot, bool in_doubt) const;
+  SlotHolds& holds() { return holds_; }
+  const SlotHolds& holds() const { return holds_; }
 
  private:
   Foldable FoldableIn(SlotId id) const override;
   storage::Transaction Begin(const CoordinatedSlot& slot);
-  Status CheckSizes(const causality::EncodedEvent* event, const std::vector<storage::RowUpdate>& rows) const;
+  void ExecuteStep(const Request& request, storage::Transaction fresh, Execution* execution);
+  bool AdoptPart(const CoordinatedSlot& slot, std::string_view bytes);
   void Fail(Execution* execution, const Status& status);
 
   ShardContext& context_;
@@ -83,6 +90,7 @@ class CommandRunner final : private storage::FoldRule {
   CommitTracker& commits_;
   Replicator& replicator_;
   Completions& completions_;
+  SlotHolds holds_{&context_};
 };
 
 }  // namespace orrery::replication

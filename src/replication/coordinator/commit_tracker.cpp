@@ -64,11 +64,13 @@ uint64_t CommitTracker::Settle(CoordinatedSlot* slot) const {
   if (ORRERY_MUTATION("one-copy-too-few") && wanted > 1) --wanted;
   const uint64_t settled = slot->quorum.Settle(wanted);
   SlotReplica& replica = context_.slots->At(slot->id);
-  if (slot->quorum.base_settled()) {
-    uint64_t own = replica.clock().Get(context_.self);
-    const uint64_t unsettled = slot->quorum.OldestUnsettled(context_.self);
+  if (!slot->quorum.base_settled()) return settled;
+  for (uint32_t i = 0; i <= slot->run.retired_actors; ++i) {
+    const causality::Actor actor{context_.self.node, context_.self.incarnation + i};
+    uint64_t own = replica.clock().Get(actor);
+    const uint64_t unsettled = slot->quorum.OldestUnsettled(actor);
     if (unsettled != 0 && !ORRERY_MUTATION("commit-point-too-high")) own = std::min(own, unsettled - 1);
-    replica.committed().Raise(context_.self, own);
+    replica.committed().Raise(actor, own);
   }
   return settled;
 }

@@ -61,10 +61,16 @@ struct ReadState {
 
 /// CommandRunner's state of a slot.
 struct RunState {
+  /// The actor of our events in this slot.
+  causality::Actor ActorOf(const causality::Actor& self) const {
+    return {self.node, self.incarnation + retired_actors};
+  }
+
   uint64_t birth_floor = 0;  ///< see Transaction::Context
   /// The counter of our last event. A repair may set the slot's clock back, but no dot may be used twice.
   uint64_t last_counter = 0;
-  int large_commands = 0;  ///< how many more commands are expected to touch a large value
+  int large_commands = 0;       ///< how many more commands are expected to touch a large value
+  uint32_t retired_actors = 0;  ///< one for each prepared part that ended in doubt
 };
 
 /// CommitTracker's state of a slot.

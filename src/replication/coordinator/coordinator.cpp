@@ -67,6 +67,7 @@ void Coordinator::CommitFailed(const std::string& why) {
   disk_error_ = why;
   commits_.FailEarlyReplies(why);
   EnqueueArrived();
+  while (!parked_.empty()) Unpark(parked_.begin()->first);
   for (PendingRequest& pending : std::exchange(redirected_, {}))
     completions_.Finish(std::move(pending.done), {Outcome::kDiskError, why});
   for (const SlotId id : busy_.slots()) {
@@ -87,6 +88,7 @@ void Coordinator::CommitFailed(const std::string& why) {
 }
 
 void Coordinator::OnTick(uint64_t now_us) {
+  ExpireHolds(now_us);
   ExpireBlocked(now_us);
   for (const SlotId id : replicator_.SlotsWithRefusals()) {
     CoordinatedSlot& slot = At(id);
@@ -124,8 +126,12 @@ void Coordinator::Enqueue(PendingRequest&& pending) {
   const uint64_t now_us = turn_.monotonic_us;
   pending.begun_us = request.sent_ms == 0 ? now_us : std::min(now_us, request.sent_ms * 1000);
   pending.deadline_us = now_us + context_.TimeoutUs(request);
-  reads_.Plan(&slot, &pending);
   busy_.Insert(id);
+  if (request.step && holds().MayOvertake(request) && runner_.CanRun(slot) && disk_error_.empty()) {
+    to_visit_.Insert(id);
+    return Run(&slot, std::move(pending), Apply::kNow);
+  }
+  reads_.Plan(&slot, &pending);
   if (slot.queue.empty() && pending.probe_id == 0 && disk_error_.empty()) {
     // Skip the queue and run the command while its slot is in the cache.
     if (!blocked_.empty() || !request.place.empty()) to_visit_.Insert(id);
@@ -202,6 +208,7 @@ void Coordinator::Run(CoordinatedSlot* slot, PendingRequest&& pending, Apply app
   if (!Prepare(&pending)) return;
   Execution& execution = batch_.emplace_back();
   if (!runner_.Execute(slot, std::move(pending), &execution)) return batch_.pop_back();
+  if (!parked_.empty() && !holds().IsHeld(slot->id)) Unpark(slot->id);
   const bool may_wait = apply == Apply::kInBatch && execution.has_event && !slot->participants.we_replace &&
                         execution.step_bytes < WorkMeter::kLongStepBytes;
   if (may_wait) {
@@ -213,7 +220,7 @@ void Coordinator::Run(CoordinatedSlot* slot, PendingRequest&& pending, Apply app
   }
 }
 
-// Returns false if it has refused or blocked the request.
+// Returns false if it has refused, parked or blocked the request.
 bool Coordinator::Prepare(PendingRequest* pending) {
   Request& request = pending->request;
   if (request.traits.writes && !disk_error_.empty()) {
@@ -223,6 +230,10 @@ bool Coordinator::Prepare(PendingRequest* pending) {
   if (context_.IsStale(request)) {
     ORRERY_MARK("forwarded request too old to run");
     completions_.Finish(std::move(pending->done), {Outcome::kNotHere, ""});
+    return false;
+  }
+  if (!holds().empty() && holds().MustWait(request)) {
+    parked_[request.slot].push_back(std::move(*pending));
     return false;
   }
   if (request.place.empty()) return true;

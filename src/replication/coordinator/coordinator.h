@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -94,6 +96,7 @@ class Coordinator final {
 
   /// Whether all commands that ran in the slot have their replies.
   bool IsIdle(SlotId id) const { return slots_[id] == nullptr || !commits_.HasReplies(*slots_[id]); }
+  const SlotHolds& holds() const { return runner_.holds(); }
   /// Whether events of other nodes are applied as they arrive. False during a merge or a repair.
   bool TakesEvents(SlotId id) const { return !catch_up_.Merging(id); }
   /// The number of commands that wait to run or to be acknowledged.
@@ -138,6 +141,10 @@ class Coordinator final {
   bool TryHandOver(CoordinatedSlot* slot, PendingRequest* pending);
   void PassOn(PendingRequest* pending);
 
+  // Requests that wait for a transaction.
+  void Unpark(SlotId id);
+  void ExpireHolds(uint64_t now_us);
+
   // Blocking commands.
   void Block(PendingRequest* pending);
   void WakeBlocked(const CoordinatedSlot& slot);
@@ -159,6 +166,7 @@ class Coordinator final {
   CommandRunner runner_{&context_, &catch_up_, &slots_, &turn_, &commits_, &replicator_, &completions_};
   SlotPrefetcher prefetcher_{&context_, &slots_};
   BlockedRequests blocked_;
+  std::map<SlotId, std::list<PendingRequest>> parked_;  ///< until the hold on their slot ends
 
   std::vector<PendingRequest> arrived_;     ///< since the last turn
   std::vector<Execution> batch_;            ///< executed but not applied; at most one for each slot

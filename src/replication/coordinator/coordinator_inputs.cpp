@@ -141,6 +141,7 @@ void Coordinator::OnReachChanged() {
 
 void Coordinator::OnPeerDown(NodeId peer) {
   reads_.OnPeerDown(peer);
+  runner_.holds().OnPeerLost(peer);
   for (SlotId id = 0; id < kSlotCount; ++id) {
     CoordinatedSlot* slot = Find(id);
     if (slot == nullptr) continue;

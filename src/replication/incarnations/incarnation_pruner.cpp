@@ -98,7 +98,7 @@ std::optional<OldIncarnations> IncarnationPruner::Prunable(SlotId slot) const {
   if (incarnations.empty() || replica.is_aside() || !context_.InService(slot) ||
       !HasOnDisk(slot, incarnations))
     return std::nullopt;
-  if (hints_.HoldsNext(slot, incarnations)) return std::nullopt;
+  if (HoldsNext(slot, incarnations)) return std::nullopt;
   return incarnations;
 }
 
@@ -196,7 +196,7 @@ void IncarnationPruner::Decide() {
   for (const auto& [slot, asked] : std::exchange(round_->slots, {})) {
     const SlotReplica& replica = context_.slots->At(slot);
     if (replica.is_aside() || !HasExactly(replica.clock(), asked.incarnations) ||
-        hints_.HoldsNext(slot, asked.incarnations))
+        HoldsNext(slot, asked.incarnations))
       continue;
     for (const NodeId home : context_.Homes(slot)) {
       if (home != context_.self.node)

@@ -81,6 +81,7 @@ class IncarnationPruner {
   bool Agrees(NodeId from, const PruneAskMessage& ask, const PruneAskMessage::Entry& entry);
   bool AgreesAsHome(const PruneAskMessage::Entry& entry) const;
   bool AcceptPrune(const PruneAskMessage::Entry& entry);
+  bool HoldsNext(SlotId slot, const OldIncarnations& incarnations) const;
   bool HasOnDisk(SlotId slot, const OldIncarnations& incarnations) const;
   uint64_t MembersHash() const;
   uint64_t HomesHash(SlotId slot) const;

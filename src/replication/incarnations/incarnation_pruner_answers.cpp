@@ -37,7 +37,7 @@ bool IncarnationPruner::Agrees(NodeId from, const PruneAskMessage& ask, const Pr
     context_.frozen.Freeze(entry.slot, from, ask.round, entry.incarnations);
     return true;
   }
-  if (hints_.HoldsNext(entry.slot, entry.incarnations) &&
+  if (HoldsNext(entry.slot, entry.incarnations) &&
       !ORRERY_MUTATION("incarnations-pruned-without-asking-for-hints")) {
     ORRERY_MARK("incarnations not pruned: a hint of them is on its way");
     return false;
@@ -68,6 +68,11 @@ bool IncarnationPruner::AcceptPrune(const PruneAskMessage::Entry& entry) {
   }
   Prune(entry.slot, entry.incarnations);
   return true;
+}
+
+// Whether this node can still bring the next event of one of the incarnations.
+bool IncarnationPruner::HoldsNext(SlotId slot, const OldIncarnations& incarnations) const {
+  return hints_.HoldsNext(slot, incarnations) || context_.pending_parts->HoldsNext(slot, incarnations);
 }
 
 bool IncarnationPruner::HasOnDisk(SlotId slot, const OldIncarnations& incarnations) const {

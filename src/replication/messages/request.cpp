@@ -4,11 +4,14 @@
 #include <span>
 #include <vector>
 
+#include "replication/messages/step.h"
+
 namespace orrery::replication {
 namespace {
 
-// A flag in the byte of the traits: a place follows the arguments.
+// Flags in the byte of the traits: a place or a step follows the arguments.
 constexpr uint8_t kHasPlace = 32;
+constexpr uint8_t kHasStep = 64;
 
 uint8_t TraitBits(const Traits& t) {
   return static_cast<uint8_t>((t.reads ? 1 : 0) | (t.writes ? 2 : 0) | (t.blind ? 4 : 0) |
@@ -44,7 +47,8 @@ void EncodeRequest(const Request& request, Encoder* out) {
   head.PutU16(request.slot);
   head.PutU8(request.db);
   head.PutU8(request.resp);
-  head.PutU8(TraitBits(request.traits) | (request.place.empty() ? 0 : kHasPlace));
+  const int flags = (request.place.empty() ? 0 : kHasPlace) | (request.step ? kHasStep : 0);
+  head.PutU8(static_cast<uint8_t>(TraitBits(request.traits) | flags));
   head.PutU8(request.read_quorum);
   head.PutU8(request.write_quorum);
   head.PutVarint(request.timeout_ms);
@@ -52,6 +56,7 @@ void EncodeRequest(const Request& request, Encoder* out) {
   out->PutRaw(head.bytes());
   for (size_t i = 0; i < request.args.size(); ++i) out->PutBytes(request.args[i]);
   if (!request.place.empty()) out->PutBytes(request.place);
+  if (request.step) EncodeStep(*request.step, out);
   out->PutVarint(request.attachments.size());
   for (const auto& [row_key, row] : request.attachments) {
     out->PutBytes(row_key);
@@ -71,6 +76,7 @@ Request DecodeRequest(Decoder* in) {
   request.timeout_ms = static_cast<uint32_t>(in->GetVarint());
   request.args = DecodeArguments(in);
   if ((bits & kHasPlace) != 0) request.place = in->GetBytes();
+  if ((bits & kHasStep) != 0) request.step = std::make_shared<const Step>(DecodeStep(in));
   const uint64_t attachments = in->GetCount(2);
   for (uint64_t i = 0; i < attachments && in->ok(); ++i) {
     std::string row_key(in->GetBytes());

@@ -157,7 +157,7 @@ void SlotTable::TrimBacklogs(const causality::Actor& self, const std::function<v
     if (replica == nullptr || replica->backlog().empty()) return 1;
     const causality::Dot& oldest = replica->backlog().Oldest()->dot;
     const auto must_stay = [&] {
-      return oldest.actor == self && oldest.counter > replica->committed().Get(self);
+      return BelongsTo(oldest.actor, self) && oldest.counter > replica->committed().Get(oldest.actor);
     };
     if (must_stay()) {
       count_copies(slot);

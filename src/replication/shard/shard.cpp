@@ -20,6 +20,7 @@ ShardContext MakeContext(const ShardOptions& options, const Shard::Parts& parts,
   context.timers = parts.timers;
   context.random = parts.random;
   context.store = parts.store;
+  context.observer = parts.observer;
   context.executor = parts.executor;
   context.log = parts.log;
   context.work = WorkMeter(parts.sign_of_life, parts.run_step);
@@ -46,7 +47,9 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
              std::unique_ptr<storage::HintStore> hint_store)
     : hybrid_(options.max_clock_ahead_ms),
       outbox_(parts.transport, parts.run_step),
-      slots_(parts.store, parts.observer, options.backlog_bytes_max, options.loop_index),
+      pending_parts_(parts.pending_parts != nullptr ? *parts.pending_parts : lone_pending_parts_),
+      records_(parts.observer, &pending_parts_),
+      slots_(parts.store, &records_, options.backlog_bytes_max, options.loop_index),
       hint_store_(std::move(hint_store)),
       context_(MakeContext(options, parts, self, std::move(view))),
       remote_changes_(&context_.placements, self.node, parts.random->Next64()),
@@ -54,6 +57,8 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       hints_(&context_, hint_store_.get()),
       coordinator_(&context_, &catch_up_, &hints_),
       router_(&context_, &coordinator_, parts.messenger),
+      transactions_(&context_, &router_),
+      recovery_(&context_, &records_, &router_),
       expiry_(&context_, &coordinator_),
       survey_(&context_, &catch_up_, &hints_, parts.observer, parts.messenger),
       copies_(&context_, &hints_),
@@ -63,6 +68,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       transfer_source_(&context_, &catch_up_, &coordinator_, &ownership_sync_),
       messenger_(parts.messenger),
       on_gossip_(parts.on_gossip) {
+  context_.pending_parts = &pending_parts_;
   context_.hybrid = &hybrid_;
   context_.outbox = &outbox_;
   context_.slots = &slots_;
@@ -99,12 +105,14 @@ Status Shard::Load() {
     is_others ? slots_.Drop(slot) : catch_up_.OnCorruption(slot, damage);
   }
   PlanAllPlacements();
+  recovery_.Load();
   ArmTimer();
   return Status::Ok();
 }
 
 void Shard::Stop() {
   *alive_ = false;
+  transactions_.Stop();
   context_.timers->Cancel(std::exchange(timer_, runtime::kNoTimer));
 }
 
@@ -116,12 +124,14 @@ void Shard::ArmTimer() {
 }
 
 void Shard::Tick() {
+  transactions_.Tick();  // also after a failure, so that their clients get an answer
   if (failed_) return;
   const uint64_t now_us = context_.clock->MonotonicUs();
   PaceTransfers(now_us);
   coordinator_.OnTick(now_us);
   if (now_us >= router_.compare_until_us()) ownership_sync_.StopComparing();
   router_.OnTick(now_us);
+  recovery_.Tick(now_us);
   catch_up_.Tick(now_us);
   hints_.Tick(now_us);
   expiry_.Tick();

@@ -11,6 +11,16 @@
 
 namespace orrery::replication {
 
+/// An incarnation owns this many actor numbers, from its own number on. It needs the next one in a slot when
+/// a transaction there ends in doubt (docs/transactions.md).
+inline constexpr uint64_t kActorsPerIncarnation = uint64_t{1} << 16;
+
+/// Whether the actor is one of those that the incarnation owns.
+inline bool BelongsTo(const causality::Actor& actor, const causality::Actor& incarnation) {
+  return actor.node == incarnation.node &&
+         actor.incarnation - incarnation.incarnation < kActorsPerIncarnation;
+}
+
 /// The ended incarnations of which a slot still has a trace, and the events of them that were applied there.
 /// They are pruned together (docs/incarnations.md). Value type.
 struct OldIncarnations {

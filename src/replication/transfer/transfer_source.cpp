@@ -110,8 +110,9 @@ void TransferSource::BeforeCommit() {
       CancelDrain(stopped);
       continue;
     }
-    if (!drain.keeps_a_placement && !coordinator_.IsIdle(slot) &&
-        !ORRERY_MUTATION("ownership-given-while-commands-run")) {
+    const bool is_in_use =
+        coordinator_.holds().IsHeld(slot) || (!drain.keeps_a_placement && !coordinator_.IsIdle(slot));
+    if (is_in_use && !ORRERY_MUTATION("ownership-given-while-commands-run")) {
       ++it;
       continue;
     }

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "orrery/commands/command_table.h"
+#include "orrery/scripting/engine.h"
+
+namespace orrery::commands {
+
+/// The code that an EVAL, EVALSHA or FCALL runs.
+struct Script {
+  std::string sha;                            ///< of the source
+  std::shared_ptr<const std::string> source;  ///< a script or a library
+  std::string function;                       ///< empty for a script
+  bool read_only = false;
+};
+
+/// One command of a Batch.
+struct Statement {
+  /// A command that the Dispatcher takes, with its arity checked. Not used if there is a script.
+  const CommandSpec* spec = nullptr;
+  uint8_t db = 0;
+  uint8_t resp = 2;
+  /// For a script: the command's name, any word, a valid number of keys, the keys, and the other arguments.
+  replication::Arguments args = {};
+  std::optional<Script> script = {};
+};
+
+struct WatchedKey {
+  uint8_t db = 0;
+  std::string key;
+  std::string version;  ///< from BatchRunner::Watch
+};
+
+/// Commands that run as one transaction: those between MULTI and EXEC, or a single script.
+struct Batch {
+  std::vector<Statement> statements;
+  std::vector<WatchedKey> watched;
+  /// True: the reply is an array of the statements' replies, or a null array if a watched key has changed.
+  /// False: there is one statement, and its reply is the batch's.
+  bool is_exec = false;
+};
+
+/// What scripts need from their node. One per loop.
+struct ScriptHost {
+  scripting::Engine* engine = nullptr;
+  uint32_t databases = 16;
+  uint64_t busy_threshold_ms = 5000;  ///< 0: a script never counts as busy
+  /// Microseconds since the epoch, for TIME.
+  std::function<uint64_t()> wall_us = {};
+  /// Translates a name by `rename-command`; an empty result means that there is no such command. Optional.
+  std::function<std::string(std::string_view name)> own_name = {};
+  /// Runs a command that the node answers itself, such as INFO. Calls done once, later. Optional.
+  std::function<void(Args args, uint8_t resp, std::function<void(std::string reply)> done)> run_on_node = {};
+  /// Is told of each command that a script has run on this loop. Optional.
+  std::function<void(const CommandSpec& spec, std::string_view reply)> on_call = {};
+};
+
+}  // namespace orrery::commands

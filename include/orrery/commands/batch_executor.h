@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string>
+
+#include "orrery/commands/batch.h"
+#include "orrery/commands/executor.h"
+
+namespace orrery::commands {
+
+/// An Executor that also runs whole batches. A batch whose keys are in one slot thus costs what one command
+/// costs: one request, one event, and no hold. One per loop.
+class BatchExecutor final : public replication::CommandExecutor {
+ public:
+  BatchExecutor(Executor* commands, const ScriptHost* host) : commands_(*commands), host_(*host) {}
+
+  void Execute(const replication::Request& request, storage::Transaction* transaction,
+               std::string* reply) override;
+  uint64_t Prefetch(const replication::Request& request, const storage::RowStore& store) const override;
+
+ private:
+  Executor& commands_;
+  const ScriptHost& host_;
+};
+
+}  // namespace orrery::commands

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstdint>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "orrery/commands/batch.h"
+#include "orrery/commands/dispatcher.h"
+
+namespace orrery::commands {
+
+/// A script that runs on this loop, as SCRIPT KILL and FUNCTION STATS see it.
+struct RunningScript {
+  const Statement* statement = nullptr;
+  uint64_t started_ms = 0;  ///< since the epoch
+  /// Set this to end the script at its next call or pause. Its whole batch then changes nothing.
+  bool killed = false;
+};
+
+/// Runs batches for the clients of one loop. If the keys seem to be in one slot, it sends the whole batch to
+/// that slot's coordinator (BatchExecutor). Otherwise, or if a script turns out to need more, the batch runs
+/// here, as a transaction that holds its slots.
+///
+/// A batch may take several rounds, so the caller treats it like a command that RunsAlone. Callbacks run
+/// exactly once, after the call has returned.
+class BatchRunner {
+ public:
+  /// REQUIRES: the dispatcher has transactions.
+  BatchRunner(Dispatcher* dispatcher, const ScriptHost* host)
+      : environment_(dispatcher->environment()), host_(*host) {}
+
+  /// If the batch as a whole fails, the reply is one error.
+  void Run(const SessionOptions& session, Batch batch, Dispatcher::Done done);
+  /// The reply is an error or the key's WatchedKey::version, which is valid at every node.
+  void Watch(const SessionOptions& session, std::string_view key, Dispatcher::Done done);
+
+  std::list<RunningScript>& running_scripts() { return running_scripts_; }
+
+ private:
+  bool RefuseIfUnavailable(Dispatcher::Done* done);
+  std::optional<SlotId> LikelySlot(const Batch& batch);
+  void RememberWideScripts(const Batch& batch);
+  void RunWithHolds(const SessionOptions& session, Batch batch, Dispatcher::Done done);
+
+  DispatchEnvironment& environment_;
+  const ScriptHost& host_;
+  std::list<RunningScript> running_scripts_;
+  /// Scripts that did not fit one slot, by SHA1 and function: how many more runs go straight to holds.
+  std::map<std::string, int> wide_scripts_;
+};
+
+}  // namespace orrery::commands

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "orrery/replication/request.h"
+
+namespace orrery::replication {
+
+/// One attempt to run a transaction over any slots (docs/transactions.md).
+///
+/// Submit holds the request's slot until the attempt ends. The request sees the attempt's earlier changes,
+/// and nobody else does. Callbacks get only Outcome::kReply: anything else ends the attempt, and an attempt
+/// that has ended calls no more callbacks.
+class Attempt : public RequestRouter {
+ public:
+  /// Applies all changes or none. REQUIRES: every request has been answered.
+  virtual void Commit(std::string reply) = 0;
+  /// Drops all changes.
+  virtual void Abort(std::string reply) = 0;
+  /// From now on, commands that need one of the held slots get this RESP error instead of waiting.
+  virtual void RefuseWaiters(std::string error) = 0;
+  virtual std::vector<SlotId> ChangedSlots() const = 0;
+};
+
+/// The commands of a transaction. Each attempt owns a new body, and drops it when the attempt ends.
+class TransactionBody {
+ public:
+  virtual ~TransactionBody() = default;
+  /// Submits requests, and finally calls Commit or Abort. Must not use the attempt after that.
+  virtual void Start() = 0;
+};
+
+/// Runs the transactions of one loop's clients.
+class Transactions {
+ public:
+  using MakeBody = std::function<std::shared_ptr<TransactionBody>(Attempt* attempt)>;
+
+  virtual ~Transactions() = default;
+  /// False while a member runs a version without transactions.
+  virtual bool available() const = 0;
+  /// Makes attempts until one commits, aborts or fails. Calls done exactly once, possibly before Run returns.
+  /// After Outcome::kUnknown, all changes will be applied or none. After other failures, none is.
+  virtual void Run(const SessionOptions& session, MakeBody make_body, Callback done) = 0;
+};
+
+}  // namespace orrery::replication

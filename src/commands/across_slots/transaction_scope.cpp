@@ -1,0 +1,87 @@
+#include "commands/across_slots/transaction_scope.h"
+
+#include "commands/across_slots/operation.h"
+#include "orrery/base/marks.h"
+
+namespace orrery::commands {
+namespace {
+
+struct SavedCommand {
+  replication::Arguments args;
+  StartOperation start;
+};
+
+class SingleCommandScope final : public TransactionScope {
+ public:
+  SingleCommandScope(DispatchEnvironment* outside, replication::Attempt* own_attempt,
+                     std::shared_ptr<const SavedCommand> command)
+      : TransactionScope(outside, own_attempt), command_(std::move(command)) {}
+
+  void Start() override {
+    command_->start(&dispatcher().environment(), ViewsOf(command_->args), [this](std::string reply) {
+      IsError(reply) ? attempt().Abort(std::move(reply)) : attempt().Commit(std::move(reply));
+    });
+  }
+
+ private:
+  std::shared_ptr<const SavedCommand> command_;
+};
+
+bool CannotBeRead(const replication::Response& response) {
+  return response.outcome == replication::Outcome::kClusterDown &&
+         (response.reply == replication::kNoHomeInReach || response.reply == replication::kTooFewNodesToRead);
+}
+
+}  // namespace
+
+TransactionScope::TransactionScope(DispatchEnvironment* outside, replication::Attempt* attempt)
+    : outside_(outside->cluster), attempt_(*attempt), dispatcher_(attempt, this, outside->NextRandom()) {
+  dispatcher_.environment().encoding_limits = outside->encoding_limits;
+}
+
+// Nodes answer a survey from their stored rows, which lack the changes of this attempt.
+void TransactionScope::SurveyKeys(const SurveyQuery& query, std::function<void(const KeySurvey&)> done) {
+  outside_.SurveyKeys(query, WhileAlive([this, done = std::move(done)](KeySurvey survey) {
+                        const std::vector<SlotId> changed = attempt_.ChangedSlots();
+                        for (const SlotId slot : changed) survey.may_have_keys.set(slot);
+                        if (!changed.empty()) {
+                          survey.counted.reset();
+                          survey.keys = 0;
+                        }
+                        done(survey);
+                      }));
+}
+
+bool IsAtomicAcrossSlots(const CommandSpec& spec, AtomicCommands setting) {
+  if (setting != AtomicCommands::kWrites) return setting == AtomicCommands::kAll;
+  return (spec.flags & kWrite) != 0 && spec.routing != RoutingPolicy::kSum;
+}
+
+void RunAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec, const SessionOptions& session,
+                    Args args, const StartOperation& start, Dispatcher::Done done) {
+  if (!environment->HasTransactions() || !IsAtomicAcrossSlots(spec, environment->atomic_commands)) {
+    return start(environment, args, std::move(done));
+  }
+  const auto command =
+      std::make_shared<const SavedCommand>(SavedCommand{replication::Arguments(args), start});
+  environment->transactions->Run(
+      session,
+      [environment, command](replication::Attempt* attempt) {
+        return std::make_shared<SingleCommandScope>(environment, attempt, command);
+      },
+      [environment, command, is_blind = spec.traits.blind,
+       done = std::move(done)](replication::Response response) {
+        if (!is_blind || !CannotBeRead(response)) return done(TakeReply(std::move(response)));
+        // Only a home can hold a slot, but MSET must work on a side of a partition that has none.
+        ORRERY_MARK("MSET without a transaction");
+        command->start(environment, ViewsOf(command->args), done);
+      });
+}
+
+std::vector<std::string_view> ViewsOf(const replication::Arguments& args) {
+  std::vector<std::string_view> views(args.size());
+  for (size_t i = 0; i < views.size(); ++i) views[i] = args[i];
+  return views;
+}
+
+}  // namespace orrery::commands

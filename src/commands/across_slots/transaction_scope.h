@@ -1,0 +1,63 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "orrery/commands/dispatcher.h"
+#include "orrery/replication/transactions.h"
+
+namespace orrery::commands {
+
+/// The body of a transaction, with a Dispatcher of its own. That dispatcher sends all requests through the
+/// attempt, so every operation becomes part of the transaction without knowing it.
+class TransactionScope : public replication::TransactionBody,
+                         public std::enable_shared_from_this<TransactionScope>,
+                         private ClusterAccess {
+ protected:
+  TransactionScope(DispatchEnvironment* outside, replication::Attempt* attempt);
+
+  Dispatcher& dispatcher() { return dispatcher_; }
+  replication::Attempt& attempt() { return attempt_; }
+  /// Its callbacks run only while the attempt goes on.
+  ClusterAccess& cluster() { return *this; }
+
+  /// Wraps a callback so that it runs only while the attempt goes on.
+  template <typename Callback>
+  auto WhileAlive(Callback callback) {
+    return [weak = weak_from_this(), callback = std::move(callback)](auto&&... arguments) {
+      if (const auto alive = weak.lock()) callback(std::forward<decltype(arguments)>(arguments)...);
+    };
+  }
+
+ private:
+  void SurveyKeys(const SurveyQuery& query, std::function<void(const KeySurvey&)> done) override;
+  void RunStep(size_t bytes, const std::function<void()>& step) override { outside_.RunStep(bytes, step); }
+  void Post(std::function<void()> task) override { outside_.Post(WhileAlive(std::move(task))); }
+  uint64_t StartTimer(uint64_t ms, std::function<void()> task) override {
+    return outside_.StartTimer(ms, WhileAlive(std::move(task)));
+  }
+  void StopTimer(uint64_t id) override { outside_.StopTimer(id); }
+  uint64_t WallMs() override { return outside_.WallMs(); }
+
+  ClusterAccess& outside_;
+  replication::Attempt& attempt_;
+  Dispatcher dispatcher_;
+};
+
+/// Starts one command with keys in several slots.
+using StartOperation =
+    std::function<void(DispatchEnvironment* environment, Args args, Dispatcher::Done done)>;
+
+/// Runs the operation as a transaction if the settings ask for that and the cluster can. `start` is then
+/// called once per attempt. Otherwise it runs directly.
+void RunAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec, const SessionOptions& session,
+                    Args args, const StartOperation& start, Dispatcher::Done done);
+
+/// Whether RunAcrossSlots makes this command a transaction.
+bool IsAtomicAcrossSlots(const CommandSpec& spec, AtomicCommands setting);
+
+/// Views of the arguments.
+std::vector<std::string_view> ViewsOf(const replication::Arguments& args);
+
+}  // namespace orrery::commands

@@ -1,0 +1,121 @@
+#include "orrery/commands/batch_executor.h"
+
+#include "commands/batches/batch_requests.h"
+#include "commands/batches/script_session.h"
+#include "orrery/base/marks.h"
+#include "orrery/types/key_view.h"
+
+namespace orrery::commands {
+namespace {
+
+// The loop serves nobody else while a batch runs here, so its scripts have a budget. It counts estimated
+// microseconds, because a decision must not depend on a clock.
+constexpr int64_t kScriptBudget = 100'000;
+constexpr int64_t kSliceCost = 5'000;  // more than it takes: computing is just as fast at the entry node
+constexpr int64_t kCallCost = 3;
+constexpr size_t kBytesPerCost = 64;
+
+std::string VersionOfKey(storage::Transaction* transaction, uint8_t db, std::string_view key) {
+  const types::KeyView view(transaction, db, key);
+  if (ORRERY_MUTATION("watch-compares-a-local-counter"))
+    return std::to_string(transaction->context().dot.counter);
+  return std::to_string(view.Version());
+}
+
+// One batch in one slot's transaction.
+class SlotBatch {
+ public:
+  SlotBatch(Executor* commands, const ScriptHost& host, storage::Transaction* transaction)
+      : commands_(*commands), host_(host), transaction_(*transaction) {
+    command_.slot = transaction->context().slot;
+  }
+
+  // Returns false if the batch cannot run here.
+  bool Run(const replication::Request& request, std::string* reply) {
+    resp::ReplyWriter writer(reply, static_cast<resp::Protocol>(request.resp));
+    Decoder in(request.args[1]);
+    const bool is_exec = in.GetU8() != 0;
+    for (uint64_t left = in.GetCount(); left > 0; --left) {
+      const WatchedKey watched = DecodeWatchedKey(&in);
+      if (VersionOfKey(&transaction_, watched.db, watched.key) == watched.version) continue;
+      writer.NullArray();
+      return in.ok();
+    }
+    const uint64_t count = in.GetCount();
+    if (is_exec) writer.Array(count);
+    DecodedStatement statement;
+    for (uint64_t i = 0; i < count; ++i) {
+      DecodeStatement(&in, &statement);
+      if (!in.ok()) return false;
+      if (statement.program.sha.empty()) {
+        writer.Raw(RunCommand(statement.db, statement.resp, statement.args));
+      } else if (!RunScript(statement, &writer)) {
+        return false;
+      }
+    }
+    return in.done();
+  }
+
+ private:
+  std::string_view RunCommand(uint8_t db, uint8_t protocol, Args args) {
+    command_.db = db;
+    command_.resp = protocol;
+    command_.args.Assign(args);
+    command_reply_.clear();
+    transaction_.NextCommand();
+    commands_.Execute(command_, &transaction_, &command_reply_);
+    return command_reply_;
+  }
+
+  bool RunScript(const DecodedStatement& statement, resp::ReplyWriter* writer) {
+    ScriptSession script(host_, statement.program, statement.read_only, statement.args, statement.db,
+                         statement.resp);
+    std::string_view reply;
+    while (budget_ > 0) {
+      switch (script.Resume(reply)) {
+        case ScriptSession::Step::kDone:
+          writer->Raw(script.reply());
+          return true;
+        case ScriptSession::Step::kPaused:
+          reply = {};
+          budget_ -= kSliceCost;
+          break;
+        case ScriptSession::Step::kCall:
+          if (Dispatcher::SoleSlot(script.spec(), script.args()) != command_.slot) return false;
+          reply = RunCommand(script.db(), script.resp(), script.args());
+          budget_ -= kCallCost + static_cast<int64_t>((command_.args.bytes() + reply.size()) / kBytesPerCost);
+          break;
+      }
+    }
+    return false;
+  }
+
+  Executor& commands_;
+  const ScriptHost& host_;
+  storage::Transaction& transaction_;
+  replication::Request command_;
+  std::string command_reply_;
+  int64_t budget_ = kScriptBudget;
+};
+
+}  // namespace
+
+void BatchExecutor::Execute(const replication::Request& request, storage::Transaction* transaction,
+                            std::string* reply) {
+  const std::string_view name = request.args.size() == 2 ? request.args[0] : std::string_view();
+  if (name == kWatchRequest) {
+    *reply = VersionOfKey(transaction, request.db, request.args[1]);
+  } else if (name != kBatchRequest) {
+    commands_.Execute(request, transaction, reply);
+  } else if (!SlotBatch(&commands_, host_, transaction).Run(request, reply)) {
+    ORRERY_MARK("batch does not fit one slot");
+    transaction->Discard();
+    reply->clear();
+  }
+}
+
+uint64_t BatchExecutor::Prefetch(const replication::Request& request, const storage::RowStore& store) const {
+  return request.args[0] == kBatchRequest ? 0 : commands_.Prefetch(request, store);
+}
+
+}  // namespace orrery::commands

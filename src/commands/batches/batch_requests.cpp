@@ -1,0 +1,79 @@
+#include "commands/batches/batch_requests.h"
+
+namespace orrery::commands {
+namespace {
+
+void EncodeStatement(const Statement& statement, Encoder* out) {
+  out->PutU8(statement.db);
+  out->PutU8(statement.resp);
+  out->PutVarint(statement.args.size());
+  for (size_t i = 0; i < statement.args.size(); ++i) out->PutBytes(statement.args[i]);
+  if (!statement.script) return out->PutBytes({});
+  out->PutBytes(statement.script->sha);
+  out->PutBytes(*statement.script->source);
+  out->PutBytes(statement.script->function);
+  out->PutU8(statement.script->read_only ? 1 : 0);
+}
+
+replication::Traits TraitsOfBatch(const Batch& batch) {
+  replication::Traits all{.reads = !batch.watched.empty(), .blind = batch.watched.empty()};
+  for (const Statement& statement : batch.statements) {
+    const replication::Traits one =
+        statement.script ? replication::Traits{.reads = true, .writes = !statement.script->read_only}
+                         : TraitsOf(*statement.spec, statement.args);
+    all.reads = all.reads || one.reads;
+    all.writes = all.writes || one.writes;
+    all.blind = all.blind && one.blind;
+  }
+  return all;
+}
+
+}  // namespace
+
+replication::Request WatchRequest(const SessionOptions& session, uint8_t db, std::string_view key) {
+  replication::Request request(session, SlotOf(key));
+  request.db = db;
+  request.traits.reads = true;
+  request.args = replication::Arguments{kWatchRequest, key};
+  return request;
+}
+
+replication::Request BatchRequest(const SessionOptions& session, SlotId slot, const Batch& batch) {
+  constexpr size_t kUsualBytes = 512;
+  std::string bytes;
+  bytes.reserve(kUsualBytes);
+  Encoder out(&bytes);
+  out.PutU8(batch.is_exec ? 1 : 0);
+  out.PutVarint(batch.watched.size());
+  for (const WatchedKey& watched : batch.watched) {
+    out.PutU8(watched.db);
+    out.PutBytes(watched.key);
+    out.PutBytes(watched.version);
+  }
+  out.PutVarint(batch.statements.size());
+  for (const Statement& statement : batch.statements) EncodeStatement(statement, &out);
+  replication::Request request(session, slot);
+  request.traits = TraitsOfBatch(batch);
+  request.args = replication::Arguments{kBatchRequest, bytes};
+  return request;
+}
+
+WatchedKey DecodeWatchedKey(Decoder* in) {
+  return {in->GetU8(), std::string(in->GetBytes()), std::string(in->GetBytes())};
+}
+
+void DecodeStatement(Decoder* in, DecodedStatement* statement) {
+  statement->db = in->GetU8();
+  statement->resp = in->GetU8();
+  statement->args.resize(in->GetCount());
+  for (std::string_view& arg : statement->args) arg = in->GetBytes();
+  statement->program.sha = in->GetBytes();
+  const bool is_script = !statement->program.sha.empty();
+  if (statement->args.size() < (is_script ? 3U : 1U)) in->Fail();
+  if (!is_script) return;
+  statement->program.source = in->GetBytes();
+  statement->program.function = in->GetBytes();
+  statement->read_only = in->GetU8() != 0;
+}
+
+}  // namespace orrery::commands

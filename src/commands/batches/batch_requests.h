@@ -1,0 +1,36 @@
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+#include "orrery/commands/batch.h"
+#include "orrery/commands/dispatcher.h"
+
+namespace orrery::commands {
+
+// The requests that BatchRunner sends and BatchExecutor runs.
+
+/// `orrery.watch key`: the key's version.
+inline constexpr std::string_view kWatchRequest = "orrery.watch";
+/// `orrery.batch bytes`: the batch's reply. An empty reply means that the batch has changed nothing, because
+/// it needs more than this slot, or more time. The bytes are is_exec, the number of watched keys, these keys,
+/// the number of statements, and the statements.
+inline constexpr std::string_view kBatchRequest = "orrery.batch";
+
+replication::Request WatchRequest(const SessionOptions& session, uint8_t db, std::string_view key);
+replication::Request BatchRequest(const SessionOptions& session, SlotId slot, const Batch& batch);
+
+/// A Statement whose views point into a request.
+struct DecodedStatement {
+  uint8_t db = 0;
+  uint8_t resp = 2;
+  std::vector<std::string_view> args;
+  scripting::Program program;  ///< without a sha if the statement is not a script
+  bool read_only = false;
+};
+
+WatchedKey DecodeWatchedKey(Decoder* in);
+/// Overwrites *statement and reuses its memory.
+void DecodeStatement(Decoder* in, DecodedStatement* statement);
+
+}  // namespace orrery::commands

@@ -1,0 +1,97 @@
+#include "orrery/commands/batch_runner.h"
+
+#include <utility>
+
+#include "commands/across_slots/operation.h"
+#include "commands/batches/batch_requests.h"
+#include "commands/batches/held_batch.h"
+
+namespace orrery::commands {
+namespace {
+
+constexpr size_t kWideScriptsMax = 1024;
+constexpr int kRunsUntilNextTry = 20;
+// More statements would keep the coordinator's loop busy for too long.
+constexpr size_t kSlotStatementsMax = 10'000;
+
+}  // namespace
+
+bool BatchRunner::RefuseIfUnavailable(Dispatcher::Done* done) {
+  if (environment_.HasTransactions()) return false;
+  environment_.cluster.Post([answer = std::move(*done)] {
+    answer("-ERR Transactions and scripts are not available until all nodes are upgraded\r\n");
+  });
+  return true;
+}
+
+void BatchRunner::Watch(const SessionOptions& session, std::string_view key, Dispatcher::Done done) {
+  if (RefuseIfUnavailable(&done)) return;
+  environment_.router.Submit(
+      WatchRequest(session, session.db, key),
+      [done = std::move(done)](replication::Response response) { done(TakeReply(std::move(response))); });
+}
+
+void BatchRunner::Run(const SessionOptions& session, Batch batch, Dispatcher::Done done) {
+  if (RefuseIfUnavailable(&done)) return;
+  if (batch.statements.empty() && batch.watched.empty()) {
+    return environment_.cluster.Post([done = std::move(done)] { done("*0\r\n"); });
+  }
+  const std::optional<SlotId> slot = LikelySlot(batch);
+  if (!slot) return RunWithHolds(session, std::move(batch), std::move(done));
+  replication::Request request = BatchRequest(session, *slot, batch);
+  environment_.router.Submit(std::move(request),
+                             [this, session, batch = std::move(batch),
+                              done = std::move(done)](replication::Response response) mutable {
+                               std::string reply = TakeReply(std::move(response));
+                               if (!reply.empty()) return done(std::move(reply));
+                               RememberWideScripts(batch);
+                               RunWithHolds(session, std::move(batch), std::move(done));
+                             });
+}
+
+// The one slot of all keys that the batch declares, if there is one.
+std::optional<SlotId> BatchRunner::LikelySlot(const Batch& batch) {
+  std::optional<SlotId> common;
+  bool fits = batch.statements.size() <= kSlotStatementsMax;
+  const auto use = [&](std::optional<SlotId> slot) {
+    fits = fits && slot && (!common || common == slot);
+    common = slot;
+  };
+  for (const WatchedKey& watched : batch.watched) use(SlotOf(watched.key));
+  for (const Statement& statement : batch.statements) {
+    if (!fits) break;
+    const std::vector<std::string_view> args = ViewsOf(statement.args);
+    if (!statement.script) {
+      use(Dispatcher::SoleSlot(*statement.spec, args));
+      continue;
+    }
+    for (const std::string_view key : KeysOfScript(args)) use(SlotOf(key));
+    if (wide_scripts_.empty()) continue;
+    const auto wide = wide_scripts_.find(statement.script->sha + statement.script->function);
+    if (wide == wide_scripts_.end()) continue;
+    fits = false;
+    if (--wide->second == 0) wide_scripts_.erase(wide);
+  }
+  return fits ? common : std::nullopt;
+}
+
+void BatchRunner::RememberWideScripts(const Batch& batch) {
+  if (wide_scripts_.size() >= kWideScriptsMax) wide_scripts_.clear();
+  for (const Statement& statement : batch.statements) {
+    if (statement.script)
+      wide_scripts_[statement.script->sha + statement.script->function] = kRunsUntilNextTry;
+  }
+}
+
+void BatchRunner::RunWithHolds(const SessionOptions& session, Batch batch, Dispatcher::Done done) {
+  const auto job = std::make_shared<const HeldBatch::Job>(
+      HeldBatch::Job{session, std::move(batch), &host_, &running_scripts_});
+  environment_.transactions->Run(
+      session,
+      [this, job](replication::Attempt* attempt) {
+        return std::make_shared<HeldBatch>(&environment_, attempt, job);
+      },
+      [done = std::move(done)](replication::Response response) { done(TakeReply(std::move(response))); });
+}
+
+}  // namespace orrery::commands

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "commands/across_slots/transaction_scope.h"
+#include "commands/batches/script_session.h"
+#include "orrery/commands/batch_runner.h"
+
+namespace orrery::commands {
+
+/// One attempt to run a batch at the entry node, holding each slot that it uses. Commands with one slot leave
+/// together, since each slot keeps their order. A script or any other command runs alone.
+class HeldBatch final : public TransactionScope {
+ public:
+  /// What all attempts share.
+  struct Job {
+    SessionOptions session;
+    Batch batch;
+    const ScriptHost* host = nullptr;
+    std::list<RunningScript>* running_scripts = nullptr;
+  };
+
+  HeldBatch(DispatchEnvironment* outside, replication::Attempt* own_attempt, std::shared_ptr<const Job> job)
+      : TransactionScope(outside, own_attempt),
+        job_(std::move(job)),
+        replies_(job_->batch.statements.size()) {}
+  ~HeldBatch() override { ForgetScript(); }
+
+  void Start() override;
+
+ private:
+  void Continue();
+  void OnReply(size_t index, std::string reply);
+  void Commit();
+  void Send(const CommandSpec& spec, uint8_t db, uint8_t protocol, Args args, Dispatcher::Done done);
+
+  void StartScript(const Statement& statement, Args args);
+  void ResumeScript(std::string_view reply);
+  void RefuseWaitersIfBusy();
+  void ForgetScript();
+  std::string KillCommand() const;
+
+  std::shared_ptr<const Job> job_;
+  std::vector<std::string> replies_;
+  size_t next_ = 0;  ///< the first statement that has not started
+  size_t unanswered_ = 0;
+  std::optional<ScriptSession> script_;
+  std::list<RunningScript>::iterator running_;  ///< valid while there is a script
+  bool is_busy_ = false;
+};
+
+}  // namespace orrery::commands

@@ -1,0 +1,89 @@
+#include "commands/batches/script_session.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "commands/table/error_texts.h"
+#include "orrery/resp/numbers.h"
+
+namespace orrery::commands {
+namespace {
+
+constexpr size_t kFirstScriptKey = 3;
+// A script that only makes calls that the session answers itself must pause, too.
+constexpr int kOwnRepliesPerSlice = 1000;
+
+}  // namespace
+
+Args KeysOfScript(Args args) {
+  const auto count = static_cast<size_t>(resp::ParseInteger(args[kFirstScriptKey - 1]).value_or(0));
+  return args.subspan(kFirstScriptKey, std::min(count, args.size() - kFirstScriptKey));
+}
+
+ScriptSession::ScriptSession(const ScriptHost& host, const scripting::Program& program, bool read_only,
+                             Args args, uint8_t db, uint8_t resp)
+    : host_(host), read_only_(read_only), db_(db) {
+  const Args keys = KeysOfScript(args);
+  run_ = host.engine->Start(program, keys, args.subspan(kFirstScriptKey + keys.size()),
+                            static_cast<resp::Protocol>(resp));
+}
+
+ScriptSession::Step ScriptSession::Resume(std::string_view reply) {
+  for (int calls = 0; calls < kOwnRepliesPerSlice; ++calls) {
+    if (!own_reply_.empty()) reply = own_reply_;
+    if (spec_ != nullptr && host_.on_call) host_.on_call(*spec_, reply);
+    const Step step = run_.Resume(reply);
+    spec_ = nullptr;
+    own_reply_.clear();
+    if (step != Step::kCall) return step;
+    resp::ReplyWriter writer(&own_reply_, run_.protocol());
+    if (const std::string_view error = Resolve(); !error.empty()) {
+      writer.Error(error);
+    } else if (spec_->routing == RoutingPolicy::kServer) {
+      AnswerIfTrivial(&writer);
+    }
+    if (own_reply_.empty()) return Step::kCall;
+  }
+  return Step::kPaused;
+}
+
+std::string_view ScriptSession::Resolve() {
+  args_ = run_.call();
+  if (host_.own_name) {
+    own_name_ = host_.own_name(args_[0]);
+    renamed_.assign(args_.begin(), args_.end());
+    renamed_[0] = own_name_;
+    args_ = renamed_;
+  }
+  const CommandSpec* parent = nullptr;
+  const CommandSpec* found = CommandTable::Get().Lookup(args_, &parent);
+  if (found == nullptr) return "ERR Unknown Redis command called from script";
+  if (!ArityAllows(*found, args_.size())) return "ERR Wrong number of args calling Redis command from script";
+  if ((found->flags & kNoscript) != 0) return "ERR This Redis command is not allowed from script";
+  if ((found->flags & kWrite) != 0 && read_only_)
+    return "ERR Write commands are not allowed from read-only scripts.";
+  spec_ = found;
+  return {};
+}
+
+// SELECT concerns only the script. TIME is common enough to be answered wherever the script runs.
+void ScriptSession::AnswerIfTrivial(resp::ReplyWriter* writer) {
+  if (spec_->name == "select") return Select(writer);
+  if (spec_->name == "time") {
+    const auto now_us = static_cast<int64_t>(host_.wall_us());
+    writer->Array(2);
+    writer->BulkInteger(now_us / 1'000'000);
+    return writer->BulkInteger(now_us % 1'000'000);
+  }
+  if (!host_.run_on_node) writer->Error("ERR this node cannot run the command");
+}
+
+void ScriptSession::Select(resp::ReplyWriter* writer) {
+  const auto index = resp::ParseInteger(args_[1]);
+  if (!index) return writer->Error(kNotInteger);
+  if (*index < 0 || *index >= host_.databases) return writer->Error("ERR DB index is out of range");
+  db_ = static_cast<uint8_t>(*index);
+  writer->Ok();
+}
+
+}  // namespace orrery::commands

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "orrery/commands/batch.h"
+
+namespace orrery::commands {
+
+/// The keys among the arguments of a script's Statement.
+Args KeysOfScript(Args args);
+
+/// A running script, seen as a client that sends one command at a time. The session checks each call, and
+/// answers those that need neither keys nor the node.
+class ScriptSession {
+ public:
+  using Step = scripting::Run::Step;
+
+  /// args: as in Statement.
+  ScriptSession(const ScriptHost& host, const scripting::Program& program, bool read_only, Args args,
+                uint8_t db, uint8_t resp);
+
+  /// Runs to the next step. reply: that of the last kCall, otherwise empty.
+  [[nodiscard]] Step Resume(std::string_view reply = {});
+  /// Ends the script with this error.
+  void Abort(std::string_view error) { run_.Abort(error); }
+
+  // After kCall.
+  const CommandSpec& spec() const { return *spec_; }
+  Args args() const { return args_; }
+  uint8_t db() const { return db_; }
+  uint8_t resp() const { return static_cast<uint8_t>(run_.protocol()); }
+
+  /// After kDone or Abort.
+  std::string_view reply() const { return run_.reply(); }
+
+ private:
+  /// Returns the error if the script may not make this call.
+  std::string_view Resolve();
+  void AnswerIfTrivial(resp::ReplyWriter* writer);
+  void Select(resp::ReplyWriter* writer);
+
+  const ScriptHost& host_;
+  scripting::Run run_;
+  bool read_only_;
+  uint8_t db_;
+  const CommandSpec* spec_ = nullptr;  ///< of the call that waits for its reply
+  Args args_;
+  std::string own_reply_;  ///< for the next Resume
+  // Only with `rename-command`.
+  std::string own_name_;
+  std::vector<std::string_view> renamed_;
+};
+
+}  // namespace orrery::commands

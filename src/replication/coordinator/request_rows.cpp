@@ -1,0 +1,34 @@
+#include "replication/coordinator/request_rows.h"
+
+#include <utility>
+
+#include "orrery/base/marks.h"
+
+namespace orrery::replication {
+
+bool AttachRows(const Request& request, storage::Transaction* transaction) {
+  for (const auto& [row_key, bytes] : request.attachments) {
+    causality::Row row;
+    if (!causality::DecodeRow(bytes, &row)) return false;
+    transaction->Attach(row_key, std::move(row));
+  }
+  return true;
+}
+
+Status CheckEventSize(const ShardOptions& options, size_t event_bytes,
+                      const std::vector<storage::RowUpdate>& rows) {
+  if (event_bytes > options.event_bytes_max) {
+    ORRERY_MARK("event too large");
+    return Status::Refused(TooLarge("what the command writes", options.event_bytes_max).reply);
+  }
+  for (const storage::RowUpdate& row : rows) {
+    size_t bytes = 0;
+    for (const causality::Cell& cell : row.after.cells) bytes += cell.payload.size();
+    if (bytes <= options.row_bytes_max) continue;
+    ORRERY_MARK("row too large");
+    return Status::Refused(TooLarge("the value with its siblings", options.row_bytes_max).reply);
+  }
+  return Status::Ok();
+}
+
+}  // namespace orrery::replication

@@ -1,0 +1,200 @@
+#include "replication/coordinator/slot_holds.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orrery/base/marks.h"
+#include "orrery/storage/row_key.h"
+#include "replication/coordinator/request_rows.h"
+
+namespace orrery::replication {
+namespace {
+
+constexpr uint64_t kLeaseTickMs = 100;
+
+SlotHolds::Effect OnlyVerdict(StepReply::Verdict verdict) {
+  return {.reply = {verdict}};
+}
+
+SlotHolds::Effect EffectOf(storage::Transaction* transaction, std::string body = {}) {
+  SlotHolds::Effect effect{.reply = {.body = std::move(body)}};
+  if (transaction->changed()) effect.event = transaction->TakeEvent(&effect.rows);
+  effect.status = transaction->status();
+  return effect;
+}
+
+}  // namespace
+
+// ---- whose turn it is ----
+
+bool SlotHolds::MustWait(const Request& request) const {
+  const auto entry = holds_.find(request.slot);
+  if (entry == holds_.end()) return false;
+  if (!request.step) return request.traits.writes || !ORRERY_MUTATION("reads-pass-holds");
+  const Hold& hold = entry->second;
+  const Step& step = *request.step;
+  if (step.attempt == hold.attempt) return false;
+  switch (step.kind) {
+    case Step::Kind::kRun:
+      // Wait-die (Rosenkrantz et al., 1978): only the older one waits, so waits form no cycle. A prepared
+      // holder needs no further slot, so anyone may wait for it.
+      return step.attempt.transaction <= hold.attempt.transaction || hold.part ||
+             ORRERY_MUTATION("younger-transactions-wait");
+    case Step::Kind::kRelease:  // must follow its attempt's steps, which may be waiting
+    case Step::Kind::kAwait:
+    case Step::Kind::kForget:
+      return true;
+    default:
+      return false;
+  }
+}
+
+bool SlotHolds::MayOvertake(const Request& request) const {
+  const auto entry = holds_.find(request.slot);
+  if (entry == holds_.end() || !request.step) return false;
+  const Hold& hold = entry->second;
+  if (request.step->kind == Step::Kind::kApply) return IsPartOf(hold, request);
+  if (request.step->attempt != hold.attempt) return request.step->takes_hold() && !MustWait(request);
+  return request.step->sequence == hold.steps;
+}
+
+bool SlotHolds::IsPartOf(const Hold& hold, const Request& request) {
+  return hold.part && IdOfPart(PayloadOf(request)).second == hold.part->dot;
+}
+
+// False if another coordinator, a merge or a repair has changed the slot under the hold.
+bool SlotHolds::IsCurrent(SlotId slot, const Hold& hold) const {
+  return context_.slots->At(slot).clock() == hold.clock;
+}
+
+std::string_view SlotHolds::ErrorForWaiters(SlotId slot) const {
+  const auto entry = holds_.find(slot);
+  return entry == holds_.end() ? std::string_view() : entry->second.waiter_error;
+}
+
+size_t SlotHolds::BytesOf(SlotId slot) const {
+  const auto entry = holds_.find(slot);
+  return entry == holds_.end() ? 0 : entry->second.bytes;
+}
+
+// ---- steps ----
+
+SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction fresh) {
+  const Step& step = *request.step;
+  if (step.kind == Step::Kind::kReadRecords) {
+    return EffectOf(&fresh, causality::EncodeRow(fresh.Get(storage::kCommitRecordsRow)));
+  }
+  if (step.kind == Step::Kind::kForget) {
+    Decoder in(PayloadOf(request));
+    fresh.Remove(storage::kCommitRecordsRow, {causality::DecodeDot(&in)});
+    return EffectOf(&fresh);
+  }
+  auto entry = holds_.find(request.slot);
+  if (entry == holds_.end() && step.takes_hold()) {
+    Hold taken{std::move(fresh), step.attempt, context_.random->Next64() | 1,
+               context_.slots->At(request.slot).clock()};
+    entry = holds_.emplace(request.slot, std::move(taken)).first;
+  }
+  Hold* const hold = entry == holds_.end() ? nullptr : &entry->second;
+  if (step.kind == Step::Kind::kApply) return Apply(request, hold);
+  if (hold != nullptr && hold->attempt == step.attempt) return RunAsHolder(request, hold);
+  if (!step.takes_hold()) return OnlyVerdict(StepReply::Verdict::kLost);
+  ORRERY_MARK("transaction yields to an older one");
+  return OnlyVerdict(StepReply::Verdict::kYield);
+}
+
+SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold) {
+  const Step& step = *request.step;
+  hold->via = request.entry;
+  hold->lease_ms = step.lease_ms;
+  if (step.kind == Step::Kind::kRelease) {
+    holds_.erase(request.slot);
+    return {};
+  }
+  if (step.kind == Step::Kind::kRenew) {
+    hold->waiter_error = PayloadOf(request);
+    return {};
+  }
+  const bool is_next = step.sequence == hold->steps && (step.token == 0 || step.token == hold->token);
+  if (!is_next || hold->part) return OnlyVerdict(StepReply::Verdict::kLost);
+  if (!IsCurrent(request.slot, *hold) && !ORRERY_MUTATION("holds-survive-foreign-events")) {
+    ORRERY_MARK("slot changed under a hold");
+    return OnlyVerdict(StepReply::Verdict::kLost);
+  }
+  if (step.kind == Step::Kind::kPrepare) return Prepare(hold);
+  return step.kind == Step::Kind::kCommit ? Commit(request, hold) : RunCommand(request, hold);
+}
+
+SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold) {
+  ++hold->steps;
+  Effect effect{.reply = {.token = hold->token}};
+  if (request.step->kind == Step::Kind::kAwait) return effect;
+  hold->changes.NextCommand();
+  if (!AttachRows(request, &hold->changes)) return OnlyVerdict(StepReply::Verdict::kLost);
+  context_.executor->Execute(request, &hold->changes, &effect.reply.body);
+  hold->bytes += RequestBytes(request);
+  hold->lease_ms += ShardContext::TransportUs(effect.reply.body.size()) / 1000;
+  effect.status = hold->changes.status();
+  if (hold->changes.changed()) effect.reply.verdict = StepReply::Verdict::kChanged;
+  return effect;
+}
+
+// Checks everything that could make the part fail later: after the commit, it must be applied.
+SlotHolds::Effect SlotHolds::Prepare(Hold* hold) const {
+  hold->part = hold->changes.TakeEvent(&hold->part_rows);
+  Effect effect{.reply = {.token = hold->token, .body = causality::EncodeEvent(*hold->part)},
+                .status = hold->changes.status()};
+  if (effect.status.ok())
+    effect.status = CheckEventSize(context_.options, effect.reply.body.size(), hold->part_rows);
+  return effect;
+}
+
+SlotHolds::Effect SlotHolds::Commit(const Request& request, Hold* hold) {
+  const std::string_view record = PayloadOf(request);
+  if (!record.empty() && !ORRERY_MUTATION("commit-without-a-record")) {
+    hold->changes.AddValue(storage::kCommitRecordsRow, std::string(record));
+  }
+  PieceEncoder<causality::kDotBytesMax> dot;
+  causality::Encode(hold->changes.context().dot, &dot);
+  Effect effect = EffectOf(&hold->changes, std::string(dot.bytes()));
+  holds_.erase(request.slot);
+  return effect;
+}
+
+SlotHolds::Effect SlotHolds::Apply(const Request& request, Hold* hold) {
+  if (hold == nullptr || !IsPartOf(*hold, request)) return {.brings_late_part = true};
+  if (!IsCurrent(request.slot, *hold)) {
+    hold->lease_ms = 0;  // the next tick finds out whether the part got in
+    return {.brings_late_part = true};
+  }
+  Effect effect{.event = std::move(hold->part), .rows = std::move(hold->part_rows)};
+  holds_.erase(request.slot);
+  return effect;
+}
+
+// ---- leases ----
+
+void SlotHolds::ShortenLease(Hold* hold) {
+  hold->lease_ms = hold->part ? std::min(hold->lease_ms, kInDoubtLeaseMs) : 0;
+}
+
+void SlotHolds::OnPeerLost(NodeId peer) {
+  for (auto& [slot, hold] : holds_) {
+    if (hold.via == peer) ShortenLease(&hold);
+  }
+}
+
+std::vector<SlotHolds::Lapsed> SlotHolds::Tick() {
+  std::vector<Lapsed> lapsed;
+  if (ORRERY_MUTATION("holds-never-lapse")) return lapsed;
+  for (auto& [slot, hold] : holds_) {
+    if (hold.via && !context_.InReach(hold.via)) ShortenLease(&hold);
+    hold.lease_ms -= std::min(hold.lease_ms, kLeaseTickMs);
+    const bool has_arrived = hold.part && context_.slots->At(slot).clock().Covers(hold.part->dot);
+    if (hold.lease_ms == 0 || has_arrived) lapsed.push_back({slot, hold.part && !has_arrived});
+  }
+  for (const Lapsed& one : lapsed) holds_.erase(one.slot);
+  return lapsed;
+}
+
+}  // namespace orrery::replication

@@ -1,0 +1,99 @@
+#include "replication/messages/step.h"
+
+#include <memory>
+#include <utility>
+
+namespace orrery::replication {
+namespace {
+
+constexpr size_t kStepReplyHeadBytes = 1 + sizeof(uint64_t);
+
+Traits TraitsOfStep(const Step& step) {
+  switch (step.kind) {
+    case Step::Kind::kRun:
+    case Step::Kind::kAwait:
+      return {.reads = step.takes_hold()};
+    case Step::Kind::kPrepare:
+    case Step::Kind::kCommit:
+    case Step::Kind::kForget:
+      return {.writes = true};
+    // A part may arrive twice, and late. Without `writes`, the router repeats it at once if the coordinator
+    // is lost. The reply still waits for W copies.
+    case Step::Kind::kApply:
+    case Step::Kind::kRenew:
+    case Step::Kind::kRelease:
+    case Step::Kind::kReadRecords:
+      break;
+  }
+  return {};
+}
+
+}  // namespace
+
+void EncodeStep(const Step& step, Encoder* out) {
+  out->PutU8(static_cast<uint8_t>(step.kind));
+  out->PutU64(step.attempt.transaction.begun);
+  out->PutU64(step.attempt.transaction.nonce);
+  out->PutVarint(step.attempt.number);
+  out->PutVarint(step.sequence);
+  out->PutU64(step.token);
+  out->PutVarint(step.lease_ms);
+}
+
+Step DecodeStep(Decoder* in) {
+  Step step;
+  step.kind = static_cast<Step::Kind>(in->GetU8());
+  step.attempt.transaction.begun = in->GetU64();
+  step.attempt.transaction.nonce = in->GetU64();
+  step.attempt.number = in->GetVarint();
+  step.sequence = in->GetVarint();
+  step.token = in->GetU64();
+  step.lease_ms = in->GetVarint();
+  if (step.kind > Step::Kind::kForget) in->Fail();
+  return step;
+}
+
+void SetStep(const Step& step, Request* request) {
+  request->traits = TraitsOfStep(step);
+  request->step = std::make_shared<const Step>(step);
+}
+
+Request StepRequest(const SessionOptions& session, SlotId slot, const Step& step, std::string_view payload) {
+  Request request(session, slot);
+  request.args.Append(payload);
+  SetStep(step, &request);
+  return request;
+}
+
+std::string_view PayloadOf(const Request& request) {
+  return request.args[0];
+}
+
+std::pair<SlotId, causality::Dot> IdOfPart(std::string_view event) {
+  Decoder in(event);
+  const SlotId slot = in.GetU16();
+  return {slot, causality::DecodeDot(&in)};
+}
+
+std::string EncodeStepReply(StepReply reply) {
+  PieceEncoder<kStepReplyHeadBytes> head;
+  head.PutU8(static_cast<uint8_t>(reply.verdict));
+  head.PutU64(reply.token);
+  reply.body.insert(0, head.bytes());
+  return std::move(reply.body);
+}
+
+std::optional<StepReply> TakeStepReply(Response* response) {
+  if (response->outcome != Outcome::kReply) return std::nullopt;
+  Decoder in(response->reply);
+  StepReply reply;
+  reply.verdict = static_cast<StepReply::Verdict>(in.GetU8());
+  reply.token = in.GetU64();
+  // A RESP error begins with '-', which is not a verdict.
+  if (!in.ok() || reply.verdict > StepReply::Verdict::kLost) return std::nullopt;
+  reply.body = std::move(response->reply);
+  reply.body.erase(0, kStepReplyHeadBytes);
+  return reply;
+}
+
+}  // namespace orrery::replication

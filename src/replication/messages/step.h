@@ -1,0 +1,89 @@
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "orrery/causality/hybrid_clock.h"
+#include "orrery/replication/request.h"
+
+namespace orrery::replication {
+
+/// Identifies a transaction. The smaller id belongs to the older one.
+struct TransactionId {
+  causality::HybridTime begun = 0;
+  uint64_t nonce = 0;
+  auto operator<=>(const TransactionId&) const = default;
+};
+
+struct AttemptId {
+  TransactionId transaction;
+  uint64_t number = 0;
+  bool operator==(const AttemptId&) const = default;
+};
+
+/// Makes a Request one step of a transaction over several slots (docs/transactions.md). Steps travel like all
+/// requests, and their replies wait for the slot's commit point like all replies.
+struct Step {
+  /// These numbers are sent: never reuse one.
+  enum class Kind : uint8_t {
+    kRun = 0,          ///< takes or continues a hold, and runs the request's command in it
+    kAwait = 1,        ///< takes a hold, whoever has it now; for an attempt that holds nothing else
+    kRenew = 2,        ///< sets the hold's lease; payload: the error for waiting commands, if any
+    kPrepare = 3,      ///< turns the changes into an event, the part, and returns it without applying it
+    kCommit = 4,       ///< applies the changes; payload: the commit record, if any; returns the record's dot
+    kApply = 5,        ///< applies the part in the payload, unless the slot has it already
+    kRelease = 6,      ///< drops the changes: the attempt will never commit them
+    kReadRecords = 7,  ///< returns the slot's row of commit records
+    kForget = 8,       ///< removes the commit record whose dot is the payload
+  };
+
+  Kind kind = Kind::kRun;
+  AttemptId attempt = {};
+  /// The number of earlier kRun and kAwait steps of the attempt in this slot.
+  uint64_t sequence = 0;
+  /// The hold that answered the earlier steps; 0 if no answer has arrived yet.
+  uint64_t token = 0;
+  /// The hold ends if no other step arrives for this long.
+  uint64_t lease_ms = 0;
+
+  bool takes_hold() const { return (kind == Kind::kRun || kind == Kind::kAwait) && sequence == 0; }
+  bool operator==(const Step&) const = default;
+};
+
+/// How long a prepared hold stays after its leader is gone, so that recovery can bring the part first.
+inline constexpr uint64_t kInDoubtLeaseMs = 400;
+
+void EncodeStep(const Step& step, Encoder* out);
+Step DecodeStep(Decoder* in);
+
+/// Makes the request a step, with the quorums that this step needs.
+void SetStep(const Step& step, Request* request);
+/// The request for a step other than kRun.
+Request StepRequest(const SessionOptions& session, SlotId slot, const Step& step,
+                    std::string_view payload = {});
+std::string_view PayloadOf(const Request& request);
+/// The slot and dot of an encoded event.
+std::pair<SlotId, causality::Dot> IdOfPart(std::string_view event);
+
+struct StepReply {
+  enum class Verdict : uint8_t {
+    kDone = 0,
+    kChanged = 1,  ///< done, and the hold has changes
+    kYield = 2,    ///< an older transaction holds the slot
+    kLost = 3,     ///< the hold is gone, or the step does not fit the slot's state
+  };
+  Verdict verdict = Verdict::kDone;
+  uint64_t token = 0;
+  std::string body = {};
+
+  bool ok() const { return verdict == Verdict::kDone || verdict == Verdict::kChanged; }
+};
+
+std::string EncodeStepReply(StepReply reply);
+/// Returns nullopt, and leaves the response as it is, if the step has failed with an error for the client.
+std::optional<StepReply> TakeStepReply(Response* response);
+
+}  // namespace orrery::replication

@@ -1,0 +1,199 @@
+#include "replication/transactions/attempt_leader.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orrery/base/marks.h"
+#include "replication/context/shard_context.h"
+#include "replication/transactions/commit_record.h"
+
+namespace orrery::replication {
+namespace {
+
+// Roughly the memory that a coordinator needs for one changed row, apart from its key and value.
+constexpr size_t kBytesPerWrite = 256;
+// Smaller parts cost little in a commit record.
+constexpr size_t kLargePartBytes = size_t{64} << 10;
+
+}  // namespace
+
+void AttemptLeader::Start(std::shared_ptr<TransactionBody> body, std::optional<SlotId> first) {
+  body_ = std::move(body);
+  if (!first) return std::shared_ptr(body_)->Start();
+  Held& held = held_[*first];
+  Request request = StepRequest(options_.session, *first, StepIn(*first, Step::Kind::kAwait));
+  ++held.steps;
+  Send(std::move(request), [this](const std::string&) { body_->Start(); });
+}
+
+// ---- steps ----
+
+Step AttemptLeader::StepIn(SlotId slot, Step::Kind kind) const {
+  const Held& held = held_.at(slot);
+  const uint64_t lease_ms =
+      options_.lease_ms + ShardContext::TransportUs(written_bytes_ + largest_reply_bytes_) / 1000;
+  return {kind, options_.id, held.steps, held.token, lease_ms};
+}
+
+void AttemptLeader::Notify(SlotId slot, const Step& step, std::string_view payload) {
+  router_.Submit(StepRequest(options_.session, slot, step, payload), [](const Response&) {});
+}
+
+void AttemptLeader::Send(Request request, std::function<void(std::string)> on_reply) {
+  const SlotId slot = request.slot;
+  router_.Submit(std::move(request),
+                 [self = shared_from_this(), slot, on_reply = std::move(on_reply)](Response response) {
+                   const auto body = self->body_;  // on_reply may end the attempt
+                   if (auto reply = self->Accept(slot, std::move(response))) on_reply(std::move(reply->body));
+                 });
+}
+
+// Ends the attempt if the step has failed. Nothing is committed yet, so even an unknown outcome is harmless.
+std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response response) {
+  const auto entry = held_.find(slot);
+  if (phase_ >= Phase::kCommitting || entry == held_.end()) return std::nullopt;
+  Held& held = entry->second;
+  auto reply = TakeStepReply(&response);
+  if (reply && reply->ok() && (held.token == 0 || held.token == reply->token)) {
+    held.token = reply->token;
+    held.changed = held.changed || reply->verdict == StepReply::Verdict::kChanged;
+    largest_reply_bytes_ = std::max(largest_reply_bytes_, reply->body.size());
+    return reply;
+  }
+  Ending ending;
+  if (reply && reply->verdict == StepReply::Verdict::kYield) ending.contended = slot;
+  if (!reply && response.outcome != Outcome::kUnknown) ending.response = std::move(response);
+  ReleaseAndEnd(std::move(ending));
+  return std::nullopt;
+}
+
+// ---- running ----
+
+void AttemptLeader::Submit(Request request, Callback done) {
+  if (phase_ != Phase::kRunning) return;
+  Held& held = held_[request.slot];
+  ++requests_;
+  if (held.order == 0) held.order = requests_;
+  if (request.traits.writes) {
+    const size_t bytes = RequestBytes(request) + kBytesPerWrite;
+    held.bytes += bytes;
+    written_bytes_ += bytes;
+  }
+  SetStep(StepIn(request.slot, Step::Kind::kRun), &request);
+  ++held.steps;
+  Send(std::move(request), [this, done = std::move(done)](std::string reply) {
+    if (written_bytes_ <= options_.bytes_max) return done({Outcome::kReply, std::move(reply)});
+    ReleaseAndEnd({TooLarge("what the transaction writes", options_.bytes_max)});
+  });
+}
+
+// Not during the commit: if that takes long, something has failed, and the other slots must serve again.
+void AttemptLeader::Renew() {
+  if (phase_ >= Phase::kCommitting) return;
+  for (const auto& [slot, held] : held_) Notify(slot, StepIn(slot, Step::Kind::kRenew), waiter_error_);
+}
+
+void AttemptLeader::RefuseWaiters(std::string error) {
+  waiter_error_ = std::move(error);
+  Renew();
+}
+
+std::vector<SlotId> AttemptLeader::ChangedSlots() const {
+  std::vector<SlotId> slots;
+  for (const auto& [slot, held] : held_) {
+    if (held.changed) slots.push_back(slot);
+  }
+  return slots;
+}
+
+void AttemptLeader::Abort(std::string reply) {
+  ReleaseAndEnd({Response{Outcome::kReply, std::move(reply)}});
+}
+
+// ---- committing ----
+
+void AttemptLeader::Commit(std::string reply) {
+  phase_ = Phase::kPreparing;
+  reply_ = std::move(reply);
+  // The attempt takes no more holds, so it may release the slots that it has only read (two-phase locking).
+  for (const auto& [slot, held] : held_) {
+    if (!held.changed) Notify(slot, StepIn(slot, Step::Kind::kRelease));
+  }
+  std::erase_if(held_, [](const auto& entry) { return !entry.second.changed; });
+  if (held_.empty()) return End({Response{Outcome::kReply, std::move(reply_)}});
+  anchor_ = ChooseAnchor();
+  if (held_.size() == 1) return SendCommit();
+  for (const auto& [slot, held] : held_) {
+    if (slot == anchor_) continue;
+    Send(StepRequest(options_.session, slot, StepIn(slot, Step::Kind::kPrepare)),
+         [this](const std::string& part) { OnPrepared(part); });
+  }
+}
+
+// The anchor's changes are not copied into the record, so a large part makes the best anchor. Otherwise it is
+// the slot that was used first. For a move, that is the source: if a failure delays the other part, the
+// element arrives late, but nobody can take it from the source again.
+SlotId AttemptLeader::ChooseAnchor() const {
+  const auto is_better = [](const auto& a, const auto& b) {
+    const size_t a_size = a.second.bytes / kLargePartBytes;
+    const size_t b_size = b.second.bytes / kLargePartBytes;
+    return a_size != b_size ? a_size > b_size : a.second.order < b.second.order;
+  };
+  return std::min_element(held_.begin(), held_.end(), is_better)->first;
+}
+
+void AttemptLeader::OnPrepared(std::string_view part) {
+  AppendPart(part, &record_);
+  parts_.emplace_back(&pending_, IdOfPart(part));
+  if (parts_.size() + 1 == held_.size()) SendCommit();
+}
+
+void AttemptLeader::SendCommit() {
+  phase_ = Phase::kCommitting;
+  router_.Submit(StepRequest(options_.session, anchor_, StepIn(anchor_, Step::Kind::kCommit), record_),
+                 [self = shared_from_this()](Response response) { self->OnCommitted(std::move(response)); });
+  if (ORRERY_MUTATION("transaction-answered-before-its-commit")) End({Response{Outcome::kReply, reply_}});
+}
+
+void AttemptLeader::OnCommitted(Response response) {
+  if (response.outcome == Outcome::kUnknown && !ORRERY_MUTATION("transaction-in-doubt-released")) {
+    // If the record exists, recovery delivers the parts. Their dots must not be used again.
+    ORRERY_MARK("transaction in doubt");
+    for (const auto& [slot, held] : held_) {
+      Step step = StepIn(slot, Step::Kind::kRenew);
+      step.lease_ms = kInDoubtLeaseMs;
+      Notify(slot, step);
+    }
+    return End({std::move(response)});
+  }
+  const auto reply = TakeStepReply(&response);
+  if (!reply) return ReleaseAndEnd({std::move(response)});
+  if (!reply->ok()) return ReleaseAndEnd({});
+  Decoder dot(reply->body);
+  DeliverParts(&router_, options_.session, anchor_, causality::DecodeDot(&dot), record_,
+               [self = shared_from_this()] {
+                 self->End({Response{Outcome::kReply, std::move(self->reply_)}});
+               });
+}
+
+// ---- ending ----
+
+void AttemptLeader::ReleaseAndEnd(Ending ending) {
+  for (const auto& [slot, held] : held_) Notify(slot, StepIn(slot, Step::Kind::kRelease));
+  End(std::move(ending));
+}
+
+void AttemptLeader::End(Ending ending) {
+  const auto on_end = std::move(on_end_);
+  Drop();
+  if (on_end) on_end(std::move(ending));  // may destroy this object
+}
+
+void AttemptLeader::Drop() {
+  phase_ = Phase::kEnded;
+  on_end_ = nullptr;
+  body_.reset();
+  parts_.clear();
+}
+
+}  // namespace orrery::replication

@@ -1,0 +1,93 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "orrery/replication/transactions.h"
+#include "replication/messages/step.h"
+#include "replication/slots/pending_parts.h"
+
+namespace orrery::replication {
+
+/// Leads one attempt of a transaction at the entry node: takes holds as the body needs them, prepares the
+/// parts, commits in the anchor slot, and delivers the parts (docs/transactions.md). It only sends steps and
+/// reads their replies. The callbacks of its steps keep it alive.
+class AttemptLeader final : public Attempt, public std::enable_shared_from_this<AttemptLeader> {
+ public:
+  struct Options {
+    AttemptId id;
+    SessionOptions session;
+    uint64_t lease_ms = 0;
+    size_t bytes_max = 0;  ///< for all commands that write
+  };
+  struct Ending {
+    /// For the client. nullopt: nothing was applied, and another attempt may succeed.
+    std::optional<Response> response = {};
+    /// The slot that an older transaction holds, if that was the reason.
+    std::optional<SlotId> contended = {};
+  };
+
+  AttemptLeader(const Options& options, RequestRouter* router, PendingParts* pending,
+                std::function<void(Ending)> on_end)
+      : options_(options), router_(*router), pending_(*pending), on_end_(std::move(on_end)) {}
+
+  /// Starts the body. With `first`, waits for that slot before.
+  void Start(std::shared_ptr<TransactionBody> body, std::optional<SlotId> first);
+  /// Renews the leases of the holds.
+  void Renew();
+  /// Ends the attempt without a word to anyone.
+  void Drop();
+
+  void Submit(Request request, Callback done) override;
+  void Commit(std::string reply) override;
+  void Abort(std::string reply) override;
+  void RefuseWaiters(std::string error) override;
+  std::vector<SlotId> ChangedSlots() const override;
+
+ private:
+  enum class Phase : uint8_t { kRunning, kPreparing, kCommitting, kEnded };
+  struct Held {
+    uint64_t order = 0;  ///< of its first use by the body
+    uint64_t steps = 0;
+    uint64_t token = 0;
+    size_t bytes = 0;  ///< of the commands that write
+    bool changed = false;
+  };
+
+  Step StepIn(SlotId slot, Step::Kind kind) const;
+  void Notify(SlotId slot, const Step& step, std::string_view payload = {});
+  /// Calls on_reply only if the step succeeds while the attempt goes on.
+  void Send(Request request, std::function<void(std::string body)> on_reply);
+  std::optional<StepReply> Accept(SlotId slot, Response response);
+  SlotId ChooseAnchor() const;
+  void OnPrepared(std::string_view part);
+  void SendCommit();
+  void OnCommitted(Response response);
+  void ReleaseAndEnd(Ending ending);
+  void End(Ending ending);
+
+  const Options options_;
+  RequestRouter& router_;
+  PendingParts& pending_;
+  std::function<void(Ending)> on_end_;
+  std::shared_ptr<TransactionBody> body_;
+  Phase phase_ = Phase::kRunning;
+  std::map<SlotId, Held> held_;
+  uint64_t requests_ = 0;
+  size_t written_bytes_ = 0;
+  size_t largest_reply_bytes_ = 0;
+  std::string waiter_error_;
+
+  // From Commit on.
+  std::string reply_;
+  SlotId anchor_ = 0;
+  std::string record_;
+  std::vector<PendingParts::Entry> parts_;
+};
+
+}  // namespace orrery::replication

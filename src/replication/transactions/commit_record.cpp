@@ -1,0 +1,51 @@
+#include "replication/transactions/commit_record.h"
+
+#include <memory>
+#include <utility>
+
+#include "orrery/base/marks.h"
+
+namespace orrery::replication {
+
+void AppendPart(std::string_view event, std::string* record) {
+  Encoder(record).PutBytes(event);
+}
+
+std::vector<std::string_view> PartsOf(std::string_view record) {
+  std::vector<std::string_view> parts;
+  for (Decoder in(record); in.remaining() > 0;) {
+    const std::string_view part = in.GetBytes();
+    if (in.ok() && IdOfPart(part).first < kSlotCount) parts.push_back(part);
+  }
+  return parts;
+}
+
+void DeliverParts(RequestRouter* router, const SessionOptions& session, SlotId anchor,
+                  const causality::Dot& dot, std::string_view record, std::function<void()> done) {
+  struct Delivery {
+    Request forget;
+    std::function<void()> done;
+    size_t unanswered = 0;
+    bool all_applied = true;
+  };
+  const std::vector<std::string_view> parts = PartsOf(record);
+  if (parts.empty()) return done();
+  PieceEncoder<causality::kDotBytesMax> encoded;
+  causality::Encode(dot, &encoded);
+  const auto delivery = std::make_shared<Delivery>(Delivery{
+      StepRequest({}, anchor, {Step::Kind::kForget}, encoded.bytes()), std::move(done), parts.size()});
+  const auto on_answer = [router, delivery](Response response) {
+    const auto reply = TakeStepReply(&response);
+    delivery->all_applied = delivery->all_applied && reply && reply->ok();
+    if (--delivery->unanswered > 0) return;
+    if (delivery->all_applied || ORRERY_MUTATION("record-removed-before-parts-are-safe")) {
+      router->Submit(std::move(delivery->forget), [](const Response&) {});
+    }
+    delivery->done();
+  };
+  for (const std::string_view part : parts) {
+    router->Submit(StepRequest(session, IdOfPart(part).first, {Step::Kind::kApply}, part), on_answer);
+  }
+}
+
+}  // namespace orrery::replication

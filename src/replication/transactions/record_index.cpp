@@ -1,0 +1,42 @@
+#include "replication/transactions/record_index.h"
+
+#include "orrery/storage/stored_row.h"
+#include "replication/transactions/commit_record.h"
+
+namespace orrery::replication {
+
+Status RecordIndex::Reload(SlotId slot, const storage::RowStore& store) {
+  storage::StoredRow stored;
+  Status status = storage::ReadStoredRow(store, slot, storage::kCommitRecordsRow, &stored);
+  if (status.ok()) Update(slot, stored.row);
+  return status;
+}
+
+size_t RecordIndex::count() const {
+  size_t sum = 0;
+  for (const auto& [slot, records] : slots_) sum += records.size();
+  return sum;
+}
+
+Status RecordIndex::OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) {
+  if (change.row_key == storage::kCommitRecordsRow) Update(change.slot, change.after);
+  return next_.OnRowChange(change, store);
+}
+
+void RecordIndex::Update(SlotId slot, const causality::Row& row) {
+  if (row.empty()) {
+    slots_.erase(slot);
+    return;
+  }
+  Records& records = slots_[slot];
+  std::erase_if(records, [&](const auto& record) { return row.Find({record.first}) == nullptr; });
+  for (const causality::Cell& cell : row.cells) {
+    const auto [entry, is_new] = records.try_emplace(cell.dot);
+    if (!is_new) continue;
+    entry->second.bytes = cell.payload.size();
+    for (const std::string_view part : PartsOf(cell.payload))
+      entry->second.parts.emplace_back(&pending_, IdOfPart(part));
+  }
+}
+
+}  // namespace orrery::replication

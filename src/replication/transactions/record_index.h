@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <vector>
+
+#include "orrery/storage/row_observer.h"
+#include "replication/slots/pending_parts.h"
+
+namespace orrery::replication {
+
+/// Knows which slots of a shard have commit records. It sits between the replicas and their observer, so it
+/// sees a record come and go whether an event or a merge is the cause. It does not see a slot being emptied
+/// at once: call Reload before relying on an entry.
+class RecordIndex final : public storage::RowObserver {
+ public:
+  struct Record {
+    std::vector<PendingParts::Entry> parts;
+    size_t bytes = 0;
+    uint64_t due_us = 0;  ///< set by RecordRecovery
+  };
+  using Records = std::map<causality::Dot, Record>;
+
+  RecordIndex(storage::RowObserver* next, PendingParts* pending) : next_(*next), pending_(*pending) {}
+
+  /// Reads the slot's records from the store.
+  [[nodiscard]] Status Reload(SlotId slot, const storage::RowStore& store);
+  /// Only slots with records.
+  std::map<SlotId, Records>& slots() { return slots_; }
+  size_t count() const;
+
+  Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override;
+  Result<std::optional<storage::RowTotals>> OnElementsRemoved(SlotId slot, std::string_view key_prefix,
+                                                              storage::RowTag tag,
+                                                              storage::RowStore* store) override {
+    return next_.OnElementsRemoved(slot, key_prefix, tag, store);
+  }
+
+ private:
+  void Update(SlotId slot, const causality::Row& row);
+
+  storage::RowObserver& next_;
+  PendingParts& pending_;
+  std::map<SlotId, Records> slots_;
+};
+
+}  // namespace orrery::replication

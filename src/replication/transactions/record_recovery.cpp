@@ -1,0 +1,62 @@
+#include "replication/transactions/record_recovery.h"
+
+#include <utility>
+#include <vector>
+
+#include "orrery/base/marks.h"
+#include "replication/coordinator/preference_list.h"
+#include "replication/messages/step.h"
+#include "replication/transactions/commit_record.h"
+
+namespace orrery::replication {
+namespace {
+
+// Well below kInDoubtLeaseMs, so that the parts arrive while their slots are still held.
+constexpr uint64_t kRecordPatienceUs = 50'000;
+
+}  // namespace
+
+void RecordRecovery::Load() {
+  for (const SlotId slot : context_.slots->known()) {
+    if (context_.slots->At(slot).row_count() > 0) Recover(slot);
+  }
+}
+
+void RecordRecovery::Tick(uint64_t now_us) {
+  std::vector<SlotId> due;
+  for (auto& [slot, records] : index_.slots()) {
+    bool is_due = false;
+    for (auto& [dot, record] : records) {
+      if (record.due_us > now_us) continue;
+      is_due = is_due || record.due_us != 0;
+      record.due_us = now_us + kRecordPatienceUs + ShardContext::TransportUs(record.bytes);
+    }
+    if (is_due && !under_way_.contains(slot)) due.push_back(slot);
+  }
+  for (const SlotId slot : due) Recover(slot);
+}
+
+void RecordRecovery::Recover(SlotId slot) {
+  // If the row is unreadable, the step below fails, too, and starts the slot's repair.
+  if (index_.Reload(slot, *context_.store).ok() && !index_.slots().contains(slot)) return;
+  if (CoordinatorInReach(context_, slot) != context_.self.node || ORRERY_MUTATION("records-ignored")) return;
+  under_way_.insert(slot);
+  // Our own copy of a record may be the only one. The reply to this step comes once it is on W nodes.
+  router_.Submit(StepRequest({}, slot, {Step::Kind::kReadRecords}),
+                 [this, slot](Response response) { OnRecords(slot, std::move(response)); });
+}
+
+void RecordRecovery::OnRecords(SlotId slot, Response response) {
+  const auto end_one = [this, slot] { under_way_.erase(under_way_.find(slot)); };
+  end_one();
+  const auto reply = TakeStepReply(&response);
+  causality::Row row;
+  if (!reply || !causality::DecodeRow(reply->body, &row)) return;
+  for (const causality::Cell& record : row.cells) {
+    ORRERY_MARK("transaction finished from its commit record");
+    under_way_.insert(slot);
+    DeliverParts(&router_, {}, slot, record.dot, record.payload, end_one);
+  }
+}
+
+}  // namespace orrery::replication

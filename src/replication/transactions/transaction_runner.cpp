@@ -1,0 +1,75 @@
+#include "replication/transactions/transaction_runner.h"
+
+#include <utility>
+#include <vector>
+
+#include "orrery/base/marks.h"
+
+namespace orrery::replication {
+namespace {
+
+constexpr uint64_t kLeaseMs = 1'500;
+constexpr uint64_t kTicksPerRenewal = 3;
+
+}  // namespace
+
+void TransactionRunner::Run(const SessionOptions& session, MakeBody make_body, Callback done) {
+  ++context_.stats.transactions;
+  const TransactionId id{context_.hybrid->Next(context_.clock->WallMs()), context_.random->Next64()};
+  Running& running = running_[id];
+  running.options = {{id, 0}, session, kLeaseMs, context_.options.request_bytes_max};
+  running.make_body = std::move(make_body);
+  running.done = std::move(done);
+  StartAttempt(&running, std::nullopt);
+}
+
+void TransactionRunner::StartAttempt(Running* running, std::optional<SlotId> first) {
+  ++running->options.id.number;
+  const auto attempt = std::make_shared<AttemptLeader>(
+      running->options, &router_, context_.pending_parts,
+      [this, running](AttemptLeader::Ending ending) { OnAttemptEnded(running, std::move(ending)); });
+  running->attempt = attempt;
+  attempt->Start(running->make_body(attempt.get()), first);
+}
+
+void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending ending) {
+  if (ending.response) return Finish(running, std::move(*ending.response));
+  ++context_.stats.transaction_restarts;
+  // The transaction keeps its age. Sooner or later it is the oldest one, and then it never yields.
+  if (ending.contended) return StartAttempt(running, ending.contended);
+  ORRERY_MARK("transaction lost a hold");
+  const uint64_t now_us = context_.clock->MonotonicUs();
+  if (running->deadline_us == 0) {
+    running->deadline_us = now_us + context_.options.request_timeout_us;
+    return StartAttempt(running, std::nullopt);
+  }
+  if (now_us >= running->deadline_us) {
+    return Finish(running, {Outcome::kClusterDown, "the transaction keeps losing its slots"});
+  }
+  running->attempt = nullptr;
+}
+
+void TransactionRunner::Finish(Running* running, Response response) {
+  const auto finished = running_.extract(running->options.id.transaction);
+  finished.mapped().done(std::move(response));
+}
+
+void TransactionRunner::Tick() {
+  std::vector<Running*> resting;
+  for (auto& [id, running] : running_) {
+    if (running.attempt == nullptr) {
+      resting.push_back(&running);
+    } else if (++running.ticks % kTicksPerRenewal == 0) {
+      running.attempt->Renew();
+    }
+  }
+  for (Running* running : resting) StartAttempt(running, std::nullopt);
+}
+
+void TransactionRunner::Stop() {
+  for (auto& [id, running] : std::exchange(running_, {})) {
+    if (running.attempt != nullptr) running.attempt->Drop();
+  }
+}
+
+}  // namespace orrery::replication

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "orrery/replication/transactions.h"
+#include "replication/context/shard_context.h"
+#include "replication/transactions/attempt_leader.h"
+
+namespace orrery::replication {
+
+/// The transactions that this loop leads. It starts their attempts, one after the other, and keeps their
+/// holds alive.
+class TransactionRunner final : public Transactions {
+ public:
+  TransactionRunner(ShardContext* context, RequestRouter* router) : context_(*context), router_(*router) {}
+
+  bool available() const override { return context_.view->has_transactions; }
+  void Run(const SessionOptions& session, MakeBody make_body, Callback done) override;
+
+  void Tick();
+  /// Drops all transactions, and with them their bodies. Their callbacks are never called.
+  void Stop();
+
+ private:
+  struct Running {
+    AttemptLeader::Options options;
+    MakeBody make_body;
+    Callback done;
+    std::shared_ptr<AttemptLeader> attempt;  ///< nullptr: the next tick starts one
+    uint64_t deadline_us = 0;                ///< for starting again; set when the first hold is lost
+    uint64_t ticks = 0;
+  };
+
+  void StartAttempt(Running* running, std::optional<SlotId> first);
+  void OnAttemptEnded(Running* running, AttemptLeader::Ending ending);
+  void Finish(Running* running, Response response);
+
+  ShardContext& context_;
+  RequestRouter& router_;
+  std::map<TransactionId, Running> running_;
+};
+
+}  // namespace orrery::replication

@@ -1,0 +1,88 @@
+#include "storage/staged_changes.h"
+
+#include <utility>
+
+#include "orrery/storage/row_key.h"
+#include "storage/buffered_row_store.h"
+
+namespace orrery::storage {
+namespace {
+
+// A pending batch on top of another store. It is never committed.
+class OverlayStore final : public BufferedRowStore {
+ public:
+  explicit OverlayStore(const RowStore& base) : base_(base) {}
+  void SyncSoon(std::function<void(Status)> done) override { done(NeverCommitted()); }
+
+ private:
+  static Status NeverCommitted() { return Status::Invalid("an overlay is never committed"); }
+
+  Result<std::optional<std::string_view>> ReadCommitted(Table table, std::string_view key,
+                                                        uint64_t /*hash*/) const override {
+    return base_.View(table, key);
+  }
+  std::unique_ptr<Cursor> ScanCommitted(Table table, std::string_view prefix,
+                                        std::string_view start) const override {
+    return base_.Scan(table, prefix, start);
+  }
+  std::unique_ptr<Snapshot> SnapshotCommitted() const override { return base_.TakeSnapshot(); }
+  Status Write(const PendingBatch& /*batch*/, Durability /*durability*/) override { return NeverCommitted(); }
+  Status OpenAnew() override { return Status::Ok(); }
+
+  const RowStore& base_;
+};
+
+}  // namespace
+
+StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotId slot,
+                             const causality::Dot& dot)
+    : view_(std::make_unique<OverlayStore>(store)), observer_(*observer), slot_(slot), dot_(dot) {}
+
+// Commands read only kRows and kIndex, so the view's key counts and digests need not be exact.
+Status StagedChanges::RemoveScope(causality::ScopeRemoval scope) {
+  if (const auto one_type = SplitRowKey(scope.prefix)) {
+    const auto removed = observer_.OnElementsRemoved(slot_, one_type->key_prefix, one_type->tag, view_.get());
+    if (!removed.ok()) return removed.status();
+  }
+  const std::string prefix = WithSlot(slot_, scope.prefix);
+  view_->DeletePrefix(Table::kRows, prefix);
+  view_->DeletePrefix(Table::kIndex, prefix);
+  auto change = changes_.lower_bound(scope.prefix);
+  while (change != changes_.end() && change->first.starts_with(scope.prefix)) change = changes_.erase(change);
+  scopes_.emplace(std::move(scope.prefix), std::move(scope.covered));
+  return Status::Ok();
+}
+
+Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<causality::CellId>& removed,
+                                causality::Row after) {
+  StoredRow before;
+  if (Status s = ReadStoredRow(*view_, slot_, row_key, &before); !s.ok()) return s;
+  if (before.row == after) return Status::Ok();
+  if (Status s = observer_.OnRowChange({slot_, row_key, before.row, after}, view_.get()); !s.ok()) return s;
+  if (after.empty()) {
+    view_->Delete(Table::kRows, WithSlot(slot_, row_key));
+  } else {
+    view_->PutOwned(Table::kRows, WithSlot(slot_, row_key), causality::EncodeRow(after));
+  }
+  const auto [entry, is_first] = changes_.try_emplace(row_key);
+  Change& change = entry->second;
+  if (is_first) change.update.before = std::move(before);
+  change.update.after = std::move(after);
+  change.removed.insert(change.removed.end(), removed.begin(), removed.end());
+  return Status::Ok();
+}
+
+void StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* rows) {
+  for (auto& [prefix, covered] : scopes_) event->scopes.push_back({prefix, std::move(covered)});
+  for (auto& [row_key, change] : changes_) {
+    std::vector<causality::Cell> added;
+    for (const causality::Cell& cell : change.update.after.cells) {
+      if (cell.dot == dot_) added.push_back(cell);
+    }
+    if (added.empty() && change.removed.empty()) continue;
+    event->changes.push_back({row_key, std::move(change.removed), std::move(added)});
+    if (rows != nullptr) rows->push_back(std::move(change.update));
+  }
+}
+
+}  // namespace orrery::storage

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "orrery/causality/event.h"
+#include "orrery/storage/row_observer.h"
+#include "orrery/storage/stored_row.h"
+
+namespace orrery::storage {
+
+/// The changes of the earlier commands of a Transaction. It keeps them twice: as a view of the store in which
+/// they are applied, derived tables included, and as the contents of one event. The real store does not
+/// change.
+class StagedChanges {
+ public:
+  /// `store` and `observer` must outlive this object. `dot` is that of the event.
+  StagedChanges(const RowStore& store, RowObserver* observer, SlotId slot, const causality::Dot& dot);
+
+  const RowStore& view() const { return *view_; }
+
+  /// REQUIRES: the scope covers everything that is stored.
+  [[nodiscard]] Status RemoveScope(causality::ScopeRemoval scope);
+  /// `removed`: the cells of earlier events that the row has lost.
+  [[nodiscard]] Status ChangeRow(const std::string& row_key, const std::vector<causality::CellId>& removed,
+                                 causality::Row after);
+
+  /// Moves all changes into the event. See Transaction::TakeEvent for `rows`.
+  void MoveInto(causality::Event* event, std::vector<RowUpdate>* rows);
+
+ private:
+  struct Change {
+    std::vector<causality::CellId> removed;
+    RowUpdate update;
+  };
+
+  std::unique_ptr<RowStore> view_;
+  RowObserver& observer_;
+  SlotId slot_;
+  causality::Dot dot_;
+  std::map<std::string, causality::SlotClock> scopes_;  ///< by prefix
+  std::map<std::string, Change> changes_;               ///< by row key
+};
+
+}  // namespace orrery::storage
