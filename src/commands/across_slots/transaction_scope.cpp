@@ -7,6 +7,8 @@ namespace orrery::commands {
 namespace {
 
 struct SavedCommand {
+  SessionOptions session;
+  replication::Traits traits;
   replication::Arguments args;
   StartOperation start;
 };
@@ -30,6 +32,30 @@ class SingleCommandScope final : public TransactionScope {
 bool CannotBeRead(const replication::Response& response) {
   return response.outcome == replication::Outcome::kClusterDown &&
          (response.reply == replication::kNoHomeInReach || response.reply == replication::kTooFewNodesToRead);
+}
+
+void RunAsTransaction(DispatchEnvironment* environment, const std::shared_ptr<const SavedCommand>& command,
+                      bool is_retry, Dispatcher::Done done) {
+  using replication::Outcome;
+  const auto make_body = [environment, command](replication::Attempt* attempt) {
+    return std::make_shared<SingleCommandScope>(environment, attempt, command);
+  };
+  auto on_response = [environment, command, is_retry,
+                      done = std::move(done)](replication::Response response) {
+    if (is_retry) {
+      // The first transaction may still commit, so no error may claim that nothing was written.
+      if (response.outcome != Outcome::kReply || IsError(response.reply)) response = {Outcome::kUnknown, ""};
+    } else if (response.outcome == Outcome::kUnknown && command->traits.idempotent) {
+      // Like SET, MSET survives the loss of a coordinator. A late first run has the older timestamps.
+      return RunAsTransaction(environment, command, /*is_retry=*/true, done);
+    } else if (command->traits.blind && CannotBeRead(response)) {
+      // Only a home can hold a slot, but MSET must work on a side of a partition that has none.
+      ORRERY_MARK("MSET without a transaction");
+      return command->start(environment, ViewsOf(command->args), done);
+    }
+    done(TakeReply(std::move(response)));
+  };
+  environment->transactions->Run(command->session, make_body, std::move(on_response));
 }
 
 }  // namespace
@@ -62,20 +88,9 @@ void RunAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec, c
   if (!environment->HasTransactions() || !IsAtomicAcrossSlots(spec, environment->atomic_commands)) {
     return start(environment, args, std::move(done));
   }
-  const auto command =
-      std::make_shared<const SavedCommand>(SavedCommand{replication::Arguments(args), start});
-  environment->transactions->Run(
-      session,
-      [environment, command](replication::Attempt* attempt) {
-        return std::make_shared<SingleCommandScope>(environment, attempt, command);
-      },
-      [environment, command, is_blind = spec.traits.blind,
-       done = std::move(done)](replication::Response response) {
-        if (!is_blind || !CannotBeRead(response)) return done(TakeReply(std::move(response)));
-        // Only a home can hold a slot, but MSET must work on a side of a partition that has none.
-        ORRERY_MARK("MSET without a transaction");
-        command->start(environment, ViewsOf(command->args), done);
-      });
+  SavedCommand command{session, spec.traits, replication::Arguments(args), start};
+  RunAsTransaction(environment, std::make_shared<const SavedCommand>(std::move(command)), /*is_retry=*/false,
+                   std::move(done));
 }
 
 std::vector<std::string_view> ViewsOf(const replication::Arguments& args) {
