@@ -17,6 +17,11 @@ orrery_test(command_slot_test
   LABELS quick)
 target_compile_definitions(command_slot_test PRIVATE ORRERY_LOOKUPS="${CMAKE_CURRENT_SOURCE_DIR}/lookups.txt")
 
+orrery_test(command_batch_test
+  SOURCES batch_executor_test.cpp
+  DEPS orrery_command_harness
+  LABELS quick)
+
 # The entry node's side: table, COMMAND, dispatcher, splitting, gathering, keyspace commands.
 orrery_test(command_entry_test
   SOURCES blocking_test.cpp command_command_test.cpp command_keys_test.cpp command_table_test.cpp debug_commands_test.cpp dispatcher_test.cpp fake_cluster.cpp

@@ -1,5 +1,7 @@
 #include "replication/sample_messages.h"
 
+#include "replication/messages/step.h"
+
 namespace orrery::replication {
 namespace {
 
@@ -47,6 +49,7 @@ Request SampleRequest() {
   request.attachments.emplace_back("other row", "its bytes");
   request.place = "first of all";
   request.traits.blocks = true;
+  request.step = std::make_shared<const Step>(Step{Step::Kind::kCommit, {{77, 78}, 2}, 3, 79, 1500});
   return request;
 }
 

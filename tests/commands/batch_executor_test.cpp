@@ -1,0 +1,174 @@
+#include "orrery/commands/batch_executor.h"
+
+#include <gtest/gtest.h>
+
+#include <random>
+#include <set>
+
+#include "commands/batches/batch_requests.h"
+#include "commands/command_harness.h"
+#include "orrery/resp/inline_splitter.h"
+#include "orrery/resp/reply_scanner.h"
+
+namespace orrery::commands {
+namespace {
+
+// Runs batches whose keys have the hash tag {t}.
+class BatchExecutorTest : public testing::Test {
+ protected:
+  static Batch BatchOf(const std::vector<std::string>& lines) {
+    Batch batch;
+    batch.is_exec = true;
+    for (std::string line : lines) {
+      std::vector<std::string_view> args;
+      EXPECT_TRUE(resp::SplitInline(line, &args));
+      Statement& statement = batch.statements.emplace_back();
+      statement.args.Assign(args);
+      if (args[0] == "eval") {
+        statement.script = {scripting::Sha1Hex(args[1]), std::make_shared<const std::string>(args[1]), "",
+                            false};
+      } else {
+        statement.spec = CommandTable::Get().Resolve(args).command;
+      }
+    }
+    return batch;
+  }
+
+  std::string Execute(const replication::Request& request) {
+    std::string reply;
+    event_ = node_.SlotOfKey("t").Run(
+        [&](storage::Transaction& rows) { executor_.Execute(request, &rows, &reply); });
+    return reply;
+  }
+  std::string Exec(const std::vector<std::string>& lines) {
+    return Execute(BatchRequest({}, SlotOf("t"), BatchOf(lines)));
+  }
+  std::string Version() { return Execute(WatchRequest({}, 0, "{t}")); }
+
+  CommandHarness node_;
+  scripting::Engine engine_;
+  ScriptHost host_{&engine_};
+  Executor commands_;
+  BatchExecutor executor_{&commands_, &host_};
+  std::optional<causality::Event> event_;
+};
+
+// In the patterns, # is a number, ? is any key, and each capital letter is a key that usually has one type.
+std::string RandomCommand(std::mt19937* random) {
+  static constexpr std::string_view kPatterns[] = {"set S #",
+                                                   "incrby S #",
+                                                   "incrby S #",
+                                                   "append S #",
+                                                   "get ?",
+                                                   "getdel S",
+                                                   "del ?",
+                                                   "rename ? ?",
+                                                   "copy ? ? replace",
+                                                   "expire ? 1#",
+                                                   "persist ?",
+                                                   "pttl ?",
+                                                   "type ?",
+                                                   "hset H # # # #",
+                                                   "hincrby H # #",
+                                                   "hdel H # #",
+                                                   "hgetall H",
+                                                   "hlen ?",
+                                                   "sadd E # # # #",
+                                                   "srem E # #",
+                                                   "smembers E",
+                                                   "sunionstore ? E",
+                                                   "zadd Z # # # # # #",
+                                                   "zincrby Z # #",
+                                                   "zrem Z #",
+                                                   "zpopmin Z",
+                                                   "zrank Z #",
+                                                   "zrange Z 0 -1 withscores",
+                                                   "zremrangebyscore Z # #",
+                                                   "rpush L # # # #",
+                                                   "lpush L #",
+                                                   "lpop L 2",
+                                                   "linsert L before # #",
+                                                   "lrem L 0 #",
+                                                   "lset L 1 #",
+                                                   "ltrim L 1 -2",
+                                                   "lmove L L left right",
+                                                   "lrange L 0 -1"};
+  constexpr std::string_view kKeys = "SHEZL";
+  std::string line;
+  for (char c : kPatterns[(*random)() % std::size(kPatterns)]) {
+    if (c == '?') c = kKeys[(*random)() % kKeys.size()];
+    if (kKeys.find(c) != std::string_view::npos) line += "{t}";
+    line += c == '#' ? std::to_string((*random)() % 12) : std::string(1, c);
+  }
+  return line;
+}
+
+TEST_F(BatchExecutorTest, DoesWhatItsCommandsDoOneByOne) {
+  CommandHarness one_by_one;
+  std::mt19937 random(1);
+  for (int round = 0; round < 300; ++round) {
+    std::vector<std::string> lines(1 + random() % (round % 3 == 0 ? 150 : 8));
+    for (std::string& line : lines) line = RandomCommand(&random);
+    const std::string reply = Exec(lines);
+    resp::ElementWalker replies(reply);
+    ASSERT_EQ(replies.count(), lines.size());
+    for (const std::string& line : lines)
+      ASSERT_EQ(RenderReply(*replies.Next()), one_by_one.Run(line)) << round << ": " << line;
+  }
+  EXPECT_TRUE(node_.DerivedTablesAreTrue());
+}
+
+TEST_F(BatchExecutorTest, ReplacesAnExpiredCollection) {
+  Exec({"zadd {t} 1 old 2 older", "pexpire {t} 5"});
+  node_.Advance(10);
+  EXPECT_EQ(RenderReply(Exec({"zadd {t} 3 a", "zadd {t} 0 b", "zrange {t} 0 -1", "ttl {t}"})),
+            R"([:1 :1 ["b" "a"] :-1])");
+  EXPECT_EQ(node_.Run("zcard {t}"), ":2");
+}
+
+TEST_F(BatchExecutorTest, CommandsMakeTheirOwnRandomChoices) {
+  node_.Run("sadd {t} a b c d e f g h");
+  const std::string reply = Exec(std::vector<std::string>(20, "srandmember {t}"));
+  std::set<std::string_view> members;
+  for (resp::ElementWalker replies(reply); const auto member = replies.Next();) members.insert(*member);
+  EXPECT_GT(members.size(), 3U);
+}
+
+TEST_F(BatchExecutorTest, ChangesNothingIfAScriptNeedsMore) {
+  for (const std::string script :
+       {"redis.call('get', 'elsewhere')", "redis.call('dbsize')", "while true do end"}) {
+    EXPECT_EQ(Exec({"zadd {t} 1 a", "zadd {t} 2 b", "eval \"" + script + "\" 0"}), "") << script;
+    EXPECT_FALSE(event_.has_value()) << script;
+  }
+}
+
+TEST_F(BatchExecutorTest, EveryWriteChangesAKeysVersion) {
+  std::set<std::string> versions{Version()};
+  for (const char* write : {"set {t} 1", "set {t} 1", "incrby {t} 0", "expire {t} 9",
+                            "sunionstore {t} {t}set", "sadd {t} b c", "srem {t} b", "pexpire {t} 5"}) {
+    const std::string before = Version();
+    node_.Run("sadd {t}set a");
+    EXPECT_EQ(Version(), before);
+    node_.Run(write);
+    EXPECT_TRUE(versions.insert(Version()).second) << write;
+  }
+  Batch batch = BatchOf({"set {t}other 1"});
+  batch.watched.push_back({0, "{t}", Version()});
+  EXPECT_EQ(Execute(BatchRequest({}, SlotOf("t"), batch)), "*1\r\n+OK\r\n");
+  node_.Advance(10);
+  EXPECT_EQ(Execute(BatchRequest({}, SlotOf("t"), batch)), "*-1\r\n");
+  EXPECT_FALSE(event_.has_value());
+}
+
+TEST_F(BatchExecutorTest, ATruncatedBatchChangesNothing) {
+  replication::Request request = BatchRequest({}, SlotOf("t"), BatchOf({"set {t} 1", "eval return 1 {t}"}));
+  const std::string bytes(request.args[1]);
+  for (size_t size = 0; size < bytes.size(); ++size) {
+    request.args = replication::Arguments{kBatchRequest, std::string_view(bytes).substr(0, size)};
+    EXPECT_EQ(Execute(request), "") << size;
+    EXPECT_FALSE(event_.has_value()) << size;
+  }
+}
+
+}  // namespace
+}  // namespace orrery::commands
