@@ -13,7 +13,8 @@ import time
 
 import redis
 
-GROUPS = {"string", "bitmap", "generic", "hash", "list", "set", "sorted-set", "hyperloglog", "geo", "connection", "server", "cluster"}
+GROUPS = {"string", "bitmap", "generic", "hash", "list", "set", "sorted-set", "hyperloglog", "geo", "connection", "server", "cluster",
+          "transactions", "scripting"}
 FIELDS = ["name", "arity", "flags", "first key", "last key", "step", "categories", "tips", "key specifications"]
 ABSENT = {"migrate", "pfselftest", "swapdb", "bgrewriteaof", "replicaof", "slaveof", "role", "failover", "sync", "psync", "replconf",
           "acl", "module", "monitor"}

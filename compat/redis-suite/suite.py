@@ -106,19 +106,6 @@ class UnitResult:
                 "ignored": len(self.ignored)}
 
 
-def prepare(source):
-    """The suite calls FUNCTION FLUSH before each block. Makes it ignore the error of a server without functions."""
-    path = os.path.join(source, "tests/support/server.tcl")
-    with open(path) as file:
-        text = file.read()
-    wanted = "    catch {r function flush}\n"
-    if wanted not in text:
-        if "    r function flush\n" not in text:
-            raise RuntimeError(f"{path} has unexpected contents")
-        with open(path, "w") as file:
-            file.write(text.replace("    r function flush\n", wanted))
-
-
 def run_unit(source, unit, port, patterns, log_path, control_port):
     """Runs one unit on the server at this port. The suite's processes communicate at `control_port` or up to 32 ports
     higher."""

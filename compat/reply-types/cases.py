@@ -273,6 +273,42 @@ CALLS = {
     "zunionstore": ["ZUNIONSTORE new 2 zset zother"],
 }
 
+# Transactions, scripts and functions.
+LOAD_SCRIPT = "SCRIPT LOAD 'return 1'"
+SHA = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db"
+LOAD_LIBRARY = ('FUNCTION LOAD REPLACE "#!lua name=lib\n'
+                "redis.register_function{function_name='f', callback=function() return {1, 'a'} end, flags={'no-writes'}}\"")
+CALLS |= {
+    "discard": ["MULTI ; DISCARD", "! DISCARD"],
+    "eval": ["EVAL 'return {1, KEYS[1], false, {double=1.5}, {map={a=1}}}' 1 k", "! EVAL 'return +' 0",
+             "EVAL \"redis.setresp(3) return redis.call('hgetall', 'hash')\" 0"],
+    "eval_ro": ["EVAL_RO 'return nil' 0", "! EVAL_RO \"return redis.call('del', 'hash')\" 0"],
+    "evalsha": [f"{LOAD_SCRIPT} ; EVALSHA {SHA} 0", "! EVALSHA none 0"],
+    "evalsha_ro": [f"{LOAD_SCRIPT} ; EVALSHA_RO {SHA} 0"],
+    "exec": ["MULTI ; HGETALL hash ; PING ; BLPOP none 0 ; INCR hash ; EXEC", "WATCH string ; DEL string ; MULTI ; EXEC",
+             "MULTI ; ZSCORE zset a ; HELLO 2 ; ZSCORE zset a ; EXEC", "! EXEC"],
+    "fcall": [f"{LOAD_LIBRARY} ; FCALL f 0", "! FCALL none 0"],
+    "fcall_ro": [f"{LOAD_LIBRARY} ; FCALL_RO f 0"],
+    "function|delete": [f"{LOAD_LIBRARY} ; FUNCTION DELETE lib"],
+    "function|dump": ["FUNCTION DUMP"],
+    "function|flush": ["FUNCTION FLUSH"],
+    "function|help": ["FUNCTION HELP"],
+    "function|kill": ["! FUNCTION KILL"],
+    "function|list": [f"{LOAD_LIBRARY} ; FUNCTION LIST WITHCODE"],
+    "function|load": [LOAD_LIBRARY],
+    "function|restore": ["! FUNCTION RESTORE none"],
+    "function|stats": ["FUNCTION STATS"],
+    "multi": ["MULTI", "MULTI ; GET string"],
+    "script|debug": ["SCRIPT DEBUG NO"],
+    "script|exists": [f"SCRIPT EXISTS {SHA}"],
+    "script|flush": ["SCRIPT FLUSH"],
+    "script|help": ["SCRIPT HELP"],
+    "script|kill": ["! SCRIPT KILL"],
+    "script|load": [LOAD_SCRIPT],
+    "unwatch": ["UNWATCH"],
+    "watch": ["WATCH string hash"],
+}
+
 # Commands that redis-server 7.0 does not have.
 OURS = {"dget", "dput", "ddel", "dcompare", "client|quorum", "client|no-touch", "client|setinfo"}
 OURS_BELOW = {"ring"}

@@ -1,20 +1,24 @@
 # The client side: settings, connections, and the commands that a node answers itself.
 orrery_module(server
   SOURCES clients/client_memory.cpp clients/command_index.cpp clients/connection.cpp clients/connection_process.cpp clients/connection_replies.cpp clients/connection_unread.cpp
+          clients/multi_state.cpp clients/server_call.cpp
           process/container_limits.cpp process/file_limit.cpp process/log.cpp process/memory_facts.cpp process/process.cpp clients/redirection.cpp clients/refused_commands.cpp server.cpp worker.cpp
           commands/client_filter.cpp commands/client_handlers.cpp commands/cluster_handlers.cpp
           commands/cluster_map.cpp commands/config_handlers.cpp commands/connection_handlers.cpp
           commands/debug_handler.cpp commands/debug_protocol.cpp commands/handler_tools.cpp commands/info_activity_sections.cpp
           commands/info_handlers.cpp commands/info_process_sections.cpp commands/lolwut_handler.cpp
           commands/memory_handlers.cpp commands/observation_handlers.cpp commands/process_handlers.cpp
-          commands/ring_handlers.cpp commands/wait_handler.cpp
+          commands/exec_operation.cpp commands/function_handlers.cpp commands/ring_handlers.cpp
+          commands/script_handlers.cpp commands/transaction_handlers.cpp commands/wait_handler.cpp
           config/announced_host.cpp config/config_file.cpp config/config_rewrite.cpp config/config_store.cpp config/inert_settings.cpp
           config/default_user.cpp config/file_directives.cpp config/inert_table.cpp config/inert_value.cpp config/command_line.cpp
           config/command_names.cpp config/system_check.cpp
           config/settings.cpp config/startup.cpp config/words.cpp
           metrics/histogram.cpp metrics/latency_monitor.cpp metrics/metrics.cpp metrics/slowlog.cpp
           node/loop_watch.cpp
-  DEPS orrery_commands orrery_replication orrery_membership orrery_ring orrery_resp orrery_runtime_uv orrery_storage
+          scripts/library_set.cpp scripts/script_cache.cpp scripts/script_hooks.cpp scripts/script_kill.cpp
+          scripts/script_registry.cpp scripts/script_resolver.cpp
+  DEPS orrery_commands orrery_scripting orrery_replication orrery_membership orrery_ring orrery_resp orrery_runtime_uv orrery_storage
        orrery_types orrery_causality orrery_base
        spdlog::spdlog fmt::fmt PkgConfig::crypto)
 

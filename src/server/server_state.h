@@ -18,6 +18,7 @@
 #include "server/metrics/latency_monitor.h"
 #include "server/metrics/slowlog.h"
 #include "server/process/log.h"
+#include "server/scripts/script_cache.h"
 
 namespace orrery::server {
 
@@ -58,6 +59,7 @@ struct ServerState {
   Slowlog slowlog;
   LatencyMonitor latency;
   CheckpointState checkpoint;
+  ScriptCache script_cache;
 
   std::mutex blocked_mutex;
   std::set<NodeId> blocked_links;  ///< DEBUG LINK DROP

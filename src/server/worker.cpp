@@ -3,6 +3,8 @@
 #include <algorithm>
 
 #include "server/process/memory_facts.h"
+#include "server/scripts/script_hooks.h"
+#include "server/scripts/script_kill.h"
 
 namespace orrery::server {
 namespace {
@@ -12,7 +14,11 @@ constexpr uint64_t kTickUs = 1'000'000;
 }  // namespace
 
 Worker::Worker(ServerState& state, size_t index, const LoopParts& parts)
-    : state_(state), index_(index), parts_(parts), self_(std::make_shared<Worker*>(this)) {
+    : state_(state),
+      index_(index),
+      parts_(parts),
+      scripts_(parts.node, parts.runner->script_host().engine, &state.script_cache),
+      self_(std::make_shared<Worker*>(this)) {
   metrics_.commands_by_id.resize(CommandIndex::Get().entries().size());
   SetConfig(state.config->Get());
   last_tick_us_ = loop().MonotonicUs();
@@ -33,6 +39,8 @@ void Worker::SetConfig(ConfigPtr config) {
   request_limits_.bulk_bytes_max = static_cast<int64_t>(config_->proto_max_bulk_len);
   request_limits_.request_bytes_max = config_->client_query_buffer_limit;
   client_memory_limit_ = ClientMemoryLimit(*config_);
+  ConfigureScriptHost(*this, &runner().script_host());
+  scripts_.RetryLibraries();
   for (const auto& [id, client] : clients_) client->OnConfig();
 }
 
@@ -88,12 +96,28 @@ void Worker::ArmUnpause() {
 void Worker::Unpause() {
   loop().Cancel(std::exchange(unpause_timer_, runtime::kNoTimer));
   pause_ = {};
+  ResumePostponed();
+}
+
+bool Worker::AwaitsCatalog() {
+  if (catalog_wait_ != CatalogWait::kNotAsked) return catalog_wait_ == CatalogWait::kAsked;
+  catalog_wait_ = node().View()->is_compared ? CatalogWait::kOver : CatalogWait::kAsked;
+  if (catalog_wait_ == CatalogWait::kOver) return false;
+  node().AwaitCatalog([this](const Status& status) {
+    catalog_wait_ = CatalogWait::kOver;
+    ResumePostponed();
+    if (!status.ok()) catalog_wait_ = CatalogWait::kNotAsked;
+  });
+  return true;
+}
+
+void Worker::ResumePostponed() {
   std::vector<uint64_t> waiting;
   for (const auto& [id, client] : clients_) {
     if (client->is_postponed()) waiting.push_back(id);
   }
   for (uint64_t id : waiting) {
-    if (ClientConnection* client = FindClient(id)) client->OnUnpaused();
+    if (ClientConnection* client = FindClient(id)) client->ResumePostponed();
   }
 }
 
@@ -144,6 +168,7 @@ void Worker::Drain(std::function<void()> done) {
   draining_ = true;
   on_drained_ = std::move(done);
   Unpause();
+  KillAllBusy(*this);
   std::vector<ClientConnection*> all;
   for (const auto& [id, client] : clients_) all.push_back(client.get());
   for (ClientConnection* client : all) {
@@ -175,6 +200,10 @@ LoopMetrics Worker::SnapshotMetrics() {
     metrics_.input_buffer_max = std::max(metrics_.input_buffer_max, input);
     metrics_.output_buffer_max = std::max(metrics_.output_buffer_max, output);
   }
+  scripts_.Refresh();
+  const scripting::EngineStats lua = scripts_.engine().stats();
+  metrics_.script_vm_bytes = lua.script_memory_bytes;
+  metrics_.function_vm_bytes = lua.function_memory_bytes;
   return metrics_;
 }
 
@@ -191,6 +220,8 @@ void Worker::Tick() {
     state_.latency.Add("loop-turn", loop().WallMs() / 1000, late_ms);
   UpdateRates(now_us);
   TickClients(now_us);
+  scripts_.Refresh();
+  if (draining_) KillAllBusy(*this);
   ScheduleTick();
 }
 

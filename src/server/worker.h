@@ -10,6 +10,7 @@
 #include "orrery/resp/request_parser.h"
 #include "server/clients/connection.h"
 #include "server/metrics/metrics.h"
+#include "server/scripts/script_registry.h"
 #include "server/server.h"
 #include "server/server_state.h"
 
@@ -45,6 +46,7 @@ class Worker {
   const ConfigPtr& config_ptr() const { return config_; }
   const resp::RequestLimits& request_limits() const { return request_limits_; }
   LoopMetrics& metrics() { return metrics_; }
+  ScriptRegistry& scripts() { return scripts_; }
   const PauseState& pause() const { return pause_; }
 
   /// Takes ownership of an accepted socket that state().client_count already includes.
@@ -52,6 +54,8 @@ class Worker {
   void SetConfig(ConfigPtr config);
   void Pause(uint64_t until_us, bool writes_only);
   void Unpause();
+  /// True while a starting node's catalog may be out of date. Postponed commands resume when that ends.
+  bool AwaitsCatalog();
 
   /// The connected clients, by id.
   const std::map<uint64_t, std::unique_ptr<ClientConnection>>& clients() const { return clients_; }
@@ -84,6 +88,7 @@ class Worker {
   void Bury();
   bool Admit(ClientConnection& client);
   void ArmUnpause();
+  void ResumePostponed();
 
   ServerState& state_;
   const size_t index_;
@@ -92,6 +97,9 @@ class Worker {
   resp::RequestLimits request_limits_;
   uint64_t client_memory_limit_ = 0;
   LoopMetrics metrics_;
+  ScriptRegistry scripts_;
+  enum class CatalogWait : uint8_t { kNotAsked, kAsked, kOver };
+  CatalogWait catalog_wait_ = CatalogWait::kNotAsked;
   PauseState pause_;
   runtime::TimerId unpause_timer_ = runtime::kNoTimer;
 

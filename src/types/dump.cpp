@@ -32,8 +32,6 @@ enum Form : uint8_t {
   kListOfListpacks = 18,
 };
 
-constexpr size_t kVersionBytes = 2;
-constexpr size_t kFooterBytes = kVersionBytes + 8;
 /// A node in a list of listpacks holds either a single element or a listpack.
 constexpr uint64_t kPlainNode = 1;
 constexpr uint64_t kPackedNode = 2;
@@ -202,13 +200,13 @@ std::string WriteDump(const DumpValue& value) {
 }
 
 bool DumpIsSound(std::string_view dump) {
-  if (dump.size() < kFooterBytes) return false;
-  Decoder footer(dump.substr(dump.size() - kFooterBytes));
+  if (dump.size() < kDumpFooterBytes) return false;
+  Decoder footer(dump.substr(dump.size() - kDumpFooterBytes));
   return footer.GetU16() <= kDumpVersion && footer.GetU64() == Crc64Jones(dump.substr(0, dump.size() - 8));
 }
 
 std::optional<DumpValue> ReadDump(std::string_view dump) {
-  Decoder in(dump.substr(0, dump.size() - kFooterBytes));
+  Decoder in(dump.substr(0, dump.size() - kDumpFooterBytes));
   const uint8_t form = in.GetU8();
   DumpValue value;
   value.type = in.ok() ? TypeOfForm(form) : KeyType::kNone;

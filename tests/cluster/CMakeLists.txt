@@ -21,6 +21,7 @@ orrery_test_program(cluster_test
     counters_test.cpp
     damage_test.cpp
     disk_full_test.cpp
+    exec_test.cpp
     figure3_test.cpp
     garbage_test.cpp
     hanging_disk_test.cpp
@@ -36,6 +37,7 @@ orrery_test_program(cluster_test
     reset_alone_test.cpp
     reset_test.cpp
     resources_test.cpp
+    scripting_test.cpp
     startup_test.cpp
     stored_data_test.cpp
     turn_probes_test.cpp

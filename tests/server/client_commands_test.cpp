@@ -55,7 +55,7 @@ TEST(ClientListTest, HasTheFieldsOfRedis) {
       "multi=-1 "
       "qbuf=# qbuf-free=# argv-mem=# multi-mem=0 rbs=# rbp=# obl=# oll=# omem=# tot-mem=# events=r "
       "cmd=client.info "
-      "user=default redir=-1 resp=2 lib-name=mylib lib-ver=1.2\n";
+      "user=default redir=-1 resp=2 lib-name=mylib lib-ver=1.2 watch=0\n";
   std::string pattern;
   for (char c : expected) pattern += c == '#' ? "[0-9]+" : std::string(1, c);
   EXPECT_TRUE(Matches(line, pattern)) << line;

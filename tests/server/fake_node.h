@@ -80,6 +80,16 @@ class FakeRunner final : public CommandRunner {
     }
   }
 
+  /// Acts like a node that cannot reach a quorum. tests/cluster covers batches that succeed.
+  void RunBatch(commands::Batch /*batch*/, const Caller& /*caller*/, Done done) override {
+    Fail(std::move(done));
+  }
+  void Watch(std::string_view /*key*/, const Caller& /*caller*/, Done done) override {
+    Fail(std::move(done));
+  }
+  commands::ScriptHost& script_host() override { return script_host_; }
+  std::list<commands::RunningScript>& running_scripts() override { return running_scripts_; }
+
   /// Answers the held commands, in reverse order if `backwards`. Call it on the loop.
   void Release(bool backwards) {
     held.clear();
@@ -100,8 +110,15 @@ class FakeRunner final : public CommandRunner {
   std::atomic<size_t> max_waiting{0};
 
  private:
+  void Fail(Done done) {
+    loop_->Post([done = std::move(done)] { done("-CLUSTERDOWN no quorum\r\n"); });
+  }
+
   runtime::UvLoop* loop_;
   FakeKeys* keys_;
+  scripting::Engine engine_;
+  commands::ScriptHost script_host_{&engine_};
+  std::list<commands::RunningScript> running_scripts_;
 };
 
 /// Three members, including this node. The test decides which are alive.

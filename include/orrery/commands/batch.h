@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bitset>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -44,6 +45,8 @@ struct Batch {
   /// True: the reply is an array of the statements' replies, or a null array if a watched key has changed.
   /// False: there is one statement, and its reply is the batch's.
   bool is_exec = false;
+  /// Receives the slots that the batch may have changed, for WAIT. Optional; must stay valid until the reply.
+  std::bitset<kSlotCount>* written = nullptr;
 };
 
 /// What scripts need from their node. One per loop.

@@ -90,6 +90,9 @@ enum CommandFlag : uint32_t {
   kAllowBusy = 1 << 14,
   kAsking = 1 << 15,
   kMayReplicate = 1 << 16,  ///< not printed; CLIENT PAUSE WRITE also holds this command back
+  kSkipMonitor = 1 << 17,
+  kSkipSlowlog = 1 << 18,
+  kNoMandatoryKeys = 1 << 19,
 };
 
 /// Positions of keys, as in COMMAND INFO: last may be negative (from the end), step 0 means no keys.

@@ -48,6 +48,10 @@ class Arguments {
     ends_.reserve(args.size());
     for (std::string_view arg : args) Append(arg);
   }
+  void Reserve(size_t count, size_t total_bytes) {
+    ends_.reserve(count);
+    bytes_.reserve(total_bytes);
+  }
   void Append(std::string_view arg) {
     bytes_.append(arg);
     ends_.push_back(bytes_.size());

@@ -26,6 +26,7 @@ struct DumpValue {
 };
 
 inline constexpr uint16_t kDumpVersion = 10;
+inline constexpr size_t kDumpFooterBytes = 10;  ///< the version and the checksum
 
 std::string WriteDump(const DumpValue& value);
 /// Whether the version is supported and the checksum matches.
@@ -33,7 +34,7 @@ bool DumpIsSound(std::string_view dump);
 /// nullopt: the value is invalid or unsupported. REQUIRES: DumpIsSound().
 std::optional<DumpValue> ReadDump(std::string_view dump);
 
-/// Appends the version and checksum to a serialized value. Exposed for tests.
+/// Appends the version and checksum to a serialized value.
 std::string SealDump(std::string body, uint16_t version = kDumpVersion);
 
 }  // namespace orrery::types

@@ -39,6 +39,7 @@ void BatchRunner::Run(const SessionOptions& session, Batch batch, Dispatcher::Do
   const std::optional<SlotId> slot = LikelySlot(batch);
   if (!slot) return RunWithHolds(session, std::move(batch), std::move(done));
   replication::Request request = BatchRequest(session, *slot, batch);
+  if (batch.written != nullptr && request.traits.writes) batch.written->set(*slot);
   environment_.router.Submit(std::move(request),
                              [this, session, batch = std::move(batch),
                               done = std::move(done)](replication::Response response) mutable {

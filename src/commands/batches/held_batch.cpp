@@ -64,6 +64,9 @@ void HeldBatch::Commit() {
   resp::ReplyWriter writer(&reply);
   if (job_->batch.is_exec) writer.Array(replies_.size());
   for (const std::string& one : replies_) writer.Raw(one);
+  if (job_->batch.written != nullptr) {
+    for (const SlotId slot : attempt().ChangedSlots()) job_->batch.written->set(slot);
+  }
   attempt().Commit(std::move(reply));
 }
 

@@ -60,7 +60,7 @@ std::string_view ScriptSession::Resolve() {
   if (found == nullptr) return "ERR Unknown Redis command called from script";
   if (!ArityAllows(*found, args_.size())) return "ERR Wrong number of args calling Redis command from script";
   if ((found->flags & kNoscript) != 0) return "ERR This Redis command is not allowed from script";
-  if ((found->flags & kWrite) != 0 && read_only_)
+  if ((found->flags & (kWrite | kMayReplicate)) != 0 && read_only_)
     return "ERR Write commands are not allowed from read-only scripts.";
   spec_ = found;
   return {};

@@ -106,7 +106,9 @@ void WriteKeys(Args call, bool with_flags, ReplyWriter* reply) {
     return reply->Error("ERR Invalid number of arguments specified for command");
   }
   const auto uses = KeysOfCall(*spec, call);
-  if (uses.empty()) return reply->Error("ERR Invalid arguments specified for command");
+  if (uses.empty() && (spec->flags & kNoMandatoryKeys) == 0) {
+    return reply->Error("ERR Invalid arguments specified for command");
+  }
   reply->Array(uses.size());
   for (const KeyUse& use : uses) {
     if (with_flags) reply->Array(2);

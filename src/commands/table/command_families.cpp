@@ -10,7 +10,7 @@ std::vector<std::span<const CommandSpec>> CommandFamilies() {
       HyperLogLogCommands(), SetCommands(),         SetAlgebraCommands(),   SortCommands(),
       ListCommands(),        ListElementCommands(), ListBlockingCommands(), ZsetCommands(),
       ZsetAddCommands(),     ZsetRangeCommands(),   ZsetAlgebraCommands(),  ZsetPopCommands(),
-      GeoCommands(),         GeoSearchCommands(),
+      GeoCommands(),         GeoSearchCommands(),   TransactionCommands(),  ScriptingCommands(),
   };
 }
 

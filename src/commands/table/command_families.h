@@ -13,6 +13,10 @@ std::span<const CommandSpec> ServerCommands();
 std::span<const CommandSpec> ClusterCommands();
 std::span<const CommandSpec> KeyspaceCommands();
 
+/// Commands that the server module turns into batches, and those that manage them.
+std::span<const CommandSpec> TransactionCommands();
+std::span<const CommandSpec> ScriptingCommands();
+
 /// Commands that run at a slot's coordinator.
 std::span<const CommandSpec> StringCommands();
 std::span<const CommandSpec> LcsCommands();

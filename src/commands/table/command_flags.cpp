@@ -21,9 +21,12 @@ constexpr FlagName kFlagNames[] = {
     {kBlocking, "blocking"},
     {kLoading, "loading"},
     {kStale, "stale"},
+    {kSkipMonitor, "skip_monitor"},
+    {kSkipSlowlog, "skip_slowlog"},
     {kAsking, "asking"},
     {kFast, "fast"},
     {kNoAuth, "no_auth"},
+    {kNoMandatoryKeys, "no_mandatory_keys"},
     {kNoAsyncLoading, "no_async_loading"},
     {kNoMulti, "no_multi"},
     {kMovableKeys, "movablekeys"},
@@ -67,10 +70,12 @@ std::vector<std::string_view> CategoriesOf(const CommandSpec& spec) {
   const bool container = !spec.subcommands.empty();
   std::string_view own = spec.categories;
   if (own.empty() && !container) own = CategoryOfGroup(spec.group);
+  // EVAL_RO is not in @read: the commands that the script calls decide what it may read.
+  const uint32_t flags = spec.group == "scripting" ? spec.flags & ~uint32_t{kReadonly} : spec.flags;
   std::vector<std::string_view> found;
   for (std::string_view category : kCategories) {
     const std::string_view name = category.substr(1);
-    if (FollowsFromFlags(spec.flags, name) || HasWord(own, name)) found.push_back(category);
+    if (FollowsFromFlags(flags, name) || HasWord(own, name)) found.push_back(category);
   }
   return found;
 }

@@ -32,7 +32,9 @@ KeyRange RangeOfCall(const CommandSpec& spec, Args args) {
   const int first = spec.key_count_arg + 1;
   const auto keys = ParseInteger(args[spec.key_count_arg]);
   const auto room = static_cast<int64_t>(args.size()) - first;
-  return {first, first + static_cast<int>(keys && *keys > 0 && *keys <= room ? *keys - 1 : 0), 1};
+  const bool has_keys = keys && *keys > 0 && *keys <= room;
+  if (!has_keys && (spec.flags & kNoMandatoryKeys) != 0) return {};
+  return {first, first + static_cast<int>(has_keys ? *keys - 1 : 0), 1};
 }
 
 KeyWalk::KeyWalk(const KeyRange& range, size_t argc) {

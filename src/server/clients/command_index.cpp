@@ -1,10 +1,14 @@
 #include "server/clients/command_index.h"
 
+#include <algorithm>
+
 #include "orrery/commands/dispatcher.h"
 #include "server/clients/refused_commands.h"
 
 namespace orrery::server {
 namespace {
+
+constexpr std::string_view kNeverQueued[] = {"multi", "exec", "discard", "watch", "quit", "reset"};
 
 /// Refused commands are few and rarely sent, so they are looked up only if the table has no match.
 const commands::CommandSpec* FindRefused(std::string_view name) {
@@ -28,15 +32,16 @@ CommandIndex::CommandIndex() {
     for (const commands::CommandSpec& sub : spec->subcommands) Add(sub, spec);
   }
   for (const commands::CommandSpec& spec : RefusedCommands()) Add(spec, nullptr);
-  for (auto* family :
-       {&ConnectionHandlers, &ClientHandlers, &ConfigHandlers, &InfoHandlers, &ObservationHandlers,
-        &MemoryHandlers, &ProcessHandlers, &ClusterHandlers, &RingHandlers}) {
+  for (auto* family : {&ConnectionHandlers, &ClientHandlers, &ConfigHandlers, &InfoHandlers,
+                       &ObservationHandlers, &MemoryHandlers, &ProcessHandlers, &ClusterHandlers,
+                       &RingHandlers, &TransactionHandlers, &ScriptHandlers, &FunctionHandlers}) {
     for (const ServerCommand& command : (*family)()) {
       auto* entry = const_cast<CommandEntry*>(FindByName(command.full_name));
       ORRERY_CHECK(entry != nullptr);
       entry->handler = command.handler;
       entry->alone = entry->alone || command.alone;
       entry->hide_secrets = command.hide_secrets;
+      entry->script = command.script;
     }
   }
 }
@@ -50,6 +55,8 @@ void CommandIndex::Add(const commands::CommandSpec& spec, const commands::Comman
   entry.alone = commands::Dispatcher::RunsAlone(spec);
   // Redis caches the result of PFCOUNT in the key, so CLIENT PAUSE WRITE blocks it too.
   entry.may_write = (spec.flags & (commands::kWrite | commands::kMayReplicate)) != 0;
+  entry.uses_catalog = spec.group == "scripting";
+  entry.is_queued = std::ranges::count(kNeverQueued, entry.full_name) == 0;
   by_spec_.emplace(&spec, entry.id);
   entries_.push_back(std::move(entry));
 }
@@ -63,7 +70,7 @@ const CommandEntry* CommandIndex::Find(commands::Args args, std::string* error) 
     *error = table.Resolve(args).error;
     return nullptr;
   }
-  const CommandEntry& entry = entries_[by_spec_.at(spec)];
+  const CommandEntry& entry = EntryOf(*spec);
   if (!commands::ArityAllows(*spec, args.size())) *error = commands::WrongArityText(entry.full_name);
   return &entry;
 }

@@ -20,6 +20,9 @@ using ServerHandler = void (*)(ServerCall& call);
 using SecretHider = void (*)(std::span<std::string_view> args);
 inline constexpr std::string_view kHiddenArgument = "(redacted)";
 
+/// How a command names the script that it runs.
+enum class ScriptKind : uint8_t { kNone, kSource, kDigest, kFunction };
+
 /// A command's spec, plus what the server needs to run it.
 struct CommandEntry {
   const commands::CommandSpec* spec = nullptr;
@@ -29,6 +32,9 @@ struct CommandEntry {
   SecretHider hide_secrets = nullptr;  ///< nullptr: the command has no secrets
   bool alone = false;                  ///< never overlaps with earlier or later commands of the same client
   bool may_write = false;              ///< blocked by CLIENT PAUSE WRITE
+  bool uses_catalog = false;
+  bool is_queued = true;  ///< after MULTI, it waits for EXEC
+  ScriptKind script = ScriptKind::kNone;
 };
 
 /// Binds a command in the table to a handler in this module.
@@ -37,6 +43,7 @@ struct ServerCommand {
   ServerHandler handler;
   bool alone = false;
   SecretHider hide_secrets = nullptr;
+  ScriptKind script = ScriptKind::kNone;
 };
 
 /// Gives every command and subcommand an id for its counters, and holds the server's own handlers. Built once
@@ -49,6 +56,9 @@ class CommandIndex {
   /// Redis's error text. For wrong arity, sets *error but still returns the entry.
   const CommandEntry* Find(commands::Args args, std::string* error) const;
   const CommandEntry* FindByName(std::string_view full_name) const;
+  const CommandEntry& EntryOf(const commands::CommandSpec& spec) const {
+    return entries_[by_spec_.at(&spec)];
+  }
   const std::vector<CommandEntry>& entries() const { return entries_; }
 
  private:
@@ -69,5 +79,8 @@ std::span<const ServerCommand> MemoryHandlers();
 std::span<const ServerCommand> ProcessHandlers();
 std::span<const ServerCommand> ClusterHandlers();
 std::span<const ServerCommand> RingHandlers();
+std::span<const ServerCommand> TransactionHandlers();
+std::span<const ServerCommand> ScriptHandlers();
+std::span<const ServerCommand> FunctionHandlers();
 
 }  // namespace orrery::server

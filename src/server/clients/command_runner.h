@@ -2,11 +2,13 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <span>
 #include <string>
 #include <string_view>
 
+#include "orrery/commands/batch_runner.h"
 #include "orrery/commands/blocked_call.h"
 #include "orrery/commands/command.h"
 
@@ -31,6 +33,13 @@ class CommandRunner {
   /// REQUIRES: args resolve to `command` and satisfy its arity.
   virtual void Run(const commands::CommandSpec& command, std::span<const std::string_view> args,
                    const Caller& caller, Done done) = 0;
+  /// These call done as Run does. commands::BatchRunner describes the replies.
+  virtual void RunBatch(commands::Batch batch, const Caller& caller, Done done) = 0;
+  virtual void Watch(std::string_view key, const Caller& caller, Done done) = 0;
+
+  /// The runner provides the engine, and the server sets the other fields.
+  virtual commands::ScriptHost& script_host() = 0;
+  virtual std::list<commands::RunningScript>& running_scripts() = 0;
 };
 
 }  // namespace orrery::server

@@ -65,6 +65,7 @@ void ClientConnection::OnConfig() {
 }
 
 void ClientConnection::ResetSession() {
+  session_.TakeMulti();
   Session fresh;
   // Redis keeps these through RESET.
   fresh.no_evict = session_.no_evict;
@@ -84,25 +85,27 @@ std::string ClientConnection::Describe() const {
   const size_t output = output_bytes();
   const bool has_list = output > kFixedBufferBytes;
   std::string flags;
+  const MultiState& multi = session_.multi;
+  if (multi.is_open) flags += 'x';
   if (closing_) flags += 'c';
   if (is_blocked()) flags += 'b';
   if (session_.readonly) flags += 'r';
   if (session_.no_evict) flags += 'e';
   if (session_.no_touch) flags += 'T';
   return fmt::format(
-      "id={} addr={} laddr={} fd={} name={} age={} idle={} flags={} db={} sub=0 psub=0 ssub=0 multi=-1 "
-      "qbuf={} "
-      "qbuf-free={} argv-mem={} multi-mem=0 rbs={} rbp={} obl={} oll={} omem={} tot-mem={} events={} cmd={} "
-      "user=default redir=-1 resp={} lib-name={} lib-ver={}",
+      "id={} addr={} laddr={} fd={} name={} age={} idle={} flags={} db={} sub=0 psub=0 ssub=0 multi={} "
+      "qbuf={} qbuf-free={} argv-mem={} multi-mem={} rbs={} rbp={} obl={} oll={} omem={} tot-mem={} "
+      "events={} cmd={} user=default redir=-1 resp={} lib-name={} lib-ver={} watch={}",
       id_, address_, local_address_, fd_, session_.name, AgeSeconds(), (now_us - last_active_us_) / 1'000'000,
-      flags.empty() ? "N" : flags, session_.db, input_.size() + under_way_bytes_ + running_bytes_,
+      flags.empty() ? "N" : flags, session_.db, multi.is_open ? static_cast<int64_t>(multi.queue.size()) : -1,
+      input_.size() + under_way_bytes_ + running_bytes_,
       input_.capacity() - std::min(input_.capacity(), input_.size()), parser_.memory_bytes(),
-      replies_.capacity() * sizeof(ReplyQueue::Place), typical_reply_bytes_,
+      multi.memory_bytes(), replies_.capacity() * sizeof(ReplyQueue::Place), typical_reply_bytes_,
       std::min(tcp_->queued_bytes(), kFixedBufferBytes),
       replies_.ReadyCount() + (has_list ? tcp_->queued_pieces() : 0), output, memory_bytes(),
       EventsOf(reading_, tcp_->queued_bytes() > 0),
       last_command_ == nullptr ? "NULL" : last_command_->full_name, static_cast<int>(session_.protocol),
-      session_.lib_name, session_.lib_version);
+      session_.lib_name, session_.lib_version, multi.watched.size());
 }
 
 size_t ClientConnection::output_bytes() const {
@@ -111,7 +114,7 @@ size_t ClientConnection::output_bytes() const {
 
 size_t ClientConnection::memory_bytes() const {
   return sizeof(*this) + input_.capacity() + parser_.memory_bytes() + output_bytes() + under_way_bytes_ +
-         replies_.capacity() * sizeof(ReplyQueue::Place);
+         session_.multi.memory_bytes() + replies_.capacity() * sizeof(ReplyQueue::Place);
 }
 
 void ClientConnection::Close() {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "orrery/commands/blocked_call.h"
@@ -12,11 +13,15 @@
 #include "orrery/resp/request_parser.h"
 #include "orrery/runtime/uv/tcp.h"
 #include "server/clients/reply_queue.h"
+#include "server/clients/server_call.h"
 #include "server/clients/session.h"
 
 namespace orrery::server {
 
 class Worker;
+
+inline constexpr std::string_view kTransactionTooLarge =
+    "ERR The transaction exceeds client-query-buffer-limit";
 
 /// One client on one loop. Parses input into commands, dispatches them as they arrive, and sends the replies
 /// in command order even if they complete out of order. The Worker owns the connection and destroys it only
@@ -46,6 +51,12 @@ class ClientConnection final : public runtime::TcpHandler {
 
   /// Answers a deferred command. May be called at any later time, even after the connection is closed.
   void Answer(uint64_t number, std::string reply);
+  /// Adds a finished command to the statistics and, if it was slow, to the slow log. Reads args only if there
+  /// is no preview.
+  void Record(const CommandEntry& entry, std::string_view reply, uint64_t usec,
+              const ArgumentPreview* preview, commands::Args args);
+  /// Whether the queued commands and watched keys may grow by a request of this size.
+  bool FitsTransaction(size_t request_bytes) const;
   /// Rejects the client: sends the error, then closes the connection.
   void Refuse(std::string_view error);
   /// Stops accepting commands, and closes once all replies are sent.
@@ -56,8 +67,8 @@ class ClientConnection final : public runtime::TcpHandler {
   /// The number of commands in flight. The object must stay alive until this is zero.
   size_t under_way() const { return under_way_; }
 
-  /// Resumes the command that CLIENT PAUSE postponed.
-  void OnUnpaused();
+  /// Resumes the command that has waited for the end of CLIENT PAUSE or for the catalog.
+  void ResumePostponed();
   bool is_postponed() const { return !postponed_.empty(); }
   /// For INFO's blocked_clients: in BLPOP and the like, in WAIT, or until CLIENT PAUSE is over.
   bool is_blocked() const { return is_waiting() || is_paused(); }
@@ -98,7 +109,12 @@ class ClientConnection final : public runtime::TcpHandler {
   bool TakeNext();
   void Take(commands::Args args, size_t request_bytes);
   void TakeNamed(commands::Args args, size_t request_bytes);
-  bool MustWait(const CommandEntry& entry) const;
+  bool Queues(const CommandEntry& entry) const { return session_.multi.is_open && entry.is_queued; }
+  bool RunsAlone(const CommandEntry& entry, commands::Args args) const;
+  bool MustWait(const CommandEntry& entry, commands::Args args);
+  bool MayWrite(const CommandEntry& entry, commands::Args args);
+  void Enqueue(const CommandEntry& entry, commands::Args args, size_t request_bytes);
+  bool TakeSilence() { return std::exchange(session_.skip_next, false) || session_.replies_off; }
   void Postpone(commands::Args args);
   bool RunPostponed();
   void Run(const CommandEntry& entry, commands::Args args, size_t request_bytes, uint64_t started_us);
@@ -175,41 +191,6 @@ class ClientConnection final : public runtime::TcpHandler {
   bool closed_ = false;
 
   friend struct ServerCall;
-};
-
-/// Where a deferred answer goes.
-struct ReplyTicket {
-  ClientConnection* client;
-  uint64_t number;
-  void Answer(std::string reply) const { client->Answer(number, std::move(reply)); }
-};
-
-/// One call to a ServerHandler. The object and its args are valid only during that call.
-struct ServerCall {
-  ClientConnection& client;
-  Worker& worker;
-  const CommandEntry& entry;
-  commands::Args args;
-  size_t request_bytes;
-  resp::ReplyWriter& reply;
-  uint64_t started_us;
-
-  /// Call this instead of writing to `reply` to answer later, through the returned ticket.
-  ReplyTicket Defer();
-  /// Call this after Defer. Returns the handle through which CLIENT UNBLOCK or a disconnect ends the wait.
-  const std::shared_ptr<commands::BlockedCall>& Unblockable();
-  /// CLIENT REPLY OFF and SKIP get no reply themselves.
-  void SuppressReply() { silent = true; }
-  /// A command that turns replies back on gets a reply itself.
-  void AnswerAnyway() { silent = false; }
-
-  Session& session() { return client.session(); }
-  std::string_view arg(size_t i) const { return args[i]; }
-  size_t argc() const { return args.size(); }
-  bool ArgIs(size_t i, std::string_view word) const { return commands::EqualsIgnoringCase(args[i], word); }
-
-  bool deferred = false;
-  bool silent = false;  ///< drop the reply, even a deferred one
 };
 
 }  // namespace orrery::server

@@ -1,6 +1,8 @@
 #include "orrery/commands/command_keys.h"
+#include "orrery/commands/dispatcher.h"
 #include "server/clients/connection.h"
 #include "server/config/command_names.h"
+#include "server/scripts/script_resolver.h"
 #include "server/worker.h"
 
 namespace orrery::server {
@@ -107,7 +109,7 @@ void ClientConnection::TakeNamed(commands::Args args, size_t request_bytes) {
   if (!may_run_commands() && (entry->spec->flags & commands::kNoAuth) == 0) {
     return Reject(entry, "NOAUTH Authentication required.");
   }
-  if (MustWait(*entry)) {
+  if (MustWait(*entry, args)) {
     postponed_bytes_ = request_bytes;
     return Postpone(args);
   }
@@ -128,11 +130,45 @@ void ClientConnection::CloseForeign() {
   Close();
 }
 
-bool ClientConnection::MustWait(const CommandEntry& entry) const {
-  if (entry.alone && !replies_.empty()) return true;
+bool ClientConnection::RunsAlone(const CommandEntry& entry, commands::Args args) const {
+  if (entry.alone || entry.spec->routing == commands::RoutingPolicy::kOneKey) return entry.alone;
+  return commands::Dispatcher::RunsAlone(*entry.spec, args, worker_.config().atomic_commands);
+}
+
+bool ClientConnection::MustWait(const CommandEntry& entry, commands::Args args) {
+  if (!replies_.empty() && RunsAlone(entry, args) && !Queues(entry)) return true;
+  if (entry.uses_catalog && worker_.AwaitsCatalog()) return true;
   const PauseState& pause = worker_.pause();
   if (!pause.active()) return false;
-  return pause.holds_back(worker_.loop().MonotonicUs(), entry.may_write);
+  return pause.holds_back(worker_.loop().MonotonicUs(), MayWrite(entry, args));
+}
+
+/// Whether CLIENT PAUSE WRITE holds the command back.
+bool ClientConnection::MayWrite(const CommandEntry& entry, commands::Args args) {
+  if (entry.script != ScriptKind::kNone) {
+    const auto statement = ScriptResolver(&worker_.scripts()).Resolve(entry, args, session_.options());
+    return statement.ok() ? !statement->script->read_only : entry.may_write;
+  }
+  if (entry.full_name != "exec") return entry.may_write;
+  CommandQueue& queue = session_.multi.queue;
+  for (size_t i = 0; i < queue.size(); ++i) {
+    if (MayWrite(queue.entry(i), queue.Arguments(i))) return true;
+  }
+  return false;
+}
+
+bool ClientConnection::FitsTransaction(size_t request_bytes) const {
+  return session_.multi.memory_bytes() + request_bytes <= worker_.config().client_query_buffer_limit;
+}
+
+void ClientConnection::Enqueue(const CommandEntry& entry, commands::Args args, size_t request_bytes) {
+  if ((entry.spec->flags & commands::kNoMulti) != 0)
+    return Reject(&entry, "ERR Command not allowed inside a transaction");
+  if (!session_.multi.has_errors) {
+    if (!FitsTransaction(request_bytes)) return Reject(&entry, kTransactionTooLarge);
+    session_.multi.queue.Add(entry, args);
+  }
+  ReplyNow("+QUEUED\r\n", TakeSilence());
 }
 
 void ClientConnection::Postpone(commands::Args args) {
@@ -145,21 +181,22 @@ bool ClientConnection::RunPostponed() {
   const std::vector<std::string_view> args(words.begin(), words.end());
   std::string error;
   const CommandEntry* entry = CommandIndex::Get().Find(args, &error);
-  if (MustWait(*entry)) return false;
+  if (MustWait(*entry, args)) return false;
   postponed_.clear();
   Run(*entry, args, postponed_bytes_, batch_us_);
   return true;
 }
 
-void ClientConnection::OnUnpaused() {
+void ClientConnection::ResumePostponed() {
   if (is_postponed()) Process();
 }
 
 void ClientConnection::Run(const CommandEntry& entry, commands::Args args, size_t request_bytes,
                            uint64_t started_us) {
-  ++worker_.metrics().commands;
   last_command_ = &entry;
-  const bool silent = std::exchange(session_.skip_next, false) || session_.replies_off;
+  if (Queues(entry)) return Enqueue(entry, args, request_bytes);
+  ++worker_.metrics().commands;
+  const bool silent = TakeSilence();
   if (entry.handler != nullptr) return RunHere(entry, args, request_bytes, started_us, silent);
   Hand(entry, args, request_bytes, started_us, silent);
 }
@@ -168,7 +205,7 @@ void ClientConnection::RunHere(const CommandEntry& entry, commands::Args args, s
                                uint64_t started_us, bool silent) {
   std::string bytes;
   resp::ReplyWriter writer(&bytes, session_.protocol);
-  ServerCall call{*this, worker_, entry, args, request_bytes, writer, started_us};
+  ServerCall call{this, session_, worker_, entry, args, writer, request_bytes, started_us};
   call.silent = silent;
   running_bytes_ = request_bytes;
   entry.handler(call);
@@ -181,24 +218,12 @@ void ClientConnection::RunHere(const CommandEntry& entry, commands::Args args, s
   ReplyNow(bytes, call.silent);
 }
 
-ReplyTicket ServerCall::Defer() {
-  deferred = true;
-  const uint64_t number = client.AddPlace(entry, args, request_bytes, started_us, silent);
-  if (entry.alone) client.alone_ = number;
-  return {&client, number};
-}
-
-const std::shared_ptr<commands::BlockedCall>& ServerCall::Unblockable() {
-  client.blocked_ = std::make_shared<commands::BlockedCall>();
-  return client.blocked_;
-}
-
 void ClientConnection::Hand(const CommandEntry& entry, commands::Args args, size_t request_bytes,
                             uint64_t started_us, bool silent) {
   if ((entry.spec->flags & commands::kWrite) != 0) NoteWrites(entry, args);
   const uint64_t number = AddPlace(entry, args, request_bytes, started_us, silent);
-  if (entry.alone) alone_ = number;
-  Caller caller{session_.options(), session_.is_cluster_client};
+  if (RunsAlone(entry, args)) alone_ = number;
+  Caller caller = session_.caller();
   if ((entry.spec->flags & commands::kBlocking) != 0) {
     caller.blocked = blocked_ = std::make_shared<commands::BlockedCall>();
   }
@@ -210,20 +235,25 @@ void ClientConnection::Hand(const CommandEntry& entry, commands::Args args, size
 
 /// WAIT asks about the slots that the connection has written to.
 void ClientConnection::NoteWrites(const CommandEntry& entry, commands::Args args) {
-  commands::CallKeyWalk walk(*entry.spec, args);
-  if (!walk.valid()) return;
-  if (session_.written == nullptr) session_.written = std::make_unique<std::bitset<kSlotCount>>();
-  for (; walk.valid(); walk.Next()) session_.written->set(SlotOf(args[walk.position()]));
+  for (commands::CallKeyWalk walk(*entry.spec, args); walk.valid(); walk.Next()) {
+    session_.WrittenSlots().set(SlotOf(args[walk.position()]));
+  }
 }
 
 void ClientConnection::Reject(const CommandEntry* entry, std::string_view error) {
   ++worker_.metrics().commands;
   if (entry != nullptr) ++worker_.metrics().stats(entry->id).rejected;
   std::string bytes;
-  resp::ReplyWriter(&bytes).Error(error);
+  if (entry != nullptr && entry->full_name == "exec") {
+    session_.TakeMulti();
+    if (error.starts_with("ERR ")) error.remove_prefix(4);
+    resp::ReplyWriter(&bytes).Error("EXECABORT Transaction discarded because of: " + std::string(error));
+  } else {
+    session_.multi.has_errors = session_.multi.is_open;
+    resp::ReplyWriter(&bytes).Error(error);
+  }
   worker_.metrics().CountError(bytes);
-  const bool silent = std::exchange(session_.skip_next, false) || session_.replies_off;
-  ReplyNow(bytes, silent);
+  ReplyNow(bytes, TakeSilence());
 }
 
 void ClientConnection::UpdateReading() {

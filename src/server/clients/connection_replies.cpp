@@ -117,9 +117,12 @@ void ClientConnection::NarrowWindow(size_t reply_bytes) {
 
 void ClientConnection::Account(const CommandEntry& entry, std::string_view reply, uint64_t started_us,
                                const ArgumentPreview* preview, commands::Args args) {
-  const uint64_t now_us = worker_.loop().MonotonicUs();
-  const uint64_t usec = now_us - started_us;
-  last_active_us_ = now_us;
+  last_active_us_ = worker_.loop().MonotonicUs();
+  Record(entry, reply, last_active_us_ - started_us, preview, args);
+}
+
+void ClientConnection::Record(const CommandEntry& entry, std::string_view reply, uint64_t usec,
+                              const ArgumentPreview* preview, commands::Args args) {
   LoopMetrics& metrics = worker_.metrics();
   CommandStats& stats = metrics.stats(entry.id);
   ++stats.calls;
@@ -139,6 +142,7 @@ void ClientConnection::Account(const CommandEntry& entry, std::string_view reply
   if (config.slowlog_log_slower_than_us < 0 ||
       usec < static_cast<uint64_t>(config.slowlog_log_slower_than_us))
     return;
+  if ((entry.spec->flags & commands::kSkipSlowlog) != 0) return;
   ArgumentPreview here;
   if (preview == nullptr) {
     Preview(entry, args, &here);

@@ -1,6 +1,7 @@
 #include "server/clients/redirection.h"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "orrery/commands/command_keys.h"
@@ -25,6 +26,27 @@ std::optional<SlotId> SlotToMove(const commands::CommandSpec& command, std::span
   return slot;
 }
 
+std::optional<SlotId> SlotToMove(const commands::Batch& batch, const Caller& caller) {
+  std::set<std::optional<SlotId>> slots;
+  for (const commands::WatchedKey& watched : batch.watched) {
+    if (watched.db != 0) return std::nullopt;
+    slots.insert(SlotOf(watched.key));
+  }
+  for (const commands::Statement& statement : batch.statements) {
+    if (statement.db != 0) return std::nullopt;
+    std::vector<std::string_view> args(statement.args.size());
+    for (size_t i = 0; i < args.size(); ++i) args[i] = statement.args[i];
+    slots.insert(SlotToMove(*statement.spec, args, caller));
+  }
+  return slots.size() == 1 ? *slots.begin() : std::nullopt;
+}
+
+bool IsRedirected(const NodeAccess& node, const Caller& caller) {
+  const Redirects redirects = node.View()->redirects;
+  return redirects == Redirects::kAll ||
+         (redirects == Redirects::kClusterClients && caller.is_cluster_client);
+}
+
 std::string MovedError(const NodeAccess& node, std::optional<SlotId> slot) {
   if (!slot) return "";
   const auto view = node.View();
@@ -45,11 +67,12 @@ std::string ErrorFor(const NodeAccess& node, std::optional<SlotId> slot) {
 
 std::string ErrorInstead(const NodeAccess& node, const commands::CommandSpec& command,
                          std::span<const std::string_view> args, const Caller& caller) {
-  const Redirects redirects = node.View()->redirects;
-  const bool applies =
-      redirects == Redirects::kAll || (redirects == Redirects::kClusterClients && caller.is_cluster_client);
-  if (!applies || command.routing == commands::RoutingPolicy::kServer) return "";
+  if (!IsRedirected(node, caller) || command.routing == commands::RoutingPolicy::kServer) return "";
   return ErrorFor(node, SlotToMove(command, args, caller));
+}
+
+std::string ErrorInstead(const NodeAccess& node, const commands::Batch& batch, const Caller& caller) {
+  return IsRedirected(node, caller) ? ErrorFor(node, SlotToMove(batch, caller)) : "";
 }
 
 void WaitingCalls::Add(const commands::CommandSpec& command, std::span<const std::string_view> args,

@@ -21,6 +21,7 @@ namespace orrery::server {
 /// this node refuses the command. Returns an empty string if the command should run here.
 std::string ErrorInstead(const NodeAccess& node, const commands::CommandSpec& command,
                          std::span<const std::string_view> args, const Caller& caller);
+std::string ErrorInstead(const NodeAccess& node, const commands::Batch& batch, const Caller& caller);
 
 /// Tracks the blocking commands of this node's clients. When the node stops serving, they fail with the same
 /// error as new commands.

@@ -4,10 +4,13 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "orrery/base/slot.h"
 #include "orrery/commands/command.h"
 #include "orrery/resp/reply_writer.h"
+#include "server/clients/command_runner.h"
+#include "server/clients/multi_state.h"
 
 namespace orrery::server {
 
@@ -31,7 +34,15 @@ struct Session {
   bool is_cluster_client = false;
   /// The slots that this connection has written to, for WAIT. Allocated on the first write.
   std::unique_ptr<std::bitset<kSlotCount>> written;
+  MultiState multi;
 
+  /// Ends MULTI and all watches. Dropping the result frees their memory.
+  MultiState TakeMulti() { return std::exchange(multi, {}); }
+  std::bitset<kSlotCount>& WrittenSlots() {
+    if (written == nullptr) written = std::make_unique<std::bitset<kSlotCount>>();
+    return *written;
+  }
+  Caller caller() const { return {options(), is_cluster_client}; }
   commands::SessionOptions options() const {
     return {db, static_cast<uint8_t>(protocol), read_quorum, write_quorum};
   }

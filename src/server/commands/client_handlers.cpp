@@ -7,11 +7,11 @@ namespace orrery::server {
 namespace {
 
 void Id(ServerCall& call) {
-  call.reply.Integer(static_cast<int64_t>(call.client.id()));
+  call.reply.Integer(static_cast<int64_t>(call.client().id()));
 }
 
 void ClientInfo(ServerCall& call) {
-  call.reply.Verbatim("txt", call.client.Describe() + "\n");
+  call.reply.Verbatim("txt", call.client().Describe() + "\n");
 }
 
 void GetName(ServerCall& call) {
@@ -116,11 +116,11 @@ void Kill(ServerCall& call) {
   const bool old_form = call.argc() == 3;
   if (old_form) {
     filter.address = call.arg(2);
-  } else if (const std::string error = ParseKillFilter(call.args.subspan(2), call.client.id(), &filter);
+  } else if (const std::string error = ParseKillFilter(call.args.subspan(2), call.client().id(), &filter);
              !error.empty()) {
     return call.reply.Error(error);
   }
-  ClientConnection* self = &call.client;
+  ClientConnection* self = &call.client();
   const bool kills_self = filter.Matches(*self);
   const ReplyTicket ticket = call.Defer();
   const auto ask = [filter, id = self->id()](Worker& worker) { return KillMatching(worker, filter, id); };

@@ -220,11 +220,12 @@ void ClusterReset(ServerCall& call) {
   if (call.argc() > 3) return SubcommandSyntaxError(call);
   if (call.argc() == 3 && !call.ArgIs(2, "hard") && !call.ArgIs(2, "soft")) return SyntaxError(call);
   const ReplyTicket ticket = call.Defer();
-  call.worker.node().Operate({NodeAccess::Operation::kReset, {}}, [ticket](const Status& status) {
-    // Any later commands from this client are meant for the new node.
-    if (status.ok() && !ticket.client->closed()) ticket.client->CloseAfterReplies();
-    AnswerStatus(ticket, status);
-  });
+  call.worker.node().Operate({NodeAccess::Operation::kReset, {}},
+                             [ticket, client = &call.client()](const Status& status) {
+                               // Any later commands from this client are meant for the new node.
+                               if (status.ok() && !client->closed()) client->CloseAfterReplies();
+                               AnswerStatus(ticket, status);
+                             });
 }
 
 constexpr ServerCommand kClusterHandlers[] = {

@@ -19,12 +19,12 @@ void Echo(ServerCall& call) {
 
 void Quit(ServerCall& call) {
   call.reply.Ok();
-  call.client.CloseAfterReplies();
+  call.client().CloseAfterReplies();
 }
 
 void Reset(ServerCall& call) {
   if (call.session().replies_off) call.AnswerAnyway();
-  call.client.ResetSession();
+  call.client().ResetSession();
   call.reply.set_protocol(resp::Protocol::kResp2);
   call.reply.SimpleString("RESET");
 }
@@ -54,7 +54,7 @@ bool Authenticate(ServerCall& call, std::string_view user, std::string_view pass
   const std::string& required = call.worker.config().requirepass;
   const bool right = user == "default" && (required.empty() || SamePassword(password, required));
   if (right) {
-    call.client.SetAuthenticated(true);
+    call.client().SetAuthenticated(true);
   } else {
     call.reply.Error("WRONGPASS invalid username-password pair or user is disabled.");
   }
@@ -126,7 +126,7 @@ void Hello(ServerCall& call) {
   HelloOptions options;
   if (!ParseHello(call, &options)) return;
   if (options.user && !Authenticate(call, *options.user, options.password)) return;
-  if (!call.client.may_run_commands()) {
+  if (!call.client().may_run_commands()) {
     return call.reply.Error(
         "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH "
         "<user> "
@@ -148,7 +148,7 @@ void Hello(ServerCall& call) {
   reply.BulkString("proto");
   reply.Integer(static_cast<int>(call.session().protocol));
   reply.BulkString("id");
-  reply.Integer(static_cast<int64_t>(call.client.id()));
+  reply.Integer(static_cast<int64_t>(call.client().id()));
   reply.BulkString("mode");
   reply.BulkString("cluster");
   reply.BulkString("role");

@@ -19,7 +19,7 @@ bool IsAllowed(ServerCall& call) {
     case DebugCommand::kYes:
       return true;
     case DebugCommand::kLocal:
-      return call.client.IsLocal();
+      return call.client().IsLocal();
     case DebugCommand::kNo:
       break;
   }

@@ -35,9 +35,16 @@ void AnswerStatus(const ReplyTicket& ticket, const Status& status) {
                           [&](resp::ReplyWriter& reply) { reply.Error("ERR " + status.message()); }));
 }
 
+std::function<void(Status)> DeferStatus(ServerCall& call, std::optional<std::string> value) {
+  return [ticket = call.Defer(), value = std::move(value)](const Status& status) {
+    if (!status.ok() || !value) return AnswerStatus(ticket, status);
+    ticket.Answer(
+        MakeReply(resp::Protocol::kResp2, [&](resp::ReplyWriter& reply) { reply.BulkString(*value); }));
+  };
+}
+
 void Operate(ServerCall& call, const NodeAccess::OperationRequest& request) {
-  const ReplyTicket ticket = call.Defer();
-  call.worker.node().Operate(request, [ticket](const Status& status) { AnswerStatus(ticket, status); });
+  call.worker.node().Operate(request, DeferStatus(call));
 }
 
 void AnswerOkAfterAll(ServerCall& call, const std::function<void(Worker&)>& act) {

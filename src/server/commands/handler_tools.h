@@ -50,6 +50,9 @@ void AnswerStatus(const ReplyTicket& ticket, const Status& status);
 /// Runs `act` on every loop, then replies with OK.
 void AnswerOkAfterAll(ServerCall& call, const std::function<void(Worker&)>& act);
 
+/// Defers the call. The returned callback replies with the error, or else with the value or OK.
+std::function<void(Status)> DeferStatus(ServerCall& call, std::optional<std::string> value = {});
+
 /// Asks the node to perform the operation, and replies with OK or the error.
 void Operate(ServerCall& call, const NodeAccess::OperationRequest& request);
 

@@ -40,6 +40,22 @@ double Seconds(const timeval& time) {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
 }
 
+std::string ScriptMemory(const InfoData& data) {
+  const ScriptRegistry::Totals code = data.worker.scripts().Count();
+  const uint64_t code_bytes = code.script_bytes + code.library_bytes;
+  const uint64_t eval_bytes = data.metrics.script_vm_bytes;
+  const uint64_t vm_bytes = eval_bytes + data.metrics.function_vm_bytes;
+  return fmt::format(
+      "used_memory_lua:{}\r\nused_memory_vm_eval:{}\r\nused_memory_lua_human:{}\r\n"
+      "used_memory_scripts_eval:{}\r\n"
+      "number_of_cached_scripts:{}\r\nnumber_of_functions:{}\r\nnumber_of_libraries:{}\r\n"
+      "used_memory_vm_functions:{}\r\nused_memory_vm_total:{}\r\nused_memory_vm_total_human:{}\r\n"
+      "used_memory_functions:{}\r\nused_memory_scripts:{}\r\nused_memory_scripts_human:{}\r\n",
+      eval_bytes, eval_bytes, HumanBytes(eval_bytes), code.script_bytes, code.scripts, code.functions,
+      code.libraries, data.metrics.function_vm_bytes, vm_bytes, HumanBytes(vm_bytes), code.library_bytes,
+      code_bytes, HumanBytes(code_bytes));
+}
+
 }  // namespace
 
 std::string InfoServer(const InfoData& data) {
@@ -96,13 +112,8 @@ std::string InfoMemory(const InfoData& data) {
       HumanBytes(peak), 100 * Ratio(memory.allocated, peak), overhead, startup, dataset,
       100 * Ratio(dataset, Minus(memory.allocated, startup)), memory.allocated, memory.active,
       memory.resident, memory.total_system, HumanBytes(memory.total_system));
-  text +=
-      "used_memory_lua:0\r\nused_memory_vm_eval:0\r\nused_memory_lua_human:0B\r\nused_memory_scripts_eval:"
-      "0\r\n"
-      "number_of_cached_scripts:0\r\nnumber_of_functions:0\r\nnumber_of_libraries:0\r\n"
-      "used_memory_vm_functions:0\r\nused_memory_vm_total:0\r\nused_memory_vm_total_human:0B\r\n"
-      "used_memory_functions:0\r\nused_memory_scripts:0\r\nused_memory_scripts_human:0B\r\n"
-      "maxmemory:0\r\nmaxmemory_human:0B\r\nmaxmemory_policy:noeviction\r\n";
+  text += ScriptMemory(data);
+  text += "maxmemory:0\r\nmaxmemory_human:0B\r\nmaxmemory_policy:noeviction\r\n";
   text += fmt::format(
       "allocator_frag_ratio:{:.2f}\r\nallocator_frag_bytes:{}\r\nallocator_rss_ratio:{:.2f}\r\nallocator_rss_"
       "bytes:{}\r\n"

@@ -19,6 +19,7 @@ struct MemoryPicture {
   uint64_t client_bytes = 0;
   uint64_t backlog_bytes = 0;
   uint64_t link_bytes = 0;
+  ScriptRegistry::Totals code;
   uint64_t keys = 0;
   std::set<size_t> databases;  ///< non-empty ones only
 };
@@ -44,6 +45,7 @@ MemoryPicture MakePicture(Worker& worker, const std::vector<LoopMemory>& loops, 
   auto& peak = worker.state().peak_memory_bytes;
   peak = std::max(peak.load(), picture.files.memory.allocated);
   picture.peak = peak;
+  picture.code = worker.scripts().Count();
   picture.startup = worker.state().startup_memory_bytes;
   for (const LoopMemory& part : loops) {
     picture.client_bytes += part.client_bytes;
@@ -104,8 +106,8 @@ void WriteStats(const MemoryPicture& picture, resp::ReplyWriter& reply) {
       {"clients.normal", picture.client_bytes},
       {"cluster.links", picture.link_bytes},
       {"aof.buffer", 0},
-      {"lua.caches", 0},
-      {"functions.caches", 0},
+      {"lua.caches", picture.code.script_bytes},
+      {"functions.caches", picture.code.library_bytes},
       {"overhead.total", overhead},
       {"keys.count", picture.keys},
       {"keys.bytes-per-key", picture.keys == 0 ? 0 : dataset / picture.keys},

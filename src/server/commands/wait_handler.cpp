@@ -95,6 +95,7 @@ void Wait(ServerCall& call) {
   }
   const auto slots = SlotsByLoop(*written, call.worker.state().workers.size());
   const auto waiter = std::make_shared<Waiter>(call.Defer());
+  if (call.is_nested()) return AskLoops(call.worker, slots, 0, 1, waiter);
   call.Unblockable()->OnUnblock([&worker = call.worker, slots, waiter](commands::BlockedCall::End end) {
     UnblockWaiter(worker, slots, waiter, end);
   });

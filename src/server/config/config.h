@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "orrery/base/status.h"
+#include "orrery/commands/atomic_commands.h"
 #include "orrery/commands/encoding_limits.h"
 
 namespace orrery::server {
@@ -87,6 +88,11 @@ struct Config {
   std::string maxmemory_clients = "0";  ///< bytes, or a percentage of maxmemory
   std::string requirepass;
   uint32_t databases = 16;
+
+  // Transactions and scripts.
+  commands::AtomicCommands atomic_commands = commands::AtomicCommands::kWrites;
+  uint64_t busy_reply_threshold_ms = 5000;           ///< 0: a script never counts as busy
+  uint64_t script_memory_bytes = uint64_t{1} << 30;  ///< per loop; 0: no limit
 
   // Monitoring.
   int64_t slowlog_log_slower_than_us = 10000;

@@ -71,7 +71,7 @@ constexpr std::string_view kOneAddress =
 constexpr std::string_view kNoChildren = "there is no such thread or process";
 constexpr std::string_view kNoDelays = "it delays or watches Redis's own code, for its tests";
 constexpr std::string_view kObsolete = "Redis itself ignores it";
-constexpr std::string_view kNoScripts = "there are no scripts to interrupt";
+constexpr std::string_view kFixedSandbox = "the Lua sandbox is not configurable";
 constexpr std::string_view kNoUserFile =
     "only 'default' can log in here, and may do everything: the users and rights in the file would be lost";
 constexpr std::string_view kNoTlsPort =
@@ -180,7 +180,6 @@ constexpr Inert kInert[] = {
     {"aclfile", kText, "", kNoUserFile, {}, Setting::kImmutable | Setting::kRefused},
     {"notify-keyspace-events", Of(Kind::kEventClasses), "", "there are no keyspace notifications"},
     {"tracking-table-max-keys", Integer(0, INT64_MAX), "1000000", "there is no client-side caching"},
-    {"busy-reply-threshold", Integer(0, INT64_MAX), "5000", kNoScripts, "lua-time-limit"},
     {"always-show-logo", kYesNo, "no", "there is no logo", {}, Setting::kImmutable, "no|yes"},
     {"set-proc-title", kYesNo, "yes", kSystem, {}, Setting::kImmutable},
     {"proc-title-template", Of(Kind::kTitleTemplate), "{title} {listen-addr} {server-mode}", kSystem},
@@ -250,7 +249,7 @@ constexpr Inert kInert[] = {
     {"lua-replicate-commands", kText, "yes", kObsolete, {}, Setting::kHidden},
     {"list-max-ziplist-entries", kText, "512", kObsolete, {}, Setting::kHidden},
     {"list-max-ziplist-value", kText, "64", kObsolete, {}, Setting::kHidden},
-    {"lua-enable-deprecated-api", kYesNo, "no", kNoScripts, {}, Setting::kHidden | Setting::kImmutable},
+    {"lua-enable-deprecated-api", kYesNo, "no", kFixedSandbox, {}, Setting::kHidden | Setting::kImmutable},
     {"use-exit-on-panic", kYesNo, "no", kSystem, {}, Setting::kHidden},
     {"watchdog-period", Integer(0, kIntMax), "0", kNoDelays, {}, Setting::kHidden},
     {"rdb-key-save-delay", Integer(INT32_MIN, kIntMax), "0", kNoDelays, {}, Setting::kHidden},

@@ -248,6 +248,18 @@ std::vector<Setting> ClientSettings() {
   };
 }
 
+std::vector<Setting> TransactionSettings() {
+  using commands::AtomicCommands;
+  return {
+      OneOf<AtomicCommands>("atomic-commands", &Config::atomic_commands,
+                            {{"none", AtomicCommands::kNone},
+                             {"writes", AtomicCommands::kWrites},
+                             {"all", AtomicCommands::kAll}}),
+      Number("busy-reply-threshold", &Config::busy_reply_threshold_ms, 0, kInt64Max, 0, "lua-time-limit"),
+      Memory("script-memory-limit", &Config::script_memory_bytes, 0),
+  };
+}
+
 std::vector<Setting> ObservationSettings() {
   return {
       Number("slowlog-log-slower-than", &Config::slowlog_log_slower_than_us, -1, kInt64Max),
@@ -324,8 +336,9 @@ std::unordered_map<std::string, const Setting*> IndexSettings() {
 const std::vector<Setting>& AllSettings() {
   static const std::vector<Setting> settings = [] {
     std::vector<Setting> all;
-    for (auto* part : {&NetworkSettings, &ProcessSettings, &ClientSettings, &ObservationSettings,
-                       &EncodingSettings, &ClusterSettings, &StorageSettings, &InertSettings}) {
+    for (auto* part :
+         {&NetworkSettings, &ProcessSettings, &ClientSettings, &TransactionSettings, &ObservationSettings,
+          &EncodingSettings, &ClusterSettings, &StorageSettings, &InertSettings}) {
       for (Setting& setting : (*part)()) all.push_back(std::move(setting));
     }
     return all;

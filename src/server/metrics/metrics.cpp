@@ -36,7 +36,7 @@ void LoopMetrics::Merge(const LoopMetrics& other) {
         &LoopMetrics::reads, &LoopMetrics::writes, &LoopMetrics::output_limit_closed,
         &LoopMetrics::query_limit_closed, &LoopMetrics::timed_out, &LoopMetrics::evicted_clients,
         &LoopMetrics::blocked_clients, &LoopMetrics::pending_replies, &LoopMetrics::input_buffer_bytes,
-        &LoopMetrics::output_buffer_bytes}) {
+        &LoopMetrics::output_buffer_bytes, &LoopMetrics::script_vm_bytes, &LoopMetrics::function_vm_bytes}) {
     this->*member += other.*member;
   }
   input_buffer_max = std::max(input_buffer_max, other.input_buffer_max);

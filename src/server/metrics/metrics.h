@@ -43,6 +43,8 @@ struct LoopMetrics {
   uint64_t output_buffer_bytes = 0;  ///< likewise
   uint64_t input_buffer_max = 0;     ///< of one client, at the last tick
   uint64_t output_buffer_max = 0;    ///< likewise
+  uint64_t script_vm_bytes = 0;      ///< Lua memory
+  uint64_t function_vm_bytes = 0;    ///< likewise
   /// Per second, over the last tick.
   double commands_rate = 0;
   double input_rate = 0;

@@ -39,6 +39,9 @@ std::map<std::string, uint64_t> CountersOf(const replication::ShardStats& stats)
           {"requests_relayed", stats.relayed},
           {"requests_handed_over", stats.handed_over},
           {"unknown_outcomes", stats.unknown_outcomes},
+          {"transactions", stats.transactions},
+          {"transaction_restarts", stats.transaction_restarts},
+          {"holds_abandoned", stats.holds_abandoned},
           {"no_replicas", stats.no_replicas},
           {"cluster_down", stats.cluster_down},
           {"seats_taken", stats.placements_taken},
@@ -100,6 +103,8 @@ LoopFacts GatherFacts(NodeLoop* loop) {
   facts.counters["frames_sent"] = links.frames_sent;
   facts.counters["frames_received"] = links.frames_received;
   facts.counters["slow_links"] = links.slow_links;
+  facts.counters["transaction_holds"] = loop->shard().held_slots();
+  facts.counters["commit_records"] = loop->shard().commit_records();
   facts.counters["commands_redirected"] = loop->redirected();
   facts.counters["seats_waiting"] = loop->shard().transfer_target().waiting();
   facts.counters["seats_under_way"] = loop->shard().transfer_target().under_way();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "server/node/access.h"
+#include "server/scripts/script_hooks.h"
 
 namespace orrery::server {
 
@@ -85,7 +86,11 @@ void NodeShared::OnEachLoop(const std::function<void(NodeLoop&)>& task) const {
 }
 
 NodeLoop::NodeLoop(NodeShared* shared, size_t index, size_t count)
-    : shared_(*shared), index_(index), count_(count), random_(runtime::SystemSeed()) {
+    : shared_(*shared),
+      index_(index),
+      count_(count),
+      random_(runtime::SystemSeed()),
+      engine_(EngineOptionsFor(&loop(), shared->log, random_.Next64())) {
   storage::ShardOptions options;
   options.row_cache_bytes = shared_.config->Get()->row_cache_bytes / count;
   options.post = [this](std::function<void()> task) { loop().Post(std::move(task)); };
@@ -149,7 +154,8 @@ Status NodeLoop::Open(replication::ClusterViewPtr view) {
   }
   parts.store = store_.get();
   parts.observer = &observer_;
-  parts.executor = &executor_;
+  parts.executor = &batch_executor_;
+  parts.pending_parts = &shared_.pending_parts;
   parts.messenger = this;
   parts.log = [this](const std::string& line) { shared_.log->Warning("{}", line); };
   parts.sign_of_life = [this] { SignOfLife(); };
@@ -165,8 +171,9 @@ Status NodeLoop::Open(replication::ClusterViewPtr view) {
   if (!shard.ok()) return shard.status();
   shard_ = std::move(*shard);
   access_ = MakeNodeAccess(this);
-  dispatcher_ = std::make_unique<commands::Dispatcher>(&shard_->router(), this, random_.Next64());
-  dispatcher_->SetEncodingLimits(config->Encodings());
+  dispatcher_ = std::make_unique<commands::Dispatcher>(&shard_->router(), this, random_.Next64(),
+                                                       &shard_->transactions());
+  batches_ = std::make_unique<commands::BatchRunner>(dispatcher_.get(), &script_host_);
   OnConfig(*config);
   loop().OnTurnEnd([this] { EndTurn(); });
   CountHoldings();
@@ -183,6 +190,7 @@ Status NodeLoop::Open(replication::ClusterViewPtr view) {
 
 void NodeLoop::Close() {
   if (shard_) shard_->Stop();
+  batches_.reset();
   dispatcher_.reset();
   access_.reset();
   shard_.reset();
@@ -190,7 +198,10 @@ void NodeLoop::Close() {
 }
 
 void NodeLoop::OnConfig(const Config& config) {
-  if (dispatcher_) dispatcher_->SetEncodingLimits(config.Encodings());
+  if (dispatcher_) {
+    dispatcher_->SetEncodingLimits(config.Encodings());
+    dispatcher_->SetAtomicCommands(config.atomic_commands);
+  }
   if (shard_) shard_->SetLiveOptions(ShardOptionsOf(config, index_, count_));
   // If every turn waits for the disk, it should include as many commands as possible.
   loop().LimitTurn(config.appendfsync == AppendFsync::kAlways ? SIZE_MAX : kTurnBytes);
@@ -272,20 +283,40 @@ void NodeLoop::PostMessage(size_t to, NodeId from, replication::Message message)
 
 // ---- clients ----
 
-void NodeLoop::Run(const commands::CommandSpec& command, std::span<const std::string_view> args,
-                   const Caller& caller, Done done) {
-  const auto answer = [&](std::string reply) {
-    loop().Post([done = std::move(done), reply = std::move(reply)] { done(reply); });
+template <typename Redirection>
+bool NodeLoop::Refuse(const Redirection& redirection, Done* done) {
+  const auto answer = [&](std::string error) {
+    loop().Post([deliver = std::move(*done), reply = std::move(error)] { deliver(reply); });
+    return true;
   };
   if (shard_->failed() || other_hangs_) {
     const std::string why = shard_->failed() ? shard_->disk_error() : "the disk hangs";
     return answer(replication::ErrorText({replication::Outcome::kDiskError, why}));
   }
-  if (shard_->view()->redirects != replication::Redirects::kNone) {
-    const std::string error = ErrorInstead(*access_, command, args, caller);
-    redirected_ += error.empty() ? 0 : 1;
-    if (!error.empty()) return answer("-" + error + "\r\n");
-  }
+  if (shard_->view()->redirects == replication::Redirects::kNone) return false;
+  const std::string line = redirection();
+  if (line.empty()) return false;
+  ++redirected_;
+  return answer("-" + line + "\r\n");
+}
+
+void NodeLoop::RunBatch(commands::Batch batch, const Caller& caller, Done done) {
+  if (Refuse([&] { return ErrorInstead(*access_, batch, caller); }, &done)) return;
+  batches_->Run(caller, std::move(batch), std::move(done));
+}
+
+void NodeLoop::Watch(std::string_view key, const Caller& caller, Done done) {
+  const auto redirection = [&] {
+    commands::Batch batch;
+    batch.watched.push_back({caller.db, std::string(key), ""});
+    return ErrorInstead(*access_, batch, caller);
+  };
+  if (!Refuse(redirection, &done)) batches_->Watch(caller, key, std::move(done));
+}
+
+void NodeLoop::Run(const commands::CommandSpec& command, std::span<const std::string_view> args,
+                   const Caller& caller, Done done) {
+  if (Refuse([&] { return ErrorInstead(*access_, command, args, caller); }, &done)) return;
   if (caller.blocked) {
     waiting_calls_.Add(command, args, caller);
     return dispatcher_->Block(command, caller, args, caller.blocked, std::move(done));

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "orrery/commands/batch_executor.h"
 #include "orrery/commands/dispatcher.h"
 #include "orrery/commands/executor.h"
 #include "orrery/replication/cluster_control.h"
@@ -38,6 +39,7 @@ struct NodeShared {
   Log* log = nullptr;
   storage::RocksDatabase* database = nullptr;
   causality::Actor self;
+  replication::PendingParts pending_parts;  ///< thread-safe
   std::vector<std::unique_ptr<NodeLoop>> loops;
   /// Lives on the first loop.
   replication::ClusterControl* control = nullptr;
@@ -120,6 +122,10 @@ class NodeLoop final : public runtime::PeerEvents,
   // CommandRunner
   void Run(const commands::CommandSpec& command, std::span<const std::string_view> args, const Caller& caller,
            Done done) override;
+  void RunBatch(commands::Batch batch, const Caller& caller, Done done) override;
+  void Watch(std::string_view key, const Caller& caller, Done done) override;
+  commands::ScriptHost& script_host() override { return script_host_; }
+  std::list<commands::RunningScript>& running_scripts() override { return batches_->running_scripts(); }
 
   // commands::ClusterAccess
   void SurveyKeys(const commands::SurveyQuery& query,
@@ -138,6 +144,9 @@ class NodeLoop final : public runtime::PeerEvents,
     void AddTo(replication::TransferProgress::Totals* sum) const;
   };
 
+  /// Answers with an error and returns true if the disk has failed or the node turns the client away.
+  template <typename Redirection>
+  bool Refuse(const Redirection& redirection, Done* done);
   void EndTurn();
   void SignOfLife();
   void RunWithSigns(size_t bytes, const std::function<void()>& step);
@@ -159,8 +168,12 @@ class NodeLoop final : public runtime::PeerEvents,
   std::unique_ptr<UnknownMessageTransport> later_;  ///< in tests
   types::DerivedIndex observer_;
   commands::Executor executor_;
+  scripting::Engine engine_;
+  commands::ScriptHost script_host_{&engine_};
+  commands::BatchExecutor batch_executor_{&executor_, &script_host_};
   std::unique_ptr<replication::Shard> shard_;
   std::unique_ptr<commands::Dispatcher> dispatcher_;
+  std::unique_ptr<commands::BatchRunner> batches_;
   std::unique_ptr<NodeAccess> access_;
   replication::CatalogPtr catalog_;
   runtime::SideThread side_thread_;

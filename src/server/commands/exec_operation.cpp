@@ -1,0 +1,107 @@
+#include "server/commands/exec_operation.h"
+
+#include <algorithm>
+
+#include "server/commands/handler_tools.h"
+#include "server/scripts/script_resolver.h"
+
+namespace orrery::server {
+namespace {
+
+constexpr resp::ReplyLimits kNoReplyLimits{.bulk_bytes_max = UINT64_MAX, .line_bytes_max = SIZE_MAX};
+
+bool IsNodeCommand(const CommandEntry& entry) {
+  return entry.spec->routing == commands::RoutingPolicy::kServer && entry.script == ScriptKind::kNone;
+}
+
+/// SELECT and HELLO run after the batch, but they affect the statements that follow them.
+void AnticipateOptions(const CommandEntry& entry, commands::Args args, uint32_t databases,
+                       commands::SessionOptions* options) {
+  const int64_t number = args.size() < 2 ? -1 : resp::ParseInteger(args[1]).value_or(-1);
+  if (entry.full_name == "select" && number >= 0 && number < databases)
+    options->db = static_cast<uint8_t>(number);
+  if (entry.full_name == "hello" && (number == 2 || number == 3))
+    options->resp = static_cast<uint8_t>(number);
+}
+
+}  // namespace
+
+void ExecOperation::Start(const WatchList& watched, uint64_t started_us) {
+  started_us_ = started_us;
+  commands::Batch batch{MakeStatements(), watched.Keys(), true, &client_.session().WrittenSlots()};
+  if (batch.statements.empty() && batch.watched.empty()) return OnBatchReply("*0\r\n");
+  client_.worker().runner().RunBatch(
+      std::move(batch), client_.session().caller(),
+      [self = shared_from_this()](std::string reply) { self->OnBatchReply(std::move(reply)); });
+}
+
+std::vector<commands::Statement> ExecOperation::MakeStatements() {
+  std::vector<commands::Statement> statements;
+  statements.reserve(queue_.size());
+  commands::SessionOptions options = client_.session().options();
+  ScriptResolver scripts(&client_.worker().scripts());
+  for (size_t i = 0; i < queue_.size(); ++i) {
+    const CommandEntry& entry = queue_.entry(i);
+    const commands::Args args = queue_.Arguments(i);
+    if (IsNodeCommand(entry)) {
+      AnticipateOptions(entry, args, client_.worker().config().databases, &options);
+      scripts.Anticipate(entry, args);
+    } else if (entry.script == ScriptKind::kNone) {
+      statements.push_back({entry.spec, options.db, options.resp, replication::Arguments(args)});
+    } else if (auto statement = scripts.Resolve(entry, args, options); statement.ok()) {
+      statements.push_back(std::move(*statement));
+    } else {
+      resp::ReplyWriter(&script_errors_[i]).Error(statement.status().message());
+    }
+  }
+  return statements;
+}
+
+void ExecOperation::OnBatchReply(std::string reply) {
+  batch_reply_ = std::move(reply);
+  statement_replies_.emplace(batch_reply_, kNoReplyLimits);
+  if (!statement_replies_->is_aggregate()) {
+    Append(batch_reply_);
+    return ticket_.Answer(std::move(reply_));
+  }
+  const uint64_t batch_us = client_.worker().loop().MonotonicUs() - started_us_;
+  statement_us_ = batch_us / std::max<uint64_t>(statement_replies_->count(), 1);
+  reply_.reserve(batch_reply_.size());
+  if (!client_.session().replies_off) resp::ReplyWriter(&reply_).Array(queue_.size());
+  Continue();
+}
+
+void ExecOperation::Continue() {
+  while (next_ < queue_.size()) {
+    if (IsNodeCommand(queue_.entry(next_))) return RunOnNode();
+    if (const auto error = script_errors_.find(next_); error != script_errors_.end()) {
+      AddReply(error->second, 0);
+    } else {
+      AddReply(statement_replies_->Next().value_or("-ERR the command's reply is malformed\r\n"),
+               statement_us_);
+    }
+  }
+  ticket_.Answer(std::move(reply_));
+}
+
+void ExecOperation::RunOnNode() {
+  started_us_ = client_.worker().loop().MonotonicUs();
+  RunNested(client_.worker(), &client_, client_.session(), queue_.entry(next_), queue_.Arguments(next_),
+            [this, self = shared_from_this()](const std::string& reply) {
+              AddReply(reply, client_.worker().loop().MonotonicUs() - started_us_);
+              Continue();
+            });
+}
+
+void ExecOperation::AddReply(std::string_view reply, uint64_t duration_us) {
+  ++client_.worker().metrics().commands;
+  client_.Record(queue_.entry(next_), reply, duration_us, nullptr, queue_.Arguments(next_));
+  Append(reply);
+  ++next_;
+}
+
+void ExecOperation::Append(std::string_view bytes) {
+  if (!client_.session().replies_off) reply_ += bytes;
+}
+
+}  // namespace orrery::server

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "orrery/resp/reply_scanner.h"
+#include "server/clients/connection.h"
+
+namespace orrery::server {
+
+/// One EXEC. The queued data commands and scripts run first, as one batch. The commands that the node answers
+/// itself cannot be undone, so they run in order once the batch has committed. The client gets all replies in
+/// queue order. Owned by its callbacks, on the client's loop.
+class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
+ public:
+  ExecOperation(ClientConnection* client, CommandQueue queue, ReplyTicket ticket)
+      : client_(*client), queue_(std::move(queue)), ticket_(std::move(ticket)) {}
+
+  void Start(const WatchList& watched, uint64_t started_us);
+
+ private:
+  std::vector<commands::Statement> MakeStatements();
+  void OnBatchReply(std::string reply);
+  void Continue();
+  void RunOnNode();
+  void AddReply(std::string_view reply, uint64_t duration_us);
+  void Append(std::string_view bytes);
+
+  ClientConnection& client_;
+  CommandQueue queue_;
+  ReplyTicket ticket_;
+  std::map<size_t, std::string> script_errors_;  ///< replies of scripts that cannot start, by queue index
+  std::string batch_reply_;
+  std::optional<resp::ElementWalker> statement_replies_;
+  uint64_t started_us_ = 0;    ///< of the batch, then of the current node command
+  uint64_t statement_us_ = 0;  ///< each statement's share of the batch's time
+  size_t next_ = 0;            ///< the first command without a reply in reply_
+  std::string reply_;
+};
+
+}  // namespace orrery::server

@@ -1,0 +1,71 @@
+#include "server/scripts/script_hooks.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "server/config/command_names.h"
+#include "server/worker.h"
+
+namespace orrery::server {
+namespace {
+
+/// Replaces control characters, so that a script cannot forge log lines.
+void LogForScript(Log* log, scripting::LogLevel script_level, std::string_view message) {
+  constexpr LogLevel kLevels[] = {LogLevel::kDebug, LogLevel::kVerbose, LogLevel::kNotice,
+                                  LogLevel::kWarning};
+  constexpr size_t kMessageBytesMax = 1024;
+  const LogLevel level = kLevels[static_cast<size_t>(script_level)];
+  if (!log->Wants(level)) return;
+  std::string line(message.substr(0, kMessageBytesMax));
+  std::replace_if(
+      line.begin(), line.end(), [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
+  log->Write(level, line);
+}
+
+/// The only user may run every command.
+scripting::Permission PermissionFor(commands::Args args) {
+  const commands::CommandSpec* parent = nullptr;
+  const bool exists = commands::CommandTable::Get().Lookup(args, &parent) != nullptr;
+  return exists ? scripting::Permission::kAllowed : scripting::Permission::kUnknownCommand;
+}
+
+void RunForScript(Worker& worker, commands::Args args, uint8_t protocol, CommandRunner::Done done) {
+  Session session;
+  session.protocol = static_cast<resp::Protocol>(protocol);
+  std::string error;
+  RunNested(worker, nullptr, session, *CommandIndex::Get().Find(args, &error), args, std::move(done));
+}
+
+void CountScriptCall(LoopMetrics& metrics, const commands::CommandSpec& spec, std::string_view reply) {
+  CommandStats& stats = metrics.stats(CommandIndex::Get().EntryOf(spec).id);
+  ++metrics.commands;
+  ++stats.calls;
+  if (reply.starts_with('-')) ++stats.failed;
+}
+
+}  // namespace
+
+scripting::EngineOptions EngineOptionsFor(runtime::UvLoop* loop, Log* log, uint64_t random_seed) {
+  scripting::EngineOptions options;
+  options.random_seed = random_seed;
+  options.now_us = [loop] { return static_cast<int64_t>(loop->MonotonicUs()); };
+  options.log = std::bind_front(LogForScript, log);
+  options.check_permission = PermissionFor;
+  return options;
+}
+
+void ConfigureScriptHost(Worker& worker, commands::ScriptHost* host) {
+  const Config& config = worker.config();
+  host->engine->set_memory_bytes_max(config.script_memory_bytes);
+  host->databases = config.databases;
+  host->busy_threshold_ms = config.busy_reply_threshold_ms;
+  host->wall_us = [&worker] { return worker.loop().WallUs(); };
+  host->run_on_node = std::bind_front(RunForScript, std::ref(worker));
+  host->on_call = std::bind_front(CountScriptCall, std::ref(worker.metrics()));
+  if (config.command_names.empty()) return;
+  host->own_name = [&worker](std::string_view name) {
+    return std::string(OwnName(worker.config().command_names, name));
+  };
+}
+
+}  // namespace orrery::server

@@ -1,0 +1,153 @@
+#include "server/scripts/script_registry.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace orrery::server {
+namespace {
+
+using replication::CatalogChange;
+using replication::CatalogEntryPtr;
+
+// Names in the catalog. They are part of the stored data.
+constexpr const char* kScriptPrefix = "script/";
+constexpr const char* kLibraryPrefix = "library/";
+/// An empty entry. Each new version tells all nodes to empty their caches.
+constexpr const char* kFlushMark = "scripts-flushed";
+
+/// How long a cluster client may take to send one change to all nodes.
+constexpr uint64_t kRepetitionMs = 10'000;
+
+std::string CatalogName(std::string prefix, std::string_view name) {
+  prefix += name;
+  return prefix;
+}
+
+ScriptSource SourceOf(const CatalogEntryPtr& entry) {
+  return {entry, &entry->value};
+}
+
+}  // namespace
+
+void ScriptRegistry::Refresh() {
+  if (catalog_ == node_.Catalog()) return;
+  catalog_ = node_.Catalog();
+  libraries_are_stale_ = true;
+  // A library that is loaded again must not find the Lua state of its deleted predecessor.
+  const bool lost_library = std::ranges::any_of(libraries_.by_name(), [&](const auto& named) {
+    const CatalogEntryPtr entry = catalog_->Find(CatalogName(kLibraryPrefix, named.first));
+    return entry == nullptr || SourceOf(entry) != named.second->source;
+  });
+  if (lost_library) {
+    engine_.FlushLibraries();
+    libraries_ = {};
+  }
+  const CatalogEntryPtr mark = catalog_->Find(kFlushMark);
+  if (mark == nullptr || mark->version == last_flush_) return;
+  last_flush_ = mark->version;
+  cache_.Flush(last_flush_);
+  engine_.FlushScripts();
+}
+
+ScriptRegistry::Totals ScriptRegistry::Count() {
+  Totals totals;
+  for (const auto& [name, library] : Libraries().by_name()) totals.library_bytes += library->source->size();
+  totals.libraries = libraries_.by_name().size();
+  totals.functions = libraries_.function_count();
+  const auto add = [&](const std::string& source) {
+    ++totals.scripts;
+    totals.script_bytes += source.size();
+  };
+  for (const CatalogEntryPtr& entry : catalog_->List(kScriptPrefix)) add(entry->value);
+  for (const ScriptCache::Entry& cached : cache_.Entries()) {
+    if (catalog_->Find(CatalogName(kScriptPrefix, cached.sha)) == nullptr) add(*cached.source);
+  }
+  return totals;
+}
+
+// ---- scripts ----
+
+ScriptSource ScriptRegistry::FindScript(std::string_view sha) {
+  Refresh();
+  const CatalogEntryPtr entry = catalog_->Find(CatalogName(kScriptPrefix, sha));
+  return entry != nullptr ? SourceOf(entry) : cache_.Find(sha);
+}
+
+ScriptSource ScriptRegistry::CacheScript(std::string_view sha, std::string_view source) {
+  Refresh();
+  return cache_.Add(sha, source);
+}
+
+void ScriptRegistry::StoreScript(std::string_view sha, std::string_view source, Done done) {
+  std::string name = CatalogName(kScriptPrefix, sha);
+  if (node_.Catalog()->Find(name) != nullptr) return done(Status::Ok());
+  node_.ChangeCatalog({CatalogChange::Put(std::move(name), std::string(source))}, std::move(done));
+}
+
+void ScriptRegistry::FlushScripts(Done done) {
+  node_.ChangeCatalog({CatalogChange::DeletePrefix(kScriptPrefix), CatalogChange::Put(kFlushMark, "")},
+                      std::move(done));
+}
+
+// ---- libraries ----
+
+const LibrarySet& ScriptRegistry::Libraries() {
+  Refresh();
+  if (!std::exchange(libraries_are_stale_, false)) return libraries_;
+  // Two nodes may have accepted the same function name at once. Everywhere, the first library by name wins.
+  LibrarySet current;
+  for (const CatalogEntryPtr& entry : catalog_->List(kLibraryPrefix)) current.Put(LibraryOf(entry));
+  libraries_ = std::move(current);
+  return libraries_;
+}
+
+// A library may fail to load here, for example under a lower memory limit. It then has no functions, but it
+// can be dumped and deleted.
+LibraryPtr ScriptRegistry::LibraryOf(const CatalogEntryPtr& entry) {
+  const std::string name = entry->name.substr(std::string_view(kLibraryPrefix).size());
+  LibraryPtr known = libraries_.Find(name);
+  if (known != nullptr && known->source == SourceOf(entry) && !known->info.functions.empty()) return known;
+  const auto info = engine_.InspectLibrary(entry->value);
+  return std::make_shared<const Library>(Library{scripting::Sha1Hex(entry->value), SourceOf(entry),
+                                                 info.ok() ? *info : scripting::LibraryInfo{name, {}}});
+}
+
+Result<LibraryPtr> ScriptRegistry::CompileLibrary(std::string_view source) {
+  auto info = engine_.InspectLibrary(source);
+  if (!info.ok()) return info.status();
+  return std::make_shared<const Library>(
+      Library{scripting::Sha1Hex(source), std::make_shared<const std::string>(source), std::move(*info)});
+}
+
+void ScriptRegistry::StoreLibraries(const LibrarySet& next, Done done) {
+  const LibrarySet& current = Libraries();
+  std::vector<CatalogChange> changes;
+  for (const auto& [name, library] : current.by_name()) {
+    if (next.Find(name) == nullptr)
+      changes.push_back(CatalogChange::Delete(CatalogName(kLibraryPrefix, name)));
+  }
+  for (const auto& [name, library] : next.by_name()) {
+    const LibraryPtr old = current.Find(name);
+    if (old != nullptr && old->sha == library->sha) continue;
+    changes.push_back(CatalogChange::Put(CatalogName(kLibraryPrefix, name), *library->source));
+  }
+  node_.ChangeCatalog(std::move(changes), std::move(done));
+}
+
+void ScriptRegistry::FlushLibraries(Done done) {
+  node_.ChangeCatalog({CatalogChange::DeletePrefix(kLibraryPrefix)}, std::move(done));
+}
+
+bool ScriptRegistry::RepeatsPeerChange(std::string_view name, std::optional<std::string_view> source,
+                                       uint64_t now_ms) const {
+  const std::string wanted = CatalogName(kLibraryPrefix, name);
+  for (const CatalogEntryPtr& entry : node_.Catalog()->AllEntries()) {
+    if (entry->name != wanted) continue;
+    const bool is_same = source ? entry->value == *source : entry->kind == CatalogChange::Kind::kDelete;
+    const bool is_recent = now_ms < causality::PhysicalMs(entry->version.time) + kRepetitionMs;
+    return is_same && is_recent && entry->version.node != node_.View()->self;
+  }
+  return false;
+}
+
+}  // namespace orrery::server

@@ -1,0 +1,92 @@
+#include "server/scripts/script_resolver.h"
+
+#include <tuple>
+#include <utility>
+
+#include "orrery/base/text.h"
+#include "orrery/resp/numbers.h"
+
+namespace orrery::server {
+namespace {
+
+constexpr size_t kShaDigits = 40;
+
+Status NoScript() {
+  return Status::Invalid("NOSCRIPT No matching script. Please use EVAL.");
+}
+
+Status CheckKeyCount(commands::Args args, const char* not_a_number) {
+  const auto count = resp::ParseInteger(args[2]);
+  if (!count) return Status::Invalid(not_a_number);
+  if (*count > std::ssize(args) - 3)
+    return Status::Invalid("ERR Number of keys can't be greater than number of args");
+  return *count < 0 ? Status::Invalid("ERR Number of keys can't be negative") : Status::Ok();
+}
+
+/// Leaves out the source of an EVAL, which the statement carries anyway.
+replication::Arguments StatementArguments(ScriptKind kind, commands::Args args) {
+  if (kind != ScriptKind::kSource) return replication::Arguments(args);
+  std::vector<std::string_view> words(args.begin(), args.end());
+  words[1] = "";
+  return replication::Arguments(words);
+}
+
+}  // namespace
+
+Result<commands::Statement> ScriptResolver::Resolve(const CommandEntry& entry, commands::Args args,
+                                                    const commands::SessionOptions& options) {
+  commands::Script script;
+  const auto flags = entry.script == ScriptKind::kFunction ? FindFunction(args, &script)
+                                                           : FindScript(entry.script, args, &script);
+  if (!flags.ok()) return flags.status();
+  const bool is_ro_command = (entry.spec->flags & commands::kReadonly) != 0;
+  if (is_ro_command && flags->declared && !flags->no_writes) {
+    return Status::Invalid("ERR Can not execute a script with write flag using *_ro command.");
+  }
+  script.read_only = is_ro_command || flags->no_writes;
+  return commands::Statement{entry.spec, options.db, options.resp, StatementArguments(entry.script, args),
+                             std::move(script)};
+}
+
+Result<scripting::Flags> ScriptResolver::FindScript(ScriptKind kind, commands::Args args,
+                                                    commands::Script* script) {
+  if (kind == ScriptKind::kDigest && args[1].size() != kShaDigits) return NoScript();
+  if (Status s = CheckKeyCount(args, "ERR value is not an integer or out of range"); !s.ok()) return s;
+  if (kind == ScriptKind::kSource) {
+    script->sha = scripting::Sha1Hex(args[1]);
+    auto flags = registry_.engine().CheckScript(script->sha, args[1]);
+    if (flags.ok()) script->source = registry_.CacheScript(script->sha, args[1]);
+    return flags;
+  }
+  script->sha = LowerCase(args[1]);
+  const auto expected = expected_scripts_.find(script->sha);
+  script->source = expected != expected_scripts_.end() ? expected->second : registry_.FindScript(script->sha);
+  if (script->source == nullptr) return NoScript();
+  return registry_.engine().CheckScript(script->sha, *script->source);
+}
+
+Result<scripting::Flags> ScriptResolver::FindFunction(commands::Args args, commands::Script* script) {
+  const LibrarySet& libraries = expected_libraries_ ? *expected_libraries_ : registry_.Libraries();
+  const LibrarySet::Function* function = libraries.FindFunction(args[1]);
+  if (function == nullptr) return Status::Invalid("ERR Function not found");
+  if (Status s = CheckKeyCount(args, "ERR Bad number of keys provided"); !s.ok()) return s;
+  *script = {function->library->sha, function->library->source, function->info->name};
+  return function->info->flags;
+}
+
+// The commands report their own errors when they run.
+void ScriptResolver::Anticipate(const CommandEntry& entry, commands::Args args) {
+  if (entry.full_name == "script|load") {
+    const std::string sha = scripting::Sha1Hex(args[2]);
+    if (!registry_.engine().CheckScript(sha, args[2]).ok()) return;
+    expected_scripts_[sha] = std::make_shared<const std::string>(args[2]);
+  } else if (entry.full_name == "function|load") {
+    const bool may_replace = args.size() == 4 && commands::EqualsIgnoringCase(args[2], "replace");
+    const auto library = registry_.CompileLibrary(args.back());
+    if (!library.ok() || (args.size() > 3 && !may_replace)) return;
+    if (!expected_libraries_) expected_libraries_ = registry_.Libraries();
+    std::ignore = expected_libraries_->Add(*library, may_replace);
+  }
+}
+
+}  // namespace orrery::server

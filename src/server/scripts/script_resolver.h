@@ -1,0 +1,35 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "orrery/commands/batch.h"
+#include "server/clients/command_index.h"
+#include "server/scripts/script_registry.h"
+
+namespace orrery::server {
+
+/// Turns the EVAL, EVALSHA and FCALL commands of one batch into statements.
+class ScriptResolver {
+ public:
+  explicit ScriptResolver(ScriptRegistry* registry) : registry_(*registry) {}
+
+  /// Checks the arguments, and finds and compiles the code. The message of a failure is the client's error
+  /// line.
+  Result<commands::Statement> Resolve(const CommandEntry& entry, commands::Args args,
+                                      const commands::SessionOptions& options);
+  /// Inside MULTI, SCRIPT LOAD and FUNCTION LOAD run only after the batch. This lets the statements that
+  /// follow them find their code. Ignores other commands.
+  void Anticipate(const CommandEntry& entry, commands::Args args);
+
+ private:
+  Result<scripting::Flags> FindScript(ScriptKind kind, commands::Args args, commands::Script* script);
+  Result<scripting::Flags> FindFunction(commands::Args args, commands::Script* script);
+
+  ScriptRegistry& registry_;
+  std::map<std::string, ScriptSource> expected_scripts_;  ///< by SHA1
+  std::optional<LibrarySet> expected_libraries_;
+};
+
+}  // namespace orrery::server

@@ -1,0 +1,37 @@
+#include "orrery/types/library_dump.h"
+
+#include <utility>
+
+#include "orrery/types/dump.h"
+#include "types/rdb_codec.h"
+
+namespace orrery::types {
+namespace {
+
+constexpr uint8_t kLibraryType = 245;
+
+}  // namespace
+
+std::string WriteLibraryDump(std::span<const std::string_view> sources) {
+  std::string body;
+  Encoder out(&body);
+  for (const std::string_view source : sources) {
+    out.PutU8(kLibraryType);
+    PutRdbString(source, &out);
+  }
+  return SealDump(std::move(body));
+}
+
+Result<std::vector<std::string>> ReadLibraryDump(std::string_view dump) {
+  if (!DumpIsSound(dump)) return Status::Invalid("ERR DUMP payload version or checksum are wrong");
+  Decoder in(dump.substr(0, dump.size() - kDumpFooterBytes));
+  std::vector<std::string> sources;
+  while (!in.done()) {
+    if (in.GetU8() != kLibraryType) return Status::Invalid("ERR given type is not a function");
+    sources.push_back(GetRdbString(&in));
+    if (!in.ok()) return Status::Invalid("ERR Failed loading library payload");
+  }
+  return sources;
+}
+
+}  // namespace orrery::types
