@@ -89,8 +89,7 @@ int FreePort() {
     next = (next + 1) % kCount;
     if (IsFree(port) && IsFree(port + kPeerPortOffset) && Claim(port)) return port;
   }
-  ORRERY_CHECK(!"no free port");
-  return 0;
+  CheckFailed("a port is free", __FILE__, __LINE__);
 }
 
 }  // namespace

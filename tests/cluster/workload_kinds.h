@@ -14,8 +14,7 @@ namespace orrery::cluster {
 /// clocks decide which sibling GET shows, and they may be wrong.
 class Registers final : public Workload {
  public:
-  Registers(const std::string& prefix, size_t clients)
-      : Workload(prefix), clients_(clients), values_(clients) {}
+  Registers(const std::string& prefix, size_t clients) : Workload(prefix), values_(clients) {}
   const char* name() const override { return "register"; }
 
  private:
@@ -29,7 +28,6 @@ class Registers final : public Workload {
   std::vector<std::string> KeyList() const override;
   std::string KeyOf(size_t client, int64_t value) const;
 
-  size_t clients_;
   std::vector<int64_t> values_;  // each entry is used by its client only
   std::map<std::string, Written> keys_;
 };

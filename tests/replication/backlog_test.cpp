@@ -13,8 +13,8 @@ using causality::Dot;
 using causality::EventPtr;
 using causality::SlotClock;
 
-const Actor kA{NodeId{1}, 1};
-const Actor kB{NodeId{2}, 1};
+const Actor kActorA{NodeId{1}, 1};
+const Actor kActorB{NodeId{2}, 1};
 
 EventPtr MakeEvent(const Actor& actor, uint64_t counter) {
   causality::Event event;
@@ -25,8 +25,8 @@ EventPtr MakeEvent(const Actor& actor, uint64_t counter) {
 
 SlotClock Clock(uint64_t a, uint64_t b) {
   causality::VersionVector counters;
-  if (a > 0) counters.Raise(kA, a);
-  if (b > 0) counters.Raise(kB, b);
+  if (a > 0) counters.Raise(kActorA, a);
+  if (b > 0) counters.Raise(kActorB, b);
   SlotClock clock;
   clock.JoinCounters(counters);
   return clock;
@@ -41,7 +41,8 @@ std::vector<Dot> Dots(const std::vector<EventPtr>& events) {
 class BacklogTest : public ::testing::Test {
  protected:
   BacklogTest() {
-    for (const auto& [actor, counter] : {std::pair{kA, 1}, {kB, 1}, {kA, 2}, {kA, 3}, {kB, 2}}) {
+    for (const auto& [actor, counter] :
+         {std::pair{kActorA, 1}, {kActorB, 1}, {kActorA, 2}, {kActorA, 3}, {kActorB, 2}}) {
       backlog_.Append(MakeEvent(actor, static_cast<uint64_t>(counter)));
     }
   }
@@ -51,7 +52,7 @@ class BacklogTest : public ::testing::Test {
 TEST_F(BacklogTest, GivesMissingEventsInTheOrderOfApplication) {
   const auto events = backlog_.Since(Clock(1, 1), Clock(3, 2));
   ASSERT_TRUE(events.has_value());
-  EXPECT_EQ(Dots(*events), (std::vector<Dot>{{kA, 2}, {kA, 3}, {kB, 2}}));
+  EXPECT_EQ(Dots(*events), (std::vector<Dot>{{kActorA, 2}, {kActorA, 3}, {kActorB, 2}}));
 }
 
 TEST_F(BacklogTest, GivesNothingToAPeerThatIsAhead) {
@@ -79,19 +80,19 @@ TEST_F(BacklogTest, EmptyBacklogServesOnlyPeersThatLackNothing) {
 
 TEST_F(BacklogTest, EventsOfAPrunedIncarnationAreNotMissing) {
   SlotClock closed = Clock(3, 0);
-  closed.RaiseFloor(kB.node, 2);
+  closed.RaiseFloor(kActorB.node, 2);
   const auto events = backlog_.Since(closed, Clock(3, 2));
   ASSERT_TRUE(events.has_value());
   EXPECT_TRUE(events->empty());
 }
 
 TEST_F(BacklogTest, GivesOneActorsEventsOfARange) {
-  const auto events = backlog_.Of(kA, 1, 3);
+  const auto events = backlog_.Of(kActorA, 1, 3);
   ASSERT_TRUE(events.has_value());
-  EXPECT_EQ(Dots(*events), (std::vector<Dot>{{kA, 2}, {kA, 3}}));
-  EXPECT_FALSE(backlog_.Of(kA, 1, 4).has_value());
+  EXPECT_EQ(Dots(*events), (std::vector<Dot>{{kActorA, 2}, {kActorA, 3}}));
+  EXPECT_FALSE(backlog_.Of(kActorA, 1, 4).has_value());
   backlog_.DropOldest();
-  EXPECT_FALSE(backlog_.Of(kA, 0, 3).has_value());
+  EXPECT_FALSE(backlog_.Of(kActorA, 0, 3).has_value());
 }
 
 TEST(BacklogBudgetTest, DropsTheOldestOfAllSlotsFirst) {

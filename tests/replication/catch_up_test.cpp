@@ -4,15 +4,13 @@
 
 #include "replication/random_history.h"
 #include "replication/seeds.h"
+#include "replication/test_constants.h"
 #include "replication/test_net.h"
 
 namespace orrery::replication {
 namespace {
 
 using causality::EventPtr;
-
-constexpr SlotId kSlot = 42;
-constexpr uint64_t kSecond = 1'000'000;
 
 void ExpectSame(TestNode* a, TestNode* b, SlotId slot) {
   EXPECT_EQ(a->slot(slot).clock(), b->slot(slot).clock());

@@ -1,11 +1,10 @@
 #include "replication/cluster/client_drain.h"
+#include "replication/test_constants.h"
 
 #include <gtest/gtest.h>
 
 namespace orrery::replication {
 namespace {
-
-constexpr uint64_t kSecond = 1'000'000;
 
 /// A node that leaves, looked at ten times a second.
 struct Leaver {

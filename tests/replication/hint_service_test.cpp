@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "replication/seeds.h"
+#include "replication/test_constants.h"
 #include "replication/test_net.h"
 
 namespace orrery::replication {
@@ -12,8 +13,6 @@ namespace {
 
 using causality::Dot;
 using causality::EventPtr;
-
-constexpr uint64_t kSecond = 1'000'000;
 
 /// Four nodes, three homes per slot. For the tested slot they are the coordinator, an absent home, another
 /// home, and a fallback.

@@ -12,13 +12,12 @@
 #include <vector>
 
 #include "orrery/replication/shard.h"
+#include "replication/test_constants.h"
 #include "replication/test_net.h"
 #include "storage/memory_database.h"
 
 namespace orrery::replication {
 namespace {
-
-constexpr uint64_t kTickUs = 100'000;
 
 /// SET key size replaces the key's value by one with this many bytes. ADD key size adds such a value as a
 /// sibling. GET key reads.

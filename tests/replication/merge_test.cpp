@@ -2,14 +2,13 @@
 
 #include <gtest/gtest.h>
 
+#include "replication/test_constants.h"
 #include "replication/test_net.h"
 
 namespace orrery::replication {
 namespace {
 
 using causality::EventPtr;
-
-constexpr SlotId kSlot = 42;
 
 ShardOptions ShortBacklog() {
   ShardOptions options;

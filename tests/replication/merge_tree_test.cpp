@@ -6,6 +6,7 @@
 
 #include "replication/random_history.h"
 #include "replication/seeds.h"
+#include "replication/test_constants.h"
 #include "replication/test_net.h"
 
 namespace orrery::replication {
@@ -13,8 +14,6 @@ namespace {
 
 using causality::EventPtr;
 using storage::Transaction;
-
-constexpr SlotId kSlot = 42;
 
 ShardOptions NoBacklog() {
   ShardOptions options;

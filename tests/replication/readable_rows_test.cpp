@@ -12,8 +12,6 @@
 namespace orrery::replication {
 namespace {
 
-constexpr SlotId kSlot = TestReplica::kSlot;
-
 struct Walked {
   std::set<std::string> row_keys;
   std::vector<KeyRange> holes;
@@ -22,7 +20,7 @@ struct Walked {
 
 Walked Walk(const storage::RowStore& store, bool go_on) {
   ReadableRows rows(
-      kSlot,
+      TestReplica::kSlot,
       [&](std::string_view prefix, std::string_view from) {
         return store.Scan(storage::Table::kRows, prefix, from);
       },
@@ -40,7 +38,8 @@ TEST(ReadableRowsTest, DamageEndsTheIterationUnlessToldToContinue) {
     replica.Run([&](storage::Transaction* t) { t->AddValue(StringRow(key), "v"); });
   replica.Commit();
   EXPECT_EQ(Walk(replica.store(), false).row_keys.size(), 3u);
-  replica.database().CorruptValue(storage::Table::kRows, storage::WithSlot(kSlot, StringRow("b")));
+  replica.database().CorruptValue(storage::Table::kRows,
+                                  storage::WithSlot(TestReplica::kSlot, StringRow("b")));
   EXPECT_EQ(Walk(replica.store(), false).status.code(), StatusCode::kCorruption);
   const Walked walked = Walk(replica.store(), true);
   EXPECT_TRUE(walked.status.ok());
@@ -68,7 +67,7 @@ TEST(ReadableRowsTest, EveryRowIsVisitedOrInAHole) {
     std::set<std::string> bad;
     for (const auto& key : all) {
       if (random.Below(4) != 0) continue;
-      replica.database().CorruptValue(storage::Table::kRows, storage::WithSlot(kSlot, key));
+      replica.database().CorruptValue(storage::Table::kRows, storage::WithSlot(TestReplica::kSlot, key));
       bad.insert(key);
     }
     const Walked walked = Walk(replica.store(), true);
@@ -132,16 +131,16 @@ TEST(ReadableRowsTest, EveryRowOfADamagedBlockIsInAHole) {
   for (int round = 0; round < 40; ++round) {
     std::set<std::string> keys;
     for (uint64_t i = 1 + random.Below(80); i > 0; --i) {
-      keys.insert(storage::WithSlot(kSlot, random.Below(4) == 0
-                                               ? SetRow("s", std::to_string(random.Below(50)))
-                                               : StringRow(std::to_string(random.Below(1000)))));
+      keys.insert(storage::WithSlot(TestReplica::kSlot, random.Below(4) == 0
+                                                            ? SetRow("s", std::to_string(random.Below(50)))
+                                                            : StringRow(std::to_string(random.Below(1000)))));
     }
     BlockCursor::Blocks blocks{{keys.begin(), keys.end()}, {}};
     for (size_t block = 0; block * BlockCursor::Blocks::kRows < keys.size(); ++block) {
       if (random.Below(5) == 0) blocks.damaged.insert(block);
     }
     ReadableRows rows(
-        kSlot,
+        TestReplica::kSlot,
         [&](std::string_view prefix, std::string_view from) {
           return std::make_unique<BlockCursor>(&blocks, prefix, from);
         },
@@ -151,7 +150,7 @@ TEST(ReadableRowsTest, EveryRowOfADamagedBlockIsInAHole) {
     ASSERT_TRUE(rows.status().ok());
     const auto holes = rows.TakeHoles();
     for (size_t row = 0; row < blocks.keys.size(); ++row) {
-      const std::string row_key = blocks.keys[row].substr(storage::SlotPrefix(kSlot).size());
+      const std::string row_key = blocks.keys[row].substr(storage::SlotPrefix(TestReplica::kSlot).size());
       const bool in_hole = std::any_of(holes.begin(), holes.end(),
                                        [&](const KeyRange& hole) { return hole.Contains(row_key); });
       ASSERT_NE(in_hole, walked.contains(row_key)) << "round " << round;

@@ -12,15 +12,15 @@ namespace orrery::replication {
 namespace {
 
 const NodeId kSelf{1};
-const NodeId kFirst{2};
-const NodeId kOther{3};
+const NodeId kFirstHome{2};
+const NodeId kOtherHome{3};
 
 /// Three nodes, all of them homes of every slot, from the first one's point of view.
 class RemoteChangesTest : public testing::Test {
  protected:
   RemoteChangesTest() {
     std::vector<ring::RingMember> members;
-    for (const NodeId id : {kSelf, kFirst, kOther}) members.emplace_back().id = id;
+    for (const NodeId id : {kSelf, kFirstHome, kOtherHome}) members.emplace_back().id = id;
     placements_.SetFounders(std::make_shared<const ring::Ring>(ring::Ring::Build(members, 3)));
   }
 
@@ -35,49 +35,49 @@ class RemoteChangesTest : public testing::Test {
 };
 
 TEST_F(RemoteChangesTest, EventFromTheFirstHomeIsNotRemote) {
-  const uint64_t before = changes_.CountOf(kFirst);
-  changes_.Note(SlotOf(kFirst), kFirst);
-  EXPECT_EQ(changes_.CountOf(kFirst), before);
-  changes_.Note(SlotOf(kFirst), kOther);
-  EXPECT_NE(changes_.CountOf(kFirst), before);
+  const uint64_t before = changes_.CountOf(kFirstHome);
+  changes_.Note(SlotOf(kFirstHome), kFirstHome);
+  EXPECT_EQ(changes_.CountOf(kFirstHome), before);
+  changes_.Note(SlotOf(kFirstHome), kOtherHome);
+  EXPECT_NE(changes_.CountOf(kFirstHome), before);
 }
 
 TEST_F(RemoteChangesTest, ChangeWithoutASenderIsRemote) {
-  const uint64_t before = changes_.CountOf(kFirst);
-  changes_.Note(SlotOf(kFirst), NodeId());
-  EXPECT_NE(changes_.CountOf(kFirst), before);
+  const uint64_t before = changes_.CountOf(kFirstHome);
+  changes_.Note(SlotOf(kFirstHome), NodeId());
+  EXPECT_NE(changes_.CountOf(kFirstHome), before);
 }
 
 TEST_F(RemoteChangesTest, EachFirstHomeHasItsOwnCount) {
-  const uint64_t before = changes_.CountOf(kOther);
-  changes_.Note(SlotOf(kFirst), kOther);
-  changes_.Note(SlotOf(kSelf), kOther);
-  EXPECT_EQ(changes_.CountOf(kOther), before);
+  const uint64_t before = changes_.CountOf(kOtherHome);
+  changes_.Note(SlotOf(kFirstHome), kOtherHome);
+  changes_.Note(SlotOf(kSelf), kOtherHome);
+  EXPECT_EQ(changes_.CountOf(kOtherHome), before);
 }
 
 TEST_F(RemoteChangesTest, PlacementWithANewOwnerChangesAllCounts) {
-  const std::vector<uint64_t> before = {changes_.CountOf(kFirst), changes_.CountOf(kOther)};
-  const SlotId slot = SlotOf(kFirst);
-  ASSERT_TRUE(placements_.Merge({slot, 0, {1, NodeId{4}, true, kFirst}}));
-  EXPECT_NE(changes_.CountOf(kFirst), before[0]);
-  EXPECT_NE(changes_.CountOf(kOther), before[1]);
-  EXPECT_FALSE(changes_.Covers(slot, kFirst));
+  const std::vector<uint64_t> before = {changes_.CountOf(kFirstHome), changes_.CountOf(kOtherHome)};
+  const SlotId slot = SlotOf(kFirstHome);
+  ASSERT_TRUE(placements_.Merge({slot, 0, {1, NodeId{4}, true, kFirstHome}}));
+  EXPECT_NE(changes_.CountOf(kFirstHome), before[0]);
+  EXPECT_NE(changes_.CountOf(kOtherHome), before[1]);
+  EXPECT_FALSE(changes_.Covers(slot, kFirstHome));
   EXPECT_TRUE(changes_.Covers(slot, NodeId{4}));
 }
 
 TEST_F(RemoteChangesTest, NewFoundersRingChangesAllCounts) {
-  const uint64_t before = changes_.CountOf(kFirst);
+  const uint64_t before = changes_.CountOf(kFirstHome);
   std::vector<ring::RingMember> members(2);
   members[0].id = kSelf;
-  members[1].id = kOther;
+  members[1].id = kOtherHome;
   placements_.SetFounders(std::make_shared<const ring::Ring>(ring::Ring::Build(members, 2)));
-  EXPECT_NE(changes_.CountOf(kFirst), before);
+  EXPECT_NE(changes_.CountOf(kFirstHome), before);
 }
 
 TEST_F(RemoteChangesTest, NoCountIsZeroAndIncarnationsDiffer) {
-  EXPECT_NE(RemoteChanges(&placements_, kSelf, 0).CountOf(kFirst), 0u);
-  EXPECT_NE(RemoteChanges(&placements_, kSelf, 6).CountOf(kFirst),
-            RemoteChanges(&placements_, kSelf, 8).CountOf(kFirst));
+  EXPECT_NE(RemoteChanges(&placements_, kSelf, 0).CountOf(kFirstHome), 0u);
+  EXPECT_NE(RemoteChanges(&placements_, kSelf, 6).CountOf(kFirstHome),
+            RemoteChanges(&placements_, kSelf, 8).CountOf(kFirstHome));
 }
 
 // Every change of a slot in the table changes the counts, except for an event from the first home.

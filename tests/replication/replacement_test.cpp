@@ -14,8 +14,6 @@ namespace {
 using causality::EventPtr;
 using storage::Transaction;
 
-constexpr SlotId kSlot = TestReplica::kSlot;
-
 EventPtr Set(TestReplica* replica, const std::string& value) {
   return replica->Run([&](Transaction* t) {
     t->Clear(StringRow("k"));
@@ -159,7 +157,8 @@ TEST_F(ReplacementTest, RowWatchIsNotified) {
 TEST_F(ReplacementTest, AnUnreadableRowIsCorruption) {
   ASSERT_TRUE(replica_.Take(Set(&writer_, "first")));
   replica_.Commit();
-  replica_.database().CorruptValue(storage::Table::kRows, storage::WithSlot(kSlot, StringRow("k")));
+  replica_.database().CorruptValue(storage::Table::kRows,
+                                   storage::WithSlot(TestReplica::kSlot, StringRow("k")));
   EXPECT_EQ(replica_.slots().Apply(Set(&writer_, "second")).code(), StatusCode::kCorruption);
 }
 

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "replication/test_constants.h"
 #include "replication/test_net.h"
 
 namespace orrery::replication {
@@ -9,8 +10,6 @@ namespace {
 
 using storage::LostRange;
 using storage::Table;
-
-constexpr SlotId kSlot = 42;
 
 class SlotLossTest : public ::testing::Test {
  protected:

@@ -12,7 +12,6 @@ using causality::Actor;
 using causality::EventPtr;
 
 constexpr int kRounds = 60;
-constexpr SlotId kSlot = TestReplica::kSlot;
 
 /// Gives the replica the events of all actors in a random order, each actor's in sequence. Calls `between`
 /// after every event.
@@ -180,7 +179,7 @@ TEST(SlotReplicaTest, ScopeRemovesOnlyWhatItsMakerHadSeen) {
   first.Take(del);
   second.Take(b);
   ASSERT_EQ(third.Rows().size(), 1u);
-  EXPECT_TRUE(third.Rows().contains(storage::WithSlot(kSlot, SetRow("s", "b"))));
+  EXPECT_TRUE(third.Rows().contains(storage::WithSlot(TestReplica::kSlot, SetRow("s", "b"))));
   ExpectSame(&first, &third);
   ExpectSame(&second, &third);
   EXPECT_TRUE(third.slot().voided().empty());
@@ -190,17 +189,18 @@ TEST(SlotReplicaTest, UnreadableRowIsReportedAsCorruptionNotAbsence) {
   TestReplica replica({NodeId{1}, 1});
   replica.Run([](storage::Transaction* t) { t->AddValue(StringRow("k"), "v"); });
   replica.Commit();
-  replica.database().CorruptValue(storage::Table::kRows, storage::WithSlot(kSlot, StringRow("k")));
+  replica.database().CorruptValue(storage::Table::kRows,
+                                  storage::WithSlot(TestReplica::kSlot, StringRow("k")));
   EXPECT_EQ(replica.slot().Image().status().code(), StatusCode::kCorruption);
 
   causality::Event event;
-  event.slot = kSlot;
+  event.slot = TestReplica::kSlot;
   event.dot = {{NodeId{2}, 1}, 1};
   event.changes.push_back({StringRow("k"), {}, {}});
   EXPECT_EQ(replica.slot().Apply(event, causality::MakeEventPtr(event)).code(), StatusCode::kCorruption);
 
   replica.slot().Reset();
-  replica.slots().Touch(kSlot);
+  replica.slots().Touch(TestReplica::kSlot);
   replica.Commit();
   EXPECT_TRUE(replica.Rows().empty());
   EXPECT_TRUE(replica.slot().clock().empty());

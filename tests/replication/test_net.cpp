@@ -1,4 +1,5 @@
 #include "replication/test_net.h"
+#include "replication/test_constants.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +11,6 @@ using causality::EventPtr;
 
 namespace {
 
-constexpr uint64_t kTickUs = 100'000;
 constexpr size_t kStepsMax = 10'000;
 
 ClusterViewPtr MakeView(size_t nodes, int replication_factor) {

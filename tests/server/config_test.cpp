@@ -414,7 +414,6 @@ TEST(ConfigSetTest, KeepsWhatRedisKeepsWhileItRuns) {
 }
 
 TEST(ConfigRewriteTest, WritesNothingWhenNothingChanged) {
-  const std::string text = "port   7001 # 1\n";
   const TemporaryFile file("port 7001\n");
   ConfigStore store(Parse(file.Read()), file.path);
   ASSERT_TRUE(store.Rewrite().ok());

@@ -70,7 +70,7 @@ TEST(RedirectionTest, InTheEndEverybodyIsSentAwayOrHearsWhy) {
   EXPECT_EQ(Instead(node, {"blpop", "k", "0"}), node.Moved("k"));
   EXPECT_EQ(Instead(node, {"dbsize"}), kLeaves);
   EXPECT_EQ(Instead(node, {"mget", "a", "b"}), kLeaves);
-  EXPECT_EQ(Instead(node, {"get", "k"}, {.db = 1}), kLeaves)
+  EXPECT_EQ(Instead(node, {"get", "k"}, {{.db = 1}}), kLeaves)
       << "no client of Redis Cluster uses another database";
   EXPECT_EQ(Instead(node, {"object", "help"}), "");
 }

@@ -16,10 +16,10 @@ using causality::CellKind;
 using causality::Row;
 
 Cell ValueCell(uint64_t counter, double score) {
-  return {CellKind::kValue, {{1, 1}, counter}, counter, counter, ScorePayload(score), {}};
+  return {CellKind::kValue, {{NodeId{1}, 1}, counter}, counter, counter, ScorePayload(score), {}};
 }
 Cell IncrementCell(uint64_t node, uint64_t counter, std::string sum) {
-  return {CellKind::kIncrement, {{node, 1}, counter}, counter, counter, std::move(sum), {}};
+  return {CellKind::kIncrement, {{NodeId{node}, 1}, counter}, counter, counter, std::move(sum), {}};
 }
 Row RowOf(const std::vector<Cell>& cells) {
   Row row;

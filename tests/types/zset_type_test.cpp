@@ -161,7 +161,7 @@ TEST_F(ZsetTypeTest, RemovingWhatWasReadKeepsWhatWasCountedSince) {
 
 TEST_F(ZsetTypeTest, RangesAndRanksBeforeAndAfterOwnChanges) {
   const ZsetCommand fill = [](ZsetKey& zset) {
-    for (int i = 0; i < 300; ++i) zset.Set("m" + std::to_string(1000 + i), i / 3);
+    for (int i = 0; i < 300; ++i) zset.Set("m" + std::to_string(1000 + i), std::floor(i / 3.0));
   };
   const ZsetCommand look = [](ZsetKey& zset) {
     EXPECT_EQ(4u, zset.Rank("m1004"));

@@ -133,7 +133,10 @@ void GetEx(CommandContext& context) {
   if (!TypeFits(context, key, KeyType::kString)) return;
   if (!key.exists()) return context.reply.Null();
   std::optional<uint64_t> expiry_ms;
-  if (options.expiry && !(expiry_ms = ExpiryArg(context, *options.expiry, "getex"))) return;
+  if (options.expiry) {
+    expiry_ms = ExpiryArg(context, *options.expiry, "getex");
+    if (!expiry_ms) return;
+  }
   ReplyValue(context, key);
   if (expiry_ms) *expiry_ms <= context.transaction.now_ms() ? key.Remove() : key.ExpireAt(*expiry_ms);
   if (options.persist && key.deadline()) key.Persist();

@@ -18,7 +18,7 @@ struct SortArguments {
   std::vector<std::string_view> gets;
   int64_t offset = 0;
   int64_t count = -1;  ///< negative: all
-  bool sorts = true;  ///< false if the BY pattern has no '*', which keeps the original order
+  bool sorts = true;   ///< false if the BY pattern has no '*', which keeps the original order
   bool descending = false;
   bool alpha = false;
   size_t store_arg = 0;    ///< position of the destination, or 0

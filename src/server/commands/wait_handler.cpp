@@ -10,7 +10,7 @@ namespace {
 
 /// The waiting client. It gets exactly one reply.
 struct Waiter {
-  explicit Waiter(ReplyTicket its_ticket) : ticket(std::move(its_ticket)) {}
+  explicit Waiter(ReplyTicket its_ticket) : ticket(its_ticket) {}
 
   ReplyTicket ticket;
   bool answered = false;
