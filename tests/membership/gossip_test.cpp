@@ -100,7 +100,6 @@ TEST(GossipTest, SendsOnlyTheEntriesThatDiffer) {
 TEST(GossipTest, TellsAFewOthersOfWhatItLearns) {
   Talker a(1), b(2);
   b.gossip.OnTick({NodeId{1}, NodeId{3}, NodeId{4}, NodeId{5}, NodeId{6}, NodeId{7}});
-  std::string entries;
   bool changed = false;
   a.map.Merge(SampleMember(9));
   const auto hash = a.gossip.OnTick({b.self});

@@ -354,7 +354,7 @@ void Cluster::Send(Port from, NodeId to, std::string frame, bool quiet) {
 std::shared_ptr<const ring::Ring> Cluster::RingOf(const std::vector<ring::RingMember>& members, uint8_t n) {
   static const auto kNoRing = std::make_shared<const ring::Ring>();
   if (!founded_ && members.size() < options_.nodes) return kNoRing;
-  const auto whole = SharedRing(members, n);
+  auto whole = SharedRing(members, n);
   if (options_.whole_ring) return whole;
   auto& part = parts_of_rings_[whole];
   if (!part) part = std::make_shared<const ring::Ring>(whole->Only(kept_slots_));

@@ -64,7 +64,7 @@ void Nemesis::Strike(const std::string& fault) {
   if (fault == "corrupt") return Corrupt();
   if (fault == "rot") return Rot();
   if (fault == "weight") return Weight();
-  ORRERY_CHECK(!"a fault of the simulation");
+  CheckFailed("a fault of the simulation", __FILE__, __LINE__);
 }
 
 // Mostly short, but sometimes long enough for every node to notice.

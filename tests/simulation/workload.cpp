@@ -90,7 +90,7 @@ std::vector<std::string> Workload::Choose(const std::string& key) {
   for (const KeyKind& kind : KeyKinds()) {
     if (kind.letter == key[0]) return kind.choose(draw, key);
   }
-  ORRERY_CHECK(!"a kind of key");
+  CheckFailed("a kind of key", __FILE__, __LINE__);
 }
 
 // ---- commands and their requests ----

@@ -143,7 +143,7 @@ std::vector<SlotId> SlotJournal::DropOldest() {
 
 Status FoldSlotJournals(storage::RowStore* store) {
   std::map<SlotId, Newest> newest;
-  const Status read = ReadJournals(*store, &newest);
+  Status read = ReadJournals(*store, &newest);
   if (read.ok() && newest.empty()) return Status::Ok();
   if (read.code() == StatusCode::kCorruption) {
     newest.clear();

@@ -301,7 +301,7 @@ Status SlotReplica::WriteRow(std::string_view row_key, const StoredRow& before, 
   const uint64_t row_change = (is ? uint64_t{1} : 0) - (was ? 1 : 0);
   const bool in_collection = storage::IsCollectionRow(row_key);
   const bool has_collections = in_collection || collection_rows_ > 0;
-  const Status observed =
+  Status observed =
       observer_->OnRowChange({id_, row_key, before.row, after, digest_change, has_collections}, store_);
   if (!observed.ok()) return observed;
   digest_ += digest_change;

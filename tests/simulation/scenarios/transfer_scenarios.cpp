@@ -378,7 +378,7 @@ TEST(TransferScenario, PlacementsOfAnotherClusterAreIgnored) {
   const std::vector<NodeId> homes = s.cluster().Homes(s.slot());
   const NodeId stranger{0x5757};
   replication::OwnershipMessage theirs;
-  for (uint8_t index = 0; index < homes.size(); ++index) {
+  for (uint8_t index = 0; index < static_cast<uint8_t>(homes.size()); ++index) {
     theirs.records.push_back({s.slot(), index, {9, stranger, true, NodeId{0x5858}}});
   }
   for (size_t node : s.cluster().members()) {
