@@ -1,6 +1,6 @@
 # Most of the time that a compiler spends on a source file goes into headers and templates that its neighbours use, too.
 # A unity build does that work once: it compiles the sources of a target that share a folder as one unit. Names in
-# anonymous namespaces must therefore be unique among those sources.
+# anonymous namespaces must therefore be unique among those sources (.ci/check-names).
 option(ORRERY_UNITY "Compile each folder of a target as one unit; OFF is quicker after a small edit" ON)
 
 if(ORRERY_UNITY)

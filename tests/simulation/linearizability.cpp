@@ -63,7 +63,7 @@ std::string SetEnd(KeyState* state, const std::string& end) {
 /// Runs a command as Redis does: changes the key and returns the reply.
 std::string Apply(const std::vector<std::string>& args, KeyState* state) {
   const std::string& command = args[0];
-  const std::string shown = state->Shown();
+  std::string shown = state->Shown();
   const bool visible = state->visible();
   if (command == kEndComes) {
     state->now_ms = std::max<uint64_t>(state->now_ms, std::stoull(args[2]));

@@ -177,7 +177,7 @@ bool RunOne(CommandContext& context, const FieldOperation& operation, std::strin
   return true;
 }
 
-void Run(CommandContext& context, bool read_only) {
+void RunBitField(CommandContext& context, bool read_only) {
   std::vector<FieldOperation> operations;
   if (!ParseAll(context, &operations)) return;
   if (read_only && !OnlyReads(operations)) {
@@ -195,10 +195,10 @@ void Run(CommandContext& context, bool read_only) {
   if (changed) key.Set(value, Lifetime::Keep());
 }
 void BitField(CommandContext& context) {
-  Run(context, false);
+  RunBitField(context, false);
 }
 void BitFieldRo(CommandContext& context) {
-  Run(context, true);
+  RunBitField(context, true);
 }
 
 /// Whether a BITFIELD call only reads. A malformed call counts as a write, as in Redis.

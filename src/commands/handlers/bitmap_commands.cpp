@@ -78,7 +78,7 @@ void Resolve(size_t bytes, BitRange* range) {
   range->last = range->last * 8 + 7;
 }
 
-bool UnitArg(CommandContext& context, size_t arg, BitRange* range) {
+bool BitUnitArg(CommandContext& context, size_t arg, BitRange* range) {
   if (arg >= context.argc()) return true;
   range->in_bits = Is(context.arg(arg), "bit");
   if (range->in_bits || Is(context.arg(arg), "byte")) return true;
@@ -109,7 +109,7 @@ bool BitCountRange(CommandContext& context, BitRange* range) {
   if (*first < 0 && *last < 0 && *first > *last) return context.reply.Integer(0), false;
   range->first = *first;
   range->last = *last;
-  return UnitArg(context, 4, range);
+  return BitUnitArg(context, 4, range);
 }
 
 // Like Redis, BITCOUNT and BITPOS look up the key before they parse the range.
@@ -144,7 +144,7 @@ bool BitPosRange(CommandContext& context, BitRange* range) {
   if (context.argc() > 6) return context.reply.Error(kSyntaxError), false;
   if (context.argc() > 3) {
     const auto first = IntegerArg(context, 3);
-    if (!first || !UnitArg(context, 5, range)) return false;
+    if (!first || !BitUnitArg(context, 5, range)) return false;
     range->first = *first;
   }
   if (context.argc() > 4) {
@@ -181,7 +181,7 @@ void BitPos(CommandContext& context) {
 
 enum class BitOperation : uint8_t { kAnd, kOr, kXor, kNot };
 
-char Combine(BitOperation operation, char a, char b) {
+char CombineBytes(BitOperation operation, char a, char b) {
   switch (operation) {
     case BitOperation::kAnd:
       return static_cast<char>(a & b);
@@ -208,8 +208,8 @@ std::string Combined(BitOperation operation, const std::vector<std::string>& val
   const auto at = [](const std::string& value, size_t i) { return i < value.size() ? value[i] : '\0'; };
   for (size_t i = 0; i < size; ++i) {
     char byte = at(values[0], i);
-    if (operation == BitOperation::kNot) byte = Combine(operation, byte, 0);
-    for (size_t k = 1; k < values.size(); ++k) byte = Combine(operation, byte, at(values[k], i));
+    if (operation == BitOperation::kNot) byte = CombineBytes(operation, byte, 0);
+    for (size_t k = 1; k < values.size(); ++k) byte = CombineBytes(operation, byte, at(values[k], i));
     result[i] = byte;
   }
   return result;

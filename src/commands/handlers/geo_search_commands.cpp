@@ -72,7 +72,7 @@ void Reply(CommandContext& context, const GeoQuery& query, const std::vector<Fou
   }
 }
 
-void Run(CommandContext& context, const GeoForm& form) {
+void RunGeoSearch(CommandContext& context, const GeoForm& form) {
   const ZsetKey key = ZsetAt(context, form.stores ? 2 : 1);
   if (!IsZset(context, key)) return;
   const auto query = ParseGeoQuery(context, form, key);
@@ -85,22 +85,22 @@ void Run(CommandContext& context, const GeoForm& form) {
 
 using From = GeoForm::From;
 void GeoSearch(CommandContext& context) {
-  Run(context, {});
+  RunGeoSearch(context, {});
 }
 void GeoSearchStore(CommandContext& context) {
-  Run(context, {From::kOptions, false, true});
+  RunGeoSearch(context, {From::kOptions, false, true});
 }
 void GeoRadius(CommandContext& context) {
-  Run(context, {From::kPoint, true, false});
+  RunGeoSearch(context, {From::kPoint, true, false});
 }
 void GeoRadiusRo(CommandContext& context) {
-  Run(context, {From::kPoint, false, false});
+  RunGeoSearch(context, {From::kPoint, false, false});
 }
 void GeoRadiusByMember(CommandContext& context) {
-  Run(context, {From::kMember, true, false});
+  RunGeoSearch(context, {From::kMember, true, false});
 }
 void GeoRadiusByMemberRo(CommandContext& context) {
-  Run(context, {From::kMember, false, false});
+  RunGeoSearch(context, {From::kMember, false, false});
 }
 
 constexpr std::string_view kCost = "O(log(N)+M) with N members, M of which are in a box around the area";

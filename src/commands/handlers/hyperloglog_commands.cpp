@@ -38,7 +38,7 @@ std::optional<HyperLogLog> ReadJoined(CommandContext& context, const StringKey& 
   return joined ? joined : HyperLogLog();
 }
 
-void Write(StringKey* key, const HyperLogLog& registers) {
+void WriteRegisters(StringKey* key, const HyperLogLog& registers) {
   key->Set(registers.Text(), Lifetime::Keep());
 }
 
@@ -48,7 +48,7 @@ void PfAdd(CommandContext& context) {
   if (!registers) return;
   bool changed = !key.exists();
   for (size_t i = 2; i < context.argc(); ++i) changed = registers->Add(context.arg(i)) || changed;
-  if (changed) Write(&key, *registers);
+  if (changed) WriteRegisters(&key, *registers);
   context.reply.Integer(changed ? 1 : 0);
 }
 
@@ -72,7 +72,7 @@ void PfMerge(CommandContext& context) {
   const auto joined = JoinFrom(context, 1);
   if (!joined) return;
   StringKey target = KeyAt(context, 1);
-  Write(&target, *joined);
+  WriteRegisters(&target, *joined);
   context.reply.Ok();
 }
 
@@ -90,7 +90,7 @@ void PfDebug(CommandContext& context) {
   }
   const bool was_sparse = !registers->is_dense();
   registers->MakeDense();
-  if (was_sparse) Write(&key, *registers);
+  if (was_sparse) WriteRegisters(&key, *registers);
   if (!wants_registers) return context.reply.Integer(was_sparse ? 1 : 0);
   context.reply.Array(HyperLogLog::kRegisters);
   for (size_t i = 0; i < HyperLogLog::kRegisters; ++i) context.reply.Integer(registers->at(i));

@@ -85,7 +85,7 @@ std::vector<Match> Walk(const Table& table, std::string_view a, std::string_view
   return matches;
 }
 
-void ReplyRange(CommandContext& context, size_t first, size_t last) {
+void ReplyMatchRange(CommandContext& context, size_t first, size_t last) {
   context.reply.Array(2);
   context.reply.Integer(static_cast<int64_t>(first));
   context.reply.Integer(static_cast<int64_t>(last));
@@ -102,8 +102,8 @@ void ReplyMatches(CommandContext& context, const Options& options, const std::ve
   for (const Match& match : matches) {
     if (!shown(match)) continue;
     context.reply.Array(options.match_lengths ? 3 : 2);
-    ReplyRange(context, match.a_first, match.a_last);
-    ReplyRange(context, match.b_first, match.b_last);
+    ReplyMatchRange(context, match.a_first, match.a_last);
+    ReplyMatchRange(context, match.b_first, match.b_last);
     if (options.match_lengths) context.reply.Integer(static_cast<int64_t>(match.length()));
   }
   context.reply.BulkString("len");

@@ -103,7 +103,7 @@ bool ParseRank(CommandContext& context, size_t arg, PosOptions* options) {
   return true;
 }
 
-bool ParseLimit(CommandContext& context, size_t arg, std::string_view error, int64_t* limit) {
+bool ParseNonNegative(CommandContext& context, size_t arg, std::string_view error, int64_t* limit) {
   const auto number = ParseInteger(context.arg(arg));
   if (!number || *number < 0) return context.reply.Error(error), false;
   *limit = *number;
@@ -117,9 +117,10 @@ bool ParsePosOptions(CommandContext& context, PosOptions* options) {
     if (has_value && Is(name, "rank")) {
       if (!ParseRank(context, i + 1, options)) return false;
     } else if (has_value && Is(name, "count")) {
-      if (!ParseLimit(context, i + 1, "ERR COUNT can't be negative", &options->count.emplace())) return false;
+      if (!ParseNonNegative(context, i + 1, "ERR COUNT can't be negative", &options->count.emplace()))
+        return false;
     } else if (has_value && Is(name, "maxlen")) {
-      if (!ParseLimit(context, i + 1, "ERR MAXLEN can't be negative", &options->maxlen)) return false;
+      if (!ParseNonNegative(context, i + 1, "ERR MAXLEN can't be negative", &options->maxlen)) return false;
     } else {
       return context.reply.Error(kSyntaxError), false;
     }

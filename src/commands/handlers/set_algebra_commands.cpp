@@ -32,7 +32,7 @@ void VisitMembers(const SetKey& set, const Visit& visit) {
 }
 
 // Returns at most `limit` members; 0 means no limit. Iterates only over the smallest set.
-Members Intersection(const std::vector<SetKey>& sets, uint64_t limit) {
+Members SetIntersection(const std::vector<SetKey>& sets, uint64_t limit) {
   const auto smallest = std::min_element(
       sets.begin(), sets.end(), [](const SetKey& a, const SetKey& b) { return a.Count() < b.Count(); });
   Members members;
@@ -45,7 +45,7 @@ Members Intersection(const std::vector<SetKey>& sets, uint64_t limit) {
   return members;
 }
 
-Members Union(const std::vector<SetKey>& sets) {
+Members SetUnion(const std::vector<SetKey>& sets) {
   Members members;
   for (const SetKey& set : sets) {
     VisitMembers(set, [&](std::string_view member) {
@@ -59,7 +59,7 @@ Members Union(const std::vector<SetKey>& sets) {
   return members;
 }
 
-Members Difference(const std::vector<SetKey>& sets) {
+Members SetDifference(const std::vector<SetKey>& sets) {
   Members members;
   VisitMembers(sets.front(), [&](std::string_view member) {
     const bool in_another =
@@ -72,16 +72,16 @@ Members Difference(const std::vector<SetKey>& sets) {
 
 enum class SetAlgebra : uint8_t { kInter, kUnion, kDiff };
 
-Members Combine(SetAlgebra algebra, const std::vector<SetKey>& sets) {
-  if (algebra == SetAlgebra::kInter) return Intersection(sets, 0);
-  return algebra == SetAlgebra::kUnion ? Union(sets) : Difference(sets);
+Members CombineSets(SetAlgebra algebra, const std::vector<SetKey>& sets) {
+  if (algebra == SetAlgebra::kInter) return SetIntersection(sets, 0);
+  return algebra == SetAlgebra::kUnion ? SetUnion(sets) : SetDifference(sets);
 }
 
 template <SetAlgebra kAlgebra>
 void ReplySet(CommandContext& context) {
   const auto sets = SetsAt(context, 1, context.argc());
   if (!sets) return;
-  const Members members = Combine(kAlgebra, *sets);
+  const Members members = CombineSets(kAlgebra, *sets);
   context.reply.Set(members.size());
   for (const std::string& member : members) context.reply.BulkString(member);
 }
@@ -90,7 +90,7 @@ template <SetAlgebra kAlgebra>
 void StoreSet(CommandContext& context) {
   const auto sets = SetsAt(context, 2, context.argc());
   if (!sets) return;
-  const Members members = Combine(kAlgebra, *sets);
+  const Members members = CombineSets(kAlgebra, *sets);
   SetKey target(&context.transaction, context.db(), context.arg(1));
   target.Remove();
   for (const std::string& member : members) target.Insert(member);
@@ -113,7 +113,7 @@ void SInterCard(CommandContext& context) {
     limit = static_cast<uint64_t>(*number);
   }
   const auto sets = SetsAt(context, 2, end);
-  if (sets) context.reply.Integer(static_cast<int64_t>(Intersection(*sets, limit).size()));
+  if (sets) context.reply.Integer(static_cast<int64_t>(SetIntersection(*sets, limit).size()));
 }
 
 }  // namespace

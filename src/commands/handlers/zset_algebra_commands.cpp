@@ -197,7 +197,7 @@ ScoredMembers Combine(Algebra algebra, Call* call) {
   return algebra == Algebra::kInter ? Intersection(call) : Difference(*call);
 }
 
-void Run(CommandContext& context, std::string_view name, const Form& form) {
+void RunZsetAlgebra(CommandContext& context, std::string_view name, const Form& form) {
   const size_t count_arg = form.stores ? 2 : 1;
   Call call;
   if (!ParseSources(context, name, count_arg, &call)) return;
@@ -212,25 +212,25 @@ void Run(CommandContext& context, std::string_view name, const Form& form) {
 }
 
 void ZUnion(CommandContext& context) {
-  Run(context, "zunion", {Algebra::kUnion});
+  RunZsetAlgebra(context, "zunion", {Algebra::kUnion});
 }
 void ZInter(CommandContext& context) {
-  Run(context, "zinter", {Algebra::kInter});
+  RunZsetAlgebra(context, "zinter", {Algebra::kInter});
 }
 void ZDiff(CommandContext& context) {
-  Run(context, "zdiff", {Algebra::kDiff});
+  RunZsetAlgebra(context, "zdiff", {Algebra::kDiff});
 }
 void ZUnionStore(CommandContext& context) {
-  Run(context, "zunionstore", {Algebra::kUnion, true});
+  RunZsetAlgebra(context, "zunionstore", {Algebra::kUnion, true});
 }
 void ZInterStore(CommandContext& context) {
-  Run(context, "zinterstore", {Algebra::kInter, true});
+  RunZsetAlgebra(context, "zinterstore", {Algebra::kInter, true});
 }
 void ZDiffStore(CommandContext& context) {
-  Run(context, "zdiffstore", {Algebra::kDiff, true});
+  RunZsetAlgebra(context, "zdiffstore", {Algebra::kDiff, true});
 }
 void ZInterCard(CommandContext& context) {
-  Run(context, "zintercard", {Algebra::kInter, false, true});
+  RunZsetAlgebra(context, "zintercard", {Algebra::kInter, false, true});
 }
 
 constexpr std::string_view kAllCost = "O(N*log(N)) with N members of all sets";

@@ -30,7 +30,7 @@ bool ParsePopOptions(CommandContext& context, size_t from, PopOptions* options) 
 }
 
 // Pops from the first of the keys that has members.
-void PopFirst(CommandContext& context, size_t first_key, size_t end_key, const PopOptions& options) {
+void PopFirstZset(CommandContext& context, size_t first_key, size_t end_key, const PopOptions& options) {
   for (size_t i = first_key; i < end_key; ++i) {
     ZsetKey key = ZsetAt(context, i);
     if (!IsZset(context, key)) return;
@@ -61,7 +61,7 @@ void ZMPop(CommandContext& context) {
   PopOptions options;
   if (!ParsePopOptions(context, end_key, &options)) return;
   if (kWaits && !IsTimeout(context, 1)) return;
-  PopFirst(context, kFirst, end_key, options);
+  PopFirstZset(context, kFirst, end_key, options);
 }
 
 // BZPOPMIN key [key...] timeout
