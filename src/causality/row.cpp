@@ -10,7 +10,7 @@ constexpr size_t kCellBytesReserved = 64;   // kind, dot, birth, time and the le
 constexpr size_t kEntryBytesReserved = 28;  // node, incarnation, counter
 
 template <typename Cells>
-auto LowerBound(Cells& cells, const CellId& id) {
+auto CellLowerBound(Cells& cells, const CellId& id) {
   return std::lower_bound(cells.begin(), cells.end(), id,
                           [](const Cell& cell, const CellId& i) { return cell.id() < i; });
 }
@@ -31,12 +31,12 @@ Cell* Row::Find(const CellId& id) {
 }
 
 const Cell* Row::Find(const CellId& id) const {
-  const auto it = LowerBound(cells, id);
+  const auto it = CellLowerBound(cells, id);
   return it != cells.end() && it->id() == id ? &*it : nullptr;
 }
 
 void Row::Upsert(Cell cell) {
-  const auto it = LowerBound(cells, cell.id());
+  const auto it = CellLowerBound(cells, cell.id());
   if (it != cells.end() && it->id() == cell.id()) {
     *it = std::move(cell);
   } else {
@@ -45,7 +45,7 @@ void Row::Upsert(Cell cell) {
 }
 
 bool Row::Erase(const CellId& id) {
-  const auto it = LowerBound(cells, id);
+  const auto it = CellLowerBound(cells, id);
   if (it == cells.end() || it->id() != id) return false;
   cells.erase(it);
   return true;

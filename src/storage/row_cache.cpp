@@ -31,7 +31,7 @@ size_t SlotIn(std::string_view key) {
 }
 
 /// The group of the key to which a row key, or a prefix of one, belongs. nullopt if the prefix is too short.
-std::optional<size_t> GroupOf(std::string_view key) {
+std::optional<size_t> KeyGroupOf(std::string_view key) {
   const size_t end = KeyPrefixSize(key.substr(kSlotPrefixBytes));
   if (end == 0) return std::nullopt;
   return Hash64(key.substr(0, kSlotPrefixBytes + end)) % kKeyGroups;
@@ -150,7 +150,7 @@ void RowCache::ErasePrefix(std::string_view prefix) {
   }
   erased_slots_.resize(kSlotCount);
   erased_groups_.resize(kKeyGroups);
-  const auto group = GroupOf(prefix);
+  const auto group = KeyGroupOf(prefix);
   (group ? erased_groups_[*group] : erased_slots_[SlotIn(prefix)]) = erasures_;
 }
 
@@ -161,7 +161,7 @@ bool RowCache::IsErased(Entry* entry) const {
   const std::string_view key = entry->key();
   if (!erased_slots_.empty() && key.size() >= kSlotPrefixBytes) {
     if (entry->checked < erased_slots_[SlotIn(key)]) return true;
-    const auto group = GroupOf(key);
+    const auto group = KeyGroupOf(key);
     if (group && entry->checked < erased_groups_[*group]) return true;
   }
   entry->checked = erasures_;

@@ -34,7 +34,7 @@ void DeliverAll(
   }
 }
 
-void ExpectSame(TestReplica* a, TestReplica* b) {
+void ExpectSameReplicas(TestReplica* a, TestReplica* b) {
   EXPECT_EQ(a->slot().clock(), b->slot().clock());
   EXPECT_EQ(a->Rows(), b->Rows());
   EXPECT_EQ(a->slot().digest(), b->slot().digest());
@@ -55,7 +55,7 @@ TEST(SlotReplicaTest, AnyOrderOfDeliveryPerActorGivesIdenticalBytes) {
     for (uint64_t node = 102; node < 104; ++node) {
       TestReplica other({NodeId{node}, 1});
       DeliverAll(history, &random, &other);
-      ExpectSame(&first, &other);
+      ExpectSameReplicas(&first, &other);
     }
   }
 }
@@ -82,8 +82,8 @@ TEST(SlotReplicaTest, MergesAtRandomPointsDoNotChangeTheResult) {
       if (random.Below(4) == 0) two.MergeFrom(&one);
     });
     two.MergeFrom(&one);
-    ExpectSame(&calm, &one);
-    ExpectSame(&calm, &two);
+    ExpectSameReplicas(&calm, &one);
+    ExpectSameReplicas(&calm, &two);
     EXPECT_TRUE(one.slot().voided().empty());
     one.CheckDigest();
     two.CheckDigest();
@@ -112,10 +112,10 @@ TEST(SlotReplicaTest, MergingIsCommutativeAndIdempotent) {
     TestReplica two_first({NodeId{104}, 1});
     two_first.MergeFrom(&two);
     two_first.MergeFrom(&one);
-    ExpectSame(&one_first, &two_first);
+    ExpectSameReplicas(&one_first, &two_first);
     one_first.MergeFrom(&one);
     one_first.MergeFrom(&two_first);
-    ExpectSame(&one_first, &two_first);
+    ExpectSameReplicas(&one_first, &two_first);
   }
 }
 
@@ -180,8 +180,8 @@ TEST(SlotReplicaTest, ScopeRemovesOnlyWhatItsMakerHadSeen) {
   second.Take(b);
   ASSERT_EQ(third.Rows().size(), 1u);
   EXPECT_TRUE(third.Rows().contains(storage::WithSlot(TestReplica::kSlot, SetRow("s", "b"))));
-  ExpectSame(&first, &third);
-  ExpectSame(&second, &third);
+  ExpectSameReplicas(&first, &third);
+  ExpectSameReplicas(&second, &third);
   EXPECT_TRUE(third.slot().voided().empty());
 }
 

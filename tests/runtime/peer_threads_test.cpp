@@ -87,7 +87,7 @@ class ThreadedNode {
   std::unique_ptr<PeerListener> listener_;
 };
 
-void Introduce(ThreadedNode& a, ThreadedNode& b) {
+void IntroduceLoops(ThreadedNode& a, ThreadedNode& b) {
   for (ThreadedNode* node : {&a, &b}) {
     node->OnEachLoop([&](RecordingTransport& part) { part.transport->SetPeers({a.address, b.address}); });
   }
@@ -97,7 +97,7 @@ TEST(PeerThreadsTest, LinksEachLoopToTheSameLoopOfThePeer) {
   Bell bell;
   for (int round = 0; round < 10; ++round) {
     ThreadedNode a(bell, 1, 2), b(bell, 2, 2);
-    Introduce(a, b);
+    IntroduceLoops(a, b);
     ASSERT_TRUE(bell.WaitUntil([&] { return a.UpCount(b.id) == 2 && b.UpCount(a.id) == 2; }));
     for (size_t i = 0; i < 2; ++i) {
       a.OnLoop(i, [&](RecordingTransport& part) {
@@ -118,7 +118,7 @@ TEST(PeerThreadsTest, LinksEachLoopToTheSameLoopOfThePeer) {
 TEST(PeerThreadsTest, SurplusLoopsOpenAdditionalLinks) {
   Bell bell;
   ThreadedNode big(bell, 1, 3), small(bell, 2, 2);
-  Introduce(big, small);
+  IntroduceLoops(big, small);
   ASSERT_TRUE(bell.WaitUntil([&] { return big.UpCount(small.id) == 3 && small.UpCount(big.id) == 2; }));
   big.OnLoop(2, [&](RecordingTransport& part) { part.transport->Send(small.id, "from loop 2"); });
   ASSERT_TRUE(bell.WaitUntil([&] { return small.FrameCount(big.id) == 1; }));
@@ -134,7 +134,7 @@ TEST(PeerThreadsTest, SurplusLoopsOpenAdditionalLinks) {
 TEST(PeerThreadsTest, ASurplusLoopReconnectsAfterItsLinkIsBroken) {
   Bell bell;
   ThreadedNode big(bell, 1, 2), small(bell, 2, 1);
-  Introduce(big, small);
+  IntroduceLoops(big, small);
   ASSERT_TRUE(bell.WaitUntil([&] { return big.UpCount(small.id) == 2; }));
   small.OnLoop(0, [&](RecordingTransport& part) { part.transport->SetBlocked({big.id}); });
   ASSERT_TRUE(bell.WaitUntil([&] { return big.UpCount(small.id) == 0; }));

@@ -8,7 +8,7 @@
 namespace orrery::simulation {
 namespace {
 
-Options Growing(size_t nodes) {
+Options GrowingFrom(size_t nodes) {
   Options options = Scenario::Sizes();
   options.nodes = nodes;
   options.transfer = true;
@@ -33,7 +33,7 @@ void LetJoin(Scenario* s, size_t node) {
 }
 
 TEST(TransferScenario, ClusterGrowsFromOneNodeToFourWithoutLoss) {
-  Scenario s(Growing(1));
+  Scenario s(GrowingFrom(1));
   for (int i = 1; i <= 4; ++i) {
     EXPECT_EQ(s.Do(0, 'b', "INCR"), ":" + std::to_string(i) + "\r\n");
     s.RunFor(2'000'000);
@@ -47,7 +47,7 @@ TEST(TransferScenario, ClusterGrowsFromOneNodeToFourWithoutLoss) {
 // A single node's write needs one copy. When the slot gets a second placement, replies that depend on that
 // write need both copies. Here the link to the second node is slow.
 TEST(TransferScenario, OldEventsNeedTwoCopiesWhenTheSlotGetsASecondPlacement) {
-  Scenario s(Growing(1));
+  Scenario s(GrowingFrom(1));
   EXPECT_EQ(s.Do(0, 'b', "INCR"), ":1\r\n");
   s.RunFor(2'000'000);
   const uint64_t counted = Times("a slot with more placements needs more copies of what it has");
@@ -69,7 +69,7 @@ TEST(TransferScenario, OldEventsNeedTwoCopiesWhenTheSlotGetsASecondPlacement) {
 
 // A leaving node hands over its data and also its role as the coordinator.
 TEST(TransferScenario, CountContinuesAfterTheCoordinatorHasLeft) {
-  Scenario s(Growing(5));
+  Scenario s(GrowingFrom(5));
   const size_t leaver = s.home(0);
   EXPECT_EQ(s.Do(leaver, 'b', "INCR"), ":1\r\n");
   s.RunFor(2'000'000);
@@ -87,7 +87,7 @@ TEST(TransferScenario, CountContinuesAfterTheCoordinatorHasLeft) {
 // listed the newcomer as a home, so it was not a fallback. Two nodes were up, but writes that need two copies
 // were refused.
 TEST(TransferScenario, NewcomerWithoutAPlacementIsAFallbackForADeadHome) {
-  Scenario s(Growing(2));
+  Scenario s(GrowingFrom(2));
   EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
   s.RunFor(2'000'000);
   const size_t survivor = s.home(1);
@@ -104,7 +104,7 @@ TEST(TransferScenario, NewcomerWithoutAPlacementIsAFallbackForADeadHome) {
 // Regression: a newcomer knew only one member and mistook the other homes for removed nodes. It ran a blind
 // write itself and acknowledged it, but no home had the event.
 TEST(TransferScenario, WritesThroughANewcomerWaitUntilItReachesAHome) {
-  Options options = Growing(5);
+  Options options = GrowingFrom(5);
   options.w = 1;
   options.r = 3;
   for (uint64_t seed = 1; seed <= 10; ++seed) {
@@ -124,7 +124,7 @@ TEST(TransferScenario, WritesThroughANewcomerWaitUntilItReachesAHome) {
 // learned it later saw no further change of the ring, and never took over the node's placements.
 TEST(TransferScenario, NodeCanLeaveRightAfterTheFirstWrite) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
-    Options options = Growing(4);
+    Options options = GrowingFrom(4);
     options.w = 1;
     Scenario s(options, seed);
     const Call* set = s.Send(s.home(0), 'a', "SET", {"v"});
@@ -138,7 +138,7 @@ TEST(TransferScenario, NodeCanLeaveRightAfterTheFirstWrite) {
 // Each of the two agreed to leave before it knew about the other. They keep the last placements and serve
 // until a new node can take them.
 TEST(TransferScenario, TwoNodesThatLeaveAtOnceServeUntilANodeIsAdded) {
-  Scenario s(Growing(4));
+  Scenario s(GrowingFrom(4));
   EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
   s.RunFor(2'000'000);
   const std::vector<size_t> leavers = {s.home(1), s.home(2)};
@@ -163,7 +163,7 @@ TEST(TransferScenario, TwoNodesThatLeaveAtOnceServeUntilANodeIsAdded) {
 // their placements at once.
 TEST(TransferScenario, NewcomerIsGivenPlacementsAndClaimsNone) {
   for (uint64_t seed = 1; seed <= 5; ++seed) {
-    Scenario s(Growing(5), seed);
+    Scenario s(GrowingFrom(5), seed);
     EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
     s.RunFor(2'000'000);
     const uint64_t claimed = Times("the placement of a removed node is claimed");
@@ -179,7 +179,7 @@ TEST(TransferScenario, NewcomerIsGivenPlacementsAndClaimsNone) {
 // held data, and the two never joined.
 TEST(TransferScenario, EmptyNewcomerJoinsAMemberThatHasData) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
-    Scenario s(Growing(3), seed);
+    Scenario s(GrowingFrom(3), seed);
     EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
     s.RunFor(2'000'000);
     const size_t newcomer = JoinOne(&s);
@@ -196,7 +196,7 @@ TEST(TransferScenario, EmptyNewcomerJoinsAMemberThatHasData) {
 TEST(TransferScenario, NewcomerTakesNoPlacementBeforeTheOtherHomesReachIt) {
   size_t seated = 0;
   for (uint64_t seed = 1; seed <= 10; ++seed) {
-    Scenario s(Growing(3), seed);
+    Scenario s(GrowingFrom(3), seed);
     EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
     s.RunFor(2'000'000);
     const std::vector<NodeId> homes = s.cluster().Homes(s.slot());
@@ -216,7 +216,7 @@ TEST(TransferScenario, NewcomerTakesNoPlacementBeforeTheOtherHomesReachIt) {
 // Regression: the reply to a node with more loops was dropped if the sender had no link to it yet, and the
 // client never got it.
 TEST(TransferScenario, NewcomerWithMoreLoopsGetsItsReplies) {
-  Options options = Growing(3);
+  Options options = GrowingFrom(3);
   options.loops = 3;
   options.loops_vary = true;
   const uint64_t before = Times("answer waited for a link to who asked");
@@ -235,7 +235,7 @@ TEST(TransferScenario, NewcomerWithMoreLoopsGetsItsReplies) {
 // incarnations were never pruned.
 TEST(TransferScenario, IncarnationsOfAReplacedNodeArePrunedByTheNextOwner) {
   for (size_t i = 0; i < 3; ++i) {
-    Scenario s(Growing(4));
+    Scenario s(GrowingFrom(4));
     EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
     s.RunFor(3'000'000);
     EXPECT_TRUE(s.cluster().Replace(s.home(i), false));
@@ -249,7 +249,7 @@ TEST(TransferScenario, IncarnationsOfAReplacedNodeArePrunedByTheNextOwner) {
 // turn's commit. The deleted row was not there, so no row changed, and the checker reported a backlog that
 // had not been trimmed.
 TEST(TransferScenario, ClaimThatBeginsWithAHintedDeletionTrimsItsBacklogInTime) {
-  Options options = Growing(4);
+  Options options = GrowingFrom(4);
   options.shard.backlog_bytes_max = 1;
   for (uint64_t seed = 1; seed <= 5; ++seed) {
     Scenario s(options, seed);
@@ -287,7 +287,7 @@ size_t StopTheTaker(Scenario* s, size_t transfer_source) {
 TEST(TransferScenario, NewOwnerOfALostNodesPlacementHasWhatOnlyAHintHad) {
   size_t told = 0;
   for (uint64_t seed = 1; seed <= 6; ++seed) {
-    Scenario s(Growing(5), seed);
+    Scenario s(GrowingFrom(5), seed);
     const size_t lost = s.home(0), keeper = s.away(0);
     const std::vector<size_t> others = {s.home(1), s.home(2)};
     EXPECT_EQ(s.Do(lost, 'b', "INCR"), ":1\r\n");
@@ -317,7 +317,7 @@ TEST(TransferScenario, NewOwnerOfALostNodesPlacementHasWhatOnlyAHintHad) {
 // The new owner crashes before it has any row, and later all other homes crash. The source must still have
 // its rows.
 TEST(TransferScenario, SourceKeepsItsRowsUntilTheTargetIsInService) {
-  Scenario s(Growing(5));
+  Scenario s(GrowingFrom(5));
   const size_t transfer_source = s.home(0);
   const std::vector<size_t> others = {s.home(1), s.home(2)};
   EXPECT_EQ(s.Do(transfer_source, 'b', "INCR"), ":1\r\n");
@@ -335,7 +335,7 @@ TEST(TransferScenario, SourceKeepsItsRowsUntilTheTargetIsInService) {
 // The new owner crashes before it has any row. After its restart it learns only the source's final clock, and
 // gets the missing events later. It must not serve before that (checker: transferred).
 TEST(TransferScenario, RestartedTargetServesOnlyWithEverythingThatTheSourceHad) {
-  Options options = Growing(5);
+  Options options = GrowingFrom(5);
   options.shard.anti_entropy_interval_us = 60'000'000;
   Scenario s(options);
   const size_t transfer_source = s.home(0);
@@ -357,7 +357,7 @@ TEST(TransferScenario, RestartedTargetServesOnlyWithEverythingThatTheSourceHad) 
 
 // A node is removed while it is down. It comes back with all its data but must not serve.
 TEST(TransferScenario, RemovedNodeThatComesBackServesNothing) {
-  Scenario s(Growing(4));
+  Scenario s(GrowingFrom(4));
   const size_t removed = s.home(0);
   EXPECT_EQ(s.Do(removed, 'b', "INCR"), ":1\r\n");
   s.RunFor(3'000'000);
@@ -372,7 +372,7 @@ TEST(TransferScenario, RemovedNodeThatComesBackServesNothing) {
 // Regression: two clusters that both hold data are linked for a moment, until one refuses the other. The
 // ownership records that arrived before the refusal had higher versions and replaced the cluster's own.
 TEST(TransferScenario, PlacementsOfAnotherClusterAreIgnored) {
-  Scenario s(Growing(3));
+  Scenario s(GrowingFrom(3));
   EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
   s.RunFor(2'000'000);
   const std::vector<NodeId> homes = s.cluster().Homes(s.slot());
@@ -395,7 +395,7 @@ TEST(TransferScenario, PlacementsOfAnotherClusterAreIgnored) {
 // Regression: a node came back with a disk image from when it was alone. It believed that one copy was
 // enough, and served outdated data without asking the others.
 TEST(TransferScenario, NodeWithADiskFromWhenItWasAloneAsksTheOthersFirst) {
-  Scenario s(Growing(1));
+  Scenario s(GrowingFrom(1));
   EXPECT_EQ(s.Do(0, 'b', "INCR"), ":1\r\n");
   s.RunFor(2'000'000);
   const auto image = s.cluster().node(0).disk().CopyImage();
@@ -413,7 +413,7 @@ TEST(TransferScenario, NodeWithADiskFromWhenItWasAloneAsksTheOthersFirst) {
 // The target lacks more data than can be sent while clients wait. So the data is sent first, and the
 // placement is given afterwards.
 TEST(TransferScenario, PlacementOfABusySlotIsGivenWhenTheTargetHasAlmostEverything) {
-  Scenario s(Growing(5));
+  Scenario s(GrowingFrom(5));
   const size_t transfer_source = s.home(0);
   for (char c = 'a'; c < 'e'; ++c)
     EXPECT_EQ(s.Do(transfer_source, 'c', "SET", {std::string(150'000, c)}), "+OK\r\n");
@@ -429,7 +429,7 @@ TEST(TransferScenario, PlacementOfABusySlotIsGivenWhenTheTargetHasAlmostEverythi
 // A node has given away its placement, together with the events that it made there, and is then cut off from
 // all homes. As a fallback it would continue its old sequence of events without having the earlier ones.
 TEST(TransferScenario, FormerOwnerIsNotAFallbackForItsOldPlacement) {
-  Scenario s(Growing(5));
+  Scenario s(GrowingFrom(5));
   const size_t transfer_source = s.home(0);
   EXPECT_EQ(s.Do(transfer_source, 'c', "SET", {"v"}), "+OK\r\n");
   s.RunFor(3'000'000);
@@ -449,7 +449,7 @@ TEST(TransferScenario, FormerOwnerIsNotAFallbackForItsOldPlacement) {
 TEST(TransferScenario, NothingIsPrunedWhileMembersDiffer) {
   const uint64_t before = Times("incarnations not pruned: members or homes differ");
   for (uint64_t moment = 0; moment < 16; ++moment) {
-    Scenario s(Growing(4));
+    Scenario s(GrowingFrom(4));
     const size_t ended = s.home(0);
     EXPECT_EQ(s.Do(ended, 'b', "INCR"), ":1\r\n");
     s.RunFor(3'000'000);
