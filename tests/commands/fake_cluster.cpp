@@ -139,7 +139,7 @@ void FakeCluster::CallBlocked(SlotId slot) {
     if (!response.reply.empty()) called.emplace_back(request->place, std::move(response));
   }
   for (auto& [place, response] : called)
-    Answer(blocked_.Call(slot, place, now_ms_ * 1000), std::move(response));
+    Answer(blocked_.Wake(slot, place, now_ms_ * 1000), std::move(response));
 }
 
 void FakeCluster::SendBlockedAway(SlotId slot) {
