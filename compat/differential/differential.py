@@ -1,7 +1,8 @@
 #!/usr/bin/python3
-"""Runs the same random commands on redis-server and on an Orrery cluster, and compares the replies and the data.
+"""Runs the same random commands, transactions and scripts on redis-server and on an Orrery cluster, and compares the
+replies and the data.
 
-    compat/differential/run [--commands N] [--seed S] [--verbose]
+    compat/differential/run [--commands N] [--transactions N] [--seed S] [--verbose]
 
 The cluster's ports are in COMPAT_PORTS (compat/frame/cluster.py). Each batch of commands goes to a random node. Known
 differences (docs/differences.md) are normalized before the comparison: the order of sets and hashes, random choices,
@@ -19,12 +20,16 @@ import time
 import redis
 
 from generator import Generator
+from transactions import SETUP, Compound, TransactionGenerator
 
 COMMANDS_QUICK, COMMANDS_LONG = 6_000, 60_000
+TRANSACTIONS_QUICK, TRANSACTIONS_LONG = 200, 3_000
 CONTENTS_EVERY = 500
 REPORTED_MAX = 15
 END_SLACK_MS = 30_000
 UNORDERED = {"HKEYS", "HVALS", "SMEMBERS", "SUNION", "SINTER", "SDIFF", "KEYS"}
+# If one of these leaves a value as it was, the servers may disagree on whether WATCH notices it (docs/transactions.md).
+IDLE_WRITES = {"APPEND", "BITFIELD", "GEOADD", "LTRIM", "PFCOUNT", "SADD", "SET", "SETBIT", "SMOVE", "ZADD", "ZINCRBY"}
 ENDS = {"TTL": 1000, "EXPIRETIME": 1000, "PTTL": 1, "PEXPIRETIME": 1}
 
 
@@ -238,8 +243,10 @@ class Comparison:
     @staticmethod
     def content(server, key):
         kind = server.run("TYPE", key)
+        if kind == b"none":
+            return None
         ends = server.run("TTL", key) >= 0
-        if kind == b"string" and key.startswith(b"p"):
+        if kind == b"string" and key.removeprefix(b"{t}").startswith(b"p"):
             return kind, ends, server.run("PFCOUNT", key)
         read = {b"string": ["GET", key], b"hash": ["HGETALL", key], b"list": ["LRANGE", key, "0", "-1"],
                 b"set": ["SMEMBERS", key], b"zset": ["ZRANGE", key, "0", "-1", "WITHSCORES"]}
@@ -249,14 +256,75 @@ class Comparison:
         return kind, ends, sorted(value) if kind == b"set" else value
 
 
+class TransactionComparison(Comparison):
+    def __init__(self, theirs, ours, seed, verbose):
+        super().__init__(theirs, ours, seed, verbose)
+        self.generator = TransactionGenerator(self.random, int(time.time()))
+
+    def run(self, transactions):
+        self.run_on_both(self.ours[0], [["FLUSHALL"], *SETUP])
+        for number in range(1, transactions + 1):
+            done, known = self.done, len(self.differences)
+            node = self.random.choice(self.ours)
+            if self.random.random() < 0.25:
+                self.run_watched(node, self.generator.watched())
+            else:
+                self.run_on_both(node, self.generator.transaction())
+            if self.done // CONTENTS_EVERY != done // CONTENTS_EVERY or number == transactions:
+                self.compare_contents(node)
+            if len(self.differences) >= REPORTED_MAX:
+                return
+            if len(self.differences) > known:  # keeps one difference from causing more
+                self.run_on_both(node, [["FLUSHALL"]])
+
+    def run_on_both(self, node, commands):
+        self.compare_all(commands, self.theirs.run_all(commands), node.run_all(commands))
+
+    def run_watched(self, node, watched):
+        contents = lambda: [self.content(self.theirs, key.encode()) for key in watched.keys]
+        before = contents()
+        self.run_on_both(node, [["WATCH", *watched.keys]])
+        self.run_on_both(self.random.choice(self.ours), [watched.interference])
+        if watched.interference[0] in IDLE_WRITES and contents() == before:
+            self.run_on_both(node, [["UNWATCH"]])
+        known = len(self.differences)
+        self.run_on_both(node, watched.commands)
+        if len(self.differences) > known:
+            print(f"#   after WATCH {watched.keys} and {watched.interference}")
+
+    def compare_all(self, batch, theirs, ours):
+        """Compares the replies of EXEC and of scripts element by element."""
+        for command, their, our in zip(batch, theirs, ours):
+            if isinstance(command, Compound) and all(
+                    isinstance(reply, list) and len(reply) == len(command.body) for reply in (their, our)):
+                self.compare_all(command.body, their, our)
+            else:
+                super().compare_all([command], [their], [our])
+
+
+def compare(theirs, ours, arguments):
+    """Prints the results, and returns whether the servers agree."""
+    parts = [(Comparison, arguments.commands, "commands"),
+             (TransactionComparison, arguments.transactions, "transactions and scripts")]
+    agreed = True
+    for number, (kind, count, what) in enumerate(parts, 1):
+        comparison = kind(theirs, ours, arguments.seed, arguments.verbose)
+        comparison.run(count)
+        agreed = agreed and not comparison.differences
+        print(f"{'not ' if comparison.differences else ''}ok {number} - redis-server gives the same replies to {count} random {what}")
+    print(f"1..{len(parts)}")
+    return agreed
+
+
 def main():
     parser = argparse.ArgumentParser()
     quick = os.environ.get("COMPAT_QUICK") == "1"
     parser.add_argument("--commands", type=int, default=COMMANDS_QUICK if quick else COMMANDS_LONG)
+    parser.add_argument("--transactions", type=int, default=TRANSACTIONS_QUICK if quick else TRANSACTIONS_LONG)
     parser.add_argument("--seed", type=int, default=int(os.environ.get("ORRERY_TEST_SEED", 1 if quick else time.time_ns() % 1_000_000)))
     parser.add_argument("--verbose", action="store_true")
     arguments = parser.parse_args()
-    print(f"# seed {arguments.seed}, {arguments.commands} commands", flush=True)
+    print(f"# seed {arguments.seed}", flush=True)
     with tempfile.TemporaryDirectory() as directory:
         path = os.path.join(directory, "redis.sock")
         server = subprocess.Popen(["redis-server", "--port", "0", "--unixsocket", path, "--save", "", "--dir", directory],
@@ -265,15 +333,10 @@ def main():
             while not os.path.exists(path):
                 time.sleep(0.01)
             ours = [Server(host="127.0.0.1", port=int(port)) for port in os.environ["COMPAT_PORTS"].split()]
-            comparison = Comparison(Server(path=path), ours, arguments.seed, arguments.verbose)
-            comparison.run(arguments.commands)
+            return 0 if compare(Server(path=path), ours, arguments) else 1
         finally:
             server.terminate()
             server.wait()
-    failed = bool(comparison.differences)
-    print(f"{'not ' if failed else ''}ok 1 - redis-server gives the same replies to {comparison.done} random commands")
-    print("1..1")
-    return 1 if failed else 0
 
 
 if __name__ == "__main__":

@@ -15,15 +15,16 @@ class Generator:
         self.random = random
         self.now = now
         self.ends = 0
-        self.table = [(weight, make) for group in (self.strings, self.bits, self.keys, self.hashes, self.lists, self.sets,
-                                                    self.zsets, self.places, self.sketches) for weight, make in group()]
-        self.weights = [weight for weight, _ in self.table]
+        self.tags, self.last_key, self.spoil_rate = ["", "", "{t}"], 4, 0.03
+        self.groups = [self.strings, self.bits, self.keys, self.hashes, self.lists, self.sets, self.zsets, self.places,
+                       self.sketches]
 
-    def next(self):
-        args = [str(arg) for arg in self.random.choices(self.table, self.weights)[0][1]()]
+    def next(self, groups=None):
+        weights, makers = zip(*(row for group in groups or self.groups for row in group()))
+        args = [str(arg) for arg in self.random.choices(makers, weights)[0]()]
         # Lexicographic ranges are undefined if the members have different scores.
-        may_be_spoilt = args[0] not in BLOCKING and not args[0].startswith("PF") and "lex" not in args
-        if may_be_spoilt and self.chance(0.03):
+        may_be_spoilt = args[0] not in BLOCKING and not args[0].startswith("PF") and self.lex_key() not in args
+        if may_be_spoilt and self.chance(self.spoil_rate):
             self.spoil(args)
         return args
 
@@ -52,8 +53,13 @@ class Generator:
         """Returns a key of this kind in one of a few slots; sometimes one of another type."""
         if self.chance(0.02):
             kind = self.one("shlSz")
-        tag = self.one(["", "", "{t}"])
-        return f"{tag}{kind}{self.number(0, 4)}"
+        return self.own_key(kind)
+
+    def own_key(self, kind):
+        return f"{self.one(self.tags)}{kind}{self.number(0, self.last_key)}"
+
+    def lex_key(self):
+        return self.tags[0] + "lex"
 
     def member(self):
         return self.one(MEMBERS) if self.chance(0.8) else f"m{self.number(0, 200)}"
@@ -260,10 +266,10 @@ class Generator:
             (1, lambda: ["ZRANDMEMBER", k(), *self.maybe([[self.number(-5, 9)], [self.number(-5, 9), "WITHSCORES"]])]),
             (1, lambda: ["ZSCAN", k(), 0, *self.maybe([["MATCH", "*a*"], ["COUNT", 3]])]),
             # Only with a single score; otherwise Redis guarantees no order.
-            (2, lambda: ["ZADD", "lex", *[x for _ in range(self.number(1, 4)) for x in (0, self.member())]]),
-            (1, lambda: ["ZREM", "lex", *self.members()]),
-            (1, lambda: [self.one(["ZRANGEBYLEX", "ZREVRANGEBYLEX"]), "lex", self.lex(), self.lex(), *limit()]),
-            (1, lambda: [self.one(["ZLEXCOUNT", "ZREMRANGEBYLEX"]), "lex", self.lex(), self.lex()]),
+            (2, lambda: ["ZADD", self.lex_key(), *[x for _ in range(self.number(1, 4)) for x in (0, self.member())]]),
+            (1, lambda: ["ZREM", self.lex_key(), *self.members()]),
+            (1, lambda: [self.one(["ZRANGEBYLEX", "ZREVRANGEBYLEX"]), self.lex_key(), self.lex(), self.lex(), *limit()]),
+            (1, lambda: [self.one(["ZLEXCOUNT", "ZREMRANGEBYLEX"]), self.lex_key(), self.lex(), self.lex()]),
         ]
 
     def places(self):
@@ -281,7 +287,7 @@ class Generator:
         ]
 
     def sketches(self):
-        k = lambda: f"p{self.number(0, 4)}"
+        k = lambda: self.own_key("p")
         return [
             (1, lambda: ["PFADD", k(), *[f"e{self.number(0, 3000)}" for _ in range(self.number(0, 20))]]),
             (1, lambda: ["PFCOUNT", k(), *self.maybe([[k()], [k(), k()]])]),
