@@ -1,0 +1,72 @@
+"""The loads of tests/bench/compare that redis-benchmark cannot send: MULTI, and DEL of keys that exist.
+
+Requests are encoded before the clock starts. Without pipelines, this client may still limit a fast server.
+"""
+import itertools
+import random
+import select
+import socket
+import time
+
+DELETIONS_MAX = 30_000
+SILENCE_SECONDS = 60
+
+
+def encode(*words):
+    return (f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words)).encode()
+
+
+def drive(port, clients, pipeline, requests, reply):
+    """Sends the requests, each of which must get this reply. Returns the requests per second."""
+    batches = [requests[at:at + pipeline] for at in range(0, len(requests), pipeline)]
+    batches = [(b"".join(batch), reply * len(batch)) for batch in batches]
+    sockets = {one.fileno(): one for one in (socket.create_connection(("127.0.0.1", port)) for _ in range(clients))}
+    awaited = {}
+
+    def send_next(fd):
+        if batches:
+            data, awaited[fd] = batches.pop()
+            sockets[fd].sendall(data)
+
+    def receive(fd):
+        data, expected = sockets[fd].recv(65536), awaited.pop(fd, b"")
+        if not data or not expected.startswith(data):
+            raise ConnectionError(f"unexpected reply: {data[-200:]}")
+        if len(data) < len(expected):
+            awaited[fd] = expected[len(data):]
+        else:
+            send_next(fd)
+
+    with select.epoll() as poller:
+        begin = time.monotonic()
+        for fd, one in sockets.items():
+            one.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            poller.register(fd, select.EPOLLIN)
+            send_next(fd)
+        while awaited:
+            events = poller.poll(SILENCE_SECONDS)
+            if not events:
+                raise TimeoutError("no reply")
+            for fd, _ in events:
+                receive(fd)
+        return len(requests) / (time.monotonic() - begin)
+
+
+def multi(slots, sets_per_slot, arguments, port, pipeline, count):
+    """Measures transactions that consist of SETs."""
+    value, sets = "x" * arguments.value_bytes, slots * sets_per_slot
+    groups = [b"".join(encode("SET", f"{{{tag}}}:{number}", value) for number in range(sets_per_slot))
+              for tag in range(max(slots, arguments.keys // sets_per_slot))]
+    first, last = encode("MULTI"), encode("EXEC")
+    requests = [b"".join([first, *random.sample(groups, slots), last]) for _ in range(count)]
+    reply = b"+OK\r\n" + b"+QUEUED\r\n" * sets + b"*%d\r\n" % sets + b"+OK\r\n" * sets
+    return drive(port, arguments.clients, pipeline, requests, reply)
+
+
+def delete(arguments, port, pipeline, count):
+    """Creates groups of ten keys, and measures one DEL for each group."""
+    value = "x" * arguments.value_bytes
+    groups = [[f"del:{group}:{number}" for number in range(10)] for group in range(min(count, DELETIONS_MAX))]
+    writes = [encode("MSET", *itertools.chain(*((key, value) for key in keys))) for keys in groups]
+    drive(port, arguments.clients, pipeline, writes, b"+OK\r\n")
+    return drive(port, arguments.clients, pipeline, [encode("DEL", *keys) for keys in groups], b":10\r\n")
