@@ -21,6 +21,7 @@ orrery_test_code(compat_hiredis)
 foreach(client redis-cli hiredis redis-py)
   orrery_compat_test(clients/${client})
 endforeach()
+orrery_compat_test(transactions/redis-py)
 # Comparisons with redis-server.
 orrery_compat_test(command-info)
 orrery_compat_test(differential)

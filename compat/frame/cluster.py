@@ -108,6 +108,11 @@ def wait_until(condition, seconds):
     return True
 
 
+def expect_soon(condition, what, seconds=60):
+    if not wait_until(condition, seconds):
+        raise AssertionError(f"timed out waiting until {what}")
+
+
 class Cluster:
     """Nodes as child processes, each with its own folder below `root`. The list of nodes is there, too, so that another
     process can control the same cluster."""
@@ -136,6 +141,10 @@ class Cluster:
         name = "--requirepass"
         password = self.settings[self.settings.index(name) + 1] if name in self.settings else ""
         return ask(self.ports[node], line, password=password)
+
+    def info(self, node):
+        """Returns the fields of INFO dynamo."""
+        return dict(line.split(":", 1) for line in self.ask(node, "INFO dynamo").split("\r\n") if ":" in line)
 
     def dir(self, node):
         return os.path.join(self.root, str(self.ports[node]))

@@ -1,4 +1,4 @@
-"""Reads the output of the entries in compat/: the Test Anything Protocol, which is easy to write in any language.
+"""Reads and writes the output of the entries in compat/: the Test Anything Protocol.
 
     ok 1 - connects
     not ok 2 - pipeline of 1000
@@ -12,6 +12,31 @@ import re
 
 TEST = re.compile(r"^(not )?ok\b\s*\d*\s*(?:-\s*)?(.*?)\s*(?:#\s*skip\S*\s*(.*))?$", re.IGNORECASE)
 PLAN = re.compile(r"^1\.\.(\d+)\s*(?:#\s*skip\S*\s*(.*))?$", re.IGNORECASE)
+
+
+class Report:
+    """Prints the results of an entry."""
+
+    def __init__(self):
+        self.count = self.failures = 0
+
+    def check(self, name, body, *arguments):
+        """Runs a test, which fails by raising an exception. Returns whether it passed."""
+        self.count += 1
+        try:
+            body(*arguments)
+        except Exception as error:  # clients may raise anything
+            self.failures += 1
+            print(f"# {error!r}"[:1000], f"not ok {self.count} - {name}", sep="\n", flush=True)
+            return False
+        print(f"ok {self.count} - {name}", flush=True)
+        return True
+
+    def finish(self):
+        """Prints the plan. Exits with status 1 if a test failed."""
+        print(f"1..{self.count}", flush=True)
+        if self.failures:
+            raise SystemExit(1)
 
 
 class Tally:

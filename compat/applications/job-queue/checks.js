@@ -1,7 +1,6 @@
 'use strict';
-// node-resque, from npm: a job queue on lists and sets. Delayed jobs need MULTI and WATCH, so they are not
-// tested.
-const { Queue, Worker } = require('node-resque');
+// node-resque, from npm: a job queue on lists and sets. Its scheduler uses MULTI and WATCH.
+const { Queue, Scheduler, Worker } = require('node-resque');
 const { assert, check, finish, nodes, eventually, PORTS, PASSWORD } = require('../../clients/node/harness');
 
 const connection = (port) => ({ pkg: 'ioredis', host: '127.0.0.1', port, database: 0, options: { password: PASSWORD } });
@@ -43,6 +42,16 @@ async function fail(queue) {
   assert.equal(await queue.failedCount(), 0);
 }
 
+async function delayed(queue, done) {
+  const scheduler = new Scheduler({ connection: connection(PORTS[1]), timeout: 20 });
+  await scheduler.connect();
+  scheduler.start();
+  await queue.enqueueIn(100, 'math', 'add', [1, 2]);
+  await eventually(() => done.results.includes(3), 'the job has run');
+  await eventually(async () => (await queue.timestamps()).length === 0, 'the schedule is empty');
+  await scheduler.end();
+}
+
 async function main() {
   console.log(`# node-resque ${require('node-resque/package.json').version}`);
   const done = { results: [], failures: [] };
@@ -56,6 +65,7 @@ async function main() {
     assert.equal((await queue.stats()).processed, '200');
     assert.equal((await queue.stats()).failed, '1');
   });
+  await check('a delayed job runs', () => delayed(queue, done));
   for (const one of workers) await one.end();
   await check('workers sign off', async () => assert.deepEqual(await queue.workers(), {}));
   await check('nodes agree', () => nodes('agree'));

@@ -46,6 +46,15 @@ async function pipeline(c) {
   assert.deepEqual(await c.mget(keys), keys.map((key) => key.slice(5)));
 }
 
+async function transactions(c) {
+  assert.deepEqual(await c.multi().incr('tx:a').incr('tx:b').exec(), [[null, 1], [null, 1]]);
+  await c.watch('tx:a');
+  await c.incr('tx:a');
+  assert.equal(await c.multi().incr('tx:b').exec(), null);
+  c.defineCommand('add', { numberOfKeys: 2, lua: "return redis.call('INCRBY', KEYS[1], redis.call('GET', KEYS[2]))" });
+  assert.deepEqual(await Promise.all([c.add('tx:a', 'tx:b'), c.add('tx:a', 'tx:b')]), [3, 4]); // EVAL, then EVALSHA
+}
+
 async function strings(c) {
   assert.equal(await c.set('{s}a', 'hello', 'EX', 100), 'OK');
   assert.equal(await c.set('{s}a', 'again', 'NX'), null);
@@ -245,6 +254,7 @@ async function main() {
   const types = { strings, bits, hashes, lists, sets, zsets, hyperloglog, geo };
   const others = { expiry, errors, large };
   await check('pipeline', () => pipeline(c));
+  await check('transactions', () => transactions(c));
   for (const [name, body] of Object.entries({ ...types, scan, ...others, blocking })) await check(name, () => body(c));
   const [blpop] = await c.command('INFO', 'BLPOP');
   await check('blocking lists', () => blockingLists(c), blpop ? '' : 'the server does not support BLPOP');

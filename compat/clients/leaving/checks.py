@@ -58,7 +58,7 @@ def until(condition, what):
 
 
 def field(nodes, node, name):
-    return dict(line.split(":", 1) for line in nodes.ask(node, "INFO dynamo").split("\r\n") if ":" in line).get(name, "")
+    return nodes.info(node).get(name, "")
 
 
 def command(nodes, node, *words):

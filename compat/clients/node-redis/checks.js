@@ -69,6 +69,15 @@ async function pipeline(c) {
   assert.deepEqual(batch, ['OK', 'b']);
 }
 
+async function transactions(c) {
+  assert.deepEqual(await c.multi().incr('tx:a').incr('tx:b').exec(), [1, 1]);
+  await c.watch('tx:a');
+  await c.incr('tx:a');
+  await refused(c.multi().incr('tx:b').exec(), 'watched keys');
+  const add = "return redis.call('INCRBY', KEYS[1], redis.call('GET', KEYS[2]))";
+  assert.equal(await c.eval(add, { keys: ['tx:a', 'tx:b'] }), 3);
+}
+
 async function strings(c) {
   assert.equal(await c.set('{s}a', 'hello', { EX: 100 }), 'OK');
   assert.equal(await c.set('{s}a', 'again', { NX: true }), null);
@@ -298,6 +307,7 @@ async function main() {
   const types = { strings, bits, hashes, lists, sets, zsets, hyperloglog, geo };
   const others = { expiry, errors, large };
   await check('pipeline', () => pipeline(c));
+  await check('transactions', () => transactions(c));
   await check('scan by numbers', () => scanByNumbers(c));
   for (const [name, body] of Object.entries({ ...types, scan, ...others, blocking })) await check(name, () => body(c));
   const [blpop] = await c.commandInfo(['BLPOP']);

@@ -117,6 +117,15 @@ function pipeline(Redis $c): void
     equal($c->mGet($keys), array_map('strval', range(0, 999)));
 }
 
+function transactions(Redis $c): void
+{
+    equal($c->multi()->incr('tx:a')->incr('tx:b')->exec(), [1, 1]);
+    $c->watch('tx:a');
+    $c->incr('tx:a');
+    equal($c->multi()->incr('tx:b')->exec(), false);
+    equal($c->eval("return redis.call('INCRBY', KEYS[1], redis.call('GET', KEYS[2]))", ['tx:a', 'tx:b'], 2), 3);
+}
+
 function strings($c): void
 {
     equal($c->set('{s}a', 'hello', ['nx', 'ex' => 100]), true);
@@ -361,7 +370,7 @@ check('connect', fn () => connects($c));
 check('auth', 'auth');
 check('select', fn () => select($c));
 check('setname', 'setname');
-foreach (['pipeline', ...$types, 'scan', ...$others, 'blocking'] as $name) check($name, fn () => $name($c));
+foreach (['pipeline', 'transactions', ...$types, 'scan', ...$others, 'blocking'] as $name) check($name, fn () => $name($c));
 $blpop = $c->rawCommand('COMMAND', 'INFO', 'BLPOP')[0];
 check('blocking lists', fn () => blocking_lists($c), $blpop ? '' : 'the server does not support BLPOP');
 check('reconnect', 'reconnect');

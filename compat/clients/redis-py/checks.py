@@ -95,6 +95,17 @@ def pipeline(c):
     equal(c.mget([f"pipe:{number}" for number in range(1000)]), [str(number) for number in range(1000)])
 
 
+def transactions(c):
+    equal(c.pipeline().set("tx:a", 1).incr("tx:b").get("tx:a").execute(), [True, 1, "1"])
+    with c.pipeline() as pipe:
+        pipe.watch("tx:a")
+        c.incr("tx:a")
+        pipe.multi()
+        refused(pipe.incr("tx:b").execute, "Watched variable changed")
+    add = c.register_script("return redis.call('INCRBY', KEYS[1], redis.call('GET', KEYS[2]))")
+    equal(add(["tx:a", "tx:b"]), 3)
+
+
 def strings(c):
     equal(c.set("{s}a", "hello", ex=100, nx=True), True)
     equal(c.set("{s}a", "again", nx=True), None)
@@ -314,7 +325,8 @@ def main():
     check("hello", hello)
     check("select", lambda: select(c))
     check("setname", setname)
-    types = [pipeline, strings, bits, hashes, lists, sets, zsets, hyperloglog, geo, scan, expiry, errors, large]
+    types = [pipeline, transactions, strings, bits, hashes, lists, sets, zsets, hyperloglog, geo, scan, expiry, errors,
+             large]
     for one in types:
         check(one.__name__, lambda one=one: one(c))
     check("blocking", lambda: blocking(c))

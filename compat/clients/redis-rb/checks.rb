@@ -85,6 +85,14 @@ def pipeline(c)
   refused('WRONGTYPE') { c.pipelined { |pipe| pipe.lpush('pipe:count', 'no list') } }
 end
 
+def transactions(c)
+  equal(c.multi { |tx| %w[tx:a tx:b].each { |key| tx.incr(key) } }, [1, 1])
+  c.watch('tx:a')
+  c.incr('tx:a')
+  equal(c.multi { |tx| tx.incr('tx:b') }, nil)
+  equal(c.eval("return redis.call('INCRBY', KEYS[1], redis.call('GET', KEYS[2]))", keys: %w[tx:a tx:b]), 3)
+end
+
 def strings(c)
   equal(c.set('{s}a', 'hello', ex: 100, nx: true), true)
   equal(c.set('{s}a', 'again', nx: true), false)
@@ -283,7 +291,7 @@ check('connect') { equal(c.ping, 'PONG') }
 check('auth') { auth }
 check('select') { select(c) }
 check('setname') { setname }
-([:pipeline] + types + [:scan] + others + [:blocking]).each { |name| check(name) { send(name, c) } }
+(%i[pipeline transactions] + types + [:scan] + others + [:blocking]).each { |name| check(name) { send(name, c) } }
 blpop = c.call(%w[COMMAND INFO BLPOP]).first
 check('blocking lists', skip: blpop ? nil : 'the server does not support BLPOP') { blocking_lists(c) }
 check('reconnect') { reconnect }

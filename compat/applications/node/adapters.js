@@ -1,0 +1,89 @@
+'use strict';
+// Offers the calls of ../contracts.py for $FRAMEWORK, through the node at $PORT.
+const Redis = require('ioredis');
+const { RateLimiterRedis, RateLimiterRes } = require('rate-limiter-flexible');
+const { Semaphore } = require('redis-semaphore');
+const Redlock = require('redlock');
+const Rsmq = require('rsmq');
+const { serve } = require('../../frame/adapter');
+
+const ADDRESS = { host: '127.0.0.1', port: Number(process.env.PORT) };
+const LIFETIME_MS = 600000;
+const CALL_TIMEOUT_MS = 10000;
+
+// Commands fail while the node is down, instead of waiting for it.
+const connect = () => new Redis({ ...ADDRESS, maxRetriesPerRequest: 0, retryStrategy: () => 50 }).on('error', () => {});
+
+function redlock() {
+  const locks = new Redlock([connect()], { retryCount: 0 });
+  let lock;
+  let failure;
+  locks.on('clientError', (error) => { failure = error; });
+  return {
+    async acquire(name) {
+      failure = null;
+      lock = await locks.lock([`${name}:a`, `${name}:b`], LIFETIME_MS).catch(() => null);
+      if (failure) throw failure;
+      await lock?.extend(LIFETIME_MS);
+      return lock !== null;
+    },
+    release: () => lock.unlock(),
+  };
+}
+
+function semaphore() {
+  const client = connect();
+  let held;
+  return {
+    acquire(name) {
+      held = new Semaphore(client, name, 2, { lockTimeout: LIFETIME_MS, acquireAttemptsLimit: 1, refreshInterval: 0 });
+      return held.tryAcquire();
+    },
+    release: () => held.release(),
+  };
+}
+
+function rateLimiter() {
+  const storeClient = connect();
+  return {
+    async hit(name, points) {
+      try {
+        await new RateLimiterRedis({ storeClient, points, duration: LIFETIME_MS / 1000 }).consume(name);
+        return true;
+      } catch (error) {
+        if (error instanceof RateLimiterRes) return false;
+        throw error;
+      }
+    },
+  };
+}
+
+// rsmq's client may never finish a call that it makes just as the node dies.
+const bounded = (promise) => new Promise((resolve, reject) => {
+  promise.then(resolve, reject);
+  setTimeout(reject, CALL_TIMEOUT_MS, new Error('timeout'));
+});
+
+async function rsmq() {
+  const queue = new Rsmq({ ...ADDRESS, options: { enable_offline_queue: false, retry_strategy: () => 50 } });
+  const qname = 'jobs';
+  const done = [];
+  await new Promise((resolve) => { queue.redis.once('ready', resolve); });
+  await queue.createQueueAsync({ qname, vt: 5 }).catch((error) => {
+    if (error.name !== 'queueExists') throw error;
+  });
+  return {
+    push: (message) => bounded(queue.sendMessageAsync({ qname, message })),
+    async work() {
+      const { id, message } = await bounded(queue.receiveMessageAsync({ qname }));
+      if (id) {
+        done.push(message);
+        await bounded(queue.deleteMessageAsync({ qname, id }));
+      }
+      return done.splice(0);
+    },
+  };
+}
+
+const frameworks = { redlock, 'redis-semaphore': semaphore, 'rate-limiter-flexible': rateLimiter, rsmq };
+Promise.resolve(frameworks[process.env.FRAMEWORK]()).then(serve);
