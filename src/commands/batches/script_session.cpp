@@ -59,7 +59,9 @@ std::string_view ScriptSession::Resolve() {
   const CommandSpec* found = CommandTable::Get().Lookup(args_, &parent);
   if (found == nullptr) return "ERR Unknown Redis command called from script";
   if (!ArityAllows(*found, args_.size())) return "ERR Wrong number of args calling Redis command from script";
-  if ((found->flags & kNoscript) != 0) return "ERR This Redis command is not allowed from script";
+  const bool node_decides = found->name == "debug" && parent == nullptr && host_.run_on_node;
+  if ((found->flags & kNoscript) != 0 && !node_decides)
+    return "ERR This Redis command is not allowed from script";
   if ((found->flags & (kWrite | kMayReplicate)) != 0 && read_only_)
     return "ERR Write commands are not allowed from read-only scripts.";
   spec_ = found;

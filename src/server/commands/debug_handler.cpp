@@ -14,6 +14,12 @@
 namespace orrery::server {
 namespace {
 
+/// These two subcommands help to test scripts, and need no connection.
+bool IsAllowedInScript(const ServerCall& call) {
+  return call.worker.config().enable_debug_command == DebugCommand::kYes &&
+         (call.ArgIs(1, "protocol") || call.ArgIs(1, "sleep"));
+}
+
 bool IsAllowed(ServerCall& call) {
   switch (call.worker.config().enable_debug_command) {
     case DebugCommand::kYes:
@@ -128,7 +134,7 @@ void Error(ServerCall& call) {
   call.reply.Error(call.arg(2));
 }
 
-/// In Redis, this sets the size of list nodes. It has no effect here.
+/// For switches that Redis's tests set, and that have no effect here.
 void Accept(ServerCall& call) {
   call.reply.Ok();
 }
@@ -156,6 +162,7 @@ constexpr Subcommand kSubcommands[] = {
     {"quicklist-packed-threshold", 3, 3, Accept},
     {"reload", 2, 2, Reload},
     {"set-active-expire", 3, 3, SetActiveExpire},
+    {"set-disable-deny-scripts", 3, 3, Accept},
     {"sleep", 3, 3, Sleep},
 };
 
@@ -186,6 +193,8 @@ void DebugHelp(ServerCall& call) {
       "    Move rows from memory to table files, and forget those that are kept for speed.",
       "SET-ACTIVE-EXPIRE <0|1>",
       "    Whether this node purges keys that have ended, in the background.",
+      "SET-DISABLE-DENY-SCRIPTS <0|1>",
+      "    Accepted: with enable-debug-command yes, scripts may always call PROTOCOL and SLEEP.",
       "SLEEP <seconds>",
       "    Stop the node for <seconds>. Decimals allowed.",
       "HELP",
@@ -198,6 +207,9 @@ void DebugHelp(ServerCall& call) {
 }  // namespace
 
 void Debug(ServerCall& call) {
+  if (call.connection == nullptr && !IsAllowedInScript(call)) {
+    return call.reply.Error("ERR This Redis command is not allowed from script");
+  }
   if (!IsAllowed(call)) {
     return call.reply.Error(
         "ERR DEBUG command not allowed. If the enable-debug-command option is set to \"local\", you can run "
