@@ -17,7 +17,7 @@ orrery_module(replication
     catch_up/anti_entropy.cpp catch_up/catch_up.cpp catch_up/merge_answer.cpp catch_up/merge_requester.cpp
     catch_up/merge_source.cpp catch_up/merge_staging.cpp catch_up/merge_tree.cpp catch_up/missing_events_sender.cpp
     catch_up/slot_repair.cpp
-    hints/hint_delivery.cpp hints/hint_runs.cpp hints/hint_service.cpp
+    hints/hint_delivery.cpp hints/hint_runs.cpp hints/hint_service.cpp hints/hinted_records.cpp
     coordinator/admission.cpp coordinator/blocked_requests.cpp coordinator/command_runner.cpp
     coordinator/commit_tracker.cpp coordinator/coordinator.cpp coordinator/coordinator_inputs.cpp
     coordinator/copy_counter.cpp coordinator/held_replies.cpp coordinator/preference_list.cpp

@@ -21,7 +21,11 @@ constexpr uint64_t kRoundsAfterLoss = 3;
 }  // namespace
 
 HintService::HintService(ShardContext* context, storage::HintStore* store)
-    : context_(*context), store_(*store), runs_(store), delivery_(context, store, &runs_) {}
+    : context_(*context),
+      store_(*store),
+      runs_(store),
+      delivery_(context, store, &runs_),
+      records_(context, store) {}
 
 // ---- taking hints ----
 
@@ -63,17 +67,18 @@ void HintService::Refuse(NodeId from, const HintMessage& message) {
 Status HintService::Keep(NodeId home, const EventPtr& event) {
   if (home == context_.self.node) return Status::Invalid("a home keeps no hints for itself");
   runs_.WillAdd(home, event->slot, event->dot);
-  return Added(store_.AddOwn(home, event->slot, event->dot, event->bytes));
+  return Added(home, *event, store_.AddOwn(home, event->slot, event->dot, event->bytes));
 }
 
 Status HintService::Add(NodeId home, const EventPtr& event) {
   runs_.WillAdd(home, event->slot, event->dot);
-  return Added(store_.Add(home, event->slot, event->dot, event->bytes));
+  return Added(home, *event, store_.Add(home, event->slot, event->dot, event->bytes));
 }
 
-Status HintService::Added(Status status) {
+Status HintService::Added(NodeId home, const causality::EncodedEvent& event, Status status) {
   if (status.ok()) {
     ++context_.stats.hints_stored;
+    records_.OnHintAdded(home, event.bytes);
   } else if (context_.log && status.code() != StatusCode::kFull) {
     context_.log("cannot keep a hint: " + status.message());
   }
@@ -159,6 +164,7 @@ void HintService::OnHintOffer(NodeId from, const HintOfferMessage& message) {
 
 void HintService::Tick(uint64_t now_us) {
   delivery_.Tick(now_us);
+  records_.Sweep();
   if (!has_lost_) return;
   const auto& members = context_.view->members;
   const bool together = std::all_of(members.begin(), members.end(),

@@ -8,6 +8,7 @@
 #include "replication/context/shard_context.h"
 #include "replication/hints/hint_delivery.h"
 #include "replication/hints/hint_runs.h"
+#include "replication/hints/hinted_records.h"
 
 namespace orrery::replication {
 
@@ -23,6 +24,9 @@ class HintService {
   static constexpr size_t kMissingBytesMax = size_t{1} << 20;
 
   HintService(ShardContext* context, storage::HintStore* store);
+
+  /// Call this once, when the context is complete.
+  void Load() { records_.Load(); }
 
   void OnHint(NodeId from, const HintMessage& message);
   /// Keeps an event that this node has made as a fallback, even if the store is full. The coordinator checks
@@ -78,13 +82,14 @@ class HintService {
   };
 
   Status Add(NodeId home, const causality::EventPtr& event);
-  Status Added(Status status);
+  Status Added(NodeId home, const causality::EncodedEvent& event, Status status);
   void Refuse(NodeId from, const HintMessage& message);
 
   ShardContext& context_;
   storage::HintStore& store_;
   HintRuns runs_;
   HintDelivery delivery_;
+  HintedRecords records_;
   std::map<AckKey, Ack> acks_;
   bool has_lost_ = false;
   uint64_t together_since_us_ = 0;  ///< since when all members have been in reach; 0: they are not

@@ -75,6 +75,19 @@ std::pair<SlotId, causality::Dot> IdOfPart(std::string_view event) {
   return {slot, causality::DecodeDot(&in)};
 }
 
+void AppendPart(std::string_view event, std::string* record) {
+  Encoder(record).PutBytes(event);
+}
+
+std::vector<std::string_view> PartsOf(std::string_view record) {
+  std::vector<std::string_view> parts;
+  for (Decoder in(record); in.remaining() > 0;) {
+    const std::string_view part = in.GetBytes();
+    if (in.ok() && IdOfPart(part).first < kSlotCount) parts.push_back(part);
+  }
+  return parts;
+}
+
 std::string EncodeStepReply(StepReply reply) {
   PieceEncoder<kStepReplyHeadBytes> head;
   head.PutU8(static_cast<uint8_t>(reply.verdict));

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "orrery/causality/hybrid_clock.h"
 #include "orrery/replication/request.h"
@@ -67,6 +68,10 @@ Request StepRequest(const SessionOptions& session, SlotId slot, const Step& step
 std::string_view PayloadOf(const Request& request);
 /// The slot and dot of an encoded event.
 std::pair<SlotId, causality::Dot> IdOfPart(std::string_view event);
+
+/// Write and read a commit record (transactions/commit_record.h).
+void AppendPart(std::string_view event, std::string* record);
+std::vector<std::string_view> PartsOf(std::string_view record);
 
 struct StepReply {
   enum class Verdict : uint8_t {

@@ -105,6 +105,7 @@ Status Shard::Load() {
     is_others ? slots_.Drop(slot) : catch_up_.OnCorruption(slot, damage);
   }
   PlanAllPlacements();
+  hints_.Load();
   recovery_.Load();
   ArmTimer();
   return Status::Ok();

@@ -7,19 +7,6 @@
 
 namespace orrery::replication {
 
-void AppendPart(std::string_view event, std::string* record) {
-  Encoder(record).PutBytes(event);
-}
-
-std::vector<std::string_view> PartsOf(std::string_view record) {
-  std::vector<std::string_view> parts;
-  for (Decoder in(record); in.remaining() > 0;) {
-    const std::string_view part = in.GetBytes();
-    if (in.ok() && IdOfPart(part).first < kSlotCount) parts.push_back(part);
-  }
-  return parts;
-}
-
 void DeliverParts(RequestRouter* router, const SessionOptions& session, SlotId anchor,
                   const causality::Dot& dot, std::string_view record, std::function<void()> done) {
   struct Delivery {

@@ -1,9 +1,7 @@
 #pragma once
 
 #include <functional>
-#include <string>
 #include <string_view>
-#include <vector>
 
 #include "orrery/replication/request.h"
 #include "replication/messages/step.h"
@@ -13,9 +11,6 @@ namespace orrery::replication {
 // A commit record says that a transaction has committed. It is one value in the row kCommitRecordsRow of the
 // transaction's anchor slot. It contains the parts: the encoded events of all other slots, each after its
 // length.
-
-void AppendPart(std::string_view event, std::string* record);
-std::vector<std::string_view> PartsOf(std::string_view record);
 
 /// Sends each part to its slot, and calls done when all have answered. If all parts are then on W nodes, it
 /// removes the record. Several nodes may do this at once, because a slot applies each dot only once.
