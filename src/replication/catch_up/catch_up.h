@@ -48,6 +48,7 @@ class CatchUp {
   void SendMissing(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock) {
     sender_.Send(peer, slot, peer_clock);
   }
+  void ForgetSent(NodeId peer, SlotId slot) { sender_.ForgetSent(peer, slot); }
   /// Asks the peer for events that this node lacks.
   void AskFor(NodeId peer, SlotId slot);
 

@@ -110,14 +110,18 @@ void TransferSource::BeforeCommit() {
       CancelDrain(stopped);
       continue;
     }
-    const bool is_in_use =
-        coordinator_.holds().IsHeld(slot) || (!drain.keeps_a_placement && !coordinator_.IsIdle(slot));
+    // A hold can go on if we stay the coordinator. A busy slot may never be without one.
+    const bool stays_coordinator = drain.keeps_a_placement && drain.ask.index != 0;
+    const bool is_in_use = (!stays_coordinator && coordinator_.holds().IsHeld(slot)) ||
+                           (!drain.keeps_a_placement && !coordinator_.IsIdle(slot));
     if (is_in_use && !ORRERY_MUTATION("ownership-given-while-commands-run")) {
       ++it;
       continue;
     }
     const uint64_t version = drain.ask.version + 1;
     catch_up_.SendMissing(drain.target, slot, drain.ask.clock);
+    // A target that no longer wants the slot drops these events, because they arrive before the placement.
+    catch_up_.ForgetSent(drain.target, slot);
     ownership_.Record({slot, drain.ask.index, {version, drain.target, false, context_.self.node}});
     given_.push_back({drain.target, {slot, drain.ask.index, version, context_.slots->At(slot).clock()}});
     ++context_.stats.placements_given;
