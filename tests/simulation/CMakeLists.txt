@@ -10,7 +10,8 @@ set(simulation_sources
   checkers.cpp checkers_at_rest.cpp checkers_incarnations.cpp checkers_damage.cpp client_gate.cpp cluster.cpp cluster_operations.cpp copies.cpp derived.cpp describe.cpp element_check.cpp history.cpp key_kinds.cpp linearizability.cpp nemesis.cpp network.cpp
   options.cpp queue_check.cpp replay.cpp run.cpp scale/detector_scale.cpp scale/gossip_scale.cpp
   scale/ring_scale.cpp scale/scale.cpp scheduler.cpp shared_rings.cpp sim_executor.cpp sim_loop.cpp sim_node.cpp sketch_check.cpp survey_check.cpp
-  workload.cpp)
+  transactions/batch_client.cpp transactions/isolation_check.cpp transactions/transaction_checkers.cpp
+  transactions/transaction_kinds.cpp workload.cpp)
 add_library(orrery_simulation STATIC ${simulation_sources})
 target_include_directories(orrery_simulation PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(orrery_simulation PUBLIC orrery_commands orrery_replication orrery_memory_store orrery_ring_diff)
@@ -25,7 +26,7 @@ orrery_test(simulation_seeds_test
   DEPS orrery_simulation)
 orrery_test(simulation_scenarios_test
   SOURCES scenarios/incarnation_scenarios.cpp scenarios/crash_scenarios.cpp scenarios/damage_scenarios.cpp scenarios/found_scenarios.cpp scenarios/leaving_scenarios.cpp scenarios/membership_scenarios.cpp scenarios/merge_scenarios.cpp
-          scenarios/partition_scenarios.cpp scenarios/scenario.cpp scenarios/transfer_scenarios.cpp
+          scenarios/partition_scenarios.cpp scenarios/scenario.cpp scenarios/transaction_scenarios.cpp scenarios/transfer_scenarios.cpp
   DEPS orrery_simulation)
 
 orrery_test(simulation_scale_test

@@ -8,6 +8,7 @@
 #include "orrery/storage/hint_store.h"
 #include "orrery/storage/row_key.h"
 #include "replication/messages/messages.h"
+#include "replication/messages/step.h"
 #include "simulation/describe.h"
 
 namespace orrery::simulation {
@@ -17,7 +18,8 @@ using causality::SlotClock;
 using replication::Outcome;
 using replication::SlotReplica;
 
-Checkers::Checkers(Cluster* cluster) : cluster_(*cluster), copies_(cluster->size()), books_(cluster->size()) {
+Checkers::Checkers(Cluster* cluster)
+    : cluster_(*cluster), copies_(cluster->size()), transactions_(cluster, this), books_(cluster->size()) {
   cluster->SetWatcher(this);
 }
 
@@ -43,6 +45,8 @@ void Checkers::AfterTurn(Port port) {
     if (changed) CheckReplica(node, slot, *replica);
     CheckPlacements(node, slot, replica->clock());
   }
+  RecordParts(node);
+  transactions_.CheckHolds(port);
   CheckHints(port);
   CheckBounds(port);
   // Replies are sent during the turn, but our records are updated only after it.
@@ -50,16 +54,32 @@ void Checkers::AfterTurn(Port port) {
 }
 
 void Checkers::RecordOwn(size_t node, SlotId slot, const SlotReplica& replica) {
-  const causality::Actor self = cluster_.node(node).actor();
-  const uint64_t upto = replica.clock().Get(self);
-  const uint64_t from = history_.Latest(slot, self);
-  if (upto <= from) return;
-  const auto events = replica.backlog().Of(self, from, upto);
-  if (!events) return Fail("contiguous", At(node, slot) + " covers events of its own that it never made");
-  for (const auto& event : *events) {
-    if (history_.Record(event) == History::Recorded::kClash) {
-      Fail("once", At(node, slot) + " used " + DescribeDot(event->dot) + " for two events");
-    }
+  for (const auto& [actor, upto] : replica.clock().counters().entries()) {
+    if (!replication::BelongsTo(actor, cluster_.node(node).actor())) continue;
+    const uint64_t from = history_.Latest(slot, actor);
+    if (upto <= from) continue;
+    const auto events = replica.backlog().Of(actor, from, upto);
+    if (!events) return Fail("contiguous", At(node, slot) + " covers events of its own that it never made");
+    for (const auto& event : *events) RecordEvent(node, event);
+  }
+}
+
+void Checkers::RecordEvent(size_t node, const causality::EventPtr& event) {
+  if (history_.Record(event) == History::Recorded::kClash) {
+    return Fail("once", At(node, event->slot) + " used " + DescribeDot(event->dot) + " for two events");
+  }
+  for (const causality::RowChange& change : history_.Find(event->slot, event->dot)->changes) {
+    if (change.row_key != storage::kCommitRecordsRow) continue;
+    for (const causality::Cell& record : change.added) new_records_.push_back(record.payload);
+  }
+}
+
+// A part counts as made once a commit record contains it. From then on, any node may be the first to apply
+// it.
+void Checkers::RecordParts(size_t node) {
+  for (const std::string& record : std::exchange(new_records_, {})) {
+    for (const std::string_view part : replication::PartsOf(record))
+      RecordEvent(node, causality::EventPtrFromBytes(part));
   }
 }
 
@@ -74,8 +94,8 @@ void Checkers::OnSend(size_t node, std::string_view frame) {
     causality::EventPtr event;
     if (const auto* sent = std::get_if<replication::EventMessage>(&message)) event = sent->event;
     if (const auto* hint = std::get_if<replication::HintMessage>(&message)) event = hint->event;
-    if (event == nullptr || event->dot.actor != cluster_.node(node).actor()) continue;
-    if (event->dot.counter == history_.Latest(event->slot, event->dot.actor) + 1) history_.Record(event);
+    if (event == nullptr || !replication::BelongsTo(event->dot.actor, cluster_.node(node).actor())) continue;
+    if (event->dot.counter == history_.Latest(event->slot, event->dot.actor) + 1) RecordEvent(node, event);
   }
 }
 
@@ -262,7 +282,8 @@ void Checkers::OnInvoke(Operation* operation) {
   operation->acknowledged_before = acknowledged_[operation->slot];
 }
 
-void Checkers::OnExecution(size_t /*node*/, const Execution& execution) {
+void Checkers::OnExecution(size_t node, const Execution& execution) {
+  if (execution.holder) return transactions_.OnExecution(node, execution);
   if (execution.op == 0) {  // an operation of the node itself
     if (execution.made.counter != 0) ORRERY_MARK("expired rows are purged");
     return;
@@ -272,8 +293,7 @@ void Checkers::OnExecution(size_t /*node*/, const Execution& execution) {
   Operation& operation = *it->second;
   operation.executions.push_back(execution);
   if (execution.made.counter == 0) return;
-  if (operation.response && operation.response->outcome != Outcome::kReply &&
-      operation.response->outcome != Outcome::kUnknown) {
+  if (operation.response && !operation.acknowledged() && operation.response->outcome != Outcome::kUnknown) {
     Fail("refused", Describe(operation) + " was refused and yet applied later");
   }
   const auto made = std::count_if(operation.executions.begin(), operation.executions.end(),
@@ -281,14 +301,22 @@ void Checkers::OnExecution(size_t /*node*/, const Execution& execution) {
   if (made > 1 && !operation.traits.idempotent) Fail("twice", Describe(operation) + " was applied twice");
 }
 
+// A client may still ask a node that has left, and is refused.
+bool Checkers::MustServe(size_t entry) {
+  SimNode& node = cluster_.node(entry);
+  return expect_answers_ && !(node.up() && (node.view().is_removed || node.view().is_draining));
+}
+
+void Checkers::OnUnserved(const Call& call) {
+  if (!MustServe(call.entry)) return;
+  Fail("available", "nothing had failed, but " + Describe(call) + " got " + call.reply.value_or("no reply"));
+}
+
 void Checkers::CheckReply(Operation* operation) {
   const bool made = std::any_of(operation->executions.begin(), operation->executions.end(),
                                 [](const Execution& e) { return e.made.counter != 0; });
   if (!operation->acknowledged()) {
-    // A client may still ask a node that has left, and is refused.
-    SimNode& entry = cluster_.node(operation->entry);
-    const bool has_left = entry.up() && (entry.view().is_removed || entry.view().is_draining);
-    if (expect_answers_ && !has_left && cluster_.HasHomes(operation->slot))
+    if (MustServe(operation->entry) && cluster_.HasHomes(operation->slot))
       Fail("available", Describe(*operation) + " was refused although nothing had failed");
     if (made && operation->response->outcome != Outcome::kUnknown) {
       Fail("refused", Describe(*operation) + " was refused although it had been applied");
@@ -323,10 +351,8 @@ void Checkers::CheckReply(Operation* operation) {
 
 // After these errors clients send the command again, so no part of it may have been applied.
 void Checkers::OnCallReply(const Call& call) {
-  const std::string& reply = *call.reply;
-  if (!reply.starts_with("-NOREPLICAS") && !reply.starts_with("-CLUSTERDOWN") &&
-      !reply.starts_with("-MISCONF"))
-    return;
+  if (!call.attempts.empty() && (call.refused() || call.reply->starts_with("-UNKNOWN"))) OnUnserved(call);
+  if (!call.refused()) return;
   for (const Operation* operation : call.operations) {
     // The command removed nothing that a client could see. The event may have purged an expired key.
     if (operation->response && operation->response->reply == ":0\r\n") continue;
@@ -338,13 +364,16 @@ void Checkers::OnCallReply(const Call& call) {
   }
 }
 
+// While the cluster grows to N nodes, the slot has fewer placements.
+size_t Checkers::CopiesNeeded(const Execution& execution) const {
+  const Options& options = cluster_.options();
+  return std::min<size_t>(options.w, options.nodes < options.n ? execution.placements : options.n);
+}
+
 std::string Checkers::NotOnEnough(const Execution& execution) {
   SlotClock saw = execution.before;
   if (execution.made.counter != 0) saw.Advance(execution.made);
-  // While the cluster grows to N nodes, the slot has fewer placements.
-  const size_t placements =
-      cluster_.options().nodes < cluster_.options().n ? execution.placements : cluster_.options().n;
-  const size_t w = std::min<size_t>(cluster_.options().w, placements);
+  const size_t w = CopiesNeeded(execution);
   for (const auto& entry : saw.counters().entries()) {
     uint64_t& known = on_enough_[{execution.slot, entry.actor, w}];
     for (; known < entry.counter; ++known) {

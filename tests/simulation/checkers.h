@@ -11,6 +11,7 @@
 #include "simulation/cluster.h"
 #include "simulation/copies.h"
 #include "simulation/operation.h"
+#include "simulation/transactions/transaction_checkers.h"
 
 namespace orrery::simulation {
 
@@ -35,6 +36,8 @@ class Checkers final : public ClusterWatcher {
   void OnReply(Operation* operation) { replied_.push_back(operation); }
   /// The client got the reply of a whole command, which may consist of several operations.
   void OnCallReply(const Call& call);
+  /// The cluster has refused the call's transaction, or has not told its outcome.
+  void OnUnserved(const Call& call);
 
   /// Compares every row of every replica, byte by byte.
   void CheckRowsDeeply();
@@ -43,6 +46,12 @@ class Checkers final : public ClusterWatcher {
   /// Checks a cluster at rest. REQUIRES: NotConverged() is empty.
   void CheckAtRest();
 
+  /// At rest: whether the homes have the event.
+  bool HasSurvived(SlotId slot, const causality::Dot& dot) const;
+  /// At rest: whether the execution's event is missing for a reason that would excuse an acknowledged write.
+  bool IsLostWithAllCopies(const Execution& execution) const;
+
+  TransactionCheckers& transactions() { return transactions_; }
   const History& history() const { return history_; }
   const std::map<uint64_t, Operation*>& operations() const { return operations_; }
   uint64_t acknowledged() const { return acknowledged_count_; }
@@ -68,13 +77,18 @@ class Checkers final : public ClusterWatcher {
   struct NodeBook {
     bool started = false;
     std::map<SlotId, Known> known;
-    std::map<size_t, HintCounts> hints;              ///< by loop
-    std::map<size_t, size_t> backlog_bytes;          ///< by loop
-    std::map<SlotId, uint64_t> committed;            ///< own counters
+    std::map<size_t, HintCounts> hints;      ///< by loop
+    std::map<size_t, size_t> backlog_bytes;  ///< by loop
+    std::map<SlotId, causality::VersionVector> committed;
     std::map<SlotId, replication::SlotImage> aside;  ///< damaged slots: the part that is still readable
   };
 
   void RecordOwn(size_t node, SlotId slot, const replication::SlotReplica& replica);
+  void RecordEvent(size_t node, const causality::EventPtr& event);
+  void RecordParts(size_t node);
+  bool MustServe(size_t entry);
+  bool MayLoseWrites() const;
+  size_t CopiesNeeded(const Execution& execution) const;
   void CheckPlacements(size_t node, SlotId slot, const causality::SlotClock& clock);
   void CheckDrop(size_t node, SlotId slot, const causality::SlotClock& had);
   void CheckReplica(size_t node, SlotId slot, const replication::SlotReplica& replica);
@@ -102,7 +116,7 @@ class Checkers final : public ClusterWatcher {
   std::set<std::pair<SlotId, causality::Dot>> HintsOf(Port port);
   std::set<std::pair<SlotId, causality::Dot>> HintsOf(size_t node);
   std::string NotDrained();
-  std::string NotSeated(SlotId slot);
+  std::string NotPlaced(SlotId slot);
   std::string Names(const std::vector<NodeId>& nodes);
   bool Covers(const replication::SlotReplica* replica, SlotId slot, const causality::Dot& dot) const;
   bool IsStranded(SlotId slot, const causality::Dot& dot) const;
@@ -112,6 +126,8 @@ class Checkers final : public ClusterWatcher {
   Cluster& cluster_;
   History history_;
   Copies copies_;
+  TransactionCheckers transactions_;
+  std::vector<std::string> new_records_;  ///< commit records whose parts are not in the history yet
   std::vector<NodeBook> books_;
   std::map<uint64_t, Operation*> operations_;
   std::map<SlotId, causality::SlotClock> acknowledged_;

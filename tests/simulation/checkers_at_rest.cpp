@@ -40,15 +40,17 @@ std::string Checkers::NotConverged() {
   if (std::string not_settled = cluster_.NotSettled(); !not_settled.empty()) return not_settled;
   for (size_t node : cluster_.members()) {
     for (size_t loop = 0; loop < cluster_.node(node).loops(); ++loop) {
-      const size_t pending = cluster_.node(node).loop(loop).shard().pending();
-      if (pending > 0) return NodeName(node) + " still has commands under way";
+      const replication::Shard& shard = cluster_.node(node).loop(loop).shard();
+      if (shard.held_slots() > 0) return NodeName(node) + " still holds a slot";
+      if (shard.commit_records() > 0) return NodeName(node) + " still has a commit record";
+      if (shard.pending() > 0) return NodeName(node) + " still has commands under way";
     }
     for (const auto& [slot, dot] : HintsOf(node)) {
       return At(node, slot) + " still keeps a hint of " + DescribeDot(dot);
     }
   }
   for (SlotId slot : cluster_.slots()) {
-    if (std::string not_seated = NotSeated(slot); !not_seated.empty()) return not_seated;
+    if (std::string not_placed = NotPlaced(slot); !not_placed.empty()) return not_placed;
     const SlotReplica* first = nullptr;
     for (NodeId home : cluster_.Homes(slot)) {
       const size_t node = cluster_.IndexOf(home);
@@ -81,7 +83,7 @@ std::string Checkers::Names(const std::vector<NodeId>& nodes) {
 
 // All members must agree on the owners of the slot's placements. These must be the homes that the ring
 // chooses, all in service. No other node may have rows of the slot.
-std::string Checkers::NotSeated(SlotId slot) {
+std::string Checkers::NotPlaced(SlotId slot) {
   const std::vector<NodeId> homes = cluster_.Homes(slot);
   const auto wanted = cluster_.ring().Homes(slot);
   // Placements are never taken away. If the ring now has fewer nodes for the slot, the owners of the extra
@@ -163,6 +165,7 @@ void Checkers::CheckAtRest() {
   CheckSiblings();
   CheckOrder();
   CheckDerived();
+  if (cluster_.options().transactions) transactions_.CheckAtRest(expect_fresh_);
   if (expect_fresh_) CheckLinearizable();
   for (size_t node : cluster_.members()) {
     for (size_t loop = 0; loop < cluster_.node(node).loops(); ++loop) {
@@ -172,19 +175,34 @@ void Checkers::CheckAtRest() {
   }
 }
 
+// If every commit is synced, an acknowledged event can only be lost through an older disk image, possibly
+// combined with a power failure of another node.
+bool Checkers::MayLoseWrites() const {
+  return cluster_.options().shard.sync != replication::SyncPolicy::kAlways ||
+         cluster_.options().faults.contains("image");
+}
+
+bool Checkers::HasSurvived(SlotId slot, const Dot& dot) const {
+  const size_t home = cluster_.IndexOf(cluster_.Homes(slot).front());
+  return Covers(cluster_.node(home).ShardOf(slot).slots().Find(slot), slot, dot);
+}
+
+// The event, or an earlier one of its actor, must have been on W nodes, which have all lost it.
+bool Checkers::IsLostWithAllCopies(const Execution& execution) const {
+  for (Dot dot = execution.made; dot.counter > 0 && !HasSurvived(execution.slot, dot); --dot.counter) {
+    if (copies_.CountHad(execution.slot, dot) >= CopiesNeeded(execution) &&
+        copies_.Owing(execution.slot, dot).empty())
+      return MayLoseWrites();
+  }
+  return false;
+}
+
 void Checkers::CheckSurvivors() {
-  // If every commit is synced, an acknowledged event can only be lost through an older disk image, possibly
-  // combined with a power failure of another node.
-  const bool always = cluster_.options().shard.sync == replication::SyncPolicy::kAlways &&
-                      !cluster_.options().faults.contains("image");
   for (const auto& [id, operation] : operations_) {
     const Dot made = operation->promised;
-    if (made.counter == 0) continue;
-    const size_t home = cluster_.IndexOf(cluster_.Homes(operation->slot).front());
-    const SlotReplica* replica = cluster_.node(home).ShardOf(operation->slot).slots().Find(operation->slot);
-    if (Covers(replica, operation->slot, made)) continue;
+    if (made.counter == 0 || HasSurvived(operation->slot, made)) continue;
     const auto owing = copies_.Owing(operation->slot, made);
-    if ((owing.empty() || IsStranded(operation->slot, made)) && !always) {
+    if ((owing.empty() || IsStranded(operation->slot, made)) && MayLoseWrites()) {
       ++lost_excused_;  // power failures erased it from every node before it was synced
       continue;
     }
@@ -306,15 +324,36 @@ std::vector<std::pair<std::string, KeyStep>> StepsOf(const Operation& operation)
   return steps;
 }
 
+// The commands of a transaction, as if each had run by itself during the call.
+std::vector<Operation> OperationsInTransaction(const Call& call) {
+  const bool is_multi = call.args[0] == "MULTI";
+  if (call.refused() || (!is_multi && call.attempts.empty())) return {};
+  std::vector<Operation> operations;
+  for (Command& statement : StatementsOf(call.args)) {
+    Operation& operation = operations.emplace_back();
+    operation.args = std::move(statement);
+    operation.invoked_us = call.invoked_us;
+    operation.replied_us = call.replied_us;
+    if (!call.succeeded()) continue;
+    operation.response.emplace().reply =
+        is_multi ? ElementsOfReply(*call.reply).at(operations.size() - 1) : *call.reply;
+  }
+  return operations;
+}
+
 }  // namespace
 
 // Without faults the cluster must behave like a single Redis for each key, whichever node a client uses.
 void Checkers::CheckLinearizable() {
   std::map<std::string, std::vector<KeyStep>> histories;
-  for (const auto& [id, operation] : operations_) {
-    for (auto& [key, step] : StepsOf(*operation)) {
+  const auto add = [&](const Operation& operation) {
+    for (auto& [key, step] : StepsOf(operation)) {
       if (key[0] == 'a' || key[0] == 'b' || key[0] == 'e') histories[key].push_back(std::move(step));
     }
+  };
+  for (const auto& [id, operation] : operations_) add(*operation);
+  for (const Call* call : transactions_.calls()) {
+    for (const Operation& operation : OperationsInTransaction(*call)) add(operation);
   }
   for (auto& [key, steps] : histories) {
     const std::string why = WhyNotLinearizable(std::move(steps), NodeClock::kEpochMs);

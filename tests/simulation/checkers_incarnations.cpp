@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orrery/storage/row_key.h"
 #include "simulation/checkers.h"
 #include "simulation/describe.h"
 
@@ -78,10 +79,10 @@ void Checkers::CheckBounds(Port port) {
     if (replica->clock().floors().size() > cluster_.size())
       Fail("bounded", At(node, slot) + " has too many floors");
     const Actor self = cluster_.node(node).actor();
-    const uint64_t committed = std::exchange(book.committed[slot], replica->committed().Get(self));
+    const auto committed = std::exchange(book.committed[slot], replica->committed());
     if (!must_be_cut || replica->backlog().empty()) continue;
     const Dot& oldest = replica->backlog().Oldest()->dot;
-    if (oldest.actor != self || oldest.counter <= committed)
+    if (!replication::BelongsTo(oldest.actor, self) || committed.Covers(oldest))
       Fail("bounded", At(node, slot) + " keeps " + DescribeDot(oldest) + " in a backlog of " +
                           std::to_string(backlog_bytes) + " bytes");
   }
@@ -94,6 +95,7 @@ void Checkers::CheckSiblings() {
   for (SlotId slot : cluster_.slots()) {
     const auto expected = history_.At(slot, history_.Everything(slot));
     for (const auto& [row_key, row] : expected->rows) {
+      if (row_key == storage::kCommitRecordsRow) continue;  // one value for each transaction
       const std::string name = DescribeRow(row_key, causality::EncodeRow(row));
       std::map<Actor, size_t> values;
       for (const causality::Cell& cell : row.cells) {

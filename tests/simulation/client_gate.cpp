@@ -11,12 +11,15 @@ using replication::Request;
 using replication::Response;
 
 ClientGate::ClientGate(replication::Shard* shard, RequestListener* listener, uint64_t random_seed,
-                       runtime::Timers* timers, runtime::Clock* clock)
+                       runtime::Timers* timers, runtime::Clock* clock,
+                       const commands::ScriptHost* script_host)
     : shard_(*shard),
       listener_(*listener),
       timers_(*timers),
       clock_(*clock),
-      dispatcher_(this, this, random_seed) {}
+      dispatcher_(this, this, random_seed, script_host == nullptr ? nullptr : this) {
+  if (script_host != nullptr) batches_.emplace(&dispatcher_, script_host);
+}
 
 void ClientGate::Call(uint64_t call, const std::vector<std::string>& args,
                       std::function<void(std::string)> done) {
@@ -31,6 +34,8 @@ void ClientGate::Call(uint64_t call, const std::vector<std::string>& args,
     Submit(std::move(request), [done = std::move(done)](Response response) {
       done(response.outcome == replication::Outcome::kReply ? response.reply : ErrorText(response));
     });
+  } else if (batches_ && BatchClient::Handles(args)) {
+    batches_->Run(args, std::move(done));
   } else {
     const std::vector<std::string_view> views(args.begin(), args.end());
     dispatcher_.Dispatch({}, views, std::move(done));
@@ -49,6 +54,21 @@ void ClientGate::Submit(Request request, replication::Callback done) {
     done(std::move(response));
     current_call_ = outer;
   });
+}
+
+void ClientGate::Run(const replication::SessionOptions& session, MakeBody make_body,
+                     replication::Callback done) {
+  const uint64_t call = current_call_;
+  shard_.transactions().Run(
+      session,
+      [this, call, make_body](replication::Attempt* real) {
+        return listener_.OnAttempt(call, real)->MakeBody(make_body);
+      },
+      [this, call, done](Response response) {
+        const uint64_t outer = std::exchange(current_call_, call);
+        done(std::move(response));
+        current_call_ = outer;
+      });
 }
 
 uint64_t ClientGate::StartTimer(uint64_t ms, std::function<void()> task) {

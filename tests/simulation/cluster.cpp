@@ -337,6 +337,7 @@ void Cluster::Deliver(Port port, Port peer, std::string_view frame) {
     const std::string text = DescribeFrame(frame);
     if (!text.empty()) Trace("frame", NodeName(peer.node) + " -> " + NodeName(port.node) + text);
   }
+  if (tap_) tap_(peer.node, port.node, frame);
   nodes_[port.node]->OnFrame(port.loop, nodes_[peer.node]->id(), frame);
 }
 
@@ -371,7 +372,8 @@ void Cluster::OnView(size_t node) {
 
 void Cluster::OnExecution(size_t node, const Execution& execution) {
   Note("run", node, execution.op, [&] {
-    return NodeName(node) + " op " + std::to_string(execution.op) + " at " + DescribeClock(execution.before) +
+    return NodeName(node) + (execution.holder ? " attempt " : " op ") + std::to_string(execution.op) +
+           " at " + DescribeClock(execution.before) +
            (execution.made.counter != 0 ? " makes " + DescribeDot(execution.made) : "");
   });
   if (watcher_ != nullptr) watcher_->OnExecution(node, execution);

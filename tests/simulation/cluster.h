@@ -4,6 +4,7 @@
 #include <bitset>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -44,6 +45,9 @@ class Cluster final : private NetworkUser, private NodeHost {
   void SetWatcher(ClusterWatcher* watcher) { watcher_ = watcher; }
   /// REQUIRES: called before Start().
   void SetListener(RequestListener* listener) { listener_ = listener; }
+  using FrameTap = std::function<void(size_t from, size_t to, std::string_view frame)>;
+  /// The tap sees each frame as it arrives.
+  void SetFrameTap(FrameTap tap) { tap_ = std::move(tap); }
   /// Starts all nodes at random times, each with some of the others as seeds.
   void Start();
   /// Runs one step of the scheduler. False if a checker has failed or no task is left.
@@ -189,6 +193,7 @@ class Cluster final : private NetworkUser, private NodeHost {
   size_t used_ = 0;            ///< machines that are or were members; the next one is spare
   ClusterWatcher* watcher_ = nullptr;
   RequestListener* listener_ = nullptr;
+  FrameTap tap_;
   std::string failure_;
   bool finished_ = false;
   std::deque<std::string> trace_;

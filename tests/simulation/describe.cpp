@@ -33,10 +33,21 @@ std::string Slot(SlotId slot) {
   return " s" + std::to_string(slot);
 }
 
+std::string DescribeStep(const Request& request) {
+  static constexpr const char* kSteps[] = {"Run",   "Await",   "Renew",       "Prepare", "Commit",
+                                           "Apply", "Release", "ReadRecords", "Forget"};
+  const std::string name = std::string(" ") + kSteps[static_cast<size_t>(request.step->kind)];
+  if (request.step->kind == Step::Kind::kApply)
+    return name + " " + DescribeDot(IdOfPart(PayloadOf(request)).second);
+  const AttemptId& id = request.step->attempt;
+  return name + " t" + std::to_string(id.transaction.nonce % 1000) + "." + std::to_string(id.number);
+}
+
 struct Describer {
   std::string operator()(const ForwardMessage& m) {
     std::string text = "forward" + Slot(m.request.slot) + " #" + std::to_string(m.request_id);
-    for (size_t i = 0; i < m.request.args.size(); ++i) text += " " + std::string(m.request.args[i]);
+    if (m.request.step) return text + DescribeStep(m.request);
+    for (size_t i = 0; i < m.request.args.size(); ++i) text += " " + Printable(m.request.args[i]);
     return text;
   }
   std::string operator()(const ForwardReplyMessage& m) {
@@ -201,9 +212,15 @@ std::string DescribeRow(std::string_view row_key, std::string_view bytes) {
 
 std::string Describe(const Operation& operation) {
   std::string text = "op " + std::to_string(operation.id) + " (";
-  for (const std::string& arg : operation.args) text += (text.back() == '(' ? "" : " ") + arg;
+  for (const std::string& arg : operation.args) text += (text.back() == '(' ? "" : " ") + Printable(arg);
   return text + ", slot " + std::to_string(operation.slot) + ", by " + "n" + std::to_string(operation.entry) +
          ")";
+}
+
+std::string Describe(const Call& call) {
+  std::string text = "call " + std::to_string(call.id) + " (";
+  for (const std::string& arg : call.args) text += (text.back() == '(' ? "" : " ") + arg;
+  return text + ", by n" + std::to_string(call.entry) + ")";
 }
 
 std::string DescribeFrame(std::string_view frame) {

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "orrery/base/check.h"
+#include "simulation/transactions/transaction_kinds.h"
+
 namespace orrery::simulation {
 namespace {
 
@@ -248,12 +251,20 @@ constexpr KeyKind kKinds[] = {
     {'o', "fields by name", ChooseForNamedFields},
     {'p', "items by value", ChooseForNamedItems},
     {'q', "scores and places by name", ChooseForNamedPlaces},
+    {'r', "accounts", ChooseForAccounts},
+    {'s', "elements that move between lists", ChooseForMovedElements},
+    {'t', "twins", ChooseForTwins},
+    {'w', "watched counters", ChooseForWatched},
+    {'x', "mixed batches", ChooseForMixedBatches},
 };
 
 }  // namespace
 
-std::span<const KeyKind> KeyKinds() {
-  return kKinds;
+Command ChooseCommand(const Draw& draw, const std::string& key) {
+  for (const KeyKind& kind : kKinds) {
+    if (kind.letter == key[0]) return kind.choose(draw, key);
+  }
+  CheckFailed("a kind of key", __FILE__, __LINE__);
 }
 
 }  // namespace orrery::simulation

@@ -2,7 +2,7 @@
 
 #include <cstdint>
 #include <functional>
-#include <span>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -19,6 +19,8 @@ struct Draw {
   const std::vector<std::string>& contexts;
   /// Returns a random key of the given kind, in any slot.
   std::function<std::string(char kind)> any_key;
+  /// All keys of the run, by kind.
+  const std::map<char, std::vector<std::string>>& keys;
 };
 
 using Command = std::vector<std::string>;
@@ -31,6 +33,7 @@ struct KeyKind {
   Command (*choose)(const Draw& draw, const std::string& key);
 };
 
+/// Draws the next command for a key. The kinds are:
 /// a: strings and counters mixed, also with commands on several slots
 /// b: counters; only INCR and GET
 /// c: siblings; writes use new, old and very old contexts
@@ -45,6 +48,7 @@ struct KeyKind {
 /// m: sets, sometimes overwritten by a string; also combined and moved across slots
 /// n, o, p, q: sets, hashes, lists of distinct values, and sorted sets with geo positions. Elements are only
 /// added and removed by name, or all removed by DEL.
-std::span<const KeyKind> KeyKinds();
+/// r, s, t, w, x: see transactions/transaction_kinds.h
+Command ChooseCommand(const Draw& draw, const std::string& key);
 
 }  // namespace orrery::simulation

@@ -7,6 +7,8 @@
 #include "orrery/base/check.h"
 #include "orrery/base/hash.h"
 #include "orrery/storage/row_key.h"
+#include "replication/messages/messages.h"
+#include "replication/messages/step.h"
 
 namespace orrery::simulation {
 
@@ -24,6 +26,10 @@ const std::set<std::string>& OperatorFaults() {
 
 Nemesis::Nemesis(Cluster* cluster) : cluster_(*cluster) {
   interval_us_ = 50'000 + cluster_.random().Below(1'500'000);
+  if (!cluster_.options().transactions) return;
+  steps_per_strike_ = 4 + cluster_.random().Below(30);
+  cluster_.SetFrameTap(
+      [this](size_t from, size_t to, std::string_view frame) { AimAtCommit(from, to, frame); });
 }
 
 void Nemesis::Start(const std::set<std::string>& faults) {
@@ -37,9 +43,44 @@ void Nemesis::Start(const std::set<std::string>& faults) {
 
 void Nemesis::Plan() {
   Later(1 + cluster_.random().Below(2 * interval_us_), [this] {
-    Strike(*std::next(faults_.begin(), static_cast<std::ptrdiff_t>(cluster_.random().Below(faults_.size()))));
+    StrikeAny();
     Plan();
   });
+}
+
+void Nemesis::StrikeAny() {
+  Strike(*std::next(faults_.begin(), static_cast<std::ptrdiff_t>(cluster_.random().Below(faults_.size()))));
+}
+
+// Faults at random times rarely hit the few milliseconds of a commit. So some of its steps bring a fault on
+// their sender or receiver.
+void Nemesis::AimAtCommit(size_t from, size_t to, std::string_view frame) {
+  using enum replication::Step::Kind;
+  if (stopped_ || faults_.empty()) return;
+  replication::FrameReader reader(frame);
+  for (replication::Message message; reader.Next(&message);) {
+    const auto* forward = std::get_if<replication::ForwardMessage>(&message);
+    const auto kind = forward != nullptr && forward->request.step ? forward->request.step->kind : kRun;
+    if ((kind != kPrepare && kind != kCommit && kind != kApply) ||
+        cluster_.random().Below(steps_per_strike_) != 0)
+      continue;
+    Later(cluster_.random().Below(1'500), [this, from, to] {
+      targets_ = cluster_.random().Below(2) == 0 ? std::vector{from, to} : std::vector{to, from};
+      std::erase_if(targets_, [this](size_t node) { return !cluster_.IsMember(node); });
+      StrikeAny();
+      targets_.clear();
+    });
+  }
+}
+
+size_t Nemesis::AnyNode() {
+  if (targets_.empty()) {
+    const std::vector<size_t> machines = cluster_.Machines();
+    return machines[cluster_.random().Below(machines.size())];
+  }
+  const size_t target = targets_.back();
+  targets_.pop_back();
+  return target;
 }
 
 void Nemesis::Strike(const std::string& fault) {

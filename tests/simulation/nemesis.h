@@ -26,10 +26,9 @@ class Nemesis {
 
  private:
   void Plan();
-  size_t AnyNode() {
-    const std::vector<size_t> machines = cluster_.Machines();
-    return machines[cluster_.random().Below(machines.size())];
-  }
+  void StrikeAny();
+  void AimAtCommit(size_t from, size_t to, std::string_view frame);
+  size_t AnyNode();
   size_t AnyMember() { return cluster_.members()[cluster_.random().Below(cluster_.members().size())]; }
   size_t AnyOther(size_t node) {
     size_t other = node;
@@ -64,6 +63,8 @@ class Nemesis {
   Cluster& cluster_;
   std::set<std::string> faults_;
   uint64_t interval_us_;
+  uint64_t steps_per_strike_ = 0;                                ///< see AimAtCommit
+  std::vector<size_t> targets_;                                  ///< the next results of AnyNode
   uint64_t round_ = 0;                                           ///< counts the calls of Start()
   std::shared_ptr<const storage::MemoryDatabase::Image> image_;  ///< of the node that Image() strikes
   bool stopped_ = false;

@@ -11,6 +11,7 @@
 namespace orrery::simulation {
 
 struct Call;
+class TracedAttempt;
 
 /// One request to one slot, from its invocation to its reply: a client's command, or the part of it that
 /// concerns this slot.
@@ -34,7 +35,10 @@ struct Operation {
   /// The slot's acknowledged events at the time of the invocation.
   causality::SlotClock acknowledged_before;
 
-  bool acknowledged() const { return response && response->outcome == replication::Outcome::kReply; }
+  bool acknowledged() const {
+    return response && response->outcome == replication::Outcome::kReply &&
+           !response->reply.starts_with("-BUSY ");
+  }
 };
 
 /// One command of one client.
@@ -43,11 +47,22 @@ struct Call {
   size_t client = 0;
   size_t entry = 0;
   std::vector<std::string> args;
-  std::vector<Operation*> operations;  ///< the requests that the command sent
+  std::vector<Operation*> operations;          ///< the requests that the command sent
+  std::vector<const TracedAttempt*> attempts;  ///< if it ran as a transaction with holds
+  uint64_t invoked_us = 0;
+  uint64_t replied_us = UINT64_MAX;
   std::optional<std::string> reply;
   bool given_up = false;  ///< the client has stopped waiting
+
+  bool succeeded() const { return reply && !reply->starts_with('-'); }
+  /// Whether the cluster has replied that it could not run the command, and that nothing has changed.
+  bool refused() const {
+    return reply && (reply->starts_with("-NOREPLICAS") || reply->starts_with("-CLUSTERDOWN") ||
+                     reply->starts_with("-MISCONF") || reply->starts_with("-BUSY "));
+  }
 };
 
 std::string Describe(const Operation& operation);
+std::string Describe(const Call& call);
 
 }  // namespace orrery::simulation

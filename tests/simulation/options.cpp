@@ -1,6 +1,7 @@
 #include "simulation/options.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "orrery/runtime/random.h"
 
@@ -81,6 +82,17 @@ void FitToFaults(Options* options) {
   static constexpr size_t kNodes[] = {0, 0, 0, 1, 2, 3};
   const size_t few = kNodes[random.Below(6)];
   if (few != 0) options->nodes = few;
+}
+
+void DrawTransactions(Options* options) {
+  runtime::SeededRandom random(options->seed ^ 0x6d756c7469);
+  static constexpr const char* kMixes[] = {"r",   "s",     "t",         "w",
+                                           "rsb", "rstwk", "xxxafghlm", "rstwxabcdefghjklmnopq"};
+  options->transactions = true;
+  options->slots = 2 + random.Below(4);
+  options->kinds = kMixes[random.Below(std::size(kMixes))];
+  options->keys_per_slot = options->kinds.size();
+  options->steps = 8000;
 }
 
 Options DrawOptions(uint64_t seed) {

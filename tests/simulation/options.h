@@ -31,6 +31,7 @@ struct Options {
   size_t spares = 1;              ///< machines that can join
   bool whole_ring = true;         ///< false: only the used slots and a few others have homes
   bool transfer = false;          ///< members can join and leave while there is data
+  bool transactions = false;      ///< false: commands on several slots run slot by slot
   bool faulty_founding = false;   ///< faults already strike while the nodes meet
   double batching = 0.3;          ///< chance that a turn waits for more input
   replication::ShardOptions shard;
@@ -50,5 +51,8 @@ void FitToFaults(Options* options);
 
 /// Draws all options from the seed.
 Options DrawOptions(uint64_t seed);
+
+/// Switches transactions on, and draws slots and keys that suit them.
+void DrawTransactions(Options* options);
 
 }  // namespace orrery::simulation

@@ -8,9 +8,11 @@
 namespace orrery::simulation {
 namespace {
 
-void RunSeeds(uint64_t first, uint64_t last, const std::set<std::string>* faults = nullptr) {
+void RunSeeds(uint64_t first, uint64_t last, const std::set<std::string>* faults = nullptr,
+              bool transactions = false) {
   for (uint64_t seed = first; seed <= last; ++seed) {
     Options options = DrawOptions(seed);
+    if (transactions) DrawTransactions(&options);
     if (faults != nullptr) {
       options.faults = *faults;
       FitToFaults(&options);
@@ -33,9 +35,19 @@ TEST(SeedsTest, WithoutFaultsReadsAreFresh) {
   RunSeeds(401, 460, &none);
 }
 
+TEST(SeedsTest, TransactionsAreAllOrNothingUnderDrawnFaults) {
+  RunSeeds(1, 25, nullptr, true);
+}
+
+TEST(SeedsTest, TransactionsAreIsolatedWhileMembersComeAndGo) {
+  const std::set<std::string> planned = {"join", "leave", "weight"};
+  RunSeeds(26, 35, &planned, true);
+}
+
 TEST(SeedsTest, SeedRunsTheSameWayTwice) {
   for (uint64_t seed = 501; seed <= 540; ++seed) {
-    const Options options = DrawOptions(seed);
+    Options options = DrawOptions(seed);
+    if (seed % 8 == 0) DrawTransactions(&options);
     const RunResult first = RunSeed(options);
     const RunResult second = RunSeed(options);
     EXPECT_EQ(first.unseed, second.unseed) << "seed " << seed;

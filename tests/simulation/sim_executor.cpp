@@ -53,7 +53,7 @@ void SimExecutor::Execute(const Request& request, Transaction* transaction, std:
   if (IsElementCommand(request.args[0])) {
     *reply = RunElementCommand(request, transaction);
   } else {
-    redis_.Execute(request, transaction, reply);
+    batches_.Execute(request, transaction, reply);
   }
   if (!transaction->status().ok()) return;
   Execution execution;
@@ -61,6 +61,8 @@ void SimExecutor::Execute(const Request& request, Transaction* transaction, std:
   execution.slot = request.slot;
   execution.before = *transaction->context().clock;
   if (transaction->changed()) execution.made = transaction->context().dot;
+  if (request.step) execution.holder = request.step->attempt;
+  execution.hlc = transaction->context().hlc;
   observer_(execution);
 }
 

@@ -1,12 +1,14 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 
 #include "orrery/causality/slot_clock.h"
-#include "orrery/commands/executor.h"
+#include "orrery/commands/batch_executor.h"
 #include "orrery/replication/request.h"
+#include "replication/messages/step.h"
 
 namespace orrery::simulation {
 
@@ -18,10 +20,14 @@ struct Execution {
   causality::SlotClock before;
   causality::Dot made;
   size_t placements = 0;  ///< the slot's number of placements, as far as the coordinator knew
+  /// Set if the command ran in a hold. Then `op` is the number of a TracedAttempt, and `made` becomes an
+  /// event only if that commits.
+  std::optional<replication::AttemptId> holder;
+  causality::HybridTime hlc = 0;  ///< of the event
 };
 
-/// The real commands::Executor, plus an observer that is told about every execution. It also runs four simple
-/// commands on elements, each stored in a row of its own, as collections do:
+/// The real commands::BatchExecutor, plus an observer that is told about every execution. It also runs four
+/// simple commands on elements, each stored in a row of its own, as collections do:
 ///
 ///   ESET k element v | EREM k element | ECLEAR k (removes all elements, as a scope) | EGET k element
 ///
@@ -29,7 +35,8 @@ struct Execution {
 class SimExecutor final : public replication::CommandExecutor {
  public:
   using Observer = std::function<void(const Execution&)>;
-  explicit SimExecutor(Observer observer) : observer_(std::move(observer)) {}
+  SimExecutor(const commands::ScriptHost* host, Observer observer)
+      : observer_(std::move(observer)), batches_(&redis_, host) {}
 
   void Execute(const replication::Request& request, storage::Transaction* transaction,
                std::string* reply) override;
@@ -37,6 +44,7 @@ class SimExecutor final : public replication::CommandExecutor {
  private:
   Observer observer_;
   commands::Executor redis_;
+  commands::BatchExecutor batches_;
 };
 
 bool IsElementCommand(std::string_view command);

@@ -36,11 +36,12 @@ SimLoop::SimLoop(SimNode* node, size_t index, size_t count, uint64_t random_seed
       random_(random_seed),
       timers_(&node->scheduler(), [node, index](auto task) { node->Run(index, std::move(task)); }),
       transport_(std::make_unique<LoopTransport>(Port{node->index(), index}, &node->host())),
-      executor_([node](Execution execution) {
-        execution.placements =
-            node->ShardOf(execution.slot).context().placements.PlacementCount(execution.slot);
-        node->host().OnExecution(node->index(), execution);
-      }),
+      executor_(&script_host_,
+                [node](Execution execution) {
+                  execution.placements =
+                      node->ShardOf(execution.slot).context().placements.PlacementCount(execution.slot);
+                  node->host().OnExecution(node->index(), execution);
+                }),
       store_(node->disk().OpenShard()) {}
 
 SimLoop::~SimLoop() {
@@ -57,6 +58,7 @@ Status SimLoop::Open() {
   parts.observer = &observer_;
   parts.executor = &executor_;
   parts.messenger = this;
+  parts.pending_parts = &node_.pending_parts();
   parts.log = [this](const std::string& text) { node_.host().OnLog(node_.index(), text); };
   if (index_ == 0) {
     parts.on_gossip = [this](NodeId from, std::string_view bytes) { node_.control().OnMessage(from, bytes); };
@@ -68,8 +70,9 @@ Status SimLoop::Open() {
   auto shard = replication::Shard::Open(options, parts, node_.actor(), node_.control().view());
   if (!shard.ok()) return shard.status();
   shard_ = std::move(*shard);
-  gate_ = std::make_unique<ClientGate>(shard_.get(), node_.host().listener(), random_.Next64(), &timers_,
-                                       &node_.clock());
+  gate_ =
+      std::make_unique<ClientGate>(shard_.get(), node_.host().listener(), random_.Next64(), &timers_,
+                                   &node_.clock(), node_.options().transactions ? &script_host_ : nullptr);
   return Status::Ok();
 }
 

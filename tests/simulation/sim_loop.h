@@ -56,6 +56,8 @@ class SimLoop final : private replication::LoopMessenger {
   NodeTimers timers_;
   std::unique_ptr<LoopTransport> transport_;
   types::DerivedIndex observer_;
+  scripting::Engine engine_;
+  commands::ScriptHost script_host_{.engine = &engine_};
   SimExecutor executor_;
   std::unique_ptr<storage::RowStore> store_;
   std::unique_ptr<replication::Shard> shard_;

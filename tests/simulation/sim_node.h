@@ -107,6 +107,7 @@ class SimNode {
 
   // For the loops.
   Scheduler& scheduler() { return scheduler_; }
+  replication::PendingParts& pending_parts() { return pending_parts_; }
   NodeHost& host() { return host_; }
   runtime::Random& chance() { return chance_; }
   const Options& options() const { return options_; }
@@ -144,6 +145,7 @@ class SimNode {
   bool may_found_ = false;
 
   // The state of the running process.
+  replication::PendingParts pending_parts_;
   std::vector<std::unique_ptr<SimLoop>> loops_;
   std::unique_ptr<replication::ClusterControl> control_;
   std::set<NodeId> peers_;

@@ -18,6 +18,7 @@ struct Arguments {
   uint64_t steps = 0;
   std::string faults, keys, mutation;
   bool twice = false, trace = false, marks = false, quiet = false, scale = false, keep_going = false;
+  bool transactions = false;
   size_t trace_lines = 120;
 };
 
@@ -42,6 +43,7 @@ std::set<std::string> Words(const std::string& list) {
 
 Options OptionsOf(const Arguments& arguments, uint64_t seed) {
   Options options = DrawOptions(seed);
+  if (arguments.transactions) DrawTransactions(&options);
   if (arguments.steps != 0) options.steps = arguments.steps;
   if (!arguments.faults.empty()) {
     options.faults = arguments.faults == "all" ? AllFaults() : Words(arguments.faults);
@@ -56,6 +58,7 @@ Options OptionsOf(const Arguments& arguments, uint64_t seed) {
 
 std::string Command(const Arguments& arguments, uint64_t seed) {
   std::string command = "simulate --seed " + std::to_string(seed);
+  if (arguments.transactions) command += " --transactions";
   if (arguments.nodes != 0) command += " --nodes " + std::to_string(arguments.nodes);
   if (arguments.steps != 0) command += " --steps " + std::to_string(arguments.steps);
   if (!arguments.faults.empty()) command += " --faults " + arguments.faults;
@@ -104,6 +107,8 @@ bool Parse(int argc, char** argv, Arguments* arguments) {
       arguments->trace_lines = std::strtoull(next().c_str(), nullptr, 10);
     } else if (flag == "--trace") {
       arguments->trace = true;
+    } else if (flag == "--transactions") {
+      arguments->transactions = true;
     } else if (flag == "--twice") {
       arguments->twice = true;
     } else if (flag == "--marks") {
@@ -184,7 +189,7 @@ int Main(int argc, char** argv) {
                  "simulate --seed S | --seeds A..B  [--nodes N] [--steps K] [--faults all|none|a,b,...]\n"
                  "         [--keys abcdefghjklmnopq] [--mutation NAME] [--twice] [--trace] [--trace-lines L] "
                  "[--marks] "
-                 "[--quiet] [--keep-going]\n"
+                 "[--quiet] [--keep-going] [--transactions]\n"
                  "simulate --nodes 1000 | --scale [--nodes N]  [--seed S]     only membership and ring\n");
     return 2;
   }

@@ -85,12 +85,13 @@ std::string Workload::AnyKey(char kind) {
 }
 
 std::vector<std::string> Workload::Choose(const std::string& key) {
-  const Draw draw{cluster_.random(), calls_.size() + 1, NodeClock(&cluster_.scheduler()).WallMs(),
-                  contexts_[key], [this](char kind) { return AnyKey(kind); }};
-  for (const KeyKind& kind : KeyKinds()) {
-    if (kind.letter == key[0]) return kind.choose(draw, key);
-  }
-  CheckFailed("a kind of key", __FILE__, __LINE__);
+  const Draw draw{cluster_.random(),
+                  calls_.size() + 1,
+                  NodeClock(&cluster_.scheduler()).WallMs(),
+                  contexts_[key],
+                  [this](char kind) { return AnyKey(kind); },
+                  keys_};
+  return ChooseCommand(draw, key);
 }
 
 // ---- commands and their requests ----
@@ -101,6 +102,8 @@ Call* Workload::Make(size_t client, size_t entry, std::vector<std::string> args)
   call.client = client;
   call.entry = entry;
   call.args = std::move(args);
+  call.invoked_us = cluster_.scheduler().now_us();
+  checkers_.transactions().OnCall(&call);
   ++under_way_;
   return &call;
 }
@@ -129,6 +132,7 @@ void Workload::GiveUp(Call* call) {
   --under_way_;
   for (Operation* operation : call->operations) operation->given_up = true;
   cluster_.Note("give up", call->id, 0, [&] { return "call " + std::to_string(call->id); });
+  if (!call->attempts.empty()) checkers_.OnUnserved(*call);
   PlanNext(call->client);
 }
 
@@ -160,9 +164,17 @@ void Workload::OnResponse(uint64_t op, const replication::Response& response) {
   checkers_.OnReply(&operation);
 }
 
+TracedAttempt* Workload::OnAttempt(uint64_t call, replication::Attempt* real) {
+  return checkers_.transactions().OnAttempt(&calls_.at(call - 1), real);
+}
+
 void Workload::OnReply(Call* call, std::string reply) {
   if (call->reply) return cluster_.Fail("twice: call " + std::to_string(call->id) + " was answered twice");
   call->reply = std::move(reply);
+  call->replied_us = cluster_.scheduler().now_us();
+  if (!call->attempts.empty()) {
+    cluster_.Note("result", call->id, 0, [&] { return Describe(*call) + ": " + OneLine(*call->reply); });
+  }
   checkers_.OnCallReply(*call);
   if (call->given_up) return;
   --under_way_;

@@ -31,6 +31,7 @@ class Workload final : private RequestListener {
   // RequestListener
   uint64_t OnRequest(uint64_t call, const replication::Request& request) override;
   void OnResponse(uint64_t op, const replication::Response& response) override;
+  TracedAttempt* OnAttempt(uint64_t call, replication::Attempt* real) override;
 
   void Next(size_t client);
   void PlanNext(size_t client);

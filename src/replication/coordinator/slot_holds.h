@@ -41,6 +41,9 @@ class SlotHolds {
   bool empty() const { return holds_.empty(); }
   size_t size() const { return holds_.size(); }
   bool IsHeld(SlotId slot) const { return !holds_.empty() && holds_.contains(slot); }
+  bool IsHeldBy(SlotId slot, const AttemptId& attempt) const {
+    return IsHeld(slot) && holds_.at(slot).attempt == attempt;
+  }
   /// Whether the request must wait until its slot's hold has ended.
   bool MustWait(const Request& request) const;
   /// Whether the request may skip the slot's queue: it is the holder's next step, or will be told to yield.

@@ -75,6 +75,17 @@ void Scenario::RunFor(uint64_t duration_us) {
   while (cluster_.scheduler().now_us() < until_us && cluster_.Step()) continue;
 }
 
+void Scenario::RunUntilTraced(const std::string& text) {
+  const uint64_t until_us = cluster_.scheduler().now_us() + 60'000'000;
+  const auto& trace = cluster_.trace();
+  for (const std::string* seen = &trace.back(); cluster_.Step(); seen = &trace.back()) {
+    for (auto line = trace.rbegin(); &*line != seen; ++line) {
+      if (line->find(text) != std::string::npos) return;
+    }
+    if (cluster_.scheduler().now_us() > until_us) cluster_.Fail("the trace never showed: " + text);
+  }
+}
+
 void Scenario::Isolate(const std::set<size_t>& nodes, bool cut) {
   for (size_t a = 0; a < cluster_.size(); ++a) {
     for (size_t b = 0; b < cluster_.size(); ++b) {
@@ -92,7 +103,10 @@ Call* Scenario::Send(size_t entry, char key, const std::string& command,
 
 std::string Scenario::Do(size_t entry, char key, const std::string& command,
                          const std::vector<std::string>& rest) {
-  const Call* call = Send(entry, key, command, rest);
+  return Await(Send(entry, key, command, rest));
+}
+
+std::string Scenario::Await(const Call* call) {
   while (!call->reply && !call->given_up && cluster_.Step()) continue;
   return Seen(*call);
 }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <set>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "simulation/checkers.h"
@@ -34,10 +35,15 @@ class Scenario {
   std::string Key(char name) const;
 
   void RunFor(uint64_t duration_us);
+  /// Steps until a new line of the trace contains the text. Fails after a virtual minute.
+  void RunUntilTraced(const std::string& text);
   /// Cuts these nodes off from all others, or reconnects them.
   void Isolate(const std::set<size_t>& nodes, bool cut = true);
   /// Sends a command without waiting for the reply.
   Call* Send(size_t entry, char key, const std::string& command, const std::vector<std::string>& rest = {});
+  Call* Send(size_t entry, Command command) { return workload_.Submit(entry, std::move(command)); }
+  /// Waits until the call is answered or given up, and returns what the client got.
+  std::string Await(const Call* call);
   /// Sends a command, waits until it is answered or given up, and returns what the client got.
   std::string Do(size_t entry, char key, const std::string& command,
                  const std::vector<std::string>& rest = {});

@@ -1,0 +1,282 @@
+// A transfer between two slots, with a failure at each point of the protocol (docs/transactions.md).
+
+#include "orrery/base/marks.h"
+#include "simulation/scenarios/scenario.h"
+#include "simulation/transactions/batch_client.h"
+
+namespace orrery::simulation {
+namespace {
+
+/// The leader, the anchor's coordinator and the other slot's coordinator are three different nodes.
+class TransactionScenario : public testing::Test, protected Scenario {
+ protected:
+  static Options WithAccounts() {
+    Options options = Sizes();
+    options.transactions = true;
+    options.transfer = true;
+    options.whole_ring = false;
+    options.slots = 40;
+    options.kinds = "rb";
+    options.keys_per_slot = 2;
+    options.shard.request_timeout_us = 3'000'000;
+    return options;
+  }
+
+  // The slots share only their last home, so that a failure can strike one slot and spare the other.
+  TransactionScenario() : Scenario(WithAccounts()), anchor_(home(0)), from_(Key('r')) {
+    for (const SlotId candidate : cluster().slots()) {
+      const auto homes = cluster().Homes(candidate);
+      if (node(cluster().IndexOf(homes[0])).IsHome(slot()) ||
+          node(cluster().IndexOf(homes[1])).IsHome(slot()) || node(anchor_).IsHome(candidate))
+        continue;
+      other_ = cluster().IndexOf(homes[0]);
+      other_successor_ = cluster().IndexOf(homes[1]);
+      leader_ = home(2);
+      to_ = cluster().KeysOf(candidate)[0];
+      counter_ = cluster().KeysOf(candidate)[1];
+    }
+  }
+
+  void SetUp() override {
+    ASSERT_FALSE(to_.empty());
+    ASSERT_EQ(Balances(leader_), "0 0");
+    ASSERT_EQ(Count(other_), ":1\r\n");
+    RunFor(3'000'000);
+    Mark::ResetAll();
+  }
+
+  SimNode& node(size_t index) { return cluster().node(index); }
+  void Kill(size_t index) { cluster().CrashNode(index, SIZE_MAX, 1000); }
+  void Cut(size_t a, size_t b, bool cut = true) {
+    cluster().SetBlocked(a, b, cut);
+    cluster().SetBlocked(b, a, cut);
+  }
+  static uint64_t Hits(const char* mark) { return Mark::All().at(mark); }
+
+  Call* Transfer() { return Send(leader_, Multi({{"DECRBY", from_, "5"}, {"INCRBY", to_, "5"}})); }
+  /// Starts a transfer, and stops the simulation when this step has arrived at its coordinator.
+  Call* TransferUntil(const std::string& step) {
+    Call* call = Transfer();
+    RunUntilTraced(" " + step + " ");
+    return call;
+  }
+  /// A plain write to the other slot.
+  std::string Count(size_t entry) { return Await(Send(entry, {"INCR", counter_})); }
+  /// How long such a write takes.
+  uint64_t WaitUs() {
+    const Call* call = Send(other_, {"INCR", counter_});
+    EXPECT_TRUE(Await(call).starts_with(':')) << Seen(*call);
+    return call->replied_us - call->invoked_us;
+  }
+  std::string Balances(size_t entry) {
+    const std::string reply = Await(Send(entry, {"MGET", from_, to_}));
+    if (!reply.starts_with('*')) return reply;
+    const auto both = ElementsOfReply(reply);
+    return std::to_string(NumberInReply(both[0])) + " " + std::to_string(NumberInReply(both[1]));
+  }
+  std::string BalancesAtRest() {
+    Settle();
+    return Balances(cluster().members().front());
+  }
+  /// Leaves the commit record on the anchor's coordinator alone, and stops that node.
+  void CommitOnOneNode() {
+    const Call* call = TransferUntil("Commit");
+    Isolate({anchor_});
+    RunFor(5'000);
+    Kill(anchor_);
+    EXPECT_TRUE(Await(call).starts_with("-UNKNOWN")) << Seen(*call);
+  }
+
+  static constexpr uint64_t kDetectionUs = 6'000'000;
+  static constexpr const char* kTransferred = "*2\r\n:-5\r\n:5\r\n";
+  size_t anchor_, other_ = 0, other_successor_ = 0, leader_ = 0;
+  std::string from_, to_, counter_;
+};
+
+TEST_F(TransactionScenario, PlainReadWaitsForThePartOfACommittedTransaction) {
+  leader_ = home(1);  // not a home of the other slot, so the slow link delays no read quorum
+  TransferUntil("Commit");
+  cluster().network().SetSlow(leader_, other_, 50'000);
+  EXPECT_EQ(Await(Send(anchor_, {"GET", from_})), "$2\r\n-5\r\n");
+  EXPECT_EQ(Await(Send(other_, {"GET", to_})), "$1\r\n5\r\n");
+  Settle();
+}
+
+TEST_F(TransactionScenario, OppositeTransfersDoNotDeadlock) {
+  const Call* there = Send(anchor_, Multi({{"DECRBY", from_, "5"}, {"INCRBY", to_, "5"}}));
+  const Call* back = Send(other_, Multi({{"DECRBY", to_, "2"}, {"INCRBY", from_, "2"}}));
+  RunFor(50'000);
+  EXPECT_TRUE(there->succeeded() && back->succeeded());
+  EXPECT_EQ(BalancesAtRest(), "-3 3");
+}
+
+TEST_F(TransactionScenario, LeaderStartsAgainIfACoordinatorIsLostBeforeItHasPrepared) {
+  const Call* call = Transfer();
+  RunUntilTraced("run " + NodeName(other_) + " attempt");
+  cluster().network().SetSlow(leader_, other_, 50'000);
+  RunFor(10'000);
+  Kill(other_);
+  EXPECT_EQ(Await(call), kTransferred);
+  EXPECT_EQ(call->attempts.size(), 2U);
+  EXPECT_EQ(BalancesAtRest(), "-5 5");
+}
+
+TEST_F(TransactionScenario, LeaderStartsAgainIfAnEventOfAnotherCoordinatorArrivesUnderAHold) {
+  Cut(other_, other_successor_);
+  RunFor(kDetectionUs);
+  cluster().network().SetSlow(anchor_, leader_, 200'000);
+  const Call* call = Transfer();
+  RunFor(20'000);
+  EXPECT_EQ(Await(Send(other_successor_, {"INCRBY", to_, "0"})), ":0\r\n");
+  Send(other_, {"GET", to_});  // its read quorum fetches the event
+  EXPECT_EQ(Await(call), kTransferred);
+  EXPECT_EQ(call->attempts.size(), 2U);
+  EXPECT_EQ(BalancesAtRest(), "-5 5");
+}
+
+TEST_F(TransactionScenario, NextCoordinatorAppliesThePartOfALostOne) {
+  const Call* call = TransferUntil("Commit");
+  Kill(other_);
+  EXPECT_EQ(Await(call), kTransferred);
+  EXPECT_EQ(call->attempts.size(), 1U);
+  EXPECT_EQ(Balances(leader_), "-5 5");
+  EXPECT_EQ(BalancesAtRest(), "-5 5");
+}
+
+TEST_F(TransactionScenario, NothingHappensIfTheLeaderIsLostBeforeTheCommit) {
+  TransferUntil("Prepare");
+  Kill(leader_);
+  EXPECT_LT(WaitUs(), 500'000U);
+  EXPECT_EQ(BalancesAtRest(), "0 0");
+}
+
+TEST_F(TransactionScenario, AnchorDeliversThePartsIfTheLeaderIsLostAfterTheCommit) {
+  TransferUntil("Commit");
+  Kill(leader_);
+  EXPECT_EQ(Balances(other_), "-5 5");
+  EXPECT_EQ(BalancesAtRest(), "-5 5");
+}
+
+TEST_F(TransactionScenario, AnotherHomeOfTheAnchorDeliversThePartsIfItsCoordinatorIsLost) {
+  TransferUntil("Prepare");
+  cluster().network().SetSlow(anchor_, leader_, 100'000);
+  RunUntilTraced(" Commit ");
+  RunFor(5'000);
+  Kill(anchor_);
+  RunFor(5'000);
+  EXPECT_EQ(Balances(other_), "-5 5");
+  EXPECT_GT(Hits("transaction finished from its commit record"), 0U);
+  EXPECT_EQ(BalancesAtRest(), "-5 5");
+}
+
+TEST_F(TransactionScenario, SlotGoesOnUnderANewActorAndTakesItsPartMuchLater) {
+  CommitOnOneNode();
+  EXPECT_LT(WaitUs(), 500'000U);
+  EXPECT_EQ(Await(Transfer()), kTransferred);
+  RunFor(10'000'000);
+  EXPECT_EQ(BalancesAtRest(), "-10 10");
+}
+
+// The anchor's coordinator reaches only the node that prunes. So it cannot get its record onto W nodes.
+TEST_F(TransactionScenario, NothingIsPrunedWhileARecordHasTheNextEvent) {
+  CommitOnOneNode();
+  Kill(other_);
+  Cut(anchor_, other_, false);
+  cluster().StartNode(other_);
+  cluster().StartNode(anchor_);
+  RunFor(20'000'000);
+  EXPECT_EQ(BalancesAtRest(), "-5 5");
+}
+
+// The only copy of the record is a hint, on a node that reaches no home of the anchor for a long time.
+TEST_F(TransactionScenario, NothingIsPrunedWhileAHintedRecordHasTheNextEvent) {
+  leader_ = anchor_;
+  Isolate({home(1), home(2)});
+  RunFor(kDetectionUs);
+  cluster().network().SetSlow(other_, anchor_, 10'000);
+  Transfer();
+  RunUntilTraced(NodeName(anchor_) + " -> " + NodeName(other_successor_) + " | hint for");
+  for (const size_t lost : {anchor_, other_}) cluster().CrashNode(lost, 0, 1000);
+  Kill(other_successor_);
+  cluster().Heal();
+  for (size_t i = 0; i < 3; ++i) Cut(other_successor_, home(i));
+  RunFor(20'000'000);
+  EXPECT_EQ(BalancesAtRest(), "-5 5");
+}
+
+TEST_F(TransactionScenario, RecordStaysWhileAPartFindsNoHome) {
+  leader_ = home(1);
+  const Call* call = TransferUntil("Commit");
+  for (const size_t lost : {other_, other_successor_, home(2)}) Kill(lost);
+  EXPECT_EQ(Await(call), kTransferred);
+  RunFor(kDetectionUs);
+  EXPECT_EQ(BalancesAtRest(), "-5 5");
+}
+
+TEST_F(TransactionScenario, FallbacksTakeTheHintOfALatePart) {
+  const Call* call = TransferUntil("Commit");
+  Kill(other_);
+  Kill(other_successor_);
+  EXPECT_EQ(Await(call), kTransferred);
+  EXPECT_EQ(Count(leader_), ":2\r\n");
+  EXPECT_EQ(BalancesAtRest(), "-5 5");
+}
+
+TEST_F(TransactionScenario, HoldEndsWithItsLeaseIfOnlyAStepIsMissing) {
+  TransferUntil("Prepare");
+  cluster().network().SetSlow(leader_, anchor_, 2'500'000);
+  EXPECT_LT(WaitUs(), 1'510'000U);
+  Settle();
+}
+
+// The coordinator stays the same, so the new placement need not wait. A busy slot may never be without a
+// hold.
+TEST(GrowthScenario, HeldSlotGetsANewPlacement) {
+  Options options = Scenario::Sizes();
+  options.nodes = 2;
+  options.transactions = options.transfer = true;
+  options.whole_ring = false;
+  Scenario s(options);
+  s.Do(0, 'a', "SET", {"0"});
+  s.RunFor(2'000'000);
+  const Call* call =
+      s.Send(s.home(1), {"EVAL", "for i = 1, 2000 do redis.call('INCR', ARGV[1]) end", "0", s.Key('a')});
+  ASSERT_TRUE(s.cluster().Join());
+  s.RunFor(1'500'000);
+  ASSERT_FALSE(call->reply);
+  EXPECT_EQ(s.cluster().Homes(s.slot()).size(), 3U);
+  s.Settle();
+  EXPECT_EQ(call->attempts.size(), 1U);
+  EXPECT_EQ(s.Do(2, 'a', "GET"), "$4\r\n2000\r\n");
+}
+
+// A newcomer gives up its share just after it has asked for the slot's second placement, and gets it anyway.
+TEST(GrowthScenario, UnwantedPlacementDoesNotStallItsSlot) {
+  Options options = Scenario::Sizes();
+  options.nodes = 1;
+  options.spares = 3;
+  options.transfer = true;
+  options.whole_ring = false;
+  Mark::ResetAll();
+  for (uint64_t seed = 1; seed <= 6; ++seed) {
+    Scenario s(options, seed);
+    s.Do(0, 'a', "SET", {"0"});
+    s.RunFor(2'000'000);
+    while (s.cluster().Join()) continue;
+    s.RunUntilTraced("transfer? s" + std::to_string(s.slot()) + "/1");
+    for (size_t newcomer = 1; newcomer <= 3; ++newcomer) {
+      s.cluster().network().SetSlow(newcomer, 0, 120'000);
+      SimNode& node = s.cluster().node(newcomer);
+      if (node.ShardOf(s.slot()).context().Takes(s.slot())) node.SetWeight(0);
+    }
+    s.RunUntilTraced("transfer granted s" + std::to_string(s.slot()) + "/");
+    s.cluster().network().Heal();
+    const Call* read = s.Send(0, 'a', "GET");
+    s.RunFor(400'000);
+    EXPECT_TRUE(read->succeeded()) << "seed " << seed;
+  }
+  EXPECT_GT(Mark::All().at("event for a slot that is not ours"), 0U);
+}
+
+}  // namespace
+}  // namespace orrery::simulation

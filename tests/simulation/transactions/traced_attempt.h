@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "orrery/replication/transactions.h"
+#include "simulation/sim_executor.h"
+
+namespace orrery::simulation {
+
+/// Sits between a transaction's body and its real attempt. It tags the steps with its number, and keeps what
+/// the checkers need to know after the attempt has ended.
+class TracedAttempt final : public replication::Attempt {
+ public:
+  TracedAttempt(uint64_t id, replication::Attempt* real) : id_(id), real_(*real) {}
+
+  std::shared_ptr<replication::TransactionBody> MakeBody(const replication::Transactions::MakeBody& make) {
+    auto body = make(this);
+    body_ = body;
+    return body;
+  }
+  void AddExecution(const Execution& execution) { executions_.push_back(execution); }
+
+  /// Also true if the leader has crashed.
+  bool ended() const { return body_.expired(); }
+  /// The slots that a commit must change. Empty if the body has not asked for a commit.
+  const std::vector<SlotId>& slots_to_commit() const { return slots_to_commit_; }
+  const std::vector<Execution>& executions() const { return executions_; }
+
+ private:
+  void Submit(replication::Request request, replication::Callback done) override {
+    TagRequest(id_, &request);
+    real_.Submit(std::move(request), std::move(done));
+  }
+  void Commit(std::string reply) override {
+    slots_to_commit_ = real_.ChangedSlots();
+    real_.Commit(std::move(reply));
+  }
+  void Abort(std::string reply) override { real_.Abort(std::move(reply)); }
+  void RefuseWaiters(std::string error) override { real_.RefuseWaiters(std::move(error)); }
+  std::vector<SlotId> ChangedSlots() const override { return real_.ChangedSlots(); }
+
+  const uint64_t id_;
+  replication::Attempt& real_;
+  std::weak_ptr<replication::TransactionBody> body_;
+  std::vector<SlotId> slots_to_commit_;
+  std::vector<Execution> executions_;
+};
+
+}  // namespace orrery::simulation

@@ -1,0 +1,170 @@
+#include "simulation/transactions/transaction_checkers.h"
+
+#include <algorithm>
+#include <set>
+
+#include "orrery/base/marks.h"
+#include "simulation/checkers.h"
+#include "simulation/describe.h"
+#include "simulation/transactions/batch_client.h"
+#include "simulation/transactions/isolation_check.h"
+
+namespace orrery::simulation {
+namespace {
+
+constexpr uint64_t kHoldPromiseUs = 1'500'000;
+constexpr uint64_t kShardTickUs = 100'000;
+
+}  // namespace
+
+void TransactionCheckers::FailIf(const std::string& checker, const std::string& violation) {
+  if (!violation.empty()) cluster_.Fail(checker + ": " + violation);
+}
+
+TracedAttempt* TransactionCheckers::OnAttempt(Call* call, replication::Attempt* real) {
+  TracedAttempt* attempt = &attempts_.emplace_back(attempts_.size() + 1, real);
+  call->attempts.push_back(attempt);
+  cluster_.Note("attempt", attempts_.size(), call->id,
+                [&] { return std::to_string(attempts_.size()) + " of " + Describe(*call); });
+  return attempt;
+}
+
+// ---- holds ----
+
+void TransactionCheckers::OnExecution(size_t node, const Execution& execution) {
+  TracedAttempt& attempt = attempts_.at(execution.op - 1);
+  attempt.AddExecution(execution);
+  holds_[{node, execution.slot}] = {*execution.holder, &attempt, cluster_.scheduler().now_us(), 0};
+}
+
+// The lease starts when the leader's last step arrives. That step may be as old as any forwarded request.
+void TransactionCheckers::CheckHolds(Port port) {
+  replication::Shard& shard = cluster_.node(port.node).loop(port.loop).shard();
+  const uint64_t now_us = cluster_.scheduler().now_us();
+  for (auto& [place, hold] : holds_) {
+    const auto [node, slot] = place;
+    if (node != port.node || shard.failed() || !shard.coordinator().holds().IsHeldBy(slot, hold.holder))
+      continue;
+    // A longer gap between two turns is a pause, which does not count.
+    const uint64_t ran_us = std::min(now_us - std::exchange(hold.seen_us, now_us), kShardTickUs);
+    if (hold.attempt->ended()) hold.orphaned_us += ran_us;
+    if (hold.orphaned_us <= kHoldPromiseUs + kShardTickUs + shard.context().AgeMaxUs({})) continue;
+    FailIf("held",
+           NodeName(node) + " holds slot " + std::to_string(slot) + " long after its attempt has ended");
+  }
+}
+
+// ---- all or nothing ----
+
+void TransactionCheckers::CheckAtRest(bool isolated) {
+  for (const Call* call : calls_) CheckAtomic(*call);
+  if (has_lost_parts_) return;
+  CheckBank();
+  CheckMovedElements(isolated);
+  if (!isolated) return;
+  FailIf("bank", AuditViolation(calls_));
+  FailIf("isolated", TwinViolation(calls_));
+  FailIf("watch", WatchViolation(calls_));
+}
+
+// After an abort, another event gets the hold's dot. But it has a later time.
+std::map<SlotId, const Execution*> TransactionCheckers::EventsOf(const TracedAttempt& attempt) const {
+  std::map<SlotId, const Execution*> events;
+  for (const Execution& execution : attempt.executions()) {
+    const causality::Event* event = rows_.history().Find(execution.slot, execution.made);
+    if (event != nullptr && event->hlc == execution.hlc) events[execution.slot] = &execution;
+  }
+  return events;
+}
+
+void TransactionCheckers::CheckAtomic(const Call& call) {
+  for (const TracedAttempt* attempt : call.attempts) {
+    const auto events = EventsOf(*attempt);
+    const bool is_visible = std::any_of(events.begin(), events.end(), [this](const auto& event) {
+      return rows_.HasSurvived(event.first, event.second->made);
+    });
+    const bool is_last = attempt == call.attempts.back();
+    // An MSET whose outcome is unknown is repeated, so it may commit twice.
+    const bool may_commit =
+        (is_last || call.args[0] == "MSET") && !attempt->slots_to_commit().empty() && !call.refused();
+    if (is_visible && !may_commit) FailIf("atomic", "a failed attempt of " + Describe(call) + " was applied");
+    const bool ran_slot_by_slot = call.args[0] == "MSET" && !call.operations.empty();
+    const bool is_acknowledged = is_last && may_commit && call.succeeded() && !ran_slot_by_slot;
+    if (is_visible || is_acknowledged) CheckAllApplied(call, *attempt);
+  }
+}
+
+// If the lost event is the anchor's, the record is gone with it. So one loss excuses the whole transaction.
+void TransactionCheckers::CheckAllApplied(const Call& call, const TracedAttempt& attempt) {
+  const auto events = EventsOf(attempt);
+  std::string missing;
+  for (const SlotId slot : attempt.slots_to_commit()) {
+    const Execution* part = events.contains(slot) ? events.at(slot) : nullptr;
+    if (part != nullptr && rows_.HasSurvived(slot, part->made)) continue;
+    if (part != nullptr && rows_.IsLostWithAllCopies(*part)) {
+      ORRERY_MARK("all copies of a transaction's part were lost");
+      has_lost_parts_ = true;
+      return;
+    }
+    missing = Describe(call) + " lacks " + (part == nullptr ? "its event" : DescribeDot(part->made)) +
+              " in slot " + std::to_string(slot);
+  }
+  FailIf("atomic", missing);
+}
+
+// ---- values ----
+
+std::string TransactionCheckers::ReadAtRest(const std::vector<std::string_view>& command) {
+  replication::Request request;
+  request.slot = SlotOf(command[1]);
+  request.args = replication::Arguments(command);
+  const causality::SlotClock clock;
+  storage::Transaction::Context context;
+  context.slot = request.slot;
+  context.clock = &clock;
+  SimNode& home = cluster_.node(cluster_.IndexOf(cluster_.Homes(request.slot).front()));
+  storage::Transaction transaction(home.StoreOf(request.slot), context);
+  std::string reply;
+  commands::Executor().Execute(request, &transaction, &reply);
+  return transaction.status().ok() ? reply : std::string();
+}
+
+std::vector<std::string> TransactionCheckers::KeysOfKind(char kind) const {
+  std::vector<std::string> keys;
+  for (const SlotId slot : cluster_.slots()) {
+    for (const std::string& key : cluster_.KeysOf(slot)) {
+      if (key[0] == kind) keys.push_back(key);
+    }
+  }
+  return keys;
+}
+
+void TransactionCheckers::CheckBank() {
+  int64_t sum = 0;
+  for (const std::string& key : KeysOfKind('r')) {
+    const std::string balance = ReadAtRest({"GET", key});
+    if (balance.empty()) return;
+    sum += NumberInReply(balance);
+  }
+  if (sum != 0) FailIf("bank", "the accounts add up to " + std::to_string(sum));
+}
+
+void TransactionCheckers::CheckMovedElements(bool isolated) {
+  std::multiset<std::string> present;
+  for (const std::string& key : KeysOfKind('s')) {
+    const std::string list = ReadAtRest({"LRANGE", key, "0", "-1"});
+    if (list.empty()) return;
+    for (const std::string& element : ElementsOfReply(list))
+      present.insert(std::to_string(NumberInReply(element)));
+  }
+  for (const auto& [id, push] : rows_.operations()) {
+    if (push->args[0] != "RPUSH" || push->args[1][0] != 's' || push->promised.counter == 0) continue;
+    const size_t times = present.count(push->args[2]);
+    if (times > 1) ORRERY_MARK("moved element doubled");
+    if (times == 0 ? rows_.HasSurvived(push->slot, push->promised) : times > 1 && isolated) {
+      FailIf("moved", "the element of " + Describe(*push) + " exists " + std::to_string(times) + " times");
+    }
+  }
+}
+
+}  // namespace orrery::simulation

@@ -1,0 +1,92 @@
+#include "simulation/transactions/transaction_kinds.h"
+
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "simulation/transactions/batch_client.h"
+
+namespace orrery::simulation {
+namespace {
+
+// Each script uses keys that it does not declare.
+constexpr const char* kTransferScript =
+    "redis.call('DECRBY', KEYS[1], ARGV[2]) return redis.call('INCRBY', ARGV[1], ARGV[2])";
+constexpr const char* kAuditScript =
+    "local all = {} for i, key in ipairs(ARGV) do all[i] = redis.call('GET', key) end return all";
+constexpr const char* kMoveScript =
+    "local element = redis.call('LPOP', KEYS[1]) return element and redis.call('RPUSH', ARGV[1], element)";
+
+// The order is random, so that transactions take their slots in conflicting orders.
+std::vector<std::string> ShuffledKeys(const Draw& draw, char kind) {
+  std::vector<std::string> keys = draw.keys.at(kind);
+  for (size_t i = keys.size(); i > 1; --i) std::swap(keys[i - 1], keys[draw.random.Below(i)]);
+  return keys;
+}
+
+Command ReadAllKeys(const Draw& draw, char kind) {
+  std::vector<Command> reads;
+  for (const std::string& key : ShuffledKeys(draw, kind)) reads.push_back({"GET", key});
+  return Multi(reads);
+}
+
+}  // namespace
+
+Command ChooseForAccounts(const Draw& draw, const std::string& key) {
+  const uint64_t dice = draw.random.Below(100);
+  const std::string amount = std::to_string(draw.number);
+  const Command script = {"EVAL", kTransferScript, "1", key, draw.any_key('r'), amount};
+  const Command debit = {"DECRBY", draw.any_key('r'), amount};
+  const Command credit = {"INCRBY", draw.any_key('r'), amount};
+  if (dice < 30) return Multi({debit, credit});
+  if (dice < 45) return Multi({debit, script, credit});
+  if (dice < 65) return script;
+  if (dice < 75) return {"INCRBY", key, "0"};
+  if (dice < 90) return ReadAllKeys(draw, 'r');
+  Command audit = {"EVAL", kAuditScript, "0"};
+  for (const std::string& account : ShuffledKeys(draw, 'r')) audit.push_back(account);
+  return audit;
+}
+
+bool IsAudit(const Command& command) {
+  if (command[0] == "EVAL") return command[1] == kAuditScript;
+  return command[0] == "MULTI" && command[1] == "GET" && command[2][0] == 'r';
+}
+
+Command ChooseForMovedElements(const Draw& draw, const std::string& key) {
+  const uint64_t dice = draw.random.Below(100);
+  const std::string other = draw.any_key('s');
+  if (dice < 25) return {"RPUSH", key, std::to_string(draw.number)};
+  if (dice < 55) return {"LMOVE", key, other, "LEFT", "RIGHT"};
+  if (dice < 70) return {"BLMOVE", key, other, "LEFT", "LEFT", "0.1"};
+  if (dice < 85) return {"EVAL", kMoveScript, "1", key, other};
+  return Multi({{"RPOPLPUSH", key, other}, {"RPOPLPUSH", other, draw.any_key('s')}});
+}
+
+Command ChooseForTwins(const Draw& draw, const std::string& key) {
+  const uint64_t dice = draw.random.Below(100);
+  if (dice < 65) return {"GET", key};
+  if (dice < 75) return ReadAllKeys(draw, 't');
+  Command set = {"MSET"};
+  for (const std::string& twin : ShuffledKeys(draw, 't'))
+    set.insert(set.end(), {twin, std::to_string(draw.number)});
+  return set;
+}
+
+Command ChooseForWatched(const Draw& draw, const std::string& key) {
+  return {"CAS", key, "x" + draw.any_key('w').substr(1)};
+}
+
+Command ChooseForMixedBatches(const Draw& draw, const std::string& key) {
+  constexpr std::string_view kMixed = "afghlm";
+  std::vector<Command> statements = {{"INCR", key}};
+  const char letter = kMixed[draw.random.Below(kMixed.size())];
+  for (uint64_t left = 1 + draw.random.Below(4); left > 0; --left) {
+    Command command = ChooseCommand(draw, draw.any_key(letter));
+    // Commands without a key may visit slots that have no homes in this run.
+    if (command.size() > 1) statements.push_back(std::move(command));
+  }
+  return Multi(statements);
+}
+
+}  // namespace orrery::simulation
