@@ -9,41 +9,16 @@
 #include <set>
 
 #include "orrery/types/derived_index.h"
-#include "types/test_slot.h"
+#include "types/two_replicas.h"
 
 namespace orrery::types {
 namespace {
 
-using causality::Event;
 using storage::Table;
-using storage::Transaction;
 using Fields = std::map<std::string, std::string>;
 
-class HashTypeTest : public testing::Test {
+class HashTypeTest : public TwoReplicas<HashKey, 'h'> {
  protected:
-  HashTypeTest() {
-    a_.set_observer(&index_);
-    b_.set_observer(&index_);
-  }
-
-  using HashCommand = std::function<void(HashKey& hash)>;
-  static std::optional<Event> Run(TestSlot& slot, const HashCommand& command) {
-    return slot.Run([&](Transaction& transaction) {
-      HashKey hash(&transaction, 0, "h");
-      command(hash);
-    });
-  }
-  void RunEverywhere(const HashCommand& command) { b_.Apply(*Run(a_, command)); }
-  /// Runs the commands concurrently, so neither side sees the other's.
-  void RunApart(const HashCommand& on_a, const HashCommand& on_b) {
-    const auto event_a = Run(a_, on_a);
-    const auto event_b = Run(b_, on_b);
-    if (event_b) a_.Apply(*event_b);
-    if (event_a) b_.Apply(*event_a);
-    for (Table table : {Table::kRows, Table::kCounts, Table::kExpiry})
-      EXPECT_EQ(a_.Dump(table), b_.Dump(table));
-    EXPECT_EQ(a_.replica().digest(), b_.replica().digest());
-  }
   static Fields Of(TestSlot& slot) {
     Fields fields;
     Run(slot, [&](HashKey& hash) {
@@ -55,10 +30,6 @@ class HashTypeTest : public testing::Test {
     });
     return fields;
   }
-
-  DerivedIndex index_;
-  TestSlot a_{1};
-  TestSlot b_{2};
 };
 
 TEST_F(HashTypeTest, FieldsOfBothSidesAreThere) {

@@ -9,48 +9,21 @@
 #include <random>
 
 #include "orrery/types/derived_index.h"
-#include "types/test_slot.h"
+#include "types/two_replicas.h"
 
 namespace orrery::types {
 namespace {
 
-using causality::Event;
-using storage::Table;
-using storage::Transaction;
 using Values = std::vector<std::string>;
 using End = ListKey::End;
 
-class ListTypeTest : public testing::Test {
+class ListTypeTest : public TwoReplicas<ListKey, 'l'> {
  protected:
-  ListTypeTest() {
-    a_.set_observer(&index_);
-    b_.set_observer(&index_);
-  }
-
-  using ListCommand = std::function<void(ListKey& list)>;
-  static std::optional<Event> Run(TestSlot& slot, const ListCommand& command) {
-    return slot.Run([&](Transaction& transaction) {
-      ListKey list(&transaction, 0, "l");
-      command(list);
-    });
-  }
-  void RunEverywhere(const ListCommand& command) { b_.Apply(*Run(a_, command)); }
-  /// Runs the commands concurrently, so neither side sees the other's.
-  void RunApart(const ListCommand& on_a, const ListCommand& on_b) {
-    const auto event_a = Run(a_, on_a);
-    const auto event_b = Run(b_, on_b);
-    if (event_b) a_.Apply(*event_b);
-    if (event_a) b_.Apply(*event_a);
-    for (Table table : {Table::kRows, Table::kCounts, Table::kExpiry})
-      EXPECT_EQ(a_.Dump(table), b_.Dump(table));
-    EXPECT_EQ(a_.replica().digest(), b_.replica().digest());
-  }
-
   static void Push(ListKey& list, End end, const Values& values) {
     const std::vector<std::string_view> views(values.begin(), values.end());
     list.Push(end, views);
   }
-  static ListCommand Pushing(End end, Values values) {
+  static KeyCommand Pushing(End end, Values values) {
     return [=](ListKey& list) { Push(list, end, values); };
   }
   static Values Of(const ListKey& list) {
@@ -72,10 +45,6 @@ class ListTypeTest : public testing::Test {
     EXPECT_EQ(values, Of(a_));
     EXPECT_EQ(values, Of(b_));
   }
-
-  DerivedIndex index_;
-  TestSlot a_{1};
-  TestSlot b_{2};
 };
 
 // ---- two sides ----

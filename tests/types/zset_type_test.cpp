@@ -14,43 +14,17 @@
 #include "orrery/types/derived_index.h"
 #include "orrery/types/string_type.h"
 #include "orrery/types/zset_score.h"
-#include "types/test_slot.h"
+#include "types/two_replicas.h"
 
 namespace orrery::types {
 namespace {
 
-using causality::Event;
-using storage::Table;
 using storage::Transaction;
 using Scores = std::vector<std::pair<double, std::string>>;  // in their order
 using Places = std::pair<uint64_t, uint64_t>;
 
-class ZsetTypeTest : public testing::Test {
+class ZsetTypeTest : public TwoReplicas<ZsetKey, 'z'> {
  protected:
-  ZsetTypeTest() {
-    a_.set_observer(&index_);
-    b_.set_observer(&index_);
-  }
-
-  using ZsetCommand = std::function<void(ZsetKey& zset)>;
-  static std::optional<Event> Run(TestSlot& slot, const ZsetCommand& command) {
-    return slot.Run([&](Transaction& transaction) {
-      ZsetKey zset(&transaction, 0, "z");
-      command(zset);
-    });
-  }
-  void RunEverywhere(const ZsetCommand& command) { b_.Apply(*Run(a_, command)); }
-  /// Runs the commands concurrently, so neither side sees the other's.
-  void RunApart(const ZsetCommand& on_a, const ZsetCommand& on_b) {
-    const auto event_a = Run(a_, on_a);
-    const auto event_b = Run(b_, on_b);
-    if (event_b) a_.Apply(*event_b);
-    if (event_a) b_.Apply(*event_a);
-    for (Table table : {Table::kRows, Table::kCounts, Table::kExpiry})
-      EXPECT_EQ(a_.Dump(table), b_.Dump(table));
-    EXPECT_EQ(a_.replica().digest(), b_.replica().digest());
-  }
-
   static Scores InOrder(const ZsetKey& zset) {
     Scores scores;
     zset.VisitRange({0, zset.Count()}, false, [&](std::string_view member, double score) {
@@ -72,10 +46,6 @@ class ZsetTypeTest : public testing::Test {
     EXPECT_EQ(scores, Of(a_));
     EXPECT_EQ(scores, Of(b_));
   }
-
-  DerivedIndex index_;
-  TestSlot a_{1};
-  TestSlot b_{2};
 };
 
 // ---- two sides ----
@@ -160,10 +130,10 @@ TEST_F(ZsetTypeTest, RemovingWhatWasReadKeepsWhatWasCountedSince) {
 // ---- order ----
 
 TEST_F(ZsetTypeTest, RangesAndRanksBeforeAndAfterOwnChanges) {
-  const ZsetCommand fill = [](ZsetKey& zset) {
+  const KeyCommand fill = [](ZsetKey& zset) {
     for (int i = 0; i < 300; ++i) zset.Set("m" + std::to_string(1000 + i), std::floor(i / 3.0));
   };
-  const ZsetCommand look = [](ZsetKey& zset) {
+  const KeyCommand look = [](ZsetKey& zset) {
     EXPECT_EQ(4u, zset.Rank("m1004"));
     EXPECT_FALSE(zset.Rank("absent"));
     const auto by_score = [&](ScoreBound min, ScoreBound max) {
@@ -190,7 +160,7 @@ TEST_F(ZsetTypeTest, RangesAndRanksBeforeAndAfterOwnChanges) {
 }
 
 TEST_F(ZsetTypeTest, RangesOfMembersOfOneScore) {
-  const ZsetCommand look = [](ZsetKey& zset) {
+  const KeyCommand look = [](ZsetKey& zset) {
     using Kind = LexBound::Kind;
     const LexBound first{Kind::kBeforeAll, {}, false}, last{Kind::kAfterAll, {}, false};
     const auto member = [](std::string_view text, bool exclusive) {
@@ -204,7 +174,7 @@ TEST_F(ZsetTypeTest, RangesOfMembersOfOneScore) {
     EXPECT_EQ(3u, zset.ByLex(member("aa", false), last).size());
     EXPECT_EQ(2u, zset.ByLex(first, member("bb", true)).size());
   };
-  const ZsetCommand fill = [](ZsetKey& zset) {
+  const KeyCommand fill = [](ZsetKey& zset) {
     for (const std::string_view member : {"d", "b", "a", "c"}) zset.Set(member, 0);
   };
   Run(a_, [&](ZsetKey& zset) { fill(zset), look(zset); });
