@@ -38,6 +38,13 @@ StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotI
                              const causality::Dot& dot)
     : view_(std::make_unique<OverlayStore>(store)), observer_(*observer), slot_(slot), dot_(dot) {}
 
+size_t StagedChanges::BytesOf(std::string_view row_key, const causality::Row& row) {
+  constexpr size_t kOverheadBytes = 128;
+  size_t sum = kOverheadBytes + row_key.size();
+  for (const causality::Cell& cell : row.cells) sum += cell.payload.size();
+  return sum;
+}
+
 // Commands read only kRows and kIndex, so the view's key counts and digests need not be exact.
 Status StagedChanges::RemoveScope(causality::ScopeRemoval scope) {
   if (const auto one_type = SplitRowKey(scope.prefix)) {
@@ -48,7 +55,11 @@ Status StagedChanges::RemoveScope(causality::ScopeRemoval scope) {
   view_->DeletePrefix(Table::kRows, prefix);
   view_->DeletePrefix(Table::kIndex, prefix);
   auto change = changes_.lower_bound(scope.prefix);
-  while (change != changes_.end() && change->first.starts_with(scope.prefix)) change = changes_.erase(change);
+  while (change != changes_.end() && change->first.starts_with(scope.prefix)) {
+    bytes_ -= BytesOf(change->first, change->second.update.after);
+    change = changes_.erase(change);
+  }
+  bytes_ += BytesOf(scope.prefix, {});
   scopes_.emplace(std::move(scope.prefix), std::move(scope.covered));
   return Status::Ok();
 }
@@ -67,6 +78,7 @@ Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<ca
   const auto [entry, is_first] = changes_.try_emplace(row_key);
   Change& change = entry->second;
   if (is_first) change.update.before = std::move(before);
+  bytes_ += BytesOf(row_key, after) - (is_first ? 0 : BytesOf(row_key, change.update.after));
   change.update.after = std::move(after);
   change.removed.insert(change.removed.end(), removed.begin(), removed.end());
   return Status::Ok();

@@ -21,6 +21,10 @@ class StagedChanges {
   StagedChanges(const RowStore& store, RowObserver* observer, SlotId slot, const causality::Dot& dot);
 
   const RowStore& view() const { return *view_; }
+  /// The sum of BytesOf for all rows and scopes.
+  size_t bytes() const { return bytes_; }
+  /// Roughly the memory that one changed row takes.
+  static size_t BytesOf(std::string_view row_key, const causality::Row& row);
 
   /// REQUIRES: the scope covers everything that is stored.
   [[nodiscard]] Status RemoveScope(causality::ScopeRemoval scope);
@@ -41,6 +45,7 @@ class StagedChanges {
   RowObserver& observer_;
   SlotId slot_;
   causality::Dot dot_;
+  size_t bytes_ = 0;
   std::map<std::string, causality::SlotClock> scopes_;  ///< by prefix
   std::map<std::string, Change> changes_;               ///< by row key
 };

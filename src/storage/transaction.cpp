@@ -56,6 +56,14 @@ void Transaction::Stage() {
   touched_.clear();
 }
 
+size_t Transaction::ChangedBytes() const {
+  size_t bytes = staged_ ? staged_->bytes() : 0;
+  for (const auto& [row_key, touched] : touched_) {
+    if (touched.differs) bytes += StagedChanges::BytesOf(row_key, touched.now);
+  }
+  return bytes;
+}
+
 void Transaction::Discard() {
   store_ = &stored_;
   staged_.reset();

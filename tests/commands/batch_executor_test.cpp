@@ -47,7 +47,9 @@ class BatchExecutorTest : public testing::Test {
 
   CommandHarness node_;
   scripting::Engine engine_;
-  ScriptHost host_{&engine_};
+  uint64_t now_us_ = 0;
+  uint64_t us_per_clock_read_ = 0;
+  ScriptHost host_{.engine = &engine_, .wall_us = [this] { return now_us_ += us_per_clock_read_; }};
   Executor commands_;
   BatchExecutor executor_{&commands_, &host_};
   std::optional<causality::Event> event_;
@@ -140,6 +142,14 @@ TEST_F(BatchExecutorTest, ChangesNothingIfAScriptNeedsMore) {
     EXPECT_EQ(Exec({"zadd {t} 1 a", "zadd {t} 2 b", "eval \"" + script + "\" 0"}), "") << script;
     EXPECT_FALSE(event_.has_value()) << script;
   }
+}
+
+TEST_F(BatchExecutorTest, GivesUpAScriptWhoseCommandsAreSlow) {
+  const std::string script = R"(eval "for i = 1, 50 do redis.call('incr', KEYS[1]) end return 1" 1 {t})";
+  EXPECT_EQ(RenderReply(Exec({script})), "[:1]");
+  us_per_clock_read_ = 60'000;
+  EXPECT_EQ(Exec({script}), "");
+  EXPECT_EQ(node_.Run("get {t}"), R"("50")");
 }
 
 TEST_F(BatchExecutorTest, EveryWriteChangesAKeysVersion) {

@@ -49,6 +49,7 @@ SimLoop::~SimLoop() {
 }
 
 Status SimLoop::Open() {
+  script_host_.wall_us = [this] { return node_.clock().WallMs() * 1000; };
   replication::Shard::Parts parts;
   parts.clock = &node_.clock();
   parts.timers = &timers_;

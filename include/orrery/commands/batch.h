@@ -54,7 +54,7 @@ struct ScriptHost {
   scripting::Engine* engine = nullptr;
   uint32_t databases = 16;
   uint64_t busy_threshold_ms = 5000;  ///< 0: a script never counts as busy
-  /// Microseconds since the epoch, for TIME.
+  /// Microseconds since the epoch, for TIME and for time limits.
   std::function<uint64_t()> wall_us = {};
   /// Translates a name by `rename-command`; an empty result means that there is no such command. Optional.
   std::function<std::string(std::string_view name)> own_name = {};

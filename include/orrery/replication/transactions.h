@@ -20,7 +20,8 @@ class Attempt : public RequestRouter {
   virtual void Commit(std::string reply) = 0;
   /// Drops all changes.
   virtual void Abort(std::string reply) = 0;
-  /// From now on, commands that need one of the held slots get this RESP error instead of waiting.
+  /// From now on, commands that need one of the held slots get this RESP error instead of waiting. Empty:
+  /// they wait again.
   virtual void RefuseWaiters(std::string error) = 0;
   virtual std::vector<SlotId> ChangedSlots() const = 0;
 };

@@ -142,6 +142,8 @@ class Transaction {
   void Attach(std::string row_key, causality::Row row);
 
   bool changed() const { return !scopes_.empty() || has_changes_; }
+  /// Roughly the memory that the changes take.
+  size_t ChangedBytes() const;
   const Status& status() const { return status_; }
   /// Counts a key that this command removes because it has expired.
   void NoteEndedKey() { ++ended_keys_; }

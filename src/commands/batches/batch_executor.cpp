@@ -8,12 +8,12 @@
 namespace orrery::commands {
 namespace {
 
-// The loop serves nobody else while a batch runs here, so its scripts have a budget. It counts estimated
-// microseconds, because a decision must not depend on a clock.
-constexpr int64_t kScriptBudget = 100'000;
-constexpr int64_t kSliceCost = 5'000;  // more than it takes: computing is just as fast at the entry node
-constexpr int64_t kCallCost = 3;
-constexpr size_t kBytesPerCost = 64;
+// The loop serves nobody else while a batch runs here, so its scripts have a time limit.
+constexpr uint64_t kScriptUsMax = 100'000;
+constexpr int kSlicesMax = 100;
+// Most scripts end before the clock is read at all.
+constexpr uint64_t kCallsPerClockRead = 8;
+constexpr size_t kChangedBytesMax = size_t{1} << 30;
 
 std::string VersionOfKey(storage::Transaction* transaction, uint8_t db, std::string_view key) {
   const types::KeyView view(transaction, db, key);
@@ -46,7 +46,7 @@ class SlotBatch {
     DecodedStatement statement;
     for (uint64_t i = 0; i < count; ++i) {
       DecodeStatement(&in, &statement);
-      if (!in.ok()) return false;
+      if (!in.ok() || transaction_.ChangedBytes() > kChangedBytesMax) return false;
       if (statement.program.sha.empty()) {
         writer.Raw(RunCommand(statement.db, statement.resp, statement.args));
       } else if (!RunScript(statement, &writer)) {
@@ -71,23 +71,30 @@ class SlotBatch {
     ScriptSession script(host_, statement.program, statement.read_only, statement.args, statement.db,
                          statement.resp);
     std::string_view reply;
-    while (budget_ > 0) {
+    while (HasBudgetLeft()) {
       switch (script.Resume(reply)) {
         case ScriptSession::Step::kDone:
           writer->Raw(script.reply());
           return true;
         case ScriptSession::Step::kPaused:
           reply = {};
-          budget_ -= kSliceCost;
+          ++slices_;
           break;
         case ScriptSession::Step::kCall:
           if (Dispatcher::SoleSlot(script.spec(), script.args()) != command_.slot) return false;
           reply = RunCommand(script.db(), script.resp(), script.args());
-          budget_ -= kCallCost + static_cast<int64_t>((command_.args.bytes() + reply.size()) / kBytesPerCost);
           break;
       }
     }
     return false;
+  }
+
+  bool HasBudgetLeft() {
+    if (slices_ >= kSlicesMax || transaction_.ChangedBytes() > kChangedBytesMax) return false;
+    if (++calls_ % kCallsPerClockRead != 0) return true;
+    const uint64_t now_us = host_.wall_us();
+    if (calls_ == kCallsPerClockRead) begun_us_ = now_us;
+    return now_us - begun_us_ < kScriptUsMax;
   }
 
   Executor& commands_;
@@ -95,7 +102,9 @@ class SlotBatch {
   storage::Transaction& transaction_;
   replication::Request command_;
   std::string command_reply_;
-  int64_t budget_ = kScriptBudget;
+  int slices_ = 0;
+  uint64_t calls_ = 0;
+  uint64_t begun_us_ = 0;
 };
 
 }  // namespace

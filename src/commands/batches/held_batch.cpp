@@ -100,6 +100,7 @@ void HeldBatch::ResumeScript(std::string_view reply) {
   }
   std::string result(script_->reply());
   ForgetScript();
+  if (std::exchange(is_busy_, false)) attempt().RefuseWaiters({});
   OnReply(next_ - 1, std::move(result));
 }
 

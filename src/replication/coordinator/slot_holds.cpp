@@ -108,15 +108,19 @@ SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold) {
   hold->via = request.entry;
   hold->lease_ms = step.lease_ms;
   if (step.kind == Step::Kind::kRelease) {
+    const auto verdict =
+        IsCurrent(request.slot, *hold) ? StepReply::Verdict::kDone : StepReply::Verdict::kLost;
+    Effect effect{.reply = {verdict, hold->token}};
     holds_.erase(request.slot);
-    return {};
+    return effect;
   }
   if (step.kind == Step::Kind::kRenew) {
     hold->waiter_error = PayloadOf(request);
     return {};
   }
   const bool is_next = step.sequence == hold->steps && (step.token == 0 || step.token == hold->token);
-  if (!is_next || hold->part) return OnlyVerdict(StepReply::Verdict::kLost);
+  if (!is_next || hold->part || hold->bytes > context_.options.request_bytes_max)
+    return OnlyVerdict(StepReply::Verdict::kLost);
   if (!IsCurrent(request.slot, *hold) && !ORRERY_MUTATION("holds-survive-foreign-events")) {
     ORRERY_MARK("slot changed under a hold");
     return OnlyVerdict(StepReply::Verdict::kLost);
@@ -132,8 +136,8 @@ SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold) {
   hold->changes.NextCommand();
   if (!AttachRows(request, &hold->changes)) return OnlyVerdict(StepReply::Verdict::kLost);
   context_.executor->Execute(request, &hold->changes, &effect.reply.body);
-  hold->bytes += RequestBytes(request);
-  hold->lease_ms += ShardContext::TransportUs(effect.reply.body.size()) / 1000;
+  hold->bytes = effect.reply.changed_bytes = hold->changes.ChangedBytes();
+  hold->lease_ms += ShardContext::TransportUs(hold->bytes + effect.reply.body.size()) / 1000;
   effect.status = hold->changes.status();
   if (hold->changes.changed()) effect.reply.verdict = StepReply::Verdict::kChanged;
   return effect;

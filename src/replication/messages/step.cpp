@@ -6,7 +6,7 @@
 namespace orrery::replication {
 namespace {
 
-constexpr size_t kStepReplyHeadBytes = 1 + sizeof(uint64_t);
+constexpr size_t kStepReplyHeadBytes = 1 + 2 * sizeof(uint64_t);
 
 Traits TraitsOfStep(const Step& step) {
   switch (step.kind) {
@@ -92,6 +92,7 @@ std::string EncodeStepReply(StepReply reply) {
   PieceEncoder<kStepReplyHeadBytes> head;
   head.PutU8(static_cast<uint8_t>(reply.verdict));
   head.PutU64(reply.token);
+  head.PutU64(reply.changed_bytes);
   reply.body.insert(0, head.bytes());
   return std::move(reply.body);
 }
@@ -102,6 +103,7 @@ std::optional<StepReply> TakeStepReply(Response* response) {
   StepReply reply;
   reply.verdict = static_cast<StepReply::Verdict>(in.GetU8());
   reply.token = in.GetU64();
+  reply.changed_bytes = in.GetU64();
   // A RESP error begins with '-', which is not a verdict.
   if (!in.ok() || reply.verdict > StepReply::Verdict::kLost) return std::nullopt;
   reply.body = std::move(response->reply);

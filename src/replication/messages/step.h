@@ -82,6 +82,7 @@ struct StepReply {
   };
   Verdict verdict = Verdict::kDone;
   uint64_t token = 0;
+  uint64_t changed_bytes = 0;  ///< after kRun: the size of all changes of the hold
   std::string body = {};
 
   bool ok() const { return verdict == Verdict::kDone || verdict == Verdict::kChanged; }

@@ -10,8 +10,6 @@
 namespace orrery::replication {
 namespace {
 
-// Roughly the memory that a coordinator needs for one changed row, apart from its key and value.
-constexpr size_t kBytesPerWrite = 256;
 // Smaller parts cost little in a commit record.
 constexpr size_t kLargePartBytes = size_t{64} << 10;
 
@@ -31,7 +29,7 @@ void AttemptLeader::Start(std::shared_ptr<TransactionBody> body, std::optional<S
 Step AttemptLeader::StepIn(SlotId slot, Step::Kind kind) const {
   const Held& held = held_.at(slot);
   const uint64_t lease_ms =
-      options_.lease_ms + ShardContext::TransportUs(written_bytes_ + largest_reply_bytes_) / 1000;
+      options_.lease_ms + ShardContext::TransportUs(written_bytes_ + largest_message_bytes_) / 1000;
   return {kind, options_.id, held.steps, held.token, lease_ms};
 }
 
@@ -56,8 +54,10 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response response) {
   auto reply = TakeStepReply(&response);
   if (reply && reply->ok() && (held.token == 0 || held.token == reply->token)) {
     held.token = reply->token;
+    if (phase_ == Phase::kRunning)
+      written_bytes_ += reply->changed_bytes - std::exchange(held.bytes, reply->changed_bytes);
     held.changed = held.changed || reply->verdict == StepReply::Verdict::kChanged;
-    largest_reply_bytes_ = std::max(largest_reply_bytes_, reply->body.size());
+    largest_message_bytes_ = std::max(largest_message_bytes_, reply->body.size());
     return reply;
   }
   Ending ending;
@@ -74,11 +74,7 @@ void AttemptLeader::Submit(Request request, Callback done) {
   Held& held = held_[request.slot];
   ++requests_;
   if (held.order == 0) held.order = requests_;
-  if (request.traits.writes) {
-    const size_t bytes = RequestBytes(request) + kBytesPerWrite;
-    held.bytes += bytes;
-    written_bytes_ += bytes;
-  }
+  largest_message_bytes_ = std::max(largest_message_bytes_, RequestBytes(request));
   SetStep(StepIn(request.slot, Step::Kind::kRun), &request);
   ++held.steps;
   Send(std::move(request), [this, done = std::move(done)](std::string reply) {
@@ -113,21 +109,20 @@ void AttemptLeader::Abort(std::string reply) {
 // ---- committing ----
 
 void AttemptLeader::Commit(std::string reply) {
+  const auto is_changed = [](const auto& entry) { return entry.second.changed; };
+  if (std::none_of(held_.begin(), held_.end(), is_changed)) return Abort(std::move(reply));
   phase_ = Phase::kPreparing;
   reply_ = std::move(reply);
-  // The attempt takes no more holds, so it may release the slots that it has only read (two-phase locking).
-  for (const auto& [slot, held] : held_) {
-    if (!held.changed) Notify(slot, StepIn(slot, Step::Kind::kRelease));
-  }
-  std::erase_if(held_, [](const auto& entry) { return !entry.second.changed; });
-  if (held_.empty()) return End({Response{Outcome::kReply, std::move(reply_)}});
   anchor_ = ChooseAnchor();
-  if (held_.size() == 1) return SendCommit();
   for (const auto& [slot, held] : held_) {
     if (slot == anchor_) continue;
-    Send(StepRequest(options_.session, slot, StepIn(slot, Step::Kind::kPrepare)),
-         [this](const std::string& part) { OnPrepared(part); });
+    // The attempt takes no more holds, so it may release a slot that it has only read (two-phase locking).
+    // The reply proves that the hold has lasted until now.
+    const Step step = StepIn(slot, held.changed ? Step::Kind::kPrepare : Step::Kind::kRelease);
+    Send(StepRequest(options_.session, slot, step),
+         [this, id = slot](const std::string& part) { OnPrepared(id, part); });
   }
+  if (held_.size() == 1) SendCommit();
 }
 
 // The anchor's changes are not copied into the record, so a large part makes the best anchor. Otherwise it is
@@ -135,6 +130,7 @@ void AttemptLeader::Commit(std::string reply) {
 // element arrives late, but nobody can take it from the source again.
 SlotId AttemptLeader::ChooseAnchor() const {
   const auto is_better = [](const auto& a, const auto& b) {
+    if (a.second.changed != b.second.changed) return a.second.changed;
     const size_t a_size = a.second.bytes / kLargePartBytes;
     const size_t b_size = b.second.bytes / kLargePartBytes;
     return a_size != b_size ? a_size > b_size : a.second.order < b.second.order;
@@ -142,9 +138,13 @@ SlotId AttemptLeader::ChooseAnchor() const {
   return std::min_element(held_.begin(), held_.end(), is_better)->first;
 }
 
-void AttemptLeader::OnPrepared(std::string_view part) {
-  AppendPart(part, &record_);
-  parts_.emplace_back(&pending_, IdOfPart(part));
+void AttemptLeader::OnPrepared(SlotId slot, std::string_view part) {
+  if (part.empty()) {
+    held_.erase(slot);
+  } else {
+    AppendPart(part, &record_);
+    parts_.emplace_back(&pending_, IdOfPart(part));
+  }
   if (parts_.size() + 1 == held_.size()) SendCommit();
 }
 

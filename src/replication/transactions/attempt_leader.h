@@ -23,7 +23,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     AttemptId id;
     SessionOptions session;
     uint64_t lease_ms = 0;
-    size_t bytes_max = 0;  ///< for all commands that write
+    size_t bytes_max = 0;  ///< for the changes in all slots
   };
   struct Ending {
     /// For the client. nullopt: nothing was applied, and another attempt may succeed.
@@ -55,7 +55,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     uint64_t order = 0;  ///< of its first use by the body
     uint64_t steps = 0;
     uint64_t token = 0;
-    size_t bytes = 0;  ///< of the commands that write
+    size_t bytes = 0;  ///< of its changes
     bool changed = false;
   };
 
@@ -65,7 +65,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   void Send(Request request, std::function<void(std::string body)> on_reply);
   std::optional<StepReply> Accept(SlotId slot, Response response);
   SlotId ChooseAnchor() const;
-  void OnPrepared(std::string_view part);
+  void OnPrepared(SlotId slot, std::string_view part);
   void SendCommit();
   void OnCommitted(Response response);
   void ReleaseAndEnd(Ending ending);
@@ -80,7 +80,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   std::map<SlotId, Held> held_;
   uint64_t requests_ = 0;
   size_t written_bytes_ = 0;
-  size_t largest_reply_bytes_ = 0;
+  size_t largest_message_bytes_ = 0;
   std::string waiter_error_;
 
   // From Commit on.

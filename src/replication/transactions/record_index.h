@@ -17,7 +17,9 @@ class RecordIndex final : public storage::RowObserver {
   struct Record {
     std::vector<PendingParts::Entry> parts;
     size_t bytes = 0;
-    uint64_t due_us = 0;  ///< set by RecordRecovery
+    // Set by RecordRecovery.
+    uint64_t seen_us = 0;
+    uint64_t due_us = 0;
   };
   using Records = std::map<causality::Dot, Record>;
 

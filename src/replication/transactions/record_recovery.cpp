@@ -1,5 +1,6 @@
 #include "replication/transactions/record_recovery.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -13,6 +14,8 @@ namespace {
 
 // Well below kInDoubtLeaseMs, so that the parts arrive while their slots are still held.
 constexpr uint64_t kRecordPatienceUs = 50'000;
+// A record stays for long only if one of its slots is out of reach. The tries then become rarer.
+constexpr uint64_t kRecordPauseUsMax = 2'000'000;
 
 }  // namespace
 
@@ -29,7 +32,10 @@ void RecordRecovery::Tick(uint64_t now_us) {
     for (auto& [dot, record] : records) {
       if (record.due_us > now_us) continue;
       is_due = is_due || record.due_us != 0;
-      record.due_us = now_us + kRecordPatienceUs + ShardContext::TransportUs(record.bytes);
+      if (record.due_us == 0) record.seen_us = now_us;
+      const uint64_t pause_us =
+          std::clamp((now_us - record.seen_us) / 32, kRecordPatienceUs, kRecordPauseUsMax);
+      record.due_us = now_us + pause_us + ShardContext::TransportUs(record.bytes);
     }
     if (is_due && !under_way_.contains(slot)) due.push_back(slot);
   }
