@@ -136,7 +136,7 @@ std::optional<std::string_view> SoleValue(std::string_view bytes) {
   at += kHlcBytes;
   if (at >= bytes.size() || (bytes[at] & kLonger) != 0) return std::nullopt;
   const size_t size = static_cast<uint8_t>(bytes[at++]);
-  // After the payload comes the number of entries of the past.
+  // The number of entries in `past` follows the payload.
   if (bytes.size() != at + size + 1 || bytes.back() != 0) return std::nullopt;
   return bytes.substr(at, size);
 }

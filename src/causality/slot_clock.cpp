@@ -71,11 +71,11 @@ void SlotClock::RaiseFloor(NodeId node, uint64_t incarnation) {
 
 void SlotClock::DropClosed() {
   if (floors_.empty()) return;
-  std::vector<Actor> closed;
+  std::vector<Actor> pruned;
   for (const auto& entry : counters_.entries()) {
-    if (IsPruned(entry.actor)) closed.push_back(entry.actor);
+    if (IsPruned(entry.actor)) pruned.push_back(entry.actor);
   }
-  for (const Actor& actor : closed) counters_.Erase(actor);
+  for (const Actor& actor : pruned) counters_.Erase(actor);
 }
 
 void SlotClock::Encode(Encoder* out) const {

@@ -67,7 +67,7 @@ void RequestParser::DropLargeTables() {
   if (pieces_.capacity() > kKeptArguments) pieces_ = std::vector<Piece>();
 }
 
-/// Fills in the complete command. Turns pieces into views; those of an inline request exist already.
+/// Fills in the complete command. Turns pieces into views; an inline request already has its views.
 void RequestParser::Fill(std::string_view in, Command* command) {
   args_.reserve(pieces_.size());
   for (const Piece& piece : pieces_) args_.emplace_back(in.data() + piece.offset, piece.size);

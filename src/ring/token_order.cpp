@@ -52,7 +52,7 @@ TokenOrder::TokenOrder(std::vector<RingMember> members, int homes_per_slot)
   }
 }
 
-/// Zones that are so heavy that they must have a home of every slot come before all others.
+/// A zone comes first if its weight earns it a home in every slot.
 void TokenOrder::PutFullZonesFirst() {
   std::vector<double> zone_share(zones_.count);
   for (MemberIndex i = 0; i < size(); ++i) zone_share[zone(i)] += shares_[i].home;

@@ -16,7 +16,7 @@ void PushErrorTable(lua_State* lua, std::string_view line);
 
 /// Pops a value and writes it. Returns false if the reply is too large; the output is then incomplete.
 bool WriteValue(lua_State* lua, resp::Protocol script_protocol, size_t bytes_max, resp::ReplyWriter* writer);
-/// The line for the value on top, which a script has raised. May push more values.
+/// Formats the error on top of the stack as an error line. May push more values.
 std::string ErrorLine(lua_State* lua);
 /// Whether the value on top is an error that PushReply has made.
 bool IsCallError(lua_State* lua);

@@ -36,7 +36,7 @@ struct RunProgress {
   Reference args;
 };
 
-/// What is behind a Run.
+/// The state of a Run.
 struct RunState : RunProgress {
   /// Runs until the engine suspends the program, or until it ends. At its end, the result or error is on top
   /// of the main thread. Returns LUA_YIELD, LUA_OK or LUA_ERRRUN.

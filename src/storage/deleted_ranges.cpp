@@ -14,10 +14,10 @@ uint32_t GroupOf(Table table, std::string_view key) {
 }
 
 // The first possible key after this one.
-std::string Behind(std::string_view key) {
-  std::string behind(key);
-  behind.push_back('\0');
-  return behind;
+std::string SuccessorOf(std::string_view key) {
+  std::string successor(key);
+  successor.push_back('\0');
+  return successor;
 }
 
 }  // namespace
@@ -53,9 +53,9 @@ const std::string* DeletedRanges::EndOf(Table table, std::string_view key) const
   if (count_ == 0) return nullptr;
   const Ranges* const deleted_ranges = Find(table, key);
   if (deleted_ranges == nullptr) return nullptr;
-  const auto behind = deleted_ranges->upper_bound(key);
-  if (behind == deleted_ranges->begin()) return nullptr;
-  const std::string& end = std::prev(behind)->second;
+  const auto successor = deleted_ranges->upper_bound(key);
+  if (successor == deleted_ranges->begin()) return nullptr;
+  const std::string& end = std::prev(successor)->second;
   return key < end ? &end : nullptr;
 }
 
@@ -63,13 +63,13 @@ void DeletedRanges::OnPut(Table table, std::string_view key) {
   if (count_ == 0) return;
   Ranges* const deleted_ranges = Find(table, key);
   if (deleted_ranges == nullptr) return;
-  const auto behind = deleted_ranges->upper_bound(key);
-  if (behind == deleted_ranges->begin()) return;
-  const auto gap = std::prev(behind);
+  const auto successor = deleted_ranges->upper_bound(key);
+  if (successor == deleted_ranges->begin()) return;
+  const auto gap = std::prev(successor);
   if (gap->second <= key) return;
-  std::string right = Behind(key);
+  std::string right = SuccessorOf(key);
   if (right < gap->second) {
-    deleted_ranges->emplace_hint(behind, std::move(right), std::move(gap->second));
+    deleted_ranges->emplace_hint(successor, std::move(right), std::move(gap->second));
     ++count_;
   }
   gap->second = key;
@@ -83,12 +83,12 @@ void DeletedRanges::OnDelete(Table table, std::string_view key) {
   if (count_ == 0) return;
   Ranges* const deleted_ranges = Find(table, key);
   if (deleted_ranges == nullptr) return;
-  const std::string behind = Behind(key);
-  const auto right = deleted_ranges->find(behind);
+  const std::string successor = SuccessorOf(key);
+  const auto right = deleted_ranges->find(successor);
   const auto after = deleted_ranges->upper_bound(key);
   const auto left = after == deleted_ranges->begin() ? deleted_ranges->end() : std::prev(after);
   const bool joins_left = left != deleted_ranges->end() && left->second == key;
-  if (joins_left) left->second = right == deleted_ranges->end() ? behind : right->second;
+  if (joins_left) left->second = right == deleted_ranges->end() ? successor : right->second;
   if (right == deleted_ranges->end()) return;
   std::string end = std::move(right->second);
   deleted_ranges->erase(right);

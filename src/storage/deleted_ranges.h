@@ -28,7 +28,7 @@ class DeletedRanges {
   /// Passing this many deleted entries takes as long as a seek that skips them.
   static constexpr uint64_t kWorthNoting = 32;
 
-  /// Whether ranges of this table are noted.
+  /// Whether this table's deleted ranges are tracked.
   static bool Covers(Table table) {
     return table == Table::kRows || table == Table::kExpiry || table == Table::kIndex;
   }

@@ -28,7 +28,7 @@ class HashIndex {
     }
   }
 
-  /// Prefetches the memory with which Find begins.
+  /// Prefetches the memory that Find reads first.
   void Prefetch(uint64_t hash) const {
     if (!cells_.empty()) PrefetchBytes(&cells_[HomeOf(TagOf(hash))], 1);
   }

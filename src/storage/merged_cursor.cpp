@@ -26,8 +26,8 @@ void MergedCursor::Next() {
 void MergedCursor::Settle() {
   at_ = Source::kNowhere;
   while (committed_->Valid() || !AtPendingEnd()) {
-    // It is unknown what was committed after an unreadable block. So the walk ends here, even if there are
-    // more pending keys.
+    // We cannot tell which committed keys follow an unreadable block. So the walk ends here, even if there
+    // are more pending keys.
     if (!committed_->Valid() && !committed_->status().ok()) return;
     const bool has_pending = !AtPendingEnd();
     if (has_pending && (!committed_->Valid() || next_pending_->first <= committed_->key())) {

@@ -66,8 +66,8 @@ void RocksCursor::Open(uint64_t skips_max) {
 void RocksCursor::Seek(std::string_view from) {
   if (deleted_ranges_ == nullptr) return iterator_.Seek(ToSlice(from));
   std::string begin(from);
-  if (const std::string* behind = deleted_ranges_->EndOf(table_, begin)) {
-    begin = *behind;
+  if (const std::string* successor = deleted_ranges_->EndOf(table_, begin)) {
+    begin = *successor;
     at_end_ = begin.empty() || (!end_.empty() && begin >= end_);
     if (at_end_) return;
   }

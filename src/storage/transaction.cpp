@@ -21,7 +21,7 @@ Transaction::~Transaction() = default;
 
 void Transaction::NextCommand() {
   ++command_index_;
-  ended_keys_ = 0;
+  expired_keys_ = 0;
   std::erase_if(touched_, [](const auto& entry) { return entry.second.attached; });
   if (SlowsDownReads()) Stage();
 }
@@ -70,7 +70,7 @@ void Transaction::Discard() {
   scopes_.clear();
   touched_.clear();
   has_changes_ = false;
-  ended_keys_ = 0;
+  expired_keys_ = 0;
 }
 
 causality::Row& Transaction::Touched::Modify() {
@@ -214,12 +214,12 @@ void Transaction::FoldIncrements(std::string_view row_key, const Add& add) {
     const bool ended = cell.dot.actor != context_.dot.actor;
     if (ended && !(foldable.pruned_incarnations && context_.clock->IsPruned(cell.dot.actor)) &&
         !ORRERY_MUTATION("increments-of-unpruned-incarnations-folded")) {
-      ORRERY_MARK("increments of an incarnation that is not closed stay");
+      ORRERY_MARK("increments of an unpruned incarnation stay");
       continue;
     }
     sum.payload = add(sum.payload, cell.payload);
     folded.push_back(cell.id());
-    if (ended) ORRERY_MARK("increments of a closed incarnation folded");
+    if (ended) ORRERY_MARK("increments of a pruned incarnation folded");
     if (!ended) ORRERY_MARK("increments of an earlier birth folded");
   }
   for (const CellId& id : folded) Remove(row_key, id);

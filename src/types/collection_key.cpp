@@ -60,7 +60,7 @@ std::vector<std::string> CollectionKey::AllElements() const {
 
 // The element `steps` places after this point in the hash order, wrapping around once. REQUIRES: there are
 // enough elements.
-std::string CollectionKey::ElementBehind(uint64_t order, uint64_t steps) const {
+std::string CollectionKey::ElementAfter(uint64_t order, uint64_t steps) const {
   std::optional<std::string> found;
   const auto walk = [&](std::string_view element, const storage::Transaction::ShownRow&) {
     if (steps-- == 0) found = element;
@@ -75,8 +75,8 @@ std::string CollectionKey::ElementBehind(uint64_t order, uint64_t steps) const {
 // next few dozen evens out the gaps.
 std::string CollectionKey::SampleOne(Chance* chance) const {
   constexpr uint64_t kWindow = 64;
-  if (Count() <= kSampleAllMax) return ElementBehind(0, chance->Below(Count()));
-  return ElementBehind(chance->Next() >> (64 - kElementOrderBits), chance->Below(kWindow));
+  if (Count() <= kSampleAllMax) return ElementAfter(0, chance->Below(Count()));
+  return ElementAfter(chance->Next() >> (64 - kElementOrderBits), chance->Below(kWindow));
 }
 
 // Whether one full scan is cheaper than a scan per sample.

@@ -58,25 +58,25 @@ void PutCounts(SlotId slot, uint8_t db, const KeyCounts& counts, storage::RowSto
 // expiry.
 struct Counted {
   bool string = false;
-  bool string_ends = false;
+  bool string_has_expiry = false;
   bool collection = false;
-  bool collection_ends = false;
+  bool collection_has_expiry = false;
 
   bool is_key() const { return string || collection; }
-  bool ends() const { return (string && string_ends) || (collection && collection_ends); }
+  bool has_expiry() const { return (string && string_has_expiry) || (collection && collection_has_expiry); }
 };
 
 Status Recount(SlotId slot, std::string_view row_key, const Counted& before, const Counted& after,
                storage::RowStore* store) {
-  if (before.is_key() == after.is_key() && before.ends() == after.ends()) return Status::Ok();
+  if (before.is_key() == after.is_key() && before.has_expiry() == after.has_expiry()) return Status::Ok();
   const auto db = static_cast<uint8_t>(row_key.front());
   auto counts = ReadCounts(slot, db, *store);
   if (!counts.ok()) return counts.status();
-  if ((counts->keys == 0 && before.is_key()) || (counts->expires == 0 && before.ends())) {
+  if ((counts->keys == 0 && before.is_key()) || (counts->expires == 0 && before.has_expiry())) {
     return Status::Corruption("more keys go than were counted");
   }
   counts->keys = counts->keys + (after.is_key() ? 1 : 0) - (before.is_key() ? 1 : 0);
-  counts->expires = counts->expires + (after.ends() ? 1 : 0) - (before.ends() ? 1 : 0);
+  counts->expires = counts->expires + (after.has_expiry() ? 1 : 0) - (before.has_expiry() ? 1 : 0);
   PutCounts(slot, db, *counts, store);
   return Status::Ok();
 }
@@ -89,12 +89,12 @@ bool StaysShown(const Row& row) {
 
 void CountString(const Row& row, Counted* counted) {
   counted->string = row.HasValue();
-  counted->string_ends = DeadlineOf(row).has_value();
+  counted->string_has_expiry = DeadlineOf(row).has_value();
 }
 
 void CountCollection(const KeySummary& summary, Counted* counted) {
   counted->collection = summary.elements() > 0;
-  counted->collection_ends = summary.has_head;
+  counted->collection_has_expiry = summary.has_head;
 }
 
 // Reads the key's string row from the store. A change to another row of the key does not affect it.
@@ -131,7 +131,8 @@ Status OnStringChange(const ObservedChange& change, std::string_view key_prefix,
   Counted before, after;
   CountString(change.before, &before);
   CountString(change.after, &after);
-  if (change.slot_has_collections && (before.is_key() != after.is_key() || before.ends() != after.ends())) {
+  if (change.slot_has_collections &&
+      (before.is_key() != after.is_key() || before.has_expiry() != after.has_expiry())) {
     auto summary = ReadSummary(change.slot, key_prefix, *store);
     if (!summary.ok()) return summary.status();
     CountCollection(*summary, &before);
@@ -150,7 +151,7 @@ Status RecountCollection(SlotId slot, std::string_view key_prefix, const KeySumm
   Counted before, after;
   CountCollection(was, &before);
   CountCollection(*is, &after);
-  if (was.empty() || before.is_key() != after.is_key() || before.ends() != after.ends()) {
+  if (was.empty() || before.is_key() != after.is_key() || before.has_expiry() != after.has_expiry()) {
     Row string;
     if (was.empty() || was.has_string) {
       if (Status s = ReadString(slot, key_prefix, *store, &string); !s.ok()) return s;

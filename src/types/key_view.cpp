@@ -182,20 +182,22 @@ bool KeyView::HasCollectionRows() const {
 }
 
 // Counts the key only if the expiry hides a value. A head row alone does not count.
-void KeyView::NoteIfEnded() const {
+void KeyView::NoteIfExpired() const {
   // A value with an expiry takes at least two cells.
-  const bool ended = row().cells.size() > 1 && row().HasValue() && IsExpired(row(), transaction_->now_ms());
-  if (ended || (transaction_->MayHaveCollections() && HasEndedElements())) transaction_->NoteEndedKey();
+  const bool is_expired =
+      row().cells.size() > 1 && row().HasValue() && IsExpired(row(), transaction_->now_ms());
+  if (is_expired || (transaction_->MayHaveCollections() && HasExpiredElements()))
+    transaction_->NoteExpiredKey();
 }
 
-bool KeyView::HasEndedElements() const {
+bool KeyView::HasExpiredElements() const {
   const auto& elements = collections().elements;
   return collections().expired &&
          std::any_of(elements.begin(), elements.end(), [](uint64_t n) { return n > 0; });
 }
 
 void KeyView::Remove() {
-  NoteIfEnded();
+  NoteIfExpired();
   if (HasCollectionRows()) {
     transaction_->RemoveScope(key_prefix());
   } else {
@@ -229,14 +231,14 @@ void KeyView::Persist() {
 }
 
 void KeyView::PrepareWrite() {
-  const bool string_ended = IsExpired(row(), transaction_->now_ms());
-  const bool collections_ended = transaction_->MayHaveCollections() && collections().expired;
-  if (string_ended || collections_ended) NoteIfEnded();
-  if (string_ended) {
+  const bool string_expired = IsExpired(row(), transaction_->now_ms());
+  const bool collections_expired = transaction_->MayHaveCollections() && collections().expired;
+  if (string_expired || collections_expired) NoteIfExpired();
+  if (string_expired) {
     transaction_->Clear(row_key_);
     Changed();
   }
-  if (collections_ended) RemoveCollections();
+  if (collections_expired) RemoveCollections();
 }
 
 void KeyView::Recount(RowTag tag, int64_t difference) {

@@ -70,7 +70,7 @@ std::string PathOf(std::string_view prefix, int64_t number, const Dot& dot) {
 }
 
 /// Returns a position after `left` that keeps its first `shared` bytes.
-std::optional<std::string> BehindWithin(std::string_view left, size_t shared, const Dot& dot) {
+std::optional<std::string> AfterWithin(std::string_view left, size_t shared, const Dot& dot) {
   bool ok = true;
   while (const auto step = FirstStep(left.substr(shared), &ok)) {
     if (step->number < kGreatest) return PathOf(left.substr(0, shared), step->number + 1, dot);
@@ -93,25 +93,25 @@ std::optional<std::string> BeforeFirst(std::string_view right, const Dot& dot) {
 }  // namespace
 
 std::optional<std::string> PositionBetween(std::optional<std::string_view> before,
-                                           std::optional<std::string_view> behind, const Dot& dot) {
-  if (!before) return behind ? BeforeFirst(*behind, dot) : PathOf({}, 0, dot);
-  if (!behind) return BehindWithin(*before, 0, dot);
+                                           std::optional<std::string_view> after, const Dot& dot) {
+  if (!before) return after ? BeforeFirst(*after, dot) : PathOf({}, 0, dot);
+  if (!after) return AfterWithin(*before, 0, dot);
   size_t shared = 0;
   bool ok = true;
   while (true) {
     const auto left = FirstStep(before->substr(shared), &ok);
-    const auto right = FirstStep(behind->substr(shared), &ok);
+    const auto right = FirstStep(after->substr(shared), &ok);
     if (!ok || !right) return std::nullopt;
     if (left && left->bytes == right->bytes) {
       shared += left->bytes.size();
       continue;
     }
     if (!left) {
-      const auto below = BeforeFirst(behind->substr(shared), dot);
+      const auto below = BeforeFirst(after->substr(shared), dot);
       return below ? std::optional(std::string(*before) + *below) : std::nullopt;
     }
     if (right->number - 1 > left->number) return PathOf(before->substr(0, shared), left->number + 1, dot);
-    return BehindWithin(*before, shared + left->bytes.size(), dot);
+    return AfterWithin(*before, shared + left->bytes.size(), dot);
   }
 }
 

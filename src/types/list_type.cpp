@@ -88,9 +88,9 @@ bool ListKey::Set(int64_t index, std::string_view value) {
 }
 
 std::optional<std::string> ListKey::PutBetween(std::optional<std::string_view> before,
-                                               std::optional<std::string_view> behind,
+                                               std::optional<std::string_view> after,
                                                std::string_view value) {
-  auto position = PositionBetween(before, behind, transaction().context().dot);
+  auto position = PositionBetween(before, after, transaction().context().dot);
   if (position) {
     Put(*position, std::string(value));
   } else {
@@ -142,7 +142,7 @@ std::optional<std::string> ListKey::Move(End from, ListKey* target, End to) {
   return value;
 }
 
-bool ListKey::Insert(std::string_view pivot, bool behind, std::string_view value) {
+bool ListKey::Insert(std::string_view pivot, bool after, std::string_view value) {
   std::optional<std::string> left, at, right;
   VisitPlaces({0, Count()}, false, [&](uint64_t, std::string_view position, std::string_view shown) {
     if (at) {
@@ -151,13 +151,13 @@ bool ListKey::Insert(std::string_view pivot, bool behind, std::string_view value
     }
     if (shown == pivot) {
       at.emplace(position);
-      return behind;
+      return after;
     }
     left.emplace(position);
     return true;
   });
   if (!at) return false;
-  behind ? PutBetween(at, right, value) : PutBetween(left, at, value);
+  after ? PutBetween(at, right, value) : PutBetween(left, at, value);
   return true;
 }
 

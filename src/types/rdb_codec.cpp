@@ -36,7 +36,7 @@ void PutBigEndian(uint64_t value, int bytes, Encoder* out) {
   for (int i = bytes; i-- > 0;) out->PutU8(static_cast<uint8_t>(value >> (8 * i)));
 }
 
-uint64_t LengthBehind(uint8_t head, Decoder* in) {
+uint64_t LengthAfter(uint8_t head, Decoder* in) {
   switch (head & kKindMask) {
     case 0:
       return head;
@@ -141,7 +141,7 @@ void PutRdbScore(double score, Encoder* out) {
 }
 
 uint64_t GetRdbLength(Decoder* in) {
-  return LengthBehind(in->GetU8(), in);
+  return LengthAfter(in->GetU8(), in);
 }
 
 uint64_t GetRdbCount(Decoder* in) {
@@ -153,7 +153,7 @@ uint64_t GetRdbCount(Decoder* in) {
 std::string GetRdbString(Decoder* in) {
   const uint8_t head = in->GetU8();
   if ((head & kKindMask) == kSpecial) return GetSpecial(head & 0x3f, in);
-  return std::string(in->GetRaw(LengthBehind(head, in)));
+  return std::string(in->GetRaw(LengthAfter(head, in)));
 }
 
 double GetRdbScore(Decoder* in) {

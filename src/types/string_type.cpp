@@ -101,25 +101,25 @@ CausalContext StringKey::Context() const {
 }
 
 // A forged context must not cover future events.
-CausalContext StringKey::CutToClock(const CausalContext& seen) const {
+CausalContext StringKey::ClampToClock(const CausalContext& seen) const {
   const causality::SlotClock& clock = *transaction().context().clock;
-  CausalContext cut;
+  CausalContext clamped;
   for (const auto& entry : seen.clock.entries()) {
     const uint64_t known = clock.IsPruned(entry.actor) ? entry.counter : clock.Get(entry.actor);
-    cut.clock.Raise(entry.actor, std::min(entry.counter, known));
+    clamped.clock.Raise(entry.actor, std::min(entry.counter, known));
   }
-  if (seen.beyond && clock.Covers(*seen.beyond)) cut.beyond = seen.beyond;
-  return cut;
+  if (seen.beyond && clock.Covers(*seen.beyond)) clamped.beyond = seen.beyond;
+  return clamped;
 }
 
 // An increment counts as covered only if its latest dot is. If it has changed since the context was read, all
 // of it remains.
 size_t StringKey::RemoveCovered(const CausalContext& seen) {
   PrepareWrite();
-  const CausalContext cut = CutToClock(seen);
+  const CausalContext clamped = ClampToClock(seen);
   std::vector<CellId> covered;
   for (const Cell& cell : row().cells) {
-    if (cut.Covers(cell.dot)) covered.push_back(cell.id());
+    if (clamped.Covers(cell.dot)) covered.push_back(cell.id());
   }
   for (const CellId& id : covered) transaction().Remove(row_key(), id);
   Changed();
@@ -130,7 +130,7 @@ CausalContext StringKey::Put(std::string_view value, const CausalContext& seen,
                              std::optional<uint64_t> deadline_ms) {
   RemoveCovered(seen);
   const causality::Dot& dot = transaction().context().dot;
-  CausalContext written{CutToClock(seen).clock, std::nullopt};
+  CausalContext written{ClampToClock(seen).clock, std::nullopt};
   // If an unread sibling from our own actor remains, a clock that included the new dot would wrongly cover
   // it.
   const bool unread = std::any_of(row().cells.begin(), row().cells.end(),

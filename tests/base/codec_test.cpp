@@ -60,8 +60,9 @@ TEST(CodecTest, VarintsOfAllLengthsMatchTheReferenceEncoder) {
     piece.PutVarint(v);
     EXPECT_EQ(piece.bytes(), plain) << v;
     // At the end of the input, and with more bytes after it.
-    for (const char* behind : {"", "\x01", "0123456789abcdef", "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff"}) {
-      Decoder in(bytes += behind);
+    for (const char* trailing :
+         {"", "\x01", "0123456789abcdef", "\xff\xff\xff\xff\xff\xff\xff\xff\xff\xff"}) {
+      Decoder in(bytes += trailing);
       EXPECT_EQ(in.GetVarint(), v);
       EXPECT_EQ(in.remaining(), bytes.size() - plain.size()) << v;
       bytes.resize(plain.size());

@@ -52,7 +52,7 @@ TEST(ProcessTest, PidFileBelongsToTheServingNode) {
     Processes nodes(1, {"--pidfile", pidfile});
     ASSERT_TRUE(nodes.WaitUntilServing());
     EXPECT_EQ(PidIn(pidfile), nodes.pid(0));
-    // A second start by mistake fails and changes nothing.
+    // An accidental second start fails and changes nothing.
     EXPECT_EQ(StartRival(nodes, pidfile), 1);
     EXPECT_EQ(PidIn(pidfile), nodes.pid(0));
     nodes.Kill(0, SIGTERM);

@@ -116,7 +116,7 @@ void FakeCluster::RunRequest(Waiting waiting) {
   const SlotId slot = request.slot;
   if (!request.place.empty()) {
     if (auto done = blocked_.Leave(slot, request.place)) Answer(std::move(done), {});
-    request.holds = &blocked_;
+    request.reservations = &blocked_;
   }
   if (request.traits.blocks) {
     Block(std::move(waiting));

@@ -79,9 +79,9 @@ TEST_F(BacklogTest, EmptyBacklogServesOnlyPeersThatLackNothing) {
 }
 
 TEST_F(BacklogTest, EventsOfAPrunedIncarnationAreNotMissing) {
-  SlotClock closed = Clock(3, 0);
-  closed.RaiseFloor(kActorB.node, 2);
-  const auto events = backlog_.Since(closed, Clock(3, 2));
+  SlotClock pruned = Clock(3, 0);
+  pruned.RaiseFloor(kActorB.node, 2);
+  const auto events = backlog_.Since(pruned, Clock(3, 2));
   ASSERT_TRUE(events.has_value());
   EXPECT_TRUE(events->empty());
 }

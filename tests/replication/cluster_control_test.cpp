@@ -326,7 +326,7 @@ TEST(ClusterControlTest, ANodeThatHasLeftKnowsWhetherSomebodyHasHeardOfIt) {
   EXPECT_TRUE(net.control(4).is_removal_known());
 }
 
-TEST(ClusterControlTest, ANodeWhoseIncarnationHasEndedIsTakenInByNobody) {
+TEST(ClusterControlTest, NoMemberAdmitsANodeWhoseIncarnationHasEnded) {
   ControlNet net(2);
   net.control(1).RefuseRequests(true);
   EXPECT_TRUE(net.control(1).view()->is_draining);

@@ -165,7 +165,7 @@ TEST(SurveyTallyTest, EveryLoopOfAHomeMustHaveAnswered) {
   SurveyReplyMessage reply;
   reply.loops = 2;
   reply.loop = 1;
-  reply.standing.set();
+  reply.in_service.set();
   reply.entries = {{3, 77, 5}};
   tally.Add(NodeId{1}, reply);
   const KeySurvey survey = tally.Result(ContextOf(net), QueryOf(1));
@@ -179,7 +179,7 @@ TEST(SurveyTallyTest, SlotWithEqualClocksButDifferentCountsIsNotCounted) {
   const TestNet net(3, 3);
   SurveyTally tally;
   SurveyReplyMessage reply;
-  reply.standing.set();
+  reply.in_service.set();
   reply.entries = {{3, 77, 5}};
   tally.Add(NodeId{1}, reply);
   tally.Add(NodeId{2}, reply);

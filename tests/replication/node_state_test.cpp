@@ -42,8 +42,8 @@ TEST(NodeStateTest, IncarnationsRise) {
   EXPECT_GT(NextIncarnation(0, now + (1 << 30), 1'700'000'000'000, &random), now + (1 << 30));
 }
 
-// A machine alone, with an old disk and its clock set back, began the same life twice: two events had one
-// dot.
+// A machine alone, with an old disk and its clock set back, began the same incarnation twice: two events had
+// one dot.
 TEST(NodeStateTest, IncarnationsThatBeginFromOneOldDiskAreNotTheSame) {
   runtime::SeededRandom random(1);
   const uint64_t stored = uint64_t{1'700'000'000'000} << 12;

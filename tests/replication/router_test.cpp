@@ -431,8 +431,8 @@ TEST_F(RouterTest, IncarnationsUseDifferentRequestIds) {
   const NodeId coordinator = net_.view->ring->Coordinator(ForeignSlot());
   router_.Submit(Forwarded(0).request, [](Response) {});
   ++context_.self.incarnation;
-  Router next_life(&context_, &coordinator_, nullptr);
-  next_life.Submit(Forwarded(0).request, [](Response) {});
+  Router next_incarnation(&context_, &coordinator_, nullptr);
+  next_incarnation.Submit(Forwarded(0).request, [](Response) {});
   const auto sent = SentTo<ForwardMessage>(coordinator);
   ASSERT_EQ(sent.size(), 2u);
   EXPECT_GT(

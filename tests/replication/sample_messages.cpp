@@ -95,8 +95,8 @@ MergeTreeMessage SampleTree(uint32_t step) {
 SurveyReplyMessage SampleSurveyReply() {
   SurveyReplyMessage message{0xfeedfacecafebeef, 1, 2, {}, {{1, 2, 3}, {kSampleSlot, 4, 500}},
                              {7, kSampleSlot}};
-  message.standing.set(1);
-  message.standing.set(kSampleSlot);
+  message.in_service.set(1);
+  message.in_service.set(kSampleSlot);
   return message;
 }
 

@@ -105,8 +105,8 @@ struct World {
     situation.we_are_smaller = n == 0;
     situation.their_dead_link = dead_link;
     node.incoming.erase(socket);
-    if (const auto standing = DuplicateOf(situation)) {
-      Send(socket, n, kRefusal, *standing);
+    if (const auto kept_link = DuplicateOf(situation)) {
+      Send(socket, n, kRefusal, *kept_link);
       return Close(socket, n);
     }
     if (node.link >= 0) {
@@ -120,11 +120,11 @@ struct World {
     Send(socket, n, kWelcome);
   }
 
-  void Refused(int socket, int n, uint64_t standing) {
+  void Refused(int socket, int n, uint64_t kept_link) {
     Node& node = nodes[n];
     node.dial = -1;
     Close(socket, n);
-    if (node.link < 0 && !node.incoming.contains(static_cast<int>(standing) - 1)) node.dead_link = standing;
+    if (node.link < 0 && !node.incoming.contains(static_cast<int>(kept_link) - 1)) node.dead_link = kept_link;
   }
 
   void Ended(int socket, int n) {

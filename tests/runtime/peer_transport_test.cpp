@@ -208,10 +208,11 @@ TEST(PeerTransportTest, ReplacesTheLinkOfAPeerThatRestartedUnnoticed) {
   // The sockets of the old incarnation stay open, as after a power failure. Only the new incarnation reveals
   // that the old one has ended.
   UvLoop loop;
-  TestNode a(loop, TestOptions(1)), old_life(loop, TestOptions(2, 5)), new_life(loop, TestOptions(2, 6));
-  old_life.transport->SetPeers({a.address()});
-  ASSERT_REACHED(loop, a.Up(old_life));
-  new_life.transport->SetPeers({a.address()});
+  TestNode a(loop, TestOptions(1)), old_incarnation(loop, TestOptions(2, 5)),
+      new_incarnation(loop, TestOptions(2, 6));
+  old_incarnation.transport->SetPeers({a.address()});
+  ASSERT_REACHED(loop, a.Up(old_incarnation));
+  new_incarnation.transport->SetPeers({a.address()});
   ASSERT_REACHED(loop, a.ups.size() == 2);
   EXPECT_EQ(a.ups[1].second, 6u);
   EXPECT_EQ(a.downs.size(), 1u);

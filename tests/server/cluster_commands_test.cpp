@@ -175,7 +175,7 @@ TEST(ClusterResetTest, TakesHardOrSoftOrNothing) {
   }
 }
 
-TEST(ClusterResetTest, NothingThatWasSentBehindItIsAnsweredByTheOldNode) {
+TEST(ClusterResetTest, TheOldNodeAnswersNothingSentAfterIt) {
   TestServer server("", 2);
   TestClient client(server.port());
   client.Send(TestClient::Encode("ping") + TestClient::Encode("cluster reset") +

@@ -216,7 +216,7 @@ TEST(ConfigFileTest, RefusesBadLinesInRedisWords) {
   }
 }
 
-TEST(ConfigFileTest, IncludesFilesWhereTheyStand) {
+TEST(ConfigFileTest, IncludesFilesInPlace) {
   const TemporaryFile inner("port 2\ntimeout 7\n");
   const Config config = Parse("port 1\ninclude " + inner.path + "\ntimeout 8\n");
   EXPECT_EQ(config.port, 2);

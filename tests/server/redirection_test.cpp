@@ -64,7 +64,7 @@ TEST(RedirectionTest, WhoKnowsSlotsIsSentAwayFirst) {
   EXPECT_EQ(Instead(node, {"mget", "a", "b"}, kCluster), "");
 }
 
-TEST(RedirectionTest, InTheEndEverybodyIsSentAwayOrHearsWhy) {
+TEST(RedirectionTest, EveryClientIsEventuallyRedirectedOrRefused) {
   LeavingNode node(Redirects::kAll);
   EXPECT_EQ(Instead(node, {"get", "k"}), node.Moved("k"));
   EXPECT_EQ(Instead(node, {"blpop", "k", "0"}), node.Moved("k"));

@@ -351,7 +351,7 @@ TEST(DebugTest, ReloadsOnEveryLoop) {
   EXPECT_EQ(client.Ask("debug reload"), "ERR Error reloading: full");
 }
 
-TEST(DebugTest, StopsThePurgingOfWhatHasEnded) {
+TEST(DebugTest, StopsPurgingExpiredKeys) {
   TestServer server("enable-debug-command yes\n", 2);
   TestClient client(server.port());
   EXPECT_EQ(client.Ask("debug set-active-expire 0"), "OK");

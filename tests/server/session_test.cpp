@@ -119,7 +119,7 @@ TEST(SessionTest, ResetGoesBackToTheStart) {
   });
 }
 
-TEST(SessionTest, QuitAnswersWhatWasBeforeAndCloses) {
+TEST(SessionTest, QuitAnswersEarlierCommandsAndCloses) {
   TestServer server;
   TestClient client(server.port());
   client.Send(TestClient::Encode("set k v") + TestClient::Encode("quit") + TestClient::Encode("ping"));

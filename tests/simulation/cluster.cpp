@@ -322,7 +322,7 @@ void Cluster::LinkUp(Port port, Port peer) {
   // The greeting contains the incarnation that the peer knows. If that is later than its own, the node has an
   // old disk image and starts a new incarnation.
   const membership::Member* known = other.view().Find(node.id());
-  if (known != nullptr && known->incarnation > node.incarnation()) NewLife(port.node, 1'000);
+  if (known != nullptr && known->incarnation > node.incarnation()) StartNewIncarnation(port.node, 1'000);
   node.OnLinkUp(port.loop, other.id(), other.incarnation());
 }
 
@@ -386,15 +386,15 @@ void Cluster::AfterTurn(Port port) {
   if (!node.loop(port.loop).shard().failed() || node.loop(port.loop).given_up) return;
   node.loop(port.loop).given_up = true;
   network_.PortGone(port);
-  NewLife(port.node, kDiskRetryUs);
+  StartNewIncarnation(port.node, kDiskRetryUs);
 }
 
-void Cluster::NewLife(size_t index, uint64_t after_us) {
+void Cluster::StartNewIncarnation(size_t index, uint64_t after_us) {
   scheduler_.After(after_us, [this, index, run = nodes_[index]->run()] {
     if (nodes_[index]->run() != run) return;
     CrashNode(index, SIZE_MAX, 20'000);
     StartNode(index);
-    if (!nodes_[index]->up()) NewLife(index, kDiskRetryUs);
+    if (!nodes_[index]->up()) StartNewIncarnation(index, kDiskRetryUs);
   });
 }
 

@@ -170,7 +170,7 @@ class Cluster final : private NetworkUser, private NodeHost {
   void StopWhenLeft(size_t node);
   void MakeRoomForPlacements();
   void ComeBack(size_t node);
-  void NewLife(size_t node, uint64_t after_us);
+  void StartNewIncarnation(size_t node, uint64_t after_us);
 
   Options options_;
   Scheduler scheduler_;

@@ -21,8 +21,8 @@ class Copies {
   /// `applied` is History::Applied of the node's slot clock.
   void HasClock(size_t node, SlotId slot, const causality::VersionVector& applied);
   using IsPassedOn = std::function<bool(SlotId, const causality::Dot&)>;
-  /// Sets all hints that a loop of the node stores now. For each hint that it has dropped, is_passed_on tells
-  /// whether another node has the event on disk. If so, this node no longer owes it.
+  /// Records which hints one of the node's loops currently stores. For each hint that it has dropped,
+  /// is_passed_on tells whether another node has the event on disk. If so, this node no longer owes it.
   void HasHints(size_t node, size_t loop, const std::set<std::pair<SlotId, causality::Dot>>& hints,
                 const IsPassedOn& is_passed_on);
   /// The node has restarted. `applied` is what its disk had kept of the slot.

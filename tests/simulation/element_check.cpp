@@ -53,7 +53,7 @@ void Tell(const Operation& operation, const SlotClock& saw, const Dot& made, Ele
 }
 
 // The values that the element may have. Empty if the element must not exist.
-std::set<std::string> Standing(const Element& element, const std::vector<const SlotClock*>& cleared) {
+std::set<std::string> Surviving(const Element& element, const std::vector<const SlotClock*>& cleared) {
   std::set<std::string> values;
   for (const Write& write : element.added) {
     // An addition without an event has no dot. A later command counts as having seen it if it saw everything
@@ -110,13 +110,13 @@ std::string ElementDifference(const History& history, SlotId slot, const SlotClo
   }
   const auto shown = Shown(*expected, key);
   for (const auto& [name, element] : elements) {
-    const std::set<std::string> standing = Standing(element, cleared);
+    const std::set<std::string> surviving = Surviving(element, cleared);
     const auto found = shown.find(name);
-    if (standing.empty() && found != shown.end()) return key + " still has " + name + ", which was removed";
-    if (!standing.empty() && found == shown.end()) {
+    if (surviving.empty() && found != shown.end()) return key + " still has " + name + ", which was removed";
+    if (!surviving.empty() && found == shown.end()) {
       return key + " lacks " + name + ", which was added and never removed by a command that had seen it";
     }
-    if (found != shown.end() && !standing.contains(found->second)) {
+    if (found != shown.end() && !surviving.contains(found->second)) {
       return key + " shows " + found->second + " for " + name + ", which was overwritten";
     }
   }

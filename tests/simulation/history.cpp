@@ -30,21 +30,21 @@ std::vector<causality::Actor> History::Close(SlotId slot, NodeId node, uint64_t 
                                              const SlotClock& before) {
   Slot& known = slots_[slot];
   uint64_t& floor = known.floors[node];
-  std::vector<causality::Actor> closed;
+  std::vector<causality::Actor> pruned;
   for (const auto& [actor, events] : known.actors) {
     if (actor.node != node || actor.incarnation < floor || actor.incarnation >= incarnation) continue;
-    known.closed.Raise(actor, before.Get(actor));
-    closed.push_back(actor);
+    known.pruned.Raise(actor, before.Get(actor));
+    pruned.push_back(actor);
   }
   floor = std::max(floor, incarnation);
-  return closed;
+  return pruned;
 }
 
 causality::VersionVector History::Applied(SlotId slot, const SlotClock& clock) const {
   causality::VersionVector applied = clock.counters();
   const auto known = slots_.find(slot);
   if (known == slots_.end()) return applied;
-  for (const auto& entry : known->second.closed.entries()) {
+  for (const auto& entry : known->second.pruned.entries()) {
     if (clock.IsPruned(entry.actor)) applied.Raise(entry.actor, entry.counter);
   }
   return applied;

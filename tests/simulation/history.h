@@ -59,7 +59,7 @@ class History {
  private:
   struct Slot {
     Actors actors;
-    causality::VersionVector closed;
+    causality::VersionVector pruned;
     std::map<NodeId, uint64_t> floors;
     mutable std::unordered_map<uint64_t, std::shared_ptr<const Expected>> cache;  // by hash of the clock
   };

@@ -86,7 +86,7 @@ TEST_F(HintStoreTest, CountsWhatItKeeps) {
   EXPECT_FALSE(range->has_gaps());
   EXPECT_FALSE(hints_->FindRange(kHome, kSlot, kOtherActor).has_value());
 
-  // The same dot again is the same event.
+  // A repeated dot identifies the same event.
   Add(kHome, kSlot, kActor, 2, 3);
   EXPECT_EQ(hints_->totals().at(kHome).count, 3u);
   Add(kHome, kSlot, kActor, 6, 6);

@@ -37,9 +37,9 @@ TEST(BucketSetTest, FindsTheSameNeighboursAsASet) {
         model.insert(number);
       }
       const size_t from = random.Below(size);
-      const auto next = model.lower_bound(from), behind = model.upper_bound(from);
+      const auto next = model.lower_bound(from), after = model.upper_bound(from);
       ASSERT_EQ(buckets.Next(from), next == model.end() ? BucketSet::kNone : *next);
-      ASSERT_EQ(buckets.Previous(from), behind == model.begin() ? BucketSet::kNone : *std::prev(behind));
+      ASSERT_EQ(buckets.Previous(from), after == model.begin() ? BucketSet::kNone : *std::prev(after));
     }
     EXPECT_EQ(buckets.Next(size), BucketSet::kNone);
   }

@@ -211,7 +211,7 @@ TEST_F(CollectionKeyTest, OverwritingTakesEveryTypeAway) {
   EXPECT_EQ("", a_.Dump(Table::kIndex));
 }
 
-TEST_F(CollectionKeyTest, TheEndIsOfTheWholeKey) {
+TEST_F(CollectionKeyTest, ExpiryAppliesToTheWholeKey) {
   Put(a_, "f", "1");
   a_.Run([&](Transaction& transaction) { Hash(transaction).ExpireAt(a_.now_ms() + 100); });
   Put(a_, "g", "2");
@@ -226,7 +226,7 @@ TEST_F(CollectionKeyTest, TheEndIsOfTheWholeKey) {
     EXPECT_EQ("", a_.Dump(table));
 }
 
-TEST_F(CollectionKeyTest, AWriteToAnEndedKeyStartsAnew) {
+TEST_F(CollectionKeyTest, AWriteToAnExpiredKeyCreatesANewOne) {
   Put(a_, "f", "1");
   a_.Run([&](Transaction& transaction) { Hash(transaction).ExpireAt(a_.now_ms() + 100); });
   a_.Advance(100);
@@ -236,7 +236,7 @@ TEST_F(CollectionKeyTest, AWriteToAnEndedKeyStartsAnew) {
   EXPECT_EQ(1u, a_.replica().row_count());
 }
 
-TEST_F(CollectionKeyTest, TheLastElementTakesTheEndAlong) {
+TEST_F(CollectionKeyTest, RemovingTheLastElementRemovesTheExpiry) {
   Put(a_, "f", "1");
   a_.Run([&](Transaction& transaction) { Hash(transaction).ExpireAt(a_.now_ms() + 100); });
   a_.Run([](Transaction& transaction) { Hash(transaction).Erase("f"); });

@@ -40,7 +40,7 @@ TEST(DeadlineTest, OfOneInstantTheGreaterActorsGoverns) {
 
 TEST(DeadlineTest, ANewerValueUndoesIt) {
   const Row row = MakeRow({MakeCell(CellKind::kExpiry, 1, 20, "111"),
-                           MakeCell(CellKind::kValue, 2, 21, "later, without an end")});
+                           MakeCell(CellKind::kValue, 2, 21, "later, without an expiry")});
   EXPECT_EQ(std::nullopt, DeadlineOf(row));
 }
 
@@ -100,7 +100,7 @@ class ExpiryTest : public testing::Test {
   TestSlot b_{2};
 };
 
-TEST_F(ExpiryTest, AnEndSetOnTheOtherSideOfAPartitionHolds) {
+TEST_F(ExpiryTest, AnExpirySetOnTheOtherSideOfAPartitionApplies) {
   b_.Apply(*Set(a_, "key", std::nullopt));
   b_.Advance(1);
   const auto expire =
@@ -110,7 +110,7 @@ TEST_F(ExpiryTest, AnEndSetOnTheOtherSideOfAPartitionHolds) {
   EXPECT_FALSE(Exists(a_, "key"));
 }
 
-TEST_F(ExpiryTest, AValueSetLaterOnTheOtherSideOutlivesTheEnd) {
+TEST_F(ExpiryTest, AValueSetLaterOnTheOtherSideOutlivesTheExpiry) {
   b_.Apply(*Set(a_, "key", Now() + 100));
   b_.Advance(1);
   a_.Apply(*Set(b_, "key", std::nullopt));
@@ -118,14 +118,14 @@ TEST_F(ExpiryTest, AValueSetLaterOnTheOtherSideOutlivesTheEnd) {
   EXPECT_TRUE(Exists(a_, "key"));
 }
 
-TEST_F(ExpiryTest, PersistTakesEveryEndAway) {
+TEST_F(ExpiryTest, PersistRemovesEveryExpiry) {
   Set(a_, "key", Now() + 100);
   a_.Run([&](Transaction& transaction) { StringKey(&transaction, 0, "key").Persist(); });
   a_.Advance(100);
   EXPECT_TRUE(Exists(a_, "key"));
 }
 
-TEST_F(ExpiryTest, ALaterEndReplacesTheEarlierOne) {
+TEST_F(ExpiryTest, ALaterExpiryReplacesTheEarlierOne) {
   Set(a_, "key", Now() + 100);
   a_.Run([&](Transaction& transaction) { StringKey(&transaction, 0, "key").ExpireAt(Now() + 200); });
   a_.Advance(150);

@@ -40,7 +40,7 @@ class FoldingTest : public ::testing::Test {
   /// Adds 40 in an old incarnation and 2 in the current one, whose second event is the latest birth.
   void CountInTwoIncarnations() {
     Increment(slot_, 40);
-    slot_.BeginNewLife();
+    slot_.BeginNewIncarnation();
     slot_.Run([](Transaction& transaction) { StringKey(&transaction, 0, "another").Increment(1); });
     Increment(slot_, 2);
   }
@@ -49,7 +49,7 @@ class FoldingTest : public ::testing::Test {
   TestSlot slot_;
 };
 
-TEST_F(FoldingTest, AClosedIncarnationIsCountedIntoTheBirthThatGoesOn) {
+TEST_F(FoldingTest, APrunedIncarnationIsFoldedIntoTheCurrentIncrement) {
   CountInTwoIncarnations();
   EXPECT_EQ(RowOf(slot_).cells.size(), 2u);
   slot_.PruneEarlierIncarnations();
@@ -74,14 +74,14 @@ TEST_F(FoldingTest, NothingIsFoldedWhileAHomeMayLackTheBirth) {
   EXPECT_EQ(Shown(slot_), "44");
 }
 
-TEST_F(FoldingTest, AnIncarnationThatIsNotClosedEverywhereStays) {
+TEST_F(FoldingTest, AnIncarnationThatIsNotPrunedEverywhereStays) {
   CountInTwoIncarnations();
   Increment(slot_, 1);
-  EXPECT_EQ(RowOf(slot_).cells.size(), 2u) << "it is not closed here";
+  EXPECT_EQ(RowOf(slot_).cells.size(), 2u) << "it is not pruned here";
   slot_.PruneEarlierIncarnations();
   rule_.foldable.pruned_incarnations = false;
   Increment(slot_, 1);
-  EXPECT_EQ(RowOf(slot_).cells.size(), 2u) << "another home may not have closed it";
+  EXPECT_EQ(RowOf(slot_).cells.size(), 2u) << "another home may not have pruned it";
 }
 
 TEST_F(FoldingTest, CellsOfOtherNodesStay) {

@@ -72,7 +72,7 @@ TEST_F(HashTypeTest, WhatBothRemovedStaysRemoved) {
   EXPECT_EQ(0u, a_.replica().row_count());
 }
 
-TEST_F(HashTypeTest, RandomCommandsApartEndEqualAndDerivedTablesAreTrue) {
+TEST_F(HashTypeTest, PartitionedRandomCommandsConvergeWithCorrectDerivedTables) {
   const uint64_t seed = std::random_device()();
   SCOPED_TRACE("seed " + std::to_string(seed));
   std::mt19937_64 random(seed);

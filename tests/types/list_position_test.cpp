@@ -21,31 +21,31 @@ TEST(ListPositionTest, AMillionPushesAtAnEndStayShort) {
   const size_t alone = first.size();
   for (uint64_t i = 2; i <= 1'000'000; ++i) {
     const std::string before = *PositionBetween({}, first, DotOf(1, i));
-    const std::string behind = *PositionBetween(last, {}, DotOf(1, i));
+    const std::string after = *PositionBetween(last, {}, DotOf(1, i));
     ASSERT_LT(before, first);
-    ASSERT_LT(last, behind);
+    ASSERT_LT(last, after);
     first = before;
-    last = behind;
+    last = after;
   }
   // Three bytes of number and two more of the dot's counter.
   EXPECT_LE(first.size(), alone + 5);
   EXPECT_LE(last.size(), alone + 5);
 }
 
-TEST(ListPositionTest, InsertingBeforeOrBehindOneElementAgainAndAgainStaysShort) {
+TEST(ListPositionTest, RepeatedInsertsNextToOneElementStayShort) {
   const std::string left = *PositionBetween({}, {}, DotOf(1, 1));
   const std::string right = *PositionBetween(left, {}, DotOf(1, 2));
-  std::string before_right = left, behind_left = right;
+  std::string before_right = left, after_left = right;
   for (uint64_t i = 3; i < 100'000; ++i) {
     const std::string later = *PositionBetween(before_right, right, DotOf(1, i));
     ASSERT_TRUE(before_right < later && later < right);
     before_right = later;
-    const std::string earlier = *PositionBetween(left, behind_left, DotOf(2, i));
-    ASSERT_TRUE(left < earlier && earlier < behind_left);
-    behind_left = earlier;
+    const std::string earlier = *PositionBetween(left, after_left, DotOf(2, i));
+    ASSERT_TRUE(left < earlier && earlier < after_left);
+    after_left = earlier;
   }
   EXPECT_LE(before_right.size(), 3 * left.size());
-  EXPECT_LE(behind_left.size(), 3 * left.size());
+  EXPECT_LE(after_left.size(), 3 * left.size());
 }
 
 TEST(ListPositionTest, TwoSidesNeverMakeTheSamePlaceAndTheirPushesInterleave) {
@@ -78,11 +78,11 @@ TEST(ListPositionTest, ThereIsRoomBetweenAnyTwo) {
                           ? random() % (list.size() + 1)
                           : std::min(list.size(), random() % 3 + list.size() / 2);
     const auto before = at == 0 ? std::nullopt : std::optional<std::string_view>(list[at - 1]);
-    const auto behind = at == list.size() ? std::nullopt : std::optional<std::string_view>(list[at]);
-    const auto position = PositionBetween(before, behind, DotOf(random() % 3 + 1, i + 1));
+    const auto after = at == list.size() ? std::nullopt : std::optional<std::string_view>(list[at]);
+    const auto position = PositionBetween(before, after, DotOf(random() % 3 + 1, i + 1));
     ASSERT_TRUE(position);
     ASSERT_TRUE(!before || *before < *position);
-    ASSERT_TRUE(!behind || *position < *behind);
+    ASSERT_TRUE(!after || *position < *after);
     list.insert(list.begin() + static_cast<std::ptrdiff_t>(at), *position);
   }
 }

@@ -104,7 +104,7 @@ TEST_F(ListTypeTest, DeletingAndTrimmingLeaveWhatTheirSideHadNotSeen) {
 
 // ---- one replica ----
 
-TEST_F(ListTypeTest, AMoveWithinAListKeepsItsEnd) {
+TEST_F(ListTypeTest, AMoveWithinAListKeepsItsExpiry) {
   Run(a_, [&](ListKey& list) { Push(list, End::kTail, {"x"}), list.ExpireAt(a_.now_ms() + 1000); });
   Run(a_, [&](ListKey& list) {
     EXPECT_EQ("x", list.Move(End::kHead, &list, End::kTail));
@@ -115,7 +115,7 @@ TEST_F(ListTypeTest, AMoveWithinAListKeepsItsEnd) {
   EXPECT_EQ(0u, a_.replica().row_count());
 }
 
-TEST_F(ListTypeTest, WhatHasEndedIsNoPartOfANewList) {
+TEST_F(ListTypeTest, ANewListHasNoExpiredElements) {
   Run(a_, [&](ListKey& list) { Push(list, End::kTail, {"old"}), list.ExpireAt(a_.now_ms() + 1); });
   a_.Advance(2);
   Run(a_, Pushing(End::kTail, {"new"}));
@@ -219,7 +219,7 @@ TEST_F(RandomListTest, SeveralChangesInOneCommandAreSeenByTheNext) {
   EXPECT_EQ(Values(model.begin(), model.end()), Of(a_));
 }
 
-TEST_F(RandomListTest, RandomCommandsApartEndEqual) {
+TEST_F(RandomListTest, PartitionedRandomCommandsConverge) {
   SCOPED_TRACE("seed " + std::to_string(seed_));
   const auto change = [&](ListKey& list) {
     std::deque<std::string> model;

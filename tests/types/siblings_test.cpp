@@ -145,7 +145,7 @@ TEST(SiblingsTest, ADotBeyondTheSlotsClockIsIgnored) {
   EXPECT_EQ(2u, Get(a).values.size());
 }
 
-TEST(SiblingsTest, AContextFromTheFutureIsCutToTheSlotsClock) {
+TEST(SiblingsTest, AContextFromTheFutureIsClampedToTheSlotsClock) {
   TestSlot a(1), b(2);
   CausalContext forged;
   forged.clock.Raise(b.actor(), 1000);
@@ -206,7 +206,7 @@ TEST(SiblingsTest, RemovesWhatTheContextCoversAndNoMore) {
   EXPECT_TRUE(Get(slot).values.empty());
 }
 
-TEST(SiblingsTest, APutMayHaveAnEnd) {
+TEST(SiblingsTest, APutMayHaveAnExpiry) {
   TestSlot slot;
   const uint64_t deadline = slot.now_ms() + 100;
   const Written written = Put(slot, "value", {}, deadline);
@@ -227,9 +227,9 @@ TEST(SiblingsTest, AnExpiredKeyHasNoSiblingsAndLeavesNoneToAPut) {
   EXPECT_EQ(Values{"new"}, Get(slot).values);
 }
 
-TEST(SiblingsTest, ContextsOfIncarnationsThatWereClosedStillCover) {
+TEST(SiblingsTest, ContextsOfPrunedIncarnationsStillCover) {
   TestSlot a(1), b(2);
-  a.Apply(*Set(b, "of an old life"));
+  a.Apply(*Set(b, "of an old incarnation"));
   const CausalContext context = Get(a).context;
   a.PruneIncarnationsOf(b.actor());
   Put(a, "new", context);

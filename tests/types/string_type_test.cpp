@@ -176,7 +176,7 @@ TEST(StringKeyTest, IncrementsDoNotCountBesideAValueThatIsNoInteger) {
   a.Run([](Transaction& transaction) { EXPECT_EQ(std::nullopt, At(transaction).AsInteger()); });
 }
 
-TEST(StringKeyTest, ConcurrentIncrementsBeyondTheRangeShowItsEnd) {
+TEST(StringKeyTest, ConcurrentIncrementsSaturate) {
   constexpr int64_t kMax = std::numeric_limits<int64_t>::max();
   TestSlot a(1), b(2);
   Increment(a, kMax);
@@ -240,7 +240,7 @@ TEST(StringKeyTest, ThePastOfAValueIsCutAtTheOldestIncarnations) {
   }
 }
 
-TEST(StringKeyTest, RewritingKeepsTheEnd) {
+TEST(StringKeyTest, RewritingKeepsTheExpiry) {
   TestSlot slot;
   const uint64_t deadline = slot.now_ms() + 1000;
   Set(slot, "one", Lifetime::Until(deadline));
@@ -251,7 +251,7 @@ TEST(StringKeyTest, RewritingKeepsTheEnd) {
   EXPECT_EQ("(none)", Shown(slot));
 }
 
-TEST(StringKeyTest, SettingAnewForgetsTheEnd) {
+TEST(StringKeyTest, SettingAgainClearsTheExpiry) {
   TestSlot slot;
   Set(slot, "one", Lifetime::Until(slot.now_ms() + 1000));
   Set(slot, "two");
@@ -259,7 +259,7 @@ TEST(StringKeyTest, SettingAnewForgetsTheEnd) {
   EXPECT_EQ("two", Shown(slot));
 }
 
-TEST(StringKeyTest, IncrementingKeepsTheEnd) {
+TEST(StringKeyTest, IncrementingKeepsTheExpiry) {
   TestSlot slot;
   Set(slot, "1", Lifetime::Until(slot.now_ms() + 1000));
   Increment(slot, 1);

@@ -48,7 +48,7 @@ class TestSlot {
     replica_->PruneIncarnations(actor.node, actor.incarnation + 1);
   }
   /// Restarts with the next incarnation.
-  void BeginNewLife() {
+  void BeginNewIncarnation() {
     ++actor_.incarnation;
     birth_floor_ = 0;
   }

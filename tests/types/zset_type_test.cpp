@@ -219,7 +219,7 @@ TEST_F(ZsetTypeTest, PopsFromEitherEnd) {
 
 // ---- randomized tests ----
 
-TEST_F(ZsetTypeTest, RandomCommandsApartEndEqualAndTheOrderIsThatOfTheRows) {
+TEST_F(ZsetTypeTest, PartitionedRandomCommandsConvergeWithTheCorrectOrder) {
   const uint64_t seed = std::random_device()();
   SCOPED_TRACE("seed " + std::to_string(seed));
   std::mt19937_64 random(seed);

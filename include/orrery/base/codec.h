@@ -31,10 +31,10 @@ class Encoder {
     out_->append(bytes);
   }
   void PutRaw(std::string_view bytes) { out_->append(bytes); }
-  /// Like PutRaw, for a byte string that may be large. `behind` is the number of bytes that the caller will
+  /// Like PutRaw, for a byte string that may be large. `trailing` is the number of bytes that the caller will
   /// append next. Reserving room for them now avoids copying the large string again.
-  void PutLarge(std::string_view bytes, size_t behind) {
-    if (bytes.size() >= kLargeBytes) out_->reserve(out_->size() + bytes.size() + behind);
+  void PutLarge(std::string_view bytes, size_t trailing) {
+    if (bytes.size() >= kLargeBytes) out_->reserve(out_->size() + bytes.size() + trailing);
     out_->append(bytes);
   }
 
@@ -104,7 +104,7 @@ class Decoder {
     return bytes;
   }
   /// Reads the number of elements that follow, each of which has at least min_bytes. Fails if the input is
-  /// too short for them. A hostile count can therefore not make the caller reserve memory.
+  /// too short for them. So a hostile count cannot make the caller reserve memory.
   uint64_t GetCount(size_t min_bytes = 1);
 
   bool ok() const { return ok_; }

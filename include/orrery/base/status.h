@@ -8,7 +8,7 @@
 
 namespace orrery {
 
-/// The kinds of errors. There is a code only for what callers treat differently.
+/// The kinds of errors. Errors share a code unless callers treat them differently.
 enum class StatusCode {
   kOk,
   kInvalid,      ///< malformed input: bytes, text, configuration

@@ -16,7 +16,7 @@ struct FailureDetectorOptions {
   double phi_threshold = 8.0;
   /// The least jitter that the detector expects, however regular the heartbeats were.
   uint64_t deviation_min_us = 100'000;
-  /// After this much silence, a peer is down whatever phi says. Errors last at most one interval longer.
+  /// After this much silence, a peer is down whatever phi says. Detection may take one more interval.
   uint64_t silence_max_us = 900'000;
   /// If Evaluate was not called for this long, this node itself was paused or asleep.
   uint64_t own_pause_us = 400'000;
@@ -55,7 +55,7 @@ class FailureDetector {
   std::vector<Change> Evaluate(uint64_t now_us);
 
  private:
-  // Has the exponentially weighted mean and variance of the gaps between frames.
+  // Tracks the exponentially weighted mean and variance of the gaps between frames.
   struct Peer {
     bool connected = false;
     bool alive = false;

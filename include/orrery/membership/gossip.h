@@ -42,7 +42,7 @@ class Gossip {
   /// lost, we raise our own version above it. The only such entry that we accept is our removal.
   std::vector<Message> OnMessage(NodeId from, std::string_view bytes, bool* changed);
 
-  /// Sets the nodes that we find down. Peers get the list with the next messages.
+  /// Sets the nodes that we consider down. Peers get the list with the next messages.
   void SetDown(std::vector<NodeId> down);
   /// For each node that is reported down, the nodes that say so, including this one.
   std::map<NodeId, std::set<NodeId>> FoundDown() const;

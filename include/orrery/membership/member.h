@@ -19,7 +19,7 @@ enum class MemberState : uint8_t {
   kRemoved = 4,  ///< gone for good; kept so that an old entry cannot bring it back
 };
 
-/// The feature levels at which nodes learned something new. The first release has level 1.
+/// Each feature level adds capabilities. The first release has level 1.
 inline constexpr uint32_t kCatalogLevel = 2;
 inline constexpr uint32_t kTransactionsLevel = 2;
 inline constexpr uint32_t kCurrentFeatureLevel = 2;
@@ -50,7 +50,7 @@ struct Member {
     feature_stamp = static_cast<uint32_t>(incarnation);
     feature_level = level;
   }
-  /// After a downgrade, the first release keeps both fields from the stored entry. The stamp reveals this.
+  /// A node downgraded to the first release keeps its stored level, but its stamp no longer matches.
   bool Supports(uint32_t level) const {
     return feature_level >= level && feature_stamp == static_cast<uint32_t>(incarnation);
   }
@@ -73,7 +73,7 @@ Member DecodeMember(Decoder* in);
 /// after lost writes. This is a total order, so merging is commutative, associative and idempotent.
 bool Supersedes(const Member& entry, const Member& known);
 
-/// The entry by which an operator removes a member.
+/// The entry that marks a member as removed by an operator.
 Member RemovalOf(const Member& member);
 
 /// node id -> entry, merged by Supersedes: a CRDT, so gossip may bring entries in any order, any number of

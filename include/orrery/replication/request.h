@@ -109,7 +109,7 @@ struct Request : SessionOptions {
   /// The index of the first key in the arguments of a blocking request.
   static constexpr size_t kBlockedKeys = 2;
   /// Set by the coordinator while it executes the request.
-  const KeyReservations* holds = nullptr;
+  const KeyReservations* reservations = nullptr;
   /// Rows of other slots that the command needs: (row key, encoded row). Read-only at the coordinator.
   std::vector<std::pair<std::string, std::string>> attachments;
   /// Set if the request is a step of a transaction over several slots.
@@ -117,7 +117,7 @@ struct Request : SessionOptions {
 
   /// Whether the command may take elements from the key, or must leave them to clients that came earlier.
   bool MayTake(std::string_view key) const {
-    return place.empty() || holds == nullptr || !holds->IsReserved(*this, key);
+    return place.empty() || reservations == nullptr || !reservations->IsReserved(*this, key);
   }
 };
 
@@ -136,7 +136,7 @@ enum class Outcome : uint8_t {
   kDiskError = 5,    ///< the coordinator's disk refuses writes; nothing was applied
 };
 
-/// Details of Outcome::kClusterDown that a blind write would not have got.
+/// Reasons for Outcome::kClusterDown that never apply to a blind write.
 inline constexpr char kNoHomeInReach[] = "no home of the slot is in reach";
 inline constexpr char kTooFewNodesToRead[] = "not enough nodes to read";
 

@@ -73,7 +73,7 @@ std::optional<ParsedExpiryKey> ParseExpiryKey(std::string_view key);
 
 /// The 48 bits by which keys are sorted within a slot and database.
 uint64_t KeyOrder(std::string_view key);
-/// The bytes at which to continue a walk over the keys of a database, from this order on.
+/// The seek key that resumes a walk over a database's keys at this hash order.
 std::string OrderPrefix(uint8_t db, uint64_t order);
 
 /// A decoded row key that owns its parts.

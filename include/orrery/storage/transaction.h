@@ -146,8 +146,8 @@ class Transaction {
   size_t ChangedBytes() const;
   const Status& status() const { return status_; }
   /// Counts a key that this command removes because it has expired.
-  void NoteEndedKey() { ++ended_keys_; }
-  uint64_t ended_keys() const { return ended_keys_; }
+  void NoteExpiredKey() { ++expired_keys_; }
+  uint64_t expired_keys() const { return expired_keys_; }
   /// Reports an error, for example a derived entry that does not decode. The coordinator then discards the
   /// reply and the event.
   void Fail(Status status) { status_ = std::move(status); }
@@ -193,7 +193,7 @@ class Transaction {
   std::vector<causality::ScopeRemoval> scopes_;
   bool has_changes_ = false;
   bool own_collections_ = false;
-  uint64_t ended_keys_ = 0;
+  uint64_t expired_keys_ = 0;
   Status status_;
 };
 

@@ -70,7 +70,7 @@ class CollectionKey : public KeyView {
 
  private:
   std::vector<std::string> AllElements() const;
-  std::string ElementBehind(uint64_t order, uint64_t steps) const;
+  std::string ElementAfter(uint64_t order, uint64_t steps) const;
   std::string SampleOne(Chance* chance) const;
   bool SamplesAll(uint64_t n) const;
   bool Shows() const { return type() == own_type_; }

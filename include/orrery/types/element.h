@@ -45,7 +45,7 @@ std::string CopiedPayload(storage::RowTag tag, const causality::Row& row);
 /// and in the result.
 std::string AddToSum(storage::RowTag tag, std::string_view sum, std::string_view now, std::string_view seen);
 
-/// Calls Transaction::FoldIncrements with the addition for this tag.
+/// Calls Transaction::FoldIncrements with this tag's rule for adding.
 void FoldIncrements(storage::Transaction* transaction, storage::RowTag tag, std::string_view row_key);
 
 /// The element's key in the CountedIndex that DerivedIndex maintains (counted_index.h). nullopt if the row

@@ -74,8 +74,8 @@ class KeyView {
   /// Removes all of the key's collections and their expiry. Keeps the string, if there is one.
   void RemoveCollections();
   /// Counts the key if it has expired and is now being removed.
-  void NoteIfEnded() const;
-  bool HasEndedElements() const;
+  void NoteIfExpired() const;
+  bool HasExpiredElements() const;
   /// Call this after every change to the rows.
   void Changed();
   /// Call this after adding or removing an element, if the key's visible type stays the same.

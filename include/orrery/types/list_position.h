@@ -27,9 +27,9 @@ namespace orrery::types {
 ///             absolute value
 
 /// Returns a position between two others. A missing neighbor means that end of the list. dot: the event that
-/// inserts the element. Returns nullopt if a neighbor is not a valid position. REQUIRES: before < behind if
+/// inserts the element. Returns nullopt if a neighbor is not a valid position. REQUIRES: before < after if
 /// both are given.
 std::optional<std::string> PositionBetween(std::optional<std::string_view> before,
-                                           std::optional<std::string_view> behind, const causality::Dot& dot);
+                                           std::optional<std::string_view> after, const causality::Dot& dot);
 
 }  // namespace orrery::types

@@ -44,7 +44,7 @@ class ListKey : public CollectionKey {
   bool Set(int64_t index, std::string_view value);
   /// Inserts a value before or after the first element that equals pivot. Returns false if there is none.
   /// O(n).
-  bool Insert(std::string_view pivot, bool behind, std::string_view value);
+  bool Insert(std::string_view pivot, bool after, std::string_view value);
   /// Removes `count` elements that equal value: from the head if positive, from the tail if negative, or all
   /// if 0. Returns how many it removed. O(n).
   uint64_t RemoveEqual(std::string_view value, int64_t count);
@@ -65,7 +65,7 @@ class ListKey : public CollectionKey {
   std::string ValueAt(std::string_view position) const;
   /// Returns the new element's position, or nullopt if a neighbor's position is invalid.
   std::optional<std::string> PutBetween(std::optional<std::string_view> before,
-                                        std::optional<std::string_view> behind, std::string_view value);
+                                        std::optional<std::string_view> after, std::string_view value);
   void EraseAll(const std::vector<std::string>& positions);
 };
 

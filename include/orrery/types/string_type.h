@@ -53,7 +53,7 @@ class StringKey : public KeyView {
   size_t RemoveCovered(const CausalContext& seen);
 
  private:
-  CausalContext CutToClock(const CausalContext& seen) const;
+  CausalContext ClampToClock(const CausalContext& seen) const;
 };
 
 /// Removes exactly the contents of `seen`, an earlier copy of the row. Cells and increments added since then

@@ -181,12 +181,12 @@ std::span<const CommandSpec> KeyspaceCommands() {
           .Docs("generic", "1.0.0", "O(N) with N keys in the database", "All keys that match a pattern"),
       Command("randomkey", 1, kReadonly, RandomKey)
           .Tips("request_policy:all_shards nondeterministic_output")
-          .Docs("generic", "1.0.0", "O(N) with N nodes", "A key, chosen by chance"),
+          .Docs("generic", "1.0.0", "O(N) with N nodes", "A key, chosen at random"),
       Command("scan", -2, kReadonly, ScanKeyspace)
           .Syntax("cursor:i [MATCH pattern:p] [COUNT count:i] [TYPE type]")
           .Tips("nondeterministic_output request_policy:special")
           .Docs("generic", "2.8.0", "O(1) for a call, O(N) for all N keys of the database",
-                "Some of the keys, and where to go on"),
+                "Some of the keys, and the next cursor"),
   };
   return kSpecs;
 }

@@ -49,7 +49,7 @@ class TransactionScope : public replication::TransactionBody,
 using StartOperation =
     std::function<void(DispatchEnvironment* environment, Args args, Dispatcher::Done done)>;
 
-/// Runs the operation as a transaction if the settings ask for that and the cluster can. `start` is then
+/// Runs the operation as a transaction if the settings ask for it and all nodes support it. `start` is then
 /// called once per attempt. Otherwise it runs directly.
 void RunAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec, const SessionOptions& session,
                     Args args, const StartOperation& start, Dispatcher::Done done);

@@ -12,8 +12,8 @@
 
 namespace orrery::commands {
 
-/// One attempt to run a batch at the entry node, holding each slot that it uses. Commands with one slot leave
-/// together, since each slot keeps their order. A script or any other command runs alone.
+/// One attempt to run a batch at the entry node, holding each slot that it uses. Single-slot commands are
+/// sent together, since each slot keeps their order. A script or any other command runs alone.
 class HeldBatch final : public TransactionScope {
  public:
   /// What all attempts share.

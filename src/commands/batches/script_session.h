@@ -22,7 +22,7 @@ class ScriptSession {
   ScriptSession(const ScriptHost& host, const scripting::Program& program, bool read_only, Args args,
                 uint8_t db, uint8_t resp);
 
-  /// Runs to the next step. reply: that of the last kCall, otherwise empty.
+  /// Runs to the next step. reply: the reply to the last kCall, otherwise empty.
   [[nodiscard]] Step Resume(std::string_view reply = {});
   /// Ends the script with this error.
   void Abort(std::string_view error) { run_.Abort(error); }

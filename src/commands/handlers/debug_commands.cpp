@@ -56,10 +56,9 @@ constexpr CommandSpec kDigestValue =
     Command("orrery.digest", -2, kReadonly, DigestValues)
         .Keys(kAllKeys, "RO access")
         .Routing(RoutingPolicy::kEach)
-        .Docs("server", "1.0.0", "O(N) with N bytes", "What values look like, in short");
-constexpr CommandSpec kDigest =
-    Command("orrery.digestall", 1, kReadonly, DigestDatabase)
-        .Docs("server", "1.0.0", "O(N) with N bytes", "What all values look like, in short");
+        .Docs("server", "1.0.0", "O(N) with N bytes", "Digests of the values of keys");
+constexpr CommandSpec kDigest = Command("orrery.digestall", 1, kReadonly, DigestDatabase)
+                                    .Docs("server", "1.0.0", "O(N) with N bytes", "A digest of all data");
 constexpr CommandSpec kDescribeObject =
     Command("orrery.object", 2, kReadonly, DescribeObject)
         .Keys(kFirstKey, "RO access")

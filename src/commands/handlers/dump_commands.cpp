@@ -156,7 +156,7 @@ std::span<const CommandSpec> DumpCommands() {
           .Syntax("key ttl:i serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds:i] [FREQ frequency:i]")
           .Categories("keyspace dangerous")
           .Docs("generic", "2.6.0", "O(N) with N bytes of the value",
-                "Makes a key of what DUMP gave, here or in Redis"),
+                "Creates a key from a DUMP of Orrery or Redis"),
       Command("restore-asking", -4, kWrite | kDenyOom | kAsking, Restore)
           .Keys(kFirstKey, "OW update")
           .SystemCommand()

@@ -35,7 +35,7 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
   if (command.handler == nullptr) return writer.Error("ERR this node does not know the command");
   CommandContext context{request, *transaction, writer, command.counts_lookups ? &counts_ : nullptr};
   command.handler(context);
-  counts_.expired += transaction->ended_keys();
+  counts_.expired += transaction->expired_keys();
 }
 
 // Guesses that the first argument is a string key, as it is for most requests.

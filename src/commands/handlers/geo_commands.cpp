@@ -117,7 +117,7 @@ std::span<const CommandSpec> GeoCommands() {
       Command("geoadd", -5, kWrite | kDenyOom, GeoAdd)
           .Keys(kFirstKey, "RW update")
           .Syntax("key [condition=NX|XX] [CH] (longitude_latitude_member=longitude:d latitude:d member)...")
-          .Docs("geo", "3.2.0", "O(log(N)) for each place, with N members", "Adds places"),
+          .Docs("geo", "3.2.0", "O(log(N)) for each place, with N members", "Adds locations"),
       Command("geodist", -4, kReadonly, GeoDist)
           .Keys(kFirstKey, "RO access")
           .Syntax("key member1 member2 [unit=M|KM|FT|MI]")

@@ -30,7 +30,7 @@ class Parser {
 
  private:
   bool Fail(std::string_view error) { return context_.reply.Error(error), false; }
-  size_t behind() const { return context_.argc() - at_ - 1; }
+  size_t args_left() const { return context_.argc() - at_ - 1; }
   bool searches() const { return form_.from == GeoForm::From::kOptions; }
 
   // Parses the positional arguments: the center and radius of GEORADIUS and GEORADIUSBYMEMBER.
@@ -93,9 +93,9 @@ class Parser {
     if (TakeFlag(arg)) return ++at_, true;
     size_t values = 1;
     bool taken = false;
-    if (Is(arg, "count") && behind() >= 1) {
+    if (Is(arg, "count") && args_left() >= 1) {
       taken = TakeCount(at_ + 1);
-    } else if (form_.may_store && (Is(arg, "store") || Is(arg, "storedist")) && behind() >= 1) {
+    } else if (form_.may_store && (Is(arg, "store") || Is(arg, "storedist")) && args_left() >= 1) {
       query_.store_key = context_.arg(at_ + 1);
       query_.stores_distance = Is(arg, "storedist");
       taken = true;
@@ -119,21 +119,21 @@ class Parser {
   }
 
   bool TakeSearchOption(std::string_view arg, size_t* values) {
-    if (Is(arg, "frommember") && behind() >= 1 && !from_point_) {
+    if (Is(arg, "frommember") && args_left() >= 1 && !from_point_) {
       from_member_ = true;
       return !key_.exists() || TakeMember(at_ + 1);
     }
-    if (Is(arg, "fromlonlat") && behind() >= 2 && !from_member_) {
+    if (Is(arg, "fromlonlat") && args_left() >= 2 && !from_member_) {
       *values = 2;
       from_point_ = true;
       return TakePoint(at_ + 1);
     }
-    if (Is(arg, "byradius") && behind() >= 2 && !by_box_) {
+    if (Is(arg, "byradius") && args_left() >= 2 && !by_box_) {
       *values = 2;
       by_radius_ = true;
       return TakeRadius(at_ + 1);
     }
-    if (Is(arg, "bybox") && behind() >= 3 && !by_radius_) {
+    if (Is(arg, "bybox") && args_left() >= 3 && !by_radius_) {
       *values = 3;
       by_box_ = true;
       return TakeBox(at_ + 1);

@@ -210,7 +210,7 @@ std::span<const CommandSpec> HashCommands() {
       Command("hexists", 3, kReadonly | kFast, HExists)
           .Keys(kFirstKey, "RO")
           .Syntax("key field")
-          .Docs("hash", "2.0.0", "O(1)", "Whether a field is there"),
+          .Docs("hash", "2.0.0", "O(1)", "Whether a field exists"),
       Command("hget", 3, kReadonly | kFast, HGet)
           .Keys(kFirstKey, "RO access")
           .Syntax("key field")
@@ -223,11 +223,11 @@ std::span<const CommandSpec> HashCommands() {
       Command("hincrby", 4, kWrite | kDenyOom | kFast, HIncrBy)
           .Keys(kFirstKey, "RW access update")
           .Syntax("key field increment:i")
-          .Docs("hash", "2.0.0", "O(1)", "Counts a field up"),
+          .Docs("hash", "2.0.0", "O(1)", "Adds an integer to a field"),
       Command("hincrbyfloat", 4, kWrite | kDenyOom | kFast, HIncrByFloat)
           .Keys(kFirstKey, "RW access update")
           .Syntax("key field increment:d")
-          .Docs("hash", "2.6.0", "O(1)", "Adds a number with a fraction to a field"),
+          .Docs("hash", "2.6.0", "O(1)", "Adds a floating-point number to a field"),
       Command("hkeys", 2, kReadonly, HKeys)
           .Keys(kFirstKey, "RO access")
           .Syntax("key")
@@ -250,13 +250,13 @@ std::span<const CommandSpec> HashCommands() {
           .Keys(kFirstKey, "RO access")
           .Syntax("key [options=count:i [WITHVALUES]]")
           .Tips(kNondeterministic)
-          .Docs("hash", "6.2.0", "O(N) with N fields returned", "Fields chosen by chance"),
+          .Docs("hash", "6.2.0", "O(N) with N fields returned", "Fields chosen at random"),
       Command("hscan", -3, kReadonly, HScan)
           .Keys(kFirstKey, "RO access")
           .Syntax("key cursor:i [MATCH pattern:p] [COUNT count:i]")
           .Tips(kNondeterministic)
           .Docs("hash", "2.8.0", "O(1) for a call, O(N) for all N fields",
-                "Some of the fields, and where to go on"),
+                "Some of the fields, and the next cursor"),
       Command("hset", -4, kWrite | kDenyOom | kFast, HSet)
           .Keys(kFirstKey, "RW update")
           .Syntax("key (field_value=field value)...")

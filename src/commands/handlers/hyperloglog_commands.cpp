@@ -103,13 +103,12 @@ std::span<const CommandSpec> HyperLogLogCommands() {
       Command("pfadd", -2, kWrite | kDenyOom | kFast, PfAdd)
           .Keys(kFirstKey, "RW insert")
           .Syntax("key [element]...")
-          .Docs("hyperloglog", "2.8.9", "O(1) for each element", "Counts elements in, each once"),
+          .Docs("hyperloglog", "2.8.9", "O(1) for each element", "Records elements in a HyperLogLog"),
       Command("pfcount", -2, kReadonly | kMayReplicate, PfCount)
           .Keys(kAllKeys, "RW access")
           .Routing(RoutingPolicy::kGather)
           .Syntax("key...")
-          .Docs("hyperloglog", "2.8.9", "O(N) with N keys",
-                "About how many different elements were counted in"),
+          .Docs("hyperloglog", "2.8.9", "O(N) with N keys", "Estimates the number of distinct elements"),
       Command("pfdebug", 3, kWrite | kDenyOom | kAdmin, PfDebug)
           .Keys({2, 2, 1}, "RW access")
           .SystemCommand()

@@ -40,7 +40,7 @@ void Type(CommandContext& context) {
                                                  : types::TypeName(KeyType::kNone));
 }
 
-// ---- ends ----
+// ---- expiry ----
 
 struct ExpireCondition {
   bool nx = false, xx = false, gt = false, lt = false;
@@ -276,7 +276,7 @@ constexpr CommandSpec kObjectSubcommands[] = {
         .Syntax("key")
         .Categories("keyspace")
         .Tips(kNondeterministic)
-        .Docs("generic", "2.2.3", "O(1)", "How long a key was not used"),
+        .Docs("generic", "2.2.3", "O(1)", "How long a key has been idle"),
     Command("refcount", 3, kReadonly, ObjectRefCount)
         .Keys({2, 2, 1}, "RO")
         .Syntax("key")
@@ -307,19 +307,19 @@ std::span<const CommandSpec> KeyCommands() {
           .Routing(RoutingPolicy::kSum)
           .Syntax("key...")
           .Tips(kSumOverShards)
-          .Docs("generic", "1.0.0", "O(N) with N keys", "How many of the keys there are"),
+          .Docs("generic", "1.0.0", "O(N) with N keys", "How many of the keys exist"),
       Command("expire", -3, kWrite | kFast, ExpireIn)
           .Keys(kFirstKey, "RW update")
           .Syntax("key seconds:i [condition=NX|XX|GT|LT]")
-          .Docs("generic", "1.0.0", "O(1)", "Sets a key's end, in seconds from now"),
+          .Docs("generic", "1.0.0", "O(1)", "Sets a key's expiry, in seconds from now"),
       Command("expireat", -3, kWrite | kFast, ExpireAt)
           .Keys(kFirstKey, "RW update")
           .Syntax("key unix-time-seconds:u [condition=NX|XX|GT|LT]")
-          .Docs("generic", "1.2.0", "O(1)", "Sets a key's end, as a time in seconds"),
+          .Docs("generic", "1.2.0", "O(1)", "Sets a key's expiry, as a Unix time in seconds"),
       Command("expiretime", 2, kReadonly | kFast, ExpireTime)
           .Keys(kFirstKey, "RO access")
           .Syntax("key")
-          .Docs("generic", "7.0.0", "O(1)", "A key's end, as a time in seconds"),
+          .Docs("generic", "7.0.0", "O(1)", "A key's expiry, as a Unix time in seconds"),
       Command("move", 3, kWrite | kFast, MoveDatabase)
           .Keys(kFirstKey, "RW access update")
           .Syntax("key db:i")
@@ -327,49 +327,49 @@ std::span<const CommandSpec> KeyCommands() {
       Command("persist", 2, kWrite | kFast, Persist)
           .Keys(kFirstKey, "RW update")
           .Syntax("key")
-          .Docs("generic", "2.2.0", "O(1)", "Takes a key's end away"),
+          .Docs("generic", "2.2.0", "O(1)", "Removes a key's expiry"),
       Container("object", "generic", "2.2.3", "How a key is stored", kObjectSubcommands),
       Command("pexpire", -3, kWrite | kFast, PExpireIn)
           .Keys(kFirstKey, "RW update")
           .Syntax("key milliseconds:i [condition=NX|XX|GT|LT]")
-          .Docs("generic", "2.6.0", "O(1)", "Sets a key's end, in milliseconds from now"),
+          .Docs("generic", "2.6.0", "O(1)", "Sets a key's expiry, in milliseconds from now"),
       Command("pexpireat", -3, kWrite | kFast, PExpireAt)
           .Keys(kFirstKey, "RW update")
           .Syntax("key unix-time-milliseconds:u [condition=NX|XX|GT|LT]")
-          .Docs("generic", "2.6.0", "O(1)", "Sets a key's end, as a time in milliseconds"),
+          .Docs("generic", "2.6.0", "O(1)", "Sets a key's expiry, as a Unix time in milliseconds"),
       Command("pexpiretime", 2, kReadonly | kFast, PExpireTime)
           .Keys(kFirstKey, "RO access")
           .Syntax("key")
-          .Docs("generic", "7.0.0", "O(1)", "A key's end, as a time in milliseconds"),
+          .Docs("generic", "7.0.0", "O(1)", "A key's expiry, as a Unix time in milliseconds"),
       Command("pttl", 2, kReadonly | kFast, PTtl)
           .Keys(kFirstKey, "RO access")
           .Syntax("key")
           .Tips(kNondeterministic)
-          .Docs("generic", "2.6.0", "O(1)", "What is left of a key's time, in milliseconds"),
+          .Docs("generic", "2.6.0", "O(1)", "A key's remaining time to live, in milliseconds"),
       Command("rename", 3, kWrite, Rename)
           .Keys(kTwoKeys, "RW access delete/OW update")
           .Routing(RoutingPolicy::kGather)
           .Moves(MoveKind::kKey)
           .Syntax("key newkey:k1")
-          .Docs("generic", "1.0.0", "O(N) with N bytes of the value", "Gives a key another name"),
+          .Docs("generic", "1.0.0", "O(N) with N bytes of the value", "Renames a key"),
       Command("renamenx", 3, kWrite | kFast, RenameNx)
           .Keys(kTwoKeys, "RW access delete/OW insert")
           .Routing(RoutingPolicy::kGather)
           .Moves(MoveKind::kKey)
           .Syntax("key newkey:k1")
           .Docs("generic", "1.0.0", "O(N) with N bytes of the value",
-                "Gives a key another name if that is free"),
+                "Renames a key unless the new name exists"),
       Command("touch", -2, kReadonly | kFast, Exists)
           .Keys(kAllKeys, "RO")
           .Routing(RoutingPolicy::kSum)
           .Syntax("key...")
           .Tips(kSumOverShards)
-          .Docs("generic", "3.2.1", "O(N) with N keys", "How many of the keys there are"),
+          .Docs("generic", "3.2.1", "O(N) with N keys", "How many of the keys exist"),
       Command("ttl", 2, kReadonly | kFast, Ttl)
           .Keys(kFirstKey, "RO access")
           .Syntax("key")
           .Tips(kNondeterministic)
-          .Docs("generic", "1.0.0", "O(1)", "What is left of a key's time, in seconds"),
+          .Docs("generic", "1.0.0", "O(1)", "A key's remaining time to live, in seconds"),
       Command("type", 2, kReadonly | kFast, Type)
           .Keys(kFirstKey, "RO")
           .Syntax("key")

@@ -61,7 +61,7 @@ struct Match {
   size_t length() const { return a_last - a_first + 1; }
 };
 
-// Walks back from the ends; matches come last first, as Redis lists them.
+// Walks back from the ends; like Redis, lists the last match first.
 std::vector<Match> Walk(const Table& table, std::string_view a, std::string_view b, std::string* common) {
   std::vector<Match> matches;
   size_t i = a.size(), j = b.size();

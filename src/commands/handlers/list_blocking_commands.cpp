@@ -95,7 +95,7 @@ std::span<const CommandSpec> ListBlockingCommands() {
           .Syntax("source:k destination:k1 timeout:d")
           .Deprecated("6.2.0", "`BLMOVE` with the `RIGHT` and `LEFT` arguments")
           .Docs("list", "2.2.0", kBlockingMoveCost,
-                "Moves the last element of a list before the first one of another, or waits for one"),
+                "Moves the last element of a list to the head of another, or waits for one"),
   };
   return kSpecs;
 }

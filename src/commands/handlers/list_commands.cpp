@@ -101,11 +101,11 @@ std::span<const CommandSpec> ListCommands() {
       Command("lpush", -3, kWrite | kDenyOom | kFast, Push<End::kHead, Absent::kIsMade>)
           .Keys(kFirstKey, "RW insert")
           .Syntax("key element...")
-          .Docs("list", "1.0.0", kPushed, "Puts elements before the first one"),
+          .Docs("list", "1.0.0", kPushed, "Prepends elements"),
       Command("lpushx", -3, kWrite | kDenyOom | kFast, Push<End::kHead, Absent::kStaysAbsent>)
           .Keys(kFirstKey, "RW insert")
           .Syntax("key element...")
-          .Docs("list", "2.2.0", kPushed, "Puts elements before the first one, if there is one"),
+          .Docs("list", "2.2.0", kPushed, "Prepends elements if the list exists"),
       Command("rpop", -2, kWrite | kFast, Pop<End::kTail>)
           .Keys(kFirstKey, "RW access delete")
           .Syntax("key [count:i]")
@@ -116,15 +116,15 @@ std::span<const CommandSpec> ListCommands() {
           .Moves(MoveKind::kListTail)
           .Syntax("source:k destination:k1")
           .Deprecated("6.2.0", "`LMOVE` with the `RIGHT` and `LEFT` arguments")
-          .Docs("list", "1.2.0", kMoved, "Moves the last element of a list before the first one of another"),
+          .Docs("list", "1.2.0", kMoved, "Moves the last element of a list to the head of another"),
       Command("rpush", -3, kWrite | kDenyOom | kFast, Push<End::kTail, Absent::kIsMade>)
           .Keys(kFirstKey, "RW insert")
           .Syntax("key element...")
-          .Docs("list", "1.0.0", kPushed, "Puts elements behind the last one"),
+          .Docs("list", "1.0.0", kPushed, "Appends elements"),
       Command("rpushx", -3, kWrite | kDenyOom | kFast, Push<End::kTail, Absent::kStaysAbsent>)
           .Keys(kFirstKey, "RW insert")
           .Syntax("key element...")
-          .Docs("list", "2.2.0", kPushed, "Puts elements behind the last one, if there is one"),
+          .Docs("list", "2.2.0", kPushed, "Appends elements if the list exists"),
   };
   return kSpecs;
 }

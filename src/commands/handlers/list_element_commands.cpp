@@ -57,12 +57,12 @@ void LSet(CommandContext& context) {
 
 // LINSERT key BEFORE|AFTER pivot element
 void LInsert(CommandContext& context) {
-  const bool behind = Is(context.arg(2), "after");
-  if (!behind && !Is(context.arg(2), "before")) return context.reply.Error(kSyntaxError);
+  const bool after = Is(context.arg(2), "after");
+  if (!after && !Is(context.arg(2), "before")) return context.reply.Error(kSyntaxError);
   ListKey key = ListAt(context, 1);
   if (!IsList(context, key)) return;
   if (key.empty()) return context.reply.Integer(0);
-  const bool inserted = key.Insert(context.arg(3), behind, context.arg(4));
+  const bool inserted = key.Insert(context.arg(3), after, context.arg(4));
   context.reply.Integer(inserted ? static_cast<int64_t>(key.Count()) : -1);
 }
 
@@ -170,15 +170,15 @@ std::span<const CommandSpec> ListElementCommands() {
       Command("lindex", 3, kReadonly, LIndex)
           .Keys(kFirstKey, "RO access")
           .Syntax("key index:i")
-          .Docs("list", "1.0.0", "O(log(L)) with L elements in the list", "The element of an index"),
+          .Docs("list", "1.0.0", "O(log(L)) with L elements in the list", "The element at an index"),
       Command("linsert", 5, kWrite | kDenyOom, LInsert)
           .Keys(kFirstKey, "RW insert")
           .Syntax("key (where=BEFORE|AFTER) pivot element")
-          .Docs("list", "2.2.0", kAll, "Puts an element before or behind another"),
+          .Docs("list", "2.2.0", kAll, "Puts an element before or after another"),
       Command("lpos", -3, kReadonly, LPos)
           .Keys(kFirstKey, "RO access")
           .Syntax("key element [RANK rank:i] [COUNT num-matches:i] [MAXLEN len:i]")
-          .Docs("list", "6.0.6", kAll, "Where an element stands"),
+          .Docs("list", "6.0.6", kAll, "The index of an element"),
       Command("lrange", 4, kReadonly, LRange)
           .Keys(kFirstKey, "RO access")
           .Syntax("key start:i stop:i")
@@ -191,12 +191,12 @@ std::span<const CommandSpec> ListElementCommands() {
       Command("lset", 4, kWrite | kDenyOom, LSet)
           .Keys(kFirstKey, "RW update")
           .Syntax("key index:i element")
-          .Docs("list", "1.0.0", "O(log(L)) with L elements in the list", "Replaces the element of an index"),
+          .Docs("list", "1.0.0", "O(log(L)) with L elements in the list", "Replaces the element at an index"),
       Command("ltrim", 4, kWrite, LTrim)
           .Keys(kFirstKey, "RW delete")
           .Syntax("key start:i stop:i")
           .Docs("list", "1.0.0", "O(N*log(L)) with N elements removed and L in the list",
-                "Removes what is not in a range"),
+                "Removes the elements outside a range"),
   };
   return kSpecs;
 }

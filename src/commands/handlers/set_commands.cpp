@@ -151,7 +151,7 @@ std::span<const CommandSpec> SetCommands() {
       Command("sismember", 3, kReadonly | kFast, SIsMember)
           .Keys(kFirstKey, "RO")
           .Syntax("key member")
-          .Docs("set", "1.0.0", "O(1)", "Whether a member is there"),
+          .Docs("set", "1.0.0", "O(1)", "Whether a member exists"),
       Command("smembers", 2, kReadonly, SMembers)
           .Keys(kFirstKey, "RO access")
           .Syntax("key")
@@ -160,7 +160,7 @@ std::span<const CommandSpec> SetCommands() {
       Command("smismember", -3, kReadonly | kFast, SMIsMember)
           .Keys(kFirstKey, "RO access")
           .Syntax("key member...")
-          .Docs("set", "6.2.0", "O(N) with N members given", "Which of these members are there"),
+          .Docs("set", "6.2.0", "O(N) with N members given", "Which of these members exist"),
       Command("smove", 4, kWrite | kFast, SMove)
           .Keys(kTwoKeys, "RW access delete/RW insert")
           .Routing(RoutingPolicy::kGather)
@@ -172,12 +172,12 @@ std::span<const CommandSpec> SetCommands() {
           .Keys(kFirstKey, "RW access delete")
           .Syntax("key [count:i]")
           .Tips(kNondeterministic)
-          .Docs("set", "1.0.0", "O(N) with N members returned", "Removes members chosen by chance"),
+          .Docs("set", "1.0.0", "O(N) with N members returned", "Removes members chosen at random"),
       Command("srandmember", -2, kReadonly, SRandMember)
           .Keys(kFirstKey, "RO access")
           .Syntax("key [count:i]")
           .Tips(kNondeterministic)
-          .Docs("set", "1.0.0", "O(N) with N members returned", "Members chosen by chance"),
+          .Docs("set", "1.0.0", "O(N) with N members returned", "Members chosen at random"),
       Command("srem", -3, kWrite | kFast, SRem)
           .Keys(kFirstKey, "RW delete")
           .Syntax("key member...")
@@ -187,7 +187,7 @@ std::span<const CommandSpec> SetCommands() {
           .Syntax("key cursor:i [MATCH pattern:p] [COUNT count:i]")
           .Tips(kNondeterministic)
           .Docs("set", "2.8.0", "O(1) for a call, O(N) for all N members",
-                "Some of the members, and where to go on"),
+                "Some of the members, and the next cursor"),
   };
   return kSpecs;
 }

@@ -227,7 +227,7 @@ std::span<const CommandSpec> SortCommands() {
                   "[order=ASC|DESC] [ALPHA] [STORE destination:k2]")
           .Categories("set sortedset list dangerous")
           .Docs("generic", "1.0.0", "O(N+M*log(M)) with N elements, M of which are shown",
-                "Sorts a list, a set or a sorted set, or by other keys"),
+                "Sorts a list, set or sorted set, optionally by other keys"),
       Command("sort_ro", -2, kReadonly | kMovableKeys, SortReadOnly)
           .Keys(kFirstKey, "RO access")
           .Routing(RoutingPolicy::kPatterns)
@@ -235,7 +235,7 @@ std::span<const CommandSpec> SortCommands() {
                   "[order=ASC|DESC] [ALPHA]")
           .Categories("set sortedset list dangerous")
           .Docs("generic", "7.0.0", "O(N+M*log(M)) with N elements, M of which are shown",
-                "As SORT, without storing"),
+                "Like SORT, but without STORE"),
   };
   return kSpecs;
 }

@@ -298,11 +298,11 @@ std::span<const CommandSpec> StringCommands() {
       Command("decr", 2, kWrite | kDenyOom | kFast, Decr)
           .Keys(kFirstKey, "RW access update")
           .Syntax("key")
-          .Docs("string", "1.0.0", "O(1)", "Counts down by one"),
+          .Docs("string", "1.0.0", "O(1)", "Decrements a value"),
       Command("decrby", 3, kWrite | kDenyOom | kFast, DecrBy)
           .Keys(kFirstKey, "RW access update")
           .Syntax("key decrement:i")
-          .Docs("string", "1.0.0", "O(1)", "Counts down"),
+          .Docs("string", "1.0.0", "O(1)", "Subtracts an integer from a value"),
       Command("get", 2, kReadonly | kFast, Get)
           .Keys(kFirstKey, "RO access")
           .Syntax("key")
@@ -311,13 +311,13 @@ std::span<const CommandSpec> StringCommands() {
           .Keys(kFirstKey, "RW access delete")
           .CountsLookups()
           .Syntax("key")
-          .Docs("string", "6.2.0", "O(1)", "The value of a key, which goes"),
+          .Docs("string", "6.2.0", "O(1)", "Returns a value and deletes its key"),
       Command("getex", -2, kWrite | kFast, GetEx)
           .Keys(kFirstKey, "RW access update")
           .CountsLookups()
           .Syntax("key [expiration=EX seconds:i|PX milliseconds:i|EXAT unix-time-seconds:u|PXAT "
                   "unix-time-milliseconds:u|PERSIST]")
-          .Docs("string", "6.2.0", "O(1)", "The value of a key, whose end is set"),
+          .Docs("string", "6.2.0", "O(1)", "Returns a value and changes its expiry"),
       Command("getrange", 4, kReadonly, GetRange)
           .Keys(kFirstKey, "RO access")
           .Syntax("key start:i end:i")
@@ -331,15 +331,15 @@ std::span<const CommandSpec> StringCommands() {
       Command("incr", 2, kWrite | kDenyOom | kFast, Incr)
           .Keys(kFirstKey, "RW access update")
           .Syntax("key")
-          .Docs("string", "1.0.0", "O(1)", "Counts up by one"),
+          .Docs("string", "1.0.0", "O(1)", "Increments a value"),
       Command("incrby", 3, kWrite | kDenyOom | kFast, IncrBy)
           .Keys(kFirstKey, "RW access update")
           .Syntax("key increment:i")
-          .Docs("string", "1.0.0", "O(1)", "Counts up"),
+          .Docs("string", "1.0.0", "O(1)", "Adds an integer to a value"),
       Command("incrbyfloat", 3, kWrite | kDenyOom | kFast, IncrByFloat)
           .Keys(kFirstKey, "RW access update")
           .Syntax("key increment:d")
-          .Docs("string", "2.6.0", "O(1)", "Adds a number with a fraction"),
+          .Docs("string", "2.6.0", "O(1)", "Adds a floating-point number"),
       Command("mget", -2, kReadonly | kFast, MGet)
           .Keys(kAllKeys, "RO access")
           .Routing(RoutingPolicy::kEach)
@@ -363,7 +363,7 @@ std::span<const CommandSpec> StringCommands() {
           .Keys(kFirstKey, "OW update")
           .Blind()
           .Syntax("key milliseconds:i value")
-          .Docs("string", "2.6.0", "O(1)", "Sets a value and its end in milliseconds"),
+          .Docs("string", "2.6.0", "O(1)", "Sets a value and its time to live in milliseconds"),
       Command("set", -3, kWrite | kDenyOom, Set)
           .Keys(kFirstKey, "RW access update variable_flags")
           .Blind()
@@ -377,7 +377,7 @@ std::span<const CommandSpec> StringCommands() {
           .Keys(kFirstKey, "OW update")
           .Blind()
           .Syntax("key seconds:i value")
-          .Docs("string", "2.0.0", "O(1)", "Sets a value and its end in seconds"),
+          .Docs("string", "2.0.0", "O(1)", "Sets a value and its time to live in seconds"),
       Command("setnx", 3, kWrite | kDenyOom | kFast, SetNx)
           .Keys(kFirstKey, "OW insert")
           .Syntax("key value")

@@ -117,7 +117,7 @@ std::span<const CommandSpec> ZsetAddCommands() {
           .Keys(kFirstKey, "RW update")
           .Syntax("key [condition=NX|XX] [comparison=GT|LT] [CH] [INCR] (score_member=score:d member)...")
           .Docs("sorted-set", "1.2.0", "O(log(N)) for each member, with N members",
-                "Adds members, or gives them other scores"),
+                "Adds members, or updates their scores"),
       Command("zincrby", 4, kWrite | kDenyOom | kFast, ZAdd<true>)
           .Keys(kFirstKey, "RW access update")
           .Syntax("key increment:i member")

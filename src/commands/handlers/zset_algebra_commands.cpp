@@ -110,15 +110,15 @@ bool ParseOptions(CommandContext& context, const Form& form, size_t from, Call* 
   const bool combines = form.algebra != Algebra::kDiff && !form.counts;
   for (size_t i = from; i < context.argc(); ++i) {
     const std::string_view arg = context.arg(i);
-    const size_t behind = context.argc() - i - 1;
-    if (combines && behind >= call->sources.size() && Is(arg, "weights")) {
+    const size_t args_left = context.argc() - i - 1;
+    if (combines && args_left >= call->sources.size() && Is(arg, "weights")) {
       if (!ParseWeights(context, i + 1, call)) return false;
       i += call->sources.size();
-    } else if (combines && behind >= 1 && Is(arg, "aggregate")) {
+    } else if (combines && args_left >= 1 && Is(arg, "aggregate")) {
       if (!ParseAggregate(context.arg(++i), call)) return context.reply.Error(kSyntaxError), false;
     } else if (!form.stores && !form.counts && Is(arg, "withscores")) {
       call->scores = Scores::kShown;
-    } else if (form.counts && behind >= 1 && Is(arg, "limit")) {
+    } else if (form.counts && args_left >= 1 && Is(arg, "limit")) {
       if (!ParseLimit(context, ++i, call)) return false;
     } else {
       return context.reply.Error(kSyntaxError), false;

@@ -135,7 +135,7 @@ std::span<const CommandSpec> ZsetCommands() {
           .Keys(kFirstKey, "RO access")
           .Syntax("key min max")
           .Docs("sorted-set", "2.8.9", "O(log(N)) with N members",
-                "How many members of one score are in a range of members"),
+                "How many members are in a lexicographic range"),
       Command("zmscore", -3, kReadonly | kFast, ZMScore)
           .Keys(kFirstKey, "RO access")
           .Syntax("key member...")
@@ -154,11 +154,12 @@ std::span<const CommandSpec> ZsetCommands() {
           .Keys(kFirstKey, "RO access")
           .Syntax("key [options=count:i [WITHSCORES]]")
           .Tips(kNondeterministic)
-          .Docs("sorted-set", "6.2.0", "O(N) with N members returned", "Members chosen by chance"),
+          .Docs("sorted-set", "6.2.0", "O(N) with N members returned", "Members chosen at random"),
       Command("zrank", 3, kReadonly | kFast, ZRank<false>)
           .Keys(kFirstKey, "RO access")
           .Syntax("key member")
-          .Docs("sorted-set", "2.0.0", "O(log(N)) with N members", "How many members stand before one"),
+          .Docs("sorted-set", "2.0.0", "O(log(N)) with N members",
+                "A member's rank, counted from the lowest score"),
       Command("zrem", -3, kWrite | kFast, ZRem)
           .Keys(kFirstKey, "RW delete")
           .Syntax("key member...")
@@ -166,13 +167,14 @@ std::span<const CommandSpec> ZsetCommands() {
       Command("zrevrank", 3, kReadonly | kFast, ZRank<true>)
           .Keys(kFirstKey, "RO access")
           .Syntax("key member")
-          .Docs("sorted-set", "2.0.0", "O(log(N)) with N members", "How many members stand behind one"),
+          .Docs("sorted-set", "2.0.0", "O(log(N)) with N members",
+                "A member's rank, counted from the highest score"),
       Command("zscan", -3, kReadonly, ZScan)
           .Keys(kFirstKey, "RO access")
           .Syntax("key cursor:i [MATCH pattern:p] [COUNT count:i]")
           .Tips(kNondeterministic)
           .Docs("sorted-set", "2.8.0", "O(1) for a call, O(N) for all N members",
-                "Some of the members and their scores, and where to go on"),
+                "Some of the members and their scores, and the next cursor"),
       Command("zscore", 3, kReadonly | kFast, ZScore)
           .Keys(kFirstKey, "RO access")
           .Syntax("key member")

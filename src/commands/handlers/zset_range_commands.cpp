@@ -185,12 +185,12 @@ std::span<const CommandSpec> ZsetRangeCommands() {
           .Keys(kFirstKey, "RO access")
           .Syntax("key start stop [sortby=BYSCORE|BYLEX] [REV] [LIMIT (offset_count=offset:i count:i)] "
                   "[WITHSCORES]")
-          .Docs("sorted-set", "1.2.0", kRangeCost, "Members in a range of places, scores or members"),
+          .Docs("sorted-set", "1.2.0", kRangeCost, "Members in a range of ranks, scores or members"),
       Command("zrangebylex", -4, kReadonly, ZRangeByLex)
           .Keys(kFirstKey, "RO access")
           .Syntax("key min max [LIMIT (offset_count=offset:i count:i)]")
           .Deprecated("6.2.0", "`ZRANGE` with the `BYLEX` argument")
-          .Docs("sorted-set", "2.8.9", kRangeCost, "Members in a range of members of one score"),
+          .Docs("sorted-set", "2.8.9", kRangeCost, "Members in a lexicographic range"),
       Command("zrangebyscore", -4, kReadonly, ZRangeByScore)
           .Keys(kFirstKey, "RO access")
           .Syntax("key min:d max:d [WITHSCORES] [LIMIT (offset_count=offset:i count:i)]")
@@ -206,12 +206,12 @@ std::span<const CommandSpec> ZsetRangeCommands() {
           .Keys(kFirstKey, "RW delete")
           .Syntax("key min max")
           .Docs("sorted-set", "2.8.9", "O(M*log(N)) with N members, M of which are removed",
-                "Removes a range of members of one score"),
+                "Removes a lexicographic range"),
       Command("zremrangebyrank", 4, kWrite, ZRemRange<By::kRank>)
           .Keys(kFirstKey, "RW delete")
           .Syntax("key start:i stop:i")
           .Docs("sorted-set", "2.0.0", "O(M*log(N)) with N members, M of which are removed",
-                "Removes a range of places"),
+                "Removes a range of ranks"),
       Command("zremrangebyscore", 4, kWrite, ZRemRange<By::kScore>)
           .Keys(kFirstKey, "RW delete")
           .Syntax("key min:d max:d")
@@ -221,13 +221,12 @@ std::span<const CommandSpec> ZsetRangeCommands() {
           .Keys(kFirstKey, "RO access")
           .Syntax("key start:i stop:i [WITHSCORES]")
           .Deprecated("6.2.0", "`ZRANGE` with the `REV` argument")
-          .Docs("sorted-set", "1.2.0", kRangeCost, "Members in a range of places, counted from the last one"),
+          .Docs("sorted-set", "1.2.0", kRangeCost, "Members in a range of ranks, counted from the last one"),
       Command("zrevrangebylex", -4, kReadonly, ZRevRangeByLex)
           .Keys(kFirstKey, "RO access")
           .Syntax("key max min [LIMIT (offset_count=offset:i count:i)]")
           .Deprecated("6.2.0", "`ZRANGE` with the `REV` and `BYLEX` arguments")
-          .Docs("sorted-set", "2.8.9", kRangeCost,
-                "Members in a range of members of one score, the last one first"),
+          .Docs("sorted-set", "2.8.9", kRangeCost, "Members in a lexicographic range, the last one first"),
       Command("zrevrangebyscore", -4, kReadonly, ZRevRangeByScore)
           .Keys(kFirstKey, "RO access")
           .Syntax("key max:d min:d [WITHSCORES] [LIMIT (offset_count=offset:i count:i)]")

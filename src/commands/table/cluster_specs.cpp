@@ -32,11 +32,10 @@ constexpr CommandSpec kClusterSubcommands[] = {
     Command("myid", 2, kStale).Docs("cluster", "3.0.0", "O(1)", "This node's id"),
     Command("nodes", 2, kStale)
         .Tips(kNondeterministic)
-        .Docs("cluster", "3.0.0", "O(N) with N nodes", "The members, one a line"),
+        .Docs("cluster", "3.0.0", "O(N) with N nodes", "The members, one per line"),
     Command("reset", -2, kAdmin | kNoscript | kStale)
         .Syntax("[hard_soft=HARD|SOFT]")
-        .Docs("cluster", "3.0.0", "O(1)",
-              "Makes this node, if it owes nobody anything, a new one that knows no others"),
+        .Docs("cluster", "3.0.0", "O(1)", "Turns this node into a new, empty one, if that is safe"),
     Command("shards", 2, kStale)
         .Tips(kNondeterministic)
         .Docs("cluster", "7.0.0", "O(N) with N nodes",
@@ -72,7 +71,7 @@ constexpr CommandSpec kRingSubcommands[] = {
         .Docs("dynamo", "7.0.0", "O(1)", "This node's share of the data, relative to the others"),
     Command("zone", 3, kAdmin | kStale)
         .Syntax("zone:s")
-        .Docs("dynamo", "7.0.0", "O(1)", "Which nodes this one fails together with"),
+        .Docs("dynamo", "7.0.0", "O(1)", "This node's failure zone"),
 };
 
 }  // namespace

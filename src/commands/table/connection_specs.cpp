@@ -13,9 +13,9 @@ constexpr CommandSpec kClientSubcommands[] = {
         .Docs("connection", "6.0.0", "O(1)", "Refused: there is no client-side caching"),
     Command("getname", 2, kPlain).Docs("connection", "2.6.9", "O(1)", "The name of this connection"),
     Command("getredir", 2, kPlain)
-        .Docs("connection", "6.0.0", "O(1)", "Tells that client-side caching is off"),
+        .Docs("connection", "6.0.0", "O(1)", "Reports that client-side caching is off"),
     Command("help", 2, kAnytime).Docs("connection", "5.0.0", "O(1)", "Lists the subcommands of CLIENT"),
-    Command("id", 2, kPlain).Docs("connection", "5.0.0", "O(1)", "The number of this connection"),
+    Command("id", 2, kPlain).Docs("connection", "5.0.0", "O(1)", "This connection's id"),
     Command("info", 2, kPlain)
         .Tips(kNondeterministic)
         .Docs("connection", "6.2.0", "O(1)", "What the node knows of this connection"),
@@ -30,7 +30,7 @@ constexpr CommandSpec kClientSubcommands[] = {
         .Docs("connection", "2.4.0", "O(N) with N connections", "Lists the connections of this node"),
     Command("no-evict", 3, kOperator)
         .Syntax("(enabled=ON|OFF)")
-        .Docs("connection", "7.0.0", "O(1)", "Exempts this connection from being closed for its memory"),
+        .Docs("connection", "7.0.0", "O(1)", "Exempts this connection from client eviction"),
     Command("no-touch", 3, kPlain)
         .Syntax("(enabled=ON|OFF)")
         .Docs("connection", "7.2.0", "O(1)",
@@ -46,7 +46,7 @@ constexpr CommandSpec kClientSubcommands[] = {
         .Docs("connection", "3.2.0", "O(1)", "Switches replies on this connection on or off"),
     Command("setinfo", 4, kPlain)
         .Syntax("(attr=LIB-NAME libname|LIB-VER libver)")
-        .Docs("connection", "7.2.0", "O(1)", "Tells name or version of the client's library"),
+        .Docs("connection", "7.2.0", "O(1)", "Records the name or version of the client's library"),
     Command("setname", 3, kPlain)
         .Syntax("connection-name")
         .Docs("connection", "2.6.9", "O(1)", "Names this connection"),
@@ -54,10 +54,10 @@ constexpr CommandSpec kClientSubcommands[] = {
         .Syntax("(status=ON|OFF)")
         .Docs("connection", "6.0.0", "O(1)", "Refused: there is no client-side caching"),
     Command("trackinginfo", 2, kPlain)
-        .Docs("connection", "6.2.0", "O(1)", "Tells that client-side caching is off"),
+        .Docs("connection", "6.2.0", "O(1)", "Reports that client-side caching is off"),
     Command("unblock", -3, kOperator)
         .Syntax("client-id:i [timeout_error=TIMEOUT|ERROR]")
-        .Docs("connection", "5.0.0", "O(1)", "Ends a command of another client that blocks; no command does"),
+        .Docs("connection", "5.0.0", "O(1)", "Interrupts another client's blocking command"),
     Command("unpause", 2, kOperator)
         .Docs("connection", "6.2.0", "O(N) with N connections that wait", "Ends CLIENT PAUSE"),
 };
@@ -80,10 +80,10 @@ std::span<const CommandSpec> ConnectionCommands() {
       Command("ping", -1, kFast)
           .Syntax("[message]")
           .Tips(kToAllShards)
-          .Docs("connection", "1.0.0", "O(1)", "Answers that the node is there"),
+          .Docs("connection", "1.0.0", "O(1)", "Checks that the node responds"),
       Command("quit", -1, kBeforeAuth).Docs("connection", "1.0.0", "O(1)", "Closes this connection"),
       Command("reset", 1, kBeforeAuth)
-          .Docs("connection", "6.2.0", "O(1)", "Brings this connection back to its first state"),
+          .Docs("connection", "6.2.0", "O(1)", "Restores this connection's initial state"),
       Command("select", 2, kAnytime | kFast)
           .Syntax("index:i")
           .Docs("connection", "1.0.0", "O(1)", "Chooses the database of this connection"),

@@ -12,14 +12,14 @@ constexpr CommandSpec kCommandSubcommands[] = {
         .Syntax("[command-name]...")
         .Categories("connection")
         .Tips(kUnordered)
-        .Docs("server", "7.0.0", "O(N) with N commands asked for", "What commands do and take"),
+        .Docs("server", "7.0.0", "O(N) with N commands asked for", "Describes commands and their arguments"),
     Command("getkeys", -4, kAnytime)
         .Categories("connection")
         .Docs("server", "2.8.13", "O(N) with N arguments", "The keys among a command's arguments"),
     Command("getkeysandflags", -4, kAnytime)
         .Categories("connection")
         .Docs("server", "7.0.0", "O(N) with N arguments",
-              "The keys among a command's arguments, and what becomes of them"),
+              "The keys among a command's arguments, and how it accesses them"),
     Command("help", 2, kAnytime)
         .Categories("connection")
         .Docs("server", "5.0.0", "O(1)", "Lists the subcommands of COMMAND"),
@@ -56,7 +56,7 @@ constexpr CommandSpec kLatencySubcommands[] = {
     Command("graph", 3, kOperator)
         .Syntax("event")
         .Tips(kReportPerNode)
-        .Docs("server", "2.8.13", "O(1)", "Draws the latest slow times of an event"),
+        .Docs("server", "2.8.13", "O(1)", "Draws the latest latency spikes of an event"),
     Command("help", 2, kAnytime).Docs("server", "2.8.13", "O(1)", "Lists the subcommands of LATENCY"),
     Command("histogram", -2, kOperator)
         .Syntax("[command]...")
@@ -65,14 +65,14 @@ constexpr CommandSpec kLatencySubcommands[] = {
     Command("history", 3, kOperator)
         .Syntax("event")
         .Tips(kReportPerNode)
-        .Docs("server", "2.8.13", "O(1)", "The latest slow times of an event"),
+        .Docs("server", "2.8.13", "O(1)", "The latest latency spikes of an event"),
     Command("latest", 2, kOperator)
         .Tips(kReportPerNode)
-        .Docs("server", "2.8.13", "O(1)", "The last slow time of every event"),
+        .Docs("server", "2.8.13", "O(1)", "The last latency spike of every event"),
     Command("reset", -2, kOperator)
         .Syntax("[event]...")
         .Tips(kToAllNodes)
-        .Docs("server", "2.8.13", "O(1)", "Forgets slow times"),
+        .Docs("server", "2.8.13", "O(1)", "Clears the recorded latency spikes"),
 };
 
 constexpr CommandSpec kMemorySubcommands[] = {
@@ -105,7 +105,7 @@ constexpr CommandSpec kSlowlogSubcommands[] = {
         .Docs("server", "2.2.12", "O(1)", "How many slow commands are kept"),
     Command("reset", 2, kAdmin | kAnytime)
         .Tips(kToAllNodes)
-        .Docs("server", "2.2.12", "O(N) with N entries", "Forgets slow commands"),
+        .Docs("server", "2.2.12", "O(N) with N entries", "Clears the slow log"),
 };
 
 }  // namespace
@@ -124,7 +124,7 @@ std::span<const CommandSpec> ServerCommands() {
       Container("config", "server", "2.0.0", "Commands about settings", kConfigSubcommands),
       Command("debug", -2, kOperator)
           .SystemCommand()
-          .Docs("server", "1.0.0", "Depends on the subcommand.", "Makes failures on purpose, for tests"),
+          .Docs("server", "1.0.0", "Depends on the subcommand.", "Injects failures, for tests"),
       Command("info", -1, kAnytime)
           .Syntax("[section]...")
           .Categories("dangerous")
@@ -134,7 +134,7 @@ std::span<const CommandSpec> ServerCommands() {
           .Categories("admin dangerous")
           .Tips(kNondeterministic)
           .Docs("server", "1.0.0", "O(1)", "When the last checkpoint was made"),
-      Container("latency", "server", "2.8.13", "Commands about slow moments", kLatencySubcommands),
+      Container("latency", "server", "2.8.13", "Commands about latency spikes", kLatencySubcommands),
       Command("lolwut", -1, kReadonly | kFast)
           .Syntax("[VERSION version:i]")
           .Docs("server", "5.0.0", "O(N) with N nodes", "Draws the ring"),
@@ -145,7 +145,7 @@ std::span<const CommandSpec> ServerCommands() {
           .Syntax("[nosave_save=NOSAVE|SAVE] [NOW] [FORCE] [ABORT]")
           .Docs("server", "1.0.0", "O(N) with N unsynced bytes",
                 "Finishes what is in flight, syncs the disk, and stops the node"),
-      Container("slowlog", "server", "2.2.12", "Commands about slow commands", kSlowlogSubcommands),
+      Container("slowlog", "server", "2.2.12", "Commands about the slow log", kSlowlogSubcommands),
       Command("time", 1, kAnytime | kFast)
           .Tips(kNondeterministic)
           .Docs("server", "2.6.0", "O(1)", "The node's wall clock"),
@@ -154,7 +154,7 @@ std::span<const CommandSpec> ServerCommands() {
           .Categories("connection")
           .Tips("request_policy:all_shards response_policy:agg_min")
           .Docs("generic", "3.0.0", "O(1)",
-                "Waits until replicas have this connection's writes, and tells how many have"),
+                "Waits until replicas have this connection's writes, and returns their number"),
   };
   return kSpecs;
 }

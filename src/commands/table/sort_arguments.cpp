@@ -8,24 +8,24 @@ namespace orrery::commands {
 SortArguments ParseSort(Args args, bool may_store) {
   SortArguments sort;
   for (size_t i = 2; i < args.size(); ++i) {
-    const size_t behind = args.size() - i - 1;
+    const size_t args_left = args.size() - i - 1;
     if (EqualsIgnoringCase(args[i], "asc") || EqualsIgnoringCase(args[i], "desc")) {
       sort.descending = EqualsIgnoringCase(args[i], "desc");
     } else if (EqualsIgnoringCase(args[i], "alpha")) {
       sort.alpha = true;
-    } else if (EqualsIgnoringCase(args[i], "limit") && behind >= 2) {
+    } else if (EqualsIgnoringCase(args[i], "limit") && args_left >= 2) {
       const auto offset = ParseInteger(args[i + 1]);
       const auto count = ParseInteger(args[i + 2]);
       if (!offset || !count) return sort.error = kNotInteger, sort;
       sort.offset = *offset;
       sort.count = *count;
       i += 2;
-    } else if (EqualsIgnoringCase(args[i], "by") && behind >= 1) {
+    } else if (EqualsIgnoringCase(args[i], "by") && args_left >= 1) {
       sort.by = args[++i];
       sort.sorts = sort.sorts && sort.by.find('*') != std::string_view::npos;
-    } else if (EqualsIgnoringCase(args[i], "get") && behind >= 1) {
+    } else if (EqualsIgnoringCase(args[i], "get") && args_left >= 1) {
       sort.gets.push_back(args[++i]);
-    } else if (may_store && EqualsIgnoringCase(args[i], "store") && behind >= 1) {
+    } else if (may_store && EqualsIgnoringCase(args[i], "store") && args_left >= 1) {
       sort.store_arg = ++i;
     } else {
       return sort.error = kSyntaxError, sort;

@@ -8,8 +8,8 @@
 
 namespace orrery::replication {
 
-/// Collects a peer's image of one slot, part by part and separate from our rows. Nothing of it counts until
-/// all of it has arrived. Pure. Owned by MergeRequester.
+/// Collects a peer's image of one slot, part by part and separate from our rows. The image takes effect only
+/// once it is complete. Pure. Owned by MergeRequester.
 class MergeStaging {
  public:
   enum class Step {

@@ -47,7 +47,7 @@ class MergeTree final : public RowWatch {
   };
   /// Processes the next answer. own: the current number of our rows and their digest.
   Step Take(const MergeTreeMessage& answer, const RangeHash& own);
-  /// The next question. Remembers what it asks for.
+  /// Builds the next request, and remembers what it asks for.
   MergeAskMessage Ask();
   uint32_t step() const { return step_; }
 

@@ -89,22 +89,22 @@ void Admission::SendMembers(NodeId to) {
   std::string bytes = ControlMessage(ControlKind::kMembers);
   Encoder out(&bytes);
   roster_.members().Encode(&out);
-  const Standing standing = OwnStanding();
-  if (standing != Standing::kServes) out.PutU8(static_cast<uint8_t>(standing));
+  const SenderState sender_state = OwnSenderState();
+  if (sender_state != SenderState::kServes) out.PutU8(static_cast<uint8_t>(sender_state));
   context_.hooks.send_committed(to, std::move(bytes));
 }
 
 // ---- joining ----
 
-Standing Admission::OwnStanding() const {
-  if (state_.awaits_meeting() || roster_.is_removed()) return Standing::kAwaitsMeeting;
-  return state_.phase == StartPhase::kReady ? Standing::kServes : Standing::kStarts;
+SenderState Admission::OwnSenderState() const {
+  if (state_.awaits_meeting() || roster_.is_removed()) return SenderState::kAwaitsMeeting;
+  return state_.phase == StartPhase::kReady ? SenderState::kServes : SenderState::kStarts;
 }
 
 // Whether we believe this node when it says that we are a member, and who the others are.
-bool Admission::Trusts(NodeId from, Standing standing) const {
-  if (standing == Standing::kServes || IsMet(from)) return true;
-  return standing == Standing::kStarts && !state_.awaits_meeting();
+bool Admission::Trusts(NodeId from, SenderState sender_state) const {
+  if (sender_state == SenderState::kServes || IsMet(from)) return true;
+  return sender_state == SenderState::kStarts && !state_.awaits_meeting();
 }
 
 // Whether CLUSTER MEET has named the peer, by the address that it announces or the one that we dialed.
@@ -115,18 +115,19 @@ bool Admission::IsMet(NodeId peer) const {
   return found != dialled_.end() && met_.contains(found->second);
 }
 
-void Admission::OnMembers(NodeId from, const MembershipMap& known, Standing standing) {
+void Admission::OnMembers(NodeId from, const MembershipMap& known, SenderState sender_state) {
   AdoptFounders(known);
   JudgeClaim(from, known);
   if (state_.is_unintroduced()) {
     // Another newcomer cannot tell us whether our disk is old. Ignore it while a better answer may come.
-    const bool is_useful = standing != Standing::kAwaitsMeeting || IsMet(from) || !state_.is_comparing();
-    if (is_useful) OnFirstAnswer(known, Trusts(from, standing));
+    const bool is_useful =
+        sender_state != SenderState::kAwaitsMeeting || IsMet(from) || !state_.is_comparing();
+    if (is_useful) OnFirstAnswer(known, Trusts(from, sender_state));
     return;
   }
   if (roster_.members().Founders() != nullptr && (!state_.is_comparing() || state_.is_newcomer()))
     JudgeDeferred();
-  if (state_.needs_members() && Trusts(from, standing) && MayCompare(from, known)) Compare(known);
+  if (state_.needs_members() && Trusts(from, sender_state) && MayCompare(from, known)) Compare(known);
 }
 
 // A newcomer must know the founders before it becomes a member. Otherwise it would assume that it owns slots.

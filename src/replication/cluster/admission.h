@@ -27,7 +27,7 @@ class Admission {
   void Start();
   /// Stops waiting for answers that are overdue.
   void Tick(uint64_t now_us);
-  /// Repeats open questions. They may have been lost with a link, or asked too early.
+  /// Resends unanswered requests. A link may have dropped them, or they may have come too early.
   void AskAgain();
   /// Leaves kFetchingCatalog if the catalog has arrived or is overdue.
   void CheckCatalog();
@@ -39,7 +39,7 @@ class Admission {
   void OnDialled(NodeId peer, const std::string& host, uint16_t port) { dialled_[peer] = {host, port}; }
 
   void OnIntroduction(NodeId from, std::string_view bytes);
-  void OnMembers(NodeId from, const membership::MembershipMap& known, Standing standing);
+  void OnMembers(NodeId from, const membership::MembershipMap& known, SenderState sender_state);
   void OnRefusal(NodeId from, const std::string& why);
   void SendIntroduction(NodeId to);
   void SendMembers(NodeId to);
@@ -50,8 +50,8 @@ class Admission {
   using Address = std::pair<std::string, uint16_t>;
 
   // Joining.
-  Standing OwnStanding() const;
-  bool Trusts(NodeId from, Standing standing) const;
+  SenderState OwnSenderState() const;
+  bool Trusts(NodeId from, SenderState sender_state) const;
   bool IsMet(NodeId peer) const;
   void AdoptFounders(const membership::MembershipMap& known);
   void OnFirstAnswer(const membership::MembershipMap& known, bool is_trusted);

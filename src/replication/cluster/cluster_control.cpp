@@ -152,9 +152,9 @@ void ClusterControl::OnGossip(NodeId from, std::string_view bytes) {
 void ClusterControl::OnMembers(NodeId from, std::string_view bytes) {
   Decoder in(bytes);
   const auto known = membership::MembershipMap::Decode(&in);
-  const auto standing = in.done() ? Standing::kServes : static_cast<Standing>(in.GetU8());
-  if (!in.done() || standing > Standing::kStarts) return;
-  if (!departure_.OnMembers(from, known, standing)) admission_.OnMembers(from, known, standing);
+  const auto sender_state = in.done() ? SenderState::kServes : static_cast<SenderState>(in.GetU8());
+  if (!in.done() || sender_state > SenderState::kStarts) return;
+  if (!departure_.OnMembers(from, known, sender_state)) admission_.OnMembers(from, known, sender_state);
 }
 
 // ---- settings ----

@@ -28,7 +28,7 @@ inline std::string ControlMessage(ControlKind kind, std::string_view body = {}) 
 inline constexpr uint8_t kOthersHaveData = 1;
 
 /// Follows the map in kMembers, and says how far the receiver can rely on that map.
-enum class Standing : uint8_t {
+enum class SenderState : uint8_t {
   kServes = 0,         ///< the sender is a member or serves alone; this value is left out
   kAwaitsMeeting = 1,  ///< the sender belongs to no cluster
   kStarts = 2,         ///< the sender has not caught up with another member yet

@@ -130,10 +130,10 @@ Status Departure::Replace(NodeId node) {
   return Status::Invalid("there is no other node to take its place; add one first");
 }
 
-bool Departure::OnMembers(NodeId from, const MembershipMap& known, Standing standing) {
+bool Departure::OnMembers(NodeId from, const MembershipMap& known, SenderState sender_state) {
   const Member* own = known.Find(roster_.self());
   if (own != nullptr && own->state == MemberState::kRemoved) {
-    if (!is_removal_known() && roster_.IsMember(from) && standing != Standing::kAwaitsMeeting)
+    if (!is_removal_known() && roster_.IsMember(from) && sender_state != SenderState::kAwaitsMeeting)
       FinishLeaving();
     // A removal is final, no matter which node reports it.
     if (roster_.Merge(*own)) {

@@ -26,7 +26,7 @@ class Departure {
   void OnHeartbeat(NodeId from);
   void OnLinkLost(NodeId peer);
   /// Looks for our own removal in a peer's map. Returns true if there is nothing more to do with the map.
-  bool OnMembers(NodeId from, const membership::MembershipMap& known, Standing standing);
+  bool OnMembers(NodeId from, const membership::MembershipMap& known, SenderState sender_state);
 
   bool is_leaving() const { return roster_.own().state == membership::MemberState::kLeaving; }
   bool is_removal_known() const { return awaited_ != Awaited::kConfirmation; }

@@ -53,7 +53,7 @@ uint64_t NextIncarnation(uint64_t stored, uint64_t known_to_peers, uint64_t wall
   const uint64_t by_clock = (wall_ms << kRandomBits) | random->Below(uint64_t{1} << kRandomBits);
   const uint64_t known = std::max(stored, known_to_peers) + kActorsPerIncarnation;
   if (by_clock > known) return by_clock;
-  // The clock was set back. If the disk was, too, an earlier life may have begun from the same state.
+  // The clock was set back. If the disk was, too, an earlier incarnation may have begun from the same state.
   return known + 1 + random->Below(uint64_t{1} << kRandomBitsOfOldClocks);
 }
 

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <string>
+
 #include "orrery/causality/hybrid_clock.h"
 #include "orrery/replication/request.h"
 #include "orrery/runtime/clock.h"

@@ -1,4 +1,5 @@
 #include "replication/coordinator/admission.h"
+
 #include "orrery/base/marks.h"
 
 namespace orrery::replication {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/coordinated_slot.h"
 #include "replication/hints/hint_service.h"

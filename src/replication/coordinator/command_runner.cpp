@@ -1,6 +1,8 @@
 #include "replication/coordinator/command_runner.h"
+
 #include <algorithm>
 #include <utility>
+
 #include "orrery/base/marks.h"
 #include "replication/coordinator/request_rows.h"
 

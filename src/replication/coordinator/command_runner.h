@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string>
 #include <vector>
+
 #include "replication/catch_up/catch_up.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/commit_tracker.h"

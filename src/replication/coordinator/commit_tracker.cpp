@@ -1,5 +1,7 @@
 #include "replication/coordinator/commit_tracker.h"
+
 #include <algorithm>
+
 #include "orrery/base/marks.h"
 
 namespace orrery::replication {

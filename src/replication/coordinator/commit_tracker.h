@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 #include <vector>
+
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/completions.h"
 #include "replication/coordinator/coordinated_slot.h"

@@ -2,6 +2,7 @@
 
 #include <utility>
 #include <vector>
+
 #include "orrery/replication/request.h"
 
 namespace orrery::replication {

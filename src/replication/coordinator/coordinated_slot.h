@@ -5,6 +5,7 @@
 #include <memory>
 #include <set>
 #include <vector>
+
 #include "orrery/base/prefetch.h"
 #include "orrery/replication/request.h"
 #include "replication/coordinator/preference_list.h"

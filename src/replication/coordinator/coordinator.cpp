@@ -1,7 +1,9 @@
 #include "replication/coordinator/coordinator.h"
+
 #include <algorithm>
 #include <memory>
 #include <utility>
+
 #include "orrery/base/marks.h"
 #include "replication/coordinator/admission.h"
 
@@ -238,7 +240,7 @@ bool Coordinator::Prepare(PendingRequest* pending) {
   }
   if (request.place.empty()) return true;
   FinishBlocked(blocked_.Leave(request.slot, request.place), {});
-  request.holds = &blocked_;
+  request.reservations = &blocked_;
   if (!request.traits.blocks) return true;
   Block(pending);
   return false;

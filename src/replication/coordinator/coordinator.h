@@ -7,6 +7,7 @@
 #include <string>
 #include <utility>
 #include <vector>
+
 #include "replication/catch_up/catch_up.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/blocked_requests.h"

@@ -1,6 +1,8 @@
 #include "replication/coordinator/read_quorum.h"
+
 #include <algorithm>
 #include <utility>
+
 #include "orrery/base/marks.h"
 
 namespace orrery::replication {

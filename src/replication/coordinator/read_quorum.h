@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <vector>
+
 #include "replication/catch_up/catch_up.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/coordinated_slot.h"

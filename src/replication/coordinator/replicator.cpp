@@ -1,6 +1,8 @@
 #include "replication/coordinator/replicator.h"
+
 #include <algorithm>
 #include <utility>
+
 #include "orrery/base/marks.h"
 
 namespace orrery::replication {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <vector>
+
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/coordinated_slot.h"
 #include "replication/hints/hint_service.h"

@@ -18,7 +18,7 @@ namespace orrery::replication {
 /// nothing.
 class SlotHolds {
  public:
-  /// What a step has led to.
+  /// The result of a step.
   struct Effect {
     StepReply reply = {};
     Status status = {};

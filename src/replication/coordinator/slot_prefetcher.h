@@ -1,6 +1,7 @@
 #pragma once
 
 #include <vector>
+
 #include "orrery/base/prefetch.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/coordinated_slot.h"

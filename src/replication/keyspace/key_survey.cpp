@@ -17,7 +17,7 @@ void SurveyTally::Add(NodeId from, const SurveyReplyMessage& reply) {
   }
   for (uint32_t slot = reply.loop; slot < kSlotCount; slot += reply.loops) {
     node.heard.set(slot);
-    if (reply.standing[slot]) node.in_service.set(slot);
+    if (reply.in_service[slot]) node.in_service.set(slot);
   }
   for (const auto& entry : reply.entries) node.entries[entry.slot] = entry;
   for (SlotId slot : reply.hinted) hinted_.set(slot);
@@ -162,7 +162,7 @@ SurveyReplyMessage KeySurveyor::Describe(const SurveyMessage& question) const {
 void KeySurveyor::AddSlot(SlotId slot, uint8_t db, SurveyReplyMessage* reply) const {
   const SlotReplica* replica = context_.slots->Find(slot);
   if (replica == nullptr) {
-    reply->standing.set(slot);
+    reply->in_service.set(slot);
     return;
   }
   if (replica->is_aside() || catch_up_.Merging(slot)) return;
@@ -171,7 +171,7 @@ void KeySurveyor::AddSlot(SlotId slot, uint8_t db, SurveyReplyMessage* reply) co
     keys = observer_ == nullptr ? std::nullopt : observer_->CountKeys(slot, db, *context_.store);
   }
   if (!keys) return;
-  reply->standing.set(slot);
+  reply->in_service.set(slot);
   reply->entries.push_back({slot, replica->clock().Hash(), *keys});
 }
 

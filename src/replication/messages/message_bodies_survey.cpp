@@ -43,7 +43,7 @@ void Body(const SurveyReplyMessage& m, Encoder* out) {
   out->PutU64(m.survey_id);
   out->PutU16(m.loop);
   out->PutU16(m.loops);
-  PutSlots(m.standing, out);
+  PutSlots(m.in_service, out);
   out->PutVarint(m.entries.size());
   for (const auto& entry : m.entries) {
     out->PutU16(entry.slot);
@@ -58,7 +58,7 @@ void Read(Decoder* in, SurveyReplyMessage* m) {
   m->loop = in->GetU16();
   m->loops = in->GetU16();
   if (m->loop >= m->loops) in->Fail();
-  m->standing = ReadSlots(in);
+  m->in_service = ReadSlots(in);
   const uint64_t entries = in->GetCount(11);
   for (uint64_t i = 0; i < entries && in->ok(); ++i) {
     const SlotId slot = ReadSlot(in);

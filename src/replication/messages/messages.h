@@ -286,7 +286,7 @@ struct SurveyReplyMessage {
   uint16_t loops = 1;
   /// The loop's slots of which its node is a home in service. If a slot has no entry, it has never held
   /// anything.
-  std::bitset<kSlotCount> standing;
+  std::bitset<kSlotCount> in_service;
   std::vector<Entry> entries;  ///< ascending
   std::vector<SlotId> hinted;  ///< slots for which the loop keeps hints, for any home
 };

@@ -31,7 +31,7 @@ struct Step {
   /// These numbers are sent: never reuse one.
   enum class Kind : uint8_t {
     kRun = 0,          ///< takes or continues a hold, and runs the request's command in it
-    kAwait = 1,        ///< takes a hold, whoever has it now; for an attempt that holds nothing else
+    kAwait = 1,        ///< waits for any holder, then takes the hold; for an attempt that holds nothing else
     kRenew = 2,        ///< sets the hold's lease; payload: the error for waiting commands, if any
     kPrepare = 3,      ///< turns the changes into an event, the part, and returns it without applying it
     kCommit = 4,       ///< applies the changes; payload: the commit record, if any; returns the record's dot

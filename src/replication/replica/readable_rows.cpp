@@ -22,7 +22,7 @@ bool IsReadable(std::string_view bytes) {
 }  // namespace
 
 ReadableRows::ReadableRows(SlotId slot, Scan scan, bool go_on)
-    : prefix_(storage::SlotPrefix(slot)), scan_(std::move(scan)), go_on_(go_on), behind_(prefix_) {
+    : prefix_(storage::SlotPrefix(slot)), scan_(std::move(scan)), go_on_(go_on), resume_at_(prefix_) {
   cursor_ = scan_(prefix_, prefix_);
   Settle();
 }
@@ -32,7 +32,7 @@ std::string_view ReadableRows::row_key() const {
 }
 
 void ReadableRows::Next() {
-  behind_ = std::string(cursor_->key()) + '\0';
+  resume_at_ = std::string(cursor_->key()) + '\0';
   cursor_->Next();
   Settle();
 }
@@ -46,7 +46,7 @@ void ReadableRows::Settle() {
     status_ = cursor_->status();
     if (status_.code() != StatusCode::kCorruption || !go_on_) return;
     status_ = Status::Ok();
-    GoBehind(behind_);
+    SkipDamage(resume_at_);
   }
 }
 
@@ -62,7 +62,7 @@ void ReadableRows::SkipUnreadable() {
     }
     std::string end = std::string(cursor_->key()) + '\0';
     holes_.push_back({std::string(row_key()), end.substr(prefix_.size())});
-    behind_ = std::move(end);
+    resume_at_ = std::move(end);
   }
 }
 
@@ -99,8 +99,8 @@ bool ReadableRows::FindDamaged(const std::string& begin, bool widest, std::strin
 // A single damaged row becomes a hole of its own. If everything between two keys is damaged, as in a block of
 // a table file, all of it becomes one hole. The readable rows up to the next damage may be in this hole, too,
 // if all these keys begin with the same bytes.
-void ReadableRows::GoBehind(const std::string& begin) {
-  ORRERY_MARK("rows behind a damaged place are read");
+void ReadableRows::SkipDamage(const std::string& begin) {
+  ORRERY_MARK("rows after a damaged range are read");
   std::string last;
   const bool exact = FindDamaged(begin, false, &last) || FindDamaged(begin, true, &last);
   std::string end = last + '\0';
@@ -116,7 +116,7 @@ void ReadableRows::GoBehind(const std::string& begin) {
   }
   holes_.push_back({begin.substr(prefix_.size()), end.substr(prefix_.size())});
   cursor_ = scan_(prefix_, end);
-  behind_ = end;
+  resume_at_ = end;
 }
 
 }  // namespace orrery::replication

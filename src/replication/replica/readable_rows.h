@@ -38,7 +38,7 @@ class ReadableRows {
   void Settle();
   void SkipUnreadable();
   /// Skips the damage that is at `begin` or after it. If nothing after it can be read, the cursor is null.
-  void GoBehind(const std::string& begin);
+  void SkipDamage(const std::string& begin);
   bool IsDamagedUnder(const std::string& prefix, const std::string& from) const;
   char DamagedByte(const std::string& key, const std::string& begin, bool widest) const;
   bool FindDamaged(const std::string& begin, bool widest, std::string* last) const;
@@ -47,7 +47,7 @@ class ReadableRows {
   Scan scan_;
   bool go_on_;
   std::unique_ptr<storage::Cursor> cursor_;
-  std::string behind_;  ///< the first key after all rows visited so far
+  std::string resume_at_;  ///< the first key after all rows visited so far
   bool valid_ = false;
   Status status_;
   std::vector<KeyRange> holes_;

@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 #include <vector>
+
 #include "orrery/causality/slot_clock.h"
 #include "replication/slots/slot_set.h"
 

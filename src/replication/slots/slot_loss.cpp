@@ -16,7 +16,7 @@ namespace {
 
 // Sorts after the states of the slots and before the journals (slot_journal.cpp).
 constexpr std::string_view kPrefix = "\xff\xfe";
-constexpr std::string_view kBehindTheSlots = "\xff";
+constexpr std::string_view kAfterTheSlots = "\xff";
 constexpr std::string_view kHintsKey = "hints-lost";  // in Table::kNode
 constexpr uint8_t kFormat = 1;
 
@@ -89,7 +89,7 @@ Status NoteLosses(const std::vector<LostRange>& ranges, storage::RowStore* store
     if (range.table == Table::kHints) store->Put(Table::kNode, kHintsKey, "1");
     if (range.table == Table::kHints || range.table == Table::kNode) continue;
     // The range may have contained journals of slot states, or notes like these. Their slots are unknown.
-    if (range.table == Table::kSlots && range.last >= kBehindTheSlots) NoteAll(&*losses);
+    if (range.table == Table::kSlots && range.last >= kAfterTheSlots) NoteAll(&*losses);
     const uint32_t last = std::min<uint32_t>(SlotOf(range.last), kSlotCount - 1);
     for (uint32_t slot = SlotOf(range.first); slot <= last; ++slot) {
       NoteInSlot(range, static_cast<SlotId>(slot), &(*losses)[static_cast<SlotId>(slot)]);

@@ -36,11 +36,11 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
                 std::function<void(Ending)> on_end)
       : options_(options), router_(*router), pending_(*pending), on_end_(std::move(on_end)) {}
 
-  /// Starts the body. With `first`, waits for that slot before.
+  /// Starts the body. If `first` is set, acquires that slot first.
   void Start(std::shared_ptr<TransactionBody> body, std::optional<SlotId> first);
   /// Renews the leases of the holds.
   void Renew();
-  /// Ends the attempt without a word to anyone.
+  /// Ends the attempt without sending any message.
   void Drop();
 
   void Submit(Request request, Callback done) override;

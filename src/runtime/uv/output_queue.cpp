@@ -10,7 +10,7 @@ namespace {
 
 /// Up to this size, copying bytes is cheaper than queueing them as a separate piece.
 constexpr size_t kCopyMaxBytes = 4096;
-/// Bytes added to a longer queue may wait for a long time. It is then worth a copy to free unused memory.
+/// Bytes added to a longer queue may wait for a long time. Copying them to free unused memory then pays off.
 constexpr size_t kLongQueueBytes = size_t{1} << 20;
 
 }  // namespace

@@ -90,10 +90,10 @@ void Impl::OnProven(PeerConnection& connection) {
   const NodeId id = connection.peer().id;
   if (connection.ended()) return;
   const bool guest = connection.peer().loop_index != options.loop_index;
-  const std::optional<uint64_t> standing = guest ? std::nullopt : DuplicateOfProven(connection);
-  if (standing) {
+  const std::optional<uint64_t> kept_link = guest ? std::nullopt : DuplicateOfProven(connection);
+  if (kept_link) {
     incoming.erase(keep);
-    return connection.Refuse(Refusal::kDuplicate, *standing);
+    return connection.Refuse(Refusal::kDuplicate, *kept_link);
   }
   if (!guest) {
     DropLink(FindOrAdd(id));

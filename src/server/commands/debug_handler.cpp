@@ -192,7 +192,7 @@ void DebugHelp(ServerCall& call) {
       "RELOAD",
       "    Move rows from memory to table files, and forget those that are kept for speed.",
       "SET-ACTIVE-EXPIRE <0|1>",
-      "    Whether this node purges keys that have ended, in the background.",
+      "    Whether this node purges expired keys in the background.",
       "SET-DISABLE-DENY-SCRIPTS <0|1>",
       "    Accepted: with enable-debug-command yes, scripts may always call PROTOCOL and SLEEP.",
       "SLEEP <seconds>",

@@ -84,7 +84,7 @@ struct Node::Impl {
   void PublishView(const replication::ClusterViewPtr& view);
   void PublishCatalog(const replication::CatalogPtr& catalog, const std::function<void(const Status&)>& done);
   void KeepLinks(const std::vector<membership::Member>& members);
-  void NewLife(const std::string& why);
+  void StartNewIncarnation(const std::string& why);
   void Stop();
   void SyncAndStop();
 };
@@ -137,7 +137,7 @@ void Node::Impl::OnDamagedFile(const std::string& file, const std::string& why) 
     return;
   }
   if (Status s = database->Suspect(why + " in " + file); !s.ok()) return log->Warning("{}", s.message());
-  NewLife("a table file is damaged: " + why);
+  StartNewIncarnation("a table file is damaged: " + why);
 }
 
 Status Node::Impl::Open() {
@@ -146,7 +146,9 @@ Status Node::Impl::Open() {
   shared.config = config;
   shared.log = log;
   shared.database = database.get();
-  shared.new_life = [this](const std::string& why) { first().loop().Post([this, why] { NewLife(why); }); };
+  shared.new_incarnation = [this](const std::string& why) {
+    first().loop().Post([this, why] { StartNewIncarnation(why); });
+  };
   for (size_t i = 0; i < count; ++i) shared.loops.push_back(std::make_unique<NodeLoop>(&shared, i, count));
   if (Status s = NoteLosses(); !s.ok()) return s;
   auto state = TakeIncarnation();
@@ -297,10 +299,10 @@ void Node::Impl::Heartbeat() {
   first().loop().After(heartbeat_us, [this] { Heartbeat(); });
 }
 
-void Node::Impl::NewLife(const std::string& why) {
+void Node::Impl::StartNewIncarnation(const std::string& why) {
   if (stopping) return;
-  log->Warning("Beginning a new life: {}", why);
-  end = NodeEnd::kNewLife;
+  log->Warning("Starting a new incarnation: {}", why);
+  end = NodeEnd::kNewIncarnation;
   stopping = true;
   Stop();
 }

@@ -11,9 +11,9 @@ namespace orrery::server {
 
 /// Why Node::Run returned.
 enum class NodeEnd {
-  kStopped,  ///< it was shut down, and everything is on disk
-  kNewLife,  ///< it needs a new incarnation: its disk works again, or a peer knows a later one
-  kReset,    ///< CLUSTER RESET: a new node starts in the same directory, after it is wiped
+  kStopped,         ///< it was shut down, and everything is on disk
+  kNewIncarnation,  ///< it needs a new incarnation: its disk works again, or a peer knows a later one
+  kReset,           ///< CLUSTER RESET: a new node starts in the same directory, after it is wiped
 };
 
 /// Where a node comes from.

@@ -126,7 +126,7 @@ runtime::PeerTransportHooks NodeLoop::TransportHooks() {
     const runtime::PeerAddress& at = greeting.dialled_address;
     if (index_ == 0 && greeting.dialled) shared_.control->OnDialled(greeting.id, at.host, at.port);
     if (greeting.known_incarnation > shared_.self.incarnation) {
-      shared_.new_life("a peer knows a later incarnation of this node: its disk is an old image");
+      shared_.new_incarnation("a peer knows a later incarnation of this node: its disk is an old image");
     }
   };
   hooks.on_self = [this](const std::string& host, uint16_t port) {
@@ -345,14 +345,14 @@ void NodeLoop::EndTurn() {
 }
 
 void NodeLoop::CutLinks(std::set<NodeId> peers) {
-  cut_by_hand_ = std::move(peers);
+  blocked_by_operator_ = std::move(peers);
   ApplyCuts();
 }
 
 // Peers must not wait for a node that cannot write. Dropping the links makes them switch to the next home
 // immediately.
 void NodeLoop::ApplyCuts() {
-  std::set<NodeId> cut = cut_by_hand_;
+  std::set<NodeId> cut = blocked_by_operator_;
   if (shard_->failed() || other_hangs_) {
     for (const auto& member : shard_->view()->members) cut.insert(member.id);
   }
@@ -417,7 +417,7 @@ void NodeLoop::CountTransfers() {
 void NodeLoop::WatchDisk() {
   loop().After(kDiskRetryUs, [this] {
     if (DiskTakesWrites(shared_.config->Get()->dir)) {
-      shared_.new_life("the disk accepts writes again");
+      shared_.new_incarnation("the disk accepts writes again");
     } else {
       WatchDisk();
     }

@@ -52,7 +52,7 @@ struct NodeShared {
   /// Whether the current hang has been logged.
   std::atomic<bool> hang_is_told = false;
   /// Makes the node start a new incarnation. Thread-safe.
-  std::function<void(const std::string& why)> new_life;
+  std::function<void(const std::string& why)> new_incarnation;
   /// First loop: CLUSTER RESET, see NodeReset::Ask.
   std::function<void(std::function<void(const Status&)> done)> reset;
 
@@ -181,7 +181,7 @@ class NodeLoop final : public runtime::PeerEvents,
   LoopPulse pulse_;
   std::optional<LoopWatch> watch_;  ///< none if the node has one loop
   bool other_hangs_ = false;
-  std::set<NodeId> cut_by_hand_;
+  std::set<NodeId> blocked_by_operator_;
   std::atomic<uint64_t> holdings_ = 1;
   std::atomic<uint64_t> requests_ = 0;
   std::atomic<uint64_t> forwarded_ = 0;

@@ -88,7 +88,7 @@ void NodeReset::Step(const Look& look) {
     case ResetStep::kBeQuiet:
       return BeQuiet();
     case ResetStep::kNow:
-      return EndLife();
+      return EndIncarnation();
   }
 }
 
@@ -131,7 +131,7 @@ void NodeReset::GiveUp(const Status& why) {
   Answer(why);
 }
 
-void NodeReset::EndLife() {
+void NodeReset::EndIncarnation() {
   if (Status s = storage::MarkForWipe(ResetMarkPath(dir_)); !s.ok()) {
     shared_.log->Warning("CLUSTER RESET: {}", s.message());
     return GiveUp(s);

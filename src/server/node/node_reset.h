@@ -43,7 +43,7 @@ class NodeReset {
   void Leave();
   void Again();
   void GiveUp(const Status& why);
-  void EndLife();
+  void EndIncarnation();
   void Answer(const Status& status);
 
   NodeShared& shared_;

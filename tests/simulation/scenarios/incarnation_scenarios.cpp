@@ -273,7 +273,7 @@ TEST(IncarnationScenario, ConcurrentCoordinatorsFoldOnlyTheirOwnCells) {
   EXPECT_EQ(s.Do(first, 'b', "INCR"), ":4\r\n");
   EXPECT_EQ(s.Do(second, 'b', "INCR"), ":5\r\n");
   s.RunFor(30'000'000);
-  const std::string folded = "increments of a closed incarnation folded";
+  const std::string folded = "increments of a pruned incarnation folded";
   const uint64_t folded_before = Times(folded);
   const Call* at_first = s.Send(first, 'b', "INCR");
   const Call* at_second = s.Send(second, 'b', "INCR");
@@ -291,7 +291,7 @@ TEST(IncarnationScenario, ConcurrentCoordinatorsFoldOnlyTheirOwnCells) {
 // next incarnation of home(0) must not fold the cell of the first increment, because the second one is a
 // later version of that cell.
 TEST(IncarnationScenario, CellOfAnIncarnationThatIsNotPrunedIsNotFolded) {
-  const std::string left_alone = "increments of an incarnation that is not closed stay";
+  const std::string left_alone = "increments of an unpruned incarnation stay";
   const uint64_t left_alone_before = Times(left_alone);
   size_t lost_to_homes = 0;
   for (uint64_t seed = 1; seed <= 10; ++seed) {
