@@ -57,6 +57,10 @@ TEST_P(StoredDataTest, IsReadCompletely) {
     Client client = nodes.ClientOf(0);
     for (const auto& [command, reply] : kChecks)
       EXPECT_EQ(client.Run(command), reply) << command[0] << ' ' << command.back();
+    if (GetParam() != "format-1.tar.gz") {
+      EXPECT_EQ(client.Run({"EVALSHA", "e0e1f9fabfc9d4800c877a703b823ac0578ff8db", "0"}), "1");
+      EXPECT_EQ(client.Run({"FCALL", "answer", "0"}), "42");
+    }
     EXPECT_EQ(client.Run({"SELECT", "3"}), "OK");
     EXPECT_EQ(client.Run({"GET", "elsewhere"}), "another database");
     EXPECT_EQ(client.Run({"SET", "elsewhere", "another database"}), "OK");
