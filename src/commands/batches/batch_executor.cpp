@@ -8,7 +8,7 @@
 namespace orrery::commands {
 namespace {
 
-// The loop serves nobody else while a batch runs here, so its scripts have a time limit.
+// The loop serves no other client while a batch runs here, so its scripts have a time limit.
 constexpr uint64_t kScriptUsMax = 100'000;
 constexpr int kSlicesMax = 100;
 // Most scripts end before the clock is read at all.

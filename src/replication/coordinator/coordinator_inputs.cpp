@@ -142,6 +142,9 @@ void Coordinator::OnReachChanged() {
 void Coordinator::OnPeerDown(NodeId peer) {
   reads_.OnPeerDown(peer);
   runner_.holds().OnPeerLost(peer);
+  // This drops the peer's waiting steps, which would take holds that no leader releases. The others park
+  // again.
+  while (!parked_.empty()) Unpark(parked_.begin()->first);
   for (SlotId id = 0; id < kSlotCount; ++id) {
     CoordinatedSlot* slot = Find(id);
     if (slot == nullptr) continue;

@@ -127,7 +127,7 @@ void AttemptLeader::Commit(std::string reply) {
 
 // The anchor's changes are not copied into the record, so a large part makes the best anchor. Otherwise it is
 // the slot that was used first. For a move, that is the source: if a failure delays the other part, the
-// element arrives late, but nobody can take it from the source again.
+// element arrives late, but no client can take it from the source again.
 SlotId AttemptLeader::ChooseAnchor() const {
   const auto is_better = [](const auto& a, const auto& b) {
     if (a.second.changed != b.second.changed) return a.second.changed;

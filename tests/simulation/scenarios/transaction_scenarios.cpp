@@ -110,6 +110,24 @@ TEST_F(TransactionScenario, OppositeTransfersDoNotDeadlock) {
   EXPECT_EQ(BalancesAtRest(), "-3 3");
 }
 
+// Clients of the coordinator keep the line longer than a forwarded request may be old.
+TEST_F(TransactionScenario, ClientsOfOtherNodesDoNotStarveInALongLine) {
+  cluster().network().SetSlow(anchor_, other_, 10'000);
+  const auto local = [&] { return Send(anchor_, Multi({{"DECRBY", from_, "1"}, {"INCRBY", to_, "1"}})); };
+  std::vector<const Call*> line(40);
+  for (const Call*& call : line) call = local();
+  RunFor(100'000);
+  const Call* transfer = Transfer();
+  const Call* read = Send(home(1), {"GET", from_});
+  for (int i = 0; i < 250; ++i) {
+    RunFor(10'000);
+    for (const Call*& call : line) call = call->succeeded() ? local() : call;
+  }
+  EXPECT_TRUE(transfer->succeeded()) << Seen(*transfer);
+  EXPECT_TRUE(read->succeeded()) << Seen(*read);
+  Settle();
+}
+
 TEST_F(TransactionScenario, LeaderStartsAgainIfACoordinatorIsLostBeforeItHasPrepared) {
   const Call* call = Transfer();
   RunUntilTraced("run " + NodeName(other_) + " attempt");
