@@ -112,9 +112,13 @@ TEST_F(ResetTest, RedisCliDeletesANodeWithoutAShareAndAddsItAgain) {
   ASSERT_TRUE(Eventually([&] { return IsNewAndWaits(nodes_, kFourth, old_id); })) << deleted.text;
   EXPECT_EQ(KnownNodes(nodes_, 0), "3");
 
+  // redis-cli copies the functions to the new node first.
+  const std::string library = "#!lua name=lib\nredis.register_function('seven', function() return 7 end)";
+  ASSERT_EQ(nodes_.Run(0, {"FUNCTION", "LOAD", library}), "lib");
   const Output added = RedisCli("--cluster add-node " + nodes_.address(kFourth) + " " + nodes_.address(0));
   EXPECT_EQ(added.code, 0) << added.text;
   ExpectWholeAt(kFourth);
+  EXPECT_EQ(nodes_.Run(kFourth, {"FCALL", "seven", "0"}), "7");
   ExpectNobodyRemembers(old_id);
 }
 

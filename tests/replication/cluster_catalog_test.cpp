@@ -99,7 +99,7 @@ TEST(ClusterCatalogTest, WaitsASecondForASlowMemberButNotForADeadOne) {
 
 TEST(ClusterCatalogTest, ReportsWhyAChangeFails) {
   CatalogNet net(2, 1);
-  EXPECT_EQ(*net.Put(3, "a", "1"), StatusCode::kUnavailable);
+  EXPECT_EQ(*net.Apply(3, {CatalogChange::DeletePrefix("a")}), StatusCode::kUnavailable);
   net.node(1).commits = false;
   EXPECT_EQ(*net.Put(1, "a", "1"), StatusCode::kIoError);
   EXPECT_EQ(net.Get(2, "a"), "none");

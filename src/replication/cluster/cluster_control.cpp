@@ -200,6 +200,11 @@ CatalogReplica::Hooks ClusterControl::CatalogHooks() {
 }
 
 void ClusterControl::ChangeCatalog(std::vector<CatalogChange> changes, CatalogReplica::Done done) {
+  // `redis-cli --cluster add-node` copies the cluster's functions to a newcomer before they meet.
+  const auto is_put = [](const CatalogChange& change) { return change.kind == CatalogChange::Kind::kPut; };
+  if (view_->awaits_meeting && view_->is_compared && std::all_of(changes.begin(), changes.end(), is_put)) {
+    return catalog_.Change(std::move(changes), std::move(done));
+  }
   if (const char* why = view_->WhyNothingIsServed()) return done(Status::Unavailable(why));
   // A change must get a greater version than the changes that we missed while we were down.
   if (context_.state.holds_commands() && !ORRERY_MUTATION("catalog-changed-before-catching-up")) {
