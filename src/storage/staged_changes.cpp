@@ -39,8 +39,8 @@ StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotI
     : view_(std::make_unique<OverlayStore>(store)), observer_(*observer), slot_(slot), dot_(dot) {}
 
 size_t StagedChanges::BytesOf(std::string_view row_key, const causality::Row& row) {
-  constexpr size_t kOverheadBytes = 128;
-  size_t sum = kOverheadBytes + row_key.size();
+  constexpr size_t kBytesPerChange = 128;
+  size_t sum = kBytesPerChange + row_key.size();
   for (const causality::Cell& cell : row.cells) sum += cell.payload.size();
   return sum;
 }

@@ -69,7 +69,7 @@ class TransactionScenario : public testing::Test, protected Scenario {
     return call->replied_us - call->invoked_us;
   }
   std::string Balances(size_t entry) {
-    const std::string reply = Await(Send(entry, {"MGET", from_, to_}));
+    std::string reply = Await(Send(entry, {"MGET", from_, to_}));
     if (!reply.starts_with('*')) return reply;
     const auto both = ElementsOfReply(reply);
     return std::to_string(NumberInReply(both[0])) + " " + std::to_string(NumberInReply(both[1]));

@@ -35,7 +35,7 @@ Command ReadAllKeys(const Draw& draw, char kind) {
 Command ChooseForAccounts(const Draw& draw, const std::string& key) {
   const uint64_t dice = draw.random.Below(100);
   const std::string amount = std::to_string(draw.number);
-  const Command script = {"EVAL", kTransferScript, "1", key, draw.any_key('r'), amount};
+  Command script = {"EVAL", kTransferScript, "1", key, draw.any_key('r'), amount};
   const Command debit = {"DECRBY", draw.any_key('r'), amount};
   const Command credit = {"INCRBY", draw.any_key('r'), amount};
   if (dice < 30) return Multi({debit, credit});
