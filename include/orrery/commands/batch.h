@@ -23,7 +23,7 @@ struct Script {
 
 /// One command of a Batch.
 struct Statement {
-  /// A command that the Dispatcher takes, with its arity checked. Not used if there is a script.
+  /// A command that the Dispatcher takes, or the one that names the script. Its arity is checked.
   const CommandSpec* spec = nullptr;
   uint8_t db = 0;
   uint8_t resp = 2;

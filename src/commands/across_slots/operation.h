@@ -48,12 +48,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
   const SessionOptions& session() const { return session_; }
   resp::Protocol protocol() const { return static_cast<resp::Protocol>(session_.resp); }
   /// A request with this session's options. The caller fills in the traits and arguments.
-  replication::Request NewRequest(SlotId slot) const { return RequestOf(session_, slot); }
-
- public:
-  static replication::Request RequestOf(const SessionOptions& session, SlotId slot) {
-    return {session, slot};
-  }
+  replication::Request NewRequest(SlotId slot) const { return {session_, slot}; }
 
  private:
   DispatchEnvironment& environment_;

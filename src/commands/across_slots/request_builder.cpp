@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <limits>
 
-#include "commands/across_slots/operation.h"
 #include "orrery/resp/numbers.h"
 
 namespace orrery::commands {
@@ -21,7 +20,7 @@ void Assign(std::string_view text, T* out) {
 
 replication::Request WholeRequest(const CommandSpec& spec, const SessionOptions& session, SlotId slot,
                                   Args args) {
-  replication::Request request = Operation::RequestOf(session, slot);
+  replication::Request request(session, slot);
   request.args = replication::Arguments(args);
   request.traits = TraitsOf(spec, request.args);
   ApplyQuorumOptions(spec, &request);

@@ -93,10 +93,4 @@ void RunAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec, c
                    std::move(done));
 }
 
-std::vector<std::string_view> ViewsOf(const replication::Arguments& args) {
-  std::vector<std::string_view> views(args.size());
-  for (size_t i = 0; i < views.size(); ++i) views[i] = args[i];
-  return views;
-}
-
 }  // namespace orrery::commands

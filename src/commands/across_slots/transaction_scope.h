@@ -57,7 +57,4 @@ void RunAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec, c
 /// Whether RunAcrossSlots makes this command a transaction.
 bool IsAtomicAcrossSlots(const CommandSpec& spec, AtomicCommands setting);
 
-/// Views of the arguments.
-std::vector<std::string_view> ViewsOf(const replication::Arguments& args);
-
 }  // namespace orrery::commands

@@ -9,7 +9,7 @@ namespace orrery::replication {
 namespace {
 
 // A fallback refuses a hint if it has no room or lacks earlier events. Both are temporary. The pause doubles
-// with each refusal, because writes may wait in vain during a retry.
+// with each refusal, because a retry that fails delays writes.
 constexpr uint64_t kRetryMinUs = 5'000'000;
 constexpr uint64_t kRetryMaxUs = 80'000'000;
 

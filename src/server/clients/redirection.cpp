@@ -34,9 +34,7 @@ std::optional<SlotId> SlotToMove(const commands::Batch& batch, const Caller& cal
   }
   for (const commands::Statement& statement : batch.statements) {
     if (statement.db != 0) return std::nullopt;
-    std::vector<std::string_view> args(statement.args.size());
-    for (size_t i = 0; i < args.size(); ++i) args[i] = statement.args[i];
-    slots.insert(SlotToMove(*statement.spec, args, caller));
+    slots.insert(SlotToMove(*statement.spec, commands::ViewsOf(statement.args), caller));
   }
   return slots.size() == 1 ? *slots.begin() : std::nullopt;
 }
