@@ -65,6 +65,7 @@ size_t Transaction::ChangedBytes() const {
 }
 
 void Transaction::Discard() {
+  key_events_.clear();
   store_ = &stored_;
   staged_.reset();
   scopes_.clear();

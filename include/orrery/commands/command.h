@@ -14,6 +14,7 @@
 namespace orrery::commands {
 
 using replication::SessionOptions;
+using storage::KeyEventClass;
 
 /// A command's arguments as the client sent them, starting with its name.
 using Args = std::span<const std::string_view>;
@@ -28,6 +29,10 @@ struct CommandContext {
 
   void CountLookup(bool found) {
     if (lookups != nullptr) ++(found ? lookups->hits : lookups->misses);
+  }
+  /// Reports a keyspace notification. event: a static string.
+  void Notify(KeyEventClass kind, std::string_view event, std::string_view key) {
+    transaction.NoteKeyEvent(kind, event, db(), key);
   }
   std::string_view arg(size_t i) const { return request.args[i]; }
   size_t argc() const { return request.args.size(); }

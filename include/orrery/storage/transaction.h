@@ -13,6 +13,7 @@
 #include "orrery/base/status.h"
 #include "orrery/causality/event.h"
 #include "orrery/causality/slot_clock.h"
+#include "orrery/storage/key_event.h"
 #include "orrery/storage/row_store.h"
 #include "orrery/storage/stored_row.h"
 
@@ -67,6 +68,8 @@ class Transaction {
     const FoldRule* folding = nullptr;
     /// Needed only by NextCommand.
     RowObserver* observer = nullptr;
+    /// The key events to record. 0 while nobody listens.
+    KeyEventClasses wanted_key_events = 0;
   };
 
   Transaction(const RowStore& store, const Context& context);
@@ -148,6 +151,15 @@ class Transaction {
   /// Counts a key that this command removes because it has expired.
   void NoteExpiredKey() { ++expired_keys_; }
   uint64_t expired_keys() const { return expired_keys_; }
+  bool Wants(KeyEventClass kind) const {
+    return (context_.wanted_key_events & static_cast<KeyEventClasses>(kind)) != 0;
+  }
+  /// Records a keyspace notification, if its class is wanted. name: a static string.
+  void NoteKeyEvent(KeyEventClass kind, std::string_view name, uint8_t db, std::string_view key) {
+    if (Wants(kind)) key_events_.push_back({db, name, std::string(key)});
+  }
+  /// The key events of all commands so far, in order. TakeEvent leaves them in place.
+  std::vector<KeyEvent>& key_events() { return key_events_; }
   /// Reports an error, for example a derived entry that does not decode. The coordinator then discards the
   /// reply and the event.
   void Fail(Status status) { status_ = std::move(status); }
@@ -194,6 +206,7 @@ class Transaction {
   bool has_changes_ = false;
   bool own_collections_ = false;
   uint64_t expired_keys_ = 0;
+  std::vector<KeyEvent> key_events_;
   Status status_;
 };
 
