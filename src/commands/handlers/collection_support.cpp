@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "commands/handlers/scan_cursor.h"
-#include "orrery/commands/glob.h"
+#include "orrery/base/glob.h"
 #include "orrery/types/element.h"
 
 namespace orrery::commands {

@@ -7,8 +7,8 @@
 #include "commands/table/command_flags.h"
 #include "commands/table/command_replies.h"
 #include "commands/table/error_texts.h"
+#include "orrery/base/glob.h"
 #include "orrery/commands/command_keys.h"
-#include "orrery/commands/glob.h"
 
 namespace orrery::commands {
 namespace {

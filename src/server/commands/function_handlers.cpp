@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "orrery/commands/glob.h"
+#include "orrery/base/glob.h"
 #include "orrery/types/library_dump.h"
 #include "server/commands/handler_tools.h"
 #include "server/scripts/script_kill.h"
@@ -135,7 +135,7 @@ void FunctionList(ServerCall& call) {
   const size_t position = call.reply.Position();
   size_t count = 0;
   for (const auto& [name, library] : call.worker.scripts().Libraries().by_name()) {
-    if (!commands::GlobMatchesIgnoringCase(pattern.value_or("*"), name)) continue;
+    if (!GlobMatchesIgnoringCase(pattern.value_or("*"), name)) continue;
     WriteLibrary(*library, with_code, call.reply);
     ++count;
   }

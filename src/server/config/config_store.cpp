@@ -1,8 +1,8 @@
 #include <algorithm>
 #include <set>
 
+#include "orrery/base/glob.h"
 #include "orrery/commands/command_table.h"
-#include "orrery/commands/glob.h"
 #include "orrery/resp/numbers.h"
 #include "server/config/config.h"
 #include "server/config/config_file.h"
@@ -119,7 +119,7 @@ std::vector<std::pair<std::string, std::string>> MatchSettings(const Config& con
   std::vector<std::pair<std::string, std::string>> found;
   const auto matches = [&](std::string_view name) {
     for (std::string_view pattern : patterns) {
-      if (commands::GlobMatchesIgnoringCase(pattern, name)) return true;
+      if (GlobMatchesIgnoringCase(pattern, name)) return true;
     }
     return false;
   };

@@ -2,7 +2,7 @@
 
 #include <string_view>
 
-namespace orrery::commands {
+namespace orrery {
 
 /// Matches a Redis pattern (https://redis.io/commands/keys/). '*' matches any bytes and '?' one byte. [ae],
 /// [a-e] and [^e] are classes, and a backslash escapes the next byte. The worst case takes O(pattern * text)
@@ -11,4 +11,4 @@ bool GlobMatches(std::string_view pattern, std::string_view text);
 /// ASCII letters match either case.
 bool GlobMatchesIgnoringCase(std::string_view pattern, std::string_view text);
 
-}  // namespace orrery::commands
+}  // namespace orrery

@@ -1,8 +1,8 @@
-#include "orrery/commands/glob.h"
+#include "orrery/base/glob.h"
 
 #include <utility>
 
-namespace orrery::commands {
+namespace orrery {
 namespace {
 
 struct Exact {
@@ -87,4 +87,4 @@ bool GlobMatchesIgnoringCase(std::string_view pattern, std::string_view text) {
   return Matches(pattern, text, IgnoringCase());
 }
 
-}  // namespace orrery::commands
+}  // namespace orrery

@@ -1,10 +1,10 @@
-#include "orrery/commands/glob.h"
+#include "orrery/base/glob.h"
 
 #include <gtest/gtest.h>
 
 #include <string>
 
-namespace orrery::commands {
+namespace orrery {
 namespace {
 
 struct Case {
@@ -71,4 +71,4 @@ TEST(GlobTest, ManyStarsTakeNoExponentialTime) {
 }
 
 }  // namespace
-}  // namespace orrery::commands
+}  // namespace orrery
