@@ -1,0 +1,150 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "orrery/messaging/interest_table.h"
+#include "orrery/messaging/packet.h"
+#include "orrery/messaging/sync_rounds.h"
+
+namespace orrery::messaging {
+
+struct KeyChange {
+  std::string_view key;
+  uint64_t writer = 0;     ///< the id of the client that made the change, if it is a tracker on this node
+  bool by_prefix = false;  ///< meant for the clients that listen to a prefix, not for those that read the key
+};
+
+/// Receives what is meant for the clients of one loop.
+class BusListener {
+ public:
+  virtual ~BusListener() = default;
+  virtual void OnMessage(TopicKind kind, std::string_view name, std::string_view payload) = 0;
+  virtual void OnKeyChanges(std::span<const KeyChange> changes) = 0;
+  /// Any cached key may be out of date.
+  virtual void OnDropCaches() = 0;
+  /// See Bus::is_ready.
+  virtual void OnReady() = 0;
+};
+
+/// The other members of the cluster, as one loop sees them.
+struct Peers {
+  std::set<NodeId> in_reach;
+  bool are_all = true;        ///< no member is missing from in_reach
+  bool are_disputed = false;  ///< a missing member may be in reach of another peer
+};
+
+/// Carries messages between all loops of all nodes (docs/messaging.md). Loops tell each other what their
+/// clients listen to, so a message goes only to nodes that want it, once to each. What one loop sends arrives
+/// in order and at most once.
+///
+/// Deterministic. One per loop; not thread-safe.
+class Bus {
+ public:
+  using Packet = std::shared_ptr<const std::string>;
+  static constexpr uint64_t kTickMs = 100;
+
+  struct Options {
+    Endpoint self;
+    uint16_t loops = 1;
+    int sync_ticks = 7;  ///< how long Sync waits for a silent node
+    /// Leads to OnPacket on one loop of the node. Packets keep their order, unless the link breaks.
+    std::function<void(NodeId to, const Packet& packet)> send = {};
+    /// Leads to OnPosted on another loop of this node, in order.
+    std::function<void(uint16_t loop, NodeId from, const Packet& packet)> post = {};
+  };
+
+  explicit Bus(Options options) : options_(std::move(options)) {}
+  /// A bus without a listener stays idle: it takes no input.
+  void SetListener(BusListener* listener) { listener_ = listener; }
+
+  Endpoint self() const { return options_.self; }
+  const InterestTable& interests() const { return interests_; }
+  const Peers& peers() const { return peers_; }
+  /// False while a starting node still learns what the other members listen to.
+  bool is_ready() const { return is_ready_; }
+  /// Grows whenever records for this loop may have been lost.
+  uint64_t disruptions() const { return disruptions_; }
+
+  // ---- output, which leaves with the next Flush ----
+
+  /// Sets the number of this loop's clients that listen to the topic.
+  void SetInterest(TopicKind kind, std::string_view name, uint64_t clients);
+  /// Returns the number of receivers in the cluster. This loop's listener gets the message at once.
+  uint64_t Publish(TopicKind kind, std::string_view name, std::string_view payload);
+  uint64_t CountReceivers(TopicKind kind, std::string_view name);
+  /// Whether publishers should wait for a Sync, because others may have fallen behind.
+  bool is_congested() const { return published_bytes_ - syncs_.synced_bytes() > kUnsyncedBytesMax; }
+  /// Sends the change to the endpoints, and clears the list.
+  void SendKeyChange(std::vector<Endpoint>* to, std::string_view key, const Tracker& writer, bool by_prefix);
+  /// Tells every tracking client in the cluster to drop its cache.
+  void DropAllCaches() { drops_all_caches_ = true; }
+  bool drops_all_caches() const { return drops_all_caches_; }
+  /// The same for the clients of this loop.
+  void DropOwnCaches() { Send(self(), {Record::Type::kDropCaches}); }
+  /// Calls done when all loops in reach have processed everything that this loop has sent so far.
+  void Sync(SyncRounds::Done done) { syncs_.Join(std::move(done)); }
+
+  bool has_output() const {
+    return !packets_.empty() || !snapshots_due_.empty() || drops_all_caches_ || syncs_.has_joined();
+  }
+  /// May leave new output behind.
+  void Flush();
+
+  // ---- input ----
+
+  /// A broken link must show as a call without that peer, even if it is back at once.
+  void SetPeers(Peers peers);
+  void OnPacket(NodeId from, const Packet& packet);
+  void OnPosted(NodeId from, std::string_view packet);
+  /// Call this every kTickMs.
+  void Tick();
+
+ private:
+  static constexpr uint64_t kUnsyncedBytesMax = 256 << 10;
+
+  /// The loops of a peer that have sent their snapshot.
+  struct SeenLoops {
+    std::set<uint16_t> seen;
+    bool is_complete = false;
+
+    void Add(uint16_t loop, uint16_t loops) {
+      seen.insert(loop);
+      is_complete = seen.size() >= loops;
+    }
+  };
+
+  bool InReach(NodeId node) const { return node == self().node || peers_.in_reach.contains(node); }
+  void Send(NodeId node, LoopMask loops, const Record& record);
+  void Send(Endpoint to, const Record& record) { Send(to.node, MaskOf(to.loop), record); }
+  void Broadcast(const Record& record);
+  void SendSnapshot(NodeId to);
+  void StartSync();
+  void OnRecord(Endpoint from, uint16_t loops, const Record& record);
+  void CheckReadiness();
+
+  const Options options_;
+  BusListener* listener_ = nullptr;
+  Peers peers_{.in_reach = {}, .are_all = false};
+  InterestTable interests_;
+  SyncRounds syncs_;
+  std::map<NodeId, PacketWriter> packets_;
+  std::set<NodeId> snapshots_due_;
+  bool drops_all_caches_ = false;
+  uint64_t disruptions_ = 0;
+  uint64_t published_bytes_ = 0;
+  std::vector<Endpoint> receivers_;  ///< reused memory
+
+  bool is_ready_ = false;
+  int starting_ticks_ = 0;
+  std::map<NodeId, SeenLoops> snapshots_seen_;  ///< until is_ready_
+};
+
+}  // namespace orrery::messaging

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "orrery/messaging/endpoint.h"
+
+namespace orrery::messaging {
+
+/// What a client can listen to. A topic is a kind and a name. Nodes send these numbers to each other.
+enum class TopicKind : uint8_t {
+  kChannel = 0,
+  kPattern = 1,  ///< all channels that match the name
+  kShardChannel = 2,
+  kKeyPrefix = 3,  ///< changes to the keys that begin with the name
+  kCaches = 4,     ///< orders to drop all cached keys; the name is empty
+  kMonitor = 5,    ///< the commands of the named node
+};
+inline constexpr size_t kTopicKinds = 6;
+
+/// The number of an endpoint's clients that listen to a topic. Never 0.
+struct Interest {
+  Endpoint endpoint;
+  uint64_t clients = 0;
+};
+
+/// Who listens to what, in the whole cluster. A change costs O(log topics) plus the topic's endpoints.
+class InterestTable {
+ public:
+  /// Each topic's interests are sorted by endpoint.
+  using Topics = std::map<std::string, std::vector<Interest>, std::less<>>;
+
+  /// 0 clients removes the interest.
+  void Set(TopicKind kind, std::string_view name, Endpoint endpoint, uint64_t clients);
+  /// Removes all interests of some endpoints. Visits every topic.
+  void EraseIf(const std::function<bool(Endpoint)>& is_gone);
+
+  const Topics& topics(TopicKind kind) const { return topics_[static_cast<size_t>(kind)]; }
+  std::span<const Interest> Find(TopicKind kind, std::string_view name) const;
+  uint64_t CountClients(TopicKind kind, std::string_view name) const;
+  /// Appends the endpoints that listen to the topic or to a matching pattern. Returns the sum of their
+  /// clients.
+  uint64_t Match(TopicKind kind, std::string_view name, std::vector<Endpoint>* endpoints) const;
+  /// False if no channel or pattern can match a keyspace notification.
+  bool has_keyspace_listeners() const { return keyspace_topics_ > 0; }
+
+ private:
+  Topics::iterator Erase(TopicKind kind, Topics::iterator topic);
+
+  std::array<Topics, kTopicKinds> topics_;
+  size_t keyspace_topics_ = 0;
+};
+
+}  // namespace orrery::messaging

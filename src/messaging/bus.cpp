@@ -1,0 +1,199 @@
+#include "orrery/messaging/bus.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orrery/base/marks.h"
+
+namespace orrery::messaging {
+namespace {
+
+using Type = Record::Type;
+
+// How long a starting node waits for members that may be down.
+constexpr int kStartingTicksMax = 20;
+// The number of a Sync record names the round and, in its lowest bits, the loop that asks.
+constexpr int kLoopBits = 16;
+// What a message costs besides its text.
+constexpr size_t kMessageOverheadBytes = 16;
+
+// Calls visit once for each node, with its loops among the endpoints. Clears the list.
+template <typename Visit>
+void TakeByNode(std::vector<Endpoint>* endpoints, const Visit& visit) {
+  std::sort(endpoints->begin(), endpoints->end());
+  for (auto next = endpoints->begin(); next != endpoints->end();) {
+    const NodeId node = next->node;
+    LoopMask loops = 0;
+    for (; next != endpoints->end() && next->node == node; ++next) loops |= MaskOf(next->loop);
+    visit(node, loops);
+  }
+  endpoints->clear();
+}
+
+}  // namespace
+
+// ---- output ----
+
+void Bus::Send(NodeId node, LoopMask loops, const Record& record) {
+  if (InReach(node)) packets_[node].Add(loops, record);
+}
+
+void Bus::Broadcast(const Record& record) {
+  Send(self().node, kAllLoops, record);
+  for (const NodeId peer : peers_.in_reach) Send(peer, kAllLoops, record);
+}
+
+void Bus::SetInterest(TopicKind kind, std::string_view name, uint64_t clients) {
+  interests_.Set(kind, name, self(), clients);
+  Broadcast({Type::kInterest, kind, clients, name});
+}
+
+uint64_t Bus::Publish(TopicKind kind, std::string_view name, std::string_view payload) {
+  const uint64_t clients = interests_.Match(kind, name, &receivers_);
+  const bool is_wanted_here = std::erase(receivers_, self()) > 0;
+  if (!receivers_.empty()) published_bytes_ += name.size() + payload.size() + kMessageOverheadBytes;
+  TakeByNode(&receivers_, [&](NodeId node, LoopMask loops) {
+    Send(node, loops, {Type::kMessage, kind, 0, name, payload});
+  });
+  if (is_wanted_here) listener_->OnMessage(kind, name, payload);
+  return clients;
+}
+
+uint64_t Bus::CountReceivers(TopicKind kind, std::string_view name) {
+  const uint64_t clients = interests_.Match(kind, name, &receivers_);
+  receivers_.clear();
+  return clients;
+}
+
+void Bus::SendKeyChange(std::vector<Endpoint>* to, std::string_view key, const Tracker& writer,
+                        bool by_prefix) {
+  if (drops_all_caches_) return to->clear();
+  const TopicKind kind = by_prefix ? TopicKind::kKeyPrefix : TopicKind::kCaches;
+  TakeByNode(to, [&](NodeId node, LoopMask loops) {
+    Send(node, loops, {Type::kKeyChange, kind, node == writer.node ? writer.client : 0, key});
+  });
+}
+
+void Bus::SendSnapshot(NodeId to) {
+  Send(to, kAllLoops, {Type::kSnapshot});
+  for (size_t i = 0; i < kTopicKinds; ++i) {
+    const auto kind = static_cast<TopicKind>(i);
+    for (const auto& [name, interests] : interests_.topics(kind)) {
+      const auto own = std::ranges::find(interests, self(), &Interest::endpoint);
+      if (own != interests.end()) Send(to, kAllLoops, {Type::kInterest, kind, own->clients, name});
+    }
+  }
+}
+
+void Bus::StartSync() {
+  std::set<NodeId> nodes = peers_.in_reach;
+  nodes.insert(self().node);
+  const uint64_t round = syncs_.Start(nodes, options_.sync_ticks, published_bytes_);
+  syncs_.OnAnswer(round, self().node, options_.loops);
+  Broadcast({.type = Type::kSync, .number = (round << kLoopBits) | self().loop});
+}
+
+void Bus::Flush() {
+  for (const NodeId peer : std::exchange(snapshots_due_, {})) SendSnapshot(peer);
+  if (std::exchange(drops_all_caches_, false)) {
+    for (const Interest& interest : interests_.Find(TopicKind::kCaches, {}))
+      Send(interest.endpoint, {Type::kDropCaches});
+  }
+  if (syncs_.has_joined()) StartSync();
+  for (auto& [node, writer] : std::exchange(packets_, {})) {
+    const Packet packet =
+        std::make_shared<std::string>(std::move(writer).Finish(self().loop, options_.loops));
+    node == self().node ? OnPacket(node, packet) : options_.send(node, packet);
+  }
+}
+
+// ---- input ----
+
+void Bus::SetPeers(Peers peers) {
+  if (listener_ == nullptr) return;
+  const Peers before = std::exchange(peers_, std::move(peers));
+  for (const NodeId peer : before.in_reach) {
+    if (InReach(peer)) continue;
+    interests_.EraseIf([peer](Endpoint endpoint) { return endpoint.node == peer; });
+    packets_.erase(peer);
+    snapshots_seen_.erase(peer);
+    syncs_.OnNodeLost(peer);
+  }
+  for (const NodeId peer : peers_.in_reach) {
+    if (before.in_reach.contains(peer)) continue;
+    Send(peer, kAllLoops, {Type::kHello});
+    snapshots_due_.insert(peer);
+  }
+  if (before.in_reach != peers_.in_reach && !ORRERY_MUTATION("caches-outlive-a-lost-peer")) ++disruptions_;
+}
+
+void Bus::OnPacket(NodeId from, const Packet& packet) {
+  const LoopMask recipients = PacketReader(*packet).header().recipients;
+  for (uint16_t loop = 0; loop < options_.loops; ++loop) {
+    if (loop != self().loop && (recipients & MaskOf(loop)) != 0) options_.post(loop, from, packet);
+  }
+  if ((recipients & MaskOf(self().loop)) != 0) OnPosted(from, *packet);
+}
+
+void Bus::OnPosted(NodeId from, std::string_view packet) {
+  // Each side says Hello when it finds the other in reach, which makes up for what is dropped here.
+  if (!InReach(from)) return;
+  PacketReader reader(packet);
+  const Endpoint sender{from, reader.header().loop};
+  std::vector<KeyChange> changes;
+  for (Record record; reader.Next(self().loop, &record);) {
+    if (record.type == Type::kKeyChange) {
+      changes.push_back({record.name, record.number, record.kind == TopicKind::kKeyPrefix});
+    } else if (record.type == Type::kDropCaches) {
+      listener_->OnDropCaches();
+    } else if (sender != self()) {
+      OnRecord(sender, reader.header().loops, record);
+    }
+  }
+  if (!changes.empty()) listener_->OnKeyChanges(changes);
+  syncs_.Deliver();
+  CheckReadiness();
+}
+
+void Bus::OnRecord(Endpoint from, uint16_t loops, const Record& record) {
+  switch (record.type) {
+    case Type::kMessage:
+      return listener_->OnMessage(record.kind, record.name, record.payload);
+    case Type::kInterest:
+      return interests_.Set(record.kind, record.name, from, record.number);
+    case Type::kHello:
+      if (!ORRERY_MUTATION("hello-gets-no-snapshot")) snapshots_due_.insert(from.node);
+      if (!ORRERY_MUTATION("caches-outlive-a-hello")) ++disruptions_;
+      return;
+    case Type::kSnapshot:
+      if (!is_ready_) snapshots_seen_[from.node].Add(from.loop, loops);
+      return interests_.EraseIf([from](Endpoint endpoint) { return endpoint == from; });
+    case Type::kSync:
+      return Send(from, {.type = Type::kSynced, .number = record.number});
+    case Type::kSynced:
+      if (static_cast<uint16_t>(record.number) != self().loop) return;
+      return syncs_.OnAnswer(record.number >> kLoopBits, from.node, loops);
+    default:
+      return;
+  }
+}
+
+void Bus::Tick() {
+  if (listener_ == nullptr) return;
+  syncs_.Tick();
+  syncs_.Deliver();
+  if (!is_ready_) ++starting_ticks_;
+  CheckReadiness();
+}
+
+void Bus::CheckReadiness() {
+  if (is_ready_) return;
+  const auto is_known = [this](NodeId peer) { return snapshots_seen_[peer].is_complete; };
+  const bool knows_all = peers_.are_all && std::ranges::all_of(peers_.in_reach, is_known);
+  if (!knows_all && starting_ticks_ < kStartingTicksMax) return;
+  is_ready_ = true;
+  snapshots_seen_.clear();
+  listener_->OnReady();
+}
+
+}  // namespace orrery::messaging

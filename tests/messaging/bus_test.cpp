@@ -1,0 +1,108 @@
+#include <gtest/gtest.h>
+
+#include <optional>
+
+#include "messaging/bus_net.h"
+
+namespace orrery::messaging {
+namespace {
+
+class BusTest : public testing::Test {
+ protected:
+  BusTest() { Settle(); }
+  void Settle() {
+    net_.RunTicks(4);
+    sent_ = std::exchange(net_.bytes_to, {});
+  }
+  Bus& bus(size_t loop) { return net_.loops[loop].bus; }
+
+  BusNet net_{{1, 3, 1}, 1};  // loops 1 to 3 belong to node 2
+  std::map<NodeId, size_t> sent_;
+};
+
+TEST_F(BusTest, AMessageGoesOnceToEachNodeThatWantsIt) {
+  bus(1).SetInterest(TopicKind::kChannel, "news", 100);
+  bus(1).SetInterest(TopicKind::kPattern, "n*", 1);
+  bus(3).SetInterest(TopicKind::kPattern, "*s", 2);
+  bus(4).SetInterest(TopicKind::kShardChannel, "news", 1);
+  Settle();
+  EXPECT_EQ(bus(0).Publish(TopicKind::kChannel, "news", std::string(1000, 'x')), 103U);
+  Settle();
+  EXPECT_LT(sent_[NodeId{2}], 1100U);
+  EXPECT_EQ(sent_[NodeId{3}], 0U);
+  for (size_t i = 0; i < 5; ++i) EXPECT_EQ(net_.loops[i].messages.size(), i % 2) << i;
+}
+
+TEST_F(BusTest, AChangeCostsFewBytesAmongManyChannels) {
+  for (int i = 0; i < 10'000; ++i) bus(0).SetInterest(TopicKind::kChannel, std::to_string(i), 1);
+  Settle();
+  bus(0).SetInterest(TopicKind::kChannel, "7", 0);
+  Settle();
+  EXPECT_LT(sent_[NodeId{2}], 50U);
+  EXPECT_EQ(bus(2).interests().topics(TopicKind::kChannel).size(), 9'999U);
+}
+
+TEST_F(BusTest, PublishersWaitForASlowNodeButNotForever) {
+  bus(4).SetInterest(TopicKind::kChannel, "c", 1);
+  Settle();
+  net_.loops[0].SetLink(NodeId{3}, TestLink::State::kSilent);
+  bus(0).Publish(TopicKind::kChannel, "c", std::string(1 << 20, 'x'));
+  std::optional<bool> result;
+  bus(0).Sync([&](bool confirmed) { result = confirmed; });
+  Settle();
+  EXPECT_TRUE(bus(0).is_congested());
+  Settle();
+  EXPECT_EQ(result, false);
+  EXPECT_FALSE(bus(0).is_congested());
+}
+
+TEST_F(BusTest, KeysBeyondTheLimitAreInvalidated) {
+  Invalidator& invalidator = net_.loops[0].invalidator;
+  invalidator.set_keys_max(10);
+  for (SlotId slot = 0; slot < 100; ++slot) {
+    invalidator.AddReader(slot, std::to_string(slot), bus(2).self());
+    net_.loops[2].cache[std::to_string(slot)] = 0;
+  }
+  Settle();
+  EXPECT_EQ(invalidator.keys(), 10U);
+  EXPECT_EQ(net_.loops[2].cache.size(), 10U);
+}
+
+TEST_F(BusTest, DamagedPacketsLeaveNoTraceAfterAReconnect) {
+  for (int i = 0; i < 5000; ++i) {
+    PacketWriter writer;
+    writer.Add(kAllLoops, {static_cast<Record::Type>(i % 10), TopicKind::kChannel, 1, "name", "payload"});
+    std::string packet = std::move(writer).Finish(0, 1);
+    packet[net_.random.Below(packet.size())] = static_cast<char>(net_.random.Next64());
+    bus(0).OnPosted(NodeId{3}, packet.substr(0, net_.random.Below(2 * packet.size())));
+  }
+  net_.loops[0].SetLink(NodeId{3}, TestLink::State::kDown);
+  net_.loops[0].SetLink(NodeId{3}, TestLink::State::kUp);
+  Settle();
+  EXPECT_TRUE(bus(0).interests().topics(TopicKind::kChannel).empty());
+}
+
+TEST(BusStartTest, ANodeIsReadyWhenEveryLoopHasSentItsInterests) {
+  BusNet net({1, 2}, 1);
+  net.loops[2].SetLink(NodeId{1}, TestLink::State::kSilent);
+  net.RunTicks(4);
+  EXPECT_FALSE(net.loops[0].bus.is_ready());
+  net.loops[2].SetLink(NodeId{1}, TestLink::State::kUp);
+  net.RunTicks(1);
+  EXPECT_TRUE(net.loops[0].bus.is_ready());
+}
+
+TEST(InterestTableTest, KnowsWhetherAnyoneListensToTheKeyspace) {
+  const std::pair<std::string_view, bool> patterns[] = {
+      {"*", true}, {"_?key*", true}, {"__keyevent@0__:*", true}, {"chat.*", false}, {"__redis*", false}};
+  for (const auto& [pattern, listens] : patterns) {
+    InterestTable table;
+    table.Set(TopicKind::kPattern, pattern, {}, 1);
+    EXPECT_EQ(table.has_keyspace_listeners(), listens) << pattern;
+    table.Set(TopicKind::kPattern, pattern, {}, 0);
+    EXPECT_FALSE(table.has_keyspace_listeners());
+  }
+}
+
+}  // namespace
+}  // namespace orrery::messaging
