@@ -14,16 +14,14 @@ import time
 import redis
 
 GROUPS = {"string", "bitmap", "generic", "hash", "list", "set", "sorted-set", "hyperloglog", "geo", "connection", "server", "cluster",
-          "transactions", "scripting"}
+          "transactions", "scripting", "pubsub"}
 FIELDS = ["name", "arity", "flags", "first key", "last key", "step", "categories", "tips", "key specifications"]
 ABSENT = {"migrate", "pfselftest", "swapdb", "bgrewriteaof", "replicaof", "slaveof", "role", "failover", "sync", "psync", "replconf",
-          "acl", "module", "monitor"}
+          "acl", "module"}
 # manual slot transfer, and the roles and epochs of Redis
 ABSENT |= {"cluster|" + name for name in (
     "addslots", "addslotsrange", "delslots", "delslotsrange", "flushslots", "setslot", "replicate", "replicas", "slaves", "failover",
     "bumpepoch", "set-config-epoch", "count-failure-reports", "saveconfig", "reset", "forget")}
-# This command is refused, so its options are not documented.
-OTHER_ARGUMENTS = {"client|tracking"}
 
 
 def ask(connection, *args):
@@ -79,7 +77,7 @@ def differences(name, theirs, ours, their_docs, our_docs):
         if their_docs.get(field) != our_docs.get(field):
             found.append((field, their_docs.get(field), our_docs.get(field)))
     their_arguments, our_arguments = (arguments(docs.get("arguments")) for docs in (their_docs, our_docs))
-    if name not in OTHER_ARGUMENTS and their_arguments != our_arguments:
+    if their_arguments != our_arguments:
         found.append(("arguments", their_arguments, our_arguments))
     return found
 

@@ -4,7 +4,7 @@ orrery_module(commands
   SOURCES
     table/argument_syntax.cpp table/cluster_specs.cpp table/command_command.cpp table/command_flags.cpp
     table/command_families.cpp table/command_help.cpp table/command_keys.cpp table/command_replies.cpp
-    table/command_table.cpp table/connection_specs.cpp table/server_specs.cpp
+    table/command_table.cpp table/connection_specs.cpp table/pubsub_specs.cpp table/server_specs.cpp
     table/scripting_specs.cpp table/sort_arguments.cpp table/transaction_specs.cpp
     handlers/bitfield_commands.cpp handlers/bitmap_commands.cpp handlers/blocking_timeout.cpp
     handlers/collection_support.cpp handlers/debug_commands.cpp handlers/dump_commands.cpp

@@ -23,12 +23,12 @@ orrery_module(replication
     coordinator/copy_counter.cpp coordinator/held_replies.cpp coordinator/preference_list.cpp
     coordinator/read_quorum.cpp coordinator/replicator.cpp coordinator/router.cpp coordinator/slot_prefetcher.cpp
     coordinator/slot_quorum.cpp coordinator/turn_probes.cpp coordinator/coordinator_holds.cpp
-    coordinator/request_rows.cpp coordinator/slot_holds.cpp
+    coordinator/change_feed.cpp coordinator/request_rows.cpp coordinator/slot_holds.cpp
     transactions/attempt_leader.cpp transactions/commit_record.cpp transactions/record_index.cpp
     transactions/record_recovery.cpp transactions/transaction_runner.cpp
     incarnations/incarnation_pruner.cpp incarnations/incarnation_pruner_answers.cpp
     transfer/ownership_sync.cpp transfer/reach_check.cpp transfer/transfer_progress.cpp transfer/transfer_source.cpp
     transfer/transfer_target.cpp
-    keyspace/expiry_sweeper.cpp keyspace/key_survey.cpp
+    keyspace/expiry_schedule.cpp keyspace/expiry_sweeper.cpp keyspace/key_survey.cpp
     shard/shard.cpp shard/shard_messages.cpp shard/shard_turn.cpp
-  DEPS orrery_storage orrery_membership orrery_ring orrery_runtime orrery_causality orrery_base)
+  DEPS orrery_storage orrery_membership orrery_messaging orrery_ring orrery_runtime orrery_causality orrery_base)

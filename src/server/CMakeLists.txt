@@ -2,7 +2,7 @@
 orrery_module(server
   SOURCES clients/client_memory.cpp clients/command_index.cpp clients/connection.cpp clients/connection_process.cpp clients/connection_replies.cpp clients/connection_unread.cpp
           clients/multi_state.cpp clients/server_call.cpp
-          process/container_limits.cpp process/file_limit.cpp process/log.cpp process/memory_facts.cpp process/process.cpp clients/redirection.cpp clients/refused_commands.cpp server.cpp worker.cpp
+          process/container_limits.cpp process/file_limit.cpp process/log.cpp process/memory_facts.cpp process/process.cpp clients/redirection.cpp server.cpp worker.cpp
           commands/client_filter.cpp commands/client_handlers.cpp commands/cluster_handlers.cpp
           commands/cluster_map.cpp commands/config_handlers.cpp commands/connection_handlers.cpp
           commands/debug_handler.cpp commands/debug_protocol.cpp commands/handler_tools.cpp commands/info_activity_sections.cpp
@@ -14,11 +14,14 @@ orrery_module(server
           config/default_user.cpp config/file_directives.cpp config/inert_table.cpp config/inert_value.cpp config/command_line.cpp
           config/command_names.cpp config/system_check.cpp
           config/settings.cpp config/startup.cpp config/words.cpp
+          clients/connection_pushes.cpp config/cluster_settings.cpp config/key_event_setting.cpp
+          messages/invalidation.cpp messages/monitor.cpp messages/pubsub_handlers.cpp messages/subscribers.cpp
+          messages/tracking_handlers.cpp messages/tracking_table.cpp
           metrics/histogram.cpp metrics/latency_monitor.cpp metrics/metrics.cpp metrics/slowlog.cpp
           node/loop_watch.cpp
           scripts/library_set.cpp scripts/script_cache.cpp scripts/script_hooks.cpp scripts/script_kill.cpp
           scripts/script_registry.cpp scripts/script_resolver.cpp
-  DEPS orrery_commands orrery_scripting orrery_replication orrery_membership orrery_ring orrery_resp orrery_runtime_uv orrery_storage
+  DEPS orrery_commands orrery_scripting orrery_replication orrery_membership orrery_messaging orrery_ring orrery_resp orrery_runtime_uv orrery_storage
        orrery_types orrery_causality orrery_base
        spdlog::spdlog fmt::fmt PkgConfig::crypto)
 

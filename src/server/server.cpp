@@ -133,7 +133,7 @@ void Server::Impl::OnAccept(int fd) {
     return RefuseTooMany(fd);
   }
   const uint64_t id = next_client_id++;
-  const size_t index = id % state.workers.size();
+  const size_t index = state.WorkerOf(id);
   if (index == 0) return state.workers[0]->Adopt(fd, id);
   state.Post(index, [fd, id](Worker& worker) { worker.Adopt(fd, id); });
 }

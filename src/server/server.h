@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "orrery/base/status.h"
+#include "orrery/messaging/bus.h"
 #include "orrery/runtime/uv/loop.h"
 #include "server/clients/command_runner.h"
 #include "server/config/config.h"
@@ -20,6 +21,7 @@ struct LoopParts {
   runtime::UvLoop* loop = nullptr;
   CommandRunner* runner = nullptr;
   NodeAccess* node = nullptr;
+  messaging::Bus* bus = nullptr;
 };
 
 struct ServerOptions {

@@ -54,6 +54,7 @@ struct ServerState {
 
   std::atomic<uint32_t> client_count{0};
   ClientMemory client_memory;
+  std::atomic<uint64_t> tracked_keys{0};  ///< in the tracking tables of all loops
   std::atomic<uint64_t> peak_memory_bytes{0};
   std::atomic<uint64_t> next_foreign_warning_us{0};  ///< rate-limits warnings about HTTP connections
   Slowlog slowlog;
@@ -68,6 +69,8 @@ struct ServerState {
   enum class Shutdown : uint8_t { kGraceful, kNow };
   std::function<void(Shutdown)> begin_shutdown;
 
+  /// The index of the worker that serves the client.
+  size_t WorkerOf(uint64_t client_id) const { return client_id % workers.size(); }
   /// Runs the function on that worker's loop, later.
   void Post(size_t index, std::function<void(Worker&)> task);
   void PostAll(const std::function<void(Worker&)>& task);

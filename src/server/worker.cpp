@@ -20,6 +20,7 @@ Worker::Worker(ServerState& state, size_t index, const LoopParts& parts)
       scripts_(parts.node, parts.runner->script_host().engine, &state.script_cache),
       self_(std::make_shared<Worker*>(this)) {
   metrics_.commands_by_id.resize(CommandIndex::Get().entries().size());
+  bus().SetListener(this);
   SetConfig(state.config->Get());
   last_tick_us_ = loop().MonotonicUs();
   ScheduleTick();
@@ -41,6 +42,7 @@ void Worker::SetConfig(ConfigPtr config) {
   client_memory_limit_ = ClientMemoryLimit(*config_);
   ConfigureScriptHost(*this, &runner().script_host());
   scripts_.RetryLibraries();
+  if (before != nullptr) tracking_.Trim();
   for (const auto& [id, client] : clients_) client->OnConfig();
 }
 
@@ -160,6 +162,7 @@ void Worker::ScheduleBurial() {
 
 void Worker::Bury() {
   burial_scheduled_ = false;
+  for (const auto& [id, client] : dead_) subscribers_.RemoveAll(*client);
   std::erase_if(dead_, [](const auto& entry) { return entry.second->under_way() == 0; });
   if (on_drained_ && clients_.empty()) std::exchange(on_drained_, nullptr)();
 }
@@ -201,6 +204,9 @@ LoopMetrics Worker::SnapshotMetrics() {
     metrics_.output_buffer_max = std::max(metrics_.output_buffer_max, output);
   }
   scripts_.Refresh();
+  metrics_.tracking_clients = subscribers_.Find(TopicKind::kCaches, {}).size();
+  metrics_.tracked_keys = tracking_.keys();
+  metrics_.tracked_items = tracking_.items();
   const scripting::EngineStats lua = scripts_.engine().stats();
   metrics_.script_vm_bytes = lua.script_memory_bytes;
   metrics_.function_vm_bytes = lua.function_memory_bytes;
@@ -220,6 +226,7 @@ void Worker::Tick() {
     state_.latency.Add("loop-turn", loop().WallMs() / 1000, late_ms);
   UpdateRates(now_us);
   TickClients(now_us);
+  tracking_.Trim();
   scripts_.Refresh();
   if (draining_) KillAllBusy(*this);
   ScheduleTick();

@@ -9,6 +9,8 @@
 
 #include "orrery/resp/request_parser.h"
 #include "server/clients/connection.h"
+#include "server/messages/subscribers.h"
+#include "server/messages/tracking_table.h"
 #include "server/metrics/metrics.h"
 #include "server/scripts/script_registry.h"
 #include "server/server.h"
@@ -29,10 +31,10 @@ struct PauseState {
 
 /// The part of the server that lives on one loop: its clients, counters and copy of the settings. Made by
 /// Server; used on its loop's thread only, once the loops run.
-class Worker {
+class Worker final : private messaging::BusListener {
  public:
   Worker(ServerState& state, size_t index, const LoopParts& parts);
-  ~Worker();
+  ~Worker() override;
   Worker(const Worker&) = delete;
   Worker& operator=(const Worker&) = delete;
 
@@ -47,6 +49,9 @@ class Worker {
   const resp::RequestLimits& request_limits() const { return request_limits_; }
   LoopMetrics& metrics() { return metrics_; }
   ScriptRegistry& scripts() { return scripts_; }
+  messaging::Bus& bus() { return *parts_.bus; }
+  Subscribers& subscribers() { return subscribers_; }
+  TrackingTable& tracking() { return tracking_; }
   const PauseState& pause() const { return pause_; }
 
   /// Takes ownership of an accepted socket that state().client_count already includes.
@@ -80,6 +85,15 @@ class Worker {
   void OnAnswerForClosed(ClientConnection& client);
 
  private:
+  void OnMessage(TopicKind kind, std::string_view name, std::string_view payload) override {
+    subscribers_.Deliver(kind, name, payload);
+  }
+  void OnKeyChanges(std::span<const messaging::KeyChange> changes) override {
+    tracking_.OnKeyChanges(changes);
+  }
+  void OnDropCaches() override { tracking_.DropCaches(); }
+  void OnReady() override { ResumePostponed(); }
+
   void Tick();
   void ScheduleTick();
   void TickClients(uint64_t now_us);
@@ -98,6 +112,8 @@ class Worker {
   uint64_t client_memory_limit_ = 0;
   LoopMetrics metrics_;
   ScriptRegistry scripts_;
+  Subscribers subscribers_{parts_.bus};
+  TrackingTable tracking_{this};
   enum class CatalogWait : uint8_t { kNotAsked, kAsked, kOver };
   CatalogWait catalog_wait_ = CatalogWait::kNotAsked;
   PauseState pause_;

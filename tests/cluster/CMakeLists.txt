@@ -31,6 +31,7 @@ orrery_test_program(cluster_test
     large_values_test.cpp
     leaving_test.cpp
     membership_test.cpp
+    messages_test.cpp
     network_test.cpp
     newcomer_test.cpp
     process_test.cpp

@@ -130,6 +130,7 @@ std::vector<Message> SampleMessages() {
           HintWantMessage{kSampleSlot, SampleClock(), {}},
           SummaryMessage{{{1, 2, 3}, {kSampleSlot, 5, 6}}},
           GossipMessage{std::string("\0\x01gossip", 8)},
+          BusMessage{std::make_shared<std::string>("packet")},
           SurveyMessage{0xfeedfacecafebeef, 3},
           SampleSurveyReply(),
           OwnershipMessage{

@@ -58,6 +58,7 @@ TestNode::TestNode(TestNet* net, NodeId node_id, const ClusterViewPtr& view, con
   context.placements.SetFounders(view->ring);
   context.outbox = &outbox_;
   context.slots = &slots_;
+  context.feed = &feed;
   context.remote_changes = &remote_changes_;
   slots_.CountRemote(&remote_changes_);
   context.log = [this](const std::string& line) { logged.push_back(line); };

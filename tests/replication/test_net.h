@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "replication/catch_up/catch_up.h"
+#include "replication/coordinator/change_feed.h"
 #include "replication/coordinator/copy_counter.h"
 #include "replication/hints/hint_service.h"
 #include "replication/keyspace/key_survey.h"
@@ -76,6 +77,8 @@ class TestNode final : private CatchUpListener, private runtime::Transport {
 
   const NodeId id;
   ShardContext context;
+  messaging::Bus bus{messaging::Bus::Options()};
+  ChangeFeed feed{&observer_, &context, &bus};
   storage::MemoryDatabase database;
   /// The number of received messages, by the index of their type.
   std::map<size_t, size_t> received;

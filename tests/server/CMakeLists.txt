@@ -15,7 +15,7 @@ orrery_test(server_metrics_test
 # A Server on real loopback sockets, backed by in-memory keys and a fake cluster.
 orrery_test(server_test
   SOURCES bad_input_test.cpp client_commands_test.cpp cluster_commands_test.cpp info_test.cpp limits_test.cpp pipeline_test.cpp
-          multi_test.cpp redirection_test.cpp script_cache_test.cpp
+          multi_test.cpp push_test.cpp redirection_test.cpp script_cache_test.cpp
           server_commands_test.cpp session_test.cpp shutdown_test.cpp
   DEPS orrery_server orrery_resp_values PkgConfig::hiredis
   LABELS quick)

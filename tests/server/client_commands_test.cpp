@@ -101,14 +101,14 @@ TEST(ClientNameTest, ChecksNames) {
   EXPECT_EQ(client.Ask("client no-touch off"), "OK");
 }
 
-TEST(ClientTrackingTest, IsRefusedClearly) {
+TEST(ClientTrackingTest, ChecksItsOptions) {
   TestServer server;
   TestClient client(server.port());
-  EXPECT_TRUE(client.Ask("client tracking on").starts_with("ERR client-side caching is not supported"));
+  EXPECT_EQ(client.Ask("client tracking on"), "OK");
   EXPECT_EQ(client.Ask("client tracking off"), "OK");
   EXPECT_EQ(client.Ask("client tracking off bcast noloop"), "OK");
   EXPECT_TRUE(client.Ask("client tracking on redirect 5 bcast prefix a prefix b noloop")
-                  .starts_with("ERR client-side caching is not supported"));
+                  .starts_with("ERR The client ID you want redirect to does not exist"));
   for (const char* wrong : {"foo", "on foo", "off foo", "on redirect", "on prefix"}) {
     EXPECT_EQ(client.Ask("client tracking " + std::string(wrong)), "ERR syntax error");
   }

@@ -111,7 +111,7 @@ TEST(ConfigFileTest, ReadsEveryKindOfValue) {
       {"oom-score-adj-values 1 -2000 2000", "oom-score-adj-values", "1 -2000 2000"},
       {"notify-keyspace-events KEA", "notify-keyspace-events", "AKE"},
       {"notify-keyspace-events nxgK", "notify-keyspace-events", "gxnK"},
-      {"notify-keyspace-events dtexzhsl$gnE", "notify-keyspace-events", "AE"},
+      {"notify-keyspace-events dtexzhsl$gnE", "notify-keyspace-events", "AnE"},
       {"notify-keyspace-events \"\"", "notify-keyspace-events", ""},
       {"proc-title-template {title}:{port}", "proc-title-template", "{title}:{port}"},
       {"dbfilename \"\"", "dbfilename", ""},

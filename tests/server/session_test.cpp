@@ -135,7 +135,6 @@ TEST(SessionTest, PingAndEcho) {
   EXPECT_EQ(client.Ask("readonly"), "OK");
   EXPECT_EQ(client.Ask("readwrite"), "OK");
   EXPECT_EQ(client.Ask("asking"), "OK");
-  EXPECT_TRUE(client.Ask("monitor").starts_with("ERR MONITOR is not supported"));
 }
 
 TEST(AuthTest, PasswordOpensTheServer) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include <deque>
 #include "orrery/runtime/uv/loop_thread.h"
 #include "server/fake_node.h"
 #include "server/server.h"
@@ -37,7 +38,7 @@ class TestServer {
       runtime::UvLoop* loop = &threads.back()->loop();
       runners.push_back(std::make_unique<FakeRunner>(loop, &keys));
       nodes.push_back(std::make_unique<FakeNode>(loop, alive));
-      options.loops.push_back({loop, runners.back().get(), nodes.back().get()});
+      options.loops.push_back({loop, runners.back().get(), nodes.back().get(), AddBus(i, loops)});
     }
     server = std::make_unique<Server>(std::move(options));
     const Status listening = server->Listen();
@@ -47,6 +48,25 @@ class TestServer {
   ~TestServer() {
     for (auto& thread : threads) thread->Stop();
     server.reset();
+  }
+
+  /// Connects the loop to the others of this node. There are no peers.
+  messaging::Bus* AddBus(size_t index, size_t loops) {
+    const auto post = [this](uint16_t to, NodeId from, const messaging::Bus::Packet& packet) {
+      threads[to]->loop().Post([this, to, from, packet] { buses[to].OnPosted(from, *packet); });
+    };
+    messaging::Bus& bus =
+        buses.emplace_back(messaging::Bus::Options{.self = {NodeId{1}, static_cast<uint16_t>(index)},
+                                                   .loops = static_cast<uint16_t>(loops),
+                                                   .post = post});
+    threads[index]->loop().Post([&bus] {
+      bus.SetPeers({});
+      bus.Tick();
+    });
+    threads[index]->loop().OnTurnEnd([&bus] {
+      while (bus.has_output()) bus.Flush();
+    });
+    return &bus;
   }
 
   uint16_t port() const { return server->port(); }
@@ -83,6 +103,7 @@ class TestServer {
   std::vector<std::unique_ptr<runtime::LoopThread>> threads;
   std::vector<std::unique_ptr<FakeRunner>> runners;
   std::vector<std::unique_ptr<FakeNode>> nodes;
+  std::deque<messaging::Bus> buses;
   std::unique_ptr<Server> server;
   std::atomic<bool> stopped{false};
 };

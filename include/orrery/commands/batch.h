@@ -62,6 +62,13 @@ struct ScriptHost {
   std::function<void(Args args, uint8_t resp, std::function<void(std::string reply)> done)> run_on_node = {};
   /// Is told of each command that a script has run on this loop. Optional.
   std::function<void(const CommandSpec& spec, std::string_view reply)> on_call = {};
+  /// For PUBLISH and SPUBLISH. A script gets the count at once, but its messages wait until it has committed.
+  /// Required if run_on_node is set.
+  std::function<uint64_t(Args args)> count_receivers = {};
+  std::function<void(Args args)> publish = {};
+  /// While is_monitored returns true, scripts run at their entry node and report their calls. Optional.
+  std::function<bool()> is_monitored = {};
+  std::function<void(const CommandSpec& spec, uint8_t db, Args args)> monitor = {};
 };
 
 }  // namespace orrery::commands

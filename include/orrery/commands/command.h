@@ -19,6 +19,12 @@ using storage::KeyEventClass;
 /// A command's arguments as the client sent them, starting with its name.
 using Args = std::span<const std::string_view>;
 
+inline std::vector<std::string_view> ViewsOf(const replication::Arguments& args) {
+  std::vector<std::string_view> views(args.size());
+  for (size_t i = 0; i < views.size(); ++i) views[i] = args[i];
+  return views;
+}
+
 /// The inputs and outputs of a handler at the slot's coordinator. Valid for one call.
 struct CommandContext {
   const replication::Request& request;

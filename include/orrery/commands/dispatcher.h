@@ -17,9 +17,6 @@
 
 namespace orrery::commands {
 
-/// Views of the arguments.
-std::vector<std::string_view> ViewsOf(const replication::Arguments& args);
-
 /// The services and state that a Dispatcher shares with its operations.
 struct DispatchEnvironment {
   replication::RequestRouter& router;

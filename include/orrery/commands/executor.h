@@ -15,10 +15,17 @@ class Executor final : public replication::CommandExecutor {
                std::string* reply) override;
   uint64_t Prefetch(const replication::Request& request, const storage::RowStore& store) const override;
 
+  /// The hook is told of each key that a request reads for a client's cache.
+  using ReadHook = std::function<void(const replication::Request& request, std::string_view key)>;
+  void OnCachedRead(ReadHook hook) { on_cached_read_ = std::move(hook); }
+
   const KeyspaceCounts& counts() const { return counts_; }
   void ResetCounts() { counts_ = {}; }
 
  private:
+  void ReportReads(const replication::Request& request, const CommandSpec* spec) const;
+
+  ReadHook on_cached_read_;
   KeyspaceCounts counts_;
 };
 

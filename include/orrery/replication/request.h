@@ -13,6 +13,7 @@
 #include "orrery/base/codec.h"
 #include "orrery/base/node_id.h"
 #include "orrery/base/slot.h"
+#include "orrery/messaging/endpoint.h"
 #include "orrery/storage/transaction.h"
 
 namespace orrery::replication {
@@ -86,6 +87,7 @@ struct SessionOptions {
   uint8_t read_quorum = 0;   ///< 0: the cluster's R
   uint8_t write_quorum = 0;  ///< 0: the cluster's W
   uint32_t timeout_ms = 0;   ///< 0: as configured
+  messaging::Tracker tracker = {};
 };
 
 /// One command for one slot, as the entry node sends it to the coordinator.

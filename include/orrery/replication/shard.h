@@ -12,6 +12,7 @@
 #include "orrery/storage/row_observer.h"
 #include "replication/catch_up/catch_up.h"
 #include "replication/context/shard_context.h"
+#include "replication/coordinator/change_feed.h"
 #include "replication/coordinator/coordinator.h"
 #include "replication/coordinator/copy_counter.h"
 #include "replication/coordinator/router.h"
@@ -67,8 +68,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void Stop();
 
   void SetView(ClusterViewPtr view);
-  /// Applies the options that may change while the shard runs: sync policy, timeouts, and the paces of
-  /// anti-entropy and transfers.
+  /// Applies the options that may change while the shard runs: sync policy, timeouts, the paces of
+  /// anti-entropy and transfers, notifications and tracking.
   void SetLiveOptions(const ShardOptions& options);
   const ClusterViewPtr& view() const { return context_.view; }
 
@@ -94,6 +95,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   size_t commit_records() const { return records_.count(); }
   KeySurveyor& survey() { return survey_; }
   CopyCounter& copies() { return copies_; }
+  messaging::Bus& bus() { return bus_; }
+  messaging::Invalidator& invalidator() { return feed_.invalidator(); }
   /// Runs a request from another loop of this node, for a slot of this loop.
   void RouteFromLoop(Request request, uint8_t hops, Callback done) {
     router_.Route(std::move(request), hops, std::move(done));
@@ -105,7 +108,9 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
 
   /// Whether the last turn has left work for another turn. The caller must start one, because there may be no
   /// other event soon.
-  bool has_work() const { return router_.has_ended() || (!failed_ && coordinator_.has_work()); }
+  bool has_work() const {
+    return router_.has_ended() || bus_.has_output() || (!failed_ && coordinator_.has_work());
+  }
 
   /// For tests: whether expired rows are purged.
   void SetActiveExpiry(bool active) { expiry_.SetActive(active); }
@@ -173,6 +178,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void SyncIfDue(uint64_t now_us);
   void FlushNow();
   void FlushDurable();
+  void FlushBus();
   void CommitTurn();
   /// The clocks of the slots committed since the last sync began. Slots that this turn has touched wait for
   /// the next sync, because their latest changes are not committed yet.
@@ -184,6 +190,9 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   PendingParts lone_pending_parts_;
   PendingParts& pending_parts_;
   RecordIndex records_;
+  ExpirySchedule deadlines_;
+  messaging::Bus bus_;
+  ChangeFeed feed_;
   SlotTable slots_;
   std::unique_ptr<storage::HintStore> hint_store_;
   ShardContext context_;

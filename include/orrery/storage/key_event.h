@@ -25,6 +25,15 @@ enum class KeyEventClass : uint16_t {
 /// A set of classes, one bit each.
 using KeyEventClasses = uint16_t;
 
+/// The value of `notify-keyspace-events`.
+struct KeyEventSettings {
+  KeyEventClasses classes = 0;
+  bool by_key = false;    ///< K: publish to a channel named after the key
+  bool by_event = false;  ///< E: publish to a channel named after the event
+
+  bool operator==(const KeyEventSettings&) const = default;
+};
+
 /// Something that a command did to a key, in the words of Redis's keyspace notifications.
 struct KeyEvent {
   uint8_t db = 0;

@@ -51,11 +51,32 @@ class RowObserver {
                                                              RowTag /*tag*/, RowStore* /*store*/) {
     return std::optional<RowTotals>();
   }
+  /// Takes the place of OnRowChange for the kind of change that may be left out.
+  virtual void OnValueReplaced(SlotId /*slot*/, std::string_view /*row_key*/) {}
+  /// The slot, or one of its databases, is about to be emptied.
+  virtual void OnFlush(SlotId /*slot*/) {}
   /// The number of keys in one database of a slot, or nullopt if it is unknown.
   virtual std::optional<uint64_t> CountKeys(SlotId /*slot*/, uint8_t /*db*/,
                                             const RowStore& /*store*/) const {
     return std::nullopt;
   }
+};
+
+/// An observer that sits in front of the one that keeps the derived tables, and passes changes on to it.
+class ChainedRowObserver : public RowObserver {
+ public:
+  explicit ChainedRowObserver(RowObserver* next) : next_(*next) {}
+
+  Status OnRowChange(const ObservedChange& change, RowStore* store) override {
+    return next_.OnRowChange(change, store);
+  }
+  Result<std::optional<RowTotals>> OnElementsRemoved(SlotId slot, std::string_view key_prefix, RowTag tag,
+                                                     RowStore* store) override {
+    return next_.OnElementsRemoved(slot, key_prefix, tag, store);
+  }
+
+ private:
+  RowObserver& next_;
 };
 
 }  // namespace orrery::storage

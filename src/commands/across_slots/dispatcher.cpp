@@ -49,12 +49,6 @@ void StartAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec,
 
 }  // namespace
 
-std::vector<std::string_view> ViewsOf(const replication::Arguments& args) {
-  std::vector<std::string_view> views(args.size());
-  for (size_t i = 0; i < views.size(); ++i) views[i] = args[i];
-  return views;
-}
-
 uint64_t DispatchEnvironment::NextRandom() {
   uint64_t z = random_state += 0x9e3779b97f4a7c15;
   z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9;

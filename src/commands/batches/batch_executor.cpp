@@ -33,6 +33,7 @@ class SlotBatch {
   // Returns false if the batch cannot run here.
   bool Run(const replication::Request& request, std::string* reply) {
     resp::ReplyWriter writer(reply, static_cast<resp::Protocol>(request.resp));
+    command_.tracker = request.tracker;
     Decoder in(request.args[1]);
     const bool is_exec = in.GetU8() != 0;
     for (uint64_t left = in.GetCount(); left > 0; --left) {

@@ -66,6 +66,7 @@ std::optional<SlotId> BatchRunner::LikelySlot(const Batch& batch) {
       use(Dispatcher::SoleSlot(*statement.spec, args));
       continue;
     }
+    if (host_.is_monitored && host_.is_monitored()) return std::nullopt;
     for (const std::string_view key : KeysOfScript(args)) use(SlotOf(key));
     if (wide_scripts_.empty()) continue;
     const auto wide = wide_scripts_.find(statement.script->sha + statement.script->function);
@@ -85,14 +86,18 @@ void BatchRunner::RememberWideScripts(const Batch& batch) {
 }
 
 void BatchRunner::RunWithHolds(const SessionOptions& session, Batch batch, Dispatcher::Done done) {
-  const auto job = std::make_shared<const HeldBatch::Job>(
-      HeldBatch::Job{session, std::move(batch), &host_, &running_scripts_});
+  const auto job =
+      std::make_shared<HeldBatch::Job>(HeldBatch::Job{session, std::move(batch), &host_, &running_scripts_});
   environment_.transactions->Run(
       session,
       [this, job](replication::Attempt* attempt) {
         return std::make_shared<HeldBatch>(&environment_, attempt, job);
       },
-      [done = std::move(done)](replication::Response response) { done(TakeReply(std::move(response))); });
+      [job, done = std::move(done)](replication::Response response) {
+        std::string reply = TakeReply(std::move(response));
+        job->PublishIfCommitted(reply);
+        done(std::move(reply));
+      });
 }
 
 }  // namespace orrery::commands

@@ -9,10 +9,18 @@ namespace {
 
 // A long MULTI is sent in rounds, so that the loops can serve other clients in between.
 constexpr size_t kStatementsPerRound = 1024;
+constexpr size_t kMessageBytesMax = size_t{1} << 30;
+constexpr size_t kBytesPerMessage = 128;  // besides its text
 
 }  // namespace
 
+void HeldBatch::Job::PublishIfCommitted(std::string_view reply) const {
+  if (reply != reply_on_commit) return;
+  for (const replication::Arguments& message : messages) host->publish(ViewsOf(message));
+}
+
 void HeldBatch::Start() {
+  job_->messages.clear();
   for (const WatchedKey& watched : job_->batch.watched) {
     ++unanswered_;
     attempt().Submit(
@@ -67,6 +75,7 @@ void HeldBatch::Commit() {
   if (job_->batch.written != nullptr) {
     for (const SlotId slot : attempt().ChangedSlots()) job_->batch.written->set(slot);
   }
+  if (!job_->messages.empty()) job_->reply_on_commit = reply;
   attempt().Commit(std::move(reply));
 }
 
@@ -86,15 +95,11 @@ void HeldBatch::ResumeScript(std::string_view reply) {
     return attempt().Abort(std::string(script_->reply()));
   }
   RefuseWaitersIfBusy();
-  const auto resume = [this](const std::string& next_reply) { ResumeScript(next_reply); };
   switch (script_->Resume(reply)) {
     case ScriptSession::Step::kPaused:
       return cluster().Post([this] { ResumeScript({}); });
     case ScriptSession::Step::kCall:
-      if (script_->spec().routing == RoutingPolicy::kServer) {
-        return job_->host->run_on_node(script_->args(), script_->resp(), WhileAlive(resume));
-      }
-      return Send(script_->spec(), script_->db(), script_->resp(), script_->args(), resume);
+      return RunScriptCall();
     case ScriptSession::Step::kDone:
       break;
   }
@@ -102,6 +107,22 @@ void HeldBatch::ResumeScript(std::string_view reply) {
   ForgetScript();
   if (std::exchange(is_busy_, false)) attempt().RefuseWaiters({});
   OnReply(next_ - 1, std::move(result));
+}
+
+void HeldBatch::RunScriptCall() {
+  const ScriptHost& host = *job_->host;
+  const CommandSpec& spec = script_->spec();
+  const Args args = script_->args();
+  if (host.is_monitored && host.is_monitored()) host.monitor(spec, script_->db(), args);
+  const auto resume = [this](const std::string& reply) { ResumeScript(reply); };
+  if (spec.routing != RoutingPolicy::kServer) return Send(spec, script_->db(), script_->resp(), args, resume);
+  const bool publishes = (spec.flags & kPubsub) != 0 && (spec.flags & kMayReplicate) != 0;
+  if (!publishes) return host.run_on_node(args, script_->resp(), WhileAlive(resume));
+  message_bytes_ += job_->messages.emplace_back(args).bytes() + kBytesPerMessage;
+  if (message_bytes_ > kMessageBytesMax)
+    return attempt().Abort(replication::TooLarge("what the script publishes", kMessageBytesMax).reply);
+  cluster().Post(
+      [resume, count = host.count_receivers(args)] { resume(":" + std::to_string(count) + "\r\n"); });
 }
 
 void HeldBatch::RefuseWaitersIfBusy() {

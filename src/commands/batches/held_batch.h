@@ -22,9 +22,15 @@ class HeldBatch final : public TransactionScope {
     Batch batch;
     const ScriptHost* host = nullptr;
     std::list<RunningScript>* running_scripts = nullptr;
+    /// What the scripts of the latest attempt have published, and the reply if that attempt commits.
+    std::vector<replication::Arguments> messages = {};
+    std::string reply_on_commit = {};
+
+    /// Sends the messages, unless the final reply shows that the batch has failed.
+    void PublishIfCommitted(std::string_view reply) const;
   };
 
-  HeldBatch(DispatchEnvironment* outside, replication::Attempt* own_attempt, std::shared_ptr<const Job> job)
+  HeldBatch(DispatchEnvironment* outside, replication::Attempt* own_attempt, std::shared_ptr<Job> job)
       : TransactionScope(outside, own_attempt),
         job_(std::move(job)),
         replies_(job_->batch.statements.size()) {}
@@ -40,14 +46,16 @@ class HeldBatch final : public TransactionScope {
 
   void StartScript(const Statement& statement, Args args);
   void ResumeScript(std::string_view reply);
+  void RunScriptCall();
   void RefuseWaitersIfBusy();
   void ForgetScript();
   std::string KillCommand() const;
 
-  std::shared_ptr<const Job> job_;
+  std::shared_ptr<Job> job_;
   std::vector<std::string> replies_;
   size_t next_ = 0;  ///< the first statement that has not started
   size_t unanswered_ = 0;
+  size_t message_bytes_ = 0;
   std::optional<ScriptSession> script_;
   std::list<RunningScript>::iterator running_;  ///< valid while there is a script
   bool is_busy_ = false;

@@ -1,6 +1,7 @@
 #include "orrery/commands/executor.h"
 
 #include "commands/handlers/internal_commands.h"
+#include "orrery/commands/command_keys.h"
 #include "orrery/commands/command_table.h"
 #include "orrery/storage/row_key.h"
 
@@ -13,6 +14,7 @@ constexpr std::string_view kInternalPrefix = "orrery.";
 struct Runnable {
   Handler handler = nullptr;
   bool counts_lookups = false;
+  const CommandSpec* spec = nullptr;  // nullptr for an internal request
 };
 
 Runnable Find(const replication::Request& request) {
@@ -22,7 +24,7 @@ Runnable Find(const replication::Request& request) {
   const CommandSpec* parent = nullptr;
   const CommandSpec* spec = CommandTable::Get().Lookup(Args(names, request.args.size() > 1 ? 2 : 1), &parent);
   if (spec == nullptr) return {};
-  return {spec->handler, spec->counts_lookups};
+  return {spec->handler, spec->counts_lookups, spec};
 }
 
 }  // namespace
@@ -34,8 +36,23 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
   // An unknown command can only come from a newer node.
   if (command.handler == nullptr) return writer.Error("ERR this node does not know the command");
   CommandContext context{request, *transaction, writer, command.counts_lookups ? &counts_ : nullptr};
+  if (request.tracker.caches && on_cached_read_) ReportReads(request, command.spec);
   command.handler(context);
   counts_.expired += transaction->expired_keys();
+}
+
+void Executor::ReportReads(const replication::Request& request, const CommandSpec* spec) const {
+  if (spec != nullptr && (spec->flags & kReadonly) == 0) return;
+  const std::vector<std::string_view> args = ViewsOf(request.args);
+  const auto report = [&](std::string_view key) {
+    if (SlotOf(key) == request.slot) on_cached_read_(request, key);
+  };
+  if (spec == nullptr) {
+    // Any argument may be a key. Reporting too much does no harm.
+    std::for_each(args.begin() + 1, args.end(), report);
+  } else {
+    for (CallKeyWalk walk(*spec, args); walk.valid(); walk.Next()) report(args[walk.position()]);
+  }
 }
 
 // Guesses that the first argument is a string key, as it is for most requests.

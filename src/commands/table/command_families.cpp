@@ -11,6 +11,7 @@ std::vector<std::span<const CommandSpec>> CommandFamilies() {
       ListCommands(),        ListElementCommands(), ListBlockingCommands(), ZsetCommands(),
       ZsetAddCommands(),     ZsetRangeCommands(),   ZsetAlgebraCommands(),  ZsetPopCommands(),
       GeoCommands(),         GeoSearchCommands(),   TransactionCommands(),  ScriptingCommands(),
+      PubsubCommands(),
   };
 }
 

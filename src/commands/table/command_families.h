@@ -16,6 +16,7 @@ std::span<const CommandSpec> KeyspaceCommands();
 /// Commands that the server module turns into batches, and those that manage them.
 std::span<const CommandSpec> TransactionCommands();
 std::span<const CommandSpec> ScriptingCommands();
+std::span<const CommandSpec> PubsubCommands();
 
 /// Commands that run at a slot's coordinator.
 std::span<const CommandSpec> StringCommands();

@@ -10,10 +10,10 @@ constexpr uint32_t kBeforeAuth = kNoscript | kAnytime | kFast | kNoAuth | kAllow
 constexpr CommandSpec kClientSubcommands[] = {
     Command("caching", 3, kPlain)
         .Syntax("(mode=YES|NO)")
-        .Docs("connection", "6.0.0", "O(1)", "Refused: there is no client-side caching"),
+        .Docs("connection", "6.0.0", "O(1)", "Says whether the next command's keys are tracked"),
     Command("getname", 2, kPlain).Docs("connection", "2.6.9", "O(1)", "The name of this connection"),
     Command("getredir", 2, kPlain)
-        .Docs("connection", "6.0.0", "O(1)", "Reports that client-side caching is off"),
+        .Docs("connection", "6.0.0", "O(1)", "The client that gets this one's invalidations"),
     Command("help", 2, kAnytime).Docs("connection", "5.0.0", "O(1)", "Lists the subcommands of CLIENT"),
     Command("id", 2, kPlain).Docs("connection", "5.0.0", "O(1)", "This connection's id"),
     Command("info", 2, kPlain)
@@ -51,10 +51,11 @@ constexpr CommandSpec kClientSubcommands[] = {
         .Syntax("connection-name")
         .Docs("connection", "2.6.9", "O(1)", "Names this connection"),
     Command("tracking", -3, kPlain)
-        .Syntax("(status=ON|OFF)")
-        .Docs("connection", "6.0.0", "O(1)", "Refused: there is no client-side caching"),
+        .Syntax(
+            "(status=ON|OFF) [REDIRECT client-id:i] [PREFIX prefix....] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]")
+        .Docs("connection", "6.0.0", "O(1)", "Turns invalidations for a client-side cache on or off"),
     Command("trackinginfo", 2, kPlain)
-        .Docs("connection", "6.2.0", "O(1)", "Reports that client-side caching is off"),
+        .Docs("connection", "6.2.0", "O(1)", "The tracking options of this connection"),
     Command("unblock", -3, kOperator)
         .Syntax("client-id:i [timeout_error=TIMEOUT|ERROR]")
         .Docs("connection", "5.0.0", "O(1)", "Interrupts another client's blocking command"),

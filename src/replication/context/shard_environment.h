@@ -15,6 +15,8 @@
 
 namespace orrery::replication {
 
+class ChangeFeed;
+
 /// A shard's identity and the services that its parts use. Constant once the Shard is constructed. The
 /// services outlive the parts.
 struct ShardEnvironment {
@@ -35,6 +37,7 @@ struct ShardEnvironment {
   Outbox* outbox = nullptr;
   SlotTable* slots = nullptr;
   const RemoteChanges* remote_changes = nullptr;
+  ChangeFeed* feed = nullptr;
 };
 
 }  // namespace orrery::replication

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "replication/coordinator/change_feed.h"
 #include "replication/coordinator/request_rows.h"
 
 namespace orrery::replication {
@@ -42,9 +43,11 @@ storage::Transaction CommandRunner::Begin(const CoordinatedSlot& slot) {
   const causality::Dot dot{actor, replica.clock().Get(actor) + 1};
   const uint64_t birth_floor =
       ORRERY_MUTATION("birth-continued-after-a-partition") ? 0 : slot.run.birth_floor;
+  const auto wanted_key_events = context_.feed->WantedKeyEvents();
   return storage::Transaction(
-      *context_.store, {slot.id, &replica.clock(), dot, context_.hybrid->Next(turn_.wall_ms), turn_.wall_ms,
-                        birth_floor, replica.collection_rows() > 0, this, context_.observer});
+      *context_.store,
+      {slot.id, &replica.clock(), dot, context_.hybrid->Next(turn_.wall_ms), turn_.wall_ms, birth_floor,
+       replica.collection_rows() > 0, this, context_.observer, wanted_key_events});
 }
 
 // Called only if a row has increments to fold.
@@ -76,11 +79,13 @@ bool CommandRunner::Execute(CoordinatedSlot* slot, PendingRequest&& pending, Exe
   if (catch_up_.TakeLargeValueFlag(slot->id)) slot->run.large_commands = kLargeCommands;
   execution->step_bytes = slot->run.large_commands > 0 ? WorkMeter::kLongStepBytes : request.args.bytes();
   execution->slot = slot;
+  execution->writer = request.tracker;
   if (request.step) {
     ExecuteStep(request, std::move(transaction), execution);
   } else {
     context_.work.RunStep(execution->step_bytes,
                           [&] { context_.executor->Execute(request, &transaction, &reply.response.reply); });
+    execution->key_events = std::move(transaction.key_events());
     const bool changed = transaction.changed();
     if (changed) execution->event = transaction.TakeEvent(&execution->rows);
     execution->status = transaction.status();
@@ -120,6 +125,7 @@ void CommandRunner::ExecuteStep(const Request& request, storage::Transaction fre
   }
   execution->reply.response.reply = EncodeStepReply(std::move(effect.reply));
   execution->status = std::move(effect.status);
+  execution->key_events = std::move(effect.key_events);
   if (!effect.event || !execution->status.ok()) return;
   execution->has_event = true;
   execution->is_part = request.step->kind == Step::Kind::kApply;
@@ -164,7 +170,9 @@ bool CommandRunner::Complete(Execution* execution) {
   }
   size_t bytes = execution->bytes;
   if (execution->has_event) {
+    context_.feed->SetWriter(&execution->writer);
     const AppliedEvent applied = ApplyEvent(slot, execution->event, execution->rows, execution->step_bytes);
+    context_.feed->SetWriter(nullptr);
     if (!applied.status.ok()) {
       if (execution->is_part) OnHoldLapsed(slot, /*in_doubt=*/true);
       Fail(execution, applied.status);
@@ -177,6 +185,7 @@ bool CommandRunner::Complete(Execution* execution) {
     if (!execution->has_own_timeout) reply.deadline_us += ShardContext::TransportUs(applied.bytes);
     bytes += applied.bytes;
   }
+  if (!execution->key_events.empty()) context_.feed->AddKeyEvents(std::move(execution->key_events));
   NoteCommandSize(bytes, &slot->run);
   commits_.AddReply(slot, std::move(reply), execution->entry_is_home);
   return execution->has_event;

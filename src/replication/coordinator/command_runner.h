@@ -30,6 +30,8 @@ struct Execution {
   size_t step_bytes = 0;                 ///< about how many bytes it takes to apply the event
   bool has_own_timeout = false;
   bool entry_is_home = false;
+  messaging::Tracker writer;
+  std::vector<storage::KeyEvent> key_events;
 };
 
 /// The result of CommandRunner::ApplyEvent.

@@ -20,6 +20,7 @@ SlotHolds::Effect EffectOf(storage::Transaction* transaction, std::string body =
   SlotHolds::Effect effect{.reply = {.body = std::move(body)}};
   if (transaction->changed()) effect.event = transaction->TakeEvent(&effect.rows);
   effect.status = transaction->status();
+  effect.key_events = std::move(transaction->key_events());
   return effect;
 }
 
@@ -111,6 +112,8 @@ SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold) {
     const auto verdict =
         IsCurrent(request.slot, *hold) ? StepReply::Verdict::kDone : StepReply::Verdict::kLost;
     Effect effect{.reply = {verdict, hold->token}};
+    // A hold that has only read may have missed keys.
+    if (!hold->part && !hold->changes.changed()) effect.key_events = std::move(hold->changes.key_events());
     holds_.erase(request.slot);
     return effect;
   }
@@ -172,6 +175,7 @@ SlotHolds::Effect SlotHolds::Apply(const Request& request, Hold* hold) {
     return {.brings_late_part = true};
   }
   Effect effect{.event = std::move(hold->part), .rows = std::move(hold->part_rows)};
+  effect.key_events = std::move(hold->changes.key_events());
   holds_.erase(request.slot);
   return effect;
 }

@@ -27,6 +27,7 @@ class SlotHolds {
     std::vector<storage::RowUpdate> rows = {};
     /// The step's part must be applied like an event of another coordinator.
     bool brings_late_part = false;
+    std::vector<storage::KeyEvent> key_events = {};
   };
   /// A hold that has ended without its leader.
   struct Lapsed {

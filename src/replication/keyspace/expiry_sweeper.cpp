@@ -1,6 +1,9 @@
 #include "replication/keyspace/expiry_sweeper.h"
 
+#include <utility>
+
 #include "orrery/storage/row_key.h"
+#include "replication/coordinator/change_feed.h"
 
 namespace orrery::replication {
 namespace {
@@ -8,30 +11,42 @@ namespace {
 // An empty slot costs almost nothing. Any other slot costs a read from the disk or its cache.
 constexpr int kSlotsPassedPerTick = 2048;
 constexpr int kSlotsLookedAtPerTick = 256;
+constexpr int kDueSlotsPerTick = 2048;
 
 }  // namespace
 
 void ExpirySweeper::Tick() {
   if (!active_) return;
   const uint64_t now_ms = context_.clock->WallMs();
+  for (int swept = 0; swept < kDueSlotsPerTick;) {
+    const std::optional<SlotId> slot = schedule_.TakeDue(now_ms);
+    if (!slot) break;
+    if (!context_.feed->ReportsExpiry(*slot) || !HasRowsInService(*slot)) continue;
+    ++swept;
+    Sweep(*slot, now_ms);
+  }
   for (int passed = 0, looked_at = 0; passed < kSlotsPassedPerTick && looked_at < kSlotsLookedAtPerTick;
        ++passed) {
-    const SlotId slot = next_;
-    next_ = static_cast<SlotId>((next_ + 1) % kSlotCount);
-    const SlotReplica* replica = context_.slots->Find(slot);
-    const bool has_rows = replica != nullptr && replica->row_count() > 0;
-    if (!has_rows || !context_.Owns(slot) || !context_.InService(slot)) continue;
-    // While a placement changes hands, this node cannot tell what every home has.
-    if (context_.placements.HasPending(slot)) continue;
+    const SlotId slot = std::exchange(next_, static_cast<SlotId>((next_ + 1) % kSlotCount));
+    if (!HasRowsInService(slot)) continue;
     ++looked_at;
-    if (CoordinatorInReach(context_, slot) != context_.self.node || !HasDue(slot, now_ms)) continue;
-    Purge(slot);
+    Sweep(slot, now_ms);
   }
 }
 
-bool ExpirySweeper::HasDue(SlotId slot, uint64_t now_ms) const {
+bool ExpirySweeper::HasRowsInService(SlotId slot) const {
+  const SlotReplica* replica = context_.slots->Find(slot);
+  return replica != nullptr && replica->row_count() > 0 && context_.Owns(slot) && context_.InService(slot);
+}
+
+void ExpirySweeper::Sweep(SlotId slot, uint64_t now_ms) {
+  if (CoordinatorInReach(context_, slot) != context_.self.node) return;
   const auto cursor = context_.store->Scan(storage::Table::kExpiry, storage::SlotPrefix(slot));
-  return cursor->Valid() && cursor->key() < storage::ExpiryKey(slot, now_ms, "");
+  const auto first = cursor->Valid() ? storage::ParseExpiryKey(cursor->key()) : std::nullopt;
+  if (!first) return;
+  if (first->deadline_ms >= now_ms) return schedule_.Add(slot, first->deadline_ms);
+  // While a placement changes hands, this node cannot tell what every home has.
+  context_.placements.HasPending(slot) ? InvalidateExpired(slot) : Purge(slot);
 }
 
 void ExpirySweeper::Purge(SlotId slot) {
@@ -40,7 +55,25 @@ void ExpirySweeper::Purge(SlotId slot) {
   request.traits = {true, true, false, true};
   request.read_quorum = static_cast<uint8_t>(context_.placements.PlacementCount(slot));
   request.args.Append("orrery.purge");
-  coordinator_.Submit(std::move(request), [](const Response&) {});
+  coordinator_.Submit(std::move(request), [this, slot](const Response& response) {
+    if (response.outcome != Outcome::kReply) return InvalidateExpired(slot);
+    invalidated_ms_.erase(slot);
+    schedule_.Add(slot, context_.clock->WallMs());  // to find the next deadline
+  });
+}
+
+// Clients must drop expired keys from their caches even if the purge has to wait.
+void ExpirySweeper::InvalidateExpired(SlotId slot) {
+  if (!context_.feed->IsWatched(slot)) return;
+  const uint64_t now_ms = context_.clock->WallMs();
+  const std::string from = storage::ExpiryKey(slot, std::exchange(invalidated_ms_[slot], now_ms), {});
+  auto cursor = context_.store->Scan(storage::Table::kExpiry, storage::SlotPrefix(slot), from);
+  for (; cursor->Valid(); cursor->Next()) {
+    const auto entry = storage::ParseExpiryKey(cursor->key());
+    if (!entry) return;
+    if (entry->deadline_ms >= now_ms) return schedule_.Add(slot, entry->deadline_ms);
+    context_.feed->Invalidate(slot, entry->row_key);
+  }
 }
 
 }  // namespace orrery::replication

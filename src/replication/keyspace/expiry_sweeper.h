@@ -1,33 +1,41 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/coordinator.h"
+#include "replication/keyspace/expiry_schedule.h"
 
 namespace orrery::replication {
 
 /// Purges expired rows in the slots that this node coordinates. A purge is an ordinary event, so all replicas
 /// agree. It runs with R = N, because a coordinator that has missed a later EXPIRE or SET must not remove
-/// what that command kept alive. Clients do not see expired rows anyway, so purging only frees space. Owned
-/// by the Shard; used on its loop.
+/// what that command kept alive.
+///
+/// Commands do not see expired rows anyway, so the sweeper normally takes its time. A round over all slots
+/// takes a second if few of them have rows, and some seconds if all have. Only while clients listen for
+/// changes does it purge a slot as soon as a row expires. Owned by the Shard; used on its loop.
 class ExpirySweeper {
  public:
-  ExpirySweeper(ShardContext* context, Coordinator* coordinator)
-      : context_(*context), coordinator_(*coordinator) {}
+  ExpirySweeper(ShardContext* context, Coordinator* coordinator, ExpirySchedule* schedule)
+      : context_(*context), coordinator_(*coordinator), schedule_(*schedule) {}
 
-  /// Checks some slots. A round over all slots takes a second if few of them have rows, and some seconds if
-  /// all have.
   void Tick();
   /// For tests: whether expired rows are purged.
   void SetActive(bool active) { active_ = active; }
 
  private:
-  bool HasDue(SlotId slot, uint64_t now_ms) const;
+  bool HasRowsInService(SlotId slot) const;
+  void Sweep(SlotId slot, uint64_t now_ms);
   void Purge(SlotId slot);
+  void InvalidateExpired(SlotId slot);
 
   ShardContext& context_;
   Coordinator& coordinator_;
+  ExpirySchedule& schedule_;
+  /// For slots that cannot be purged: keys that expired before this time are already invalidated.
+  std::map<SlotId, uint64_t> invalidated_ms_;
   SlotId next_ = 0;
   bool active_ = true;
 };

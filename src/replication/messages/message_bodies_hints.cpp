@@ -70,4 +70,11 @@ void Read(Decoder* in, GossipMessage* m) {
   m->bytes = in->GetRaw(in->remaining());
 }
 
+void Body(const BusMessage& m, Encoder* out) {
+  out->PutBytes(*m.packet);
+}
+void Read(Decoder* in, BusMessage* m) {
+  m->packet = std::make_shared<std::string>(in->GetBytes());
+}
+
 }  // namespace orrery::replication::bodies

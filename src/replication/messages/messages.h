@@ -264,6 +264,12 @@ struct GossipMessage {
   std::string bytes;
 };
 
+/// A packet of the message bus. Replication does not read it.
+struct BusMessage {
+  static constexpr uint8_t kType = 48;
+  std::shared_ptr<const std::string> packet;
+};
+
 /// "How many keys do your slots have?" For every loop of the receiver.
 struct SurveyMessage {
   static constexpr uint8_t kType = 17;
@@ -379,7 +385,7 @@ using Message =
                  HintOfferMessage, HintWantMessage, SummaryMessage, GossipMessage, SurveyMessage,
                  SurveyReplyMessage, OwnershipMessage, OwnershipHashMessage, OwnershipDigestsMessage,
                  TransferAskMessage, TransferGrantMessage, ReachCheckMessage, PruneAskMessage,
-                 PruneAnswerMessage, MergeAskMessage, MergeTreeMessage>;
+                 PruneAnswerMessage, MergeAskMessage, MergeTreeMessage, BusMessage>;
 
 /// The size of the values in the message; 0 for types without values. All other parts of a message are small.
 size_t ValueBytes(const Message& message);

@@ -9,9 +9,10 @@
 namespace orrery::replication {
 namespace {
 
-// Flags in the byte of the traits: a place or a step follows the arguments.
+// Flags in the byte of the traits: a place, a step or a tracker follows the arguments.
 constexpr uint8_t kHasPlace = 32;
 constexpr uint8_t kHasStep = 64;
+constexpr uint8_t kHasTracker = 128;
 
 uint8_t TraitBits(const Traits& t) {
   return static_cast<uint8_t>((t.reads ? 1 : 0) | (t.writes ? 2 : 0) | (t.blind ? 4 : 0) |
@@ -34,6 +35,17 @@ Arguments DecodeArguments(Decoder* in) {
   return Arguments(words);
 }
 
+void EncodeTracker(const messaging::Tracker& tracker, Encoder* out) {
+  out->PutU64(tracker.node.value);
+  out->PutVarint(tracker.client);
+  out->PutU16(tracker.loop);
+  out->PutU8(tracker.caches ? 1 : 0);
+}
+
+messaging::Tracker DecodeTracker(Decoder* in) {
+  return {NodeId{in->GetU64()}, in->GetVarint(), in->GetU16(), in->GetU8() != 0};
+}
+
 }  // namespace
 
 size_t RequestBytes(const Request& request) {
@@ -47,7 +59,8 @@ void EncodeRequest(const Request& request, Encoder* out) {
   head.PutU16(request.slot);
   head.PutU8(request.db);
   head.PutU8(request.resp);
-  const int flags = (request.place.empty() ? 0 : kHasPlace) | (request.step ? kHasStep : 0);
+  const int flags = (request.place.empty() ? 0 : kHasPlace) | (request.step ? kHasStep : 0) |
+                    (request.tracker.client != 0 ? kHasTracker : 0);
   head.PutU8(static_cast<uint8_t>(TraitBits(request.traits) | flags));
   head.PutU8(request.read_quorum);
   head.PutU8(request.write_quorum);
@@ -57,6 +70,7 @@ void EncodeRequest(const Request& request, Encoder* out) {
   for (size_t i = 0; i < request.args.size(); ++i) out->PutBytes(request.args[i]);
   if (!request.place.empty()) out->PutBytes(request.place);
   if (request.step) EncodeStep(*request.step, out);
+  if (request.tracker.client != 0) EncodeTracker(request.tracker, out);
   out->PutVarint(request.attachments.size());
   for (const auto& [row_key, row] : request.attachments) {
     out->PutBytes(row_key);
@@ -77,6 +91,7 @@ Request DecodeRequest(Decoder* in) {
   request.args = DecodeArguments(in);
   if ((bits & kHasPlace) != 0) request.place = in->GetBytes();
   if ((bits & kHasStep) != 0) request.step = std::make_shared<const Step>(DecodeStep(in));
+  if ((bits & kHasTracker) != 0) request.tracker = DecodeTracker(in);
   const uint64_t attachments = in->GetCount(2);
   for (uint64_t i = 0; i < attachments && in->ok(); ++i) {
     std::string row_key(in->GetBytes());

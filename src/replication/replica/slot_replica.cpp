@@ -128,6 +128,7 @@ bool SlotReplica::TryReplace(const causality::Replacement& event, const causalit
   if (there != event.removed && !(there && ORRERY_MUTATION("replaces-cells-that-were-not-seen")))
     return false;
   ORRERY_MARK("value replaced by its bytes");
+  observer_->OnValueReplaced(id_, event.row_key);
   has_written_ = true;
   digest_ += storage::RowHash(event.row_key, event.row) - storage::RowHash(event.row_key, **stored);
   store_->Put(Table::kRows, key.view(), event.row);
@@ -202,6 +203,7 @@ Status SlotReplica::EraseUnder(std::string_view prefix) {
 
 // Removes strings row by row, and collections without reading them.
 Status SlotReplica::EraseKeys(std::string_view prefix) {
+  observer_->OnFlush(id_);
   const std::string slot = SlotKey(id_);
   std::string from;
   while (true) {
@@ -380,6 +382,7 @@ Result<SlotImage> SlotReplica::Image() const {
 }
 
 void SlotReplica::EraseAllRows() {
+  observer_->OnFlush(id_);
   has_written_ = true;
   if (watch_ != nullptr) watch_->OnRangeErased(KeyRange());
   for (const Table table : {Table::kRows, Table::kCounts, Table::kExpiry, Table::kIndex}) {

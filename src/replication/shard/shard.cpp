@@ -11,6 +11,7 @@ namespace orrery::replication {
 namespace {
 
 constexpr uint64_t kTickUs = 100'000;
+static_assert(kTickUs == messaging::Bus::kTickMs * 1000);
 
 ShardContext MakeContext(const ShardOptions& options, const Shard::Parts& parts, causality::Actor self,
                          ClusterViewPtr view) {
@@ -28,6 +29,20 @@ ShardContext MakeContext(const ShardOptions& options, const Shard::Parts& parts,
   context.self = self;
   context.view = std::move(view);
   return context;
+}
+
+messaging::Bus::Options BusOptions(const ShardOptions& options, NodeId self, Outbox* outbox,
+                                   LoopMessenger* messenger) {
+  using messaging::Bus;
+  return {
+      .self = {self, static_cast<uint16_t>(options.loop_index)},
+      .loops = static_cast<uint16_t>(options.loop_count),
+      .sync_ticks = std::max(2, static_cast<int>(options.bus_patience_ms / Bus::kTickMs)),
+      .send = [outbox](NodeId to, const Bus::Packet& packet) { outbox->Send(to, BusMessage{packet}); },
+      .post = [messenger](
+                  uint16_t loop, NodeId from,
+                  const Bus::Packet& packet) { messenger->PostMessage(loop, from, BusMessage{packet}); },
+  };
 }
 
 }  // namespace
@@ -49,7 +64,10 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       outbox_(parts.transport, parts.run_step),
       pending_parts_(parts.pending_parts != nullptr ? *parts.pending_parts : lone_pending_parts_),
       records_(parts.observer, &pending_parts_),
-      slots_(parts.store, &records_, options.backlog_bytes_max, options.loop_index),
+      deadlines_(&records_),
+      bus_(BusOptions(options, self.node, &outbox_, parts.messenger)),
+      feed_(&deadlines_, &context_, &bus_),
+      slots_(parts.store, &feed_, options.backlog_bytes_max, options.loop_index),
       hint_store_(std::move(hint_store)),
       context_(MakeContext(options, parts, self, std::move(view))),
       remote_changes_(&context_.placements, self.node, parts.random->Next64()),
@@ -59,7 +77,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       router_(&context_, &coordinator_, parts.messenger),
       transactions_(&context_, &router_),
       recovery_(&context_, &records_, &router_),
-      expiry_(&context_, &coordinator_),
+      expiry_(&context_, &coordinator_, &deadlines_),
       survey_(&context_, &catch_up_, &hints_, parts.observer, parts.messenger),
       copies_(&context_, &hints_),
       pruner_(&context_, &hints_, &coordinator_),
@@ -72,6 +90,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
   context_.hybrid = &hybrid_;
   context_.outbox = &outbox_;
   context_.slots = &slots_;
+  context_.feed = &feed_;
   context_.remote_changes = &remote_changes_;
   ownership_sync_.UpdateFounders();
   ownership_sync_.StartComparing();
@@ -125,6 +144,9 @@ void Shard::ArmTimer() {
 }
 
 void Shard::Tick() {
+  if (!bus_.is_ready()) feed_.OnReachChanged();  // a lone node sees no other event
+  bus_.Tick();
+  invalidator().Tick();
   transactions_.Tick();  // also after a failure, so that their clients get an answer
   if (failed_) return;
   const uint64_t now_us = context_.clock->MonotonicUs();
@@ -156,6 +178,7 @@ void Shard::PaceTransfers(uint64_t now_us) {
 
 void Shard::SetView(ClusterViewPtr view) {
   const ClusterViewPtr before = std::exchange(context_.view, std::move(view));
+  feed_.OnReachChanged();
   ownership_sync_.UpdateFounders();
   const bool wants_others = before->ring != context_.view->ring ||
                             before->founders != context_.view->founders ||
@@ -179,6 +202,8 @@ void Shard::SetLiveOptions(const ShardOptions& options) {
   context_.options.anti_entropy_interval_us = options.anti_entropy_interval_us;
   context_.options.transfer_latency_target_us = options.transfer_latency_target_us;
   context_.pace.SetTarget(options.transfer_latency_target_us);
+  context_.options.key_events = options.key_events;
+  invalidator().set_keys_max(options.tracked_keys_max);
   const SyncPolicy before = std::exchange(context_.options.sync, options.sync);
   // With `always`, a slot counts as synced after its next commit. So first sync what earlier commits have
   // left in memory.
@@ -188,6 +213,7 @@ void Shard::SetLiveOptions(const ShardOptions& options) {
 
 void Shard::OnPeerUp(NodeId peer, uint64_t incarnation) {
   context_.linked.insert(peer);
+  feed_.OnReachChanged();
   // A new incarnation may run on another machine, whose monotonic clock is different.
   PeerDelay& known = delays_[peer];
   if (known.incarnation != incarnation) known = {incarnation, {}};
@@ -202,6 +228,7 @@ void Shard::OnPeerUp(NodeId peer, uint64_t incarnation) {
 
 void Shard::OnPeerDown(NodeId peer) {
   context_.linked.erase(peer);
+  feed_.OnReachChanged();
   counting_.erase(peer);
   coordinator_.OnPeerDown(peer);
   catch_up_.OnPeerDown(peer);
@@ -240,6 +267,7 @@ void Shard::PlanAllPlacements() {
 }
 
 void Shard::OnPlacementsChanged(SlotId slot) {
+  invalidator().InvalidateSlot(slot);  // this node may no longer see its changes
   coordinator_.OnPlacementsChanged(slot);
   PlanPlacements(slot);
   // The first home prunes old incarnations, and another node may be the first home now.

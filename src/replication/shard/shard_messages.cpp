@@ -118,6 +118,7 @@ void Shard::DeliverParts(NodeId from, const M& message) {
 
 // Handlers move what they need out of the message. The rest stays there until the next message replaces it.
 void Shard::Deliver(NodeId from, Message* message) {
+  if (const auto* carrier = std::get_if<BusMessage>(message)) return bus_.OnPacket(from, carrier->packet);
   if (context_.options.loop_count > 1) {
     if (const auto* summary = std::get_if<SummaryMessage>(message)) return DeliverParts(from, *summary);
     if (const auto* ask = std::get_if<PruneAskMessage>(message)) return DeliverParts(from, *ask);
@@ -172,6 +173,7 @@ void Shard::Handle(NodeId from, Message& message) {
     void operator()(GossipMessage& m) {
       if (shard.on_gossip_) shard.on_gossip_(from, m.bytes);
     }
+    void operator()(BusMessage& m) { shard.bus_.OnPosted(from, *m.packet); }
     void operator()(SurveyMessage& m) { shard.survey_.OnSurvey(from, m); }
     void operator()(SurveyReplyMessage& m) { shard.survey_.OnReply(from, m); }
     void operator()(PruneAskMessage& m) { shard.pruner_.OnAsk(from, m); }

@@ -15,7 +15,7 @@ constexpr uint64_t kSyncIntervalUs = 1'000'000;
 
 void Shard::EndTurn() {
   router_.DeliverEnded();
-  if (failed_) return;
+  if (failed_) return bus_.Flush();
   coordinator_.BeforeCommit();
   transfer_target_.BeforeCommit();
   transfer_source_.BeforeCommit();
@@ -25,6 +25,7 @@ void Shard::EndTurn() {
   if (ORRERY_MUTATION("acknowledged-before-the-commit")) FlushDurable();
   CommitTurn();
   if (failed_) return;
+  FlushBus();
   coordinator_.AfterCommit();
   router_.AfterCommit(touched_);
   OnPlacementsWritten();
@@ -34,6 +35,14 @@ void Shard::EndTurn() {
   FlushDurable();
   FlushNow();
   context_.work.EndTurn();
+}
+
+// Runs before replies are released, so that invalidations are on their way when a writer gets its reply.
+void Shard::FlushBus() {
+  feed_.AfterCommit();
+  if (!bus_.has_output()) return;
+  bus_.Flush();
+  FlushNow();
 }
 
 void Shard::FlushNow() {

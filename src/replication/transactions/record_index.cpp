@@ -20,7 +20,7 @@ size_t RecordIndex::count() const {
 
 Status RecordIndex::OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) {
   if (change.row_key == storage::kCommitRecordsRow) Update(change.slot, change.after);
-  return next_.OnRowChange(change, store);
+  return ChainedRowObserver::OnRowChange(change, store);
 }
 
 void RecordIndex::Update(SlotId slot, const causality::Row& row) {

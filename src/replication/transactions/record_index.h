@@ -12,7 +12,7 @@ namespace orrery::replication {
 /// Knows which slots of a shard have commit records. It sits between the replicas and their observer, so it
 /// sees a record come and go whether an event or a merge is the cause. It does not see a slot being emptied
 /// at once: call Reload before relying on an entry.
-class RecordIndex final : public storage::RowObserver {
+class RecordIndex final : public storage::ChainedRowObserver {
  public:
   struct Record {
     std::vector<PendingParts::Entry> parts;
@@ -23,7 +23,8 @@ class RecordIndex final : public storage::RowObserver {
   };
   using Records = std::map<causality::Dot, Record>;
 
-  RecordIndex(storage::RowObserver* next, PendingParts* pending) : next_(*next), pending_(*pending) {}
+  RecordIndex(storage::RowObserver* next, PendingParts* pending)
+      : ChainedRowObserver(next), pending_(*pending) {}
 
   /// Reads the slot's records from the store.
   [[nodiscard]] Status Reload(SlotId slot, const storage::RowStore& store);
@@ -32,16 +33,10 @@ class RecordIndex final : public storage::RowObserver {
   size_t count() const;
 
   Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override;
-  Result<std::optional<storage::RowTotals>> OnElementsRemoved(SlotId slot, std::string_view key_prefix,
-                                                              storage::RowTag tag,
-                                                              storage::RowStore* store) override {
-    return next_.OnElementsRemoved(slot, key_prefix, tag, store);
-  }
 
  private:
   void Update(SlotId slot, const causality::Row& row);
 
-  storage::RowObserver& next_;
   PendingParts& pending_;
   std::map<SlotId, Records> slots_;
 };

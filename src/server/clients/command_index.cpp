@@ -3,20 +3,11 @@
 #include <algorithm>
 
 #include "orrery/commands/dispatcher.h"
-#include "server/clients/refused_commands.h"
 
 namespace orrery::server {
 namespace {
 
 constexpr std::string_view kNeverQueued[] = {"multi", "exec", "discard", "watch", "quit", "reset"};
-
-/// Refused commands are few and rarely sent, so they are looked up only if the table has no match.
-const commands::CommandSpec* FindRefused(std::string_view name) {
-  for (const commands::CommandSpec& spec : RefusedCommands()) {
-    if (commands::EqualsIgnoringCase(spec.name, name)) return &spec;
-  }
-  return nullptr;
-}
 
 }  // namespace
 
@@ -31,10 +22,10 @@ CommandIndex::CommandIndex() {
     Add(*spec, nullptr);
     for (const commands::CommandSpec& sub : spec->subcommands) Add(sub, spec);
   }
-  for (const commands::CommandSpec& spec : RefusedCommands()) Add(spec, nullptr);
-  for (auto* family : {&ConnectionHandlers, &ClientHandlers, &ConfigHandlers, &InfoHandlers,
-                       &ObservationHandlers, &MemoryHandlers, &ProcessHandlers, &ClusterHandlers,
-                       &RingHandlers, &TransactionHandlers, &ScriptHandlers, &FunctionHandlers}) {
+  for (auto* family :
+       {&ConnectionHandlers, &ClientHandlers, &ConfigHandlers, &InfoHandlers, &ObservationHandlers,
+        &MemoryHandlers, &ProcessHandlers, &ClusterHandlers, &RingHandlers, &TransactionHandlers,
+        &ScriptHandlers, &FunctionHandlers, &PubsubHandlers, &TrackingHandlers}) {
     for (const ServerCommand& command : (*family)()) {
       auto* entry = const_cast<CommandEntry*>(FindByName(command.full_name));
       ORRERY_CHECK(entry != nullptr);
@@ -56,6 +47,8 @@ void CommandIndex::Add(const commands::CommandSpec& spec, const commands::Comman
   // Redis caches the result of PFCOUNT in the key, so CLIENT PAUSE WRITE blocks it too.
   entry.may_write = (spec.flags & (commands::kWrite | commands::kMayReplicate)) != 0;
   entry.uses_catalog = spec.group == "scripting";
+  entry.uses_bus = spec.group == "pubsub" || entry.full_name == "client|tracking";
+  entry.flushes = entry.full_name == "flushall" || entry.full_name == "flushdb";
   entry.is_queued = std::ranges::count(kNeverQueued, entry.full_name) == 0;
   by_spec_.emplace(&spec, entry.id);
   entries_.push_back(std::move(entry));
@@ -65,7 +58,6 @@ const CommandEntry* CommandIndex::Find(commands::Args args, std::string* error) 
   const commands::CommandTable& table = commands::CommandTable::Get();
   const commands::CommandSpec* parent = nullptr;
   const commands::CommandSpec* spec = table.Lookup(args, &parent);
-  if (spec == nullptr && parent == nullptr) spec = FindRefused(args[0]);
   if (spec == nullptr) {
     *error = table.Resolve(args).error;
     return nullptr;

@@ -33,6 +33,8 @@ struct CommandEntry {
   bool alone = false;                  ///< never overlaps with earlier or later commands of the same client
   bool may_write = false;              ///< blocked by CLIENT PAUSE WRITE
   bool uses_catalog = false;
+  bool uses_bus = false;
+  bool flushes = false;   ///< makes all tracking clients drop their caches
   bool is_queued = true;  ///< after MULTI, it waits for EXEC
   ScriptKind script = ScriptKind::kNone;
 };
@@ -82,5 +84,7 @@ std::span<const ServerCommand> RingHandlers();
 std::span<const ServerCommand> TransactionHandlers();
 std::span<const ServerCommand> ScriptHandlers();
 std::span<const ServerCommand> FunctionHandlers();
+std::span<const ServerCommand> PubsubHandlers();
+std::span<const ServerCommand> TrackingHandlers();
 
 }  // namespace orrery::server

@@ -66,6 +66,7 @@ void ClientConnection::OnConfig() {
 
 void ClientConnection::ResetSession() {
   session_.TakeMulti();
+  worker_.subscribers().RemoveAll(*this);
   Session fresh;
   // Redis keeps these through RESET.
   fresh.no_evict = session_.no_evict;
@@ -80,32 +81,44 @@ bool ClientConnection::is_paused() const {
   return is_postponed() && worker_.pause().holds_back(worker_.loop().MonotonicUs());
 }
 
+std::string ClientConnection::Flags() const {
+  std::string flags;
+  if (session_.subscriptions.Has(TopicKind::kMonitor)) flags += 'O';
+  if (session_.subscriptions.is_subscriber()) flags += 'P';
+  if (session_.multi.is_open) flags += 'x';
+  if (closing_) flags += 'c';
+  if (is_blocked()) flags += 'b';
+  if (session_.tracking.is_on) flags += 't';
+  if (session_.tracking.is_redirect_broken) flags += 'R';
+  if (session_.tracking.broadcast) flags += 'B';
+  if (session_.readonly) flags += 'r';
+  if (session_.no_evict) flags += 'e';
+  if (session_.no_touch) flags += 'T';
+  return flags.empty() ? "N" : flags;
+}
+
 std::string ClientConnection::Describe() const {
   const uint64_t now_us = worker_.loop().MonotonicUs();
   const size_t output = output_bytes();
   const bool has_list = output > kFixedBufferBytes;
-  std::string flags;
   const MultiState& multi = session_.multi;
-  if (multi.is_open) flags += 'x';
-  if (closing_) flags += 'c';
-  if (is_blocked()) flags += 'b';
-  if (session_.readonly) flags += 'r';
-  if (session_.no_evict) flags += 'e';
-  if (session_.no_touch) flags += 'T';
+  const Subscriptions& topics = session_.subscriptions;
   return fmt::format(
-      "id={} addr={} laddr={} fd={} name={} age={} idle={} flags={} db={} sub=0 psub=0 ssub=0 multi={} "
+      "id={} addr={} laddr={} fd={} name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} multi={} "
       "qbuf={} qbuf-free={} argv-mem={} multi-mem={} rbs={} rbp={} obl={} oll={} omem={} tot-mem={} "
-      "events={} cmd={} user=default redir=-1 resp={} lib-name={} lib-ver={} watch={}",
+      "events={} cmd={} user=default redir={} resp={} lib-name={} lib-ver={} watch={}",
       id_, address_, local_address_, fd_, session_.name, AgeSeconds(), (now_us - last_active_us_) / 1'000'000,
-      flags.empty() ? "N" : flags, session_.db, multi.is_open ? static_cast<int64_t>(multi.queue.size()) : -1,
+      Flags(), session_.db, topics.of(TopicKind::kChannel).size(), topics.of(TopicKind::kPattern).size(),
+      topics.of(TopicKind::kShardChannel).size(),
+      multi.is_open ? static_cast<int64_t>(multi.queue.size()) : -1,
       input_.size() + under_way_bytes_ + running_bytes_,
       input_.capacity() - std::min(input_.capacity(), input_.size()), parser_.memory_bytes(),
       multi.memory_bytes(), replies_.capacity() * sizeof(ReplyQueue::Place), typical_reply_bytes_,
       std::min(tcp_->queued_bytes(), kFixedBufferBytes),
       replies_.ReadyCount() + (has_list ? tcp_->queued_pieces() : 0), output, memory_bytes(),
       EventsOf(reading_, tcp_->queued_bytes() > 0),
-      last_command_ == nullptr ? "NULL" : last_command_->full_name, static_cast<int>(session_.protocol),
-      session_.lib_name, session_.lib_version, multi.watched.size());
+      last_command_ == nullptr ? "NULL" : last_command_->full_name, session_.tracking.shown_redirect(),
+      static_cast<int>(session_.protocol), session_.lib_name, session_.lib_version, multi.watched.size());
 }
 
 size_t ClientConnection::output_bytes() const {
@@ -114,7 +127,8 @@ size_t ClientConnection::output_bytes() const {
 
 size_t ClientConnection::memory_bytes() const {
   return sizeof(*this) + input_.capacity() + parser_.memory_bytes() + output_bytes() + under_way_bytes_ +
-         session_.multi.memory_bytes() + replies_.capacity() * sizeof(ReplyQueue::Place);
+         session_.multi.memory_bytes() + session_.subscriptions.memory_bytes +
+         replies_.capacity() * sizeof(ReplyQueue::Place);
 }
 
 void ClientConnection::Close() {
@@ -192,7 +206,12 @@ void ClientConnection::WakeUp() {
 void ClientConnection::OnTick(uint64_t now_us) {
   if (closed_) return;
   const uint64_t timeout_us = uint64_t{worker_.config().timeout_s} * 1'000'000;
-  if (timeout_us != 0 && under_way_ == 0 && !is_postponed() && now_us - last_active_us_ > timeout_us) {
+  const bool is_subscriber = session_.subscriptions.is_subscriber();
+  // No more messages will come, so the subscriber should try another node.
+  if (is_subscriber && worker_.node().View()->is_removed) return Close();
+  const bool is_idle = under_way_ == 0 && !is_postponed() && !is_subscriber &&
+                       !session_.subscriptions.Has(TopicKind::kMonitor);
+  if (timeout_us != 0 && is_idle && now_us - last_active_us_ > timeout_us) {
     worker_.log().Verbose("Closing idle client {} at {}", id_, address_);
     ++worker_.metrics().timed_out;
     return Close();

@@ -51,6 +51,9 @@ class ClientConnection final : public runtime::TcpHandler {
 
   /// Answers a deferred command. May be called at any later time, even after the connection is closed.
   void Answer(uint64_t number, std::string reply);
+  /// Sends a message that is not a reply. It follows the replies that are pending now, unless the client is
+  /// blocked.
+  void Push(std::string_view bytes);
   /// Adds a finished command to the statistics and, if it was slow, to the slow log. Reads args only if there
   /// is no preview.
   void Record(const CommandEntry& entry, std::string_view reply, uint64_t usec,
@@ -67,7 +70,7 @@ class ClientConnection final : public runtime::TcpHandler {
   /// The number of commands in flight. The object must stay alive until this is zero.
   size_t under_way() const { return under_way_; }
 
-  /// Resumes the command that has waited for the end of CLIENT PAUSE or for the catalog.
+  /// Resumes the command that has waited for the end of CLIENT PAUSE, or for a starting node to catch up.
   void ResumePostponed();
   bool is_postponed() const { return !postponed_.empty(); }
   /// For INFO's blocked_clients: in BLPOP and the like, in WAIT, or until CLIENT PAUSE is over.
@@ -100,6 +103,7 @@ class ClientConnection final : public runtime::TcpHandler {
 
   bool is_paused() const;
   bool asks_for_password() const;
+  std::string Flags() const;
   void WakeUp();
   void StopWaiting();
 
@@ -136,6 +140,10 @@ class ClientConnection final : public runtime::TcpHandler {
   void Continue();
   bool CheckOutputLimit(uint64_t now_us);
   void NoteMemory(bool exactly = false);
+
+  // connection_pushes.cpp: messages that are not replies.
+  void SendPushes(ReplyQueue::Place& place);
+  void SendPushesIfBlocked();
 
   // connection_replies.cpp: from replies to bytes.
   uint64_t AddPlace(const CommandEntry& entry, commands::Args args, size_t request_bytes, uint64_t started_us,

@@ -2,6 +2,7 @@
 #include "orrery/commands/dispatcher.h"
 #include "server/clients/connection.h"
 #include "server/config/command_names.h"
+#include "server/messages/monitor.h"
 #include "server/scripts/script_resolver.h"
 #include "server/worker.h"
 
@@ -19,6 +20,10 @@ constexpr uint64_t kForeignWarningUs = 60'000'000;
 /// a URL, has connected to this port. The rest of the request could contain an attacker's commands.
 bool IsForeignProtocol(std::string_view command) {
   return commands::EqualsIgnoringCase(command, "post") || commands::EqualsIgnoringCase(command, "host:");
+}
+
+bool IsAllowedForSubscribers(const std::string& command) {
+  return command.ends_with("subscribe") || command == "ping" || command == "quit" || command == "reset";
 }
 
 }  // namespace
@@ -44,6 +49,7 @@ void ClientConnection::Process() {
   while (MayTakeCommand() && TakeNext()) {
   }
   processing_ = false;
+  if (session_.tracking.is_on) worker_.tracking().Trim();
   if (closed_) return;
   UpdateReading();
   NoteMemory();
@@ -109,6 +115,12 @@ void ClientConnection::TakeNamed(commands::Args args, size_t request_bytes) {
   if (!may_run_commands() && (entry->spec->flags & commands::kNoAuth) == 0) {
     return Reject(entry, "NOAUTH Authentication required.");
   }
+  if (session_.is_restricted() && !IsAllowedForSubscribers(entry->full_name)) {
+    return Reject(
+        entry,
+        "ERR Can't execute '" + entry->full_name +
+            "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
+  }
   if (MustWait(*entry, args)) {
     postponed_bytes_ = request_bytes;
     return Postpone(args);
@@ -138,6 +150,7 @@ bool ClientConnection::RunsAlone(const CommandEntry& entry, commands::Args args)
 bool ClientConnection::MustWait(const CommandEntry& entry, commands::Args args) {
   if (!replies_.empty() && RunsAlone(entry, args) && !Queues(entry)) return true;
   if (entry.uses_catalog && worker_.AwaitsCatalog()) return true;
+  if (entry.uses_bus && !worker_.bus().is_ready()) return true;
   const PauseState& pause = worker_.pause();
   if (!pause.active()) return false;
   return pause.holds_back(worker_.loop().MonotonicUs(), MayWrite(entry, args));
@@ -196,6 +209,8 @@ void ClientConnection::Run(const CommandEntry& entry, commands::Args args, size_
   last_command_ = &entry;
   if (Queues(entry)) return Enqueue(entry, args, request_bytes);
   ++worker_.metrics().commands;
+  if (IsMonitored(worker_) && entry.full_name != "exec") FeedMonitors(*this, entry, args);
+  if (session_.tracking.is_on) worker_.tracking().BeforeCommand(*this, entry, args);
   const bool silent = TakeSilence();
   if (entry.handler != nullptr) return RunHere(entry, args, request_bytes, started_us, silent);
   Hand(entry, args, request_bytes, started_us, silent);

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "server/clients/connection.h"
+#include "server/messages/monitor.h"
 #include "server/server_state.h"
 #include "server/worker.h"
 
@@ -88,6 +89,7 @@ void ClientConnection::SendReady() {
     ReplyQueue::Place& place = replies_.Front();
     held_bytes_ -= place.reply.size();
     if (!place.reply.empty()) Send(std::move(place.reply));
+    if (!place.pushes.empty()) SendPushes(place);
     if (closed_) return;
     replies_.PopFront();
   }
@@ -99,7 +101,7 @@ void ClientConnection::Send(std::string reply) {
   metrics.net_output_bytes += reply.size();
   ++metrics.writes;
   tcp_->Write(std::move(reply));
-  const OutputLimit& limit = worker_.config().output_limit(ClientClass::kNormal);
+  const OutputLimit& limit = worker_.config().output_limit(session_.client_class());
   if (limit.hard_bytes != 0 || limit.soft_bytes != 0 || !may_run_commands())
     CheckOutputLimit(worker_.loop().MonotonicUs());
 }
@@ -118,6 +120,8 @@ void ClientConnection::NarrowWindow(size_t reply_bytes) {
 void ClientConnection::Account(const CommandEntry& entry, std::string_view reply, uint64_t started_us,
                                const ArgumentPreview* preview, commands::Args args) {
   last_active_us_ = worker_.loop().MonotonicUs();
+  // Monitors see EXEC after its commands.
+  if (IsMonitored(worker_) && entry.full_name == "exec") FeedMonitors(*this, entry, {&entry.spec->name, 1});
   Record(entry, reply, last_active_us_ - started_us, preview, args);
 }
 
@@ -132,6 +136,7 @@ void ClientConnection::Record(const CommandEntry& entry, std::string_view reply,
     ++stats.failed;
     metrics.CountError(reply);
   }
+  if (entry.flushes) worker_.bus().DropAllCaches();
   const Config& config = worker_.config();
   const uint64_t threshold_ms = config.latency_monitor_threshold_ms;
   if (threshold_ms != 0 && usec >= threshold_ms * 1000) {

@@ -64,7 +64,7 @@ void ClientConnection::Continue() {
 
 /// False when the client was closed.
 bool ClientConnection::CheckOutputLimit(uint64_t now_us) {
-  const OutputLimit& limit = worker_.config().output_limit(ClientClass::kNormal);
+  const OutputLimit& limit = worker_.config().output_limit(session_.client_class());
   const size_t unread = output_bytes();
   const size_t bytes = unread > kUncountedOutputBytes ? unread : 0;
   bool beyond = limit.hard_bytes != 0 && bytes >= limit.hard_bytes;

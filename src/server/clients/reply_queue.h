@@ -17,6 +17,7 @@ class ReplyQueue {
  public:
   struct Place {
     std::string reply;
+    std::string pushes;  ///< messages that follow the reply
     ArgumentPreview preview;
     const CommandEntry* command = nullptr;
     uint64_t started_us = 0;
@@ -42,6 +43,7 @@ class ReplyQueue {
     return ring_[number & (ring_.size() - 1)];
   }
   Place& Front() { return At(first_); }
+  Place& Back() { return At(first_ + size_ - 1); }
   /// Replies that wait for an earlier one.
   size_t ReadyCount() const {
     size_t ready = 0;

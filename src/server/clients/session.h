@@ -11,6 +11,8 @@
 #include "orrery/resp/reply_writer.h"
 #include "server/clients/command_runner.h"
 #include "server/clients/multi_state.h"
+#include "server/config/config.h"
+#include "server/messages/listening.h"
 
 namespace orrery::server {
 
@@ -35,6 +37,9 @@ struct Session {
   /// The slots that this connection has written to, for WAIT. Allocated on the first write.
   std::unique_ptr<std::bitset<kSlotCount>> written;
   MultiState multi;
+  TrackingState tracking;
+  messaging::Tracker tracker;  ///< travels with the current command
+  Subscriptions subscriptions;
 
   /// Ends MULTI and all watches. Dropping the result frees their memory.
   MultiState TakeMulti() { return std::exchange(multi, {}); }
@@ -42,9 +47,14 @@ struct Session {
     if (written == nullptr) written = std::make_unique<std::bitset<kSlotCount>>();
     return *written;
   }
+  /// In RESP2, a subscriber can tell messages from replies only as long as it keeps to a few commands.
+  bool is_restricted() const { return protocol == resp::Protocol::kResp2 && subscriptions.is_subscriber(); }
+  ClientClass client_class() const {
+    return subscriptions.is_subscriber() ? ClientClass::kPubsub : ClientClass::kNormal;
+  }
   Caller caller() const { return {options(), is_cluster_client}; }
   commands::SessionOptions options() const {
-    return {db, static_cast<uint8_t>(protocol), read_quorum, write_quorum};
+    return {db, static_cast<uint8_t>(protocol), read_quorum, write_quorum, 0, tracker};
   }
 };
 

@@ -7,10 +7,12 @@ namespace {
 
 using commands::EqualsIgnoringCase;
 
-/// All clients are of type normal.
 std::string ParseType(std::string_view type, ClientFilter* filter) {
-  if (EqualsIgnoringCase(type, "normal")) return {};
-  for (std::string_view other : {"master", "replica", "slave", "pubsub"}) {
+  if (EqualsIgnoringCase(type, "normal") || EqualsIgnoringCase(type, "pubsub")) {
+    filter->type = EqualsIgnoringCase(type, "normal") ? ClientClass::kNormal : ClientClass::kPubsub;
+    return {};
+  }
+  for (std::string_view other : {"master", "replica", "slave"}) {
     if (EqualsIgnoringCase(type, other)) {
       filter->nobody = true;
       return {};
@@ -50,8 +52,8 @@ std::string ParseKillOption(std::string_view option, std::string_view value, boo
 }  // namespace
 
 bool ClientFilter::Matches(const ClientConnection& client) const {
-  return !nobody && (ids.empty() || ids.contains(client.id())) &&
-         (address.empty() || client.address() == address) &&
+  return !nobody && (!type || client.session().client_class() == *type) &&
+         (ids.empty() || ids.contains(client.id())) && (address.empty() || client.address() == address) &&
          (local_address.empty() || client.local_address() == local_address) &&
          (!age_min_s || client.AgeSeconds() >= *age_min_s) && (!spared_id || client.id() != *spared_id);
 }

@@ -15,6 +15,7 @@ struct ClientFilter {
   std::set<uint64_t> ids;     ///< empty: any
   std::string address;        ///< empty: any
   std::string local_address;  ///< empty: any
+  std::optional<ClientClass> type;
   std::optional<uint64_t> age_min_s;
   std::optional<uint64_t> spared_id;
   bool nobody = false;  ///< no client can have the requested type or ids

@@ -188,51 +188,6 @@ void Quorum(ServerCall& call) {
   call.reply.Integer(write_quorum);
 }
 
-/// Checks the options of CLIENT TRACKING. Writes an error and returns false if they are invalid.
-bool CheckTrackingOptions(ServerCall& call) {
-  for (size_t i = 3; i < call.argc(); ++i) {
-    const bool more = i + 1 < call.argc();
-    if (call.ArgIs(i, "redirect") && more) {
-      if (!resp::ParseInteger(call.arg(++i))) return NotAnInteger(call), false;
-    } else if (call.ArgIs(i, "prefix") && more) {
-      ++i;
-    } else if (!call.ArgIs(i, "bcast") && !call.ArgIs(i, "optin") && !call.ArgIs(i, "optout") &&
-               !call.ArgIs(i, "noloop")) {
-      return SyntaxError(call), false;
-    }
-  }
-  return true;
-}
-
-/// CLIENT TRACKING ON|OFF [options]. Tracking is always off.
-void Tracking(ServerCall& call) {
-  if (!CheckTrackingOptions(call)) return;
-  if (call.ArgIs(2, "off")) return call.reply.Ok();
-  if (!call.ArgIs(2, "on")) return SyntaxError(call);
-  call.reply.Error("ERR client-side caching is not supported: this server sends no invalidation messages");
-}
-
-void TrackingInfo(ServerCall& call) {
-  call.reply.Map(3);
-  call.reply.BulkString("flags");
-  call.reply.Set(1);
-  call.reply.BulkString("off");
-  call.reply.BulkString("redirect");
-  call.reply.Integer(-1);
-  call.reply.BulkString("prefixes");
-  call.reply.Array(0);
-}
-
-void GetRedir(ServerCall& call) {
-  call.reply.Integer(-1);
-}
-
-void Caching(ServerCall& call) {
-  call.reply.Error(
-      "ERR CLIENT CACHING can be called only when the client is in tracking mode with OPTIN or OPTOUT mode "
-      "enabled");
-}
-
 /// CLIENT UNBLOCK id [TIMEOUT|ERROR].
 void Unblock(ServerCall& call) {
   if (call.argc() > 4) return SubcommandSyntaxError(call);
@@ -270,10 +225,6 @@ constexpr ServerCommand kClientHandlers[] = {
     {"client|pause", Pause, true},
     {"client|unpause", Unpause, true},
     {"client|quorum", Quorum},
-    {"client|tracking", Tracking},
-    {"client|trackinginfo", TrackingInfo},
-    {"client|getredir", GetRedir},
-    {"client|caching", Caching},
     {"client|unblock", Unblock, true},
     {"client|help", Help},
 };

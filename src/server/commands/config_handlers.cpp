@@ -1,13 +1,14 @@
 #include <string>
 
 #include "server/commands/handler_tools.h"
+#include "server/config/cluster_settings.h"
 #include "server/config/setting.h"
 
 namespace orrery::server {
 namespace {
 
 void Get(ServerCall& call) {
-  const auto found = MatchSettings(call.worker.config(), call.args.subspan(2));
+  const auto found = MatchSettings(*call.worker.state().config->Get(), call.args.subspan(2));
   call.reply.Map(found.size());
   for (const auto& [name, value] : found) {
     call.reply.BulkString(name);
@@ -17,10 +18,9 @@ void Get(ServerCall& call) {
 
 /// Tells every loop to load the current settings, and replies once all have. Each loop reads them when its
 /// task runs, so if two loops make changes concurrently, the later change wins everywhere.
-void Publish(ServerCall& call) {
-  const ReplyTicket ticket = call.Defer();
-  call.worker.state().Gather<bool>(
-      call.worker,
+void Publish(Worker& asking, const ReplyTicket& ticket, const Status& result) {
+  asking.state().Gather<bool>(
+      asking,
       [](Worker& worker) {
         const ConfigPtr config = worker.state().config->Get();
         worker.log().SetLevel(config->loglevel);
@@ -28,7 +28,7 @@ void Publish(ServerCall& call) {
         worker.node().OnConfig(config);
         return true;
       },
-      [ticket](const std::vector<bool>&) { ticket.Answer("+OK\r\n"); });
+      [ticket, result](const std::vector<bool>&) { AnswerStatus(ticket, result); });
 }
 
 void Set(ServerCall& call) {
@@ -37,7 +37,13 @@ void Set(ServerCall& call) {
   for (size_t i = 2; i < call.argc(); i += 2) changes.emplace_back(call.arg(i), call.arg(i + 1));
   ConfigStore& store = *call.worker.state().config;
   if (const Status set = store.Set(changes); !set.ok()) return call.reply.Error(set.message());
-  Publish(call);
+  auto shared = ClusterWideChanges(changes);
+  if (shared.empty()) return Publish(call.worker, call.Defer(), Status::Ok());
+  call.worker.node().ChangeCatalog(
+      std::move(shared), [&worker = call.worker, ticket = call.Defer()](const Status& status) {
+        // A node outside any cluster changes only its own setting.
+        Publish(worker, ticket, status.code() == StatusCode::kUnavailable ? Status::Ok() : status);
+      });
 }
 
 /// Hides the values of secret settings. Also hides those of unknown settings, because a password may follow a

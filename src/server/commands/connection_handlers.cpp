@@ -2,6 +2,7 @@
 #include <string>
 
 #include "server/commands/handler_tools.h"
+#include "server/messages/monitor.h"
 #include "server/version.h"
 
 namespace orrery::server {
@@ -9,6 +10,11 @@ namespace {
 
 void Ping(ServerCall& call) {
   if (call.argc() > 2) return call.reply.Error(commands::WrongArityText("ping"));
+  if (call.session().is_restricted()) {
+    call.reply.Array(2);
+    call.reply.BulkString("pong");
+    return call.reply.BulkString(call.argc() == 2 ? call.arg(1) : "");
+  }
   if (call.argc() == 2) return call.reply.BulkString(call.arg(1));
   call.reply.SimpleString("PONG");
 }
@@ -155,10 +161,6 @@ void Hello(ServerCall& call) {
   reply.BulkString("master");
   reply.BulkString("modules");
   reply.Array(0);
-}
-
-void Monitor(ServerCall& call) {
-  call.reply.Error("ERR MONITOR is not supported: a node sees only the commands that come in or run here");
 }
 
 /// Redis Cluster clients send these. Every node serves every slot, so they only tell us what kind of client

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/commands/handler_tools.h"
+#include "server/messages/monitor.h"
 #include "server/scripts/script_resolver.h"
 
 namespace orrery::server {
@@ -95,6 +96,7 @@ void ExecOperation::RunOnNode() {
 
 void ExecOperation::AddReply(std::string_view reply, uint64_t duration_us) {
   ++client_.worker().metrics().commands;
+  if (IsMonitored(client_.worker())) FeedMonitors(client_, queue_.entry(next_), queue_.Arguments(next_));
   client_.Record(queue_.entry(next_), reply, duration_us, nullptr, queue_.Arguments(next_));
   Append(reply);
   ++next_;

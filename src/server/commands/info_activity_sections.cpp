@@ -36,18 +36,21 @@ std::string InfoStats(const InfoData& data) {
       activity.peer_bytes_sent, KiloBytes(metrics.input_rate), KiloBytes(metrics.output_rate),
       KiloBytes(metrics.peer_input_rate), KiloBytes(metrics.peer_output_rate), metrics.connections_rejected,
       activity.merges, activity.repairs, activity.keyspace.expired);
+  const auto topics = [&](TopicKind kind) { return data.worker.bus().interests().topics(kind).size(); };
   text += fmt::format(
       "expired_stale_perc:0.00\r\nexpired_time_cap_reached_count:0\r\nexpire_cycle_cpu_milliseconds:0\r\n"
       "evicted_keys:0\r\nevicted_clients:{}\r\ntotal_eviction_exceeded_time:0\r\ncurrent_eviction_exceeded_"
       "time:0\r\n"
-      "keyspace_hits:{}\r\nkeyspace_misses:{}\r\npubsub_channels:0\r\npubsub_patterns:0\r\npubsubshard_"
-      "channels:0\r\n"
+      "keyspace_hits:{}\r\nkeyspace_misses:{}\r\npubsub_channels:{}\r\npubsub_patterns:{}\r\n"
+      "pubsubshard_channels:{}\r\n"
       "latest_fork_usec:0\r\ntotal_forks:0\r\nmigrate_cached_sockets:0\r\nslave_expires_tracked_keys:0\r\n"
       "active_defrag_hits:0\r\nactive_defrag_misses:0\r\nactive_defrag_key_hits:0\r\nactive_defrag_key_"
       "misses:0\r\n"
-      "total_active_defrag_time:0\r\ncurrent_active_defrag_time:0\r\ntracking_total_keys:0\r\n"
-      "tracking_total_items:0\r\ntracking_total_prefixes:0\r\nunexpected_error_replies:0\r\n",
-      metrics.evicted_clients, activity.keyspace.hits, activity.keyspace.misses);
+      "total_active_defrag_time:0\r\ncurrent_active_defrag_time:0\r\ntracking_total_keys:{}\r\n"
+      "tracking_total_items:{}\r\ntracking_total_prefixes:{}\r\nunexpected_error_replies:0\r\n",
+      metrics.evicted_clients, activity.keyspace.hits, activity.keyspace.misses, topics(TopicKind::kChannel),
+      topics(TopicKind::kPattern), topics(TopicKind::kShardChannel), metrics.tracked_keys,
+      metrics.tracked_items, topics(TopicKind::kKeyPrefix));
   text += fmt::format(
       "total_error_replies:{}\r\ndump_payload_sanitizations:0\r\ntotal_reads_processed:{}\r\n"
       "total_writes_processed:{}\r\nio_threaded_reads_processed:{}\r\nio_threaded_writes_processed:{}\r\n"

@@ -83,10 +83,11 @@ std::string InfoClients(const InfoData& data) {
   return fmt::format(
       "connected_clients:{}\r\ncluster_connections:{}\r\nmaxclients:{}\r\nclient_recent_max_input_buffer:{}"
       "\r\n"
-      "client_recent_max_output_buffer:{}\r\nblocked_clients:{}\r\ntracking_clients:0\r\nclients_in_timeout_"
+      "client_recent_max_output_buffer:{}\r\nblocked_clients:{}\r\ntracking_clients:{}\r\nclients_in_timeout_"
       "table:0\r\n",
       data.metrics.connections_now, data.facts.links.size(), data.worker.config().maxclients,
-      data.metrics.input_buffer_max, data.metrics.output_buffer_max, data.metrics.blocked_clients);
+      data.metrics.input_buffer_max, data.metrics.output_buffer_max, data.metrics.blocked_clients,
+      data.metrics.tracking_clients);
 }
 
 std::string InfoMemory(const InfoData& data) {

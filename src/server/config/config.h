@@ -17,6 +17,7 @@
 #include "orrery/base/status.h"
 #include "orrery/commands/atomic_commands.h"
 #include "orrery/commands/encoding_limits.h"
+#include "orrery/storage/key_event.h"
 
 namespace orrery::server {
 
@@ -93,6 +94,8 @@ struct Config {
   commands::AtomicCommands atomic_commands = commands::AtomicCommands::kWrites;
   uint64_t busy_reply_threshold_ms = 5000;           ///< 0: a script never counts as busy
   uint64_t script_memory_bytes = uint64_t{1} << 30;  ///< per loop; 0: no limit
+  storage::KeyEventSettings key_events;
+  uint64_t tracking_table_max_keys = 1'000'000;  ///< 0: no limit
 
   // Monitoring.
   int64_t slowlog_log_slower_than_us = 10000;

@@ -178,8 +178,6 @@ constexpr Inert kInert[] = {
      0,
      "resetchannels|allchannels"},
     {"aclfile", kText, "", kNoUserFile, {}, Setting::kImmutable | Setting::kRefused},
-    {"notify-keyspace-events", Of(Kind::kEventClasses), "", "there are no keyspace notifications"},
-    {"tracking-table-max-keys", Integer(0, INT64_MAX), "1000000", "there is no client-side caching"},
     {"always-show-logo", kYesNo, "no", "there is no logo", {}, Setting::kImmutable, "no|yes"},
     {"set-proc-title", kYesNo, "yes", kSystem, {}, Setting::kImmutable},
     {"proc-title-template", Of(Kind::kTitleTemplate), "{title} {listen-addr} {server-mode}", kSystem},

@@ -15,12 +15,6 @@ namespace {
 using commands::EqualsIgnoringCase;
 using Kind = InertValue::Kind;
 
-// Keyspace and keyevent, and the classes of events, in the order in which Redis shows them; "A" is all but
-// the last.
-constexpr std::string_view kEventClasses = "g$lshzxetdn";
-constexpr std::string_view kAllClasses = kEventClasses.substr(0, kEventClasses.size() - 1);
-constexpr std::string_view kEventWays = "KEm";
-
 constexpr std::string_view kTitleVariables[] = {"{title}",    "{listen-addr}", "{server-mode}", "{port}",
                                                 "{tls-port}", "{unixsocket}",  "{config-file}"};
 
@@ -111,11 +105,6 @@ std::string CheckFileName(Kind kind, std::string_view name, std::string_view wor
          (kind == Kind::kDirectoryName ? "dirname" : "filename");
 }
 
-bool IsEventClass(char c) {
-  return c == 'A' || kEventClasses.find(c) != std::string_view::npos ||
-         kEventWays.find(c) != std::string_view::npos;
-}
-
 bool IsTitleTemplate(std::string_view text) {
   if (text.empty()) return false;
   for (size_t at = text.find('{'); at != std::string_view::npos; at = text.find('{', at + 1)) {
@@ -128,20 +117,6 @@ bool IsTitleTemplate(std::string_view text) {
 }
 
 // Lists each class once, in Redis's order.
-std::string ShowEventClasses(std::string_view word) {
-  std::string shown;
-  const auto has = [&](char c) { return word.find(c) != std::string_view::npos; };
-  const bool all = has('A') || std::all_of(kAllClasses.begin(), kAllClasses.end(), has);
-  if (all) shown = "A";
-  for (const char c : kEventClasses) {
-    if (!all && has(c)) shown += c;
-  }
-  for (const char c : kEventWays) {
-    if (has(c)) shown += c;
-  }
-  return shown;
-}
-
 std::string ShowMemory(const InertValue& value, const std::string& word) {
   if (value.kind == Kind::kMemoryOrPercent && PercentOf(word)) return word;
   uint64_t bytes = 0;
@@ -182,10 +157,6 @@ std::string CheckInert(const InertValue& value, std::string_view name, std::span
       return {};
     case Kind::kHostName:
       return CheckHostName(word);
-    case Kind::kEventClasses:
-      return std::all_of(word.begin(), word.end(), IsEventClass)
-                 ? ""
-                 : "Invalid event class character. Use 'Ag$lshzxeKEtmdn'.";
     case Kind::kTitleTemplate:
       return IsTitleTemplate(word) ? "" : "template format is invalid or contains unknown variables";
     case Kind::kOomScores:
@@ -211,8 +182,6 @@ std::string ShowInert(const InertValue& value, std::span<const std::string> word
       return ShowMemory(value, word);
     case Kind::kChoice:
       return std::string(Find(value.choices, word)->shown);
-    case Kind::kEventClasses:
-      return ShowEventClasses(word);
     case Kind::kOomScores:
     case Kind::kChoices:
       return Joined({}, words);

@@ -27,7 +27,6 @@ struct InertValue {
     kMemoryOrPercent,
     kChoice,
     kChoices,        ///< one or several
-    kEventClasses,   ///< for notify-keyspace-events
     kTitleTemplate,  ///< for proc-title-template
     kOomScores,      ///< three numbers
     kSavePoints,     ///< pairs of numbers; multiple lines accumulate

@@ -15,13 +15,14 @@ namespace orrery::server {
 /// thread-safe.
 struct Setting {
   enum Flag : uint32_t {
-    kImmutable = 1 << 0,  ///< can be set only at startup
-    kProtected = 1 << 1,  ///< startup only, because it would give clients file system access
-    kManyWords = 1 << 2,  ///< takes any number of words
-    kInert = 1 << 3,      ///< accepted only for compatibility with redis.conf
-    kSecret = 1 << 4,     ///< not shown in SLOWLOG
-    kHidden = 1 << 5,     ///< not in Redis 7.0, so CONFIG GET shows it only by exact name
-    kRefused = 1 << 6,    ///< inert, and only the default is accepted
+    kImmutable = 1 << 0,    ///< can be set only at startup
+    kProtected = 1 << 1,    ///< startup only, because it would give clients file system access
+    kManyWords = 1 << 2,    ///< takes any number of words
+    kInert = 1 << 3,        ///< accepted only for compatibility with redis.conf
+    kSecret = 1 << 4,       ///< not shown in SLOWLOG
+    kHidden = 1 << 5,       ///< not in Redis 7.0, so CONFIG GET shows it only by exact name
+    kRefused = 1 << 6,      ///< inert, and only the default is accepted
+    kClusterWide = 1 << 7,  ///< see cluster_settings.h
   };
   /// Updates the configuration, or returns Redis's error text.
   using Parse = std::function<std::string(std::span<const std::string> words, Config* config)>;

@@ -7,6 +7,7 @@
 #include "orrery/base/text.h"
 #include "orrery/commands/command_table.h"
 #include "server/config/inert_value.h"
+#include "server/config/key_event_setting.h"
 #include "server/config/setting.h"
 #include "server/config/setting_kinds.h"
 
@@ -257,6 +258,8 @@ std::vector<Setting> TransactionSettings() {
                              {"all", AtomicCommands::kAll}}),
       Number("busy-reply-threshold", &Config::busy_reply_threshold_ms, 0, kInt64Max, 0, "lua-time-limit"),
       Memory("script-memory-limit", &Config::script_memory_bytes, 0),
+      KeyEventSetting(),
+      Number("tracking-table-max-keys", &Config::tracking_table_max_keys, 0, kInt64Max),
   };
 }
 

@@ -113,8 +113,8 @@ std::string Quoted(std::string_view word) {
   for (char c : word) {
     if (c == '"' || c == '\\') {
       out += {'\\', c};
-    } else if (c == '\n') {
-      out += "\\n";
+    } else if (const size_t at = std::string_view("\n\r\t\a\b").find(c); at != std::string_view::npos) {
+      out += {'\\', "nrtab"[at]};
     } else if (std::isprint(static_cast<unsigned char>(c)) != 0) {
       out += c;
     } else {

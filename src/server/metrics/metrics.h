@@ -45,6 +45,9 @@ struct LoopMetrics {
   uint64_t output_buffer_max = 0;    ///< likewise
   uint64_t script_vm_bytes = 0;      ///< Lua memory
   uint64_t function_vm_bytes = 0;    ///< likewise
+  uint64_t tracking_clients = 0;
+  uint64_t tracked_keys = 0;
+  uint64_t tracked_items = 0;
   /// Per second, over the last tick.
   double commands_rate = 0;
   double input_rate = 0;

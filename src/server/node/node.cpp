@@ -11,6 +11,7 @@
 #include "orrery/storage/may_have_any.h"
 #include "orrery/storage/row_key.h"
 #include "server/config/announced_host.h"
+#include "server/config/cluster_settings.h"
 #include "server/node/node_files.h"
 #include "server/node/node_loop.h"
 #include "server/node/node_reset.h"
@@ -232,9 +233,11 @@ void Node::Impl::PublishView(const replication::ClusterViewPtr& view) {
 void Node::Impl::PublishCatalog(const replication::CatalogPtr& catalog,
                                 const std::function<void(const Status&)>& done) {
   if (first().shard().failed()) return done(Status::IoError(first().shard().disk_error()));
+  AdoptClusterSettings(*catalog, shared.config);
   auto left = std::make_shared<std::atomic<size_t>>(shared.loops.size());
   shared.OnEachLoop([this, catalog, done, left](NodeLoop& each) {
     each.SetCatalog(catalog);
+    each.OnConfig(*shared.config->Get());
     if (left->fetch_sub(1) == 1) first().loop().Post([done] { done(Status::Ok()); });
   });
 }
@@ -248,6 +251,7 @@ void Node::Impl::KeepLinks(const std::vector<membership::Member>& members) {
 }
 
 Status Node::Impl::OpenLoops() {
+  AdoptClusterSettings(*control->catalog(), shared.config);
   for (auto& owned : shared.loops) {
     owned->SetCatalog(control->catalog());
     if (Status s = owned->Open(control->view()); !s.ok()) return s;
@@ -278,7 +282,7 @@ Status Node::Impl::OpenPorts() {
   server_options.config = config;
   server_options.log = log;
   for (auto& owned : shared.loops) {
-    server_options.loops.push_back({&owned->loop(), owned.get(), &owned->access()});
+    server_options.loops.push_back({&owned->loop(), owned.get(), &owned->access(), &owned->shard().bus()});
   }
   server_options.on_stopped = [this] { SyncAndStop(); };
   server = std::make_unique<Server>(std::move(server_options));

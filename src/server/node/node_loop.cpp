@@ -33,6 +33,8 @@ constexpr size_t kOutputBytesMax = size_t{2} << 30;
 // With this much input, a turn's working set still fits in the CPU caches. Other nodes can also start on a
 // large pipeline while we work on the rest.
 constexpr size_t kTurnBytes = 8192;
+// A loop also tracks keys for the clients of other nodes, whose limits may be higher than ours.
+constexpr size_t kTrackedKeysMin = 100'000;
 
 replication::SyncPolicy SyncPolicyOf(AppendFsync fsync) {
   switch (fsync) {
@@ -56,6 +58,10 @@ replication::ShardOptions ShardOptionsOf(const Config& config, size_t index, siz
   options.transfer_latency_target_us = config.transfer_latency_target_ms * 1000;
   options.backlog_bytes_max = config.backlog_bytes / count;
   options.hint_bytes_max = config.hint_store_bytes / count;
+  options.key_events = config.key_events;
+  if (config.tracking_table_max_keys != 0)
+    options.tracked_keys_max = std::max<size_t>(config.tracking_table_max_keys / count, kTrackedKeysMin);
+  options.bus_patience_ms = uint64_t{config.failure_detection_timeout_ms} * 7 / 10;
   options.max_clock_ahead_ms = config.max_clock_drift_ms;
   options.forward_age_max_ms =
       std::min<uint64_t>(options.forward_age_max_ms, config.failure_detection_timeout_ms / 2);
@@ -170,6 +176,9 @@ Status NodeLoop::Open(replication::ClusterViewPtr view) {
       replication::Shard::Open(ShardOptionsOf(*config, index_, count_), parts, shared_.self, std::move(view));
   if (!shard.ok()) return shard.status();
   shard_ = std::move(*shard);
+  executor_.OnCachedRead([this](const Request& request, std::string_view key) {
+    shard_->invalidator().AddReader(request.slot, key, request.tracker.endpoint());
+  });
   access_ = MakeNodeAccess(this);
   dispatcher_ = std::make_unique<commands::Dispatcher>(&shard_->router(), this, random_.Next64(),
                                                        &shard_->transactions());

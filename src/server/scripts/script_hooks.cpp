@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/config/command_names.h"
+#include "server/messages/monitor.h"
 #include "server/worker.h"
 
 namespace orrery::server {
@@ -43,6 +44,22 @@ void CountScriptCall(LoopMetrics& metrics, const commands::CommandSpec& spec, st
   if (reply.starts_with('-')) ++stats.failed;
 }
 
+void ConnectToBus(Worker& worker, commands::ScriptHost* host) {
+  const auto kind_of = [](commands::Args args) {
+    return commands::EqualsIgnoringCase(args[0], "spublish") ? TopicKind::kShardChannel : TopicKind::kChannel;
+  };
+  host->count_receivers = [&worker, kind_of](commands::Args args) {
+    return worker.bus().CountReceivers(kind_of(args), args[1]);
+  };
+  host->publish = [&worker, kind_of](commands::Args args) {
+    worker.bus().Publish(kind_of(args), args[1], args[2]);
+  };
+  host->is_monitored = [&worker] { return IsMonitored(worker); };
+  host->monitor = [&worker](const commands::CommandSpec& spec, uint8_t db, commands::Args args) {
+    FeedMonitors(worker, db, "lua", CommandIndex::Get().EntryOf(spec), args);
+  };
+}
+
 }  // namespace
 
 scripting::EngineOptions EngineOptionsFor(runtime::UvLoop* loop, Log* log, uint64_t random_seed) {
@@ -62,6 +79,7 @@ void ConfigureScriptHost(Worker& worker, commands::ScriptHost* host) {
   host->wall_us = [&worker] { return worker.loop().WallUs(); };
   host->run_on_node = std::bind_front(RunForScript, std::ref(worker));
   host->on_call = std::bind_front(CountScriptCall, std::ref(worker.metrics()));
+  ConnectToBus(worker, host);
   if (config.command_names.empty()) return;
   host->own_name = [&worker](std::string_view name) {
     return std::string(OwnName(worker.config().command_names, name));

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "orrery/messaging/invalidator.h"
+#include "orrery/storage/key_event.h"
+#include "orrery/storage/row_observer.h"
+#include "replication/context/shard_context.h"
+
+namespace orrery::replication {
+
+/// Tells listening clients what happens to a shard's keys (docs/messaging.md). Keyspace notifications come
+/// from the commands that run here. Invalidations come from the rows, so they also cover merges and the
+/// events of other nodes. Owned by the Shard; used on its loop.
+class ChangeFeed final : public storage::ChainedRowObserver {
+ public:
+  ChangeFeed(storage::RowObserver* next, const ShardContext* context, messaging::Bus* bus)
+      : ChainedRowObserver(next), context_(*context), bus_(*bus), invalidator_(bus) {}
+
+  messaging::Invalidator& invalidator() { return invalidator_; }
+  /// The classes that are turned on, or 0 if nobody listens.
+  storage::KeyEventClasses WantedKeyEvents() const;
+  /// Whether a change in the slot may invalidate a cached key.
+  bool IsWatched(SlotId slot) const { return invalidator_.HasReaders(slot) || ServesPrefixes(slot); }
+  /// Whether some client would hear that a key of the slot has expired.
+  bool ReportsExpiry(SlotId slot) const;
+
+  /// Until the next call, rows change because this client's command ran here. nullptr: they do not.
+  void SetWriter(const messaging::Tracker* writer);
+  /// Takes the events of a command that has taken effect.
+  void AddKeyEvents(std::vector<storage::KeyEvent> events);
+  /// Invalidates the key that the row belongs to.
+  void Invalidate(SlotId slot, std::string_view row_key);
+
+  /// Publishes the key events of the turn.
+  void AfterCommit();
+  void OnReachChanged();
+
+  Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override;
+  Result<std::optional<storage::RowTotals>> OnElementsRemoved(SlotId slot, std::string_view key_prefix,
+                                                              storage::RowTag tag,
+                                                              storage::RowStore* store) override;
+  void OnValueReplaced(SlotId slot, std::string_view row_key) override { Invalidate(slot, row_key); }
+  void OnFlush(SlotId slot) override;
+
+ private:
+  bool ServesPrefixes(SlotId slot) const;
+
+  const ShardContext& context_;
+  messaging::Bus& bus_;
+  messaging::Invalidator invalidator_;
+  std::vector<storage::KeyEvent> key_events_;
+  const messaging::Tracker* writer_ = nullptr;
+  std::string last_key_prefix_;  ///< a command that changes many rows of a key reports it once
+};
+
+}  // namespace orrery::replication

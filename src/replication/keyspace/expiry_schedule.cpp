@@ -1,0 +1,31 @@
+#include "replication/keyspace/expiry_schedule.h"
+
+#include "orrery/base/numbers.h"
+
+namespace orrery::replication {
+
+void ExpirySchedule::Add(SlotId slot, uint64_t deadline_ms) {
+  due_ms_.resize(kSlotCount, kNever);
+  if (due_ms_[slot] <= deadline_ms) return;
+  queue_.erase({due_ms_[slot], slot});
+  queue_.emplace(deadline_ms, slot);
+  due_ms_[slot] = deadline_ms;
+}
+
+std::optional<SlotId> ExpirySchedule::TakeDue(uint64_t now_ms) {
+  if (queue_.empty() || queue_.begin()->first >= now_ms) return std::nullopt;
+  const SlotId slot = queue_.extract(queue_.begin()).value().second;
+  due_ms_[slot] = kNever;
+  return slot;
+}
+
+Status ExpirySchedule::OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) {
+  for (const causality::Cell& cell : change.after.cells) {
+    if (cell.kind != causality::CellKind::kExpiry) continue;
+    if (const auto deadline_ms = ParseInteger(cell.payload))
+      Add(change.slot, static_cast<uint64_t>(*deadline_ms));
+  }
+  return ChainedRowObserver::OnRowChange(change, store);
+}
+
+}  // namespace orrery::replication

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "orrery/storage/row_observer.h"
+
+namespace orrery::replication {
+
+/// Remembers when each slot's next row may expire. It sees deadlines being written but not being removed, so
+/// a slot may come up too early. Owned by the Shard; used on its loop.
+class ExpirySchedule final : public storage::ChainedRowObserver {
+ public:
+  using ChainedRowObserver::ChainedRowObserver;
+
+  /// Does nothing if the slot is due earlier.
+  void Add(SlotId slot, uint64_t deadline_ms);
+  /// Removes and returns the slot that has been due for longest.
+  std::optional<SlotId> TakeDue(uint64_t now_ms);
+
+  Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override;
+
+ private:
+  static constexpr uint64_t kNever = UINT64_MAX;
+
+  std::vector<uint64_t> due_ms_;  ///< by slot; empty until the first deadline
+  std::set<std::pair<uint64_t, SlotId>> queue_;
+};
+
+}  // namespace orrery::replication

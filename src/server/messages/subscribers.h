@@ -1,0 +1,38 @@
+#pragma once
+
+#include <array>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "orrery/messaging/bus.h"
+#include "server/clients/connection.h"
+
+namespace orrery::server {
+
+/// The clients of one loop, by the topics that they listen to. Keeps the bus informed. Owned by the Worker.
+class Subscribers {
+ public:
+  using Clients = std::map<uint64_t, ClientConnection*>;
+  using Topics = std::map<std::string, Clients, std::less<>>;
+
+  explicit Subscribers(messaging::Bus* bus) : bus_(*bus) {}
+
+  void Add(ClientConnection& client, TopicKind kind, std::string_view name);
+  void Remove(ClientConnection& client, TopicKind kind, std::string_view name);
+  void RemoveAll(ClientConnection& client, TopicKind kind);
+  /// Must be called before the client is destroyed.
+  void RemoveAll(ClientConnection& client);
+
+  const Topics& topics(TopicKind kind) const { return topics_[static_cast<size_t>(kind)]; }
+  const Clients& Find(TopicKind kind, std::string_view name) const;
+
+  /// Sends a published message to the clients that listen to its topic or to a matching pattern.
+  void Deliver(TopicKind kind, std::string_view name, std::string_view payload) const;
+
+ private:
+  messaging::Bus& bus_;
+  std::array<Topics, messaging::kTopicKinds> topics_;
+};
+
+}  // namespace orrery::server

@@ -1,0 +1,113 @@
+#include "server/messages/tracking_table.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orrery/commands/command_keys.h"
+#include "server/messages/invalidation.h"
+#include "server/worker.h"
+
+namespace orrery::server {
+
+void TrackingTable::BeforeCommand(ClientConnection& client, const CommandEntry& entry, commands::Args args) {
+  Session& session = client.session();
+  TrackingState& tracking = session.tracking;
+  session.tracker.caches = false;
+  if (tracking.broadcast) return;
+  const bool is_node_command = entry.handler != nullptr;
+  if (is_node_command && (entry.full_name == "multi" || entry.full_name.starts_with("client|"))) return;
+  bool caches = std::exchange(tracking.has_opted, false) == tracking.opt_in;
+  if (caches) AddKeys(client, entry, args);
+  if (!is_node_command || entry.full_name != "exec") return;
+  CommandQueue& queue = session.multi.queue;
+  for (size_t i = 0; i < queue.size(); ++i) {
+    caches = caches || (tracking.opt_in && queue.entry(i).full_name == "client|caching");
+    if (caches) AddKeys(client, queue.entry(i), queue.Arguments(i));
+  }
+}
+
+void TrackingTable::AddKeys(ClientConnection& client, const CommandEntry& entry, commands::Args args) {
+  if ((entry.spec->flags & commands::kReadonly) == 0 && entry.script == ScriptKind::kNone) return;
+  client.session().tracker.caches = client.session().tracking.may_have_cache = true;
+  for (commands::CallKeyWalk walk(*entry.spec, args); walk.valid(); walk.Next())
+    Add(args[walk.position()], client.id());
+}
+
+void TrackingTable::Add(std::string_view key, uint64_t client) {
+  auto entry = readers_.find(key);
+  if (entry == readers_.end()) {
+    entry = readers_.try_emplace(std::string(key)).first;
+    ++worker_.state().tracked_keys;
+  }
+  std::vector<uint64_t>& ids = entry->second;
+  if (std::ranges::binary_search(ids, client)) return;
+  // A key that never changes must not collect the ids of all clients that have come and gone.
+  if (ids.size() == ids.capacity())
+    items_ -= std::erase_if(ids, [this](uint64_t id) { return worker_.FindClient(id) == nullptr; });
+  ids.insert(std::ranges::lower_bound(ids, client), client);
+  ++items_;
+}
+
+void TrackingTable::OnKeyChanges(std::span<const messaging::KeyChange> changes) {
+  for (const messaging::KeyChange& change : changes) {
+    const auto entry = change.by_prefix ? readers_.end() : readers_.find(change.key);
+    if (entry != readers_.end()) InvalidateReaders(entry, change.writer);
+  }
+  InvalidatePrefixes(changes);
+}
+
+void TrackingTable::InvalidateReaders(Readers::iterator entry, uint64_t writer) {
+  const std::string_view key = entry->first;
+  items_ -= std::erase_if(entry->second, [&](uint64_t id) {
+    ClientConnection* client = worker_.FindClient(id);
+    if (client == nullptr) return true;
+    const TrackingState& tracking = client->session().tracking;
+    // The writer stays in the table, because it may have read the key again by now.
+    if (tracking.no_loop && id == writer) return false;
+    if (tracking.is_on && !tracking.broadcast) SendInvalidation(*client, {&key, 1});
+    return true;
+  });
+  if (!entry->second.empty()) return;
+  readers_.erase(entry);
+  --worker_.state().tracked_keys;
+}
+
+void TrackingTable::InvalidatePrefixes(std::span<const messaging::KeyChange> changes) {
+  std::vector<std::string_view> keys;
+  for (const auto& [prefix, clients] : worker_.subscribers().topics(TopicKind::kKeyPrefix)) {
+    for (const auto& [id, client] : clients) {
+      keys.clear();
+      for (const messaging::KeyChange& change : changes) {
+        const bool is_own = change.writer == id && client->session().tracking.no_loop;
+        if (change.by_prefix && !is_own && change.key.starts_with(prefix)) keys.push_back(change.key);
+      }
+      if (!keys.empty()) SendInvalidation(*client, keys);
+    }
+  }
+}
+
+void TrackingTable::DropCaches() {
+  worker_.state().tracked_keys -= readers_.size();
+  readers_ = Readers();
+  items_ = 0;
+  for (const auto& [id, client] : worker_.subscribers().Find(TopicKind::kCaches, {})) {
+    // In broadcast mode, other connections may fill the cache.
+    TrackingState& tracking = client->session().tracking;
+    if (std::exchange(tracking.may_have_cache, tracking.broadcast)) SendInvalidation(*client, {});
+  }
+}
+
+void TrackingTable::Trim() {
+  if (worker_.subscribers().topics(TopicKind::kCaches).empty()) return DropCaches();
+  const uint64_t limit = worker_.config().tracking_table_max_keys;
+  const uint64_t share = limit / worker_.state().workers.size();
+  while (limit != 0 && readers_.size() > share && worker_.state().tracked_keys > limit) {
+    next_victim_ = (next_victim_ + 1) % readers_.bucket_count();
+    const auto victim = readers_.begin(next_victim_);
+    if (victim != readers_.end(next_victim_)) InvalidateReaders(readers_.find(victim->first), 0);
+    // Keeps the search for victims short after the limit was lowered.
+    if (readers_.bucket_count() > 16 * (readers_.size() + 1)) readers_.rehash(0);
+  }
+}
+
+}  // namespace orrery::server

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include "orrery/messaging/bus.h"
+#include "server/clients/connection.h"
+
+namespace orrery::server {
+
+/// Remembers which keys the clients of one loop may have cached, and passes invalidations on to them. Owned
+/// by the Worker.
+///
+/// A key is entered before its read is sent, and an invalidation waits behind the client's pending replies.
+/// So no invalidation can overtake the value that it is about.
+class TrackingTable {
+ public:
+  explicit TrackingTable(Worker* worker) : worker_(*worker) {}
+
+  /// Call this before each command of a tracking client runs.
+  void BeforeCommand(ClientConnection& client, const CommandEntry& entry, commands::Args args);
+  void OnKeyChanges(std::span<const messaging::KeyChange> changes);
+  void DropCaches();
+  /// Invalidates keys until the node is within tracking-table-max-keys, or this loop within its share.
+  void Trim();
+
+  size_t keys() const { return readers_.size(); }
+  /// The number of pairs of key and client.
+  size_t items() const { return items_; }
+
+ private:
+  struct KeyHash : std::hash<std::string_view> {
+    using is_transparent = void;  // NOLINT(readability-identifier-naming)
+  };
+  /// Sorted client ids, by key. As in Redis, the database does not matter.
+  using Readers = std::unordered_map<std::string, std::vector<uint64_t>, KeyHash, std::equal_to<>>;
+
+  void AddKeys(ClientConnection& client, const CommandEntry& entry, commands::Args args);
+  void Add(std::string_view key, uint64_t client);
+  void InvalidateReaders(Readers::iterator entry, uint64_t writer);
+  void InvalidatePrefixes(std::span<const messaging::KeyChange> changes);
+
+  Worker& worker_;
+  Readers readers_;
+  size_t items_ = 0;
+  size_t next_victim_ = 0;  ///< a bucket of readers_
+};
+
+}  // namespace orrery::server
