@@ -1,4 +1,4 @@
-foreach(folder base causality resp scripting runtime ring storage types membership messaging replication commands server
+foreach(folder base causality resp scripting runtime ring storage types rdb membership messaging replication commands server
         simulation cluster fuzz bench packaging)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${folder}/CMakeLists.txt)
     add_subdirectory(${folder})

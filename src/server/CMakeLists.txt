@@ -22,7 +22,7 @@ orrery_module(server
           scripts/library_set.cpp scripts/script_cache.cpp scripts/script_hooks.cpp scripts/script_kill.cpp
           scripts/script_registry.cpp scripts/script_resolver.cpp
   DEPS orrery_commands orrery_scripting orrery_replication orrery_membership orrery_messaging orrery_ring orrery_resp orrery_runtime_uv orrery_storage
-       orrery_types orrery_causality orrery_base
+       orrery_rdb orrery_types orrery_causality orrery_base
        spdlog::spdlog fmt::fmt PkgConfig::crypto)
 
 # The program, and the code that assembles shards, links and the store into a node.

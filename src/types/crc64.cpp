@@ -1,4 +1,4 @@
-#include "types/crc64.h"
+#include "orrery/types/crc64.h"
 
 #include <array>
 #include <cstddef>
@@ -22,8 +22,7 @@ constexpr std::array<uint64_t, 256> kTable = MakeTable();
 
 }  // namespace
 
-uint64_t Crc64Jones(std::string_view bytes) {
-  uint64_t crc = 0;
+uint64_t Crc64Jones(std::string_view bytes, uint64_t crc) {
   for (const char c : bytes) crc = kTable[(crc ^ static_cast<uint8_t>(c)) & 0xff] ^ (crc >> 8);
   return crc;
 }

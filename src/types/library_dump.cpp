@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "orrery/types/dump.h"
-#include "types/rdb_codec.h"
+#include "orrery/types/rdb_codec.h"
 
 namespace orrery::types {
 namespace {

@@ -1,4 +1,4 @@
-#include "types/rdb_codec.h"
+#include "orrery/types/rdb_codec.h"
 
 #include <lzf.h>
 
@@ -87,7 +87,7 @@ std::string GetCompressed(Decoder* in) {
   const uint64_t size = GetRdbLength(in);
   const std::string_view compressed = in->GetRaw(compressed_size);
   std::string text;
-  if (!in->ok() || size > kTextBytesMax || size > compressed.size() * kCompressionMax)
+  if (compressed.empty() || size > kTextBytesMax || size > compressed.size() * kCompressionMax)
     return in->Fail(), text;
   text.resize(size);
   const unsigned got = lzf_decompress(compressed.data(), static_cast<unsigned>(compressed.size()),
@@ -154,6 +154,12 @@ std::string GetRdbString(Decoder* in) {
   const uint8_t head = in->GetU8();
   if ((head & kKindMask) == kSpecial) return GetSpecial(head & 0x3f, in);
   return std::string(in->GetRaw(LengthAfter(head, in)));
+}
+
+std::vector<std::string> GetRdbStrings(Decoder* in) {
+  std::vector<std::string> strings;
+  for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) strings.push_back(GetRdbString(in));
+  return strings;
 }
 
 double GetRdbScore(Decoder* in) {

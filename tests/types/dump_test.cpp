@@ -8,7 +8,7 @@
 #include <limits>
 
 #include "orrery/base/codec.h"
-#include "types/crc64.h"
+#include "orrery/types/crc64.h"
 #include "types/packed_list.h"
 
 namespace orrery::types {
@@ -138,10 +138,11 @@ TEST(DumpTest, OfAChangedByteTheChecksumTells) {
   for (size_t size = 0; size < dump.size(); ++size) EXPECT_FALSE(DumpIsSound(dump.substr(0, size)));
 }
 
-TEST(DumpTest, OlderVersionsAreReadAndNewerOnesAreNot) {
+TEST(DumpTest, ReadsTheVersionsOfRedisAndValkey) {
   EXPECT_TRUE(DumpIsSound(SealDump("\x00\x01x"s, 1)));
   EXPECT_TRUE(DumpIsSound(SealDump("\x00\x01x"s, kDumpVersion)));
-  EXPECT_FALSE(DumpIsSound(SealDump("\x00\x01x"s, kDumpVersion + 1)));
+  EXPECT_TRUE(DumpIsSound(SealDump("\x00\x01x"s, 80)));
+  EXPECT_FALSE(DumpIsSound(SealDump("\x00\x01x"s, 100)));
 }
 
 TEST(DumpTest, WhatIsCutOffIsRefused) {

@@ -85,6 +85,11 @@ bool ParseRestoreOptions(CommandContext& context, RestoreOptions* options) {
   return true;
 }
 
+std::string WhyUnreadable(std::string_view dump) {
+  const auto type = types::ForeignTypeIn(dump);
+  return std::string(kBadFormat) + (type ? ": Orrery does not have " + *type : "");
+}
+
 // Replaces the key's value.
 void Write(CommandContext& context, DumpValue value, const Lifetime& lifetime) {
   StringKey key = KeyAt(context, 1);
@@ -117,7 +122,7 @@ void Restore(CommandContext& context) {
   if (*ttl < 0) return context.reply.Error("ERR Invalid TTL value, must be >= 0");
   if (!types::DumpIsSound(context.arg(3))) return context.reply.Error(kUnsound);
   auto value = types::ReadDump(context.arg(3));
-  if (!value) return context.reply.Error(kBadFormat);
+  if (!value) return context.reply.Error(WhyUnreadable(context.arg(3)));
   const uint64_t now_ms = context.transaction.now_ms();
   const uint64_t deadline_ms = static_cast<uint64_t>(*ttl) + (options.absolute ? 0 : now_ms);
   if (*ttl > 0 && deadline_ms <= now_ms) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "orrery/base/codec.h"
 
@@ -21,6 +22,8 @@ uint64_t GetRdbLength(Decoder* in);
 /// Reads a count of items that take at least one byte each. Fails if the input is too short for them.
 uint64_t GetRdbCount(Decoder* in);
 std::string GetRdbString(Decoder* in);
+/// Reads a count, then that many strings.
+std::vector<std::string> GetRdbStrings(Decoder* in);
 double GetRdbScore(Decoder* in);
 /// Reads a score in the text format that Redis used before 4.0.
 double GetRdbTextScore(Decoder* in);

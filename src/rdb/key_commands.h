@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <vector>
+
+#include "orrery/rdb/reader.h"
+#include "orrery/types/dump.h"
+
+namespace orrery::rdb {
+
+/// Makes the commands that create one key from the pieces of its value. Pure.
+class KeyCommands {
+ public:
+  /// A `deadline_ms` of 0 means that the key does not expire. `out` must outlive this object.
+  KeyCommands(uint32_t database, std::string key, uint64_t deadline_ms, std::deque<Item>* out)
+      : database_(database), key_(std::move(key)), deadline_ms_(deadline_ms), out_(out) {}
+
+  void AddPiece(types::DumpValue piece);
+  void AddLastPiece(types::DumpValue piece);
+  /// Creates the whole key from a payload for RESTORE.
+  void AddDump(std::string dump);
+  void NoteSkipped(std::string what);
+
+ private:
+  /// Appends a command with the key, and returns its words.
+  std::vector<std::string>& Add(std::string name);
+  void AddRestore(std::string dump, uint64_t deadline_ms);
+  void AddSet(std::string text);
+  void AddFieldDeadlines(const types::DumpValue& piece);
+
+  uint32_t database_;
+  std::string key_;
+  uint64_t deadline_ms_;
+  std::deque<Item>* out_;
+  bool has_started_ = false;
+};
+
+}  // namespace orrery::rdb

@@ -1,0 +1,333 @@
+#include "orrery/rdb/reader.h"
+
+#include <algorithm>
+#include <charconv>
+#include <deque>
+#include <utility>
+
+#include "orrery/types/crc64.h"
+#include "orrery/types/rdb_codec.h"
+#include "orrery/types/rdb_value.h"
+#include "rdb/key_commands.h"
+#include "rdb/opcodes.h"
+#include "rdb/shape_scanner.h"
+
+namespace orrery::rdb {
+namespace {
+
+using types::GetRdbLength;
+using types::GetRdbString;
+using types::RdbForm;
+
+constexpr uint16_t kFirstVersionWithChecksum = 5;
+
+/// A stream is its nodes, its counters, and its groups with their pending entries and consumers. Later forms
+/// add producers, and entries that consumers have released. Empty for other types.
+std::string_view StreamShape(RdbForm form) {
+  switch (form) {
+    case RdbForm::kStream1:
+      return "[ss]lll[sll[888l][s8[88]]]";
+    case RdbForm::kStream2:
+      return "[ss]llllllll[slll[888l][s8[88]]]";
+    case RdbForm::kStream3:
+      return "[ss]llllllll[slll[888l][s88[88]]]";
+    case RdbForm::kStream4:
+      return "[ss]llllllll[slll[888l][s88[88]]]ll[s[sll]]ll";
+    case RdbForm::kStream5:
+      return "[ss]llllllll[slll[888l][s88[88]][88]]ll[s[sll]]ll";
+    default:
+      return {};
+  }
+}
+
+std::optional<uint16_t> VersionIn(std::string_view header) {
+  for (const std::string_view magic : {"REDIS", "VALKEY"}) {
+    uint16_t version = 0;
+    const char* end = header.data() + header.size();
+    if (header.starts_with(magic) && std::from_chars(header.data() + magic.size(), end, version).ptr == end)
+      return version;
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+/// Each step names the shape of the next part of the file, and the step that decodes it once it is complete.
+class Reader::Parser {
+ public:
+  explicit Parser(ReaderOptions options) : options_(options) { Expect("9", &Parser::OnHeader); }
+
+  void Feed(std::string_view bytes) {
+    if (!status_.ok()) return;
+    if (start_ >= buffer_.size() / 2) buffer_.erase(0, std::exchange(start_, 0));
+    buffer_.append(bytes);
+  }
+
+  std::optional<Item> Next() {
+    while (items_.empty()) {
+      if (done_ || !status_.ok() || !Advance()) return std::nullopt;
+    }
+    Item item = std::move(items_.front());
+    items_.pop_front();
+    return item;
+  }
+
+  bool done() const { return done_; }
+  const Status& status() const { return status_; }
+  std::string_view rest() const { return std::string_view(buffer_).substr(start_); }
+  uint64_t offset() const { return offset_; }
+
+ private:
+  using Step = void (Parser::*)(Decoder*);
+
+  void Expect(std::string_view shape, Step step) {
+    scanner_.Start(shape);
+    step_ = step;
+    discards_ = false;
+  }
+  /// Like Expect, but drops the bytes as they arrive.
+  void Discard(std::string_view shape, Step step = &Parser::OnDiscarded) {
+    Expect(shape, step);
+    discards_ = true;
+  }
+  void ExpectEntry() { Expect("1", &Parser::OnEntry); }
+
+  /// Runs the next step, if its bytes are here.
+  bool Advance() {
+    scanned_ += scanner_.Scan(rest().substr(scanned_));
+    if (scanner_.failed()) return Fail("the file is damaged"), false;
+    if (discards_) ConsumeScanned();
+    if (!scanner_.complete()) return false;
+    Decoder in(rest().substr(0, scanned_));
+    (this->*step_)(&in);
+    if (!in.ok()) Fail("the file is damaged");
+    ConsumeScanned();
+    return status_.ok();
+  }
+
+  void ConsumeScanned() {
+    checksum_ = types::Crc64Jones(rest().substr(0, scanned_), checksum_);
+    offset_ += scanned_;
+    start_ += std::exchange(scanned_, 0);
+  }
+
+  void Fail(const std::string& why) {
+    status_ = Status::Invalid(why + " (at byte " + std::to_string(offset_) + ")");
+    items_.clear();
+  }
+
+  void Emit(Item::Kind kind, std::vector<std::string> words) {
+    items_.push_back({kind, database_, std::move(words)});
+  }
+
+  // ---- the file ----
+
+  void OnHeader(Decoder* in) {
+    const auto version = VersionIn(in->GetRaw(in->remaining()));
+    if (!version) return Fail("this is not an RDB file");
+    if (*version == 0 || *version > types::kRdbVersionMax)
+      return Fail("Orrery cannot read RDB version " + std::to_string(*version));
+    version_ = *version;
+    ExpectEntry();
+  }
+
+  void OnEntry(Decoder* in) {
+    const bool is_valkey = version_ >= types::kValkeyRdbVersion;
+    switch (const uint8_t opcode = in->GetU8(); opcode) {
+      case kEndOfFile:
+        return Expect(version_ >= kFirstVersionWithChecksum ? "8" : "", &Parser::OnChecksum);
+      case kSelectDatabase:
+        return Expect("l", &Parser::OnDatabase);
+      case kDeadlineSeconds:
+        return Expect("4", &Parser::OnDeadline);
+      case kDeadlineMs:
+        return Expect("8", &Parser::OnDeadline);
+      case kAuxiliary:
+        return Expect("ss", &Parser::OnAuxiliary);
+      case kLibrary:
+        return Expect("s", &Parser::OnLibrary);
+      case kModuleData:
+        return Expect("l", &Parser::OnModuleData);
+      case kDatabaseSizes:
+        return Discard("ll");
+      case kSlotSizes:
+        return Discard("lll");
+      case kFrequency:
+        return Discard("1");
+      case kIdleTime:
+        return Discard("l");
+      case kEarlyLibrary:
+        Emit(Item::Kind::kSkipped, {"a function of a release candidate of Redis 7.0"});
+        return Discard("ss[s]s");
+      case kKeyMetadata:
+        if (is_valkey) return Fail("the server saved this file in the middle of a slot migration");
+        Emit(Item::Kind::kSkipped, {"what a module has attached to a key"});
+        return Discard("[4m]");
+      default:
+        if (opcode == kHashTemplate && !is_valkey) return Expect("l[s]", &Parser::OnTemplate);
+        form_ = types::FormOf(opcode, version_);
+        return Expect("s", &Parser::OnKey);
+    }
+  }
+
+  void OnDiscarded(Decoder*) { ExpectEntry(); }
+
+  // With `rdbchecksum no`, Redis writes 0.
+  void OnChecksum(Decoder* in) {
+    const uint64_t checksum = in->done() ? 0 : in->GetU64();
+    if (checksum != 0 && checksum != checksum_) return Fail("the file is damaged: its checksum is wrong");
+    done_ = true;
+  }
+
+  void OnDatabase(Decoder* in) {
+    const uint64_t database = GetRdbLength(in);
+    if (database > INT32_MAX) return in->Fail();
+    database_ = static_cast<uint32_t>(database);
+    ExpectEntry();
+  }
+
+  void OnDeadline(Decoder* in) {
+    const int64_t ms =
+        in->remaining() == 4 ? int64_t{in->GetU32()} * 1000 : static_cast<int64_t>(in->GetU64());
+    deadline_ms_ = static_cast<uint64_t>(std::max<int64_t>(ms, 1));
+    ExpectEntry();
+  }
+
+  void OnAuxiliary(Decoder* in) {
+    const std::string name = GetRdbString(in);
+    if (name == "lua") {
+      Emit(Item::Kind::kCommand, {"SCRIPT", "LOAD", GetRdbString(in)});
+    } else {
+      Emit(Item::Kind::kProperty, {name, GetRdbString(in)});
+    }
+    ExpectEntry();
+  }
+
+  void OnLibrary(Decoder* in) {
+    Emit(Item::Kind::kCommand, {"FUNCTION", "LOAD", "REPLACE", GetRdbString(in)});
+    ExpectEntry();
+  }
+
+  void OnModuleData(Decoder* in) {
+    Emit(Item::Kind::kSkipped, {"global data of " + types::ForeignTypeName(RdbForm::kModule, *in)});
+    Discard("m");
+  }
+
+  void OnTemplate(Decoder* in) {
+    const uint64_t number = GetRdbLength(in);
+    templates_[number] = types::GetRdbStrings(in);
+    ExpectEntry();
+  }
+
+  // ---- keys ----
+
+  void OnKey(Decoder* in) {
+    key_.emplace(database_, GetRdbString(in), std::exchange(deadline_ms_, 0), &items_);
+    value_ = types::RdbValueDecoder::For(form_, &templates_);
+    if (value_) return Expect(value_->head_shape(), &Parser::OnValueHead);
+    if (!StreamShape(form_).empty()) return Expect(StreamShape(form_), &Parser::OnStream);
+    Expect(form_ == RdbForm::kArray ? "l[l]" : "l", &Parser::OnForeignValue);
+  }
+
+  void OnValueHead(Decoder* in) {
+    records_left_ = value_->ReadHead(in);
+    ContinueValue();
+  }
+
+  void OnRecord(Decoder* in) {
+    size_t element = piece_.elements.size(), member = piece_.scored.size();
+    value_->ReadRecord(in, &piece_);
+    if (!in->ok()) return;
+    for (; element < piece_.elements.size(); ++element) piece_bytes_ += piece_.elements[element].size();
+    for (; member < piece_.scored.size(); ++member) piece_bytes_ += piece_.scored[member].member.size();
+    const bool is_full = piece_bytes_ >= options_.piece_bytes || element + member >= options_.piece_elements;
+    if (--records_left_ > 0 && is_full) key_->AddPiece(TakePiece());
+    ContinueValue();
+  }
+
+  void ContinueValue() {
+    if (records_left_ > 0) return Expect(value_->record_shape(), &Parser::OnRecord);
+    key_->AddLastPiece(TakePiece());
+    ExpectEntry();
+  }
+
+  types::DumpValue TakePiece() {
+    piece_.type = value_->type();
+    piece_bytes_ = 0;
+    return std::exchange(piece_, {});
+  }
+
+  void OnStream(Decoder* in) {
+    std::string body(1, static_cast<char>(form_));
+    body += in->GetRaw(in->remaining());
+    key_->AddDump(types::SealDump(std::move(body), version_));
+    ExpectEntry();
+  }
+
+  void OnForeignValue(Decoder* in) {
+    const std::string what = "a key of " + types::ForeignTypeName(form_, *in);
+    key_->NoteSkipped(what);
+    if (form_ == RdbForm::kModule) return Discard("m");
+    if (form_ != RdbForm::kArray) return Fail("Orrery can neither read nor skip " + what);
+    records_left_ = GetRdbLength(in);
+    DiscardArray(in);
+  }
+
+  void DiscardArray(Decoder*) {
+    if (records_left_ == 0) return ExpectEntry();
+    --records_left_;
+    Discard("la", &Parser::DiscardArray);
+  }
+
+  const ReaderOptions options_;
+  std::deque<Item> items_;
+  Status status_;
+  bool done_ = false;
+
+  std::string buffer_;
+  size_t start_ = 0;    ///< of the current part in buffer_
+  size_t scanned_ = 0;  ///< bytes of the current part
+  uint64_t offset_ = 0;
+  uint64_t checksum_ = 0;  ///< of the bytes before the current part
+  ShapeScanner scanner_;
+  Step step_ = nullptr;
+  bool discards_ = false;
+
+  uint16_t version_ = 0;
+  uint32_t database_ = 0;
+  uint64_t deadline_ms_ = 0;  ///< of the next key
+  types::HashTemplates templates_;
+
+  RdbForm form_ = RdbForm::kString;
+  std::optional<KeyCommands> key_;
+  std::optional<types::RdbValueDecoder> value_;
+  uint64_t records_left_ = 0;
+  types::DumpValue piece_;
+  size_t piece_bytes_ = 0;
+};
+
+Reader::Reader(ReaderOptions options) : parser_(std::make_unique<Parser>(options)) {}
+Reader::~Reader() = default;
+Reader::Reader(Reader&&) noexcept = default;
+Reader& Reader::operator=(Reader&&) noexcept = default;
+
+void Reader::Feed(std::string_view bytes) {
+  parser_->Feed(bytes);
+}
+std::optional<Item> Reader::Next() {
+  return parser_->Next();
+}
+bool Reader::done() const {
+  return parser_->done();
+}
+const Status& Reader::status() const {
+  return parser_->status();
+}
+std::string_view Reader::rest() const {
+  return parser_->rest();
+}
+uint64_t Reader::offset() const {
+  return parser_->offset();
+}
+
+}  // namespace orrery::rdb

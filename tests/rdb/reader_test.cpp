@@ -1,0 +1,147 @@
+#include "orrery/rdb/reader.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <map>
+
+#include "orrery/base/numbers.h"
+#include "orrery/types/dump.h"
+#include "rdb/sample_files.h"
+
+namespace orrery::rdb {
+namespace {
+
+using namespace std::string_literals;
+using Lines = std::vector<std::string>;
+
+std::string Joined(const Lines& words) {
+  std::string line;
+  for (const std::string& word : words) line += (line.empty() ? "" : " ") + word;
+  return line;
+}
+
+std::string ShowDump(const std::string& dump) {
+  EXPECT_TRUE(types::DumpIsSound(dump));
+  const auto value = types::ReadDump(dump);
+  if (!value) return "unreadable";
+  Lines parts;
+  const bool is_hash = value->type == types::KeyType::kHash;
+  for (size_t i = 0; i < value->elements.size(); i += is_hash ? 2 : 1)
+    parts.push_back(value->elements[i] + (is_hash ? "=" + value->elements[i + 1] : ""));
+  for (size_t i = 0; i < value->field_deadlines_ms.size(); ++i) {
+    if (value->field_deadlines_ms[i] != 0) parts[i] += "@" + std::to_string(value->field_deadlines_ms[i]);
+  }
+  for (const auto& [member, score] : value->scored) parts.push_back(member + "=" + DoubleToText(score));
+  if (value->type != types::KeyType::kList) std::sort(parts.begin(), parts.end());
+  return std::string(types::TypeName(value->type)) + "(" + Joined(parts) + ")";
+}
+
+Lines LinesOf(const std::string& file, ReaderOptions options = {}) {
+  Reader reader(options);
+  Lines lines;
+  for (Item& item : ReadInSteps(&reader, file)) {
+    if (item.words[0] == "RESTORE") {
+      EXPECT_EQ(Joined({item.words[4], item.words[5]}), "REPLACE ABSTTL");
+      item.words[3] = ShowDump(item.words[3]);
+      item.words.resize(4);
+    }
+    if (item.kind == Item::Kind::kProperty) continue;
+    lines.push_back((item.database == 0 ? "" : std::to_string(item.database) + ": ") + Joined(item.words));
+  }
+  if (!reader.done()) lines.push_back("failed: " + reader.status().message());
+  return lines;
+}
+
+std::string FileWith(const std::string& entries) {
+  return "REDIS0015" + entries + "\xff" + std::string(8, '\0');
+}
+
+Lines ExpectedOf(const std::string& server) {
+  const auto at = [&](char last) { return server >= "redis-7.4" ? "@410244480000"s + last : ""; };
+  Lines lines = {"SET text hello",
+                 "SET number -70000",
+                 "SET compressed " + std::string(30, 'a'),
+                 "SET expiring v PXAT 4102444800000",
+                 "RESTORE list 4102444800001 list(c 1 b -5000 a)",
+                 "RESTORE integers 0 set(1 2 70000)",
+                 "RESTORE small-set 0 set(a b)",
+                 "RESTORE set 0 set(a b c)",
+                 "RESTORE small-zset 0 zset(a=1.5 b=-inf)",
+                 "RESTORE zset 0 zset(a=1.5 b=inf c=3)",
+                 "RESTORE small-hash 0 hash(a=1" + at('2') + " b=x)",
+                 "RESTORE hash 0 hash(a=1" + at('3') + " b=x c=y" + at('4') + ")",
+                 "9: SET text nine"};
+  if (server != "redis-6.2")
+    lines.push_back(
+        "FUNCTION LOAD REPLACE #!lua name=library\nredis.register_function('one', function() return 1 end)");
+  if (server.starts_with("redis-8")) lines.push_back("a key of the module type vectorset vectors");
+  if (server == "redis-8.8") lines.push_back("a key of the type array array");
+  std::sort(lines.begin(), lines.end());
+  return lines;
+}
+
+TEST(RdbReaderTest, ReadsTheFilesOfRealServers) {
+  for (const std::string& server : kSampleServers) {
+    Lines lines = LinesOf(SampleFile(server));
+    std::erase_if(lines, [](const std::string& line) { return line.find("stream") != std::string::npos; });
+    std::sort(lines.begin(), lines.end());
+    EXPECT_EQ(lines, ExpectedOf(server)) << server;
+  }
+}
+
+TEST(RdbReaderTest, SaysWhereTheFileEnds) {
+  const std::string file = SampleFile("redis-8.8");
+  Reader reader;
+  ReadInSteps(&reader, file.substr(0, file.size() - 1), 100);
+  EXPECT_TRUE(!reader.done() && reader.status().ok());
+  ReadInSteps(&reader, file.back() + "PING\r\n"s, 3);
+  ASSERT_TRUE(reader.done());
+  EXPECT_EQ(reader.rest(), "PING\r\n");
+  EXPECT_EQ(reader.offset(), file.size());
+}
+
+TEST(RdbReaderTest, NeverFinishesADamagedFile) {
+  const std::string file = SampleFile("redis-7.0");
+  for (size_t at = 0; at < file.size(); ++at) {
+    std::string damaged = file;
+    damaged[at] ^= 0x10;
+    Reader reader;
+    ReadInSteps(&reader, damaged, file.size());
+    EXPECT_FALSE(reader.done()) << at;
+  }
+}
+
+TEST(RdbReaderTest, SplitsLargeValuesAndSetsTheDeadlineLast) {
+  const ReaderOptions two = {.piece_elements = 2};
+  EXPECT_EQ(LinesOf(FileWith("\xfd\2\0\0\0\1\1k\5\1p\1q\1r\1s\1t"s), two),
+            (Lines{"RESTORE k 0 list(p q)", "RPUSH k r s", "RPUSH k t", "PEXPIREAT k 2000"}));
+  EXPECT_EQ(LinesOf(FileWith("\3\1k\3\1p\xfe\1q\xff\1r\2.5"), two),
+            (Lines{"RESTORE k 0 zset(p=inf q=-inf)", "ZADD k 0.5 r"}));
+  EXPECT_EQ(LinesOf(FileWith("\x16\1k\2\5\1p\1q\7\1r\1s"), two),
+            (Lines{"RESTORE k 0 hash(p=q@5)", "HSET k r s", "HPEXPIREAT k 7 FIELDS 1 r"}));
+  EXPECT_EQ(LinesOf(FileWith("\2\1k\3\3ppp\1q\1r"), {.piece_bytes = 3}),
+            (Lines{"RESTORE k 0 set(ppp)", "SADD k q r"}));
+}
+
+TEST(RdbReaderTest, ReadsHashTemplates) {
+  const std::string values = "\x0d\x0d\0\0\0\3\0\7\1\1\1\2\1\xff"s;  // a listpack of 7, 1 and 2
+  for (const std::string& key : {"\x1d\1k\1\2\1p\1q" + values, "\x1e\1k" + values,
+                                 "\x1f\1k\1\2\1p\1q\xc0\1\xc0\2"s, "\x20\1k\7\xc0\1\xc0\2"s})
+    EXPECT_EQ(LinesOf(FileWith("\xf2\7\2\1p\1q" + key)), Lines{"RESTORE k 0 hash(p=1 q=2)"});
+}
+
+TEST(RdbReaderTest, ExplainsWhatItDoesNotRead) {
+  const std::map<std::string, std::string> cases = {
+      {"REDIS0003\2\1k\0\xff"s, "an empty key k"},
+      {FileWith("\xf3\1name\5\1x\2\1\0"s), "what a module has attached to a key"},
+      {FileWith("\x50\1k\1"),
+       "failed: Orrery can neither read nor skip a key of the RDB type 80 (at byte 12)"},
+      {FileWith("\0\x90"s), "failed: the file is damaged (at byte 10)"},
+      {"REDIS0100", "failed: Orrery cannot read RDB version 100 (at byte 0)"},
+      {"port 6379\n", "failed: this is not an RDB file (at byte 0)"}};
+  for (const auto& [file, line] : cases) EXPECT_EQ(LinesOf(file), Lines{line});
+}
+
+}  // namespace
+}  // namespace orrery::rdb
