@@ -16,11 +16,24 @@ def encode(*words):
     return (f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words)).encode()
 
 
-def drive(port, clients, pipeline, requests, reply):
+def connect(port, setup):
+    """Returns a connection that has run the setup commands."""
+    one = socket.create_connection(("127.0.0.1", port))
+    one.sendall(setup + b"PING ready\r\n")
+    replies = b""
+    while not replies.endswith(b"ready\r\n"):
+        data = one.recv(4096)
+        replies += data
+        if not data or b"\n-" in b"\n" + replies:
+            raise ConnectionError(f"setup failed: {replies[-200:]}")
+    return one
+
+
+def drive(port, clients, pipeline, requests, reply, setup=b""):
     """Sends the requests, each of which must get this reply. Returns the requests per second."""
     batches = [requests[at:at + pipeline] for at in range(0, len(requests), pipeline)]
     batches = [(b"".join(batch), reply * len(batch)) for batch in batches]
-    sockets = {one.fileno(): one for one in (socket.create_connection(("127.0.0.1", port)) for _ in range(clients))}
+    sockets = {one.fileno(): one for one in (connect(port, setup) for _ in range(clients))}
     awaited = {}
 
     def send_next(fd):
