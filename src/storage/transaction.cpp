@@ -307,7 +307,9 @@ causality::Event Transaction::TakeEvent(std::vector<RowUpdate>* rows) {
   if (staged_) {
     Stage();
     staged_->MoveInto(&event, rows);
+    std::vector<KeyEvent> kept = std::move(key_events_);
     Discard();
+    key_events_ = std::move(kept);
     return event;
   }
   event.scopes = std::move(scopes_);

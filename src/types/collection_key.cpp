@@ -110,6 +110,7 @@ std::vector<std::string> CollectionKey::SampleDistinct(uint64_t n, Chance* chanc
 bool CollectionKey::PrepareElement(const std::string& element_key) {
   // This write will be the newest, so it reveals any elements of our type that another type hides.
   PrepareWrite();
+  NoteIfNew();
   if (Elements() == 0 && HasCollectionRows()) {
     // An expiry left over from the old key must not apply to the new one.
     transaction().Clear(TagPrefix(RowTag::kHead));

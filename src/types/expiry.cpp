@@ -6,6 +6,7 @@
 #include "orrery/base/numbers.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/types/key_summary.h"
+#include "orrery/types/key_view.h"
 
 namespace orrery::types {
 
@@ -53,6 +54,11 @@ void SetDeadline(storage::Transaction* transaction, std::string_view row_key, ui
   AddDeadline(transaction, row_key, deadline_ms);
 }
 
+void NoteExpired(storage::Transaction* transaction, std::string_view row_key) {
+  transaction->NoteExpiredKey();
+  NoteEventOfRow(transaction, storage::KeyEventClass::kExpired, "expired", row_key);
+}
+
 namespace {
 
 // A head row's expiry applies to all of the key's collections. A string has its own.
@@ -62,7 +68,7 @@ void Purge(storage::Transaction* transaction, const std::string& row_key) {
     const auto bytes = transaction->GetDerived(storage::Table::kIndex, parts->key_prefix);
     const auto summary = KeySummary::Decode(bytes.value_or(std::string(1, '\0')));
     if (!summary.ok()) return transaction->Fail(summary.status());
-    if (summary->elements() > 0) transaction->NoteExpiredKey();
+    if (summary->elements() > 0) NoteExpired(transaction, row_key);
     for (const storage::RowTag tag : storage::kRowTags) {
       if (summary->of(tag).rows == 0) continue;
       std::string prefix(parts->key_prefix);
@@ -70,7 +76,7 @@ void Purge(storage::Transaction* transaction, const std::string& row_key) {
       transaction->RemoveScope(prefix);
     }
   }
-  if (transaction->Get(row_key).HasValue()) transaction->NoteExpiredKey();
+  if (transaction->Get(row_key).HasValue()) NoteExpired(transaction, row_key);
   transaction->Clear(row_key);
 }
 

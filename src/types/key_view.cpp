@@ -49,6 +49,13 @@ KeyType TypeOfTag(RowTag tag) {
   return it == std::end(kTypes) ? KeyType::kNone : it->type;
 }
 
+void NoteEventOfRow(storage::Transaction* transaction, storage::KeyEventClass kind, std::string_view event,
+                    std::string_view row_key) {
+  if (!transaction->Wants(kind)) return;
+  if (const auto parsed = storage::ParseRowKey(row_key))
+    transaction->NoteKeyEvent(kind, event, parsed->db, parsed->key);
+}
+
 KeyView::KeyView(storage::Transaction* transaction, uint8_t db, std::string_view key)
     : transaction_(transaction), row_key_(storage::EncodeRowKey({db, key, RowTag::kString, {}})) {}
 
@@ -187,7 +194,7 @@ void KeyView::NoteIfExpired() const {
   const bool is_expired =
       row().cells.size() > 1 && row().HasValue() && IsExpired(row(), transaction_->now_ms());
   if (is_expired || (transaction_->MayHaveCollections() && HasExpiredElements()))
-    transaction_->NoteExpiredKey();
+    NoteExpired(transaction_, row_key_);
 }
 
 bool KeyView::HasExpiredElements() const {
@@ -204,6 +211,11 @@ void KeyView::Remove() {
     transaction_->Clear(row_key_);
   }
   Changed();
+}
+
+void KeyView::RemoveToOverwrite() {
+  overwrites_ = transaction_->Wants(storage::KeyEventClass::kNewKey) && exists();
+  Remove();
 }
 
 void KeyView::RemoveCollections() {
@@ -251,6 +263,7 @@ void KeyView::Recount(RowTag tag, int64_t difference) {
 }
 
 void KeyView::CopyElementsOf(const KeyView& from) {
+  NoteIfNew();
   const RowTag tag = TagOfType(from.type());
   std::vector<std::pair<std::string, std::string>> copies;
   const std::string source = from.TagPrefix(tag);

@@ -67,7 +67,8 @@ void StringKey::Set(std::string_view value, const Lifetime& lifetime) {
   const bool keeps = lifetime.kind == Lifetime::Kind::kKeep;
   const std::optional<uint64_t> kept = keeps ? deadline() : std::nullopt;
   VersionVector past = PastOf(row(), transaction().context().dot.actor);
-  Remove();
+  RemoveToOverwrite();
+  NoteIfNew();
   transaction().AddValue(row_key(), std::string(value), std::move(past));
   // A deadline applies only if it is at least as new as the value.
   if (kept) AddDeadline(&transaction(), row_key(), *kept);
@@ -77,6 +78,7 @@ void StringKey::Set(std::string_view value, const Lifetime& lifetime) {
 
 void StringKey::Increment(int64_t delta) {
   PrepareWrite();
+  NoteIfNew();
   FoldIncrements(&transaction(), storage::RowTag::kString, row_key());
   transaction().AddIncrement(
       row_key(), [delta](std::string_view old_sum) { return WideToText(WideFromText(old_sum) + delta); });
@@ -128,6 +130,8 @@ size_t StringKey::RemoveCovered(const CausalContext& seen) {
 
 CausalContext StringKey::Put(std::string_view value, const CausalContext& seen,
                              std::optional<uint64_t> deadline_ms) {
+  PrepareWrite();
+  NoteIfNew();
   RemoveCovered(seen);
   const causality::Dot& dot = transaction().context().dot;
   CausalContext written{ClampToClock(seen).clock, std::nullopt};
@@ -146,10 +150,11 @@ CausalContext StringKey::Put(std::string_view value, const CausalContext& seen,
   return written;
 }
 
-void RemoveSeen(storage::Transaction* transaction, std::string_view row_key, const Row& seen) {
+bool RemoveSeen(storage::Transaction* transaction, std::string_view row_key, const Row& seen) {
   const auto parsed = storage::SplitRowKey(row_key);
   const storage::RowTag tag = parsed ? parsed->tag : storage::RowTag::kString;
   std::string counted_since;
+  bool removed = false;
   for (const Cell& cell : seen.cells) {
     const Cell* now = transaction->Get(row_key).Find(cell.id());
     if (now == nullptr) continue;
@@ -159,10 +164,12 @@ void RemoveSeen(storage::Transaction* transaction, std::string_view row_key, con
       counted_since = AddToSum(tag, counted_since, now->payload, cell.payload);
     }
     transaction->Remove(row_key, cell.id());
+    removed = true;
   }
-  if (counted_since.empty()) return;
+  if (counted_since.empty()) return removed;
   transaction->AddIncrement(
       row_key, [&](std::string_view old_sum) { return AddToSum(tag, old_sum, counted_since, {}); });
+  return true;
 }
 
 }  // namespace orrery::types

@@ -152,7 +152,9 @@ void CommandHarness::ApplyConcurrentSet(uint64_t node, std::string_view key, std
 std::string CommandHarness::Execute(const replication::Request& request) {
   ++executed_;
   std::string reply;
-  SlotAt(request.slot).Run([&](storage::Transaction& transaction) {
+  types::TestSlot& slot = SlotAt(request.slot);
+  slot.set_wanted_key_events(wanted_key_events_);
+  slot.Run([&](storage::Transaction& transaction) {
     for (const auto& [row_key, bytes] : request.attachments) {
       causality::Row row;
       ORRERY_CHECK(causality::DecodeRow(bytes, &row));
@@ -161,7 +163,30 @@ std::string CommandHarness::Execute(const replication::Request& request) {
     executor_.Execute(request, &transaction, &reply);
     ORRERY_CHECK(request.traits.writes || !transaction.changed());
   });
+  for (const storage::KeyEvent& event : slot.key_events()) {
+    ORRERY_CHECK(event.name == "keymiss" || SlotOf(event.key) == request.slot);
+    key_events_.push_back(std::string(event.name) + ":" + event.key +
+                          (event.db == 0 ? "" : "@" + std::to_string(event.db)));
+  }
   return reply;
+}
+
+void CommandHarness::Purge() {
+  replication::Request request;
+  request.traits.writes = true;
+  request.args.Append("orrery.purge");
+  for (const auto& [slot, replica] : slots_) {
+    request.slot = slot;
+    Execute(request);
+  }
+}
+
+std::vector<std::string> CommandHarness::KeyEventsOf(const std::function<void()>& step,
+                                                     storage::KeyEventClasses classes) {
+  wanted_key_events_ = classes;
+  step();
+  wanted_key_events_ = 0;
+  return std::exchange(key_events_, {});
 }
 
 void CommandHarness::Submit(replication::Request request, replication::Callback done) {

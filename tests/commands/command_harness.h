@@ -41,6 +41,11 @@ class CommandHarness final : public replication::RequestRouter, public ClusterAc
   void ApplyConcurrentSet(uint64_t node, std::string_view key, std::string_view value, int64_t later_ms);
   /// Runs one request at its slot, as replication would.
   std::string Execute(const replication::Request& request);
+  /// Purges what has expired in all slots.
+  void Purge();
+  /// Runs the step and returns its key events of these classes, each as "event:key" or "event:key@db".
+  std::vector<std::string> KeyEventsOf(const std::function<void()>& step,
+                                       storage::KeyEventClasses classes = 0xffff);
   const KeyspaceCounts& counts() const { return executor_.counts(); }
   /// The number of requests executed so far.
   size_t executed() const { return executed_; }
@@ -73,6 +78,8 @@ class CommandHarness final : public replication::RequestRouter, public ClusterAc
   SessionOptions session_;
   uint64_t now_ms_ = 1'700'000'000'000;
   size_t executed_ = 0;
+  storage::KeyEventClasses wanted_key_events_ = 0;
+  std::vector<std::string> key_events_;
 };
 
 /// One reply on one line: +OK, -ERR ..., :1, "bulk \x00", (nil), (nil array), [elements], {key value}.

@@ -85,7 +85,7 @@ class ExecutorTest : public testing::Test {
   }
   std::string Drop(const FetchedRows& rows) {
     Request request;
-    BuildDrop(rows, &request);
+    BuildDrop(rows, "rename_from", &request);
     return Execute(request);
   }
 

@@ -6,9 +6,12 @@
 Starts redis-server (7.0) for itself on a socket in a temporary directory, empties it before each file, runs the file's
 commands and writes every reply below its command, in place of the one that stood there. New commands are written into a
 transcript as "> ..." lines alone and recorded once; from then on the tests need no Redis. In lookups.txt it is the numbers
-before the commands that are written.
+before the commands that are written, and in key_events/ the events after them.
+
+A file whose name starts with "redis8_" or "valkey_" needs that server: set REDIS8_SERVER or VALKEY_SERVER to its path.
 """
 
+import os
 import pathlib
 import re
 import shlex
@@ -58,6 +61,7 @@ def quoted(data):
 
 class Redis:
     def __init__(self, path):
+        self.path = path
         self.socket = socket.socket(socket.AF_UNIX)
         self.socket.connect(path)
         self.file = self.socket.makefile("rb")
@@ -130,25 +134,57 @@ def record_lookups(redis, path):
     print(shlex.quote(str(path)))
 
 
-def main():
-    folder = pathlib.Path(__file__).parent / "transcripts"
-    lookups = pathlib.Path(__file__).parent / "lookups.txt"
-    paths = [pathlib.Path(arg) for arg in sys.argv[1:]] or sorted(folder.glob("*.txt")) + [lookups]
+def key_events_of(redis, commands, classes):
+    """Runs the commands on an empty server. Returns the events of each, as "event:key" or "event:key@db"."""
+    redis.run([b"FLUSHALL"])
+    redis.run([b"CONFIG", b"SET", b"notify-keyspace-events", b"E" + classes.encode()])
+    listener = Redis(redis.path)
+    listener.run([b"PSUBSCRIBE", b"*"])
+    events = []
+    for command in commands:
+        redis.run(split_arguments(command))
+        redis.run([b"PUBLISH", b"end", b""])
+        events.append([])
+        while found := re.search(r'@(\d+)__:(.*)" "(.*)"', listener.read()):
+            events[-1].append(f"{found[2]}:{found[3]}@{found[1]}".removesuffix("@0"))
+    return events
+
+
+def record_key_events(redis, path):
+    lines = path.read_text().splitlines()
+    commands = {i: line.split(" =>")[0] for i, line in enumerate(lines) if line and not line.startswith("#")}
+    letters = "g$lshzxtmn"
+    by_class = {letter: key_events_of(redis, commands.values(), letter) for letter in letters}
+    for n, (i, events) in enumerate(zip(commands, key_events_of(redis, commands.values(), letters))):
+        words = [f"{letter}:{event}" for event in events for letter in letters if event in by_class[letter][n]]
+        lines[i] = " ".join([commands[i], "=>"] + words)
+    path.write_text("\n".join(lines) + "\n")
+    print(shlex.quote(str(path)))
+
+
+def record_with_own_server(file):
+    kind = file.name.split("_")[0]
+    program = os.environ[kind.upper() + "_SERVER"] if kind in ("redis8", "valkey") else "redis-server"
     with tempfile.TemporaryDirectory() as directory:
         path = directory + "/redis.sock"
         server = subprocess.Popen(
-            ["redis-server", "--port", "0", "--unixsocket", path, "--save", "", "--dir", directory],
+            [program, "--port", "0", "--unixsocket", path, "--save", "", "--dir", directory],
             stdout=subprocess.DEVNULL,
         )
         try:
             while not pathlib.Path(path).exists():
                 time.sleep(0.01)
-            redis = Redis(path)
-            for transcript in paths:
-                (record_lookups if transcript.name == lookups.name else record)(redis, transcript)
+            recorders = {"transcripts": record, "key_events": record_key_events}
+            recorders.get(file.resolve().parent.name, record_lookups)(Redis(path), file)
         finally:
             server.terminate()
             server.wait()
+
+
+def main():
+    here = pathlib.Path(__file__).parent
+    for file in sys.argv[1:] or sorted([*here.glob("*/*.txt"), *here.glob("*lookups.txt")]):
+        record_with_own_server(pathlib.Path(file))
 
 
 if __name__ == "__main__":

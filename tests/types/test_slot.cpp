@@ -45,13 +45,15 @@ void TestSlot::set_observer(storage::RowObserver* observer) {
 std::optional<Event> TestSlot::Run(const Command& command) {
   hlc_ = std::max(hlc_ + 1, now_ms_ << causality::kLogicalBits);
   const causality::Dot dot{actor_, clock().Get(actor_) + 1};
-  storage::Transaction transaction(*store_, {slot_, &clock(), dot, hlc_, now_ms_, birth_floor_,
-                                             replica_->collection_rows() > 0, folding_, observer_.get()});
+  storage::Transaction transaction(
+      *store_, {slot_, &clock(), dot, hlc_, now_ms_, birth_floor_, replica_->collection_rows() > 0, folding_,
+                observer_.get(), wanted_key_events_});
   command(transaction);
   ORRERY_CHECK(transaction.status().ok());
-  if (!transaction.changed()) return std::nullopt;
-  Event event = transaction.TakeEvent();
-  Apply(event);
+  std::optional<Event> event;
+  if (transaction.changed()) event = transaction.TakeEvent();
+  key_events_ = std::move(transaction.key_events());
+  if (event) Apply(*event);
   return event;
 }
 

@@ -56,6 +56,9 @@ class TestSlot {
   void PruneEarlierIncarnations() { replica_->PruneIncarnations(actor_.node, actor_.incarnation); }
   /// Sets the rule for folding increments. Without one, nothing is folded.
   void set_folding(const storage::FoldRule* folding) { folding_ = folding; }
+  void set_wanted_key_events(storage::KeyEventClasses classes) { wanted_key_events_ = classes; }
+  /// The key events of the latest Run.
+  const std::vector<storage::KeyEvent>& key_events() const { return key_events_; }
   /// Called inside Apply, too.
   void set_observer(storage::RowObserver* observer);
 
@@ -80,6 +83,8 @@ class TestSlot {
   causality::HybridTime hlc_ = 0;
   uint64_t birth_floor_ = 0;
   const storage::FoldRule* folding_ = nullptr;
+  storage::KeyEventClasses wanted_key_events_ = 0;
+  std::vector<storage::KeyEvent> key_events_;
 };
 
 }  // namespace orrery::types

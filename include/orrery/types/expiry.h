@@ -23,6 +23,9 @@ void AddDeadline(storage::Transaction* transaction, std::string_view row_key, ui
 void SetDeadline(storage::Transaction* transaction, std::string_view row_key, uint64_t deadline_ms);
 void RemoveDeadline(storage::Transaction* transaction, std::string_view row_key);
 
+/// Counts and reports the removal of the expired key that the row belongs to.
+void NoteExpired(storage::Transaction* transaction, std::string_view row_key);
+
 /// Removes up to rows_max expired rows from the transaction's slot. Returns how many it removed.
 size_t PurgeExpired(storage::Transaction* transaction, size_t rows_max);
 

@@ -22,6 +22,10 @@ std::string_view TypeName(KeyType type);
 KeyType TypeOfTag(storage::RowTag tag);
 storage::RowTag TagOfType(KeyType type);
 
+/// Reports a keyspace notification about the key that the row belongs to. event: a static string.
+void NoteEventOfRow(storage::Transaction* transaction, storage::KeyEventClass kind, std::string_view event,
+                    std::string_view row_key);
+
 /// A key of any type inside one command's transaction: its visible type, its expiry and its removal. Reads
 /// check expiry against the transaction's time and include the command's own changes. A string is one row. A
 /// collection has one row per element and a head row for its expiry. Its counts are in a derived KeySummary,
@@ -52,6 +56,8 @@ class KeyView {
 
   /// Removes every cell that this coordinator sees, of all types, expired ones included. O(1).
   void Remove();
+  /// Like Remove, before this view stores a new value. A key that existed is then not reported as "new".
+  void RemoveToOverwrite();
   /// REQUIRES: exists().
   void ExpireAt(uint64_t deadline_ms);
   void Persist();
@@ -59,6 +65,11 @@ class KeyView {
   /// Copies the visible elements and the expiry of `from`. REQUIRES: `from` is a different key that holds a
   /// collection, and this key has been removed.
   void CopyElementsOf(const KeyView& from);
+
+  /// Reports a keyspace notification about this key. The types report only "new" and expiry themselves.
+  void Notify(storage::KeyEventClass kind, std::string_view event) const {
+    if (transaction_->Wants(kind)) NoteEventOfRow(transaction_, kind, event, row_key_);
+  }
 
  protected:
   storage::Transaction& transaction() const { return *transaction_; }
@@ -76,6 +87,11 @@ class KeyView {
   /// Counts the key if it has expired and is now being removed.
   void NoteIfExpired() const;
   bool HasExpiredElements() const;
+  /// Call this before adding a value. Reports "new" if the key does not exist yet.
+  void NoteIfNew() const {
+    if (transaction_->Wants(storage::KeyEventClass::kNewKey) && !overwrites_ && !exists())
+      Notify(storage::KeyEventClass::kNewKey, "new");
+  }
   /// Call this after every change to the rows.
   void Changed();
   /// Call this after adding or removing an element, if the key's visible type stays the same.
@@ -100,6 +116,7 @@ class KeyView {
 
   storage::Transaction* transaction_;
   std::string row_key_;
+  bool overwrites_ = false;
   mutable const causality::Row* row_ = nullptr;
   mutable std::optional<Collections> collections_;
 };

@@ -58,7 +58,7 @@ class StringKey : public KeyView {
 
 /// Removes exactly the contents of `seen`, an earlier copy of the row. Cells and increments added since then
 /// remain. RENAME across slots needs this, because its source may be written between the read and the
-/// removal.
-void RemoveSeen(storage::Transaction* transaction, std::string_view row_key, const causality::Row& seen);
+/// removal. Returns whether it removed anything.
+bool RemoveSeen(storage::Transaction* transaction, std::string_view row_key, const causality::Row& seen);
 
 }  // namespace orrery::types

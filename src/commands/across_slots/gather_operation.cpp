@@ -16,6 +16,17 @@ bool Moved(std::string_view reply) {
   return reply == "+OK\r\n" || reply == ":1\r\n" || (reply.starts_with('$') && reply != "$-1\r\n");
 }
 
+bool TakesTail(MoveKind moves, Args args) {
+  return moves == MoveKind::kListTail || EqualsIgnoringCase(args[3], "right");
+}
+
+std::string_view SourceEventOf(MoveKind moves, Args args) {
+  if (moves == MoveKind::kNone) return {};
+  if (moves == MoveKind::kKey) return "rename_from";
+  if (moves == MoveKind::kSetMember) return "srem";
+  return TakesTail(moves, args) ? "rpop" : "lpop";
+}
+
 }  // namespace
 
 void GatherOperation::Start(const CommandSpec& spec, Args args, const std::vector<SlotPart>& parts,
@@ -23,7 +34,7 @@ void GatherOperation::Start(const CommandSpec& spec, Args args, const std::vecto
   place_ = std::move(place);
   std::vector<size_t> positions;
   for (CallKeyWalk walk(spec, args); walk.valid(); walk.Next()) positions.push_back(walk.position());
-  moves_ = spec.moves != MoveKind::kNone;
+  source_event_ = SourceEventOf(spec.moves, args);
   if (spec.moves == MoveKind::kSetMember)
     moved_element_ = types::ElementBytes(storage::RowTag::kSet, args[3]);
   const auto key_at = [&](uint32_t key) { return args[positions[key]]; };
@@ -34,8 +45,7 @@ void GatherOperation::Start(const CommandSpec& spec, Args args, const std::vecto
   for (const SlotPart& part : parts) {
     if (part.slot == home) continue;
     if (spec.moves == MoveKind::kListEnd || spec.moves == MoveKind::kListTail) {
-      const bool last = spec.moves == MoveKind::kListTail || EqualsIgnoringCase(args[3], "right");
-      FetchEnd(part.slot, last, args[1]);
+      FetchEnd(part.slot, TakesTail(spec.moves, args), args[1]);
       continue;
     }
     std::vector<std::string_view> keys;
@@ -85,7 +95,7 @@ void GatherOperation::Run() {
 }
 
 void GatherOperation::OnRun(std::string reply) {
-  if (!moves_ || !Moved(reply)) return Finish(std::move(reply));
+  if (source_event_.empty() || !Moved(reply)) return Finish(std::move(reply));
   reply_ = std::move(reply);
   DropSource();
 }
@@ -99,7 +109,7 @@ void GatherOperation::DropSource() {
     });
   }
   replication::Request request = NewRequest(source.slot);
-  BuildDrop(source.rows, &request);
+  BuildDrop(source.rows, source_event_, &request);
   Submit(std::move(request), [this](replication::Response response) {
     std::string dropped = TakeReply(std::move(response));
     Finish(IsError(dropped) ? UnknownAfterAWrite(dropped) : std::move(reply_));

@@ -44,7 +44,8 @@ class GatherOperation final : public Operation {
   size_t missing_ = 0;
   replication::Request home_request_;
   std::string place_;
-  bool moves_ = false;
+  /// The keyspace notification for the source. Empty if the command moves nothing.
+  std::string_view source_event_;
   /// The member that SMOVE moves. The rest of the source stays.
   std::optional<std::string> moved_element_;
   std::string reply_;

@@ -73,12 +73,13 @@ std::optional<FetchedRows> ParseFetchReply(std::string_view reply) {
   return rows;
 }
 
-void BuildDrop(const FetchedRows& rows, Request* request) {
+void BuildDrop(const FetchedRows& rows, std::string_view event, Request* request) {
   request->args.Append("orrery.drop");
   for (const auto& [row_key, row] : rows) {
     request->args.Append(row_key);
     request->args.Append(row);
   }
+  request->args.Append(event);
   request->traits = kRemoves;
 }
 

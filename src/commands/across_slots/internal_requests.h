@@ -28,8 +28,9 @@ std::optional<FetchedRows> ParseFetchReply(std::string_view reply);
 void BuildPick(const std::vector<std::pair<std::string, std::string>>& keys_and_fields,
                replication::Request* request);
 
-/// Removes exactly the cells of these rows.
-void BuildDrop(const FetchedRows& rows, replication::Request* request);
+/// Removes exactly the cells of these rows, and reports the event for their key. Older nodes ignore the
+/// event.
+void BuildDrop(const FetchedRows& rows, std::string_view event, replication::Request* request);
 
 /// Asks for a page of a slot's keys.
 struct ScanQuery {

@@ -166,15 +166,17 @@ uint64_t BytesReached(const std::vector<FieldOperation>& operations) {
   return bytes;
 }
 
-// Runs one operation and writes its reply. Returns whether it wrote.
-bool RunOne(CommandContext& context, const FieldOperation& operation, std::string* value) {
+enum class FieldEffect : uint8_t { kNone, kRewritten, kChanged };
+
+// Runs one operation and writes its reply.
+FieldEffect RunOne(CommandContext& context, const FieldOperation& operation, std::string* value) {
   const int64_t old = ReadField(*value, operation.type, operation.offset);
-  if (operation.action == Action::kGet) return context.reply.Integer(old), false;
+  if (operation.action == Action::kGet) return context.reply.Integer(old), FieldEffect::kNone;
   const auto field = Fit(NewNumber(operation, old), operation.type, operation.overflow);
-  if (!field) return context.reply.Null(), false;
+  if (!field) return context.reply.Null(), FieldEffect::kNone;
   WriteField(operation.type, operation.offset, *field, value);
   context.reply.Integer(operation.action == Action::kIncrement ? *field : old);
-  return true;
+  return *field == old ? FieldEffect::kRewritten : FieldEffect::kChanged;
 }
 
 void RunBitField(CommandContext& context, bool read_only) {
@@ -188,11 +190,16 @@ void RunBitField(CommandContext& context, bool read_only) {
   if (!TypeFits(context, key, types::KeyType::kString)) return;
   std::string value = key.exists() ? key.Value() : std::string();
   const uint64_t bytes = BytesReached(operations);
-  bool changed = value.size() < bytes;
-  if (changed) value.resize(bytes);
+  const bool grows = value.size() < bytes;
+  if (grows) value.resize(bytes);
   context.reply.Array(operations.size());
-  for (const FieldOperation& operation : operations) changed = RunOne(context, operation, &value) || changed;
-  if (changed) key.Set(value, Lifetime::Keep());
+  FieldEffect effect = FieldEffect::kNone;
+  for (const FieldOperation& operation : operations)
+    effect = std::max(effect, RunOne(context, operation, &value));
+  const bool wrote = effect != FieldEffect::kNone;
+  if (grows || wrote) key.Set(value, Lifetime::Keep());
+  if (effect == FieldEffect::kChanged || (grows && wrote))
+    context.Notify(KeyEventClass::kString, "setbit", context.arg(1));
 }
 void BitField(CommandContext& context) {
   RunBitField(context, false);

@@ -40,11 +40,13 @@ void SetBit(CommandContext& context) {
   if (!TypeFits(context, key, KeyType::kString)) return;
   std::string value = key.exists() ? key.Value() : std::string();
   const bool old = BitAt(value, *offset);
-  if (value.size() <= *offset / 8) value.resize(*offset / 8 + 1);
+  const bool grows = value.size() <= *offset / 8;
+  if (grows) value.resize(*offset / 8 + 1);
   const auto mask = static_cast<char>(1 << (7 - *offset % 8));
   char& byte = value[*offset / 8];
   byte = static_cast<char>(*bit == 1 ? byte | mask : byte & ~mask);
   key.Set(value, Lifetime::Keep());
+  if (grows || old != (*bit == 1)) context.Notify(KeyEventClass::kString, "setbit", context.arg(1));
   context.reply.Integer(old ? 1 : 0);
 }
 
@@ -231,9 +233,10 @@ void BitOp(CommandContext& context) {
   }
   StringKey target = KeyAt(context, 2);
   if (size == 0) {
-    target.Remove();
+    DeleteKey(&target);
   } else {
     target.Set(Combined(*operation, values, size), Lifetime::Forever());
+    target.Notify(KeyEventClass::kString, "set");
   }
   context.reply.Integer(static_cast<int64_t>(size));
 }

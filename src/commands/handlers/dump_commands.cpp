@@ -93,6 +93,8 @@ std::string WhyUnreadable(std::string_view dump) {
 // Replaces the key's value.
 void Write(CommandContext& context, DumpValue value, const Lifetime& lifetime) {
   StringKey key = KeyAt(context, 1);
+  // As in Redis, a replaced key counts as new.
+  if (value.type == KeyType::kString && key.exists()) key.Notify(KeyEventClass::kNewKey, "new");
   if (value.type == KeyType::kString) return key.Set(value.text, lifetime);
   key.Remove();
   storage::Transaction* transaction = &context.transaction;
@@ -126,9 +128,11 @@ void Restore(CommandContext& context) {
   const uint64_t now_ms = context.transaction.now_ms();
   const uint64_t deadline_ms = static_cast<uint64_t>(*ttl) + (options.absolute ? 0 : now_ms);
   if (*ttl > 0 && deadline_ms <= now_ms) {
-    AnyKeyAt(context, 1).Remove();
+    types::KeyView key = AnyKeyAt(context, 1);
+    DeleteKey(&key);
   } else {
     Write(context, std::move(*value), *ttl > 0 ? Lifetime::Until(deadline_ms) : Lifetime::Forever());
+    context.Notify(KeyEventClass::kGeneric, "restore", context.arg(1));
   }
   context.reply.Ok();
 }

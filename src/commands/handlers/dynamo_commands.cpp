@@ -64,6 +64,8 @@ void DPut(CommandContext& context) {
   StringKey key = KeyAt(context, 1);
   if (!TypeFits(context, key, types::KeyType::kString)) return;
   const CausalContext written = key.Put(context.arg(3), *seen, expiry_ms);
+  context.Notify(KeyEventClass::kString, "set", context.arg(1));
+  if (expiry_ms) context.Notify(KeyEventClass::kGeneric, "expire", context.arg(1));
   context.reply.BulkString(types::FormatContext(context.arg(1), written));
 }
 
@@ -73,7 +75,10 @@ void DDel(CommandContext& context) {
   if (!seen) return;
   StringKey key = KeyAt(context, 1);
   if (!TypeFits(context, key, types::KeyType::kString)) return;
-  context.reply.Integer(key.RemoveCovered(*seen) > 0 ? 1 : 0);
+  if (key.RemoveCovered(*seen) == 0) return context.reply.Integer(0);
+  // A remaining sibling becomes the value.
+  key.exists() ? key.Notify(KeyEventClass::kString, "set") : key.Notify(KeyEventClass::kGeneric, "del");
+  context.reply.Integer(1);
 }
 
 void DCompare(CommandContext& context) {

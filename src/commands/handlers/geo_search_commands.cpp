@@ -52,12 +52,13 @@ void SortAndCut(const GeoQuery& query, std::vector<Found>* found) {
   found->resize(wanted);
 }
 
-void Store(CommandContext& context, const GeoQuery& query, const std::vector<Found>& found) {
+void Store(CommandContext& context, const GeoForm& form, const GeoQuery& query,
+           const std::vector<Found>& found) {
   std::vector<types::ScoredMember> members;
   for (const Found& each : found) {
     members.push_back({each.member, query.stores_distance ? each.distance / query.unit : each.score});
   }
-  StoreMembers(context, *query.store_key, members);
+  StoreMembers(context, form.stores ? "geosearchstore" : "georadiusstore", *query.store_key, members);
 }
 
 void Reply(CommandContext& context, const GeoQuery& query, const std::vector<Found>& found) {
@@ -80,7 +81,7 @@ void RunGeoSearch(CommandContext& context, const GeoForm& form) {
   std::vector<Found> found;
   if (key.exists()) found = Search(key, *query);
   SortAndCut(*query, &found);
-  query->store_key ? Store(context, *query, found) : Reply(context, *query, found);
+  query->store_key ? Store(context, form, *query, found) : Reply(context, *query, found);
 }
 
 using From = GeoForm::From;

@@ -3,10 +3,18 @@
 #include <string>
 
 namespace orrery::commands {
+namespace {
+
+void NoteLookup(CommandContext& context, const types::KeyView& key, bool found) {
+  context.CountLookup(found);
+  if (!found && context.lookups != nullptr) key.Notify(KeyEventClass::kKeyMiss, "keymiss");
+}
+
+}  // namespace
 
 bool TypeFits(CommandContext& context, const types::KeyView& key, types::KeyType wanted) {
   const types::KeyType type = key.type();
-  context.CountLookup(type != types::KeyType::kNone);
+  NoteLookup(context, key, type != types::KeyType::kNone);
   if (type == wanted || type == types::KeyType::kNone) return true;
   context.reply.Error(kWrongType);
   return false;
@@ -14,8 +22,31 @@ bool TypeFits(CommandContext& context, const types::KeyView& key, types::KeyType
 
 bool Finds(CommandContext& context, const types::KeyView& key) {
   const bool found = key.exists();
-  context.CountLookup(found);
+  NoteLookup(context, key, found);
   return found;
+}
+
+bool DeleteKey(types::KeyView* key) {
+  const bool existed = key->exists();
+  key->Remove();
+  if (existed) key->Notify(KeyEventClass::kGeneric, "del");
+  return existed;
+}
+
+void ExpireKey(CommandContext& context, types::KeyView* key, int64_t unix_ms) {
+  if (unix_ms <= static_cast<int64_t>(context.transaction.now_ms())) {
+    DeleteKey(key);
+  } else {
+    key->ExpireAt(static_cast<uint64_t>(unix_ms));
+    key->Notify(KeyEventClass::kGeneric, "expire");
+  }
+}
+
+bool PersistKey(types::KeyView* key) {
+  if (!key->deadline()) return false;
+  key->Persist();
+  key->Notify(KeyEventClass::kGeneric, "persist");
+  return true;
 }
 
 std::optional<int64_t> IntegerArg(CommandContext& context, size_t arg) {

@@ -30,10 +30,40 @@ inline types::StringKey KeyAt(CommandContext& context, size_t arg) {
 inline types::KeyView AnyKeyAt(CommandContext& context, size_t arg) {
   return types::KeyView(&context.transaction, context.db(), context.arg(arg));
 }
-/// Whether the key exists. Counts as a lookup.
+/// Whether the key exists. Counts as a lookup, and so may report "keymiss".
 bool Finds(CommandContext& context, const types::KeyView& key);
 inline bool Is(std::string_view arg, std::string_view option) {
   return EqualsIgnoringCase(arg, option);
+}
+
+/// Reports an event that took elements from the key, and then "del" if they were its last ones.
+inline void NotifyRemoval(CommandContext& context, const types::KeyView& key, KeyEventClass kind,
+                          std::string_view event) {
+  key.Notify(kind, event);
+  if (context.transaction.Wants(KeyEventClass::kGeneric) && !key.exists())
+    key.Notify(KeyEventClass::kGeneric, "del");
+}
+/// Removes the key. If it existed, reports "del" and returns true.
+bool DeleteKey(types::KeyView* key);
+/// Sets the key's expiry, or deletes the key if that time has passed, and reports it. REQUIRES: the key
+/// exists.
+void ExpireKey(CommandContext& context, types::KeyView* key, int64_t unix_ms);
+/// Removes the key's expiry. If it had one, reports "persist" and returns true.
+bool PersistKey(types::KeyView* key);
+
+/// Ends a STORE command: `fill` writes the result into the emptied target, and the reply is its size. An
+/// empty result deletes the target.
+template <typename Fill>
+void StoreResult(CommandContext& context, types::KeyView* target, size_t size, KeyEventClass kind,
+                 std::string_view event, const Fill& fill) {
+  if (size == 0) {
+    DeleteKey(target);
+  } else {
+    target->RemoveToOverwrite();
+    fill();
+    target->Notify(kind, event);
+  }
+  context.reply.Integer(static_cast<int64_t>(size));
 }
 
 /// Parses an integer, or replies with kNotInteger.

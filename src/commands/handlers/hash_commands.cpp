@@ -45,6 +45,7 @@ std::optional<int64_t> SetFields(CommandContext& context, std::string_view name)
   int64_t created = 0;
   VisitInRowOrder(context, 2, 2,
                   [&](size_t i) { created += key.Set(context.arg(i), context.arg(i + 1)) ? 1 : 0; });
+  context.Notify(KeyEventClass::kHash, "hset", context.arg(1));
   return created;
 }
 void HSet(CommandContext& context) {
@@ -58,7 +59,10 @@ void HSetNx(CommandContext& context) {
   HashKey key = HashAt(context);
   if (!IsHash(context, key)) return;
   const bool absent = !key.Contains(context.arg(2));
-  if (absent) key.Set(context.arg(2), context.arg(3));
+  if (absent) {
+    key.Set(context.arg(2), context.arg(3));
+    context.Notify(KeyEventClass::kHash, "hset", context.arg(1));
+  }
   context.reply.Integer(absent ? 1 : 0);
 }
 
@@ -67,6 +71,7 @@ void HDel(CommandContext& context) {
   if (!IsHash(context, key)) return;
   int64_t removed = 0;
   VisitInRowOrder(context, 2, 1, [&](size_t i) { removed += key.Erase(context.arg(i)) ? 1 : 0; });
+  if (removed > 0) NotifyRemoval(context, key, KeyEventClass::kHash, "hdel");
   context.reply.Integer(removed);
 }
 
@@ -79,6 +84,7 @@ void HIncrBy(CommandContext& context) {
   if (!key.GetInteger(context.arg(2), &value)) return context.reply.Error("ERR hash value is not an integer");
   if (__builtin_add_overflow(value, *delta, &sum)) return context.reply.Error(kOverflow);
   key.Increment(context.arg(2), *delta);
+  context.Notify(KeyEventClass::kHash, "hincrby", context.arg(1));
   context.reply.Integer(sum);
 }
 
@@ -97,6 +103,7 @@ void HIncrByFloat(CommandContext& context) {
   }
   const std::string text = LongDoubleToText(sum);
   key.Set(context.arg(2), text);
+  context.Notify(KeyEventClass::kHash, "hincrbyfloat", context.arg(1));
   context.reply.BulkString(text);
 }
 

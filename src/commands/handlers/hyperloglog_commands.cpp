@@ -48,7 +48,10 @@ void PfAdd(CommandContext& context) {
   if (!registers) return;
   bool changed = !key.exists();
   for (size_t i = 2; i < context.argc(); ++i) changed = registers->Add(context.arg(i)) || changed;
-  if (changed) WriteRegisters(&key, *registers);
+  if (changed) {
+    WriteRegisters(&key, *registers);
+    context.Notify(KeyEventClass::kString, "pfadd", context.arg(1));
+  }
   context.reply.Integer(changed ? 1 : 0);
 }
 
@@ -73,6 +76,7 @@ void PfMerge(CommandContext& context) {
   if (!joined) return;
   StringKey target = KeyAt(context, 1);
   WriteRegisters(&target, *joined);
+  context.Notify(KeyEventClass::kString, "pfadd", context.arg(1));
   context.reply.Ok();
 }
 

@@ -89,13 +89,28 @@ void FetchEnd(CommandContext& context) {
   });
 }
 
-// orrery.drop row-key row [row-key row...]: removes exactly the cells in these rows.
+// Reports what a move has done to its source.
+void NotifyDropped(CommandContext& context, std::string_view row_key, std::string_view event) {
+  const auto parsed = storage::ParseRowKey(row_key);
+  if (!parsed) return;
+  const types::KeyView key(&context.transaction, parsed->db, parsed->key);
+  if (event == "rename_from") key.Notify(KeyEventClass::kGeneric, "rename_from");
+  if (event == "srem") NotifyRemoval(context, key, KeyEventClass::kSet, "srem");
+  if (event == "lpop") NotifyRemoval(context, key, KeyEventClass::kList, "lpop");
+  if (event == "rpop") NotifyRemoval(context, key, KeyEventClass::kList, "rpop");
+}
+
+// orrery.drop row-key row [row-key row...] [event]: removes exactly the cells in these rows of one key. A
+// repeated request removes nothing, and so reports nothing.
 void Drop(CommandContext& context) {
+  bool removed = false;
   for (size_t i = 1; i + 1 < context.argc(); i += 2) {
     Row row;
     if (!causality::DecodeRow(context.arg(i + 1), &row)) return context.reply.Error("ERR malformed row");
-    types::RemoveSeen(&context.transaction, context.arg(i), row);
+    removed = types::RemoveSeen(&context.transaction, context.arg(i), row) || removed;
   }
+  if (removed && context.argc() % 2 == 0 && context.transaction.context().wanted_key_events != 0)
+    NotifyDropped(context, context.arg(1), context.arg(context.argc() - 1));
   context.reply.Ok();
 }
 

@@ -20,10 +20,9 @@ using types::StringKey;
 
 void Del(CommandContext& context) {
   int64_t removed = 0;
-  VisitInRowOrder(context, 1, 1, [&](size_t i) {
+  VisitKeyArgs(context, 1, [&](size_t i) {
     KeyView key = AnyKeyAt(context, i);
-    removed += key.exists() ? 1 : 0;
-    key.Remove();
+    removed += DeleteKey(&key) ? 1 : 0;
   });
   context.reply.Integer(removed);
 }
@@ -91,11 +90,7 @@ void Expire(CommandContext& context, TimeUnit unit, TimeBase base, std::string_v
   if (!unix_ms) return ReplyInvalidExpiry(context, name);
   KeyView key = AnyKeyAt(context, 1);
   if (!key.exists() || !Meets(condition, key.deadline(), *unix_ms)) return context.reply.Integer(0);
-  if (*unix_ms <= static_cast<int64_t>(context.transaction.now_ms())) {
-    key.Remove();
-  } else {
-    key.ExpireAt(static_cast<uint64_t>(*unix_ms));
-  }
+  ExpireKey(context, &key, *unix_ms);
   context.reply.Integer(1);
 }
 void ExpireIn(CommandContext& context) {
@@ -135,17 +130,16 @@ void PExpireTime(CommandContext& context) {
 
 void Persist(CommandContext& context) {
   KeyView key = AnyKeyAt(context, 1);
-  const bool had_expiry = key.deadline().has_value();
-  if (had_expiry) key.Persist();
-  context.reply.Integer(had_expiry ? 1 : 0);
+  context.reply.Integer(PersistKey(&key) ? 1 : 0);
 }
 
 // ---- moving ----
 
-// Replaces the value of `to` with the visible value of `from`.
+// Replaces the value of `to` with the visible value of `from`. As in Redis, `to` always counts as a new key.
 void CopyValue(const StringKey& from, StringKey* to) {
   const auto deadline = from.deadline();
   if (from.type() == KeyType::kString) {
+    if (to->exists()) to->Notify(KeyEventClass::kNewKey, "new");
     return to->Set(from.Value(), deadline ? Lifetime::Until(*deadline) : Lifetime::Forever());
   }
   to->Remove();
@@ -165,7 +159,11 @@ void Move(CommandContext& context, bool only_if_absent) {
   if (only_if_absent && (same || to.exists())) return context.reply.Integer(0);
   if (!same) {
     CopyValue(from, &to);
-    if (IsInThisSlot(context, 1)) from.Remove();
+    if (IsInThisSlot(context, 1)) {
+      from.Remove();
+      from.Notify(KeyEventClass::kGeneric, "rename_from");
+    }
+    to.Notify(KeyEventClass::kGeneric, "rename_to");
   }
   only_if_absent ? context.reply.Integer(1) : context.reply.Ok();
 }
@@ -210,6 +208,7 @@ void Copy(CommandContext& context) {
   StringKey to(&context.transaction, db, context.arg(2));
   if (!Finds(context, from) || (to.exists() && !replace)) return context.reply.Integer(0);
   CopyValue(from, &to);
+  to.Notify(KeyEventClass::kGeneric, "copy_to");
   context.reply.Integer(1);
 }
 
@@ -222,22 +221,30 @@ void MoveDatabase(CommandContext& context) {
   if (!from.exists() || to.exists()) return context.reply.Integer(0);
   CopyValue(from, &to);
   from.Remove();
+  from.Notify(KeyEventClass::kGeneric, "move_from");
+  to.Notify(KeyEventClass::kGeneric, "move_to");
   context.reply.Integer(1);
 }
 
 // ---- introspection ----
 
+// Like Finds, but OBJECT reports no "keymiss".
+bool FindsObject(CommandContext& context, const KeyView& key) {
+  context.CountLookup(key.exists());
+  return key.exists();
+}
+
 // The entry node may have appended its encoding limits.
 void ObjectEncoding(CommandContext& context) {
   const StringKey key = KeyAt(context, 2);
-  if (!Finds(context, key)) return context.reply.Null();
+  if (!FindsObject(context, key)) return context.reply.Null();
   const auto limits = context.argc() > 3 ? ParseEncodingLimits(context.arg(3)) : EncodingLimits();
   if (!limits) return context.reply.Error("ERR malformed limits");
   context.reply.BulkString(EncodingOf(context, key, context.arg(2), *limits));
 }
 
 void ObjectNumber(CommandContext& context, int64_t number) {
-  Finds(context, AnyKeyAt(context, 2)) ? context.reply.Integer(number) : context.reply.Null();
+  FindsObject(context, AnyKeyAt(context, 2)) ? context.reply.Integer(number) : context.reply.Null();
 }
 void ObjectRefCount(CommandContext& context) {
   ObjectNumber(context, 1);
@@ -247,7 +254,7 @@ void ObjectIdleTime(CommandContext& context) {
 }
 
 void ObjectFreq(CommandContext& context) {
-  if (!Finds(context, AnyKeyAt(context, 2))) return context.reply.Null();
+  if (!FindsObject(context, AnyKeyAt(context, 2))) return context.reply.Null();
   context.reply.Error(
       "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when "
       "switching "

@@ -25,7 +25,7 @@ void BPop(CommandContext& context) {
     if (key.empty() || !context.request.MayTake(context.arg(i))) continue;
     context.reply.Array(2);
     context.reply.BulkString(context.arg(i));
-    return context.reply.BulkString(key.Pop(kEnd, 1).front());
+    return context.reply.BulkString(PopElements(context, &key, kEnd, 1).front());
   }
   context.reply.NullArray();
 }

@@ -23,7 +23,7 @@ void Push(CommandContext& context) {
   if (kAbsent == Absent::kStaysAbsent && key.empty()) return context.reply.Integer(0);
   std::vector<std::string_view> values;
   for (size_t i = 2; i < context.argc(); ++i) values.push_back(context.arg(i));
-  key.Push(kEnd, values);
+  PushElements(&key, kEnd, values);
   context.reply.Integer(static_cast<int64_t>(key.Count()));
 }
 
@@ -33,7 +33,7 @@ void PopCount(CommandContext& context, End end) {
   ListKey key = ListAt(context, 1);
   if (!IsList(context, key)) return;
   if (key.empty()) return context.reply.NullArray();
-  const auto popped = key.Pop(end, static_cast<uint64_t>(*count));
+  const auto popped = PopElements(context, &key, end, static_cast<uint64_t>(*count));
   context.reply.Array(popped.size());
   for (const std::string& value : popped) context.reply.BulkString(value);
 }
@@ -45,7 +45,7 @@ void Pop(CommandContext& context) {
   if (context.argc() == 3) return PopCount(context, kEnd);
   ListKey key = ListAt(context, 1);
   if (!IsList(context, key)) return;
-  const auto popped = key.Pop(kEnd, 1);
+  const auto popped = PopElements(context, &key, kEnd, 1);
   popped.empty() ? context.reply.Null() : context.reply.BulkString(popped.front());
 }
 

@@ -52,6 +52,7 @@ void LSet(CommandContext& context) {
   const auto index = IntegerArg(context, 2);
   if (!index) return;
   if (!key.Set(*index, context.arg(3))) return context.reply.Error("ERR index out of range");
+  context.Notify(KeyEventClass::kList, "lset", context.arg(1));
   context.reply.Ok();
 }
 
@@ -63,6 +64,7 @@ void LInsert(CommandContext& context) {
   if (!IsList(context, key)) return;
   if (key.empty()) return context.reply.Integer(0);
   const bool inserted = key.Insert(context.arg(3), after, context.arg(4));
+  if (inserted) context.Notify(KeyEventClass::kList, "linsert", context.arg(1));
   context.reply.Integer(inserted ? static_cast<int64_t>(key.Count()) : -1);
 }
 
@@ -71,7 +73,9 @@ void LRem(CommandContext& context) {
   if (!count) return;
   ListKey key = ListAt(context, 1);
   if (!IsList(context, key)) return;
-  context.reply.Integer(static_cast<int64_t>(key.RemoveEqual(context.arg(3), *count)));
+  const uint64_t removed = key.RemoveEqual(context.arg(3), *count);
+  if (removed > 0) NotifyRemoval(context, key, KeyEventClass::kList, "lrem");
+  context.reply.Integer(static_cast<int64_t>(removed));
 }
 
 void LTrim(CommandContext& context) {
@@ -81,7 +85,9 @@ void LTrim(CommandContext& context) {
   if (!last) return;
   ListKey key = ListAt(context, 1);
   if (!IsList(context, key)) return;
+  if (key.empty()) return context.reply.Ok();
   key.Trim(key.Range(*first, *last));
+  NotifyRemoval(context, key, KeyEventClass::kList, "ltrim");
   context.reply.Ok();
 }
 

@@ -4,6 +4,18 @@ namespace orrery::commands {
 
 using types::ListKey;
 
+namespace {
+
+void NotifyPush(const ListKey& key, ListKey::End end) {
+  key.Notify(KeyEventClass::kList, end == ListKey::End::kHead ? "lpush" : "rpush");
+}
+
+void NotifyPop(CommandContext& context, const ListKey& key, ListKey::End end) {
+  NotifyRemoval(context, key, KeyEventClass::kList, end == ListKey::End::kHead ? "lpop" : "rpop");
+}
+
+}  // namespace
+
 std::optional<ListKey::End> EndOf(std::string_view option) {
   if (Is(option, "left")) return ListKey::End::kHead;
   if (Is(option, "right")) return ListKey::End::kTail;
@@ -17,6 +29,18 @@ bool ListEndArg(CommandContext& context, size_t arg, ListKey::End* end) {
   return true;
 }
 
+void PushElements(ListKey* key, ListKey::End end, std::span<const std::string_view> values) {
+  key->Push(end, values);
+  NotifyPush(*key, end);
+}
+
+std::vector<std::string> PopElements(CommandContext& context, ListKey* key, ListKey::End end,
+                                     uint64_t count) {
+  std::vector<std::string> popped = key->Pop(end, count);
+  if (!popped.empty()) NotifyPop(context, *key, end);
+  return popped;
+}
+
 void MoveElement(CommandContext& context, ListKey::End from, ListKey::End to) {
   ListKey source = ListAt(context, 1);
   if (!IsList(context, source)) return;
@@ -24,11 +48,13 @@ void MoveElement(CommandContext& context, ListKey::End from, ListKey::End to) {
   ListKey target = ListAt(context, 2);
   if (!IsList(context, target)) return;
   if (SlotOf(context.arg(1)) == context.request.slot) {
-    return context.reply.BulkString(*source.Move(from, &target, to));
+    context.reply.BulkString(*source.Move(from, &target, to));
+    NotifyPush(target, to);
+    return NotifyPop(context, source, from);
   }
   const std::string value = *source.At(ListKey::IndexOf(from));
   const std::string_view moved[] = {value};
-  target.Push(to, moved);
+  PushElements(&target, to, moved);
   context.reply.BulkString(value);
 }
 
@@ -49,7 +75,7 @@ void PopFirst(CommandContext& context, const MultiPop& pop) {
     if (key.empty() || !context.request.MayTake(context.arg(i))) continue;
     context.reply.Array(2);
     context.reply.BulkString(context.arg(i));
-    const auto popped = key.Pop(pop.end, pop.count);
+    const auto popped = PopElements(context, &key, pop.end, pop.count);
     context.reply.Array(popped.size());
     for (const std::string& value : popped) context.reply.BulkString(value);
     return;

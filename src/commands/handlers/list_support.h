@@ -23,6 +23,11 @@ bool ListEndArg(CommandContext& context, size_t arg, types::ListKey::End* end);
 /// Parses LEFT or RIGHT. Returns nullopt for anything else.
 std::optional<types::ListKey::End> EndOf(std::string_view option);
 
+/// These push or pop, and report it.
+void PushElements(types::ListKey* key, types::ListKey::End end, std::span<const std::string_view> values);
+std::vector<std::string> PopElements(CommandContext& context, types::ListKey* key, types::ListKey::End end,
+                                     uint64_t count);
+
 /// Moves an element from the list in argument 1 to the list in argument 2, and replies with it or with null.
 /// If the source is in another slot, the entry node attaches the element and removes it from the source
 /// afterwards (GatherOperation).

@@ -58,4 +58,12 @@ void VisitInRowOrder(const CommandContext& context, size_t first, size_t step, c
   for (const size_t i : args) visit(i);
 }
 
+/// Visits the keys in arguments 1, 1 + step, and so on. Keeps that order if notifications would reveal
+/// another.
+template <typename Visit>
+void VisitKeyArgs(const CommandContext& context, size_t step, const Visit& visit) {
+  if (context.transaction.context().wanted_key_events == 0) return VisitInRowOrder(context, 1, step, visit);
+  for (size_t i = 1; i < context.argc(); i += step) visit(i);
+}
+
 }  // namespace orrery::commands

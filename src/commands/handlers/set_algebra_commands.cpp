@@ -92,9 +92,12 @@ void StoreSet(CommandContext& context) {
   if (!sets) return;
   const Members members = CombineSets(kAlgebra, *sets);
   SetKey target(&context.transaction, context.db(), context.arg(1));
-  target.Remove();
-  for (const std::string& member : members) target.Insert(member);
-  context.reply.Integer(static_cast<int64_t>(members.size()));
+  constexpr std::string_view kEvent = kAlgebra == SetAlgebra::kInter   ? "sinterstore"
+                                      : kAlgebra == SetAlgebra::kUnion ? "sunionstore"
+                                                                       : "sdiffstore";
+  StoreResult(context, &target, members.size(), KeyEventClass::kSet, kEvent, [&] {
+    for (const std::string& member : members) target.Insert(member);
+  });
 }
 
 // SINTERCARD numkeys key [key...] [LIMIT limit]

@@ -34,6 +34,7 @@ void SAdd(CommandContext& context) {
   if (!IsSet(context, key)) return;
   int64_t added = 0;
   VisitInRowOrder(context, 2, 1, [&](size_t i) { added += key.Insert(context.arg(i)) ? 1 : 0; });
+  if (added > 0) context.Notify(KeyEventClass::kSet, "sadd", context.arg(1));
   context.reply.Integer(added);
 }
 
@@ -42,6 +43,7 @@ void SRem(CommandContext& context) {
   if (!IsSet(context, key)) return;
   int64_t removed = 0;
   VisitInRowOrder(context, 2, 1, [&](size_t i) { removed += key.Erase(context.arg(i)) ? 1 : 0; });
+  if (removed > 0) NotifyRemoval(context, key, KeyEventClass::kSet, "srem");
   context.reply.Integer(removed);
 }
 
@@ -63,6 +65,7 @@ void SPop(CommandContext& context) {
   } else {
     for (const std::string& member : popped) key.Erase(member);
   }
+  if (!popped.empty()) NotifyRemoval(context, key, KeyEventClass::kSet, "spop");
   if (one && popped.empty()) return context.reply.Null();
   if (!one) context.reply.Set(popped.size());
   ReplyMembers(context, popped);
@@ -78,8 +81,11 @@ void SMove(CommandContext& context) {
   if (!IsSet(context, source) || !IsSet(context, destination)) return;
   const bool there = source.Contains(member);
   if (there && context.arg(1) != context.arg(2)) {
-    if (SlotOf(context.arg(1)) == context.request.slot) source.Erase(member);
-    destination.Insert(member);
+    if (SlotOf(context.arg(1)) == context.request.slot) {
+      source.Erase(member);
+      NotifyRemoval(context, source, KeyEventClass::kSet, "srem");
+    }
+    if (destination.Insert(member)) destination.Notify(KeyEventClass::kSet, "sadd");
   }
   context.reply.Integer(there ? 1 : 0);
 }

@@ -138,11 +138,11 @@ Texts Sorted(const SortArguments& sort, const Weights& weights, const Window& wi
 
 // Returns nullopt after replying with an error.
 std::optional<Texts> Chosen(CommandContext& context, const SortArguments& sort) {
-  const KeyType type = AnyKeyAt(context, 1).type();
-  context.CountLookup(type != KeyType::kNone);
+  const types::KeyView source = AnyKeyAt(context, 1);
+  if (!Finds(context, source)) return Texts();
+  const KeyType type = source.type();
   if (type == KeyType::kString || type == KeyType::kHash)
     return context.reply.Error(kWrongType), std::nullopt;
-  if (type == KeyType::kNone) return Texts();
   const CollectionKey key(&context.transaction, context.db(), context.arg(1), type);
   const Window window = WindowOf(sort, key.Count());
   // The stored result must not depend on the set's internal order.
@@ -183,9 +183,9 @@ void StoreResults(CommandContext& context, const SortArguments& sort, const Text
     values.push_back(value.value_or(std::string()));
   });
   ListKey target(&context.transaction, context.db(), context.arg(sort.store_arg));
-  target.Remove();
-  target.Push(ListKey::End::kTail, std::vector<std::string_view>(values.begin(), values.end()));
-  context.reply.Integer(static_cast<int64_t>(values.size()));
+  StoreResult(context, &target, values.size(), KeyEventClass::kList, "sortstore", [&] {
+    target.Push(ListKey::End::kTail, std::vector<std::string_view>(values.begin(), values.end()));
+  });
 }
 
 void SortAny(CommandContext& context, bool may_store) {

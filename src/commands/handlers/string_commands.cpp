@@ -20,6 +20,12 @@ void ReplyValue(CommandContext& context, const StringKey& key) {
   context.reply.BulkString(key.Show(&scratch));
 }
 
+void SetValue(StringKey* key, std::string_view value, const Lifetime& lifetime) {
+  key->Set(value, lifetime);
+  key->Notify(KeyEventClass::kString, "set");
+  if (lifetime.kind == Lifetime::Kind::kUntil) key->Notify(KeyEventClass::kGeneric, "expire");
+}
+
 void Get(CommandContext& context) {
   const StringKey key = KeyAt(context, 1);
   if (TypeFits(context, key, KeyType::kString)) ReplyValue(context, key);
@@ -29,7 +35,7 @@ void GetDel(CommandContext& context) {
   StringKey key = KeyAt(context, 1);
   if (!TypeFits(context, key, KeyType::kString)) return;
   ReplyValue(context, key);
-  if (key.exists()) key.Remove();
+  if (key.exists()) DeleteKey(&key);
 }
 
 // Consumes the expiry option at *arg, and advances *arg to its value. Returns false on a syntax error.
@@ -78,7 +84,7 @@ void Set(CommandContext& context) {
   if (options.get && !TypeFits(context, key, KeyType::kString)) return;
   if (options.get) ReplyValue(context, key);
   const bool allowed = !(options.nx && key.exists()) && !(options.xx && !key.exists());
-  if (allowed) key.Set(context.arg(2), lifetime);
+  if (allowed) SetValue(&key, context.arg(2), lifetime);
   if (options.get) return;
   allowed ? context.reply.Ok() : context.reply.Null();
 }
@@ -86,14 +92,15 @@ void Set(CommandContext& context) {
 void SetNx(CommandContext& context) {
   StringKey key = KeyAt(context, 1);
   const bool absent = !key.exists();
-  if (absent) key.Set(context.arg(2), Lifetime::Forever());
+  if (absent) SetValue(&key, context.arg(2), Lifetime::Forever());
   context.reply.Integer(absent ? 1 : 0);
 }
 
 void SetWithExpiry(CommandContext& context, TimeUnit unit, std::string_view name) {
   const auto expiry_ms = ExpiryArg(context, {unit, TimeBase::kRelative, 2}, name);
   if (!expiry_ms) return;
-  KeyAt(context, 1).Set(context.arg(3), Lifetime::Until(*expiry_ms));
+  StringKey key = KeyAt(context, 1);
+  SetValue(&key, context.arg(3), Lifetime::Until(*expiry_ms));
   context.reply.Ok();
 }
 void SetEx(CommandContext& context) {
@@ -107,7 +114,7 @@ void GetSet(CommandContext& context) {
   StringKey key = KeyAt(context, 1);
   if (!TypeFits(context, key, KeyType::kString)) return;
   ReplyValue(context, key);
-  key.Set(context.arg(2), Lifetime::Forever());
+  SetValue(&key, context.arg(2), Lifetime::Forever());
 }
 
 struct GetExOptions {
@@ -138,8 +145,8 @@ void GetEx(CommandContext& context) {
     if (!expiry_ms) return;
   }
   ReplyValue(context, key);
-  if (expiry_ms) *expiry_ms <= context.transaction.now_ms() ? key.Remove() : key.ExpireAt(*expiry_ms);
-  if (options.persist && key.deadline()) key.Persist();
+  if (expiry_ms) ExpireKey(context, &key, static_cast<int64_t>(*expiry_ms));
+  if (options.persist) PersistKey(&key);
 }
 
 void Append(CommandContext& context) {
@@ -151,6 +158,7 @@ void Append(CommandContext& context) {
   if (value.size() + tail.size() > kValueBytesMax) return context.reply.Error(kTooLong);
   value.append(tail);
   if (!tail.empty() || !exists) key.Set(value, Lifetime::Keep());
+  context.Notify(KeyEventClass::kString, "append", context.arg(1));
   context.reply.Integer(static_cast<int64_t>(value.size()));
 }
 
@@ -192,6 +200,7 @@ void SetRange(CommandContext& context) {
   if (value.size() < begin + patch.size()) value.resize(begin + patch.size());
   value.replace(begin, patch.size(), patch);
   key.Set(value, Lifetime::Keep());
+  context.Notify(KeyEventClass::kString, "setrange", context.arg(1));
   context.reply.Integer(static_cast<int64_t>(value.size()));
 }
 
@@ -203,6 +212,7 @@ void IncrementBy(CommandContext& context, int64_t delta) {
   int64_t sum = 0;
   if (__builtin_add_overflow(*value, delta, &sum)) return context.reply.Error(kOverflow);
   key.Increment(delta);
+  context.Notify(KeyEventClass::kString, "incrby", context.arg(1));
   context.reply.Integer(sum);
 }
 void Incr(CommandContext& context) {
@@ -233,6 +243,7 @@ void IncrByFloat(CommandContext& context) {
   }
   const std::string text = LongDoubleToText(sum);
   key.Set(text, Lifetime::Keep());
+  context.Notify(KeyEventClass::kString, "incrbyfloat", context.arg(1));
   context.reply.BulkString(text);
 }
 
@@ -251,8 +262,10 @@ bool HasCompletePairs(CommandContext& context, std::string_view name) {
 }
 
 void SetPairs(CommandContext& context) {
-  VisitInRowOrder(context, 1, 2,
-                  [&](size_t i) { KeyAt(context, i).Set(context.arg(i + 1), Lifetime::Forever()); });
+  VisitKeyArgs(context, 2, [&](size_t i) {
+    StringKey key = KeyAt(context, i);
+    SetValue(&key, context.arg(i + 1), Lifetime::Forever());
+  });
 }
 
 void MSet(CommandContext& context) {

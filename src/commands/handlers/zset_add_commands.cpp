@@ -57,6 +57,7 @@ void Increase(CommandContext& context, const AddOptions& options, std::string_vi
   if (std::isnan(sum)) return context.reply.Error("ERR resulting score is not a number (NaN)");
   if (!AllowsUpdate(options, was, sum)) return context.reply.Null();
   context.reply.Double(key.Increment(member, delta));
+  if (was != sum) context.Notify(KeyEventClass::kSortedSet, "zincr", context.arg(1));
 }
 
 // The arguments from `from` on are scores and members.
@@ -94,6 +95,7 @@ void AddScores(CommandContext& context, const AddOptions& options, std::vector<A
     added += was ? 0 : 1;
     changed += was && *was != score ? 1 : 0;
   }
+  if (added + changed > 0) context.Notify(KeyEventClass::kSortedSet, "zadd", context.arg(1));
   context.reply.Integer(options.count_changed ? added + changed : added);
 }
 

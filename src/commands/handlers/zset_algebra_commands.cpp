@@ -72,9 +72,9 @@ bool ParseSources(CommandContext& context, std::string_view name, size_t count_a
     return context.reply.Error(kSyntaxError), false;
   }
   for (size_t i = count_arg + 1; i <= count_arg + static_cast<size_t>(*keys); ++i) {
-    const KeyType type = AnyKeyAt(context, i).type();
-    context.CountLookup(type != KeyType::kNone);
-    if (type != KeyType::kNone && type != KeyType::kZset && type != KeyType::kSet) {
+    const types::KeyView source = AnyKeyAt(context, i);
+    const KeyType type = source.type();
+    if (Finds(context, source) && type != KeyType::kZset && type != KeyType::kSet) {
       return context.reply.Error(kWrongType), false;
     }
     const KeyType read_as = type == KeyType::kSet ? KeyType::kSet : KeyType::kZset;
@@ -204,7 +204,7 @@ void RunZsetAlgebra(CommandContext& context, std::string_view name, const Form& 
   if (!ParseOptions(context, form, count_arg + 1 + call.sources.size(), &call)) return;
   ScoredMembers members = Combine(form.algebra, &call);
   if (form.counts) return context.reply.Integer(static_cast<int64_t>(members.size()));
-  if (form.stores) return StoreMembers(context, context.arg(1), members);
+  if (form.stores) return StoreMembers(context, name, context.arg(1), members);
   std::sort(members.begin(), members.end(), [](const ScoredMember& a, const ScoredMember& b) {
     return a.score != b.score ? a.score < b.score : a.member < b.member;
   });

@@ -66,6 +66,7 @@ void ZRem(CommandContext& context) {
   if (!IsZset(context, key)) return;
   int64_t removed = 0;
   VisitInRowOrder(context, 2, 1, [&](size_t i) { removed += key.Erase(context.arg(i)) ? 1 : 0; });
+  if (removed > 0) NotifyRemoval(context, key, KeyEventClass::kSortedSet, "zrem");
   context.reply.Integer(removed);
 }
 
@@ -78,7 +79,7 @@ void ZPop(CommandContext& context) {
   if (!count || *count < 0) return context.reply.Error(kNotPositive);
   ZsetKey key = ZsetAt(context, 1);
   if (!IsZset(context, key)) return;
-  const auto popped = key.Pop(kEnd, static_cast<uint64_t>(*count));
+  const auto popped = PopMembers(context, &key, kEnd, static_cast<uint64_t>(*count));
   if (!one) return ReplyMembers(context, popped, Scores::kShown);
   context.reply.Array(2 * popped.size());
   for (const auto& [member, score] : popped) {

@@ -37,7 +37,7 @@ void PopFirstZset(CommandContext& context, size_t first_key, size_t end_key, con
     if (key.empty() || !context.request.MayTake(context.arg(i))) continue;
     context.reply.Array(2);
     context.reply.BulkString(context.arg(i));
-    const auto popped = key.Pop(options.end, options.count);
+    const auto popped = PopMembers(context, &key, options.end, options.count);
     context.reply.Array(popped.size());
     for (const auto& [member, score] : popped) {
       context.reply.Array(2);
@@ -73,7 +73,7 @@ void BZPop(CommandContext& context) {
     ZsetKey key = ZsetAt(context, i);
     if (!IsZset(context, key)) return;
     if (key.empty() || !context.request.MayTake(context.arg(i))) continue;
-    const auto popped = key.Pop(kEnd, 1);
+    const auto popped = PopMembers(context, &key, kEnd, 1);
     context.reply.Array(3);
     context.reply.BulkString(context.arg(i));
     context.reply.BulkString(popped.front().member);

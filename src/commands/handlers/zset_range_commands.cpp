@@ -137,7 +137,8 @@ void Range(CommandContext& context, const RangeForm& form) {
   const ZsetKey key = ZsetAt(context, key_arg);
   if (!IsZset(context, key)) return;
   const RankRange range = key.empty() ? RankRange() : Limited(ends.In(key, options.reverse), options);
-  if (form.stores) return StoreMembers(context, context.arg(1), key.Slice(range, options.reverse));
+  if (form.stores)
+    return StoreMembers(context, "zrangestore", context.arg(1), key.Slice(range, options.reverse));
   ReplyRange(context, key, range, options);
 }
 
@@ -171,7 +172,12 @@ void ZRemRange(CommandContext& context) {
   if (!IsZset(context, key)) return;
   const std::vector<ScoredMember> members =
       key.empty() ? std::vector<ScoredMember>() : key.Slice(ends.In(key, false), false);
-  if (!members.empty()) key.EraseAll(members);
+  if (members.empty()) return context.reply.Integer(0);
+  key.EraseAll(members);
+  constexpr std::string_view kEvent = kBy == By::kRank    ? "zremrangebyrank"
+                                      : kBy == By::kScore ? "zremrangebyscore"
+                                                          : "zremrangebylex";
+  NotifyRemoval(context, key, KeyEventClass::kSortedSet, kEvent);
   context.reply.Integer(static_cast<int64_t>(members.size()));
 }
 

@@ -71,11 +71,20 @@ void ReplyMembers(CommandContext& context, const std::vector<ScoredMember>& memb
   for (const ScoredMember& each : members) ReplyMember(context.reply, each.member, each.score, scores);
 }
 
-void StoreMembers(CommandContext& context, std::string_view key, const std::vector<ScoredMember>& members) {
+std::vector<ScoredMember> PopMembers(CommandContext& context, types::ZsetKey* key, types::ZsetKey::End end,
+                                     uint64_t count) {
+  std::vector<ScoredMember> popped = key->Pop(end, count);
+  const std::string_view event = end == types::ZsetKey::End::kMin ? "zpopmin" : "zpopmax";
+  if (!popped.empty()) NotifyRemoval(context, *key, KeyEventClass::kSortedSet, event);
+  return popped;
+}
+
+void StoreMembers(CommandContext& context, std::string_view event, std::string_view key,
+                  const std::vector<ScoredMember>& members) {
   types::ZsetKey target(&context.transaction, context.db(), key);
-  target.Remove();
-  for (const ScoredMember& each : members) target.Set(each.member, each.score);
-  context.reply.Integer(static_cast<int64_t>(members.size()));
+  StoreResult(context, &target, members.size(), KeyEventClass::kSortedSet, event, [&] {
+    for (const ScoredMember& each : members) target.Set(each.member, each.score);
+  });
 }
 
 }  // namespace orrery::commands

@@ -39,8 +39,12 @@ void ReplyMember(resp::ReplyWriter& reply, std::string_view member, double score
 /// Such an array's header.
 void ReplyMemberCount(resp::ReplyWriter& reply, size_t members, Scores scores);
 
-/// Replaces the key's value with these members, and replies with their number.
-void StoreMembers(CommandContext& context, std::string_view key,
+/// Pops members and reports it.
+std::vector<types::ScoredMember> PopMembers(CommandContext& context, types::ZsetKey* key,
+                                            types::ZsetKey::End end, uint64_t count);
+
+/// Replaces the key's value with these members, reports the event, and replies with their number.
+void StoreMembers(CommandContext& context, std::string_view event, std::string_view key,
                   const std::vector<types::ScoredMember>& members);
 
 }  // namespace orrery::commands
