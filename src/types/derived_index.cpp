@@ -212,7 +212,8 @@ Status DerivedIndex::OnRowChange(const ObservedChange& change, storage::RowStore
   // The common case: overwriting an existing string changes no derived data.
   if (!change.slot_has_collections && StaysShown(change.before) && StaysShown(change.after))
     return Status::Ok();
-  if (change.row_key == storage::kCommitRecordsRow) return Status::Ok();
+  if (change.row_key == storage::kCommitRecordsRow || change.row_key == storage::kBookmarkRow)
+    return Status::Ok();
   const std::optional<uint64_t> old_deadline = DeadlineOf(change.before);
   const std::optional<uint64_t> new_deadline = DeadlineOf(change.after);
   if (old_deadline != new_deadline) {

@@ -56,6 +56,8 @@ struct ScriptHost {
   uint64_t busy_threshold_ms = 5000;  ///< 0: a script never counts as busy
   /// Microseconds since the epoch, for TIME and for time limits.
   std::function<uint64_t()> wall_us = {};
+  /// Whether the cluster follows another server. A script that may not write then gets -READONLY. Optional.
+  std::function<bool()> is_replica = {};
   /// Translates a name by `rename-command`; an empty result means that there is no such command. Optional.
   std::function<std::string(std::string_view name)> own_name = {};
   /// Runs a command that the node answers itself, such as INFO. Calls done once, later. Optional.

@@ -59,6 +59,8 @@ inline constexpr size_t kSlotPrefixBytes = 2;
 /// The row that holds a slot's commit records (docs/transactions.md). It looks like the row of the empty key
 /// in the last database, but has another hash, so no command can name it.
 inline constexpr std::string_view kCommitRecordsRow{"\xff\xff\xff\xff\xff\xff\xff\x00\x01\x01", 10};
+/// The row that says how far a slot has followed another server (docs/following.md). Hidden in the same way.
+inline constexpr std::string_view kBookmarkRow{"\xff\xff\xff\xff\xff\xff\xfe\x00\x01\x01", 10};
 
 /// A key of Table::kExpiry: slot, expiration time in milliseconds (8, big-endian), row key. With an empty row
 /// key, it sorts before all rows that expire at that time.

@@ -85,7 +85,12 @@ class Transaction {
   void Discard();
 
   const Context& context() const { return context_; }
-  uint64_t now_ms() const { return context_.now_ms; }
+  /// The time that decides what has expired: wall_ms(), or 0 after SuspendExpiry.
+  uint64_t now_ms() const { return expiry_is_suspended_ ? 0 : context_.now_ms; }
+  /// The time for timestamps and for relative expiration times.
+  uint64_t wall_ms() const { return context_.now_ms; }
+  /// From now on, nothing counts as expired. For the commands of a server that the cluster follows.
+  void SuspendExpiry() { expiry_is_suspended_ = true; }
   /// Whether there may be rows of collections, including rows that this command has added or attached.
   bool MayHaveCollections() const { return context_.slot_has_collections || own_collections_; }
 
@@ -205,6 +210,7 @@ class Transaction {
   std::vector<causality::ScopeRemoval> scopes_;
   bool has_changes_ = false;
   bool own_collections_ = false;
+  bool expiry_is_suspended_ = false;
   uint64_t expired_keys_ = 0;
   std::vector<KeyEvent> key_events_;
   Status status_;

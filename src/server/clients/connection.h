@@ -78,6 +78,10 @@ class ClientConnection final : public runtime::TcpHandler {
   bool is_waiting() const { return blocked_ != nullptr && blocked_->waits(); }
   /// Implements CLIENT UNBLOCK. Returns false if the client is not blocked.
   bool Unblock(commands::BlockedCall::End end) { return blocked_ != nullptr && blocked_->Unblock(end); }
+  /// Ends a blocking command with this error, if there is one.
+  void FailBlocked(std::string error) {
+    if (const auto call = blocked_) call->Fail(std::move(error));
+  }
   /// Called once a second to check the timeout, the soft output limit and memory usage.
   void OnTick(uint64_t now_us);
   /// Restores the session's initial state, for RESET.

@@ -129,6 +129,13 @@ struct Config {
   uint64_t max_clock_drift_ms = 300'000;
   uint64_t anti_entropy_interval_ms = 10'000;
 
+  // Following another server.
+  std::string replicaof_host;  ///< empty: none
+  uint16_t replicaof_port = 0;
+  std::string masteruser;
+  std::string masterauth;
+  bool replica_read_only = true;
+
   // Storage.
   AppendFsync appendfsync = AppendFsync::kEverySecond;
   uint64_t backlog_bytes = uint64_t{64} << 20;
