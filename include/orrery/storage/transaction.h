@@ -70,6 +70,10 @@ class Transaction {
     RowObserver* observer = nullptr;
     /// The key events to record. 0 while nobody listens.
     KeyEventClasses wanted_key_events = 0;
+    /// Another node may be coordinating the slot too: we are not its first home, or do not reach all homes.
+    bool may_have_rival = false;
+    /// Whether a member runs a version that knows only storage format 1.
+    bool has_outdated_members = false;
   };
 
   Transaction(const RowStore& store, const Context& context);

@@ -32,6 +32,9 @@ bool CommandRunner::CanRun(const CoordinatedSlot& slot) const {
 // Later increments must survive a removal by a node that cannot see them.
 void CommandRunner::OnParticipantsChanged(CoordinatedSlot* slot) const {
   slot->run.birth_floor = context_.slots->At(slot->id).clock().Get(slot->run.ActorOf(context_.self));
+  const auto homes = context_.Homes(slot->id);
+  slot->run.may_have_rival =
+      slot->participants.homes_in_reach + 1 != homes.size() || homes.front() != context_.self.node;
 }
 
 // ---- executing ----
@@ -45,9 +48,9 @@ storage::Transaction CommandRunner::Begin(const CoordinatedSlot& slot) {
       ORRERY_MUTATION("birth-continued-after-a-partition") ? 0 : slot.run.birth_floor;
   const auto wanted_key_events = context_.feed->WantedKeyEvents();
   return storage::Transaction(
-      *context_.store,
-      {slot.id, &replica.clock(), dot, context_.hybrid->Next(turn_.wall_ms), turn_.wall_ms, birth_floor,
-       replica.collection_rows() > 0, this, context_.observer, wanted_key_events});
+      *context_.store, {slot.id, &replica.clock(), dot, context_.hybrid->Next(turn_.wall_ms), turn_.wall_ms,
+                        birth_floor, replica.collection_rows() > 0, this, context_.observer,
+                        wanted_key_events, slot.run.may_have_rival, !context_.view->has_transactions});
 }
 
 // Called only if a row has increments to fold.
