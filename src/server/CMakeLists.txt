@@ -17,6 +17,7 @@ orrery_module(server
           clients/connection_pushes.cpp config/cluster_settings.cpp config/key_event_setting.cpp
           messages/invalidation.cpp messages/monitor.cpp messages/pubsub_handlers.cpp messages/subscribers.cpp
           messages/tracking_handlers.cpp messages/tracking_table.cpp
+          commands/slot_stats_handler.cpp faces/endpoint.cpp faces/redirector.cpp faces/slot_map_replies.cpp
           metrics/histogram.cpp metrics/latency_monitor.cpp metrics/metrics.cpp metrics/slowlog.cpp
           node/loop_watch.cpp
           scripts/library_set.cpp scripts/script_cache.cpp scripts/script_hooks.cpp scripts/script_kill.cpp

@@ -61,9 +61,10 @@ void ServerState::PostAll(const std::function<void(Worker&)>& task) {
 struct Server::Impl {
   explicit Impl(ServerOptions o);
 
-  Status ListenOn(const runtime::ListenAddress& address);
+  Status ListenOnAll(Face face, uint16_t* port);
+  Status ListenOn(const runtime::ListenAddress& address, Face face, uint16_t* port);
   Status ListenOnPath(const Config& config);
-  void OnAccept(int fd);
+  void OnAccept(int fd, Face face);
   void RefuseTooMany(int fd);
   void BeginShutdown(ServerState::Shutdown how);
   void BeginDraining(ServerState::Shutdown how);
@@ -100,16 +101,28 @@ Server::Impl::Impl(ServerOptions o) : options(std::move(o)), state(options.unrea
   }
 }
 
-Status Server::Impl::ListenOn(const runtime::ListenAddress& address) {
+/// Binds the port on every address of `bind`. If *port is 0, it receives the system's choice.
+Status Server::Impl::ListenOnAll(Face face, uint16_t* port) {
+  for (const std::string& text : state.workers.front()->config().bind) {
+    const runtime::ListenAddress address = runtime::ParseListenAddress(text);
+    Status bound = ListenOn(address, face, port);
+    if (bound.ok()) continue;
+    if (!address.optional || bound.code() != StatusCode::kUnavailable) return bound;
+    state.log->Notice("Not listening on {}: {}", address.host, bound.message());
+  }
+  return Status::Ok();
+}
+
+Status Server::Impl::ListenOn(const runtime::ListenAddress& address, Face face, uint16_t* port) {
   const Config& config = state.workers.front()->config();
   runtime::TcpListener::Options listen;
   listen.host = address.host;
-  listen.port = state.port != 0 ? state.port : config.port;
+  listen.port = *port;
   listen.backlog = static_cast<int>(config.tcp_backlog);
-  auto listener =
-      runtime::TcpListener::Listen(*options.loops.front().loop, listen, [this](int fd) { OnAccept(fd); });
+  auto listener = runtime::TcpListener::Listen(*options.loops.front().loop, listen,
+                                               [this, face](int fd) { OnAccept(fd, face); });
   if (!listener.ok()) return listener.status();
-  state.port = (*listener)->port();
+  *port = (*listener)->port();
   listeners.push_back(std::move(*listener));
   return Status::Ok();
 }
@@ -117,16 +130,16 @@ Status Server::Impl::ListenOn(const runtime::ListenAddress& address) {
 Status Server::Impl::ListenOnPath(const Config& config) {
   const std::string path =
       std::filesystem::absolute(config.unixsocket);  // ClientConnection::IsLocal() looks for the '/'
-  auto listener = runtime::TcpListener::ListenOnPath(*options.loops.front().loop, path, config.unixsocketperm,
-                                                     static_cast<int>(config.tcp_backlog),
-                                                     [this](int fd) { OnAccept(fd); });
+  auto listener = runtime::TcpListener::ListenOnPath(
+      *options.loops.front().loop, path, config.unixsocketperm, static_cast<int>(config.tcp_backlog),
+      [this, face = MainFace(config)](int fd) { OnAccept(fd, face); });
   if (!listener.ok()) return listener.status();
   state.log->Notice("Listening on {}", path);
   listeners.push_back(std::move(*listener));
   return Status::Ok();
 }
 
-void Server::Impl::OnAccept(int fd) {
+void Server::Impl::OnAccept(int fd, Face face) {
   const Config& config = state.workers.front()->config();
   if (state.client_count.fetch_add(1) >= config.maxclients || IsAmongLastFiles(fd)) {
     state.client_count.fetch_sub(1);
@@ -134,8 +147,8 @@ void Server::Impl::OnAccept(int fd) {
   }
   const uint64_t id = next_client_id++;
   const size_t index = state.WorkerOf(id);
-  if (index == 0) return state.workers[0]->Adopt(fd, id);
-  state.Post(index, [fd, id](Worker& worker) { worker.Adopt(fd, id); });
+  if (index == 0) return state.workers[0]->Adopt(fd, id, face);
+  state.Post(index, [fd, id, face](Worker& worker) { worker.Adopt(fd, id, face); });
 }
 
 void Server::Impl::RefuseTooMany(int fd) {
@@ -190,18 +203,20 @@ Server::~Server() {
 
 Status Server::Listen() {
   const Config& config = impl_->state.workers.front()->config();
+  if (uint16_t port = config.cluster_client_port; port != 0) {
+    if (port == config.port || port == config.PeerPort())
+      return Status::Invalid("cluster-client-port must differ from port and peer-port");
+    if (Status s = impl_->ListenOnAll(Face::kCluster, &port); !s.ok()) return s;
+    impl_->state.log->Notice("Listening for cluster clients on port {}", port);
+  }
   if (!config.unixsocket.empty()) {
     if (Status s = impl_->ListenOnPath(config); !s.ok()) return s;
     if (config.port == 0) return Status::Ok();  // Unix socket only, as in Redis
   }
-  for (const std::string& text : config.bind) {
-    const runtime::ListenAddress address = runtime::ParseListenAddress(text);
-    const Status bound = impl_->ListenOn(address);
-    if (bound.ok()) continue;
-    if (!address.optional || bound.code() != StatusCode::kUnavailable) return bound;
-    impl_->state.log->Notice("Not listening on {}: {}", address.host, bound.message());
-  }
+  uint16_t port = config.port;
+  if (Status s = impl_->ListenOnAll(MainFace(config), &port); !s.ok()) return s;
   if (impl_->listeners.empty()) return Status::IoError("Configured to not listen anywhere, exiting.");
+  impl_->state.port = port;
   return Status::Ok();
 }
 

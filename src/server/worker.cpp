@@ -43,13 +43,16 @@ void Worker::SetConfig(ConfigPtr config) {
   ConfigureScriptHost(*this, &runner().script_host());
   scripts_.RetryLibraries();
   if (before != nullptr) tracking_.Trim();
+  if (index_ == 0) announcer_.Announce(node(), *config_);
   for (const auto& [id, client] : clients_) client->OnConfig();
 }
 
-void Worker::Adopt(int fd, uint64_t id) {
+void Worker::Adopt(int fd, uint64_t id, Face face) {
   ++metrics_.connections_received;
   auto owned = std::make_unique<ClientConnection>(*this, id, fd);
   ClientConnection& client = *owned;
+  client.session().face = face;
+  client.session().known_lost_members = redirector_.lost_members();
   clients_.emplace(id, std::move(owned));
   log().Verbose("Accepted {}", client.address());
   Admit(client);
@@ -228,6 +231,8 @@ void Worker::Tick() {
   TickClients(now_us);
   tracking_.Trim();
   scripts_.Refresh();
+  if (index_ == 0) announcer_.Announce(node(), *config_);
+  if (config_->cluster_client_port != 0) redirector_.Tick();
   if (draining_) KillAllBusy(*this);
   ScheduleTick();
 }

@@ -9,6 +9,9 @@
 
 #include "orrery/resp/request_parser.h"
 #include "server/clients/connection.h"
+#include "server/faces/endpoint.h"
+#include "server/faces/redirector.h"
+#include "server/faces/slot_map_replies.h"
 #include "server/messages/subscribers.h"
 #include "server/messages/tracking_table.h"
 #include "server/metrics/metrics.h"
@@ -47,6 +50,8 @@ class Worker final : private messaging::BusListener {
   const Config& config() const { return *config_; }
   const ConfigPtr& config_ptr() const { return config_; }
   const resp::RequestLimits& request_limits() const { return request_limits_; }
+  const Redirector& redirector() const { return redirector_; }
+  ClusterSlotsCache& slots_cache() { return slots_cache_; }
   LoopMetrics& metrics() { return metrics_; }
   ScriptRegistry& scripts() { return scripts_; }
   messaging::Bus& bus() { return *parts_.bus; }
@@ -55,7 +60,7 @@ class Worker final : private messaging::BusListener {
   const PauseState& pause() const { return pause_; }
 
   /// Takes ownership of an accepted socket that state().client_count already includes.
-  void Adopt(int fd, uint64_t id);
+  void Adopt(int fd, uint64_t id, Face face);
   void SetConfig(ConfigPtr config);
   void Pause(uint64_t until_us, bool writes_only);
   void Unpause();
@@ -108,6 +113,9 @@ class Worker final : private messaging::BusListener {
   const size_t index_;
   const LoopParts parts_;
   ConfigPtr config_;
+  Redirector redirector_{parts_.node};
+  ClusterSlotsCache slots_cache_;
+  EndpointAnnouncer announcer_;  ///< used on the first loop only
   resp::RequestLimits request_limits_;
   uint64_t client_memory_limit_ = 0;
   LoopMetrics metrics_;

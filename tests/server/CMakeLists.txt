@@ -16,6 +16,6 @@ orrery_test(server_metrics_test
 orrery_test(server_test
   SOURCES bad_input_test.cpp client_commands_test.cpp cluster_commands_test.cpp info_test.cpp limits_test.cpp pipeline_test.cpp
           multi_test.cpp push_test.cpp redirection_test.cpp script_cache_test.cpp
-          server_commands_test.cpp session_test.cpp shutdown_test.cpp
+          faces_test.cpp server_commands_test.cpp session_test.cpp shutdown_test.cpp
   DEPS orrery_server orrery_resp_values PkgConfig::hiredis
   LABELS quick)

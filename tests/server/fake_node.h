@@ -164,6 +164,7 @@ class FakeNode : public NodeAccess {
   replication::ClusterViewPtr View() const override { return view_; }
   uint64_t Incarnation() const override { return 42; }
   std::span<const NodeId> HomesOf(SlotId slot) const override { return view_->ring->Homes(slot); }
+  uint64_t OwnershipVersion() const override { return 0; }
   std::vector<NodeId> FallbacksOf(SlotId slot) const override { return view_->ring->Fallbacks(slot); }
   void Meet(const std::string& host, uint16_t port, uint16_t peer_port,
             std::function<void(Status)> done) override {
@@ -210,6 +211,10 @@ class FakeNode : public NodeAccess {
     waits.push_back(std::move(done));
   }
   std::map<std::string, uint64_t> StoreProperties() const override { return {{"block_cache_usage", 123}}; }
+  /// Slot n has n keys.
+  void VisitKeyCounts(const KeyCountVisitor& visit) const override {
+    for (uint32_t slot = 0; slot < kSlotCount; ++slot) visit(static_cast<SlotId>(slot), 0, {slot, 0});
+  }
   void Checkpoint(std::function<void(Status)> done) override {
     if (hold_checkpoint) {
       checkpoint = std::move(done);

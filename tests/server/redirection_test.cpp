@@ -21,7 +21,7 @@ std::string Instead(const FakeNode& node, const std::vector<std::string_view>& a
                     const Caller& caller = kPlain) {
   const auto found = commands::CommandTable::Get().Resolve(args);
   EXPECT_TRUE(found) << args[0];
-  return ErrorInstead(node, *found.command, args, caller);
+  return ErrorInstead(node, Config(), *found.command, args, caller);
 }
 
 /// The first member, without slots; the others have them all.
@@ -75,6 +75,13 @@ TEST(RedirectionTest, EveryClientIsEventuallyRedirectedOrRefused) {
   EXPECT_EQ(Instead(node, {"object", "help"}), "");
 }
 
+TEST(RedirectionTest, ThePortOfASingleRedisNeverRedirects) {
+  for (const Face face : {Face::kSingle, Face::kStandalone}) {
+    EXPECT_EQ(Instead(LeavingNode(Redirects::kClusterClients), {"get", "k"}, {{}, true, face}), "");
+    EXPECT_EQ(Instead(LeavingNode(Redirects::kAll), {"get", "k"}, {{}, true, face}), kLeaves);
+  }
+}
+
 TEST(RedirectionTest, ANodeThatHasLeftNamesWhoServes) {
   LeavingNode node(Redirects::kAll);
   node.HasLeft({NodeId{3}});
@@ -100,7 +107,7 @@ TEST(RedirectionTest, WhoWaitsForAKeyIsToldToWaitElsewhere) {
     calls.Add(*commands::CommandTable::Get().Resolve(args).command, args, caller);
   }
   callers.resize(99);
-  calls.SendAway(node);
+  calls.SendAway(node, Config());
   EXPECT_EQ(errors, std::vector<std::string>(99, node.Moved("k")));
 }
 

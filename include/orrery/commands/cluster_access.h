@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -21,6 +22,9 @@ class ClusterAccess {
   /// has returned and within the cluster's timeout. A node that does not answer makes the result less
   /// certain, but causes no error.
   virtual void SurveyKeys(const SurveyQuery& query, std::function<void(const KeySurvey&)> done) = 0;
+
+  /// The slots that this node does not coordinate now.
+  virtual std::bitset<kSlotCount> ForeignSlots() { return {}; }
 
   /// Runs a step that handles this many bytes, and returns when it is done. However long that takes, the node
   /// keeps sending heartbeats, so the step must not touch anything that other code may use meanwhile.

@@ -88,6 +88,8 @@ struct SessionOptions {
   uint8_t write_quorum = 0;  ///< 0: the cluster's W
   uint32_t timeout_ms = 0;   ///< 0: as configured
   messaging::Tracker tracker = {};
+  /// SCAN, DBSIZE and the like cover only the slots that the entry node coordinates. Not encoded.
+  bool own_slots_only = false;
 };
 
 /// One command for one slot, as the entry node sends it to the coordinator.

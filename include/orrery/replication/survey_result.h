@@ -12,8 +12,9 @@ namespace orrery::replication {
 struct SurveyQuery {
   /// The database whose keys are counted. nullopt: only ask whether there is anything in any database.
   std::optional<uint8_t> db;
-  uint8_t read_quorum = 0;   ///< 0: the cluster's R
-  uint8_t write_quorum = 0;  ///< 0: the cluster's W
+  uint8_t read_quorum = 0;               ///< 0: the cluster's R
+  uint8_t write_quorum = 0;              ///< 0: the cluster's W
+  std::bitset<kSlotCount> skipped = {};  ///< slots to report as empty
 };
 
 /// The result of a survey: which slots may hold keys, according to the nodes that have answered.

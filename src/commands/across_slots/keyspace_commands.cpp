@@ -67,7 +67,7 @@ void ScanKeyspace(ClusterCall& call) {
 // KEYS pattern
 void MatchKeys(ClusterCall& call) {
   ClusterAccess& cluster = call.environment->cluster;
-  const SurveyQuery survey_query = SurveyOf(call.session);
+  const SurveyQuery survey_query = VisibleSurveyOf(call.session, cluster);
   WalkOperation::Plan plan;
   plan.query.pattern = call.args[1];
   plan.query.count = kWalkPageKeys;
@@ -81,7 +81,7 @@ void MatchKeys(ClusterCall& call) {
 // DBSIZE adds up the coordinators' counts, and scans the slots that have no count.
 void DbSize(ClusterCall& call) {
   ClusterAccess& cluster = call.environment->cluster;
-  const SurveyQuery survey_query = SurveyOf(call.session);
+  const SurveyQuery survey_query = VisibleSurveyOf(call.session, cluster);
   cluster.SurveyKeys(survey_query, [operation = call.Make<WalkOperation>()](const KeySurvey& survey) {
     WalkOperation::Plan plan;
     plan.answer = WalkOperation::Answer::kCount;

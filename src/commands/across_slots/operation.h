@@ -15,6 +15,13 @@ inline SurveyQuery SurveyOf(const SessionOptions& session) {
   return {session.db, session.read_quorum, session.write_quorum};
 }
 
+/// The same, but it skips the slots that the session does not see.
+inline SurveyQuery VisibleSurveyOf(const SessionOptions& session, ClusterAccess& cluster) {
+  SurveyQuery query = SurveyOf(session);
+  if (session.own_slots_only) query.skipped = cluster.ForeignSlots();
+  return query;
+}
+
 /// A command that takes more than one request. The callbacks of its requests keep it alive. It finishes
 /// exactly once and ignores any later responses.
 class Operation : public std::enable_shared_from_this<Operation> {

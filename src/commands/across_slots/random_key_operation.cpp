@@ -18,12 +18,18 @@ constexpr size_t kRoundMax = 256;
 void RandomKeyOperation::Start() {
   candidates_.resize(kSlotCount);
   std::iota(candidates_.begin(), candidates_.end(), SlotId{0});
+  if (session().own_slots_only) {
+    const auto foreign = environment().cluster.ForeignSlots();
+    std::erase_if(candidates_, [&](SlotId slot) { return foreign[slot]; });
+  }
+  // The reply must come after Start has returned.
+  if (candidates_.empty()) return Survey();
   NextRound();
 }
 
 void RandomKeyOperation::Survey() {
   surveyed_ = true;
-  environment().cluster.SurveyKeys(SurveyOf(session()),
+  environment().cluster.SurveyKeys(VisibleSurveyOf(session(), environment().cluster),
                                    [self = shared_from_this(), this](const KeySurvey& survey) {
                                      candidates_ = SlotsWithKeys(survey);
                                      NextRound();

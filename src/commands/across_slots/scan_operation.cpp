@@ -4,11 +4,14 @@
 #include <algorithm>
 
 namespace orrery::commands {
-namespace {}  // namespace
 
 void ScanOperation::Start(ScanPosition position, ScanQuery query) {
   start_ = position_ = position;
   query_ = std::move(query);
+  survey_query_ = VisibleSurveyOf(session(), environment().cluster);
+  // Even if no slot is left to ask, the reply must come after Start has returned.
+  if (session().own_slots_only && SlotsOfRound().empty())
+    return environment().cluster.Post([self = shared_from_this(), this] { NextRound(); });
   NextRound();
 }
 
@@ -26,7 +29,7 @@ bool ScanOperation::CursorAdvanced() const {
 void ScanOperation::NextRound() {
   if (EnoughDone()) return FinishScan();
   if (visited_ >= kFirstRound && !survey_ && SlotsExpected() > kWorthASurvey) {
-    environment().cluster.SurveyKeys(SurveyOf(session()),
+    environment().cluster.SurveyKeys(survey_query_,
                                      [self = shared_from_this(), this](const KeySurvey& survey) {
                                        survey_ = survey;
                                        NextRound();
@@ -60,6 +63,7 @@ std::vector<SlotId> ScanOperation::SlotsOfRound() const {
   wanted = std::clamp<size_t>(wanted, 1, kRoundMax);
   std::vector<SlotId> slots;
   for (uint32_t slot = position_.slot; slot < kSlotCount && slots.size() < wanted; ++slot) {
+    if (survey_query_.skipped[slot]) continue;
     // A cursor inside a slot means that the slot had keys.
     const bool inside = slot == position_.slot && position_.order > 0;
     if (inside || !survey_ || survey_->may_have_keys[slot]) slots.push_back(static_cast<SlotId>(slot));

@@ -48,6 +48,7 @@ class ScanOperation final : public Operation {
   ScanPosition start_;
   ScanPosition position_;
   ScanQuery query_;
+  SurveyQuery survey_query_;
   std::optional<KeySurvey> survey_;
   std::vector<SlotId> round_;
   std::vector<std::string> replies_;  ///< for the current round

@@ -104,7 +104,7 @@ void WalkOperation::AllDone() {
 
 void FlushOperation::Start(bool all_databases) {
   all_databases_ = all_databases;
-  SurveyQuery query = SurveyOf(session());
+  SurveyQuery query = VisibleSurveyOf(session(), environment().cluster);
   if (all_databases) query.db.reset();
   environment().cluster.SurveyKeys(
       query, [self = shared_from_this(), this](const KeySurvey& survey) { VisitAll(SlotsWithKeys(survey)); });

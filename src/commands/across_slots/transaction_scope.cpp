@@ -67,9 +67,10 @@ TransactionScope::TransactionScope(DispatchEnvironment* outside, replication::At
 
 // Nodes answer a survey from their stored rows, which lack the changes of this attempt.
 void TransactionScope::SurveyKeys(const SurveyQuery& query, std::function<void(const KeySurvey&)> done) {
-  outside_.SurveyKeys(query, WhileAlive([this, done = std::move(done)](KeySurvey survey) {
+  outside_.SurveyKeys(query,
+                      WhileAlive([this, skipped = query.skipped, done = std::move(done)](KeySurvey survey) {
                         const std::vector<SlotId> changed = attempt_.ChangedSlots();
-                        for (const SlotId slot : changed) survey.may_have_keys.set(slot);
+                        for (const SlotId slot : changed) survey.may_have_keys[slot] = !skipped[slot];
                         if (!changed.empty()) {
                           survey.counted.reset();
                           survey.keys = 0;

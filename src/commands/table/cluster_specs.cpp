@@ -30,6 +30,9 @@ constexpr CommandSpec kClusterSubcommands[] = {
         .Syntax("ip port:i [cluster_bus_port:i]")
         .Docs("cluster", "3.0.0", "O(1)", "Makes this node and another one members of one cluster"),
     Command("myid", 2, kStale).Docs("cluster", "3.0.0", "O(1)", "This node's id"),
+    Command("myshardid", 2, kStale)
+        .Tips(kNondeterministic)
+        .Docs("cluster", "7.2.0", "O(1)", "The id of this node's shard, which is the node's id"),
     Command("nodes", 2, kStale)
         .Tips(kNondeterministic)
         .Docs("cluster", "3.0.0", "O(N) with N nodes", "The members, one per line"),
@@ -40,6 +43,11 @@ constexpr CommandSpec kClusterSubcommands[] = {
         .Tips(kNondeterministic)
         .Docs("cluster", "7.0.0", "O(N) with N nodes",
               "Which slots each node coordinates, with addresses and health"),
+    Command("slot-stats", -4, kAnytime)
+        .Syntax("(filter=(slotsrange=SLOTSRANGE start-slot:i end-slot:i)|(orderby=ORDERBY metric [LIMIT "
+                "limit:i] [order=ASC|DESC]))")
+        .Tips("nondeterministic_output request_policy:all_shards")
+        .Docs("cluster", "8.2.0", "O(N) with N slots", "Key counts of the slots that this node coordinates"),
     Command("slots", 2, kStale)
         .Tips(kNondeterministic)
         .Deprecated("7.0.0", "`CLUSTER SHARDS`")

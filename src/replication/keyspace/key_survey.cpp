@@ -32,6 +32,7 @@ KeySurvey SurveyTally::Result(const ShardContext& context, const SurveyQuery& qu
 
 void SurveyTally::Judge(SlotId slot, const ShardContext& context, const SurveyQuery& query,
                         KeySurvey* survey) const {
+  if (query.skipped[slot]) return;
   survey->may_have_keys.set(slot);
   if (hinted_[slot]) return;
   const SurveyReplyMessage::Entry* said = nullptr;
@@ -108,7 +109,7 @@ KeySurvey KeySurveyor::Conclude(const Survey& survey) const {
   const auto& founders = context_.view->founders ? context_.view->founders : context_.view->ring;
   if (survey.founders != founders || survey.placements != context_.placements.Hash()) {
     ORRERY_MARK("homes changed during a survey");
-    result.may_have_keys.set();
+    result.may_have_keys = ~survey.query.skipped;
     return result;
   }
   result = survey.tally.Result(context_, survey.query);

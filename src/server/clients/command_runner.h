@@ -11,12 +11,14 @@
 #include "orrery/commands/batch_runner.h"
 #include "orrery/commands/blocked_call.h"
 #include "orrery/commands/command.h"
+#include "server/faces/face.h"
 
 namespace orrery::server {
 
 /// The client on whose behalf a command runs.
 struct Caller : commands::SessionOptions {
   bool is_cluster_client = false;  ///< understands MOVED
+  Face face = Face::kShared;
   /// Lets the connection interrupt a blocking command. Null for other commands.
   std::shared_ptr<commands::BlockedCall> blocked = {};
 };

@@ -68,6 +68,7 @@ void ClientConnection::ResetSession() {
   session_.TakeMulti();
   worker_.subscribers().RemoveAll(*this);
   Session fresh;
+  fresh.face = session_.face;
   // Redis keeps these through RESET.
   fresh.no_evict = session_.no_evict;
   fresh.lib_name = std::move(session_.lib_name);

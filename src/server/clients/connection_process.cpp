@@ -208,6 +208,13 @@ void ClientConnection::Run(const CommandEntry& entry, commands::Args args, size_
                            uint64_t started_us) {
   last_command_ = &entry;
   if (Queues(entry)) return Enqueue(entry, args, request_bytes);
+  if (IsDisabled(session_.face, *entry.spec)) return Reject(&entry, kClusterDisabled);
+  if (session_.face == Face::kCluster) {
+    const bool is_pipelined = !replies_.empty() || input_.size() > 0;
+    const std::string moved =
+        worker_.redirector().Redirect(worker_.config(), entry, args, is_pipelined, &session_);
+    if (!moved.empty()) return Reject(&entry, moved);
+  }
   ++worker_.metrics().commands;
   if (IsMonitored(worker_) && entry.full_name != "exec") FeedMonitors(*this, entry, args);
   if (session_.tracking.is_on) worker_.tracking().BeforeCommand(*this, entry, args);

@@ -6,27 +6,20 @@
 
 #include "orrery/commands/command_keys.h"
 #include "server/commands/cluster_map.h"
+#include "server/faces/endpoint.h"
 
 namespace orrery::server {
 namespace {
 
 using replication::Redirects;
 
-/// The slot for MOVED. Clients of Redis Cluster use database 0 and one slot per command; any other client
-/// would not understand it.
-std::optional<SlotId> SlotToMove(const commands::CommandSpec& command, std::span<const std::string_view> args,
-                                 const Caller& caller) {
-  if (caller.db != 0) return std::nullopt;
-  std::optional<SlotId> slot;
-  for (commands::CallKeyWalk walk(command, args); walk.valid(); walk.Next()) {
-    const SlotId other = SlotOf(args[walk.position()]);
-    if (slot.value_or(other) != other) return std::nullopt;
-    slot = other;
-  }
-  return slot;
+std::optional<SlotId> SlotForCaller(const commands::CommandSpec& command,
+                                    std::span<const std::string_view> args, const Caller& caller) {
+  return SendsMoved(caller.face) ? SlotToMove(command, args, caller.db) : std::nullopt;
 }
 
-std::optional<SlotId> SlotToMove(const commands::Batch& batch, const Caller& caller) {
+std::optional<SlotId> SlotForCaller(const commands::Batch& batch, const Caller& caller) {
+  if (!SendsMoved(caller.face)) return std::nullopt;
   std::set<std::optional<SlotId>> slots;
   for (const commands::WatchedKey& watched : batch.watched) {
     if (watched.db != 0) return std::nullopt;
@@ -34,7 +27,7 @@ std::optional<SlotId> SlotToMove(const commands::Batch& batch, const Caller& cal
   }
   for (const commands::Statement& statement : batch.statements) {
     if (statement.db != 0) return std::nullopt;
-    slots.insert(SlotToMove(*statement.spec, commands::ViewsOf(statement.args), caller));
+    slots.insert(SlotForCaller(*statement.spec, commands::ViewsOf(statement.args), caller));
   }
   return slots.size() == 1 ? *slots.begin() : std::nullopt;
 }
@@ -45,17 +38,17 @@ bool IsRedirected(const NodeAccess& node, const Caller& caller) {
          (redirects == Redirects::kClusterClients && caller.is_cluster_client);
 }
 
-std::string MovedError(const NodeAccess& node, std::optional<SlotId> slot) {
+std::string MovedError(const NodeAccess& node, const Config& config, std::optional<SlotId> slot) {
   if (!slot) return "";
   const auto view = node.View();
   const membership::Member* member = view->Find(CoordinatorOf(node, *slot));
   if (member == nullptr || member->id == view->self) return "";
-  return "MOVED " + std::to_string(*slot) + " " + ClientAddress(*member);
+  return MovedTo(node, config, *slot, *member);
 }
 
-std::string ErrorFor(const NodeAccess& node, std::optional<SlotId> slot) {
+std::string ErrorFor(const NodeAccess& node, const Config& config, std::optional<SlotId> slot) {
   const auto view = node.View();
-  std::string moved = MovedError(node, slot);
+  std::string moved = MovedError(node, config, slot);
   if (!moved.empty() || view->redirects != Redirects::kAll) return moved;
   const char* why = view->WhyNothingIsServed();
   return why == nullptr ? "" : std::string("CLUSTERDOWN ") + why;
@@ -63,14 +56,27 @@ std::string ErrorFor(const NodeAccess& node, std::optional<SlotId> slot) {
 
 }  // namespace
 
-std::string ErrorInstead(const NodeAccess& node, const commands::CommandSpec& command,
-                         std::span<const std::string_view> args, const Caller& caller) {
-  if (!IsRedirected(node, caller) || command.routing == commands::RoutingPolicy::kServer) return "";
-  return ErrorFor(node, SlotToMove(command, args, caller));
+std::optional<SlotId> SlotToMove(const commands::CommandSpec& command, std::span<const std::string_view> args,
+                                 uint8_t db) {
+  if (db != 0) return std::nullopt;
+  std::optional<SlotId> slot;
+  for (commands::CallKeyWalk walk(command, args); walk.valid(); walk.Next()) {
+    const SlotId other = SlotOf(args[walk.position()]);
+    if (slot.value_or(other) != other) return std::nullopt;
+    slot = other;
+  }
+  return slot;
 }
 
-std::string ErrorInstead(const NodeAccess& node, const commands::Batch& batch, const Caller& caller) {
-  return IsRedirected(node, caller) ? ErrorFor(node, SlotToMove(batch, caller)) : "";
+std::string ErrorInstead(const NodeAccess& node, const Config& config, const commands::CommandSpec& command,
+                         std::span<const std::string_view> args, const Caller& caller) {
+  if (!IsRedirected(node, caller) || command.routing == commands::RoutingPolicy::kServer) return "";
+  return ErrorFor(node, config, SlotForCaller(command, args, caller));
+}
+
+std::string ErrorInstead(const NodeAccess& node, const Config& config, const commands::Batch& batch,
+                         const Caller& caller) {
+  return IsRedirected(node, caller) ? ErrorFor(node, config, SlotForCaller(batch, caller)) : "";
 }
 
 void WaitingCalls::Add(const commands::CommandSpec& command, std::span<const std::string_view> args,
@@ -79,13 +85,13 @@ void WaitingCalls::Add(const commands::CommandSpec& command, std::span<const std
     std::erase_if(calls_, [](const Call& call) { return call.blocked.expired(); });
     prune_at_ = std::max<size_t>(64, 2 * calls_.size());
   }
-  calls_.push_back({caller.blocked, SlotToMove(command, args, caller)});
+  calls_.push_back({caller.blocked, SlotForCaller(command, args, caller)});
 }
 
-void WaitingCalls::SendAway(const NodeAccess& node) {
+void WaitingCalls::SendAway(const NodeAccess& node, const Config& config) {
   for (const Call& call : std::exchange(calls_, {})) {
     const auto blocked = call.blocked.lock();
-    if (blocked != nullptr) blocked->Fail(ErrorFor(node, call.slot));
+    if (blocked != nullptr) blocked->Fail(ErrorFor(node, config, call.slot));
   }
 }
 

@@ -17,11 +17,17 @@ namespace orrery::server {
 /// The errors with which a node turns clients away while it leaves the cluster, and afterwards
 /// (docs/operations.md). They omit the leading "-". Used on one loop.
 
+/// The slot for MOVED. Clients of Redis Cluster use database 0 and one slot per command; any other client
+/// would not understand it.
+std::optional<SlotId> SlotToMove(const commands::CommandSpec& command, std::span<const std::string_view> args,
+                                 uint8_t db);
+
 /// Returns "MOVED slot host:port" if all keys share a slot that another member serves, or else the reason why
 /// this node refuses the command. Returns an empty string if the command should run here.
-std::string ErrorInstead(const NodeAccess& node, const commands::CommandSpec& command,
+std::string ErrorInstead(const NodeAccess& node, const Config& config, const commands::CommandSpec& command,
                          std::span<const std::string_view> args, const Caller& caller);
-std::string ErrorInstead(const NodeAccess& node, const commands::Batch& batch, const Caller& caller);
+std::string ErrorInstead(const NodeAccess& node, const Config& config, const commands::Batch& batch,
+                         const Caller& caller);
 
 /// Tracks the blocking commands of this node's clients. When the node stops serving, they fail with the same
 /// error as new commands.
@@ -29,7 +35,7 @@ class WaitingCalls {
  public:
   void Add(const commands::CommandSpec& command, std::span<const std::string_view> args,
            const Caller& caller);
-  void SendAway(const NodeAccess& node);
+  void SendAway(const NodeAccess& node, const Config& config);
 
  private:
   struct Call {

@@ -22,6 +22,8 @@ void RunNested(Worker& worker, ClientConnection* client, Session& session, const
   const ReplyTicket ticket{[&worker, done = std::move(done)](std::string reply) {
     worker.loop().Post([done, reply = std::move(reply)]() mutable { done(std::move(reply)); });
   }};
+  if (IsDisabled(session.face, *entry.spec))
+    return ticket.Answer("-" + std::string(kClusterDisabled) + "\r\n");
   std::string bytes;
   resp::ReplyWriter writer(&bytes, session.protocol);
   ServerCall call{client, session, worker, entry, args, writer};

@@ -12,12 +12,6 @@ namespace {
 using membership::Member;
 using replication::ClusterView;
 
-/// In Redis, config epochs order claims to slots. We report the version of the node's membership entry
-/// instead.
-uint64_t ConfigEpoch(const Member& member) {
-  return member.version;
-}
-
 uint64_t CurrentEpoch(const ClusterView& view) {
   uint64_t epoch = 0;
   for (const Member* member : PresentMembers(view)) epoch = std::max(epoch, ConfigEpoch(*member));
@@ -54,99 +48,21 @@ void ClusterInfo(ServerCall& call) {
       call.worker, [](Worker& worker) { return worker.node().Facts(); }, done);
 }
 
-std::string NodeLine(const ClusterView& view, const Member& member, uint64_t now_ms,
-                     const std::vector<ring::SlotRange>& ranges) {
-  const bool is_self = member.id == view.self;
-  const bool alive = view.Serves(member.id);
-  const char* doubt = view.OthersFindDown(member.id) > 0 ? ",fail?" : "";
-  std::string line =
-      fmt::format("{} {}:{}@{} {}master{} - 0 {} {} {}", member.id.ToName(), member.host, member.client_port,
-                  member.peer_port, is_self ? "myself," : "", alive ? doubt : ",fail",
-                  is_self || !alive ? 0 : now_ms, ConfigEpoch(member), alive ? "connected" : "disconnected");
-  for (const ring::SlotRange& range : ranges) {
-    line += range.first == range.last ? fmt::format(" {}", range.first)
-                                      : fmt::format(" {}-{}", range.first, range.last);
-  }
-  return line + "\n";
-}
-
 void Nodes(ServerCall& call) {
   call.session().is_cluster_client = true;
-  const auto view = call.worker.node().View();
-  auto slots = CoordinatedSlots(call.worker.node());
-  std::string text;
-  for (const Member* member : PresentMembers(*view)) {
-    text += NodeLine(*view, *member, call.worker.loop().WallMs(), slots[member->id]);
-  }
-  call.reply.Verbatim("txt", text);
+  Worker& worker = call.worker;
+  call.reply.Verbatim("txt", ClusterNodesText(worker.node(), worker.config(), worker.loop().WallMs()));
 }
 
-void WriteSlotNode(const Member& member, resp::ReplyWriter& reply) {
-  reply.Array(4);
-  reply.BulkString(member.host);
-  reply.Integer(member.client_port);
-  reply.BulkString(member.id.ToName());
-  reply.Map(0);
-}
-
-/// Lists only coordinators, as Shards does. The other homes coordinate slots of their own, and clients get
-/// confused if a node is a replica here but a master in Nodes. Reads sent to replicas would be forwarded
-/// anyway.
 void Slots(ServerCall& call) {
   call.session().is_cluster_client = true;
-  const auto view = call.worker.node().View();
-  const size_t start = call.reply.Position();
-  size_t count = 0;
-  for (const SlotRun& run : SlotRuns(call.worker.node())) {
-    const Member* coordinator = view->Find(run.coordinator);
-    if (coordinator == nullptr) continue;
-    call.reply.Array(3);
-    call.reply.Integer(run.slots.first);
-    call.reply.Integer(run.slots.last);
-    WriteSlotNode(*coordinator, call.reply);
-    ++count;
-  }
-  call.reply.InsertArray(start, count);
+  Worker& worker = call.worker;
+  call.reply.Raw(worker.slots_cache().Reply(worker.node(), worker.config_ptr(), call.session().protocol));
 }
 
-void WriteShardNode(const ClusterView& view, const Member& member, resp::ReplyWriter& reply) {
-  reply.Map(7);
-  reply.BulkString("id");
-  reply.BulkString(member.id.ToName());
-  reply.BulkString("port");
-  reply.Integer(member.client_port);
-  reply.BulkString("ip");
-  reply.BulkString(member.host);
-  reply.BulkString("endpoint");
-  reply.BulkString(member.host);
-  reply.BulkString("role");
-  reply.BulkString("master");
-  reply.BulkString("replication-offset");
-  reply.Integer(0);
-  reply.BulkString("health");
-  reply.BulkString(view.Serves(member.id) ? "online" : "fail");
-}
-
-/// A shard is a node with the slots that it coordinates.
 void Shards(ServerCall& call) {
   call.session().is_cluster_client = true;
-  const auto view = call.worker.node().View();
-  auto slots = CoordinatedSlots(call.worker.node());
-  const auto members = PresentMembers(*view);
-  call.reply.Array(members.size());
-  for (const Member* member : members) {
-    call.reply.Map(2);
-    call.reply.BulkString("slots");
-    const auto& ranges = slots[member->id];
-    call.reply.Array(2 * ranges.size());
-    for (const ring::SlotRange& range : ranges) {
-      call.reply.Integer(range.first);
-      call.reply.Integer(range.last);
-    }
-    call.reply.BulkString("nodes");
-    call.reply.Array(1);
-    WriteShardNode(*view, *member, call.reply);
-  }
+  WriteClusterShards(call.worker.node(), call.worker.config(), call.reply);
 }
 
 void WriteLink(const LinkFacts& link, resp::ReplyWriter& reply) {
@@ -235,6 +151,8 @@ constexpr ServerCommand kClusterHandlers[] = {
     {"cluster|shards", Shards},
     {"cluster|links", Links, true},
     {"cluster|myid", MyId},
+    {"cluster|myshardid", MyId},
+    {"cluster|slot-stats", SlotStats, true},
     {"cluster|forget", Forget, true},
     {"cluster|reset", ClusterReset, true},
     {"cluster|meet", Meet, true},

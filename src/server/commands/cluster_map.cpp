@@ -5,13 +5,16 @@
 namespace orrery::server {
 
 NodeId CoordinatorOf(const NodeAccess& node, SlotId slot) {
-  const auto view = node.View();
-  if (view->awaits_meeting) return {};
+  return CoordinatorOf(node, *node.View(), slot);
+}
+
+NodeId CoordinatorOf(const NodeAccess& node, const replication::ClusterView& view, SlotId slot) {
+  if (view.awaits_meeting) return {};
   for (NodeId home : node.HomesOf(slot)) {
-    if (view->Serves(home)) return home;
+    if (view.Serves(home)) return home;
   }
   for (NodeId fallback : node.FallbacksOf(slot)) {
-    if (view->Serves(fallback)) return fallback;
+    if (view.Serves(fallback)) return fallback;
   }
   return {};
 }
@@ -26,9 +29,10 @@ std::map<NodeId, uint32_t> HomeCounts(const NodeAccess& node) {
 
 std::vector<SlotRun> SlotRuns(const NodeAccess& node) {
   std::vector<SlotRun> runs;
+  const auto view = node.View();
   for (uint32_t i = 0; i < kSlotCount; ++i) {
     const auto slot = static_cast<SlotId>(i);
-    const NodeId coordinator = CoordinatorOf(node, slot);
+    const NodeId coordinator = CoordinatorOf(node, *view, slot);
     if (!coordinator) continue;
     const bool joins =
         !runs.empty() && runs.back().slots.last + 1 == slot && runs.back().coordinator == coordinator;
@@ -43,9 +47,10 @@ std::vector<SlotRun> SlotRuns(const NodeAccess& node) {
 
 std::map<NodeId, std::vector<ring::SlotRange>> CoordinatedSlots(const NodeAccess& node) {
   std::map<NodeId, std::vector<ring::SlotRange>> slots;
+  const auto view = node.View();
   for (uint32_t i = 0; i < kSlotCount; ++i) {
     const auto slot = static_cast<SlotId>(i);
-    const NodeId coordinator = CoordinatorOf(node, slot);
+    const NodeId coordinator = CoordinatorOf(node, *view, slot);
     if (!coordinator) continue;
     std::vector<ring::SlotRange>& ranges = slots[coordinator];
     if (!ranges.empty() && ranges.back().last + 1 == slot) {
@@ -61,6 +66,34 @@ uint32_t CountSlots(const std::vector<ring::SlotRange>& ranges) {
   uint32_t count = 0;
   for (const ring::SlotRange& range : ranges) count += range.last - range.first + 1U;
   return count;
+}
+
+std::bitset<kSlotCount> OwnSlots(const NodeAccess& node) {
+  std::bitset<kSlotCount> slots;
+  const auto view = node.View();
+  for (uint32_t slot = 0; slot < kSlotCount; ++slot)
+    slots[slot] = CoordinatorOf(node, *view, static_cast<SlotId>(slot)) == view->self;
+  return slots;
+}
+
+const std::bitset<kSlotCount>& OwnSlotsCache::Get(const NodeAccess& node) {
+  if (view_ != node.View() || ownership_version_ != node.OwnershipVersion()) {
+    view_ = node.View();
+    ownership_version_ = node.OwnershipVersion();
+    slots_ = OwnSlots(node);
+  }
+  return slots_;
+}
+
+DatabasesFacts CountStoredKeys(const NodeAccess& node, const std::bitset<kSlotCount>& slots) {
+  DatabasesFacts databases;
+  node.VisitKeyCounts([&](SlotId slot, uint8_t db, const DatabaseFacts& counts) {
+    if (!slots[slot]) return;
+    databases.resize(std::max<size_t>(databases.size(), db + 1));
+    databases[db].keys += counts.keys;
+    databases[db].expires += counts.expires;
+  });
+  return databases;
 }
 
 std::vector<const membership::Member*> PresentMembers(const replication::ClusterView& view) {

@@ -156,7 +156,7 @@ void Hello(ServerCall& call) {
   reply.BulkString("id");
   reply.Integer(static_cast<int64_t>(call.client().id()));
   reply.BulkString("mode");
-  reply.BulkString("cluster");
+  reply.BulkString(ModeName(call.session().face));
   reply.BulkString("role");
   reply.BulkString("master");
   reply.BulkString("modules");

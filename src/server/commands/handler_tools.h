@@ -43,6 +43,7 @@ void Wait(ServerCall& call);
 void Debug(ServerCall& call);
 void DebugProtocol(ServerCall& call);
 void Lolwut(ServerCall& call);
+void SlotStats(ServerCall& call);
 
 /// Replies with OK or the error.
 void AnswerStatus(const ReplyTicket& ticket, const Status& status);

@@ -119,8 +119,8 @@ std::string InfoKeyspace(const InfoData& data) {
   return text;
 }
 
-std::string InfoCluster(const InfoData&) {
-  return "cluster_enabled:1\r\n";
+std::string InfoCluster(const InfoData& data) {
+  return data.face == Face::kStandalone ? "cluster_enabled:0\r\n" : "cluster_enabled:1\r\n";
 }
 
 /// The steps of leaving the cluster (docs/operations.md).

@@ -38,6 +38,7 @@ struct InfoData {
   ActivityFacts activity{};
   CpuTimes first_loop{};
   FileFacts files{};
+  Face face = Face::kShared;
 
   uint64_t counter(const std::string& name) const {
     const auto found = facts.counters.find(name);

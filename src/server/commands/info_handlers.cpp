@@ -5,6 +5,7 @@
 #include <iterator>
 #include <utility>
 
+#include "server/commands/cluster_map.h"
 #include "server/commands/handler_tools.h"
 #include "server/commands/info_data.h"
 
@@ -68,7 +69,8 @@ bool ShowFiles(const std::set<std::string>& sections) {
   });
 }
 
-KeyCounters KeyCountersOf(const std::vector<LoopPart>& loops) {
+KeyCounters KeyCountersOf(const NodeAccess& node, Face face, const std::vector<LoopPart>& loops) {
+  if (face == Face::kCluster) return {[&node, own = OwnSlots(node)] { return CountStoredKeys(node, own); }};
   KeyCounters counters;
   for (const LoopPart& part : loops) counters.push_back(part.key_counter);
   return counters;
@@ -86,12 +88,16 @@ void Info(ServerCall& call) {
     const std::string text = WriteInfo(data, sections);
     ticket.Answer(MakeReply(protocol, [&](resp::ReplyWriter& reply) { reply.Verbatim("txt", text); }));
   };
-  const auto done = [show_files, write, &worker = call.worker](const std::vector<LoopPart>& loops) {
+  const auto done = [show_files, write, face = call.session().face,
+                     &worker = call.worker](const std::vector<LoopPart>& loops) {
     InfoData data = Sum(worker, loops);
+    data.face = face;
     if (!show_files) return write(data);
     worker.state().ReadAside<FileFacts>(
         worker,
-        [&node = worker.node(), counters = KeyCountersOf(loops)] { return ReadFileFacts(node, counters); },
+        [&node = worker.node(), counters = KeyCountersOf(worker.node(), face, loops)] {
+          return ReadFileFacts(node, counters);
+        },
         [write, data](FileFacts files) mutable {
           data.files = std::move(files);
           write(data);

@@ -63,20 +63,22 @@ std::string InfoServer(const InfoData& data) {
   const ServerState& state = worker.state();
   const uint64_t uptime_s = (worker.loop().MonotonicUs() - state.started_us) / 1'000'000;
   const uint64_t now_ms = worker.loop().WallMs();
+  const uint16_t port = data.face == Face::kCluster ? worker.config().cluster_client_port : state.port;
   return fmt::format(
       "redis_version:{}\r\norrery_version:{}\r\nredis_git_sha1:00000000\r\nredis_git_dirty:0\r\nredis_build_"
       "id:orrery-{}"
-      "\r\nredis_mode:cluster\r\nos:{}\r\narch_bits:{}\r\nmonotonic_clock:POSIX "
+      "\r\nredis_mode:{}\r\nos:{}\r\narch_bits:{}\r\nmonotonic_clock:POSIX "
       "clock_gettime\r\nmultiplexing_api:epoll"
       "\r\natomicvar_api:c11-builtin\r\ngcc_version:{}.{}.{}\r\nprocess_id:{}\r\nprocess_supervised:{}"
       "\r\nrun_id:{}\r\n"
       "tcp_port:{}\r\nserver_time_usec:{}\r\nuptime_in_seconds:{}\r\nuptime_in_days:{}\r\nhz:1\r\nconfigured_"
       "hz:1\r\n"
       "lru_clock:{}\r\nexecutable:{}\r\nconfig_file:{}\r\nio_threads_active:{}\r\nthreads:{}\r\n",
-      kRedisVersion, kReleaseVersion, kReleaseVersion, SystemName(), sizeof(void*) * CHAR_BIT, __GNUC__,
-      __GNUC_MINOR__, __GNUC_PATCHLEVEL__, getpid(), SupervisedName(worker.config().supervised), state.run_id,
-      state.port, now_ms * 1000, uptime_s, uptime_s / 86400, now_ms / 1000 % (1 << 24), state.executable,
-      state.config->file(), state.workers.size() > 1 ? 1 : 0, state.workers.size());
+      kRedisVersion, kReleaseVersion, kReleaseVersion, ModeName(data.face), SystemName(),
+      sizeof(void*) * CHAR_BIT, __GNUC__, __GNUC_MINOR__, __GNUC_PATCHLEVEL__, getpid(),
+      SupervisedName(worker.config().supervised), state.run_id, port, now_ms * 1000, uptime_s,
+      uptime_s / 86400, now_ms / 1000 % (1 << 24), state.executable, state.config->file(),
+      state.workers.size() > 1 ? 1 : 0, state.workers.size());
 }
 
 std::string InfoClients(const InfoData& data) {

@@ -26,6 +26,8 @@ enum class LogLevel : uint8_t { kDebug, kVerbose, kNotice, kWarning, kNothing };
 enum class AppendFsync : uint8_t { kAlways, kEverySecond, kNo };
 enum class DebugCommand : uint8_t { kNo, kYes, kLocal };
 enum class Supervised : uint8_t { kNo, kAuto, kSystemd, kUpstart };
+/// How the slot map and MOVED name a host.
+enum class EndpointType : uint8_t { kIp, kHostname, kUnknown };
 
 /// A limit on a client's unread output. The connection is closed if it exceeds the hard limit, or stays above
 /// the soft limit for soft_seconds. 0 means no limit.
@@ -62,6 +64,12 @@ struct Config {
   std::string announce_ip;
   uint16_t announce_port = 0;
   uint16_t announce_peer_port = 0;
+  bool cluster_enabled = true;
+  uint16_t cluster_client_port = 0;  ///< 0: off
+  std::string announce_client_ip;
+  uint16_t announce_client_port = 0;
+  std::string announce_hostname;
+  EndpointType endpoint_type = EndpointType::kIp;
   std::string unixsocket;
   uint32_t unixsocketperm = 0;  ///< 0: use the umask
   uint32_t tcp_backlog = 511;

@@ -46,7 +46,6 @@ constexpr InertChoice kOomScoreKinds[] = {{"no"}, {"yes"}, {"relative", "yes"}, 
 
 constexpr InertChoice kChannelRights[] = {{"allchannels"}, {"resetchannels"}};
 constexpr InertChoice kAllowed[] = {{"no"}, {"yes"}, {"local"}};
-constexpr InertChoice kEndpoints[] = {{"ip"}, {"hostname"}, {"unknown-endpoint"}};
 constexpr InertChoice kTlsClients[] = {{"no"}, {"yes"}, {"optional"}};
 constexpr InertChoice kFacilities[] = {{"user"},   {"local0"}, {"local1"}, {"local2"}, {"local3"},
                                        {"local4"}, {"local5"}, {"local6"}, {"local7"}};
@@ -66,8 +65,7 @@ constexpr std::string_view kSystem = "it is left to the operating system";
 constexpr std::string_view kNoUsers = "there is no user but 'default'";
 constexpr std::string_view kNoTls = "there is no TLS here";
 constexpr std::string_view kPeerSecret = "nodes know each other by peer-secret";
-constexpr std::string_view kOneAddress =
-    "cluster-announce-ip, which may be a host name, is what clients and nodes are told";
+constexpr std::string_view kNodeNames = "the log names nodes by their ids";
 constexpr std::string_view kNoChildren = "there is no such thread or process";
 constexpr std::string_view kNoDelays = "it delays or watches Redis's own code, for its tests";
 constexpr std::string_view kObsolete = "Redis itself ignores it";
@@ -158,7 +156,6 @@ constexpr Inert kInert[] = {
      "min-slaves-to-write"},
     {"min-replicas-max-lag", Integer(0, kIntMax), "10", "write-quorum is the setting here",
      "min-slaves-max-lag"},
-    {"cluster-enabled", kYesNo, "yes", kAlwaysCluster, {}, Setting::kImmutable, "no|yes"},
     {"cluster-config-file", kText, "nodes.conf", kAlwaysCluster, {}, Setting::kImmutable},
     {"cluster-node-timeout", Integer(0, INT64_MAX), "1000", kFailureTimeout, {}, 0, "15000"},
     {"cluster-require-full-coverage", kYesNo, "no", kAlwaysCluster, {}, 0, "yes"},
@@ -191,9 +188,7 @@ constexpr Inert kInert[] = {
     // Access control and identity.
     {"masterauth", kText, "", kPeerSecret, {}, Setting::kSecret},
     {"masteruser", kText, "", kPeerSecret, {}, Setting::kSecret},
-    {"cluster-announce-hostname", Of(Kind::kHostName), "", kOneAddress},
-    {"cluster-announce-human-nodename", Of(Kind::kHostName), "", kOneAddress, {}, Setting::kHidden},
-    {"cluster-preferred-endpoint-type", Choice(kEndpoints), "ip", kOneAddress},
+    {"cluster-announce-human-nodename", Of(Kind::kHostName), "", kNodeNames, {}, Setting::kHidden},
     {"cluster-allow-pubsubshard-when-down", kYesNo, "yes", kAlwaysCluster},
     {"enable-module-command", Choice(kAllowed), "no", "there are no modules", {}, Setting::kImmutable},
     {"enable-protected-configs", Choice(kAllowed), "no", kFixedDir, {}, Setting::kImmutable},

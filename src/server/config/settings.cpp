@@ -218,6 +218,32 @@ std::vector<Setting> NetworkSettings() {
   };
 }
 
+Setting AnnouncedHostname() {
+  static constexpr InertValue kHostName{InertValue::Kind::kHostName};
+  Setting setting = Text("cluster-announce-hostname", &Config::announce_hostname);
+  setting.parse = [](std::span<const std::string> words, Config* config) -> std::string {
+    if (words[0].size() > 255) return "Hostnames must be less than 256 characters";
+    std::string error = CheckInert(kHostName, "cluster-announce-hostname", words);
+    if (error.empty()) config->announce_hostname = words[0];
+    return error;
+  };
+  return setting;
+}
+
+std::vector<Setting> FaceSettings() {
+  return {
+      YesNo("cluster-enabled", &Config::cluster_enabled, kImmutable),
+      Number("cluster-client-port", &Config::cluster_client_port, 0, 65535, kImmutable),
+      Name("cluster-announce-client-ip", &Config::announce_client_ip, 255, true),
+      Number("cluster-announce-client-port", &Config::announce_client_port, 0, 65535, kImmutable),
+      AnnouncedHostname(),
+      OneOf<EndpointType>("cluster-preferred-endpoint-type", &Config::endpoint_type,
+                          {{"ip", EndpointType::kIp},
+                           {"hostname", EndpointType::kHostname},
+                           {"unknown-endpoint", EndpointType::kUnknown}}),
+  };
+}
+
 std::vector<Setting> ProcessSettings() {
   return {
       Text("dir", &Config::dir, Setting::kProtected),
@@ -341,7 +367,7 @@ const std::vector<Setting>& AllSettings() {
     std::vector<Setting> all;
     for (auto* part :
          {&NetworkSettings, &ProcessSettings, &ClientSettings, &TransactionSettings, &ObservationSettings,
-          &EncodingSettings, &ClusterSettings, &StorageSettings, &InertSettings}) {
+          &EncodingSettings, &ClusterSettings, &FaceSettings, &StorageSettings, &InertSettings}) {
       for (Setting& setting : (*part)()) all.push_back(std::move(setting));
     }
     return all;

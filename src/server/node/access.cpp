@@ -26,6 +26,7 @@ class Access final : public NodeAccess {
   uint64_t Incarnation() const override { return loop_.shared().self.incarnation; }
 
   std::span<const NodeId> HomesOf(SlotId slot) const override { return loop_.shard().context().Homes(slot); }
+  uint64_t OwnershipVersion() const override { return loop_.shard().context().placements.changes(); }
   std::vector<NodeId> FallbacksOf(SlotId slot) const override {
     return loop_.shard().context().Fallbacks(slot);
   }
@@ -77,6 +78,14 @@ class Access final : public NodeAccess {
 
   std::map<std::string, uint64_t> StoreProperties() const override {
     return loop_.shared().database->Properties();
+  }
+
+  void VisitKeyCounts(const KeyCountVisitor& visit) const override {
+    const auto snapshot = loop_.shared().database->TakeSnapshot();
+    types::VisitCounts(snapshot->Scan(storage::Table::kCounts, "").get(),
+                       [&](SlotId slot, uint8_t db, const types::KeyCounts& counts) {
+                         visit(slot, db, {counts.keys, counts.expires});
+                       });
   }
 
   void Checkpoint(std::function<void(Status)> done) override {

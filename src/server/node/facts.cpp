@@ -124,18 +124,7 @@ std::function<DatabasesFacts()> MakeKeyCounter(NodeLoop* loop) {
   for (size_t slot = loop->index(); slot < kSlotCount; slot += loop->shared().loops.size()) {
     if (context.IsHome(static_cast<SlotId>(slot))) homes->set(slot);
   }
-  return [homes, database = loop->shared().database] {
-    DatabasesFacts databases;
-    const auto snapshot = database->TakeSnapshot();
-    types::VisitCounts(snapshot->Scan(storage::Table::kCounts, "").get(),
-                       [&](SlotId slot, uint8_t db, const types::KeyCounts& counts) {
-                         if (!homes->test(slot)) return;
-                         databases.resize(std::max<size_t>(databases.size(), db + 1));
-                         databases[db].keys += counts.keys;
-                         databases[db].expires += counts.expires;
-                       });
-    return databases;
-  };
+  return [homes, &node = loop->access()] { return CountStoredKeys(node, *homes); };
 }
 
 SlotFacts GatherSlotFacts(NodeLoop* loop, SlotId slot) {

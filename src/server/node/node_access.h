@@ -94,6 +94,8 @@ class NodeAccess {
   virtual uint64_t Incarnation() const = 0;
   /// The slot's current homes, in the order in which they coordinate. Valid until the end of the turn.
   virtual std::span<const NodeId> HomesOf(SlotId slot) const = 0;
+  /// While this and View() stay the same, so do the homes of all slots.
+  virtual uint64_t OwnershipVersion() const = 0;
   /// All other nodes, in the order in which they serve as fallbacks.
   virtual std::vector<NodeId> FallbacksOf(SlotId slot) const = 0;
   /// Introduces this node to the one at that address, so that one joins the other's cluster. The handshake
@@ -148,6 +150,9 @@ class NodeAccess {
   // The node's store; the same through every loop.
   /// Reads files. Any thread.
   virtual std::map<std::string, uint64_t> StoreProperties() const = 0;
+  /// Reports how many keys this node stores in each slot and database. Reads files. Any thread.
+  using KeyCountVisitor = std::function<void(SlotId slot, uint8_t db, const DatabaseFacts& counts)>;
+  virtual void VisitKeyCounts(const KeyCountVisitor& visit) const = 0;
   /// Makes a checkpoint in the background, on this node alone.
   virtual void Checkpoint(std::function<void(Status)> done) = 0;
 

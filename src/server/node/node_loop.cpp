@@ -218,7 +218,8 @@ void NodeLoop::OnConfig(const Config& config) {
 
 void NodeLoop::SetView(const replication::ClusterViewPtr& view) {
   shard_->SetView(view);
-  if (view->redirects == replication::Redirects::kAll) waiting_calls_.SendAway(*access_);
+  if (view->redirects == replication::Redirects::kAll)
+    waiting_calls_.SendAway(*access_, *shared_.config->Get());
 }
 
 // ---- peers ----
@@ -310,7 +311,7 @@ bool NodeLoop::Refuse(const Redirection& redirection, Done* done) {
 }
 
 void NodeLoop::RunBatch(commands::Batch batch, const Caller& caller, Done done) {
-  if (Refuse([&] { return ErrorInstead(*access_, batch, caller); }, &done)) return;
+  if (Refuse([&] { return ErrorInstead(*access_, *shared_.config->Get(), batch, caller); }, &done)) return;
   batches_->Run(caller, std::move(batch), std::move(done));
 }
 
@@ -318,14 +319,15 @@ void NodeLoop::Watch(std::string_view key, const Caller& caller, Done done) {
   const auto redirection = [&] {
     commands::Batch batch;
     batch.watched.push_back({caller.db, std::string(key), ""});
-    return ErrorInstead(*access_, batch, caller);
+    return ErrorInstead(*access_, *shared_.config->Get(), batch, caller);
   };
   if (!Refuse(redirection, &done)) batches_->Watch(caller, key, std::move(done));
 }
 
 void NodeLoop::Run(const commands::CommandSpec& command, std::span<const std::string_view> args,
                    const Caller& caller, Done done) {
-  if (Refuse([&] { return ErrorInstead(*access_, command, args, caller); }, &done)) return;
+  if (Refuse([&] { return ErrorInstead(*access_, *shared_.config->Get(), command, args, caller); }, &done))
+    return;
   if (caller.blocked) {
     waiting_calls_.Add(command, args, caller);
     return dispatcher_->Block(command, caller, args, caller.blocked, std::move(done));

@@ -22,6 +22,7 @@
 #include "orrery/types/derived_index.h"
 #include "server/clients/command_runner.h"
 #include "server/clients/redirection.h"
+#include "server/commands/cluster_map.h"
 #include "server/config/config.h"
 #include "server/node/later_version.h"
 #include "server/node/loop_watch.h"
@@ -130,6 +131,7 @@ class NodeLoop final : public runtime::PeerEvents,
   // commands::ClusterAccess
   void SurveyKeys(const commands::SurveyQuery& query,
                   std::function<void(const commands::KeySurvey&)> done) override;
+  std::bitset<kSlotCount> ForeignSlots() override { return ~own_slots_.Get(*access_); }
   void RunStep(size_t bytes, const std::function<void()>& step) override;
   void Post(std::function<void()> task) override { loop().Post(std::move(task)); }
   uint64_t StartTimer(uint64_t ms, std::function<void()> task) override {
@@ -187,6 +189,7 @@ class NodeLoop final : public runtime::PeerEvents,
   std::atomic<uint64_t> forwarded_ = 0;
   uint64_t redirected_ = 0;
   WaitingCalls waiting_calls_;
+  OwnSlotsCache own_slots_;
   Transfers taking_, giving_;
 };
 

@@ -32,6 +32,7 @@ scripting::Permission PermissionFor(commands::Args args) {
 
 void RunForScript(Worker& worker, commands::Args args, uint8_t protocol, CommandRunner::Done done) {
   Session session;
+  session.face = MainFace(worker.config());
   session.protocol = static_cast<resp::Protocol>(protocol);
   std::string error;
   RunNested(worker, nullptr, session, *CommandIndex::Get().Find(args, &error), args, std::move(done));

@@ -1,0 +1,70 @@
+#include "server/faces/endpoint.h"
+
+#include "orrery/base/codec.h"
+
+namespace orrery::server {
+namespace {
+
+std::string EndpointEntryName(NodeId member) {
+  return "endpoint/" + member.ToHex();
+}
+
+Endpoint ConfiguredEndpoint(const Config& config) {
+  return {config.announce_client_ip, config.announce_hostname,
+          config.announce_client_port != 0 ? config.announce_client_port : config.cluster_client_port};
+}
+
+std::string EncodeEndpoint(const Endpoint& endpoint) {
+  std::string bytes;
+  Encoder out(&bytes);
+  out.PutBytes(endpoint.ip);
+  out.PutBytes(endpoint.hostname);
+  out.PutU16(endpoint.port);
+  return bytes;
+}
+
+/// Ignores trailing bytes, so that later versions can add fields.
+Endpoint AnnouncedEndpoint(const NodeAccess& node, NodeId member) {
+  const auto entry = node.Catalog()->Find(EndpointEntryName(member));
+  if (entry == nullptr) return {};
+  Decoder in(entry->value);
+  const Endpoint endpoint{std::string(in.GetBytes()), std::string(in.GetBytes()), in.GetU16()};
+  return in.ok() ? endpoint : Endpoint();
+}
+
+}  // namespace
+
+std::string Endpoint::Host(EndpointType type) const {
+  if (type == EndpointType::kUnknown) return "";
+  return type == EndpointType::kHostname && !hostname.empty() ? hostname : ip;
+}
+
+Endpoint EndpointOf(const NodeAccess& node, const Config& config, const membership::Member& member) {
+  Endpoint endpoint;
+  if (member.id == node.View()->self) {
+    endpoint = ConfiguredEndpoint(config);
+  } else if (member.Supports(membership::kCatalogLevel)) {  // a downgraded node cannot delete its entry
+    endpoint = AnnouncedEndpoint(node, member.id);
+  }
+  if (endpoint.ip.empty()) endpoint.ip = member.host;
+  if (endpoint.port == 0) endpoint.port = member.client_port;
+  return endpoint;
+}
+
+std::string MovedTo(const NodeAccess& node, const Config& config, SlotId slot,
+                    const membership::Member& member) {
+  const Endpoint endpoint = EndpointOf(node, config, member);
+  return "MOVED " + std::to_string(slot) + " " + endpoint.Host(config.endpoint_type) + ":" +
+         std::to_string(endpoint.port);
+}
+
+void EndpointAnnouncer::Announce(NodeAccess& node, const Config& config) {
+  const NodeId self = node.View()->self;
+  const Endpoint wanted = ConfiguredEndpoint(config);
+  if (is_changing_ || wanted == AnnouncedEndpoint(node, self)) return;
+  is_changing_ = true;
+  node.ChangeCatalog({replication::CatalogChange::Put(EndpointEntryName(self), EncodeEndpoint(wanted))},
+                     [this](const Status&) { is_changing_ = false; });
+}
+
+}  // namespace orrery::server
