@@ -22,6 +22,7 @@ foreach(client redis-cli hiredis redis-py)
   orrery_compat_test(clients/${client})
 endforeach()
 orrery_compat_test(transactions/redis-py)
+orrery_compat_test(faces)
 # Comparisons with redis-server.
 orrery_compat_test(command-info)
 orrery_compat_test(differential)

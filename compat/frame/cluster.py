@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Runs a cluster of real nodes on this machine while a command runs.
 
-    compat/frame/cluster.py [--nodes 3] [--set "name value"]... -- command [word...]
+    compat/frame/cluster.py [--nodes 3] [--cluster-ports] [--set "name value"]... -- command [word...]
 
 The command gets these environment variables:
 
@@ -121,14 +121,17 @@ class Cluster:
         with open(os.path.join(root, "cluster.json")) as file:
             facts = json.load(file)
         self.root, self.ports, self.settings = root, facts["ports"], facts["settings"]
+        self.cluster_ports = facts.get("cluster_ports", [])
         self._children = {}
 
     @classmethod
-    def create(cls, nodes=3, settings=()):
-        """Starts a cluster and waits until all nodes serve. `settings` are command line arguments."""
+    def create(cls, nodes=3, settings=(), cluster_ports=False):
+        """Starts a cluster and waits until all nodes serve. `settings` are command line arguments. With
+        `cluster_ports`, each node also gets a cluster-client-port."""
         root = tempfile.mkdtemp(prefix="orrery-compat-")
         with open(os.path.join(root, "cluster.json"), "w") as file:
-            json.dump({"ports": free_ports(nodes), "settings": list(settings)}, file)
+            ports = free_ports(2 * nodes if cluster_ports else nodes)
+            json.dump({"ports": ports[:nodes], "cluster_ports": ports[nodes:], "settings": list(settings)}, file)
         cluster = cls(root)
         for node in range(nodes):
             cluster.start(node)
@@ -137,10 +140,10 @@ class Cluster:
             raise RuntimeError(f"the nodes do not serve; see {root}")
         return cluster
 
-    def ask(self, node, line):
+    def ask(self, node, line, ports=()):
         name = "--requirepass"
         password = self.settings[self.settings.index(name) + 1] if name in self.settings else ""
-        return ask(self.ports[node], line, password=password)
+        return ask((ports or self.ports)[node], line, password=password)
 
     def info(self, node):
         """Returns the fields of INFO dynamo."""
@@ -157,6 +160,8 @@ class Cluster:
         words = [os.environ.get("ORRERY_SERVER", SERVER), "--bind", "127.0.0.1", "--port", str(self.ports[node]),
                  "--dir", self.dir(node), "--logfile", self.log(node), "--threads", "1",
                  "--enable-debug-command", "yes", "--cluster-name", os.path.basename(self.root)]
+        if self.cluster_ports:
+            words += ["--cluster-client-port", str(self.cluster_ports[node])]
         words += PATIENCE + self.settings + ["--seeds"] + [f"127.0.0.1:{port}" for port in self.ports]
         with open(os.path.join(self.dir(node), "out"), "ab") as out:
             child = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
@@ -191,7 +196,7 @@ class Cluster:
         def serve():
             alive = [node for node in range(len(self.ports)) if self.pid(node) != 0]
             for node in alive:
-                if "cluster_state:ok" not in self.ask(node, "CLUSTER INFO"):
+                if "cluster_state:ok" not in self.ask(node, "CLUSTER INFO", self.cluster_ports):
                     return False
                 if f"members_alive:{len(alive)}\r\n" not in self.ask(node, "INFO dynamo"):
                     return False
@@ -219,9 +224,9 @@ class Cluster:
 
 
 @contextlib.contextmanager
-def running(nodes=3, settings=()):
+def running(nodes=3, settings=(), cluster_ports=False):
     """A cluster for a with block. Its data is kept if the block raises an exception."""
-    cluster = Cluster.create(nodes, settings)
+    cluster = Cluster.create(nodes, settings, cluster_ports)
     try:
         yield cluster
     except BaseException:
@@ -247,7 +252,7 @@ def control(words):
 
 def run_command(arguments):
     cluster = Cluster.create(arguments.nodes, [word for pair in arguments.set for word in
-                                               ("--" + pair.split()[0], *pair.split()[1:])])
+                                               ("--" + pair.split()[0], *pair.split()[1:])], arguments.cluster_ports)
     environment = dict(os.environ, COMPAT_PORTS=" ".join(map(str, cluster.ports)), COMPAT_CLUSTER_ROOT=cluster.root,
                        COMPAT_CLUSTER=os.path.abspath(__file__))
     status = 1
@@ -266,6 +271,7 @@ def main():
         return control(sys.argv[1:])
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--nodes", type=int, default=3)
+    parser.add_argument("--cluster-ports", action="store_true", help="give each node a cluster-client-port")
     parser.add_argument("--set", action="append", default=[], help='a setting for all nodes: "name value"')
     parser.add_argument("command", nargs=argparse.REMAINDER)
     arguments = parser.parse_args()

@@ -322,6 +322,7 @@ CALLS |= {
 # Commands that redis-server 7.0 does not have.
 OURS = {"dget", "dput", "ddel", "dcompare", "client|quorum", "client|no-touch", "client|setinfo"}
 OURS_BELOW = {"ring"}
+OURS |= {"cluster|myshardid", "cluster|slot-stats"}
 
 # Known differences (docs/differences.md): patterns for the call and for the place in the reply, and the
 # reason.

@@ -102,20 +102,17 @@ TEST(EndpointTest, PeersUseTheAnnouncementUnlessTheMemberWasDowngraded) {
 TEST(EndpointTest, TheSlotMapFollowsTheSettingsAndTheView) {
   TestServer server("", 1);
   TestClient client(server.port());
-  const auto slots = [&] {
-    client.Send(TestClient::Encode("cluster slots"));
-    return client.ReadReply();
-  };
-  const std::string self = ":7001\r\n$40\r\n" + FakeNode::kSelf.ToName() + "\r\n";
-  EXPECT_TRUE(Has(slots(), "127.0.0.1\r\n" + self + "*0\r\n"));
+  const auto slots = [&] { return client.Ask("cluster slots"); };
+  const std::string self = " 7001 " + FakeNode::kSelf.ToName();
+  EXPECT_TRUE(Has(slots(), "[127.0.0.1" + self + " []]"));
   client.Ask("config set cluster-announce-hostname one");
-  EXPECT_TRUE(Has(slots(), "127.0.0.1\r\n" + self + "*2\r\n$8\r\nhostname\r\n$3\r\none\r\n"));
+  EXPECT_TRUE(Has(slots(), "[127.0.0.1" + self + " [hostname one]]"));
   EXPECT_TRUE(Has(client.Ask("cluster nodes"), " 127.0.0.1:7001@17001,one myself"));
   client.Ask("config set cluster-preferred-endpoint-type hostname");
-  EXPECT_TRUE(Has(slots(), "one\r\n" + self + "*2\r\n$2\r\nip\r\n"));
-  EXPECT_TRUE(Has(slots(), "127.0.0.1\r\n:7003\r\n"));
+  EXPECT_TRUE(Has(slots(), "[one" + self + " [ip 127.0.0.1]]"));
+  EXPECT_TRUE(Has(slots(), "[127.0.0.1 7003 "));
   client.Ask("config set cluster-preferred-endpoint-type unknown-endpoint");
-  EXPECT_TRUE(Has(slots(), "$-1\r\n" + self + "*4\r\n"));
+  EXPECT_TRUE(Has(slots(), "[(nil)" + self + " [ip 127.0.0.1 hostname one]]"));
   server.OnEveryLoop(
       [&](size_t i) { server.nodes[i]->Change([](ClusterView* view) { view->alive.erase(NodeId{3}); }); });
   EXPECT_FALSE(Has(slots(), NodeId{3}.ToName()));
@@ -138,9 +135,8 @@ TEST(SlotStatsTest, ListsOnlyTheSlotsThatTheNodeCoordinates) {
   TestClient client(server.port());
   const auto ranges = CoordinatedSlots(FakeNode(nullptr))[FakeNode::kSelf];
   const auto expect_only = [&](const std::string& filter, SlotId slot) {
-    client.Send(TestClient::Encode("cluster slot-stats " + filter));
-    const std::string number = ":" + std::to_string(slot) + "\r\n";
-    EXPECT_EQ(client.ReadReply(), "*1\r\n*2\r\n" + number + "*2\r\n$9\r\nkey-count\r\n" + number) << filter;
+    const std::string number = std::to_string(slot);
+    EXPECT_EQ(client.Ask("cluster slot-stats " + filter), "[[" + number + " [key-count " + number + "]]]");
   };
   const SlotId edge = ranges.front().last;
   expect_only("slotsrange " + std::to_string(edge) + " " + std::to_string(edge + 1), edge);

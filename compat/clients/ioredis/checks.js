@@ -1,7 +1,7 @@
 'use strict';
 // ioredis, from npm: a plain client on any node, and Cluster.
-const Redis = require('ioredis');
-const { assert, check, finish, nodes, delay, refused, eventually, goOn, PORTS, PASSWORD } = require('../node/harness');
+const { assert, check, finish, nodes, delay, refused, eventually, goOn, PACKAGE, PORTS, PASSWORD } = require('../node/harness');
+const Redis = require(PACKAGE);
 
 const plain = (options = {}) => quiet(new Redis({ port: PORTS[0], password: PASSWORD, ...options }));
 const clustered = (options = {}) => quiet(new Redis.Cluster(
@@ -245,9 +245,10 @@ async function clusterReconnect() {
 }
 
 async function main() {
-  console.log(`# ioredis ${require('ioredis/package.json').version}, node ${process.versions.node}`);
+  console.log(`# ioredis ${require(`${PACKAGE}/package.json`).version}, node ${process.versions.node}`);
   const c = plain();
   await check('connect', async () => assert.equal(await c.ping(), 'PONG'));
+  await check('protocol', async () => assert.match(await c.client('INFO'), PACKAGE === 'ioredis' ? /resp=2/ : /resp=3/));
   await check('auth', auth);
   await check('select', () => select(c));
   await check('setname', setname);

@@ -1,8 +1,8 @@
 'use strict';
 // redis (node-redis), from npm: createClient with RESP2 and RESP3, and createCluster.
-const { createClient, createCluster } = require('redis');
 const { createClient: createClient4 } = require('redis-4');
-const { assert, check, finish, nodes, delay, refused, eventually, goOn, PORTS, PASSWORD } = require('../node/harness');
+const { assert, check, finish, nodes, delay, refused, eventually, goOn, PACKAGE, PORTS, PASSWORD } = require('../node/harness');
+const { createClient, createCluster } = require(PACKAGE);
 
 async function plain(port = PORTS[0], options = {}) {
   const client = createClient({ url: `redis://127.0.0.1:${port}`, password: PASSWORD, ...options });
@@ -297,9 +297,10 @@ async function clusterReconnect() {
 }
 
 async function main() {
-  console.log(`# redis ${require('redis/package.json').version}, node ${process.versions.node}`);
+  console.log(`# redis ${require(`${PACKAGE}/package.json`).version}, node ${process.versions.node}`);
   const c = await plain();
   await check('connect', async () => assert.equal(await c.ping(), 'PONG'));
+  await check('protocol', async () => assert.equal((await c.clientInfo()).resp, PACKAGE === 'redis' ? 2 : 3));
   await check('auth', auth);
   await check('select', () => select(c));
   await check('setname', setname);

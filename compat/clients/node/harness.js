@@ -5,6 +5,7 @@ const assert = require('node:assert/strict');
 const { execFileSync } = require('node:child_process');
 
 const PORTS = process.env.COMPAT_PORTS.split(' ').map(Number);
+const PACKAGE = process.argv[2]; // a name in package.json
 const PASSWORD = 'sesame';
 const KILL_AT = 200; // writes
 const WRITES_AFTER_KILL = 300;
@@ -91,4 +92,4 @@ async function goOn(name, { write, count, read, look, kill }) {
   assert.ok(total >= counted, `the counter is ${total}, but ${counted} increments were acknowledged`);
 }
 
-module.exports = { assert, check, finish, nodes, delay, refused, eventually, goOn, PORTS, PASSWORD };
+module.exports = { assert, check, finish, nodes, delay, refused, eventually, goOn, PACKAGE, PORTS, PASSWORD };

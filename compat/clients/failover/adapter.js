@@ -1,0 +1,44 @@
+'use strict';
+// adapter.js PACKAGE plain|cluster PORT...
+const { serve } = require('../../frame/adapter');
+
+const [name, mode, ...ports] = process.argv.slice(2);
+const library = require(name);
+const addresses = ports.map((port) => ({ host: '127.0.0.1', port: Number(port) }));
+const isIoredis = name.startsWith('ioredis');
+const TIMEOUT_MS = 2000;
+let client;
+
+async function connect() {
+  if (isIoredis) {
+    client = mode === 'plain' ? new library(addresses[0]) : new library.Cluster(addresses);
+  } else {
+    const rootNodes = addresses.map((socket) => ({ socket }));
+    client = mode === 'plain' ? library.createClient(rootNodes[0]) : library.createCluster({ rootNodes });
+  }
+  client.on('error', () => {}); // commands report their own errors
+  await (isIoredis ? client.ping() : client.connect());
+}
+
+function inTime(promise) {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error('timeout')), TIMEOUT_MS);
+    promise.then(resolve, reject).finally(() => clearTimeout(timer));
+  });
+}
+
+function masters() {
+  if (mode === 'plain') return [client];
+  return isIoredis ? client.nodes('master') : client.masters.map((master) => client.nodeClient(master));
+}
+
+async function scan(pattern) {
+  const found = [];
+  for await (const master of masters()) {
+    const pages = isIoredis ? master.scanStream({ match: pattern }) : master.scanIterator({ MATCH: pattern });
+    for await (const page of pages) found.push(page);
+  }
+  return found.flat();
+}
+
+serve({ connect, scan, set: (key, value) => inTime(client.set(key, value)), get: (key) => inTime(client.get(key)) });

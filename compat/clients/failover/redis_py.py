@@ -1,0 +1,24 @@
+"""redis_py.py plain|cluster PORT..."""
+import json
+import logging
+import sys
+
+from redis import Redis
+from redis.cluster import ClusterNode, RedisCluster
+
+logging.disable()  # it logs redirections
+mode, *ports = sys.argv[1:]
+if mode == "plain":
+    client = Redis("127.0.0.1", ports[0], decode_responses=True)
+else:
+    client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", int(port)) for port in ports], decode_responses=True)
+methods = {"connect": client.ping, "set": client.set, "get": client.get,
+           "scan": lambda pattern: list(client.scan_iter(pattern))}
+
+for line in sys.stdin:
+    method, *arguments = json.loads(line)
+    try:
+        answer = {"result": methods[method](*arguments)}
+    except Exception as error:  # clients may raise anything
+        answer = {"error": str(error)}
+    print(json.dumps(answer), flush=True)
