@@ -1,6 +1,6 @@
 # FOLDERS in order: each may include those before it.
 orrery_module(commands
-  FOLDERS table handlers across_slots batches
+  FOLDERS table handlers across_slots replay batches
   SOURCES
     table/argument_syntax.cpp table/cluster_specs.cpp table/command_command.cpp table/command_flags.cpp
     table/command_families.cpp table/command_help.cpp table/command_keys.cpp table/command_replies.cpp
@@ -23,6 +23,7 @@ orrery_module(commands
     across_slots/random_key_operation.cpp across_slots/request_builder.cpp across_slots/scan_operation.cpp
     across_slots/slot_fan_operation.cpp across_slots/slot_split.cpp across_slots/sort_operation.cpp
     across_slots/split_operation.cpp across_slots/transaction_scope.cpp
+    handlers/bookmark.cpp replay/replay.cpp replay/replay_request.cpp
     batches/batch_executor.cpp batches/batch_requests.cpp batches/batch_runner.cpp batches/held_batch.cpp
     batches/script_session.cpp
   DEPS orrery_replication orrery_scripting orrery_types orrery_resp orrery_storage orrery_causality orrery_base)

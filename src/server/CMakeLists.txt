@@ -18,6 +18,9 @@ orrery_module(server
           messages/invalidation.cpp messages/monitor.cpp messages/pubsub_handlers.cpp messages/subscribers.cpp
           messages/tracking_handlers.cpp messages/tracking_table.cpp
           commands/slot_stats_handler.cpp faces/endpoint.cpp faces/redirector.cpp faces/slot_map_replies.cpp
+          config/follow_settings.cpp follow/applier.cpp follow/discovery.cpp follow/follower.cpp follow/following.cpp follow/link.cpp
+          follow/node_environment.cpp follow/psync_parser.cpp follow/records.cpp follow/replica_handlers.cpp
+          follow/slot_sweep.cpp follow/translator.cpp
           metrics/histogram.cpp metrics/latency_monitor.cpp metrics/metrics.cpp metrics/slowlog.cpp
           node/loop_watch.cpp
           scripts/library_set.cpp scripts/script_cache.cpp scripts/script_hooks.cpp scripts/script_kill.cpp

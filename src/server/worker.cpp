@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "server/follow/following.h"
 #include "server/process/memory_facts.h"
 #include "server/scripts/script_hooks.h"
 #include "server/scripts/script_kill.h"
@@ -19,6 +20,7 @@ Worker::Worker(ServerState& state, size_t index, const LoopParts& parts)
       parts_(parts),
       scripts_(parts.node, parts.runner->script_host().engine, &state.script_cache),
       self_(std::make_shared<Worker*>(this)) {
+  following_ = std::make_unique<Following>(this);
   metrics_.commands_by_id.resize(CommandIndex::Get().entries().size());
   bus().SetListener(this);
   SetConfig(state.config->Get());

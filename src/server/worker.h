@@ -21,6 +21,8 @@
 
 namespace orrery::server {
 
+class Following;
+
 /// CLIENT PAUSE on one loop.
 struct PauseState {
   uint64_t until_us = 0;  ///< 0: no pause
@@ -57,6 +59,7 @@ class Worker final : private messaging::BusListener {
   messaging::Bus& bus() { return *parts_.bus; }
   Subscribers& subscribers() { return subscribers_; }
   TrackingTable& tracking() { return tracking_; }
+  Following& following() { return *following_; }
   const PauseState& pause() const { return pause_; }
 
   /// Takes ownership of an accepted socket that state().client_count already includes.
@@ -122,6 +125,7 @@ class Worker final : private messaging::BusListener {
   ScriptRegistry scripts_;
   Subscribers subscribers_{parts_.bus};
   TrackingTable tracking_{this};
+  std::unique_ptr<Following> following_;
   enum class CatalogWait : uint8_t { kNotAsked, kAsked, kOver };
   CatalogWait catalog_wait_ = CatalogWait::kNotAsked;
   PauseState pause_;

@@ -196,10 +196,7 @@ TEST(ConfigFileTest, RefusesBadLinesInRedisWords) {
       {"appendfilename \"\"", "appendfilename can't be empty"},
       {"appenddirname a/b", "appenddirname can't be a path, just a dirname"},
       {"replicaof no", "wrong number of arguments"},
-      {"replicaof 10.0.0.1 6379",
-       "a node cannot be the replica of another server: it would start without that server's keys. Take this "
-       "line "
-       "out, and name nodes to join in 'seeds'"},
+      {"replicaof 10.0.0.1 65536", "Invalid master port"},
       {"replication-factor 0", "argument must be between 1 and 16 inclusive"},
       {"cluster-name \"two words\"", "argument must be printable, without blanks and commas"},
       {"seeds nowhere", "'nowhere' is not an address of the form host:port or host:port@peer-port"},
@@ -340,10 +337,10 @@ TEST(ConfigStoreTest, TakesAStartSettingThatIsInForce) {
   EXPECT_EQ(*store.Get(), Config());
 }
 
-TEST(ConfigStoreTest, NoNodeIsAReplicaOfAnother) {
+TEST(ConfigStoreTest, OnlyAFileSetsReplicaOf) {
   ConfigStore store{Config()};
   EXPECT_FALSE(store.Set(Changes{{"replicaof", "127.0.0.1 1"}}).ok());
-  EXPECT_FALSE(ParseConfig("replicaof 127.0.0.1 1\n").ok());
+  EXPECT_EQ(ParseConfig("replicaof 127.0.0.1 1\n")->replicaof_port, 1);
   const std::string_view patterns[] = {"*of"};
   EXPECT_EQ(MatchSettings(*store.Get(), patterns), (Changes{{"replicaof", ""}, {"slaveof", ""}}));
 }

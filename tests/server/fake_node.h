@@ -87,6 +87,10 @@ class FakeRunner final : public CommandRunner {
   void Watch(std::string_view /*key*/, const Caller& /*caller*/, Done done) override {
     Fail(std::move(done));
   }
+  void Replay(commands::ReplayJobPtr /*job*/, const commands::ReplayOptions& /*options*/,
+              commands::ReplayDone done) override {
+    loop_->Post([done] { done({commands::ReplayResult::Verdict::kRetry, "no quorum"}); });
+  }
   commands::ScriptHost& script_host() override { return script_host_; }
   std::list<commands::RunningScript>& running_scripts() override { return running_scripts_; }
 

@@ -105,8 +105,6 @@ TEST(RedisConfTest, RefusesWhatWouldDoHarmIfItWereIgnored) {
       {"user default on nopass ~cache:* +@all", "its rights cannot be restricted"},
       {"user default on nopass ~* +@all -flushall", "its rights cannot be restricted"},
       {"user default off", "nobody could log in"},
-      {"replicaof 10.0.0.1 6379", "it would start without that server's keys"},
-      {"slaveof 10.0.0.1 6379", "it would start without that server's keys"},
       {"loadmodule /opt/redisearch.so", "there are no modules"},
       {"search.threads 4", "there are no modules"},
       {"sentinel monitor m 10.0.0.1 6379 2", "there is no Sentinel"},
@@ -155,8 +153,8 @@ TEST(RedisConfTest, TellsOnceWhatHasNoEffectAndNothingOfDefaults) {
       notes({"--appendonly no", "--save 3600 1 300 100 60 10000", "--repl-diskless-sync", "no", "--hz", "10",
              "--cluster-enabled", "no", "--list-max-ziplist-size", "-2", "--maxmemory", "0"})
           .empty());
-  EXPECT_EQ(notes({"--masterauth", "s3cret", "--masterauth", "s3cret"}),
-            (std::vector<std::string>{"'masterauth' has no effect: nodes know each other by peer-secret"}));
+  EXPECT_EQ(notes({"--tls-key-file-pass", "s3cret", "--tls-key-file-pass", "s3cret"}),
+            (std::vector<std::string>{"'tls-key-file-pass' has no effect: there is no TLS here"}));
   EXPECT_EQ(notes({"--save", ""}).size(), 1u);  // warn users who want nothing on disk
   EXPECT_EQ(notes({"--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru"}).size(), 2u);
 }

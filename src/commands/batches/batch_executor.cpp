@@ -2,6 +2,7 @@
 
 #include "commands/batches/batch_requests.h"
 #include "commands/batches/script_session.h"
+#include "commands/replay/replay_request.h"
 #include "orrery/base/marks.h"
 #include "orrery/types/key_view.h"
 
@@ -115,6 +116,8 @@ void BatchExecutor::Execute(const replication::Request& request, storage::Transa
   const std::string_view name = request.args.size() == 2 ? request.args[0] : std::string_view();
   if (name == kWatchRequest) {
     *reply = VersionOfKey(transaction, request.db, request.args[1]);
+  } else if (request.args[0] == kReplayRequest) {
+    *reply = ExecuteReplay(&commands_, request, transaction);
   } else if (name != kBatchRequest) {
     commands_.Execute(request, transaction, reply);
   } else if (!SlotBatch(&commands_, host_, transaction).Run(request, reply)) {

@@ -62,6 +62,8 @@ std::string_view ScriptSession::Resolve() {
   const bool node_decides = found->name == "debug" && parent == nullptr && host_.run_on_node;
   if ((found->flags & kNoscript) != 0 && !node_decides)
     return "ERR This Redis command is not allowed from script";
+  if ((found->flags & kWrite) != 0 && read_only_ && host_.is_replica && host_.is_replica())
+    return "READONLY You can't write against a read only replica.";
   if ((found->flags & (kWrite | kMayReplicate)) != 0 && read_only_)
     return "ERR Write commands are not allowed from read-only scripts.";
   spec_ = found;

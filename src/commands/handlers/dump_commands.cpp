@@ -126,7 +126,8 @@ void Restore(CommandContext& context) {
   auto value = types::ReadDump(context.arg(3));
   if (!value) return context.reply.Error(WhyUnreadable(context.arg(3)));
   const uint64_t now_ms = context.transaction.now_ms();
-  const uint64_t deadline_ms = static_cast<uint64_t>(*ttl) + (options.absolute ? 0 : now_ms);
+  const uint64_t deadline_ms =
+      static_cast<uint64_t>(*ttl) + (options.absolute ? 0 : context.transaction.wall_ms());
   if (*ttl > 0 && deadline_ms <= now_ms) {
     types::KeyView key = AnyKeyAt(context, 1);
     DeleteKey(&key);

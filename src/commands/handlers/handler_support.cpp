@@ -100,8 +100,9 @@ std::optional<uint64_t> ExpiryArg(CommandContext& context, const ExpiryOption& o
                                   std::string_view name) {
   const std::optional<int64_t> number = IntegerArg(context, option.number_arg);
   if (!number) return std::nullopt;
-  const auto unix_ms =
-      *number <= 0 ? std::nullopt : ToUnixMs(*number, option.unit, option.base, context.transaction.now_ms());
+  const auto unix_ms = *number <= 0
+                           ? std::nullopt
+                           : ToUnixMs(*number, option.unit, option.base, context.transaction.wall_ms());
   if (!unix_ms || *unix_ms <= 0) {
     ReplyInvalidExpiry(context, name);
     return std::nullopt;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "commands/handlers/bookmark.h"
 #include "commands/handlers/handler_support.h"
 #include "commands/handlers/scan_cursor.h"
 #include "commands/handlers/slot_digest.h"
@@ -189,16 +190,23 @@ void Scan(CommandContext& context) {
 void Flush(CommandContext& context) {
   const std::string prefix = context.argc() > 1 ? std::string() : storage::DbPrefix(context.db());
   bool any = false;
-  context.transaction.Scan(prefix, {}, [&](std::string_view, const Row&) {
-    any = true;
-    return false;
+  context.transaction.Scan(prefix, {}, [&](std::string_view row_key, const Row&) {
+    any = row_key != storage::kBookmarkRow;
+    return !any;
   });
-  if (any) context.transaction.RemoveScope(prefix);
+  if (!any) return context.reply.Ok();
+  const bool covers_bookmark = storage::kBookmarkRow.starts_with(prefix);
+  const std::optional<Bookmark> bookmark = ReadBookmark(&context.transaction);
+  context.transaction.RemoveScope(prefix);
+  if (covers_bookmark && bookmark) WriteBookmark(&context.transaction, *bookmark);
   context.reply.Ok();
 }
 
 // orrery.purge: removes expired rows.
 void Purge(CommandContext& context) {
+  // A command that extends a key's life may still be on its way from the source.
+  if (const auto bookmark = ReadBookmark(&context.transaction); bookmark && !bookmark->is_sealed())
+    return context.reply.Error("ERR the slot follows another server");
   context.reply.Integer(static_cast<int64_t>(types::PurgeExpired(&context.transaction, kPurgeRowsMax)));
 }
 

@@ -86,7 +86,7 @@ void Expire(CommandContext& context, TimeUnit unit, TimeBase base, std::string_v
   if (!ParseExpireCondition(context, &condition)) return;
   const auto number = IntegerArg(context, 2);
   if (!number) return;
-  const auto unix_ms = ToUnixMs(*number, unit, base, context.transaction.now_ms());
+  const auto unix_ms = ToUnixMs(*number, unit, base, context.transaction.wall_ms());
   if (!unix_ms) return ReplyInvalidExpiry(context, name);
   KeyView key = AnyKeyAt(context, 1);
   if (!key.exists() || !Meets(condition, key.deadline(), *unix_ms)) return context.reply.Integer(0);

@@ -139,12 +139,22 @@ std::span<const CommandSpec> ServerCommands() {
           .Syntax("[VERSION version:i]")
           .Docs("server", "5.0.0", "O(N) with N nodes", "Draws the ring"),
       Container("memory", "server", "4.0.0", "Commands about memory", kMemorySubcommands),
+      Command("replicaof", 3, kAdmin | kNoscript | kStale | kNoAsyncLoading)
+          .Syntax("host port:i")
+          .Docs("server", "5.0.0", "O(1)", "Makes the cluster follow another server, or stop following it"),
+      Command("role", 1, kNoscript | kAnytime | kFast)
+          .Categories("admin dangerous")
+          .Docs("server", "2.8.12", "O(1)", "Whether the cluster follows another server"),
       Command("save", 1, kAdmin | kNoscript | kNoAsyncLoading | kNoMulti)
           .Docs("server", "1.0.0", "O(N) with N files", "Makes a checkpoint of the node's store"),
       Command("shutdown", -1, kOperator | kNoMulti | kAllowBusy)
           .Syntax("[nosave_save=NOSAVE|SAVE] [NOW] [FORCE] [ABORT]")
           .Docs("server", "1.0.0", "O(N) with N unsynced bytes",
                 "Finishes what is in flight, syncs the disk, and stops the node"),
+      Command("slaveof", 3, kAdmin | kNoscript | kStale | kNoAsyncLoading)
+          .Syntax("host port:i")
+          .Deprecated("5.0.0", "`REPLICAOF`")
+          .Docs("server", "1.0.0", "O(1)", "The old name of REPLICAOF"),
       Container("slowlog", "server", "2.2.12", "Commands about the slow log", kSlowlogSubcommands),
       Command("time", 1, kAnytime | kFast)
           .Tips(kNondeterministic)

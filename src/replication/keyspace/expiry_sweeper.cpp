@@ -56,7 +56,8 @@ void ExpirySweeper::Purge(SlotId slot) {
   request.read_quorum = static_cast<uint8_t>(context_.placements.PlacementCount(slot));
   request.args.Append("orrery.purge");
   coordinator_.Submit(std::move(request), [this, slot](const Response& response) {
-    if (response.outcome != Outcome::kReply) return InvalidateExpired(slot);
+    if (response.outcome != Outcome::kReply || response.reply.starts_with('-'))
+      return InvalidateExpired(slot);
     invalidated_ms_.erase(slot);
     schedule_.Add(slot, context_.clock->WallMs());  // to find the next deadline
   });

@@ -24,8 +24,8 @@ CommandIndex::CommandIndex() {
   }
   for (auto* family :
        {&ConnectionHandlers, &ClientHandlers, &ConfigHandlers, &InfoHandlers, &ObservationHandlers,
-        &MemoryHandlers, &ProcessHandlers, &ClusterHandlers, &RingHandlers, &TransactionHandlers,
-        &ScriptHandlers, &FunctionHandlers, &PubsubHandlers, &TrackingHandlers}) {
+        &MemoryHandlers, &ProcessHandlers, &ClusterHandlers, &RingHandlers, &ReplicaHandlers,
+        &TransactionHandlers, &ScriptHandlers, &FunctionHandlers, &PubsubHandlers, &TrackingHandlers}) {
     for (const ServerCommand& command : (*family)()) {
       auto* entry = const_cast<CommandEntry*>(FindByName(command.full_name));
       ORRERY_CHECK(entry != nullptr);

@@ -81,6 +81,7 @@ std::span<const ServerCommand> MemoryHandlers();
 std::span<const ServerCommand> ProcessHandlers();
 std::span<const ServerCommand> ClusterHandlers();
 std::span<const ServerCommand> RingHandlers();
+std::span<const ServerCommand> ReplicaHandlers();
 std::span<const ServerCommand> TransactionHandlers();
 std::span<const ServerCommand> ScriptHandlers();
 std::span<const ServerCommand> FunctionHandlers();

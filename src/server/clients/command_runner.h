@@ -11,6 +11,7 @@
 #include "orrery/commands/batch_runner.h"
 #include "orrery/commands/blocked_call.h"
 #include "orrery/commands/command.h"
+#include "orrery/commands/replay.h"
 #include "server/faces/face.h"
 
 namespace orrery::server {
@@ -38,6 +39,9 @@ class CommandRunner {
   /// These call done as Run does. commands::BatchRunner describes the replies.
   virtual void RunBatch(commands::Batch batch, const Caller& caller, Done done) = 0;
   virtual void Watch(std::string_view key, const Caller& caller, Done done) = 0;
+  /// See commands::Replay.
+  virtual void Replay(commands::ReplayJobPtr job, const commands::ReplayOptions& options,
+                      commands::ReplayDone done) = 0;
 
   /// The runner provides the engine, and the server sets the other fields.
   virtual commands::ScriptHost& script_host() = 0;

@@ -2,6 +2,7 @@
 #include "orrery/commands/dispatcher.h"
 #include "server/clients/connection.h"
 #include "server/config/command_names.h"
+#include "server/follow/following.h"
 #include "server/messages/monitor.h"
 #include "server/scripts/script_resolver.h"
 #include "server/worker.h"
@@ -207,6 +208,8 @@ void ClientConnection::ResumePostponed() {
 void ClientConnection::Run(const CommandEntry& entry, commands::Args args, size_t request_bytes,
                            uint64_t started_us) {
   last_command_ = &entry;
+  if ((entry.spec->flags & commands::kWrite) != 0 && worker_.following().RefusesWrites())
+    return Reject(&entry, kReadOnlyReplica);
   if (Queues(entry)) return Enqueue(entry, args, request_bytes);
   if (IsDisabled(session_.face, *entry.spec)) return Reject(&entry, kClusterDisabled);
   if (session_.face == Face::kCluster) {

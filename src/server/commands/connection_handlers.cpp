@@ -2,6 +2,7 @@
 #include <string>
 
 #include "server/commands/handler_tools.h"
+#include "server/follow/following.h"
 #include "server/messages/monitor.h"
 #include "server/version.h"
 
@@ -158,7 +159,7 @@ void Hello(ServerCall& call) {
   reply.BulkString("mode");
   reply.BulkString(ModeName(call.session().face));
   reply.BulkString("role");
-  reply.BulkString("master");
+  reply.BulkString(call.worker.following().is_active() ? "replica" : "master");
   reply.BulkString("modules");
   reply.Array(0);
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/commands/handler_tools.h"
+#include "server/follow/following.h"
 #include "server/messages/monitor.h"
 #include "server/scripts/script_resolver.h"
 
@@ -40,7 +41,7 @@ std::vector<commands::Statement> ExecOperation::MakeStatements() {
   std::vector<commands::Statement> statements;
   statements.reserve(queue_.size());
   commands::SessionOptions options = client_.session().options();
-  ScriptResolver scripts(&client_.worker().scripts());
+  ScriptResolver scripts(&client_.worker().scripts(), client_.worker().following().RefusesWrites());
   for (size_t i = 0; i < queue_.size(); ++i) {
     const CommandEntry& entry = queue_.entry(i);
     const commands::Args args = queue_.Arguments(i);

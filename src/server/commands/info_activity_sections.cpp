@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "server/commands/info_data.h"
+#include "server/follow/following.h"
 
 namespace orrery::server {
 namespace {
@@ -62,15 +63,18 @@ std::string InfoStats(const InfoData& data) {
   return text;
 }
 
-/// In Redis terms, every node is a master. The Cluster and Dynamo sections describe its peers.
+/// In Redis terms, a node is a master unless the cluster follows a source. The Cluster and Dynamo sections
+/// describe its peers.
 std::string InfoReplication(const InfoData& data) {
+  ReplicaInfo info{"role:master\r\n", data.worker.state().run_id, data.counter("events_applied")};
+  if (data.worker.following().is_active()) info = DescribeReplica(data.worker);
   return fmt::format(
-      "role:master\r\nconnected_slaves:0\r\nmaster_failover_state:no-failover\r\nmaster_replid:{}\r\nmaster_"
+      "{}connected_slaves:0\r\nmaster_failover_state:no-failover\r\nmaster_replid:{}\r\nmaster_"
       "replid2:{}\r\n"
       "master_repl_offset:{}\r\nsecond_repl_offset:-1\r\nrepl_backlog_active:1\r\nrepl_backlog_size:{}\r\n"
       "repl_backlog_first_byte_offset:0\r\nrepl_backlog_histlen:{}\r\n",
-      data.worker.state().run_id, kNoReplicationId, data.counter("events_applied"),
-      data.worker.config().backlog_bytes, data.facts.backlog_bytes);
+      info.role_lines, info.replication_id, kNoReplicationId, info.offset, data.worker.config().backlog_bytes,
+      data.facts.backlog_bytes);
 }
 
 std::string InfoCommandStats(const InfoData& data) {

@@ -2,6 +2,7 @@
 
 #include "orrery/base/text.h"
 #include "server/commands/handler_tools.h"
+#include "server/follow/following.h"
 #include "server/scripts/script_kill.h"
 #include "server/scripts/script_resolver.h"
 
@@ -11,7 +12,8 @@ namespace {
 /// EVAL, EVALSHA, FCALL and their read-only forms.
 void CallScript(ServerCall& call) {
   Session& session = call.session();
-  auto statement = ScriptResolver(&call.worker.scripts()).Resolve(call.entry, call.args, session.options());
+  auto statement = ScriptResolver(&call.worker.scripts(), call.worker.following().RefusesWrites())
+                       .Resolve(call.entry, call.args, session.options());
   if (!statement.ok()) return call.reply.Error(statement.status().message());
   commands::Batch batch;
   batch.statements.push_back(std::move(*statement));

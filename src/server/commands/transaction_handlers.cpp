@@ -3,6 +3,7 @@
 
 #include "server/commands/exec_operation.h"
 #include "server/commands/handler_tools.h"
+#include "server/follow/following.h"
 
 namespace orrery::server {
 namespace {
@@ -19,11 +20,20 @@ void Discard(ServerCall& call) {
   call.reply.Ok();
 }
 
+bool HasWrites(CommandQueue& queue) {
+  for (size_t i = 0; i < queue.size(); ++i) {
+    if ((queue.entry(i).spec->flags & commands::kWrite) != 0) return true;
+  }
+  return false;
+}
+
 void Exec(ServerCall& call) {
   if (!call.session().multi.is_open) return call.reply.Error("ERR EXEC without MULTI");
   MultiState multi = call.session().TakeMulti();
   if (multi.has_errors)
     return call.reply.Error("EXECABORT Transaction discarded because of previous errors.");
+  if (call.worker.following().RefusesWrites() && HasWrites(multi.queue))
+    return call.reply.Error("EXECABORT Transaction discarded because of: " + std::string(kReadOnlyReplica));
   if (multi.watch_failed) return call.reply.NullArray();
   // A queued CLIENT REPLY ON may turn replies back on, so the operation decides which ones to send.
   if (call.session().replies_off) call.AnswerAnyway();

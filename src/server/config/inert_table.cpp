@@ -64,7 +64,6 @@ constexpr std::string_view kNoTimer = "there is no periodic task whose pace it c
 constexpr std::string_view kSystem = "it is left to the operating system";
 constexpr std::string_view kNoUsers = "there is no user but 'default'";
 constexpr std::string_view kNoTls = "there is no TLS here";
-constexpr std::string_view kPeerSecret = "nodes know each other by peer-secret";
 constexpr std::string_view kNodeNames = "the log names nodes by their ids";
 constexpr std::string_view kNoChildren = "there is no such thread or process";
 constexpr std::string_view kNoDelays = "it delays or watches Redis's own code, for its tests";
@@ -131,9 +130,7 @@ constexpr Inert kInert[] = {
     {"hll-sparse-max-bytes", Memory(), "3000", kNoEncodings},
     {"stream-node-max-bytes", Memory(), "4096", kNoEncodings},
     {"stream-node-max-entries", Integer(0, INT64_MAX), "100", kNoEncodings},
-    {"replicaof", Of(Kind::kNoReplica), "", kNoReplicaOf, "slaveof", Setting::kImmutable},
     {"replica-serve-stale-data", kYesNo, "yes", kNoReplicaOf, "slave-serve-stale-data"},
-    {"replica-read-only", kYesNo, "yes", kNoReplicaOf, "slave-read-only"},
     {"replica-priority", Integer(0, kIntMax), "100", kNoReplicaOf, "slave-priority"},
     {"replica-lazy-flush", kYesNo, "no", kNoReplicaOf, "slave-lazy-flush"},
     {"replica-announced", kYesNo, "yes", kNoReplicaOf},
@@ -186,8 +183,6 @@ constexpr Inert kInert[] = {
     {"sanitize-dump-payload", Choice(kSanitizing), "no", "RESTORE checks all of what it is given"},
 
     // Access control and identity.
-    {"masterauth", kText, "", kPeerSecret, {}, Setting::kSecret},
-    {"masteruser", kText, "", kPeerSecret, {}, Setting::kSecret},
     {"cluster-announce-human-nodename", Of(Kind::kHostName), "", kNodeNames, {}, Setting::kHidden},
     {"cluster-allow-pubsubshard-when-down", kYesNo, "yes", kAlwaysCluster},
     {"enable-module-command", Choice(kAllowed), "no", "there are no modules", {}, Setting::kImmutable},

@@ -39,16 +39,6 @@ std::string CheckOomScores(std::span<const std::string> words) {
   return {};
 }
 
-std::string CheckNoReplica(std::span<const std::string> words) {
-  if (words.size() == 1 && words[0].empty()) return {};
-  if (words.size() != 2) return "wrong number of arguments";
-  const bool no_one = EqualsIgnoringCase(words[0], "no") && EqualsIgnoringCase(words[1], "one");
-  if (no_one) return {};
-  return "a node cannot be the replica of another server: it would start without that server's keys. Take "
-         "this line "
-         "out, and name nodes to join in 'seeds'";
-}
-
 std::string CheckInteger(const InertValue& value, const std::string& word) {
   const auto number = resp::ParseInteger(word);
   if (!number) return "argument couldn't be parsed into an integer";
@@ -163,8 +153,6 @@ std::string CheckInert(const InertValue& value, std::string_view name, std::span
       return CheckOomScores(words);
     case Kind::kSavePoints:
       return CheckSavePoints(words);
-    case Kind::kNoReplica:
-      return CheckNoReplica(words);
   }
   return {};
 }
@@ -187,8 +175,6 @@ std::string ShowInert(const InertValue& value, std::span<const std::string> word
       return Joined({}, words);
     case Kind::kSavePoints:
       return word.empty() ? std::string() : Joined(std::string(before), words);
-    case Kind::kNoReplica:
-      return {};
     default:
       return word;
   }

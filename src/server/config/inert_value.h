@@ -30,7 +30,6 @@ struct InertValue {
     kTitleTemplate,  ///< for proc-title-template
     kOomScores,      ///< three numbers
     kSavePoints,     ///< pairs of numbers; multiple lines accumulate
-    kNoReplica,      ///< "no one"
   };
   Kind kind = Kind::kText;
   int64_t min = 0;
@@ -41,8 +40,7 @@ struct InertValue {
   std::span<const InertChoice> choices = {};
 
   bool takes_many_words() const {
-    return kind == Kind::kOomScores || kind == Kind::kSavePoints || kind == Kind::kNoReplica ||
-           kind == Kind::kChoices;
+    return kind == Kind::kOomScores || kind == Kind::kSavePoints || kind == Kind::kChoices;
   }
 };
 

@@ -6,6 +6,7 @@
 
 #include "orrery/base/text.h"
 #include "orrery/commands/command_table.h"
+#include "server/config/follow_settings.h"
 #include "server/config/inert_value.h"
 #include "server/config/key_event_setting.h"
 #include "server/config/setting.h"
@@ -365,9 +366,9 @@ std::unordered_map<std::string, const Setting*> IndexSettings() {
 const std::vector<Setting>& AllSettings() {
   static const std::vector<Setting> settings = [] {
     std::vector<Setting> all;
-    for (auto* part :
-         {&NetworkSettings, &ProcessSettings, &ClientSettings, &TransactionSettings, &ObservationSettings,
-          &EncodingSettings, &ClusterSettings, &FaceSettings, &StorageSettings, &InertSettings}) {
+    for (auto* part : {&NetworkSettings, &ProcessSettings, &ClientSettings, &TransactionSettings,
+                       &ObservationSettings, &EncodingSettings, &ClusterSettings, &FaceSettings,
+                       &FollowSettings, &StorageSettings, &InertSettings}) {
       for (Setting& setting : (*part)()) all.push_back(std::move(setting));
     }
     return all;

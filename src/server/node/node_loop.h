@@ -125,6 +125,10 @@ class NodeLoop final : public runtime::PeerEvents,
            Done done) override;
   void RunBatch(commands::Batch batch, const Caller& caller, Done done) override;
   void Watch(std::string_view key, const Caller& caller, Done done) override;
+  void Replay(commands::ReplayJobPtr job, const commands::ReplayOptions& options,
+              commands::ReplayDone done) override {
+    commands::Replay(&dispatcher_->environment(), options, std::move(job), std::move(done));
+  }
   commands::ScriptHost& script_host() override { return script_host_; }
   std::list<commands::RunningScript>& running_scripts() override { return batches_->running_scripts(); }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "server/config/command_names.h"
+#include "server/follow/following.h"
 #include "server/messages/monitor.h"
 #include "server/worker.h"
 
@@ -78,6 +79,7 @@ void ConfigureScriptHost(Worker& worker, commands::ScriptHost* host) {
   host->databases = config.databases;
   host->busy_threshold_ms = config.busy_reply_threshold_ms;
   host->wall_us = [&worker] { return worker.loop().WallUs(); };
+  host->is_replica = [&worker] { return worker.following().is_active(); };
   host->run_on_node = std::bind_front(RunForScript, std::ref(worker));
   host->on_call = std::bind_front(CountScriptCall, std::ref(worker.metrics()));
   ConnectToBus(worker, host);

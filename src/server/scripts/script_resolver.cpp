@@ -43,7 +43,9 @@ Result<commands::Statement> ScriptResolver::Resolve(const CommandEntry& entry, c
   if (is_ro_command && flags->declared && !flags->no_writes) {
     return Status::Invalid("ERR Can not execute a script with write flag using *_ro command.");
   }
-  script.read_only = is_ro_command || flags->no_writes;
+  if (refuses_writes_ && flags->declared && !flags->no_writes)
+    return Status::Invalid("READONLY Can not run script with write flag on readonly replica");
+  script.read_only = is_ro_command || flags->no_writes || refuses_writes_;
   return commands::Statement{entry.spec, options.db, options.resp, StatementArguments(entry.script, args),
                              std::move(script)};
 }

@@ -13,7 +13,9 @@ namespace orrery::server {
 /// Turns the EVAL, EVALSHA and FCALL commands of one batch into statements.
 class ScriptResolver {
  public:
-  explicit ScriptResolver(ScriptRegistry* registry) : registry_(*registry) {}
+  /// refuses_writes: the node is a read-only replica.
+  explicit ScriptResolver(ScriptRegistry* registry, bool refuses_writes = false)
+      : registry_(*registry), refuses_writes_(refuses_writes) {}
 
   /// Checks the arguments, and finds and compiles the code. The message of a failure is the client's error
   /// line.
@@ -28,6 +30,7 @@ class ScriptResolver {
   Result<scripting::Flags> FindFunction(commands::Args args, commands::Script* script);
 
   ScriptRegistry& registry_;
+  bool refuses_writes_;
   std::map<std::string, ScriptSource> expected_scripts_;  ///< by SHA1
   std::optional<LibrarySet> expected_libraries_;
 };

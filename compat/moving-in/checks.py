@@ -1,0 +1,207 @@
+"""REPLICAOF with real sources. Arguments select checks by the names of their functions."""
+import os
+import signal
+import sys
+
+import redis
+
+import source
+import trial
+from source import cluster, confirmed, connect, port_of
+import tap
+
+LIBRARY = "#!lua name=%s\nredis.register_function{function_name='%s', callback=function() return 1 end, " \
+          "flags={'no-writes'}}"
+
+
+def run(client, *lines):
+    return source.ask_all(client, [line.split() for line in lines])
+
+
+def follow(client, port):
+    run(client, f"REPLICAOF 127.0.0.1 {port}")
+
+
+def await_field(client, field, text):
+    cluster.expect_soon(lambda: text in str(client.info("replication").get(field)), f"{field} shows {text}", 300)
+
+
+def expect_error(text, call, *arguments):
+    try:
+        call(*arguments)
+    except redis.ResponseError as error:
+        assert text in str(error), error
+    else:
+        raise AssertionError(f"no error from {arguments}")
+
+
+def mistakes():
+    """a wrong address or password changes no key; writes are refused meanwhile"""
+    with cluster.running(1) as nodes, source.server() as master:
+        copy, blocked, queued = (connect(nodes.ports[0]) for _ in range(3))
+        copy.set("old", 1)
+        waiting = blocked.connection_pool.get_connection("BLPOP")
+        waiting.send_command("BLPOP", "queue", 0)
+        run(queued, "MULTI", "INCR old")
+        cluster.expect_soon(lambda: copy.info("clients")["blocked_clients"] == 1, "BLPOP waits")
+        run(master, "ACL SETUSER mover on >secret +psync +replconf +info", "CONFIG SET requirepass other")
+        with source.server() as gone:
+            closed_port = port_of(gone)
+        for port, error in [(closed_port, "refused"), (nodes.ports[0], "Orrery"), (port_of(master), "NOAUTH")]:
+            follow(copy, port)
+            await_field(copy, "follow_error", error)
+        expect_error("UNBLOCKED", waiting.read_response)
+        expect_error("read only", run, queued, "EXEC")
+        expect_error("read only", copy.incr, "old")
+        expect_error("read only", copy.pipeline().incr("old").execute)
+        expect_error("read only", copy.eval, "return redis.call('INCR', 'old')", 0)
+        expect_error("readonly replica", copy.eval, "#!lua\nreturn 1", 0)
+        assert copy.eval("return redis.call('GET', 'old')", 0) == b"1"
+        run(copy, "CONFIG SET replica-read-only no", "INCR old", "CONFIG SET masteruser mover masterauth secret")
+        await_field(copy, "master_link_status", "up")
+        assert copy.role()[:4] == [b"slave", b"127.0.0.1", port_of(master), b"connected"] and copy.dbsize() == 0
+
+
+def write_samples(master, p):
+    """Skips the commands that the source is too old for."""
+    lines = f"""MSET {p}a 1 {p}b 2 {p}w1 9 {p}w2 3; RPUSH {p}l 1 2 2; SORT {p}l BY {p}w* STORE {p}sorted; SETEX {p}e 9999 v
+        RENAME {p}e {p}f; INCRBYFLOAT {p}a 0.5; MOVE {p}b 1; SADD {p}s 1 2 3; SUNIONSTORE {p}u {p}s; SPOP {p}s 2
+        BRPOPLPUSH {p}l {p}m 1; ZADD {p}z 1 a 2 b; ZUNIONSTORE {p}y 2 {p}z {p}u; BZPOPMIN {p}z 1; GETEX {p}a EX 9999
+        BITOP OR {p}bits {p}w1 {p}w2; UNLINK {p}w1 {p}w2; GEOADD {p}g 13 38 x; COPY {p}g {p}g DB 1
+        HSET {p}h a 1 b 2; HINCRBYFLOAT {p}h a 0.5; HEXPIRE {p}h 9999 FIELDS 1 a; HSETEX {p}h EX 9999 FIELDS 1 c 3
+        HGETDEL {p}h FIELDS 1 b; SET {p}f w IFEQ v; MSETEX 2 {p}m1 1 {p}m2 2 EX 9999; DELEX {p}m1 IFEQ 1
+        XADD {p}x * a 1; XADD {p}x MAXLEN ~ 5 * a 2; XGROUP CREATE {p}x g 0; XREADGROUP GROUP g c STREAMS {p}x >
+        XAUTOCLAIM {p}x g d 0 0 COUNT 1"""
+    for command in [line.split() for line in lines.replace("\n", ";").split(";")] + [["FUNCTION", "LOAD", LIBRARY % (p, p)]]:
+        try:
+            master.execute_command(*command)
+        except redis.ResponseError as error:
+            assert "unknown command" in str(error) or "syntax" in str(error), error
+    master.restore(f"{p}restored", 9999000, master.dump(f"{p}y"))
+    master.rpush(f"{p}long", *range(5000))
+
+
+def check_late_extension(nodes, master, copy):
+    """The source extends keys in time, but the node hears of it after their first deadline."""
+    os.kill(nodes.pid(0), signal.SIGSTOP)
+    soon = (master.time()[0] + 3) * 1000
+    run(master, "MSET lease 1 clock 1", f"PEXPIREAT lease {soon}", f"PEXPIREAT clock {soon}", "INCR lease",
+        "RENAME lease renamed", "PERSIST renamed")
+    cluster.expect_soon(lambda: not master.exists("clock"), "the deadline passes")
+    os.kill(nodes.pid(0), signal.SIGCONT)
+    assert confirmed(master) and copy.get("renamed") == b"2"
+
+
+def commands():
+    """the directive copies all types, functions and messages, and has no effect after the cut-over"""
+    with source.server("--repl-diskless-sync", "no") as master:
+        write_samples(master, "snapshot")
+        with cluster.running(1, ["--replicaof", "127.0.0.1", str(port_of(master)), "--threads", "2"]) as nodes:
+            copy = connect(nodes.ports[0])
+            await_field(copy, "follow_verified", "1")
+            listener = copy.pubsub()
+            listener.subscribe("news")
+            assert listener.get_message(timeout=60)
+            write_samples(master, "stream")
+            master.publish("news", "hello")
+            assert confirmed(master, 60), copy.info("replication")
+            assert listener.get_message(timeout=60)["data"] == b"hello"
+            for prefix in "snapshot", "stream":
+                assert copy.xpending(f"{prefix}x", "g") == master.xpending(f"{prefix}x", "g")
+                assert copy.xpending_range(f"{prefix}x", "g", "-", "+", 1)[0]["time_since_delivered"] < 3600_000
+                assert master.info()["redis_version"] < "7" or copy.fcall(prefix, 0) == 1
+            check_late_extension(nodes, master, copy)
+            for db in 0, 1:
+                source.compare([connect(port_of(master), db)], connect(nodes.ports[0], db))
+            run(copy, "SLAVEOF NO ONE", "SET mine 1")
+            nodes.end(0)
+            nodes.start(0)
+            cluster.expect_soon(lambda: "Ignoring 'replicaof'" in open(nodes.log(0)).read(), "the node warns")
+            assert copy.role()[0] == b"master" and copy.incr("mine") == 2
+
+
+def halt():
+    """a command that cannot be applied halts the link until REPLICAOF is repeated"""
+    with cluster.running(1) as nodes, source.server("--databases", "20") as master:
+        copy = connect(nodes.ports[0])
+        follow(copy, port_of(master))
+        await_field(copy, "master_link_status", "up")
+        run(connect(port_of(master), 19), "SET a 1", "DEL a")
+        await_field(copy, "follow_error", "database 19")
+        assert not confirmed(master, 1)
+        follow(copy, port_of(master))
+        assert confirmed(master)
+        source.compare([master], copy)
+
+
+def move_slot(key, giver, taker):
+    slot, giver_id, taker_id = *run(giver, f"CLUSTER KEYSLOT {key}", "CLUSTER MYID"), *run(taker, "CLUSTER MYID")
+    taker.execute_command("CLUSTER", "SETSLOT", slot, "IMPORTING", giver_id)
+    giver.execute_command("CLUSTER", "SETSLOT", slot, "MIGRATING", taker_id)
+    giver.migrate("127.0.0.1", port_of(taker), run(giver, f"CLUSTER GETKEYSINSLOT {slot} 100")[0], 0, 60000)
+    for node in taker, giver:
+        node.execute_command("CLUSTER", "SETSLOT", slot, "NODE", taker_id)
+
+
+def redis_cluster():
+    """follows a Redis Cluster through a failover, a FLUSHALL of one master and a resharding"""
+    with cluster.running(1) as nodes, source.redis_cluster() as (first, second, third, replica):
+        copy = connect(nodes.ports[0])
+
+        def expect_equal(*masters):
+            await_field(copy, "master_link_status", "up")
+            assert all(confirmed(master, key=key) for master, key in zip(masters, "bca"))
+            source.compare(masters, copy)
+
+        writer = redis.RedisCluster("127.0.0.1", port_of(first))
+        for number in range(300):
+            writer.rpush(f"list:{number}", number)
+        follow(copy, port_of(first))
+        expect_equal(first, second, third)
+        run(replica, "CLUSTER FAILOVER")
+        await_field(copy, "follow_link0", f"'port': {port_of(replica)}")
+        second.flushall()
+        expect_equal(replica, second, third)
+        third.set("d", 1)
+        move_slot("d", third, second)
+        await_field(copy, "follow_link1", "'slots': 5462")
+        expect_equal(replica, second, third)
+        assert copy.info("replication")["follow_link0"]["full_syncs"] == 1
+
+
+def late_node():
+    """a linking node that sleeps through the cut-over changes nothing"""
+    with cluster.running(3) as nodes, source.server() as master:
+        late, copy = connect(nodes.ports[0]), connect(nodes.ports[1])
+        keys = {f"key:{number}": b"mine" for number in range(50)}
+        follow(late, port_of(master))
+        await_field(copy, "follow_verified", "1")
+        os.kill(nodes.pid(0), signal.SIGSTOP)
+        run(copy, "REPLICAOF NO ONE")
+        copy.mset(keys)
+        run(master, *(f"SET {key} theirs" for key in keys), "FLUSHALL")
+        os.kill(nodes.pid(0), signal.SIGCONT)
+        await_field(late, "role", "master")
+        assert nodes.wait() and nodes.agree(600)
+        assert late.mget(list(keys)) == list(keys.values())
+
+
+def faults():
+    """a move under load survives a broken link, and a linking node that dies, pauses or is cut off"""
+    with cluster.running(3) as nodes:
+        trial.run(nodes, faults=["link", "kill", "pause", "partition"])
+
+
+def main():
+    report = tap.Report()
+    checks = [mistakes, commands]
+    if os.environ.get("COMPAT_QUICK") != "1":
+        checks += [halt, redis_cluster, late_node, faults]
+    for check in checks:
+        if check.__name__ in sys.argv or len(sys.argv) == 1:
+            report.check(check.__doc__, check)
+    report.finish()
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,119 @@
+"""Real servers of Redis or Valkey to move from, their data, and the comparison with a copy.
+
+The environment variable SOURCE_SERVER selects the program. The default is redis-server."""
+import contextlib
+import os
+import random
+import signal
+import subprocess
+import sys
+import tempfile
+
+import redis
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../frame"))
+import cluster  # noqa: E402
+
+SETTINGS = ["--bind", "127.0.0.1", "--save", "", "--repl-backlog-size", "256mb", "--repl-diskless-sync-delay", "0",
+            "--client-output-buffer-limit", "replica", "0", "0", "0", "--rdbcompression", "no"]
+READS = {b"string": ["GET"], b"hash": ["HGETALL"], b"set": ["SMEMBERS"], b"list": ["LRANGE", 0, -1],
+         b"zset": ["ZRANGE", 0, -1, "WITHSCORES"], b"stream": ["XRANGE", "-", "+"], b"none": ["GET"]}
+# Redis 6 sends relative expiration times, so the lag shifts them.
+TTL_SLACK_S = 600
+
+
+def connect(port, db=0):
+    return redis.Redis("127.0.0.1", port, db, socket_timeout=600)
+
+
+def port_of(client):
+    return client.connection_pool.connection_kwargs["port"]
+
+
+@contextlib.contextmanager
+def server(*settings):
+    """Yields a client of a new server."""
+    port, = cluster.free_ports(1)
+    with tempfile.TemporaryDirectory(prefix="orrery-source-") as folder:
+        words = [os.environ.get("SOURCE_SERVER", "redis-server"), "--port", str(port), "--dir", folder]
+        child = subprocess.Popen(words + SETTINGS + list(settings), stdout=subprocess.DEVNULL,
+                                 preexec_fn=cluster.end_with_parent(signal.SIGKILL))
+        try:
+            cluster.expect_soon(lambda: cluster.ask(port, "INFO"), "the source answers")
+            yield connect(port)
+        finally:
+            child.kill()
+            child.wait()
+
+
+@contextlib.contextmanager
+def redis_cluster():
+    """Yields clients of three masters, and of a replica of the first."""
+    with contextlib.ExitStack() as stack:
+        nodes = [stack.enter_context(server("--cluster-enabled", "yes")) for _ in range(4)]
+        for index, node in enumerate(nodes[:3]):
+            node.execute_command("CLUSTER", "ADDSLOTS", *range(16384 * index // 3, 16384 * (index + 1) // 3))
+            node.execute_command("CLUSTER", "MEET", "127.0.0.1", port_of(nodes[3]))
+        cluster.expect_soon(lambda: all("state:ok" in cluster.ask(port_of(node), "CLUSTER INFO") for node in nodes),
+                            "the source's nodes have met")
+        nodes[3].execute_command("CLUSTER", "REPLICATE", nodes[0].execute_command("CLUSTER", "MYID"))
+        yield nodes
+
+
+def fill(client, total_bytes, value_bytes):
+    """Writes keys of value_bytes each. One in 25 is a collection of 8 elements. The data compresses to a quarter."""
+    chance = random.Random(1)
+    pipeline = client.pipeline(transaction=False)
+    for number in range(total_bytes // value_bytes):
+        key, kind = f"key:{number}", number % 100
+        parts = [chance.randbytes(value_bytes // 32) * 4 for _ in range(8)]
+        if kind == 0:
+            pipeline.hset(key, mapping=dict(enumerate(parts)))
+        elif kind == 1:
+            pipeline.rpush(key, *parts)
+        elif kind == 2:
+            pipeline.sadd(key, *parts)
+        elif kind == 3:
+            pipeline.zadd(key, {part: score for score, part in enumerate(parts)})
+        else:
+            pipeline.set(key, b"".join(parts))
+        if number % 7 == 0:
+            pipeline.expire(key, 86400)
+        if len(pipeline) >= 500:
+            pipeline.execute()
+    pipeline.execute()
+
+
+def ask_all(client, commands):
+    pipeline = client.pipeline(transaction=False)
+    for command in commands:
+        pipeline.execute_command(*command)
+    return pipeline.execute()
+
+
+def compare_keys(master, copy, keys):
+    kinds = ask_all(master, [("TYPE", key) for key in keys])
+    reads = [(READS[kind][0], key, *READS[kind][1:]) for key, kind in zip(keys, kinds)]
+    for key, wanted, found in zip(keys, ask_all(master, reads), ask_all(copy, reads)):
+        assert wanted == found, f"{key} differs: {str(wanted)[-200:]} at the source, {str(found)[-200:]} here"
+    ttls = [("TTL", key) for key in keys]
+    for key, wanted, found in zip(keys, ask_all(master, ttls), ask_all(copy, ttls)):
+        assert (wanted < 0) == (found < 0) and abs(wanted - found) < TTL_SLACK_S, f"TTL {key}: {wanted}, {found}"
+
+
+def compare(masters, copy):
+    """Checks that the copy has exactly the masters' keys, values and expiration times. Returns the number of keys."""
+    for master in masters:
+        cursor = None
+        while cursor != 0:
+            cursor, keys = master.scan(cursor or 0, count=500)
+            compare_keys(master, copy, keys)
+    wanted, found = sum(master.dbsize() for master in masters), copy.dbsize()
+    assert wanted == found, f"{wanted} keys at the source, {found} here"
+    return found
+
+
+def confirmed(master, seconds=300, key="moving-in"):
+    """The runbook's test: whether all replicas have everything that the master has now."""
+    replicas = max(1, master.info("replication")["connected_slaves"])
+    return ask_all(master, [("INCR", key), ("WAIT", replicas, int(seconds * 1000))])[1] >= replicas

@@ -1,0 +1,131 @@
+#include "server/follow/following.h"
+
+#include <algorithm>
+
+#include "server/follow/follower.h"
+#include "server/follow/node_environment.h"
+#include "server/follow/slot_sweep.h"
+#include "server/worker.h"
+
+namespace orrery::server {
+namespace {
+
+constexpr uint64_t kFollowTickUs = 100'000;
+
+// A BLPOP that stayed blocked would take the source's elements.
+void UnblockForReplica(Worker& worker) {
+  std::vector<uint64_t> ids;
+  for (const auto& [id, client] : worker.clients()) ids.push_back(id);
+  for (const uint64_t id : ids) {
+    if (ClientConnection* client = worker.FindClient(id)) {
+      client->FailBlocked(
+          "UNBLOCKED force unblock from blocking operation, instance state changed (master -> replica?)");
+    }
+  }
+}
+
+}  // namespace
+
+Following::Following(Worker* worker) : worker_(*worker), environment_(MakeFollowEnvironment(worker)) {
+  if (worker_.index() != 0) return;
+  follower_ = std::make_unique<follow::Follower>(environment_.get());
+  timer_ = worker_.loop().After(0, [this] { Tick(); });
+}
+
+Following::~Following() {
+  worker_.loop().Cancel(timer_);
+}
+
+const follow::Order& Following::order() {
+  if (const replication::CatalogPtr& latest = worker_.node().Catalog(); latest != catalog_) {
+    catalog_ = latest;
+    order_ = follow::ReadOrder(*catalog_);
+  }
+  return order_;
+}
+
+// A write must not slip in before the directive has reached the catalog.
+bool Following::RefusesWrites() {
+  const Config& config = worker_.config();
+  return (is_active() || (order_.id == 0 && !config.replicaof_host.empty())) && config.replica_read_only;
+}
+
+follow::Report Following::CurrentReport() {
+  follow::Report report = follow::ReadReport(*worker_.node().Catalog(), order());
+  const replication::ClusterViewPtr view = worker_.node().View();
+  if (report.order_time != order_.version.time) return {order_.id, order_.version.time, report.node};
+  const bool has_majority = 2 * view->alive.size() > view->members.size();
+  const bool is_linked = has_majority && view->IsAlive(report.node);
+  if (!is_linked)
+    report.error = has_majority ? "the linking node is out of reach" : "too few members are in reach";
+  for (follow::LinkStatus& link : report.links) {
+    if (!is_linked) link.state = follow::LinkStatus::State::kConnecting;
+    link.is_verified = link.is_verified && environment_->AllMembersAreUp();
+  }
+  return report;
+}
+
+void Following::Begin(const follow::Address& source, Done done) {
+  if (!worker_.node().View()->has_transactions)
+    return done(Status::Unavailable("REPLICAOF is not available until all nodes are upgraded"));
+  const uint64_t id = is_active() ? order_.id : std::max(order_.id + 1, worker_.loop().WallMs());
+  worker_.log().Notice("REPLICAOF: the cluster will follow {}", source.ToText());
+  worker_.node().ChangeCatalog({follow::PutOrder({id, source})}, std::move(done));
+}
+
+// The seals come first: they stop a linking node that does not get the catalog.
+void Following::End(Done done) {
+  const follow::Report report = CurrentReport();
+  if (!std::ranges::all_of(report.links, &follow::LinkStatus::is_verified)) {
+    worker_.log().Warning(
+        "REPLICAOF NO ONE: the copy is incomplete or not verified. Remove a member that is down with CLUSTER "
+        "FORGET; if it returns, it may repeat its last commands");
+  }
+  std::vector<commands::ReplayJob::Slot> slots;
+  for (const SlotId slot : follow::ListSlots(follow::EverySlot())) slots.push_back({slot});
+  const auto on_sealed = [this, id = order_.id,
+                          finish = std::move(done)](const commands::ReplayResult& result) {
+    if (result.verdict != follow::Verdict::kDone)
+      return finish(Status::Unavailable("Not all slots have stopped following; try again: " + result.detail));
+    worker_.log().Notice("REPLICAOF NO ONE: the cluster has stopped following");
+    if (order().id != id) return finish(Status::Ok());  // a later order must stay
+    worker_.node().ChangeCatalog({follow::PutOrder({id})}, finish);
+  };
+  follow::SweepSlots(environment_.get(), commands::ReplayJob::Kind::kSeal, {order_.id}, std::move(slots),
+                     on_sealed);
+}
+
+void Following::Tick() {
+  timer_ = worker_.loop().After(kFollowTickUs, [this] { Tick(); });
+  const replication::ClusterViewPtr view = worker_.node().View();
+  const bool serves = view->is_compared && view->has_transactions && view->WhyNothingIsServed() == nullptr;
+  if (serves && !std::exchange(has_read_directive_, true)) ApplyDirective();
+  const bool refuses_writes = RefusesWrites();
+  if (!std::exchange(refused_writes_, refuses_writes) && refuses_writes)
+    worker_.state().PostAll(UnblockForReplica);
+  const follow::Report stored = is_active() ? follow::ReadReport(*catalog_, order_) : follow::Report();
+  const std::optional<follow::Report> report = follower_->Tick(*view, follow::Order(order_), stored);
+  if (report && !is_storing_) Store(follow::PutReport(*report));
+}
+
+// A forgotten line in a file must not replace the keys after the cut-over.
+void Following::ApplyDirective() {
+  const follow::Address source{worker_.config().replicaof_host, worker_.config().replicaof_port};
+  if (source.host.empty() || source == order().source) return;
+  if (order_.id != 0 && !order_.is_directive)
+    return worker_.log().Warning(
+        "Ignoring 'replicaof': a REPLICAOF command has overridden it. Remove the line");
+  const follow::Order given{.id = follow::Order::kOfDirective, .source = source, .is_directive = true};
+  worker_.node().ChangeCatalog({follow::PutOrder(given)},
+                               [this](const Status& status) { has_read_directive_ = status.ok(); });
+}
+
+void Following::Store(replication::CatalogChange change) {
+  is_storing_ = true;
+  worker_.node().ChangeCatalog({std::move(change)}, [this](const Status& status) {
+    is_storing_ = false;
+    if (!status.ok()) worker_.log().Verbose("Cannot store the state of the links: {}", status.message());
+  });
+}
+
+}  // namespace orrery::server

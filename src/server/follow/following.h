@@ -1,0 +1,69 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "orrery/base/status.h"
+#include "orrery/runtime/timers.h"
+#include "server/follow/records.h"
+
+namespace orrery::server {
+
+class Worker;
+namespace follow {
+class Environment;
+class Follower;
+}  // namespace follow
+
+inline constexpr std::string_view kReadOnlyReplica = "READONLY You can't write against a read only replica.";
+
+/// What one loop knows and does about REPLICAOF. The first loop also drives the node's Follower. Owned by the
+/// Worker, and used on its thread.
+class Following {
+ public:
+  using Done = std::function<void(Status)>;
+
+  explicit Following(Worker* worker);
+  ~Following();
+  Following(const Following&) = delete;
+  Following& operator=(const Following&) = delete;
+
+  const follow::Order& order();
+  bool is_active() { return order().is_active(); }
+  bool RefusesWrites();
+  /// The linking node's last report, corrected for what this node knows. REQUIRES: is_active().
+  follow::Report CurrentReport();
+
+  /// Makes the cluster follow the source. Calls done before anybody has connected to it.
+  void Begin(const follow::Address& source, Done done);
+  /// Cuts over. After a success, no slot runs another command of the source. REQUIRES: is_active().
+  void End(Done done);
+
+ private:
+  void Tick();
+  void ApplyDirective();
+  void Store(replication::CatalogChange change);
+
+  Worker& worker_;
+  replication::CatalogPtr catalog_;  ///< the snapshot that order_ comes from
+  follow::Order order_;
+  std::unique_ptr<follow::Environment> environment_;
+  std::unique_ptr<follow::Follower> follower_;
+  runtime::TimerId timer_ = runtime::kNoTimer;
+  bool has_read_directive_ = false;
+  bool refused_writes_ = false;  ///< at the last tick
+  bool is_storing_ = false;
+};
+
+/// The lines that replace "role:master" in INFO, and the values of master_replid and master_repl_offset.
+struct ReplicaInfo {
+  std::string role_lines;
+  std::string replication_id;
+  uint64_t offset = 0;
+};
+/// REQUIRES: the cluster follows a source.
+ReplicaInfo DescribeReplica(Worker& worker);
+
+}  // namespace orrery::server

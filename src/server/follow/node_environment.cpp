@@ -1,0 +1,113 @@
+#include "server/follow/node_environment.h"
+
+#include <algorithm>
+#include <array>
+
+#include "orrery/runtime/uv/tcp.h"
+#include "server/worker.h"
+
+namespace orrery::server {
+namespace {
+
+class TcpWire final : public follow::Wire, private runtime::TcpHandler {
+ public:
+  TcpWire(runtime::UvLoop* loop, const follow::Address& address, Listener* listener)
+      : listener_(*listener),
+        tcp_(runtime::TcpConnection::Connect(*loop, address.host, address.port, *this)) {}
+
+  void Send(const std::vector<std::string>& command) override {
+    std::string bytes;
+    resp::ReplyWriter writer(&bytes);
+    writer.Array(command.size());
+    for (const std::string& word : command) writer.BulkString(word);
+    tcp_->Write(std::move(bytes));
+  }
+
+  void SetReading(bool is_on) override {
+    if (std::exchange(is_reading_, is_on) != is_on) is_on ? tcp_->ResumeRead() : tcp_->PauseRead();
+  }
+
+ private:
+  std::span<char> PrepareRead(size_t /*hint*/) override { return buffer_; }
+  void OnRead(size_t n) override { listener_.OnBytes({buffer_.data(), n}); }
+  void OnClosed(const Status& reason) override {
+    listener_.OnBroken(reason.ok() ? "the source has closed the connection" : reason.message());
+  }
+
+  Listener& listener_;
+  std::array<char, size_t{64} << 10> buffer_{};
+  bool is_reading_ = true;
+  std::unique_ptr<runtime::TcpConnection> tcp_;
+};
+
+class NodeEnvironment final : public follow::Environment {
+ public:
+  explicit NodeEnvironment(Worker* worker) : worker_(*worker) {}
+
+  uint64_t WallMs() const override { return worker_.loop().WallMs(); }
+  uint64_t MonotonicUs() const override { return worker_.loop().MonotonicUs(); }
+  void Note(const std::string& line) override { worker_.log().Notice("{}", line); }
+  void Warn(const std::string& line) override { worker_.log().Warning("{}", line); }
+
+  follow::LinkSettings Settings() const override {
+    const Config& config = worker_.config();
+    follow::LinkSettings settings{{}, worker_.state().port, config.databases};
+    if (config.masterauth.empty()) return settings;
+    settings.auth = {"AUTH", config.masterauth};
+    if (!config.masteruser.empty()) settings.auth.insert(settings.auth.begin() + 1, config.masteruser);
+    return settings;
+  }
+
+  std::unique_ptr<follow::Wire> Dial(const follow::Address& address,
+                                     follow::Wire::Listener* listener) override {
+    return std::make_unique<TcpWire>(&worker_.loop(), address, listener);
+  }
+
+  // Each job must see the bookmark of the one before it, however low the configured quorums are.
+  void Replay(commands::ReplayJobPtr job, commands::ReplayDone done) override {
+    using enum commands::ReplayJob::Kind;
+    const replication::ClusterViewPtr view = worker_.node().View();
+    const auto majority = static_cast<uint8_t>(view->Homes() / 2 + 1);
+    commands::ReplayOptions options;
+    if (view->R() < majority) options.read_quorum = majority;
+    if (view->W() < majority) options.write_quorum = majority;
+    if (job->kind == kCheck || (job->kind == kReset && AllMembersAreUp()))
+      options.read_quorum = static_cast<uint8_t>(view->Homes());
+    options.age_max_ms = worker_.config().failure_detection_timeout_ms;
+    worker_.runner().Replay(std::move(job), options, std::move(done));
+  }
+
+  void RunOnNode(const replication::Arguments& command, commands::ReplayDone done) override {
+    const std::vector<std::string_view> args = commands::ViewsOf(command);
+    const auto on_reply = [name = std::string(args[0]), finish = std::move(done)](const std::string& reply) {
+      // FUNCTION DELETE may run twice.
+      if (!reply.starts_with('-') || reply.starts_with("-ERR Library not found")) return finish({});
+      finish({follow::Verdict::kFailed, name + " has failed: " + reply.substr(1, reply.find('\r') - 1)});
+    };
+    std::string error;
+    const CommandEntry* entry = CommandIndex::Get().Find(args, &error);
+    if (!error.empty()) return worker_.loop().Post([on_reply, error] { on_reply("-" + error); });
+    RunNested(worker_, nullptr, session_, *entry, args, on_reply);
+  }
+
+  bool AllMembersAreUp() const override {
+    const replication::ClusterViewPtr view = worker_.node().View();
+    return std::ranges::all_of(view->members, [&](const auto& member) { return view->IsAlive(member.id); });
+  }
+
+  uint64_t NewSyncNumber() override {
+    return (WallMs() << 16) | (worker_.node().View()->self.value & 0xffff);
+  }
+
+ private:
+  Worker& worker_;
+  Session session_;
+};
+
+}  // namespace
+
+std::unique_ptr<follow::Environment> MakeFollowEnvironment(Worker* worker) {
+  return std::make_unique<NodeEnvironment>(worker);
+}
+
+}  // namespace orrery::server
