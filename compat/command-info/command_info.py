@@ -14,7 +14,7 @@ import time
 import redis
 
 GROUPS = {"string", "bitmap", "generic", "hash", "list", "set", "sorted-set", "hyperloglog", "geo", "connection", "server", "cluster",
-          "transactions", "scripting", "pubsub"}
+          "transactions", "scripting", "stream", "pubsub"}
 FIELDS = ["name", "arity", "flags", "first key", "last key", "step", "categories", "tips", "key specifications"]
 ABSENT = {"migrate", "pfselftest", "swapdb", "bgrewriteaof", "failover", "sync", "psync", "replconf",
           "acl", "module"}

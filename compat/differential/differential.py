@@ -20,6 +20,7 @@ import time
 import redis
 
 from generator import Generator
+from stream_commands import normalized, without_times
 from transactions import SETUP, Compound, TransactionGenerator
 
 COMMANDS_QUICK, COMMANDS_LONG = 6_000, 60_000
@@ -30,6 +31,8 @@ END_SLACK_MS = 30_000
 UNORDERED = {"HKEYS", "HVALS", "SMEMBERS", "SUNION", "SINTER", "SDIFF", "KEYS"}
 # If one of these leaves a value as it was, the servers may disagree on whether WATCH notices it (docs/transactions.md).
 IDLE_WRITES = {"APPEND", "BITFIELD", "GEOADD", "LTRIM", "PFCOUNT", "SADD", "SET", "SETBIT", "SMOVE", "ZADD", "ZINCRBY"}
+# Here WATCH notices changes of consumer groups and of the last ID. In Redis it does not.
+UNWATCHED_WRITES = {"XACK", "XAUTOCLAIM", "XCLAIM", "XGROUP", "XREADGROUP", "XSETID"}
 ENDS = {"TTL": 1000, "EXPIRETIME": 1000, "PTTL": 1, "PEXPIRETIME": 1}
 
 
@@ -121,7 +124,7 @@ class Comparison:
 
     def agree(self, command, their, our):
         name = command[0]
-        if same(their, our):
+        if same(normalized(name, their), normalized(name, our)):
             return True
         if (name in UNORDERED or is_geo_without_order(command)) and isinstance(their, list) and isinstance(our, list):
             return sorted(their) == sorted(our)
@@ -248,6 +251,8 @@ class Comparison:
         ends = server.run("TTL", key) >= 0
         if kind == b"string" and key.removeprefix(b"{t}").startswith(b"p"):
             return kind, ends, server.run("PFCOUNT", key)
+        if kind == b"stream":
+            return kind, ends, without_times(server.run("XINFO", "STREAM", key, "FULL", "COUNT", "0"))
         read = {b"string": ["GET", key], b"hash": ["HGETALL", key], b"list": ["LRANGE", key, "0", "-1"],
                 b"set": ["SMEMBERS", key], b"zset": ["ZRANGE", key, "0", "-1", "WITHSCORES"]}
         value = server.run(*read[kind])
@@ -285,7 +290,8 @@ class TransactionComparison(Comparison):
         before = contents()
         self.run_on_both(node, [["WATCH", *watched.keys]])
         self.run_on_both(self.random.choice(self.ours), [watched.interference])
-        if watched.interference[0] in IDLE_WRITES and contents() == before:
+        name = watched.interference[0]
+        if name in UNWATCHED_WRITES or (name in IDLE_WRITES and contents() == before):
             self.run_on_both(node, [["UNWATCH"]])
         known = len(self.differences)
         self.run_on_both(node, watched.commands)

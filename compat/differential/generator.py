@@ -1,4 +1,5 @@
 """Generates random commands for all types. The given random generator determines all of them."""
+from stream_commands import StreamCommands
 
 MEMBERS = ["a", "b", "c", "d", "e", "10", "2", "-7", "3.5", "", "long" * 30, "\xff\x00", "zz", "B", "aa"]
 GARBAGE = ["", "abc", "-1", "0", "3.5", "1e400", "9223372036854775808", "nan", "(1", "[a", "+", "-", "%", "nx", "count", "x" * 70]
@@ -16,8 +17,9 @@ class Generator:
         self.now = now
         self.ends = 0
         self.tags, self.last_key, self.spoil_rate = ["", "", "{t}"], 4, 0.03
+        self.streams = StreamCommands(self)
         self.groups = [self.strings, self.bits, self.keys, self.hashes, self.lists, self.sets, self.zsets, self.places,
-                       self.sketches]
+                       self.sketches, self.streams]
 
     def next(self, groups=None):
         weights, makers = zip(*(row for group in groups or self.groups for row in group()))
@@ -52,7 +54,7 @@ class Generator:
     def key(self, kind):
         """Returns a key of this kind in one of a few slots; sometimes one of another type."""
         if self.chance(0.02):
-            kind = self.one("shlSz")
+            kind = self.one("shlSzx")
         return self.own_key(kind)
 
     def own_key(self, kind):
@@ -147,7 +149,7 @@ class Generator:
         ]
 
     def keys(self):
-        k = lambda: self.key(self.one("shlSzg"))
+        k = lambda: self.key(self.one("shlSzgx"))
         return [
             (2, lambda: ["DEL", *[k() for _ in range(self.number(1, 3))]]),
             (1, lambda: ["UNLINK", k(), k()]),
@@ -164,7 +166,7 @@ class Generator:
             (1, lambda: ["MOVE", k(), 1]),
             (1, lambda: ["RANDOMKEY"]),
             (1, lambda: ["KEYS", self.one(["*", "s*", "?1", "{t}*", "[hl]?", "none"])]),
-            (1, lambda: ["SCAN", 0, *self.maybe([["MATCH", "*1"], ["COUNT", 5], ["TYPE", self.one(["string", "hash", "list", "set", "zset"])]])]),
+            (1, lambda: ["SCAN", 0, *self.maybe([["MATCH", "*1"], ["COUNT", 5], ["TYPE", self.one(["string", "hash", "list", "set", "zset", "stream"])]])]),
             (1, lambda: ["SORT", self.key(self.one("lSz")), *self.maybe([["LIMIT", self.number(0, 3), self.number(-1, 5)]]),
                          *self.options("DESC", "ALPHA"), *self.maybe([["GET", "#"], ["GET", "s*"], ["GET", "#", "GET", "h*->a"]])]),
             (1, lambda: ["SORT", self.key(self.one("lSz")), "ALPHA", "STORE", self.key("l")]),
@@ -172,7 +174,7 @@ class Generator:
         ]
 
     def two_of_a_kind(self):
-        kind = self.one("shlSzg")
+        kind = self.one("shlSzgx")
         return [self.key(kind), self.key(kind)]
 
     def hashes(self):

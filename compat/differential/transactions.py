@@ -8,7 +8,7 @@ from generator import Generator
 # The servers may answer these differently, and the test cannot align them in the middle of a transaction.
 UNPREDICTABLE = {"SPOP", "SRANDMEMBER", "HRANDFIELD", "ZRANDMEMBER", "RANDOMKEY", "SCAN", "HSCAN", "SSCAN", "ZSCAN",
                  "X-CROSS"}
-KEY = re.compile(r"(\{t\})?([shlSzgp]\d|lex)")
+KEY = re.compile(r"(\{t\})?([shlSzgpx]\d|lex)")
 # ARGV holds "call" or "pcall", and then each command as its length and its words.
 SCRIPT = """
 local run, replies, at = redis[ARGV[1]], {}, 2
@@ -66,7 +66,7 @@ class TransactionGenerator(Generator):
         length = self.number(50, 150) if self.chance(0.2) else self.number(0, 8)
         # One wrong argument count aborts a MULTI, so most long ones would never run.
         self.spoil_rate = 0.05 / max(length, 1)
-        focus = self.one([self.strings, self.hashes, self.lists, self.sets, self.zsets])
+        focus = self.one([self.strings, self.hashes, self.lists, self.sets, self.zsets, self.streams])
         groups = [focus, focus, self.keys, self.bulk] if self.chance(0.5) else None
         commands = [self.predictable(groups) for _ in range(length)]
         if self.chance(0.1):

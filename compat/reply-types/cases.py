@@ -322,6 +322,33 @@ CALLS |= {
     "watch": ["WATCH string hash"],
 }
 
+STREAM = "XADD x 1 f v ; XADD x 2 f w ; XGROUP CREATE x g 0 ; XREADGROUP GROUP g c COUNT 1 STREAMS x >"
+CALLS |= {name: [f"{STREAM} ; {call}" for call in calls] for name, calls in {
+    "xack": ["XACK x g 1"],
+    "xadd": ["XADD x * f v", "XADD none NOMKSTREAM * f v"],
+    "xautoclaim": ["XAUTOCLAIM x g d 0 0", "XDEL x 1 ; XAUTOCLAIM x g d 0 0 JUSTID"],
+    "xclaim": ["XCLAIM x g d 0 1", "XCLAIM x g d 0 1 JUSTID"],
+    "xdel": ["XDEL x 1"],
+    "xgroup|create": ["XGROUP CREATE x h $"],
+    "xgroup|createconsumer": ["XGROUP CREATECONSUMER x g d"],
+    "xgroup|delconsumer": ["XGROUP DELCONSUMER x g c"],
+    "xgroup|destroy": ["XGROUP DESTROY x g"],
+    "xgroup|help": ["XGROUP HELP"],
+    "xgroup|setid": ["XGROUP SETID x g 0"],
+    "xinfo|consumers": ["XINFO CONSUMERS x g"],
+    "xinfo|groups": ["XINFO GROUPS x", "XDEL x 2 ; XGROUP SETID x g 0 ; XINFO GROUPS x"],
+    "xinfo|help": ["XINFO HELP"],
+    "xinfo|stream": ["XINFO STREAM x", "XINFO STREAM x FULL", "XDEL x 1 2 ; XINFO STREAM x"],
+    "xlen": ["XLEN x"],
+    "xpending": ["XPENDING x g", "XPENDING x g - + 5", "XACK x g 1 ; XPENDING x g"],
+    "xrange": ["XRANGE x - +", "XRANGE x - + COUNT 0"],
+    "xread": ["XREAD STREAMS x none 0 0", "XREAD BLOCK 10 STREAMS x $"],
+    "xreadgroup": ["XREADGROUP GROUP g c STREAMS x >", "XDEL x 1 ; XREADGROUP GROUP g c STREAMS x 0"],
+    "xrevrange": ["XREVRANGE x + -"],
+    "xsetid": ["XSETID x 5"],
+    "xtrim": ["XTRIM x MAXLEN 1"],
+}.items()}
+
 # Commands that redis-server 7.0 does not have.
 OURS = {"dget", "dput", "ddel", "dcompare", "client|quorum", "client|no-touch", "client|setinfo"}
 OURS_BELOW = {"ring"}

@@ -6,6 +6,7 @@ orrery_module(commands
     table/command_families.cpp table/command_help.cpp table/command_keys.cpp table/command_replies.cpp
     table/command_table.cpp table/connection_specs.cpp table/pubsub_specs.cpp table/server_specs.cpp
     table/scripting_specs.cpp table/sort_arguments.cpp table/transaction_specs.cpp
+    table/stream_read_arguments.cpp
     handlers/bitfield_commands.cpp handlers/bitmap_commands.cpp handlers/blocking_timeout.cpp
     handlers/collection_support.cpp handlers/debug_commands.cpp handlers/dump_commands.cpp
     handlers/dynamo_commands.cpp handlers/executor.cpp handlers/geo_commands.cpp handlers/geo_search.cpp
@@ -14,6 +15,8 @@ orrery_module(commands
     handlers/lcs_command.cpp handlers/list_blocking_commands.cpp handlers/list_commands.cpp
     handlers/list_element_commands.cpp handlers/list_support.cpp handlers/object_encoding.cpp handlers/scan_cursor.cpp
     handlers/set_algebra_commands.cpp handlers/set_commands.cpp handlers/slot_digest.cpp handlers/sort_commands.cpp
+    handlers/stream_commands.cpp handlers/stream_group_commands.cpp handlers/stream_info_commands.cpp
+    handlers/stream_pending_commands.cpp handlers/stream_read_commands.cpp handlers/stream_support.cpp
     handlers/string_commands.cpp handlers/zset_add_commands.cpp handlers/zset_algebra_commands.cpp
     handlers/zset_commands.cpp handlers/zset_pop_command.cpp handlers/zset_range_commands.cpp
     handlers/zset_support.cpp
@@ -22,7 +25,8 @@ orrery_module(commands
     across_slots/internal_requests.cpp across_slots/keyspace_commands.cpp across_slots/partial_write.cpp
     across_slots/random_key_operation.cpp across_slots/request_builder.cpp across_slots/scan_operation.cpp
     across_slots/slot_fan_operation.cpp across_slots/slot_split.cpp across_slots/sort_operation.cpp
-    across_slots/split_operation.cpp across_slots/transaction_scope.cpp
+    across_slots/split_operation.cpp across_slots/stream_read_operation.cpp across_slots/transaction_scope.cpp
+    across_slots/waiting_operation.cpp
     handlers/bookmark.cpp replay/replay.cpp replay/replay_request.cpp
     batches/batch_executor.cpp batches/batch_requests.cpp batches/batch_runner.cpp batches/held_batch.cpp
     batches/script_session.cpp

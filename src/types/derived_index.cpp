@@ -11,6 +11,7 @@
 #include "orrery/types/element.h"
 #include "orrery/types/expiry.h"
 #include "orrery/types/key_summary.h"
+#include "types/stream_index.h"
 #include "types/value_time.h"
 
 namespace orrery::types {
@@ -188,6 +189,9 @@ Status OnCollectionChange(const ObservedChange& change, const storage::RowKeyPar
   } else {
     CountElement(change, &summary->of(parts.tag));
     if (Status s = Reorder(change, parts, store); !s.ok()) return s;
+  }
+  if (parts.tag == RowTag::kStream) {
+    if (Status s = IndexStreamRow(change, parts.element, &summary->of(parts.tag), store); !s.ok()) return s;
   }
   return RecountCollection(change.slot, parts.key_prefix, before, &*summary, store);
 }

@@ -8,6 +8,7 @@
 #include "orrery/types/crc64.h"
 #include "orrery/types/rdb_codec.h"
 #include "orrery/types/rdb_value.h"
+#include "types/stream_dump.h"
 
 namespace orrery::types {
 namespace {
@@ -87,6 +88,9 @@ std::string WriteDump(const DumpValue& value) {
   if (value.type == KeyType::kString) {
     PutForm(RdbForm::kString, &out);
     PutRdbString(value.text, &out);
+  } else if (value.type == KeyType::kStream) {
+    PutForm(RdbForm::kStream2, &out);
+    PutRdbStream(value.stream, &out);
   } else if (value.type == KeyType::kZset) {
     PutForm(RdbForm::kZset, &out);
     PutRdbLength(value.scored.size(), &out);
@@ -112,6 +116,10 @@ bool DumpIsSound(std::string_view dump) {
 std::optional<DumpValue> ReadDump(std::string_view dump) {
   Decoder in(dump.substr(0, dump.size() - kDumpFooterBytes));
   const RdbForm form = FormOf(in.GetU8(), VersionOfDump(dump));
+  if (IsStreamForm(form)) {
+    DumpValue value{KeyType::kStream, {}, {}, {}, {}, GetRdbStream(form, &in)};
+    return in.done() ? std::optional(std::move(value)) : std::nullopt;
+  }
   const HashTemplates no_templates;
   auto decoder = RdbValueDecoder::For(form, &no_templates);
   if (!decoder) return std::nullopt;

@@ -12,6 +12,7 @@ namespace {
 
 constexpr uint8_t kStringFlag = 1;
 constexpr uint8_t kHeadFlag = 2;
+constexpr auto kStreamIndex = static_cast<size_t>(storage::RowTag::kStream);
 
 }  // namespace
 
@@ -26,7 +27,8 @@ bool KeySummary::empty() const {
          std::all_of(tags.begin(), tags.end(), [](const TagSummary& tag) { return tag.rows == 0; });
 }
 
-// flags | for each tag with rows: tag, elements, rows, digest, newest, whether it is exact.
+// flags | for each tag with rows: tag, elements, rows, digest, newest, whether it is exact, a stream's
+// entries.
 std::string KeySummary::Encode() const {
   std::string bytes;
   Encoder out(&bytes);
@@ -40,6 +42,7 @@ std::string KeySummary::Encode() const {
     out.PutU64(tag.digest);
     out.PutU64(tag.newest);
     out.PutU8(tag.newest_is_exact ? 1 : 0);
+    if (i == kStreamIndex) out.PutVarint(tag.entries);
   }
   return bytes;
 }
@@ -59,6 +62,7 @@ Result<KeySummary> KeySummary::Decode(std::string_view bytes) {
     tag.digest = in.GetU64();
     tag.newest = in.GetU64();
     tag.newest_is_exact = in.GetU8() != 0;
+    if (index == kStreamIndex) tag.entries = in.GetVarint();
   }
   if (!in.ok()) return Status::Corruption("key summary does not decode");
   return summary;

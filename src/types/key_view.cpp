@@ -25,9 +25,10 @@ struct TypeRow {
   std::string_view name;
 };
 constexpr TypeRow kTypes[] = {
-    {KeyType::kNone, RowTag::kHead, "none"}, {KeyType::kString, RowTag::kString, "string"},
-    {KeyType::kHash, RowTag::kHash, "hash"}, {KeyType::kSet, RowTag::kSet, "set"},
-    {KeyType::kZset, RowTag::kZset, "zset"}, {KeyType::kList, RowTag::kList, "list"},
+    {KeyType::kNone, RowTag::kHead, "none"},       {KeyType::kString, RowTag::kString, "string"},
+    {KeyType::kHash, RowTag::kHash, "hash"},       {KeyType::kSet, RowTag::kSet, "set"},
+    {KeyType::kZset, RowTag::kZset, "zset"},       {KeyType::kList, RowTag::kList, "list"},
+    {KeyType::kStream, RowTag::kStream, "stream"},
 };
 
 // How many rows to sample when estimating the total size.

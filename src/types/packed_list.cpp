@@ -75,6 +75,26 @@ bool GetListpackEntry(uint8_t head, Decoder* in, Entries* entries) {
   return in->ok();
 }
 
+void PutListpackEntry(std::string_view text, Encoder* out) {
+  if (const auto number = ParseInteger(text)) {
+    if (*number >= 0 && *number < 0x80) return out->PutU8(static_cast<uint8_t>(*number));
+    const bool is_short = *number >= INT16_MIN && *number <= INT16_MAX;
+    out->PutU8(is_short ? 0xf1 : 0xf4);
+    return is_short ? out->PutU16(static_cast<uint16_t>(*number))
+                    : out->PutU64(static_cast<uint64_t>(*number));
+  }
+  const bool is_short = text.size() < 0x40;
+  out->PutU8(static_cast<uint8_t>(is_short ? 0x80 | text.size() : 0xf0));
+  if (!is_short) out->PutU32(static_cast<uint32_t>(text.size()));
+  out->PutRaw(text);
+}
+
+void PutBackLength(size_t entry, Encoder* out) {
+  const size_t size = BackLengthSize(entry);
+  for (size_t i = 0; i < size; ++i)
+    out->PutU8(static_cast<uint8_t>(((entry >> (7 * (size - 1 - i))) & 0x7f) | (i > 0 ? 0x80 : 0)));
+}
+
 // ---- ziplist ----
 
 /// The length of the previous entry, or zero for the first entry.
@@ -127,6 +147,21 @@ std::optional<Entries> ReadListpack(std::string_view bytes) {
   }
   if (!in.done() || !CountFits(stated, entries.size())) return std::nullopt;
   return entries;
+}
+
+std::string WriteListpack(const Entries& entries) {
+  std::string bytes;
+  Encoder out(&bytes);
+  out.PutU32(0);
+  out.PutU16(static_cast<uint16_t>(entries.size() < 0xffff ? entries.size() : 0xffff));
+  for (const std::string& entry : entries) {
+    const size_t start = bytes.size();
+    PutListpackEntry(entry, &out);
+    PutBackLength(bytes.size() - start, &out);
+  }
+  out.PutU8(kEnd);
+  StoreLittle(static_cast<uint32_t>(bytes.size()), bytes.data());
+  return bytes;
 }
 
 std::optional<Entries> ReadZiplist(std::string_view bytes) {

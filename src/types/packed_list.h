@@ -14,6 +14,8 @@ using Entries = std::vector<std::string>;
 
 /// Since 7.0: total bytes (4), entry count (2), entries each followed by its length, 0xff. All little-endian.
 std::optional<Entries> ReadListpack(std::string_view bytes);
+/// The inverse of ReadListpack.
+std::string WriteListpack(const Entries& entries);
 /// Before 7.0: total bytes (4), offset of the last entry (4), entry count (2), entries each preceded by the
 /// previous entry's length, 0xff.
 std::optional<Entries> ReadZiplist(std::string_view bytes);

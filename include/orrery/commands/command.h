@@ -70,6 +70,7 @@ enum class RoutingPolicy : uint8_t {
   kPatterns,      ///< like kGather, and also fetches the keys that its patterns refer to (SORT)
   kFirstOf,       ///< tries the keys in order until one is not empty (ZMPOP)
   kBlocking,      ///< like kFirstOf, but waits if all keys are empty (BLPOP)
+  kStreams,       ///< reads the streams after STREAMS, and may wait if none has news (XREAD)
   kCluster,       ///< queries many slots or nodes through its cluster_handler (SCAN, FLUSHALL)
 };
 

@@ -63,6 +63,7 @@ struct KeySpec {
   enum class Search : uint8_t { kRange, kCount, kOption, kUnknown };
   Search search = Search::kRange;
   std::string_view option = {};
+  int limit = 0;  ///< 2 if only the first half of the range holds keys
 };
 
 std::vector<KeySpec> KeySpecsOf(const CommandSpec& spec);

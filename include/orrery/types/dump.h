@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "orrery/types/key_view.h"
+#include "orrery/types/stream_value.h"
 #include "orrery/types/zset_type.h"
 
 namespace orrery::types {
@@ -24,6 +25,7 @@ struct DumpValue {
   std::vector<ScoredMember> scored;   ///< for a sorted set
   /// For a hash: empty, or the Unix time at which each field expires. 0 means never.
   std::vector<uint64_t> field_deadlines_ms = {};
+  StreamValue stream = {};
 };
 
 inline constexpr uint16_t kDumpVersion = 10;

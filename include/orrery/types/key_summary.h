@@ -22,6 +22,7 @@ struct TagSummary {
   /// Removing the newest value makes it inexact until a newer one is written.
   causality::HybridTime newest = 0;
   bool newest_is_exact = true;
+  uint64_t entries = 0;  ///< for a stream: those of its elements that are entries
 
   bool operator==(const TagSummary&) const = default;
 };

@@ -14,7 +14,7 @@
 namespace orrery::types {
 
 /// The visible type of a key.
-enum class KeyType : uint8_t { kNone, kString, kHash, kSet, kZset, kList };
+enum class KeyType : uint8_t { kNone, kString, kHash, kSet, kZset, kList, kStream };
 
 /// The name that TYPE returns.
 std::string_view TypeName(KeyType type);

@@ -9,6 +9,7 @@
 #include "commands/across_slots/slot_split.h"
 #include "commands/across_slots/sort_operation.h"
 #include "commands/across_slots/split_operation.h"
+#include "commands/across_slots/stream_read_operation.h"
 #include "commands/across_slots/transaction_scope.h"
 #include "orrery/commands/command_command.h"
 
@@ -72,6 +73,7 @@ bool Dispatcher::RunsAlone(const CommandSpec& spec) {
 
 bool Dispatcher::RunsAlone(const CommandSpec& spec, Args args, AtomicCommands setting) {
   if (spec.routing == RoutingPolicy::kOneKey || spec.routing == RoutingPolicy::kServer) return false;
+  if (spec.routing == RoutingPolicy::kStreams) return StreamReadOperation::IsNeeded(spec, args);
   return RunsAlone(spec) || (IsAtomicAcrossSlots(spec, setting) && !CommonSlot(spec, args));
 }
 
@@ -98,6 +100,10 @@ void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session
     case RoutingPolicy::kOneKey:
       return SubmitOne(spec, session, SlotOf(args[static_cast<size_t>(spec.keys.first)]), args,
                        std::move(done));
+    case RoutingPolicy::kStreams:
+      if (!StreamReadOperation::IsNeeded(spec, args))
+        return DispatchKeys(spec, session, args, std::move(done));
+      [[fallthrough]];
     case RoutingPolicy::kBlocking:
       return Block(spec, session, args, nullptr, std::move(done));
     default:
@@ -107,12 +113,20 @@ void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session
 
 void Dispatcher::Block(const CommandSpec& spec, const SessionOptions& session, Args args,
                        std::shared_ptr<BlockedCall> blocked, Done done) {
+  if (spec.routing == RoutingPolicy::kStreams) {
+    return std::make_shared<StreamReadOperation>(&environment_, session, std::move(done))
+        ->Start(spec, args, /*may_wait=*/true, std::move(blocked));
+  }
   std::make_shared<BlockingOperation>(&environment_, session, std::move(done))
       ->Start(spec, args, std::move(blocked));
 }
 
 void Dispatcher::DispatchWithoutWaiting(const CommandSpec& spec, const SessionOptions& session, Args args,
                                         Done done) {
+  if (spec.routing == RoutingPolicy::kStreams) {
+    return std::make_shared<StreamReadOperation>(&environment_, session, std::move(done))
+        ->Start(spec, args, /*may_wait=*/false, nullptr);
+  }
   if (spec.routing != RoutingPolicy::kBlocking) return Dispatch(spec, session, args, std::move(done));
   if (spec.moves != MoveKind::kNone || CommonSlot(spec, args))
     return DispatchKeys(spec, session, args, std::move(done));

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "commands/table/error_texts.h"
+#include "commands/table/stream_read_arguments.h"
 #include "orrery/resp/numbers.h"
 
 namespace orrery::commands {
@@ -66,6 +67,10 @@ std::string_view ScriptSession::Resolve() {
     return "READONLY You can't write against a read only replica.";
   if ((found->flags & (kWrite | kMayReplicate)) != 0 && read_only_)
     return "ERR Write commands are not allowed from read-only scripts.";
+  if (found->routing == RoutingPolicy::kStreams && ParseStreamRead(args_).block_ms) {
+    return found->name == "xread" ? "ERR xread command is not allowed with BLOCK option from scripts"
+                                  : "ERR xreadgroup command is not allowed with BLOCK option from scripts";
+  }
   spec_ = found;
   return {};
 }

@@ -4,6 +4,7 @@
 
 #include "commands/handlers/dump_commands.h"
 #include "commands/handlers/handler_support.h"
+#include "commands/handlers/stream_support.h"
 #include "commands/table/command_families.h"
 #include "orrery/types/dump.h"
 #include "orrery/types/element.h"
@@ -111,6 +112,7 @@ void Write(CommandContext& context, DumpValue value, const Lifetime& lifetime) {
               std::vector<std::string_view>(value.elements.begin(), value.elements.end()));
   }
   for (const types::ScoredMember& scored : value.scored) zset.Set(scored.member, scored.score);
+  if (value.type == KeyType::kStream) StreamAt(context, 1).Import(std::move(value.stream));
   if (lifetime.kind == Lifetime::Kind::kUntil) AnyKeyAt(context, 1).ExpireAt(lifetime.deadline_ms);
 }
 
@@ -125,6 +127,7 @@ void Restore(CommandContext& context) {
   if (!types::DumpIsSound(context.arg(3))) return context.reply.Error(kUnsound);
   auto value = types::ReadDump(context.arg(3));
   if (!value) return context.reply.Error(WhyUnreadable(context.arg(3)));
+  if (value->type == KeyType::kStream && !MayCreateStream(context)) return;
   const uint64_t now_ms = context.transaction.now_ms();
   const uint64_t deadline_ms =
       static_cast<uint64_t>(*ttl) + (options.absolute ? 0 : context.transaction.wall_ms());
@@ -145,6 +148,8 @@ types::DumpValue DumpValueOf(CommandContext& context, const StringKey& key, std:
   value.type = key.type();
   if (value.type == KeyType::kString) {
     value.text = key.Value();
+  } else if (value.type == KeyType::kStream) {
+    value.stream = StreamKey(key).Export();
   } else if (value.type == KeyType::kZset) {
     value.scored = ScoredOf(context, name);
   } else {

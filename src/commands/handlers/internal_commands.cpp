@@ -8,6 +8,7 @@
 #include "commands/handlers/handler_support.h"
 #include "commands/handlers/scan_cursor.h"
 #include "commands/handlers/slot_digest.h"
+#include "commands/handlers/stream_read_commands.h"
 #include "orrery/base/glob.h"
 #include "orrery/commands/debug_commands.h"
 #include "orrery/storage/row_key.h"
@@ -230,11 +231,18 @@ void Leave(CommandContext& context) {
 
 Handler FindInternal(std::string_view name) {
   static constexpr std::pair<std::string_view, Handler> kHandlers[] = {
-      {"orrery.fetch", Fetch},       {"orrery.pick", Pick},
-      {"orrery.fetchend", FetchEnd}, {"orrery.drop", Drop},
-      {"orrery.scan", Scan},         {"orrery.flush", Flush},
-      {"orrery.ready", Ready},       {"orrery.leave", Leave},
-      {"orrery.purge", Purge},       {"orrery.digestslot", DigestSlot},
+      {"orrery.fetch", Fetch},
+      {"orrery.pick", Pick},
+      {"orrery.fetchend", FetchEnd},
+      {"orrery.drop", Drop},
+      {"orrery.scan", Scan},
+      {"orrery.flush", Flush},
+      {"orrery.ready", Ready},
+      {"orrery.leave", Leave},
+      {"orrery.purge", Purge},
+      {"orrery.digestslot", DigestSlot},
+      {kCheckStreamRequest, CheckStream},
+      {kStreamReadyRequest, StreamReady},
   };
   for (const auto& [known, handler] : kHandlers) {
     if (name == known) return handler;

@@ -9,6 +9,7 @@
 #include "commands/table/command_families.h"
 #include "commands/table/spec_builder.h"
 #include "orrery/storage/row_key.h"
+#include "orrery/types/stream_type.h"
 
 namespace orrery::commands {
 namespace {
@@ -143,7 +144,11 @@ void CopyValue(const StringKey& from, StringKey* to) {
     return to->Set(from.Value(), deadline ? Lifetime::Until(*deadline) : Lifetime::Forever());
   }
   to->Remove();
-  to->CopyElementsOf(from);
+  if (from.type() != KeyType::kStream) return to->CopyElementsOf(from);
+  // A stream's groups refer to the dots of its entries, so its rows cannot be copied as they are.
+  types::StreamKey copy(*to);
+  copy.Import(types::StreamKey(from).Export());
+  if (deadline) copy.ExpireAt(*deadline);
 }
 
 // A source in another slot is attached to the request, read-only. The entry node removes it afterwards.

@@ -84,6 +84,8 @@ std::string_view EncodingOf(CommandContext& context, const types::StringKey& key
       return IsSmall(elements, limits.zset_entries, limits.zset_bytes) ? "listpack" : "skiplist";
     case KeyType::kList:
       return "quicklist";
+    case KeyType::kStream:
+      return "stream";
     case KeyType::kString:
     case KeyType::kNone:
       break;

@@ -141,7 +141,7 @@ std::optional<Texts> Chosen(CommandContext& context, const SortArguments& sort) 
   const types::KeyView source = AnyKeyAt(context, 1);
   if (!Finds(context, source)) return Texts();
   const KeyType type = source.type();
-  if (type == KeyType::kString || type == KeyType::kHash)
+  if (type == KeyType::kString || type == KeyType::kHash || type == KeyType::kStream)
     return context.reply.Error(kWrongType), std::nullopt;
   const CollectionKey key(&context.transaction, context.db(), context.arg(1), type);
   const Window window = WindowOf(sort, key.Count());

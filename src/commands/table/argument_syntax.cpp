@@ -12,6 +12,14 @@ bool IsCapital(char c) {
   return c >= 'A' && c <= 'Z';
 }
 
+/// These symbols are pure tokens. Returns an empty name for other characters.
+std::string_view NameOfSymbol(char c) {
+  if (c == '=') return "equal";
+  if (c == '~') return "approximately";
+  if (c == '*') return "auto_id";
+  return c == '$' ? "new_id" : "";
+}
+
 std::string_view TypeName(char letter) {
   switch (letter) {
     case 'k':
@@ -70,6 +78,11 @@ class SyntaxParser {
     Argument argument;
     if (rest_[0] == '[' || rest_[0] == '(') {
       argument = ParseGroup();
+    } else if (const std::string_view name = NameOfSymbol(rest_[0]); !name.empty()) {
+      argument.name = name;
+      argument.type = "pure-token";
+      argument.token = rest_.substr(0, 1);
+      rest_.remove_prefix(1);
     } else if (const std::string_view word = TakeWord(); IsCapital(word[0])) {
       argument = ParseAfterToken(word);
     } else {

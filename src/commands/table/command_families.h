@@ -41,6 +41,11 @@ std::span<const CommandSpec> ZsetAlgebraCommands();
 std::span<const CommandSpec> ZsetPopCommands();
 std::span<const CommandSpec> GeoCommands();
 std::span<const CommandSpec> GeoSearchCommands();
+std::span<const CommandSpec> StreamCommands();
+std::span<const CommandSpec> StreamReadCommands();
+std::span<const CommandSpec> StreamGroupCommands();
+std::span<const CommandSpec> StreamPendingCommands();
+std::span<const CommandSpec> StreamInfoCommands();
 
 /// Handlers of subcommands that are defined apart from their container's table.
 void MemoryUsage(CommandContext& context);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "commands/table/sort_arguments.h"
+#include "commands/table/stream_read_arguments.h"
 #include "orrery/base/numbers.h"
 
 namespace orrery::commands {
@@ -23,6 +24,11 @@ KeyRange StoreKeyOf(const CommandSpec& spec, Args args) {
     if (is_store) return {static_cast<int>(i), static_cast<int>(i), 1};
   }
   return {};
+}
+
+KeyRange StreamKeysOf(Args args) {
+  const StreamReadArguments read = ParseStreamRead(args);
+  return {static_cast<int>(read.first_key), static_cast<int>(read.first_key + read.key_count) - 1, 1};
 }
 
 }  // namespace
@@ -49,6 +55,7 @@ KeyWalk::KeyWalk(const KeyRange& range, size_t argc) {
 CallKeyWalk::CallKeyWalk(const CommandSpec& spec, Args args)
     : argc_(args.size()), walk_(spec.keys, args.size()) {
   if (spec.key_count_arg != 0) extra_ranges_[0] = RangeOfCall(spec, args);
+  if (spec.routing == RoutingPolicy::kStreams) extra_ranges_[0] = StreamKeysOf(args);
   if (spec.store_option_arg != 0) extra_ranges_[1] = StoreKeyOf(spec, args);
   if (!walk_.valid()) Next();
 }
@@ -61,6 +68,9 @@ void CallKeyWalk::Next() {
 std::vector<KeySpec> KeySpecsOf(const CommandSpec& spec) {
   const KeyRange& range = spec.keys;
   const std::string_view flags = spec.key_flags;
+  // The shortest call ends with STREAMS, a key and an ID.
+  if (spec.routing == RoutingPolicy::kStreams)
+    return {{-spec.arity - 3, -1, 1, flags, KeySpec::Search::kOption, "STREAMS", 2}};
   const size_t slash = flags.find('/');
   const std::string_view later_flags = slash == std::string_view::npos ? flags : flags.substr(slash + 1);
   const auto relative = [&](int first) { return range.last < 0 ? range.last : range.last - first; };

@@ -54,7 +54,7 @@ void WriteFindKeys(const KeySpec& keys, ReplyWriter* reply) {
   }
   WriteInteger("lastkey", keys.last, reply);
   WriteInteger("keystep", keys.step, reply);
-  WriteInteger("limit", 0, reply);
+  WriteInteger("limit", keys.limit, reply);
 }
 
 void WriteUnknown(std::string_view step, ReplyWriter* reply) {

@@ -249,7 +249,7 @@ void ClientConnection::Hand(const CommandEntry& entry, commands::Args args, size
   const uint64_t number = AddPlace(entry, args, request_bytes, started_us, silent);
   if (RunsAlone(entry, args)) alone_ = number;
   Caller caller = session_.caller();
-  if ((entry.spec->flags & commands::kBlocking) != 0) {
+  if ((entry.spec->flags & commands::kBlocking) != 0 && alone_ == number) {
     caller.blocked = blocked_ = std::make_shared<commands::BlockedCall>();
   }
   if (ended_) StopWaiting();

@@ -12,11 +12,9 @@ namespace {
 /// Redis 7.0 commands that may not exist here. A configuration file may still disable them. A misspelled name
 /// remains an error, because it would leave the intended command open to everyone.
 constexpr std::string_view kOfRedis[] = {
-    "acl",        "bgrewriteaof", "failover",     "migrate",    "module",       "monitor",     "pfselftest",
-    "psubscribe", "psync",        "publish",      "pubsub",     "punsubscribe", "replconf",    "spublish",
-    "ssubscribe", "subscribe",    "sunsubscribe", "swapdb",     "sync",         "unsubscribe", "xack",
-    "xadd",       "xautoclaim",   "xclaim",       "xdel",       "xgroup",       "xinfo",       "xlen",
-    "xpending",   "xrange",       "xread",        "xreadgroup", "xrevrange",    "xsetid",      "xtrim"};
+    "acl",        "bgrewriteaof", "failover",     "migrate", "module",       "monitor",    "pfselftest",
+    "psubscribe", "psync",        "publish",      "pubsub",  "punsubscribe", "replconf",   "spublish",
+    "ssubscribe", "subscribe",    "sunsubscribe", "swapdb",  "sync",         "unsubscribe"};
 
 bool IsCommand(std::string_view name) {
   return commands::CommandTable::Get().Find(name) != nullptr ||

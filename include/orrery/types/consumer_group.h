@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "orrery/types/group_cursor.h"
+
+namespace orrery::types {
+
+/// A consumer group of a stream: its cursor, a row for each consumer, and a row for each pending entry. Lives
+/// on a command's stack; the stream must outlive it. All functions but Create require exists().
+class ConsumerGroup {
+ public:
+  ConsumerGroup(StreamKey* stream, std::string_view name);
+
+  bool exists() const { return cursor_.exists(); }
+  GroupCursor& cursor() { return cursor_; }
+  const GroupCursor& cursor() const { return cursor_; }
+  void Create(const GroupPosition& position);
+  /// The object must not be used afterwards.
+  void Destroy();
+
+  ConsumerTimes Consumers() const;
+  bool HasConsumer(std::string_view consumer) const;
+  /// Records when the consumer was seen. Returns true if it is new.
+  bool TouchConsumer(std::string_view consumer, uint64_t seen_ms);
+  /// Also drops the consumer's pending entries, and returns their number.
+  uint64_t RemoveConsumer(std::string_view consumer);
+
+  /// The number of pending entries of each consumer that has any. Does not read these entries.
+  std::map<std::string, uint64_t> PendingCounts() const;
+  uint64_t PendingCount() const;
+  std::optional<PendingEntry> FindPending(StreamId id) const;
+  /// Calls visit for each pending entry until it returns false. visit must not change the key.
+  using Visitor = std::function<bool(const PendingEntry& pending)>;
+  void VisitPending(StreamRange range, const Visitor& visit) const;
+  /// The first `count` of one consumer's pending entries in the range.
+  std::vector<PendingEntry> PendingOf(std::string_view consumer, StreamRange range, uint64_t count) const;
+  /// The least and the greatest pending ID. REQUIRES: there is one.
+  StreamRange PendingRange() const;
+
+  /// Records a delivery of a due entry.
+  void AddPending(const PendingEntry& pending);
+  /// Changes an entry that is already pending. A concurrent Acknowledge wins over this.
+  void UpdatePending(const PendingEntry& pending);
+  /// Returns whether the entry was pending.
+  bool Acknowledge(StreamId id);
+
+ private:
+  void ClearRows(const std::string& prefix);
+
+  StreamKey& stream_;
+  storage::Transaction& transaction_;
+  std::string name_;
+  std::string consumers_prefix_;
+  std::string pending_prefix_;
+  GroupCursor cursor_;
+};
+
+}  // namespace orrery::types

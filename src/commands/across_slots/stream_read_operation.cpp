@@ -1,0 +1,153 @@
+#include "commands/across_slots/stream_read_operation.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "commands/across_slots/internal_requests.h"
+#include "commands/across_slots/request_builder.h"
+#include "commands/across_slots/slot_split.h"
+#include "commands/handlers/stream_read_commands.h"
+
+namespace orrery::commands {
+
+using replication::Request;
+
+bool StreamReadOperation::IsNeeded(const CommandSpec& spec, Args args) {
+  return ParseStreamRead(args).block_ms || !CommonSlot(spec, args);
+}
+
+void StreamReadOperation::Start(const CommandSpec& spec, Args args, bool may_wait,
+                                std::shared_ptr<BlockedCall> blocked) {
+  spec_ = &spec;
+  args_.Assign(args);
+  read_ = ParseStreamRead(ViewsOf(args_));
+  if (!read_.error.empty())
+    return environment().cluster.Post([this, alive = shared_from_this()] { FinishWithError(read_.error); });
+  if (!may_wait) read_.block_ms.reset();
+  std::set<SlotId> slots;
+  bool has_dollar = false;
+  for (size_t i = read_.first_key; i < read_.first_key + read_.key_count; ++i) {
+    streams_.push_back({args_[i], SlotOf(args_[i]), std::string(args_[i + read_.key_count])});
+    slots.insert(streams_.back().slot);
+    has_dollar = has_dollar || streams_.back().id == "$";
+  }
+  has_one_slot_ = slots.size() == 1;
+  if (read_.block_ms) Enqueue({slots.begin(), slots.end()}, *read_.block_ms, std::move(blocked));
+  const bool needs_check = read_.group ? !has_one_slot_ : read_.block_ms && has_dollar;
+  needs_check ? Check() : Read();
+}
+
+void StreamReadOperation::SubmitAll(std::vector<Request> requests, void (StreamReadOperation::*then)()) {
+  replies_.assign(requests.size(), {});
+  unanswered_ = requests.size();
+  for (size_t i = 0; i < requests.size(); ++i) {
+    Submit(std::move(requests[i]), [this, i, then](replication::Response response) {
+      replies_[i] = TakeReply(std::move(response));
+      if (--unanswered_ == 0) (this->*then)();
+    });
+  }
+}
+
+// ---- checking ----
+
+void StreamReadOperation::Check() {
+  std::vector<Request> requests;
+  for (const Stream& stream : streams_) {
+    Request& request = requests.emplace_back(NewRequest(stream.slot));
+    request.traits = {.reads = true, .idempotent = true};
+    request.args = replication::Arguments({kCheckStreamRequest, stream.key, stream.id});
+    if (read_.group) request.args.Append(*read_.group);
+  }
+  SubmitAll(std::move(requests), &StreamReadOperation::OnChecked);
+}
+
+void StreamReadOperation::OnChecked() {
+  bool may_have_entries = false;
+  for (size_t i = 0; i < streams_.size(); ++i) {
+    const auto id = ParseReadyReply(replies_[i]);
+    if (!id) return Conclude(std::move(replies_[i]));
+    may_have_entries = may_have_entries || streams_[i].id != "$";
+    streams_[i].id = *id;
+  }
+  if (is_abandoned()) return Conclude(NullReply());
+  may_have_entries ? Read() : Wait();
+}
+
+// ---- reading ----
+
+Request StreamReadOperation::ReadRequest(std::span<const Stream> streams) const {
+  std::vector<std::string_view> words;
+  for (size_t i = 0; i < read_.first_key; ++i) words.push_back(args_[i]);
+  for (const Stream& stream : streams) words.push_back(stream.key);
+  for (const Stream& stream : streams) words.emplace_back(stream.id);
+  return WholeRequest(*spec_, session(), streams.front().slot, words);
+}
+
+void StreamReadOperation::Read() {
+  std::vector<Request> requests;
+  const size_t step = has_one_slot_ ? streams_.size() : 1;
+  for (size_t i = 0; i < streams_.size(); i += step)
+    requests.push_back(ReadRequest(std::span(streams_).subspan(i, step)));
+  SubmitAll(std::move(requests), &StreamReadOperation::OnRead);
+}
+
+void StreamReadOperation::OnRead() {
+  std::erase_if(replies_, IsNothing);
+  if (replies_.empty()) return read_.block_ms ? Wait() : Conclude(NullReply());
+  // Entries that a group has delivered must reach the consumer, even if another slot has failed.
+  if (read_.group && !std::all_of(replies_.begin(), replies_.end(), IsError))
+    std::erase_if(replies_, IsError);
+  // An error must not claim that nothing was delivered if that is unknown.
+  std::stable_partition(replies_.begin(), replies_.end(),
+                        [](const std::string& reply) { return reply.starts_with("-UNKNOWN"); });
+  const auto error = std::find_if(replies_.begin(), replies_.end(), IsError);
+  if (error != replies_.end()) return Conclude(std::move(*error));
+  if (replies_.size() == 1) return Conclude(std::move(replies_.front()));
+  std::string joined;
+  resp::ReplyWriter writer(&joined, protocol());
+  writer.resp3() ? writer.Map(replies_.size()) : writer.Array(replies_.size());
+  for (const std::string_view reply : replies_) writer.Raw(reply.substr(reply.find('\n') + 1));
+  Conclude(std::move(joined));
+}
+
+// ---- waiting ----
+
+void StreamReadOperation::BuildBlocked(Request* request) const {
+  request->traits = {.reads = true, .idempotent = true, .blocks = true};
+  request->args.Append(kStreamReadyRequest);
+  request->args.Append({});
+  std::set<std::string_view> keys;  // as in Redis, a repeated key waits with its first ID
+  for (const Stream& stream : streams_) {
+    if (stream.slot != request->slot || !keys.insert(stream.key).second) continue;
+    // "+" waits only if the stream is empty, so any entry will do.
+    const auto after = types::StreamId::Parse(stream.id).value_or(types::StreamId());
+    request->args.Append(read_.group ? GroupCondition(stream.key, *read_.group)
+                                     : ReaderCondition(stream.key, after, place()));
+  }
+}
+
+void StreamReadOperation::OnReady(SlotId /*slot*/, const std::string& news) {
+  const auto stream = std::find_if(streams_.begin(), streams_.end(), [&](const Stream& candidate) {
+    return !news.empty() && candidate.key == std::string_view(news).substr(1);
+  });
+  if (stream == streams_.end()) return WaitLater();
+  if (stream->id == "+") stream->id = "0-0";
+  Request request = ReadRequest({&*stream, 1});
+  request.place = place();
+  const bool was_group_gone = news.front() == static_cast<char>(StreamNews::kGroupGone);
+  Submit(std::move(request), [this, was_group_gone](replication::Response response) {
+    OnReadAfterWaiting(TakeReply(std::move(response)), was_group_gone);
+  });
+}
+
+void StreamReadOperation::OnReadAfterWaiting(std::string reply, bool was_group_gone) {
+  if (IsTransient(reply)) return WaitLater();
+  const bool is_gone = reply.starts_with("-WRONGTYPE") || reply.starts_with("-NOGROUP");
+  if (IsNothing(reply) || (is_gone && !read_.group)) return Wait();
+  if (!is_gone) return Conclude(std::move(reply));
+  Conclude(was_group_gone ? "-NOGROUP the consumer group this client was blocked on no longer exists\r\n"
+                          : "-UNBLOCKED the stream key no longer exists\r\n");
+}
+
+}  // namespace orrery::commands

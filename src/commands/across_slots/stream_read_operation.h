@@ -1,0 +1,53 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "commands/across_slots/waiting_operation.h"
+#include "commands/table/stream_read_arguments.h"
+
+namespace orrery::commands {
+
+/// Runs an XREAD or XREADGROUP that may wait, or whose keys are in several slots. It has up to three steps:
+///
+/// 1. Check each stream. This resolves "$" once, and finds errors before any slot delivers entries.
+/// 2. Read all streams, and join their replies.
+/// 3. If there was nothing, wait. Then read the stream that has news.
+class StreamReadOperation final : public WaitingOperation {
+ public:
+  using WaitingOperation::WaitingOperation;
+
+  /// False if a single request can answer the call.
+  static bool IsNeeded(const CommandSpec& spec, Args args);
+  /// Without may_wait, BLOCK has no effect. `blocked` may be null.
+  void Start(const CommandSpec& spec, Args args, bool may_wait, std::shared_ptr<BlockedCall> blocked);
+
+ private:
+  struct Stream {
+    std::string_view key;
+    SlotId slot = 0;
+    std::string id;
+  };
+
+  /// Sends the requests in parallel, and calls `then` once replies_ has all their replies.
+  void SubmitAll(std::vector<replication::Request> requests, void (StreamReadOperation::*then)());
+  replication::Request ReadRequest(std::span<const Stream> streams) const;
+  void Check();
+  void OnChecked();
+  void Read();
+  void OnRead();
+  void BuildBlocked(replication::Request* request) const override;
+  void OnReady(SlotId slot, const std::string& news) override;
+  void OnReadAfterWaiting(std::string reply, bool was_group_gone);
+
+  const CommandSpec* spec_ = nullptr;
+  replication::Arguments args_;
+  StreamReadArguments read_;  ///< points into args_
+  std::vector<Stream> streams_;
+  bool has_one_slot_ = true;
+  std::vector<std::string> replies_;
+  size_t unanswered_ = 0;
+};
+
+}  // namespace orrery::commands

@@ -1,0 +1,137 @@
+#include "commands/across_slots/waiting_operation.h"
+
+#include <utility>
+
+#include "commands/across_slots/internal_requests.h"
+
+namespace orrery::commands {
+namespace {
+
+/// A blocked client renews its request at this interval, which bounds the delay from a lost wake-up.
+constexpr uint32_t kRenewMs = 6'000;
+/// The delay after a transient error.
+constexpr uint64_t kRetryMs = 250;
+
+void AppendBigEndian(uint64_t value, std::string* out) {
+  for (int shift = 56; shift >= 0; shift -= 8) out->push_back(static_cast<char>(value >> shift));
+}
+
+}  // namespace
+
+void WaitingOperation::Enqueue(std::vector<SlotId> slots, uint64_t timeout_ms,
+                               std::shared_ptr<BlockedCall> blocked) {
+  slots_ = std::move(slots);
+  blocked_ = std::move(blocked);
+  // Places sort by wall clock, which nodes can compare, then by arrival on this loop, then randomly.
+  AppendBigEndian(environment().cluster.WallMs(), &place_);
+  AppendBigEndian(environment().blocking_calls++, &place_);
+  AppendBigEndian(environment().NextRandom(), &place_);
+  if (timeout_ms == 0) return;
+  timeout_timer_ = environment().cluster.StartTimer(timeout_ms, [weak = std::weak_ptr(self())] {
+    if (const auto operation = weak.lock()) operation->End(BlockedCall::End::kTimeout);
+  });
+}
+
+void WaitingOperation::Wait() {
+  if (!BeginWaiting()) return;
+  for (const SlotId slot : slots_) {
+    replication::Request request = NewRequest(slot);
+    BuildBlocked(&request);
+    request.place = place_;
+    request.timeout_ms = kRenewMs;
+    Submit(std::move(request), [this, round = round_, slot](const replication::Response& response) {
+      OnWoken(round, slot, response);
+    });
+  }
+}
+
+void WaitingOperation::OnWoken(uint64_t round, SlotId slot, const replication::Response& response) {
+  if (round != round_) return;
+  if (response.outcome != replication::Outcome::kReply) return WaitLater();
+  // The request is due for renewal, or the slot has a new coordinator.
+  if (response.reply.empty()) return Wait();
+  const auto news = ParseReadyReply(response.reply);
+  if (!news) return WaitLater();
+  // Other slots must not reserve keys for this client in the meantime.
+  Leave(slot);
+  StopWaiting();
+  OnReady(slot, *news);
+}
+
+/// No request is in flight, so the timer keeps the operation alive.
+void WaitingOperation::WaitLater() {
+  if (!BeginWaiting()) return;
+  retry_timer_ = environment().cluster.StartTimer(kRetryMs, [self = self()] {
+    self->retry_timer_ = 0;
+    self->Wait();
+  });
+}
+
+void WaitingOperation::Leave(SlotId except) {
+  for (const SlotId slot : slots_) {
+    if (slot == except) continue;
+    replication::Request request = NewRequest(slot);
+    BuildLeave(&request);
+    request.place = place_;
+    Submit(std::move(request), [](const replication::Response&) {});
+  }
+}
+
+/// Starts a round of waiting, which a disconnect or timeout can interrupt. Returns false if the operation
+/// finished instead.
+bool WaitingOperation::BeginWaiting() {
+  if (timed_out_) return Conclude(NullReply()), false;
+  ++round_;
+  has_waited_ = waiting_ = true;
+  if (blocked_ == nullptr) return true;
+  if (blocked_->has_failed()) return End(BlockedCall::End::kError), false;
+  if (!blocked_->MayWait()) return End(BlockedCall::End::kGone), false;
+  blocked_->OnUnblock([weak = std::weak_ptr(self())](BlockedCall::End end) {
+    if (const auto operation = weak.lock()) operation->End(end);
+  });
+  return true;
+}
+
+void WaitingOperation::StopWaiting() {
+  ++round_;
+  waiting_ = false;
+  if (blocked_ != nullptr) blocked_->OnUnblock(nullptr);
+}
+
+void WaitingOperation::End(BlockedCall::End end) {
+  if (finished()) return;
+  if (!waiting_) {
+    timed_out_ = true;
+    return;
+  }
+  StopWaiting();
+  Leave();
+  if (end != BlockedCall::End::kError) return Conclude(NullReply());
+  std::string error;
+  resp::ReplyWriter(&error).Error(blocked_->error());
+  Conclude(std::move(error));
+}
+
+void WaitingOperation::Conclude(std::string reply) {
+  for (uint64_t* timer : {&timeout_timer_, &retry_timer_}) {
+    if (*timer != 0) environment().cluster.StopTimer(std::exchange(*timer, 0));
+  }
+  Finish(std::move(reply));
+}
+
+std::string WaitingOperation::NullReply() const {
+  std::string reply;
+  resp::ReplyWriter(&reply, protocol()).NullArray();
+  return reply;
+}
+
+bool WaitingOperation::IsNothing(std::string_view reply) {
+  return reply == "*-1\r\n" || reply == "$-1\r\n" || reply == "_\r\n";
+}
+
+bool WaitingOperation::IsTransient(std::string_view error) {
+  return error.starts_with("-CLUSTERDOWN") || error.starts_with("-NOREPLICAS") ||
+         error.starts_with("-MISCONF");
+}
+
+}  // namespace orrery::commands

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "orrery/commands/command.h"
+
+namespace orrery::commands {
+
+/// The options of XREAD or XREADGROUP. The views point into the arguments.
+struct StreamReadArguments {
+  std::string_view error;  ///< if not empty, the call is invalid and has no keys
+  std::optional<std::string_view> group;
+  std::string_view consumer;
+  uint64_t count = UINT64_MAX;
+  std::optional<uint64_t> block_ms;  ///< 0 means forever
+  bool no_ack = false;
+  size_t first_key = 0;
+  size_t key_count = 0;  ///< as many IDs follow the keys
+};
+
+/// Does not check the IDs. Pure.
+StreamReadArguments ParseStreamRead(Args args);
+
+}  // namespace orrery::commands

@@ -1,0 +1,188 @@
+#include "types/stream_index.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orrery/base/codec.h"
+#include "types/stream_rows.h"
+
+namespace orrery::types {
+namespace {
+
+using causality::Cell;
+using causality::Dot;
+using causality::Row;
+using storage::Table;
+
+// A run holds the entries that one actor added within 1024 events and about a minute.
+constexpr int kRunCounterBits = 10;
+constexpr int kRunTimeBits = 32;
+
+// Removing an entry does not tighten the two bounds.
+struct EntryRun {
+  uint64_t cells = 0;
+  uint64_t last_counter = 0;
+  StreamId least_id = StreamId::Max();
+};
+
+EntryRun DecodeRun(std::string_view bytes) {
+  Decoder in(bytes);
+  return {in.GetVarint(), in.GetVarint(), StreamId::FromBytes(in.GetRaw(StreamId::kBytes))};
+}
+
+std::string EncodeRun(const EntryRun& run) {
+  PieceEncoder<2 * Encoder::kVarintBytesMax> out;
+  out.PutVarint(run.cells);
+  out.PutVarint(run.last_counter);
+  return WithId(out.bytes(), run.least_id);
+}
+
+// The runs of one actor sort by their counters.
+std::string RunKey(std::string_view prefix, const Dot& dot, causality::HybridTime hlc) {
+  std::string key;
+  key.reserve(prefix.size() + causality::kDotBytesMax + StreamId::kBytes);
+  Encoder out(&key.append(prefix));
+  causality::Encode(dot.actor, &out);
+  StreamId{dot.counter >> kRunCounterBits, hlc >> kRunTimeBits}.AppendTo(&key);
+  return key;
+}
+
+Status CountInRun(std::string_view prefix, StreamId id, const Cell& cell, bool is_added,
+                  storage::RowStore* store) {
+  const std::string key = RunKey(prefix, cell.dot, cell.hlc);
+  const auto bytes = store->View(Table::kIndex, key);
+  if (!bytes.ok()) return bytes.status();
+  EntryRun run = *bytes ? DecodeRun(**bytes) : EntryRun();
+  if (!is_added && run.cells <= 1) return store->Delete(Table::kIndex, key), Status::Ok();
+  run.cells = is_added ? run.cells + 1 : run.cells - 1;
+  run.last_counter = std::max(run.last_counter, cell.dot.counter);
+  run.least_id = std::min(run.least_id, id);
+  store->Put(Table::kIndex, key, EncodeRun(run));
+  return Status::Ok();
+}
+
+Status IndexEntry(const storage::ObservedChange& change, std::string_view prefix, storage::RowStore* store) {
+  for (const bool is_added : {false, true}) {
+    for (const Cell& cell : (is_added ? change.after : change.before).cells) {
+      if ((is_added ? change.before : change.after).Find(cell.id()) != nullptr) continue;
+      if (Status s = CountInRun(prefix, IdOfRow(change.row_key), cell, is_added, store); !s.ok()) return s;
+    }
+  }
+  return Status::Ok();
+}
+
+Status IndexPending(const storage::ObservedChange& change, const std::string& prefix,
+                    storage::RowStore* store) {
+  for (const bool is_added : {false, true}) {
+    const auto pending = PendingOfRow(change.row_key, is_added ? change.after : change.before);
+    if (!pending) continue;
+    const std::string key = prefix + pending->consumer;
+    const auto bytes = store->View(Table::kIndex, key);
+    if (!bytes.ok()) return bytes.status();
+    const uint64_t count = *bytes ? Decoder(**bytes).GetVarint() : 0;
+    if (!is_added && count <= 1) {
+      store->Delete(Table::kIndex, key);
+      continue;
+    }
+    PieceEncoder<Encoder::kVarintBytesMax> out;
+    out.PutVarint(is_added ? count + 1 : count - 1);
+    store->Put(Table::kIndex, key, out.bytes());
+  }
+  return Status::Ok();
+}
+
+// True as long as the watermark's writer stays the slot's only coordinator.
+bool HasSeenWholeSlot(const Watermark& mark, const storage::Transaction::Context& context) {
+  if (!mark.seen) return true;
+  const auto& counters = context.clock->counters().entries();
+  return mark.HasSeen(context.dot) && mark.seen->floors() == context.clock->floors() &&
+         std::all_of(counters.begin(), counters.end(), [&](const auto& last) {
+           return mark.HasSeen({last.actor, last.counter});
+         });
+}
+
+// Visits the runs that may hold unseen entries, and seeks past the others.
+void VisitUnseenRuns(storage::Transaction* transaction, const std::string& prefix, const Watermark& mark,
+                     const std::function<void(StreamId least_id)>& visit) {
+  auto cursor = transaction->ScanDerived(Table::kIndex, prefix, {});
+  while (cursor->Valid()) {
+    const std::string_view key = cursor->key().substr(storage::kSlotPrefixBytes);
+    Decoder in(key.substr(prefix.size()));
+    const causality::Actor actor = causality::DecodeActor(&in);
+    const uint64_t seen = mark.HasSeen({actor, UINT64_MAX}) ? UINT64_MAX : mark.seen->Get(actor);
+    if (const std::string first = RunKey(prefix, {actor, seen}, 0); key < first) {
+      cursor = transaction->ScanDerived(Table::kIndex, prefix, first);
+      continue;
+    }
+    if (const EntryRun run = DecodeRun(cursor->value()); run.last_counter > seen) visit(run.least_id);
+    cursor->Next();
+  }
+  if (!cursor->status().ok()) transaction->Fail(cursor->status());
+}
+
+}  // namespace
+
+Status IndexStreamRow(const storage::ObservedChange& change, std::string_view element, TagSummary* summary,
+                      storage::RowStore* store) {
+  const bool is_entry = IsPart(element, StreamPart::kEntry);
+  if (!is_entry && !IsPart(element, StreamPart::kPending)) return Status::Ok();
+  if (element.size() <= StreamId::kBytes) return Status::Corruption("stream row has no ID");
+  const std::string prefix =
+      storage::WithSlot(change.slot, change.row_key.substr(0, change.row_key.size() - StreamId::kBytes));
+  if (!is_entry) return IndexPending(change, prefix, store);
+  summary->entries =
+      summary->entries + (change.after.HasValue() ? 1 : 0) - (change.before.HasValue() ? 1 : 0);
+  return IndexEntry(change, prefix, store);
+}
+
+uint64_t CountEntries(storage::Transaction* transaction, std::string_view stream) {
+  uint64_t count = 0;
+  const auto bytes = transaction->GetDerived(Table::kIndex, stream.substr(0, stream.size() - 1));
+  if (bytes && !transaction->IsRemoved(stream)) {
+    const auto summary = KeySummary::Decode(*bytes);
+    if (!summary.ok()) return transaction->Fail(summary.status()), 0;
+    count = summary->of(storage::RowTag::kStream).entries;
+  }
+  transaction->VisitOwn(PartPrefix(stream, StreamPart::kEntry),
+                        [&](std::string_view, bool stood, const Row& now) {
+                          count = count + (now.HasValue() ? 1 : 0) - (stood ? 1 : 0);
+                        });
+  return count;
+}
+
+std::map<std::string, uint64_t> CountPending(storage::Transaction* transaction,
+                                             std::string_view pending_prefix) {
+  std::map<std::string, uint64_t> counts;
+  if (!transaction->IsRemoved(pending_prefix)) {
+    const auto cursor = transaction->ScanDerived(Table::kIndex, pending_prefix, {});
+    for (; cursor->Valid(); cursor->Next()) {
+      counts.emplace(cursor->key().substr(storage::kSlotPrefixBytes + pending_prefix.size()),
+                     Decoder(cursor->value()).GetVarint());
+    }
+    if (!cursor->status().ok()) transaction->Fail(cursor->status());
+  }
+  transaction->VisitOwn(pending_prefix, [&](std::string_view key, bool stood, const Row& now) {
+    if (const auto pending = PendingOfRow(key, now)) ++counts[pending->consumer];
+    if (!stood) return;
+    if (const auto pending = PendingOfRow(key, transaction->GetBefore(key))) --counts[pending->consumer];
+  });
+  std::erase_if(counts, [](const auto& count) { return count.second == 0; });
+  return counts;
+}
+
+std::optional<StreamId> LeastUnseenId(storage::Transaction* transaction, std::string_view stream,
+                                      const Watermark& mark) {
+  if (HasSeenWholeSlot(mark, transaction->context())) return std::nullopt;
+  std::optional<StreamId> least;
+  const auto include = [&](StreamId id) { least = std::min(least.value_or(id), id); };
+  const std::string prefix = PartPrefix(stream, StreamPart::kEntry);
+  VisitUnseenRuns(transaction, prefix, mark, include);
+  transaction->VisitOwn(prefix, [&](std::string_view key, bool, const Row& now) {
+    for (const Cell& cell : now.cells) {
+      if (!mark.HasSeen(cell.dot)) include(IdOfRow(key));
+    }
+  });
+  return least;
+}
+
+}  // namespace orrery::types
