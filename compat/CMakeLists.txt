@@ -26,5 +26,6 @@ orrery_compat_test(faces)
 # Comparisons with redis-server.
 orrery_compat_test(command-info)
 orrery_compat_test(differential)
+orrery_compat_test(import-export)
 orrery_compat_test(reply-types)
 orrery_check_listed(${CMAKE_CURRENT_SOURCE_DIR})

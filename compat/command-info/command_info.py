@@ -16,7 +16,7 @@ import redis
 GROUPS = {"string", "bitmap", "generic", "hash", "list", "set", "sorted-set", "hyperloglog", "geo", "connection", "server", "cluster",
           "transactions", "scripting", "stream", "pubsub"}
 FIELDS = ["name", "arity", "flags", "first key", "last key", "step", "categories", "tips", "key specifications"]
-ABSENT = {"migrate", "pfselftest", "swapdb", "bgrewriteaof", "failover", "sync", "psync", "replconf",
+ABSENT = {"migrate", "pfselftest", "swapdb", "bgrewriteaof", "failover",
           "acl", "module"}
 # manual slot transfer, and the roles and epochs of Redis
 ABSENT |= {"cluster|" + name for name in (

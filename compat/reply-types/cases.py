@@ -148,6 +148,9 @@ CALLS = {
     "replicaof": ["REPLICAOF NO ONE", "! REPLICAOF localhost port"],
     "role": ["ROLE"],
     "slaveof": ["SLAVEOF NO ONE"],
+    "psync": ["! MULTI ; PSYNC ? -1"],
+    "replconf": ["REPLCONF capa eof", "! REPLCONF unknown option"],
+    "sync": ["! MULTI ; SYNC"],
     "latency|doctor": ["LATENCY DOCTOR"],
     "latency|graph": ["! LATENCY GRAPH nonesuch"],
     "latency|help": ["LATENCY HELP"],
@@ -362,7 +365,7 @@ DIFFERENT = [
     (r"COMMAND DOCS.*", r"\.client\.subcommands\.[^.]+", "a command that only one of the two has"),
     (r"COMMAND DOCS.*", r".*\.lolwut\.complexity", "LOLWUT draws the ring"),
     (r"COMMAND INFO.*", r".*\.notes", "key specifications have no notes"),
-    (r"COMMAND DOCS.*", r".*\.monitor\.complexity", "every command here states its complexity"),
+    (r"COMMAND DOCS.*", r".*\.(monitor|p?sync)\.complexity", "every command here states its complexity"),
     (r"PFDEBUG DECODE sketch", r"", "there is no sparse encoding"),
     (r".*MEMORY STATS", r"\.rocksdb\..*", "the memory of the store"),
 ]

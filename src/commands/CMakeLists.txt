@@ -21,7 +21,7 @@ orrery_module(commands
     handlers/zset_commands.cpp handlers/zset_pop_command.cpp handlers/zset_range_commands.cpp
     handlers/zset_support.cpp
     across_slots/blocking_operation.cpp across_slots/blocking_plan.cpp across_slots/digest_operation.cpp
-    across_slots/dispatcher.cpp across_slots/first_of_operation.cpp across_slots/gather_operation.cpp
+    across_slots/dispatcher.cpp across_slots/export_commands.cpp across_slots/first_of_operation.cpp across_slots/gather_operation.cpp
     across_slots/internal_requests.cpp across_slots/keyspace_commands.cpp across_slots/partial_write.cpp
     across_slots/random_key_operation.cpp across_slots/request_builder.cpp across_slots/scan_operation.cpp
     across_slots/slot_fan_operation.cpp across_slots/slot_split.cpp across_slots/sort_operation.cpp
@@ -30,4 +30,4 @@ orrery_module(commands
     handlers/bookmark.cpp replay/replay.cpp replay/replay_request.cpp
     batches/batch_executor.cpp batches/batch_requests.cpp batches/batch_runner.cpp batches/held_batch.cpp
     batches/script_session.cpp
-  DEPS orrery_replication orrery_scripting orrery_types orrery_resp orrery_storage orrery_causality orrery_base)
+  DEPS orrery_replication orrery_scripting orrery_rdb orrery_types orrery_resp orrery_storage orrery_causality orrery_base)

@@ -1,3 +1,3 @@
 orrery_module(rdb
-  SOURCES key_commands.cpp reader.cpp shape_scanner.cpp
+  SOURCES file_reader.cpp key_commands.cpp postponed_deadlines.cpp reader.cpp shape_scanner.cpp writer.cpp
   DEPS orrery_types orrery_resp orrery_base)

@@ -32,7 +32,10 @@ void KeyCommands::AddPiece(DumpValue piece) {
     words.push_back(DoubleToText(scored.score));
     words.push_back(std::move(scored.member));
   }
-  AddFieldDeadlines(piece);
+  for (size_t i = 0; i < piece.field_deadlines_ms.size(); ++i) {
+    if (const uint64_t ms = piece.field_deadlines_ms[i])
+      AddFieldDeadline(piece.elements[2 * i], std::to_string(ms));
+  }
 }
 
 void KeyCommands::AddLastPiece(DumpValue piece) {
@@ -70,13 +73,9 @@ void KeyCommands::AddSet(std::string text) {
   if (deadline_ms_ != 0) words.insert(words.end(), {"PXAT", std::to_string(deadline_ms_)});
 }
 
-void KeyCommands::AddFieldDeadlines(const DumpValue& piece) {
-  for (size_t i = 0; i < piece.field_deadlines_ms.size(); ++i) {
-    if (piece.field_deadlines_ms[i] == 0) continue;
-    std::vector<std::string>& words = Add("HPEXPIREAT");
-    words.insert(words.end(),
-                 {std::to_string(piece.field_deadlines_ms[i]), "FIELDS", "1", piece.elements[2 * i]});
-  }
+void KeyCommands::AddFieldDeadline(const std::string& field, const std::string& deadline_ms) {
+  std::vector<std::string>& words = Add("HPEXPIREAT");
+  words.insert(words.end(), {deadline_ms, "FIELDS", "1", field});
 }
 
 }  // namespace orrery::rdb

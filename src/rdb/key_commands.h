@@ -21,6 +21,7 @@ class KeyCommands {
   void AddLastPiece(types::DumpValue piece);
   /// Creates the whole key from a payload for RESTORE.
   void AddDump(std::string dump);
+  void AddFieldDeadline(const std::string& field, const std::string& deadline_ms);
   void NoteSkipped(std::string what);
 
  private:
@@ -28,7 +29,6 @@ class KeyCommands {
   std::vector<std::string>& Add(std::string name);
   void AddRestore(std::string dump, uint64_t deadline_ms);
   void AddSet(std::string text);
-  void AddFieldDeadlines(const types::DumpValue& piece);
 
   uint32_t database_;
   std::string key_;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 namespace orrery::rdb {
 
@@ -21,5 +22,8 @@ enum Opcode : uint8_t {
   kSelectDatabase = 254,
   kEndOfFile = 255,
 };
+
+/// Our own auxiliary field. Its value is a deadline, a space, and a field of the preceding hash.
+inline constexpr std::string_view kFieldDeadlineProperty = "orrery-field-deadline";
 
 }  // namespace orrery::rdb

@@ -197,6 +197,11 @@ class Reader::Parser {
     const std::string name = GetRdbString(in);
     if (name == "lua") {
       Emit(Item::Kind::kCommand, {"SCRIPT", "LOAD", GetRdbString(in)});
+    } else if (name == kFieldDeadlineProperty) {
+      const std::string value = GetRdbString(in);
+      const size_t space = value.find(' ');
+      if (!key_ || space == std::string::npos) return in->Fail();
+      key_->AddFieldDeadline(value.substr(space + 1), value.substr(0, space));
     } else {
       Emit(Item::Kind::kProperty, {name, GetRdbString(in)});
     }

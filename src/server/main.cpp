@@ -13,6 +13,7 @@
 #include "server/config/announced_host.h"
 #include "server/config/config.h"
 #include "server/config/system_check.h"
+#include "server/import/import_main.h"
 #include "server/node_main.h"
 #include "server/process/file_limit.h"
 #include "server/process/log.h"
@@ -77,6 +78,7 @@ int Report(bool well, const std::string& report) {
 int Main(int argc, char** argv) {
   std::setlocale(LC_ALL, "C");
   const std::vector<std::string> args(argv + 1, argv + argc);
+  if (AsksForImport(args)) return RunImport(args);
   // The container image uses this for defaults that the user's configuration file can override.
   const char* defaults = std::getenv("ORRERY_DEFAULTS");
   const auto startup = LoadStartup(args, std::cin, defaults == nullptr ? "" : defaults);

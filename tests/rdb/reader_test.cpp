@@ -6,6 +6,7 @@
 #include <map>
 
 #include "orrery/base/numbers.h"
+#include "orrery/rdb/writer.h"
 #include "orrery/types/dump.h"
 #include "rdb/sample_files.h"
 
@@ -14,12 +15,6 @@ namespace {
 
 using namespace std::string_literals;
 using Lines = std::vector<std::string>;
-
-std::string Joined(const Lines& words) {
-  std::string line;
-  for (const std::string& word : words) line += (line.empty() ? "" : " ") + word;
-  return line;
-}
 
 std::string ShowDump(const std::string& dump) {
   EXPECT_TRUE(types::DumpIsSound(dump));
@@ -141,6 +136,21 @@ TEST(RdbReaderTest, ExplainsWhatItDoesNotRead) {
       {"REDIS0100", "failed: Orrery cannot read RDB version 100 (at byte 0)"},
       {"port 6379\n", "failed: this is not an RDB file (at byte 0)"}};
   for (const auto& [file, line] : cases) EXPECT_EQ(LinesOf(file), Lines{line});
+}
+
+TEST(RdbWriterTest, KeepsFieldDeadlinesInEveryFormat) {
+  const auto write = [](ExportFormat format) {
+    EncodedKeys keys;
+    keys.Add("k", {types::KeyType::kHash, {}, {"p", "1", "q", "2"}, {}, {0, 70}}, 90, format);
+    Writer writer(format);
+    const std::string header = writer.Take();
+    writer.AddKeys(3, keys.bytes);
+    return header + writer.Finish();
+  };
+  EXPECT_EQ(LinesOf(write(ExportFormat::kRedis70)),
+            (Lines{"3: RESTORE k 90 hash(p=1 q=2)", "3: HPEXPIREAT k 70 FIELDS 1 q"}));
+  for (const ExportFormat format : {ExportFormat::kRedis74, ExportFormat::kValkey9})
+    EXPECT_EQ(LinesOf(write(format)), Lines{"3: RESTORE k 90 hash(p=1 q=2@70)"});
 }
 
 }  // namespace

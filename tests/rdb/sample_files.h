@@ -19,6 +19,12 @@ inline std::string SampleFile(const std::string& server) {
   return bytes.str();
 }
 
+inline std::string Joined(const std::vector<std::string>& words) {
+  std::string line;
+  for (const std::string& word : words) line += (line.empty() ? "" : " ") + word;
+  return line;
+}
+
 /// Feeds `bytes` to a Reader or a FileReader, `step` at a time.
 template <typename AnyReader>
 std::vector<Item> ReadInSteps(AnyReader* reader, std::string_view bytes, size_t step = 1) {

@@ -15,24 +15,6 @@
 
 namespace orrery::commands {
 
-/// The input of a ClusterHandler, which must either start one operation or call Fail.
-struct ClusterCall {
-  DispatchEnvironment* environment;
-  const SessionOptions& session;
-  Args args;
-  Dispatcher::Done done;
-
-  template <typename T>
-  std::shared_ptr<T> Make() {
-    return std::make_shared<T>(environment, session, std::move(done));
-  }
-  void Fail(std::string_view error) {
-    std::string reply;
-    resp::ReplyWriter(&reply).Error(error);
-    environment->cluster.Post([reply = std::move(reply), done = std::move(done)] { done(reply); });
-  }
-};
-
 namespace {
 
 /// The page size for commands that read all keys.

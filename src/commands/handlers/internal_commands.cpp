@@ -5,12 +5,15 @@
 #include <vector>
 
 #include "commands/handlers/bookmark.h"
+#include "commands/handlers/dump_commands.h"
 #include "commands/handlers/handler_support.h"
 #include "commands/handlers/scan_cursor.h"
 #include "commands/handlers/slot_digest.h"
 #include "commands/handlers/stream_read_commands.h"
+#include "orrery/base/codec.h"
 #include "orrery/base/glob.h"
 #include "orrery/commands/debug_commands.h"
+#include "orrery/rdb/writer.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/types/element.h"
 #include "orrery/types/expiry.h"
@@ -25,6 +28,8 @@ using storage::RowTag;
 using types::ListKey;
 
 constexpr size_t kPurgeRowsMax = 1000;
+constexpr uint64_t kExportPageKeys = 128;
+constexpr size_t kExportPageBytes = size_t{64} << 10;
 
 // orrery.fetch key [key...]: replies with the row key and encoded row of every row of these keys.
 void Fetch(CommandContext& context) {
@@ -187,6 +192,36 @@ void Scan(CommandContext& context) {
   for (const std::string& key : page.keys) context.reply.BulkString(key);
 }
 
+// orrery.export order format: replies with an ExportPage.
+void ExportKeys(CommandContext& context) {
+  const auto order = IntegerArg(context, 1);
+  const auto format = order ? IntegerArg(context, 2) : std::nullopt;
+  if (!format) return;
+  Page page;
+  page.count = kExportPageKeys;
+  WalkKeys(context, static_cast<uint64_t>(*order), &page);
+  uint64_t next_order = page.more ? page.next_order : 0;
+  rdb::EncodedKeys encoded;
+  for (size_t i = 0; i < page.keys.size(); ++i) {
+    const std::string& name = page.keys[i];
+    // Redis refuses a file that has a key twice, so a page never ends between keys of the same order.
+    if (encoded.bytes.size() >= kExportPageBytes &&
+        storage::KeyOrder(name) != storage::KeyOrder(page.keys[i - 1])) {
+      next_order = storage::KeyOrder(name);
+      break;
+    }
+    const types::StringKey key(&context.transaction, context.db(), name);
+    if (!key.exists()) continue;
+    encoded.Add(name, DumpValueOf(context, key, name), key.deadline(),
+                static_cast<rdb::ExportFormat>(*format));
+  }
+  std::string bytes;
+  Encoder out(&bytes);
+  for (const uint64_t number : {next_order, encoded.keys, encoded.hidden_deadlines}) out.PutVarint(number);
+  out.PutBytes(encoded.bytes);
+  context.reply.BulkString(bytes);
+}
+
 // orrery.flush [ALL]: removes the slot's keys of the database, or of all.
 void Flush(CommandContext& context) {
   const std::string prefix = context.argc() > 1 ? std::string() : storage::DbPrefix(context.db());
@@ -243,6 +278,7 @@ Handler FindInternal(std::string_view name) {
       {"orrery.digestslot", DigestSlot},
       {kCheckStreamRequest, CheckStream},
       {kStreamReadyRequest, StreamReady},
+      {"orrery.export", ExportKeys},
   };
   for (const auto& [known, handler] : kHandlers) {
     if (name == known) return handler;

@@ -145,6 +145,16 @@ std::span<const CommandSpec> ServerCommands() {
       Command("role", 1, kNoscript | kAnytime | kFast)
           .Categories("admin dangerous")
           .Docs("server", "2.8.12", "O(1)", "Whether the cluster follows another server"),
+      Command("psync", -3, kAdmin | kNoscript | kNoAsyncLoading | kNoMulti)
+          .Syntax("replicationid offset:i")
+          .Docs("server", "2.8.0", "O(N) with N bytes in the cluster",
+                "Sends a replica one snapshot of the whole cluster"),
+      Command("replconf", -1, kOperator | kAllowBusy)
+          .SystemCommand()
+          .Docs("server", "3.0.0", "O(1)", "Sets options for SYNC and PSYNC"),
+      Command("sync", 1, kAdmin | kNoscript | kNoAsyncLoading | kNoMulti)
+          .Docs("server", "1.0.0", "O(N) with N bytes in the cluster",
+                "Sends an RDB file of the whole cluster"),
       Command("save", 1, kAdmin | kNoscript | kNoAsyncLoading | kNoMulti)
           .Docs("server", "1.0.0", "O(N) with N files", "Makes a checkpoint of the node's store"),
       Command("shutdown", -1, kOperator | kNoMulti | kAllowBusy)

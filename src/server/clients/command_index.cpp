@@ -24,7 +24,7 @@ CommandIndex::CommandIndex() {
   }
   for (auto* family :
        {&ConnectionHandlers, &ClientHandlers, &ConfigHandlers, &InfoHandlers, &ObservationHandlers,
-        &MemoryHandlers, &ProcessHandlers, &ClusterHandlers, &RingHandlers, &ReplicaHandlers,
+        &MemoryHandlers, &SyncHandlers, &ProcessHandlers, &ClusterHandlers, &RingHandlers, &ReplicaHandlers,
         &TransactionHandlers, &ScriptHandlers, &FunctionHandlers, &PubsubHandlers, &TrackingHandlers}) {
     for (const ServerCommand& command : (*family)()) {
       auto* entry = const_cast<CommandEntry*>(FindByName(command.full_name));
@@ -46,7 +46,7 @@ void CommandIndex::Add(const commands::CommandSpec& spec, const commands::Comman
   entry.alone = commands::Dispatcher::RunsAlone(spec);
   // Redis caches the result of PFCOUNT in the key, so CLIENT PAUSE WRITE blocks it too.
   entry.may_write = (spec.flags & (commands::kWrite | commands::kMayReplicate)) != 0;
-  entry.uses_catalog = spec.group == "scripting";
+  entry.uses_catalog = spec.group == "scripting" || spec.name == "sync" || spec.name == "psync";
   entry.uses_bus = spec.group == "pubsub" || entry.full_name == "client|tracking";
   entry.flushes = entry.full_name == "flushall" || entry.full_name == "flushdb";
   entry.is_queued = std::ranges::count(kNeverQueued, entry.full_name) == 0;

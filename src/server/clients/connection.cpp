@@ -162,6 +162,7 @@ void ClientConnection::Refuse(std::string_view error) {
 }
 
 void ClientConnection::OnDrained() {
+  if (drain_listener_) drain_listener_();
   soft_limit_since_us_ = 0;
   leaves_unread_ = false;
   last_active_us_ = worker_.loop().MonotonicUs();

@@ -51,6 +51,11 @@ class ClientConnection final : public runtime::TcpHandler {
 
   /// Answers a deferred command. May be called at any later time, even after the connection is closed.
   void Answer(uint64_t number, std::string reply);
+  /// Sends the beginning of a long answer at once. REQUIRES: its command runs alone and is deferred.
+  void SendPart(std::string bytes);
+  bool has_unsent_output() const { return tcp_->queued_bytes() > 0; }
+  /// Calls the listener whenever output that had to wait has left.
+  void SetDrainListener(std::function<void()> listener) { drain_listener_ = std::move(listener); }
   /// Sends a message that is not a reply. It follows the replies that are pending now, unless the client is
   /// blocked.
   void Push(std::string_view bytes);
@@ -192,6 +197,7 @@ class ClientConnection final : public runtime::TcpHandler {
   size_t postponed_bytes_ = 0;
   std::optional<uint64_t> alone_;                   ///< reply number of the command that runs alone
   std::shared_ptr<commands::BlockedCall> blocked_;  ///< set if that command is a blocking one
+  std::function<void()> drain_listener_;
   bool processing_ = false;
   bool stalled_ = false;        ///< commands may be waiting in the input
   bool leaves_unread_ = false;  ///< the client is not reading, so the node does not wait for it

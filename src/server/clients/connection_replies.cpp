@@ -106,6 +106,13 @@ void ClientConnection::Send(std::string reply) {
     CheckOutputLimit(worker_.loop().MonotonicUs());
 }
 
+void ClientConnection::SendPart(std::string bytes) {
+  if (closed_) return;
+  worker_.metrics().net_output_bytes += bytes.size();
+  tcp_->Write(std::move(bytes));
+  tcp_->Flush();
+}
+
 void ClientConnection::NarrowWindow(size_t reply_bytes) {
   if (reply_bytes > typical_reply_bytes_) {
     typical_reply_bytes_ = reply_bytes;

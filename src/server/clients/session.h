@@ -16,6 +16,15 @@
 
 namespace orrery::server {
 
+/// What REPLCONF has asked for.
+struct SyncOptions {
+  bool takes_end_mark = false;  ///< needs no length before the file
+  bool wants_only_file = false;
+  bool wants_keys = true;
+  bool wants_functions = true;
+  bool has_synced = false;
+};
+
 /// The state of a client's connection. RESET restores most of these defaults.
 struct Session {
   std::string name;
@@ -39,6 +48,7 @@ struct Session {
   uint32_t known_lost_members = 0;
   /// The slots that this connection has written to, for WAIT. Allocated on the first write.
   std::unique_ptr<std::bitset<kSlotCount>> written;
+  SyncOptions sync;
   MultiState multi;
   TrackingState tracking;
   messaging::Tracker tracker;  ///< travels with the current command

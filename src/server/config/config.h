@@ -17,6 +17,7 @@
 #include "orrery/base/status.h"
 #include "orrery/commands/atomic_commands.h"
 #include "orrery/commands/encoding_limits.h"
+#include "orrery/rdb/export_format.h"
 #include "orrery/storage/key_event.h"
 
 namespace orrery::server {
@@ -97,6 +98,7 @@ struct Config {
   std::string maxmemory_clients = "0";  ///< bytes, or a percentage of maxmemory
   std::string requirepass;
   uint32_t databases = 16;
+  rdb::ExportFormat export_format = rdb::ExportFormat::kRedis70;
 
   // Transactions and scripts.
   commands::AtomicCommands atomic_commands = commands::AtomicCommands::kWrites;

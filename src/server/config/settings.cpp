@@ -272,6 +272,10 @@ std::vector<Setting> ClientSettings() {
       OutputLimits(),
       MaxmemoryClients(),
       Text("requirepass", &Config::requirepass, Setting::kSecret),
+      OneOf<rdb::ExportFormat>("export-format", &Config::export_format,
+                               {{"redis-7.0", rdb::ExportFormat::kRedis70},
+                                {"redis-7.4", rdb::ExportFormat::kRedis74},
+                                {"valkey-9", rdb::ExportFormat::kValkey9}}),
       Number("databases", &Config::databases, 1, 256, kImmutable),
   };
 }

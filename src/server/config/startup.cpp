@@ -114,6 +114,8 @@ std::string UsageText() {
          "       orrery-server -                   (read settings from standard input)\n"
          "       orrery-server -v or --version\n"
          "       orrery-server -h or --help\n"
+         "       orrery-server --import <file or appendonlydir> [--host <host>] [--port <port>]\n"
+         "                     [--password <password>] [--force]   (send Redis data to a running cluster)\n"
          "       orrery-server --test-memory <megabytes>\n"
          "       orrery-server --check-system\n"
          "\n"

@@ -1,0 +1,71 @@
+#include "orrery/commands/export_commands.h"
+
+#include "commands/across_slots/keyspace_commands.h"
+#include "commands/across_slots/slot_fan_operation.h"
+#include "commands/table/spec_builder.h"
+#include "orrery/base/codec.h"
+#include "orrery/base/numbers.h"
+
+namespace orrery::commands {
+namespace {
+
+/// Both commands reply with one bulk string in Encoder's formats. Any other reply fails the Decoder.
+Decoder DecoderOfBulk(std::string_view reply) {
+  const size_t start = reply.find('\n') + 1;
+  const bool is_bulk = reply.starts_with('$') && start + 2 <= reply.size();
+  return Decoder(is_bulk ? reply.substr(start, reply.size() - 2 - start) : std::string_view());
+}
+
+void ListSlotsToExport(ClusterCall& call) {
+  call.environment->cluster.SurveyKeys(SurveyOf(call.session),
+                                       [done = std::move(call.done)](const KeySurvey& survey) {
+                                         std::string bytes, reply;
+                                         Encoder out(&bytes);
+                                         out.PutVarint(survey.may_have_keys.count());
+                                         for (const SlotId slot : SlotsWithKeys(survey)) out.PutU16(slot);
+                                         resp::ReplyWriter(&reply).BulkString(bytes);
+                                         done(std::move(reply));
+                                       });
+}
+
+void RequestExportPage(ClusterCall& call) {
+  replication::Request request{call.session, static_cast<SlotId>(ParseInteger(call.args[1]).value_or(0))};
+  for (const std::string_view arg : {call.args[0], call.args[2], call.args[3]}) request.args.Append(arg);
+  request.traits = {.reads = true, .writes = false, .blind = false, .idempotent = true};
+  call.environment->router.Submit(std::move(request),
+                                  [done = std::move(call.done)](replication::Response response) {
+                                    done(TakeReply(std::move(response)));
+                                  });
+}
+
+constexpr CommandSpec kExportSlots =
+    Command("orrery.exportslots", 1, kReadonly, ListSlotsToExport)
+        .Docs("server", "1.0.0", "O(N) with N nodes", "The slots that may have keys");
+constexpr CommandSpec kExportPage =
+    Command("orrery.export", 4, kReadonly, RequestExportPage)
+        .Docs("server", "1.0.0", "O(N) with N bytes", "Some keys of a slot, for an RDB file");
+
+}  // namespace
+
+const CommandSpec& ExportSlotsCommand() {
+  return kExportSlots;
+}
+
+std::optional<std::vector<SlotId>> ParseExportSlots(std::string_view reply) {
+  Decoder in = DecoderOfBulk(reply);
+  std::vector<SlotId> slots(in.GetCount());
+  for (SlotId& slot : slots) slot = in.GetU16();
+  return in.done() ? std::optional(std::move(slots)) : std::nullopt;
+}
+
+const CommandSpec& ExportPageCommand() {
+  return kExportPage;
+}
+
+std::optional<ExportPage> ParseExportPage(std::string_view reply) {
+  Decoder in = DecoderOfBulk(reply);
+  const ExportPage page{in.GetVarint(), in.GetVarint(), in.GetVarint(), in.GetBytes()};
+  return in.done() ? std::optional(page) : std::nullopt;
+}
+
+}  // namespace orrery::commands

@@ -1,0 +1,75 @@
+#include "orrery/rdb/file_reader.h"
+
+#include <utility>
+
+#include "orrery/base/numbers.h"
+#include "orrery/base/text.h"
+
+namespace orrery::rdb {
+namespace {
+
+/// Also notices converted line ends, which would make the whole log look like one unfinished command.
+bool MayStartLogEntry(std::string_view bytes) {
+  if (bytes[0] != '*') return bytes[0] == '#';
+  const size_t line_end = bytes.substr(0, kIntegerTextMax).find('\n');
+  return line_end == std::string_view::npos || bytes[line_end - 1] == '\r';
+}
+
+}  // namespace
+
+void FileReader::Feed(std::string_view bytes) {
+  if (bytes.empty()) return;
+  if (part_ == Part::kUnknown) part_ = bytes[0] == '*' || bytes[0] == '#' ? Part::kLog : Part::kSnapshot;
+  fed_bytes_ += bytes.size();
+  is_in_log() ? log_.Append(bytes) : snapshot_.Feed(bytes);
+}
+
+std::optional<Item> FileReader::Next() {
+  if (!is_in_log()) {
+    std::optional<Item> item = snapshot_.Next();
+    if (!snapshot_.done()) return item;
+    part_ = Part::kLog;
+    finished_bytes_ = snapshot_.offset();
+    if (!snapshot_.rest().empty()) log_.Append(snapshot_.rest());
+  }
+  while (commands_.empty() || is_in_transaction_) {
+    if (log_.empty() || !log_status_.ok() || !ReadLogEntry()) return std::nullopt;
+    if (!is_in_transaction_) finished_bytes_ = fed_bytes_ - log_.size();
+  }
+  Item item = std::move(commands_.front());
+  commands_.pop_front();
+  return item;
+}
+
+// The parser takes an annotation, such as "#TS:1700000000", for an inline command.
+bool FileReader::ReadLogEntry() {
+  if (!MayStartLogEntry(log_.view())) return Fail();
+  resp::Command command;
+  const auto outcome = parser_.Next(&log_, &command);
+  if (outcome == resp::RequestParser::Outcome::kIncomplete) return false;
+  if (outcome != resp::RequestParser::Outcome::kCommand) return Fail();
+  if (command.is_inline) return command.args[0].starts_with('#') || Fail();
+  return command.raw.ends_with("\r\n") ? TakeCommand(command) : Fail();
+}
+
+bool FileReader::TakeCommand(const resp::Command& command) {
+  const std::string name = LowerCase(command.args[0]);
+  if (name == "multi" || name == "exec") {
+    is_in_transaction_ = name == "multi";
+  } else if (name == "select") {
+    const auto database = ParseInteger(command.args.back());
+    if (!database || *database < 0 || *database > INT32_MAX) return Fail();
+    database_ = static_cast<uint32_t>(*database);
+  } else {
+    commands_.push_back({Item::Kind::kCommand, database_, {command.args.begin(), command.args.end()}});
+  }
+  return true;
+}
+
+bool FileReader::Fail() {
+  log_status_ = Status::Invalid("the file is damaged: no valid command follows byte " +
+                                std::to_string(finished_bytes_));
+  return false;
+}
+
+}  // namespace orrery::rdb

@@ -1,0 +1,58 @@
+#include "server/export/export_walk.h"
+
+#include <algorithm>
+
+#include "orrery/commands/export_commands.h"
+
+namespace orrery::server {
+namespace {
+
+/// The larger the pages are, the fewer are in flight.
+constexpr size_t kExportWindowBytes = size_t{1} << 20;
+constexpr size_t kExportWindowMax = 32;
+constexpr int kExportFailuresMax = 10;
+
+}  // namespace
+
+std::optional<ExportWalk::Read> ExportWalk::Next() {
+  if (reads_.empty() && in_flight_ == 0 && !done()) reads_.push_back({next_database_++});
+  if (reads_.empty() || in_flight_ >= window_ || is_paused_) return std::nullopt;
+  const Read read = reads_.front();
+  reads_.pop_front();
+  ++in_flight_;
+  return read;
+}
+
+Status ExportWalk::OnReply(Read read, std::string_view reply) {
+  --in_flight_;
+  if (read.slot ? TakePage(read, reply) : TakeSlots(read, reply)) return Status::Ok();
+  is_paused_ = true;
+  window_ = 1;
+  ++read.failures;
+  reads_.push_front(read);
+  if (read.failures < kExportFailuresMax) return Status::Ok();
+  const std::string_view why = reply.starts_with('-') ? reply.substr(1, reply.size() - 3) : "malformed reply";
+  return Status::Unavailable("cannot read " +
+                             (read.slot ? "slot " + std::to_string(*read.slot) : "the slots") + ": " +
+                             std::string(why));
+}
+
+bool ExportWalk::TakeSlots(const Read& read, std::string_view reply) {
+  const auto slots = commands::ParseExportSlots(reply);
+  if (!slots) return false;
+  for (const SlotId slot : *slots) reads_.push_back({read.database, slot});
+  return true;
+}
+
+bool ExportWalk::TakePage(const Read& read, std::string_view reply) {
+  const auto page = commands::ParseExportPage(reply);
+  if (!page) return false;
+  writer_.AddKeys(read.database, page->bytes);
+  keys_ += page->keys;
+  hidden_deadlines_ += page->hidden_deadlines;
+  if (page->next_order != 0) reads_.push_front({read.database, read.slot, page->next_order});
+  window_ = std::min({window_ + 1, kExportWindowBytes / reply.size() + 1, kExportWindowMax});
+  return true;
+}
+
+}  // namespace orrery::server

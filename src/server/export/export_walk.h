@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "orrery/base/slot.h"
+#include "orrery/base/status.h"
+#include "orrery/rdb/writer.h"
+
+namespace orrery::server {
+
+/// Decides what to read next to visit every key of the cluster once. For each database, it asks which slots
+/// have keys, and then reads these slots page by page, several at a time. Pure.
+class ExportWalk {
+ public:
+  struct Read {
+    uint32_t database = 0;
+    std::optional<SlotId> slot = {};  ///< nullopt: asks for the slots
+    uint64_t order = 0;               ///< where the page starts
+    int failures = 0;
+  };
+
+  /// The keys go to `writer`, which must outlive the walk.
+  ExportWalk(uint32_t databases, rdb::Writer* writer) : databases_(databases), writer_(*writer) {}
+
+  /// nullopt: wait for a reply or a tick.
+  std::optional<Read> Next();
+  /// Fails if the read has failed too often. The file must then stay unfinished.
+  Status OnReply(Read read, std::string_view reply);
+  /// Lets failed reads start again.
+  void OnTick() { is_paused_ = false; }
+
+  bool done() const { return next_database_ == databases_ && reads_.empty() && in_flight_ == 0; }
+  uint64_t keys() const { return keys_; }
+  uint64_t hidden_deadlines() const { return hidden_deadlines_; }
+
+ private:
+  bool TakeSlots(const Read& read, std::string_view reply);
+  bool TakePage(const Read& read, std::string_view reply);
+
+  const uint32_t databases_;
+  rdb::Writer& writer_;
+  uint32_t next_database_ = 0;
+  std::deque<Read> reads_;
+  size_t in_flight_ = 0;
+  size_t window_ = 1;
+  bool is_paused_ = false;
+  uint64_t keys_ = 0;
+  uint64_t hidden_deadlines_ = 0;
+};
+
+}  // namespace orrery::server

@@ -1,0 +1,39 @@
+#include "server/import/import_account.h"
+
+#include <fmt/core.h>
+
+#include "server/config/setting.h"
+
+namespace orrery::server {
+namespace {
+
+constexpr size_t kSkipReasonsMax = 100;
+constexpr size_t kSkipExamplesMax = 5;
+constexpr size_t kSkipExampleBytesMax = 100;
+
+}  // namespace
+
+void ImportAccount::Skip(const std::string& reason, const rdb::Item& item) {
+  const bool has_room = skipped_.size() < kSkipReasonsMax || skipped_.contains(reason);
+  Skipped& skipped = skipped_[has_room ? reason : "other reasons"];
+  ++skipped.count;
+  if (item.words.size() < 2 || skipped.examples.size() == kSkipExamplesMax) return;
+  const bool is_code = item.words[0] == "FUNCTION" || item.words[0] == "SCRIPT";
+  const std::string name =
+      Quoted((is_code ? item.words.back() : item.words[1]).substr(0, kSkipExampleBytesMax));
+  skipped.examples.push_back(is_code ? name : fmt::format("{} in database {}", name, item.database));
+}
+
+std::string ImportAccount::Text() const {
+  std::string text = fmt::format("Keys imported: {}\n", keys - expired_keys);
+  if (expired_keys > 0) text += fmt::format("Keys that had expired: {}\n", expired_keys);
+  if (libraries > 0) text += fmt::format("Function libraries imported: {}\n", libraries);
+  if (logged_commands > 0) text += fmt::format("Logged commands replayed: {}\n", logged_commands);
+  for (const auto& [reason, skipped] : skipped_) {
+    text += fmt::format("Skipped {}: {}\n", skipped.count, reason);
+    for (const std::string& example : skipped.examples) text += "    " + example + "\n";
+  }
+  return has_skipped() ? text : text + "Nothing was skipped.\n";
+}
+
+}  // namespace orrery::server

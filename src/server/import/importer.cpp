@@ -1,0 +1,176 @@
+#include "server/import/importer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orrery/base/numbers.h"
+#include "orrery/types/dump.h"
+
+namespace orrery::server {
+namespace {
+
+/// A batch must take much less time than request-timeout. A dump holds many elements in few bytes.
+constexpr size_t kImportBatchCommands = 1024;
+constexpr size_t kImportBatchBytes = size_t{256} << 10;
+constexpr size_t kImportBatchWords = 8192;
+constexpr int kImportAttempts = 60;
+constexpr uint32_t kImportDatabasesMax = 256;
+
+/// Leaves out the arguments that an error quotes, so that equal causes have equal texts.
+std::string ErrorLineOf(const std::string& reply) {
+  return reply.substr(1, std::min(reply.find(", with args"), reply.find('\r')) - 1);
+}
+
+bool HasErrorCode(const std::string& error, std::initializer_list<std::string_view> codes) {
+  return std::ranges::count(codes, error.substr(0, error.find(' '))) > 0;
+}
+
+bool BlamesCommand(const std::string& error) {
+  return HasErrorCode(error,
+                      {"ERR", "WRONGTYPE", "BUSYKEY", "BUSYGROUP", "NOGROUP", "NOSCRIPT", "INVALIDOBJ"});
+}
+
+/// A write with an unknown outcome may appear later and merge with its repetition. A list would then have
+/// every element twice.
+bool MergesWithItself(const rdb::Item& command) {
+  if (command.words[0] == "SET") return true;
+  const auto value = types::ReadDump(command.words[3]);
+  using types::KeyType;
+  return value &&
+         (value->type == KeyType::kHash || value->type == KeyType::kSet || value->type == KeyType::kZset);
+}
+
+/// The number in ":5" or in an array of it, or else -1.
+int64_t LastIntegerOf(const std::string& reply) {
+  const size_t start = reply.rfind(':') + 1;
+  return ParseInteger(reply.substr(start, reply.size() - 2 - start)).value_or(-1);
+}
+
+Status ClusterError(const rdb::Item& command, const std::string& error) {
+  const std::string hint = error.starts_with("NOAUTH") ? " Use --password or REDISCLI_AUTH." : "";
+  return Status::Refused(command.words[0] + " failed: " + error + hint);
+}
+
+}  // namespace
+
+Result<std::string> Importer::Ask(uint32_t database, std::vector<std::string> words) {
+  const rdb::Item command{rdb::Item::Kind::kCommand, database, std::move(words)};
+  const auto replies = client_.Run({command});
+  if (!replies.ok()) return replies.status();
+  if (replies->front().starts_with('-')) return ClusterError(command, ErrorLineOf(replies->front()));
+  return replies->front();
+}
+
+Status Importer::Start(const std::string& password) {
+  const auto greeting = password.empty() ? Ask(0, {"PING"}) : Ask(0, {"AUTH", password});
+  if (!greeting.ok()) return greeting.status();
+  while (databases_ < kImportDatabasesMax && Ask(0, {"SELECT", std::to_string(databases_)}).ok())
+    ++databases_;
+  return Ask(0, {"SELECT", "0"}).status();
+}
+
+Status Importer::ExpectLog(bool force) {
+  has_log_ = true;
+  for (uint32_t database = 0; database < databases_ && !force; ++database) {
+    const auto size = Ask(database, {"DBSIZE"});
+    if (!size.ok()) return size.status();
+    if (LastIntegerOf(*size) == 0) continue;
+    return Status::Refused("Database " + std::to_string(database) +
+                           " has keys, which logged commands such as INCR or FLUSHALL could change. Empty "
+                           "the cluster, or use --force.");
+  }
+  return Status::Ok();
+}
+
+Status Importer::Add(rdb::Item item, bool is_logged) {
+  if (item.kind == rdb::Item::Kind::kSkipped) account_.Skip(item.words[0], item);
+  if (item.kind != rdb::Item::Kind::kCommand) return Status::Ok();
+  if (item.database >= databases_) {
+    if (item.starts_key || is_logged)
+      account_.Skip("the cluster has only " + std::to_string(databases_) + " databases", item);
+    return Status::Ok();
+  }
+  if (is_logged != is_batch_logged_ || batch_.size() >= kImportBatchCommands ||
+      batch_bytes_ >= kImportBatchBytes || batch_words_ >= kImportBatchWords) {
+    if (Status status = Flush(); !status.ok()) return status;
+  }
+  if (has_log_) deadlines_.Postpone(&item);
+  is_batch_logged_ = is_logged;
+  batch_words_ += item.words.size();
+  for (const std::string& word : item.words) batch_bytes_ += word.size();
+  batch_.push_back(std::move(item));
+  return Status::Ok();
+}
+
+Status Importer::Flush() {
+  batch_bytes_ = batch_words_ = 0;
+  for (int attempt = 1;; ++attempt) {
+    Status status = SendBatch();
+    if (status.code() != StatusCode::kUnavailable || attempt == kImportAttempts) return status;
+    client_.Pause(status.message());
+  }
+}
+
+Status Importer::SendBatch() {
+  const auto replies = client_.Run(batch_);
+  if (!replies.ok()) return replies.status();
+  Status status;
+  std::vector<rdb::Item> again;
+  for (size_t i = 0; i < batch_.size(); ++i) {
+    if (!(*replies)[i].starts_with('-')) {
+      Count(batch_[i]);
+    } else if (const std::string error = ErrorLineOf((*replies)[i]); BlamesCommand(error)) {
+      account_.Skip(ClusterError(batch_[i], error).message(), batch_[i]);
+    } else if (MayRepeat(i, error)) {
+      status = Status::Unavailable(error);
+      again.push_back(std::move(batch_[i]));
+    } else {
+      return ClusterError(batch_[i], error);
+    }
+  }
+  batch_ = std::move(again);
+  return status;
+}
+
+// A command must not run after a later one of the same key.
+bool Importer::MayRepeat(size_t index, const std::string& error) const {
+  const bool is_last_of_key = index + 1 == batch_.size() || batch_[index + 1].starts_key;
+  if (!is_last_of_key) return false;
+  if (HasErrorCode(error, {"NOREPLICAS", "CLUSTERDOWN", "TRYAGAIN", "LOADING"})) return true;
+  return HasErrorCode(error, {"UNKNOWN"}) && !has_log_ && batch_[index].starts_key &&
+         MergesWithItself(batch_[index]);
+}
+
+void Importer::Count(const rdb::Item& command) {
+  if (is_batch_logged_) ++account_.logged_commands;
+  if (command.starts_key) ++account_.keys;
+  if (!is_batch_logged_ && command.words[0] == "FUNCTION") ++account_.libraries;
+  if (!has_log_ && rdb::KeyDeadlineIn(command).value_or(INT64_MAX) <= now_ms_) ++account_.expired_keys;
+}
+
+Status Importer::Finish() {
+  Status status = Flush();
+  is_batch_logged_ = false;
+  while (status.ok()) {
+    std::vector<rdb::Item> questions = deadlines_.TakeQuestions(kImportBatchCommands);
+    if (questions.empty()) break;
+    status = CorrectDeadlines(std::move(questions));
+  }
+  return status;
+}
+
+Status Importer::CorrectDeadlines(std::vector<rdb::Item> questions) {
+  std::erase_if(questions, [&](const rdb::Item& question) { return question.database >= databases_; });
+  const auto replies = client_.Run(questions);
+  if (!replies.ok()) return replies.status();
+  for (size_t i = 0; i < questions.size(); ++i) {
+    const std::string& reply = (*replies)[i];
+    if (reply.starts_with("-WRONGTYPE")) continue;  // no longer a hash
+    if (reply.starts_with('-')) return ClusterError(questions[i], ErrorLineOf(reply));
+    auto correction = rdb::PostponedDeadlines::Correction(std::move(questions[i]), LastIntegerOf(reply));
+    if (correction) batch_.push_back(std::move(*correction));
+  }
+  return Flush();
+}
+
+}  // namespace orrery::server

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "orrery/rdb/postponed_deadlines.h"
+#include "server/import/batch_client.h"
+#include "server/import/import_account.h"
+
+namespace orrery::server {
+
+/// Sends the items of files to a cluster, in batches. A command that the cluster rejects goes into the
+/// account. If the cluster itself fails, the importer repeats what is safe to repeat, and otherwise gives up.
+/// Error messages are for the user.
+class Importer {
+ public:
+  /// `client` must outlive the importer.
+  Importer(BatchClient* client, int64_t now_ms) : client_(*client), now_ms_(now_ms) {}
+
+  /// Logs in, and finds out how many databases the cluster has.
+  Status Start(const std::string& password);
+  /// Call this before Add() if logged commands will come. Unless `force`, the cluster must be empty.
+  Status ExpectLog(bool force);
+  Status Add(rdb::Item item, bool is_logged);
+  Status Finish();
+
+  bool has_log() const { return has_log_; }
+  const ImportAccount& account() const { return account_; }
+
+ private:
+  /// Returns the reply. An error reply is a failure.
+  Result<std::string> Ask(uint32_t database, std::vector<std::string> words);
+  Status Flush();
+  /// Leaves the commands to repeat in the batch. If there are any, the code is kUnavailable.
+  Status SendBatch();
+  bool MayRepeat(size_t index, const std::string& error) const;
+  void Count(const rdb::Item& command);
+  Status CorrectDeadlines(std::vector<rdb::Item> questions);
+
+  BatchClient& client_;
+  const int64_t now_ms_;
+  uint32_t databases_ = 1;
+  bool has_log_ = false;
+  bool is_batch_logged_ = false;
+  std::vector<rdb::Item> batch_;
+  size_t batch_bytes_ = 0;
+  size_t batch_words_ = 0;
+  rdb::PostponedDeadlines deadlines_;
+  ImportAccount account_;
+};
+
+}  // namespace orrery::server

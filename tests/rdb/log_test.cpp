@@ -1,0 +1,80 @@
+#include <gtest/gtest.h>
+
+#include <iterator>
+
+#include "orrery/rdb/file_reader.h"
+#include "orrery/rdb/postponed_deadlines.h"
+#include "rdb/sample_files.h"
+
+namespace orrery::rdb {
+namespace {
+
+Item CommandOf(const std::string& line) {
+  std::istringstream in(line);
+  Item item;
+  item.words.assign(std::istream_iterator<std::string>(in), {});
+  return item;
+}
+
+std::string LogOf(const std::vector<std::string>& lines) {
+  std::string log;
+  for (const std::string& line : lines) {
+    const Item item = CommandOf(line);
+    log += "*" + std::to_string(item.words.size()) + "\r\n";
+    for (const std::string& word : item.words)
+      log += "$" + std::to_string(word.size()) + "\r\n" + word + "\r\n";
+  }
+  return log;
+}
+
+std::string ShowItems(const std::vector<Item>& items) {
+  std::string text;
+  for (const Item& item : items) text += std::to_string(item.database) + " " + Joined(item.words) + ";";
+  return text;
+}
+
+TEST(FileReaderTest, ReadsASnapshotAndALogButNoUnfinishedTransaction) {
+  const std::string snapshot("REDIS0004\xfe\5\0\1k\1v\xff", 17);
+  const std::string tail = LogOf({"MULTI", "INCR c"}) + "*1\r\n$4\r\nEX";
+  FileReader reader;
+  EXPECT_EQ(
+      ShowItems(ReadInSteps(
+          &reader, snapshot + "#TS:1\r\n" + LogOf({"INCR a", "multi", "SELECT 2", "INCR b", "exec"}) + tail)),
+      "5 SET k v;0 INCR a;2 INCR b;");
+  EXPECT_EQ(reader.unfinished_bytes(), tail.size());
+}
+
+TEST(FileReaderTest, NeverTakesDamageForACommand) {
+  for (const char* damage :
+       {"FLUSHALL\r\n", "*1\n$4\nPING\n", "*0\r\nFLUSHALL\r\n", "*1\r\n$2\r\nPING\r\n"}) {
+    FileReader reader;
+    EXPECT_EQ(ShowItems(ReadInSteps(&reader, LogOf({"INCR a"}) + damage, 100)), "0 INCR a;");
+    EXPECT_EQ(reader.status().message(), "the file is damaged: no valid command follows byte 21");
+  }
+}
+
+TEST(PostponedDeadlinesTest, AsksForEveryDeadlineWhereverItWent) {
+  PostponedDeadlines deadlines;
+  for (const char* line : {"SET a v PXAT 5", "RENAME a b", "MOVE b 1", "COPY b c DB 2", "DEL a b",
+                           "SET pxat 5", "MSETEX 1 m pxat PXAT 5", "HSETEX h PXAT 5 FIELDS 1 f v",
+                           "HSETEX i FIELDS 1 pxat 5", "RESTORE r 5 dump"}) {
+    Item command = CommandOf(line);
+    deadlines.Postpone(&command);
+  }
+  EXPECT_EQ(ShowItems(deadlines.TakeQuestions(100)),
+            "0 HPEXPIRETIME h FIELDS 1 f;0 PEXPIRETIME h;0 PEXPIRETIME m;1 PEXPIRETIME b;2 PEXPIRETIME c;");
+}
+
+TEST(PostponedDeadlinesTest, MovesBackOnlyWhatItPostponed) {
+  PostponedDeadlines deadlines;
+  Item command = CommandOf("HPEXPIREAT h 5 GT FIELDS 1 f");
+  deadlines.Postpone(&command);
+  const Item question = deadlines.TakeQuestions(1).at(0);
+  EXPECT_EQ(Joined(PostponedDeadlines::Correction(question, std::stoll(command.words[2])).value().words),
+            "HPEXPIREAT h 5 FIELDS 1 f");
+  for (const int64_t answer : {int64_t{-1}, int64_t{5}, INT64_MAX})
+    EXPECT_FALSE(PostponedDeadlines::Correction(question, answer));
+}
+
+}  // namespace
+}  // namespace orrery::rdb
