@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "orrery/base/codec.h"
 #include "orrery/base/numbers.h"
 
 namespace orrery::rdb {
@@ -24,6 +25,7 @@ std::string AddingCommand(KeyType type) {
 
 // The key gets its deadline last. If it expired between two pieces, the later ones would stay forever.
 void KeyCommands::AddPiece(DumpValue piece) {
+  if (piece.type == KeyType::kStream) return AddEntries(std::move(piece));
   if (!HasElements(piece)) return;
   if (!has_started_) return AddRestore(types::WriteDump(piece), 0);
   std::vector<std::string>& words = Add(AddingCommand(piece.type));
@@ -40,23 +42,60 @@ void KeyCommands::AddPiece(DumpValue piece) {
 
 void KeyCommands::AddLastPiece(DumpValue piece) {
   if (piece.type == KeyType::kString) return AddSet(std::move(piece.text));
-  if (!has_started_)
-    return HasElements(piece) ? AddDump(types::WriteDump(piece)) : NoteSkipped("an empty key");
-  AddPiece(std::move(piece));
-  if (deadline_ms_ != 0) Add("PEXPIREAT").push_back(std::to_string(deadline_ms_));
+  const bool is_stream = piece.type == KeyType::kStream;
+  if (!has_started_ && !is_stream && !HasElements(piece)) return NoteSkipped("an empty key");
+  if (!has_started_) return AddRestore(types::WriteDump(piece), deadline_ms_);
+  AddPiece(piece);
+  if (is_stream) AddStreamTail(piece.stream);
+  if (deadline_ms_ != 0) AddWords({"PEXPIREAT", key_, std::to_string(deadline_ms_)});
 }
 
-void KeyCommands::AddDump(std::string dump) {
-  AddRestore(std::move(dump), deadline_ms_);
+void KeyCommands::AddEntries(DumpValue piece) {
+  types::StreamValue& stream = piece.stream;
+  if (!has_started_ && !stream.entries.empty()) {
+    stream.state.last_id = stream.entries.back().id;
+    stream.state.entries_added = stream.entries.size();
+    return AddRestore(types::WriteDump(piece), 0);
+  }
+  for (const types::StreamEntry& entry : stream.entries) {
+    std::vector<std::string>& words = Add("XADD");
+    words.push_back(entry.id.ToText());
+    Decoder in(entry.fields);
+    for (uint64_t left = in.GetCount(); left > 0; --left) words.emplace_back(in.GetBytes());
+  }
+}
+
+void KeyCommands::AddStreamTail(const types::StreamValue& stream) {
+  AddWords({"XSETID", key_, stream.state.last_id.ToText(), "ENTRIESADDED",
+            std::to_string(stream.state.entries_added), "MAXDELETEDID",
+            stream.state.max_deleted_id.ToText()});
+  for (const auto& [name, group] : stream.groups) AddGroup(name, group);
+}
+
+void KeyCommands::AddGroup(const std::string& name, const types::StreamValue::Group& group) {
+  const auto& [last_delivered, entries_read] = group.position;
+  AddWords({"XGROUP", "CREATE", key_, name, last_delivered.ToText(), "ENTRIESREAD",
+            entries_read ? std::to_string(*entries_read) : "-1"});
+  for (const auto& [consumer, seen_ms] : group.consumers)
+    AddWords({"XGROUP", "CREATECONSUMER", key_, name, consumer});
+  for (const types::PendingEntry& pending : group.pending) {
+    AddWords({"XCLAIM", key_, name, pending.consumer, "0", pending.id.ToText(), "TIME",
+              std::to_string(pending.delivered_ms), "RETRYCOUNT", std::to_string(pending.deliveries), "FORCE",
+              "JUSTID"});
+  }
 }
 
 void KeyCommands::NoteSkipped(std::string what) {
   out_->push_back({Item::Kind::kSkipped, database_, {std::move(what), key_}});
 }
 
-std::vector<std::string>& KeyCommands::Add(std::string name) {
-  out_->push_back({Item::Kind::kCommand, database_, {std::move(name), key_}, !has_started_});
+void KeyCommands::AddWords(std::vector<std::string> words) {
+  out_->push_back({Item::Kind::kCommand, database_, std::move(words), !has_started_});
   has_started_ = true;
+}
+
+std::vector<std::string>& KeyCommands::Add(std::string name) {
+  AddWords({std::move(name), key_});
   return out_->back().words;
 }
 

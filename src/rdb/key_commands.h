@@ -19,8 +19,6 @@ class KeyCommands {
 
   void AddPiece(types::DumpValue piece);
   void AddLastPiece(types::DumpValue piece);
-  /// Creates the whole key from a payload for RESTORE.
-  void AddDump(std::string dump);
   void AddFieldDeadline(const std::string& field, const std::string& deadline_ms);
   void NoteSkipped(std::string what);
 
@@ -29,6 +27,10 @@ class KeyCommands {
   std::vector<std::string>& Add(std::string name);
   void AddRestore(std::string dump, uint64_t deadline_ms);
   void AddSet(std::string text);
+  void AddEntries(types::DumpValue piece);
+  void AddStreamTail(const types::StreamValue& stream);
+  void AddGroup(const std::string& name, const types::StreamValue::Group& group);
+  void AddWords(std::vector<std::string> words);
 
   uint32_t database_;
   std::string key_;

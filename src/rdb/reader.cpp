@@ -8,6 +8,7 @@
 #include "orrery/types/crc64.h"
 #include "orrery/types/rdb_codec.h"
 #include "orrery/types/rdb_value.h"
+#include "orrery/types/stream_dump.h"
 #include "rdb/key_commands.h"
 #include "rdb/opcodes.h"
 #include "rdb/shape_scanner.h"
@@ -21,22 +22,20 @@ using types::RdbForm;
 
 constexpr uint16_t kFirstVersionWithChecksum = 5;
 
-/// A stream is its nodes, its counters, and its groups with their pending entries and consumers. Later forms
-/// add producers, and entries that consumers have released. Empty for other types.
-std::string_view StreamShape(RdbForm form) {
+/// After its nodes, a stream has its counters, and its groups with their pending entries and consumers. Later
+/// forms add producers, and entries that consumers have released.
+std::string_view StreamTailShape(RdbForm form) {
   switch (form) {
     case RdbForm::kStream1:
-      return "[ss]lll[sll[888l][s8[88]]]";
+      return "lll[sll[888l][s8[88]]]";
     case RdbForm::kStream2:
-      return "[ss]llllllll[slll[888l][s8[88]]]";
+      return "llllllll[slll[888l][s8[88]]]";
     case RdbForm::kStream3:
-      return "[ss]llllllll[slll[888l][s88[88]]]";
+      return "llllllll[slll[888l][s88[88]]]";
     case RdbForm::kStream4:
-      return "[ss]llllllll[slll[888l][s88[88]]]ll[s[sll]]ll";
-    case RdbForm::kStream5:
-      return "[ss]llllllll[slll[888l][s88[88]][88]]ll[s[sll]]ll";
+      return "llllllll[slll[888l][s88[88]]]ll[s[sll]]ll";
     default:
-      return {};
+      return "llllllll[slll[888l][s88[88]][88]]ll[s[sll]]ll";
   }
 }
 
@@ -230,7 +229,7 @@ class Reader::Parser {
     key_.emplace(database_, GetRdbString(in), std::exchange(deadline_ms_, 0), &items_);
     value_ = types::RdbValueDecoder::For(form_, &templates_);
     if (value_) return Expect(value_->head_shape(), &Parser::OnValueHead);
-    if (!StreamShape(form_).empty()) return Expect(StreamShape(form_), &Parser::OnStream);
+    if (types::IsStreamForm(form_)) return Expect("l", &Parser::OnStreamHead);
     Expect(form_ == RdbForm::kArray ? "l[l]" : "l", &Parser::OnForeignValue);
   }
 
@@ -245,8 +244,7 @@ class Reader::Parser {
     if (!in->ok()) return;
     for (; element < piece_.elements.size(); ++element) piece_bytes_ += piece_.elements[element].size();
     for (; member < piece_.scored.size(); ++member) piece_bytes_ += piece_.scored[member].member.size();
-    const bool is_full = piece_bytes_ >= options_.piece_bytes || element + member >= options_.piece_elements;
-    if (--records_left_ > 0 && is_full) key_->AddPiece(TakePiece());
+    EndRecord(element + member);
     ContinueValue();
   }
 
@@ -256,16 +254,42 @@ class Reader::Parser {
     ExpectEntry();
   }
 
+  void EndRecord(size_t piece_elements) {
+    const bool is_full = piece_bytes_ >= options_.piece_bytes || piece_elements >= options_.piece_elements;
+    if (--records_left_ > 0 && is_full) key_->AddPiece(TakePiece());
+  }
+
   types::DumpValue TakePiece() {
-    piece_.type = value_->type();
+    piece_.type = value_ ? value_->type() : types::KeyType::kStream;
     piece_bytes_ = 0;
     return std::exchange(piece_, {});
   }
 
-  void OnStream(Decoder* in) {
-    std::string body(1, static_cast<char>(form_));
-    body += in->GetRaw(in->remaining());
-    key_->AddDump(types::SealDump(std::move(body), version_));
+  void OnStreamHead(Decoder* in) {
+    stream_ = {};
+    records_left_ = GetRdbLength(in);
+    ContinueStream();
+  }
+
+  void OnStreamNode(Decoder* in) {
+    const std::vector<types::StreamEntry>& entries = piece_.stream.entries;
+    size_t entry = entries.size();
+    stream_.ReadNode(in, &piece_.stream);
+    if (!in->ok()) return;
+    for (; entry < entries.size(); ++entry) piece_bytes_ += entries[entry].fields.size();
+    EndRecord(entries.size());
+    ContinueStream();
+  }
+
+  void ContinueStream() {
+    if (records_left_ > 0) return Expect("ss", &Parser::OnStreamNode);
+    Expect(StreamTailShape(form_), &Parser::OnStreamTail);
+  }
+
+  void OnStreamTail(Decoder* in) {
+    stream_.ReadTail(form_, in, &piece_.stream);
+    if (!in->ok()) return;
+    key_->AddLastPiece(TakePiece());
     ExpectEntry();
   }
 
@@ -306,6 +330,7 @@ class Reader::Parser {
   RdbForm form_ = RdbForm::kString;
   std::optional<KeyCommands> key_;
   std::optional<types::RdbValueDecoder> value_;
+  types::RdbStreamDecoder stream_;
   uint64_t records_left_ = 0;
   types::DumpValue piece_;
   size_t piece_bytes_ = 0;

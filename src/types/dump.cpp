@@ -8,7 +8,7 @@
 #include "orrery/types/crc64.h"
 #include "orrery/types/rdb_codec.h"
 #include "orrery/types/rdb_value.h"
-#include "types/stream_dump.h"
+#include "orrery/types/stream_dump.h"
 
 namespace orrery::types {
 namespace {

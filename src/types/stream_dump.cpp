@@ -1,4 +1,4 @@
-#include "types/stream_dump.h"
+#include "orrery/types/stream_dump.h"
 
 #include <algorithm>
 #include <span>
@@ -211,14 +211,6 @@ void GetConsumers(RdbForm form, Decoder* in, StreamValue::Group* group) {
             [](const auto& a, const auto& b) { return a.id < b.id; });
 }
 
-GroupPosition GetPosition(RdbForm form, const StreamValue& stream, Decoder* in) {
-  const StreamId id = GetLengthsOfId(in);
-  if (form == RdbForm::kStream1)
-    return {id, EntriesAddedThrough(id, stream.state, stream.entries.size(), stream.first_id())};
-  const uint64_t read = GetRdbLength(in);
-  return {id, read <= INT64_MAX ? std::optional(read) : std::nullopt};
-}
-
 void SkipProducers(Decoder* in) {
   GetLengthsOfId(in);  // two settings
   for (uint64_t producers = GetRdbCount(in); producers > 0 && in->ok(); --producers) {
@@ -253,26 +245,48 @@ void PutRdbStream(const StreamValue& stream, Encoder* out) {
 
 StreamValue GetRdbStream(RdbForm form, Decoder* in) {
   StreamValue stream;
-  StreamState& state = stream.state;
-  for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left)
-    StreamNodeReader(in).AppendTo(&stream.entries);
-  state.entries_added = stream.entries.size();
-  if (GetRdbLength(in) != stream.entries.size()) in->Fail();
+  RdbStreamDecoder decoder;
+  for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) decoder.ReadNode(in, &stream);
+  decoder.ReadTail(form, in, &stream);
+  return stream;
+}
+
+void RdbStreamDecoder::ReadNode(Decoder* in, StreamValue* stream) {
+  std::vector<StreamEntry>& entries = stream->entries;
+  const size_t first = entries.size();
+  StreamNodeReader(in).AppendTo(&entries);
+  if (entries.size() == first) return;
+  if (entries[first].id <= last_id_) in->Fail();
+  if (length_ == 0) first_id_ = entries[first].id;
+  last_id_ = entries.back().id;
+  length_ += entries.size() - first;
+}
+
+void RdbStreamDecoder::ReadTail(RdbForm form, Decoder* in, StreamValue* stream) const {
+  StreamState& state = stream->state;
+  state.entries_added = length_;
+  if (GetRdbLength(in) != length_) in->Fail();
   state.last_id = GetLengthsOfId(in);
-  if (!stream.entries.empty() && stream.entries.back().id > state.last_id) in->Fail();
+  if (last_id_ > state.last_id) in->Fail();
   if (form != RdbForm::kStream1) {
     GetLengthsOfId(in);  // of the first entry
     state.max_deleted_id = GetLengthsOfId(in);
     state.entries_added = std::max(state.entries_added, GetRdbLength(in));
   }
   for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) {
-    const auto [group, is_new] = stream.groups.try_emplace(GetRdbString(in));
+    const auto [group, is_new] = stream->groups.try_emplace(GetRdbString(in));
     if (!is_new) in->Fail();
-    group->second.position = GetPosition(form, stream, in);
+    group->second.position = ReadPosition(form, state, in);
     GetConsumers(form, in, &group->second);
   }
   if (form >= RdbForm::kStream4) SkipProducers(in);
-  return stream;
+}
+
+GroupPosition RdbStreamDecoder::ReadPosition(RdbForm form, const StreamState& state, Decoder* in) const {
+  const StreamId id = GetLengthsOfId(in);
+  if (form == RdbForm::kStream1) return {id, EntriesAddedThrough(id, state, length_, first_id_)};
+  const uint64_t read = GetRdbLength(in);
+  return {id, read <= INT64_MAX ? std::optional(read) : std::nullopt};
 }
 
 }  // namespace orrery::types

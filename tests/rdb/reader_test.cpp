@@ -28,6 +28,9 @@ std::string ShowDump(const std::string& dump) {
     if (value->field_deadlines_ms[i] != 0) parts[i] += "@" + std::to_string(value->field_deadlines_ms[i]);
   }
   for (const auto& [member, score] : value->scored) parts.push_back(member + "=" + DoubleToText(score));
+  for (const auto& entry : value->stream.entries) parts.push_back(entry.id.ToText());
+  for (const auto& [name, group] : value->stream.groups)
+    parts.push_back(name + ":" + std::to_string(group.pending.size()));
   if (value->type != types::KeyType::kList) std::sort(parts.begin(), parts.end());
   return std::string(types::TypeName(value->type)) + "(" + Joined(parts) + ")";
 }
@@ -66,6 +69,7 @@ Lines ExpectedOf(const std::string& server) {
                  "RESTORE zset 0 zset(a=1.5 b=inf c=3)",
                  "RESTORE small-hash 0 hash(a=1" + at('2') + " b=x)",
                  "RESTORE hash 0 hash(a=1" + at('3') + " b=x c=y" + at('4') + ")",
+                 "RESTORE stream 0 stream(2-1 3-1 group:2)",
                  "9: SET text nine"};
   if (server != "redis-6.2")
     lines.push_back(
@@ -79,7 +83,9 @@ Lines ExpectedOf(const std::string& server) {
 TEST(RdbReaderTest, ReadsTheFilesOfRealServers) {
   for (const std::string& server : kSampleServers) {
     Lines lines = LinesOf(SampleFile(server));
-    std::erase_if(lines, [](const std::string& line) { return line.find("stream") != std::string::npos; });
+    // Its IDs come from the clock.
+    std::erase_if(lines,
+                  [](const std::string& line) { return line.find("newer-stream") != std::string::npos; });
     std::sort(lines.begin(), lines.end());
     EXPECT_EQ(lines, ExpectedOf(server)) << server;
   }
@@ -136,6 +142,13 @@ TEST(RdbReaderTest, ExplainsWhatItDoesNotRead) {
       {"REDIS0100", "failed: Orrery cannot read RDB version 100 (at byte 0)"},
       {"port 6379\n", "failed: this is not an RDB file (at byte 0)"}};
   for (const auto& [file, line] : cases) EXPECT_EQ(LinesOf(file), Lines{line});
+}
+
+TEST(ForeignTypeTest, NamesTypesButNotDamage) {
+  EXPECT_EQ(types::ForeignTypeIn(types::SealDump("\x1c\1", 14)), "the type array");
+  EXPECT_EQ(types::ForeignTypeIn(types::SealDump("\7\x81\x45\xe2\x52\x38\xdf\x91\x2c\3")),
+            "the module type ReJSON-RL");
+  EXPECT_EQ(types::ForeignTypeIn(types::SealDump("\x18\1", 14)), std::nullopt);
 }
 
 TEST(RdbWriterTest, KeepsFieldDeadlinesInEveryFormat) {

@@ -29,16 +29,17 @@ struct Item {
 };
 
 struct ReaderOptions {
-  /// A list, set, sorted set or hash comes in pieces of about this size.
+  /// A collection comes in pieces of about this size.
   size_t piece_bytes = size_t{256} << 10;
   size_t piece_elements = 2048;
 };
 
-/// Turns an RDB file of Redis (up to 8.x) or Valkey (up to 9.x) into commands. Each command has one key, in
-/// words[1], except for FUNCTION LOAD and SCRIPT LOAD. Expiry times are absolute.
+/// Turns an RDB file of Redis (up to 8.x) or Valkey (up to 9.x) into commands. Each command has one key,
+/// except for FUNCTION LOAD and SCRIPT LOAD. Expiry times are absolute.
 ///
 /// The input may be untrusted and may arrive in pieces of any size. Time is linear. If the caller drains
-/// Next() after each Feed(), the reader holds no more than one string, one piece or one stream. Pure.
+/// Next() after each Feed(), the reader holds no more than one string, one piece or the groups of one stream.
+/// Pure.
 class Reader {
  public:
   explicit Reader(ReaderOptions options = {});

@@ -15,4 +15,19 @@ void PutRdbStream(const StreamValue& stream, Encoder* out);
 /// consumers were active. REQUIRES: IsStreamForm(form).
 StreamValue GetRdbStream(RdbForm form, Decoder* in);
 
+/// The steps of GetRdbStream, after the number of nodes. Between them, the caller may take the entries away.
+class RdbStreamDecoder {
+ public:
+  void ReadNode(Decoder* in, StreamValue* stream);
+  /// Reads the state and the groups.
+  void ReadTail(RdbForm form, Decoder* in, StreamValue* stream) const;
+
+ private:
+  GroupPosition ReadPosition(RdbForm form, const StreamState& state, Decoder* in) const;
+
+  uint64_t length_ = 0;
+  StreamId first_id_;
+  StreamId last_id_;
+};
+
 }  // namespace orrery::types
