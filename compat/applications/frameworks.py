@@ -1,4 +1,4 @@
-"""frameworks.py LANGUAGE [FRAMEWORK...]: tests frameworks that rely on MULTI or Lua.
+"""frameworks.py LANGUAGE [FRAMEWORK...]: tests frameworks that rely on MULTI, Lua or streams.
 
 Three processes use a framework at once, each through its own node. Each node in turn is killed and started again.
 The adapters (frame/adapter.py) use only the frameworks' public interfaces.
@@ -22,7 +22,8 @@ PROGRAMS = {"node": ["node", f"{HERE}/node/adapters.js"], "php": ["/usr/bin/php"
             "ruby": ["/usr/bin/sidekiq", "--concurrency", "2", "--require", f"{HERE}/ruby/adapter.rb"]}
 FRAMEWORKS = {
     "node": {"redlock": Lock(), "redis-semaphore": Lock(holders=2), "rate-limiter-flexible": Limiter(),
-             "rsmq": Queue(redelivers=True)},
+             "rsmq": Queue(redelivers=True), "bullmq": Queue(redelivers=True),
+             "moleculer-channels": Queue(redelivers=True)},
     "php": {"symfony-lock": Lock(), "laravel-throttle": Limiter(), "laravel-queue": Queue(redelivers=True),
             "php-sessions": Counter()},
     "python": {"django-redis": Counter(), "limits": Limiter(), "celery": Queue(redelivers=False)},

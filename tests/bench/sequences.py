@@ -1,4 +1,4 @@
-"""The loads of tests/bench/compare that redis-benchmark cannot send: MULTI, and DEL of keys that exist.
+"""The loads of tests/bench/compare that redis-benchmark cannot send: MULTI, DEL of keys that exist, and XACK.
 
 Requests are encoded before the clock starts. Without pipelines, this client may still limit a fast server.
 """
@@ -9,6 +9,7 @@ import socket
 import time
 
 DELETIONS_MAX = 30_000
+GROUPS_MAX = 5_000
 SILENCE_SECONDS = 60
 
 
@@ -83,3 +84,15 @@ def delete(arguments, port, pipeline, count):
     writes = [encode("MSET", *itertools.chain(*((key, value) for key in keys))) for keys in groups]
     drive(port, arguments.clients, pipeline, writes, b"+OK\r\n")
     return drive(port, arguments.clients, pipeline, [encode("DEL", *keys) for keys in groups], b":10\r\n")
+
+
+def consume(arguments, port, pipeline, count):
+    """Measures XREADGROUP of 100 entries and their XACK. Each request has its own group, so all replies are equal."""
+    value, ids = "x" * arguments.value_bytes, [f"1700000000000-{number}" for number in range(100)]
+    groups = [f"group:{number}" for number in range(min(count, GROUPS_MAX))]
+    connect(port, encode("DEL", "jobs") + b"".join(encode("XADD", "jobs", entry, "f", value) for entry in ids)).close()
+    drive(port, arguments.clients, 16, [encode("XGROUP", "CREATE", "jobs", group, "0") for group in groups], b"+OK\r\n")
+    requests = [encode("XREADGROUP", "GROUP", group, "worker", "COUNT", "100", "STREAMS", "jobs", ">")
+                + encode("XACK", "jobs", group, *ids) for group in groups]
+    entries = b"".join(f"*2\r\n${len(entry)}\r\n{entry}\r\n".encode() + encode("f", value) for entry in ids)
+    return drive(port, arguments.clients, pipeline, requests, b"*1\r\n*2\r\n$4\r\njobs\r\n*100\r\n" + entries + b":100\r\n")

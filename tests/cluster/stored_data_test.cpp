@@ -42,6 +42,15 @@ const std::vector<Check> kChecks = {
     {{"DBSIZE"}, "14"},
 };
 
+// In database 3, from format 2 on.
+const std::vector<Check> kStreamChecks = {
+    {{"XLEN", "stream"}, "3"},
+    {{"XRANGE", "stream", "-", "3"}, "1-1|first|entry|3-1|claimed|entry"},
+    {{"XPENDING", "stream", "group"}, "2|1-1|3-1|ann|1|bob|1"},
+    {{"XREADGROUP", "GROUP", "group", "ann", "NOACK", "STREAMS", "stream", ">"}, "stream|4-1|undelivered|entry"},
+    {{"XGROUP", "SETID", "stream", "group", "3-1"}, "OK"},
+};
+
 class StoredDataTest : public testing::TestWithParam<std::string> {};
 
 TEST_P(StoredDataTest, IsReadCompletely) {
@@ -64,6 +73,9 @@ TEST_P(StoredDataTest, IsReadCompletely) {
     EXPECT_EQ(client.Run({"SELECT", "3"}), "OK");
     EXPECT_EQ(client.Run({"GET", "elsewhere"}), "another database");
     EXPECT_EQ(client.Run({"SET", "elsewhere", "another database"}), "OK");
+    if (GetParam() != "format-1.tar.gz") {
+      for (const auto& [command, reply] : kStreamChecks) EXPECT_EQ(client.Run(command), reply) << command[0];
+    }
     nodes.Crash(0);
     nodes.Start(0);
   }

@@ -58,7 +58,7 @@ function rateLimiter() {
   };
 }
 
-// rsmq's client may never finish a call that it makes just as the node dies.
+// A client may never finish a call that it makes just as the node dies.
 const bounded = (promise) => new Promise((resolve, reject) => {
   promise.then(resolve, reject);
   setTimeout(reject, CALL_TIMEOUT_MS, new Error('timeout'));
@@ -85,5 +85,38 @@ async function rsmq() {
   };
 }
 
-const frameworks = { redlock, 'redis-semaphore': semaphore, 'rate-limiter-flexible': rateLimiter, rsmq };
+function bullmq() {
+  const { Queue, QueueEvents, Worker } = require('bullmq');
+  const connection = { ...ADDRESS, retryStrategy: () => 50 };
+  const done = [];
+  const queue = new Queue('jobs', { connection });
+  const events = new QueueEvents('jobs', { connection });
+  const worker = new Worker('jobs', async (job) => { done.push(job.name); },
+    { connection, lockDuration: 5000, stalledInterval: 1000, maxStalledCount: 9, runRetryDelay: 100 });
+  for (const part of [queue, events, worker]) part.on('error', () => {});
+  return {
+    async push(name, delayed) {
+      const job = await bounded(queue.add(name, {}, { delay: delayed ? 10 : 0 }));
+      await bounded(job.waitUntilFinished(events)); // reads the queue's stream of events
+    },
+    work: () => done.splice(0),
+  };
+}
+
+// An event bus. The three processes form one consumer group.
+async function moleculerChannels() {
+  const { ServiceBroker } = require('moleculer');
+  const { Middleware } = require('@moleculer/channels');
+  const redis = { ...ADDRESS, retryStrategy: () => 50, consumerOptions: { minIdleTime: 5000, claimInterval: 500 } };
+  const done = [];
+  const broker = new ServiceBroker({ logger: false, middlewares: [Middleware({ adapter: { type: 'Redis', options: { redis } } })] });
+  broker.createService({ name: 'recorder', channels: { events: async ({ name }) => { done.push(name); } } });
+  await broker.start();
+  return { push: (name) => bounded(broker.sendToChannel('events', { name })), work: () => done.splice(0) };
+}
+
+const frameworks = {
+  redlock, 'redis-semaphore': semaphore, 'rate-limiter-flexible': rateLimiter, rsmq, bullmq,
+  'moleculer-channels': moleculerChannels,
+};
 Promise.resolve(frameworks[process.env.FRAMEWORK]()).then(serve);
