@@ -45,6 +45,8 @@ struct CountedIndexWriter::Step {
   std::string name;  // empty: the root
   IndexNode node;
   size_t child = 0;
+
+  bool LeadsToEmptyLeaf() const { return node.level() == 1 && node.count(child) == 0; }
 };
 
 Result<std::optional<std::string>> CountedIndexWriter::Read(std::string_view name) const {
@@ -62,7 +64,8 @@ Status CountedIndexWriter::Descend(std::string_view key, Path* path) {
   while (true) {
     auto bytes = Read(name);
     if (!bytes.ok()) return bytes.status();
-    if (path->empty() && !*bytes) {
+    // An empty leaf is not stored. It is the root, or the only child of a node that cannot merge yet.
+    if (!*bytes && (path->empty() || path->back().LeadsToEmptyLeaf())) {
       path->push_back({name, IndexNode(0), 0});
       return Status::Ok();
     }

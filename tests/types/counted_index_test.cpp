@@ -141,5 +141,16 @@ TEST_F(CountedIndexTest, DamageIsAnErrorAndNotAnAbsence) {
   EXPECT_EQ(StatusCode::kCorruption, transaction.status().code());
 }
 
+// An inner node cannot merge with a well-filled neighbor, so its last leaf becomes empty.
+TEST_F(CountedIndexTest, InsertsIntoAnEmptiedSubtree) {
+  for (int i = 0; i < 2900; ++i) Insert(std::to_string(10'000 + i));
+  for (int i = 0; i < 1100; ++i) Erase(std::to_string(10'000 + i));
+  ExpectSame();
+  Insert("0");
+  ExpectSame();
+  for (const std::string& key : std::set(model_)) Erase(key);
+  EXPECT_EQ(0u, Nodes());
+}
+
 }  // namespace
 }  // namespace orrery::types
