@@ -23,6 +23,7 @@ foreach(client redis-cli hiredis redis-py)
 endforeach()
 orrery_compat_test(transactions/redis-py)
 orrery_compat_test(faces)
+orrery_compat_test(newer-commands)
 # Comparisons with redis-server.
 orrery_compat_test(command-info)
 orrery_compat_test(differential)

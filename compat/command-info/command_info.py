@@ -17,11 +17,14 @@ GROUPS = {"string", "bitmap", "generic", "hash", "list", "set", "sorted-set", "h
           "transactions", "scripting", "stream", "pubsub"}
 FIELDS = ["name", "arity", "flags", "first key", "last key", "step", "categories", "tips", "key specifications"]
 ABSENT = {"migrate", "pfselftest", "swapdb", "bgrewriteaof", "failover",
-          "acl", "module"}
+          "acl", "module|load", "module|loadex", "module|unload"}
 # manual slot transfer, and the roles and epochs of Redis
 ABSENT |= {"cluster|" + name for name in (
     "addslots", "addslotsrange", "delslots", "delslotsrange", "flushslots", "setslot", "replicate", "replicas", "slaves", "failover",
     "bumpepoch", "set-config-epoch", "count-failure-reports", "saveconfig", "reset", "forget")}
+# what later versions of Redis have added
+NEWER_TOKENS = {"IFEQ", "IFNE", "IFDEQ", "IFDNE", "NOVALUES", "WITHSCORE"}
+NEWER_ARITY = {"zrank": -3, "zrevrank": -3}
 
 
 def ask(connection, *args):
@@ -61,6 +64,8 @@ def arguments(tree):
     result = []
     for flat in tree or []:
         fields = mapping(flat)
+        if fields.get("token") in NEWER_TOKENS:
+            continue
         for text in ("since", "deprecated_since"):
             fields.pop(text, None)
         if fields["type"] == "pure-token":
@@ -72,6 +77,7 @@ def arguments(tree):
 
 def differences(name, theirs, ours, their_docs, our_docs):
     their, our = information(theirs, name), information(ours, name)
+    their["arity"] = NEWER_ARITY.get(name, their["arity"])
     found = [(field, their[field], our[field]) for field in FIELDS if their[field] != our[field]]
     for field in ("since", "group", "doc_flags", "deprecated_since", "replaced_by"):
         if their_docs.get(field) != our_docs.get(field):

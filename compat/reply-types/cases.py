@@ -314,6 +314,8 @@ CALLS |= {
     "function|load": [LOAD_LIBRARY],
     "function|restore": ["! FUNCTION RESTORE none"],
     "function|stats": ["FUNCTION STATS"],
+    "module|help": ["MODULE HELP"],
+    "module|list": ["MODULE LIST"],
     "multi": ["MULTI", "MULTI ; GET string"],
     "script|debug": ["SCRIPT DEBUG NO"],
     "script|exists": [f"SCRIPT EXISTS {SHA}"],
@@ -354,6 +356,9 @@ CALLS |= {name: [f"{STREAM} ; {call}" for call in calls] for name, calls in {
 
 # Commands that redis-server 7.0 does not have.
 OURS = {"dget", "dput", "ddel", "dcompare", "client|quorum", "client|no-touch", "client|setinfo"}
+# tests/commands/transcripts compares the replies of these with those of newer servers, except for WAITAOF.
+OURS |= {"hexpire", "hpexpire", "hexpireat", "hpexpireat", "httl", "hpttl", "hexpiretime", "hpexpiretime", "hpersist", "hgetex",
+         "hsetex", "hgetdel", "delex", "delifeq", "digest", "msetex", "waitaof"}
 OURS_BELOW = {"ring"}
 OURS |= {"cluster|myshardid", "cluster|slot-stats"}
 

@@ -11,6 +11,8 @@ orrery_module(commands
     handlers/collection_support.cpp handlers/debug_commands.cpp handlers/dump_commands.cpp
     handlers/dynamo_commands.cpp handlers/executor.cpp handlers/geo_commands.cpp handlers/geo_search.cpp
     handlers/geo_search_commands.cpp handlers/handler_support.cpp handlers/hash_commands.cpp
+    handlers/hash_expiry_commands.cpp handlers/hash_support.cpp handlers/string_compare_commands.cpp
+    handlers/string_set_commands.cpp handlers/string_support.cpp
     handlers/hyperloglog_commands.cpp handlers/internal_commands.cpp handlers/key_commands.cpp
     handlers/lcs_command.cpp handlers/list_blocking_commands.cpp handlers/list_commands.cpp
     handlers/list_element_commands.cpp handlers/list_support.cpp handlers/object_encoding.cpp handlers/scan_cursor.cpp
@@ -26,7 +28,7 @@ orrery_module(commands
     across_slots/random_key_operation.cpp across_slots/request_builder.cpp across_slots/scan_operation.cpp
     across_slots/slot_fan_operation.cpp across_slots/slot_split.cpp across_slots/sort_operation.cpp
     across_slots/split_operation.cpp across_slots/stream_read_operation.cpp across_slots/transaction_scope.cpp
-    across_slots/waiting_operation.cpp
+    across_slots/set_all_operation.cpp across_slots/waiting_operation.cpp
     handlers/bookmark.cpp replay/replay.cpp replay/replay_request.cpp
     batches/batch_executor.cpp batches/batch_requests.cpp batches/batch_runner.cpp batches/held_batch.cpp
     batches/script_session.cpp

@@ -7,6 +7,7 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/types/element.h"
+#include "orrery/types/expiry.h"
 
 namespace orrery::types {
 
@@ -28,14 +29,15 @@ uint64_t CollectionKey::Count() const {
 const Row* CollectionKey::Find(std::string_view element) const {
   if (!Shows()) return nullptr;
   const Row& row = transaction().Get(ElementKey(element));
-  return row.HasValue() ? &row : nullptr;
+  return IsVisible(row, transaction().now_ms()) ? &row : nullptr;
 }
 
 void CollectionKey::Visit(std::string_view from_bytes, const Visitor& visit) const {
   if (!Shows()) return;
   const std::string from = elements_prefix_ + std::string(from_bytes);
   transaction().Scan(elements_prefix_, from, [&](std::string_view row_key, const Row& row) {
-    return !row.HasValue() || visit(ElementOf(tag(), row_key.substr(elements_prefix_.size())), row);
+    return !IsVisible(row, transaction().now_ms()) ||
+           visit(ElementOf(tag(), row_key.substr(elements_prefix_.size())), row);
   });
 }
 
@@ -44,6 +46,8 @@ void CollectionKey::VisitShown(std::string_view from_bytes, const ShownVisitor& 
   const std::string from = elements_prefix_ + std::string(from_bytes);
   transaction().ScanShown(elements_prefix_, from,
                           [&](std::string_view row_key, const storage::Transaction::ShownRow& shown) {
+                            if (shown.row != nullptr && !IsVisible(*shown.row, transaction().now_ms()))
+                              return true;
                             return visit(ElementOf(tag(), row_key.substr(elements_prefix_.size())), shown);
                           });
 }
@@ -116,7 +120,12 @@ bool CollectionKey::PrepareElement(const std::string& element_key) {
     transaction().Clear(TagPrefix(RowTag::kHead));
     Changed();
   }
-  return transaction().Get(element_key).HasValue();
+  const Row& stored = transaction().Get(element_key);
+  if (IsVisible(stored, transaction().now_ms())) return true;
+  // A new field must not inherit the increments or the expiry of an old one.
+  if (stored.HasValue()) Notify(storage::KeyEventClass::kHash, "hexpired");
+  if (!stored.empty()) transaction().Clear(element_key);
+  return false;
 }
 
 bool CollectionKey::Put(std::string_view element, std::string payload) {
@@ -142,6 +151,12 @@ bool CollectionKey::Erase(std::string_view element) {
   if (!Contains(element)) return false;
   transaction().Clear(ElementKey(element));
   Recount(tag(), -1);
+  if (HasOnlyExpiredFields()) {
+    // A later purge would report the end of the key a second time.
+    Notify(storage::KeyEventClass::kHash, "hexpired");
+    transaction().RemoveScope(TagPrefix(RowTag::kHash));
+    Changed();
+  }
   if (Elements() == 0) {
     transaction().Clear(TagPrefix(RowTag::kHead));
     Changed();

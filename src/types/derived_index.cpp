@@ -11,6 +11,7 @@
 #include "orrery/types/element.h"
 #include "orrery/types/expiry.h"
 #include "orrery/types/key_summary.h"
+#include "types/field_expiry.h"
 #include "types/stream_index.h"
 #include "types/value_time.h"
 
@@ -179,6 +180,34 @@ Status Reorder(const ObservedChange& change, const storage::RowKeyParts& parts, 
   return after ? index.Insert(*after) : Status::Ok();
 }
 
+void MoveExpiryEntry(SlotId slot, std::string_view row_key, std::optional<uint64_t> from_ms,
+                     std::optional<uint64_t> to_ms, storage::RowStore* store) {
+  if (from_ms == to_ms) return;
+  if (from_ms && !ORRERY_MUTATION("expiry-entries-outlive-their-rows"))
+    store->Delete(Table::kExpiry, ExpiryKey(slot, *from_ms, row_key));
+  if (to_ms) store->Put(Table::kExpiry, ExpiryKey(slot, *to_ms, row_key), "");
+}
+
+// REQUIRES: Reorder has applied the change.
+Status UpdateFirstFieldDeadline(const ObservedChange& change, const storage::RowKeyParts& parts,
+                                KeySummary* summary, storage::RowStore* store) {
+  const auto before = DeadlineOf(change.before), after = DeadlineOf(change.after);
+  if (before == after) return Status::Ok();
+  const std::string prefix(change.row_key.substr(0, parts.key_prefix.size() + 1));
+  std::optional<uint64_t> first = summary->first_field_deadline_ms;
+  if (after && (!first || *after < *first)) {
+    first = after;
+  } else if (before == first) {
+    storage::Transaction::Context context;
+    context.slot = change.slot;
+    storage::Transaction reading(*store, context);
+    first = FieldExpiryIndex(&reading, prefix).FirstDeadline();
+    if (!reading.status().ok()) return reading.status();
+  }
+  MoveExpiryEntry(change.slot, prefix, std::exchange(summary->first_field_deadline_ms, first), first, store);
+  return Status::Ok();
+}
+
 Status OnCollectionChange(const ObservedChange& change, const storage::RowKeyParts& parts,
                           storage::RowStore* store) {
   auto summary = ReadSummary(change.slot, parts.key_prefix, *store);
@@ -189,6 +218,9 @@ Status OnCollectionChange(const ObservedChange& change, const storage::RowKeyPar
   } else {
     CountElement(change, &summary->of(parts.tag));
     if (Status s = Reorder(change, parts, store); !s.ok()) return s;
+  }
+  if (parts.tag == RowTag::kHash) {
+    if (Status s = UpdateFirstFieldDeadline(change, parts, &*summary, store); !s.ok()) return s;
   }
   if (parts.tag == RowTag::kStream) {
     if (Status s = IndexStreamRow(change, parts.element, &summary->of(parts.tag), store); !s.ok()) return s;
@@ -218,16 +250,10 @@ Status DerivedIndex::OnRowChange(const ObservedChange& change, storage::RowStore
     return Status::Ok();
   if (change.row_key == storage::kCommitRecordsRow || change.row_key == storage::kBookmarkRow)
     return Status::Ok();
-  const std::optional<uint64_t> old_deadline = DeadlineOf(change.before);
-  const std::optional<uint64_t> new_deadline = DeadlineOf(change.after);
-  if (old_deadline != new_deadline) {
-    if (old_deadline && !ORRERY_MUTATION("expiry-entries-outlive-their-rows")) {
-      store->Delete(Table::kExpiry, ExpiryKey(change.slot, *old_deadline, change.row_key));
-    }
-    if (new_deadline) store->Put(Table::kExpiry, ExpiryKey(change.slot, *new_deadline, change.row_key), "");
-  }
   const auto parts = storage::SplitRowKey(change.row_key);
   if (!parts) return Status::Corruption("row key does not parse");
+  if (parts->tag != RowTag::kHash)
+    MoveExpiryEntry(change.slot, change.row_key, DeadlineOf(change.before), DeadlineOf(change.after), store);
   if (parts->tag == RowTag::kString) return OnStringChange(change, parts->key_prefix, store);
   return OnCollectionChange(change, *parts, store);
 }
@@ -245,6 +271,10 @@ Result<std::optional<storage::RowTotals>> DerivedIndex::OnElementsRemoved(SlotId
   std::string prefix = storage::WithSlot(slot, key_prefix);
   prefix.push_back(static_cast<char>(tag));
   store->DeletePrefix(Table::kIndex, prefix);
+  if (tag == RowTag::kHash) {
+    MoveExpiryEntry(slot, std::string_view(prefix).substr(storage::kSlotPrefixBytes),
+                    std::exchange(summary->first_field_deadline_ms, std::nullopt), std::nullopt, store);
+  }
   if (Status s = RecountCollection(slot, key_prefix, before, &*summary, store); !s.ok()) return s;
   return std::optional(totals);
 }

@@ -2,6 +2,7 @@
 
 #include "orrery/base/numbers.h"
 #include "orrery/types/zset_score.h"
+#include "types/field_expiry.h"
 #include "types/wide_integer.h"
 
 namespace orrery::types {
@@ -104,6 +105,7 @@ void FoldIncrements(storage::Transaction* transaction, RowTag tag, std::string_v
 }
 
 std::optional<std::string> CountedOrderOf(RowTag tag, std::string_view element_bytes, const Row& row) {
+  if (tag == RowTag::kHash) return FieldExpiryOrderOf(element_bytes, row);
   if (!row.HasValue()) return std::nullopt;
   if (tag == RowTag::kZset) return MemberOrder(ShowScore(row), ElementOf(tag, element_bytes));
   if (tag != RowTag::kList) return std::nullopt;

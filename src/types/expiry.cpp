@@ -5,6 +5,7 @@
 
 #include "orrery/base/numbers.h"
 #include "orrery/storage/row_key.h"
+#include "orrery/types/hash_type.h"
 #include "orrery/types/key_summary.h"
 #include "orrery/types/key_view.h"
 
@@ -94,9 +95,14 @@ size_t PurgeExpired(storage::Transaction* transaction, size_t rows_max) {
   cursor.reset();
   size_t purged = 0;
   for (const std::string& row_key : due) {
-    if (!IsExpired(transaction->Get(row_key), transaction->now_ms())) continue;
-    Purge(transaction, row_key);
-    ++purged;
+    if (purged >= rows_max) break;
+    const auto parsed = storage::ParseRowKey(row_key);
+    if (parsed && parsed->tag == storage::RowTag::kHash) {
+      purged += HashKey(transaction, parsed->db, parsed->key).PurgeFields(rows_max - purged);
+    } else if (IsExpired(transaction->Get(row_key), transaction->now_ms())) {
+      Purge(transaction, row_key);
+      ++purged;
+    }
   }
   return purged;
 }

@@ -1,6 +1,8 @@
 #include "orrery/types/hash_type.h"
 
 #include "orrery/types/element.h"
+#include "orrery/types/expiry.h"
+#include "types/field_expiry.h"
 #include "types/wide_integer.h"
 
 namespace orrery::types {
@@ -23,6 +25,47 @@ bool HashKey::GetInteger(std::string_view field, int64_t* value) const {
 
 void HashKey::Increment(std::string_view field, int64_t delta) {
   Add(field, [delta](std::string_view old_sum) { return WideToText(WideFromText(old_sum) + delta); });
+}
+
+void HashKey::SetKeepingDeadline(std::string_view field, std::string_view value) {
+  const auto kept = FieldDeadline(field);
+  Set(field, value);
+  if (kept) ExpireFieldAt(field, *kept);
+}
+
+std::optional<uint64_t> HashKey::FieldDeadline(std::string_view field) const {
+  const Row* found = Find(field);
+  return found == nullptr ? std::nullopt : DeadlineOf(*found);
+}
+
+void HashKey::ExpireFieldAt(std::string_view field, uint64_t deadline_ms) {
+  SetDeadline(&transaction(), ElementKey(field), deadline_ms);
+}
+
+bool HashKey::PersistField(std::string_view field) {
+  if (!FieldDeadline(field)) return false;
+  RemoveDeadline(&transaction(), ElementKey(field));
+  return true;
+}
+
+size_t HashKey::PurgeFields(size_t rows_max) {
+  PrepareWrite();
+  if (transaction().IsRemoved(elements_prefix())) return 1;
+  const uint64_t now_ms = transaction().now_ms();
+  size_t purged = 0;
+  bool had_value = false;
+  for (const std::string& element :
+       FieldExpiryIndex(&transaction(), elements_prefix()).ExpiredRows(now_ms, rows_max)) {
+    const std::string element_key = elements_prefix() + element;
+    const Row& stored = transaction().Get(element_key);
+    if (!IsExpired(stored, now_ms)) continue;
+    had_value = had_value || stored.HasValue();
+    transaction().Clear(element_key);
+    ++purged;
+  }
+  if (had_value) Notify(storage::KeyEventClass::kHash, "hexpired");
+  Changed();
+  return purged;
 }
 
 void HashKey::VisitFields(const FieldVisitor& visit) const {

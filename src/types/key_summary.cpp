@@ -12,6 +12,7 @@ namespace {
 
 constexpr uint8_t kStringFlag = 1;
 constexpr uint8_t kHeadFlag = 2;
+constexpr uint8_t kFieldDeadlineFlag = 4;
 constexpr auto kStreamIndex = static_cast<size_t>(storage::RowTag::kStream);
 
 }  // namespace
@@ -27,12 +28,14 @@ bool KeySummary::empty() const {
          std::all_of(tags.begin(), tags.end(), [](const TagSummary& tag) { return tag.rows == 0; });
 }
 
-// flags | for each tag with rows: tag, elements, rows, digest, newest, whether it is exact, a stream's
-// entries.
+// flags | first field deadline, if flagged | for each tag with rows: tag, elements, rows, digest, newest,
+// whether it is exact, a stream's entries.
 std::string KeySummary::Encode() const {
   std::string bytes;
   Encoder out(&bytes);
-  out.PutU8(static_cast<uint8_t>((has_string ? kStringFlag : 0) | (has_head ? kHeadFlag : 0)));
+  out.PutU8(static_cast<uint8_t>((has_string ? kStringFlag : 0) | (has_head ? kHeadFlag : 0) |
+                                 (first_field_deadline_ms ? kFieldDeadlineFlag : 0)));
+  if (first_field_deadline_ms) out.PutVarint(*first_field_deadline_ms);
   for (size_t i = 0; i < tags.size(); ++i) {
     const TagSummary& tag = tags[i];
     if (tag.rows == 0) continue;
@@ -53,6 +56,7 @@ Result<KeySummary> KeySummary::Decode(std::string_view bytes) {
   const uint8_t flags = in.GetU8();
   summary.has_string = (flags & kStringFlag) != 0;
   summary.has_head = (flags & kHeadFlag) != 0;
+  if ((flags & kFieldDeadlineFlag) != 0) summary.first_field_deadline_ms = in.GetVarint();
   while (in.ok() && in.remaining() > 0) {
     const uint8_t index = in.GetU8();
     if (index >= summary.tags.size()) return Status::Corruption("key summary of an unknown type");

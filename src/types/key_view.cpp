@@ -1,12 +1,14 @@
 #include "orrery/types/key_view.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 #include <vector>
 
 #include "orrery/types/element.h"
 #include "orrery/types/expiry.h"
 #include "orrery/types/key_summary.h"
+#include "types/field_expiry.h"
 #include "types/value_time.h"
 
 namespace orrery::types {
@@ -105,6 +107,9 @@ void KeyView::CountRows(Collections* found) const {
       found->elements[i] = summary->of(tag).elements;
       found->newest[i] = summary->of(tag).newest;
       found->newest_is_exact[i] = summary->of(tag).newest_is_exact;
+      if (tag == RowTag::kHash &&
+          summary->first_field_deadline_ms.value_or(UINT64_MAX) <= transaction_->now_ms())
+        found->expired_fields = CountStoredExpiredFields();
     }
   }
   const size_t tag_at = key_prefix().size();
@@ -115,7 +120,20 @@ void KeyView::CountRows(Collections* found) const {
     found->elements[i] = found->elements[i] + (now.HasValue() ? 1 : 0) - (stood ? 1 : 0);
     found->newest_is_exact[i] = false;
     found->newest[i] = std::max(found->newest[i], NewestValueTime(now));
+    if (i == static_cast<size_t>(RowTag::kHash) && now.HasValue() && !IsVisible(now, transaction_->now_ms()))
+      ++found->expired_fields;
   });
+  found->elements[static_cast<size_t>(RowTag::kHash)] -= found->expired_fields;
+}
+
+// Leaves out the rows that this command has touched, because the index does not know their current state.
+uint64_t KeyView::CountStoredExpiredFields() const {
+  const std::string prefix = TagPrefix(RowTag::kHash);
+  uint64_t expired = FieldExpiryIndex(transaction_, prefix).CountExpired(transaction_->now_ms());
+  transaction_->VisitOwn(prefix, [&](std::string_view own_key, bool stood, const Row&) {
+    if (stood && IsExpired(transaction_->GetBefore(own_key), transaction_->now_ms())) --expired;
+  });
+  return expired;
 }
 
 KeyType KeyView::Resolve(const Collections& found) const {
@@ -175,6 +193,7 @@ uint64_t KeyView::Version() const {
   if (!exists()) return 0;
   uint64_t version = storage::RowHash(row_key_, causality::EncodeRow(row()));
   if (type() == KeyType::kString) return version;
+  version += collections().expired_fields;
   const std::string head = TagPrefix(RowTag::kHead);
   version += storage::RowHash(head, causality::EncodeRow(transaction_->Get(head)));
   const auto summary =
@@ -194,8 +213,17 @@ void KeyView::NoteIfExpired() const {
   // A value with an expiry takes at least two cells.
   const bool is_expired =
       row().cells.size() > 1 && row().HasValue() && IsExpired(row(), transaction_->now_ms());
-  if (is_expired || (transaction_->MayHaveCollections() && HasExpiredElements()))
+  if (is_expired || (transaction_->MayHaveCollections() && HasExpiredElements())) {
     NoteExpired(transaction_, row_key_);
+  } else if (HasOnlyExpiredFields()) {
+    Notify(storage::KeyEventClass::kHash, "hexpired");
+    if (!exists()) Notify(storage::KeyEventClass::kGeneric, "del");
+  }
+}
+
+bool KeyView::HasOnlyExpiredFields() const {
+  return transaction_->MayHaveCollections() && collections().expired_fields > 0 &&
+         collections().elements[static_cast<size_t>(RowTag::kHash)] == 0;
 }
 
 bool KeyView::HasExpiredElements() const {
@@ -246,12 +274,18 @@ void KeyView::Persist() {
 void KeyView::PrepareWrite() {
   const bool string_expired = IsExpired(row(), transaction_->now_ms());
   const bool collections_expired = transaction_->MayHaveCollections() && collections().expired;
-  if (string_expired || collections_expired) NoteIfExpired();
+  const bool fields_expired = HasOnlyExpiredFields();
+  if (string_expired || collections_expired || fields_expired) NoteIfExpired();
   if (string_expired) {
     transaction_->Clear(row_key_);
     Changed();
   }
-  if (collections_expired) RemoveCollections();
+  if (collections_expired || (fields_expired && !exists())) {
+    RemoveCollections();
+  } else if (fields_expired) {
+    transaction_->RemoveScope(TagPrefix(RowTag::kHash));
+    Changed();
+  }
 }
 
 void KeyView::Recount(RowTag tag, int64_t difference) {
@@ -266,15 +300,19 @@ void KeyView::Recount(RowTag tag, int64_t difference) {
 void KeyView::CopyElementsOf(const KeyView& from) {
   NoteIfNew();
   const RowTag tag = TagOfType(from.type());
-  std::vector<std::pair<std::string, std::string>> copies;
+  std::vector<std::tuple<std::string, std::string, std::optional<uint64_t>>> copies;
   const std::string source = from.TagPrefix(tag);
   transaction_->Scan(source, {}, [&](std::string_view element_key, const Row& element) {
-    if (element.HasValue())
-      copies.emplace_back(element_key.substr(source.size()), CopiedPayload(tag, element));
+    if (IsVisible(element, transaction_->now_ms()))
+      copies.emplace_back(element_key.substr(source.size()), CopiedPayload(tag, element),
+                          DeadlineOf(element));
     return true;
   });
   const std::string target = TagPrefix(tag);
-  for (auto& [element, payload] : copies) transaction_->AddValue(target + element, std::move(payload));
+  for (auto& [element, payload, expiry_ms] : copies) {
+    transaction_->AddValue(target + element, std::move(payload));
+    if (expiry_ms) AddDeadline(transaction_, target + element, *expiry_ms);
+  }
   if (const auto deadline_ms = from.deadline())
     AddDeadline(transaction_, TagPrefix(RowTag::kHead), *deadline_ms);
   Changed();

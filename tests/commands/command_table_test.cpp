@@ -128,7 +128,7 @@ TEST(CommandTableTest, CommandsThatAreSplitEndWithTheirKeys) {
   ForEachSpec([&](const CommandSpec& spec, const std::string& name) {
     SCOPED_TRACE(name);
     const bool split = spec.routing == RoutingPolicy::kSum || spec.routing == RoutingPolicy::kEach ||
-                       spec.routing == RoutingPolicy::kAllOk || spec.routing == RoutingPolicy::kIfNoneExists;
+                       spec.routing == RoutingPolicy::kAllOk;
     if (!split) return;
     EXPECT_EQ(spec.keys.first, 1);
     EXPECT_EQ(spec.keys.last, -1);

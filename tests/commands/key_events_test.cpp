@@ -99,6 +99,23 @@ TEST(KeyEventsTest, OnlyTheRemovalOfAnExpiredKeyReportsIt) {
   EXPECT_EQ(Events(), harness.KeyEventsOf([&] { harness.Purge(); }));
 }
 
+TEST(KeyEventsTest, OnlyTheRemovalOfExpiredFieldsReportsThem) {
+  CommandHarness harness;
+  for (const std::string key : {"a", "b", "c", "d", "e", "f"})
+    harness.Run("HSETEX " + key + " PX 10 FIELDS 2 x 1 y 2");
+  for (const std::string key : {"a", "b", "c"}) harness.Run("HPERSIST " + key + " FIELDS 1 y");
+  harness.Advance(10);
+  EXPECT_EQ(Events({"hexpired:a", "hset:a"}), EventsOfCommand(harness, "HSET a x 1"));
+  EXPECT_EQ(Events({"hexpired:b", "hdel:b", "del:b"}), EventsOfCommand(harness, "HDEL b y"));
+  EXPECT_EQ(Events(), EventsOfCommand(harness, "HGETALL c"));
+  EXPECT_EQ(Events({"hexpired:d", "del:d", "new:d", "hset:d"}), EventsOfCommand(harness, "HSET d x 1"));
+  EXPECT_EQ(Events({"hexpired:e", "del:e", "new:e", "set:e"}), EventsOfCommand(harness, "SET e 1"));
+  EXPECT_EQ(Events({"hexpired:c", "hexpired:f", "del:f"}),
+            GroupedByKey(harness.KeyEventsOf([&] { harness.Purge(); })));
+  EXPECT_EQ(Events(), harness.KeyEventsOf([&] { harness.Purge(); }));
+  EXPECT_EQ(":4", harness.Run("DBSIZE"));
+}
+
 TEST(KeyEventsTest, ManyKeysKeepTheirOrder) {
   CommandHarness harness;
   std::string command = "DEL";

@@ -45,6 +45,7 @@ constexpr const char* kCalls[] = {
     "lmove list1 list2 left right",
     "lmpop 2 list0 list1 left",
     "mset string1 1 string2 2 new 3",
+    "msetex 2 new1 1 new2 2 nx ex 100",
     "msetnx new1 1 new2 2 new3 3",
     "pfmerge sketch1 sketch2",
     "rename string1 string2",
@@ -127,9 +128,9 @@ TEST(PartialWriteTest, APlainErrorMeansThatNothingWasWritten) {
     }
   }
   // All others write in their last step.
-  EXPECT_EQ(unknown,
-            (std::set<std::string>{"blmove", "brpoplpush", "del", "flushall", "flushdb", "lmove", "mset",
-                                   "msetnx", "rename", "renamenx", "rpoplpush", "smove", "unlink"}));
+  EXPECT_EQ(unknown, (std::set<std::string>{"blmove", "brpoplpush", "del", "flushall", "flushdb", "lmove",
+                                            "mset", "msetex", "msetnx", "rename", "renamenx", "rpoplpush",
+                                            "smove", "unlink"}));
 }
 
 TEST(PartialWriteTest, EveryCommandThatWritesInSeveralSlotsIsTried) {

@@ -7,7 +7,8 @@
 namespace orrery::commands {
 
 /// A session with redis-server 7.0, recorded by record_transcripts.py. Orrery must give the same replies.
-/// Empty lines are ignored, and the others are:
+/// Files named redis8_* and valkey_* come from Redis 8.8 and Valkey 9.1. Empty lines are ignored, and the
+/// others are:
 ///
 ///     # text          a comment
 ///     > GET key       a command in redis-cli syntax; the next line is its reply, as RenderReply prints it

@@ -21,10 +21,12 @@ class CopyCounterTest : public ::testing::Test {
   void Give(TestNode& from, TestNode& to, const EventPtr& event) { from.Send(to.id, EventMessage{0, event}); }
 
   /// The count that the node reports within 400 ms, if any.
-  std::optional<uint64_t> Copies(TestNode& asked, uint64_t replicas, uint64_t timeout_ms = 0) {
+  std::optional<uint64_t> Copies(TestNode& asked, uint64_t replicas, uint64_t timeout_ms = 0,
+                                 bool on_disk = false) {
     told_.reset();
     given_up_ = std::make_shared<std::atomic<bool>>(false);
-    asked.copies.Await({kSlot}, replicas, timeout_ms, given_up_, [this](uint64_t copies) { told_ = copies; });
+    asked.copies.Await(
+        {kSlot}, replicas, timeout_ms, given_up_, [this](uint64_t copies) { told_ = copies; }, on_disk);
     net_.Settle();
     net_.Pass(400'000);
     return told_;
@@ -44,6 +46,19 @@ TEST_F(CopyCounterTest, AnyNodeCanCountCopies) {
   Give(home(0), home(2), event);
   net_.Settle();
   for (uint64_t node = 1; node <= 5; ++node) EXPECT_EQ(Copies(net_.node(node), 2), 2u) << node;
+}
+
+TEST_F(CopyCounterTest, CountsOnlySyncedHomesAsOnDisk) {
+  const EventPtr event = home(0).Set(kSlot, "k", "v");
+  Give(home(0), home(1), event);
+  Give(home(0), home(2), event);
+  net_.Settle();
+  for (size_t synced = 0; synced < 3; ++synced) {
+    EXPECT_EQ(Copies(home(1), 3, 100, /*on_disk=*/true), synced);
+    SlotReplica& replica = home(synced).slots.At(kSlot);
+    replica.MarkSynced(replica.clock());
+  }
+  EXPECT_EQ(Copies(fallback(), 3, 0, /*on_disk=*/true), 3u);
 }
 
 TEST_F(CopyCounterTest, WaitsUntilTheHomesHaveIt) {

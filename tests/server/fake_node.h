@@ -206,8 +206,8 @@ class FakeNode : public NodeAccess {
     return {slot, true, true, 4, 0xabcdef, "0000000000000001.42:7", 1, 2};
   }
   Digest SlotDigest(SlotId slot) const override { return slot < 4 ? Digest{slot + 100U, 1} : Digest{}; }
-  void AwaitReplicas(const std::vector<SlotId>& slots, uint64_t replicas, uint64_t timeout_ms,
-                     std::shared_ptr<const std::atomic<bool>> given_up,
+  void AwaitReplicas(const std::vector<SlotId>& slots, uint64_t replicas, bool /*on_disk*/,
+                     uint64_t timeout_ms, std::shared_ptr<const std::atomic<bool>> given_up,
                      std::function<void(uint64_t)> done) override {
     awaited = slots;
     wait_given_up = std::move(given_up);

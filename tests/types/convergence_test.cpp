@@ -9,6 +9,7 @@
 
 #include "orrery/types/derived_index.h"
 #include "orrery/types/expiry.h"
+#include "orrery/types/hash_type.h"
 #include "orrery/types/list_type.h"
 #include "orrery/types/string_type.h"
 #include "orrery/types/zset_type.h"
@@ -142,6 +143,43 @@ class ConvergenceTest : public testing::TestWithParam<int> {
     });
   }
 
+  void RandomFieldChange(HashKey* key, uint64_t now_ms) {
+    const std::string field = std::to_string(Chance(4));
+    if (key->exists() && key->type() != KeyType::kHash) return Chance(3) == 0 ? key->Remove() : void();
+    switch (Chance(8)) {
+      case 0:
+        return static_cast<void>(key->Erase(field));
+      case 1:
+        return static_cast<void>(key->PersistField(field));
+      case 2:
+        return static_cast<void>(key->Set(field, "1"));
+      case 3:
+        return key->Increment(field, 1);
+      default:
+        return key->Contains(field) ? key->ExpireFieldAt(field, now_ms + 1 + Chance(40)) : void();
+    }
+  }
+
+  /// Makes several changes in one transaction. After each, the count must match the visible fields.
+  void RandomHashCommands(size_t at) {
+    Run(at, [&](Transaction& transaction) {
+      for (size_t n = 1 + Chance(4); n > 0; --n) {
+        const std::string name = Key();
+        HashKey key(&transaction, 0, name);
+        RandomFieldChange(&key, transaction.now_ms());
+        for (const HashKey& view : {key, HashKey(&transaction, 0, name)}) {
+          uint64_t fields = 0;
+          view.VisitFields([&](std::string_view, std::string_view) { return ++fields, true; });
+          EXPECT_EQ(fields, view.Count());
+        }
+        // Enough reads make the transaction stage its changes.
+        for (int i = Chance(8) == 0 ? 40 : 0; i > 0; --i)
+          StringKey(&transaction, 1, std::to_string(i)).exists();
+        transaction.NextCommand();
+      }
+    });
+  }
+
   void ExpectEqual() {
     for (const TestSlot& replica : replicas_) {
       EXPECT_TRUE(replica.voided().empty());
@@ -203,6 +241,25 @@ TEST_P(ConvergenceTest, ListsBesideStringsEndInEqualRows) {
   }
   DeliverAll();
   ExpectEqual();
+}
+
+TEST_P(ConvergenceTest, ExpiringFieldsBesideStringsEndInEqualRows) {
+  SCOPED_TRACE("seed " + std::to_string(seed_));
+  for (int i = 1; i <= 1000; ++i) {
+    const size_t at = Chance(kReplicas);
+    Chance(6) == 0 ? RandomCommand(at) : RandomHashCommands(at);
+    if (Chance(200) == 0)
+      Run(at, [](Transaction& transaction) { transaction.RemoveScope(storage::DbPrefix(0)); });
+    replicas_[at].Advance(Chance(10));
+    for (size_t n = Chance(5); n > 0; --n) Deliver(Chance(kReplicas), Chance(kReplicas));
+    if (i % 50 != 0) continue;
+    DeliverAll();
+    ASSERT_TRUE(index_.Rebuild(replicas_[0].slot(), &replicas_[0].store()).ok());
+    ExpectEqual();
+  }
+  replicas_[1].Advance(100'000);
+  Run(1, [](Transaction& transaction) { PurgeExpired(&transaction, 100); });
+  EXPECT_EQ("", replicas_[1].Dump(Table::kExpiry));
 }
 
 TEST_P(ConvergenceTest, IncrementsOfScoresAreCountedOnceEach) {

@@ -60,18 +60,18 @@ using KeyFlagsOfCall = std::string_view (*)(Args args);
 
 /// How the entry node runs a command, especially when its keys are in several slots.
 enum class RoutingPolicy : uint8_t {
-  kServer,        ///< has no keys; the server module answers it
-  kOneKey,        ///< runs at the slot of its first key
-  kSum,           ///< splits by slot and adds up the integer replies (DEL, EXISTS)
-  kEach,          ///< splits by slot and merges the array replies in key order (MGET)
-  kAllOk,         ///< splits by slot; every part must reply OK (MSET)
-  kIfNoneExists,  ///< like kAllOk, after checking that none of the keys exists (MSETNX)
-  kGather,        ///< runs at its home key's slot, with the other keys' rows attached (BITOP, RENAME)
-  kPatterns,      ///< like kGather, and also fetches the keys that its patterns refer to (SORT)
-  kFirstOf,       ///< tries the keys in order until one is not empty (ZMPOP)
-  kBlocking,      ///< like kFirstOf, but waits if all keys are empty (BLPOP)
-  kStreams,       ///< reads the streams after STREAMS, and may wait if none has news (XREAD)
-  kCluster,       ///< queries many slots or nodes through its cluster_handler (SCAN, FLUSHALL)
+  kServer,     ///< has no keys; the server module answers it
+  kOneKey,     ///< runs at the slot of its first key
+  kSum,        ///< splits by slot and adds up the integer replies (DEL, EXISTS)
+  kEach,       ///< splits by slot and merges the array replies in key order (MGET)
+  kAllOk,      ///< splits by slot; every part must reply OK (MSET)
+  kAllOrNone,  ///< like kAllOk, after checking a condition on all keys (MSETNX, MSETEX)
+  kGather,     ///< runs at its home key's slot, with the other keys' rows attached (BITOP, RENAME)
+  kPatterns,   ///< like kGather, and also fetches the keys that its patterns refer to (SORT)
+  kFirstOf,    ///< tries the keys in order until one is not empty (ZMPOP)
+  kBlocking,   ///< like kFirstOf, but waits if all keys are empty (BLPOP)
+  kStreams,    ///< reads the streams after STREAMS, and may wait if none has news (XREAD)
+  kCluster,    ///< queries many slots or nodes through its cluster_handler (SCAN, FLUSHALL)
 };
 
 /// What a successful command removes from its first key.
@@ -126,6 +126,7 @@ struct CommandSpec {
   KeyRange keys;
   /// The position of numkeys, or 0. The keys that follow it are in addition to `keys` (ZUNIONSTORE).
   uint8_t key_count_arg = 0;
+  uint8_t counted_key_step = 1;  ///< the distance between the keys that follow numkeys
   /// The first position where a STORE or STOREDIST option may add a key, or 0. The last such option wins.
   uint8_t store_option_arg = 0;
 

@@ -49,7 +49,7 @@ std::string AddToSum(storage::RowTag tag, std::string_view sum, std::string_view
 void FoldIncrements(storage::Transaction* transaction, storage::RowTag tag, std::string_view row_key);
 
 /// The element's key in the CountedIndex that DerivedIndex maintains (counted_index.h). nullopt if the row
-/// has no visible value or the type has no index.
+/// is not indexed. Lists and sorted sets index the rows that have a value, and hashes those that expire.
 std::optional<std::string> CountedOrderOf(storage::RowTag tag, std::string_view element_bytes,
                                           const causality::Row& row);
 

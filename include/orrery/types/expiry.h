@@ -9,14 +9,18 @@
 
 namespace orrery::types {
 
-/// Key expiry. An Expiry cell's payload is its deadline, in decimal milliseconds since the epoch. The newest
-/// Expiry cell applies unless a Value cell is strictly newer, because a later write of the value clears the
-/// expiry. SET ... EX writes both cells with the same hybrid time (docs/data-model.md).
+/// Expiry of keys and hash fields. An Expiry cell's payload is its deadline, in decimal milliseconds since
+/// the epoch. The newest Expiry cell applies unless a Value cell is strictly newer, because a later write of
+/// the value clears the expiry. SET ... EX writes both cells with the same hybrid time (docs/data-model.md).
 
 /// The deadline that applies to the row, if any.
 std::optional<uint64_t> DeadlineOf(const causality::Row& row);
 /// An expired row is hidden on every node, whether or not it has been purged.
 bool IsExpired(const causality::Row& row, uint64_t now_ms);
+/// Whether the row has a value that has not expired.
+inline bool IsVisible(const causality::Row& row, uint64_t now_ms) {
+  return row.HasValue() && (row.cells.size() == 1 || !IsExpired(row, now_ms));
+}
 /// Adds a deadline and keeps the existing ones. The new one applies because it is the newest.
 void AddDeadline(storage::Transaction* transaction, std::string_view row_key, uint64_t deadline_ms);
 /// Replaces all of the row's deadlines with this one.

@@ -22,10 +22,22 @@ class HashKey : public CollectionKey {
   std::optional<std::string> Get(std::string_view field) const;
   /// Reads the field as an integer, or 0 if it is absent. Returns false if it is not an integer.
   bool GetInteger(std::string_view field, int64_t* value) const;
-  /// True if the field is new.
+  /// Clears the field's expiry. True if the field is new.
   bool Set(std::string_view field, std::string_view value) { return Put(field, std::string(value)); }
+  /// Like Set, but keeps the field's expiry.
+  void SetKeepingDeadline(std::string_view field, std::string_view value);
   /// REQUIRES: GetInteger() and no overflow.
   void Increment(std::string_view field, int64_t delta);
+
+  /// When the field expires; nullopt if it has no expiry or is absent.
+  std::optional<uint64_t> FieldDeadline(std::string_view field) const;
+  /// REQUIRES: the field exists, and the deadline is in the future.
+  void ExpireFieldAt(std::string_view field, uint64_t deadline_ms);
+  /// Removes the field's expiry and returns whether it had one.
+  bool PersistField(std::string_view field);
+  /// Removes up to rows_max expired rows and returns their number. If all fields have expired, removes them
+  /// in one step, which counts as one row.
+  size_t PurgeFields(size_t rows_max);
 
   /// Calls visit for each field and its value, until it returns false.
   using FieldVisitor = std::function<bool(std::string_view field, std::string_view value)>;

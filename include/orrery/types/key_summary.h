@@ -33,6 +33,9 @@ struct TagSummary {
 struct KeySummary {
   bool has_string = false;  ///< its string row shows a value
   bool has_head = false;
+  /// The earliest deadline of a hash field. Table::kExpiry has this one entry for the whole hash, under its
+  /// storage::TagPrefix, so that removing a hash stays O(1).
+  std::optional<uint64_t> first_field_deadline_ms;
   std::array<TagSummary, std::size(storage::kRowTags)>
       tags;  ///< indexed by RowTag; the head and string entries stay empty
 

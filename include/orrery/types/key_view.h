@@ -87,6 +87,8 @@ class KeyView {
   /// Counts the key if it has expired and is now being removed.
   void NoteIfExpired() const;
   bool HasExpiredElements() const;
+  /// Whether the key has stored hash fields, and each of them has reached its own deadline.
+  bool HasOnlyExpiredFields() const;
   /// Call this before adding a value. Reports "new" if the key does not exist yet.
   void NoteIfNew() const {
     if (transaction_->Wants(storage::KeyEventClass::kNewKey) && !overwrites_ && !exists())
@@ -107,10 +109,12 @@ class KeyView {
     ByTag<causality::HybridTime> newest{};  // as in TagSummary
     ByTag<bool> newest_is_exact{};
     bool expired = false;
+    uint64_t expired_fields = 0;  // stored, but not counted in `elements`
     KeyType shown = KeyType::kNone;
   };
   const Collections& collections() const;
   void CountRows(Collections* found) const;
+  uint64_t CountStoredExpiredFields() const;
   KeyType Resolve(const Collections& found) const;
   causality::HybridTime NewestOf(storage::RowTag tag, const Collections& found) const;
 

@@ -6,6 +6,7 @@
 #include "commands/across_slots/keyspace_commands.h"
 #include "commands/across_slots/operation.h"
 #include "commands/across_slots/request_builder.h"
+#include "commands/across_slots/set_all_operation.h"
 #include "commands/across_slots/slot_split.h"
 #include "commands/across_slots/sort_operation.h"
 #include "commands/across_slots/split_operation.h"
@@ -35,9 +36,9 @@ void StartAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec,
       return std::make_shared<SortOperation>(environment, session, std::move(done))->Start(spec, args);
     case RoutingPolicy::kFirstOf:
       return std::make_shared<FirstOfOperation>(environment, session, std::move(done))->Start(spec, args);
-    case RoutingPolicy::kIfNoneExists:
-      return std::make_shared<SetIfNoneExistsOperation>(environment, session, std::move(done))
-          ->Start(spec.keys, args, SplitBySlot(spec, args));
+    case RoutingPolicy::kAllOrNone:
+      return std::make_shared<SetAllOperation>(environment, session, std::move(done))
+          ->Start(spec, args, SplitBySlot(spec, args));
     case RoutingPolicy::kGather:
     case RoutingPolicy::kBlocking:  // a move that does not wait
       return std::make_shared<GatherOperation>(environment, session, std::move(done))
@@ -68,7 +69,7 @@ void Dispatcher::SetEncodingLimits(const EncodingLimits& limits) {
 bool Dispatcher::RunsAlone(const CommandSpec& spec) {
   return spec.routing == RoutingPolicy::kCluster || spec.routing == RoutingPolicy::kGather ||
          spec.routing == RoutingPolicy::kFirstOf || spec.routing == RoutingPolicy::kBlocking ||
-         spec.routing == RoutingPolicy::kPatterns || spec.routing == RoutingPolicy::kIfNoneExists;
+         spec.routing == RoutingPolicy::kPatterns || spec.routing == RoutingPolicy::kAllOrNone;
 }
 
 bool Dispatcher::RunsAlone(const CommandSpec& spec, Args args, AtomicCommands setting) {

@@ -6,21 +6,16 @@
 #include "commands/across_slots/malformed.h"
 #include "commands/across_slots/partial_write.h"
 #include "commands/across_slots/request_builder.h"
-#include "orrery/base/check.h"
 #include "orrery/resp/numbers.h"
 #include "orrery/resp/reply_scanner.h"
 
 namespace orrery::commands {
-namespace {
 
-/// The error of the part with the earliest key, or nullptr.
 const std::string* FirstError(const std::vector<std::string>& replies) {
   const auto it =
       std::find_if(replies.begin(), replies.end(), [](const std::string& r) { return IsError(r); });
   return it == replies.end() ? nullptr : &*it;
 }
-
-}  // namespace
 
 std::optional<int64_t> IntegerOfReply(std::string_view reply) {
   if (!reply.starts_with(':') || !reply.ends_with("\r\n")) return std::nullopt;
@@ -93,59 +88,6 @@ std::string SplitOperation::JoinElements() const {
   writer.Array(elements.size());
   for (std::string_view element : elements) writer.Raw(element);
   return joined;
-}
-
-void SetIfNoneExistsOperation::Start(const KeyRange& range, Args args, const std::vector<SlotPart>& parts) {
-  const CommandSpec* exists = CommandTable::Get().Find("exists");
-  const CommandSpec* mset = CommandTable::Get().Find("mset");
-  ORRERY_CHECK(exists != nullptr && mset != nullptr);
-  replies_.resize(parts.size());
-  missing_ = parts.size();
-  const size_t step = static_cast<size_t>(range.step);
-  for (size_t i = 0; i < parts.size(); ++i) {
-    replication::Request question = NewRequest(parts[i].slot);
-    replication::Request write = NewRequest(parts[i].slot);
-    question.args.Append("EXISTS");
-    write.args.Append("MSET");
-    for (uint32_t key : parts[i].keys) {
-      const size_t position = static_cast<size_t>(range.first) + key * step;
-      question.args.Append(args[position]);
-      for (size_t j = 0; j < step; ++j) write.args.Append(args[position + j]);
-    }
-    question.traits = TraitsOf(*exists, question.args);
-    write.traits = TraitsOf(*mset, write.args);
-    writes_.push_back(std::move(write));
-    Submit(std::move(question),
-           [this, i](replication::Response response) { OnExists(i, TakeReply(std::move(response))); });
-  }
-}
-
-void SetIfNoneExistsOperation::OnExists(size_t part, const std::string& reply) {
-  const auto count = IntegerOfReply(reply);
-  replies_[part] = count || IsError(reply) ? reply : std::string(kMalformedReply);
-  existing_ += count.value_or(0);
-  if (--missing_ == 0) OnAllAnswered();
-}
-
-void SetIfNoneExistsOperation::OnAllAnswered() {
-  if (const std::string* error = FirstError(replies_)) return Finish(*error);
-  if (existing_ > 0) return Finish(":0\r\n");
-  Write();
-}
-
-void SetIfNoneExistsOperation::Write() {
-  missing_ = writes_.size();
-  for (size_t i = 0; i < writes_.size(); ++i) {
-    Submit(std::move(writes_[i]),
-           [this, i](replication::Response response) { OnWritten(i, TakeReply(std::move(response))); });
-  }
-}
-
-void SetIfNoneExistsOperation::OnWritten(size_t part, std::string reply) {
-  replies_[part] = std::move(reply);
-  if (--missing_ > 0) return;
-  const std::string* error = FirstError(replies_);
-  Finish(error != nullptr ? ReplyOfWrites(*error, replies_) : std::string(":1\r\n"));
 }
 
 }  // namespace orrery::commands

@@ -31,24 +31,8 @@ class SplitOperation final : public Operation {
   size_t missing_ = 0;
 };
 
-/// MSETNX across slots: checks that none of the keys exists, then writes them. Not atomic.
-class SetIfNoneExistsOperation final : public Operation {
- public:
-  using Operation::Operation;
-
-  void Start(const KeyRange& range, Args args, const std::vector<SlotPart>& parts);
-
- private:
-  void OnExists(size_t part, const std::string& reply);
-  void OnAllAnswered();
-  void Write();
-  void OnWritten(size_t part, std::string reply);
-
-  std::vector<replication::Request> writes_;  ///< by part; held until the check passes
-  std::vector<std::string> replies_;          ///< by part, for the current round
-  int64_t existing_ = 0;
-  size_t missing_ = 0;
-};
+/// The error of the part with the earliest key, or nullptr.
+const std::string* FirstError(const std::vector<std::string>& replies);
 
 /// The integer of a ":n" reply; nullopt for anything else.
 std::optional<int64_t> IntegerOfReply(std::string_view reply);

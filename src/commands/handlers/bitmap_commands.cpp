@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <bit>
+#include <cstring>
 #include <string>
 #include <vector>
 
@@ -181,47 +182,68 @@ void BitPos(CommandContext& context) {
 
 // ---- BITOP ----
 
-enum class BitOperation : uint8_t { kAnd, kOr, kXor, kNot };
+// The same eight bytes of all sources.
+struct BitColumn {
+  uint64_t first = 0;    // the bits of the first source
+  uint64_t others = 0;   // bits that any other source has
+  uint64_t all = 0;      // bits that all sources have
+  uint64_t odd = 0;      // bits that an odd number of sources has
+  uint64_t several = 0;  // bits that at least two sources have
+};
 
-char CombineBytes(BitOperation operation, char a, char b) {
-  switch (operation) {
-    case BitOperation::kAnd:
-      return static_cast<char>(a & b);
-    case BitOperation::kOr:
-      return static_cast<char>(a | b);
-    case BitOperation::kXor:
-      return static_cast<char>(a ^ b);
-    case BitOperation::kNot:
-      break;
-  }
-  return static_cast<char>(~a);
+struct BitOperation {
+  std::string_view name;
+  size_t sources_min;
+  uint64_t (*combine)(const BitColumn& bits);
+};
+
+constexpr BitOperation kBitOperations[] = {
+    {"AND", 1, [](const BitColumn& bits) { return bits.all; }},
+    {"OR", 1, [](const BitColumn& bits) { return bits.first | bits.others; }},
+    {"XOR", 1, [](const BitColumn& bits) { return bits.odd; }},
+    {"NOT", 1, [](const BitColumn& bits) { return ~bits.first; }},
+    {"DIFF", 2, [](const BitColumn& bits) { return bits.first & ~bits.others; }},
+    {"DIFF1", 2, [](const BitColumn& bits) { return ~bits.first & bits.others; }},
+    {"ANDOR", 2, [](const BitColumn& bits) { return bits.first & bits.others; }},
+    {"ONE", 1, [](const BitColumn& bits) { return bits.odd & ~bits.several; }},
+};
+
+// Sources are padded with zeros.
+uint64_t WordAt(const std::string& value, size_t offset) {
+  uint64_t word = 0;
+  if (offset < value.size())
+    std::memcpy(&word, value.data() + offset, std::min(sizeof word, value.size() - offset));
+  return word;
 }
 
-std::optional<BitOperation> OperationArg(std::string_view arg) {
-  if (Is(arg, "and")) return BitOperation::kAnd;
-  if (Is(arg, "or")) return BitOperation::kOr;
-  if (Is(arg, "xor")) return BitOperation::kXor;
-  if (Is(arg, "not")) return BitOperation::kNot;
-  return std::nullopt;
-}
-
-std::string Combined(BitOperation operation, const std::vector<std::string>& values, size_t size) {
+std::string Combined(const BitOperation& operation, const std::vector<std::string>& values, size_t size) {
   std::string result(size, '\0');
-  const auto at = [](const std::string& value, size_t i) { return i < value.size() ? value[i] : '\0'; };
-  for (size_t i = 0; i < size; ++i) {
-    char byte = at(values[0], i);
-    if (operation == BitOperation::kNot) byte = CombineBytes(operation, byte, 0);
-    for (size_t k = 1; k < values.size(); ++k) byte = CombineBytes(operation, byte, at(values[k], i));
-    result[i] = byte;
+  for (size_t offset = 0; offset < size; offset += sizeof(uint64_t)) {
+    BitColumn bits;
+    bits.first = bits.all = bits.odd = WordAt(values[0], offset);
+    for (size_t k = 1; k < values.size(); ++k) {
+      const uint64_t word = WordAt(values[k], offset);
+      bits.several |= (bits.first | bits.others) & word;
+      bits.others |= word;
+      bits.all &= word;
+      bits.odd ^= word;
+    }
+    const uint64_t combined = operation.combine(bits);
+    std::memcpy(result.data() + offset, &combined, std::min(sizeof combined, size - offset));
   }
   return result;
 }
 
 void BitOp(CommandContext& context) {
-  const auto operation = OperationArg(context.arg(1));
-  if (!operation) return context.reply.Error(kSyntaxError);
-  if (*operation == BitOperation::kNot && context.argc() != 4) {
+  const auto* operation = std::ranges::find_if(
+      kBitOperations, [&](const BitOperation& each) { return Is(context.arg(1), each.name); });
+  if (operation == std::end(kBitOperations)) return context.reply.Error(kSyntaxError);
+  if (operation->name == "NOT" && context.argc() != 4) {
     return context.reply.Error("ERR BITOP NOT must be called with a single source key.");
+  }
+  if (context.argc() - 3 < operation->sources_min) {
+    return context.reply.Error("ERR BITOP " + std::string(operation->name) +
+                               " must be called with at least two source keys.");
   }
   std::vector<std::string> values;
   size_t size = 0;

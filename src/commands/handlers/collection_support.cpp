@@ -20,19 +20,24 @@ struct ScanOptions {
   uint64_t order = 0;
   uint64_t count = 10;
   std::string_view pattern = "*";
+  bool names_only = false;
 };
 
 // Returns false after replying with an error.
-bool ParseScanOptions(CommandContext& context, ScanOptions* options) {
-  for (size_t i = 3; i < context.argc(); i += 2) {
+bool ParseScanOptions(CommandContext& context, types::KeyType type, ScanOptions* options) {
+  for (size_t i = 3; i < context.argc(); ++i) {
+    if (type == types::KeyType::kHash && Is(context.arg(i), "novalues")) {
+      options->names_only = true;
+      continue;
+    }
     if (i + 1 == context.argc()) return context.reply.Error(kSyntaxError), false;
     if (Is(context.arg(i), "count")) {
-      const auto count = IntegerArg(context, i + 1);
+      const auto count = IntegerArg(context, ++i);
       if (!count) return false;
       if (*count < 1) return context.reply.Error(kSyntaxError), false;
       options->count = static_cast<uint64_t>(*count);
     } else if (Is(context.arg(i), "match")) {
-      options->pattern = context.arg(i + 1);
+      options->pattern = context.arg(++i);
     } else {
       return context.reply.Error(kSyntaxError), false;
     }
@@ -49,7 +54,7 @@ void ReplyScan(CommandContext& context, const types::CollectionKey& key, size_t 
   if (!cursor) return context.reply.Error("ERR invalid cursor");
   options.order = *cursor;
   if (!TypeFits(context, key, key.own_type())) return;
-  if (key.exists() && !ParseScanOptions(context, &options)) return;
+  if (key.exists() && !ParseScanOptions(context, key.own_type(), &options)) return;
   std::string elements;
   resp::ReplyWriter writer(&elements, context.reply.protocol());
   uint64_t looked_at = 0, shown = 0, next_order = 0, last_order = 0;
@@ -64,14 +69,14 @@ void ReplyScan(CommandContext& context, const types::CollectionKey& key, size_t 
     last_order = order;
     if (options.pattern != "*" && !GlobMatches(options.pattern, element)) return true;
     ++shown;
-    emit(writer, element, row);
+    options.names_only ? writer.BulkString(element) : emit(writer, element, row);
     return true;
   };
   if (options.order >> types::kElementOrderBits == 0)
     key.Visit(types::ElementOrderBytes(options.order), visit);
   context.reply.Array(2);
   context.reply.BulkString(std::to_string(next_order));
-  context.reply.Array(shown * replies_per_element);
+  context.reply.Array(options.names_only ? shown : shown * replies_per_element);
   context.reply.Raw(elements);
 }
 

@@ -1,13 +1,16 @@
 // https://redis.io/commands/dump/ and restore. The format is in types/dump.h.
 
+#include <algorithm>
 #include <string>
 
 #include "commands/handlers/dump_commands.h"
 #include "commands/handlers/handler_support.h"
+#include "commands/handlers/hash_support.h"
 #include "commands/handlers/stream_support.h"
 #include "commands/table/command_families.h"
 #include "orrery/types/dump.h"
 #include "orrery/types/element.h"
+#include "orrery/types/expiry.h"
 #include "orrery/types/hash_type.h"
 #include "orrery/types/list_type.h"
 #include "orrery/types/set_type.h"
@@ -31,16 +34,19 @@ std::vector<types::ScoredMember> ScoredOf(CommandContext& context, std::string_v
   return zset.Slice({0, zset.Count()}, false);
 }
 
-// The members of a set, the values of a list, or the fields and values of a hash.
-std::vector<std::string> ElementsToDump(const CollectionKey& key) {
-  std::vector<std::string> elements;
+// Adds the members of a set, the values of a list, or the fields, values and deadlines of a hash.
+void DumpElements(const CollectionKey& key, DumpValue* value) {
   key.Visit({}, [&](std::string_view element, const causality::Row& row) {
+    if (const auto deadline_ms = types::DeadlineOf(row)) {
+      value->field_deadlines_ms.resize(value->elements.size() / 2);
+      value->field_deadlines_ms.push_back(*deadline_ms);
+    }
     std::string scratch;
-    if (key.own_type() != KeyType::kList) elements.emplace_back(element);
-    if (key.own_type() != KeyType::kSet) elements.emplace_back(types::ShowValue(row, &scratch));
+    if (key.own_type() != KeyType::kList) value->elements.emplace_back(element);
+    if (key.own_type() != KeyType::kSet) value->elements.emplace_back(types::ShowValue(row, &scratch));
     return true;
   });
-  return elements;
+  if (!value->field_deadlines_ms.empty()) value->field_deadlines_ms.resize(value->elements.size() / 2);
 }
 
 void Dump(CommandContext& context) {
@@ -91,6 +97,21 @@ std::string WhyUnreadable(std::string_view dump) {
   return std::string(kBadFormat) + (type ? ": Orrery does not have " + *type : "");
 }
 
+bool AllFieldsHaveExpired(const DumpValue& value, uint64_t now_ms) {
+  return !value.field_deadlines_ms.empty() &&
+         std::ranges::all_of(value.field_deadlines_ms, [&](uint64_t ms) { return ms != 0 && ms <= now_ms; });
+}
+
+void RestoreFields(CommandContext& context, const DumpValue& value) {
+  types::HashKey hash = HashAt(context);
+  for (size_t i = 0; i + 1 < value.elements.size(); i += 2) {
+    const uint64_t deadline_ms = value.field_deadlines_ms.empty() ? 0 : value.field_deadlines_ms[i / 2];
+    if (deadline_ms != 0 && deadline_ms <= context.transaction.now_ms()) continue;
+    hash.Set(value.elements[i], value.elements[i + 1]);
+    if (deadline_ms != 0) hash.ExpireFieldAt(value.elements[i], deadline_ms);
+  }
+}
+
 // Replaces the key's value.
 void Write(CommandContext& context, DumpValue value, const Lifetime& lifetime) {
   StringKey key = KeyAt(context, 1);
@@ -99,12 +120,11 @@ void Write(CommandContext& context, DumpValue value, const Lifetime& lifetime) {
   if (value.type == KeyType::kString) return key.Set(value.text, lifetime);
   key.Remove();
   storage::Transaction* transaction = &context.transaction;
-  types::HashKey hash(transaction, context.db(), context.arg(1));
   types::SetKey set(transaction, context.db(), context.arg(1));
   types::ZsetKey zset(transaction, context.db(), context.arg(1));
-  for (size_t i = 0; i < value.elements.size(); ++i) {
-    if (value.type == KeyType::kSet) set.Insert(value.elements[i]);
-    if (value.type == KeyType::kHash && i % 2 == 1) hash.Set(value.elements[i - 1], value.elements[i]);
+  if (value.type == KeyType::kHash) RestoreFields(context, value);
+  if (value.type == KeyType::kSet) {
+    for (const std::string& member : value.elements) set.Insert(member);
   }
   if (value.type == KeyType::kList) {
     types::ListKey(transaction, context.db(), context.arg(1))
@@ -128,10 +148,11 @@ void Restore(CommandContext& context) {
   auto value = types::ReadDump(context.arg(3));
   if (!value) return context.reply.Error(WhyUnreadable(context.arg(3)));
   if (value->type == KeyType::kStream && !MayCreateStream(context)) return;
+  if (!value->field_deadlines_ms.empty() && !MayExpireFields(context)) return;
   const uint64_t now_ms = context.transaction.now_ms();
   const uint64_t deadline_ms =
       static_cast<uint64_t>(*ttl) + (options.absolute ? 0 : context.transaction.wall_ms());
-  if (*ttl > 0 && deadline_ms <= now_ms) {
+  if ((*ttl > 0 && deadline_ms <= now_ms) || AllFieldsHaveExpired(*value, now_ms)) {
     types::KeyView key = AnyKeyAt(context, 1);
     DeleteKey(&key);
   } else {
@@ -153,7 +174,7 @@ types::DumpValue DumpValueOf(CommandContext& context, const StringKey& key, std:
   } else if (value.type == KeyType::kZset) {
     value.scored = ScoredOf(context, name);
   } else {
-    value.elements = ElementsToDump(CollectionKey(&context.transaction, context.db(), name, value.type));
+    DumpElements(CollectionKey(&context.transaction, context.db(), name, value.type), &value);
   }
   return value;
 }

@@ -88,6 +88,22 @@ std::optional<int64_t> ToUnixMs(int64_t number, TimeUnit unit, TimeBase base, ui
   return unix_ms;
 }
 
+bool ExpireCondition::Take(std::string_view option) {
+  bool* flag = Is(option, "nx")   ? &nx
+               : Is(option, "xx") ? &xx
+               : Is(option, "gt") ? &gt
+               : Is(option, "lt") ? &lt
+                                  : nullptr;
+  if (flag != nullptr) *flag = true;
+  return flag != nullptr;
+}
+
+bool ExpireCondition::Allows(std::optional<uint64_t> current, int64_t unix_ms) const {
+  if (!current) return !xx && !gt;
+  const auto current_ms = static_cast<int64_t>(*current);
+  return !nx && (!gt || unix_ms > current_ms) && (!lt || unix_ms < current_ms);
+}
+
 std::optional<ExpiryOption> ExpiryOptionOf(std::string_view option) {
   if (Is(option, "ex")) return ExpiryOption{TimeUnit::kSeconds, TimeBase::kRelative};
   if (Is(option, "px")) return ExpiryOption{TimeUnit::kMilliseconds, TimeBase::kRelative};

@@ -85,6 +85,16 @@ enum class TimeBase : uint8_t { kRelative, kAbsolute };
 /// overflow.
 std::optional<int64_t> ToUnixMs(int64_t number, TimeUnit unit, TimeBase base, uint64_t now_ms);
 
+/// The options of EXPIRE and HEXPIRE.
+struct ExpireCondition {
+  bool nx = false, xx = false, gt = false, lt = false;
+
+  /// Returns false if the argument is not one of these options.
+  bool Take(std::string_view option);
+  /// No expiry counts as an infinite TTL.
+  bool Allows(std::optional<uint64_t> current, int64_t unix_ms) const;
+};
+
 /// EX, PX, EXAT or PXAT, and the position of its value.
 struct ExpiryOption {
   TimeUnit unit;

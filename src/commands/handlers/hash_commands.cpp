@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "commands/handlers/collection_support.h"
-#include "commands/handlers/handler_support.h"
+#include "commands/handlers/hash_support.h"
 #include "commands/handlers/row_order.h"
 #include "commands/table/command_families.h"
 #include "orrery/types/element.h"
@@ -15,22 +15,6 @@ namespace orrery::commands {
 namespace {
 
 using types::HashKey;
-using types::KeyType;
-
-HashKey HashAt(CommandContext& context) {
-  return HashKey(&context.transaction, context.db(), context.arg(1));
-}
-
-bool IsHash(CommandContext& context, const HashKey& key) {
-  return TypeFits(context, key, KeyType::kHash);
-}
-
-void ReplyField(CommandContext& context, const HashKey& key, std::string_view field) {
-  const causality::Row* row = key.Find(field);
-  if (row == nullptr) return context.reply.Null();
-  std::string scratch;
-  context.reply.BulkString(types::ShowValue(*row, &scratch));
-}
 
 // ---- writing ----
 
@@ -102,7 +86,7 @@ void HIncrByFloat(CommandContext& context) {
     return context.reply.Error(kNotFinite);
   }
   const std::string text = LongDoubleToText(sum);
-  key.Set(context.arg(2), text);
+  key.SetKeepingDeadline(context.arg(2), text);
   context.Notify(KeyEventClass::kHash, "hincrbyfloat", context.arg(1));
   context.reply.BulkString(text);
 }
@@ -260,7 +244,7 @@ std::span<const CommandSpec> HashCommands() {
           .Docs("hash", "6.2.0", "O(N) with N fields returned", "Fields chosen at random"),
       Command("hscan", -3, kReadonly, HScan)
           .Keys(kFirstKey, "RO access")
-          .Syntax("key cursor:i [MATCH pattern:p] [COUNT count:i]")
+          .Syntax("key cursor:i [MATCH pattern:p] [COUNT count:i] [NOVALUES]")
           .Tips(kNondeterministic)
           .Docs("hash", "2.8.0", "O(1) for a call, O(N) for all N fields",
                 "Some of the fields, and the next cursor"),

@@ -10,6 +10,7 @@
 #include "commands/handlers/scan_cursor.h"
 #include "commands/handlers/slot_digest.h"
 #include "commands/handlers/stream_read_commands.h"
+#include "commands/handlers/string_set_commands.h"
 #include "orrery/base/codec.h"
 #include "orrery/base/glob.h"
 #include "orrery/commands/debug_commands.h"
@@ -90,7 +91,7 @@ void FetchEnd(CommandContext& context) {
     return row == nullptr ? context.reply.Array(0) : reply_row(prefix + *end, *row);
   }
   context.transaction.Scan(prefix, {}, [&](std::string_view row_key, const Row& row) {
-    if (!row.HasValue()) return true;
+    if (!types::IsVisible(row, context.transaction.now_ms())) return true;
     reply_row(row_key, row);
     return false;
   });
@@ -279,6 +280,7 @@ Handler FindInternal(std::string_view name) {
       {kCheckStreamRequest, CheckStream},
       {kStreamReadyRequest, StreamReady},
       {"orrery.export", ExportKeys},
+      {"orrery.mayset", MaySetAll},
   };
   for (const auto& [known, handler] : kHandlers) {
     if (name == known) return handler;

@@ -42,22 +42,10 @@ void Type(CommandContext& context) {
 
 // ---- expiry ----
 
-struct ExpireCondition {
-  bool nx = false, xx = false, gt = false, lt = false;
-};
-
 bool ParseExpireCondition(CommandContext& context, ExpireCondition* condition) {
   for (size_t i = 3; i < context.argc(); ++i) {
     const std::string_view option = context.arg(i);
-    if (Is(option, "nx")) {
-      condition->nx = true;
-    } else if (Is(option, "xx")) {
-      condition->xx = true;
-    } else if (Is(option, "gt")) {
-      condition->gt = true;
-    } else if (Is(option, "lt")) {
-      condition->lt = true;
-    } else {
+    if (!condition->Take(option)) {
       // Redis prints it as a C string.
       context.reply.Error("ERR Unsupported option " + std::string(option.substr(0, option.find('\0'))));
       return false;
@@ -74,14 +62,6 @@ bool ParseExpireCondition(CommandContext& context, ExpireCondition* condition) {
   return true;
 }
 
-// A key without an expiry counts as having an infinite TTL.
-bool Meets(const ExpireCondition& condition, std::optional<uint64_t> current, int64_t unix_ms) {
-  if (condition.nx && current) return false;
-  if (condition.xx && !current) return false;
-  if (condition.gt && (!current || unix_ms <= static_cast<int64_t>(*current))) return false;
-  return !(condition.lt && current && unix_ms >= static_cast<int64_t>(*current));
-}
-
 void Expire(CommandContext& context, TimeUnit unit, TimeBase base, std::string_view name) {
   ExpireCondition condition;
   if (!ParseExpireCondition(context, &condition)) return;
@@ -90,7 +70,7 @@ void Expire(CommandContext& context, TimeUnit unit, TimeBase base, std::string_v
   const auto unix_ms = ToUnixMs(*number, unit, base, context.transaction.wall_ms());
   if (!unix_ms) return ReplyInvalidExpiry(context, name);
   KeyView key = AnyKeyAt(context, 1);
-  if (!key.exists() || !Meets(condition, key.deadline(), *unix_ms)) return context.reply.Integer(0);
+  if (!key.exists() || !condition.Allows(key.deadline(), *unix_ms)) return context.reply.Integer(0);
   ExpireKey(context, &key, *unix_ms);
   context.reply.Integer(1);
 }

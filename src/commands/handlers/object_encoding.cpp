@@ -5,6 +5,7 @@
 
 #include "orrery/base/numbers.h"
 #include "orrery/types/collection_key.h"
+#include "orrery/types/expiry.h"
 
 namespace orrery::commands {
 namespace {
@@ -33,6 +34,15 @@ bool IsSmall(const CollectionKey& key, uint64_t elements_max, uint64_t bytes_max
     return small;
   });
   return small;
+}
+
+bool HasExpiringField(const CollectionKey& key) {
+  bool found = false;
+  key.Visit({}, [&](std::string_view, const causality::Row& row) {
+    found = types::DeadlineOf(row).has_value();
+    return !found;
+  });
+  return found;
 }
 
 bool IsOfIntegers(const CollectionKey& key, uint64_t elements_max) {
@@ -77,7 +87,8 @@ std::string_view EncodingOf(CommandContext& context, const types::StringKey& key
   const CollectionKey elements(&context.transaction, context.db(), name, type);
   switch (type) {
     case KeyType::kHash:
-      return IsSmall(elements, limits.hash_entries, limits.hash_bytes) ? "listpack" : "hashtable";
+      if (!IsSmall(elements, limits.hash_entries, limits.hash_bytes)) return "hashtable";
+      return HasExpiringField(elements) ? "listpackex" : "listpack";
     case KeyType::kSet:
       return IsOfIntegers(elements, limits.set_integers) ? "intset" : "hashtable";
     case KeyType::kZset:

@@ -1,10 +1,10 @@
-// https://redis.io/commands/?group=string, without LCS, which has a file of its own.
+// https://redis.io/commands/?group=string: commands that read a value or change a part of it.
 
 #include <cmath>
 #include <string>
 
 #include "commands/handlers/handler_support.h"
-#include "commands/handlers/row_order.h"
+#include "commands/handlers/string_support.h"
 #include "commands/table/command_families.h"
 
 namespace orrery::commands {
@@ -13,18 +13,6 @@ namespace {
 using types::KeyType;
 using types::Lifetime;
 using types::StringKey;
-
-void ReplyValue(CommandContext& context, const StringKey& key) {
-  if (key.type() != KeyType::kString) return context.reply.Null();
-  std::string scratch;
-  context.reply.BulkString(key.Show(&scratch));
-}
-
-void SetValue(StringKey* key, std::string_view value, const Lifetime& lifetime) {
-  key->Set(value, lifetime);
-  key->Notify(KeyEventClass::kString, "set");
-  if (lifetime.kind == Lifetime::Kind::kUntil) key->Notify(KeyEventClass::kGeneric, "expire");
-}
 
 void Get(CommandContext& context) {
   const StringKey key = KeyAt(context, 1);
@@ -36,85 +24,6 @@ void GetDel(CommandContext& context) {
   if (!TypeFits(context, key, KeyType::kString)) return;
   ReplyValue(context, key);
   if (key.exists()) DeleteKey(&key);
-}
-
-// Consumes the expiry option at *arg, and advances *arg to its value. Returns false on a syntax error.
-bool TakeExpiryOption(CommandContext& context, size_t* arg, std::optional<ExpiryOption>* expiry) {
-  auto option = ExpiryOptionOf(context.arg(*arg));
-  if (!option || *arg + 1 >= context.argc() || !option->IsSameAs(expiry->value_or(*option))) return false;
-  option->number_arg = ++*arg;
-  *expiry = option;
-  return true;
-}
-
-struct SetOptions {
-  bool nx = false, xx = false, get = false, keep = false;
-  std::optional<ExpiryOption> expiry;
-};
-
-// Returns false on a syntax error.
-bool ParseSetOptions(CommandContext& context, SetOptions* options) {
-  for (size_t i = 3; i < context.argc(); ++i) {
-    const std::string_view option = context.arg(i);
-    if (Is(option, "nx") && !options->xx) {
-      options->nx = true;
-    } else if (Is(option, "xx") && !options->nx) {
-      options->xx = true;
-    } else if (Is(option, "get")) {
-      options->get = true;
-    } else if (Is(option, "keepttl") && !options->expiry) {
-      options->keep = true;
-    } else if (options->keep || !TakeExpiryOption(context, &i, &options->expiry)) {
-      return false;
-    }
-  }
-  return true;
-}
-
-void Set(CommandContext& context) {
-  SetOptions options;
-  if (!ParseSetOptions(context, &options)) return context.reply.Error(kSyntaxError);
-  Lifetime lifetime = options.keep ? Lifetime::Keep() : Lifetime::Forever();
-  if (options.expiry) {
-    const auto expiry_ms = ExpiryArg(context, *options.expiry, "set");
-    if (!expiry_ms) return;
-    lifetime = Lifetime::Until(*expiry_ms);
-  }
-  StringKey key = KeyAt(context, 1);
-  if (options.get && !TypeFits(context, key, KeyType::kString)) return;
-  if (options.get) ReplyValue(context, key);
-  const bool allowed = !(options.nx && key.exists()) && !(options.xx && !key.exists());
-  if (allowed) SetValue(&key, context.arg(2), lifetime);
-  if (options.get) return;
-  allowed ? context.reply.Ok() : context.reply.Null();
-}
-
-void SetNx(CommandContext& context) {
-  StringKey key = KeyAt(context, 1);
-  const bool absent = !key.exists();
-  if (absent) SetValue(&key, context.arg(2), Lifetime::Forever());
-  context.reply.Integer(absent ? 1 : 0);
-}
-
-void SetWithExpiry(CommandContext& context, TimeUnit unit, std::string_view name) {
-  const auto expiry_ms = ExpiryArg(context, {unit, TimeBase::kRelative, 2}, name);
-  if (!expiry_ms) return;
-  StringKey key = KeyAt(context, 1);
-  SetValue(&key, context.arg(3), Lifetime::Until(*expiry_ms));
-  context.reply.Ok();
-}
-void SetEx(CommandContext& context) {
-  SetWithExpiry(context, TimeUnit::kSeconds, "setex");
-}
-void PSetEx(CommandContext& context) {
-  SetWithExpiry(context, TimeUnit::kMilliseconds, "psetex");
-}
-
-void GetSet(CommandContext& context) {
-  StringKey key = KeyAt(context, 1);
-  if (!TypeFits(context, key, KeyType::kString)) return;
-  ReplyValue(context, key);
-  SetValue(&key, context.arg(2), Lifetime::Forever());
 }
 
 struct GetExOptions {
@@ -255,51 +164,6 @@ void MGet(CommandContext& context) {
   }
 }
 
-bool HasCompletePairs(CommandContext& context, std::string_view name) {
-  if (context.argc() % 2 == 1) return true;
-  context.reply.Error(WrongArityText(name));
-  return false;
-}
-
-void SetPairs(CommandContext& context) {
-  VisitKeyArgs(context, 2, [&](size_t i) {
-    StringKey key = KeyAt(context, i);
-    SetValue(&key, context.arg(i + 1), Lifetime::Forever());
-  });
-}
-
-void MSet(CommandContext& context) {
-  if (!HasCompletePairs(context, "mset")) return;
-  SetPairs(context);
-  context.reply.Ok();
-}
-
-void MSetNx(CommandContext& context) {
-  if (!HasCompletePairs(context, "msetnx")) return;
-  for (size_t i = 1; i < context.argc(); i += 2) {
-    if (KeyAt(context, i).exists()) return context.reply.Integer(0);
-  }
-  SetPairs(context);
-  context.reply.Integer(1);
-}
-
-// SET reads if its options make it depend on what the key holds.
-replication::Traits TraitsOfSet(const replication::Traits& traits, const replication::Arguments& args) {
-  for (size_t i = 3; i < args.size(); ++i) {
-    if (Is(args[i], "nx") || Is(args[i], "xx") || Is(args[i], "get") || Is(args[i], "keepttl")) {
-      return {.reads = true, .writes = true};
-    }
-  }
-  return traits;
-}
-
-std::string_view KeyFlagsOfSet(Args args) {
-  for (size_t i = 3; i < args.size(); ++i) {
-    if (Is(args[i], "get")) return "RW access update";
-  }
-  return "OW update";
-}
-
 }  // namespace
 
 std::span<const CommandSpec> StringCommands() {
@@ -335,12 +199,6 @@ std::span<const CommandSpec> StringCommands() {
           .Keys(kFirstKey, "RO access")
           .Syntax("key start:i end:i")
           .Docs("string", "2.4.0", "O(N) with N bytes returned", "A part of a value"),
-      Command("getset", 3, kWrite | kDenyOom | kFast, GetSet)
-          .Keys(kFirstKey, "RW access update")
-          .CountsLookups()
-          .Syntax("key value")
-          .Deprecated("6.2.0", "`SET` with the `!GET` argument")
-          .Docs("string", "1.0.0", "O(1)", "Sets a value and returns the old one"),
       Command("incr", 2, kWrite | kDenyOom | kFast, Incr)
           .Keys(kFirstKey, "RW access update")
           .Syntax("key")
@@ -359,42 +217,6 @@ std::span<const CommandSpec> StringCommands() {
           .Syntax("key...")
           .Tips("request_policy:multi_shard")
           .Docs("string", "1.0.0", "O(N) with N keys", "The values of several keys"),
-      Command("mset", -3, kWrite | kDenyOom, MSet)
-          .Keys({1, -1, 2}, "OW update")
-          .Routing(RoutingPolicy::kAllOk)
-          .Blind()
-          .Syntax("(key_value=key value)...")
-          .Tips("request_policy:multi_shard response_policy:all_succeeded")
-          .Docs("string", "1.0.1", "O(N) with N keys", "Sets several keys"),
-      Command("msetnx", -3, kWrite | kDenyOom, MSetNx)
-          .Keys({1, -1, 2}, "OW insert")
-          .Routing(RoutingPolicy::kIfNoneExists)
-          .Syntax("(key_value=key value)...")
-          .Tips("request_policy:multi_shard response_policy:agg_min")
-          .Docs("string", "1.0.1", "O(N) with N keys", "Sets several keys if none of them exists"),
-      Command("psetex", 4, kWrite | kDenyOom, PSetEx)
-          .Keys(kFirstKey, "OW update")
-          .Blind()
-          .Syntax("key milliseconds:i value")
-          .Docs("string", "2.6.0", "O(1)", "Sets a value and its time to live in milliseconds"),
-      Command("set", -3, kWrite | kDenyOom, Set)
-          .Keys(kFirstKey, "RW access update variable_flags")
-          .Blind()
-          .CountsLookups()
-          .TraitsFrom(TraitsOfSet)
-          .KeyFlagsFrom(KeyFlagsOfSet)
-          .Syntax("key value [condition=NX|XX] [GET] [expiration=EX seconds:i|PX milliseconds:i|EXAT "
-                  "unix-time-seconds:u|PXAT unix-time-milliseconds:u|KEEPTTL]")
-          .Docs("string", "1.0.0", "O(1)", "Sets a value"),
-      Command("setex", 4, kWrite | kDenyOom, SetEx)
-          .Keys(kFirstKey, "OW update")
-          .Blind()
-          .Syntax("key seconds:i value")
-          .Docs("string", "2.0.0", "O(1)", "Sets a value and its time to live in seconds"),
-      Command("setnx", 3, kWrite | kDenyOom | kFast, SetNx)
-          .Keys(kFirstKey, "OW insert")
-          .Syntax("key value")
-          .Docs("string", "1.0.0", "O(1)", "Sets a value if there is none"),
       Command("setrange", 4, kWrite | kDenyOom, SetRange)
           .Keys(kFirstKey, "RW update")
           .Syntax("key offset:i value")

@@ -54,11 +54,16 @@ void ZLexCount(CommandContext& context) {
 
 template <bool kReverse>
 void ZRank(CommandContext& context) {
+  if (context.argc() > 4) return context.reply.Error(WrongArityText(kReverse ? "zrevrank" : "zrank"));
+  const bool with_score = context.argc() == 4;
+  if (with_score && !Is(context.arg(3), "withscore")) return context.reply.Error(kSyntaxError);
   const ZsetKey key = ZsetAt(context, 1);
   if (!IsZset(context, key)) return;
   const auto rank = key.Rank(context.arg(2));
-  if (!rank) return context.reply.Null();
+  if (!rank) return with_score ? context.reply.NullArray() : context.reply.Null();
+  if (with_score) context.reply.Array(2);
   context.reply.Integer(static_cast<int64_t>(kReverse ? key.Count() - 1 - *rank : *rank));
+  if (with_score) ReplyScore(context, key, context.arg(2));
 }
 
 void ZRem(CommandContext& context) {
@@ -156,18 +161,18 @@ std::span<const CommandSpec> ZsetCommands() {
           .Syntax("key [options=count:i [WITHSCORES]]")
           .Tips(kNondeterministic)
           .Docs("sorted-set", "6.2.0", "O(N) with N members returned", "Members chosen at random"),
-      Command("zrank", 3, kReadonly | kFast, ZRank<false>)
+      Command("zrank", -3, kReadonly | kFast, ZRank<false>)
           .Keys(kFirstKey, "RO access")
-          .Syntax("key member")
+          .Syntax("key member [WITHSCORE]")
           .Docs("sorted-set", "2.0.0", "O(log(N)) with N members",
                 "A member's rank, counted from the lowest score"),
       Command("zrem", -3, kWrite | kFast, ZRem)
           .Keys(kFirstKey, "RW delete")
           .Syntax("key member...")
           .Docs("sorted-set", "1.2.0", "O(M*log(N)) with N members, M of which are given", "Removes members"),
-      Command("zrevrank", 3, kReadonly | kFast, ZRank<true>)
+      Command("zrevrank", -3, kReadonly | kFast, ZRank<true>)
           .Keys(kFirstKey, "RO access")
-          .Syntax("key member")
+          .Syntax("key member [WITHSCORE]")
           .Docs("sorted-set", "2.0.0", "O(log(N)) with N members",
                 "A member's rank, counted from the highest score"),
       Command("zscan", -3, kReadonly, ZScan)

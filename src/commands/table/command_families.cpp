@@ -12,7 +12,8 @@ std::vector<std::span<const CommandSpec>> CommandFamilies() {
       ZsetAddCommands(),       ZsetRangeCommands(),   ZsetAlgebraCommands(),  ZsetPopCommands(),
       GeoCommands(),           GeoSearchCommands(),   TransactionCommands(),  ScriptingCommands(),
       PubsubCommands(),        StreamCommands(),      StreamReadCommands(),   StreamGroupCommands(),
-      StreamPendingCommands(), StreamInfoCommands(),
+      StreamPendingCommands(), StreamInfoCommands(),  HashExpiryCommands(),   StringSetCommands(),
+      StringCompareCommands(),
   };
 }
 

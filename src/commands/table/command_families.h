@@ -20,6 +20,8 @@ std::span<const CommandSpec> PubsubCommands();
 
 /// Commands that run at a slot's coordinator.
 std::span<const CommandSpec> StringCommands();
+std::span<const CommandSpec> StringSetCommands();
+std::span<const CommandSpec> StringCompareCommands();
 std::span<const CommandSpec> LcsCommands();
 std::span<const CommandSpec> BitmapCommands();
 std::span<const CommandSpec> BitfieldCommands();
@@ -27,6 +29,7 @@ std::span<const CommandSpec> KeyCommands();
 std::span<const CommandSpec> DumpCommands();
 std::span<const CommandSpec> DynamoCommands();
 std::span<const CommandSpec> HashCommands();
+std::span<const CommandSpec> HashExpiryCommands();
 std::span<const CommandSpec> HyperLogLogCommands();
 std::span<const CommandSpec> SetCommands();
 std::span<const CommandSpec> SetAlgebraCommands();

@@ -37,10 +37,11 @@ KeyRange RangeOfCall(const CommandSpec& spec, Args args) {
   if (spec.key_count_arg == 0) return spec.keys;
   const int first = spec.key_count_arg + 1;
   const auto keys = ParseInteger(args[spec.key_count_arg]);
-  const auto room = static_cast<int64_t>(args.size()) - first;
+  const int step = spec.counted_key_step;
+  const auto room = (static_cast<int64_t>(args.size()) - first) / step;
   const bool has_keys = keys && *keys > 0 && *keys <= room;
   if (!has_keys && (spec.flags & kNoMandatoryKeys) != 0) return {};
-  return {first, first + static_cast<int>(has_keys ? *keys - 1 : 0), 1};
+  return {first, first + static_cast<int>(has_keys ? *keys - 1 : 0) * step, step};
 }
 
 KeyWalk::KeyWalk(const KeyRange& range, size_t argc) {
@@ -82,7 +83,7 @@ std::vector<KeySpec> KeySpecsOf(const CommandSpec& spec) {
     if (!same) specs.push_back({second, relative(second), range.step, later_flags});
   }
   if (spec.key_count_arg != 0) {
-    specs.push_back({spec.key_count_arg, 0, 1, later_flags, KeySpec::Search::kCount});
+    specs.push_back({spec.key_count_arg, 0, spec.counted_key_step, later_flags, KeySpec::Search::kCount});
   }
   if (spec.routing == RoutingPolicy::kPatterns) {
     const KeySpec unknown{0, 0, 0, flags.substr(0, slash), KeySpec::Search::kUnknown};

@@ -108,6 +108,13 @@ constexpr CommandSpec kSlowlogSubcommands[] = {
         .Docs("server", "2.2.12", "O(N) with N entries", "Clears the slow log"),
 };
 
+constexpr CommandSpec kModuleSubcommands[] = {
+    Command("help", 2, kAnytime).Docs("server", "5.0.0", "O(1)", "Lists the subcommands of MODULE"),
+    Command("list", 2, kAdmin | kNoscript)
+        .Tips(kUnordered)
+        .Docs("server", "4.0.0", "O(1)", "An empty list, because Orrery has no modules"),
+};
+
 }  // namespace
 
 std::span<const CommandSpec> ServerCommands() {
@@ -139,6 +146,7 @@ std::span<const CommandSpec> ServerCommands() {
           .Syntax("[VERSION version:i]")
           .Docs("server", "5.0.0", "O(N) with N nodes", "Draws the ring"),
       Container("memory", "server", "4.0.0", "Commands about memory", kMemorySubcommands),
+      Container("module", "server", "4.0.0", "Commands about modules", kModuleSubcommands),
       Command("replicaof", 3, kAdmin | kNoscript | kStale | kNoAsyncLoading)
           .Syntax("host port:i")
           .Docs("server", "5.0.0", "O(1)", "Makes the cluster follow another server, or stop following it"),
@@ -175,6 +183,11 @@ std::span<const CommandSpec> ServerCommands() {
           .Tips("request_policy:all_shards response_policy:agg_min")
           .Docs("generic", "3.0.0", "O(1)",
                 "Waits until replicas have this connection's writes, and returns their number"),
+      Command("waitaof", 4, kNoscript)
+          .Syntax("numlocal:i numreplicas:i timeout:i")
+          .Categories("connection")
+          .Tips("request_policy:all_shards response_policy:agg_min")
+          .Docs("generic", "7.2.0", "O(1)", "Waits until replicas have this connection's writes on disk"),
   };
   return kSpecs;
 }

@@ -73,9 +73,10 @@ class Command {
     spec_.key_flags = key_flags;
     return *this;
   }
-  constexpr Command& KeyCountAt(uint8_t arg) {
+  constexpr Command& KeyCountAt(uint8_t arg, uint8_t step = 1) {
     spec_.flags |= kMovableKeys;
     spec_.key_count_arg = arg;
+    spec_.counted_key_step = step;
     return *this;
   }
   constexpr Command& StoreOptionFrom(uint8_t arg) {

@@ -8,7 +8,7 @@
 namespace orrery::replication {
 
 void CopyCounter::Await(const std::vector<SlotId>& slots, uint64_t replicas, uint64_t timeout_ms,
-                        GivenUp given_up, Done done) {
+                        GivenUp given_up, Done done, bool on_disk) {
   const uint64_t now_us = context_.clock->MonotonicUs();
   const uint64_t id = next_id_++;
   Wait& wait = waits_[id];
@@ -18,9 +18,18 @@ void CopyCounter::Await(const std::vector<SlotId>& slots, uint64_t replicas, uin
   wait.done = std::move(done);
   wait.begun_us = now_us;
   wait.asked_us = now_us;
-  for (const SlotId slot : slots) Ask(id, slot, &wait.slots[slot]);
+  for (const SlotId slot : slots) {
+    wait.slots[slot].on_disk = on_disk;
+    Ask(id, slot, &wait.slots[slot]);
+  }
   changed_.insert(id);
   Arm();
+}
+
+bool CopyCounter::Slot::HasTarget(NodeId home) const {
+  const auto& clocks = on_disk ? synced : homes;
+  const auto known = clocks.find(home);
+  return is_known && known != clocks.end() && known->second.CoversEveryDotOf(wanted);
 }
 
 // Once the target is known, asks only the homes that have not reached it.
@@ -28,14 +37,11 @@ void CopyCounter::Ask(uint64_t id, SlotId slot, Slot* asked) {
   const auto ask = [&](NodeId node) {
     if (node == context_.self.node || !context_.InReach(node)) return false;
     asked->awaited.insert(node);
-    context_.outbox->Send(node, ClockAskMessage{slot, id});
+    context_.outbox->Send(node, ClockAskMessage{slot, id, asked->on_disk});
     return true;
   };
   for (const NodeId home : context_.Homes(slot)) {
-    const auto known = asked->homes.find(home);
-    const bool has_it =
-        asked->is_known && known != asked->homes.end() && known->second.CoversEveryDotOf(asked->wanted);
-    if (!has_it) ask(home);
+    if (!asked->HasTarget(home)) ask(home);
   }
   if (asked->is_known) return;
   size_t fallbacks = 0;
@@ -52,6 +58,7 @@ void CopyCounter::OnAsk(NodeId from, const ClockAskMessage& ask) {
     if (context_.slots->At(ask.slot).is_aside()) return;
     tell.is_home = true;
     tell.clock = context_.slots->At(ask.slot).clock();
+    if (ask.wants_synced) tell.synced = context_.slots->At(ask.slot).synced();
   } else {
     tell.clock = hints_.HintClock(ask.slot);
   }
@@ -65,6 +72,7 @@ void CopyCounter::OnTell(NodeId from, const ClockTellMessage& tell) {
   if (asked == wait->second.slots.end() || asked->second.awaited.erase(from) == 0) return;
   if (tell.is_home) {
     asked->second.homes.insert_or_assign(from, tell.clock);
+    if (tell.synced) asked->second.synced.insert_or_assign(from, *tell.synced);
   } else {
     asked->second.hinted.Join(tell.clock);
   }
@@ -77,7 +85,9 @@ void CopyCounter::AddOwn(SlotId slot, Slot* asked) const {
     return;
   }
   const SlotReplica& replica = context_.slots->At(slot);
-  if (!replica.is_aside()) asked->homes.insert_or_assign(context_.self.node, replica.clock());
+  if (replica.is_aside()) return;
+  if (asked->on_disk) asked->synced.insert_or_assign(context_.self.node, replica.synced());
+  asked->homes.insert_or_assign(context_.self.node, replica.clock());
 }
 
 void CopyCounter::Count(SlotId slot, Slot* asked, bool is_late) const {
@@ -90,10 +100,9 @@ void CopyCounter::Count(SlotId slot, Slot* asked, bool is_late) const {
     asked->wanted = asked->hinted;
     for (const auto& [home, clock] : asked->homes) asked->wanted.Join(clock);
   }
-  const auto having = std::count_if(asked->homes.begin(), asked->homes.end(), [&](const auto& entry) {
-    return entry.second.CoversEveryDotOf(asked->wanted);
-  });
-  asked->copies = static_cast<uint64_t>(std::max<std::ptrdiff_t>(having - 1, 0));
+  const auto having = std::count_if(asked->homes.begin(), asked->homes.end(),
+                                    [&](const auto& entry) { return asked->HasTarget(entry.first); });
+  asked->copies = static_cast<uint64_t>(asked->on_disk ? having : std::max<std::ptrdiff_t>(having - 1, 0));
 }
 
 bool CopyCounter::IsOver(Wait* wait, uint64_t now_us) const {

@@ -33,8 +33,10 @@ class CopyCounter {
   /// Waits until `replicas` other homes have all events of each slot, or for timeout_ms (0: no limit). Then
   /// calls done with the lowest count of any slot, on this loop and after Await has returned. A canceled wait
   /// does not call done. REQUIRES: the slots belong to this loop.
+  ///
+  /// With on_disk (WAITAOF), only homes that have synced the events count, and the first home counts too.
   void Await(const std::vector<SlotId>& slots, uint64_t replicas, uint64_t timeout_ms, GivenUp given_up,
-             Done done);
+             Done done, bool on_disk = false);
 
   void OnAsk(NodeId from, const ClockAskMessage& ask);
   void OnTell(NodeId from, const ClockTellMessage& tell);
@@ -49,11 +51,15 @@ class CopyCounter {
 
   struct Slot {
     std::map<NodeId, causality::SlotClock> homes;
+    bool on_disk = false;
+    std::map<NodeId, causality::SlotClock> synced;  ///< only with on_disk
     causality::SlotClock hinted;
     std::set<NodeId> awaited;
     bool is_known = false;  ///< whether `wanted` is set
     causality::SlotClock wanted;
     uint64_t copies = 0;
+
+    bool HasTarget(NodeId home) const;
   };
   struct Wait {
     std::map<SlotId, Slot> slots;

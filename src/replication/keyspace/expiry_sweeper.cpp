@@ -12,6 +12,7 @@ namespace {
 constexpr int kSlotsPassedPerTick = 2048;
 constexpr int kSlotsLookedAtPerTick = 256;
 constexpr int kDueSlotsPerTick = 2048;
+constexpr uint64_t kOverdueHashIntervalMs = 1000;
 
 }  // namespace
 
@@ -59,6 +60,7 @@ void ExpirySweeper::Purge(SlotId slot) {
     if (response.outcome != Outcome::kReply || response.reply.starts_with('-'))
       return InvalidateExpired(slot);
     invalidated_ms_.erase(slot);
+    overdue_hashes_.erase(slot);
     schedule_.Add(slot, context_.clock->WallMs());  // to find the next deadline
   });
 }
@@ -67,6 +69,10 @@ void ExpirySweeper::Purge(SlotId slot) {
 void ExpirySweeper::InvalidateExpired(SlotId slot) {
   if (!context_.feed->IsWatched(slot)) return;
   const uint64_t now_ms = context_.clock->WallMs();
+  if (const auto overdue = overdue_hashes_.find(slot); overdue != overdue_hashes_.end()) {
+    for (const std::string& prefix : overdue->second) context_.feed->Invalidate(slot, prefix);
+    schedule_.Add(slot, now_ms + kOverdueHashIntervalMs);
+  }
   const std::string from = storage::ExpiryKey(slot, std::exchange(invalidated_ms_[slot], now_ms), {});
   auto cursor = context_.store->Scan(storage::Table::kExpiry, storage::SlotPrefix(slot), from);
   for (; cursor->Valid(); cursor->Next()) {
@@ -74,6 +80,10 @@ void ExpirySweeper::InvalidateExpired(SlotId slot) {
     if (!entry) return;
     if (entry->deadline_ms >= now_ms) return schedule_.Add(slot, entry->deadline_ms);
     context_.feed->Invalidate(slot, entry->row_key);
+    const auto parts = storage::SplitRowKey(entry->row_key);
+    if (!parts || parts->tag != storage::RowTag::kHash) continue;
+    overdue_hashes_[slot].emplace(entry->row_key);
+    schedule_.Add(slot, now_ms + kOverdueHashIntervalMs);
   }
 }
 

@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
+#include <string>
 
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/coordinator.h"
@@ -36,6 +38,8 @@ class ExpirySweeper {
   ExpirySchedule& schedule_;
   /// For slots that cannot be purged: keys that expired before this time are already invalidated.
   std::map<SlotId, uint64_t> invalidated_ms_;
+  /// Table::kExpiry shows only a hash's first deadline. More of its fields may expire while the purge waits.
+  std::map<SlotId, std::set<std::string>> overdue_hashes_;
   SlotId next_ = 0;
   bool active_ = true;
 };

@@ -105,26 +105,34 @@ void Read(Decoder* in, ProbeMessage* m) {
   m->clock = SlotClock::Decode(in);
 }
 
+constexpr uint64_t kWantsSyncedBit = uint64_t{1} << 63;
+constexpr uint8_t kHomeWithSyncedClock = 2;
+
 void Body(const ClockAskMessage& m, Encoder* out) {
   out->PutU16(m.slot);
-  out->PutVarint(m.ask_id);
+  out->PutVarint(m.ask_id | (m.wants_synced ? kWantsSyncedBit : 0));
 }
 void Read(Decoder* in, ClockAskMessage* m) {
   m->slot = ReadSlot(in);
-  m->ask_id = in->GetVarint();
+  const uint64_t id = in->GetVarint();
+  m->ask_id = id & ~kWantsSyncedBit;
+  m->wants_synced = (id & kWantsSyncedBit) != 0;
 }
 
 void Body(const ClockTellMessage& m, Encoder* out) {
   out->PutU16(m.slot);
   out->PutVarint(m.ask_id);
-  out->PutU8(m.is_home ? 1 : 0);
+  out->PutU8(m.synced ? kHomeWithSyncedClock : uint8_t{m.is_home});
   m.clock.Encode(out);
+  if (m.synced) m.synced->Encode(out);
 }
 void Read(Decoder* in, ClockTellMessage* m) {
   m->slot = ReadSlot(in);
   m->ask_id = in->GetVarint();
-  m->is_home = in->GetU8() != 0;
+  const uint8_t kind = in->GetU8();
+  m->is_home = kind != 0;
   m->clock = SlotClock::Decode(in);
+  if (kind == kHomeWithSyncedClock) m->synced = SlotClock::Decode(in);
 }
 
 void Body(const ProbeReplyMessage& m, Encoder* out) {

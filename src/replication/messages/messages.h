@@ -131,7 +131,8 @@ struct ClockMessage {
 struct ClockAskMessage {
   static constexpr uint8_t kType = 26;
   SlotId slot = 0;
-  uint64_t ask_id = 0;  ///< chosen by the asker
+  uint64_t ask_id = 0;        ///< chosen by the asker
+  bool wants_synced = false;  ///< for WAITAOF
 };
 
 /// The answer to a ClockAskMessage.
@@ -141,6 +142,7 @@ struct ClockTellMessage {
   uint64_t ask_id = 0;
   bool is_home = false;
   causality::SlotClock clock;  ///< what we have committed; for a fallback, what its hints cover
+  std::optional<causality::SlotClock> synced = {};  ///< what a home has on disk, if it was asked for that
 };
 
 /// "You lack more than my backlog has. Merge the slot from me."

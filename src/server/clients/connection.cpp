@@ -98,8 +98,11 @@ std::string ClientConnection::Flags() const {
   return flags.empty() ? "N" : flags;
 }
 
+uint64_t ClientConnection::IdleSeconds() const {
+  return (worker_.loop().MonotonicUs() - last_active_us_) / 1'000'000;
+}
+
 std::string ClientConnection::Describe() const {
-  const uint64_t now_us = worker_.loop().MonotonicUs();
   const size_t output = output_bytes();
   const bool has_list = output > kFixedBufferBytes;
   const MultiState& multi = session_.multi;
@@ -108,8 +111,8 @@ std::string ClientConnection::Describe() const {
       "id={} addr={} laddr={} fd={} name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} multi={} "
       "qbuf={} qbuf-free={} argv-mem={} multi-mem={} rbs={} rbp={} obl={} oll={} omem={} tot-mem={} "
       "events={} cmd={} user=default redir={} resp={} lib-name={} lib-ver={} watch={}",
-      id_, address_, local_address_, fd_, session_.name, AgeSeconds(), (now_us - last_active_us_) / 1'000'000,
-      Flags(), session_.db, topics.of(TopicKind::kChannel).size(), topics.of(TopicKind::kPattern).size(),
+      id_, address_, local_address_, fd_, session_.name, AgeSeconds(), IdleSeconds(), Flags(), session_.db,
+      topics.of(TopicKind::kChannel).size(), topics.of(TopicKind::kPattern).size(),
       topics.of(TopicKind::kShardChannel).size(),
       multi.is_open ? static_cast<int64_t>(multi.queue.size()) : -1,
       input_.size() + under_way_bytes_ + running_bytes_,

@@ -45,6 +45,9 @@ class ClientConnection final : public runtime::TcpHandler {
   const std::string& local_address() const { return local_address_; }
   bool IsLocal() const;
   uint64_t AgeSeconds() const;
+  uint64_t IdleSeconds() const;
+  /// The letters that CLIENT LIST shows.
+  std::string Flags() const;
 
   /// This client's line in CLIENT LIST, without the newline.
   std::string Describe() const;
@@ -112,7 +115,6 @@ class ClientConnection final : public runtime::TcpHandler {
 
   bool is_paused() const;
   bool asks_for_password() const;
-  std::string Flags() const;
   void WakeUp();
   void StopWaiting();
 

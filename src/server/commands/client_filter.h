@@ -4,6 +4,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "server/clients/connection.h"
 
@@ -17,6 +18,11 @@ struct ClientFilter {
   std::string local_address;  ///< empty: any
   std::optional<ClientClass> type;
   std::optional<uint64_t> age_min_s;
+  std::optional<uint64_t> idle_min_s;
+  std::optional<uint8_t> db;
+  std::optional<std::string> ip, name, lib_name, lib_version;
+  std::string flags;                   ///< the client must have each of these letters
+  std::vector<ClientFilter> excluded;  ///< one for each NOT- option
   std::optional<uint64_t> spared_id;
   bool nobody = false;  ///< no client can have the requested type or ids
 

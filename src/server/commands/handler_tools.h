@@ -40,6 +40,7 @@ void Help(ServerCall& call);
 
 // Handlers that have their own source file.
 void Wait(ServerCall& call);
+void WaitAof(ServerCall& call);
 void Debug(ServerCall& call);
 void DebugProtocol(ServerCall& call);
 void Lolwut(ServerCall& call);

@@ -144,6 +144,10 @@ void Shutdown(ServerCall& call) {
   });
 }
 
+void ListModules(ServerCall& call) {
+  call.reply.Array(0);
+}
+
 constexpr ServerCommand kProcessHandlers[] = {
     {"time", Time},
     {"save", Save, true},
@@ -151,6 +155,9 @@ constexpr ServerCommand kProcessHandlers[] = {
     {"lastsave", LastSave},
     {"shutdown", Shutdown},
     {"wait", Wait, true},
+    {"waitaof", WaitAof, true},
+    {"module|help", Help},
+    {"module|list", ListModules},
     {"debug", Debug, true},
     {"lolwut", Lolwut},
     {"command", Command},

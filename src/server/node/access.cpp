@@ -70,10 +70,10 @@ class Access final : public NodeAccess {
     return {replica->digest(), replica->row_count()};
   }
 
-  void AwaitReplicas(const std::vector<SlotId>& slots, uint64_t replicas, uint64_t timeout_ms,
+  void AwaitReplicas(const std::vector<SlotId>& slots, uint64_t replicas, bool on_disk, uint64_t timeout_ms,
                      std::shared_ptr<const std::atomic<bool>> given_up,
                      std::function<void(uint64_t)> done) override {
-    loop_.shard().copies().Await(slots, replicas, timeout_ms, std::move(given_up), std::move(done));
+    loop_.shard().copies().Await(slots, replicas, timeout_ms, std::move(given_up), std::move(done), on_disk);
   }
 
   std::map<std::string, uint64_t> StoreProperties() const override {

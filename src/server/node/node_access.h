@@ -142,9 +142,9 @@ class NodeAccess {
   virtual Digest SlotDigest(SlotId slot) const = 0;
   /// For WAIT: waits until `replicas` other homes have all writes to these slots of this loop, or for
   /// timeout_ms (0: no limit). Then reports how many do. Any thread may set given_up; done is then not
-  /// called.
-  virtual void AwaitReplicas(const std::vector<SlotId>& slots, uint64_t replicas, uint64_t timeout_ms,
-                             std::shared_ptr<const std::atomic<bool>> given_up,
+  /// called. With on_disk (WAITAOF), counts all homes that have synced the writes.
+  virtual void AwaitReplicas(const std::vector<SlotId>& slots, uint64_t replicas, bool on_disk,
+                             uint64_t timeout_ms, std::shared_ptr<const std::atomic<bool>> given_up,
                              std::function<void(uint64_t)> done) = 0;
 
   // The node's store; the same through every loop.

@@ -1,0 +1,57 @@
+#include "types/field_expiry.h"
+
+#include <algorithm>
+
+#include "orrery/types/expiry.h"
+
+namespace orrery::types {
+namespace {
+
+constexpr size_t kFieldOrderBytes = 9;
+
+std::string FieldOrder(bool has_value, uint64_t deadline_ms) {
+  std::string order(1, has_value ? '\0' : '\1');
+  for (int shift = 56; shift >= 0; shift -= 8) order.push_back(static_cast<char>(deadline_ms >> shift));
+  return order;
+}
+
+uint64_t DeadlineInOrder(std::string_view order) {
+  uint64_t deadline_ms = 0;
+  for (size_t i = 1; i < std::min(kFieldOrderBytes, order.size()); ++i)
+    deadline_ms = (deadline_ms << 8) | static_cast<uint8_t>(order[i]);
+  return deadline_ms;
+}
+
+}  // namespace
+
+std::optional<std::string> FieldExpiryOrderOf(std::string_view element_bytes, const causality::Row& row) {
+  const auto deadline_ms = DeadlineOf(row);
+  if (!deadline_ms) return std::nullopt;
+  return FieldOrder(row.HasValue(), *deadline_ms).append(element_bytes);
+}
+
+uint64_t FieldExpiryIndex::CountExpired(uint64_t now_ms) {
+  return index_.CountBefore(FieldOrder(true, now_ms + 1));
+}
+
+std::optional<uint64_t> FieldExpiryIndex::FirstDeadline() {
+  const auto first = index_.At(0);
+  if (!first) return std::nullopt;
+  const auto without_value = index_.At(index_.CountBefore(FieldOrder(false, 0)));
+  return std::min(DeadlineInOrder(*first), DeadlineInOrder(without_value.value_or(*first)));
+}
+
+std::vector<std::string> FieldExpiryIndex::ExpiredRows(uint64_t now_ms, size_t rows_max) {
+  std::vector<std::string> rows;
+  for (const bool has_value : {true, false}) {
+    const std::string end = FieldOrder(has_value, now_ms + 1);
+    index_.Ascend(index_.CountBefore(FieldOrder(has_value, 0)), [&](std::string_view order) {
+      if (rows.size() == rows_max || order >= end || order.size() < kFieldOrderBytes) return false;
+      rows.emplace_back(order.substr(kFieldOrderBytes));
+      return true;
+    });
+  }
+  return rows;
+}
+
+}  // namespace orrery::types
