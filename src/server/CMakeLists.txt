@@ -12,7 +12,7 @@ orrery_module(server
           commands/script_handlers.cpp commands/transaction_handlers.cpp commands/wait_handler.cpp
           config/announced_host.cpp config/config_file.cpp config/config_rewrite.cpp config/config_store.cpp config/inert_settings.cpp
           config/default_user.cpp config/file_directives.cpp config/inert_table.cpp config/inert_value.cpp config/command_line.cpp
-          config/command_names.cpp config/system_check.cpp
+          config/command_names.cpp config/redis_data.cpp config/system_check.cpp
           config/settings.cpp config/startup.cpp config/words.cpp
           clients/connection_pushes.cpp config/cluster_settings.cpp config/key_event_setting.cpp
           messages/invalidation.cpp messages/monitor.cpp messages/pubsub_handlers.cpp messages/subscribers.cpp

@@ -12,6 +12,7 @@
 
 #include "server/config/announced_host.h"
 #include "server/config/config.h"
+#include "server/config/redis_data.h"
 #include "server/config/system_check.h"
 #include "server/import/import_main.h"
 #include "server/node_main.h"
@@ -55,6 +56,8 @@ int RunWith(Startup startup) {
         "No address of this machine but loopback was found: clients and other nodes are told 127.0.0.1. If "
         "they are on other machines, set cluster-announce-ip");
   }
+  if (const auto path = FindRedisData(config))
+    (*log)->Warning("{} holds the data of a Redis server. Only 'orrery-server --import' loads it", *path);
   ConfigStore store(config, startup.file);
   std::optional<PidFile> pid_file;
   std::optional<StartInProgress> start(std::in_place, config.supervised);

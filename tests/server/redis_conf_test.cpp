@@ -104,6 +104,8 @@ TEST(RedisConfTest, RefusesWhatWouldDoHarmIfItWereIgnored) {
       {"user alice on >pw ~* +@all", "'alice' could not log in"},
       {"user default on nopass ~cache:* +@all", "its rights cannot be restricted"},
       {"user default on nopass ~* +@all -flushall", "its rights cannot be restricted"},
+      {"user default on nopass ~* db=0,1 +@all", "its rights cannot be restricted"},
+      {"rdma-port 6379", "there is no RDMA here"},
       {"user default off", "nobody could log in"},
       {"loadmodule /opt/redisearch.so", "there are no modules"},
       {"search.threads 4", "there are no modules"},
@@ -159,6 +161,17 @@ TEST(RedisConfTest, TellsOnceWhatHasNoEffectAndNothingOfDefaults) {
   EXPECT_EQ(notes({"--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru"}).size(), 2u);
 }
 
+TEST(RedisConfTest, ReadsTheLinesOfRedis8AndValkey) {
+  EXPECT_EQ(ParsedValue("array-slice-size 512", "array-slice-size"), "512");
+  EXPECT_EQ(ParsedValue("rdma-bind 10.0.0.1 10.0.0.2", "rdma-bind"), "10.0.0.1 10.0.0.2");
+  EXPECT_EQ(ParsedValue("primaryauth abc", "masterauth"), "abc");
+  EXPECT_EQ(ParsedValue("commandlog-slow-execution-max-len 7", "slowlog-max-len"), "7");
+  EXPECT_EQ(ParsedValue("user default on >abc ~* &* alldbs +@all", "requirepass"), "abc");
+  EXPECT_EQ(ErrorOf("rename-command COMMANDLOG ''"), "");
+  const std::string_view patterns[] = {"array-*", "primary*"};
+  EXPECT_TRUE(MatchSettings(Config(), patterns).empty());
+}
+
 TEST(RedisConfTest, ReadsFilesAsEditorsLeaveThem) {
   const std::string plain = "# my node\nport 7001\n\nrequirepass \"a b\"\nproto-max-bulk-len 1gb\n";
   const Config wanted = *ParseConfig(plain);
@@ -179,6 +192,14 @@ TEST(RedisConfTest, ReadsFilesAsEditorsLeaveThem) {
   }
   EXPECT_NE(ErrorOf(std::string("\xFF\xFEp\0o\0", 6)).find("Save it as UTF-8"), std::string::npos);
   EXPECT_NE(ErrorOf("port 7001 # clients").find("wrong number of arguments"), std::string::npos);
+}
+
+TEST(RedisConfTest, ACarriageReturnAloneEndsAComment) {
+  const std::vector<std::string> args = {testing::TempDir() + "orrery_cr_" + std::to_string(getpid())};
+  std::ofstream(args[0]) << "# my node\rrequirepass abc\r";
+  std::istringstream in;
+  EXPECT_EQ(LoadStartup(args, in)->config.requirepass, "abc");
+  unlink(args[0].c_str());
 }
 
 TEST(RenameCommandTest, ClientsNeedTheNewName) {

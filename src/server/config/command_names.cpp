@@ -16,9 +16,14 @@ constexpr std::string_view kOfRedis[] = {
     "psubscribe", "psync",        "publish",      "pubsub",  "punsubscribe", "replconf",   "spublish",
     "ssubscribe", "subscribe",    "sunsubscribe", "swapdb",  "sync",         "unsubscribe"};
 
+/// The same for the commands that only Redis 6 has, and the dangerous ones of Redis 8 and Valkey.
+constexpr std::string_view kOfOtherVersions[] = {"commandlog", "host:",   "hotkeys",  "post",
+                                                 "sflush",     "stralgo", "trimslots"};
+
 bool IsCommand(std::string_view name) {
   return commands::CommandTable::Get().Find(name) != nullptr ||
-         std::find(std::begin(kOfRedis), std::end(kOfRedis), name) != std::end(kOfRedis);
+         std::find(std::begin(kOfRedis), std::end(kOfRedis), name) != std::end(kOfRedis) ||
+         std::ranges::count(kOfOtherVersions, name) > 0;
 }
 
 }  // namespace

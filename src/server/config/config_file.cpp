@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
@@ -51,6 +52,11 @@ Status WriteAndSync(int fd, std::string_view text, const std::string& path) {
     text.remove_prefix(static_cast<size_t>(n));
   }
   return fsync(fd) == 0 ? Status::Ok() : SystemError("can't sync", path);
+}
+
+mode_t ModeOf(const std::string& path) {
+  struct stat facts {};
+  return stat(path.c_str(), &facts) == 0 ? facts.st_mode & 0777 : 0600;
 }
 
 }  // namespace
@@ -137,7 +143,10 @@ Result<std::string> ReadWholeFile(const std::string& path) {
   if (in.bad() || (in.fail() && !in.eof())) {
     return Status::IoError("Fatal error, can't read config file '" + path + "': " + std::strerror(EIO));
   }
-  return text.str();
+  std::string lines = text.str();
+  // With only carriage returns, a comment in the first line would hide all settings.
+  if (lines.find('\n') == std::string::npos) std::replace(lines.begin(), lines.end(), '\r', '\n');
+  return lines;
 }
 
 Status ReplaceFile(const std::string& path, std::string_view text) {
@@ -145,7 +154,8 @@ Status ReplaceFile(const std::string& path, std::string_view text) {
   const int fd = mkostemp(temporary.data(), O_CLOEXEC);
   if (fd < 0) return SystemError("can't create", temporary);
   Status written = WriteAndSync(fd, text, temporary);
-  if (written.ok() && fchmod(fd, 0644) != 0) written = SystemError("can't set the mode of", temporary);
+  if (written.ok() && fchmod(fd, ModeOf(path)) != 0)
+    written = SystemError("can't set the mode of", temporary);
   close(fd);
   if (written.ok() && rename(temporary.c_str(), path.c_str()) != 0)
     written = SystemError("can't replace", path);

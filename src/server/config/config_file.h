@@ -37,9 +37,9 @@ class ConfigReader {
   int depth_ = 0;
 };
 
-/// The whole file, or kIoError with the system's reason.
+/// The whole text file, or kIoError with the system's reason.
 Result<std::string> ReadWholeFile(const std::string& path);
-/// Replaces the file atomically and durably.
+/// Replaces the file atomically and durably. Keeps its permissions, because it may hold passwords.
 Status ReplaceFile(const std::string& path, std::string_view text);
 
 /// Returns the text, updated to match `config`. Preserves comments, order and unchanged lines.

@@ -31,6 +31,7 @@ struct User {
   bool needs_password = true;
   bool all_keys = false;
   bool all_commands = false;
+  bool all_databases = true;  ///< Valkey has rules for databases
   std::vector<std::string> passwords;
   std::vector<std::string> hashes;
 
@@ -48,6 +49,8 @@ struct User {
       all_keys = rule != "resetkeys";
     } else if (rule == "+@all" || rule == "allcommands" || rule == "nocommands") {
       all_commands = rule != "nocommands";
+    } else if (rule == "alldbs" || rule == "resetdbs" || rule.starts_with("db=")) {
+      all_databases = rule == "alldbs";
     } else {
       return ApplyPrefixed(rule);
     }
@@ -113,7 +116,7 @@ std::string ReadUser(std::span<const std::string> words, Config* config) {
   }
   if (!user.on || (user.needs_password && user.passwords.empty() && user.hashes.empty()))
     return "there is no user but 'default': nobody could log in";
-  if (!user.all_keys || !user.all_commands)
+  if (!user.all_keys || !user.all_commands || !user.all_databases)
     return "'default' may do everything here: its rights cannot be restricted";
   if (!user.needs_password) {
     config->requirepass.clear();

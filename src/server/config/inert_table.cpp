@@ -1,5 +1,7 @@
 #include "server/config/inert_table.h"
 
+#include <vector>
+
 #include "server/config/setting.h"
 
 namespace orrery::server {
@@ -250,10 +252,104 @@ constexpr Inert kInert[] = {
      Setting::kHidden},
 };
 
+constexpr InertChoice kSlotStatistics[] = {{"no"}, {"yes"}, {"cpu"}, {"net"}, {"mem"}};
+constexpr InertChoice kSaveBehaviors[] = {{"sync"}, {"best-effort"}};
+constexpr InertChoice kLogFormats[] = {{"legacy"}, {"logfmt"}, {"json"}};
+constexpr InertChoice kTimeFormats[] = {{"legacy"}, {"iso8601"}, {"milliseconds"}};
+constexpr InertChoice kVersionChecks[] = {{"strict"}, {"relaxed"}};
+
+constexpr std::string_view kOwnTransfer = "slots move by themselves; transfer-latency-target sets the pace";
+constexpr std::string_view kNoArrays = "there is no array type";
+constexpr std::string_view kNoCommandLog = "there is no COMMANDLOG, only SLOWLOG";
+constexpr std::string_view kFixedSlowlog = "the slow log keeps 32 arguments of 128 bytes";
+constexpr std::string_view kNoIdempotence = "XADD does not detect repeated messages";
+constexpr std::string_view kFixedStatistics = "the statistics are not configurable";
+constexpr std::string_view kOneLogFormat = "the log has one format";
+constexpr std::string_view kOnlyTcp = "connections use plain TCP";
+constexpr std::string_view kOwnTuning = "it tunes code that is not part of Orrery";
+constexpr std::string_view kClientAddress = "cluster-announce-client-ip is the setting here";
+
+/// Redis 7.0 has none of these, so all of them are hidden.
+constexpr Inert kNewerInert[] = {
+    // Redis, up to 8.8.
+    {"cluster-ping-interval", Integer(0, INT64_MAX), "0", kFailureTimeout},
+    {"aof-load-corrupt-tail-max-size", Integer(0, INT64_MAX), "0", kNoAof},
+    {"array-slice-size", Integer(256, 65536), "4096", kNoArrays},
+    {"array-sparse-kmax", Integer(0, 256), "10", kNoArrays},
+    {"array-sparse-kmin", Integer(0, 256), "5", kNoArrays},
+    {"cluster-compatibility-sample-ratio", Integer(0, 100), "0", kFixedStatistics},
+    {"cluster-slot-stats-enabled", Choices(kSlotStatistics), "no", kFixedStatistics},
+    {"key-memory-histograms", kYesNo, "no", kFixedStatistics},
+    {"cluster-slot-migration-handoff-max-lag-bytes", Memory(), "1048576", kOwnTransfer},
+    {"cluster-slot-migration-write-pause-timeout", Integer(0, INT64_MAX), "10000", kOwnTransfer},
+    {"cluster-slot-migration-max-archived-tasks", Integer(1, kIntMax), "32", kOwnTransfer},
+    {"cluster-slot-migration-sync-buffer-drain-timeout", Integer(0, INT64_MAX), "60000", kOwnTransfer},
+    {"lookahead", Integer(1, kIntMax), "16", kOwnTuning},
+    {"prefetch-batch-max-size", Integer(0, 128), "16", kOwnTuning},
+    {"lazyexpire-nested-arbitrary-keys", kYesNo, "yes", kOwnTuning},
+    {"replica-full-sync-buffer-limit", Memory(), "0", kOwnTuning},
+    {"repl-rdb-channel", kYesNo, "yes", kOwnTuning},
+    {"slowlog-entry-max-argc", Integer(2, kIntMax), "32", kFixedSlowlog},
+    {"slowlog-entry-max-string-len", Integer(1, INT64_MAX), "128", kFixedSlowlog},
+    {"stream-idmp-duration", Integer(1, 86400), "100", kNoIdempotence},
+    {"stream-idmp-maxsize", Integer(1, 10000), "100", kNoIdempotence},
+    {"tls-auth-clients-user", kText, "off", kNoTls},
+    {"vset-force-single-threaded-execution", kYesNo, "no", "there are no vector sets"},
+
+    // Valkey, up to 9.1.
+    {"active-defrag-cycle-us", Integer(0, 100000), "500", kNoDefrag},
+    {"cluster-announce-client-ipv4", kText, "", kClientAddress},
+    {"cluster-announce-client-ipv6", kText, "", kClientAddress},
+    {"cluster-announce-client-tls-port", Integer(0, 65535), "0", kNoTls},
+    {"tls-auto-reload-interval", Integer(0, kIntMax), "0", kNoTls},
+    {"cluster-blacklist-ttl", Integer(0, INT64_MAX), "60", "the removal of a node is final"},
+    {"cluster-config-save-behavior", Choice(kSaveBehaviors), "sync", kAlwaysCluster},
+    {"cluster-manual-failover-timeout", Integer(1, kIntMax), "5000", kAlwaysCluster},
+    {"cluster-message-gossip-perc", Integer(1, 100), "10", kAlwaysCluster},
+    {"cluster-databases", Integer(1, kIntMax), "1", "databases is the setting here"},
+    {"cluster-slot-migration-log-max-len", Integer(0, INT64_MAX), "1000", kOwnTransfer},
+    {"slot-migration-max-failover-repl-bytes", kText, "0", kOwnTransfer},
+    {"commandlog-large-reply-max-len", Integer(0, INT64_MAX), "128", kNoCommandLog},
+    {"commandlog-large-request-max-len", Integer(0, INT64_MAX), "128", kNoCommandLog},
+    {"commandlog-reply-larger-than", kText, "1048576", kNoCommandLog},
+    {"commandlog-request-larger-than", kText, "1048576", kNoCommandLog},
+    {"dual-channel-replication-enabled", kYesNo, "no", kOwnTuning},
+    {"extended-redis-compatibility", kYesNo, "no", "a node always presents itself as Redis"},
+    {"hash-seed", kText, "", "all nodes scan keys in the same order"},
+    {"import-mode", kYesNo, "no", "keys also expire during an import"},
+    {"log-format", Choice(kLogFormats), "legacy", kOneLogFormat},
+    {"log-timestamp-format", Choice(kTimeFormats), "legacy", kOneLogFormat},
+    {"mptcp", kYesNo, "no", kOnlyTcp},
+    {"repl-mptcp", kYesNo, "no", kOnlyTcp},
+    {"rdma-bind", Of(Kind::kWords), "", kOnlyTcp},
+    {"rdma-completion-vector", Integer(-1, 1024), "-1", kOnlyTcp},
+    {"rdma-rx-size", Memory(), "1048576", kOnlyTcp},
+    {"rdma-port",
+     Integer(0, 65535),
+     "0",
+     "there is no RDMA here: its clients could not connect",
+     {},
+     Setting::kRefused},
+    {"rdb-version-check", Choice(kVersionChecks), "strict", "the version check is not configurable"},
+    {"unixsocketgroup", kText, "", "the socket gets the group of the process, or of a setgid directory"},
+    {"debug-context", kText, "", kOwnTuning},
+    {"enable-debug-assert", kYesNo, "no", kOwnTuning},
+    {"events-per-io-thread", Integer(0, kIntMax), "2", kThreads},
+    {"io-threads-always-active", kYesNo, "no", kThreads},
+    {"min-io-threads-avoid-copy-reply", Integer(0, kIntMax), "7", kOwnTuning},
+    {"min-string-size-avoid-copy-reply", Memory(), "16384", kOwnTuning},
+    {"min-string-size-avoid-copy-reply-threaded", Memory(), "65536", kOwnTuning},
+};
+
 }  // namespace
 
 std::span<const Inert> InertTable() {
-  return kInert;
+  static const std::vector<Inert> table = [] {
+    std::vector<Inert> all(std::begin(kInert), std::end(kInert));
+    for (const Inert& newer : kNewerInert) all.emplace_back(newer).flags |= Setting::kHidden;
+    return all;
+  }();
+  return table;
 }
 
 }  // namespace orrery::server

@@ -126,6 +126,7 @@ std::string CheckInert(const InertValue& value, std::string_view name, std::span
   bool yes = false;
   switch (value.kind) {
     case Kind::kText:
+    case Kind::kWords:
       return {};
     case Kind::kFileName:
     case Kind::kFileOrEmpty:
@@ -172,6 +173,7 @@ std::string ShowInert(const InertValue& value, std::span<const std::string> word
       return std::string(Find(value.choices, word)->shown);
     case Kind::kOomScores:
     case Kind::kChoices:
+    case Kind::kWords:
       return Joined({}, words);
     case Kind::kSavePoints:
       return word.empty() ? std::string() : Joined(std::string(before), words);

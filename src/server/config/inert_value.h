@@ -17,6 +17,7 @@ struct InertChoice {
 struct InertValue {
   enum class Kind : uint8_t {
     kText,
+    kWords,
     kFileName,       ///< no path, not empty
     kFileOrEmpty,    ///< no path
     kDirectoryName,  ///< no path, not empty
@@ -40,7 +41,8 @@ struct InertValue {
   std::span<const InertChoice> choices = {};
 
   bool takes_many_words() const {
-    return kind == Kind::kOomScores || kind == Kind::kSavePoints || kind == Kind::kChoices;
+    return kind == Kind::kOomScores || kind == Kind::kSavePoints || kind == Kind::kChoices ||
+           kind == Kind::kWords;
   }
 };
 

@@ -356,12 +356,23 @@ std::vector<Setting> StorageSettings() {
   };
 }
 
+/// Valkey's names and ours. Unlike an alias, these are not shown by CONFIG GET.
+constexpr std::pair<const char*, const char*> kValkeyNames[] = {
+    {"availability-zone", "zone"},
+    {"commandlog-execution-slower-than", "slowlog-log-slower-than"},
+    {"commandlog-slow-execution-max-len", "slowlog-max-len"},
+    {"lua-enable-insecure-api", "lua-enable-deprecated-api"},
+    {"primaryauth", "masterauth"},
+    {"primaryuser", "masteruser"},
+};
+
 std::unordered_map<std::string, const Setting*> IndexSettings() {
   std::unordered_map<std::string, const Setting*> index;
   for (const Setting& setting : AllSettings()) {
     index.emplace(setting.name, &setting);
     if (!setting.alias.empty()) index.emplace(setting.alias, &setting);
   }
+  for (const auto& [theirs, ours] : kValkeyNames) index.emplace(theirs, index.at(ours));
   return index;
 }
 
