@@ -8,20 +8,21 @@ COPY . .
 RUN .ci/build release
 
 FROM debian:12-slim
-WORKDIR /tmp/install
-COPY .ci/install .ci/install
-RUN .ci/install runtime && .ci/install packages redis-tools \
-    && rm -rf /var/lib/apt/lists/* /tmp/install \
-    && useradd --system --home-dir /data --create-home orrery
-COPY --from=build /src/build/release/src/server/orrery-server docker/entrypoint /usr/local/bin/
-RUN ln -s orrery-server /usr/local/bin/redis-server
-COPY --chown=orrery config/orrery.conf /etc/orrery/orrery.conf
+# The user has the same id as in the official Redis image, and `redis` is a second name for it.
+RUN for name in orrery redis; do \
+      groupadd --system --non-unique --gid 999 $name \
+      && useradd --system --non-unique --uid 999 --gid 999 --home-dir /data $name || exit 1; \
+    done \
+    && install -d -o orrery -g orrery /data /etc/orrery
+COPY .ci/install /tmp/install
+RUN /tmp/install runtime && /tmp/install packages redis-tools && rm -rf /var/lib/apt/lists/* /tmp/install
+COPY --from=build /src/build/release/src/server/orrery-server /usr/local/bin/
+COPY docker/entrypoint docker/healthcheck docker/secrets.sh /usr/local/bin/
+RUN ln -s orrery-server /usr/local/bin/redis-server && ln -s entrypoint /usr/local/bin/docker-entrypoint.sh
+COPY --chown=orrery:orrery config/orrery.conf /etc/orrery/orrery.conf
 WORKDIR /data
 VOLUME /data
 EXPOSE 6379 16379
-# If you set requirepass, give the health check the same password:
-#   docker run -e REDISCLI_AUTH=... orrery --requirepass ...
-HEALTHCHECK --interval=5s --timeout=2s --start-period=10s \
-    CMD [ -n "$REDISCLI_AUTH" ] || unset REDISCLI_AUTH; redis-cli cluster info | grep -q cluster_state:ok
+HEALTHCHECK --interval=5s --timeout=2s --start-period=10s CMD ["healthcheck"]
 ENTRYPOINT ["entrypoint"]
 CMD ["orrery-server"]

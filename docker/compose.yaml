@@ -1,4 +1,8 @@
-# Three nodes. Any of them serves every key: redis-cli -p 7001
+# Three nodes. Any of them serves every key, and each has two ports:
+#   redis-cli -p 7001      7001 to 7003 for clients of one Redis (node1:6379 from another container)
+#   redis-cli -c -p 7101   7101 to 7103 for clients of a Redis Cluster
+# The slot map sends cluster clients to 127.0.0.1. If they run in containers of this project, set ORRERY_CLIENT_IP to
+# an empty string. The map then has node1:7101 and so on.
 # Nodes authenticate each other with ORRERY_PEER_SECRET. If ORRERY_PASSWORD is set, clients and the health check must
 # AUTH; otherwise there is no password. The ports are published only on this machine.
 x-node: &node
@@ -7,26 +11,34 @@ x-node: &node
     dockerfile: docker/Dockerfile
   image: orrery
   restart: unless-stopped
+  # Longer than shutdown-timeout, so that a node can sync its disk.
+  stop_grace_period: 1m
   environment:
-    REDISCLI_AUTH: "${ORRERY_PASSWORD:-}"
+    REDISCLI_AUTH: &password "${ORRERY_PASSWORD:-}"
+x-peer-secret: &peer-secret "${ORRERY_PEER_SECRET:?set a secret}"
+x-client-ip: &client-ip "${ORRERY_CLIENT_IP-127.0.0.1}"
+x-seeds: &seeds "node1:6379 node2:6379 node3:6379"
 services:
   node1:
     <<: *node
     hostname: node1
-    command: [--cluster-announce-ip, node1, --seeds, "node1:6379", "node2:6379", "node3:6379", --protected-mode, "no", --requirepass, "${ORRERY_PASSWORD:-}", --peer-secret, "${ORRERY_PEER_SECRET:?set a secret}"]
-    ports: ["127.0.0.1:7001:6379"]
+    command: [--cluster-announce-ip, node1, --cluster-client-port, "7101", --cluster-announce-client-ip, *client-ip,
+              --seeds, *seeds, --requirepass, *password, --peer-secret, *peer-secret]
+    ports: ["127.0.0.1:7001:6379", "127.0.0.1:7101:7101"]
     volumes: ["node1:/data"]
   node2:
     <<: *node
     hostname: node2
-    command: [--cluster-announce-ip, node2, --seeds, "node1:6379", "node2:6379", "node3:6379", --protected-mode, "no", --requirepass, "${ORRERY_PASSWORD:-}", --peer-secret, "${ORRERY_PEER_SECRET:?set a secret}"]
-    ports: ["127.0.0.1:7002:6379"]
+    command: [--cluster-announce-ip, node2, --cluster-client-port, "7102", --cluster-announce-client-ip, *client-ip,
+              --seeds, *seeds, --requirepass, *password, --peer-secret, *peer-secret]
+    ports: ["127.0.0.1:7002:6379", "127.0.0.1:7102:7102"]
     volumes: ["node2:/data"]
   node3:
     <<: *node
     hostname: node3
-    command: [--cluster-announce-ip, node3, --seeds, "node1:6379", "node2:6379", "node3:6379", --protected-mode, "no", --requirepass, "${ORRERY_PASSWORD:-}", --peer-secret, "${ORRERY_PEER_SECRET:?set a secret}"]
-    ports: ["127.0.0.1:7003:6379"]
+    command: [--cluster-announce-ip, node3, --cluster-client-port, "7103", --cluster-announce-client-ip, *client-ip,
+              --seeds, *seeds, --requirepass, *password, --peer-secret, *peer-secret]
+    ports: ["127.0.0.1:7003:6379", "127.0.0.1:7103:7103"]
     volumes: ["node3:/data"]
 volumes:
   node1:
