@@ -13,6 +13,7 @@ include(OrreryUnity)
 include(OrreryTargets)
 
 add_subdirectory(src)
+add_subdirectory(packaging)
 if(ORRERY_TESTS)
   enable_testing()
   add_subdirectory(tests)
