@@ -106,7 +106,6 @@ bool IsTitleTemplate(std::string_view text) {
   return true;
 }
 
-// Lists each class once, in Redis's order.
 std::string ShowMemory(const InertValue& value, const std::string& word) {
   if (value.kind == Kind::kMemoryOrPercent && PercentOf(word)) return word;
   uint64_t bytes = 0;
