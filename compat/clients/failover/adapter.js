@@ -1,12 +1,11 @@
 'use strict';
-// adapter.js PACKAGE plain|cluster PORT...
+// adapter.js PACKAGE TIMEOUT plain|cluster PORT...
 const { serve } = require('../../frame/adapter');
 
-const [name, mode, ...ports] = process.argv.slice(2);
+const [name, timeout, mode, ...ports] = process.argv.slice(2);
 const library = require(name);
 const addresses = ports.map((port) => ({ host: '127.0.0.1', port: Number(port) }));
 const isIoredis = name.startsWith('ioredis');
-const TIMEOUT_MS = 2000;
 let client;
 
 async function connect() {
@@ -22,14 +21,15 @@ async function connect() {
 
 function inTime(promise) {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error('timeout')), TIMEOUT_MS);
+    const timer = setTimeout(() => reject(new Error('timeout')), timeout * 1000);
     promise.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }
 
 function masters() {
   if (mode === 'plain') return [client];
-  return isIoredis ? client.nodes('master') : client.masters.map((master) => client.nodeClient(master));
+  // node-redis 4 lists a master once for each of its slot ranges.
+  return isIoredis ? client.nodes('master') : [...new Set(client.masters)].map((master) => client.nodeClient(master));
 }
 
 async function scan(pattern) {

@@ -1,13 +1,13 @@
 <?php
-// adapter.php plain|cluster PORT...
+// adapter.php TIMEOUT plain|cluster PORT...
 
-function connect(string $mode, string ...$ports): Redis|RedisCluster
+function connect(int $timeout, string $mode, string ...$ports): Redis|RedisCluster
 {
     if ($mode === 'cluster') {
-        return new RedisCluster(null, array_map(fn ($port) => "127.0.0.1:$port", $ports), 2, 2);
+        return new RedisCluster(null, array_map(fn ($port) => "127.0.0.1:$port", $ports), $timeout, $timeout);
     }
     $client = new Redis();
-    $client->connect('127.0.0.1', (int) $ports[0]);
+    $client->connect('127.0.0.1', (int) $ports[0], $timeout, null, 0, $timeout);
     return $client;
 }
 

@@ -1,12 +1,12 @@
 # frozen_string_literal: true
 
-# adapter.rb plain|cluster PORT...
+# adapter.rb TIMEOUT plain|cluster PORT...
 require 'json'
 require 'redis'
 
-mode, *ports = ARGV
+timeout, mode, *ports = ARGV
 addresses = ports.map { |port| { host: '127.0.0.1', port: port.to_i } }
-client = mode == 'plain' ? Redis.new(addresses.first) : Redis.new(cluster: addresses)
+client = Redis.new(timeout: timeout.to_i, **(mode == 'plain' ? addresses.first : { cluster: addresses }))
 methods = { 'connect' => client.method(:ping), 'set' => client.method(:set), 'get' => client.method(:get),
             'scan' => ->(pattern) { client.scan_each(match: pattern).to_a } }
 

@@ -1,4 +1,4 @@
-"""redis_py.py plain|cluster PORT..."""
+"""redis_py.py TIMEOUT plain|cluster PORT..."""
 import json
 import logging
 import sys
@@ -7,11 +7,12 @@ from redis import Redis
 from redis.cluster import ClusterNode, RedisCluster
 
 logging.disable()  # it logs redirections
-mode, *ports = sys.argv[1:]
+timeout, mode, *ports = sys.argv[1:]
+options = {"decode_responses": True, "socket_timeout": int(timeout)}
 if mode == "plain":
-    client = Redis("127.0.0.1", ports[0], decode_responses=True)
+    client = Redis("127.0.0.1", ports[0], **options)
 else:
-    client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", int(port)) for port in ports], decode_responses=True)
+    client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", int(port)) for port in ports], **options)
 methods = {"connect": client.ping, "set": client.set, "get": client.get,
            "scan": lambda pattern: list(client.scan_iter(pattern))}
 

@@ -13,7 +13,7 @@ function quiet(client) {
 }
 
 async function auth() {
-  const nobody = plain({ password: undefined, enableReadyCheck: false });
+  const nobody = plain({ password: undefined, enableReadyCheck: false, protocol: 2 }); // HELLO 3 needs the password
   await refused(nobody.get('k'), 'NOAUTH');
   await refused(nobody.call('AUTH', 'wrong'), 'WRONGPASS');
   assert.equal(await nobody.auth(PASSWORD), 'OK');

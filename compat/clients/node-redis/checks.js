@@ -20,7 +20,7 @@ async function clustered(options = {}) {
 
 async function auth() {
   await assert.rejects(plain(PORTS[0], { password: 'wrong', socket: { reconnectStrategy: false } }), /WRONGPASS/);
-  const nobody = await plain(PORTS[0], { password: undefined, disableClientInfo: true });
+  const nobody = await plain(PORTS[0], { password: undefined, disableClientInfo: true, RESP: 2 }); // HELLO 3 needs the password
   await refused(nobody.get('k'), 'NOAUTH');
   assert.equal(await nobody.auth({ username: 'default', password: PASSWORD }), 'OK');
   nobody.destroy();
