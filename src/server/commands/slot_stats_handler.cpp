@@ -34,7 +34,7 @@ Result<SlotStatsQuery> ParseSlotsRange(const ServerCall& call) {
 // ORDERBY KEY-COUNT [LIMIT count] [ASC|DESC]
 Result<SlotStatsQuery> ParseOrderBy(const ServerCall& call) {
   if (!call.ArgIs(3, "key-count")) return Status::Invalid("ERR Unrecognized sort metric for ORDERBY.");
-  SlotStatsQuery query{.limit = 16, .order = SlotStatsQuery::Order::kDescending};
+  SlotStatsQuery query{.order = SlotStatsQuery::Order::kDescending};
   int limits = 0;
   int orders = 0;
   for (size_t i = 4; i < call.argc(); ++i) {
