@@ -227,6 +227,19 @@ TEST(FollowTest, SyncsAgainIfAReturningNodeHasAppliedACommandAlone) {
   EXPECT_EQ(rig.world.syncs, 2U);
 }
 
+TEST(FollowTest, ChecksASlotAgainAfterAnUnknownOutcome) {
+  Rig rig;
+  rig.Settle();
+  rig.world.cluster.pause_ms = 5000;
+  rig.world.source.Run({"INCR", "a"});
+  EXPECT_FALSE(rig.Wait());
+  rig.Tick();
+  EXPECT_FALSE(rig.Wait());
+  EXPECT_TRUE(rig.IsEqual());
+  rig.Settle();
+  EXPECT_TRUE(rig.Wait());
+}
+
 TEST(FollowTest, ContinuesAtAPromotedReplicaOnlyIfItKnowsWhatWasApplied) {
   Rig rig;
   rig.Settle();

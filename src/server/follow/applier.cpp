@@ -2,14 +2,13 @@
 
 #include <algorithm>
 
-#include "server/follow/slot_sweep.h"
-
 namespace orrery::server::follow {
 namespace {
 
 using JobKind = commands::ReplayJob::Kind;
 
-constexpr size_t kRunningJobsMax = 512;
+constexpr size_t kRunningJobsMax = 256;
+constexpr size_t kRunningChecksMax = 64;
 constexpr size_t kRunningBytesMax = size_t{2} << 20;
 constexpr size_t kJobTasksMax = 256;
 constexpr size_t kJobBytesMax = size_t{256} << 10;
@@ -121,7 +120,6 @@ void Applier::OnResult(const JobPtr& job, const commands::ReplayResult& result) 
   if (result.verdict == Verdict::kDone) {
     Finish(*job);
   } else if (MayRepeat(result, &job->times_behind)) {
-    Doubt();
     if (!std::exchange(job->is_repeated, true)) ++repeated_jobs_;
     delay_ = result.detail;
     to_repeat_.push_back(job);
@@ -135,6 +133,7 @@ void Applier::Finish(const Job& job) {
     Lane& lane = lanes_[slot.id];
     lane.job = nullptr;
     lane.reached = slot.last;
+    if (job.is_repeated) doubted_.insert(slot.id);
     if (!lane.waiting.empty()) candidates_.push_back(slot.id);
   }
   --running_jobs_;
@@ -153,24 +152,32 @@ bool Applier::MayRepeat(const commands::ReplayResult& result, int* times_behind)
 void Applier::Tick() {
   if (failure_) return;
   for (const JobPtr& job : std::exchange(to_repeat_, {})) Run(job);
-  if (!environment_.AllMembersAreUp()) return Doubt();
-  if (!is_verified() && !is_verifying_ && applied_ && repeated_jobs_ == 0) Verify();
+  may_check_ = applied_ && environment_.AllMembersAreUp();
+  if (!may_check_) return Doubt();
+  if (is_verified()) checks_behind_ = 0;
+  if (std::exchange(doubts_all_, false)) {
+    for (const SlotId slot : ListSlots(ranges_)) doubted_.insert(slot);
+  }
+  Verify();
 }
 
 void Applier::Verify() {
-  is_verifying_ = true;
-  std::vector<commands::ReplayJob::Slot> slots;
-  for (const SlotId slot : ListSlots(ranges_)) slots.push_back({slot, lanes_[slot].reached});
-  SweepSlots(&environment_, JobKind::kCheck, sync_, std::move(slots),
-             guard_([this, doubts = doubts_](const commands::ReplayResult& result) {
-               is_verifying_ = false;
-               if (result.verdict == Verdict::kDone) {
-                 cleared_doubts_ = doubts;
-                 checks_behind_ = 0;
-               } else {
-                 MayRepeat(result, &checks_behind_);
-               }
-             }));
+  for (; may_check_ && !doubted_.empty() && running_checks_ < kRunningChecksMax; ++running_checks_) {
+    const SlotId slot = *doubted_.begin();
+    doubted_.erase(slot);
+    commands::ReplayJob check{JobKind::kCheck, sync_, {{slot, lanes_[slot].reached}}};
+    environment_.Replay(std::make_shared<commands::ReplayJob>(std::move(check)),
+                        guard_(std::bind_front(&Applier::OnChecked, this, slot)));
+  }
+}
+
+void Applier::OnChecked(SlotId slot, const commands::ReplayResult& result) {
+  --running_checks_;
+  if (result.verdict == Verdict::kDone) return Verify();
+  doubted_.insert(slot);
+  // At most one failure per tick counts toward the limit.
+  if (std::exchange(may_check_, false) || result.verdict != Verdict::kBehind)
+    MayRepeat(result, &checks_behind_);
 }
 
 }  // namespace orrery::server::follow

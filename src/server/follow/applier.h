@@ -3,6 +3,7 @@
 #include <deque>
 #include <list>
 #include <optional>
+#include <set>
 #include <unordered_map>
 #include <vector>
 
@@ -43,14 +44,16 @@ class Applier {
   /// Repeats failed jobs, and verifies the slots if that is due. Call it about ten times a second.
   void Tick();
   /// A node may have applied a command that the others have not seen.
-  void Doubt() { ++doubts_; }
+  void Doubt() { doubts_all_ = true; }
 
   /// Roughly the memory of the tasks.
   size_t bytes() const { return bytes_; }
   /// The last point before which all tasks are done.
   const std::optional<StreamPoint>& applied() const { return applied_; }
-  /// Whether all homes of all slots have been compared since the last doubt.
-  bool is_verified() const { return cleared_doubts_ == doubts_; }
+  /// Whether the homes of each slot have been compared since the last doubt about it.
+  bool is_verified() const {
+    return !doubts_all_ && doubted_.empty() && running_checks_ + repeated_jobs_ == 0;
+  }
   /// Why jobs are being repeated. Empty if none is.
   std::string delay() const { return repeated_jobs_ > 0 ? delay_ : std::string(); }
   /// Once this is set, the applier starts nothing more.
@@ -85,6 +88,7 @@ class Applier {
   void Finish(const Job& job);
   bool MayRepeat(const commands::ReplayResult& result, int* times_behind);
   void Verify();
+  void OnChecked(SlotId slot, const commands::ReplayResult& result);
 
   Environment& environment_;
   const commands::SyncId sync_;
@@ -104,9 +108,10 @@ class Applier {
   std::optional<StreamPoint> applied_;
   std::optional<commands::ReplayResult> failure_;
 
-  uint64_t doubts_ = 1;
-  uint64_t cleared_doubts_ = 0;
-  bool is_verifying_ = false;
+  bool doubts_all_ = true;
+  std::set<SlotId> doubted_;
+  size_t running_checks_ = 0;
+  bool may_check_ = false;  ///< false from a failed check to the next tick
   int checks_behind_ = 0;
   CallbackGuard guard_;
 };

@@ -18,7 +18,7 @@ class SlotSweep : public std::enable_shared_from_this<SlotSweep> {
   }
 
  private:
-  static constexpr size_t kRunningMax = 512;
+  static constexpr size_t kRunningMax = 256;
   // Enough to outlast a change of the coordinator.
   static constexpr int kAttemptsMax = 3;
 
