@@ -13,21 +13,19 @@ constexpr int kSlotsPassedPerTick = 2048;
 constexpr int kSlotsLookedAtPerTick = 256;
 constexpr int kDueSlotsPerTick = 2048;
 constexpr uint64_t kOverdueHashIntervalMs = 1000;
+// On a busy node, more purges at once would only time out and be repeated.
+constexpr size_t kPurgesInFlightMax = 256;
 
 }  // namespace
 
 void ExpirySweeper::Tick() {
   if (!active_) return;
   const uint64_t now_ms = context_.clock->WallMs();
-  for (int swept = 0; swept < kDueSlotsPerTick;) {
-    const std::optional<SlotId> slot = schedule_.TakeDue(now_ms);
-    if (!slot) break;
-    if (!context_.feed->ReportsExpiry(*slot) || !HasRowsInService(*slot)) continue;
-    ++swept;
-    Sweep(*slot, now_ms);
-  }
+  due_slots_left_ = kDueSlotsPerTick;
+  SweepDueSlots(now_ms);
   for (int passed = 0, looked_at = 0; passed < kSlotsPassedPerTick && looked_at < kSlotsLookedAtPerTick;
        ++passed) {
+    if (purging_.size() >= kPurgesInFlightMax) return;
     const SlotId slot = std::exchange(next_, static_cast<SlotId>((next_ + 1) % kSlotCount));
     if (!HasRowsInService(slot)) continue;
     ++looked_at;
@@ -40,8 +38,18 @@ bool ExpirySweeper::HasRowsInService(SlotId slot) const {
   return replica != nullptr && replica->row_count() > 0 && context_.Owns(slot) && context_.InService(slot);
 }
 
+void ExpirySweeper::SweepDueSlots(uint64_t now_ms) {
+  while (active_ && due_slots_left_ > 0 && purging_.size() < kPurgesInFlightMax) {
+    const std::optional<SlotId> slot = schedule_.TakeDue(now_ms);
+    if (!slot) return;
+    if (!context_.feed->ReportsExpiry(*slot) || !HasRowsInService(*slot)) continue;
+    --due_slots_left_;
+    Sweep(*slot, now_ms);
+  }
+}
+
 void ExpirySweeper::Sweep(SlotId slot, uint64_t now_ms) {
-  if (CoordinatorInReach(context_, slot) != context_.self.node) return;
+  if (purging_.contains(slot) || CoordinatorInReach(context_, slot) != context_.self.node) return;
   const auto cursor = context_.store->Scan(storage::Table::kExpiry, storage::SlotPrefix(slot));
   const auto first = cursor->Valid() ? storage::ParseExpiryKey(cursor->key()) : std::nullopt;
   if (!first) return;
@@ -56,12 +64,16 @@ void ExpirySweeper::Purge(SlotId slot) {
   request.traits = {true, true, false, true};
   request.read_quorum = static_cast<uint8_t>(context_.placements.PlacementCount(slot));
   request.args.Append("orrery.purge");
+  purging_.insert(slot);
   coordinator_.Submit(std::move(request), [this, slot](const Response& response) {
+    purging_.erase(slot);
     if (response.outcome != Outcome::kReply || response.reply.starts_with('-'))
       return InvalidateExpired(slot);
     invalidated_ms_.erase(slot);
     overdue_hashes_.erase(slot);
-    schedule_.Add(slot, context_.clock->WallMs());  // to find the next deadline
+    const uint64_t now_ms = context_.clock->WallMs();
+    schedule_.Add(slot, now_ms);  // to find the next deadline
+    SweepDueSlots(now_ms);
   });
 }
 

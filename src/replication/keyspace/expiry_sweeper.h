@@ -29,6 +29,7 @@ class ExpirySweeper {
 
  private:
   bool HasRowsInService(SlotId slot) const;
+  void SweepDueSlots(uint64_t now_ms);
   void Sweep(SlotId slot, uint64_t now_ms);
   void Purge(SlotId slot);
   void InvalidateExpired(SlotId slot);
@@ -40,6 +41,8 @@ class ExpirySweeper {
   std::map<SlotId, uint64_t> invalidated_ms_;
   /// Table::kExpiry shows only a hash's first deadline. More of its fields may expire while the purge waits.
   std::map<SlotId, std::set<std::string>> overdue_hashes_;
+  std::set<SlotId> purging_;  ///< the slots with a purge in flight
+  int due_slots_left_ = 0;    ///< in this tick
   SlotId next_ = 0;
   bool active_ = true;
 };
