@@ -145,7 +145,7 @@ void Bus::OnPosted(NodeId from, std::string_view packet) {
     if (record.type == Type::kKeyChange) {
       changes.push_back({record.name, record.number, record.kind == TopicKind::kKeyPrefix});
     } else if (record.type == Type::kDropCaches) {
-      listener_->OnDropCaches();
+      listener_->OnDropCaches(record.number == 0 ? DropCause::kFlush : DropCause::kFailure);
     } else if (sender != self()) {
       OnRecord(sender, reader.header().loops, record);
     }

@@ -43,7 +43,11 @@ void Invalidator::Invalidate(Readers* readers, Readers::iterator entry, const Tr
 void Invalidator::InvalidateReaders(SlotId slot, std::string_view key, const Tracker& writer) {
   if (!HasReaders(slot)) return;
   const auto entry = slots_[slot].find(key);
-  if (entry != slots_[slot].end()) Invalidate(&slots_[slot], entry, writer);
+  if (entry == slots_[slot].end()) return;
+  // A transaction may have read the key after writing it. With NOLOOP, its client keeps that value.
+  const bool keeps_writer = writer.caches && std::ranges::count(entry->second, writer.endpoint()) > 0;
+  Invalidate(&slots_[slot], entry, writer);
+  if (keeps_writer) AddReader(slot, key, writer.endpoint());
 }
 
 void Invalidator::InvalidateSlot(SlotId slot) {
@@ -65,8 +69,9 @@ void Invalidator::Tick() {
   const bool is_due = ++ticks_ % kTicksPerCheck == 0;
   // A node that we cannot reach may change keys that we have served, or serve our clients through a third
   // node.
-  if (is_due && !caches.empty() && bus_.peers().are_disputed && !ORRERY_MUTATION("caches-outlive-a-dispute"))
-    bus_.DropAllCaches();
+  if (is_due && bus_.peers().are_disputed && !ORRERY_MUTATION("caches-outlive-a-dispute")) {
+    for (const Interest& cache : caches) bus_.DropCachesAt(cache.endpoint);
+  }
   if (std::ranges::find(caches, bus_.self(), &Interest::endpoint) != caches.end()) {
     CheckLinks(is_due);
   } else {
@@ -84,7 +89,7 @@ void Invalidator::CheckLinks(bool is_due) {
     is_checking_ = false;
     if (ORRERY_MUTATION("caches-outlive-a-silent-peer")) confirmed = true;
     if (confirmed) settled_disruptions_ = disruptions;
-    if (!confirmed || is_disrupted || bus_.disruptions() != disruptions) bus_.DropOwnCaches();
+    if (!confirmed || is_disrupted || bus_.disruptions() != disruptions) bus_.DropCachesAt(bus_.self());
   });
 }
 

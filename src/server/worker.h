@@ -99,7 +99,7 @@ class Worker final : private messaging::BusListener {
   void OnKeyChanges(std::span<const messaging::KeyChange> changes) override {
     tracking_.OnKeyChanges(changes);
   }
-  void OnDropCaches() override { tracking_.DropCaches(); }
+  void OnDropCaches(messaging::DropCause cause) override { tracking_.DropCaches(cause); }
   void OnReady() override { ResumePostponed(); }
 
   void Tick();

@@ -215,6 +215,9 @@ TEST_F(LeavingTest, NodeThatHasLeftShowsTheRemainingMembers) {
 }
 
 TEST_F(LeavingTest, NodeRemovedDuringAPartitionSendsItsClientsAway) {
+  Client subscriber = nodes_.ClientOf(kLeaver), tracker = nodes_.ClientOf(kLeaver);
+  ASSERT_EQ(subscriber.Run({"SUBSCRIBE", "news"}), "subscribe|news|1");
+  ASSERT_EQ(tracker.Run({"CLIENT", "TRACKING", "ON", "BCAST"}), "OK");
   const std::string id = nodes_.Run(kLeaver, {"CLUSTER", "MYID"});
   std::vector<std::string> cut = {"DEBUG", "LINK", "DROP"};
   for (size_t node = 0; node < kLeaver; ++node) {
@@ -228,6 +231,8 @@ TEST_F(LeavingTest, NodeRemovedDuringAPartitionSendsItsClientsAway) {
     return IsMovedToAnother(nodes_.Run(kLeaver, {"SET", "k", "v"}), "k", kLeaver);
   }));
   EXPECT_TRUE(Eventually([&] { return Coordinators(kLeaver) == Ports({0, 1, 2, 3}); }));
+  for (Client* listener : {&subscriber, &tracker})
+    EXPECT_TRUE(Eventually([&] { return listener->Run({"PING"}) == "-CONNECTION"; }));
 }
 
 }  // namespace

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "cluster/processes.h"
 
 namespace orrery::cluster {
@@ -17,13 +19,31 @@ class MessagesTest : public testing::Test {
       if (nodes_.HomesOf(key).front() == nodes_.address(node)) return key;
     }
   }
-  std::string IdOf(size_t node) { return nodes_.Run(node, {"CLUSTER", "MYID"}); }
+  /// Repeats the command until a starting node accepts it.
+  std::string FirstReply(size_t node, const std::vector<std::string>& command) {
+    std::string reply;
+    Eventually([&] { return !(reply = nodes_.Run(node, command)).starts_with('-'); });
+    return reply;
+  }
+
+  /// Each is "event|key". Events of different slots have no common order.
+  using Events = std::multiset<std::string>;
+  void ExpectEvents(const Events& expected) {
+    Events events;
+    while (events.size() < expected.size()) {
+      const std::string message = listener_.Receive();
+      events.insert(message.substr(message.rfind(':') + 1));
+    }
+    EXPECT_EQ(events, expected);
+    // The confirmation takes a round trip to all loops, so any further event would come first.
+    EXPECT_EQ(listener_.Run({"UNSUBSCRIBE", "none"}), "unsubscribe|none|1");
+  }
 
   /// Makes listener_ receive the invalidations of reader_.
   void Track() {
     const std::string id = listener_.Run({"CLIENT", "ID"});
     listener_.Run({"SUBSCRIBE", "__redis__:invalidate"});
-    ASSERT_EQ(reader_.Run({"CLIENT", "TRACKING", "ON", "REDIRECT", id}), "OK");
+    ASSERT_EQ(reader_.Run({"CLIENT", "TRACKING", "ON", "NOLOOP", "REDIRECT", id}), "OK");
   }
   std::string NextInvalidation() {
     const std::string message = listener_.Receive();
@@ -65,12 +85,53 @@ TEST_F(MessagesTest, SubscribersHearAllNodes) {
   nodes_.Crash(2);
   EXPECT_TRUE(Eventually([&] { return writer_.Run({"PUBSUB", "NUMPAT"}) == "0"; }));
   nodes_.Start(2);
-  std::string count;
-  ASSERT_TRUE(Eventually([&] {
-    return !(count = nodes_.Run(2, {"PUBLISH", "news", "3"})).starts_with('-');
-  }));
-  EXPECT_EQ(count, "1") << "the first message after a restart";
+  EXPECT_EQ(FirstReply(2, {"PUBLISH", "news", "3"}), "1");
   EXPECT_EQ(listener_.Receive(), "message|news|3");
+  nodes_.Crash(2);
+  nodes_.Start(2);
+  EXPECT_EQ(FirstReply(2, {"EVAL", "return redis.call('publish', 'news', 4)", "0"}), "1");
+  EXPECT_EQ(listener_.Receive(), "message|news|4");
+}
+
+TEST_F(MessagesTest, APipelineWaitsUntilItsSubscriptionsHoldEverywhere) {
+  reader_.Run({"CONFIG", "SET", "slowlog-log-slower-than", "0"});
+  nodes_.Kill(2, SIGSTOP);
+  listener_.Send({"SUBSCRIBE", "news"});
+  listener_.Send({"PING"});
+  nodes_.Crash(2);
+  listener_.Receive();
+  listener_.Receive();
+  const std::string last_to_finish = reader_.Run({"SLOWLOG", "GET", "1"});
+  EXPECT_NE(last_to_finish.find("PING"), std::string::npos) << last_to_finish;
+}
+
+TEST_F(MessagesTest, EachChangeMakesOneEventInTheWholeCluster) {
+  const std::string a = KeyAt(0), b = KeyAt(1), c = KeyAt(2);
+  ASSERT_EQ(writer_.Run({"CONFIG", "SET", "notify-keyspace-events", "EA"}), "OK");
+  listener_.Run({"PSUBSCRIBE", "__keyevent@0__:*"});
+  writer_.Run({"MSET", a, "1", b, "1", c, "1"});
+  ExpectEvents({"set|" + a, "set|" + b, "set|" + c});
+  writer_.Run({"MULTI"});
+  writer_.Run({"INCR", a});
+  writer_.Run({"RENAME", b, c});
+  writer_.Run({"EXEC"});
+  ExpectEvents({"incrby|" + a, "rename_from|" + b, "rename_to|" + c});
+  // The script starts over when it finds its second slot.
+  writer_.Run({"EVAL", "redis.call('incr', KEYS[1]) redis.call('sadd', ARGV[1], 1, 2)", "1", a, b});
+  ExpectEvents({"incrby|" + a, "sadd|" + b});
+  writer_.Run({"PEXPIRE", b, "50"});
+  ExpectEvents({"expire|" + b, "expired|" + b});
+
+  // The purge waits for the absent home, which must remember the setting.
+  nodes_.Crash(2);
+  ASSERT_TRUE(nodes_.WaitUntilServing());
+  writer_.Run({"PEXPIRE", c, "1"});
+  ExpectEvents({"expire|" + c});
+  nodes_.Start(2);
+  ExpectEvents({"expired|" + c});
+  for (size_t node = 0; node < 3; ++node) nodes_.Crash(node);
+  nodes_.Start(0);
+  EXPECT_EQ(FirstReply(0, {"CONFIG", "GET", "notify-keyspace-events"}), "notify-keyspace-events|AE");
 }
 
 TEST_F(MessagesTest, AChangeInvalidatesWhateverCommandReadTheKey) {
@@ -83,6 +144,7 @@ TEST_F(MessagesTest, AChangeInvalidatesWhateverCommandReadTheKey) {
         {"SUNION", other, key},
         {"EXISTS", other, key},
         {"EVAL", "return redis.call('scard', KEYS[1])", "1", key},
+        {"EVAL", "redis.call('sadd', KEYS[1], 0) return redis.call('scard', KEYS[1])", "1", key},
         {"EVAL", "return redis.call('scard', KEYS[2])", "2", other, key}};
     for (const auto& read : reads) {
       const auto change = [&] {

@@ -33,7 +33,7 @@ struct TestLoop final : BusListener {
   void OnKeyChanges(std::span<const KeyChange> changes) override {
     for (const KeyChange& change : changes) cache.erase(std::string(change.key));
   }
-  void OnDropCaches() override {
+  void OnDropCaches(DropCause) override {
     cache.clear();
     ++drops;
   }

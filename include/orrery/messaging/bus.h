@@ -22,6 +22,9 @@ struct KeyChange {
   bool by_prefix = false;  ///< meant for the clients that listen to a prefix, not for those that read the key
 };
 
+/// Why clients must drop their caches. Nodes send these numbers to each other.
+enum class DropCause : uint8_t { kFlush = 0, kFailure = 1 };
+
 /// Receives what is meant for the clients of one loop.
 class BusListener {
  public:
@@ -29,7 +32,7 @@ class BusListener {
   virtual void OnMessage(TopicKind kind, std::string_view name, std::string_view payload) = 0;
   virtual void OnKeyChanges(std::span<const KeyChange> changes) = 0;
   /// Any cached key may be out of date.
-  virtual void OnDropCaches() = 0;
+  virtual void OnDropCaches(DropCause cause) = 0;
   /// See Bus::is_ready.
   virtual void OnReady() = 0;
 };
@@ -84,11 +87,13 @@ class Bus {
   bool is_congested() const { return published_bytes_ - syncs_.synced_bytes() > kUnsyncedBytesMax; }
   /// Sends the change to the endpoints, and clears the list.
   void SendKeyChange(std::vector<Endpoint>* to, std::string_view key, const Tracker& writer, bool by_prefix);
-  /// Tells every tracking client in the cluster to drop its cache.
+  /// Tells every tracking client in the cluster to drop its cache, after a flush.
   void DropAllCaches() { drops_all_caches_ = true; }
   bool drops_all_caches() const { return drops_all_caches_; }
-  /// The same for the clients of this loop.
-  void DropOwnCaches() { Send(self(), {Record::Type::kDropCaches}); }
+  /// The same for the clients of one loop, after a failure.
+  void DropCachesAt(Endpoint loop) {
+    Send(loop, {.type = Record::Type::kDropCaches, .number = static_cast<uint64_t>(DropCause::kFailure)});
+  }
   /// Calls done when all loops in reach have processed everything that this loop has sent so far.
   void Sync(SyncRounds::Done done) { syncs_.Join(std::move(done)); }
 

@@ -13,7 +13,8 @@ namespace orrery::replication {
 storage::KeyEventClasses ChangeFeed::WantedKeyEvents() const {
   const storage::KeyEventSettings& settings = context_.options.key_events;
   const bool is_on = settings.by_key || settings.by_event;
-  return is_on && bus_.interests().has_keyspace_listeners() ? settings.classes : storage::KeyEventClasses{0};
+  const bool may_be_heard = bus_.interests().has_keyspace_listeners() || !bus_.is_ready();
+  return is_on && may_be_heard ? settings.classes : storage::KeyEventClasses{0};
 }
 
 bool ChangeFeed::ReportsExpiry(SlotId slot) const {
@@ -26,6 +27,8 @@ void ChangeFeed::AddKeyEvents(std::vector<storage::KeyEvent> events) {
 
 void ChangeFeed::AfterCommit() {
   last_key_prefix_.clear();
+  // A starting node keeps its events until it knows who listens.
+  if (!bus_.is_ready()) return;
   std::string channel;
   const auto publish = [&](std::string_view space, uint8_t db, std::string_view name, std::string_view text) {
     channel.assign(space).append(std::to_string(db)).append("__:").append(name);

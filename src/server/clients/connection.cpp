@@ -212,8 +212,8 @@ void ClientConnection::OnTick(uint64_t now_us) {
   if (closed_) return;
   const uint64_t timeout_us = uint64_t{worker_.config().timeout_s} * 1'000'000;
   const bool is_subscriber = session_.subscriptions.is_subscriber();
-  // No more messages will come, so the subscriber should try another node.
-  if (is_subscriber && worker_.node().View()->is_removed) return Close();
+  // No more messages will come, so the client should try another node.
+  if ((is_subscriber || session_.tracking.is_on) && worker_.node().View()->is_removed) return Close();
   const bool is_idle = under_way_ == 0 && !is_postponed() && !is_subscriber &&
                        !session_.subscriptions.Has(TopicKind::kMonitor);
   if (timeout_us != 0 && is_idle && now_us - last_active_us_ > timeout_us) {

@@ -23,8 +23,13 @@ bool IsForeignProtocol(std::string_view command) {
   return commands::EqualsIgnoringCase(command, "post") || commands::EqualsIgnoringCase(command, "host:");
 }
 
-bool IsAllowedForSubscribers(const std::string& command) {
-  return command.ends_with("subscribe") || command == "ping" || command == "quit" || command == "reset";
+bool ChangesSubscriptions(const CommandEntry* entry) {
+  return entry != nullptr && entry->uses_bus && entry->full_name.ends_with("subscribe");
+}
+
+bool IsAllowedForSubscribers(const CommandEntry* entry) {
+  const std::string& command = entry->full_name;
+  return ChangesSubscriptions(entry) || command == "ping" || command == "quit" || command == "reset";
 }
 
 }  // namespace
@@ -116,7 +121,7 @@ void ClientConnection::TakeNamed(commands::Args args, size_t request_bytes) {
   if (!may_run_commands() && (entry->spec->flags & commands::kNoAuth) == 0) {
     return Reject(entry, "NOAUTH Authentication required.");
   }
-  if (session_.is_restricted() && !IsAllowedForSubscribers(entry->full_name)) {
+  if (session_.is_restricted() && !IsAllowedForSubscribers(entry)) {
     return Reject(
         entry,
         "ERR Can't execute '" + entry->full_name +
@@ -151,7 +156,11 @@ bool ClientConnection::RunsAlone(const CommandEntry& entry, commands::Args args)
 bool ClientConnection::MustWait(const CommandEntry& entry, commands::Args args) {
   if (!replies_.empty() && RunsAlone(entry, args) && !Queues(entry)) return true;
   if (entry.uses_catalog && worker_.AwaitsCatalog()) return true;
-  if (entry.uses_bus && !worker_.bus().is_ready()) return true;
+  // Any script may publish.
+  if ((entry.uses_bus || entry.script != ScriptKind::kNone) && !worker_.bus().is_ready()) return true;
+  // A client that subscribes and then reads must hear of every change that the read does not show.
+  if (!replies_.empty() && ChangesSubscriptions(replies_.Back().command) && !ChangesSubscriptions(&entry))
+    return true;
   const PauseState& pause = worker_.pause();
   if (!pause.active()) return false;
   return pause.holds_back(worker_.loop().MonotonicUs(), MayWrite(entry, args));

@@ -8,6 +8,12 @@
 #include "server/worker.h"
 
 namespace orrery::server {
+namespace {
+
+// Beyond this, naming every cached key would take too much time and memory.
+constexpr size_t kNamedItemsMax = 1'000'000;
+
+}  // namespace
 
 void TrackingTable::BeforeCommand(ClientConnection& client, const CommandEntry& entry, commands::Args args) {
   Session& session = client.session();
@@ -86,19 +92,36 @@ void TrackingTable::InvalidatePrefixes(std::span<const messaging::KeyChange> cha
   }
 }
 
-void TrackingTable::DropCaches() {
+void TrackingTable::Clear() {
   worker_.state().tracked_keys -= readers_.size();
   readers_ = Readers();
   items_ = 0;
+}
+
+// After a failure, we name the keys where we can. node-redis does not apply the null invalidation to its
+// reads in flight, and would keep their values for good.
+void TrackingTable::DropCaches(messaging::DropCause cause) {
+  const bool names_keys = cause == messaging::DropCause::kFailure && items_ <= kNamedItemsMax;
+  std::unordered_map<uint64_t, std::vector<std::string_view>> keys_by_client;
+  if (names_keys) {
+    for (const auto& [key, ids] : readers_) {
+      for (const uint64_t id : ids) keys_by_client[id].push_back(key);
+    }
+  }
   for (const auto& [id, client] : worker_.subscribers().Find(TopicKind::kCaches, {})) {
-    // In broadcast mode, other connections may fill the cache.
     TrackingState& tracking = client->session().tracking;
+    if (names_keys && !tracking.broadcast && tracking.redirect == 0) {
+      if (keys_by_client.contains(id)) SendInvalidation(*client, keys_by_client[id]);
+      continue;
+    }
+    // In broadcast mode, other connections may fill the cache.
     if (std::exchange(tracking.may_have_cache, tracking.broadcast)) SendInvalidation(*client, {});
   }
+  Clear();
 }
 
 void TrackingTable::Trim() {
-  if (worker_.subscribers().topics(TopicKind::kCaches).empty()) return DropCaches();
+  if (worker_.subscribers().topics(TopicKind::kCaches).empty()) return Clear();
   const uint64_t limit = worker_.config().tracking_table_max_keys;
   const uint64_t share = limit / worker_.state().workers.size();
   while (limit != 0 && readers_.size() > share && worker_.state().tracked_keys > limit) {

@@ -24,7 +24,7 @@ class TrackingTable {
   /// Call this before each command of a tracking client runs.
   void BeforeCommand(ClientConnection& client, const CommandEntry& entry, commands::Args args);
   void OnKeyChanges(std::span<const messaging::KeyChange> changes);
-  void DropCaches();
+  void DropCaches(messaging::DropCause cause);
   /// Invalidates keys until the node is within tracking-table-max-keys, or this loop within its share.
   void Trim();
 
@@ -41,6 +41,7 @@ class TrackingTable {
 
   void AddKeys(ClientConnection& client, const CommandEntry& entry, commands::Args args);
   void Add(std::string_view key, uint64_t client);
+  void Clear();
   void InvalidateReaders(Readers::iterator entry, uint64_t writer);
   void InvalidatePrefixes(std::span<const messaging::KeyChange> changes);
 
