@@ -1,4 +1,4 @@
-"""What locks, rate limiters, counters and job queues promise, whichever framework implements them.
+"""What locks, rate limiters, counters, job queues and chats promise, whichever framework implements them.
 
 A round uses a new name through several adapters at once. It raises Violation for what must never happen, and Disturbed
 for what only the death of a node can excuse.
@@ -107,3 +107,61 @@ class Queue(Contract):
         expect_soon(lambda: self.work(adapters, self.pushed if self.redelivers else []), "every job has run")
         print(f"# {len(self.pushed)} jobs: {len(self.pushed - set(self.runs))} did not run, "
               f"{self.runs.total() - len(self.runs)} ran again")
+
+
+class RemoteCall(Contract):
+    """shout(text) has any of the workers run a job, and waits for its result: the text in upper case."""
+
+    def round(self, adapters, name):
+        results = race(adapters, 2, "shout", name)
+        require(all(result == name.upper() for result in results if isinstance(result, str)), Violation(results))
+        require(set(results) == {name.upper()}, Disturbed(results))
+
+
+class Broadcast(Contract):
+    """say(texts) reaches every process, once and in order. heard() returns what has arrived since the last call."""
+    WAIT_SECONDS = 15
+
+    def __init__(self):
+        self.heard = collections.defaultdict(list)
+
+    def round(self, adapters, name):
+        self.have_heard(adapters, [])  # waits until all have started
+        for number, speaker in enumerate(adapters):
+            texts = [f"{name}-{number}-{line}" for line in range(5)]
+            speaker.call("say", texts)
+            require(wait_until(lambda: self.have_heard(adapters, texts), self.WAIT_SECONDS), Disturbed(texts))
+            for adapter in adapters:
+                heard = [text for text in self.heard[adapter] if text in texts]
+                require(heard == texts, Violation(f"out of order: {heard}"))
+
+    def have_heard(self, adapters, texts):
+        for adapter in adapters:
+            heard = self.heard[adapter]
+            heard += adapter.call("heard")
+            require(len(set(heard)) == len(heard), Violation(f"a message came twice: {heard[-20:]}"))
+        return all(set(texts) <= set(self.heard[adapter]) for adapter in adapters)
+
+
+class Timers(Broadcast):
+    """schedule(name) sets a timer, which every process hears once. Timers rely on the `expired` event, so they wait
+    while one of a key's three homes is down."""
+    HOMES = 3
+
+    def __init__(self):
+        super().__init__()
+        self.waiting, self.survivors = [], []
+
+    def round(self, adapters, name):
+        self.have_heard(adapters, [])  # waits until all have started
+        timers = [f"{name}-{number}" for number in range(len(adapters))]
+        for adapter, timer in zip(adapters, timers):
+            adapter.call("schedule", timer)
+        if len(adapters) < self.HOMES:
+            self.waiting, self.survivors = self.waiting + timers, adapters
+            return
+        require(wait_until(lambda: self.have_heard(adapters, timers), self.WAIT_SECONDS), Disturbed(timers))
+
+    def finish(self, adapters):
+        expect_soon(lambda: self.have_heard(self.survivors, self.waiting), "the timers of the outage have fired")
+        self.waiting = []

@@ -1,4 +1,4 @@
-"""frameworks.py LANGUAGE [FRAMEWORK...]: tests frameworks that rely on MULTI, Lua or streams.
+"""frameworks.py ENTRY [FRAMEWORK...]: tests frameworks that rely on MULTI, Lua, streams or messages.
 
 Three processes use a framework at once, each through its own node. Each node in turn is killed and started again.
 The adapters (frame/adapter.py) use only the frameworks' public interfaces.
@@ -14,26 +14,30 @@ sys.path.insert(0, os.path.join(HERE, "../frame"))
 import cluster  # noqa: E402
 import tap  # noqa: E402
 from adapter import Adapter, CallError  # noqa: E402
-from contracts import Counter, Disturbed, Limiter, Lock, Queue  # noqa: E402
+from contracts import Broadcast, Counter, Disturbed, Limiter, Lock, Queue, RemoteCall, Timers  # noqa: E402
 from load import Load  # noqa: E402
 
 PROGRAMS = {"node": ["node", f"{HERE}/node/adapters.js"], "php": ["/usr/bin/php", f"{HERE}/php/adapters.php"],
+            "messaging": ["node", f"{HERE}/messaging/adapters.js"],
             "python": ["/usr/bin/python3", f"{HERE}/python/adapters.py"],
             "ruby": ["/usr/bin/sidekiq", "--concurrency", "2", "--require", f"{HERE}/ruby/adapter.rb"]}
 FRAMEWORKS = {
+    "messaging": {"socket.io": Broadcast(), "bull": Queue(redelivers=True), "bull-results": RemoteCall(),
+                  "redis-scheduler": Timers()},
     "node": {"redlock": Lock(), "redis-semaphore": Lock(holders=2), "rate-limiter-flexible": Limiter(),
              "rsmq": Queue(redelivers=True), "bullmq": Queue(redelivers=True),
              "moleculer-channels": Queue(redelivers=True)},
     "php": {"symfony-lock": Lock(), "laravel-throttle": Limiter(), "laravel-queue": Queue(redelivers=True),
             "php-sessions": Counter()},
-    "python": {"django-redis": Counter(), "limits": Limiter(), "celery": Queue(redelivers=False)},
+    "python": {"django-redis": Counter(), "limits": Limiter(), "celery": Queue(redelivers=False),
+               "celery-results": RemoteCall(), "rq": Queue(redelivers=False)},
     "ruby": {"sidekiq": Queue(redelivers=False)},
 }
 ROUNDS, VICTIMS = (3, [0]) if os.environ.get("COMPAT_QUICK") == "1" else (10, [0, 1, 2])
 
 
 class SupervisedAdapter(Adapter):
-    """Restarts a worker that has exited, as its supervisor would. Celery exits if BRPOP gets -UNKNOWN."""
+    """Restarts a worker that has exited, as its supervisor would. Celery and RQ exit on -UNKNOWN."""
 
     def call(self, *words):
         try:
@@ -88,16 +92,16 @@ def expect_agreement(nodes):
 
 
 def main():
-    language, *chosen = sys.argv[1:]
+    entry, *chosen = sys.argv[1:]
     report = tap.Report()
     with cluster.running() as nodes:
-        for framework in chosen or FRAMEWORKS[language]:
-            kind = SupervisedAdapter if framework == "celery" else Adapter
+        for framework in chosen or FRAMEWORKS[entry]:
+            kind = SupervisedAdapter if framework in ("celery", "celery-results", "rq") else Adapter
             with contextlib.ExitStack() as stack:
                 adapters = [stack.enter_context(contextlib.closing(
-                    kind(["env", f"FRAMEWORK={framework}", f"PORT={port}", *PROGRAMS[language]])))
+                    kind(["env", f"FRAMEWORK={framework}", f"PORT={port}", *PROGRAMS[entry]])))
                     for port in nodes.ports]
-                trial = Trial(nodes, adapters, framework, FRAMEWORKS[language][framework])
+                trial = Trial(nodes, adapters, framework, FRAMEWORKS[entry][framework])
                 if report.check(f"{framework} works through all nodes at once", trial.run_strictly):
                     for victim in VICTIMS:
                         report.check(f"{framework} survives the death of node {victim}", trial.survive, victim)

@@ -6,6 +6,7 @@ import sys
 import threading
 
 URL = f"redis://127.0.0.1:{os.environ['PORT']}"
+WAIT_SECONDS = 15
 
 
 def serve(*functions):
@@ -48,14 +49,21 @@ def run_limits():
 
 def run_celery():
     import celery
-    app = celery.Celery(broker=URL)
-    app.conf.update(worker_enable_remote_control=False,  # needs publish/subscribe
-                    task_publish_retry=False, broker_transport_options={"max_retries": 1})
+    app = celery.Celery(broker=URL, backend=URL)
+    app.conf.update(task_publish_retry=False, broker_transport_options={"max_retries": 1})
     done = queue.SimpleQueue()
 
-    @app.task(name="record", lazy=False)
+    @app.task(name="record", lazy=False, ignore_result=True)
     def record(job):
         done.put(job)
+
+    @app.task(name="upper", lazy=False)
+    def upper(text):
+        return text.upper()
+
+    def shout(text):
+        assert app.control.ping(timeout=WAIT_SECONDS, limit=2), "no worker answers remote control"
+        return upper.delay(text).get(timeout=WAIT_SECONDS, disable_sync_subtasks=False)
 
     def push(job, delayed):
         record.apply_async([job], countdown=0.01 if delayed else None)
@@ -64,9 +72,35 @@ def run_celery():
         return [done.get() for _ in range(done.qsize())]
 
     celery.signals.worker_ready.connect(
-        lambda **_: threading.Thread(target=serve, args=[push, work], daemon=True).start(), weak=False)
-    app.Worker(pool="solo", quiet=True, without_gossip=True, without_mingle=True, without_heartbeat=True).start()
+        lambda **_: threading.Thread(target=serve, args=[push, work, shout], daemon=True).start(), weak=False)
+    app.Worker(pool="solo", quiet=True, hostname=f"worker{os.getpid()}").start()
     os._exit(1)  # stops answering calls as soon as the worker has ended
 
 
-{"django-redis": run_django_redis, "limits": run_limits, "celery": run_celery}[os.environ["FRAMEWORK"]]()
+def run_rq():
+    import redis
+    import rq
+    jobs = rq.Queue(connection=redis.Redis.from_url(URL))
+    done = queue.SimpleQueue()
+
+    class Worker(rq.SimpleWorker):
+        def execute_job(self, job, source):
+            super().execute_job(job, source)
+            done.put(job.return_value())  # from the job's stream of results
+
+    def push(job, _delayed):
+        jobs.enqueue("os.path.basename", f"/jobs/{job}")
+
+    def work():
+        return [done.get() for _ in range(done.qsize())]
+
+    sys.stdout = sys.stderr  # for RQ's log
+    threading.Thread(target=serve, args=[push, work], daemon=True).start()
+    try:
+        Worker([jobs], connection=jobs.connection).work(logging_level="WARNING")
+    finally:
+        os._exit(1)
+
+
+{"django-redis": run_django_redis, "limits": run_limits, "celery": run_celery, "celery-results": run_celery,
+ "rq": run_rq}[os.environ["FRAMEWORK"]]()

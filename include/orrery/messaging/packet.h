@@ -19,14 +19,14 @@ constexpr LoopMask MaskOf(size_t loop) {
 /// One item of a packet. All types have the same fields, so that a reader can skip an unknown type.
 struct Record {
   enum class Type : uint8_t {
-    kHello = 1,      ///< the sender may have lost records in either direction, and asks for a snapshot
-    kSnapshot = 2,   ///< all interests of the sender follow, and replace the earlier ones
-    kInterest = 3,   ///< `number` clients of the sender listen to the topic
-    kMessage = 4,    ///< `payload` was published to the topic
-    kSync = 5,       ///< asks for a kSynced with the same `number`
-    kSynced = 6,     ///< the sender has processed everything before that kSync
-    kKeyChange = 7,  ///< the key `name` has changed; see KeyChange
-    kDropCaches = 8,
+    kHello = 1,       ///< the sender may have lost records in either direction, and asks for a snapshot
+    kSnapshot = 2,    ///< all interests of the sender follow, and replace the earlier ones
+    kInterest = 3,    ///< `number` clients of the sender listen to the topic
+    kMessage = 4,     ///< `payload` was published to the topic
+    kSync = 5,        ///< asks for a kSynced with the same `number`
+    kSynced = 6,      ///< the sender has processed everything before that kSync
+    kKeyChange = 7,   ///< the key `name` has changed; see KeyChange
+    kDropCaches = 8,  ///< `number` is a DropCause
   };
 
   Type type = Type::kHello;
