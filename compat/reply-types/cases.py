@@ -369,6 +369,7 @@ DIFFERENT = [
     (r"COMMAND DOCS", r"\.[^.]+(\.subcommands\.[^.]+)?", "a command that only one of the two has"),
     (r"COMMAND DOCS.*", r"\.client\.subcommands\.[^.]+", "a command that only one of the two has"),
     (r"COMMAND DOCS.*", r".*\.lolwut\.complexity", "LOLWUT draws the ring"),
+    (r"COMMAND DOCS.*", r"\.z(rev)?rank\.arguments\[\]\.(token|flags)", "WITHSCORE is newer than Redis 7.0"),
     (r"COMMAND INFO.*", r".*\.notes", "key specifications have no notes"),
     (r"COMMAND DOCS.*", r".*\.(monitor|p?sync)\.complexity", "every command here states its complexity"),
     (r"PFDEBUG DECODE sketch", r"", "there is no sparse encoding"),

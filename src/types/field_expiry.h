@@ -15,7 +15,7 @@ namespace orrery::types {
 ///     0 if the row has a value, else 1 | deadline (8, big-endian) | element part of the row key
 ///
 /// A row has no value if one node deleted the field while another one set its expiry. Such a row does not
-/// count as a field, but it must be purged all the same.
+/// count as a field, but it must still be purged.
 std::optional<std::string> FieldExpiryOrderOf(std::string_view element_bytes, const causality::Row& row);
 
 /// Reads that index as it was before the command. Lives on the stack.

@@ -26,7 +26,7 @@ class FieldCallParser {
     return call_;
   }
 
-  /// The last two parameters are error texts. An empty too_short stands for the usual arity error.
+  /// The last two parameters are error texts. An empty too_short means the usual arity error.
   bool TakeFields(size_t args_each, std::string_view too_short, std::string_view bad_count) {
     if (call_.first != 0) return Fail("ERR FIELDS keyword specified multiple times");
     if (left() < 2) return Fail(too_short.empty() ? WrongArityText(name_) : std::string(too_short));
