@@ -55,7 +55,7 @@ TEST_F(CopyCounterTest, CountsOnlySyncedHomesAsOnDisk) {
   net_.Settle();
   for (size_t synced = 0; synced < 3; ++synced) {
     EXPECT_EQ(Copies(home(1), 3, 100, /*on_disk=*/true), synced);
-    SlotReplica& replica = home(synced).slots.At(kSlot);
+    SlotReplica& replica = home(synced).slots().At(kSlot);
     replica.MarkSynced(replica.clock());
   }
   EXPECT_EQ(Copies(fallback(), 3, 0, /*on_disk=*/true), 3u);
