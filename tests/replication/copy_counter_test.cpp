@@ -49,6 +49,7 @@ TEST_F(CopyCounterTest, AnyNodeCanCountCopies) {
 }
 
 TEST_F(CopyCounterTest, CountsOnlySyncedHomesAsOnDisk) {
+  for (size_t i = 0; i < 3; ++i) home(i).marks_synced = false;
   const EventPtr event = home(0).Set(kSlot, "k", "v");
   Give(home(0), home(1), event);
   Give(home(0), home(2), event);

@@ -116,7 +116,9 @@ void TestNode::EndTurn() {
   slots_.SaveTouched(&touched);
   if (store_->HasPending()) {
     if (!store_->Commit(storage::Durability::kDisk).ok()) return outbox_.DropDurable();
-    for (const SlotId changed : touched) slot(changed).MarkSynced(slot(changed).clock());
+    for (const SlotId changed : touched) {
+      if (marks_synced) slot(changed).MarkSynced(slot(changed).clock());
+    }
     slots_.TrimBacklogs(context.self, [](SlotId) {});
   }
   catch_up.AfterCommit();

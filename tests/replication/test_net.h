@@ -116,6 +116,7 @@ class TestNode final : private CatchUpListener, private runtime::Transport {
   HintService hints;
   KeySurveyor survey;
   CopyCounter copies;
+  bool marks_synced = true;  ///< whether a commit counts as being on disk
 };
 
 /// Nodes and the links between them. Frames are delivered only in Step(). Node ids start at 1.
