@@ -169,9 +169,12 @@ bool StreamKey::Erase(StreamId id) {
 uint64_t StreamKey::Trim(const TrimRule& rule) {
   const uint64_t length = Length();
   if (length <= rule.keep) return 0;
-  const uint64_t gone = rule.is_approximate ? State().entries_added - length : 0;
+  // A limit below one node would let the stream grow forever. Redis's nodes are smaller if entries are large.
+  const bool rounds =
+      rule.is_approximate && (rule.limit >= kStreamNodeEntries || length - rule.keep < kStreamNodeEntries);
+  const uint64_t gone = rounds ? State().entries_added - length : 0;
   const auto round_down = [&](uint64_t count) {
-    if (!rule.is_approximate || count == length) return count;
+    if (!rounds || count == length) return count;
     return count - std::min(count, (gone + count) % kStreamNodeEntries);
   };
   const uint64_t most = round_down(std::min(length - rule.keep, rule.limit));

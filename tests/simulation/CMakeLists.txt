@@ -9,7 +9,7 @@ endif()
 set(simulation_sources
   checkers.cpp checkers_at_rest.cpp checkers_incarnations.cpp checkers_damage.cpp client_gate.cpp cluster.cpp cluster_operations.cpp copies.cpp derived.cpp describe.cpp element_check.cpp history.cpp key_kinds.cpp linearizability.cpp nemesis.cpp network.cpp
   options.cpp queue_check.cpp replay.cpp run.cpp scale/detector_scale.cpp scale/gossip_scale.cpp
-  scale/ring_scale.cpp scale/scale.cpp scheduler.cpp shared_rings.cpp sim_executor.cpp sim_loop.cpp sim_node.cpp sketch_check.cpp survey_check.cpp
+  scale/ring_scale.cpp scale/scale.cpp scheduler.cpp shared_rings.cpp sim_executor.cpp sim_loop.cpp sim_node.cpp sketch_check.cpp stream_check.cpp survey_check.cpp
   transactions/batch_client.cpp transactions/isolation_check.cpp transactions/transaction_checkers.cpp
   transactions/transaction_kinds.cpp workload.cpp)
 add_library(orrery_simulation STATIC ${simulation_sources})

@@ -356,6 +356,9 @@ void Checkers::OnCallReply(const Call& call) {
   for (const Operation* operation : call.operations) {
     // The command removed nothing that a client could see. The event may have purged an expired key.
     if (operation->response && operation->response->reply == ":0\r\n") continue;
+    // A consumer group has delivered nothing, but may have merged its watermarks.
+    if (operation->args[0] == "XREADGROUP" && operation->response && operation->response->reply == "*-1\r\n")
+      continue;
     const auto& executions = operation->executions;
     if (std::any_of(executions.begin(), executions.end(),
                     [](const Execution& e) { return e.made.counter != 0; }))

@@ -18,7 +18,7 @@ namespace orrery::simulation {
 /// Watches a cluster and fails it as soon as it breaks a promise. A failure names the checker, as listed in
 /// docs/simulation.md: once, exact, voided, monotone, contiguous, copies, survives, fresh, converge, counter,
 /// sketch, elements, queue, mismatch, order, available, derived, linear, refused, twice, pruned, bounded,
-/// dropped, left, transferred.
+/// dropped, left, transferred, stream.
 class Checkers final : public ClusterWatcher {
  public:
   explicit Checkers(Cluster* cluster);
@@ -110,6 +110,7 @@ class Checkers final : public ClusterWatcher {
   void CheckSketches();
   void CheckElements();
   void CheckQueues();
+  void CheckStreams();
   void CheckOrder();
   void CheckDerived();
   void CheckLinearizable();

@@ -13,6 +13,7 @@
 #include "simulation/queue_check.h"
 #include "simulation/replay.h"
 #include "simulation/sketch_check.h"
+#include "simulation/stream_check.h"
 
 namespace orrery::simulation {
 
@@ -162,6 +163,7 @@ void Checkers::CheckAtRest() {
   CheckSketches();
   CheckElements();
   CheckQueues();
+  CheckStreams();
   CheckSiblings();
   CheckOrder();
   CheckDerived();
@@ -284,6 +286,20 @@ void Checkers::CheckQueues() {
       const std::string difference =
           QueueDifference(history_, slot, replica->clock(), key, operations_, expect_answers_);
       if (!difference.empty()) Fail("queue", difference);
+    }
+  }
+}
+
+void Checkers::CheckStreams() {
+  for (SlotId slot : cluster_.slots()) {
+    SimNode& home = cluster_.node(cluster_.IndexOf(cluster_.Homes(slot).front()));
+    const SlotReplica* replica = home.ShardOf(slot).slots().Find(slot);
+    if (replica == nullptr) continue;
+    for (const std::string& key : cluster_.KeysOf(slot)) {
+      if (key[0] != 'u') continue;
+      const std::string difference =
+          StreamDifference(history_, home.StoreOf(slot), replica->clock(), key, operations_);
+      if (!difference.empty()) Fail("stream", difference);
     }
   }
 }

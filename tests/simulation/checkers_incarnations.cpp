@@ -6,6 +6,7 @@
 #include "orrery/storage/row_key.h"
 #include "simulation/checkers.h"
 #include "simulation/describe.h"
+#include "simulation/stream_check.h"
 
 namespace orrery::simulation {
 
@@ -102,7 +103,7 @@ void Checkers::CheckSiblings() {
         if (cell.kind == causality::CellKind::kValue) ++values[cell.dot.actor];
       }
       for (const auto& [actor, count] : values) {
-        if (count < 2 || name.starts_with('c')) continue;
+        if (count <= ValuesPerActorMax(row_key) || name.starts_with('c')) continue;
         Fail("bounded", "slot " + std::to_string(slot) + " has several values of " + DescribeActor(actor) +
                             " in " + name);
       }

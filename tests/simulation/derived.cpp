@@ -31,7 +31,8 @@ bool Agree(const types::KeySummary& kept, const types::KeySummary& computed) {
   if (kept.has_head != computed.has_head || kept.has_string != computed.has_string) return false;
   for (size_t i = 0; i < kept.tags.size(); ++i) {
     const types::TagSummary &a = kept.tags[i], &b = computed.tags[i];
-    if (a.elements != b.elements || a.rows != b.rows || a.digest != b.digest) return false;
+    if (a.elements != b.elements || a.rows != b.rows || a.digest != b.digest || a.entries != b.entries)
+      return false;
     if (a.newest_is_exact && b.newest_is_exact && a.newest != b.newest) return false;
   }
   return true;

@@ -234,6 +234,44 @@ Command ChooseForNamedPlaces(const Draw& draw, const std::string& key) {
   return {"ZRANGE", key, "0", "-1"};
 }
 
+std::string RecentId(const Draw& draw) {
+  if (draw.contexts.empty()) return "0";
+  return draw
+      .contexts[draw.contexts.size() - 1 - draw.random.Below(std::min<size_t>(draw.contexts.size(), 6))];
+}
+
+Command ChooseForStreams(const Draw& draw, const std::string& key) {
+  const uint64_t dice = draw.random.Below(100);
+  const std::string consumer = ElementName(draw), count = std::to_string(1 + draw.random.Below(2));
+  if (dice < (draw.contexts.empty() ? 15U : 1U)) return {"XGROUP", "CREATE", key, "g", "0", "MKSTREAM"};
+  if (dice < 35) return {"XADD", key, "*", "f", TextValue(draw)};
+  if (dice < 52) return {"XREADGROUP", "GROUP", "g", consumer, "COUNT", count, "STREAMS", key, ">"};
+  if (dice < 58)
+    return {"XREADGROUP",         "GROUP", "g", consumer, "COUNT", count, "BLOCK", "300", "STREAMS", key,
+            draw.any_key(key[0]), ">",     ">"};
+  if (dice < 62) return {"XREADGROUP", "GROUP", "g", consumer, "COUNT", count, "STREAMS", key, "0"};
+  if (dice < 76) return {"XACK", key, "g", RecentId(draw), RecentId(draw)};
+  if (dice < 84) return {"XCLAIM", key, "g", consumer, "0", RecentId(draw), RecentId(draw)};
+  if (dice < 88) return {"XAUTOCLAIM", key, "g", consumer, "50", "-", "COUNT", "3"};
+  if (dice < 90) return {"XDEL", key, RecentId(draw)};
+  if (dice < 92) return {"XTRIM", key, "MAXLEN", "25"};
+  if (dice < 94) return {"XINFO", "STREAM", key, "FULL"};
+  return {"XREAD", "BLOCK", "100", "STREAMS", key, dice < 96 ? "$" : RecentId(draw)};
+}
+
+Command ChooseForUnstableStreams(const Draw& draw, const std::string& key) {
+  const uint64_t dice = draw.random.Below(100);
+  if (dice < 65) return ChooseForStreams(draw, key);
+  if (dice < 75) return {"XGROUP", "CREATE", key, "g", "$", "MKSTREAM"};
+  if (dice < 82) return {"XADD", key, std::to_string(draw.wall_ms / 500 * 500 + 500), "f", TextValue(draw)};
+  if (dice < 85) return {"XGROUP", "SETID", key, "g", RecentId(draw)};
+  if (dice < 87) return {"XGROUP", "DESTROY", key, "g"};
+  if (dice < 89) return {"XGROUP", "DELCONSUMER", key, "g", ElementName(draw)};
+  if (dice < 93) return {"RENAME", key, draw.any_key('v')};
+  if (dice < 96) return {"PEXPIRE", key, "300"};
+  return dice < 99 ? Command{"DEL", key} : Command{"SET", key, "text", "PX", "200"};
+}
+
 constexpr KeyKind kKinds[] = {
     {'a', "registers and counters mixed", ChooseForRegister},
     {'b', "counters", ChooseForCounter},
@@ -254,6 +292,8 @@ constexpr KeyKind kKinds[] = {
     {'r', "accounts", ChooseForAccounts},
     {'s', "elements that move between lists", ChooseForMovedElements},
     {'t', "twins", ChooseForTwins},
+    {'u', "streams with a group", ChooseForStreams},
+    {'v', "streams that come and go", ChooseForUnstableStreams},
     {'w', "watched counters", ChooseForWatched},
     {'x', "mixed batches", ChooseForMixedBatches},
 };

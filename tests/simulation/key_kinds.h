@@ -15,7 +15,8 @@ struct Draw {
   runtime::Random& random;
   uint64_t number;   ///< grows with every command, to make values distinct
   uint64_t wall_ms;  ///< without clock skew
-  /// The causal contexts of the key that clients have received, oldest first.
+  /// The causal contexts of the key that clients have received, oldest first. For a stream: the IDs that
+  /// consumers have received.
   const std::vector<std::string>& contexts;
   /// Returns a random key of the given kind, in any slot.
   std::function<std::string(char kind)> any_key;
@@ -48,6 +49,8 @@ struct KeyKind {
 /// m: sets, sometimes overwritten by a string; also combined and moved across slots
 /// n, o, p, q: sets, hashes, lists of distinct values, and sorted sets with geo positions. Elements are only
 /// added and removed by name, or all removed by DEL.
+/// u: streams with one consumer group; see stream_check.h
+/// v: streams that are also deleted, moved and rewound, and get explicit IDs
 /// r, s, t, w, x: see transactions/transaction_kinds.h
 Command ChooseCommand(const Draw& draw, const std::string& key);
 

@@ -31,6 +31,8 @@ void DrawFaults(runtime::Random* random, Options* options) {
 // One key of each kind, so that clients compete for it; or many keys; or two keys of a single kind.
 void DrawKeys(runtime::Random* random, Options* options) {
   const uint64_t dice = random->Below(6);
+  // Streams need many commands on one key, so they get runs of their own.
+  if (dice == 2 && options->seed % 2 == 0) options->kinds = "uuv";
   options->keys_per_slot = dice == 1 ? 10 * options->kinds.size() : options->kinds.size();
   if (dice != 0) return;
   options->kinds = std::string(1, options->kinds[random->Below(options->kinds.size())]);

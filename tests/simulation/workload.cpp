@@ -5,6 +5,7 @@
 
 #include "orrery/base/check.h"
 #include "simulation/describe.h"
+#include "simulation/stream_check.h"
 
 namespace orrery::simulation {
 namespace {
@@ -183,6 +184,10 @@ void Workload::OnReply(Call* call, std::string reply) {
 }
 
 void Workload::Remember(const Call& call) {
+  if (call.args[0] == "XREADGROUP") {
+    const std::string& key = *(std::find(call.args.begin(), call.args.end(), "STREAMS") + 1);
+    for (std::string& id : IdsInReadReply(*call.reply, key)) contexts_[key].push_back(std::move(id));
+  }
   if (call.args[0] != "DGET" && call.args[0] != "DPUT") return;
   if (call.reply->front() != '-') contexts_[call.args[1]].push_back(FirstBulk(*call.reply));
 }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "simulation/scenarios/scenario.h"
+#include "simulation/stream_check.h"
 
 namespace orrery::simulation {
 namespace {
@@ -17,6 +18,7 @@ class MergeScenario : public testing::Test {
  protected:
   static Options WithAllKinds() {
     Options options = Scenario::Sizes();
+    options.kinds += 'u';
     options.keys_per_slot = options.kinds.size();
     return options;
   }
@@ -67,6 +69,34 @@ TEST_F(MergeScenario, AddsOnBothSidesAllSurvive) {
   EXPECT_EQ(B('m', "SADD", {"blue"}), ":1\r\n");
   Heal();
   EXPECT_EQ(ReadSorted('m', "SMEMBERS"), (Words{"blue", "green", "red"}));
+}
+
+TEST_F(MergeScenario, StreamIdsOfBothSidesDiffer) {
+  EXPECT_EQ(Both('u', "XADD", {"5-*", "side", "both"}), "$3\r\n5-0\r\n");
+  Partition();
+  EXPECT_NE(A('u', "XADD", {"5-*", "side", "a"}), B('u', "XADD", {"5-*", "side", "b"}));
+  Heal();
+  EXPECT_EQ(Both('u', "XLEN"), ":3\r\n");
+  EXPECT_EQ(Both('u', "XADD", {"6-*", "side", "both"}), "$3\r\n6-0\r\n");
+}
+
+TEST_F(MergeScenario, GroupDeliversEntriesBelowItsLastDeliveredId) {
+  const auto consume = [&](size_t node) {
+    const Command read = {"XREADGROUP", "GROUP", "g", "c", "COUNT", "1", "STREAMS", s_.Key('u'), ">"};
+    return IdsInReadReply(s_.Await(s_.Send(node, read)), s_.Key('u'));
+  };
+  s_.Await(s_.Send(s_.home(0), {"XGROUP", "CREATE", s_.Key('u'), "g", "0", "MKSTREAM"}));
+  Both('u', "XADD", {"1", "f", "v"});
+  consume(s_.home(0));
+  Partition();
+  A('u', "XACK", {"g", "1"});
+  B('u', "XCLAIM", {"g", "d", "0", "1"});
+  for (const char* id : {"2", "3"}) A('u', "XADD", {id, "f", "v"});
+  B('u', "XADD", {"4", "f", "v"});
+  EXPECT_EQ(consume(s_.away(1)), Words{"4-0"});
+  Heal();
+  EXPECT_EQ(Read('u', "XPENDING", {"g"}), (Words{"4-0", "4-0", "c", "1"}));
+  for (const Words& next : {Words{"2-0"}, Words{"3-0"}, Words{}}) EXPECT_EQ(consume(s_.home(0)), next);
 }
 
 TEST_F(MergeScenario, FieldsOfBothSidesSurviveAndCountsAddUp) {

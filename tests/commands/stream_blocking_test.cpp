@@ -1,0 +1,84 @@
+// XREAD and XREADGROUP from the entry node to the slots' coordinators, with virtual time.
+
+#include <gtest/gtest.h>
+
+#include "commands/fake_cluster.h"
+#include "commands/reply_bytes.h"
+
+namespace orrery::commands {
+namespace {
+
+class StreamBlocking : public testing::Test {
+ protected:
+  // The keys a and b are in different slots.
+  StreamBlocking() {
+    for (const char* key : {"a", "b"}) cluster_.Run({"XGROUP", "CREATE", key, "g", "$", "MKSTREAM"});
+  }
+  const std::optional<std::string>& Block(const std::vector<std::string_view>& args) {
+    cluster_.Start(args, &replies_.emplace_back());
+    cluster_.Settle();
+    return replies_.back();
+  }
+  const std::optional<std::string>& Consume(std::string_view group) {
+    return Block({"XREADGROUP", "GROUP", group, "c", "BLOCK", "0", "STREAMS", "a", "b", ">", ">"});
+  }
+  // Returns the reply of a reader that gets only this entry.
+  std::string Add(const std::string& key, const std::string& id) {
+    return "*1\r\n*2\r\n$1\r\n" + key + "\r\n*1\r\n*2\r\n" + cluster_.Run({"XADD", key, id, "f", "v"}) +
+           Array({"f", "v"});
+  }
+
+  std::deque<std::optional<std::string>> replies_;
+  FakeCluster cluster_;
+};
+
+TEST_F(StreamBlocking, EntryWakesAllReadersAndOneConsumerOfEachGroup) {
+  for (const char* key : {"a", "b"}) cluster_.Run({"XGROUP", "CREATE", key, "h", "$"});
+  const auto& ahead = Block({"XREAD", "BLOCK", "0", "STREAMS", "b", "1"});
+  const auto &first = Consume("g"), &second = Consume("g"), &other_group = Consume("h");
+  const auto& reader = Block({"XREAD", "BLOCK", "0", "STREAMS", "a", "b", "$", "$"});
+  const auto& of_last = Block({"XREAD", "BLOCK", "0", "STREAMS", "b", "+"});
+  const std::string one = Add("b", "1");
+  for (const auto& reply : {first, other_group, reader, of_last}) EXPECT_EQ(reply, one);
+  EXPECT_FALSE(ahead || second);
+  const std::string two = Add("b", "2");
+  EXPECT_EQ(ahead, two);
+  EXPECT_EQ(second, two);
+  EXPECT_EQ(cluster_.Run({"XREAD", "STREAMS", "b", "+"}), two);
+}
+
+TEST_F(StreamBlocking, DollarKeepsItsMeaningWhileTheCoordinatorChanges) {
+  Add("a", "1");
+  const auto& reply = Block({"XREAD", "BLOCK", "0", "STREAMS", "a", "$"});
+  cluster_.Fail(SlotOf("a"), replication::Response{replication::Outcome::kClusterDown, ""});
+  cluster_.SendBlockedAway(SlotOf("a"));
+  cluster_.Settle();
+  cluster_.Fail(SlotOf("a"), std::nullopt);
+  const std::string missed = Add("a", "2");
+  EXPECT_FALSE(reply);
+  cluster_.Advance(1000);
+  EXPECT_EQ(reply, missed);
+}
+
+TEST_F(StreamBlocking, ConsumerLearnsThatItsGroupOrKeyIsGone) {
+  const auto& first = Consume("g");
+  cluster_.Run({"XGROUP", "DESTROY", "b", "g"});
+  EXPECT_EQ(first, "-NOGROUP the consumer group this client was blocked on no longer exists\r\n");
+  cluster_.Run({"XGROUP", "CREATE", "b", "g", "$"});
+  const auto& second = Consume("g");
+  cluster_.Run({"SET", "a", "text"});
+  EXPECT_EQ(second, "-UNBLOCKED the stream key no longer exists\r\n");
+}
+
+TEST_F(StreamBlocking, DeliveredEntriesArriveAlthoughAnotherSlotFails) {
+  const std::string entry = Add("b", "1");
+  cluster_.on_run = [&](const replication::Request& request) {
+    if (request.args[0] == "XREADGROUP")
+      cluster_.Fail(SlotOf("a"), replication::Response{replication::Outcome::kNoReplicas, ""});
+  };
+  EXPECT_EQ(Consume("g"), entry);
+  EXPECT_TRUE(Consume("g").value_or("").starts_with("-NOREPLICAS"));
+}
+
+}  // namespace
+}  // namespace orrery::commands

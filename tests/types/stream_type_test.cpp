@@ -1,0 +1,141 @@
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "orrery/types/consumer_group.h"
+#include "orrery/types/dump.h"
+#include "types/two_replicas.h"
+
+namespace orrery::types {
+namespace {
+
+class StreamTypeTest : public TwoReplicas<StreamKey, 's'> {
+ protected:
+  StreamTypeTest() {
+    RunEverywhere([](StreamKey& key) {
+      key.Create();
+      ConsumerGroup(&key, "g").Create({});
+    });
+  }
+  // Each digit becomes an entry with this ID, and with the digit as its fields.
+  static KeyCommand Add(const std::string& digits) {
+    return [digits](StreamKey& key) {
+      for (const char digit : digits) EXPECT_TRUE(key.Append(static_cast<uint64_t>(digit - '0'), 0, {digit}));
+    };
+  }
+  static KeyCommand Deliver(uint64_t count, const std::string& expected) {
+    return [=](StreamKey& key) {
+      ConsumerGroup group(&key, "g");
+      std::string got;
+      const auto ids =
+          group.cursor().Advance(count, [&](StreamId, std::string_view fields) { got += fields; });
+      for (const StreamId id : ids) group.AddPending({id, "ann", 0, 1});
+      EXPECT_EQ(got, expected);
+    };
+  }
+  static KeyCommand AddAndDeliver(const std::string& digits) {
+    return [digits](StreamKey& key) { Add(digits)(key), Deliver(9, digits)(key); };
+  }
+};
+
+TEST_F(StreamTypeTest, LateEntriesAreDeliveredOnceByEitherCoordinator) {
+  RunApart(AddAndDeliver("26"), Add("1357"));
+  Run(a_, [](StreamKey& key) { EXPECT_EQ(GroupCursor(&key, "g").Lag(), 4U); });
+  RunEverywhere(Deliver(1, "1"));
+  a_.Apply(*Run(b_, Deliver(1, "3")));
+  RunEverywhere(Deliver(9, "57"));
+  EXPECT_FALSE(Run(b_, Deliver(9, "")));
+  Run(b_, [](StreamKey& key) { EXPECT_EQ(GroupCursor(&key, "g").Lag(), 0U); });
+}
+
+TEST_F(StreamTypeTest, LateEntryOfAPrunedIncarnationIsDelivered) {
+  RunApart(AddAndDeliver("2"), Add("1"));
+  a_.PruneIncarnationsOf(b_.actor());
+  Run(a_, Deliver(9, "1"));
+  Run(a_, Deliver(9, ""));
+}
+
+TEST_F(StreamTypeTest, CopyStillOwesTheLateEntries) {
+  RunApart(AddAndDeliver("13"), Add("2"));
+  RunEverywhere([](StreamKey& key) {
+    StreamValue value = key.Export();
+    key.Remove();
+    key.Import(std::move(value));
+  });
+  Run(b_, Deliver(9, "23"));
+}
+
+TEST_F(StreamTypeTest, GroupGetsBothEntriesWithTheSameId) {
+  RunApart(AddAndDeliver("12"), [](StreamKey& key) { Add("1")(key), key.Append(2, 0, "x"); });
+  Run(a_, [](StreamKey& key) { EXPECT_EQ(key.Length(), 2U); });
+  Run(a_, Deliver(9, "x"));
+}
+
+TEST_F(StreamTypeTest, TrimmingKeepsWhatItHasNotSeen) {
+  RunApart([](StreamKey& key) { Add("28")(key), key.Trim({0, StreamId{9, 0}}); }, Add("1"));
+  Run(a_, Deliver(9, "1"));
+  Run(b_, [](StreamKey& key) { EXPECT_FALSE(key.Append(8, 0, "")); });
+}
+
+TEST_F(StreamTypeTest, AcknowledgementWinsOverAConcurrentClaim) {
+  RunEverywhere(AddAndDeliver("12"));
+  RunApart(
+      [](StreamKey& key) {
+        ConsumerGroup(&key, "g").Acknowledge({1, 0});
+      },
+      [](StreamKey& key) {
+        for (const uint64_t ms : {1U, 2U}) ConsumerGroup(&key, "g").UpdatePending({{ms, 0}, "bob", 0, 2});
+      });
+  Run(b_, [](StreamKey& key) {
+    EXPECT_EQ(ConsumerGroup(&key, "g").PendingCounts(), (std::map<std::string, uint64_t>{{"bob", 1}}));
+  });
+}
+
+TEST_F(StreamTypeTest, DeliveryThatOvertakesItsEntryDoesNotLookLikeADeletion) {
+  TestSlot producer(3);
+  const auto added = Run(producer, Add("1"));
+  a_.Apply(*added);
+  RunEverywhere(Deliver(1, "1"));
+  Run(b_, [](StreamKey& key) { EXPECT_TRUE(GroupCursor(&key, "g").MayLackDeliveredEntries()); });
+  b_.Apply(*added);
+  Run(b_, [](StreamKey& key) { EXPECT_FALSE(GroupCursor(&key, "g").MayLackDeliveredEntries()); });
+}
+
+TEST_F(StreamTypeTest, DescendsThroughDenseAndSparseIdsAndTrimsWholeNodes) {
+  std::vector<StreamId> ids;
+  Run(a_, [&](StreamKey& key) {
+    for (uint64_t i = 1; i <= 350; ++i) ids.push_back(*key.Append(i < 100 ? i : (i / 50) << 60, {}, ""));
+  });
+  Run(a_, [&](StreamKey& key) {
+    std::vector<StreamId> seen;
+    key.Descend({ids[3]}, [&](StreamId id, std::string_view) { return seen.push_back(id), true; });
+    EXPECT_TRUE(std::equal(seen.rbegin(), seen.rend(), ids.begin() + 3, ids.end()));
+    EXPECT_EQ(key.Trim({340, {}}), 10U);
+    EXPECT_EQ(key.Trim({0, {}, 189, true}), 90U);
+    EXPECT_EQ(key.Trim({0, ids[299], 1000, true}), 100U);
+    EXPECT_EQ(key.Trim({50, {}, 7, true}), 7U);
+    EXPECT_EQ(key.Trim({50, {}, 7, true}), 0U);
+  });
+}
+
+TEST(StreamDumpTest, DamageIsRefusedOrGivesAValidStream) {
+  DumpValue value;
+  value.type = KeyType::kStream;
+  value.stream.state = {{9, 0}, {3, 0}, 4};
+  value.stream.entries = {{{1, 7}, "\2\1k\1v"}, {{2, 0}, "\2\1k\2-5"}, {{4, 0}, "\2\1n\1w"}};
+  value.stream.groups["g"] = {{{2, 0}, 2}, {{"ann", 5}}, {{{1, 7}, "ann", 6, 1}}};
+  const std::string dump = WriteDump(value);
+  ASSERT_EQ(WriteDump(ReadDump(dump).value()), dump);
+  for (size_t i = 1; i < dump.size() - kDumpFooterBytes; ++i) {
+    EXPECT_FALSE(ReadDump(SealDump(dump.substr(0, i))));
+    for (const char byte : {'\0', '\1', '\x3f', '\x81', '\xff'}) {
+      std::string damaged = dump.substr(0, dump.size() - kDumpFooterBytes);
+      damaged[i] = byte;
+      const auto read = ReadDump(SealDump(damaged));
+      EXPECT_TRUE(!read || ReadDump(WriteDump(*read))) << i;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace orrery::types
