@@ -1,6 +1,10 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <array>
+#include <deque>
+#include <random>
+#include <set>
 
 #include "orrery/types/consumer_group.h"
 #include "orrery/types/dump.h"
@@ -116,6 +120,77 @@ TEST_F(StreamTypeTest, DescendsThroughDenseAndSparseIdsAndTrimsWholeNodes) {
     EXPECT_EQ(key.Trim({50, {}, 7, true}), 7U);
     EXPECT_EQ(key.Trim({50, {}, 7, true}), 0U);
   });
+}
+
+// Three coordinators add and deliver at once. Each gets the events of the other two in any interleaving.
+class RivalCoordinators {
+ public:
+  RivalCoordinators() {
+    for (size_t node = 0; node < kNodes; ++node) {
+      slots_.emplace_back(node + 1).set_observer(&index_);
+      Make(node, [](StreamKey& key, Names*) { key.Create(), ConsumerGroup(&key, "g").Create({}); });
+    }
+  }
+  void Add(size_t node, uint64_t gap) {
+    Make(node, [&](StreamKey& key, Names*) {
+      key.Append(key.State().last_id.ms + gap, 0, std::to_string(added_++));
+    });
+  }
+  void Deliver(size_t node, uint64_t count) {
+    Make(node, [&](StreamKey& key, Names* delivered) {
+      GroupCursor(&key, "g").Advance(count, [&](StreamId, std::string_view name) {
+        EXPECT_TRUE(known_[node].emplace(name).second) << "knowingly delivered again";
+        delivered->emplace(name);
+      });
+    });
+  }
+  void Receive(size_t node, size_t from, uint64_t count) {
+    for (uint64_t next = slots_[node].clock().Get(slots_[from].actor());
+         next < logs_[from].size() && count > 0; ++next, --count) {
+      const auto& [event, delivered] = logs_[from][next];
+      slots_[node].Apply(event);
+      known_[node].insert(delivered.begin(), delivered.end());
+    }
+  }
+  bool KnowsAllAsDelivered(size_t node) const { return known_[node].size() == added_; }
+
+  static constexpr size_t kNodes = 3;
+
+ private:
+  using Names = std::set<std::string>;
+
+  void Make(size_t node, const std::function<void(StreamKey&, Names*)>& command) {
+    Names delivered;
+    const auto event = slots_[node].Run([&](storage::Transaction& transaction) {
+      StreamKey key(&transaction, 0, "s");
+      command(key, &delivered);
+    });
+    if (event) logs_[node].emplace_back(*event, delivered);
+  }
+
+  DerivedIndex index_;
+  std::deque<TestSlot> slots_;
+  std::array<std::vector<std::pair<causality::Event, Names>>, kNodes> logs_;
+  std::array<Names, kNodes> known_;
+  size_t added_ = 0;
+};
+
+TEST(StreamRivalsTest, EveryEntryIsDeliveredAndNoneKnowinglyTwice) {
+  constexpr size_t kNodes = RivalCoordinators::kNodes;
+  for (uint64_t seed = 1; seed <= 150; ++seed) {
+    SCOPED_TRACE(seed);
+    std::mt19937_64 random(seed);
+    RivalCoordinators rivals;
+    for (int step = 0; step < 70; ++step) {
+      const uint64_t dice = random() % 3, node = random() % kNodes, size = 1 + random() % 4;
+      if (dice == 0) rivals.Add(node, size);
+      if (dice == 1) rivals.Deliver(node, size);
+      if (dice == 2) rivals.Receive(node, random() % kNodes, size * size);
+    }
+    for (size_t from = 0; from < kNodes; ++from) rivals.Receive(0, from, UINT64_MAX);
+    rivals.Deliver(0, UINT64_MAX);
+    ASSERT_TRUE(rivals.KnowsAllAsDelivered(0));
+  }
 }
 
 TEST(StreamDumpTest, DamageIsRefusedOrGivesAValidStream) {

@@ -18,7 +18,7 @@ class MergeScenario : public testing::Test {
  protected:
   static Options WithAllKinds() {
     Options options = Scenario::Sizes();
-    options.kinds += 'u';
+    options.kinds += "uv";
     options.keys_per_slot = options.kinds.size();
     return options;
   }
@@ -71,13 +71,16 @@ TEST_F(MergeScenario, AddsOnBothSidesAllSurvive) {
   EXPECT_EQ(ReadSorted('m', "SMEMBERS"), (Words{"blue", "green", "red"}));
 }
 
-TEST_F(MergeScenario, StreamIdsOfBothSidesDiffer) {
+TEST_F(MergeScenario, StreamIdsDifferBySideAndNeverGoBack) {
   EXPECT_EQ(Both('u', "XADD", {"5-*", "side", "both"}), "$3\r\n5-0\r\n");
   Partition();
   EXPECT_NE(A('u', "XADD", {"5-*", "side", "a"}), B('u', "XADD", {"5-*", "side", "b"}));
+  A('u', "XSETID", {"6"});
+  A('v', "XADD", {"5", "side", "a"});
+  B('v', "XADD", {"6", "side", "b"});
   Heal();
   EXPECT_EQ(Both('u', "XLEN"), ":3\r\n");
-  EXPECT_EQ(Both('u', "XADD", {"6-*", "side", "both"}), "$3\r\n6-0\r\n");
+  for (const char key : {'u', 'v'}) EXPECT_EQ(Both(key, "XADD", {"6-*", "side", "both"}), "$3\r\n6-1\r\n");
 }
 
 TEST_F(MergeScenario, GroupDeliversEntriesBelowItsLastDeliveredId) {
@@ -95,7 +98,7 @@ TEST_F(MergeScenario, GroupDeliversEntriesBelowItsLastDeliveredId) {
   B('u', "XADD", {"4", "f", "v"});
   EXPECT_EQ(consume(s_.away(1)), Words{"4-0"});
   Heal();
-  EXPECT_EQ(Read('u', "XPENDING", {"g"}), (Words{"4-0", "4-0", "c", "1"}));
+  ASSERT_EQ(Read('u', "XPENDING", {"g"}), (Words{"4-0", "4-0", "c", "1"}));
   for (const Words& next : {Words{"2-0"}, Words{"3-0"}, Words{}}) EXPECT_EQ(consume(s_.home(0)), next);
 }
 
