@@ -37,6 +37,7 @@ TEST_F(PushTest, MonitorQuotesTextAndHidesPasswords) {
   other_.Ask("echo a\r\n\"\xff");
   EXPECT_TRUE(listener_.Reply().ends_with(R"x(] "auth" "(redacted)")x"));
   EXPECT_TRUE(listener_.Reply().ends_with(R"(] "echo" "a\r\n\"\xff")"));
+  EXPECT_EQ(listener_.Ask("reset"), "RESET");
 }
 
 }  // namespace

@@ -15,6 +15,7 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../frame"))
 import cluster  # noqa: E402
 import tap  # noqa: E402
+from adapter import CallError  # noqa: E402
 from caches import MODES, NodeRedisCache, TrackingCache  # noqa: E402
 from load import Load  # noqa: E402
 from resp3 import Connection  # noqa: E402
@@ -77,10 +78,12 @@ class Trial:
                                 "all reads hit the caches")
 
     def stale(self):
+        """Leaves out keys that the node refuses to read, as it may during a partition."""
         truth = [list(self.plain[node].pipeline([f"GET {key}" for key in KEYS])) for node in READERS]
         return [f"{mode} at node {node} has {key} = {cached!r}, not {value!r}"
                 for (node, mode), cache in self.caches.items()
-                for key, cached, value in zip(KEYS, cache.read(KEYS)[0], truth[node]) if cached != value]
+                for key, cached, value in zip(KEYS, cache.read(KEYS)[0], truth[node])
+                if cached != value and not isinstance(value, CallError)]
 
     def command(self, node, line):
         return Connection(self.nodes.ports[node]).run(line)

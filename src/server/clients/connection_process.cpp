@@ -228,7 +228,7 @@ void ClientConnection::Run(const CommandEntry& entry, commands::Args args, size_
     if (!moved.empty()) return Reject(&entry, moved);
   }
   ++worker_.metrics().commands;
-  if (IsMonitored(worker_) && entry.full_name != "exec") FeedMonitors(*this, entry, args);
+  if (IsMonitored(worker_) && !IsMonitoredAtItsEnd(entry)) FeedMonitors(*this, entry, args);
   if (session_.tracking.is_on) worker_.tracking().BeforeCommand(*this, entry, args);
   const bool silent = TakeSilence();
   if (entry.handler != nullptr) return RunHere(entry, args, request_bytes, started_us, silent);

@@ -127,8 +127,7 @@ void ClientConnection::NarrowWindow(size_t reply_bytes) {
 void ClientConnection::Account(const CommandEntry& entry, std::string_view reply, uint64_t started_us,
                                const ArgumentPreview* preview, commands::Args args) {
   last_active_us_ = worker_.loop().MonotonicUs();
-  // Monitors see EXEC after its commands.
-  if (IsMonitored(worker_) && entry.full_name == "exec") FeedMonitors(*this, entry, {&entry.spec->name, 1});
+  if (IsMonitored(worker_) && IsMonitoredAtItsEnd(entry)) FeedMonitors(*this, entry, {&entry.spec->name, 1});
   Record(entry, reply, last_active_us_ - started_us, preview, args);
 }
 

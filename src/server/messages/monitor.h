@@ -16,6 +16,11 @@ inline bool IsMonitored(Worker& worker) {
   return !nodes.empty() && nodes.contains(worker.bus().self().node.ToHex());
 }
 
+/// Monitors see EXEC after its commands, and do not see their own RESET.
+inline bool IsMonitoredAtItsEnd(const CommandEntry& entry) {
+  return entry.full_name == "exec" || entry.full_name == "reset";
+}
+
 /// Shows a command to the node's monitors, without its secrets. source: a client's address, or "lua".
 void FeedMonitors(Worker& worker, uint8_t db, std::string_view source, const CommandEntry& entry,
                   commands::Args args);
