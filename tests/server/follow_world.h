@@ -165,6 +165,8 @@ class FollowWorld final : public Environment {
         sent = continues ? std::stoul(command[2]) - 1 : master.stream.size();
       } else if (command.size() == 3 && command[1] == "ACK") {
         master.acknowledged = std::stoul(command[2]);
+      } else if (command.size() == 3 && command[1] == "version") {
+        output += "-ERR Unrecognized REPLCONF option: version\r\n";
       } else {
         output += "+OK\r\n";
       }

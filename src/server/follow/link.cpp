@@ -9,6 +9,8 @@ constexpr uint64_t kResyncUs = 3'000'000;
 constexpr uint64_t kAcknowledgeUs = 1'000'000;
 // The default of Redis's repl-timeout.
 constexpr uint64_t kSilenceUsMax = 60'000'000;
+// Valkey sends fields that expire only to a replica that can read the snapshots of this version.
+constexpr char kValkeyVersion[] = "9.0.0";
 
 }  // namespace
 
@@ -71,6 +73,7 @@ void Link::Connect() {
   const LinkSettings settings = environment_.Settings();
   handshake_ = {
       {"REPLCONF", "listening-port", std::to_string(settings.own_port), "capa", "eof", "capa", "psync2"},
+      {"REPLCONF", "version", kValkeyVersion},
       {"PSYNC", "?", "-1"}};
   if (received_) handshake_.back() = {"PSYNC", status_.replication_id, std::to_string(received_->offset + 1)};
   if (!settings.auth.empty()) handshake_.push_front(settings.auth);

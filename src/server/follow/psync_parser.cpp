@@ -54,7 +54,8 @@ std::optional<PsyncParser::Event> PsyncParser::NextLine() {
 
 PsyncParser::Event PsyncParser::ParseReply(std::string_view line) {
   std::string_view rest = line;
-  if (line == "+OK") return {EventKind::kOk};
+  // Only Valkey knows REPLCONF version.
+  if (line == "+OK" || line.starts_with("-ERR Unrecognized REPLCONF option")) return {EventKind::kOk};
   if (SkipPrefix(&rest, "+CONTINUE")) {
     if (!rest.empty() && !(SkipPrefix(&rest, " ") && IsReplicationId(rest))) return Unexpected(line);
     phase_ = Phase::kStream;
