@@ -61,7 +61,7 @@ void Nemesis::AimAtCommit(size_t from, size_t to, std::string_view frame) {
   for (replication::Message message; reader.Next(&message);) {
     const auto* forward = std::get_if<replication::ForwardMessage>(&message);
     const auto kind = forward != nullptr && forward->request.step ? forward->request.step->kind : kRun;
-    if ((kind != kPrepare && kind != kCommit && kind != kApply) ||
+    if ((kind != kLastRun && kind != kPrepare && kind != kCommit && kind != kApply) ||
         cluster_.random().Below(steps_per_strike_) != 0)
       continue;
     Later(cluster_.random().Below(1'500), [this, from, to] {

@@ -16,6 +16,9 @@ namespace orrery::replication {
 /// that has ended calls no more callbacks.
 class Attempt : public RequestRouter {
  public:
+  /// Calls `submit`, which must submit all remaining requests of the attempt. Their slots can then prepare
+  /// right away, which saves a round trip.
+  virtual void SubmitLast(const std::function<void()>& submit) = 0;
   /// Applies all changes or none. REQUIRES: every request has been answered.
   virtual void Commit(std::string reply) = 0;
   /// Drops all changes.

@@ -8,7 +8,7 @@ namespace {
 
 struct SavedCommand {
   SessionOptions session;
-  replication::Traits traits;
+  const CommandSpec* spec;
   replication::Arguments args;
   StartOperation start;
 };
@@ -20,12 +20,19 @@ class SingleCommandScope final : public TransactionScope {
       : TransactionScope(outside, own_attempt), command_(std::move(command)) {}
 
   void Start() override {
+    // SplitOperation sends all its requests at once.
+    const RoutingPolicy routing = command_->spec->routing;
+    if (routing != RoutingPolicy::kAllOk && routing != RoutingPolicy::kSum) return Run();
+    attempt().SubmitLast([this] { Run(); });
+  }
+
+ private:
+  void Run() {
     command_->start(&dispatcher().environment(), ViewsOf(command_->args), [this](std::string reply) {
       IsError(reply) ? attempt().Abort(std::move(reply)) : attempt().Commit(std::move(reply));
     });
   }
 
- private:
   std::shared_ptr<const SavedCommand> command_;
 };
 
@@ -45,10 +52,10 @@ void RunAsTransaction(DispatchEnvironment* environment, const std::shared_ptr<co
     if (is_retry) {
       // The first transaction may still commit, so no error may claim that nothing was written.
       if (response.outcome != Outcome::kReply || IsError(response.reply)) response = {Outcome::kUnknown, ""};
-    } else if (response.outcome == Outcome::kUnknown && command->traits.idempotent) {
+    } else if (response.outcome == Outcome::kUnknown && command->spec->traits.idempotent) {
       // Like SET, MSET survives the loss of a coordinator. A late first run has the older timestamps.
       return RunAsTransaction(environment, command, /*is_retry=*/true, done);
-    } else if (command->traits.blind && CannotBeRead(response)) {
+    } else if (command->spec->traits.blind && CannotBeRead(response)) {
       // Only a home can hold a slot, but MSET must work on a side of a partition that has none.
       ORRERY_MARK("MSET without a transaction");
       return command->start(environment, ViewsOf(command->args), done);
@@ -89,7 +96,7 @@ void RunAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec, c
   if (!environment->HasTransactions() || !IsAtomicAcrossSlots(spec, environment->atomic_commands)) {
     return start(environment, args, std::move(done));
   }
-  SavedCommand command{session, spec.traits, replication::Arguments(args), start};
+  SavedCommand command{session, &spec, replication::Arguments(args), start};
   RunAsTransaction(environment, std::make_shared<const SavedCommand>(std::move(command)), /*is_retry=*/false,
                    std::move(done));
 }

@@ -38,19 +38,35 @@ void HeldBatch::Start() {
 }
 
 void HeldBatch::Continue() {
-  while (next_ < replies_.size() && unanswered_ < kStatementsPerRound) {
-    const Statement& statement = job_->batch.statements[next_];
-    const std::vector<std::string_view> args = ViewsOf(statement.args);
-    const bool runs_alone = statement.script || !Dispatcher::SoleSlot(*statement.spec, args);
-    if (runs_alone && unanswered_ > 0) return;
+  const size_t end = EndOfRound();
+  if (end > next_) {
+    if (end < replies_.size()) return StartStatements(end);
+    return attempt().SubmitLast([this, end] { StartStatements(end); });
+  }
+  if (unanswered_ > 0) return;
+  next_ < replies_.size() ? StartStatements(next_ + 1) : Commit();
+}
+
+// The end of the single-slot commands that can be sent together now.
+size_t HeldBatch::EndOfRound() const {
+  size_t end = next_;
+  for (; end < replies_.size() && end - next_ < kStatementsPerRound; ++end) {
+    const Statement& statement = job_->batch.statements[end];
+    if (statement.script || !Dispatcher::SoleSlot(*statement.spec, ViewsOf(statement.args))) break;
+  }
+  return end;
+}
+
+void HeldBatch::StartStatements(size_t end) {
+  while (next_ < end) {
     ++unanswered_;
     const size_t index = next_++;
+    const Statement& statement = job_->batch.statements[index];
+    const std::vector<std::string_view> args = ViewsOf(statement.args);
     if (statement.script) return StartScript(statement, args);
     Send(*statement.spec, statement.db, statement.resp, args,
          [this, index](std::string reply) { OnReply(index, std::move(reply)); });
-    if (runs_alone) return;
   }
-  if (unanswered_ == 0) Commit();
 }
 
 void HeldBatch::Send(const CommandSpec& spec, uint8_t db, uint8_t protocol, Args args,

@@ -40,6 +40,8 @@ class HeldBatch final : public TransactionScope {
 
  private:
   void Continue();
+  size_t EndOfRound() const;
+  void StartStatements(size_t end);
   void OnReply(size_t index, std::string reply);
   void Commit();
   void Send(const CommandSpec& spec, uint8_t db, uint8_t protocol, Args args, Dispatcher::Done done);

@@ -37,9 +37,11 @@ bool SlotHolds::MustWait(const Request& request) const {
   if (step.attempt == hold.attempt) return false;
   switch (step.kind) {
     case Step::Kind::kRun:
-      // Wait-die (Rosenkrantz et al., 1978): only the older one waits, so waits form no cycle. A prepared
-      // holder needs no further slot, so anyone may wait for it.
-      return step.attempt.transaction <= hold.attempt.transaction || hold.part ||
+    case Step::Kind::kLastRun:
+      // Wait-die (Rosenkrantz et al., 1978): only the older one waits, so waits form no cycle. Anyone
+      // may wait for a holder that needs no further slot.
+      return step.attempt.transaction <= hold.attempt.transaction || hold.has_all_slots ||
+             (hold.part && ORRERY_MUTATION("younger-transactions-wait-for-early-parts")) ||
              ORRERY_MUTATION("younger-transactions-wait");
     case Step::Kind::kRelease:  // must follow its attempt's steps, which may be waiting
     case Step::Kind::kAwait:
@@ -122,13 +124,17 @@ SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold) {
     return {};
   }
   const bool is_next = step.sequence == hold->steps && (step.token == 0 || step.token == hold->token);
-  if (!is_next || hold->part || hold->bytes > context_.options.request_bytes_max)
+  if (!is_next || (hold->part && step.kind != Step::Kind::kPrepare) ||
+      hold->bytes > context_.options.request_bytes_max)
     return OnlyVerdict(StepReply::Verdict::kLost);
   if (!IsCurrent(request.slot, *hold) && !ORRERY_MUTATION("holds-survive-foreign-events")) {
     ORRERY_MARK("slot changed under a hold");
     return OnlyVerdict(StepReply::Verdict::kLost);
   }
-  if (step.kind == Step::Kind::kPrepare) return Prepare(hold);
+  if (step.kind == Step::Kind::kPrepare) {
+    hold->has_all_slots = true;
+    return Prepare(hold, {.token = hold->token});
+  }
   return step.kind == Step::Kind::kCommit ? Commit(request, hold) : RunCommand(request, hold);
 }
 
@@ -142,17 +148,21 @@ SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold) {
   hold->bytes = effect.reply.changed_bytes = hold->changes.ChangedBytes();
   hold->lease_ms += ShardContext::TransportUs(hold->bytes + effect.reply.body.size()) / 1000;
   effect.status = hold->changes.status();
-  if (hold->changes.changed()) effect.reply.verdict = StepReply::Verdict::kChanged;
+  if (!hold->changes.changed()) return effect;
+  effect.reply.verdict = StepReply::Verdict::kChanged;
+  // A slot with large changes stays unprepared, so that it can become the anchor.
+  if (request.step->kind == Step::Kind::kLastRun && hold->bytes < kLargePartBytes && effect.status.ok())
+    return Prepare(hold, std::move(effect.reply));
   return effect;
 }
 
 // Checks everything that could make the part fail later: after the commit, it must be applied.
-SlotHolds::Effect SlotHolds::Prepare(Hold* hold) const {
-  hold->part = hold->changes.TakeEvent(&hold->part_rows);
-  Effect effect{.reply = {.token = hold->token, .body = causality::EncodeEvent(*hold->part)},
-                .status = hold->changes.status()};
+SlotHolds::Effect SlotHolds::Prepare(Hold* hold, StepReply reply) const {
+  if (!hold->part) hold->part = hold->changes.TakeEvent(&hold->part_rows);
+  reply.part = causality::EncodeEvent(*hold->part);
+  Effect effect{.reply = std::move(reply), .status = hold->changes.status()};
   if (effect.status.ok())
-    effect.status = CheckEventSize(context_.options, effect.reply.body.size(), hold->part_rows);
+    effect.status = CheckEventSize(context_.options, effect.reply.part.size(), hold->part_rows);
   return effect;
 }
 

@@ -75,6 +75,7 @@ class SlotHolds {
     std::string waiter_error = {};
     std::optional<causality::Event> part = {};  ///< set once prepared
     std::vector<storage::RowUpdate> part_rows = {};
+    bool has_all_slots = false;  ///< the attempt waits for no other slot
   };
 
   static bool IsPartOf(const Hold& hold, const Request& request);
@@ -82,7 +83,7 @@ class SlotHolds {
   bool IsCurrent(SlotId slot, const Hold& hold) const;
   Effect RunAsHolder(const Request& request, Hold* hold);
   Effect RunCommand(const Request& request, Hold* hold);
-  Effect Prepare(Hold* hold) const;
+  Effect Prepare(Hold* hold, StepReply reply) const;
   Effect Commit(const Request& request, Hold* hold);
   Effect Apply(const Request& request, Hold* hold);
 

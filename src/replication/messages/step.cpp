@@ -6,13 +6,15 @@
 namespace orrery::replication {
 namespace {
 
-constexpr size_t kStepReplyHeadBytes = 1 + 2 * sizeof(uint64_t);
+constexpr size_t kStepReplyHeadBytes = 1 + sizeof(uint64_t) + 2 * kVarintBytesMax;
 
 Traits TraitsOfStep(const Step& step) {
   switch (step.kind) {
     case Step::Kind::kRun:
     case Step::Kind::kAwait:
       return {.reads = step.takes_hold()};
+    case Step::Kind::kLastRun:
+      return {.reads = step.takes_hold(), .writes = true};
     case Step::Kind::kPrepare:
     case Step::Kind::kCommit:
     case Step::Kind::kForget:
@@ -49,7 +51,7 @@ Step DecodeStep(Decoder* in) {
   step.sequence = in->GetVarint();
   step.token = in->GetU64();
   step.lease_ms = in->GetVarint();
-  if (step.kind > Step::Kind::kForget) in->Fail();
+  if (step.kind > Step::Kind::kLastRun) in->Fail();
   return step;
 }
 
@@ -92,9 +94,10 @@ std::string EncodeStepReply(StepReply reply) {
   PieceEncoder<kStepReplyHeadBytes> head;
   head.PutU8(static_cast<uint8_t>(reply.verdict));
   head.PutU64(reply.token);
-  head.PutU64(reply.changed_bytes);
-  reply.body.insert(0, head.bytes());
-  return std::move(reply.body);
+  head.PutVarint(reply.changed_bytes);
+  head.PutVarint(reply.part.size());
+  reply.part.insert(0, head.bytes());
+  return std::move(reply.part) + std::move(reply.body);
 }
 
 std::optional<StepReply> TakeStepReply(Response* response) {
@@ -103,11 +106,12 @@ std::optional<StepReply> TakeStepReply(Response* response) {
   StepReply reply;
   reply.verdict = static_cast<StepReply::Verdict>(in.GetU8());
   reply.token = in.GetU64();
-  reply.changed_bytes = in.GetU64();
+  reply.changed_bytes = in.GetVarint();
+  reply.part = in.GetBytes();
   // A RESP error begins with '-', which is not a verdict.
   if (!in.ok() || reply.verdict > StepReply::Verdict::kLost) return std::nullopt;
   reply.body = std::move(response->reply);
-  reply.body.erase(0, kStepReplyHeadBytes);
+  reply.body.erase(0, reply.body.size() - in.remaining());
   return reply;
 }
 

@@ -39,30 +39,36 @@ struct Step {
     kRelease = 6,      ///< drops the changes: the attempt will never commit them
     kReadRecords = 7,  ///< returns the slot's row of commit records
     kForget = 8,       ///< removes the commit record whose dot is the payload
+    kLastRun = 9,      ///< like kRun, and also prepares the hold if it has small changes
   };
 
   Kind kind = Kind::kRun;
   AttemptId attempt = {};
-  /// The number of earlier kRun and kAwait steps of the attempt in this slot.
+  /// The number of earlier kRun, kLastRun and kAwait steps of the attempt in this slot.
   uint64_t sequence = 0;
   /// The hold that answered the earlier steps; 0 if no answer has arrived yet.
   uint64_t token = 0;
   /// The hold ends if no other step arrives for this long.
   uint64_t lease_ms = 0;
 
-  bool takes_hold() const { return (kind == Kind::kRun || kind == Kind::kAwait) && sequence == 0; }
+  bool takes_hold() const {
+    return (kind == Kind::kRun || kind == Kind::kLastRun || kind == Kind::kAwait) && sequence == 0;
+  }
   bool operator==(const Step&) const = default;
 };
 
 /// How long a prepared hold stays after its leader is gone, so that recovery can bring the part first.
 inline constexpr uint64_t kInDoubtLeaseMs = 400;
 
+/// Smaller parts cost little in a commit record.
+inline constexpr size_t kLargePartBytes = size_t{64} << 10;
+
 void EncodeStep(const Step& step, Encoder* out);
 Step DecodeStep(Decoder* in);
 
 /// Makes the request a step, with the quorums that this step needs.
 void SetStep(const Step& step, Request* request);
-/// The request for a step other than kRun.
+/// The request for a step that runs no command.
 Request StepRequest(const SessionOptions& session, SlotId slot, const Step& step,
                     std::string_view payload = {});
 std::string_view PayloadOf(const Request& request);
@@ -82,8 +88,9 @@ struct StepReply {
   };
   Verdict verdict = Verdict::kDone;
   uint64_t token = 0;
-  uint64_t changed_bytes = 0;  ///< after kRun: the size of all changes of the hold
+  uint64_t changed_bytes = 0;  ///< after a command: the size of all changes of the hold
   std::string body = {};
+  std::string part = {};  ///< set if the step has prepared the hold
 
   bool ok() const { return verdict == Verdict::kDone || verdict == Verdict::kChanged; }
 };

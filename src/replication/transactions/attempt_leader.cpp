@@ -8,12 +8,6 @@
 #include "replication/transactions/commit_record.h"
 
 namespace orrery::replication {
-namespace {
-
-// Smaller parts cost little in a commit record.
-constexpr size_t kLargePartBytes = size_t{64} << 10;
-
-}  // namespace
 
 void AttemptLeader::Start(std::shared_ptr<TransactionBody> body, std::optional<SlotId> first) {
   body_ = std::move(body);
@@ -37,7 +31,8 @@ void AttemptLeader::Notify(SlotId slot, const Step& step, std::string_view paylo
   router_.Submit(StepRequest(options_.session, slot, step, payload), [](const Response&) {});
 }
 
-void AttemptLeader::Send(Request request, std::function<void(std::string)> on_reply) {
+template <typename OnReply>
+void AttemptLeader::Send(Request request, OnReply on_reply) {
   const SlotId slot = request.slot;
   router_.Submit(std::move(request),
                  [self = shared_from_this(), slot, on_reply = std::move(on_reply)](Response response) {
@@ -57,7 +52,11 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response response) {
     if (phase_ == Phase::kRunning)
       written_bytes_ += reply->changed_bytes - std::exchange(held.bytes, reply->changed_bytes);
     held.changed = held.changed || reply->verdict == StepReply::Verdict::kChanged;
-    largest_message_bytes_ = std::max(largest_message_bytes_, reply->body.size());
+    largest_message_bytes_ = std::max(largest_message_bytes_, reply->body.size() + reply->part.size());
+    if (!reply->part.empty()) {
+      parts_.emplace_back(&pending_, IdOfPart(reply->part));
+      held.part = std::move(reply->part);
+    }
     return reply;
   }
   Ending ending;
@@ -71,11 +70,36 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response response) {
 
 void AttemptLeader::Submit(Request request, Callback done) {
   if (phase_ != Phase::kRunning) return;
+  if (last_) return last_->push_back({std::move(request), std::move(done)});
+  SendCommand(Step::Kind::kRun, std::move(request), std::move(done));
+}
+
+// The first slot to be written stays unprepared, because it will probably be the anchor.
+void AttemptLeader::SubmitLast(const std::function<void()>& submit) {
+  last_.emplace();
+  submit();
+  std::vector<Submitted> all = *std::exchange(last_, std::nullopt);
+  std::optional<SlotId> first_written;
+  if (written_bytes_ > 0) first_written = ChooseAnchor();
+  std::map<SlotId, const Request*> last_of_part;
+  for (const auto& [request, done] : all) {
+    if (!request.traits.writes && !last_of_part.contains(request.slot)) continue;
+    if (!first_written) first_written = request.slot;
+    if (request.slot != first_written) last_of_part[request.slot] = &request;
+  }
+  for (auto& [request, done] : all) {
+    const auto last = last_of_part.find(request.slot);
+    const bool prepares = last != last_of_part.end() && last->second == &request;
+    SendCommand(prepares ? Step::Kind::kLastRun : Step::Kind::kRun, std::move(request), std::move(done));
+  }
+}
+
+void AttemptLeader::SendCommand(Step::Kind kind, Request request, Callback done) {
   Held& held = held_[request.slot];
   ++requests_;
   if (held.order == 0) held.order = requests_;
   largest_message_bytes_ = std::max(largest_message_bytes_, RequestBytes(request));
-  SetStep(StepIn(request.slot, Step::Kind::kRun), &request);
+  SetStep(StepIn(request.slot, kind), &request);
   ++held.steps;
   Send(std::move(request), [this, done = std::move(done)](std::string reply) {
     if (written_bytes_ <= options_.bytes_max) return done({Outcome::kReply, std::move(reply)});
@@ -86,6 +110,7 @@ void AttemptLeader::Submit(Request request, Callback done) {
 // Not during the commit: if that takes long, something has failed, and the other slots must serve again.
 void AttemptLeader::Renew() {
   if (phase_ >= Phase::kCommitting) return;
+  was_renewed_ = true;
   for (const auto& [slot, held] : held_) Notify(slot, StepIn(slot, Step::Kind::kRenew), waiter_error_);
 }
 
@@ -116,20 +141,25 @@ void AttemptLeader::Commit(std::string reply) {
   anchor_ = ChooseAnchor();
   for (const auto& [slot, held] : held_) {
     if (slot == anchor_) continue;
+    // If the attempt has had to wait, a slot that prepared early may have lost its hold since. Ask it again.
+    if (!held.part.empty() && (!was_renewed_ || ORRERY_MUTATION("early-parts-never-confirmed"))) continue;
+    ++unprepared_;
     // The attempt takes no more holds, so it may release a slot that it has only read (two-phase locking).
     // The reply proves that the hold has lasted until now.
     const Step step = StepIn(slot, held.changed ? Step::Kind::kPrepare : Step::Kind::kRelease);
     Send(StepRequest(options_.session, slot, step),
-         [this, id = slot](const std::string& part) { OnPrepared(id, part); });
+         [this, id = slot](const std::string&) { OnPrepared(id); });
   }
-  if (held_.size() == 1) SendCommit();
+  if (unprepared_ == 0) SendCommit();
 }
 
 // The anchor's changes are not copied into the record, so a large part makes the best anchor. Otherwise it is
 // the slot that was used first. For a move, that is the source: if a failure delays the other part, the
-// element arrives late, but no client can take it from the source again.
+// element arrives late, but no client can take it from the source again. A prepared slot cannot add a
+// record to its event.
 SlotId AttemptLeader::ChooseAnchor() const {
   const auto is_better = [](const auto& a, const auto& b) {
+    if (a.second.part.empty() != b.second.part.empty()) return a.second.part.empty();
     if (a.second.changed != b.second.changed) return a.second.changed;
     const size_t a_size = a.second.bytes / kLargePartBytes;
     const size_t b_size = b.second.bytes / kLargePartBytes;
@@ -138,18 +168,16 @@ SlotId AttemptLeader::ChooseAnchor() const {
   return std::min_element(held_.begin(), held_.end(), is_better)->first;
 }
 
-void AttemptLeader::OnPrepared(SlotId slot, std::string_view part) {
-  if (part.empty()) {
-    held_.erase(slot);
-  } else {
-    AppendPart(part, &record_);
-    parts_.emplace_back(&pending_, IdOfPart(part));
-  }
-  if (parts_.size() + 1 == held_.size()) SendCommit();
+void AttemptLeader::OnPrepared(SlotId slot) {
+  if (!held_.at(slot).changed) held_.erase(slot);
+  if (--unprepared_ == 0) SendCommit();
 }
 
 void AttemptLeader::SendCommit() {
   phase_ = Phase::kCommitting;
+  for (auto& [slot, held] : held_) {
+    if (slot != anchor_) AppendPart(std::exchange(held.part, {}), &record_);
+  }
   router_.Submit(StepRequest(options_.session, anchor_, StepIn(anchor_, Step::Kind::kCommit), record_),
                  [self = shared_from_this()](Response response) { self->OnCommitted(std::move(response)); });
   if (ORRERY_MUTATION("transaction-answered-before-its-commit")) End({Response{Outcome::kReply, reply_}});

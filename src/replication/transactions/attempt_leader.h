@@ -44,6 +44,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   void Drop();
 
   void Submit(Request request, Callback done) override;
+  void SubmitLast(const std::function<void()>& submit) override;
   void Commit(std::string reply) override;
   void Abort(std::string reply) override;
   void RefuseWaiters(std::string error) override;
@@ -57,15 +58,22 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     uint64_t token = 0;
     size_t bytes = 0;  ///< of its changes
     bool changed = false;
+    std::string part;  ///< set once prepared
+  };
+  struct Submitted {
+    Request request;
+    Callback done;
   };
 
   Step StepIn(SlotId slot, Step::Kind kind) const;
   void Notify(SlotId slot, const Step& step, std::string_view payload = {});
   /// Calls on_reply only if the step succeeds while the attempt goes on.
-  void Send(Request request, std::function<void(std::string body)> on_reply);
+  template <typename OnReply>
+  void Send(Request request, OnReply on_reply);
   std::optional<StepReply> Accept(SlotId slot, Response response);
+  void SendCommand(Step::Kind kind, Request request, Callback done);
   SlotId ChooseAnchor() const;
-  void OnPrepared(SlotId slot, std::string_view part);
+  void OnPrepared(SlotId slot);
   void SendCommit();
   void OnCommitted(Response response);
   void ReleaseAndEnd(Ending ending);
@@ -82,12 +90,15 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   size_t written_bytes_ = 0;
   size_t largest_message_bytes_ = 0;
   std::string waiter_error_;
+  std::optional<std::vector<Submitted>> last_;  ///< set during SubmitLast
+  bool was_renewed_ = false;
+  std::vector<PendingParts::Entry> parts_;
 
   // From Commit on.
   std::string reply_;
   SlotId anchor_ = 0;
+  size_t unprepared_ = 0;
   std::string record_;
-  std::vector<PendingParts::Entry> parts_;
 };
 
 }  // namespace orrery::replication

@@ -54,6 +54,12 @@ class TransactionScenario : public testing::Test, protected Scenario {
   static uint64_t Hits(const char* mark) { return Mark::All().at(mark); }
 
   Call* Transfer() { return Send(leader_, Multi({{"DECRBY", from_, "5"}, {"INCRBY", to_, "5"}})); }
+  /// A script's slots prepare in a step of their own.
+  Call* TransferByScript() {
+    return Send(leader_,
+                {"EVAL", "return {redis.call('DECRBY', KEYS[1], 5), redis.call('INCRBY', KEYS[2], 5)}", "2",
+                 from_, to_});
+  }
   /// Starts a transfer, and stops the simulation when this step has arrived at its coordinator.
   Call* TransferUntil(const std::string& step) {
     Call* call = Transfer();
@@ -110,6 +116,23 @@ TEST_F(TransactionScenario, OppositeTransfersDoNotDeadlock) {
   EXPECT_EQ(BalancesAtRest(), "-3 3");
 }
 
+// Each transfer prepares its local slot before it reaches its anchor.
+TEST_F(TransactionScenario, TransfersThatHavePreparedEarlyDoNotDeadlock) {
+  const Call* there = Send(other_, Multi({{"DECRBY", from_, "5"}, {"INCRBY", to_, "5"}}));
+  const Call* back = Send(anchor_, Multi({{"DECRBY", to_, "2"}, {"INCRBY", from_, "2"}}));
+  RunFor(50'000);
+  EXPECT_TRUE(there->succeeded() && back->succeeded());
+  EXPECT_EQ(BalancesAtRest(), "-3 3");
+}
+
+TEST_F(TransactionScenario, MultiNeedsTwoStepsInASlotThatIsNotTheAnchor) {
+  leader_ = anchor_;
+  const uint64_t& forwarded = node(leader_).ShardOf(slot()).stats().forwarded;
+  const uint64_t before = forwarded;
+  EXPECT_EQ(Await(Transfer()), kTransferred);
+  EXPECT_EQ(forwarded - before, 2U);
+}
+
 // Clients of the coordinator keep the line longer than a forwarded request may be old.
 TEST_F(TransactionScenario, ClientsOfOtherNodesDoNotStarveInALongLine) {
   cluster().network().SetSlow(anchor_, other_, 10'000);
@@ -129,7 +152,7 @@ TEST_F(TransactionScenario, ClientsOfOtherNodesDoNotStarveInALongLine) {
 }
 
 TEST_F(TransactionScenario, LeaderStartsAgainIfACoordinatorIsLostBeforeItHasPrepared) {
-  const Call* call = Transfer();
+  const Call* call = TransferByScript();
   RunUntilTraced("run " + NodeName(other_) + " attempt");
   cluster().network().SetSlow(leader_, other_, 50'000);
   RunFor(10'000);
@@ -142,7 +165,7 @@ TEST_F(TransactionScenario, LeaderStartsAgainIfACoordinatorIsLostBeforeItHasPrep
 TEST_F(TransactionScenario, LeaderStartsAgainIfAnEventOfAnotherCoordinatorArrivesUnderAHold) {
   Cut(other_, other_successor_);
   RunFor(kDetectionUs);
-  cluster().network().SetSlow(anchor_, leader_, 200'000);
+  cluster().network().SetSlow(anchor_, leader_, 350'000);
   const Call* call = Transfer();
   RunFor(20'000);
   EXPECT_EQ(Await(Send(other_successor_, {"INCRBY", to_, "0"})), ":0\r\n");
@@ -162,7 +185,7 @@ TEST_F(TransactionScenario, NextCoordinatorAppliesThePartOfALostOne) {
 }
 
 TEST_F(TransactionScenario, NothingHappensIfTheLeaderIsLostBeforeTheCommit) {
-  TransferUntil("Prepare");
+  TransferUntil("LastRun");
   Kill(leader_);
   EXPECT_LT(WaitUs(), 500'000U);
   EXPECT_EQ(BalancesAtRest(), "0 0");
@@ -176,7 +199,7 @@ TEST_F(TransactionScenario, AnchorDeliversThePartsIfTheLeaderIsLostAfterTheCommi
 }
 
 TEST_F(TransactionScenario, AnotherHomeOfTheAnchorDeliversThePartsIfItsCoordinatorIsLost) {
-  TransferUntil("Prepare");
+  TransferUntil("LastRun");
   cluster().network().SetSlow(anchor_, leader_, 100'000);
   RunUntilTraced(" Commit ");
   RunFor(5'000);
@@ -241,7 +264,7 @@ TEST_F(TransactionScenario, FallbacksTakeTheHintOfALatePart) {
 }
 
 TEST_F(TransactionScenario, HoldEndsWithItsLeaseIfOnlyAStepIsMissing) {
-  TransferUntil("Prepare");
+  TransferUntil("LastRun");
   cluster().network().SetSlow(leader_, anchor_, 2'500'000);
   EXPECT_LT(WaitUs(), 1'510'000U);
   Settle();

@@ -35,6 +35,7 @@ class TracedAttempt final : public replication::Attempt {
     TagRequest(id_, &request);
     real_.Submit(std::move(request), std::move(done));
   }
+  void SubmitLast(const std::function<void()>& submit) override { real_.SubmitLast(submit); }
   void Commit(std::string reply) override {
     slots_to_commit_ = real_.ChangedSlots();
     real_.Commit(std::move(reply));
