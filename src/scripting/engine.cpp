@@ -97,6 +97,11 @@ Result<LibraryInfo> Engine::InspectLibrary(std::string_view source) {
   return (*library)->info;
 }
 
+bool Engine::IsCached(const Program& program) const {
+  return program.function.empty() ? parts_->scripts.Contains(program.sha)
+                                  : parts_->libraries.Contains(program.sha);
+}
+
 Run Engine::Start(const Program& program, Arguments keys, Arguments args, resp::Protocol client_protocol) {
   std::unique_ptr<RunState> state = program.function.empty()
                                         ? StartScript(&parts_->scripts, program, keys, args)

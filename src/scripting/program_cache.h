@@ -24,6 +24,8 @@ class ProgramCache {
   size_t size() const { return entries_.size(); }
   size_t memory_bytes() const { return interpreter_ ? interpreter_->memory_bytes() : 0; }
 
+  bool Contains(std::string_view sha) const { return index_.contains(sha) && !interpreter_->exhausted(); }
+
   /// The result is valid until the next call.
   Result<const Loaded*> Get(std::string_view sha, std::string_view source) {
     // If the cached programs themselves hold the memory, no script could ever run again.

@@ -50,6 +50,16 @@ TEST_F(ScriptingTest, LoadedCodeReachesOtherNodesSurvivesRestartsAndReachesAJoin
   expect_both_at(kJoiner);
 }
 
+TEST_F(ScriptingTest, CoordinatorsFetchLongSources) {
+  const std::string padding(1000, ' ');
+  ASSERT_EQ(client_.Run({"FUNCTION", "LOAD", kLibrary + padding}), "lib");
+  for (size_t node = 0; node < kJoiner; ++node) {
+    const std::string script = "return redis.call('incr', 'n') --" + std::to_string(node) + padding;
+    EXPECT_EQ(nodes_.Run(node, {"EVAL", script, "1", "n"}), std::to_string(2 * node + 1));
+    EXPECT_EQ(nodes_.Run(node, {"FCALL", "count", "1", "n"}), std::to_string(2 * node + 2));
+  }
+}
+
 TEST_F(ScriptingTest, EvalCachesOnOneNodeUntilAnyNodeFlushes) {
   for (int round = 0; round < 2; ++round) {
     const std::string loaded = client_.Run({"SCRIPT", "LOAD", "return 2"});

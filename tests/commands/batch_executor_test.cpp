@@ -144,6 +144,16 @@ TEST_F(BatchExecutorTest, ChangesNothingIfAScriptNeedsMore) {
   }
 }
 
+TEST_F(BatchExecutorTest, AsksForASourceOnlyIfItIsNotCompiled) {
+  const Batch batch = BatchOf({"incr {t}", R"(eval "return 7" 0)"});
+  const replication::Request without_source = BatchRequest({}, SlotOf("t"), batch, 0);
+  EXPECT_EQ(Execute(without_source), kSourceNeeded);
+  EXPECT_EQ(RenderReply(Execute(BatchRequest({}, SlotOf("t"), batch))), "[:1 :7]");
+  EXPECT_EQ(RenderReply(Execute(without_source)), "[:2 :7]");
+  engine_.FlushScripts();
+  EXPECT_EQ(Execute(without_source), kSourceNeeded);
+}
+
 TEST_F(BatchExecutorTest, GivesUpAScriptWhoseCommandsAreSlow) {
   const std::string script = R"(eval "for i = 1, 50 do redis.call('incr', KEYS[1]) end return 1" 1 {t})";
   EXPECT_EQ(RenderReply(Exec({script})), "[:1]");

@@ -43,6 +43,8 @@ class BatchRunner {
   bool RefuseIfUnavailable(Dispatcher::Done* done);
   std::optional<SlotId> LikelySlot(const Batch& batch);
   void RememberWideScripts(const Batch& batch);
+  void RunInSlot(const SessionOptions& session, SlotId slot, size_t source_bytes_max, Batch batch,
+                 Dispatcher::Done done);
   void RunWithHolds(const SessionOptions& session, Batch batch, Dispatcher::Done done);
 
   DispatchEnvironment& environment_;

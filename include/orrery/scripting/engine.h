@@ -138,6 +138,8 @@ class Engine {
   /// Loads and caches a library. The caller checks whether its names collide with those of other libraries.
   Result<LibraryInfo> InspectLibrary(std::string_view source);
 
+  /// Whether Start, if called next, can do without the program's source.
+  bool IsCached(const Program& program) const;
   /// Prepares a run and copies the keys and arguments. The first Resume begins it. If the program does not
   /// compile, that Resume returns kDone with the error.
   Run Start(const Program& program, Arguments keys, Arguments args, resp::Protocol client_protocol);

@@ -57,6 +57,7 @@ class SlotBatch {
     }
     return in.done();
   }
+  bool needs_source() const { return needs_source_; }
 
  private:
   std::string_view RunCommand(uint8_t db, uint8_t protocol, Args args) {
@@ -70,6 +71,8 @@ class SlotBatch {
   }
 
   bool RunScript(const DecodedStatement& statement, resp::ReplyWriter* writer) {
+    needs_source_ = !statement.has_source && !host_.engine->IsCached(statement.program);
+    if (needs_source_) return false;
     ScriptSession script(host_, statement.program, statement.read_only, statement.args, statement.db,
                          statement.resp);
     std::string_view reply;
@@ -104,6 +107,7 @@ class SlotBatch {
   storage::Transaction& transaction_;
   replication::Request command_;
   std::string command_reply_;
+  bool needs_source_ = false;
   int slices_ = 0;
   uint64_t calls_ = 0;
   uint64_t begun_us_ = 0;
@@ -120,10 +124,10 @@ void BatchExecutor::Execute(const replication::Request& request, storage::Transa
     *reply = ExecuteReplay(&commands_, request, transaction);
   } else if (name != kBatchRequest) {
     commands_.Execute(request, transaction, reply);
-  } else if (!SlotBatch(&commands_, host_, transaction).Run(request, reply)) {
+  } else if (SlotBatch batch(&commands_, host_, transaction); !batch.Run(request, reply)) {
     ORRERY_MARK("batch does not fit one slot");
     transaction->Discard();
-    reply->clear();
+    *reply = batch.needs_source() ? kSourceNeeded : std::string_view();
   }
 }
 

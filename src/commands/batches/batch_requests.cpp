@@ -3,14 +3,16 @@
 namespace orrery::commands {
 namespace {
 
-void EncodeStatement(const Statement& statement, Encoder* out) {
+void EncodeStatement(const Statement& statement, size_t source_bytes_max, Encoder* out) {
   out->PutU8(statement.db);
   out->PutU8(statement.resp);
   out->PutVarint(statement.args.size());
   for (size_t i = 0; i < statement.args.size(); ++i) out->PutBytes(statement.args[i]);
   if (!statement.script) return out->PutBytes({});
   out->PutBytes(statement.script->sha);
-  out->PutBytes(*statement.script->source);
+  const bool has_source = statement.script->source->size() <= source_bytes_max;
+  out->PutU8(has_source ? 1 : 0);
+  if (has_source) out->PutBytes(*statement.script->source);
   out->PutBytes(statement.script->function);
   out->PutU8(statement.script->read_only ? 1 : 0);
 }
@@ -38,7 +40,8 @@ replication::Request WatchRequest(const SessionOptions& session, uint8_t db, std
   return request;
 }
 
-replication::Request BatchRequest(const SessionOptions& session, SlotId slot, const Batch& batch) {
+replication::Request BatchRequest(const SessionOptions& session, SlotId slot, const Batch& batch,
+                                  size_t source_bytes_max) {
   constexpr size_t kUsualBytes = 512;
   std::string bytes;
   bytes.reserve(kUsualBytes);
@@ -51,7 +54,7 @@ replication::Request BatchRequest(const SessionOptions& session, SlotId slot, co
     out.PutBytes(watched.version);
   }
   out.PutVarint(batch.statements.size());
-  for (const Statement& statement : batch.statements) EncodeStatement(statement, &out);
+  for (const Statement& statement : batch.statements) EncodeStatement(statement, source_bytes_max, &out);
   replication::Request request(session, slot);
   request.traits = TraitsOfBatch(batch);
   request.args = replication::Arguments{kBatchRequest, bytes};
@@ -71,7 +74,8 @@ void DecodeStatement(Decoder* in, DecodedStatement* statement) {
   const bool is_script = !statement->program.sha.empty();
   if (statement->args.size() < (is_script ? 3U : 1U)) in->Fail();
   if (!is_script) return;
-  statement->program.source = in->GetBytes();
+  statement->has_source = in->GetU8() != 0;
+  statement->program.source = statement->has_source ? in->GetBytes() : std::string_view();
   statement->program.function = in->GetBytes();
   statement->read_only = in->GetU8() != 0;
 }

@@ -16,9 +16,14 @@ inline constexpr std::string_view kWatchRequest = "orrery.watch";
 /// it needs more than this slot, or more time. The bytes are is_exec, the number of watched keys, these keys,
 /// the number of statements, and the statements.
 inline constexpr std::string_view kBatchRequest = "orrery.batch";
+/// The reply to a batch that has changed nothing, because it lacks a source that the coordinator has not
+/// compiled. No RESP reply begins like this.
+inline constexpr std::string_view kSourceNeeded = "source needed";
 
 replication::Request WatchRequest(const SessionOptions& session, uint8_t db, std::string_view key);
-replication::Request BatchRequest(const SessionOptions& session, SlotId slot, const Batch& batch);
+/// Leaves out the sources that are longer than source_bytes_max.
+replication::Request BatchRequest(const SessionOptions& session, SlotId slot, const Batch& batch,
+                                  size_t source_bytes_max = SIZE_MAX);
 
 /// A Statement whose views point into a request.
 struct DecodedStatement {
@@ -26,6 +31,7 @@ struct DecodedStatement {
   uint8_t resp = 2;
   std::vector<std::string_view> args;
   scripting::Program program;  ///< without a sha if the statement is not a script
+  bool has_source = false;
   bool read_only = false;
 };
 

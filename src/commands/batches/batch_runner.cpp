@@ -13,6 +13,8 @@ constexpr size_t kWideScriptsMax = 1024;
 constexpr int kRunsUntilNextTry = 20;
 // More statements would keep the coordinator's loop busy for too long.
 constexpr size_t kSlotStatementsMax = 10'000;
+// A longer source travels only if the coordinator asks for it.
+constexpr size_t kShortSourceBytes = 512;
 
 }  // namespace
 
@@ -38,12 +40,19 @@ void BatchRunner::Run(const SessionOptions& session, Batch batch, Dispatcher::Do
   }
   const std::optional<SlotId> slot = LikelySlot(batch);
   if (!slot) return RunWithHolds(session, std::move(batch), std::move(done));
-  replication::Request request = BatchRequest(session, *slot, batch);
-  if (batch.written != nullptr && request.traits.writes) batch.written->set(*slot);
+  RunInSlot(session, *slot, kShortSourceBytes, std::move(batch), std::move(done));
+}
+
+void BatchRunner::RunInSlot(const SessionOptions& session, SlotId slot, size_t source_bytes_max, Batch batch,
+                            Dispatcher::Done done) {
+  replication::Request request = BatchRequest(session, slot, batch, source_bytes_max);
+  if (batch.written != nullptr && request.traits.writes) batch.written->set(slot);
   environment_.router.Submit(std::move(request),
-                             [this, session, batch = std::move(batch),
+                             [this, session, slot, batch = std::move(batch),
                               done = std::move(done)](replication::Response response) mutable {
                                std::string reply = TakeReply(std::move(response));
+                               if (reply == kSourceNeeded)
+                                 return RunInSlot(session, slot, SIZE_MAX, std::move(batch), std::move(done));
                                if (!reply.empty()) return done(std::move(reply));
                                RememberWideScripts(batch);
                                RunWithHolds(session, std::move(batch), std::move(done));
