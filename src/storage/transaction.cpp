@@ -313,6 +313,10 @@ causality::Event Transaction::TakeEvent(std::vector<RowUpdate>* rows) {
     return event;
   }
   event.scopes = std::move(scopes_);
+  const auto changed_rows = static_cast<size_t>(std::count_if(
+      touched_.begin(), touched_.end(), [](const auto& entry) { return entry.second.changed(); }));
+  event.changes.reserve(changed_rows);
+  if (rows != nullptr) rows->reserve(changed_rows);
   while (!touched_.empty()) {
     auto node = touched_.extract(touched_.begin());
     Touched& touched = node.mapped();

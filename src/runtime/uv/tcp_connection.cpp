@@ -337,6 +337,10 @@ void TcpConnection::LetOutputWait() {
   impl_->may_wait = true;
 }
 
+void TcpConnection::AwaitNextWrite() {
+  if (!impl_->close_when_flushed) impl_->loop.ForgetFlush(*impl_);
+}
+
 void TcpConnection::Close() {
   impl_->Close();
 }

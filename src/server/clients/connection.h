@@ -68,6 +68,13 @@ class ClientConnection final : public runtime::TcpHandler {
               const ArgumentPreview* preview, commands::Args args);
   /// Whether the queued commands and watched keys may grow by a request of this size.
   bool FitsTransaction(size_t request_bytes) const;
+  /// Keeps the unsent output back until ReleaseOutput or the next reply, unless it is larger than this.
+  void HoldOutput(size_t bytes_max) {
+    if (!closed_ && tcp_->queued_bytes() <= bytes_max) tcp_->AwaitNextWrite();
+  }
+  void ReleaseOutput() {
+    if (!closed_) tcp_->Write({});
+  }
   /// Rejects the client: sends the error, then closes the connection.
   void Refuse(std::string_view error);
   /// Stops accepting commands, and closes once all replies are sent.

@@ -11,6 +11,8 @@ namespace orrery::server {
 namespace {
 
 constexpr resp::ReplyLimits kNoReplyLimits{.bulk_bytes_max = UINT64_MAX, .line_bytes_max = SIZE_MAX};
+constexpr size_t kOkBytes = std::string_view("+OK\r\n").size();
+constexpr size_t kQueuedBytes = std::string_view("+QUEUED\r\n").size();
 
 bool IsNodeCommand(const CommandEntry& entry) {
   return entry.spec->routing == commands::RoutingPolicy::kServer && entry.script == ScriptKind::kNone;
@@ -32,6 +34,9 @@ void ExecOperation::Start(const WatchList& watched, uint64_t started_us) {
   started_us_ = started_us;
   commands::Batch batch{MakeStatements(), watched.Keys(), true, &client_.session().WrittenSlots()};
   if (batch.statements.empty() && batch.watched.empty()) return OnBatchReply("*0\r\n");
+  // If the client has sent the whole transaction at once, it gets all replies in one packet. Replies to
+  // earlier commands never wait.
+  client_.HoldOutput(kOkBytes + kQueuedBytes * queue_.size());
   client_.worker().runner().RunBatch(
       std::move(batch), client_.session().caller(),
       [self = shared_from_this()](std::string reply) { self->OnBatchReply(std::move(reply)); });
@@ -60,6 +65,7 @@ std::vector<commands::Statement> ExecOperation::MakeStatements() {
 }
 
 void ExecOperation::OnBatchReply(std::string reply) {
+  client_.ReleaseOutput();
   batch_reply_ = std::move(reply);
   statement_replies_.emplace(batch_reply_, kNoReplyLimits);
   if (!statement_replies_->is_aggregate()) {

@@ -79,6 +79,8 @@ class TcpConnection {
   /// loop has more to do and does not sleep. The other side then gets one packet instead of several, and
   /// wakes up only once.
   void LetOutputWait();
+  /// Lets the queued output wait for the next Write(), which must come. It may be empty.
+  void AwaitNextWrite();
 
   /// Closes the connection at once. Queued output is lost, and no callback follows. Does nothing if it is
   /// already closed.
