@@ -173,21 +173,39 @@ TEST_F(LeavingTest, PlainClientsAreServedUntilTheLeaveTimeout) {
   ASSERT_EQ(nodes_.Run(kLeaver, {"RING", "LEAVE"}), "OK");
   const auto step = [&] { return FieldOf(nodes_.Run(kLeaver, {"INFO", "dynamo"}), "leaving"); };
   int count = 0;
+  // Two slots, so the leaving node leads a transaction.
+  const std::vector<std::string> script = {
+      "EVAL", "redis.call('incr', 'twin') return redis.call('incr', 'k')", "2", "k", "twin"};
+  const auto exec = [](Client* client, const std::vector<std::string>& keys) {
+    client->Run({"MULTI"});
+    for (const std::string& key : keys) client->Run({"INCR", key});
+    return client->Run({"EXEC"});
+  };
   const auto use_until = [&](const std::string& wanted) {
     return Eventually(
         [&] {
-          return plain.Run({"INCR", "k"}) == std::to_string(++count) && step() == wanted;
+          EXPECT_EQ(plain.Run({"INCR", "k"}), std::to_string(++count));
+          EXPECT_EQ(plain.Run(script), std::to_string(++count));
+          const std::string next = std::to_string(++count);
+          EXPECT_EQ(exec(&plain, {"k", "twin", "twin"}), next + "|" + std::to_string(count - 1) + "|" + next);
+          return step() == wanted;
         },
         60);
   };
   ASSERT_TRUE(use_until("forwarding"));
   EXPECT_TRUE(IsMovedToAnother(cluster.Run({"GET", "k"}), "k", kLeaver));
   EXPECT_EQ(plain.Run({"GET", "k"}), std::to_string(count));
-  EXPECT_EQ(plain.Run({"DBSIZE"}), "1");
+  EXPECT_EQ(plain.Run({"DBSIZE"}), "2");
+  EXPECT_EQ(plain.Run(script), std::to_string(++count));
+  EXPECT_TRUE(IsMovedToAnother(exec(&cluster, {"k"}), "k", kLeaver));
   ASSERT_EQ(nodes_.Run(kLeaver, {"CONFIG", "SET", "leave-timeout", "0"}), "OK");
   ASSERT_TRUE(Eventually([&] { return nodes_.HasLeft(kLeaver); }));
   EXPECT_TRUE(IsMovedToAnother(plain.Run({"INCR", "k"}), "k", kLeaver));
   EXPECT_EQ(plain.Run({"DBSIZE"}), "-CLUSTERDOWN this node was removed from the cluster");
+  EXPECT_TRUE(IsMovedToAnother(plain.Run({"EVAL", script[1], "1", "k"}), "k", kLeaver));
+  EXPECT_TRUE(plain.Run(script).starts_with("-CLUSTERDOWN"));
+  EXPECT_TRUE(exec(&plain, {"k", "twin"}).starts_with("-CLUSTERDOWN"));
+  EXPECT_EQ(nodes_.Run(0, {"GET", "twin"}), std::to_string(count));
   EXPECT_EQ(nodes_.Run(0, {"GET", "k"}), std::to_string(count)) << "a refused write must not be applied";
 }
 

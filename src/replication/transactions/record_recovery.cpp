@@ -21,7 +21,11 @@ constexpr uint64_t kRecordPauseUsMax = 2'000'000;
 
 void RecordRecovery::Load() {
   for (const SlotId slot : context_.slots->known()) {
-    if (context_.slots->At(slot).row_count() > 0) Recover(slot);
+    const SlotReplica& replica = context_.slots->At(slot);
+    // A damaged slot counts no rows, but its repair brings its records back.
+    if (replica.row_count() > 0 ||
+        (replica.is_aside() && !ORRERY_MUTATION("records-of-damaged-slots-ignored")))
+      Recover(slot);
   }
 }
 

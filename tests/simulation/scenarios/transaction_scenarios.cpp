@@ -1,6 +1,8 @@
 // A transfer between two slots, with a failure at each point of the protocol (docs/transactions.md).
 
 #include "orrery/base/marks.h"
+#include "orrery/replication/slot_loss.h"
+#include "orrery/storage/row_key.h"
 #include "simulation/scenarios/scenario.h"
 #include "simulation/transactions/batch_client.h"
 
@@ -19,6 +21,7 @@ class TransactionScenario : public testing::Test, protected Scenario {
     options.kinds = "rb";
     options.keys_per_slot = 2;
     options.shard.request_timeout_us = 3'000'000;
+    options.shard.request_bytes_max = 10'000;
     return options;
   }
 
@@ -133,6 +136,14 @@ TEST_F(TransactionScenario, MultiNeedsTwoStepsInASlotThatIsNotTheAnchor) {
   EXPECT_EQ(forwarded - before, 2U);
 }
 
+TEST_F(TransactionScenario, TooLargeATransactionChangesNothingAndFreesItsSlots) {
+  const std::string half(6'000, '1');
+  const std::string reply = Await(Send(leader_, Multi({{"SET", from_, half}, {"SET", to_, half}})));
+  EXPECT_NE(reply.find("what the transaction writes"), std::string::npos) << reply;
+  EXPECT_LT(WaitUs(), 50'000U);
+  EXPECT_EQ(BalancesAtRest(), "0 0");
+}
+
 // Clients of the coordinator keep the line longer than a forwarded request may be old.
 TEST_F(TransactionScenario, ClientsOfOtherNodesDoNotStarveInALongLine) {
   cluster().network().SetSlow(anchor_, other_, 10'000);
@@ -226,6 +237,30 @@ TEST_F(TransactionScenario, NothingIsPrunedWhileARecordHasTheNextEvent) {
   cluster().StartNode(other_);
   cluster().StartNode(anchor_);
   RunFor(20'000'000);
+  EXPECT_EQ(BalancesAtRest(), "-5 5");
+}
+
+// The two homes with the record restart with different rows lost. Only together can they repair the slot.
+TEST_F(TransactionScenario, NothingIsPrunedWhileADamagedSlotHasARecord) {
+  const std::set<size_t> damaged = {anchor_, home(1)};
+  for (const size_t one : damaged) {
+    const auto lost = replication::KeyRange::Under(storage::KeyPrefix(0, NodeName(one)));
+    replication::NoteLoss(slot(), {.rows = {lost}}, &node(one).StoreOf(slot()));
+  }
+  const Call* call = TransferUntil("Commit");
+  Isolate(damaged);
+  RunFor(5'000);
+  for (const size_t one : damaged) Kill(one);
+  EXPECT_TRUE(Await(call).starts_with("-UNKNOWN")) << Seen(*call);
+  Kill(other_);
+  cluster().StartNode(other_);
+  Cut(anchor_, home(1));
+  for (const size_t one : damaged) {
+    Cut(one, other_, false);
+    cluster().StartNode(one);
+  }
+  RunFor(20'000'000);
+  ASSERT_TRUE(node(anchor_).ShardOf(slot()).context().slots->At(slot()).is_aside());
   EXPECT_EQ(BalancesAtRest(), "-5 5");
 }
 
