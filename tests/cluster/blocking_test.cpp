@@ -70,6 +70,16 @@ TEST_F(BlockingTest, ServesBlockedClientsInOrderWhicheverNodeTheyUse) {
   }
 }
 
+TEST_F(BlockingTest, APopOfUnknownOutcomeClosesTheConnectionIfConfigured) {
+  ASSERT_EQ(nodes_.Run(Other(1), {"CONFIG", "SET", "disconnect-on-unknown", "yes"}), "OK");
+  Client told = nodes_.ClientOf(Other(0)), disconnected = nodes_.ClientOf(Other(1));
+  nodes_.Kill(coordinator_, SIGSTOP);
+  for (Client* client : {&told, &disconnected}) ASSERT_TRUE(client->Send({"BRPOP", "queue", "5"}));
+  EXPECT_TRUE(told.Receive().starts_with("-UNKNOWN"));
+  EXPECT_TRUE(disconnected.Receive().starts_with("-CONNECTION"));
+  nodes_.Crash(coordinator_);
+}
+
 /// Sends these bytes, closes the sending side, and returns everything that the node replies until it closes.
 std::string SayAndEnd(int port, const std::string& bytes) {
   const int fd = ::socket(AF_INET, SOCK_STREAM, 0);

@@ -73,6 +73,8 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   // Time spent blocked does not count toward the command's duration.
   if (blocked != nullptr && blocked->has_waited()) place.started_us = worker_.loop().MonotonicUs();
   Account(*place.command, reply, place.started_us, &place.preview, {});
+  // Applications recover from a lost connection, but some exit on an error that Redis does not have.
+  if (worker_.config().disconnect_on_unknown && reply.starts_with("-UNKNOWN ")) return Close();
   NarrowWindow(reply.size());
   if (!place.silent) {
     place.reply = std::move(reply);

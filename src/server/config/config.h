@@ -76,6 +76,7 @@ struct Config {
   uint32_t tcp_backlog = 511;
   uint32_t tcp_keepalive_s = 300;
   uint32_t timeout_s = 0;
+  bool disconnect_on_unknown = false;
 
   // Process.
   std::string dir = "./";

@@ -216,6 +216,7 @@ std::vector<Setting> NetworkSettings() {
       Number("tcp-backlog", &Config::tcp_backlog, 0, kInt32Max, kImmutable),
       Number("tcp-keepalive", &Config::tcp_keepalive_s, 0, kInt32Max),
       Number("timeout", &Config::timeout_s, 0, kInt32Max),
+      YesNo("disconnect-on-unknown", &Config::disconnect_on_unknown),
   };
 }
 
