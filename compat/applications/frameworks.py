@@ -37,7 +37,7 @@ ROUNDS, VICTIMS = (3, [0]) if os.environ.get("COMPAT_QUICK") == "1" else (10, [0
 
 
 class SupervisedAdapter(Adapter):
-    """Restarts a worker that has exited, as its supervisor would. Celery and RQ exit on -UNKNOWN."""
+    """Restarts a worker that has exited, as its supervisor would."""
 
     def call(self, *words):
         try:
@@ -94,9 +94,11 @@ def expect_agreement(nodes):
 def main():
     entry, *chosen = sys.argv[1:]
     report = tap.Report()
-    with cluster.running() as nodes:
+    # Celery and RQ exit on -UNKNOWN.
+    settings = ["--disconnect-on-unknown", "yes"] if entry == "python" else []
+    with cluster.running(settings=settings) as nodes:
         for framework in chosen or FRAMEWORKS[entry]:
-            kind = SupervisedAdapter if framework in ("celery", "celery-results", "rq") else Adapter
+            kind = SupervisedAdapter if framework == "rq" else Adapter
             with contextlib.ExitStack() as stack:
                 adapters = [stack.enter_context(contextlib.closing(
                     kind(["env", f"FRAMEWORK={framework}", f"PORT={port}", *PROGRAMS[entry]])))
