@@ -138,6 +138,13 @@ TEST_F(NetworkTest, BridgesRingsAndBadLinksLoseNothing) {
   ExpectNothingLost(nodes_.get(), load);
 }
 
+TEST_F(NetworkTest, CommandsEndAlthoughARoundTripOutlastsATick) {
+  Begin(3);
+  for (size_t a = 0; a < 3; ++a) network_->SetLink(a, (a + 1) % 3, {.delay_ms = 100});
+  EXPECT_EQ(nodes_->Run(0, {"INCR", "k"}), "1");
+  for (size_t i = 0; i < 3; ++i) EXPECT_EQ(nodes_->Run(i, {"GET", "k"}), "1");
+}
+
 // ORRERY_TEST_SEED repeats a run's partitions. ORRERY_LONG_TESTS=1 runs ten times as many.
 TEST_F(NetworkTest, RandomPartitionsLoseNothing) {
   const char* given = std::getenv("ORRERY_TEST_SEED");

@@ -102,7 +102,8 @@ void Coordinator::OnTick(uint64_t now_us) {
     commits_.FailExpiredReplies(&slot, now_us);
     ExpireQueue(&slot, now_us);
     // A node may be silent but not yet down, or an event may lack copies with no acknowledgement on its way.
-    if (reads_.IsOverdue(slot, now_us)) ReadQuorum::ProbeAgain(&slot);
+    // Answers to earlier probes still count. Otherwise no read would end if a round trip outlasts a tick.
+    if (reads_.IsOverdue(slot, now_us)) ReadQuorum::ScheduleFullProbe(&slot);
     Revisit(id);
   }
   completions_.Deliver();
