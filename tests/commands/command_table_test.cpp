@@ -113,7 +113,7 @@ TEST(CommandTableTest, EverySpecIsConsistent) {
     const bool has_keys_for_a_batch =
         name == "watch" || name.starts_with("eval") || name.starts_with("fcall");
     EXPECT_EQ(spec.keys.step > 0 || spec.key_count_arg > 0 || spec.routing == RoutingPolicy::kStreams,
-              runs_at_slot || has_keys_for_a_batch);
+              runs_at_slot || has_keys_for_a_batch || spec.key_flags == "not_key");
     EXPECT_EQ(spec.cluster_handler != nullptr, spec.routing == RoutingPolicy::kCluster);
     EXPECT_EQ(!spec.awaited_type.empty(), spec.routing == RoutingPolicy::kBlocking);
     if (!runs_at_slot) return;

@@ -18,9 +18,10 @@ using replication::Response;
 
 // Keys with the same prefix have the same type. Each key is in a different slot.
 constexpr const char* kContents[] = {
-    "set string1 v",     "set string2 w",   "rpush list1 a b c",   "rpush list2 d",
-    "sadd set1 a b",     "sadd set2 b c",   "zadd zset1 1 a 2 b",  "zadd zset2 3 b",
-    "pfadd sketch1 a b", "pfadd sketch2 c", "geoadd geo1 13 38 a", "geoadd geo2 13 38 b",
+    "set string1 v",      "set string2 w",      "rpush list1 a b c",         "rpush list2 d",
+    "sadd set1 a b",      "sadd set2 b c",      "zadd zset1 1 a 2 b",        "zadd zset2 3 b",
+    "pfadd sketch1 a b",  "pfadd sketch2 c",    "geoadd geo1 13 38 a",       "geoadd geo2 13 38 b",
+    "xadd stream1 1 f v", "xadd stream2 1 f v", "xgroup create stream1 g 0", "xgroup create stream2 g 0",
 };
 
 /// A multi-slot call of every write command that can span slots.
@@ -133,8 +134,16 @@ TEST(PartialWriteTest, APlainErrorMeansThatNothingWasWritten) {
                                             "smove", "unlink"}));
 }
 
+// Requests 0 and 1 check the two streams, and requests 2 and 3 read them.
+TEST(PartialWriteTest, XreadgroupReturnsWhatOneSlotHasDelivered) {
+  for (size_t step = 0; step < 4; ++step) {
+    const Refusal result = RunWithARefusal("xreadgroup group g c streams stream1 stream2 > >", step, 1);
+    EXPECT_TRUE(result.reply.starts_with(step < 2 ? "-NOREPLICAS " : "*1\r\n")) << step << result.reply;
+  }
+}
+
 TEST(PartialWriteTest, EveryCommandThatWritesInSeveralSlotsIsTried) {
-  std::set<std::string_view> tried;
+  std::set<std::string_view> tried = {"xreadgroup"};  // by the test above
   std::vector<std::vector<std::string>> words;
   for (const char* line : kCalls) words.push_back(WordsOfLine(line));
   for (const auto& call : words) tried.insert(call[0]);

@@ -50,13 +50,12 @@ function(orrery_fuzz name)
   endif()
 endfunction()
 
+add_compile_definitions(ORRERY_RDB_FILES="${PROJECT_SOURCE_DIR}/tests/rdb/files")
 orrery_fuzz(resp_request_fuzz SOURCES resp_request_fuzz.cpp DEPS orrery_resp orrery_base)
 orrery_fuzz(resp_value_fuzz SOURCES resp_value_fuzz.cpp DEPS orrery_resp_values orrery_resp orrery_base)
 orrery_fuzz(frame_codec_fuzz SOURCES frame_codec_fuzz.cpp DEPS orrery_peer_link orrery_base)
 orrery_fuzz(dump_fuzz SOURCES dump_fuzz.cpp DEPS orrery_types orrery_base)
 orrery_fuzz(rdb_fuzz SOURCES rdb_fuzz.cpp DEPS orrery_rdb orrery_types orrery_resp orrery_base RUNS 5000)
-set_source_files_properties(rdb_fuzz.cpp PROPERTIES
-  COMPILE_DEFINITIONS ORRERY_RDB_FILES="${PROJECT_SOURCE_DIR}/tests/rdb/files")
 orrery_fuzz(greeting_fuzz SOURCES greeting_fuzz.cpp DEPS orrery_peer_link orrery_base)
 orrery_fuzz(replication_frame_fuzz
   SOURCES replication_frame_fuzz.cpp ../replication/sample_messages.cpp

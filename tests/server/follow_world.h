@@ -99,6 +99,7 @@ class ModelCluster final : private replication::Transactions, private replicatio
       done(response);
     });
   }
+  void SubmitLast(const std::function<void()>& submit) override { submit(); }
   void Commit(std::string reply) override { done_({replication::Outcome::kReply, std::move(reply)}); }
   void Abort(std::string reply) override { Commit(std::move(reply)); }
   void RefuseWaiters(std::string) override {}

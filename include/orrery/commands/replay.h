@@ -1,6 +1,5 @@
 #pragma once
 
-#include <compare>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -9,6 +8,7 @@
 #include <vector>
 
 #include "orrery/commands/batch.h"
+#include "orrery/commands/sync_id.h"
 
 namespace orrery::commands {
 
@@ -17,13 +17,6 @@ namespace orrery::commands {
 // any node may repeat any job.
 
 struct DispatchEnvironment;
-
-/// Identifies a full sync and the stream that follows it. Later ones are greater.
-struct SyncId {
-  uint64_t order = 0;  ///< stays the same from REPLICAOF to REPLICAOF NO ONE
-  uint64_t number = 0;
-  auto operator<=>(const SyncId&) const = default;
-};
 
 /// One command of the source, or one of its transactions.
 struct ReplayUnit {

@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "orrery/commands/replay.h"
+#include "orrery/commands/sync_id.h"
 #include "orrery/storage/transaction.h"
 
 namespace orrery::commands {
