@@ -176,13 +176,13 @@ void StreamReady(CommandContext& context) {
 }
 
 std::span<const CommandSpec> StreamReadCommands() {
-  static constexpr std::string_view kCost = "O(K+N) with K keys and N entries returned";
+  static constexpr std::string_view kStreamReadCost = "O(K+N) with K keys and N entries returned";
   static constexpr CommandSpec kSpecs[] = {
       Command("xread", -4, kReadonly | kBlocking | kMovableKeys, XRead)
           .Keys({}, "RO access")
           .Routing(RoutingPolicy::kStreams)
           .Syntax("[COUNT count:i] [BLOCK milliseconds:i] STREAMS (streams=key... id...)")
-          .Docs("stream", "5.0.0", kCost,
+          .Docs("stream", "5.0.0", kStreamReadCost,
                 "The entries after given IDs in one or more streams; can wait for them"),
       Command("xreadgroup", -7, kWrite | kBlocking | kMovableKeys, XRead)
           .Keys({}, "RO access")
@@ -190,7 +190,7 @@ std::span<const CommandSpec> StreamReadCommands() {
           .CountsLookups()
           .Syntax("GROUP (group_consumer=group consumer) [COUNT count:i] [BLOCK milliseconds:i] [NOACK] "
                   "STREAMS (streams=key... id...)")
-          .Docs("stream", "5.0.0", kCost,
+          .Docs("stream", "5.0.0", kStreamReadCost,
                 "Delivers new or pending entries to a consumer of a group; can wait for new ones"),
   };
   return kSpecs;

@@ -222,7 +222,7 @@ void ClientConnection::Run(const CommandEntry& entry, commands::Args args, size_
   if (Queues(entry)) return Enqueue(entry, args, request_bytes);
   if (IsDisabled(session_.face, *entry.spec)) return Reject(&entry, kClusterDisabled);
   if (session_.face == Face::kCluster) {
-    const bool is_pipelined = !replies_.empty() || input_.size() > 0;
+    const bool is_pipelined = !replies_.empty() || !input_.empty();
     const std::string moved =
         worker_.redirector().Redirect(worker_.config(), entry, args, is_pipelined, &session_);
     if (!moved.empty()) return Reject(&entry, moved);
