@@ -18,7 +18,7 @@ struct CommandSpec;
 const CommandSpec& ExportSlotsCommand();
 std::optional<std::vector<SlotId>> ParseExportSlots(std::string_view reply);
 
-/// Some keys of one slot, as of one instant. See rdb::EncodedKeys.
+/// A snapshot of some keys of one slot. See rdb::EncodedKeys.
 struct ExportPage {
   uint64_t next_order = 0;  ///< 0 at the end of the slot
   uint64_t keys = 0;

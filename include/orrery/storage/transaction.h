@@ -68,7 +68,7 @@ class Transaction {
     const FoldRule* folding = nullptr;
     /// Needed only by NextCommand.
     RowObserver* observer = nullptr;
-    /// The key events to record. 0 while nobody listens.
+    /// The key events to record. 0 while no client listens.
     KeyEventClasses wanted_key_events = 0;
     /// Another node may be coordinating the slot too: we are not its first home, or do not reach all homes.
     bool may_have_rival = false;

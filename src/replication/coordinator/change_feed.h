@@ -20,7 +20,7 @@ class ChangeFeed final : public storage::ChainedRowObserver {
       : ChainedRowObserver(next), context_(*context), bus_(*bus), invalidator_(bus) {}
 
   messaging::Invalidator& invalidator() { return invalidator_; }
-  /// The classes that are turned on, or 0 if nobody listens.
+  /// The classes that are turned on, or 0 if no client listens.
   storage::KeyEventClasses WantedKeyEvents() const;
   /// Whether a change in the slot may invalidate a cached key.
   bool IsWatched(SlotId slot) const { return invalidator_.HasReaders(slot) || ServesPrefixes(slot); }

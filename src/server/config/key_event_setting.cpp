@@ -5,7 +5,7 @@ namespace {
 
 /// The letter of each bit of storage::KeyEventClasses, starting with the lowest.
 constexpr std::string_view kClassLetters = "g$lshzxetmdn";
-/// What "A" stands for.
+/// The classes that "A" selects.
 constexpr std::string_view kUsualLetters = "g$lshzxetd";
 
 storage::KeyEventClasses ClassesOf(std::string_view letters) {
