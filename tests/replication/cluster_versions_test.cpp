@@ -30,7 +30,7 @@ TEST(ClusterVersionsTest, CurrentNodesHaveTransactionsInEveryView) {
   net.Pass(2'000'000);
   Gather(&net, 3);
   for (size_t i = 1; i <= 3; ++i) {
-    for (const auto& view : net.node(i).views) EXPECT_TRUE(view->has_transactions) << i;
+    for (const auto& view : net.node(i).views) EXPECT_TRUE(view->all_upgraded) << i;
   }
 }
 
@@ -39,13 +39,13 @@ TEST(ClusterVersionsTest, TransactionsBeginWithTheLastUpgradeAndSurviveAPowerCut
   Gather(&net, 3);
   IntroduceFirstRelease(&net, false);
   net.Restart(2);
-  EXPECT_FALSE(net.control(1).view()->has_transactions);
-  EXPECT_FALSE(net.control(2).view()->has_transactions);
+  EXPECT_FALSE(net.control(1).view()->all_upgraded);
+  EXPECT_FALSE(net.control(2).view()->all_upgraded);
   net.node(3).silent = false;
   net.Restart(3);
   Gather(&net, 3);
   net.LosePower(2);
-  for (size_t i = 1; i <= 3; ++i) EXPECT_TRUE(net.control(i).view()->has_transactions) << i;
+  for (size_t i = 1; i <= 3; ++i) EXPECT_TRUE(net.control(i).view()->all_upgraded) << i;
 }
 
 TEST(ClusterVersionsTest, ADowngradedMemberCountsAsOldUntilItIsRemoved) {
@@ -53,9 +53,9 @@ TEST(ClusterVersionsTest, ADowngradedMemberCountsAsOldUntilItIsRemoved) {
   Gather(&net, 3);
   IntroduceFirstRelease(&net, true);
   net.Pass(2'000'000);
-  EXPECT_FALSE(net.control(1).view()->has_transactions);
+  EXPECT_FALSE(net.control(1).view()->all_upgraded);
   ASSERT_TRUE(net.control(1).Remove(net.node(3).id).ok());
-  EXPECT_TRUE(net.control(1).view()->has_transactions);
+  EXPECT_TRUE(net.control(1).view()->all_upgraded);
 }
 
 TEST(ClusterVersionsTest, ACatalogChangeDoesNotWaitForAnOldMember) {

@@ -48,8 +48,8 @@ struct ClusterView {
   std::set<NodeId> serving;
   /// For each member, the nodes that find it down, including this one. Only for display.
   std::map<NodeId, std::set<NodeId>> found_down;
-  /// Whether every member, dead or alive, last ran a version that knows transactions.
-  bool has_transactions = true;
+  /// Whether every member, dead or alive, last ran a version with our feature level or a higher one.
+  bool all_upgraded = true;
   /// N, R, W as configured; use the functions, which cap them by the number of members.
   uint8_t replication_factor = 3;
   uint8_t read_quorum = 2;

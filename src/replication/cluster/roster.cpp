@@ -176,7 +176,7 @@ void Roster::Describe(ClusterView* view) const {
   view->ring = ring_;
   view->founders = founders_;
   view->is_removed = is_removed();
-  view->has_transactions = outdated_members_ == 0;
+  view->all_upgraded = outdated_members_ == 0;
 }
 
 // ---- links ----

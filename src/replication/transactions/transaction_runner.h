@@ -17,7 +17,7 @@ class TransactionRunner final : public Transactions {
  public:
   TransactionRunner(ShardContext* context, RequestRouter* router) : context_(*context), router_(*router) {}
 
-  bool available() const override { return context_.view->has_transactions; }
+  bool available() const override { return context_.view->all_upgraded; }
   void Run(const SessionOptions& session, MakeBody make_body, Callback done) override;
 
   void Tick();

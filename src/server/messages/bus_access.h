@@ -14,9 +14,9 @@ inline bool MayUseBus(ServerCall& call) {
     call.reply.Raw(replication::ErrorText({replication::Outcome::kClusterDown, why}));
     return false;
   }
-  if (!view->has_transactions)
+  if (!view->all_upgraded)
     call.reply.Error("ERR Publish/subscribe and tracking are not available until all nodes are upgraded");
-  return view->has_transactions;
+  return view->all_upgraded;
 }
 
 /// Replies when all nodes in reach have what the command put on the bus.
