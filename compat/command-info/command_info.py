@@ -25,6 +25,8 @@ ABSENT |= {"cluster|" + name for name in (
 # what later versions of Redis have added
 NEWER_TOKENS = {"IFEQ", "IFNE", "IFDEQ", "IFDNE", "NOVALUES", "WITHSCORE"}
 NEWER_ARITY = {"zrank": -3, "zrevrank": -3}
+# REPLICAOF NO ONE FORCE
+OWN_ARITY = {"replicaof": -3, "slaveof": -3}
 
 
 def ask(connection, *args):
@@ -77,7 +79,7 @@ def arguments(tree):
 
 def differences(name, theirs, ours, their_docs, our_docs):
     their, our = information(theirs, name), information(ours, name)
-    their["arity"] = NEWER_ARITY.get(name, their["arity"])
+    their["arity"] = (NEWER_ARITY | OWN_ARITY).get(name, their["arity"])
     found = [(field, their[field], our[field]) for field in FIELDS if their[field] != our[field]]
     for field in ("since", "group", "doc_flags", "deprecated_since", "replaced_by"):
         if their_docs.get(field) != our_docs.get(field):

@@ -28,6 +28,8 @@ class Generator:
         may_be_spoilt = args[0] not in BLOCKING and not args[0].startswith("PF") and self.lex_key() not in args
         if may_be_spoilt and self.chance(self.spoil_rate):
             self.spoil(args)
+        if ("AGGREGATE", "count") in zip(args, args[1:]):  # newer than Redis 7.0
+            return self.next(groups)
         return args
 
     # ---- choices ----

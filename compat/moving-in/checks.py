@@ -7,15 +7,12 @@ import redis
 
 import source
 import trial
-from source import cluster, confirmed, connect, port_of
+from source import cluster, confirmed, connect, expect_error, port_of, run
+from tools import tools
 import tap
 
 LIBRARY = "#!lua name=%s\nredis.register_function{function_name='%s', callback=function() return 1 end, " \
           "flags={'no-writes'}}"
-
-
-def run(client, *lines):
-    return source.ask_all(client, [line.split() for line in lines])
 
 
 def follow(client, port):
@@ -24,15 +21,6 @@ def follow(client, port):
 
 def await_field(client, field, text):
     cluster.expect_soon(lambda: text in str(client.info("replication").get(field)), f"{field} shows {text}", 300)
-
-
-def expect_error(text, call, *arguments):
-    try:
-        call(*arguments)
-    except redis.ResponseError as error:
-        assert text in str(error), error
-    else:
-        raise AssertionError(f"no error from {arguments}")
 
 
 def mistakes():
@@ -71,12 +59,16 @@ def write_samples(master, p):
         HSET {p}h a 1 b 2; HINCRBYFLOAT {p}h a 0.5; HEXPIRE {p}h 9999 FIELDS 1 a; HSETEX {p}h EX 9999 FIELDS 1 c 3
         HGETDEL {p}h FIELDS 1 b; SET {p}f w IFEQ v; MSETEX 2 {p}m1 1 {p}m2 2 EX 9999; DELEX {p}m1 IFEQ 1
         XADD {p}x * a 1; XADD {p}x MAXLEN ~ 5 * a 2; XGROUP CREATE {p}x g 0; XREADGROUP GROUP g c STREAMS {p}x >
-        XAUTOCLAIM {p}x g d 0 0 COUNT 1"""
+        XAUTOCLAIM {p}x g d 0 0 COUNT 1; XADD {p}x IDMP p i * a 3; XADD {p}x IDMP p i * a 3; XADD {p}x IDMPAUTO p * a 4
+        XCFGSET {p}x IDMP-MAXSIZE 5; INCREX {p}i BYINT 2 EX 9999; ZUNIONSTORE {p}c 2 {p}y {p}z AGGREGATE COUNT
+        XADD {p}r 1 a 1; XADD {p}r 2 a 2; XADD {p}r 3 a 3; XADD {p}r 4 a 4; XADD {p}r 5 a 5; XGROUP CREATE {p}r g 0
+        XREADGROUP GROUP g c STREAMS {p}r >; XNACK {p}r g SILENT IDS 1 1; XNACK {p}r g FATAL IDS 1 2; XACK {p}r g 3
+        XACKDEL {p}r g ACKED IDS 1 4; XDELEX {p}r DELREF IDS 1 5; XADD {p}r ACKED MAXLEN ~ 0 6 a 6"""
     for command in [line.split() for line in lines.replace("\n", ";").split(";")] + [["FUNCTION", "LOAD", LIBRARY % (p, p)]]:
         try:
             master.execute_command(*command)
         except redis.ResponseError as error:
-            assert "unknown command" in str(error) or "syntax" in str(error), error
+            assert any(text in str(error) for text in ("unknown command", "syntax", "Invalid stream ID")), error
     master.restore(f"{p}restored", 9999000, master.dump(f"{p}y"))
     master.rpush(f"{p}long", *range(5000))
 
@@ -107,7 +99,6 @@ def commands():
             assert confirmed(master, 60), copy.info("replication")
             assert listener.get_message(timeout=60)["data"] == b"hello"
             for prefix in "snapshot", "stream":
-                assert copy.xpending(f"{prefix}x", "g") == master.xpending(f"{prefix}x", "g")
                 assert copy.xpending_range(f"{prefix}x", "g", "-", "+", 1)[0]["time_since_delivered"] < 3600_000
                 assert master.info()["redis_version"] < "7" or copy.fcall(prefix, 0) == 1
             check_late_extension(nodes, master, copy)
@@ -129,9 +120,26 @@ def halt():
         run(connect(port_of(master), 19), "SET a 1", "DEL a")
         await_field(copy, "follow_error", "database 19")
         assert not confirmed(master, 1)
+        expect_error("halted", copy.slaveof)
+        expect_error("wrong number", run, copy, "REPLICAOF NO ONE NOW")
         follow(copy, port_of(master))
         assert confirmed(master)
         source.compare([master], copy)
+
+
+def reused_address():
+    """the keys stay if the address of a lost source leads to an Orrery node"""
+    with cluster.running(1) as nodes:
+        copy = connect(nodes.ports[0])
+        with source.server() as master:
+            master.set("kept", 1)
+            follow(copy, port_of(master))
+            await_field(copy, "follow_verified", "1")
+        with cluster.running(1) as heir:
+            assert heir.ports == [port_of(master)]  # the first free port
+            await_field(copy, "follow_error", "Orrery")
+        assert copy.get("kept") == b"1"
+        copy.slaveof()
 
 
 def move_slot(key, giver, taker):
@@ -170,20 +178,39 @@ def redis_cluster():
 
 
 def late_node():
-    """a linking node that sleeps through the cut-over changes nothing"""
+    """a linking node that sleeps through a forced cut-over changes nothing"""
     with cluster.running(3) as nodes, source.server() as master:
         late, copy = connect(nodes.ports[0]), connect(nodes.ports[1])
         keys = {f"key:{number}": b"mine" for number in range(50)}
         follow(late, port_of(master))
         await_field(copy, "follow_verified", "1")
         os.kill(nodes.pid(0), signal.SIGSTOP)
-        run(copy, "REPLICAOF NO ONE")
+        await_field(copy, "follow_verified", "0")
+        expect_error("A member is down", copy.slaveof)
+        run(copy, "REPLICAOF NO ONE FORCE")
         copy.mset(keys)
         run(master, *(f"SET {key} theirs" for key in keys), "FLUSHALL")
         os.kill(nodes.pid(0), signal.SIGCONT)
         await_field(late, "role", "master")
         assert nodes.wait() and nodes.agree(600)
         assert late.mget(list(keys)) == list(keys.values())
+
+
+def lost_member():
+    """the cut-over works once a dead member is removed"""
+    with cluster.running(3) as nodes, source.server() as master:
+        copy, lost_id = connect(nodes.ports[1]), nodes.ask(0, "CLUSTER MYID")
+        follow(connect(nodes.ports[0]), port_of(master))
+        await_field(copy, "follow_verified", "1")
+        run(master, *(f"INCR key:{number}" for number in range(500)))
+        nodes.end(0, signal.SIGKILL)
+        await_field(copy, "follow_verified", "0")
+        expect_error("CLUSTER FORGET", copy.slaveof)
+        run(copy, f"CLUSTER FORGET {lost_id}")
+        assert confirmed(master)
+        await_field(copy, "follow_verified", "1")
+        copy.slaveof()
+        source.compare([master], copy)
 
 
 def faults():
@@ -196,7 +223,7 @@ def main():
     report = tap.Report()
     checks = [mistakes, commands]
     if os.environ.get("COMPAT_QUICK") != "1":
-        checks += [halt, redis_cluster, late_node, faults]
+        checks += [halt, reused_address, redis_cluster, late_node, lost_member, faults, tools]
     for check in checks:
         if check.__name__ in sys.argv or len(sys.argv) == 1:
             report.check(check.__doc__, check)

@@ -91,11 +91,34 @@ def ask_all(client, commands):
     return pipeline.execute()
 
 
+def run(client, *lines):
+    return ask_all(client, [line.split() for line in lines])
+
+
+def expect_error(text, call, *arguments):
+    try:
+        call(*arguments)
+    except redis.ResponseError as error:
+        assert text in str(error), error
+    else:
+        raise AssertionError(f"no error from {arguments}")
+
+
+def groups_of(client, key):
+    """Returns the position and the pending entries of each consumer group."""
+    return [(group["name"], group["last-delivered-id"],
+             [(entry["message_id"], entry["consumer"], entry["times_delivered"])
+              for entry in client.xpending_range(key, group["name"], "-", "+", 1000)])
+            for group in client.xinfo_groups(key)]
+
+
 def compare_keys(master, copy, keys):
     kinds = ask_all(master, [("TYPE", key) for key in keys])
     reads = [(READS[kind][0], key, *READS[kind][1:]) for key, kind in zip(keys, kinds)]
     for key, wanted, found in zip(keys, ask_all(master, reads), ask_all(copy, reads)):
         assert wanted == found, f"{key} differs: {str(wanted)[-200:]} at the source, {str(found)[-200:]} here"
+    for key in (key for key, kind in zip(keys, kinds) if kind == b"stream"):
+        assert groups_of(master, key) == groups_of(copy, key), f"the groups of {key} differ"
     ttls = [("TTL", key) for key in keys]
     for key, wanted, found in zip(keys, ask_all(master, ttls), ask_all(copy, ttls)):
         assert (wanted < 0) == (found < 0) and abs(wanted - found) < TTL_SLACK_S, f"TTL {key}: {wanted}, {found}"

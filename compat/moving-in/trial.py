@@ -111,6 +111,7 @@ class Move:
 
     def cut_over(self):
         """Returns the time between the application's last reply from the source and its first one from the cluster."""
+        cluster.expect_soon(lambda: self.clients[-1].info("replication")["follow_verified"], "the copy is verified")
         with self.application.lock:
             self.catch_up()
             self.clients[-1].execute_command("REPLICAOF", "NO", "ONE")

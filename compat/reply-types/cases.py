@@ -358,7 +358,7 @@ CALLS |= {name: [f"{STREAM} ; {call}" for call in calls] for name, calls in {
 OURS = {"dget", "dput", "ddel", "dcompare", "client|quorum", "client|no-touch", "client|setinfo"}
 # tests/commands/transcripts compares the replies of these with those of newer servers, except for WAITAOF.
 OURS |= {"hexpire", "hpexpire", "hexpireat", "hpexpireat", "httl", "hpttl", "hexpiretime", "hpexpiretime", "hpersist", "hgetex",
-         "hsetex", "hgetdel", "delex", "delifeq", "digest", "msetex", "waitaof"}
+         "hsetex", "hgetdel", "delex", "delifeq", "digest", "msetex", "waitaof", "xdelex", "xackdel", "xnack"}
 OURS_BELOW = {"ring"}
 OURS |= {"cluster|myshardid", "cluster|slot-stats"}
 

@@ -19,6 +19,7 @@ orrery_module(commands
     handlers/set_algebra_commands.cpp handlers/set_commands.cpp handlers/slot_digest.cpp handlers/sort_commands.cpp
     handlers/stream_commands.cpp handlers/stream_group_commands.cpp handlers/stream_info_commands.cpp
     handlers/stream_pending_commands.cpp handlers/stream_read_commands.cpp handlers/stream_support.cpp
+    handlers/stream_references.cpp handlers/stream_release_commands.cpp
     handlers/string_commands.cpp handlers/zset_add_commands.cpp handlers/zset_algebra_commands.cpp
     handlers/zset_commands.cpp handlers/zset_pop_command.cpp handlers/zset_range_commands.cpp
     handlers/zset_support.cpp

@@ -5,7 +5,7 @@ target_link_libraries(orrery_command_harness PUBLIC orrery_commands orrery_test_
 orrery_test_code(orrery_command_harness)
 
 orrery_test(command_transcript_test
-  SOURCES transcript_test.cpp
+  SOURCES transcript_test.cpp stream_references_test.cpp
   DEPS orrery_command_harness
   LABELS quick)
 target_compile_definitions(command_transcript_test PRIVATE

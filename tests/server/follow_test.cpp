@@ -1,8 +1,8 @@
 #include <gtest/gtest.h>
 
 #include "commands/handlers/bookmark.h"
+#include "server/follow/cut_over.h"
 #include "server/follow/follower.h"
-#include "server/follow/slot_sweep.h"
 #include "server/follow_world.h"
 
 namespace orrery::server::follow {
@@ -54,9 +54,8 @@ struct Rig {
     return world.cluster.keys.Execute(request);
   }
   void Seal() {
-    SweepSlots(&world, commands::ReplayJob::Kind::kSeal, {kOrderId},
-               {{SlotOf("a")}, {SlotOf("b")}, {SlotOf("c")}},
-               [](const commands::ReplayResult& result) { EXPECT_EQ(result.verdict, Verdict::kDone); });
+    SealSlots(&world, kOrderId, fresh.slots,
+              [](const commands::ReplayResult& result) { EXPECT_EQ(result.verdict, Verdict::kDone); });
     Settle();
   }
 
@@ -163,6 +162,52 @@ TEST(FollowTest, HaltsAtACommandThatItCannotApply) {
     EXPECT_NE(rig.world.warnings.find(error), std::string::npos) << rig.world.warnings;
     EXPECT_EQ(rig.Ask("GET a"), "\"1\"");
   }
+}
+
+TEST(FollowTest, SkipsTheDuplicatesOfIdempotentProducers) {
+  Rig rig;
+  rig.Settle();
+  rig.world.source.Emit({"XADD", "a", "ACKED", "IDMP", "*", "maxlen", "1-0", "idmp", "*", "f", "v"});
+  rig.world.source.Emit({"XADD", "a", "MAXLEN", "~", "0", "LIMIT", "9", "IDMP", "p", "i", "*", "f", "v"});
+  rig.world.source.Emit({"XCFGSET", "a", "IDMP-DURATION", "1"});
+  rig.world.source.Emit({"XADD", "a", "IDMPAUTO", "p", "MAXLEN", "5", "2-0", "f", "w"});
+  ASSERT_TRUE(rig.Wait()) << rig.world.warnings;
+  rig.Ask("XADD wanted 1 idmp * f v");
+  rig.Ask("XADD wanted 2 f w");
+  EXPECT_EQ(rig.Ask("XRANGE a - +"), rig.Ask("XRANGE wanted - +"));
+}
+
+TEST(FollowTest, FlushesASlotOnlyForItsMaster) {
+  Rig rig;
+  rig.Settle();
+  rig.Ask("MSET a 1 b 1 other 1");
+  for (const char* key : {"a", "other"})
+    rig.world.source.Emit({"CLUSTER", "FLUSHSLOT", std::to_string(SlotOf(key))});
+  ASSERT_TRUE(rig.Wait()) << rig.world.warnings;
+  EXPECT_EQ(rig.Ask("EXISTS a"), ":0");
+  EXPECT_EQ(rig.Ask("EXISTS b other"), ":2");
+}
+
+TEST(FollowTest, RefusesACutOverThatCouldLoseOrRepeatCommands) {
+  Rig rig;
+  const auto check = [&] { return CheckCutOver({rig.link->status()}, rig.world.all_are_up); };
+  rig.world.all_are_up = false;
+  EXPECT_TRUE(check().ok());  // no key has changed yet
+  rig.Tick();
+  while (rig.world.Deliver()) {
+  }
+  EXPECT_TRUE(check().message().starts_with("The full sync"));
+  rig.Settle();
+  EXPECT_TRUE(check().message().starts_with("A member is down"));
+  rig.world.all_are_up = true;
+  EXPECT_TRUE(check().message().starts_with("The copy is not verified"));
+  rig.Settle();
+  rig.world.BreakWires();
+  EXPECT_TRUE(check().ok());  // the source may be lost for good
+  EXPECT_FALSE(CheckCutOver({rig.link->status(), rig.fresh}, true).ok());
+  rig.world.source.Emit({"SWAPDB", "0", "1"});
+  rig.Settle();
+  EXPECT_EQ(check().message(), "A link has halted: cannot apply the command SWAPDB");
 }
 
 TEST(FollowTest, OnlyTheSourceExpiresKeysUntilTheCutOver) {

@@ -40,6 +40,7 @@ class GroupCursor {
   /// The position for a copy of the stream, which has no watermarks. It precedes all late entries. O(n).
   GroupPosition PositionForCopy() const;
   bool HasDue() const;
+  bool IsDue(StreamId id) const { return FirstDue({id, id}).has_value(); }
   /// Events of different coordinators arrive in any order. While this is true, a pending entry that is not in
   /// the stream may be on its way, and must not be treated as deleted.
   bool MayLackDeliveredEntries() const;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <string>
 
+#include "commands/handlers/stream_references.h"
 #include "commands/handlers/stream_support.h"
 #include "commands/table/command_families.h"
 
@@ -13,6 +14,7 @@ namespace {
 struct TrimOptions {
   std::optional<types::TrimRule> rule;
   std::optional<uint64_t> limit;
+  std::optional<ReferencePolicy> policy;
   bool has_operator = false;  // "=" or "~"
   bool may_create = true;
   size_t end = 2;  // the first argument that is not an option
@@ -56,7 +58,7 @@ bool ParseTrimOptions(CommandContext& context, bool is_add, TrimOptions* options
       if (!options->limit) return false;
     } else if (is_add && Is(option, "nomkstream")) {
       options->may_create = false;
-    } else if (!Is(option, "keepref")) {  // Redis 8.2's name for the default
+    } else if (!ParseReferencePolicy(option, &options->policy)) {
       return is_add || (context.reply.Error(kSyntaxError), false);
     }
   }
@@ -80,8 +82,9 @@ bool CompleteTrimRule(CommandContext& context, bool is_add, TrimOptions* options
   return true;
 }
 
-uint64_t TrimStream(CommandContext& context, StreamKey* key, const types::TrimRule& rule) {
-  const uint64_t removed = key->Trim(rule);
+uint64_t TrimStream(CommandContext& context, StreamKey* key, const TrimOptions& options) {
+  const uint64_t removed =
+      options.policy ? StreamReferences(key, *options.policy).Trim(*options.rule) : key->Trim(*options.rule);
   if (removed > 0) context.Notify(KeyEventClass::kStream, "xtrim", context.arg(1));
   return removed;
 }
@@ -92,7 +95,7 @@ void XTrim(CommandContext& context) {
   if (!ParseTrimOptions(context, false, &options) || !CompleteTrimRule(context, false, &options)) return;
   StreamKey key = StreamAt(context, 1);
   if (!IsStream(context, key)) return;
-  context.reply.Integer(key.exists() ? static_cast<int64_t>(TrimStream(context, &key, *options.rule)) : 0);
+  context.reply.Integer(key.exists() ? static_cast<int64_t>(TrimStream(context, &key, options)) : 0);
 }
 
 // The parts of an ID that the client has given.
@@ -145,7 +148,7 @@ void XAdd(CommandContext& context) {
   }
   context.reply.BulkString(id->ToText());
   context.Notify(KeyEventClass::kStream, "xadd", context.arg(1));
-  if (options.rule) TrimStream(context, &key, *options.rule);
+  if (options.rule) TrimStream(context, &key, options);
 }
 
 // XDEL key id [id...]

@@ -27,9 +27,10 @@ enum class Aggregate : uint8_t { kSum, kMin, kMax };
 struct Source {
   CollectionKey key;
   double weight = 1;
+  bool ignores_scores = false;  // AGGREGATE COUNT
 
   double ScoreIn(const Row& row) const {
-    return key.own_type() == KeyType::kZset ? types::ShowScore(row) : 1.0;
+    return key.own_type() == KeyType::kZset && !ignores_scores ? types::ShowScore(row) : 1.0;
   }
   double WeightedIn(const Row& row) const { return weight * ScoreIn(row); }
 };
@@ -93,7 +94,8 @@ bool ParseWeights(CommandContext& context, size_t from, Call* call) {
 }
 
 bool ParseAggregate(std::string_view arg, Call* call) {
-  if (Is(arg, "sum")) return call->aggregate = Aggregate::kSum, true;
+  for (Source& source : call->sources) source.ignores_scores = Is(arg, "count");
+  if (Is(arg, "sum") || Is(arg, "count")) return call->aggregate = Aggregate::kSum, true;
   if (Is(arg, "min")) return call->aggregate = Aggregate::kMin, true;
   if (Is(arg, "max")) return call->aggregate = Aggregate::kMax, true;
   return false;

@@ -48,6 +48,7 @@ std::span<const CommandSpec> StreamCommands();
 std::span<const CommandSpec> StreamReadCommands();
 std::span<const CommandSpec> StreamGroupCommands();
 std::span<const CommandSpec> StreamPendingCommands();
+std::span<const CommandSpec> StreamReleaseCommands();
 std::span<const CommandSpec> StreamInfoCommands();
 
 /// Handlers of subcommands that are defined apart from their container's table.

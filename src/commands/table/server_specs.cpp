@@ -147,7 +147,7 @@ std::span<const CommandSpec> ServerCommands() {
           .Docs("server", "5.0.0", "O(N) with N nodes", "Draws the ring"),
       Container("memory", "server", "4.0.0", "Commands about memory", kMemorySubcommands),
       Container("module", "server", "4.0.0", "Commands about modules", kModuleSubcommands),
-      Command("replicaof", 3, kAdmin | kNoscript | kStale | kNoAsyncLoading)
+      Command("replicaof", -3, kAdmin | kNoscript | kStale | kNoAsyncLoading)
           .Syntax("(args=(host-port=host port:i)|(no-one=NO ONE))")
           .Docs("server", "5.0.0", "O(1)", "Makes the cluster follow another server, or stop following it"),
       Command("role", 1, kNoscript | kAnytime | kFast)
@@ -169,7 +169,7 @@ std::span<const CommandSpec> ServerCommands() {
           .Syntax("[nosave_save=NOSAVE|SAVE] [NOW] [FORCE] [ABORT]")
           .Docs("server", "1.0.0", "O(N) with N unsynced bytes",
                 "Finishes what is in flight, syncs the disk, and stops the node"),
-      Command("slaveof", 3, kAdmin | kNoscript | kStale | kNoAsyncLoading)
+      Command("slaveof", -3, kAdmin | kNoscript | kStale | kNoAsyncLoading)
           .Syntax("(args=(host-port=host port:i)|(no-one=NO ONE))")
           .Deprecated("5.0.0", "`REPLICAOF`")
           .Docs("server", "1.0.0", "O(1)", "The old name of REPLICAOF"),

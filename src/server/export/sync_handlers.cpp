@@ -45,6 +45,7 @@ std::string SetSyncOption(std::string_view option, std::string_view text, SyncOp
                                            "rdb-no-checksum"};
   const std::string name = LowerCase(option), value = LowerCase(text);
   if (name == "capa") {
+    if (value == "orrery") return "ERR Orrery cannot follow an Orrery node";
     options->takes_end_mark |= value == "eof";
   } else if (name == "rdb-only") {
     if (value != "0" && value != "1") return "ERR value is out of range, must be between 0 and 1";

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
+#include "server/follow/cut_over.h"
 #include "server/follow/follower.h"
 #include "server/follow/node_environment.h"
-#include "server/follow/slot_sweep.h"
 #include "server/worker.h"
 
 namespace orrery::server {
@@ -74,25 +74,22 @@ void Following::Begin(const follow::Address& source, Done done) {
 }
 
 // The seals come first: they stop a linking node that does not get the catalog.
-void Following::End(Done done) {
-  const follow::Report report = CurrentReport();
-  if (!std::ranges::all_of(report.links, &follow::LinkStatus::is_verified)) {
-    worker_.log().Warning(
-        "REPLICAOF NO ONE: the copy is incomplete or not verified. Remove a member that is down with CLUSTER "
-        "FORGET; if it returns, it may repeat its last commands");
-  }
-  std::vector<commands::ReplayJob::Slot> slots;
-  for (const SlotId slot : follow::ListSlots(follow::EverySlot())) slots.push_back({slot});
+void Following::End(bool is_forced, Done done) {
+  const follow::Report report = follow::ReadReport(*worker_.node().Catalog(), order());
+  const Status safety = follow::CheckCutOver(report.links, environment_->AllMembersAreUp());
+  if (!safety.ok() && !is_forced)
+    return done(Status::Unavailable(safety.message() + ". REPLICAOF NO ONE FORCE cuts over anyway"));
+  if (!safety.ok()) worker_.log().Warning("REPLICAOF NO ONE FORCE ignores this: {}", safety.message());
   const auto on_sealed = [this, id = order_.id,
                           finish = std::move(done)](const commands::ReplayResult& result) {
     if (result.verdict != follow::Verdict::kDone)
-      return finish(Status::Unavailable("Not all slots have stopped following; try again: " + result.detail));
+      return finish(Status::Unavailable("Not all slots have stopped following; try again with FORCE: " +
+                                        result.detail));
     worker_.log().Notice("REPLICAOF NO ONE: the cluster has stopped following");
     if (order().id != id) return finish(Status::Ok());  // a later order must stay
     worker_.node().ChangeCatalog({follow::PutOrder({id})}, finish);
   };
-  follow::SweepSlots(environment_.get(), commands::ReplayJob::Kind::kSeal, {order_.id}, std::move(slots),
-                     on_sealed);
+  follow::SealSlots(environment_.get(), order_.id, follow::EverySlot(), on_sealed);
 }
 
 void Following::Tick() {

@@ -38,8 +38,9 @@ class Following {
 
   /// Makes the cluster follow the source. Calls done before anybody has connected to it.
   void Begin(const follow::Address& source, Done done);
-  /// Cuts over. After a success, no slot runs another command of the source. REQUIRES: is_active().
-  void End(Done done);
+  /// Cuts over. After a success, no slot runs another command of the source. Refuses an unsafe cut-over
+  /// unless it is forced. REQUIRES: is_active().
+  void End(bool is_forced, Done done);
 
  private:
   void Tick();

@@ -71,10 +71,11 @@ LinkStatus Link::status() const {
 
 void Link::Connect() {
   const LinkSettings settings = environment_.Settings();
-  handshake_ = {
-      {"REPLCONF", "listening-port", std::to_string(settings.own_port), "capa", "eof", "capa", "psync2"},
-      {"REPLCONF", "version", kValkeyVersion},
-      {"PSYNC", "?", "-1"}};
+  // The source's address may lead to this very cluster by now. Our nodes refuse "orrery"; Redis ignores it.
+  handshake_ = {{"REPLCONF", "listening-port", std::to_string(settings.own_port)},
+                {"REPLCONF", "capa", "eof", "capa", "psync2", "capa", "orrery"},
+                {"REPLCONF", "version", kValkeyVersion},
+                {"PSYNC", "?", "-1"}};
   if (received_) handshake_.back() = {"PSYNC", status_.replication_id, std::to_string(received_->offset + 1)};
   if (!settings.auth.empty()) handshake_.push_front(settings.auth);
   phase_ = Phase::kHandshake;
@@ -227,7 +228,7 @@ void Link::OnBroken(const std::string& why) {
 void Link::OnFailure(const commands::ReplayResult& failure) {
   if (failure.verdict == Verdict::kFailed) return Halt(failure.detail);
   if (failure.verdict == Verdict::kSealed)
-    return Halt("REPLICAOF NO ONE has begun; repeat it if it has failed");
+    return Halt("REPLICAOF NO ONE has begun; repeat it with FORCE if it has failed");
   OnBroken("a full sync is needed because " + failure.detail);
   ForgetSync();
   connect_at_us_ = environment_.MonotonicUs() + kResyncUs;

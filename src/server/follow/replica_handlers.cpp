@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orrery/base/text.h"
 #include "server/commands/handler_tools.h"
 #include "server/follow/following.h"
 
@@ -62,19 +63,25 @@ std::string FollowLines(Worker& worker, const follow::Report& report, const foll
   return text;
 }
 
-void ChangeSource(Worker& worker, const follow::Address& source, const ReplyTicket& ticket) {
+void ChangeSource(Worker& worker, const follow::Address& source, bool is_forced, const ReplyTicket& ticket) {
   Following& following = worker.following();
   const auto answer = [ticket](const Status& status) { AnswerStatus(ticket, status); };
-  if (source.host.empty()) return following.is_active() ? following.End(answer) : answer(Status::Ok());
+  if (source.host.empty())
+    return following.is_active() ? following.End(is_forced, answer) : answer(Status::Ok());
   if (source == following.order().source && SumOfLinks(following.CurrentReport()).state != LinkState::kHalted)
     return ticket.Answer("+OK Already connected to specified master\r\n");
   following.Begin(source, answer);
 }
 
+// REPLICAOF host port | NO ONE [FORCE]
 void ReplicaOf(ServerCall& call) {
   constexpr size_t kHostBytesMax = 255;
+  const bool ends = call.ArgIs(1, "no") && call.ArgIs(2, "one");
+  const bool is_forced = ends && call.argc() == 4 && call.ArgIs(3, "force");
+  if (call.argc() > 3 && !is_forced)
+    return call.reply.Error(commands::WrongArityText(LowerCase(call.arg(0))));
   follow::Address source;
-  if (!call.ArgIs(1, "no") || !call.ArgIs(2, "one")) {
+  if (!ends) {
     const int64_t port = resp::ParseInteger(call.arg(2)).value_or(-1);
     if (port < 0 || port > UINT16_MAX) return call.reply.Error("ERR Invalid master port");
     if (call.arg(1).empty() || call.arg(1).size() > kHostBytesMax || !IsClientName(call.arg(1)))
@@ -82,8 +89,8 @@ void ReplicaOf(ServerCall& call) {
     source = {std::string(call.arg(1)), static_cast<uint16_t>(port)};
   }
   call.worker.node().AwaitCatalog(
-      [&worker = call.worker, source, ticket = call.Defer()](const Status& status) {
-        status.ok() ? ChangeSource(worker, source, ticket) : AnswerStatus(ticket, status);
+      [&worker = call.worker, source, is_forced, ticket = call.Defer()](const Status& status) {
+        status.ok() ? ChangeSource(worker, source, is_forced, ticket) : AnswerStatus(ticket, status);
       });
 }
 

@@ -14,8 +14,9 @@ namespace {
 constexpr uint64_t kStreamPositions = uint64_t{1} << 48;
 constexpr uint64_t kMultiBytesMax = uint64_t{1} << 30;
 
-Status SlotIsMoving(SlotId slot) {
-  return Status::Invalid("slot " + std::to_string(slot) + " is moving between the source's masters");
+bool IsAnyWordOf(std::string_view word, std::initializer_list<std::string_view> choices) {
+  return std::ranges::any_of(
+      choices, [&](std::string_view choice) { return commands::EqualsIgnoringCase(word, choice); });
 }
 
 }  // namespace
@@ -53,11 +54,13 @@ Status Translator::AddFromStream(uint64_t offset, commands::Args args) {
     in_multi_ = name == "multi";
   } else if (name == "select" && args.size() == 2) {
     db_ = static_cast<uint32_t>(ParseInteger(args[1]).value_or(-1));
-  } else if (name == "restore-asking" && args.size() > 1) {
-    return SlotIsMoving(SlotOf(args[1]));
+  } else if (name == "cluster" && args.size() > 2 && commands::EqualsIgnoringCase(args[1], "flushslot")) {
+    TranslateFlushSlot(args[2]);
+  } else if (name == "xadd") {
+    if (Status s = TranslateStreamAdd(args); !s.ok()) return s;
   } else if (name == "publish" || name == "spublish") {
     messages_.push_back({Task::Kind::kMessage, {.statements = {{.args = replication::Arguments(args)}}}});
-  } else if (name != "ping" && name != "replconf") {
+  } else if (!IsAnyWordOf(name, {"ping", "replconf", "xcfgset", "xidmprecord"})) {
     if (Status s = Translate(args); !s.ok()) return s;
   }
   if (in_multi_) {
@@ -96,7 +99,8 @@ Status Translator::TranslateKeys(const commands::CommandSpec& spec, commands::Ar
   Task& task = tasks_.back();
   for (commands::CallKeyWalk walk(spec, args); walk.valid(); walk.Next()) {
     const SlotId slot = SlotOf(args[walk.position()]);
-    if (!is_ours_[slot]) return SlotIsMoving(slot);
+    if (!is_ours_[slot])
+      return Status::Invalid("slot " + std::to_string(slot) + " is moving between the source's masters");
     task.unit.slots.push_back(slot);
   }
   if (!commands::Dispatcher::SoleSlot(spec, args)) {
@@ -107,6 +111,36 @@ Status Translator::TranslateKeys(const commands::CommandSpec& spec, commands::Ar
   task.unit.statements.push_back(
       {.spec = &spec, .db = static_cast<uint8_t>(db_), .args = replication::Arguments(args)});
   return Status::Ok();
+}
+
+// We keep no idempotent producers, so this removes IDMP and IDMPAUTO. The source has already applied them: it
+// leaves the ID of a duplicate as "*".
+Status Translator::TranslateStreamAdd(commands::Args args) {
+  std::vector<std::string_view> words(args.begin(), args.end());
+  for (size_t i = 2; i + 2 < words.size();) {
+    if (IsAnyWordOf(words[i], {"idmp", "idmpauto"})) {
+      const auto option = words.begin() + static_cast<ptrdiff_t>(i);
+      words.erase(option, option + (commands::EqualsIgnoringCase(*option, "idmp") ? 3 : 2));
+    } else if (IsAnyWordOf(words[i], {"maxlen", "minid", "limit"})) {
+      i += IsAnyWordOf(words[i + 1], {"=", "~"}) ? 3U : 2U;
+    } else if (IsAnyWordOf(words[i], {"nomkstream", "keepref", "delref", "acked"})) {
+      ++i;
+    } else if (words[i] == "*") {
+      return Status::Ok();
+    } else {
+      break;
+    }
+  }
+  return Translate(words);
+}
+
+// Valkey may also flush a slot that belongs to another master.
+void Translator::TranslateFlushSlot(std::string_view number) {
+  const auto slot = static_cast<uint64_t>(ParseInteger(number).value_or(-1));
+  if (slot >= kSlotCount || !is_ours_[slot]) return;
+  last_task_is_open_ = false;
+  tasks_.push_back(
+      {Task::Kind::kKeys, commands::FlushUnit(position_, static_cast<SlotId>(slot), std::nullopt)});
 }
 
 void Translator::TranslateFlush(std::optional<uint8_t> db) {
