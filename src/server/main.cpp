@@ -29,6 +29,12 @@ int Fail(const std::string& text) {
   return 1;
 }
 
+/// The container image uses this for defaults that the user's configuration file can override.
+std::string DefaultSettings() {
+  const char* lines = std::getenv("ORRERY_DEFAULTS");
+  return lines == nullptr ? "" : lines;
+}
+
 int RunWith(Startup startup) {
   Config& config = startup.config;
   if (const Status status = EnterDirectory(&config.dir, {&config.logfile, &config.pidfile}); !status.ok())
@@ -58,7 +64,7 @@ int RunWith(Startup startup) {
   }
   if (const auto path = FindRedisData(config))
     (*log)->Warning("{} holds the data of a Redis server. Only 'orrery-server --import' loads it", *path);
-  ConfigStore store(config, startup.file);
+  ConfigStore store(config, startup.file, DefaultSettings());
   std::optional<PidFile> pid_file;
   std::optional<StartInProgress> start(std::in_place, config.supervised);
   const int code = RunNode(store, **log, [&] {
@@ -82,9 +88,7 @@ int Main(int argc, char** argv) {
   std::setlocale(LC_ALL, "C");
   const std::vector<std::string> args(argv + 1, argv + argc);
   if (AsksForImport(args)) return RunImport(args);
-  // The container image uses this for defaults that the user's configuration file can override.
-  const char* defaults = std::getenv("ORRERY_DEFAULTS");
-  const auto startup = LoadStartup(args, std::cin, defaults == nullptr ? "" : defaults);
+  const auto startup = LoadStartup(args, std::cin, DefaultSettings());
   if (!startup.ok()) return Fail(startup.status().message());
   std::string report;
   switch (startup->action) {

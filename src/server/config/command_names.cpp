@@ -1,7 +1,6 @@
 #include "server/config/command_names.h"
 
 #include <algorithm>
-#include <cctype>
 
 #include "orrery/base/text.h"
 #include "orrery/commands/command_table.h"
@@ -9,21 +8,15 @@
 namespace orrery::server {
 namespace {
 
-/// Redis 7.0 commands that may not exist here. A configuration file may still disable them. A misspelled name
-/// remains an error, because it would leave the intended command open to everyone.
-constexpr std::string_view kOfRedis[] = {
-    "acl",        "bgrewriteaof", "failover",     "migrate", "module",       "monitor",    "pfselftest",
-    "psubscribe", "psync",        "publish",      "pubsub",  "punsubscribe", "replconf",   "spublish",
-    "ssubscribe", "subscribe",    "sunsubscribe", "swapdb",  "sync",         "unsubscribe"};
-
-/// The same for the commands that only Redis 6 has, and the dangerous ones of Redis 8 and Valkey.
-constexpr std::string_view kOfOtherVersions[] = {"commandlog", "host:",   "hotkeys",  "post",
-                                                 "sflush",     "stralgo", "trimslots"};
+/// Commands of Redis 6 and 7 that do not exist here, and the dangerous ones of Redis 8 and Valkey. A
+/// configuration file may still disable them. A misspelled name remains an error, because it would leave the
+/// intended command open to everyone.
+constexpr std::string_view kAbsentCommands[] = {
+    "acl",        "bgrewriteaof", "commandlog", "failover", "host:",  "hotkeys",  "migrate",
+    "pfselftest", "post",         "sflush",     "stralgo",  "swapdb", "trimslots"};
 
 bool IsCommand(std::string_view name) {
-  return commands::CommandTable::Get().Find(name) != nullptr ||
-         std::find(std::begin(kOfRedis), std::end(kOfRedis), name) != std::end(kOfRedis) ||
-         std::ranges::count(kOfOtherVersions, name) > 0;
+  return commands::CommandTable::Get().Find(name) != nullptr || std::ranges::count(kAbsentCommands, name) > 0;
 }
 
 }  // namespace

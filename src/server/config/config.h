@@ -200,7 +200,8 @@ std::string VersionText();
 /// is notified when there is a new one. Thread-safe.
 class ConfigStore {
  public:
-  explicit ConfigStore(Config initial, std::string file = {});
+  /// defaults: as for LoadStartup.
+  explicit ConfigStore(Config initial, std::string file = {}, std::string defaults = {});
   ConfigStore(const ConfigStore&) = delete;
   ConfigStore& operator=(const ConfigStore&) = delete;
 
@@ -225,6 +226,7 @@ class ConfigStore {
   mutable std::mutex mutex_;
   ConfigPtr config_;
   std::string file_;
+  std::string defaults_;
   Check check_;
 };
 

@@ -43,6 +43,8 @@ Result<std::string> ReadWholeFile(const std::string& path);
 Status ReplaceFile(const std::string& path, std::string_view text);
 
 /// Returns the text, updated to match `config`. Preserves comments, order and unchanged lines.
-Result<std::string> RewriteConfigText(std::string_view text, const Config& config);
+/// defaults: the lines that the next start will read before the text.
+Result<std::string> RewriteConfigText(std::string_view text, const Config& config,
+                                      std::string_view defaults = {});
 
 }  // namespace orrery::server

@@ -50,8 +50,9 @@ std::set<const Setting*> Differences(const Config& a, const Config& b) {
   return different;
 }
 
-Result<Config> Read(const std::vector<std::string>& lines) {
+Result<Config> Read(std::string_view defaults, const std::vector<std::string>& lines) {
   ConfigReader reader;
+  if (Status s = reader.ReadText(defaults); !s.ok()) return s;
   std::string text;
   for (const std::string& line : lines) text += line + "\n";
   if (Status s = reader.ReadText(text); !s.ok()) return s;
@@ -87,13 +88,14 @@ void AppendSettings(const std::set<const Setting*>& missing, const Config& confi
 
 }  // namespace
 
-Result<std::string> RewriteConfigText(std::string_view text, const Config& config) {
+Result<std::string> RewriteConfigText(std::string_view text, const Config& config,
+                                      std::string_view defaults) {
   std::vector<std::string> lines = SplitLines(text);
-  const Result<Config> before = Read(lines);
+  const Result<Config> before = Read(defaults, lines);
   if (!before.ok()) return before.status();
   lines = ReplaceInPlace(lines, config, Differences(*before, config));
   // Append settings that the file lacks or that a later include overrides. The last line wins.
-  const Result<Config> after = Read(lines);
+  const Result<Config> after = Read(defaults, lines);
   if (!after.ok()) return after.status();
   AppendSettings(Differences(*after, config), config, &lines);
   std::string out;

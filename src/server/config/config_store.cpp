@@ -66,8 +66,10 @@ std::string ToText(const SeedAddress& address) {
          std::to_string(address.peer_port);
 }
 
-ConfigStore::ConfigStore(Config initial, std::string file)
-    : config_(std::make_shared<const Config>(std::move(initial))), file_(std::move(file)) {}
+ConfigStore::ConfigStore(Config initial, std::string file, std::string defaults)
+    : config_(std::make_shared<const Config>(std::move(initial))),
+      file_(std::move(file)),
+      defaults_(std::move(defaults)) {}
 
 ConfigPtr ConfigStore::Get() const {
   const std::lock_guard lock(mutex_);
@@ -106,7 +108,7 @@ Status ConfigStore::Rewrite() const {
   const std::lock_guard lock(mutex_);
   const Result<std::string> old = ReadWholeFile(file_);
   if (!old.ok()) return Status::IoError("ERR Rewriting config file: " + old.status().message());
-  const Result<std::string> text = RewriteConfigText(*old, *config_);
+  const Result<std::string> text = RewriteConfigText(*old, *config_, defaults_);
   if (!text.ok()) return Status::IoError("ERR Rewriting config file: " + text.status().message());
   if (Status s = ReplaceFile(file_, *text); !s.ok()) {
     return Status::IoError("ERR Rewriting config file: " + s.message());

@@ -18,8 +18,7 @@ std::string Rename(std::span<const std::string> words, Config* config) {
 std::string LoadModule(std::span<const std::string> words) {
   if (words.size() < 2) return std::string(kBadDirective);
   return "there are no modules here, and clients would miss the commands of this one. If none needs them, "
-         "take this line "
-         "out";
+         "take this line out";
 }
 
 }  // namespace
