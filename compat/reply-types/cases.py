@@ -355,7 +355,7 @@ CALLS |= {name: [f"{STREAM} ; {call}" for call in calls] for name, calls in {
 }.items()}
 
 # Commands that redis-server 7.0 does not have.
-OURS = {"dget", "dput", "ddel", "dcompare", "client|quorum", "client|no-touch", "client|setinfo"}
+OURS = {"dget", "dput", "ddel", "dcompare", "client|quorum", "client|capa", "client|no-touch", "client|setinfo"}
 # tests/commands/transcripts compares the replies of these with those of newer servers, except for WAITAOF.
 OURS |= {"hexpire", "hpexpire", "hexpireat", "hpexpireat", "httl", "hpttl", "hexpiretime", "hpexpiretime", "hpersist", "hgetex",
          "hsetex", "hgetdel", "delex", "delifeq", "digest", "msetex", "waitaof", "xdelex", "xackdel", "xnack"}

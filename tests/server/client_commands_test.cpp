@@ -83,6 +83,23 @@ TEST(ClientListTest, FiltersByTypeAndId) {
   EXPECT_EQ(client.Ask("client list foo"), "ERR syntax error");
 }
 
+TEST(ClientListTest, TakesTheFiltersOfClientKill) {
+  TestServer server("databases 32");
+  TestClient client(server.port()), other(server.port());
+  const std::string own_id = client.Ask("client id"), id = other.Ask("client id");
+  EXPECT_EQ(client.Ask("client capa unknown"), "OK");
+  EXPECT_EQ(other.Ask("client capa unknown redirect"), "OK");
+  other.Ask("reset");
+  other.Ask("select 31");
+  for (const std::string filter : {"capa r", "db 31", "skipme yes", "type normal not-db 0"})
+    EXPECT_EQ(Field(client.Ask("client list " + filter), "id"), id) << filter;
+  EXPECT_EQ(Field(client.Ask("client list not-capa r"), "id"), own_id);
+  EXPECT_EQ(client.Ask("client list id " + id + " db 0"), "");
+  EXPECT_EQ(client.Ask("client list db 32"), "ERR DB number should be between 0 and 31");
+  EXPECT_EQ(client.Ask("client kill capa x"), "ERR Unknown capa found in the provided filter: x");
+  EXPECT_EQ(client.Ask("client kill capa r db 31"), "1");
+}
+
 TEST(ClientNameTest, ChecksNames) {
   TestServer server;
   TestClient client(server.port());

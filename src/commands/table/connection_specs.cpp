@@ -11,6 +11,9 @@ constexpr CommandSpec kClientSubcommands[] = {
     Command("caching", 3, kPlain)
         .Syntax("(mode=YES|NO)")
         .Docs("connection", "6.0.0", "O(1)", "Says whether the next command's keys are tracked"),
+    Command("capa", -3, kPlain | kAllowBusy)
+        .Syntax("capability...")
+        .Docs("connection", "8.0.0", "O(1)", "Records what the client's library can handle"),
     Command("getname", 2, kPlain).Docs("connection", "2.6.9", "O(1)", "The name of this connection"),
     Command("getredir", 2, kPlain)
         .Docs("connection", "6.0.0", "O(1)", "The client that gets this one's invalidations"),

@@ -69,6 +69,8 @@ void ClientConnection::ResetSession() {
   worker_.subscribers().RemoveAll(*this);
   Session fresh;
   fresh.face = session_.face;
+  fresh.known_lost_members = session_.known_lost_members;
+  fresh.takes_redirects = session_.takes_redirects;
   // Redis keeps these through RESET.
   fresh.no_evict = session_.no_evict;
   fresh.lib_name = std::move(session_.lib_name);

@@ -41,6 +41,7 @@ struct Session {
   bool no_evict = false;
   bool no_touch = false;
   bool readonly = false;
+  bool takes_redirects = false;  ///< CLIENT CAPA redirect; only client filters look at it
   /// The client understands MOVED: it has asked for the slot map or sent another cluster-only command.
   bool is_cluster_client = false;
   Face face = Face::kShared;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orrery/resp/numbers.h"
+#include "server/worker.h"
 
 namespace orrery::server {
 namespace {
@@ -42,10 +43,11 @@ std::string ParseIds(std::string_view first, commands::Args* rest, ClientFilter*
   return "ERR client-id should be greater than 0";
 }
 
-std::string ParseDatabase(std::string_view value, ClientFilter* filter) {
+std::string ParseDatabase(std::string_view value, int64_t databases, ClientFilter* filter) {
   const auto db = resp::ParseInteger(value);
   if (!db) return "ERR DB is not an integer or out of range";
-  if (*db < 0 || *db > 15) return "ERR DB number should be between 0 and 15";
+  if (*db < 0 || *db >= databases)
+    return "ERR DB number should be between 0 and " + std::to_string(databases - 1);
   filter->db = static_cast<uint8_t>(*db);
   return {};
 }
@@ -56,12 +58,19 @@ std::string ParseClientFlags(std::string_view value, ClientFilter* filter) {
   return "ERR Unknown flags found in the provided filter: " + std::string(value.substr(0, 128));
 }
 
+std::string ParseCapabilities(std::string_view value, ClientFilter* filter) {
+  if (!value.empty()) filter->takes_redirects = true;
+  if (value.find_first_not_of('r') == std::string_view::npos) return {};
+  return "ERR Unknown capa found in the provided filter: " + std::string(value.substr(0, 128));
+}
+
 // The options that NOT- can negate.
-std::string ParseProperty(std::string_view option, std::string_view value, commands::Args* rest,
-                          ClientFilter* filter) {
+std::string ParseProperty(const Config& config, std::string_view option, std::string_view value,
+                          commands::Args* rest, ClientFilter* filter) {
   if (EqualsIgnoringCase(option, "id")) return ParseIds(value, rest, filter);
   if (EqualsIgnoringCase(option, "type")) return ParseType(value, filter);
-  if (EqualsIgnoringCase(option, "db")) return ParseDatabase(value, filter);
+  if (EqualsIgnoringCase(option, "db")) return ParseDatabase(value, config.databases, filter);
+  if (EqualsIgnoringCase(option, "capa")) return ParseCapabilities(value, filter);
   if (EqualsIgnoringCase(option, "flags")) return ParseClientFlags(value, filter);
   if (EqualsIgnoringCase(option, "addr")) {
     filter->address = value;
@@ -84,7 +93,8 @@ std::string ParseProperty(std::string_view option, std::string_view value, comma
 }
 
 // Takes one option from the start of `args`.
-std::string ParseKillOption(commands::Args* args, bool* skip_me, ClientFilter* filter) {
+std::string ParseFilterOption(const Config& config, commands::Args* args, bool* skip_me,
+                              ClientFilter* filter) {
   if (args->size() < 2) return "ERR syntax error";
   const std::string_view option = (*args)[0], value = (*args)[1];
   *args = args->subspan(2);
@@ -94,8 +104,29 @@ std::string ParseKillOption(commands::Args* args, bool* skip_me, ClientFilter* f
     *skip_me = EqualsIgnoringCase(value, "yes");
     return *skip_me || EqualsIgnoringCase(value, "no") ? "" : "ERR syntax error";
   }
-  if (!EqualsIgnoringCase(option.substr(0, 4), "not-")) return ParseProperty(option, value, args, filter);
-  return ParseProperty(option.substr(4), value, args, &filter->excluded.emplace_back());
+  if (!EqualsIgnoringCase(option.substr(0, 4), "not-"))
+    return ParseProperty(config, option, value, args, filter);
+  return ParseProperty(config, option.substr(4), value, args, &filter->excluded.emplace_back());
+}
+
+std::string ParseFilterOptions(ServerCall& call, bool skip_me, ClientFilter* filter) {
+  for (commands::Args args = call.args.subspan(2); !args.empty();) {
+    std::string error = ParseFilterOption(call.worker.config(), &args, &skip_me, filter);
+    if (!error.empty()) return error;
+  }
+  if (skip_me) filter->spared_id = call.client().id();
+  return {};
+}
+
+// Redis's CLIENT LIST ID, which also takes ids that no client can have.
+std::string ParseIdList(commands::Args ids, ClientFilter* filter) {
+  for (std::string_view text : ids) {
+    const auto id = resp::ParseInteger(text);
+    if (!id) return "ERR Invalid client ID";
+    if (*id > 0) filter->ids.insert(static_cast<uint64_t>(*id));
+  }
+  filter->nobody = filter->ids.empty();
+  return {};
 }
 
 std::string_view IpOfClientAddress(std::string_view address) {
@@ -107,7 +138,8 @@ bool MatchesSession(const ClientFilter& filter, const Session& session) {
   const auto allows = [](const auto& wanted, const auto& actual) { return !wanted || *wanted == actual; };
   return allows(filter.type, session.client_class()) && allows(filter.db, session.db) &&
          allows(filter.name, session.name) && allows(filter.lib_name, session.lib_name) &&
-         allows(filter.lib_version, session.lib_version);
+         allows(filter.lib_version, session.lib_version) &&
+         allows(filter.takes_redirects, session.takes_redirects);
 }
 
 }  // namespace
@@ -124,27 +156,14 @@ bool ClientFilter::Matches(const ClientConnection& client) const {
          (flags.empty() || flags.find_first_not_of(client.Flags()) == std::string::npos);
 }
 
-std::string ParseListFilter(commands::Args args, ClientFilter* filter) {
-  if (args.empty()) return {};
-  if (args.size() == 2 && EqualsIgnoringCase(args[0], "type")) return ParseType(args[1], filter);
-  if (args.size() < 2 || !EqualsIgnoringCase(args[0], "id")) return "ERR syntax error";
-  for (std::string_view text : args.subspan(1)) {
-    const auto id = resp::ParseInteger(text);
-    if (!id) return "ERR Invalid client ID";
-    if (*id > 0) filter->ids.insert(static_cast<uint64_t>(*id));
-  }
-  filter->nobody = filter->ids.empty();
-  return {};
+std::string ParseListFilter(ServerCall& call, ClientFilter* filter) {
+  std::string error = ParseFilterOptions(call, /*skip_me=*/false, filter);
+  if (error.empty() || call.argc() < 4 || !call.ArgIs(2, "id")) return error;
+  return ParseIdList(call.args.subspan(3), filter);
 }
 
-std::string ParseKillFilter(commands::Args args, uint64_t asking_id, ClientFilter* filter) {
-  bool skip_me = true;
-  while (!args.empty()) {
-    std::string error = ParseKillOption(&args, &skip_me, filter);
-    if (!error.empty()) return error;
-  }
-  if (skip_me) filter->spared_id = asking_id;
-  return {};
+std::string ParseKillFilter(ServerCall& call, ClientFilter* filter) {
+  return ParseFilterOptions(call, /*skip_me=*/true, filter);
 }
 
 }  // namespace orrery::server

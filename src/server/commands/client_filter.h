@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "server/clients/connection.h"
+#include "server/clients/server_call.h"
 
 namespace orrery::server {
 
@@ -20,6 +21,7 @@ struct ClientFilter {
   std::optional<uint64_t> age_min_s;
   std::optional<uint64_t> idle_min_s;
   std::optional<uint8_t> db;
+  std::optional<bool> takes_redirects;
   std::optional<std::string> ip, name, lib_name, lib_version;
   std::string flags;                   ///< the client must have each of these letters
   std::vector<ClientFilter> excluded;  ///< one for each NOT- option
@@ -29,9 +31,9 @@ struct ClientFilter {
   bool Matches(const ClientConnection& client) const;
 };
 
-/// Parse the options of CLIENT LIST and of the newer form of CLIENT KILL, sent by client `asking_id`. Both
-/// return the error reply, or an empty string on success.
-std::string ParseListFilter(commands::Args args, ClientFilter* filter);
-std::string ParseKillFilter(commands::Args args, uint64_t asking_id, ClientFilter* filter);
+/// Parse the options of CLIENT LIST and of the newer form of CLIENT KILL. Both return the error reply, or an
+/// empty string on success.
+std::string ParseListFilter(ServerCall& call, ClientFilter* filter);
+std::string ParseKillFilter(ServerCall& call, ClientFilter* filter);
 
 }  // namespace orrery::server

@@ -38,6 +38,14 @@ void SetInfo(ServerCall& call) {
   call.reply.Ok();
 }
 
+/// Ignores unknown capabilities, so that clients can announce newer ones.
+void Capa(ServerCall& call) {
+  for (size_t i = 2; i < call.argc(); ++i) {
+    if (call.ArgIs(i, "redirect")) call.session().takes_redirects = true;
+  }
+  call.reply.Ok();
+}
+
 /// Sets the flag from ON or OFF in the third argument.
 void Switch(ServerCall& call, bool Session::*flag) {
   if (call.ArgIs(2, "on")) {
@@ -76,7 +84,7 @@ void Reply(ServerCall& call) {
 
 void List(ServerCall& call) {
   ClientFilter filter;
-  if (const std::string error = ParseListFilter(call.args.subspan(2), &filter); !error.empty()) {
+  if (const std::string error = ParseListFilter(call, &filter); !error.empty()) {
     return call.reply.Error(error);
   }
   const ReplyTicket ticket = call.Defer();
@@ -116,8 +124,7 @@ void Kill(ServerCall& call) {
   const bool old_form = call.argc() == 3;
   if (old_form) {
     filter.address = call.arg(2);
-  } else if (const std::string error = ParseKillFilter(call.args.subspan(2), call.client().id(), &filter);
-             !error.empty()) {
+  } else if (const std::string error = ParseKillFilter(call, &filter); !error.empty()) {
     return call.reply.Error(error);
   }
   ClientConnection* self = &call.client();
@@ -218,6 +225,7 @@ constexpr ServerCommand kClientHandlers[] = {
     {"client|setname", SetName},
     {"client|setinfo", SetInfo},
     {"client|no-evict", NoEvict},
+    {"client|capa", Capa},
     {"client|no-touch", NoTouch},
     {"client|reply", Reply},
     {"client|list", List, true},
