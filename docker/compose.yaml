@@ -1,8 +1,8 @@
 # Three nodes. Any of them serves every key, and each has two ports:
 #   redis-cli -p 7001      7001 to 7003 for clients of one Redis (node1:6379 from another container)
 #   redis-cli -c -p 7101   7101 to 7103 for clients of a Redis Cluster
-# The slot map sends cluster clients to 127.0.0.1. If they run in containers of this project, set ORRERY_CLIENT_IP to
-# an empty string. The map then has node1:7101 and so on.
+# The slot map has node1:7101 and so on, which only containers of this project can reach. For cluster clients on this
+# machine, set ORRERY_CLIENT_IP=127.0.0.1.
 # Nodes authenticate each other with ORRERY_PEER_SECRET. If ORRERY_PASSWORD is set, clients and the health check must
 # AUTH; otherwise there is no password. The ports are published only on this machine.
 x-node: &node
@@ -16,7 +16,7 @@ x-node: &node
   environment:
     REDISCLI_AUTH: &password "${ORRERY_PASSWORD:-}"
 x-peer-secret: &peer-secret "${ORRERY_PEER_SECRET:?set a secret}"
-x-client-ip: &client-ip "${ORRERY_CLIENT_IP-127.0.0.1}"
+x-client-ip: &client-ip "${ORRERY_CLIENT_IP:-}"
 x-seeds: &seeds "node1:6379 node2:6379 node3:6379"
 services:
   node1:
