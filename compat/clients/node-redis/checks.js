@@ -20,7 +20,9 @@ async function clustered(options = {}) {
 
 async function auth() {
   await assert.rejects(plain(PORTS[0], { password: 'wrong', socket: { reconnectStrategy: false } }), /WRONGPASS/);
-  const nobody = await plain(PORTS[0], { password: undefined, disableClientInfo: true, RESP: 2 }); // HELLO 3 needs the password
+  // HELLO needs the password. Version 5 sends it for any RESP option, and version 6 for all but 2.
+  const withoutHello = PACKAGE === 'redis' ? {} : { RESP: 2 };
+  const nobody = await plain(PORTS[0], { password: undefined, disableClientInfo: true, ...withoutHello });
   await refused(nobody.get('k'), 'NOAUTH');
   assert.equal(await nobody.auth({ username: 'default', password: PASSWORD }), 'OK');
   nobody.destroy();
