@@ -144,24 +144,11 @@ class Broadcast(Contract):
 
 
 class Timers(Broadcast):
-    """schedule(name) sets a timer, which every process hears once. Timers rely on the `expired` event, so they wait
-    while one of a key's three homes is down."""
-    HOMES = 3
-
-    def __init__(self):
-        super().__init__()
-        self.waiting, self.survivors = [], []
+    """schedule(name) sets a timer, which every process hears once. Timers rely on the `expired` event."""
 
     def round(self, adapters, name):
         self.have_heard(adapters, [])  # waits until all have started
         timers = [f"{name}-{number}" for number in range(len(adapters))]
         for adapter, timer in zip(adapters, timers):
             adapter.call("schedule", timer)
-        if len(adapters) < self.HOMES:
-            self.waiting, self.survivors = self.waiting + timers, adapters
-            return
         require(wait_until(lambda: self.have_heard(adapters, timers), self.WAIT_SECONDS), Disturbed(timers))
-
-    def finish(self, adapters):
-        expect_soon(lambda: self.have_heard(self.survivors, self.waiting), "the timers of the outage have fired")
-        self.waiting = []

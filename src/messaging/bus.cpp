@@ -55,8 +55,24 @@ uint64_t Bus::Publish(TopicKind kind, std::string_view name, std::string_view pa
   TakeByNode(&receivers_, [&](NodeId node, LoopMask loops) {
     Send(node, loops, {Type::kMessage, kind, 0, name, payload});
   });
+  RenewWindow();
   if (is_wanted_here) listener_->OnMessage(kind, name, payload);
   return clients;
+}
+
+// Starts early, so that no client waits while all loops keep up. An unconfirmed Sync still opens the window a
+// little, because one slow node must not stop our commands for good.
+void Bus::RenewWindow() {
+  if (published_bytes_ + kWindowBytes * 3 / 4 <= window_end_ || std::exchange(is_renewing_window_, true))
+    return;
+  Sync([this, sent_bytes = published_bytes_](bool confirmed) {
+    const bool was_flooded = is_flooded();
+    window_end_ =
+        std::max(window_end_, confirmed ? sent_bytes + kWindowBytes : published_bytes_ + kUnsyncedBytesMax);
+    is_renewing_window_ = false;
+    RenewWindow();
+    if (was_flooded && !is_flooded()) listener_->OnReady();
+  });
 }
 
 uint64_t Bus::CountReceivers(TopicKind kind, std::string_view name) {

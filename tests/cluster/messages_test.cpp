@@ -81,6 +81,13 @@ TEST_F(MessagesTest, SubscribersHearAllNodes) {
       "2");
   EXPECT_EQ(listener_.Receive(), "message|news|1");
   EXPECT_EQ(listener_.Receive(), "message|news|2");
+  writer_.Run({"MULTI"});
+  writer_.Run({"INCR", "a"});
+  writer_.Run({"PUBLISH", "news", "a"});
+  writer_.Run({"EVAL", "redis.call('publish', 'news', 'b') redis.call('publish', 'news', 'c')", "0"});
+  writer_.Run({"PUBLISH", "news", "d"});
+  writer_.Run({"EXEC"});
+  for (const std::string text : {"a", "b", "c", "d"}) EXPECT_EQ(listener_.Receive(), "message|news|" + text);
 
   nodes_.Crash(2);
   EXPECT_TRUE(Eventually([&] { return writer_.Run({"PUBSUB", "NUMPAT"}) == "0"; }));
@@ -122,14 +129,12 @@ TEST_F(MessagesTest, EachChangeMakesOneEventInTheWholeCluster) {
   writer_.Run({"PEXPIRE", b, "50"});
   ExpectEvents({"expire|" + b, "expired|" + b});
 
-  // The purge waits for the absent home, which must remember the setting.
+  // One absent home does not delay the purge.
   nodes_.Crash(2);
   ASSERT_TRUE(nodes_.WaitUntilServing());
   writer_.Run({"PEXPIRE", c, "1"});
-  ExpectEvents({"expire|" + c});
-  nodes_.Start(2);
-  ExpectEvents({"expired|" + c});
-  for (size_t node = 0; node < 3; ++node) nodes_.Crash(node);
+  ExpectEvents({"expire|" + c, "expired|" + c});
+  for (size_t node = 0; node < 2; ++node) nodes_.Crash(node);
   nodes_.Start(0);
   EXPECT_EQ(FirstReply(0, {"CONFIG", "GET", "notify-keyspace-events"}), "notify-keyspace-events|AE");
 }
@@ -168,7 +173,8 @@ TEST_F(MessagesTest, CachesAreDroppedWhenACoordinatorFallsSilent) {
   nodes_.Kill(2, SIGSTOP);
   EXPECT_EQ(NextInvalidation(), "(nil)");
   nodes_.Crash(2);
-  EXPECT_EQ(InvalidationAfter(expire), key) << "although it cannot be purged while a home is down";
+  for (size_t node = 0; node < 2; ++node) nodes_.Run(node, {"CONFIG", "SET", "write-quorum", "1"});
+  EXPECT_EQ(InvalidationAfter(expire), key) << "although it cannot be purged while W members are down";
 }
 
 }  // namespace

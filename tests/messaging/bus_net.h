@@ -37,7 +37,7 @@ struct TestLoop final : BusListener {
     cache.clear();
     ++drops;
   }
-  void OnReady() override {}
+  void OnReady() override { ++wake_ups; }
   void SetLink(NodeId peer, TestLink::State state);
   NodeId node() const { return bus.self().node; }
 
@@ -48,6 +48,7 @@ struct TestLoop final : BusListener {
   std::vector<std::pair<std::string, std::string>> messages;
   std::map<std::string, int> cache;  ///< for each key, the step that made it stale, or 0
   int drops = 0;
+  int wake_ups = 0;
 };
 
 /// Nodes 1, 2, ... with these numbers of loops, and random delays between them.

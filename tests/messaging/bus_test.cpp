@@ -56,6 +56,28 @@ TEST_F(BusTest, PublishersWaitForASlowNodeButNotForever) {
   EXPECT_FALSE(bus(0).is_congested());
 }
 
+TEST_F(BusTest, AFloodSlowsToATrickleUntilTheSlowNodeCatchesUp) {
+  bus(4).SetInterest(TopicKind::kChannel, "c", 1);
+  Settle();
+  const auto flood = [&] {
+    int megabytes = 0;
+    for (; megabytes < 20 && !bus(0).is_flooded(); ++megabytes)
+      bus(0).Publish(TopicKind::kChannel, "c", std::string(1 << 20, 'x'));
+    return megabytes;
+  };
+  TestLoop& publisher = net_.loops[0];
+  publisher.SetLink(NodeId{3}, TestLink::State::kSilent);
+  EXPECT_EQ(flood(), 8);
+  publisher.wake_ups = 0;
+  net_.RunTicks(8);
+  EXPECT_EQ(publisher.wake_ups, 1);
+  EXPECT_EQ(flood(), 1);
+  publisher.links[NodeId{3}].state = TestLink::State::kUp;
+  net_.RunTicks(8);
+  EXPECT_EQ(net_.loops[4].messages.size(), 9U);
+  EXPECT_GE(flood(), 6);
+}
+
 TEST_F(BusTest, KeysBeyondTheLimitAreInvalidated) {
   Invalidator& invalidator = net_.loops[0].invalidator;
   invalidator.set_keys_max(10);

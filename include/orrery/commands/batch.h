@@ -3,6 +3,7 @@
 #include <bitset>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -38,6 +39,9 @@ struct WatchedKey {
   std::string version;  ///< from BatchRunner::Watch
 };
 
+/// The PUBLISH and SPUBLISH calls of scripts, in order, by the index of their statement.
+using ScriptMessages = std::multimap<size_t, replication::Arguments>;
+
 /// Commands that run as one transaction: those between MULTI and EXEC, or a single script.
 struct Batch {
   std::vector<Statement> statements;
@@ -47,6 +51,9 @@ struct Batch {
   bool is_exec = false;
   /// Receives the slots that the batch may have changed, for WAIT. Optional; must stay valid until the reply.
   std::bitset<kSlotCount>* written = nullptr;
+  /// If set, receives the messages after the commit, for the caller to publish. Must stay valid until the
+  /// reply.
+  ScriptMessages* messages = nullptr;
 };
 
 /// What scripts need from their node. One per loop.

@@ -33,7 +33,7 @@ class BusListener {
   virtual void OnKeyChanges(std::span<const KeyChange> changes) = 0;
   /// Any cached key may be out of date.
   virtual void OnDropCaches(DropCause cause) = 0;
-  /// See Bus::is_ready.
+  /// The bus has become ready, or is no longer flooded.
   virtual void OnReady() = 0;
 };
 
@@ -85,6 +85,8 @@ class Bus {
   uint64_t CountReceivers(TopicKind kind, std::string_view name);
   /// Whether publishers should wait for a Sync, because others may have fallen behind.
   bool is_congested() const { return published_bytes_ - syncs_.synced_bytes() > kUnsyncedBytesMax; }
+  /// Whether others are so far behind that commands must not even start if they may publish.
+  bool is_flooded() const { return published_bytes_ > window_end_; }
   /// Sends the change to the endpoints, and clears the list.
   void SendKeyChange(std::vector<Endpoint>* to, std::string_view key, const Tracker& writer, bool by_prefix);
   /// Tells every tracking client in the cluster to drop its cache, after a flush.
@@ -114,6 +116,7 @@ class Bus {
 
  private:
   static constexpr uint64_t kUnsyncedBytesMax = 256 << 10;
+  static constexpr uint64_t kWindowBytes = 8 << 20;
 
   /// The loops of a peer that have sent their snapshot.
   struct SeenLoops {
@@ -132,6 +135,7 @@ class Bus {
   void Broadcast(const Record& record);
   void SendSnapshot(NodeId to);
   void StartSync();
+  void RenewWindow();
   void OnRecord(Endpoint from, uint16_t loops, const Record& record);
   void CheckReadiness();
 
@@ -145,6 +149,8 @@ class Bus {
   bool drops_all_caches_ = false;
   uint64_t disruptions_ = 0;
   uint64_t published_bytes_ = 0;
+  uint64_t window_end_ = kWindowBytes;  ///< the limit for published_bytes_
+  bool is_renewing_window_ = false;
   std::vector<Endpoint> receivers_;  ///< reused memory
 
   bool is_ready_ = false;

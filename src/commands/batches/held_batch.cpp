@@ -14,9 +14,10 @@ constexpr size_t kBytesPerMessage = 128;  // besides its text
 
 }  // namespace
 
-void HeldBatch::Job::PublishIfCommitted(std::string_view reply) const {
+void HeldBatch::Job::PublishIfCommitted(std::string_view reply) {
   if (reply != reply_on_commit) return;
-  for (const replication::Arguments& message : messages) host->publish(ViewsOf(message));
+  if (batch.messages != nullptr) return batch.messages->swap(messages);
+  for (const auto& [statement, message] : messages) host->publish(ViewsOf(message));
 }
 
 void HeldBatch::Start() {
@@ -134,7 +135,7 @@ void HeldBatch::RunScriptCall() {
   if (spec.routing != RoutingPolicy::kServer) return Send(spec, script_->db(), script_->resp(), args, resume);
   const bool publishes = (spec.flags & kPubsub) != 0 && (spec.flags & kMayReplicate) != 0;
   if (!publishes) return host.run_on_node(args, script_->resp(), WhileAlive(resume));
-  message_bytes_ += job_->messages.emplace_back(args).bytes() + kBytesPerMessage;
+  message_bytes_ += job_->messages.emplace(next_ - 1, args)->second.bytes() + kBytesPerMessage;
   if (message_bytes_ > kMessageBytesMax)
     return attempt().Abort(replication::TooLarge("what the script publishes", kMessageBytesMax).reply);
   cluster().Post(

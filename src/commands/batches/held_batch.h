@@ -23,11 +23,11 @@ class HeldBatch final : public TransactionScope {
     const ScriptHost* host = nullptr;
     std::list<RunningScript>* running_scripts = nullptr;
     /// What the scripts of the latest attempt have published, and the reply if that attempt commits.
-    std::vector<replication::Arguments> messages = {};
+    ScriptMessages messages = {};
     std::string reply_on_commit = {};
 
     /// Sends the messages, unless the final reply shows that the batch has failed.
-    void PublishIfCommitted(std::string_view reply) const;
+    void PublishIfCommitted(std::string_view reply);
   };
 
   HeldBatch(DispatchEnvironment* outside, replication::Attempt* own_attempt, std::shared_ptr<Job> job)

@@ -22,6 +22,8 @@ class ChangeFeed final : public storage::ChainedRowObserver {
   messaging::Invalidator& invalidator() { return invalidator_; }
   /// The classes that are turned on, or 0 if no client listens.
   storage::KeyEventClasses WantedKeyEvents() const;
+  /// Whether commands must wait until the listeners' nodes have caught up.
+  bool IsBackedUp() const { return bus_.is_flooded() && WantedKeyEvents() != 0; }
   /// Whether a change in the slot may invalidate a cached key.
   bool IsWatched(SlotId slot) const { return invalidator_.HasReaders(slot) || ServesPrefixes(slot); }
   /// Whether some client would hear that a key of the slot has expired.

@@ -6,6 +6,7 @@
 
 #include "orrery/base/marks.h"
 #include "replication/coordinator/admission.h"
+#include "replication/coordinator/change_feed.h"
 
 namespace orrery::replication {
 
@@ -166,7 +167,7 @@ bool Coordinator::Admit(const CoordinatedSlot& slot, PendingRequest* pending) {
 
 bool Coordinator::CanRun(CoordinatedSlot* slot, const PendingRequest& pending) {
   return context_.MayCoordinate(slot->id) && slot->handed_over == 0 && runner_.CanRun(*slot) &&
-         reads_.Check(slot, pending);
+         reads_.Check(slot, pending) && !context_.feed->IsBackedUp();
 }
 
 void Coordinator::RunQueue(CoordinatedSlot* slot) {

@@ -12,8 +12,8 @@
 namespace orrery::replication {
 
 /// Purges expired rows in the slots that this node coordinates. A purge is an ordinary event, so all replicas
-/// agree. It runs with R = N, because a coordinator that has missed a later EXPIRE or SET must not remove
-/// what that command kept alive.
+/// agree. It must not remove what an acknowledged EXPIRE or PERSIST has kept alive. So it first reads from
+/// all participants, and waits while the absent members could form a write quorum (docs/data-model.md).
 ///
 /// Commands do not see expired rows anyway, so the sweeper normally takes its time. A round over all slots
 /// takes a second if few of them have rows, and some seconds if all have. Only while clients listen for
@@ -31,6 +31,7 @@ class ExpirySweeper {
   bool HasRowsInService(SlotId slot) const;
   void SweepDueSlots(uint64_t now_ms);
   void Sweep(SlotId slot, uint64_t now_ms);
+  bool MayPurge(SlotId slot) const;
   void Purge(SlotId slot);
   void InvalidateExpired(SlotId slot);
 

@@ -158,6 +158,7 @@ bool ClientConnection::MustWait(const CommandEntry& entry, commands::Args args) 
   if (entry.uses_catalog && worker_.AwaitsCatalog()) return true;
   // Any script may publish.
   if ((entry.uses_bus || entry.script != ScriptKind::kNone) && !worker_.bus().is_ready()) return true;
+  if (entry.script != ScriptKind::kNone && worker_.bus().is_flooded()) return true;
   // A client that subscribes and then reads must learn of every change that the read does not show.
   if (!replies_.empty() && ChangesSubscriptions(replies_.Back().command) && !ChangesSubscriptions(&entry))
     return true;

@@ -32,7 +32,8 @@ void AnticipateOptions(const CommandEntry& entry, commands::Args args, uint32_t 
 
 void ExecOperation::Start(const WatchList& watched, uint64_t started_us) {
   started_us_ = started_us;
-  commands::Batch batch{MakeStatements(), watched.Keys(), true, &client_.session().WrittenSlots()};
+  commands::Batch batch{MakeStatements(), watched.Keys(), true, &client_.session().WrittenSlots(),
+                        &messages_};
   if (batch.statements.empty() && batch.watched.empty()) return OnBatchReply("*0\r\n");
   // If the client has sent the whole transaction at once, it gets all replies in one packet. Replies to
   // earlier commands never wait.
@@ -85,11 +86,17 @@ void ExecOperation::Continue() {
     if (const auto error = script_errors_.find(next_); error != script_errors_.end()) {
       AddReply(error->second, 0);
     } else {
+      PublishMessagesOf(next_statement_++);
       AddReply(statement_replies_->Next().value_or("-ERR the command's reply is malformed\r\n"),
                statement_us_);
     }
   }
   ticket_.Answer(std::move(reply_));
+}
+
+void ExecOperation::PublishMessagesOf(size_t statement) {
+  for (auto [message, end] = messages_.equal_range(statement); message != end; ++message)
+    client_.worker().runner().script_host().publish(commands::ViewsOf(message->second));
 }
 
 void ExecOperation::RunOnNode() {

@@ -26,6 +26,7 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   std::vector<commands::Statement> MakeStatements();
   void OnBatchReply(std::string reply);
   void Continue();
+  void PublishMessagesOf(size_t statement);
   void RunOnNode();
   void AddReply(std::string_view reply, uint64_t duration_us);
   void Append(std::string_view bytes);
@@ -34,11 +35,13 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   CommandQueue queue_;
   ReplyTicket ticket_;
   std::map<size_t, std::string> script_errors_;  ///< replies of scripts that cannot start, by queue index
+  commands::ScriptMessages messages_;
   std::string batch_reply_;
   std::optional<resp::ElementWalker> statement_replies_;
   uint64_t started_us_ = 0;    ///< of the batch, then of the current node command
   uint64_t statement_us_ = 0;  ///< each statement's share of the batch's time
   size_t next_ = 0;            ///< the first command without a reply in reply_
+  size_t next_statement_ = 0;
   std::string reply_;
 };
 

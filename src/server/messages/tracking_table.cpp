@@ -98,7 +98,7 @@ void TrackingTable::Clear() {
   items_ = 0;
 }
 
-// After a failure, we name the keys where we can. node-redis does not apply the null invalidation to its
+// After a failure, we name the keys where we can. node-redis 5 does not apply the null invalidation to its
 // reads in flight, and would keep their values for good.
 void TrackingTable::DropCaches(messaging::DropCause cause) {
   const bool names_keys = cause == messaging::DropCause::kFailure && items_ <= kNamedItemsMax;

@@ -49,6 +49,36 @@ TEST(PartitionScenario, DeletedKeyStaysDeletedWhenAHomeReturns) {
   EXPECT_EQ(s.Do(s.home(2), 'a', "GET"), "$-1\r\n");
 }
 
+// Sets a key that expires after a partition has been noticed.
+void SetExpiringKey(Scenario& s) {
+  EXPECT_EQ(s.Do(s.home(0), 'e', "SET", {"7", "PX", std::to_string(kNoticedUs / 1000 + 2000)}), "+OK\r\n");
+  s.RunFor(100'000);
+}
+
+TEST(PartitionScenario, KeyThatTheOtherSideKeepsAliveIsNotPurged) {
+  Scenario s;
+  SetExpiringKey(s);
+  s.Isolate({s.home(2), s.away(0)});
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(s.Do(s.home(2), 'e', "PERSIST"), ":1\r\n");
+  s.RunFor(kNoticedUs);
+  s.Settle();
+  EXPECT_EQ(s.Do(s.home(0), 'e', "GET"), "$1\r\n7\r\n");
+}
+
+TEST(PartitionScenario, TwoOfThreeNodesPurgeAKeyOnce) {
+  Options options = Scenario::Sizes();
+  options.nodes = 3;
+  Scenario s(options);
+  const uint64_t before = Times("expired rows are purged");
+  SetExpiringKey(s);
+  s.Isolate({s.home(0)});
+  s.RunFor(2 * kNoticedUs);
+  EXPECT_EQ(Times("expired rows are purged"), before + 1);
+  s.Settle();
+  EXPECT_EQ(Times("expired rows are purged"), before + 1);
+}
+
 TEST(PartitionScenario, IncrementDuringAPartitionSurvivesADeletionOnTheOtherSide) {
   Scenario s;
   EXPECT_EQ(s.Do(s.home(0), 'a', "INCR"), ":1\r\n");
