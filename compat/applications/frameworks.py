@@ -33,6 +33,7 @@ FRAMEWORKS = {
                "celery-results": RemoteCall(), "rq": Queue(redelivers=False)},
     "ruby": {"sidekiq": Queue(redelivers=False)},
 }
+EXIT_ON_UNKNOWN = {"celery", "celery-results", "rq", "moleculer-channels"}
 ROUNDS, VICTIMS = (3, [0]) if os.environ.get("COMPAT_QUICK") == "1" else (10, [0, 1, 2])
 
 
@@ -87,6 +88,12 @@ class Trial:
         self.contract.finish(self.adapters)
 
 
+def configure(nodes, name, value):
+    nodes.settings = [f"--{name}", value]  # for restarts
+    for port in nodes.ports:
+        cluster.ask(port, f"CONFIG SET {name} {value}")
+
+
 def expect_agreement(nodes):
     assert nodes.agree(), "the nodes have different data"
 
@@ -94,10 +101,9 @@ def expect_agreement(nodes):
 def main():
     entry, *chosen = sys.argv[1:]
     report = tap.Report()
-    # Celery and RQ exit on -UNKNOWN.
-    settings = ["--disconnect-on-unknown", "yes"] if entry == "python" else []
-    with cluster.running(settings=settings) as nodes:
+    with cluster.running() as nodes:
         for framework in chosen or FRAMEWORKS[entry]:
+            configure(nodes, "disconnect-on-unknown", "yes" if framework in EXIT_ON_UNKNOWN else "no")
             kind = SupervisedAdapter if framework == "rq" else Adapter
             with contextlib.ExitStack() as stack:
                 adapters = [stack.enter_context(contextlib.closing(

@@ -107,7 +107,9 @@ function bullmq() {
 async function moleculerChannels() {
   const { ServiceBroker } = require('moleculer');
   const { Middleware } = require('@moleculer/channels');
-  const redis = { ...ADDRESS, retryStrategy: () => 50, consumerOptions: { minIdleTime: 5000, claimInterval: 500 } };
+  const consumerOptions = { minIdleTime: 5000, claimInterval: 500 };
+  // A failed XACK ends the process, so commands must wait until the node is back.
+  const redis = { ...ADDRESS, retryStrategy: () => 50, maxRetriesPerRequest: null, consumerOptions };
   const done = [];
   const broker = new ServiceBroker({ logger: false, middlewares: [Middleware({ adapter: { type: 'Redis', options: { redis } } })] });
   broker.createService({ name: 'recorder', channels: { events: async ({ name }) => { done.push(name); } } });

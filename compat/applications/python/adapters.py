@@ -62,7 +62,8 @@ def run_celery():
         return text.upper()
 
     def shout(text):
-        assert app.control.ping(timeout=WAIT_SECONDS, limit=2), "no worker answers remote control"
+        with app.connection() as fresh:  # a pooled connection may still lead to a node that has died
+            assert app.control.ping(connection=fresh, timeout=WAIT_SECONDS, limit=2), "no worker answers remote control"
         return upper.delay(text).get(timeout=WAIT_SECONDS, disable_sync_subtasks=False)
 
     def push(job, delayed):
@@ -73,7 +74,9 @@ def run_celery():
 
     celery.signals.worker_ready.connect(
         lambda **_: threading.Thread(target=serve, args=[push, work, shout], daemon=True).start(), weak=False)
-    app.Worker(pool="solo", quiet=True, hostname=f"worker{os.getpid()}").start()
+    # With mingle and gossip, a worker may stop consuming after it reconnects, as it does with Redis.
+    app.Worker(pool="solo", quiet=True, hostname=f"worker{os.getpid()}", without_mingle=True,
+               without_gossip=True).start()
     os._exit(1)  # stops answering calls as soon as the worker has ended
 
 

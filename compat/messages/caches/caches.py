@@ -47,8 +47,8 @@ class TrackingCache:
 
 
 class NodeRedisCache:
-    def __init__(self, port):
-        self.adapter = Adapter(["node", os.path.join(os.path.dirname(__file__), "node_redis.js"), port])
+    def __init__(self, port, package):
+        self.adapter = Adapter(["node", os.path.join(os.path.dirname(__file__), "node_redis.js"), port, package])
 
     def read(self, keys):
         return self.adapter.call("read", keys)

@@ -60,8 +60,8 @@ class Trial:
     def run(self, fault):
         if earlier := self.caches.pop((0, "node-redis"), None):
             earlier.adapter.close()
-        if fault is not Trial.flush:  # see the known problems in docs/compatibility.md
-            self.caches[0, "node-redis"] = NodeRedisCache(self.nodes.ports[0])
+        package = "redis-6" if fault is Trial.flush else "redis"  # see the known problems in docs/compatibility.md
+        self.caches[0, "node-redis"] = NodeRedisCache(self.nodes.ports[0], package)
         steps = [functools.partial(write, connection) for connection in self.plain]
         steps += [functools.partial(read, cache) for cache in self.caches.values()]
         for _ in range(ROUNDS):

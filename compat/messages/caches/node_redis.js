@@ -1,6 +1,6 @@
 'use strict';
-// node_redis.js PORT: offers read() of caches.py, through node-redis's own cache.
-const { BasicClientSideCache, createClient } = require('redis');
+// node_redis.js PORT PACKAGE: offers read() of caches.py, through node-redis's own cache.
+const { BasicClientSideCache, createClient } = require(process.argv[3]);
 const { serve } = require('../../frame/adapter');
 
 const cache = new BasicClientSideCache();
