@@ -72,17 +72,23 @@ void KeyCommands::AddStreamTail(const types::StreamValue& stream) {
   for (const auto& [name, group] : stream.groups) AddGroup(name, group);
 }
 
+// XGROUP and XCLAIM would lose when consumers were seen, and pending entries whose messages are gone.
 void KeyCommands::AddGroup(const std::string& name, const types::StreamValue::Group& group) {
-  const auto& [last_delivered, entries_read] = group.position;
-  AddWords({"XGROUP", "CREATE", key_, name, last_delivered.ToText(), "ENTRIESREAD",
-            entries_read ? std::to_string(*entries_read) : "-1"});
-  for (const auto& [consumer, seen_ms] : group.consumers)
-    AddWords({"XGROUP", "CREATECONSUMER", key_, name, consumer});
+  DumpValue piece;
+  piece.type = KeyType::kStream;
+  types::StreamValue::Group& part = piece.stream.groups[name];
+  const auto add_part = [&] {
+    part.position = group.position;
+    AddWords({"RESTORE", key_, "0", types::WriteDump(piece), "ADDGROUPS"});
+    part = {};
+  };
+  part.consumers = group.consumers;
   for (const types::PendingEntry& pending : group.pending) {
-    AddWords({"XCLAIM", key_, name, pending.consumer, "0", pending.id.ToText(), "TIME",
-              std::to_string(pending.delivered_ms), "RETRYCOUNT", std::to_string(pending.deliveries), "FORCE",
-              "JUSTID"});
+    if (part.pending.size() == ReaderOptions().piece_elements) add_part();
+    part.consumers.emplace(pending.consumer, group.consumers.at(pending.consumer));
+    part.pending.push_back(pending);
   }
+  add_part();
 }
 
 void KeyCommands::NoteSkipped(std::string what) {

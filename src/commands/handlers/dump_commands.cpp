@@ -58,6 +58,7 @@ void Dump(CommandContext& context) {
 struct RestoreOptions {
   bool replace = false;
   bool absolute = false;
+  bool adds_groups = false;
   bool has_idle_time = false;
   bool has_frequency = false;
 };
@@ -78,6 +79,8 @@ bool ParseRestoreOptions(CommandContext& context, RestoreOptions* options) {
       options->replace = true;
     } else if (Is(context.arg(i), "absttl")) {
       options->absolute = true;
+    } else if (Is(context.arg(i), "addgroups") && context.argc() == 5 && context.arg(2) == "0") {
+      options->adds_groups = true;
     } else if (Is(context.arg(i), "idletime") && has_value && !options->has_frequency) {
       options->has_idle_time = true;
       if (!EvictionHintArg(context, ++i, INT64_MAX, "ERR Invalid IDLETIME value, must be >= 0")) return false;
@@ -136,17 +139,36 @@ void Write(CommandContext& context, DumpValue value, const Lifetime& lifetime) {
   if (lifetime.kind == Lifetime::Kind::kUntil) AnyKeyAt(context, 1).ExpireAt(lifetime.deadline_ms);
 }
 
+// RESTORE key 0 dump ADDGROUPS: completes a stream that has arrived in pieces. Not in Redis.
+void RestoreGroups(CommandContext& context, const DumpValue& value) {
+  if (value.type != KeyType::kStream) return context.reply.Error(kBadFormat);
+  StreamKey stream = StreamAt(context, 1);
+  if (!IsStream(context, stream)) return;
+  if (!stream.exists()) return context.reply.Error("ERR no such key");
+  for (const auto& [name, copy] : value.stream.groups) {
+    ConsumerGroup group(&stream, name);
+    if (!group.exists()) group.Create(copy.position);
+    for (const auto& [consumer, seen_ms] : copy.consumers) group.TouchConsumer(consumer, seen_ms);
+    for (const PendingEntry& pending : copy.pending) {
+      if (!group.FindPending(pending.id)) group.AddPending(pending);
+    }
+  }
+  context.reply.Ok();
+}
+
 // RESTORE key ttl dump [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]
 void Restore(CommandContext& context) {
   RestoreOptions options;
   if (!ParseRestoreOptions(context, &options)) return;
-  if (!options.replace && AnyKeyAt(context, 1).exists()) return context.reply.Error(kBusyKey);
+  if (!options.replace && !options.adds_groups && AnyKeyAt(context, 1).exists())
+    return context.reply.Error(kBusyKey);
   const auto ttl = IntegerArg(context, 2);
   if (!ttl) return;
   if (*ttl < 0) return context.reply.Error("ERR Invalid TTL value, must be >= 0");
   if (!types::DumpIsSound(context.arg(3))) return context.reply.Error(kUnsound);
   auto value = types::ReadDump(context.arg(3));
   if (!value) return context.reply.Error(WhyUnreadable(context.arg(3)));
+  if (options.adds_groups) return RestoreGroups(context, *value);
   if (value->type == KeyType::kStream && !MayCreateStream(context)) return;
   if (!value->field_deadlines_ms.empty() && !MayExpireFields(context)) return;
   const uint64_t now_ms = context.transaction.now_ms();
