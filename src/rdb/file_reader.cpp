@@ -15,6 +15,13 @@ bool MayStartLogEntry(std::string_view bytes) {
   return line_end == std::string_view::npos || bytes[line_end - 1] == '\r';
 }
 
+/// `redis-cli --rdb -` leaves the mark that ended the transfer behind the snapshot.
+constexpr size_t kEndMarkBytes = 40;
+
+bool MayStartEndMark(std::string_view bytes) {
+  return bytes.substr(0, kEndMarkBytes).find_first_not_of("0123456789abcdef") == std::string_view::npos;
+}
+
 }  // namespace
 
 void FileReader::Feed(std::string_view bytes) {
@@ -43,6 +50,11 @@ std::optional<Item> FileReader::Next() {
 
 // The parser takes an annotation, such as "#TS:1700000000", for an inline command.
 bool FileReader::ReadLogEntry() {
+  if (snapshot_.done() && fed_bytes_ - log_.size() == snapshot_.offset() && MayStartEndMark(log_.view())) {
+    if (log_.size() < kEndMarkBytes) return false;
+    log_.Consume(kEndMarkBytes);
+    return true;
+  }
   if (!MayStartLogEntry(log_.view())) return Fail();
   resp::Command command;
   const auto outcome = parser_.Next(&log_, &command);

@@ -49,6 +49,17 @@ std::optional<uint16_t> VersionIn(std::string_view header) {
   return std::nullopt;
 }
 
+std::string WhyNotRdb(std::string_view header) {
+  constexpr std::pair<std::string_view, std::string_view> kPackers[] = {
+      {"\x1f\x8b", "gzip"}, {"\x28\xb5\x2f\xfd", "zstd"}, {"\3757zXZ", "xz"},
+      {"BZh", "bzip2"},     {"\x04\x22\x4d\x18", "lz4"},  {"PK\3\4", "zip"}};
+  for (const auto& [magic, packer] : kPackers) {
+    if (header.starts_with(magic))
+      return "unpack the file first: it is compressed with " + std::string(packer);
+  }
+  return "this is not an RDB file";
+}
+
 }  // namespace
 
 /// Each step names the shape of the next part of the file, and the step that decodes it once it is complete.
@@ -122,8 +133,9 @@ class Reader::Parser {
   // ---- the file ----
 
   void OnHeader(Decoder* in) {
-    const auto version = VersionIn(in->GetRaw(in->remaining()));
-    if (!version) return Fail("this is not an RDB file");
+    const std::string_view header = in->GetRaw(in->remaining());
+    const auto version = VersionIn(header);
+    if (!version) return Fail(WhyNotRdb(header));
     if (*version == 0 || *version > types::kRdbVersionMax)
       return Fail("Orrery cannot read RDB version " + std::to_string(*version));
     version_ = *version;

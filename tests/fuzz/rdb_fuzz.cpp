@@ -32,7 +32,8 @@ orrery::fuzz::Seeds orrery::fuzz::MakeSeeds() {
       "#TS:1\r\n*1\r\n$5\r\nMULTI\r\n*5\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n$4\r\nPXAT\r\n$1\r\n5\r\n"
       "*3\r\n$4\r\nMOVE\r\n$1\r\nk\r\n$1\r\n2\r\n*1\r\n$4\r\nEXEC\r\n";
   Seeds seeds;
-  seeds.inputs = {log, "REDIS0004\xf2\7\2\1p\1q\x20\1k\7\1r\1s\x1f\1k\1\1\1p\1q\xff" + log};
+  seeds.inputs = {log, "REDIS0004\xff" + std::string(40, 'a'),
+                  "REDIS0004\xf2\7\2\1p\1q\x20\1k\7\1r\1s\x1f\1k\1\1\1p\1q\xff" + log};
   for (const std::string& server : rdb::kSampleServers) seeds.inputs.push_back(rdb::SampleFile(server));
   seeds.tokens = {"\xff"s + std::string(8, '\0'),
                   "\x81" + std::string(8, '\xff'),

@@ -44,6 +44,16 @@ TEST(FileReaderTest, ReadsASnapshotAndALogButNoUnfinishedTransaction) {
   EXPECT_EQ(reader.unfinished_bytes(), tail.size());
 }
 
+TEST(FileReaderTest, IgnoresAnEndMarkOnlyRightAfterTheSnapshot) {
+  const std::string snapshot = "REDIS0004\xff", mark(40, 'a');
+  for (const std::string& between : {std::string(), mark, LogOf({"INCR a"})}) {
+    FileReader reader;
+    ReadInSteps(&reader, snapshot + between + mark);
+    EXPECT_EQ(reader.status().ok(), between.empty());
+    EXPECT_EQ(reader.unfinished_bytes() == 0, between.empty());
+  }
+}
+
 TEST(FileReaderTest, NeverTakesDamageForACommand) {
   for (const char* damage :
        {"FLUSHALL\r\n", "*1\n$4\nPING\n", "*0\r\nFLUSHALL\r\n", "*1\r\n$2\r\nPING\r\n"}) {

@@ -140,6 +140,7 @@ TEST(RdbReaderTest, ExplainsWhatItDoesNotRead) {
        "failed: Orrery can neither read nor skip a key of the RDB type 80 (at byte 12)"},
       {FileWith("\0\x90"s), "failed: the file is damaged (at byte 10)"},
       {"REDIS0100", "failed: Orrery cannot read RDB version 100 (at byte 0)"},
+      {"\x1f\x8b and more", "failed: unpack the file first: it is compressed with gzip (at byte 0)"},
       {"port 6379\n", "failed: this is not an RDB file (at byte 0)"}};
   for (const auto& [file, line] : cases) EXPECT_EQ(LinesOf(file), Lines{line});
 }

@@ -13,38 +13,54 @@ namespace {
 /// Answers the first command with an error.
 struct StumblingClient : BatchClient {
   Result<std::vector<std::string>> Run(const std::vector<rdb::Item>& commands) override {
+    if (commands[0].words[0] == "INFO") return std::vector{info};
     std::vector<std::string> replies;
     for (const rdb::Item& command : commands) {
       replies.push_back(sent.empty() ? "-" + error + " why\r\n" : "+OK\r\n");
-      sent += command.words[1];
+      sent += command.words[0] == "CLIENT" ? "R=" + command.words[3] + " " : command.words[1];
     }
     return replies;
   }
   void Pause(const std::string&) override { sent += " pause "; }
 
-  std::string error, sent;
+  std::string error, info, sent;
 };
 
-std::string ImportAfter(const std::string& error, types::KeyType type, const std::string& next_key) {
+std::string ImportAfter(const std::string& error, types::KeyType type, const std::string& next_key,
+                        int alive = 3) {
   StumblingClient client;
   client.error = error;
+  client.info = "$\r\nmembers:3\r\nmembers_alive:" + std::to_string(alive) + "\r\nreplication_factor:3\r\n";
   Importer importer(&client, 0);
   const std::string dump = types::WriteDump({type, {}, {"x"}, {}});
-  EXPECT_TRUE(importer.Add({rdb::Item::Kind::kCommand, 0, {"RESTORE", "a", "0", dump}, true}, false).ok());
-  EXPECT_TRUE(
-      importer.Add({rdb::Item::Kind::kCommand, 0, {"SADD", next_key, "y"}, next_key != "a"}, false).ok());
-  if (!importer.Finish().ok()) return "failed";
-  return client.sent + (importer.account().has_skipped() ? " skipped" : "");
+  const auto send = [&] {
+    return importer.Add({rdb::Item::Kind::kCommand, 0, {"RESTORE", "a", "0", dump}, true}, false).ok() &&
+           importer.Add({rdb::Item::Kind::kCommand, 0, {"SADD", next_key, "y"}, next_key != "a"}, false)
+               .ok() &&
+           importer.Finish().ok();
+  };
+  if (!send()) return "failed";
+  if (importer.needs_another_pass() && !(importer.BeginAnotherPass().ok() && send())) return "failed";
+  if (importer.account().has_skipped()) return client.sent + " skipped";
+  EXPECT_EQ(importer.account().keys, next_key == "a" ? 1u : 2u);
+  return client.sent;
 }
 
 TEST(ImporterTest, RepeatsOnlyWhatIsSafe) {
   using types::KeyType;
   EXPECT_EQ(ImportAfter("NOREPLICAS", KeyType::kList, "b"), "ab pause a");
-  EXPECT_EQ(ImportAfter("NOREPLICAS", KeyType::kSet, "a"), "failed");
+  EXPECT_EQ(ImportAfter("NOREPLICAS", KeyType::kSet, "a"), "aa pause R=3 aa");
   EXPECT_EQ(ImportAfter("UNKNOWN", KeyType::kSet, "b"), "ab pause a");
-  EXPECT_EQ(ImportAfter("UNKNOWN", KeyType::kList, "b"), "failed");
+  EXPECT_EQ(ImportAfter("UNKNOWN", KeyType::kList, "b"), "ab pause R=3 a");
+  EXPECT_EQ(ImportAfter("UNKNOWN", KeyType::kList, "b", /*alive=*/2), "failed");
   EXPECT_EQ(ImportAfter("READONLY", KeyType::kSet, "b"), "failed");
   EXPECT_EQ(ImportAfter("ERR", KeyType::kSet, "b"), "ab skipped");
+}
+
+TEST(ImporterTest, NamesTheKeyOfASkippedSubcommand) {
+  ImportAccount account;
+  account.Skip("why", {rdb::Item::Kind::kCommand, 2, {"xgroup", "create", "jobs"}});
+  EXPECT_EQ(account.Text(), "Keys imported: 0\nSkipped 1: why\n    \"jobs\" in database 2\n");
 }
 
 TEST(ImporterTest, EstimatesTheTimeLeft) {

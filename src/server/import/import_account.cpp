@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "orrery/base/text.h"
 #include "server/config/setting.h"
 
 namespace orrery::server {
@@ -18,9 +19,10 @@ void ImportAccount::Skip(const std::string& reason, const rdb::Item& item) {
   Skipped& skipped = skipped_[has_room ? reason : "other reasons"];
   ++skipped.count;
   if (item.words.size() < 2 || skipped.examples.size() == kSkipExamplesMax) return;
-  const bool is_code = item.words[0] == "FUNCTION" || item.words[0] == "SCRIPT";
-  const std::string name =
-      Quoted((is_code ? item.words.back() : item.words[1]).substr(0, kSkipExampleBytesMax));
+  const std::string command = LowerCase(item.words[0]);
+  const bool is_code = command == "function" || command == "script";
+  const std::string& key = item.words[command == "xgroup" && item.words.size() > 2 ? 2 : 1];
+  const std::string name = Quoted((is_code ? item.words.back() : key).substr(0, kSkipExampleBytesMax));
   skipped.examples.push_back(is_code ? name : fmt::format("{} in database {}", name, item.database));
 }
 

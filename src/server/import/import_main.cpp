@@ -71,20 +71,33 @@ Result<bool> CheckSource(const SourceFiles& source) {
 
 Status PrepareImport(const ImportOptions& options, const SourceFiles& source, SocketClient* client,
                      Importer* importer) {
-  if (Status status = client->Connect(options.host, options.port); !status.ok()) return status;
-  if (Status status = importer->Start(options.password); !status.ok()) return status;
+  const auto connect = [&] {
+    const Status status = client->Connect(options.host, options.port);
+    return status.ok() ? importer->Start(options.password) : status;
+  };
+  if (Status status = connect(); !status.ok()) return status;
   const Result<bool> has_log = CheckSource(source);
-  if (!has_log.ok() || !*has_log) return has_log.status();
-  return importer->ExpectLog(options.force);
+  if (!has_log.ok()) return has_log.status();
+  // The node may have closed the idle connection during the check.
+  if (Status status = connect(); !status.ok()) return status;
+  return *has_log ? importer->ExpectLog(options.force) : Status::Ok();
 }
 
-Status SendSource(const SourceFiles& source, Importer* importer) {
+Status SendOnce(const SourceFiles& source, Importer* importer) {
   ProgressPrinter progress("Importing", source.bytes());
   const Status status = source.Read([&](rdb::Item item, const SourceFiles::Position& position) {
     progress.Update(position.bytes);
     return importer->Add(std::move(item), position.is_in_log);
   });
   return status.ok() ? importer->Finish() : status;
+}
+
+Status SendSource(const SourceFiles& source, Importer* importer) {
+  while (true) {
+    if (Status status = SendOnce(source, importer); !status.ok() || !importer->needs_another_pass())
+      return status;
+    if (Status status = importer->BeginAnotherPass(); !status.ok()) return status;
+  }
 }
 
 int FailImport(const Status& status, const char* consequence = "Nothing was imported.") {

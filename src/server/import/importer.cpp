@@ -14,6 +14,8 @@ constexpr size_t kImportBatchCommands = 1024;
 constexpr size_t kImportBatchBytes = size_t{256} << 10;
 constexpr size_t kImportBatchWords = 8192;
 constexpr int kImportAttempts = 60;
+constexpr int kImportPassesMax = 10;
+constexpr size_t kInterruptedKeysMax = 100'000;
 constexpr uint32_t kImportDatabasesMax = 256;
 
 /// Leaves out the arguments that an error quotes, so that equal causes have equal texts.
@@ -28,6 +30,23 @@ bool HasErrorCode(const std::string& error, std::initializer_list<std::string_vi
 bool BlamesCommand(const std::string& error) {
   return HasErrorCode(error,
                       {"ERR", "WRONGTYPE", "BUSYKEY", "BUSYGROUP", "NOGROUP", "NOSCRIPT", "INVALIDOBJ"});
+}
+
+bool IsTemporary(const std::string& error) {
+  return HasErrorCode(error, {"NOREPLICAS", "CLUSTERDOWN", "TRYAGAIN", "LOADING", "UNKNOWN"});
+}
+
+/// In a snapshot, all other commands have their key as the second word.
+bool LoadsCode(const rdb::Item& command) {
+  return command.words[0] == "FUNCTION" || command.words[0] == "SCRIPT";
+}
+
+/// Empty if the reply to INFO lacks the field.
+std::string FieldOfInfo(const std::string& info, const std::string& name) {
+  const size_t line = info.find("\n" + name + ":");
+  if (line == std::string::npos) return {};
+  const size_t start = line + name.size() + 2;
+  return info.substr(start, info.find('\r', start) - start);
 }
 
 /// A write with an unknown outcome may appear later and merge with its repetition. A list would then have
@@ -47,7 +66,9 @@ int64_t LastIntegerOf(const std::string& reply) {
 }
 
 Status ClusterError(const rdb::Item& command, const std::string& error) {
-  const std::string hint = error.starts_with("NOAUTH") ? " Use --password or REDISCLI_AUTH." : "";
+  std::string hint;
+  if (error.starts_with("NOAUTH")) hint = " Use --password or REDISCLI_AUTH.";
+  if (error.starts_with("MOVED")) hint = ". Connect to the node's port, not to its cluster-client-port.";
   return Status::Refused(command.words[0] + " failed: " + error + hint);
 }
 
@@ -83,6 +104,7 @@ Status Importer::ExpectLog(bool force) {
 }
 
 Status Importer::Add(rdb::Item item, bool is_logged) {
+  if (IsLeftOut(item)) return Status::Ok();
   if (item.kind == rdb::Item::Kind::kSkipped) account_.Skip(item.words[0], item);
   if (item.kind != rdb::Item::Kind::kCommand) return Status::Ok();
   if (item.database >= databases_) {
@@ -117,6 +139,7 @@ Status Importer::SendBatch() {
   Status status;
   std::vector<rdb::Item> again;
   for (size_t i = 0; i < batch_.size(); ++i) {
+    if (IsLeftOut(batch_[i])) continue;
     if (!(*replies)[i].starts_with('-')) {
       Count(batch_[i]);
     } else if (const std::string error = ErrorLineOf((*replies)[i]); BlamesCommand(error)) {
@@ -124,7 +147,7 @@ Status Importer::SendBatch() {
     } else if (MayRepeat(i, error)) {
       status = Status::Unavailable(error);
       again.push_back(std::move(batch_[i]));
-    } else {
+    } else if (!IsTemporary(error) || !Interrupt(batch_[i])) {
       return ClusterError(batch_[i], error);
     }
   }
@@ -134,11 +157,27 @@ Status Importer::SendBatch() {
 
 // A command must not run after a later one of the same key.
 bool Importer::MayRepeat(size_t index, const std::string& error) const {
+  const rdb::Item& command = batch_[index];
+  if (!IsTemporary(error)) return false;
+  if (!is_batch_logged_ && LoadsCode(command)) return true;
   const bool is_last_of_key = index + 1 == batch_.size() || batch_[index + 1].starts_key;
-  if (!is_last_of_key) return false;
-  if (HasErrorCode(error, {"NOREPLICAS", "CLUSTERDOWN", "TRYAGAIN", "LOADING"})) return true;
-  return HasErrorCode(error, {"UNKNOWN"}) && !has_log_ && batch_[index].starts_key &&
-         MergesWithItself(batch_[index]);
+  if (!HasErrorCode(error, {"UNKNOWN"})) return is_last_of_key;
+  return is_last_of_key && !has_log_ && command.starts_key && MergesWithItself(command);
+}
+
+bool Importer::Interrupt(const rdb::Item& command) {
+  if (has_log_ || pass_ == kImportPassesMax || interrupted_.size() == kInterruptedKeysMax) return false;
+  interrupted_.emplace(command.database, command.words[1]);
+  // The next pass counts the key again.
+  if (!command.starts_key && account_.keys > 0) --account_.keys;
+  return true;
+}
+
+bool Importer::IsLeftOut(const rdb::Item& item) const {
+  if (pass_ == 1 && interrupted_.empty()) return false;
+  if (item.kind != rdb::Item::Kind::kCommand || LoadsCode(item)) return pass_ > 1;
+  const Keys::value_type key(item.database, item.words[1]);
+  return interrupted_.contains(key) || (pass_ > 1 && !wanted_.contains(key));
 }
 
 void Importer::Count(const rdb::Item& command) {
@@ -157,6 +196,23 @@ Status Importer::Finish() {
     status = CorrectDeadlines(std::move(questions));
   }
   return status;
+}
+
+// The first command of a key replaces what its coordinator sees. If it reads from all homes, that includes
+// every write whose outcome was unknown.
+Status Importer::BeginAnotherPass() {
+  ++pass_;
+  wanted_ = std::exchange(interrupted_, {});
+  const std::string why =
+      "all nodes must be up to repeat " + std::to_string(wanted_.size()) + " interrupted keys";
+  for (int attempt = 0; attempt < kImportAttempts; ++attempt) {
+    client_.Pause(why);
+    const auto info = Ask(0, {"INFO", "dynamo"});
+    if (!info.ok()) return info.status();
+    if (FieldOfInfo(*info, "members_alive") == FieldOfInfo(*info, "members"))
+      return Ask(0, {"CLIENT", "QUORUM", "R", FieldOfInfo(*info, "replication_factor")}).status();
+  }
+  return Status::Unavailable("A node is down, but " + why);
 }
 
 Status Importer::CorrectDeadlines(std::vector<rdb::Item> questions) {

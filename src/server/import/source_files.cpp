@@ -35,8 +35,9 @@ Result<Paths> FilesInManifest(const std::filesystem::path& manifest) {
     std::map<std::string, std::string> fields;
     for (size_t i = 0; i + 1 < words.size(); i += 2) fields[words[i]] = words[i + 1];
     const std::string name = fields["file"], type = fields["type"];
-    if (!is_split || name.empty() || name.find('/') != std::string::npos ||
-        (type != "b" && type != "i" && type != "h"))
+    // If line ends are lost, the fields repeat.
+    if (!is_split || 2 * fields.size() != words.size() || name.empty() ||
+        name.find('/') != std::string::npos || (type != "b" && type != "i" && type != "h"))
       return Status::Invalid(manifest.string() + ": line " + std::to_string(number) + " is invalid");
     if (type != "h") paths.insert(type == "b" ? paths.begin() : paths.end(), manifest.parent_path() / name);
   }
@@ -44,10 +45,19 @@ Result<Paths> FilesInManifest(const std::filesystem::path& manifest) {
   return paths;
 }
 
+/// One part of a log, such as appendonly.aof.1.base.rdb, would silently give old or partial data.
+Result<Paths> SingleFile(const std::filesystem::path& path) {
+  const auto manifest = path.parent_path() / (path.stem().stem().stem().string() + ".manifest");
+  const Result<Paths> parts = FilesInManifest(manifest);
+  if (!parts.ok() || std::ranges::count(*parts, path.string()) == 0) return Paths{path.string()};
+  return Status::Invalid(path.string() + " is only one part of a log. Import " + manifest.string() +
+                         ", or copy the file elsewhere to import it alone");
+}
+
 Result<Paths> FilesAt(const std::string& path) {
   std::error_code error;
   if (!std::filesystem::is_directory(path, error))
-    return path.ends_with(".manifest") ? FilesInManifest(path) : Paths{path};
+    return path.ends_with(".manifest") ? FilesInManifest(path) : SingleFile(path);
   Paths manifests;
   for (const auto& entry : std::filesystem::directory_iterator(path, error)) {
     const std::string name = entry.path().filename();
@@ -76,6 +86,9 @@ Result<SourceFiles> SourceFiles::Open(const std::string& path) {
 }
 
 Status SourceFiles::Add(const std::string& path) {
+  // Opening a pipe could block forever.
+  if (std::error_code error; std::filesystem::is_fifo(path, error))
+    return Status::Invalid(path + " is a pipe, but the import reads its input twice. Save it to a file");
   std::FILE* opened = std::fopen(path.c_str(), "rb");
   if (opened == nullptr) return SystemError("Cannot open " + path);
   const std::shared_ptr<std::FILE> stream(opened, [](std::FILE* file) { std::fclose(file); });
@@ -112,7 +125,9 @@ Status SourceFiles::ReadFile(const File& file, uint64_t bytes_before, const Visi
       if (Status status = visit(std::move(*item), {bytes_before + offset, reader.is_in_log()}); !status.ok())
         return status;
     }
-    if (!reader.status().ok()) return Status::Invalid(file.path + ": " + reader.status().message());
+    if (reader.status().ok()) continue;
+    const char* hint = reader.is_in_log() ? ". redis-check-aof --fix cuts a log off there" : "";
+    return Status::Invalid(file.path + ": " + reader.status().message() + hint);
   }
   // A crash of Redis can cut off only the last log.
   const uint64_t unfinished = reader.unfinished_bytes();
