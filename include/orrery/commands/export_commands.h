@@ -26,7 +26,8 @@ struct ExportPage {
   std::string_view bytes;  ///< points into the reply
 };
 
-/// Takes a slot, the order at which to start, and the number of an rdb::ExportFormat.
+/// Takes a slot, the order at which to start, and the number of an rdb::ExportFormat. With kAuto, the page
+/// has no keys, and `hidden_deadlines` only tells whether the slot has an expiring field.
 const CommandSpec& ExportPageCommand();
 std::optional<ExportPage> ParseExportPage(std::string_view reply);
 

@@ -193,28 +193,47 @@ void Scan(CommandContext& context) {
   for (const std::string& key : page.keys) context.reply.BulkString(key);
 }
 
-// orrery.export order format: replies with an ExportPage.
-void ExportKeys(CommandContext& context) {
-  const auto order = IntegerArg(context, 1);
-  const auto format = order ? IntegerArg(context, 2) : std::nullopt;
-  if (!format) return;
+bool SlotHasExpiringField(storage::Transaction* transaction) {
+  if (!transaction->MayHaveCollections()) return false;
+  for (auto cursor = transaction->ScanDerived(storage::Table::kExpiry, "", ""); cursor->Valid();
+       cursor->Next()) {
+    const auto entry = storage::ParseExpiryKey(cursor->key());
+    const auto row = entry ? storage::ParseRowKey(entry->row_key) : std::nullopt;
+    if (row && row->tag == RowTag::kHash) return true;
+  }
+  return false;
+}
+
+// Returns the order at which the next page starts, or 0.
+uint64_t EncodePage(CommandContext& context, uint64_t order, rdb::ExportFormat format,
+                    rdb::EncodedKeys* encoded) {
   Page page;
   page.count = kExportPageKeys;
-  WalkKeys(context, static_cast<uint64_t>(*order), &page);
-  uint64_t next_order = page.more ? page.next_order : 0;
-  rdb::EncodedKeys encoded;
+  WalkKeys(context, order, &page);
   for (size_t i = 0; i < page.keys.size(); ++i) {
     const std::string& name = page.keys[i];
     // Redis refuses a file that has a key twice, so a page never ends between keys of the same order.
-    if (encoded.bytes.size() >= kExportPageBytes &&
-        storage::KeyOrder(name) != storage::KeyOrder(page.keys[i - 1])) {
-      next_order = storage::KeyOrder(name);
-      break;
-    }
+    if (encoded->bytes.size() >= kExportPageBytes &&
+        storage::KeyOrder(name) != storage::KeyOrder(page.keys[i - 1]))
+      return storage::KeyOrder(name);
     const types::StringKey key(&context.transaction, context.db(), name);
-    if (!key.exists()) continue;
-    encoded.Add(name, DumpValueOf(context, key, name), key.deadline(),
-                static_cast<rdb::ExportFormat>(*format));
+    if (key.exists()) encoded->Add(name, DumpValueOf(context, key, name), key.deadline(), format);
+  }
+  return page.more ? page.next_order : 0;
+}
+
+// orrery.export order format: replies with an ExportPage.
+void ExportKeys(CommandContext& context) {
+  const auto order = IntegerArg(context, 1);
+  const auto format_number = order ? IntegerArg(context, 2) : std::nullopt;
+  if (!format_number) return;
+  const auto format = static_cast<rdb::ExportFormat>(*format_number);
+  rdb::EncodedKeys encoded;
+  uint64_t next_order = 0;
+  if (format == rdb::ExportFormat::kAuto) {
+    encoded.hidden_deadlines = SlotHasExpiringField(&context.transaction) ? 1 : 0;
+  } else {
+    next_order = EncodePage(context, static_cast<uint64_t>(*order), format, &encoded);
   }
   std::string bytes;
   Encoder out(&bytes);

@@ -14,6 +14,10 @@ namespace {
 // commands to take long.
 constexpr int kLargeCommands = 100;
 
+// A page of an export is a short request that may read the slot's largest collection.
+constexpr std::string_view kExportRequest = "orrery.export";
+constexpr size_t kExportedRowBytes = 64;
+
 void NoteCommandSize(size_t bytes, RunState* state) {
   if (bytes >= WorkMeter::kLongStepBytes) {
     state->large_commands = kLargeCommands;
@@ -86,6 +90,8 @@ bool CommandRunner::Execute(CoordinatedSlot* slot, PendingRequest&& pending, Exe
   if (request.step) {
     ExecuteStep(request, std::move(transaction), execution);
   } else {
+    if (request.timeout_ms != 0 && request.args.size() > 0 && request.args[0] == kExportRequest)
+      execution->step_bytes += context_.slots->At(slot->id).collection_rows() * kExportedRowBytes;
     context_.work.RunStep(execution->step_bytes,
                           [&] { context_.executor->Execute(request, &transaction, &reply.response.reply); });
     execution->key_events = std::move(transaction.key_events());

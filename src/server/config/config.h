@@ -99,7 +99,7 @@ struct Config {
   std::string maxmemory_clients = "0";  ///< bytes, or a percentage of maxmemory
   std::string requirepass;
   uint32_t databases = 16;
-  rdb::ExportFormat export_format = rdb::ExportFormat::kRedis70;
+  rdb::ExportFormat export_format = rdb::ExportFormat::kAuto;
 
   // Transactions and scripts.
   commands::AtomicCommands atomic_commands = commands::AtomicCommands::kWrites;

@@ -12,6 +12,8 @@ namespace orrery::server {
 namespace {
 
 constexpr uint64_t kExportTickUs = 1'000'000;
+/// A page may hold a key with millions of elements.
+constexpr uint32_t kExportPageTimeoutMs = 30'000;
 
 }  // namespace
 
@@ -29,18 +31,14 @@ ExportOperation::ExportOperation(ClientConnection* client, ReplyTicket ticket, b
       ticket_(std::move(ticket)),
       closes_(closes),
       options_(client->session().sync),
+      databases_(options_.wants_keys ? worker_.config().databases : 0),
       format_(worker_.config().export_format),
       writer_(format_),
-      walk_(options_.wants_keys ? worker_.config().databases : 0, &writer_) {}
+      walk_(databases_, &writer_) {}
 
 void ExportOperation::Start() {
   worker_.log().Notice("Exporting to {}", client_->address());
-  writer_.AddProperty("orrery-ver", kReleaseVersion);
-  writer_.AddProperty("ctime", std::to_string(worker_.loop().WallMs() / 1000));
-  if (options_.wants_functions) {
-    for (const auto& [name, library] : worker_.scripts().Libraries().by_name())
-      writer_.AddLibrary(*library->source);
-  }
+  if (format_ != rdb::ExportFormat::kAuto) BeginFile(format_);
   if (options_.takes_end_mark) {
     // No value may contain these 40 bytes.
     end_mark_ = scripting::Sha1Hex(client_->address() + " " + std::to_string(worker_.loop().MonotonicUs()));
@@ -51,6 +49,18 @@ void ExportOperation::Start() {
   });
   ScheduleTick();
   ContinueSoon();
+}
+
+void ExportOperation::BeginFile(rdb::ExportFormat format) {
+  format_ = format;
+  writer_ = rdb::Writer(format);
+  walk_ = ExportWalk(databases_, &writer_);
+  writer_.AddProperty("orrery-ver", kReleaseVersion);
+  writer_.AddProperty("ctime", std::to_string(worker_.loop().WallMs() / 1000));
+  if (options_.wants_functions) {
+    for (const auto& [name, library] : worker_.scripts().Libraries().by_name())
+      writer_.AddLibrary(*library->source);
+  }
 }
 
 void ExportOperation::ContinueSoon() {
@@ -67,9 +77,10 @@ void ExportOperation::Continue() {
   if (client_->has_unsent_output()) return;
   if (is_spool_complete_) return SendSpooled();
   if (HasPartialCopy(worker_)) return Fail(std::string(kPartialCopy));
-  if (Status status = Write(walk_.done() ? writer_.Finish() : writer_.Take()); !status.ok())
-    return Fail(status.message());
-  if (walk_.done()) return EndFile();
+  if (format_ == rdb::ExportFormat::kAuto && walk_.done())
+    BeginFile(walk_.hidden_deadlines() > 0 ? rdb::ExportFormat::kRedis74 : rdb::ExportFormat::kRedis70);
+  if (format_ != rdb::ExportFormat::kAuto) SendKeys();
+  if (client_ == nullptr) return;
   while (const auto read = walk_.Next()) Ask(*read);
 }
 
@@ -81,6 +92,7 @@ void ExportOperation::Ask(const ExportWalk::Read& read) {
   const std::string_view args[] = {spec.name, slot, order, format};
   Caller caller;
   caller.db = static_cast<uint8_t>(read.database);
+  caller.timeout_ms = std::max(worker_.config().request_timeout_ms, kExportPageTimeoutMs);
   caller.read_quorum = client_->session().read_quorum;
   caller.write_quorum = client_->session().write_quorum;
   worker_.runner().Run(spec, {args, static_cast<size_t>(spec.arity)}, caller,
@@ -96,6 +108,15 @@ Status ExportOperation::Write(std::string bytes) {
   if (!options_.takes_end_mark) return spool_.Append(bytes);
   client_->SendPart(std::move(bytes));
   return Status::Ok();
+}
+
+void ExportOperation::SendKeys() {
+  if (walk_.hidden_deadlines() > 0 && !may_hide_deadlines_)
+    return Fail(
+        "the first hash field got an expiry after the file had begun. Export again, or set export-format");
+  if (Status status = Write(walk_.done() ? writer_.Finish() : writer_.Take()); !status.ok())
+    return Fail(status.message());
+  if (walk_.done()) EndFile();
 }
 
 void ExportOperation::EndFile() {
@@ -126,6 +147,8 @@ void ExportOperation::ScheduleTick() {
 
 void ExportOperation::Succeed() {
   worker_.log().Notice("Exported {} keys to {}", walk_.keys(), client_->address());
+  if (format_ == rdb::ExportFormat::kRedis74)
+    worker_.log().Notice("The file needs Redis 7.4 or later. For other servers, set export-format");
   if (walk_.hidden_deadlines() > 0) {
     worker_.log().Warning(
         "The export has {} expiring hash fields. Redis and Valkey will load them without their expiry. To "

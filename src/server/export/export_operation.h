@@ -26,10 +26,12 @@ class ExportOperation : public std::enable_shared_from_this<ExportOperation> {
 
  private:
   bool is_spooling() const { return !options_.takes_end_mark && !is_spool_complete_; }
+  void BeginFile(rdb::ExportFormat format);
   void ContinueSoon();
   void Continue();
   void Ask(const ExportWalk::Read& read);
   Status Write(std::string bytes);
+  void SendKeys();
   void EndFile();
   void SendSpooled();
   void ScheduleTick();
@@ -41,7 +43,9 @@ class ExportOperation : public std::enable_shared_from_this<ExportOperation> {
   const ReplyTicket ticket_;
   const bool closes_;
   const SyncOptions options_;
-  const rdb::ExportFormat format_;
+  const uint32_t databases_;
+  rdb::ExportFormat format_;  ///< kAuto during a first walk, which only looks for expiring fields
+  const bool may_hide_deadlines_ = format_ == rdb::ExportFormat::kRedis70;
   rdb::Writer writer_;
   ExportWalk walk_;
   std::string end_mark_;

@@ -47,7 +47,7 @@ bool ExportWalk::TakeSlots(const Read& read, std::string_view reply) {
 bool ExportWalk::TakePage(const Read& read, std::string_view reply) {
   const auto page = commands::ParseExportPage(reply);
   if (!page) return false;
-  writer_.AddKeys(read.database, page->bytes);
+  writer_->AddKeys(read.database, page->bytes);
   keys_ += page->keys;
   hidden_deadlines_ += page->hidden_deadlines;
   if (page->next_order != 0) reads_.push_front({read.database, read.slot, page->next_order});

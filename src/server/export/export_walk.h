@@ -3,9 +3,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
-#include <string>
 #include <string_view>
-#include <vector>
 
 #include "orrery/base/slot.h"
 #include "orrery/base/status.h"
@@ -25,7 +23,7 @@ class ExportWalk {
   };
 
   /// The keys go to `writer`, which must outlive the walk.
-  ExportWalk(uint32_t databases, rdb::Writer* writer) : databases_(databases), writer_(*writer) {}
+  ExportWalk(uint32_t databases, rdb::Writer* writer) : databases_(databases), writer_(writer) {}
 
   /// nullopt: wait for a reply or a tick.
   std::optional<Read> Next();
@@ -42,8 +40,8 @@ class ExportWalk {
   bool TakeSlots(const Read& read, std::string_view reply);
   bool TakePage(const Read& read, std::string_view reply);
 
-  const uint32_t databases_;
-  rdb::Writer& writer_;
+  uint32_t databases_;
+  rdb::Writer* writer_;
   uint32_t next_database_ = 0;
   std::deque<Read> reads_;
   size_t in_flight_ = 0;
