@@ -136,11 +136,10 @@ def main():
     with cluster.running(len(NODES), SETTINGS) as nodes:
         trial = Trial(nodes)
         report.check("exactly once while nothing fails", trial.run_calmly)
-        report.check("at least once after a partition", trial.survive, trial.partition, [0, 1], [])
-        report.check("at least once when one side only produces", trial.survive, trial.partition, [2, 4], [2, 4])
-        # Kills come last. A home that has restarted may be unable to serve its slots with only fallbacks on its side.
         for victim in VICTIMS:
             report.check(f"at least once when node {victim} is killed", trial.survive, trial.kill, victim)
+        report.check("at least once after a partition", trial.survive, trial.partition, [0, 1], [])
+        report.check("at least once when one side only produces", trial.survive, trial.partition, [2, 4], [2, 4])
         report.finish()
 
 

@@ -38,6 +38,7 @@ void Checkers::AfterTurn(Port port) {
     const SlotReplica* replica = shard.slots().Find(slot);
     if (replica == nullptr) continue;
     RecordOwn(node, slot, *replica);
+    RecordPresumable(node, shard.context(), *replica);
     if (shard.failed()) continue;  // its memory holds changes that were never committed
     const Known& known = books_[node].known[slot];
     const bool changed = known.digest != replica->digest() || known.voided != replica->voided().size() ||
@@ -51,6 +52,22 @@ void Checkers::AfterTurn(Port port) {
   CheckBounds(port);
   // Replies are sent during the turn, but our records are updated only after it.
   for (Operation* operation : std::exchange(replied_, {})) CheckReply(operation);
+}
+
+// The one exception to `copies`: a node that reaches too few homes may rely on other actors' events that it
+// cannot send (docs/consistency.md).
+void Checkers::RecordPresumable(size_t node, const replication::ShardContext& context,
+                                const SlotReplica& replica) {
+  const auto is_reached_peer = [&](NodeId home) {
+    return home != context.self.node && context.InReach(home);
+  };
+  const auto peers = static_cast<size_t>(std::ranges::count_if(context.Homes(replica.id()), is_reached_peer));
+  if (peers + 1 >= context.W(replica.id())) return;
+  for (const auto& [actor, counter] : replica.clock().counters().entries()) {
+    const uint64_t missing =
+        replication::BelongsTo(actor, context.self) ? 0 : replica.backlog().LastMissing({actor, counter});
+    if (missing > 0) books_[node].presumable[replica.id()].Raise(actor, missing);
+  }
 }
 
 void Checkers::RecordOwn(size_t node, SlotId slot, const SlotReplica& replica) {
@@ -379,10 +396,10 @@ std::string Checkers::NotOnEnough(const Execution& execution) {
   const size_t w = CopiesNeeded(execution);
   for (const auto& entry : saw.counters().entries()) {
     uint64_t& known = on_enough_[{execution.slot, entry.actor, w}];
-    for (; known < entry.counter; ++known) {
-      const Dot dot{entry.actor, known + 1};
+    for (Dot dot{entry.actor, known + 1}; dot.counter <= entry.counter; ++dot.counter) {
       const size_t copies = copies_.CountHad(execution.slot, dot);
-      if (copies < w)
+      if (copies >= w && dot.counter == known + 1) ++known;
+      if (copies < w && !books_[execution.node].presumable[execution.slot].Covers(dot))
         return DescribeDot(dot) + ", which only " + std::to_string(copies) + " nodes have ever had";
     }
   }

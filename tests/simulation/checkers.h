@@ -80,10 +80,13 @@ class Checkers final : public ClusterWatcher {
     std::map<size_t, HintCounts> hints;      ///< by loop
     std::map<size_t, size_t> backlog_bytes;  ///< by loop
     std::map<SlotId, causality::VersionVector> committed;
+    std::map<SlotId, causality::VersionVector> presumable;  ///< see RecordPresumable
     std::map<SlotId, replication::SlotImage> aside;  ///< damaged slots: the part that is still readable
   };
 
   void RecordOwn(size_t node, SlotId slot, const replication::SlotReplica& replica);
+  void RecordPresumable(size_t node, const replication::ShardContext& context,
+                        const replication::SlotReplica& replica);
   void RecordEvent(size_t node, const causality::EventPtr& event);
   void RecordParts(size_t node);
   bool MustServe(size_t entry);

@@ -24,6 +24,7 @@ struct Execution {
   /// event only if that commits.
   std::optional<replication::AttemptId> holder;
   causality::HybridTime hlc = 0;  ///< of the event
+  size_t node = 0;                ///< the coordinator
 };
 
 /// The real commands::BatchExecutor, plus an observer that is told about every execution. It also runs four

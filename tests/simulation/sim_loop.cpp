@@ -40,6 +40,7 @@ SimLoop::SimLoop(SimNode* node, size_t index, size_t count, uint64_t random_seed
                 [node](Execution execution) {
                   execution.placements =
                       node->ShardOf(execution.slot).context().placements.PlacementCount(execution.slot);
+                  execution.node = node->index();
                   node->host().OnExecution(node->index(), execution);
                 }),
       store_(node->disk().OpenShard()) {}

@@ -78,12 +78,11 @@ class Trial:
                                 "all reads hit the caches")
 
     def stale(self):
-        """Leaves out keys that the node refuses to read, as it may during a partition."""
         truth = [list(self.plain[node].pipeline([f"GET {key}" for key in KEYS])) for node in READERS]
         return [f"{mode} at node {node} has {key} = {cached!r}, not {value!r}"
                 for (node, mode), cache in self.caches.items()
                 for key, cached, value in zip(KEYS, cache.read(KEYS)[0], truth[node])
-                if cached != value and not isinstance(value, CallError)]
+                if cached != value or isinstance(value, CallError)]
 
     def command(self, node, line):
         return Connection(self.nodes.ports[node]).run(line)

@@ -56,6 +56,11 @@ void CommitTracker::TrackRemoteEvents(CoordinatedSlot* slot) const {
   slot->commit.tracked = clock;
 }
 
+void CommitTracker::TrackPresumedEvents(CoordinatedSlot* slot) const {
+  const causality::VersionVector presumed = slot->quorum.TakePresumed();
+  for (const auto& [actor, counter] : presumed.entries()) AssignSequence(slot, {actor, counter});
+}
+
 uint64_t CommitTracker::CommitPoint(const CoordinatedSlot& slot) const {
   return slot.quorum.base_settled() ? context_.slots->At(slot.id).committed().Get(context_.self) : 0;
 }

@@ -33,6 +33,8 @@ class CommitTracker {
   uint64_t Track(CoordinatedSlot* slot, const causality::Dot& dot) const;
   /// Tracks the events that other nodes or a merge have added to the slot.
   void TrackRemoteEvents(CoordinatedSlot* slot) const;
+  /// Makes later replies wait for the copies of the events that were only presumed to be settled.
+  void TrackPresumedEvents(CoordinatedSlot* slot) const;
   /// The counter up to which our own events are known to be on W nodes.
   uint64_t CommitPoint(const CoordinatedSlot& slot) const;
 

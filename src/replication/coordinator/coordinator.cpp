@@ -17,6 +17,7 @@ CoordinatedSlot& Coordinator::At(SlotId id) {
   commits_.Open(slot);
   replicator_.UpdateParticipants(slot);
   runner_.OnParticipantsChanged(slot);
+  if (replicator_.ReliesOnFallbacks(*slot)) Revisit(id);
   return *slot;
 }
 
@@ -45,6 +46,7 @@ void Coordinator::BeforeCommit() {
     CoordinatedSlot& slot = At(to_visit_[i]);
     slot.quorum.Recheck(context_.slots->At(slot.id).clock());
     RunQueue(&slot);
+    if (replicator_.ReliesOnFallbacks(slot)) replicator_.HintRemoteEvents(&slot);
     WakeBlocked(slot);
     reads_.SendProbes(&slot);
     UpdateBusy(slot);

@@ -124,9 +124,9 @@ void Coordinator::UpdateParticipants(CoordinatedSlot* slot) {
   if (!replicator_.UpdateParticipants(slot)) return;
   runner_.OnParticipantsChanged(slot);
   ReadQuorum::ResetReadiness(slot);
-  if (!slot->is_busy()) return;
-  ReadQuorum::ProbeAgain(slot);
-  Revisit(slot->id);
+  commits_.TrackPresumedEvents(slot);
+  if (slot->is_busy()) ReadQuorum::ProbeAgain(slot);
+  if (slot->is_busy() || replicator_.ReliesOnFallbacks(*slot)) Revisit(slot->id);
 }
 
 void Coordinator::OnReachChanged() {

@@ -24,6 +24,7 @@ void Replicator::Send(const CoordinatedSlot& slot, const EventPtr& event) {
   for (const Participant& target : slot.participants.others) {
     context_.work.Add(event->bytes.size());
     if (target.is_fallback()) {
+      if (IsHintedLater(slot, actor)) continue;
       context_.outbox->Send(target.node,
                             HintMessage{target.home, HintsBegin(slot, target.home, actor), event});
     } else {
@@ -41,6 +42,7 @@ bool Replicator::UpdateParticipants(CoordinatedSlot* slot) {
   Participants participants = ChooseParticipants(context_, slot->id, slot->fallbacks.refused);
   if (participants == slot->participants) return false;
   const Participants before = std::exchange(slot->participants, std::move(participants));
+  slot->fallbacks.hinted = {};
   for (const Participant& target : before.others) {
     // A former home's copies no longer count. Its successor must acknowledge them again.
     if (!target.is_fallback() && !context_.IsHome(slot->id, target.node)) slot->quorum.Forget(target.node);
@@ -54,31 +56,66 @@ bool Replicator::UpdateParticipants(CoordinatedSlot* slot) {
 
 // ---- hints ----
 
+bool Replicator::ReliesOnFallbacks(const CoordinatedSlot& slot) const {
+  const auto fallbacks =
+      static_cast<size_t>(std::ranges::count_if(slot.participants.others, &Participant::is_fallback));
+  if (fallbacks == 0 || ORRERY_MUTATION("lone-home-waits-for-other-homes")) return false;
+  const size_t wanted = context_.W(slot.id);
+  return slot.participants.count() >= wanted && slot.participants.count() - fallbacks < wanted;
+}
+
+void Replicator::HintRemoteEvents(CoordinatedSlot* slot) {
+  const causality::VersionVector unsettled = slot->quorum.Unsettled();
+  for (const auto& [actor, counter] : unsettled.entries()) {
+    // Our next event follows our own ones. Its hint would be useless if they were lost.
+    if (BelongsTo(actor, context_.self)) continue;
+    const Dot newest{actor, counter};
+    const uint64_t missing = ORRERY_MUTATION("backlog-presumed-settled")
+                                 ? counter
+                                 : context_.slots->At(slot->id).backlog().LastMissing(newest);
+    if (missing > 0 && context_.clock->MonotonicUs() < presumes_from_us_) continue;
+    if (const uint64_t presumed = std::max(missing, std::min(counter, CommittedOf(*slot, actor)));
+        presumed > 0) {
+      ORRERY_MARK("events presumed settled while too few homes are in reach");
+      slot->quorum.Presume({actor, presumed});
+    }
+    for (const Participant& target : slot->participants.others) {
+      if (target.is_fallback()) SendHints(*slot, target, slot->fallbacks.hinted.Get(actor), newest);
+    }
+    slot->fallbacks.hinted.Raise(newest);
+  }
+}
+
+// Whether HintRemoteEvents takes care of the actor's events when the turn ends.
+bool Replicator::IsHintedLater(const CoordinatedSlot& slot, const causality::Actor& actor) const {
+  return !BelongsTo(actor, context_.self) && ReliesOnFallbacks(slot);
+}
+
+uint64_t Replicator::CommittedOf(const CoordinatedSlot& slot, const causality::Actor& actor) const {
+  const bool may_count = slot.quorum.base_settled() || ORRERY_MUTATION("copies-of-fewer-placements-count");
+  return may_count ? context_.slots->At(slot.id).committed().Get(actor) : 0;
+}
+
 // An event needs no hint if W nodes have it, or if the absent home does.
 uint64_t Replicator::HintsBegin(const CoordinatedSlot& slot, NodeId home,
                                 const causality::Actor& actor) const {
-  const bool may_count = slot.quorum.base_settled() || ORRERY_MUTATION("copies-of-fewer-placements-count");
-  const uint64_t committed = may_count ? context_.slots->At(slot.id).committed().Get(actor) : 0;
-  return std::max(committed, slot.quorum.KnownOf(home, actor));
+  return std::max(
+      {CommittedOf(slot, actor), slot.quorum.presumed().Get(actor), slot.quorum.KnownOf(home, actor)});
 }
 
 void Replicator::SendUnsettled(const CoordinatedSlot& slot, const Participant& fallback) {
-  std::vector<Dot> newest;
-  for (const Dot& dot : slot.quorum.Unsettled()) {
-    auto it = std::find_if(newest.begin(), newest.end(), [&](const Dot& d) { return d.actor == dot.actor; });
-    if (it == newest.end()) {
-      newest.push_back(dot);
-    } else {
-      it->counter = std::max(it->counter, dot.counter);
-    }
+  const causality::VersionVector unsettled = slot.quorum.Unsettled();
+  for (const auto& [actor, counter] : unsettled.entries()) {
+    if (!IsHintedLater(slot, actor)) SendHints(slot, fallback, /*already_sent=*/0, {actor, counter});
   }
-  for (const Dot& dot : newest) SendHints(slot, fallback, dot);
 }
 
-void Replicator::SendHints(const CoordinatedSlot& slot, const Participant& fallback, const Dot& upto) {
+void Replicator::SendHints(const CoordinatedSlot& slot, const Participant& fallback, uint64_t already_sent,
+                           const Dot& upto) {
   const uint64_t since = HintsBegin(slot, fallback.home, upto.actor);
-  if (since >= upto.counter) return;
-  const auto events = context_.slots->At(slot.id).backlog().Of(upto.actor, since, upto.counter);
+  const uint64_t from = std::max(since, already_sent);
+  if (from >= upto.counter) return;
+  const auto events = context_.slots->At(slot.id).backlog().Of(upto.actor, from, upto.counter);
   if (!events) return;
   ORRERY_MARK("in-flight events hinted when a home went away");
   for (const EventPtr& event : *events)

@@ -16,13 +16,23 @@ namespace orrery::replication {
 /// Owned by the Coordinator; used on its loop.
 class Replicator {
  public:
-  Replicator(ShardContext* context, HintService* hints) : context_(*context), hints_(*hints) {}
+  Replicator(ShardContext* context, HintService* hints)
+      : context_(*context),
+        hints_(*hints),
+        presumes_from_us_(context->clock->MonotonicUs() + context->options.start_grace_us / 2) {}
 
   /// Sends an event that was just applied here.
   void Send(const CoordinatedSlot& slot, const causality::EventPtr& event);
   /// Chooses the participants again, and returns whether they changed. A new fallback gets the events that
   /// are still in flight.
   bool UpdateParticipants(CoordinatedSlot* slot);
+
+  /// Whether W nodes are in reach only if the fallbacks are counted.
+  bool ReliesOnFallbacks(const CoordinatedSlot& slot) const;
+  /// Gets the events of other actors settled, including those of our earlier incarnations. Fallbacks are sent
+  /// the ones in the backlog. The others cannot be sent, and are presumed to be on W nodes: otherwise the
+  /// slot would serve nothing until a home returns. REQUIRES: ReliesOnFallbacks.
+  void HintRemoteEvents(CoordinatedSlot* slot);
 
   static void OnHintAccepted(CoordinatedSlot* slot, NodeId fallback, const HintAckMessage& ack);
 
@@ -41,11 +51,15 @@ class Replicator {
 
  private:
   uint64_t HintsBegin(const CoordinatedSlot& slot, NodeId home, const causality::Actor& actor) const;
+  uint64_t CommittedOf(const CoordinatedSlot& slot, const causality::Actor& actor) const;
+  bool IsHintedLater(const CoordinatedSlot& slot, const causality::Actor& actor) const;
   void SendUnsettled(const CoordinatedSlot& slot, const Participant& fallback);
-  void SendHints(const CoordinatedSlot& slot, const Participant& fallback, const causality::Dot& upto);
+  void SendHints(const CoordinatedSlot& slot, const Participant& fallback, uint64_t already_sent,
+                 const causality::Dot& upto);
 
   ShardContext& context_;
   HintService& hints_;
+  const uint64_t presumes_from_us_;  ///< after a start, the other homes get this long to connect
   SlotSet with_refusals_;
 };
 

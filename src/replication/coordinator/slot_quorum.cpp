@@ -88,6 +88,7 @@ void SlotQuorum::Rebase(const SlotClock& clock) {
   base_ = clock;
   base_settled_ = base_.counters().empty();
   unsettled_.clear();
+  presumed_ = {};
   ++last_seen_;
 }
 
@@ -97,7 +98,9 @@ uint64_t SlotQuorum::Saw(const Dot& dot) {
 }
 
 uint64_t SlotQuorum::Settle(size_t write_quorum) {
-  const auto on_enough = [&](const Dot& dot) { return OtherCopies(dot) + 1 >= write_quorum; };
+  const auto on_enough = [&](const Dot& dot) {
+    return OtherCopies(dot) + 1 >= write_quorum || presumed_.Covers(dot);
+  };
   if (!base_settled_) {
     const auto& entries = base_.counters().entries();
     base_settled_ = std::all_of(entries.begin(), entries.end(), [&](const auto& entry) {
@@ -110,13 +113,11 @@ uint64_t SlotQuorum::Settle(size_t write_quorum) {
   return settled_;
 }
 
-std::vector<Dot> SlotQuorum::Unsettled() const {
-  std::vector<Dot> dots;
-  if (!base_settled_) {
-    for (const auto& entry : base_.counters().entries()) dots.push_back({entry.actor, entry.counter});
-  }
-  for (const Seen& seen : unsettled_) dots.push_back(seen.dot);
-  return dots;
+causality::VersionVector SlotQuorum::Unsettled() const {
+  causality::VersionVector newest;
+  if (!base_settled_) newest = base_.counters();
+  for (const Seen& seen : unsettled_) newest.Raise(seen.dot);
+  return newest;
 }
 
 uint64_t SlotQuorum::OldestUnsettled(const Actor& actor) const {

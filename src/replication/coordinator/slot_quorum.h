@@ -6,6 +6,7 @@
 #include <optional>
 #include <vector>
 
+#include <utility>
 #include "orrery/base/fifo.h"
 #include "orrery/base/prefetch.h"
 #include "orrery/causality/slot_clock.h"
@@ -44,10 +45,15 @@ class SlotQuorum {
   uint64_t settled() const { return settled_; }
   bool base_settled() const { return base_settled_; }
   bool all_settled() const { return base_settled_ && unsettled_.empty(); }
-  /// The unsettled events, oldest first. An unsettled base contributes the newest event of each actor.
-  std::vector<causality::Dot> Unsettled() const;
+  /// The newest unsettled event of each actor.
+  causality::VersionVector Unsettled() const;
   /// The counter of the actor's first unsettled event, or 0. REQUIRES: base_settled().
   uint64_t OldestUnsettled(const causality::Actor& actor) const;
+
+  /// Lets the actor's events up to this one settle without proof of their copies.
+  void Presume(const causality::Dot& upto) { presumed_.Raise(upto); }
+  const causality::VersionVector& presumed() const { return presumed_; }
+  causality::VersionVector TakePresumed() { return std::exchange(presumed_, {}); }
 
   /// A node has answered a probe. The answer counts once our clock covers the node's.
   void Answered(NodeId node, uint64_t probe_id, const causality::SlotClock& theirs,
@@ -101,6 +107,7 @@ class SlotQuorum {
   uint64_t settled_ = 0;
   bool base_settled_ = true;
   causality::SlotClock base_;
+  causality::VersionVector presumed_;
 };
 
 }  // namespace orrery::replication

@@ -49,6 +49,17 @@ std::optional<std::vector<EventPtr>> Backlog::Of(const Actor& actor, uint64_t fr
   return found;
 }
 
+uint64_t Backlog::LastMissing(const causality::Dot& upto) const {
+  uint64_t missing = 0;
+  uint64_t previous = 0;
+  for (const EventPtr& event : events_) {
+    if (event->dot.actor != upto.actor || event->dot.counter > upto.counter) continue;
+    if (event->dot.counter != previous + 1) missing = event->dot.counter - 1;
+    previous = event->dot.counter;
+  }
+  return previous == upto.counter ? missing : upto.counter;
+}
+
 size_t Backlog::DropOldest() {
   const size_t bytes = events_.front()->bytes.size();
   events_.pop_front();

@@ -25,6 +25,8 @@ class Backlog {
   /// The actor's events with from < counter <= to, in order. nullopt if some of them are no longer here.
   std::optional<std::vector<causality::EventPtr>> Of(const causality::Actor& actor, uint64_t from,
                                                      uint64_t to) const;
+  /// The counter of the actor's newest event that is not here, among those up to `upto`. 0 if all are here.
+  uint64_t LastMissing(const causality::Dot& upto) const;
 
   /// All events, in apply order.
   std::vector<causality::EventPtr> All() const { return {events_.begin(), events_.end()}; }

@@ -63,6 +63,8 @@ void RecordRecovery::OnRecords(SlotId slot, Response response) {
   causality::Row row;
   if (!reply || !causality::DecodeRow(reply->body, &row)) return;
   for (const causality::Cell& record : row.cells) {
+    // If ours is the only copy and we lose it, the parts must not remain.
+    if (coordinator_.Presumes(slot, record.dot) && !ORRERY_MUTATION("presumed-records-delivered")) continue;
     ORRERY_MARK("transaction finished from its commit record");
     under_way_.insert(slot);
     DeliverParts(&router_, {}, slot, record.dot, record.payload, end_one);

@@ -240,6 +240,15 @@ TEST_F(TransactionScenario, NothingIsPrunedWhileARecordHasTheNextEvent) {
   EXPECT_EQ(BalancesAtRest(), "-5 5");
 }
 
+TEST_F(TransactionScenario, LoneHomeKeepsThePartsOfARecordThatItCannotCopy) {
+  CommitOnOneNode();
+  Cut(anchor_, other_, false);
+  cluster().StartNode(anchor_);
+  RunFor(kDetectionUs);
+  EXPECT_EQ(node(anchor_).ShardOf(slot()).commit_records(), 1U);
+  EXPECT_EQ(BalancesAtRest(), "-5 5");
+}
+
 // The two homes with the record restart with different rows lost. Only together can they repair the slot.
 TEST_F(TransactionScenario, NothingIsPrunedWhileADamagedSlotHasARecord) {
   const std::set<size_t> damaged = {anchor_, home(1)};
