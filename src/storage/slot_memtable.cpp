@@ -10,17 +10,21 @@
 #include "orrery/base/slot.h"
 #include "storage/bucket_set.h"
 #include "storage/entry_memory.h"
+#include "storage/memtable_bucket.h"
 
 namespace orrery::storage {
 namespace {
 
+using memtable::Bucket;
+using memtable::CompareEntry;
+using memtable::InternalKeyOf;
+using memtable::kBranching;
+using memtable::kMaxHeight;
+using memtable::Node;
+using memtable::Tower;
+using memtable::UserKeyOf;
 using rocksdb::Slice;
 
-// One in kBranching entries of a level of a skip list is also in the next level. The lists are wide and
-// low, because most buckets have only a few entries. Six levels are still enough for the million rows of a
-// large collection.
-constexpr uint32_t kBranching = 8;
-constexpr int kMaxHeight = 6;
 // Each slot has up to 2^kMaxHashBits buckets. All buckets together may take a sixteenth of the
 // memtable's size.
 constexpr int kMaxHashBits = 4;
@@ -46,43 +50,6 @@ class ArenaMemory final : public rocksdb::MemTableRep {
   bool Contains(const char* /*key*/) const override { return false; }
   size_t ApproximateMemoryUsage() override { return 0; }
   Iterator* GetIterator(rocksdb::Arena* /*arena*/) override { return nullptr; }
-};
-
-/// An entry of a bucket. The links of its levels, the tower, come after this struct. They are followed by the
-/// key and value as RocksDB has written them: a length, the internal key, the value.
-struct Node {
-  const char* entry;
-  size_t bytes;  ///< the size of its memory
-
-  using Link = std::atomic<Node*>;
-  Link* tower() { return reinterpret_cast<Link*>(this + 1); }
-  int height() {
-    return static_cast<int>((entry - reinterpret_cast<const char*>(tower())) /
-                            static_cast<long>(sizeof(Link)));
-  }
-};
-static_assert(sizeof(Node::Link) == sizeof(Node*) && alignof(Node) == alignof(Node::Link));
-
-/// The first links of a bucket's upper levels.
-struct Tower {
-  Node::Link heads[kMaxHeight - 1];
-};
-
-/// A skip list. The link to the first entry is in the bucket itself, because most reads and writes
-/// need nothing else.
-struct Bucket {
-  Node::Link first{nullptr};
-  std::atomic<Tower*> tower{nullptr};  // null until an entry has more than one level
-
-  int height() const { return tower.load(std::memory_order_acquire) == nullptr ? 1 : kMaxHeight; }
-  /// REQUIRES: level < height().
-  Node::Link* Head(int level) {
-    return level == 0 ? &first : &tower.load(std::memory_order_acquire)->heads[level - 1];
-  }
-  /// The link that follows the node on this level, or the first link if node is null.
-  Node::Link* LinkFrom(Node* node, int level) {
-    return node != nullptr ? &node->tower()[level] : Head(level);
-  }
 };
 
 }  // namespace
@@ -122,10 +89,9 @@ namespace {
 /// A memtable that consists of buckets (slot_memtable.h).
 class SlotMemTable final : public rocksdb::MemTableRep {
  public:
-  SlotMemTable(const KeyComparator& compare, rocksdb::Allocator* allocator,
-               std::shared_ptr<MemTableBuckets> buckets, std::shared_ptr<const SnapshotCount> snapshots)
+  SlotMemTable(rocksdb::Allocator* allocator, std::shared_ptr<MemTableBuckets> buckets,
+               std::shared_ptr<const SnapshotCount> snapshots)
       : MemTableRep(allocator),
-        compare_(compare),
         buckets_(std::move(buckets)),
         snapshots_(std::move(snapshots)),
         occupied_(buckets_->count) {}
@@ -147,34 +113,24 @@ class SlotMemTable final : public rocksdb::MemTableRep {
   void* AllocateAligned(size_t bytes);
   void* NodeMemory(size_t bytes);
   bool MayDropVersions(const Slice& internal_key) const;
-  void DropOlderVersions(Node* node, const Slice& internal_key, Node::Link** before);
+  bool FollowsLastInsert(const Bucket& bucket, const Slice& internal_key) const;
+  void FindPlace(Bucket* bucket, const Slice& internal_key);
+  void DropOlderVersions(Node* node, const Slice& internal_key);
   int RandomHeight();
-  static Slice UserKeyOf(const Slice& internal_key) {
-    return {internal_key.data(), internal_key.size() - sizeof(uint64_t)};
-  }
   size_t BucketOf(const Slice& internal_key) const { return buckets_->NumberOf(UserKeyOf(internal_key)); }
   Bucket& BucketAt(size_t number) const { return buckets_->buckets[number]; }
   Node* FirstOf(size_t number) const { return BucketAt(number).first.load(std::memory_order_acquire); }
 
-  // Whether the key sorts before all entries of the bucket. This is true for a new version of a bucket's only
-  // key.
-  bool IsBeforeAll(const Bucket& bucket, const Slice& internal_key) const {
-    const Node* const first = bucket.first.load(std::memory_order_acquire);
-    return first == nullptr || compare_(first->entry, internal_key) > 0;
-  }
-  // These search in one bucket. If `before` is given, it gets the links that pass over the position, one for
-  // each level of the bucket.
-  Node* FirstNotBefore(Bucket* bucket, const Slice& internal_key, Node::Link** before) const;
-  Node* LastBefore(Bucket* bucket, const Slice& internal_key) const;
-  static Node* Last(Bucket* bucket);
-
-  const KeyComparator& compare_;
   const std::shared_ptr<MemTableBuckets> buckets_;
   const std::shared_ptr<const SnapshotCount> snapshots_;
   mutable std::atomic<size_t> walks_{0};
   EntryMemory dropped_;
   BucketSet occupied_;
   uint32_t random_ = 0x2545f491;
+  // The last insert, and the links that lead on from its position, one for each level of its bucket.
+  const Bucket* last_bucket_ = nullptr;
+  Node* last_node_ = nullptr;
+  Node::Link* links_[kMaxHeight] = {};
 };
 
 void* SlotMemTable::AllocateAligned(size_t bytes) {
@@ -215,29 +171,44 @@ void* SlotMemTable::NodeMemory(size_t bytes) {
 
 void SlotMemTable::Insert(rocksdb::KeyHandle handle) {
   Node* const node = static_cast<Node*>(handle);
-  const Slice internal_key = compare_.decode_key(node->entry);
+  const Slice internal_key = InternalKeyOf(node->entry);
   const size_t number = BucketOf(internal_key);
   Bucket& bucket = BucketAt(number);
   const bool is_first = bucket.first.load(std::memory_order_relaxed) == nullptr;
   if (node->height() > bucket.height()) {
     bucket.tower.store(new (AllocateAligned(sizeof(Tower))) Tower{}, std::memory_order_release);
+    last_bucket_ = nullptr;
   }
-
-  Node::Link* before[kMaxHeight];
-  if (IsBeforeAll(bucket, internal_key)) {
-    for (int level = 0; level < bucket.height(); ++level) before[level] = bucket.Head(level);
-  } else {
-    FirstNotBefore(&bucket, internal_key, before);
-  }
+  FindPlace(&bucket, internal_key);
   for (int level = 0; level < node->height(); ++level) {
-    node->tower()[level].store(before[level]->load(std::memory_order_relaxed), std::memory_order_relaxed);
-    before[level]->store(node, std::memory_order_release);
+    node->tower()[level].store(links_[level]->load(std::memory_order_relaxed), std::memory_order_relaxed);
+    links_[level]->store(node, std::memory_order_release);
+    links_[level] = &node->tower()[level];
   }
+  last_bucket_ = &bucket;
+  last_node_ = node;
   if (is_first) {
     occupied_.Add(number);
   } else if (MayDropVersions(internal_key)) {
-    DropOlderVersions(node, internal_key, before);
+    DropOlderVersions(node, internal_key);
   }
+}
+
+// Points links_ at the key's position. Streams, lists and long commands write rows in ascending order, and
+// need no search.
+void SlotMemTable::FindPlace(Bucket* bucket, const Slice& internal_key) {
+  if (FollowsLastInsert(*bucket, internal_key)) return;
+  if (bucket->IsBeforeAll(internal_key)) {
+    for (int level = 0; level < bucket->height(); ++level) links_[level] = bucket->Head(level);
+  } else {
+    bucket->FirstNotBefore(internal_key, links_);
+  }
+}
+
+bool SlotMemTable::FollowsLastInsert(const Bucket& bucket, const Slice& internal_key) const {
+  if (&bucket != last_bucket_ || CompareEntry(last_node_->entry, internal_key) > 0) return false;
+  const Node* const next = links_[0]->load(std::memory_order_relaxed);
+  return next == nullptr || CompareEntry(next->entry, internal_key) > 0;
 }
 
 // False if another thread may be reading a key of the bucket right now. Such reads are not counted in walks_.
@@ -246,63 +217,21 @@ bool SlotMemTable::MayDropVersions(const Slice& internal_key) const {
          buckets_->IsOfOneThread(UserKeyOf(internal_key));
 }
 
-// Older versions come directly after the new node. before: the links that passed over the node's position
-// before it was inserted. On the node's own levels, they lead to the node now.
-void SlotMemTable::DropOlderVersions(Node* node, const Slice& internal_key, Node::Link** before) {
+// Older versions come directly after the node that was just inserted.
+void SlotMemTable::DropOlderVersions(Node* node, const Slice& internal_key) {
   while (Node* const older = node->tower()[0].load(std::memory_order_relaxed)) {
-    if (UserKeyOf(compare_.decode_key(older->entry)) != UserKeyOf(internal_key)) return;
+    if (UserKeyOf(InternalKeyOf(older->entry)) != UserKeyOf(internal_key)) return;
     for (int level = 0; level < older->height(); ++level) {
-      Node::Link* const link = level < node->height() ? &node->tower()[level] : before[level];
-      link->store(older->tower()[level].load(std::memory_order_relaxed), std::memory_order_release);
+      links_[level]->store(older->tower()[level].load(std::memory_order_relaxed), std::memory_order_release);
     }
     dropped_.Give(older, older->bytes);
   }
 }
 
 bool SlotMemTable::Contains(const char* entry) const {
-  const Slice internal_key = compare_.decode_key(entry);
-  Node* const found = FirstNotBefore(&BucketAt(BucketOf(internal_key)), internal_key, nullptr);
-  return found != nullptr && compare_(found->entry, internal_key) == 0;
-}
-
-Node* SlotMemTable::FirstNotBefore(Bucket* bucket, const Slice& internal_key, Node::Link** before) const {
-  Node* last = nullptr;
-  Node* not_before = nullptr;
-  for (int level = bucket->height() - 1; level >= 0; --level) {
-    Node::Link* link = bucket->LinkFrom(last, level);
-    Node* next = link->load(std::memory_order_acquire);
-    while (next != nullptr && next != not_before && compare_(next->entry, internal_key) < 0) {
-      last = next;
-      link = &last->tower()[level];
-      next = link->load(std::memory_order_acquire);
-    }
-    not_before = next;
-    if (before != nullptr) before[level] = link;
-  }
-  return not_before;
-}
-
-Node* SlotMemTable::LastBefore(Bucket* bucket, const Slice& internal_key) const {
-  Node* last = nullptr;
-  for (int level = bucket->height() - 1; level >= 0; --level) {
-    Node* next = bucket->LinkFrom(last, level)->load(std::memory_order_acquire);
-    while (next != nullptr && compare_(next->entry, internal_key) < 0) {
-      last = next;
-      next = last->tower()[level].load(std::memory_order_acquire);
-    }
-  }
-  return last;
-}
-
-Node* SlotMemTable::Last(Bucket* bucket) {
-  Node* last = nullptr;
-  for (int level = bucket->height() - 1; level >= 0; --level) {
-    for (Node* next = bucket->LinkFrom(last, level)->load(std::memory_order_acquire); next != nullptr;
-         next = last->tower()[level].load(std::memory_order_acquire)) {
-      last = next;
-    }
-  }
-  return last;
+  const Slice internal_key = InternalKeyOf(entry);
+  Node* const found = BucketAt(BucketOf(internal_key)).FirstNotBefore(internal_key, nullptr);
+  return found != nullptr && CompareEntry(found->entry, internal_key) == 0;
 }
 
 /// Iterates over the entries of all buckets, in order.
@@ -321,19 +250,19 @@ class SlotMemTable::Walk : public MemTableRep::Iterator {
     }
   }
   void Prev() override {
-    node_ = table_.LastBefore(&table_.BucketAt(bucket_), InternalKey());
+    node_ = table_.BucketAt(bucket_).LastBefore(InternalKey());
     if (node_ == nullptr) EnterLastBefore(bucket_);
   }
   void Seek(const Slice& internal_key, const char* /*entry*/) override {
     bucket_ = table_.BucketOf(internal_key);
-    node_ = table_.FirstNotBefore(&table_.BucketAt(bucket_), internal_key, nullptr);
+    node_ = table_.BucketAt(bucket_).FirstNotBefore(internal_key, nullptr);
     if (node_ == nullptr) EnterFirstFrom(bucket_ + 1);
   }
   void SeekForPrev(const Slice& internal_key, const char* entry) override {
     Seek(internal_key, entry);
     if (node_ == nullptr) {
       SeekToLast();
-    } else if (table_.compare_(node_->entry, internal_key) > 0) {
+    } else if (CompareEntry(node_->entry, internal_key) > 0) {
       Prev();
     }
   }
@@ -346,7 +275,7 @@ class SlotMemTable::Walk : public MemTableRep::Iterator {
   static constexpr size_t kPrefetchAfter = 32;
   static constexpr size_t kBucketsAhead = 32;
 
-  Slice InternalKey() const { return table_.compare_.decode_key(node_->entry); }
+  Slice InternalKey() const { return InternalKeyOf(node_->entry); }
 
   void PrefetchBuckets() {
     if (bucket_ == BucketSet::kNone) return;
@@ -362,7 +291,7 @@ class SlotMemTable::Walk : public MemTableRep::Iterator {
   }
   void EnterLastBefore(size_t number) {
     bucket_ = number == 0 ? BucketSet::kNone : table_.occupied_.Previous(number - 1);
-    node_ = bucket_ == BucketSet::kNone ? nullptr : Last(&table_.BucketAt(bucket_));
+    node_ = bucket_ == BucketSet::kNone ? nullptr : table_.BucketAt(bucket_).Last();
   }
 
   const SlotMemTable& table_;
@@ -418,13 +347,13 @@ class SlotMemTableFactory final : public rocksdb::MemTableRepFactory {
                       std::shared_ptr<const SnapshotCount> snapshots)
       : hash_bits_(hash_bits), latest_(std::move(latest)), snapshots_(std::move(snapshots)) {}
 
-  rocksdb::MemTableRep* CreateMemTableRep(const rocksdb::MemTableRep::KeyComparator& compare,
+  rocksdb::MemTableRep* CreateMemTableRep(const rocksdb::MemTableRep::KeyComparator& /*compare*/,
                                           rocksdb::Allocator* allocator,
                                           const rocksdb::SliceTransform* /*prefix_extractor*/,
                                           rocksdb::Logger* /*logger*/) override {
     auto buckets = std::make_shared<MemTableBuckets>(hash_bits_);
     if (latest_ != nullptr) latest_->Set(buckets);
-    return new SlotMemTable(compare, allocator, std::move(buckets), snapshots_);
+    return new SlotMemTable(allocator, std::move(buckets), snapshots_);
   }
   static const char* kClassName() { return "SlotMemTableFactory"; }
   const char* Name() const override { return kClassName(); }

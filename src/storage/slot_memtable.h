@@ -61,6 +61,7 @@ void PrefetchFirstEntry(const MemTableBuckets& buckets, std::string_view key);
 /// comparisons and cache misses, which is most of the cost of a commit. Each bucket is a skip list, too,
 /// because all rows of a large collection are in the same one.
 ///
+/// The table must use the default, bytewise comparator.
 /// One thread may write at a time (allow_concurrent_memtable_write = false). Any thread may read at any time.
 /// If `latest` is given, it gets the buckets of each new memtable.
 ///

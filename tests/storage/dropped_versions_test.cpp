@@ -60,6 +60,22 @@ TEST_F(DroppingMemTableTest, OverwritingRowsTakesNoMoreMemory) {
   EXPECT_EQ(Read().size(), 2000u);
 }
 
+// An insert that directly follows the previous one skips the search.
+TEST_F(DroppingMemTableTest, AscendingRunsInOneBucketAgreeWithAMap) {
+  TestRandom random;
+  std::map<std::string, std::string> model;
+  for (int run = 0; run < 300; ++run) {
+    uint64_t element = 1000 + random.Below(3000);
+    for (int i = 0; i < 30; ++i, element += random.Below(3)) {
+      const std::string key = EncodeRowKey(5, {0, "k", RowTag::kHash, std::to_string(element)});
+      model[key] = std::to_string(run) + ":" + std::to_string(i);
+      Put(key, model[key]);
+    }
+  }
+  EXPECT_EQ(Read(), Rows(model.begin(), model.end()));
+  for (const auto& [key, value] : model) ASSERT_EQ(Get(key), value);
+}
+
 TEST_F(DroppingMemTableTest, AJournalTakesMemoryOnlyForItsCurrentRecords) {
   const auto record = [](int i) { return "\xff\xff" + std::to_string(10'000 + i); };
   const std::string states(2000, 's');
