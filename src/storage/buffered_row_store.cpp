@@ -21,10 +21,12 @@ Result<std::optional<std::string_view>> BufferedRowStore::View(Table table, std:
 }
 
 void BufferedRowStore::Put(Table table, std::string_view key, std::string_view value) {
+  if (!gaps_.empty()) gaps_.OnPut(table, key);
   pending_.Put(table, key, HashRow(table, key), value);
 }
 
 void BufferedRowStore::PutOwned(Table table, std::string_view key, std::string value) {
+  if (!gaps_.empty()) gaps_.OnPut(table, key);
   pending_.PutOwned(table, key, HashRow(table, key), std::move(value));
 }
 
@@ -38,10 +40,15 @@ void BufferedRowStore::DeletePrefix(Table table, std::string_view prefix) {
 
 std::unique_ptr<Cursor> BufferedRowStore::Scan(Table table, std::string_view prefix,
                                                std::string_view from) const {
-  const std::string_view start = std::max(prefix, from);
+  const std::string_view wanted = std::max(prefix, from);
+  const std::string* const gap_end = gaps_.EndOf(table, wanted);
+  const std::string_view start = gap_end != nullptr && gap_end->starts_with(prefix) ? *gap_end : wanted;
   auto committed = ScanCommitted(table, prefix, start);
   if (!pending_.Touches(table)) return committed;
-  return std::make_unique<MergedCursor>(std::move(committed), pending_, table, prefix, start);
+  auto merged = std::make_unique<MergedCursor>(std::move(committed), pending_, table, prefix, start);
+  if (table == Table::kRows && merged->skipped() >= DeletedRanges::kWorthNoting && merged->Valid())
+    gaps_.Note(table, wanted, merged->key());
+  return merged;
 }
 
 Status BufferedRowStore::Commit(Durability durability) {
@@ -50,6 +57,7 @@ Status BufferedRowStore::Commit(Durability durability) {
     if (!written.ok()) Fail(written);
   }
   pending_.Clear();
+  if (!gaps_.empty()) gaps_.Clear();
   return failure_;
 }
 
@@ -60,6 +68,7 @@ void BufferedRowStore::Fail(const Status& cause) {
 Status BufferedRowStore::Reopen() {
   if (failure_.ok()) return Status::Ok();
   pending_.Clear();
+  gaps_.Clear();
   Status opened = OpenAnew();
   if (opened.ok()) failure_ = Status::Ok();
   return opened;

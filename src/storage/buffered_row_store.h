@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "orrery/storage/row_store.h"
+#include "storage/deleted_ranges.h"
 #include "storage/pending_batch.h"
 
 namespace orrery::storage {
@@ -45,6 +46,8 @@ class BufferedRowStore : public RowStore {
 
  private:
   PendingBatch pending_;
+  /// Runs of pending deletions. Without it, each trim of a stream would pass all that the batch has trimmed.
+  mutable DeletedRanges gaps_;
   Status failure_;
 };
 

@@ -37,6 +37,7 @@ void MergedCursor::Settle() {
         return;
       }
       ++next_pending_;
+      ++skipped_;
     } else if (pending_.InDeletedPrefix(table_, committed_->key())) {
       committed_->Next();
     } else {

@@ -22,6 +22,8 @@ class MergedCursor final : public Cursor {
   std::string_view key() const override;
   std::string_view value() const override;
   Status status() const override { return committed_->status(); }
+  /// The number of pending deletions that the cursor has passed.
+  size_t skipped() const { return skipped_; }
 
  private:
   enum class Source : uint8_t { kNowhere, kCommitted, kPending };
@@ -38,6 +40,7 @@ class MergedCursor final : public Cursor {
   PendingBatch::Ordered::const_iterator next_pending_;
   PendingBatch::Ordered::const_iterator pending_end_;
   Source at_ = Source::kNowhere;
+  size_t skipped_ = 0;
 };
 
 }  // namespace orrery::storage

@@ -110,6 +110,16 @@ TEST_P(RowStoreContract, TablesAreSeparate) {
 
 // Walks
 
+TEST_P(RowStoreContract, WalkFindsAKeyPutAmongManyPendingDeletions) {
+  PutCommitted({{"aa900", "1"}});
+  for (int i = 100; i < 200; ++i) store().Delete(Table::kRows, "aa" + std::to_string(i));
+  for (int walk = 0; walk < 2; ++walk)
+    EXPECT_EQ(ReadAll(store(), Table::kRows, "aa"), (Rows{{"aa900", "1"}}));
+  EXPECT_EQ(ReadAll(store(), Table::kRows, "aa1"), Rows());
+  store().Put(Table::kRows, "aa150", "2");
+  EXPECT_EQ(ReadAll(store(), Table::kRows, "aa"), (Rows{{"aa150", "2"}, {"aa900", "1"}}));
+}
+
 TEST_P(RowStoreContract, WalkMergesPendingWithCommitted) {
   PutCommitted({{"a", "1"}, {"c", "1"}, {"e", "1"}, {"g", "1"}});
   store().Put(Table::kRows, "b", "2");
