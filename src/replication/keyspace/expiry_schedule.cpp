@@ -5,6 +5,7 @@
 namespace orrery::replication {
 
 void ExpirySchedule::Add(SlotId slot, uint64_t deadline_ms) {
+  empty_.reset(slot);
   due_ms_.resize(kSlotCount, kNever);
   if (due_ms_[slot] <= deadline_ms) return;
   queue_.erase({due_ms_[slot], slot});

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bitset>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -20,6 +21,9 @@ class ExpirySchedule final : public storage::ChainedRowObserver {
   void Add(SlotId slot, uint64_t deadline_ms);
   /// Removes and returns the slot that has been due for longest.
   std::optional<SlotId> TakeDue(uint64_t now_ms);
+  /// Records that the slot has no deadlines, until the next Add.
+  void MarkEmpty(SlotId slot) { empty_.set(slot); }
+  bool IsKnownEmpty(SlotId slot) const { return empty_[slot]; }
 
   Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override;
 
@@ -28,6 +32,7 @@ class ExpirySchedule final : public storage::ChainedRowObserver {
 
   std::vector<uint64_t> due_ms_;  ///< by slot; empty until the first deadline
   std::set<std::pair<uint64_t, SlotId>> queue_;
+  std::bitset<kSlotCount> empty_;
 };
 
 }  // namespace orrery::replication

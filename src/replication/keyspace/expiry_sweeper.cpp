@@ -10,7 +10,7 @@
 namespace orrery::replication {
 namespace {
 
-// An empty slot costs almost nothing. Any other slot costs a read from the disk or its cache.
+// A slot without deadlines costs almost nothing. Any other slot costs a read from the disk or its cache.
 constexpr int kSlotsPassedPerTick = 2048;
 constexpr int kSlotsLookedAtPerTick = 256;
 constexpr int kDueSlotsPerTick = 2048;
@@ -29,7 +29,7 @@ void ExpirySweeper::Tick() {
        ++passed) {
     if (purging_.size() >= kPurgesInFlightMax) return;
     const SlotId slot = std::exchange(next_, static_cast<SlotId>((next_ + 1) % kSlotCount));
-    if (!HasRowsInService(slot)) continue;
+    if (schedule_.IsKnownEmpty(slot) || !HasRowsInService(slot)) continue;
     ++looked_at;
     Sweep(slot, now_ms);
   }
@@ -53,6 +53,7 @@ void ExpirySweeper::SweepDueSlots(uint64_t now_ms) {
 void ExpirySweeper::Sweep(SlotId slot, uint64_t now_ms) {
   if (purging_.contains(slot) || CoordinatorInReach(context_, slot) != context_.self.node) return;
   const auto cursor = context_.store->Scan(storage::Table::kExpiry, storage::SlotPrefix(slot));
+  if (!cursor->Valid() && cursor->status().ok()) return schedule_.MarkEmpty(slot);
   const auto first = cursor->Valid() ? storage::ParseExpiryKey(cursor->key()) : std::nullopt;
   if (!first) return;
   if (first->deadline_ms >= now_ms) return schedule_.Add(slot, first->deadline_ms);

@@ -16,7 +16,7 @@ namespace orrery::replication {
 /// all participants, and waits while the absent members could form a write quorum (docs/data-model.md).
 ///
 /// Commands do not see expired rows anyway, so the sweeper normally takes its time. A round over all slots
-/// takes a second if few of them have rows, and some seconds if all have. Only while clients listen for
+/// takes a second if few of them have deadlines, and some seconds if all have. Only while clients listen for
 /// changes does it purge a slot as soon as a row expires. Owned by the Shard; used on its loop.
 class ExpirySweeper {
  public:
