@@ -87,6 +87,7 @@ void AttemptLeader::SubmitLast(const std::function<void()>& submit) {
     if (!first_written) first_written = request.slot;
     if (request.slot != first_written) last_of_part[request.slot] = &request;
   }
+  may_read_ = std::ranges::any_of(all, [](const Submitted& one) { return !one.request.traits.blind; });
   for (auto& [request, done] : all) {
     const auto last = last_of_part.find(request.slot);
     const bool prepares = last != last_of_part.end() && last->second == &request;
@@ -100,6 +101,7 @@ void AttemptLeader::SendCommand(Step::Kind kind, Request request, Callback done)
   if (held.order == 0) held.order = requests_;
   largest_message_bytes_ = std::max(largest_message_bytes_, RequestBytes(request));
   SetStep(StepIn(request.slot, kind), &request);
+  request.traits.reads = request.traits.reads && may_read_;
   ++held.steps;
   Send(std::move(request), [this, done = std::move(done)](std::string reply) {
     if (written_bytes_ <= options_.bytes_max) return done({Outcome::kReply, std::move(reply)});

@@ -92,6 +92,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   std::string waiter_error_;
   std::optional<std::vector<Submitted>> last_;  ///< set during SubmitLast
   bool was_renewed_ = false;
+  bool may_read_ = true;  ///< false: only blind writes are left, so a new hold needs no read quorum
   std::vector<PendingParts::Entry> parts_;
 
   // From Commit on.
