@@ -35,7 +35,8 @@ void Invalidator::Evict() {
 }
 
 void Invalidator::Invalidate(Readers* readers, Readers::iterator entry, const Tracker& writer) {
-  bus_.SendKeyChange(&entry->second, entry->first, writer, /*by_prefix=*/false);
+  receivers_.assign(entry->second.begin(), entry->second.end());
+  bus_.SendKeyChange(&receivers_, entry->first, writer, /*by_prefix=*/false);
   readers->erase(entry);
   --keys_;
 }

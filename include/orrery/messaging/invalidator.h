@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "orrery/base/inlined_vector.h"
 #include "orrery/base/slot.h"
 #include "orrery/messaging/bus.h"
 
@@ -38,7 +39,7 @@ class Invalidator {
   void Tick();
 
  private:
-  using Readers = std::map<std::string, std::vector<Endpoint>, std::less<>>;
+  using Readers = std::map<std::string, absl::InlinedVector<Endpoint, 1>, std::less<>>;
 
   void Invalidate(Readers* readers, Readers::iterator entry, const Tracker& writer);
   void Evict();

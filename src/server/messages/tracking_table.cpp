@@ -13,6 +13,14 @@ namespace {
 // Beyond this, naming every cached key would take too much time and memory.
 constexpr size_t kNamedItemsMax = 1'000'000;
 
+// Like std::erase_if, which takes only standard containers.
+template <typename Ids, typename Predicate>
+size_t EraseClientsIf(Ids* ids, const Predicate& predicate) {
+  const size_t erased = std::ranges::remove_if(*ids, predicate).size();
+  ids->resize(ids->size() - erased);
+  return erased;
+}
+
 }  // namespace
 
 void TrackingTable::BeforeCommand(ClientConnection& client, const CommandEntry& entry, commands::Args args) {
@@ -45,11 +53,11 @@ void TrackingTable::Add(std::string_view key, uint64_t client) {
     entry = readers_.try_emplace(std::string(key)).first;
     ++worker_.state().tracked_keys;
   }
-  std::vector<uint64_t>& ids = entry->second;
+  ClientIds& ids = entry->second;
   if (std::ranges::binary_search(ids, client)) return;
   // A key that never changes must not collect the ids of all clients that have come and gone.
   if (ids.size() == ids.capacity())
-    items_ -= std::erase_if(ids, [this](uint64_t id) { return worker_.FindClient(id) == nullptr; });
+    items_ -= EraseClientsIf(&ids, [this](uint64_t id) { return worker_.FindClient(id) == nullptr; });
   ids.insert(std::ranges::lower_bound(ids, client), client);
   ++items_;
 }
@@ -64,7 +72,7 @@ void TrackingTable::OnKeyChanges(std::span<const messaging::KeyChange> changes) 
 
 void TrackingTable::InvalidateReaders(Readers::iterator entry, uint64_t writer) {
   const std::string_view key = entry->first;
-  items_ -= std::erase_if(entry->second, [&](uint64_t id) {
+  items_ -= EraseClientsIf(&entry->second, [&](uint64_t id) {
     ClientConnection* client = worker_.FindClient(id);
     if (client == nullptr) return true;
     const TrackingState& tracking = client->session().tracking;

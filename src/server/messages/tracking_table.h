@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "orrery/base/inlined_vector.h"
 #include "orrery/messaging/bus.h"
 #include "server/clients/connection.h"
 
@@ -36,8 +37,9 @@ class TrackingTable {
   struct KeyHash : std::hash<std::string_view> {
     using is_transparent = void;  // NOLINT(readability-identifier-naming)
   };
+  using ClientIds = absl::InlinedVector<uint64_t, 3>;
   /// Sorted client ids, by key. As in Redis, the database does not matter.
-  using Readers = std::unordered_map<std::string, std::vector<uint64_t>, KeyHash, std::equal_to<>>;
+  using Readers = std::unordered_map<std::string, ClientIds, KeyHash, std::equal_to<>>;
 
   void AddKeys(ClientConnection& client, const CommandEntry& entry, commands::Args args);
   void Add(std::string_view key, uint64_t client);
