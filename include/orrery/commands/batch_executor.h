@@ -20,6 +20,7 @@ class BatchExecutor final : public replication::CommandExecutor {
  private:
   Executor& commands_;
   const ScriptHost& host_;
+  mutable std::vector<uint64_t> row_hints_;  ///< of the last batch that was prefetched
 };
 
 }  // namespace orrery::commands

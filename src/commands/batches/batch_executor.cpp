@@ -15,6 +15,7 @@ constexpr int kSlicesMax = 100;
 // Most scripts end before the clock is read at all.
 constexpr uint64_t kCallsPerClockRead = 8;
 constexpr size_t kChangedBytesMax = size_t{1} << 30;
+constexpr uint64_t kPrefetchedStatementsMax = 8;
 
 std::string VersionOfKey(storage::Transaction* transaction, uint8_t db, std::string_view key) {
   const types::KeyView view(transaction, db, key);
@@ -132,7 +133,21 @@ void BatchExecutor::Execute(const replication::Request& request, storage::Transa
 }
 
 uint64_t BatchExecutor::Prefetch(const replication::Request& request, const storage::RowStore& store) const {
-  return request.args[0] == kBatchRequest ? 0 : commands_.Prefetch(request, store);
+  if (request.args.size() != 2 || request.args[0] != kBatchRequest) return commands_.Prefetch(request, store);
+  // The coordinator keeps only one hint for a request. So the next batch takes the second step for this one.
+  for (const uint64_t hint : row_hints_) store.PrefetchRow(hint);
+  row_hints_.clear();
+  Decoder in(request.args[1]);
+  in.GetU8();
+  if (in.GetCount() > 0) return 0;  // WATCH has just read the keys
+  static thread_local DecodedStatement statement;
+  for (uint64_t left = std::min(in.GetCount(), kPrefetchedStatementsMax); left > 0 && in.ok(); --left) {
+    DecodeStatement(&in, &statement);
+    const size_t key = statement.program.sha.empty() ? 1 : kFirstScriptKey;
+    if (key < statement.args.size())
+      row_hints_.push_back(Executor::PrefetchString(request.slot, statement.db, statement.args[key], store));
+  }
+  return 0;
 }
 
 }  // namespace orrery::commands

@@ -8,7 +8,7 @@ void EncodeStatement(const Statement& statement, size_t source_bytes_max, Encode
   out->PutU8(statement.resp);
   out->PutVarint(statement.args.size());
   for (size_t i = 0; i < statement.args.size(); ++i) out->PutBytes(statement.args[i]);
-  if (!statement.script) return out->PutBytes({});
+  if (!statement.script) return out->PutVarint(0);  // an empty SHA1
   out->PutBytes(statement.script->sha);
   const bool has_source = statement.script->source->size() <= source_bytes_max;
   out->PutU8(has_source ? 1 : 0);

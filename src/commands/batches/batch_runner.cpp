@@ -68,9 +68,11 @@ std::optional<SlotId> BatchRunner::LikelySlot(const Batch& batch) {
     common = slot;
   };
   for (const WatchedKey& watched : batch.watched) use(SlotOf(watched.key));
+  std::vector<std::string_view> args;
   for (const Statement& statement : batch.statements) {
     if (!fits) break;
-    const std::vector<std::string_view> args = ViewsOf(statement.args);
+    args.resize(statement.args.size());
+    for (size_t i = 0; i < args.size(); ++i) args[i] = statement.args[i];
     if (!statement.script) {
       use(Dispatcher::SoleSlot(*statement.spec, args));
       continue;

@@ -10,7 +10,6 @@
 namespace orrery::commands {
 namespace {
 
-constexpr size_t kFirstScriptKey = 3;
 // A script that only makes calls that the session answers itself must pause, too.
 constexpr int kOwnRepliesPerSlice = 1000;
 

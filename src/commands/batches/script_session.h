@@ -9,6 +9,9 @@
 
 namespace orrery::commands {
 
+/// The position of the first key among the arguments of EVAL or FCALL.
+inline constexpr size_t kFirstScriptKey = 3;
+
 /// The keys among the arguments of a script's Statement.
 Args KeysOfScript(Args args);
 

@@ -13,18 +13,17 @@ constexpr std::string_view kInternalPrefix = "orrery.";
 
 struct Runnable {
   Handler handler = nullptr;
-  bool counts_lookups = false;
   const CommandSpec* spec = nullptr;  // nullptr for an internal request
 };
 
 Runnable Find(const replication::Request& request) {
-  if (request.args[0].starts_with(kInternalPrefix)) return {FindInternal(request.args[0]), false};
+  if (request.args[0].starts_with(kInternalPrefix)) return {FindInternal(request.args[0])};
   const std::string_view names[2] = {request.args[0],
                                      request.args.size() > 1 ? request.args[1] : std::string_view()};
   const CommandSpec* parent = nullptr;
   const CommandSpec* spec = CommandTable::Get().Lookup(Args(names, request.args.size() > 1 ? 2 : 1), &parent);
   if (spec == nullptr) return {};
-  return {spec->handler, spec->counts_lookups, spec};
+  return {spec->handler, spec};
 }
 
 }  // namespace
@@ -35,7 +34,8 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
   const Runnable command = Find(request);
   // An unknown command can only come from a newer node.
   if (command.handler == nullptr) return writer.Error("ERR this node does not know the command");
-  CommandContext context{request, *transaction, writer, command.counts_lookups ? &counts_ : nullptr};
+  const bool counts_lookups = command.spec != nullptr && command.spec->counts_lookups;
+  CommandContext context{request, *transaction, writer, counts_lookups ? &counts_ : nullptr};
   if (request.tracker.caches && on_cached_read_) ReportReads(request, command.spec);
   command.handler(context);
   counts_.expired += transaction->expired_keys();
@@ -58,9 +58,14 @@ void Executor::ReportReads(const replication::Request& request, const CommandSpe
 // Guesses that the first argument is a string key, as it is for most requests.
 uint64_t Executor::Prefetch(const replication::Request& request, const storage::RowStore& store) const {
   if (request.args.size() < 2) return 0;
-  static thread_local std::string key;
-  storage::EncodeStringKey(request.slot, request.db, request.args[1], &key);
-  return store.PrefetchKey(key);
+  return PrefetchString(request.slot, request.db, request.args[1], store);
+}
+
+uint64_t Executor::PrefetchString(SlotId slot, uint8_t db, std::string_view key,
+                                  const storage::RowStore& store) {
+  static thread_local std::string row_key;
+  storage::EncodeStringKey(slot, db, key, &row_key);
+  return store.PrefetchKey(row_key);
 }
 
 }  // namespace orrery::commands

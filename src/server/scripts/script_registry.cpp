@@ -73,6 +73,14 @@ ScriptSource ScriptRegistry::FindScript(std::string_view sha) {
   return entry != nullptr ? SourceOf(entry) : cache_.Find(sha);
 }
 
+std::string ScriptRegistry::DigestOf(std::string_view source) {
+  constexpr size_t kRememberedBytesMax = size_t{32} << 10;
+  if (source.empty() || source.size() > kRememberedBytesMax) return scripting::Sha1Hex(source);
+  Digest& recent = recent_digests_[source.size() % recent_digests_.size()];
+  if (recent.source != source) recent = {std::string(source), scripting::Sha1Hex(source)};
+  return recent.sha;
+}
+
 ScriptSource ScriptRegistry::CacheScript(std::string_view sha, std::string_view source) {
   Refresh();
   return cache_.Add(sha, source);

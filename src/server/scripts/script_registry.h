@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -36,6 +37,8 @@ class ScriptRegistry {
   void RetryLibraries() { libraries_are_stale_ = true; }
   Totals Count();
 
+  /// The SHA1 of a script. Clients that use EVAL send the same few scripts again and again.
+  std::string DigestOf(std::string_view source);
   /// sha: in lowercase. Returns nullptr for an unknown script.
   ScriptSource FindScript(std::string_view sha);
   ScriptSource CacheScript(std::string_view sha, std::string_view source);
@@ -55,6 +58,11 @@ class ScriptRegistry {
                          uint64_t now_ms) const;
 
  private:
+  struct Digest {
+    std::string source;
+    std::string sha;
+  };
+
   LibraryPtr LibraryOf(const replication::CatalogEntryPtr& entry);
 
   NodeAccess& node_;
@@ -64,6 +72,7 @@ class ScriptRegistry {
   replication::CatalogVersion last_flush_;
   LibrarySet libraries_;
   bool libraries_are_stale_ = false;
+  std::array<Digest, 61> recent_digests_;  ///< by the length of the source
 };
 
 }  // namespace orrery::server

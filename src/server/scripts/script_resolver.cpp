@@ -55,7 +55,7 @@ Result<scripting::Flags> ScriptResolver::FindScript(ScriptKind kind, commands::A
   if (kind == ScriptKind::kDigest && args[1].size() != kShaDigits) return NoScript();
   if (Status s = CheckKeyCount(args, "ERR value is not an integer or out of range"); !s.ok()) return s;
   if (kind == ScriptKind::kSource) {
-    script->sha = scripting::Sha1Hex(args[1]);
+    script->sha = registry_.DigestOf(args[1]);
     auto flags = registry_.engine().CheckScript(script->sha, args[1]);
     if (flags.ok()) script->source = registry_.CacheScript(script->sha, args[1]);
     return flags;
