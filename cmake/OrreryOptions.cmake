@@ -10,7 +10,7 @@ if(ORRERY_CHECKS)
 endif()
 
 set(ORRERY_SANITIZE "" CACHE STRING "Sanitizers for -fsanitize=, for example address,undefined")
-set(CMAKE_CXX_FLAGS_RELEASE "-O2")
+set(CMAKE_CXX_FLAGS_RELEASE "-O2 -fno-plt")
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
 set(CMAKE_CXX_FLAGS_SANITIZE "-O0 -g1")
 set(ORRERY_TEST_FLAGS $<$<CONFIG:Release>:-O0>)

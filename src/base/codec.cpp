@@ -1,30 +1,26 @@
 #include "orrery/base/codec.h"
 
-#include <cstring>
-
 namespace orrery {
+namespace {
 
-uint64_t Decoder::GetLongVarint() {
-  // varint::Read looks at kVarintBytesMax bytes. If fewer are left, it gets a copy padded with zeros. No
-  // shortest encoding of several bytes ends in a zero byte, so a truncated varint still fails.
-  char last[kVarintBytesMax];
-  const char* from = in_.data();
-  if (in_.size() < kVarintBytesMax) {
-    std::memset(last, 0, sizeof(last));
-    in_.copy(last, in_.size());
-    from = last;
+// Like varint::Read, for input that is shorter than the longest varint.
+size_t ReadNearEnd(std::string_view in, uint64_t* v) {
+  for (size_t i = 0; i < in.size(); ++i) {
+    const auto byte = static_cast<uint8_t>(in[i]);
+    *v |= uint64_t{byte & 0x7fU} << (7 * i);
+    if (byte < 0x80) return i > 0 && byte == 0 ? 0 : i + 1;
   }
-  uint64_t v = 0;
-  const size_t bytes = varint::Read(from, &v);
-  if (bytes == 0 || bytes > in_.size()) return Fail(), 0;
-  in_.remove_prefix(bytes);
-  return v;
+  return 0;
 }
 
-uint64_t Decoder::GetCount(size_t min_bytes) {
-  const uint64_t n = GetVarint();
-  if (n > in_.size() / (min_bytes == 0 ? 1 : min_bytes)) return Fail(), 0;
-  return n;
+}  // namespace
+
+uint64_t Decoder::GetLongVarint() {
+  uint64_t v = 0;
+  const size_t bytes = in_.size() >= kVarintBytesMax ? varint::Read(in_.data(), &v) : ReadNearEnd(in_, &v);
+  if (bytes == 0) return Fail(), 0;
+  in_.remove_prefix(bytes);
+  return v;
 }
 
 }  // namespace orrery

@@ -1,5 +1,7 @@
 #include "orrery/base/hash.h"
 
+// Keys are short, so a call into the shared library would take as long as the hashing.
+#define XXH_INLINE_ALL
 #include <xxhash.h>
 
 namespace orrery {

@@ -21,11 +21,6 @@ bool IsKind(uint8_t byte) {
 
 }  // namespace
 
-bool Row::HasValue() const {
-  return std::any_of(cells.begin(), cells.end(),
-                     [](const Cell& cell) { return cell.kind != CellKind::kExpiry; });
-}
-
 Cell* Row::Find(const CellId& id) {
   return const_cast<Cell*>(std::as_const(*this).Find(id));
 }
@@ -103,8 +98,8 @@ void DecodeCell(Decoder* in, Cell* cell) {
   cell->birth = cell->kind == CellKind::kIncrement ? in->GetVarint() : cell->dot.counter;
   if (cell->birth == 0 || cell->birth > cell->dot.counter) in->Fail();
   cell->hlc = in->GetU64();
-  cell->payload = in->GetBytes();
-  if (cell->kind == CellKind::kValue) cell->past = VersionVector::Decode(in);
+  cell->payload.append(in->GetBytes());
+  if (cell->kind == CellKind::kValue && !in->SkipZero()) cell->past = VersionVector::Decode(in);
 }
 
 std::string EncodeRow(const Row& row) {

@@ -1,5 +1,7 @@
 #include "storage/rocks_row_store.h"
 
+#include <rocksdb/perf_level.h>
+
 #include <algorithm>
 #include <mutex>
 #include <string>
@@ -63,7 +65,7 @@ uint64_t RocksRowStore::PrefetchKey(std::string_view key) const {
 
 Result<std::optional<std::string_view>> RocksRowStore::ReadCommitted(Table table, std::string_view key,
                                                                      uint64_t hash) const {
-  if (IsCached(table)) {
+  if (IsCached(table, key)) {
     const RowCache::Lookup cached = cache_.Find(table, key, hash);
     ShardCounters::Add(cached.hit ? &counters_->cache_hits : &counters_->cache_misses);
     if (cached.hit) return cached.value;
@@ -78,7 +80,7 @@ Result<std::optional<std::string_view>> RocksRowStore::ReadCommitted(Table table
   }
   std::optional<std::string_view> value;
   if (read.ok()) value = ToView(*last_read_);
-  if (IsCached(table)) {
+  if (IsCached(table, key)) {
     cache_.Put(table, key, hash, value);
     NoteCacheSize();
   }
@@ -199,6 +201,7 @@ Status RocksRowStore::WriteGathered(Durability durability) {
     if (synced.ok()) synced_commits_ = commits_;
     return synced;
   }
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);  // each thread starts with counting on
   Status written = instance_->Write(sync, &gathered_);
   if (!written.ok()) return written;
   ++commits_;
@@ -208,7 +211,7 @@ Status RocksRowStore::WriteGathered(Durability durability) {
 
 void RocksRowStore::CacheWritten(const PendingBatch& batch) {
   batch.ForEachChange([&](const PendingBatch::Change& change) {
-    if (!IsCached(change.table)) return;
+    if (!IsCached(change.table, change.key)) return;
     std::optional<std::string_view> value;
     if (!change.deleted) value = change.value;
     cache_.Put(change.table, change.key, change.hash, value);

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "orrery/storage/rocks_database.h"
+#include "orrery/storage/row_key.h"
 #include "storage/buffered_row_store.h"
 #include "storage/deleted_ranges.h"
 #include "storage/rocks_engine.h"
@@ -41,7 +42,13 @@ class RocksRowStore final : public BufferedRowStore {
  private:
   class Mailbox;
 
-  static bool IsCached(Table table) { return table == Table::kRows || table == Table::kCounts; }
+  static bool IsCached(Table table) {
+    return table == Table::kRows || table == Table::kCounts || table == Table::kIndex;
+  }
+  // Stream entries are read by scans, which bypass the cache. They would only push other rows out.
+  static bool IsCached(Table table, std::string_view key) {
+    return IsCached(table) && !EndsLikeStreamEntry(key);
+  }
   void NoteCacheSize() const;
   void ForgetLastRead() const;
 

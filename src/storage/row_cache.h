@@ -42,7 +42,7 @@ class RowCache {
   /// Erases all keys with this prefix, in constant time: it only notes the erasure. An erased entry is
   /// removed when it is next looked up, or replaced like any unused entry. May erase more than asked: if the
   /// prefix contains a whole key, some other keys, too; otherwise, the whole slot.
-  /// REQUIRES: a prefix of keys in Table::kRows.
+  /// REQUIRES: a prefix of keys that begin like those of Table::kRows.
   void ErasePrefix(std::string_view prefix);
   void Clear();
 

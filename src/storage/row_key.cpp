@@ -20,35 +20,37 @@ void AppendBigEndian(uint64_t value, size_t bytes, std::string* out) {
   out->append(digits.data(), bytes);
 }
 
-void AppendEscaped(std::string_view key, std::string* out) {
-  while (true) {
-    const size_t nul = key.find(kNul);
-    out->append(key.substr(0, nul));
-    if (nul == std::string_view::npos) break;
-    out->append({kNul, kEscapedNul});
-    key.remove_prefix(nul + 1);
+// Every command encodes a key, so this resizes the string once and then fills it. Returns the address of
+// `trailing` more bytes, which the caller must fill.
+char* AppendKeyPrefix(uint8_t db, std::string_view key, size_t trailing, std::string* out) {
+  const auto nuls =
+      key.find(kNul) == std::string_view::npos ? 0 : static_cast<size_t>(std::ranges::count(key, kNul));
+  const size_t start = out->size();
+  out->resize(start + 1 + kOrderBytes + key.size() + nuls + 2 + trailing);
+  char* at = out->data() + start;
+  *at++ = static_cast<char>(db);
+  const uint64_t order = KeyOrder(key);
+  for (int shift = kOrderBits - 8; shift >= 0; shift -= 8) *at++ = static_cast<char>(order >> shift);
+  if (nuls == 0) {
+    at += key.copy(at, key.size());
+  } else {
+    for (const char byte : key) {
+      *at++ = byte;
+      if (byte == kNul) *at++ = kEscapedNul;
+    }
   }
-  out->append({kNul, kEndOfKey});
-}
-
-void AppendKeyPrefix(uint8_t db, std::string_view key, std::string* out) {
-  out->push_back(static_cast<char>(db));
-  AppendBigEndian(KeyOrder(key), kOrderBytes, out);
-  AppendEscaped(key, out);
+  *at++ = kNul;
+  *at++ = kEndOfKey;
+  return at;
 }
 
 void AppendRowKey(const RowKey& row_key, std::string* out) {
-  AppendKeyPrefix(row_key.db, row_key.key, out);
-  out->push_back(static_cast<char>(row_key.tag));
-  out->append(row_key.element);
+  char* at = AppendKeyPrefix(row_key.db, row_key.key, 1 + row_key.element.size(), out);
+  *at++ = static_cast<char>(row_key.tag);
+  row_key.element.copy(at, row_key.element.size());
 }
 
-size_t EncodedSizeHint(const RowKey& row_key) {
-  const auto nuls = static_cast<size_t>(std::count(row_key.key.begin(), row_key.key.end(), kNul));
-  return 1 + kOrderBytes + row_key.key.size() + nuls + 2 + 1 + row_key.element.size();
-}
-
-// Removes an escaped key and its end from the front of `in`. Returns false if AppendEscaped
+// Removes an escaped key and its end from the front of `in`. Returns false if AppendKeyPrefix
 // never writes this.
 bool TakeEscaped(std::string_view* in, std::string* key) {
   while (true) {
@@ -71,14 +73,12 @@ bool IsKnownTag(uint8_t tag) {
 
 std::string EncodeRowKey(const RowKey& row_key) {
   std::string out;
-  out.reserve(EncodedSizeHint(row_key));
   AppendRowKey(row_key, &out);
   return out;
 }
 
 std::string EncodeRowKey(SlotId slot, const RowKey& row_key) {
   std::string out;
-  out.reserve(kSlotPrefixBytes + EncodedSizeHint(row_key));
   AppendBigEndian(slot, kSlotPrefixBytes, &out);
   AppendRowKey(row_key, &out);
   return out;
@@ -92,8 +92,7 @@ void EncodeStringKey(SlotId slot, uint8_t db, std::string_view key, std::string*
 
 std::string KeyPrefix(uint8_t db, std::string_view key) {
   std::string out;
-  out.reserve(1 + kOrderBytes + key.size() + 2);
-  AppendKeyPrefix(db, key, &out);
+  AppendKeyPrefix(db, key, 0, &out);
   return out;
 }
 
@@ -164,6 +163,14 @@ std::optional<RowKeyParts> SplitRowKey(std::string_view row_key) {
 bool IsCollectionRow(std::string_view row_key) {
   const size_t end = KeyPrefixSize(row_key);
   return end != 0 && end < row_key.size() && row_key[end] != static_cast<char>(RowTag::kString);
+}
+
+// An entry's element is the byte 1 and its ID (docs/row-format.md).
+bool EndsLikeStreamEntry(std::string_view key) {
+  constexpr size_t kIdBytes = 16;
+  static constexpr char kBeforeId[] = {kNul, kEndOfKey, static_cast<char>(RowTag::kStream), 1};
+  return key.size() > kIdBytes &&
+         key.substr(0, key.size() - kIdBytes).ends_with({kBeforeId, sizeof(kBeforeId)});
 }
 
 std::string AfterKey(std::string_view key_prefix) {

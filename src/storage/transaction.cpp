@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <utility>
 
+#include <tuple>
 #include "orrery/base/marks.h"
 #include "orrery/storage/row_key.h"
+#include "orrery/storage/slot_row_key.h"
 #include "storage/staged_changes.h"
 
 namespace orrery::storage {
@@ -21,8 +23,10 @@ Transaction::~Transaction() = default;
 
 void Transaction::NextCommand() {
   ++command_index_;
+  last_loaded_ = nullptr;
   expired_keys_ = 0;
-  std::erase_if(touched_, [](const auto& entry) { return entry.second.attached; });
+  if (std::exchange(has_attachments_, false))
+    std::erase_if(touched_, [](const auto& entry) { return entry.second.attached; });
   if (SlowsDownReads()) Stage();
 }
 
@@ -65,6 +69,7 @@ size_t Transaction::ChangedBytes() const {
 }
 
 void Transaction::Discard() {
+  last_loaded_ = nullptr;
   key_events_.clear();
   store_ = &stored_;
   staged_.reset();
@@ -84,13 +89,11 @@ const Row& Transaction::Get(std::string_view row_key) {
 }
 
 Transaction::Touched& Transaction::Load(std::string_view row_key) {
+  if (last_loaded_ != nullptr && last_loaded_->first == row_key) return last_loaded_->second;
   const auto it = touched_.lower_bound(row_key);
-  if (it != touched_.end() && it->first == row_key) return it->second;
-  return touched_.emplace_hint(it, row_key, ReadRow(row_key))->second;
-}
-
-Transaction::Touched Transaction::ReadRow(std::string_view row_key) {
-  Touched touched;
+  if (it != touched_.end() && it->first == row_key) return (last_loaded_ = &*it)->second;
+  last_loaded_ = &*touched_.emplace_hint(it, std::piecewise_construct, std::tie(row_key), std::tuple());
+  Touched& touched = last_loaded_->second;
   if (Status s = ReadStoredRow(*store_, context_.slot, row_key, &touched.before); !s.ok()) {
     status_ = s;
     touched.before = StoredRow();
@@ -99,6 +102,11 @@ Transaction::Touched Transaction::ReadRow(std::string_view row_key) {
   if (!scopes_.empty() && IsRemoved(row_key)) touched.Modify().cells.clear();
   touched.stood = touched.row().HasValue();
   return touched;
+}
+
+void Transaction::NoteAbsent(std::string row_key) {
+  // Under a scope, rows may seem absent although the store has them.
+  if (scopes_.empty()) last_loaded_ = &*touched_.try_emplace(std::move(row_key)).first;
 }
 
 Row Transaction::GetBefore(std::string_view row_key) {
@@ -160,8 +168,19 @@ void Transaction::ScanShown(std::string_view prefix, std::string_view from, cons
   });
 }
 
-std::optional<std::string> Transaction::GetDerived(Table table, std::string_view key) {
-  auto bytes = store_->Get(table, WithSlot(context_.slot, key));
+void Transaction::ScanAndKeep(std::string_view prefix, const Visitor& visit) {
+  Walk(prefix, {}, visit, [&](std::string_view row_key, std::string_view bytes) {
+    StoredRow stored;
+    if (Status s = DecodeStoredRow(row_key, bytes, &stored); !s.ok()) return Fail(std::move(s)), false;
+    Touched& touched = touched_[std::string(row_key)];
+    touched.before = std::move(stored);
+    touched.stood = touched.row().HasValue();
+    return visit(row_key, touched.row());
+  });
+}
+
+std::optional<std::string_view> Transaction::ViewDerived(Table table, std::string_view key) {
+  const auto bytes = store_->View(table, SlotRowKey(context_.slot, key).view());
   if (bytes.ok()) return *bytes;
   status_ = bytes.status();
   return std::nullopt;
@@ -238,13 +257,18 @@ void Transaction::AddIncrement(std::string_view row_key, const Combine& combine)
   AddCell(row_key, std::move(cell));
 }
 
-void Transaction::AddCell(std::string_view row_key, Cell cell) {
+void Transaction::AddCell(std::string_view row_key, Cell&& cell) {
   Touched& touched = Load(row_key);
   ORRERY_CHECK(!touched.attached);
   has_changes_ = true;
   NoteCollection(row_key);
-  std::erase_if(touched.added, [&](const Cell& own) { return own.id() == cell.id(); });
-  touched.Modify().Upsert(cell);
+  Row& row = touched.Modify();
+  if (row.empty()) {
+    row.cells.push_back(cell);
+  } else {
+    std::erase_if(touched.added, [&](const Cell& own) { return own.id() == cell.id(); });
+    row.Upsert(cell);
+  }
   touched.added.push_back(std::move(cell));
 }
 
@@ -295,11 +319,12 @@ void Transaction::Attach(std::string row_key, Row row) {
   NoteCollection(row_key);
   Touched touched;
   touched.before.row = std::move(row);
-  touched.attached = true;
+  touched.attached = has_attachments_ = true;
   touched_.insert_or_assign(std::move(row_key), std::move(touched));
 }
 
 causality::Event Transaction::TakeEvent(std::vector<RowUpdate>* rows) {
+  last_loaded_ = nullptr;
   causality::Event event;
   event.slot = context_.slot;
   event.dot = context_.dot;

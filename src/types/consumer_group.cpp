@@ -134,6 +134,27 @@ void ConsumerGroup::AddPending(const PendingEntry& pending) {
   stream_.Overwrite(WithId(pending_prefix_, pending.id), EncodePending(PendingCell::kDelivery, pending));
 }
 
+void ConsumerGroup::AddPending(const std::vector<StreamId>& ids, std::string_view consumer) {
+  // One seek costs about as much as this many reads of rows that do not exist.
+  constexpr size_t kReadsPerSeek = 6;
+  bool are_new = ids.size() > kReadsPerSeek;
+  if (are_new) {
+    transaction_.Scan(pending_prefix_, WithId(pending_prefix_, ids.front()),
+                      [&](std::string_view, const Row&) { return are_new = false; });
+  }
+  const std::string payload =
+      EncodePending(PendingCell::kDelivery, {{}, std::string(consumer), transaction_.wall_ms(), 1});
+  for (const StreamId id : ids) {
+    const std::string key = WithId(pending_prefix_, id);
+    if (are_new) {
+      transaction_.NoteAbsent(key);
+      transaction_.AddValue(key, payload);
+    } else {
+      stream_.Overwrite(key, payload);
+    }
+  }
+}
+
 void ConsumerGroup::UpdatePending(const PendingEntry& pending) {
   if (ORRERY_MUTATION("claim-counts-as-a-delivery")) return AddPending(pending);
   const std::string key = WithId(pending_prefix_, pending.id);

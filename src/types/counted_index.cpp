@@ -197,7 +197,7 @@ Status CountedIndexWriter::ShrinkRoot(Step* root) {
 }
 
 std::optional<std::string> CountedIndexReader::Read(std::string_view name) {
-  return transaction_.GetDerived(Table::kIndex, prefix_ + std::string(name));
+  return std::optional<std::string>(transaction_.ViewDerived(Table::kIndex, prefix_ + std::string(name)));
 }
 
 uint64_t CountedIndexReader::Count() {

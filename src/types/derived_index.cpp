@@ -147,15 +147,24 @@ Status OnStringChange(const ObservedChange& change, std::string_view key_prefix,
   return Recount(change.slot, change.row_key, before, after, store);
 }
 
+// What RecountCollection needs to know of a summary before it changed.
+struct SummaryBefore {
+  explicit SummaryBefore(const KeySummary& summary) : empty(summary.empty()) {
+    CountCollection(summary, &counted);
+  }
+  bool empty;
+  Counted counted;
+};
+
 // The key's contribution changes only when its first element or head is added, or its last one is removed.
-Status RecountCollection(SlotId slot, std::string_view key_prefix, const KeySummary& was, KeySummary* is,
+Status RecountCollection(SlotId slot, std::string_view key_prefix, const SummaryBefore& was, KeySummary* is,
                          storage::RowStore* store) {
-  Counted before, after;
-  CountCollection(was, &before);
+  Counted before = was.counted;
+  Counted after;
   CountCollection(*is, &after);
-  if (was.empty() || before.is_key() != after.is_key() || before.has_expiry() != after.has_expiry()) {
+  if (was.empty || before.is_key() != after.is_key() || before.has_expiry() != after.has_expiry()) {
     Row string;
-    if (was.empty() || was.has_string) {
+    if (was.empty || is->has_string) {
       if (Status s = ReadString(slot, key_prefix, *store, &string); !s.ok()) return s;
     }
     CountString(string, &before);
@@ -212,7 +221,7 @@ Status OnCollectionChange(const ObservedChange& change, const storage::RowKeyPar
                           storage::RowStore* store) {
   auto summary = ReadSummary(change.slot, parts.key_prefix, *store);
   if (!summary.ok()) return summary.status();
-  const KeySummary before = *summary;
+  const SummaryBefore before(*summary);
   if (parts.tag == RowTag::kHead) {
     summary->has_head = !change.after.empty();
   } else {
@@ -223,7 +232,7 @@ Status OnCollectionChange(const ObservedChange& change, const storage::RowKeyPar
     if (Status s = UpdateFirstFieldDeadline(change, parts, &*summary, store); !s.ok()) return s;
   }
   if (parts.tag == RowTag::kStream) {
-    if (Status s = IndexStreamRow(change, parts.element, &summary->of(parts.tag), store); !s.ok()) return s;
+    if (Status s = IndexStreamRow(change, parts.element, &*summary, store); !s.ok()) return s;
   }
   return RecountCollection(change.slot, parts.key_prefix, before, &*summary, store);
 }
@@ -264,8 +273,8 @@ Result<std::optional<storage::RowTotals>> DerivedIndex::OnElementsRemoved(SlotId
                                                                           storage::RowStore* store) {
   auto summary = ReadSummary(slot, key_prefix, *store);
   if (!summary.ok()) return summary.status();
-  const KeySummary before = *summary;
-  const storage::RowTotals totals{before.of(tag).rows, before.of(tag).digest};
+  const SummaryBefore before(*summary);
+  const storage::RowTotals totals{summary->of(tag).rows, summary->of(tag).digest};
   if (totals.rows == 0) return std::optional(totals);
   summary->of(tag) = TagSummary();
   std::string prefix = storage::WithSlot(slot, key_prefix);

@@ -66,12 +66,10 @@ namespace {
 void Purge(storage::Transaction* transaction, const std::string& row_key) {
   const auto parts = storage::SplitRowKey(row_key);
   if (parts && parts->tag == storage::RowTag::kHead) {
-    const auto bytes = transaction->GetDerived(storage::Table::kIndex, parts->key_prefix);
-    const auto summary = KeySummary::Decode(bytes.value_or(std::string(1, '\0')));
-    if (!summary.ok()) return transaction->Fail(summary.status());
-    if (summary->elements() > 0) NoteExpired(transaction, row_key);
+    const KeySummary summary = ReadSummary(transaction, parts->key_prefix);
+    if (summary.elements() > 0) NoteExpired(transaction, row_key);
     for (const storage::RowTag tag : storage::kRowTags) {
-      if (summary->of(tag).rows == 0) continue;
+      if (summary.of(tag).rows == 0) continue;
       std::string prefix(parts->key_prefix);
       prefix.push_back(static_cast<char>(tag));
       transaction->RemoveScope(prefix);

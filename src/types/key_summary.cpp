@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include <utility>
 #include "orrery/base/codec.h"
+#include "orrery/storage/slot_row_key.h"
 
 namespace orrery::types {
 
@@ -14,6 +16,54 @@ constexpr uint8_t kStringFlag = 1;
 constexpr uint8_t kHeadFlag = 2;
 constexpr uint8_t kFieldDeadlineFlag = 4;
 constexpr auto kStreamIndex = static_cast<size_t>(storage::RowTag::kStream);
+constexpr size_t kSummaryBytesMax = 64 * std::size(storage::kRowTags);
+
+// flags | first field deadline, if flagged | for each tag with rows: tag, elements, rows, digest, newest,
+// whether it is exact, a stream's entries and the bound of their IDs.
+PieceEncoder<kSummaryBytesMax> EncodeSummary(const KeySummary& summary) {
+  PieceEncoder<kSummaryBytesMax> out;
+  out.PutU8(static_cast<uint8_t>((summary.has_string ? kStringFlag : 0) | (summary.has_head ? kHeadFlag : 0) |
+                                 (summary.first_field_deadline_ms ? kFieldDeadlineFlag : 0)));
+  if (summary.first_field_deadline_ms) out.PutVarint(*summary.first_field_deadline_ms);
+  for (size_t i = 0; i < summary.tags.size(); ++i) {
+    const TagSummary& tag = summary.tags[i];
+    if (tag.rows == 0) continue;
+    out.PutU8(static_cast<uint8_t>(i));
+    out.PutVarint(tag.elements);
+    out.PutVarint(tag.rows);
+    out.PutU64(tag.digest);
+    out.PutU64(tag.newest);
+    out.PutU8(tag.newest_is_exact ? 1 : 0);
+    if (i != kStreamIndex) continue;
+    out.PutVarint(tag.entries);
+    out.PutU64(summary.stream_id_bound.ms);
+    out.PutVarint(summary.stream_id_bound.sequence);
+  }
+  return out;
+}
+
+Status DecodeSummary(std::string_view bytes, KeySummary* summary) {
+  Decoder in(bytes);
+  const uint8_t flags = in.GetU8();
+  summary->has_string = (flags & kStringFlag) != 0;
+  summary->has_head = (flags & kHeadFlag) != 0;
+  if ((flags & kFieldDeadlineFlag) != 0) summary->first_field_deadline_ms = in.GetVarint();
+  while (in.ok() && in.remaining() > 0) {
+    const uint8_t index = in.GetU8();
+    if (index >= summary->tags.size()) return Status::Corruption("key summary of an unknown type");
+    TagSummary& tag = summary->tags[index];
+    tag.elements = in.GetVarint();
+    tag.rows = in.GetVarint();
+    tag.digest = in.GetU64();
+    tag.newest = in.GetU64();
+    tag.newest_is_exact = in.GetU8() != 0;
+    if (index != kStreamIndex) continue;
+    tag.entries = in.GetVarint();
+    summary->stream_id_bound = in.remaining() == 0 ? StreamId::Max() : StreamId{in.GetU64(), in.GetVarint()};
+  }
+  if (!in.ok()) return Status::Corruption("key summary does not decode");
+  return Status::Ok();
+}
 
 }  // namespace
 
@@ -28,61 +78,29 @@ bool KeySummary::empty() const {
          std::all_of(tags.begin(), tags.end(), [](const TagSummary& tag) { return tag.rows == 0; });
 }
 
-// flags | first field deadline, if flagged | for each tag with rows: tag, elements, rows, digest, newest,
-// whether it is exact, a stream's entries.
-std::string KeySummary::Encode() const {
-  std::string bytes;
-  Encoder out(&bytes);
-  out.PutU8(static_cast<uint8_t>((has_string ? kStringFlag : 0) | (has_head ? kHeadFlag : 0) |
-                                 (first_field_deadline_ms ? kFieldDeadlineFlag : 0)));
-  if (first_field_deadline_ms) out.PutVarint(*first_field_deadline_ms);
-  for (size_t i = 0; i < tags.size(); ++i) {
-    const TagSummary& tag = tags[i];
-    if (tag.rows == 0) continue;
-    out.PutU8(static_cast<uint8_t>(i));
-    out.PutVarint(tag.elements);
-    out.PutVarint(tag.rows);
-    out.PutU64(tag.digest);
-    out.PutU64(tag.newest);
-    out.PutU8(tag.newest_is_exact ? 1 : 0);
-    if (i == kStreamIndex) out.PutVarint(tag.entries);
-  }
-  return bytes;
-}
-
-Result<KeySummary> KeySummary::Decode(std::string_view bytes) {
-  KeySummary summary;
-  Decoder in(bytes);
-  const uint8_t flags = in.GetU8();
-  summary.has_string = (flags & kStringFlag) != 0;
-  summary.has_head = (flags & kHeadFlag) != 0;
-  if ((flags & kFieldDeadlineFlag) != 0) summary.first_field_deadline_ms = in.GetVarint();
-  while (in.ok() && in.remaining() > 0) {
-    const uint8_t index = in.GetU8();
-    if (index >= summary.tags.size()) return Status::Corruption("key summary of an unknown type");
-    TagSummary& tag = summary.tags[index];
-    tag.elements = in.GetVarint();
-    tag.rows = in.GetVarint();
-    tag.digest = in.GetU64();
-    tag.newest = in.GetU64();
-    tag.newest_is_exact = in.GetU8() != 0;
-    if (index == kStreamIndex) tag.entries = in.GetVarint();
-  }
-  if (!in.ok()) return Status::Corruption("key summary does not decode");
+Result<KeySummary> ReadSummary(SlotId slot, std::string_view key_prefix, const storage::RowStore& store) {
+  Result<KeySummary> summary(std::in_place);
+  const auto bytes = store.View(Table::kIndex, storage::SlotRowKey(slot, key_prefix).view());
+  Status status = bytes.ok() && *bytes ? DecodeSummary(**bytes, &*summary) : bytes.status();
+  if (!status.ok()) summary = std::move(status);
   return summary;
 }
 
-Result<KeySummary> ReadSummary(SlotId slot, std::string_view key_prefix, const storage::RowStore& store) {
-  const auto bytes = store.View(Table::kIndex, storage::WithSlot(slot, key_prefix));
-  if (!bytes.ok()) return bytes.status();
-  return *bytes ? KeySummary::Decode(**bytes) : KeySummary();
+KeySummary ReadSummary(storage::Transaction* transaction, std::string_view key_prefix) {
+  KeySummary summary;
+  const auto bytes = transaction->ViewDerived(Table::kIndex, key_prefix);
+  if (Status status = bytes ? DecodeSummary(*bytes, &summary) : Status::Ok(); !status.ok()) {
+    transaction->Fail(std::move(status));
+    summary = {};
+  }
+  return summary;
 }
 
 void WriteSummary(SlotId slot, std::string_view key_prefix, const KeySummary& summary,
                   storage::RowStore* store) {
-  const std::string key = storage::WithSlot(slot, key_prefix);
-  if (summary.empty()) return store->Delete(Table::kIndex, key);
-  store->Put(Table::kIndex, key, summary.Encode());
+  const storage::SlotRowKey key(slot, key_prefix);
+  if (summary.empty()) return store->Delete(Table::kIndex, key.view());
+  store->Put(Table::kIndex, key.view(), EncodeSummary(summary).bytes());
 }
 
 }  // namespace orrery::types

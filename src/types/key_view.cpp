@@ -63,8 +63,8 @@ KeyView::KeyView(storage::Transaction* transaction, uint8_t db, std::string_view
     : transaction_(transaction), row_key_(storage::EncodeRowKey({db, key, RowTag::kString, {}})) {}
 
 std::string KeyView::TagPrefix(RowTag tag) const {
-  std::string prefix(key_prefix());
-  prefix.push_back(static_cast<char>(tag));
+  std::string prefix = row_key_;
+  prefix.back() = static_cast<char>(tag);
   return prefix;
 }
 
@@ -96,25 +96,25 @@ const KeyView::Collections& KeyView::collections() const {
 
 // Starts from the summary, drops what this command's scopes remove, and applies the command's own changes.
 void KeyView::CountRows(Collections* found) const {
-  if (const auto bytes = transaction_->GetDerived(storage::Table::kIndex, key_prefix())) {
-    auto summary = KeySummary::Decode(*bytes);
-    if (!summary.ok()) return transaction_->Fail(summary.status());
-    for (const RowTag tag : storage::kRowTags) {
-      const auto i = static_cast<size_t>(tag);
-      const bool any = tag == RowTag::kHead ? summary->has_head : summary->of(tag).rows > 0;
-      if (!any || transaction_->IsRemoved(TagPrefix(tag))) continue;
-      found->has_rows[i] = true;
-      found->elements[i] = summary->of(tag).elements;
-      found->newest[i] = summary->of(tag).newest;
-      found->newest_is_exact[i] = summary->of(tag).newest_is_exact;
-      if (tag == RowTag::kHash &&
-          summary->first_field_deadline_ms.value_or(UINT64_MAX) <= transaction_->now_ms())
-        found->expired_fields = CountStoredExpiredFields();
-    }
+  const KeySummary summary = ReadSummary(transaction_, key_prefix());
+  found->may_have_string = summary.has_string || summary.empty();
+  found->stream_id_bound = summary.stream_id_bound;
+  for (const RowTag tag : storage::kRowTags) {
+    const auto i = static_cast<size_t>(tag);
+    const bool any = tag == RowTag::kHead ? summary.has_head : summary.of(tag).rows > 0;
+    if (!any || (transaction_->changed() && transaction_->IsRemoved(TagPrefix(tag)))) continue;
+    found->has_rows[i] = true;
+    found->elements[i] = summary.of(tag).elements;
+    found->newest[i] = summary.of(tag).newest;
+    found->newest_is_exact[i] = summary.of(tag).newest_is_exact;
+    if (tag == RowTag::kHash &&
+        summary.first_field_deadline_ms.value_or(UINT64_MAX) <= transaction_->now_ms())
+      found->expired_fields = CountStoredExpiredFields();
   }
   const size_t tag_at = key_prefix().size();
   transaction_->VisitOwn(key_prefix(), [&](std::string_view own_key, bool stood, const Row& now) {
     const size_t i = static_cast<uint8_t>(own_key[tag_at]);
+    if (i == static_cast<size_t>(RowTag::kString)) found->may_have_string = true;
     if (i >= found->elements.size() || i == static_cast<size_t>(RowTag::kString)) return;
     found->has_rows[i] = found->has_rows[i] || !now.empty();
     found->elements[i] = found->elements[i] + (now.HasValue() ? 1 : 0) - (stood ? 1 : 0);
@@ -137,17 +137,16 @@ uint64_t KeyView::CountStoredExpiredFields() const {
 }
 
 KeyType KeyView::Resolve(const Collections& found) const {
-  std::vector<RowTag> shown;
-  if (row().HasValue() && !IsExpired(row(), transaction_->now_ms())) shown.push_back(RowTag::kString);
+  std::optional<RowTag> shown;
+  if (found.may_have_string && row().HasValue() && !IsExpired(row(), transaction_->now_ms()))
+    shown = RowTag::kString;
   for (const RowTag tag : storage::kRowTags) {
     const bool is_element = tag != RowTag::kHead && tag != RowTag::kString;
-    if (is_element && !found.expired && found.elements[static_cast<size_t>(tag)] > 0) shown.push_back(tag);
+    if (!is_element || found.expired || found.elements[static_cast<size_t>(tag)] == 0) continue;
+    if (!shown || std::pair(NewestOf(*shown, found), *shown) < std::pair(NewestOf(tag, found), tag))
+      shown = tag;
   }
-  if (shown.empty()) return KeyType::kNone;
-  if (shown.size() == 1) return TypeOfTag(shown[0]);
-  return TypeOfTag(*std::max_element(shown.begin(), shown.end(), [&](RowTag a, RowTag b) {
-    return std::pair(NewestOf(a, found), a) < std::pair(NewestOf(b, found), b);
-  }));
+  return shown ? TypeOfTag(*shown) : KeyType::kNone;
 }
 
 HybridTime KeyView::NewestOf(RowTag tag, const Collections& found) const {
@@ -196,10 +195,7 @@ uint64_t KeyView::Version() const {
   version += collections().expired_fields;
   const std::string head = TagPrefix(RowTag::kHead);
   version += storage::RowHash(head, causality::EncodeRow(transaction_->Get(head)));
-  const auto summary =
-      KeySummary::Decode(transaction_->GetDerived(storage::Table::kIndex, key_prefix()).value_or(""));
-  if (!summary.ok()) transaction_->Fail(summary.status());
-  return summary.ok() ? version + summary->of(TagOfType(type())).digest : 0;
+  return version + ReadSummary(transaction_, key_prefix()).of(TagOfType(type())).digest;
 }
 
 bool KeyView::HasCollectionRows() const {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include "orrery/base/varint.h"
 
 namespace orrery::types {
 namespace {
@@ -44,23 +45,17 @@ std::string StreamId::ToText() const {
   return {text, std::to_chars(end, end + kDigitsMax, sequence).ptr};
 }
 
-void StreamId::AppendTo(std::string* bytes) const {
-  char both[kBytes];
-  for (size_t i = 0; i < 8; ++i) {
-    both[i] = static_cast<char>(ms >> (56 - 8 * i));
-    both[8 + i] = static_cast<char>(sequence >> (56 - 8 * i));
-  }
-  bytes->append(both, kBytes);
+std::array<char, StreamId::kBytes> StreamId::ToBytes() const {
+  std::array<char, kBytes> bytes{};
+  StoreLittle(__builtin_bswap64(ms), bytes.data());
+  StoreLittle(__builtin_bswap64(sequence), bytes.data() + sizeof(ms));
+  return bytes;
 }
 
 StreamId StreamId::FromBytes(std::string_view bytes) {
-  StreamId id;
-  if (bytes.size() != kBytes) return id;
-  for (size_t i = 0; i < 8; ++i) {
-    id.ms = (id.ms << 8) | static_cast<uint8_t>(bytes[i]);
-    id.sequence = (id.sequence << 8) | static_cast<uint8_t>(bytes[8 + i]);
-  }
-  return id;
+  if (bytes.size() != kBytes) return {};
+  return {__builtin_bswap64(LoadLittle<uint64_t>(bytes.data())),
+          __builtin_bswap64(LoadLittle<uint64_t>(bytes.data() + sizeof(ms)))};
 }
 
 StreamRange StreamRange::After(StreamId id) {

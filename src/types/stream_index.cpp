@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/codec.h"
+#include "orrery/storage/slot_row_key.h"
 #include "types/stream_rows.h"
 
 namespace orrery::types {
@@ -30,26 +31,27 @@ EntryRun DecodeRun(std::string_view bytes) {
   return {in.GetVarint(), in.GetVarint(), StreamId::FromBytes(in.GetRaw(StreamId::kBytes))};
 }
 
-std::string EncodeRun(const EntryRun& run) {
-  PieceEncoder<2 * Encoder::kVarintBytesMax> out;
+using RunPiece = PieceEncoder<causality::kDotBytesMax + StreamId::kBytes>;
+
+RunPiece EncodeRun(const EntryRun& run) {
+  RunPiece out;
   out.PutVarint(run.cells);
   out.PutVarint(run.last_counter);
-  return WithId(out.bytes(), run.least_id);
+  out.PutRaw({run.least_id.ToBytes().data(), StreamId::kBytes});
+  return out;
 }
 
-// The runs of one actor sort by their counters.
-std::string RunKey(std::string_view prefix, const Dot& dot, causality::HybridTime hlc) {
-  std::string key;
-  key.reserve(prefix.size() + causality::kDotBytesMax + StreamId::kBytes);
-  Encoder out(&key.append(prefix));
+// The end of a run's key. The runs of one actor sort by their counters.
+RunPiece RunName(const Dot& dot, causality::HybridTime hlc) {
+  RunPiece out;
   causality::Encode(dot.actor, &out);
-  StreamId{dot.counter >> kRunCounterBits, hlc >> kRunTimeBits}.AppendTo(&key);
-  return key;
+  out.PutRaw(
+      {StreamId{dot.counter >> kRunCounterBits, hlc >> kRunTimeBits}.ToBytes().data(), StreamId::kBytes});
+  return out;
 }
 
-Status CountInRun(std::string_view prefix, StreamId id, const Cell& cell, bool is_added,
+Status CountInRun(std::string_view key, StreamId id, const Cell& cell, bool is_added,
                   storage::RowStore* store) {
-  const std::string key = RunKey(prefix, cell.dot, cell.hlc);
   const auto bytes = store->View(Table::kIndex, key);
   if (!bytes.ok()) return bytes.status();
   EntryRun run = *bytes ? DecodeRun(**bytes) : EntryRun();
@@ -57,7 +59,7 @@ Status CountInRun(std::string_view prefix, StreamId id, const Cell& cell, bool i
   run.cells = is_added ? run.cells + 1 : run.cells - 1;
   run.last_counter = std::max(run.last_counter, cell.dot.counter);
   run.least_id = std::min(run.least_id, id);
-  store->Put(Table::kIndex, key, EncodeRun(run));
+  store->Put(Table::kIndex, key, EncodeRun(run).bytes());
   return Status::Ok();
 }
 
@@ -65,18 +67,21 @@ Status IndexEntry(const storage::ObservedChange& change, std::string_view prefix
   for (const bool is_added : {false, true}) {
     for (const Cell& cell : (is_added ? change.after : change.before).cells) {
       if ((is_added ? change.before : change.after).Find(cell.id()) != nullptr) continue;
-      if (Status s = CountInRun(prefix, IdOfRow(change.row_key), cell, is_added, store); !s.ok()) return s;
+      const storage::SlotRowKey key(change.slot, prefix, RunName(cell.dot, cell.hlc).bytes());
+      if (Status s = CountInRun(key.view(), IdOfRow(change.row_key), cell, is_added, store); !s.ok())
+        return s;
     }
   }
   return Status::Ok();
 }
 
-Status IndexPending(const storage::ObservedChange& change, const std::string& prefix,
+Status IndexPending(const storage::ObservedChange& change, std::string_view prefix,
                     storage::RowStore* store) {
   for (const bool is_added : {false, true}) {
     const auto pending = PendingOfRow(change.row_key, is_added ? change.after : change.before);
     if (!pending) continue;
-    const std::string key = prefix + pending->consumer;
+    const storage::SlotRowKey consumer_key(change.slot, prefix, pending->consumer);
+    const std::string_view key = consumer_key.view();
     const auto bytes = store->View(Table::kIndex, key);
     if (!bytes.ok()) return bytes.status();
     const uint64_t count = *bytes ? Decoder(**bytes).GetVarint() : 0;
@@ -110,7 +115,7 @@ void VisitUnseenRuns(storage::Transaction* transaction, const std::string& prefi
     Decoder in(key.substr(prefix.size()));
     const causality::Actor actor = causality::DecodeActor(&in);
     const uint64_t seen = mark.HasSeen({actor, UINT64_MAX}) ? UINT64_MAX : mark.seen->Get(actor);
-    if (const std::string first = RunKey(prefix, {actor, seen}, 0); key < first) {
+    if (const std::string first = prefix + std::string(RunName({actor, seen}, 0).bytes()); key < first) {
       cursor = transaction->ScanDerived(Table::kIndex, prefix, first);
       continue;
     }
@@ -122,27 +127,24 @@ void VisitUnseenRuns(storage::Transaction* transaction, const std::string& prefi
 
 }  // namespace
 
-Status IndexStreamRow(const storage::ObservedChange& change, std::string_view element, TagSummary* summary,
+Status IndexStreamRow(const storage::ObservedChange& change, std::string_view element, KeySummary* summary,
                       storage::RowStore* store) {
   const bool is_entry = IsPart(element, StreamPart::kEntry);
   if (!is_entry && !IsPart(element, StreamPart::kPending)) return Status::Ok();
   if (element.size() <= StreamId::kBytes) return Status::Corruption("stream row has no ID");
-  const std::string prefix =
-      storage::WithSlot(change.slot, change.row_key.substr(0, change.row_key.size() - StreamId::kBytes));
+  const std::string_view prefix = change.row_key.substr(0, change.row_key.size() - StreamId::kBytes);
   if (!is_entry) return IndexPending(change, prefix, store);
-  summary->entries =
-      summary->entries + (change.after.HasValue() ? 1 : 0) - (change.before.HasValue() ? 1 : 0);
+  uint64_t& entries = summary->of(storage::RowTag::kStream).entries;
+  entries = entries + (change.after.HasValue() ? 1 : 0) - (change.before.HasValue() ? 1 : 0);
+  summary->stream_id_bound = std::max(summary->stream_id_bound, IdOfRow(change.row_key));
   return IndexEntry(change, prefix, store);
 }
 
 uint64_t CountEntries(storage::Transaction* transaction, std::string_view stream) {
   uint64_t count = 0;
-  const auto bytes = transaction->GetDerived(Table::kIndex, stream.substr(0, stream.size() - 1));
-  if (bytes && !transaction->IsRemoved(stream)) {
-    const auto summary = KeySummary::Decode(*bytes);
-    if (!summary.ok()) return transaction->Fail(summary.status()), 0;
-    count = summary->of(storage::RowTag::kStream).entries;
-  }
+  if (!transaction->IsRemoved(stream))
+    count =
+        ReadSummary(transaction, stream.substr(0, stream.size() - 1)).of(storage::RowTag::kStream).entries;
   transaction->VisitOwn(PartPrefix(stream, StreamPart::kEntry),
                         [&](std::string_view, bool stood, const Row& now) {
                           count = count + (now.HasValue() ? 1 : 0) - (stood ? 1 : 0);

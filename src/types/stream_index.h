@@ -17,7 +17,7 @@ namespace orrery::types {
 
 /// For DerivedIndex. `element` is the end of the changed row's key.
 [[nodiscard]] Status IndexStreamRow(const storage::ObservedChange& change, std::string_view element,
-                                    TagSummary* summary, storage::RowStore* store);
+                                    KeySummary* summary, storage::RowStore* store);
 
 uint64_t CountEntries(storage::Transaction* transaction, std::string_view stream);
 /// By consumer. `pending_prefix` is the prefix of one group's pending entries.

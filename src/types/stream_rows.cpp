@@ -8,7 +8,8 @@
 namespace orrery::types {
 namespace {
 
-void PutVarintId(StreamId id, Encoder* out) {
+template <typename Out>
+void PutVarintId(StreamId id, Out* out) {
   out->PutVarint(id.ms);
   out->PutVarint(id.sequence);
 }
@@ -50,13 +51,12 @@ StreamId IdOfRow(std::string_view row_key) {
 }
 
 std::string EncodeState(const StreamState& state) {
-  std::string payload;
-  Encoder out(&payload);
+  PieceEncoder<5 * kVarintBytesMax + 1> out;
   PutVarintId(state.last_id, &out);
   PutVarintId(state.max_deleted_id, &out);
   out.PutVarint(state.entries_added);
   out.PutU8(state.last_id_is_tagged ? 1 : 0);
-  return payload;
+  return std::string(out.bytes());
 }
 
 StreamState StateOfRow(const causality::Row& row) {

@@ -34,7 +34,10 @@ uint64_t TaggedSequence(uint64_t least, uint64_t tag) {
 
 }  // namespace
 
-StreamKey::StreamKey(KeyView key) : KeyView(std::move(key)), prefix_(TagPrefix(storage::RowTag::kStream)) {}
+StreamKey::StreamKey(KeyView key)
+    : KeyView(std::move(key)),
+      prefix_(TagPrefix(storage::RowTag::kStream)),
+      state_key_(PartPrefix(prefix_, StreamPart::kState)) {}
 
 void StreamKey::Overwrite(const std::string& key, std::string payload) {
   transaction().Clear(key);
@@ -51,7 +54,7 @@ void StreamKey::Create() {
 }
 
 StreamState StreamKey::State() const {
-  const causality::Row& stored = transaction().Get(PartPrefix(prefix_, StreamPart::kState));
+  const causality::Row& stored = transaction().Get(state_key_);
   StreamState state = StateOfRow(stored);
   if (stored.cells.size() == 1) return state;
   // Concurrent writes have left several states, or a concurrent DEL has left none.
@@ -61,7 +64,7 @@ StreamState StreamKey::State() const {
 }
 
 void StreamKey::SetState(const StreamState& state) {
-  Overwrite(PartPrefix(prefix_, StreamPart::kState), EncodeState(state));
+  Overwrite(state_key_, EncodeState(state));
 }
 
 uint64_t StreamKey::Length() const {
@@ -149,7 +152,10 @@ std::optional<StreamId> StreamKey::Append(std::optional<uint64_t> ms, std::optio
   const uint64_t tag = sequence ? 0 : SequenceTag(transaction().context());
   // The owner of the last ID's tag may still be counting on.
   if (!sequence && (tag != 0 || state.last_id_is_tagged)) id.sequence = TaggedSequence(id.sequence, tag);
-  transaction().AddValue(EntryKey(prefix_, id), std::move(fields));
+  const std::string key = EntryKey(prefix_, id);
+  // The last ID proves nothing: an entry may have outlived a concurrent DEL.
+  if (id > StreamIdBound()) transaction().NoteAbsent(key);
+  transaction().AddValue(key, std::move(fields));
   state.last_id = id;
   state.last_id_is_tagged = tag != 0;
   ++state.entries_added;
@@ -166,6 +172,14 @@ bool StreamKey::Erase(StreamId id) {
   return true;
 }
 
+// One range removal, which reads no entry. It would also take the groups.
+void StreamKey::RemoveAllEntries() {
+  const StreamState state = State();
+  transaction().RemoveScope(prefix_);
+  SetState(state);
+  Changed();
+}
+
 uint64_t StreamKey::Trim(const TrimRule& rule) {
   const uint64_t length = Length();
   if (length <= rule.keep) return 0;
@@ -179,12 +193,20 @@ uint64_t StreamKey::Trim(const TrimRule& rule) {
   };
   const uint64_t most = round_down(std::min(length - rule.keep, rule.limit));
   if (most == 0) return 0;
+  const bool takes_all =
+      most == length && (!rule.min_id || *rule.min_id > std::max(StreamIdBound(), State().last_id));
+  if (takes_all && length > kStreamNodeEntries && GroupNames().empty()) {
+    RemoveAllEntries();
+    return length;
+  }
   std::vector<StreamId> ids;
-  Ascend({}, [&](StreamId id, std::string_view) {
-    if (rule.min_id && id >= *rule.min_id) return false;
-    ids.push_back(id);
-    return ids.size() < most;
-  });
+  transaction().ScanAndKeep(PartPrefix(prefix_, StreamPart::kEntry),
+                            [&](std::string_view key, const causality::Row&) {
+                              const StreamId id = IdOfRow(key);
+                              if (rule.min_id && id >= *rule.min_id) return false;
+                              ids.push_back(id);
+                              return ids.size() < most;
+                            });
   ids.resize(round_down(ids.size()));
   for (const StreamId id : ids) transaction().Clear(EntryKey(prefix_, id));
   return ids.size();

@@ -25,10 +25,11 @@ std::map<std::string, std::string> Entries(const RowStore& store, Table table, S
   return entries;
 }
 
-// The newest timestamp may be inexact, depending on which cells came and went. Everything else must follow
-// exactly from the rows.
+// The newest timestamp and the bound of stream IDs may be inexact, depending on which cells came and went.
+// Everything else must follow exactly from the rows.
 bool Agree(const types::KeySummary& kept, const types::KeySummary& computed) {
   if (kept.has_head != computed.has_head || kept.has_string != computed.has_string) return false;
+  if (kept.stream_id_bound < computed.stream_id_bound) return false;
   for (size_t i = 0; i < kept.tags.size(); ++i) {
     const types::TagSummary &a = kept.tags[i], &b = computed.tags[i];
     if (a.elements != b.elements || a.rows != b.rows || a.digest != b.digest || a.entries != b.entries)

@@ -81,6 +81,48 @@ TEST_F(StreamTypeTest, TrimmingKeepsWhatItHasNotSeen) {
   Run(b_, [](StreamKey& key) { EXPECT_FALSE(key.Append(8, 0, "")); });
 }
 
+TEST_F(StreamTypeTest, TrimmingAllEntriesIsOneRemovalUnlessThereAreGroups) {
+  const auto fill = [](StreamKey& key) {
+    for (int i = 0; i < 200; ++i) key.Append(1, {}, "");
+  };
+  const auto trim = [](StreamKey& key) { EXPECT_EQ(key.Trim({}), 200U); };
+  RunEverywhere(fill);
+  RunEverywhere(trim);
+  RunEverywhere([](StreamKey& key) {
+    EXPECT_EQ(key.GroupNames().size(), 1U);
+    ConsumerGroup(&key, "g").Destroy();
+  });
+  RunEverywhere(fill);
+  const auto trimmed = Run(a_, trim);
+  EXPECT_EQ(trimmed->changes.size(), 1U);
+  Run(a_, [](StreamKey& key) { EXPECT_EQ(key.State().last_id, (StreamId{1, 399})); });
+  Run(b_, Add("2"));
+  b_.Apply(*trimmed);
+  Run(b_, [](StreamKey& key) { EXPECT_EQ(key.Length(), 1U); });
+}
+
+// The deleting node has seen entry 6, but not entry 5. So 5 survives, above the new stream's last ID.
+TEST_F(StreamTypeTest, AppendFindsAnEntryAboveTheLastId) {
+  TestSlot deleter(3);
+  deleter.set_observer(&index_);
+  RunEverywhere(Add("5"));
+  deleter.Apply(*Run(b_, Add("6")));
+  b_.Apply(*Run(deleter, [](StreamKey& key) { key.Remove(), key.Create(); }));
+  Run(b_, Add("5"));
+  Run(b_, [](StreamKey& key) { EXPECT_EQ(key.Length(), 1U); });
+}
+
+TEST_F(StreamTypeTest, DeliveringManyEntriesAgainReplacesTheirPendingRows) {
+  const std::vector<StreamId> ids = {{1}, {2}, {3}, {4}, {5}, {6}, {7}, {8}};
+  for (const char* consumer : {"ann", "bob"}) {
+    RunEverywhere([&](StreamKey& key) { ConsumerGroup(&key, "g").AddPending(ids, consumer); });
+    Run(a_, [&](StreamKey& key) {
+      EXPECT_EQ(ConsumerGroup(&key, "g").PendingCounts(), (std::map<std::string, uint64_t>{{consumer, 8}}));
+    });
+  }
+  EXPECT_EQ(a_.replica().digest(), b_.replica().digest());
+}
+
 TEST_F(StreamTypeTest, AcknowledgementWinsOverAConcurrentClaim) {
   RunEverywhere(AddAndDeliver("12"));
   RunApart(

@@ -20,6 +20,7 @@ class Encoder {
   void PutU32(uint32_t v) { PutFixed(v); }
   void PutU64(uint64_t v) { PutFixed(v); }
   void PutVarint(uint64_t v) {
+    if (v < 0x80) return PutU8(static_cast<uint8_t>(v));
     char bytes[kVarintBytesMax];
     out_->append(bytes, varint::Write(v, bytes));
   }
@@ -60,6 +61,7 @@ class PieceEncoder {
   void PutU16(uint16_t v) { PutFixed(v); }
   void PutU64(uint64_t v) { PutFixed(v); }
   void PutVarint(uint64_t v) { size_ += varint::Write(v, bytes_ + size_); }
+  void PutRaw(std::string_view raw) { size_ += raw.copy(bytes_ + size_, raw.size()); }
   std::string_view bytes() const { return {bytes_, size_}; }
 
  private:
@@ -103,9 +105,19 @@ class Decoder {
     in_.remove_prefix(n);
     return bytes;
   }
+  /// Reads the next byte only if it is zero, such as the count of an empty list. Returns whether it was.
+  bool SkipZero() {
+    if (!in_.starts_with('\0')) return false;
+    in_.remove_prefix(1);
+    return true;
+  }
   /// Reads the number of elements that follow, each of which has at least min_bytes. Fails if the input is
   /// too short for them. So a hostile count cannot make the caller reserve memory.
-  uint64_t GetCount(size_t min_bytes = 1);
+  uint64_t GetCount(size_t min_bytes = 1) {
+    const uint64_t n = GetVarint();
+    if (n > in_.size() / (min_bytes == 0 ? 1 : min_bytes)) return Fail(), 0;
+    return n;
+  }
 
   bool ok() const { return ok_; }
   bool done() const { return ok_ && in_.empty(); }

@@ -53,6 +53,8 @@ class [[nodiscard]] Result {
   Result(Status status) : state_(std::move(status)) {  // NOLINT(google-explicit-constructor)
     ORRERY_CHECK(!std::get<Status>(state_).ok());
   }
+  /// A default-constructed value, for a large T that the caller fills in.
+  explicit Result(std::in_place_t /*tag*/) : state_(std::in_place_type<T>) {}
 
   bool ok() const { return std::holds_alternative<T>(state_); }
   Status status() const { return ok() ? Status::Ok() : std::get<Status>(state_); }

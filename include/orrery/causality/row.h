@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -54,7 +55,9 @@ struct Row {
 
   bool empty() const { return cells.empty(); }
   /// False if the row is empty or has only an Expiry cell: clients then see no value.
-  bool HasValue() const;
+  bool HasValue() const {
+    return std::ranges::any_of(cells, [](const Cell& cell) { return cell.kind != CellKind::kExpiry; });
+  }
   Cell* Find(const CellId& id);
   const Cell* Find(const CellId& id) const;
   /// Inserts the cell, or replaces the one with the same id.

@@ -60,7 +60,7 @@ class Arguments {
   size_t size() const { return ends_.size(); }
   std::string_view operator[](size_t i) const {
     const size_t begin = i == 0 ? 0 : ends_[i - 1];
-    return std::string_view(bytes_).substr(begin, ends_[i] - begin);
+    return {bytes_.data() + begin, ends_[i] - begin};
   }
   size_t bytes() const { return bytes_.size(); }
 

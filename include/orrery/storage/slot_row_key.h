@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstring>
 #include <string>
 #include <string_view>
 
@@ -14,14 +13,17 @@ namespace orrery::storage {
 /// into the object.
 class SlotRowKey {
  public:
-  SlotRowKey(SlotId slot, std::string_view row_key) : size_(kSlotPrefixBytes + row_key.size()) {
+  SlotRowKey(SlotId slot, std::string_view row_key, std::string_view suffix = {})
+      : size_(kSlotPrefixBytes + row_key.size() + suffix.size()) {
     if (size_ > sizeof(inline_)) {
       longer_ = WithSlot(slot, row_key);
+      longer_ += suffix;
       return;
     }
     inline_[0] = static_cast<char>(slot >> 8);
     inline_[1] = static_cast<char>(slot);
-    if (!row_key.empty()) std::memcpy(inline_ + kSlotPrefixBytes, row_key.data(), row_key.size());
+    row_key.copy(inline_ + kSlotPrefixBytes, row_key.size());
+    suffix.copy(inline_ + kSlotPrefixBytes + row_key.size(), suffix.size());
   }
   SlotRowKey(const SlotRowKey&) = delete;
   SlotRowKey& operator=(const SlotRowKey&) = delete;

@@ -101,6 +101,8 @@ class Transaction {
   /// The row as this command sees it; empty if it does not exist. The reference is valid until
   /// the row changes.
   const causality::Row& Get(std::string_view row_key);
+  /// Spares later calls a read of this row. REQUIRES: it does not exist, or this command has touched it.
+  void NoteAbsent(std::string row_key);
   /// Calls visit for each row whose key begins with prefix, in order, until it returns false. Begins
   /// at `from`, or at the first row if it is empty. Includes the command's own changes. visit must
   /// not change rows.
@@ -114,6 +116,8 @@ class Transaction {
   };
   using ShownVisitor = std::function<bool(std::string_view row_key, const ShownRow& shown)>;
   void ScanShown(std::string_view prefix, std::string_view from, const ShownVisitor& visit);
+  /// Like Scan, for rows that the command may change next. Keeps them, so that they are not read twice.
+  void ScanAndKeep(std::string_view prefix, const Visitor& visit);
   /// Calls visit for each row whose key begins with prefix and that this command has read, changed or
   /// attached, in order. stood: the row showed a value before this command, and no scope of this
   /// command removes it.
@@ -125,8 +129,8 @@ class Transaction {
   /// command's own slot.
   causality::Row GetBefore(std::string_view row_key);
   /// An entry of this slot in a derived table (kCounts, kExpiry, kIndex), as it was before this command. key:
-  /// without the slot.
-  std::optional<std::string> GetDerived(Table table, std::string_view key);
+  /// without the slot. The view is valid until the next read.
+  std::optional<std::string_view> ViewDerived(Table table, std::string_view key);
   std::unique_ptr<Cursor> ScanDerived(Table table, std::string_view prefix, std::string_view from);
 
   /// Adds a Value cell and keeps all existing cells. past: what the writer had seen, except what
@@ -199,8 +203,7 @@ class Transaction {
 
   Touched& Load(std::string_view row_key);
   const causality::Cell* LatestOwnIncrement(const causality::Row& row) const;
-  Touched ReadRow(std::string_view row_key);
-  void AddCell(std::string_view row_key, causality::Cell cell);
+  void AddCell(std::string_view row_key, causality::Cell&& cell);
   void NoteCollection(std::string_view row_key);
   bool SlowsDownReads() const;
   void Stage();
@@ -211,8 +214,11 @@ class Transaction {
   uint64_t command_index_ = 0;
   Context context_;
   std::map<std::string, Touched, std::less<>> touched_;
+  // A command usually reads, clears and writes one row in succession. Null after entries were erased.
+  std::pair<const std::string, Touched>* last_loaded_ = nullptr;
   std::vector<causality::ScopeRemoval> scopes_;
   bool has_changes_ = false;
+  bool has_attachments_ = false;
   bool own_collections_ = false;
   bool expiry_is_suspended_ = false;
   uint64_t expired_keys_ = 0;

@@ -46,6 +46,8 @@ class ConsumerGroup {
 
   /// Records a delivery of a due entry.
   void AddPending(const PendingEntry& pending);
+  /// Records that these entries are delivered now, for the first time. ids: in ascending order.
+  void AddPending(const std::vector<StreamId>& ids, std::string_view consumer);
   /// Changes an entry that is already pending. A concurrent Acknowledge wins over this.
   void UpdatePending(const PendingEntry& pending);
   /// Returns whether the entry was pending.

@@ -10,6 +10,8 @@
 #include "orrery/causality/hybrid_clock.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/row_store.h"
+#include "orrery/storage/transaction.h"
+#include "orrery/types/stream_id.h"
 
 namespace orrery::types {
 
@@ -36,6 +38,8 @@ struct KeySummary {
   /// The earliest deadline of a hash field. Table::kExpiry has this one entry for the whole hash, under its
   /// storage::TagPrefix, so that removing a hash stays O(1).
   std::optional<uint64_t> first_field_deadline_ms;
+  /// No entry of the key's stream has a greater ID. Removing entries does not lower it.
+  StreamId stream_id_bound;
   std::array<TagSummary, std::size(storage::kRowTags)>
       tags;  ///< indexed by RowTag; the head and string entries stay empty
 
@@ -45,13 +49,12 @@ struct KeySummary {
   /// Nothing is left that needs a summary.
   bool empty() const;
   bool operator==(const KeySummary&) const = default;
-
-  std::string Encode() const;
-  static Result<KeySummary> Decode(std::string_view bytes);
 };
 
 /// Empty if there is none. The key prefix is storage::KeyPrefix.
 Result<KeySummary> ReadSummary(SlotId slot, std::string_view key_prefix, const storage::RowStore& store);
+/// The summary before the transaction's command. Fails the transaction if it cannot be read.
+KeySummary ReadSummary(storage::Transaction* transaction, std::string_view key_prefix);
 /// Deletes the entry if the summary is empty.
 void WriteSummary(SlotId slot, std::string_view key_prefix, const KeySummary& summary,
                   storage::RowStore* store);

@@ -10,6 +10,7 @@
 #include "orrery/causality/row.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/transaction.h"
+#include "orrery/types/stream_id.h"
 
 namespace orrery::types {
 
@@ -80,6 +81,8 @@ class KeyView {
 
   /// Whether the key has any collection rows, including hidden and expired ones.
   bool HasCollectionRows() const;
+  /// No stream entry that existed before this command has a greater ID.
+  StreamId StreamIdBound() const { return collections().stream_id_bound; }
   /// Call this before a write that keeps existing data. Removes expired data in the same event.
   void PrepareWrite();
   /// Removes all of the key's collections and their expiry. Keeps the string, if there is one.
@@ -108,6 +111,8 @@ class KeyView {
     ByTag<uint64_t> elements{};
     ByTag<causality::HybridTime> newest{};  // as in TagSummary
     ByTag<bool> newest_is_exact{};
+    StreamId stream_id_bound;  // as in KeySummary
+    bool may_have_string = true;
     bool expired = false;
     uint64_t expired_fields = 0;  // stored, but not counted in `elements`
     KeyType shown = KeyType::kNone;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <compare>
 #include <cstddef>
 #include <cstdint>
@@ -25,7 +26,8 @@ struct StreamId {
 
   /// Both numbers in big-endian order, so that the bytes sort like the IDs.
   static constexpr size_t kBytes = 16;
-  void AppendTo(std::string* bytes) const;
+  std::array<char, kBytes> ToBytes() const;
+  void AppendTo(std::string* bytes) const { bytes->append(ToBytes().data(), kBytes); }
   /// Returns 0-0 unless there are exactly kBytes.
   static StreamId FromBytes(std::string_view bytes);
 

@@ -56,7 +56,7 @@ class StreamKey : public KeyView {
                                  std::string fields);
   /// Returns whether the entry existed.
   bool Erase(StreamId id);
-  /// Returns the number of removed entries, which is also its cost.
+  /// Returns the number of removed entries. The cost does not depend on the entries that stay.
   uint64_t Trim(const TrimRule& rule);
 
   /// In lexical order.
@@ -72,10 +72,12 @@ class StreamKey : public KeyView {
   friend class ConsumerGroup;
 
   bool Bisect(StreamRange range, const Visitor& visit) const;
+  void RemoveAllEntries();
   /// Replaces the row's cells with one value.
   void Overwrite(const std::string& key, std::string payload);
 
   std::string prefix_;  // of all rows of the stream
+  std::string state_key_;
 };
 
 }  // namespace orrery::types

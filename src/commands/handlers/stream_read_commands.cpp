@@ -69,12 +69,7 @@ struct OneStreamRead {
     if (ids.empty()) return false;
     out.InsertArray(0, ids.size());
     TouchConsumer(context, name, &group, read.consumer);
-    if (read.no_ack) return true;
-    PendingEntry pending{{}, std::string(read.consumer), context.transaction.wall_ms(), 1};
-    for (const StreamId id : ids) {
-      pending.id = id;
-      group.AddPending(pending);
-    }
+    if (!read.no_ack) group.AddPending(ids, read.consumer);
     return true;
   }
 
