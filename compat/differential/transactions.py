@@ -59,7 +59,9 @@ class TransactionGenerator(Generator):
     def predictable(self, groups=None):
         while True:
             command = self.next(groups)
-            if command[0] not in UNPREDICTABLE:
+            # Since Redis 7.2, these take an option, so a surplus argument no longer aborts a MULTI.
+            has_newer_arity = command[0] in ("ZRANK", "ZREVRANK") and len(command) > 3
+            if command[0] not in UNPREDICTABLE and not has_newer_arity:
                 return command
 
     def body(self):

@@ -87,7 +87,8 @@ async function rsmq() {
 
 function bullmq() {
   const { Queue, QueueEvents, Worker } = require('bullmq');
-  const connection = { ...ADDRESS, retryStrategy: () => 50 };
+  // A failed command in waitUntilFinished ends the process, and 20 of these retries last only a second.
+  const connection = { ...ADDRESS, retryStrategy: () => 50, maxRetriesPerRequest: null };
   const done = [];
   const queue = new Queue('jobs', { connection });
   const events = new QueueEvents('jobs', { connection });
