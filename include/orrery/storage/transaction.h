@@ -101,7 +101,7 @@ class Transaction {
   /// The row as this command sees it; empty if it does not exist. The reference is valid until
   /// the row changes.
   const causality::Row& Get(std::string_view row_key);
-  /// Spares later calls a read of this row. REQUIRES: it does not exist, or this command has touched it.
+  /// Lets later calls skip reading this row. REQUIRES: it does not exist, or this command has touched it.
   void NoteAbsent(std::string row_key);
   /// Calls visit for each row whose key begins with prefix, in order, until it returns false. Begins
   /// at `from`, or at the first row if it is empty. Includes the command's own changes. visit must

@@ -134,7 +134,7 @@ void BatchExecutor::Execute(const replication::Request& request, storage::Transa
 
 uint64_t BatchExecutor::Prefetch(const replication::Request& request, const storage::RowStore& store) const {
   if (request.args.size() != 2 || request.args[0] != kBatchRequest) return commands_.Prefetch(request, store);
-  // The coordinator keeps only one hint for a request. So the next batch takes the second step for this one.
+  // The coordinator keeps only one hint per request, so we prefetch the previous batch's rows ourselves.
   for (const uint64_t hint : row_hints_) store.PrefetchRow(hint);
   row_hints_.clear();
   Decoder in(request.args[1]);

@@ -88,7 +88,7 @@ struct FallbackState {
   std::set<NodeId> refused;  ///< fallbacks that refused our hints; skipped until retry_us
   uint64_t retry_us = 0;
   uint64_t retry_pause_us = 0;
-  causality::VersionVector hinted;  ///< the events of other actors that all current fallbacks were sent
+  causality::VersionVector hinted;  ///< other actors' events that we have sent to all current fallbacks
 };
 
 /// Everything that the coordinator and its parts keep for one slot. A turn of many small commands touches as

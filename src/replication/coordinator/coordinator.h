@@ -97,7 +97,7 @@ class Coordinator final {
 
   /// Whether all commands that ran in the slot have their replies.
   bool IsIdle(SlotId id) const { return slots_[id] == nullptr || !commits_.HasReplies(*slots_[id]); }
-  /// Whether replies take it on trust that the event is on W nodes (Replicator::HintRemoteEvents).
+  /// Whether the event is only presumed to be on W nodes (Replicator::HintRemoteEvents).
   bool Presumes(SlotId id, const causality::Dot& dot) const {
     return slots_[id] != nullptr && slots_[id]->quorum.presumed().Covers(dot);
   }

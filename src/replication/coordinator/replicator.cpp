@@ -67,7 +67,7 @@ bool Replicator::ReliesOnFallbacks(const CoordinatedSlot& slot) const {
 void Replicator::HintRemoteEvents(CoordinatedSlot* slot) {
   const causality::VersionVector unsettled = slot->quorum.Unsettled();
   for (const auto& [actor, counter] : unsettled.entries()) {
-    // Our next event follows our own ones. Its hint would be useless if they were lost.
+    // Never presume our own events. If they were lost, no home could apply our next one.
     if (BelongsTo(actor, context_.self)) continue;
     const Dot newest{actor, counter};
     const uint64_t missing = ORRERY_MUTATION("backlog-presumed-settled")

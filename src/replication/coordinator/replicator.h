@@ -29,9 +29,9 @@ class Replicator {
 
   /// Whether W nodes are in reach only if the fallbacks are counted.
   bool ReliesOnFallbacks(const CoordinatedSlot& slot) const;
-  /// Gets the events of other actors settled, including those of our earlier incarnations. Fallbacks are sent
-  /// the ones in the backlog. The others cannot be sent, and are presumed to be on W nodes: otherwise the
-  /// slot would serve nothing until a home returns. REQUIRES: ReliesOnFallbacks.
+  /// Sends the fallbacks the unsettled events of other actors, including our earlier incarnations. Presumes
+  /// that events missing from the backlog are on W nodes, because the slot could otherwise serve nothing
+  /// until a home returns. REQUIRES: ReliesOnFallbacks.
   void HintRemoteEvents(CoordinatedSlot* slot);
 
   static void OnHintAccepted(CoordinatedSlot* slot, NodeId fallback, const HintAckMessage& ack);
