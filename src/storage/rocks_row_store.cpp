@@ -201,7 +201,7 @@ Status RocksRowStore::WriteGathered(Durability durability) {
     if (synced.ok()) synced_commits_ = commits_;
     return synced;
   }
-  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);  // each thread starts with counting on
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);  // counters are on by default
   Status written = instance_->Write(sync, &gathered_);
   if (!written.ok()) return written;
   ++commits_;

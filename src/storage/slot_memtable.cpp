@@ -127,7 +127,7 @@ class SlotMemTable final : public rocksdb::MemTableRep {
   EntryMemory dropped_;
   BucketSet occupied_;
   uint32_t random_ = 0x2545f491;
-  // The last insert, and the links that lead on from its position, one for each level of its bucket.
+  // The last insert, and the links that follow its position, one for each level of its bucket.
   const Bucket* last_bucket_ = nullptr;
   Node* last_node_ = nullptr;
   Node::Link* links_[kMaxHeight] = {};

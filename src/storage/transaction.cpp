@@ -105,7 +105,7 @@ Transaction::Touched& Transaction::Load(std::string_view row_key) {
 }
 
 void Transaction::NoteAbsent(std::string row_key) {
-  // Under a scope, rows may seem absent although the store has them.
+  // After RemoveScope, rows may seem absent although the store has them.
   if (scopes_.empty()) last_loaded_ = &*touched_.try_emplace(std::move(row_key)).first;
 }
 

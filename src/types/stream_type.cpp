@@ -172,7 +172,7 @@ bool StreamKey::Erase(StreamId id) {
   return true;
 }
 
-// One range removal, which reads no entry. It would also take the groups.
+// One range removal, which reads no entry. REQUIRES: the stream has no groups.
 void StreamKey::RemoveAllEntries() {
   const StreamState state = State();
   transaction().RemoveScope(prefix_);

@@ -132,6 +132,11 @@ void CommandRunner::ExecuteStep(const Request& request, storage::Transaction fre
   if (effect.brings_late_part && !AdoptPart(*execution->slot, PayloadOf(request))) {
     effect.reply.verdict = StepReply::Verdict::kLost;
   }
+  // These replies let recovery deliver a record's parts, or remove the record. If we had the only copy and
+  // then lost it, half a transaction would remain.
+  execution->reply.needs_proof =
+      (request.step->kind == Step::Kind::kReadRecords && !ORRERY_MUTATION("presumed-records-delivered")) ||
+      (effect.brings_late_part && !ORRERY_MUTATION("presumed-parts-confirmed"));
   execution->reply.response.reply = EncodeStepReply(std::move(effect.reply));
   execution->status = std::move(effect.status);
   execution->key_events = std::move(effect.key_events);

@@ -7,6 +7,12 @@
 namespace orrery::replication {
 namespace {
 
+constexpr const char* kNotOnEnoughNodes = "what was read is not known to be on enough nodes";
+
+bool LacksProof(const CoordinatedSlot& slot, const PendingReply& reply) {
+  return reply.needs_proof && !slot.quorum.presumed().empty();
+}
+
 Response FailureOf(const PendingReply& reply, const std::string& why) {
   return reply.wrote() ? Response{Outcome::kUnknown, ""} : Response{Outcome::kClusterDown, why};
 }
@@ -59,6 +65,9 @@ void CommitTracker::TrackRemoteEvents(CoordinatedSlot* slot) const {
 void CommitTracker::TrackPresumedEvents(CoordinatedSlot* slot) const {
   const causality::VersionVector presumed = slot->quorum.TakePresumed();
   for (const auto& [actor, counter] : presumed.entries()) AssignSequence(slot, {actor, counter});
+  for (PendingReply& reply : slot->commit.replies) {
+    if (reply.needs_proof && !presumed.empty()) reply.sequence = slot->quorum.last_seen();
+  }
 }
 
 uint64_t CommitTracker::CommitPoint(const CoordinatedSlot& slot) const {
@@ -96,6 +105,7 @@ void CommitTracker::CountDeferredAcks(CoordinatedSlot* slot) {
 
 void CommitTracker::AddReply(CoordinatedSlot* slot, PendingReply&& reply, bool entry_is_home) {
   const SlotId id = slot->id;
+  if (LacksProof(*slot, reply)) return Fail(&reply, kNotOnEnoughNodes);
   const bool settled = slot->quorum.all_settled();
   if (!reply.wrote() && slot->commit.replies.empty() && settled && !context_.slots->IsTouched(id))
     return completions_.Finish(std::move(reply.done), std::move(reply.response));
@@ -135,7 +145,7 @@ void CommitTracker::Release(CoordinatedSlot* slot) {
   auto& replies = slot->commit.replies;
   for (auto it = replies.begin(); it != replies.end();) {
     if (HasEnoughCopies(*slot, *it, settled)) {
-      Finish(&*it);
+      LacksProof(*slot, *it) ? Fail(&*it, kNotOnEnoughNodes) : Finish(&*it);
       it = replies.erase(it);
     } else if (it->write_quorum != 0) {
       ++it;  // a write with its own W does not hold up later replies
@@ -185,7 +195,7 @@ void CommitTracker::FailReplies(CoordinatedSlot* slot, const std::string& why) {
 void CommitTracker::FailExpiredReplies(CoordinatedSlot* slot, uint64_t now_us) {
   auto& replies = slot->commit.replies;
   while (!replies.empty() && replies.front().deadline_us <= now_us) {
-    Fail(&replies.front(), "what was read is not known to be on enough nodes");
+    Fail(&replies.front(), kNotOnEnoughNodes);
     replies.pop_front();
   }
 }

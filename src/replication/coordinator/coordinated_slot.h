@@ -38,9 +38,10 @@ struct PendingReply {
   Callback done;
   uint64_t begun_us = 0;
   uint64_t deadline_us = 0;
-  uint64_t sequence = 0;    ///< SlotQuorum must settle this far before the reply leaves
-  causality::Dot event;     ///< counter 0: the command made no event
-  size_t write_quorum = 0;  ///< the request's own W; 0: the slot's
+  uint64_t sequence = 0;     ///< SlotQuorum must settle this far before the reply leaves
+  causality::Dot event;      ///< counter 0: the command made no event
+  size_t write_quorum = 0;   ///< the request's own W; 0: the slot's
+  bool needs_proof = false;  ///< it fails rather than rely on presumed events
 
   bool wrote() const { return event.counter != 0; }
 };

@@ -97,10 +97,6 @@ class Coordinator final {
 
   /// Whether all commands that ran in the slot have their replies.
   bool IsIdle(SlotId id) const { return slots_[id] == nullptr || !commits_.HasReplies(*slots_[id]); }
-  /// Whether the event is only presumed to be on W nodes (Replicator::HintRemoteEvents).
-  bool Presumes(SlotId id, const causality::Dot& dot) const {
-    return slots_[id] != nullptr && slots_[id]->quorum.presumed().Covers(dot);
-  }
   const SlotHolds& holds() const { return runner_.holds(); }
   /// Whether events of other nodes are applied as they arrive. False during a merge or a repair.
   bool TakesEvents(SlotId id) const { return !catch_up_.Merging(id); }

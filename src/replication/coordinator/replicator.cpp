@@ -73,11 +73,12 @@ void Replicator::HintRemoteEvents(CoordinatedSlot* slot) {
     const uint64_t missing = ORRERY_MUTATION("backlog-presumed-settled")
                                  ? counter
                                  : context_.slots->At(slot->id).backlog().LastMissing(newest);
-    if (missing > 0 && context_.clock->MonotonicUs() < presumes_from_us_) continue;
-    if (const uint64_t presumed = std::max(missing, std::min(counter, CommittedOf(*slot, actor)));
-        presumed > 0) {
+    const uint64_t committed = std::min(counter, CommittedOf(*slot, actor));
+    // Hints begin after the commit point. They prove nothing if they follow a gap, or if there are none.
+    if (missing > committed || committed == counter) {
+      if (context_.clock->MonotonicUs() < presumes_from_us_) continue;
       ORRERY_MARK("events presumed settled while too few homes are in reach");
-      slot->quorum.Presume({actor, presumed});
+      slot->quorum.Presume({actor, std::max(missing, committed)});
     }
     for (const Participant& target : slot->participants.others) {
       if (target.is_fallback()) SendHints(*slot, target, slot->fallbacks.hinted.Get(actor), newest);

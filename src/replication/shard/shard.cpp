@@ -76,7 +76,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       coordinator_(&context_, &catch_up_, &hints_),
       router_(&context_, &coordinator_, parts.messenger),
       transactions_(&context_, &router_),
-      recovery_(&context_, &records_, &router_, &coordinator_),
+      recovery_(&context_, &records_, &router_),
       expiry_(&context_, &coordinator_, &deadlines_),
       survey_(&context_, &catch_up_, &hints_, parts.observer, parts.messenger),
       copies_(&context_, &hints_),

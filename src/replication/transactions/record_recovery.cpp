@@ -63,8 +63,6 @@ void RecordRecovery::OnRecords(SlotId slot, Response response) {
   causality::Row row;
   if (!reply || !causality::DecodeRow(reply->body, &row)) return;
   for (const causality::Cell& record : row.cells) {
-    // We may have the only copy. Losing it after the delivery would leave half a transaction.
-    if (coordinator_.Presumes(slot, record.dot) && !ORRERY_MUTATION("presumed-records-delivered")) continue;
     ORRERY_MARK("transaction finished from its commit record");
     under_way_.insert(slot);
     DeliverParts(&router_, {}, slot, record.dot, record.payload, end_one);

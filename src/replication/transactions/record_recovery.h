@@ -4,7 +4,6 @@
 #include <set>
 
 #include "replication/context/shard_context.h"
-#include "replication/coordinator/coordinator.h"
 #include "replication/transactions/record_index.h"
 
 namespace orrery::replication {
@@ -13,9 +12,8 @@ namespace orrery::replication {
 /// a slot does this for every commit record that stays longer than usual. One per loop.
 class RecordRecovery {
  public:
-  RecordRecovery(ShardContext* context, RecordIndex* index, RequestRouter* router,
-                 const Coordinator* coordinator)
-      : context_(*context), index_(*index), router_(*router), coordinator_(*coordinator) {}
+  RecordRecovery(ShardContext* context, RecordIndex* index, RequestRouter* router)
+      : context_(*context), index_(*index), router_(*router) {}
 
   /// Finds the records that the last incarnation left, and finishes them at once.
   void Load();
@@ -28,7 +26,6 @@ class RecordRecovery {
   ShardContext& context_;
   RecordIndex& index_;
   RequestRouter& router_;
-  const Coordinator& coordinator_;
   std::multiset<SlotId> under_way_;  ///< one entry for each read or delivery
 };
 

@@ -298,6 +298,23 @@ TEST_F(TransactionScenario, RecordStaysWhileAPartFindsNoHome) {
   EXPECT_EQ(BalancesAtRest(), "-5 5");
 }
 
+// The part is on one disk only, so the record must outlive that disk.
+TEST_F(TransactionScenario, RecordStaysWhileALoneHomeCannotCopyItsPart) {
+  leader_ = home(1);
+  const Call* call = TransferUntil("Apply");
+  Isolate({other_});
+  for (const size_t lost : {other_successor_, home(2)}) Kill(lost);
+  RunFor(5'000);
+  Kill(other_);
+  EXPECT_EQ(Await(call), kTransferred);
+  Isolate({other_}, false);
+  cluster().StartNode(other_);
+  RunFor(2 * kDetectionUs);
+  EXPECT_EQ(Count(other_), ":2\r\n");
+  EXPECT_EQ(node(anchor_).ShardOf(slot()).commit_records(), 1U);
+  EXPECT_EQ(BalancesAtRest(), "-5 5");
+}
+
 TEST_F(TransactionScenario, FallbacksTakeTheHintOfALatePart) {
   const Call* call = TransferUntil("Commit");
   Kill(other_);
