@@ -4,6 +4,7 @@
 
 #include "orrery/base/numbers.h"
 #include "orrery/base/text.h"
+#include "orrery/rdb/idempotent_producers.h"
 
 namespace orrery::rdb {
 namespace {
@@ -72,8 +73,8 @@ bool FileReader::TakeCommand(const resp::Command& command) {
     const auto database = ParseInteger(command.args.back());
     if (!database || *database < 0 || *database > INT32_MAX) return Fail();
     database_ = static_cast<uint32_t>(*database);
-  } else {
-    commands_.push_back({Item::Kind::kCommand, database_, {command.args.begin(), command.args.end()}});
+  } else if (std::vector words(command.args.begin(), command.args.end()); StripIdempotentProducers(&words)) {
+    commands_.push_back({Item::Kind::kCommand, database_, {words.begin(), words.end()}});
   }
   return true;
 }

@@ -22,8 +22,8 @@ orrery_module(server
           follow/node_environment.cpp follow/psync_parser.cpp follow/records.cpp follow/replica_handlers.cpp
           follow/cut_over.cpp follow/translator.cpp
           export/export_operation.cpp export/export_walk.cpp export/spool_file.cpp export/sync_handlers.cpp
-          import/import_account.cpp import/import_main.cpp import/importer.cpp import/progress.cpp import/socket_client.cpp
-          import/source_files.cpp
+          import/import_account.cpp import/import_main.cpp import/importer.cpp import/manifest.cpp import/progress.cpp
+          import/socket_client.cpp import/source_files.cpp
           metrics/histogram.cpp metrics/latency_monitor.cpp metrics/metrics.cpp metrics/slowlog.cpp
           node/loop_watch.cpp
           scripts/library_set.cpp scripts/script_cache.cpp scripts/script_hooks.cpp scripts/script_kill.cpp

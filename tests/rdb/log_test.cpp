@@ -54,6 +54,14 @@ TEST(FileReaderTest, IgnoresAnEndMarkOnlyRightAfterTheSnapshot) {
   }
 }
 
+TEST(FileReaderTest, DropsIdempotentProducersAndTheirDuplicates) {
+  FileReader reader;
+  const std::string log =
+      LogOf({"XADD s IDMP p i 1-0 idmp *", "XADD s MAXLEN ~ 5 IDMP p i * f v", "XCFGSET s IDMP-MAXSIZE 5",
+             "XIDMPRECORD s p i 1-0", "xadd s idmpauto p 2-0 f v", "XADD s * f v"});
+  EXPECT_EQ(ShowItems(ReadInSteps(&reader, log)), "0 XADD s 1-0 idmp *;0 xadd s 2-0 f v;0 XADD s * f v;");
+}
+
 TEST(FileReaderTest, NeverTakesDamageForACommand) {
   for (const char* damage :
        {"FLUSHALL\r\n", "*1\n$4\nPING\n", "*0\r\nFLUSHALL\r\n", "*1\r\n$2\r\nPING\r\n"}) {

@@ -2,9 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <sstream>
+
 #include "orrery/types/dump.h"
 #include "server/export/export_walk.h"
 #include "server/import/importer.h"
+#include "server/import/manifest.h"
 #include "server/import/progress.h"
 
 namespace orrery::server {
@@ -65,6 +68,17 @@ TEST(ImporterTest, NamesTheKeyOfASkippedSubcommand) {
 
 TEST(ImporterTest, EstimatesTheTimeLeft) {
   EXPECT_EQ(ProgressText(20'000'000, 80'000'000, 40), "25% of 80.0 MB, 0.5 MB/s, 0:02:00 left");
+}
+
+TEST(ManifestTest, ListsOneBaseAndThenEachIncrementOnce) {
+  const auto parse = [](const std::string& last_line) {
+    std::istringstream in("file log type i\nfile base type b\n" + last_line);
+    return ParseManifest(in);
+  };
+  EXPECT_EQ(*parse("file old type h"), (std::vector<std::string>{"base", "log"}));
+  EXPECT_EQ(parse("file log type i").status().message(), "line 3 repeats a file");
+  EXPECT_EQ(parse("file other type b").status().message(), "line 3 names a second base file");
+  EXPECT_EQ(parse(R"(file "log\x00" type i)").status().message(), "line 3 is invalid");
 }
 
 TEST(ExportWalkTest, RepeatsAReadAfterEachTickAndNeverFinishesWithoutIt) {

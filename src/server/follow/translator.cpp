@@ -6,6 +6,7 @@
 #include "orrery/base/text.h"
 #include "orrery/commands/command_keys.h"
 #include "orrery/commands/dispatcher.h"
+#include "orrery/rdb/idempotent_producers.h"
 
 namespace orrery::server::follow {
 namespace {
@@ -13,11 +14,6 @@ namespace {
 // The commands of a snapshot are numbered. Those of the stream come after them.
 constexpr uint64_t kStreamPositions = uint64_t{1} << 48;
 constexpr uint64_t kMultiBytesMax = uint64_t{1} << 30;
-
-bool IsAnyWordOf(std::string_view word, std::initializer_list<std::string_view> choices) {
-  return std::ranges::any_of(
-      choices, [&](std::string_view choice) { return commands::EqualsIgnoringCase(word, choice); });
-}
 
 }  // namespace
 
@@ -56,11 +52,11 @@ Status Translator::AddFromStream(uint64_t offset, commands::Args args) {
     db_ = static_cast<uint32_t>(ParseInteger(args[1]).value_or(-1));
   } else if (name == "cluster" && args.size() > 2 && commands::EqualsIgnoringCase(args[1], "flushslot")) {
     TranslateFlushSlot(args[2]);
-  } else if (name == "xadd") {
-    if (Status s = TranslateStreamAdd(args); !s.ok()) return s;
+  } else if (name.starts_with('x')) {
+    if (Status s = TranslateStreamCommand(args); !s.ok()) return s;
   } else if (name == "publish" || name == "spublish") {
     messages_.push_back({Task::Kind::kMessage, {.statements = {{.args = replication::Arguments(args)}}}});
-  } else if (!IsAnyWordOf(name, {"ping", "replconf", "xcfgset", "xidmprecord"})) {
+  } else if (name != "ping" && name != "replconf") {
     if (Status s = Translate(args); !s.ok()) return s;
   }
   if (in_multi_) {
@@ -113,25 +109,9 @@ Status Translator::TranslateKeys(const commands::CommandSpec& spec, commands::Ar
   return Status::Ok();
 }
 
-// We keep no idempotent producers, so this removes IDMP and IDMPAUTO. The source has already applied them: it
-// leaves the ID of a duplicate as "*".
-Status Translator::TranslateStreamAdd(commands::Args args) {
+Status Translator::TranslateStreamCommand(commands::Args args) {
   std::vector<std::string_view> words(args.begin(), args.end());
-  for (size_t i = 2; i + 2 < words.size();) {
-    if (IsAnyWordOf(words[i], {"idmp", "idmpauto"})) {
-      const auto option = words.begin() + static_cast<ptrdiff_t>(i);
-      words.erase(option, option + (commands::EqualsIgnoringCase(*option, "idmp") ? 3 : 2));
-    } else if (IsAnyWordOf(words[i], {"maxlen", "minid", "limit"})) {
-      i += IsAnyWordOf(words[i + 1], {"=", "~"}) ? 3U : 2U;
-    } else if (IsAnyWordOf(words[i], {"nomkstream", "keepref", "delref", "acked"})) {
-      ++i;
-    } else if (words[i] == "*") {
-      return Status::Ok();
-    } else {
-      break;
-    }
-  }
-  return Translate(words);
+  return rdb::StripIdempotentProducers(&words) ? Translate(words) : Status::Ok();
 }
 
 // Valkey may also flush a slot that belongs to another master.

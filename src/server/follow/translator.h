@@ -27,7 +27,7 @@ class Translator {
  private:
   Status Translate(commands::Args args);
   Status TranslateKeys(const commands::CommandSpec& spec, commands::Args args);
-  Status TranslateStreamAdd(commands::Args args);
+  Status TranslateStreamCommand(commands::Args args);
   void TranslateFlushSlot(std::string_view number);
   void TranslateFlush(std::optional<uint8_t> db);
   void TranslateCode(std::string_view name, commands::Args args);

@@ -100,8 +100,18 @@ Status SendSource(const SourceFiles& source, Importer* importer) {
   }
 }
 
-int FailImport(const Status& status, const char* consequence = "Nothing was imported.") {
-  std::fprintf(stderr, "%s\n%s\n", status.message().c_str(), consequence);
+std::string AdviceAfterFailure(bool has_log, bool may_have_other_keys) {
+  if (!has_log) return "The import is incomplete. Run it again when all nodes are up.";
+  const std::string cleanup = may_have_other_keys ? "delete the imported keys" : "run FLUSHALL";
+  return "The import is incomplete, and its keys may never expire. A log cannot be resumed.\n"
+         "Wait until RING STATUS shows that all nodes are up, " +
+         cleanup +
+         ", and import again.\n"
+         "The import of a snapshot survives a failover. To get one, load the log into Redis and run SAVE.";
+}
+
+int FailImport(const Status& status, const std::string& consequence = "Nothing was imported.") {
+  std::fprintf(stderr, "%s\n%s\n", status.message().c_str(), consequence.c_str());
   return kExitFailed;
 }
 
@@ -121,11 +131,8 @@ int RunImport(const std::vector<std::string>& args) {
                     std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1));
   if (const Status status = PrepareImport(*options, *source, &client, &importer); !status.ok())
     return FailImport(status);
-  if (const Status status = SendSource(*source, &importer); !status.ok()) {
-    return FailImport(status, importer.has_log()
-                                  ? "The import is incomplete. Remove its keys before you run it again."
-                                  : "The import is incomplete. Run it again when all nodes are up.");
-  }
+  if (const Status status = SendSource(*source, &importer); !status.ok())
+    return FailImport(status, AdviceAfterFailure(importer.has_log(), options->force));
   std::fputs(importer.account().Text().c_str(), stdout);
   return importer.account().has_skipped() ? kExitSkipped : 0;
 }

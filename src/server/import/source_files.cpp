@@ -6,10 +6,9 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <map>
 
 #include "orrery/rdb/file_reader.h"
-#include "server/config/setting.h"
+#include "server/import/manifest.h"
 #include "server/process/system_error.h"
 
 namespace orrery::server {
@@ -19,29 +18,12 @@ using Paths = std::vector<std::string>;
 
 constexpr size_t kSourceReadBytes = size_t{64} << 10;
 
-/// A line such as "file appendonly.aof.1.base.rdb seq 1 type b" names the base, an increment (i), or a file
-/// that Redis is about to delete (h).
 Result<Paths> FilesInManifest(const std::filesystem::path& manifest) {
-  constexpr std::string_view kByteOrderMark = "\xef\xbb\xbf";
   std::ifstream in(manifest);
   if (!in) return SystemError("Cannot open " + manifest.string());
-  Paths paths;
-  int number = 0;
-  for (std::string line; std::getline(in, line);) {
-    if (++number == 1 && line.starts_with(kByteOrderMark)) line.erase(0, kByteOrderMark.size());
-    std::vector<std::string> words;
-    const bool is_split = SplitWords(line, &words);
-    if (line.starts_with('#') || (is_split && words.empty())) continue;
-    std::map<std::string, std::string> fields;
-    for (size_t i = 0; i + 1 < words.size(); i += 2) fields[words[i]] = words[i + 1];
-    const std::string name = fields["file"], type = fields["type"];
-    // If line ends are lost, the fields repeat.
-    if (!is_split || 2 * fields.size() != words.size() || name.empty() ||
-        name.find('/') != std::string::npos || (type != "b" && type != "i" && type != "h"))
-      return Status::Invalid(manifest.string() + ": line " + std::to_string(number) + " is invalid");
-    if (type != "h") paths.insert(type == "b" ? paths.begin() : paths.end(), manifest.parent_path() / name);
-  }
-  if (paths.empty()) return Status::Invalid(manifest.string() + " lists no files");
+  Result<Paths> paths = ParseManifest(in);
+  if (!paths.ok()) return Status::Invalid(manifest.string() + ": " + paths.status().message());
+  for (std::string& path : *paths) path = manifest.parent_path() / path;
   return paths;
 }
 
