@@ -67,6 +67,8 @@ struct ScriptHost {
   std::function<bool()> is_replica = {};
   /// Translates a name by `rename-command`; an empty result means that there is no such command. Optional.
   std::function<std::string(std::string_view name)> own_name = {};
+  /// Returns the error for a command that the node's settings disable, or else an empty string. Optional.
+  std::string_view (*refusal)(const CommandSpec& spec) = nullptr;
   /// Runs a command that the node answers itself, such as INFO. Calls done once, later. Optional.
   std::function<void(Args args, uint8_t resp, std::function<void(std::string reply)> done)> run_on_node = {};
   /// Is told of each command that a script has run on this loop. Optional.

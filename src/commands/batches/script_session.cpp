@@ -71,7 +71,7 @@ std::string_view ScriptSession::Resolve() {
                                   : "ERR xreadgroup command is not allowed with BLOCK option from scripts";
   }
   spec_ = found;
-  return {};
+  return host_.refusal != nullptr ? host_.refusal(*found) : std::string_view();
 }
 
 // SELECT concerns only the script. TIME is common enough to be answered wherever the script runs.

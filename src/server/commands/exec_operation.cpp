@@ -14,7 +14,8 @@ constexpr resp::ReplyLimits kNoReplyLimits{.bulk_bytes_max = UINT64_MAX, .line_b
 constexpr size_t kOkBytes = std::string_view("+OK\r\n").size();
 constexpr size_t kQueuedBytes = std::string_view("+QUEUED\r\n").size();
 
-bool IsNodeCommand(const CommandEntry& entry) {
+bool IsNodeCommand(const CommandEntry& entry, Face face) {
+  if (IsDisabled(face, *entry.spec)) return true;  // the node answers with the error
   return entry.spec->routing == commands::RoutingPolicy::kServer && entry.script == ScriptKind::kNone;
 }
 
@@ -51,7 +52,7 @@ std::vector<commands::Statement> ExecOperation::MakeStatements() {
   for (size_t i = 0; i < queue_.size(); ++i) {
     const CommandEntry& entry = queue_.entry(i);
     const commands::Args args = queue_.Arguments(i);
-    if (IsNodeCommand(entry)) {
+    if (IsNodeCommand(entry, client_.session().face)) {
       AnticipateOptions(entry, args, client_.worker().config().databases, &options);
       scripts.Anticipate(entry, args);
     } else if (entry.script == ScriptKind::kNone) {
@@ -82,7 +83,7 @@ void ExecOperation::OnBatchReply(std::string reply) {
 
 void ExecOperation::Continue() {
   while (next_ < queue_.size()) {
-    if (IsNodeCommand(queue_.entry(next_))) return RunOnNode();
+    if (IsNodeCommand(queue_.entry(next_), client_.session().face)) return RunOnNode();
     if (const auto error = script_errors_.find(next_); error != script_errors_.end()) {
       AddReply(error->second, 0);
     } else {

@@ -2,6 +2,7 @@
 
 #include <cmath>
 
+#include "server/commands/cluster_map.h"
 #include "server/commands/info_data.h"
 #include "server/follow/following.h"
 
@@ -113,12 +114,17 @@ std::string InfoLatencyStats(const InfoData& data) {
   return text;
 }
 
+// A standalone Redis shows all keys. INFO must never wait for peers, so we extrapolate from the stored slots.
 std::string InfoKeyspace(const InfoData& data) {
+  const NodeAccess& node = data.worker.node();
+  const uint64_t slots = data.face == Face::kStandalone ? HomeCounts(node)[node.View()->self] : kSlotCount;
+  const auto shown = [slots](uint64_t count) { return slots == 0 ? count : count * kSlotCount / slots; };
   std::string text;
   for (size_t db = 0; db < data.files.databases.size(); ++db) {
     const DatabaseFacts& facts = data.files.databases[db];
     if (facts.keys > 0)
-      text += fmt::format("db{}:keys={},expires={},avg_ttl=0\r\n", db, facts.keys, facts.expires);
+      text +=
+          fmt::format("db{}:keys={},expires={},avg_ttl=0\r\n", db, shown(facts.keys), shown(facts.expires));
   }
   return text;
 }

@@ -31,6 +31,10 @@ scripting::Permission PermissionFor(commands::Args args) {
   return exists ? scripting::Permission::kAllowed : scripting::Permission::kUnknownCommand;
 }
 
+std::string_view RefusalWhenStandalone(const commands::CommandSpec& spec) {
+  return IsDisabled(Face::kStandalone, spec) ? kClusterDisabled : std::string_view();
+}
+
 void RunForScript(Worker& worker, commands::Args args, uint8_t protocol, CommandRunner::Done done) {
   Session session;
   session.face = MainFace(worker.config());
@@ -82,6 +86,7 @@ void ConfigureScriptHost(Worker& worker, commands::ScriptHost* host) {
   host->is_replica = [&worker] { return worker.following().is_active(); };
   host->run_on_node = std::bind_front(RunForScript, std::ref(worker));
   host->on_call = std::bind_front(CountScriptCall, std::ref(worker.metrics()));
+  if (MainFace(config) == Face::kStandalone) host->refusal = RefusalWhenStandalone;
   ConnectToBus(worker, host);
   if (config.command_names.empty()) return;
   host->own_name = [&worker](std::string_view name) {
