@@ -48,6 +48,10 @@ void Bus::SetInterest(TopicKind kind, std::string_view name, uint64_t clients) {
   Broadcast({Type::kInterest, kind, clients, name});
 }
 
+bool Bus::HasTrackingClients() const {
+  return std::ranges::count(interests_.Find(TopicKind::kCaches, {}), self(), &Interest::endpoint) > 0;
+}
+
 uint64_t Bus::Publish(TopicKind kind, std::string_view name, std::string_view payload) {
   const uint64_t clients = interests_.Match(kind, name, &receivers_);
   const bool is_wanted_here = std::erase(receivers_, self()) > 0;
@@ -140,7 +144,9 @@ void Bus::SetPeers(Peers peers) {
     Send(peer, kAllLoops, {Type::kHello});
     snapshots_due_.insert(peer);
   }
-  if (before.in_reach != peers_.in_reach && !ORRERY_MUTATION("caches-outlive-a-lost-peer")) ++disruptions_;
+  if (before.in_reach != peers_.in_reach && HasTrackingClients() &&
+      !ORRERY_MUTATION("caches-outlive-a-lost-peer"))
+    ++disruptions_;
 }
 
 void Bus::OnPacket(NodeId from, const Packet& packet) {
@@ -179,7 +185,7 @@ void Bus::OnRecord(Endpoint from, uint16_t loops, const Record& record) {
       return interests_.Set(record.kind, record.name, from, record.number);
     case Type::kHello:
       if (!ORRERY_MUTATION("hello-gets-no-snapshot")) snapshots_due_.insert(from.node);
-      if (!ORRERY_MUTATION("caches-outlive-a-hello")) ++disruptions_;
+      if (HasTrackingClients() && !ORRERY_MUTATION("caches-outlive-a-hello")) ++disruptions_;
       return;
     case Type::kSnapshot:
       if (!is_ready_) snapshots_seen_[from.node].Add(from.loop, loops);

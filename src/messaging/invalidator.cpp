@@ -66,14 +66,14 @@ void Invalidator::InvalidatePrefixes(std::string_view key, const Tracker& writer
 // ---- failures ----
 
 void Invalidator::Tick() {
-  const auto caches = bus_.interests().Find(TopicKind::kCaches, {});
   const bool is_due = ++ticks_ % kTicksPerCheck == 0;
   // A node that we cannot reach may change keys that we have served, or serve our clients through a third
   // node.
   if (is_due && bus_.peers().are_disputed && !ORRERY_MUTATION("caches-outlive-a-dispute")) {
-    for (const Interest& cache : caches) bus_.DropCachesAt(cache.endpoint);
+    for (const Interest& cache : bus_.interests().Find(TopicKind::kCaches, {}))
+      bus_.DropCachesAt(cache.endpoint);
   }
-  if (std::ranges::find(caches, bus_.self(), &Interest::endpoint) != caches.end()) {
+  if (bus_.HasTrackingClients()) {
     CheckLinks(is_due);
   } else {
     settled_disruptions_ = bus_.disruptions();

@@ -33,6 +33,17 @@ TEST_F(BusTest, AMessageGoesOnceToEachNodeThatWantsIt) {
   for (size_t i = 0; i < 5; ++i) EXPECT_EQ(net_.loops[i].messages.size(), i % 2) << i;
 }
 
+TEST_F(BusTest, OnlyFailuresAfterTrackingBeganDropTheCache) {
+  TestLoop& tracker = net_.loops[0];
+  tracker.SetLink(NodeId{3}, TestLink::State::kDown);
+  bus(0).SetInterest(TopicKind::kCaches, {}, 1);
+  Settle();
+  EXPECT_EQ(tracker.drops, 0);
+  tracker.SetLink(NodeId{2}, TestLink::State::kDown);
+  Settle();
+  EXPECT_GT(tracker.drops, 0);
+}
+
 TEST_F(BusTest, AChangeCostsFewBytesAmongManyChannels) {
   for (int i = 0; i < 10'000; ++i) bus(0).SetInterest(TopicKind::kChannel, std::to_string(i), 1);
   Settle();

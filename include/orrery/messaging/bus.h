@@ -73,7 +73,8 @@ class Bus {
   const Peers& peers() const { return peers_; }
   /// False while a starting node still learns what the other members listen to.
   bool is_ready() const { return is_ready_; }
-  /// Grows whenever records for this loop may have been lost.
+  bool HasTrackingClients() const;
+  /// Grows whenever invalidations for this loop may have been lost.
   uint64_t disruptions() const { return disruptions_; }
 
   // ---- output, which leaves with the next Flush ----
@@ -85,7 +86,7 @@ class Bus {
   uint64_t CountReceivers(TopicKind kind, std::string_view name);
   /// Whether publishers should wait for a Sync, because others may have fallen behind.
   bool is_congested() const { return published_bytes_ - syncs_.synced_bytes() > kUnsyncedBytesMax; }
-  /// Whether others are so far behind that commands must not even start if they may publish.
+  /// Whether others are very far behind. Commands that may publish must then wait.
   bool is_flooded() const { return published_bytes_ > window_end_; }
   /// Sends the change to the endpoints, and clears the list.
   void SendKeyChange(std::vector<Endpoint>* to, std::string_view key, const Tracker& writer, bool by_prefix);
