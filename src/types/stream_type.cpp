@@ -168,8 +168,14 @@ bool StreamKey::Erase(StreamId id) {
   StreamState state = State();
   state.max_deleted_id = std::max(state.max_deleted_id, id);
   SetState(state);
-  transaction().Clear(EntryKey(prefix_, id));
+  TrimEntry(id);
   return true;
+}
+
+void StreamKey::TrimEntry(StreamId id) {
+  // After a concurrent DEL, the entries may be all that is left of the stream.
+  if (transaction().Get(state_key_).empty()) SetState(State());
+  transaction().Clear(EntryKey(prefix_, id));
 }
 
 // One range removal, which reads no entry. REQUIRES: the stream has no groups.
@@ -208,7 +214,7 @@ uint64_t StreamKey::Trim(const TrimRule& rule) {
                               return ids.size() < most;
                             });
   ids.resize(round_down(ids.size()));
-  for (const StreamId id : ids) transaction().Clear(EntryKey(prefix_, id));
+  for (const StreamId id : ids) TrimEntry(id);
   return ids.size();
 }
 

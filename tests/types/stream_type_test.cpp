@@ -8,6 +8,7 @@
 
 #include "orrery/types/consumer_group.h"
 #include "orrery/types/dump.h"
+#include "types/stream_rows.h"
 #include "types/two_replicas.h"
 
 namespace orrery::types {
@@ -41,6 +42,13 @@ class StreamTypeTest : public TwoReplicas<StreamKey, 's'> {
     return [digits](StreamKey& key) { Add(digits)(key), Deliver(9, digits)(key); };
   }
 };
+
+TEST(StreamRowsTest, TheRowCacheRecognizesEntries) {
+  const std::string stream = storage::TagPrefix(0, "s", storage::RowTag::kStream);
+  EXPECT_TRUE(storage::EndsLikeStreamEntry(EntryKey(stream, {5, 7})));
+  EXPECT_FALSE(storage::EndsLikeStreamEntry(PartPrefix(stream, StreamPart::kState)));
+  EXPECT_FALSE(storage::EndsLikeStreamEntry(WithId(GroupPrefix(stream, StreamPart::kPending, "g"), {5, 7})));
+}
 
 TEST_F(StreamTypeTest, LateEntriesAreDeliveredOnceByEitherCoordinator) {
   RunApart(AddAndDeliver("26"), Add("1357"));
@@ -110,6 +118,18 @@ TEST_F(StreamTypeTest, AppendFindsAnEntryAboveTheLastId) {
   b_.Apply(*Run(deleter, [](StreamKey& key) { key.Remove(), key.Create(); }));
   Run(b_, Add("5"));
   Run(b_, [](StreamKey& key) { EXPECT_EQ(key.Length(), 1U); });
+}
+
+TEST_F(StreamTypeTest, TrimmingKeepsTheLastIdOfAStreamWithoutAState) {
+  Run(a_, Add("5"));
+  a_.Run([](storage::Transaction& transaction) {
+    const std::string key =
+        PartPrefix(storage::TagPrefix(0, "s", storage::RowTag::kStream), StreamPart::kState);
+    EXPECT_FALSE(transaction.Get(key).empty());
+    transaction.Clear(key);
+  });
+  Run(a_, [](StreamKey& key) { EXPECT_EQ(key.Trim({}), 1U); });
+  Run(a_, [](StreamKey& key) { EXPECT_FALSE(key.Append(5, 0, "")); });
 }
 
 TEST_F(StreamTypeTest, DeliveringManyEntriesAgainReplacesTheirPendingRows) {

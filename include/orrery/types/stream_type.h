@@ -56,6 +56,8 @@ class StreamKey : public KeyView {
                                  std::string fields);
   /// Returns whether the entry existed.
   bool Erase(StreamId id);
+  /// Removes the entry as trimming does: the greatest deleted ID stays.
+  void TrimEntry(StreamId id);
   /// Returns the number of removed entries. The cost does not depend on the entries that stay.
   uint64_t Trim(const TrimRule& rule);
 

@@ -50,17 +50,17 @@ std::vector<StreamId> StreamReferences::NextToTrim(StreamId after, const types::
 uint64_t StreamReferences::Trim(const types::TrimRule& rule) {
   if (policy_ == ReferencePolicy::kKeep) return stream_.Trim(rule);
   const uint64_t most = std::min(rule.limit, std::max(stream_.Length(), rule.keep) - rule.keep);
-  const types::StreamState state = stream_.State();
   uint64_t removed = 0;
   for (StreamId after; removed < most;) {
     const std::vector<StreamId> ids = NextToTrim(after, rule);
     if (ids.empty()) break;
     for (const StreamId id : ids) {
-      if (removed < most && Release(id) && stream_.Erase(id)) ++removed;
+      if (removed == most || !Release(id)) continue;
+      stream_.TrimEntry(id);
+      ++removed;
     }
     after = ids.back();
   }
-  if (removed > 0) stream_.SetState(state);  // trimming does not move the greatest deleted ID
   return removed;
 }
 
