@@ -48,6 +48,21 @@ TEST(UvLoopTest, KeepsTheOrderOfEachPostingThread) {
   EXPECT_EQ(disorder, 0);
 }
 
+TEST(UvLoopTest, ATaskThatPostsItselfLetsTurnsEndAndOtherThreadsIn) {
+  UvLoop loop;
+  int tasks = 0, turns = 0;
+  std::jthread stopper;
+  loop.OnTurnEnd([&] { ++turns; });
+  const std::function<void()> again = [&] {
+    if (++tasks == 100) stopper = std::jthread([&] { loop.Post([&] { loop.Stop(); }); });
+    loop.Post(again);
+  };
+  loop.Post(again);
+  loop.Run();
+  EXPECT_GE(tasks, 100);
+  EXPECT_GE(turns, tasks / 2);
+}
+
 TEST(UvLoopTest, StopsFromAnotherThreadAndRunsAgain) {
   UvLoop loop;
   for (int round = 0; round < 3; ++round) {

@@ -20,6 +20,9 @@ constexpr int kEndPassesMax = 4;
 /// Output waits for at most this many further turns.
 constexpr int kTurnsWaitedMax = 3;
 
+/// The loop whose Run() this thread is in, if any.
+thread_local const UvLoop* running_loop = nullptr;
+
 template <typename Handle>
 uv_handle_t* AsHandle(Handle* handle) {
   return reinterpret_cast<uv_handle_t*>(handle);
@@ -34,7 +37,8 @@ UvLoop::Impl::Impl(UvLoop& loop) : owner(loop) {
   ORRERY_CHECK(uv_timer_init(&uv, &timer) == 0);
   ORRERY_CHECK(uv_prepare_init(&uv, &before_poll) == 0);
   ORRERY_CHECK(uv_idle_init(&uv, &look_again) == 0);
-  wake.data = timer.data = before_poll.data = this;
+  ORRERY_CHECK(uv_idle_init(&uv, &own_wake) == 0);
+  wake.data = own_wake.data = timer.data = before_poll.data = this;
   // A turn ends just before the loop sleeps, so that it includes the timers.
   const auto end_turn = [](uv_prepare_t* handle) { ImplOf(handle->data).EndTurn(); };
   ORRERY_CHECK(uv_prepare_start(&before_poll, end_turn) == 0);
@@ -46,6 +50,7 @@ UvLoop::Impl::~Impl() {
   uv_close(AsHandle(&timer), nullptr);
   uv_close(AsHandle(&before_poll), nullptr);
   uv_close(AsHandle(&look_again), nullptr);
+  uv_close(AsHandle(&own_wake), nullptr);
   for (auto& handle : terminate) {
     if (handle) uv_close(AsHandle(&*handle), nullptr);
   }
@@ -73,6 +78,23 @@ void UvLoop::Impl::FlushLater(Flushable& target) {
 void UvLoop::Impl::ForgetFlush(Flushable& target) {
   if (target.flush_index_ == Flushable::kNotListed) return;
   to_flush[std::exchange(target.flush_index_, Flushable::kNotListed)] = nullptr;
+}
+
+void UvLoop::Impl::Wake() {
+  if (running_loop == &owner) {
+    has_own_tasks = true;
+  } else {
+    uv_async_send(&wake);
+  }
+}
+
+void UvLoop::Impl::ScheduleOwnTasks() {
+  if (!std::exchange(has_own_tasks, false)) return;
+  const auto run_once = [](uv_idle_t* handle) {
+    uv_idle_stop(handle);
+    ImplOf(handle->data).RunTasks();
+  };
+  ORRERY_CHECK(uv_idle_start(&own_wake, run_once) == 0);
 }
 
 void UvLoop::Impl::RunTasks() {
@@ -107,6 +129,7 @@ void UvLoop::Impl::EndTurn() {
     FlushAll(may_wait);
   }
   if (active) uv_async_send(&wake);
+  ScheduleOwnTasks();
   LookAgainIfWaiting();
   ArmTimer();
 }
@@ -197,7 +220,7 @@ void UvLoop::Cancel(TimerId id) {
 }
 
 void UvLoop::Post(std::function<void()> task) {
-  if (impl_->tasks.Push(std::move(task))) uv_async_send(&impl_->wake);
+  if (impl_->tasks.Push(std::move(task))) impl_->Wake();
 }
 
 TurnEndId UvLoop::OnTurnEnd(std::function<void()> callback) {
@@ -232,7 +255,9 @@ void UvLoop::OnTerminate(std::function<void(int signal)> callback) {
 }
 
 void UvLoop::Run() {
+  running_loop = this;
   uv_run(&impl_->uv, UV_RUN_DEFAULT);
+  running_loop = nullptr;
   impl_->EndTurn();
   impl_->FlushAll(false);
   impl_->stop.store(false, std::memory_order_release);

@@ -43,6 +43,9 @@ struct UvLoop::Impl {
   void FlushLater(Flushable& target);
   void ForgetFlush(Flushable& target);
 
+  /// Makes the loop call RunTasks soon. May be called on any thread.
+  void Wake();
+  void ScheduleOwnTasks();
   void RunTasks();
   void RunDueTimers();
   void EndTurn();
@@ -57,6 +60,7 @@ struct UvLoop::Impl {
   UvLoop& owner;
   uv_loop_t uv{};
   uv_async_t wake{};
+  uv_idle_t own_wake{};  ///< replaces `wake` on the loop's own thread, which saves two system calls
   uv_timer_t timer{};
   uv_prepare_t before_poll{};
   uv_idle_t look_again{};  ///< while this is active, the loop does not sleep
@@ -64,6 +68,7 @@ struct UvLoop::Impl {
   std::function<void(int)> on_terminate;
 
   TaskQueue tasks;
+  bool has_own_tasks = false;  ///< the loop's own thread has posted some in this turn
   std::atomic<bool> stop{false};
   TimerHeap timers;
   uint64_t armed_ms = 0;  ///< the deadline for which `timer` is set, or 0

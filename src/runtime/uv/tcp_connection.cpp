@@ -224,7 +224,9 @@ TcpConnection::Impl::Sent TcpConnection::Impl::SendOnce() {
     offered += pieces[i].iov_len;
     if (offered == kSentPerTurnMax) message.msg_iovlen = i + 1;
   }
-  const ssize_t sent = sendmsg(fd, &message, MSG_NOSIGNAL);
+  // With send, the kernel need not copy a list of pieces.
+  const ssize_t sent = message.msg_iovlen == 1 ? send(fd, pieces[0].iov_base, offered, MSG_NOSIGNAL)
+                                               : sendmsg(fd, &message, MSG_NOSIGNAL);
   if (sent < 0 && errno == EINTR) return {.all = true};
   if (sent < 0 && errno != EAGAIN) return {.error = errno};
   if (sent > 0) {
