@@ -172,7 +172,6 @@ Status RecountCollection(SlotId slot, std::string_view key_prefix, const Summary
     is->has_string = after.string;
     if (Status s = Recount(slot, key_prefix, before, after, store); !s.ok()) return s;
   }
-  WriteSummary(slot, key_prefix, *is, store);
   return Status::Ok();
 }
 
@@ -218,9 +217,7 @@ Status UpdateFirstFieldDeadline(const ObservedChange& change, const storage::Row
 }
 
 Status OnCollectionChange(const ObservedChange& change, const storage::RowKeyParts& parts,
-                          storage::RowStore* store) {
-  auto summary = ReadSummary(change.slot, parts.key_prefix, *store);
-  if (!summary.ok()) return summary.status();
+                          KeySummary* summary, storage::RowStore* store) {
   const SummaryBefore before(*summary);
   if (parts.tag == RowTag::kHead) {
     summary->has_head = !change.after.empty();
@@ -229,12 +226,12 @@ Status OnCollectionChange(const ObservedChange& change, const storage::RowKeyPar
     if (Status s = Reorder(change, parts, store); !s.ok()) return s;
   }
   if (parts.tag == RowTag::kHash) {
-    if (Status s = UpdateFirstFieldDeadline(change, parts, &*summary, store); !s.ok()) return s;
+    if (Status s = UpdateFirstFieldDeadline(change, parts, summary, store); !s.ok()) return s;
   }
   if (parts.tag == RowTag::kStream) {
-    if (Status s = IndexStreamRow(change, parts.element, &*summary, store); !s.ok()) return s;
+    if (Status s = IndexStreamRow(change, parts.element, summary, store); !s.ok()) return s;
   }
-  return RecountCollection(change.slot, parts.key_prefix, before, &*summary, store);
+  return RecountCollection(change.slot, parts.key_prefix, before, summary, store);
 }
 
 }  // namespace
@@ -263,8 +260,20 @@ Status DerivedIndex::OnRowChange(const ObservedChange& change, storage::RowStore
   if (!parts) return Status::Corruption("row key does not parse");
   if (parts->tag != RowTag::kHash)
     MoveExpiryEntry(change.slot, change.row_key, DeadlineOf(change.before), DeadlineOf(change.after), store);
-  if (parts->tag == RowTag::kString) return OnStringChange(change, parts->key_prefix, store);
-  return OnCollectionChange(change, *parts, store);
+  if (parts->tag == RowTag::kString) {
+    summary_.Close(store);
+    return OnStringChange(change, parts->key_prefix, store);
+  }
+  const auto summary = summary_.Open(change.slot, parts->key_prefix, store);
+  if (!summary.ok()) return summary.status();
+  Status status = OnCollectionChange(change, *parts, *summary, store);
+  if (!is_in_event_) summary_.Close(store);
+  return status;
+}
+
+void DerivedIndex::EndEvent(storage::RowStore* store) {
+  is_in_event_ = false;
+  summary_.Close(store);
 }
 
 Result<std::optional<storage::RowTotals>> DerivedIndex::OnElementsRemoved(SlotId slot,
@@ -285,6 +294,7 @@ Result<std::optional<storage::RowTotals>> DerivedIndex::OnElementsRemoved(SlotId
                     std::exchange(summary->first_field_deadline_ms, std::nullopt), std::nullopt, store);
   }
   if (Status s = RecountCollection(slot, key_prefix, before, &*summary, store); !s.ok()) return s;
+  WriteSummary(slot, key_prefix, *summary, store);
   return std::optional(totals);
 }
 

@@ -103,4 +103,21 @@ void WriteSummary(SlotId slot, std::string_view key_prefix, const KeySummary& su
   store->Put(Table::kIndex, key.view(), EncodeSummary(summary).bytes());
 }
 
+Result<KeySummary*> OpenSummary::Open(SlotId slot, std::string_view key_prefix, storage::RowStore* store) {
+  if (slot == slot_ && key_prefix == key_prefix_) return &summary_;
+  Close(store);
+  const auto stored = ReadSummary(slot, key_prefix, *store);
+  if (!stored.ok()) return stored.status();
+  slot_ = slot;
+  key_prefix_ = key_prefix;
+  summary_ = *stored;
+  return &summary_;
+}
+
+void OpenSummary::Close(storage::RowStore* store) {
+  if (key_prefix_.empty()) return;
+  WriteSummary(slot_, key_prefix_, summary_, store);
+  key_prefix_.clear();
+}
+
 }  // namespace orrery::types

@@ -19,6 +19,12 @@ class TestSlot::Observer final : public storage::RowObserver {
   Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override {
     return to == nullptr ? Status::Ok() : to->OnRowChange(change, store);
   }
+  void BeginEvent() override {
+    if (to != nullptr) to->BeginEvent();
+  }
+  void EndEvent(storage::RowStore* store) override {
+    if (to != nullptr) to->EndEvent(store);
+  }
   Result<std::optional<storage::RowTotals>> OnElementsRemoved(SlotId slot, std::string_view key_prefix,
                                                               storage::RowTag tag,
                                                               storage::RowStore* store) override {

@@ -44,6 +44,10 @@ class RowObserver {
   virtual ~RowObserver() = default;
   /// The store still has the row `before`.
   [[nodiscard]] virtual Status OnRowChange(const ObservedChange& change, RowStore* store) = 0;
+  /// These two may enclose the calls of OnRowChange for one event. The observer may then put off its writes
+  /// until EndEvent. REQUIRES: nothing else reads the derived tables or calls the observer in between.
+  virtual void BeginEvent() {}
+  virtual void EndEvent(RowStore* /*store*/) {}
   /// All elements of one type of a key are about to be removed without being read. The store still
   /// has them. Returns their totals. If these are unknown, returns nullopt, and OnRowChange must be
   /// called for each row.
@@ -70,6 +74,8 @@ class ChainedRowObserver : public RowObserver {
   Status OnRowChange(const ObservedChange& change, RowStore* store) override {
     return next_.OnRowChange(change, store);
   }
+  void BeginEvent() override { next_.BeginEvent(); }
+  void EndEvent(RowStore* store) override { next_.EndEvent(store); }
   Result<std::optional<RowTotals>> OnElementsRemoved(SlotId slot, std::string_view key_prefix, RowTag tag,
                                                      RowStore* store) override {
     return next_.OnElementsRemoved(slot, key_prefix, tag, store);

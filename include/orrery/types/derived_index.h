@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "orrery/storage/row_observer.h"
+#include "orrery/types/key_summary.h"
 
 namespace orrery::types {
 
@@ -17,6 +18,8 @@ namespace orrery::types {
 class DerivedIndex final : public storage::RowObserver {
  public:
   [[nodiscard]] Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override;
+  void BeginEvent() override { is_in_event_ = true; }
+  void EndEvent(storage::RowStore* store) override;
   Result<std::optional<storage::RowTotals>> OnElementsRemoved(SlotId slot, std::string_view key_prefix,
                                                               storage::RowTag tag,
                                                               storage::RowStore* store) override;
@@ -24,6 +27,10 @@ class DerivedIndex final : public storage::RowObserver {
 
   /// Recomputes the slot's entries from its rows and adds them to the pending batch.
   [[nodiscard]] Status Rebuild(SlotId slot, storage::RowStore* store);
+
+ private:
+  OpenSummary summary_;
+  bool is_in_event_ = false;
 };
 
 struct KeyCounts {

@@ -59,4 +59,18 @@ KeySummary ReadSummary(storage::Transaction* transaction, std::string_view key_p
 void WriteSummary(SlotId slot, std::string_view key_prefix, const KeySummary& summary,
                   storage::RowStore* store);
 
+/// Keeps one key's summary decoded while several of its rows change, so that it is read and written once.
+class OpenSummary {
+ public:
+  /// Closes any other key's summary first. The caller may change the result until the next call.
+  Result<KeySummary*> Open(SlotId slot, std::string_view key_prefix, storage::RowStore* store);
+  /// Writes the open summary, if there is one.
+  void Close(storage::RowStore* store);
+
+ private:
+  SlotId slot_ = 0;
+  std::string key_prefix_;  ///< empty while closed
+  KeySummary summary_;
+};
+
 }  // namespace orrery::types

@@ -140,10 +140,7 @@ Status SlotReplica::ApplyOwn(const Event& event, const std::vector<RowUpdate>& r
                              const causality::EventPtr& encoded) {
   ORRERY_CHECK(event.scopes.empty() && rows.size() == event.changes.size());
   has_written_ = false;
-  for (size_t i = 0; i < rows.size(); ++i) {
-    if (rows[i].after == rows[i].before.row) continue;
-    if (Status s = WriteRow(event.changes[i].row_key, rows[i].before, rows[i].after); !s.ok()) return s;
-  }
+  if (Status s = WriteChanges(event, rows); !s.ok()) return s;
   NoteApplied(event, encoded);
   return Status::Ok();
 }
@@ -283,12 +280,18 @@ Status SlotReplica::ApplyChanges(const Event& event) {
     updates[i].after = CopyWithout(updates[i].before.row, change.removed);
     causality::ApplyChange(change, before, &updates[i].after);
   }
-  for (size_t i = 0; i < updates.size(); ++i) {
-    const RowUpdate& update = updates[i];
-    if (update.after == update.before.row) continue;
-    if (Status s = WriteRow(event.changes[i].row_key, update.before, update.after); !s.ok()) return s;
+  return WriteChanges(event, updates);
+}
+
+Status SlotReplica::WriteChanges(const Event& event, std::span<const RowUpdate> updates) {
+  Status status;
+  observer_->BeginEvent();
+  for (size_t i = 0; i < updates.size() && status.ok(); ++i) {
+    const auto& [before, after] = updates[i];
+    if (after != before.row) status = WriteRow(event.changes[i].row_key, before, after);
   }
-  return Status::Ok();
+  observer_->EndEvent(store_);
+  return status;
 }
 
 Status SlotReplica::WriteRow(std::string_view row_key, const StoredRow& before, const Row& after) {

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -166,6 +167,8 @@ class SlotReplica {
   void NoteApplied(const causality::Event& event, const causality::EventPtr& encoded);
   void NoteAdvanced(const causality::Dot& dot, causality::HybridTime hlc, const causality::EventPtr& encoded);
   Status WriteRows(const std::vector<KeyedUpdate>& updates);
+  /// updates: one for each change of the event.
+  Status WriteChanges(const causality::Event& event, std::span<const storage::RowUpdate> updates);
   Status WriteRow(std::string_view row_key, const storage::StoredRow& before, const causality::Row& after);
 
   // Members that every event needs come first, within kHotBytes.
