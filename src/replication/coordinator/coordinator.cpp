@@ -298,6 +298,7 @@ bool Coordinator::TryHandOver(CoordinatedSlot* slot, PendingRequest* pending) {
   ORRERY_MARK("command handed to the home that is ahead");
   ++context_.stats.handed_over;
   ++slot->handed_over;
+  runner_.holds().OnHandedOver(pending->request);
   // We need the command's event before we run anything here.
   ReadQuorum::ResetReadiness(slot);
   auto on_response = [this, id, request = pending->request,

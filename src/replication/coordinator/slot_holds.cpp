@@ -202,6 +202,11 @@ void SlotHolds::OnPeerLost(NodeId peer) {
   }
 }
 
+void SlotHolds::OnHandedOver(const Request& request) {
+  if (!request.step || ORRERY_MUTATION("holds-outlive-a-handed-over-step")) return;
+  if (IsHeldBy(request.slot, request.step->attempt)) ShortenLease(&holds_.at(request.slot));
+}
+
 std::vector<SlotHolds::Lapsed> SlotHolds::Tick() {
   std::vector<Lapsed> lapsed;
   if (ORRERY_MUTATION("holds-never-lapse")) return lapsed;

@@ -59,6 +59,8 @@ class SlotHolds {
 
   /// Shortens the leases of the holds whose steps came through this node.
   void OnPeerLost(NodeId peer);
+  /// Shortens the lease if the holder's step goes to another node, because its release may go there too.
+  void OnHandedOver(const Request& request);
   /// Ends the holds whose leases have run out. Leases count ticks, so a stall of this node ends none.
   std::vector<Lapsed> Tick();
 

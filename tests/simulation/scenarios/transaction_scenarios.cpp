@@ -186,6 +186,21 @@ TEST_F(TransactionScenario, LeaderStartsAgainIfAnEventOfAnotherCoordinatorArrive
   EXPECT_EQ(BalancesAtRest(), "-5 5");
 }
 
+TEST_F(TransactionScenario, HoldEndsIfAMergeSendsItsStepsToAnotherHome) {
+  const Call* call = Transfer();
+  RunUntilTraced("run " + NodeName(anchor_) + " attempt");
+  replication::Shard& shard = node(anchor_).ShardOf(slot());
+  cluster().network().SetSlow(home(1), anchor_, 200'000);
+  node(anchor_).Run(slot() % node(anchor_).loops(),
+                    [&] { shard.OnMessage(node(home(1)).id(), replication::BehindMessage{slot()}); });
+  RunFor(50'000);
+  ASSERT_GT(shard.stats().handed_over, 0U);
+  RunFor(100'000);
+  EXPECT_FALSE(shard.coordinator().holds().IsHeld(slot()));
+  EXPECT_EQ(Await(call), kTransferred);
+  EXPECT_EQ(BalancesAtRest(), "-5 5");
+}
+
 TEST_F(TransactionScenario, NextCoordinatorAppliesThePartOfALostOne) {
   const Call* call = TransferUntil("Commit");
   Kill(other_);
