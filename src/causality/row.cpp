@@ -1,6 +1,7 @@
 #include "orrery/causality/row.h"
 
 #include <algorithm>
+#include <iterator>
 
 namespace orrery::causality {
 namespace {
@@ -52,6 +53,14 @@ const Cell* Row::NewestValue() const {
     if (cell.kind == CellKind::kValue && (newest == nullptr || IsNewer(cell, *newest))) newest = &cell;
   }
   return newest;
+}
+
+std::vector<Cell> Row::CellsOf(const Dot& dot) const {
+  const auto has_dot = [&](const Cell& cell) { return cell.dot == dot; };
+  if (std::ranges::all_of(cells, has_dot)) return cells;
+  std::vector<Cell> written;
+  std::ranges::copy_if(cells, std::back_inserter(written), has_dot);
+  return written;
 }
 
 VersionVector Row::Clock() const {

@@ -49,12 +49,12 @@ void PendingBatch::Delete(Table table, std::string_view key, uint64_t hash) {
 }
 
 PendingBatch::Change& PendingBatch::Obtain(Table table, std::string_view key, uint64_t hash) {
-  const auto is_match = [&](uint32_t id) { return entries_[id].table == table && entries_[id].key == key; };
+  const auto is_match = [&](uint32_t id) { return entries_[id]->table == table && entries_[id]->key == key; };
   const uint32_t found = index_.Find(hash, is_match);
-  if (found != HashIndex::kNone) return entries_[found];
+  if (found != HashIndex::kNone) return *entries_[found];
 
-  if (used_ == entries_.size()) entries_.emplace_back();
-  Change& change = entries_[used_];
+  if (used_ == entries_.size()) entries_.push_back(std::make_unique<Change>());
+  Change& change = *entries_[used_];
   change.key.assign(key);
   change.hash = hash;
   change.table = table;
@@ -67,16 +67,16 @@ PendingBatch::Change& PendingBatch::Obtain(Table table, std::string_view key, ui
 }
 
 const PendingBatch::Change* PendingBatch::Find(Table table, std::string_view key, uint64_t hash) const {
-  const auto is_match = [&](uint32_t id) { return entries_[id].table == table && entries_[id].key == key; };
+  const auto is_match = [&](uint32_t id) { return entries_[id]->table == table && entries_[id]->key == key; };
   const uint32_t found = index_.Find(hash, is_match);
-  return found == HashIndex::kNone ? nullptr : &entries_[found];
+  return found == HashIndex::kNone ? nullptr : entries_[found].get();
 }
 
 const PendingBatch::Ordered& PendingBatch::InOrder(Table table) const {
   PerTable& of = tables_[static_cast<size_t>(table)];
   if (!of.is_ordered) {
     for (uint32_t id = 0; id < used_; ++id) {
-      if (entries_[id].table == table) of.order.emplace(entries_[id].key, id);
+      if (entries_[id]->table == table) of.order.emplace(entries_[id]->key, id);
     }
     of.is_ordered = true;
   }
@@ -86,8 +86,8 @@ const PendingBatch::Ordered& PendingBatch::InOrder(Table table) const {
 void PendingBatch::DeletePrefix(Table table, std::string_view prefix) {
   const Ordered& order = InOrder(table);
   for (auto it = order.lower_bound(prefix); it != order.end() && it->first.starts_with(prefix); ++it) {
-    entries_[it->second].deleted = true;
-    entries_[it->second].value.clear();
+    entries_[it->second]->deleted = true;
+    entries_[it->second]->value.clear();
   }
   if (InDeletedPrefix(table, prefix)) return;
   Prefixes& prefixes = Of(table).prefixes;
@@ -120,8 +120,8 @@ void PendingBatch::Clear() {
     entries_.clear();
   } else {
     for (size_t i = 0; i < used_; ++i) {
-      Recycle(&entries_[i].key);
-      Recycle(&entries_[i].value);
+      Recycle(&entries_[i]->key);
+      Recycle(&entries_[i]->value);
     }
   }
   used_ = 0;

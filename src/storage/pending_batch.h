@@ -2,11 +2,12 @@
 
 #include <array>
 #include <cstdint>
-#include <deque>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "orrery/base/hash.h"
 #include "orrery/storage/row_store.h"
@@ -65,12 +66,12 @@ class PendingBatch {
   const Prefixes& deleted_prefixes(Table table) const { return Of(table).prefixes; }
   /// The table's changes, sorted by key. The reference and its iterators are valid until Clear.
   const Ordered& InOrder(Table table) const;
-  const Change& change(uint32_t id) const { return entries_[id]; }
+  const Change& change(uint32_t id) const { return *entries_[id]; }
 
   /// Calls visit(const Change&) for each changed key, in the order in which the keys were first changed.
   template <typename Visit>
   void ForEachChange(const Visit& visit) const {
-    for (size_t i = 0; i < used_; ++i) visit(entries_[i]);
+    for (size_t i = 0; i < used_; ++i) visit(*entries_[i]);
   }
 
  private:
@@ -85,7 +86,7 @@ class PendingBatch {
   const PerTable& Of(Table table) const { return tables_[static_cast<size_t>(table)]; }
   Change& Obtain(Table table, std::string_view key, uint64_t hash);
 
-  std::deque<Change> entries_;  // the first used_ are in use; a deque keeps views of them valid as it grows
+  std::vector<std::unique_ptr<Change>> entries_;  // the first used_ are in use; views of them stay valid
   size_t used_ = 0;
   size_t value_bytes_ = 0;
   HashIndex index_;

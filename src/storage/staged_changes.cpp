@@ -87,10 +87,7 @@ Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<ca
 void StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* rows) {
   for (auto& [prefix, covered] : scopes_) event->scopes.push_back({prefix, std::move(covered)});
   for (auto& [row_key, change] : changes_) {
-    std::vector<causality::Cell> added;
-    for (const causality::Cell& cell : change.update.after.cells) {
-      if (cell.dot == dot_) added.push_back(cell);
-    }
+    std::vector<causality::Cell> added = change.update.after.CellsOf(dot_);
     if (added.empty() && change.removed.empty()) continue;
     event->changes.push_back({row_key, std::move(change.removed), std::move(added)});
     if (rows != nullptr) rows->push_back(std::move(change.update));

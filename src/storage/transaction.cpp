@@ -193,9 +193,8 @@ std::unique_ptr<Cursor> Transaction::ScanDerived(Table table, std::string_view p
 }
 
 void Transaction::AddValue(std::string_view row_key, std::string payload, causality::VersionVector past) {
-  Cell cell{CellKind::kValue, context_.dot,       context_.dot.counter,
-            context_.hlc,     std::move(payload), std::move(past)};
-  AddCell(row_key, std::move(cell));
+  AddCell(row_key, {CellKind::kValue, context_.dot, context_.dot.counter, context_.hlc, std::move(payload),
+                    std::move(past)});
 }
 
 void Transaction::AddExpiry(std::string_view row_key, std::string payload) {
@@ -262,21 +261,13 @@ void Transaction::AddCell(std::string_view row_key, Cell&& cell) {
   ORRERY_CHECK(!touched.attached);
   has_changes_ = true;
   NoteCollection(row_key);
-  Row& row = touched.Modify();
-  if (row.empty()) {
-    row.cells.push_back(cell);
-  } else {
-    std::erase_if(touched.added, [&](const Cell& own) { return own.id() == cell.id(); });
-    row.Upsert(cell);
-  }
-  touched.added.push_back(std::move(cell));
+  touched.Modify().Upsert(std::move(cell));
 }
 
 void Transaction::Remove(std::string_view row_key, const CellId& id) {
   Touched& touched = Load(row_key);
   ORRERY_CHECK(!touched.attached);
   if (!touched.Modify().Erase(id)) return;
-  std::erase_if(touched.added, [&](const Cell& own) { return own.id() == id; });
   // A cell that this event itself has added exists nowhere else, so the event need not remove it.
   if (id.dot == context_.dot) return;
   touched.removed.push_back(id);
@@ -290,7 +281,6 @@ void Transaction::Clear(std::string_view row_key) {
     if (cell.id().dot != context_.dot) touched.removed.push_back(cell.id());
   }
   has_changes_ = has_changes_ || !touched.removed.empty();
-  touched.added.clear();
   touched.now.cells.clear();
   touched.differs = true;
 }
@@ -300,7 +290,6 @@ void Transaction::RemoveScope(std::string_view prefix) {
     if (it->second.attached) continue;
     it->second.Modify().cells.clear();
     it->second.removed.clear();
-    it->second.added.clear();
     it->second.stood = false;
   }
   scopes_.push_back({std::string(prefix), *context_.clock});
@@ -338,16 +327,16 @@ causality::Event Transaction::TakeEvent(std::vector<RowUpdate>* rows) {
     return event;
   }
   event.scopes = std::move(scopes_);
-  const auto changed_rows = static_cast<size_t>(std::count_if(
-      touched_.begin(), touched_.end(), [](const auto& entry) { return entry.second.changed(); }));
-  event.changes.reserve(changed_rows);
-  if (rows != nullptr) rows->reserve(changed_rows);
+  const auto differs = [](const auto& entry) { return entry.second.differs; };
+  event.changes.reserve(static_cast<size_t>(std::ranges::count_if(touched_, differs)));
+  if (rows != nullptr) rows->reserve(event.changes.capacity());
   while (!touched_.empty()) {
     auto node = touched_.extract(touched_.begin());
     Touched& touched = node.mapped();
-    if (!touched.changed()) continue;
-    event.changes.push_back({std::move(node.key()), std::move(touched.removed), std::move(touched.added)});
-    if (rows != nullptr) rows->push_back({std::move(touched.before), std::move(touched.now)});
+    std::vector<Cell> added = touched.now.CellsOf(context_.dot);
+    if (added.empty() && touched.removed.empty()) continue;
+    event.changes.emplace_back(std::move(node.key()), std::move(touched.removed), std::move(added));
+    if (rows != nullptr) rows->emplace_back(std::move(touched.before), std::move(touched.now));
   }
   has_changes_ = false;
   return event;

@@ -13,12 +13,16 @@ namespace orrery::replication {
 namespace {
 
 /// The router of node 1. The fixture records what it sends.
-class RouterTest : public testing::Test, private runtime::Transport {
+class RouterTest : public testing::Test, private runtime::Transport, private CommandExecutor {
  protected:
   explicit RouterTest(size_t nodes = 3) : net_(nodes) {
     context_.hybrid = &hybrid_;
     context_.outbox = &outbox_;
+    context_.executor = this;
     net_.LinkAll();
+  }
+  void Execute(const Request&, storage::Transaction*, std::string*) override {
+    FAIL() << "no command should run";
   }
   void Send(NodeId peer, std::string frame) override { frames_[peer].push_back(std::move(frame)); }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <utility>
 #include <variant>
@@ -20,11 +21,16 @@ enum class StatusCode {
   kRefused,      ///< a peer or client may not do this
 };
 
-/// Success, or an error with a message for the log. A value type, usable on any thread.
+/// Success, or an error with a message for the log. A value type, usable on any thread. Success is a null
+/// pointer, because every command passes it up through many calls.
 class [[nodiscard]] Status {
  public:
   Status() = default;
-  Status(StatusCode code, std::string message) : code_(code), message_(std::move(message)) {}
+  [[gnu::cold]] Status(StatusCode code, std::string message);
+  Status(const Status& other) : error_(other.ok() ? nullptr : other.error_->Clone()) {}
+  Status(Status&&) noexcept = default;
+  Status& operator=(const Status& other) { return *this = Status(other); }
+  Status& operator=(Status&&) noexcept = default;
 
   static Status Ok() { return Status(); }
   static Status Invalid(std::string m) { return {StatusCode::kInvalid, std::move(m)}; }
@@ -35,13 +41,21 @@ class [[nodiscard]] Status {
   static Status Timeout(std::string m) { return {StatusCode::kTimeout, std::move(m)}; }
   static Status Refused(std::string m) { return {StatusCode::kRefused, std::move(m)}; }
 
-  bool ok() const { return code_ == StatusCode::kOk; }
-  StatusCode code() const { return code_; }
-  const std::string& message() const { return message_; }
+  bool ok() const { return error_ == nullptr; }
+  StatusCode code() const { return ok() ? StatusCode::kOk : error_->code; }
+  const std::string& message() const;
 
  private:
-  StatusCode code_ = StatusCode::kOk;
-  std::string message_;
+  struct Error {
+    StatusCode code;
+    std::string message;
+    [[gnu::cold]] Error* Clone() const;
+  };
+  struct DeleteError {
+    [[gnu::cold]] void operator()(Error* error) const;
+  };
+
+  std::unique_ptr<Error, DeleteError> error_;
 };
 
 /// A value, or the Status that explains why there is none. "Not found" is not an error: return an empty

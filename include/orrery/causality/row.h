@@ -67,6 +67,8 @@ struct Row {
 
   /// The value that plain commands show: the newest one (see IsNewer), or nullptr if there is none.
   const Cell* NewestValue() const;
+  /// Copies of the cells that the event with this dot wrote.
+  std::vector<Cell> CellsOf(const Dot& dot) const;
   /// The row's version vector: all live dots and the pasts of the values (docs/dget-dput.md).
   VersionVector Clock() const;
   HybridTime MaxHlc() const;

@@ -16,6 +16,9 @@ class BatchExecutor final : public replication::CommandExecutor {
   void Execute(const replication::Request& request, storage::Transaction* transaction,
                std::string* reply) override;
   uint64_t Prefetch(const replication::Request& request, const storage::RowStore& store) const override;
+  bool ReadsWholeKeys(const replication::Request& request) const override {
+    return commands_.ReadsWholeKeys(request);
+  }
 
  private:
   Executor& commands_;

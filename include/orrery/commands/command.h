@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "orrery/base/inlined_vector.h"
 #include "orrery/commands/keyspace_counts.h"
 #include "orrery/replication/request.h"
 #include "orrery/resp/reply_writer.h"
@@ -19,8 +20,9 @@ using storage::KeyEventClass;
 /// A command's arguments as the client sent them, starting with its name.
 using Args = std::span<const std::string_view>;
 
-inline std::vector<std::string_view> ViewsOf(const replication::Arguments& args) {
-  std::vector<std::string_view> views(args.size());
+using ArgViews = absl::InlinedVector<std::string_view, 8>;
+inline ArgViews ViewsOf(const replication::Arguments& args) {
+  ArgViews views(args.size());
   for (size_t i = 0; i < views.size(); ++i) views[i] = args[i];
   return views;
 }

@@ -87,8 +87,8 @@ class Dispatcher {
 
   DispatchEnvironment environment_;
   /// The callbacks of single requests, by ticket. Capturing only a ticket saves an allocation per request.
-  std::vector<Done> waiting_;
-  std::vector<uint32_t> free_tickets_;
+  absl::InlinedVector<Done, 2> waiting_;  ///< inline, because each transaction has its own dispatcher
+  absl::InlinedVector<uint32_t, 2> free_tickets_;
 };
 
 }  // namespace orrery::commands

@@ -14,6 +14,7 @@ class Executor final : public replication::CommandExecutor {
   void Execute(const replication::Request& request, storage::Transaction* transaction,
                std::string* reply) override;
   uint64_t Prefetch(const replication::Request& request, const storage::RowStore& store) const override;
+  bool ReadsWholeKeys(const replication::Request& request) const override;
   /// Like Prefetch, for the string with this key.
   static uint64_t PrefetchString(SlotId slot, uint8_t db, std::string_view key,
                                  const storage::RowStore& store);

@@ -2,9 +2,7 @@
 
 #include <cstdint>
 #include <functional>
-#include <initializer_list>
 #include <memory>
-#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -12,6 +10,7 @@
 
 #include "orrery/base/codec.h"
 #include "orrery/base/node_id.h"
+#include "orrery/base/packed_strings.h"
 #include "orrery/base/slot.h"
 #include "orrery/messaging/endpoint.h"
 #include "orrery/storage/transaction.h"
@@ -32,42 +31,8 @@ struct Traits {
   bool operator==(const Traits&) const = default;
 };
 
-/// The arguments of a command, stored in one string.
-class Arguments {
- public:
-  Arguments() = default;
-  explicit Arguments(std::span<const std::string_view> args) { Assign(args); }
-  explicit Arguments(std::initializer_list<std::string_view> args)
-      : Arguments(std::span<const std::string_view>(args.begin(), args.size())) {}
-  /// Replaces the arguments and reuses the memory.
-  void Assign(std::span<const std::string_view> args) {
-    size_t bytes = 0;
-    for (std::string_view arg : args) bytes += arg.size();
-    bytes_.clear();
-    ends_.clear();
-    bytes_.reserve(bytes);
-    ends_.reserve(args.size());
-    for (std::string_view arg : args) Append(arg);
-  }
-  void Reserve(size_t count, size_t total_bytes) {
-    ends_.reserve(count);
-    bytes_.reserve(total_bytes);
-  }
-  void Append(std::string_view arg) {
-    bytes_.append(arg);
-    ends_.push_back(bytes_.size());
-  }
-  size_t size() const { return ends_.size(); }
-  std::string_view operator[](size_t i) const {
-    const size_t begin = i == 0 ? 0 : ends_[i - 1];
-    return {bytes_.data() + begin, ends_[i] - begin};
-  }
-  size_t bytes() const { return bytes_.size(); }
-
- private:
-  std::string bytes_;
-  std::vector<size_t> ends_;
-};
+/// The arguments of a command, including its name.
+using Arguments = PackedStrings;
 
 struct Request;
 struct Step;
@@ -173,6 +138,8 @@ class CommandExecutor {
   virtual uint64_t Prefetch(const Request& /*request*/, const storage::RowStore& /*store*/) const {
     return 0;
   }
+  /// Whether the request, however short, is likely to read the largest collection of its slot.
+  virtual bool ReadsWholeKeys(const Request& /*request*/) const { return false; }
 };
 
 /// Sends single-slot requests to their coordinators. One per loop; used by `commands` and `server`.

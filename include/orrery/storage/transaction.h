@@ -187,10 +187,8 @@ class Transaction {
     causality::Row now;  // as the command sees it; used only if `differs`
     bool differs = false;
     std::vector<causality::CellId> removed;  // cells that existed before this command
-    std::vector<causality::Cell> added;
     bool attached = false;
     bool stood = false;  // see VisitOwn
-    bool changed() const { return !removed.empty() || !added.empty(); }
     const causality::Row& row() const { return differs ? now : before.row; }
     causality::Row& Modify();
   };

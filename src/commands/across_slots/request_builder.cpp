@@ -21,7 +21,7 @@ void Assign(std::string_view text, T* out) {
 replication::Request WholeRequest(const CommandSpec& spec, const SessionOptions& session, SlotId slot,
                                   Args args) {
   replication::Request request(session, slot);
-  request.args = replication::Arguments(args);
+  request.args.Assign(args);
   request.traits = TraitsOf(spec, request.args);
   ApplyQuorumOptions(spec, &request);
   return request;

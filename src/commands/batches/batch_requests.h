@@ -1,7 +1,6 @@
 #pragma once
 
 #include <string_view>
-#include <vector>
 
 #include "orrery/commands/batch.h"
 #include "orrery/commands/dispatcher.h"
@@ -29,7 +28,7 @@ replication::Request BatchRequest(const SessionOptions& session, SlotId slot, co
 struct DecodedStatement {
   uint8_t db = 0;
   uint8_t resp = 2;
-  std::vector<std::string_view> args;
+  ArgViews args;
   scripting::Program program;  ///< without a sha if the statement is not a script
   bool has_source = false;
   bool read_only = false;

@@ -68,11 +68,9 @@ std::optional<SlotId> BatchRunner::LikelySlot(const Batch& batch) {
     common = slot;
   };
   for (const WatchedKey& watched : batch.watched) use(SlotOf(watched.key));
-  std::vector<std::string_view> args;
   for (const Statement& statement : batch.statements) {
     if (!fits) break;
-    args.resize(statement.args.size());
-    for (size_t i = 0; i < args.size(); ++i) args[i] = statement.args[i];
+    const auto args = ViewsOf(statement.args);
     if (!statement.script) {
       use(Dispatcher::SoleSlot(*statement.spec, args));
       continue;

@@ -63,7 +63,7 @@ void HeldBatch::StartStatements(size_t end) {
     ++unanswered_;
     const size_t index = next_++;
     const Statement& statement = job_->batch.statements[index];
-    const std::vector<std::string_view> args = ViewsOf(statement.args);
+    const auto args = ViewsOf(statement.args);
     if (statement.script) return StartScript(statement, args);
     Send(*statement.spec, statement.db, statement.resp, args,
          [this, index](std::string reply) { OnReply(index, std::move(reply)); });

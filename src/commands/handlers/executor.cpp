@@ -43,7 +43,7 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
 
 void Executor::ReportReads(const replication::Request& request, const CommandSpec* spec) const {
   if (spec != nullptr && (spec->flags & kReadonly) == 0) return;
-  const std::vector<std::string_view> args = ViewsOf(request.args);
+  const auto args = ViewsOf(request.args);
   const auto report = [&](std::string_view key) {
     if (SlotOf(key) == request.slot) on_cached_read_(request, key);
   };
@@ -53,6 +53,10 @@ void Executor::ReportReads(const replication::Request& request, const CommandSpe
   } else {
     for (CallKeyWalk walk(*spec, args); walk.valid(); walk.Next()) report(args[walk.position()]);
   }
+}
+
+bool Executor::ReadsWholeKeys(const replication::Request& request) const {
+  return request.args[0] == kExportRequest;
 }
 
 // Guesses that the first argument is a string key, as it is for most requests.

@@ -298,7 +298,7 @@ Handler FindInternal(std::string_view name) {
       {"orrery.digestslot", DigestSlot},
       {kCheckStreamRequest, CheckStream},
       {kStreamReadyRequest, StreamReady},
-      {"orrery.export", ExportKeys},
+      {kExportRequest, ExportKeys},
       {"orrery.mayset", MaySetAll},
   };
   for (const auto& [known, handler] : kHandlers) {

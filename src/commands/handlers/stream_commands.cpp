@@ -113,8 +113,10 @@ std::optional<WantedId> ParseWantedId(std::string_view text) {
 }
 
 std::string PackFields(const CommandContext& context, size_t first_arg) {
+  size_t bytes = 1;
+  for (size_t i = first_arg; i < context.argc(); ++i) bytes += context.arg(i).size() + 2;
   std::string fields;
-  fields.reserve(context.request.args.bytes() + 2 * context.argc());
+  fields.reserve(bytes);
   Encoder out(&fields);
   out.PutVarint(context.argc() - first_arg);
   for (size_t i = first_arg; i < context.argc(); ++i) out.PutBytes(context.arg(i));

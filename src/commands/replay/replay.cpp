@@ -54,7 +54,7 @@ class HeldReplay final : public TransactionScope {
   void Continue() {
     while (next_ < chosen_.size() && unanswered_ < kUnansweredMax) {
       const auto [statement, slot] = chosen_[next_];
-      const std::vector<std::string_view> args = ViewsOf(statement->args);
+      const auto args = ViewsOf(statement->args);
       const bool runs_alone = statement->spec != nullptr && !Dispatcher::SoleSlot(*statement->spec, args);
       if (runs_alone && unanswered_ > 0) return;
       ++next_;

@@ -35,6 +35,14 @@ class WorkMeter {
     if (bytes < kLongStepBytes || !run_step_) return step();
     run_step_(bytes, step);
   }
+  /// Like RunStep, for a step with a result.
+  template <typename Step>
+  auto ResultOf(size_t bytes, const Step& step) const {
+    if (bytes < kLongStepBytes) return step();
+    decltype(step()) result;
+    RunStep(bytes, [&] { result = step(); });
+    return result;
+  }
   /// Like RunStep, for the turn's commit. Even a small commit may take long: it may wait for a large one of
   /// another loop, or until the store has made room after one.
   template <typename Step>

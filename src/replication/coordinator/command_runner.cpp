@@ -14,9 +14,7 @@ namespace {
 // commands to take long.
 constexpr int kLargeCommands = 100;
 
-// A page of an export is a short request that may read the slot's largest collection.
-constexpr std::string_view kExportRequest = "orrery.export";
-constexpr size_t kExportedRowBytes = 64;
+constexpr size_t kUsualRowBytes = 64;
 
 void NoteCommandSize(size_t bytes, RunState* state) {
   if (bytes >= WorkMeter::kLongStepBytes) {
@@ -90,8 +88,8 @@ bool CommandRunner::Execute(CoordinatedSlot* slot, PendingRequest&& pending, Exe
   if (request.step) {
     ExecuteStep(request, std::move(transaction), execution);
   } else {
-    if (request.timeout_ms != 0 && request.args.size() > 0 && request.args[0] == kExportRequest)
-      execution->step_bytes += context_.slots->At(slot->id).collection_rows() * kExportedRowBytes;
+    if (context_.executor->ReadsWholeKeys(request))
+      execution->step_bytes += context_.slots->At(slot->id).collection_rows() * kUsualRowBytes;
     context_.work.RunStep(execution->step_bytes,
                           [&] { context_.executor->Execute(request, &transaction, &reply.response.reply); });
     execution->key_events = std::move(transaction.key_events());
@@ -125,10 +123,10 @@ std::string CommandRunner::DryRun(const CoordinatedSlot& slot, const Request& re
 
 // ---- steps of transactions ----
 
-void CommandRunner::ExecuteStep(const Request& request, storage::Transaction fresh, Execution* execution) {
+void CommandRunner::ExecuteStep(const Request& request, storage::Transaction&& fresh, Execution* execution) {
   execution->step_bytes += RequestBytes(request) + holds_.BytesOf(request.slot);
-  SlotHolds::Effect effect;
-  context_.work.RunStep(execution->step_bytes, [&] { effect = holds_.Run(request, std::move(fresh)); });
+  SlotHolds::Effect effect =
+      context_.work.ResultOf(execution->step_bytes, [&] { return holds_.Run(request, std::move(fresh)); });
   if (effect.brings_late_part && !AdoptPart(*execution->slot, PayloadOf(request))) {
     effect.reply.verdict = StepReply::Verdict::kLost;
   }
@@ -137,7 +135,7 @@ void CommandRunner::ExecuteStep(const Request& request, storage::Transaction fre
   execution->reply.needs_proof =
       (request.step->kind == Step::Kind::kReadRecords && !ORRERY_MUTATION("presumed-records-delivered")) ||
       (effect.brings_late_part && !ORRERY_MUTATION("presumed-parts-confirmed"));
-  execution->reply.response.reply = EncodeStepReply(std::move(effect.reply));
+  execution->reply.response.reply = EncodeStepReply(effect.reply);
   execution->status = std::move(effect.status);
   execution->key_events = std::move(effect.key_events);
   if (!effect.event || !execution->status.ok()) return;

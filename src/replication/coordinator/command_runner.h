@@ -82,7 +82,7 @@ class CommandRunner final : private storage::FoldRule {
  private:
   Foldable FoldableIn(SlotId id) const override;
   storage::Transaction Begin(const CoordinatedSlot& slot);
-  void ExecuteStep(const Request& request, storage::Transaction fresh, Execution* execution);
+  void ExecuteStep(const Request& request, storage::Transaction&& fresh, Execution* execution);
   bool AdoptPart(const CoordinatedSlot& slot, std::string_view bytes);
   void Fail(Execution* execution, const Status& status);
 

@@ -23,10 +23,7 @@ CoordinatedSlot& Coordinator::At(SlotId id) {
 
 void Coordinator::Submit(Request&& request, Callback&& done, bool may_hand_over) {
   completions_.Open();
-  PendingRequest& pending = arrived_.emplace_back();
-  pending.request = std::move(request);
-  pending.done = std::move(done);
-  pending.may_hand_over = may_hand_over;
+  arrived_.emplace_back(std::move(request), std::move(done)).may_hand_over = may_hand_over;
 }
 
 // ---- the turn ----
@@ -115,6 +112,7 @@ void Coordinator::OnTick(uint64_t now_us) {
 // ---- the queue ----
 
 void Coordinator::EnqueueArrived() {
+  prefetcher_.FirstOf(&arrived_);
   for (size_t i = 0; i < arrived_.size(); ++i) {
     prefetcher_.AheadOf(&arrived_, i);
     Enqueue(std::move(arrived_[i]));

@@ -61,11 +61,7 @@ void Router::Submit(Request request, Callback done) {
 }
 
 void Router::Route(Request&& request, uint8_t hops, Callback&& done) {
-  Sent sent;
-  sent.request = std::move(request);
-  sent.done = std::move(done);
-  sent.hops = hops;
-  Dispatch(std::move(sent));
+  Dispatch({NodeId(), std::move(request), std::move(done), hops});
 }
 
 // Defers the callback. It may submit another request, and it must not run inside Submit.
@@ -197,18 +193,16 @@ std::unique_ptr<Router::Sent>* Router::FindSent(uint64_t request_id) {
   return place < sent_.size() && sent_[place] != nullptr ? &sent_[place] : nullptr;
 }
 
-Router::Sent Router::TakeSent(std::unique_ptr<Sent>* sent) {
-  Sent taken = std::move(**sent);
-  sent->reset();
+std::unique_ptr<Router::Sent> Router::TakeSent(std::unique_ptr<Sent>* sent) {
   --unanswered_;
-  return taken;
+  return std::move(*sent);
 }
 
 void Router::TrimSent() {
   for (; !sent_.empty() && sent_.front() == nullptr; ++first_sent_) sent_.pop_front();
 }
 
-void Router::OnForward(NodeId from, ForwardMessage message) {
+void Router::OnForward(NodeId from, ForwardMessage&& message) {
   const uint64_t id = message.request_id;
   if (message.hops > 1) ++context_.stats.relayed;
   const SlotId slot = message.request.slot;
@@ -223,7 +217,7 @@ void Router::OnForward(NodeId from, ForwardMessage message) {
 }
 
 // A peer with more loops may send a request before this loop's link to it is up.
-void Router::Answer(NodeId to, ForwardReplyMessage message) {
+void Router::Answer(NodeId to, ForwardReplyMessage&& message) {
   if (message.response.reply.size() > context_.options.reply_bytes_max) {
     ORRERY_MARK("reply too large to be passed on");
     message.response = TooLarge("the reply", context_.options.reply_bytes_max);
@@ -244,25 +238,25 @@ void Router::SendAnswers() {
   });
 }
 
-void Router::OnForwardReply(NodeId from, ForwardReplyMessage message) {
+void Router::OnForwardReply(NodeId from, ForwardReplyMessage&& message) {
   std::unique_ptr<Sent>* const found = FindSent(message.request_id);
   if (found == nullptr || (*found)->peer != from) return;
   if (message.after.counter != 0) {
     return held_replies_.Add((*found)->request.slot, message.request_id, from, message.after,
                              std::move(message.response));
   }
-  Sent sent = TakeSent(found);
+  const auto sent = TakeSent(found);
   TrimSent();
-  if (message.response.outcome == Outcome::kNotHere && !sent.handed_over) return TryAgain(std::move(sent));
-  sent.done(std::move(message.response));
+  if (message.response.outcome == Outcome::kNotHere && !sent->handed_over) return TryAgain(std::move(*sent));
+  sent->done(std::move(message.response));
 }
 
 void Router::Release(uint64_t request_id, Response response) {
   std::unique_ptr<Sent>* const found = FindSent(request_id);
   if (found == nullptr) return;
-  Sent sent = TakeSent(found);
+  const auto sent = TakeSent(found);
   TrimSent();
-  sent.done(std::move(response));
+  sent->done(std::move(response));
 }
 
 void Router::OnCommitTell(const CommitTellMessage& tell) {
@@ -343,7 +337,7 @@ void Router::DispatchWaiting(uint64_t now_us) {
 std::vector<Router::Sent> Router::TakeSentIf(const std::function<bool(const Sent&)>& condition) {
   std::vector<Sent> taken;
   for (std::unique_ptr<Sent>& sent : sent_) {
-    if (sent != nullptr && condition(*sent)) taken.push_back(TakeSent(&sent));
+    if (sent != nullptr && condition(*sent)) taken.push_back(std::move(*TakeSent(&sent)));
   }
   TrimSent();
   return taken;

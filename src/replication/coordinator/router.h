@@ -47,10 +47,10 @@ class Router final : public RequestRouter {
   /// Like Submit, for a request that has already made this many hops between nodes.
   void Route(Request&& request, uint8_t hops, Callback&& done);
 
-  void OnForward(NodeId from, ForwardMessage message);
+  void OnForward(NodeId from, ForwardMessage&& message);
   /// Part of a long frame has arrived. It may contain a reply.
   void OnPartOfFrame(NodeId peer) { last_part_us_[peer] = context_.clock->MonotonicUs(); }
-  void OnForwardReply(NodeId from, ForwardReplyMessage message);
+  void OnForwardReply(NodeId from, ForwardReplyMessage&& message);
   void OnCommitTell(const CommitTellMessage& tell);
   /// Call this after each commit, with the slots that it changed.
   void AfterCommit(const std::vector<SlotId>& changed);
@@ -100,13 +100,13 @@ class Router final : public RequestRouter {
   bool MustCompare() const;
   bool LacksLinks(const Request& request) const;
   void DispatchWaiting(uint64_t now_us);
-  void Answer(NodeId to, ForwardReplyMessage message);
+  void Answer(NodeId to, ForwardReplyMessage&& message);
   void SendAnswers();
   void Lost(Sent sent);
   void TryAgain(Sent&& sent);
   void End(Sent&& sent, Response response);
   std::unique_ptr<Sent>* FindSent(uint64_t request_id);
-  Sent TakeSent(std::unique_ptr<Sent>* sent);
+  std::unique_ptr<Sent> TakeSent(std::unique_ptr<Sent>* sent);
   void Release(uint64_t request_id, Response response);
   void TrimSent();
   bool IsOverdue(const Sent& sent, uint64_t now_us) const;

@@ -82,7 +82,7 @@ size_t SlotHolds::BytesOf(SlotId slot) const {
 
 // ---- steps ----
 
-SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction fresh) {
+SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction&& fresh) {
   const Step& step = *request.step;
   if (step.kind == Step::Kind::kReadRecords) {
     return EffectOf(&fresh, causality::EncodeRow(fresh.Get(storage::kCommitRecordsRow)));
@@ -94,9 +94,9 @@ SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction fr
   }
   auto entry = holds_.find(request.slot);
   if (entry == holds_.end() && step.takes_hold()) {
-    Hold taken{std::move(fresh), step.attempt, context_.random->Next64() | 1,
-               context_.slots->At(request.slot).clock()};
-    entry = holds_.emplace(request.slot, std::move(taken)).first;
+    const uint64_t token = context_.random->Next64() | 1;
+    const causality::SlotClock& clock = context_.slots->At(request.slot).clock();
+    entry = holds_.try_emplace(request.slot, std::move(fresh), step.attempt, token, clock).first;
   }
   Hold* const hold = entry == holds_.end() ? nullptr : &entry->second;
   if (step.kind == Step::Kind::kApply) return Apply(request, hold);
@@ -133,7 +133,9 @@ SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold) {
   }
   if (step.kind == Step::Kind::kPrepare) {
     hold->has_all_slots = true;
-    return Prepare(hold, {.token = hold->token});
+    Effect effect{.reply = {.token = hold->token}};
+    Prepare(hold, &effect);
+    return effect;
   }
   return step.kind == Step::Kind::kCommit ? Commit(request, hold) : RunCommand(request, hold);
 }
@@ -143,7 +145,10 @@ SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold) {
   Effect effect{.reply = {.token = hold->token}};
   if (request.step->kind == Step::Kind::kAwait) return effect;
   hold->changes.NextCommand();
-  if (!AttachRows(request, &hold->changes)) return OnlyVerdict(StepReply::Verdict::kLost);
+  if (!AttachRows(request, &hold->changes)) {
+    effect.reply.verdict = StepReply::Verdict::kLost;
+    return effect;
+  }
   context_.executor->Execute(request, &hold->changes, &effect.reply.body);
   hold->bytes = effect.reply.changed_bytes = hold->changes.ChangedBytes();
   hold->lease_ms += ShardContext::TransportUs(hold->bytes + effect.reply.body.size()) / 1000;
@@ -152,18 +157,17 @@ SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold) {
   effect.reply.verdict = StepReply::Verdict::kChanged;
   // A slot with large changes stays unprepared, so that it can become the anchor.
   if (request.step->kind == Step::Kind::kLastRun && hold->bytes < kLargePartBytes && effect.status.ok())
-    return Prepare(hold, std::move(effect.reply));
+    Prepare(hold, &effect);
   return effect;
 }
 
 // Checks everything that could make the part fail later: after the commit, it must be applied.
-SlotHolds::Effect SlotHolds::Prepare(Hold* hold, StepReply reply) const {
+void SlotHolds::Prepare(Hold* hold, Effect* effect) const {
   if (!hold->part) hold->part = hold->changes.TakeEvent(&hold->part_rows);
-  reply.part = causality::EncodeEvent(*hold->part);
-  Effect effect{.reply = std::move(reply), .status = hold->changes.status()};
-  if (effect.status.ok())
-    effect.status = CheckEventSize(context_.options, effect.reply.part.size(), hold->part_rows);
-  return effect;
+  effect->reply.part = causality::EncodeEvent(*hold->part);
+  effect->status = hold->changes.status();
+  if (effect->status.ok())
+    effect->status = CheckEventSize(context_.options, effect->reply.part.size(), hold->part_rows);
 }
 
 SlotHolds::Effect SlotHolds::Commit(const Request& request, Hold* hold) {

@@ -55,7 +55,7 @@ class SlotHolds {
   size_t BytesOf(SlotId slot) const;
 
   /// fresh: a new transaction for the slot's next event. REQUIRES: request.step, and !MustWait(request).
-  Effect Run(const Request& request, storage::Transaction fresh);
+  Effect Run(const Request& request, storage::Transaction&& fresh);
 
   /// Shortens the leases of the holds whose steps came through this node.
   void OnPeerLost(NodeId peer);
@@ -85,7 +85,7 @@ class SlotHolds {
   bool IsCurrent(SlotId slot, const Hold& hold) const;
   Effect RunAsHolder(const Request& request, Hold* hold);
   Effect RunCommand(const Request& request, Hold* hold);
-  Effect Prepare(Hold* hold, StepReply reply) const;
+  void Prepare(Hold* hold, Effect* effect) const;
   Effect Commit(const Request& request, Hold* hold);
   Effect Apply(const Request& request, Hold* hold);
 

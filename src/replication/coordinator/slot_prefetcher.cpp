@@ -1,5 +1,7 @@
 #include "replication/coordinator/slot_prefetcher.h"
 
+#include <algorithm>
+
 namespace orrery::replication {
 namespace {
 
@@ -7,6 +9,11 @@ namespace {
 constexpr size_t kPointersAhead = 9;
 constexpr size_t kStateAhead = 6;
 constexpr size_t kQueuesAhead = 3;
+
+// The first argument is usually the key.
+bool HaveSameKey(const Request& a, const Request& b) {
+  return a.slot == b.slot && a.args.size() > 1 && b.args.size() > 1 && a.args[1] == b.args[1];
+}
 
 }  // namespace
 
@@ -31,18 +38,29 @@ void SlotPrefetcher::QueuedRow(SlotId id) const {
   if (slot != nullptr && !slot->queue.empty()) context_.store->PrefetchRow(slot->queue.front().row_hint);
 }
 
+void SlotPrefetcher::StateAndKey(std::vector<PendingRequest>* arrived, size_t at) const {
+  PendingRequest& pending = (*arrived)[at];
+  if (at > 0 && HaveSameKey(pending.request, (*arrived)[at - 1].request)) return;
+  State(pending.request.slot);
+  pending.row_hint = context_.executor->Prefetch(pending.request, *context_.store);
+}
+
+void SlotPrefetcher::QueuesAndRow(const PendingRequest& pending) const {
+  Queues(pending.request.slot);
+  if (pending.row_hint != 0) context_.store->PrefetchRow(pending.row_hint);
+}
+
+void SlotPrefetcher::FirstOf(std::vector<PendingRequest>* arrived) const {
+  const size_t count = arrived->size();
+  for (size_t i = 0; i < std::min(count, kPointersAhead); ++i) Pointers((*arrived)[i].request.slot);
+  for (size_t i = 0; i < std::min(count, kStateAhead); ++i) StateAndKey(arrived, i);
+  for (size_t i = 0; i < std::min(count, kQueuesAhead); ++i) QueuesAndRow((*arrived)[i]);
+}
+
 void SlotPrefetcher::AheadOf(std::vector<PendingRequest>* arrived, size_t at) const {
   if (at + kPointersAhead < arrived->size()) Pointers((*arrived)[at + kPointersAhead].request.slot);
-  if (at + kStateAhead < arrived->size()) {
-    PendingRequest& pending = (*arrived)[at + kStateAhead];
-    State(pending.request.slot);
-    pending.row_hint = context_.executor->Prefetch(pending.request, *context_.store);
-  }
-  if (at + kQueuesAhead < arrived->size()) {
-    const PendingRequest& pending = (*arrived)[at + kQueuesAhead];
-    Queues(pending.request.slot);
-    if (pending.row_hint != 0) context_.store->PrefetchRow(pending.row_hint);
-  }
+  if (at + kStateAhead < arrived->size()) StateAndKey(arrived, at + kStateAhead);
+  if (at + kQueuesAhead < arrived->size()) QueuesAndRow((*arrived)[at + kQueuesAhead]);
 }
 
 void SlotPrefetcher::AheadOf(const SlotSet& slots, size_t at) const {

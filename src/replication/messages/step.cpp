@@ -6,6 +6,7 @@
 namespace orrery::replication {
 namespace {
 
+constexpr size_t kStepBytesMax = 1 + 3 * sizeof(uint64_t) + 3 * kVarintBytesMax;
 constexpr size_t kStepReplyHeadBytes = 1 + sizeof(uint64_t) + 2 * kVarintBytesMax;
 
 Traits TraitsOfStep(const Step& step) {
@@ -33,13 +34,15 @@ Traits TraitsOfStep(const Step& step) {
 }  // namespace
 
 void EncodeStep(const Step& step, Encoder* out) {
-  out->PutU8(static_cast<uint8_t>(step.kind));
-  out->PutU64(step.attempt.transaction.begun);
-  out->PutU64(step.attempt.transaction.nonce);
-  out->PutVarint(step.attempt.number);
-  out->PutVarint(step.sequence);
-  out->PutU64(step.token);
-  out->PutVarint(step.lease_ms);
+  PieceEncoder<kStepBytesMax> piece;
+  piece.PutU8(static_cast<uint8_t>(step.kind));
+  piece.PutU64(step.attempt.transaction.begun);
+  piece.PutU64(step.attempt.transaction.nonce);
+  piece.PutVarint(step.attempt.number);
+  piece.PutVarint(step.sequence);
+  piece.PutU64(step.token);
+  piece.PutVarint(step.lease_ms);
+  out->PutRaw(piece.bytes());
 }
 
 Step DecodeStep(Decoder* in) {
@@ -81,8 +84,8 @@ void AppendPart(std::string_view event, std::string* record) {
   Encoder(record).PutBytes(event);
 }
 
-std::vector<std::string_view> PartsOf(std::string_view record) {
-  std::vector<std::string_view> parts;
+Parts PartsOf(std::string_view record) {
+  Parts parts;
   for (Decoder in(record); in.remaining() > 0;) {
     const std::string_view part = in.GetBytes();
     if (in.ok() && IdOfPart(part).first < kSlotCount) parts.push_back(part);
@@ -90,14 +93,16 @@ std::vector<std::string_view> PartsOf(std::string_view record) {
   return parts;
 }
 
-std::string EncodeStepReply(StepReply reply) {
+std::string EncodeStepReply(const StepReply& reply) {
   PieceEncoder<kStepReplyHeadBytes> head;
   head.PutU8(static_cast<uint8_t>(reply.verdict));
   head.PutU64(reply.token);
   head.PutVarint(reply.changed_bytes);
   head.PutVarint(reply.part.size());
-  reply.part.insert(0, head.bytes());
-  return std::move(reply.part) + std::move(reply.body);
+  std::string bytes;
+  bytes.reserve(head.bytes().size() + reply.part.size() + reply.body.size());
+  bytes.append(head.bytes()).append(reply.part).append(reply.body);
+  return bytes;
 }
 
 std::optional<StepReply> TakeStepReply(Response* response) {

@@ -5,8 +5,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
+#include "orrery/base/inlined_vector.h"
 #include "orrery/causality/hybrid_clock.h"
 #include "orrery/replication/request.h"
 
@@ -77,7 +77,8 @@ std::pair<SlotId, causality::Dot> IdOfPart(std::string_view event);
 
 /// Write and read a commit record (transactions/commit_record.h).
 void AppendPart(std::string_view event, std::string* record);
-std::vector<std::string_view> PartsOf(std::string_view record);
+using Parts = absl::InlinedVector<std::string_view, 4>;
+Parts PartsOf(std::string_view record);
 
 struct StepReply {
   enum class Verdict : uint8_t {
@@ -95,7 +96,7 @@ struct StepReply {
   bool ok() const { return verdict == Verdict::kDone || verdict == Verdict::kChanged; }
 };
 
-std::string EncodeStepReply(StepReply reply);
+std::string EncodeStepReply(const StepReply& reply);
 /// Returns nullopt, and leaves the response as it is, if the step has failed with an error for the client.
 std::optional<StepReply> TakeStepReply(Response* response);
 

@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "orrery/base/inlined_vector.h"
 #include "orrery/base/slot.h"
 #include "replication/slots/old_incarnations.h"
 
@@ -28,6 +29,7 @@ class PendingParts {
     PendingParts* parts_;
     std::multiset<Part>::iterator at_;
   };
+  using Entries = absl::InlinedVector<Entry, 1>;
 
   /// Whether a part is the next event of one of these incarnations in the slot.
   bool HoldsNext(SlotId slot, const OldIncarnations& incarnations) const;

@@ -32,7 +32,7 @@ void AttemptLeader::Notify(SlotId slot, const Step& step, std::string_view paylo
 }
 
 template <typename OnReply>
-void AttemptLeader::Send(Request request, OnReply on_reply) {
+void AttemptLeader::Send(Request&& request, OnReply on_reply) {
   const SlotId slot = request.slot;
   router_.Submit(std::move(request),
                  [self = shared_from_this(), slot, on_reply = std::move(on_reply)](Response response) {
@@ -42,7 +42,7 @@ void AttemptLeader::Send(Request request, OnReply on_reply) {
 }
 
 // Ends the attempt if the step has failed. Nothing is committed yet, so even an unknown outcome is harmless.
-std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response response) {
+std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response) {
   const auto entry = held_.find(slot);
   if (phase_ >= Phase::kCommitting || entry == held_.end()) return std::nullopt;
   Held& held = entry->second;
@@ -76,7 +76,8 @@ void AttemptLeader::Submit(Request request, Callback done) {
 
 // The first slot to be written stays unprepared, because it will probably be the anchor.
 void AttemptLeader::SubmitLast(const std::function<void()>& submit) {
-  last_.emplace();
+  constexpr size_t kUsualRequests = 8;
+  last_.emplace().reserve(kUsualRequests);
   submit();
   std::vector<Submitted> all = *std::exchange(last_, std::nullopt);
   std::optional<SlotId> first_written;
@@ -95,7 +96,7 @@ void AttemptLeader::SubmitLast(const std::function<void()>& submit) {
   }
 }
 
-void AttemptLeader::SendCommand(Step::Kind kind, Request request, Callback done) {
+void AttemptLeader::SendCommand(Step::Kind kind, Request&& request, Callback&& done) {
   Held& held = held_[request.slot];
   ++requests_;
   if (held.order == 0) held.order = requests_;

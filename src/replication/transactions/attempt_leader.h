@@ -69,9 +69,9 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   void Notify(SlotId slot, const Step& step, std::string_view payload = {});
   /// Calls on_reply only if the step succeeds while the attempt goes on.
   template <typename OnReply>
-  void Send(Request request, OnReply on_reply);
-  std::optional<StepReply> Accept(SlotId slot, Response response);
-  void SendCommand(Step::Kind kind, Request request, Callback done);
+  void Send(Request&& request, OnReply on_reply);
+  std::optional<StepReply> Accept(SlotId slot, Response&& response);
+  void SendCommand(Step::Kind kind, Request&& request, Callback&& done);
   SlotId ChooseAnchor() const;
   void OnPrepared(SlotId slot);
   void SendCommit();
@@ -93,7 +93,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   std::optional<std::vector<Submitted>> last_;  ///< set during SubmitLast
   bool was_renewed_ = false;
   bool may_read_ = true;  ///< false: only blind writes are left, so a new hold needs no read quorum
-  std::vector<PendingParts::Entry> parts_;
+  PendingParts::Entries parts_;
 
   // From Commit on.
   std::string reply_;

@@ -15,7 +15,7 @@ void DeliverParts(RequestRouter* router, const SessionOptions& session, SlotId a
     size_t unanswered = 0;
     bool all_applied = true;
   };
-  const std::vector<std::string_view> parts = PartsOf(record);
+  const Parts parts = PartsOf(record);
   if (parts.empty()) return done();
   PieceEncoder<causality::kDotBytesMax> encoded;
   causality::Encode(dot, &encoded);

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <map>
-#include <vector>
 
 #include "orrery/storage/row_observer.h"
 #include "replication/slots/pending_parts.h"
@@ -15,7 +14,7 @@ namespace orrery::replication {
 class RecordIndex final : public storage::ChainedRowObserver {
  public:
   struct Record {
-    std::vector<PendingParts::Entry> parts;
+    PendingParts::Entries parts;
     size_t bytes = 0;
     // Set by RecordRecovery.
     uint64_t seen_us = 0;

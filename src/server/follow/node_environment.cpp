@@ -78,7 +78,7 @@ class NodeEnvironment final : public follow::Environment {
   }
 
   void RunOnNode(const replication::Arguments& command, commands::ReplayDone done) override {
-    const std::vector<std::string_view> args = commands::ViewsOf(command);
+    const auto args = commands::ViewsOf(command);
     const auto on_reply = [name = std::string(args[0]), finish = std::move(done)](const std::string& reply) {
       // FUNCTION DELETE may run twice.
       if (!reply.starts_with('-') || reply.starts_with("-ERR Library not found")) return finish({});

@@ -1,5 +1,7 @@
 #include "server/metrics/slowlog.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 namespace orrery::server {
@@ -11,28 +13,25 @@ constexpr size_t kArgumentBytesMax = 128;
 }  // namespace
 
 void ArgumentPreview::Assign(std::span<const std::string_view> args) {
-  Clear();
+  const auto is_short = [](std::string_view arg) { return arg.size() <= kArgumentBytesMax; };
   const bool cut = args.size() > kArgumentsMax;
+  if (!cut && std::ranges::all_of(args, is_short)) return words_.Assign(args);
+  Clear();
   const size_t shown = cut ? kArgumentsMax - 1 : args.size();
   for (std::string_view arg : args.first(shown)) {
-    bytes_.append(arg.substr(0, kArgumentBytesMax));
-    if (arg.size() > kArgumentBytesMax) {
-      bytes_ += "... (" + std::to_string(arg.size() - kArgumentBytesMax) + " more bytes)";
+    if (is_short(arg)) {
+      words_.Append(arg);
+    } else {
+      words_.Append(fmt::format("{}... ({} more bytes)", arg.substr(0, kArgumentBytesMax),
+                                arg.size() - kArgumentBytesMax));
     }
-    ends_.push_back(static_cast<uint32_t>(bytes_.size()));
   }
-  if (!cut) return;
-  bytes_ += "... (" + std::to_string(args.size() - shown) + " more arguments)";
-  ends_.push_back(static_cast<uint32_t>(bytes_.size()));
+  if (cut) words_.Append("... (" + std::to_string(args.size() - shown) + " more arguments)");
 }
 
 std::vector<std::string> ArgumentPreview::Words() const {
-  std::vector<std::string> words;
-  uint32_t begin = 0;
-  for (uint32_t end : ends_) {
-    words.push_back(bytes_.substr(begin, end - begin));
-    begin = end;
-  }
+  std::vector<std::string> words(words_.size());
+  for (size_t i = 0; i < words.size(); ++i) words[i] = words_[i];
   return words;
 }
 

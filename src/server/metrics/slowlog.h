@@ -8,6 +8,8 @@
 #include <string_view>
 #include <vector>
 
+#include "orrery/base/packed_strings.h"
+
 namespace orrery::server {
 
 /// A command as SLOWLOG shows it: at most 32 arguments of at most 128 bytes each, with a count of what was
@@ -15,13 +17,12 @@ namespace orrery::server {
 class ArgumentPreview {
  public:
   void Assign(std::span<const std::string_view> args);
-  void Clear() { bytes_.clear(), ends_.clear(); }
-  bool empty() const { return ends_.empty(); }
+  void Clear() { words_.Clear(); }
+  bool empty() const { return words_.size() == 0; }
   std::vector<std::string> Words() const;
 
  private:
-  std::string bytes_;
-  std::vector<uint32_t> ends_;
+  PackedStrings words_;
 };
 
 struct SlowlogEntry {

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstddef>
+#include <initializer_list>
+#include <memory>
+#include <span>
+#include <string_view>
+#include <utility>
+
+namespace orrery {
+
+/// A list of byte strings in a single allocation. The bytes fill it from the front, and the offsets of the
+/// strings' ends fill it from the back. Views stay valid until the list changes, even if it is moved.
+class PackedStrings {
+ public:
+  PackedStrings() = default;
+  explicit PackedStrings(std::span<const std::string_view> strings) { Assign(strings); }
+  explicit PackedStrings(std::initializer_list<std::string_view> strings) { Assign(strings); }
+  PackedStrings(const PackedStrings& other) : PackedStrings(other, WordsFor(other.size_, other.bytes())) {}
+  PackedStrings(PackedStrings&& other) noexcept { Swap(other); }
+  PackedStrings& operator=(PackedStrings other) noexcept {
+    Swap(other);
+    return *this;
+  }
+
+  /// Replaces the strings and reuses the memory. REQUIRES: they do not point into this list.
+  void Assign(std::span<const std::string_view> strings);
+  void Append(std::string_view text);
+  void Reserve(size_t count, size_t total_bytes);
+  /// Keeps the memory.
+  void Clear() { size_ = 0; }
+
+  size_t size() const { return size_; }
+  /// The total length of the strings.
+  size_t bytes() const { return StartOf(size_); }
+  std::string_view operator[](size_t i) const {
+    const size_t start = StartOf(i);
+    return {chars() + start, words_[capacity_ - i - 1] - start};
+  }
+
+ private:
+  PackedStrings(const PackedStrings& other, size_t capacity);
+
+  static size_t WordsFor(size_t count, size_t total_bytes) {
+    return count + (total_bytes + sizeof(size_t) - 1) / sizeof(size_t);
+  }
+  char* chars() const { return reinterpret_cast<char*>(words_.get()); }
+  size_t StartOf(size_t i) const { return i == 0 ? 0 : words_[capacity_ - i]; }
+  void AppendReserved(std::string_view text) {
+    const size_t start = bytes();
+    words_[capacity_ - ++size_] = start + text.copy(chars() + start, text.size());
+  }
+  void Swap(PackedStrings& other) noexcept {
+    std::swap(words_, other.words_);
+    std::swap(capacity_, other.capacity_);
+    std::swap(size_, other.size_);
+  }
+
+  std::unique_ptr<size_t[]> words_;
+  size_t capacity_ = 0;  ///< in words
+  size_t size_ = 0;
+};
+
+}  // namespace orrery
