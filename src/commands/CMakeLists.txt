@@ -31,6 +31,6 @@ orrery_module(commands
     across_slots/split_operation.cpp across_slots/stream_read_operation.cpp across_slots/transaction_scope.cpp
     across_slots/set_all_operation.cpp across_slots/waiting_operation.cpp
     handlers/bookmark.cpp replay/replay.cpp replay/replay_request.cpp
-    batches/batch_executor.cpp batches/batch_requests.cpp batches/batch_runner.cpp batches/held_batch.cpp
+    batches/batch_executor.cpp batches/batch_requests.cpp batches/batch_runner.cpp batches/certain_replies.cpp batches/held_batch.cpp
     batches/script_session.cpp
   DEPS orrery_replication orrery_scripting orrery_rdb orrery_types orrery_resp orrery_storage orrery_causality orrery_base)

@@ -50,6 +50,19 @@ TEST_F(ScriptingTest, LoadedCodeReachesOtherNodesSurvivesRestartsAndReachesAJoin
   expect_both_at(kJoiner);
 }
 
+TEST_F(ScriptingTest, DeferredWritesLookLikeAllOthers) {
+  const auto eval = [&](const std::string& script) { return client_.Run({"EVAL", script, "0"}); };
+  EXPECT_EQ(eval("for i = 1, 2500 do redis.call('set', i, i) end return #redis.call('keys', '*')"), "2500");
+  EXPECT_EQ(eval("redis.call('set', 'a', 1) redis.call('setex', 'a', 99, 2) return redis.call('incr', 'a')"),
+            "3");
+  EXPECT_EQ(eval("return redis.call('set', 'a', 4, 'nx') or 'exists'"), "exists");
+  EXPECT_TRUE(eval("redis.call('set', 'a', 5) redis.call('set', 'b', 1, 'ex', 0) redis.call('set', 'a', 6)")
+                  .starts_with("-ERR invalid expire time"));
+  EXPECT_TRUE(eval("redis.call('set', 'b', 7) redis.call('select', 1) redis.call('set', 'b', 8) error('x')")
+                  .starts_with("-ERR"));
+  EXPECT_EQ(nodes_.Run(1, {"MGET", "a", "b"}), "5|7");
+}
+
 TEST_F(ScriptingTest, CoordinatorsFetchLongSources) {
   const std::string padding(1000, ' ');
   ASSERT_EQ(client_.Run({"FUNCTION", "LOAD", kLibrary + padding}), "lib");

@@ -3,12 +3,16 @@
 #include <utility>
 
 #include "commands/batches/batch_requests.h"
+#include "commands/batches/certain_replies.h"
+#include "orrery/base/marks.h"
 
 namespace orrery::commands {
 namespace {
 
 // A long MULTI is sent in rounds, so that the loops can serve other clients in between.
 constexpr size_t kStatementsPerRound = 1024;
+// A script that defers its calls keeps the loop from serving others.
+constexpr uint64_t kDeferringMsMax = 1;
 constexpr size_t kMessageBytesMax = size_t{1} << 30;
 constexpr size_t kBytesPerMessage = 128;  // besides its text
 
@@ -32,7 +36,7 @@ void HeldBatch::Start() {
             resp::ReplyWriter(&null, static_cast<resp::Protocol>(job_->session.resp)).NullArray();
             return attempt().Abort(std::move(null));
           }
-          if (--unanswered_ == 0) Continue();
+          CountAnswer();
         });
   }
   Continue();
@@ -80,6 +84,10 @@ void HeldBatch::Send(const CommandSpec& spec, uint8_t db, uint8_t protocol, Args
 
 void HeldBatch::OnReply(size_t index, std::string reply) {
   replies_[index] = std::move(reply);
+  CountAnswer();
+}
+
+void HeldBatch::CountAnswer() {
   if (--unanswered_ == 0) Continue();
 }
 
@@ -112,18 +120,56 @@ void HeldBatch::ResumeScript(std::string_view reply) {
     return attempt().Abort(std::string(script_->reply()));
   }
   RefuseWaitersIfBusy();
-  switch (script_->Resume(reply)) {
-    case ScriptSession::Step::kPaused:
-      return cluster().Post([this] { ResumeScript({}); });
-    case ScriptSession::Step::kCall:
-      return RunScriptCall();
-    case ScriptSession::Step::kDone:
-      break;
-  }
-  std::string result(script_->reply());
+  const uint64_t begun_ms = cluster().WallMs();
+  ScriptSession::Step step = script_->Resume(reply);
+  while (step == ScriptSession::Step::kCall && TryDeferCall(begun_ms)) step = script_->Resume("+OK\r\n");
+  if (step == ScriptSession::Step::kDone) return OnScriptDone();
+  SendDeferred();
+  if (step == ScriptSession::Step::kPaused)
+    return AfterDeferred([this] { cluster().Post([this] { ResumeScript({}); }); });
+  // Each slot keeps the order of its requests. But KEYS and the like must know which slots have changed.
+  if (deferred_in_flight_ == 0 || Dispatcher::SoleSlot(script_->spec(), script_->args()))
+    return RunScriptCall();
+  AfterDeferred([this] { RunScriptCall(); });
+}
+
+void HeldBatch::OnScriptDone() {
+  replies_[next_ - 1] = script_->reply();
   ForgetScript();
   if (std::exchange(is_busy_, false)) attempt().RefuseWaiters({});
-  OnReply(next_ - 1, std::move(result));
+  if (next_ == replies_.size() && !deferred_.empty()) {
+    attempt().SubmitLast([this] { SendDeferred(); });
+  } else {
+    SendDeferred();
+  }
+  if (ORRERY_MUTATION("committed-before-deferred-writes")) return CountAnswer();
+  AfterDeferred([this] { CountAnswer(); });
+}
+
+bool HeldBatch::TryDeferCall(uint64_t begun_ms) {
+  const ScriptHost& host = *job_->host;
+  if (deferred_.size() == kStatementsPerRound || (host.is_monitored && host.is_monitored())) return false;
+  if (!CertainlyRepliesOk(script_->spec(), script_->args())) return false;
+  if (cluster().WallMs() - begun_ms > kDeferringMsMax) return false;
+  deferred_.push_back(
+      {&script_->spec(), script_->db(), script_->resp(), replication::Arguments(script_->args())});
+  return true;
+}
+
+void HeldBatch::SendDeferred() {
+  deferred_in_flight_ += deferred_.size();
+  for (const Statement& write : deferred_) {
+    Send(*write.spec, write.db, write.resp, ViewsOf(write.args), [this](const std::string& reply) {
+      if (reply.starts_with('-')) return attempt().Abort(reply);
+      if (--deferred_in_flight_ == 0 && after_deferred_) std::exchange(after_deferred_, nullptr)();
+    });
+  }
+  deferred_.clear();
+}
+
+void HeldBatch::AfterDeferred(std::function<void()> next) {
+  if (deferred_in_flight_ == 0) return next();
+  after_deferred_ = std::move(next);
 }
 
 void HeldBatch::RunScriptCall() {
@@ -131,7 +177,10 @@ void HeldBatch::RunScriptCall() {
   const CommandSpec& spec = script_->spec();
   const Args args = script_->args();
   if (host.is_monitored && host.is_monitored()) host.monitor(spec, script_->db(), args);
-  const auto resume = [this](const std::string& reply) { ResumeScript(reply); };
+  const auto resume = [this](std::string reply) {
+    call_reply_ = std::move(reply);
+    AfterDeferred([this] { ResumeScript(std::exchange(call_reply_, {})); });
+  };
   if (spec.routing != RoutingPolicy::kServer) return Send(spec, script_->db(), script_->resp(), args, resume);
   const bool publishes = (spec.flags & kPubsub) != 0 && (spec.flags & kMayReplicate) != 0;
   if (!publishes) return host.run_on_node(args, script_->resp(), WhileAlive(resume));

@@ -14,6 +14,9 @@ namespace orrery::commands {
 
 /// One attempt to run a batch at the entry node, holding each slot that it uses. Single-slot commands are
 /// sent together, since each slot keeps their order. A script or any other command runs alone.
+///
+/// A script does not wait for a write whose reply is certain. Such writes are deferred until it waits,
+/// pauses or ends.
 class HeldBatch final : public TransactionScope {
  public:
   /// What all attempts share.
@@ -43,12 +46,19 @@ class HeldBatch final : public TransactionScope {
   size_t EndOfRound() const;
   void StartStatements(size_t end);
   void OnReply(size_t index, std::string reply);
+  void CountAnswer();
   void Commit();
   void Send(const CommandSpec& spec, uint8_t db, uint8_t protocol, Args args, Dispatcher::Done done);
 
   void StartScript(const Statement& statement, Args args);
   void ResumeScript(std::string_view reply);
+  void OnScriptDone();
+  /// Returns false if the script must wait for its call's reply. begun_ms: when it last stopped waiting.
+  bool TryDeferCall(uint64_t begun_ms);
+  void SendDeferred();
   void RunScriptCall();
+  /// Runs `next` once all deferred writes are answered.
+  void AfterDeferred(std::function<void()> next);
   void RefuseWaitersIfBusy();
   void ForgetScript();
   std::string KillCommand() const;
@@ -61,6 +71,10 @@ class HeldBatch final : public TransactionScope {
   std::optional<ScriptSession> script_;
   std::list<RunningScript>::iterator running_;  ///< valid while there is a script
   bool is_busy_ = false;
+  std::vector<Statement> deferred_;  ///< not sent yet
+  size_t deferred_in_flight_ = 0;
+  std::function<void()> after_deferred_;
+  std::string call_reply_;  ///< while it waits for the replies to deferred writes
 };
 
 }  // namespace orrery::commands

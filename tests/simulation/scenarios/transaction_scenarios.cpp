@@ -136,6 +136,15 @@ TEST_F(TransactionScenario, MultiNeedsTwoStepsInASlotThatIsNotTheAnchor) {
   EXPECT_EQ(forwarded - before, 2U);
 }
 
+TEST_F(TransactionScenario, ScriptDoesNotWaitForEachSet) {
+  cluster().network().SetSlow(leader_, other_, 10'000);
+  const Call* call = Send(leader_, {"EVAL", "for i = 1, 100 do redis.call('SET', ARGV[1], 0) end", "0", to_});
+  EXPECT_EQ(Await(call), "$-1\r\n");
+  EXPECT_LT(call->replied_us - call->invoked_us, 100'000U);
+  EXPECT_EQ(Await(Send(other_, {"EXISTS", to_})), ":1\r\n");
+  Settle();
+}
+
 TEST_F(TransactionScenario, TooLargeATransactionChangesNothingAndFreesItsSlots) {
   const std::string half(6'000, '1');
   const std::string reply = Await(Send(leader_, Multi({{"SET", from_, half}, {"SET", to_, half}})));

@@ -25,6 +25,7 @@ std::string TwinViolation(const std::vector<const Call*>& calls) {
   std::vector<KeyStep> steps;
   for (const Call* call : calls) {
     Command first = StatementsOf(call->args).front();
+    if (IsMsetScript(first)) first = {"SET", first[3], first[4]};
     if (first.size() < 2 || first[1][0] != 't' || call->refused()) continue;
     std::string reply = call->succeeded() ? *call->reply : "";
     if (reply.starts_with('*')) {

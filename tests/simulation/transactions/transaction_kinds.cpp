@@ -16,6 +16,10 @@ constexpr const char* kAuditScript =
     "local all = {} for i, key in ipairs(ARGV) do all[i] = redis.call('GET', key) end return all";
 constexpr const char* kMoveScript =
     "local element = redis.call('LPOP', KEYS[1]) return element and redis.call('RPUSH', ARGV[1], element)";
+// Some of its deferred writes travel with a read, and the others when it ends.
+constexpr const char* kMsetScript =
+    "for i = 1, #ARGV, 2 do if i == 5 then redis.call('GET', ARGV[1]) end "
+    "redis.call('SET', ARGV[i], ARGV[i + 1]) end return {ok = 'OK'}";
 
 // The order is random, so that transactions take their slots in conflicting orders.
 std::vector<std::string> ShuffledKeys(const Draw& draw, char kind) {
@@ -67,10 +71,14 @@ Command ChooseForTwins(const Draw& draw, const std::string& key) {
   const uint64_t dice = draw.random.Below(100);
   if (dice < 65) return {"GET", key};
   if (dice < 75) return ReadAllKeys(draw, 't');
-  Command set = {"MSET"};
+  Command set = dice < 88 ? Command{"MSET"} : Command{"EVAL", kMsetScript, "0"};
   for (const std::string& twin : ShuffledKeys(draw, 't'))
     set.insert(set.end(), {twin, std::to_string(draw.number)});
   return set;
+}
+
+bool IsMsetScript(const Command& command) {
+  return command[0] == "EVAL" && command[1] == kMsetScript;
 }
 
 Command ChooseForWatched(const Draw& draw, const std::string& key) {

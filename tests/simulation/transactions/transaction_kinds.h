@@ -16,6 +16,8 @@ bool IsAudit(const Command& command);
 Command ChooseForMovedElements(const Draw& draw, const std::string& key);
 /// t: twins. Every write sets all of them to one value, so they behave like a single key.
 Command ChooseForTwins(const Draw& draw, const std::string& key);
+/// Whether the command is the script that does an MSET of its ARGV.
+bool IsMsetScript(const Command& command);
 /// w: counters that only CAS changes (batch_client.h).
 Command ChooseForWatched(const Draw& draw, const std::string& key);
 /// x: MULTI with the commands of other kinds.
