@@ -66,13 +66,19 @@ def drive(port, clients, pipeline, requests, reply, setup=b""):
         return len(requests) / (time.monotonic() - begin)
 
 
-def multi(slots, sets_per_slot, arguments, port, pipeline, count):
-    """Measures transactions that consist of SETs."""
-    value, sets = "x" * arguments.value_bytes, slots * sets_per_slot
-    groups = [b"".join(encode("SET", f"{{{tag}}}:{number}", value) for number in range(sets_per_slot))
-              for tag in range(max(slots, arguments.keys // sets_per_slot))]
+def multi(sets_per_slot, arguments, port, pipeline, count):
+    """Measures transactions that consist of SETs. sets_per_slot has a number for each slot."""
+    value, sets = "x" * arguments.value_bytes, sum(sets_per_slot)
+    slots, most = len(sets_per_slot), max(sets_per_slot)
+    groups = [[encode("SET", f"{{{tag}}}:{number}", value) for number in range(most)]
+              for tag in range(max(slots, arguments.keys // most))]
     first, last = encode("MULTI"), encode("EXEC")
-    requests = [b"".join([first, *random.sample(groups, slots), last]) for _ in range(count)]
+
+    def transaction():
+        parts = (group[:size] for group, size in zip(random.sample(groups, slots), sets_per_slot))
+        return b"".join([first, *itertools.chain(*parts), last])
+
+    requests = [transaction() for _ in range(count)]
     reply = b"+OK\r\n" + b"+QUEUED\r\n" * sets + b"*%d\r\n" % sets + b"+OK\r\n" * sets
     return drive(port, arguments.clients, pipeline, requests, reply)
 
