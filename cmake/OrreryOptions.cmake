@@ -16,6 +16,18 @@ set(CMAKE_CXX_FLAGS_SANITIZE "-O0 -g1")
 set(ORRERY_TEST_FLAGS $<$<CONFIG:Release>:-O0>)
 set(ORRERY_HOT_TEST_FLAGS $<$<CONFIG:Release>:-O1>)
 
+# A command passes through many small functions in several modules, so a release inlines across them
+# (docs/performance.md). Test builds do not, because each of their programs would take a minute to link.
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT ORRERY_TESTS)
+  set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
+  set(CMAKE_CXX_FLAGS_RELEASE "-O3 -fno-plt --param inline-unit-growth=100")
+  add_link_options(-Wno-stringop-overflow)  # GCC 12 gives false warnings about std::string
+  if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    # GCC would clear small structs with `rep stos`, which is slow to start.
+    string(APPEND CMAKE_CXX_FLAGS_RELEASE " -mstringop-strategy=libcall")
+  endif()
+endif()
+
 # Reading the standard library's headers is half the work of a compilation. Either they are precompiled, which helps a first
 # build, or ccache spares compilations that were done before; together they do not work.
 option(ORRERY_PCH "Precompile the standard headers; OFF: use ccache, if it is there" ON)

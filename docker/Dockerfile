@@ -5,7 +5,7 @@ WORKDIR /src
 COPY .ci/install .ci/install
 RUN .ci/install build
 COPY . .
-RUN .ci/build release
+RUN packaging/build
 
 FROM debian:12-slim
 # The user has the same id as in the official Redis image, and `redis` is a second name for it.
@@ -16,7 +16,7 @@ RUN for name in orrery redis; do \
     && install -d -o orrery -g orrery /data /etc/orrery
 COPY .ci/install /tmp/install
 RUN /tmp/install runtime && /tmp/install packages redis-tools && rm -rf /var/lib/apt/lists/* /tmp/install
-COPY --from=build /src/build/release/src/server/orrery-server /usr/local/bin/
+COPY --from=build /src/build/optimized/src/server/orrery-server /usr/local/bin/
 COPY docker/entrypoint docker/healthcheck docker/secrets.sh /usr/local/bin/
 RUN ln -s orrery-server /usr/local/bin/redis-server && ln -s entrypoint /usr/local/bin/docker-entrypoint.sh
 COPY --chown=orrery:orrery config/orrery.conf /etc/orrery/orrery.conf
