@@ -60,7 +60,6 @@ const std::string* DeletedRanges::EndOf(Table table, std::string_view key) const
 }
 
 void DeletedRanges::OnPut(Table table, std::string_view key) {
-  if (count_ >= kRangesMax) Clear();  // each row of a refilled collection splits a range
   if (count_ == 0) return;
   Ranges* const deleted_ranges = Find(table, key);
   if (deleted_ranges == nullptr) return;

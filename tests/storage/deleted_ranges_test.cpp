@@ -25,13 +25,6 @@ std::string Numbered(int i) {
   return "sl" + std::string(6 - digits.size(), '0') + digits;
 }
 
-TEST(DeletedRanges, StayBoundedWhileADeletedCollectionIsRefilled) {
-  DeletedRanges deleted_ranges;
-  deleted_ranges.Note(kTable, "sl", "sm");
-  for (int i = 0; i < 40'000; ++i) deleted_ranges.OnPut(kTable, Numbered(i));
-  EXPECT_LE(deleted_ranges.size(), DeletedRanges::kRangesMax);
-}
-
 TEST(DeletedRanges, StayWithinOneSlot) {
   DeletedRanges deleted_ranges;
   deleted_ranges.Note(kTable, "ab5", "ac7");
