@@ -38,14 +38,14 @@ void DeletedRanges::Note(Table table, std::string_view from, std::string_view to
   if (count_ >= kRangesMax) Clear();
   Ranges& deleted_ranges = slots_[GroupOf(table, from)];
   auto next = deleted_ranges.lower_bound(begin);
-  if (next != deleted_ranges.begin() && std::prev(next)->second >= begin) --next;
+  if (next != deleted_ranges.begin() && std::prev(next)->second.end >= begin) --next;
   while (next != deleted_ranges.end() && next->first <= end) {
     begin = std::min(begin, next->first);
-    end = std::max(end, next->second);
+    end = std::max(end, next->second.end);
     next = deleted_ranges.erase(next);
     --count_;
   }
-  deleted_ranges.emplace_hint(next, std::move(begin), std::move(end));
+  deleted_ranges.emplace_hint(next, std::move(begin), Range{std::move(end)});
   ++count_;
 }
 
@@ -55,7 +55,7 @@ const std::string* DeletedRanges::EndOf(Table table, std::string_view key) const
   if (deleted_ranges == nullptr) return nullptr;
   const auto successor = deleted_ranges->upper_bound(key);
   if (successor == deleted_ranges->begin()) return nullptr;
-  const std::string& end = std::prev(successor)->second;
+  const std::string& end = std::prev(successor)->second.end;
   return key < end ? &end : nullptr;
 }
 
@@ -66,14 +66,16 @@ void DeletedRanges::OnPut(Table table, std::string_view key) {
   const auto successor = deleted_ranges->upper_bound(key);
   if (successor == deleted_ranges->begin()) return;
   const auto gap = std::prev(successor);
-  if (gap->second <= key) return;
-  std::string right = SuccessorOf(key);
-  if (right < gap->second) {
-    deleted_ranges->emplace_hint(successor, std::move(right), std::move(gap->second));
+  Range& range = gap->second;
+  if (range.end <= key) return;
+  if (count_ >= kRangesMax) return Clear();
+  const bool is_kept = ++range.splits <= kSplitsMax;
+  if (std::string right = SuccessorOf(key); is_kept && right < range.end) {
+    deleted_ranges->emplace_hint(successor, std::move(right), Range{std::move(range.end), range.splits});
     ++count_;
   }
-  gap->second = key;
-  if (gap->first < key) return;
+  range.end = key;
+  if (is_kept && gap->first < key) return;
   deleted_ranges->erase(gap);
   --count_;
 }
@@ -87,14 +89,14 @@ void DeletedRanges::OnDelete(Table table, std::string_view key) {
   const auto right = deleted_ranges->find(successor);
   const auto after = deleted_ranges->upper_bound(key);
   const auto left = after == deleted_ranges->begin() ? deleted_ranges->end() : std::prev(after);
-  const bool joins_left = left != deleted_ranges->end() && left->second == key;
-  if (joins_left) left->second = right == deleted_ranges->end() ? successor : right->second;
+  const bool joins_left = left != deleted_ranges->end() && left->second.end == key;
+  if (joins_left) left->second = {right == deleted_ranges->end() ? successor : right->second.end};
   if (right == deleted_ranges->end()) return;
-  std::string end = std::move(right->second);
+  std::string end = std::move(right->second.end);
   deleted_ranges->erase(right);
   --count_;
   if (joins_left) return;
-  deleted_ranges->emplace(key, std::move(end));
+  deleted_ranges->emplace(key, Range{std::move(end)});
   ++count_;
 }
 

@@ -20,11 +20,15 @@ namespace orrery::storage {
 ///
 /// The owner reports its commits, so that the ranges stay exact. A put splits a range, and a deletion between
 /// two ranges joins them. Only keys that begin with a slot are covered, and only if no other shard writes to
-/// the slot. A range never extends beyond its slot. If there are more than kRangesMax ranges, all are
-/// forgotten, and later walks find them again. Used on one thread.
+/// the slot. A range never extends beyond its slot. Ranges may be forgotten, because later walks find them
+/// again. Used on one thread.
 class DeletedRanges {
  public:
+  /// At this number, all ranges are forgotten.
   static constexpr size_t kRangesMax = 32 * 1024;
+  /// What is left of a range after this many splits is forgotten. Otherwise, each row that is appended to a
+  /// new stream or list would leave a useless range behind.
+  static constexpr int kSplitsMax = 64;
   /// Passing this many deleted entries takes as long as a seek that skips them.
   static constexpr uint64_t kWorthNoting = 32;
 
@@ -54,8 +58,12 @@ class DeletedRanges {
  private:
   static constexpr size_t kSlotBytes = 2;
 
-  /// The ranges in one slot of a table: begin -> end. They neither overlap nor touch.
-  using Ranges = std::map<std::string, std::string, std::less<>>;
+  struct Range {
+    std::string end;
+    int splits = 0;  ///< of the ranges that this one comes from
+  };
+  /// The ranges in one slot of a table, by their first key. They neither overlap nor touch.
+  using Ranges = std::map<std::string, Range, std::less<>>;
 
   /// Returns nullptr if there are no ranges in the key's slot.
   const Ranges* Find(Table table, std::string_view key) const;

@@ -8,7 +8,6 @@ GuardedIterator::GuardedIterator(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* f
   if (!guarded) return;
   rocksdb::ReadOptions of_guard = options;
   of_guard.ignore_range_deletions = true;
-  of_guard.max_skippable_internal_keys = 0;
   guard_.reset(db->NewIterator(of_guard, family));
 }
 
@@ -20,15 +19,27 @@ void GuardedIterator::Seek(const rocksdb::Slice& from) {
 }
 
 void GuardedIterator::Next() {
+  if (guard_ == nullptr) return iterator_->Next();
+  if (guard_->Valid() && guard_->key() == iterator_->key()) guard_->Next();  // unless IsNear has moved it
   iterator_->Next();
-  if (guard_ != nullptr) FollowWithGuard();
+  FollowWithGuard();
+}
+
+bool GuardedIterator::IsNear(const rocksdb::Slice& end, uint64_t rows_max) {
+  for (uint64_t steps = 0; guard_->Valid() && guard_->key().compare(end) < 0; ++steps) {
+    if (steps > rows_max) return false;
+    guard_->Next();
+  }
+  return guard_->status().ok();
 }
 
 // Moves the guard to the position of the iterator, or to the end if the iterator has found nothing more.
 void GuardedIterator::FollowWithGuard() {
+  hidden_rows_ = 0;
   if (!iterator_->Valid() && !iterator_->status().ok()) return;
   while (guard_->Valid() && (!iterator_->Valid() || guard_->key().compare(iterator_->key()) < 0)) {
     guard_->Next();
+    ++hidden_rows_;
   }
   guard_status_ = guard_->status();
 }

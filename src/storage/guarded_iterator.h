@@ -3,6 +3,7 @@
 #include <rocksdb/db.h>
 #include <rocksdb/iterator.h>
 
+#include <cstdint>
 #include <memory>
 
 namespace orrery::storage {
@@ -30,12 +31,20 @@ class GuardedIterator {
   rocksdb::Slice value() const { return iterator_->value(); }
   rocksdb::Status status() const { return guard_status_.ok() ? iterator_->status() : guard_status_; }
 
+  bool is_guarded() const { return guard_ != nullptr; }
+  /// The number of rows under range deletions that the last move has passed. RocksDB does not count them.
+  uint64_t hidden_rows() const { return hidden_rows_; }
+  /// Whether Next would reach `end` after passing at most `rows_max` hidden rows. If not, the caller must
+  /// Seek. REQUIRES: is_guarded(), Valid(), and no row is visible between key() and `end`.
+  bool IsNear(const rocksdb::Slice& end, uint64_t rows_max);
+
  private:
   void FollowWithGuard();
 
   std::unique_ptr<rocksdb::Iterator> iterator_;
   std::unique_ptr<rocksdb::Iterator> guard_;  // null if not needed
   rocksdb::Status guard_status_;
+  uint64_t hidden_rows_ = 0;
 };
 
 }  // namespace orrery::storage

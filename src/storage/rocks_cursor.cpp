@@ -4,6 +4,7 @@
 #include <rocksdb/perf_level.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "storage/pending_batch.h"
@@ -36,7 +37,7 @@ class SkipCount {
 
 RocksCursor::RocksCursor(std::shared_ptr<RocksInstance> instance, Table table, std::string_view prefix,
                          std::string_view start, const rocksdb::Snapshot* snapshot,
-                         DeletedRanges* deleted_ranges, uint64_t skips_max)
+                         DeletedRanges* deleted_ranges)
     : instance_(std::move(instance)),
       table_(table),
       deleted_ranges_(DeletedRanges::Covers(table) && DeletedRanges::IsOfOneSlot(prefix) ? deleted_ranges
@@ -44,12 +45,12 @@ RocksCursor::RocksCursor(std::shared_ptr<RocksInstance> instance, Table table, s
       prefix_(prefix),
       end_(PrefixEnd(prefix)),
       end_slice_(end_),
-      snapshot_(snapshot),
-      counts_(skips_max != 0) {
-  Open(skips_max != 0 || deleted_ranges_ == nullptr ? skips_max : DeletedRanges::kWorthNoting);
+      snapshot_(snapshot) {
+  Open(deleted_ranges_ == nullptr ? 0 : DeletedRanges::kWorthNoting);
   Seek(start);
 }
 
+// The iterator gives up if it would have to pass more than skips_max deleted entries in a row. 0: no limit.
 void RocksCursor::Open(uint64_t skips_max) {
   rocksdb::ReadOptions options;
   options.snapshot = snapshot_;
@@ -63,6 +64,22 @@ void RocksCursor::Open(uint64_t skips_max) {
                               instance_->may_have_range_deletions());
 }
 
+// Moves the iterator to the first entry at or after `from`, and notes a long gap on the way. Returns false if
+// the iterator has given up. It is then replaced by one that never does.
+template <typename Move>
+bool RocksCursor::TryMove(std::string_view from, const Move& move) {
+  std::optional<SkipCount> skipped;
+  if (counts_) skipped.emplace();
+  move();
+  if (HasMetGap()) {
+    counts_ = true;
+    Open(0);
+    return false;
+  }
+  if (iterator_.hidden_rows() + (skipped ? skipped->Get() : 0) >= DeletedRanges::kWorthNoting) NoteGap(from);
+  return true;
+}
+
 void RocksCursor::Seek(std::string_view from) {
   if (deleted_ranges_ == nullptr) return iterator_.Seek(ToSlice(from));
   std::string begin(from);
@@ -71,38 +88,23 @@ void RocksCursor::Seek(std::string_view from) {
     at_end_ = begin.empty() || (!end_.empty() && begin >= end_);
     if (at_end_) return;
   }
-  if (!counts_) {
-    iterator_.Seek(ToSlice(begin));
-    if (!HasMetGap()) return;
-    counts_ = true;
-    Open(0);
-  }
-  SeekCounting(begin);
-}
-
-void RocksCursor::SeekCounting(std::string_view from) {
-  const SkipCount skipped;
-  iterator_.Seek(ToSlice(from));
-  if (skipped.Get() >= DeletedRanges::kWorthNoting) NoteGap(from);
+  const auto seek = [&] { iterator_.Seek(ToSlice(begin)); };
+  if (!TryMove(begin, seek)) TryMove(begin, seek);
 }
 
 void RocksCursor::Next() {
   if (deleted_ranges_ == nullptr) return iterator_.Next();
   position_.assign(key());
   position_.push_back('\0');
-  // If a collection was deleted and filled again, a known range follows each key, but has no deleted entries
-  // to skip. So ranges are looked up only after the walk has found one with many deleted entries.
-  if (!counts_) {
-    iterator_.Next();
-    if (!HasMetGap()) return;
-    counts_ = true;
-    Open(0);
-    return Seek(position_);
-  }
-  if (deleted_ranges_->EndOf(table_, position_) != nullptr) return Seek(position_);
-  const SkipCount skipped;
-  iterator_.Next();
-  if (skipped.Get() >= DeletedRanges::kWorthNoting) NoteGap(position_);
+  if (ShouldSeek() || !TryMove(position_, [&] { iterator_.Next(); })) Seek(position_);
+}
+
+// If a collection was deleted and filled again, a known range follows each key, but has few deleted entries.
+// A seek pays off only once the walk has met a long gap, or if the guard sees one ahead.
+bool RocksCursor::ShouldSeek() {
+  if (!counts_ && !iterator_.is_guarded()) return false;
+  const std::string* const end = deleted_ranges_->EndOf(table_, position_);
+  return end != nullptr && (counts_ || !iterator_.IsNear(ToSlice(*end), DeletedRanges::kWorthNoting));
 }
 
 // Whether the iterator has given up because it would have had to skip more than kWorthNoting deleted entries.

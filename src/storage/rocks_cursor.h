@@ -20,11 +20,9 @@ namespace orrery::storage {
 ///     deleted entries one by one. Must outlive the cursor.
 class RocksCursor final : public Cursor {
  public:
-  /// skips_max: the walk ends with an error if it would have to pass more than this many deleted entries in a
-  /// row. 0: no limit. REQUIRES: start >= prefix.
+  /// REQUIRES: start >= prefix.
   RocksCursor(std::shared_ptr<RocksInstance> instance, Table table, std::string_view prefix,
-              std::string_view start, const rocksdb::Snapshot* snapshot, DeletedRanges* deleted_ranges,
-              uint64_t skips_max = 0);
+              std::string_view start, const rocksdb::Snapshot* snapshot, DeletedRanges* deleted_ranges);
 
   bool Valid() const override;
   void Next() override;
@@ -35,7 +33,9 @@ class RocksCursor final : public Cursor {
  private:
   void Open(uint64_t skips_max);
   void Seek(std::string_view from);
-  void SeekCounting(std::string_view from);
+  template <typename Move>
+  bool TryMove(std::string_view from, const Move& move);
+  bool ShouldSeek();
   bool HasMetGap() const;
   void NoteGap(std::string_view from);
 

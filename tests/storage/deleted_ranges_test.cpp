@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 #include <rocksdb/perf_context.h>
+#include <rocksdb/perf_level.h>
 
 #include <map>
 #include <set>
@@ -58,6 +59,24 @@ TEST(DeletedRanges, AreLimitedInNumber) {
     deleted_ranges.Note(kTable, Numbered(i), Numbered(i + 1));
     ASSERT_LE(deleted_ranges.size(), DeletedRanges::kRangesMax);
   }
+}
+
+TEST(DeletedRanges, StayLimitedWhileADeletedCollectionIsFilledAgain) {
+  TestRandom random;
+  DeletedRanges deleted_ranges;
+  deleted_ranges.Note(kTable, "sl", "sm");
+  for (int i = 0; i < 100'000; ++i) {
+    deleted_ranges.OnPut(kTable, Numbered(static_cast<int>(random.Below(1'000'000))));
+    ASSERT_LE(deleted_ranges.size(), DeletedRanges::kRangesMax);
+  }
+}
+
+TEST(DeletedRanges, AppendedRowsLeaveFewRangesAndKeepTheFirst) {
+  DeletedRanges deleted_ranges;
+  deleted_ranges.Note(kTable, "sl", "sm");
+  for (int i = 0; i < 100'000; ++i) deleted_ranges.OnPut(kTable, Numbered(i));
+  EXPECT_EQ(deleted_ranges.size(), DeletedRanges::kSplitsMax);
+  EXPECT_EQ(*deleted_ranges.EndOf(kTable, "sl"), Numbered(0));
 }
 
 // Compares with the set of committed keys: a walk that skips the ranges must still find every key.
@@ -157,6 +176,29 @@ TEST(DeletedRanges, DeletedEntriesArePassedOnce) {
   ASSERT_TRUE(harness->shard().Commit(Durability::kMemory).ok());
   EXPECT_LT(SkippedBy(harness->shard(), "sl"), 100u);
   EXPECT_EQ(ReadAll(harness->shard(), kTable, "sl").size(), 6u);
+}
+
+// The bytes of all entries that RocksDB's iterators return, including the guard.
+uint64_t BytesReadBy(const RowStore& store, const Rows& expected) {
+  rocksdb::get_perf_context()->Reset();
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
+  EXPECT_EQ(ReadAll(store, kTable, "sl"), expected);
+  return rocksdb::get_perf_context()->iter_read_bytes;
+}
+
+TEST(DeletedRanges, RowsUnderARangeDeletionArePassedOnceAtMost) {
+  const auto harness = MakeRocksHarness();
+  RowStore& store = harness->shard();
+  for (int i = 0; i < 10'000; ++i) store.Put(kTable, Numbered(i), "value");
+  ASSERT_TRUE(store.Commit(Durability::kMemory).ok());
+  store.DeletePrefix(kTable, "sl");
+  const Rows rows = {{Numbered(3'000), "a"}, {Numbered(3'005), "b"}, {Numbered(6'000), "c"}};
+  for (const auto& [key, value] : rows) store.Put(kTable, key, value);
+  ASSERT_TRUE(store.Commit(Durability::kMemory).ok());
+  EXPECT_LT(BytesReadBy(store, rows), 2'000u);
+  store.ForgetCachedRows();
+  EXPECT_GT(BytesReadBy(store, rows), 100'000u);
+  EXPECT_LT(BytesReadBy(store, rows), 2'000u);
 }
 
 }  // namespace
