@@ -26,6 +26,7 @@ from transactions import SETUP, Compound, TransactionGenerator
 COMMANDS_QUICK, COMMANDS_LONG = 6_000, 60_000
 TRANSACTIONS_QUICK, TRANSACTIONS_LONG = 200, 3_000
 CONTENTS_EVERY = 500
+BURST_RATE = 0.02  # of the batches
 REPORTED_MAX = 15
 END_SLACK_MS = 30_000
 UNORDERED = {"HKEYS", "HVALS", "SMEMBERS", "SUNION", "SINTER", "SDIFF", "KEYS"}
@@ -107,12 +108,24 @@ class Comparison:
                 batch.append(command)
             node = self.random.choice(self.ours)
             if batch:
-                self.compare_all(batch, self.theirs.run_all(batch), node.run_all(batch))
+                self.run_on_both(node, batch)
             if special is not None:
                 self.special[special[0]](node, special)
                 self.done += 1
             if self.done // CONTENTS_EVERY != (self.done - len(batch) - (special is not None)) // CONTENTS_EVERY:
                 self.compare_contents(node)
+            if self.random.random() < BURST_RATE:
+                commands += self.run_burst()  # in addition to the others
+
+    def run_burst(self):
+        """Returns the number of commands."""
+        parts = self.generator.streams.burst()
+        for part in parts:
+            self.run_on_both(self.random.choice(self.ours), part)
+        return sum(map(len, parts))
+
+    def run_on_both(self, node, commands):
+        self.compare_all(commands, self.theirs.run_all(commands), node.run_all(commands))
 
     def compare_all(self, batch, theirs, ours):
         for command, their, our in zip(batch, theirs, ours):
@@ -282,9 +295,6 @@ class TransactionComparison(Comparison):
             if len(self.differences) > known:  # keeps one difference from causing more
                 self.run_on_both(node, [["FLUSHALL"]])
 
-    def run_on_both(self, node, commands):
-        self.compare_all(commands, self.theirs.run_all(commands), node.run_all(commands))
-
     def run_watched(self, node, watched):
         contents = lambda: [self.content(self.theirs, key.encode()) for key in watched.keys]
         before = contents()
@@ -333,8 +343,9 @@ def main():
     print(f"# seed {arguments.seed}", flush=True)
     with tempfile.TemporaryDirectory() as directory:
         path = os.path.join(directory, "redis.sock")
-        server = subprocess.Popen(["redis-server", "--port", "0", "--unixsocket", path, "--save", "", "--dir", directory],
-                                  stdout=subprocess.DEVNULL)
+        # Like Orrery, trim streams in steps of 100 entries, whatever their size.
+        server = subprocess.Popen(["redis-server", "--port", "0", "--unixsocket", path, "--save", "", "--dir", directory,
+                                   "--stream-node-max-bytes", "0"], stdout=subprocess.DEVNULL)
         try:
             while not os.path.exists(path):
                 time.sleep(0.01)

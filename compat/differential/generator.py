@@ -9,6 +9,15 @@ BLOCKING = {"BLPOP", "BRPOP", "BLMPOP", "BLMOVE", "BRPOPLPUSH", "BZPOPMIN", "BZP
 FAR = 100_000
 
 
+def is_newer(args):
+    """Whether a spoilt command has become one that Orrery reads as later versions of Redis do (docs/newer-commands.md)."""
+    if args[0] in ("ZRANK", "ZREVRANK"):
+        return len(args) > 3
+    if args[0] == "XREAD":
+        return "STREAMS" in args and "+" in args[args.index("STREAMS"):]
+    return ("AGGREGATE", "count") in zip(args, args[1:])
+
+
 class Generator:
     """next() returns a command as a list of str, to be encoded as latin-1."""
 
@@ -24,13 +33,13 @@ class Generator:
     def next(self, groups=None):
         weights, makers = zip(*(row for group in groups or self.groups for row in group()))
         args = [str(arg) for arg in self.random.choices(makers, weights)[0]()]
+        # A spoilt timeout may never end, and the effect of a spoilt threshold after ~ depends on Redis's nodes.
+        is_delicate = args[0] in BLOCKING or "BLOCK" in args or "~" in args
         # Lexicographic ranges are undefined if the members have different scores.
-        may_be_spoilt = args[0] not in BLOCKING and not args[0].startswith("PF") and self.lex_key() not in args
+        may_be_spoilt = not is_delicate and not args[0].startswith("PF") and self.lex_key() not in args
         if may_be_spoilt and self.chance(self.spoil_rate):
             self.spoil(args)
-        if ("AGGREGATE", "count") in zip(args, args[1:]):  # newer than Redis 7.0
-            return self.next(groups)
-        return args
+        return self.next(groups) if is_newer(args) else args
 
     # ---- choices ----
 

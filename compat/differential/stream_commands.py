@@ -4,6 +4,7 @@
 VOLATILE_FIELDS = {b"idle", b"seen-time", b"radix-tree-keys", b"radix-tree-nodes"}
 EARLIEST_TIME_MS = 10**12
 HOUR_MS = 3_600_000
+IDS_PER_MS = 40
 
 
 def without_times(reply):
@@ -31,12 +32,70 @@ class StreamCommands:
 
     def new_id(self):
         self.added += 1
-        ms = self.added // 40
+        ms = self.added // IDS_PER_MS
         return self.generator.one([f"{ms}-*"] * 8 + [ms, f"{ms}-{self.generator.number(0, 9)}"])
 
     def old_id(self):
         g = self.generator
-        return f"{max(0, self.added // 40 - g.number(0, 2))}{g.one(['', '-1', '-2', '-3'])}"
+        return f"{max(0, self.added // IDS_PER_MS - g.number(0, 2))}{g.one(['', '-1', '-2', '-3'])}"
+
+    def burst_id(self):
+        """Returns an ID from before the current millisecond, up to a few hundred entries back."""
+        g = self.generator
+        return f"{max(0, self.added // IDS_PER_MS - g.number(1, 8))}-{g.number(0, IDS_PER_MS)}"
+
+    def add(self, key, *options):
+        self.added += 1
+        return ["XADD", key, *options, f"{self.added // IDS_PER_MS}-*", "f", self.added]
+
+    def burst(self):
+        """Returns two lists of commands. The first makes a stream long. The second trims it, and uses what is left.
+
+        With ~, Redis removes whole nodes. These match Orrery's steps only as long as the stream has never lost an entry
+        except by trimming, and has never been emptied or restored. So only the keys of kind X, which no other command
+        writes, are trimmed with ~ to any length.
+        """
+        g = self.generator
+        regular = g.chance(0.5)
+        key = g.own_key("X" if regular else "x")
+        some = lambda low, high: range(g.number(low, high))
+        deliver = lambda: ["XREADGROUP", "GROUP", "g", g.one(["ann", "bob"]), "COUNT", g.one([1, 30, 150]), "STREAMS", key, ">"]
+        uses = [
+            deliver, lambda: self.add(key),
+            lambda: ["XREADGROUP", "GROUP", "g", "ann", "COUNT", 5, "STREAMS", key, g.one([0, self.burst_id()])],
+            lambda: ["XREAD", "COUNT", 3, "STREAMS", key, g.one([0, self.burst_id()])],
+            lambda: ["XREVRANGE", key, g.one(["+", self.burst_id()]), "-", *g.maybe([["COUNT", 3]])],
+            lambda: ["XINFO", *g.one([["STREAM", key, "FULL"], ["GROUPS", key], ["CONSUMERS", key, "g"]])],
+            lambda: ["XPENDING", key, "g"],
+            lambda: ["XACK", key, "g", self.burst_id(), self.burst_id()],
+            lambda: ["XCLAIM", key, "g", "bob", 0, self.burst_id(), self.burst_id(), *g.options("FORCE")],
+            lambda: ["XAUTOCLAIM", key, "g", "bob", 0, g.one(["-", self.burst_id()]), "COUNT", g.one([2, 200])],
+            lambda: ["XGROUP", "SETID", key, "g", g.one([0, self.burst_id()])],
+        ]
+        if not regular:
+            uses += [lambda: ["XDEL", key, self.burst_id(), self.burst_id()], lambda: ["COPY", key, g.own_key("x"), "REPLACE"]]
+
+        def trim():
+            if not regular and g.chance(0.2):
+                return [["XTRIM", key, "MAXLEN", *g.maybe(["~"]), 0]]
+            strategy, threshold = g.one([["MAXLEN", g.number(1, 20)], ["MAXLEN", g.number(1, 250)], ["MINID", self.burst_id()]])
+            rule = [strategy, *g.maybe(["="]), threshold]
+            if regular and g.chance(0.7):
+                rule = [strategy, "~", threshold, *g.maybe([["LIMIT", g.one([0, 100, g.number(100, 350)])]], 0.6)]
+            # The new entry keeps MINID from emptying the stream.
+            return [self.add(key, *rule)] if g.chance(0.3) else [self.add(key), ["XTRIM", key, *rule]]
+
+        filling = [["XGROUP", "CREATE", key, "g", 0, "MKSTREAM"]] if g.chance(0.6) else []
+        filling += [self.add(key) for _ in some(120, 450)]
+        filling += [g.one([deliver, g.one(uses)])() for _ in some(0, 4)]
+        trimming = []
+        for _ in some(1, 3):
+            if trimming and g.chance(0.3):
+                trimming += [self.add(key) for _ in some(100, 200)]
+            trimming += trim()
+            checks = [["XLEN", key], ["XRANGE", key, "-", "+", *g.maybe([["COUNT", 3]])], ["XINFO", "STREAM", key], deliver()]
+            trimming += g.random.sample(checks, g.number(0, len(checks))) + [g.one(uses)() for _ in some(0, 4)]
+        return [[[str(word) for word in command] for command in part] for part in (filling, trimming)]
 
     def __call__(self):
         g, old = self.generator, self.old_id
@@ -45,7 +104,13 @@ class StreamCommands:
         ids = lambda: [old() for _ in range(g.number(1, 5))]
         bound = lambda extreme: g.one([extreme, extreme, old(), "(" + old()])
         count = lambda: g.maybe([["COUNT", g.number(-1, 4)]], 0.6)
-        trim = lambda: g.one([["MAXLEN", *g.maybe(["="]), g.number(0, 60)], ["MINID", old()]])
+        exact_trim = lambda: g.one([["MAXLEN", *g.maybe(["="]), g.number(0, 60)], ["MINID", *g.maybe(["="]), old()]])
+        # These remove all entries or none, or are refused, so Redis's nodes do not matter.
+        other_trim = lambda: g.one([["MAXLEN", "~", g.one([0, 10**6]), *g.maybe([["LIMIT", g.one([0, -1, 10**6])]])],
+                                    ["MINID", "~", g.one([0, 2**64 - 1]), *g.maybe([["LIMIT", 0]])],
+                                    ["MAXLEN", g.number(0, 60), "LIMIT", 100]])
+        trim = lambda: exact_trim() if g.chance(0.8) else other_trim()
+        block = lambda: g.maybe([["BLOCK", g.one([1, 1, 1, -1])]], 0.1)
         idle = lambda: g.one([0, 0, HOUR_MS])
         position = lambda: [g.one(["$", 0, old()]), *g.maybe([["ENTRIESREAD", g.number(-2, 0)]], 0.2)]
 
@@ -62,8 +127,9 @@ class StreamCommands:
             (1, lambda: ["XDEL", k(), *ids()]),
             (0.5, lambda: ["XTRIM", k(), *trim()]),
             (0.5, lambda: ["XSETID", k(), old(), *g.maybe([["ENTRIESADDED", self.added]])]),
-            (1, lambda: ["XREAD", *count(), *streams("$")]),
-            (5, lambda: ["XREADGROUP", "GROUP", group(), consumer(), *count(), *g.maybe(["NOACK"], 0.1), *streams(*">>>>>")]),
+            (1, lambda: ["XREAD", *count(), *block(), *streams("$")]),
+            (5, lambda: ["XREADGROUP", "GROUP", group(), consumer(), *count(), *block(), *g.maybe(["NOACK"], 0.1),
+                         *streams(*">>>>>")]),
             (2, lambda: ["XGROUP", "CREATE", k(), group(), *position(), *g.maybe(["MKSTREAM"])]),
             (0.5, lambda: ["XGROUP", "SETID", k(), group(), *position()]),
             (0.2, lambda: ["XGROUP", "DESTROY", k(), group()]),

@@ -8,7 +8,8 @@ from generator import Generator
 # The servers may answer these differently, and the test cannot align them in the middle of a transaction.
 UNPREDICTABLE = {"SPOP", "SRANDMEMBER", "HRANDFIELD", "ZRANDMEMBER", "RANDOMKEY", "SCAN", "HSCAN", "SSCAN", "ZSCAN",
                  "X-CROSS"}
-KEY = re.compile(r"(\{t\})?([shlSzgpx]\d|lex)")
+BURST_RATE = 0.03
+KEY = re.compile(r"(\{t\})?([shlSzgpxX]\d|lex)")
 # ARGV holds "call" or "pcall", and then each command as its length and its words.
 SCRIPT = """
 local run, replies, at = redis[ARGV[1]], {}, 2
@@ -42,14 +43,15 @@ class TransactionGenerator(Generator):
     def transaction(self):
         """Returns the commands that send one transaction or script."""
         self.choose_keys()
-        return self.multi() if self.chance(0.5) else [self.script(self.body())]
+        before, body = self.trimming_body() if self.chance(BURST_RATE) else ([], self.body())
+        return before + (self.multi(body) if self.chance(0.5) else [self.script(body)])
 
     def watched(self):
         self.choose_keys()
         interference = self.predictable()
         keys = keys_of([interference]) if self.chance(0.7) else []
         unwatch = [["UNWATCH"]] if self.chance(0.1) else []
-        return Watched([*keys, self.key(self.one("shlSz"))], interference, unwatch + self.multi())
+        return Watched([*keys, self.key(self.one("shlSz"))], interference, unwatch + self.multi(self.body()))
 
     def choose_keys(self):
         """Chooses one slot or several, and so few keys that commands read each other's changes."""
@@ -59,9 +61,7 @@ class TransactionGenerator(Generator):
     def predictable(self, groups=None):
         while True:
             command = self.next(groups)
-            # Since Redis 7.2, these take an option, so a surplus argument no longer aborts a MULTI.
-            has_newer_arity = command[0] in ("ZRANK", "ZREVRANK") and len(command) > 3
-            if command[0] not in UNPREDICTABLE and not has_newer_arity:
+            if command[0] not in UNPREDICTABLE:
                 return command
 
     def body(self):
@@ -78,6 +78,14 @@ class TransactionGenerator(Generator):
             commands.append(["SELECT", "0"])
         return commands
 
+    def trimming_body(self):
+        """Returns the commands to run first, and a body that trims a long stream. The trimmed entries may have been added
+        before the body, in it, or both."""
+        self.spoil_rate = 0
+        filling, trimming = self.streams.burst()
+        split = self.one([0, len(filling), self.number(0, len(filling))])
+        return filling[:split], filling[split:] + trimming
+
     def bulk(self):
         """Changes that are large enough to split and merge the nodes of an index."""
         many = lambda: [f"m{self.number(0, 999)}" for _ in range(self.number(50, 300))]
@@ -88,8 +96,7 @@ class TransactionGenerator(Generator):
             (1, lambda: ["RENAME", self.key(self.one("shlSz")), self.key(self.one("shlSz"))]),
         ]
 
-    def multi(self):
-        body = self.body()
+    def multi(self, body):
         if self.chance(0.15):
             body.insert(self.number(0, len(body)), self.script(self.body()))
         return [["MULTI"], *body, ["DISCARD"] if self.chance(0.03) else Compound(["EXEC"], body)]
