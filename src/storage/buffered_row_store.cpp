@@ -15,7 +15,7 @@ Result<std::optional<std::string_view>> BufferedRowStore::View(Table table, std:
       if (change->deleted) return std::optional<std::string_view>();
       return std::optional<std::string_view>(change->value);
     }
-    if (pending_.InDeletedPrefix(table, key)) return std::optional<std::string_view>();
+    if (pending_.DeletedUntil(table, key) != nullptr) return std::optional<std::string_view>();
   }
   return ReadCommitted(table, key, hash);
 }
@@ -34,8 +34,8 @@ void BufferedRowStore::Delete(Table table, std::string_view key) {
   pending_.Delete(table, key, HashRow(table, key));
 }
 
-void BufferedRowStore::DeletePrefix(Table table, std::string_view prefix) {
-  pending_.DeletePrefix(table, prefix);
+void BufferedRowStore::DeletePrefix(Table table, std::string_view prefix, std::string_view end) {
+  pending_.DeletePrefix(table, prefix, end);
 }
 
 std::unique_ptr<Cursor> BufferedRowStore::Scan(Table table, std::string_view prefix,
@@ -43,9 +43,11 @@ std::unique_ptr<Cursor> BufferedRowStore::Scan(Table table, std::string_view pre
   const std::string_view wanted = std::max(prefix, from);
   const std::string* const gap_end = gaps_.EndOf(table, wanted);
   const std::string_view start = gap_end != nullptr && gap_end->starts_with(prefix) ? *gap_end : wanted;
-  auto committed = ScanCommitted(table, prefix, start);
-  if (!pending_.Touches(table)) return committed;
-  auto merged = std::make_unique<MergedCursor>(std::move(committed), pending_, table, prefix, start);
+  if (!pending_.Touches(table)) return ScanCommitted(table, prefix, start);
+  const auto scan_committed = [this, table](std::string_view under, std::string_view at) {
+    return ScanCommitted(table, under, at);
+  };
+  auto merged = std::make_unique<MergedCursor>(scan_committed, pending_, table, prefix, start);
   if (table == Table::kRows && merged->skipped() >= DeletedRanges::kWorthNoting && merged->Valid())
     gaps_.Note(table, wanted, merged->key());
   return merged;

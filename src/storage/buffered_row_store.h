@@ -19,7 +19,7 @@ class BufferedRowStore : public RowStore {
   void Put(Table table, std::string_view key, std::string_view value) final;
   void PutOwned(Table table, std::string_view key, std::string value) final;
   void Delete(Table table, std::string_view key) final;
-  void DeletePrefix(Table table, std::string_view prefix) final;
+  void DeletePrefix(Table table, std::string_view prefix, std::string_view end) final;
   std::unique_ptr<Cursor> Scan(Table table, std::string_view prefix, std::string_view from) const final;
   bool HasPending() const final { return !pending_.empty(); }
   Status Commit(Durability durability) final;

@@ -1,10 +1,13 @@
 #include "storage/guarded_iterator.h"
 
+#include <utility>
+
 namespace orrery::storage {
 
 GuardedIterator::GuardedIterator(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
-                                 const rocksdb::ReadOptions& options, bool guarded)
-    : iterator_(db->NewIterator(options, family)) {
+                                 const rocksdb::ReadOptions& options, bool guarded, ScanProgress* progress,
+                                 EndOfGap end_of_gap)
+    : iterator_(db->NewIterator(options, family)), progress_(progress), end_of_gap_(std::move(end_of_gap)) {
   if (!guarded) return;
   rocksdb::ReadOptions of_guard = options;
   of_guard.ignore_range_deletions = true;
@@ -19,6 +22,7 @@ void GuardedIterator::Seek(const rocksdb::Slice& from) {
 }
 
 void GuardedIterator::Next() {
+  if (progress_ != nullptr) progress_->CountRow();
   if (guard_ == nullptr) return iterator_->Next();
   if (guard_->Valid() && guard_->key() == iterator_->key()) guard_->Next();  // unless IsNear has moved it
   iterator_->Next();
@@ -38,8 +42,11 @@ void GuardedIterator::FollowWithGuard() {
   hidden_rows_ = 0;
   if (!iterator_->Valid() && !iterator_->status().ok()) return;
   while (guard_->Valid() && (!iterator_->Valid() || guard_->key().compare(iterator_->key()) < 0)) {
-    guard_->Next();
-    ++hidden_rows_;
+    constexpr uint64_t kRowsPerSeek = 32;
+    const bool may_seek = ++hidden_rows_ % kRowsPerSeek == 0 && end_of_gap_;
+    const std::string* const end = may_seek ? end_of_gap_(guard_->key()) : nullptr;
+    end != nullptr ? guard_->Seek(*end) : guard_->Next();
+    if (progress_ != nullptr) progress_->CountRow();
   }
   guard_status_ = guard_->status();
 }

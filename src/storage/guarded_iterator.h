@@ -4,7 +4,11 @@
 #include <rocksdb/iterator.h>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <string>
+
+#include "storage/scan_progress.h"
 
 namespace orrery::storage {
 
@@ -15,14 +19,17 @@ namespace orrery::storage {
 /// iterator seek again, and this seek forgets that another block could not be read (facebook/rocksdb#11786,
 /// fixed in 8.7). An iterator that ignores range deletions has no second seek. So while the database may have
 /// range deletions, a second iterator of this kind, the guard, walks along and reads the same blocks. It also
-/// has to pass the rows that the range has deleted, until they are compacted away.
+/// has to pass the rows that the range has deleted, until they are compacted away or known to be deleted.
 class GuardedIterator {
  public:
+  /// Returns the end of a range without visible rows that contains the key, or null if it knows none.
+  using EndOfGap = std::function<const std::string*(const rocksdb::Slice& key)>;
+
   GuardedIterator() = default;
   /// The bounds in the options must outlive this object. guarded: whether the database may have
-  /// range deletions.
+  /// range deletions. The last two arguments may be null.
   GuardedIterator(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family, const rocksdb::ReadOptions& options,
-                  bool guarded);
+                  bool guarded, ScanProgress* progress = nullptr, EndOfGap end_of_gap = nullptr);
 
   void Seek(const rocksdb::Slice& from);
   void Next();
@@ -45,6 +52,8 @@ class GuardedIterator {
   std::unique_ptr<rocksdb::Iterator> guard_;  // null if not needed
   rocksdb::Status guard_status_;
   uint64_t hidden_rows_ = 0;
+  ScanProgress* progress_ = nullptr;
+  EndOfGap end_of_gap_;
 };
 
 }  // namespace orrery::storage

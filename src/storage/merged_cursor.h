@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -13,27 +14,33 @@ namespace orrery::storage {
 /// entries, and deleted keys are left out. Must not be used after the next change of the batch.
 class MergedCursor final : public Cursor {
  public:
-  /// committed: a cursor over the same table, with the same prefix and start. REQUIRES: start >= prefix.
-  MergedCursor(std::unique_ptr<Cursor> committed, const PendingBatch& pending, Table table,
+  /// Opens a cursor over the table's committed entries.
+  using ScanCommitted =
+      std::function<std::unique_ptr<Cursor>(std::string_view prefix, std::string_view start)>;
+  /// REQUIRES: start >= prefix.
+  MergedCursor(ScanCommitted scan_committed, const PendingBatch& pending, Table table,
                std::string_view prefix, std::string_view start);
 
   bool Valid() const override { return at_ != Source::kNowhere; }
   void Next() override;
   std::string_view key() const override;
   std::string_view value() const override;
-  Status status() const override { return committed_->status(); }
+  Status status() const override { return committed_ != nullptr ? committed_->status() : Status::Ok(); }
   /// The number of pending deletions that the cursor has passed.
   size_t skipped() const { return skipped_; }
 
  private:
   enum class Source : uint8_t { kNowhere, kCommitted, kPending };
 
+  void SeekCommitted(std::string_view from);
   void Settle();
+  bool HasCommitted() const { return committed_ != nullptr && committed_->Valid(); }
   bool AtPendingEnd() const {
     return next_pending_ == pending_end_ || !next_pending_->first.starts_with(prefix_);
   }
 
-  std::unique_ptr<Cursor> committed_;
+  const ScanCommitted scan_committed_;
+  std::unique_ptr<Cursor> committed_;  // null if the batch deletes all the rest
   const PendingBatch& pending_;
   const Table table_;
   const std::string prefix_;

@@ -17,6 +17,10 @@ void Recycle(std::string* s) {
   }
 }
 
+bool IsBeforeEnd(std::string_view key, std::string_view end) {
+  return end.empty() || key < end;
+}
+
 }  // namespace
 
 std::string PrefixEnd(std::string_view prefix) {
@@ -51,7 +55,12 @@ void PendingBatch::Delete(Table table, std::string_view key, uint64_t hash) {
 PendingBatch::Change& PendingBatch::Obtain(Table table, std::string_view key, uint64_t hash) {
   const auto is_match = [&](uint32_t id) { return entries_[id]->table == table && entries_[id]->key == key; };
   const uint32_t found = index_.Find(hash, is_match);
-  if (found != HashIndex::kNone) return *entries_[found];
+  PerTable& of = Of(table);
+  if (found != HashIndex::kNone) {
+    Change& change = *entries_[found];
+    if (change.deleted && !of.prefixes.empty()) of.order.emplace(change.key, found);
+    return change;
+  }
 
   if (used_ == entries_.size()) entries_.push_back(std::make_unique<Change>());
   Change& change = *entries_[used_];
@@ -60,7 +69,6 @@ PendingBatch::Change& PendingBatch::Obtain(Table table, std::string_view key, ui
   change.table = table;
   const auto id = static_cast<uint32_t>(used_++);
   index_.Insert(hash, id);
-  PerTable& of = Of(table);
   ++of.changes;
   if (of.is_ordered) of.order.emplace(change.key, id);
   return change;
@@ -83,30 +91,33 @@ const PendingBatch::Ordered& PendingBatch::InOrder(Table table) const {
   return of.order;
 }
 
-void PendingBatch::DeletePrefix(Table table, std::string_view prefix) {
-  const Ordered& order = InOrder(table);
-  for (auto it = order.lower_bound(prefix); it != order.end() && it->first.starts_with(prefix); ++it) {
-    entries_[it->second]->deleted = true;
-    entries_[it->second]->value.clear();
+void PendingBatch::DeletePrefix(Table table, std::string_view prefix, std::string_view end) {
+  if (!end.empty() && end == prefix) return;
+  std::string until = end.empty() ? PrefixEnd(prefix) : std::string(end);
+  PerTable& of = Of(table);
+  auto change = InOrder(table).lower_bound(prefix);
+  for (; change != of.order.end() && IsBeforeEnd(change->first, until); change = of.order.erase(change)) {
+    entries_[change->second]->deleted = true;
+    entries_[change->second]->value.clear();
   }
-  if (InDeletedPrefix(table, prefix)) return;
-  Prefixes& prefixes = Of(table).prefixes;
-  auto it = prefixes.lower_bound(prefix);
-  while (it != prefixes.end() && it->starts_with(prefix)) {
-    it = prefixes.erase(it);
-    --prefix_count_;
+  // Joins all ranges that overlap with the new one.
+  std::string begin(prefix);
+  auto range = of.prefixes.upper_bound(prefix);
+  if (DeletedUntil(table, prefix) != nullptr) begin = (--range)->first;
+  for (; range != of.prefixes.end() && IsBeforeEnd(range->first, until); --prefix_count_) {
+    if (!until.empty() && IsBeforeEnd(until, range->second)) until = range->second;
+    range = of.prefixes.erase(range);
   }
-  prefixes.emplace_hint(it, prefix);
+  of.prefixes.emplace_hint(range, std::move(begin), std::move(until));
   ++prefix_count_;
 }
 
-bool PendingBatch::InDeletedPrefix(Table table, std::string_view key) const {
+const std::string* PendingBatch::DeletedUntil(Table table, std::string_view key) const {
   const Prefixes& prefixes = Of(table).prefixes;
-  if (prefixes.empty()) return false;
-  // Only the last prefix that does not sort after the key can match. If an earlier one matched, all strings
-  // between it and the key would begin with it, but no prefix begins with another one.
   const auto after = prefixes.upper_bound(key);
-  return after != prefixes.begin() && key.starts_with(*std::prev(after));
+  if (after == prefixes.begin()) return nullptr;
+  const std::string& end = std::prev(after)->second;
+  return IsBeforeEnd(key, end) ? &end : nullptr;
 }
 
 void PendingBatch::Clear() {

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -42,15 +41,17 @@ class PendingBatch {
   };
   /// Maps each changed key to the id of its change (see change()).
   using Ordered = std::map<std::string_view, uint32_t>;
-  /// Sorted. No prefix begins with another one.
-  using Prefixes = std::set<std::string, std::less<>>;
+  /// Maps each prefix to the end of its deleted keys (empty: the end of the table). These ranges do not
+  /// overlap, and none goes beyond its prefix.
+  using Prefixes = std::map<std::string, std::string, std::less<>>;
 
   /// hash: HashRow(table, key).
   void Put(Table table, std::string_view key, uint64_t hash, std::string_view value);
   /// Like Put, but takes over a large value instead of copying it.
   void PutOwned(Table table, std::string_view key, uint64_t hash, std::string value);
   void Delete(Table table, std::string_view key, uint64_t hash);
-  void DeletePrefix(Table table, std::string_view prefix);
+  /// See RowStore::DeletePrefix.
+  void DeletePrefix(Table table, std::string_view prefix, std::string_view end = {});
   void Clear();
 
   /// The total size of all values that were put, including those that were replaced or deleted since.
@@ -61,10 +62,12 @@ class PendingBatch {
 
   /// The last change of the key, or null. If it is null, the key may still have a deleted prefix.
   const Change* Find(Table table, std::string_view key, uint64_t hash) const;
-  bool InDeletedPrefix(Table table, std::string_view key) const;
+  /// If DeletePrefix has deleted the key, the end of that range, as in Prefixes. Otherwise null.
+  const std::string* DeletedUntil(Table table, std::string_view key) const;
 
   const Prefixes& deleted_prefixes(Table table) const { return Of(table).prefixes; }
-  /// The table's changes, sorted by key. The reference and its iterators are valid until Clear.
+  /// The table's changes, sorted by key, except those that DeletePrefix has undone. Iterators are valid until
+  /// the next DeletePrefix or Clear.
   const Ordered& InOrder(Table table) const;
   const Change& change(uint32_t id) const { return *entries_[id]; }
 

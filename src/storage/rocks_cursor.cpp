@@ -37,11 +37,12 @@ class SkipCount {
 
 RocksCursor::RocksCursor(std::shared_ptr<RocksInstance> instance, Table table, std::string_view prefix,
                          std::string_view start, const rocksdb::Snapshot* snapshot,
-                         DeletedRanges* deleted_ranges)
+                         DeletedRanges* deleted_ranges, ScanProgress* progress)
     : instance_(std::move(instance)),
       table_(table),
       deleted_ranges_(DeletedRanges::Covers(table) && DeletedRanges::IsOfOneSlot(prefix) ? deleted_ranges
                                                                                          : nullptr),
+      progress_(progress),
       prefix_(prefix),
       end_(PrefixEnd(prefix)),
       end_slice_(end_),
@@ -60,8 +61,11 @@ void RocksCursor::Open(uint64_t skips_max) {
   options.total_order_seek = is_wide || !HasPrefixFilter(table_);
   // A walk over a whole slot or table must not push frequently used blocks out of the cache.
   options.fill_cache = !is_wide || !HasPrefixFilter(table_);
+  const auto end_of_gap = [this](const rocksdb::Slice& key) {
+    return deleted_ranges_ != nullptr ? deleted_ranges_->EndOf(table_, ToView(key)) : nullptr;
+  };
   iterator_ = GuardedIterator(&instance_->db(), instance_->family(table_), options,
-                              instance_->may_have_range_deletions());
+                              instance_->may_have_range_deletions(), progress_, end_of_gap);
 }
 
 // Moves the iterator to the first entry at or after `from`, and notes a long gap on the way. Returns false if
@@ -162,7 +166,8 @@ Result<std::optional<std::string>> RocksSnapshot::Get(Table table, std::string_v
 
 std::unique_ptr<Cursor> RocksSnapshot::Scan(Table table, std::string_view prefix,
                                             std::string_view from) const {
-  return std::make_unique<RocksCursor>(instance_, table, prefix, std::max(prefix, from), snapshot_, nullptr);
+  return std::make_unique<RocksCursor>(instance_, table, prefix, std::max(prefix, from), snapshot_, nullptr,
+                                       nullptr);
 }
 
 }  // namespace orrery::storage

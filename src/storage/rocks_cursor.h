@@ -18,11 +18,13 @@ namespace orrery::storage {
 ///   - snapshot: if null, the cursor shows what is committed when it is created.
 ///   - deleted_ranges: the cursor skips these ranges, and adds new ones that it finds. If null, it passes all
 ///     deleted entries one by one. Must outlive the cursor.
+///   - progress: may be null. Must outlive the cursor.
 class RocksCursor final : public Cursor {
  public:
   /// REQUIRES: start >= prefix.
   RocksCursor(std::shared_ptr<RocksInstance> instance, Table table, std::string_view prefix,
-              std::string_view start, const rocksdb::Snapshot* snapshot, DeletedRanges* deleted_ranges);
+              std::string_view start, const rocksdb::Snapshot* snapshot, DeletedRanges* deleted_ranges,
+              ScanProgress* progress);
 
   bool Valid() const override;
   void Next() override;
@@ -42,6 +44,7 @@ class RocksCursor final : public Cursor {
   const std::shared_ptr<RocksInstance> instance_;
   const Table table_;
   DeletedRanges* const deleted_ranges_;
+  ScanProgress* const progress_;
   const std::string prefix_;
   const std::string end_;
   const rocksdb::Slice end_slice_;  // RocksDB keeps its address

@@ -19,6 +19,8 @@ namespace {
 // two. Otherwise, the prefix becomes a range deletion, which slows down all walks (GuardedIterator) until it
 // is compacted away.
 constexpr size_t kSingleDeletionsMax = 1024;
+// The same for the first keys of a prefix. Streams are trimmed all the time, by up to 10,000 entries.
+constexpr size_t kSingleTrimmedKeysMax = 16 * 1024;
 constexpr size_t kLargeBatchBytes = size_t{1} << 20;
 
 }  // namespace
@@ -50,6 +52,7 @@ RocksRowStore::RocksRowStore(RocksEngine* engine, ShardOptions options)
       counters_(engine->AddShard()),
       instance_(engine->instance()),
       cache_(options.row_cache_bytes),
+      scan_progress_(std::move(options.on_scan_progress)),
       self_(std::make_shared<RocksRowStore*>(this)) {}
 
 RocksRowStore::~RocksRowStore() {
@@ -95,7 +98,8 @@ void RocksRowStore::ForgetLastRead() const {
 std::unique_ptr<Cursor> RocksRowStore::ScanCommitted(Table table, std::string_view prefix,
                                                      std::string_view start) const {
   if (instance_ == nullptr) return std::make_unique<FailedCursor>(failure());
-  return std::make_unique<RocksCursor>(instance_, table, prefix, start, nullptr, &deleted_ranges_);
+  return std::make_unique<RocksCursor>(instance_, table, prefix, start, nullptr, &deleted_ranges_,
+                                       &scan_progress_);
 }
 
 std::unique_ptr<Snapshot> RocksRowStore::SnapshotCommitted() const {
@@ -138,28 +142,31 @@ void RocksRowStore::ClearGathered(size_t value_bytes) {
 Status RocksRowStore::GatherDeletedPrefixes(const PendingBatch& batch) {
   for (size_t i = 0; i < kTableCount; ++i) {
     const auto table = static_cast<Table>(i);
-    for (const std::string& prefix : batch.deleted_prefixes(table)) {
-      Status gathered = GatherDeletedPrefix(table, prefix);
+    for (const auto& [prefix, end] : batch.deleted_prefixes(table)) {
+      Status gathered = GatherDeletedPrefix(table, prefix, end);
       if (!gathered.ok()) return gathered;
     }
   }
   return Status::Ok();
 }
 
-Status RocksRowStore::GatherDeletedPrefix(Table table, std::string_view prefix) {
+Status RocksRowStore::GatherDeletedPrefix(Table table, std::string_view prefix, std::string_view end) {
   rocksdb::ColumnFamilyHandle* const family = instance_->family(table);
-  const std::string end = PrefixEnd(prefix);
+  size_t keys_max = end.starts_with(prefix) ? kSingleTrimmedKeysMax : kSingleDeletionsMax;
   // The journals of slots are deleted at every start. A range deletion would make walks slow from
   // the beginning.
-  const size_t keys_max = end.empty() || table == Table::kSlots ? SIZE_MAX : kSingleDeletionsMax;
+  if (end.empty() || table == Table::kSlots) keys_max = SIZE_MAX;
   gathered_.SetSavePoint();
-  RocksCursor cursor(instance_, table, prefix, prefix, nullptr, &deleted_ranges_);
-  for (size_t keys = 0; cursor.Valid() && keys < keys_max; cursor.Next(), ++keys) {
+  RocksCursor cursor(instance_, table, prefix, prefix, nullptr, &deleted_ranges_, &scan_progress_);
+  const auto has_more = [&] { return cursor.Valid() && (end.empty() || cursor.key() < end); };
+  // Overlapping range deletions are slow in RocksDB, so each trim of a stream begins after the last one.
+  const std::string begin(has_more() ? cursor.key() : prefix);
+  for (size_t keys = 0; has_more() && keys < keys_max; cursor.Next(), ++keys) {
     if (IsCached(table)) cache_.Erase(table, cursor.key(), HashRow(table, cursor.key()));
     gathered_.Delete(family, ToSlice(cursor.key())).PermitUncheckedError();  // has no size limit
   }
   Status walked = cursor.status();
-  if ((walked.ok() && !cursor.Valid()) || end.empty()) {
+  if ((walked.ok() && !has_more()) || end.empty()) {
     gathered_.PopSavePoint().PermitUncheckedError();
     return walked;
   }
@@ -168,7 +175,7 @@ Status RocksRowStore::GatherDeletedPrefix(Table table, std::string_view prefix) 
   gathered_.RollbackToSavePoint().PermitUncheckedError();
   if (IsCached(table)) cache_.ErasePrefix(prefix);
   instance_->NoteRangeDeletion();
-  return FromRocks(gathered_.DeleteRange(family, ToSlice(prefix), ToSlice(end)), "delete a range");
+  return FromRocks(gathered_.DeleteRange(family, ToSlice(begin), ToSlice(end)), "delete a range");
 }
 
 void RocksRowStore::GatherChanges(const PendingBatch& batch) {
@@ -222,8 +229,7 @@ void RocksRowStore::CacheWritten(const PendingBatch& batch) {
 // A deleted prefix has no committed entries, whether its keys were deleted one by one or as a range.
 void RocksRowStore::UpdateGaps(const PendingBatch& batch) {
   for (const Table table : {Table::kRows, Table::kExpiry, Table::kIndex}) {
-    for (const std::string& prefix : batch.deleted_prefixes(table))
-      deleted_ranges_.Note(table, prefix, PrefixEnd(prefix));
+    for (const auto& [prefix, end] : batch.deleted_prefixes(table)) deleted_ranges_.Note(table, prefix, end);
   }
   if (deleted_ranges_.empty()) return;
   batch.ForEachChange([&](const PendingBatch::Change& change) {

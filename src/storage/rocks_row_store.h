@@ -14,6 +14,7 @@
 #include "storage/deleted_ranges.h"
 #include "storage/rocks_engine.h"
 #include "storage/row_cache.h"
+#include "storage/scan_progress.h"
 
 namespace orrery::storage {
 
@@ -54,7 +55,7 @@ class RocksRowStore final : public BufferedRowStore {
 
   void ClearGathered(size_t value_bytes);
   Status GatherDeletedPrefixes(const PendingBatch& batch);
-  Status GatherDeletedPrefix(Table table, std::string_view prefix);
+  Status GatherDeletedPrefix(Table table, std::string_view prefix, std::string_view end);
   void GatherChanges(const PendingBatch& batch);
   void PrefetchRows(const PendingBatch& batch) const;
   Status WriteGathered(Durability durability);
@@ -69,6 +70,7 @@ class RocksRowStore final : public BufferedRowStore {
   uint64_t opening_ = 1;                     // the number of instances that this store has used
   mutable RowCache cache_;
   mutable DeletedRanges deleted_ranges_;
+  mutable ScanProgress scan_progress_;
   mutable std::optional<rocksdb::PinnableSlice> last_read_{std::in_place};
   rocksdb::WriteBatch gathered_;
   bool gathered_large_ = false;  ///< gathered_ has memory for a batch with large values

@@ -134,6 +134,9 @@ TEST(DeletedRanges, WalksFindTheSameRowsAsAMap) {
       const std::string prefix = Numbered(at).substr(0, 4 + random.Below(4));
       harness->shard().DeletePrefix(kTable, prefix);
       std::erase_if(model, [&](const auto& row) { return row.first.starts_with(prefix); });
+    } else if (random.OneIn(100)) {
+      harness->shard().DeletePrefix(kTable, "sl", Numbered(at));
+      model.erase(model.begin(), model.lower_bound(Numbered(at)));
     } else {
       put(at);
     }
@@ -191,14 +194,14 @@ TEST(DeletedRanges, RowsUnderARangeDeletionArePassedOnceAtMost) {
   RowStore& store = harness->shard();
   for (int i = 0; i < 10'000; ++i) store.Put(kTable, Numbered(i), "value");
   ASSERT_TRUE(store.Commit(Durability::kMemory).ok());
-  store.DeletePrefix(kTable, "sl");
+  store.DeletePrefix(kTable, "sl0");  // scans begin before it
   const Rows rows = {{Numbered(3'000), "a"}, {Numbered(3'005), "b"}, {Numbered(6'000), "c"}};
   for (const auto& [key, value] : rows) store.Put(kTable, key, value);
   ASSERT_TRUE(store.Commit(Durability::kMemory).ok());
-  EXPECT_LT(BytesReadBy(store, rows), 2'000u);
+  EXPECT_LT(BytesReadBy(store, rows), 3'000u);
   store.ForgetCachedRows();
   EXPECT_GT(BytesReadBy(store, rows), 100'000u);
-  EXPECT_LT(BytesReadBy(store, rows), 2'000u);
+  EXPECT_LT(BytesReadBy(store, rows), 3'000u);
 }
 
 }  // namespace

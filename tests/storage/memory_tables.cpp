@@ -33,8 +33,8 @@ void MemoryTables::Apply(const PendingBatch& batch) {
 
 void MemoryTables::ApplyPrefixes(const PendingBatch& batch, Table table, CommitRecord* record) {
   Keys& keys = tables_[static_cast<size_t>(table)];
-  for (const std::string& prefix : batch.deleted_prefixes(table)) {
-    for (auto it = keys.lower_bound(prefix); it != keys.end() && it->first.starts_with(prefix); ++it) {
+  for (const auto& [prefix, end] : batch.deleted_prefixes(table)) {
+    for (auto it = keys.lower_bound(prefix); it != keys.end() && (end.empty() || it->first < end); ++it) {
       if (!it->second.newest.deleted) AddVersion(table, it, {newest_, {}, true, false}, record);
     }
   }

@@ -37,7 +37,7 @@ TEST(PendingBatchTest, ClearRemovesEverythingAndReusesEntries) {
     EXPECT_FALSE(batch.Touches(Table::kNode));
     batch.Clear();
     EXPECT_EQ(batch.Find(Table::kRows, "1", HashRow(Table::kRows, "1")), nullptr);
-    EXPECT_FALSE(batch.InDeletedPrefix(Table::kSlots, "ab"));
+    EXPECT_EQ(batch.DeletedUntil(Table::kSlots, "ab"), nullptr);
     EXPECT_TRUE(batch.InOrder(Table::kRows).empty());
   }
 }
@@ -52,15 +52,18 @@ TEST(PendingBatchTest, ClearFreesTheMemoryOfLargeValues) {
   EXPECT_LE(batch.Find(Table::kRows, "k", hash)->value.capacity(), 512u);
 }
 
-TEST(PendingBatchTest, DeletedPrefixesNeverContainEachOther) {
+TEST(PendingBatchTest, DeletedPrefixesNeverOverlap) {
   PendingBatch batch;
-  for (const char* prefix : {"ab", "abc", "b", "a", "ba", "c"}) batch.DeletePrefix(Table::kRows, prefix);
-  EXPECT_EQ(batch.deleted_prefixes(Table::kRows), (PendingBatch::Prefixes{"a", "b", "c"}));
-  EXPECT_TRUE(batch.InDeletedPrefix(Table::kRows, "bzz"));
-  EXPECT_FALSE(batch.InDeletedPrefix(Table::kRows, "d"));
+  for (const char* prefix : {"ab", "abc", "b", "a", "ba", "dd", "df"})
+    batch.DeletePrefix(Table::kRows, prefix);
+  for (const char* end : {"dc", "dd5", "db"}) batch.DeletePrefix(Table::kRows, "d", end);
+  EXPECT_EQ(batch.deleted_prefixes(Table::kRows),
+            (PendingBatch::Prefixes{{"a", "b"}, {"b", "c"}, {"d", "de"}, {"df", "dg"}}));
+  EXPECT_EQ(*batch.DeletedUntil(Table::kRows, "bzz"), "c");
+  EXPECT_EQ(batch.DeletedUntil(Table::kRows, "de"), nullptr);
   batch.DeletePrefix(Table::kRows, "");
-  EXPECT_EQ(batch.deleted_prefixes(Table::kRows), (PendingBatch::Prefixes{""}));
-  EXPECT_TRUE(batch.InDeletedPrefix(Table::kRows, "d"));
+  EXPECT_EQ(batch.deleted_prefixes(Table::kRows), (PendingBatch::Prefixes{{"", ""}}));
+  EXPECT_EQ(*batch.DeletedUntil(Table::kRows, "de"), "");
   batch.Clear();
   EXPECT_TRUE(batch.empty());
 }

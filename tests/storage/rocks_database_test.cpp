@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "orrery/storage/may_have_any.h"
+#include "storage/scan_progress.h"
 #include "storage/store_harness.h"
 
 // What RocksDatabase does beyond the contract of all row stores.
@@ -278,6 +279,16 @@ TEST(RocksDatabaseOpenTest, ReportsWhyItFails) {
   ASSERT_FALSE(opened.ok());
   EXPECT_EQ(opened.status().code(), StatusCode::kIoError);
   EXPECT_NE(opened.status().message().find(options.path), std::string::npos);
+}
+
+TEST_F(RocksDatabaseTest, LongScansReportTheirProgress) {
+  int reports = 0;
+  const auto shard = database_->OpenShard({.post = nullptr, .on_scan_progress = [&] { ++reports; }});
+  for (uint64_t i = 0; i < 2 * ScanProgress::kRowsPerReport; ++i)
+    shard->Put(Table::kRows, NumberedKey(i), "");
+  ASSERT_TRUE(shard->Commit(Durability::kMemory).ok());
+  ReadAll(*shard, Table::kRows);
+  EXPECT_EQ(reports, 2);
 }
 
 }  // namespace

@@ -210,6 +210,20 @@ TEST_P(RowStoreContract, DeletedPrefixesMayContainEachOther) {
   EXPECT_EQ(ReadAll(store(), Table::kRows), (Rows{{"abcd", "4"}, {"b", "1"}}));
 }
 
+TEST_P(RowStoreContract, DeletePrefixStopsAtItsEnd) {
+  for (uint64_t i = 0; i < 20'000; ++i) store().Put(Table::kRows, NumberedKey(i), "old");
+  ASSERT_TRUE(store().Commit(Durability::kMemory).ok());
+  store().Put(Table::kRows, NumberedKey(7), "pending");
+  store().DeletePrefix(Table::kRows, "row", NumberedKey(19'999));
+  store().Put(Table::kRows, NumberedKey(7), "later");
+  const Rows left = {{NumberedKey(7), "later"}, {NumberedKey(19'999), "old"}};
+  EXPECT_EQ(ReadAll(store(), Table::kRows), left);
+  ASSERT_TRUE(store().Commit(Durability::kDisk).ok());
+  EXPECT_EQ(ReadOne(store(), Table::kRows, NumberedKey(19'998)), "(none)");
+  harness_->Restart();
+  EXPECT_EQ(ReadAll(store(), Table::kRows), left);
+}
+
 TEST_P(RowStoreContract, DeletePrefixDeletesManyRowsAtOnce) {
   Rows rows;
   for (int i = 0; i < 3000; ++i) rows.emplace_back("slot 1, row " + std::to_string(10000 + i), "value");

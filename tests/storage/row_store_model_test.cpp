@@ -87,6 +87,10 @@ void RowStoreModel::Change() {
   if (random_.OneIn(12)) {
     store.DeletePrefix(kTables[t], key);
     std::erase_if(model, [&](const auto& row) { return row.first.starts_with(key); });
+  } else if (random_.OneIn(12)) {
+    const std::string prefix = key.substr(0, 1 + random_.Below(key.size()));
+    store.DeletePrefix(kTables[t], prefix, key);
+    model.erase(model.lower_bound(prefix), model.lower_bound(key));
   } else if (random_.OneIn(3)) {
     store.Delete(kTables[t], key);
     model.erase(key);

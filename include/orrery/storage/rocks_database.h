@@ -54,6 +54,9 @@ struct ShardOptions {
   /// Runs a task on the shard's loop. Called on the database's sync thread. Empty: SyncSoon() syncs
   /// before it returns.
   std::function<void(std::function<void()>)> post;
+  /// Called after every few thousand rows that the shard's scans pass, so that a long command can send
+  /// heartbeats. Must not use the store. May be empty.
+  std::function<void()> on_scan_progress = nullptr;
 };
 
 /// The data of a node on disk: a RocksDB database with one column family for each Table, shared by the stores

@@ -92,8 +92,9 @@ class RowStore {
   /// Like Put, but takes over the value, so that a large one is not copied.
   virtual void PutOwned(Table table, std::string_view key, std::string value) { Put(table, key, value); }
   virtual void Delete(Table table, std::string_view key) = 0;
-  /// Deletes all keys that begin with prefix, including pending ones.
-  virtual void DeletePrefix(Table table, std::string_view prefix) = 0;
+  /// Deletes all keys that begin with prefix, including pending ones. If `end` is given, only those that sort
+  /// before it. REQUIRES: `end` is empty or begins with prefix.
+  virtual void DeletePrefix(Table table, std::string_view prefix, std::string_view end = {}) = 0;
   /// Like Snapshot::Scan, but includes pending changes. The cursor must not be used after the next change of
   /// the table or after Commit.
   virtual std::unique_ptr<Cursor> Scan(Table table, std::string_view prefix,

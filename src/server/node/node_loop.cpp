@@ -100,6 +100,7 @@ NodeLoop::NodeLoop(NodeShared* shared, size_t index, size_t count)
   storage::ShardOptions options;
   options.row_cache_bytes = shared_.config->Get()->row_cache_bytes / count;
   options.post = [this](std::function<void()> task) { loop().Post(std::move(task)); };
+  options.on_scan_progress = [this] { OnScanProgress(); };
   store_ = shared_.database->OpenShard(options);
 }
 
@@ -250,6 +251,11 @@ void NodeLoop::SignOfLife() {
   if (index_ == 0) shared_.control->SignOfLife();
   shard_->SendEarly();
   transport_->PushOutput();
+}
+
+// A short command or event may scan millions of rows. If it runs as a long step, heartbeats are sent already.
+void NodeLoop::OnScanProgress() {
+  if (shard_ && !side_thread_.is_running()) SignOfLife();
 }
 
 void NodeLoop::RunStep(size_t bytes, const std::function<void()>& step) {

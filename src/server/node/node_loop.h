@@ -155,6 +155,7 @@ class NodeLoop final : public runtime::PeerEvents,
   bool Refuse(const Redirection& redirection, Done* done);
   void EndTurn();
   void SignOfLife();
+  void OnScanProgress();
   void RunWithSigns(size_t bytes, const std::function<void()>& step);
   void WatchDisk();
   void WatchOtherLoops();

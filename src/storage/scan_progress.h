@@ -1,0 +1,25 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <utility>
+
+namespace orrery::storage {
+
+/// Counts the rows that the scans of one shard pass (ShardOptions::on_scan_progress). Used on one thread.
+class ScanProgress {
+ public:
+  static constexpr uint64_t kRowsPerReport = 16 * 1024;
+
+  explicit ScanProgress(std::function<void()> report) : report_(std::move(report)) {}
+
+  void CountRow() {
+    if (++rows_ % kRowsPerReport == 0 && report_) report_();
+  }
+
+ private:
+  std::function<void()> report_;
+  uint64_t rows_ = 0;
+};
+
+}  // namespace orrery::storage
