@@ -7,6 +7,9 @@
 namespace orrery::causality {
 namespace {
 
+// Added to the length of a scope's prefix. No key is that long.
+constexpr uint64_t kScopeHasEnd = uint64_t{1} << 32;
+
 std::string Bytes(const ScopeRemoval& scope) {
   std::string bytes;
   Encoder out(&bytes);
@@ -26,7 +29,9 @@ bool VoidedSet::Contains(std::string_view row_key, const CellId& id) const {
   if (cells_.contains(std::pair<std::string, CellId>(row_key, id))) return true;
   if (ORRERY_MUTATION("voided-by-bare-dot") && ContainsDot(cells_, id.dot)) return true;
   return std::any_of(scopes_.begin(), scopes_.end(), [&](const ScopeRemoval& scope) {
-    return row_key.starts_with(scope.prefix) && scope.covered.Covers(id.dot);
+    const bool contains = ORRERY_MUTATION("voided-scopes-have-no-end") ? row_key.starts_with(scope.prefix)
+                                                                       : scope.Contains(row_key);
+    return contains && scope.covered.Covers(id.dot);
   });
 }
 
@@ -74,13 +79,25 @@ VoidedSet VoidedSet::Decode(Decoder* in) {
 }
 
 void EncodeScope(const ScopeRemoval& scope, Encoder* out) {
-  out->PutBytes(scope.prefix);
+  out->PutVarint(scope.prefix.size() | (scope.end.empty() ? 0 : kScopeHasEnd));
+  out->PutRaw(scope.prefix);
+  if (!scope.end.empty()) {
+    out->PutBytes(std::string_view(scope.end).substr(scope.prefix.size()));
+    out->PutVarint(scope.rows);
+  }
   scope.covered.Encode(out);
 }
 
 ScopeRemoval DecodeScope(Decoder* in) {
   ScopeRemoval scope;
-  scope.prefix = in->GetBytes();
+  const uint64_t length = in->GetVarint();
+  scope.prefix = in->GetRaw(length & ~kScopeHasEnd);
+  if ((length & kScopeHasEnd) != 0) {
+    const std::string_view suffix = in->GetBytes();
+    if (suffix.empty()) in->Fail();
+    scope.end = scope.prefix + std::string(suffix);
+    scope.rows = in->GetVarint();
+  }
   scope.covered = SlotClock::Decode(in);
   return scope;
 }

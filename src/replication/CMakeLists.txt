@@ -9,7 +9,7 @@ orrery_module(replication
     messages/message_bodies_ownership.cpp messages/message_bodies_survey.cpp messages/messages.cpp messages/outbox.cpp
     messages/request.cpp messages/step.cpp
     replica/backlog.cpp replica/readable_rows.cpp replica/slot_damage.cpp replica/slot_journal.cpp
-    replica/slot_replica.cpp replica/slot_table.cpp
+    replica/slot_replica.cpp replica/slot_table.cpp replica/slot_trimming.cpp
     catalog/catalog.cpp catalog/catalog_format.cpp catalog/catalog_replica.cpp
     cluster/admission.cpp cluster/client_drain.cpp cluster/cluster_control.cpp cluster/departure.cpp
     cluster/cluster_view.cpp cluster/node_state.cpp cluster/reset_rule.cpp cluster/roster.cpp

@@ -21,6 +21,7 @@ orrery_module(storage
     rocks_scrubber.cpp
     rocks_wipe.cpp
     range_deletion_cleaner.cpp
+    range_removal.cpp
     row_cache.cpp
     row_key.cpp
     slot_memtable.cpp

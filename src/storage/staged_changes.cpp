@@ -1,7 +1,9 @@
 #include "storage/staged_changes.h"
 
+#include <algorithm>
 #include <utility>
 
+#include "orrery/storage/range_removal.h"
 #include "orrery/storage/row_key.h"
 #include "storage/buffered_row_store.h"
 
@@ -45,23 +47,43 @@ size_t StagedChanges::BytesOf(std::string_view row_key, const causality::Row& ro
   return sum;
 }
 
-// Commands read only kRows and kIndex, so the view's key counts and digests need not be exact.
 Status StagedChanges::RemoveScope(causality::ScopeRemoval scope) {
-  if (const auto one_type = SplitRowKey(scope.prefix)) {
-    const auto removed = observer_.OnElementsRemoved(slot_, one_type->key_prefix, one_type->tag, view_.get());
-    if (!removed.ok()) return removed.status();
-  }
-  const std::string prefix = WithSlot(slot_, scope.prefix);
-  view_->DeletePrefix(Table::kRows, prefix);
-  view_->DeletePrefix(Table::kIndex, prefix);
+  if (Status s = scope.end.empty() ? RemoveAllUnder(scope.prefix) : RemoveUpToEnd(scope); !s.ok()) return s;
   auto change = changes_.lower_bound(scope.prefix);
-  while (change != changes_.end() && change->first.starts_with(scope.prefix)) {
+  while (change != changes_.end() && scope.Contains(change->first)) {
     bytes_ -= BytesOf(change->first, change->second.update.after);
     change = changes_.erase(change);
   }
   bytes_ += BytesOf(scope.prefix, {});
-  scopes_.emplace(std::move(scope.prefix), std::move(scope.covered));
+  // Of two scopes with the same prefix, one includes the other.
+  const auto [entry, is_first] = scopes_.try_emplace(scope.prefix, scope);
+  if (causality::ScopeRemoval& both = entry->second; !is_first && !both.end.empty()) {
+    both.rows = scope.end.empty() ? 0 : both.rows + scope.rows;
+    both.end = scope.end.empty() ? scope.end : std::max(both.end, scope.end);
+  }
   return Status::Ok();
+}
+
+// Commands read only kRows and kIndex, so the view's key counts and digests need not be exact.
+Status StagedChanges::RemoveAllUnder(std::string_view prefix) {
+  if (const auto one_type = SplitRowKey(prefix)) {
+    const auto removed = observer_.OnElementsRemoved(slot_, one_type->key_prefix, one_type->tag, view_.get());
+    if (!removed.ok()) return removed.status();
+  }
+  for (const Table table : {Table::kRows, Table::kIndex}) view_->DeletePrefix(table, WithSlot(slot_, prefix));
+  return Status::Ok();
+}
+
+Status StagedChanges::RemoveUpToEnd(causality::ScopeRemoval scope) {
+  scope.covered.Raise(dot_);  // the cells of earlier commands go, too
+  const auto observe = [this](std::string_view row_key, const StoredRow& before,
+                              const causality::Row& after) {
+    return observer_.OnRowChange({slot_, row_key, before.row, after}, view_.get());
+  };
+  observer_.BeginEvent();
+  Status status = RemoveRange(slot_, scope, view_.get(), observe);
+  observer_.EndEvent(view_.get());
+  return status;
 }
 
 Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<causality::CellId>& removed,
@@ -85,7 +107,7 @@ Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<ca
 }
 
 void StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* rows) {
-  for (auto& [prefix, covered] : scopes_) event->scopes.push_back({prefix, std::move(covered)});
+  for (auto& [prefix, scope] : scopes_) event->scopes.push_back(std::move(scope));
   for (auto& [row_key, change] : changes_) {
     std::vector<causality::Cell> added = change.update.after.CellsOf(dot_);
     if (added.empty() && change.removed.empty()) continue;

@@ -41,13 +41,16 @@ class StagedChanges {
     RowUpdate update;
   };
 
+  Status RemoveAllUnder(std::string_view prefix);
+  Status RemoveUpToEnd(causality::ScopeRemoval scope);
+
   std::unique_ptr<RowStore> view_;
   RowObserver& observer_;
   SlotId slot_;
   causality::Dot dot_;
   size_t bytes_ = 0;
-  std::map<std::string, causality::SlotClock> scopes_;  ///< by prefix
-  std::map<std::string, Change> changes_;               ///< by row key
+  std::map<std::string, causality::ScopeRemoval> scopes_;  ///< by prefix
+  std::map<std::string, Change> changes_;                  ///< by row key
 };
 
 }  // namespace orrery::storage

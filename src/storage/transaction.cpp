@@ -1,9 +1,9 @@
 #include "orrery/storage/transaction.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
-#include <tuple>
 #include "orrery/base/marks.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/slot_row_key.h"
@@ -99,7 +99,7 @@ Transaction::Touched& Transaction::Load(std::string_view row_key) {
     touched.before = StoredRow();
   }
   // A scope removes everything that the clock before this event covers, which includes all stored cells.
-  if (!scopes_.empty() && IsRemoved(row_key)) touched.Modify().cells.clear();
+  if (!scopes_.empty() && IsInScope(row_key)) touched.Modify().cells.clear();
   touched.stood = touched.row().HasValue();
   return touched;
 }
@@ -125,7 +125,12 @@ template <typename OnRow, typename OnBytes>
 void Transaction::Walk(std::string_view prefix, std::string_view from, const OnRow& on_row,
                        const OnBytes& on_bytes) {
   const std::string slot = SlotPrefix(context_.slot);
-  const std::string start = from.empty() ? std::string() : slot + std::string(from);
+  std::string_view first_stored = std::max(prefix, from);
+  for (const causality::ScopeRemoval& scope : scopes_) {
+    if (scope.Contains(first_stored) && !scope.end.empty() && scope.end.starts_with(prefix))
+      first_stored = scope.end;
+  }
+  const std::string start = slot + std::string(first_stored);
   auto cursor = store_->Scan(Table::kRows, slot + std::string(prefix), start);
   auto own = touched_.lower_bound(std::max(prefix, from));
   const auto own_valid = [&] { return own != touched_.end() && own->first.starts_with(prefix); };
@@ -138,7 +143,7 @@ void Transaction::Walk(std::string_view prefix, std::string_view from, const OnR
       if (!row.empty() && !on_row(current->first, row)) return;
       continue;
     }
-    if (!IsRemoved(stored) && !on_bytes(stored, cursor->value())) return;
+    if (!IsInScope(stored) && !on_bytes(stored, cursor->value())) return;
     cursor->Next();
   }
   if (!cursor->status().ok()) status_ = cursor->status();
@@ -165,17 +170,6 @@ void Transaction::ScanShown(std::string_view prefix, std::string_view from, cons
   Walk(prefix, from, visit_row, [&](std::string_view row_key, std::string_view bytes) {
     if (const auto value = causality::SoleValue(bytes)) return visit(row_key, {value, nullptr});
     return !Decode(bytes, &decoded) || visit_row(row_key, decoded);
-  });
-}
-
-void Transaction::ScanAndKeep(std::string_view prefix, const Visitor& visit) {
-  Walk(prefix, {}, visit, [&](std::string_view row_key, std::string_view bytes) {
-    StoredRow stored;
-    if (Status s = DecodeStoredRow(row_key, bytes, &stored); !s.ok()) return Fail(std::move(s)), false;
-    Touched& touched = touched_[std::string(row_key)];
-    touched.before = std::move(stored);
-    touched.stood = touched.row().HasValue();
-    return visit(row_key, touched.row());
   });
 }
 
@@ -286,18 +280,41 @@ void Transaction::Clear(std::string_view row_key) {
 }
 
 void Transaction::RemoveScope(std::string_view prefix) {
-  for (auto it = touched_.lower_bound(prefix); it != touched_.end() && it->first.starts_with(prefix); ++it) {
+  AddScope({std::string(prefix), *context_.clock});
+}
+
+void Transaction::RemoveUpTo(std::string_view prefix, std::string end, uint64_t shown) {
+  uint64_t stored = shown;
+  VisitOwn(prefix, [&](std::string_view row_key, bool stood, const Row& now) {
+    if (row_key < end) stored = stored + (stood ? 1 : 0) - (now.HasValue() ? 1 : 0);
+  });
+  AddScope({std::string(prefix), *context_.clock, std::move(end), stored});
+}
+
+void Transaction::AddScope(causality::ScopeRemoval scope) {
+  for (auto it = touched_.lower_bound(scope.prefix); it != touched_.end() && scope.Contains(it->first);
+       ++it) {
     if (it->second.attached) continue;
     it->second.Modify().cells.clear();
     it->second.removed.clear();
     it->second.stood = false;
   }
-  scopes_.push_back({std::string(prefix), *context_.clock});
+  scopes_.push_back(std::move(scope));
 }
 
-bool Transaction::IsRemoved(std::string_view row_key) const {
-  return std::any_of(scopes_.begin(), scopes_.end(),
-                     [&](const causality::ScopeRemoval& scope) { return row_key.starts_with(scope.prefix); });
+bool Transaction::IsInScope(std::string_view row_key) const {
+  return std::ranges::any_of(scopes_, [&](const auto& scope) { return scope.Contains(row_key); });
+}
+
+bool Transaction::IsRemoved(std::string_view prefix) const {
+  return std::ranges::any_of(scopes_,
+                             [&](const auto& scope) { return scope.end.empty() && scope.Contains(prefix); });
+}
+
+uint64_t Transaction::RowsRemovedUnder(std::string_view prefix) const {
+  uint64_t sum = 0;
+  for (const auto& scope : scopes_) sum += scope.prefix.starts_with(prefix) ? scope.rows : 0;
+  return sum;
 }
 
 void Transaction::NoteCollection(std::string_view row_key) {

@@ -32,6 +32,7 @@ bool GroupCursor::HasAllSeenBy(const Watermark& mark) const {
 }
 
 bool GroupCursor::MayLackDeliveredEntries() const {
+  if (ORRERY_MUTATION("entries-on-their-way-count-as-deleted")) return false;
   return !std::all_of(marks_.begin(), marks_.end(),
                       [&](const Watermark& mark) { return HasAllSeenBy(mark); });
 }
@@ -41,7 +42,8 @@ bool GroupCursor::MayLackDeliveredEntries() const {
 // Two sides may have used the same ID. Each of their entries is due, unless both have the same fields.
 bool GroupCursor::IsDue(StreamId id, const Cell& cell, const Row& row) const {
   for (const Cell& twin : row.cells) {
-    if (&twin != &cell && twin.payload != cell.payload) continue;
+    if (&twin != &cell && twin.payload != cell.payload && !ORRERY_MUTATION("equal-ids-delivered-once"))
+      continue;
     const auto covers = [&](const Watermark& mark) {
       return id <= mark.position.last_delivered && mark.HasSeen(twin.dot);
     };
@@ -100,13 +102,18 @@ bool GroupCursor::HasGapFrom(StreamId id, const StreamState& state) const {
 }
 
 std::optional<uint64_t> GroupCursor::Lag() const {
-  const StreamId last = position().last_delivered;
-  // The counters do not add up the two sides of a partition.
-  if (const StreamRange range = DueRange(); marks_.size() > 1 || FirstDue({range.first, last})) {
-    uint64_t due = 0;
-    VisitDue(range, [&](StreamId, std::string_view) { return ++due, true; });
-    return due;
+  const StreamRange range = DueRange();
+  // The counters do not add up the two sides of a partition. They must never hide that there is work left.
+  if (marks_.size() == 1 && !FirstDue({range.first, position().last_delivered})) {
+    if (const auto lag = LagByCounters(); lag != 0U) return lag;
   }
+  uint64_t due = 0;
+  VisitDue(range, [&](StreamId, std::string_view) { return ++due, true; });
+  return due;
+}
+
+std::optional<uint64_t> GroupCursor::LagByCounters() const {
+  const StreamId last = position().last_delivered;
   const StreamState state = stream_.State();
   if (state.entries_added == 0) return 0;
   std::optional<uint64_t> read = position().entries_read;

@@ -105,6 +105,7 @@ void KeyView::CountRows(Collections* found) const {
     if (!any || (transaction_->changed() && transaction_->IsRemoved(TagPrefix(tag)))) continue;
     found->has_rows[i] = true;
     found->elements[i] = summary.of(tag).elements;
+    if (transaction_->changed()) found->elements[i] -= transaction_->RowsRemovedUnder(TagPrefix(tag));
     found->newest[i] = summary.of(tag).newest;
     found->newest_is_exact[i] = summary.of(tag).newest_is_exact;
     if (tag == RowTag::kHash &&

@@ -142,9 +142,10 @@ Status IndexStreamRow(const storage::ObservedChange& change, std::string_view el
 
 uint64_t CountEntries(storage::Transaction* transaction, std::string_view stream) {
   uint64_t count = 0;
-  if (!transaction->IsRemoved(stream))
-    count =
-        ReadSummary(transaction, stream.substr(0, stream.size() - 1)).of(storage::RowTag::kStream).entries;
+  if (!transaction->IsRemoved(stream)) {
+    const KeySummary summary = ReadSummary(transaction, stream.substr(0, stream.size() - 1));
+    count = summary.of(storage::RowTag::kStream).entries - transaction->RowsRemovedUnder(stream);
+  }
   transaction->VisitOwn(PartPrefix(stream, StreamPart::kEntry),
                         [&](std::string_view, bool stood, const Row& now) {
                           count = count + (now.HasValue() ? 1 : 0) - (stood ? 1 : 0);

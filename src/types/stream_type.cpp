@@ -154,7 +154,7 @@ std::optional<StreamId> StreamKey::Append(std::optional<uint64_t> ms, std::optio
   if (!sequence && (tag != 0 || state.last_id_is_tagged)) id.sequence = TaggedSequence(id.sequence, tag);
   const std::string key = EntryKey(prefix_, id);
   // The last ID proves nothing: an entry may have outlived a concurrent DEL.
-  if (id > StreamIdBound()) transaction().NoteAbsent(key);
+  if (id > StreamIdBound() || ORRERY_MUTATION("new-ids-presumed-unused")) transaction().NoteAbsent(key);
   transaction().AddValue(key, std::move(fields));
   state.last_id = id;
   state.last_id_is_tagged = tag != 0;
@@ -172,50 +172,14 @@ bool StreamKey::Erase(StreamId id) {
   return true;
 }
 
-void StreamKey::TrimEntry(StreamId id) {
-  // After a concurrent DEL, the entries may be all that is left of the stream.
+// After a concurrent DEL, the entries may be all that is left of the stream.
+void StreamKey::KeepState() {
   if (transaction().Get(state_key_).empty()) SetState(State());
+}
+
+void StreamKey::TrimEntry(StreamId id) {
+  KeepState();
   transaction().Clear(EntryKey(prefix_, id));
-}
-
-// One range removal, which reads no entry. REQUIRES: the stream has no groups.
-void StreamKey::RemoveAllEntries() {
-  const StreamState state = State();
-  transaction().RemoveScope(prefix_);
-  SetState(state);
-  Changed();
-}
-
-uint64_t StreamKey::Trim(const TrimRule& rule) {
-  const uint64_t length = Length();
-  if (length <= rule.keep) return 0;
-  // A limit below one node would let the stream grow forever. Redis's nodes are smaller if entries are large.
-  const bool rounds =
-      rule.is_approximate && (rule.limit >= kStreamNodeEntries || length - rule.keep < kStreamNodeEntries);
-  const uint64_t gone = rounds ? State().entries_added - length : 0;
-  const auto round_down = [&](uint64_t count) {
-    if (!rounds || count == length) return count;
-    return count - std::min(count, (gone + count) % kStreamNodeEntries);
-  };
-  const uint64_t most = round_down(std::min(length - rule.keep, rule.limit));
-  if (most == 0) return 0;
-  const bool takes_all =
-      most == length && (!rule.min_id || *rule.min_id > std::max(StreamIdBound(), State().last_id));
-  if (takes_all && length > kStreamNodeEntries && GroupNames().empty()) {
-    RemoveAllEntries();
-    return length;
-  }
-  std::vector<StreamId> ids;
-  transaction().ScanAndKeep(PartPrefix(prefix_, StreamPart::kEntry),
-                            [&](std::string_view key, const causality::Row&) {
-                              const StreamId id = IdOfRow(key);
-                              if (rule.min_id && id >= *rule.min_id) return false;
-                              ids.push_back(id);
-                              return ids.size() < most;
-                            });
-  ids.resize(round_down(ids.size()));
-  for (const StreamId id : ids) TrimEntry(id);
-  return ids.size();
 }
 
 }  // namespace orrery::types

@@ -24,6 +24,13 @@ TEST(VoidedSetTest, AScopeMatchesItsPrefixAndClock) {
   EXPECT_FALSE(voided.Contains("kez/field", {D(1, 5), CellKind::kValue}));
 }
 
+TEST(VoidedSetTest, AScopeStopsAtItsEnd) {
+  VoidedSet voided;
+  voided.Add(ScopeRemoval{"key/", Clock({D(1, 5)}), "key/m"});
+  EXPECT_TRUE(voided.Contains("key/l", {D(1, 5), CellKind::kValue}));
+  EXPECT_FALSE(voided.Contains("key/m", {D(1, 5), CellKind::kValue}));
+}
+
 TEST(VoidedSetTest, PruneDropsCoveredEntries) {
   VoidedSet voided;
   voided.Add("row", CellId{D(1, 2), CellKind::kValue});
@@ -36,7 +43,7 @@ TEST(VoidedSetTest, PruneDropsCoveredEntries) {
 
 TEST(VoidedSetTest, ReadsBackInACanonicalOrder) {
   VoidedSet a, b;
-  const ScopeRemoval x{"x", Clock({D(1, 1)})}, y{"y", Clock({D(1, 1)})};
+  const ScopeRemoval x{"x", Clock({D(1, 1)})}, y{"y", Clock({D(1, 1)}), "yz"};
   a.Add(x), a.Add(y), b.Add(y), b.Add(x), b.Add(x);
   EXPECT_EQ(a, b);
   a.Add("row", CellId{D(1, 2), CellKind::kExpiry});

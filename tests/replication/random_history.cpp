@@ -54,6 +54,12 @@ TestReplica::Work RandomWork(runtime::Random* random) {
       if (random->Below(2) == 0) transaction->AddValue(SetRow(set, "after"), payload);
       return;
     }
+    if (random->Below(10) == 0) {
+      // A wrong number of rows must not change the result.
+      const uint64_t shown = random->Below(20);
+      return transaction->RemoveUpTo(storage::TagPrefix(0, set, storage::RowTag::kSet),
+                                     SetRow(set, Pick(random, "e", kElements)), shown);
+    }
     for (uint64_t rows = 1 + random->Below(3); rows > 0; --rows) {
       const bool element = random->Below(2) == 0;
       const std::string row_key =

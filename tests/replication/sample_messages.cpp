@@ -28,6 +28,7 @@ causality::EventPtr SampleEvent() {
   event.dot = {kFirstActor, 6};
   event.hlc = uint64_t{77} << 16;
   event.scopes.push_back({"prefix", SampleClock()});
+  event.scopes.push_back({"entries", SampleClock(), "entries up to here", 300});
   causality::RowChange change;
   change.row_key = "row";
   change.removed.push_back({Dot{kSecondActor, 300}, causality::CellKind::kIncrement});

@@ -296,7 +296,7 @@ void Checkers::CheckStreams() {
     const SlotReplica* replica = home.ShardOf(slot).slots().Find(slot);
     if (replica == nullptr) continue;
     for (const std::string& key : cluster_.KeysOf(slot)) {
-      if (key[0] != 'u') continue;
+      if (key[0] != 'u' && key[0] != 'y') continue;
       const std::string difference =
           StreamDifference(history_, home.StoreOf(slot), replica->clock(), key, operations_);
       if (!difference.empty()) Fail("stream", difference);

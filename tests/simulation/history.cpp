@@ -123,7 +123,7 @@ class Gathering {
   bool IsRemoved(const std::string& row_key, const CellId& id) const {
     if (removed_.contains({row_key, id})) return true;
     return std::any_of(scopes_.begin(), scopes_.end(), [&](const causality::ScopeRemoval* scope) {
-      return row_key.starts_with(scope->prefix) && scope->covered.Covers(id.dot);
+      return scope->Contains(row_key) && scope->covered.Covers(id.dot);
     });
   }
 
@@ -163,7 +163,7 @@ causality::Row History::RowAt(SlotId slot, const SlotClock& clock, const std::st
     for (uint64_t i = 0; i < upto; ++i) {
       Event& part = parts.emplace_back(events[i]);
       std::erase_if(part.changes, [&](const auto& change) { return change.row_key != row_key; });
-      std::erase_if(part.scopes, [&](const auto& scope) { return !row_key.starts_with(scope.prefix); });
+      std::erase_if(part.scopes, [&](const auto& scope) { return !scope.Contains(row_key); });
       const bool touches = !part.changes.empty() || !part.scopes.empty();
       if (touches && !skips(part.dot)) gathering.Add(part);
     }

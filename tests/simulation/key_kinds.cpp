@@ -259,6 +259,15 @@ Command ChooseForStreams(const Draw& draw, const std::string& key) {
   return {"XREAD", "BLOCK", "100", "STREAMS", key, dice < 96 ? "$" : RecentId(draw)};
 }
 
+Command ChooseForTrimmedStreams(const Draw& draw, const std::string& key) {
+  const uint64_t dice = draw.random.Below(100);
+  if (dice < 80) return {"XADD", key, "*", "f", TextValue(draw)};
+  if (dice < 84) return {"XTRIM", key, "MAXLEN", std::to_string(draw.random.Below(3))};
+  if (dice < 86) return {"XTRIM", key, "MINID", std::to_string(draw.wall_ms - draw.random.Below(500))};
+  if (dice < 90) return {"XADD", key, "MAXLEN", "4", "*", "f", TextValue(draw)};
+  return ChooseForStreams(draw, key);
+}
+
 Command ChooseForUnstableStreams(const Draw& draw, const std::string& key) {
   const uint64_t dice = draw.random.Below(100);
   if (dice < 65) return ChooseForStreams(draw, key);
@@ -296,6 +305,7 @@ constexpr KeyKind kKinds[] = {
     {'v', "streams that come and go", ChooseForUnstableStreams},
     {'w', "watched counters", ChooseForWatched},
     {'x', "mixed batches", ChooseForMixedBatches},
+    {'y', "streams that are trimmed", ChooseForTrimmedStreams},
 };
 
 }  // namespace

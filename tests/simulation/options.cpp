@@ -32,7 +32,7 @@ void DrawFaults(runtime::Random* random, Options* options) {
 void DrawKeys(runtime::Random* random, Options* options) {
   const uint64_t dice = random->Below(6);
   // Streams need many commands on one key, so they get runs of their own.
-  if (dice == 2 && options->seed % 2 == 0) options->kinds = "uuv";
+  if (dice == 2 && options->seed % 2 == 0) options->kinds = "uuvy";
   options->keys_per_slot = dice == 1 ? 10 * options->kinds.size() : options->kinds.size();
   if (dice != 0) return;
   options->kinds = std::string(1, options->kinds[random->Below(options->kinds.size())]);

@@ -60,18 +60,23 @@ class StreamAudit {
       : history_(history), store_(store), clock_(clock), key_(key), slot_(SlotOf(key)) {}
 
   void Add(const Operation& operation) {
-    if (operation.slot != slot_ || !operation.args[0].starts_with('X')) return;
-    if (operation.args[0].starts_with("XREAD") && operation.acknowledged()) CheckReply(operation);
+    if (operation.slot != slot_) return;
+    const bool reads = operation.args[0].starts_with("XREAD") || operation.args[0] == "orrery.xready";
+    if (reads && operation.acknowledged() && operation.response->reply.starts_with('*'))
+      CheckReply(operation);
+    if (!operation.args[0].starts_with('X')) return;
     for (const Execution& execution : operation.executions) {
       const causality::Event* event = history_.Find(slot_, execution.made);
       if (event == nullptr || event->hlc != execution.hlc) continue;
       const StreamStep step{&operation, event->dot, history_.Applied(slot_, execution.before),
                             history_.Applied(slot_, clock_).Covers(event->dot)};
       for (const causality::RowChange& change : event->changes) Record(step, change);
+      for (const causality::ScopeRemoval& scope : event->scopes) trims_.emplace_back(&scope, step);
     }
   }
 
   std::string Difference() {
+    RecordTrims();
     CheckIds();
     const auto stored = LeadingIds(Ask({"XRANGE", key_, "-", "+"}));
     const auto pending = LeadingIds(Ask({"XPENDING", key_, "g", "-", "+", "1000000"}));
@@ -133,9 +138,20 @@ class StreamAudit {
     }
   }
 
+  void RecordTrims() {
+    const std::string stream = storage::TagPrefix(0, key_, storage::RowTag::kStream);
+    for (auto& [id, entry] : entries_) {
+      for (const auto& [scope, trim] : trims_) {
+        const auto is_seen = [&](const StreamStep& addition) { return trim.seen.Covers(addition.dot); };
+        if (scope->Contains(types::EntryKey(stream, id)) && std::ranges::any_of(entry.additions, is_seen))
+          entry.removals.push_back(trim);
+      }
+    }
+  }
+
   void CheckReply(const Operation& read) {
-    StreamId last =
-        read.args[0] == "XREAD" ? StreamId::Parse(read.args.back()).value_or(StreamId()) : StreamId();
+    const std::vector<std::string>& call = read.caller->args;
+    StreamId last = call[0] == "XREAD" ? StreamId::Parse(call.back()).value_or(StreamId()) : StreamId();
     for (const std::string& text : IdsInReadReply(read.response->reply, key_)) {
       const StreamId id = *StreamId::Parse(text);
       // A group delivers both entries if a restarted node has repeated an ID.
@@ -175,6 +191,7 @@ class StreamAudit {
   const SlotId slot_;
   std::map<StreamId, EntryHistory> entries_;
   std::vector<std::pair<StreamId, StreamStep>> dropped_;
+  std::vector<std::pair<const causality::ScopeRemoval*, StreamStep>> trims_;
   std::string difference_;
   bool is_damaged_ = false;
 };

@@ -28,6 +28,11 @@ class StreamTypeTest : public TwoReplicas<StreamKey, 's'> {
       for (const char digit : digits) EXPECT_TRUE(key.Append(static_cast<uint64_t>(digit - '0'), 0, {digit}));
     };
   }
+  static KeyCommand Fill(uint64_t ms, uint64_t count) {
+    return [=](StreamKey& key) {
+      for (uint64_t i = 0; i < count; ++i) key.Append(ms, {}, "");
+    };
+  }
   static KeyCommand Deliver(uint64_t count, const std::string& expected) {
     return [=](StreamKey& key) {
       ConsumerGroup group(&key, "g");
@@ -89,24 +94,98 @@ TEST_F(StreamTypeTest, TrimmingKeepsWhatItHasNotSeen) {
   Run(b_, [](StreamKey& key) { EXPECT_FALSE(key.Append(8, 0, "")); });
 }
 
-TEST_F(StreamTypeTest, TrimmingAllEntriesIsOneRemovalUnlessThereAreGroups) {
-  const auto fill = [](StreamKey& key) {
-    for (int i = 0; i < 200; ++i) key.Append(1, {}, "");
-  };
+TEST_F(StreamTypeTest, TrimmingAllEntriesKeepsTheGroupsAndTheLastId) {
   const auto trim = [](StreamKey& key) { EXPECT_EQ(key.Trim({}), 200U); };
-  RunEverywhere(fill);
+  RunEverywhere(Fill(1, 200));
   RunEverywhere(trim);
   RunEverywhere([](StreamKey& key) {
     EXPECT_EQ(key.GroupNames().size(), 1U);
     ConsumerGroup(&key, "g").Destroy();
   });
-  RunEverywhere(fill);
+  RunEverywhere(Fill(1, 200));
   const auto trimmed = Run(a_, trim);
-  EXPECT_EQ(trimmed->changes.size(), 1U);
+  EXPECT_TRUE(trimmed->changes.empty());
   Run(a_, [](StreamKey& key) { EXPECT_EQ(key.State().last_id, (StreamId{1, 399})); });
   Run(b_, Add("2"));
   b_.Apply(*trimmed);
   Run(b_, [](StreamKey& key) { EXPECT_EQ(key.Length(), 1U); });
+}
+
+TEST_F(StreamTypeTest, TrimmingManyEntriesIsOneRangeRemoval) {
+  RunEverywhere(Fill(1, 3000));
+  RunEverywhere(Add("2"));
+  const auto trimmed = Run(a_, [](StreamKey& key) { EXPECT_EQ(key.Trim({1, {}}), 3000U); });
+  EXPECT_EQ(trimmed->scopes.size(), 1U);
+  EXPECT_TRUE(trimmed->changes.empty());
+  b_.Apply(*trimmed);
+  Run(b_, [](StreamKey& key) { EXPECT_EQ(key.Length(), 1U); });
+  RunEverywhere(Deliver(9, "2"));
+  // Nothing is left of the entries in the totals, either.
+  RunEverywhere([](StreamKey& key) { key.Remove(); });
+  EXPECT_EQ(b_.replica().digest(), 0U);
+  EXPECT_EQ(b_.replica().row_count(), 0U);
+}
+
+// The cut is found from the front or from the end, and replicas read the rows on either side of it.
+TEST_F(StreamTypeTest, LongTrimsEndAtTheRightEntry) {
+  const std::pair<TrimRule, uint64_t> cases[] = {
+      {{1500, {}}, 1500},
+      {{30, {}}, 2970},
+      {{30, {}, UINT64_MAX, true}, 2900},
+      {{0, {}, 2850, true}, 2800},
+      {{0, StreamId{1, 2555}}, 2555},
+      {{0, StreamId{1, 2999}, UINT64_MAX, true}, 2900},
+      {{0, StreamId{2, 0}, UINT64_MAX, true}, 3000},
+  };
+  for (const auto& each : cases) {
+    const uint64_t removed = each.second;
+    RunEverywhere([](StreamKey& key) { key.Remove(), key.Create(), Fill(1, 3000)(key); });
+    RunEverywhere([&](StreamKey& key) { EXPECT_EQ(key.Trim(each.first), removed); });
+    Run(b_, [&](StreamKey& key) {
+      EXPECT_EQ(key.Length(), 3000 - removed);
+      EXPECT_EQ(key.FirstId(), (removed < 3000 ? StreamId{1, removed} : StreamId()));
+    });
+  }
+}
+
+TEST_F(StreamTypeTest, RangeRemovalKeepsWhatItHasNotSeen) {
+  RunApart([](StreamKey& key) { Fill(2, 20)(key), Add("9")(key); }, Add("1"));
+  TestSlot other(3);
+  b_.Apply(*Run(other, Add("23")));  // 2-0 has two entries now
+  b_.Apply(*Run(a_, [](StreamKey& key) { EXPECT_EQ(key.Trim({1, {}}), 21U); }));
+  Run(b_, [](StreamKey& key) { EXPECT_EQ(key.Length(), 3U); });
+  Run(b_, Deliver(9, "239"));
+}
+
+// Ten entries per step stay in the transaction's own rows, and forty make it stage them.
+TEST_F(StreamTypeTest, LaterCommandsOfATransactionSeeARangeRemoval) {
+  for (const uint64_t step : {10U, 40U}) {
+    RunEverywhere([](StreamKey& key) { key.Remove(), key.Create(), Fill(1, 25)(key); });
+    uint64_t added = 25;
+    const auto expect_last_five = [&](StreamKey& key) {
+      EXPECT_EQ(key.Length(), 5U);
+      EXPECT_EQ(key.Elements(), 6U);
+      EXPECT_EQ(key.FirstId(), (StreamId{1, added - 5}));
+      EXPECT_FALSE(key.Find({1, added - 6}));
+    };
+    b_.Apply(*a_.Run([&](storage::Transaction& transaction) {
+      for (int round = 0; round < 3; ++round) {
+        StreamKey key(&transaction, 0, "s");
+        Fill(1, step)(key);
+        added += step;
+        key.Trim({5, {}});
+        expect_last_five(key);
+        transaction.NextCommand();
+      }
+    }));
+    for (TestSlot* slot : {&a_, &b_}) Run(*slot, expect_last_five);
+  }
+}
+
+// Both sides count their own entries only, and trimming hides that there were more.
+TEST_F(StreamTypeTest, LagIsNotZeroWhileEntriesAreDue) {
+  RunApart([](StreamKey& key) { AddAndDeliver("123")(key), key.Trim({}); }, Add("45"));
+  Run(a_, [](StreamKey& key) { EXPECT_EQ(GroupCursor(&key, "g").Lag(), 2U); });
 }
 
 // The deleting node has seen entry 6, but not entry 5. So 5 survives, above the new stream's last ID.
@@ -116,7 +195,10 @@ TEST_F(StreamTypeTest, AppendFindsAnEntryAboveTheLastId) {
   RunEverywhere(Add("5"));
   deleter.Apply(*Run(b_, Add("6")));
   b_.Apply(*Run(deleter, [](StreamKey& key) { key.Remove(), key.Create(); }));
-  Run(b_, Add("5"));
+  Run(b_, [](StreamKey& key) {
+    Add("5")(key);
+    EXPECT_EQ(key.Length(), 1U);
+  });
   Run(b_, [](StreamKey& key) { EXPECT_EQ(key.Length(), 1U); });
 }
 

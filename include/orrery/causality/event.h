@@ -20,11 +20,20 @@ struct RowChange {
 };
 
 /// Removes all cells that the clock covers from all rows whose key has this prefix. Used for DEL of a
-/// collection, FLUSHDB and FLUSHALL. The clock is the coordinator's clock just before the event, so cells
-/// that the coordinator had not seen stay.
+/// collection, FLUSHDB, FLUSHALL and XTRIM. The clock is the coordinator's clock just before the event, so
+/// cells that the coordinator had not seen stay.
 struct ScopeRemoval {
   std::string prefix;
   SlotClock covered;
+  /// If not empty, the scope ends before this row key, which begins with the prefix.
+  std::string end = {};
+  /// For a scope with an end: how many of its rows the coordinator had stored. Replicas take this only as
+  /// an estimate, to choose the cheaper way to remove them.
+  uint64_t rows = 0;
+
+  bool Contains(std::string_view row_key) const {
+    return row_key.starts_with(prefix) && (end.empty() || row_key < end);
+  }
   bool operator==(const ScopeRemoval&) const = default;
 };
 

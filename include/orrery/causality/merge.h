@@ -21,7 +21,7 @@ struct Knowledge {
 void ApplyChange(const RowChange& change, const Knowledge& before, Row* row);
 
 /// Removes from the row all cells that the scope's clock covers. Returns whether there were any.
-/// REQUIRES: the row's key has the scope's prefix.
+/// REQUIRES: the scope contains the row's key.
 bool ApplyScope(const ScopeRemoval& scope, Row* row);
 
 /// Adds to *voided the cells that the event removes but that the replica has not seen yet. `clock` is the

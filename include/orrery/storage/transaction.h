@@ -116,8 +116,6 @@ class Transaction {
   };
   using ShownVisitor = std::function<bool(std::string_view row_key, const ShownRow& shown)>;
   void ScanShown(std::string_view prefix, std::string_view from, const ShownVisitor& visit);
-  /// Like Scan, for rows that the command may change next. Keeps them, so that they are not read twice.
-  void ScanAndKeep(std::string_view prefix, const Visitor& visit);
   /// Calls visit for each row whose key begins with prefix and that this command has read, changed or
   /// attached, in order. stood: the row showed a value before this command, and no scope of this
   /// command removes it.
@@ -125,6 +123,9 @@ class Transaction {
   void VisitOwn(std::string_view prefix, const OwnVisitor& visit) const;
   /// Whether a scope of this command removes everything that the store has under the prefix.
   bool IsRemoved(std::string_view prefix) const;
+  /// The number of rows under the prefix that the derived tables still count, but that RemoveUpTo has
+  /// removed.
+  uint64_t RowsRemovedUnder(std::string_view prefix) const;
   /// The row as it was before this command; empty if it did not exist. Only for rows of the
   /// command's own slot.
   causality::Row GetBefore(std::string_view row_key);
@@ -152,6 +153,9 @@ class Transaction {
   /// Removes all rows whose key begins with prefix, with a single scope. Also drops what this command
   /// has added there.
   void RemoveScope(std::string_view prefix);
+  /// The same for the rows before `end`, which begins with prefix. `shown`: how many of them ScanShown finds.
+  /// REQUIRES: the rows are elements of one key, whose type has no CountedIndex.
+  void RemoveUpTo(std::string_view prefix, std::string end, uint64_t shown);
 
   /// Adds a row of another slot, which the entry node has fetched. Get and Scan find it under its row key. It
   /// must not be changed.
@@ -200,6 +204,8 @@ class Transaction {
   bool Decode(std::string_view bytes, causality::Row* row);
 
   Touched& Load(std::string_view row_key);
+  void AddScope(causality::ScopeRemoval scope);
+  bool IsInScope(std::string_view row_key) const;
   const causality::Cell* LatestOwnIncrement(const causality::Row& row) const;
   void AddCell(std::string_view row_key, causality::Cell&& cell);
   void NoteCollection(std::string_view row_key);

@@ -62,6 +62,7 @@ class GroupCursor {
   void VisitDue(StreamRange range, const StreamKey::Visitor& visit) const;
   std::optional<StreamId> FirstDue(StreamRange range) const;
   bool HasGapFrom(StreamId id, const StreamState& state) const;
+  std::optional<uint64_t> LagByCounters() const;
   std::optional<uint64_t> EntriesReadAfter(const std::vector<StreamId>& ids, const StreamState& state) const;
 
   StreamKey& stream_;

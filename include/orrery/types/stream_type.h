@@ -58,7 +58,7 @@ class StreamKey : public KeyView {
   bool Erase(StreamId id);
   /// Removes the entry as trimming does: the greatest deleted ID stays.
   void TrimEntry(StreamId id);
-  /// Returns the number of removed entries. The cost does not depend on the entries that stay.
+  /// Returns the number of removed entries. Reads these, or the entries that stay if there are far fewer.
   uint64_t Trim(const TrimRule& rule);
 
   /// In lexical order.
@@ -74,7 +74,7 @@ class StreamKey : public KeyView {
   friend class ConsumerGroup;
 
   bool Bisect(StreamRange range, const Visitor& visit) const;
-  void RemoveAllEntries();
+  void KeepState();
   /// Replaces the row's cells with one value.
   void Overwrite(const std::string& key, std::string payload);
 

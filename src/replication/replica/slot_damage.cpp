@@ -26,7 +26,9 @@ void SlotReplica::Forget() {
 void SlotReplica::NoteHalfApplied(const causality::Event& event) {
   if (!has_written_) return;
   half_done_ = true;
-  for (const auto& scope : event.scopes) unknown_rows_.push_back(KeyRange::Under(scope.prefix));
+  for (const auto& scope : event.scopes)
+    unknown_rows_.push_back(scope.end.empty() ? KeyRange::Under(scope.prefix)
+                                              : KeyRange{scope.prefix, scope.end});
   for (const auto& change : event.changes) unknown_rows_.push_back(KeyRange::Of(change.row_key));
 }
 

@@ -164,7 +164,13 @@ Status SlotReplica::ApplyScopes(const Event& event) {
     // Usually the removal covers all that this replica has. Then the cells need not be checked one by one.
     const bool takes_all = scope.covered.CoversEveryDotOf(clock_);
     if (!takes_all) ORRERY_MARK("scope removal of less than all");
-    if (Status s = takes_all ? EraseUnder(scope.prefix) : ApplyScope(scope); !s.ok()) return s;
+    Status status;
+    if (scope.end.empty()) {
+      status = takes_all ? EraseUnder(scope.prefix) : ApplyScope(scope);
+    } else {
+      status = takes_all && LeavesFewRows(scope) ? EraseRange(scope) : ApplyRange(scope);
+    }
+    if (!status.ok()) return status;
   }
   return Status::Ok();
 }
@@ -246,14 +252,17 @@ Status SlotReplica::EraseTag(std::string_view key_prefix, storage::RowTag tag) {
   const auto totals = observer_->OnElementsRemoved(id_, key_prefix, tag, store_);
   if (!totals.ok()) return totals.status();
   if (!*totals) return EraseRows(prefix);
-  const storage::RowTotals& gone = **totals;
-  if (gone.rows == 0) return Status::Ok();
-  digest_ -= gone.digest;
-  row_count_ -= gone.rows;
-  collection_rows_ -= gone.rows;
+  if ((*totals)->rows == 0) return Status::Ok();
+  Uncount(**totals);
   if (watch_ != nullptr) watch_->OnRangeErased(KeyRange::Under(prefix));
   store_->DeletePrefix(Table::kRows, storage::WithSlot(id_, prefix));
   return Status::Ok();
+}
+
+void SlotReplica::Uncount(const storage::RowTotals& elements) {
+  digest_ -= elements.digest;
+  row_count_ -= elements.rows;
+  collection_rows_ -= elements.rows;
 }
 
 Status SlotReplica::EraseRows(std::string_view prefix) {
@@ -294,15 +303,14 @@ Status SlotReplica::WriteChanges(const Event& event, std::span<const RowUpdate> 
   return status;
 }
 
-Status SlotReplica::WriteRow(std::string_view row_key, const StoredRow& before, const Row& after) {
+// Updates everything that depends on the row, but not the row itself.
+Status SlotReplica::NoteRowChange(std::string_view row_key, const StoredRow& before, const Row& after,
+                                  std::string_view after_bytes) {
   has_written_ = true;
   if (watch_ != nullptr) watch_->OnRowChange(row_key, before.row);
   const bool was = !before.row.empty();
   const bool is = !after.empty();
-  static thread_local std::string bytes;
-  bytes.clear();
-  if (is) causality::EncodeRow(after, &bytes);
-  const uint64_t digest_change = (is ? storage::RowHash(row_key, bytes) : 0) - (was ? before.hash : 0);
+  const uint64_t digest_change = (is ? storage::RowHash(row_key, after_bytes) : 0) - (was ? before.hash : 0);
   const uint64_t row_change = (is ? uint64_t{1} : 0) - (was ? 1 : 0);
   const bool in_collection = storage::IsCollectionRow(row_key);
   const bool has_collections = in_collection || collection_rows_ > 0;
@@ -312,8 +320,16 @@ Status SlotReplica::WriteRow(std::string_view row_key, const StoredRow& before, 
   digest_ += digest_change;
   row_count_ += row_change;
   if (in_collection) collection_rows_ += row_change;
+  return Status::Ok();
+}
+
+Status SlotReplica::WriteRow(std::string_view row_key, const StoredRow& before, const Row& after) {
+  static thread_local std::string bytes;
+  bytes.clear();
+  if (!after.empty()) causality::EncodeRow(after, &bytes);
+  if (Status s = NoteRowChange(row_key, before, after, bytes); !s.ok()) return s;
   const storage::SlotRowKey key(id_, row_key);
-  if (!is) {
+  if (after.empty()) {
     store_->Delete(Table::kRows, key.view());
   } else if (bytes.size() <= kRowBytesKept) {
     store_->Put(Table::kRows, key.view(), bytes);

@@ -155,10 +155,15 @@ class SlotReplica {
   void Forget();
   Status ApplyScopes(const causality::Event& event);
   Status ApplyScope(const causality::ScopeRemoval& scope);
+  Status ApplyRange(const causality::ScopeRemoval& scope);
+  bool LeavesFewRows(const causality::ScopeRemoval& scope) const;
+  Status EraseRange(const causality::ScopeRemoval& scope);
+  Status CountAgain(std::string_view prefix);
   Status EraseUnder(std::string_view prefix);
   Status EraseKeys(std::string_view prefix);
   Status EraseKey(std::string_view key_prefix);
   Status EraseTag(std::string_view key_prefix, storage::RowTag tag);
+  void Uncount(const storage::RowTotals& elements);
   Status EraseRows(std::string_view prefix);
   void EraseAllRows();
   Status ApplyChanges(const causality::Event& event);
@@ -170,6 +175,8 @@ class SlotReplica {
   /// updates: one for each change of the event.
   Status WriteChanges(const causality::Event& event, std::span<const storage::RowUpdate> updates);
   Status WriteRow(std::string_view row_key, const storage::StoredRow& before, const causality::Row& after);
+  Status NoteRowChange(std::string_view row_key, const storage::StoredRow& before,
+                       const causality::Row& after, std::string_view after_bytes);
 
   // Members that every event needs come first, within kHotBytes.
   SlotId id_;

@@ -43,7 +43,7 @@ bool IsMadeUpFor(const SlotImage& image, const Images& images, const Events& eve
 void ApplyToRow(const causality::Event& event, const std::string& row_key, const Knowledge& before,
                 Row* row) {
   for (const auto& scope : event.scopes) {
-    if (row_key.starts_with(scope.prefix)) causality::ApplyScope(scope, row);
+    if (scope.Contains(row_key)) causality::ApplyScope(scope, row);
   }
   for (const auto& change : event.changes) {
     if (change.row_key == row_key) causality::ApplyChange(change, before, row);

@@ -102,6 +102,26 @@ TEST_F(MergeScenario, GroupDeliversEntriesBelowItsLastDeliveredId) {
   for (const Words& next : {Words{"2-0"}, Words{"3-0"}, Words{}}) EXPECT_EQ(consume(s_.home(0)), next);
 }
 
+TEST_F(MergeScenario, GroupDeliversBothEntriesWithTheSameId) {
+  s_.Await(s_.Send(s_.home(0), {"XGROUP", "CREATE", s_.Key('v'), "g", "0", "MKSTREAM"}));
+  Partition();
+  A('v', "XADD", {"1", "side", "a"});
+  B('v', "XADD", {"1", "side", "b"});
+  Heal();
+  const Command read = {"XREADGROUP", "GROUP", "g", "c", "STREAMS", s_.Key('v'), ">"};
+  EXPECT_EQ(IdsInReadReply(s_.Await(s_.Send(s_.home(0), read)), s_.Key('v')), (Words{"1-0", "1-0"}));
+}
+
+TEST_F(MergeScenario, TrimmedRangeKeepsTheEntriesOfTheOtherSide) {
+  for (int ms = 1; ms <= 20; ++ms) Both('u', "XADD", {std::to_string(ms), "side", "both"});
+  Partition();
+  B('u', "XADD", {"21", "side", "b"});
+  for (const char* id : {"22", "23"}) A('u', "XADD", {id, "side", "a"});
+  EXPECT_EQ(A('u', "XTRIM", {"MAXLEN", "1"}), ":21\r\n");
+  Heal();
+  EXPECT_EQ(Read('u', "XRANGE", {"-", "+"}), (Words{"21-0", "side", "b", "23-0", "side", "a"}));
+}
+
 TEST_F(MergeScenario, FieldsOfBothSidesSurviveAndCountsAddUp) {
   Partition();
   A('g', "HSET", {"name", "Ada"});

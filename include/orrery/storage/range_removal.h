@@ -1,0 +1,23 @@
+#pragma once
+
+#include <functional>
+#include <string_view>
+
+#include "orrery/base/slot.h"
+#include "orrery/causality/event.h"
+#include "orrery/storage/row_store.h"
+#include "orrery/storage/stored_row.h"
+
+namespace orrery::storage {
+
+/// Is told of a row's change before the store has it. Must not change Table::kRows.
+using OnRowRemoval =
+    std::function<Status(std::string_view row_key, const StoredRow& before, const causality::Row& after)>;
+
+/// Applies a scope that has an end, in the store's pending batch. Reads each row once and deletes them all as
+/// one range. Memory grows only with the rows that have cells left. After an error, the rows are unchanged,
+/// but on_removal may have been called.
+[[nodiscard]] Status RemoveRange(SlotId slot, const causality::ScopeRemoval& scope, RowStore* store,
+                                 const OnRowRemoval& on_removal);
+
+}  // namespace orrery::storage

@@ -1,0 +1,74 @@
+// The part of SlotReplica that applies scopes with an end: the trimming of streams.
+//
+// The digest and the derived tables need the totals of the removed rows, so a replica reads these rows. If
+// far fewer rows stay, it reads those instead.
+
+#include <string>
+
+#include "orrery/base/marks.h"
+#include "orrery/storage/range_removal.h"
+#include "replication/replica/slot_replica.h"
+
+namespace orrery::replication {
+namespace {
+
+// The prefix of all elements of the key that the scope is part of.
+std::string_view ElementsAround(const causality::ScopeRemoval& scope) {
+  return std::string_view(scope.prefix).substr(0, storage::KeyPrefixSize(scope.prefix) + 1);
+}
+
+}  // namespace
+
+Status SlotReplica::ApplyRange(const causality::ScopeRemoval& scope) {
+  const auto note = [this](std::string_view row_key, const storage::StoredRow& before,
+                           const causality::Row& after) {
+    return NoteRowChange(row_key, before, after, after.empty() ? std::string() : causality::EncodeRow(after));
+  };
+  observer_->BeginEvent();
+  Status status = storage::RemoveRange(id_, scope, store_, note);
+  observer_->EndEvent(store_);
+  return status;
+}
+
+bool SlotReplica::LeavesFewRows(const causality::ScopeRemoval& scope) const {
+  constexpr uint64_t kRemovedPerRowLeft = 4;
+  // A merge must be told of each row's old cells.
+  if (watch_ != nullptr || !storage::SplitRowKey(scope.prefix)) return false;
+  const auto cursor = store_->Scan(storage::Table::kRows, storage::WithSlot(id_, ElementsAround(scope)),
+                                   storage::WithSlot(id_, scope.end));
+  for (uint64_t i = 0; i < scope.rows / kRemovedPerRowLeft && cursor->Valid(); ++i) cursor->Next();
+  return !cursor->Valid() && cursor->status().ok();
+}
+
+// REQUIRES: the scope covers everything that is stored.
+Status SlotReplica::EraseRange(const causality::ScopeRemoval& scope) {
+  const auto parts = storage::SplitRowKey(scope.prefix);
+  has_written_ = true;
+  const auto totals = observer_->OnElementsRemoved(id_, parts->key_prefix, parts->tag, store_);
+  if (!totals.ok()) return totals.status();
+  if (!*totals) return ApplyRange(scope);
+  ORRERY_MARK("range removed without being read");
+  Uncount(**totals);
+  store_->DeletePrefix(storage::Table::kRows, storage::WithSlot(id_, scope.prefix),
+                       storage::WithSlot(id_, scope.end));
+  observer_->BeginEvent();
+  Status status =
+      CountAgain(ORRERY_MUTATION("only-entries-counted-after-a-trim") ? std::string_view(scope.prefix)
+                                                                      : ElementsAround(scope));
+  observer_->EndEvent(store_);
+  return status;
+}
+
+// Adds the stored rows with the prefix to the totals and the derived tables, as if they were new.
+Status SlotReplica::CountAgain(std::string_view prefix) {
+  causality::Row row;
+  const auto cursor = store_->Scan(storage::Table::kRows, storage::WithSlot(id_, prefix));
+  for (; cursor->Valid(); cursor->Next()) {
+    if (!causality::DecodeRow(cursor->value(), &row)) return Status::Corruption("row does not decode");
+    const std::string_view row_key = cursor->key().substr(storage::kSlotPrefixBytes);
+    if (Status s = NoteRowChange(row_key, {}, row, cursor->value()); !s.ok()) return s;
+  }
+  return cursor->status();
+}
+
+}  // namespace orrery::replication
