@@ -196,10 +196,12 @@ void CommandHarness::Submit(replication::Request request, replication::Callback 
   replication::EncodeRequest(request, &out);
   tasks_.push_back([this, bytes = std::move(bytes), done = std::move(done)] {
     Decoder in(bytes);
-    const replication::Request received = replication::DecodeRequest(&in);
+    replication::Request received = replication::DecodeRequest(&in);
     ORRERY_CHECK(in.done());
     std::string reply = Execute(received);
     if (received.traits.blocks && reply.empty()) return blocked_.push_back(done);
+    if (std::exchange(received.traits.blocks, false) && reply == replication::Request::kRunUnblocked)
+      reply = Execute(received);
     done({replication::Outcome::kReply, std::move(reply)});
   });
 }

@@ -138,8 +138,14 @@ void FakeCluster::CallBlocked(SlotId slot) {
     Response response = Execute(*request);
     if (!response.reply.empty()) called.emplace_back(request->place, std::move(response));
   }
-  for (auto& [place, response] : called)
-    Answer(blocked_.Wake(slot, place, now_ms_ * 1000), std::move(response));
+  for (auto& [place, response] : called) {
+    if (response.reply == Request::kRunUnblocked) {
+      auto unblocked = blocked_.Unblock(slot, place);
+      Answer(std::move(unblocked.done), Execute(unblocked.request));
+    } else {
+      Answer(blocked_.Wake(slot, place, now_ms_ * 1000), std::move(response));
+    }
+  }
 }
 
 void FakeCluster::SendBlockedAway(SlotId slot) {

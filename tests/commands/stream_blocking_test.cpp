@@ -60,6 +60,15 @@ TEST_F(StreamBlocking, DollarKeepsItsMeaningWhileTheCoordinatorChanges) {
   EXPECT_EQ(reply, missed);
 }
 
+TEST_F(StreamBlocking, WokenReaderGetsAThousandEntriesUnlessItGivesACount) {
+  for (int i = 0; i < 1001; ++i) cluster_.Run({"XADD", "full", "*", "f", "v"});
+  const auto& plain = Block({"XREAD", "COUNT", "0", "BLOCK", "0", "STREAMS", "a", "$"});
+  const auto& counted = Block({"XREAD", "COUNT", "2000", "BLOCK", "0", "STREAMS", "a", "$"});
+  cluster_.Run({"RENAME", "full", "a"});
+  EXPECT_TRUE(plain.value_or("").starts_with("*1\r\n*2\r\n$1\r\na\r\n*1000\r\n"));
+  EXPECT_TRUE(counted.value_or("").starts_with("*1\r\n*2\r\n$1\r\na\r\n*1001\r\n"));
+}
+
 TEST_F(StreamBlocking, ConsumerLearnsThatItsGroupOrKeyIsGone) {
   const auto& first = Consume("g");
   cluster_.Run({"XGROUP", "DESTROY", "b", "g"});

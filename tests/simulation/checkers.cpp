@@ -341,7 +341,7 @@ void Checkers::CheckReply(Operation* operation) {
     return;
   }
   ++acknowledged_count_;
-  if (operation->traits.blocks)
+  if (operation->traits.blocks && !operation->response->reply.starts_with('*'))
     return;  // the reply only tells the client to ask again, or to wait at another node
   if (operation->executions.empty())
     return Fail("refused", Describe(*operation) + " was answered without being run");

@@ -55,7 +55,7 @@ void SimExecutor::Execute(const Request& request, Transaction* transaction, std:
   } else {
     batches_.Execute(request, transaction, reply);
   }
-  if (!transaction->status().ok()) return;
+  if (!transaction->status().ok() || request.traits.blocks) return;  // the latter is only a dry run
   Execution execution;
   execution.op = TagOf(request);
   execution.slot = request.slot;

@@ -77,6 +77,9 @@ struct Request : SessionOptions {
   std::string place;
   /// The index of the first key in the arguments of a blocking request.
   static constexpr size_t kBlockedKeys = 2;
+  /// A blocked request that only reads may give this reply. The coordinator then runs it again at once, as an
+  /// ordinary request, and sends that reply instead.
+  static constexpr std::string_view kRunUnblocked = "+RUN\r\n";
   /// Set by the coordinator while it executes the request.
   const KeyReservations* reservations = nullptr;
   /// Rows of other slots that the command needs: (row key, encoded row). Read-only at the coordinator.

@@ -76,9 +76,11 @@ void StreamReadOperation::OnChecked() {
 
 // ---- reading ----
 
-Request StreamReadOperation::ReadRequest(std::span<const Stream> streams) const {
+Request StreamReadOperation::ReadRequest(std::span<const Stream> streams, bool has_waited) const {
   std::vector<std::string_view> words;
   for (size_t i = 0; i < read_.first_key; ++i) words.push_back(args_[i]);
+  const std::string count = std::to_string(CountAfterWaiting());
+  if (has_waited) words.insert(words.end() - 1, {"COUNT", count});  // the last COUNT wins
   for (const Stream& stream : streams) words.push_back(stream.key);
   for (const Stream& stream : streams) words.emplace_back(stream.id);
   return WholeRequest(*spec_, session(), streams.front().slot, words);
@@ -88,7 +90,7 @@ void StreamReadOperation::Read() {
   std::vector<Request> requests;
   const size_t step = has_one_slot_ ? streams_.size() : 1;
   for (size_t i = 0; i < streams_.size(); i += step)
-    requests.push_back(ReadRequest(std::span(streams_).subspan(i, step)));
+    requests.push_back(ReadRequest(std::span(streams_).subspan(i, step), /*has_waited=*/false));
   SubmitAll(std::move(requests), &StreamReadOperation::OnRead);
 }
 
@@ -113,6 +115,11 @@ void StreamReadOperation::OnRead() {
 
 // ---- waiting ----
 
+// Redis 7.0 has the same default.
+uint64_t StreamReadOperation::CountAfterWaiting() const {
+  return read_.count == UINT64_MAX ? 1000 : read_.count;
+}
+
 void StreamReadOperation::BuildBlocked(Request* request) const {
   request->traits = {.reads = true, .idempotent = true, .blocks = true};
   request->args.Append(kStreamReadyRequest);
@@ -123,7 +130,7 @@ void StreamReadOperation::BuildBlocked(Request* request) const {
     // "+" waits only if the stream is empty, so any entry will do.
     const auto after = types::StreamId::Parse(stream.id).value_or(types::StreamId());
     request->args.Append(read_.group ? GroupCondition(stream.key, *read_.group)
-                                     : ReaderCondition(stream.key, after, place()));
+                                     : ReaderCondition(stream.key, after, CountAfterWaiting(), place()));
   }
 }
 
@@ -133,7 +140,7 @@ void StreamReadOperation::OnReady(SlotId /*slot*/, const std::string& news) {
   });
   if (stream == streams_.end()) return WaitLater();
   if (stream->id == "+") stream->id = "0-0";
-  Request request = ReadRequest({&*stream, 1});
+  Request request = ReadRequest({&*stream, 1}, /*has_waited=*/true);
   request.place = place();
   const bool was_group_gone = news.front() == static_cast<char>(StreamNews::kGroupGone);
   Submit(std::move(request), [this, was_group_gone](replication::Response response) {

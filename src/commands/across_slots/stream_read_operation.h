@@ -13,7 +13,8 @@ namespace orrery::commands {
 ///
 /// 1. Check each stream. This resolves "$" once, and finds errors before any slot delivers entries.
 /// 2. Read all streams, and join their replies.
-/// 3. If there was nothing, wait. Then read the stream that has news.
+/// 3. If there was nothing, wait. Then read the stream that has news. For XREAD, the coordinator usually
+///    does that at once.
 class StreamReadOperation final : public WaitingOperation {
  public:
   using WaitingOperation::WaitingOperation;
@@ -32,11 +33,12 @@ class StreamReadOperation final : public WaitingOperation {
 
   /// Sends the requests in parallel, and calls `then` once replies_ has all their replies.
   void SubmitAll(std::vector<replication::Request> requests, void (StreamReadOperation::*then)());
-  replication::Request ReadRequest(std::span<const Stream> streams) const;
+  replication::Request ReadRequest(std::span<const Stream> streams, bool has_waited) const;
   void Check();
   void OnChecked();
   void Read();
   void OnRead();
+  uint64_t CountAfterWaiting() const;
   void BuildBlocked(replication::Request* request) const override;
   void OnReady(SlotId slot, const std::string& news) override;
   void OnReadAfterWaiting(std::string reply, bool was_group_gone);

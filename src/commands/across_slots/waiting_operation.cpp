@@ -51,11 +51,13 @@ void WaitingOperation::OnWoken(uint64_t round, SlotId slot, const replication::R
   // The request is due for renewal, or the slot has a new coordinator.
   if (response.reply.empty()) return Wait();
   const auto news = ParseReadyReply(response.reply);
-  if (!news) return WaitLater();
+  // The coordinator has run the request (Request::kRunUnblocked).
+  const bool is_answer = response.reply.starts_with('*') || response.reply.starts_with('%');
+  if (!news && !is_answer) return WaitLater();
   // Other slots must not reserve keys for this client in the meantime.
   Leave(slot);
   StopWaiting();
-  OnReady(slot, *news);
+  is_answer ? Conclude(response.reply) : OnReady(slot, *news);
 }
 
 /// No request is in flight, so the timer keeps the operation alive.

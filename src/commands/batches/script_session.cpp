@@ -66,10 +66,9 @@ std::string_view ScriptSession::Resolve() {
     return "READONLY You can't write against a read only replica.";
   if ((found->flags & (kWrite | kMayReplicate)) != 0 && read_only_)
     return "ERR Write commands are not allowed from read-only scripts.";
-  if (found->routing == RoutingPolicy::kStreams && ParseStreamRead(args_).block_ms) {
-    return found->name == "xread" ? "ERR xread command is not allowed with BLOCK option from scripts"
-                                  : "ERR xreadgroup command is not allowed with BLOCK option from scripts";
-  }
+  if (found->routing == RoutingPolicy::kStreams && ParseStreamRead(args_).has_block_option)
+    return refusal_ =
+               "ERR " + std::string(args_[0]) + " command is not allowed with BLOCK option from scripts";
   spec_ = found;
   return host_.refusal != nullptr ? host_.refusal(*found) : std::string_view();
 }

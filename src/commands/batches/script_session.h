@@ -52,6 +52,7 @@ class ScriptSession {
   const CommandSpec* spec_ = nullptr;  ///< of the call that waits for its reply
   Args args_;
   std::string own_reply_;  ///< for the next Resume
+  std::string refusal_;    ///< an error text that Resolve has built
   // Only with `rename-command`.
   std::string own_name_;
   std::vector<std::string_view> renamed_;

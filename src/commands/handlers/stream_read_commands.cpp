@@ -43,6 +43,12 @@ bool CanRead(CommandContext& context, StreamKey* key, std::string_view name, std
   return error.empty() || (context.reply.Error(error), false);
 }
 
+// The array of the stream's entries must follow.
+void BeginStreamReply(resp::ReplyWriter* reply, std::string_view name) {
+  if (!reply->resp3()) reply->Array(2);
+  reply->BulkString(name);
+}
+
 // Reads one stream and writes the array of its entries.
 struct OneStreamRead {
   CommandContext& context;
@@ -111,8 +117,7 @@ void XRead(CommandContext& context) {
     OneStreamRead one{context, read, keys[i], name_of(i), resp::ReplyWriter(&entries, reply.protocol())};
     if (!one.Run(id_of(i))) continue;
     ++streams;
-    if (!reply.resp3()) reply.Array(2);
-    reply.BulkString(name_of(i));
+    BeginStreamReply(&reply, name_of(i));
     reply.Raw(entries);
   }
   if (streams == 0) return reply.NullArray();
@@ -127,10 +132,23 @@ std::optional<StreamNews> NewsForGroup(StreamKey* key, std::string_view group) {
 }
 
 // This runs for every waiting reader whenever the slot changes, so it avoids a scan if it can.
-std::optional<StreamNews> NewsForReader(const StreamKey& key, StreamId after) {
-  if (key.type() != types::KeyType::kStream || key.State().last_id <= after) return std::nullopt;
-  return key.FirstId(StreamRange::After(after)) != StreamId() ? std::optional(StreamNews::kEntries)
-                                                              : std::nullopt;
+bool HasEntriesAfter(const StreamKey& key, StreamId after) {
+  if (key.type() != types::KeyType::kStream || key.State().last_id <= after) return false;
+  return key.FirstId(StreamRange::After(after)) != StreamId();
+}
+
+void ReplyNews(CommandContext& context, StreamNews news, std::string_view name) {
+  context.reply.BulkString(std::string(1, static_cast<char>(news)).append(name));
+}
+
+void ReplyToReader(CommandContext& context, const StreamKey& key, std::string_view name, StreamId after,
+                   uint64_t count) {
+  // Only XREAD itself records that the client caches the key.
+  if (context.request.tracker.caches) return ReplyNews(context, StreamNews::kEntries, name);
+  if (context.request.traits.blocks) return context.reply.Raw(replication::Request::kRunUnblocked);
+  context.reply.resp3() ? context.reply.Map(1) : context.reply.Array(1);
+  BeginStreamReply(&context.reply, name);
+  ReplyEntries(&context.reply, key, StreamRange::After(after), count);
 }
 
 }  // namespace
@@ -151,10 +169,11 @@ std::string GroupCondition(std::string_view key, std::string_view group) {
   return condition;
 }
 
-std::string ReaderCondition(std::string_view key, StreamId after, std::string_view place) {
+std::string ReaderCondition(std::string_view key, StreamId after, uint64_t count, std::string_view place) {
   std::string condition(kReaderConditionTag);
   Encoder(&condition).PutBytes(key);
   after.AppendTo(&condition);
+  Encoder(&condition).PutVarint(count);
   return condition.append(place);
 }
 
@@ -164,9 +183,12 @@ void StreamReady(CommandContext& context) {
     const bool is_group = in.GetRaw(kGroupConditionTag.size()) == kGroupConditionTag;
     const std::string_view name = in.GetBytes();
     StreamKey key(&context.transaction, context.db(), name);
-    const auto news = is_group ? NewsForGroup(&key, in.GetBytes())
-                               : NewsForReader(key, StreamId::FromBytes(in.GetRaw(StreamId::kBytes)));
-    if (news) return context.reply.BulkString(std::string(1, static_cast<char>(*news)).append(name));
+    if (is_group) {
+      if (const auto news = NewsForGroup(&key, in.GetBytes())) return ReplyNews(context, *news, name);
+    } else if (const auto after = StreamId::FromBytes(in.GetRaw(StreamId::kBytes));
+               HasEntriesAfter(key, after)) {
+      return ReplyToReader(context, key, name, after, in.GetVarint());
+    }
   }
 }
 

@@ -16,7 +16,8 @@ inline constexpr std::string_view kCheckStreamRequest = "orrery.xcheck";
 void CheckStream(CommandContext& context);
 
 /// orrery.xready "" condition [condition...]: replies with a StreamNews and the key of the first condition
-/// that holds, in one string. The reply is empty if none does.
+/// that holds, in one string. The reply is empty if none does. If a plain reader's condition holds, the reply
+/// is that of XREAD itself (Request::kRunUnblocked).
 inline constexpr std::string_view kStreamReadyRequest = "orrery.xready";
 void StreamReady(CommandContext& context);
 enum class StreamNews : char { kEntries = 'e', kKeyGone = 'k', kGroupGone = 'g' };
@@ -24,6 +25,7 @@ enum class StreamNews : char { kEntries = 'e', kKeyGone = 'k', kGroupGone = 'g' 
 /// A condition also names a queue of blocked requests, of which only the first is woken. The consumers of a
 /// group share one queue. Each plain reader has its own, because its place is unique.
 std::string GroupCondition(std::string_view key, std::string_view group);
-std::string ReaderCondition(std::string_view key, types::StreamId after, std::string_view place);
+std::string ReaderCondition(std::string_view key, types::StreamId after, uint64_t count,
+                            std::string_view place);
 
 }  // namespace orrery::commands

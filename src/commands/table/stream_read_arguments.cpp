@@ -35,6 +35,7 @@ std::string_view ParseReadOptions(Args args, StreamReadArguments* read) {
       return {};
     }
     if (is("block", 1)) {
+      read->has_block_option = true;
       if (const auto error = ParseBlockOption(args[++i], read); !error.empty()) return error;
     } else if (is("count", 1)) {
       const auto count = ParseInteger(args[++i]);

@@ -15,6 +15,7 @@ struct StreamReadArguments {
   std::string_view consumer;
   uint64_t count = UINT64_MAX;
   std::optional<uint64_t> block_ms;  ///< 0 means forever
+  bool has_block_option = false;     ///< even if its value is invalid
   bool no_ack = false;
   size_t first_key = 0;
   size_t key_count = 0;  ///< as many IDs follow the keys

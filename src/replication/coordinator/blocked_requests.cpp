@@ -82,6 +82,14 @@ Callback BlockedRequests::Wake(SlotId id, std::string_view place, uint64_t now_u
   return std::exchange(blocked.done, nullptr);
 }
 
+BlockedRequests::Blocked BlockedRequests::Unblock(SlotId id, std::string_view place) {
+  Blocked taken{slots_.at(id).by_place.find(place)->second.request, nullptr};
+  taken.done = Leave(id, taken.request.place);
+  taken.request.traits.blocks = false;
+  taken.request.entry_count = 0;  // it is out of date
+  return taken;
+}
+
 std::vector<Callback> BlockedRequests::TakeLate(uint64_t now_us) {
   std::vector<Callback> late;
   for (auto slot = slots_.begin(); slot != slots_.end();) {

@@ -44,10 +44,12 @@ class BlockedRequests final : public KeyReservations {
   void Touch(SlotId slot);
   bool IsTouched(SlotId slot) const;
   /// Returns the first request for each key, unless it is woken already, and marks the slot as untouched. The
-  /// pointers are valid until a request is added or removed.
+  /// pointers are valid until their requests are removed.
   std::vector<const Request*> Candidates(SlotId slot);
   /// Reserves the request's keys and returns its callback.
   Callback Wake(SlotId slot, std::string_view place, uint64_t now_us);
+  /// Removes the request and returns it as an ordinary one (Request::kRunUnblocked).
+  Blocked Unblock(SlotId slot, std::string_view place);
 
   /// Removes expired requests and reservations, and touches their slots.
   std::vector<Callback> TakeLate(uint64_t now_us);

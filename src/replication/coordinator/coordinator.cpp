@@ -44,7 +44,7 @@ void Coordinator::BeforeCommit() {
     slot.quorum.Recheck(context_.slots->At(slot.id).clock());
     RunQueue(&slot);
     if (replicator_.ReliesOnFallbacks(slot)) replicator_.HintRemoteEvents(&slot);
-    WakeBlocked(slot);
+    WakeBlocked(&slot);
     reads_.SendProbes(&slot);
     UpdateBusy(slot);
   }
@@ -249,6 +249,9 @@ bool Coordinator::Prepare(PendingRequest* pending) {
 }
 
 void Coordinator::Complete(Execution* execution) {
+  // As in Redis, a waiting reader gets a new entry even if the very next command removes it.
+  if (!blocked_.empty() && execution->RemovesRows() && !ORRERY_MUTATION("readers-woken-after-a-removal"))
+    AnswerReaders(execution->slot);
   if (runner_.Complete(execution)) blocked_.Touch(execution->slot->id);
 }
 
@@ -325,14 +328,40 @@ void Coordinator::Block(PendingRequest* pending) {
   blocked_.Block(std::move(pending->request), std::move(pending->done), until_us);
 }
 
-void Coordinator::WakeBlocked(const CoordinatedSlot& slot) {
-  if (!blocked_.IsTouched(slot.id)) return;
-  for (const Request* request : blocked_.Candidates(slot.id)) {
-    std::string reply = runner_.DryRun(slot, *request);
+void Coordinator::WakeBlocked(CoordinatedSlot* slot) {
+  if (!blocked_.IsTouched(slot->id)) return;
+  for (const Request* request : blocked_.Candidates(slot->id)) {
+    std::string reply = runner_.DryRun(*slot, *request);
     if (reply.empty()) continue;
     ORRERY_MARK("blocked request called");
-    FinishBlocked(blocked_.Wake(slot.id, request->place, context_.clock->MonotonicUs()), std::move(reply));
+    if (reply == Request::kRunUnblocked) {
+      RunUnblocked(slot, blocked_.Unblock(slot->id, request->place));
+    } else {
+      FinishBlocked(blocked_.Wake(slot->id, request->place, context_.clock->MonotonicUs()), std::move(reply));
+    }
   }
+}
+
+// Wakes nobody who would take elements, because these may be about to go.
+void Coordinator::AnswerReaders(CoordinatedSlot* slot) {
+  if (!blocked_.IsTouched(slot->id)) return;
+  for (const Request* request : blocked_.Candidates(slot->id)) {
+    if (runner_.DryRun(*slot, *request) == Request::kRunUnblocked)
+      RunUnblocked(slot, blocked_.Unblock(slot->id, request->place));
+  }
+  blocked_.Touch(slot->id);
+}
+
+// The request had its read quorum before it was blocked. If it cannot run now, its sender asks again.
+void Coordinator::RunUnblocked(CoordinatedSlot* slot, BlockedRequests::Blocked blocked) {
+  const uint64_t now_us = context_.clock->MonotonicUs(),
+                 deadline_us = now_us + context_.TimeoutUs(blocked.request);
+  PendingRequest pending{std::move(blocked.request), std::move(blocked.done), now_us, deadline_us};
+  if (!CanRun(slot, pending) || holds().IsHeld(slot->id)) return FinishBlocked(std::move(pending.done), {});
+  ORRERY_MARK("blocked reader answered by its coordinator");
+  completions_.Open();
+  Execution execution;
+  if (runner_.Execute(slot, std::move(pending), &execution)) runner_.Complete(&execution);
 }
 
 // A new coordinator does not know our blocked requests. An empty reply makes their senders ask again there.

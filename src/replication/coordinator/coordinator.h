@@ -148,7 +148,9 @@ class Coordinator final {
 
   // Blocking commands.
   void Block(PendingRequest* pending);
-  void WakeBlocked(const CoordinatedSlot& slot);
+  void WakeBlocked(CoordinatedSlot* slot);
+  void AnswerReaders(CoordinatedSlot* slot);
+  void RunUnblocked(CoordinatedSlot* slot, BlockedRequests::Blocked blocked);
   void RedirectBlocked();
   void ExpireBlocked(uint64_t now_us);
   void FinishBlocked(Callback done, std::string reply);

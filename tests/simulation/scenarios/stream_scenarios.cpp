@@ -1,0 +1,52 @@
+// Clients that wait for the entries of a stream.
+
+#include <string>
+#include <vector>
+
+#include "simulation/scenarios/scenario.h"
+#include "simulation/stream_check.h"
+
+namespace orrery::simulation {
+namespace {
+
+class StreamScenario : public testing::Test {
+ protected:
+  static Options WithStreams() {
+    Options options = Scenario::Sizes();
+    options.r = 1;         // lets an isolated coordinator apply XADD
+    options.batching = 1;  // commands that are sent together run in one turn, like a pipeline
+    options.kinds += "v";
+    options.keys_per_slot = options.kinds.size();
+    return options;
+  }
+  const Call* StartReader(size_t node) {
+    const Call* read = s_.Send(node, {"XREAD", "BLOCK", "0", "STREAMS", s_.Key('v'), "$"});
+    s_.RunFor(100'000);
+    return read;
+  }
+
+  Scenario s_{WithStreams()};
+};
+
+TEST_F(StreamScenario, WaitingReaderGetsAnEntryThatTheNextCommandRemoves) {
+  const Call* read = StartReader(s_.away(0));
+  s_.Send(s_.home(0), 'v', "XADD", {"1", "last", "words"});
+  EXPECT_EQ(s_.Do(s_.home(0), 'v', "DEL"), ":1\r\n");
+  s_.RunFor(100'000);
+  EXPECT_EQ(IdsInReadReply(read->reply.value_or("*0\r\n"), s_.Key('v')), std::vector<std::string>{"1-0"});
+  s_.Settle();
+}
+
+TEST_F(StreamScenario, WaitingReaderGetsNoEntryBeforeItIsOnEnoughNodes) {
+  const Call* read = StartReader(s_.home(0));
+  s_.Isolate({s_.home(0)});
+  s_.Send(s_.home(0), 'v', "XADD", {"1", "f", "v"});
+  s_.RunFor(1'000'000);
+  EXPECT_FALSE(read->reply);
+  s_.Isolate({s_.home(0)}, false);
+  EXPECT_EQ(IdsInReadReply(s_.Await(read), s_.Key('v')), std::vector<std::string>{"1-0"});
+  s_.Settle();
+}
+
+}  // namespace
+}  // namespace orrery::simulation
