@@ -1,6 +1,5 @@
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -33,11 +32,6 @@ struct Execution {
   bool entry_is_home = false;
   messaging::Tracker writer;
   std::vector<storage::KeyEvent> key_events;
-
-  bool RemovesRows() const {
-    const auto only_removes = [](const causality::RowChange& change) { return change.added.empty(); };
-    return !event.scopes.empty() || std::ranges::any_of(event.changes, only_removes);
-  }
 };
 
 /// The result of CommandRunner::ApplyEvent.
