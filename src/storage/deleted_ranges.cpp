@@ -69,13 +69,19 @@ void DeletedRanges::OnPut(Table table, std::string_view key) {
   Range& range = gap->second;
   if (range.end <= key) return;
   if (count_ >= kRangesMax) return Clear();
-  const bool is_kept = ++range.splits <= kSplitsMax;
-  if (std::string right = SuccessorOf(key); is_kept && right < range.end) {
-    deleted_ranges->emplace_hint(successor, std::move(right), Range{std::move(range.end), range.splits});
+  // A range that only shrinks keeps the side on which the next put is likely.
+  const bool only_shrinks = range.splits == kSplitsMax;
+  const bool keeps_left = !only_shrinks || !range.follows_put,
+             keeps_right = !only_shrinks || range.follows_put;
+  const int splits = only_shrinks ? kSplitsMax : range.splits + 1;
+  if (std::string right = SuccessorOf(key); keeps_right && right < range.end) {
+    deleted_ranges->emplace_hint(successor, std::move(right), Range{std::move(range.end), splits, true});
     ++count_;
   }
-  range.end = key;
-  if (is_kept && gap->first < key) return;
+  if (keeps_left && gap->first < key) {
+    range = {std::string(key), splits, false};
+    return;
+  }
   deleted_ranges->erase(gap);
   --count_;
 }

@@ -26,8 +26,8 @@ class DeletedRanges {
  public:
   /// At this number, all ranges are forgotten.
   static constexpr size_t kRangesMax = 32 * 1024;
-  /// What is left of a range after this many splits is forgotten. Otherwise, each row that is appended to a
-  /// new stream or list would leave a useless range behind.
+  /// After this many splits, a range only shrinks. Otherwise, each row that is appended to a new stream or
+  /// list would leave a useless range behind.
   static constexpr int kSplitsMax = 64;
   /// Passing this many deleted entries takes as long as a seek that skips them.
   static constexpr uint64_t kWorthNoting = 32;
@@ -60,7 +60,8 @@ class DeletedRanges {
 
   struct Range {
     std::string end;
-    int splits = 0;  ///< of the ranges that this one comes from
+    int splits = 0;            ///< of the ranges that this one comes from
+    bool follows_put = false;  ///< whether it is the part after the key that split it
   };
   /// The ranges in one slot of a table, by their first key. They neither overlap nor touch.
   using Ranges = std::map<std::string, Range, std::less<>>;

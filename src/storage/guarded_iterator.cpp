@@ -39,16 +39,23 @@ bool GuardedIterator::IsNear(const rocksdb::Slice& end, uint64_t rows_max) {
 
 // Moves the guard to the position of the iterator, or to the end if the iterator has found nothing more.
 void GuardedIterator::FollowWithGuard() {
+  constexpr uint64_t kRowsPerSeek = 32;
   hidden_rows_ = 0;
-  if (!iterator_->Valid() && !iterator_->status().ok()) return;
-  while (guard_->Valid() && (!iterator_->Valid() || guard_->key().compare(iterator_->key()) < 0)) {
-    constexpr uint64_t kRowsPerSeek = 32;
-    const bool may_seek = ++hidden_rows_ % kRowsPerSeek == 0 && end_of_gap_;
-    const std::string* const end = may_seek ? end_of_gap_(guard_->key()) : nullptr;
-    end != nullptr ? guard_->Seek(*end) : guard_->Next();
+  while (iterator_->Valid() || iterator_->status().ok()) {
+    if (!guard_->Valid() || (iterator_->Valid() && guard_->key().compare(iterator_->key()) >= 0)) {
+      guard_status_ = guard_->status();
+      return;
+    }
     if (progress_ != nullptr) progress_->CountRow();
+    const bool may_seek = ++hidden_rows_ % kRowsPerSeek == 0 && end_of_gap_;
+    if (const std::string* const end = may_seek ? end_of_gap_(guard_->key()) : nullptr) {
+      // The iterator must seek too. It may have forgotten an error in a block that the guard now skips.
+      iterator_->Seek(*end);
+      guard_->Seek(*end);
+    } else {
+      guard_->Next();
+    }
   }
-  guard_status_ = guard_->status();
 }
 
 }  // namespace orrery::storage

@@ -71,12 +71,16 @@ TEST(DeletedRanges, StayLimitedWhileADeletedCollectionIsFilledAgain) {
   }
 }
 
-TEST(DeletedRanges, AppendedRowsLeaveFewRangesAndKeepTheFirst) {
-  DeletedRanges deleted_ranges;
-  deleted_ranges.Note(kTable, "sl", "sm");
-  for (int i = 0; i < 100'000; ++i) deleted_ranges.OnPut(kTable, Numbered(i));
-  EXPECT_EQ(deleted_ranges.size(), DeletedRanges::kSplitsMax);
-  EXPECT_EQ(*deleted_ranges.EndOf(kTable, "sl"), Numbered(0));
+TEST(DeletedRanges, RowsInOrderLeaveFewRangesAndKeepBothEnds) {
+  constexpr int kRows = 100'000;
+  for (const bool ascends : {true, false}) {
+    DeletedRanges deleted_ranges;
+    deleted_ranges.Note(kTable, "sl", "sm");
+    for (int i = 0; i < kRows; ++i) deleted_ranges.OnPut(kTable, Numbered(ascends ? i : kRows - 1 - i));
+    ASSERT_EQ(deleted_ranges.size(), DeletedRanges::kSplitsMax + 1);
+    EXPECT_EQ(*deleted_ranges.EndOf(kTable, "sl"), Numbered(0));
+    EXPECT_EQ(*deleted_ranges.EndOf(kTable, Numbered(kRows)), "sm");
+  }
 }
 
 // Compares with the set of committed keys: a walk that skips the ranges must still find every key.
