@@ -253,9 +253,10 @@ void NodeLoop::SignOfLife() {
   transport_->PushOutput();
 }
 
-// A short command or event may scan millions of rows. If it runs as a long step, heartbeats are sent already.
+// A short command or event may scan millions of rows.
 void NodeLoop::OnScanProgress() {
-  if (shard_ && !side_thread_.is_running()) SignOfLife();
+  if (side_thread_.is_running()) return step_has_progressed_.store(true, std::memory_order_relaxed);
+  if (shard_) SignOfLife();
 }
 
 void NodeLoop::RunStep(size_t bytes, const std::function<void()>& step) {
@@ -272,9 +273,12 @@ void NodeLoop::RunWithSigns(size_t bytes, const std::function<void()>& step) {
   if (!is_long && now_us >= until_us) return step();
   if (is_long) shared_.large_until_us.store(now_us + kAfterLargeUs, std::memory_order_relaxed);
   // If the step takes longer than its size justifies, go silent so that peers detect the hang.
-  const uint64_t silent_from_us = now_us + kStepUsMax + replication::ShardContext::TransportUs(bytes);
-  side_thread_.Run(step, kSignEveryUs, [this, silent_from_us] {
-    if (loop().MonotonicUs() < silent_from_us) SignOfLife();
+  uint64_t silent_from_us = now_us + kStepUsMax + replication::ShardContext::TransportUs(bytes);
+  side_thread_.Run(step, kSignEveryUs, [&] {
+    const uint64_t later_us = loop().MonotonicUs();
+    if (step_has_progressed_.exchange(false, std::memory_order_relaxed))
+      silent_from_us = std::max(silent_from_us, later_us + kStepUsMax);
+    if (later_us < silent_from_us) SignOfLife();
   });
 }
 

@@ -184,6 +184,7 @@ class NodeLoop final : public runtime::PeerEvents,
   std::unique_ptr<NodeAccess> access_;
   replication::CatalogPtr catalog_;
   runtime::SideThread side_thread_;
+  std::atomic<bool> step_has_progressed_ = false;  ///< set by the side thread
   bool watching_disk_ = false;
   LoopPulse pulse_;
   std::optional<LoopWatch> watch_;  ///< none if the node has one loop
