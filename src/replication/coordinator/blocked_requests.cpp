@@ -9,7 +9,7 @@ void BlockedRequests::Block(Request request, Callback done, uint64_t until_us) {
   for (size_t i = Request::kBlockedKeys; i < request.args.size(); ++i) {
     slot.places[{request.db, std::string(request.args[i])}].insert(request.place);
   }
-  slot.touched = true;
+  slot.touched = slot.may_have_new_entries = true;
   std::string place = request.place;
   const bool is_new =
       slot.by_place.try_emplace(std::move(place), Blocked{std::move(request), std::move(done), until_us})
@@ -52,9 +52,16 @@ std::vector<Callback> BlockedRequests::LeaveAll(SlotId id) {
   return left;
 }
 
-void BlockedRequests::Touch(SlotId id) {
+void BlockedRequests::Touch(SlotId id, bool may_add_entries) {
   const auto slot = slots_.find(id);
-  if (slot != slots_.end()) slot->second.touched = true;
+  if (slot == slots_.end()) return;
+  slot->second.touched = true;
+  slot->second.may_have_new_entries |= may_add_entries;
+}
+
+bool BlockedRequests::MayHaveNewEntries(SlotId id) const {
+  const auto slot = slots_.find(id);
+  return slot != slots_.end() && slot->second.may_have_new_entries;
 }
 
 bool BlockedRequests::IsTouched(SlotId id) const {
@@ -66,7 +73,7 @@ std::vector<const Request*> BlockedRequests::Candidates(SlotId id) {
   std::vector<const Request*> candidates;
   const auto slot = slots_.find(id);
   if (slot == slots_.end()) return candidates;
-  slot->second.touched = false;
+  slot->second.touched = slot->second.may_have_new_entries = false;
   std::set<std::string_view> firsts;
   for (const auto& [key, places] : slot->second.places) firsts.insert(*places.begin());
   for (std::string_view place : firsts) {

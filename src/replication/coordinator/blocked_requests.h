@@ -41,8 +41,10 @@ class BlockedRequests final : public KeyReservations {
   std::vector<Callback> LeaveAll(SlotId slot);
 
   /// The slot's rows have changed, so its requests must be checked again.
-  void Touch(SlotId slot);
+  void Touch(SlotId slot, bool may_add_entries = true);
   bool IsTouched(SlotId slot) const;
+  /// Whether a stream may have entries that its waiting readers have not been checked for.
+  bool MayHaveNewEntries(SlotId slot) const;
   /// Returns the first request for each key, unless it is woken already, and marks the slot as untouched. The
   /// pointers are valid until their requests are removed.
   std::vector<const Request*> Candidates(SlotId slot);
@@ -63,6 +65,7 @@ class BlockedRequests final : public KeyReservations {
     std::map<std::string, Blocked, std::less<>> by_place;
     std::map<Key, std::set<std::string, std::less<>>> places;  ///< the queue of each key
     bool touched = true;
+    bool may_have_new_entries = true;
   };
 
   Callback Erase(Slot* slot, std::map<std::string, Blocked, std::less<>>::iterator it);

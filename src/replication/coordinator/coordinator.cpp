@@ -5,10 +5,20 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "orrery/storage/row_key.h"
 #include "replication/coordinator/admission.h"
 #include "replication/coordinator/change_feed.h"
 
 namespace orrery::replication {
+namespace {
+
+bool AddsStreamEntry(const causality::Event& event) {
+  return std::ranges::any_of(event.changes, [](const causality::RowChange& change) {
+    return !change.added.empty() && storage::EndsLikeStreamEntry(change.row_key);
+  });
+}
+
+}  // namespace
 
 CoordinatedSlot& Coordinator::At(SlotId id) {
   if (CoordinatedSlot* known = Find(id)) return *known;
@@ -209,6 +219,12 @@ void Coordinator::ExpireQueue(CoordinatedSlot* slot, uint64_t now_us) {
 // Small writes to different slots are executed in a batch and then applied in a batch. The code of each step
 // fits the instruction cache, but the code of both does not.
 void Coordinator::Run(CoordinatedSlot* slot, PendingRequest&& pending, Apply apply) {
+  // As in Redis, a waiting reader gets a new entry even if the very next command removes it.
+  const bool may_remove = pending.request.traits.writes || pending.request.step;
+  if (!blocked_.empty() && may_remove && AnswerReaders(slot) && !CanRun(slot, pending)) {
+    to_visit_.Insert(slot->id);  // a reader has found damaged rows
+    return slot->queue.push_front(std::move(pending));
+  }
   if (!Prepare(&pending)) return;
   Execution& execution = batch_.emplace_back();
   if (!runner_.Execute(slot, std::move(pending), &execution)) return batch_.pop_back();
@@ -249,10 +265,8 @@ bool Coordinator::Prepare(PendingRequest* pending) {
 }
 
 void Coordinator::Complete(Execution* execution) {
-  // As in Redis, a waiting reader gets a new entry even if the very next command removes it.
-  if (!blocked_.empty() && execution->RemovesRows() && !ORRERY_MUTATION("readers-woken-after-a-removal"))
-    AnswerReaders(execution->slot);
-  if (runner_.Complete(execution)) blocked_.Touch(execution->slot->id);
+  if (!runner_.Complete(execution) || blocked_.empty()) return;
+  blocked_.Touch(execution->slot->id, AddsStreamEntry(execution->event));
 }
 
 void Coordinator::CompleteBatch() {
@@ -342,14 +356,17 @@ void Coordinator::WakeBlocked(CoordinatedSlot* slot) {
   }
 }
 
-// Wakes nobody who would take elements, because these may be about to go.
-void Coordinator::AnswerReaders(CoordinatedSlot* slot) {
-  if (!blocked_.IsTouched(slot->id)) return;
+// Leaves the other blocked requests to WakeBlocked. Returns whether it has answered any.
+bool Coordinator::AnswerReaders(CoordinatedSlot* slot) {
+  if (!blocked_.MayHaveNewEntries(slot->id) || ORRERY_MUTATION("readers-woken-after-a-removal")) return false;
+  bool has_answered = false;
   for (const Request* request : blocked_.Candidates(slot->id)) {
-    if (runner_.DryRun(*slot, *request) == Request::kRunUnblocked)
-      RunUnblocked(slot, blocked_.Unblock(slot->id, request->place));
+    if (runner_.DryRun(*slot, *request) != Request::kRunUnblocked) continue;
+    RunUnblocked(slot, blocked_.Unblock(slot->id, request->place));
+    has_answered = true;
   }
-  blocked_.Touch(slot->id);
+  blocked_.Touch(slot->id, /*may_add_entries=*/false);
+  return has_answered;
 }
 
 // The request had its read quorum before it was blocked. If it cannot run now, its sender asks again.
@@ -360,6 +377,7 @@ void Coordinator::RunUnblocked(CoordinatedSlot* slot, BlockedRequests::Blocked b
   if (!CanRun(slot, pending) || holds().IsHeld(slot->id)) return FinishBlocked(std::move(pending.done), {});
   ORRERY_MARK("blocked reader answered by its coordinator");
   completions_.Open();
+  if (!ORRERY_MUTATION("readers-leave-their-slot-idle")) busy_.Insert(slot->id);
   Execution execution;
   if (runner_.Execute(slot, std::move(pending), &execution)) runner_.Complete(&execution);
 }

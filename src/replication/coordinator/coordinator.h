@@ -149,7 +149,7 @@ class Coordinator final {
   // Blocking commands.
   void Block(PendingRequest* pending);
   void WakeBlocked(CoordinatedSlot* slot);
-  void AnswerReaders(CoordinatedSlot* slot);
+  bool AnswerReaders(CoordinatedSlot* slot);
   void RunUnblocked(CoordinatedSlot* slot, BlockedRequests::Blocked blocked);
   void RedirectBlocked();
   void ExpireBlocked(uint64_t now_us);

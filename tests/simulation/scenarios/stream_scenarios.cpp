@@ -37,6 +37,17 @@ TEST_F(StreamScenario, WaitingReaderGetsAnEntryThatTheNextCommandRemoves) {
   s_.Settle();
 }
 
+// The writer's own reply leaves early, so only the reader waits for an acknowledgement.
+TEST_F(StreamScenario, WaitingReaderGetsAnEntryAtOnceWhicheverNodeAddsIt) {
+  for (const size_t writer : {s_.home(0), s_.home(1), s_.home(2), s_.away(0)}) {
+    const Call* read = StartReader(s_.away(1));
+    s_.Do(writer, 'v', "XADD", {"*", "f", "v"});
+    s_.RunFor(20'000);
+    EXPECT_TRUE(read->succeeded()) << "writer " << writer;
+  }
+  s_.Settle();
+}
+
 TEST_F(StreamScenario, WaitingReaderGetsNoEntryBeforeItIsOnEnoughNodes) {
   const Call* read = StartReader(s_.home(0));
   s_.Isolate({s_.home(0)});
