@@ -13,6 +13,7 @@
 #include "orrery/types/key_summary.h"
 #include "types/field_expiry.h"
 #include "types/stream_index.h"
+#include "types/stream_rows.h"
 #include "types/value_time.h"
 
 namespace orrery::types {
@@ -296,6 +297,16 @@ Result<std::optional<storage::RowTotals>> DerivedIndex::OnElementsRemoved(SlotId
   if (Status s = RecountCollection(slot, key_prefix, before, &*summary, store); !s.ok()) return s;
   WriteSummary(slot, key_prefix, *summary, store);
   return std::optional(totals);
+}
+
+// Looking for a new entry in the table files would make XADD slower as the stream grows.
+bool DerivedIndex::IsKnownAbsent(SlotId slot, std::string_view row_key,
+                                 const storage::RowStore& store) const {
+  const auto parts = storage::EndsLikeStreamEntry(row_key) ? storage::SplitRowKey(row_key) : std::nullopt;
+  if (!parts || parts->tag != RowTag::kStream || !IsPart(parts->element, StreamPart::kEntry)) return false;
+  const auto summary = ReadSummary(slot, parts->key_prefix, store);
+  return summary.ok() &&
+         (IdOfRow(row_key) > summary->stream_id_bound || ORRERY_MUTATION("homes-presume-new-ids-unused"));
 }
 
 std::optional<uint64_t> DerivedIndex::CountKeys(SlotId slot, uint8_t db,

@@ -31,6 +31,9 @@ class TestSlot::Observer final : public storage::RowObserver {
     if (to == nullptr) return std::optional<storage::RowTotals>();
     return to->OnElementsRemoved(slot, key_prefix, tag, store);
   }
+  bool IsKnownAbsent(SlotId slot, std::string_view row_key, const storage::RowStore& store) const override {
+    return to != nullptr && to->IsKnownAbsent(slot, row_key, store);
+  }
 
   storage::RowObserver* to = nullptr;
 };

@@ -59,6 +59,10 @@ class RowObserver {
   virtual void OnValueReplaced(SlotId /*slot*/, std::string_view /*row_key*/) {}
   /// The slot, or one of its databases, is about to be emptied.
   virtual void OnFlush(SlotId /*slot*/) {}
+  /// Whether the derived tables prove that the row does not exist, so that it need not be read.
+  virtual bool IsKnownAbsent(SlotId /*slot*/, std::string_view /*row_key*/, const RowStore& /*store*/) const {
+    return false;
+  }
   /// The number of keys in one database of a slot, or nullopt if it is unknown.
   virtual std::optional<uint64_t> CountKeys(SlotId /*slot*/, uint8_t /*db*/,
                                             const RowStore& /*store*/) const {
@@ -79,6 +83,9 @@ class ChainedRowObserver : public RowObserver {
   Result<std::optional<RowTotals>> OnElementsRemoved(SlotId slot, std::string_view key_prefix, RowTag tag,
                                                      RowStore* store) override {
     return next_.OnElementsRemoved(slot, key_prefix, tag, store);
+  }
+  bool IsKnownAbsent(SlotId slot, std::string_view row_key, const RowStore& store) const override {
+    return next_.IsKnownAbsent(slot, row_key, store);
   }
 
  private:

@@ -23,6 +23,7 @@ class DerivedIndex final : public storage::RowObserver {
   Result<std::optional<storage::RowTotals>> OnElementsRemoved(SlotId slot, std::string_view key_prefix,
                                                               storage::RowTag tag,
                                                               storage::RowStore* store) override;
+  bool IsKnownAbsent(SlotId slot, std::string_view row_key, const storage::RowStore& store) const override;
   std::optional<uint64_t> CountKeys(SlotId slot, uint8_t db, const storage::RowStore& store) const override;
 
   /// Recomputes the slot's entries from its rows and adds them to the pending batch.

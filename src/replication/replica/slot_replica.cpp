@@ -285,7 +285,9 @@ Status SlotReplica::ApplyChanges(const Event& event) {
   const std::span<RowUpdate> updates = event.changes.size() == 1 ? std::span(&only, 1) : std::span(several);
   for (size_t i = 0; i < updates.size(); ++i) {
     const RowChange& change = event.changes[i];
-    if (Status s = ReadStoredRow(*store_, id_, change.row_key, &updates[i].before); !s.ok()) return s;
+    if (!change.removed.empty() || !observer_->IsKnownAbsent(id_, change.row_key, *store_)) {
+      if (Status s = ReadStoredRow(*store_, id_, change.row_key, &updates[i].before); !s.ok()) return s;
+    }
     updates[i].after = CopyWithout(updates[i].before.row, change.removed);
     causality::ApplyChange(change, before, &updates[i].after);
   }
