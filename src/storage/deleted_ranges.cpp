@@ -71,8 +71,8 @@ void DeletedRanges::OnPut(Table table, std::string_view key) {
   if (count_ >= kRangesMax) return Clear();
   // A range that only shrinks keeps the side on which the next put is likely.
   const bool only_shrinks = range.splits == kSplitsMax;
-  const bool keeps_left = !only_shrinks || !range.follows_put,
-             keeps_right = !only_shrinks || range.follows_put;
+  const bool keeps_left = !only_shrinks || !range.follows_put;
+  const bool keeps_right = !only_shrinks || range.follows_put;
   const int splits = only_shrinks ? kSplitsMax : range.splits + 1;
   if (std::string right = SuccessorOf(key); keeps_right && right < range.end) {
     deleted_ranges->emplace_hint(successor, std::move(right), Range{std::move(range.end), splits, true});

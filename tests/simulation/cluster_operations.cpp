@@ -152,7 +152,7 @@ void Cluster::RemoveGone(size_t index, bool comes_back) {
     }
     Note("removed", index, 0, [&] { return NodeName(index); });
     gone_.erase(index);
-    // A node that nobody has removed would simply join again.
+    // A node that was never removed would simply join again.
     if (comes_back && all_know) ComeBack(index);
   });
 }

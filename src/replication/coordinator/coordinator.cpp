@@ -371,8 +371,8 @@ bool Coordinator::AnswerReaders(CoordinatedSlot* slot) {
 
 // The request had its read quorum before it was blocked. If it cannot run now, its sender asks again.
 void Coordinator::RunUnblocked(CoordinatedSlot* slot, BlockedRequests::Blocked blocked) {
-  const uint64_t now_us = context_.clock->MonotonicUs(),
-                 deadline_us = now_us + context_.TimeoutUs(blocked.request);
+  const uint64_t now_us = context_.clock->MonotonicUs();
+  const uint64_t deadline_us = now_us + context_.TimeoutUs(blocked.request);
   PendingRequest pending{std::move(blocked.request), std::move(blocked.done), now_us, deadline_us};
   if (!CanRun(slot, pending) || holds().IsHeld(slot->id)) return FinishBlocked(std::move(pending.done), {});
   ORRERY_MARK("blocked reader answered by its coordinator");
