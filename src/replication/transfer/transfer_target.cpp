@@ -60,13 +60,14 @@ bool TransferTarget::PlanOwn(SlotId slot) {
 void TransferTarget::Cancel(SlotId slot) {
   todo_.erase(slot);
   if (transfers_.contains(slot)) ORRERY_MARK("a copy under way is not wanted any more");
-  Forget(slot);
   context_.taking.Erase(slot);
+  Forget(slot);
 }
 
 void TransferTarget::Forget(SlotId slot) {
   transfers_.erase(slot);
-  context_.transferring.Erase(slot);
+  // A transfer that is put off still takes the rows that are on their way.
+  if (!context_.taking.Contains(slot)) context_.transferring.Erase(slot);
 }
 
 void TransferTarget::Begin(SlotId slot, const PlannedTransfer& handover, bool is_ours) {
