@@ -267,6 +267,8 @@ for name, value in pairs(globals) do
   if type(value) == "table" then globals[name] = read_only(value) end
 end
 
+globals.server, loading_globals.server = globals.redis, loading_globals.redis -- Valkey's name
+
 local string_metatable = getmetatable("")
 string_metatable.__index = contents[globals.string]
 string_metatable.__metatable = read_only({__index = globals.string})

@@ -218,6 +218,14 @@ TEST(EngineTest, ReportsFlagsAndDescriptions) {
   EXPECT_THAT(FlagNames(library->functions.at(0).flags), ElementsAre("allow-oom"));
 }
 
+TEST(EngineTest, ServerIsAnotherNameForRedis) {
+  constexpr std::string_view kLibrary =
+      "#!lua name=a\nserver.register_function('f', function() return server.call('x') end)";
+  Engine engine;
+  EXPECT_EQ(Eval(engine, "return server == redis and server.call('x')"), ":1\r\n");
+  EXPECT_EQ(Finish(StartRun(engine, kLibrary, "", "f")), ":1\r\n");
+}
+
 TEST(EngineTest, CallsHooks) {
   std::string warning;
   EngineOptions options;
