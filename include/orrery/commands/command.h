@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "orrery/base/feature_level.h"
 #include "orrery/base/inlined_vector.h"
 #include "orrery/commands/keyspace_counts.h"
 #include "orrery/replication/request.h"
@@ -42,6 +43,8 @@ struct CommandContext {
   void Notify(KeyEventClass kind, std::string_view event, std::string_view key) {
     transaction.NoteKeyEvent(kind, event, db(), key);
   }
+  /// Whether all members have this feature level.
+  bool Supports(uint32_t level) const { return transaction.context().feature_level >= level; }
   std::string_view arg(size_t i) const { return request.args[i]; }
   size_t argc() const { return request.args.size(); }
   uint8_t db() const { return request.db; }

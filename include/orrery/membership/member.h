@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "orrery/base/codec.h"
+#include "orrery/base/feature_level.h"
 #include "orrery/base/node_id.h"
 #include "orrery/ring/ring.h"
 
@@ -18,11 +19,6 @@ enum class MemberState : uint8_t {
   kLeaving = 3,  ///< gives its share away
   kRemoved = 4,  ///< gone for good; kept so that an old entry cannot bring it back
 };
-
-/// Each feature level adds capabilities. The first release has level 1.
-inline constexpr uint32_t kCatalogLevel = 2;
-inline constexpr uint32_t kTransactionsLevel = 2;
-inline constexpr uint32_t kCurrentFeatureLevel = 2;
 
 /// What all nodes know about a member. Only the member itself changes its entry, raising `version` each time.
 /// The exception is an operator's removal of a dead member. Value type.
@@ -51,9 +47,10 @@ struct Member {
     feature_level = level;
   }
   /// A node downgraded to the first release keeps its stored level, but its stamp no longer matches.
-  bool Supports(uint32_t level) const {
-    return feature_level >= level && feature_stamp == static_cast<uint32_t>(incarnation);
+  uint32_t RunningLevel() const {
+    return feature_stamp == static_cast<uint32_t>(incarnation) ? feature_level : 1;
   }
+  bool Supports(uint32_t level) const { return RunningLevel() >= level; }
 
   bool operator==(const Member&) const = default;
 };

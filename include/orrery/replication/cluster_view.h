@@ -48,13 +48,14 @@ struct ClusterView {
   std::set<NodeId> serving;
   /// For each member, the nodes that find it down, including this one. Only for display.
   std::map<NodeId, std::set<NodeId>> found_down;
-  /// Whether every member, dead or alive, last ran a version with our feature level or a higher one.
-  bool all_upgraded = true;
+  /// The lowest feature level that any member, dead or alive, last ran with.
+  uint32_t feature_level = kCurrentFeatureLevel;
   /// N, R, W as configured; use the functions, which cap them by the number of members.
   uint8_t replication_factor = 3;
   uint8_t read_quorum = 2;
   uint8_t write_quorum = 2;
 
+  bool Supports(uint32_t level) const { return feature_level >= level; }
   bool IsAlive(NodeId node) const { return alive.contains(node); }
   /// Whether clients may be sent to the node.
   bool Serves(NodeId node) const { return is_removed ? serving.contains(node) : IsAlive(node); }

@@ -72,8 +72,8 @@ class Transaction {
     KeyEventClasses wanted_key_events = 0;
     /// Another node may be coordinating the slot too: we are not its first home, or do not reach all homes.
     bool may_have_rival = false;
-    /// Whether a member runs a version that knows only storage format 1.
-    bool has_outdated_members = false;
+    /// The lowest feature level among the members. The event must hold nothing that this level cannot read.
+    uint32_t feature_level = UINT32_MAX;
   };
 
   Transaction(const RowStore& store, const Context& context);

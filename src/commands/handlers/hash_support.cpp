@@ -98,7 +98,7 @@ void ReplyField(CommandContext& context, const types::HashKey& key, std::string_
 }
 
 bool MayExpireFields(CommandContext& context) {
-  if (!context.transaction.context().has_outdated_members) return true;
+  if (context.Supports(kFieldExpiryLevel)) return true;
   context.reply.Error("ERR Hash field expiry is not available until all nodes are upgraded");
   return false;
 }

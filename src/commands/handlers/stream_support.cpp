@@ -11,7 +11,7 @@ bool StreamExists(CommandContext& context, const StreamKey& key) {
 }
 
 bool MayCreateStream(CommandContext& context) {
-  if (!context.transaction.context().has_outdated_members) return true;
+  if (context.Supports(kStreamsLevel)) return true;
   context.reply.Error("ERR Streams are not available until all nodes are upgraded");
   return false;
 }

@@ -218,7 +218,7 @@ void ClusterControl::UpdateCatalogPeers(const ClusterView& next) {
   std::set<NodeId> peers;
   for (const membership::Member& member : next.members) {
     if (next.is_removed || member.id == self() || !next.IsAlive(member.id)) continue;
-    if (member.Supports(membership::kCatalogLevel)) peers.insert(member.id);
+    if (member.Supports(kCatalogLevel)) peers.insert(member.id);
   }
   catalog_.SetPeers(std::move(peers));
 }

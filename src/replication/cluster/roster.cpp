@@ -70,7 +70,7 @@ void Roster::DescribeProcess(Member* entry) const {
   entry->weight = options.weight;
   entry->zone = options.zone;
   entry->incarnation = stored_.incarnation;
-  entry->DeclareFeatures(membership::kCurrentFeatureLevel);
+  entry->DeclareFeatures(kCurrentFeatureLevel);
 }
 
 void Roster::WriteOwnEntry() {
@@ -114,10 +114,15 @@ void Roster::SyncCriticalChanges() {
   const auto present = members().Present();
   const size_t removals = members().size() - present.size();
   if (removals > std::exchange(removals_, removals)) context_.hooks.sync_turn();
-  // A node that forgot an upgrade would refuse transactions for as long as that member is away.
-  const auto is_outdated = [](const Member& m) { return !m.Supports(membership::kTransactionsLevel); };
-  const auto outdated = static_cast<size_t>(std::count_if(present.begin(), present.end(), is_outdated));
-  if (outdated != std::exchange(outdated_members_, outdated)) context_.hooks.sync_turn();
+  // A node that forgot an upgrade would refuse new features for as long as that member is away.
+  size_t missing_levels = 0;
+  feature_level_ = kCurrentFeatureLevel;
+  for (const Member& member : present) {
+    const uint32_t level = std::min(member.RunningLevel(), kCurrentFeatureLevel);
+    feature_level_ = std::min(feature_level_, level);
+    missing_levels += kCurrentFeatureLevel - level;
+  }
+  if (missing_levels != std::exchange(missing_levels_, missing_levels)) context_.hooks.sync_turn();
 }
 
 void Roster::UpdatePeers() {
@@ -176,7 +181,7 @@ void Roster::Describe(ClusterView* view) const {
   view->ring = ring_;
   view->founders = founders_;
   view->is_removed = is_removed();
-  view->all_upgraded = outdated_members_ == 0;
+  view->feature_level = feature_level_;
 }
 
 // ---- links ----

@@ -105,7 +105,8 @@ class Roster {
   std::shared_ptr<const ring::Ring> founders_;
   std::vector<ring::RingMember> founder_members_;
   size_t removals_ = 0;
-  size_t outdated_members_ = 0;  ///< those that run a version without transactions
+  uint32_t feature_level_ = kCurrentFeatureLevel;  ///< the lowest among the members
+  size_t missing_levels_ = 0;                      ///< how far the members are behind our level, added up
   bool knew_of_data_ = false;
 };
 

@@ -52,7 +52,7 @@ storage::Transaction CommandRunner::Begin(const CoordinatedSlot& slot) {
   return storage::Transaction(
       *context_.store, {slot.id, &replica.clock(), dot, context_.hybrid->Next(turn_.wall_ms), turn_.wall_ms,
                         birth_floor, replica.collection_rows() > 0, this, context_.observer,
-                        wanted_key_events, slot.run.may_have_rival, !context_.view->all_upgraded});
+                        wanted_key_events, slot.run.may_have_rival, context_.view->feature_level});
 }
 
 // Called only if a row has increments to fold.

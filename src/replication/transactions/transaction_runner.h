@@ -17,7 +17,7 @@ class TransactionRunner final : public Transactions {
  public:
   TransactionRunner(ShardContext* context, RequestRouter* router) : context_(*context), router_(*router) {}
 
-  bool available() const override { return context_.view->all_upgraded; }
+  bool available() const override { return context_.view->Supports(kTransactionsLevel); }
   void Run(const SessionOptions& session, MakeBody make_body, Callback done) override;
 
   void Tick();

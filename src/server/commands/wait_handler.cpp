@@ -129,7 +129,7 @@ void WaitAof(ServerCall& call) {
   if (*local != 0 && *local != 1)
     return call.reply.Error("ERR value is out of range, value must between 0 and 1");
   if (!replicas || *replicas < 0) return call.reply.Error("ERR value is out of range, must be positive");
-  if (!call.worker.node().View()->all_upgraded)
+  if (!call.worker.node().View()->Supports(kWaitAofLevel))
     return call.reply.Error("ERR WAITAOF is not available until all nodes are upgraded");
   const uint64_t homes = *replicas > 0 ? static_cast<uint64_t>(*replicas) + 1 : static_cast<uint64_t>(*local);
   AwaitCopies(call, homes, /*on_disk=*/true);

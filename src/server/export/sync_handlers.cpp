@@ -13,7 +13,7 @@ namespace {
 constexpr std::string_view kExportReplicationId = "6f72726572792d736e617073686f742d6f6e6c79";
 
 void StartExport(ServerCall& call, bool is_psync) {
-  if (!call.worker.node().View()->all_upgraded)
+  if (!call.worker.node().View()->Supports(kExportLevel))
     return call.reply.Error("ERR Upgrade all nodes before you export the cluster");
   if (HasPartialCopy(call.worker))
     return call.reply.Error("NOMASTERLINK Cannot export: " + std::string(kPartialCopy));

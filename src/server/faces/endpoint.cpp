@@ -43,7 +43,7 @@ Endpoint EndpointOf(const NodeAccess& node, const Config& config, const membersh
   Endpoint endpoint;
   if (member.id == node.View()->self) {
     endpoint = ConfiguredEndpoint(config);
-  } else if (member.Supports(membership::kCatalogLevel)) {  // a downgraded node cannot delete its entry
+  } else if (member.Supports(kCatalogLevel)) {  // a downgraded node cannot delete its entry
     endpoint = AnnouncedEndpoint(node, member.id);
   }
   if (endpoint.ip.empty()) endpoint.ip = member.host;

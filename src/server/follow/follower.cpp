@@ -24,7 +24,7 @@ std::map<NodeId, uint64_t> LivingMembers(const replication::ClusterView& view) {
 // Both sides of a partition accept writes, but only one of them may follow.
 bool MayLink(const replication::ClusterView& view) {
   const auto is_alive = [&](const membership::Member& member) { return view.IsAlive(member.id); };
-  return view.is_compared && view.all_upgraded && view.WhyNothingIsServed() == nullptr &&
+  return view.is_compared && view.Supports(kFollowingLevel) && view.WhyNothingIsServed() == nullptr &&
          2 * std::ranges::count_if(view.members, is_alive) > std::ssize(view.members);
 }
 

@@ -66,7 +66,7 @@ follow::Report Following::CurrentReport() {
 }
 
 void Following::Begin(const follow::Address& source, Done done) {
-  if (!worker_.node().View()->all_upgraded)
+  if (!worker_.node().View()->Supports(kFollowingLevel))
     return done(Status::Unavailable("REPLICAOF is not available until all nodes are upgraded"));
   const uint64_t id = is_active() ? order_.id : std::max(order_.id + 1, worker_.loop().WallMs());
   worker_.log().Notice("REPLICAOF: the cluster will follow {}", source.ToText());
@@ -95,7 +95,8 @@ void Following::End(bool is_forced, Done done) {
 void Following::Tick() {
   timer_ = worker_.loop().After(kFollowTickUs, [this] { Tick(); });
   const replication::ClusterViewPtr view = worker_.node().View();
-  const bool serves = view->is_compared && view->all_upgraded && view->WhyNothingIsServed() == nullptr;
+  const bool serves =
+      view->is_compared && view->Supports(kFollowingLevel) && view->WhyNothingIsServed() == nullptr;
   if (serves && !std::exchange(has_read_directive_, true)) ApplyDirective();
   const bool refuses_writes = RefusesWrites();
   if (!std::exchange(refused_writes_, refuses_writes) && refuses_writes)

@@ -14,9 +14,9 @@ inline bool MayUseBus(ServerCall& call) {
     call.reply.Raw(replication::ErrorText({replication::Outcome::kClusterDown, why}));
     return false;
   }
-  if (!view->all_upgraded)
+  if (!view->Supports(kMessagingLevel))
     call.reply.Error("ERR Publish/subscribe and tracking are not available until all nodes are upgraded");
-  return view->all_upgraded;
+  return view->Supports(kMessagingLevel);
 }
 
 /// Replies when all nodes in reach have what the command put on the bus.

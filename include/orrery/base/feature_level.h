@@ -1,0 +1,20 @@
+#pragma once
+
+#include <cstdint>
+
+namespace orrery {
+
+/// The feature level that each capability needs. A release that adds something that earlier nodes would
+/// misread has a higher level. Nodes use a capability only when all members have its level
+/// (docs/membership.md).
+inline constexpr uint32_t kCatalogLevel = 2;
+inline constexpr uint32_t kExportLevel = 2;
+inline constexpr uint32_t kFieldExpiryLevel = 2;
+inline constexpr uint32_t kFollowingLevel = 2;
+inline constexpr uint32_t kMessagingLevel = 2;
+inline constexpr uint32_t kStreamsLevel = 2;
+inline constexpr uint32_t kTransactionsLevel = 2;
+inline constexpr uint32_t kWaitAofLevel = 2;
+inline constexpr uint32_t kCurrentFeatureLevel = 3;
+
+}  // namespace orrery
