@@ -7,11 +7,11 @@ namespace orrery::storage {
 GuardedIterator::GuardedIterator(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
                                  const rocksdb::ReadOptions& options, bool guarded, ScanProgress* progress,
                                  EndOfGap end_of_gap)
-    : iterator_(db->NewIterator(options, family)), progress_(progress), end_of_gap_(std::move(end_of_gap)) {
-  if (!guarded) return;
-  rocksdb::ReadOptions of_guard = options;
-  of_guard.ignore_range_deletions = true;
-  guard_.reset(db->NewIterator(of_guard, family));
+    : progress_(progress), end_of_gap_(std::move(end_of_gap)) {
+  rocksdb::ReadOptions reliable = options;
+  reliable.ignore_range_deletions = true;
+  iterator_.reset(db->NewIterator(guarded ? options : reliable, family));
+  if (guarded) guard_.reset(db->NewIterator(reliable, family));
 }
 
 void GuardedIterator::Seek(const rocksdb::Slice& from) {

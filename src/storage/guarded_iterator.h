@@ -15,19 +15,21 @@ namespace orrery::storage {
 /// A RocksDB iterator with a reliable status: if rows cannot be read, the walk ends with an error. It never
 /// skips them silently.
 ///
-/// RocksDB 7.8 does not guarantee this where rows were deleted as a range. A range deletion makes the
-/// iterator seek again, and this seek forgets that another block could not be read (facebook/rocksdb#11786,
-/// fixed in 8.7). An iterator that ignores range deletions has no second seek. So while the database may have
-/// range deletions, a second iterator of this kind, the guard, walks along and reads the same blocks. It also
-/// has to pass the rows that the range has deleted, until they are compacted away or known to be deleted.
+/// RocksDB 7.8 does not guarantee this. Its code for range deletions forgets errors in two places: where a
+/// level goes on to its next file, even if there is no range deletion (facebook/rocksdb#11782), and where a
+/// range deletion makes it seek again (facebook/rocksdb#11786). Both are fixed in 8.7.
+///
+/// An iterator that ignores range deletions runs none of this code, so that is the usual kind here. While the
+/// database may have range deletions, such an iterator walks along as a guard and reads the same blocks. It
+/// has to pass the rows that a range has deleted, until they are compacted away or known to be deleted.
 class GuardedIterator {
  public:
   /// Returns the end of a range without visible rows that contains the key, or null if it knows none.
   using EndOfGap = std::function<const std::string*(const rocksdb::Slice& key)>;
 
   GuardedIterator() = default;
-  /// The bounds in the options must outlive this object. guarded: whether the database may have
-  /// range deletions. The last two arguments may be null.
+  /// The bounds in the options must outlive this object. guarded: whether the database may have range
+  /// deletions. If this is wrongly false, deleted rows show. The last two arguments may be null.
   GuardedIterator(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family, const rocksdb::ReadOptions& options,
                   bool guarded, ScanProgress* progress = nullptr, EndOfGap end_of_gap = nullptr);
 

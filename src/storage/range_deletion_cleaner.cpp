@@ -26,9 +26,9 @@ bool Overlap(const LostRange& a, const LostRange& b) {
   return a.table == b.table && a.first <= b.last && b.first <= a.last;
 }
 
-// Returns the files that contain range deletions.
-Result<std::vector<TableFile>> FindRangeDeletions(RocksInstance* instance,
-                                                  const std::vector<TableFile>& files) {
+// Returns the names of the files that contain range deletions. Each table is examined at one instant, so a
+// running compaction cannot hide any.
+Result<std::set<std::string, std::less<>>> FindRangeDeletions(RocksInstance* instance) {
   std::set<std::string, std::less<>> names;
   for (size_t i = 0; i < kTableCount; ++i) {
     rocksdb::TablePropertiesCollection properties;
@@ -39,10 +39,7 @@ Result<std::vector<TableFile>> FindRangeDeletions(RocksInstance* instance,
       if (of_file->num_range_deletions > 0) names.emplace(NameOf(path));
     }
   }
-  std::vector<TableFile> found;
-  std::copy_if(files.begin(), files.end(), std::back_inserter(found),
-               [&](const TableFile& file) { return names.contains(NameOf(file.path)); });
-  return found;
+  return names;
 }
 
 }  // namespace
@@ -77,19 +74,19 @@ void RangeDeletionCleaner::Run() {
 
 /// Compacts all range deletions away. Returns whether none are left.
 bool RangeDeletionCleaner::Clean(RocksInstance* instance) {
-  const uint64_t written = instance->range_deletions();
+  const uint64_t written = instance->range_deletions_written();
   // Memtables have range deletions only if some were written since the database was opened.
   if (written > 0 && !instance->Flush().ok()) return false;
-  const auto found = FindRangeDeletions(instance, ListTableFiles(&instance->db()));
+  const auto found = FindRangeDeletions(instance);
   if (!found.ok()) return false;
   if (!found->empty() && hooks_.log) {
     hooks_.log("compacting " + std::to_string(found->size()) + " table files that hold range deletions");
   }
-  for (const TableFile& file : *found) {
-    if (stopping_ || !Compact(instance, file)) return false;
+  for (const TableFile& file : ListTableFiles(&instance->db())) {
+    if (stopping_ || (found->contains(NameOf(file.path)) && !Compact(instance, file))) return false;
   }
   // A compaction keeps a range deletion if an older snapshot exists.
-  const auto left = FindRangeDeletions(instance, ListTableFiles(&instance->db()));
+  const auto left = FindRangeDeletions(instance);
   if (!left.ok() || !left->empty()) return false;
   instance->NoteNoneAmongFirst(written);
   return !instance->may_have_range_deletions();

@@ -89,7 +89,10 @@ Status RocksInstance::Write(bool sync, rocksdb::WriteBatch* batch) {
   if (has_failed()) return failure();
   rocksdb::WriteOptions options;
   options.sync = sync;
+  const bool deletes_range = batch->HasDeleteRange();
+  if (deletes_range) BeginRangeDeletion();
   const rocksdb::Status written = db_->Write(options, batch);
+  if (deletes_range) EndRangeDeletion();
   return written.ok() ? Status::Ok() : FailWith(FromRocks(written, "commit"));
 }
 

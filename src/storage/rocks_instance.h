@@ -61,11 +61,12 @@ class RocksInstance {
 
   /// Whether the database may have range deletions that are not compacted away yet. True after every opening,
   /// until RangeDeletionCleaner has checked.
-  bool may_have_range_deletions() const { return none_among_first_ != range_deletions_; }
-  /// Call this before writing a range deletion.
-  void NoteRangeDeletion() { ++range_deletions_; }
-  /// The number of range deletions written since the database was opened.
-  uint64_t range_deletions() const { return range_deletions_; }
+  bool may_have_range_deletions() const { return none_among_first_ != range_deletions_begun_; }
+  /// These two must enclose every write of range deletions. Write calls them.
+  void BeginRangeDeletion() { ++range_deletions_begun_; }
+  void EndRangeDeletion() { ++range_deletions_written_; }
+  /// The number of such writes that have ended since the database was opened.
+  uint64_t range_deletions_written() const { return range_deletions_written_; }
   /// Notes that none are left from before the opening, nor of the first `count` written since.
   void NoteNoneAmongFirst(uint64_t count) { none_among_first_ = count; }
 
@@ -92,7 +93,8 @@ class RocksInstance {
   std::array<rocksdb::ColumnFamilyHandle*, kTableCount> families_{};
   std::vector<rocksdb::ColumnFamilyHandle*> all_families_;  // with RocksDB's unused default family
 
-  std::atomic<uint64_t> range_deletions_ = 0;
+  std::atomic<uint64_t> range_deletions_begun_ = 0;
+  std::atomic<uint64_t> range_deletions_written_ = 0;
   std::atomic<uint64_t> none_among_first_ = UINT64_MAX;
   std::function<void()> on_corruption_;
   std::atomic<bool> corruption_told_ = false;

@@ -174,7 +174,6 @@ Status RocksRowStore::GatherDeletedPrefix(Table table, std::string_view prefix, 
   // a range deletion reads nothing.
   gathered_.RollbackToSavePoint().PermitUncheckedError();
   if (IsCached(table)) cache_.ErasePrefix(prefix);
-  instance_->NoteRangeDeletion();
   return FromRocks(gathered_.DeleteRange(family, ToSlice(begin), ToSlice(end)), "delete a range");
 }
 

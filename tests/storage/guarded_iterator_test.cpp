@@ -32,6 +32,7 @@ class GuardedIteratorTest : public testing::Test {
     options.create_if_missing = true;
     options.disable_auto_compactions = true;
     options.compression = rocksdb::kNoCompression;
+    options.target_file_size_base = 64 * 1024;
     options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(blocks));
     rocksdb::DB* db = nullptr;
     EXPECT_TRUE(rocksdb::DB::Open(options, path_, &db).ok());
@@ -61,7 +62,13 @@ class GuardedIteratorTest : public testing::Test {
 
   enum class Outcome { kAllRows, kError, kRowsSkipped };
   Outcome Walk(const std::string& from, bool guarded) {
-    GuardedIterator it(db_.get(), db_->DefaultColumnFamily(), {}, guarded);
+    return Walk(GuardedIterator(db_.get(), db_->DefaultColumnFamily(), {}, guarded), from);
+  }
+  Outcome WalkWithRocksDbAlone() {
+    return Walk(*std::unique_ptr<rocksdb::Iterator>(db_->NewIterator({})), "");
+  }
+  template <typename Iterator>
+  Outcome Walk(Iterator&& it, const std::string& from) {
     auto expected = rows_.lower_bound(from);
     for (it.Seek(from); it.Valid(); it.Next(), ++expected) {
       if (expected == rows_.end() || it.key() != expected->first || it.value() != expected->second) {
@@ -115,12 +122,35 @@ TEST_F(GuardedIteratorTest, KeepsTheErrorWhereARangeDeletionBegins) {
   for (std::streamoff offset = 0; offset < static_cast<std::streamoff>(newest->size); offset += 200) {
     FlipByte(file, offset);
     ASSERT_NE(Walk(NumberedKey(0), true), Outcome::kRowsSkipped) << "at " << offset;
-    skipped_without_guard += Walk(NumberedKey(0), false) == Outcome::kRowsSkipped;
+    skipped_without_guard += WalkWithRocksDbAlone() == Outcome::kRowsSkipped;
     FlipByte(file, offset);
   }
 #if ROCKSDB_MAJOR < 8 || (ROCKSDB_MAJOR == 8 && ROCKSDB_MINOR < 7)
   EXPECT_GT(skipped_without_guard, 0);
 #endif
+}
+
+// RocksDB 7.8 also forgets the error in the first block of a level's next file, without any range deletion.
+TEST_F(GuardedIteratorTest, KeepsTheErrorWhereAFileBegins) {
+  rocksdb::CompactRangeOptions all;
+  all.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForce;
+  ASSERT_TRUE(db_->CompactRange(all, nullptr, nullptr).ok());
+  ASSERT_EQ(Walk(NumberedKey(0), false), Outcome::kAllRows);
+  std::vector<rocksdb::LiveFileMetaData> files;
+  db_->GetLiveFilesMetaData(&files);
+  ASSERT_GT(files.size(), 1u);
+  int skipped_by_rocksdb = 0;
+  for (const rocksdb::LiveFileMetaData& file : files) {
+    const std::filesystem::path path = file.directory + "/" + file.relative_filename;
+    FlipByte(path, 200);
+    for (const bool guarded : {false, true})
+      EXPECT_EQ(Walk(NumberedKey(0), guarded), Outcome::kError) << path;
+    skipped_by_rocksdb += WalkWithRocksDbAlone() == Outcome::kRowsSkipped;
+    FlipByte(path, 200);
+  }
+  if (ROCKSDB_MAJOR < 8) {
+    EXPECT_GT(skipped_by_rocksdb, 0);
+  }
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <filesystem>
+#include <future>
 #include <memory>
 #include <string>
 #include <thread>
@@ -44,6 +45,15 @@ class RangeDeletionCleanerTest : public testing::Test {
     }
     return true;
   }
+  /// Runs a cleaner until it has finished its first pass.
+  static void CleanOnce(RocksInstance* instance) {
+    std::promise<void> released;
+    const auto lend = [&] {
+      return std::shared_ptr<RocksInstance>(instance, [&](RocksInstance*) { released.set_value(); });
+    };
+    const RangeDeletionCleaner cleaner({lend, [](const TableFile&) { return Status::Ok(); }, nullptr});
+    released.get_future().wait();
+  }
 
   RocksOptions options_;
 };
@@ -60,6 +70,17 @@ TEST_F(RangeDeletionCleanerTest, CompactsRangeDeletionsOfEarlierVersions) {
   rocksdb::TablePropertiesCollection properties;
   ASSERT_TRUE(instance->db().GetPropertiesOfAllTables(instance->family(Table::kRows), &properties).ok());
   for (const auto& [path, of_file] : properties) EXPECT_EQ(of_file->num_range_deletions, 0u) << path;
+}
+
+TEST_F(RangeDeletionCleanerTest, DatabaseIsNotCleanWhileARangeDeletionIsOnItsWay) {
+  const auto instance = OpenInstance();
+  instance->BeginRangeDeletion();
+  CleanOnce(instance.get());
+  ASSERT_TRUE(instance->db().DeleteRange({}, instance->family(Table::kRows), "a", "b").ok());
+  instance->EndRangeDeletion();
+  EXPECT_TRUE(instance->may_have_range_deletions());
+  CleanOnce(instance.get());
+  EXPECT_FALSE(instance->may_have_range_deletions());
 }
 
 TEST_F(RangeDeletionCleanerTest, OnlyManyRowsAreDeletedAsARange) {
