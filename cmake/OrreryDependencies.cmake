@@ -9,9 +9,12 @@ pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(lzf REQUIRED IMPORTED_TARGET liblzf)
 pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
 pkg_check_modules(crypto REQUIRED IMPORTED_TARGET libcrypto)
-pkg_check_modules(luajit REQUIRED IMPORTED_TARGET luajit)
-# The pkg-config file of cjson would link a second Lua.
+# This build of Lua raises errors as exceptions. The pkg-config files of bitop and cjson would link the other one.
+pkg_check_modules(lua REQUIRED IMPORTED_TARGET lua5.1-c++)
+find_library(ORRERY_LUA_BITOP lua5.1-bitop REQUIRED)
 find_library(ORRERY_LUA_CJSON lua5.1-cjson REQUIRED)
+# Static, because we need only a few hundred bytes of it.
+find_library(ORRERY_BOOST_CONTEXT libboost_context.a REQUIRED)
 if(ORRERY_TESTS)
   find_package(GTest REQUIRED)
   find_package(benchmark REQUIRED)

@@ -1,10 +1,11 @@
 // The library lua-cjson decodes and keeps the settings. The encoder is ours: the library's own would ignore
-// the memory limit, and would write keys in a different order on each node.
+// the memory limit, and could write the keys of equal tables in different orders.
 
 #include <charconv>
 #include <cmath>
 
 #include "scripting/bytes.h"
+#include "scripting/guard.h"
 #include "scripting/key_order.h"
 #include "scripting/libraries.h"
 
@@ -156,6 +157,38 @@ int JsonEncode(lua_State* lua) {
   return 1;
 }
 
+/// What one byte of JSON can take as a Lua value.
+constexpr size_t kJsonTokenBytes = 64;
+
+/// Errs on the high side, usually by a factor of two.
+size_t EstimateDecodedBytes(std::string_view json) {
+  size_t bytes = json.size();
+  bool in_string = false;
+  for (size_t i = 0; i < json.size(); ++i) {
+    const char c = json[i];
+    if (in_string) {
+      if (c == '\\') ++i;
+      in_string = c != '"';
+    } else if (c == '{' || c == '[') {
+      bytes += kJsonTokenBytes;
+    } else if (c == ',' || c == ':' || c == '"') {
+      bytes += kJsonTokenBytes / 2;
+      in_string = c == '"';
+    }
+  }
+  return bytes;
+}
+
+/// The library would leak its buffer if an allocation failed, so the memory limit must decide beforehand.
+int JsonDecode(lua_State* lua) {
+  Interpreter& interpreter = Interpreter::Of(lua);
+  const std::string_view json = ToText(lua, 1);
+  const bool surely_fits = interpreter.HasRoomFor(json.size() * kJsonTokenBytes);
+  if (!surely_fits && !interpreter.HasRoomFor(EstimateDecodedBytes(json))) interpreter.EndForMemory(lua);
+  const Interpreter::Unmetered unmetered(interpreter);
+  return CallGuarded(lua);
+}
+
 int JsonNew(lua_State* lua) {
   PushCjson(lua);
   return 1;
@@ -170,6 +203,7 @@ void PushCjson(lua_State* lua) {
   for (const char* name : kJsonSettings) lua_getfield(lua, library, name);
   lua_pushcclosure(lua, JsonEncode, lua_gettop(lua) - library);
   lua_setfield(lua, library, "encode");
+  Guard(lua, "decode", JsonDecode);
   SetFunction(lua, "new", JsonNew);
 }
 

@@ -19,7 +19,7 @@ Result<Script> LoadScript(Interpreter* interpreter, std::string_view source) {
   const Result<Flags> flags = ParseScriptFlags(source);
   if (!flags.ok()) return flags.status();
   lua_State* main = interpreter->main();
-  if (!interpreter->sandbox().Compile(main, WithoutShebang(source), "@user_script")) {
+  if (!Compile(main, WithoutShebang(source), "@user_script")) {
     return Status::Invalid("ERR Error compiling script (new function): " + PopText(main));
   }
   return Script{*flags, Reference(main)};
@@ -47,7 +47,7 @@ std::unique_ptr<RunState> StartScript(ProgramCache<Script>* cache, const Program
   if (!script.ok()) return FailedRun(&interpreter, script.status().message());
   std::unique_ptr<RunState> run = interpreter.NewRun();
   run->name = program.sha;
-  (*script)->function.Push(run->coroutines.front().lua);
+  (*script)->function.Push(run->lua);
   PushArguments(interpreter.main(), keys);
   run->keys = Reference(interpreter.main());
   PushArguments(interpreter.main(), args);
@@ -64,7 +64,7 @@ std::unique_ptr<RunState> StartFunction(ProgramCache<Library>* cache, const Prog
   if (callback == (*library)->callbacks.end()) return FailedRun(&interpreter, "ERR Function not found");
   std::unique_ptr<RunState> run = interpreter.NewRun();
   run->name = program.function;
-  lua_State* lua = run->coroutines.front().lua;
+  lua_State* lua = run->lua;
   callback->second.Push(lua);
   PushArguments(lua, keys);
   PushArguments(lua, args);

@@ -2,30 +2,27 @@
 
 #include <algorithm>
 
-#include "scripting/coroutines.h"
-
 namespace orrery::scripting {
 namespace {
 
-constexpr int kHookInterval = 1000;
 constexpr int64_t kSliceUs = 1000;
 constexpr size_t kSpareRunsMax = 64;
 constexpr size_t kSpareBufferBytesMax = 16 << 10;
-constexpr size_t kStackBytesMax = 256 << 10;
 constexpr size_t kAllocationSlack = 4 << 20;
 constexpr size_t kBufferBytesMax = size_t{1} << 30;
 constexpr std::string_view kMemoryError = "ERR Script exceeded the memory limit for Lua";
-constexpr std::string_view kUnpausedError = "ERR Script ran too long in a callback that cannot be paused";
+constexpr std::string_view kNoStackError = "ERR Too many scripts are running at once";
+constexpr std::string_view kAbandonedError = "ERR Script was abandoned";
 
-uintptr_t StackPosition() {
-  return reinterpret_cast<uintptr_t>(__builtin_frame_address(0));
-}
-
-/// When an allocation fails, LuaJIT pushes its message at the top of the stack. Inside a Lua function, the
-/// top is out of date, and Debian 12's version may overwrite the link to a calling frame. Index 0 is the slot
-/// at the top, so pushing it moves the top and changes no value.
-void MoveTopIntoCurrentFrame(lua_State* lua) {
-  while (lua_gettop(lua) < 0) lua_pushvalue(lua, 0);
+/// The error handler of a whole program. As in Redis, a library function's error counts as its caller's.
+int NoteErrorPlace(lua_State* lua) {
+  lua_Debug frame;
+  const auto find = [&](int level) {
+    return lua_getstack(lua, level, &frame) && lua_getinfo(lua, "Sl", &frame);
+  };
+  const bool found = find(1) && (std::string_view(frame.what) != "C" || find(2));
+  Interpreter::Of(lua).running().error_place = found ? PlaceOf(frame) : "";
+  return 1;
 }
 
 }  // namespace
@@ -35,11 +32,8 @@ Interpreter::Interpreter(const EngineOptions& options, Purpose purpose)
       purpose_(purpose),
       main_(lua_newstate(Allocate, this), lua_close),
       sandbox_(main(), purpose) {
-  // Compiled code would not call the hook.
-  luaJIT_setmode(main(), 0, LUAJIT_MODE_ENGINE | LUAJIT_MODE_OFF);
   lua_gc(main(), LUA_GCSETPAUSE, 130);  // keeps used_memory_lua near that of Redis
   CollectGarbage();
-  SetHookInterval(kHookInterval);
 }
 
 Interpreter& Interpreter::Of(lua_State* lua) {
@@ -50,31 +44,36 @@ Interpreter& Interpreter::Of(lua_State* lua) {
 
 std::unique_ptr<RunState> Interpreter::NewRun() {
   ++runs_;
-  if (!spare_runs_.empty()) {
-    auto run = std::move(spare_runs_.back());
+  std::unique_ptr<RunState> run;
+  if (spare_runs_.empty()) {
+    run = std::make_unique<RunState>();
+    run->interpreter = this;
+    run->lua = lua_newthread(main());
+    run->thread = Reference(main());
+    lua_pushcfunction(run->lua, NoteErrorPlace);
+  } else {
+    run = std::move(spare_runs_.back());
     spare_runs_.pop_back();
-    return run;
   }
-  auto run = std::make_unique<RunState>();
-  run->interpreter = this;
-  lua_State* lua = lua_newthread(main());
-  run->coroutines.push_back({lua, Reference(main())});
+  run->current = run->lua;
+  SetHook(run->lua, kHookInterval);
   return run;
 }
 
 void Interpreter::Recycle(std::unique_ptr<RunState> run) {
   --runs_;
+  const bool out_of_memory = run->fatal_error == kMemoryError;
+  if (run->fiber != nullptr && run->fiber->in_body()) {
+    run->fatal_error = kAbandonedError;
+    Execute(run.get());
+  }
   if (bound_ == run.get()) {
     sandbox_.Bind({}, {});
     bound_ = nullptr;
   }
-  AbandonCoroutines(run.get());
-  const bool out_of_memory = run->fatal_error == kMemoryError;
   const size_t buffer_bytes = run->reply.capacity() + run->call.capacity() * sizeof(std::string_view);
-  lua_State* lua = run->coroutines.front().lua;
-  if (lua_status(lua) == LUA_OK && spare_runs_.size() < kSpareRunsMax &&
-      buffer_bytes <= kSpareBufferBytesMax) {
-    lua_settop(lua, 0);
+  if (!out_of_memory && spare_runs_.size() < kSpareRunsMax && buffer_bytes <= kSpareBufferBytesMax) {
+    lua_settop(run->lua, 1);
     static_cast<RunProgress&>(*run) = RunProgress();
     run->reply.clear();
     spare_runs_.push_back(std::move(run));
@@ -86,32 +85,67 @@ void Interpreter::Recycle(std::unique_ptr<RunState> run) {
   exhausted_ = live_bytes_ > limit() / 2;
 }
 
-int Interpreter::Execute(RunState* run, int values) {
+Run::Step Interpreter::Execute(RunState* run) {
+  ORRERY_CHECK(running_ == nullptr);
+  if (run->fiber == nullptr) run->fiber = Fiber::Create(CallProgram, run);
+  if (run->fiber == nullptr) {
+    run->fatal_error = kNoStackError;
+    return Run::Step::kDone;
+  }
   if (purpose_ == Purpose::kScripts && bound_ != run) {
     sandbox_.Bind(run->keys, run->args);
     bound_ = run;
   }
-  if (NeedsCollection(memory_bytes_)) SetHookInterval(1);
-  stack_start_ = StackPosition();
+  if (NeedsCollection(memory_bytes_)) SetHook(run->current, 1);
+  run->clock_us = -1;
   running_ = run;
-  const int status = lua_resume(run->coroutines.back().lua, values);
+  run->fiber->Enter();
   running_ = nullptr;
-  return status;
+  return run->step;
 }
 
-void Interpreter::Charge(int64_t instructions) {
+void Interpreter::CallProgram(void* run) {
+  RunState& state = *static_cast<RunState*>(run);
+  state.failed = lua_pcall(state.lua, lua_gettop(state.lua) - 2, 1, 1) != 0;
+  state.step = Run::Step::kDone;
+}
+
+void Interpreter::Suspend(lua_State* lua, Run::Step step) {
+  RunState& run = *running_;
+  const size_t stack_bytes = run.fiber->used_bytes();
+  run.step = step;
+  memory_bytes_ += stack_bytes;
+  run.fiber->Leave();
+  memory_bytes_ -= stack_bytes;
+  RaiseIfEnded(lua);
+}
+
+void Interpreter::Charge(lua_State* lua, int64_t instructions) {
   running_->instructions += instructions;
-  if (running_->instructions >= kSliceInstructions) SetHookInterval(1);
+  if (running_->instructions >= kSliceInstructions) CheckLimits(lua);
+}
+
+bool Interpreter::HasRoomFor(size_t bytes) const {
+  return memory_bytes_ + bytes <= 2 * limit() + kAllocationSlack;
 }
 
 void Interpreter::CheckBuffer(lua_State* lua, size_t bytes) {
-  if (bytes <= std::min(limit(), kBufferBytesMax)) return;
+  if (bytes > std::min(limit(), kBufferBytesMax)) EndForMemory(lua);
+}
+
+void Interpreter::EndForMemory(lua_State* lua) {
   Fail(kMemoryError);
-  RaiseErrorReply(lua, kMemoryError);
+  RaiseIfEnded(lua);
+}
+
+// A failed allocation is the one error for which Lua calls no handler, so no more of the script's code runs.
+void Interpreter::RaiseIfEnded(lua_State* lua) const {
+  if (!running_->fatal_error.empty()) lua_newuserdata(lua, kBlockBytesMax);
 }
 
 void Interpreter::CollectGarbage() {
-  // Each cycle only halves LuaJIT's string buffer, so repeat while that is worth it.
+  const Unmetered unmetered(*this);
+  // Each cycle only halves Lua's stacks and its string buffer, so repeat while that is worth it.
   size_t before = 0;
   do {
     before = memory_bytes_;
@@ -133,20 +167,22 @@ bool Interpreter::NeedsCollection(size_t bytes) const {
 
 // An allocator cannot collect garbage. It lets the instruction finish and leaves the decision to the hook,
 // unless that one instruction takes far too much.
-bool Interpreter::MayGrowTo(size_t bytes) {
-  if (running_ == nullptr || !NeedsCollection(bytes)) return true;
-  SetHookInterval(1);
-  if (bytes <= 2 * limit() + kAllocationSlack) return true;
+bool Interpreter::MayGrow(size_t old_size, size_t new_size) {
+  if (running_ == nullptr) return true;
+  if (new_size < kBlockBytesMax) {
+    if (!NeedsCollection(memory_bytes_ + new_size - old_size)) return true;
+    SetHook(running_->current, 1);
+    // A run that has ended may still need a few bytes on its way out.
+    if (!metered_ || !running_->fatal_error.empty() || HasRoomFor(new_size - old_size)) return true;
+  }
   Fail(kMemoryError);
-  MoveTopIntoCurrentFrame(running_->coroutines.back().lua);
   return false;
 }
 
 void* Interpreter::Allocate(void* self, void* block, size_t old_size, size_t new_size) {
   auto& interpreter = *static_cast<Interpreter*>(self);
-  const size_t bytes = interpreter.memory_bytes_ - old_size + new_size;
-  if (new_size > old_size && !interpreter.MayGrowTo(bytes)) return nullptr;
-  interpreter.memory_bytes_ = bytes;
+  if (new_size > old_size && !interpreter.MayGrow(old_size, new_size)) return nullptr;
+  interpreter.memory_bytes_ += new_size - old_size;
   if (new_size == 0) {
     std::free(block);
     return nullptr;
@@ -156,56 +192,41 @@ void* Interpreter::Allocate(void* self, void* block, size_t old_size, size_t new
   return resized;
 }
 
-void Interpreter::SetHookInterval(int instructions) {
-  if (std::exchange(hook_interval_, instructions) != instructions)
-    lua_sethook(main(), Hook, LUA_MASKCOUNT, instructions);
+void Interpreter::SetHook(lua_State* lua, int instructions) {
+  lua_sethook(lua, Hook, LUA_MASKCOUNT, instructions);
 }
 
 void Interpreter::Fail(std::string_view error) {
+  if (!running_->fatal_error.empty()) return;
   running_->fatal_error = error;
-  SetHookInterval(1);
+  running_->error_place = PlaceInScript(running_->lua);
 }
 
-void Interpreter::CountInterval() {
+void Interpreter::CountTime() {
   RunState& run = *running_;
-  run.instructions += hook_interval_;
   if (!options_.now_us || run.loading != nullptr) return;  // a library must load alike on all nodes
   const int64_t now_us = options_.now_us();
   if (run.clock_us < 0) run.clock_us = now_us;
-  run.instructions = std::max(run.instructions, (now_us - run.clock_us) / kSliceUs * kSliceInstructions);
+  if (now_us - run.clock_us >= kSliceUs) run.instructions = kSliceInstructions;
 }
 
 void Interpreter::CheckLimits(lua_State* lua) {
-  CountInterval();
-  SetHookInterval(kHookInterval);
+  RaiseIfEnded(lua);
   if (NeedsCollection(memory_bytes_)) {
-    RunState* run = std::exchange(running_, nullptr);  // the collector's own allocations must succeed
     CollectGarbage();
-    running_ = run;
-    if (live_bytes_ > limit()) Fail(kMemoryError);
+    if (live_bytes_ > limit()) EndForMemory(lua);
   }
-  // LuaJIT does not limit recursion through callbacks of C functions.
-  if (stack_start_ - StackPosition() > kStackBytesMax) Fail("ERR C stack overflow");
-  if (running_->instructions > options_.unpaused_slices_max * kSliceInstructions &&
-      !running_->CanSuspend(lua)) {
-    Fail(kUnpausedError);
-  }
+  if (running_->instructions < kSliceInstructions) return;
+  running_->instructions = 0;
+  Suspend(lua, Run::Step::kPaused);
 }
 
 void Interpreter::Hook(lua_State* lua, lua_Debug* /*event*/) {
   Interpreter& self = Of(lua);
-  RunState& run = self.running();
-  if (run.fatal_error.empty()) self.CheckLimits(lua);
-  if (run.fatal_error.empty() && run.instructions < kSliceInstructions) return;
-  if (run.CanSuspend(lua)) {
-    run.instructions = 0;
-    run.suspension = RunState::Suspension::kPause;
-    lua_yield(lua, 0);
-  } else if (!run.fatal_error.empty()) {
-    // Each further instruction raises an error too, until the script has left the callback.
-    lua_pushnil(lua);
-    lua_error(lua);
-  }
+  self.running_->instructions += lua_gethookcount(lua);
+  SetHook(lua, kHookInterval);
+  self.CountTime();
+  self.CheckLimits(lua);
 }
 
 }  // namespace orrery::scripting

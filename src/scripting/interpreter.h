@@ -8,13 +8,31 @@
 
 namespace orrery::scripting {
 
-/// One Lua state with its sandbox. It limits the time and memory that runs use.
+/// One Lua state with its sandbox. It executes runs, and limits the time and memory that they use.
 ///
-/// Scripts never execute on the main thread, and allocations fail only while a script executes. The engine
-/// can therefore build and read values on the main thread without a protected call.
+/// Allocations fail only while a script executes. At all other times, the engine can build and read values
+/// without a protected call.
 class Interpreter {
  public:
   static constexpr int64_t kSliceInstructions = 250'000;
+  /// The hook runs after so many instructions of a thread.
+  static constexpr int kHookInterval = 1000;
+  /// No string or other block reaches this size. Lua's lexer and cjson count bytes in an `int`.
+  static constexpr size_t kBlockBytesMax = 0x7fff'ff00;
+
+  /// While it exists, the memory limit refuses nothing. It is for code that an error would leave in disorder.
+  class Unmetered {
+   public:
+    explicit Unmetered(Interpreter& interpreter)
+        : metered_(interpreter.metered_), before_(std::exchange(metered_, false)) {}
+    ~Unmetered() { metered_ = before_; }
+    Unmetered(const Unmetered&) = delete;
+    Unmetered& operator=(const Unmetered&) = delete;
+
+   private:
+    bool& metered_;
+    const bool before_;
+  };
 
   /// The options must outlive the interpreter.
   Interpreter(const EngineOptions& options, Purpose purpose);
@@ -30,31 +48,42 @@ class Interpreter {
   bool has_runs() const { return runs_ > 0; }
   /// Whether a run has hit the memory limit, and most of that memory has outlived it.
   bool exhausted() const { return exhausted_; }
-  /// REQUIRES: called from a function that a script has called.
-  RunState& running() const { return *running_; }
 
-  /// Returns a run with an empty coroutine. Give it back with Recycle.
+  /// Returns a run whose thread awaits a function and its arguments. Give it back with Recycle.
   std::unique_ptr<RunState> NewRun();
+  /// Unwinds the run if it is suspended.
   void Recycle(std::unique_ptr<RunState> run);
-  /// Resumes the run's innermost coroutine, and returns the status of lua_resume.
-  int Execute(RunState* run, int values);
-
-  /// Counts work that the script has caused outside of Lua.
-  void Charge(int64_t instructions);
-  /// Ends the script if a library's buffer has grown beyond the memory limit.
-  void CheckBuffer(lua_State* lua, size_t bytes);
+  /// Begins or continues the run, until it stops. REQUIRES: no run executes.
+  Run::Step Execute(RunState* run);
   void CollectGarbage();
+
+  // The rest is for functions that a script has called. `lua` is their thread.
+
+  RunState& running() const { return *running_; }
+  /// Makes Execute return. Raises an error if the run is abandoned meanwhile.
+  void Suspend(lua_State* lua, Run::Step step);
+  /// Counts work that the hook does not see. May pause or end the run.
+  void Charge(lua_State* lua, int64_t instructions);
+  /// Whether a library function may allocate so much at once.
+  bool HasRoomFor(size_t bytes) const;
+  /// Ends the run if a library's buffer has grown beyond the memory limit.
+  void CheckBuffer(lua_State* lua, size_t bytes);
+  void EndForMemory(lua_State* lua);
+  /// Raises an error if the run has a fatal one. Whatever catches errors for a script must call this next.
+  void RaiseIfEnded(lua_State* lua) const;
 
  private:
   static void* Allocate(void* self, void* block, size_t old_size, size_t new_size);
   static void Hook(lua_State* lua, lua_Debug* event);
+  static void SetHook(lua_State* lua, int instructions);
+  static void CallProgram(void* run);
 
   size_t limit() const;
   bool NeedsCollection(size_t bytes) const;
-  bool MayGrowTo(size_t bytes);
-  void SetHookInterval(int instructions);
+  bool MayGrow(size_t old_size, size_t new_size);
+
   void Fail(std::string_view error);
-  void CountInterval();
+  void CountTime();
   void CheckLimits(lua_State* lua);
 
   const EngineOptions& options_;
@@ -62,9 +91,8 @@ class Interpreter {
   size_t memory_bytes_ = 0;
   size_t live_bytes_ = 0;
   size_t runs_ = 0;
-  int hook_interval_ = 0;
   bool exhausted_ = false;
-  uintptr_t stack_start_ = 0;  ///< where the C stack was when Execute began
+  bool metered_ = true;
   RunState* running_ = nullptr;
   const RunState* bound_ = nullptr;  ///< the run whose KEYS and ARGV are in the globals
   std::unique_ptr<lua_State, void (*)(lua_State*)> main_;

@@ -7,8 +7,8 @@
 
 namespace orrery::scripting {
 
-/// The keys of a table in an order that depends only on the keys. LuaJIT's own order differs between
-/// processes, but scripts rely on equal tables having equal encodings, for example as members of a set.
+/// The keys of a table in an order that depends only on the keys. Lua's own order depends on how the
+/// table was built, but scripts rely on equal tables having equal encodings, for example as members of a set.
 ///
 /// Numbers come first. Strings follow in the order that Redis's Lua gives them unless their hashes collide.
 class OrderedKeys {

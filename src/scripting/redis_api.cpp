@@ -33,15 +33,27 @@ int ReturnError(lua_State* lua, std::string_view line) {
   return 1;
 }
 
-/// The core of redis.call and redis.pcall. Returns the reply, followed by true unless it is an error.
-int RedisInvoke(lua_State* lua) {
-  RunState& run = Interpreter::Of(lua).running();
-  if (const char* error = ReadCommand(lua, &run.call)) return ReturnError(lua, error);
-  if (!run.CanSuspend(lua))
-    return ReturnError(lua, "ERR Commands cannot be called from this callback of a library function");
-  run.interpreter->Charge(kCallInstructions);
-  run.suspension = RunState::Suspension::kCall;
-  return lua_yield(lua, lua_gettop(lua));  // keeps the arguments alive
+/// Pushes the reply of the command in the arguments. Returns false if it is an error.
+bool Invoke(lua_State* lua) {
+  Interpreter& interpreter = Interpreter::Of(lua);
+  RunState& run = interpreter.running();
+  interpreter.Charge(lua, kCallInstructions);
+  if (const char* error = ReadCommand(lua, &run.call)) {
+    PushErrorTable(lua, error);
+    return false;
+  }
+  interpreter.Suspend(lua, Run::Step::kCall);
+  lua_settop(lua, 0);
+  return PushReply(lua, run.call_reply);
+}
+
+int RedisCall(lua_State* lua) {
+  return Invoke(lua) ? 1 : lua_error(lua);
+}
+
+int RedisProtectedCall(lua_State* lua) {
+  Invoke(lua);
+  return 1;
 }
 
 int RedisAclCheckCmd(lua_State* lua) {
@@ -107,7 +119,7 @@ int RedisLog(lua_State* lua) {
     if (lua_isstring(lua, i) != 0) message.append(" ").append(ToText(lua, i));
     interpreter.CheckBuffer(lua, message.size());
   }
-  interpreter.Charge(kCallInstructions);
+  interpreter.Charge(lua, kCallInstructions);
   if (interpreter.options().log) interpreter.options().log(static_cast<LogLevel>(level), message);
   return 0;
 }
@@ -116,7 +128,8 @@ int RedisLog(lua_State* lua) {
 
 void PushRedisApi(lua_State* lua) {
   lua_newtable(lua);
-  SetFunction(lua, "invoke", RedisInvoke);
+  SetFunction(lua, "call", RedisCall);
+  SetFunction(lua, "pcall", RedisProtectedCall);
   SetFunction(lua, "acl_check_cmd", RedisAclCheckCmd);
   SetFunction(lua, "sha1hex", RedisSha1Hex);
   SetFunction(lua, "error_reply", RedisErrorReply);

@@ -78,10 +78,9 @@ Registration ReadPositionalArguments(lua_State* lua) {
 
 Status RunToEnd(RunState* run) {
   for (int slice = 0; slice < run->interpreter->options().unpaused_slices_max; ++slice) {
-    const int status = run->Continue({});
+    if (run->interpreter->Execute(run) != Run::Step::kDone) continue;
     if (!run->fatal_error.empty()) return Status::Invalid(std::string(run->fatal_error));
-    if (status == LUA_OK) return Status::Ok();
-    if (status != LUA_YIELD) return Status::Invalid(ErrorLine(run->interpreter->main()));
+    return run->failed ? Status::Invalid(ErrorLine(run->lua)) : Status::Ok();
   }
   return Status::Invalid("ERR FUNCTION LOAD timeout");
 }
@@ -90,11 +89,10 @@ Status RunToEnd(RunState* run) {
 Status CollectFunctions(Interpreter* interpreter, Library* library) {
   std::unique_ptr<RunState> run = interpreter->NewRun();
   run->loading = library;
-  lua_xmove(interpreter->main(), run->coroutines.front().lua, 1);
+  lua_xmove(interpreter->main(), run->lua, 1);
   interpreter->sandbox().SetLoading(true);
   Status status = RunToEnd(run.get());
   interpreter->sandbox().SetLoading(false);
-  lua_settop(interpreter->main(), 0);
   if (!status.ok()) library->callbacks.clear();  // so that Recycle can free what they hold
   interpreter->Recycle(std::move(run));
   return status;
@@ -103,13 +101,15 @@ Status CollectFunctions(Interpreter* interpreter, Library* library) {
 }  // namespace
 
 int RegisterFunction(lua_State* lua) {
-  Library* library = Interpreter::Of(lua).running().loading;
+  Interpreter& interpreter = Interpreter::Of(lua);
+  const Interpreter::Unmetered unmetered(interpreter);  // releasing a Reference may allocate
+  Library* library = interpreter.running().loading;
   Require(lua, library != nullptr, "redis.register_function can only be called on FUNCTION LOAD command");
   Registration registration = lua_gettop(lua) == 1 ? ReadNamedArguments(lua) : ReadPositionalArguments(lua);
   FunctionInfo& info = registration.info;
   if (const Status status = CheckName(info.name); !status.ok()) RaiseErrorReply(lua, status.message());
   library->info_bytes += sizeof(info) + 2 * info.name.size() + info.description.size();
-  Interpreter::Of(lua).CheckBuffer(lua, library->info_bytes);
+  interpreter.CheckBuffer(lua, library->info_bytes);
   const bool added = library->callbacks.emplace(info.name, std::move(*registration.callback)).second;
   Require(lua, added, "Function already exists in the library");
   info.flags.declared = true;
@@ -121,7 +121,7 @@ Result<Library> LoadLibrary(Interpreter* interpreter, std::string_view source) {
   const Result<std::string> name = ParseLibraryName(source);
   if (!name.ok()) return name.status();
   lua_State* main = interpreter->main();
-  if (!interpreter->sandbox().Compile(main, WithoutShebang(source), "@user_function")) {
+  if (!Compile(main, WithoutShebang(source), "@user_function")) {
     return Status::Invalid("ERR Error compiling function: " + PopText(main));
   }
   Library library;

@@ -1,123 +1,63 @@
 #include "scripting/sandbox.h"
 
-#include <cmath>
-
-#include "scripting/coroutines.h"
-#include "scripting/dialect.h"
 #include "scripting/interpreter.h"
 #include "scripting/libraries.h"
+#include "scripting/long_brackets.h"
 #include "scripting/registration.h"
+
+extern "C" int luaopen_bit(lua_State* lua);  // NOLINT(readability-identifier-naming)
 
 namespace orrery::scripting {
 namespace {
 
-constexpr char kSandboxChunk[] = "=sandbox";
 constexpr std::string_view kSandboxSource =
 #include <sandbox_lua.inc>
     ;
 
-bool FindScriptFrame(lua_State* lua, lua_Debug* frame) {
-  for (int level = 0; lua_getstack(lua, level, frame) != 0; ++level) {
-    lua_getinfo(lua, "Sl", frame);
-    if (frame->currentline > 0 && std::string_view(frame->source) != kSandboxChunk) return true;
+int RefuseGlobal(lua_State* lua) {
+  if (lua_isstring(lua, 2) == 0)
+    return luaL_error(lua, "Second argument to luaProtectedTableError must be a string or number");
+  return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'", lua_tostring(lua, 2));
+}
+
+/// Lua would exit without a word.
+int Panic(lua_State* lua) {
+  CheckFailed(lua_isstring(lua, -1) != 0 ? lua_tostring(lua, -1) : "an error in Lua", __FILE__, __LINE__);
+}
+
+void OpenLibraries(lua_State* lua) {
+  for (const lua_CFunction open : {luaopen_base, luaopen_table, luaopen_string, luaopen_math, luaopen_bit}) {
+    lua_pushcfunction(lua, open);
+    lua_call(lua, 0, 0);
   }
-  return false;
-}
-
-/// Like `error`, but names the script's line, however many functions of the sandbox are in between.
-int FailInScript(lua_State* lua) {
-  lua_Debug frame;
-  if (lua_isstring(lua, 1) != 0 && FindScriptFrame(lua, &frame)) {
-    lua_pushfstring(lua, "%s:%d: ", frame.short_src, frame.currentline);
-    lua_insert(lua, 1);
-    lua_concat(lua, 2);
-  }
-  return lua_error(lua);
-}
-
-int NoteErrorPlace(lua_State* lua) {
-  Interpreter::Of(lua).running().error_place = PlaceInScript(lua);
-  return 1;
-}
-
-int LoadString(lua_State* lua) {
-  const std::string_view source = CheckText(lua, 1);
-  if (Interpreter::Of(lua).sandbox().Compile(lua, source, luaL_optstring(lua, 2, source.data()))) return 1;
-  lua_pushnil(lua);
-  lua_insert(lua, -2);
-  return 2;
-}
-
-/// The generator is POSIX's lrand48, so a seed gives the same numbers as in Redis.
-int MathRandom(lua_State* lua) {
-  constexpr uint64_t kRange = 0x7fffffff;
-  uint64_t& state = Interpreter::Of(lua).running().random;
-  state = (state * 0x5deece66d + 11) & 0xffff'ffff'ffff;
-  double number = static_cast<double>((state >> 17) % kRange) / kRange;
-  const int bounds = lua_gettop(lua);
-  if (bounds > 2) return luaL_error(lua, "wrong number of arguments");
-  if (bounds > 0) {
-    const double low = bounds == 2 ? luaL_checkint(lua, 1) : 1;
-    const double high = luaL_checkint(lua, bounds);
-    luaL_argcheck(lua, low <= high, bounds, "interval is empty");
-    number = low + std::floor(number * (high - low + 1));
-  }
-  lua_pushnumber(lua, number);
-  return 1;
-}
-
-int MathRandomSeed(lua_State* lua) {
-  Interpreter::Of(lua).running().random =
-      uint64_t{static_cast<uint32_t>(luaL_checkinteger(lua, 1))} << 16 | 0x330e;
-  return 0;
-}
-
-void PushNativeParts(lua_State* lua) {
-  lua_newtable(lua);
-  AddCoroutineFunctions(lua);
-  SetFunction(lua, "format", StringFormat);
-  SetFunction(lua, "fail", FailInScript);
-  SetFunction(lua, "loadstring", LoadString);
-  SetFunction(lua, "random", MathRandom);
-  SetFunction(lua, "randomseed", MathRandomSeed);
-  SetFunction(lua, "register_function", RegisterFunction);
   for (const auto& [name, push] : {std::pair{"cjson", &PushCjson},
                                    {"cmsgpack", &PushCmsgpack},
                                    {"struct", &PushStruct},
                                    {"redis", &PushRedisApi}}) {
     push(lua);
-    lua_setfield(lua, -2, name);
+    lua_setglobal(lua, name);
   }
+  GuardControlFunctions(lua);
+  GuardLibraryFunctions(lua);
+  GuardTableFunctions(lua);
 }
 
 }  // namespace
 
 Sandbox::Sandbox(lua_State* main, Purpose purpose) : main_(main) {
   ORRERY_CHECK(main != nullptr);
-  for (const lua_CFunction open : {luaopen_base, luaopen_table, luaopen_string, luaopen_math, luaopen_bit}) {
-    lua_pushcfunction(main, open);
-    lua_call(main, 0, 0);
-  }
-  ORRERY_CHECK(luaL_loadbuffer(main, kSandboxSource.data(), kSandboxSource.size(), kSandboxChunk) == LUA_OK);
-  PushNativeParts(main);
+  lua_atpanic(main, Panic);
+  OpenLibraries(main);
+  ORRERY_CHECK(Compile(main, kSandboxSource, "=sandbox"));
+  lua_newtable(main);
+  SetFunction(main, "read_only", MakeReadOnly);
+  SetFunction(main, "refuse_global", RefuseGlobal);
+  SetFunction(main, "register_function", RegisterFunction);
   lua_pushboolean(main, purpose == Purpose::kScripts);
-  PushText(main, kPassFunction);
-  lua_call(main, 3, 3);
+  lua_call(main, 2, 3);
   loading_globals_ = Reference(main);
   globals_ = Reference(main);
-  environment_ = Reference(main);
-  lua_getglobal(main, "xpcall");
-  xpcall_ = Reference(main);
-  lua_pushcfunction(main, NoteErrorPlace);
-  error_handler_ = Reference(main);
-}
-
-bool Sandbox::Compile(lua_State* lua, std::string_view source, const char* chunk_name) const {
-  const std::string translated = TranslateToLuaJit(source);
-  if (luaL_loadbufferx(lua, translated.data(), translated.size(), chunk_name, "t") != LUA_OK) return false;
-  environment_.Push(lua);
-  lua_setfenv(lua, -2);
-  return true;
+  lua_replace(main, LUA_GLOBALSINDEX);  // every later thread and function inherits it
 }
 
 void Sandbox::Bind(const Reference& keys, const Reference& args) const {
@@ -130,24 +70,42 @@ void Sandbox::Bind(const Reference& keys, const Reference& args) const {
 }
 
 void Sandbox::SetLoading(bool loading) const {
-  environment_.Push(main_);
-  lua_getmetatable(main_, -1);
+  lua_getmetatable(main_, LUA_GLOBALSINDEX);
   (loading ? loading_globals_ : globals_).Push(main_);
   lua_setfield(main_, -2, "__index");
-  lua_pop(main_, 2);
+  lua_pop(main_, 1);
 }
 
-void Sandbox::PrepareCall(lua_State* lua) const {
-  xpcall_.Push(lua);
-  lua_insert(lua, 1);
-  error_handler_.Push(lua);
-  lua_insert(lua, 3);
+bool Compile(lua_State* lua, std::string_view source, const char* chunk_name) {
+  if (source.size() >= Interpreter::kBlockBytesMax) {  // CVE-2025-46819
+    PushText(lua, "the source is too long");
+    return false;
+  }
+  // Lua takes this first byte as the mark of bytecode. After a blank, it is the syntax error that Redis
+  // gives.
+  if (source.starts_with('\033')) source = " \033";
+  lua_pushstring(lua, chunk_name);  // the parser does not keep the name from the collector (CVE-2025-49844)
+  const int status = luaL_loadbuffer(lua, source.data(), source.size(), chunk_name);
+  lua_remove(lua, -2);
+  if (status != LUA_ERRSYNTAX || ToText(lua, -1).find("nesting of [[") == std::string_view::npos)
+    return status == 0;
+  const std::string widened = WidenLongBrackets(source);
+  if (widened.size() == source.size()) return false;
+  lua_pop(lua, 1);
+  return Compile(lua, widened, chunk_name);
+}
+
+std::string PlaceOf(const lua_Debug& frame) {
+  return std::string(frame.source) + ":" + std::to_string(frame.currentline);
 }
 
 std::string PlaceInScript(lua_State* lua) {
   lua_Debug frame;
-  if (!FindScriptFrame(lua, &frame)) return {};
-  return std::string(frame.source) + ":" + std::to_string(frame.currentline);
+  for (int level = 0; lua_getstack(lua, level, &frame) != 0; ++level) {
+    lua_getinfo(lua, "Sl", &frame);
+    if (frame.currentline > 0) return PlaceOf(frame);
+  }
+  return {};
 }
 
 }  // namespace orrery::scripting

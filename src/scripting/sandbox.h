@@ -13,10 +13,6 @@ class Sandbox {
  public:
   Sandbox(lua_State* main, Purpose purpose);
 
-  /// Pushes the compiled function, or pushes a message and returns false. Refuses bytecode.
-  bool Compile(lua_State* lua, std::string_view source, const char* chunk_name) const;
-  /// Wraps the function and arguments of a new coroutine in an xpcall that notes where an error occurs.
-  void PrepareCall(lua_State* lua) const;
   /// Sets KEYS and ARGV.
   void Bind(const Reference& keys, const Reference& args) const;
   /// While a library loads, it sees only the few globals that it needs to register functions.
@@ -24,15 +20,16 @@ class Sandbox {
 
  private:
   lua_State* main_;
-  Reference xpcall_;
-  Reference error_handler_;
-  Reference environment_;
   Reference globals_;
   Reference loading_globals_;
 };
 
-/// The innermost line of a script that the coroutine executes, such as "@user_script:3". Empty if there is
-/// none.
+/// Pushes the compiled function, or pushes a message and returns false. Refuses bytecode.
+bool Compile(lua_State* lua, std::string_view source, const char* chunk_name);
+
+/// Such as "@user_script:3". REQUIRES: lua_getinfo has filled in "Sl".
+std::string PlaceOf(const lua_Debug& frame);
+/// The innermost line of a script that the thread executes. Empty if there is none.
 std::string PlaceInScript(lua_State* lua);
 
 }  // namespace orrery::scripting

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <utility>
 
-// Small additions to Lua's C API. LuaJIT raises errors as exceptions, so destructors run when a function
-// raises one.
+// Small additions to Lua's C API. We link the C++ build of Lua, which raises errors as exceptions, so
+// destructors run when a function raises one.
 
 namespace orrery::scripting {
 

@@ -152,9 +152,9 @@ int StructUnpack(lua_State* lua) {
   StructFormat format(lua);
   const std::string_view data = CheckText(lua, 2);
   const lua_Integer start = luaL_optinteger(lua, 3, 1);
-  luaL_argcheck(lua, start > 0, 3, "offset must be 1 or greater");
+  luaL_argcheck(lua, start != 0, 3, "offset must be 1 or greater");
   lua_settop(lua, 2);
-  size_t offset = start - 1;
+  size_t offset = static_cast<size_t>(start) - 1;  // as in Redis, a negative start lies beyond the end
   while (const auto field = format.Next()) {
     offset += format.PaddingBefore(*field, offset);
     luaL_argcheck(lua, offset <= data.size(), 2, "data string too short");

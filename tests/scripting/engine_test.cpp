@@ -1,6 +1,7 @@
 #include "orrery/scripting/engine.h"
 
 #include <gmock/gmock.h>
+#include <sys/mman.h>
 
 namespace orrery::scripting {
 namespace {
@@ -31,7 +32,6 @@ EngineOptions SmallLimits() {
   options.memory_bytes_max = 1 << 20;
   options.reply_bytes_max = 100'000;
   options.scripts_max = 2;
-  options.unpaused_slices_max = 3;
   return options;
 }
 
@@ -59,8 +59,9 @@ TEST(EngineTest, SuspendedRunsKeepTheirOwnState) {
 TEST(EngineTest, EndlessScriptsPauseAndCanBeAborted) {
   Engine engine;
   for (const char* loop :
-       {"spin()", "while true do pcall(spin) end", "xpcall(error, spin)", "load(spin)",
-        "tostring(setmetatable({}, {__tostring=tostring}))",
+       {"spin()", "while true do pcall(spin) end", "xpcall(error, spin)", "load(spin)", "load(math.random)",
+        "local m = {__lt=spin} table.sort{setmetatable({}, m), setmetatable({}, m)}",
+        "local function f(n) for i = 1, math.min(n, 2) do coroutine.wrap(f)(n - 1) end end f(60)",
         "coroutine.wrap(function() coroutine.resume(coroutine.create(spin)) end)()",
         "table.sort({1, 2}, spin)", "string.gsub('a', '.', spin)", "while true do redis.call('ping') end",
         "tostring(setmetatable({}, {__tostring=spin}))", "local function f() return f() end f()"}) {
@@ -80,7 +81,7 @@ TEST(EngineTest, PausesAndCollectionsChangeNoResult) {
   constexpr std::string_view kScript = R"(
     local function echo(...) return ... end
     local numbers = coroutine.wrap(function()
-      for i = 1, 2e4 do
+      for i = 1, 4e4 do
         for k, v in pairs{a={i}, b={i}} do coroutine.yield(select(2, pcall(echo, v[1] .. '', #{echo(k, k)}))) end
         for _ = 1, i % 7 do end
       end
@@ -94,21 +95,97 @@ TEST(EngineTest, PausesAndCollectionsChangeNoResult) {
   auto run = StartRun(engine, kScript);
   int pauses = 0;
   for (; run.Resume() == Step::kPaused; ++pauses) engine.FlushScripts();
-  EXPECT_EQ(run.reply(), ":400100000\r\n");
+  EXPECT_EQ(run.reply(), ":1600200000\r\n");
   EXPECT_GT(pauses, 1000);
 }
 
-TEST(EngineTest, CallbackThatCannotPauseGetsErrors) {
-  Engine engine(SmallLimits());
-  const std::string sort = " local m = {__lt=f} table.sort{setmetatable({}, m), setmetatable({}, m)}";
-  for (const std::string body :
-       {"pcall(spin)", "xpcall(spin, spin)", "coroutine.resume(coroutine.create(spin))"}) {
-    EXPECT_THAT(Eval(engine, "local function spin() while true do end end local function f() while true do " +
-                                 body + " end end" + sort),
-                StartsWith("-ERR Script ran too long"));
+TEST(EngineTest, AbandonedRunExecutesNothingMore) {
+  constexpr std::string_view kLibrary = R"(#!lua name=a
+    local seen, inner = 0
+    local function note() seen = seen + 1 end
+    redis.register_function('wait', function()
+      inner = coroutine.create(function() pcall(load, function() redis.call('x') end) note() end)
+      xpcall(coroutine.wrap(function() coroutine.resume(inner) note() end), note)
+      note()
+    end)
+    redis.register_function('look', function() return seen .. coroutine.status(inner) end))";
+  Engine engine;
+  ASSERT_EQ(StartRun(engine, kLibrary, "", "wait").Resume(), Step::kCall);
+  EXPECT_EQ(Finish(StartRun(engine, kLibrary, "", "look")), "$5\r\n0dead\r\n");
+}
+
+TEST(EngineTest, DeepRunsWaitSideBySide) {
+  constexpr std::string_view kScript = R"(
+    local function descend(n)
+      if n == 0 then return redis.call('x') .. #('a'):rep(9999):match(('a?'):rep(9999)) end
+      return (select(2, pcall(string.gsub, 'a', 'a', function() error(descend(n - 1), 0) end)))
+    end
+    return descend(90) .. ARGV[1])";
+  Engine engine;
+  std::vector<scripting::Run> runs;
+  for (int i = 0; i < 5; ++i) {
+    runs.push_back(StartRun(engine, kScript, std::to_string(i)));
+    ASSERT_EQ(runs.back().Resume(), Step::kCall);
   }
-  EXPECT_THAT(Eval(engine, "local f = coroutine.wrap(function() redis.call('ping') end)" + sort),
-              StartsWith("-ERR Commands cannot be called"));
+  for (const int i : {2, 0, 4}) {
+    engine.FlushScripts();
+    ASSERT_EQ(runs[i].Resume(":1\r\n"), Step::kDone);
+    EXPECT_EQ(runs[i].reply(), "$6\r\n19999" + std::to_string(i) + "\r\n");
+  }
+}
+
+TEST(EngineTest, KnownFlawsOfLuaAreClosed) {
+  Engine engine;
+  for (const auto& [source, reply] : std::initializer_list<std::pair<const char*, const char*>>{
+           // CVE-2024-31449
+           {"return bit.tohex(65535, -2^31) .. bit.tohex(1, 2^31)", "0000FFFF00000001"},
+           // CVE-2024-46981
+           {"newproxy(true)", "nonexistent global"},
+           // CVE-2025-46817
+           {"unpack({}, -2^31, 2^31 - 1)", "too many results"},
+           {"unpack({}, 0, 2^31 - 1)", "too many results"},
+           // CVE-2025-46818
+           {"getfenv(0)", "nonexistent global"},
+           {"setfenv(0, {})", "nonexistent global"},
+           {"rawset(getmetatable(''), '__index', {})", "readonly table"},
+           // CVE-2025-49844
+           {"for i = 1, 20 do local parts = {' error()', 'local a' .. i}"
+            "  local f = load(function() collectgarbage() return table.remove(parts) end) assert(not "
+            "pcall(f))"
+            "  local _, e = pcall(loadstring('error(1)', '=n' .. i .. '\\0x'))"
+            "  assert(e == 'n' .. i .. ':1: 1') end return 'whole'",
+            "whole"},
+           // CVE-2014-5461
+           {"local names = ('p,'):rep(190) return loadstring('return function(' .. names .. '...) return 7 "
+            "end')()()",
+            ":7"},
+           // CVE-2022-24834 needs a string of 2 GiB.
+           {"return ('x'):rep(2^31 - 1)", "memory limit"},
+           // CVE-2015-4335
+           {"return select(2, loadstring(string.dump(function() end)))", "unexpected symbol"},
+           {"local code = {string.dump(function() end)}"
+            "return select(2, load(function() return table.remove(code) end))",
+            "unexpected symbol"},
+           // Recursion in C
+           {"return ('a'):rep(3e5):find(('a?'):rep(3e5))", "pattern too complex"},
+           {"return ('%'):rep(3e5):gsub(('%%?'):rep(3e5), '')", "pattern too complex"},
+           {"return ('-'):rep(2e4):find(('%-'):rep(2e4))", ":1"},
+           {"local j = cjson.new() j.decode_max_depth(1e9) j.decode(('['):rep(1e6))", "too many nested"},
+           {"local j, t = cjson.new(), {} t[1] = t j.encode_max_depth(1e9) j.encode(t)", "excessive nesting"},
+           {"return select(2, loadstring('return ' .. ('('):rep(1e6)))", "too many syntax levels"},
+       }) {
+    EXPECT_THAT(Eval(engine, source), HasSubstr(reply)) << source;
+  }
+}
+
+// CVE-2025-46819
+TEST(EngineTest, RefusesSourceThatWouldOverflowTheLexer) {
+  constexpr size_t kBytes = size_t{1} << 31;
+  void* zeros = mmap(nullptr, kBytes, PROT_READ, MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+  ASSERT_NE(zeros, MAP_FAILED);
+  EXPECT_THAT(Engine().CheckScript("a", {static_cast<char*>(zeros), kBytes}).status().message(),
+              HasSubstr("too long"));
+  munmap(zeros, kBytes);
 }
 
 TEST(EngineTest, MemoryLimitEndsScriptAndFreesItsMemory) {
@@ -120,6 +197,7 @@ TEST(EngineTest, MemoryLimitEndsScriptAndFreesItsMemory) {
         "end f()",
         "local t = {} for i = 1, 40 do t = {t, t} end cjson.encode(t)",
         "local t = {('x'):rep(999)} for i = 1, 14 do t = {t, t, t} end cmsgpack.pack(t)",
+        "cjson.decode('[' .. ('{},'):rep(1e5) .. '1]')",
         "cmsgpack.unpack('\\221\\1\\0\\0\\0' .. ('\\144'):rep(2e5))"}) {
     for (const std::string& source : {hog, "pcall(function() " + hog + " end) redis.call('ping')",
                                       "coroutine.resume(coroutine.create(function() " + hog + " end))"}) {
@@ -147,7 +225,7 @@ TEST(EngineTest, EndlessRecursionIsAnError) {
   for (const std::string step :
        {"f()", "redis.call('ping') f()", "assert(pcall(f))", "coroutine.wrap(f)()",
         "string.gsub('a', '.', f)", "string.gsub('a', '.', setmetatable({}, {__index=f}))",
-
+        "tostring(setmetatable({}, {__tostring=tostring}))",
         "local m = {__lt=f} table.sort{setmetatable({}, m), setmetatable({}, m)}"}) {
     EXPECT_THAT(Eval(engine, "local function f() " + step + " end f()"), HasSubstr("stack overflow")) << step;
   }
@@ -191,7 +269,7 @@ TEST(EngineTest, RunsAndCachesDoNotGrow) {
     ASSERT_LT(engine.stats().script_memory_bytes, 100U << 10);
   }
   for (int i = 0; i < 2000; ++i)
-    ASSERT_EQ(StartRun(engine, "coroutine.wrap(redis.call)('x')").Resume(), Step::kCall);
+    ASSERT_EQ(StartRun(engine, "coroutine.wrap(function() redis.call('x') end)()").Resume(), Step::kCall);
   EXPECT_LT(engine.stats().script_memory_bytes, 200U << 10);
   EXPECT_EQ(engine.stats().scripts, 2U);
   engine.FlushScripts();

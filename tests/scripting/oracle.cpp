@@ -43,6 +43,7 @@ void Oracle::StartServer(const std::string& path) {
   if (server_ == 0) {
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     dup2(output[1], STDOUT_FILENO);
+    setenv("LC_ALL", "C", 1);  // Redis compares Lua's strings by its locale
     execlp("redis-server", "redis-server", "--port", "0", "--unixsocket", path.c_str(), "--dir",
            folder_.c_str(), "--save", "", nullptr);
     _exit(1);

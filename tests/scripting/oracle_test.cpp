@@ -8,6 +8,7 @@
 #include <random>
 
 #include "orrery/scripting/engine.h"
+#include "scripting/script_generator.h"
 
 namespace orrery::scripting {
 namespace {
@@ -26,6 +27,12 @@ std::vector<std::string> ReadCases(const std::string& name) {
   }
   EXPECT_FALSE(cases.empty());
   return cases;
+}
+
+/// ORRERY_LUA_ROUNDS=100 makes a hundred times as many scripts.
+uint32_t GeneratedCount(uint32_t usual) {
+  const char* rounds = std::getenv("ORRERY_LUA_ROUNDS");
+  return usual * (rounds == nullptr ? 1 : std::atoi(rounds));
 }
 
 class OracleTest : public testing::Test {
@@ -96,6 +103,37 @@ TEST_F(OracleTest, ScriptsOfResp3Client) {
 
 TEST_F(OracleTest, Libraries) {
   for (const std::string& source : ReadCases("libraries.txt")) CompareLibrary("#!lua name=lib\n" + source);
+}
+
+TEST_F(OracleTest, GeneratedCalls) {
+  uint32_t seed = 0;
+  for (const std::string_view function : GeneratedFunctions()) {
+    for (uint32_t i = 0; i < GeneratedCount(24); ++i) Compare(GenerateCall(function, ++seed));
+  }
+}
+
+TEST_F(OracleTest, GeneratedPrograms) {
+  for (uint32_t seed = 0; seed < GeneratedCount(kRounds); ++seed) Compare(GenerateProgram(seed));
+}
+
+// The settings of cjson outlive a script, so the generator changes only those of cjson.new().
+TEST_F(OracleTest, GeneratorKnowsEveryFunction) {
+  constexpr std::string_view kScript = R"(
+    local names = {}
+    local function add(prefix, library)
+      for name, value in pairs(library) do
+        if type(value) == 'function' and not name:find('^..code_') then names[#names + 1] = prefix .. name end
+        if type(value) == 'table' and value ~= _G and value ~= redis then add(name .. '.', value) end
+      end
+    end
+    add('', _G) table.sort(names) return names)";
+  auto run = engine_.Start({Sha1Hex(kScript), kScript, {}}, {}, {}, client_);
+  ASSERT_EQ(run.Resume(), scripting::Run::Step::kDone);
+  std::string expected;
+  resp::ReplyWriter writer(&expected);
+  writer.Array(GeneratedFunctions().size());
+  for (const std::string_view name : GeneratedFunctions()) writer.BulkString(name);
+  EXPECT_EQ(run.reply(), expected);
 }
 
 TEST_F(OracleTest, RandomShebangs) {

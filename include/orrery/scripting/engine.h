@@ -67,7 +67,7 @@ struct EngineOptions {
   size_t reply_bytes_max = size_t{1} << 30;
   size_t scripts_max = 1000;  ///< compiled scripts; the engine drops the least recently used one
   size_t libraries_max = 256;
-  /// How many slices a script may use where it cannot pause, and a library while it loads.
+  /// How many slices a library may use while it loads. It cannot pause then.
   int unpaused_slices_max = 500;
   uint64_t random_seed = 0;  ///< for math.random; give each engine a different one
   /// A monotonic clock that advances while a script runs. It ends a slice early if the script spends its time
