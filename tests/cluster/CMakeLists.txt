@@ -23,6 +23,7 @@ orrery_test_program(cluster_test
     disk_full_test.cpp
     exec_test.cpp
     figure3_test.cpp
+    founding_test.cpp
     garbage_test.cpp
     hanging_disk_test.cpp
     keyspace_test.cpp

@@ -22,8 +22,8 @@ TEST(NewcomerTest, NodeThatReachesNoMemberServesNoClientAndJoinsLater) {
   ASSERT_EQ(nodes.Run(0, {"SET", "key", "theirs"}), "OK");
   nodes.Crash(0);
   nodes.Start(1);
-  ASSERT_TRUE(Eventually([&] { return nodes.Run(1, {"SET", "key", "lost"}) == kAwaitsMeeting; }));
-  EXPECT_EQ(nodes.Run(1, {"GET", "key"}), kAwaitsMeeting);
+  ASSERT_TRUE(Eventually([&] { return nodes.Run(1, {"SET", "key", "lost"}).starts_with(kAwaitsMeeting); }));
+  EXPECT_TRUE(nodes.Run(1, {"GET", "key"}).starts_with(kAwaitsMeeting));
   EXPECT_EQ(nodes.Run(1, {"CLUSTER", "SLOTS"}), "");
   nodes.Start(0);
   EXPECT_TRUE(Eventually([&] { return nodes.Run(1, {"GET", "key"}) == "theirs"; }));

@@ -141,10 +141,7 @@ Processes::Processes(size_t nodes, std::vector<std::string> settings, Network* n
     : Processes(nodes, std::move(settings), How{.network = network}) {}
 
 Processes::Processes(size_t nodes, std::vector<std::string> settings, const How& how)
-    : network_(how.network),
-      nodes_(nodes),
-      founders_(how.started == 0 ? nodes : how.started),
-      settings_(std::move(settings)) {
+    : network_(how.network), nodes_(nodes), settings_(std::move(settings)) {
   char pattern[] = "/tmp/orrery-cluster-XXXXXX";
   ORRERY_CHECK(::mkdtemp(pattern) != nullptr);
   root_ = pattern;
@@ -153,6 +150,8 @@ Processes::Processes(size_t nodes, std::vector<std::string> settings, const How&
     node.dir = root_ + "/" + std::to_string(node.port);
     std::filesystem::create_directory(node.dir);
   }
+  const size_t founders = how.started == 0 ? nodes : std::min(nodes, how.started);
+  for (size_t i = 0; i < founders; ++i) nodes_[i].is_seed = true;
   if (how.prepare) how.prepare(this);
   for (size_t i = 0; i < std::min(nodes, how.started); ++i) Start(i);
 }
@@ -246,19 +245,14 @@ void Processes::Start(size_t index) {
   ::_exit(127);
 }
 
-// Every node gets all addresses as seeds, as operators configure it. A node that joins later or has an
-// emptied disk does not get its own address, because it must not found a cluster.
+// As operators do it: all nodes share one list of seeds, which has the founders and every node that was added
+// since. A node keeps its settings when its disk is emptied.
 void Processes::AddSeeds(size_t node, std::vector<std::string>* args) {
-  const bool is_wiped = nodes_[node].has_run && !std::filesystem::exists(dir(node) + "/rows");
-  nodes_[node].has_run = true;
-  const bool founds = node < founders_ && !is_wiped;
-  std::vector<std::string> seeds;
-  for (size_t seed = 0; seed < nodes_.size(); ++seed) {
-    if (seed != node || founds) seeds.push_back(address(seed));
-  }
-  if (seeds.empty()) return;
+  nodes_[node].is_seed = true;
   args->push_back("--seeds");
-  args->insert(args->end(), seeds.begin(), seeds.end());
+  for (size_t seed = 0; seed < nodes_.size(); ++seed) {
+    if (nodes_[seed].is_seed) args->push_back(address(seed));
+  }
 }
 
 void Processes::Kill(size_t node, int signal) {

@@ -133,7 +133,7 @@ class Processes {
     int port = 0;
     pid_t pid = 0;
     std::string dir;
-    bool has_run = false;
+    bool is_seed = false;
     std::map<std::string, std::string> environment;
   };
   std::string ClockFile(size_t node) const;
@@ -141,7 +141,6 @@ class Processes {
 
   Network* network_;
   std::vector<Node> nodes_;
-  size_t founders_;  ///< how many nodes are their own seeds, until their disks are wiped
   std::vector<std::string> settings_;
   std::string root_;
   std::string clock_preload_;

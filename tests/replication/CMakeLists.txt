@@ -44,6 +44,6 @@ orrery_test(replication_test
 
 orrery_test(cluster_control_test
   SOURCES catalog_test.cpp cluster_admission_test.cpp cluster_catalog_test.cpp cluster_control_test.cpp
-          cluster_versions_test.cpp
+          cluster_founding_test.cpp cluster_split_test.cpp cluster_versions_test.cpp
   DEPS orrery_replication orrery_memory_store
   LABELS quick)

@@ -12,16 +12,16 @@ namespace {
 
 ControlNet::Change WithSeeds(std::set<size_t> nodes) {
   return [nodes = std::move(nodes)](size_t node, ClusterOptions* options) {
-    options->has_seeds = nodes.contains(node);
+    if (nodes.contains(node)) options->seeds = kOtherSeeds;
     options->transfer = true;
   };
 }
 
-/// All have seeds, and the first is one of them.
+/// The first node is the only seed of all.
 ControlNet::Change FirstIsASeed() {
   return [](size_t node, ClusterOptions* options) {
-    options->has_seeds = true;
-    options->is_seed = node == 1;
+    options->seeds = kOtherSeeds;
+    if (node == 1) options->host = kOtherSeeds.front().host;
   };
 }
 
@@ -87,18 +87,6 @@ TEST(ClusterAdmissionTest, WhoIsNotOnAMembersDiskIsNotToldThatItBelongs) {
   net.node(1).commits = true;
   net.Pass(2'000'000);
   EXPECT_FALSE(Awaits(net, 2));
-}
-
-TEST(ClusterAdmissionTest, OneOfItsOwnSeedsFoundsACluster) {
-  ControlNet net(2, FirstIsASeed());
-  EXPECT_FALSE(Awaits(net, 1));
-  EXPECT_FALSE(net.control(1).view()->is_compared) << "others may be there";
-  EXPECT_TRUE(Awaits(net, 2));
-  net.control(2).OnOwnSeed();  // the seeds list it under another name
-  EXPECT_FALSE(Awaits(net, 2));
-  net.Pass(4'000'000);
-  EXPECT_TRUE(net.control(1).view()->is_compared);
-  EXPECT_TRUE(net.control(2).view()->is_compared);
 }
 
 TEST(ClusterAdmissionTest, NewcomersThatMeetOneAnotherFoundNothing) {
@@ -193,7 +181,9 @@ TEST(ClusterAdmissionTest, ClustersWithoutACommonMemberRefuseEachOther) {
 }
 
 TEST(ClusterAdmissionTest, NobodyIsTakenBackWhereSlotsCannotMove) {
-  ControlNet net(3, [](size_t node, ClusterOptions* options) { options->has_seeds = node == 3; });
+  ControlNet net(3, [](size_t node, ClusterOptions* options) {
+    if (node == 3) options->seeds = kOtherSeeds;
+  });
   net.Link(1, 2);
   net.Pass(2'000'000);
   net.Unlink(1, 2);
@@ -259,16 +249,6 @@ TEST(ClusterAdmissionTest, TheWordOfASeedThatHasNotComparedItselfCountsForNothin
   EXPECT_TRUE(net.control(1).view()->is_compared);
   EXPECT_FALSE(Awaits(net, 2));
   EXPECT_TRUE(Knows(net, 1, 2));
-}
-
-TEST(ClusterAdmissionTest, SeedsThatStartTogetherServeAtOnce) {
-  ControlNet net(3, [](size_t, ClusterOptions* options) { options->has_seeds = options->is_seed = true; });
-  net.LinkAll();
-  net.Settle();
-  for (size_t node : {1, 2, 3}) {
-    EXPECT_TRUE(net.control(node).view()->is_compared) << node;
-    EXPECT_EQ(net.control(node).view()->members.size(), 3u) << node;
-  }
 }
 
 // A member with data introduces itself while the newcomer still waits. The newcomer must remember this, even
@@ -398,7 +378,9 @@ TEST(ClusterAdmissionTest, TheWordOfWhoHasLeftCountsForNothing) {
 
 // The member admits it and takes a write before its answer gets through.
 TEST(ClusterAdmissionTest, ANewcomerWhoseAnswerWasLostAsksAgain) {
-  ControlNet net(3, [](size_t node, ClusterOptions* options) { options->has_seeds = node > 1; });
+  ControlNet net(3, [](size_t node, ClusterOptions* options) {
+    if (node > 1) options->seeds = kOtherSeeds;
+  });
   net.Link(2, 3);
   net.Pass(5'000'000);
   net.node(1).silent = true;

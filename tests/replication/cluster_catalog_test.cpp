@@ -2,28 +2,13 @@
 
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <optional>
 
-#include "orrery/base/marks.h"
 #include "replication/catalog/catalog_format.h"
 #include "replication/control_net.h"
 
 namespace orrery::replication {
 namespace {
-
-/// Runs the scenario. Then runs it with the mutation in a child process, where it must fail.
-void CheckRule([[maybe_unused]] const char* mutation, void (*scenario)()) {
-  scenario();
-#ifdef ORRERY_MUTATIONS
-  const auto mutated = [&] {
-    EnableMutation(mutation);
-    scenario();
-    std::_Exit(testing::Test::HasFailure() ? 1 : 0);
-  };
-  EXPECT_EXIT(mutated(), testing::ExitedWithCode(1), "") << mutation << " was not caught";
-#endif
-}
 
 class CatalogNet : public ControlNet {
  public:
@@ -33,7 +18,7 @@ class CatalogNet : public ControlNet {
   explicit CatalogNet(size_t members, size_t newcomers = 0,
                       size_t bytes_max = ClusterOptions().catalog_bytes_max)
       : ControlNet(members + newcomers, [=](size_t number, ClusterOptions* options) {
-          options->has_seeds = number > members;
+          if (number > members) options->seeds = kOtherSeeds;
           options->catalog_bytes_max = bytes_max;
         }) {
     Gather(this, members);

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -10,12 +11,28 @@
 #include <utility>
 #include <vector>
 
+#include "orrery/base/marks.h"
 #include "orrery/replication/cluster_control.h"
 #include "storage/memory_database.h"
 
 namespace orrery::replication {
 
 inline constexpr uint64_t kHeartbeatUs = 100'000;
+/// The seeds of a node that is none of them.
+inline const std::vector<Seed> kOtherSeeds = {{"10.0.0.1", 7000, 17000}};
+
+/// Runs the scenario. Then runs it with the mutation in a child process, where it must fail.
+inline void CheckRule([[maybe_unused]] const char* mutation, void (*scenario)()) {
+  scenario();
+#ifdef ORRERY_MUTATIONS
+  const auto mutated = [&] {
+    EnableMutation(mutation);
+    scenario();
+    std::_Exit(testing::Test::HasFailure() ? 1 : 0);
+  };
+  EXPECT_EXIT(mutated(), testing::ExitedWithCode(1), "") << mutation << " was not caught";
+#endif
+}
 
 /// The ClusterControls of several nodes. Settle delivers their messages over the links that are up.
 class ControlNet {
@@ -37,9 +54,11 @@ class ControlNet {
     bool has_data = false;
     uint64_t holdings = 0, requests = 0, forwarded = 0;
     std::set<NodeId> links;
-    bool silent = false;  ///< its links are up, but its messages are lost
-    bool commits = true;  ///< its disk works
+    bool silent = false;   ///< its links are up, but its messages are lost
+    bool stopped = false;  ///< it gets no ticks
+    bool commits = true;   ///< its disk works
     std::vector<std::string> logged;
+    std::vector<std::string> warned;
     std::vector<ClusterViewPtr> views;  ///< all views of this incarnation
     ClusterOptions options;
     bool syncs_turn = false;
@@ -62,10 +81,11 @@ class ControlNet {
     for (size_t i = 1; i <= nodes; ++i) {
       ClusterOptions options;
       if (change) change(i, &options);
-      Add(NodeId{i * 0x1111}, options);
+      nodes_.push_back(NewNode(options));
     }
   }
 
+  size_t size() const { return nodes_.size(); }
   Node& node(size_t number) { return *nodes_.at(number - 1); }
   ClusterControl& control(size_t number) { return *node(number).control; }
 
@@ -81,6 +101,11 @@ class ControlNet {
     control(a).OnPeerDown(node(b).id);
     control(b).OnPeerDown(node(a).id);
   }
+  void Isolate(size_t number) {
+    for (size_t other = 1; other <= nodes_.size(); ++other) {
+      if (node(number).links.contains(node(other).id)) Unlink(number, other);
+    }
+  }
   void LinkAll() {
     for (size_t a = 1; a <= nodes_.size(); ++a) {
       for (size_t b = a + 1; b <= nodes_.size(); ++b) Link(a, b);
@@ -94,9 +119,7 @@ class ControlNet {
   /// Like Restart, but loses what was not synced.
   void LosePower(size_t number) {
     Node& node = this->node(number);
-    for (size_t other = 1; other <= nodes_.size(); ++other) {
-      if (node.links.contains(this->node(other).id)) Unlink(number, other);
-    }
+    Isolate(number);
     node.unpublished.clear();
     node.store.reset();
     node.database.Crash(0);
@@ -106,6 +129,12 @@ class ControlNet {
     ++state->incarnation;
     node.views.clear();
     Begin(&node, std::move(*state));
+  }
+  /// Starts a new node with the same settings and an empty disk in the place of this one.
+  void Wipe(size_t number) {
+    Isolate(number);
+    Settle();
+    nodes_.at(number - 1) = NewNode(node(number).options);
   }
   void Settle() {
     for (auto& node : nodes_) EndTurn(node.get());
@@ -128,7 +157,9 @@ class ControlNet {
   void Pass(uint64_t us) {
     for (uint64_t passed = 0; passed < us; passed += kHeartbeatUs) {
       Advance(kHeartbeatUs);
-      for (auto& node : nodes_) node->control->Tick();
+      for (auto& node : nodes_) {
+        if (!node->stopped) node->control->Tick();
+      }
       Settle();
     }
   }
@@ -144,18 +175,18 @@ class ControlNet {
     }
   }
 
-  void Add(NodeId id, ClusterOptions options) {
-    nodes_.push_back(std::make_unique<Node>());
-    Node& node = *nodes_.back();
-    node.id = id;
-    node.options = std::move(options);
-    node.options.host = "127.0.0.1";
-    node.options.client_port = 7000;
-    node.options.peer_port = 17000;
+  std::unique_ptr<Node> NewNode(ClusterOptions options) {
+    auto node = std::make_unique<Node>();
+    node->id = NodeId{++ids_used_ * 0x1111};
+    node->options = std::move(options);
+    if (node->options.host.empty()) node->options.host = "127.0.0.1";
+    node->options.client_port = 7000;
+    node->options.peer_port = 17000;
     NodeState state;
-    state.id = id;
+    state.id = node->id;
     state.incarnation = 1;
-    Begin(&node, std::move(state));
+    Begin(node.get(), std::move(state));
+    return node;
   }
   void Begin(Node* node, NodeState state) {
     const NodeId id = node->id;
@@ -171,6 +202,7 @@ class ControlNet {
     hooks.requests = [node] { return node->requests; };
     hooks.forwarded = [node] { return node->forwarded; };
     hooks.log = [node](const std::string& line) { node->logged.push_back(line); };
+    hooks.warn = [node](const std::string& line) { node->warned.push_back(line); };
     hooks.sync_turn = [node] { node->syncs_turn = true; };
     hooks.publish_catalog = [node](const CatalogPtr& catalog, CatalogReplica::Done done) {
       node->unpublished.emplace_back(catalog, std::move(done));
@@ -191,6 +223,7 @@ class ControlNet {
 
   std::vector<std::unique_ptr<Node>> nodes_;
   std::deque<Sent> sent_;
+  uint64_t ids_used_ = 0;
 };
 
 /// Makes a cluster of nodes 1 to n.

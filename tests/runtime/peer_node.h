@@ -33,6 +33,7 @@ class RecordingTransport : public PeerEvents {
   RecordingTransport(UvLoop& loop, const PeerTransportOptions& options) : random_(options.id.value) {
     PeerTransportHooks hooks;
     hooks.known_incarnation = [this](NodeId id) { return known_incarnations[id]; };
+    hooks.on_reached = [this](const PeerAddress& at) { reached[at.port] = at.id; };
     hooks.on_greeted = [this](const PeerGreeting& greeting) {
       greetings.push_back(greeting);
       if (on_greeted) on_greeted(greeting);
@@ -81,6 +82,7 @@ class RecordingTransport : public PeerEvents {
   std::map<NodeId, std::vector<std::string>> frames;
   std::map<NodeId, size_t> parts;  ///< number of calls of OnPartOfFrame
   std::vector<std::string> notes;
+  std::map<uint16_t, NodeId> reached;  ///< by the port that was dialled
   std::function<void(const PeerGreeting&)> on_greeted;
   std::function<void(NodeId)> on_up;
   std::function<void()> on_change;

@@ -274,8 +274,11 @@ TEST(PeerTransportTest, LearnsTheNodeBehindASeedAndKeepsTheLink) {
   a.transport->Dial("127.0.0.1", a.listener->port());  // seeds often name the node itself
   ASSERT_REACHED(loop, a.Up(*b) && b->Up(a));
   EXPECT_EQ(a.greetings[0].id, b->id);
-  EXPECT_TRUE(a.greetings[0].dialled);
-  EXPECT_EQ(a.greetings[0].dialled_address.port, same_port.port);
+  ASSERT_REACHED(loop, a.reached.size() == 2);
+  EXPECT_EQ(a.reached[same_port.port], b->id);
+  EXPECT_EQ(a.reached[a.listener->port()], a.id);
+  b->transport->Dial("127.0.0.1", a.listener->port());  // it has a link already
+  ASSERT_REACHED(loop, b->reached[a.listener->port()] == a.id);
   b.reset();
   ASSERT_REACHED(loop, a.downs.size() == 1);
   b = std::make_unique<TestNode>(loop, TestOptions(2), same_port);

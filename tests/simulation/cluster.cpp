@@ -205,7 +205,6 @@ void Cluster::StartStranger(size_t seed) {
     if (std::none_of(known.begin(), known.end(), knows_of_data)) return;
   }
   nodes_.back()->seeds() = {seed};
-  nodes_.back()->MayFound();
   StartNode(nodes_.size() - 1);
 }
 

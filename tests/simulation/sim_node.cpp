@@ -65,8 +65,7 @@ bool SimNode::OpenControl() {
   options.write_quorum = options_.w;
   options.transfer = options_.transfer;
   has_seeds_ = !seeds_.empty();
-  options.has_seeds = has_seeds_;
-  options.is_seed = may_found_;
+  for (size_t seed : seeds_) options.seeds.push_back({"n" + std::to_string(seed)});
   options.failure_detector.heartbeat_interval_us = kHeartbeatUs;
   control_ = std::make_unique<replication::ClusterControl>(options, std::move(*state), &store, &clock_,
                                                            &loops_[0]->random(), ControlHooks());
@@ -207,6 +206,7 @@ replication::ClusterControl::Hooks SimNode::ControlHooks() {
     return sum;
   };
   hooks.log = [this](const std::string& line) { host_.OnLog(index_, line); };
+  hooks.warn = hooks.log;
   hooks.sync_turn = [this] {
     if (loops_[0]->opened()) loops_[0]->shard().SyncTurn();
   };

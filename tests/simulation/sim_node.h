@@ -79,8 +79,6 @@ class SimNode {
   std::set<size_t>& seeds() { return seeds_; }
   /// Whether it had seeds when it started.
   bool has_seeds() const { return has_seeds_; }
-  /// The node is one of its own seeds, so it founds a cluster if it meets no other node.
-  void MayFound() { may_found_ = true; }
   /// An operator changes the node's share of the data. The configuration keeps the new weight.
   void SetWeight(uint32_t weight);
   uint32_t weight() const {
@@ -142,7 +140,6 @@ class SimNode {
   NodeClock clock_;
   std::set<size_t> seeds_;
   bool has_seeds_ = false;
-  bool may_found_ = false;
 
   // The state of the running process.
   replication::PendingParts pending_parts_;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -9,11 +10,12 @@
 #include "replication/cluster/admission.h"
 #include "replication/cluster/departure.h"
 #include "replication/cluster/roster.h"
+#include "replication/cluster/seed_book.h"
 
 namespace orrery::replication {
 
 /// Tracks which nodes belong to the cluster and which are alive, and publishes the ClusterViews that the
-/// shards use (docs/membership.md). It passes events to its parts: Roster, Admission, Departure and
+/// shards use (docs/membership.md). It passes events to its parts: Roster, SeedBook, Admission, Departure and
 /// CatalogReplica. Deterministic: events come in, calls of the hooks go out. Each node has one, on its first
 /// loop.
 class ClusterControl {
@@ -40,16 +42,20 @@ class ClusterControl {
   void OnHeard(NodeId peer);
   /// Handles a message from the peer's ClusterControl.
   void OnMessage(NodeId from, std::string_view bytes);
-  /// One of our seeds has turned out to be this node.
-  void OnOwnSeed() { admission_.OnOwnSeed(); }
   /// CLUSTER MEET has named this address. We trust the node there even if it is a newcomer, too.
-  void OnMet(const std::string& host, uint16_t peer_port) { admission_.OnMet(host, peer_port); }
-  /// We have reached the peer at this address.
-  void OnDialled(NodeId peer, const std::string& host, uint16_t peer_port) {
-    admission_.OnDialled(peer, host, peer_port);
-  }
+  void OnMet(const std::string& host, uint16_t peer_port) { admission_.OnMet({host, peer_port}); }
+  /// `node` has answered at an address of a seed or of CLUSTER MEET. It may be this node itself.
+  void OnDialled(NodeId node, const std::string& host, uint16_t peer_port);
+
+  /// The names among the seeds. Look them up regularly, and pass their numeric addresses to OnResolved.
+  std::set<std::string> SeedNames() const { return seeds_.Names(); }
+  void OnResolved(const std::string& name, std::set<std::string> hosts);
+  /// The addresses of seeds that should be dialled now. Ask once a second.
+  std::set<PeerEndpoint> SeedsToDial() const;
 
   void SetQuorums(uint8_t n, uint8_t r, uint8_t w);
+  /// Takes effect at the next Tick.
+  void SetExpectedFounders(uint32_t count) { context_.options.expected_founders = count; }
   void SetLeavePatience(uint64_t us) { context_.options.leave_patience_us = us; }
 
   // An operator's requests. A refusal is kInvalid, with the reason.
@@ -89,6 +95,7 @@ class ClusterControl {
   void SendHeartbeats(uint64_t now_us);
   void AskAgain();
   void GossipRound();
+  void Dispatch(NodeId from, ControlKind kind, std::string_view body);
   void OnGossip(NodeId from, std::string_view bytes);
   void OnMembers(NodeId from, std::string_view bytes);
   void PublishIfChanged() { Publish(false); }
@@ -99,6 +106,7 @@ class ClusterControl {
   ControlContext context_;
   CatalogReplica catalog_;
   Roster roster_;
+  SeedBook seeds_;
   Admission admission_;
   Departure departure_;
   ClusterViewPtr view_;

@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <string>
 #include <vector>
 
 #include "orrery/base/slot.h"
@@ -17,6 +18,22 @@ enum class Redirects : uint8_t {
   kNone,
   kClusterClients,  ///< those known to be clients of Redis Cluster: their applications see no error
   kAll,
+};
+
+/// The start of the error with which a newcomer refuses commands.
+inline constexpr const char* kAwaitsMeetingText =
+    "this node belongs to no cluster yet: it waits for its seeds or CLUSTER MEET";
+
+/// A node that serves another cluster, although it has our cluster's name and secret.
+struct ForeignNode {
+  NodeId id;
+  std::string host;
+  uint16_t client_port = 0;
+  size_t members = 0;  ///< of its cluster
+
+  /// One line for the log and for RING STATUS.
+  std::string Describe() const;
+  bool operator==(const ForeignNode&) const = default;
 };
 
 /// What a node knows about the cluster at one instant: the ring, the members, and which of them it finds
@@ -41,7 +58,10 @@ struct ClusterView {
   /// We are a newcomer that no member has admitted yet. We serve nothing, because the cluster would never see
   /// our clients' writes.
   bool awaits_meeting = false;
-  bool is_draining = false;  ///< we are about to be removed or reset, and start no new requests
+  /// For a seed that refuses commands: kAwaitsMeetingText, why it founds no cluster, and what to do.
+  std::string why_not_founded;
+  std::vector<ForeignNode> foreign_nodes;  ///< those that we have a link to
+  bool is_draining = false;                ///< we are about to be removed or reset, and start no new requests
   Redirects redirects = Redirects::kNone;
   /// If we are removed: the members that serve, as far as we know. `alive` is of no use then: members send us
   /// no heartbeats.
@@ -59,7 +79,7 @@ struct ClusterView {
   bool IsAlive(NodeId node) const { return alive.contains(node); }
   /// Whether clients may be sent to the node.
   bool Serves(NodeId node) const { return is_removed ? serving.contains(node) : IsAlive(node); }
-  /// Why this node refuses its clients' commands, or null if it does not.
+  /// Why this node refuses its clients' commands, or null if it does not. Valid as long as the view.
   const char* WhyNothingIsServed() const;
   const membership::Member* Find(NodeId node) const;
   /// How many other members say that the node is down.

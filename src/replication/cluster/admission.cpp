@@ -1,6 +1,7 @@
 #include "replication/cluster/admission.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "orrery/base/marks.h"
 
@@ -18,37 +19,68 @@ constexpr uint64_t kAnswerPatienceUs = 1'000'000;
 constexpr uint64_t kComparePatienceUs = 1'000'000;
 constexpr uint64_t kSeedPatienceUs = 3'000'000;
 constexpr uint64_t kCatalogPatienceUs = 5'000'000;
-constexpr const char* kWaitsForSeeds =
-    "no member has taken this node in yet, so it serves nothing; if it is to found a new cluster, its own "
-    "address belongs among its seeds";
+// How much longer it holds commands if all founders are here, but have not finished their introductions.
+constexpr uint64_t kFoundingPatienceUs = 2 * kAnswerPatienceUs;
 
 }  // namespace
+
+Admission::Admission(ControlContext* context, Roster* roster, CatalogReplica* catalog, const SeedBook* seeds)
+    : context_(*context),
+      state_(context->state),
+      roster_(*roster),
+      catalog_(*catalog),
+      seeds_(*seeds),
+      founding_(context, roster, seeds),
+      split_watch_(context, roster) {}
 
 void Admission::Start() {
   const ClusterOptions& options = context_.options;
   const bool is_alone = roster_.members().size() == 1;
   const bool has_data = context_.hooks.has_data();
-  const bool joins_others = options.awaits_meeting || (options.has_seeds && !options.is_seed);
+  const bool joins_others = options.awaits_meeting || options.has_seeds();
   const bool belongs = has_data || !(is_alone || roster_.stored().awaits_meeting);
   if (!belongs && joins_others && !ORRERY_MUTATION("newcomers-serve-alone")) {
     state_.phase = StartPhase::kJoining;
     state_.identity = NodeIdentity::kNewcomer;
   }
   if (is_alone && !has_data) state_.identity = NodeIdentity::kUnintroduced;
-  const bool expects_no_peers = roster_.stored().is_first_incarnation && !options.has_seeds;
+  const bool expects_no_peers = roster_.stored().is_first_incarnation && !options.has_seeds();
   if (expects_no_peers || ORRERY_MUTATION("served-without-comparing")) state_.EndComparing();
-  compare_until_us_ =
-      context_.NowUs() + (is_alone && options.has_seeds ? kSeedPatienceUs : kComparePatienceUs);
+  const bool needs_seeds = options.has_seeds() && (is_alone || state_.awaits_meeting());
+  compare_until_us_ = context_.NowUs() + (needs_seeds ? kSeedPatienceUs : kComparePatienceUs);
 }
 
 void Admission::Tick(uint64_t now_us) {
   const bool has_waited_enough = state_.is_comparing() && now_us >= compare_until_us_;
   // Admit the nodes that wait for us before we serve clients: the first write may lock them out.
   const bool is_answer_late = has_waited_enough || now_us > asked_us_ + kAnswerPatienceUs;
-  if (state_.is_unintroduced() && asked_us_ != 0 && is_answer_late) IntroduceToAll();
-  if (!has_waited_enough) return;
-  if (state_.awaits_meeting() && context_.options.has_seeds) context_.hooks.log(kWaitsForSeeds);
-  EndComparing();
+  if (state_.is_unintroduced() && asked_us_ != 0 && is_answer_late) IntroduceUnanswered();
+  TryFounding();
+  const bool founds_soon =
+      state_.awaits_meeting() && now_us < compare_until_us_ + kFoundingPatienceUs && founding_.IsGathered();
+  if (has_waited_enough && !founds_soon) EndComparing();
+  ExplainWaiting(now_us);
+}
+
+void Admission::ExplainWaiting(uint64_t now_us) {
+  if (state_.phase != StartPhase::kUnadmitted || !context_.options.has_seeds()) return;
+  const std::string why = founding_.WhyNot();
+  const bool has_changed = std::exchange(why_not_founded_, why) != why;
+  if (has_changed) context_.publish_view();
+  if (!has_changed && now_us < explain_at_us_) return;
+  explain_at_us_ = now_us + kWarningIntervalUs;
+  context_.hooks.warn("no member has taken this node in yet, so it serves nothing" +
+                      (why.empty()
+                           ? "; if it is to found a new cluster, its own address belongs among its seeds"
+                           : ". " + why));
+}
+
+void Admission::Describe(ClusterView* view) const {
+  view->foreign_nodes = split_watch_.Foreigners();
+  if (state_.phase != StartPhase::kUnadmitted) return;
+  if (const std::string why = founding_.WhyNot(); !why.empty()) {
+    view->why_not_founded = std::string(kAwaitsMeetingText) + ". " + why;
+  }
 }
 
 void Admission::AskAgain() {
@@ -58,9 +90,12 @@ void Admission::AskAgain() {
   }
   for (const auto& [peer, introduction] : deferred_) asked.insert(peer);
   for (NodeId peer : asked) context_.Send(peer, ControlKind::kAskMembers);
+  if (state_.awaits_meeting()) founding_.RepeatVote();
+  split_watch_.AskAgain();
 }
 
 void Admission::OnPeerUp(NodeId peer) {
+  founding_.OnPeerUp(peer);
   if (state_.is_unintroduced()) {
     if (asked_us_ == 0) asked_us_ = context_.NowUs();
     return context_.Send(peer, ControlKind::kAskMembers);
@@ -72,6 +107,8 @@ void Admission::OnPeerUp(NodeId peer) {
 void Admission::OnPeerDown(NodeId peer) {
   claims_.erase(peer);
   deferred_.erase(peer);
+  founding_.OnPeerDown(peer);
+  split_watch_.OnPeerDown(peer);
 }
 
 void Admission::SendIntroduction(NodeId to) {
@@ -111,13 +148,15 @@ bool Admission::Trusts(NodeId from, SenderState sender_state) const {
 bool Admission::IsMet(NodeId peer) const {
   const Member* member = roster_.members().Find(peer);
   if (member != nullptr && met_.contains({member->host, member->peer_port})) return true;
-  const auto found = dialled_.find(peer);
-  return found != dialled_.end() && met_.contains(found->second);
+  return std::any_of(met_.begin(), met_.end(),
+                     [&](const PeerEndpoint& address) { return seeds_.NodeAt(address) == peer; });
 }
 
 void Admission::OnMembers(NodeId from, const MembershipMap& known, SenderState sender_state) {
   AdoptFounders(known);
   JudgeClaim(from, known);
+  founding_.OnMembers(from, known, sender_state);
+  split_watch_.OnMembers(from, known, sender_state);
   if (state_.is_unintroduced()) {
     // Another newcomer cannot tell us whether our disk is old. Ignore it while a better answer may come.
     const bool is_useful =
@@ -177,6 +216,25 @@ void Admission::ResumeMembership(const MembershipMap& known) {
   roster_.Apply();
 }
 
+// No member has answered. The newcomers that have introduced themselves are the best guess at the ring.
+void Admission::IntroduceUnanswered() {
+  MembershipMap newcomers;
+  for (const auto& [peer, introduction] : deferred_) {
+    Decoder in(introduction);
+    const Member member = membership::DecodeMember(&in);
+    if (in.done() && member.id == peer && founding_.IsNewcomer(peer)) newcomers.Merge(member);
+  }
+  if (newcomers.size() > 0) ChooseTokens(newcomers);
+  IntroduceToAll();
+}
+
+// Founders introduce themselves in the order of their ids, so that each can fit its tokens to those before.
+bool Admission::IsOurTurnToIntroduce() const {
+  return std::all_of(roster_.linked().begin(), roster_.linked().end(), [this](NodeId peer) {
+    return founding_.IsNewcomer(peer) && (roster_.self() < peer || deferred_.contains(peer));
+  });
+}
+
 void Admission::IntroduceToAll() {
   state_.identity = roster_.members().size() == 1 ? NodeIdentity::kNewcomer : NodeIdentity::kEstablished;
   for (NodeId peer : roster_.linked()) SendIntroduction(peer);
@@ -217,8 +275,17 @@ void Admission::FinishJoining() {
   if (has_joined) AnnounceJoined();
 }
 
-void Admission::OnOwnSeed() {
-  if (context_.options.has_seeds && state_.Admit()) AnnounceJoined();
+// Unless all seeds are here, members first get time to find us. They dial their own seeds once a second.
+void Admission::TryFounding() {
+  if (!state_.awaits_meeting() || state_.reset != ResetPhase::kNone) return;
+  founding_.UpdateVote();
+  if (!founding_.IsGathered()) return;
+  const bool is_early = context_.NowUs() < compare_until_us_ && !ORRERY_MUTATION("founded-without-patience");
+  if (is_early && !founding_.IsComplete()) return;
+  if (state_.is_unintroduced() && !roster_.linked().empty() && IsOurTurnToIntroduce()) IntroduceUnanswered();
+  if (!founding_.MayFound()) return;
+  context_.hooks.log("founding a new cluster; members: " + std::to_string(roster_.members().size()));
+  FinishJoining();
 }
 
 // Other newcomers may be waiting for us.
@@ -295,8 +362,7 @@ void Admission::JudgeClaim(NodeId from, const MembershipMap& known) {
   const Member& member = claim.mapped();
   const std::string why = WhyNotAdmitted(member, true);
   if (why.empty()) return Admit(member);
-  const bool is_ours = std::any_of(known.entries().begin(), known.entries().end(),
-                                   [this](const auto& entry) { return roster_.Knows(entry.first); });
+  const bool is_ours = roster_.KnowsAnyOf(known);
   if (roster_.Knows(from) || !is_ours || ORRERY_MUTATION("forgotten-members-refused"))
     return Refuse(member, why);
   if (member.has_data) {
@@ -333,12 +399,14 @@ void Admission::Refuse(const Member& member, const std::string& why) {
   const std::string line = "node " + member.id.ToHex() + " may not join: " + why;
   NoteRefusal(line, line);
   context_.Send(member.id, ControlKind::kRefusal, why);
+  split_watch_.OnRefusal(member.id);
   // A node that was removed while it was away learns this from our map.
   if (roster_.Knows(member.id)) SendMembers(member.id);
 }
 
 void Admission::OnRefusal(NodeId from, const std::string& why) {
   NoteRefusal(why, "node " + from.ToHex() + " refused us: " + why);
+  split_watch_.OnRefusal(from);
 }
 
 // Logs a repeated reason only once.

@@ -3,10 +3,12 @@
 #include <map>
 #include <set>
 #include <string>
-#include <utility>
 
 #include "replication/catalog/catalog_replica.h"
+#include "replication/cluster/founding.h"
 #include "replication/cluster/roster.h"
+#include "replication/cluster/seed_book.h"
+#include "replication/cluster/split_watch.h"
 
 namespace orrery::replication {
 
@@ -14,14 +16,14 @@ namespace orrery::replication {
 /// node through the StartPhases. Part of ClusterControl.
 ///
 /// A new node asks the first node that it meets for the member map, chooses its tokens to fit, and only then
-/// introduces itself. If the map already lists it, its disk is old, and it takes its former place.
+/// introduces itself. If the map already lists it, its disk is old, and it takes its former place. If it
+/// meets only other new nodes, Founding says when they may become a cluster.
 ///
 /// A node that brings data is admitted only if its map and ours have a member in common. A node without data
 /// may join a cluster with data only if slots can move there.
 class Admission {
  public:
-  Admission(ControlContext* context, Roster* roster, CatalogReplica* catalog)
-      : context_(*context), state_(context->state), roster_(*roster), catalog_(*catalog) {}
+  Admission(ControlContext* context, Roster* roster, CatalogReplica* catalog, const SeedBook* seeds);
 
   /// Chooses the initial state.
   void Start();
@@ -31,24 +33,25 @@ class Admission {
   void AskAgain();
   /// Leaves kFetchingCatalog if the catalog has arrived or is overdue.
   void CheckCatalog();
+  /// Founds a cluster if this node may. Call it after every event that can change the answer.
+  void TryFounding();
 
   void OnPeerUp(NodeId peer);
   void OnPeerDown(NodeId peer);
-  void OnOwnSeed();
-  void OnMet(const std::string& host, uint16_t port) { met_.emplace(host, port); }
-  void OnDialled(NodeId peer, const std::string& host, uint16_t port) { dialled_[peer] = {host, port}; }
+  void OnMet(const PeerEndpoint& address) { met_.insert(address); }
 
   void OnIntroduction(NodeId from, std::string_view bytes);
   void OnMembers(NodeId from, const membership::MembershipMap& known, SenderState sender_state);
   void OnRefusal(NodeId from, const std::string& why);
+  void OnVote(NodeId from, std::string_view bytes) { founding_.OnVote(from, bytes); }
   void SendIntroduction(NodeId to);
   void SendMembers(NodeId to);
 
   const std::string& last_refusal() const { return last_refusal_; }
+  /// Fills in why this node founds no cluster, and the nodes of other clusters.
+  void Describe(ClusterView* view) const;
 
  private:
-  using Address = std::pair<std::string, uint16_t>;
-
   // Joining.
   SenderState OwnSenderState() const;
   bool Trusts(NodeId from, SenderState sender_state) const;
@@ -57,12 +60,15 @@ class Admission {
   void OnFirstAnswer(const membership::MembershipMap& known, bool is_trusted);
   void ChooseTokens(const membership::MembershipMap& known);
   void ResumeMembership(const membership::MembershipMap& known);
+  void IntroduceUnanswered();
+  bool IsOurTurnToIntroduce() const;
   void IntroduceToAll();
   bool MayCompare(NodeId from, const membership::MembershipMap& known) const;
   void Compare(const membership::MembershipMap& known);
   void EndComparing();
   void FinishJoining();
   void AnnounceJoined();
+  void ExplainWaiting(uint64_t now_us);
 
   // Admitting others.
   void JudgeDeferred();
@@ -77,6 +83,9 @@ class Admission {
   ControlState& state_;
   Roster& roster_;
   CatalogReplica& catalog_;
+  const SeedBook& seeds_;
+  Founding founding_;
+  SplitWatch split_watch_;
   uint64_t compare_until_us_ = 0;
   uint64_t fetch_until_us_ = 0;             ///< 0 unless we had to wait for the catalog
   uint64_t asked_us_ = 0;                   ///< when a new node first asked for the members
@@ -84,8 +93,9 @@ class Admission {
   std::set<NodeId> joining_;                ///< the members of the cluster with data that we are joining
   /// Unknown nodes that bring data. We have asked them for their maps.
   std::map<NodeId, membership::Member> claims_;
-  std::set<Address> met_;  ///< from CLUSTER MEET
-  std::map<NodeId, Address> dialled_;
+  std::set<PeerEndpoint> met_;   ///< from CLUSTER MEET
+  std::string why_not_founded_;  ///< as last logged
+  uint64_t explain_at_us_ = 0;   ///< when to log it again
   std::string last_refusal_;
 };
 

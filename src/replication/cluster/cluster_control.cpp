@@ -17,7 +17,8 @@ ClusterControl::ClusterControl(const ClusterOptions& options, NodeState state, s
       catalog_(state.id, std::exchange(state.catalog, nullptr), options.catalog_bytes_max, store, clock,
                CatalogHooks()),
       roster_(&context_, std::move(state), store, random),
-      admission_(&context_, &roster_, &catalog_),
+      seeds_(&context_.options, roster_.self()),
+      admission_(&context_, &roster_, &catalog_, &seeds_),
       departure_(&context_, &roster_) {}
 
 void ClusterControl::Start() {
@@ -115,8 +116,12 @@ void ClusterControl::OnHeard(NodeId peer) {
 
 void ClusterControl::OnMessage(NodeId from, std::string_view bytes) {
   if (bytes.empty() || context_.state.reset == ResetPhase::kEnded) return;
-  const std::string_view body = bytes.substr(1);
-  switch (static_cast<ControlKind>(bytes.front())) {
+  Dispatch(from, static_cast<ControlKind>(bytes.front()), bytes.substr(1));
+  admission_.TryFounding();
+}
+
+void ClusterControl::Dispatch(NodeId from, ControlKind kind, std::string_view body) {
+  switch (kind) {
     case ControlKind::kHeartbeat:
       return departure_.OnHeartbeat(from);
     case ControlKind::kGossip:
@@ -131,6 +136,8 @@ void ClusterControl::OnMessage(NodeId from, std::string_view bytes) {
       return OnMembers(from, body);
     case ControlKind::kAskToLeave:
       return departure_.OnAskedToLeave(from);
+    case ControlKind::kVote:
+      return admission_.OnVote(from, body);
     case ControlKind::kCatalog:
       catalog_.OnMessage(from, body);
       if (context_.state.phase == StartPhase::kFetchingCatalog) PublishIfChanged();
@@ -155,6 +162,27 @@ void ClusterControl::OnMembers(NodeId from, std::string_view bytes) {
   const auto sender_state = in.done() ? SenderState::kServes : static_cast<SenderState>(in.GetU8());
   if (!in.done() || sender_state > SenderState::kStarts) return;
   if (!departure_.OnMembers(from, known, sender_state)) admission_.OnMembers(from, known, sender_state);
+  if (!roster_.Knows(from)) PublishIfChanged();  // it may serve another cluster
+}
+
+// ---- seeds ----
+
+void ClusterControl::OnDialled(NodeId node, const std::string& host, uint16_t peer_port) {
+  seeds_.OnReached(node, {host, peer_port});
+  admission_.TryFounding();
+}
+
+void ClusterControl::OnResolved(const std::string& name, std::set<std::string> hosts) {
+  seeds_.OnResolved(name, std::move(hosts));
+}
+
+// A seed that has lost its link may come back as a new node, without its disk. It must learn of us before it
+// founds a cluster. But what follows a removed node is left alone, because it may be meant to stay out.
+std::set<PeerEndpoint> ClusterControl::SeedsToDial() const {
+  return seeds_.OpenAddresses([this](NodeId node) {
+    const bool has_parted = roster_.is_removed() || (roster_.Knows(node) && !roster_.IsMember(node));
+    return roster_.linked().contains(node) || has_parted || ORRERY_MUTATION("seeds-dialled-once");
+  });
 }
 
 // ---- settings ----
@@ -231,6 +259,7 @@ void ClusterControl::Publish(bool always) {
   departure_.Describe(view_.get(), next.get());
   UpdateCatalogPeers(*next);
   admission_.CheckCatalog();
+  admission_.Describe(next.get());
   next->is_compared = !context_.state.holds_commands();
   next->awaits_meeting = context_.state.awaits_meeting();
   next->replication_factor = context_.options.replication_factor;
@@ -239,7 +268,8 @@ void ClusterControl::Publish(bool always) {
   const bool down_list_changed = UpdateDownList(*next);
   next->found_down = roster_.gossip().FoundDown();
   if (always || next->alive != view_->alive || next->found_down != view_->found_down ||
-      next->serving != view_->serving || next->is_compared != view_->is_compared) {
+      next->serving != view_->serving || next->is_compared != view_->is_compared ||
+      next->foreign_nodes != view_->foreign_nodes) {
     view_ = std::move(next);
     context_.hooks.on_view(view_);
   }

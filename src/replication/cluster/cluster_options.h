@@ -14,6 +14,13 @@
 
 namespace orrery::replication {
 
+/// An entry of the setting `seeds`. The host is a numeric address, or a name with any number of addresses.
+struct Seed {
+  std::string host;
+  uint16_t port = 0;  ///< for clients; only shown to operators
+  uint16_t peer_port = 0;
+};
+
 struct ClusterOptions {
   std::string host;
   uint16_t client_port = 0;
@@ -24,11 +31,12 @@ struct ClusterOptions {
   uint8_t read_quorum = 2;
   uint8_t write_quorum = 2;
   membership::FailureDetectorOptions failure_detector;
-  /// The configuration lists seeds. A node that knows no other member waits for them before it serves.
-  bool has_seeds = false;
-  /// This node is one of its own seeds, so it may found a cluster. Other nodes with seeds serve nothing until
-  /// they have joined (ClusterView::awaits_meeting).
-  bool is_seed = false;
+  /// A new node with seeds serves nothing until it has joined their cluster or has founded one with them.
+  std::vector<Seed> seeds;
+  /// How many new nodes it takes to found a cluster. With 0, it takes all seeds.
+  uint32_t expected_founders = 0;
+  /// The machine's host name. A seed with this name means one node, never for a group.
+  std::string machine_name;
   /// This node was reset after it had left a cluster. It serves nothing until it has joined one.
   bool awaits_meeting = false;
   /// Whether slots with data may move (docs/ownership-transfer.md). If not, all members must join before the
@@ -37,6 +45,8 @@ struct ClusterOptions {
   /// How long a leaving node forwards the commands of clients that keep using it.
   uint64_t leave_patience_us = 0;
   size_t catalog_bytes_max = size_t{32} << 20;
+
+  bool has_seeds() const { return !seeds.empty(); }
 };
 
 /// How ClusterControl acts on the rest of the node. All hooks are called on the first loop.
@@ -58,6 +68,8 @@ struct ClusterHooks {
   /// hook, the node never redirects clients.
   std::function<uint64_t()> forwarded;
   std::function<void(const std::string&)> log;
+  /// Logs what needs an operator.
+  std::function<void(const std::string&)> warn;
   /// Makes this turn's commit wait for the disk.
   std::function<void()> sync_turn;
   /// Shows the catalog to all loops after this turn's commit, and before any later view. Then calls back on

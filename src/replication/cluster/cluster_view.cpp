@@ -4,6 +4,12 @@
 
 namespace orrery::replication {
 
+std::string ForeignNode::Describe() const {
+  return "TWO CLUSTERS: node " + id.ToHex() + " at " + host + ":" + std::to_string(client_port) +
+         " belongs to another cluster with " + std::to_string(members) +
+         (members == 1 ? " member" : " members");
+}
+
 const membership::Member* ClusterView::Find(NodeId node) const {
   const auto it =
       std::find_if(members.begin(), members.end(), [&](const auto& member) { return member.id == node; });
@@ -14,9 +20,8 @@ const char* ClusterView::WhyNothingIsServed() const {
   if (is_draining || !is_removal_known) return "this node is about to leave the cluster";
   if (is_removed) return "this node was removed from the cluster";
   // A node that has just started holds commands instead, because it will probably be admitted soon.
-  if (awaits_meeting && is_compared)
-    return "this node belongs to no cluster yet: it waits for its seeds or CLUSTER MEET";
-  return nullptr;
+  if (!awaits_meeting || !is_compared) return nullptr;
+  return why_not_founded.empty() ? kAwaitsMeetingText : why_not_founded.c_str();
 }
 
 size_t ClusterView::OthersFindDown(NodeId node) const {

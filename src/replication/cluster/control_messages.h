@@ -16,6 +16,7 @@ enum class ControlKind : uint8_t {
   kMembers = 5,
   kAskToLeave = 6,
   kCatalog = 7,
+  kVote = 8,
 };
 
 inline std::string ControlMessage(ControlKind kind, std::string_view body = {}) {
@@ -32,6 +33,12 @@ enum class SenderState : uint8_t {
   kServes = 0,         ///< the sender is a member or serves alone; this value is left out
   kAwaitsMeeting = 1,  ///< the sender belongs to no cluster
   kStarts = 2,         ///< the sender has not caught up with another member yet
+};
+
+/// The body of kVote: whether the settings of a newcomer allow a new cluster of the nodes that it has met.
+enum class Vote : uint8_t {
+  kObjects = 0,
+  kAgrees = 1,
 };
 
 }  // namespace orrery::replication

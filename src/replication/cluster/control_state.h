@@ -10,6 +10,8 @@ namespace orrery::replication {
 ///        | timeout                     | a member answers, or timeout
 ///        v                             v
 ///     kUnadmitted -- admitted --> kFetchingCatalog --> kReady
+///
+/// A node that founds a cluster admits itself.
 enum class StartPhase : uint8_t {
   kJoining,          ///< waits for a member to admit it; holds commands
   kUnadmitted,       ///< still waits, but now refuses commands

@@ -31,6 +31,11 @@ Roster::Roster(const ControlContext* context, NodeState stored, storage::RowStor
       detector_(context->options.failure_detector),
       gossip_(&stored_.members, stored_.id, random) {}
 
+bool Roster::KnowsAnyOf(const MembershipMap& map) const {
+  return std::any_of(map.entries().begin(), map.entries().end(),
+                     [this](const auto& entry) { return Knows(entry.first); });
+}
+
 bool Roster::IsMember(NodeId node) const {
   const Member* member = members().Find(node);
   return member != nullptr && member->state != MemberState::kRemoved;

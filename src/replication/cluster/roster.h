@@ -14,6 +14,9 @@
 
 namespace orrery::replication {
 
+/// How often the log repeats a warning that still holds.
+inline constexpr uint64_t kWarningIntervalUs = 60'000'000;
+
 /// What all parts of a ClusterControl share.
 struct ControlContext {
   ClusterOptions options;
@@ -45,6 +48,7 @@ class Roster {
   const membership::Member& own() const { return *members().Find(self()); }
   /// Whether the node is a member or has been one.
   bool Knows(NodeId node) const { return members().Find(node) != nullptr; }
+  bool KnowsAnyOf(const membership::MembershipMap& map) const;
   bool IsMember(NodeId node) const;
   bool is_removed() const { return !IsMember(self()); }
   bool ClusterHasData() const;

@@ -92,8 +92,6 @@ class PeerConnection final : private TcpHandler, public std::enable_shared_from_
   // For the transport that owns the connection.
   Role role = Role::kIncoming;
   NodeId expected;           ///< the peer that is dialled; zero for a seed until it has introduced itself
-  std::string dialled_host;  ///< empty if the other side has dialled
-  uint16_t dialled_port = 0;
   bool reported_up = false;  ///< OnPeerUp was called for this link
   uint64_t up_since_us = 0;
 

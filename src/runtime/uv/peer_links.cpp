@@ -40,6 +40,7 @@ void Impl::RejectAnswer(PeerConnection& connection, const PeerConnectionEnd& end
 bool Impl::ClaimSeed(PeerConnection& connection) {
   const auto seed = FindSeed(connection);
   const NodeId id = connection.peer().id;
+  if (hooks.on_reached) hooks.on_reached({id, seed->host, seed->port});
   Peer* peer = Find(id);
   if (peer != nullptr && peer->link != nullptr) {
     connection.Close();
@@ -149,10 +150,7 @@ void Impl::LinkUp(Peer& peer, const ConnectionPtr& connection) {
   connection->up_since_us = loop.MonotonicUs();
   connection->SetUserTimeout(options.unacknowledged_max_ms);
   const GreetedPeer who = connection->peer();
-  if (hooks.on_greeted) {
-    hooks.on_greeted({who.id, who.incarnation, who.loop_count, who.known_incarnation, connection->dialled(),
-                      PeerAddress{who.id, connection->dialled_host, connection->dialled_port}});
-  }
+  if (hooks.on_greeted) hooks.on_greeted({who.id, who.incarnation, who.loop_count, who.known_incarnation});
   if (!connection->up()) return;  // on_greeted has closed the link
   connection->reported_up = true;
   events.OnPeerUp(who.id, who.incarnation);
@@ -225,10 +223,8 @@ void Impl::AfterDuplicate(Peer& peer, uint64_t standing_link) {
 void Impl::OnSeedEnded(Seed& seed, const PeerConnectionEnd& end) {
   seed.dial = nullptr;
   if (end.refused == Refusal::kSelf) {
-    const std::string host = seed.host;
-    const uint16_t port = seed.port;
+    if (hooks.on_reached) hooks.on_reached({self.id, seed.host, seed.port});
     seeds.remove_if([&](const Seed& entry) { return &entry == &seed; });
-    if (hooks.on_self) hooks.on_self(host, port);
     return;
   }
   if (end.refused != Refusal::kDuplicate && std::exchange(seed.trouble, end.text) != end.text) {

@@ -173,8 +173,6 @@ ConnectionPtr Impl::NewDial(NodeId expected, const std::string& host, uint16_t p
   const ConnectionPtr connection = NewConnection();
   connection->role = PeerConnection::Role::kDial;
   connection->expected = expected;
-  connection->dialled_host = host;
-  connection->dialled_port = port;
   connection->Dial(self, host, port, options.greeting_timeout_ms);
   return connection;
 }

@@ -168,6 +168,8 @@ std::string InfoDynamo(const InfoData& data) {
       view->alive.size(), LeavingText(*view), view->replication_factor, view->read_quorum, view->write_quorum,
       view->R(), view->W(), data.facts.slots_held, data.facts.slots_in_service, data.facts.rows, hints,
       hint_bytes, data.facts.links.size(), data.facts.backlog_bytes);
+  text += fmt::format("awaits_cluster:{:d}\r\nforeign_nodes:{}\r\n", view->awaits_meeting,
+                      view->foreign_nodes.size());
   for (const auto& [name, value] : data.facts.counters) text += fmt::format("{}:{}\r\n", name, value);
   return text;
 }

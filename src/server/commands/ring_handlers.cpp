@@ -220,6 +220,8 @@ std::string StatusText(Worker& worker, const LoopFacts& sum) {
   std::string text = fmt::format("node {} {}\nring {:016x}  N={} R={} W={}  {}\n", view->self.ToName(),
                                  Address(*view, view->self), view->ring->Fingerprint(), view->Homes(),
                                  view->R(), view->W(), ServiceText(*view));
+  if (!view->why_not_founded.empty()) text += view->why_not_founded + "\n";
+  for (const replication::ForeignNode& node : view->foreign_nodes) text += node.Describe() + "\n";
   for (const Member* member : PresentMembers(*view)) {
     const size_t doubts = view->OthersFindDown(member->id);
     text +=

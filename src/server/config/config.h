@@ -127,6 +127,7 @@ struct Config {
   std::string cluster_name = "orrery";
   std::string peer_secret;
   std::vector<SeedAddress> seeds;
+  uint32_t expected_founders = 0;  ///< 0: all seeds
   std::string zone;
   uint32_t weight = 1;
   bool slot_transfer = true;                 ///< nodes may join and leave a cluster that has data

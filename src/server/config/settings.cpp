@@ -327,6 +327,7 @@ std::vector<Setting> ClusterSettings() {
       Name("cluster-name", &Config::cluster_name, 64, false),
       Text("peer-secret", &Config::peer_secret, kImmutable | Setting::kSecret),
       Seeds(),
+      Number("expected-founders", &Config::expected_founders, 0, 1000),
       Name("zone", &Config::zone, 64, true),
       Number("weight", &Config::weight, 0, 10000, kImmutable),
       YesNo("slot-transfer", &Config::slot_transfer, kImmutable),

@@ -1,6 +1,9 @@
 #include "server/node/node.h"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <climits>
 #include <filesystem>
 #include <utility>
 #include <vector>
@@ -15,6 +18,7 @@
 #include "server/node/node_files.h"
 #include "server/node/node_loop.h"
 #include "server/node/node_reset.h"
+#include "server/node/seed_dialer.h"
 #include "server/process/file_limit.h"
 #include "server/process/process.h"
 #include "server/server.h"
@@ -24,11 +28,24 @@ namespace {
 
 constexpr uint64_t kHeartbeatUs = 100'000;
 
-replication::ClusterOptions ClusterOptionsOf(const Config& config) {
+std::string MachineName() {
+  char name[HOST_NAME_MAX + 1] = {};
+  return ::gethostname(name, HOST_NAME_MAX) == 0 ? name : "";
+}
+
+replication::ClusterOptions ClusterOptionsOf(const Config& config, NodeOrigin origin) {
   replication::ClusterOptions options;
   options.host = AnnouncedHost(config);
   options.client_port = config.announce_port != 0 ? config.announce_port : config.port;
   options.peer_port = config.announce_peer_port != 0 ? config.announce_peer_port : config.PeerPort();
+  // A node that was reset does not rejoin by itself.
+  if (origin == NodeOrigin::kProcess) {
+    for (const SeedAddress& seed : config.seeds)
+      options.seeds.push_back({seed.host, seed.port, seed.peer_port});
+  }
+  options.awaits_meeting = origin == NodeOrigin::kTakenOut;
+  options.expected_founders = config.expected_founders;
+  options.machine_name = MachineName();
   options.weight = config.weight;
   options.zone = config.zone;
   options.replication_factor = config.replication_factor;
@@ -59,6 +76,7 @@ struct Node::Impl {
   NodeShared shared;
   std::unique_ptr<replication::ClusterControl> control;
   std::unique_ptr<runtime::PeerListener> listener;
+  std::unique_ptr<SeedDialer> seed_dialer;
   std::unique_ptr<Server> server;
   NodeEnd end = NodeEnd::kStopped;
   bool stopping = false;
@@ -80,7 +98,6 @@ struct Node::Impl {
   void MakeReset();
   Status OpenLoops();
   Status OpenPorts();
-  void DialSeeds();
   void Heartbeat();
   void PublishView(const replication::ClusterViewPtr& view);
   void PublishCatalog(const replication::CatalogPtr& catalog, const std::function<void(const Status&)>& done);
@@ -96,6 +113,7 @@ Node::Impl::~Impl() {
   for (auto& owned : shared.loops) owned->thread().Stop();
   server.reset();
   listener.reset();
+  seed_dialer.reset();
   after_commit.clear();
   control.reset();
   for (auto& owned : shared.loops) owned->Close();
@@ -193,17 +211,11 @@ void Node::Impl::MakeControl(replication::NodeState state) {
   hooks.requests = [this] { return SumOverLoops(shared, &NodeLoop::requests); };
   hooks.forwarded = [this] { return SumOverLoops(shared, &NodeLoop::forwarded); };
   hooks.log = [this](const std::string& line) { log->Notice("cluster: {}", line); };
+  hooks.warn = [this](const std::string& line) { log->Warning("cluster: {}", line); };
   hooks.sync_turn = [this] {
     if (first().opened()) first().shard().SyncTurn();
   };
-  replication::ClusterOptions options = ClusterOptionsOf(*config->Get());
-  const std::vector<SeedAddress>& seeds = config->Get()->seeds;
-  options.has_seeds = origin == NodeOrigin::kProcess && !seeds.empty();
-  // If the seeds list us under another name, we find out when we dial it.
-  options.is_seed = std::any_of(seeds.begin(), seeds.end(), [&](const SeedAddress& seed) {
-    return seed.host == options.host && seed.peer_port == options.peer_port;
-  });
-  options.awaits_meeting = origin == NodeOrigin::kTakenOut;
+  const replication::ClusterOptions options = ClusterOptionsOf(*config->Get(), origin);
   heartbeat_us = options.failure_detector.heartbeat_interval_us;
   control = std::make_unique<replication::ClusterControl>(
       options, std::move(state), &first().store(), &first().loop(), &first().random(), std::move(hooks));
@@ -289,14 +301,6 @@ Status Node::Impl::OpenPorts() {
   return server->Listen();
 }
 
-void Node::Impl::DialSeeds() {
-  // A node that was reset does not rejoin by itself.
-  if (origin != NodeOrigin::kProcess) return;
-  for (const SeedAddress& seed : config->Get()->seeds) {
-    shared.OnEachLoop([seed](NodeLoop& each) { each.transport().Dial(seed.host, seed.peer_port); });
-  }
-}
-
 void Node::Impl::Heartbeat() {
   if (stopping) return;
   control->Tick();
@@ -354,7 +358,7 @@ NodeEnd Node::Run() {
   runtime::UvLoop& loop = impl.first().loop();
   loop.OnTerminate([&impl](int) { impl.server->BeginShutdown(); });
   if (WasToldToTerminate()) impl.server->BeginShutdown();
-  impl.DialSeeds();
+  impl.seed_dialer = std::make_unique<SeedDialer>(&impl.shared);
   loop.Post([&impl] { impl.Heartbeat(); });
   for (size_t i = 1; i < impl.shared.loops.size(); ++i) impl.shared.loops[i]->thread().Start();
   impl.log->Notice("Ready to accept connections on port {}", impl.server->port());

@@ -130,18 +130,12 @@ runtime::PeerTransportHooks NodeLoop::TransportHooks() {
     return member == nullptr ? 0 : member->incarnation;
   };
   hooks.on_greeted = [this](const runtime::PeerGreeting& greeting) {
-    const runtime::PeerAddress& at = greeting.dialled_address;
-    if (index_ == 0 && greeting.dialled) shared_.control->OnDialled(greeting.id, at.host, at.port);
     if (greeting.known_incarnation > shared_.self.incarnation) {
       shared_.new_incarnation("a peer knows a later incarnation of this node: its disk is an old image");
     }
   };
-  hooks.on_self = [this](const std::string& host, uint16_t port) {
-    // The address may also come from an operator who told this node to meet itself.
-    const ConfigPtr config = shared_.config->Get();
-    const auto is_it = [&](const SeedAddress& seed) { return seed.host == host && seed.peer_port == port; };
-    const bool is_seed = std::any_of(config->seeds.begin(), config->seeds.end(), is_it);
-    if (index_ == 0 && is_seed) shared_.control->OnOwnSeed();
+  hooks.on_reached = [this](const runtime::PeerAddress& at) {
+    if (index_ == 0) loop().Post([this, at] { shared_.control->OnDialled(at.id, at.host, at.port); });
   };
   hooks.on_note = [this](const std::string& note) { shared_.log->Notice("peers: {}", note); };
   return hooks;

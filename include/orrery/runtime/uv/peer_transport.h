@@ -32,8 +32,6 @@ struct PeerGreeting {
   /// incarnation, this node was restored from an old disk image. It must then take a greater one:
   /// SetIncarnation().
   uint64_t known_incarnation = 0;
-  bool dialled = false;  ///< this node has opened the link
-  PeerAddress dialled_address;
 };
 
 struct PeerTransportOptions {
@@ -63,8 +61,9 @@ struct PeerTransportHooks {
   std::function<uint64_t(NodeId)> known_incarnation;
   /// Called just before OnPeerUp.
   std::function<void(const PeerGreeting&)> on_greeted;
-  /// An address that was passed to Dial() belongs to this node itself. It is not dialled again.
-  std::function<void(const std::string& host, uint16_t port)> on_self;
+  /// A node has answered at an address that was passed to Dial(). It may be this node itself, or one that has
+  /// a link already. Otherwise it is not authenticated yet. This hook must not call the transport.
+  std::function<void(const PeerAddress&)> on_reached;
   /// Receives lines for the log: which connection was refused and why, or which link broke. Repeated lines
   /// are suppressed.
   std::function<void(const std::string&)> on_note;
