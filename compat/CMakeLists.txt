@@ -30,6 +30,7 @@ orrery_compat_test(newer-commands)
 # Comparisons with redis-server.
 orrery_compat_test(command-info)
 orrery_compat_test(differential)
+orrery_compat_test(masters)
 orrery_compat_test(import-export)
 orrery_compat_test(directives)
 orrery_compat_test(reply-types)

@@ -14,6 +14,8 @@ using Type = Record::Type;
 constexpr int kStartingTicksMax = 20;
 // The number of a Sync record names the round and, in its lowest bits, the loop that asks.
 constexpr int kLoopBits = 16;
+// The number of a message that is a keyspace notification.
+constexpr uint64_t kKeyEventMark = 1;
 // What a message costs besides its text.
 constexpr size_t kMessageOverheadBytes = 16;
 
@@ -52,16 +54,29 @@ bool Bus::HasTrackingClients() const {
   return std::ranges::count(interests_.Find(TopicKind::kCaches, {}), self(), &Interest::endpoint) > 0;
 }
 
-uint64_t Bus::Publish(TopicKind kind, std::string_view name, std::string_view payload) {
-  const uint64_t clients = interests_.Match(kind, name, &receivers_);
+uint64_t Bus::Publish(TopicKind kind, std::string_view name, std::string_view payload, Scope counted) {
+  return SendMessage({Type::kMessage, kind, 0, name, payload}, counted);
+}
+
+void Bus::PublishKeyEvent(std::string_view channel, std::string_view payload) {
+  SendMessage({Type::kMessage, TopicKind::kChannel, kKeyEventMark, channel, payload}, Scope::kCluster);
+}
+
+uint64_t Bus::SendMessage(const Record& message, Scope counted) {
+  const uint64_t clients = interests_.Match(message.kind, message.name, counted, &receivers_);
   const bool is_wanted_here = std::erase(receivers_, self()) > 0;
-  if (!receivers_.empty()) published_bytes_ += name.size() + payload.size() + kMessageOverheadBytes;
-  TakeByNode(&receivers_, [&](NodeId node, LoopMask loops) {
-    Send(node, loops, {Type::kMessage, kind, 0, name, payload});
-  });
+  if (!receivers_.empty())
+    published_bytes_ += message.name.size() + message.payload.size() + kMessageOverheadBytes;
+  TakeByNode(&receivers_, [&](NodeId node, LoopMask loops) { Send(node, loops, message); });
   RenewWindow();
-  if (is_wanted_here) listener_->OnMessage(kind, name, payload);
+  if (is_wanted_here) Deliver(self().node, message);
   return clients;
+}
+
+void Bus::Deliver(NodeId from, const Record& message) {
+  Source source = Source::kPublisher;
+  if (message.number == kKeyEventMark) source = from == self().node ? Source::kOwnKey : Source::kPeerKey;
+  listener_->OnMessage(message.kind, message.name, message.payload, source);
 }
 
 // Starts early, so that no client waits while all loops keep up. An unconfirmed Sync still opens the window a
@@ -79,8 +94,8 @@ void Bus::RenewWindow() {
   });
 }
 
-uint64_t Bus::CountReceivers(TopicKind kind, std::string_view name) {
-  const uint64_t clients = interests_.Match(kind, name, &receivers_);
+uint64_t Bus::CountReceivers(TopicKind kind, std::string_view name, Scope scope) {
+  const uint64_t clients = interests_.Match(kind, name, scope, &receivers_);
   receivers_.clear();
   return clients;
 }
@@ -165,7 +180,8 @@ void Bus::OnPosted(NodeId from, std::string_view packet) {
   std::vector<KeyChange> changes;
   for (Record record; reader.Next(self().loop, &record);) {
     if (record.type == Type::kKeyChange) {
-      changes.push_back({record.name, record.number, record.kind == TopicKind::kKeyPrefix});
+      changes.push_back(
+          {record.name, record.number, record.kind == TopicKind::kKeyPrefix, from != self().node});
     } else if (record.type == Type::kDropCaches) {
       listener_->OnDropCaches(record.number == 0 ? DropCause::kFlush : DropCause::kFailure);
     } else if (sender != self()) {
@@ -180,7 +196,7 @@ void Bus::OnPosted(NodeId from, std::string_view packet) {
 void Bus::OnRecord(Endpoint from, uint16_t loops, const Record& record) {
   switch (record.type) {
     case Type::kMessage:
-      return listener_->OnMessage(record.kind, record.name, record.payload);
+      return Deliver(from.node, record);
     case Type::kInterest:
       return interests_.Set(record.kind, record.name, from, record.number);
     case Type::kHello:

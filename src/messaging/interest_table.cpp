@@ -15,29 +15,38 @@ bool MayMatchKeyspaceChannel(TopicKind kind, std::string_view name) {
 
 }  // namespace
 
-void InterestTable::Set(TopicKind kind, std::string_view name, Endpoint endpoint, uint64_t clients) {
-  Topics& of_kind = topics_[static_cast<size_t>(kind)];
-  const auto [topic, is_new] = of_kind.try_emplace(std::string(name));
-  if (is_new && MayMatchKeyspaceChannel(kind, name)) ++keyspace_topics_;
+// Edits the topic's interests, and removes the topic if none is left. Returns the next topic.
+template <typename Edit>
+InterestTable::Topics::iterator InterestTable::Change(TopicKind kind, Topics::iterator topic,
+                                                      const Edit& edit) {
+  size_t& own_topics = own_topics_[static_cast<size_t>(kind)];
   std::vector<Interest>& interests = topic->second;
-  auto at = std::ranges::lower_bound(interests, endpoint, {}, &Interest::endpoint);
-  if (at != interests.end() && at->endpoint == endpoint) at = interests.erase(at);
-  if (clients > 0) interests.insert(at, {endpoint, clients});
-  if (interests.empty()) Erase(kind, topic);
+  if (CountClients(interests, Scope::kNode) > 0) --own_topics;
+  edit(interests);
+  if (CountClients(interests, Scope::kNode) > 0) ++own_topics;
+  if (!interests.empty()) return std::next(topic);
+  if (MayMatchKeyspaceChannel(kind, topic->first)) --keyspace_topics_;
+  return topics_[static_cast<size_t>(kind)].erase(topic);
+}
+
+void InterestTable::Set(TopicKind kind, std::string_view name, Endpoint endpoint, uint64_t clients) {
+  const auto [topic, is_new] = topics_[static_cast<size_t>(kind)].try_emplace(std::string(name));
+  if (is_new && MayMatchKeyspaceChannel(kind, name)) ++keyspace_topics_;
+  Change(kind, topic, [&](std::vector<Interest>& interests) {
+    auto at = std::ranges::lower_bound(interests, endpoint, {}, &Interest::endpoint);
+    if (at != interests.end() && at->endpoint == endpoint) at = interests.erase(at);
+    if (clients > 0) interests.insert(at, {endpoint, clients});
+  });
 }
 
 void InterestTable::EraseIf(const std::function<bool(Endpoint)>& is_gone) {
+  const auto erase = [&](std::vector<Interest>& interests) {
+    std::erase_if(interests, [&](const Interest& interest) { return is_gone(interest.endpoint); });
+  };
   for (size_t kind = 0; kind < kTopicKinds; ++kind) {
-    for (auto topic = topics_[kind].begin(); topic != topics_[kind].end();) {
-      std::erase_if(topic->second, [&](const Interest& interest) { return is_gone(interest.endpoint); });
-      topic = topic->second.empty() ? Erase(static_cast<TopicKind>(kind), topic) : std::next(topic);
-    }
+    for (auto topic = topics_[kind].begin(); topic != topics_[kind].end();)
+      topic = Change(static_cast<TopicKind>(kind), topic, erase);
   }
-}
-
-InterestTable::Topics::iterator InterestTable::Erase(TopicKind kind, Topics::iterator topic) {
-  if (MayMatchKeyspaceChannel(kind, topic->first)) --keyspace_topics_;
-  return topics_[static_cast<size_t>(kind)].erase(topic);
 }
 
 std::span<const Interest> InterestTable::Find(TopicKind kind, std::string_view name) const {
@@ -45,19 +54,24 @@ std::span<const Interest> InterestTable::Find(TopicKind kind, std::string_view n
   return topic == topics(kind).end() ? std::span<const Interest>() : topic->second;
 }
 
-uint64_t InterestTable::CountClients(TopicKind kind, std::string_view name) const {
+uint64_t InterestTable::CountClients(std::span<const Interest> interests, Scope scope) const {
   uint64_t clients = 0;
-  for (const Interest& interest : Find(kind, name)) clients += interest.clients;
+  for (const Interest& interest : interests) {
+    if (scope == Scope::kCluster || interest.endpoint.node == self_) clients += interest.clients;
+  }
   return clients;
 }
 
-uint64_t InterestTable::Match(TopicKind kind, std::string_view name, std::vector<Endpoint>* endpoints) const {
+size_t InterestTable::CountTopics(TopicKind kind, Scope scope) const {
+  return scope == Scope::kCluster ? topics(kind).size() : own_topics_[static_cast<size_t>(kind)];
+}
+
+uint64_t InterestTable::Match(TopicKind kind, std::string_view name, Scope scope,
+                              std::vector<Endpoint>* endpoints) const {
   uint64_t clients = 0;
   const auto add = [&](std::span<const Interest> interests) {
-    for (const Interest& interest : interests) {
-      endpoints->push_back(interest.endpoint);
-      clients += interest.clients;
-    }
+    for (const Interest& interest : interests) endpoints->push_back(interest.endpoint);
+    clients += CountClients(interests, scope);
   };
   add(Find(kind, name));
   if (kind != TopicKind::kChannel) return clients;

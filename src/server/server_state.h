@@ -15,6 +15,7 @@
 #include "orrery/runtime/uv/loop.h"
 #include "server/clients/client_memory.h"
 #include "server/config/config.h"
+#include "server/messages/read_slots.h"
 #include "server/metrics/latency_monitor.h"
 #include "server/metrics/slowlog.h"
 #include "server/process/log.h"
@@ -55,6 +56,7 @@ struct ServerState {
   std::atomic<uint32_t> client_count{0};
   ClientMemory client_memory;
   std::atomic<uint64_t> tracked_keys{0};  ///< in the tracking tables of all loops
+  ReadSlots read_slots;                   ///< while a client of this node listens to a prefix
   std::atomic<uint64_t> peak_memory_bytes{0};
   std::atomic<uint64_t> next_foreign_warning_us{0};  ///< rate-limits warnings about HTTP connections
   Slowlog slowlog;

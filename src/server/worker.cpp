@@ -231,7 +231,7 @@ void Worker::Tick() {
     state_.latency.Add("loop-turn", loop().WallMs() / 1000, late_ms);
   UpdateRates(now_us);
   TickClients(now_us);
-  tracking_.Trim();
+  tracking_.Tick();
   scripts_.Refresh();
   if (index_ == 0) announcer_.Announce(node(), *config_);
   if (config_->cluster_client_port != 0) redirector_.Tick();

@@ -93,8 +93,9 @@ class Worker final : private messaging::BusListener {
   void OnAnswerForClosed(ClientConnection& client);
 
  private:
-  void OnMessage(TopicKind kind, std::string_view name, std::string_view payload) override {
-    subscribers_.Deliver(kind, name, payload);
+  void OnMessage(TopicKind kind, std::string_view name, std::string_view payload,
+                 messaging::Source source) override {
+    subscribers_.Deliver(kind, name, payload, source);
   }
   void OnKeyChanges(std::span<const messaging::KeyChange> changes) override {
     tracking_.OnKeyChanges(changes);

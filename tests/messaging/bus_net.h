@@ -27,7 +27,7 @@ struct TestLink {
 struct TestLoop final : BusListener {
   explicit TestLoop(Bus::Options options) : bus(std::move(options)) { bus.SetListener(this); }
 
-  void OnMessage(TopicKind, std::string_view name, std::string_view payload) override {
+  void OnMessage(TopicKind, std::string_view name, std::string_view payload, Source) override {
     messages.emplace_back(name, payload);
   }
   void OnKeyChanges(std::span<const KeyChange> changes) override {

@@ -125,11 +125,25 @@ TEST(BusStartTest, ANodeIsReadyWhenEveryLoopHasSentItsInterests) {
   EXPECT_TRUE(net.loops[0].bus.is_ready());
 }
 
+TEST(InterestTableTest, CountsTheTopicsOfItsOwnNode) {
+  InterestTable table(NodeId{1});
+  table.Set(TopicKind::kChannel, "a", {NodeId{1}, 0}, 2);
+  table.Set(TopicKind::kChannel, "a", {NodeId{1}, 1}, 3);
+  table.Set(TopicKind::kChannel, "a", {NodeId{2}, 0}, 4);
+  table.Set(TopicKind::kChannel, "b", {NodeId{2}, 0}, 1);
+  EXPECT_EQ(table.CountClients(table.Find(TopicKind::kChannel, "a"), Scope::kNode), 5u);
+  table.Set(TopicKind::kChannel, "a", {NodeId{1}, 0}, 0);
+  EXPECT_EQ(table.CountTopics(TopicKind::kChannel, Scope::kNode), 1u);
+  table.EraseIf([](Endpoint endpoint) { return endpoint.loop == 1; });
+  EXPECT_EQ(table.CountTopics(TopicKind::kChannel, Scope::kNode), 0u);
+  EXPECT_EQ(table.CountTopics(TopicKind::kChannel, Scope::kCluster), 2u);
+}
+
 TEST(InterestTableTest, KnowsWhetherAnyoneListensToTheKeyspace) {
   const std::pair<std::string_view, bool> patterns[] = {
       {"*", true}, {"_?key*", true}, {"__keyevent@0__:*", true}, {"chat.*", false}, {"__redis*", false}};
   for (const auto& [pattern, listens] : patterns) {
-    InterestTable table;
+    InterestTable table(NodeId{1});
     table.Set(TopicKind::kPattern, pattern, {}, 1);
     EXPECT_EQ(table.has_keyspace_listeners(), listens) << pattern;
     table.Set(TopicKind::kPattern, pattern, {}, 0);

@@ -70,12 +70,13 @@ struct ScriptHost {
   /// Returns the error for a command that the node's settings disable, or else an empty string. Optional.
   std::string_view (*refusal)(const CommandSpec& spec) = nullptr;
   /// Runs a command that the node answers itself, such as INFO. Calls done once, later. Optional.
-  std::function<void(Args args, uint8_t resp, std::function<void(std::string reply)> done)> run_on_node = {};
+  std::function<void(const SessionOptions& session, Args args, std::function<void(std::string reply)> done)>
+      run_on_node = {};
   /// Is told of each command that a script has run on this loop. Optional.
   std::function<void(const CommandSpec& spec, std::string_view reply)> on_call = {};
   /// For PUBLISH and SPUBLISH. A script gets the count at once, but its messages wait until it has committed.
   /// Required if run_on_node is set.
-  std::function<uint64_t(Args args)> count_receivers = {};
+  std::function<uint64_t(const SessionOptions& session, Args args)> count_receivers = {};
   std::function<void(Args args)> publish = {};
   /// While is_monitored returns true, scripts run at their entry node and report their calls. Optional.
   std::function<bool()> is_monitored = {};

@@ -16,10 +16,18 @@
 
 namespace orrery::messaging {
 
+/// Where a message comes from.
+enum class Source : uint8_t {
+  kPublisher,  ///< a client, at any node
+  kOwnKey,     ///< a keyspace notification of this node
+  kPeerKey,    ///< a keyspace notification of another node
+};
+
 struct KeyChange {
   std::string_view key;
   uint64_t writer = 0;     ///< the id of the client that made the change, if it is a tracker on this node
   bool by_prefix = false;  ///< meant for the clients that listen to a prefix, not for those that read the key
+  bool by_peer = false;    ///< another node reports it
 };
 
 /// Why clients must drop their caches. Nodes send these numbers to each other.
@@ -29,7 +37,7 @@ enum class DropCause : uint8_t { kFlush = 0, kFailure = 1 };
 class BusListener {
  public:
   virtual ~BusListener() = default;
-  virtual void OnMessage(TopicKind kind, std::string_view name, std::string_view payload) = 0;
+  virtual void OnMessage(TopicKind kind, std::string_view name, std::string_view payload, Source source) = 0;
   virtual void OnKeyChanges(std::span<const KeyChange> changes) = 0;
   /// Any cached key may be out of date.
   virtual void OnDropCaches(DropCause cause) = 0;
@@ -64,7 +72,7 @@ class Bus {
     std::function<void(uint16_t loop, NodeId from, const Packet& packet)> post = {};
   };
 
-  explicit Bus(Options options) : options_(std::move(options)) {}
+  explicit Bus(Options options) : options_(std::move(options)), interests_(options_.self.node) {}
   /// A bus without a listener stays idle: it takes no input.
   void SetListener(BusListener* listener) { listener_ = listener; }
 
@@ -81,9 +89,13 @@ class Bus {
 
   /// Sets the number of this loop's clients that listen to the topic.
   void SetInterest(TopicKind kind, std::string_view name, uint64_t clients);
-  /// Returns the number of receivers in the cluster. This loop's listener gets the message at once.
-  uint64_t Publish(TopicKind kind, std::string_view name, std::string_view payload);
-  uint64_t CountReceivers(TopicKind kind, std::string_view name);
+  /// Sends the message to the whole cluster, and returns the number of its receivers within the scope. This
+  /// loop's listener gets it at once.
+  uint64_t Publish(TopicKind kind, std::string_view name, std::string_view payload,
+                   Scope counted = Scope::kCluster);
+  /// The same for a keyspace notification.
+  void PublishKeyEvent(std::string_view channel, std::string_view payload);
+  uint64_t CountReceivers(TopicKind kind, std::string_view name, Scope scope);
   /// Whether publishers should wait for a Sync, because others may have fallen behind.
   bool is_congested() const { return published_bytes_ - syncs_.synced_bytes() > kUnsyncedBytesMax; }
   /// Whether others are very far behind. Commands that may publish must then wait.
@@ -134,6 +146,8 @@ class Bus {
   void Send(NodeId node, LoopMask loops, const Record& record);
   void Send(Endpoint to, const Record& record) { Send(to.node, MaskOf(to.loop), record); }
   void Broadcast(const Record& record);
+  uint64_t SendMessage(const Record& message, Scope counted);
+  void Deliver(NodeId from, const Record& message);
   void SendSnapshot(NodeId to);
   void StartSync();
   void RenewWindow();

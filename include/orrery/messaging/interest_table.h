@@ -30,11 +30,19 @@ struct Interest {
   uint64_t clients = 0;
 };
 
+/// Whose clients a question is about.
+enum class Scope : uint8_t {
+  kCluster,
+  kNode,  ///< the node that keeps the table
+};
+
 /// Who listens to what, in the whole cluster. A change costs O(log topics) plus the topic's endpoints.
 class InterestTable {
  public:
   /// Each topic's interests are sorted by endpoint.
   using Topics = std::map<std::string, std::vector<Interest>, std::less<>>;
+
+  explicit InterestTable(NodeId self) : self_(self) {}
 
   /// 0 clients removes the interest.
   void Set(TopicKind kind, std::string_view name, Endpoint endpoint, uint64_t clients);
@@ -43,17 +51,22 @@ class InterestTable {
 
   const Topics& topics(TopicKind kind) const { return topics_[static_cast<size_t>(kind)]; }
   std::span<const Interest> Find(TopicKind kind, std::string_view name) const;
-  uint64_t CountClients(TopicKind kind, std::string_view name) const;
-  /// Appends the endpoints that listen to the topic or to a matching pattern. Returns the sum of their
-  /// clients.
-  uint64_t Match(TopicKind kind, std::string_view name, std::vector<Endpoint>* endpoints) const;
+  uint64_t CountClients(std::span<const Interest> interests, Scope scope) const;
+  /// The number of topics that have a listener. O(1).
+  size_t CountTopics(TopicKind kind, Scope scope) const;
+  /// Appends all endpoints that listen to the topic or to a matching pattern. Returns the sum of their
+  /// clients within the scope.
+  uint64_t Match(TopicKind kind, std::string_view name, Scope scope, std::vector<Endpoint>* endpoints) const;
   /// False if no channel or pattern can match a keyspace notification.
   bool has_keyspace_listeners() const { return keyspace_topics_ > 0; }
 
  private:
-  Topics::iterator Erase(TopicKind kind, Topics::iterator topic);
+  template <typename Edit>
+  Topics::iterator Change(TopicKind kind, Topics::iterator topic, const Edit& edit);
 
+  const NodeId self_;
   std::array<Topics, kTopicKinds> topics_;
+  std::array<size_t, kTopicKinds> own_topics_{};  ///< those with a listener at this node
   size_t keyspace_topics_ = 0;
 };
 

@@ -22,7 +22,7 @@ struct Record {
     kHello = 1,       ///< the sender may have lost records in either direction, and asks for a snapshot
     kSnapshot = 2,    ///< all interests of the sender follow, and replace the earlier ones
     kInterest = 3,    ///< `number` clients of the sender listen to the topic
-    kMessage = 4,     ///< `payload` was published to the topic
+    kMessage = 4,     ///< `payload` was published to the topic; `number` is 1 for a keyspace notification
     kSync = 5,        ///< asks for a kSynced with the same `number`
     kSynced = 6,      ///< the sender has processed everything before that kSync
     kKeyChange = 7,   ///< the key `name` has changed; see KeyChange

@@ -101,6 +101,10 @@ std::optional<SlotId> SlotArg(std::string_view text) {
   return static_cast<SlotId>(*number);
 }
 
+bool SeesSlot(const ClusterCall& call, SlotId slot) {
+  return !call.session.own_slots_only || !call.environment->cluster.ForeignSlots()[slot];
+}
+
 }  // namespace
 
 // CLUSTER COUNTKEYSINSLOT slot
@@ -111,7 +115,7 @@ void CountKeysInSlot(ClusterCall& call) {
   WalkOperation::Plan plan;
   plan.answer = WalkOperation::Answer::kCount;
   plan.query.count = kWalkPageKeys;
-  plan.slots = {*slot};
+  if (SeesSlot(call, *slot)) plan.slots = {*slot};
   call.Make<WalkOperation>()->Start(std::move(plan));
 }
 
@@ -124,7 +128,7 @@ void GetKeysInSlot(ClusterCall& call) {
   WalkOperation::Plan plan;
   plan.keys_max = static_cast<uint64_t>(*count);
   plan.query.count = std::clamp<uint64_t>(plan.keys_max, 1, kWalkPageKeys);
-  plan.slots = {*slot};
+  if (SeesSlot(call, *slot)) plan.slots = {*slot};
   call.Make<WalkOperation>()->Start(std::move(plan));
 }
 

@@ -183,12 +183,15 @@ void HeldBatch::RunScriptCall() {
   };
   if (spec.routing != RoutingPolicy::kServer) return Send(spec, script_->db(), script_->resp(), args, resume);
   const bool publishes = (spec.flags & kPubsub) != 0 && (spec.flags & kMayReplicate) != 0;
-  if (!publishes) return host.run_on_node(args, script_->resp(), WhileAlive(resume));
+  SessionOptions session = job_->session;
+  session.resp = script_->resp();
+  if (!publishes) return host.run_on_node(session, args, WhileAlive(resume));
   message_bytes_ += job_->messages.emplace(next_ - 1, args)->second.bytes() + kBytesPerMessage;
   if (message_bytes_ > kMessageBytesMax)
     return attempt().Abort(replication::TooLarge("what the script publishes", kMessageBytesMax).reply);
-  cluster().Post(
-      [resume, count = host.count_receivers(args)] { resume(":" + std::to_string(count) + "\r\n"); });
+  cluster().Post([resume, count = host.count_receivers(session, args)] {
+    resume(":" + std::to_string(count) + "\r\n");
+  });
 }
 
 void HeldBatch::RefuseWaitersIfBusy() {

@@ -32,7 +32,7 @@ void ChangeFeed::AfterCommit() {
   std::string channel;
   const auto publish = [&](std::string_view space, uint8_t db, std::string_view name, std::string_view text) {
     channel.assign(space).append(std::to_string(db)).append("__:").append(name);
-    bus_.Publish(messaging::TopicKind::kChannel, channel, text);
+    bus_.PublishKeyEvent(channel, text);
   };
   for (const storage::KeyEvent& event : std::exchange(key_events_, {})) {
     if (context_.options.key_events.by_key) publish("__keyspace@", event.db, event.key, event.name);

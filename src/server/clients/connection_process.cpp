@@ -227,6 +227,7 @@ void ClientConnection::Run(const CommandEntry& entry, commands::Args args, size_
     const std::string moved =
         worker_.redirector().Redirect(worker_.config(), entry, args, is_pipelined, &session_);
     if (!moved.empty()) return Reject(&entry, moved);
+    worker_.tracking().NoteReadSlots(*this, entry, args);
   }
   ++worker_.metrics().commands;
   if (IsMonitored(worker_) && !IsMonitoredAtItsEnd(entry)) FeedMonitors(*this, entry, args);

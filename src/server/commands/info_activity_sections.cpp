@@ -38,7 +38,9 @@ std::string InfoStats(const InfoData& data) {
       activity.peer_bytes_sent, KiloBytes(metrics.input_rate), KiloBytes(metrics.output_rate),
       KiloBytes(metrics.peer_input_rate), KiloBytes(metrics.peer_output_rate), metrics.connections_rejected,
       activity.merges, activity.repairs, activity.keyspace.expired);
-  const auto topics = [&](TopicKind kind) { return data.worker.bus().interests().topics(kind).size(); };
+  const auto topics = [&](TopicKind kind) {
+    return data.worker.bus().interests().CountTopics(kind, SubscribersSeenBy(data.face));
+  };
   text += fmt::format(
       "expired_stale_perc:0.00\r\nexpired_time_cap_reached_count:0\r\nexpire_cycle_cpu_milliseconds:0\r\n"
       "evicted_keys:0\r\nevicted_clients:{}\r\ntotal_eviction_exceeded_time:0\r\ncurrent_eviction_exceeded_"

@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "orrery/commands/command.h"
+#include "orrery/messaging/interest_table.h"
 #include "server/config/config.h"
 
 namespace orrery::server {
@@ -30,6 +31,17 @@ inline std::string_view ModeName(Face face) {
 
 inline bool SendsMoved(Face face) {
   return face == Face::kShared || face == Face::kCluster;
+}
+
+/// Whose subscribers PUBSUB and INFO count. Cluster clients add up the answers of all nodes.
+inline messaging::Scope SubscribersSeenBy(Face face) {
+  return face == Face::kCluster ? messaging::Scope::kNode : messaging::Scope::kCluster;
+}
+
+/// Whose subscribers the reply to PUBLISH or SPUBLISH counts. In Redis Cluster, the node that takes SPUBLISH
+/// has all subscribers of the channel.
+inline messaging::Scope ReceiversSeenBy(Face face, messaging::TopicKind kind) {
+  return kind == messaging::TopicKind::kShardChannel ? messaging::Scope::kCluster : SubscribersSeenBy(face);
 }
 
 inline constexpr std::string_view kClusterDisabled = "ERR This instance has cluster support disabled";

@@ -55,15 +55,18 @@ template <TopicKind kKind>
 void PublishMessage(ServerCall& call) {
   if (!MayUseBus(call)) return;
   messaging::Bus& bus = call.worker.bus();
-  call.reply.Integer(static_cast<int64_t>(bus.Publish(kKind, call.arg(1), call.arg(2))));
+  const messaging::Scope counted = ReceiversSeenBy(call.session().face, kKind);
+  call.reply.Integer(static_cast<int64_t>(bus.Publish(kKind, call.arg(1), call.arg(2), counted)));
   if (bus.is_congested()) AnswerAfterSync(call.worker, call.Defer(), call.reply.out());
 }
 
 template <TopicKind kKind>
 void ListChannels(ServerCall& call) {
   if (call.argc() > 3) return SubcommandSyntaxError(call);
+  const messaging::InterestTable& table = call.worker.bus().interests();
   std::vector<std::string_view> names;
-  for (const auto& [name, interests] : call.worker.bus().interests().topics(kKind)) {
+  for (const auto& [name, interests] : table.topics(kKind)) {
+    if (table.CountClients(interests, SubscribersSeenBy(call.session().face)) == 0) continue;
     if (call.argc() == 2 || GlobMatches(call.arg(2), name)) names.push_back(name);
   }
   call.reply.Array(names.size());
@@ -72,15 +75,19 @@ void ListChannels(ServerCall& call) {
 
 template <TopicKind kKind>
 void CountSubscribers(ServerCall& call) {
+  const messaging::InterestTable& table = call.worker.bus().interests();
+  const messaging::Scope scope = SubscribersSeenBy(call.session().face);
   call.reply.Array(2 * (call.argc() - 2));
   for (const std::string_view name : call.args.subspan(2)) {
     call.reply.BulkString(name);
-    call.reply.Integer(static_cast<int64_t>(call.worker.bus().interests().CountClients(kKind, name)));
+    call.reply.Integer(static_cast<int64_t>(table.CountClients(table.Find(kKind, name), scope)));
   }
 }
 
 void CountPatterns(ServerCall& call) {
-  call.reply.Integer(static_cast<int64_t>(call.worker.bus().interests().topics(TopicKind::kPattern).size()));
+  const messaging::Scope scope = SubscribersSeenBy(call.session().face);
+  call.reply.Integer(
+      static_cast<int64_t>(call.worker.bus().interests().CountTopics(TopicKind::kPattern, scope)));
 }
 
 }  // namespace

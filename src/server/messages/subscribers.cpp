@@ -12,7 +12,8 @@ size_t SubscriptionBytes(std::string_view name) {
   return 3 * (name.size() + 96);
 }
 
-void PushToAll(const Subscribers::Clients& clients, std::initializer_list<std::string_view> words) {
+void PushToAll(const Subscribers::Clients& clients, messaging::Source source,
+               std::initializer_list<std::string_view> words) {
   if (clients.empty()) return;
   constexpr size_t kFramingBytes = 128;
   std::string bytes;
@@ -21,6 +22,7 @@ void PushToAll(const Subscribers::Clients& clients, std::initializer_list<std::s
   writer.Push(words.size());
   for (const std::string_view word : words) writer.BulkString(word);
   for (const auto& [id, client] : clients) {
+    if (source == messaging::Source::kPeerKey && client->session().face == Face::kCluster) continue;
     // The two protocols differ only in the first byte.
     bytes[0] = client->session().protocol == resp::Protocol::kResp3 ? '>' : '*';
     client->Push(bytes);
@@ -67,15 +69,17 @@ const Subscribers::Clients& Subscribers::Find(TopicKind kind, std::string_view n
   return topic == topics(kind).end() ? nobody : topic->second;
 }
 
-void Subscribers::Deliver(TopicKind kind, std::string_view name, std::string_view payload) const {
-  if (kind == TopicKind::kShardChannel) return PushToAll(Find(kind, name), {"smessage", name, payload});
+void Subscribers::Deliver(TopicKind kind, std::string_view name, std::string_view payload,
+                          messaging::Source source) const {
+  if (kind == TopicKind::kShardChannel)
+    return PushToAll(Find(kind, name), source, {"smessage", name, payload});
   if (kind == TopicKind::kMonitor) {
     for (const auto& [id, client] : Find(kind, name)) client->Push(payload);
     return;
   }
-  PushToAll(Find(kind, name), {"message", name, payload});
+  PushToAll(Find(kind, name), source, {"message", name, payload});
   for (const auto& [pattern, clients] : topics(TopicKind::kPattern)) {
-    if (GlobMatches(pattern, name)) PushToAll(clients, {"pmessage", pattern, name, payload});
+    if (GlobMatches(pattern, name)) PushToAll(clients, source, {"pmessage", pattern, name, payload});
   }
 }
 

@@ -27,8 +27,10 @@ class Subscribers {
   const Topics& topics(TopicKind kind) const { return topics_[static_cast<size_t>(kind)]; }
   const Clients& Find(TopicKind kind, std::string_view name) const;
 
-  /// Sends a published message to the clients that listen to its topic or to a matching pattern.
-  void Deliver(TopicKind kind, std::string_view name, std::string_view payload) const;
+  /// Sends a published message to the clients that listen to its topic or to a matching pattern. Clients of
+  /// the cluster face subscribe at every node, so they get only this node's keyspace notifications.
+  void Deliver(TopicKind kind, std::string_view name, std::string_view payload,
+               messaging::Source source) const;
 
  private:
   messaging::Bus& bus_;

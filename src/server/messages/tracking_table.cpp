@@ -21,6 +21,10 @@ size_t EraseClientsIf(Ids* ids, const Predicate& predicate) {
   return erased;
 }
 
+bool MayFillCache(const CommandEntry& entry) {
+  return (entry.spec->flags & commands::kReadonly) != 0 || entry.script != ScriptKind::kNone;
+}
+
 }  // namespace
 
 void TrackingTable::BeforeCommand(ClientConnection& client, const CommandEntry& entry, commands::Args args) {
@@ -41,7 +45,7 @@ void TrackingTable::BeforeCommand(ClientConnection& client, const CommandEntry& 
 }
 
 void TrackingTable::AddKeys(ClientConnection& client, const CommandEntry& entry, commands::Args args) {
-  if ((entry.spec->flags & commands::kReadonly) == 0 && entry.script == ScriptKind::kNone) return;
+  if (!MayFillCache(entry)) return;
   client.session().tracker.caches = client.session().tracking.may_have_cache = true;
   for (commands::CallKeyWalk walk(*entry.spec, args); walk.valid(); walk.Next())
     Add(args[walk.position()], client.id());
@@ -60,6 +64,23 @@ void TrackingTable::Add(std::string_view key, uint64_t client) {
     items_ -= EraseClientsIf(&ids, [this](uint64_t id) { return worker_.FindClient(id) == nullptr; });
   ids.insert(std::ranges::lower_bound(ids, client), client);
   ++items_;
+}
+
+bool TrackingTable::NodeHasPrefixes() const {
+  return worker_.bus().interests().CountTopics(TopicKind::kKeyPrefix, messaging::Scope::kNode) > 0;
+}
+
+// The reads of any connection count, because one that listens to a prefix may keep the cache for all.
+void TrackingTable::NoteReadSlots(ClientConnection& client, const CommandEntry& entry, commands::Args args) {
+  if (!NodeHasPrefixes()) return;
+  const auto note = [&slots = worker_.state().read_slots](const CommandEntry& read, commands::Args words) {
+    if (!MayFillCache(read)) return;
+    for (commands::CallKeyWalk walk(*read.spec, words); walk.valid(); walk.Next())
+      slots.Add(SlotOf(words[walk.position()]));
+  };
+  if (entry.full_name != "exec") return note(entry, args);
+  CommandQueue& queue = client.session().multi.queue;
+  for (size_t i = 0; i < queue.size(); ++i) note(queue.entry(i), queue.Arguments(i));
 }
 
 void TrackingTable::OnKeyChanges(std::span<const messaging::KeyChange> changes) {
@@ -86,14 +107,20 @@ void TrackingTable::InvalidateReaders(Readers::iterator entry, uint64_t writer) 
   --worker_.state().tracked_keys;
 }
 
+bool TrackingTable::Hears(const Session& session, uint64_t client, const messaging::KeyChange& change) const {
+  if (change.writer == client && session.tracking.no_loop) return false;
+  if (!change.by_peer || session.face != Face::kCluster) return true;
+  return worker_.state().read_slots.Contains(SlotOf(change.key));
+}
+
 void TrackingTable::InvalidatePrefixes(std::span<const messaging::KeyChange> changes) {
   std::vector<std::string_view> keys;
   for (const auto& [prefix, clients] : worker_.subscribers().topics(TopicKind::kKeyPrefix)) {
     for (const auto& [id, client] : clients) {
       keys.clear();
       for (const messaging::KeyChange& change : changes) {
-        const bool is_own = change.writer == id && client->session().tracking.no_loop;
-        if (change.by_prefix && !is_own && change.key.starts_with(prefix)) keys.push_back(change.key);
+        if (change.by_prefix && change.key.starts_with(prefix) && Hears(client->session(), id, change))
+          keys.push_back(change.key);
       }
       if (!keys.empty()) SendInvalidation(*client, keys);
     }
@@ -126,6 +153,12 @@ void TrackingTable::DropCaches(messaging::DropCause cause) {
     if (std::exchange(tracking.may_have_cache, tracking.broadcast)) SendInvalidation(*client, {});
   }
   Clear();
+}
+
+// CLIENT TRACKING replies when all loops know the prefix. So no read that follows it is forgotten here.
+void TrackingTable::Tick() {
+  Trim();
+  if (!NodeHasPrefixes()) worker_.state().read_slots.Clear();
 }
 
 void TrackingTable::Trim() {

@@ -24,10 +24,14 @@ class TrackingTable {
 
   /// Call this before each command of a tracking client runs.
   void BeforeCommand(ClientConnection& client, const CommandEntry& entry, commands::Args args);
+  /// Call this before each command of the cluster face runs. See ReadSlots.
+  void NoteReadSlots(ClientConnection& client, const CommandEntry& entry, commands::Args args);
   void OnKeyChanges(std::span<const messaging::KeyChange> changes);
   void DropCaches(messaging::DropCause cause);
   /// Invalidates keys until the node is within tracking-table-max-keys, or this loop within its share.
   void Trim();
+  /// Call this once a second.
+  void Tick();
 
   size_t keys() const { return readers_.size(); }
   /// The number of pairs of key and client.
@@ -44,6 +48,8 @@ class TrackingTable {
   void AddKeys(ClientConnection& client, const CommandEntry& entry, commands::Args args);
   void Add(std::string_view key, uint64_t client);
   void Clear();
+  bool NodeHasPrefixes() const;
+  bool Hears(const Session& session, uint64_t client, const messaging::KeyChange& change) const;
   void InvalidateReaders(Readers::iterator entry, uint64_t writer);
   void InvalidatePrefixes(std::span<const messaging::KeyChange> changes);
 

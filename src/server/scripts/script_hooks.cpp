@@ -35,10 +35,15 @@ std::string_view RefusalWhenStandalone(const commands::CommandSpec& spec) {
   return IsDisabled(Face::kStandalone, spec) ? kClusterDisabled : std::string_view();
 }
 
-void RunForScript(Worker& worker, commands::Args args, uint8_t protocol, CommandRunner::Done done) {
+Face FaceOfCaller(const Worker& worker, const commands::SessionOptions& caller) {
+  return caller.own_slots_only ? Face::kCluster : MainFace(worker.config());
+}
+
+void RunForScript(Worker& worker, const commands::SessionOptions& caller, commands::Args args,
+                  CommandRunner::Done done) {
   Session session;
-  session.face = MainFace(worker.config());
-  session.protocol = static_cast<resp::Protocol>(protocol);
+  session.face = FaceOfCaller(worker, caller);
+  session.protocol = static_cast<resp::Protocol>(caller.resp);
   std::string error;
   RunNested(worker, nullptr, session, *CommandIndex::Get().Find(args, &error), args, std::move(done));
 }
@@ -54,8 +59,9 @@ void ConnectToBus(Worker& worker, commands::ScriptHost* host) {
   const auto kind_of = [](commands::Args args) {
     return commands::EqualsIgnoringCase(args[0], "spublish") ? TopicKind::kShardChannel : TopicKind::kChannel;
   };
-  host->count_receivers = [&worker, kind_of](commands::Args args) {
-    return worker.bus().CountReceivers(kind_of(args), args[1]);
+  host->count_receivers = [&worker, kind_of](const commands::SessionOptions& caller, commands::Args args) {
+    const TopicKind kind = kind_of(args);
+    return worker.bus().CountReceivers(kind, args[1], ReceiversSeenBy(FaceOfCaller(worker, caller), kind));
   };
   host->publish = [&worker, kind_of](commands::Args args) {
     worker.bus().Publish(kind_of(args), args[1], args[2]);
