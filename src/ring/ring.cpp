@@ -58,6 +58,7 @@ Ring Ring::Build(std::vector<RingMember> members, int replication_factor) {
     std::sort(homes + 1, homes + count);
     for (int k = 0; k < count; ++k) ring.homes_.push_back(order->members()[homes[k].member].id);
   }
+  ring.fingerprint_ = ring.HashHomes();
   return ring;
 }
 
@@ -68,6 +69,7 @@ Ring Ring::Only(const std::bitset<kSlotCount>& kept) const {
     std::fill_n(ring.homes_.begin() + static_cast<std::ptrdiff_t>(slot) * homes_per_slot_, homes_per_slot_,
                 NodeId{});
   }
+  ring.fingerprint_ = ring.HashHomes();
   return ring;
 }
 
@@ -147,7 +149,7 @@ uint32_t Ring::HomeCount(NodeId node) const {
   return static_cast<uint32_t>(std::count(homes_.begin(), homes_.end(), node));
 }
 
-uint64_t Ring::Fingerprint() const {
+uint64_t Ring::HashHomes() const {
   std::string bytes;
   Encoder out(&bytes);
   out.PutVarint(static_cast<uint64_t>(homes_per_slot_));

@@ -13,7 +13,6 @@
 #include "orrery/runtime/uv/listen_address.h"
 #include "orrery/runtime/uv/tcp.h"
 #include "server/process/file_limit.h"
-#include "server/process/memory_facts.h"
 #include "server/process/process.h"
 #include "server/worker.h"
 
@@ -93,7 +92,7 @@ Server::Impl::Impl(ServerOptions o) : options(std::move(o)), state(options.unrea
   state.started_wall_ms = first.WallMs();
   state.executable = ExecutablePath();
   state.run_id = MakeRunId();
-  state.startup_memory_bytes = ReadMemoryFacts().allocated;
+  state.startup_memory_bytes = state.sampler.Read(*options.loops.front().node).memory.allocated;
   state.checkpoint.last_save_s = state.started_wall_ms / 1000;
   state.begin_shutdown = [this](ServerState::Shutdown how) { BeginShutdown(how); };
   for (size_t i = 0; i < options.loops.size(); ++i) {
@@ -145,6 +144,7 @@ void Server::Impl::OnAccept(int fd, Face face) {
     state.client_count.fetch_sub(1);
     return RefuseTooMany(fd);
   }
+  ++state.workers.front()->metrics().connections_received;
   const uint64_t id = next_client_id++;
   const size_t index = state.WorkerOf(id);
   if (index == 0) return state.workers[0]->Adopt(fd, id, face);

@@ -17,6 +17,7 @@
 #include "server/config/config.h"
 #include "server/messages/read_slots.h"
 #include "server/metrics/latency_monitor.h"
+#include "server/metrics/sampler.h"
 #include "server/metrics/slowlog.h"
 #include "server/process/log.h"
 #include "server/scripts/script_cache.h"
@@ -55,12 +56,12 @@ struct ServerState {
 
   std::atomic<uint32_t> client_count{0};
   ClientMemory client_memory;
-  std::atomic<uint64_t> tracked_keys{0};  ///< in the tracking tables of all loops
-  ReadSlots read_slots;                   ///< while a client of this node listens to a prefix
-  std::atomic<uint64_t> peak_memory_bytes{0};
+  std::atomic<uint64_t> tracked_keys{0};             ///< in the tracking tables of all loops
+  ReadSlots read_slots;                              ///< while a client of this node listens to a prefix
   std::atomic<uint64_t> next_foreign_warning_us{0};  ///< rate-limits warnings about HTTP connections
   Slowlog slowlog;
   LatencyMonitor latency;
+  Sampler sampler;
   CheckpointState checkpoint;
   ScriptCache script_cache;
 

@@ -1,7 +1,10 @@
 #include "server/worker.h"
 
+#include <sys/resource.h>
+
 #include <algorithm>
 
+#include "server/commands/handler_tools.h"
 #include "server/follow/following.h"
 #include "server/process/memory_facts.h"
 #include "server/scripts/script_hooks.h"
@@ -21,15 +24,18 @@ Worker::Worker(ServerState& state, size_t index, const LoopParts& parts)
       scripts_(parts.node, parts.runner->script_host().engine, &state.script_cache),
       self_(std::make_shared<Worker*>(this)) {
   following_ = std::make_unique<Following>(this);
-  metrics_.commands_by_id.resize(CommandIndex::Get().entries().size());
   bus().SetListener(this);
   SetConfig(state.config->Get());
   last_tick_us_ = loop().MonotonicUs();
   ScheduleTick();
+  turn_end_ = loop().OnTurnEnd([this] { UpdateGauges(); });
+  if (index_ == 0) sampler_timer_ = loop().After(Sampler::kTickUs, [this] { TickSampler(); });
 }
 
 Worker::~Worker() {
   *self_ = nullptr;
+  loop().RemoveTurnEnd(turn_end_);
+  loop().Cancel(sampler_timer_);
   loop().Cancel(tick_timer_);
   loop().Cancel(unpause_timer_);
   state_.client_count.fetch_sub(static_cast<uint32_t>(clients_.size()));
@@ -50,7 +56,6 @@ void Worker::SetConfig(ConfigPtr config) {
 }
 
 void Worker::Adopt(int fd, uint64_t id, Face face) {
-  ++metrics_.connections_received;
   auto owned = std::make_unique<ClientConnection>(*this, id, fd);
   ClientConnection& client = *owned;
   client.session().face = face;
@@ -193,21 +198,29 @@ void Worker::CloseAll() {
   for (ClientConnection* client : all) client->Close();
 }
 
-LoopMetrics Worker::SnapshotMetrics() {
-  metrics_.connections_now = clients_.size();
-  metrics_.blocked_clients = metrics_.pending_replies = 0;
-  metrics_.input_buffer_bytes = metrics_.output_buffer_bytes = 0;
-  metrics_.input_buffer_max = metrics_.output_buffer_max = 0;
+void Worker::MeasureBuffers() {
+  uint64_t input = 0, output = 0, input_max = 0, output_max = 0;
   for (const auto& [id, client] : clients_) {
-    metrics_.blocked_clients += client->is_blocked() ? 1 : 0;
-    metrics_.pending_replies += client->under_way();
-    const uint64_t input = client->input_bytes();
-    const uint64_t output = client->output_bytes();
-    metrics_.input_buffer_bytes += input;
-    metrics_.output_buffer_bytes += output;
-    metrics_.input_buffer_max = std::max(metrics_.input_buffer_max, input);
-    metrics_.output_buffer_max = std::max(metrics_.output_buffer_max, output);
+    input += client->input_bytes();
+    output += client->output_bytes();
+    input_max = std::max<uint64_t>(input_max, client->input_bytes());
+    output_max = std::max<uint64_t>(output_max, client->output_bytes());
   }
+  metrics_.input_buffer_bytes = input;
+  metrics_.output_buffer_bytes = output;
+  metrics_.input_buffer_max = input_max;
+  metrics_.output_buffer_max = output_max;
+}
+
+void Worker::MeasureThread() {
+  rusage usage{};
+  getrusage(RUSAGE_THREAD, &usage);
+  metrics_.system_seconds = SecondsOf(usage.ru_stime);
+  metrics_.user_seconds = SecondsOf(usage.ru_utime);
+}
+
+// Runs at the end of every turn, before the replies leave. So it must be cheap.
+void Worker::UpdateGauges() {
   scripts_.Refresh();
   metrics_.tracking_clients = subscribers_.Find(TopicKind::kCaches, {}).size();
   metrics_.tracked_keys = tracking_.keys();
@@ -215,7 +228,13 @@ LoopMetrics Worker::SnapshotMetrics() {
   const scripting::EngineStats lua = scripts_.engine().stats();
   metrics_.script_vm_bytes = lua.script_memory_bytes;
   metrics_.function_vm_bytes = lua.function_memory_bytes;
-  return metrics_;
+}
+
+void Worker::TickSampler() {
+  uint64_t commands = 0;
+  for (const auto& worker : state_.workers) commands += worker->metrics().commands;
+  state_.sampler.Tick(node(), commands, &state_.reader);
+  sampler_timer_ = loop().After(Sampler::kTickUs, [this] { TickSampler(); });
 }
 
 void Worker::ScheduleTick() {
@@ -231,8 +250,9 @@ void Worker::Tick() {
     state_.latency.Add("loop-turn", loop().WallMs() / 1000, late_ms);
   UpdateRates(now_us);
   TickClients(now_us);
+  MeasureBuffers();
+  MeasureThread();
   tracking_.Tick();
-  scripts_.Refresh();
   if (index_ == 0) announcer_.Announce(node(), *config_);
   if (config_->cluster_client_port != 0) redirector_.Tick();
   if (draining_) KillAllBusy(*this);

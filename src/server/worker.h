@@ -74,8 +74,8 @@ class Worker final : private messaging::BusListener {
   const std::map<uint64_t, std::unique_ptr<ClientConnection>>& clients() const { return clients_; }
   ClientConnection* FindClient(uint64_t id);
 
-  /// Returns an up-to-date copy of the counters.
-  LoopMetrics SnapshotMetrics();
+  /// Updates the sizes of the clients' buffers in metrics(). Visits every client.
+  void MeasureBuffers();
 
   /// Lets every client finish, and calls done() when none is left.
   void Drain(std::function<void()> done);
@@ -107,6 +107,9 @@ class Worker final : private messaging::BusListener {
   void ScheduleTick();
   void TickClients(uint64_t now_us);
   void UpdateRates(uint64_t now_us);
+  void MeasureThread();
+  void UpdateGauges();
+  void TickSampler();
   void ScheduleBurial();
   void Bury();
   bool Admit(ClientConnection& client);
@@ -122,7 +125,7 @@ class Worker final : private messaging::BusListener {
   EndpointAnnouncer announcer_;  ///< used on the first loop only
   resp::RequestLimits request_limits_;
   uint64_t client_memory_limit_ = 0;
-  LoopMetrics metrics_;
+  LoopMetrics metrics_{CommandIndex::Get().entries().size()};
   ScriptRegistry scripts_;
   Subscribers subscribers_{parts_.bus};
   TrackingTable tracking_{this};
@@ -142,6 +145,8 @@ class Worker final : private messaging::BusListener {
   std::shared_ptr<Worker*> self_;
 
   runtime::TimerId tick_timer_ = runtime::kNoTimer;
+  runtime::TimerId sampler_timer_ = runtime::kNoTimer;
+  runtime::TurnEndId turn_end_ = 0;
   uint64_t tick_due_us_ = 0;
   uint64_t last_tick_us_ = 0;
   uint64_t last_commands_ = 0;

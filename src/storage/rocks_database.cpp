@@ -117,4 +117,10 @@ std::map<std::string, uint64_t> RocksDatabase::Properties() const {
   return engine_->Properties();
 }
 
+std::map<std::string, uint64_t> RocksDatabase::ShardProperties() const {
+  std::map<std::string, uint64_t> numbers;
+  engine_->AddShardNumbers(&numbers);
+  return numbers;
+}
+
 }  // namespace orrery::storage

@@ -116,7 +116,7 @@ Status RocksEngine::SyncInstance() {
 }
 
 std::shared_ptr<ShardCounters> RocksEngine::AddShard() {
-  const std::lock_guard lock(mutex_);
+  const std::lock_guard lock(shards_mutex_);
   return shards_.emplace_back(std::make_shared<ShardCounters>());
 }
 
@@ -141,7 +141,7 @@ std::map<std::string, uint64_t> RocksEngine::Properties() const {
 }
 
 void RocksEngine::AddShardNumbers(std::map<std::string, uint64_t>* out) const {
-  const std::lock_guard lock(mutex_);
+  const std::lock_guard lock(shards_mutex_);
   for (const auto& shard : shards_) {
     (*out)["row_cache_hits"] += shard->cache_hits;
     (*out)["row_cache_misses"] += shard->cache_misses;

@@ -61,6 +61,7 @@ class RocksEngine {
 
   std::shared_ptr<ShardCounters> AddShard();
   std::map<std::string, uint64_t> Properties() const;
+  void AddShardNumbers(std::map<std::string, uint64_t>* out) const;
 
  private:
   explicit RocksEngine(const RocksOptions& options);
@@ -74,7 +75,6 @@ class RocksEngine {
   bool IsLive(const TableFile& file) const;
   void OnDamagedFile(const TableFile& file, const Status& status);
   Status SyncInstance();
-  void AddShardNumbers(std::map<std::string, uint64_t>* out) const;
 
   RocksOptions options_;  // constant after the constructor
   RocksRescue rescue_;
@@ -82,9 +82,10 @@ class RocksEngine {
   const std::shared_ptr<rocksdb::Statistics> statistics_;
 
   std::mutex sync_mutex_;     // held while the syncer uses an instance, and by Reopen; lock it before mutex_
-  mutable std::mutex mutex_;  // guards the three members below
+  mutable std::mutex mutex_;  // guards the two members below
   std::shared_ptr<RocksInstance> instance_;
   std::weak_ptr<RocksInstance> failed_instance_;
+  mutable std::mutex shards_mutex_;
   std::vector<std::shared_ptr<ShardCounters>> shards_;
 
   // Last, because their threads use the members above.

@@ -1,6 +1,7 @@
 #include "storage/rocks_properties.h"
 
 #include <cstdlib>
+#include <vector>
 
 namespace orrery::storage {
 namespace {
@@ -28,11 +29,16 @@ void AddStalls(RocksInstance* instance, Numbers* out) {
   }
 }
 
+// DB::GetSortedWalFiles would suspend the deletion of files, and then search the folder for obsolete ones.
 void AddLogs(rocksdb::DB* db, Numbers* out) {
-  rocksdb::VectorLogPtr logs;
-  if (!db->GetSortedWalFiles(logs).ok()) return;
-  uint64_t& bytes = (*out)["wal_bytes"];
-  for (const auto& log : logs) bytes += log->SizeFileBytes();
+  std::vector<std::string> names;
+  if (!db->GetEnv()->GetChildren(db->GetName(), &names).ok()) return;
+  uint64_t& sum = (*out)["wal_bytes"];
+  for (const std::string& name : names) {
+    uint64_t bytes = 0;
+    if (name.ends_with(".log") && db->GetEnv()->GetFileSize(db->GetName() + "/" + name, &bytes).ok())
+      sum += bytes;
+  }
 }
 
 }  // namespace

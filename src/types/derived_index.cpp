@@ -70,7 +70,7 @@ struct Counted {
 };
 
 Status Recount(SlotId slot, std::string_view row_key, const Counted& before, const Counted& after,
-               storage::RowStore* store) {
+               storage::RowStore* store, KeyCensus* census) {
   if (before.is_key() == after.is_key() && before.has_expiry() == after.has_expiry()) return Status::Ok();
   const auto db = static_cast<uint8_t>(row_key.front());
   auto counts = ReadCounts(slot, db, *store);
@@ -81,6 +81,7 @@ Status Recount(SlotId slot, std::string_view row_key, const Counted& before, con
   counts->keys = counts->keys + (after.is_key() ? 1 : 0) - (before.is_key() ? 1 : 0);
   counts->expires = counts->expires + (after.has_expiry() ? 1 : 0) - (before.has_expiry() ? 1 : 0);
   PutCounts(slot, db, *counts, store);
+  if (census != nullptr) census->Set(slot, db, *counts);
   return Status::Ok();
 }
 
@@ -130,7 +131,8 @@ void CountElement(const ObservedChange& change, TagSummary* tag) {
 }
 
 // Handles a string row in a slot that has collections, where the same key may also hold a collection.
-Status OnStringChange(const ObservedChange& change, std::string_view key_prefix, storage::RowStore* store) {
+Status OnStringChange(const ObservedChange& change, std::string_view key_prefix, storage::RowStore* store,
+                      KeyCensus* census) {
   Counted before, after;
   CountString(change.before, &before);
   CountString(change.after, &after);
@@ -145,7 +147,7 @@ Status OnStringChange(const ObservedChange& change, std::string_view key_prefix,
       WriteSummary(change.slot, key_prefix, *summary, store);
     }
   }
-  return Recount(change.slot, change.row_key, before, after, store);
+  return Recount(change.slot, change.row_key, before, after, store, census);
 }
 
 // What RecountCollection needs to know of a summary before it changed.
@@ -159,7 +161,7 @@ struct SummaryBefore {
 
 // The key's contribution changes only when its first element or head is added, or its last one is removed.
 Status RecountCollection(SlotId slot, std::string_view key_prefix, const SummaryBefore& was, KeySummary* is,
-                         storage::RowStore* store) {
+                         storage::RowStore* store, KeyCensus* census) {
   Counted before = was.counted;
   Counted after;
   CountCollection(*is, &after);
@@ -171,7 +173,7 @@ Status RecountCollection(SlotId slot, std::string_view key_prefix, const Summary
     CountString(string, &before);
     CountString(string, &after);
     is->has_string = after.string;
-    if (Status s = Recount(slot, key_prefix, before, after, store); !s.ok()) return s;
+    if (Status s = Recount(slot, key_prefix, before, after, store, census); !s.ok()) return s;
   }
   return Status::Ok();
 }
@@ -218,7 +220,7 @@ Status UpdateFirstFieldDeadline(const ObservedChange& change, const storage::Row
 }
 
 Status OnCollectionChange(const ObservedChange& change, const storage::RowKeyParts& parts,
-                          KeySummary* summary, storage::RowStore* store) {
+                          KeySummary* summary, storage::RowStore* store, KeyCensus* census) {
   const SummaryBefore before(*summary);
   if (parts.tag == RowTag::kHead) {
     summary->has_head = !change.after.empty();
@@ -232,7 +234,7 @@ Status OnCollectionChange(const ObservedChange& change, const storage::RowKeyPar
   if (parts.tag == RowTag::kStream) {
     if (Status s = IndexStreamRow(change, parts.element, summary, store); !s.ok()) return s;
   }
-  return RecountCollection(change.slot, parts.key_prefix, before, summary, store);
+  return RecountCollection(change.slot, parts.key_prefix, before, summary, store, census);
 }
 
 }  // namespace
@@ -263,11 +265,11 @@ Status DerivedIndex::OnRowChange(const ObservedChange& change, storage::RowStore
     MoveExpiryEntry(change.slot, change.row_key, DeadlineOf(change.before), DeadlineOf(change.after), store);
   if (parts->tag == RowTag::kString) {
     summary_.Close(store);
-    return OnStringChange(change, parts->key_prefix, store);
+    return OnStringChange(change, parts->key_prefix, store, census_);
   }
   const auto summary = summary_.Open(change.slot, parts->key_prefix, store);
   if (!summary.ok()) return summary.status();
-  Status status = OnCollectionChange(change, *parts, *summary, store);
+  Status status = OnCollectionChange(change, *parts, *summary, store, census_);
   if (!is_in_event_) summary_.Close(store);
   return status;
 }
@@ -294,9 +296,13 @@ Result<std::optional<storage::RowTotals>> DerivedIndex::OnElementsRemoved(SlotId
     MoveExpiryEntry(slot, std::string_view(prefix).substr(storage::kSlotPrefixBytes),
                     std::exchange(summary->first_field_deadline_ms, std::nullopt), std::nullopt, store);
   }
-  if (Status s = RecountCollection(slot, key_prefix, before, &*summary, store); !s.ok()) return s;
+  if (Status s = RecountCollection(slot, key_prefix, before, &*summary, store, census_); !s.ok()) return s;
   WriteSummary(slot, key_prefix, *summary, store);
   return std::optional(totals);
+}
+
+void DerivedIndex::OnSlotErased(SlotId slot) {
+  if (census_ != nullptr) census_->Clear(slot);
 }
 
 // Looking for a new entry in the table files would make XADD slower as the stream grows.
@@ -319,6 +325,7 @@ Status DerivedIndex::Rebuild(SlotId slot, storage::RowStore* store) {
   const std::string prefix = storage::SlotPrefix(slot);
   for (const Table table : {Table::kCounts, Table::kExpiry, Table::kIndex})
     store->DeletePrefix(table, prefix);
+  OnSlotErased(slot);
   // It is safe to write during this scan, because the writes go to other tables.
   auto cursor = store->Scan(Table::kRows, prefix);
   for (; cursor->Valid(); cursor->Next()) {

@@ -199,8 +199,9 @@ class FakeNode : public NodeAccess {
     facts.writes_stopped_reason = writes_stopped ? "no space left on device" : "";
     return facts;
   }
-  std::function<DatabasesFacts()> KeyCounter() const override {
-    return [] { return DatabasesFacts{{3, 1}, {0, 0}, {2, 0}}; };
+  LoopFacts PublishedFacts() const override { return Facts(); }
+  types::KeyTotals CountKeys(types::SlotShare /*share*/) const override {
+    return {kSlotCount / 2, {{3, 1}, {0, 0}, {2, 0}}};
   }
   SlotFacts DescribeSlot(SlotId slot) const override {
     return {slot, true, true, 4, 0xabcdef, "0000000000000001.42:7", 1, 2};
@@ -215,6 +216,7 @@ class FakeNode : public NodeAccess {
     waits.push_back(std::move(done));
   }
   std::map<std::string, uint64_t> StoreProperties() const override { return {{"block_cache_usage", 123}}; }
+  std::map<std::string, uint64_t> StoreCounters() const override { return {}; }
   /// Slot n has n keys.
   void VisitKeyCounts(const KeyCountVisitor& visit) const override {
     for (uint32_t slot = 0; slot < kSlotCount; ++slot) visit(static_cast<SlotId>(slot), 0, {slot, 0});

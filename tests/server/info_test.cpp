@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <future>
 #include <iterator>
 #include <sstream>
 
@@ -120,6 +121,24 @@ TEST(InfoStatsTest, AddsUpTheActivityOfAllLoops) {
   for (const char* line :
        {"keyspace_hits:0\r\n", "keyspace_misses:0\r\n", "expired_keys:0\r\n", "sync_full:0\r\n"}) {
     EXPECT_NE(reset.find(line), std::string::npos) << line << "\nin\n" << reset;
+  }
+}
+
+TEST(InfoStatsTest, CountsTheWorkOfABusyLoopWithoutWaitingForIt) {
+  std::promise<void> resume;
+  TestServer server("", 2);
+  TestClient busy(server.port());
+  const size_t busy_loop = std::stoull(busy.Ask("client id")) % 2;
+  TestClient client(server.port());
+  ASSERT_NE(std::stoull(client.Ask("client id")) % 2, busy_loop);
+  busy.Ask("set k v");
+  busy.Ask("nonsense");
+  server.threads[busy_loop]->loop().Post([resumed = resume.get_future().share()] { resumed.wait(); });
+  const std::string info = client.Ask("info all");
+  resume.set_value();
+  for (const char* part : {"connected_clients:2\r\n", "cmdstat_set:calls=1,", "errorstat_ERR:count=1\r\n",
+                           "latency_percentiles_usec_set:", "db0:keys=6,"}) {
+    EXPECT_TRUE(Has(info, part)) << part << "\nin\n" << info;
   }
 }
 

@@ -65,30 +65,32 @@ TEST(LoopMetricsTest, CountsErrorsByTheirFirstWordWithinLimits) {
   metrics.CountError("-ERR syntax error\r\n");
   metrics.CountError("-ERR other\r\n");
   metrics.CountError("-LOADING\r\n");
-  EXPECT_EQ(metrics.errors.at("ERR"), 2u);
-  EXPECT_EQ(metrics.errors.at("LOADING"), 1u);
+  EXPECT_EQ(metrics.errors().at("ERR"), 2u);
+  EXPECT_EQ(metrics.errors().at("LOADING"), 1u);
   for (int i = 0; i < 1000; ++i) metrics.CountError("-E" + std::to_string(i) + " x\r\n");
-  EXPECT_LE(metrics.errors.size(), 128u);
+  EXPECT_LE(metrics.errors().size(), 128u);
 }
 
 TEST(LoopMetricsTest, MergeAddsAndResetKeepsThePresent) {
-  LoopMetrics a;
-  LoopMetrics b;
-  a.commands_by_id.resize(2);
-  b.commands_by_id.resize(2);
+  LoopMetrics a(2);
+  LoopMetrics b(2);
   a.commands = 3;
+  a.stats(1).calls = 7;
+  a.stats(1).latency.Add(5);
   b.commands = 4;
-  b.connections_now = 5;
+  b.blocked_clients = 5;
   b.input_buffer_max = 9;
-  b.stats(1).calls = 7;
+  b.CountError("-ERR other\r\n");
   a.Merge(b);
   EXPECT_EQ(a.commands, 7u);
-  EXPECT_EQ(a.stats(1).calls, 7u);
   EXPECT_EQ(a.input_buffer_max, 9u);
+  EXPECT_EQ(a.errors().at("ERR"), 1u);
   a.ResetCounts();
   EXPECT_EQ(a.commands, 0u);
   EXPECT_EQ(a.stats(1).calls, 0u);
-  EXPECT_EQ(a.connections_now, 5u);
+  EXPECT_TRUE(a.stats(1).latency.CumulativePowers().empty());
+  EXPECT_TRUE(a.errors().empty());
+  EXPECT_EQ(a.blocked_clients, 5u);
 }
 
 TEST(SlowlogTest, KeepsTheNewestFirst) {

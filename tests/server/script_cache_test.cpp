@@ -23,5 +23,22 @@ TEST(ScriptCacheTest, LimitsBytesButKeepsTheNewestScript) {
   EXPECT_NE(cache.Find("b"), nullptr);
 }
 
+TEST(ScriptCacheTest, CountsEachScriptOnceWhetherCachedOrStored) {
+  using Counted = std::pair<int64_t, int64_t>;
+  const replication::Catalog empty;
+  const replication::CatalogPtr catalog =
+      empty.Merge(empty.Stamp({replication::CatalogChange::Put("script/a", "1")}, NodeId{1}, 0));
+  ScriptCache cache(2, 100);
+  const auto count = [&] { return Counted(cache.Count(catalog).scripts, cache.Count(catalog).bytes); };
+  cache.Add("b", "22");
+  EXPECT_EQ(count(), Counted(2, 3));
+  cache.Add("a", "1");
+  EXPECT_EQ(count(), Counted(2, 3));
+  cache.Add("c", "4444");  // drops b
+  EXPECT_EQ(count(), Counted(2, 5));
+  cache.Flush(catalog->Find("script/a")->version);
+  EXPECT_EQ(count(), Counted(1, 1));
+}
+
 }  // namespace
 }  // namespace orrery::server

@@ -22,10 +22,14 @@ class BlockedCall {
 
   /// Whether the command is blocked. False while it is trying to pop.
   bool waits() const { return unblock_ != nullptr; }
+  /// Calls the function whenever waits() may have changed. nullptr: no longer.
+  void Observe(std::function<void()> observer) { observer_ = std::move(observer); }
   /// Returns false if the command is not blocked. The reply goes to the command's callback as usual.
   bool Unblock(End end) {
     if (!unblock_) return false;
-    std::exchange(unblock_, nullptr)(end);
+    const auto unblock = std::exchange(unblock_, nullptr);
+    if (observer_) observer_();
+    unblock(end);
     return true;
   }
   /// Makes the command fail with this error instead of blocking, because the node is going out of service. A
@@ -62,10 +66,12 @@ class BlockedCall {
   void OnUnblock(std::function<void(End)> unblock) {
     has_waited_ = has_waited_ || unblock != nullptr;
     unblock_ = std::move(unblock);
+    if (observer_) observer_();
   }
 
  private:
   std::function<void(End)> unblock_;
+  std::function<void()> observer_;
   std::string error_;
   bool has_failed_ = false;
   bool abandoned_ = false;

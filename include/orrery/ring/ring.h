@@ -92,13 +92,16 @@ class Ring {
   uint32_t HomeCount(NodeId node) const;
 
   /// A hash of all homes, with which nodes and operators can check that two rings are equal.
-  uint64_t Fingerprint() const;
+  uint64_t Fingerprint() const { return fingerprint_; }
 
  private:
+  uint64_t HashHomes() const;
+
   int replication_factor_ = 1;
   int homes_per_slot_ = 0;
   std::vector<NodeId> homes_;  // homes_per_slot_ entries for each slot
   std::shared_ptr<const TokenOrder> order_;
+  uint64_t fingerprint_ = HashHomes();
 };
 
 }  // namespace orrery::ring

@@ -112,6 +112,9 @@ class RocksDatabase {
   std::unique_ptr<Snapshot> TakeSnapshot() const;
   /// Numbers for INFO and metrics, by name. Sizes are in bytes.
   std::map<std::string, uint64_t> Properties() const;
+  /// Those of the numbers that the shards count. Unlike Properties(), this never waits for RocksDB or the
+  /// disk.
+  std::map<std::string, uint64_t> ShardProperties() const;
 
  private:
   explicit RocksDatabase(std::unique_ptr<RocksEngine> engine);

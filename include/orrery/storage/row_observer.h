@@ -59,6 +59,8 @@ class RowObserver {
   virtual void OnValueReplaced(SlotId /*slot*/, std::string_view /*row_key*/) {}
   /// The slot, or one of its databases, is about to be emptied.
   virtual void OnFlush(SlotId /*slot*/) {}
+  /// All rows and derived entries of the slot are removed, without calls of OnRowChange.
+  virtual void OnSlotErased(SlotId /*slot*/) {}
   /// Whether the derived tables prove that the row does not exist, so that it need not be read.
   virtual bool IsKnownAbsent(SlotId /*slot*/, std::string_view /*row_key*/, const RowStore& /*store*/) const {
     return false;
@@ -84,6 +86,7 @@ class ChainedRowObserver : public RowObserver {
                                                      RowStore* store) override {
     return next_.OnElementsRemoved(slot, key_prefix, tag, store);
   }
+  void OnSlotErased(SlotId slot) override { next_.OnSlotErased(slot); }
   bool IsKnownAbsent(SlotId slot, std::string_view row_key, const RowStore& store) const override {
     return next_.IsKnownAbsent(slot, row_key, store);
   }

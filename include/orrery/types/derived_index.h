@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "orrery/storage/row_observer.h"
+#include "orrery/types/key_census.h"
 #include "orrery/types/key_summary.h"
 
 namespace orrery::types {
@@ -17,12 +18,16 @@ namespace orrery::types {
 /// slot's rows.
 class DerivedIndex final : public storage::RowObserver {
  public:
+  /// census: gets every change of kCounts, unless it is nullptr.
+  explicit DerivedIndex(KeyCensus* census = nullptr) : census_(census) {}
+
   [[nodiscard]] Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override;
   void BeginEvent() override { is_in_event_ = true; }
   void EndEvent(storage::RowStore* store) override;
   Result<std::optional<storage::RowTotals>> OnElementsRemoved(SlotId slot, std::string_view key_prefix,
                                                               storage::RowTag tag,
                                                               storage::RowStore* store) override;
+  void OnSlotErased(SlotId slot) override;
   bool IsKnownAbsent(SlotId slot, std::string_view row_key, const storage::RowStore& store) const override;
   std::optional<uint64_t> CountKeys(SlotId slot, uint8_t db, const storage::RowStore& store) const override;
 
@@ -30,13 +35,9 @@ class DerivedIndex final : public storage::RowObserver {
   [[nodiscard]] Status Rebuild(SlotId slot, storage::RowStore* store);
 
  private:
+  KeyCensus* census_;
   OpenSummary summary_;
   bool is_in_event_ = false;
-};
-
-struct KeyCounts {
-  uint64_t keys = 0;     ///< includes expired keys that are not purged yet, as in Redis
-  uint64_t expires = 0;  ///< keys that have an expiry
 };
 
 /// The counts for one database of a slot, including pending changes.

@@ -404,6 +404,7 @@ Result<SlotImage> SlotReplica::Image() const {
 
 void SlotReplica::EraseAllRows() {
   observer_->OnFlush(id_);
+  observer_->OnSlotErased(id_);
   has_written_ = true;
   if (watch_ != nullptr) watch_->OnRangeErased(KeyRange());
   for (const Table table : {Table::kRows, Table::kCounts, Table::kExpiry, Table::kIndex}) {

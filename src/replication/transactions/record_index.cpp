@@ -12,12 +12,6 @@ Status RecordIndex::Reload(SlotId slot, const storage::RowStore& store) {
   return status;
 }
 
-size_t RecordIndex::count() const {
-  size_t sum = 0;
-  for (const auto& [slot, records] : slots_) sum += records.size();
-  return sum;
-}
-
 Status RecordIndex::OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) {
   if (change.row_key == storage::kCommitRecordsRow) Update(change.slot, change.after);
   return ChainedRowObserver::OnRowChange(change, store);
@@ -25,14 +19,15 @@ Status RecordIndex::OnRowChange(const storage::ObservedChange& change, storage::
 
 void RecordIndex::Update(SlotId slot, const causality::Row& row) {
   if (row.empty()) {
-    slots_.erase(slot);
+    if (const auto gone = slots_.extract(slot)) count_ -= gone.mapped().size();
     return;
   }
   Records& records = slots_[slot];
-  std::erase_if(records, [&](const auto& record) { return row.Find({record.first}) == nullptr; });
+  count_ -= std::erase_if(records, [&](const auto& record) { return row.Find({record.first}) == nullptr; });
   for (const causality::Cell& cell : row.cells) {
     const auto [entry, is_new] = records.try_emplace(cell.dot);
     if (!is_new) continue;
+    ++count_;
     entry->second.bytes = cell.payload.size();
     for (const std::string_view part : PartsOf(cell.payload))
       entry->second.parts.emplace_back(&pending_, IdOfPart(part));

@@ -29,7 +29,7 @@ class RecordIndex final : public storage::ChainedRowObserver {
   [[nodiscard]] Status Reload(SlotId slot, const storage::RowStore& store);
   /// Only slots with records.
   std::map<SlotId, Records>& slots() { return slots_; }
-  size_t count() const;
+  size_t count() const { return count_; }
 
   Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override;
 
@@ -38,6 +38,7 @@ class RecordIndex final : public storage::ChainedRowObserver {
 
   PendingParts& pending_;
   std::map<SlotId, Records> slots_;
+  size_t count_ = 0;
 };
 
 }  // namespace orrery::replication

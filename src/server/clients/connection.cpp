@@ -40,7 +40,9 @@ ClientConnection::ClientConnection(Worker& worker, uint64_t id, int fd)
   SetAuthenticated(!asks_for_password());
 }
 
-ClientConnection::~ClientConnection() = default;
+ClientConnection::~ClientConnection() {
+  if (blocked_ != nullptr) blocked_->Observe(nullptr);
+}
 
 bool ClientConnection::IsLocal() const {
   return address_.starts_with("127.") || address_.starts_with("[::1]") ||
@@ -141,9 +143,22 @@ void ClientConnection::Close() {
   if (closed_) return;
   closed_ = closing_ = true;
   AbandonBlocked();
+  NoteBlocked();
   tcp_->Close();
   NoteMemory(true);
   worker_.OnClientClosed(*this);
+}
+
+const std::shared_ptr<commands::BlockedCall>& ClientConnection::MakeBlockedCall() {
+  blocked_ = std::make_shared<commands::BlockedCall>();
+  blocked_->Observe([this] { NoteBlocked(); });
+  return blocked_;
+}
+
+void ClientConnection::NoteBlocked() {
+  const bool counts = !closed_ && is_blocked();
+  if (std::exchange(counts_as_blocked_, counts) == counts) return;
+  counts ? ++worker_.metrics().blocked_clients : --worker_.metrics().blocked_clients;
 }
 
 void ClientConnection::AbandonBlocked() {
@@ -153,6 +168,7 @@ void ClientConnection::AbandonBlocked() {
 void ClientConnection::CloseAfterReplies() {
   closing_ = true;
   postponed_.clear();
+  NoteBlocked();
   UpdateReading();
   FinishIfDone();
 }
@@ -212,6 +228,7 @@ void ClientConnection::WakeUp() {
 
 void ClientConnection::OnTick(uint64_t now_us) {
   if (closed_) return;
+  NoteBlocked();  // a pause may have begun while a command was postponed for another reason
   const uint64_t timeout_us = uint64_t{worker_.config().timeout_s} * 1'000'000;
   const bool is_subscriber = session_.subscriptions.is_subscriber();
   // No more messages will come, so the client should try another node.

@@ -173,7 +173,10 @@ class ClientConnection final : public runtime::TcpHandler {
                const ArgumentPreview* preview, commands::Args args);
   void NarrowWindow(size_t reply_bytes);
   void FinishIfDone();
+  const std::shared_ptr<commands::BlockedCall>& MakeBlockedCall();
   void AbandonBlocked();
+  /// Keeps INFO's blocked_clients up to date. Call it when is_blocked() may have changed.
+  void NoteBlocked();
 
   Worker& worker_;
   const uint64_t id_;
@@ -212,6 +215,7 @@ class ClientConnection final : public runtime::TcpHandler {
   bool leaves_unread_ = false;  ///< the client is not reading, so the node does not wait for it
   bool is_watched_ = false;     ///< until OnWatched()
   bool yields_ = false;         ///< until Continue()
+  bool counts_as_blocked_ = false;
   bool reading_ = true;
   bool ended_ = false;    ///< the client has sent EOF
   bool closing_ = false;  ///< no more commands are accepted

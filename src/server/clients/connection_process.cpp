@@ -197,6 +197,7 @@ void ClientConnection::Enqueue(const CommandEntry& entry, commands::Args args, s
 
 void ClientConnection::Postpone(commands::Args args) {
   postponed_.assign(args.begin(), args.end());
+  NoteBlocked();
   UpdateReading();
 }
 
@@ -207,6 +208,7 @@ bool ClientConnection::RunPostponed() {
   const CommandEntry* entry = CommandIndex::Get().Find(args, &error);
   if (MustWait(*entry, args)) return false;
   postponed_.clear();
+  NoteBlocked();
   Run(*entry, args, postponed_bytes_, batch_us_);
   return true;
 }
@@ -261,7 +263,7 @@ void ClientConnection::Hand(const CommandEntry& entry, commands::Args args, size
   if (RunsAlone(entry, args)) alone_ = number;
   Caller caller = session_.caller();
   if ((entry.spec->flags & commands::kBlocking) != 0 && alone_ == number) {
-    caller.blocked = blocked_ = std::make_shared<commands::BlockedCall>();
+    caller.blocked = MakeBlockedCall();
   }
   if (ended_) StopWaiting();
   // Capture only two words, so that the callback does not allocate.

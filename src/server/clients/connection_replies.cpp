@@ -43,6 +43,7 @@ uint64_t ClientConnection::AddPlace(const CommandEntry& entry, commands::Args ar
     place.preview.Clear();
   }
   ++under_way_;
+  ++worker_.metrics().pending_replies;
   under_way_bytes_ += request_bytes;
   return number;
 }
@@ -62,9 +63,14 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   ORRERY_CHECK(!place.done);
   place.done = true;
   --under_way_;
+  --worker_.metrics().pending_replies;
   under_way_bytes_ -= place.request_bytes;
   if (alone_ == number) alone_.reset();
   const auto blocked = std::exchange(blocked_, nullptr);
+  if (blocked != nullptr) {
+    blocked->Observe(nullptr);
+    NoteBlocked();
+  }
   if (closed_) return worker_.OnAnswerForClosed(*this);
   if (blocked != nullptr && blocked->was_stopped()) {
     place.silent = true;

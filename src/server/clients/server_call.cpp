@@ -13,8 +13,7 @@ ReplyTicket ServerCall::Defer() {
 }
 
 const std::shared_ptr<commands::BlockedCall>& ServerCall::Unblockable() {
-  connection->blocked_ = std::make_shared<commands::BlockedCall>();
-  return connection->blocked_;
+  return connection->MakeBlockedCall();
 }
 
 void RunNested(Worker& worker, ClientConnection* client, Session& session, const CommandEntry& entry,

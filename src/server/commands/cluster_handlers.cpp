@@ -4,7 +4,6 @@
 
 #include "server/commands/cluster_map.h"
 #include "server/commands/handler_tools.h"
-#include "server/commands/info_data.h"
 
 namespace orrery::server {
 namespace {
@@ -18,9 +17,11 @@ uint64_t CurrentEpoch(const ClusterView& view) {
   return epoch;
 }
 
-std::string InfoText(const InfoData& data) {
-  const auto view = data.worker.node().View();
-  const auto slots = CoordinatedSlots(data.worker.node());
+std::string InfoText(Worker& worker) {
+  LoopFacts facts;
+  for (const auto& each : worker.state().workers) facts.Add(each->node().PublishedFacts());
+  const auto view = worker.node().View();
+  const auto slots = CoordinatedSlots(worker.node());
   uint32_t served = 0;
   for (const auto& [node, ranges] : slots) served += CountSlots(ranges);
   const uint32_t assigned = view->ring->members().empty() || view->awaits_meeting ? 0 : kSlotCount;
@@ -32,20 +33,11 @@ std::string InfoText(const InfoData& data) {
       "total_cluster_links_buffer_limit_exceeded:{}\r\n",
       IsServing(*view) ? "ok" : "fail", assigned, served, assigned - served, PresentMembers(*view).size(),
       slots.size(), CurrentEpoch(*view), self == nullptr ? 0 : ConfigEpoch(*self),
-      data.counter("frames_sent"), data.counter("frames_received"), data.counter("slow_links"));
+      facts.counter("frames_sent"), facts.counter("frames_received"), facts.counter("slow_links"));
 }
 
 void ClusterInfo(ServerCall& call) {
-  const ReplyTicket ticket = call.Defer();
-  const auto done = [ticket, &worker = call.worker,
-                     protocol = call.session().protocol](const std::vector<LoopFacts>& loops) {
-    InfoData data{worker};
-    for (const LoopFacts& facts : loops) AddFacts(facts, &data.facts);
-    ticket.Answer(
-        MakeReply(protocol, [&](resp::ReplyWriter& reply) { reply.Verbatim("txt", InfoText(data)); }));
-  };
-  call.worker.state().Gather<LoopFacts>(
-      call.worker, [](Worker& worker) { return worker.node().Facts(); }, done);
+  call.reply.Verbatim("txt", InfoText(call.worker));
 }
 
 void Nodes(ServerCall& call) {

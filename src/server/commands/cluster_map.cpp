@@ -85,17 +85,6 @@ const std::bitset<kSlotCount>& OwnSlotsCache::Get(const NodeAccess& node) {
   return slots_;
 }
 
-DatabasesFacts CountStoredKeys(const NodeAccess& node, const std::bitset<kSlotCount>& slots) {
-  DatabasesFacts databases;
-  node.VisitKeyCounts([&](SlotId slot, uint8_t db, const DatabaseFacts& counts) {
-    if (!slots[slot]) return;
-    databases.resize(std::max<size_t>(databases.size(), db + 1));
-    databases[db].keys += counts.keys;
-    databases[db].expires += counts.expires;
-  });
-  return databases;
-}
-
 std::vector<const membership::Member*> PresentMembers(const replication::ClusterView& view) {
   std::vector<const membership::Member*> present;
   for (const membership::Member& member : view.members) {

@@ -43,9 +43,6 @@ class OwnSlotsCache {
   std::bitset<kSlotCount> slots_;
 };
 
-/// Counts the keys that this node stores in these slots. Reads files. Any thread.
-DatabasesFacts CountStoredKeys(const NodeAccess& node, const std::bitset<kSlotCount>& slots);
-
 /// In Redis, config epochs order claims to slots. We report the version of the node's membership entry
 /// instead.
 inline uint64_t ConfigEpoch(const membership::Member& member) {

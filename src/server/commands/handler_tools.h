@@ -1,5 +1,7 @@
 #pragma once
 
+#include <sys/time.h>
+
 #include <functional>
 #include <optional>
 #include <span>
@@ -69,6 +71,10 @@ std::string MakeReply(resp::Protocol protocol, const Write& write) {
 
 /// Formats a size like INFO's *_human fields, for example "12.35M".
 std::string HumanBytes(uint64_t bytes);
+
+inline double SecondsOf(const timeval& time) {
+  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
+}
 
 /// Returns a / b, or 0 if b is 0.
 double Ratio(uint64_t a, uint64_t b);

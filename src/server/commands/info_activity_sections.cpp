@@ -1,8 +1,8 @@
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cmath>
 
-#include "server/commands/cluster_map.h"
 #include "server/commands/info_data.h"
 #include "server/follow/following.h"
 
@@ -15,6 +15,14 @@ double KiloBytes(double bytes) {
   return bytes / 1024;
 }
 
+template <typename NamedNumbers>
+std::string LinesOf(const NamedNumbers& numbers) {
+  std::string text;
+  for (const auto& [name, value] : numbers)
+    text.append(name).append(":").append(std::to_string(value)).append("\r\n");
+  return text;
+}
+
 }  // namespace
 
 // Redis's fields in Redis's order, then ours. Evictions, forks, defragmentation and client tracking do not
@@ -23,7 +31,7 @@ std::string InfoStats(const InfoData& data) {
   const LoopMetrics& metrics = data.metrics;
   const ActivityFacts& activity = data.activity;
   uint64_t errors = 0;
-  for (const auto& [word, count] : metrics.errors) errors += count;
+  for (const auto& [word, count] : metrics.errors()) errors += count;
   const bool threaded = data.worker.state().workers.size() > 1;
   std::string text = fmt::format(
       "total_connections_received:{}\r\ntotal_commands_processed:{}\r\ninstantaneous_ops_per_sec:{}\r\n"
@@ -33,11 +41,12 @@ std::string InfoStats(const InfoData& data) {
       "instantaneous_input_repl_kbps:{:.2f}\r\ninstantaneous_output_repl_kbps:{:.2f}\r\nrejected_connections:"
       "{}\r\n"
       "sync_full:{}\r\nsync_partial_ok:{}\r\nsync_partial_err:0\r\nexpired_keys:{}\r\n",
-      metrics.connections_received, metrics.commands, std::llround(metrics.commands_rate),
-      metrics.net_input_bytes, metrics.net_output_bytes, activity.peer_bytes_received,
-      activity.peer_bytes_sent, KiloBytes(metrics.input_rate), KiloBytes(metrics.output_rate),
-      KiloBytes(metrics.peer_input_rate), KiloBytes(metrics.peer_output_rate), metrics.connections_rejected,
-      activity.merges, activity.repairs, activity.keyspace.expired);
+      metrics.connections_received, metrics.commands,
+      std::llround(static_cast<double>(metrics.commands_rate)), metrics.net_input_bytes,
+      metrics.net_output_bytes, activity.peer_bytes_received, activity.peer_bytes_sent,
+      KiloBytes(metrics.input_rate), KiloBytes(metrics.output_rate), KiloBytes(metrics.peer_input_rate),
+      KiloBytes(metrics.peer_output_rate), metrics.connections_rejected, activity.merges, activity.repairs,
+      activity.keyspace.expired);
   const auto topics = [&](TopicKind kind) {
     return data.worker.bus().interests().CountTopics(kind, SubscribersSeenBy(data.face));
   };
@@ -61,15 +70,16 @@ std::string InfoStats(const InfoData& data) {
       "reply_buffer_shrinks:0\r\nreply_buffer_expands:0\r\nclient_query_buffer_limit_disconnections:{}\r\n"
       "client_output_buffer_limit_disconnections:{}\r\nclient_timeout_disconnections:{}\r\npending_replies:{}"
       "\r\n",
-      errors, metrics.reads, metrics.writes, threaded ? metrics.reads : 0, threaded ? metrics.writes : 0,
-      metrics.query_limit_closed, metrics.output_limit_closed, metrics.timed_out, metrics.pending_replies);
+      errors, metrics.reads, metrics.writes, threaded ? metrics.reads : Counter(),
+      threaded ? metrics.writes : Counter(), metrics.query_limit_closed, metrics.output_limit_closed,
+      metrics.timed_out, metrics.pending_replies);
   return text;
 }
 
 /// In Redis terms, a node is a master unless the cluster follows a source. The Cluster and Dynamo sections
 /// describe its peers.
 std::string InfoReplication(const InfoData& data) {
-  ReplicaInfo info{"role:master\r\n", data.worker.state().run_id, data.counter("events_applied")};
+  ReplicaInfo info{"role:master\r\n", data.worker.state().run_id, data.facts.counter("events_applied")};
   if (data.worker.following().is_active()) info = DescribeReplica(data.worker);
   return fmt::format(
       "{}connected_slaves:0\r\nmaster_failover_state:no-failover\r\nmaster_replid:{}\r\nmaster_"
@@ -83,7 +93,8 @@ std::string InfoReplication(const InfoData& data) {
 std::string InfoCommandStats(const InfoData& data) {
   std::string text;
   for (const CommandEntry& entry : CommandIndex::Get().entries()) {
-    const CommandStats& stats = data.metrics.commands_by_id[entry.id];
+    CommandStats stats;
+    for (const auto& worker : data.worker.state().workers) stats.AddCounts(worker->metrics().stats(entry.id));
     if (stats.calls == 0 && stats.rejected == 0 && stats.failed == 0) continue;
     const double per_call =
         stats.calls == 0 ? 0 : static_cast<double>(stats.usec) / static_cast<double>(stats.calls);
@@ -96,7 +107,7 @@ std::string InfoCommandStats(const InfoData& data) {
 
 std::string InfoErrorStats(const InfoData& data) {
   std::string text;
-  for (const auto& [word, count] : data.metrics.errors)
+  for (const auto& [word, count] : data.metrics.errors())
     text += fmt::format("errorstat_{}:count={}\r\n", word, count);
   return text;
 }
@@ -104,7 +115,9 @@ std::string InfoErrorStats(const InfoData& data) {
 std::string InfoLatencyStats(const InfoData& data) {
   std::string text;
   for (const CommandEntry& entry : CommandIndex::Get().entries()) {
-    const Histogram& latency = data.metrics.commands_by_id[entry.id].latency;
+    Histogram latency;
+    for (const auto& worker : data.worker.state().workers)
+      latency.Merge(worker->metrics().stats(entry.id).latency);
     if (latency.count() == 0) continue;
     std::string percentiles;
     for (double percent : data.worker.config().latency_percentiles) {
@@ -118,12 +131,12 @@ std::string InfoLatencyStats(const InfoData& data) {
 
 // A standalone Redis shows all keys. INFO must never wait for peers, so we extrapolate from the stored slots.
 std::string InfoKeyspace(const InfoData& data) {
-  const NodeAccess& node = data.worker.node();
-  const uint64_t slots = data.face == Face::kStandalone ? HomeCounts(node)[node.View()->self] : kSlotCount;
+  const types::KeyTotals totals = CountNodeKeys(data.worker.state(), data.face);
+  const uint64_t slots = data.face == Face::kStandalone ? totals.slots : kSlotCount;
   const auto shown = [slots](uint64_t count) { return slots == 0 ? count : count * kSlotCount / slots; };
   std::string text;
-  for (size_t db = 0; db < data.files.databases.size(); ++db) {
-    const DatabaseFacts& facts = data.files.databases[db];
+  for (size_t db = 0; db < totals.databases.size(); ++db) {
+    const types::KeyCounts& facts = totals.databases[db];
     if (facts.keys > 0)
       text +=
           fmt::format("db{}:keys={},expires={},avg_ttl=0\r\n", db, shown(facts.keys), shown(facts.expires));
@@ -172,14 +185,15 @@ std::string InfoDynamo(const InfoData& data) {
       hint_bytes, data.facts.links.size(), data.facts.backlog_bytes);
   text += fmt::format("awaits_cluster:{:d}\r\nforeign_nodes:{}\r\n", view->awaits_meeting,
                       view->foreign_nodes.size());
-  for (const auto& [name, value] : data.facts.counters) text += fmt::format("{}:{}\r\n", name, value);
-  return text;
+  auto counters = data.facts.counters;
+  std::ranges::sort(counters);
+  return text + LinesOf(counters);
 }
 
 std::string InfoRocksdb(const InfoData& data) {
-  std::string text;
-  for (const auto& [name, value] : data.files.store) text += fmt::format("{}:{}\r\n", name, value);
-  return text;
+  std::map<std::string, uint64_t> numbers = data.worker.node().StoreCounters();
+  numbers.insert(data.files.store.begin(), data.files.store.end());  // keeps those that are there
+  return LinesOf(numbers);
 }
 
 }  // namespace orrery::server

@@ -1,58 +1,29 @@
 #pragma once
 
-#include <sys/time.h>
-
-#include <functional>
-#include <map>
-#include <set>
 #include <string>
-#include <string_view>
-#include <vector>
 
 #include "server/metrics/metrics.h"
+#include "server/metrics/sampler.h"
 #include "server/node/node_access.h"
-#include "server/process/memory_facts.h"
 #include "server/worker.h"
 
 namespace orrery::server {
 
-struct CpuTimes {
-  timeval system{};
-  timeval user{};
-};
-
-/// Facts that come from files. Loops must not block on reading them.
-struct FileFacts {
-  MemoryFacts memory{};
-  std::map<std::string, uint64_t> store{};  ///< NodeAccess::StoreProperties()
-  DatabasesFacts databases{};
-};
-using KeyCounters = std::vector<std::function<DatabasesFacts()>>;  ///< one per loop
-FileFacts ReadFileFacts(const NodeAccess& node, const KeyCounters& key_counters);
-
-/// The input for INFO: totals over all loops, and node-wide state.
+/// The input for INFO: totals over all loops, and node-wide state. It comes from memory alone. Nothing here
+/// waits for another loop, or takes longer with more keys or clients.
 struct InfoData {
-  Worker& worker;
-  LoopMetrics metrics{};
-  LoopFacts facts{};
-  ActivityFacts activity{};
-  CpuTimes first_loop{};
-  FileFacts files{};
-  Face face = Face::kShared;
+  InfoData(Worker& asking, Face asking_face);
 
-  uint64_t counter(const std::string& name) const {
-    const auto found = facts.counters.find(name);
-    return found == facts.counters.end() ? 0 : found->second;
-  }
+  Worker& worker;
+  const Face face;
+  LoopMetrics metrics;
+  LoopFacts facts;
+  ActivityFacts activity;
+  FileFacts files;
 };
 
-/// Adds another loop's facts to the sum.
-void AddFacts(const LoopFacts& other, LoopFacts* sum);
-
-/// Which sections the arguments of INFO ask for: names, or default, all, everything.
-std::set<std::string> ChosenSections(commands::Args names);
-/// The text of the sections, in their fixed order.
-std::string WriteInfo(const InfoData& data, const std::set<std::string>& sections);
+/// The keys that this node reports as its own on that face.
+types::KeyTotals CountNodeKeys(const ServerState& state, Face face);
 
 // Each returns one section without its title, as "name:value\r\n" lines.
 std::string InfoServer(const InfoData& data);

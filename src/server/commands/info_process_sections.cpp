@@ -36,9 +36,6 @@ std::string_view SupervisedName(Supervised supervised) {
 uint64_t Minus(uint64_t a, uint64_t b) {
   return a - std::min(a, b);
 }
-double Seconds(const timeval& time) {
-  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
-}
 
 std::string ScriptMemory(const InfoData& data) {
   const ScriptRegistry::Totals code = data.worker.scripts().Count();
@@ -87,16 +84,14 @@ std::string InfoClients(const InfoData& data) {
       "\r\n"
       "client_recent_max_output_buffer:{}\r\nblocked_clients:{}\r\ntracking_clients:{}\r\nclients_in_timeout_"
       "table:0\r\n",
-      data.metrics.connections_now, data.facts.links.size(), data.worker.config().maxclients,
+      data.worker.state().client_count.load(), data.facts.links.size(), data.worker.config().maxclients,
       data.metrics.input_buffer_max, data.metrics.output_buffer_max, data.metrics.blocked_clients,
       data.metrics.tracking_clients);
 }
 
 std::string InfoMemory(const InfoData& data) {
   const MemoryFacts& memory = data.files.memory;
-  auto& peak_memory = data.worker.state().peak_memory_bytes;
-  peak_memory = std::max(peak_memory.load(), memory.allocated);
-  const uint64_t peak = peak_memory;
+  const uint64_t peak = data.worker.state().sampler.peak_bytes();
   const uint64_t startup = data.worker.state().startup_memory_bytes;
   const uint64_t clients = data.metrics.input_buffer_bytes + data.metrics.output_buffer_bytes;
   uint64_t links = 0;
@@ -165,6 +160,7 @@ std::string InfoPersistence(const InfoData& data) {
 }
 
 std::string InfoCpu(const InfoData& data) {
+  const LoopMetrics& first_loop = data.worker.state().workers.front()->metrics();
   rusage self{};
   rusage children{};
   getrusage(RUSAGE_SELF, &self);
@@ -173,8 +169,8 @@ std::string InfoCpu(const InfoData& data) {
       "used_cpu_sys:{:.6f}\r\nused_cpu_user:{:.6f}\r\nused_cpu_sys_children:{:.6f}\r\nused_cpu_user_children:"
       "{:.6f}\r\n"
       "used_cpu_sys_main_thread:{:.6f}\r\nused_cpu_user_main_thread:{:.6f}\r\n",
-      Seconds(self.ru_stime), Seconds(self.ru_utime), Seconds(children.ru_stime), Seconds(children.ru_utime),
-      Seconds(data.first_loop.system), Seconds(data.first_loop.user));
+      SecondsOf(self.ru_stime), SecondsOf(self.ru_utime), SecondsOf(children.ru_stime),
+      SecondsOf(children.ru_utime), first_loop.system_seconds, first_loop.user_seconds);
 }
 
 std::string InfoModules(const InfoData&) {

@@ -27,7 +27,6 @@ struct MemoryPicture {
 struct LoopMemory {
   uint64_t client_bytes = 0;
   LoopFacts facts;
-  std::function<DatabasesFacts()> key_counter;
 };
 
 double Percent(uint64_t a, uint64_t b) {
@@ -39,12 +38,10 @@ uint64_t StoreBytes(const std::map<std::string, uint64_t>& store, std::string_vi
   return found == store.end() ? 0 : found->second;
 }
 
-MemoryPicture MakePicture(Worker& worker, const std::vector<LoopMemory>& loops, FileFacts files) {
+MemoryPicture MakePicture(Worker& worker, Face face, const std::vector<LoopMemory>& loops, FileFacts files) {
   MemoryPicture picture;
   picture.files = std::move(files);
-  auto& peak = worker.state().peak_memory_bytes;
-  peak = std::max(peak.load(), picture.files.memory.allocated);
-  picture.peak = peak;
+  picture.peak = worker.state().sampler.peak_bytes();
   picture.code = worker.scripts().Count();
   picture.startup = worker.state().startup_memory_bytes;
   for (const LoopMemory& part : loops) {
@@ -52,8 +49,9 @@ MemoryPicture MakePicture(Worker& worker, const std::vector<LoopMemory>& loops, 
     picture.backlog_bytes += part.facts.backlog_bytes;
     for (const LinkFacts& link : part.facts.links) picture.link_bytes += link.queued_bytes;
   }
-  for (size_t db = 0; db < picture.files.databases.size(); ++db) {
-    const uint64_t keys = picture.files.databases[db].keys;
+  const types::KeyTotals totals = CountNodeKeys(worker.state(), face);
+  for (size_t db = 0; db < totals.databases.size(); ++db) {
+    const uint64_t keys = totals.databases[db].keys;
     picture.keys += keys;
     if (keys > 0) picture.databases.insert(db);
   }
@@ -63,18 +61,16 @@ MemoryPicture MakePicture(Worker& worker, const std::vector<LoopMemory>& loops, 
 void GatherPicture(ServerCall& call, std::function<void(const MemoryPicture&, resp::ReplyWriter&)> write) {
   const ReplyTicket ticket = call.Defer();
   const auto ask = [](Worker& worker) {
-    const LoopMetrics metrics = worker.SnapshotMetrics();
-    return LoopMemory{metrics.input_buffer_bytes + metrics.output_buffer_bytes, worker.node().Facts(),
-                      worker.node().KeyCounter()};
+    worker.MeasureBuffers();
+    const LoopMetrics& metrics = worker.metrics();
+    return LoopMemory{metrics.input_buffer_bytes + metrics.output_buffer_bytes, worker.node().Facts()};
   };
-  const auto done = [ticket, write, &worker = call.worker,
+  const auto done = [ticket, write, &worker = call.worker, face = call.session().face,
                      protocol = call.session().protocol](const std::vector<LoopMemory>& loops) {
-    KeyCounters counters;
-    for (const LoopMemory& part : loops) counters.push_back(part.key_counter);
     worker.state().ReadAside<FileFacts>(
-        worker, [&node = worker.node(), counters] { return ReadFileFacts(node, counters); },
-        [ticket, write, &worker, protocol, loops](FileFacts files) {
-          const MemoryPicture picture = MakePicture(worker, loops, std::move(files));
+        worker, [&worker] { return worker.state().sampler.Read(worker.node()); },
+        [ticket, write, &worker, face, protocol, loops](FileFacts files) {
+          const MemoryPicture picture = MakePicture(worker, face, loops, std::move(files));
           ticket.Answer(MakeReply(protocol, [&](resp::ReplyWriter& reply) { write(picture, reply); }));
         });
   };

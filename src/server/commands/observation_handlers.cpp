@@ -108,25 +108,20 @@ void WriteHistogram(const CommandEntry& entry, const CommandStats& stats, resp::
 
 void LatencyHistogram(ServerCall& call) {
   const std::vector<std::string> names(call.args.begin() + 2, call.args.end());
-  const ReplyTicket ticket = call.Defer();
-  const auto done = [ticket, names,
-                     protocol = call.session().protocol](const std::vector<LoopMetrics>& loops) {
-    LoopMetrics total;
-    for (const LoopMetrics& metrics : loops) total.Merge(metrics);
-    ticket.Answer(MakeReply(protocol, [&](resp::ReplyWriter& reply) {
-      const size_t start = reply.Position();
-      size_t count = 0;
-      for (const CommandEntry& entry : CommandIndex::Get().entries()) {
-        const CommandStats& stats = total.stats(entry.id);
-        if (stats.latency.count() == 0 || !IsAskedFor(names, entry.full_name)) continue;
-        WriteHistogram(entry, stats, reply);
-        ++count;
-      }
-      reply.InsertMap(start, count);
-    }));
-  };
-  call.worker.state().Gather<LoopMetrics>(
-      call.worker, [](Worker& worker) { return worker.SnapshotMetrics(); }, done);
+  const size_t start = call.reply.Position();
+  size_t count = 0;
+  for (const CommandEntry& entry : CommandIndex::Get().entries()) {
+    if (!IsAskedFor(names, entry.full_name)) continue;
+    CommandStats stats;
+    for (const auto& worker : call.worker.state().workers) {
+      stats.AddCounts(worker->metrics().stats(entry.id));
+      stats.latency.Merge(worker->metrics().stats(entry.id).latency);
+    }
+    if (stats.latency.count() == 0) continue;
+    WriteHistogram(entry, stats, call.reply);
+    ++count;
+  }
+  call.reply.InsertMap(start, count);
 }
 
 constexpr ServerCommand kObservationHandlers[] = {

@@ -7,7 +7,6 @@
 #include "orrery/replication/transfer_progress.h"
 #include "server/commands/cluster_map.h"
 #include "server/commands/handler_tools.h"
-#include "server/commands/info_data.h"
 
 namespace orrery::server {
 namespace {
@@ -171,7 +170,7 @@ void GatherFacts(ServerCall& call, std::function<void(Worker&, const LoopFacts&,
   const auto done = [ticket, write, &worker = call.worker,
                      protocol = call.session().protocol](const std::vector<LoopFacts>& loops) {
     LoopFacts sum;
-    for (const LoopFacts& facts : loops) AddFacts(facts, &sum);
+    for (const LoopFacts& facts : loops) sum.Add(facts);
     ticket.Answer(MakeReply(protocol, [&](resp::ReplyWriter& reply) { write(worker, sum, reply); }));
   };
   call.worker.state().Gather<LoopFacts>(
@@ -192,14 +191,9 @@ void Hints(ServerCall& call) {
   });
 }
 
-uint64_t CounterOf(const LoopFacts& sum, const char* name) {
-  const auto counter = sum.counters.find(name);
-  return counter == sum.counters.end() ? 0 : counter->second;
-}
-
 /// Describes the progress of the operation. Empty if there is none.
 std::string Progress(const std::string& what, const LoopFacts& sum) {
-  const auto counter = [&](const char* name) { return CounterOf(sum, (what + name).c_str()); };
+  const auto counter = [&](const char* name) { return sum.counter(what + name); };
   const replication::TransferProgress::Facts facts{counter("_seats_done"),       counter("_seats_left"),
                                                    counter("_bytes_done"),       counter("_bytes_left"),
                                                    counter("_seats_per_second"), counter("_bytes_per_second"),
@@ -239,9 +233,9 @@ std::string StatusText(Worker& worker, const LoopFacts& sum) {
   text += fmt::format(
       "moving: waiting={} under-way={} taken={} to-give={} given={} to-drop={} dropped={} copied-bytes={} "
       "given-bytes={}\n",
-      CounterOf(sum, "seats_waiting"), CounterOf(sum, "seats_under_way"), CounterOf(sum, "seats_taken"),
-      CounterOf(sum, "seats_to_give"), CounterOf(sum, "seats_given"), CounterOf(sum, "slots_to_drop"),
-      CounterOf(sum, "slots_dropped"), CounterOf(sum, "copied_bytes"), CounterOf(sum, "given_bytes"));
+      sum.counter("seats_waiting"), sum.counter("seats_under_way"), sum.counter("seats_taken"),
+      sum.counter("seats_to_give"), sum.counter("seats_given"), sum.counter("slots_to_drop"),
+      sum.counter("slots_dropped"), sum.counter("copied_bytes"), sum.counter("given_bytes"));
   return text + Progress("taking", sum) + Progress("giving", sum);
 }
 

@@ -60,7 +60,8 @@ Result<SlotStatsQuery> ParseOrderBy(const ServerCall& call) {
 void WriteSlotStats(const NodeAccess& node, const std::bitset<kSlotCount>& own, const SlotStatsQuery& query,
                     resp::ReplyWriter& reply) {
   std::vector<uint64_t> keys(kSlotCount);
-  node.VisitKeyCounts([&](SlotId slot, uint8_t, const DatabaseFacts& counts) { keys[slot] += counts.keys; });
+  node.VisitKeyCounts(
+      [&](SlotId slot, uint8_t, const types::KeyCounts& counts) { keys[slot] += counts.keys; });
   std::vector<SlotId> slots;
   for (size_t slot = query.first; slot <= query.last; ++slot) {
     if (own[slot]) slots.push_back(static_cast<SlotId>(slot));

@@ -22,11 +22,26 @@ uint64_t Histogram::BoundOf(size_t bucket) {
   return ((kSteps + (bucket & (kSteps - 1)) + 1) << shift) - 1;
 }
 
-void Histogram::Merge(const Histogram& other) {
-  if (other.count_ == 0) return;
+void Histogram::Use(size_t buckets) {
   if (counts_.empty()) counts_.resize(kBuckets);
-  for (size_t i = 0; i < kBuckets; ++i) counts_[i] += other.counts_[i];
-  count_ += other.count_;
+  used_ = buckets;
+}
+
+void Histogram::Merge(const Histogram& other) {
+  const size_t buckets = other.used_;
+  if (buckets > used_) Use(buckets);
+  uint64_t added = 0;  // other.count_ may be ahead of its buckets, or behind
+  for (size_t i = 0; i < buckets; ++i) {
+    const uint64_t samples = other.counts_[i];
+    counts_[i] += samples;
+    added += samples;
+  }
+  count_ += added;
+}
+
+void Histogram::Clear() {
+  for (Counter& samples : counts_) samples = 0;
+  count_ = 0;
 }
 
 uint64_t Histogram::Percentile(double percent) const {

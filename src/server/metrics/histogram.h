@@ -1,23 +1,28 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
 #include <vector>
 
+#include "server/metrics/figure.h"
+
 namespace orrery::server {
 
 /// Counts samples in 8 buckets per power of two, so a percentile is at most one eighth too high. The range
-/// covers about an hour in microseconds. Add costs one increment. Each loop has its own histograms, which can
-/// be copied and summed.
+/// covers about an hour in microseconds. Add costs one increment. One thread changes a histogram, and any
+/// thread may merge it into its own.
 class Histogram {
  public:
   void Add(uint64_t value) {
-    if (counts_.empty()) counts_.resize(kBuckets);
-    ++counts_[BucketOf(value)];
+    const size_t bucket = BucketOf(value);
+    if (bucket >= used_) Use(bucket + 1);
+    ++counts_[bucket];
     ++count_;
   }
   void Merge(const Histogram& other);
+  void Clear();
 
   uint64_t count() const { return count_; }
   /// The smallest bucket bound that `percent` of the samples do not exceed; 0 without samples.
@@ -33,8 +38,11 @@ class Histogram {
   /// The greatest value of the bucket.
   static uint64_t BoundOf(size_t bucket);
 
-  std::vector<uint64_t> counts_;  ///< empty until the first sample
-  uint64_t count_ = 0;
+  void Use(size_t buckets);
+
+  std::vector<Counter> counts_;   ///< allocated once, before used_ leaves 0
+  std::atomic<size_t> used_ = 0;  ///< the later buckets are empty
+  Counter count_;
 };
 
 }  // namespace orrery::server

@@ -60,8 +60,14 @@ class Access final : public NodeAccess {
         });
   }
 
-  LoopFacts Facts() const override { return GatherFacts(&loop_); }
-  std::function<DatabasesFacts()> KeyCounter() const override { return MakeKeyCounter(&loop_); }
+  LoopFacts Facts() const override {
+    loop_.board().Measure();
+    return PublishedFacts();
+  }
+  LoopFacts PublishedFacts() const override { return loop_.board().facts(); }
+  types::KeyTotals CountKeys(types::SlotShare share) const override {
+    return loop_.board().census().Totals(share);
+  }
   SlotFacts DescribeSlot(SlotId slot) const override { return GatherSlotFacts(&loop_, slot); }
 
   Digest SlotDigest(SlotId slot) const override {
@@ -80,12 +86,13 @@ class Access final : public NodeAccess {
     return loop_.shared().database->Properties();
   }
 
+  std::map<std::string, uint64_t> StoreCounters() const override {
+    return loop_.shared().database->ShardProperties();
+  }
+
   void VisitKeyCounts(const KeyCountVisitor& visit) const override {
     const auto snapshot = loop_.shared().database->TakeSnapshot();
-    types::VisitCounts(snapshot->Scan(storage::Table::kCounts, "").get(),
-                       [&](SlotId slot, uint8_t db, const types::KeyCounts& counts) {
-                         visit(slot, db, {counts.keys, counts.expires});
-                       });
+    types::VisitCounts(snapshot->Scan(storage::Table::kCounts, "").get(), visit);
   }
 
   void Checkpoint(std::function<void(Status)> done) override {
@@ -107,19 +114,8 @@ class Access final : public NodeAccess {
   Status FlushStore() override { return loop_.shared().database->Flush(); }
   void SetActiveExpiry(bool active) override { loop_.shard().SetActiveExpiry(active); }
 
-  ActivityFacts Activity() const override {
-    ActivityFacts facts = Counted();
-    facts.peer_bytes_received -= at_reset_.peer_bytes_received;
-    facts.peer_bytes_sent -= at_reset_.peer_bytes_sent;
-    facts.merges -= at_reset_.merges;
-    facts.repairs -= at_reset_.repairs;
-    return facts;
-  }
-
-  void ResetCounts() override {
-    loop_.executor().ResetCounts();
-    at_reset_ = Counted();
-  }
+  ActivityFacts Activity() const override { return loop_.board().activity(); }
+  void ResetCounts() override { loop_.board().ResetActivity(); }
 
   void OnConfig(const ConfigPtr& config) override {
     loop_.OnConfig(*config);
@@ -139,13 +135,6 @@ class Access final : public NodeAccess {
         if (*alive) std::exchange(*callback, nullptr)(status);
       });
     };
-  }
-
-  ActivityFacts Counted() const {
-    const runtime::PeerTransportStats& links = loop_.transport().stats();
-    const replication::ShardStats& stats = loop_.shard().stats();
-    return {loop_.executor().counts(), links.bytes_received, links.bytes_sent, stats.merges_done,
-            stats.reads_repaired};
   }
 
   // On the first loop.
@@ -174,7 +163,6 @@ class Access final : public NodeAccess {
 
   NodeLoop& loop_;
   std::thread checkpoint_;
-  ActivityFacts at_reset_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

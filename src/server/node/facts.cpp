@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <bitset>
-#include <memory>
 #include <string>
 
 #include "orrery/causality/context.h"
@@ -11,45 +10,62 @@
 namespace orrery::server {
 namespace {
 
-std::map<std::string, uint64_t> CountersOf(const replication::ShardStats& stats) {
-  return {{"events_made", stats.events_made},
-          {"events_applied", stats.events_applied},
-          {"events_duplicate", stats.events_duplicate},
-          {"events_early", stats.events_early},
-          {"probes_sent", stats.probes_sent},
-          {"probes_joined", stats.probes_joined},
-          {"probes_spared", stats.probes_spared},
-          {"reads_repaired", stats.reads_repaired},
-          {"hints_stored", stats.hints_stored},
-          {"hints_delivered", stats.hints_delivered},
-          {"hints_refused", stats.hints_refused},
-          {"merges_done", stats.merges_done},
-          {"merge_rows", stats.merge_rows},
-          {"merge_rows_equal", stats.merge_rows_equal},
-          {"merge_bytes", stats.merge_bytes},
-          {"lives_closed", stats.incarnations_pruned},
-          {"digest_mismatches", stats.digest_mismatches},
-          {"corrupt_slots", stats.corrupt_slots},
-          {"repaired_slots", stats.repaired_slots},
-          {"bad_frames", stats.bad_frames},
-          {"unknown_messages", stats.unknown_messages},
-          {"clock_refused", stats.clock_refused},
-          {"replies_bound", stats.replies_held},
-          {"requests_forwarded", stats.forwarded},
-          {"requests_relayed", stats.relayed},
-          {"requests_handed_over", stats.handed_over},
-          {"unknown_outcomes", stats.unknown_outcomes},
-          {"transactions", stats.transactions},
-          {"transaction_restarts", stats.transaction_restarts},
-          {"holds_abandoned", stats.holds_abandoned},
-          {"no_replicas", stats.no_replicas},
-          {"cluster_down", stats.cluster_down},
-          {"seats_taken", stats.placements_taken},
-          {"seats_given", stats.placements_given},
-          {"slots_dropped", stats.slots_dropped},
-          {"seats_claimed", stats.placements_claimed},
-          {"copied_bytes", stats.copied_bytes},
-          {"given_bytes", stats.given_bytes}};
+// While slots move, their homes change all the time. Sorting the keys into shares visits every slot.
+constexpr uint64_t kSharesIntervalUs = 50'000;
+
+void WriteCounters(NodeLoop& loop, LoopFacts* facts) {
+  replication::Shard& shard = loop.shard();
+  const replication::ShardStats& stats = shard.stats();
+  const runtime::PeerTransportStats& links = loop.transport().stats();
+  facts->counters = {{"events_made", stats.events_made},
+                     {"events_applied", stats.events_applied},
+                     {"events_duplicate", stats.events_duplicate},
+                     {"events_early", stats.events_early},
+                     {"probes_sent", stats.probes_sent},
+                     {"probes_joined", stats.probes_joined},
+                     {"probes_spared", stats.probes_spared},
+                     {"reads_repaired", stats.reads_repaired},
+                     {"hints_stored", stats.hints_stored},
+                     {"hints_delivered", stats.hints_delivered},
+                     {"hints_refused", stats.hints_refused},
+                     {"merges_done", stats.merges_done},
+                     {"merge_rows", stats.merge_rows},
+                     {"merge_rows_equal", stats.merge_rows_equal},
+                     {"merge_bytes", stats.merge_bytes},
+                     {"lives_closed", stats.incarnations_pruned},
+                     {"digest_mismatches", stats.digest_mismatches},
+                     {"corrupt_slots", stats.corrupt_slots},
+                     {"repaired_slots", stats.repaired_slots},
+                     {"bad_frames", stats.bad_frames},
+                     {"unknown_messages", stats.unknown_messages},
+                     {"clock_refused", stats.clock_refused},
+                     {"replies_bound", stats.replies_held},
+                     {"requests_forwarded", stats.forwarded},
+                     {"requests_relayed", stats.relayed},
+                     {"requests_handed_over", stats.handed_over},
+                     {"unknown_outcomes", stats.unknown_outcomes},
+                     {"transactions", stats.transactions},
+                     {"transaction_restarts", stats.transaction_restarts},
+                     {"holds_abandoned", stats.holds_abandoned},
+                     {"no_replicas", stats.no_replicas},
+                     {"cluster_down", stats.cluster_down},
+                     {"seats_taken", stats.placements_taken},
+                     {"seats_given", stats.placements_given},
+                     {"slots_dropped", stats.slots_dropped},
+                     {"seats_claimed", stats.placements_claimed},
+                     {"copied_bytes", stats.copied_bytes},
+                     {"given_bytes", stats.given_bytes},
+                     {"frames_sent", links.frames_sent},
+                     {"frames_received", links.frames_received},
+                     {"slow_links", links.slow_links},
+                     {"transaction_holds", shard.held_slots()},
+                     {"commit_records", shard.commit_records()},
+                     {"commands_redirected", loop.redirected()},
+                     {"seats_waiting", shard.transfer_target().waiting()},
+                     {"seats_under_way", shard.transfer_target().under_way()},
+                     {"seats_to_give", shard.transfer_source().to_give()},
+                     {"slots_to_drop", shard.transfer_source().leftovers()},
+                     {"transfer_slices_per_second", shard.context().pace.slices_per_second()}};
 }
 
 std::string ClockText(const causality::SlotClock& clock) {
@@ -58,73 +74,140 @@ std::string ClockText(const causality::SlotClock& clock) {
   return text.substr(0, text.rfind('~'));
 }
 
-void AddProgress(const std::string& prefix, const replication::TransferProgress::Facts& progress,
-                 LoopFacts* facts) {
-  facts->counters[prefix + "_seats_done"] = progress.placements_done;
-  facts->counters[prefix + "_seats_left"] = progress.placements_left;
-  facts->counters[prefix + "_bytes_done"] = progress.bytes_done;
-  facts->counters[prefix + "_bytes_left"] = progress.bytes_left;
-  facts->counters[prefix + "_seats_per_second"] = progress.placements_per_second;
-  facts->counters[prefix + "_bytes_per_second"] = progress.bytes_per_second;
-  facts->counters[prefix + "_seconds_left"] = progress.seconds_left;
-}
-
-void AddSlots(NodeLoop* loop, LoopFacts* facts) {
-  const auto& context = loop->shard().context();
-  for (SlotId slot : loop->shard().slots().known()) {
-    if (!context.IsHome(slot)) continue;
-    const auto* replica = loop->shard().slots().Find(slot);
-    if (replica == nullptr) continue;
-    ++facts->slots_held;
-    if (!loop->shard().catch_up().Merging(slot)) ++facts->slots_in_service;
-    facts->rows += replica->row_count();
-  }
+void AddProgress(const NodeShared& shared, LoopFacts* facts) {
+  const replication::TransferProgress::Facts& taking = shared.taking.facts();
+  const replication::TransferProgress::Facts& giving = shared.giving.facts();
+  facts->counters.insert(facts->counters.end(), {{"taking_seats_done", taking.placements_done},
+                                                 {"taking_seats_left", taking.placements_left},
+                                                 {"taking_bytes_done", taking.bytes_done},
+                                                 {"taking_bytes_left", taking.bytes_left},
+                                                 {"taking_seats_per_second", taking.placements_per_second},
+                                                 {"taking_bytes_per_second", taking.bytes_per_second},
+                                                 {"taking_seconds_left", taking.seconds_left},
+                                                 {"giving_seats_done", giving.placements_done},
+                                                 {"giving_seats_left", giving.placements_left},
+                                                 {"giving_bytes_done", giving.bytes_done},
+                                                 {"giving_bytes_left", giving.bytes_left},
+                                                 {"giving_seats_per_second", giving.placements_per_second},
+                                                 {"giving_bytes_per_second", giving.bytes_per_second},
+                                                 {"giving_seconds_left", giving.seconds_left}});
 }
 
 }  // namespace
 
-LoopFacts GatherFacts(NodeLoop* loop) {
-  LoopFacts facts;
-  AddSlots(loop, &facts);
-  for (const auto& [home, totals] : loop->shard().hints().totals()) {
-    facts.hints.push_back({home, totals.count, totals.bytes});
+// A slot whose counts cannot be read gets new ones when it is repaired.
+void FactBoard::LoadKeyCounts() {
+  const size_t loops = loop_.shared().loops.size();
+  types::VisitCounts(loop_.store().Scan(storage::Table::kCounts, "").get(),
+                     [&](SlotId slot, auto db, const types::KeyCounts& counts) {
+                       if (slot < kSlotCount && slot % loops == loop_.index()) census_.Set(slot, db, counts);
+                     });
+}
+
+void FactBoard::Publish() {
+  if (are_links_stale_) MeasureLinks();
+  UpdateShares();
+  replication::Shard& shard = loop_.shard();
+  published_events_ = shard.stats().events_made;
+  const std::lock_guard lock(mutex_);
+  activity_ = ActivitySinceReset();
+  WriteCounters(loop_, &facts_);
+  if (loop_.index() == 0) AddProgress(loop_.shared(), &facts_);
+  facts_.hints.clear();
+  for (const auto& [home, totals] : shard.hints().totals())
+    facts_.hints.push_back({home, totals.count, totals.bytes});
+  facts_.backlog_bytes = shard.slots().backlog_bytes();
+  facts_.writes_stopped = shard.failed();
+  facts_.writes_stopped_reason = shard.disk_error();
+}
+
+// The replies to the writes of a turn leave together, so only the first of them pays in full.
+void FactBoard::PublishForReply() {
+  if (published_events_ != loop_.shard().stats().events_made) return Publish();
+  const std::lock_guard lock(mutex_);
+  activity_.keyspace = loop_.executor().counts();
+}
+
+void FactBoard::Measure() {
+  replication::Shard& shard = loop_.shard();
+  uint64_t held = 0, in_service = 0, rows = 0;
+  for (size_t i = loop_.index(); i < kSlotCount; i += loop_.shared().loops.size()) {
+    const auto slot = static_cast<SlotId>(i);
+    const auto* replica = shard.slots().Find(slot);
+    if (replica == nullptr || !shard.context().IsHome(slot)) continue;
+    ++held;
+    if (!shard.catch_up().Merging(slot)) ++in_service;
+    rows += replica->row_count();
   }
-  const uint64_t now_us = loop->loop().MonotonicUs();
-  const uint64_t now_ms = loop->loop().WallMs();
-  for (const auto& link : loop->transport().Links()) {
-    facts.links.push_back(
+  MeasureLinks();
+  Publish();
+  const std::lock_guard lock(mutex_);
+  facts_.slots_held = held;
+  facts_.slots_in_service = in_service;
+  facts_.rows = rows;
+}
+
+void FactBoard::MeasureLinks() {
+  are_links_stale_ = false;
+  const uint64_t now_us = loop_.loop().MonotonicUs();
+  const uint64_t now_ms = loop_.loop().WallMs();
+  std::vector<LinkFacts> links;
+  for (const auto& link : loop_.transport().Links())
+    links.push_back(
         {link.peer, link.dialled, now_ms - (now_us - link.up_since_us) / 1000, link.queued_bytes});
+  const std::lock_guard lock(mutex_);
+  facts_.links.swap(links);
+}
+
+void FactBoard::UpdateShares() {
+  const replication::ShardContext& context = loop_.shard().context();
+  const bool has_new_view = view_ != context.view;
+  if (!has_new_view && ownership_version_ == context.placements.changes()) return;
+  const uint64_t now_us = loop_.loop().MonotonicUs();
+  if (!has_new_view && now_us < shares_updated_us_ + kSharesIntervalUs) return;
+  view_ = context.view;
+  ownership_version_ = context.placements.changes();
+  shares_updated_us_ = now_us;
+  std::bitset<kSlotCount> stored, coordinated;
+  for (size_t i = loop_.index(); i < kSlotCount; i += loop_.shared().loops.size()) {
+    const auto slot = static_cast<SlotId>(i);
+    stored[slot] = context.IsHome(slot);
+    coordinated[slot] = CoordinatorOf(loop_.access(), *view_, slot) == view_->self;
   }
-  facts.backlog_bytes = loop->shard().slots().backlog_bytes();
-  facts.writes_stopped = loop->shard().failed();
-  facts.writes_stopped_reason = loop->shard().disk_error();
-  facts.counters = CountersOf(loop->shard().stats());
-  const runtime::PeerTransportStats& links = loop->transport().stats();
-  facts.counters["frames_sent"] = links.frames_sent;
-  facts.counters["frames_received"] = links.frames_received;
-  facts.counters["slow_links"] = links.slow_links;
-  facts.counters["transaction_holds"] = loop->shard().held_slots();
-  facts.counters["commit_records"] = loop->shard().commit_records();
-  facts.counters["commands_redirected"] = loop->redirected();
-  facts.counters["seats_waiting"] = loop->shard().transfer_target().waiting();
-  facts.counters["seats_under_way"] = loop->shard().transfer_target().under_way();
-  facts.counters["seats_to_give"] = loop->shard().transfer_source().to_give();
-  facts.counters["slots_to_drop"] = loop->shard().transfer_source().leftovers();
-  facts.counters["transfer_slices_per_second"] = loop->shard().context().pace.slices_per_second();
-  if (loop->index() == 0) {
-    AddProgress("taking", loop->shared().taking.facts(), &facts);
-    AddProgress("giving", loop->shared().giving.facts(), &facts);
-  }
+  census_.SetShare(types::SlotShare::kStored, stored);
+  census_.SetShare(types::SlotShare::kCoordinated, coordinated);
+}
+
+ActivityFacts FactBoard::ActivitySinceStart() const {
+  const runtime::PeerTransportStats& links = loop_.transport().stats();
+  const replication::ShardStats& stats = loop_.shard().stats();
+  return {loop_.executor().counts(), links.bytes_received, links.bytes_sent, stats.merges_done,
+          stats.reads_repaired};
+}
+
+ActivityFacts FactBoard::ActivitySinceReset() const {
+  ActivityFacts facts = ActivitySinceStart();
+  facts.peer_bytes_received -= at_reset_.peer_bytes_received;
+  facts.peer_bytes_sent -= at_reset_.peer_bytes_sent;
+  facts.merges -= at_reset_.merges;
+  facts.repairs -= at_reset_.repairs;
   return facts;
 }
 
-std::function<DatabasesFacts()> MakeKeyCounter(NodeLoop* loop) {
-  auto homes = std::make_shared<std::bitset<kSlotCount>>();
-  const auto& context = loop->shard().context();
-  for (size_t slot = loop->index(); slot < kSlotCount; slot += loop->shared().loops.size()) {
-    if (context.IsHome(static_cast<SlotId>(slot))) homes->set(slot);
-  }
-  return [homes, &node = loop->access()] { return CountStoredKeys(node, *homes); };
+void FactBoard::ResetActivity() {
+  loop_.executor().ResetCounts();
+  at_reset_ = ActivitySinceStart();
+  Publish();
+}
+
+LoopFacts FactBoard::facts() const {
+  const std::lock_guard lock(mutex_);
+  return facts_;
+}
+
+ActivityFacts FactBoard::activity() const {
+  const std::lock_guard lock(mutex_);
+  return activity_;
 }
 
 SlotFacts GatherSlotFacts(NodeLoop* loop, SlotId slot) {

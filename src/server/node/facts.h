@@ -1,15 +1,58 @@
 #pragma once
 
+#include <mutex>
+
+#include "orrery/types/key_census.h"
 #include "server/node/node_access.h"
 
 namespace orrery::server {
 
 class NodeLoop;
 
-/// Gathers what INFO and RING show about one loop. Call it on that loop.
-LoopFacts GatherFacts(NodeLoop* worker);
-/// See NodeAccess::KeyCounter.
-std::function<DatabasesFacts()> MakeKeyCounter(NodeLoop* worker);
-SlotFacts GatherSlotFacts(NodeLoop* worker, SlotId slot);
+/// What INFO and RING show about one loop. The loop writes its figures here before its replies leave, so
+/// other threads can read them without waiting for it. Unless noted, call the functions on the loop.
+class FactBoard {
+ public:
+  explicit FactBoard(NodeLoop* loop) : loop_(*loop) {}
+
+  types::KeyCensus& census() { return census_; }
+  /// Fills the census. Call this before the shard changes any row.
+  void LoadKeyCounts();
+
+  /// Renews the figures that are cheap. Call this at the end of every turn.
+  void Publish();
+  /// Call this before a reply goes to another loop, whose client may have it before this turn ends.
+  void PublishForReply();
+  /// Renews all figures. Visits every slot.
+  void Measure();
+  void OnLinksChanged() { are_links_stale_ = true; }
+  void ResetActivity();
+
+  /// Any thread.
+  LoopFacts facts() const;
+  ActivityFacts activity() const;
+
+ private:
+  void MeasureLinks();
+  void UpdateShares();
+  ActivityFacts ActivitySinceStart() const;
+  ActivityFacts ActivitySinceReset() const;
+
+  NodeLoop& loop_;
+  types::KeyCensus census_;
+  ActivityFacts at_reset_;
+  uint64_t published_events_ = 0;
+  bool are_links_stale_ = false;
+  // What the shares of the census are based on.
+  replication::ClusterViewPtr view_;
+  uint64_t ownership_version_ = 0;
+  uint64_t shares_updated_us_ = 0;
+
+  mutable std::mutex mutex_;  ///< guards the two members below
+  LoopFacts facts_;
+  ActivityFacts activity_;
+};
+
+SlotFacts GatherSlotFacts(NodeLoop* loop, SlotId slot);
 
 }  // namespace orrery::server

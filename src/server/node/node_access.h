@@ -9,6 +9,8 @@
 #include <set>
 #include <span>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "orrery/base/node_id.h"
@@ -17,6 +19,7 @@
 #include "orrery/commands/keyspace_counts.h"
 #include "orrery/replication/catalog.h"
 #include "orrery/replication/cluster_view.h"
+#include "orrery/types/key_census.h"
 #include "server/config/config.h"
 
 namespace orrery::server {
@@ -48,14 +51,6 @@ struct LinkFacts {
   uint64_t queued_bytes = 0;
 };
 
-struct DatabaseFacts {
-  uint64_t keys = 0;
-  uint64_t expires = 0;
-};
-
-/// Indexed by database number.
-using DatabasesFacts = std::vector<DatabaseFacts>;
-
 /// The figures of one loop. Add them up to get those of the node.
 struct LoopFacts {
   std::vector<HintFacts> hints;
@@ -66,8 +61,13 @@ struct LoopFacts {
   uint64_t backlog_bytes = 0;
   bool writes_stopped = false;  ///< the disk failed: nothing is acknowledged
   std::string writes_stopped_reason;
-  /// Counters for INFO's `dynamo` section, summed by name: "events_made", "probes_sent", ...
-  std::map<std::string, uint64_t> counters;
+  /// Counters for INFO's `dynamo` section: "events_made", "probes_sent", ... The names are literals. All
+  /// loops list them in the same order, but the first loop has more at the end.
+  std::vector<std::pair<std::string_view, uint64_t>> counters;
+
+  /// Returns 0 for an unknown name.
+  uint64_t counter(std::string_view name) const;
+  void Add(const LoopFacts& other);
 };
 
 /// Counters for INFO's `stats` section, since the start or the last ResetCounts().
@@ -81,10 +81,10 @@ struct ActivityFacts {
   void Add(const ActivityFacts& other);
 };
 
-/// How the server's own commands reach the node. Each loop has one, for use on its thread only. Calls without
-/// a callback answer at once from this loop's state. Callbacks run exactly once, on this loop, possibly
-/// before the call returns. The caller must ask the loop that owns a slot (slot % loops), and add up the
-/// answers of several loops.
+/// How the server's own commands reach the node. Each loop has one, for use on its thread unless noted. Calls
+/// without a callback answer at once from this loop's state. Callbacks run exactly once, on this loop,
+/// possibly before the call returns. The caller must ask the loop that owns a slot (slot % loops), and add up
+/// the answers of several loops.
 class NodeAccess {
  public:
   virtual ~NodeAccess() = default;
@@ -128,10 +128,13 @@ class NodeAccess {
   void AwaitCatalog(std::function<void(Status)> done) { ChangeCatalog({}, std::move(done)); }
 
   // This loop's slots.
+  /// Visits every slot.
   virtual LoopFacts Facts() const = 0;
-  /// Returns a function that counts the keys of this loop's slots. It reads the disk: call it on another
-  /// thread, while the node exists.
-  virtual std::function<DatabasesFacts()> KeyCounter() const = 0;
+  /// The same without waiting, on any thread. The counters cover every command that has its reply. The
+  /// numbers of slots and rows, and the bytes that wait on links, may be a second old.
+  virtual LoopFacts PublishedFacts() const = 0;
+  /// Does not wait either. Any thread.
+  virtual types::KeyTotals CountKeys(types::SlotShare share) const = 0;
   /// REQUIRES: the slot is this loop's.
   virtual SlotFacts DescribeSlot(SlotId slot) const = 0;
   /// Only the row count and digest, which are cheap. Zero if this node is not a home. REQUIRES: as above.
@@ -150,8 +153,10 @@ class NodeAccess {
   // The node's store; the same through every loop.
   /// Reads files. Any thread.
   virtual std::map<std::string, uint64_t> StoreProperties() const = 0;
+  /// Those of the properties that are at hand without waiting. Any thread.
+  virtual std::map<std::string, uint64_t> StoreCounters() const = 0;
   /// Reports how many keys this node stores in each slot and database. Reads files. Any thread.
-  using KeyCountVisitor = std::function<void(SlotId slot, uint8_t db, const DatabaseFacts& counts)>;
+  using KeyCountVisitor = std::function<void(SlotId slot, uint8_t db, const types::KeyCounts& counts)>;
   virtual void VisitKeyCounts(const KeyCountVisitor& visit) const = 0;
   /// Makes a checkpoint in the background, on this node alone.
   virtual void Checkpoint(std::function<void(Status)> done) = 0;
@@ -163,7 +168,7 @@ class NodeAccess {
   /// Sets whether this loop purges expired keys in the background.
   virtual void SetActiveExpiry(bool active) = 0;
 
-  /// Cheap: copies counters.
+  /// Cheap: copies counters. Any thread.
   virtual ActivityFacts Activity() const = 0;
   /// CONFIG RESETSTAT: resets Activity(), but not the counters in Facts(). Called on every loop.
   virtual void ResetCounts() = 0;

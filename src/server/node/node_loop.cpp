@@ -19,6 +19,7 @@ namespace {
 
 constexpr uint64_t kDiskRetryUs = 1'000'000;
 constexpr uint64_t kHoldingsUs = 500'000;
+constexpr uint64_t kMeasureUs = 1'000'000;
 constexpr uint64_t kLookAtLoopsUs = 100'000;
 // Large values keep the store busy after the commit, because they fill memtables that must be flushed.
 constexpr uint64_t kAfterLargeUs = 10'000'000;
@@ -167,6 +168,7 @@ Status NodeLoop::Open(replication::ClusterViewPtr view) {
     };
   }
   const ConfigPtr config = shared_.config->Get();
+  board_.LoadKeyCounts();
   auto shard =
       replication::Shard::Open(ShardOptionsOf(*config, index_, count_), parts, shared_.self, std::move(view));
   if (!shard.ok()) return shard.status();
@@ -181,6 +183,7 @@ Status NodeLoop::Open(replication::ClusterViewPtr view) {
   OnConfig(*config);
   loop().OnTurnEnd([this] { EndTurn(); });
   CountHoldings();
+  MeasureFacts();
   if (count_ == 1) return Status::Ok();
   std::vector<const LoopPulse*> others;
   for (const auto& each : shared_.loops) {
@@ -213,6 +216,7 @@ void NodeLoop::OnConfig(const Config& config) {
 
 void NodeLoop::SetView(const replication::ClusterViewPtr& view) {
   shard_->SetView(view);
+  board_.Publish();
   if (view->redirects == replication::Redirects::kAll)
     waiting_calls_.SendAway(*access_, *shared_.config->Get());
 }
@@ -222,11 +226,13 @@ void NodeLoop::SetView(const replication::ClusterViewPtr& view) {
 void NodeLoop::OnPeerUp(NodeId peer, uint64_t incarnation) {
   if (index_ == 0) shared_.control->OnPeerUp(peer);
   shard_->OnPeerUp(peer, incarnation);
+  board_.OnLinksChanged();
 }
 
 void NodeLoop::OnPeerDown(NodeId peer) {
   if (index_ == 0) shared_.control->OnPeerDown(peer);
   shard_->OnPeerDown(peer);
+  board_.OnLinksChanged();
 }
 
 void NodeLoop::OnFrame(NodeId peer, std::string_view frame) {
@@ -282,10 +288,12 @@ void NodeLoop::PostRequest(size_t to, Request request, uint8_t hops, Callback do
   NodeLoop* target = shared_.loops[to].get();
   auto carried = std::make_shared<std::pair<Request, Callback>>(std::move(request), std::move(done));
   target->loop().Post([this, target, hops, carried] {
-    target->shard_->RouteFromLoop(std::move(carried->first), hops, [this, carried](Response response) {
-      loop().Post(
-          [carried, response = std::move(response)]() mutable { carried->second(std::move(response)); });
-    });
+    target->shard_->RouteFromLoop(
+        std::move(carried->first), hops, [this, target, carried](Response response) {
+          target->board_.PublishForReply();
+          loop().Post(
+              [carried, response = std::move(response)]() mutable { carried->second(std::move(response)); });
+        });
   });
 }
 
@@ -349,6 +357,7 @@ void NodeLoop::SurveyKeys(const commands::SurveyQuery& query,
 
 void NodeLoop::EndTurn() {
   shard_->EndTurn();
+  board_.Publish();
   if (shard_->has_work()) loop().Post([] {});
   if (shard_->stats().events_made + shard_->stats().events_applied > 0) {
     shared_.has_data.store(true, std::memory_order_relaxed);
@@ -386,6 +395,12 @@ void NodeLoop::WatchOtherLoops() {
   shared_.log->Warning("{}",
                        hangs ? "The disk hangs: a write is stuck. This node serves nothing until it completes"
                              : "The disk is responding again");
+}
+
+void NodeLoop::MeasureFacts() {
+  if (!shard_) return;
+  board_.Measure();
+  loop().After(kMeasureUs, [this] { MeasureFacts(); });
 }
 
 void NodeLoop::CountHoldings() {

@@ -24,6 +24,7 @@
 #include "server/clients/redirection.h"
 #include "server/commands/cluster_map.h"
 #include "server/config/config.h"
+#include "server/node/facts.h"
 #include "server/node/later_version.h"
 #include "server/node/loop_watch.h"
 #include "server/node/node_access.h"
@@ -102,6 +103,7 @@ class NodeLoop final : public runtime::PeerEvents,
   storage::RowStore& store() { return *store_; }
   commands::Executor& executor() { return executor_; }
   runtime::Random& random() { return random_; }
+  FactBoard& board() { return board_; }
   NodeAccess& access() { return *access_; }
   /// This loop's snapshot of the catalog.
   const replication::CatalogPtr& catalog() const { return catalog_; }
@@ -160,6 +162,7 @@ class NodeLoop final : public runtime::PeerEvents,
   void WatchDisk();
   void WatchOtherLoops();
   void ApplyCuts();
+  void MeasureFacts();
   void CountHoldings();
   void CountTransfers();
   runtime::PeerTransportOptions TransportOptions() const;
@@ -173,7 +176,8 @@ class NodeLoop final : public runtime::PeerEvents,
   std::unique_ptr<storage::RowStore> store_;
   std::unique_ptr<runtime::PeerTransport> transport_;
   std::unique_ptr<UnknownMessageTransport> later_;  ///< in tests
-  types::DerivedIndex observer_;
+  FactBoard board_{this};
+  types::DerivedIndex observer_{&board_.census()};
   commands::Executor executor_;
   scripting::Engine engine_;
   commands::ScriptHost script_host_{&engine_};

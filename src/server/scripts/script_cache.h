@@ -6,7 +6,6 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
-#include <vector>
 
 #include "orrery/replication/catalog.h"
 
@@ -14,13 +13,16 @@ namespace orrery::server {
 
 using ScriptSource = std::shared_ptr<const std::string>;
 
+/// The name of a stored script in the catalog is this and its SHA1. It is part of the stored data.
+inline constexpr const char* kScriptPrefix = "script/";
+
 /// The sources of the scripts that this node's clients have run, by SHA1. When it is full, it drops the least
 /// recently used ones, but never the newest. Shared by all loops; thread-safe.
 class ScriptCache {
  public:
-  struct Entry {
-    std::string sha;
-    ScriptSource source;
+  struct Usage {
+    int64_t scripts = 0;
+    int64_t bytes = 0;
   };
 
   explicit ScriptCache(size_t count_max = 10'000, size_t bytes_max = size_t{64} << 20)
@@ -32,9 +34,18 @@ class ScriptCache {
   ScriptSource Find(std::string_view sha);
   /// Empties the cache, unless another loop has already reported this flush or a later one.
   void Flush(const replication::CatalogVersion& version);
-  std::vector<Entry> Entries() const;
+  /// Counts the scripts that are cached here, stored in the catalog, or both. O(1) for the same catalog as in
+  /// the last call.
+  Usage Count(const replication::CatalogPtr& catalog);
 
  private:
+  struct Entry {
+    std::string sha;
+    ScriptSource source;
+  };
+
+  /// Adds the script to usage_ (+1) or takes it away (-1), unless it is in catalog_.
+  void Tally(const Entry& entry, int sign);
   ScriptSource Touch(std::string_view sha);
 
   const size_t count_max_;
@@ -44,6 +55,8 @@ class ScriptCache {
   std::unordered_map<std::string_view, std::list<Entry>::iterator> by_sha_;
   size_t bytes_ = 0;
   replication::CatalogVersion last_flush_;
+  replication::CatalogPtr catalog_;  ///< of the last Count
+  Usage usage_;                      ///< the result of Count(catalog_); meaningless without a catalog
 };
 
 }  // namespace orrery::server

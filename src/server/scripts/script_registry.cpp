@@ -10,7 +10,6 @@ using replication::CatalogChange;
 using replication::CatalogEntryPtr;
 
 // Names in the catalog. They are part of the stored data.
-constexpr const char* kScriptPrefix = "script/";
 constexpr const char* kLibraryPrefix = "library/";
 /// An empty entry. Each new version tells all nodes to empty their caches.
 constexpr const char* kFlushMark = "scripts-flushed";
@@ -54,14 +53,9 @@ ScriptRegistry::Totals ScriptRegistry::Count() {
   for (const auto& [name, library] : Libraries().by_name()) totals.library_bytes += library->source->size();
   totals.libraries = libraries_.by_name().size();
   totals.functions = libraries_.function_count();
-  const auto add = [&](const std::string& source) {
-    ++totals.scripts;
-    totals.script_bytes += source.size();
-  };
-  for (const CatalogEntryPtr& entry : catalog_->List(kScriptPrefix)) add(entry->value);
-  for (const ScriptCache::Entry& cached : cache_.Entries()) {
-    if (catalog_->Find(CatalogName(kScriptPrefix, cached.sha)) == nullptr) add(*cached.source);
-  }
+  const ScriptCache::Usage scripts = cache_.Count(catalog_);
+  totals.scripts = static_cast<uint64_t>(scripts.scripts);
+  totals.script_bytes = static_cast<uint64_t>(scripts.bytes);
   return totals;
 }
 

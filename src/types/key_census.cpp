@@ -1,0 +1,55 @@
+#include "orrery/types/key_census.h"
+
+#include <algorithm>
+
+namespace orrery::types {
+
+void KeyTotals::Add(const KeyTotals& other) {
+  slots += other.slots;
+  databases.resize(std::max(databases.size(), other.databases.size()));
+  for (size_t db = 0; db < other.databases.size(); ++db) {
+    databases[db].keys += other.databases[db].keys;
+    databases[db].expires += other.databases[db].expires;
+  }
+}
+
+void KeyCensus::Share::Replace(size_t db, const KeyCounts& before, const KeyCounts& after) {
+  if (db >= totals.databases.size()) totals.databases.resize(db + 1);
+  totals.databases[db].keys += after.keys - before.keys;
+  totals.databases[db].expires += after.expires - before.expires;
+}
+
+void KeyCensus::Set(SlotId slot, size_t db, const KeyCounts& counts) {
+  auto& entries = slots_[slot];
+  auto entry = std::ranges::find(entries, db, &Entry::db);
+  if (entry == entries.end()) entry = entries.insert(entry, Entry{db, {}});
+  const std::lock_guard lock(mutex_);
+  for (Share& share : shares_) {
+    if (share.slots[slot]) share.Replace(db, entry->counts, counts);
+  }
+  entry->counts = counts;
+  if (counts.keys == 0) entries.erase(entry);
+}
+
+void KeyCensus::Clear(SlotId slot) {
+  while (!slots_[slot].empty()) Set(slot, slots_[slot].back().db, {});
+}
+
+void KeyCensus::SetShare(SlotShare share, const std::bitset<kSlotCount>& slots) {
+  Share& current = shares_[static_cast<size_t>(share)];
+  if (slots == current.slots) return;
+  Share next{slots, {slots.count(), {}}};
+  for (size_t slot = 0; slot < kSlotCount; ++slot) {
+    if (!slots[slot]) continue;
+    for (const Entry& entry : slots_[slot]) next.Replace(entry.db, {}, entry.counts);
+  }
+  const std::lock_guard lock(mutex_);
+  current = std::move(next);
+}
+
+KeyTotals KeyCensus::Totals(SlotShare share) const {
+  const std::lock_guard lock(mutex_);
+  return shares_[static_cast<size_t>(share)].totals;
+}
+
+}  // namespace orrery::types
