@@ -7,20 +7,13 @@ import redis
 
 import source
 import trial
-from source import cluster, confirmed, connect, expect_error, port_of, run
+from source import await_field, cluster, confirmed, connect, expect_error, follow, port_of, run
+from source_tools import failover, leftover_directive, own_writes, resharding, sentinel
 from tools import tools
 import tap
 
 LIBRARY = "#!lua name=%s\nredis.register_function{function_name='%s', callback=function() return 1 end, " \
           "flags={'no-writes'}}"
-
-
-def follow(client, port):
-    run(client, f"REPLICAOF 127.0.0.1 {port}")
-
-
-def await_field(client, field, text):
-    cluster.expect_soon(lambda: text in str(client.info("replication").get(field)), f"{field} shows {text}", 300)
 
 
 def mistakes():
@@ -36,7 +29,7 @@ def mistakes():
         with source.server() as gone:
             closed_port = port_of(gone)
         for port, error in [(closed_port, "refused"), (nodes.ports[0], "Orrery"), (port_of(master), "NOAUTH")]:
-            follow(copy, port)
+            run(copy, f"REPLICAOF 127.0.0.1 {port} REPLACE")
             await_field(copy, "follow_error", error)
         expect_error("UNBLOCKED", waiting.read_response)
         expect_error("read only", run, queued, "EXEC")
@@ -221,9 +214,10 @@ def faults():
 
 def main():
     report = tap.Report()
-    checks = [mistakes, commands]
+    checks = [sentinel, failover]
     if os.environ.get("COMPAT_QUICK") != "1":
-        checks += [halt, reused_address, redis_cluster, late_node, lost_member, faults, tools]
+        checks += [mistakes, commands, own_writes, leftover_directive, halt, reused_address, redis_cluster, resharding,
+                   late_node, lost_member, faults, tools]
     for check in checks:
         if check.__name__ in sys.argv or len(sys.argv) == 1:
             report.check(check.__doc__, check)

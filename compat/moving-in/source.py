@@ -3,6 +3,7 @@
 The environment variable SOURCE_SERVER selects the program. The default is redis-server."""
 import contextlib
 import os
+import pathlib
 import random
 import signal
 import subprocess
@@ -14,6 +15,7 @@ import redis
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../frame"))
 import cluster  # noqa: E402
 
+PROGRAM = os.environ.get("SOURCE_SERVER", "redis-server")
 SETTINGS = ["--bind", "127.0.0.1", "--save", "", "--repl-backlog-size", "256mb", "--repl-diskless-sync-delay", "0",
             "--client-output-buffer-limit", "replica", "0", "0", "0", "--rdbcompression", "no"]
 READS = {b"string": ["GET"], b"hash": ["HGETALL"], b"set": ["SMEMBERS"], b"list": ["LRANGE", 0, -1],
@@ -30,14 +32,24 @@ def port_of(client):
     return client.connection_pool.connection_kwargs["port"]
 
 
-@contextlib.contextmanager
 def server(*settings):
     """Yields a client of a new server."""
+    return process(SETTINGS + list(settings))
+
+
+def sentinel(master):
+    """Yields a client of a new Sentinel that watches the master as "old"."""
+    return process(["--sentinel", "--bind", "127.0.0.1"], f"sentinel monitor old 127.0.0.1 {port_of(master)} 1\n")
+
+
+@contextlib.contextmanager
+def process(settings, config=""):
     port, = cluster.free_ports(1)
     with tempfile.TemporaryDirectory(prefix="orrery-source-") as folder:
-        words = [os.environ.get("SOURCE_SERVER", "redis-server"), "--port", str(port), "--dir", folder]
-        child = subprocess.Popen(words + SETTINGS + list(settings), stdout=subprocess.DEVNULL,
-                                 preexec_fn=cluster.end_with_parent(signal.SIGKILL))
+        path = pathlib.Path(folder, "redis.conf")
+        path.write_text(config)
+        child = subprocess.Popen([PROGRAM, path, "--port", str(port), "--dir", folder] + settings,
+                                 stdout=subprocess.DEVNULL, preexec_fn=cluster.end_with_parent(signal.SIGKILL))
         try:
             cluster.expect_soon(lambda: cluster.ask(port, "INFO"), "the source answers")
             yield connect(port)
@@ -102,6 +114,14 @@ def expect_error(text, call, *arguments):
         assert text in str(error), error
     else:
         raise AssertionError(f"no error from {arguments}")
+
+
+def follow(client, port):
+    run(client, f"REPLICAOF 127.0.0.1 {port}")
+
+
+def await_field(client, field, text):
+    cluster.expect_soon(lambda: text in str(client.info("replication").get(field)), f"{field} shows {text}", 300)
 
 
 def groups_of(client, key):

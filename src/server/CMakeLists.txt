@@ -20,7 +20,7 @@ orrery_module(server
           commands/slot_stats_handler.cpp faces/endpoint.cpp faces/redirector.cpp faces/slot_map_replies.cpp
           config/follow_settings.cpp follow/applier.cpp follow/discovery.cpp follow/follower.cpp follow/following.cpp follow/link.cpp
           follow/node_environment.cpp follow/psync_parser.cpp follow/records.cpp follow/replica_handlers.cpp
-          follow/cut_over.cpp follow/translator.cpp
+          follow/cut_over.cpp follow/sweeps.cpp follow/translator.cpp
           export/export_operation.cpp export/export_walk.cpp export/spool_file.cpp export/sync_handlers.cpp
           import/import_account.cpp import/import_main.cpp import/importer.cpp import/manifest.cpp import/progress.cpp
           import/socket_client.cpp import/source_files.cpp

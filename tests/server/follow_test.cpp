@@ -3,6 +3,7 @@
 #include "commands/handlers/bookmark.h"
 #include "server/follow/cut_over.h"
 #include "server/follow/follower.h"
+#include "server/follow/sweeps.h"
 #include "server/follow_world.h"
 
 namespace orrery::server::follow {
@@ -20,7 +21,7 @@ struct Rig {
   }
 
   void Start(const LinkStatus& from) {
-    link = std::make_unique<Link>(&world, kOrderId, from, kWindowBytes);
+    link = std::make_unique<Link>(&world, order_id, from, kWindowBytes);
     link->SetSource({"source", 1});
   }
   void Tick() {
@@ -54,9 +55,18 @@ struct Rig {
     return world.cluster.keys.Execute(request);
   }
   void Seal() {
-    SealSlots(&world, kOrderId, fresh.slots,
+    SealSlots(&world, order_id, fresh.slots,
               [](const commands::ReplayResult& result) { EXPECT_EQ(result.verdict, Verdict::kDone); });
     Settle();
+  }
+  bool HasOwnWrites() {
+    std::optional<Verdict> verdict;
+    FindOwnWrites(&world, fresh.slots,
+                  [&](const commands::ReplayResult& result) { verdict = result.verdict; });
+    while (world.Step()) {
+    }
+    EXPECT_TRUE(verdict == Verdict::kDone || verdict == Verdict::kOwnWrites);
+    return verdict == Verdict::kOwnWrites;
   }
 
   void Write() {
@@ -76,6 +86,7 @@ struct Rig {
   }
 
   FollowWorld world;
+  uint64_t order_id = kOrderId;
   LinkStatus fresh;
   std::unique_ptr<Link> link;
 };
@@ -144,11 +155,11 @@ TEST(FollowTest, KeepsKeysUnlessASnapshotArrives) {
 
 TEST(FollowTest, HaltsAtACommandThatItCannotApply) {
   const std::pair<Words, std::string> cases[] = {
-      {{"JSON.SET", "a", "$", "1"}, "cannot apply the command JSON.SET"},
+      {{"JSON.SET", "a", "$", "1"}, "cannot apply the command JSON.SET a"},
       {{"EVAL", "return 1", "1", "a"}, "cannot apply the command EVAL"},
       {{"LPUSH", "a", "x"}, "LPUSH a has failed: WRONGTYPE"},
-      {{"SET", "other", "x"}, "is moving"},
-      {{"SELECT", "16"}, "raise 'databases'"}};
+      {{"CLUSTER", "NOVELTY", "1"}, "cannot apply the command CLUSTER NOVELTY"},
+      {{"SELECT", "16"}, "raise 'databases' for INCR a"}};
   for (const auto& [command, error] : cases) {
     Rig rig;
     rig.world.source.Run({"SET", "a", "1"});
@@ -188,6 +199,67 @@ TEST(FollowTest, FlushesASlotOnlyForItsMaster) {
   EXPECT_EQ(rig.Ask("EXISTS b other"), ":2");
 }
 
+TEST(FollowTest, TrimsOnlyItsOwnSlotsAndSkipsAnnouncements) {
+  Rig rig;
+  rig.Settle();
+  rig.Ask("MSET a 1 b 1 c 1 other 1");
+  rig.world.source.Emit({"CLUSTER", "SETSLOT", "1", "IMPORTING", "node"});
+  rig.world.source.Emit({"CLUSTER", "SYNCSLOTS", "CONF", "ASM-TASK", ""});
+  const std::string b = std::to_string(SlotOf("b"));
+  rig.world.source.Emit({"TRIMSLOTS", "RANGES", "2", b, b, std::to_string(SlotOf("c") + 1), "16383"});
+  ASSERT_TRUE(rig.Wait()) << rig.world.warnings;
+  EXPECT_EQ(rig.Ask("EXISTS a b"), ":0");
+  EXPECT_EQ(rig.Ask("EXISTS c other"), ":2");
+}
+
+TEST(FollowTest, SyncsAgainByItselfAfterAKeyOfAMovingSlot) {
+  Rig rig;
+  rig.Settle();
+  rig.world.source.Emit({"SET", "other", "x"});
+  EXPECT_FALSE(rig.Wait());
+  EXPECT_TRUE(rig.link->status().error.ends_with("with the key other"));
+  EXPECT_FALSE(CheckCutOver({rig.link->status()}, true).ok());
+  rig.world.source.Run({"SET", "a", "1"});
+  rig.Settle();
+  EXPECT_TRUE(rig.Wait() && rig.IsEqual());
+}
+
+TEST(FollowTest, TellsOwnWritesFromFollowedKeys) {
+  for (const char* write : {"SET a mine", "SET c mine", "DEL a"}) {
+    Rig rig;
+    rig.world.source.Run({"MSET", "a", "1", "b", "1"});
+    EXPECT_FALSE(rig.HasOwnWrites());
+    rig.Settle();
+    EXPECT_FALSE(rig.HasOwnWrites());
+    for (const bool has_written : {false, true}) {
+      if (has_written) rig.Ask(write);
+      // An order that ends before its first sync leaves the answer as it is.
+      for (int i = 0; i < 2; ++i, ++rig.order_id) {
+        rig.Seal();
+        EXPECT_EQ(rig.HasOwnWrites(), has_written) << write;
+      }
+    }
+    rig.Ask("FLUSHALL");
+    EXPECT_FALSE(rig.HasOwnWrites());
+  }
+}
+
+TEST(FollowTest, KeepsAWriteThatComesAfterTheCheckUnlessToldToReplaceIt) {
+  Rig rig;
+  rig.world.settings.spares_own_writes = true;
+  rig.Ask("SET a mine");
+  rig.world.source.Run({"SET", "a", "theirs"});
+  rig.Settle();
+  EXPECT_EQ(rig.link->status().error, kHasOwnWrites);
+  EXPECT_EQ(rig.Ask("GET a"), "\"mine\"");
+  rig.world.settings.spares_own_writes = false;
+  rig.link->Restart();
+  EXPECT_FALSE(CheckCutOver({rig.link->status()}, true).ok());
+  rig.link->SetSource({"source", 1});
+  rig.Settle();
+  EXPECT_TRUE(rig.Wait() && rig.IsEqual());
+}
+
 TEST(FollowTest, RefusesACutOverThatCouldLoseOrRepeatCommands) {
   Rig rig;
   const auto check = [&] { return CheckCutOver({rig.link->status()}, rig.world.all_are_up); };
@@ -207,7 +279,7 @@ TEST(FollowTest, RefusesACutOverThatCouldLoseOrRepeatCommands) {
   EXPECT_FALSE(CheckCutOver({rig.link->status(), rig.fresh}, true).ok());
   rig.world.source.Emit({"SWAPDB", "0", "1"});
   rig.Settle();
-  EXPECT_EQ(check().message(), "A link has halted: cannot apply the command SWAPDB");
+  EXPECT_EQ(check().message(), "A link has halted: cannot apply the command SWAPDB 0");
 }
 
 TEST(FollowTest, OnlyTheSourceExpiresKeysUntilTheCutOver) {
@@ -351,6 +423,9 @@ TEST(FollowTest, CatalogKeepsReportsAndPrefersCommandsToTheDirective) {
       {PutReport(report), PutOrder({kOrderId}), PutOrder({Order::kOfDirective, {"old", 1}, {}, true})},
       NodeId{1}, 1));
   EXPECT_FALSE(ReadOrder(*catalog).is_active());
+  EXPECT_FALSE(ReadOrder(*catalog).spares_own_writes);
+  const auto careful = empty.Stamp({PutOrder({.id = kOrderId, .spares_own_writes = true})}, NodeId{1}, 1);
+  EXPECT_TRUE(ReadOrder(*empty.Merge(careful)).spares_own_writes);
   EXPECT_EQ(ReadReport(*catalog, {kOrderId}), report);
   EXPECT_TRUE(ReadReport(*catalog, {kOrderId + 1}).links.empty());
 }

@@ -126,7 +126,7 @@ class FollowWorld final : public Environment {
 
   uint64_t WallMs() const override { return now_us / 1000; }
   uint64_t MonotonicUs() const override { return now_us; }
-  LinkSettings Settings() const override { return {}; }
+  LinkSettings Settings() const override { return settings; }
   std::unique_ptr<Wire> Dial(const Address&, Wire::Listener* listener) override {
     return std::make_unique<ModelWire>(this, listener);
   }
@@ -140,6 +140,7 @@ class FollowWorld final : public Environment {
   void Warn(const std::string& line) override { warnings += line; }
   size_t open_wires() const { return wires_.size(); }
 
+  LinkSettings settings;
   ModelSource source;
   ModelCluster cluster;
   uint64_t now_us = 10'000'000;

@@ -36,6 +36,10 @@ struct ReplayJob {
     kReset = 2,  ///< empties the slot and begins the sync
     kCheck = 3,  ///< only examines the bookmark
     kSeal = 4,   ///< makes the slot refuse all further jobs of the order
+    // These three need kOwnWritesLevel, and may fail with kOwnWrites.
+    kCarefulReset = 5,  ///< like kReset, but fails if the slot has keys, and clients have changed it
+    kFindChanges = 6,   ///< only fails if clients have changed the slot
+    kFindKeys = 7,      ///< only fails if the slot has keys
   };
   struct Slot {
     SlotId id = 0;
@@ -48,6 +52,10 @@ struct ReplayJob {
   std::vector<Slot> slots = {};        ///< several only if needs_holds()
   std::vector<ReplayUnit> units = {};  ///< the units of each slot are in order
 
+  bool is_reset() const { return kind == Kind::kReset || kind == Kind::kCarefulReset; }
+  bool only_reads() const {
+    return kind == Kind::kCheck || kind == Kind::kFindChanges || kind == Kind::kFindKeys;
+  }
   bool needs_holds() const { return !units.empty() && units.front().needs_holds; }
 };
 using ReplayJobPtr = std::shared_ptr<const ReplayJob>;
@@ -59,6 +67,7 @@ struct ReplayResult {
     kBehind,    ///< an earlier change has not reached a slot yet
     kDiverged,  ///< only a new full sync can make the slot right
     kSealed,
+    kOwnWrites,
     kFailed,  ///< a command has answered with an error, and the job has changed nothing
   };
   Verdict verdict = Verdict::kDone;

@@ -31,4 +31,26 @@ void WriteBookmark(storage::Transaction* transaction, const Bookmark& bookmark) 
   transaction->AddValue(storage::kBookmarkRow, std::move(bytes));
 }
 
+bool SlotHasKeys(storage::Transaction* transaction) {
+  bool has_keys = false;
+  transaction->Scan({}, {}, [&](std::string_view row_key, const causality::Row&) {
+    has_keys = row_key != storage::kBookmarkRow && row_key != storage::kCommitRecordsRow;
+    return !has_keys;
+  });
+  return has_keys;
+}
+
+bool ClientsHaveChangedSlot(storage::Transaction* transaction) {
+  const std::optional<Bookmark> bookmark = ReadBookmark(transaction);
+  if (!bookmark) return SlotHasKeys(transaction);
+  return bookmark->is_sealed() && bookmark->position != transaction->context().clock->Hash();
+}
+
+void WriteSeal(storage::Transaction* transaction, uint64_t order) {
+  causality::SlotClock after = *transaction->context().clock;
+  after.Raise(transaction->context().dot);
+  WriteBookmark(transaction,
+                {{order, Bookmark::kSealed}, ClientsHaveChangedSlot(transaction) ? 0 : after.Hash()});
+}
+
 }  // namespace orrery::commands

@@ -10,6 +10,7 @@ namespace {
 
 constexpr std::string_view kReplayLate = "-BUSY the request has waited too long\r\n";
 constexpr std::string_view kReplaySealed = "-SEALED the slot has stopped following\r\n";
+constexpr std::string_view kReplayOwnWrites = "-REFUSED a slot has writes of its own\r\n";
 constexpr std::string_view kReplayedTwice = "-DIVERGED two nodes have applied the same command\r\n";
 constexpr std::string_view kReplayOfOtherSync = "-DIVERGED a slot belongs to another full sync\r\n";
 constexpr std::string_view kReplayMalformed = "-ERR malformed replay request\r\n";
@@ -23,25 +24,30 @@ class SlotReplay {
       : commands_(*commands), request_(request), transaction_(*transaction), in_(request.args[1]) {}
 
   std::string Run() {
+    using enum ReplayJob::Kind;
     const auto kind = static_cast<ReplayJob::Kind>(in_.GetU8());
     const Bookmark next{{in_.GetVarint(), in_.GetVarint()}, in_.GetVarint()};
     const uint64_t reached = in_.GetVarint();
     const uint64_t deadline_ms = in_.GetVarint();
     if (!in_.ok()) return std::string(kReplayMalformed);
     found_ = ReadBookmark(&transaction_).value_or(Bookmark());
-    if (kind == ReplayJob::Kind::kSeal) return Seal(next.sync.order);
+    if (kind == kSeal) return Seal(next.sync.order);
+    if (kind == kFindChanges) return RefuseIf(ClientsHaveChangedSlot(&transaction_));
+    if (kind == kFindKeys) return RefuseIf(SlotHasKeys(&transaction_));
     // The coordinator checks the age of forwarded requests, whose deadline is from another clock.
     if (request_.sent_ms == 0 && request_.traits.writes && transaction_.wall_ms() > deadline_ms)
       return std::string(kReplayLate);
-    if (kind == ReplayJob::Kind::kReset && found_.sync < next.sync) return Reset(next.sync);
+    if ((kind == kReset || kind == kCarefulReset) && found_.sync < next.sync)
+      return Reset(next.sync, kind == kCarefulReset);
     if (const std::string_view error = Refusal(next.sync, reached); !error.empty()) return std::string(error);
     transaction_.SuspendExpiry();
-    if (kind == ReplayJob::Kind::kApply && found_ < next) return Apply(next);
+    if (kind == kApply && found_ < next) return Apply(next);
     return Success();
   }
 
  private:
   std::string Success() const { return std::to_string(found_.position); }
+  std::string RefuseIf(bool is_found) const { return is_found ? std::string(kReplayOwnWrites) : Success(); }
 
   std::string_view Refusal(const SyncId& sync, uint64_t reached) {
     if (found_.sync >= SyncId{sync.order, Bookmark::kSealed}) return kReplaySealed;
@@ -51,12 +57,13 @@ class SlotReplay {
   }
 
   std::string Seal(uint64_t order) {
-    const Bookmark seal{{order, Bookmark::kSealed}};
-    if (found_ < seal) WriteBookmark(&transaction_, seal);
+    if (found_.sync < SyncId{order, Bookmark::kSealed}) WriteSeal(&transaction_, order);
     return Success();
   }
 
-  std::string Reset(const SyncId& sync) {
+  std::string Reset(const SyncId& sync, bool is_careful) {
+    if (is_careful && ClientsHaveChangedSlot(&transaction_) && SlotHasKeys(&transaction_))
+      return std::string(kReplayOwnWrites);
     transaction_.RemoveScope({});
     WriteBookmark(&transaction_, {sync});
     return Success();
@@ -125,9 +132,8 @@ replication::Request ReplayRequest(const ReplayOptions& options, uint64_t wall_m
   });
   replication::Request request(options, slot.id);
   // The router must not repeat other jobs, because the caller needs to know of every unknown outcome.
-  request.traits = {.reads = true,
-                    .writes = job.kind != ReplayJob::Kind::kCheck,
-                    .idempotent = job.kind == ReplayJob::Kind::kSeal};
+  request.traits = {
+      .reads = true, .writes = !job.only_reads(), .idempotent = job.kind == ReplayJob::Kind::kSeal};
   request.args.Reserve(words, bytes + header.size());
   request.args.Append(kReplayRequest);
   request.args.Append(header);
@@ -160,6 +166,7 @@ ReplayResult ResultOfReplay(replication::Response response) {
   if (!has_run || reply.starts_with("-BUSY ")) return {kRetry, detail};
   if (reply == kReplayBehind) return {kBehind, detail};
   if (reply == kReplaySealed) return {kSealed, detail};
+  if (reply == kReplayOwnWrites) return {kOwnWrites, detail};
   return {reply.starts_with("-DIVERGED ") ? kDiverged : kFailed, detail};
 }
 

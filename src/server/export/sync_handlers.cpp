@@ -33,6 +33,9 @@ void Sync(ServerCall& call) {
 // After this error code, a replica keeps its data and reports that its link is down. After others, it would
 // fetch the whole cluster again and again.
 void Psync(ServerCall& call) {
+  // A master that hands over to us would load our export and stay read-only. After an error, it stays master.
+  if (call.argc() > 3 && call.ArgIs(3, "failover"))
+    return call.reply.Error("ERR Orrery cannot take over by FAILOVER. Cut over with REPLICAOF NO ONE");
   if (call.arg(1) != kExportReplicationId) return StartExport(call, true);
   call.reply.Error(
       "NOMASTERLINK Orrery sends one snapshot and no later writes. This replica has it: run REPLICAOF NO "

@@ -66,7 +66,7 @@ void Applier::StartJob(SlotId slot) {
   job->sync = sync_;
   if (!TakeNext(slot, job.get())) return;
   const Task::Kind kind = job->entries.front()->kind;
-  if (kind == Task::Kind::kReset) job->kind = JobKind::kReset;
+  if (kind == Task::Kind::kReset) job->kind = spares_own_writes_ ? JobKind::kCarefulReset : JobKind::kReset;
   for (bool has_grown = kind == Task::Kind::kKeys; has_grown;) {
     has_grown = false;
     for (size_t i = 0; i < job->slots.size(); ++i) {

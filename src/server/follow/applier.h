@@ -36,6 +36,7 @@ class Applier {
       : environment_(*environment),
         sync_(sync),
         ranges_(std::move(slots)),
+        spares_own_writes_(environment->Settings().spares_own_writes),
         on_progress_(std::move(on_progress)) {}
 
   void Add(Task task);
@@ -93,6 +94,7 @@ class Applier {
   Environment& environment_;
   const commands::SyncId sync_;
   const SlotRanges ranges_;
+  const bool spares_own_writes_;
   const std::function<void()> on_progress_;
 
   std::deque<Entry> entries_;

@@ -34,6 +34,7 @@ struct LinkSettings {
   std::vector<std::string> auth;  ///< the AUTH command; empty if there is no password
   uint16_t own_port = 0;
   uint32_t databases = 16;
+  bool spares_own_writes = false;  ///< as the current order says
 };
 
 /// All that the code in this folder needs from the outside. Used on one loop. Callbacks run exactly once,

@@ -85,8 +85,7 @@ void Follower::Start(const Order& order, const Report& stored) {
 void Follower::OnOrderRepeated(const Order& order) {
   order_time_ = order.version.time;
   discovery_.emplace(&environment_, order.source, std::vector<Address>());
-  std::erase_if(links_, [](const auto& entry) { return entry.second->is_halted(); });
-  for (const auto& [slots, link] : links_) link->SetSource({});
+  for (const auto& [slots, link] : links_) link->Restart();
 }
 
 void Follower::AddLink(const LinkStatus& start, size_t link_count) {
@@ -94,12 +93,21 @@ void Follower::AddLink(const LinkStatus& start, size_t link_count) {
   links_[start.slots] = std::make_unique<Link>(&environment_, order_id_, start, window_bytes);
 }
 
-// A master that has gained or lost slots gets a new link, and thus a full sync.
+// A master that has gained or lost slots gets a new link, and thus a full sync. While a resharding goes on,
+// each new link is replaced before it connects. Its sync number shows a cut-over that the keys are out of
+// date.
 void Follower::MatchMasters(const Masters& masters) {
   if (masters.empty()) return;
+  uint64_t last_sync = 0;
+  for (const auto& [slots, link] : links_) {
+    if (!masters.contains(slots)) last_sync = std::max(last_sync, link->status().sync_number);
+  }
   std::erase_if(links_, [&](const auto& entry) { return !masters.contains(entry.first); });
   for (const auto& [slots, master] : masters) {
-    if (!links_.contains(slots)) AddLink({slots}, masters.size());
+    if (!links_.contains(slots)) {
+      AddLink({.slots = slots, .sync_number = last_sync}, masters.size());
+      if (last_sync != 0) links_[slots]->Defer();
+    }
     links_[slots]->SetSource(master);
   }
 }

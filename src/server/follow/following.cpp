@@ -5,6 +5,8 @@
 #include "server/follow/cut_over.h"
 #include "server/follow/follower.h"
 #include "server/follow/node_environment.h"
+#include "server/follow/sweeps.h"
+#include "server/scripts/script_registry.h"
 #include "server/worker.h"
 
 namespace orrery::server {
@@ -47,7 +49,8 @@ const follow::Order& Following::order() {
 // A write must not slip in before the directive has reached the catalog.
 bool Following::RefusesWrites() {
   const Config& config = worker_.config();
-  return (is_active() || (order_.id == 0 && !config.replicaof_host.empty())) && config.replica_read_only;
+  const bool has_directive = !config.replicaof_host.empty() && !ignores_directive_;
+  return (is_active() || (order_.id == 0 && has_directive)) && config.replica_read_only;
 }
 
 follow::Report Following::CurrentReport() {
@@ -65,12 +68,50 @@ follow::Report Following::CurrentReport() {
   return report;
 }
 
-void Following::Begin(const follow::Address& source, Done done) {
+void Following::Begin(const follow::Address& source, bool replaces, Done done) {
   if (!worker_.node().View()->Supports(kFollowingLevel))
     return done(Status::Unavailable("REPLICAOF is not available until all nodes are upgraded"));
   const uint64_t id = is_active() ? order_.id : std::max(order_.id + 1, worker_.loop().WallMs());
-  worker_.log().Notice("REPLICAOF: the cluster will follow {}", source.ToText());
-  worker_.node().ChangeCatalog({follow::PutOrder({id, source})}, std::move(done));
+  Give({.id = id, .source = source, .spares_own_writes = !replaces}, done);
+}
+
+// The check gives the operator an answer. Each slot checks again when a full sync begins, because clients may
+// write until every node has the order.
+void Following::Give(follow::Order next, const Done& done) {
+  if (next.spares_own_writes && !worker_.node().View()->Supports(follow::kOwnWritesLevel)) {
+    if (!is_active())
+      return done(
+          Status::Unavailable("Until all nodes are upgraded, only REPLICAOF <host> <port> REPLACE works. It "
+                              "erases all keys and functions"));
+    next.spares_own_writes = false;
+  }
+  const auto store = [this, next, done, known = order().version](const Status& check) {
+    if (order().version != known) return done(Status::Unavailable("Another REPLICAOF has come in between"));
+    if (!check.ok()) return done(check);
+    worker_.log().Notice("REPLICAOF: the cluster will follow {}", next.source.ToText());
+    worker_.node().ChangeCatalog({follow::PutOrder(next)}, done);
+  };
+  const bool is_checked = order_.is_active() && order_.spares_own_writes;
+  next.spares_own_writes && !is_checked ? CheckOwnWrites(store) : store(Status::Ok());
+}
+
+void Following::CheckOwnWrites(const Done& done) {
+  const Status refusal = Status::Refused(std::string(follow::kHasOwnWrites));
+  if (!is_active() && HasOwnLibraries()) return done(refusal);
+  follow::FindOwnWrites(
+      environment_.get(), follow::EverySlot(), [done, refusal](const commands::ReplayResult& result) {
+        if (result.verdict == follow::Verdict::kDone) return done(Status::Ok());
+        if (result.verdict == follow::Verdict::kOwnWrites) return done(refusal);
+        done(Status::Unavailable("Cannot tell whether the cluster has writes of its own: " + result.detail));
+      });
+}
+
+// Libraries from before the last cut-over are those of the source, if it has sent a snapshot.
+bool Following::HasOwnLibraries() {
+  const bool has_synced =
+      std::ranges::any_of(follow::ReadReport(*catalog_, order_).links, &follow::LinkStatus::has_changed_keys);
+  return ScriptRegistry::HasLibraryAfter(*catalog_,
+                                         has_synced ? order_.version : replication::CatalogVersion());
 }
 
 // The seals come first: they stop a linking node that does not get the catalog.
@@ -106,16 +147,24 @@ void Following::Tick() {
   if (report && !is_storing_) Store(follow::PutReport(*report));
 }
 
-// A forgotten line in a file must not replace the keys after the cut-over.
+// A forgotten line in a file must neither undo a cut-over nor replace the clients' writes.
 void Following::ApplyDirective() {
   const follow::Address source{worker_.config().replicaof_host, worker_.config().replicaof_port};
   if (source.host.empty() || source == order().source) return;
   if (order_.id != 0 && !order_.is_directive)
     return worker_.log().Warning(
         "Ignoring 'replicaof': a REPLICAOF command has overridden it. Remove the line");
-  const follow::Order given{.id = follow::Order::kOfDirective, .source = source, .is_directive = true};
-  worker_.node().ChangeCatalog({follow::PutOrder(given)},
-                               [this](const Status& status) { has_read_directive_ = status.ok(); });
+  Give({.id = follow::Order::kOfDirective, .source = source, .is_directive = true, .spares_own_writes = true},
+       std::bind_front(&Following::OnDirectiveGiven, this));
+}
+
+void Following::OnDirectiveGiven(const Status& status) {
+  if (status.code() != StatusCode::kRefused) {
+    has_read_directive_ = status.ok();
+    return;
+  }
+  worker_.log().Warning("Ignoring 'replicaof'; remove the line. {}", status.message());
+  worker_.state().PostAll([](Worker& worker) { worker.following().ignores_directive_ = true; });
 }
 
 void Following::Store(replication::CatalogChange change) {

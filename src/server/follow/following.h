@@ -11,6 +11,7 @@
 
 namespace orrery::server {
 
+class CommandQueue;
 class Worker;
 namespace follow {
 class Environment;
@@ -36,15 +37,20 @@ class Following {
   /// The linking node's last report, corrected for what this node knows. REQUIRES: is_active().
   follow::Report CurrentReport();
 
-  /// Makes the cluster follow the source. Calls done before anybody has connected to it.
-  void Begin(const follow::Address& source, Done done);
+  /// Makes the cluster follow the source. Calls done before anybody has connected to it. Unless it
+  /// `replaces`, it fails with kRefused if the cluster has writes of its own.
+  void Begin(const follow::Address& source, bool replaces, Done done);
   /// Cuts over. After a success, no slot runs another command of the source. Refuses an unsafe cut-over
   /// unless it is forced. REQUIRES: is_active().
   void End(bool is_forced, Done done);
 
  private:
+  void Give(follow::Order next, const Done& done);
+  void CheckOwnWrites(const Done& done);
+  bool HasOwnLibraries();
   void Tick();
   void ApplyDirective();
+  void OnDirectiveGiven(const Status& status);
   void Store(replication::CatalogChange change);
 
   Worker& worker_;
@@ -54,9 +60,14 @@ class Following {
   std::unique_ptr<follow::Follower> follower_;
   runtime::TimerId timer_ = runtime::kNoTimer;
   bool has_read_directive_ = false;
+  bool ignores_directive_ = false;
   bool refused_writes_ = false;  ///< at the last tick
   bool is_storing_ = false;
 };
+
+/// A Sentinel remembers its master's replicas for good, and keeps sending them a transaction that changes
+/// their role and kills their clients. Returns why this transaction must not run, or an empty string.
+std::string RefuseSentinel(Worker& worker, CommandQueue& queue);
 
 /// The lines that replace "role:master" in INFO, and the values of master_replid and master_repl_offset.
 struct ReplicaInfo {

@@ -1,16 +1,24 @@
 #include "server/follow/link.h"
 
+#include <algorithm>
+
+#include "server/follow/sweeps.h"
+
 namespace orrery::server::follow {
 namespace {
 
 constexpr uint64_t kReconnectUs = 1'000'000;
 // Long enough for this node to learn that another one has taken over.
 constexpr uint64_t kResyncUs = 3'000'000;
+// Each try costs the source a snapshot, and a key may stay at the wrong master for long.
+constexpr uint64_t kReshardingWaitUsMax = 120'000'000;
 constexpr uint64_t kAcknowledgeUs = 1'000'000;
 // The default of Redis's repl-timeout.
 constexpr uint64_t kSilenceUsMax = 60'000'000;
 // Valkey sends fields that expire only to a replica that can read the snapshots of this version.
 constexpr char kValkeyVersion[] = "9.0.0";
+// A Valkey master fails CLUSTER SETSLOT unless its replicas of later versions confirm it within two seconds.
+constexpr char kVersionWithoutSetSlot[] = "7.2.0";
 
 }  // namespace
 
@@ -32,6 +40,17 @@ Link::Link(Environment* environment, uint64_t order_id, LinkStatus start, size_t
 void Link::MakeApplier() {
   applier_ = std::make_unique<Applier>(&environment_, commands::SyncId{order_id_, status_.sync_number},
                                        status_.slots, [this] { Advance(); });
+}
+
+void Link::Restart() {
+  if (is_halted()) status_.error.clear();
+  status_.source = {};
+  connect_at_us_ = resharding_wait_us_ = 0;
+  Disconnect();
+}
+
+void Link::Defer() {
+  connect_at_us_ = environment_.MonotonicUs() + kResyncUs;
 }
 
 void Link::SetSource(const Address& source) {
@@ -81,6 +100,7 @@ void Link::Connect() {
   phase_ = Phase::kHandshake;
   heard_us_ = environment_.MonotonicUs();
   acknowledged_ = awaited_ = 0;
+  source_is_valkey_ = true;
   parser_.emplace(received_ ? received_->offset : 0);
   wire_ = environment_.Dial(status_.source, this);
   SendHandshakeStep();
@@ -154,23 +174,26 @@ void Link::Advance() {
     while (wire_ && has_input && HasRoom()) {
       const std::optional<PsyncParser::Event> event = parser_->Next();
       has_input = event.has_value();
-      if (const Status s = event ? Handle(*event) : Status::Ok(); !s.ok()) return Halt(s.message());
+      if (const Status s = event ? Handle(*event) : Status::Ok(); !s.ok()) return OnError(s);
     }
   }
   if (wire_) wire_->SetReading(HasRoom());
   Acknowledge(/*is_due=*/false);
 }
 
-// An error halts the link.
 Status Link::Handle(const PsyncParser::Event& event) {
   using enum PsyncParser::Event::Kind;
   switch (event.kind) {
+    case kUnknownOption:
+      source_is_valkey_ = false;
+      [[fallthrough]];
     case kOk:
       SendHandshakeStep();
       break;
     case kFullResync:
       offered_id_ = event.text;
       phase_ = Phase::kAwaitingSnapshot;
+      if (source_is_valkey_) SendAck();  // before the source counts us as online
       break;
     case kContinue:
       OnContinue(event.text);
@@ -195,6 +218,8 @@ Status Link::Handle(const PsyncParser::Event& event) {
       OnBroken(event.text);
       break;
     case kUnreadable:
+      if (!event.args.empty() && !HasSlot(status_.slots, SlotOf(event.args[0])))
+        return KeyOfOtherMaster(event.args[0]);
       return Status::Invalid(event.text);
   }
   return Status::Ok();
@@ -208,8 +233,17 @@ void Link::Acknowledge(bool is_due) {
   const uint64_t offset = applier_->is_verified() ? applier_->applied()->offset : acknowledged_;
   if (!is_due && offset == acknowledged_) return;
   acknowledged_ = offset;
+  SendAck();
+}
+
+// We cannot confirm CLUSTER SETSLOT in time during a full sync, which every resharding causes. So we lower
+// our version once Valkey has chosen the format of the snapshot. With ACK as the last option, it sends no
+// reply.
+void Link::SendAck() {
   acknowledged_us_ = environment_.MonotonicUs();
-  wire_->Send({"REPLCONF", "ACK", std::to_string(offset)});
+  std::vector<std::string> command = {"REPLCONF", "ACK", std::to_string(acknowledged_)};
+  if (source_is_valkey_) command.insert(command.begin() + 1, {"version", kVersionWithoutSetSlot});
+  wire_->Send(command);
 }
 
 // ---- failures ----
@@ -229,9 +263,20 @@ void Link::OnFailure(const commands::ReplayResult& failure) {
   if (failure.verdict == Verdict::kFailed) return Halt(failure.detail);
   if (failure.verdict == Verdict::kSealed)
     return Halt("REPLICAOF NO ONE has begun; repeat it with FORCE if it has failed");
-  OnBroken("a full sync is needed because " + failure.detail);
+  if (failure.verdict == Verdict::kOwnWrites) return Halt(std::string(kHasOwnWrites));
+  StartOver("a full sync is needed because " + failure.detail, kResyncUs);
+}
+
+void Link::OnError(const Status& error) {
+  if (error.code() != StatusCode::kUnavailable) return Halt(error.message());
+  resharding_wait_us_ = std::clamp(2 * resharding_wait_us_, kResyncUs, kReshardingWaitUsMax);
+  StartOver(error.message(), resharding_wait_us_);
+}
+
+void Link::StartOver(const std::string& why, uint64_t delay_us) {
+  OnBroken(why);
   ForgetSync();
-  connect_at_us_ = environment_.MonotonicUs() + kResyncUs;
+  connect_at_us_ = environment_.MonotonicUs() + delay_us;
 }
 
 void Link::Halt(const std::string& why) {

@@ -19,6 +19,10 @@ class Link final : private Wire::Listener {
   /// while window_bytes of commands wait.
   Link(Environment* environment, uint64_t order_id, LinkStatus start, size_t window_bytes);
 
+  /// Disconnects until the next SetSource. A halted link will try again, with a full sync.
+  void Restart();
+  /// Keeps the link from connecting for a few seconds.
+  void Defer();
   /// The link keeps its place in the stream, which a promoted replica can continue. No host: disconnects.
   void SetSource(const Address& source);
   /// Call it about ten times a second.
@@ -45,7 +49,10 @@ class Link final : private Wire::Listener {
   void BeginStream(const StreamPoint& start);
   void MakeApplier();
   void Acknowledge(bool is_due);
+  void SendAck();
   void OnFailure(const commands::ReplayResult& failure);
+  void OnError(const Status& error);
+  void StartOver(const std::string& why, uint64_t delay_us);
   void Disconnect();
   void ForgetSync();
   void Halt(const std::string& why);
@@ -56,6 +63,7 @@ class Link final : private Wire::Listener {
   LinkStatus status_;
   Phase phase_ = Phase::kDisconnected;
   uint64_t connect_at_us_ = 0;
+  uint64_t resharding_wait_us_ = 0;  ///< the last one
 
   // The sync, which outlives connections.
   std::unique_ptr<Applier> applier_;
@@ -68,6 +76,7 @@ class Link final : private Wire::Listener {
   std::optional<Translator> translator_;
   std::deque<std::vector<std::string>> handshake_;
   std::string offered_id_;
+  bool source_is_valkey_ = false;
   uint64_t heard_us_ = 0;
   uint64_t acknowledged_us_ = 0;
   uint64_t acknowledged_ = 0;

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "orrery/runtime/uv/tcp.h"
+#include "server/follow/following.h"
 #include "server/worker.h"
 
 namespace orrery::server {
@@ -51,7 +52,8 @@ class NodeEnvironment final : public follow::Environment {
 
   follow::LinkSettings Settings() const override {
     const Config& config = worker_.config();
-    follow::LinkSettings settings{{}, worker_.state().port, config.databases};
+    follow::LinkSettings settings{
+        {}, worker_.state().port, config.databases, worker_.following().order().spares_own_writes};
     if (config.masterauth.empty()) return settings;
     settings.auth = {"AUTH", config.masterauth};
     if (!config.masteruser.empty()) settings.auth.insert(settings.auth.begin() + 1, config.masteruser);
@@ -65,13 +67,13 @@ class NodeEnvironment final : public follow::Environment {
 
   // Each job must see the bookmark of the one before it, however low the configured quorums are.
   void Replay(commands::ReplayJobPtr job, commands::ReplayDone done) override {
-    using enum commands::ReplayJob::Kind;
     const replication::ClusterViewPtr view = worker_.node().View();
     const auto majority = static_cast<uint8_t>(view->Homes() / 2 + 1);
     commands::ReplayOptions options;
     if (view->R() < majority) options.read_quorum = majority;
     if (view->W() < majority) options.write_quorum = majority;
-    if (job->kind == kCheck || (job->kind == kReset && AllMembersAreUp()))
+    if (job->kind == commands::ReplayJob::Kind::kCheck ||
+        ((job->is_reset() || job->only_reads()) && AllMembersAreUp()))
       options.read_quorum = static_cast<uint8_t>(view->Homes());
     options.age_max_ms = worker_.config().failure_detection_timeout_ms;
     worker_.runner().Replay(std::move(job), options, std::move(done));

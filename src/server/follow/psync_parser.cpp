@@ -54,8 +54,9 @@ std::optional<PsyncParser::Event> PsyncParser::NextLine() {
 
 PsyncParser::Event PsyncParser::ParseReply(std::string_view line) {
   std::string_view rest = line;
+  if (line == "+OK") return {EventKind::kOk};
   // Only Valkey knows REPLCONF version.
-  if (line == "+OK" || line.starts_with("-ERR Unrecognized REPLCONF option")) return {EventKind::kOk};
+  if (line.starts_with("-ERR Unrecognized REPLCONF option")) return {EventKind::kUnknownOption};
   if (SkipPrefix(&rest, "+CONTINUE")) {
     if (!rest.empty() && !(SkipPrefix(&rest, " ") && IsReplicationId(rest))) return Unexpected(line);
     phase_ = Phase::kStream;
@@ -93,7 +94,9 @@ std::optional<PsyncParser::Event> PsyncParser::NextItem() {
   snapshot_read_bytes_ = reader_.offset();
   if (item_ && item_->kind == rdb::Item::Kind::kSkipped) {
     if (item_->words.size() == 1) return Event{EventKind::kSkipped, item_->words[0]};
-    return Event{EventKind::kUnreadable, "cannot store " + item_->words[0] + ": " + item_->words[1]};
+    item_args_ = {item_->words[1]};
+    return Event{EventKind::kUnreadable, "cannot store " + item_->words[0] + ": " + item_->words[1],
+                 item_args_};
   }
   if (item_) {
     item_args_.assign(item_->words.begin(), item_->words.end());

@@ -17,15 +17,16 @@ class PsyncParser {
  public:
   struct Event {
     enum class Kind : uint8_t {
-      kOk,           ///< a step of the handshake has succeeded
-      kFullResync,   ///< text: the replication id. A snapshot follows
-      kContinue,     ///< text: the replication id, if the source names it. The stream follows
-      kItem,         ///< args, db: a command of the snapshot
-      kSkipped,      ///< text: something in the snapshot that is no key, and that we cannot store
-      kSnapshotEnd,  ///< db: the database in which the stream begins
-      kCommand,      ///< args: a command of the stream, which ends at offset()
-      kError,        ///< text: why this connection is of no use
-      kUnreadable,   ///< text: why no snapshot of this source is of use
+      kOk,             ///< a step of the handshake has succeeded
+      kUnknownOption,  ///< the source does not know an option of REPLCONF
+      kFullResync,     ///< text: the replication id. A snapshot follows
+      kContinue,       ///< text: the replication id, if the source names it. The stream follows
+      kItem,           ///< args, db: a command of the snapshot
+      kSkipped,        ///< text: something in the snapshot that is no key, and that we cannot store
+      kSnapshotEnd,    ///< db: the database in which the stream begins
+      kCommand,        ///< args: a command of the stream, which ends at offset()
+      kError,          ///< text: why this connection is of no use
+      kUnreadable,     ///< text: why this snapshot is of no use. args: the key that is to blame, if any
     };
     Kind kind = Kind::kOk;
     std::string text = {};

@@ -1,5 +1,7 @@
 #include "server/follow/records.h"
 
+#include <algorithm>
+
 #include "orrery/base/codec.h"
 
 namespace orrery::server::follow {
@@ -68,12 +70,18 @@ std::vector<SlotId> ListSlots(const SlotRanges& ranges) {
   return slots;
 }
 
+bool HasSlot(const SlotRanges& ranges, SlotId slot) {
+  return std::ranges::any_of(ranges,
+                             [&](const auto& range) { return range.first <= slot && slot <= range.second; });
+}
+
 Order ReadOrder(const replication::Catalog& catalog) {
   replication::CatalogEntryPtr entry = catalog.Find(kOrderEntry);
   if (entry == nullptr) entry = catalog.Find(kDirectiveEntry);
   if (entry == nullptr) return {};
   Decoder in(entry->value);
-  const Order order{in.GetVarint(), DecodeAddress(&in), entry->version, entry->name == kDirectiveEntry};
+  Order order{in.GetVarint(), DecodeAddress(&in), entry->version, entry->name == kDirectiveEntry};
+  order.spares_own_writes = in.remaining() > 0 && in.GetU8() != 0;
   return in.ok() ? order : Order();
 }
 
@@ -82,6 +90,7 @@ replication::CatalogChange PutOrder(const Order& order) {
   Encoder out(&bytes);
   out.PutVarint(order.id);
   EncodeAddress(order.source, &out);
+  if (order.spares_own_writes) out.PutU8(1);
   return replication::CatalogChange::Put(order.is_directive ? kDirectiveEntry : kOrderEntry,
                                          std::move(bytes));
 }

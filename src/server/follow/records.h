@@ -27,6 +27,7 @@ inline SlotRanges EverySlot() {
   return {{0, kSlotCount - 1}};
 }
 std::vector<SlotId> ListSlots(const SlotRanges& ranges);
+bool HasSlot(const SlotRanges& ranges, SlotId slot);
 
 /// The last REPLICAOF.
 struct Order {
@@ -37,6 +38,8 @@ struct Order {
   Address source = {};  ///< no host: the order has ended
   replication::CatalogVersion version = {};
   bool is_directive = false;
+  /// False after REPLICAOF ... REPLACE, and in orders that were given below kOwnWritesLevel.
+  bool spares_own_writes = false;
 
   bool is_active() const { return !source.host.empty(); }
 };
@@ -74,6 +77,7 @@ struct LinkStatus {
   uint64_t partial_syncs = 0;
   uint64_t last_io_s = 0;  ///< since the epoch
 
+  bool has_changed_keys() const { return sync_number != 0; }
   bool operator==(const LinkStatus&) const = default;
 };
 

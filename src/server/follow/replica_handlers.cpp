@@ -63,23 +63,29 @@ std::string FollowLines(Worker& worker, const follow::Report& report, const foll
   return text;
 }
 
-void ChangeSource(Worker& worker, const follow::Address& source, bool is_forced, const ReplyTicket& ticket) {
+/// insists: FORCE without a source, REPLACE with one.
+void ChangeSource(Worker& worker, const follow::Address& source, bool insists, const ReplyTicket& ticket) {
   Following& following = worker.following();
   const auto answer = [ticket](const Status& status) { AnswerStatus(ticket, status); };
   if (source.host.empty())
-    return following.is_active() ? following.End(is_forced, answer) : answer(Status::Ok());
-  if (source == following.order().source && SumOfLinks(following.CurrentReport()).state != LinkState::kHalted)
+    return following.is_active() ? following.End(insists, answer) : answer(Status::Ok());
+  const bool is_known =
+      source == following.order().source && !(insists && following.order().spares_own_writes);
+  if (is_known && SumOfLinks(following.CurrentReport()).state != LinkState::kHalted)
     return ticket.Answer("+OK Already connected to specified master\r\n");
-  following.Begin(source, answer);
+  following.Begin(source, insists, answer);
 }
 
-// REPLICAOF host port | NO ONE [FORCE]
+bool NamesNoOne(commands::Args args) {
+  return commands::EqualsIgnoringCase(args[1], "no") && commands::EqualsIgnoringCase(args[2], "one");
+}
+
+// REPLICAOF host port [REPLACE] | NO ONE [FORCE]
 void ReplicaOf(ServerCall& call) {
   constexpr size_t kHostBytesMax = 255;
-  const bool ends = call.ArgIs(1, "no") && call.ArgIs(2, "one");
-  const bool is_forced = ends && call.argc() == 4 && call.ArgIs(3, "force");
-  if (call.argc() > 3 && !is_forced)
-    return call.reply.Error(commands::WrongArityText(LowerCase(call.arg(0))));
+  const bool ends = NamesNoOne(call.args);
+  const bool insists = call.argc() == 4 && call.ArgIs(3, ends ? "force" : "replace");
+  if (call.argc() > 3 && !insists) return call.reply.Error(commands::WrongArityText(LowerCase(call.arg(0))));
   follow::Address source;
   if (!ends) {
     const int64_t port = resp::ParseInteger(call.arg(2)).value_or(-1);
@@ -89,8 +95,8 @@ void ReplicaOf(ServerCall& call) {
     source = {std::string(call.arg(1)), static_cast<uint16_t>(port)};
   }
   call.worker.node().AwaitCatalog(
-      [&worker = call.worker, source, is_forced, ticket = call.Defer()](const Status& status) {
-        status.ok() ? ChangeSource(worker, source, is_forced, ticket) : AnswerStatus(ticket, status);
+      [&worker = call.worker, source, insists, ticket = call.Defer()](const Status& status) {
+        status.ok() ? ChangeSource(worker, source, insists, ticket) : AnswerStatus(ticket, status);
       });
 }
 
@@ -112,6 +118,25 @@ void Role(ServerCall& call) {
 }
 
 }  // namespace
+
+// A Sentinel may tell a following cluster where its source has gone. It may neither start nor end following.
+std::string RefuseSentinel(Worker& worker, CommandQueue& queue) {
+  bool kills_clients = false, changes_role = false;
+  for (size_t i = 0; i < queue.size(); ++i) {
+    const CommandEntry& entry = queue.entry(i);
+    if ((entry.spec->flags & commands::kAdmin) == 0) continue;
+    const commands::Args args = queue.Arguments(i);
+    kills_clients |= entry.full_name == "client|kill";
+    if (entry.handler == ReplicaOf && args.size() == 3)
+      changes_role |= NamesNoOne(args) || !worker.following().is_active();
+  }
+  if (!kills_clients || !changes_role) return {};
+  std::string why =
+      "A Sentinel cannot change this cluster's role. Stop the Sentinel, or send it SENTINEL RESET after the "
+      "cut-over";
+  worker.log().Warning("Refused a transaction with REPLICAOF and CLIENT KILL. {}", why);
+  return why;
+}
 
 ReplicaInfo DescribeReplica(Worker& worker) {
   const follow::Report report = worker.following().CurrentReport();

@@ -15,7 +15,17 @@ namespace {
 constexpr uint64_t kStreamPositions = uint64_t{1} << 48;
 constexpr uint64_t kMultiBytesMax = uint64_t{1} << 30;
 
+/// With its first argument, which is nearly always a key or a subcommand.
+std::string NameOfCall(commands::Args args) {
+  return std::string(args[0]) + (args.size() > 1 ? " " + std::string(args[1]) : "");
+}
+
 }  // namespace
+
+Status KeyOfOtherMaster(std::string_view key) {
+  return Status::Unavailable("slot " + std::to_string(SlotOf(key)) +
+                             " is moving between the source's masters, with the key " + std::string(key));
+}
 
 Translator::Translator(Applier* applier, const SlotRanges& slots, uint32_t databases)
     : applier_(*applier), slots_(ListSlots(slots)), databases_(databases) {
@@ -50,8 +60,10 @@ Status Translator::AddFromStream(uint64_t offset, commands::Args args) {
     in_multi_ = name == "multi";
   } else if (name == "select" && args.size() == 2) {
     db_ = static_cast<uint32_t>(ParseInteger(args[1]).value_or(-1));
-  } else if (name == "cluster" && args.size() > 2 && commands::EqualsIgnoringCase(args[1], "flushslot")) {
-    TranslateFlushSlot(args[2]);
+  } else if (name == "cluster" && args.size() > 2) {
+    if (Status s = TranslateClusterCommand(args); !s.ok()) return s;
+  } else if (name == "trimslots") {  // RANGES count first last [first last ...]
+    for (size_t i = 3; i + 1 < args.size(); i += 2) TranslateFlushSlots(args[i], args[i + 1]);
   } else if (name.starts_with('x')) {
     if (Status s = TranslateStreamCommand(args); !s.ok()) return s;
   } else if (name == "publish" || name == "spublish") {
@@ -70,9 +82,7 @@ Status Translator::AddFromStream(uint64_t offset, commands::Args args) {
 
 Status Translator::Translate(commands::Args args) {
   const commands::Resolved found = commands::CommandTable::Get().Resolve(args);
-  const auto unsupported = [&] {
-    return Status::Invalid("cannot apply the command " + std::string(args[0]));
-  };
+  const auto unsupported = [&] { return Status::Invalid("cannot apply the command " + NameOfCall(args)); };
   if (!found) return unsupported();
   const commands::CommandSpec& spec = *found.command;
   if (found.parent != nullptr && spec.group == "scripting") {
@@ -80,7 +90,8 @@ Status Translator::Translate(commands::Args args) {
   } else if (spec.name == "flushall") {
     TranslateFlush(std::nullopt);
   } else if (db_ >= databases_) {
-    return Status::Invalid("the source uses database " + std::to_string(db_) + "; raise 'databases'");
+    return Status::Invalid("the source uses database " + std::to_string(db_) + "; raise 'databases' for " +
+                           NameOfCall(args));
   } else if (spec.name == "flushdb") {
     TranslateFlush(static_cast<uint8_t>(db_));
   } else {
@@ -95,8 +106,7 @@ Status Translator::TranslateKeys(const commands::CommandSpec& spec, commands::Ar
   Task& task = tasks_.back();
   for (commands::CallKeyWalk walk(spec, args); walk.valid(); walk.Next()) {
     const SlotId slot = SlotOf(args[walk.position()]);
-    if (!is_ours_[slot])
-      return Status::Invalid("slot " + std::to_string(slot) + " is moving between the source's masters");
+    if (!is_ours_[slot]) return KeyOfOtherMaster(args[walk.position()]);
     task.unit.slots.push_back(slot);
   }
   if (!commands::Dispatcher::SoleSlot(spec, args)) {
@@ -114,13 +124,20 @@ Status Translator::TranslateStreamCommand(commands::Args args) {
   return rdb::StripIdempotentProducers(&words) ? Translate(words) : Status::Ok();
 }
 
-// Valkey may also flush a slot that belongs to another master.
-void Translator::TranslateFlushSlot(std::string_view number) {
-  const auto slot = static_cast<uint64_t>(ParseInteger(number).value_or(-1));
-  if (slot >= kSlotCount || !is_ours_[slot]) return;
+// SETSLOT and SYNCSLOTS only announce that slots move. Discovery finds out where they end up.
+Status Translator::TranslateClusterCommand(commands::Args args) {
+  const std::string name = LowerCase(args[1]);
+  if (name == "flushslot") TranslateFlushSlots(args[2], args[2]);
+  return name == "flushslot" || name == "setslot" || name == "syncslots" ? Status::Ok() : Translate(args);
+}
+
+// A master also flushes slots that belong to another one, for example after it has given them away.
+void Translator::TranslateFlushSlots(std::string_view first, std::string_view last) {
   last_task_is_open_ = false;
-  tasks_.push_back(
-      {Task::Kind::kKeys, commands::FlushUnit(position_, static_cast<SlotId>(slot), std::nullopt)});
+  const int64_t end = ParseInteger(last).value_or(-1);
+  auto slot = std::ranges::lower_bound(slots_, ParseInteger(first).value_or(kSlotCount));
+  for (; slot != slots_.end() && *slot <= end; ++slot)
+    tasks_.push_back({Task::Kind::kKeys, commands::FlushUnit(position_, *slot, std::nullopt)});
 }
 
 void Translator::TranslateFlush(std::optional<uint8_t> db) {

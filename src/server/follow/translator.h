@@ -8,8 +8,12 @@
 
 namespace orrery::server::follow {
 
+/// The error for a key whose slot is moving between the source's masters. Its code is kUnavailable.
+Status KeyOfOtherMaster(std::string_view key);
+
 /// Turns the commands of one connection to a source into tasks. A command of the stream gets the same
-/// position on every node and after every reconnection. An error says why a command cannot be applied.
+/// position on every node and after every reconnection. An error says why a command cannot be applied. Only
+/// after KeyOfOtherMaster may a later full sync succeed by itself.
 class Translator {
  public:
   Translator(Applier* applier, const SlotRanges& slots, uint32_t databases);
@@ -28,7 +32,8 @@ class Translator {
   Status Translate(commands::Args args);
   Status TranslateKeys(const commands::CommandSpec& spec, commands::Args args);
   Status TranslateStreamCommand(commands::Args args);
-  void TranslateFlushSlot(std::string_view number);
+  Status TranslateClusterCommand(commands::Args args);
+  void TranslateFlushSlots(std::string_view first, std::string_view last);
   void TranslateFlush(std::optional<uint8_t> db);
   void TranslateCode(std::string_view name, commands::Args args);
   void Deliver();

@@ -152,4 +152,10 @@ bool ScriptRegistry::RepeatsPeerChange(std::string_view name, std::optional<std:
   return false;
 }
 
+bool ScriptRegistry::HasLibraryAfter(const replication::Catalog& catalog,
+                                     const replication::CatalogVersion& version) {
+  return std::ranges::any_of(catalog.List(kLibraryPrefix),
+                             [&](const CatalogEntryPtr& entry) { return entry->version > version; });
+}
+
 }  // namespace orrery::server

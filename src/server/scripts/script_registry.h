@@ -36,6 +36,9 @@ class ScriptRegistry {
   /// Makes Libraries() try again to load the libraries that have failed on this loop.
   void RetryLibraries() { libraries_are_stale_ = true; }
   Totals Count();
+  /// Whether the catalog has a library that was stored after this version.
+  static bool HasLibraryAfter(const replication::Catalog& catalog,
+                              const replication::CatalogVersion& version);
 
   /// The SHA1 of a script. Clients that use EVAL send the same few scripts again and again.
   std::string DigestOf(std::string_view source);
