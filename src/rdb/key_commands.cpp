@@ -1,5 +1,6 @@
 #include "rdb/key_commands.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "orrery/base/codec.h"
@@ -93,6 +94,14 @@ void KeyCommands::AddGroup(const std::string& name, const types::StreamValue::Gr
 
 void KeyCommands::NoteSkipped(std::string what) {
   out_->push_back({Item::Kind::kSkipped, database_, {std::move(what), key_}});
+}
+
+std::string KeyCommands::Describe() const {
+  constexpr size_t kShownBytesMax = 100;
+  std::string name = key_.substr(0, kShownBytesMax);
+  std::ranges::replace_if(
+      name, [](char c) { return c < ' ' || c > '~'; }, '?');
+  return "the key \"" + name + "\" in database " + std::to_string(database_);
 }
 
 void KeyCommands::AddWords(std::vector<std::string> words) {

@@ -21,6 +21,8 @@ class KeyCommands {
   void AddLastPiece(types::DumpValue piece);
   void AddFieldDeadline(const std::string& field, const std::string& deadline_ms);
   void NoteSkipped(std::string what);
+  /// Names the key and its database in a line of text.
+  std::string Describe() const;
 
  private:
   /// Appends a command with the key, and returns its words.

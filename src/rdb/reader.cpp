@@ -86,6 +86,10 @@ class Reader::Parser {
   const Status& status() const { return status_; }
   std::string_view rest() const { return std::string_view(buffer_).substr(start_); }
   uint64_t offset() const { return offset_; }
+  std::string Place() const {
+    const std::string byte = "at byte " + std::to_string(offset_);
+    return key_ ? byte + (is_in_key_ ? ", in " : ", after ") + key_->Describe() : byte;
+  }
 
  private:
   using Step = void (Parser::*)(Decoder*);
@@ -100,7 +104,10 @@ class Reader::Parser {
     Expect(shape, step);
     discards_ = true;
   }
-  void ExpectEntry() { Expect("1", &Parser::OnEntry); }
+  void ExpectEntry() {
+    is_in_key_ = false;
+    Expect("1", &Parser::OnEntry);
+  }
 
   /// Runs the next step, if its bytes are here.
   bool Advance() {
@@ -122,7 +129,7 @@ class Reader::Parser {
   }
 
   void Fail(const std::string& why) {
-    status_ = Status::Invalid(why + " (at byte " + std::to_string(offset_) + ")");
+    status_ = Status::Invalid(why + " (" + Place() + ")");
     items_.clear();
   }
 
@@ -186,6 +193,7 @@ class Reader::Parser {
   // With `rdbchecksum no`, Redis writes 0.
   void OnChecksum(Decoder* in) {
     const uint64_t checksum = in->done() ? 0 : in->GetU64();
+    key_.reset();  // the damage may be in any key
     if (checksum != 0 && checksum != checksum_) return Fail("the file is damaged: its checksum is wrong");
     done_ = true;
   }
@@ -200,7 +208,8 @@ class Reader::Parser {
   void OnDeadline(Decoder* in) {
     const int64_t ms =
         in->remaining() == 4 ? int64_t{in->GetU32()} * 1000 : static_cast<int64_t>(in->GetU64());
-    deadline_ms_ = static_cast<uint64_t>(std::max<int64_t>(ms, 1));
+    // To Redis, -1 means no deadline.
+    deadline_ms_ = ms == -1 ? 0 : static_cast<uint64_t>(std::max<int64_t>(ms, 1));
     ExpectEntry();
   }
 
@@ -239,6 +248,7 @@ class Reader::Parser {
 
   void OnKey(Decoder* in) {
     key_.emplace(database_, GetRdbString(in), std::exchange(deadline_ms_, 0), &items_);
+    is_in_key_ = true;
     value_ = types::RdbValueDecoder::For(form_, &templates_);
     if (value_) return Expect(value_->head_shape(), &Parser::OnValueHead);
     if (types::IsStreamForm(form_)) return Expect("l", &Parser::OnStreamHead);
@@ -247,6 +257,7 @@ class Reader::Parser {
 
   void OnValueHead(Decoder* in) {
     records_left_ = value_->ReadHead(in);
+    if (!in->ok()) return;
     ContinueValue();
   }
 
@@ -341,6 +352,7 @@ class Reader::Parser {
 
   RdbForm form_ = RdbForm::kString;
   std::optional<KeyCommands> key_;
+  bool is_in_key_ = false;
   std::optional<types::RdbValueDecoder> value_;
   types::RdbStreamDecoder stream_;
   uint64_t records_left_ = 0;

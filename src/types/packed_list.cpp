@@ -1,5 +1,7 @@
 #include "types/packed_list.h"
 
+#include <algorithm>
+
 #include "orrery/base/codec.h"
 #include "orrery/base/numbers.h"
 
@@ -41,11 +43,11 @@ size_t BackLengthSize(size_t entry) {
   return entry < 268435455 ? 4 : 5;
 }
 
-/// Seven bits per byte, most significant first. Every byte but the first has its high bit set.
+/// Seven bits per byte, most significant first. Every byte but the first has its high bit set. For the
+/// largest length of each size, older servers write a leading zero and newer ones do not.
 bool SkipBackLength(Decoder* in, size_t entry) {
-  const size_t size = BackLengthSize(entry);
   uint64_t value = 0;
-  for (size_t i = 0; i < size; ++i) {
+  for (size_t i = 0; i < BackLengthSize(entry) && value != entry; ++i) {
     const uint8_t byte = in->GetU8();
     if (((byte & 0x80) != 0) != (i > 0)) return false;
     value = (value << 7) | (byte & 0x7f);
@@ -134,7 +136,7 @@ bool CountFits(uint16_t stated, size_t counted) {
 std::optional<Entries> ReadListpack(std::string_view bytes) {
   Decoder in(bytes);
   const uint32_t total = in.GetU32();
-  const uint16_t stated = in.GetU16();
+  in.GetU16();  // the number of entries, which Redis does not check either
   if (!in.ok() || total != bytes.size()) return std::nullopt;
   Entries entries;
   for (;;) {
@@ -145,7 +147,7 @@ std::optional<Entries> ReadListpack(std::string_view bytes) {
     if (!GetListpackEntry(head, &in, &entries)) return std::nullopt;
     if (!SkipBackLength(&in, start - in.remaining())) return std::nullopt;
   }
-  if (!in.done() || !CountFits(stated, entries.size())) return std::nullopt;
+  if (!in.done()) return std::nullopt;
   return entries;
 }
 
@@ -209,15 +211,14 @@ std::optional<Entries> ReadIntset(std::string_view bytes) {
   const uint32_t count = in.GetU32();
   if (!in.ok() || (width != 2 && width != 4 && width != 8)) return std::nullopt;
   if (in.remaining() != uint64_t{width} * count) return std::nullopt;
+  std::vector<int64_t> values(count);
+  for (int64_t& value : values) value = GetInteger(&in, width);
+  // Redis does not check the order.
+  std::ranges::sort(values);
+  values.erase(std::unique(values.begin(), values.end()), values.end());
   Entries entries;
-  entries.reserve(count);
-  int64_t before = 0;
-  for (uint32_t i = 0; i < count; ++i) {
-    const int64_t value = GetInteger(&in, width);
-    if (i > 0 && value <= before) return std::nullopt;
-    before = value;
-    AddInteger(value, &entries);
-  }
+  entries.reserve(values.size());
+  for (const int64_t value : values) AddInteger(value, &entries);
   return entries;
 }
 

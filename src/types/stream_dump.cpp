@@ -127,12 +127,12 @@ class StreamNodeReader {
   }
 
   void AppendTo(std::vector<StreamEntry>* entries) {
-    const uint64_t final_size = entries->size() + Number();
+    // Like Redis, we trust the entries and not these counts, which some of its versions have got wrong.
+    Number();  // of live entries
     Number();  // of deleted entries
     for (uint64_t left = Number(); left > 0 && in_.ok(); --left) shared_names_.push_back(Text());
     Require(Number() == 0);
     while (next_ < items_.size() && in_.ok()) ReadEntry(entries);
-    Require(entries->size() == final_size);
   }
 
  private:
@@ -206,7 +206,8 @@ void GetConsumers(RdbForm form, Decoder* in, StreamValue::Group* group) {
   // Entries that XNACK has released go to a consumer with an empty name.
   if (!unowned.empty()) group->consumers.try_emplace("", 0);
   if (form >= RdbForm::kStream5) GetOwnedIds("", in, &unowned, group);
-  if (!unowned.empty()) in->Fail();
+  // So do entries without an owner, which Redis loads, too.
+  for (auto& [id, pending] : unowned) group->pending.push_back(std::move(pending));
   std::sort(group->pending.begin(), group->pending.end(),
             [](const auto& a, const auto& b) { return a.id < b.id; });
 }
@@ -265,13 +266,13 @@ void RdbStreamDecoder::ReadNode(Decoder* in, StreamValue* stream) {
 void RdbStreamDecoder::ReadTail(RdbForm form, Decoder* in, StreamValue* stream) const {
   StreamState& state = stream->state;
   state.entries_added = length_;
-  if (GetRdbLength(in) != length_) in->Fail();
-  state.last_id = GetLengthsOfId(in);
-  if (last_id_ > state.last_id) in->Fail();
+  // Redis loads counters that contradict the entries, and real files have them. The entries win.
+  GetRdbLength(in);  // the number of entries
+  state.last_id = std::max(GetLengthsOfId(in), last_id_);
   if (form != RdbForm::kStream1) {
     GetLengthsOfId(in);  // of the first entry
-    state.max_deleted_id = GetLengthsOfId(in);
-    state.entries_added = std::max(state.entries_added, GetRdbLength(in));
+    state.max_deleted_id = std::min(GetLengthsOfId(in), state.last_id);
+    state.entries_added = std::max(length_, std::min<uint64_t>(GetRdbLength(in), INT64_MAX));
   }
   for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) {
     const auto [group, is_new] = stream->groups.try_emplace(GetRdbString(in));

@@ -125,6 +125,35 @@ TEST(RdbReaderTest, SplitsLargeValuesAndSetsTheDeadlineLast) {
             (Lines{"RESTORE k 0 set(ppp)", "SADD k q r"}));
 }
 
+TEST(RdbReaderTest, TakesTheEntriesOfAStreamWhoseCountersAreWrong) {
+  types::DumpValue value;
+  value.type = types::KeyType::kStream;
+  value.stream.entries = {{{1, 1}, "\2\1f\1v"}, {{2, 1}, "\2\1f\1v"}};
+  const std::string dump = types::WriteDump(value);
+  constexpr size_t kTailBytes = 9;
+  const std::string nodes = dump.substr(1, dump.size() - 1 - kTailBytes - types::kDumpFooterBytes);
+  // The length, the last ID, the first ID, the greatest deleted ID, the entries added, and the groups.
+  for (const std::string& tail : {"\4\2\1\1\1\0\0\4\0"s, "\0\2\1\1\1\0\0\0\0"s, "\2\1\0\1\1\7\7\2\0"s})
+    EXPECT_EQ(LinesOf(FileWith("\x13\1k" + nodes + tail)), Lines{"RESTORE k 0 stream(1-1 2-1)"});
+  const std::string ownerless = "\1\1g\2\1\2\1" + std::string(24, '\1') + "\1\0"s;
+  EXPECT_EQ(LinesOf(FileWith("\x13\1k" + nodes + "\2\2\1\1\1\0\0\2"s + ownerless)),
+            Lines{"RESTORE k 0 stream(1-1 2-1 g:1)"});
+}
+
+TEST(RdbReaderTest, TakesADeadlineOfMinusOneForNone) {
+  EXPECT_EQ(LinesOf(FileWith("\xfc" + std::string(8, '\xff') + "\0\1k\1v"s)), Lines{"SET k v"});
+}
+
+TEST(RdbReaderTest, ReadsBothLengthFieldsOfAListpackEntryOf16383Bytes) {
+  const std::string text(16378, 'x');
+  for (const std::string& back : {"\x7f\xff"s, "\0\xff\xff"s}) {
+    const auto size = static_cast<char>(6 + back.size());  // beyond 16,384
+    const std::string listpack = size + "\x40\0\0\1\0\xf0\xfa\x3f\0\0"s + text + back + "\xff";
+    EXPECT_TRUE(LinesOf(FileWith("\x12\1k\1\2\x80\0\0\x40"s + size + listpack)) ==
+                Lines{"RESTORE k 0 list(" + text + ")"});
+  }
+}
+
 TEST(RdbReaderTest, ReadsHashTemplates) {
   const std::string values = "\x0d\x0d\0\0\0\3\0\7\1\1\1\2\1\xff"s;  // a listpack of 7, 1 and 2
   for (const std::string& key : {"\x1d\1k\1\2\1p\1q" + values, "\x1e\1k" + values,
@@ -137,7 +166,9 @@ TEST(RdbReaderTest, ExplainsWhatItDoesNotRead) {
       {"REDIS0003\2\1k\0\xff"s, "an empty key k"},
       {FileWith("\xf3\1name\5\1x\2\1\0"s), "what a module has attached to a key"},
       {FileWith("\x50\1k\1"),
-       "failed: Orrery can neither read nor skip a key of the RDB type 80 (at byte 12)"},
+       "failed: Orrery can neither read nor skip a key of the RDB type 80 (at byte 12, in the key \"k\" in "
+       "database 0)"},
+      {FileWith("\x10\1k\3bad"), "failed: the file is damaged (at byte 12, in the key \"k\" in database 0)"},
       {FileWith("\0\x90"s), "failed: the file is damaged (at byte 10)"},
       {"REDIS0100", "failed: Orrery cannot read RDB version 100 (at byte 0)"},
       {"\x1f\x8b and more", "failed: unpack the file first: it is compressed with gzip (at byte 0)"},

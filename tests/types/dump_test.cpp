@@ -189,9 +189,9 @@ TEST(PackedListTest, ListpacksAreCheckedToTheLastByte) {
   EXPECT_EQ(ReadListpack(Listpack("", 0)), Entries());
   EXPECT_EQ(ReadListpack(Listpack("\x05\x01", 65'535)), Entries{"5"});
   EXPECT_EQ(ReadListpack(Listpack("\xdf\xff\x02", 1)), Entries{"-1"});
-  EXPECT_FALSE(ReadListpack(Listpack("\x05\x01", 2)));  // wrong entry count
-  EXPECT_FALSE(ReadListpack(Listpack("\x05\x02", 1)));  // wrong trailing length
-  EXPECT_FALSE(ReadListpack(Listpack("\xf5\x01", 1)));  // invalid encoding
+  EXPECT_EQ(ReadListpack(Listpack("\x05\x01", 2)), Entries{"5"});  // wrong entry count
+  EXPECT_FALSE(ReadListpack(Listpack("\x05\x02", 1)));             // wrong trailing length
+  EXPECT_FALSE(ReadListpack(Listpack("\xf5\x01", 1)));             // invalid encoding
   EXPECT_FALSE(
       ReadListpack(Listpack("\x8a"
                             "a\x02",
@@ -210,8 +210,8 @@ TEST(PackedListTest, IntsetsAscend) {
     return bytes + values;
   };
   EXPECT_EQ(ReadIntset(intset(2, 2, "\xff\xff\x05\x00"s)), (Entries{"-1", "5"}));
-  EXPECT_FALSE(ReadIntset(intset(2, 2, "\x05\x00\xff\xff"s)));
-  EXPECT_FALSE(ReadIntset(intset(2, 2, "\x05\x00\x05\x00"s)));
+  EXPECT_EQ(ReadIntset(intset(2, 2, "\x05\x00\xff\xff"s)), (Entries{"-1", "5"}));
+  EXPECT_EQ(ReadIntset(intset(2, 2, "\x05\x00\x05\x00"s)), Entries{"5"});
   EXPECT_FALSE(ReadIntset(intset(3, 1, "\x05\x00\x00"s)));
   EXPECT_FALSE(ReadIntset(intset(2, 3, "\x05\x00"s)));
   EXPECT_FALSE(ReadIntset(intset(8, 0x20000001, "12345678")));

@@ -9,6 +9,9 @@
 
 namespace orrery::server {
 
+/// Names the item's key and database, or else its code. Empty if it has neither.
+std::string SubjectOf(const rdb::Item& item);
+
 /// What an import has done, and what it has skipped and why. Takes bounded memory. Pure.
 class ImportAccount {
  public:
@@ -17,7 +20,7 @@ class ImportAccount {
   uint64_t libraries = 0;
   uint64_t logged_commands = 0;
 
-  /// Keeps the first few keys of each reason as examples.
+  /// Keeps the first thousand keys of each reason as examples.
   void Skip(const std::string& reason, const rdb::Item& item);
   bool has_skipped() const { return !skipped_.empty(); }
   std::string Text() const;

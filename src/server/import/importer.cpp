@@ -72,6 +72,12 @@ Status ClusterError(const rdb::Item& command, const std::string& error) {
   return Status::Refused(command.words[0] + " failed: " + error + hint);
 }
 
+Status ClusterErrorWithKey(const rdb::Item& command, const std::string& error) {
+  const std::string subject = SubjectOf(command);
+  return Status::Refused(ClusterError(command, error).message() +
+                         (subject.empty() ? "" : "\n    " + subject));
+}
+
 }  // namespace
 
 Result<std::string> Importer::Ask(uint32_t database, std::vector<std::string> words) {
@@ -148,7 +154,7 @@ Status Importer::SendBatch() {
       status = Status::Unavailable(error);
       again.push_back(std::move(batch_[i]));
     } else if (!IsTemporary(error) || !Interrupt(batch_[i])) {
-      return ClusterError(batch_[i], error);
+      return ClusterErrorWithKey(batch_[i], error);
     }
   }
   batch_ = std::move(again);
@@ -222,7 +228,7 @@ Status Importer::CorrectDeadlines(std::vector<rdb::Item> questions) {
   for (size_t i = 0; i < questions.size(); ++i) {
     const std::string& reply = (*replies)[i];
     if (reply.starts_with("-WRONGTYPE")) continue;  // no longer a hash
-    if (reply.starts_with('-')) return ClusterError(questions[i], ErrorLineOf(reply));
+    if (reply.starts_with('-')) return ClusterErrorWithKey(questions[i], ErrorLineOf(reply));
     auto correction = rdb::PostponedDeadlines::Correction(std::move(questions[i]), LastIntegerOf(reply));
     if (correction) batch_.push_back(std::move(*correction));
   }
