@@ -160,9 +160,10 @@ TEST(PartialWriteTest, TheReplySaysWhatWentWrong) {
   cluster.on_run = [&](const replication::Request& request) {
     if (request.args[0] == "lmove") cluster.Fail(SlotOf("from"), Response{Outcome::kClusterDown, "away"});
   };
-  EXPECT_EQ(cluster.Run({"lmove", "from", "to", "LEFT", "LEFT"}),
-            "-UNKNOWN A part of the command was applied, then another part failed: its outcome is unknown "
-            "(CLUSTERDOWN away)\r\n");
+  EXPECT_EQ(
+      cluster.Run({"lmove", "from", "to", "LEFT", "LEFT"}),
+      "-UNKNOWN A part of the command may have been applied, and another part failed: its outcome is unknown "
+      "(CLUSTERDOWN away)\r\n");
 }
 
 // After a transient error, a woken client may wait and try again only if nothing was moved.

@@ -103,7 +103,7 @@ enum class Outcome : uint8_t {
   kReply = 0,        ///< the command ran, perhaps with an error; `reply` is RESP
   kNoReplicas = 1,   ///< fewer than W healthy nodes; nothing was applied
   kClusterDown = 2,  ///< not enough nodes to read, or none to coordinate; nothing was applied
-  kUnknown = 3,      ///< applied somewhere, but not known to be on W nodes
+  kUnknown = 3,      ///< may have been applied, but is not known to be on W nodes
   kNotHere = 4,      ///< between nodes only: the receiver does not run the request; nothing was applied
   kDiskError = 5,    ///< the coordinator's disk refuses writes; nothing was applied
 };

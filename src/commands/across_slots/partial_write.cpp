@@ -26,7 +26,7 @@ std::string UnknownAfterAWrite(std::string_view error) {
   if (error.starts_with(kUnknown) || ORRERY_MUTATION("plain-error-after-a-write")) return std::string(error);
   ORRERY_MARK("a step failed after another had written");
   return std::string(kUnknown) +
-         "A part of the command was applied, then another part failed: its outcome is unknown (" +
+         "A part of the command may have been applied, and another part failed: its outcome is unknown (" +
          std::string(TextOfError(error)) + ")\r\n";
 }
 

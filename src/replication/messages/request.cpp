@@ -114,8 +114,7 @@ std::string ErrorText(const Response& response) {
     case Outcome::kNoReplicas:
       return "-NOREPLICAS Not enough good replicas to write.\r\n";
     case Outcome::kUnknown:
-      return "-UNKNOWN The write was applied, but is not known to be on enough replicas: its outcome is "
-             "unknown\r\n";
+      return "-UNKNOWN The write may or may not have been applied: its outcome is unknown\r\n";
     case Outcome::kDiskError:
       return "-MISCONF Errors writing to the disk: this node does not accept writes" +
              (response.reply.empty() ? std::string() : " (" + response.reply + ")") + "\r\n";
