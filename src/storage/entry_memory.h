@@ -29,7 +29,7 @@ class EntryMemory {
     Free*& first = first_[NumberOf(bytes)];
     return first == nullptr ? nullptr : std::exchange(first, first->next);
   }
-  /// Keeps the memory for later entries, unless it has more than a megabyte.
+  /// Keeps the memory for later entries, unless it has more than a megabyte. Overwrites its first word.
   void Give(void* memory, size_t bytes) {
     if (bytes > kLargestBytes) return;
     Free*& first = first_[NumberOf(bytes)];

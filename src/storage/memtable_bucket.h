@@ -46,8 +46,10 @@ inline int CompareEntry(const char* entry, const rocksdb::Slice& internal_key) {
 /// An entry of a bucket. The links of its levels, the tower, come after this struct. They are followed by the
 /// key and value as RocksDB has written them: a length, the internal key, the value.
 struct Node {
+  /// The size of its memory. Comes first, because EntryMemory overwrites the first word of a dropped node,
+  /// and a walk may still read all the rest.
+  size_t bytes;
   const char* entry;
-  size_t bytes;  ///< the size of its memory
 
   using Link = std::atomic<Node*>;
   Link* tower() { return reinterpret_cast<Link*>(this + 1); }

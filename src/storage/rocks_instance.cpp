@@ -10,6 +10,7 @@
 #include "storage/rocks_options.h"
 #include "storage/rocks_rescue.h"
 #include "storage/rocks_status.h"
+#include "storage/unseen_order.h"
 
 namespace orrery::storage {
 
@@ -91,7 +92,9 @@ Status RocksInstance::Write(bool sync, rocksdb::WriteBatch* batch) {
   options.sync = sync;
   const bool deletes_range = batch->HasDeleteRange();
   if (deletes_range) BeginRangeDeletion();
+  write_queue_order.Release();
   const rocksdb::Status written = db_->Write(options, batch);
+  write_queue_order.Acquire();
   if (deletes_range) EndRangeDeletion();
   return written.ok() ? Status::Ok() : FailWith(FromRocks(written, "commit"));
 }

@@ -11,6 +11,7 @@
 #include "storage/bucket_set.h"
 #include "storage/entry_memory.h"
 #include "storage/memtable_bucket.h"
+#include "storage/unseen_order.h"
 
 namespace orrery::storage {
 namespace {
@@ -94,7 +95,9 @@ class SlotMemTable final : public rocksdb::MemTableRep {
       : MemTableRep(allocator),
         buckets_(std::move(buckets)),
         snapshots_(std::move(snapshots)),
-        occupied_(buckets_->count) {}
+        occupied_(buckets_->count) {
+    created_.Release();
+  }
 
   rocksdb::KeyHandle Allocate(size_t bytes, char** entry) override;
   void Insert(rocksdb::KeyHandle handle) override;
@@ -121,6 +124,7 @@ class SlotMemTable final : public rocksdb::MemTableRep {
   Bucket& BucketAt(size_t number) const { return buckets_->buckets[number]; }
   Node* FirstOf(size_t number) const { return BucketAt(number).first.load(std::memory_order_acquire); }
 
+  UnseenOrder created_;  ///< RocksDB passes a new memtable to the other threads under a lock
   const std::shared_ptr<MemTableBuckets> buckets_;
   const std::shared_ptr<const SnapshotCount> snapshots_;
   mutable std::atomic<size_t> walks_{0};
@@ -151,11 +155,13 @@ int SlotMemTable::RandomHeight() {
 }
 
 rocksdb::KeyHandle SlotMemTable::Allocate(size_t bytes, char** entry) {
+  created_.Acquire();
+  write_queue_order.Acquire();
   const auto height = static_cast<size_t>(RandomHeight());
   const size_t before_entry = sizeof(Node) + height * sizeof(Node::Link);
   const size_t node_bytes = EntryMemory::RoundUp(before_entry + bytes);
   char* const memory = static_cast<char*>(NodeMemory(node_bytes));
-  Node* const node = new (memory) Node{memory + before_entry, node_bytes};
+  Node* const node = new (memory) Node{node_bytes, memory + before_entry};
   for (size_t i = 0; i < height; ++i) new (node->tower() + i) Node::Link(nullptr);
   *entry = memory + before_entry;
   return node;
@@ -192,6 +198,7 @@ void SlotMemTable::Insert(rocksdb::KeyHandle handle) {
   } else if (MayDropVersions(internal_key)) {
     DropOlderVersions(node, internal_key);
   }
+  write_queue_order.Release();
 }
 
 // Points links_ at the key's position. Streams, lists and long commands write rows in ascending order, and
@@ -243,7 +250,7 @@ class SlotMemTable::Walk : public MemTableRep::Iterator {
   const char* key() const override { return node_->entry; }
 
   void Next() override {
-    node_ = node_->tower()[0].load(std::memory_order_acquire);
+    NextInBucket();
     if (node_ == nullptr) {
       EnterFirstFrom(bucket_ + 1);
       if (++buckets_passed_ > kPrefetchAfter) PrefetchBuckets();
@@ -254,8 +261,7 @@ class SlotMemTable::Walk : public MemTableRep::Iterator {
     if (node_ == nullptr) EnterLastBefore(bucket_);
   }
   void Seek(const Slice& internal_key, const char* /*entry*/) override {
-    bucket_ = table_.BucketOf(internal_key);
-    node_ = table_.BucketAt(bucket_).FirstNotBefore(internal_key, nullptr);
+    SeekInBucket(internal_key);
     if (node_ == nullptr) EnterFirstFrom(bucket_ + 1);
   }
   void SeekForPrev(const Slice& internal_key, const char* entry) override {
@@ -268,6 +274,13 @@ class SlotMemTable::Walk : public MemTableRep::Iterator {
   }
   void SeekToFirst() override { EnterFirstFrom(0); }
   void SeekToLast() override { EnterLastBefore(table_.buckets_->count); }
+
+ protected:
+  void SeekInBucket(const Slice& internal_key) {
+    bucket_ = table_.BucketOf(internal_key);
+    node_ = table_.BucketAt(bucket_).FirstNotBefore(internal_key, nullptr);
+  }
+  void NextInBucket() { node_ = node_->tower()[0].load(std::memory_order_acquire); }
 
  private:
   // A walk that has passed this many buckets is probably a long one, such as that of a flush. It then
@@ -315,9 +328,10 @@ class SlotMemTable::CountedWalk final : public Walk {
   std::atomic<size_t>& walks_;
 };
 
-/// The walk with which MemTableRep::Get reads a single key. RocksDB 7.8 never destroys it, and creates the
-/// next one only when the last one is no longer used. One place per thread is therefore enough. The walk need
-/// not be counted, because nobody writes to a slot while one of its keys is read.
+/// The walk with which MemTableRep::Get reads a single key. RocksDB 7.8 never destroys it, so it cannot be
+/// counted. It need not be, because it never leaves the key's bucket, and nobody writes to a slot while one
+/// of its keys is read. RocksDB creates the next one only when the last one is no longer used, so one place
+/// per thread is enough.
 class SlotMemTable::PointRead final : public Walk {
  public:
   static PointRead* In(const SlotMemTable& table) {
@@ -326,17 +340,22 @@ class SlotMemTable::PointRead final : public Walk {
   }
   static void operator delete(void* /*place*/) {}
 
+  void Seek(const Slice& internal_key, const char* /*entry*/) override { SeekInBucket(internal_key); }
+  void Next() override { NextInBucket(); }
+
  private:
   using Walk::Walk;
   static void* operator new(size_t /*bytes*/, void* place) { return place; }
 };
 
 rocksdb::MemTableRep::Iterator* SlotMemTable::GetIterator(rocksdb::Arena* arena) {
+  created_.Acquire();
   if (arena == nullptr) return new CountedWalk(*this);
   return new (ArenaMemory(arena).AllocateAligned(sizeof(CountedWalk))) CountedWalk(*this);
 }
 
 rocksdb::MemTableRep::Iterator* SlotMemTable::GetDynamicPrefixIterator(rocksdb::Arena* arena) {
+  created_.Acquire();
   if (arena == nullptr) return PointRead::In(*this);
   return GetIterator(arena);
 }

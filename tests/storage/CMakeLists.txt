@@ -26,7 +26,6 @@ orrery_test(storage_test
     slot_memtable_test.cpp
     store_harness.cpp
     test_random.cpp
-    tsan_suppressions.cpp
     wal_syncer_test.cpp
   DEPS orrery_memory_store PkgConfig::rocksdb
   LABELS quick)

@@ -3,7 +3,9 @@
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>
 
+#include <atomic>
 #include <cstring>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -193,7 +195,7 @@ TEST_F(DroppingMemTableTest, EachThreadSeesItsOwnSlotsWhole) {
       const rocksdb::Slice expected(value.data(), kLongest / 2 + static_cast<size_t>(round) % (kLongest / 2));
       batch.Clear();
       for (const std::string& row : rows) ASSERT_TRUE(batch.Put(row, expected).ok());
-      ASSERT_TRUE(db_->Write(rocksdb::WriteOptions(), &batch).ok());
+      Write(&batch);
       read.Reset();
       const std::string& row = rows[static_cast<size_t>(round % kKeys)];
       ASSERT_TRUE(db_->Get(rocksdb::ReadOptions(), db_->DefaultColumnFamily(), row, &read).ok());
@@ -210,6 +212,33 @@ TEST_F(DroppingMemTableTest, EachThreadSeesItsOwnSlotsWhole) {
   for (SlotId slot = 0; slot < kThreads; ++slot) threads.emplace_back(work, slot);
   for (std::thread& thread : threads) thread.join();
   EXPECT_EQ(Read().size(), static_cast<size_t>(kThreads * kKeys));
+}
+
+/// One thread keeps overwriting a row of a high slot, while the test reads from a lower, empty one.
+class NeighbourSlotTest : public DroppingMemTableTest {
+ protected:
+  void WhileTheNeighbourWrites(const std::function<void()>& read) {
+    std::atomic<bool> is_done = false;
+    std::thread neighbour([&] {
+      for (int round = 0; round < 100'000; ++round) Put(RowOf(9), std::string(round % 2 == 0 ? 9 : 99, 'v'));
+      is_done = true;
+    });
+    while (!is_done && !HasFailure()) read();
+    neighbour.join();
+  }
+};
+
+TEST_F(NeighbourSlotTest, AReadThatMissesStaysInItsSlot) {
+  const std::string absent = RowOf(2);
+  WhileTheNeighbourWrites([&] { ASSERT_EQ(Get(absent), "(none)"); });
+}
+
+TEST_F(NeighbourSlotTest, AWalkThatLeavesItsSlotFindsWholeEntries) {
+  const std::string absent = RowOf(2), written = RowOf(9);
+  WhileTheNeighbourWrites([&] {
+    const auto it = NewIterator();
+    for (it->Seek(absent); it->Valid(); it->Next()) ASSERT_EQ(it->key(), written);
+  });
 }
 
 }  // namespace

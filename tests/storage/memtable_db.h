@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "storage/store_harness.h"
+#include "storage/unseen_order.h"
 
 namespace orrery::storage {
 
@@ -31,8 +32,15 @@ class MemTableDb {
     ASSERT_TRUE(rocksdb::DB::Open(options, path_, &db).ok());
     db_.reset(db);
   }
+  void Write(rocksdb::WriteBatch* batch) {
+    write_queue_order.Release();
+    ASSERT_TRUE(db_->Write(rocksdb::WriteOptions(), batch).ok());
+    write_queue_order.Acquire();
+  }
   void Put(const std::string& key, const std::string& value) {
-    ASSERT_TRUE(db_->Put(rocksdb::WriteOptions(), key, value).ok());
+    rocksdb::WriteBatch batch;
+    ASSERT_TRUE(batch.Put(key, value).ok());
+    Write(&batch);
   }
   std::string Get(const std::string& key) {
     std::string value;

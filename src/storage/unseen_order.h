@@ -1,0 +1,33 @@
+#pragma once
+
+#ifdef __SANITIZE_THREAD__
+#include <sanitizer/tsan_interface.h>
+#endif
+
+namespace orrery::storage {
+
+/// An order between threads that RocksDB guarantees, but that ThreadSanitizer cannot see, because the
+/// distribution builds RocksDB without it. Whatever a thread does before Release happens before whatever
+/// another thread does after a later Acquire. In other builds, both do nothing.
+///
+/// State only what RocksDB really guarantees: a false order hides races.
+class UnseenOrder {
+ public:
+#ifdef __SANITIZE_THREAD__
+  void Release() const {
+    __tsan_release(const_cast<UnseenOrder*>(this));
+  }
+  void Acquire() const {
+    __tsan_acquire(const_cast<UnseenOrder*>(this));
+  }
+#else
+  void Release() const {}
+  void Acquire() const {}
+#endif
+};
+
+/// RocksDB writes one group of batches at a time. The thread of one caller writes the whole group, while the
+/// other callers wait.
+inline constinit UnseenOrder write_queue_order;
+
+}  // namespace orrery::storage
