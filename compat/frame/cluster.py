@@ -158,7 +158,7 @@ class Cluster:
     def start(self, node, outlives_us=False):
         os.makedirs(self.dir(node), exist_ok=True)
         words = [os.environ.get("ORRERY_SERVER", SERVER), "--bind", "127.0.0.1", "--port", str(self.ports[node]),
-                 "--dir", self.dir(node), "--logfile", self.log(node), "--threads", "1",
+                 "--dir", self.dir(node), "--logfile", self.log(node), "--threads", str(2 + node % 2),
                  "--enable-debug-command", "yes", "--cluster-name", os.path.basename(self.root)]
         if self.cluster_ports:
             words += ["--cluster-client-port", str(self.cluster_ports[node])]

@@ -37,5 +37,8 @@ add_executable(orrery-server
   main.cpp node_main.cpp node/access.cpp node/facts.cpp node/later_version.cpp node/node.cpp node/node_loop.cpp
   node/node_reset.cpp node/seed_dialer.cpp)
 target_include_directories(orrery-server PRIVATE ${PROJECT_SOURCE_DIR}/src)
-target_link_libraries(orrery-server PRIVATE orrery_server orrery_storage orrery_types PkgConfig::jemalloc)
+target_link_libraries(orrery-server PRIVATE orrery_server orrery_storage orrery_types)
+if(NOT ORRERY_SANITIZE)  # sanitizers bring their own allocator
+  target_link_libraries(orrery-server PRIVATE PkgConfig::jemalloc)
+endif()
 orrery_compile(orrery-server)

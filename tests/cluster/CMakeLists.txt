@@ -64,6 +64,10 @@ set(heavy_cases "LargeValuesTest.*:LargeMovesTest.*")
 orrery_cluster_cases(${heavy_cases} RUN_SERIAL TRUE)
 orrery_cluster_cases(-${heavy_cases})
 
+# A program of its own, so that sanitizer runs need not build the other cases.
+orrery_test(stress_test SOURCES stress_commands.cpp stress_test.cpp DEPS orrery_cluster_harness)
+add_dependencies(stress_test orrery-server)
+
 # All faults at once, for as long as you like. ctest runs one short round.
 add_executable(soak soak.cpp nemesis.cpp nemesis_members.cpp)
 target_link_libraries(soak PRIVATE orrery_cluster_harness)

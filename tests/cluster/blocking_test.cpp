@@ -38,8 +38,9 @@ class BlockingTest : public testing::Test {
     const std::string before = BlockedAt(node);
     auto reply = std::async(std::launch::async, [this, node, command] { return nodes_.Run(node, command); });
     EXPECT_TRUE(Eventually([&] { return BlockedAt(node) != before; }));
-    // This request takes the same path, so the coordinator has received the blocked request before it.
-    EXPECT_TRUE(nodes_.Run(node, {"EXISTS", "queue"}).starts_with("0"));
+    // Connections take turns among the loops. One of these requests therefore takes the same path, and the
+    // coordinator has received the blocked request before it.
+    for (int loop = 0; loop < 3; ++loop) EXPECT_TRUE(nodes_.Run(node, {"EXISTS", "queue"}).starts_with("0"));
     return reply;
   }
   std::string BlockedAt(size_t node) {
@@ -55,8 +56,7 @@ class BlockingTest : public testing::Test {
     return reply;
   }
 
-  // With one loop per node, the requests from one node to a slot stay in order.
-  Processes nodes_{3, {"--threads", "1"}};
+  Processes nodes_{3, {}};
   size_t coordinator_ = 0;
 };
 

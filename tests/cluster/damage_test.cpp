@@ -170,8 +170,8 @@ TEST_F(DamageTest, MissingTableFileIsRestoredFromTheOtherNodes) {
 class DamagedMergeTest : public DamageTest {
  protected:
   DamagedMergeTest()
-      : DamageTest({"--appendfsync", "always", "--threads", "1", "--scrub-interval", "0",
-                    "--anti-entropy-interval", "2000", "--backlog-size", "1mb"}) {}
+      : DamageTest({"--appendfsync", "always", "--scrub-interval", "0", "--anti-entropy-interval", "2000",
+                    "--backlog-size", "1mb"}) {}
 
   /// Puts all keys into one slot, with some large sets among them.
   static std::string InSlot(const std::string& name) { return "{slot}" + name; }

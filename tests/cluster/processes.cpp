@@ -206,7 +206,7 @@ void Processes::Start(size_t index) {
                                    "--logfile",
                                    node.dir + "/log",
                                    "--threads",
-                                   "1",
+                                   std::to_string(2 + index % 2),
                                    "--enable-debug-command",
                                    "yes"};
   AddSeeds(index, &args);

@@ -59,9 +59,10 @@ class Network {
   virtual void MoveIn(size_t node) = 0;
 };
 
-/// The nodes of a cluster as child processes, each with its own directory. The directories are deleted with
-/// this object unless the test has failed; then their path is printed. Concurrent test runs use different
-/// ports. The environment variable ORRERY_SERVER selects a server program other than this build's.
+/// The nodes of a cluster as child processes, each with its own directory and two or three loops. The
+/// directories are deleted with this object unless the test has failed; then their path is printed.
+/// Concurrent test runs use different ports. The environment variable ORRERY_SERVER selects a server program
+/// other than this build's.
 class Processes {
  public:
   /// The network must outlive this object.

@@ -127,7 +127,7 @@ TEST(StartupTest, StaysInTheForegroundAsTheFirstProcessOfAContainer) {
     const pid_t first = ::fork();
     if (first == 0) {
       ::execl(ORRERY_SERVER, ORRERY_SERVER, "--daemonize", "yes", "--port", "0", "--unixsocket", "socket",
-              "--dir", dir.c_str(), "--logfile", "log", "--threads", "1", nullptr);
+              "--dir", dir.c_str(), "--logfile", "log", "--threads", "2", nullptr);
       ::_exit(127);
     }
     int status = 0;
