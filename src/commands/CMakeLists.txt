@@ -14,6 +14,7 @@ orrery_module(commands
     handlers/hash_expiry_commands.cpp handlers/hash_support.cpp handlers/string_compare_commands.cpp
     handlers/string_set_commands.cpp handlers/string_support.cpp
     handlers/hyperloglog_commands.cpp handlers/internal_commands.cpp handlers/key_commands.cpp
+    handlers/key_walk.cpp
     handlers/lcs_command.cpp handlers/list_blocking_commands.cpp handlers/list_commands.cpp
     handlers/list_element_commands.cpp handlers/list_support.cpp handlers/object_encoding.cpp handlers/scan_cursor.cpp
     handlers/set_algebra_commands.cpp handlers/set_commands.cpp handlers/slot_digest.cpp handlers/sort_commands.cpp

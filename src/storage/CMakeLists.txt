@@ -2,6 +2,7 @@ orrery_module(storage
   SOURCES
     bucket_set.cpp
     buffered_row_store.cpp
+    checked_cursor.cpp
     deleted_ranges.cpp
     guarded_iterator.cpp
     hash_index.cpp

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orrery/storage/checked_cursor.h"
 #include "orrery/storage/range_removal.h"
 #include "orrery/storage/row_key.h"
 #include "storage/buffered_row_store.h"
@@ -13,7 +14,8 @@ namespace {
 // A pending batch on top of another store. It is never committed.
 class OverlayStore final : public BufferedRowStore {
  public:
-  explicit OverlayStore(const RowStore& base) : base_(base) {}
+  OverlayStore(const RowStore& base, const RowObserver* observer, SlotId slot)
+      : base_(base), observer_(observer), slot_(slot) {}
   void SyncSoon(std::function<void(Status)> done) override { done(NeverCommitted()); }
 
  private:
@@ -25,20 +27,26 @@ class OverlayStore final : public BufferedRowStore {
   }
   std::unique_ptr<Cursor> ScanCommitted(Table table, std::string_view prefix,
                                         std::string_view start) const override {
-    return base_.Scan(table, prefix, start);
+    return table == Table::kRows ? ScanRows(base_, observer_, slot_, prefix, start)
+                                 : base_.Scan(table, prefix, start);
   }
   std::unique_ptr<Snapshot> SnapshotCommitted() const override { return base_.TakeSnapshot(); }
   Status Write(const PendingBatch& /*batch*/, Durability /*durability*/) override { return NeverCommitted(); }
   Status OpenAnew() override { return Status::Ok(); }
 
   const RowStore& base_;
+  const RowObserver* const observer_;
+  const SlotId slot_;
 };
 
 }  // namespace
 
 StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotId slot,
                              const causality::Dot& dot)
-    : view_(std::make_unique<OverlayStore>(store)), observer_(*observer), slot_(slot), dot_(dot) {}
+    : view_(std::make_unique<OverlayStore>(store, observer, slot)),
+      observer_(*observer),
+      slot_(slot),
+      dot_(dot) {}
 
 size_t StagedChanges::BytesOf(std::string_view row_key, const causality::Row& row) {
   constexpr size_t kBytesPerChange = 128;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "orrery/storage/checked_cursor.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/slot_row_key.h"
 #include "storage/staged_changes.h"
@@ -131,7 +132,9 @@ void Transaction::Walk(std::string_view prefix, std::string_view from, const OnR
       first_stored = scope.end;
   }
   const std::string start = slot + std::string(first_stored);
-  auto cursor = store_->Scan(Table::kRows, slot + std::string(prefix), start);
+  // The view of staged changes checks the stored rows beneath it.
+  const RowObserver* const checker = staged_ ? nullptr : context_.observer;
+  auto cursor = ScanRows(*store_, checker, context_.slot, slot + std::string(prefix), start);
   auto own = touched_.lower_bound(std::max(prefix, from));
   const auto own_valid = [&] { return own != touched_.end() && own->first.starts_with(prefix); };
   while (cursor->Valid() || own_valid()) {

@@ -93,7 +93,8 @@ std::vector<std::string> CollectionKey::Sample(uint64_t n, Chance* chance) const
   if (empty()) return sample;
   const bool walk_all = SamplesAll(n);
   const std::vector<std::string> all = walk_all ? AllElements() : std::vector<std::string>();
-  for (; sample.size() < n;) sample.push_back(walk_all ? all[chance->Below(all.size())] : SampleOne(chance));
+  while (sample.size() < n && transaction().status().ok())
+    sample.push_back(walk_all ? all[chance->Below(all.size())] : SampleOne(chance));
   return sample;
 }
 
@@ -102,12 +103,13 @@ std::vector<std::string> CollectionKey::SampleDistinct(uint64_t n, Chance* chanc
   if (n == 0) return {};
   if (SamplesAll(n)) {
     std::vector<std::string> all = AllElements();
+    if (!transaction().status().ok()) return {};
     for (size_t i = 0; i < n; ++i) std::swap(all[i], all[i + chance->Below(all.size() - i)]);
     all.resize(n);
     return all;
   }
   std::set<std::string> sample;
-  while (sample.size() < n) sample.insert(SampleOne(chance));
+  while (sample.size() < n && transaction().status().ok()) sample.insert(SampleOne(chance));
   return {sample.begin(), sample.end()};
 }
 

@@ -22,6 +22,7 @@ using causality::Cell;
 using causality::CellKind;
 using causality::HybridTime;
 using causality::Row;
+using storage::ExpectedRows;
 using storage::ExpiryKey;
 using storage::ObservedChange;
 using storage::RowTag;
@@ -237,7 +238,34 @@ Status OnCollectionChange(const ObservedChange& change, const storage::RowKeyPar
   return RecountCollection(change.slot, parts.key_prefix, before, summary, store, census);
 }
 
+// The summary has no totals for the head and the string, so these two rows are read.
+Result<std::optional<ExpectedRows>> RowsOfKey(SlotId slot, std::string_view key_prefix,
+                                              const storage::RowStore& store) {
+  const auto summary = ReadSummary(slot, key_prefix, store);
+  if (!summary.ok()) return summary.status();
+  storage::RowTotals totals;
+  for (const RowTag tag : storage::kRowTags) {
+    totals.rows += summary->of(tag).rows;
+    totals.digest += summary->of(tag).digest;
+    if (tag != RowTag::kString && (tag != RowTag::kHead || !summary->has_head)) continue;
+    const std::string row_key = std::string(key_prefix) + static_cast<char>(tag);
+    const auto bytes = store.View(Table::kRows, storage::WithSlot(slot, row_key));
+    if (!bytes.ok()) return bytes.status();
+    if (*bytes) totals.Add(storage::RowHash(row_key, **bytes));
+  }
+  return std::optional(ExpectedRows{totals.rows, totals.digest});
+}
+
+bool NamesPart(std::string_view element, StreamPart part) {
+  return element.size() == 1 && IsPart(element, part);
+}
+
 }  // namespace
+
+KeyCounts CountKeys(storage::Transaction* transaction, uint8_t db) {
+  const auto bytes = transaction->ViewDerived(Table::kCounts, storage::DbPrefix(db));
+  return bytes ? ParseCounts(*bytes) : KeyCounts();
+}
 
 KeyCounts CountKeys(SlotId slot, uint8_t db, const storage::RowStore& store) {
   const auto counts = ReadCounts(slot, db, store);
@@ -319,6 +347,28 @@ std::optional<uint64_t> DerivedIndex::CountKeys(SlotId slot, uint8_t db,
                                                 const storage::RowStore& store) const {
   const auto counts = ReadCounts(slot, db, store);
   return counts.ok() ? std::optional(counts->keys) : std::nullopt;
+}
+
+Result<std::optional<ExpectedRows>> DerivedIndex::RowsOfWalk(SlotId slot, std::string_view prefix,
+                                                             std::string_view from,
+                                                             const storage::RowStore& store) const {
+  if (from.empty() && !prefix.empty() && storage::KeyPrefixSize(prefix) == prefix.size())
+    return RowsOfKey(slot, prefix, store);
+  const auto parts = storage::SplitRowKey(prefix);
+  if (!parts || parts->tag == RowTag::kHead || parts->tag == RowTag::kString)
+    return std::optional<ExpectedRows>();
+  const bool is_stream = parts->tag == RowTag::kStream;
+  const bool is_in_hash_order = !is_stream && parts->tag != RowTag::kList;
+  const bool is_all =
+      parts->element.empty() && (from.empty() || (is_in_hash_order && from == ElementOrderBytes(0)));
+  const bool is_entries = is_stream && NamesPart(parts->element, StreamPart::kEntry) && from.empty();
+  const bool is_after_entries = is_stream && parts->element.empty() && NamesPart(from, StreamPart::kState);
+  if (!is_all && !is_entries && !is_after_entries) return std::optional<ExpectedRows>();
+  const auto summary = ReadSummary(slot, parts->key_prefix, store);
+  if (!summary.ok()) return summary.status();
+  const TagSummary& totals = summary->of(parts->tag);
+  if (is_all) return std::optional(ExpectedRows{totals.rows, totals.digest});
+  return std::optional(ExpectedRows{is_entries ? totals.entries : totals.rows - totals.entries});
 }
 
 Status DerivedIndex::Rebuild(SlotId slot, storage::RowStore* store) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orrery/base/marks.h"
 #include "orrery/types/element.h"
 #include "orrery/types/list_position.h"
 #include "types/list_order.h"
@@ -36,17 +37,22 @@ std::string ListKey::ValueAt(std::string_view position) const {
   return std::string(ShowValue(*row, &scratch));
 }
 
-// Whether visit wants more.
+// Returns whether visit wants more. If the store skips rows, the walk ends elsewhere than the index says.
 bool ListKey::VisitUpwards(const RankRange& range, const PlaceVisitor& visit) const {
   const auto first = PositionOf(static_cast<int64_t>(range.begin));
   if (!first) return true;
+  const uint64_t end = std::min(range.end, Count());
   uint64_t rank = range.begin;
-  bool more = true;
+  bool more = true, ends_in_place = false;
   std::string scratch;
   VisitShown(*first, [&](std::string_view position, const storage::Transaction::ShownRow& shown) {
     more = visit(rank, position, shown.value ? *shown.value : ShowValue(*shown.row, &scratch));
-    return more && ++rank < range.end;
+    if (more && rank + 1 < end) return ++rank, true;
+    ends_in_place = position == (rank == range.begin ? first : PositionOf(static_cast<int64_t>(rank)));
+    return false;
   });
+  if (!ends_in_place && transaction().status().ok() && !ORRERY_MUTATION("short-list-walks-believed"))
+    transaction().Fail(Status::Corruption("a walk over a list does not match its index"));
   return more;
 }
 

@@ -5,6 +5,7 @@
 
 #include "orrery/base/hash.h"
 #include "orrery/base/marks.h"
+#include "orrery/storage/checked_cursor.h"
 #include "types/stream_index.h"
 #include "types/stream_rows.h"
 
@@ -88,15 +89,21 @@ void StreamKey::Ascend(StreamRange range, const Visitor& visit) const {
     const causality::Cell* newest = shown.row->NewestValue();
     return newest == nullptr || visit(id, newest->payload);
   };
-  transaction().ScanShown(PartPrefix(prefix_, StreamPart::kEntry), EntryKey(prefix_, range.first), visit_row);
+  // Only a walk that begins at the prefix is checked.
+  const std::string from = range.first == StreamId() ? std::string() : EntryKey(prefix_, range.first);
+  transaction().ScanShown(PartPrefix(prefix_, StreamPart::kEntry), from, visit_row);
 }
 
 // Most callers want only the last entry, which usually has the last ID.
 void StreamKey::Descend(StreamRange range, const Visitor& visit) const {
   if (range.empty()) return;
   const StreamId guess = std::clamp(State().last_id, range.first, range.last);
-  if (Bisect({guess, range.last}, visit) && guess > range.first)
-    Bisect({range.first, *guess.Previous()}, visit);
+  storage::RowTotals seen;
+  const Visitor count = [&](StreamId id, std::string_view fields) { return ++seen.rows, visit(id, fields); };
+  const bool has_ended = Bisect({guess, range.last}, count) &&
+                         (guess == range.first || Bisect({range.first, *guess.Previous()}, count));
+  if (!has_ended || range.first != StreamId() || range.last != StreamId::Max()) return;
+  if (Status s = storage::CheckWalk(seen, {Length()}); !s.ok()) transaction().Fail(std::move(s));
 }
 
 // Rows can only be scanned forward. This reads the first few entries, visits the two halves of the remaining

@@ -26,6 +26,8 @@ StreamValue StreamKey::Export() {
     return true;
   });
   value.state.entries_added = std::max<uint64_t>(value.state.entries_added, value.entries.size());
+  // The rows of groups are counted only as a whole. This walk checks that none of them is skipped.
+  transaction().ScanShown(prefix_, state_key_, [](std::string_view, const auto&) { return true; });
   for (const std::string& name : GroupNames()) {
     const ConsumerGroup group(this, name);
     if (!group.exists()) continue;  // its row is unreadable

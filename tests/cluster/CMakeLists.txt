@@ -40,13 +40,14 @@ orrery_test_program(cluster_test
     reset_test.cpp
     resources_test.cpp
     scripting_test.cpp
+    skipped_rows_test.cpp
     startup_test.cpp
     stored_data_test.cpp
     turn_probes_test.cpp
     upgrade_test.cpp
     wait_test.cpp
     workload_test.cpp
-  DEPS orrery_cluster_harness)
+  DEPS orrery_cluster_harness PkgConfig::rocksdb)
 target_compile_definitions(cluster_test PRIVATE
   ORRERY_HANGING_DISK="$<TARGET_FILE:orrery_hanging_disk>"
   ORRERY_REDIS_DIRECTIVES="${PROJECT_SOURCE_DIR}/tests/server/redis_directives.txt"

@@ -163,6 +163,7 @@ std::string CommandHarness::Execute(const replication::Request& request) {
     executor_.Execute(request, &transaction, &reply);
     ORRERY_CHECK(request.traits.writes || !transaction.changed());
   });
+  if (slot.has_found_damage()) return "-CLUSTERDOWN damaged\r\n";
   for (const storage::KeyEvent& event : slot.key_events()) {
     ORRERY_CHECK(event.name == "keymiss" || SlotOf(event.key) == request.slot);
     key_events_.push_back(std::string(event.name) + ":" + event.key +

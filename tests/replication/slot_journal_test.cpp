@@ -160,6 +160,38 @@ TEST_F(SlotJournalTest, NewDataOfADroppedSlotIsLoaded) {
   EXPECT_TRUE(table->At(kSlot).clock().Covers(event.dot));
 }
 
+TEST_F(SlotJournalTest, AfterASkippedRecordEverySlotIsDamaged) {
+  SlotJournal journal(store_.get(), 0, 1 << 20);
+  Save(&journal, Many("first"));
+  Save(&journal, Many("second"));
+  std::string last;
+  for (auto cursor = store_->Scan(Table::kSlots, "\xff\xff"); cursor->Valid(); cursor->Next())
+    last = cursor->key();
+  database_.SkipInWalks(Table::kSlots, last);
+  ASSERT_TRUE(FoldSlotJournals(store_.get()).ok());
+  EXPECT_EQ(Loaded(10), "damaged");
+}
+
+TEST_F(SlotJournalTest, SlotWithKeysIsLoadedAlthoughTheWalkSkipsItsState) {
+  constexpr SlotId kSlot = 7;
+  NoObserver observer;
+  SlotTable before(store_.get(), &observer, size_t{1} << 20);
+  causality::Event event;
+  event.slot = kSlot;
+  event.dot = {{NodeId{1}, 1}, 1};
+  ASSERT_TRUE(before.Apply(event, nullptr).ok());
+  store_->Put(Table::kCounts, storage::WithSlot(kSlot, storage::DbPrefix(0)), "\1");
+  std::vector<SlotId> touched;
+  before.SaveTouched(&touched);
+  ASSERT_TRUE(store_->Commit(storage::Durability::kDisk).ok());
+  database_.SkipInWalks(Table::kSlots, storage::SlotPrefix(kSlot));
+
+  SlotTable after(store_.get(), &observer, size_t{1} << 20);
+  std::vector<std::pair<SlotId, Status>> corrupt;
+  ASSERT_TRUE(after.LoadAll([](SlotId) { return true; }, &corrupt).ok());
+  EXPECT_TRUE(after.At(kSlot).clock().Covers(event.dot));
+}
+
 TEST_F(SlotJournalTest, AfterAnUnreadableRecordEverySlotIsDamaged) {
   SlotJournal journal(store_.get(), 0, 1 << 20);
   Save(&journal, Many("first"));

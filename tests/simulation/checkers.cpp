@@ -50,6 +50,7 @@ void Checkers::AfterTurn(Port port) {
   transactions_.CheckHolds(port);
   CheckHints(port);
   CheckBounds(port);
+  CheckAlarms(port);
   // Replies are sent during the turn, but our records are updated only after it.
   for (Operation* operation : std::exchange(replied_, {})) CheckReply(operation);
 }
@@ -103,8 +104,7 @@ void Checkers::RecordParts(size_t node) {
 // If a turn makes an event and then finds the slot damaged, the frames that it sent are the only trace of the
 // event.
 void Checkers::OnSend(size_t node, std::string_view frame) {
-  const auto& faults = cluster_.options().faults;
-  if (!faults.contains("corrupt") && !faults.contains("rot")) return;
+  if (!cluster_.options().DamagesRows()) return;
   replication::FrameReader reader(frame);
   replication::Message message;
   while (reader.Next(&message)) {
@@ -190,6 +190,7 @@ void Checkers::CheckReplica(size_t node, SlotId slot, const SlotReplica& replica
 void Checkers::CheckRowsDeeply() {
   for (size_t node = 0; node < cluster_.size(); ++node) {
     if (!cluster_.node(node).up() || cluster_.node(node).failed()) continue;
+    if (cluster_.node(node).disk().is_skipping()) continue;  // our own walk would skip rows, too
     for (SlotId slot : cluster_.slots()) {
       const SlotReplica* replica = cluster_.node(node).ShardOf(slot).slots().Find(slot);
       if (replica == nullptr || replica->is_aside()) continue;

@@ -102,6 +102,7 @@ class Checkers final : public ClusterWatcher {
   void CheckFloors(size_t node, SlotId slot, const replication::SlotReplica& replica);
   void CheckClosed(size_t node, SlotId slot, const causality::Actor& actor);
   void CheckBounds(Port port);
+  void CheckAlarms(Port port);
   void CheckSiblings();
   void CheckHints(Port port);
   bool IsOnADisk(SlotId slot, const causality::Dot& dot);

@@ -5,12 +5,26 @@
 
 #include "orrery/storage/row_key.h"
 #include "simulation/checkers.h"
+#include "simulation/describe.h"
 
 namespace orrery::simulation {
 
 using causality::Dot;
 using replication::SlotImage;
 using replication::SlotReplica;
+
+// A false alarm takes a healthy slot out of service.
+void Checkers::CheckAlarms(Port port) {
+  const auto& stats = cluster_.node(port.node).loop(port.loop).shard().stats();
+  if (stats.corrupt_slots > 0 && !cluster_.node(port.node).disk().was_damaged())
+    Fail("alarm", NodeName(port.node) + " has found damage on a healthy disk");
+  if (stats.merges_refuted == 0) return;
+  for (size_t node = 0; node < cluster_.size(); ++node) {
+    if (cluster_.node(node).disk().was_damaged()) return;
+  }
+  Fail("alarm",
+       NodeName(port.node) + " has compared rows that do not add up, although all disks are healthy");
+}
 
 // A damaged slot may be rebuilt without the events that only this replica had. That loses a copy, like a
 // power failure, and the node is then responsible only for what remains. The product does not limit how much

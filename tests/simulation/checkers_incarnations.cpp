@@ -30,7 +30,7 @@ void Checkers::CheckFloors(size_t node, SlotId slot, const SlotReplica& replica)
 // damaged or set back, this must hold for unacknowledged events, too.
 void Checkers::CheckClosed(size_t node, SlotId slot, const Actor& actor) {
   const auto& faults = cluster_.options().faults;
-  const bool exact = !faults.contains("image") && !faults.contains("corrupt") && !faults.contains("rot");
+  const bool exact = !faults.contains("image") && !cluster_.options().DamagesRows();
   const uint64_t applied =
       history_.Applied(slot, cluster_.node(node).ShardOf(slot).slots().Find(slot)->clock()).Get(actor);
   for (NodeId home : cluster_.Homes(slot)) {

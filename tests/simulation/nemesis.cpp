@@ -104,6 +104,7 @@ void Nemesis::Strike(const std::string& fault) {
   if (fault == "image") return Image();
   if (fault == "corrupt") return Corrupt();
   if (fault == "rot") return Rot();
+  if (fault == "skip") return Skip();
   if (fault == "weight") return Weight();
   CheckFailed("a fault of the simulation", __FILE__, __LINE__);
 }
@@ -258,7 +259,20 @@ void Nemesis::Rot() {
   }
 }
 
-void Nemesis::Damage(size_t victim, SlotId slot, const std::function<bool(std::string_view)>& may_be) {
+// Like Corrupt(), but walks pass the row without an error. Spares streams, because nothing counts the
+// entries in a part of one (docs/damage.md).
+void Nemesis::Skip() {
+  if (Copies() < 2) return;
+  const SlotId slot = cluster_.slots()[cluster_.random().Below(cluster_.slots().size())];
+  const auto is_counted = [](std::string_view key) {
+    const auto parts = storage::SplitRowKey(key.substr(storage::kSlotPrefixBytes));
+    return parts && parts->tag != storage::RowTag::kStream;
+  };
+  Damage(cluster_.options().seed % cluster_.options().nodes, slot, is_counted, /*silently=*/true);
+}
+
+void Nemesis::Damage(size_t victim, SlotId slot, const std::function<bool(std::string_view)>& may_be,
+                     bool silently) {
   SimNode& node = cluster_.node(victim);
   if (!cluster_.IsMember(victim)) return;
   if (!node.up() || node.StoreOf(slot).HasPending()) return;
@@ -274,7 +288,8 @@ void Nemesis::Damage(size_t victim, SlotId slot, const std::function<bool(std::s
   cluster_.Note("damage", victim, slot, [&] {
     return NodeName(victim) + " slot " + std::to_string(slot) + " row " + std::to_string(Hash64(key));
   });
-  node.disk().CorruptValue(storage::Table::kRows, key);
+  silently ? node.disk().SkipInWalks(storage::Table::kRows, key)
+           : node.disk().CorruptValue(storage::Table::kRows, key);
 }
 
 // A machine comes back with an older copy of its disk. Always the same machine, and only if there are other
@@ -337,7 +352,7 @@ void Nemesis::Leave() {
 void Nemesis::Replace() {
   if (!AllKnowOfData() || cluster_.members().size() < 2) return;
   size_t copies = Copies();
-  for (const char* lossy : {"image", "corrupt", "rot"}) {
+  for (const char* lossy : {"image", "corrupt", "rot", "skip"}) {
     if (faults_.contains(lossy) && copies > 0) --copies;
   }
   if (replaced_ + 1 >= copies) return;

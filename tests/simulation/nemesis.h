@@ -58,7 +58,9 @@ class Nemesis {
   void Image();
   void Corrupt();
   void Rot();
-  void Damage(size_t victim, SlotId slot, const std::function<bool(std::string_view)>& may_be);
+  void Skip();
+  void Damage(size_t victim, SlotId slot, const std::function<bool(std::string_view)>& may_be,
+              bool silently = false);
 
   Cluster& cluster_;
   std::set<std::string> faults_;

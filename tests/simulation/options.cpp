@@ -12,7 +12,8 @@ namespace {
 // with others that lose data.
 void DrawRot(runtime::Random* random, Options* options) {
   for (const char* lossy : {"power", "image", "disk"}) options->faults.erase(lossy);
-  options->faults.insert(random->Below(2) == 0 ? "rot" : "corrupt");
+  static constexpr const char* kDamages[] = {"rot", "corrupt", "skip"};
+  options->faults.insert(kDamages[random->Below(std::size(kDamages))]);
 }
 
 // Draws a few kinds of faults for each run, so that each kind also occurs alone.

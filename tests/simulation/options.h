@@ -36,10 +36,14 @@ struct Options {
   double batching = 0.3;          ///< chance that a turn waits for more input
   replication::ShardOptions shard;
   bool trace = false;
+
+  bool DamagesRows() const {
+    return faults.contains("corrupt") || faults.contains("rot") || faults.contains("skip");
+  }
 };
 
 /// partition pair asymmetric flap slow crash power pause skew disk image suspect stranger
-/// Not included, but available by name: corrupt rot stall
+/// Not included, but available by name: corrupt rot skip stall
 const std::set<std::string>& AllFaults();
 
 /// What operators do to the members while there is data: join leave replace weight

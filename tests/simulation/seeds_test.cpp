@@ -30,6 +30,11 @@ TEST(SeedsTest, EveryPromiseIsKeptUnderAllFaultsTogether) {
   RunSeeds(301, 400, &AllFaults());
 }
 
+TEST(SeedsTest, RowsThatWalksSkipAreNeverLost) {
+  const std::set<std::string> faults = {"skip", "partition", "crash"};
+  RunSeeds(601, 630, &faults);
+}
+
 TEST(SeedsTest, WithoutFaultsReadsAreFresh) {
   const std::set<std::string> none;
   RunSeeds(401, 460, &none);

@@ -60,6 +60,15 @@ class MemoryDatabase {
   void FailWrites(Status error);
   /// Makes the committed value unreadable until it is overwritten or deleted. REQUIRES: the key exists.
   void CorruptValue(Table table, std::string_view key);
+  /// Makes cursors pass the committed value without an error, until it is overwritten or StopSkipping is
+  /// called. Other reads still find it. REQUIRES: the key exists.
+  void SkipInWalks(Table table, std::string_view key);
+  void StopSkipping();
+  bool is_skipping() const { return is_skipping_; }
+  /// For tests that stage a loss of rows by other means.
+  void NoteDamage() { was_damaged_ = true; }
+  /// Whether a value has ever been corrupted, skipped or lost.
+  bool was_damaged() const { return was_damaged_; }
 
  private:
   friend class MemoryRowStore;
@@ -78,6 +87,8 @@ class MemoryDatabase {
   std::deque<SyncRequest> sync_requests_;
   uint64_t last_sync_request_ = 0;
   size_t open_stores_ = 0;
+  bool is_skipping_ = false;
+  bool was_damaged_ = false;
 };
 
 }  // namespace orrery::storage

@@ -44,6 +44,7 @@ class MemoryCursor final : public Cursor {
     version_ = nullptr;
     for (; position_ != keys_.end() && position_->first.starts_with(prefix_); ++position_) {
       version_ = position_->second.At(at_);
+      if (version_ != nullptr && version_->skipped) version_ = nullptr;
       if (version_ != nullptr) break;
     }
     if (version_ == nullptr) return;
@@ -192,7 +193,17 @@ void MemoryDatabase::FailWrites(Status error) {
 }
 
 void MemoryDatabase::CorruptValue(Table table, std::string_view key) {
-  tables_->Corrupt(table, key);
+  was_damaged_ = true;
+  tables_->Newest(table, key).corrupt = true;
+}
+
+void MemoryDatabase::SkipInWalks(Table table, std::string_view key) {
+  was_damaged_ = is_skipping_ = true;
+  tables_->Newest(table, key).skipped = true;
+}
+
+void MemoryDatabase::StopSkipping() {
+  if (std::exchange(is_skipping_, false)) tables_->StopSkipping();
 }
 
 }  // namespace orrery::storage

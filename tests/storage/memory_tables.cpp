@@ -116,11 +116,20 @@ const MemoryTables::Version* MemoryTables::Find(Table table, std::string_view ke
   return it == of.end() ? nullptr : it->second.At(at);
 }
 
-void MemoryTables::Corrupt(Table table, std::string_view key) {
+MemoryTables::Version& MemoryTables::Newest(Table table, std::string_view key) {
   Keys& of = tables_[static_cast<size_t>(table)];
   const auto it = of.find(key);
   ORRERY_CHECK(it != of.end() && !it->second.newest.deleted);
-  it->second.newest.corrupt = true;
+  return it->second.newest;
+}
+
+void MemoryTables::StopSkipping() {
+  for (Keys& table : tables_) {
+    for (auto& [key, history] : table) {
+      history.newest.skipped = false;
+      for (Version& version : history.older) version.skipped = false;
+    }
+  }
 }
 
 MemoryDatabase::Image MemoryTables::CopyAt(CommitNumber at) const {

@@ -30,6 +30,7 @@ class MemoryTables {
     std::string value;
     bool deleted = false;
     bool corrupt = false;
+    bool skipped = false;  // by cursors
   };
   struct History {
     Version newest;
@@ -57,7 +58,9 @@ class MemoryTables {
   /// The keys of the table. Some may not exist at every commit: see History::At.
   const Keys& keys(Table table) const { return tables_[static_cast<size_t>(table)]; }
 
-  void Corrupt(Table table, std::string_view key);
+  /// REQUIRES: the key exists.
+  Version& Newest(Table table, std::string_view key);
+  void StopSkipping();
   MemoryDatabase::Image CopyAt(CommitNumber at) const;
   void Replace(const MemoryDatabase::Image& image);
 

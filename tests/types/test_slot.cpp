@@ -34,6 +34,15 @@ class TestSlot::Observer final : public storage::RowObserver {
   bool IsKnownAbsent(SlotId slot, std::string_view row_key, const storage::RowStore& store) const override {
     return to != nullptr && to->IsKnownAbsent(slot, row_key, store);
   }
+  std::optional<uint64_t> CountKeys(SlotId slot, uint8_t db, const storage::RowStore& store) const override {
+    return to == nullptr ? std::nullopt : to->CountKeys(slot, db, store);
+  }
+  Result<std::optional<storage::ExpectedRows>> RowsOfWalk(SlotId slot, std::string_view prefix,
+                                                          std::string_view from,
+                                                          const storage::RowStore& store) const override {
+    if (to == nullptr) return std::optional<storage::ExpectedRows>();
+    return to->RowsOfWalk(slot, prefix, from, store);
+  }
 
   storage::RowObserver* to = nullptr;
 };
@@ -58,7 +67,7 @@ std::optional<Event> TestSlot::Run(const Command& command) {
       *store_, {slot_, &clock(), dot, hlc_, now_ms_, birth_floor_, replica_->collection_rows() > 0, folding_,
                 observer_.get(), wanted_key_events_});
   command(transaction);
-  ORRERY_CHECK(transaction.status().ok());
+  if (!Accept(transaction.status())) return std::nullopt;
   std::optional<Event> event;
   if (transaction.changed()) event = transaction.TakeEvent();
   key_events_ = std::move(transaction.key_events());
@@ -70,7 +79,15 @@ void TestSlot::Apply(const Event& event) {
   if (clock().Covers(event.dot)) return;
   hlc_ = std::max(hlc_, event.hlc);
   ORRERY_CHECK(replica_->Classify(event.dot) == replication::SlotReplica::Fit::kNext);
-  ORRERY_CHECK(replica_->Apply(event, causality::MakeEventPtr(event)).ok());
+  Accept(replica_->Apply(event, causality::MakeEventPtr(event)));
+}
+
+// Only a disk that the test has damaged may cause an error.
+bool TestSlot::Accept(const Status& status) {
+  if (status.ok()) return true;
+  ORRERY_CHECK(database_.was_damaged() && status.code() == StatusCode::kCorruption);
+  has_found_damage_ = true;
+  return false;
 }
 
 causality::Row TestSlot::Row(std::string_view row_key) const {

@@ -69,9 +69,13 @@ class TestSlot {
   SlotId slot() const { return slot_; }
   storage::RowStore& store() { return *store_; }
   const storage::RowStore& store() const { return *store_; }
+  storage::MemoryDatabase& database() { return database_; }
+  /// Whether a command or an event has failed, which would set a real slot aside.
+  bool has_found_damage() const { return has_found_damage_; }
 
  private:
   class Observer;
+  bool Accept(const Status& status);
 
   SlotId slot_;
   causality::Actor actor_;
@@ -85,6 +89,7 @@ class TestSlot {
   const storage::FoldRule* folding_ = nullptr;
   storage::KeyEventClasses wanted_key_events_ = 0;
   std::vector<storage::KeyEvent> key_events_;
+  bool has_found_damage_ = false;
 };
 
 }  // namespace orrery::types

@@ -29,6 +29,19 @@ struct ObservedChange {
 struct RowTotals {
   uint64_t rows = 0;
   uint64_t digest = 0;
+
+  /// Adds a row with this RowHash.
+  void Add(uint64_t hash) {
+    ++rows;
+    digest += hash;
+  }
+  bool operator==(const RowTotals&) const = default;
+};
+
+/// What a walk must find (checked_cursor.h).
+struct ExpectedRows {
+  uint64_t rows = 0;
+  std::optional<uint64_t> digest = std::nullopt;
 };
 
 /// Keeps the derived tables (kCounts, kExpiry, kIndex) up to date. These are never replicated.
@@ -70,6 +83,13 @@ class RowObserver {
                                             const RowStore& /*store*/) const {
     return std::nullopt;
   }
+  /// The stored rows whose keys begin with `prefix` and are not less than `prefix + from`. nullopt if no
+  /// totals are kept for this range.
+  virtual Result<std::optional<ExpectedRows>> RowsOfWalk(SlotId /*slot*/, std::string_view /*prefix*/,
+                                                         std::string_view /*from*/,
+                                                         const RowStore& /*store*/) const {
+    return std::optional<ExpectedRows>();
+  }
 };
 
 /// An observer that sits in front of the one that keeps the derived tables, and passes changes on to it.
@@ -89,6 +109,13 @@ class ChainedRowObserver : public RowObserver {
   void OnSlotErased(SlotId slot) override { next_.OnSlotErased(slot); }
   bool IsKnownAbsent(SlotId slot, std::string_view row_key, const RowStore& store) const override {
     return next_.IsKnownAbsent(slot, row_key, store);
+  }
+  std::optional<uint64_t> CountKeys(SlotId slot, uint8_t db, const RowStore& store) const override {
+    return next_.CountKeys(slot, db, store);
+  }
+  Result<std::optional<ExpectedRows>> RowsOfWalk(SlotId slot, std::string_view prefix, std::string_view from,
+                                                 const RowStore& store) const override {
+    return next_.RowsOfWalk(slot, prefix, from, store);
   }
 
  private:

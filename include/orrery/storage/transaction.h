@@ -66,7 +66,7 @@ class Transaction {
     bool slot_has_collections = true;
     /// nullptr: no increments are folded.
     const FoldRule* folding = nullptr;
-    /// Needed only by NextCommand.
+    /// Needed by NextCommand. Without it, walks are not checked.
     RowObserver* observer = nullptr;
     /// The key events to record. 0 while no client listens.
     KeyEventClasses wanted_key_events = 0;
@@ -105,7 +105,7 @@ class Transaction {
   void NoteAbsent(std::string row_key);
   /// Calls visit for each row whose key begins with prefix, in order, until it returns false. Begins
   /// at `from`, or at the first row if it is empty. Includes the command's own changes. visit must
-  /// not change rows.
+  /// not change rows. A walk over a whole key or collection sets status() if the store has skipped rows.
   using Visitor = std::function<bool(std::string_view row_key, const causality::Row& row)>;
   void Scan(std::string_view prefix, std::string_view from, const Visitor& visit);
   /// Like Scan, but only for rows that show a value. Nearly all of them consist of a single value, and these

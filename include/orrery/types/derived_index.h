@@ -30,6 +30,10 @@ class DerivedIndex final : public storage::RowObserver {
   void OnSlotErased(SlotId slot) override;
   bool IsKnownAbsent(SlotId slot, std::string_view row_key, const storage::RowStore& store) const override;
   std::optional<uint64_t> CountKeys(SlotId slot, uint8_t db, const storage::RowStore& store) const override;
+  /// Knows the rows of a key, of a collection, the entries of a stream, and all that follows its entries.
+  Result<std::optional<storage::ExpectedRows>> RowsOfWalk(SlotId slot, std::string_view prefix,
+                                                          std::string_view from,
+                                                          const storage::RowStore& store) const override;
 
   /// Recomputes the slot's entries from its rows and adds them to the pending batch.
   [[nodiscard]] Status Rebuild(SlotId slot, storage::RowStore* store);
@@ -42,6 +46,9 @@ class DerivedIndex final : public storage::RowObserver {
 
 /// The counts for one database of a slot, including pending changes.
 KeyCounts CountKeys(SlotId slot, uint8_t db, const storage::RowStore& store);
+/// The counts before the transaction's first command. Fails the transaction if they cannot be read.
+/// REQUIRES: !transaction->changed().
+KeyCounts CountKeys(storage::Transaction* transaction, uint8_t db);
 /// Visits every non-empty database of every slot in a single scan. counts: a cursor at the start of kCounts.
 using CountVisitor = std::function<void(SlotId slot, uint8_t db, const KeyCounts& counts)>;
 void VisitCounts(storage::Cursor* counts, const CountVisitor& visit);

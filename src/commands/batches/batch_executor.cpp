@@ -96,6 +96,7 @@ class SlotBatch {
   }
 
   bool HasBudgetLeft() {
+    if (!transaction_.status().ok()) return false;  // the last reply may be incomplete
     if (slices_ >= kSlicesMax || transaction_.ChangedBytes() > kChangedBytesMax) return false;
     if (++calls_ % kCallsPerClockRead != 0) return true;
     const uint64_t now_us = host_.wall_us();

@@ -5,6 +5,7 @@
 
 #include "commands/handlers/dump_commands.h"
 #include "commands/handlers/handler_support.h"
+#include "commands/handlers/key_walk.h"
 #include "commands/handlers/object_encoding.h"
 #include "commands/handlers/slot_digest.h"
 #include "commands/table/command_families.h"
@@ -43,18 +44,6 @@ void DescribeObject(CommandContext& context) {
       " serializedlength:" + std::to_string(bytes));
 }
 
-std::vector<std::string> KeysOfSlot(CommandContext& context) {
-  std::vector<std::string> keys;
-  context.transaction.Scan(storage::DbPrefix(context.db()), {},
-                           [&](std::string_view row_key, const causality::Row&) {
-                             auto parsed = storage::ParseRowKey(row_key);
-                             if (parsed && (keys.empty() || keys.back() != parsed->key))
-                               keys.push_back(std::move(parsed->key));
-                             return true;
-                           });
-  return keys;
-}
-
 constexpr CommandSpec kDigestValue =
     Command("orrery.digest", -2, kReadonly, DigestValues)
         .Keys(kAllKeys, "RO access")
@@ -71,7 +60,7 @@ constexpr CommandSpec kDescribeObject =
 
 void DigestSlot(CommandContext& context) {
   uint64_t digest = 0;
-  for (const std::string& key : KeysOfSlot(context)) {
+  for (const std::string& key : WalkKeys(&context.transaction, context.db(), 0, UINT64_MAX).keys) {
     const uint64_t of_value = DigestOf(context, key);
     if (of_value != 0) digest ^= Hash64(key, of_value);
   }

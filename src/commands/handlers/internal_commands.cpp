@@ -7,7 +7,7 @@
 #include "commands/handlers/bookmark.h"
 #include "commands/handlers/dump_commands.h"
 #include "commands/handlers/handler_support.h"
-#include "commands/handlers/scan_cursor.h"
+#include "commands/handlers/key_walk.h"
 #include "commands/handlers/slot_digest.h"
 #include "commands/handlers/stream_read_commands.h"
 #include "commands/handlers/string_set_commands.h"
@@ -31,6 +31,8 @@ using types::ListKey;
 constexpr size_t kPurgeRowsMax = 1000;
 constexpr uint64_t kExportPageKeys = 128;
 constexpr size_t kExportPageBytes = size_t{64} << 10;
+// KEYS and DBSIZE ask for pages of this size. For the small pages of a usual SCAN, a recount costs too much.
+constexpr int64_t kRecountedPageKeysMin = 1000;
 
 // orrery.fetch key [key...]: replies with the row key and encoded row of every row of these keys.
 void Fetch(CommandContext& context) {
@@ -122,54 +124,15 @@ void Drop(CommandContext& context) {
   context.reply.Ok();
 }
 
-struct Page {
-  uint64_t count = 10;
+struct KeyFilter {
   std::string_view pattern = "*";
   std::optional<std::string_view> type;
-  uint64_t examined = 0;
-  uint64_t next_order = 0;
-  bool more = false;
-  std::vector<std::string> keys;
 };
 
-// After this many rows of one key, a scan seeks past the key instead of stepping through it.
-constexpr size_t kRowsPassedMax = 16;
-
-// Gathers keys up to the page's count. Keys that a cursor cannot tell apart must be in one page.
-void WalkKeys(CommandContext& context, uint64_t order, Page* page) {
-  const std::string db = storage::DbPrefix(context.db());
-  std::string from = storage::OrderPrefix(context.db(), order);
-  while (!from.empty()) {
-    std::string at = std::exchange(from, {});
-    std::string key_prefix;
-    size_t rows = 0;
-    context.transaction.Scan(db, at, [&](std::string_view row_key, const Row&) {
-      if (!key_prefix.empty() && row_key.starts_with(key_prefix)) {
-        if (++rows < kRowsPassedMax) return true;
-        from = storage::AfterKey(key_prefix);
-        return false;
-      }
-      auto parsed = storage::ParseRowKey(row_key);
-      if (!parsed) return true;
-      if (page->examined >= page->count && parsed->order >= page->next_order) {
-        page->next_order = CutOrder(parsed->order);
-        page->more = true;
-        return false;
-      }
-      ++page->examined;
-      page->next_order = CutOrder(parsed->order) + kOrderStep;
-      key_prefix = row_key.substr(0, storage::KeyPrefixSize(row_key));
-      rows = 0;
-      page->keys.push_back(std::move(parsed->key));
-      return true;
-    });
-  }
-}
-
-bool IsWanted(CommandContext& context, const Page& page, const std::string& key) {
-  if (page.pattern != "*" && !GlobMatches(page.pattern, key)) return false;
+bool IsWanted(CommandContext& context, const KeyFilter& filter, const std::string& key) {
+  if (filter.pattern != "*" && !GlobMatches(filter.pattern, key)) return false;
   const types::KeyType type = types::KeyView(&context.transaction, context.db(), key).type();
-  return type != types::KeyType::kNone && (!page.type || Is(*page.type, types::TypeName(type)));
+  return type != types::KeyType::kNone && (!filter.type || Is(*filter.type, types::TypeName(type)));
 }
 
 // orrery.scan order count [MATCH pattern] [TYPE type]: [next order or 0, keys looked at, [key...]].
@@ -178,17 +141,20 @@ void Scan(CommandContext& context) {
   if (!order) return;
   const auto count = IntegerArg(context, 2);
   if (!count) return;
-  Page page;
-  page.count = static_cast<uint64_t>(*count);
+  KeyFilter filter;
   for (size_t i = 3; i + 1 < context.argc(); i += 2) {
-    if (Is(context.arg(i), "match")) page.pattern = context.arg(i + 1);
-    if (Is(context.arg(i), "type")) page.type = context.arg(i + 1);
+    if (Is(context.arg(i), "match")) filter.pattern = context.arg(i + 1);
+    if (Is(context.arg(i), "type")) filter.type = context.arg(i + 1);
   }
-  WalkKeys(context, static_cast<uint64_t>(*order), &page);
-  std::erase_if(page.keys, [&](const std::string& key) { return !IsWanted(context, page, key); });
+  KeyPage page = WalkKeys(&context.transaction, context.db(), static_cast<uint64_t>(*order),
+                          static_cast<uint64_t>(*count));
+  if (*order != 0 && page.next_order == 0 && *count >= kRecountedPageKeysMin)
+    RecountKeys(&context.transaction, context.db());
+  const size_t examined = page.keys.size();
+  std::erase_if(page.keys, [&](const std::string& key) { return !IsWanted(context, filter, key); });
   context.reply.Array(3);
-  context.reply.Integer(page.more ? static_cast<int64_t>(page.next_order) : 0);
-  context.reply.Integer(static_cast<int64_t>(page.examined));
+  context.reply.Integer(static_cast<int64_t>(page.next_order));
+  context.reply.Integer(static_cast<int64_t>(examined));
   context.reply.Array(page.keys.size());
   for (const std::string& key : page.keys) context.reply.BulkString(key);
 }
@@ -207,9 +173,7 @@ bool SlotHasExpiringField(storage::Transaction* transaction) {
 // Returns the order at which the next page starts, or 0.
 uint64_t EncodePage(CommandContext& context, uint64_t order, rdb::ExportFormat format,
                     rdb::EncodedKeys* encoded) {
-  Page page;
-  page.count = kExportPageKeys;
-  WalkKeys(context, order, &page);
+  const KeyPage page = WalkKeys(&context.transaction, context.db(), order, kExportPageKeys);
   for (size_t i = 0; i < page.keys.size(); ++i) {
     const std::string& name = page.keys[i];
     // Redis refuses a file that has a key twice, so a page never ends between keys of the same order.
@@ -219,7 +183,8 @@ uint64_t EncodePage(CommandContext& context, uint64_t order, rdb::ExportFormat f
     const types::StringKey key(&context.transaction, context.db(), name);
     if (key.exists()) encoded->Add(name, DumpValueOf(context, key, name), key.deadline(), format);
   }
-  return page.more ? page.next_order : 0;
+  if (order != 0 && page.next_order == 0) RecountKeys(&context.transaction, context.db());
+  return page.next_order;
 }
 
 // orrery.export order format: replies with an ExportPage.
@@ -250,7 +215,9 @@ void Flush(CommandContext& context) {
     any = row_key != storage::kBookmarkRow;
     return !any;
   });
-  if (!any) return context.reply.Ok();
+  // If the counts know keys that the walk has missed, these must go all the same.
+  if (!any && !context.transaction.ScanDerived(storage::Table::kCounts, prefix, "")->Valid())
+    return context.reply.Ok();
   const bool covers_bookmark = storage::kBookmarkRow.starts_with(prefix);
   const std::optional<Bookmark> bookmark = ReadBookmark(&context.transaction);
   context.transaction.RemoveScope(prefix);

@@ -154,6 +154,7 @@ std::optional<Texts> Chosen(CommandContext& context, const SortArguments& sort) 
     by.alpha = true;
   }
   Texts elements = ElementsToSort(key);
+  if (!context.transaction.status().ok()) return Texts();  // some are missing; the reply is discarded
   const Weights weights = WeightsOf(context, by, elements);
   if (!weights.all_are_numbers) return context.reply.Error(kNotNumbers), std::nullopt;
   return Sorted(by, weights, window, std::move(elements));

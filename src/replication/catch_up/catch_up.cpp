@@ -188,6 +188,8 @@ void CatchUp::TakeImage(SlotId slot, MergeRequester::Fetched fetched) {
   SlotReplica& replica = context_.slots->At(slot);
   if (Status s = replica.Merge(fetched.image, fetched.where); !s.ok()) {
     replica.NoteHalfMerged();
+    if (s.code() == StatusCode::kInvalid && !replica.is_half_done())
+      return MergeWhole(slot, fetched.source, s);
     return OnHalfDone(slot, s);
   }
   ++context_.stats.merges_done;
@@ -198,6 +200,16 @@ void CatchUp::TakeImage(SlotId slot, MergeRequester::Fetched fetched) {
   // With our clock, the source can send the events that it has applied since it took the image, and can ask
   // for events that only we have.
   SendClock(fetched.source, slot, false);
+}
+
+// A comparison cannot tell which node has skipped rows. With a whole image, each node checks its own walk.
+void CatchUp::MergeWhole(SlotId slot, NodeId source, const Status& why) {
+  ORRERY_MARK("comparison does not add up");
+  ++context_.stats.merges_refuted;
+  if (context_.log)
+    context_.log("slot " + std::to_string(slot) + ": " + why.message() + "; fetching all rows from " +
+                 source.ToHex());
+  requester_.Want(slot, source, MergeRequester::What::kWhole);
 }
 
 void CatchUp::TakeForRepair(SlotId slot, MergeRequester::Fetched fetched) {

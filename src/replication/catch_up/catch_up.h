@@ -113,6 +113,7 @@ class CatchUp {
   void OnGap(NodeId from, SlotId slot, const causality::Actor& actor);
   void AskHomes(SlotId slot);
   void TakeImage(SlotId slot, MergeRequester::Fetched fetched);
+  void MergeWhole(SlotId slot, NodeId source, const Status& why);
   void TakeForRepair(SlotId slot, MergeRequester::Fetched fetched);
   void Repair();
   void Reask();

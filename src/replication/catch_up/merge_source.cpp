@@ -81,7 +81,6 @@ void MergeSource::Fix(const Key& key, const MergeRequestMessage& request,
     ORRERY_MARK("image of a damaged slot");
     image.clock = replica.aside()->clock;
     image.voided = replica.aside()->voided;
-    image.unknown = replica.unknown_rows();
   }
   image.snapshot = snapshot;
   const auto scan = [snapshot](std::string_view prefix, std::string_view from) {
@@ -93,7 +92,7 @@ void MergeSource::Fix(const Key& key, const MergeRequestMessage& request,
     if (!worth.ok()) return DropDamaged(key, request.merge_id, worth.status());
     compare = *worth;
   }
-  if (!compare) image.rows = std::make_unique<ReadableRows>(key.second, scan, replica.is_aside());
+  if (!compare) image.rows = std::make_unique<ReadableRows>(replica.RowsOfImage(scan));
   const auto it = images_.insert_or_assign(key, std::move(image)).first;
   compare ? SendRoot(key, request, &it->second) : SendPart(key, &it->second);
 }
@@ -191,9 +190,7 @@ Status MergeSource::FillPart(Image* image, MergePartMessage* part) const {
   }
   if (!rows.status().ok()) return rows.status();
   part->last = !rows.Valid();
-  if (!part->last) return Status::Ok();
-  part->holes = rows.TakeHoles();
-  part->holes.insert(part->holes.end(), image->unknown.begin(), image->unknown.end());
+  if (part->last) part->holes = rows.TakeHoles();
   return Status::Ok();
 }
 

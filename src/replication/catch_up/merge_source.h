@@ -55,8 +55,6 @@ class MergeSource {
     std::shared_ptr<const storage::Snapshot> snapshot;
     /// Reads from `snapshot`, so it must be destroyed first. Null if the image is being compared.
     std::unique_ptr<ReadableRows> rows;
-    /// Ranges whose rows do not match the clock, whether they can be read or not.
-    std::vector<KeyRange> unknown;
   };
 
   void Fix(const Key& key, const MergeRequestMessage& request,

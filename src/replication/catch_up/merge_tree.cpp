@@ -38,6 +38,7 @@ MergeTree::Step MergeTree::Take(const MergeTreeMessage& message, const RangeHash
 void MergeTree::TakeRoot(const MergeTreeMessage& message, const RangeHash& own) {
   image_.clock = message.clock;
   image_.voided = message.voided;
+  image_.totals = storage::RowTotals{message.image_rows, message.image_digest};
   if (own.rows == message.image_rows && own.hash == message.image_digest) {
     ORRERY_MARK("merge of slots with equal rows");
     rows_equal_ = own.rows;

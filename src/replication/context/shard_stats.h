@@ -22,6 +22,7 @@ struct ShardStats {
   uint64_t merge_rows = 0;        ///< received
   uint64_t merge_rows_equal = 0;  ///< not received, because they were equal
   uint64_t merge_bytes = 0;       ///< received, as rows and hashes
+  uint64_t merges_refuted = 0;    ///< comparisons that did not add up
   uint64_t digest_mismatches = 0;
   uint64_t incarnations_pruned = 0;  ///< slots in which old incarnations were pruned
   uint64_t corrupt_slots = 0;

@@ -140,6 +140,7 @@ bool HintService::HoldsNext(SlotId slot, const OldIncarnations& incarnations) co
     for (const auto& range : store_.Ranges(home, slot)) {
       const uint64_t next = incarnations.counters.Get(range.actor) + 1;
       if (!incarnations.Has(range.actor) || next < range.first || next > range.last) continue;
+      if (!range.has_gaps()) return true;
       auto cursor = store_.Scan(home, slot, {range.actor, next});
       // A hint that cannot be read may be the next event.
       if (!cursor.status().ok() || (cursor.Valid() && cursor.hint().dot == Dot{range.actor, next}))

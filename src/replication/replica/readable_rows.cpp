@@ -5,7 +5,9 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/causality/row.h"
+#include "orrery/storage/checked_cursor.h"
 #include "orrery/storage/row_key.h"
+#include "orrery/storage/stored_row.h"
 
 namespace orrery::replication {
 namespace {
@@ -21,8 +23,14 @@ bool IsReadable(std::string_view bytes) {
 
 }  // namespace
 
-ReadableRows::ReadableRows(SlotId slot, Scan scan, bool go_on)
-    : prefix_(storage::SlotPrefix(slot)), scan_(std::move(scan)), go_on_(go_on), resume_at_(prefix_) {
+ReadableRows::ReadableRows(SlotId slot, Scan scan, bool go_on, std::optional<storage::RowTotals> totals,
+                           std::vector<KeyRange> unknown)
+    : prefix_(storage::SlotPrefix(slot)),
+      scan_(std::move(scan)),
+      go_on_(go_on),
+      totals_(totals),
+      unknown_(std::move(unknown)),
+      resume_at_(prefix_) {
   cursor_ = scan_(prefix_, prefix_);
   Settle();
 }
@@ -44,17 +52,39 @@ void ReadableRows::Settle() {
     SkipUnreadable();
     if (valid_ || cursor_ == nullptr) return;
     status_ = cursor_->status();
+    if (status_.ok()) return CheckTotals();
     if (status_.code() != StatusCode::kCorruption || !go_on_) return;
     status_ = Status::Ok();
     SkipDamage(resume_at_);
   }
 }
 
-// Skips rows that do not decode.
+// Nothing shows which rows are missing. Even those that were found may be older versions.
+void ReadableRows::CheckTotals() {
+  if (!totals_ || !holes_.empty() || ORRERY_MUTATION("short-images-believed")) return;
+  status_ = storage::CheckWalk(seen_, {totals_->rows, totals_->digest});
+  if (status_.ok() || !go_on_) return;
+  ORRERY_MARK("image of a damaged slot does not add up");
+  status_ = Status::Ok();
+  holes_.emplace_back();
+}
+
+std::vector<KeyRange> ReadableRows::TakeHoles() {
+  holes_.insert(holes_.end(), unknown_.begin(), unknown_.end());
+  return std::move(holes_);
+}
+
+// Skips rows that do not decode, and those in unknown ranges.
 void ReadableRows::SkipUnreadable() {
   for (; cursor_->Valid(); cursor_->Next()) {
-    valid_ = IsReadable(cursor_->value());
-    if (valid_) return;
+    if (IsReadable(cursor_->value())) {
+      seen_.Add(storage::RowHash(row_key(), bytes()));
+      valid_ =
+          std::ranges::none_of(unknown_, [&](const KeyRange& range) { return range.Contains(row_key()); });
+      if (valid_) return;
+      resume_at_ = std::string(cursor_->key()) + '\0';
+      continue;
+    }
     if (!go_on_) {
       status_ = Status::Corruption("row does not decode");
       cursor_ = nullptr;

@@ -60,6 +60,7 @@ Status SlotReplica::NoteLoss(const SlotLoss& loss) {
 void SlotReplica::SetAside() {
   if (loaded_) aside_state_ = State();
   is_aside_ = true;
+  aside_totals_ = has_loss_ ? std::nullopt : std::optional(storage::RowTotals{row_count_, digest_});
   if (half_done_) {
     // The half-done changes are in this batch, too. Without this note, a restart would take them for
     // complete.
@@ -70,21 +71,22 @@ void SlotReplica::SetAside() {
   Forget();
 }
 
+ReadableRows SlotReplica::RowsOfImage(ReadableRows::Scan scan) const {
+  if (is_aside_) return {id_, std::move(scan), true, aside_totals_, unknown_rows_};
+  return {id_, std::move(scan), false, storage::RowTotals{row_count_, digest_}};
+}
+
 Result<SlotImage> SlotReplica::Remains() const {
   SlotImage image = *aside_;
-  ReadableRows rows(
-      id_,
-      [this](std::string_view prefix, std::string_view from) {
-        return store_->Scan(Table::kRows, prefix, from);
-      },
-      true);
+  ReadableRows rows = RowsOfImage([this](std::string_view prefix, std::string_view from) {
+    return store_->Scan(Table::kRows, prefix, from);
+  });
   for (; rows.Valid(); rows.Next()) {
     Row row;
     if (causality::DecodeRow(rows.bytes(), &row)) image.rows.emplace(rows.row_key(), std::move(row));
   }
   if (!rows.status().ok()) return rows.status();
   image.holes = rows.TakeHoles();
-  image.holes.insert(image.holes.end(), unknown_rows_.begin(), unknown_rows_.end());
   return image;
 }
 

@@ -1,6 +1,7 @@
 #include "replication/replica/slot_journal.h"
 
 #include <map>
+#include <set>
 #include <utility>
 
 #include "orrery/base/codec.h"
@@ -77,12 +78,29 @@ Status PutIfNewer(SlotId slot, const Newest& newest, storage::RowStore* store) {
   return Status::Ok();
 }
 
+// The records of a loop have consecutive numbers. If the walk has skipped some, one is next to a seen one.
+Status CheckNeighbors(const storage::RowStore& store, const std::set<std::string>& seen) {
+  for (const std::string& key : seen) {
+    for (const uint64_t sequence : {SequenceOf(key) - 1, SequenceOf(key) + 1}) {
+      std::string neighbor = key.substr(0, key.size() - 8);
+      AppendBigEndian(sequence, 8, &neighbor);
+      if (seen.contains(neighbor)) continue;
+      const auto record = store.View(Table::kSlots, neighbor);
+      if (!record.ok()) return record.status();
+      if (*record) return Status::Corruption("slot journal: the walk has skipped a record");
+    }
+  }
+  return Status::Ok();
+}
+
 Status ReadJournals(const storage::RowStore& store, std::map<SlotId, Newest>* newest) {
+  std::set<std::string> seen;
   const auto cursor = store.Scan(Table::kSlots, kJournalPrefix);
   for (; cursor->Valid(); cursor->Next()) {
     if (Status s = ReadRecord(cursor->key(), cursor->value(), newest); !s.ok()) return s;
+    seen.emplace_hint(seen.end(), cursor->key());
   }
-  return cursor->status();
+  return cursor->status().ok() ? CheckNeighbors(store, seen) : cursor->status();
 }
 
 // The slots in an unreadable record are unknown, so every slot is rebuilt from the other homes.

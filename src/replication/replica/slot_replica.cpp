@@ -7,6 +7,7 @@
 
 #include "orrery/base/check.h"
 #include "orrery/base/marks.h"
+#include "orrery/storage/checked_cursor.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/slot_row_key.h"
 
@@ -175,11 +176,20 @@ Status SlotReplica::ApplyScopes(const Event& event) {
   return Status::Ok();
 }
 
+std::unique_ptr<storage::Cursor> SlotReplica::ScanAllRows() const {
+  return storage::CheckedCursor(store_->Scan(Table::kRows, SlotKey(id_)), {row_count_, digest_});
+}
+
 Status SlotReplica::ApplyScope(const causality::ScopeRemoval& scope) {
   const size_t slot_bytes = SlotKey(id_).size();
   std::vector<KeyedUpdate> updates;
-  auto cursor = store_->Scan(Table::kRows, storage::WithSlot(id_, scope.prefix));
+  const std::string prefix = storage::WithSlot(id_, scope.prefix);
+  // The rows of a database are counted only as part of the slot.
+  auto cursor = storage::KeyPrefixSize(scope.prefix) == 0
+                    ? ScanAllRows()
+                    : storage::ScanRows(*store_, observer_, id_, prefix, prefix);
   for (; cursor->Valid(); cursor->Next()) {
+    if (!cursor->key().starts_with(prefix)) continue;
     KeyedUpdate keyed{std::string(cursor->key().substr(slot_bytes)), {}};
     RowUpdate& update = keyed.update;
     if (Status s = DecodeStoredRow(keyed.row_key, cursor->value(), &update.before); !s.ok()) return s;
@@ -226,10 +236,17 @@ Status SlotReplica::EraseKeys(std::string_view prefix) {
     if (!cursor->status().ok()) return cursor->status();
     cursor.reset();
     if (Status s = WriteRows(strings); !s.ok()) return s;
-    if (!collection) return Status::Ok();
+    if (!collection) return CheckFlushed(prefix);
     if (Status s = EraseKey(*collection); !s.ok()) return s;
     from = slot + storage::AfterKey(*collection);
   }
+}
+
+Status SlotReplica::CheckFlushed(std::string_view db_prefix) const {
+  if (db_prefix.size() != 1) return Status::Ok();
+  const uint64_t left = observer_->CountKeys(id_, static_cast<uint8_t>(db_prefix[0]), *store_).value_or(0);
+  return left == 0 ? Status::Ok()
+                   : Status::Corruption("a flush did not find " + std::to_string(left) + " keys");
 }
 
 Status SlotReplica::EraseKey(std::string_view key_prefix) {
@@ -344,9 +361,11 @@ Status SlotReplica::WriteRow(std::string_view row_key, const StoredRow& before, 
 Status SlotReplica::Merge(const SlotImage& theirs, const std::vector<KeyRange>& where) {
   has_written_ = false;
   std::vector<KeyedUpdate> updates;
+  storage::RowTotals walked;
   for (const KeyRange& range : where) {
-    if (Status s = MergeRange(theirs, range, &updates); !s.ok()) return s;
+    if (Status s = MergeRange(theirs, range, &updates, &walked); !s.ok()) return s;
   }
+  if (Status s = CheckMerge(theirs, where, walked); !s.ok()) return s;
   if (!clock_.CoversAll(theirs.clock) && !theirs.clock.CoversAll(clock_))
     ORRERY_MARK("merge of concurrent clocks");
 
@@ -361,9 +380,23 @@ Status SlotReplica::Merge(const SlotImage& theirs, const std::vector<KeyRange>& 
   return Status::Ok();
 }
 
-// Iterates over our rows and those of the image in parallel.
+// `walked`: our rows in the ranges. With the image's rows in their place, the slot must have the image's
+// totals. Otherwise one of the two nodes has skipped rows, here or while they compared.
+Status SlotReplica::CheckMerge(const SlotImage& theirs, const std::vector<KeyRange>& where,
+                               const storage::RowTotals& walked) const {
+  if (where == std::vector{KeyRange()}) {
+    if (Status s = storage::CheckWalk(walked, {row_count_, digest_}); !s.ok()) return s;
+  }
+  if (!theirs.totals || ORRERY_MUTATION("comparisons-not-added-up")) return Status::Ok();
+  storage::RowTotals implied{row_count_ - walked.rows, digest_ - walked.digest};
+  for (const auto& [row_key, row] : theirs.rows)
+    implied.Add(storage::RowHash(row_key, causality::EncodeRow(row)));
+  return implied == *theirs.totals ? Status::Ok() : Status::Invalid("the compared rows do not add up");
+}
+
+// Iterates over our rows and those of the image in parallel, and adds ours to `walked`.
 Status SlotReplica::MergeRange(const SlotImage& theirs, const KeyRange& range,
-                               std::vector<KeyedUpdate>* updates) const {
+                               std::vector<KeyedUpdate>* updates, storage::RowTotals* walked) const {
   const Knowledge we{clock_, voided_};
   const Knowledge they{theirs.clock, theirs.voided};
   const size_t slot_bytes = SlotKey(id_).size();
@@ -380,6 +413,7 @@ Status SlotReplica::MergeRange(const SlotImage& theirs, const KeyRange& range,
     for (; peer != peer_end && peer->first < row_key; ++peer) consider(peer->first, {}, peer->second);
     StoredRow ours;
     if (Status s = DecodeStoredRow(row_key, cursor->value(), &ours); !s.ok()) return s;
+    walked->Add(ours.hash);
     const bool both = peer != peer_end && peer->first == row_key;
     consider(row_key, std::move(ours), both ? peer->second : Row());
     if (both) ++peer;
@@ -392,7 +426,7 @@ Status SlotReplica::MergeRange(const SlotImage& theirs, const KeyRange& range,
 Result<SlotImage> SlotReplica::Image() const {
   SlotImage image{clock_, voided_, {}, {}};
   auto snapshot = store_->TakeSnapshot();
-  auto cursor = snapshot->Scan(Table::kRows, SlotKey(id_));
+  auto cursor = storage::CheckedCursor(snapshot->Scan(Table::kRows, SlotKey(id_)), {row_count_, digest_});
   for (; cursor->Valid(); cursor->Next()) {
     Row row;
     if (!causality::DecodeRow(cursor->value(), &row)) return Status::Corruption("row does not decode");

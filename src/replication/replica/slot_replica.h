@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -19,6 +20,7 @@
 #include "orrery/storage/row_store.h"
 #include "orrery/storage/stored_row.h"
 #include "replication/replica/backlog.h"
+#include "replication/replica/readable_rows.h"
 #include "replication/replica/slot_journal.h"
 #include "replication/slots/slot_image.h"
 
@@ -82,12 +84,16 @@ class SlotReplica {
   /// Merges a peer's image, in the pending batch. REQUIRES: the image has no holes.
   [[nodiscard]] Status Merge(const SlotImage& theirs) { return Merge(theirs, {KeyRange{}}); }
   /// Like Merge above, for an image that only has the rows in the ranges `where` (ascending, without
-  /// overlaps). REQUIRES: all other rows of this replica are currently the same as in the image.
+  /// overlaps). All other rows of this replica must currently be the same as in the image. If the image's
+  /// totals disprove this, returns kInvalid and changes nothing.
   [[nodiscard]] Status Merge(const SlotImage& theirs, const std::vector<KeyRange>& where);
   /// Reports row changes to this object from now on. nullptr: to none.
   void Watch(RowWatch* watch) { watch_ = watch; }
   /// The committed state of the slot. REQUIRES: the store has no pending changes.
   [[nodiscard]] Result<SlotImage> Image() const;
+  /// The rows for an image, checked against the slot's totals. They have holes only if the slot is set aside.
+  /// `scan` must show the store as it is now.
+  ReadableRows RowsOfImage(ReadableRows::Scan scan) const;
   /// Takes a damaged replica out of service until Replace: its clock counts as empty, and it accepts nothing.
   /// The stored rows and their clock stay in the store, for Remains and for a later start. If an event or a
   /// merge was half done, this is noted in the pending batch.
@@ -95,9 +101,6 @@ class SlotReplica {
   bool is_aside() const { return is_aside_; }
   /// The clock and the voided set that were set aside. nullptr if the clock cannot be read or is wrong.
   const SlotImage* aside() const { return aside_ ? &*aside_ : nullptr; }
-  /// Ranges of rows that are lost or were changed by half an event. The clock says nothing about what the
-  /// store has there, so they are holes in every image of the replica.
-  const std::vector<KeyRange>& unknown_rows() const { return unknown_rows_; }
   /// An image of everything that can still be read, with holes. REQUIRES: aside(). Errors are the disk's.
   [[nodiscard]] Result<SlotImage> Remains() const;
   /// Makes the image the whole contents of the slot, in the pending batch, and puts the replica back in
@@ -153,6 +156,8 @@ class SlotReplica {
  private:
   bool DecodeOwn(std::string_view bytes);
   void Forget();
+  std::unique_ptr<storage::Cursor> ScanAllRows() const;
+  Status CheckFlushed(std::string_view db_prefix) const;
   Status ApplyScopes(const causality::Event& event);
   Status ApplyScope(const causality::ScopeRemoval& scope);
   Status ApplyRange(const causality::ScopeRemoval& scope);
@@ -168,7 +173,10 @@ class SlotReplica {
   void EraseAllRows();
   Status ApplyChanges(const causality::Event& event);
   struct KeyedUpdate;
-  Status MergeRange(const SlotImage& theirs, const KeyRange& range, std::vector<KeyedUpdate>* updates) const;
+  Status MergeRange(const SlotImage& theirs, const KeyRange& range, std::vector<KeyedUpdate>* updates,
+                    storage::RowTotals* walked) const;
+  Status CheckMerge(const SlotImage& theirs, const std::vector<KeyRange>& where,
+                    const storage::RowTotals& walked) const;
   void NoteApplied(const causality::Event& event, const causality::EventPtr& encoded);
   void NoteAdvanced(const causality::Dot& dot, causality::HybridTime hlc, const causality::EventPtr& encoded);
   Status WriteRows(const std::vector<KeyedUpdate>& updates);
@@ -201,8 +209,11 @@ class SlotReplica {
 
   causality::SlotClock synced_;
   uint64_t state_as_of_ = 0;
+  /// Ranges of rows that are lost or were changed by half an event. The clock says nothing about what the
+  /// store has there, so they are holes in every image of the replica.
   std::vector<KeyRange> unknown_rows_;
   std::optional<SlotImage> aside_;
+  std::optional<storage::RowTotals> aside_totals_;  ///< nullopt if rows are known to be lost
   std::string aside_state_;  ///< the stored state when the slot was set aside; kept until Replace
 };
 

@@ -11,6 +11,11 @@ namespace {
 // Larger events are decoded into memory that is freed afterwards.
 constexpr size_t kEventBytesKept = 4096;
 
+SlotId LeadingSlot(std::string_view key) {
+  if (key.size() < storage::kSlotPrefixBytes) return 0;
+  return static_cast<SlotId>(static_cast<uint8_t>(key[0]) << 8 | static_cast<uint8_t>(key[1]));
+}
+
 }  // namespace
 
 SlotReplica& SlotTable::At(SlotId slot) {
@@ -26,14 +31,16 @@ SlotTable::StoredStates::StoredStates(const storage::RowStore& store) {
   const auto cursor = store.Scan(storage::Table::kSlots, {});
   for (; cursor->Valid() && end_ < kSlotCount; cursor->Next()) {
     const std::string_view key = cursor->key();
-    const auto byte = [&](size_t i) { return static_cast<uint32_t>(static_cast<uint8_t>(key[i])); };
-    const uint32_t slot = key.size() < storage::kSlotPrefixBytes ? 0 : byte(0) << 8 | byte(1);
+    const SlotId slot = LeadingSlot(key);
     if (key.size() == storage::kSlotPrefixBytes && slot < kSlotCount) {
-      states_.emplace_hint(states_.end(), static_cast<SlotId>(slot), cursor->value());
+      states_.emplace_hint(states_.end(), slot, cursor->value());
     }
-    end_ = std::min<uint32_t>(slot + 1, kSlotCount);
+    end_ = std::min<uint32_t>(slot + 1U, kSlotCount);
   }
   if (cursor->status().ok()) end_ = kSlotCount;
+  for (auto counts = store.Scan(storage::Table::kCounts, {}); counts->Valid(); counts->Next()) {
+    if (const SlotId slot = LeadingSlot(counts->key()); !states_.contains(slot)) missed_.insert(slot);
+  }
 }
 
 const std::string* SlotTable::StoredStates::Find(SlotId slot) const {

@@ -99,11 +99,12 @@ class SlotTable {
     explicit StoredStates(const storage::RowStore& store);
     /// Returns nullptr if the slot has no entry. REQUIRES: IsKnown(slot).
     const std::string* Find(SlotId slot) const;
-    /// False for slots after the damage that ended the scan.
-    bool IsKnown(SlotId slot) const { return slot < end_; }
+    /// False for slots after the damage that ended the scan, and for slots with keys that it has missed.
+    bool IsKnown(SlotId slot) const { return slot < end_ && !missed_.contains(slot); }
 
    private:
     std::map<SlotId, std::string> states_;
+    std::set<SlotId> missed_;
     uint32_t end_ = 0;
   };
 

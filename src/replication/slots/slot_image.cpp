@@ -50,13 +50,15 @@ void ApplyToRow(const causality::Event& event, const std::string& row_key, const
   }
 }
 
-Row JoinRow(const std::string& row_key, const Images& images, const Events& events, const SlotClock& joined) {
+enum class DoubtfulRows { kIgnored, kLastResort };
+
+Row JoinRow(const std::string& row_key, const Images& images, const Events& events, const SlotClock& joined,
+            DoubtfulRows doubtful) {
   static const Row kNone;
   Row row;
   SlotClock clock;
   VoidedSet voided;
-  for (const SlotImage* image : images) {
-    if (image->HasHoleAt(row_key)) continue;
+  const auto merge = [&](const SlotImage* image) {
     const auto theirs = image->rows.find(row_key);
     row = causality::MergeRows(row_key, row, Knowledge{clock, voided},
                                theirs == image->rows.end() ? kNone : theirs->second,
@@ -64,6 +66,15 @@ Row JoinRow(const std::string& row_key, const Images& images, const Events& even
     clock.Join(image->clock);
     voided.Join(image->voided);
     voided.Prune(clock);
+  };
+  for (const SlotImage* image : images) {
+    if (!image->HasHoleAt(row_key)) merge(image);
+  }
+  for (const SlotImage* image : images) {
+    // Only an image with a hole here can be ahead now.
+    if (doubtful == DoubtfulRows::kLastResort && image->rows.contains(row_key) &&
+        !clock.CoversEveryDotOf(image->clock))
+      merge(image);
   }
   for (const auto& event : events) {
     if (!joined.Covers(event.dot) || !Follows(event, clock)) continue;
@@ -73,6 +84,25 @@ Row JoinRow(const std::string& row_key, const Images& images, const Events& even
     voided.Prune(clock);
   }
   return row;
+}
+
+SlotImage JoinAllRows(const Images& images, const Events& events, DoubtfulRows doubtful) {
+  SlotImage joined;
+  std::set<std::string> row_keys;
+  for (const SlotImage* image : images) {
+    joined.clock.Join(image->clock);
+    joined.voided.Join(image->voided);
+    for (const auto& [row_key, row] : image->rows) row_keys.insert(row_key);
+  }
+  joined.voided.Prune(joined.clock);
+  for (const auto& event : events) {
+    for (const auto& change : event.changes) row_keys.insert(change.row_key);
+  }
+  for (const std::string& row_key : row_keys) {
+    Row row = JoinRow(row_key, images, events, joined.clock, doubtful);
+    if (!row.empty()) joined.rows.emplace_hint(joined.rows.end(), row_key, std::move(row));
+  }
+  return joined;
 }
 
 }  // namespace
@@ -86,26 +116,11 @@ std::optional<SlotImage> JoinImages(const Images& images, const Events& events) 
   const bool whole = std::all_of(images.begin(), images.end(),
                                  [&](const SlotImage* image) { return IsMadeUpFor(*image, images, events); });
   if (!whole) return std::nullopt;
-  return JoinWhatIsLeft(images, events);
+  return JoinAllRows(images, events, DoubtfulRows::kIgnored);
 }
 
 SlotImage JoinWhatIsLeft(const Images& images, const Events& events) {
-  SlotImage joined;
-  std::set<std::string> row_keys;
-  for (const SlotImage* image : images) {
-    joined.clock.Join(image->clock);
-    joined.voided.Join(image->voided);
-    for (const auto& [row_key, row] : image->rows) row_keys.insert(row_key);
-  }
-  joined.voided.Prune(joined.clock);
-  for (const auto& event : events) {
-    for (const auto& change : event.changes) row_keys.insert(change.row_key);
-  }
-  for (const std::string& row_key : row_keys) {
-    Row row = JoinRow(row_key, images, events, joined.clock);
-    if (!row.empty()) joined.rows.emplace_hint(joined.rows.end(), row_key, std::move(row));
-  }
-  return joined;
+  return JoinAllRows(images, events, DoubtfulRows::kLastResort);
 }
 
 }  // namespace orrery::replication

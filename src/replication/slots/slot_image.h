@@ -10,6 +10,7 @@
 #include "orrery/causality/row.h"
 #include "orrery/causality/slot_clock.h"
 #include "orrery/causality/voided_set.h"
+#include "orrery/storage/row_observer.h"
 #include "replication/slots/key_range.h"
 
 namespace orrery::replication {
@@ -20,8 +21,11 @@ struct SlotImage {
   causality::VoidedSet voided;
   std::map<std::string, causality::Row> rows;
   /// Ranges of row keys that a damaged replica could not read, in any order. The clock says nothing about
-  /// their rows.
+  /// their rows. If `rows` has some of them all the same, these are doubtful: a walk found them, but did not
+  /// add up.
   std::vector<KeyRange> holes;
+  /// If `rows` has only the rows that differ from ours: the totals of all rows of the image.
+  std::optional<storage::RowTotals> totals = std::nullopt;
 
   bool HasHoleAt(std::string_view row_key) const;
 };
@@ -34,7 +38,8 @@ struct SlotImage {
 std::optional<SlotImage> JoinImages(const std::vector<const SlotImage*>& images,
                                     const std::vector<causality::Event>& events);
 
-/// Like JoinImages, but never refuses: where a hole cannot be filled, rows may be lost or out of date.
+/// Like JoinImages, but never refuses: where a hole cannot be filled, rows may be lost or out of date. It
+/// uses a doubtful row if the images that know this row are behind.
 SlotImage JoinWhatIsLeft(const std::vector<const SlotImage*>& images,
                          const std::vector<causality::Event>& events);
 

@@ -8,15 +8,96 @@
 namespace orrery::simulation {
 namespace {
 
+std::vector<std::string> StoredRowsOf(Scenario* s, size_t node, char key) {
+  const std::string prefix = storage::WithSlot(s->slot(), storage::KeyPrefix(0, s->Key(key)));
+  std::vector<std::string> rows;
+  auto cursor = s->cluster().node(node).StoreOf(s->slot()).Scan(storage::Table::kRows, prefix);
+  for (; cursor->Valid(); cursor->Next()) rows.emplace_back(cursor->key());
+  EXPECT_FALSE(rows.empty());
+  return rows;
+}
+
 // Makes the rows of one key unreadable on one node.
 void Damage(Scenario* s, size_t node, char key) {
-  const std::string prefix = storage::WithSlot(s->slot(), storage::KeyPrefix(0, s->Key(key)));
-  SimNode& victim = s->cluster().node(node);
-  std::vector<std::string> rows;
-  auto cursor = victim.StoreOf(s->slot()).Scan(storage::Table::kRows, prefix);
-  for (; cursor->Valid(); cursor->Next()) rows.emplace_back(cursor->key());
-  ASSERT_FALSE(rows.empty());
-  for (const std::string& row : rows) victim.disk().CorruptValue(storage::Table::kRows, row);
+  for (const std::string& row : StoredRowsOf(s, node, key))
+    s->cluster().node(node).disk().CorruptValue(storage::Table::kRows, row);
+}
+
+// Makes the walks of one node pass a row of the key without an error.
+void SkipRow(Scenario* s, size_t node, char key, size_t index) {
+  s->cluster().node(node).disk().SkipInWalks(storage::Table::kRows, StoredRowsOf(s, node, key).at(index));
+}
+
+uint64_t RepairedSlots(Scenario* s, size_t node) {
+  return s->cluster().node(node).ShardOf(s->slot()).stats().repaired_slots;
+}
+
+TEST(DamageScenario, ReadThatSkipsARowSetsTheSlotAside) {
+  Scenario s;
+  s.Do(s.home(0), 'g', "HSET", {"a", "1", "b", "2", "c", "3"});
+  s.Do(s.home(0), 'l', "RPUSH", {"a", "b", "c"});
+  s.RunFor(3'000'000);
+  const auto expect_repair = [&](char key, const std::string& command, const std::vector<std::string>& rest) {
+    const std::string whole = s.Do(s.home(0), key, command, rest);
+    SkipRow(&s, s.home(0), key, 1);
+    EXPECT_EQ(s.Do(s.home(0), key, command, rest).substr(0, 12), "-CLUSTERDOWN");
+    s.RunFor(kNoticedUs);
+    EXPECT_EQ(s.Do(s.home(0), key, command, rest), whole);
+  };
+  expect_repair('g', "HGETALL", {});
+  expect_repair('l', "LRANGE", {"0", "1"});
+  EXPECT_EQ(RepairedSlots(&s, s.home(0)), 2u);
+  s.Settle();
+}
+
+// A home that is behind merges from the only other home in reach. One of the two skips a row that has changed
+// meanwhile. At the source, the row would look deleted. At the requester, it would be counted twice.
+TEST(DamageScenario, MergeThatSkipsARowDeletesNothing) {
+  for (const bool compares : {false, true}) {
+    for (const size_t skipping : {1U, 2U}) {
+      SCOPED_TRACE(testing::Message() << "compares " << compares << ", home " << skipping);
+      Options options = Scenario::Sizes();
+      options.nodes = 3;
+      options.shard.backlog_bytes_max = 1;
+      if (compares) options.shard.merge_whole_bytes = options.shard.merge_leaf_bytes = 0;
+      Scenario s(options);
+      const size_t source = s.home(1), late = s.home(2);
+      s.Do(s.home(0), 'm', "SADD", {"a", "b", "c", "d", "e", "f"});
+      s.Do(s.home(0), 'c', "SET", {"old"});
+      s.RunFor(3'000'000);
+      s.Isolate({late});
+      s.RunFor(kNoticedUs);
+      s.Do(s.home(0), 'c', "SET", {"new"});
+      s.Do(s.home(0), 'm', "SADD", {"g"});
+      s.RunFor(3'000'000);
+      SkipRow(&s, s.home(skipping), 'c', 0);
+      s.cluster().SetBlocked(source, late, false);
+      s.cluster().SetBlocked(late, source, false);
+      s.RunFor(kNoticedUs);
+      s.Settle();
+      EXPECT_EQ(RepairedSlots(&s, s.home(skipping)), 1u);
+      EXPECT_EQ(s.Do(late, 'c', "GET"), "$3\r\nnew\r\n");
+    }
+  }
+}
+
+// No home knows which of its rows are missing, so no image can be trusted. In the end, the slot must go back
+// into service with all rows that any walk has found.
+TEST(DamageScenario, SlotSurvivesIfAllHomesSkipRows) {
+  Options options = Scenario::Sizes();
+  options.nodes = 3;
+  options.shard.backlog_bytes_max = 1;
+  Scenario s(options);
+  s.Do(s.home(0), 'm', "SADD", {"a", "b", "c"});
+  s.Do(s.home(0), 'c', "SET", {"kept"});
+  s.RunFor(3'000'000);
+  const std::string members = s.Do(s.home(0), 'm', "SMEMBERS");
+  for (size_t home = 0; home < 3; ++home) SkipRow(&s, s.home(home), 'm', home);
+  EXPECT_EQ(s.Do(s.home(0), 'm', "SMEMBERS").substr(0, 12), "-CLUSTERDOWN");
+  s.RunFor(120'000'000);
+  EXPECT_EQ(s.Do(s.home(0), 'c', "GET"), "$4\r\nkept\r\n");
+  EXPECT_EQ(s.Do(s.home(0), 'm', "SMEMBERS"), members);
+  s.Settle();
 }
 
 // Regression: a write waited for its third copy when its coordinator found the slot damaged and emptied it.

@@ -279,6 +279,7 @@ TEST_F(TransactionScenario, NothingIsPrunedWhileADamagedSlotHasARecord) {
   for (const size_t one : damaged) {
     const auto lost = replication::KeyRange::Under(storage::KeyPrefix(0, NodeName(one)));
     replication::NoteLoss(slot(), {.rows = {lost}}, &node(one).StoreOf(slot()));
+    node(one).disk().NoteDamage();
   }
   const Call* call = TransferUntil("Commit");
   Isolate(damaged);
