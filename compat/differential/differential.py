@@ -5,12 +5,14 @@ replies and the data.
     compat/differential/run [--commands N] [--transactions N] [--seed S] [--verbose]
 
 The cluster's ports are in COMPAT_PORTS (compat/frame/cluster.py). Each batch of commands goes to a random node. Known
-differences (docs/differences.md) are normalized before the comparison: the order of sets and hashes, random choices,
-cursors, and the milliseconds of expiry times. Prints its seed; the same seed gives the same commands.
+differences (docs/differences.md) are normalized before the comparison: the order of sets with strings, random
+choices, cursors of large collections, and the milliseconds of expiry times. Prints its seed; the same seed gives the same
+commands.
 """
 import argparse
 import os
 import random
+import re
 import shlex
 import subprocess
 import sys
@@ -29,7 +31,10 @@ CONTENTS_EVERY = 500
 BURST_RATE = 0.02  # of the batches
 REPORTED_MAX = 15
 END_SLACK_MS = 30_000
-UNORDERED = {"HKEYS", "HVALS", "SMEMBERS", "SUNION", "SINTER", "SDIFF", "KEYS"}
+SET_REPLIES = {"SMEMBERS", "SUNION", "SINTER", "SDIFF", "SRANDMEMBER"}
+INTEGER = re.compile(rb"0|-?[1-9][0-9]{0,17}")
+# Scans return a collection in one page up to these sizes.
+COMPACT_BYTES, COMPACT_ELEMENTS = 64, 128
 # If one of these leaves a value as it was, the servers may disagree on whether WATCH notices it (docs/transactions.md).
 IDLE_WRITES = {"APPEND", "BITFIELD", "GEOADD", "LTRIM", "PFCOUNT", "SADD", "SET", "SETBIT", "SMOVE", "ZADD", "ZINCRBY"}
 # Here WATCH notices changes of consumer groups and of the last ID. In Redis it does not.
@@ -68,6 +73,13 @@ def is_geo_without_order(command):
 
 def pairs(flat):
     return sorted(zip(flat[0::2], flat[1::2]))
+
+
+def same_members(their, our):
+    """Integers must ascend, even if redis-server keeps them in a hash table because the set once had a string."""
+    if all(INTEGER.fullmatch(member) for member in their):
+        return sorted(their, key=int) == our
+    return sorted(their) == sorted(our)
 
 
 def same(left, right):
@@ -139,10 +151,10 @@ class Comparison:
         name = command[0]
         if same(normalized(name, their), normalized(name, our)):
             return True
-        if (name in UNORDERED or is_geo_without_order(command)) and isinstance(their, list) and isinstance(our, list):
-            return sorted(their) == sorted(our)
-        if name == "HGETALL" and isinstance(their, list) and isinstance(our, list):
-            return pairs(their) == pairs(our)
+        if isinstance(their, list) and isinstance(our, list):
+            if name in SET_REPLIES:
+                return same_members(their, our)
+            return (name == "KEYS" or is_geo_without_order(command)) and sorted(their) == sorted(our)
         if name in ENDS and isinstance(their, int) and isinstance(our, int):
             return min(their, our) > 0 and abs(their - our) * ENDS[name] <= END_SLACK_MS
         return False
@@ -169,10 +181,12 @@ class Comparison:
         count = min(int(command[2]), len(present)) if len(command) > 2 else 1
         if len(popped) != count or self.theirs.run("SREM", command[1], *popped) != count:
             self.note(command, present, our)
+        elif count == len(present) and not same_members(present, popped):
+            self.note(command, present, our)
 
     def chosen(self, node, command):
         """Expects as many elements as redis-server returns, all of them members, and distinct unless the count is
-        negative."""
+        negative. All elements of a collection must come in redis-server's order."""
         their, our = self.theirs.run(*command), node.run(*command)
         if not isinstance(their, (list, bytes)) or type(their) is not type(our):
             if not same(their, our):
@@ -191,6 +205,8 @@ class Comparison:
             right = set(given) <= known
         distinct = len(command) > 2 and int(command[2]) >= 0
         if not right or (isinstance(their, list) and len(their) != len(our)) or (distinct and len(set(given)) != len(given)):
+            self.note(command, their, our)
+        elif distinct and len(given) == len(known) and not self.agree(command, their, our):
             self.note(command, their, our)
 
     def random_key(self, node, command):
@@ -211,6 +227,22 @@ class Comparison:
         if len(command) > at and command[at] != "0" and command[at].lstrip("-").isdigit():
             return
         their, our = (self.walk(server, command) for server in (self.theirs, node))
+        if not same(their, our):
+            self.note(command, their, our)
+        elif command[0] != "SCAN" and isinstance(their, list):
+            self.scan_in_one_page(node, command)
+
+    def scan_in_one_page(self, node, command):
+        """A small collection comes at once, and in order. redis-server does that only until it has been large once."""
+        if self.theirs.run("OBJECT", "ENCODING", command[1]) not in (b"listpack", b"intset"):
+            return
+        whole = self.theirs.run(*command[:3])[1]
+        if len(whole) > COMPACT_ELEMENTS or max(map(len, whole)) > COMPACT_BYTES:
+            return
+        their, our = self.theirs.run(*command), node.run(*command)
+        if command[0] == "SSCAN" and not all(map(INTEGER.fullmatch, whole)):
+            their[1].sort()
+            our[1].sort()
         if not same(their, our):
             self.note(command, their, our)
 
@@ -269,8 +301,6 @@ class Comparison:
         read = {b"string": ["GET", key], b"hash": ["HGETALL", key], b"list": ["LRANGE", key, "0", "-1"],
                 b"set": ["SMEMBERS", key], b"zset": ["ZRANGE", key, "0", "-1", "WITHSCORES"]}
         value = server.run(*read[kind])
-        if kind == b"hash":
-            value = pairs(value)
         return kind, ends, sorted(value) if kind == b"set" else value
 
 
@@ -343,9 +373,11 @@ def main():
     print(f"# seed {arguments.seed}", flush=True)
     with tempfile.TemporaryDirectory() as directory:
         path = os.path.join(directory, "redis.sock")
-        # Like Orrery, trim streams in steps of 100 entries, whatever their size.
+        # Like Orrery, trim streams in steps of 100 entries, whatever their size, and keep the order of a hash's
+        # fields, however long its values are.
         server = subprocess.Popen(["redis-server", "--port", "0", "--unixsocket", path, "--save", "", "--dir", directory,
-                                   "--stream-node-max-bytes", "0"], stdout=subprocess.DEVNULL)
+                                   "--stream-node-max-bytes", "0", "--hash-max-listpack-value", "1mb"],
+                                  stdout=subprocess.DEVNULL)
         try:
             while not os.path.exists(path):
                 time.sleep(0.01)

@@ -229,10 +229,16 @@ class Generator:
             (1, lambda: ["BRPOPLPUSH", k(), k(), "0.001"]),
         ]
 
+    def add_members(self):
+        """Half of the sets get only integers."""
+        key = self.key("S")
+        integers = [self.number(-15, 15) for _ in range(self.number(1, 8))]
+        return ["SADD", key, *(integers if key[-1] in "13" else self.members(8))]
+
     def sets(self):
         k = lambda: self.key("S")
         return [
-            (5, lambda: ["SADD", k(), *self.members(8)]),
+            (5, self.add_members),
             (2, lambda: ["SREM", k(), *self.members()]),
             (1, lambda: ["SISMEMBER", k(), self.member()]),
             (1, lambda: ["SMISMEMBER", k(), *self.members()]),

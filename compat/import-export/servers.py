@@ -71,6 +71,7 @@ def fill(server):
     server.mset({f"{{slot}}{i}": chance.randbytes(40_000 if i < 4 else i) for i in range(400)})
     server.set(b"", b"")
     server.set(b"\0\r\n\xff", -12, pxat=FAR_MS)
+    server.hset("ordered", mapping={f"f{i}": i for i in chance.sample(range(100), 100)})
     server.pfadd("sketch", "a", "b")
     server("XGROUP CREATE empty-stream group $ MKSTREAM")
     Client(server.port, 15).set("last", "database")
@@ -101,6 +102,12 @@ def value_of(server, key, field_expiry):
             b"stream": lambda: stream_of(server, key)}[kind]()
 
 
+def expect_same_order(other, orrery, key):
+    """Redis sorts the fields of a hash anew if some expire. It then has another encoding."""
+    if other.type(key) == b"hash" and other("OBJECT ENCODING", key) in (b"listpack", b"ziplist"):
+        assert other.hkeys(key) == orrery.hkeys(key), key
+
+
 def expect_same(other, orrery):
     """Compares as much as the other server can show."""
     field_expiry, is_recent = other.knows("hpexpiretime"), other.knows("function")
@@ -112,5 +119,6 @@ def expect_same(other, orrery):
             theirs, ours = ((server("PEXPIRETIME", key) if is_recent else server.ttl(key) > 0,
                              value_of(server, key, field_expiry)) for server in both)
             assert theirs == ours, (db, key, repr(theirs)[:300], repr(ours)[:300])
+            expect_same_order(*both, key)
     if is_recent:
         assert other("FCALL one 0") == orrery("FCALL one 0") == 1

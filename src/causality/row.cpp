@@ -9,6 +9,8 @@ namespace {
 constexpr size_t kCellBytesMin = 20;
 constexpr size_t kCellBytesReserved = 64;   // kind, dot, birth, time and the lengths of payload and past
 constexpr size_t kEntryBytesReserved = 28;  // node, incarnation, counter
+constexpr size_t kPlaceBytesReserved = 2 * Encoder::kVarintBytesMax;
+constexpr uint8_t kHasPlace = 0x10;  // added to the kind
 
 template <typename Cells>
 auto CellLowerBound(Cells& cells, const CellId& id) {
@@ -18,6 +20,13 @@ auto CellLowerBound(Cells& cells, const CellId& id) {
 
 bool IsKind(uint8_t byte) {
   return byte >= 1 && byte <= 3;
+}
+
+Place DecodePlace(Decoder* in, const Cell& cell) {
+  const HybridTime time = cell.hlc - in->GetVarint();
+  const Place place{time, in->GetVarint()};
+  if (place.empty() || cell.kind == CellKind::kExpiry) in->Fail();
+  return place;
 }
 
 }  // namespace
@@ -78,21 +87,34 @@ HybridTime Row::MaxHlc() const {
   return max;
 }
 
+Place Row::FirstPlace() const {
+  const Place* first = nullptr;
+  for (const Cell& cell : cells) {
+    if (cell.kind != CellKind::kExpiry && (first == nullptr || cell.place < *first)) first = &cell.place;
+  }
+  return first == nullptr ? Place() : *first;
+}
+
 bool IsNewer(const Cell& a, const Cell& b) {
   if (a.hlc != b.hlc) return a.hlc > b.hlc;
   return a.dot > b.dot;
 }
 
 size_t EncodedCellBytesMax(const Cell& cell) {
-  return kCellBytesReserved + cell.payload.size() + kEntryBytesReserved * cell.past.entries().size();
+  return kCellBytesReserved + (cell.place.empty() ? 0 : kPlaceBytesReserved) + cell.payload.size() +
+         kEntryBytesReserved * cell.past.entries().size();
 }
 
 void EncodeCell(const Cell& cell, Encoder* out) {
-  PieceEncoder<kCellBytesReserved> head;
-  head.PutU8(static_cast<uint8_t>(cell.kind));
+  PieceEncoder<kCellBytesReserved + kPlaceBytesReserved> head;
+  head.PutU8(static_cast<uint8_t>(static_cast<uint8_t>(cell.kind) | (cell.place.empty() ? 0 : kHasPlace)));
   Encode(cell.dot, &head);
   if (cell.kind == CellKind::kIncrement) head.PutVarint(cell.birth);
   head.PutU64(cell.hlc);
+  if (!cell.place.empty()) {
+    head.PutVarint(cell.hlc - cell.place.time);
+    head.PutVarint(cell.place.index);
+  }
   head.PutVarint(cell.payload.size());
   out->PutRaw(head.bytes());
   out->PutLarge(cell.payload, Encoder::kVarintBytesMax + kEntryBytesReserved * cell.past.entries().size());
@@ -100,13 +122,15 @@ void EncodeCell(const Cell& cell, Encoder* out) {
 }
 
 void DecodeCell(Decoder* in, Cell* cell) {
-  const uint8_t kind = in->GetU8();
+  const uint8_t first_byte = in->GetU8();
+  const auto kind = static_cast<uint8_t>(first_byte & ~kHasPlace);
   if (!IsKind(kind)) in->Fail();
   cell->kind = static_cast<CellKind>(kind);
   cell->dot = DecodeDot(in);
   cell->birth = cell->kind == CellKind::kIncrement ? in->GetVarint() : cell->dot.counter;
   if (cell->birth == 0 || cell->birth > cell->dot.counter) in->Fail();
   cell->hlc = in->GetU64();
+  if ((first_byte & kHasPlace) != 0) cell->place = DecodePlace(in, *cell);
   cell->payload.append(in->GetBytes());
   if (cell->kind == CellKind::kValue && !in->SkipZero()) cell->past = VersionVector::Decode(in);
 }

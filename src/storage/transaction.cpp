@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "orrery/base/feature_level.h"
 #include "orrery/base/marks.h"
 #include "orrery/storage/checked_cursor.h"
 #include "orrery/storage/row_key.h"
@@ -189,9 +190,16 @@ std::unique_ptr<Cursor> Transaction::ScanDerived(Table table, std::string_view p
   return store_->Scan(table, WithSlot(context_.slot, prefix), start);
 }
 
-void Transaction::AddValue(std::string_view row_key, std::string payload, causality::VersionVector past) {
+void Transaction::AddValue(std::string_view row_key, std::string payload, causality::VersionVector past,
+                           const causality::Place& place) {
   AddCell(row_key, {CellKind::kValue, context_.dot, context_.dot.counter, context_.hlc, std::move(payload),
-                    std::move(past)});
+                    std::move(past), place});
+}
+
+// The event's hybrid time is later than that of every cell in the slot.
+causality::Place Transaction::NextPlace() {
+  if (context_.feature_level < kPlacesLevel) return {};
+  return {context_.hlc, places_given_++};
 }
 
 void Transaction::AddExpiry(std::string_view row_key, std::string payload) {
@@ -244,9 +252,10 @@ void Transaction::FoldIncrements(std::string_view row_key, const Add& add) {
   if (!folded.empty()) AddCell(row_key, std::move(sum));
 }
 
-void Transaction::AddIncrement(std::string_view row_key, const Combine& combine) {
+void Transaction::AddIncrement(std::string_view row_key, const Combine& combine,
+                               const causality::Place& place) {
   const Row& row = Load(row_key).row();
-  Cell cell{CellKind::kIncrement, context_.dot, context_.dot.counter, context_.hlc, {}, {}};
+  Cell cell{CellKind::kIncrement, context_.dot, context_.dot.counter, context_.hlc, {}, {}, place};
   const Cell* latest = LatestOwnIncrement(row);
   if (latest != nullptr) cell.birth = latest->birth;
   cell.payload = combine(latest != nullptr ? std::string_view(latest->payload) : std::string_view());

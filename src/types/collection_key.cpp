@@ -130,12 +130,19 @@ bool CollectionKey::PrepareElement(const std::string& element_key) {
   return false;
 }
 
+causality::Place CollectionKey::PlaceOf(const std::string& element_key, bool exists) {
+  if (own_type_ != KeyType::kHash) return {};
+  if (exists) return transaction().Get(element_key).FirstPlace();
+  return Count() < kOrderedFieldsMax ? transaction().NextPlace() : causality::Place();
+}
+
 bool CollectionKey::Put(std::string_view element, std::string payload) {
   const std::string element_key = ElementKey(element);
   const bool was = PrepareElement(element_key);
   if (was && payload.empty() && ORRERY_MUTATION("members-not-added-again")) return false;
+  const causality::Place place = PlaceOf(element_key, was);
   transaction().Clear(element_key);
-  transaction().AddValue(element_key, std::move(payload));
+  transaction().AddValue(element_key, std::move(payload), {}, place);
   Recount(tag(), was ? 0 : 1);
   return !was;
 }
@@ -143,8 +150,9 @@ bool CollectionKey::Put(std::string_view element, std::string payload) {
 bool CollectionKey::Add(std::string_view element, const storage::Transaction::Combine& combine) {
   const std::string element_key = ElementKey(element);
   const bool was = PrepareElement(element_key);
+  const causality::Place place = PlaceOf(element_key, was);
   FoldIncrements(&transaction(), tag(), element_key);
-  transaction().AddIncrement(element_key, combine);
+  transaction().AddIncrement(element_key, combine, place);
   Recount(tag(), was ? 0 : 1);
   return !was;
 }

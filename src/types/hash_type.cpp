@@ -1,5 +1,9 @@
 #include "orrery/types/hash_type.h"
 
+#include <algorithm>
+#include <vector>
+
+#include "orrery/base/packed_strings.h"
 #include "orrery/types/element.h"
 #include "orrery/types/expiry.h"
 #include "types/field_expiry.h"
@@ -68,9 +72,38 @@ size_t HashKey::PurgeFields(size_t rows_max) {
   return purged;
 }
 
-void HashKey::VisitFields(const FieldVisitor& visit) const {
+void HashKey::VisitFields(const FieldVisitor& visit, Order order) const {
+  if (order == Order::kShown && Count() <= kOrderedFieldsMax) return VisitByPlace(visit);
   std::string scratch;
-  Visit({}, [&](std::string_view field, const Row& row) { return visit(field, ShowValue(row, &scratch)); });
+  Visit({}, [&](std::string_view name, const Row& row) {
+    visit({name, ShowValue(row, &scratch), DeadlineOf(row)});
+    return true;
+  });
+}
+
+// Fields with equal places, or with none, stay in the order of their rows.
+void HashKey::VisitByPlace(const FieldVisitor& visit) const {
+  struct Placed {
+    causality::Place place;
+    size_t name_at;  // in `texts`; the value follows
+    std::optional<uint64_t> deadline_ms;
+    auto operator<=>(const Placed&) const = default;
+  };
+  constexpr size_t kUsualFieldBytes = 32;
+  std::vector<Placed> fields;
+  fields.reserve(Count());
+  PackedStrings texts;
+  texts.Reserve(2 * Count(), kUsualFieldBytes * Count());
+  std::string scratch;
+  Visit({}, [&](std::string_view name, const Row& row) {
+    fields.push_back({row.FirstPlace(), texts.size(), DeadlineOf(row)});
+    texts.Append(name);
+    texts.Append(ShowValue(row, &scratch));
+    return true;
+  });
+  std::sort(fields.begin(), fields.end());
+  for (const Placed& field : fields)
+    visit({texts[field.name_at], texts[field.name_at + 1], field.deadline_ms});
 }
 
 }  // namespace orrery::types

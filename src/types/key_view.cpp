@@ -1,7 +1,6 @@
 #include "orrery/types/key_view.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -35,6 +34,13 @@ constexpr TypeRow kTypes[] = {
 
 // How many rows to sample when estimating the total size.
 constexpr size_t kSampledRows = 100;
+
+struct ElementCopy {
+  std::string element;  // as in the row key
+  std::string payload;
+  std::optional<uint64_t> deadline_ms;
+  causality::Place place;
+};
 
 }  // namespace
 
@@ -297,18 +303,22 @@ void KeyView::Recount(RowTag tag, int64_t difference) {
 void KeyView::CopyElementsOf(const KeyView& from) {
   NoteIfNew();
   const RowTag tag = TagOfType(from.type());
-  std::vector<std::tuple<std::string, std::string, std::optional<uint64_t>>> copies;
+  std::vector<ElementCopy> copies;
   const std::string source = from.TagPrefix(tag);
   transaction_->Scan(source, {}, [&](std::string_view element_key, const Row& element) {
     if (IsVisible(element, transaction_->now_ms()))
-      copies.emplace_back(element_key.substr(source.size()), CopiedPayload(tag, element),
-                          DeadlineOf(element));
+      copies.push_back({std::string(element_key.substr(source.size())), CopiedPayload(tag, element),
+                        DeadlineOf(element), element.FirstPlace()});
     return true;
   });
+  // The copies get new places, because those of another slot may be later than the next ones here.
+  const bool has_places = tag == RowTag::kHash && copies.size() <= kOrderedFieldsMax;
+  if (has_places) std::ranges::stable_sort(copies, {}, &ElementCopy::place);
   const std::string target = TagPrefix(tag);
-  for (auto& [element, payload, expiry_ms] : copies) {
-    transaction_->AddValue(target + element, std::move(payload));
-    if (expiry_ms) AddDeadline(transaction_, target + element, *expiry_ms);
+  for (ElementCopy& copy : copies) {
+    transaction_->AddValue(target + copy.element, std::move(copy.payload), {},
+                           has_places ? transaction_->NextPlace() : causality::Place());
+    if (copy.deadline_ms) AddDeadline(transaction_, target + copy.element, *copy.deadline_ms);
   }
   if (const auto deadline_ms = from.deadline())
     AddDeadline(transaction_, TagPrefix(RowTag::kHead), *deadline_ms);

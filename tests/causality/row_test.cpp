@@ -25,6 +25,33 @@ TEST(RowTest, ReadsBackAndRefusesEveryTruncation) {
   EXPECT_FALSE(DecodeRow(bytes + "x", &copy));
 }
 
+TEST(RowTest, PlacesReadBackAndTheFirstCounts) {
+  Cell value = Value(D(1, 4), 1 << 20, "payload"), increment = Increment(D(2, 5), 3, "7");
+  value.place = {1 << 20, 0};
+  increment.place = {4, 300};
+  const Cell expiry{CellKind::kExpiry, D(1, 4), 4, 10, "99", {}};
+  const Row row = MakeRow({value, increment, expiry});
+  const std::string bytes = EncodeRow(row);
+  Row copy;
+  ASSERT_TRUE(DecodeRow(bytes, &copy));
+  EXPECT_EQ(copy, row);
+  EXPECT_EQ(copy.FirstPlace(), increment.place);
+  for (size_t n = 0; n < bytes.size(); ++n) EXPECT_FALSE(DecodeRow(bytes.substr(0, n), &copy)) << n;
+  EXPECT_EQ(SoleValue(EncodeRow(MakeRow({value}))), std::nullopt);
+  EXPECT_EQ(EncodeRow(MakeRow({value})).size(),
+            EncodeRow(MakeRow({Value(D(1, 4), 9, "payload")})).size() + 2);
+}
+
+TEST(RowTest, RefusesAPlaceThatNoWriterGives) {
+  Cell value = Value(D(1, 4), 10, "");
+  value.place = {1, 0};
+  std::string bytes = EncodeRow(MakeRow({value}));
+  Row copy;
+  bytes[bytes.size() - 4] = 10;  // the age, which now makes the time 0
+  EXPECT_FALSE(DecodeRow(bytes, &copy));
+  EXPECT_FALSE(DecodeRow(EncodeRow(MakeRow({{CellKind::kExpiry, D(1, 4), 4, 10, "99", {}, {1, 0}}})), &copy));
+}
+
 // If EncodeRow reserved too little, the value would be copied again, into twice the memory.
 TEST(RowTest, EncodingALargeValueReservesLittleMoreThanItsSize) {
   Cell cell = Value(D(1, 5), 9, std::string(1 << 20, 'x'));

@@ -35,6 +35,7 @@ orrery_test_program(cluster_test
     messages_test.cpp
     network_test.cpp
     newcomer_test.cpp
+    order_test.cpp
     process_test.cpp
     reset_alone_test.cpp
     reset_test.cpp

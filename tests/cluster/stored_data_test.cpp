@@ -50,7 +50,19 @@ const std::vector<Check> kStreamChecks = {
     {{"XREADGROUP", "GROUP", "group", "ann", "NOACK", "STREAMS", "stream", ">"},
      "stream|4-1|undelivered|entry"},
     {{"XGROUP", "SETID", "stream", "group", "3-1"}, "OK"},
+    {{"XLEN", "trimmed"}, "2"},
+    {{"XRANGE", "trimmed", "-", "+"}, "17000-1|n|17000|17001-1|n|last"},
 };
+
+// A hash keeps the order that its release showed, also when it is written to.
+void CheckOrderOfFields(Client* client, bool has_places) {
+  const std::string stored =
+      has_places ? "apple|6|mango|3|kiwi|4|counter|5|zebra|7" : "counter|5|apple|6|mango|3|zebra|7|kiwi|4";
+  EXPECT_EQ(client->Run({"HGETALL", "ordered"}), stored);
+  EXPECT_EQ(client->Run({"HSET", "ordered", "new", "8", "mango", "3"}), "1");
+  EXPECT_EQ(client->Run({"HGETALL", "ordered"}), stored + "|new|8");
+  EXPECT_EQ(client->Run({"HDEL", "ordered", "new"}), "1");
+}
 
 class StoredDataTest : public testing::TestWithParam<std::string> {};
 
@@ -76,6 +88,7 @@ TEST_P(StoredDataTest, IsReadCompletely) {
     EXPECT_EQ(client.Run({"SET", "elsewhere", "another database"}), "OK");
     if (GetParam() != "format-1.tar.gz") {
       for (const auto& [command, reply] : kStreamChecks) EXPECT_EQ(client.Run(command), reply) << command[0];
+      CheckOrderOfFields(&client, GetParam() != "format-2.tar.gz");
     }
     nodes.Crash(0);
     nodes.Start(0);

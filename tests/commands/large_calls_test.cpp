@@ -76,6 +76,37 @@ TEST(LargeCallsTest, DoWhatTheirElementsDoOneByOne) {
   }
 }
 
+// Redis's default limits. The recorded transcripts cover the orders themselves.
+TEST(LargeCallsTest, CollectionsComeInOrderAndInOnePageUpToTheLimits) {
+  const std::tuple<Form, int> kLimits[] = {{{"{m} v", "HSET k", "HSCAN k 0"}, 512},
+                                           {{"{m}", "SADD k", "SSCAN k 0"}, 512},
+                                           {{"{n} {m}", "ZADD k", "ZSCAN k 0"}, 128}};
+  for (const auto& [form, limit] : kLimits) {
+    CommandHarness harness;
+    std::string line = form.command, wanted;
+    for (int i = 1; i <= limit; ++i) {
+      const std::string number = std::to_string(i);
+      line += " " + Filled(form.before, number, number);
+      wanted += " \"" + number + "\"";
+      if (form.command != "SADD k") wanted += form.command == "HSET k" ? " \"v\"" : " \"" + number + "\"";
+    }
+    harness.Run(line);
+    EXPECT_EQ(harness.Run(form.contents), "[\"0\" [" + wanted.substr(1) + "]]");
+    harness.Run(form.command + " " + Filled(form.before, "0", "0"));
+    EXPECT_FALSE(harness.Run(form.contents).starts_with("[\"0\"")) << form.contents;
+  }
+}
+
+TEST(LargeCallsTest, FewButLongElementsComeInPages) {
+  const std::string tail(64, 'x');
+  CommandHarness harness;
+  harness.Run("HSET h a 1 b 2 c -" + tail);
+  harness.Run("SADD s a b -" + tail);
+  harness.Run("ZADD z 1 a 2 b 3 -" + tail);
+  for (const std::string scan : {"HSCAN h", "SSCAN s", "ZSCAN z"})
+    EXPECT_FALSE(harness.Run(scan + " 0 COUNT 1").starts_with("[\"0\"")) << scan;
+}
+
 // Scores are added up in the order of the sources, the smallest first.
 TEST(LargeCallsTest, UnionsShowEachMemberOnce) {
   CommandHarness harness;

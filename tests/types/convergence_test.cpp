@@ -169,7 +169,7 @@ class ConvergenceTest : public testing::TestWithParam<int> {
         RandomFieldChange(&key, transaction.now_ms());
         for (const HashKey& view : {key, HashKey(&transaction, 0, name)}) {
           uint64_t fields = 0;
-          view.VisitFields([&](std::string_view, std::string_view) { return ++fields, true; });
+          view.VisitFields([&](const Field&) { ++fields; });
           EXPECT_EQ(fields, view.Count());
         }
         // Enough reads make the transaction stage its changes.

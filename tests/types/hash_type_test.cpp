@@ -9,6 +9,7 @@
 #include <set>
 
 #include "orrery/types/derived_index.h"
+#include "orrery/types/element.h"
 #include "types/two_replicas.h"
 
 namespace orrery::types {
@@ -22,13 +23,28 @@ class HashTypeTest : public TwoReplicas<HashKey, 'h'> {
   static Fields Of(TestSlot& slot) {
     Fields fields;
     Run(slot, [&](HashKey& hash) {
-      hash.VisitFields([&](std::string_view field, std::string_view value) {
-        fields.emplace(field, value);
-        return true;
-      });
+      hash.VisitFields([&](const Field& field) { fields.emplace(field.name, field.value); });
       EXPECT_EQ(fields.size(), hash.Count());
     });
     return fields;
+  }
+
+  static std::string OrderOf(TestSlot& slot, HashKey::Order order = HashKey::Order::kShown) {
+    std::string names;
+    Run(slot,
+        [&](HashKey& hash) { hash.VisitFields([&](const Field& field) { names += field.name; }, order); });
+    return names;
+  }
+  /// Sets one field for each letter.
+  static KeyCommand SetEach(std::string letters) {
+    return [letters](HashKey& hash) {
+      for (const char letter : letters) hash.Set(std::string(1, letter), "1");
+    };
+  }
+  causality::Place PlaceOf(std::string_view field) {
+    causality::Place place;
+    Run(a_, [&](HashKey& hash) { place = hash.Find(field)->FirstPlace(); });
+    return place;
   }
 };
 
@@ -72,6 +88,56 @@ TEST_F(HashTypeTest, WhatBothRemovedStaysRemoved) {
   EXPECT_EQ(0u, a_.replica().row_count());
 }
 
+TEST_F(HashTypeTest, FieldsOfBothSidesComeInTheOrderOfTheirFirstWrites) {
+  RunEverywhere(SetEach("zy"));
+  b_.Advance(1);
+  RunApart(SetEach("xwy"), SetEach("vwuz"));
+  EXPECT_EQ("zyxwvu", OrderOf(a_));
+  EXPECT_EQ("zyxwvu", OrderOf(b_));
+  RunEverywhere(SetEach("tw"));
+  EXPECT_EQ("zyxwvut", OrderOf(b_));
+}
+
+TEST_F(HashTypeTest, AWriteThatOutlivesARemovalKeepsThePlace) {
+  RunEverywhere(SetEach("zyxw"));
+  RunApart([](HashKey& hash) { hash.Remove(); },
+           [](HashKey& hash) {
+             hash.Set("v", "1");
+             hash.Increment("w", 1);
+             hash.Set("x", "2");
+             hash.Increment("z", 1);
+           });
+  EXPECT_EQ("zxwv", OrderOf(a_));
+}
+
+TEST_F(HashTypeTest, ANewFieldComesLastEvenIfItsWritersClockIsBehind) {
+  a_.Advance(1000);
+  RunEverywhere(SetEach("zy"));
+  a_.Apply(*Run(b_, SetEach("xw")));
+  EXPECT_EQ("zyxw", OrderOf(a_));
+}
+
+TEST_F(HashTypeTest, FieldsFromBeforeAnUpgradeKeepTheirOrderAndComeFirst) {
+  a_.set_feature_level(kPlacesLevel - 1);
+  Run(a_, SetEach("zyxwvu"));
+  Run(a_, [](HashKey& hash) { hash.Increment("t", 1); });
+  for (const char* field : {"z", "t"}) EXPECT_TRUE(PlaceOf(field).empty());
+  const std::string before = OrderOf(a_, HashKey::Order::kStored);
+  EXPECT_EQ(before, OrderOf(a_));
+  a_.set_feature_level(kPlacesLevel);
+  Run(a_, SetEach("czbxat"));
+  EXPECT_EQ(before + "cba", OrderOf(a_));
+}
+
+TEST_F(HashTypeTest, ALargeHashGivesNoPlacesAndComesInRowOrder) {
+  Run(a_, [](HashKey& hash) {
+    for (uint64_t i = 1; i <= kOrderedFieldsMax + 1; ++i) hash.Set(std::to_string(i), "v");
+  });
+  EXPECT_FALSE(PlaceOf(std::to_string(kOrderedFieldsMax)).empty());
+  EXPECT_TRUE(PlaceOf(std::to_string(kOrderedFieldsMax + 1)).empty());
+  EXPECT_EQ(OrderOf(a_, HashKey::Order::kStored), OrderOf(a_));
+}
+
 TEST_F(HashTypeTest, PartitionedRandomCommandsConvergeWithCorrectDerivedTables) {
   const uint64_t seed = std::random_device()();
   SCOPED_TRACE("seed " + std::to_string(seed));
@@ -98,6 +164,7 @@ TEST_F(HashTypeTest, PartitionedRandomCommandsConvergeWithCorrectDerivedTables) 
     a_.Advance(random() % 20);
     b_.set_now_ms(a_.now_ms());
     ASSERT_EQ(Of(a_), Of(b_));
+    ASSERT_EQ(OrderOf(a_), OrderOf(b_));
   }
   const std::string counts = a_.Dump(Table::kCounts), expiry = a_.Dump(Table::kExpiry);
   ASSERT_TRUE(index_.Rebuild(a_.slot(), &a_.store()).ok());

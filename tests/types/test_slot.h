@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "orrery/base/feature_level.h"
 #include "orrery/causality/event.h"
 #include "orrery/causality/slot_clock.h"
 #include "orrery/causality/voided_set.h"
@@ -57,6 +58,8 @@ class TestSlot {
   /// Sets the rule for folding increments. Without one, nothing is folded.
   void set_folding(const storage::FoldRule* folding) { folding_ = folding; }
   void set_wanted_key_events(storage::KeyEventClasses classes) { wanted_key_events_ = classes; }
+  /// The lowest level among the imagined members.
+  void set_feature_level(uint32_t level) { feature_level_ = level; }
   /// The key events of the latest Run.
   const std::vector<storage::KeyEvent>& key_events() const { return key_events_; }
   /// Called inside Apply, too.
@@ -88,6 +91,7 @@ class TestSlot {
   uint64_t birth_floor_ = 0;
   const storage::FoldRule* folding_ = nullptr;
   storage::KeyEventClasses wanted_key_events_ = 0;
+  uint32_t feature_level_ = kCurrentFeatureLevel;
   std::vector<storage::KeyEvent> key_events_;
   bool has_found_damage_ = false;
 };

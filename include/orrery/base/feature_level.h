@@ -12,6 +12,7 @@ inline constexpr uint32_t kExportLevel = 2;
 inline constexpr uint32_t kFieldExpiryLevel = 2;
 inline constexpr uint32_t kFollowingLevel = 2;
 inline constexpr uint32_t kMessagingLevel = 2;
+inline constexpr uint32_t kPlacesLevel = 3;
 inline constexpr uint32_t kStreamsLevel = 2;
 inline constexpr uint32_t kTransactionsLevel = 2;
 inline constexpr uint32_t kWaitAofLevel = 2;

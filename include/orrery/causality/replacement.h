@@ -22,7 +22,7 @@ struct Replacement {
 /// callers then use DecodeEvent.
 std::optional<Replacement> ReplacementIn(std::string_view bytes);
 
-/// The id of the only cell of an encoded row, if that cell is a value without a past. Otherwise nullopt.
+/// The id of the only cell of an encoded row, if that cell is a value without a past or a place.
 std::optional<CellId> SoleValueId(std::string_view row);
 
 }  // namespace orrery::causality

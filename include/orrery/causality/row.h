@@ -28,6 +28,16 @@ struct CellId {
   auto operator<=>(const CellId&) const = default;
 };
 
+/// Where a field stands among the fields of a small hash: when it was first set (docs/data-types.md). The
+/// default value means "no place", and comes before all places.
+struct Place {
+  HybridTime time = 0;  ///< of the event that created the field
+  uint64_t index = 0;   ///< how many places that event had given out before
+
+  bool empty() const { return time == 0; }
+  auto operator<=>(const Place&) const = default;
+};
+
 /// One part of a row, written by one event. Cells are immutable. An increment grows by being replaced: the
 /// new cell has the same birth and a later dot.
 struct Cell {
@@ -41,6 +51,9 @@ struct Cell {
   /// uses it. It has at most kPastEntriesMax entries: the clock truncation of Dynamo, section 4.4. This is
   /// harmless here, because dots decide which values a write replaces.
   VersionVector past;
+  /// For a value or an increment. Each write repeats the row's place, so any cell that outlives the others
+  /// has it.
+  Place place = {};
 
   CellId id() const { return {{dot.actor, birth}, kind}; }
   bool operator==(const Cell&) const = default;
@@ -72,6 +85,8 @@ struct Row {
   /// The row's version vector: all live dots and the pasts of the values (docs/dget-dput.md).
   VersionVector Clock() const;
   HybridTime MaxHlc() const;
+  /// The first of the places of the values and increments. They differ only after concurrent writes.
+  Place FirstPlace() const;
 
   bool operator==(const Row&) const = default;
 };
@@ -90,9 +105,9 @@ std::string EncodeRow(const Row& row);
 void EncodeRow(const Row& row, std::string* bytes);
 /// Returns false if the bytes are malformed; *row is then unspecified.
 [[nodiscard]] bool DecodeRow(std::string_view bytes, Row* row);
-/// The payload of an encoded row, if its only cell is a value of less than 128 bytes without a past. Most
-/// rows are like this. Returns nullopt for all others: callers then use DecodeRow. This takes a tenth of
-/// DecodeRow's time, because it looks only at kinds and lengths.
+/// The payload of an encoded row, if its only cell is a value of less than 128 bytes without a past or a
+/// place. Most rows are like this. Returns nullopt for all others: callers then use DecodeRow. This takes a
+/// tenth of DecodeRow's time, because it looks only at kinds and lengths.
 std::optional<std::string_view> SoleValue(std::string_view bytes);
 
 }  // namespace orrery::causality

@@ -136,11 +136,14 @@ class Transaction {
 
   /// Adds a Value cell and keeps all existing cells. past: what the writer had seen, except what
   /// the dot covers.
-  void AddValue(std::string_view row_key, std::string payload, causality::VersionVector past = {});
+  void AddValue(std::string_view row_key, std::string payload, causality::VersionVector past = {},
+                const causality::Place& place = {});
   void AddExpiry(std::string_view row_key, std::string payload);
   /// Adds to this actor's sum. combine gets the old sum ("" at a birth) and returns the new one.
   using Combine = std::function<std::string(std::string_view old_sum)>;
-  void AddIncrement(std::string_view row_key, const Combine& combine);
+  void AddIncrement(std::string_view row_key, const Combine& combine, const causality::Place& place = {});
+  /// A place after all that the slot has. Empty while a member could not read it.
+  causality::Place NextPlace();
   /// Call this before AddIncrement. Folds this node's older increments into the one that will be continued,
   /// if no removal can remove one of them without the other. These are increments of pruned incarnations and
   /// of earlier births. add returns the sum of two sums.
@@ -216,6 +219,7 @@ class Transaction {
   std::unique_ptr<StagedChanges> staged_;  // nullptr until Stage has something to keep
   const RowStore* store_;                  // the view of staged_ if there is one, otherwise stored_
   uint64_t command_index_ = 0;
+  uint64_t places_given_ = 0;
   Context context_;
   std::map<std::string, Touched, std::less<>> touched_;
   // A command usually reads, clears and writes one row in succession. Null after entries were erased.

@@ -67,15 +67,18 @@ class CollectionKey : public KeyView {
   std::string ElementKey(std::string_view element) const;
   /// Prefix of all element rows, and of the type's CountedIndex.
   const std::string& elements_prefix() const { return elements_prefix_; }
+  /// In the order of Visit.
+  std::vector<std::string> AllElements() const;
 
  private:
-  std::vector<std::string> AllElements() const;
   std::string ElementAfter(uint64_t order, uint64_t steps) const;
   std::string SampleOne(Chance* chance) const;
   bool SamplesAll(uint64_t n) const;
   bool Shows() const { return type() == own_type_; }
   /// Prepares to write an element. Returns whether it already exists.
   bool PrepareElement(const std::string& element_key);
+  /// The place that a write gives to the prepared element. Only hashes have places.
+  causality::Place PlaceOf(const std::string& element_key, bool exists);
 
   KeyType own_type_;
   std::string elements_prefix_;

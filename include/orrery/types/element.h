@@ -31,6 +31,10 @@ uint64_t OrderOfElementBytes(std::string_view bytes);
 /// A lower bound for all element parts with this hash or a greater one.
 std::string ElementOrderBytes(uint64_t order);
 
+/// Redis's default limits for the encodings that keep hashes and sets of integers in order.
+inline constexpr uint64_t kOrderedFieldsMax = 512;
+inline constexpr uint64_t kOrderedIntegersMax = 512;
+
 /// The visible value of a row with values and integer increments: the newest Value, plus all Increments if it
 /// is an integer. The result points into the row or into *scratch. REQUIRES: row.HasValue().
 std::string_view ShowValue(const causality::Row& row, std::string* scratch);

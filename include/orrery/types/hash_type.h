@@ -10,6 +10,13 @@
 
 namespace orrery::types {
 
+/// A field as clients see it. The views are valid only during a visit.
+struct Field {
+  std::string_view name;
+  std::string_view value;
+  std::optional<uint64_t> deadline_ms;
+};
+
 /// A hash key, inside one command's transaction: each field is a row like a string key's
 /// (docs/data-types.md). A field's value is its newest Value cell; if that is an integer, the row's Increment
 /// cells are added to it, so increments from both sides of a partition add up.
@@ -39,9 +46,16 @@ class HashKey : public CollectionKey {
   /// in one step, which counts as one row.
   size_t PurgeFields(size_t rows_max);
 
-  /// Calls visit for each field and its value, until it returns false.
-  using FieldVisitor = std::function<bool(std::string_view field, std::string_view value)>;
-  void VisitFields(const FieldVisitor& visit) const;
+  enum class Order : uint8_t {
+    kShown,   ///< the order in which the fields were first set, if there are at most kOrderedFieldsMax
+    kStored,  ///< the order of the rows, which depends only on the names
+  };
+  /// Calls visit for each field. visit must not change the key.
+  using FieldVisitor = std::function<void(const Field& field)>;
+  void VisitFields(const FieldVisitor& visit, Order order = Order::kShown) const;
+
+ private:
+  void VisitByPlace(const FieldVisitor& visit) const;
 };
 
 }  // namespace orrery::types

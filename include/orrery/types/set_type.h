@@ -1,6 +1,9 @@
 #pragma once
 
+#include <functional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "orrery/types/collection_key.h"
 
@@ -17,6 +20,13 @@ class SetKey : public CollectionKey {
   /// Returns true if the member is new. An existing member is rewritten, so that it survives a concurrent
   /// removal.
   bool Insert(std::string_view member) { return Put(member, {}); }
+
+  /// Calls visit for each member, in the order of SortIfFewIntegers. visit must not change the key.
+  void VisitMembers(const std::function<void(std::string_view member)>& visit) const;
 };
+
+/// Sorts the members by their numbers if they are all integers, and at most kOrderedIntegersMax. Redis shows
+/// such a set in this order.
+void SortIfFewIntegers(std::vector<std::string>* members);
 
 }  // namespace orrery::types

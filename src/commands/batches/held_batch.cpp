@@ -176,7 +176,7 @@ void HeldBatch::RunScriptCall() {
   const ScriptHost& host = *job_->host;
   const CommandSpec& spec = script_->spec();
   const Args args = script_->args();
-  if (host.is_monitored && host.is_monitored()) host.monitor(spec, script_->db(), args);
+  if (host.is_monitored && host.is_monitored()) host.monitor(spec, script_->db(), script_->written_args());
   const auto resume = [this](std::string reply) {
     call_reply_ = std::move(reply);
     AfterDeferred([this] { ResumeScript(std::exchange(call_reply_, {})); });

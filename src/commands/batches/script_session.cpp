@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "commands/table/error_texts.h"
+#include "commands/table/sort_arguments.h"
 #include "commands/table/stream_read_arguments.h"
 #include "orrery/resp/numbers.h"
 
@@ -51,9 +52,9 @@ std::string_view ScriptSession::Resolve() {
   args_ = run_.call();
   if (host_.own_name) {
     own_name_ = host_.own_name(args_[0]);
-    renamed_.assign(args_.begin(), args_.end());
-    renamed_[0] = own_name_;
-    args_ = renamed_;
+    rewritten_.assign(args_.begin(), args_.end());
+    rewritten_[0] = own_name_;
+    args_ = rewritten_;
   }
   const CommandSpec* parent = nullptr;
   const CommandSpec* found = CommandTable::Get().Lookup(args_, &parent);
@@ -69,8 +70,16 @@ std::string_view ScriptSession::Resolve() {
   if (found->routing == RoutingPolicy::kStreams && ParseStreamRead(args_).has_block_option)
     return refusal_ =
                "ERR " + std::string(args_[0]) + " command is not allowed with BLOCK option from scripts";
+  if (found->routing == RoutingPolicy::kPatterns) MarkUnsorted();
   spec_ = found;
   return host_.refusal != nullptr ? host_.refusal(*found) : std::string_view();
+}
+
+void ScriptSession::MarkUnsorted() {
+  if (const SortArguments sort = ParseSort(args_, true); sort.sorts || !sort.error.empty()) return;
+  rewritten_ = std::vector(args_.begin(), args_.end());
+  rewritten_.insert(rewritten_.end(), {"BY", kUnsortedInScript});
+  args_ = rewritten_;
 }
 
 // SELECT concerns only the script. TIME is common enough to be answered wherever the script runs.

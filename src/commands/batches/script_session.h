@@ -33,6 +33,8 @@ class ScriptSession {
   // After kCall.
   const CommandSpec& spec() const { return *spec_; }
   Args args() const { return args_; }
+  /// Without what the session has added.
+  Args written_args() const { return args_.first(run_.call().size()); }
   uint8_t db() const { return db_; }
   uint8_t resp() const { return static_cast<uint8_t>(run_.protocol()); }
 
@@ -42,6 +44,7 @@ class ScriptSession {
  private:
   /// Returns the error if the script may not make this call.
   std::string_view Resolve();
+  void MarkUnsorted();
   void AnswerIfTrivial(resp::ReplyWriter* writer);
   void Select(resp::ReplyWriter* writer);
 
@@ -51,11 +54,10 @@ class ScriptSession {
   uint8_t db_;
   const CommandSpec* spec_ = nullptr;  ///< of the call that waits for its reply
   Args args_;
-  std::string own_reply_;  ///< for the next Resume
-  std::string refusal_;    ///< an error text that Resolve has built
-  // Only with `rename-command`.
-  std::string own_name_;
-  std::vector<std::string_view> renamed_;
+  std::string own_reply_;                    ///< for the next Resume
+  std::string refusal_;                      ///< an error text that Resolve has built
+  std::string own_name_;                     ///< only with `rename-command`
+  std::vector<std::string_view> rewritten_;  ///< holds args_ if they differ from the script's
 };
 
 }  // namespace orrery::commands

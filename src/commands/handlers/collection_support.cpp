@@ -5,12 +5,19 @@
 #include <string>
 #include <utility>
 
+#include "commands/handlers/hash_support.h"
+#include "commands/handlers/object_encoding.h"
 #include "commands/handlers/scan_cursor.h"
+#include "commands/handlers/zset_support.h"
 #include "orrery/base/glob.h"
 #include "orrery/types/element.h"
+#include "orrery/types/set_type.h"
+#include "orrery/types/zset_score.h"
 
 namespace orrery::commands {
 namespace {
+
+using types::KeyType;
 
 /// For sampling with replacement: the most elements per reply, and the number between size checks.
 constexpr uint64_t kRepeatedSamplesMax = uint64_t{1} << 20;
@@ -24,9 +31,9 @@ struct ScanOptions {
 };
 
 // Returns false after replying with an error.
-bool ParseScanOptions(CommandContext& context, types::KeyType type, ScanOptions* options) {
+bool ParseScanOptions(CommandContext& context, KeyType type, ScanOptions* options) {
   for (size_t i = 3; i < context.argc(); ++i) {
-    if (type == types::KeyType::kHash && Is(context.arg(i), "novalues")) {
+    if (type == KeyType::kHash && Is(context.arg(i), "novalues")) {
       options->names_only = true;
       continue;
     }
@@ -45,39 +52,84 @@ bool ParseScanOptions(CommandContext& context, types::KeyType type, ScanOptions*
   return true;
 }
 
+// Visits all elements in the order that clients see. `value` is a field's value or a member's score.
+void VisitInShownOrder(CommandContext& context, KeyType type,
+                       const std::function<void(std::string_view element, std::string_view value)>& visit) {
+  if (type == KeyType::kHash) {
+    HashAt(context).VisitFields([&](const types::Field& field) { visit(field.name, field.value); });
+  } else if (type == KeyType::kSet) {
+    const types::SetKey set(&context.transaction, context.db(), context.arg(1));
+    set.VisitMembers([&](std::string_view member) { visit(member, {}); });
+  } else {
+    const types::ZsetKey zset = ZsetAt(context, 1);
+    zset.VisitRange({0, zset.Count()}, false, [&](std::string_view member, double score) {
+      visit(member, DoubleToText(score));
+      return true;
+    });
+  }
+}
+
+// Visits one page in hash order. Returns the cursor of the next page, or 0.
+uint64_t VisitPage(const types::CollectionKey& key, const ScanOptions& options,
+                   const std::function<void(std::string_view element, const causality::Row& row)>& visit) {
+  if (options.order >> types::kElementOrderBits != 0) return 0;
+  uint64_t looked_at = 0, next_order = 0, last_order = 0;
+  key.Visit(types::ElementOrderBytes(options.order),
+            [&](std::string_view element, const causality::Row& row) {
+              // A cursor stores only the hash order, so elements with the same order must share a page.
+              const uint64_t order = types::ElementOrder(element);
+              if (looked_at >= options.count && order != last_order) {
+                next_order = order;
+                return false;
+              }
+              ++looked_at;
+              last_order = order;
+              visit(element, row);
+              return true;
+            });
+  return next_order;
+}
+
+// The result points into the row or into *scratch.
+std::string_view ValueOrScore(KeyType type, const causality::Row& row, std::string* scratch) {
+  if (type != KeyType::kZset) return types::ShowValue(row, scratch);
+  return *scratch = DoubleToText(types::ShowScore(row));
+}
+
 }  // namespace
 
-void ReplyScan(CommandContext& context, const types::CollectionKey& key, size_t replies_per_element,
-               EmitElement emit) {
-  ScanOptions options;
+void ReplyScan(CommandContext& context, const types::CollectionKey& key) {
+  const KeyType type = key.own_type();
   const auto cursor = ParseCursorNumber(context.arg(2));
   if (!cursor) return context.reply.Error("ERR invalid cursor");
-  options.order = *cursor;
-  if (!TypeFits(context, key, key.own_type())) return;
-  if (key.exists() && !ParseScanOptions(context, key.own_type(), &options)) return;
-  std::string elements;
-  resp::ReplyWriter writer(&elements, context.reply.protocol());
-  uint64_t looked_at = 0, shown = 0, next_order = 0, last_order = 0;
-  const auto visit = [&](std::string_view element, const causality::Row& row) {
-    // A cursor stores only the hash order, so elements with the same order must share a page.
-    const uint64_t order = types::ElementOrder(element);
-    if (looked_at >= options.count && order != last_order) {
-      next_order = order;
-      return false;
-    }
-    ++looked_at;
-    last_order = order;
-    if (options.pattern != "*" && !GlobMatches(options.pattern, element)) return true;
-    ++shown;
-    options.names_only ? writer.BulkString(element) : emit(writer, element, row);
-    return true;
+  ScanOptions options{.order = *cursor, .names_only = type == KeyType::kSet};
+  if (!TypeFits(context, key, type)) return;
+  if (key.exists() && !ParseScanOptions(context, type, &options)) return;
+  std::string page, scratch;
+  resp::ReplyWriter writer(&page, context.reply.protocol());
+  uint64_t shown = 0, next_cursor = 0;
+  const auto matches = [&](std::string_view element) {
+    return options.pattern == "*" || GlobMatches(options.pattern, element);
   };
-  if (options.order >> types::kElementOrderBits == 0)
-    key.Visit(types::ElementOrderBytes(options.order), visit);
+  const auto show = [&](std::string_view element, std::string_view value) {
+    ++shown;
+    writer.BulkString(element);
+    if (!options.names_only) writer.BulkString(value);
+  };
+  // A scan that has begun in pages goes on in pages, so that no element comes twice.
+  if (*cursor == 0 && key.exists() && IsCompact(key)) {
+    VisitInShownOrder(context, type, [&](std::string_view element, std::string_view value) {
+      if (matches(element)) show(element, value);
+    });
+  } else {
+    next_cursor = VisitPage(key, options, [&](std::string_view element, const causality::Row& row) {
+      if (matches(element)) show(element, ValueOrScore(type, row, &scratch));
+    });
+  }
   context.reply.Array(2);
-  context.reply.BulkString(std::to_string(next_order));
-  context.reply.Array(options.names_only ? shown : shown * replies_per_element);
-  context.reply.Raw(elements);
+  context.reply.BulkString(std::to_string(next_cursor));
+  context.reply.Array(options.names_only ? shown : 2 * shown);
+  context.reply.Raw(page);
 }
 
 std::optional<int64_t> SampleCountArg(CommandContext& context, size_t arg, bool two_replies_each) {
@@ -95,8 +147,16 @@ std::optional<int64_t> SampleCountArg(CommandContext& context, size_t arg, bool 
 }
 
 std::vector<std::string> SampleOf(CommandContext& context, const types::CollectionKey& key, int64_t count) {
-  types::Chance chance(context.transaction);
-  return key.SampleDistinct(static_cast<uint64_t>(count), &chance);
+  if (key.empty() || static_cast<uint64_t>(count) < key.Count()) {
+    types::Chance chance(context.transaction);
+    return key.SampleDistinct(static_cast<uint64_t>(count), &chance);
+  }
+  std::vector<std::string> all;
+  VisitInShownOrder(context, key.own_type(),
+                    [&](std::string_view element, auto) { all.emplace_back(element); });
+  // Redis walks a sorted set from its end here.
+  if (key.own_type() == KeyType::kZset) std::reverse(all.begin(), all.end());
+  return all;
 }
 
 std::optional<std::vector<std::string>> SampleToReply(

@@ -11,21 +11,20 @@
 
 namespace orrery::commands {
 
-/// Helpers for hash, set and sorted set commands.
+/// Helpers for hash, set and sorted set commands. `key` is always the key in the first argument.
 
-/// HSCAN, SSCAN, ZSCAN: key cursor [MATCH pattern] [COUNT count]. The cursor is a position in the elements'
-/// hash order, so an element that exists throughout the iteration is returned exactly once. Each call
-/// examines about COUNT elements. `emit` writes replies_per_element replies for one element. The caller need
-/// not check the key's type.
-using EmitElement = void (*)(resp::ReplyWriter& reply, std::string_view element, const causality::Row& row);
-void ReplyScan(CommandContext& context, const types::CollectionKey& key, size_t replies_per_element,
-               EmitElement emit);
+/// HSCAN, SSCAN, ZSCAN: key cursor [MATCH pattern] [COUNT count]. A compact collection (IsCompact) comes in
+/// one page, in Redis's order. For all others, the cursor is a position in the elements' hash order, and each
+/// call examines about COUNT elements. An element that exists throughout the iteration is returned exactly
+/// once. The caller need not check the key's type.
+void ReplyScan(CommandContext& context, const types::CollectionKey& key);
 
 /// Parses the count of HRANDFIELD, SRANDMEMBER or ZRANDMEMBER, or replies with an error. A negative count
 /// allows repeats. The valid range is halved if each element takes two replies.
 std::optional<int64_t> SampleCountArg(CommandContext& context, size_t arg, bool two_replies_each);
 
-/// Picks random elements for SPOP. REQUIRES: the count is not negative.
+/// Picks distinct random elements. If the count is at least the size, returns all of them in Redis's order.
+/// REQUIRES: the count is not negative.
 std::vector<std::string> SampleOf(CommandContext& context, const types::CollectionKey& key, int64_t count);
 
 /// Picks random elements for a reply. With repeats, even a small collection can exceed the reply size limit;

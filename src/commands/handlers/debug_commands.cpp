@@ -18,12 +18,12 @@ namespace {
 
 using types::StringKey;
 
-// As in Redis, the digest covers whether the key expires, but not when. Of a stream, it covers only the
-// entries.
+// As in Redis, the digest covers whether the key expires, but not when, and not the order of a hash's fields.
+// Of a stream, it covers only the entries.
 uint64_t DigestOf(CommandContext& context, std::string_view name) {
   const StringKey key(&context.transaction, context.db(), name);
   if (!key.exists()) return 0;
-  types::DumpValue value = DumpValueOf(context, key, name);
+  types::DumpValue value = DumpValueOf(context, key, name, types::HashKey::Order::kStored);
   value.stream = {{}, std::move(value.stream.entries), {}};
   return Hash64(types::WriteDump(value), key.deadline() ? 1 : 0);
 }

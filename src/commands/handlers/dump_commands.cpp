@@ -10,7 +10,6 @@
 #include "commands/table/command_families.h"
 #include "orrery/types/dump.h"
 #include "orrery/types/element.h"
-#include "orrery/types/expiry.h"
 #include "orrery/types/hash_type.h"
 #include "orrery/types/list_type.h"
 #include "orrery/types/set_type.h"
@@ -34,18 +33,26 @@ std::vector<types::ScoredMember> ScoredOf(CommandContext& context, std::string_v
   return zset.Slice({0, zset.Count()}, false);
 }
 
-// Adds the members of a set, the values of a list, or the fields, values and deadlines of a hash.
+// Adds the members of a set or the values of a list.
 void DumpElements(const CollectionKey& key, DumpValue* value) {
+  std::string scratch;
   key.Visit({}, [&](std::string_view element, const causality::Row& row) {
-    if (const auto deadline_ms = types::DeadlineOf(row)) {
-      value->field_deadlines_ms.resize(value->elements.size() / 2);
-      value->field_deadlines_ms.push_back(*deadline_ms);
-    }
-    std::string scratch;
-    if (key.own_type() != KeyType::kList) value->elements.emplace_back(element);
-    if (key.own_type() != KeyType::kSet) value->elements.emplace_back(types::ShowValue(row, &scratch));
+    value->elements.emplace_back(key.own_type() == KeyType::kList ? types::ShowValue(row, &scratch)
+                                                                  : element);
     return true;
   });
+}
+
+void DumpFields(const types::HashKey& hash, types::HashKey::Order order, DumpValue* value) {
+  const auto add = [&](const types::Field& field) {
+    if (field.deadline_ms) {
+      value->field_deadlines_ms.resize(value->elements.size() / 2);
+      value->field_deadlines_ms.push_back(*field.deadline_ms);
+    }
+    value->elements.emplace_back(field.name);
+    value->elements.emplace_back(field.value);
+  };
+  hash.VisitFields(add, order);
   if (!value->field_deadlines_ms.empty()) value->field_deadlines_ms.resize(value->elements.size() / 2);
 }
 
@@ -186,7 +193,8 @@ void Restore(CommandContext& context) {
 
 }  // namespace
 
-types::DumpValue DumpValueOf(CommandContext& context, const StringKey& key, std::string_view name) {
+types::DumpValue DumpValueOf(CommandContext& context, const StringKey& key, std::string_view name,
+                             types::HashKey::Order order) {
   DumpValue value;
   value.type = key.type();
   if (value.type == KeyType::kString) {
@@ -195,6 +203,8 @@ types::DumpValue DumpValueOf(CommandContext& context, const StringKey& key, std:
     value.stream = StreamKey(key).Export();
   } else if (value.type == KeyType::kZset) {
     value.scored = ScoredOf(context, name);
+  } else if (value.type == KeyType::kHash) {
+    DumpFields(types::HashKey(&context.transaction, context.db(), name), order, &value);
   } else {
     DumpElements(CollectionKey(&context.transaction, context.db(), name, value.type), &value);
   }

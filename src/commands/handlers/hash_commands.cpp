@@ -1,5 +1,6 @@
 // https://redis.io/commands/?group=hash
 
+#include <algorithm>
 #include <cmath>
 #include <string>
 #include <vector>
@@ -27,8 +28,13 @@ std::optional<int64_t> SetFields(CommandContext& context, std::string_view name)
   HashKey key = HashAt(context);
   if (!IsHash(context, key)) return std::nullopt;
   int64_t created = 0;
-  VisitInRowOrder(context, 2, 2,
-                  [&](size_t i) { created += key.Set(context.arg(i), context.arg(i + 1)) ? 1 : 0; });
+  const auto set = [&](size_t i) { created += key.Set(context.arg(i), context.arg(i + 1)) ? 1 : 0; };
+  // In a hash that may stay small, new fields take their places in the order of the arguments.
+  if (std::max<uint64_t>(key.Count(), context.argc() / 2 - 1) <= types::kOrderedFieldsMax) {
+    for (size_t i = 2; i < context.argc(); i += 2) set(i);
+  } else {
+    VisitInRowOrder(context, 2, 2, set);
+  }
   context.Notify(KeyEventClass::kHash, "hset", context.arg(1));
   return created;
 }
@@ -109,10 +115,9 @@ void HGetAll(CommandContext& context) {
   const HashKey key = HashAt(context);
   if (!IsHash(context, key)) return;
   context.reply.Map(key.Count());
-  key.VisitFields([&](std::string_view field, std::string_view value) {
-    context.reply.BulkString(field);
-    context.reply.BulkString(value);
-    return true;
+  key.VisitFields([&](const types::Field& field) {
+    context.reply.BulkString(field.name);
+    context.reply.BulkString(field.value);
   });
 }
 
@@ -122,9 +127,8 @@ void ReplyHalf(CommandContext& context, Half half) {
   const HashKey key = HashAt(context);
   if (!IsHash(context, key)) return;
   context.reply.Array(key.Count());
-  key.VisitFields([&](std::string_view field, std::string_view value) {
-    context.reply.BulkString(half == Half::kFields ? field : value);
-    return true;
+  key.VisitFields([&](const types::Field& field) {
+    context.reply.BulkString(half == Half::kFields ? field.name : field.value);
   });
 }
 void HKeys(CommandContext& context) {
@@ -182,12 +186,7 @@ void HRandField(CommandContext& context) {
 }
 
 void HScan(CommandContext& context) {
-  ReplyScan(context, HashAt(context), 2,
-            [](resp::ReplyWriter& reply, std::string_view field, const causality::Row& row) {
-              std::string scratch;
-              reply.BulkString(field);
-              reply.BulkString(types::ShowValue(row, &scratch));
-            });
+  ReplyScan(context, HashAt(context));
 }
 
 }  // namespace

@@ -14,6 +14,9 @@ using types::CollectionKey;
 using types::KeyType;
 
 constexpr size_t kEmbeddedBytesMax = 44;  // Redis's limit for embstr
+// The defaults of set-max-listpack-entries and set-max-listpack-value.
+constexpr uint64_t kCompactMembersMax = 128;
+constexpr uint64_t kCompactMemberBytesMax = 64;
 
 std::string_view StringEncoding(const types::StringKey& key) {
   std::string scratch;
@@ -102,6 +105,13 @@ std::string_view EncodingOf(CommandContext& context, const types::StringKey& key
       break;
   }
   return StringEncoding(key);
+}
+
+bool IsCompact(const CollectionKey& key) {
+  constexpr EncodingLimits kLimits;
+  if (key.own_type() == KeyType::kHash) return IsSmall(key, kLimits.hash_entries, kLimits.hash_bytes);
+  if (key.own_type() == KeyType::kZset) return IsSmall(key, kLimits.zset_entries, kLimits.zset_bytes);
+  return IsOfIntegers(key, kLimits.set_integers) || IsSmall(key, kCompactMembersMax, kCompactMemberBytesMax);
 }
 
 }  // namespace orrery::commands

@@ -4,6 +4,7 @@
 
 #include "orrery/commands/command.h"
 #include "orrery/commands/encoding_limits.h"
+#include "orrery/types/collection_key.h"
 #include "orrery/types/string_type.h"
 
 namespace orrery::commands {
@@ -13,5 +14,9 @@ namespace orrery::commands {
 /// key exists.
 std::string_view EncodingOf(CommandContext& context, const types::StringKey& key, std::string_view name,
                             const EncodingLimits& limits);
+
+/// Whether a hash, set or sorted set is within the default limits of Redis's compact encodings. These include
+/// the small sets of strings of Redis 7.2 and later.
+bool IsCompact(const types::CollectionKey& key);
 
 }  // namespace orrery::commands

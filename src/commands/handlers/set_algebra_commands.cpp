@@ -81,7 +81,8 @@ template <SetAlgebra kAlgebra>
 void ReplySet(CommandContext& context) {
   const auto sets = SetsAt(context, 1, context.argc());
   if (!sets) return;
-  const Members members = CombineSets(kAlgebra, *sets);
+  Members members = CombineSets(kAlgebra, *sets);
+  types::SortIfFewIntegers(&members);
   context.reply.Set(members.size());
   for (const std::string& member : members) context.reply.BulkString(member);
 }

@@ -113,10 +113,7 @@ void SMembers(CommandContext& context) {
   const SetKey key = SetAt(context, 1);
   if (!IsSet(context, key)) return;
   context.reply.Set(key.Count());
-  key.VisitShown({}, [&](std::string_view member, const auto&) {
-    context.reply.BulkString(member);
-    return true;
-  });
+  key.VisitMembers([&](std::string_view member) { context.reply.BulkString(member); });
 }
 
 // SRANDMEMBER key [count]
@@ -136,10 +133,7 @@ void SRandMember(CommandContext& context) {
 }
 
 void SScan(CommandContext& context) {
-  ReplyScan(context, SetAt(context, 1), 1,
-            [](resp::ReplyWriter& reply, std::string_view member, const causality::Row&) {
-              reply.BulkString(member);
-            });
+  ReplyScan(context, SetAt(context, 1));
 }
 
 }  // namespace

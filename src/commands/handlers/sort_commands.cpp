@@ -15,6 +15,7 @@
 #include "orrery/types/element.h"
 #include "orrery/types/hash_type.h"
 #include "orrery/types/list_type.h"
+#include "orrery/types/set_type.h"
 #include "orrery/types/zset_type.h"
 
 namespace orrery::commands {
@@ -44,7 +45,7 @@ Window WindowOf(const SortArguments& sort, uint64_t elements) {
   return window;
 }
 
-// The elements in their natural order, which for a set is row order.
+// The elements of a list or set come in the order of LRANGE or SMEMBERS.
 Texts ElementsToSort(const CollectionKey& key) {
   Texts elements;
   elements.reserve(key.Count());
@@ -53,6 +54,7 @@ Texts ElementsToSort(const CollectionKey& key) {
     elements.emplace_back(key.own_type() == KeyType::kList ? types::ShowValue(row, &scratch) : element);
     return true;
   });
+  if (key.own_type() == KeyType::kSet) types::SortIfFewIntegers(&elements);
   return elements;
 }
 
@@ -145,8 +147,9 @@ std::optional<Texts> Chosen(CommandContext& context, const SortArguments& sort) 
     return context.reply.Error(kWrongType), std::nullopt;
   const CollectionKey key(&context.transaction, context.db(), context.arg(1), type);
   const Window window = WindowOf(sort, key.Count());
-  // The stored result must not depend on the set's internal order.
-  const bool sorts_set = !sort.sorts && type == KeyType::kSet && sort.store_arg != 0;
+  // As in Redis, neither a stored result nor a script may depend on the set's internal order.
+  const bool sorts_set =
+      !sort.sorts && type == KeyType::kSet && (sort.store_arg != 0 || sort.by == kUnsortedInScript);
   if (!sort.sorts && !sorts_set) return Unsorted(context, key, window, sort.descending);
   SortArguments by = sort;
   if (sorts_set) {

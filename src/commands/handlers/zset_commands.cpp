@@ -7,7 +7,6 @@
 #include "commands/handlers/row_order.h"
 #include "commands/handlers/zset_support.h"
 #include "commands/table/command_families.h"
-#include "orrery/types/zset_score.h"
 
 namespace orrery::commands {
 namespace {
@@ -117,11 +116,7 @@ void ZRandMember(CommandContext& context) {
 }
 
 void ZScan(CommandContext& context) {
-  ReplyScan(context, ZsetAt(context, 1), 2,
-            [](resp::ReplyWriter& reply, std::string_view member, const causality::Row& row) {
-              reply.BulkString(member);
-              reply.BulkString(DoubleToText(types::ShowScore(row)));
-            });
+  ReplyScan(context, ZsetAt(context, 1));
 }
 
 }  // namespace

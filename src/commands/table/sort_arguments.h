@@ -26,6 +26,10 @@ struct SortArguments {
 };
 SortArguments ParseSort(Args args, bool may_store);
 
+/// A script adds this BY pattern to a call that does not sort, to tell the coordinator who asks. To an older
+/// node it is just another pattern without '*'.
+inline constexpr std::string_view kUnsortedInScript = "orrery.script";
+
 /// A pattern expanded for one element.
 struct PatternKey {
   std::string key;
