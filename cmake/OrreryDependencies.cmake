@@ -1,4 +1,4 @@
-# Everything comes from Debian 12's packages; tests/run and quickstart install them (scripts in .ci/).
+# Everything comes from Debian's packages; tests/run and quickstart install them (scripts in .ci/).
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_package(spdlog REQUIRED)

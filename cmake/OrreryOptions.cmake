@@ -1,4 +1,4 @@
-# Flags that hold for every target: warnings are errors, sanitizers by preset, ccache and mold where present.
+# Flags that hold for every target: warnings, sanitizers by preset, ccache and mold where present.
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release CACHE STRING "Build type" FORCE)
 endif()
@@ -42,7 +42,12 @@ endif()
 
 add_library(orrery_flags INTERFACE)
 target_compile_options(orrery_flags INTERFACE -Wall -Wextra -Wpedantic -Wshadow -Wconversion
-  -Wno-sign-conversion -Wnon-virtual-dtor -Woverloaded-virtual -Werror)
+  -Wno-sign-conversion -Wnon-virtual-dtor -Woverloaded-virtual)
+# A newer compiler may have new warnings. They must not stop a user's build.
+option(ORRERY_WERROR "Treat warnings as errors, as CI does" $ENV{ORRERY_WERROR})
+if(ORRERY_WERROR)
+  target_compile_options(orrery_flags INTERFACE -Werror)
+endif()
 if(ORRERY_SANITIZE)
   add_compile_options(-fsanitize=${ORRERY_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${ORRERY_SANITIZE})

@@ -1,5 +1,10 @@
 #include "storage/rocks_engine.h"
 
+#include <rocksdb/version.h>
+#if ROCKSDB_MAJOR >= 8
+#include <rocksdb/advanced_cache.h>
+#endif
+
 #include <algorithm>
 
 #include "storage/rocks_properties.h"
