@@ -6,7 +6,7 @@ orrery_module(commands
     table/command_families.cpp table/command_help.cpp table/command_keys.cpp table/command_replies.cpp
     table/command_table.cpp table/connection_specs.cpp table/pubsub_specs.cpp table/server_specs.cpp
     table/scripting_specs.cpp table/sort_arguments.cpp table/transaction_specs.cpp
-    table/stream_read_arguments.cpp
+    table/later_options.cpp table/stream_read_arguments.cpp
     handlers/bitfield_commands.cpp handlers/bitmap_commands.cpp handlers/blocking_timeout.cpp
     handlers/collection_support.cpp handlers/debug_commands.cpp handlers/dump_commands.cpp
     handlers/dynamo_commands.cpp handlers/executor.cpp handlers/geo_commands.cpp handlers/geo_search.cpp

@@ -1,5 +1,7 @@
 #include "storage/rocks_properties.h"
 
+#include <rocksdb/version.h>
+
 #include <cstdlib>
 #include <vector>
 
@@ -24,8 +26,10 @@ void AddStalls(RocksInstance* instance, Numbers* out) {
   for (size_t i = 0; i < kTableCount; ++i) {
     std::map<std::string, std::string> stats;
     if (!db.GetMapProperty(instance->family(static_cast<Table>(i)), Properties::kCFStats, &stats)) continue;
-    slowdowns += std::strtoull(stats[ROCKSDB_MAJOR < 8 ? "io_stalls.total_slowdown" : "total-delays"].c_str(), nullptr, 10);
-    stops += std::strtoull(stats[ROCKSDB_MAJOR < 8 ? "io_stalls.total_stop" : "total-stops"].c_str(), nullptr, 10);
+    slowdowns += std::strtoull(stats[ROCKSDB_MAJOR < 8 ? "io_stalls.total_slowdown" : "total-delays"].c_str(),
+                               nullptr, 10);
+    stops +=
+        std::strtoull(stats[ROCKSDB_MAJOR < 8 ? "io_stalls.total_stop" : "total-stops"].c_str(), nullptr, 10);
   }
 }
 

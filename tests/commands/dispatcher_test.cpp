@@ -70,6 +70,33 @@ TEST(DispatcherTest, OutcomesBecomeErrors) {
   EXPECT_TRUE(cluster.Run({"incr", "k"}).starts_with("-UNKNOWN"));
 }
 
+TEST(DispatcherTest, NewOptionsWaitUntilAllMembersKnowThem) {
+  const std::vector<std::vector<std::string_view>> calls = {
+      {"zrank", "z", "m", "WITHSCORE"},      {"zrevrank", "z", "m", "withscore"},
+      {"set", "k", "v", "GET", "IFEQ", "w"}, {"hscan", "h", "0", "COUNT", "5", "NOVALUES"},
+      {"bitop", "DIFF", "d", "a", "b"},      {"zunion", "1", "z", "AGGREGATE", "COUNT"},
+      {"msetex", "2", "a", "1", "b", "2"},   {"zinterstore", "d", "1", "z", "AGGREGATE", "COUNT"}};
+  for (const auto& call : calls) {
+    FakeCluster cluster;
+    cluster.feature_level = 1;
+    EXPECT_EQ(cluster.Run(call), "-" + std::string(kTooNewError) + "\r\n") << call[0];
+    EXPECT_TRUE(cluster.log().empty()) << call[0];
+    cluster.feature_level = kNewerOptionsLevel;
+    EXPECT_FALSE(cluster.Run(call).starts_with('-')) << call[0];
+  }
+}
+
+TEST(DispatcherTest, OldOptionsWorkWithOldMembers) {
+  const std::vector<std::vector<std::string_view>> calls = {{"zrank", "z", "withscore"},
+                                                            {"set", "ifeq", "ifeq", "NX"},
+                                                            {"hscan", "h", "0", "MATCH", "novalues"},
+                                                            {"bitop", "AND", "one", "diff"},
+                                                            {"zunion", "1", "z", "AGGREGATE", "MAX"}};
+  FakeCluster cluster;
+  cluster.feature_level = 1;
+  for (const auto& call : calls) EXPECT_FALSE(cluster.Run(call).starts_with('-')) << call[0];
+}
+
 TEST(DispatcherTest, ErrorsOfLookupComeLater) {
   FakeCluster cluster;
   std::optional<std::string> reply;

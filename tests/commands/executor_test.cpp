@@ -106,6 +106,14 @@ TEST_F(ExecutorTest, AnswersAnErrorForWhatItDoesNotKnow) {
   EXPECT_EQ(kUnknown, Execute({"object", "nonsense", "key"}));
 }
 
+TEST_F(ExecutorTest, RefusesOptionsThatItOrTheEntryNodeMayNotKnow) {
+  const std::string refusal = "-" + std::string(kTooNewError) + "\r\n";
+  EXPECT_EQ(refusal, Execute({"zscore", "key", "member", "LATER-OPTION"}));
+  harness_.SlotOfKey("key").set_feature_level(1);
+  EXPECT_EQ(refusal, Execute({"set", "key", "value", "IFNE", "other"}));
+  EXPECT_EQ("+OK\r\n", Execute({"set", "key", "value"}));
+}
+
 TEST_F(ExecutorTest, FetchesTheRowsOfAKeyAndDropsExactlyThose) {
   harness_.Run("SETEX key 100 value");
   const FetchedRows rows = Fetch("key");

@@ -38,6 +38,7 @@ class FakeCluster final : public replication::RequestRouter, public ClusterAcces
     return timers_.Start(now_ms_ + ms, std::move(task));
   }
   void StopTimer(uint64_t id) override { timers_.Stop(id); }
+  uint32_t FeatureLevel() override { return feature_level; }
   uint64_t WallMs() override { return now_ms_; }
 
   /// Starts a command, which later sets *reply. Use `blocked` to interrupt a blocking command.
@@ -75,6 +76,7 @@ class FakeCluster final : public replication::RequestRouter, public ClusterAcces
   void Advance(uint64_t ms);
 
   SessionOptions session;
+  uint32_t feature_level = kCurrentFeatureLevel;  ///< as the entry node sees it
   /// Make the survey inconclusive for all slots, or leave some slots uncounted.
   bool in_doubt = false;
   std::bitset<kSlotCount> uncounted;

@@ -78,6 +78,20 @@ TEST(ClusterVersionsTest, TheViewHasTheLowestLevelOfAnyMember) {
   EXPECT_EQ(net.control(1).view()->feature_level, 2U);
 }
 
+TEST(ClusterVersionsTest, AnEarlierReleaseCannotJoinDataThatItMightMisread) {
+  ControlNet net(3, [](size_t, ClusterOptions* options) { options->transfer = true; });
+  Gather(&net, 2);
+  net.node(1).has_data = true;
+  net.Pass(1'000'000);
+  membership::Member entry = RestartedEntry(&net);
+  entry.DeclareFeatures(kCurrentFeatureLevel - 1);
+  Introduce(&net, entry);
+  EXPECT_EQ(net.control(1).view()->Find(entry.id), nullptr);
+  entry.DeclareFeatures(kCurrentFeatureLevel);
+  Introduce(&net, entry);
+  EXPECT_NE(net.control(1).view()->Find(entry.id), nullptr);
+}
+
 TEST(ClusterVersionsTest, ACatalogChangeDoesNotWaitForAnOldMember) {
   ControlNet net(3);
   Gather(&net, 3);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 
+#include "orrery/base/feature_level.h"
 #include "orrery/replication/survey_result.h"
 
 namespace orrery::commands {
@@ -25,6 +26,9 @@ class ClusterAccess {
 
   /// The slots that this node does not coordinate now.
   virtual std::bitset<kSlotCount> ForeignSlots() { return {}; }
+
+  /// The lowest feature level among the members.
+  virtual uint32_t FeatureLevel() { return kCurrentFeatureLevel; }
 
   /// Runs a step that handles this many bytes, and returns when it is done. However long that takes, the node
   /// keeps sending heartbeats, so the step must not touch anything that other code may use meanwhile.

@@ -60,6 +60,8 @@ using ClusterHandler = void (*)(ClusterCall& call);
 /// Adjusts a command's traits to the arguments of one call.
 using TraitsOfCall = replication::Traits (*)(const replication::Traits& traits,
                                              const replication::Arguments& args);
+/// Returns the feature level that one call needs. REQUIRES: the number of arguments fits the arity.
+using LevelOfCall = uint32_t (*)(Args args);
 /// Returns the key flags for one call, as a static string.
 using KeyFlagsOfCall = std::string_view (*)(Args args);
 
@@ -151,6 +153,7 @@ struct CommandSpec {
   /// Whether lookups count as keyspace hits and misses. As in Redis, some writes count too (GETDEL).
   bool counts_lookups = false;
   TraitsOfCall traits_of_call = nullptr;     ///< set if the traits depend on the arguments
+  LevelOfCall level_of_call = nullptr;       ///< set if earlier releases do not know all options
   Handler handler = nullptr;                 ///< nullptr for kServer and kCluster
   ClusterHandler cluster_handler = nullptr;  ///< set for kCluster
 
@@ -171,6 +174,11 @@ struct CommandSpec {
   std::string_view replaced_by;
   bool is_system = false;  ///< meant for servers and developers, not for applications
 };
+
+/// The error for a call with an option that some member does not know. The entry node and the coordinator
+/// both check, because the other one may be that member.
+inline constexpr std::string_view kTooNewError =
+    "ERR This command or option is not available until all nodes are upgraded";
 
 /// The command's traits for a call with these arguments.
 inline replication::Traits TraitsOf(const CommandSpec& spec, const replication::Arguments& args) {

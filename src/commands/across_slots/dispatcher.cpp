@@ -87,12 +87,15 @@ std::optional<SlotId> Dispatcher::SoleSlot(const CommandSpec& spec, Args args) {
 void Dispatcher::Dispatch(const SessionOptions& session, Args args, Done done) {
   const Resolved found = CommandTable::Get().Resolve(args);
   if (found) return Dispatch(*found.command, session, args, std::move(done));
-  std::string reply;
-  resp::ReplyWriter(&reply).Error(found.error);
-  AnswerLater(std::move(reply), std::move(done));
+  AnswerError(found.error, std::move(done));
 }
 
 void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session, Args args, Done done) {
+  if (spec.level_of_call != nullptr) {
+    const uint32_t level = environment_.cluster.FeatureLevel();
+    if (level < kCurrentFeatureLevel && spec.level_of_call(args) > level)
+      return AnswerError(kTooNewError, std::move(done));
+  }
   switch (spec.routing) {
     case RoutingPolicy::kServer:
       return AnswerHelp(session, args, std::move(done));
@@ -137,11 +140,7 @@ void Dispatcher::DispatchWithoutWaiting(const CommandSpec& spec, const SessionOp
 }
 
 void Dispatcher::DispatchKeys(const CommandSpec& spec, const SessionOptions& session, Args args, Done done) {
-  if (LacksLastValue(spec, args.size())) {
-    std::string reply;
-    resp::ReplyWriter(&reply).Error(WrongArityText(spec.name));
-    return AnswerLater(std::move(reply), std::move(done));
-  }
+  if (LacksLastValue(spec, args.size())) return AnswerError(WrongArityText(spec.name), std::move(done));
   if (const auto slot = SlotOfAllKeys(spec, args))
     return SubmitOne(spec, session, *slot, args, std::move(done));
   const auto start = [&spec, session](DispatchEnvironment* inside, Args words, Done finished) {
@@ -197,6 +196,12 @@ void Dispatcher::AnswerHelp(const SessionOptions& session, Args args, Done done)
   } else {
     writer.Error("ERR this node cannot run the command");
   }
+  AnswerLater(std::move(reply), std::move(done));
+}
+
+void Dispatcher::AnswerError(std::string_view error, Done done) {
+  std::string reply;
+  resp::ReplyWriter(&reply).Error(error);
   AnswerLater(std::move(reply), std::move(done));
 }
 

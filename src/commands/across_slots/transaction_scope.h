@@ -33,6 +33,7 @@ class TransactionScope : public replication::TransactionBody,
  private:
   void SurveyKeys(const SurveyQuery& query, std::function<void(const KeySurvey&)> done) override;
   std::bitset<kSlotCount> ForeignSlots() override { return outside_.ForeignSlots(); }
+  uint32_t FeatureLevel() override { return outside_.FeatureLevel(); }
   void RunStep(size_t bytes, const std::function<void()>& step) override { outside_.RunStep(bytes, step); }
   void Post(std::function<void()> task) override { outside_.Post(WhileAlive(std::move(task))); }
   uint64_t StartTimer(uint64_t ms, std::function<void()> task) override {

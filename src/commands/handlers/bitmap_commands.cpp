@@ -8,6 +8,7 @@
 
 #include "commands/handlers/handler_support.h"
 #include "commands/table/command_families.h"
+#include "commands/table/later_options.h"
 
 namespace orrery::commands {
 namespace {
@@ -275,6 +276,7 @@ std::span<const CommandSpec> BitmapCommands() {
           .Keys({2, -1, 1}, "OW update/RO access")
           .Routing(RoutingPolicy::kGather)
           .CountsLookups()
+          .LevelFrom(LevelOfBitOpCall)
           .Syntax("operation destkey:k key:k1...")
           .Docs("bitmap", "2.6.0", "O(N) with N bytes of the values", "Combines values bit by bit"),
       Command("bitpos", -3, kReadonly, BitPos)

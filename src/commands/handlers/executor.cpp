@@ -26,6 +26,14 @@ Runnable Find(const replication::Request& request) {
   return {spec->handler, spec};
 }
 
+bool IsTooNew(const CommandSpec& spec, const replication::Request& request, uint32_t feature_level) {
+  const auto count = static_cast<int>(request.args.size());
+  // An entry node of a later release may pass on more arguments than our handler reads.
+  if (spec.arity > 0 && count > spec.arity && !spec.takes_encoding_limits) return true;
+  return feature_level < kCurrentFeatureLevel && spec.level_of_call != nullptr &&
+         spec.level_of_call(ViewsOf(request.args)) > feature_level;
+}
+
 }  // namespace
 
 void Executor::Execute(const replication::Request& request, storage::Transaction* transaction,
@@ -34,6 +42,8 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
   const Runnable command = Find(request);
   // An unknown command can only come from a newer node.
   if (command.handler == nullptr) return writer.Error("ERR this node does not know the command");
+  if (command.spec != nullptr && IsTooNew(*command.spec, request, transaction->context().feature_level))
+    return writer.Error(kTooNewError);
   const bool counts_lookups = command.spec != nullptr && command.spec->counts_lookups;
   CommandContext context{request, *transaction, writer, counts_lookups ? &counts_ : nullptr};
   if (request.tracker.caches && on_cached_read_) ReportReads(request, command.spec);

@@ -9,6 +9,7 @@
 #include "commands/handlers/hash_support.h"
 #include "commands/handlers/row_order.h"
 #include "commands/table/command_families.h"
+#include "commands/table/later_options.h"
 #include "orrery/types/element.h"
 #include "orrery/types/hash_type.h"
 
@@ -243,6 +244,7 @@ std::span<const CommandSpec> HashCommands() {
           .Docs("hash", "6.2.0", "O(N) with N fields returned", "Fields chosen at random"),
       Command("hscan", -3, kReadonly, HScan)
           .Keys(kFirstKey, "RO access")
+          .LevelFrom(LevelOfHScanCall)
           .Syntax("key cursor:i [MATCH pattern:p] [COUNT count:i] [NOVALUES]")
           .Tips(kNondeterministic)
           .Docs("hash", "2.8.0", "O(1) for a call, O(N) for all N fields",

@@ -5,6 +5,7 @@
 #include "commands/handlers/row_order.h"
 #include "commands/handlers/string_support.h"
 #include "commands/table/command_families.h"
+#include "commands/table/later_options.h"
 
 namespace orrery::commands {
 namespace {
@@ -213,6 +214,7 @@ std::span<const CommandSpec> StringSetCommands() {
           .KeyCountAt(1, 2)
           .Routing(RoutingPolicy::kAllOrNone)
           .Tips("request_policy:multi_shard response_policy:all_succeeded")
+          .LevelFrom(LevelOfMSetExCall)
           .Syntax("numkeys:i (data=key value)... [condition=NX|XX] [expiration=EX seconds:i|PX "
                   "milliseconds:i|EXAT unix-time-seconds:u|PXAT unix-time-milliseconds:u|KEEPTTL]")
           .Docs("string", "8.4.0", "O(N) with N keys", "Sets several keys and their expiry"),
@@ -233,6 +235,7 @@ std::span<const CommandSpec> StringSetCommands() {
           .CountsLookups()
           .TraitsFrom(TraitsOfSet)
           .KeyFlagsFrom(KeyFlagsOfSet)
+          .LevelFrom(LevelOfSetCall)
           .Syntax("key value [condition=NX|XX|IFEQ ifeq-value|IFNE ifne-value|IFDEQ ifdeq-digest|IFDNE "
                   "ifdne-digest] [GET] [expiration=EX seconds:i|PX milliseconds:i|EXAT "
                   "unix-time-seconds:u|PXAT unix-time-milliseconds:u|KEEPTTL]")

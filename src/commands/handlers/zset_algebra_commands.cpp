@@ -10,6 +10,7 @@
 #include "commands/handlers/row_order.h"
 #include "commands/handlers/zset_support.h"
 #include "commands/table/command_families.h"
+#include "commands/table/later_options.h"
 #include "orrery/types/zset_score.h"
 
 namespace orrery::commands {
@@ -259,6 +260,7 @@ std::span<const CommandSpec> ZsetAlgebraCommands() {
           .Keys(kCountedKeysOnly, "RO access")
           .KeyCountAt(1)
           .Routing(RoutingPolicy::kGather)
+          .LevelFrom(LevelOfAggregateCall)
           .Syntax("numkeys:i key... [WEIGHTS weight:i...] [AGGREGATE (aggregate=SUM|MIN|MAX)] [WITHSCORES]")
           .Docs("sorted-set", "6.2.0", kSmallestCost, "Members that all sets have, their scores combined"),
       Command("zintercard", -3, kReadonly, ZInterCard)
@@ -272,6 +274,7 @@ std::span<const CommandSpec> ZsetAlgebraCommands() {
           .KeyCountAt(2)
           .Routing(RoutingPolicy::kGather)
           .CountsLookups()
+          .LevelFrom(LevelOfAggregateCall)
           .Syntax(
               "destination:k numkeys:i key:k1... [WEIGHTS weight:i...] [AGGREGATE (aggregate=SUM|MIN|MAX)]")
           .Docs("sorted-set", "2.0.0", kSmallestCost,
@@ -280,6 +283,7 @@ std::span<const CommandSpec> ZsetAlgebraCommands() {
           .Keys(kCountedKeysOnly, "RO access")
           .KeyCountAt(1)
           .Routing(RoutingPolicy::kGather)
+          .LevelFrom(LevelOfAggregateCall)
           .Syntax("numkeys:i key... [WEIGHTS weight:i...] [AGGREGATE (aggregate=SUM|MIN|MAX)] [WITHSCORES]")
           .Docs("sorted-set", "6.2.0", kAllCost, "Members that any of the sets has, their scores combined"),
       Command("zunionstore", -4, kWrite | kDenyOom, ZUnionStore)
@@ -287,6 +291,7 @@ std::span<const CommandSpec> ZsetAlgebraCommands() {
           .KeyCountAt(2)
           .Routing(RoutingPolicy::kGather)
           .CountsLookups()
+          .LevelFrom(LevelOfAggregateCall)
           .Syntax(
               "destination:k numkeys:i key:k1... [WEIGHTS weight:i...] [AGGREGATE (aggregate=SUM|MIN|MAX)]")
           .Docs("sorted-set", "2.0.0", kAllCost,

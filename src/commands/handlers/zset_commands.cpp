@@ -7,6 +7,7 @@
 #include "commands/handlers/row_order.h"
 #include "commands/handlers/zset_support.h"
 #include "commands/table/command_families.h"
+#include "commands/table/later_options.h"
 
 namespace orrery::commands {
 namespace {
@@ -158,6 +159,7 @@ std::span<const CommandSpec> ZsetCommands() {
           .Docs("sorted-set", "6.2.0", "O(N) with N members returned", "Members chosen at random"),
       Command("zrank", -3, kReadonly | kFast, ZRank<false>)
           .Keys(kFirstKey, "RO access")
+          .LevelFrom(LevelOfRankCall)
           .Syntax("key member [WITHSCORE]")
           .Docs("sorted-set", "2.0.0", "O(log(N)) with N members",
                 "A member's rank, counted from the lowest score"),
@@ -167,6 +169,7 @@ std::span<const CommandSpec> ZsetCommands() {
           .Docs("sorted-set", "1.2.0", "O(M*log(N)) with N members, M of which are given", "Removes members"),
       Command("zrevrank", -3, kReadonly | kFast, ZRank<true>)
           .Keys(kFirstKey, "RO access")
+          .LevelFrom(LevelOfRankCall)
           .Syntax("key member [WITHSCORE]")
           .Docs("sorted-set", "2.0.0", "O(log(N)) with N members",
                 "A member's rank, counted from the highest score"),

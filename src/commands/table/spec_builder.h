@@ -136,6 +136,10 @@ class Command {
     spec_.traits_of_call = function;
     return *this;
   }
+  constexpr Command& LevelFrom(LevelOfCall function) {
+    spec_.level_of_call = function;
+    return *this;
+  }
   constexpr Command& QuorumOptionsFrom(uint8_t arg) {
     spec_.quorum_options_arg = arg;
     return *this;

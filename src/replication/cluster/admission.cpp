@@ -381,6 +381,8 @@ std::string Admission::WhyNotAdmitted(const Member& member, bool brings_data) co
     return member.has_data ? "a node that holds data cannot join; start it with an empty directory"
                            : "it is a member of another cluster that holds data";
   }
+  if (!brings_data && roster_.ClusterHasData() && !member.Supports(roster_.feature_level()))
+    return "it runs an earlier release than all members, and could not read their data";
   if (!roster_.ClusterHasData() || slots_move || ORRERY_MUTATION("strangers-admitted")) return "";
   return "the cluster holds data and has slot-transfer no: its members must all join before the first write";
 }

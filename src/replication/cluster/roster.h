@@ -51,6 +51,7 @@ class Roster {
   bool KnowsAnyOf(const membership::MembershipMap& map) const;
   bool IsMember(NodeId node) const;
   bool is_removed() const { return !IsMember(self()); }
+  uint32_t feature_level() const { return feature_level_; }
   bool ClusterHasData() const;
   bool has_founders() const { return founders_ != nullptr; }
   /// Whether the other members with a share can hold all N copies of each slot.

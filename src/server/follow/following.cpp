@@ -78,7 +78,7 @@ void Following::Begin(const follow::Address& source, bool replaces, Done done) {
 // The check gives the operator an answer. Each slot checks again when a full sync begins, because clients may
 // write until every node has the order.
 void Following::Give(follow::Order next, const Done& done) {
-  if (next.spares_own_writes && !worker_.node().View()->Supports(follow::kOwnWritesLevel)) {
+  if (next.spares_own_writes && !worker_.node().View()->Supports(kOwnWritesLevel)) {
     if (!is_active())
       return done(
           Status::Unavailable("Until all nodes are upgraded, only REPLICAOF <host> <port> REPLACE works. It "

@@ -6,9 +6,6 @@
 
 namespace orrery::server::follow {
 
-/// From this feature level on, coordinators know the jobs that look for own writes.
-inline constexpr uint32_t kOwnWritesLevel = 3;
-
 // Jobs for many slots. Each function calls done once, later: when all slots have answered, or with the first
 // failure. REQUIRES: there is a slot.
 

@@ -138,6 +138,7 @@ class NodeLoop final : public runtime::PeerEvents,
   void SurveyKeys(const commands::SurveyQuery& query,
                   std::function<void(const commands::KeySurvey&)> done) override;
   std::bitset<kSlotCount> ForeignSlots() override { return ~own_slots_.Get(*access_); }
+  uint32_t FeatureLevel() override { return shard_->view()->feature_level; }
   void RunStep(size_t bytes, const std::function<void()>& step) override;
   void Post(std::function<void()> task) override { loop().Post(std::move(task)); }
   uint64_t StartTimer(uint64_t ms, std::function<void()> task) override {
