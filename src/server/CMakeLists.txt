@@ -25,7 +25,7 @@ orrery_module(server
           import/import_account.cpp import/import_main.cpp import/importer.cpp import/manifest.cpp import/progress.cpp
           import/socket_client.cpp import/source_files.cpp
           metrics/histogram.cpp metrics/latency_monitor.cpp metrics/metrics.cpp metrics/sampler.cpp metrics/slowlog.cpp
-          node/loop_facts.cpp node/loop_watch.cpp
+          node/disk_watch.cpp node/loop_facts.cpp node/loop_watch.cpp
           scripts/library_set.cpp scripts/script_cache.cpp scripts/script_hooks.cpp scripts/script_kill.cpp
           scripts/script_registry.cpp scripts/script_resolver.cpp
   DEPS orrery_commands orrery_scripting orrery_replication orrery_membership orrery_messaging orrery_ring orrery_resp orrery_runtime_uv orrery_storage

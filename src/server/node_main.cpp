@@ -1,6 +1,8 @@
 #include "server/node_main.h"
 
+#include <chrono>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "orrery/storage/rocks_wipe.h"
@@ -9,6 +11,8 @@
 
 namespace orrery::server {
 namespace {
+
+constexpr std::chrono::seconds kWaitForRoom{2};
 
 /// Finishes a pending reset, started by this process or an earlier one. Returns whether the directory may be
 /// opened.
@@ -28,16 +32,22 @@ bool EndReset(const std::string& dir, Log& log) {
 // restart.
 int RunNode(ConfigStore& config, Log& log, const std::function<void()>& on_ready) {
   NodeOrigin origin = NodeOrigin::kProcess;
-  for (bool again = true;;) {
+  for (bool again = true, has_served = false;;) {
     if (!EndReset(config.Get()->dir, log)) return 1;
     auto node = Node::Open(&config, &log, origin);
     if (!node.ok()) {
       log.Warning("Cannot start: {}", node.status().message());
+      if (has_served && node.status().code() == StatusCode::kFull) {
+        // A node that has run before does not end because its disk has filled up again.
+        std::this_thread::sleep_for(kWaitForRoom);
+        if (WasToldToTerminate()) return 0;
+        continue;
+      }
       // Retry once, because the next open removes a damaged table file.
       if (node.status().code() == StatusCode::kCorruption && std::exchange(again, false)) continue;
       return 1;
     }
-    again = true;
+    again = has_served = true;
     on_ready();
     if ((*node)->Run() == NodeEnd::kStopped) return 0;
     origin = (*node)->next_origin();

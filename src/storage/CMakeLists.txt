@@ -3,13 +3,16 @@ orrery_module(storage
     bucket_set.cpp
     buffered_row_store.cpp
     checked_cursor.cpp
+    compaction_guard.cpp
     deleted_ranges.cpp
+    disk_space.cpp
     guarded_iterator.cpp
     hash_index.cpp
     hint_store.cpp
     log_files.cpp
     merged_cursor.cpp
     pending_batch.cpp
+    rocks_compaction.cpp
     rocks_cursor.cpp
     rocks_database.cpp
     rocks_engine.cpp
@@ -26,6 +29,7 @@ orrery_module(storage
     row_cache.cpp
     row_key.cpp
     slot_memtable.cpp
+    space_reclaimer.cpp
     staged_changes.cpp
     stored_row.cpp
     transaction.cpp

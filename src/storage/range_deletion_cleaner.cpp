@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "storage/rocks_compaction.h"
 #include "storage/rocks_status.h"
 
 namespace orrery::storage {
@@ -20,10 +21,6 @@ constexpr std::chrono::seconds kWaitWhenClean{600};
 
 std::string_view NameOf(std::string_view path) {
   return path.substr(path.rfind('/') + 1);
-}
-
-bool Overlap(const LostRange& a, const LostRange& b) {
-  return a.table == b.table && a.first <= b.last && b.first <= a.last;
 }
 
 // Returns the names of the files that contain range deletions. Each table is examined at one instant, so a
@@ -97,15 +94,7 @@ bool RangeDeletionCleaner::Compact(RocksInstance* instance, const TableFile& fil
   const bool is_live = std::any_of(files.begin(), files.end(),
                                    [&](const TableFile& live) { return live.number == file.number; });
   if (!is_live) return true;  // compacted together with an earlier file
-  for (const TableFile& other : files) {
-    if (stopping_ || (Overlap(file.range, other.range) && !hooks_.check(other).ok())) return false;
-  }
-  rocksdb::CompactRangeOptions options;
-  options.bottommost_level_compaction = rocksdb::BottommostLevelCompaction::kForceOptimized;
-  options.canceled = &stopping_;
-  const rocksdb::Slice first = ToSlice(file.range.first);
-  const rocksdb::Slice last = ToSlice(file.range.last);
-  return instance->db().CompactRange(options, instance->family(file.range.table), &first, &last).ok();
+  return ManualCompactor(instance, &hooks_.check, &stopping_).Compact(file.range);
 }
 
 }  // namespace orrery::storage

@@ -107,6 +107,17 @@ void RocksDatabase::StopScrub() {
   engine_->scrubber().Stop();
 }
 
+void RocksDatabase::SetShortOfRoom(bool is_short) {
+  engine_->SetShortOfRoom(is_short);
+}
+
+uint64_t RocksDatabase::TableBytes() const {
+  uint64_t bytes = 0;
+  if (const auto instance = engine_->instance())
+    instance->db().GetAggregatedIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes);
+  return bytes;
+}
+
 std::unique_ptr<Snapshot> RocksDatabase::TakeSnapshot() const {
   auto instance = engine_->instance();
   if (instance == nullptr) return std::make_unique<FailedSnapshot>(NotOpen());

@@ -39,14 +39,19 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(const RocksOptions& optio
                            }});
   engine->instance_->OnCorruption([raw = engine.get()] { raw->scrubber_->Hurry(); });
   engine->syncer_ = std::make_unique<WalSyncer>([raw = engine.get()] { return raw->SyncInstance(); });
-  engine->StartCleaner();
+  engine->StartCompactors();
   return engine;
 }
 
-void RocksEngine::StartCleaner() {
+void RocksEngine::StartCompactors() {
   cleaner_ = std::make_unique<RangeDeletionCleaner>(
       RangeDeletionCleaner::Hooks{[this] { return instance(); },
                                   [this](const TableFile& file) { return CheckFile(file); }, options_.log});
+  reclaimer_ = std::make_unique<SpaceReclaimer>(
+      SpaceReclaimer::Hooks{[this] { return instance(); },
+                            [this](const TableFile& file) { return CheckFile(file); },
+                            [this] { return is_short_of_room_.load(); }, options_.log},
+      std::chrono::milliseconds(options_.reclaim_interval_ms));
 }
 
 Result<std::shared_ptr<RocksInstance>> RocksEngine::OpenInstance() const {
@@ -94,9 +99,11 @@ std::shared_ptr<RocksInstance> RocksEngine::instance() const {
 Result<std::shared_ptr<RocksInstance>> RocksEngine::Reopen() {
   const std::lock_guard no_sync(sync_mutex_);
   if (const auto in_use = instance(); in_use != nullptr && !in_use->has_failed()) return in_use;
-  cleaner_.reset();  // it may have a reference to the failed instance
+  // They may have references to the failed instance.
+  cleaner_.reset();
+  reclaimer_.reset();
   auto opened = ReplaceFailed();
-  if (opened.ok()) StartCleaner();
+  if (opened.ok()) StartCompactors();
   return opened;
 }
 

@@ -18,6 +18,7 @@
 #include "storage/rocks_instance.h"
 #include "storage/rocks_rescue.h"
 #include "storage/rocks_scrubber.h"
+#include "storage/space_reclaimer.h"
 #include "storage/wal_syncer.h"
 
 namespace orrery::storage {
@@ -58,6 +59,7 @@ class RocksEngine {
 
   const RocksRescue& rescue() const { return rescue_; }
   RocksScrubber& scrubber() { return *scrubber_; }
+  void SetShortOfRoom(bool is_short) { is_short_of_room_ = is_short; }
 
   std::shared_ptr<ShardCounters> AddShard();
   std::map<std::string, uint64_t> Properties() const;
@@ -68,7 +70,7 @@ class RocksEngine {
   Result<std::shared_ptr<RocksInstance>> OpenInstance() const;
   Result<std::shared_ptr<RocksInstance>> OpenWithRescue();
   Result<std::shared_ptr<RocksInstance>> ReplaceFailed();
-  void StartCleaner();
+  void StartCompactors();
   std::vector<TableFile> ListFiles() const;
   /// Like CheckTableFile, but returns Ok if a compaction has replaced the file meanwhile.
   Status CheckFile(const TableFile& file) const;
@@ -87,11 +89,13 @@ class RocksEngine {
   std::weak_ptr<RocksInstance> failed_instance_;
   mutable std::mutex shards_mutex_;
   std::vector<std::shared_ptr<ShardCounters>> shards_;
+  std::atomic<bool> is_short_of_room_ = false;
 
   // Last, because their threads use the members above.
   std::unique_ptr<WalSyncer> syncer_;
   std::unique_ptr<RocksScrubber> scrubber_;
   std::unique_ptr<RangeDeletionCleaner> cleaner_;
+  std::unique_ptr<SpaceReclaimer> reclaimer_;
 };
 
 }  // namespace orrery::storage

@@ -14,7 +14,10 @@
 #include <vector>
 
 #include "orrery/storage/rocks_database.h"
+#include "storage/compaction_guard.h"
+#include "storage/dead_bytes.h"
 #include "storage/log_files.h"
+#include "storage/rocks_options.h"
 #include "storage/rocks_status.h"
 #include "storage/slot_memtable.h"
 
@@ -57,7 +60,18 @@ class RocksInstance {
   /// Makes all commits so far durable. Waits for the disk.
   Status SyncWal();
   uint64_t sync_count() const { return logs_->sync_count(); }
+  /// Fails with kFull while flushes wait.
   Status Flush();
+
+  const StepSizes& sizes() const { return sizes_; }
+  DeadBytes& dead_bytes() { return dead_bytes_; }
+  CompactionGuard& compaction_guard() { return *compaction_guard_; }
+
+  /// Whether the disk had no room for a flush when the database was opened. All commits then stay in the log
+  /// and in memory. This way, the database can still be read, and can take the deletions that make room.
+  bool flushes_wait() const { return flushes_wait_; }
+  /// Flushes if that fits on the disk now, and returns whether it did. REQUIRES: flushes_wait().
+  bool TryResumeFlushes();
 
   /// Whether the database may have range deletions that are not compacted away yet. True after every opening,
   /// until RangeDeletionCleaner has checked.
@@ -82,10 +96,13 @@ class RocksInstance {
   Status failure() const;
 
  private:
-  RocksInstance() = default;
+  explicit RocksInstance(const RocksOptions& options);
+  uint64_t BytesToFlush();
   Status FailWith(Status cause);
 
   // Constant after Open.
+  const StepSizes sizes_;
+  const std::shared_ptr<CompactionGuard> compaction_guard_;
   const std::shared_ptr<LatestBuckets> row_buckets_ = std::make_shared<LatestBuckets>();
   const std::shared_ptr<SnapshotCount> snapshots_ = std::make_shared<SnapshotCount>();
   std::unique_ptr<LogFiles> logs_;
@@ -95,6 +112,8 @@ class RocksInstance {
 
   std::atomic<uint64_t> range_deletions_begun_ = 0;
   std::atomic<uint64_t> range_deletions_written_ = 0;
+  DeadBytes dead_bytes_;
+  std::atomic<bool> flushes_wait_;
   std::atomic<uint64_t> none_among_first_ = UINT64_MAX;
   std::function<void()> on_corruption_;
   std::atomic<bool> corruption_told_ = false;

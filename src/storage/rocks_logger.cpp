@@ -6,6 +6,8 @@
 #include <cstdio>
 #include <utility>
 
+#include "storage/compaction_guard.h"
+
 namespace orrery::storage {
 namespace {
 
@@ -13,6 +15,11 @@ namespace {
 // (slot_memtable.h).
 bool IsOfDroppedVersions(std::string_view text) {
   return text.find(" entries in memtables, but read ") != std::string_view::npos;
+}
+
+// SpaceReclaimer reports this once, in its own words.
+bool IsOfStoppedCompaction(std::string_view text) {
+  return text.find(CompactionGuard::kNoRoom) != std::string_view::npos;
 }
 
 class RocksLogger final : public rocksdb::Logger {
@@ -28,7 +35,7 @@ class RocksLogger final : public rocksdb::Logger {
     const int length = std::vsnprintf(line.data(), line.size(), format, arguments);
     if (length <= 0) return;
     const std::string_view text(line.data(), std::min(static_cast<size_t>(length), line.size() - 1));
-    if (!IsOfDroppedVersions(text)) log_(text);
+    if (!IsOfDroppedVersions(text) && !IsOfStoppedCompaction(text)) log_(text);
   }
 
  private:

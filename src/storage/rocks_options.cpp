@@ -6,11 +6,13 @@
 #include <rocksdb/slice_transform.h>
 #include <rocksdb/table.h>
 #include <rocksdb/utilities/table_properties_collectors.h>
+#include <rocksdb/write_buffer_manager.h>
 
 #include <algorithm>
 #include <vector>
 
 #include "orrery/base/check.h"
+#include "orrery/storage/disk_space.h"
 #include "storage/rocks_logger.h"
 
 namespace orrery::storage {
@@ -84,8 +86,24 @@ std::string_view FamilyName(Table table) {
   return {};
 }
 
+StepSizes::StepSizes(const RocksOptions& options) : write_buffer_bytes(options.write_buffer_bytes) {
+  const std::optional<DiskSpace> disk = MeasureDisk(options.path);
+  if (!disk) return;
+  const uint64_t room = std::max<uint64_t>(WorkingRoom(disk->total, write_buffer_bytes), 8 * kMegabyte);
+  write_buffer_bytes = std::min(write_buffer_bytes, room / 8);
+  file_bytes = std::min(file_bytes, room / 32);
+  first_level_bytes = std::min(first_level_bytes, room / 4);
+  compaction_bytes = std::min(compaction_bytes, room / 2);
+}
+
+// The more versions of a row are in the same memtable, the fewer are written to table files.
+uint64_t StepSizes::MemTableBytes(Table table) const {
+  return std::max<uint64_t>(write_buffer_bytes / (table == Table::kRows ? 2 : 8), kMegabyte);
+}
+
 rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
                                  std::shared_ptr<rocksdb::Statistics> statistics) {
+  const StepSizes sizes(options);
   rocksdb::DBOptions db;
   db.create_if_missing = true;
   db.create_missing_column_families = true;
@@ -98,10 +116,11 @@ rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
   db.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
   // Overwriting the same rows again and again does not fill a memtable, but makes the log grow, which the
   // next start must read. At this size, memtables are flushed and the log is truncated.
-  db.max_total_wal_size = 2 * options.write_buffer_bytes;
+  db.max_total_wal_size = sizes.log_bytes();
   db.wal_bytes_per_sync = kMegabyte;  // leaves little to write for the sync once a second
   db.bytes_per_sync = kMegabyte;
-  db.db_write_buffer_size = options.write_buffer_bytes;
+  db.write_buffer_manager = std::make_shared<rocksdb::WriteBufferManager>(sizes.write_buffer_bytes);
+  db.allow_fallocate = false;  // each new log and table file would take its full size at once
 
   // Measured with tests/bench/storage_bench: with one batch per turn, a second write queue does not help.
   db.enable_pipelined_write = false;
@@ -129,12 +148,12 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(const RocksOptions& options, Tabl
   family.compression = Compression({rocksdb::kLZ4Compression, rocksdb::kSnappyCompression});
   family.bottommost_compression = Compression({rocksdb::kZSTD, rocksdb::kLZ4Compression});
   family.level_compaction_dynamic_level_bytes = true;
-  family.target_file_size_base = 32 * kMegabyte;
 
-  // The more versions of a row are in the same memtable, the fewer are written to table files.
-  const size_t share =
-      table == Table::kRows ? options.write_buffer_bytes / 2 : options.write_buffer_bytes / 8;
-  family.write_buffer_size = std::max(share, kMegabyte);
+  const StepSizes sizes(options);
+  family.target_file_size_base = sizes.file_bytes;
+  family.max_bytes_for_level_base = sizes.first_level_bytes;
+  family.max_compaction_bytes = sizes.compaction_bytes;
+  family.write_buffer_size = sizes.MemTableBytes(table);
   family.max_write_buffer_number = 4;
   // A stalled write stalls a whole loop, including its heartbeats. It is better to let reads
   // become slower first.

@@ -20,6 +20,21 @@ inline constexpr size_t kFilterPrefixBytes = 9;
 bool HasPrefixFilter(Table table);
 std::string_view FamilyName(Table table);
 
+/// The sizes of the steps in which a database works. On a small disk they shrink, so that the log, a flush
+/// and a compaction fit into the WorkingRoom together.
+struct StepSizes {
+  /// Measures the disk of options.path.
+  explicit StepSizes(const RocksOptions& options);
+
+  uint64_t log_bytes() const { return 2 * write_buffer_bytes; }
+  uint64_t MemTableBytes(Table table) const;
+
+  uint64_t write_buffer_bytes;  ///< all memtables together
+  uint64_t file_bytes = uint64_t{32} << 20;
+  uint64_t first_level_bytes = uint64_t{256} << 20;
+  uint64_t compaction_bytes = uint64_t{800} << 20;
+};
+
 rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
                                  std::shared_ptr<rocksdb::Statistics> statistics);
 /// latest, snapshots: see NewSlotMemTableFactory. Not used for tables whose keys do not begin with a slot.

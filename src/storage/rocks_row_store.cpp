@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "storage/failed_reads.h"
+#include "storage/rocks_compaction.h"
 #include "storage/rocks_cursor.h"
 #include "storage/rocks_status.h"
 
@@ -22,6 +23,8 @@ constexpr size_t kSingleDeletionsMax = 1024;
 // The same for the first keys of a prefix. Streams are trimmed all the time, by up to 10,000 entries.
 constexpr size_t kSingleTrimmedKeysMax = 16 * 1024;
 constexpr size_t kLargeBatchBytes = size_t{1} << 20;
+constexpr size_t kLargeReadBytes = 4096;
+constexpr size_t kLargeReadsMax = 4096;
 
 }  // namespace
 
@@ -83,6 +86,10 @@ Result<std::optional<std::string_view>> RocksRowStore::ReadCommitted(Table table
   }
   std::optional<std::string_view> value;
   if (read.ok()) value = ToView(*last_read_);
+  if (value && value->size() >= kLargeReadBytes) {
+    if (large_reads_.size() >= kLargeReadsMax) large_reads_.clear();
+    large_reads_[hash] = value->size();
+  }
   if (IsCached(table, key)) {
     cache_.Put(table, key, hash, value);
     NoteCacheSize();
@@ -111,6 +118,7 @@ Status RocksRowStore::Write(const PendingBatch& batch, Durability durability) {
   if (instance_->has_failed()) return instance_->failure();
   if (batch.empty() && durability == Durability::kMemory) return Status::Ok();
   ClearGathered(batch.value_bytes());
+  gathered_dead_.Clear();
   Status outcome = GatherDeletedPrefixes(batch);
   if (outcome.ok()) {
     GatherChanges(batch);
@@ -123,6 +131,7 @@ Status RocksRowStore::Write(const PendingBatch& batch, Durability durability) {
     return outcome;
   }
   ShardCounters::Add(&counters_->commits);
+  instance_->dead_bytes().Add(gathered_dead_);
   CacheWritten(batch);
   UpdateGaps(batch);
   if (gathered_large_) ClearGathered(0);
@@ -164,6 +173,7 @@ Status RocksRowStore::GatherDeletedPrefix(Table table, std::string_view prefix, 
   for (size_t keys = 0; has_more() && keys < keys_max; cursor.Next(), ++keys) {
     if (IsCached(table)) cache_.Erase(table, cursor.key(), HashRow(table, cursor.key()));
     gathered_.Delete(family, ToSlice(cursor.key())).PermitUncheckedError();  // has no size limit
+    gathered_dead_.Add(table, cursor.key(), cursor.value().size());
   }
   Status walked = cursor.status();
   if ((walked.ok() && !has_more()) || end.empty()) {
@@ -174,6 +184,9 @@ Status RocksRowStore::GatherDeletedPrefix(Table table, std::string_view prefix, 
   // a range deletion reads nothing.
   gathered_.RollbackToSavePoint().PermitUncheckedError();
   if (IsCached(table)) cache_.ErasePrefix(prefix);
+  uint64_t in_memory = 0;  // any part of the memtables may be in the range
+  instance_->db().GetIntProperty(family, rocksdb::DB::Properties::kCurSizeAllMemTables, &in_memory);
+  gathered_dead_.Add(table, begin, StoredBytes(instance_.get(), table, begin, end) + in_memory);
   return FromRocks(gathered_.DeleteRange(family, ToSlice(begin), ToSlice(end)), "delete a range");
 }
 
@@ -185,10 +198,21 @@ void RocksRowStore::GatherChanges(const PendingBatch& batch) {
     // Adding to a batch without a size limit cannot fail.
     if (change.deleted) {
       gathered_.Delete(family, ToSlice(change.key)).PermitUncheckedError();
+      gathered_dead_.Add(change.table, change.key, GuessValueBytes(change));
     } else {
       gathered_.Put(family, ToSlice(change.key), ToSlice(change.value)).PermitUncheckedError();
     }
   });
+}
+
+// Rows are read before they are deleted, so their size is usually known. Derived entries are tiny.
+uint64_t RocksRowStore::GuessValueBytes(const PendingBatch::Change& deletion) {
+  constexpr uint64_t kUsualBytes = 256;
+  if (deletion.table != Table::kRows) return deletion.table == Table::kHints ? kUsualBytes : 0;
+  const RowCache::Lookup cached = cache_.Find(deletion.table, deletion.key, deletion.hash);
+  if (cached.hit) return cached.value ? cached.value->size() : 0;
+  const auto large = large_reads_.extract(deletion.hash);
+  return large ? large.mapped() : kUsualBytes;
 }
 
 // Each row of a turn has a different place in the memtable, and none of these places is in the CPU cache.

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <unordered_map>
 
 #include "orrery/storage/rocks_database.h"
 #include "orrery/storage/row_key.h"
@@ -57,6 +58,7 @@ class RocksRowStore final : public BufferedRowStore {
   Status GatherDeletedPrefixes(const PendingBatch& batch);
   Status GatherDeletedPrefix(Table table, std::string_view prefix, std::string_view end);
   void GatherChanges(const PendingBatch& batch);
+  uint64_t GuessValueBytes(const PendingBatch::Change& deletion);
   void PrefetchRows(const PendingBatch& batch) const;
   Status WriteGathered(Durability durability);
   void CacheWritten(const PendingBatch& batch);
@@ -72,7 +74,10 @@ class RocksRowStore final : public BufferedRowStore {
   mutable DeletedRanges deleted_ranges_;
   mutable ScanProgress scan_progress_;
   mutable std::optional<rocksdb::PinnableSlice> last_read_{std::in_place};
+  /// The sizes of large values that were read lately, by HashRow. The cache may not have them.
+  mutable std::unordered_map<uint64_t, size_t> large_reads_;
   rocksdb::WriteBatch gathered_;
+  DeadBytes::Batch gathered_dead_;
   bool gathered_large_ = false;  ///< gathered_ has memory for a batch with large values
   uint64_t commits_ = 0;
   uint64_t synced_commits_ = 0;

@@ -3,13 +3,107 @@
 
 #include <filesystem>
 #include <iostream>
+#include <memory>
+#include <random>
 #include <string>
+#include <vector>
 
 #include "cluster/load.h"
 #include "cluster/small_disk.h"
 
 namespace orrery::cluster {
 namespace {
+
+constexpr char kOomReply[] = "-OOM command not allowed when used memory > 'maxmemory'.";
+
+std::string DiskField(Processes& nodes, size_t node, const std::string& name) {
+  return FieldOf(nodes.Run(node, {"INFO", "persistence"}), name);
+}
+
+/// Nodes with two loops, each on a small disk of its own.
+struct SmallCluster {
+  explicit SmallCluster(size_t count) : nodes(count, {"--threads", "2"}, {.started = 0}) {
+    for (size_t i = 0; i < count; ++i) {
+      std::filesystem::create_directories(nodes.dir(i));
+      disks.push_back(std::make_unique<SmallDisk>(nodes.dir(i)));
+      if (disks.back()->mounted()) nodes.Start(i);
+    }
+  }
+  /// Writes values that cannot be compressed, until a write is refused. Returns the refusal.
+  std::string Fill() {
+    std::mt19937_64 random(1);
+    Client client = nodes.ClientOf(0);
+    for (;; ++keys) {
+      std::string value(30'000, '\0');
+      for (char& byte : value) byte = static_cast<char>(random());
+      if (std::string reply = client.Run({"SET", "key" + std::to_string(keys), value}); reply != "OK")
+        return reply;
+    }
+  }
+  bool HasFreeMegabytes(size_t node, int64_t megabytes) {
+    return std::stoll("0" + DiskField(nodes, node, "disk_free_bytes")) >= megabytes << 20;
+  }
+
+  Processes nodes;
+  std::vector<std::unique_ptr<SmallDisk>> disks;
+  int keys = 0;
+};
+
+TEST(DiskFullTest, EqualDisksFillTogetherAndDeletingBringsTheClusterBack) {
+  SmallCluster cluster(3);
+  if (!cluster.disks[0]->mounted()) GTEST_SKIP() << "mounting a small file system requires root";
+  Processes& nodes = cluster.nodes;
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  ASSERT_EQ(cluster.Fill(), kOomReply);
+  Client client = nodes.ClientOf(1);
+  EXPECT_EQ(client.Run({"STRLEN", "key0"}), "30000");
+  for (int i = 1; i < cluster.keys; ++i) ASSERT_EQ(client.Run({"DEL", "key" + std::to_string(i)}), "1");
+  for (size_t node = 0; node < nodes.size(); ++node) {
+    EXPECT_TRUE(Eventually([&] { return cluster.HasFreeMegabytes(node, 45); }, 60));
+    EXPECT_TRUE(Eventually([&] { return nodes.Run(node, {"SET", "k", "v"}) == "OK"; }));
+    EXPECT_EQ(nodes.Log(node).find("stops acknowledging"), std::string::npos);
+  }
+  EXPECT_EQ(client.Run({"STRLEN", "key0"}), "30000");
+}
+
+TEST(DiskFullTest, NodeStartsOnADiskWithoutAFreeByteAndCanBeEmptied) {
+  SmallCluster cluster(1);
+  if (!cluster.disks[0]->mounted()) GTEST_SKIP() << "mounting a small file system requires root";
+  Processes& nodes = cluster.nodes;
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  ASSERT_EQ(cluster.Fill(), kOomReply);
+  nodes.Crash(0);
+  cluster.disks[0]->Fill();
+  nodes.Start(0);
+  ASSERT_TRUE(Eventually([&] { return nodes.Run(0, {"STRLEN", "key0"}) == "30000"; }));
+  EXPECT_EQ(nodes.Run(0, {"SET", "k", "v"}), kOomReply);
+  EXPECT_EQ(nodes.Run(0, {"FLUSHALL"}), "OK");
+  EXPECT_TRUE(Eventually([&] { return nodes.Run(0, {"SET", "k", "v"}) == "OK"; }, 60));
+}
+
+TEST(DiskFullTest, RefusalsFollowTheRulesOfRedis) {
+  Processes nodes(1, {});
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  Client client = nodes.ClientOf(0), queued = nodes.ClientOf(0);
+  ASSERT_EQ(client.Run({"SET", "k", "v"}), "OK");
+  ASSERT_EQ(queued.Run({"MULTI"}), "OK");
+  ASSERT_EQ(queued.Run({"SET", "k", "w"}), "QUEUED");
+  ASSERT_EQ(client.Run({"CONFIG", "SET", "disk-reserve", "1000000000gb"}), "OK");
+  ASSERT_TRUE(Eventually([&] { return client.Run({"SET", "k", "v"}) == kOomReply; }));
+  EXPECT_TRUE(queued.Run({"EXEC"}).starts_with("-EXECABORT Transaction discarded because of: OOM"));
+  EXPECT_EQ(client.Run({"MULTI"}), "OK");
+  EXPECT_EQ(client.Run({"GET", "k"}), "QUEUED");
+  EXPECT_EQ(client.Run({"DEL", "k"}), "QUEUED");
+  EXPECT_EQ(client.Run({"EXEC"}), "v|1");
+  const std::string set = "return redis.call('set', KEYS[1], 'v')";
+  EXPECT_TRUE(client.Run({"EVAL", set, "1", "k"}).starts_with(kOomReply));
+  EXPECT_EQ(client.Run({"EVAL", "redis.call('del', KEYS[1]) " + set, "1", "k"}), "OK");
+  EXPECT_EQ(client.Run({"EVAL", "#!lua\nreturn 1", "0"}), kOomReply);
+  EXPECT_EQ(client.Run({"EVAL", "#!lua flags=no-writes\nreturn 1", "0"}), "1");
+  EXPECT_EQ(client.Run({"EVAL", "#!lua flags=allow-oom\n" + set, "1", "k"}), "OK");
+  ASSERT_EQ(client.Run({"CONFIG", "SET", "disk-reserve", "0"}), "OK");
+  EXPECT_TRUE(Eventually([&] { return client.Run({"SET", "k", "v"}) == "OK"; }));
+}
 
 TEST(DiskFullTest, NodeWithAFullDiskRefusesWritesAndTheOthersKeepServing) {
   Processes nodes(3, {"--appendfsync", "always"});
@@ -26,6 +120,7 @@ TEST(DiskFullTest, NodeWithAFullDiskRefusesWritesAndTheOthersKeepServing) {
 
   Load load(nodes);
   WaitForWrites(load, 200);
+  ASSERT_EQ(nodes.Run(0, {"MSET", "a", "1", "b", "2", "c", "3"}), "OK");
   disk.Fill();
   EXPECT_TRUE(Eventually([&] {
     return FieldOf(nodes.Run(2, {"INFO", "persistence"}), "writes_stopped") == "1";
@@ -33,6 +128,9 @@ TEST(DiskFullTest, NodeWithAFullDiskRefusesWritesAndTheOthersKeepServing) {
   const std::string refused = nodes.Run(2, {"SET", "k", "v"});
   EXPECT_TRUE(refused.starts_with("-MISCONF")) << refused;
   EXPECT_TRUE(Eventually([&] { return nodes.Run(0, {"SET", "other", "v"}) == "OK"; }));
+  EXPECT_TRUE(Eventually([&] { return nodes.Run(2, {"GET", "other"}) == "v"; }));
+  EXPECT_EQ(nodes.Run(2, {"MGET", "a", "b", "c"}), "1|2|3");
+  EXPECT_EQ(DiskField(nodes, 2, "disk_state"), "failed");
   WaitForWrites(load, 200);
   disk.Free();
   ASSERT_TRUE(nodes.WaitUntilServing()) << "the node should recover once there is room again";

@@ -233,6 +233,8 @@ class FakeNode : public NodeAccess {
     ++flushes;
     return checkpoint_status;
   }
+  bool IsOutOfRoom() const override { return View()->is_out_of_room; }
+  DiskFacts Disk() const override { return {}; }
   void SetActiveExpiry(bool active) override { active_expiry = active; }
   ActivityFacts Activity() const override { return activity; }
   void ResetCounts() override { activity = {}; }

@@ -18,6 +18,7 @@ inline constexpr uint32_t kPlacesLevel = 3;     ///< the order of the fields of 
 inline constexpr uint32_t kStreamsLevel = 2;
 inline constexpr uint32_t kTransactionsLevel = 2;
 inline constexpr uint32_t kWaitAofLevel = 2;
+inline constexpr uint32_t kDiskStateLevel = 3;  ///< a heartbeat can say that the disk has failed
 inline constexpr uint32_t kCurrentFeatureLevel = 3;
 
 }  // namespace orrery

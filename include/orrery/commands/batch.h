@@ -14,12 +14,18 @@
 
 namespace orrery::commands {
 
+/// Redis's error for a command that would add data when there is no room. Clients recognize its text.
+inline constexpr std::string_view kOutOfRoom = "OOM command not allowed when used memory > 'maxmemory'.";
+
 /// The code that an EVAL, EVALSHA or FCALL runs.
 struct Script {
   std::string sha;                            ///< of the source
   std::shared_ptr<const std::string> source;  ///< a script or a library
   std::string function;                       ///< empty for a script
   bool read_only = false;
+  /// The disks are full: a `denyoom` command fails unless the script has written already. Such a script runs
+  /// at its entry node.
+  bool is_out_of_room = false;
 };
 
 /// One command of a Batch.

@@ -56,6 +56,8 @@ class ClusterControl {
   void SetQuorums(uint8_t n, uint8_t r, uint8_t w);
   /// Takes effect at the next Tick.
   void SetExpectedFounders(uint32_t count) { context_.options.expected_founders = count; }
+  /// Tells the other members at once if the state has changed.
+  void SetDiskState(DiskState state);
   void SetLeavePatience(uint64_t us) { context_.options.leave_patience_us = us; }
 
   // An operator's requests. A refusal is kInvalid, with the reason.
@@ -93,6 +95,7 @@ class ClusterControl {
   CatalogReplica::Hooks CatalogHooks();
   void DetectFailures(uint64_t now_us);
   void SendHeartbeats(uint64_t now_us);
+  void OnHeartbeat(NodeId from, std::string_view body);
   void AskAgain();
   void GossipRound();
   void Dispatch(NodeId from, ControlKind kind, std::string_view body);

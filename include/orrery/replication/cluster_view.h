@@ -9,6 +9,7 @@
 
 #include "orrery/base/slot.h"
 #include "orrery/membership/member.h"
+#include "orrery/replication/disk_state.h"
 #include "orrery/ring/ring.h"
 
 namespace orrery::replication {
@@ -68,6 +69,10 @@ struct ClusterView {
   std::set<NodeId> serving;
   /// For each member, the nodes that find it down, including this one. Only for display.
   std::map<NodeId, std::set<NodeId>> found_down;
+  /// The members whose disks are not kOk, including this node. Only those that we have a link to.
+  std::map<NodeId, DiskState> disks;
+  /// Whether clients may not add data now. It is FindLackOfRoom(), computed once.
+  bool is_out_of_room = false;
   /// The lowest feature level that any member, dead or alive, last ran with.
   uint32_t feature_level = kCurrentFeatureLevel;
   /// N, R, W as configured; use the functions, which cap them by the number of members.
@@ -82,6 +87,11 @@ struct ClusterView {
   /// Why this node refuses its clients' commands, or null if it does not. Valid as long as the view.
   const char* WhyNothingIsServed() const;
   const membership::Member* Find(NodeId node) const;
+  bool HasRoom(NodeId node) const { return !disks.contains(node); }
+  /// Whether a live member with a share is full, or too few are left without the crowded ones. A full node
+  /// must stay in the cluster to get the deletions. Deletions would not help a crowded one, so the others go
+  /// on until it fails.
+  bool FindLackOfRoom() const;
   /// How many other members say that the node is down.
   size_t OthersFindDown(NodeId node) const;
   size_t Homes() const;

@@ -116,9 +116,13 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void SetActiveExpiry(bool active) { expiry_.SetActive(active); }
 
   /// Whether a commit or a sync has failed. The shard then acknowledges, answers and accepts nothing until
-  /// the node starts a new incarnation.
+  /// the node starts a new incarnation. But see ForwardReadsOnly.
   bool failed() const { return failed_; }
   const std::string& disk_error() const { return coordinator_.disk_error(); }
+  /// Makes the shard fail, unless it has failed already, and lets it forward requests that write nothing to
+  /// other homes. Only these requests and gossip use the links from now on. The caller must tell the peers
+  /// that this node counts as down, or else cut the links.
+  void ForwardReadsOnly(const std::string& disk_error);
 
   const ShardStats& stats() const { return context_.stats; }
   const ShardContext& context() const { return context_; }
@@ -184,6 +188,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   /// the next sync, because their latest changes are not committed yet.
   std::vector<std::pair<SlotId, causality::SlotClock>> TakeUnsynced();
   void Fail(const std::string& what, const Status& status);
+  void ForgetPeer(NodeId peer);
+  bool Accepts(const Message& message) const;
 
   causality::HybridClock hybrid_;
   Outbox outbox_;
@@ -234,6 +240,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   uint64_t last_sync_us_ = 0;
   runtime::TimerId timer_ = runtime::kNoTimer;
   bool failed_ = false;
+  /// Set by ForwardReadsOnly: the peers with a link. All parts but the router believe that there are none.
+  std::optional<std::set<NodeId>> links_for_reads_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< for callbacks that may outlive the shard
 };
 

@@ -26,10 +26,13 @@ struct RocksOptions {
   /// The cache for data blocks, indexes and filters, shared by all shards.
   size_t block_cache_bytes = size_t{256} << 20;
   /// The limit for all memtables together. The write-ahead log grows to at most a few times this size.
+  /// On a small disk, the database uses less: at most 1/32 of the disk.
   size_t write_buffer_bytes = size_t{128} << 20;
   /// Threads for flushes and compactions.
   int background_jobs = 2;
   int max_open_files = 1024;
+  /// How often the database looks for deleted data whose space it can give back.
+  uint32_t reclaim_interval_ms = 3000;
   /// Receives RocksDB's warnings and errors, one message per call. Called on any thread. Empty:
   /// they are dropped.
   std::function<void(std::string_view)> log;
@@ -76,6 +79,7 @@ class RocksDatabase {
   ///   - kCorruption: more than table files is damaged; the message says what to do.
   ///   - kIoError: files cannot be read, written or locked, perhaps because another process has the
   ///     database open.
+  ///   - kFull: the disk lacks even the few kilobytes that opening takes.
   ///   - kInvalid: the files are from a newer version.
   static Result<std::unique_ptr<RocksDatabase>> Open(const RocksOptions& options);
   /// Deletes everything in the database's folder, so that Open() creates a new database. The folder may be
@@ -108,6 +112,10 @@ class RocksDatabase {
   void SetScrub(const ScrubOptions& options);
   /// Stops the scrubber for good. Call this before destroying anything that on_damage uses.
   void StopScrub();
+  /// While the disk is short of room, the database compacts even for a small gain.
+  void SetShortOfRoom(bool is_short);
+  /// The size of all table files. Cheap.
+  uint64_t TableBytes() const;
   /// The committed rows of all shards, for threads that have no store.
   std::unique_ptr<Snapshot> TakeSnapshot() const;
   /// Numbers for INFO and metrics, by name. Sizes are in bytes.

@@ -75,7 +75,7 @@ std::optional<SlotId> BatchRunner::LikelySlot(const Batch& batch) {
       use(Dispatcher::SoleSlot(*statement.spec, args));
       continue;
     }
-    if (host_.is_monitored && host_.is_monitored()) return std::nullopt;
+    if (statement.script->is_out_of_room || (host_.is_monitored && host_.is_monitored())) return std::nullopt;
     for (const std::string_view key : KeysOfScript(args)) use(SlotOf(key));
     if (wide_scripts_.empty()) continue;
     const auto wide = wide_scripts_.find(statement.script->sha + statement.script->function);

@@ -110,6 +110,7 @@ void HeldBatch::StartScript(const Statement& statement, Args args) {
   const Script& code = *statement.script;
   script_.emplace(*job_->host, scripting::Program{code.sha, *code.source, code.function}, code.read_only,
                   args, statement.db, statement.resp);
+  if (code.is_out_of_room) script_->RefuseGrowth();
   running_ = job_->running_scripts->insert(job_->running_scripts->end(), {&statement, cluster().WallMs()});
   cluster().Post([this] { ResumeScript({}); });
 }

@@ -67,6 +67,8 @@ std::string_view ScriptSession::Resolve() {
     return "READONLY You can't write against a read only replica.";
   if ((found->flags & (kWrite | kMayReplicate)) != 0 && read_only_)
     return "ERR Write commands are not allowed from read-only scripts.";
+  if ((found->flags & kDenyOom) != 0 && refuses_growth_) return kOutOfRoom;
+  if ((found->flags & kWrite) != 0) refuses_growth_ = false;
   if (found->routing == RoutingPolicy::kStreams && ParseStreamRead(args_).has_block_option)
     return refusal_ =
                "ERR " + std::string(args_[0]) + " command is not allowed with BLOCK option from scripts";

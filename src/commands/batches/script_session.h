@@ -27,6 +27,8 @@ class ScriptSession {
 
   /// Runs to the next step. reply: the reply to the last kCall, otherwise empty.
   [[nodiscard]] Step Resume(std::string_view reply = {});
+  /// Makes `denyoom` commands fail until the script has written. After that, it must be able to finish.
+  void RefuseGrowth() { refuses_growth_ = true; }
   /// Ends the script with this error.
   void Abort(std::string_view error) { run_.Abort(error); }
 
@@ -51,6 +53,7 @@ class ScriptSession {
   const ScriptHost& host_;
   scripting::Run run_;
   bool read_only_;
+  bool refuses_growth_ = false;
   uint8_t db_;
   const CommandSpec* spec_ = nullptr;  ///< of the call that waits for its reply
   Args args_;

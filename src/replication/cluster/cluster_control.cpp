@@ -68,7 +68,23 @@ void ClusterControl::SignOfLife() {
 
 void ClusterControl::SendHeartbeats(uint64_t now_us) {
   last_heartbeat_us_ = now_us;
-  for (NodeId peer : roster_.LinkedMembers()) context_.Send(peer, ControlKind::kHeartbeat);
+  const DiskState disk = roster_.DiskOf(self());
+  const std::string body(disk == DiskState::kOk ? 0 : 1, static_cast<char>(disk));
+  for (NodeId peer : roster_.LinkedMembers()) context_.Send(peer, ControlKind::kHeartbeat, body);
+}
+
+void ClusterControl::OnHeartbeat(NodeId from, std::string_view body) {
+  departure_.OnHeartbeat(from);
+  const auto disk = body.empty() ? DiskState::kOk : static_cast<DiskState>(body.front());
+  if (disk > DiskState::kFailed || !roster_.IsMember(from) || !roster_.SetDisk(from, disk)) return;
+  context_.hooks.log("the disk of node " + from.ToHex() + " is now " + std::string(NameOf(disk)));
+  PublishIfChanged();
+}
+
+void ClusterControl::SetDiskState(DiskState state) {
+  if (!roster_.SetDisk(self(), state)) return;
+  SendHeartbeats(context_.NowUs());
+  PublishIfChanged();
 }
 
 void ClusterControl::AskAgain() {
@@ -116,14 +132,18 @@ void ClusterControl::OnHeard(NodeId peer) {
 
 void ClusterControl::OnMessage(NodeId from, std::string_view bytes) {
   if (bytes.empty() || context_.state.reset == ResetPhase::kEnded) return;
-  Dispatch(from, static_cast<ControlKind>(bytes.front()), bytes.substr(1));
+  const auto kind = static_cast<ControlKind>(bytes.front());
+  // A node that can store nothing admits nobody, and vouches for nothing.
+  const bool has_failed = roster_.DiskOf(self()) == DiskState::kFailed;
+  if (has_failed && kind != ControlKind::kHeartbeat && kind != ControlKind::kGossip) return;
+  Dispatch(from, kind, bytes.substr(1));
   admission_.TryFounding();
 }
 
 void ClusterControl::Dispatch(NodeId from, ControlKind kind, std::string_view body) {
   switch (kind) {
     case ControlKind::kHeartbeat:
-      return departure_.OnHeartbeat(from);
+      return OnHeartbeat(from, body);
     case ControlKind::kGossip:
       return OnGossip(from, body);
     case ControlKind::kIntroduction:
@@ -265,11 +285,12 @@ void ClusterControl::Publish(bool always) {
   next->replication_factor = context_.options.replication_factor;
   next->read_quorum = context_.options.read_quorum;
   next->write_quorum = context_.options.write_quorum;
+  next->is_out_of_room = next->FindLackOfRoom();
   const bool down_list_changed = UpdateDownList(*next);
   next->found_down = roster_.gossip().FoundDown();
   if (always || next->alive != view_->alive || next->found_down != view_->found_down ||
       next->serving != view_->serving || next->is_compared != view_->is_compared ||
-      next->foreign_nodes != view_->foreign_nodes) {
+      next->foreign_nodes != view_->foreign_nodes || next->disks != view_->disks) {
     view_ = std::move(next);
     context_.hooks.on_view(view_);
   }

@@ -24,6 +24,20 @@ const char* ClusterView::WhyNothingIsServed() const {
   return why_not_founded.empty() ? kAwaitsMeetingText : why_not_founded.c_str();
 }
 
+bool ClusterView::FindLackOfRoom() const {
+  if (WhyNothingIsServed() != nullptr) return false;  // clients get that reason instead
+  size_t with_room = 0;
+  bool is_any_crowded = false;
+  for (const membership::Member& member : members) {
+    if (!IsAlive(member.id) || member.state != membership::MemberState::kUp || member.weight == 0) continue;
+    const DiskState disk = HasRoom(member.id) ? DiskState::kOk : disks.at(member.id);
+    if (disk == DiskState::kFull) return true;
+    with_room += disk == DiskState::kOk ? 1 : 0;
+    is_any_crowded = is_any_crowded || disk == DiskState::kCrowded;
+  }
+  return is_any_crowded && with_room < W();
+}
+
 size_t ClusterView::OthersFindDown(NodeId node) const {
   const auto it = found_down.find(node);
   return it == found_down.end() ? 0 : it->second.size() - it->second.count(self);

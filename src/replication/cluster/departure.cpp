@@ -109,7 +109,7 @@ Status Departure::Remove(NodeId node) {
   if (node == roster_.self()) return Status::Invalid("I tried hard but I can't forget myself...");
   // Tools send CLUSTER FORGET to every member in turn, and gossip may be faster.
   if (member->state == MemberState::kRemoved) return Status::Ok();
-  if (!roster_.detector().IsAlive(node)) {
+  if (!roster_.IsAlive(node)) {
     roster_.Merge(membership::RemovalOf(*member));
     context_.hooks.log("node " + node.ToHex() + " was removed by an operator");
     roster_.ApplyAndSpread();

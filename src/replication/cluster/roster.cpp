@@ -179,14 +179,29 @@ void Roster::Describe(ClusterView* view) const {
   for (const auto& [id, member] : members().entries()) {
     if (member.state == MemberState::kRemoved) {
       view->removed.insert(id);
-    } else if (detector_.IsAlive(id)) {
+    } else if (IsAlive(id)) {
       view->alive.insert(id);
     }
   }
+  view->disks = disks_;
   view->ring = ring_;
   view->founders = founders_;
   view->is_removed = is_removed();
   view->feature_level = feature_level_;
+}
+
+// ---- disks ----
+
+DiskState Roster::DiskOf(NodeId node) const {
+  const auto found = disks_.find(node);
+  return found == disks_.end() ? DiskState::kOk : found->second;
+}
+
+bool Roster::SetDisk(NodeId node, DiskState state) {
+  if (DiskOf(node) == state) return false;
+  disks_.erase(node);
+  if (state != DiskState::kOk) disks_[node] = state;
+  return true;
 }
 
 // ---- links ----
@@ -201,6 +216,7 @@ std::vector<NodeId> Roster::LinkedMembers() const {
 
 void Roster::RemoveLink(NodeId peer) {
   linked_.erase(peer);
+  disks_.erase(peer);
   detector_.OnDisconnected(peer);
   gossip_.ForgetOpinionOf(peer);
 }

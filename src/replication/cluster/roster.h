@@ -85,6 +85,12 @@ class Roster {
   void AddLink(NodeId peer) { linked_.insert(peer); }
   void RemoveLink(NodeId peer);
 
+  /// Whether we hear from the peer, and its disk has not failed.
+  bool IsAlive(NodeId peer) const { return detector_.IsAlive(peer) && DiskOf(peer) != DiskState::kFailed; }
+  DiskState DiskOf(NodeId node) const;
+  /// Notes the state of our own disk, or what a linked peer says of its disk. Returns whether it has changed.
+  bool SetDisk(NodeId node, DiskState state);
+
   membership::FailureDetector& detector() { return detector_; }
   membership::Gossip& gossip() { return gossip_; }
   void SendGossip(const std::vector<membership::Gossip::Message>& messages) const;
@@ -102,6 +108,7 @@ class Roster {
   membership::FailureDetector detector_;
   membership::Gossip gossip_;
   std::set<NodeId> linked_;
+  std::map<NodeId, DiskState> disks_;  ///< those that are not kOk
 
   // As of the last Apply.
   std::set<NodeId> peers_;

@@ -62,6 +62,8 @@ struct ShardContext : ShardEnvironment {
   bool InReach(NodeId node) const {
     return node == self.node || (linked.contains(node) && view->IsAlive(node));
   }
+  /// Whether this node's disk can take data that another node could take as well: hints and new slots.
+  bool HasRoom() const { return view->HasRoom(self.node); }
   /// The extra time that a message of this size may take, compared with a small one.
   static uint64_t TransportUs(size_t bytes) { return bytes / kBytesPerUsMin; }
   /// Must be the same on all nodes, because both ends of a link calculate with it.

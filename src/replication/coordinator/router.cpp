@@ -87,6 +87,29 @@ void Router::Fail(const std::string& why) {
   DeliverEnded();
 }
 
+void Router::SetLinksAfterFailure(std::set<NodeId> peers) {
+  links_after_failure_ = std::move(peers);
+  OnReachChanged();
+}
+
+bool Router::Reaches(NodeId peer) const {
+  if (!disk_error_) return context_.InReach(peer);
+  return links_after_failure_.contains(peer) && context_.view->IsAlive(peer);
+}
+
+// Our placements may be out of date, but the receiver then relays the request. A client that caches the reply
+// is refused, because nobody sends invalidations to a node that counts as down.
+void Router::DispatchAfterFailure(Sent&& sent) {
+  const Request& request = sent.request;
+  const auto homes = context_.Homes(request.slot);
+  const auto home = std::ranges::find_if(homes, [this](NodeId node) { return Reaches(node); });
+  if (home == homes.end() || request.traits.writes || request.tracker.client != 0 ||
+      context_.view->WhyNothingIsServed() != nullptr) {
+    return End(std::move(sent), {Outcome::kDiskError, *disk_error_});
+  }
+  Forward(*home, std::move(sent));
+}
+
 // Whether the request lacks a quorum or a home only because this node has just started or joined.
 bool Router::LacksLinks(const Request& request) const {
   if (!just_started_ || context_.clock->MonotonicUs() >= started_until_us_) return false;
@@ -121,7 +144,7 @@ void Router::DispatchStarting() {
 }
 
 void Router::Dispatch(Sent&& sent) {
-  if (disk_error_) return End(std::move(sent), {Outcome::kDiskError, *disk_error_});
+  if (disk_error_) return DispatchAfterFailure(std::move(sent));
   // A leaving node refuses new commands earlier, so a local request belongs to a command in progress.
   const bool has_begun =
       sent.request.sent_ms == 0 && !context_.view->is_removed && context_.view->redirects == Redirects::kAll;
@@ -182,7 +205,7 @@ void Router::Forward(NodeId peer, Sent&& sent) {
 // request's event right away, as during a merge.
 uint64_t Router::CountFor(NodeId peer, const Sent& sent) const {
   const SlotId slot = sent.request.slot;
-  if (sent.handed_over || !context_.Owns(slot) || !context_.InService(slot)) return 0;
+  if (sent.handed_over || disk_error_ || !context_.Owns(slot) || !context_.InService(slot)) return 0;
   return coordinator_.TakesEvents(slot) ? context_.remote_changes->CountOf(peer) : 0;
 }
 
@@ -314,8 +337,7 @@ void Router::OnReachChanged() {
   }
   SendAnswers();
   DispatchStarting();
-  for (Sent& sent : TakeSentIf([this](const Sent& s) { return !context_.InReach(s.peer); }))
-    Lost(std::move(sent));
+  for (Sent& sent : TakeSentIf([this](const Sent& s) { return !Reaches(s.peer); })) Lost(std::move(sent));
   DispatchWaiting(context_.clock->MonotonicUs());
 }
 

@@ -66,6 +66,8 @@ class Router final : public RequestRouter {
   bool has_ended() const { return !ended_.empty(); }
   /// A commit has failed. Ends all waiting requests and refuses new ones.
   void Fail(const std::string& why);
+  /// After Fail: the peers to which requests that write nothing are still forwarded.
+  void SetLinksAfterFailure(std::set<NodeId> peers);
 
   /// Requests wait until this time at most for placements to be compared with another member.
   uint64_t compare_until_us() const { return compare_until_us_; }
@@ -94,6 +96,8 @@ class Router final : public RequestRouter {
   };
 
   void Dispatch(Sent&& sent);
+  void DispatchAfterFailure(Sent&& sent);
+  bool Reaches(NodeId peer) const;
   void Forward(NodeId peer, Sent&& sent);
   uint64_t CountFor(NodeId peer, const Sent& sent) const;
   void HandOver(NodeId peer, Request request, uint64_t deadline_us, Callback done);
@@ -128,6 +132,7 @@ class Router final : public RequestRouter {
   std::set<SlotId> held_slots_;  ///< slots with a request in waiting_ that may not be retried yet
   std::vector<std::pair<Callback, Response>> ended_;  ///< in this turn
   std::optional<std::string> disk_error_;
+  std::set<NodeId> links_after_failure_;
   std::vector<Sent> starting_;  ///< requests that wait for links, in order of arrival
   std::vector<Unsent> unsent_;
   HeldReplies held_replies_;

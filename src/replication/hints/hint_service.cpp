@@ -71,6 +71,7 @@ Status HintService::Keep(NodeId home, const EventPtr& event) {
 }
 
 Status HintService::Add(NodeId home, const EventPtr& event) {
+  if (!context_.HasRoom()) return Status::Full("the disk is short of room");
   runs_.WillAdd(home, event->slot, event->dot);
   return Added(home, *event, store_.Add(home, event->slot, event->dot, event->bytes));
 }

@@ -148,8 +148,9 @@ void Shard::Tick() {
   bus_.Tick();
   invalidator().Tick();
   transactions_.Tick();  // also after a failure, so that their clients get an answer
-  if (failed_) return;
   const uint64_t now_us = context_.clock->MonotonicUs();
+  if (links_for_reads_) router_.OnTick(now_us);
+  if (failed_) return;
   PaceTransfers(now_us);
   coordinator_.OnTick(now_us);
   if (now_us >= router_.compare_until_us()) ownership_sync_.StopComparing();
@@ -212,11 +213,15 @@ void Shard::SetLiveOptions(const ShardOptions& options) {
 }
 
 void Shard::OnPeerUp(NodeId peer, uint64_t incarnation) {
-  context_.linked.insert(peer);
-  feed_.OnReachChanged();
   // A new incarnation may run on another machine, whose monotonic clock is different.
   PeerDelay& known = delays_[peer];
   if (known.incarnation != incarnation) known = {incarnation, {}};
+  if (links_for_reads_) {
+    links_for_reads_->insert(peer);
+    return router_.SetLinksAfterFailure(*links_for_reads_);
+  }
+  context_.linked.insert(peer);
+  feed_.OnReachChanged();
   pruner_.OnPeerUp(peer, incarnation);
   coordinator_.OnReachChanged();
   catch_up_.OnPeerUp(peer);
@@ -227,6 +232,12 @@ void Shard::OnPeerUp(NodeId peer, uint64_t incarnation) {
 }
 
 void Shard::OnPeerDown(NodeId peer) {
+  if (!links_for_reads_) return ForgetPeer(peer);
+  links_for_reads_->erase(peer);
+  router_.SetLinksAfterFailure(*links_for_reads_);
+}
+
+void Shard::ForgetPeer(NodeId peer) {
   context_.linked.erase(peer);
   feed_.OnReachChanged();
   counting_.erase(peer);

@@ -16,7 +16,7 @@ constexpr size_t kLongFrameBytes = size_t{4} << 20;
 }  // namespace
 
 void Shard::OnFrame(NodeId peer, std::string_view frame) {
-  if (failed_) return;
+  if (failed_ && !links_for_reads_) return;
   context_.work.Add(frame.size());
   FrameReader reader(frame);
   if (Status s = hybrid_.Observe(reader.time(), context_.clock->WallMs()); !s.ok()) {
@@ -118,6 +118,7 @@ void Shard::DeliverParts(NodeId from, const M& message) {
 
 // Handlers move what they need out of the message. The rest stays there until the next message replaces it.
 void Shard::Deliver(NodeId from, Message* message) {
+  if (!Accepts(*message)) return;
   if (const auto* carrier = std::get_if<BusMessage>(message)) return bus_.OnPacket(from, carrier->packet);
   if (context_.options.loop_count > 1) {
     if (const auto* summary = std::get_if<SummaryMessage>(message)) return DeliverParts(from, *summary);
@@ -135,7 +136,13 @@ void Shard::Deliver(NodeId from, Message* message) {
 }
 
 void Shard::OnMessage(NodeId from, Message message) {
-  if (!failed_) Handle(from, message);
+  if (Accepts(message)) Handle(from, message);
+}
+
+bool Shard::Accepts(const Message& message) const {
+  if (!failed_) return true;
+  return links_for_reads_ && (std::holds_alternative<ForwardReplyMessage>(message) ||
+                              std::holds_alternative<GossipMessage>(message));
 }
 
 void Shard::Handle(NodeId from, Message& message) {

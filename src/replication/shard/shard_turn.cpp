@@ -15,7 +15,11 @@ constexpr uint64_t kSyncIntervalUs = 1'000'000;
 
 void Shard::EndTurn() {
   router_.DeliverEnded();
-  if (failed_) return bus_.Flush();
+  if (failed_) {
+    bus_.Flush();
+    if (links_for_reads_) FlushNow();
+    return outbox_.DropDurable();
+  }
   coordinator_.BeforeCommit();
   transfer_target_.BeforeCommit();
   transfer_source_.BeforeCommit();
@@ -81,6 +85,14 @@ void Shard::Fail(const std::string& what, const Status& status) {
   if (context_.log) context_.log(what + " failed, this shard stops acknowledging: " + status.message());
   coordinator_.CommitFailed(status.message());
   router_.Fail(status.message());
+}
+
+void Shard::ForwardReadsOnly(const std::string& disk_error) {
+  if (links_for_reads_) return;
+  if (!failed_) Fail("another loop's commit", Status::IoError(disk_error));
+  links_for_reads_ = context_.linked;
+  for (const NodeId peer : *links_for_reads_) ForgetPeer(peer);
+  router_.SetLinksAfterFailure(*links_for_reads_);
 }
 
 void Shard::SyncIfDue(uint64_t now_us) {

@@ -83,6 +83,7 @@ void TransferTarget::Begin(SlotId slot, const PlannedTransfer& handover, bool is
 }
 
 void TransferTarget::BeginMore() {
+  if (!context_.HasRoom()) return;
   for (auto it = todo_.begin(); it != todo_.end() && transfers_.size() < kUnderWayMax;) {
     const SlotId slot = *it;
     const auto handovers = PlanTransfers(context_.placements, slot, context_.view->ring->Homes(slot));

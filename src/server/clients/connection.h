@@ -134,6 +134,7 @@ class ClientConnection final : public runtime::TcpHandler {
   bool Queues(const CommandEntry& entry) const { return session_.multi.is_open && entry.is_queued; }
   bool RunsAlone(const CommandEntry& entry, commands::Args args) const;
   bool MustWait(const CommandEntry& entry, commands::Args args);
+  bool NeedsRoom(const CommandEntry& entry, commands::Args args);
   bool MayWrite(const CommandEntry& entry, commands::Args args);
   void Enqueue(const CommandEntry& entry, commands::Args args, size_t request_bytes);
   bool TakeSilence() { return std::exchange(session_.skip_next, false) || session_.replies_off; }

@@ -181,6 +181,22 @@ bool ClientConnection::MayWrite(const CommandEntry& entry, commands::Args args) 
   return false;
 }
 
+/// Whether the command is refused as a whole while the disks are full. A script without flags is not: its
+/// commands are checked one by one.
+bool ClientConnection::NeedsRoom(const CommandEntry& entry, commands::Args args) {
+  if (entry.script != ScriptKind::kNone) {
+    ScriptResolver resolver(&worker_.scripts(), /*refuses_writes=*/false, /*is_out_of_room=*/true);
+    const auto statement = resolver.Resolve(entry, args, session_.options());
+    return !statement.ok() && statement.status().message() == commands::kOutOfRoom;
+  }
+  if (entry.full_name != "exec") return (entry.spec->flags & commands::kDenyOom) != 0;
+  CommandQueue& queue = session_.multi.queue;
+  for (size_t i = 0; i < queue.size(); ++i) {
+    if (NeedsRoom(queue.entry(i), queue.Arguments(i))) return true;
+  }
+  return false;
+}
+
 bool ClientConnection::FitsTransaction(size_t request_bytes) const {
   return session_.multi.memory_bytes() + request_bytes <= worker_.config().client_query_buffer_limit;
 }
@@ -220,6 +236,7 @@ void ClientConnection::ResumePostponed() {
 void ClientConnection::Run(const CommandEntry& entry, commands::Args args, size_t request_bytes,
                            uint64_t started_us) {
   last_command_ = &entry;
+  if (worker_.node().IsOutOfRoom() && NeedsRoom(entry, args)) return Reject(&entry, commands::kOutOfRoom);
   if ((entry.spec->flags & commands::kWrite) != 0 && worker_.following().RefusesWrites())
     return Reject(&entry, kReadOnlyReplica);
   if (Queues(entry)) return Enqueue(entry, args, request_bytes);

@@ -48,7 +48,8 @@ std::vector<commands::Statement> ExecOperation::MakeStatements() {
   std::vector<commands::Statement> statements;
   statements.reserve(queue_.size());
   commands::SessionOptions options = client_.session().options();
-  ScriptResolver scripts(&client_.worker().scripts(), client_.worker().following().RefusesWrites());
+  ScriptResolver scripts(&client_.worker().scripts(), client_.worker().following().RefusesWrites(),
+                         client_.worker().node().IsOutOfRoom());
   for (size_t i = 0; i < queue_.size(); ++i) {
     const CommandEntry& entry = queue_.entry(i);
     const commands::Args args = queue_.Arguments(i);

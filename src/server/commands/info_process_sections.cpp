@@ -156,6 +156,12 @@ std::string InfoPersistence(const InfoData& data) {
       "writes_stopped:{}\r\nwrites_stopped_reason:{}\r\n",
       data.facts.writes_stopped ? "err" : "ok", wal == data.files.store.end() ? 0 : wal->second,
       data.facts.writes_stopped ? 1 : 0, data.facts.writes_stopped_reason);
+  const DiskFacts disk = data.worker.node().Disk();
+  text += fmt::format(
+      "disk_state:{}\r\ndisk_total_bytes:{}\r\ndisk_free_bytes:{}\r\ndisk_reserve_bytes:{}\r\n"
+      "disk_refuses_growth:{:d}\r\n",
+      NameOf(disk.state), disk.total_bytes, disk.free_bytes, disk.reserve_bytes,
+      data.worker.node().IsOutOfRoom());
   return text;
 }
 

@@ -12,7 +12,8 @@ namespace {
 /// EVAL, EVALSHA, FCALL and their read-only forms.
 void CallScript(ServerCall& call) {
   Session& session = call.session();
-  auto statement = ScriptResolver(&call.worker.scripts(), call.worker.following().RefusesWrites())
+  auto statement = ScriptResolver(&call.worker.scripts(), call.worker.following().RefusesWrites(),
+                                  call.worker.node().IsOutOfRoom())
                        .Resolve(call.entry, call.args, session.options());
   if (!statement.ok()) return call.reply.Error(statement.status().message());
   commands::Batch batch;

@@ -152,6 +152,7 @@ struct Config {
   AppendFsync appendfsync = AppendFsync::kEverySecond;
   uint64_t backlog_bytes = uint64_t{64} << 20;
   uint64_t hint_store_bytes = uint64_t{1} << 30;
+  std::optional<uint64_t> disk_reserve_bytes;  ///< none: `auto`, which is storage::WorkingRoom
   uint64_t block_cache_bytes = uint64_t{256} << 20;
   uint64_t write_buffer_bytes = uint64_t{128} << 20;
   uint64_t row_cache_bytes = uint64_t{64} << 20;

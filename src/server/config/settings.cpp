@@ -123,6 +123,22 @@ Setting MaxmemoryClients() {
   return setting;
 }
 
+Setting DiskReserve() {
+  Setting setting{"disk-reserve", {}, 0, {}, {}};
+  setting.parse = [](std::span<const std::string> words, Config* config) -> std::string {
+    uint64_t bytes = 0;
+    const bool is_auto = LowerCase(words[0]) == "auto";
+    if (!is_auto && (!ParseMemory(words[0], &bytes) || bytes > INT64_MAX))
+      return "argument must be a memory value or 'auto'";
+    config->disk_reserve_bytes = is_auto ? std::nullopt : std::optional(bytes);
+    return {};
+  };
+  setting.format = [](const Config& config) {
+    return config.disk_reserve_bytes ? std::to_string(*config.disk_reserve_bytes) : "auto";
+  };
+  return setting;
+}
+
 Setting Percentiles() {
   Setting setting{"latency-tracking-info-percentiles", {}, Setting::kManyWords, {}, {}};
   setting.parse = [](std::span<const std::string> words, Config* config) -> std::string {
@@ -351,6 +367,7 @@ std::vector<Setting> StorageSettings() {
                           {"no", AppendFsync::kNo}}),
       Memory("backlog-size", &Config::backlog_bytes, uint64_t{1} << 20, kImmutable),
       Memory("hint-store-size", &Config::hint_store_bytes, uint64_t{1} << 20, kImmutable),
+      DiskReserve(),
       Memory("block-cache-size", &Config::block_cache_bytes, 0, kImmutable),
       Memory("write-buffer-size", &Config::write_buffer_bytes, uint64_t{1} << 20, kImmutable),
       Memory("row-cache-size", &Config::row_cache_bytes, 0, kImmutable),

@@ -23,6 +23,7 @@ class Access final : public NodeAccess {
   }
 
   replication::ClusterViewPtr View() const override { return loop_.shard().view(); }
+  bool IsOutOfRoom() const override { return loop_.shard().view()->is_out_of_room; }
   uint64_t Incarnation() const override { return loop_.shared().self.incarnation; }
 
   std::span<const NodeId> HomesOf(SlotId slot) const override { return loop_.shard().context().Homes(slot); }
@@ -95,7 +96,12 @@ class Access final : public NodeAccess {
     types::VisitCounts(snapshot->Scan(storage::Table::kCounts, "").get(), visit);
   }
 
+  DiskFacts Disk() const override { return loop_.shared().disk->facts(); }
+
   void Checkpoint(std::function<void(Status)> done) override {
+    // Its links would keep the space of all that is deleted afterwards.
+    if (Disk().state != replication::DiskState::kOk)
+      return done(Status::Full("the disk has no room for a checkpoint"));
     // A checkpoint waits for the disk, so it runs on its own thread.
     storage::RocksDatabase* database = loop_.shared().database;
     const std::string path =

@@ -27,6 +27,7 @@ namespace orrery::server {
 namespace {
 
 constexpr uint64_t kHeartbeatUs = 100'000;
+constexpr uint64_t kDiskRetryUs = 1'000'000;
 
 std::string MachineName() {
   char name[HOST_NAME_MAX + 1] = {};
@@ -73,6 +74,7 @@ struct Node::Impl {
   ConfigStore* config = nullptr;
   Log* log = nullptr;
   std::unique_ptr<storage::RocksDatabase> database;
+  std::optional<DiskWatch> disk;
   NodeShared shared;
   std::unique_ptr<replication::ClusterControl> control;
   std::unique_ptr<runtime::PeerListener> listener;
@@ -96,6 +98,10 @@ struct Node::Impl {
   Result<replication::NodeState> TakeIncarnation();
   void MakeControl(replication::NodeState state);
   void MakeReset();
+  void MakeDiskWatch();
+  void WatchDisk();
+  void OnDiskFailed(const std::string& why);
+  void AwaitDisk();
   Status OpenLoops();
   Status OpenPorts();
   void Heartbeat();
@@ -132,6 +138,7 @@ Status Node::Impl::OpenStore() {
   options.on_damage = [this](const std::string& file, const std::string& why) {
     first().loop().Post([this, file, why] { OnDamagedFile(file, why); });
   };
+  MakeRoomToStart(settings->dir);
   auto opened = storage::RocksDatabase::Open(options);
   if (!opened.ok()) return opened.status();
   database = std::move(*opened);
@@ -176,6 +183,7 @@ Status Node::Impl::Open() {
   MakeControl(std::move(*state));
   MakeReset();
   control->Start();
+  MakeDiskWatch();
   if (Status s = first().store().Commit(storage::Durability::kDisk); !s.ok()) return s;
   if (Status s = OpenLoops(); !s.ok()) return s;
   database->SetScrub({config->Get()->scrub_interval_s, config->Get()->scrub_bytes_per_s});
@@ -234,6 +242,39 @@ void Node::Impl::MakeReset() {
   reset = std::make_unique<NodeReset>(&shared, config->Get()->dir, config->Get()->slot_transfer,
                                       std::move(hooks));
   shared.reset = [this](NodeReset::Done done) { reset->Ask(std::move(done)); };
+}
+
+void Node::Impl::MakeDiskWatch() {
+  DiskWatch::Hooks hooks = DiskHooksFor(config->Get()->dir);
+  hooks.own_bytes = [this] { return database->TableBytes(); };
+  hooks.log = [this](const std::string& line) { log->Warning("{}", line); };
+  shared.disk = &disk.emplace(std::move(hooks));
+  shared.on_disk_failed = [this](const std::string& why) {
+    first().loop().Post([this, why] { OnDiskFailed(why); });
+  };
+  WatchDisk();  // now, so that the first view shows a full disk
+}
+
+void Node::Impl::WatchDisk() {
+  first().loop().After(disk->Look(*config->Get()), [this] { WatchDisk(); });
+  database->SetShortOfRoom(disk->state() != replication::DiskState::kOk);
+  control->SetDiskState(disk->state());
+}
+
+// All loops share the database, so all have failed. Their next commit would only show it.
+void Node::Impl::OnDiskFailed(const std::string& why) {
+  if (disk->state() == replication::DiskState::kFailed) return;
+  disk->OnFailed(first().loop().MonotonicUs());
+  control->SetDiskState(disk->state());
+  shared.OnEachLoop([why](NodeLoop& each) { each.OnDiskFailed(why); });
+  AwaitDisk();
+}
+
+void Node::Impl::AwaitDisk() {
+  first().loop().After(kDiskRetryUs, [this] {
+    if (!disk->MayStartAgain(*control->view(), first().loop().MonotonicUs())) return AwaitDisk();
+    StartNewIncarnation("the disk accepts writes again");
+  });
 }
 
 void Node::Impl::PublishView(const replication::ClusterViewPtr& view) {

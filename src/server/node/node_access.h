@@ -70,6 +70,14 @@ struct LoopFacts {
   void Add(const LoopFacts& other);
 };
 
+/// The disk that holds the node's rows, as it was last measured.
+struct DiskFacts {
+  replication::DiskState state = replication::DiskState::kOk;
+  uint64_t total_bytes = 0;
+  uint64_t free_bytes = 0;
+  uint64_t reserve_bytes = 0;
+};
+
 /// Counters for INFO's `stats` section, since the start or the last ResetCounts().
 struct ActivityFacts {
   commands::KeyspaceCounts keyspace;  ///< of commands that ran here, at their slot's coordinator
@@ -91,6 +99,8 @@ class NodeAccess {
 
   // The cluster.
   virtual replication::ClusterViewPtr View() const = 0;
+  /// View()->is_out_of_room, but cheap enough for every write.
+  virtual bool IsOutOfRoom() const = 0;
   virtual uint64_t Incarnation() const = 0;
   /// The slot's current homes, in the order in which they coordinate. Valid until the end of the turn.
   virtual std::span<const NodeId> HomesOf(SlotId slot) const = 0;
@@ -151,6 +161,8 @@ class NodeAccess {
                              std::function<void(uint64_t)> done) = 0;
 
   // The node's store; the same through every loop.
+  /// Cheap. Any thread.
+  virtual DiskFacts Disk() const = 0;
   /// Reads files. Any thread.
   virtual std::map<std::string, uint64_t> StoreProperties() const = 0;
   /// Those of the properties that are at hand without waiting. Any thread.

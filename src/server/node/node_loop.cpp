@@ -1,9 +1,6 @@
 #include "server/node/node_loop.h"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <cstdio>
 #include <utility>
 
 #include "server/node/access.h"
@@ -17,7 +14,6 @@ using replication::Response;
 
 namespace {
 
-constexpr uint64_t kDiskRetryUs = 1'000'000;
 constexpr uint64_t kHoldingsUs = 500'000;
 constexpr uint64_t kMeasureUs = 1'000'000;
 constexpr uint64_t kLookAtLoopsUs = 100'000;
@@ -26,7 +22,6 @@ constexpr uint64_t kAfterLargeUs = 10'000'000;
 // At least as frequent as heartbeats. Pending output also makes progress each time.
 constexpr uint64_t kSignEveryUs = 20'000;
 constexpr uint64_t kStepUsMax = 5'000'000;
-constexpr size_t kProbeBytes = size_t{1} << 20;
 // The largest size that a frame header can express. The sender limits the contents (ShardOptions). This does
 // not depend on settings, because every node must accept whatever another node has accepted.
 constexpr size_t kFrameBytesMax = UINT32_MAX;
@@ -69,18 +64,10 @@ replication::ShardOptions ShardOptionsOf(const Config& config, size_t index, siz
   return options;
 }
 
-// Writes and syncs a small file, to detect a full or failing disk.
-bool DiskTakesWrites(const std::string& dir) {
-  const std::string path = dir + "/disk-probe";
-  std::FILE* file = std::fopen(path.c_str(), "w");
-  if (file == nullptr) return false;
-  const std::string block(kProbeBytes, 'x');
-  bool written = std::fwrite(block.data(), 1, block.size(), file) == block.size();
-  written = std::fflush(file) == 0 && written;
-  written = ::fsync(::fileno(file)) == 0 && written;
-  std::fclose(file);
-  std::remove(path.c_str());
-  return written;
+bool MayWrite(const commands::Batch& batch) {
+  return std::ranges::any_of(batch.statements, [](const commands::Statement& statement) {
+    return statement.script ? !statement.script->read_only : (statement.spec->flags & commands::kWrite) != 0;
+  });
 }
 
 }  // namespace
@@ -217,6 +204,7 @@ void NodeLoop::OnConfig(const Config& config) {
 void NodeLoop::SetView(const replication::ClusterViewPtr& view) {
   shard_->SetView(view);
   board_.Publish();
+  if (shard_->failed()) ApplyCuts();
   if (view->redirects == replication::Redirects::kAll)
     waiting_calls_.SendAway(*access_, *shared_.config->Get());
 }
@@ -306,12 +294,12 @@ void NodeLoop::PostMessage(size_t to, NodeId from, replication::Message message)
 // ---- clients ----
 
 template <typename Redirection>
-bool NodeLoop::Refuse(const Redirection& redirection, Done* done) {
+bool NodeLoop::Refuse(bool may_write, const Redirection& redirection, Done* done) {
   const auto answer = [&](std::string error) {
     loop().Post([deliver = std::move(*done), reply = std::move(error)] { deliver(reply); });
     return true;
   };
-  if (shard_->failed() || other_hangs_) {
+  if ((shard_->failed() && may_write) || other_hangs_) {
     const std::string why = shard_->failed() ? shard_->disk_error() : "the disk hangs";
     return answer(replication::ErrorText({replication::Outcome::kDiskError, why}));
   }
@@ -323,7 +311,8 @@ bool NodeLoop::Refuse(const Redirection& redirection, Done* done) {
 }
 
 void NodeLoop::RunBatch(commands::Batch batch, const Caller& caller, Done done) {
-  if (Refuse([&] { return ErrorInstead(*access_, *shared_.config->Get(), batch, caller); }, &done)) return;
+  const auto redirection = [&] { return ErrorInstead(*access_, *shared_.config->Get(), batch, caller); };
+  if (Refuse(MayWrite(batch), redirection, &done)) return;
   batches_->Run(caller, std::move(batch), std::move(done));
 }
 
@@ -333,13 +322,15 @@ void NodeLoop::Watch(std::string_view key, const Caller& caller, Done done) {
     batch.watched.push_back({caller.db, std::string(key), ""});
     return ErrorInstead(*access_, *shared_.config->Get(), batch, caller);
   };
-  if (!Refuse(redirection, &done)) batches_->Watch(caller, key, std::move(done));
+  if (!Refuse(/*may_write=*/false, redirection, &done)) batches_->Watch(caller, key, std::move(done));
 }
 
 void NodeLoop::Run(const commands::CommandSpec& command, std::span<const std::string_view> args,
                    const Caller& caller, Done done) {
-  if (Refuse([&] { return ErrorInstead(*access_, *shared_.config->Get(), command, args, caller); }, &done))
-    return;
+  const auto redirection = [&] {
+    return ErrorInstead(*access_, *shared_.config->Get(), command, args, caller);
+  };
+  if (Refuse((command.flags & commands::kWrite) != 0, redirection, &done)) return;
   if (caller.blocked) {
     waiting_calls_.Add(command, args, caller);
     return dispatcher_->Block(command, caller, args, caller.blocked, std::move(done));
@@ -347,9 +338,25 @@ void NodeLoop::Run(const commands::CommandSpec& command, std::span<const std::st
   dispatcher_->Dispatch(command, caller, args, std::move(done));
 }
 
+// The source's commands cannot be refused one by one, so they all wait.
+void NodeLoop::Replay(commands::ReplayJobPtr job, const commands::ReplayOptions& options,
+                      commands::ReplayDone done) {
+  if (job->kind == commands::ReplayJob::Kind::kApply && shard_->view()->is_out_of_room) {
+    return loop().Post([done = std::move(done)] {
+      done({commands::ReplayResult::Verdict::kRetry, "a disk is full"});
+    });
+  }
+  commands::Replay(&dispatcher_->environment(), options, std::move(job), std::move(done));
+}
+
 // The survey finishes after a turn's commit, so the command must continue in the next turn.
 void NodeLoop::SurveyKeys(const commands::SurveyQuery& query,
                           std::function<void(const commands::KeySurvey&)> done) {
+  if (shard_->failed()) {
+    commands::KeySurvey unknown;
+    unknown.may_have_keys = ~query.skipped;
+    return loop().Post([unknown, done = std::move(done)] { done(unknown); });
+  }
   shard_->survey().Ask(query, [this, done = std::move(done)](const commands::KeySurvey& survey) {
     loop().Post([survey, done] { done(survey); });
   });
@@ -362,10 +369,16 @@ void NodeLoop::EndTurn() {
   if (shard_->stats().events_made + shard_->stats().events_applied > 0) {
     shared_.has_data.store(true, std::memory_order_relaxed);
   }
-  if (shard_->failed() && !std::exchange(watching_disk_, true)) {
-    ApplyCuts();
-    WatchDisk();
+  if (shard_->failed() && !std::exchange(failure_is_told_, true)) {
+    OnDiskFailed(shard_->disk_error());
+    shared_.on_disk_failed(shard_->disk_error());
   }
+}
+
+void NodeLoop::OnDiskFailed(const std::string& why) {
+  failure_is_told_ = true;
+  shard_->ForwardReadsOnly(why);
+  ApplyCuts();
 }
 
 void NodeLoop::CutLinks(std::set<NodeId> peers) {
@@ -374,10 +387,11 @@ void NodeLoop::CutLinks(std::set<NodeId> peers) {
 }
 
 // Peers must not wait for a node that cannot write. Dropping the links makes them switch to the next home
-// immediately.
+// immediately. After a failed commit, a heartbeat does the same and keeps the links for reads, if all members
+// understand it.
 void NodeLoop::ApplyCuts() {
   std::set<NodeId> cut = blocked_by_operator_;
-  if (shard_->failed() || other_hangs_) {
+  if (other_hangs_ || (shard_->failed() && !shard_->view()->Supports(kDiskStateLevel))) {
     for (const auto& member : shard_->view()->members) cut.insert(member.id);
   }
   transport_->SetBlocked(cut);
@@ -442,16 +456,6 @@ void NodeLoop::CountTransfers() {
                            shared_.giving.Update(loop().MonotonicUs(), giving)}) {
     if (line) shared_.log->Notice("transfer: {}", *line);
   }
-}
-
-void NodeLoop::WatchDisk() {
-  loop().After(kDiskRetryUs, [this] {
-    if (DiskTakesWrites(shared_.config->Get()->dir)) {
-      shared_.new_incarnation("the disk accepts writes again");
-    } else {
-      WatchDisk();
-    }
-  });
 }
 
 }  // namespace orrery::server

@@ -24,6 +24,7 @@
 #include "server/clients/redirection.h"
 #include "server/commands/cluster_map.h"
 #include "server/config/config.h"
+#include "server/node/disk_watch.h"
 #include "server/node/facts.h"
 #include "server/node/later_version.h"
 #include "server/node/loop_watch.h"
@@ -45,6 +46,8 @@ struct NodeShared {
   std::vector<std::unique_ptr<NodeLoop>> loops;
   /// Lives on the first loop.
   replication::ClusterControl* control = nullptr;
+  /// Lives on the first loop.
+  DiskWatch* disk = nullptr;
   /// Totals over all loops. Used on the first loop.
   replication::TransferProgress taking{"taking"}, giving{"giving"};
   std::atomic<bool> has_data = false;
@@ -55,6 +58,8 @@ struct NodeShared {
   std::atomic<bool> hang_is_told = false;
   /// Makes the node start a new incarnation. Thread-safe.
   std::function<void(const std::string& why)> new_incarnation;
+  /// Reports that a commit has failed. Thread-safe.
+  std::function<void(const std::string& why)> on_disk_failed;
   /// First loop: CLUSTER RESET, see NodeReset::Ask.
   std::function<void(std::function<void(const Status&)> done)> reset;
 
@@ -78,6 +83,8 @@ class NodeLoop final : public runtime::PeerEvents,
   /// Applies the settings that can change at runtime. Call it on this loop.
   void OnConfig(const Config& config);
   void SetView(const replication::ClusterViewPtr& view);
+  /// A commit has failed on some loop. From now on, this loop only forwards reads. Call it on this loop.
+  void OnDiskFailed(const std::string& why);
 
   /// How much a leaving node still had to hand over at the last check. Thread-safe.
   uint64_t holdings() const { return holdings_.load(std::memory_order_relaxed); }
@@ -128,9 +135,7 @@ class NodeLoop final : public runtime::PeerEvents,
   void RunBatch(commands::Batch batch, const Caller& caller, Done done) override;
   void Watch(std::string_view key, const Caller& caller, Done done) override;
   void Replay(commands::ReplayJobPtr job, const commands::ReplayOptions& options,
-              commands::ReplayDone done) override {
-    commands::Replay(&dispatcher_->environment(), options, std::move(job), std::move(done));
-  }
+              commands::ReplayDone done) override;
   commands::ScriptHost& script_host() override { return script_host_; }
   std::list<commands::RunningScript>& running_scripts() override { return batches_->running_scripts(); }
 
@@ -153,14 +158,14 @@ class NodeLoop final : public runtime::PeerEvents,
     void AddTo(replication::TransferProgress::Totals* sum) const;
   };
 
-  /// Answers with an error and returns true if the disk has failed or the node turns the client away.
+  /// Answers with an error and returns true if the disk cannot take the work or the node turns the client
+  /// away.
   template <typename Redirection>
-  bool Refuse(const Redirection& redirection, Done* done);
+  bool Refuse(bool may_write, const Redirection& redirection, Done* done);
   void EndTurn();
   void SignOfLife();
   void OnScanProgress();
   void RunWithSigns(size_t bytes, const std::function<void()>& step);
-  void WatchDisk();
   void WatchOtherLoops();
   void ApplyCuts();
   void MeasureFacts();
@@ -190,7 +195,7 @@ class NodeLoop final : public runtime::PeerEvents,
   replication::CatalogPtr catalog_;
   runtime::SideThread side_thread_;
   std::atomic<bool> step_has_progressed_ = false;  ///< set by the side thread
-  bool watching_disk_ = false;
+  bool failure_is_told_ = false;
   LoopPulse pulse_;
   std::optional<LoopWatch> watch_;  ///< none if the node has one loop
   bool other_hangs_ = false;

@@ -46,6 +46,8 @@ Result<commands::Statement> ScriptResolver::Resolve(const CommandEntry& entry, c
   if (refuses_writes_ && flags->declared && !flags->no_writes)
     return Status::Invalid("READONLY Can not run script with write flag on readonly replica");
   script.read_only = is_ro_command || flags->no_writes || refuses_writes_;
+  script.is_out_of_room = is_out_of_room_ && !script.read_only && !flags->allow_oom;
+  if (script.is_out_of_room && flags->declared) return Status::Invalid(std::string(commands::kOutOfRoom));
   return commands::Statement{entry.spec, options.db, options.resp, StatementArguments(entry.script, args),
                              std::move(script)};
 }

@@ -13,9 +13,9 @@ namespace orrery::server {
 /// Turns the EVAL, EVALSHA and FCALL commands of one batch into statements.
 class ScriptResolver {
  public:
-  /// refuses_writes: the node is a read-only replica.
-  explicit ScriptResolver(ScriptRegistry* registry, bool refuses_writes = false)
-      : registry_(*registry), refuses_writes_(refuses_writes) {}
+  /// refuses_writes: the node is a read-only replica. is_out_of_room: see ClusterView.
+  explicit ScriptResolver(ScriptRegistry* registry, bool refuses_writes = false, bool is_out_of_room = false)
+      : registry_(*registry), refuses_writes_(refuses_writes), is_out_of_room_(is_out_of_room) {}
 
   /// Checks the arguments, and finds and compiles the code. The message of a failure is the client's error
   /// line.
@@ -31,6 +31,7 @@ class ScriptResolver {
 
   ScriptRegistry& registry_;
   bool refuses_writes_;
+  bool is_out_of_room_;
   std::map<std::string, ScriptSource> expected_scripts_;  ///< by SHA1
   std::optional<LibrarySet> expected_libraries_;
 };
