@@ -6,7 +6,7 @@ orrery_module(commands
     table/command_families.cpp table/command_help.cpp table/command_keys.cpp table/command_replies.cpp
     table/command_table.cpp table/connection_specs.cpp table/pubsub_specs.cpp table/server_specs.cpp
     table/scripting_specs.cpp table/sort_arguments.cpp table/transaction_specs.cpp
-    table/later_options.cpp table/stream_read_arguments.cpp
+    table/databases.cpp table/later_options.cpp table/stream_read_arguments.cpp
     handlers/bitfield_commands.cpp handlers/bitmap_commands.cpp handlers/blocking_timeout.cpp
     handlers/collection_support.cpp handlers/debug_commands.cpp handlers/dump_commands.cpp
     handlers/dynamo_commands.cpp handlers/executor.cpp handlers/geo_commands.cpp handlers/geo_search.cpp
@@ -33,5 +33,5 @@ orrery_module(commands
     across_slots/set_all_operation.cpp across_slots/waiting_operation.cpp
     handlers/bookmark.cpp replay/replay.cpp replay/replay_request.cpp
     batches/batch_executor.cpp batches/batch_requests.cpp batches/batch_runner.cpp batches/certain_replies.cpp batches/held_batch.cpp
-    batches/script_session.cpp
+    batches/batch_clock.cpp batches/script_session.cpp
   DEPS orrery_replication orrery_scripting orrery_rdb orrery_types orrery_resp orrery_storage orrery_causality orrery_base)

@@ -34,8 +34,8 @@ orrery_module(server
 
 # The program, and the code that assembles shards, links and the store into a node.
 add_executable(orrery-server
-  main.cpp node_main.cpp node/access.cpp node/facts.cpp node/later_version.cpp node/node.cpp node/node_loop.cpp
-  node/node_reset.cpp node/seed_dialer.cpp)
+  main.cpp node_main.cpp node/access.cpp node/database_warnings.cpp node/facts.cpp node/later_version.cpp node/node.cpp
+  node/node_loop.cpp node/node_reset.cpp node/seed_dialer.cpp)
 target_include_directories(orrery-server PRIVATE ${PROJECT_SOURCE_DIR}/src)
 target_link_libraries(orrery-server PRIVATE orrery_server orrery_storage orrery_types)
 if(NOT ORRERY_SANITIZE)  # sanitizers bring their own allocator

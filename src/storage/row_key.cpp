@@ -122,6 +122,12 @@ uint64_t KeyOrder(std::string_view key) {
   return Hash64(key) >> (64 - kOrderBits);
 }
 
+uint64_t OrderOfRow(std::string_view row_key) {
+  uint64_t order = 0;
+  for (const char byte : row_key.substr(1, kOrderBytes)) order = (order << 8) | static_cast<uint8_t>(byte);
+  return order;
+}
+
 std::string OrderPrefix(uint8_t db, uint64_t order) {
   std::string out = DbPrefix(db);
   AppendBigEndian(order, kOrderBytes, &out);
@@ -132,9 +138,7 @@ std::optional<ParsedRowKey> ParseRowKey(std::string_view bytes) {
   if (bytes.size() < 1 + kOrderBytes) return std::nullopt;
   ParsedRowKey parsed;
   parsed.db = static_cast<uint8_t>(bytes[0]);
-  for (size_t i = 0; i < kOrderBytes; ++i) {
-    parsed.order = (parsed.order << 8) | static_cast<uint8_t>(bytes[1 + i]);
-  }
+  parsed.order = OrderOfRow(bytes);
   bytes.remove_prefix(1 + kOrderBytes);
   if (!TakeEscaped(&bytes, &parsed.key) || parsed.order != KeyOrder(parsed.key)) return std::nullopt;
   if (bytes.empty() || !IsKnownTag(static_cast<uint8_t>(bytes[0]))) return std::nullopt;

@@ -36,6 +36,13 @@ bool IsExpired(const Row& row, uint64_t now_ms) {
   return deadline && *deadline <= now_ms;
 }
 
+bool HasKeyExpired(const storage::Transaction& transaction, std::string_view row_key, const Row& row) {
+  const std::optional<uint64_t> deadline = DeadlineOf(row);
+  if (!deadline || *deadline > transaction.now_ms()) return false;
+  transaction.NoteDeadlinePassed(row_key, *deadline);
+  return true;
+}
+
 void RemoveDeadline(storage::Transaction* transaction, std::string_view row_key) {
   std::vector<CellId> ids;
   for (const Cell& cell : transaction->Get(row_key).cells) {
@@ -97,7 +104,7 @@ size_t PurgeExpired(storage::Transaction* transaction, size_t rows_max) {
     const auto parsed = storage::ParseRowKey(row_key);
     if (parsed && parsed->tag == storage::RowTag::kHash) {
       purged += HashKey(transaction, parsed->db, parsed->key).PurgeFields(rows_max - purged);
-    } else if (IsExpired(transaction->Get(row_key), transaction->now_ms())) {
+    } else if (HasKeyExpired(*transaction, row_key, transaction->Get(row_key))) {
       Purge(transaction, row_key);
       ++purged;
     }

@@ -86,7 +86,8 @@ void KeyView::Changed() {
 
 KeyType KeyView::type() const {
   if (transaction_->MayHaveCollections()) return collections().shown;
-  return row().HasValue() && !IsExpired(row(), transaction_->now_ms()) ? KeyType::kString : KeyType::kNone;
+  return row().HasValue() && !HasKeyExpired(*transaction_, row_key_, row()) ? KeyType::kString
+                                                                            : KeyType::kNone;
 }
 
 const KeyView::Collections& KeyView::collections() const {
@@ -94,7 +95,8 @@ const KeyView::Collections& KeyView::collections() const {
   Collections found;
   CountRows(&found);
   found.expired = found.has_rows[static_cast<size_t>(RowTag::kHead)] &&
-                  IsExpired(transaction_->Get(TagPrefix(RowTag::kHead)), transaction_->now_ms());
+                  HasKeyExpired(*transaction_, row_key_, transaction_->Get(TagPrefix(RowTag::kHead)));
+  if (found.expired_fields > 0) transaction_->NoteDeadlinePassed(row_key_, transaction_->now_ms());
   found.shown = Resolve(found);
   collections_ = found;
   return *collections_;
@@ -145,7 +147,7 @@ uint64_t KeyView::CountStoredExpiredFields() const {
 
 KeyType KeyView::Resolve(const Collections& found) const {
   std::optional<RowTag> shown;
-  if (found.may_have_string && row().HasValue() && !IsExpired(row(), transaction_->now_ms()))
+  if (found.may_have_string && row().HasValue() && !HasKeyExpired(*transaction_, row_key_, row()))
     shown = RowTag::kString;
   for (const RowTag tag : storage::kRowTags) {
     const bool is_element = tag != RowTag::kHead && tag != RowTag::kString;
@@ -215,7 +217,7 @@ bool KeyView::HasCollectionRows() const {
 void KeyView::NoteIfExpired() const {
   // A value with an expiry takes at least two cells.
   const bool is_expired =
-      row().cells.size() > 1 && row().HasValue() && IsExpired(row(), transaction_->now_ms());
+      row().cells.size() > 1 && row().HasValue() && HasKeyExpired(*transaction_, row_key_, row());
   if (is_expired || (transaction_->MayHaveCollections() && HasExpiredElements())) {
     NoteExpired(transaction_, row_key_);
   } else if (HasOnlyExpiredFields()) {
@@ -275,7 +277,7 @@ void KeyView::Persist() {
 }
 
 void KeyView::PrepareWrite() {
-  const bool string_expired = IsExpired(row(), transaction_->now_ms());
+  const bool string_expired = HasKeyExpired(*transaction_, row_key_, row());
   const bool collections_expired = transaction_->MayHaveCollections() && collections().expired;
   const bool fields_expired = HasOnlyExpiredFields();
   if (string_expired || collections_expired || fields_expired) NoteIfExpired();

@@ -20,6 +20,7 @@ orrery_test_program(cluster_test
     clients_test.cpp
     counters_test.cpp
     damage_test.cpp
+    databases_test.cpp
     disk_full_test.cpp
     exec_test.cpp
     figure3_test.cpp
@@ -44,6 +45,7 @@ orrery_test_program(cluster_test
     skipped_rows_test.cpp
     startup_test.cpp
     stored_data_test.cpp
+    time_test.cpp
     turn_probes_test.cpp
     upgrade_test.cpp
     wait_test.cpp
@@ -52,8 +54,9 @@ orrery_test_program(cluster_test
 target_compile_definitions(cluster_test PRIVATE
   ORRERY_HANGING_DISK="$<TARGET_FILE:orrery_hanging_disk>"
   ORRERY_REDIS_DIRECTIVES="${PROJECT_SOURCE_DIR}/tests/server/redis_directives.txt"
+  ORRERY_SKEWED_CLOCK="$<TARGET_FILE:orrery_skewed_clock>"
   ORRERY_STORED_DATA="${PROJECT_SOURCE_DIR}/tests/stored_data")
-add_dependencies(cluster_test orrery-server orrery_hanging_disk)
+add_dependencies(cluster_test orrery-server orrery_hanging_disk orrery_skewed_clock)
 
 # Each case is a ctest entry, cluster.SUITE.CASE, so that cases run side by side.
 include(GoogleTest)

@@ -211,6 +211,7 @@ void Processes::Start(size_t index) {
                                    "yes"};
   AddSeeds(index, &args);
   args.insert(args.end(), settings_.begin(), settings_.end());
+  args.insert(args.end(), node.settings.begin(), node.settings.end());
   std::vector<char*> pointers;
   for (std::string& arg : args) pointers.push_back(arg.data());
   pointers.push_back(nullptr);

@@ -94,6 +94,10 @@ class Processes {
     nodes_[node].environment[name] = value;
   }
   void ForgetEnvironment(size_t node) { nodes_[node].environment.clear(); }
+  /// Settings for this node alone, from its next Start() on.
+  void SetOwnSettings(size_t node, std::vector<std::string> settings) {
+    nodes_[node].settings = std::move(settings);
+  }
   /// Makes the wall clocks of all nodes adjustable, from their next Start() on. SetClockOffset() then takes
   /// effect at once. `preload` is the library that shifts them (skewed_clock.cpp).
   void MakeClocksSkewable(const std::string& preload);
@@ -136,6 +140,7 @@ class Processes {
     std::string dir;
     bool is_seed = false;
     std::map<std::string, std::string> environment;
+    std::vector<std::string> settings;
   };
   std::string ClockFile(size_t node) const;
   void AddSeeds(size_t node, std::vector<std::string>* args);

@@ -35,6 +35,7 @@ orrery_test(replication_test
     command_runner_test.cpp
     commit_tracker_test.cpp
     read_quorum_test.cpp
+    recent_expiries_test.cpp
     replicator_test.cpp
     transfer_pace_test.cpp
     transfer_progress_test.cpp

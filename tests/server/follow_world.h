@@ -104,6 +104,7 @@ class ModelCluster final : private replication::Transactions, private replicatio
   void Abort(std::string reply) override { Commit(std::move(reply)); }
   void RefuseWaiters(std::string) override {}
   std::vector<SlotId> ChangedSlots() const override { return {}; }
+  uint64_t instant_ms() const override { return 0; }
 
   commands::Executor executor_;
   commands::DispatchEnvironment dispatch_{*this, keys, 1, 0, this};

@@ -341,6 +341,10 @@ void Checkers::CheckReply(Operation* operation) {
     }
     return;
   }
+  if (replication::ClockOfLateReply(operation->response->reply)) {
+    if (made) Fail("refused", Describe(*operation) + " was found late although it had been applied");
+    return;
+  }
   ++acknowledged_count_;
   if (operation->traits.blocks && !operation->response->reply.starts_with('*'))
     return;  // the reply only tells the client to ask again, or to wait at another node

@@ -15,6 +15,7 @@ inline constexpr uint32_t kMessagingLevel = 2;
 inline constexpr uint32_t kNewerOptionsLevel = 2;  ///< options of Redis 7.2 to 8.8, such as WITHSCORE
 inline constexpr uint32_t kOwnWritesLevel = 3;  ///< the jobs that look for writes of a cluster's own clients
 inline constexpr uint32_t kPlacesLevel = 3;     ///< the order of the fields of a small hash
+inline constexpr uint32_t kRequestContextLevel = 3;  ///< requests carry a time and `databases`
 inline constexpr uint32_t kStreamsLevel = 2;
 inline constexpr uint32_t kTransactionsLevel = 2;
 inline constexpr uint32_t kWaitAofLevel = 2;

@@ -65,10 +65,12 @@ struct Batch {
 /// What scripts need from their node. One per loop.
 struct ScriptHost {
   scripting::Engine* engine = nullptr;
-  uint32_t databases = 16;
   uint64_t busy_threshold_ms = 5000;  ///< 0: a script never counts as busy
   /// Microseconds since the epoch, for TIME and for time limits.
   std::function<uint64_t()> wall_us = {};
+  /// The last TIME that a script has got, and the instant of its batch. For BatchClock.
+  mutable uint64_t last_time_us = 0;
+  mutable uint64_t last_instant_ms = 0;
   /// Whether the cluster follows another server. A script that may not write then gets -READONLY. Optional.
   std::function<bool()> is_replica = {};
   /// Translates a name by `rename-command`; an empty result means that there is no such command. Optional.

@@ -35,6 +35,8 @@ struct CommandContext {
   resp::ReplyWriter& reply;
   /// The hit and miss counters, or nullptr if this command's lookups do not count.
   KeyspaceCounts* lookups = nullptr;
+  /// The setting `databases` that applies to the client.
+  uint32_t databases = 0;
 
   void CountLookup(bool found) {
     if (lookups != nullptr) ++(found ? lookups->hits : lookups->misses);
@@ -150,6 +152,7 @@ struct CommandSpec {
   replication::Traits traits;
   uint8_t quorum_options_arg = 0;      ///< where the R, W and TIMEOUT options start, or 0
   bool takes_encoding_limits = false;  ///< the entry node appends its EncodingLimits to the arguments
+  bool names_database = false;         ///< an argument may be the number of a database
   /// Whether lookups count as keyspace hits and misses. As in Redis, some writes count too (GETDEL).
   bool counts_lookups = false;
   TraitsOfCall traits_of_call = nullptr;     ///< set if the traits depend on the arguments

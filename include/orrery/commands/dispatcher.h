@@ -11,6 +11,7 @@
 #include "orrery/commands/blocked_call.h"
 #include "orrery/commands/cluster_access.h"
 #include "orrery/commands/command_table.h"
+#include "orrery/commands/databases.h"
 #include "orrery/commands/encoding_limits.h"
 #include "orrery/replication/request.h"
 #include "orrery/replication/transactions.h"
@@ -26,7 +27,8 @@ struct DispatchEnvironment {
   /// nullptr inside a transaction.
   replication::Transactions* transactions = nullptr;
   AtomicCommands atomic_commands = AtomicCommands::kWrites;
-  std::string encoding_limits = {};  ///< encoded; empty for the defaults
+  std::string encoding_limits = {};        ///< encoded; empty for the defaults
+  uint32_t databases = kDefaultDatabases;  ///< the setting
 
   bool HasTransactions() const { return transactions != nullptr && transactions->available(); }
   /// A pseudorandom number (splitmix64). The same seed gives the same sequence.
@@ -51,6 +53,7 @@ class Dispatcher {
 
   DispatchEnvironment& environment() { return environment_; }
   void SetAtomicCommands(AtomicCommands setting) { environment_.atomic_commands = setting; }
+  void SetDatabases(uint32_t setting) { environment_.databases = setting; }
   /// Sets the limits for later OBJECT ENCODING calls, regardless of which node executes them.
   void SetEncodingLimits(const EncodingLimits& limits);
 
@@ -73,6 +76,9 @@ class Dispatcher {
   static bool RunsAlone(const CommandSpec& spec);
   /// The same for one call. MSET, for example, runs alone only if it becomes a transaction.
   static bool RunsAlone(const CommandSpec& spec, Args args, AtomicCommands setting);
+  /// Whether the call is a read such as MGET with keys in several slots. It need not run alone. But if it
+  /// does, it can start again when one of its keys expires under it (SessionOptions::is_pipelined).
+  static bool ReadsSeveralSlots(const CommandSpec& spec, Args args);
   /// The slot in which the command's handler can do all the work, if there is one.
   static std::optional<SlotId> SoleSlot(const CommandSpec& spec, Args args);
 

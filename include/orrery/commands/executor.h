@@ -3,12 +3,13 @@
 #include <string>
 
 #include "orrery/commands/command.h"
+#include "orrery/commands/databases.h"
 #include "orrery/replication/request.h"
 
 namespace orrery::commands {
 
 /// Executes client and internal requests at the slot's coordinator. One per loop. Its only state is its
-/// counters.
+/// counters and settings.
 class Executor final : public replication::CommandExecutor {
  public:
   void Execute(const replication::Request& request, storage::Transaction* transaction,
@@ -23,6 +24,12 @@ class Executor final : public replication::CommandExecutor {
   using ReadHook = std::function<void(const replication::Request& request, std::string_view key)>;
   void OnCachedRead(ReadHook hook) { on_cached_read_ = std::move(hook); }
 
+  /// This node's setting `databases`. It applies to requests that do not bring that of their entry node.
+  void SetDatabases(uint32_t setting) { databases_ = setting; }
+  uint32_t DatabasesOf(const replication::Request& request) const {
+    return request.databases != 0 ? request.databases : databases_;
+  }
+
   const KeyspaceCounts& counts() const { return counts_; }
   void ResetCounts() { counts_ = {}; }
 
@@ -31,6 +38,7 @@ class Executor final : public replication::CommandExecutor {
 
   ReadHook on_cached_read_;
   KeyspaceCounts counts_;
+  uint32_t databases_ = kDefaultDatabases;
 };
 
 }  // namespace orrery::commands

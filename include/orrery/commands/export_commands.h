@@ -14,6 +14,10 @@ struct CommandSpec;
 /// Internal commands that read the caller's database for an RDB file. Clients cannot send them. The parsers
 /// return nullopt for an error or a malformed reply.
 
+/// Lists the databases that may have keys, from the caller's on, in ascending order. Takes no arguments.
+const CommandSpec& ExportDatabasesCommand();
+std::optional<std::vector<uint8_t>> ParseExportDatabases(std::string_view reply);
+
 /// Lists the slots that may have keys. Takes no arguments.
 const CommandSpec& ExportSlotsCommand();
 std::optional<std::vector<SlotId>> ParseExportSlots(std::string_view reply);

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -45,6 +46,15 @@ class KeyReservations {
   virtual bool IsReserved(const Request& request, std::string_view key) const = 0;
 };
 
+/// The one time at which all requests of a transaction or of a command over several slots run
+/// (docs/transactions.md).
+struct Instant {
+  uint64_t ms = 0;  ///< since the epoch; 0: none, so the coordinator reads its own clock
+  /// What happens if a later command has already found one of the request's keys expired. True: the request
+  /// does not run, and gets a LateReply. False: it runs at the time at which that key expired.
+  bool is_strict = false;
+};
+
 /// The connection settings that travel with each command, from the client's session to the coordinator.
 struct SessionOptions {
   uint8_t db = 0;
@@ -55,6 +65,12 @@ struct SessionOptions {
   messaging::Tracker tracker = {};
   /// SCAN, DBSIZE and the like cover only the slots that the entry node coordinates. Not encoded.
   bool own_slots_only = false;
+  /// The client's next commands may start before this one ends, so it must not run a second time. Not
+  /// encoded.
+  bool is_pipelined = false;
+  /// The entry node's setting, for commands that can name another database. 0: that of the coordinator.
+  uint32_t databases = 0;
+  Instant instant = {};
 };
 
 /// One command for one slot, as the entry node sends it to the coordinator.
@@ -126,6 +142,12 @@ std::string ErrorText(const Response& response);
 
 /// The reply if `what` is larger than bytes_max, so that a command is not run or its reply is not passed on.
 Response TooLarge(std::string_view what, size_t bytes_max);
+
+/// The reply if a request has come too late for its strict Instant. Only nodes see it. now_ms: the
+/// coordinator's clock.
+Response LateReply(uint64_t now_ms);
+/// The clock in a LateReply; nullopt for any other reply.
+std::optional<uint64_t> ClockOfLateReply(std::string_view reply);
 
 using Callback = std::function<void(Response)>;
 

@@ -27,6 +27,9 @@ class Attempt : public RequestRouter {
   /// they wait again.
   virtual void RefuseWaiters(std::string error) = 0;
   virtual std::vector<SlotId> ChangedSlots() const = 0;
+  /// The time at which all requests of the attempt run, in milliseconds since the epoch. Valid once the body
+  /// has started.
+  virtual uint64_t instant_ms() const = 0;
 };
 
 /// The commands of a transaction. Each attempt owns a new body, and drops it when the attempt ends.
@@ -35,6 +38,8 @@ class TransactionBody {
   virtual ~TransactionBody() = default;
   /// Submits requests, and finally calls Commit or Abort. Must not use the attempt after that.
   virtual void Start() = 0;
+  /// False if each slot is to use its coordinator's clock.
+  virtual bool NeedsOneInstant() const { return true; }
 };
 
 /// Runs the transactions of one loop's clients.

@@ -75,6 +75,8 @@ std::optional<ParsedExpiryKey> ParseExpiryKey(std::string_view key);
 
 /// The 48 bits by which keys are sorted within a slot and database.
 uint64_t KeyOrder(std::string_view key);
+/// The KeyOrder of the key that the row belongs to. REQUIRES: row_key begins with a KeyPrefix.
+uint64_t OrderOfRow(std::string_view row_key);
 /// The seek key that resumes a walk over a database's keys at this hash order.
 std::string OrderPrefix(uint8_t db, uint64_t order);
 

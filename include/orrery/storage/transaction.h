@@ -38,6 +38,14 @@ class FoldRule {
   virtual Foldable FoldableIn(SlotId slot) const = 0;
 };
 
+/// Hears of each key or hash field that a command finds expired. Owned by the coordinator.
+class ExpiryWitness {
+ public:
+  virtual ~ExpiryWitness() = default;
+  /// row_key: any row of the key. deadline_ms: it had expired by this time.
+  virtual void OnExpired(SlotId slot, std::string_view row_key, uint64_t deadline_ms) = 0;
+};
+
 /// What one command reads and changes. It reads rows of one slot, collects cells to remove and to add, and
 /// finally becomes one event. Reads include the command's own changes, but the store does not change. The
 /// coordinator applies the event afterwards, by the same rules as every replica.
@@ -57,7 +65,8 @@ class Transaction {
     /// The dot and hybrid time that the event will have.
     causality::Dot dot;
     causality::HybridTime hlc = 0;
-    /// The time of the coordinator's wall clock. It decides which keys have expired.
+    /// The command's time: the coordinator's wall clock, or the request's instant. It decides which keys have
+    /// expired.
     uint64_t now_ms = 0;
     /// Increments whose birth is at or below this counter are not continued, because the set of reachable
     /// homes has changed since.
@@ -74,6 +83,7 @@ class Transaction {
     bool may_have_rival = false;
     /// The lowest feature level among the members. The event must hold nothing that this level cannot read.
     uint32_t feature_level = UINT32_MAX;
+    ExpiryWitness* expiry_witness = nullptr;  ///< optional
   };
 
   Transaction(const RowStore& store, const Context& context);
@@ -93,6 +103,13 @@ class Transaction {
   uint64_t now_ms() const { return expiry_is_suspended_ ? 0 : context_.now_ms; }
   /// The time for timestamps and for relative expiration times.
   uint64_t wall_ms() const { return context_.now_ms; }
+  /// Sets the time of the next commands.
+  void SetTime(uint64_t ms) { context_.now_ms = ms; }
+  /// Call this when the command finds something expired. See ExpiryWitness.
+  void NoteDeadlinePassed(std::string_view row_key, uint64_t deadline_ms) const {
+    if (context_.expiry_witness != nullptr)
+      context_.expiry_witness->OnExpired(context_.slot, row_key, deadline_ms);
+  }
   /// From now on, nothing counts as expired. For the commands of a server that the cluster follows.
   void SuspendExpiry() { expiry_is_suspended_ = true; }
   /// Whether there may be rows of collections, including rows that this command has added or attached.

@@ -17,6 +17,9 @@ namespace orrery::types {
 std::optional<uint64_t> DeadlineOf(const causality::Row& row);
 /// An expired row is hidden on every node, whether or not it has been purged.
 bool IsExpired(const causality::Row& row, uint64_t now_ms);
+/// Like IsExpired at the transaction's time, for a string or a head row. The coordinator learns of it if so.
+bool HasKeyExpired(const storage::Transaction& transaction, std::string_view row_key,
+                   const causality::Row& row);
 /// Whether the row has a value that has not expired.
 inline bool IsVisible(const causality::Row& row, uint64_t now_ms) {
   return row.HasValue() && (row.cells.size() == 1 || !IsExpired(row, now_ms));

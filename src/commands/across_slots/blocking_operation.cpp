@@ -58,8 +58,9 @@ void BlockingOperation::Take(const Part& part) {
 // Moves an element between two slots. A woken client keeps the source reserved through all three steps, so
 // that no other blocked client gets the same element.
 void BlockingOperation::Move(Args args) {
-  const auto start = [spec = spec_, options = session(), own_place = has_waited() ? std::string() : place()](
-                         DispatchEnvironment* inside, Args words, Dispatcher::Done done) {
+  const auto start = [spec = spec_, own_place = has_waited() ? std::string() : place()](
+                         DispatchEnvironment* inside, const SessionOptions& options, Args words,
+                         Dispatcher::Done done) {
     std::make_shared<GatherOperation>(inside, options, std::move(done))
         ->Start(*spec, words, SplitBySlot(*spec, words), own_place);
   };

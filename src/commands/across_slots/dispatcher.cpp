@@ -78,6 +78,11 @@ bool Dispatcher::RunsAlone(const CommandSpec& spec, Args args, AtomicCommands se
   return RunsAlone(spec) || (IsAtomicAcrossSlots(spec, setting) && !CommonSlot(spec, args));
 }
 
+bool Dispatcher::ReadsSeveralSlots(const CommandSpec& spec, Args args) {
+  const bool splits = spec.routing == RoutingPolicy::kSum || spec.routing == RoutingPolicy::kEach;
+  return splits && (spec.flags & kWrite) == 0 && args.size() > 2 && !CommonSlot(spec, args);
+}
+
 std::optional<SlotId> Dispatcher::SoleSlot(const CommandSpec& spec, Args args) {
   if (spec.handler == nullptr || spec.takes_encoding_limits) return std::nullopt;
   if (spec.routing == RoutingPolicy::kOneKey) return SlotOf(args[static_cast<size_t>(spec.keys.first)]);
@@ -95,6 +100,11 @@ void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session
     const uint32_t level = environment_.cluster.FeatureLevel();
     if (level < kCurrentFeatureLevel && spec.level_of_call(args) > level)
       return AnswerError(kTooNewError, std::move(done));
+  }
+  if (spec.names_database && session.databases == 0) {
+    SessionOptions with_databases = session;
+    with_databases.databases = environment_.databases;
+    return Dispatch(spec, with_databases, args, std::move(done));
   }
   switch (spec.routing) {
     case RoutingPolicy::kServer:
@@ -143,8 +153,9 @@ void Dispatcher::DispatchKeys(const CommandSpec& spec, const SessionOptions& ses
   if (LacksLastValue(spec, args.size())) return AnswerError(WrongArityText(spec.name), std::move(done));
   if (const auto slot = SlotOfAllKeys(spec, args))
     return SubmitOne(spec, session, *slot, args, std::move(done));
-  const auto start = [&spec, session](DispatchEnvironment* inside, Args words, Done finished) {
-    StartAcrossSlots(inside, spec, session, words, std::move(finished));
+  const auto start = [&spec](DispatchEnvironment* inside, const SessionOptions& options, Args words,
+                             Done finished) {
+    StartAcrossSlots(inside, spec, options, words, std::move(finished));
   };
   RunAcrossSlots(&environment_, spec, session, args, start, std::move(done));
 }

@@ -8,6 +8,7 @@
 #include "commands/across_slots/random_key_operation.h"
 #include "commands/across_slots/scan_operation.h"
 #include "commands/across_slots/slot_fan_operation.h"
+#include "commands/across_slots/transaction_scope.h"
 #include "commands/table/command_families.h"
 #include "commands/table/error_texts.h"
 #include "commands/table/spec_builder.h"
@@ -53,11 +54,12 @@ void MatchKeys(ClusterCall& call) {
   WalkOperation::Plan plan;
   plan.query.pattern = call.args[1];
   plan.query.count = kWalkPageKeys;
-  cluster.SurveyKeys(survey_query,
-                     [operation = call.Make<WalkOperation>(), plan](const KeySurvey& survey) mutable {
-                       plan.slots = SlotsWithKeys(survey);
-                       operation->Start(std::move(plan));
-                     });
+  const auto operation = std::make_shared<WalkOperation>(
+      call.environment, AtOneInstant(call.session, cluster), std::move(call.done));
+  cluster.SurveyKeys(survey_query, [operation, plan](const KeySurvey& survey) mutable {
+    plan.slots = SlotsWithKeys(survey);
+    operation->Start(std::move(plan));
+  });
 }
 
 // DBSIZE adds up the coordinators' counts, and scans the slots that have no count.

@@ -41,7 +41,9 @@ void StreamReadOperation::Start(const CommandSpec& spec, Args args, bool may_wai
 void StreamReadOperation::SubmitAll(std::vector<Request> requests, void (StreamReadOperation::*then)()) {
   replies_.assign(requests.size(), {});
   unanswered_ = requests.size();
+  const replication::Instant now{has_one_slot_ ? 0 : environment().cluster.WallMs()};
   for (size_t i = 0; i < requests.size(); ++i) {
+    requests[i].instant = now;
     Submit(std::move(requests[i]), [this, i, then](replication::Response response) {
       replies_[i] = TakeReply(std::move(response));
       if (--unanswered_ == 0) (this->*then)();

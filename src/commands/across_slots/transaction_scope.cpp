@@ -1,10 +1,14 @@
 #include "commands/across_slots/transaction_scope.h"
 
+#include <algorithm>
+
 #include "commands/across_slots/operation.h"
 #include "orrery/base/marks.h"
 
 namespace orrery::commands {
 namespace {
+
+constexpr int kLateReadsMax = 3;
 
 struct SavedCommand {
   SessionOptions session;
@@ -28,9 +32,10 @@ class SingleCommandScope final : public TransactionScope {
 
  private:
   void Run() {
-    command_->start(&dispatcher().environment(), ViewsOf(command_->args), [this](std::string reply) {
-      IsError(reply) ? attempt().Abort(std::move(reply)) : attempt().Commit(std::move(reply));
-    });
+    command_->start(&dispatcher().environment(), command_->session, ViewsOf(command_->args),
+                    [this](std::string reply) {
+                      IsError(reply) ? attempt().Abort(std::move(reply)) : attempt().Commit(std::move(reply));
+                    });
   }
 
   std::shared_ptr<const SavedCommand> command_;
@@ -58,11 +63,25 @@ void RunAsTransaction(DispatchEnvironment* environment, const std::shared_ptr<co
     } else if (command->spec->traits.blind && CannotBeRead(response)) {
       // Only a home can hold a slot, but MSET must work on a side of a partition that has none.
       ORRERY_MARK("MSET without a transaction");
-      return command->start(environment, ViewsOf(command->args), done);
+      return command->start(environment, AtOneInstant(command->session, environment->cluster),
+                            ViewsOf(command->args), done);
     }
     done(TakeReply(std::move(response)));
   };
   environment->transactions->Run(command->session, make_body, std::move(on_response));
+}
+
+// not_before_ms: the clock of the coordinator that has found the last run late.
+void ReadAtOneInstant(DispatchEnvironment* environment, const std::shared_ptr<const SavedCommand>& command,
+                      uint64_t not_before_ms, int late_runs, Dispatcher::Done done) {
+  SessionOptions session = command->session;
+  session.instant = {std::max(environment->cluster.WallMs(), not_before_ms), late_runs < kLateReadsMax};
+  command->start(environment, session, ViewsOf(command->args),
+                 [environment, command, late_runs, done = std::move(done)](std::string reply) {
+                   const auto clock_ms = replication::ClockOfLateReply(reply);
+                   if (!clock_ms) return done(std::move(reply));
+                   ReadAtOneInstant(environment, command, *clock_ms, late_runs + 1, done);
+                 });
 }
 
 }  // namespace
@@ -70,6 +89,7 @@ void RunAsTransaction(DispatchEnvironment* environment, const std::shared_ptr<co
 TransactionScope::TransactionScope(DispatchEnvironment* outside, replication::Attempt* attempt)
     : outside_(outside->cluster), attempt_(*attempt), dispatcher_(attempt, this, outside->NextRandom()) {
   dispatcher_.environment().encoding_limits = outside->encoding_limits;
+  dispatcher_.SetDatabases(outside->databases);
 }
 
 // Nodes answer a survey from their stored rows, which lack the changes of this attempt.
@@ -91,14 +111,24 @@ bool IsAtomicAcrossSlots(const CommandSpec& spec, AtomicCommands setting) {
   return (spec.flags & kWrite) != 0 && spec.routing != RoutingPolicy::kSum;
 }
 
+SessionOptions AtOneInstant(SessionOptions session, ClusterAccess& cluster) {
+  session.instant = {cluster.WallMs()};
+  return session;
+}
+
 void RunAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec, const SessionOptions& session,
                     Args args, const StartOperation& start, Dispatcher::Done done) {
-  if (!environment->HasTransactions() || !IsAtomicAcrossSlots(spec, environment->atomic_commands)) {
-    return start(environment, args, std::move(done));
-  }
-  SavedCommand command{session, &spec, replication::Arguments(args), start};
-  RunAsTransaction(environment, std::make_shared<const SavedCommand>(std::move(command)), /*is_retry=*/false,
-                   std::move(done));
+  const bool is_atomic =
+      environment->HasTransactions() && IsAtomicAcrossSlots(spec, environment->atomic_commands);
+  // Inside a transaction, the attempt chooses the instant and starts again.
+  const bool may_repeat =
+      (spec.flags & kWrite) == 0 && !session.is_pipelined && environment->transactions != nullptr;
+  if (!is_atomic && !may_repeat)
+    return start(environment, AtOneInstant(session, environment->cluster), args, std::move(done));
+  const auto command =
+      std::make_shared<const SavedCommand>(SavedCommand{session, &spec, replication::Arguments(args), start});
+  if (is_atomic) return RunAsTransaction(environment, command, /*is_retry=*/false, std::move(done));
+  ReadAtOneInstant(environment, command, /*not_before_ms=*/0, /*late_runs=*/0, std::move(done));
 }
 
 }  // namespace orrery::commands

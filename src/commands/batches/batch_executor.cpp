@@ -28,7 +28,10 @@ std::string VersionOfKey(storage::Transaction* transaction, uint8_t db, std::str
 class SlotBatch {
  public:
   SlotBatch(Executor* commands, const ScriptHost& host, storage::Transaction* transaction)
-      : commands_(*commands), host_(host), transaction_(*transaction) {
+      : commands_(*commands),
+        host_(host),
+        transaction_(*transaction),
+        shared_{{&host, transaction->wall_ms()}} {
     command_.slot = transaction->context().slot;
   }
 
@@ -36,6 +39,7 @@ class SlotBatch {
   bool Run(const replication::Request& request, std::string* reply) {
     resp::ReplyWriter writer(reply, static_cast<resp::Protocol>(request.resp));
     command_.tracker = request.tracker;
+    command_.databases = shared_.databases = commands_.DatabasesOf(request);
     Decoder in(request.args[1]);
     const bool is_exec = in.GetU8() != 0;
     for (uint64_t left = in.GetCount(); left > 0; --left) {
@@ -74,8 +78,8 @@ class SlotBatch {
   bool RunScript(const DecodedStatement& statement, resp::ReplyWriter* writer) {
     needs_source_ = !statement.has_source && !host_.engine->IsCached(statement.program);
     if (needs_source_) return false;
-    ScriptSession script(host_, statement.program, statement.read_only, statement.args, statement.db,
-                         statement.resp);
+    ScriptSession script(host_, &shared_, statement.program, statement.read_only, statement.args,
+                         statement.db, statement.resp);
     std::string_view reply;
     while (HasBudgetLeft()) {
       switch (script.Resume(reply)) {
@@ -107,6 +111,7 @@ class SlotBatch {
   Executor& commands_;
   const ScriptHost& host_;
   storage::Transaction& transaction_;
+  ScriptSession::Shared shared_;
   replication::Request command_;
   std::string command_reply_;
   bool needs_source_ = false;

@@ -46,6 +46,7 @@ void BatchRunner::Run(const SessionOptions& session, Batch batch, Dispatcher::Do
 void BatchRunner::RunInSlot(const SessionOptions& session, SlotId slot, size_t source_bytes_max, Batch batch,
                             Dispatcher::Done done) {
   replication::Request request = BatchRequest(session, slot, batch, source_bytes_max);
+  request.databases = environment_.databases;
   if (batch.written != nullptr && request.traits.writes) batch.written->set(slot);
   environment_.router.Submit(std::move(request),
                              [this, session, slot, batch = std::move(batch),

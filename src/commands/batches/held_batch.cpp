@@ -26,6 +26,9 @@ void HeldBatch::Job::PublishIfCommitted(std::string_view reply) {
 
 void HeldBatch::Start() {
   job_->messages.clear();
+  shared_.emplace(
+      ScriptSession::Shared{{job_->host, attempt().instant_ms()}, dispatcher().environment().databases});
+  shared_->clock.Start();
   for (const WatchedKey& watched : job_->batch.watched) {
     ++unanswered_;
     attempt().Submit(
@@ -108,8 +111,8 @@ void HeldBatch::Commit() {
 
 void HeldBatch::StartScript(const Statement& statement, Args args) {
   const Script& code = *statement.script;
-  script_.emplace(*job_->host, scripting::Program{code.sha, *code.source, code.function}, code.read_only,
-                  args, statement.db, statement.resp);
+  script_.emplace(*job_->host, &*shared_, scripting::Program{code.sha, *code.source, code.function},
+                  code.read_only, args, statement.db, statement.resp);
   if (code.is_out_of_room) script_->RefuseGrowth();
   running_ = job_->running_scripts->insert(job_->running_scripts->end(), {&statement, cluster().WallMs()});
   cluster().Post([this] { ResumeScript({}); });

@@ -68,6 +68,7 @@ class HeldBatch final : public TransactionScope {
   size_t next_ = 0;  ///< the first statement that has not started
   size_t unanswered_ = 0;
   size_t message_bytes_ = 0;
+  std::optional<ScriptSession::Shared> shared_;  ///< from Start on
   std::optional<ScriptSession> script_;
   std::list<RunningScript>::iterator running_;  ///< valid while there is a script
   bool is_busy_ = false;

@@ -6,6 +6,7 @@
 #include "commands/table/error_texts.h"
 #include "commands/table/sort_arguments.h"
 #include "commands/table/stream_read_arguments.h"
+#include "orrery/commands/databases.h"
 #include "orrery/resp/numbers.h"
 
 namespace orrery::commands {
@@ -21,9 +22,9 @@ Args KeysOfScript(Args args) {
   return args.subspan(kFirstScriptKey, std::min(count, args.size() - kFirstScriptKey));
 }
 
-ScriptSession::ScriptSession(const ScriptHost& host, const scripting::Program& program, bool read_only,
-                             Args args, uint8_t db, uint8_t resp)
-    : host_(host), read_only_(read_only), db_(db) {
+ScriptSession::ScriptSession(const ScriptHost& host, Shared* shared, const scripting::Program& program,
+                             bool read_only, Args args, uint8_t db, uint8_t resp)
+    : host_(host), shared_(*shared), read_only_(read_only), db_(db) {
   const Args keys = KeysOfScript(args);
   run_ = host.engine->Start(program, keys, args.subspan(kFirstScriptKey + keys.size()),
                             static_cast<resp::Protocol>(resp));
@@ -88,7 +89,7 @@ void ScriptSession::MarkUnsorted() {
 void ScriptSession::AnswerIfTrivial(resp::ReplyWriter* writer) {
   if (spec_->name == "select") return Select(writer);
   if (spec_->name == "time") {
-    const auto now_us = static_cast<int64_t>(host_.wall_us());
+    const auto now_us = static_cast<int64_t>(shared_.clock.Read());
     writer->Array(2);
     writer->BulkInteger(now_us / 1'000'000);
     return writer->BulkInteger(now_us % 1'000'000);
@@ -97,10 +98,9 @@ void ScriptSession::AnswerIfTrivial(resp::ReplyWriter* writer) {
 }
 
 void ScriptSession::Select(resp::ReplyWriter* writer) {
-  const auto index = resp::ParseInteger(args_[1]);
-  if (!index) return writer->Error(kNotInteger);
-  if (*index < 0 || *index >= host_.databases) return writer->Error("ERR DB index is out of range");
-  db_ = static_cast<uint8_t>(*index);
+  const Result<uint8_t> db = ParseDatabase(args_[1], shared_.databases);
+  if (!db.ok()) return writer->Error(db.status().message());
+  db_ = *db;
   writer->Ok();
 }
 

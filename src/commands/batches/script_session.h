@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "commands/batches/batch_clock.h"
 #include "orrery/commands/batch.h"
 
 namespace orrery::commands {
@@ -21,9 +22,15 @@ class ScriptSession {
  public:
   using Step = scripting::Run::Step;
 
+  /// What the scripts of a batch share.
+  struct Shared {
+    BatchClock clock;
+    uint32_t databases = 0;  ///< the setting that applies to the client
+  };
+
   /// args: as in Statement.
-  ScriptSession(const ScriptHost& host, const scripting::Program& program, bool read_only, Args args,
-                uint8_t db, uint8_t resp);
+  ScriptSession(const ScriptHost& host, Shared* shared, const scripting::Program& program, bool read_only,
+                Args args, uint8_t db, uint8_t resp);
 
   /// Runs to the next step. reply: the reply to the last kCall, otherwise empty.
   [[nodiscard]] Step Resume(std::string_view reply = {});
@@ -51,6 +58,7 @@ class ScriptSession {
   void Select(resp::ReplyWriter* writer);
 
   const ScriptHost& host_;
+  Shared& shared_;
   scripting::Run run_;
   bool read_only_;
   bool refuses_growth_ = false;

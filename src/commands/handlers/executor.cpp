@@ -41,11 +41,12 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
   resp::ReplyWriter writer(reply, static_cast<resp::Protocol>(request.resp));
   const Runnable command = Find(request);
   // An unknown command can only come from a newer node.
-  if (command.handler == nullptr) return writer.Error("ERR this node does not know the command");
+  if (command.handler == nullptr) return writer.Error(kUnknownRequest);
   if (command.spec != nullptr && IsTooNew(*command.spec, request, transaction->context().feature_level))
     return writer.Error(kTooNewError);
   const bool counts_lookups = command.spec != nullptr && command.spec->counts_lookups;
-  CommandContext context{request, *transaction, writer, counts_lookups ? &counts_ : nullptr};
+  CommandContext context{request, *transaction, writer, counts_lookups ? &counts_ : nullptr,
+                         DatabasesOf(request)};
   if (request.tracker.caches && on_cached_read_) ReportReads(request, command.spec);
   command.handler(context);
   counts_.expired += transaction->expired_keys();

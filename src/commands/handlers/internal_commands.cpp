@@ -13,6 +13,7 @@
 #include "commands/handlers/string_set_commands.h"
 #include "orrery/base/codec.h"
 #include "orrery/base/glob.h"
+#include "orrery/commands/databases.h"
 #include "orrery/commands/debug_commands.h"
 #include "orrery/rdb/writer.h"
 #include "orrery/storage/row_key.h"
@@ -207,9 +208,44 @@ void ExportKeys(CommandContext& context) {
   context.reply.BulkString(bytes);
 }
 
+// orrery.databases: replies with one byte for each database that has rows, from the request's database on.
+void ListDatabases(CommandContext& context) {
+  std::string found;
+  for (uint32_t next = context.db(); next < kDatabasesMax;) {
+    const std::string from = storage::DbPrefix(static_cast<uint8_t>(std::exchange(next, kDatabasesMax)));
+    context.transaction.Scan({}, from, [&](std::string_view row_key, const Row&) {
+      const auto parsed = storage::ParseRowKey(row_key);
+      if (!parsed) return true;
+      found.push_back(static_cast<char>(parsed->db));
+      next = parsed->db + 1U;
+      return false;
+    });
+  }
+  context.reply.BulkString(found);
+}
+
+// The slot's hidden rows lie among the keys of the last database, so one scope cannot remove just the keys.
+void RemoveAroundHiddenRows(storage::Transaction* transaction, std::string_view db_prefix) {
+  const std::string_view near_hidden = storage::kCommitRecordsRow.substr(0, db_prefix.size() + 1);
+  std::vector<std::string> scopes;
+  transaction->Scan(db_prefix, {}, [&](std::string_view row_key, const Row&) {
+    if (row_key == storage::kCommitRecordsRow || row_key == storage::kBookmarkRow) return true;
+    const std::string_view scope = row_key.substr(
+        0, row_key.starts_with(near_hidden) ? storage::KeyPrefixSize(row_key) : near_hidden.size());
+    if (scopes.empty() || scopes.back() != scope) scopes.emplace_back(scope);
+    return true;
+  });
+  for (const std::string& scope : scopes) transaction->RemoveScope(scope);
+}
+
 // orrery.flush [ALL]: removes the slot's keys of the database, or of all.
 void Flush(CommandContext& context) {
-  const std::string prefix = context.argc() > 1 ? std::string() : storage::DbPrefix(context.db());
+  const bool all = context.argc() > 1;
+  const std::string prefix = all ? std::string() : storage::DbPrefix(context.db());
+  if (!all && storage::kCommitRecordsRow.starts_with(prefix)) {
+    RemoveAroundHiddenRows(&context.transaction, prefix);
+    return context.reply.Ok();
+  }
   bool any = false;
   context.transaction.Scan(prefix, {}, [&](std::string_view row_key, const Row&) {
     any = row_key != storage::kBookmarkRow;
@@ -218,10 +254,9 @@ void Flush(CommandContext& context) {
   // If the counts know keys that the walk has missed, these must go all the same.
   if (!any && !context.transaction.ScanDerived(storage::Table::kCounts, prefix, "")->Valid())
     return context.reply.Ok();
-  const bool covers_bookmark = storage::kBookmarkRow.starts_with(prefix);
   const std::optional<Bookmark> bookmark = ReadBookmark(&context.transaction);
   context.transaction.RemoveScope(prefix);
-  if (covers_bookmark && bookmark) WriteBookmark(&context.transaction, *bookmark);
+  if (all && bookmark) WriteBookmark(&context.transaction, *bookmark);
   context.reply.Ok();
 }
 
@@ -266,6 +301,7 @@ Handler FindInternal(std::string_view name) {
       {kCheckStreamRequest, CheckStream},
       {kStreamReadyRequest, StreamReady},
       {kExportRequest, ExportKeys},
+      {kDatabasesRequest, ListDatabases},
       {"orrery.mayset", MaySetAll},
   };
   for (const auto& [known, handler] : kHandlers) {

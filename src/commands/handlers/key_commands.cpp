@@ -8,6 +8,7 @@
 #include "commands/handlers/row_order.h"
 #include "commands/table/command_families.h"
 #include "commands/table/spec_builder.h"
+#include "orrery/commands/databases.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/types/stream_type.h"
 
@@ -160,17 +161,12 @@ void RenameNx(CommandContext& context) {
 }
 
 bool DatabaseArg(CommandContext& context, size_t arg, uint8_t* db) {
-  constexpr int64_t kDatabases = 16;
-  const auto number = ParseInteger(context.arg(arg));
-  if (!number) {
-    context.reply.Error(kNotInteger);
+  const Result<uint8_t> parsed = ParseDatabase(context.arg(arg), context.databases);
+  if (!parsed.ok()) {
+    context.reply.Error(parsed.status().message());
     return false;
   }
-  if (*number < 0 || *number >= kDatabases) {
-    context.reply.Error("ERR DB index is out of range");
-    return false;
-  }
-  *db = static_cast<uint8_t>(*number);
+  *db = *parsed;
   return true;
 }
 
@@ -286,6 +282,7 @@ std::span<const CommandSpec> KeyCommands() {
           .Routing(RoutingPolicy::kGather)
           .CountsLookups()
           .RunsAtSecondKey()
+          .NamesDatabase()
           .Syntax("source:k destination:k1 [DB destination-db:i] [REPLACE]")
           .Docs("generic", "6.2.0", "O(N) with N bytes of the value", "Copies a key"),
       Command("del", -2, kWrite, Del)
@@ -314,6 +311,7 @@ std::span<const CommandSpec> KeyCommands() {
           .Docs("generic", "7.0.0", "O(1)", "A key's expiry, as a Unix time in seconds"),
       Command("move", 3, kWrite | kFast, MoveDatabase)
           .Keys(kFirstKey, "RW access update")
+          .NamesDatabase()
           .Syntax("key db:i")
           .Docs("generic", "1.0.0", "O(1)", "Moves a key to another database"),
       Command("persist", 2, kWrite | kFast, Persist)

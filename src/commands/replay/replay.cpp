@@ -27,6 +27,8 @@ class HeldReplay final : public TransactionScope {
           [this, id = slot.id](const replication::Response& response) { OnBookmark(id, response.reply); });
     }
   }
+  // Nothing expires during a replay, and a request that is too old must notice it.
+  bool NeedsOneInstant() const override { return false; }
 
  private:
   static constexpr size_t kUnansweredMax = 1024;

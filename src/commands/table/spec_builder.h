@@ -148,6 +148,10 @@ class Command {
     spec_.takes_encoding_limits = true;
     return *this;
   }
+  constexpr Command& NamesDatabase() {
+    spec_.names_database = true;
+    return *this;
+  }
   constexpr Command& CountsLookups() {
     spec_.counts_lookups = true;
     return *this;

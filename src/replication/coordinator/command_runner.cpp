@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "orrery/storage/row_key.h"
 #include "replication/coordinator/change_feed.h"
 #include "replication/coordinator/request_rows.h"
 
@@ -31,12 +32,37 @@ bool CommandRunner::CanRun(const CoordinatedSlot& slot) const {
          context_.slots->At(slot.id).clock().Get(slot.run.ActorOf(context_.self)) >= slot.run.last_counter;
 }
 
-// Later increments must survive a removal by a node that cannot see them.
-void CommandRunner::OnParticipantsChanged(CoordinatedSlot* slot) const {
-  slot->run.birth_floor = context_.slots->At(slot->id).clock().Get(slot->run.ActorOf(context_.self));
+void CommandRunner::OnParticipantsChanged(CoordinatedSlot* slot) {
+  const SlotReplica& replica = context_.slots->At(slot->id);
+  // Later increments must survive a removal by a node that cannot see them.
+  slot->run.birth_floor = replica.clock().Get(slot->run.ActorOf(context_.self));
+  // We do not know what earlier coordinators have purged.
+  expiries_.AddAll(slot->id, std::min(causality::PhysicalMs(replica.newest()), context_.clock->WallMs()));
   const auto homes = context_.Homes(slot->id);
   slot->run.may_have_rival =
       slot->participants.homes_in_reach + 1 != homes.size() || homes.front() != context_.self.node;
+}
+
+// ---- time ----
+
+// An instant may be ahead of our clock. It must not make other requests late.
+void CommandRunner::OnExpired(SlotId slot, std::string_view row_key, uint64_t deadline_ms) {
+  if (ORRERY_MUTATION("expiries-forgotten")) return;
+  expiries_.Add(slot, storage::OrderOfRow(row_key), std::min(deadline_ms, turn_.wall_ms));
+}
+
+// Changes the request's instant to the time at which it can run here. Returns false if it must not run.
+bool CommandRunner::SettleInstant(Request* request) const {
+  Instant& instant = request->instant;
+  const uint64_t distance_ms = std::max(instant.ms, turn_.wall_ms) - std::min(instant.ms, turn_.wall_ms);
+  if (distance_ms > context_.options.max_clock_ahead_ms || ORRERY_MUTATION("instants-ignored")) {
+    instant = {};
+    return true;
+  }
+  const uint64_t earliest_ms = expiries_.EarliestTime(*request, turn_.wall_ms);
+  if (instant.is_strict && earliest_ms > instant.ms) return false;
+  instant.ms = earliest_ms;
+  return true;
 }
 
 // ---- executing ----
@@ -52,7 +78,7 @@ storage::Transaction CommandRunner::Begin(const CoordinatedSlot& slot) {
   return storage::Transaction(
       *context_.store, {slot.id, &replica.clock(), dot, context_.hybrid->Next(turn_.wall_ms), turn_.wall_ms,
                         birth_floor, replica.collection_rows() > 0, this, context_.observer,
-                        wanted_key_events, slot.run.may_have_rival, context_.view->feature_level});
+                        wanted_key_events, slot.run.may_have_rival, context_.view->feature_level, this});
 }
 
 // Called only if a row has increments to fold.
@@ -75,7 +101,13 @@ storage::FoldRule::Foldable CommandRunner::FoldableIn(SlotId id) const {
 
 bool CommandRunner::Execute(CoordinatedSlot* slot, PendingRequest&& pending, Execution* execution) {
   const Request& request = pending.request;
+  if (request.instant.ms != 0 && !SettleInstant(&pending.request)) {
+    ORRERY_MARK("request too late for its instant");
+    completions_.Finish(std::move(pending.done), LateReply(turn_.wall_ms));
+    return false;
+  }
   storage::Transaction transaction = Begin(*slot);
+  if (request.instant.ms != 0) transaction.SetTime(request.instant.ms);
   if (!request.step && !AttachRows(request, &transaction)) {
     completions_.Finish(std::move(pending.done), {Outcome::kClusterDown, "malformed rows of another slot"});
     return false;

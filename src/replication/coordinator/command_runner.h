@@ -9,6 +9,7 @@
 #include "replication/coordinator/commit_tracker.h"
 #include "replication/coordinator/completions.h"
 #include "replication/coordinator/coordinated_slot.h"
+#include "replication/coordinator/recent_expiries.h"
 #include "replication/coordinator/replicator.h"
 #include "replication/coordinator/slot_holds.h"
 
@@ -47,7 +48,7 @@ struct AppliedEvent {
 /// the event, and passes the reply to the CommitTracker. The slot must not change between the two.
 ///
 /// Owned by the Coordinator; used on its loop.
-class CommandRunner final : private storage::FoldRule {
+class CommandRunner final : private storage::FoldRule, private storage::ExpiryWitness {
  public:
   CommandRunner(ShardContext* context, CatchUp* catch_up, const CoordinatedSlots* slots, const TurnTime* turn,
                 CommitTracker* commits, Replicator* replicator, Completions* completions)
@@ -61,7 +62,7 @@ class CommandRunner final : private storage::FoldRule {
 
   /// False while the slot is being merged, or lacks events that we made.
   bool CanRun(const CoordinatedSlot& slot) const;
-  /// Returns false if the request is malformed. It is then already answered.
+  /// Returns false if the request is malformed, or too late for its instant. It is then already answered.
   bool Execute(CoordinatedSlot* slot, PendingRequest&& pending, Execution* execution);
   /// Returns whether it applied an event.
   bool Complete(Execution* execution);
@@ -73,7 +74,7 @@ class CommandRunner final : private storage::FoldRule {
   [[nodiscard]] AppliedEvent ApplyEvent(CoordinatedSlot* slot, const causality::Event& event,
                                         const std::vector<storage::RowUpdate>& rows, size_t step_bytes);
 
-  void OnParticipantsChanged(CoordinatedSlot* slot) const;
+  void OnParticipantsChanged(CoordinatedSlot* slot);
   /// See SlotHolds::Lapsed.
   void OnHoldLapsed(CoordinatedSlot* slot, bool in_doubt) const;
   SlotHolds& holds() { return holds_; }
@@ -81,6 +82,8 @@ class CommandRunner final : private storage::FoldRule {
 
  private:
   Foldable FoldableIn(SlotId id) const override;
+  void OnExpired(SlotId slot, std::string_view row_key, uint64_t deadline_ms) override;
+  bool SettleInstant(Request* request) const;
   storage::Transaction Begin(const CoordinatedSlot& slot);
   void ExecuteStep(const Request& request, storage::Transaction&& fresh, Execution* execution);
   bool AdoptPart(const CoordinatedSlot& slot, std::string_view bytes);
@@ -94,6 +97,7 @@ class CommandRunner final : private storage::FoldRule {
   Replicator& replicator_;
   Completions& completions_;
   SlotHolds holds_{&context_};
+  RecentExpiries expiries_;
 };
 
 }  // namespace orrery::replication

@@ -185,6 +185,10 @@ void Router::Forward(NodeId peer, Sent&& sent) {
     ORRERY_MARK("request too large to be forwarded");
     return End(std::move(sent), TooLarge("what the command needs", context_.options.request_bytes_max));
   }
+  if (!context_.view->Supports(kRequestContextLevel)) {
+    sent.request.instant = {};
+    sent.request.databases = 0;
+  }
   if (sent_.empty()) first_sent_ = next_id_;
   const uint64_t id = (uint64_t{context_.options.loop_index} << 48) | (next_id_++ & kIdMask);
   ++context_.stats.forwarded;

@@ -143,8 +143,9 @@ SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold) {
 SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold) {
   ++hold->steps;
   Effect effect{.reply = {.token = hold->token}};
-  if (request.step->kind == Step::Kind::kAwait) return effect;
+  if (PayloadOf(request).empty()) return effect;  // it only takes the hold
   hold->changes.NextCommand();
+  if (request.instant.ms != 0) hold->changes.SetTime(request.instant.ms);
   if (!AttachRows(request, &hold->changes)) {
     effect.reply.verdict = StepReply::Verdict::kLost;
     return effect;

@@ -17,6 +17,8 @@ constexpr int kDueSlotsPerTick = 2048;
 constexpr uint64_t kOverdueHashIntervalMs = 1000;
 // On a busy node, more purges at once would only time out and be repeated.
 constexpr size_t kPurgesInFlightMax = 256;
+// Requests with an instant before the deadline may still be on their way. A purge would make them late.
+constexpr uint64_t kPurgeDelayMs = 50;
 
 }  // namespace
 
@@ -31,7 +33,7 @@ void ExpirySweeper::Tick() {
     const SlotId slot = std::exchange(next_, static_cast<SlotId>((next_ + 1) % kSlotCount));
     if (schedule_.IsKnownEmpty(slot) || !HasRowsInService(slot)) continue;
     ++looked_at;
-    Sweep(slot, now_ms);
+    Sweep(slot, now_ms - std::min(now_ms, kPurgeDelayMs));
   }
 }
 

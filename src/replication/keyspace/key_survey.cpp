@@ -113,7 +113,8 @@ KeySurvey KeySurveyor::Conclude(const Survey& survey) const {
     return result;
   }
   result = survey.tally.Result(context_, survey.query);
-  if (!survey.query.db) {
+  // The last database has no number of its own in a question, so its keys are not counted either.
+  if (survey.query.db.value_or(SurveyMessage::kAllDatabases) == SurveyMessage::kAllDatabases) {
     result.counted.reset();
     result.keys = 0;
   }

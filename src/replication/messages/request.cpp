@@ -4,6 +4,7 @@
 #include <span>
 #include <vector>
 
+#include "orrery/base/numbers.h"
 #include "replication/messages/step.h"
 
 namespace orrery::replication {
@@ -13,6 +14,19 @@ namespace {
 constexpr uint8_t kHasPlace = 32;
 constexpr uint8_t kHasStep = 64;
 constexpr uint8_t kHasTracker = 128;
+// Flags in the byte of the protocol. Their values follow the tracker.
+constexpr uint8_t kProtocolBits = 7;
+constexpr uint8_t kHasDatabases = 32;
+constexpr uint8_t kHasInstant = 64;
+constexpr uint8_t kInstantIsStrict = 128;
+
+constexpr std::string_view kLatePrefix = "-LATE ";
+
+uint8_t ProtocolByte(const Request& request) {
+  return static_cast<uint8_t>(request.resp | (request.databases != 0 ? kHasDatabases : 0) |
+                              (request.instant.ms != 0 ? kHasInstant : 0) |
+                              (request.instant.is_strict ? kInstantIsStrict : 0));
+}
 
 uint8_t TraitBits(const Traits& t) {
   return static_cast<uint8_t>((t.reads ? 1 : 0) | (t.writes ? 2 : 0) | (t.blind ? 4 : 0) |
@@ -58,7 +72,7 @@ void EncodeRequest(const Request& request, Encoder* out) {
   PieceEncoder<7 + 2 * Encoder::kVarintBytesMax> head;
   head.PutU16(request.slot);
   head.PutU8(request.db);
-  head.PutU8(request.resp);
+  head.PutU8(ProtocolByte(request));
   const int flags = (request.place.empty() ? 0 : kHasPlace) | (request.step ? kHasStep : 0) |
                     (request.tracker.client != 0 ? kHasTracker : 0);
   head.PutU8(static_cast<uint8_t>(TraitBits(request.traits) | flags));
@@ -71,6 +85,8 @@ void EncodeRequest(const Request& request, Encoder* out) {
   if (!request.place.empty()) out->PutBytes(request.place);
   if (request.step) EncodeStep(*request.step, out);
   if (request.tracker.client != 0) EncodeTracker(request.tracker, out);
+  if (request.databases != 0) out->PutVarint(request.databases);
+  if (request.instant.ms != 0) out->PutVarint(request.instant.ms);
   out->PutVarint(request.attachments.size());
   for (const auto& [row_key, row] : request.attachments) {
     out->PutBytes(row_key);
@@ -82,7 +98,8 @@ Request DecodeRequest(Decoder* in) {
   Request request;
   request.slot = in->GetU16();
   request.db = in->GetU8();
-  request.resp = in->GetU8();
+  const uint8_t protocol = in->GetU8();
+  request.resp = protocol & kProtocolBits;
   const uint8_t bits = in->GetU8();
   request.traits = TraitsFromBits(bits);
   request.read_quorum = in->GetU8();
@@ -92,6 +109,8 @@ Request DecodeRequest(Decoder* in) {
   if ((bits & kHasPlace) != 0) request.place = in->GetBytes();
   if ((bits & kHasStep) != 0) request.step = std::make_shared<const Step>(DecodeStep(in));
   if ((bits & kHasTracker) != 0) request.tracker = DecodeTracker(in);
+  if ((protocol & kHasDatabases) != 0) request.databases = static_cast<uint32_t>(in->GetVarint());
+  if ((protocol & kHasInstant) != 0) request.instant = {in->GetVarint(), (protocol & kInstantIsStrict) != 0};
   const uint64_t attachments = in->GetCount(2);
   for (uint64_t i = 0; i < attachments && in->ok(); ++i) {
     std::string row_key(in->GetBytes());
@@ -105,6 +124,16 @@ Request DecodeRequest(Decoder* in) {
 Response TooLarge(std::string_view what, size_t bytes_max) {
   return {Outcome::kReply,
           "-ERR " + std::string(what) + " is larger than " + std::to_string(bytes_max) + " bytes\r\n"};
+}
+
+Response LateReply(uint64_t now_ms) {
+  return {Outcome::kReply, std::string(kLatePrefix) + std::to_string(now_ms) + "\r\n"};
+}
+
+std::optional<uint64_t> ClockOfLateReply(std::string_view reply) {
+  if (!reply.starts_with(kLatePrefix)) return std::nullopt;
+  reply.remove_prefix(kLatePrefix.size());
+  return ParseInteger(reply.substr(0, reply.find('\r')));
 }
 
 std::string ErrorText(const Response& response) {

@@ -30,7 +30,7 @@ struct AttemptId {
 struct Step {
   /// These numbers are sent: never reuse one.
   enum class Kind : uint8_t {
-    kRun = 0,          ///< takes or continues a hold, and runs the request's command in it
+    kRun = 0,          ///< takes or continues a hold, and runs the request's command in it, if any
     kAwait = 1,        ///< waits for any holder, then takes the hold; for an attempt that holds nothing else
     kRenew = 2,        ///< sets the hold's lease; payload: the error for waiting commands, if any
     kPrepare = 3,      ///< turns the changes into an event, the part, and returns it without applying it

@@ -9,13 +9,25 @@
 
 namespace orrery::replication {
 
-void AttemptLeader::Start(std::shared_ptr<TransactionBody> body, std::optional<SlotId> first) {
+void AttemptLeader::Start(std::shared_ptr<TransactionBody> body, std::vector<SlotId> first) {
   body_ = std::move(body);
-  if (!first) return std::shared_ptr(body_)->Start();
-  Held& held = held_[*first];
-  Request request = StepRequest(options_.session, *first, StepIn(*first, Step::Kind::kAwait));
+  first_ = std::move(first);
+  AcquireNext();
+}
+
+// The instant comes last, so that nothing can expire in the first slots after it.
+void AttemptLeader::AcquireNext() {
+  if (held_.size() == first_.size()) {
+    if (body_->NeedsOneInstant())
+      instant_ = {options_.clock->WallMs() + options_.lead_ms, options_.is_strict};
+    return std::shared_ptr(body_)->Start();
+  }
+  const Step::Kind kind = held_.empty() ? Step::Kind::kAwait : Step::Kind::kRun;
+  const SlotId slot = first_[held_.size()];
+  Held& held = held_[slot];
+  Request request = StepRequest(options_.session, slot, StepIn(slot, kind));
   ++held.steps;
-  Send(std::move(request), [this](const std::string&) { body_->Start(); });
+  Send(std::move(request), [this](const std::string&) { AcquireNext(); });
 }
 
 // ---- steps ----
@@ -61,7 +73,12 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response)
   }
   Ending ending;
   if (reply && reply->verdict == StepReply::Verdict::kYield) ending.contended = slot;
-  if (!reply && response.outcome != Outcome::kUnknown) ending.response = std::move(response);
+  if (const auto clock_ms = reply ? std::nullopt : ClockOfLateReply(response.reply)) {
+    ending.late = slot;
+    ending.late_clock_ms = *clock_ms;
+  } else if (!reply && response.outcome != Outcome::kUnknown) {
+    ending.response = std::move(response);
+  }
   ReleaseAndEnd(std::move(ending));
   return std::nullopt;
 }
@@ -103,6 +120,7 @@ void AttemptLeader::SendCommand(Step::Kind kind, Request&& request, Callback&& d
   largest_message_bytes_ = std::max(largest_message_bytes_, RequestBytes(request));
   SetStep(StepIn(request.slot, kind), &request);
   request.traits.reads = request.traits.reads && may_read_;
+  request.instant = instant_;
   ++held.steps;
   Send(std::move(request), [this, done = std::move(done)](std::string reply) {
     if (written_bytes_ <= options_.bytes_max) return done({Outcome::kReply, std::move(reply)});

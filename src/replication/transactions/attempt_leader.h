@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "orrery/replication/transactions.h"
+#include "orrery/runtime/clock.h"
 #include "replication/messages/step.h"
 #include "replication/slots/pending_parts.h"
 
@@ -24,20 +25,27 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     SessionOptions session;
     uint64_t lease_ms = 0;
     size_t bytes_max = 0;  ///< for the changes in all slots
+    const runtime::Clock* clock = nullptr;
+    uint64_t lead_ms = 0;   ///< how far the instant is ahead of that clock
+    bool is_strict = true;  ///< see Instant
   };
   struct Ending {
     /// For the client. nullopt: nothing was applied, and another attempt may succeed.
     std::optional<Response> response = {};
     /// The slot that an older transaction holds, if that was the reason.
     std::optional<SlotId> contended = {};
+    /// The slot that the attempt has reached too late for its instant, if that was the reason.
+    std::optional<SlotId> late = {};
+    uint64_t late_clock_ms = 0;  ///< of that slot's coordinator
   };
 
   AttemptLeader(const Options& options, RequestRouter* router, PendingParts* pending,
                 std::function<void(Ending)> on_end)
       : options_(options), router_(*router), pending_(*pending), on_end_(std::move(on_end)) {}
 
-  /// Starts the body. If `first` is set, acquires that slot first.
-  void Start(std::shared_ptr<TransactionBody> body, std::optional<SlotId> first);
+  /// Acquires the slots in `first`, chooses the instant, and starts the body. Waits for the first of these
+  /// slots even if an older transaction holds it. REQUIRES: no slot is named twice.
+  void Start(std::shared_ptr<TransactionBody> body, std::vector<SlotId> first);
   /// Renews the leases of the holds.
   void Renew();
   /// Ends the attempt without sending any message.
@@ -49,6 +57,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   void Abort(std::string reply) override;
   void RefuseWaiters(std::string error) override;
   std::vector<SlotId> ChangedSlots() const override;
+  uint64_t instant_ms() const override { return instant_.ms; }
 
  private:
   enum class Phase : uint8_t { kRunning, kPreparing, kCommitting, kEnded };
@@ -65,6 +74,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     Callback done;
   };
 
+  void AcquireNext();
   Step StepIn(SlotId slot, Step::Kind kind) const;
   void Notify(SlotId slot, const Step& step, std::string_view payload = {});
   /// Calls on_reply only if the step succeeds while the attempt goes on.
@@ -84,6 +94,8 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   PendingParts& pending_;
   std::function<void(Ending)> on_end_;
   std::shared_ptr<TransactionBody> body_;
+  std::vector<SlotId> first_;
+  Instant instant_;
   Phase phase_ = Phase::kRunning;
   std::map<SlotId, Held> held_;
   uint64_t requests_ = 0;

@@ -1,5 +1,6 @@
 #include "replication/transactions/transaction_runner.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -10,6 +11,8 @@ namespace {
 
 constexpr uint64_t kLeaseMs = 1'500;
 constexpr uint64_t kTicksPerRenewal = 3;
+// Keys may expire faster than a long script runs, and it must end all the same.
+constexpr int kLateAttemptsMax = 4;
 
 }  // namespace
 
@@ -17,19 +20,24 @@ void TransactionRunner::Run(const SessionOptions& session, MakeBody make_body, C
   ++context_.stats.transactions;
   const TransactionId id{context_.hybrid->Next(context_.clock->WallMs()), context_.random->Next64()};
   Running& running = running_[id];
-  running.options = {{id, 0}, session, kLeaseMs, context_.options.request_bytes_max};
+  running.options = {{id, 0}, session, kLeaseMs, context_.options.request_bytes_max, context_.clock};
   running.make_body = std::move(make_body);
   running.done = std::move(done);
   StartAttempt(&running, std::nullopt);
 }
 
-void TransactionRunner::StartAttempt(Running* running, std::optional<SlotId> first) {
+void TransactionRunner::StartAttempt(Running* running, std::optional<SlotId> contended) {
   ++running->options.id.number;
   const auto attempt = std::make_shared<AttemptLeader>(
       running->options, &router_, context_.pending_parts,
       [this, running](AttemptLeader::Ending ending) { OnAttemptEnded(running, std::move(ending)); });
   running->attempt = attempt;
-  attempt->Start(running->make_body(attempt.get()), first);
+  std::vector<SlotId> first;
+  if (contended) first.push_back(*contended);
+  for (const SlotId slot : running->late_slots) {
+    if (slot != contended) first.push_back(slot);
+  }
+  attempt->Start(running->make_body(attempt.get()), std::move(first));
 }
 
 void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending ending) {
@@ -37,6 +45,7 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
   ++context_.stats.transaction_restarts;
   // The transaction keeps its age. Sooner or later it is the oldest one, and then it never yields.
   if (ending.contended) return StartAttempt(running, ending.contended);
+  if (ending.late) return OnLate(running, *ending.late, ending.late_clock_ms);
   ORRERY_MARK("transaction lost a hold");
   const uint64_t now_us = context_.clock->MonotonicUs();
   if (running->deadline_us == 0) {
@@ -47,6 +56,15 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
     return Finish(running, {Outcome::kClusterDown, "the transaction keeps losing its slots"});
   }
   running->attempt = nullptr;
+}
+
+// The next instant must not be behind the clock of the slot's coordinator, which may be ahead of ours.
+void TransactionRunner::OnLate(Running* running, SlotId slot, uint64_t clock_ms) {
+  AttemptLeader::Options& options = running->options;
+  options.lead_ms = std::max(options.lead_ms, clock_ms - std::min(clock_ms, context_.clock->WallMs()));
+  options.is_strict = ++running->late_attempts < kLateAttemptsMax;
+  running->late_slots.insert(slot);
+  StartAttempt(running, std::nullopt);
 }
 
 void TransactionRunner::Finish(Running* running, Response response) {

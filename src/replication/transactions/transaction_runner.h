@@ -4,6 +4,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 
 #include "orrery/replication/transactions.h"
 #include "replication/context/shard_context.h"
@@ -32,10 +33,13 @@ class TransactionRunner final : public Transactions {
     std::shared_ptr<AttemptLeader> attempt;  ///< nullptr: the next tick starts one
     uint64_t deadline_us = 0;                ///< for starting again; set when the first hold is lost
     uint64_t ticks = 0;
+    std::set<SlotId> late_slots;  ///< later attempts hold them before they choose their instant
+    int late_attempts = 0;
   };
 
-  void StartAttempt(Running* running, std::optional<SlotId> first);
+  void StartAttempt(Running* running, std::optional<SlotId> contended);
   void OnAttemptEnded(Running* running, AttemptLeader::Ending ending);
+  void OnLate(Running* running, SlotId slot, uint64_t clock_ms);
   void Finish(Running* running, Response response);
 
   ShardContext& context_;

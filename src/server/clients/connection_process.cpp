@@ -276,9 +276,12 @@ void ClientConnection::RunHere(const CommandEntry& entry, commands::Args args, s
 void ClientConnection::Hand(const CommandEntry& entry, commands::Args args, size_t request_bytes,
                             uint64_t started_us, bool silent) {
   if ((entry.spec->flags & commands::kWrite) != 0) NoteWrites(entry, args);
+  const bool is_pipelined = !replies_.empty() || !input_.empty();
   const uint64_t number = AddPlace(entry, args, request_bytes, started_us, silent);
-  if (RunsAlone(entry, args)) alone_ = number;
+  if (RunsAlone(entry, args) || (!is_pipelined && commands::Dispatcher::ReadsSeveralSlots(*entry.spec, args)))
+    alone_ = number;
   Caller caller = session_.caller();
+  caller.is_pipelined = alone_ != number;
   if ((entry.spec->flags & commands::kBlocking) != 0 && alone_ == number) {
     caller.blocked = MakeBlockedCall();
   }

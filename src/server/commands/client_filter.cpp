@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orrery/commands/databases.h"
 #include "orrery/resp/numbers.h"
 #include "server/worker.h"
 
@@ -69,7 +70,8 @@ std::string ParseProperty(const Config& config, std::string_view option, std::st
                           commands::Args* rest, ClientFilter* filter) {
   if (EqualsIgnoringCase(option, "id")) return ParseIds(value, rest, filter);
   if (EqualsIgnoringCase(option, "type")) return ParseType(value, filter);
-  if (EqualsIgnoringCase(option, "db")) return ParseDatabase(value, config.databases, filter);
+  if (EqualsIgnoringCase(option, "db"))
+    return ParseDatabase(value, commands::UsableDatabases(config.databases), filter);
   if (EqualsIgnoringCase(option, "capa")) return ParseCapabilities(value, filter);
   if (EqualsIgnoringCase(option, "flags")) return ParseClientFlags(value, filter);
   if (EqualsIgnoringCase(option, "addr")) {

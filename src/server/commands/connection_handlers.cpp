@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <string>
 
+#include "orrery/commands/databases.h"
 #include "server/commands/handler_tools.h"
 #include "server/follow/following.h"
 #include "server/messages/monitor.h"
@@ -37,12 +38,9 @@ void Reset(ServerCall& call) {
 }
 
 void Select(ServerCall& call) {
-  const auto db = resp::ParseInteger(call.arg(1));
-  if (!db) return NotAnInteger(call);
-  if (*db < 0 || *db >= int64_t{call.worker.config().databases}) {
-    return call.reply.Error("ERR DB index is out of range");
-  }
-  call.session().db = static_cast<uint8_t>(*db);
+  const Result<uint8_t> db = commands::ParseDatabase(call.arg(1), call.worker.config().databases);
+  if (!db.ok()) return call.reply.Error(db.status().message());
+  call.session().db = *db;
   call.reply.Ok();
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orrery/commands/databases.h"
 #include "server/commands/handler_tools.h"
 #include "server/follow/following.h"
 #include "server/messages/monitor.h"
@@ -22,9 +23,10 @@ bool IsNodeCommand(const CommandEntry& entry, Face face) {
 /// SELECT and HELLO run after the batch, but they affect the statements that follow them.
 void AnticipateOptions(const CommandEntry& entry, commands::Args args, uint32_t databases,
                        commands::SessionOptions* options) {
+  if (entry.full_name == "select") {
+    if (const auto db = commands::ParseDatabase(args[1], databases); db.ok()) options->db = *db;
+  }
   const int64_t number = args.size() < 2 ? -1 : resp::ParseInteger(args[1]).value_or(-1);
-  if (entry.full_name == "select" && number >= 0 && number < databases)
-    options->db = static_cast<uint8_t>(number);
   if (entry.full_name == "hello" && (number == 2 || number == 3))
     options->resp = static_cast<uint8_t>(number);
 }
@@ -84,8 +86,11 @@ void ExecOperation::OnBatchReply(std::string reply) {
 
 void ExecOperation::Continue() {
   while (next_ < queue_.size()) {
-    if (IsNodeCommand(queue_.entry(next_), client_.session().face)) return RunOnNode();
-    if (const auto error = script_errors_.find(next_); error != script_errors_.end()) {
+    if (!time_reply_.empty() && queue_.entry(next_).full_name == "time") {
+      AddReply(time_reply_, 0);
+    } else if (IsNodeCommand(queue_.entry(next_), client_.session().face)) {
+      return RunOnNode();
+    } else if (const auto error = script_errors_.find(next_); error != script_errors_.end()) {
       AddReply(error->second, 0);
     } else {
       PublishMessagesOf(next_statement_++);
@@ -105,6 +110,7 @@ void ExecOperation::RunOnNode() {
   started_us_ = client_.worker().loop().MonotonicUs();
   RunNested(client_.worker(), &client_, client_.session(), queue_.entry(next_), queue_.Arguments(next_),
             [this, self = shared_from_this()](const std::string& reply) {
+              if (queue_.entry(next_).full_name == "time") time_reply_ = reply;
               AddReply(reply, client_.worker().loop().MonotonicUs() - started_us_);
               Continue();
             });

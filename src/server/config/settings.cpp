@@ -6,6 +6,7 @@
 
 #include "orrery/base/text.h"
 #include "orrery/commands/command_table.h"
+#include "orrery/commands/databases.h"
 #include "server/config/follow_settings.h"
 #include "server/config/inert_value.h"
 #include "server/config/key_event_setting.h"
@@ -107,6 +108,18 @@ Setting OutputLimits() {
                       std::to_string(limit.soft_seconds));
     }
     return lines;
+  };
+  return setting;
+}
+
+/// Tools select each database that CONFIG GET counts, so it shows only the usable ones.
+Setting Databases() {
+  Setting setting = Number("databases", &Config::databases, 1, kInt32Max, kImmutable);
+  setting.lines = [as_given = setting.format](const Config& config) {
+    return std::vector<std::string>{as_given(config)};
+  };
+  setting.format = [](const Config& config) {
+    return std::to_string(commands::UsableDatabases(config.databases));
   };
   return setting;
 }
@@ -294,7 +307,7 @@ std::vector<Setting> ClientSettings() {
                                 {"redis-7.0", rdb::ExportFormat::kRedis70},
                                 {"redis-7.4", rdb::ExportFormat::kRedis74},
                                 {"valkey-9", rdb::ExportFormat::kValkey9}}),
-      Number("databases", &Config::databases, 1, 256, kImmutable),
+      Databases(),
   };
 }
 

@@ -15,6 +15,11 @@ constexpr uint64_t kExportTickUs = 1'000'000;
 /// A page may hold a key with millions of elements.
 constexpr uint32_t kExportPageTimeoutMs = 30'000;
 
+const commands::CommandSpec& CommandFor(const ExportWalk::Read& read) {
+  if (read.is_search) return commands::ExportDatabasesCommand();
+  return read.slot ? commands::ExportPageCommand() : commands::ExportSlotsCommand();
+}
+
 }  // namespace
 
 bool HasPartialCopy(Worker& worker) {
@@ -85,8 +90,7 @@ void ExportOperation::Continue() {
 }
 
 void ExportOperation::Ask(const ExportWalk::Read& read) {
-  const commands::CommandSpec& spec =
-      read.slot ? commands::ExportPageCommand() : commands::ExportSlotsCommand();
+  const commands::CommandSpec& spec = CommandFor(read);
   const std::string slot = std::to_string(read.slot.value_or(0)), order = std::to_string(read.order);
   const std::string format = std::to_string(static_cast<int>(format_));
   const std::string_view args[] = {spec.name, slot, order, format};
@@ -154,6 +158,12 @@ void ExportOperation::Succeed() {
         "The export has {} expiring hash fields. Redis and Valkey will load them without their expiry. To "
         "keep it, set export-format to redis-7.4 or valkey-9",
         walk_.hidden_deadlines());
+  }
+  for (const uint32_t database : walk_.databases_beyond()) {
+    worker_.log().Warning(
+        "The export has keys of database {}, but 'databases' is {}. A server needs more databases to load "
+        "them",
+        database, databases_);
   }
   if (closes_) client_->CloseAfterReplies();
   client_ = nullptr;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orrery/commands/databases.h"
 #include "orrery/commands/export_commands.h"
 
 namespace orrery::server {
@@ -14,8 +15,18 @@ constexpr int kExportFailuresMax = 10;
 
 }  // namespace
 
+ExportWalk::ExportWalk(uint32_t databases, rdb::Writer* writer)
+    : databases_(commands::UsableDatabases(databases)), writer_(writer) {
+  for (uint32_t database = 0; database < databases_; ++database) rounds_.push_back({database});
+  if (databases_ > 0 && databases_ < commands::kDatabasesMax)
+    rounds_.push_back({.database = databases_, .is_search = true});
+}
+
 std::optional<ExportWalk::Read> ExportWalk::Next() {
-  if (reads_.empty() && in_flight_ == 0 && !done()) reads_.push_back({next_database_++});
+  if (reads_.empty() && in_flight_ == 0 && !done()) {
+    reads_.push_back(rounds_.front());
+    rounds_.pop_front();
+  }
   if (reads_.empty() || in_flight_ >= window_ || is_paused_) return std::nullopt;
   const Read read = reads_.front();
   reads_.pop_front();
@@ -25,7 +36,7 @@ std::optional<ExportWalk::Read> ExportWalk::Next() {
 
 Status ExportWalk::OnReply(Read read, std::string_view reply) {
   --in_flight_;
-  if (read.slot ? TakePage(read, reply) : TakeSlots(read, reply)) return Status::Ok();
+  if (Take(read, reply)) return Status::Ok();
   is_paused_ = true;
   window_ = 1;
   ++read.failures;
@@ -35,6 +46,18 @@ Status ExportWalk::OnReply(Read read, std::string_view reply) {
   return Status::Unavailable("cannot read " +
                              (read.slot ? "slot " + std::to_string(*read.slot) : "the slots") + ": " +
                              std::string(why));
+}
+
+bool ExportWalk::Take(const Read& read, std::string_view reply) {
+  if (read.is_search) return TakeDatabases(reply);
+  return read.slot ? TakePage(read, reply) : TakeSlots(read, reply);
+}
+
+bool ExportWalk::TakeDatabases(std::string_view reply) {
+  const auto databases = commands::ParseExportDatabases(reply);
+  if (!databases) return false;
+  for (const uint8_t database : *databases) rounds_.push_back({database});
+  return true;
 }
 
 bool ExportWalk::TakeSlots(const Read& read, std::string_view reply) {
@@ -49,6 +72,7 @@ bool ExportWalk::TakePage(const Read& read, std::string_view reply) {
   if (!page) return false;
   writer_->AddKeys(read.database, page->bytes);
   keys_ += page->keys;
+  if (page->keys > 0 && read.database >= databases_) databases_beyond_.insert(read.database);
   hidden_deadlines_ += page->hidden_deadlines;
   if (page->next_order != 0) reads_.push_front({read.database, read.slot, page->next_order});
   window_ = std::min({window_ + 1, kExportWindowBytes / reply.size() + 1, kExportWindowMax});

@@ -5,6 +5,7 @@
 #include "orrery/base/numbers.h"
 #include "orrery/base/text.h"
 #include "orrery/commands/command_keys.h"
+#include "orrery/commands/databases.h"
 #include "orrery/commands/dispatcher.h"
 #include "orrery/rdb/idempotent_producers.h"
 
@@ -89,8 +90,11 @@ Status Translator::Translate(commands::Args args) {
     TranslateCode(commands::FullName(spec, found.parent), args);
   } else if (spec.name == "flushall") {
     TranslateFlush(std::nullopt);
-  } else if (db_ >= databases_) {
-    return Status::Invalid("the source uses database " + std::to_string(db_) + "; raise 'databases' for " +
+  } else if (db_ >= commands::UsableDatabases(databases_)) {
+    const std::string advice = db_ < commands::kDatabasesMax
+                                   ? "raise 'databases'"
+                                   : "use a number below " + std::to_string(commands::kDatabasesMax);
+    return Status::Invalid("the source uses database " + std::to_string(db_) + "; " + advice + " for " +
                            NameOfCall(args));
   } else if (spec.name == "flushdb") {
     TranslateFlush(static_cast<uint8_t>(db_));

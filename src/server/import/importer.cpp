@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/numbers.h"
+#include "orrery/commands/databases.h"
 #include "orrery/types/dump.h"
 
 namespace orrery::server {
@@ -16,7 +17,6 @@ constexpr size_t kImportBatchWords = 8192;
 constexpr int kImportAttempts = 60;
 constexpr int kImportPassesMax = 10;
 constexpr size_t kInterruptedKeysMax = 100'000;
-constexpr uint32_t kImportDatabasesMax = 256;
 
 /// Leaves out the arguments that an error quotes, so that equal causes have equal texts.
 std::string ErrorLineOf(const std::string& reply) {
@@ -91,7 +91,7 @@ Result<std::string> Importer::Ask(uint32_t database, std::vector<std::string> wo
 Status Importer::Start(const std::string& password) {
   const auto greeting = password.empty() ? Ask(0, {"PING"}) : Ask(0, {"AUTH", password});
   if (!greeting.ok()) return greeting.status();
-  while (databases_ < kImportDatabasesMax && Ask(0, {"SELECT", std::to_string(databases_)}).ok())
+  while (databases_ < commands::kDatabasesMax && Ask(0, {"SELECT", std::to_string(databases_)}).ok())
     ++databases_;
   return Ask(0, {"SELECT", "0"}).status();
 }

@@ -15,6 +15,7 @@
 #include "orrery/storage/row_key.h"
 #include "server/config/announced_host.h"
 #include "server/config/cluster_settings.h"
+#include "server/node/database_warnings.h"
 #include "server/node/node_files.h"
 #include "server/node/node_loop.h"
 #include "server/node/node_reset.h"
@@ -177,6 +178,7 @@ Status Node::Impl::Open() {
   };
   for (size_t i = 0; i < count; ++i) shared.loops.push_back(std::make_unique<NodeLoop>(&shared, i, count));
   if (Status s = NoteLosses(); !s.ok()) return s;
+  WarnAboutDatabases(config->Get()->databases, first().store(), log);
   auto state = TakeIncarnation();
   if (!state.ok()) return state.status();
   shared.has_data = storage::MayHaveAny(first().store(), storage::Table::kSlots, "");

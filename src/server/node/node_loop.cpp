@@ -195,7 +195,9 @@ void NodeLoop::OnConfig(const Config& config) {
   if (dispatcher_) {
     dispatcher_->SetEncodingLimits(config.Encodings());
     dispatcher_->SetAtomicCommands(config.atomic_commands);
+    dispatcher_->SetDatabases(config.databases);
   }
+  executor_.SetDatabases(config.databases);
   if (shard_) shard_->SetLiveOptions(ShardOptionsOf(config, index_, count_));
   // If every turn waits for the disk, it should include as many commands as possible.
   loop().LimitTurn(config.appendfsync == AppendFsync::kAlways ? SIZE_MAX : kTurnBytes);

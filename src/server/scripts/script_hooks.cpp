@@ -86,7 +86,6 @@ scripting::EngineOptions EngineOptionsFor(runtime::UvLoop* loop, Log* log, uint6
 void ConfigureScriptHost(Worker& worker, commands::ScriptHost* host) {
   const Config& config = worker.config();
   host->engine->set_memory_bytes_max(config.script_memory_bytes);
-  host->databases = config.databases;
   host->busy_threshold_ms = config.busy_reply_threshold_ms;
   host->wall_us = [&worker] { return worker.loop().WallUs(); };
   host->is_replica = [&worker] { return worker.following().is_active(); };

@@ -43,6 +43,7 @@ class TracedAttempt final : public replication::Attempt {
   void Abort(std::string reply) override { real_.Abort(std::move(reply)); }
   void RefuseWaiters(std::string error) override { real_.RefuseWaiters(std::move(error)); }
   std::vector<SlotId> ChangedSlots() const override { return real_.ChangedSlots(); }
+  uint64_t instant_ms() const override { return real_.instant_ms(); }
 
   const uint64_t id_;
   replication::Attempt& real_;

@@ -1,0 +1,23 @@
+#include "commands/batches/batch_clock.h"
+
+#include <algorithm>
+
+namespace orrery::commands {
+
+void BatchClock::Start() {
+  started_us_ = host_.wall_us();
+  time_us_ = instant_ms_ * 1000 + (started_us_ / 1000 > instant_ms_ ? 999 : started_us_ % 1000);
+}
+
+uint64_t BatchClock::Read() {
+  if (time_us_ == 0) Start();
+  if (++reads_ > kStillReadsMax) return time_us_ + (std::max(host_.wall_us(), started_us_) - started_us_);
+  if (reads_ > 1) return time_us_;
+  // Scripts make unique names from the time, so two batches of one instant must not get the same.
+  if (host_.last_instant_ms == instant_ms_) time_us_ = std::max(time_us_, host_.last_time_us + 1);
+  host_.last_instant_ms = instant_ms_;
+  host_.last_time_us = time_us_;
+  return time_us_;
+}
+
+}  // namespace orrery::commands
