@@ -23,25 +23,40 @@ bool MayStartEndMark(std::string_view bytes) {
   return bytes.substr(0, kEndMarkBytes).find_first_not_of("0123456789abcdef") == std::string_view::npos;
 }
 
+/// A snapshot says whether it is the start of a log. If it is not, Redis ignores what follows, such as
+/// padding.
+bool DeniesALog(const Item& item) {
+  return item.kind == Item::Kind::kProperty &&
+         (item.words[0] == "aof-base" || item.words[0] == "aof-preamble") && item.words[1] == "0";
+}
+
 }  // namespace
 
 void FileReader::Feed(std::string_view bytes) {
-  if (bytes.empty()) return;
+  if (bytes.empty() || part_ == Part::kIgnored) return;
   if (part_ == Part::kUnknown) part_ = bytes[0] == '*' || bytes[0] == '#' ? Part::kLog : Part::kSnapshot;
   fed_bytes_ += bytes.size();
   is_in_log() ? log_.Append(bytes) : snapshot_.Feed(bytes);
 }
 
 std::optional<Item> FileReader::Next() {
+  if (part_ == Part::kIgnored) return std::nullopt;
   if (!is_in_log()) {
     std::optional<Item> item = snapshot_.Next();
+    if (item && DeniesALog(*item)) denies_log_ = true;
     if (!snapshot_.done()) return item;
     part_ = Part::kLog;
     finished_bytes_ = snapshot_.offset();
     if (!snapshot_.rest().empty()) log_.Append(snapshot_.rest());
   }
   while (commands_.empty() || is_in_transaction_) {
-    if (log_.empty() || !log_status_.ok() || !ReadLogEntry()) return std::nullopt;
+    if (log_.empty() || !log_status_.ok()) return std::nullopt;
+    if (denies_log_ && IsRightAfterSnapshot() && !MayStartLogEntry(log_.view()) &&
+        !MayStartEndMark(log_.view())) {
+      part_ = Part::kIgnored;
+      return Item{Item::Kind::kSkipped, 0, {"the bytes after the end of the snapshot"}};
+    }
+    if (!ReadLogEntry()) return std::nullopt;
     if (!is_in_transaction_) finished_bytes_ = fed_bytes_ - log_.size();
   }
   Item item = std::move(commands_.front());
@@ -49,9 +64,13 @@ std::optional<Item> FileReader::Next() {
   return item;
 }
 
+bool FileReader::IsRightAfterSnapshot() const {
+  return snapshot_.done() && fed_bytes_ - log_.size() == snapshot_.offset();
+}
+
 // The parser takes an annotation, such as "#TS:1700000000", for an inline command.
 bool FileReader::ReadLogEntry() {
-  if (snapshot_.done() && fed_bytes_ - log_.size() == snapshot_.offset() && MayStartEndMark(log_.view())) {
+  if (IsRightAfterSnapshot() && MayStartEndMark(log_.view())) {
     if (log_.size() < kEndMarkBytes) return false;
     log_.Consume(kEndMarkBytes);
     return true;

@@ -380,6 +380,9 @@ const Status& Reader::status() const {
 std::string_view Reader::rest() const {
   return parser_->rest();
 }
+std::string Reader::Place() const {
+  return parser_->Place();
+}
 uint64_t Reader::offset() const {
   return parser_->offset();
 }

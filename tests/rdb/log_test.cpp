@@ -54,6 +54,23 @@ TEST(FileReaderTest, IgnoresAnEndMarkOnlyRightAfterTheSnapshot) {
   }
 }
 
+TEST(FileReaderTest, IgnoresPaddingOnlyAfterASnapshotThatStartsNoLog) {
+  for (const char starts_log : {'0', '1'}) {
+    FileReader reader;
+    const std::string snapshot = std::string("REDIS0004\xfa\10aof-base\1") + starts_log + "\xff";
+    const std::string items = ShowItems(ReadInSteps(&reader, snapshot + std::string(512, '\0')));
+    EXPECT_EQ(reader.status().ok(), starts_log == '0');
+    EXPECT_EQ(items.ends_with("the bytes after the end of the snapshot;"), starts_log == '0') << items;
+  }
+}
+
+TEST(FileReaderTest, NamesTheKeyInWhichASnapshotIsCutOff) {
+  FileReader reader;
+  ReadInSteps(&reader, std::string("REDIS0004\0\4name\5va", 18));
+  EXPECT_TRUE(reader.is_in_snapshot());
+  EXPECT_NE(reader.PlaceInSnapshot().find("name"), std::string::npos) << reader.PlaceInSnapshot();
+}
+
 TEST(FileReaderTest, DropsIdempotentProducersAndTheirDuplicates) {
   FileReader reader;
   const std::string log =

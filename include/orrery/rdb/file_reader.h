@@ -27,12 +27,15 @@ class FileReader {
   bool is_in_log() const { return part_ == Part::kLog; }
   /// A file that ends now is cut off.
   bool is_in_snapshot() const { return part_ == Part::kSnapshot; }
+  /// How far the snapshot has been read, and which key is there.
+  std::string PlaceInSnapshot() const { return snapshot_.Place(); }
   /// The size of an incomplete command or transaction at the end of the log.
   uint64_t unfinished_bytes() const { return is_in_log() ? fed_bytes_ - finished_bytes_ : 0; }
 
  private:
-  enum class Part : uint8_t { kUnknown, kSnapshot, kLog };
+  enum class Part : uint8_t { kUnknown, kSnapshot, kLog, kIgnored };
 
+  bool IsRightAfterSnapshot() const;
   /// False if it needs more bytes or has failed.
   bool ReadLogEntry();
   bool TakeCommand(const resp::Command& command);
@@ -47,6 +50,7 @@ class FileReader {
   uint64_t fed_bytes_ = 0;
   uint64_t finished_bytes_ = 0;
   uint32_t database_ = 0;
+  bool denies_log_ = false;
   bool is_in_transaction_ = false;
   std::deque<Item> commands_;
 };

@@ -60,6 +60,8 @@ class Reader {
   std::string_view rest() const;
   /// How many bytes the reader has parsed. Once done(), this is the size of the file.
   uint64_t offset() const;
+  /// The offset and the key there, for messages.
+  std::string Place() const;
 
  private:
   class Parser;

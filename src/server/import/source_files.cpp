@@ -113,8 +113,10 @@ Status SourceFiles::ReadFile(const File& file, uint64_t bytes_before, const Visi
   }
   // A crash of Redis can cut off only the last log.
   const uint64_t unfinished = reader.unfinished_bytes();
-  if (reader.is_in_snapshot() || (unfinished > 0 && &file != &files_.back()))
-    return Status::Invalid(file.path + ": the file is cut off or damaged");
+  if (reader.is_in_snapshot() || (unfinished > 0 && &file != &files_.back())) {
+    const std::string place = reader.is_in_snapshot() ? " (" + reader.PlaceInSnapshot() + ")" : "";
+    return Status::Invalid(file.path + ": the file is cut off or damaged" + place);
+  }
   if (unfinished == 0) return Status::Ok();
   const std::string what = "an unfinished command or transaction in the last " + std::to_string(unfinished) +
                            " bytes of " + file.path;
