@@ -52,6 +52,12 @@ if(ORRERY_SANITIZE)
   add_compile_options(-fsanitize=${ORRERY_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${ORRERY_SANITIZE})
 endif()
+if(ORRERY_SANITIZE STREQUAL "thread")
+  # The program gets a private copy of the standard library, so that the sanitizer can check all our uses of it and
+  # ignore RocksDB's (tests/uninstrumented_libraries.supp). mold would export the copy all the same.
+  file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/no_exports.map CONTENT "{ local: _Z*; };\n")
+  add_link_options(-static-libstdc++ -fuse-ld=gold -Wl,--version-script=${CMAKE_BINARY_DIR}/no_exports.map)
+endif()
 
 # orrery_precompile(TARGET [TEST]): what most sources include; for tests also GoogleTest.
 if(ORRERY_PCH)

@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "storage/unseen_order.h"
+
 namespace orrery::storage {
 namespace {
 
@@ -54,8 +56,14 @@ struct LogFiles::State {
 class LogFiles::File final : public rocksdb::FSWritableFileWrapper {
  public:
   File(std::shared_ptr<OpenLog> log, std::shared_ptr<State> state)
-      : FSWritableFileWrapper(log->file.get()), log_(std::move(log)), state_(std::move(state)) {}
-  ~File() override { Leave(); }
+      : FSWritableFileWrapper(log->file.get()), log_(std::move(log)), state_(std::move(state)) {
+    lifetime_.Begin();
+  }
+  ~File() override {
+    lifetime_.End();
+    write_queue_order.Acquire();  // the writes have also used the inherited methods
+    Leave();
+  }
 
   IOStatus Append(const Slice& data, const IOOptions& options, IODebugContext* debug) override {
     return Note(data, FSWritableFileWrapper::Append(data, options, debug));
@@ -64,23 +72,29 @@ class LogFiles::File final : public rocksdb::FSWritableFileWrapper {
                   IODebugContext* debug) override {
     return Note(data, FSWritableFileWrapper::Append(data, options, checksum, debug));
   }
-  IOStatus Sync(const IOOptions& /*options*/, IODebugContext* /*debug*/) override {
-    return state_->SyncLog(log_.get());
-  }
-  IOStatus Fsync(const IOOptions& /*options*/, IODebugContext* /*debug*/) override {
-    return state_->SyncLog(log_.get());
-  }
+  IOStatus Sync(const IOOptions& /*options*/, IODebugContext* /*debug*/) override { return SyncLog(); }
+  IOStatus Fsync(const IOOptions& /*options*/, IODebugContext* /*debug*/) override { return SyncLog(); }
   IOStatus Close(const IOOptions& options, IODebugContext* debug) override {
     Leave();
+    lifetime_.AfterUse();
     return FSWritableFileWrapper::Close(options, debug);
   }
 
  private:
   IOStatus Note(const Slice& data, IOStatus appended) {
+    lifetime_.BeforeUse();
     if (appended.ok()) log_->appended.fetch_add(data.size(), std::memory_order_release);
+    lifetime_.AfterUse();
     return appended;
   }
+  IOStatus SyncLog() {
+    lifetime_.BeforeUse();
+    IOStatus synced = state_->SyncLog(log_.get());
+    lifetime_.AfterUse();
+    return synced;
+  }
   void Leave() {
+    lifetime_.BeforeUse();
     {
       const std::lock_guard lock(log_->mutex);
       log_->is_open = false;
@@ -89,6 +103,7 @@ class LogFiles::File final : public rocksdb::FSWritableFileWrapper {
     std::erase(state_->open_logs, log_);
   }
 
+  UnseenLifetime lifetime_;
   const std::shared_ptr<OpenLog> log_;
   const std::shared_ptr<State> state_;
 };

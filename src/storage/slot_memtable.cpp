@@ -96,14 +96,18 @@ class SlotMemTable final : public rocksdb::MemTableRep {
         buckets_(std::move(buckets)),
         snapshots_(std::move(snapshots)),
         occupied_(buckets_->count) {
-    created_.Release();
+    lifetime_.Begin();
   }
+  ~SlotMemTable() override { lifetime_.End(); }
 
   rocksdb::KeyHandle Allocate(size_t bytes, char** entry) override;
   void Insert(rocksdb::KeyHandle handle) override;
   bool Contains(const char* entry) const override;
   size_t ApproximateMemoryUsage() override {
-    return buckets_->count * sizeof(Bucket) + occupied_.memory_bytes();
+    lifetime_.BeforeUse();
+    const size_t bytes = buckets_->count * sizeof(Bucket) + occupied_.memory_bytes();
+    lifetime_.AfterUse();
+    return bytes;
   }
   Iterator* GetIterator(rocksdb::Arena* arena) override;
   Iterator* GetDynamicPrefixIterator(rocksdb::Arena* arena) override;
@@ -124,7 +128,7 @@ class SlotMemTable final : public rocksdb::MemTableRep {
   Bucket& BucketAt(size_t number) const { return buckets_->buckets[number]; }
   Node* FirstOf(size_t number) const { return BucketAt(number).first.load(std::memory_order_acquire); }
 
-  UnseenOrder created_;  ///< RocksDB passes a new memtable to the other threads under a lock
+  UnseenLifetime lifetime_;
   const std::shared_ptr<MemTableBuckets> buckets_;
   const std::shared_ptr<const SnapshotCount> snapshots_;
   mutable std::atomic<size_t> walks_{0};
@@ -155,7 +159,7 @@ int SlotMemTable::RandomHeight() {
 }
 
 rocksdb::KeyHandle SlotMemTable::Allocate(size_t bytes, char** entry) {
-  created_.Acquire();
+  lifetime_.BeforeUse();
   write_queue_order.Acquire();
   const auto height = static_cast<size_t>(RandomHeight());
   const size_t before_entry = sizeof(Node) + height * sizeof(Node::Link);
@@ -199,6 +203,7 @@ void SlotMemTable::Insert(rocksdb::KeyHandle handle) {
     DropOlderVersions(node, internal_key);
   }
   write_queue_order.Release();
+  lifetime_.AfterUse();
 }
 
 // Points links_ at the key's position. Streams, lists and long commands write rows in ascending order, and
@@ -279,6 +284,7 @@ class SlotMemTable::Walk : public MemTableRep::Iterator {
   void SeekInBucket(const Slice& internal_key) {
     bucket_ = table_.BucketOf(internal_key);
     node_ = table_.BucketAt(bucket_).FirstNotBefore(internal_key, nullptr);
+    table_.lifetime_.AfterUse();
   }
   void NextInBucket() { node_ = node_->tower()[0].load(std::memory_order_acquire); }
 
@@ -317,15 +323,20 @@ class SlotMemTable::Walk : public MemTableRep::Iterator {
 /// A walk that prevents entries from being dropped while it exists.
 class SlotMemTable::CountedWalk final : public Walk {
  public:
-  explicit CountedWalk(const SlotMemTable& table) : Walk(table), walks_(table.walks_) {
+  explicit CountedWalk(const SlotMemTable& table)
+      : Walk(table), walks_(table.walks_), lifetime_(table.lifetime_) {
     walks_.fetch_add(1, std::memory_order_acq_rel);
   }
-  ~CountedWalk() override { walks_.fetch_sub(1, std::memory_order_acq_rel); }
+  ~CountedWalk() override {
+    walks_.fetch_sub(1, std::memory_order_acq_rel);
+    lifetime_.AfterUse();
+  }
   CountedWalk(const CountedWalk&) = delete;
   CountedWalk& operator=(const CountedWalk&) = delete;
 
  private:
   std::atomic<size_t>& walks_;
+  const UnseenLifetime& lifetime_;
 };
 
 /// The walk with which MemTableRep::Get reads a single key. RocksDB 7.8 never destroys it, so it cannot be
@@ -349,13 +360,13 @@ class SlotMemTable::PointRead final : public Walk {
 };
 
 rocksdb::MemTableRep::Iterator* SlotMemTable::GetIterator(rocksdb::Arena* arena) {
-  created_.Acquire();
+  lifetime_.BeforeUse();
   if (arena == nullptr) return new CountedWalk(*this);
   return new (ArenaMemory(arena).AllocateAligned(sizeof(CountedWalk))) CountedWalk(*this);
 }
 
 rocksdb::MemTableRep::Iterator* SlotMemTable::GetDynamicPrefixIterator(rocksdb::Arena* arena) {
-  created_.Acquire();
+  lifetime_.BeforeUse();
   if (arena == nullptr) return PointRead::In(*this);
   return GetIterator(arena);
 }

@@ -26,6 +26,22 @@ class UnseenOrder {
 #endif
 };
 
+/// For an object of ours that RocksDB owns and passes among its threads. Every use comes after its creation
+/// and before its destruction. This states no order between two uses.
+class UnseenLifetime {
+ public:
+  /// Call these last in the constructor and first in the destructor.
+  void Begin() const { begun_.Release(); }
+  void End() const { used_.Acquire(); }
+
+  void BeforeUse() const { begun_.Acquire(); }
+  void AfterUse() const { used_.Release(); }
+
+ private:
+  UnseenOrder begun_;
+  UnseenOrder used_;
+};
+
 /// RocksDB writes one group of batches at a time. The thread of one caller writes the whole group, while the
 /// other callers wait.
 inline constinit UnseenOrder write_queue_order;

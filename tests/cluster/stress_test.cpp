@@ -13,6 +13,7 @@
 #include <map>
 #include <mutex>
 #include <set>
+#include <sstream>
 #include <thread>
 
 #include "cluster/processes.h"
@@ -21,7 +22,7 @@
 namespace orrery::cluster {
 namespace {
 
-constexpr int kPatienceSeconds = 120;  // a sanitizer makes a node fifty times slower
+constexpr int kPatienceSeconds = 240;  // a sanitizer makes a node fifty times slower
 constexpr size_t kDataClients = 8;
 
 uint64_t NumberFromEnvironment(const char* name, uint64_t otherwise) {
@@ -68,9 +69,14 @@ class StressTest : public testing::TestWithParam<size_t> {
     return text;
   }
 
-  void ExpectCleanExit(size_t node) {
-    nodes_.Kill(node, SIGTERM);
-    EXPECT_EQ(nodes_.Reap(node), 0) << std::ifstream(nodes_.dir(node) + "/out").rdbuf();
+  /// ThreadSanitizer cannot see that closing RocksDB waits for its threads, so its nodes are killed instead.
+  void EndNode(size_t node) {
+    const bool kills = std::getenv("TSAN_OPTIONS") != nullptr;
+    nodes_.Kill(node, kills ? SIGKILL : SIGTERM);
+    EXPECT_EQ(nodes_.Reap(node), kills ? -1 : 0);
+    std::ostringstream output;
+    output << std::ifstream(nodes_.dir(node) + "/out").rdbuf();
+    EXPECT_EQ(output.str(), "");  // sanitizers report here
   }
 
   Processes nodes_{GetParam(),
@@ -134,10 +140,11 @@ TEST_P(StressTest, NodesSurviveEverythingAtOnce) {
   EXPECT_TRUE(Eventually(is_done, seconds + kPatienceSeconds)) << "not covered:\n" << Uncovered();
   StopClients();
   std::cout << replies_ << " replies" << std::endl;
-  for (size_t node = 0; node < nodes_.size(); ++node) ExpectCleanExit(node);
+  for (size_t node = 0; node < nodes_.size(); ++node) EndNode(node);
 }
 
-INSTANTIATE_TEST_SUITE_P(Nodes, StressTest, testing::Values(1, 3));
+INSTANTIATE_TEST_SUITE_P(Nodes, StressTest, testing::Values(1, 3),
+                         [](const auto& nodes) { return nodes.param == 1 ? "one" : "three"; });
 
 }  // namespace
 }  // namespace orrery::cluster
