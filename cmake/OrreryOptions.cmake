@@ -54,7 +54,7 @@ if(ORRERY_SANITIZE)
 endif()
 if(ORRERY_SANITIZE STREQUAL "thread")
   # The program gets a private copy of the standard library, so that the sanitizer can check all our uses of it and
-  # ignore RocksDB's (tests/uninstrumented_libraries.supp). mold would export the copy all the same.
+  # ignore RocksDB's (tests/uninstrumented_libraries.supp). mold would still export the copy.
   file(CONFIGURE OUTPUT ${CMAKE_BINARY_DIR}/no_exports.map CONTENT "{ local: _Z*; };\n")
   add_link_options(-static-libstdc++ -fuse-ld=gold -Wl,--version-script=${CMAKE_BINARY_DIR}/no_exports.map)
 endif()

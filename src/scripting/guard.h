@@ -2,7 +2,7 @@
 
 #include "scripting/stack.h"
 
-// A guard stands in for a C function of a library, and usually calls it after some checks. Both run in one
+// A guard replaces a C function of a library, and usually calls it after some checks. Both run in one
 // frame of Lua, so an error names the same function and line as without the guard.
 
 namespace orrery::scripting {

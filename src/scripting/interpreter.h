@@ -15,7 +15,7 @@ namespace orrery::scripting {
 class Interpreter {
  public:
   static constexpr int64_t kSliceInstructions = 250'000;
-  /// The hook runs after so many instructions of a thread.
+  /// The hook runs after this many instructions of a thread.
   static constexpr int kHookInterval = 1000;
   /// No string or other block reaches this size. Lua's lexer and cjson count bytes in an `int`.
   static constexpr size_t kBlockBytesMax = 0x7fff'ff00;

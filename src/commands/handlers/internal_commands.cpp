@@ -251,7 +251,7 @@ void Flush(CommandContext& context) {
     any = row_key != storage::kBookmarkRow;
     return !any;
   });
-  // If the counts know keys that the walk has missed, these must go all the same.
+  // If the counts know keys that the walk has missed, these must still go.
   if (!any && !context.transaction.ScanDerived(storage::Table::kCounts, prefix, "")->Valid())
     return context.reply.Ok();
   const std::optional<Bookmark> bookmark = ReadBookmark(&context.transaction);

@@ -11,7 +11,7 @@ namespace {
 
 constexpr uint64_t kLeaseMs = 1'500;
 constexpr uint64_t kTicksPerRenewal = 3;
-// Keys may expire faster than a long script runs, and it must end all the same.
+// Keys may expire faster than a long script runs, but the script must end.
 constexpr int kLateAttemptsMax = 4;
 
 }  // namespace
