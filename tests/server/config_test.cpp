@@ -514,7 +514,7 @@ TEST(ShippedConfigTest, MarksWhatCanBeChangedLive) {
 
 TEST(ShippedConfigTest, DocumentationListsEverySetting) {
   std::ostringstream text;
-  text << std::ifstream(ORRERY_SOURCE_DIR "/docs/configuration.md").rdbuf();
+  text << std::ifstream(ORRERY_SOURCE_DIR "/docs/operate/configuration.md").rdbuf();
   for (const Setting& setting : AllSettings()) {
     EXPECT_NE(text.str().find("`" + std::string(setting.name) + "`"), std::string::npos) << setting.name;
   }
