@@ -8,7 +8,9 @@ set(generated ${CMAKE_CURRENT_BINARY_DIR})
 
 configure_file(orrery-server.1.in orrery-server.1 @ONLY)
 install(TARGETS orrery-server COMPONENT common)
-install(FILES ${PROJECT_SOURCE_DIR}/README.md TYPE DOC COMPONENT common)
+foreach(page README CHANGELOG CONTRIBUTING SECURITY)
+  install(FILES ${PROJECT_SOURCE_DIR}/${page}.md TYPE DOC COMPONENT common)
+endforeach()
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs TYPE DOC COMPONENT common)
 install(FILES ${config}/orrery.conf DESTINATION ${CMAKE_INSTALL_DATADIR}/orrery COMPONENT common)
 
