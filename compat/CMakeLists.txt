@@ -1,6 +1,8 @@
 # Third-party clients, test suites and applications (compat/run). Each entry runs here as one test, in its quick form.
 # If its dependencies cannot be installed, it is reported as skipped, not passed.
 add_test(NAME compat_frame COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/frame/tap_test.py)
+add_test(NAME compat_launchers COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/frame/frame_test.py)
+set_tests_properties(compat_launchers PROPERTIES TIMEOUT 300 ENVIRONMENT ORRERY_SERVER=$<TARGET_FILE:orrery-server>)
 
 # orrery_compat_test(ENTRY): an entry is a folder below compat/.
 function(orrery_compat_test entry)

@@ -6,12 +6,12 @@ must have it with the same arity, flags, keys, categories, tips, arguments and d
 lists it as missing. Texts, notes, and the `since` and `history` of arguments are not compared.
 """
 import os
-import subprocess
 import sys
-import tempfile
-import time
 
 import redis
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../frame"))
+from redis_server import RedisServer  # noqa: E402
 
 GROUPS = {"string", "bitmap", "generic", "hash", "list", "set", "sorted-set", "hyperloglog", "geo", "connection", "server", "cluster",
           "transactions", "scripting", "stream", "pubsub"}
@@ -110,22 +110,13 @@ def compare(theirs, ours):
 
 
 def main():
-    with tempfile.TemporaryDirectory() as directory:
-        path = os.path.join(directory, "redis.sock")
-        server = subprocess.Popen(["redis-server", "--port", "0", "--unixsocket", path, "--save", "", "--dir", directory],
-                                  stdout=subprocess.DEVNULL)
-        try:
-            while not os.path.exists(path):
-                time.sleep(0.01)
-            theirs = redis.connection.UnixDomainSocketConnection(path=path, decode_responses=True)
-            port = int(os.environ["COMPAT_PORTS"].split()[0])
-            ours = redis.connection.Connection(host="127.0.0.1", port=port, decode_responses=True)
-            for connection in (theirs, ours):
-                connection.connect()
-            return compare(theirs, ours)
-        finally:
-            server.terminate()
-            server.wait()
+    with RedisServer(port=0) as server:
+        theirs = redis.connection.UnixDomainSocketConnection(path=server.address, decode_responses=True)
+        port = int(os.environ["COMPAT_PORTS"].split()[0])
+        ours = redis.connection.Connection(host="127.0.0.1", port=port, decode_responses=True)
+        for connection in (theirs, ours):
+            connection.connect()
+        return compare(theirs, ours)
 
 
 if __name__ == "__main__":

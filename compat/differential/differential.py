@@ -14,9 +14,7 @@ import os
 import random
 import re
 import shlex
-import subprocess
 import sys
-import tempfile
 import time
 
 import redis
@@ -24,6 +22,9 @@ import redis
 from generator import Generator
 from stream_commands import normalized, without_times
 from transactions import SETUP, Compound, TransactionGenerator
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../frame"))
+from redis_server import RedisServer  # noqa: E402
 
 COMMANDS_QUICK, COMMANDS_LONG = 6_000, 60_000
 TRANSACTIONS_QUICK, TRANSACTIONS_LONG = 200, 3_000
@@ -371,21 +372,11 @@ def main():
     parser.add_argument("--verbose", action="store_true")
     arguments = parser.parse_args()
     print(f"# seed {arguments.seed}", flush=True)
-    with tempfile.TemporaryDirectory() as directory:
-        path = os.path.join(directory, "redis.sock")
-        # Like Orrery, trim streams in steps of 100 entries, whatever their size, and keep the order of a hash's
-        # fields, however long its values are.
-        server = subprocess.Popen(["redis-server", "--port", "0", "--unixsocket", path, "--save", "", "--dir", directory,
-                                   "--stream-node-max-bytes", "0", "--hash-max-listpack-value", "1mb"],
-                                  stdout=subprocess.DEVNULL)
-        try:
-            while not os.path.exists(path):
-                time.sleep(0.01)
-            ours = [Server(host="127.0.0.1", port=int(port)) for port in os.environ["COMPAT_PORTS"].split()]
-            return 0 if compare(Server(path=path), ours, arguments) else 1
-        finally:
-            server.terminate()
-            server.wait()
+    # Like Orrery, trim streams in steps of 100 entries, whatever their size, and keep the order of a hash's fields,
+    # however long its values are.
+    with RedisServer("--stream-node-max-bytes", "0", "--hash-max-listpack-value", "1mb", port=0) as theirs:
+        ours = [Server(host="127.0.0.1", port=int(port)) for port in os.environ["COMPAT_PORTS"].split()]
+        return 0 if compare(Server(path=theirs.address), ours, arguments) else 1
 
 
 if __name__ == "__main__":

@@ -3,16 +3,13 @@
 An adapter is a program that reads one call per line, ["method", argument...], and answers each with one line:
 {"result": value} or {"error": "text"}.
 """
-import concurrent.futures
 import json
 import select
-import signal
 import subprocess
 
-from cluster import end_with_parent
+from processes import spawn
 
 ANSWER_SECONDS = 120
-STARTER = concurrent.futures.ThreadPoolExecutor(1)
 
 
 class CallError(Exception):
@@ -27,9 +24,7 @@ class Adapter:
         self.start()
 
     def start(self):
-        # The kernel signals a child when the thread that started it ends, so a lasting thread starts all of them.
-        self.child = STARTER.submit(subprocess.Popen, self.words, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                    text=True, preexec_fn=end_with_parent(signal.SIGKILL)).result()
+        self.child = spawn(self.words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
 
     def call(self, *words):
         print(json.dumps(words), file=self.child.stdin, flush=True)

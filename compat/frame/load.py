@@ -1,7 +1,7 @@
 """Keeps clients busy while a test injects faults."""
 import concurrent.futures
 
-from cluster import expect_soon
+from processes import expect_soon
 
 
 class Load:

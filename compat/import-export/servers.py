@@ -1,11 +1,6 @@
-"""Starts Redis servers, fills them with every type, and compares the contents of two servers."""
-import contextlib
-import os
+"""Fills Redis servers with every type, and compares the contents of two servers."""
 import random
-import signal
-import subprocess
 
-import cluster
 import redis
 
 FAR_MS = 4102444800000
@@ -26,22 +21,6 @@ class Client(redis.Redis):
 
     def knows(self, command):
         return self("COMMAND INFO", command) != [None]
-
-
-@contextlib.contextmanager
-def running(program, folder, *settings):
-    port = cluster.free_ports(1)[0]
-    words = [program, "--bind", "127.0.0.1", "--port", str(port), "--dir", folder, "--save", "", "--logfile", "log"]
-    child = subprocess.Popen(words + list(settings), preexec_fn=cluster.end_with_parent(signal.SIGKILL))
-    try:
-        cluster.expect_soon(lambda: child.poll() is not None or "\nloading:0" in cluster.ask(port, "INFO"), "Redis starts")
-        if child.poll() is not None:
-            with open(os.path.join(folder, "log")) as log:
-                raise ChildProcessError(log.read()[-600:])
-        yield Client(port)
-    finally:
-        child.kill()
-        child.wait()
 
 
 def fill_collections(server, size):

@@ -128,8 +128,7 @@ def reused_address():
             master.set("kept", 1)
             follow(copy, port_of(master))
             await_field(copy, "follow_verified", "1")
-        with cluster.running(1) as heir:
-            assert heir.ports == [port_of(master)]  # the first free port
+        with cluster.running(1, ports=[port_of(master)]):
             await_field(copy, "follow_error", "Orrery")
         assert copy.get("kept") == b"1"
         copy.slaveof()

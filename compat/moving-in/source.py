@@ -3,20 +3,17 @@
 The environment variable SOURCE_SERVER selects the program. The default is redis-server."""
 import contextlib
 import os
-import pathlib
 import random
-import signal
-import subprocess
 import sys
-import tempfile
 
 import redis
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../frame"))
 import cluster  # noqa: E402
+import redis_server  # noqa: E402
 
 PROGRAM = os.environ.get("SOURCE_SERVER", "redis-server")
-SETTINGS = ["--bind", "127.0.0.1", "--save", "", "--repl-backlog-size", "256mb", "--repl-diskless-sync-delay", "0",
+SETTINGS = ["--save", "", "--repl-backlog-size", "256mb", "--repl-diskless-sync-delay", "0",
             "--client-output-buffer-limit", "replica", "0", "0", "0", "--rdbcompression", "no"]
 READS = {b"string": ["GET"], b"hash": ["HGETALL"], b"set": ["SMEMBERS"], b"list": ["LRANGE", 0, -1],
          b"zset": ["ZRANGE", 0, -1, "WITHSCORES"], b"stream": ["XRANGE", "-", "+"], b"none": ["GET"]}
@@ -32,44 +29,35 @@ def port_of(client):
     return client.connection_pool.connection_kwargs["port"]
 
 
-def server(*settings):
-    """Yields a client of a new server."""
-    return process(SETTINGS + list(settings))
-
-
-def sentinel(master):
-    """Yields a client of a new Sentinel that watches the master as "old"."""
-    return process(["--sentinel", "--bind", "127.0.0.1"], f"sentinel monitor old 127.0.0.1 {port_of(master)} 1\n")
+def start(*settings):
+    # The server has a configuration file, because a Sentinel sends CONFIG REWRITE.
+    return redis_server.RedisServer(*SETTINGS, *settings, program=PROGRAM, config="")
 
 
 @contextlib.contextmanager
-def process(settings, config=""):
-    port, = cluster.free_ports(1)
-    with tempfile.TemporaryDirectory(prefix="orrery-source-") as folder:
-        path = pathlib.Path(folder, "redis.conf")
-        path.write_text(config)
-        child = subprocess.Popen([PROGRAM, path, "--port", str(port), "--dir", folder] + settings,
-                                 stdout=subprocess.DEVNULL, preexec_fn=cluster.end_with_parent(signal.SIGKILL))
-        try:
-            cluster.expect_soon(lambda: cluster.ask(port, "INFO"), "the source answers")
-            yield connect(port)
-        finally:
-            child.kill()
-            child.wait()
+def server(*settings):
+    """Yields a client of a new server."""
+    with start(*settings) as started:
+        yield connect(started.port)
+
+
+@contextlib.contextmanager
+def sentinel(master):
+    """Yields a client of a new Sentinel that watches the master as "old"."""
+    config = f"sentinel monitor old 127.0.0.1 {port_of(master)} 1\n"
+    with redis_server.RedisServer("--sentinel", program=PROGRAM, config=config) as started:
+        yield connect(started.port)
 
 
 @contextlib.contextmanager
 def redis_cluster():
     """Yields clients of three masters, and of a replica of the first."""
     with contextlib.ExitStack() as stack:
-        nodes = [stack.enter_context(server("--cluster-enabled", "yes")) for _ in range(4)]
-        for index, node in enumerate(nodes[:3]):
-            node.execute_command("CLUSTER", "ADDSLOTS", *range(16384 * index // 3, 16384 * (index + 1) // 3))
-            node.execute_command("CLUSTER", "MEET", "127.0.0.1", port_of(nodes[3]))
-        cluster.expect_soon(lambda: all("state:ok" in cluster.ask(port_of(node), "CLUSTER INFO") for node in nodes),
-                            "the source's nodes have met")
-        nodes[3].execute_command("CLUSTER", "REPLICATE", nodes[0].execute_command("CLUSTER", "MYID"))
-        yield nodes
+        *masters, replica = nodes = [stack.enter_context(start("--cluster-enabled", "yes")) for _ in range(4)]
+        redis_server.form_cluster(masters, [replica])
+        redis_server.await_cluster(nodes)
+        replica.call("CLUSTER", "REPLICATE", masters[0].call("CLUSTER", "MYID").value())
+        yield [connect(node.port) for node in nodes]
 
 
 def fill(client, total_bytes, value_bytes):

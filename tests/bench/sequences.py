@@ -3,18 +3,19 @@
 Requests are encoded before the clock starts. Without pipelines, this client may still limit a fast server.
 """
 import itertools
+import os
 import random
 import select
 import socket
+import sys
 import time
+
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../compat/frame"))
+from resp import encode  # noqa: E402
 
 DELETIONS_MAX = 30_000
 GROUPS_MAX = 5_000
 SILENCE_SECONDS = 60
-
-
-def encode(*words):
-    return (f"*{len(words)}\r\n" + "".join(f"${len(word)}\r\n{word}\r\n" for word in words)).encode()
 
 
 def connect(port, setup):

@@ -15,13 +15,15 @@ import os
 import pathlib
 import re
 import shlex
-import socket
-import subprocess
 import sys
-import tempfile
 import time
 
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../compat/frame"))
+import resp  # noqa: E402
+from redis_server import RedisServer  # noqa: E402
+
 ESCAPES = {"n": b"\n", "r": b"\r", "t": b"\t", "b": b"\b", "a": b"\a"}
+MARKS = {kind: mark.decode() for mark, kind in resp.LINES.items() if kind != "null"}
 
 
 def split_arguments(line):
@@ -59,36 +61,21 @@ def quoted(data):
     return '"' + text + '"'
 
 
-class Redis:
-    def __init__(self, path):
-        self.path = path
-        self.socket = socket.socket(socket.AF_UNIX)
-        self.socket.connect(path)
-        self.file = self.socket.makefile("rb")
+def notation(reply):
+    """Returns the reply as a transcript shows it."""
+    if reply.kind in MARKS:
+        return MARKS[reply.kind] + reply.text.decode("latin-1")
+    if "null" in reply.kind:
+        return "(nil array)" if reply.kind == "RESP2 null array" else "(nil)"
+    if reply.kind in resp.STRINGS.values():
+        return quoted(reply.text)
+    body = " ".join(map(notation, reply.elements))
+    return "{" + body + "}" if reply.kind == "map" else "[" + body + "]"
 
+
+class Redis(resp.Connection):
     def run(self, args):
-        request = b"*%d\r\n" % len(args)
-        for arg in args:
-            request += b"$%d\r\n%s\r\n" % (len(arg), arg)
-        self.socket.sendall(request)
-        return self.read()
-
-    def read(self):
-        line = self.file.readline()[:-2]
-        kind, rest = chr(line[0]), line[1:].decode("latin-1")
-        if kind in "+-:,#":
-            return kind + rest
-        if kind == "_":
-            return "(nil)"
-        if kind in "$=":
-            return "(nil)" if rest == "-1" else quoted(self.file.read(int(rest) + 2)[:-2])
-        if kind in "*~>%":
-            if rest == "-1":
-                return "(nil array)"
-            count = int(rest) * (2 if kind == "%" else 1)
-            body = " ".join(self.read() for _ in range(count))
-            return "{" + body + "}" if kind == "%" else "[" + body + "]"
-        raise ValueError("reply " + repr(line))
+        return notation(self.call(*args))
 
 
 def record(redis, path):
@@ -138,14 +125,14 @@ def key_events_of(redis, commands, classes):
     """Runs the commands on an empty server. Returns the events of each, as "event:key" or "event:key@db"."""
     redis.run([b"FLUSHALL"])
     redis.run([b"CONFIG", b"SET", b"notify-keyspace-events", b"E" + classes.encode()])
-    listener = Redis(redis.path)
+    listener = Redis(redis.address)
     listener.run([b"PSUBSCRIBE", b"*"])
     events = []
     for command in commands:
         redis.run(split_arguments(command))
         redis.run([b"PUBLISH", b"end", b""])
         events.append([])
-        while found := re.search(r'@(\d+)__:(.*)" "(.*)"', listener.read()):
+        while found := re.search(r'@(\d+)__:(.*)" "(.*)"', notation(listener.read())):
             events[-1].append(f"{found[2]}:{found[3]}@{found[1]}".removesuffix("@0"))
     return events
 
@@ -165,20 +152,9 @@ def record_key_events(redis, path):
 def record_with_own_server(file):
     kind = file.name.split("_")[0]
     program = os.environ[kind.upper() + "_SERVER"] if kind in ("redis8", "valkey") else "redis-server"
-    with tempfile.TemporaryDirectory() as directory:
-        path = directory + "/redis.sock"
-        server = subprocess.Popen(
-            [program, "--port", "0", "--unixsocket", path, "--save", "", "--dir", directory],
-            stdout=subprocess.DEVNULL,
-        )
-        try:
-            while not pathlib.Path(path).exists():
-                time.sleep(0.01)
-            recorders = {"transcripts": record, "key_events": record_key_events}
-            recorders.get(file.resolve().parent.name, record_lookups)(Redis(path), file)
-        finally:
-            server.terminate()
-            server.wait()
+    recorders = {"transcripts": record, "key_events": record_key_events}
+    with RedisServer(program=program, port=0) as server:
+        recorders.get(file.resolve().parent.name, record_lookups)(Redis(server.address), file)
 
 
 def main():

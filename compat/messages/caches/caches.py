@@ -4,7 +4,8 @@ Nothing but an invalidation removes an entry, so a single lost invalidation leav
 """
 import os
 
-from adapter import Adapter, CallError
+from adapter import Adapter
+from resp import ReplyError
 from resp3 import Connection
 
 # For each way to use tracking: its options, and the commands that read a key. The value comes last in the last reply.
@@ -41,7 +42,7 @@ class TrackingCache:
         for key in missing:
             reply = [next(replies) for _ in self.commands][-1]
             found[key] = reply[-1] if isinstance(reply, list) else reply
-            if not isinstance(found[key], CallError):
+            if not isinstance(found[key], ReplyError):
                 self.values[key] = found[key]
         return [found[key] for key in keys], len(keys) - len(missing)
 

@@ -15,9 +15,9 @@ import time
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../frame"))
 import cluster  # noqa: E402
 import tap  # noqa: E402
-from adapter import CallError  # noqa: E402
 from caches import MODES, NodeRedisCache, TrackingCache  # noqa: E402
 from load import Load  # noqa: E402
+from resp import ReplyError  # noqa: E402
 from resp3 import Connection  # noqa: E402
 
 THREADS = [2, 1, 3, 2]  # of each node
@@ -31,9 +31,9 @@ BACKOFF_SECONDS = 0.01
 
 
 class UnevenCluster(cluster.Cluster):
-    def start(self, node, outlives_us=False):
+    def start(self, node):
         self.settings = [*SETTINGS, "--threads", str(THREADS[node])]
-        super().start(node, outlives_us)
+        super().start(node)
 
 
 def write(connection):
@@ -82,7 +82,7 @@ class Trial:
         return [f"{mode} at node {node} has {key} = {cached!r}, not {value!r}"
                 for (node, mode), cache in self.caches.items()
                 for key, cached, value in zip(KEYS, cache.read(KEYS)[0], truth[node])
-                if cached != value or isinstance(value, CallError)]
+                if cached != value or isinstance(value, ReplyError)]
 
     def command(self, node, line):
         return Connection(self.nodes.ports[node]).run(line)

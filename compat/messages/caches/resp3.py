@@ -1,43 +1,24 @@
-"""A minimal RESP3 connection that keeps replies and push messages in their order of arrival."""
-import socket
-
-from adapter import ANSWER_SECONDS, CallError
-
-
-class Push(list):
-    pass
+"""A RESP3 connection that handles replies and push messages in their order of arrival."""
+import resp
+from adapter import ANSWER_SECONDS
 
 
-class Connection:
+class Connection(resp.Connection):
     def __init__(self, port, on_push=None):
-        self.socket = socket.create_connection(("127.0.0.1", port), timeout=ANSWER_SECONDS)
-        self.input, self.on_push = self.socket.makefile("rb"), on_push
+        super().__init__(port, ANSWER_SECONDS)
+        self.on_push = on_push
         self.run("HELLO 3")
 
     def pipeline(self, commands):
-        """Sends inline commands at once, and yields their replies. An error is a CallError."""
+        """Sends inline commands at once, and yields the values of their replies."""
         self.socket.sendall("".join(f"{command}\r\n" for command in commands).encode())
         for _ in commands:
-            while isinstance(reply := self.read(), Push):
-                self.on_push(reply)
-            yield reply
+            while (reply := self.read()).kind == "push":
+                self.on_push(reply.value())
+            yield reply.value()
 
     def run(self, command):
         [reply] = self.pipeline([command])
-        if isinstance(reply, CallError):
+        if isinstance(reply, resp.ReplyError):
             raise reply
         return reply
-
-    def read(self):
-        line = self.input.readline().decode()
-        if not line:
-            raise ConnectionError("the node has closed the connection")
-        kind, text = line[0], line[1:-2]
-        if kind in "*~%>":
-            items = [self.read() for _ in range(int(text) * (2 if kind == "%" else 1))]
-            return Push(items) if kind == ">" else items
-        if kind in "$=":
-            return self.input.read(int(text) + 2)[:-2].decode()
-        if kind == "-":
-            return CallError(text)
-        return None if kind == "_" else text
