@@ -105,6 +105,15 @@ function(orrery_test name)
   set_tests_properties(${name} PROPERTIES TIMEOUT 600 LABELS "${ARG_LABELS}")
 endfunction()
 
+# orrery_entry_test(LABEL ENTRY): the quick form of an entry of compat/run, as the test LABEL_ENTRY.
+function(orrery_entry_test label entry)
+  string(REPLACE "/" "_" name ${entry})
+  add_test(NAME ${label}_${name}
+           COMMAND ${PROJECT_SOURCE_DIR}/compat/run --quick --server $<TARGET_FILE:orrery-server>
+                   --work ${CMAKE_BINARY_DIR}/compat --json ${CMAKE_BINARY_DIR}/compat/${name}.json ${entry})
+  set_tests_properties(${label}_${name} PROPERTIES RUN_SERIAL TRUE TIMEOUT 600 SKIP_RETURN_CODE 77 LABELS ${label})
+endfunction()
+
 # orrery_bench(NAME SOURCES a_bench.cpp ... DEPS library ... [BRIEFLY regex]): one Google Benchmark binary, run briefly by
 # ctest; BRIEFLY: of the benchmarks whose names match alone.
 function(orrery_bench name)

@@ -1,7 +1,7 @@
 'use strict';
 // node_redis.js PORT PACKAGE: offers read() of caches.py, through node-redis's own cache.
 const { BasicClientSideCache, createClient } = require(process.argv[3]);
-const { serve } = require('../../frame/adapter');
+const { serve } = require('../../../../compat/frame/adapter');
 
 const cache = new BasicClientSideCache();
 const client = createClient({ url: `redis://127.0.0.1:${process.argv[2]}`, RESP: 3, clientSideCache: cache });

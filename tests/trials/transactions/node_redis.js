@@ -1,7 +1,7 @@
 'use strict';
 // node_redis.js PORT: the calls of redis_py.py, through node-redis.
 const { createClient, WatchError } = require('redis');
-const { serve } = require('../frame/adapter');
+const { serve } = require('../../../compat/frame/adapter');
 
 const socket = { host: '127.0.0.1', port: Number(process.argv[2]), reconnectStrategy: 50 };
 const client = createClient({ socket, RESP: 3, disableOfflineQueue: true });

@@ -13,7 +13,7 @@ import time
 import redis
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "../frame"))
+sys.path.insert(0, os.path.join(HERE, "../../../compat/frame"))
 import cluster  # noqa: E402
 import tap  # noqa: E402
 from adapter import Adapter, CallError  # noqa: E402

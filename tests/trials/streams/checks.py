@@ -17,7 +17,7 @@ import time
 
 import redis
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../frame"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../compat/frame"))
 import cluster  # noqa: E402
 import long_trim  # noqa: E402
 import tap  # noqa: E402

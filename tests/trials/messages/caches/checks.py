@@ -12,7 +12,7 @@ import signal
 import sys
 import time
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../frame"))
+sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../../../../compat/frame"))
 import cluster  # noqa: E402
 import tap  # noqa: E402
 from caches import MODES, NodeRedisCache, TrackingCache  # noqa: E402
@@ -60,7 +60,7 @@ class Trial:
     def run(self, fault):
         if earlier := self.caches.pop((0, "node-redis"), None):
             earlier.adapter.close()
-        package = "redis-6" if fault is Trial.flush else "redis"  # see the known problems in docs/compatibility.md
+        package = "redis-6" if fault is Trial.flush else "redis"  # see the known problems in docs/use/clients.md
         self.caches[0, "node-redis"] = NodeRedisCache(self.nodes.ports[0], package)
         steps = [functools.partial(write, connection) for connection in self.plain]
         steps += [functools.partial(read, cache) for cache in self.caches.values()]

@@ -3,7 +3,7 @@
 A client is a program with two roles:
 
     PROGRAM subscribe PORT CHANNEL   prints each message on a line, and subscribes again if the connection breaks
-    PROGRAM publish PORT CHANNEL     an adapter (frame/adapter.py): publish(first, end) sends these numbers in one
+    PROGRAM publish PORT CHANNEL     an adapter (compat/frame/adapter.py): publish(first, end) sends these numbers in one
                                      pipeline, and returns the sum of the replies
 """
 import contextlib
@@ -13,7 +13,7 @@ import sys
 import threading
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(HERE, "../../frame"))
+sys.path.insert(0, os.path.join(HERE, "../../../../compat/frame"))
 import cluster  # noqa: E402
 import redis  # noqa: E402
 import tap  # noqa: E402
@@ -24,7 +24,7 @@ BUILD = os.path.join(os.path.dirname(os.environ.get("ORRERY_SERVER", cluster.SER
 CLIENTS = {"redis-py": ["/usr/bin/python3", f"{HERE}/redis_py.py"],
            "node-redis": ["node", f"{HERE}/node.js", "node-redis"],
            "ioredis": ["node", f"{HERE}/node.js", "ioredis"],
-           "hiredis": [f"{BUILD}/compat/compat_hiredis_messages"]}
+           "hiredis": [f"{BUILD}/tests/trials/trial_hiredis_messages"]}
 MESSAGES = 10_000 if os.environ.get("COMPAT_QUICK") == "1" else 1_000_000
 BATCH = 500
 BATCHES_PER_QUARTER = MESSAGES // BATCH // 4

@@ -1,6 +1,6 @@
 'use strict';
 // node.js node-redis|ioredis ROLE PORT CHANNEL: clients for checks.py. Both libraries subscribe again by themselves.
-const { serve } = require('../../frame/adapter');
+const { serve } = require('../../../../compat/frame/adapter');
 
 const [library, role, port, channel] = process.argv.slice(2);
 const url = `redis://127.0.0.1:${port}`;
