@@ -35,4 +35,4 @@ orrery_test(command_entry_test
 # Beside a redis-server of its own.
 orrery_test(command_dump_redis_test
   SOURCES dump_redis_test.cpp
-  DEPS orrery_command_harness PkgConfig::hiredis)
+  DEPS orrery_command_harness orrery_real_redis)

@@ -1,18 +1,13 @@
 // Moves keys to and from a real redis-server with DUMP and RESTORE. Skipped if it is not installed.
 
 #include <gtest/gtest.h>
-#include <hiredis/hiredis.h>
-#include <signal.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
-#include <filesystem>
 #include <memory>
 #include <random>
 
 #include "commands/command_harness.h"
+#include "real_redis/real_redis.h"
 #include "resp/value_parser.h"
 
 namespace orrery::commands {
@@ -24,87 +19,26 @@ std::vector<std::string_view> Views(const Words& words) {
   return {words.begin(), words.end()};
 }
 
-/// A private redis-server, listening on a socket in its own directory.
-class RealRedis {
- public:
-  RealRedis() {
-    char name[] = "/tmp/orrery-dump-XXXXXX";
-    folder_ = mkdtemp(name);
-    const std::string socket = folder_ + "/socket";
-    process_ = fork();
-    if (process_ == 0) {
-      execlp("redis-server", "redis-server", "--port", "0", "--unixsocket", socket.c_str(), "--save", "",
-             "--dir", folder_.c_str(), "--logfile", (folder_ + "/log").c_str(), nullptr);
-      _exit(kNotThere);
-    }
-    for (int attempt = 0; attempt < 1'000 && !context_ && !Ended(); ++attempt) {
-      Context context(redisConnectUnix(socket.c_str()));
-      if (context && context->err == 0) context_ = std::move(context);
-      if (!context_) usleep(10'000);
-    }
-  }
-  ~RealRedis() {
-    context_.reset();
-    if (!ended_) {
-      kill(process_, SIGKILL);
-      waitpid(process_, nullptr, 0);
-    }
-    std::filesystem::remove_all(folder_);
-  }
-
-  bool is_there() const { return context_ != nullptr; }
-
-  /// Returns the reply as a flat list of strings.
-  Words Run(const Words& args) {
-    std::vector<const char*> texts;
-    std::vector<size_t> sizes;
-    for (const std::string& arg : args) {
-      texts.push_back(arg.data());
-      sizes.push_back(arg.size());
-    }
-    std::unique_ptr<redisReply, decltype(&freeReplyObject)> reply(
-        static_cast<redisReply*>(
-            redisCommandArgv(context_.get(), static_cast<int>(args.size()), texts.data(), sizes.data())),
-        freeReplyObject);
-    Words words;
-    if (reply == nullptr) return words;
-    for (size_t i = 0; i < reply->elements; ++i)
-      words.emplace_back(reply->element[i]->str, reply->element[i]->len);
-    if (reply->str != nullptr) words.emplace_back(reply->str, reply->len);
-    return words;
-  }
-
- private:
-  static constexpr int kNotThere = 127;
-  using Context = std::unique_ptr<redisContext, decltype([](redisContext* c) { redisFree(c); })>;
-
-  bool Ended() {
-    ended_ = ended_ || waitpid(process_, nullptr, WNOHANG) == process_;
-    return ended_;
-  }
-
-  std::string folder_;
-  pid_t process_ = 0;
-  bool ended_ = false;
-  Context context_;
-};
+/// Returns a reply as a flat list of strings.
+Words Flattened(const std::string& reply) {
+  const auto value = resp::ParseValue(reply);
+  if (!value.ok()) return {"malformed reply"};
+  if (!value->is_aggregate()) return {std::string(value->text())};
+  Words words;
+  for (const auto& element : value->elements()) words.emplace_back(element.text());
+  return words;
+}
 
 class DumpRedisTest : public testing::Test {
  protected:
   static void SetUpTestSuite() { redis_ = std::make_unique<RealRedis>(); }
   static void TearDownTestSuite() { redis_.reset(); }
   void SetUp() override {
-    if (!redis_->is_there()) GTEST_SKIP() << "there is no redis-server";
+    if (!RealRedis::IsInstalled()) GTEST_SKIP() << "there is no redis-server";
   }
 
-  Words RunHere(const Words& args) {
-    const auto value = resp::ParseValue(harness_.RunArgs(Views(args)));
-    Words words;
-    if (!value.ok()) return {"malformed reply"};
-    if (!value->is_aggregate()) return {std::string(value->text())};
-    for (const auto& element : value->elements()) words.emplace_back(element.text());
-    return words;
-  }
+  Words RunHere(const Words& args) { return Flattened(harness_.RunArgs(Views(args))); }
+  static Words RunInRedis(const Words& args) { return Flattened(redis_->Call(Views(args))); }
 
   std::string Random(size_t size_max) {
     std::string text(random_() % (size_max + 1), '\0');
@@ -162,15 +96,14 @@ class DumpRedisTest : public testing::Test {
     for (int i = 0; i < 150; ++i) {
       const std::string key = "k" + std::to_string(i % 3);
       const Words make = Make(kind, key);
-      redis_->Run({"DEL", key});
+      RunInRedis({"DEL", key});
       harness_.Run("DEL " + key);
-      redis_->Run(make);
-      const Words expected = Comparable(kind, redis_->Run(Show(kind, key)));
-      ASSERT_EQ(RunHere({"RESTORE", key, "0", redis_->Run({"DUMP", key}).at(0)}), Words{"OK"}) << i;
+      RunInRedis(make);
+      const Words expected = Comparable(kind, RunInRedis(Show(kind, key)));
+      ASSERT_EQ(RunHere({"RESTORE", key, "0", RunInRedis({"DUMP", key}).at(0)}), Words{"OK"}) << i;
       ASSERT_EQ(Comparable(kind, RunHere(Show(kind, key))), expected) << i;
-      ASSERT_EQ(redis_->Run({"RESTORE", key, "0", RunHere({"DUMP", key}).at(0), "REPLACE"}), Words{"OK"})
-          << i;
-      ASSERT_EQ(Comparable(kind, redis_->Run(Show(kind, key))), expected) << i;
+      ASSERT_EQ(RunInRedis({"RESTORE", key, "0", RunHere({"DUMP", key}).at(0), "REPLACE"}), Words{"OK"}) << i;
+      ASSERT_EQ(Comparable(kind, RunInRedis(Show(kind, key))), expected) << i;
     }
   }
 
@@ -199,11 +132,11 @@ TEST_F(DumpRedisTest, HyperLogLogsCountTheSameOnBothSides) {
   for (const int n : {1, 100, 900, 5'000}) {
     Words add = {"PFADD", "h"};
     for (int i = 0; i < n; ++i) add.push_back("element " + std::to_string(i));
-    redis_->Run({"DEL", "h"});
+    RunInRedis({"DEL", "h"});
     harness_.Run("DEL h");
-    redis_->Run(add);
+    RunInRedis(add);
     RunHere(add);
-    EXPECT_EQ(RunHere({"RESTORE", "there", "0", redis_->Run({"DUMP", "h"}).at(0), "REPLACE"}), Words{"OK"});
+    EXPECT_EQ(RunHere({"RESTORE", "there", "0", RunInRedis({"DUMP", "h"}).at(0), "REPLACE"}), Words{"OK"});
     EXPECT_EQ(harness_.Run("PFCOUNT h"), harness_.Run("PFCOUNT there"));
     EXPECT_EQ(harness_.Run("PFCOUNT h"), harness_.Run("PFCOUNT there h"));
   }

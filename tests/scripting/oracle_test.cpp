@@ -1,13 +1,12 @@
 // Runs the same programs in the engine and in redis-server, and compares the replies byte for byte.
 
-#include "scripting/oracle.h"
-
 #include <gtest/gtest.h>
 
 #include <fstream>
 #include <random>
 
 #include "orrery/scripting/engine.h"
+#include "real_redis/real_redis.h"
 #include "scripting/script_generator.h"
 
 namespace orrery::scripting {
@@ -85,7 +84,7 @@ class OracleTest : public testing::Test {
   }
 
   static constexpr int kRounds = 1000;
-  Oracle redis_;
+  RealRedis redis_;
   Engine engine_;
   resp::Protocol client_ = resp::Protocol::kResp2;
   resp::Protocol spoken_ = resp::Protocol::kResp2;

@@ -1,6 +1,6 @@
 orrery_test(server_config_test
   SOURCES command_line_test.cpp config_test.cpp redis_conf_test.cpp
-  DEPS orrery_server orrery_resp_values PkgConfig::hiredis
+  DEPS orrery_server orrery_resp_values orrery_real_redis
   LABELS quick)
 target_compile_definitions(server_config_test PRIVATE
   ORRERY_SOURCE_DIR="${PROJECT_SOURCE_DIR}"

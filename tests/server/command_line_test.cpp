@@ -1,19 +1,14 @@
 // Compares command-line parsing with a real redis-server. The same arguments must give the same settings or
 // the same error.
 
-#include <fcntl.h>
 #include <gtest/gtest.h>
-#include <hiredis/hiredis.h>
-#include <signal.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
-#include <filesystem>
 #include <fstream>
-#include <map>
-#include <memory>
 #include <sstream>
 
+#include "real_redis/real_redis.h"
+#include "resp/value_parser.h"
 #include "server/config/config.h"
 #include "server/config/setting.h"
 
@@ -82,80 +77,21 @@ std::string ReasonIn(const std::string& text) {
   return at == std::string::npos ? text : text.substr(at, text.find_last_not_of('\n') + 1 - at);
 }
 
-/// A folder with a file, and a redis-server that is started in it.
-class RealRedis {
- public:
-  RealRedis(const Words& args, const std::string& input) {
-    char name[] = "/tmp/orrery-words-XXXXXX";
-    folder_ = mkdtemp(name);
-    std::ofstream(folder_ + "/input") << input;
-    std::ofstream(folder_ + "/redis.conf") << "port 0\nunixsocket " << folder_ << "/socket\n";
-    process_ = fork();
-    if (process_ == 0) Become(args);
-    for (int attempt = 0; attempt < 2'000 && !Ended(); ++attempt) {
-      context_.reset(redisConnectUnix((folder_ + "/socket").c_str()));
-      if (context_ && context_->err == 0) return;
-      usleep(5'000);
-    }
-    context_.reset();
-  }
-  ~RealRedis() {
-    context_.reset();
-    if (!Ended()) {
-      kill(process_, SIGKILL);
-      waitpid(process_, nullptr, 0);
-    }
-    std::filesystem::remove_all(folder_);
-  }
-
-  bool serves() const { return context_ != nullptr; }
-  std::string Output() const {
-    std::ostringstream text;
-    text << std::ifstream(folder_ + "/output").rdbuf();
-    return text.str();
-  }
-  std::string Get(const std::string& name, const std::string& password) {
-    if (!password.empty()) Ask("AUTH", password.c_str());
-    const auto reply = Ask("CONFIG GET", name.c_str());
-    return reply != nullptr && reply->elements == 2 ? reply->element[1]->str : "?";
-  }
-
- private:
-  using Reply = std::unique_ptr<redisReply, decltype([](void* reply) { freeReplyObject(reply); })>;
-
-  Reply Ask(const std::string& command, const char* arg) {
-    return Reply(static_cast<redisReply*>(redisCommand(context_.get(), (command + " %s").c_str(), arg)));
-  }
-  [[noreturn]] void Become(const Words& args) const {
-    const bool entered = chdir(folder_.c_str()) == 0;
-    const int output = open("output", O_WRONLY | O_CREAT, 0600);
-    if (!entered || dup2(open("input", O_RDONLY), 0) < 0 || dup2(output, 1) < 0 || dup2(output, 2) < 0)
-      _exit(126);
-    std::vector<char*> pointers = {const_cast<char*>("redis-server"), const_cast<char*>("redis.conf")};
-    for (const std::string& arg : args) pointers.push_back(const_cast<char*>(arg.c_str()));
-    pointers.push_back(nullptr);
-    execvp(pointers[0], pointers.data());
-    _exit(127);
-  }
-  bool Ended() {
-    ended_ = ended_ || waitpid(process_, nullptr, WNOHANG) == process_;
-    return ended_;
-  }
-
-  std::string folder_;
-  pid_t process_ = 0;
-  bool ended_ = false;
-  std::unique_ptr<redisContext, decltype([](redisContext* c) { redisFree(c); })> context_;
-};
+std::string SettingOf(const RealRedis& redis, const std::string& name, const std::string& password) {
+  if (!password.empty()) redis.Call({"AUTH", password});
+  const auto reply = resp::ParseValue(redis.Call({"CONFIG", "GET", name}));
+  if (!reply.ok() || !reply->is_aggregate() || reply->elements().size() != 2) return "?";
+  return std::string(reply->elements()[1].text());
+}
 
 TEST(CommandLineBesideRedisTest, GivesTheSameSettingsOrTheSameError) {
-  if (std::system("command -v redis-server >/dev/null") != 0) GTEST_SKIP() << "there is no redis-server";
+  if (!RealRedis::IsInstalled()) GTEST_SKIP() << "there is no redis-server";
   const std::string file = testing::TempDir() + "orrery_words_" + std::to_string(getpid()) + ".conf";
   std::ofstream(file) << "port 7001\ntcp-backlog 511\n";  // same line count as Redis's file
   for (const CommandLineCase& each : kCases) {
     Words args = each.args;
     SCOPED_TRACE(testing::PrintToString(args));
-    RealRedis redis(args, each.input);
+    const RealRedis redis(args, each.input);
     args.insert(args.begin(), file);
     std::istringstream input(each.input);
     const auto startup = LoadStartup(args, input);
@@ -167,7 +103,8 @@ TEST(CommandLineBesideRedisTest, GivesTheSameSettingsOrTheSameError) {
     for (const std::string& name : kNames) {
       // Redis has default save points, and we have none.
       if (name == "save" && !startup->config.inert.contains(name)) continue;
-      EXPECT_EQ(FindSetting(name)->format(startup->config), redis.Get(name, startup->config.requirepass))
+      EXPECT_EQ(FindSetting(name)->format(startup->config),
+                SettingOf(redis, name, startup->config.requirepass))
           << name;
     }
   }
