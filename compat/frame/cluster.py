@@ -73,7 +73,7 @@ class Cluster:
         below           where the cluster's folder is created; by default in TMPDIR
         """
         root = os.path.abspath(tempfile.mkdtemp(prefix="orrery-compat-", dir=below))
-        cluster = cls(program or os.environ.get("ORRERY_SERVER", SERVER), root, ports or free_ports(nodes),
+        cluster = cls(program or os.environ.get("ORRERY_SERVER") or SERVER, root, ports or free_ports(nodes),
                       free_ports(nodes) if cluster_ports else [], defaults, settings)
         try:
             cluster._start_all()

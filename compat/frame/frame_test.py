@@ -53,7 +53,8 @@ class LauncherTest(unittest.TestCase):
             cluster.Cluster.create(1, ["--no-such-setting", "1"], below=folder)
 
     def test_a_restarted_node_ends_with_a_killed_launcher(self) -> None:
-        script = 'for action in "kill 0" "start 0" wait; do "$COMPAT_CLUSTER" $action; done; echo $COMPAT_PORTS; exec cat'
+        script = """for action in "kill 0" "start 0" wait; do "$COMPAT_CLUSTER" $action; done
+                    echo $COMPAT_PORTS; exec cat"""
         with tempfile.TemporaryDirectory() as folder, processes.spawn(
                 [f"{HERE}/cluster.py", "--nodes", 1, "--", "sh", "-ec", script], env=dict(os.environ, TMPDIR=folder),
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE) as launcher:

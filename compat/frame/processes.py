@@ -78,8 +78,9 @@ def free_ports(count: int) -> list[int]:
 
 def spawn(words: Iterable[object], last_signal: int = signal.SIGKILL, **options: Any) -> subprocess.Popen[Any]:
     """Like subprocess.Popen, but the child gets `last_signal` when this process ends for any reason."""
-    return _starter.submit(subprocess.Popen, [str(word) for word in words],
-                           preexec_fn=lambda: _libc.prctl(PR_SET_PDEATHSIG, last_signal), **options).result()
+    arguments = [str(word) for word in words]
+    options["preexec_fn"] = lambda: _libc.prctl(PR_SET_PDEATHSIG, last_signal)
+    return _starter.submit(lambda: subprocess.Popen(arguments, **options)).result()
 
 
 def start_server(words: Iterable[object], folder: str, output: str) -> subprocess.Popen[bytes]:

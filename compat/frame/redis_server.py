@@ -37,10 +37,11 @@ class RedisServer:
         self.port = processes.free_ports(1)[0] if port is None else port
         self.password = password
         with contextlib.ExitStack() as undo:
-            self.folder = pathlib.Path(folder or undo.enter_context(tempfile.TemporaryDirectory(prefix="orrery-redis-")))
-            self.config_file = self.folder.absolute() / "redis.conf"
-            self.address: int | str = self.port or str(self.folder.absolute() / "socket")
-            self.process = processes.start_server([program, *self._arguments(config), *settings], str(self.folder), "log")
+            folder = os.path.abspath(folder or undo.enter_context(tempfile.TemporaryDirectory(prefix="orrery-redis-")))
+            self.folder = pathlib.Path(folder)
+            self.config_file = self.folder / "redis.conf"
+            self.address: int | str = self.port or str(self.folder / "socket")
+            self.process = processes.start_server([program, *self._arguments(config), *settings], folder, "log")
             undo.callback(processes.end_server, self.process, signal.SIGKILL)
             self._await_start(program)
             self._undo = undo.pop_all()

@@ -2,7 +2,7 @@
 from __future__ import annotations
 
 import socket
-from typing import BinaryIO, NamedTuple, Sequence
+from typing import BinaryIO, NamedTuple, Sequence, cast
 
 LINES = {b"+": "simple string", b"-": "error", b":": "integer", b"_": "null", b",": "double", b"#": "boolean",
          b"(": "big number"}
@@ -73,7 +73,7 @@ class Connection:
         self.address = address
         self.socket = socket.socket(socket.AF_INET if isinstance(address, int) else socket.AF_UNIX)
         self.socket.settimeout(seconds)
-        self.stream = self.socket.makefile("rb", 1 << 20)
+        self.stream = cast(BinaryIO, self.socket.makefile("rb", 1 << 20))
         try:
             if isinstance(address, int):
                 self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)

@@ -41,8 +41,10 @@ def sentinel():
         with source.sentinel(first) as watcher:
             run(watcher, "SENTINEL DEBUG INFO-PERIOD 100 PUBLISH-PERIOD 100")
             cluster.expect_soon(lambda: begins_failover(watcher), "a failover begins")
-            cluster.expect_soon(lambda: f"master_port:{port_of(second)}" in nodes.ask(0, "INFO replication"), "the cluster is told")
-            cluster.expect_soon(lambda: "role:slave" in cluster.ask(port_of(first), "INFO replication"), "the failover ends")
+            cluster.expect_soon(lambda: f"master_port:{port_of(second)}" in nodes.ask(0, "INFO replication"),
+                                "the cluster is told")
+            cluster.expect_soon(lambda: "role:slave" in cluster.ask(port_of(first), "INFO replication"),
+                                "the failover ends")
             await_field(copy, "master_link_status", "up")
             await_field(copy, "follow_verified", "1")
             copy.slaveof()
@@ -109,7 +111,8 @@ def leftover_directive():
 
 def move_atomically(giver, taker, first, last):
     """Returns False if the server is too old for that."""
-    for node, line in ((giver, f"CLUSTER MIGRATESLOTS SLOTSRANGE {first} {last} NODE {run(taker, 'CLUSTER MYID')[0].decode()}"),
+    taker_id = run(taker, "CLUSTER MYID")[0].decode()
+    for node, line in ((giver, f"CLUSTER MIGRATESLOTS SLOTSRANGE {first} {last} NODE {taker_id}"),
                        (taker, f"CLUSTER MIGRATION IMPORT {first} {last}")):
         try:
             run(node, line)
@@ -138,9 +141,9 @@ def resharding():
         follow(copy, port_of(first))
         expect_equal(5461)
         first_id, second_id = (run(node, "CLUSTER MYID")[0].decode() for node in (first, second))
-        subprocess.run([source.PROGRAM.replace("-server", "-cli"), "--cluster", "reshard", f"127.0.0.1:{port_of(first)}",
-                        "--cluster-from", first_id, "--cluster-to", second_id, "--cluster-slots", "1000", "--cluster-yes"],
-                       check=True, stdout=subprocess.DEVNULL)
+        subprocess.run([source.PROGRAM.replace("-server", "-cli"), "--cluster", "reshard",
+                        f"127.0.0.1:{port_of(first)}", "--cluster-from", first_id, "--cluster-to", second_id,
+                        "--cluster-slots", "1000", "--cluster-yes"], check=True, stdout=subprocess.DEVNULL)
         expect_equal(6461)
         if move_atomically(first, second, 1000, 1999):
             expect_equal(7461)

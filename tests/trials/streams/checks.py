@@ -1,7 +1,8 @@
 """Runs a producer and a worker of one consumer group on each of five nodes, while nodes die or lose contact.
 
-Every acknowledged entry must be processed. An entry is under way from the start of its XADD to the reply to its first XACK.
-It may be processed twice only if it was under way in a fault's window: from the fault until the cluster has healed.
+Every acknowledged entry must be processed. An entry is under way from the start of its XADD to the reply to its
+first XACK. It may be processed twice only if it was under way in a fault's window: from the fault until the cluster has
+healed.
 
 A second cluster runs the checks of long_trim.py.
 """

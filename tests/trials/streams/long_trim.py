@@ -31,7 +31,7 @@ class Trial:
         self.nodes = nodes
         self.victim = None
         self.kept = range(ENTRIES - KEPT + 1, ENTRIES + 1)
-        # The next delivery of each group. One has stopped in the part that is trimmed, the other in the part that stays.
+        # The next delivery of each group. One has stopped in the part that is trimmed, the other in the rest.
         self.next = {"behind": self.kept[0], "ahead": self.kept[KEPT // 2]}
         self.pending = {"behind": PENDING, "ahead": 0}
 
@@ -81,7 +81,8 @@ class Trial:
         for node in NODES:
             self.read_through(node)
         # From then on, the replies come from the rows of the node that missed the trimming.
-        cluster.expect_soon(lambda: all(self.coordinator(node) == self.victim for node in NODES), "the first home coordinates")
+        cluster.expect_soon(lambda: all(self.coordinator(node) == self.victim for node in NODES),
+                            "the first home coordinates")
         for node in NODES:
             self.read_through(node)
         assert self.nodes.agree(), "the replicas differ"
@@ -100,4 +101,5 @@ class Trial:
             self.next[group] += 1
             self.pending[group] += 1
             # Trimmed entries stay pending.
-            expect(client.xpending(STREAM, group)["pending"], self.pending[group], f"XPENDING of {group} through node {node}")
+            expect(client.xpending(STREAM, group)["pending"], self.pending[group],
+                   f"XPENDING of {group} through node {node}")

@@ -1,4 +1,4 @@
-"""A bank and a set of queues, each spread over many slots. Several threads share a workload, each with its own client."""
+"""A bank and a set of queues, each spread over many slots. Threads share a workload, each with its own client."""
 import collections
 import itertools
 
@@ -94,7 +94,8 @@ class Queues:
 
     def step(self, client, random):
         keys = random.sample(self.queues, 2)
-        client.call("command", random.choice([["LMOVE", *keys, "LEFT", "RIGHT"], ["BLMOVE", *keys, "LEFT", "RIGHT", 0.01],
+        client.call("command", random.choice([["LMOVE", *keys, "LEFT", "RIGHT"],
+                                              ["BLMOVE", *keys, "LEFT", "RIGHT", 0.01],
                                               ["EVAL", self.SCRIPT, 2, *keys]]))
 
     def audit(self, client):

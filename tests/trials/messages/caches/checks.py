@@ -1,4 +1,4 @@
-"""checks.py [FAULT...]: checks that no client-side cache stays stale, while nodes die, pause, lose contact, leave or join.
+"""checks.py [FAULT...]: no client-side cache may stay stale while nodes die, pause, lose contact, leave or join.
 
 Caches of every kind read a few keys through nodes 0 and 1, while pipelines change these keys. Whenever the writers
 stop, each cache must come to agree with an uncached read at its node.

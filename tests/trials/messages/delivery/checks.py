@@ -3,8 +3,8 @@
 A client is a program with two roles:
 
     PROGRAM subscribe PORT CHANNEL   prints each message on a line, and subscribes again if the connection breaks
-    PROGRAM publish PORT CHANNEL     an adapter (compat/frame/adapter.py): publish(first, end) sends these numbers in one
-                                     pipeline, and returns the sum of the replies
+    PROGRAM publish PORT CHANNEL     an adapter (compat/frame/adapter.py): publish(first, end) sends these numbers in
+                                     one pipeline, and returns the sum of the replies
 """
 import contextlib
 import os
