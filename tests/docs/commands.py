@@ -35,7 +35,8 @@ A version in parentheses marks a command that came after Redis 7.0. Orrery's own
 OWN_INTRODUCTION = """\
 ## Orrery's own
 
-[Conflicts](conflicts.md#dget-and-dput) explains the commands for siblings, [guarantees](guarantees.md#copies-and-quorums)
+[Conflicts](conflicts.md#dget-and-dput) explains the commands for siblings, \
+[guarantees](guarantees.md#copies-and-quorums)
 the quorums, and [cluster](../operate/cluster.md) `RING`.
 """
 # The groups of COMMAND DOCS, in the order of the page.
@@ -83,7 +84,8 @@ def commands_of(address: int | str) -> Commands:
     for info in infos:
         for key, _arity, flags, *_, subcommands in [info, *info[-1]]:
             name, doc = key.upper().replace("|", " "), mapping(docs[key])
-            commands[name] = Command(name, doc["group"], doc["since"], doc["summary"], frozenset(flags), bool(subcommands))
+            commands[name] = Command(name, doc["group"], doc["since"], doc["summary"], frozenset(flags),
+                                     bool(subcommands))
     return dict(sorted(commands.items()))
 
 
@@ -130,7 +132,8 @@ class Page:
     def missing(self, group: str) -> list[str]:
         """Names a command that is missing as a whole without its subcommands."""
         return [f"`{name}`" for name, command in self.redis.items()
-                if command.group == group and name not in self.ours and (not command.parent or command.parent in self.ours)]
+                if command.group == group and name not in self.ours
+                and (not command.parent or command.parent in self.ours)]
 
     def group_table(self, group: str) -> str:
         rows: dict[str, list[str]] = {"read": [], "write": [], "other": []}
@@ -141,7 +144,8 @@ class Page:
         return table(("kind", "commands"), ((title, ", ".join(labels)) for title, labels in rows.items() if labels))
 
     def sections(self) -> Iterator[str]:
-        ours, redis = ({name for name, command in side.items() if not command.parent} for side in (self.ours, self.redis))
+        ours, redis = ({name for name, command in side.items() if not command.parent}
+                       for side in (self.ours, self.redis))
         yield INTRODUCTION.format(shared=len(ours & redis), in_redis=len(redis), added=len(ours - redis))
         for group, title in TITLES.items():
             yield f"## {title}\n\n{self.group_table(group)}"
@@ -150,7 +154,8 @@ class Page:
                                              if self.is_own(command) and not command.has_subcommands))
 
     def text(self) -> str:
-        unlisted = [name for name, command in self.ours.items() if command.group not in TITLES and not self.is_own(command)]
+        unlisted = [name for name, command in self.ours.items()
+                    if command.group not in TITLES and not self.is_own(command)]
         if unlisted:
             raise ValueError(f"TITLES lacks the group of {unlisted}")
         return "\n".join(self.sections())
@@ -166,7 +171,8 @@ def main() -> int:
     stored = PAGE.read_text(encoding="utf-8")
     if stored == text:
         return 0
-    sys.stdout.writelines(difflib.unified_diff(stored.splitlines(True), text.splitlines(True), "the page", "the node", n=0))
+    changes = difflib.unified_diff(stored.splitlines(True), text.splitlines(True), "the page", "the node", n=0)
+    sys.stdout.writelines(changes)
     print(f"{PAGE.relative_to(ROOT)} is out of date. To regenerate it, run: tests/docs/commands.py --write")
     return 1
 
