@@ -7,6 +7,7 @@ import redis
 
 import source
 import trial
+from small_disk import full_disk
 from source import await_field, cluster, confirmed, connect, expect_error, follow, port_of, run
 from source_tools import failover, leftover_directive, own_writes, resharding, sentinel
 from tools import tools
@@ -217,6 +218,8 @@ def main():
     if os.environ.get("COMPAT_QUICK") != "1":
         checks += [mistakes, commands, own_writes, leftover_directive, halt, reused_address, redis_cluster, resharding,
                    late_node, lost_member, faults, tools]
+        if os.geteuid() == 0:
+            checks.append(full_disk)
     for check in checks:
         if check.__name__ in sys.argv or len(sys.argv) == 1:
             report.check(check.__doc__, check)

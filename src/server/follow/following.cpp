@@ -26,6 +26,14 @@ void UnblockForReplica(Worker& worker) {
   }
 }
 
+/// Empty if the linking node's reports reach this node.
+std::string_view WhyReportIsOld(const NodeAccess& node, const follow::Report& report) {
+  if (node.Disk().state == replication::DiskState::kFailed) return "this node's disk has failed";
+  const replication::ClusterViewPtr view = node.View();
+  if (2 * view->alive.size() <= view->members.size()) return "too few members are in reach";
+  return view->IsAlive(report.node) ? "" : "the linking node is out of reach";
+}
+
 }  // namespace
 
 Following::Following(Worker* worker) : worker_(*worker), environment_(MakeFollowEnvironment(worker)) {
@@ -55,14 +63,11 @@ bool Following::RefusesWrites() {
 
 follow::Report Following::CurrentReport() {
   follow::Report report = follow::ReadReport(*worker_.node().Catalog(), order());
-  const replication::ClusterViewPtr view = worker_.node().View();
   if (report.order_time != order_.version.time) return {order_.id, order_.version.time, report.node};
-  const bool has_majority = 2 * view->alive.size() > view->members.size();
-  const bool is_linked = has_majority && view->IsAlive(report.node);
-  if (!is_linked)
-    report.error = has_majority ? "the linking node is out of reach" : "too few members are in reach";
+  const std::string_view doubt = WhyReportIsOld(worker_.node(), report);
+  if (!doubt.empty()) report.error = doubt;
   for (follow::LinkStatus& link : report.links) {
-    if (!is_linked) link.state = follow::LinkStatus::State::kConnecting;
+    if (!doubt.empty()) link.state = follow::LinkStatus::State::kConnecting;
     link.is_verified = link.is_verified && environment_->AllMembersAreUp();
   }
   return report;

@@ -92,7 +92,9 @@ class NodeEnvironment final : public follow::Environment {
     RunNested(worker_, nullptr, session_, *entry, args, on_reply);
   }
 
+  // A node whose disk has failed is down to the others, but not in its own view.
   bool AllMembersAreUp() const override {
+    if (worker_.node().Disk().state == replication::DiskState::kFailed) return false;
     const replication::ClusterViewPtr view = worker_.node().View();
     return std::ranges::all_of(view->members, [&](const auto& member) { return view->IsAlive(member.id); });
   }
