@@ -5,6 +5,7 @@
 #include "orrery/base/numbers.h"
 #include "orrery/base/text.h"
 #include "orrery/rdb/idempotent_producers.h"
+#include "orrery/rdb/slot_imports.h"
 
 namespace orrery::rdb {
 namespace {
@@ -92,6 +93,8 @@ bool FileReader::TakeCommand(const resp::Command& command) {
     const auto database = ParseInteger(command.args.back());
     if (!database || *database < 0 || *database > INT32_MAX) return Fail();
     database_ = static_cast<uint32_t>(*database);
+  } else if (std::optional<Item> slot_import = SlotImports::ItemOf(command.args)) {
+    commands_.push_back(std::move(*slot_import));
   } else if (std::vector words(command.args.begin(), command.args.end()); StripIdempotentProducers(&words)) {
     commands_.push_back({Item::Kind::kCommand, database_, {words.begin(), words.end()}});
   }

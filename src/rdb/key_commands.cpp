@@ -44,7 +44,8 @@ void KeyCommands::AddPiece(DumpValue piece) {
 void KeyCommands::AddLastPiece(DumpValue piece) {
   if (piece.type == KeyType::kString) return AddSet(std::move(piece.text));
   const bool is_stream = piece.type == KeyType::kStream;
-  if (!has_started_ && !is_stream && !HasElements(piece)) return NoteSkipped("an empty key");
+  if (!has_started_ && !is_stream && !HasElements(piece))
+    return Note(Item::Kind::kCorrected, "an empty key (left out)");
   if (!has_started_) return AddRestore(types::WriteDump(piece), deadline_ms_);
   AddPiece(piece);
   if (is_stream) AddStreamTail(piece.stream);
@@ -92,8 +93,8 @@ void KeyCommands::AddGroup(const std::string& name, const types::StreamValue::Gr
   add_part();
 }
 
-void KeyCommands::NoteSkipped(std::string what) {
-  out_->push_back({Item::Kind::kSkipped, database_, {std::move(what), key_}});
+void KeyCommands::Note(Item::Kind kind, std::string what) {
+  out_->push_back({kind, database_, {std::move(what), key_}});
 }
 
 std::string KeyCommands::Describe() const {

@@ -20,7 +20,8 @@ class KeyCommands {
   void AddPiece(types::DumpValue piece);
   void AddLastPiece(types::DumpValue piece);
   void AddFieldDeadline(const std::string& field, const std::string& deadline_ms);
-  void NoteSkipped(std::string what);
+  /// Reports something about the key that is no command.
+  void Note(Item::Kind kind, std::string what);
   /// Names the key and its database in a line of text.
   std::string Describe() const;
 

@@ -8,7 +8,7 @@ namespace orrery::rdb {
 /// Every entry of an RDB file starts with one of these bytes, or with the type byte of a key.
 enum Opcode : uint8_t {
   kHashTemplate = 242,  ///< only in Redis
-  kKeyMetadata = 243,   ///< in Valkey: slots that are being imported
+  kKeyMetadata = 243,   ///< in Valkey, this byte starts a slot import
   kSlotSizes = 244,
   kLibrary = 245,
   kEarlyLibrary = 246,  ///< from the release candidates of Redis 7.0

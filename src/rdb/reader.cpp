@@ -5,6 +5,8 @@
 #include <deque>
 #include <utility>
 
+#include "orrery/base/slot.h"
+#include "orrery/base/text.h"
 #include "orrery/types/crc64.h"
 #include "orrery/types/rdb_codec.h"
 #include "orrery/types/rdb_value.h"
@@ -60,7 +62,25 @@ std::string WhyNotRdb(std::string_view header) {
   return "this is not an RDB file";
 }
 
+void NoteFlaws(const types::RdbStreamDecoder::Flaws& flaws, KeyCommands* key) {
+  if (flaws.wrong_order) key->Note(Item::Kind::kCorrected, "stream entries out of order (sorted)");
+  if (flaws.wrong_counters)
+    key->Note(Item::Kind::kCorrected, "stream counters that contradict the entries (the entries win)");
+  if (flaws.lost_entries)
+    key->Note(Item::Kind::kUnstorable, "stream entries whose IDs repeat, are 0-0, or are far out of order");
+}
+
 }  // namespace
+
+const std::string* KeyOf(const Item& item) {
+  if (item.words.size() < 2 || item.kind == Item::Kind::kProperty || item.kind == Item::Kind::kSlotImport)
+    return nullptr;
+  if (item.kind != Item::Kind::kCommand) return &item.words[1];
+  const std::string name = LowerCase(item.words[0]);
+  if (name == "function" || name == "script" || name.starts_with("flush")) return nullptr;
+  const bool is_third = name == "xgroup" || name == "bitop" || name == "msetex";
+  return &item.words[is_third && item.words.size() > 2 ? 2 : 1];
+}
 
 /// Each step names the shape of the next part of the file, and the step that decodes it once it is complete.
 class Reader::Parser {
@@ -178,8 +198,8 @@ class Reader::Parser {
         Emit(Item::Kind::kSkipped, {"a function of a release candidate of Redis 7.0"});
         return Discard("ss[s]s");
       case kKeyMetadata:
-        if (is_valkey) return Fail("the server saved this file in the middle of a slot migration");
-        Emit(Item::Kind::kSkipped, {"what a module has attached to a key"});
+        if (is_valkey) return Expect("s[ll]", &Parser::OnSlotImport);
+        has_metadata_ = true;
         return Discard("[4m]");
       default:
         if (opcode == kHashTemplate && !is_valkey) return Expect("l[s]", &Parser::OnTemplate);
@@ -238,6 +258,17 @@ class Reader::Parser {
     Discard("m");
   }
 
+  void OnSlotImport(Decoder* in) {
+    std::vector<std::string> words = {GetRdbString(in)};
+    for (uint64_t left = 2 * GetRdbLength(in); left > 0; --left) {
+      const uint64_t slot = GetRdbLength(in);
+      if (slot >= kSlotCount) return in->Fail();
+      words.push_back(std::to_string(slot));
+    }
+    Emit(Item::Kind::kSlotImport, std::move(words));
+    ExpectEntry();
+  }
+
   void OnTemplate(Decoder* in) {
     const uint64_t number = GetRdbLength(in);
     templates_[number] = types::GetRdbStrings(in);
@@ -249,6 +280,8 @@ class Reader::Parser {
   void OnKey(Decoder* in) {
     key_.emplace(database_, GetRdbString(in), std::exchange(deadline_ms_, 0), &items_);
     is_in_key_ = true;
+    if (std::exchange(has_metadata_, false))
+      key_->Note(Item::Kind::kSkipped, "what a module has attached to a key");
     value_ = types::RdbValueDecoder::For(form_, &templates_);
     if (value_) return Expect(value_->head_shape(), &Parser::OnValueHead);
     if (types::IsStreamForm(form_)) return Expect("l", &Parser::OnStreamHead);
@@ -267,19 +300,22 @@ class Reader::Parser {
     if (!in->ok()) return;
     for (; element < piece_.elements.size(); ++element) piece_bytes_ += piece_.elements[element].size();
     for (; member < piece_.scored.size(); ++member) piece_bytes_ += piece_.scored[member].member.size();
-    EndRecord(element + member);
+    if (EndRecord(element + member)) key_->AddPiece(TakePiece());
     ContinueValue();
   }
 
   void ContinueValue() {
     if (records_left_ > 0) return Expect(value_->record_shape(), &Parser::OnRecord);
+    if (value_->DropRepeats(&piece_))
+      key_->Note(Item::Kind::kCorrected, "a repeated member or field (the first one counts)");
     key_->AddLastPiece(TakePiece());
     ExpectEntry();
   }
 
-  void EndRecord(size_t piece_elements) {
+  /// Returns whether the piece is full and is not the last one.
+  bool EndRecord(size_t piece_elements) {
     const bool is_full = piece_bytes_ >= options_.piece_bytes || piece_elements >= options_.piece_elements;
-    if (--records_left_ > 0 && is_full) key_->AddPiece(TakePiece());
+    return --records_left_ > 0 && is_full;
   }
 
   types::DumpValue TakePiece() {
@@ -300,8 +336,16 @@ class Reader::Parser {
     stream_.ReadNode(in, &piece_.stream);
     if (!in->ok()) return;
     for (; entry < entries.size(); ++entry) piece_bytes_ += entries[entry].fields.size();
-    EndRecord(entries.size());
+    if (EndRecord(entries.size())) key_->AddPiece(TakeStreamPiece());
     ContinueStream();
+  }
+
+  types::DumpValue TakeStreamPiece() {
+    types::DumpValue piece;
+    piece.type = types::KeyType::kStream;
+    piece.stream.entries = stream_.TakeEntries(&piece_.stream);
+    piece_bytes_ = 0;
+    return piece;
   }
 
   void ContinueStream() {
@@ -312,13 +356,14 @@ class Reader::Parser {
   void OnStreamTail(Decoder* in) {
     stream_.ReadTail(form_, in, &piece_.stream);
     if (!in->ok()) return;
+    NoteFlaws(stream_.flaws(), &*key_);
     key_->AddLastPiece(TakePiece());
     ExpectEntry();
   }
 
   void OnForeignValue(Decoder* in) {
     const std::string what = "a key of " + types::ForeignTypeName(form_, *in);
-    key_->NoteSkipped(what);
+    key_->Note(Item::Kind::kUnstorable, what);
     if (form_ == RdbForm::kModule) return Discard("m");
     if (form_ != RdbForm::kArray) return Fail("Orrery can neither read nor skip " + what);
     records_left_ = GetRdbLength(in);
@@ -347,7 +392,8 @@ class Reader::Parser {
 
   uint16_t version_ = 0;
   uint32_t database_ = 0;
-  uint64_t deadline_ms_ = 0;  ///< of the next key
+  uint64_t deadline_ms_ = 0;   ///< of the next key
+  bool has_metadata_ = false;  ///< the next key has some
   types::HashTemplates templates_;
 
   RdbForm form_ = RdbForm::kString;

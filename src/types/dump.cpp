@@ -126,8 +126,11 @@ std::optional<DumpValue> ReadDump(std::string_view dump) {
   DumpValue value;
   value.type = decoder->type();
   for (uint64_t left = decoder->ReadHead(&in); left > 0 && in.ok(); --left) decoder->ReadRecord(&in, &value);
-  if (!in.done() || !MakesSense(value)) return std::nullopt;
-  return value;
+  if (!in.done()) return std::nullopt;
+  if (MakesSense(value)) return value;
+  // Redis never writes a repeat in a plain hash. The importer passes hashes on in that form, to get them checked.
+  if (form != RdbForm::kHash && decoder->DropRepeats(&value) && MakesSense(value)) return value;
+  return std::nullopt;
 }
 
 std::optional<std::string> ForeignTypeIn(std::string_view dump) {

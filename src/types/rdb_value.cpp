@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <iterator>
+#include <unordered_set>
 #include <utility>
 
 #include "orrery/base/numbers.h"
+#include "orrery/types/element.h"
 #include "orrery/types/rdb_codec.h"
 #include "types/packed_list.h"
 
@@ -88,6 +90,26 @@ void AddExpiringEntries(Entries entries, Decoder* in, DumpValue* value) {
     value->elements.push_back(std::move(entries[i + 1]));
     AddFieldDeadline(static_cast<uint64_t>(*deadline_ms), value);
   }
+}
+
+/// Says of each member or field whether an earlier one has its name.
+std::vector<bool> FindRepeats(const DumpValue& value, size_t step) {
+  std::unordered_set<std::string_view> seen;
+  std::vector<bool> repeats;
+  for (size_t i = 0; i < value.elements.size(); i += step)
+    repeats.push_back(!seen.insert(value.elements[i]).second);
+  for (const ScoredMember& scored : value.scored) repeats.push_back(!seen.insert(scored.member).second);
+  return repeats;
+}
+
+/// There is one mark for every `step` items.
+template <typename T>
+void EraseMarked(const std::vector<bool>& marks, size_t step, std::vector<T>* items) {
+  std::vector<T> kept;
+  for (size_t i = 0; i < items->size(); ++i) {
+    if (!marks[i / step]) kept.push_back(std::move((*items)[i]));
+  }
+  *items = std::move(kept);
 }
 
 }  // namespace
@@ -183,6 +205,21 @@ void RdbValueDecoder::ReadRecord(Decoder* in, DumpValue* value) {
     default:
       return value->elements.push_back(GetRdbString(in));
   }
+}
+
+// Redis notices a repeat only while it builds a hash table or converts an old encoding.
+bool RdbValueDecoder::DropRepeats(DumpValue* value) const {
+  const size_t step = type() == KeyType::kHash ? 2 : 1;
+  const bool is_listpack = layout_->unpack == ReadListpack && type() != KeyType::kList;
+  const bool becomes_listpack =
+      layout_->form == RdbForm::kHash && value->elements.size() <= step * kOrderedFieldsMax;
+  if (!is_listpack && !becomes_listpack) return false;
+  const std::vector<bool> repeats = FindRepeats(*value, step);
+  if (std::ranges::count(repeats, true) == 0) return false;
+  EraseMarked(repeats, step, &value->elements);
+  EraseMarked(repeats, 1, &value->scored);
+  EraseMarked(repeats, 1, &value->field_deadlines_ms);
+  return true;
 }
 
 void RdbValueDecoder::ReadPacked(Decoder* in, DumpValue* value) {

@@ -1,6 +1,7 @@
 #include "orrery/types/stream_dump.h"
 
 #include <algorithm>
+#include <iterator>
 #include <span>
 #include <utility>
 
@@ -151,9 +152,7 @@ class StreamNodeReader {
     const size_t item_count = next_ - start;
     bytes_ += entry.fields.size();
     Require(Number() == item_count && bytes_ <= bytes_max_);
-    if ((flags & kEntryIsDeleted) != 0) return;
-    Require(entry.id > (entries->empty() ? StreamId() : entries->back().id));
-    entries->push_back(std::move(entry));
+    if ((flags & kEntryIsDeleted) == 0) entries->push_back(std::move(entry));
   }
 
   void Require(bool condition) {
@@ -249,35 +248,65 @@ StreamValue GetRdbStream(RdbForm form, Decoder* in) {
   RdbStreamDecoder decoder;
   for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) decoder.ReadNode(in, &stream);
   decoder.ReadTail(form, in, &stream);
+  if (decoder.flaws().lost_entries) in->Fail();
   return stream;
 }
 
 void RdbStreamDecoder::ReadNode(Decoder* in, StreamValue* stream) {
-  std::vector<StreamEntry>& entries = stream->entries;
-  const size_t first = entries.size();
-  StreamNodeReader(in).AppendTo(&entries);
-  if (entries.size() == first) return;
-  if (entries[first].id <= last_id_) in->Fail();
-  if (length_ == 0) first_id_ = entries[first].id;
-  last_id_ = entries.back().id;
-  length_ += entries.size() - first;
+  const size_t known = stream->entries.size();
+  StreamNodeReader(in).AppendTo(&stream->entries);
+  for (const StreamEntry& entry : std::span(stream->entries).subspan(known)) {
+    flaws_.wrong_order |= entry.id < last_id_;
+    first_id_ = length_ == 0 ? entry.id : std::min(first_id_, entry.id);
+    last_id_ = std::max(last_id_, entry.id);
+    ++length_;
+  }
 }
 
-void RdbStreamDecoder::ReadTail(RdbForm form, Decoder* in, StreamValue* stream) const {
-  StreamState& state = stream->state;
-  state.entries_added = length_;
-  // Redis loads counters that contradict the entries, and real files have them. The entries win.
-  GetRdbLength(in);  // the number of entries
-  state.last_id = std::max(GetLengthsOfId(in), last_id_);
+std::vector<StreamEntry> RdbStreamDecoder::TakeEntries(StreamValue* stream) {
+  std::vector<StreamEntry>& entries = stream->entries;
+  Sort(&entries);
+  const auto middle = entries.end() - std::ssize(entries) / 2;
+  std::vector<StreamEntry> taken(std::make_move_iterator(entries.begin()), std::make_move_iterator(middle));
+  entries.erase(entries.begin(), middle);
+  if (!taken.empty()) taken_id_ = taken.back().id;
+  return taken;
+}
+
+void RdbStreamDecoder::Sort(std::vector<StreamEntry>* entries) {
+  const size_t count = entries->size();
+  if (flaws_.wrong_order) std::ranges::stable_sort(*entries, {}, &StreamEntry::id);
+  entries->erase(std::ranges::unique(*entries, {}, &StreamEntry::id).begin(), entries->end());
+  entries->erase(entries->begin(), std::ranges::upper_bound(*entries, taken_id_, {}, &StreamEntry::id));
+  flaws_.lost_entries |= entries->size() < count;
+}
+
+// Redis loads counters that contradict the entries, and real files have them. The entries win.
+StreamState RdbStreamDecoder::ReadState(RdbForm form, Decoder* in) {
+  const uint64_t stated_length = GetRdbLength(in);
+  StreamState stated{GetLengthsOfId(in), {}, length_};
   if (form != RdbForm::kStream1) {
     GetLengthsOfId(in);  // of the first entry
-    state.max_deleted_id = std::min(GetLengthsOfId(in), state.last_id);
-    state.entries_added = std::max(length_, std::min<uint64_t>(GetRdbLength(in), INT64_MAX));
+    stated.max_deleted_id = GetLengthsOfId(in);
+    stated.entries_added = GetRdbLength(in);
   }
+  StreamState state;
+  state.last_id = std::max(stated.last_id, last_id_);
+  state.max_deleted_id = std::min(stated.max_deleted_id, state.last_id);
+  state.entries_added = std::max(length_, std::min<uint64_t>(stated.entries_added, INT64_MAX));
+  flaws_.wrong_counters = stated_length != length_ || stated.last_id != state.last_id ||
+                          stated.max_deleted_id != state.max_deleted_id ||
+                          stated.entries_added != state.entries_added;
+  return state;
+}
+
+void RdbStreamDecoder::ReadTail(RdbForm form, Decoder* in, StreamValue* stream) {
+  Sort(&stream->entries);
+  stream->state = ReadState(form, in);
   for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) {
     const auto [group, is_new] = stream->groups.try_emplace(GetRdbString(in));
     if (!is_new) in->Fail();
-    group->second.position = ReadPosition(form, state, in);
+    group->second.position = ReadPosition(form, stream->state, in);
     GetConsumers(form, in, &group->second);
   }
   if (form >= RdbForm::kStream4) SkipProducers(in);

@@ -4,6 +4,7 @@
 
 #include "orrery/rdb/file_reader.h"
 #include "orrery/rdb/postponed_deadlines.h"
+#include "orrery/rdb/slot_imports.h"
 #include "rdb/sample_files.h"
 
 namespace orrery::rdb {
@@ -86,6 +87,29 @@ TEST(FileReaderTest, NeverTakesDamageForACommand) {
     EXPECT_EQ(ShowItems(ReadInSteps(&reader, LogOf({"INCR a"}) + damage, 100)), "0 INCR a;");
     EXPECT_EQ(reader.status().message(), "the file is damaged: no valid command follows byte 21");
   }
+}
+
+/// The commands that belong to an import that never ended.
+std::string UnfinishedIn(const std::string& file) {
+  FileReader reader;
+  std::vector<Item> items = ReadInSteps(&reader, file);
+  EXPECT_TRUE(reader.status().ok() && !reader.is_in_snapshot());
+  SlotImports imports;
+  for (const Item& item : items) imports.Note(item);
+  std::erase_if(items, [&](const Item& item) { return !imports.IsUnfinished(item); });
+  return ShowItems(items);
+}
+
+// The slots of b, c and a are 3300, 7365 and 15495.
+TEST(SlotImportsTest, FindsTheKeysOfAnImportUnlessTheLogFinishesIt) {
+  const std::string snapshot =
+      std::string("VALKEY080\xf3\3job\2\1\2\x4c\xe4\x4c\xe4\0\1a\1v\0\1b\1v\xff", 32) + std::string(8, '\0');
+  EXPECT_EQ(UnfinishedIn(snapshot), "0 SET b v;");
+  const std::string log = LogOf({"CLUSTER SYNCSLOTS ESTABLISH SOURCE name NAME 7 SLOTSRANGE 5 6 7000 8000",
+                                 "INCR a", "XGROUP CREATE {c}s g 0", "FUNCTION c", "INCR b"});
+  EXPECT_EQ(UnfinishedIn(snapshot + log), "0 SET b v;0 XGROUP CREATE {c}s g 0;0 INCR b;");
+  EXPECT_EQ(UnfinishedIn(snapshot + log + LogOf({"CLUSTER SYNCSLOTS FINISH STATE SUCCESS NAME job"})),
+            "0 XGROUP CREATE {c}s g 0;");
 }
 
 TEST(PostponedDeadlinesTest, AsksForEveryDeadlineWhereverItWent) {

@@ -8,7 +8,9 @@
 #include "orrery/base/numbers.h"
 #include "orrery/rdb/writer.h"
 #include "orrery/types/dump.h"
+#include "orrery/types/rdb_codec.h"
 #include "rdb/sample_files.h"
+#include "types/packed_list.h"
 
 namespace orrery::rdb {
 namespace {
@@ -35,6 +37,12 @@ std::string ShowDump(const std::string& dump) {
   return std::string(types::TypeName(value->type)) + "(" + Joined(parts) + ")";
 }
 
+std::string MarkOf(Item::Kind kind) {
+  if (kind == Item::Kind::kUnstorable) return "lost: ";
+  if (kind == Item::Kind::kSkipped) return "skipped: ";
+  return kind == Item::Kind::kCorrected ? "corrected: " : "";
+}
+
 Lines LinesOf(const std::string& file, ReaderOptions options = {}) {
   Reader reader(options);
   Lines lines;
@@ -45,7 +53,8 @@ Lines LinesOf(const std::string& file, ReaderOptions options = {}) {
       item.words.resize(4);
     }
     if (item.kind == Item::Kind::kProperty) continue;
-    lines.push_back((item.database == 0 ? "" : std::to_string(item.database) + ": ") + Joined(item.words));
+    lines.push_back((item.database == 0 ? "" : std::to_string(item.database) + ": ") + MarkOf(item.kind) +
+                    Joined(item.words));
   }
   if (!reader.done()) lines.push_back("failed: " + reader.status().message());
   return lines;
@@ -53,6 +62,38 @@ Lines LinesOf(const std::string& file, ReaderOptions options = {}) {
 
 std::string FileWith(const std::string& entries) {
   return "REDIS0015" + entries + "\xff" + std::string(8, '\0');
+}
+
+/// A file with a stream whose nodes hold entries with these times. Each value is its entry's place in the
+/// file.
+std::string FileWithStream(const std::vector<std::vector<int>>& nodes) {
+  std::string entries = "\x0f\1k"s + static_cast<char>(nodes.size());
+  int length = 0, last = 0;
+  for (const std::vector<int>& times : nodes) {
+    types::Entries items = {std::to_string(times.size()), "0", "1", "f", "0"};
+    for (const int time : times) {
+      items.insert(items.end(), {"2", std::to_string(time - times[0]), "0", std::to_string(length++), "4"});
+      last = std::max(last, time);
+    }
+    std::string base;
+    types::StreamId{static_cast<uint64_t>(times[0]), 0}.AppendTo(&base);
+    Encoder out(&entries);
+    types::PutRdbString(base, &out);
+    types::PutRdbString(types::WriteListpack(items), &out);
+  }
+  return FileWith(entries + static_cast<char>(length) + static_cast<char>(last) + "\0\0"s);
+}
+
+std::string Packed(const types::Entries& entries) {
+  const std::string listpack = types::WriteListpack(entries);
+  return static_cast<char>(listpack.size()) + listpack;
+}
+
+/// What RESTORE makes of the only key in the file, which is "k".
+std::string ShowAsDump(const std::string& file) {
+  constexpr size_t kHeaderBytes = 9, kKeyBytes = 2, kEndBytes = 9;
+  std::string value = file.substr(kHeaderBytes, file.size() - kHeaderBytes - kEndBytes);
+  return ShowDump(types::SealDump(value.erase(1, kKeyBytes)));
 }
 
 Lines ExpectedOf(const std::string& server) {
@@ -74,8 +115,8 @@ Lines ExpectedOf(const std::string& server) {
   if (server != "redis-6.2")
     lines.push_back(
         "FUNCTION LOAD REPLACE #!lua name=library\nredis.register_function('one', function() return 1 end)");
-  if (server.starts_with("redis-8")) lines.push_back("a key of the module type vectorset vectors");
-  if (server == "redis-8.8") lines.push_back("a key of the type array array");
+  if (server.starts_with("redis-8")) lines.push_back("lost: a key of the module type vectorset vectors");
+  if (server == "redis-8.8") lines.push_back("lost: a key of the type array array");
   std::sort(lines.begin(), lines.end());
   return lines;
 }
@@ -133,11 +174,71 @@ TEST(RdbReaderTest, TakesTheEntriesOfAStreamWhoseCountersAreWrong) {
   constexpr size_t kTailBytes = 9;
   const std::string nodes = dump.substr(1, dump.size() - 1 - kTailBytes - types::kDumpFooterBytes);
   // The length, the last ID, the first ID, the greatest deleted ID, the entries added, and the groups.
-  for (const std::string& tail : {"\4\2\1\1\1\0\0\4\0"s, "\0\2\1\1\1\0\0\0\0"s, "\2\1\0\1\1\7\7\2\0"s})
-    EXPECT_EQ(LinesOf(FileWith("\x13\1k" + nodes + tail)), Lines{"RESTORE k 0 stream(1-1 2-1)"});
+  for (const std::string& tail : {"\4\2\1\1\1\0\0\4\0"s, "\0\2\1\1\1\0\0\0\0"s, "\2\1\0\1\1\0\0\2\0"s,
+                                  "\2\2\1\1\1\7\7\2\0"s, "\2\2\1\1\1\0\0\1\0"s}) {
+    EXPECT_EQ(LinesOf(FileWith("\x13\1k" + nodes + tail)),
+              (Lines{"corrected: stream counters that contradict the entries (the entries win) k",
+                     "RESTORE k 0 stream(1-1 2-1)"}));
+  }
   const std::string ownerless = "\1\1g\2\1\2\1" + std::string(24, '\1') + "\1\0"s;
   EXPECT_EQ(LinesOf(FileWith("\x13\1k" + nodes + "\2\2\1\1\1\0\0\2"s + ownerless)),
             Lines{"RESTORE k 0 stream(1-1 2-1 g:1)"});
+}
+
+constexpr char kSortedNote[] = "corrected: stream entries out of order (sorted) k";
+constexpr char kLostNote[] = "lost: stream entries whose IDs repeat, are 0-0, or are far out of order k";
+
+TEST(RdbReaderTest, SortsTheEntriesOfAStream) {
+  for (const std::string& file :
+       {FileWithStream({{1, 3, 2, 4}}), FileWithStream({{3, 4}, {1, 2}}), FileWithStream({{1, 4}, {2, 3}})}) {
+    EXPECT_EQ(LinesOf(file), (Lines{kSortedNote, "RESTORE k 0 stream(1-0 2-0 3-0 4-0)"}));
+    EXPECT_EQ(ShowAsDump(file), "stream(1-0 2-0 3-0 4-0)");
+  }
+}
+
+// 9 waits for its place. 4 comes after 5 has left.
+TEST(RdbReaderTest, SortsAStreamAcrossPiecesAndSaysWhatComesTooLate) {
+  EXPECT_EQ(LinesOf(FileWithStream({{1, 9}, {3, 5}, {4, 6}}), {.piece_elements = 2}),
+            (Lines{"RESTORE k 0 stream(1-0)", "XADD k 3-0 f 2", "XADD k 5-0 f 3", kSortedNote, kLostNote,
+                   "XADD k 6-0 f 5", "XADD k 9-0 f 1", "XSETID k 9-0 ENTRIESADDED 6 MAXDELETEDID 0-0"}));
+}
+
+TEST(RdbReaderTest, SaysThatStreamEntriesWithoutAnIdOfTheirOwnAreLost) {
+  for (const std::string& file : {FileWithStream({{1, 2, 2}}), FileWithStream({{0, 1, 2}})}) {
+    EXPECT_EQ(LinesOf(file), (Lines{kLostNote, "RESTORE k 0 stream(1-0 2-0)"}));
+    EXPECT_EQ(ShowAsDump(file), "unreadable");
+  }
+}
+
+TEST(RdbReaderTest, KeepsTheFirstOfRepeatedMembersWhereRedisLoadsThem) {
+  const std::string pairs = Packed({"p", "1", "q", "2", "p", "3"});
+  const std::map<std::string, std::string> cases = {
+      {"\x14\1k" + Packed({"p", "q", "p"}), "set(p q)"},
+      {"\x10\1k" + pairs, "hash(p=1 q=2)"},
+      {"\x11\1k" + pairs, "zset(p=1 q=2)"},
+      {"\x17\1k" + Packed({"p", "1", "5", "p", "2", "6", "q", "3", "7"}), "hash(p=1@5 q=3@7)"}};
+  const std::string note = "corrected: a repeated member or field (the first one counts) k";
+  for (const auto& [key, value] : cases) {
+    EXPECT_EQ(LinesOf(FileWith(key)), (Lines{note,
+                                             "RESTORE k 0 " + value}));
+    EXPECT_EQ(ShowAsDump(FileWith(key)), value);
+  }
+  EXPECT_EQ(LinesOf(FileWith("\4\1k\2\1p\1q\1p\1r")), (Lines{note, "RESTORE k 0 hash(p=q)"}));
+  EXPECT_EQ(LinesOf(FileWith("\x12\1k\1\2" + Packed({"p", "p"}))), Lines{"RESTORE k 0 list(p p)"});
+}
+
+// RESTORE then fails, and the importer or the link names the key.
+TEST(RdbReaderTest, KeepsRepeatedMembersWhereRedisRefusesThem) {
+  std::string large_hash = "\4\1k\x42\1";
+  for (int field = 0; field < 513; ++field) large_hash += "\1p\1q";
+  const std::string ziplist_hash = "\x0d\1k\x13\x13\0\0\0\x10\0\0\0\4\0\0\xf2\2\xf3\2\xf2\2\xf4\xff"s;
+  for (const std::string& key : {ziplist_hash, "\2\1k\2\1p\1p"s, "\3\1k\2\1p\xfe\1p\xfe"s, large_hash})
+    EXPECT_EQ(LinesOf(FileWith(key)), Lines{"RESTORE k 0 unreadable"});
+}
+
+TEST(RdbReaderTest, NamesTheKeyThatHasMetadataOfAModule) {
+  EXPECT_EQ(LinesOf(FileWith("\xf3\1name\5\1x\2\1\0\0\1k\1v\0\1l\1w"s)),
+            (Lines{"skipped: what a module has attached to a key k", "SET k v", "SET l w"}));
 }
 
 TEST(RdbReaderTest, TakesADeadlineOfMinusOneForNone) {
@@ -163,8 +264,8 @@ TEST(RdbReaderTest, ReadsHashTemplates) {
 
 TEST(RdbReaderTest, ExplainsWhatItDoesNotRead) {
   const std::map<std::string, std::string> cases = {
-      {"REDIS0003\2\1k\0\xff"s, "an empty key k"},
-      {FileWith("\xf3\1name\5\1x\2\1\0"s), "what a module has attached to a key"},
+      {"REDIS0003\2\1k\0\xff"s, "corrected: an empty key (left out) k"},
+      {"VALKEY080\xf3\1n\1\1\x80\0\0\x40\0"s, "failed: the file is damaged (at byte 10)"},
       {FileWith("\x50\1k\1"),
        "failed: Orrery can neither read nor skip a key of the RDB type 80 (at byte 12, in the key \"k\" in "
        "database 0)"},

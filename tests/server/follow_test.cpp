@@ -153,6 +153,29 @@ TEST(FollowTest, KeepsKeysUnlessASnapshotArrives) {
   }
 }
 
+/// Makes the source send a snapshot of Valkey with these entries, and nothing after it.
+void OfferSnapshot(const std::string& entries, Rig* rig) {
+  const std::string file = "VALKEY080" + entries + "\xff" + std::string(8, '\0');
+  rig->world.source.answers["PSYNC"] =
+      "+FULLRESYNC " + std::string(40, 'a') + " 0\r\n$" + std::to_string(file.size()) + "\r\n" + file;
+  rig->Settle();
+}
+
+TEST(FollowTest, GoesOnAfterAnEmptyKeyAndASlotImport) {
+  Rig rig;
+  OfferSnapshot(std::string("\xf3\3job\1\1\2\2\1b\0\0\1a\1v", 17), &rig);
+  EXPECT_EQ(rig.link->status().state, State::kConnected) << rig.world.warnings;
+  EXPECT_NE(rig.world.warnings.find("an empty key (left out): b"), std::string::npos) << rig.world.warnings;
+  EXPECT_EQ(rig.Ask("GET a"), "\"v\"");
+}
+
+TEST(FollowTest, HaltsAtAKeyThatItCannotStore) {
+  Rig rig;
+  OfferSnapshot(std::string("\7\1b\0\0", 5), &rig);
+  EXPECT_EQ(rig.link->status().state, State::kHalted);
+  EXPECT_EQ(rig.link->status().error, "cannot store a key of the module type AAAAAAAAA: b");
+}
+
 TEST(FollowTest, HaltsAtACommandThatItCannotApply) {
   const std::pair<Words, std::string> cases[] = {
       {{"JSON.SET", "a", "$", "1"}, "cannot apply the command JSON.SET a"},

@@ -15,9 +15,12 @@ namespace orrery::rdb {
 /// One thing that a file holds.
 struct Item {
   enum class Kind : uint8_t {
-    kCommand,   ///< `words` is an ordinary command to run in `database`
-    kSkipped,   ///< `words` is what was skipped ("a key of the module type ReJSON-RL"), then its key, if any
-    kProperty,  ///< `words` is the name and the value of an auxiliary field, such as repl-stream-db
+    kCommand,     ///< `words` is an ordinary command to run in `database`
+    kUnstorable,  ///< `words` is what a key has lost ("a key of the module type ReJSON-RL"), then the key
+    kSkipped,    ///< `words` is something that is no part of a value, then the key that it belongs to, if any
+    kCorrected,  ///< `words` is a flaw that Redis tolerates and what we did about it, then the key
+    kSlotImport,  ///< see SlotImports
+    kProperty,    ///< `words` is the name and the value of an auxiliary field, such as repl-stream-db
   };
 
   Kind kind = Kind::kCommand;
@@ -27,6 +30,9 @@ struct Item {
   /// order. The first one replaces the key, and the last one sets its expiry.
   bool starts_key = false;
 };
+
+/// The item's first key, or nullptr. Knows the commands that Redis logs, not all that clients may send.
+const std::string* KeyOf(const Item& item);
 
 struct ReaderOptions {
   /// A collection comes in pieces of about this size.

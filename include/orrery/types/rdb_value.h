@@ -80,6 +80,9 @@ class RdbValueDecoder {
   uint64_t ReadHead(Decoder* in);
   /// Appends to `value`.
   void ReadRecord(Decoder* in, DumpValue* value);
+  /// Redis loads a small collection that has a member or field twice, and its commands find the first one.
+  /// Drops the others from such a value, and says whether there were any.
+  bool DropRepeats(DumpValue* value) const;
 
  private:
   RdbValueDecoder(const Layout* layout, const HashTemplates* templates)

@@ -204,6 +204,10 @@ Status Link::Handle(const PsyncParser::Event& event) {
     case kSkipped:
       environment_.Warn("Not copied from " + status_.source.ToText() + ": " + Printable(event.text));
       break;
+    case kCorrected:
+      environment_.Warn("Corrected in the snapshot of " + status_.source.ToText() + ": " +
+                        Printable(event.text));
+      break;
     case kSnapshotEnd:
       if (Status s = BeginSnapshot(); !s.ok()) return s;
       environment_.Note("Received the snapshot of " + status_.source.ToText() + "; its stream follows");

@@ -24,6 +24,19 @@ PsyncParser::Event Unexpected(std::string_view line) {
   return {EventKind::kError, "the source has answered: " + std::string(line)};
 }
 
+/// A link need not know which slots its source imports. It notices by itself if a key is not the source's.
+bool IsAboutSource(const rdb::Item& item) {
+  return item.kind == rdb::Item::Kind::kProperty || item.kind == rdb::Item::Kind::kSlotImport;
+}
+
+PsyncParser::Event EventOf(const rdb::Item& item, std::span<const std::string_view> words) {
+  if (item.kind == rdb::Item::Kind::kCommand) return {EventKind::kItem, {}, words, item.database};
+  const std::string text = item.words[0] + (words.size() > 1 ? ": " + item.words[1] : "");
+  if (item.kind == rdb::Item::Kind::kUnstorable)
+    return {EventKind::kUnreadable, "cannot store " + text, words.subspan(1)};
+  return {item.kind == rdb::Item::Kind::kCorrected ? EventKind::kCorrected : EventKind::kSkipped, text};
+}
+
 }  // namespace
 
 std::optional<PsyncParser::Event> PsyncParser::Next() {
@@ -87,20 +100,14 @@ std::optional<PsyncParser::Event> PsyncParser::ParseSnapshotHeader(std::string_v
 std::optional<PsyncParser::Event> PsyncParser::NextItem() {
   if (!input_.empty()) reader_.Feed(input_.view());
   input_.Consume(input_.size());
-  for (item_ = reader_.Next(); item_ && item_->kind == rdb::Item::Kind::kProperty; item_ = reader_.Next()) {
-    if (item_->words[0] == "repl-stream-db")
+  for (item_ = reader_.Next(); item_ && IsAboutSource(*item_); item_ = reader_.Next()) {
+    if (item_->kind == rdb::Item::Kind::kProperty && item_->words[0] == "repl-stream-db")
       stream_db_ = static_cast<uint32_t>(ParseInteger(item_->words[1]).value_or(0));
   }
   snapshot_read_bytes_ = reader_.offset();
-  if (item_ && item_->kind == rdb::Item::Kind::kSkipped) {
-    if (item_->words.size() == 1) return Event{EventKind::kSkipped, item_->words[0]};
-    item_args_ = {item_->words[1]};
-    return Event{EventKind::kUnreadable, "cannot store " + item_->words[0] + ": " + item_->words[1],
-                 item_args_};
-  }
   if (item_) {
     item_args_.assign(item_->words.begin(), item_->words.end());
-    return Event{EventKind::kItem, {}, item_args_, item_->database};
+    return EventOf(*item_, item_args_);
   }
   if (!reader_.status().ok())
     return Event{EventKind::kUnreadable, "cannot read the snapshot: " + reader_.status().message()};

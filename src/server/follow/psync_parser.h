@@ -22,7 +22,8 @@ class PsyncParser {
       kFullResync,     ///< text: the replication id. A snapshot follows
       kContinue,       ///< text: the replication id, if the source names it. The stream follows
       kItem,           ///< args, db: a command of the snapshot
-      kSkipped,        ///< text: something in the snapshot that is no key, and that we cannot store
+      kSkipped,        ///< text: something in the snapshot that is no value, and that we cannot store
+      kCorrected,      ///< text: a flaw of a key in the snapshot, and what we did about it
       kSnapshotEnd,    ///< db: the database in which the stream begins
       kCommand,        ///< args: a command of the stream, which ends at offset()
       kError,          ///< text: why this connection is of no use

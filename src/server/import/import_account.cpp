@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include "orrery/base/text.h"
 #include "server/config/setting.h"
 
 namespace orrery::server {
@@ -15,21 +14,27 @@ constexpr size_t kSkipExampleBytesMax = 100;
 }  // namespace
 
 std::string SubjectOf(const rdb::Item& item) {
-  if (item.words.size() < 2) return {};
-  const std::string command = LowerCase(item.words[0]);
-  const bool is_code = command == "function" || command == "script";
-  const bool is_third = (command == "xgroup" || command == "bitop") && item.words.size() > 2;
-  const std::string& key = item.words[is_third ? 2 : 1];
-  const std::string name = Quoted((is_code ? item.words.back() : key).substr(0, kSkipExampleBytesMax));
-  return is_code ? name : fmt::format("{} in database {}", name, item.database);
+  const auto shown = [](const std::string& word) { return Quoted(word.substr(0, kSkipExampleBytesMax)); };
+  if (const std::string* key = rdb::KeyOf(item))
+    return fmt::format("{} in database {}", shown(*key), item.database);
+  return item.words.size() < 2 ? "" : shown(item.words.back());
 }
 
-void ImportAccount::Skip(const std::string& reason, const rdb::Item& item) {
-  const bool has_room = skipped_.size() < kSkipReasonsMax || skipped_.contains(reason);
-  Skipped& skipped = skipped_[has_room ? reason : "other reasons"];
-  ++skipped.count;
-  if (item.words.size() > 1 && skipped.examples.size() < kSkipExamplesMax)
-    skipped.examples.push_back(SubjectOf(item));
+void ImportAccount::Add(const std::string& reason, const rdb::Item& item, CasesByReason* reasons) {
+  const bool has_room = reasons->size() < kSkipReasonsMax || reasons->contains(reason);
+  Cases& cases = (*reasons)[has_room ? reason : "other reasons"];
+  ++cases.count;
+  if (item.words.size() > 1 && cases.examples.size() < kSkipExamplesMax)
+    cases.examples.push_back(SubjectOf(item));
+}
+
+std::string ImportAccount::TextOf(std::string_view verb, const CasesByReason& reasons) {
+  std::string text;
+  for (const auto& [reason, cases] : reasons) {
+    text += fmt::format("{} {}: {}\n", verb, cases.count, reason);
+    for (const std::string& example : cases.examples) text += "    " + example + "\n";
+  }
+  return text;
 }
 
 std::string ImportAccount::Text() const {
@@ -37,10 +42,7 @@ std::string ImportAccount::Text() const {
   if (expired_keys > 0) text += fmt::format("Keys that had expired: {}\n", expired_keys);
   if (libraries > 0) text += fmt::format("Function libraries imported: {}\n", libraries);
   if (logged_commands > 0) text += fmt::format("Logged commands replayed: {}\n", logged_commands);
-  for (const auto& [reason, skipped] : skipped_) {
-    text += fmt::format("Skipped {}: {}\n", skipped.count, reason);
-    for (const std::string& example : skipped.examples) text += "    " + example + "\n";
-  }
+  text += TextOf("Corrected", corrected_) + TextOf("Skipped", skipped_);
   return has_skipped() ? text : text + "Nothing was skipped.\n";
 }
 

@@ -56,11 +56,12 @@ Result<ImportOptions> ParseImportOptions(const std::vector<std::string>& args) {
 }
 
 /// Reads all files without writing anything. Returns whether they hold logged commands.
-Result<bool> CheckSource(const SourceFiles& source) {
+Result<bool> CheckSource(const SourceFiles& source, Importer* importer) {
   bool has_log = false;
   ProgressPrinter progress("Checking", source.bytes());
   const Status status = source.Read([&](const rdb::Item& item, const SourceFiles::Position& position) {
     progress.Update(position.bytes);
+    importer->Preview(item);
     has_log |= position.is_in_log && item.kind == rdb::Item::Kind::kCommand;
     if (!position.is_in_log || LowerCase(item.words[0]) != "swapdb") return Status::Ok();
     return Status::Invalid("The log contains SWAPDB, which Orrery lacks. Run BGREWRITEAOF on Redis first");
@@ -76,7 +77,7 @@ Status PrepareImport(const ImportOptions& options, const SourceFiles& source, So
     return status.ok() ? importer->Start(options.password) : status;
   };
   if (Status status = connect(); !status.ok()) return status;
-  const Result<bool> has_log = CheckSource(source);
+  const Result<bool> has_log = CheckSource(source, importer);
   if (!has_log.ok()) return has_log.status();
   // The node may have closed the idle connection during the check.
   if (Status status = connect(); !status.ok()) return status;

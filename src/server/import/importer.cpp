@@ -109,15 +109,25 @@ Status Importer::ExpectLog(bool force) {
   return Status::Ok();
 }
 
-Status Importer::Add(rdb::Item item, bool is_logged) {
-  if (IsLeftOut(item)) return Status::Ok();
-  if (item.kind == rdb::Item::Kind::kSkipped) account_.Skip(item.words[0], item);
-  if (item.kind != rdb::Item::Kind::kCommand) return Status::Ok();
-  if (item.database >= databases_) {
-    if (item.starts_key || is_logged)
-      account_.Skip("the cluster has only " + std::to_string(databases_) + " databases", item);
-    return Status::Ok();
+bool Importer::Admit(const rdb::Item& item, bool is_logged) {
+  using enum rdb::Item::Kind;
+  if (item.kind == kSkipped || item.kind == kUnstorable) account_.Skip(item.words[0], item);
+  if (item.kind == kCorrected) account_.Correct(item.words[0], item);
+  if (item.kind != kCommand) return false;
+  const bool counts = item.starts_key || is_logged;
+  if (slot_imports_.IsUnfinished(item)) {
+    if (counts) account_.Correct("data of an unfinished slot migration (left to the slot's owner)", item);
+    return false;
   }
+  if (item.database >= databases_) {
+    if (counts) account_.Skip("the cluster has only " + std::to_string(databases_) + " databases", item);
+    return false;
+  }
+  return true;
+}
+
+Status Importer::Add(rdb::Item item, bool is_logged) {
+  if (IsLeftOut(item) || !Admit(item, is_logged)) return Status::Ok();
   if (is_logged != is_batch_logged_ || batch_.size() >= kImportBatchCommands ||
       batch_bytes_ >= kImportBatchBytes || batch_words_ >= kImportBatchWords) {
     if (Status status = Flush(); !status.ok()) return status;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "orrery/rdb/postponed_deadlines.h"
+#include "orrery/rdb/slot_imports.h"
 #include "server/import/batch_client.h"
 #include "server/import/import_account.h"
 
@@ -22,6 +23,8 @@ class Importer {
 
   /// Logs in, and finds out how many databases the cluster has.
   Status Start(const std::string& password);
+  /// Call this with all items before the first Add().
+  void Preview(const rdb::Item& item) { slot_imports_.Note(item); }
   /// Call this before Add() if logged commands will come. Unless `force`, the cluster must be empty.
   Status ExpectLog(bool force);
   Status Add(rdb::Item item, bool is_logged);
@@ -39,6 +42,8 @@ class Importer {
 
   /// Returns the reply. An error reply is a failure.
   Result<std::string> Ask(uint32_t database, std::vector<std::string> words);
+  /// Whether the item is a command for the cluster. If not, it goes into the account.
+  bool Admit(const rdb::Item& item, bool is_logged);
   Status Flush();
   /// Leaves the commands to repeat in the batch. If there are any, the code is kUnavailable.
   Status SendBatch();
@@ -61,6 +66,7 @@ class Importer {
   Keys interrupted_;  ///< in this pass
   Keys wanted_;       ///< interrupted in the previous pass
   rdb::PostponedDeadlines deadlines_;
+  rdb::SlotImports slot_imports_;
   ImportAccount account_;
 };
 
