@@ -10,11 +10,17 @@
 namespace orrery::rdb {
 namespace {
 
-/// Also notices converted line ends, which would make the whole log look like one unfinished command.
 bool MayStartLogEntry(std::string_view bytes) {
-  if (bytes[0] != '*') return bytes[0] == '#';
-  const size_t line_end = bytes.substr(0, kIntegerTextMax).find('\n');
-  return line_end == std::string_view::npos || bytes[line_end - 1] == '\r';
+  return bytes[0] == '*' || bytes[0] == '#';
+}
+
+/// Looks at the first line of an entry. Without its CR LF, the whole log would look like one unfinished
+/// command. Like Redis, we let an annotation end with LF.
+bool HasConvertedLineEnd(std::string_view bytes) {
+  const size_t end = bytes.substr(0, kIntegerTextMax).find_first_of("\r\n");
+  if (end == std::string_view::npos) return false;
+  if (bytes[end] == '\n') return bytes[0] == '*';
+  return end + 1 < bytes.size() && bytes[end + 1] != '\n';
 }
 
 /// `redis-cli --rdb -` leaves the mark that ended the transfer behind the snapshot.
@@ -35,7 +41,7 @@ bool DeniesALog(const Item& item) {
 
 void FileReader::Feed(std::string_view bytes) {
   if (bytes.empty() || part_ == Part::kIgnored) return;
-  if (part_ == Part::kUnknown) part_ = bytes[0] == '*' || bytes[0] == '#' ? Part::kLog : Part::kSnapshot;
+  if (part_ == Part::kUnknown) part_ = MayStartLogEntry(bytes) ? Part::kLog : Part::kSnapshot;
   fed_bytes_ += bytes.size();
   is_in_log() ? log_.Append(bytes) : snapshot_.Feed(bytes);
 }
@@ -77,6 +83,8 @@ bool FileReader::ReadLogEntry() {
     return true;
   }
   if (!MayStartLogEntry(log_.view())) return Fail();
+  if (HasConvertedLineEnd(log_.view()))
+    return Fail("Its line ends were converted; copy it again in binary mode");
   resp::Command command;
   const auto outcome = parser_.Next(&log_, &command);
   if (outcome == resp::RequestParser::Outcome::kIncomplete) return false;
@@ -101,9 +109,9 @@ bool FileReader::TakeCommand(const resp::Command& command) {
   return true;
 }
 
-bool FileReader::Fail() {
+bool FileReader::Fail(std::string_view advice) {
   log_status_ = Status::Invalid("the file is damaged: no valid command follows byte " +
-                                std::to_string(finished_bytes_));
+                                std::to_string(finished_bytes_) + ". " + std::string(advice));
   return false;
 }
 

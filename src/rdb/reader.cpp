@@ -59,6 +59,8 @@ std::string WhyNotRdb(std::string_view header) {
     if (header.starts_with(magic))
       return "unpack the file first: it is compressed with " + std::string(packer);
   }
+  if (header.starts_with("\xef\xbb\xbf") || header.starts_with("\xff\xfe"))
+    return "this is not an RDB file: it starts with a byte order mark, so a program has saved it as text";
   return "this is not an RDB file";
 }
 

@@ -128,7 +128,8 @@ std::optional<DumpValue> ReadDump(std::string_view dump) {
   for (uint64_t left = decoder->ReadHead(&in); left > 0 && in.ok(); --left) decoder->ReadRecord(&in, &value);
   if (!in.done()) return std::nullopt;
   if (MakesSense(value)) return value;
-  // Redis never writes a repeat in a plain hash. The importer passes hashes on in that form, to get them checked.
+  // Redis never writes a repeat in a plain hash. The importer passes hashes on in that form, to get them
+  // checked.
   if (form != RdbForm::kHash && decoder->DropRepeats(&value) && MakesSense(value)) return value;
   return std::nullopt;
 }

@@ -81,11 +81,20 @@ TEST(FileReaderTest, DropsIdempotentProducersAndTheirDuplicates) {
 }
 
 TEST(FileReaderTest, NeverTakesDamageForACommand) {
-  for (const char* damage :
-       {"FLUSHALL\r\n", "*1\n$4\nPING\n", "*0\r\nFLUSHALL\r\n", "*1\r\n$2\r\nPING\r\n"}) {
+  for (const char* damage : {"FLUSHALL\r\n", "*0\r\nFLUSHALL\r\n", "*1\r\n$2\r\nPING\r\n"}) {
     FileReader reader;
     EXPECT_EQ(ShowItems(ReadInSteps(&reader, LogOf({"INCR a"}) + damage, 100)), "0 INCR a;");
-    EXPECT_EQ(reader.status().message(), "the file is damaged: no valid command follows byte 21");
+    EXPECT_EQ(
+        reader.status().message(),
+        "the file is damaged: no valid command follows byte 21. redis-check-aof --fix cuts a log off there");
+  }
+}
+
+TEST(FileReaderTest, SaysThatLineEndsWereConverted) {
+  for (const char* log : {"*1\n$4\nPING\n", "*1\r$4\rPING\r", "*1\r\r\n$4\r\r\nPING\r\r\n", "#TS:1\r*1\r"}) {
+    FileReader reader;
+    EXPECT_EQ(ShowItems(ReadInSteps(&reader, log)), "");
+    EXPECT_TRUE(reader.status().message().ends_with("copy it again in binary mode")) << log;
   }
 }
 

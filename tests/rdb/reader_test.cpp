@@ -219,8 +219,7 @@ TEST(RdbReaderTest, KeepsTheFirstOfRepeatedMembersWhereRedisLoadsThem) {
       {"\x17\1k" + Packed({"p", "1", "5", "p", "2", "6", "q", "3", "7"}), "hash(p=1@5 q=3@7)"}};
   const std::string note = "corrected: a repeated member or field (the first one counts) k";
   for (const auto& [key, value] : cases) {
-    EXPECT_EQ(LinesOf(FileWith(key)), (Lines{note,
-                                             "RESTORE k 0 " + value}));
+    EXPECT_EQ(LinesOf(FileWith(key)), (Lines{note, "RESTORE k 0 " + value}));
     EXPECT_EQ(ShowAsDump(FileWith(key)), value);
   }
   EXPECT_EQ(LinesOf(FileWith("\4\1k\2\1p\1q\1p\1r")), (Lines{note, "RESTORE k 0 hash(p=q)"}));
@@ -273,6 +272,9 @@ TEST(RdbReaderTest, ExplainsWhatItDoesNotRead) {
       {FileWith("\0\x90"s), "failed: the file is damaged (at byte 10)"},
       {"REDIS0100", "failed: Orrery cannot read RDB version 100 (at byte 0)"},
       {"\x1f\x8b and more", "failed: unpack the file first: it is compressed with gzip (at byte 0)"},
+      {"\xff\xfeR\0E\0D\0I\0"s,
+       "failed: this is not an RDB file: it starts with a byte order mark, so a program has saved it as text "
+       "(at byte 0)"},
       {"port 6379\n", "failed: this is not an RDB file (at byte 0)"}};
   for (const auto& [file, line] : cases) EXPECT_EQ(LinesOf(file), Lines{line});
 }

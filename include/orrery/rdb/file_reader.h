@@ -39,7 +39,7 @@ class FileReader {
   /// False if it needs more bytes or has failed.
   bool ReadLogEntry();
   bool TakeCommand(const resp::Command& command);
-  bool Fail();
+  bool Fail(std::string_view advice = "redis-check-aof --fix cuts a log off there");
 
   Part part_ = Part::kUnknown;
   Reader snapshot_;

@@ -107,9 +107,7 @@ Status SourceFiles::ReadFile(const File& file, uint64_t bytes_before, const Visi
       if (Status status = visit(std::move(*item), {bytes_before + offset, reader.is_in_log()}); !status.ok())
         return status;
     }
-    if (reader.status().ok()) continue;
-    const char* hint = reader.is_in_log() ? ". redis-check-aof --fix cuts a log off there" : "";
-    return Status::Invalid(file.path + ": " + reader.status().message() + hint);
+    if (!reader.status().ok()) return Status::Invalid(file.path + ": " + reader.status().message());
   }
   // A crash of Redis can cut off only the last log.
   const uint64_t unfinished = reader.unfinished_bytes();
