@@ -1,17 +1,17 @@
 # FOLDERS in order: each may include those before it.
 orrery_module(replication
-  FOLDERS slots messages replica catalog cluster context catch_up hints coordinator transactions
+  FOLDERS slots protocol replica catalog cluster context catch_up hints coordinator transactions
           incarnations transfer keyspace shard
   SOURCES
     slots/frozen_incarnations.cpp slots/key_range.cpp slots/old_incarnations.cpp slots/ownership_table.cpp
     slots/pending_parts.cpp slots/remote_changes.cpp slots/slot_image.cpp slots/slot_loss.cpp
-    messages/message_bodies_commands.cpp messages/message_bodies_hints.cpp messages/message_bodies_merge.cpp
-    messages/message_bodies_ownership.cpp messages/message_bodies_survey.cpp messages/messages.cpp messages/outbox.cpp
-    messages/request.cpp messages/step.cpp
+    protocol/message_bodies_commands.cpp protocol/message_bodies_hints.cpp protocol/message_bodies_merge.cpp
+    protocol/message_bodies_ownership.cpp protocol/message_bodies_survey.cpp protocol/messages.cpp protocol/outbox.cpp
+    protocol/request.cpp protocol/step.cpp
     replica/backlog.cpp replica/readable_rows.cpp replica/slot_damage.cpp replica/slot_journal.cpp
     replica/slot_replica.cpp replica/slot_table.cpp replica/slot_trimming.cpp
     catalog/catalog.cpp catalog/catalog_format.cpp catalog/catalog_replica.cpp
-    cluster/admission.cpp cluster/client_drain.cpp cluster/cluster_control.cpp cluster/departure.cpp
+    cluster/node_admission.cpp cluster/client_drain.cpp cluster/cluster_control.cpp cluster/departure.cpp
     cluster/cluster_view.cpp cluster/node_state.cpp cluster/reset_rule.cpp cluster/roster.cpp
     cluster/founding.cpp cluster/seed_book.cpp cluster/split_watch.cpp
     context/shard_context.cpp context/transfer_pace.cpp
@@ -19,7 +19,7 @@ orrery_module(replication
     catch_up/merge_source.cpp catch_up/merge_staging.cpp catch_up/merge_tree.cpp catch_up/missing_events_sender.cpp
     catch_up/slot_repair.cpp
     hints/hint_delivery.cpp hints/hint_runs.cpp hints/hint_service.cpp hints/hinted_records.cpp
-    coordinator/admission.cpp coordinator/blocked_requests.cpp coordinator/command_runner.cpp
+    coordinator/request_admission.cpp coordinator/blocked_requests.cpp coordinator/request_runner.cpp
     coordinator/commit_tracker.cpp coordinator/coordinator.cpp coordinator/coordinator_inputs.cpp
     coordinator/copy_counter.cpp coordinator/held_replies.cpp coordinator/preference_list.cpp
     coordinator/read_quorum.cpp coordinator/replicator.cpp coordinator/router.cpp coordinator/slot_prefetcher.cpp

@@ -65,7 +65,7 @@ RocksDatabase::RocksDatabase(std::unique_ptr<RocksEngine> engine) : engine_(std:
 
 RocksDatabase::~RocksDatabase() = default;
 
-std::unique_ptr<RowStore> RocksDatabase::OpenShard(ShardOptions options) {
+std::unique_ptr<RowStore> RocksDatabase::OpenShard(RowStoreOptions options) {
   return std::make_unique<RocksRowStore>(engine_.get(), std::move(options));
 }
 

@@ -49,7 +49,7 @@ class RocksRowStore::Mailbox {
   std::function<void(Task)> post_;
 };
 
-RocksRowStore::RocksRowStore(RocksEngine* engine, ShardOptions options)
+RocksRowStore::RocksRowStore(RocksEngine* engine, RowStoreOptions options)
     : engine_(engine),
       mailbox_(options.post ? std::make_shared<Mailbox>(std::move(options.post)) : nullptr),
       counters_(engine->AddShard()),

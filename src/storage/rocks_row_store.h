@@ -23,7 +23,7 @@ namespace orrery::storage {
 /// database. Owned by the shard and used on its loop's thread.
 class RocksRowStore final : public BufferedRowStore {
  public:
-  RocksRowStore(RocksEngine* engine, ShardOptions options);
+  RocksRowStore(RocksEngine* engine, RowStoreOptions options);
   ~RocksRowStore() override;
 
   uint64_t PrefetchKey(std::string_view key) const override;

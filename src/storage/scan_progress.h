@@ -6,8 +6,8 @@
 
 namespace orrery::storage {
 
-/// Counts the rows that the scans of one shard pass (ShardOptions::on_scan_progress). Used on one thread at a
-/// time.
+/// Counts the rows that the scans of one shard pass (RowStoreOptions::on_scan_progress). Used on one thread
+/// at a time.
 class ScanProgress {
  public:
   static constexpr uint64_t kRowsPerReport = 16 * 1024;

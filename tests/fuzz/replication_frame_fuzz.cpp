@@ -5,7 +5,7 @@
 #include "fuzz/fuzz_target.h"
 #include "orrery/base/check.h"
 #include "orrery/causality/event.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 #include "replication/sample_messages.h"
 
 namespace orrery::replication {

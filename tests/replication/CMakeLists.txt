@@ -32,7 +32,7 @@ orrery_test(replication_test
     slot_replica_test.cpp
     test_net.cpp
     test_replica.cpp
-    command_runner_test.cpp
+    request_runner_test.cpp
     commit_tracker_test.cpp
     read_quorum_test.cpp
     recent_expiries_test.cpp

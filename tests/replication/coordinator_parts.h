@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 #include <vector>
-#include "replication/coordinator/command_runner.h"
+#include "replication/coordinator/request_runner.h"
 #include "replication/test_net.h"
 
 namespace orrery::replication {

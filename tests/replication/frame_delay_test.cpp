@@ -1,4 +1,4 @@
-#include "replication/messages/frame_delay.h"
+#include "replication/protocol/frame_delay.h"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 
 #include <gtest/gtest.h>
 

@@ -1,6 +1,6 @@
 #include "replication/sample_messages.h"
 
-#include "replication/messages/step.h"
+#include "replication/protocol/step.h"
 
 namespace orrery::replication {
 namespace {

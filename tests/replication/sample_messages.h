@@ -2,7 +2,7 @@
 
 #include <vector>
 
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 
 namespace orrery::replication {
 

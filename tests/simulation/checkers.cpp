@@ -7,8 +7,8 @@
 #include "orrery/base/marks.h"
 #include "orrery/storage/hint_store.h"
 #include "orrery/storage/row_key.h"
-#include "replication/messages/messages.h"
-#include "replication/messages/step.h"
+#include "replication/protocol/messages.h"
+#include "replication/protocol/step.h"
 #include "simulation/describe.h"
 
 namespace orrery::simulation {

@@ -5,7 +5,7 @@
 
 #include "orrery/causality/row.h"
 #include "orrery/storage/row_key.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 #include "simulation/node_time.h"
 #include "simulation/operation.h"
 

@@ -7,8 +7,8 @@
 #include "orrery/base/check.h"
 #include "orrery/base/hash.h"
 #include "orrery/storage/row_key.h"
-#include "replication/messages/messages.h"
-#include "replication/messages/step.h"
+#include "replication/protocol/messages.h"
+#include "replication/protocol/step.h"
 
 namespace orrery::simulation {
 

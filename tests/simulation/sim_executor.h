@@ -8,7 +8,7 @@
 #include "orrery/causality/slot_clock.h"
 #include "orrery/commands/batch_executor.h"
 #include "orrery/replication/request.h"
-#include "replication/messages/step.h"
+#include "replication/protocol/step.h"
 
 namespace orrery::simulation {
 

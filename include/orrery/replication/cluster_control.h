@@ -7,17 +7,17 @@
 #include <vector>
 
 #include "replication/catalog/catalog_replica.h"
-#include "replication/cluster/admission.h"
 #include "replication/cluster/departure.h"
+#include "replication/cluster/node_admission.h"
 #include "replication/cluster/roster.h"
 #include "replication/cluster/seed_book.h"
 
 namespace orrery::replication {
 
 /// Tracks which nodes belong to the cluster and which are alive, and publishes the ClusterViews that the
-/// shards use (docs/membership.md). It passes events to its parts: Roster, SeedBook, Admission, Departure and
-/// CatalogReplica. Deterministic: events come in, calls of the hooks go out. Each node has one, on its first
-/// loop.
+/// shards use (docs/membership.md). It passes events to its parts: Roster, SeedBook, NodeAdmission, Departure
+/// and CatalogReplica. Deterministic: events come in, calls of the hooks go out. Each node has one, on its
+/// first loop.
 class ClusterControl {
  public:
   using Hooks = ClusterHooks;
@@ -110,7 +110,7 @@ class ClusterControl {
   CatalogReplica catalog_;
   Roster roster_;
   SeedBook seeds_;
-  Admission admission_;
+  NodeAdmission admission_;
   Departure departure_;
   ClusterViewPtr view_;
   uint64_t last_gossip_us_ = 0;

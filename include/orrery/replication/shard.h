@@ -20,7 +20,7 @@
 #include "replication/incarnations/incarnation_pruner.h"
 #include "replication/keyspace/expiry_sweeper.h"
 #include "replication/keyspace/key_survey.h"
-#include "replication/messages/frame_delay.h"
+#include "replication/protocol/frame_delay.h"
 #include "replication/transactions/record_recovery.h"
 #include "replication/transactions/transaction_runner.h"
 #include "replication/transfer/ownership_sync.h"

@@ -51,7 +51,7 @@ struct ScrubOptions {
   bool operator==(const ScrubOptions&) const = default;
 };
 
-struct ShardOptions {
+struct RowStoreOptions {
   /// The shard's cache of recently used values of kRows and kCounts. 0: none.
   size_t row_cache_bytes = size_t{64} << 20;
   /// Runs a task on the shard's loop. Called on the database's sync thread. Empty: SyncSoon() syncs
@@ -91,7 +91,7 @@ class RocksDatabase {
   RocksDatabase(const RocksDatabase&) = delete;
   RocksDatabase& operator=(const RocksDatabase&) = delete;
 
-  std::unique_ptr<RowStore> OpenShard(ShardOptions options = {});
+  std::unique_ptr<RowStore> OpenShard(RowStoreOptions options = {});
 
   /// Makes a consistent copy of all committed data, which Open() can open. The copy uses hard links, so it
   /// takes little time and space. Fails with kInvalid if the path exists.

@@ -8,7 +8,7 @@
 #include "orrery/base/slot.h"
 #include "orrery/base/status.h"
 #include "orrery/storage/row_store.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 
 namespace orrery::replication {
 

@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 
 namespace orrery::replication {
 

@@ -3,7 +3,7 @@
 #include <cstdint>
 
 #include "orrery/base/node_id.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 #include "replication/replica/slot_replica.h"
 
 namespace orrery::replication {

@@ -10,7 +10,7 @@
 
 #include "orrery/base/status.h"
 #include "orrery/storage/row_store.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 #include "replication/replica/slot_replica.h"
 
 namespace orrery::replication {

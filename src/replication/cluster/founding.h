@@ -11,7 +11,8 @@
 
 namespace orrery::replication {
 
-/// Decides whether a newcomer may found a cluster (docs/membership.md#founding-a-cluster). Part of Admission.
+/// Decides whether a newcomer may found a cluster (docs/membership.md#founding-a-cluster). Part of
+/// NodeAdmission.
 ///
 /// An empty disk does not say whether it is new or was lost, and a silent seed may hold a cluster's data. So
 /// time alone never founds a cluster. It takes the word of the other founders that they belong to none.

@@ -9,7 +9,7 @@
 #include "orrery/runtime/random.h"
 #include "orrery/runtime/timers.h"
 #include "orrery/storage/row_store.h"
-#include "replication/messages/outbox.h"
+#include "replication/protocol/outbox.h"
 #include "replication/replica/slot_table.h"
 #include "replication/slots/pending_parts.h"
 

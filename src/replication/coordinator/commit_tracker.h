@@ -9,7 +9,7 @@
 #include "replication/coordinator/completions.h"
 #include "replication/coordinator/coordinated_slot.h"
 #include "replication/coordinator/deferred_acks.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 #include "replication/slots/slot_set.h"
 
 namespace orrery::replication {

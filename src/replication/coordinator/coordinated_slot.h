@@ -61,7 +61,7 @@ struct ReadState {
   NodeId ask_first;                ///< the last entry node: its answer saves later probes
 };
 
-/// CommandRunner's state of a slot.
+/// RequestRunner's state of a slot.
 struct RunState {
   /// The actor of our events in this slot.
   causality::Actor ActorOf(const causality::Actor& self) const {

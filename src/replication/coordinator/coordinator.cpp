@@ -6,8 +6,8 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/storage/row_key.h"
-#include "replication/coordinator/admission.h"
 #include "replication/coordinator/change_feed.h"
+#include "replication/coordinator/request_admission.h"
 
 namespace orrery::replication {
 namespace {

@@ -11,15 +11,15 @@
 #include "replication/catch_up/catch_up.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/blocked_requests.h"
-#include "replication/coordinator/command_runner.h"
 #include "replication/coordinator/commit_tracker.h"
 #include "replication/coordinator/completions.h"
 #include "replication/coordinator/coordinated_slot.h"
 #include "replication/coordinator/read_quorum.h"
 #include "replication/coordinator/replicator.h"
+#include "replication/coordinator/request_runner.h"
 #include "replication/coordinator/slot_prefetcher.h"
 #include "replication/hints/hint_service.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 #include "replication/slots/slot_set.h"
 
 namespace orrery::replication {
@@ -28,7 +28,7 @@ namespace orrery::replication {
 /// sections 4.5 and 4.6):
 ///
 /// 1. ReadQuorum makes sure that our rows are current.
-/// 2. CommandRunner runs the command and applies its event.
+/// 2. RequestRunner runs the command and applies its event.
 /// 3. Replicator sends the event to the other homes or their fallbacks.
 /// 4. CommitTracker releases the reply when W nodes have the event.
 ///
@@ -166,7 +166,7 @@ class Coordinator final {
   ReadQuorum reads_{&context_, &catch_up_, &turn_};
   CommitTracker commits_{&context_, &completions_};
   Replicator replicator_{&context_, &hints_};
-  CommandRunner runner_{&context_, &catch_up_, &slots_, &turn_, &commits_, &replicator_, &completions_};
+  RequestRunner runner_{&context_, &catch_up_, &slots_, &turn_, &commits_, &replicator_, &completions_};
   SlotPrefetcher prefetcher_{&context_, &slots_};
   BlockedRequests blocked_;
   std::map<SlotId, std::list<PendingRequest>> parked_;  ///< until the hold on their slot ends

@@ -10,7 +10,7 @@
 
 #include "replication/context/shard_context.h"
 #include "replication/hints/hint_service.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 
 namespace orrery::replication {
 

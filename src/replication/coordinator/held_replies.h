@@ -7,7 +7,7 @@
 
 #include "orrery/replication/request.h"
 #include "replication/context/shard_context.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 
 namespace orrery::replication {
 

@@ -7,7 +7,7 @@
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/coordinated_slot.h"
 #include "replication/coordinator/turn_probes.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 
 namespace orrery::replication {
 

@@ -14,7 +14,7 @@
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/coordinator.h"
 #include "replication/coordinator/held_replies.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 
 namespace orrery::replication {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "replication/context/shard_context.h"
-#include "replication/messages/step.h"
+#include "replication/protocol/step.h"
 
 namespace orrery::replication {
 

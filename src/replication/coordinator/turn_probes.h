@@ -7,7 +7,7 @@
 #include "orrery/base/fifo.h"
 #include "orrery/base/node_id.h"
 #include "orrery/base/slot.h"
-#include "replication/messages/outbox.h"
+#include "replication/protocol/outbox.h"
 
 namespace orrery::replication {
 

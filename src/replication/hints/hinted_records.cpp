@@ -2,7 +2,7 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/storage/row_key.h"
-#include "replication/messages/step.h"
+#include "replication/protocol/step.h"
 
 namespace orrery::replication {
 

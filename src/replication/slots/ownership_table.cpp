@@ -178,12 +178,12 @@ std::vector<PlannedTransfer> PlanTransfers(const OwnershipTable& placements, Slo
   }
   if (takers.empty()) return handovers;
   auto target = takers.begin();
-  std::vector<NodeId> seated;
+  std::vector<NodeId> placed;
   const uint8_t end = placements.PlacementsEnd(slot);
   for (uint8_t index = 0; index < end && target != takers.end(); ++index) {
     const Placement placement = placements.PlacementAt(slot, index);
-    const bool spare = !Contains(wanted, placement.owner) || Contains(seated, placement.owner);
-    seated.push_back(placement.owner);
+    const bool spare = !Contains(wanted, placement.owner) || Contains(placed, placement.owner);
+    placed.push_back(placement.owner);
     if (spare && placement.owner)
       handovers.push_back({index, placement.version, placement.owner, *target++, false});
   }

@@ -10,7 +10,7 @@
 
 #include "orrery/replication/transactions.h"
 #include "orrery/runtime/clock.h"
-#include "replication/messages/step.h"
+#include "replication/protocol/step.h"
 #include "replication/slots/pending_parts.h"
 
 namespace orrery::replication {

@@ -4,7 +4,7 @@
 #include <string_view>
 
 #include "orrery/replication/request.h"
-#include "replication/messages/step.h"
+#include "replication/protocol/step.h"
 
 namespace orrery::replication {
 

@@ -6,7 +6,7 @@
 
 #include "orrery/base/marks.h"
 #include "replication/coordinator/preference_list.h"
-#include "replication/messages/step.h"
+#include "replication/protocol/step.h"
 #include "replication/transactions/commit_record.h"
 
 namespace orrery::replication {

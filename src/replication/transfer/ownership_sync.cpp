@@ -9,6 +9,7 @@
 namespace orrery::replication {
 namespace {
 
+// Stored keys begin with an older word for a placement.
 constexpr std::string_view kPrefix = "seat";
 constexpr uint64_t kCompareUs = 1'000'000;
 

@@ -5,7 +5,7 @@
 
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/router.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 
 namespace orrery::replication {
 

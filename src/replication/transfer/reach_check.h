@@ -5,7 +5,7 @@
 #include <set>
 
 #include "replication/context/shard_context.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 
 namespace orrery::replication {
 

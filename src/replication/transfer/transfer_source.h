@@ -10,7 +10,7 @@
 #include "replication/catch_up/catch_up.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/coordinator.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 #include "replication/slots/slot_set.h"
 #include "replication/transfer/ownership_sync.h"
 

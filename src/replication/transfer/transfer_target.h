@@ -9,7 +9,7 @@
 #include "replication/catch_up/catch_up.h"
 #include "replication/context/shard_context.h"
 #include "replication/hints/hint_service.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 #include "replication/transfer/ownership_sync.h"
 #include "replication/transfer/reach_check.h"
 

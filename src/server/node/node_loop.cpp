@@ -85,7 +85,7 @@ NodeLoop::NodeLoop(NodeShared* shared, size_t index, size_t count)
       count_(count),
       random_(runtime::SystemSeed()),
       engine_(EngineOptionsFor(&loop(), shared->log, random_.Next64())) {
-  storage::ShardOptions options;
+  storage::RowStoreOptions options;
   options.row_cache_bytes = shared_.config->Get()->row_cache_bytes / count;
   options.post = [this](std::function<void()> task) { loop().Post(std::move(task)); };
   options.on_scan_progress = [this] { OnScanProgress(); };

@@ -194,7 +194,7 @@ TEST(TransferScenario, EmptyNewcomerJoinsAMemberThatHasData) {
 // Regression: a newcomer was given a placement before another home had a link to it. That home skipped the
 // newcomer and coordinated itself, so there were two coordinators without any failure.
 TEST(TransferScenario, NewcomerTakesNoPlacementBeforeTheOtherHomesReachIt) {
-  size_t seated = 0;
+  size_t placed = 0;
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     Scenario s(GrowingFrom(3), seed);
     EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
@@ -208,9 +208,9 @@ TEST(TransferScenario, NewcomerTakesNoPlacementBeforeTheOtherHomesReachIt) {
     EXPECT_EQ(std::count(now.begin(), now.end(), s.cluster().node(newcomer).id()), 0);
     s.Settle();
     const std::vector<NodeId> then = s.cluster().Homes(s.slot());
-    seated += static_cast<size_t>(std::count(then.begin(), then.end(), s.cluster().node(newcomer).id()));
+    placed += static_cast<size_t>(std::count(then.begin(), then.end(), s.cluster().node(newcomer).id()));
   }
-  EXPECT_GT(seated, 0);
+  EXPECT_GT(placed, 0);
 }
 
 // Regression: the reply to a node with more loops was dropped if the sender had no link to it yet, and the

@@ -1,13 +1,13 @@
-#include "replication/coordinator/command_runner.h"
+#include "replication/coordinator/request_runner.h"
 #include "replication/coordinator_parts.h"
 
 namespace orrery::replication {
 namespace {
 
 /// Every command adds a value to one row.
-class CommandRunnerTest : public CoordinatorPartsTest, private CommandExecutor {
+class RequestRunnerTest : public CoordinatorPartsTest, private CommandExecutor {
  protected:
-  CommandRunnerTest() { context_.executor = this; }
+  RequestRunnerTest() { context_.executor = this; }
   void Execute(const Request& /*request*/, storage::Transaction* transaction, std::string* reply) override {
     transaction->AddValue(StringRow("k"), "value");
     *reply = "OK";
@@ -20,12 +20,12 @@ class CommandRunnerTest : public CoordinatorPartsTest, private CommandExecutor {
   }
   uint64_t RowCount() { return context_.slots->At(id_).row_count(); }
 
-  CommandRunner runner_{&context_, &net_.node(1).catch_up, &slots_,      &turn_,
+  RequestRunner runner_{&context_, &net_.node(1).catch_up, &slots_,      &turn_,
                         &commits_, &replicator_,           &completions_};
   Execution execution_;
 };
 
-TEST_F(CommandRunnerTest, NothingChangesUntilComplete) {
+TEST_F(RequestRunnerTest, NothingChangesUntilComplete) {
   ExecuteWrite();
   EXPECT_EQ(RowCount(), 0u);
   EXPECT_TRUE(SentTo<EventMessage>(second_).empty());
@@ -36,13 +36,13 @@ TEST_F(CommandRunnerTest, NothingChangesUntilComplete) {
   EXPECT_EQ(Commit(), 1u);
 }
 
-TEST_F(CommandRunnerTest, RequestMayLowerItsWriteQuorum) {
+TEST_F(RequestRunnerTest, RequestMayLowerItsWriteQuorum) {
   ExecuteWrite(1);
   runner_.Complete(&execution_);
   EXPECT_EQ(Commit(), 1u);
 }
 
-TEST_F(CommandRunnerTest, OversizedEventChangesNothing) {
+TEST_F(RequestRunnerTest, OversizedEventChangesNothing) {
   context_.options.event_bytes_max = 4;
   ExecuteWrite();
   EXPECT_FALSE(runner_.Complete(&execution_));
@@ -51,7 +51,7 @@ TEST_F(CommandRunnerTest, OversizedEventChangesNothing) {
   EXPECT_TRUE(responses_[0].reply.starts_with("-ERR"));
 }
 
-TEST_F(CommandRunnerTest, DoesNotReuseADotAfterTheSlotIsEmptied) {
+TEST_F(RequestRunnerTest, DoesNotReuseADotAfterTheSlotIsEmptied) {
   ExecuteWrite();
   runner_.Complete(&execution_);
   EXPECT_TRUE(runner_.CanRun(*slot_));
@@ -59,7 +59,7 @@ TEST_F(CommandRunnerTest, DoesNotReuseADotAfterTheSlotIsEmptied) {
   EXPECT_FALSE(runner_.CanRun(*slot_));
 }
 
-TEST_F(CommandRunnerTest, AppliesTracksAndSendsAnEventOfAnotherActor) {
+TEST_F(RequestRunnerTest, AppliesTracksAndSendsAnEventOfAnotherActor) {
   const causality::Dot dot{{NodeId{99}, 1}, 1};
   storage::Transaction transaction(*context_.store, {id_, &context_.slots->At(id_).clock(), dot, 1, 1, 0});
   transaction.AddValue(StringRow("k"), "v");

@@ -8,7 +8,7 @@
 
 #include "orrery/causality/hybrid_clock.h"
 #include "orrery/runtime/transport.h"
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 
 namespace orrery::replication {
 

@@ -1,4 +1,4 @@
-#include "replication/coordinator/admission.h"
+#include "replication/coordinator/request_admission.h"
 
 #include "orrery/base/marks.h"
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "orrery/base/numbers.h"
-#include "replication/messages/step.h"
+#include "replication/protocol/step.h"
 
 namespace orrery::replication {
 namespace {

@@ -1,6 +1,6 @@
 // Bodies of the messages for commands: requests and replies, events, acknowledgements, probes and clocks.
 
-#include "replication/messages/message_bodies.h"
+#include "replication/protocol/message_bodies.h"
 
 namespace orrery::replication::bodies {
 namespace {

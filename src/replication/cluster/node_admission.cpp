@@ -1,4 +1,4 @@
-#include "replication/cluster/admission.h"
+#include "replication/cluster/node_admission.h"
 
 #include <algorithm>
 #include <utility>
@@ -24,7 +24,8 @@ constexpr uint64_t kFoundingPatienceUs = 2 * kAnswerPatienceUs;
 
 }  // namespace
 
-Admission::Admission(ControlContext* context, Roster* roster, CatalogReplica* catalog, const SeedBook* seeds)
+NodeAdmission::NodeAdmission(ControlContext* context, Roster* roster, CatalogReplica* catalog,
+                             const SeedBook* seeds)
     : context_(*context),
       state_(context->state),
       roster_(*roster),
@@ -33,7 +34,7 @@ Admission::Admission(ControlContext* context, Roster* roster, CatalogReplica* ca
       founding_(context, roster, seeds),
       split_watch_(context, roster) {}
 
-void Admission::Start() {
+void NodeAdmission::Start() {
   const ClusterOptions& options = context_.options;
   const bool is_alone = roster_.members().size() == 1;
   const bool has_data = context_.hooks.has_data();
@@ -50,7 +51,7 @@ void Admission::Start() {
   compare_until_us_ = context_.NowUs() + (needs_seeds ? kSeedPatienceUs : kComparePatienceUs);
 }
 
-void Admission::Tick(uint64_t now_us) {
+void NodeAdmission::Tick(uint64_t now_us) {
   const bool has_waited_enough = state_.is_comparing() && now_us >= compare_until_us_;
   // Admit the nodes that wait for us before we serve clients: the first write may lock them out.
   const bool is_answer_late = has_waited_enough || now_us > asked_us_ + kAnswerPatienceUs;
@@ -62,7 +63,7 @@ void Admission::Tick(uint64_t now_us) {
   ExplainWaiting(now_us);
 }
 
-void Admission::ExplainWaiting(uint64_t now_us) {
+void NodeAdmission::ExplainWaiting(uint64_t now_us) {
   if (state_.phase != StartPhase::kUnadmitted || !context_.options.has_seeds()) return;
   const std::string why = founding_.WhyNot();
   const bool has_changed = std::exchange(why_not_founded_, why) != why;
@@ -75,7 +76,7 @@ void Admission::ExplainWaiting(uint64_t now_us) {
                            : ". " + why));
 }
 
-void Admission::Describe(ClusterView* view) const {
+void NodeAdmission::Describe(ClusterView* view) const {
   view->foreign_nodes = split_watch_.Foreigners();
   if (state_.phase != StartPhase::kUnadmitted) return;
   if (const std::string why = founding_.WhyNot(); !why.empty()) {
@@ -83,7 +84,7 @@ void Admission::Describe(ClusterView* view) const {
   }
 }
 
-void Admission::AskAgain() {
+void NodeAdmission::AskAgain() {
   std::set<NodeId> asked;
   if (state_.needs_members() || roster_.is_removed()) {
     for (NodeId peer : roster_.LinkedMembers()) asked.insert(peer);
@@ -94,7 +95,7 @@ void Admission::AskAgain() {
   split_watch_.AskAgain();
 }
 
-void Admission::OnPeerUp(NodeId peer) {
+void NodeAdmission::OnPeerUp(NodeId peer) {
   founding_.OnPeerUp(peer);
   if (state_.is_unintroduced()) {
     if (asked_us_ == 0) asked_us_ = context_.NowUs();
@@ -104,14 +105,14 @@ void Admission::OnPeerUp(NodeId peer) {
   SendIntroduction(peer);
 }
 
-void Admission::OnPeerDown(NodeId peer) {
+void NodeAdmission::OnPeerDown(NodeId peer) {
   claims_.erase(peer);
   deferred_.erase(peer);
   founding_.OnPeerDown(peer);
   split_watch_.OnPeerDown(peer);
 }
 
-void Admission::SendIntroduction(NodeId to) {
+void NodeAdmission::SendIntroduction(NodeId to) {
   std::string body;
   Encoder out(&body);
   membership::EncodeMember(roster_.own(), &out);
@@ -121,7 +122,7 @@ void Admission::SendIntroduction(NodeId to) {
 
 // A node that finds itself in our map starts to serve. So the map leaves only after the commit, and after the
 // digest that tells the node whether it must fetch the catalog first.
-void Admission::SendMembers(NodeId to) {
+void NodeAdmission::SendMembers(NodeId to) {
   catalog_.Announce(to);
   std::string bytes = ControlMessage(ControlKind::kMembers);
   Encoder out(&bytes);
@@ -133,26 +134,26 @@ void Admission::SendMembers(NodeId to) {
 
 // ---- joining ----
 
-SenderState Admission::OwnSenderState() const {
+SenderState NodeAdmission::OwnSenderState() const {
   if (state_.awaits_meeting() || roster_.is_removed()) return SenderState::kAwaitsMeeting;
   return state_.phase == StartPhase::kReady ? SenderState::kServes : SenderState::kStarts;
 }
 
 // Whether we believe this node when it says that we are a member, and who the others are.
-bool Admission::Trusts(NodeId from, SenderState sender_state) const {
+bool NodeAdmission::Trusts(NodeId from, SenderState sender_state) const {
   if (sender_state == SenderState::kServes || IsMet(from)) return true;
   return sender_state == SenderState::kStarts && !state_.awaits_meeting();
 }
 
 // Whether CLUSTER MEET has named the peer, by the address that it announces or the one that we dialed.
-bool Admission::IsMet(NodeId peer) const {
+bool NodeAdmission::IsMet(NodeId peer) const {
   const Member* member = roster_.members().Find(peer);
   if (member != nullptr && met_.contains({member->host, member->peer_port})) return true;
   return std::any_of(met_.begin(), met_.end(),
                      [&](const PeerEndpoint& address) { return seeds_.NodeAt(address) == peer; });
 }
 
-void Admission::OnMembers(NodeId from, const MembershipMap& known, SenderState sender_state) {
+void NodeAdmission::OnMembers(NodeId from, const MembershipMap& known, SenderState sender_state) {
   AdoptFounders(known);
   JudgeClaim(from, known);
   founding_.OnMembers(from, known, sender_state);
@@ -170,7 +171,7 @@ void Admission::OnMembers(NodeId from, const MembershipMap& known, SenderState s
 }
 
 // A newcomer must know the founders before it becomes a member. Otherwise it would assume that it owns slots.
-void Admission::AdoptFounders(const MembershipMap& known) {
+void NodeAdmission::AdoptFounders(const MembershipMap& known) {
   const auto* founders = known.Founders();
   if (founders == nullptr || context_.hooks.has_data()) return;
   if (roster_.members().Founders() == nullptr) {
@@ -184,7 +185,7 @@ void Admission::AdoptFounders(const MembershipMap& known) {
 }
 
 // The first answer only settles our tokens. It admits us only if we were a member before.
-void Admission::OnFirstAnswer(const MembershipMap& known, bool is_trusted) {
+void NodeAdmission::OnFirstAnswer(const MembershipMap& known, bool is_trusted) {
   const bool was_member =
       known.Find(roster_.self()) != nullptr && !ORRERY_MUTATION("forgotten-members-choose-new-tokens");
   was_member ? ResumeMembership(known) : ChooseTokens(known);
@@ -192,7 +193,7 @@ void Admission::OnFirstAnswer(const MembershipMap& known, bool is_trusted) {
   if (was_member && is_trusted) FinishJoining();
 }
 
-void Admission::ChooseTokens(const MembershipMap& known) {
+void NodeAdmission::ChooseTokens(const MembershipMap& known) {
   Member own = roster_.own();
   own.token_seed = context_.hooks.choose_token_seed(RingMembersOf(known), RingMemberOf(own),
                                                     context_.options.replication_factor);
@@ -202,7 +203,7 @@ void Admission::ChooseTokens(const MembershipMap& known) {
 }
 
 // Our disk is old. Take over the members and our own tokens as the others know them.
-void Admission::ResumeMembership(const MembershipMap& known) {
+void NodeAdmission::ResumeMembership(const MembershipMap& known) {
   ORRERY_MARK("member that has forgotten the cluster");
   const Member before = roster_.own();
   roster_.Merge(known);
@@ -217,7 +218,7 @@ void Admission::ResumeMembership(const MembershipMap& known) {
 }
 
 // No member has answered. The newcomers that have introduced themselves are the best guess at the ring.
-void Admission::IntroduceUnanswered() {
+void NodeAdmission::IntroduceUnanswered() {
   MembershipMap newcomers;
   for (const auto& [peer, introduction] : deferred_) {
     Decoder in(introduction);
@@ -229,13 +230,13 @@ void Admission::IntroduceUnanswered() {
 }
 
 // Founders introduce themselves in the order of their ids, so that each can fit its tokens to those before.
-bool Admission::IsOurTurnToIntroduce() const {
+bool NodeAdmission::IsOurTurnToIntroduce() const {
   return std::all_of(roster_.linked().begin(), roster_.linked().end(), [this](NodeId peer) {
     return founding_.IsNewcomer(peer) && (roster_.self() < peer || deferred_.contains(peer));
   });
 }
 
-void Admission::IntroduceToAll() {
+void NodeAdmission::IntroduceToAll() {
   state_.identity = roster_.members().size() == 1 ? NodeIdentity::kNewcomer : NodeIdentity::kEstablished;
   for (NodeId peer : roster_.linked()) SendIntroduction(peer);
   JudgeDeferred();
@@ -244,7 +245,7 @@ void Admission::IntroduceToAll() {
 // We compare maps with members. A newcomer also accepts any unknown node that lists it. If slots can move, so
 // does a node that is listed with an earlier incarnation. If they cannot, the sender may be a stranger that
 // we once refused. A disk that knows none of the current members then has no data, and simply joins again.
-bool Admission::MayCompare(NodeId from, const MembershipMap& known) const {
+bool NodeAdmission::MayCompare(NodeId from, const MembershipMap& known) const {
   const Member* own = known.Find(roster_.self());
   if (own == nullptr) return false;
   if (roster_.IsMember(from)) return true;
@@ -252,7 +253,7 @@ bool Admission::MayCompare(NodeId from, const MembershipMap& known) const {
   return context_.options.transfer && own->incarnation < roster_.stored().incarnation;
 }
 
-void Admission::Compare(const MembershipMap& known) {
+void NodeAdmission::Compare(const MembershipMap& known) {
   // The versions may even be equal, if we lost an entry of our own in a crash.
   if (membership::Supersedes(*known.Find(roster_.self()), roster_.own())) {
     ResumeMembership(known);
@@ -262,21 +263,21 @@ void Admission::Compare(const MembershipMap& known) {
   FinishJoining();
 }
 
-void Admission::EndComparing() {
+void NodeAdmission::EndComparing() {
   if (!state_.EndComparing()) return;
   context_.publish_view();
   if (!state_.is_unintroduced()) JudgeDeferred();
 }
 
 // The order matters: passing through kUnadmitted would refuse the commands that we hold.
-void Admission::FinishJoining() {
+void NodeAdmission::FinishJoining() {
   const bool has_joined = state_.Admit();
   EndComparing();
   if (has_joined) AnnounceJoined();
 }
 
 // Unless all seeds are here, members first get time to find us. They dial their own seeds once a second.
-void Admission::TryFounding() {
+void NodeAdmission::TryFounding() {
   if (!state_.awaits_meeting() || state_.reset != ResetPhase::kNone) return;
   founding_.UpdateVote();
   if (!founding_.IsGathered()) return;
@@ -289,13 +290,13 @@ void Admission::TryFounding() {
 }
 
 // Other newcomers may be waiting for us.
-void Admission::AnnounceJoined() {
+void NodeAdmission::AnnounceJoined() {
   roster_.Save();
   context_.publish_view();
   for (NodeId peer : roster_.linked()) SendMembers(peer);
 }
 
-void Admission::CheckCatalog() {
+void NodeAdmission::CheckCatalog() {
   if (state_.phase != StartPhase::kFetchingCatalog) return;
   if (catalog_.is_fetching() && !ORRERY_MUTATION("served-without-the-catalog")) {
     if (fetch_until_us_ == 0) fetch_until_us_ = context_.NowUs() + kCatalogPatienceUs;
@@ -310,7 +311,7 @@ void Admission::CheckCatalog() {
 
 // ---- admitting others ----
 
-void Admission::OnIntroduction(NodeId from, std::string_view bytes) {
+void NodeAdmission::OnIntroduction(NodeId from, std::string_view bytes) {
   if (state_.is_unintroduced()) {
     deferred_[from] = bytes;
     return;
@@ -334,12 +335,12 @@ void Admission::OnIntroduction(NodeId from, std::string_view bytes) {
   Judge(member, member.has_data || others_have_data || (is_unknown && founders_differ), bytes);
 }
 
-void Admission::JudgeDeferred() {
+void NodeAdmission::JudgeDeferred() {
   for (const auto& [from, bytes] : std::exchange(deferred_, {})) OnIntroduction(from, bytes);
 }
 
 // brings_data: the node has data, or other members of its cluster do.
-void Admission::Judge(const Member& member, bool brings_data, std::string_view introduction) {
+void NodeAdmission::Judge(const Member& member, bool brings_data, std::string_view introduction) {
   const bool is_stranger_with_data = brings_data && !roster_.Knows(member.id);
   if (const std::string why = WhyNotAdmitted(member, brings_data); !why.empty()) {
     if (!is_stranger_with_data || !context_.options.transfer) return Refuse(member, why);
@@ -356,7 +357,7 @@ void Admission::Judge(const Member& member, bool brings_data, std::string_view i
 // An unknown node with data may still be one of ours: the member that admitted it may have been lost before
 // it told the others, or may have had an old disk. A node in both maps proves this, because no node is a
 // member of two clusters.
-void Admission::JudgeClaim(NodeId from, const MembershipMap& known) {
+void NodeAdmission::JudgeClaim(NodeId from, const MembershipMap& known) {
   const auto claim = claims_.extract(from);
   if (claim.empty()) return;
   const Member& member = claim.mapped();
@@ -372,7 +373,7 @@ void Admission::JudgeClaim(NodeId from, const MembershipMap& known) {
   Admit(member);
 }
 
-std::string Admission::WhyNotAdmitted(const Member& member, bool brings_data) const {
+std::string NodeAdmission::WhyNotAdmitted(const Member& member, bool brings_data) const {
   if (roster_.IsMember(member.id)) return "";
   if (roster_.Knows(member.id)) return "this node was removed from the cluster";
   const bool slots_move = context_.options.transfer;
@@ -387,7 +388,7 @@ std::string Admission::WhyNotAdmitted(const Member& member, bool brings_data) co
   return "the cluster holds data and has slot-transfer no: its members must all join before the first write";
 }
 
-void Admission::Admit(const Member& member) {
+void NodeAdmission::Admit(const Member& member) {
   const bool is_unknown = !roster_.Knows(member.id);
   if (!roster_.Merge(member)) return;
   if (is_unknown) roster_.detector().OnConnected(member.id, context_.NowUs());
@@ -397,7 +398,7 @@ void Admission::Admit(const Member& member) {
   roster_.Spread();
 }
 
-void Admission::Refuse(const Member& member, const std::string& why) {
+void NodeAdmission::Refuse(const Member& member, const std::string& why) {
   const std::string line = "node " + member.id.ToHex() + " may not join: " + why;
   NoteRefusal(line, line);
   context_.Send(member.id, ControlKind::kRefusal, why);
@@ -406,13 +407,13 @@ void Admission::Refuse(const Member& member, const std::string& why) {
   if (roster_.Knows(member.id)) SendMembers(member.id);
 }
 
-void Admission::OnRefusal(NodeId from, const std::string& why) {
+void NodeAdmission::OnRefusal(NodeId from, const std::string& why) {
   NoteRefusal(why, "node " + from.ToHex() + " refused us: " + why);
   split_watch_.OnRefusal(from);
 }
 
 // Logs a repeated reason only once.
-void Admission::NoteRefusal(const std::string& why, const std::string& line) {
+void NodeAdmission::NoteRefusal(const std::string& why, const std::string& line) {
   if (std::exchange(last_refusal_, why) != why) context_.hooks.log(line);
 }
 

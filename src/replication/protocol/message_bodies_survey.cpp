@@ -1,6 +1,6 @@
 // Bodies of the messages for surveys and for pruning old incarnations.
 
-#include "replication/messages/message_bodies.h"
+#include "replication/protocol/message_bodies.h"
 
 namespace orrery::replication::bodies {
 namespace {

@@ -1,4 +1,4 @@
-#include "replication/coordinator/command_runner.h"
+#include "replication/coordinator/request_runner.h"
 
 #include <algorithm>
 #include <utility>
@@ -27,12 +27,12 @@ void NoteCommandSize(size_t bytes, RunState* state) {
 
 }  // namespace
 
-bool CommandRunner::CanRun(const CoordinatedSlot& slot) const {
+bool RequestRunner::CanRun(const CoordinatedSlot& slot) const {
   return !catch_up_.Merging(slot.id) &&
          context_.slots->At(slot.id).clock().Get(slot.run.ActorOf(context_.self)) >= slot.run.last_counter;
 }
 
-void CommandRunner::OnParticipantsChanged(CoordinatedSlot* slot) {
+void RequestRunner::OnParticipantsChanged(CoordinatedSlot* slot) {
   const SlotReplica& replica = context_.slots->At(slot->id);
   // Later increments must survive a removal by a node that cannot see them.
   slot->run.birth_floor = replica.clock().Get(slot->run.ActorOf(context_.self));
@@ -46,13 +46,13 @@ void CommandRunner::OnParticipantsChanged(CoordinatedSlot* slot) {
 // ---- time ----
 
 // An instant may be ahead of our clock. It must not make other requests late.
-void CommandRunner::OnExpired(SlotId slot, std::string_view row_key, uint64_t deadline_ms) {
+void RequestRunner::OnExpired(SlotId slot, std::string_view row_key, uint64_t deadline_ms) {
   if (ORRERY_MUTATION("expiries-forgotten")) return;
   expiries_.Add(slot, storage::OrderOfRow(row_key), std::min(deadline_ms, turn_.wall_ms));
 }
 
 // Changes the request's instant to the time at which it can run here. Returns false if it must not run.
-bool CommandRunner::SettleInstant(Request* request) const {
+bool RequestRunner::SettleInstant(Request* request) const {
   Instant& instant = request->instant;
   const uint64_t distance_ms = std::max(instant.ms, turn_.wall_ms) - std::min(instant.ms, turn_.wall_ms);
   if (distance_ms > context_.options.max_clock_ahead_ms || ORRERY_MUTATION("instants-ignored")) {
@@ -67,7 +67,7 @@ bool CommandRunner::SettleInstant(Request* request) const {
 
 // ---- executing ----
 
-storage::Transaction CommandRunner::Begin(const CoordinatedSlot& slot) {
+storage::Transaction RequestRunner::Begin(const CoordinatedSlot& slot) {
   SlotReplica& replica = context_.slots->At(slot.id);
   context_.hybrid->ObserveStored(replica.newest());
   const causality::Actor actor = slot.run.ActorOf(context_.self);
@@ -82,7 +82,7 @@ storage::Transaction CommandRunner::Begin(const CoordinatedSlot& slot) {
 }
 
 // Called only if a row has increments to fold.
-storage::FoldRule::Foldable CommandRunner::FoldableIn(SlotId id) const {
+storage::FoldRule::Foldable RequestRunner::FoldableIn(SlotId id) const {
   const SlotReplica* replica = context_.slots->Find(id);
   const CoordinatedSlot* slot = slots_[id].get();
   if (replica == nullptr || slot == nullptr || !context_.IsHome(id)) return {};
@@ -99,7 +99,7 @@ storage::FoldRule::Foldable CommandRunner::FoldableIn(SlotId id) const {
   return foldable;
 }
 
-bool CommandRunner::Execute(CoordinatedSlot* slot, PendingRequest&& pending, Execution* execution) {
+bool RequestRunner::Execute(CoordinatedSlot* slot, PendingRequest&& pending, Execution* execution) {
   const Request& request = pending.request;
   if (request.instant.ms != 0 && !SettleInstant(&pending.request)) {
     ORRERY_MARK("request too late for its instant");
@@ -144,7 +144,7 @@ bool CommandRunner::Execute(CoordinatedSlot* slot, PendingRequest&& pending, Exe
   return true;
 }
 
-std::string CommandRunner::DryRun(const CoordinatedSlot& slot, const Request& request) {
+std::string RequestRunner::DryRun(const CoordinatedSlot& slot, const Request& request) {
   storage::Transaction transaction = Begin(slot);
   std::string reply;
   context_.executor->Execute(request, &transaction, &reply);
@@ -155,7 +155,7 @@ std::string CommandRunner::DryRun(const CoordinatedSlot& slot, const Request& re
 
 // ---- steps of transactions ----
 
-void CommandRunner::ExecuteStep(const Request& request, storage::Transaction&& fresh, Execution* execution) {
+void RequestRunner::ExecuteStep(const Request& request, storage::Transaction&& fresh, Execution* execution) {
   execution->step_bytes += RequestBytes(request) + holds_.BytesOf(request.slot);
   SlotHolds::Effect effect =
       context_.work.ResultOf(execution->step_bytes, [&] { return holds_.Run(request, std::move(fresh)); });
@@ -178,7 +178,7 @@ void CommandRunner::ExecuteStep(const Request& request, storage::Transaction&& f
 }
 
 // Applies and replicates a part whose hold is gone. Returns whether the slot has the part now.
-bool CommandRunner::AdoptPart(const CoordinatedSlot& slot, std::string_view bytes) {
+bool RequestRunner::AdoptPart(const CoordinatedSlot& slot, std::string_view bytes) {
   const auto has_it = [&] { return context_.slots->At(slot.id).clock().Covers(IdOfPart(bytes).second); };
   if (has_it()) return true;
   const causality::EventPtr part = causality::EventPtrFromBytes(bytes);
@@ -190,7 +190,7 @@ bool CommandRunner::AdoptPart(const CoordinatedSlot& slot, std::string_view byte
   return true;
 }
 
-void CommandRunner::OnHoldLapsed(CoordinatedSlot* slot, bool in_doubt) const {
+void RequestRunner::OnHoldLapsed(CoordinatedSlot* slot, bool in_doubt) const {
   RunState& run = slot->run;
   // Another coordinator may have brought our part.
   const uint64_t applied = context_.slots->At(slot->id).clock().Get(run.ActorOf(context_.self));
@@ -205,7 +205,7 @@ void CommandRunner::OnHoldLapsed(CoordinatedSlot* slot, bool in_doubt) const {
 
 // ---- applying ----
 
-bool CommandRunner::Complete(Execution* execution) {
+bool RequestRunner::Complete(Execution* execution) {
   CoordinatedSlot* const slot = execution->slot;
   PendingReply& reply = execution->reply;
   if (!execution->status.ok()) {
@@ -235,7 +235,7 @@ bool CommandRunner::Complete(Execution* execution) {
   return execution->has_event;
 }
 
-AppliedEvent CommandRunner::ApplyEvent(CoordinatedSlot* slot, const causality::Event& event,
+AppliedEvent RequestRunner::ApplyEvent(CoordinatedSlot* slot, const causality::Event& event,
                                        const std::vector<storage::RowUpdate>& rows, size_t step_bytes) {
   // A lone node needs no backlog: a node that joins later copies the whole slot.
   const bool alone = context_.view->members.size() == 1 && slot->participants.others.empty() &&
@@ -258,7 +258,7 @@ AppliedEvent CommandRunner::ApplyEvent(CoordinatedSlot* slot, const causality::E
   return applied;
 }
 
-void CommandRunner::Fail(Execution* execution, const Status& status) {
+void RequestRunner::Fail(Execution* execution, const Status& status) {
   Callback& done = execution->reply.done;
   if (status.code() == StatusCode::kRefused) {
     completions_.Finish(std::move(done), {Outcome::kReply, status.message()});

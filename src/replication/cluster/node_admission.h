@@ -21,9 +21,9 @@ namespace orrery::replication {
 ///
 /// A node that brings data is admitted only if its map and ours have a member in common. A node without data
 /// may join a cluster with data only if slots can move there.
-class Admission {
+class NodeAdmission {
  public:
-  Admission(ControlContext* context, Roster* roster, CatalogReplica* catalog, const SeedBook* seeds);
+  NodeAdmission(ControlContext* context, Roster* roster, CatalogReplica* catalog, const SeedBook* seeds);
 
   /// Chooses the initial state.
   void Start();

@@ -1,6 +1,6 @@
 // Bodies of the messages for merges.
 
-#include "replication/messages/message_bodies.h"
+#include "replication/protocol/message_bodies.h"
 
 namespace orrery::replication::bodies {
 namespace {

@@ -35,7 +35,7 @@ struct Execution {
   std::vector<storage::KeyEvent> key_events;
 };
 
-/// The result of CommandRunner::ApplyEvent.
+/// The result of RequestRunner::ApplyEvent.
 struct AppliedEvent {
   /// kRefused: the event is too large and nothing has changed; the message is a RESP error. After any other
   /// error, the event may be partly applied, and the caller must call CatchUp::OnHalfDone.
@@ -48,9 +48,9 @@ struct AppliedEvent {
 /// the event, and passes the reply to the CommitTracker. The slot must not change between the two.
 ///
 /// Owned by the Coordinator; used on its loop.
-class CommandRunner final : private storage::FoldRule, private storage::ExpiryWitness {
+class RequestRunner final : private storage::FoldRule, private storage::ExpiryWitness {
  public:
-  CommandRunner(ShardContext* context, CatchUp* catch_up, const CoordinatedSlots* slots, const TurnTime* turn,
+  RequestRunner(ShardContext* context, CatchUp* catch_up, const CoordinatedSlots* slots, const TurnTime* turn,
                 CommitTracker* commits, Replicator* replicator, Completions* completions)
       : context_(*context),
         catch_up_(*catch_up),

@@ -1,6 +1,6 @@
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 
-#include "replication/messages/message_bodies.h"
+#include "replication/protocol/message_bodies.h"
 
 namespace orrery::replication {
 namespace {

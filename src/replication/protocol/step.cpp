@@ -1,4 +1,4 @@
-#include "replication/messages/step.h"
+#include "replication/protocol/step.h"
 
 #include <memory>
 #include <utility>

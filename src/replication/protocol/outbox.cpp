@@ -1,4 +1,4 @@
-#include "replication/messages/outbox.h"
+#include "replication/protocol/outbox.h"
 
 #include <utility>
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "replication/messages/messages.h"
+#include "replication/protocol/messages.h"
 
 /// Body encodes the body of a message, and Read decodes it; there is one pair for each message type.
 /// docs/peer-protocol.md describes the formats. Read fails the decoder if the bytes are not a valid message.
