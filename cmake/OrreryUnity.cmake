@@ -8,13 +8,17 @@ if(ORRERY_UNITY)
   target_compile_options(orrery_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 endif()
 
-# orrery_unity(TARGET): one unit per folder, so that a new file never moves another file into a different unit.
+# orrery_unity(TARGET): one unit per folder, so that a new file never moves another file into a different unit. Each unit
+# costs time, so the subfolders of a folder belong to its unit.
 function(orrery_unity target)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${ORRERY_UNITY} UNITY_BUILD_MODE GROUP)
   get_target_property(sources ${target} SOURCES)
   foreach(source IN LISTS sources)
     get_filename_component(path ${source} ABSOLUTE)
     get_filename_component(folder ${path} DIRECTORY)
+    if(source MATCHES "^([a-z_]+)/")
+      set(folder ${CMAKE_MATCH_1})
+    endif()
     get_filename_component(group ${folder} NAME)
     set_source_files_properties(${source} PROPERTIES UNITY_GROUP ${group})
   endforeach()

@@ -7,23 +7,28 @@ orrery_module(commands
     table/command_table.cpp table/connection_specs.cpp table/pubsub_specs.cpp table/server_specs.cpp
     table/scripting_specs.cpp table/sort_arguments.cpp table/transaction_specs.cpp
     table/databases.cpp table/later_options.cpp table/stream_read_arguments.cpp
-    handlers/bitfield_commands.cpp handlers/bitmap_commands.cpp handlers/blocking_timeout.cpp
-    handlers/collection_support.cpp handlers/debug_commands.cpp handlers/dump_commands.cpp
-    handlers/dynamo_commands.cpp handlers/executor.cpp handlers/geo_commands.cpp handlers/geo_search.cpp
-    handlers/geo_search_commands.cpp handlers/handler_support.cpp handlers/hash_commands.cpp
-    handlers/hash_expiry_commands.cpp handlers/hash_support.cpp handlers/string_compare_commands.cpp
-    handlers/string_set_commands.cpp handlers/string_support.cpp
-    handlers/hyperloglog_commands.cpp handlers/internal_commands.cpp handlers/key_commands.cpp
-    handlers/key_walk.cpp
-    handlers/lcs_command.cpp handlers/list_blocking_commands.cpp handlers/list_commands.cpp
-    handlers/list_element_commands.cpp handlers/list_support.cpp handlers/object_encoding.cpp handlers/scan_cursor.cpp
-    handlers/set_algebra_commands.cpp handlers/set_commands.cpp handlers/slot_digest.cpp handlers/sort_commands.cpp
-    handlers/stream_commands.cpp handlers/stream_group_commands.cpp handlers/stream_info_commands.cpp
-    handlers/stream_pending_commands.cpp handlers/stream_read_commands.cpp handlers/stream_support.cpp
-    handlers/stream_references.cpp handlers/stream_release_commands.cpp
-    handlers/string_commands.cpp handlers/zset_add_commands.cpp handlers/zset_algebra_commands.cpp
-    handlers/zset_commands.cpp handlers/zset_pop_command.cpp handlers/zset_range_commands.cpp
-    handlers/zset_support.cpp
+    handlers/blocking_timeout.cpp handlers/bookmark.cpp handlers/collection_support.cpp handlers/executor.cpp
+    handlers/handler_support.cpp handlers/internal_commands.cpp
+    handlers/hashes/hash_commands.cpp handlers/hashes/hash_expiry_commands.cpp handlers/hashes/hash_support.cpp
+    handlers/keys/debug_commands.cpp handlers/keys/dump_commands.cpp handlers/keys/dynamo_commands.cpp
+    handlers/keys/key_commands.cpp handlers/keys/key_walk.cpp handlers/keys/object_encoding.cpp
+    handlers/keys/scan_cursor.cpp handlers/keys/slot_digest.cpp handlers/keys/sort_commands.cpp
+    handlers/lists/list_blocking_commands.cpp handlers/lists/list_commands.cpp handlers/lists/list_element_commands.cpp
+    handlers/lists/list_support.cpp
+    handlers/sets/set_algebra_commands.cpp handlers/sets/set_commands.cpp
+    handlers/sorted_sets/geo_commands.cpp handlers/sorted_sets/geo_search.cpp
+    handlers/sorted_sets/geo_search_commands.cpp handlers/sorted_sets/zset_add_commands.cpp
+    handlers/sorted_sets/zset_algebra_commands.cpp handlers/sorted_sets/zset_commands.cpp
+    handlers/sorted_sets/zset_pop_command.cpp handlers/sorted_sets/zset_range_commands.cpp
+    handlers/sorted_sets/zset_support.cpp
+    handlers/streams/stream_commands.cpp handlers/streams/stream_group_commands.cpp
+    handlers/streams/stream_info_commands.cpp handlers/streams/stream_pending_commands.cpp
+    handlers/streams/stream_read_commands.cpp handlers/streams/stream_references.cpp
+    handlers/streams/stream_release_commands.cpp handlers/streams/stream_support.cpp
+    handlers/strings/bitfield_commands.cpp handlers/strings/bitmap_commands.cpp
+    handlers/strings/hyperloglog_commands.cpp handlers/strings/lcs_command.cpp handlers/strings/string_commands.cpp
+    handlers/strings/string_compare_commands.cpp handlers/strings/string_set_commands.cpp
+    handlers/strings/string_support.cpp
     across_slots/blocking_operation.cpp across_slots/blocking_plan.cpp across_slots/digest_operation.cpp
     across_slots/dispatcher.cpp across_slots/export_commands.cpp across_slots/first_of_operation.cpp across_slots/gather_operation.cpp
     across_slots/internal_requests.cpp across_slots/keyspace_commands.cpp across_slots/partial_write.cpp
@@ -31,7 +36,7 @@ orrery_module(commands
     across_slots/slot_fan_operation.cpp across_slots/slot_split.cpp across_slots/sort_operation.cpp
     across_slots/split_operation.cpp across_slots/stream_read_operation.cpp across_slots/transaction_scope.cpp
     across_slots/set_all_operation.cpp across_slots/waiting_operation.cpp
-    handlers/bookmark.cpp replay/replay.cpp replay/replay_request.cpp
+    replay/replay.cpp replay/replay_request.cpp
     batches/batch_executor.cpp batches/batch_requests.cpp batches/batch_runner.cpp batches/certain_replies.cpp batches/held_batch.cpp
     batches/batch_clock.cpp batches/script_session.cpp
   DEPS orrery_replication orrery_scripting orrery_rdb orrery_types orrery_resp orrery_storage orrery_causality orrery_base)

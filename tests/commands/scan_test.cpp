@@ -7,7 +7,7 @@
 #include <set>
 
 #include "commands/fake_cluster.h"
-#include "commands/handlers/scan_cursor.h"
+#include "commands/handlers/keys/scan_cursor.h"
 #include "orrery/storage/row_key.h"
 #include "resp/value_parser.h"
 

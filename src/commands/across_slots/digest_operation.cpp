@@ -3,7 +3,7 @@
 #include <charconv>
 #include <optional>
 
-#include "commands/handlers/slot_digest.h"
+#include "commands/handlers/keys/slot_digest.h"
 
 namespace orrery::commands {
 namespace {

@@ -6,7 +6,7 @@
 
 #include "commands/across_slots/internal_requests.h"
 #include "commands/across_slots/operation.h"
-#include "commands/handlers/scan_cursor.h"
+#include "commands/handlers/keys/scan_cursor.h"
 
 namespace orrery::commands {
 

@@ -7,7 +7,7 @@
 #include "commands/across_slots/internal_requests.h"
 #include "commands/across_slots/request_builder.h"
 #include "commands/across_slots/slot_split.h"
-#include "commands/handlers/stream_read_commands.h"
+#include "commands/handlers/streams/stream_read_commands.h"
 
 namespace orrery::commands {
 

@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
-#include "commands/handlers/hash_support.h"
-#include "commands/handlers/object_encoding.h"
-#include "commands/handlers/scan_cursor.h"
-#include "commands/handlers/zset_support.h"
+#include "commands/handlers/hashes/hash_support.h"
+#include "commands/handlers/keys/object_encoding.h"
+#include "commands/handlers/keys/scan_cursor.h"
+#include "commands/handlers/sorted_sets/zset_support.h"
 #include "orrery/base/glob.h"
 #include "orrery/types/element.h"
 #include "orrery/types/set_type.h"

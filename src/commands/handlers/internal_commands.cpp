@@ -5,12 +5,12 @@
 #include <vector>
 
 #include "commands/handlers/bookmark.h"
-#include "commands/handlers/dump_commands.h"
 #include "commands/handlers/handler_support.h"
-#include "commands/handlers/key_walk.h"
-#include "commands/handlers/slot_digest.h"
-#include "commands/handlers/stream_read_commands.h"
-#include "commands/handlers/string_set_commands.h"
+#include "commands/handlers/keys/dump_commands.h"
+#include "commands/handlers/keys/key_walk.h"
+#include "commands/handlers/keys/slot_digest.h"
+#include "commands/handlers/streams/stream_read_commands.h"
+#include "commands/handlers/strings/string_set_commands.h"
 #include "orrery/base/codec.h"
 #include "orrery/base/glob.h"
 #include "orrery/commands/databases.h"

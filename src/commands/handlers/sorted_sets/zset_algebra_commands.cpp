@@ -1,0 +1,303 @@
+// Commands that combine sorted sets (https://redis.io/commands/zunion/). Members of plain sets have score 1.
+// The entry node attaches keys from other slots (GatherOperation).
+
+#include <algorithm>
+#include <cmath>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "commands/handlers/row_order.h"
+#include "commands/handlers/sorted_sets/zset_support.h"
+#include "commands/table/command_families.h"
+#include "commands/table/later_options.h"
+#include "orrery/types/zset_score.h"
+
+namespace orrery::commands {
+namespace {
+
+using causality::Row;
+using types::CollectionKey;
+using types::KeyType;
+using types::ScoredMember;
+using ScoredMembers = std::vector<ScoredMember>;
+
+enum class Algebra : uint8_t { kUnion, kInter, kDiff };
+enum class Aggregate : uint8_t { kSum, kMin, kMax };
+
+struct Source {
+  CollectionKey key;
+  double weight = 1;
+  bool ignores_scores = false;  // AGGREGATE COUNT
+
+  double ScoreIn(const Row& row) const {
+    return key.own_type() == KeyType::kZset && !ignores_scores ? types::ShowScore(row) : 1.0;
+  }
+  double WeightedIn(const Row& row) const { return weight * ScoreIn(row); }
+};
+
+/// The parsed arguments, from numkeys on.
+struct Call {
+  std::vector<Source> sources;
+  Aggregate aggregate = Aggregate::kSum;
+  Scores scores = Scores::kHidden;
+  uint64_t limit = 0;
+};
+
+/// Which options a command takes.
+struct Form {
+  Algebra algebra = Algebra::kUnion;
+  bool stores = false;
+  bool counts = false;
+};
+
+// Infinite weights and scores can produce NaN, which counts as 0.
+double NanToZero(double score) {
+  return std::isnan(score) ? 0 : score;
+}
+
+double Aggregated(Aggregate aggregate, double a, double b) {
+  if (aggregate == Aggregate::kMin) return b < a ? b : a;
+  if (aggregate == Aggregate::kMax) return b > a ? b : a;
+  return NanToZero(a + b);
+}
+
+// Returns false after replying with an error.
+bool ParseSources(CommandContext& context, std::string_view name, size_t count_arg, Call* call) {
+  const auto keys = IntegerArg(context, count_arg);
+  if (!keys) return false;
+  if (*keys < 1) {
+    context.reply.Error("ERR at least 1 input key is needed for '" + std::string(name) + "' command");
+    return false;
+  }
+  if (static_cast<uint64_t>(*keys) > context.argc() - count_arg - 1) {
+    return context.reply.Error(kSyntaxError), false;
+  }
+  for (size_t i = count_arg + 1; i <= count_arg + static_cast<size_t>(*keys); ++i) {
+    const types::KeyView source = AnyKeyAt(context, i);
+    const KeyType type = source.type();
+    if (Finds(context, source) && type != KeyType::kZset && type != KeyType::kSet) {
+      return context.reply.Error(kWrongType), false;
+    }
+    const KeyType read_as = type == KeyType::kSet ? KeyType::kSet : KeyType::kZset;
+    call->sources.push_back({CollectionKey(&context.transaction, context.db(), context.arg(i), read_as), 1});
+  }
+  return true;
+}
+
+bool ParseWeights(CommandContext& context, size_t from, Call* call) {
+  for (size_t i = 0; i < call->sources.size(); ++i) {
+    const auto weight = ScoreArg(context, from + i, "ERR weight value is not a float");
+    if (!weight) return false;
+    call->sources[i].weight = *weight;
+  }
+  return true;
+}
+
+bool ParseAggregate(std::string_view arg, Call* call) {
+  for (Source& source : call->sources) source.ignores_scores = Is(arg, "count");
+  if (Is(arg, "sum") || Is(arg, "count")) return call->aggregate = Aggregate::kSum, true;
+  if (Is(arg, "min")) return call->aggregate = Aggregate::kMin, true;
+  if (Is(arg, "max")) return call->aggregate = Aggregate::kMax, true;
+  return false;
+}
+
+bool ParseLimit(CommandContext& context, size_t arg, Call* call) {
+  const auto limit = ParseInteger(context.arg(arg));
+  if (!limit || *limit < 0) return context.reply.Error(kNegativeLimit), false;
+  call->limit = static_cast<uint64_t>(*limit);
+  return true;
+}
+
+bool ParseOptions(CommandContext& context, const Form& form, size_t from, Call* call) {
+  const bool combines = form.algebra != Algebra::kDiff && !form.counts;
+  for (size_t i = from; i < context.argc(); ++i) {
+    const std::string_view arg = context.arg(i);
+    const size_t args_left = context.argc() - i - 1;
+    if (combines && args_left >= call->sources.size() && Is(arg, "weights")) {
+      if (!ParseWeights(context, i + 1, call)) return false;
+      i += call->sources.size();
+    } else if (combines && args_left >= 1 && Is(arg, "aggregate")) {
+      if (!ParseAggregate(context.arg(++i), call)) return context.reply.Error(kSyntaxError), false;
+    } else if (!form.stores && !form.counts && Is(arg, "withscores")) {
+      call->scores = Scores::kShown;
+    } else if (form.counts && args_left >= 1 && Is(arg, "limit")) {
+      if (!ParseLimit(context, ++i, call)) return false;
+    } else {
+      return context.reply.Error(kSyntaxError), false;
+    }
+  }
+  return true;
+}
+
+// Starting with the smallest source minimizes lookups. The order also determines how sums are rounded.
+void SortBySize(std::vector<Source>* sources) {
+  std::stable_sort(sources->begin(), sources->end(),
+                   [](const Source& a, const Source& b) { return a.key.Count() < b.key.Count(); });
+}
+
+ScoredMembers Union(Call* call) {
+  SortBySize(&call->sources);
+  ScoredMembers members;
+  for (const Source& source : call->sources) {
+    source.key.Visit({}, [&](std::string_view member, const Row& row) {
+      members.push_back({std::string(member), NanToZero(source.WeightedIn(row))});
+      return true;
+    });
+  }
+  // Sorting groups each member's scores, in source order.
+  SortInRowOrder(&members, [](const ScoredMember& each) { return std::string_view(each.member); });
+  size_t kept = 0;
+  for (size_t i = 1; i < members.size(); ++i) {
+    if (members[i].member == members[kept].member) {
+      members[kept].score = Aggregated(call->aggregate, members[kept].score, members[i].score);
+    } else if (++kept != i) {
+      members[kept] = std::move(members[i]);
+    }
+  }
+  if (!members.empty()) members.resize(kept + 1);
+  return members;
+}
+
+// nullopt: another source lacks the member.
+std::optional<double> ScoreInAll(const Call& call, std::string_view member, double first) {
+  double score = NanToZero(first);
+  for (size_t i = 1; i < call.sources.size(); ++i) {
+    const Row* row = call.sources[i].key.Find(member);
+    if (row == nullptr) return std::nullopt;
+    score = Aggregated(call.aggregate, score, call.sources[i].WeightedIn(*row));
+  }
+  return score;
+}
+
+ScoredMembers Intersection(Call* call) {
+  SortBySize(&call->sources);
+  ScoredMembers members;
+  const Source& smallest = call->sources.front();
+  smallest.key.Visit({}, [&](std::string_view member, const Row& row) {
+    if (const auto score = ScoreInAll(*call, member, smallest.WeightedIn(row))) {
+      members.push_back({std::string(member), *score});
+    }
+    return call->limit == 0 || members.size() < call->limit;
+  });
+  return members;
+}
+
+ScoredMembers Difference(const Call& call) {
+  ScoredMembers members;
+  const auto& sources = call.sources;
+  sources.front().key.Visit({}, [&](std::string_view member, const Row& row) {
+    const bool elsewhere = std::any_of(sources.begin() + 1, sources.end(),
+                                       [&](const Source& source) { return source.key.Contains(member); });
+    if (!elsewhere) members.push_back({std::string(member), sources.front().ScoreIn(row)});
+    return true;
+  });
+  return members;
+}
+
+ScoredMembers Combine(Algebra algebra, Call* call) {
+  if (algebra == Algebra::kUnion) return Union(call);
+  return algebra == Algebra::kInter ? Intersection(call) : Difference(*call);
+}
+
+void RunZsetAlgebra(CommandContext& context, std::string_view name, const Form& form) {
+  const size_t count_arg = form.stores ? 2 : 1;
+  Call call;
+  if (!ParseSources(context, name, count_arg, &call)) return;
+  if (!ParseOptions(context, form, count_arg + 1 + call.sources.size(), &call)) return;
+  ScoredMembers members = Combine(form.algebra, &call);
+  if (form.counts) return context.reply.Integer(static_cast<int64_t>(members.size()));
+  if (form.stores) return StoreMembers(context, name, context.arg(1), members);
+  std::sort(members.begin(), members.end(), [](const ScoredMember& a, const ScoredMember& b) {
+    return a.score != b.score ? a.score < b.score : a.member < b.member;
+  });
+  ReplyMembers(context, members, call.scores);
+}
+
+void ZUnion(CommandContext& context) {
+  RunZsetAlgebra(context, "zunion", {Algebra::kUnion});
+}
+void ZInter(CommandContext& context) {
+  RunZsetAlgebra(context, "zinter", {Algebra::kInter});
+}
+void ZDiff(CommandContext& context) {
+  RunZsetAlgebra(context, "zdiff", {Algebra::kDiff});
+}
+void ZUnionStore(CommandContext& context) {
+  RunZsetAlgebra(context, "zunionstore", {Algebra::kUnion, true});
+}
+void ZInterStore(CommandContext& context) {
+  RunZsetAlgebra(context, "zinterstore", {Algebra::kInter, true});
+}
+void ZDiffStore(CommandContext& context) {
+  RunZsetAlgebra(context, "zdiffstore", {Algebra::kDiff, true});
+}
+void ZInterCard(CommandContext& context) {
+  RunZsetAlgebra(context, "zintercard", {Algebra::kInter, false, true});
+}
+
+constexpr std::string_view kAllCost = "O(N*log(N)) with N members of all sets";
+constexpr std::string_view kSmallestCost = "O(N*M) with N members of the smallest of M sets";
+
+}  // namespace
+
+std::span<const CommandSpec> ZsetAlgebraCommands() {
+  static constexpr CommandSpec kSpecs[] = {
+      Command("zdiff", -3, kReadonly, ZDiff)
+          .Keys(kCountedKeysOnly, "RO access")
+          .KeyCountAt(1)
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("numkeys:i key... [WITHSCORES]")
+          .Docs("sorted-set", "6.2.0", kAllCost, "Members of the first set that no other one has"),
+      Command("zdiffstore", -4, kWrite | kDenyOom, ZDiffStore)
+          .Keys(kFirstKey, "OW update/RO access")
+          .KeyCountAt(2)
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .Syntax("destination:k numkeys:i key:k1...")
+          .Docs("sorted-set", "6.2.0", kAllCost, "Stores the members of the first set that no other one has"),
+      Command("zinter", -3, kReadonly, ZInter)
+          .Keys(kCountedKeysOnly, "RO access")
+          .KeyCountAt(1)
+          .Routing(RoutingPolicy::kGather)
+          .LevelFrom(LevelOfAggregateCall)
+          .Syntax("numkeys:i key... [WEIGHTS weight:i...] [AGGREGATE (aggregate=SUM|MIN|MAX)] [WITHSCORES]")
+          .Docs("sorted-set", "6.2.0", kSmallestCost, "Members that all sets have, their scores combined"),
+      Command("zintercard", -3, kReadonly, ZInterCard)
+          .Keys(kCountedKeysOnly, "RO access")
+          .KeyCountAt(1)
+          .Routing(RoutingPolicy::kGather)
+          .Syntax("numkeys:i key... [LIMIT limit:i]")
+          .Docs("sorted-set", "7.0.0", kSmallestCost, "How many members all sets have"),
+      Command("zinterstore", -4, kWrite | kDenyOom, ZInterStore)
+          .Keys(kFirstKey, "OW update/RO access")
+          .KeyCountAt(2)
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .LevelFrom(LevelOfAggregateCall)
+          .Syntax(
+              "destination:k numkeys:i key:k1... [WEIGHTS weight:i...] [AGGREGATE (aggregate=SUM|MIN|MAX)]")
+          .Docs("sorted-set", "2.0.0", kSmallestCost,
+                "Stores the members that all sets have, their scores combined"),
+      Command("zunion", -3, kReadonly, ZUnion)
+          .Keys(kCountedKeysOnly, "RO access")
+          .KeyCountAt(1)
+          .Routing(RoutingPolicy::kGather)
+          .LevelFrom(LevelOfAggregateCall)
+          .Syntax("numkeys:i key... [WEIGHTS weight:i...] [AGGREGATE (aggregate=SUM|MIN|MAX)] [WITHSCORES]")
+          .Docs("sorted-set", "6.2.0", kAllCost, "Members that any of the sets has, their scores combined"),
+      Command("zunionstore", -4, kWrite | kDenyOom, ZUnionStore)
+          .Keys(kFirstKey, "OW update/RO access")
+          .KeyCountAt(2)
+          .Routing(RoutingPolicy::kGather)
+          .CountsLookups()
+          .LevelFrom(LevelOfAggregateCall)
+          .Syntax(
+              "destination:k numkeys:i key:k1... [WEIGHTS weight:i...] [AGGREGATE (aggregate=SUM|MIN|MAX)]")
+          .Docs("sorted-set", "2.0.0", kAllCost,
+                "Stores the members that any of the sets has, their scores combined"),
+  };
+  return kSpecs;
+}
+
+}  // namespace orrery::commands

@@ -1,0 +1,216 @@
+// XREAD and XREADGROUP. These handlers only return what is available in one slot. The entry node combines
+// slots and does the waiting (StreamReadOperation).
+
+#include "commands/handlers/streams/stream_read_commands.h"
+
+#include <utility>
+#include <vector>
+
+#include "commands/handlers/streams/stream_support.h"
+#include "commands/table/command_families.h"
+#include "commands/table/stream_read_arguments.h"
+
+namespace orrery::commands {
+namespace {
+
+// Lists and sorted sets use their keys as the names of queues. No real key is likely to start like this.
+constexpr std::string_view kGroupConditionTag = "\xff\xfexg";
+constexpr std::string_view kReaderConditionTag = "\xff\xfexr";
+
+std::string_view ReadIdError(std::string_view id, bool has_group) {
+  if (id == "$" && has_group) {
+    return "ERR The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this "
+           "consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just "
+           "return an empty result set.";
+  }
+  if (id == ">" && !has_group)
+    return "ERR The > ID can be specified only when calling XREADGROUP using the GROUP <group> <consumer> "
+           "option.";
+  const bool is_special = has_group ? id == ">" : id == "$" || id == "+";
+  return is_special || StreamId::Parse(id) ? std::string_view() : kBadStreamId;
+}
+
+// Returns false after replying with an error.
+bool CanRead(CommandContext& context, StreamKey* key, std::string_view name, std::string_view id,
+             std::optional<std::string_view> group) {
+  if (!IsStream(context, *key)) return false;
+  if (group && !types::GroupCursor(key, *group).exists()) {
+    context.reply.Error("NOGROUP No such key '" + std::string(name) + "' or consumer group '" +
+                        std::string(*group) + "' in XREADGROUP with GROUP option");
+    return false;
+  }
+  const std::string_view error = ReadIdError(id, group.has_value());
+  return error.empty() || (context.reply.Error(error), false);
+}
+
+// The array of the stream's entries must follow.
+void BeginStreamReply(resp::ReplyWriter* reply, std::string_view name) {
+  if (!reply->resp3()) reply->Array(2);
+  reply->BulkString(name);
+}
+
+// Reads one stream and writes the array of its entries.
+struct OneStreamRead {
+  CommandContext& context;
+  const StreamReadArguments& read;
+  StreamKey& key;
+  std::string_view name;
+  resp::ReplyWriter out;
+
+  // Returns whether the stream belongs in the reply.
+  bool Run(std::string_view id) {
+    if (!key.exists() || id == "$") return false;
+    if (id == ">") return Deliver();
+    if (id == "+") return ReplyEntries(&out, key, {}, 1, /*reverse=*/true) > 0;
+    const StreamRange range = StreamRange::After(*StreamId::Parse(id));
+    if (!read.group) return ReplyEntries(&out, key, range, read.count) > 0;
+    Redeliver(range);
+    return true;
+  }
+
+  bool Deliver() {
+    ConsumerGroup group(&key, *read.group);
+    const auto ids = group.cursor().Advance(
+        read.count, [&](StreamId id, std::string_view fields) { ReplyEntry(&out, id, fields); });
+    if (ids.empty()) return false;
+    out.InsertArray(0, ids.size());
+    TouchConsumer(context, name, &group, read.consumer);
+    if (!read.no_ack) group.AddPending(ids, read.consumer);
+    return true;
+  }
+
+  void Redeliver(StreamRange range) {
+    ConsumerGroup group(&key, *read.group);
+    TouchConsumer(context, name, &group, read.consumer);
+    std::vector<PendingEntry> owned = group.PendingOf(read.consumer, range, read.count);
+    if (group.cursor().MayLackDeliveredEntries())
+      std::erase_if(owned, [&](const PendingEntry& pending) { return !key.Find(pending.id); });
+    out.Array(owned.size());
+    for (PendingEntry& pending : owned) {
+      const auto fields = key.Find(pending.id);
+      ReplyEntry(&out, pending.id, fields);
+      if (!fields) continue;
+      pending.delivered_ms = context.transaction.wall_ms();
+      ++pending.deliveries;
+      group.UpdatePending(pending);
+    }
+  }
+};
+
+// XREAD [COUNT count] [BLOCK ms] STREAMS key [key...] id [id...]
+// XREADGROUP GROUP group consumer [COUNT count] [BLOCK ms] [NOACK] STREAMS key [key...] id [id...]
+void XRead(CommandContext& context) {
+  const StreamReadArguments read = ParseStreamRead(ViewsOf(context.request.args));
+  resp::ReplyWriter& reply = context.reply;
+  if (!read.error.empty()) return reply.Error(read.error);
+  const auto name_of = [&](size_t i) { return context.arg(read.first_key + i); };
+  const auto id_of = [&](size_t i) { return context.arg(read.first_key + read.key_count + i); };
+  std::vector<StreamKey> keys;
+  for (size_t i = 0; i < read.key_count; ++i) {
+    keys.push_back(StreamAt(context, read.first_key + i));
+    if (!CanRead(context, &keys.back(), name_of(i), id_of(i), read.group)) return;
+  }
+  const size_t start = reply.Position();
+  size_t streams = 0;
+  for (size_t i = 0; i < keys.size(); ++i) {
+    std::string entries;
+    OneStreamRead one{context, read, keys[i], name_of(i), resp::ReplyWriter(&entries, reply.protocol())};
+    if (!one.Run(id_of(i))) continue;
+    ++streams;
+    BeginStreamReply(&reply, name_of(i));
+    reply.Raw(entries);
+  }
+  if (streams == 0) return reply.NullArray();
+  reply.resp3() ? reply.InsertMap(start, streams) : reply.InsertArray(start, streams);
+}
+
+std::optional<StreamNews> NewsForGroup(StreamKey* key, std::string_view group) {
+  if (key->type() != types::KeyType::kStream) return StreamNews::kKeyGone;
+  const types::GroupCursor cursor(key, group);
+  if (!cursor.exists()) return StreamNews::kGroupGone;
+  return cursor.HasDue() ? std::optional(StreamNews::kEntries) : std::nullopt;
+}
+
+// This runs for every waiting reader whenever the slot changes, so it avoids a scan if it can.
+bool HasEntriesAfter(const StreamKey& key, StreamId after) {
+  if (key.type() != types::KeyType::kStream || key.State().last_id <= after) return false;
+  return key.FirstId(StreamRange::After(after)) != StreamId();
+}
+
+void ReplyNews(CommandContext& context, StreamNews news, std::string_view name) {
+  context.reply.BulkString(std::string(1, static_cast<char>(news)).append(name));
+}
+
+void ReplyToReader(CommandContext& context, const StreamKey& key, std::string_view name, StreamId after,
+                   uint64_t count) {
+  // Only XREAD itself records that the client caches the key.
+  if (context.request.tracker.caches) return ReplyNews(context, StreamNews::kEntries, name);
+  if (context.request.traits.blocks) return context.reply.Raw(replication::Request::kRunUnblocked);
+  context.reply.resp3() ? context.reply.Map(1) : context.reply.Array(1);
+  BeginStreamReply(&context.reply, name);
+  ReplyEntries(&context.reply, key, StreamRange::After(after), count);
+}
+
+}  // namespace
+
+void CheckStream(CommandContext& context) {
+  StreamKey key = StreamAt(context, 1);
+  const auto group = context.argc() > 3 ? std::optional(context.arg(3)) : std::nullopt;
+  if (!CanRead(context, &key, context.arg(1), context.arg(2), group)) return;
+  if (context.arg(2) != "$") return context.reply.BulkString(context.arg(2));
+  context.reply.BulkString((key.exists() ? key.State().last_id : StreamId()).ToText());
+}
+
+std::string GroupCondition(std::string_view key, std::string_view group) {
+  std::string condition(kGroupConditionTag);
+  Encoder out(&condition);
+  out.PutBytes(key);
+  out.PutBytes(group);
+  return condition;
+}
+
+std::string ReaderCondition(std::string_view key, StreamId after, uint64_t count, std::string_view place) {
+  std::string condition(kReaderConditionTag);
+  Encoder(&condition).PutBytes(key);
+  after.AppendTo(&condition);
+  Encoder(&condition).PutVarint(count);
+  return condition.append(place);
+}
+
+void StreamReady(CommandContext& context) {
+  for (size_t i = replication::Request::kBlockedKeys; i < context.argc(); ++i) {
+    Decoder in(context.arg(i));
+    const bool is_group = in.GetRaw(kGroupConditionTag.size()) == kGroupConditionTag;
+    const std::string_view name = in.GetBytes();
+    StreamKey key(&context.transaction, context.db(), name);
+    if (is_group) {
+      if (const auto news = NewsForGroup(&key, in.GetBytes())) return ReplyNews(context, *news, name);
+    } else if (const auto after = StreamId::FromBytes(in.GetRaw(StreamId::kBytes));
+               HasEntriesAfter(key, after)) {
+      return ReplyToReader(context, key, name, after, in.GetVarint());
+    }
+  }
+}
+
+std::span<const CommandSpec> StreamReadCommands() {
+  static constexpr std::string_view kStreamReadCost = "O(K+N) with K keys and N entries returned";
+  static constexpr CommandSpec kSpecs[] = {
+      Command("xread", -4, kReadonly | kBlocking | kMovableKeys, XRead)
+          .Keys({}, "RO access")
+          .Routing(RoutingPolicy::kStreams)
+          .Syntax("[COUNT count:i] [BLOCK milliseconds:i] STREAMS (streams=key... id...)")
+          .Docs("stream", "5.0.0", kStreamReadCost,
+                "The entries after given IDs in one or more streams; can wait for them"),
+      Command("xreadgroup", -7, kWrite | kBlocking | kMovableKeys, XRead)
+          .Keys({}, "RO access")
+          .Routing(RoutingPolicy::kStreams)
+          .CountsLookups()
+          .Syntax("GROUP (group_consumer=group consumer) [COUNT count:i] [BLOCK milliseconds:i] [NOACK] "
+                  "STREAMS (streams=key... id...)")
+          .Docs("stream", "5.0.0", kStreamReadCost,
+                "Delivers new or pending entries to a consumer of a group; can wait for new ones"),
+  };
+  return kSpecs;
+}
+
+}  // namespace orrery::commands
