@@ -24,6 +24,7 @@ orrery_test(replication_test
     replacement_test.cpp
     reset_rule_test.cpp
     router_test.cpp
+    row_listener_test.cpp
     sample_messages.cpp
     transfer_source_test.cpp
     ownership_table_test.cpp

@@ -78,7 +78,7 @@ class TestNode final : private CatchUpListener, private runtime::Transport {
   const NodeId id;
   ShardContext context;
   messaging::Bus bus{messaging::Bus::Options()};
-  ChangeFeed feed{&observer_, &context, &bus};
+  ChangeFeed feed{&context, &bus};
   storage::MemoryDatabase database;
   /// The number of received messages, by the index of their type.
   std::map<size_t, size_t> received;

@@ -199,6 +199,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   ExpirySchedule deadlines_;
   messaging::Bus bus_;
   ChangeFeed feed_;
+  RowBroadcast<ChangeFeed, ExpirySchedule, RecordIndex> observer_;
   SlotTable slots_;
   std::unique_ptr<storage::HintStore> hint_store_;
   ShardContext context_;

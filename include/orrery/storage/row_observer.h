@@ -92,34 +92,4 @@ class RowObserver {
   }
 };
 
-/// An observer that sits in front of the one that keeps the derived tables, and passes changes on to it.
-class ChainedRowObserver : public RowObserver {
- public:
-  explicit ChainedRowObserver(RowObserver* next) : next_(*next) {}
-
-  Status OnRowChange(const ObservedChange& change, RowStore* store) override {
-    return next_.OnRowChange(change, store);
-  }
-  void BeginEvent() override { next_.BeginEvent(); }
-  void EndEvent(RowStore* store) override { next_.EndEvent(store); }
-  Result<std::optional<RowTotals>> OnElementsRemoved(SlotId slot, std::string_view key_prefix, RowTag tag,
-                                                     RowStore* store) override {
-    return next_.OnElementsRemoved(slot, key_prefix, tag, store);
-  }
-  void OnSlotErased(SlotId slot) override { next_.OnSlotErased(slot); }
-  bool IsKnownAbsent(SlotId slot, std::string_view row_key, const RowStore& store) const override {
-    return next_.IsKnownAbsent(slot, row_key, store);
-  }
-  std::optional<uint64_t> CountKeys(SlotId slot, uint8_t db, const RowStore& store) const override {
-    return next_.CountKeys(slot, db, store);
-  }
-  Result<std::optional<ExpectedRows>> RowsOfWalk(SlotId slot, std::string_view prefix, std::string_view from,
-                                                 const RowStore& store) const override {
-    return next_.RowsOfWalk(slot, prefix, from, store);
-  }
-
- private:
-  RowObserver& next_;
-};
-
 }  // namespace orrery::storage

@@ -65,17 +65,12 @@ void ChangeFeed::Invalidate(SlotId slot, std::string_view row_key) {
   invalidator_.InvalidatePrefixes(parsed->key, writer);
 }
 
-Status ChangeFeed::OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) {
+void ChangeFeed::OnRowChange(const storage::ObservedChange& change) {
   Invalidate(change.slot, change.row_key);
-  return ChainedRowObserver::OnRowChange(change, store);
 }
 
-Result<std::optional<storage::RowTotals>> ChangeFeed::OnElementsRemoved(SlotId slot,
-                                                                        std::string_view key_prefix,
-                                                                        storage::RowTag tag,
-                                                                        storage::RowStore* store) {
+void ChangeFeed::OnElementsRemoved(SlotId slot, std::string_view key_prefix) {
   if (IsWatched(slot)) Invalidate(slot, std::string(key_prefix) + static_cast<char>(storage::RowTag::kHead));
-  return ChainedRowObserver::OnElementsRemoved(slot, key_prefix, tag, store);
 }
 
 void ChangeFeed::OnFlush(SlotId slot) {

@@ -6,18 +6,18 @@
 
 #include "orrery/messaging/invalidator.h"
 #include "orrery/storage/key_event.h"
-#include "orrery/storage/row_observer.h"
 #include "replication/context/shard_context.h"
+#include "replication/replica/row_listener.h"
 
 namespace orrery::replication {
 
 /// Tells listening clients what happens to a shard's keys (docs/messaging.md). Keyspace notifications come
 /// from the commands that run here. Invalidations come from the rows, so they also cover merges and the
 /// events of other nodes. Owned by the Shard; used on its loop.
-class ChangeFeed final : public storage::ChainedRowObserver {
+class ChangeFeed final : public RowListener {
  public:
-  ChangeFeed(storage::RowObserver* next, const ShardContext* context, messaging::Bus* bus)
-      : ChainedRowObserver(next), context_(*context), bus_(*bus), invalidator_(bus) {}
+  ChangeFeed(const ShardContext* context, messaging::Bus* bus)
+      : context_(*context), bus_(*bus), invalidator_(bus) {}
 
   messaging::Invalidator& invalidator() { return invalidator_; }
   /// The classes that are turned on, or 0 if no client listens.
@@ -40,10 +40,8 @@ class ChangeFeed final : public storage::ChainedRowObserver {
   void AfterCommit();
   void OnReachChanged();
 
-  Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override;
-  Result<std::optional<storage::RowTotals>> OnElementsRemoved(SlotId slot, std::string_view key_prefix,
-                                                              storage::RowTag tag,
-                                                              storage::RowStore* store) override;
+  void OnRowChange(const storage::ObservedChange& change) override;
+  void OnElementsRemoved(SlotId slot, std::string_view key_prefix) override;
   void OnValueReplaced(SlotId slot, std::string_view row_key) override { Invalidate(slot, row_key); }
   void OnFlush(SlotId slot) override;
 

@@ -20,13 +20,12 @@ std::optional<SlotId> ExpirySchedule::TakeDue(uint64_t now_ms) {
   return slot;
 }
 
-Status ExpirySchedule::OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) {
+void ExpirySchedule::OnRowChange(const storage::ObservedChange& change) {
   for (const causality::Cell& cell : change.after.cells) {
     if (cell.kind != causality::CellKind::kExpiry) continue;
     if (const auto deadline_ms = ParseInteger(cell.payload))
       Add(change.slot, static_cast<uint64_t>(*deadline_ms));
   }
-  return ChainedRowObserver::OnRowChange(change, store);
 }
 
 }  // namespace orrery::replication

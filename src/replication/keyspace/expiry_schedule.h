@@ -7,16 +7,14 @@
 #include <utility>
 #include <vector>
 
-#include "orrery/storage/row_observer.h"
+#include "replication/replica/row_listener.h"
 
 namespace orrery::replication {
 
 /// Remembers when each slot's next row may expire. It sees deadlines being written but not being removed, so
 /// a slot may come up too early. Owned by the Shard; used on its loop.
-class ExpirySchedule final : public storage::ChainedRowObserver {
+class ExpirySchedule final : public RowListener {
  public:
-  using ChainedRowObserver::ChainedRowObserver;
-
   /// Does nothing if the slot is due earlier.
   void Add(SlotId slot, uint64_t deadline_ms);
   /// Removes and returns the slot that has been due for longest.
@@ -25,7 +23,7 @@ class ExpirySchedule final : public storage::ChainedRowObserver {
   void MarkEmpty(SlotId slot) { empty_.set(slot); }
   bool IsKnownEmpty(SlotId slot) const { return empty_[slot]; }
 
-  Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override;
+  void OnRowChange(const storage::ObservedChange& change) override;
 
  private:
   static constexpr uint64_t kNever = UINT64_MAX;

@@ -12,9 +12,8 @@ Status RecordIndex::Reload(SlotId slot, const storage::RowStore& store) {
   return status;
 }
 
-Status RecordIndex::OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) {
+void RecordIndex::OnRowChange(const storage::ObservedChange& change) {
   if (change.row_key == storage::kCommitRecordsRow) Update(change.slot, change.after);
-  return ChainedRowObserver::OnRowChange(change, store);
 }
 
 void RecordIndex::Update(SlotId slot, const causality::Row& row) {

@@ -3,15 +3,15 @@
 #include <cstdint>
 #include <map>
 
-#include "orrery/storage/row_observer.h"
+#include "replication/replica/row_listener.h"
 #include "replication/slots/pending_parts.h"
 
 namespace orrery::replication {
 
-/// Knows which slots of a shard have commit records. It sits between the replicas and their observer, so it
-/// sees a record come and go whether an event or a merge is the cause. It does not see a slot being emptied
-/// at once: call Reload before relying on an entry.
-class RecordIndex final : public storage::ChainedRowObserver {
+/// Knows which slots of a shard have commit records. It sees a record come and go whether an event
+/// or a merge is the cause. It does not see a slot being emptied at once: call Reload before relying on an
+/// entry.
+class RecordIndex final : public RowListener {
  public:
   struct Record {
     PendingParts::Entries parts;
@@ -22,8 +22,7 @@ class RecordIndex final : public storage::ChainedRowObserver {
   };
   using Records = std::map<causality::Dot, Record>;
 
-  RecordIndex(storage::RowObserver* next, PendingParts* pending)
-      : ChainedRowObserver(next), pending_(*pending) {}
+  explicit RecordIndex(PendingParts* pending) : pending_(*pending) {}
 
   /// Reads the slot's records from the store.
   [[nodiscard]] Status Reload(SlotId slot, const storage::RowStore& store);
@@ -31,7 +30,7 @@ class RecordIndex final : public storage::ChainedRowObserver {
   std::map<SlotId, Records>& slots() { return slots_; }
   size_t count() const { return count_; }
 
-  Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override;
+  void OnRowChange(const storage::ObservedChange& change) override;
 
  private:
   void Update(SlotId slot, const causality::Row& row);
