@@ -1,13 +1,13 @@
 # FOLDERS in order: each may include those before it.
 orrery_module(commands
-  FOLDERS table handlers across_slots replay batches
+  FOLDERS table handlers across_slots replay batches executor
   SOURCES
     table/argument_syntax.cpp table/cluster_specs.cpp table/command_command.cpp table/command_flags.cpp
     table/command_families.cpp table/command_help.cpp table/command_keys.cpp table/command_replies.cpp
     table/command_table.cpp table/connection_specs.cpp table/pubsub_specs.cpp table/server_specs.cpp
     table/scripting_specs.cpp table/sort_arguments.cpp table/transaction_specs.cpp
     table/databases.cpp table/later_options.cpp table/stream_read_arguments.cpp
-    handlers/blocking_timeout.cpp handlers/bookmark.cpp handlers/collection_support.cpp handlers/executor.cpp
+    handlers/blocking_timeout.cpp handlers/bookmark.cpp handlers/collection_support.cpp
     handlers/handler_support.cpp handlers/internal_commands.cpp
     handlers/hashes/hash_commands.cpp handlers/hashes/hash_expiry_commands.cpp handlers/hashes/hash_support.cpp
     handlers/keys/debug_commands.cpp handlers/keys/dump_commands.cpp handlers/keys/dynamo_commands.cpp
@@ -37,6 +37,7 @@ orrery_module(commands
     across_slots/split_operation.cpp across_slots/stream_read_operation.cpp across_slots/transaction_scope.cpp
     across_slots/set_all_operation.cpp across_slots/waiting_operation.cpp
     replay/replay.cpp replay/replay_request.cpp
-    batches/batch_executor.cpp batches/batch_requests.cpp batches/batch_runner.cpp batches/certain_replies.cpp batches/held_batch.cpp
-    batches/batch_clock.cpp batches/script_session.cpp
+    batches/batch_requests.cpp batches/batch_runner.cpp batches/certain_replies.cpp batches/held_batch.cpp
+    batches/batch_clock.cpp batches/script_session.cpp batches/slot_batch.cpp
+    executor/executor.cpp
   DEPS orrery_replication orrery_scripting orrery_rdb orrery_types orrery_resp orrery_storage orrery_causality orrery_base)

@@ -12,15 +12,15 @@ target_compile_definitions(command_transcript_test PRIVATE
   ORRERY_TRANSCRIPTS="${CMAKE_CURRENT_SOURCE_DIR}/transcripts")
 
 orrery_test(command_slot_test
-  SOURCES dynamo_commands_test.cpp executor_test.cpp hyperloglog_commands_test.cpp key_events_test.cpp
-          large_calls_test.cpp lookup_counts_test.cpp skipped_rows_test.cpp
+  SOURCES dynamo_commands_test.cpp executor_test.cpp hyperloglog_commands_test.cpp internal_request_test.cpp
+          key_events_test.cpp large_calls_test.cpp lookup_counts_test.cpp skipped_rows_test.cpp
   DEPS orrery_command_harness
   LABELS quick)
 target_compile_definitions(command_slot_test PRIVATE ORRERY_LOOKUPS="${CMAKE_CURRENT_SOURCE_DIR}/lookups.txt"
   ORRERY_KEY_EVENTS="${CMAKE_CURRENT_SOURCE_DIR}/key_events")
 
 orrery_test(command_batch_test
-  SOURCES batch_executor_test.cpp
+  SOURCES slot_batch_test.cpp
   DEPS orrery_command_harness
   LABELS quick)
 

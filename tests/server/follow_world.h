@@ -90,11 +90,12 @@ class ModelCluster final : private replication::Transactions, private replicatio
     body_->Start();
   }
   void Submit(replication::Request request, replication::Callback done) override {
-    if (request.args[0] != commands::kReplayRequest) return keys.Submit(std::move(request), std::move(done));
+    if (!IsInternalRequest(commands::InternalRequest::kReplay, request))
+      return keys.Submit(std::move(request), std::move(done));
     keys.Post([this, request, done] {
       replication::Response response;
       keys.SlotAt(request.slot).Run([&](storage::Transaction& transaction) {
-        response.reply = commands::ExecuteReplay(&executor_, request, &transaction);
+        executor_.Execute(request, &transaction, &response.reply);
       });
       done(response);
     });

@@ -6,7 +6,8 @@
 #include <string_view>
 
 #include "orrery/causality/slot_clock.h"
-#include "orrery/commands/batch_executor.h"
+#include "orrery/commands/batch.h"
+#include "orrery/commands/executor.h"
 #include "orrery/replication/request.h"
 #include "replication/protocol/step.h"
 
@@ -27,7 +28,7 @@ struct Execution {
   size_t node = 0;                ///< the coordinator
 };
 
-/// The real commands::BatchExecutor, plus an observer that is told about every execution. It also runs four
+/// The real commands::Executor, plus an observer that is told about every execution. It also runs four
 /// simple commands on elements, each stored in a row of its own, as collections do:
 ///
 ///   ESET k element v | EREM k element | ECLEAR k (removes all elements, as a scope) | EGET k element
@@ -37,7 +38,7 @@ class SimExecutor final : public replication::CommandExecutor {
  public:
   using Observer = std::function<void(const Execution&)>;
   SimExecutor(const commands::ScriptHost* host, Observer observer)
-      : observer_(std::move(observer)), batches_(&redis_, host) {}
+      : observer_(std::move(observer)), redis_(host) {}
 
   void Execute(const replication::Request& request, storage::Transaction* transaction,
                std::string* reply) override;
@@ -45,7 +46,6 @@ class SimExecutor final : public replication::CommandExecutor {
  private:
   Observer observer_;
   commands::Executor redis_;
-  commands::BatchExecutor batches_;
 };
 
 bool IsElementCommand(std::string_view command);

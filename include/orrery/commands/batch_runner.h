@@ -21,7 +21,7 @@ struct RunningScript {
 };
 
 /// Runs batches for the clients of one loop. If the keys seem to be in one slot, it sends the whole batch to
-/// that slot's coordinator (BatchExecutor). Otherwise, or if a script turns out to need more, the batch runs
+/// that slot's coordinator (RunSlotBatch). Otherwise, or if a script turns out to need more, the batch runs
 /// here, as a transaction that holds its slots.
 ///
 /// A batch may take several rounds, so the caller treats it like a command that RunsAlone. Callbacks run

@@ -9,12 +9,14 @@
 #include "orrery/base/feature_level.h"
 #include "orrery/base/inlined_vector.h"
 #include "orrery/commands/keyspace_counts.h"
+#include "orrery/replication/internal_request.h"
 #include "orrery/replication/request.h"
 #include "orrery/resp/reply_writer.h"
 #include "orrery/storage/transaction.h"
 
 namespace orrery::commands {
 
+using replication::InternalRequest;
 using replication::SessionOptions;
 using storage::KeyEventClass;
 
@@ -28,6 +30,8 @@ inline ArgViews ViewsOf(const replication::Arguments& args) {
   return views;
 }
 
+struct ScriptHost;
+
 /// The inputs and outputs of a handler at the slot's coordinator. Valid for one call.
 struct CommandContext {
   const replication::Request& request;
@@ -37,6 +41,9 @@ struct CommandContext {
   KeyspaceCounts* lookups = nullptr;
   /// The setting `databases` that applies to the client.
   uint32_t databases = 0;
+  /// For a request that carries commands: what runs them, and what runs its scripts.
+  replication::CommandExecutor* executor = nullptr;
+  const ScriptHost* scripts = nullptr;
 
   void CountLookup(bool found) {
     if (lookups != nullptr) ++(found ? lookups->hits : lookups->misses);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "orrery/commands/command.h"
 #include "orrery/commands/databases.h"
@@ -8,17 +9,18 @@
 
 namespace orrery::commands {
 
-/// Executes client and internal requests at the slot's coordinator. One per loop. Its only state is its
-/// counters and settings.
+/// Executes client and internal requests at the slot's coordinator. One per loop. Between requests, it keeps
+/// only counters, settings and hints for prefetching.
 class Executor final : public replication::CommandExecutor {
  public:
+  /// scripts must outlive the executor. Without it, the executor refuses batches.
+  explicit Executor(const ScriptHost* scripts) : scripts_(scripts) {}
+  Executor() = default;
+
   void Execute(const replication::Request& request, storage::Transaction* transaction,
                std::string* reply) override;
   uint64_t Prefetch(const replication::Request& request, const storage::RowStore& store) const override;
   bool ReadsWholeKeys(const replication::Request& request) const override;
-  /// Like Prefetch, for the string with this key.
-  static uint64_t PrefetchString(SlotId slot, uint8_t db, std::string_view key,
-                                 const storage::RowStore& store);
 
   /// The hook is told of each key that a request reads for a client's cache.
   using ReadHook = std::function<void(const replication::Request& request, std::string_view key)>;
@@ -26,19 +28,24 @@ class Executor final : public replication::CommandExecutor {
 
   /// This node's setting `databases`. It applies to requests that do not bring that of their entry node.
   void SetDatabases(uint32_t setting) { databases_ = setting; }
-  uint32_t DatabasesOf(const replication::Request& request) const {
-    return request.databases != 0 ? request.databases : databases_;
-  }
 
   const KeyspaceCounts& counts() const { return counts_; }
   void ResetCounts() { counts_ = {}; }
 
  private:
+  uint32_t DatabasesOf(const replication::Request& request) const {
+    return request.databases != 0 ? request.databases : databases_;
+  }
+  void RunForBatch(Handler handler, CommandContext& context);
+  void PrefetchBatch(const replication::Request& request, const storage::RowStore& store) const;
   void ReportReads(const replication::Request& request, const CommandSpec* spec) const;
 
+  const ScriptHost* scripts_ = nullptr;
   ReadHook on_cached_read_;
   KeyspaceCounts counts_;
   uint32_t databases_ = kDefaultDatabases;
+  bool is_in_batch_ = false;                 ///< batches do not nest
+  mutable std::vector<uint64_t> row_hints_;  ///< of the last batch that was prefetched
 };
 
 }  // namespace orrery::commands

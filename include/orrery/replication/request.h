@@ -151,8 +151,8 @@ std::optional<uint64_t> ClockOfLateReply(std::string_view reply);
 
 using Callback = std::function<void(Response)>;
 
-/// Runs commands for one slot against a transaction. Implemented by `commands`; one per loop, called by the
-/// coordinator. The result depends only on the request and the transaction.
+/// Runs commands and internal requests for one slot against a transaction. Implemented by `commands`; one per
+/// loop, called by the coordinator. The result depends only on the request and the transaction.
 class CommandExecutor {
  public:
   virtual ~CommandExecutor() = default;

@@ -66,6 +66,8 @@ class ReplyWriter {
   void InsertArray(size_t position, size_t n);
   void InsertMap(size_t position, size_t pairs);
   void InsertSet(size_t position, size_t n);
+  /// Takes back all that was written after this Position().
+  void Rewind(size_t position) { out_->resize(position); }
 
  private:
   void Line(char type, std::string_view text);

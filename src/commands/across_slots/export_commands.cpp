@@ -4,7 +4,7 @@
 
 #include "commands/across_slots/keyspace_commands.h"
 #include "commands/across_slots/slot_fan_operation.h"
-#include "commands/handlers/internal_commands.h"
+#include "commands/table/error_texts.h"
 #include "commands/table/spec_builder.h"
 #include "orrery/base/codec.h"
 #include "orrery/base/numbers.h"
@@ -34,8 +34,7 @@ class DatabasesOperation final : public SlotFanOperation {
  private:
   void Visit(SlotId slot) override {
     replication::Request request = NewRequest(slot);
-    request.args.Append(kDatabasesRequest);
-    request.traits = {.reads = true, .idempotent = true};
+    BeginInternalRequest(InternalRequest::kDatabases, &request);
     Submit(std::move(request),
            [this, slot](replication::Response response) { OnReply(slot, TakeReply(std::move(response))); });
   }
@@ -80,8 +79,8 @@ void ListSlotsToExport(ClusterCall& call) {
 
 void RequestExportPage(ClusterCall& call) {
   replication::Request request{call.session, static_cast<SlotId>(ParseInteger(call.args[1]).value_or(0))};
-  for (const std::string_view arg : {call.args[0], call.args[2], call.args[3]}) request.args.Append(arg);
-  request.traits = {.reads = true, .writes = false, .blind = false, .idempotent = true};
+  BeginInternalRequest(InternalRequest::kExport, &request);
+  for (const std::string_view arg : call.args.subspan(2)) request.args.Append(arg);
   call.environment->router.Submit(std::move(request),
                                   [done = std::move(call.done)](replication::Response response) {
                                     done(TakeReply(std::move(response)));
@@ -89,13 +88,13 @@ void RequestExportPage(ClusterCall& call) {
 }
 
 constexpr CommandSpec kExportDatabases =
-    Command(kDatabasesRequest, 1, kReadonly, ListDatabasesToExport)
+    Command("export-databases", 1, kReadonly, ListDatabasesToExport)
         .Docs("server", "1.0.0", "O(N) with N slots that hold keys", "The databases that may have keys");
 constexpr CommandSpec kExportSlots =
-    Command("orrery.exportslots", 1, kReadonly, ListSlotsToExport)
+    Command("export-slots", 1, kReadonly, ListSlotsToExport)
         .Docs("server", "1.0.0", "O(N) with N nodes", "The slots that may have keys");
 constexpr CommandSpec kExportPage =
-    Command("orrery.export", 4, kReadonly, RequestExportPage)
+    Command("export-page", 4, kReadonly, RequestExportPage)
         .Docs("server", "1.0.0", "O(N) with N bytes", "Some keys of a slot, for an RDB file");
 
 }  // namespace

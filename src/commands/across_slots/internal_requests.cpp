@@ -1,5 +1,6 @@
 #include "commands/across_slots/internal_requests.h"
 
+#include "orrery/replication/internal_request.h"
 #include "orrery/resp/numbers.h"
 #include "orrery/resp/reply_scanner.h"
 #include "orrery/resp/reply_token.h"
@@ -7,13 +8,9 @@
 namespace orrery::commands {
 namespace {
 
+using replication::InternalRequest;
 using replication::Request;
 using resp::ElementWalker;
-
-/// A read that is safe to repeat.
-constexpr replication::Traits kReads{.reads = true, .writes = false, .blind = false, .idempotent = true};
-/// A removal that sees all acknowledged writes and is safe to repeat.
-constexpr replication::Traits kRemoves{.reads = true, .writes = true, .blind = false, .idempotent = true};
 
 void AppendNumber(uint64_t number, Request* request) {
   request->args.Append(std::to_string(number));
@@ -39,25 +36,22 @@ std::optional<uint64_t> NumberOf(std::optional<std::string_view> reply) {
 }  // namespace
 
 void BuildFetch(const std::vector<std::string_view>& keys, Request* request) {
-  request->args.Append("orrery.fetch");
+  BeginInternalRequest(InternalRequest::kFetch, request);
   for (std::string_view key : keys) request->args.Append(key);
-  request->traits = kReads;
 }
 
 void BuildPick(const std::vector<std::pair<std::string, std::string>>& keys_and_fields, Request* request) {
-  request->args.Append("orrery.pick");
+  BeginInternalRequest(InternalRequest::kPick, request);
   for (const auto& [key, field] : keys_and_fields) {
     request->args.Append(key);
     request->args.Append(field);
   }
-  request->traits = kReads;
 }
 
 void BuildFetchEnd(bool last, std::string_view key, Request* request) {
-  request->args.Append("orrery.fetchend");
+  BeginInternalRequest(InternalRequest::kFetchEnd, request);
   request->args.Append(last ? "RIGHT" : "LEFT");
   request->args.Append(key);
-  request->traits = kReads;
 }
 
 std::optional<FetchedRows> ParseFetchReply(std::string_view reply) {
@@ -74,17 +68,16 @@ std::optional<FetchedRows> ParseFetchReply(std::string_view reply) {
 }
 
 void BuildDrop(const FetchedRows& rows, std::string_view event, Request* request) {
-  request->args.Append("orrery.drop");
+  BeginInternalRequest(InternalRequest::kDrop, request);
   for (const auto& [row_key, row] : rows) {
     request->args.Append(row_key);
     request->args.Append(row);
   }
   request->args.Append(event);
-  request->traits = kRemoves;
 }
 
 void BuildScan(const ScanQuery& query, Request* request) {
-  request->args.Append("orrery.scan");
+  BeginInternalRequest(InternalRequest::kScan, request);
   AppendNumber(query.order, request);
   AppendNumber(query.count, request);
   if (query.pattern != "*") {
@@ -95,7 +88,6 @@ void BuildScan(const ScanQuery& query, Request* request) {
     request->args.Append("TYPE");
     request->args.Append(*query.type);
   }
-  request->traits = kReads;
 }
 
 std::optional<ScanPage> ParseScanReply(std::string_view reply) {
@@ -113,22 +105,18 @@ std::optional<ScanPage> ParseScanReply(std::string_view reply) {
 }
 
 void BuildFlush(bool all_databases, Request* request) {
-  request->args.Append("orrery.flush");
+  BeginInternalRequest(InternalRequest::kFlush, request);
   if (all_databases) request->args.Append("ALL");
-  request->traits = kRemoves;
 }
 
 void BuildDigest(Request* request) {
-  request->args.Append("orrery.digestslot");
-  request->traits = kReads;
+  BeginInternalRequest(InternalRequest::kDigestSlot, request);
 }
 
 void BuildReady(std::string_view type, const std::vector<std::string>& keys, Request* request) {
-  request->args.Append("orrery.ready");
+  BeginInternalRequest(InternalRequest::kReady, request);
   request->args.Append(type);
   for (const std::string& key : keys) request->args.Append(key);
-  request->traits = kReads;
-  request->traits.blocks = true;
 }
 
 std::optional<std::string> ParseReadyReply(std::string_view reply) {
@@ -137,8 +125,7 @@ std::optional<std::string> ParseReadyReply(std::string_view reply) {
 }
 
 void BuildLeave(Request* request) {
-  request->args.Append("orrery.leave");
-  request->traits = {.reads = false, .writes = false, .blind = false, .idempotent = true};
+  BeginInternalRequest(InternalRequest::kLeave, request);
 }
 
 }  // namespace orrery::commands

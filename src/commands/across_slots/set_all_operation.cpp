@@ -59,8 +59,7 @@ void SetAllOperation::PlanMSetEx(SlotId slot, Args pairs, Args options) {
 
 void SetAllOperation::PlanCheck(SlotId slot, Args pairs, Args options) {
   replication::Request check = NewRequest(slot);
-  check.traits = {.reads = true, .idempotent = true};
-  check.args.Append("orrery.mayset");
+  BeginInternalRequest(InternalRequest::kMaySet, &check);
   check.args.Append(std::to_string(pairs.size() / 2));
   for (size_t i = 0; i < pairs.size(); ++i) check.args.Append(i % 2 == 0 ? pairs[i] : "");
   for (const std::string_view option : options) check.args.Append(option);

@@ -57,8 +57,9 @@ void StreamReadOperation::Check() {
   std::vector<Request> requests;
   for (const Stream& stream : streams_) {
     Request& request = requests.emplace_back(NewRequest(stream.slot));
-    request.traits = {.reads = true, .idempotent = true};
-    request.args = replication::Arguments({kCheckStreamRequest, stream.key, stream.id});
+    BeginInternalRequest(InternalRequest::kCheckStream, &request);
+    request.args.Append(stream.key);
+    request.args.Append(stream.id);
     if (read_.group) request.args.Append(*read_.group);
   }
   SubmitAll(std::move(requests), &StreamReadOperation::OnChecked);
@@ -123,8 +124,7 @@ uint64_t StreamReadOperation::CountAfterWaiting() const {
 }
 
 void StreamReadOperation::BuildBlocked(Request* request) const {
-  request->traits = {.reads = true, .idempotent = true, .blocks = true};
-  request->args.Append(kStreamReadyRequest);
+  BeginInternalRequest(InternalRequest::kStreamReady, request);
   request->args.Append({});
   std::set<std::string_view> keys;  // as in Redis, a repeated key waits with its first ID
   for (const Stream& stream : streams_) {

@@ -35,8 +35,8 @@ replication::Traits TraitsOfBatch(const Batch& batch) {
 replication::Request WatchRequest(const SessionOptions& session, uint8_t db, std::string_view key) {
   replication::Request request(session, SlotOf(key));
   request.db = db;
-  request.traits.reads = true;
-  request.args = replication::Arguments{kWatchRequest, key};
+  BeginInternalRequest(InternalRequest::kWatch, &request);
+  request.args.Append(key);
   return request;
 }
 
@@ -57,7 +57,7 @@ replication::Request BatchRequest(const SessionOptions& session, SlotId slot, co
   for (const Statement& statement : batch.statements) EncodeStatement(statement, source_bytes_max, &out);
   replication::Request request(session, slot);
   request.traits = TraitsOfBatch(batch);
-  request.args = replication::Arguments{kBatchRequest, bytes};
+  request.args = replication::Arguments{SpecOf(InternalRequest::kBatch).name, bytes};
   return request;
 }
 

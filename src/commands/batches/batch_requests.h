@@ -7,14 +7,8 @@
 
 namespace orrery::commands {
 
-// The requests that BatchRunner sends and BatchExecutor runs.
+// The requests that BatchRunner sends. slot_batch.h has their handlers.
 
-/// `orrery.watch key`: the key's version.
-inline constexpr std::string_view kWatchRequest = "orrery.watch";
-/// `orrery.batch bytes`: the batch's reply. An empty reply means that the batch has changed nothing, because
-/// it needs more than this slot, or more time. The bytes are is_exec, the number of watched keys, these keys,
-/// the number of statements, and the statements.
-inline constexpr std::string_view kBatchRequest = "orrery.batch";
 /// The reply to a batch that has changed nothing, because it lacks a source that the coordinator has not
 /// compiled. No RESP reply begins like this.
 inline constexpr std::string_view kSourceNeeded = "source needed";

@@ -8,13 +8,9 @@
 #include "commands/handlers/handler_support.h"
 #include "commands/handlers/keys/dump_commands.h"
 #include "commands/handlers/keys/key_walk.h"
-#include "commands/handlers/keys/slot_digest.h"
-#include "commands/handlers/streams/stream_read_commands.h"
-#include "commands/handlers/strings/string_set_commands.h"
 #include "orrery/base/codec.h"
 #include "orrery/base/glob.h"
 #include "orrery/commands/databases.h"
-#include "orrery/commands/debug_commands.h"
 #include "orrery/rdb/writer.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/types/element.h"
@@ -35,71 +31,6 @@ constexpr size_t kExportPageBytes = size_t{64} << 10;
 // KEYS and DBSIZE ask for pages of this size. For the small pages of a usual SCAN, a recount costs too much.
 constexpr int64_t kRecountedPageKeysMin = 1000;
 
-// orrery.fetch key [key...]: replies with the row key and encoded row of every row of these keys.
-void Fetch(CommandContext& context) {
-  const size_t start = context.reply.Position();
-  size_t elements = 0;
-  for (size_t i = 1; i < context.argc(); ++i) {
-    const std::string prefix = storage::KeyPrefix(context.db(), context.arg(i));
-    context.transaction.Scan(prefix, {}, [&](std::string_view row_key, const Row& row) {
-      context.reply.BulkString(row_key);
-      context.reply.BulkString(causality::EncodeRow(row));
-      elements += 2;
-      return true;
-    });
-  }
-  context.reply.InsertArray(start, elements);
-}
-
-// orrery.pick key field [key field...]: like orrery.fetch, for one hash field or, if field is empty, a
-// string.
-void Pick(CommandContext& context) {
-  const size_t start = context.reply.Position();
-  size_t elements = 0;
-  const auto emit = [&](std::string_view key, storage::RowTag tag, std::string_view element) {
-    const std::string row_key = storage::EncodeRowKey({context.db(), key, tag, element});
-    const Row& row = context.transaction.Get(row_key);
-    if (row.empty()) return;
-    context.reply.BulkString(row_key);
-    context.reply.BulkString(causality::EncodeRow(row));
-    elements += 2;
-  };
-  for (size_t i = 1; i + 1 < context.argc(); i += 2) {
-    const std::string_view field = context.arg(i + 1);
-    const types::KeyType type = AnyKeyAt(context, i).type();
-    if (type == types::KeyType::kString && field.empty()) emit(context.arg(i), storage::RowTag::kString, {});
-    if (type != types::KeyType::kHash || field.empty()) continue;
-    emit(context.arg(i), storage::RowTag::kHead, {});
-    emit(context.arg(i), storage::RowTag::kHash, types::ElementBytes(storage::RowTag::kHash, field));
-  }
-  context.reply.InsertArray(start, elements);
-}
-
-// orrery.fetchend LEFT|RIGHT key: fetches a list's first or last element. For another type, fetches one row
-// that reveals the type. Fetches nothing if the key is missing or reserved for other clients.
-void FetchEnd(CommandContext& context) {
-  const types::ListKey list(&context.transaction, context.db(), context.arg(2));
-  const auto reply_row = [&](std::string_view row_key, const Row& row) {
-    context.reply.Array(2);
-    context.reply.BulkString(row_key);
-    context.reply.BulkString(causality::EncodeRow(row));
-  };
-  const RowTag tag = types::TagOfType(list.type());
-  if (!list.exists() || !context.request.MayTake(context.arg(2))) return context.reply.Array(0);
-  const std::string prefix = storage::TagPrefix(context.db(), context.arg(2), tag);
-  if (const auto end =
-          list.Outermost(Is(context.arg(1), "left") ? ListKey::End::kHead : ListKey::End::kTail)) {
-    // If an indexed row cannot be read, the command fails regardless of this reply.
-    const Row* row = list.Find(*end);
-    return row == nullptr ? context.reply.Array(0) : reply_row(prefix + *end, *row);
-  }
-  context.transaction.Scan(prefix, {}, [&](std::string_view row_key, const Row& row) {
-    if (!types::IsVisible(row, context.transaction.now_ms())) return true;
-    reply_row(row_key, row);
-    return false;
-  });
-}
-
 // Reports what a move has done to its source.
 void NotifyDropped(CommandContext& context, std::string_view row_key, std::string_view event) {
   const auto parsed = storage::ParseRowKey(row_key);
@@ -111,20 +42,6 @@ void NotifyDropped(CommandContext& context, std::string_view row_key, std::strin
   if (event == "rpop") NotifyRemoval(context, key, KeyEventClass::kList, "rpop");
 }
 
-// orrery.drop row-key row [row-key row...] [event]: removes exactly the cells in these rows of one key. A
-// repeated request removes nothing, and so reports nothing.
-void Drop(CommandContext& context) {
-  bool removed = false;
-  for (size_t i = 1; i + 1 < context.argc(); i += 2) {
-    Row row;
-    if (!causality::DecodeRow(context.arg(i + 1), &row)) return context.reply.Error("ERR malformed row");
-    removed = types::RemoveSeen(&context.transaction, context.arg(i), row) || removed;
-  }
-  if (removed && context.argc() % 2 == 0 && context.transaction.context().wanted_key_events != 0)
-    NotifyDropped(context, context.arg(1), context.arg(context.argc() - 1));
-  context.reply.Ok();
-}
-
 struct KeyFilter {
   std::string_view pattern = "*";
   std::optional<std::string_view> type;
@@ -134,30 +51,6 @@ bool IsWanted(CommandContext& context, const KeyFilter& filter, const std::strin
   if (filter.pattern != "*" && !GlobMatches(filter.pattern, key)) return false;
   const types::KeyType type = types::KeyView(&context.transaction, context.db(), key).type();
   return type != types::KeyType::kNone && (!filter.type || Is(*filter.type, types::TypeName(type)));
-}
-
-// orrery.scan order count [MATCH pattern] [TYPE type]: [next order or 0, keys looked at, [key...]].
-void Scan(CommandContext& context) {
-  const auto order = IntegerArg(context, 1);
-  if (!order) return;
-  const auto count = IntegerArg(context, 2);
-  if (!count) return;
-  KeyFilter filter;
-  for (size_t i = 3; i + 1 < context.argc(); i += 2) {
-    if (Is(context.arg(i), "match")) filter.pattern = context.arg(i + 1);
-    if (Is(context.arg(i), "type")) filter.type = context.arg(i + 1);
-  }
-  KeyPage page = WalkKeys(&context.transaction, context.db(), static_cast<uint64_t>(*order),
-                          static_cast<uint64_t>(*count));
-  if (*order != 0 && page.next_order == 0 && *count >= kRecountedPageKeysMin)
-    RecountKeys(&context.transaction, context.db());
-  const size_t examined = page.keys.size();
-  std::erase_if(page.keys, [&](const std::string& key) { return !IsWanted(context, filter, key); });
-  context.reply.Array(3);
-  context.reply.Integer(static_cast<int64_t>(page.next_order));
-  context.reply.Integer(static_cast<int64_t>(examined));
-  context.reply.Array(page.keys.size());
-  for (const std::string& key : page.keys) context.reply.BulkString(key);
 }
 
 bool SlotHasExpiringField(storage::Transaction* transaction) {
@@ -188,7 +81,117 @@ uint64_t EncodePage(CommandContext& context, uint64_t order, rdb::ExportFormat f
   return page.next_order;
 }
 
-// orrery.export order format: replies with an ExportPage.
+// The slot's hidden rows lie among the keys of the last database, so one scope cannot remove just the keys.
+void RemoveAroundHiddenRows(storage::Transaction* transaction, std::string_view db_prefix) {
+  const std::string_view near_hidden = storage::kCommitRecordsRow.substr(0, db_prefix.size() + 1);
+  std::vector<std::string> scopes;
+  transaction->Scan(db_prefix, {}, [&](std::string_view row_key, const Row&) {
+    if (row_key == storage::kCommitRecordsRow || row_key == storage::kBookmarkRow) return true;
+    const std::string_view scope = row_key.substr(
+        0, row_key.starts_with(near_hidden) ? storage::KeyPrefixSize(row_key) : near_hidden.size());
+    if (scopes.empty() || scopes.back() != scope) scopes.emplace_back(scope);
+    return true;
+  });
+  for (const std::string& scope : scopes) transaction->RemoveScope(scope);
+}
+
+}  // namespace
+
+void FetchRows(CommandContext& context) {
+  const size_t start = context.reply.Position();
+  size_t elements = 0;
+  for (size_t i = 1; i < context.argc(); ++i) {
+    const std::string prefix = storage::KeyPrefix(context.db(), context.arg(i));
+    context.transaction.Scan(prefix, {}, [&](std::string_view row_key, const Row& row) {
+      context.reply.BulkString(row_key);
+      context.reply.BulkString(causality::EncodeRow(row));
+      elements += 2;
+      return true;
+    });
+  }
+  context.reply.InsertArray(start, elements);
+}
+
+void PickRows(CommandContext& context) {
+  const size_t start = context.reply.Position();
+  size_t elements = 0;
+  const auto emit = [&](std::string_view key, storage::RowTag tag, std::string_view element) {
+    const std::string row_key = storage::EncodeRowKey({context.db(), key, tag, element});
+    const Row& row = context.transaction.Get(row_key);
+    if (row.empty()) return;
+    context.reply.BulkString(row_key);
+    context.reply.BulkString(causality::EncodeRow(row));
+    elements += 2;
+  };
+  for (size_t i = 1; i + 1 < context.argc(); i += 2) {
+    const std::string_view field = context.arg(i + 1);
+    const types::KeyType type = AnyKeyAt(context, i).type();
+    if (type == types::KeyType::kString && field.empty()) emit(context.arg(i), storage::RowTag::kString, {});
+    if (type != types::KeyType::kHash || field.empty()) continue;
+    emit(context.arg(i), storage::RowTag::kHead, {});
+    emit(context.arg(i), storage::RowTag::kHash, types::ElementBytes(storage::RowTag::kHash, field));
+  }
+  context.reply.InsertArray(start, elements);
+}
+
+void FetchListEnd(CommandContext& context) {
+  const types::ListKey list(&context.transaction, context.db(), context.arg(2));
+  const auto reply_row = [&](std::string_view row_key, const Row& row) {
+    context.reply.Array(2);
+    context.reply.BulkString(row_key);
+    context.reply.BulkString(causality::EncodeRow(row));
+  };
+  const RowTag tag = types::TagOfType(list.type());
+  if (!list.exists() || !context.request.MayTake(context.arg(2))) return context.reply.Array(0);
+  const std::string prefix = storage::TagPrefix(context.db(), context.arg(2), tag);
+  if (const auto end =
+          list.Outermost(Is(context.arg(1), "left") ? ListKey::End::kHead : ListKey::End::kTail)) {
+    // If an indexed row cannot be read, the command fails regardless of this reply.
+    const Row* row = list.Find(*end);
+    return row == nullptr ? context.reply.Array(0) : reply_row(prefix + *end, *row);
+  }
+  context.transaction.Scan(prefix, {}, [&](std::string_view row_key, const Row& row) {
+    if (!types::IsVisible(row, context.transaction.now_ms())) return true;
+    reply_row(row_key, row);
+    return false;
+  });
+}
+
+void DropRows(CommandContext& context) {
+  bool removed = false;
+  for (size_t i = 1; i + 1 < context.argc(); i += 2) {
+    Row row;
+    if (!causality::DecodeRow(context.arg(i + 1), &row)) return context.reply.Error("ERR malformed row");
+    removed = types::RemoveSeen(&context.transaction, context.arg(i), row) || removed;
+  }
+  if (removed && context.argc() % 2 == 0 && context.transaction.context().wanted_key_events != 0)
+    NotifyDropped(context, context.arg(1), context.arg(context.argc() - 1));
+  context.reply.Ok();
+}
+
+void ScanSlot(CommandContext& context) {
+  const auto order = IntegerArg(context, 1);
+  if (!order) return;
+  const auto count = IntegerArg(context, 2);
+  if (!count) return;
+  KeyFilter filter;
+  for (size_t i = 3; i + 1 < context.argc(); i += 2) {
+    if (Is(context.arg(i), "match")) filter.pattern = context.arg(i + 1);
+    if (Is(context.arg(i), "type")) filter.type = context.arg(i + 1);
+  }
+  KeyPage page = WalkKeys(&context.transaction, context.db(), static_cast<uint64_t>(*order),
+                          static_cast<uint64_t>(*count));
+  if (*order != 0 && page.next_order == 0 && *count >= kRecountedPageKeysMin)
+    RecountKeys(&context.transaction, context.db());
+  const size_t examined = page.keys.size();
+  std::erase_if(page.keys, [&](const std::string& key) { return !IsWanted(context, filter, key); });
+  context.reply.Array(3);
+  context.reply.Integer(static_cast<int64_t>(page.next_order));
+  context.reply.Integer(static_cast<int64_t>(examined));
+  context.reply.Array(page.keys.size());
+  for (const std::string& key : page.keys) context.reply.BulkString(key);
+}
+
 void ExportKeys(CommandContext& context) {
   const auto order = IntegerArg(context, 1);
   const auto format_number = order ? IntegerArg(context, 2) : std::nullopt;
@@ -208,7 +211,6 @@ void ExportKeys(CommandContext& context) {
   context.reply.BulkString(bytes);
 }
 
-// orrery.databases: replies with one byte for each database that has rows, from the request's database on.
 void ListDatabases(CommandContext& context) {
   std::string found;
   for (uint32_t next = context.db(); next < kDatabasesMax;) {
@@ -224,22 +226,7 @@ void ListDatabases(CommandContext& context) {
   context.reply.BulkString(found);
 }
 
-// The slot's hidden rows lie among the keys of the last database, so one scope cannot remove just the keys.
-void RemoveAroundHiddenRows(storage::Transaction* transaction, std::string_view db_prefix) {
-  const std::string_view near_hidden = storage::kCommitRecordsRow.substr(0, db_prefix.size() + 1);
-  std::vector<std::string> scopes;
-  transaction->Scan(db_prefix, {}, [&](std::string_view row_key, const Row&) {
-    if (row_key == storage::kCommitRecordsRow || row_key == storage::kBookmarkRow) return true;
-    const std::string_view scope = row_key.substr(
-        0, row_key.starts_with(near_hidden) ? storage::KeyPrefixSize(row_key) : near_hidden.size());
-    if (scopes.empty() || scopes.back() != scope) scopes.emplace_back(scope);
-    return true;
-  });
-  for (const std::string& scope : scopes) transaction->RemoveScope(scope);
-}
-
-// orrery.flush [ALL]: removes the slot's keys of the database, or of all.
-void Flush(CommandContext& context) {
+void FlushSlot(CommandContext& context) {
   const bool all = context.argc() > 1;
   const std::string prefix = all ? std::string() : storage::DbPrefix(context.db());
   if (!all && storage::kCommitRecordsRow.starts_with(prefix)) {
@@ -260,17 +247,14 @@ void Flush(CommandContext& context) {
   context.reply.Ok();
 }
 
-// orrery.purge: removes expired rows.
-void Purge(CommandContext& context) {
+void PurgeSlot(CommandContext& context) {
   // A command that extends a key's life may still be on its way from the source.
   if (const auto bookmark = ReadBookmark(&context.transaction); bookmark && !bookmark->is_sealed())
     return context.reply.Error("ERR the slot follows another server");
   context.reply.Integer(static_cast<int64_t>(types::PurgeExpired(&context.transaction, kPurgeRowsMax)));
 }
 
-// orrery.ready type key [key...]: replies with the first key that the client may pop from, given its place in
-// the queue. The reply is empty if there is none.
-void Ready(CommandContext& context) {
+void FindReadyKey(CommandContext& context) {
   for (size_t i = replication::Request::kBlockedKeys; i < context.argc(); ++i) {
     const std::string_view key = context.arg(i);
     const types::KeyType type = types::KeyView(&context.transaction, context.db(), key).type();
@@ -279,38 +263,8 @@ void Ready(CommandContext& context) {
   }
 }
 
-// orrery.leave: has nothing to do, because any request with a place cancels the one blocked under that place.
-void Leave(CommandContext& context) {
+void LeaveQueue(CommandContext& context) {
   context.reply.Ok();
-}
-
-}  // namespace
-
-Handler FindInternal(std::string_view name) {
-  static constexpr std::pair<std::string_view, Handler> kHandlers[] = {
-      {"orrery.fetch", Fetch},
-      {"orrery.pick", Pick},
-      {"orrery.fetchend", FetchEnd},
-      {"orrery.drop", Drop},
-      {"orrery.scan", Scan},
-      {"orrery.flush", Flush},
-      {"orrery.ready", Ready},
-      {"orrery.leave", Leave},
-      {"orrery.purge", Purge},
-      {"orrery.digestslot", DigestSlot},
-      {kCheckStreamRequest, CheckStream},
-      {kStreamReadyRequest, StreamReady},
-      {kExportRequest, ExportKeys},
-      {kDatabasesRequest, ListDatabases},
-      {"orrery.mayset", MaySetAll},
-  };
-  for (const auto& [known, handler] : kHandlers) {
-    if (name == known) return handler;
-  }
-  for (const CommandSpec* debug : {&DigestValueCommand(), &DescribeObjectCommand()}) {
-    if (name == debug->name) return debug->handler;
-  }
-  return nullptr;
 }
 
 }  // namespace orrery::commands

@@ -20,8 +20,11 @@ constexpr uint64_t kReplayBytesPerMs = 10'000;
 
 class SlotReplay {
  public:
-  SlotReplay(Executor* commands, const replication::Request& request, storage::Transaction* transaction)
-      : commands_(*commands), request_(request), transaction_(*transaction), in_(request.args[1]) {}
+  explicit SlotReplay(const CommandContext& context)
+      : commands_(*context.executor),
+        request_(context.request),
+        transaction_(context.transaction),
+        in_(context.arg(1)) {}
 
   std::string Run() {
     using enum ReplayJob::Kind;
@@ -95,7 +98,7 @@ class SlotReplay {
     return reply.starts_with('-') ? ReplayFailure(command.args, reply) : std::string();
   }
 
-  Executor& commands_;
+  replication::CommandExecutor& commands_;
   const replication::Request& request_;
   storage::Transaction& transaction_;
   Decoder in_;
@@ -114,7 +117,8 @@ void ForEachStatement(std::span<const ReplayUnit> units, const Visit& visit) {
 
 replication::Request ReplayRequest(const ReplayOptions& options, uint64_t wall_ms, const ReplayJob& job,
                                    const ReplayJob::Slot& slot, std::span<const ReplayUnit> units) {
-  size_t words = kFirstReplayedWord, bytes = kReplayRequest.size();
+  constexpr std::string_view kName = SpecOf(InternalRequest::kReplay).name;
+  size_t words = kFirstReplayedWord, bytes = kName.size();
   ForEachStatement(units, [&](uint64_t, const Statement& statement) {
     words += statement.args.size();
     bytes += statement.args.bytes();
@@ -135,7 +139,7 @@ replication::Request ReplayRequest(const ReplayOptions& options, uint64_t wall_m
   request.traits = {
       .reads = true, .writes = !job.only_reads(), .idempotent = job.kind == ReplayJob::Kind::kSeal};
   request.args.Reserve(words, bytes + header.size());
-  request.args.Append(kReplayRequest);
+  request.args.Append(kName);
   request.args.Append(header);
   ForEachStatement(units, [&](uint64_t, const Statement& statement) {
     for (size_t i = 0; i < statement.args.size(); ++i) request.args.Append(statement.args[i]);
@@ -143,10 +147,9 @@ replication::Request ReplayRequest(const ReplayOptions& options, uint64_t wall_m
   return request;
 }
 
-std::string ExecuteReplay(Executor* commands, const replication::Request& request,
-                          storage::Transaction* transaction) {
-  if (request.args.size() < kFirstReplayedWord) return std::string(kReplayMalformed);
-  return SlotReplay(commands, request, transaction).Run();
+void RunReplay(CommandContext& context) {
+  if (context.argc() < kFirstReplayedWord) return context.reply.Raw(kReplayMalformed);
+  context.reply.Raw(SlotReplay(context).Run());
 }
 
 std::string ReplayFailure(const replication::Arguments& command, std::string_view error) {

@@ -19,5 +19,7 @@ inline constexpr std::string_view kTooLong = "ERR string exceeds maximum allowed
 inline constexpr std::string_view kNoSuchKey = "ERR no such key";
 inline constexpr std::string_view kWrongType =
     "WRONGTYPE Operation against a key holding the wrong kind of value";
+/// For a request that only a later release knows.
+inline constexpr std::string_view kUnknownRequest = "ERR this node does not know the command";
 
 }  // namespace orrery::commands

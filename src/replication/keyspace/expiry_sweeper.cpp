@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "orrery/replication/internal_request.h"
 #include "orrery/storage/row_key.h"
 #include "replication/coordinator/change_feed.h"
 
@@ -82,9 +83,8 @@ bool ExpirySweeper::MayPurge(SlotId slot) const {
 void ExpirySweeper::Purge(SlotId slot) {
   Request request;
   request.slot = slot;
-  request.traits = {true, true, false, true};
+  BeginInternalRequest(InternalRequest::kPurge, &request);
   request.read_quorum = static_cast<uint8_t>(ChooseParticipants(context_, slot, {}).count());
-  request.args.Append("orrery.purge");
   purging_.insert(slot);
   coordinator_.Submit(std::move(request), [this, slot](const Response& response) {
     purging_.erase(slot);

@@ -143,7 +143,7 @@ Status NodeLoop::Open(replication::ClusterViewPtr view) {
   }
   parts.store = store_.get();
   parts.observer = &observer_;
-  parts.executor = &batch_executor_;
+  parts.executor = &executor_;
   parts.pending_parts = &shared_.pending_parts;
   parts.messenger = this;
   parts.log = [this](const std::string& line) { shared_.log->Warning("{}", line); };

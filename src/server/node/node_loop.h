@@ -8,7 +8,6 @@
 #include <string>
 #include <vector>
 
-#include "orrery/commands/batch_executor.h"
 #include "orrery/commands/dispatcher.h"
 #include "orrery/commands/executor.h"
 #include "orrery/replication/cluster_control.h"
@@ -184,10 +183,9 @@ class NodeLoop final : public runtime::PeerEvents,
   std::unique_ptr<UnknownMessageTransport> later_;  ///< in tests
   FactBoard board_{this};
   types::DerivedIndex observer_{&board_.census()};
-  commands::Executor executor_;
   scripting::Engine engine_;
   commands::ScriptHost script_host_{&engine_};
-  commands::BatchExecutor batch_executor_{&executor_, &script_host_};
+  commands::Executor executor_{&script_host_};
   std::unique_ptr<replication::Shard> shard_;
   std::unique_ptr<commands::Dispatcher> dispatcher_;
   std::unique_ptr<commands::BatchRunner> batches_;

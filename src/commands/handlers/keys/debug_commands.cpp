@@ -45,14 +45,14 @@ void DescribeObject(CommandContext& context) {
 }
 
 constexpr CommandSpec kDigestValue =
-    Command("orrery.digest", -2, kReadonly, DigestValues)
+    Command(SpecOf(InternalRequest::kDigestValue).name, -2, kReadonly, DigestValues)
         .Keys(kAllKeys, "RO access")
         .Routing(RoutingPolicy::kEach)
         .Docs("server", "1.0.0", "O(N) with N bytes", "Digests of the values of keys");
-constexpr CommandSpec kDigest = Command("orrery.digestall", 1, kReadonly, DigestDatabase)
+constexpr CommandSpec kDigest = Command("digest-database", 1, kReadonly, DigestDatabase)
                                     .Docs("server", "1.0.0", "O(N) with N bytes", "A digest of all data");
 constexpr CommandSpec kDescribeObject =
-    Command("orrery.object", 2, kReadonly, DescribeObject)
+    Command(SpecOf(InternalRequest::kObject).name, 2, kReadonly, DescribeObject)
         .Keys(kFirstKey, "RO access")
         .Docs("server", "1.0.0", "O(N) with N bytes", "How Redis would store a value");
 

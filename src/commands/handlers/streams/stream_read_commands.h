@@ -12,13 +12,11 @@ namespace orrery::commands {
 
 /// orrery.xcheck key id [group]: replies with the error that reading this stream would give, or else with the
 /// ID. Replaces "$" with the stream's last ID.
-inline constexpr std::string_view kCheckStreamRequest = "orrery.xcheck";
 void CheckStream(CommandContext& context);
 
 /// orrery.xready "" condition [condition...]: replies with a StreamNews and the key of the first condition
 /// that holds, in one string. The reply is empty if none does. If a plain reader's condition holds, the reply
 /// is that of XREAD itself (Request::kRunUnblocked).
-inline constexpr std::string_view kStreamReadyRequest = "orrery.xready";
 void StreamReady(CommandContext& context);
 enum class StreamNews : char { kEntries = 'e', kKeyGone = 'k', kGroupGone = 'g' };
 

@@ -1,8 +1,8 @@
-#include "orrery/commands/batch_executor.h"
+#include "commands/batches/slot_batch.h"
 
 #include "commands/batches/batch_requests.h"
 #include "commands/batches/script_session.h"
-#include "commands/replay/replay_request.h"
+#include "commands/table/error_texts.h"
 #include "orrery/base/marks.h"
 #include "orrery/types/key_view.h"
 
@@ -15,7 +15,6 @@ constexpr int kSlicesMax = 100;
 // Most scripts end before the clock is read at all.
 constexpr uint64_t kCallsPerClockRead = 8;
 constexpr size_t kChangedBytesMax = size_t{1} << 30;
-constexpr uint64_t kPrefetchedStatementsMax = 8;
 
 std::string VersionOfKey(storage::Transaction* transaction, uint8_t db, std::string_view key) {
   const types::KeyView view(transaction, db, key);
@@ -27,20 +26,19 @@ std::string VersionOfKey(storage::Transaction* transaction, uint8_t db, std::str
 // One batch in one slot's transaction.
 class SlotBatch {
  public:
-  SlotBatch(Executor* commands, const ScriptHost& host, storage::Transaction* transaction)
-      : commands_(*commands),
-        host_(host),
-        transaction_(*transaction),
-        shared_{{&host, transaction->wall_ms()}} {
-    command_.slot = transaction->context().slot;
+  explicit SlotBatch(const CommandContext& context)
+      : commands_(*context.executor),
+        host_(*context.scripts),
+        transaction_(context.transaction),
+        shared_{{&host_, transaction_.wall_ms()}} {
+    command_.slot = transaction_.context().slot;
+    command_.tracker = context.request.tracker;
+    command_.databases = shared_.databases = context.databases;
   }
 
   // Returns false if the batch cannot run here.
-  bool Run(const replication::Request& request, std::string* reply) {
-    resp::ReplyWriter writer(reply, static_cast<resp::Protocol>(request.resp));
-    command_.tracker = request.tracker;
-    command_.databases = shared_.databases = commands_.DatabasesOf(request);
-    Decoder in(request.args[1]);
+  bool Run(std::string_view bytes, resp::ReplyWriter& writer) {
+    Decoder in(bytes);
     const bool is_exec = in.GetU8() != 0;
     for (uint64_t left = in.GetCount(); left > 0; --left) {
       const WatchedKey watched = DecodeWatchedKey(&in);
@@ -108,7 +106,7 @@ class SlotBatch {
     return now_us - begun_us_ < kScriptUsMax;
   }
 
-  Executor& commands_;
+  replication::CommandExecutor& commands_;
   const ScriptHost& host_;
   storage::Transaction& transaction_;
   ScriptSession::Shared shared_;
@@ -122,38 +120,20 @@ class SlotBatch {
 
 }  // namespace
 
-void BatchExecutor::Execute(const replication::Request& request, storage::Transaction* transaction,
-                            std::string* reply) {
-  const std::string_view name = request.args.size() == 2 ? request.args[0] : std::string_view();
-  if (name == kWatchRequest) {
-    *reply = VersionOfKey(transaction, request.db, request.args[1]);
-  } else if (request.args[0] == kReplayRequest) {
-    *reply = ExecuteReplay(&commands_, request, transaction);
-  } else if (name != kBatchRequest) {
-    commands_.Execute(request, transaction, reply);
-  } else if (SlotBatch batch(&commands_, host_, transaction); !batch.Run(request, reply)) {
-    ORRERY_MARK("batch does not fit one slot");
-    transaction->Discard();
-    *reply = batch.needs_source() ? kSourceNeeded : std::string_view();
-  }
+void WatchKey(CommandContext& context) {
+  if (context.argc() != 2) return context.reply.Error(kUnknownRequest);
+  context.reply.Raw(VersionOfKey(&context.transaction, context.db(), context.arg(1)));
 }
 
-uint64_t BatchExecutor::Prefetch(const replication::Request& request, const storage::RowStore& store) const {
-  if (request.args.size() != 2 || request.args[0] != kBatchRequest) return commands_.Prefetch(request, store);
-  // The coordinator keeps only one hint per request, so we prefetch the previous batch's rows ourselves.
-  for (const uint64_t hint : row_hints_) store.PrefetchRow(hint);
-  row_hints_.clear();
-  Decoder in(request.args[1]);
-  in.GetU8();
-  if (in.GetCount() > 0) return 0;  // WATCH has just read the keys
-  static thread_local DecodedStatement statement;
-  for (uint64_t left = std::min(in.GetCount(), kPrefetchedStatementsMax); left > 0 && in.ok(); --left) {
-    DecodeStatement(&in, &statement);
-    const size_t key = statement.program.sha.empty() ? 1 : kFirstScriptKey;
-    if (key < statement.args.size())
-      row_hints_.push_back(Executor::PrefetchString(request.slot, statement.db, statement.args[key], store));
-  }
-  return 0;
+void RunSlotBatch(CommandContext& context) {
+  if (context.argc() != 2 || context.scripts == nullptr) return context.reply.Error(kUnknownRequest);
+  const size_t start = context.reply.Position();
+  SlotBatch batch(context);
+  if (batch.Run(context.arg(1), context.reply)) return;
+  ORRERY_MARK("batch does not fit one slot");
+  context.transaction.Discard();
+  context.reply.Rewind(start);
+  if (batch.needs_source()) context.reply.Raw(kSourceNeeded);
 }
 
 }  // namespace orrery::commands

@@ -1,4 +1,4 @@
-#include "orrery/commands/batch_executor.h"
+#include "commands/batches/slot_batch.h"
 
 #include <gtest/gtest.h>
 
@@ -14,7 +14,7 @@ namespace orrery::commands {
 namespace {
 
 // Runs batches whose keys have the hash tag {t}.
-class BatchExecutorTest : public testing::Test {
+class SlotBatchTest : public testing::Test {
  protected:
   static Batch BatchOf(const std::vector<std::string>& lines) {
     Batch batch;
@@ -50,8 +50,7 @@ class BatchExecutorTest : public testing::Test {
   uint64_t now_us_ = 0;
   uint64_t us_per_clock_read_ = 0;
   ScriptHost host_{.engine = &engine_, .wall_us = [this] { return now_us_ += us_per_clock_read_; }};
-  Executor commands_;
-  BatchExecutor executor_{&commands_, &host_};
+  Executor executor_{&host_};
   std::optional<causality::Event> event_;
 };
 
@@ -105,7 +104,7 @@ std::string RandomCommand(std::mt19937* random) {
   return line;
 }
 
-TEST_F(BatchExecutorTest, DoesWhatItsCommandsDoOneByOne) {
+TEST_F(SlotBatchTest, DoesWhatItsCommandsDoOneByOne) {
   CommandHarness one_by_one;
   std::mt19937 random(1);
   for (int round = 0; round < 300; ++round) {
@@ -120,7 +119,7 @@ TEST_F(BatchExecutorTest, DoesWhatItsCommandsDoOneByOne) {
   EXPECT_TRUE(node_.DerivedTablesAreTrue());
 }
 
-TEST_F(BatchExecutorTest, ReplacesAnExpiredCollection) {
+TEST_F(SlotBatchTest, ReplacesAnExpiredCollection) {
   Exec({"zadd {t} 1 old 2 older", "pexpire {t} 5"});
   node_.Advance(10);
   EXPECT_EQ(RenderReply(Exec({"zadd {t} 3 a", "zadd {t} 0 b", "zrange {t} 0 -1", "ttl {t}"})),
@@ -128,7 +127,7 @@ TEST_F(BatchExecutorTest, ReplacesAnExpiredCollection) {
   EXPECT_EQ(node_.Run("zcard {t}"), ":2");
 }
 
-TEST_F(BatchExecutorTest, CommandsMakeTheirOwnRandomChoices) {
+TEST_F(SlotBatchTest, CommandsMakeTheirOwnRandomChoices) {
   node_.Run("sadd {t} a b c d e f g h");
   const std::string reply = Exec(std::vector<std::string>(20, "srandmember {t}"));
   std::set<std::string_view> members;
@@ -136,7 +135,7 @@ TEST_F(BatchExecutorTest, CommandsMakeTheirOwnRandomChoices) {
   EXPECT_GT(members.size(), 3U);
 }
 
-TEST_F(BatchExecutorTest, ChangesNothingIfAScriptNeedsMore) {
+TEST_F(SlotBatchTest, ChangesNothingIfAScriptNeedsMore) {
   for (const std::string script :
        {"redis.call('get', 'elsewhere')", "redis.call('dbsize')", "while true do end"}) {
     EXPECT_EQ(Exec({"zadd {t} 1 a", "zadd {t} 2 b", "eval \"" + script + "\" 0"}), "") << script;
@@ -144,7 +143,7 @@ TEST_F(BatchExecutorTest, ChangesNothingIfAScriptNeedsMore) {
   }
 }
 
-TEST_F(BatchExecutorTest, AsksForASourceOnlyIfItIsNotCompiled) {
+TEST_F(SlotBatchTest, AsksForASourceOnlyIfItIsNotCompiled) {
   const Batch batch = BatchOf({"incr {t}", R"(eval "return 7" 0)"});
   const replication::Request without_source = BatchRequest({}, SlotOf("t"), batch, 0);
   EXPECT_EQ(Execute(without_source), kSourceNeeded);
@@ -154,7 +153,7 @@ TEST_F(BatchExecutorTest, AsksForASourceOnlyIfItIsNotCompiled) {
   EXPECT_EQ(Execute(without_source), kSourceNeeded);
 }
 
-TEST_F(BatchExecutorTest, GivesUpAScriptWhoseCommandsAreSlow) {
+TEST_F(SlotBatchTest, GivesUpAScriptWhoseCommandsAreSlow) {
   const std::string script = R"(eval "for i = 1, 50 do redis.call('incr', KEYS[1]) end return 1" 1 {t})";
   EXPECT_EQ(RenderReply(Exec({script})), "[:1]");
   us_per_clock_read_ = 60'000;
@@ -162,7 +161,7 @@ TEST_F(BatchExecutorTest, GivesUpAScriptWhoseCommandsAreSlow) {
   EXPECT_EQ(node_.Run("get {t}"), R"("50")");
 }
 
-TEST_F(BatchExecutorTest, EveryWriteChangesAKeysVersion) {
+TEST_F(SlotBatchTest, EveryWriteChangesAKeysVersion) {
   std::set<std::string> versions{Version()};
   for (const char* write : {"set {t} 1", "set {t} 1", "incrby {t} 0", "expire {t} 9",
                             "sunionstore {t} {t}set", "sadd {t} b c", "srem {t} b", "pexpire {t} 5"}) {
@@ -180,11 +179,21 @@ TEST_F(BatchExecutorTest, EveryWriteChangesAKeysVersion) {
   EXPECT_FALSE(event_.has_value());
 }
 
-TEST_F(BatchExecutorTest, ATruncatedBatchChangesNothing) {
+TEST_F(SlotBatchTest, BatchesDoNotNest) {
+  const replication::Request inner = BatchRequest({}, SlotOf("t"), BatchOf({"set {t} 1"}));
+  Batch outer = BatchOf({"get {t}"});
+  outer.statements[0].args = inner.args;
+  EXPECT_EQ(Execute(BatchRequest({}, SlotOf("t"), outer)),
+            "*1\r\n-ERR this node does not know the command\r\n");
+  EXPECT_EQ(Execute(inner), "*1\r\n+OK\r\n");
+}
+
+TEST_F(SlotBatchTest, ATruncatedBatchChangesNothing) {
   replication::Request request = BatchRequest({}, SlotOf("t"), BatchOf({"set {t} 1", "eval return 1 {t}"}));
   const std::string bytes(request.args[1]);
   for (size_t size = 0; size < bytes.size(); ++size) {
-    request.args = replication::Arguments{kBatchRequest, std::string_view(bytes).substr(0, size)};
+    request.args =
+        replication::Arguments{SpecOf(InternalRequest::kBatch).name, std::string_view(bytes).substr(0, size)};
     EXPECT_EQ(Execute(request), "") << size;
     EXPECT_FALSE(event_.has_value()) << size;
   }

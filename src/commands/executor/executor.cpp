@@ -1,0 +1,172 @@
+#include "orrery/commands/executor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "commands/batches/batch_requests.h"
+#include "commands/batches/script_session.h"
+#include "commands/batches/slot_batch.h"
+#include "commands/handlers/internal_commands.h"
+#include "commands/handlers/keys/slot_digest.h"
+#include "commands/handlers/streams/stream_read_commands.h"
+#include "commands/handlers/strings/string_set_commands.h"
+#include "commands/replay/replay_request.h"
+#include "commands/table/error_texts.h"
+#include "orrery/commands/command_keys.h"
+#include "orrery/commands/command_table.h"
+#include "orrery/commands/debug_commands.h"
+#include "orrery/storage/row_key.h"
+
+namespace orrery::commands {
+namespace {
+
+constexpr uint64_t kPrefetchedStatementsMax = 8;
+
+struct Runnable {
+  Handler handler = nullptr;
+  const CommandSpec* spec = nullptr;  // nullptr for an internal request
+  // The request carries or prepares other commands. Only those count as the client's reads.
+  bool is_for_batch = false;
+};
+
+Runnable RunnableOf(InternalRequest kind) {
+  switch (kind) {
+    case InternalRequest::kBatch:
+      return {.handler = RunSlotBatch, .is_for_batch = true};
+    case InternalRequest::kWatch:
+      return {.handler = WatchKey, .is_for_batch = true};
+    case InternalRequest::kReplay:
+      return {.handler = RunReplay, .is_for_batch = true};
+    case InternalRequest::kFetch:
+      return {FetchRows};
+    case InternalRequest::kPick:
+      return {PickRows};
+    case InternalRequest::kFetchEnd:
+      return {FetchListEnd};
+    case InternalRequest::kDrop:
+      return {DropRows};
+    case InternalRequest::kMaySet:
+      return {MaySetAll};
+    case InternalRequest::kReady:
+      return {FindReadyKey};
+    case InternalRequest::kStreamReady:
+      return {StreamReady};
+    case InternalRequest::kLeave:
+      return {LeaveQueue};
+    case InternalRequest::kCheckStream:
+      return {CheckStream};
+    case InternalRequest::kScan:
+      return {ScanSlot};
+    case InternalRequest::kFlush:
+      return {FlushSlot};
+    case InternalRequest::kPurge:
+      return {PurgeSlot};
+    case InternalRequest::kExport:
+      return {ExportKeys};
+    case InternalRequest::kDatabases:
+      return {ListDatabases};
+    case InternalRequest::kDigestSlot:
+      return {DigestSlot};
+    case InternalRequest::kDigestValue:
+      return {DigestValueCommand().handler};
+    case InternalRequest::kObject:
+      return {DescribeObjectCommand().handler};
+  }
+  return {};
+}
+
+Runnable Find(const replication::Request& request) {
+  if (const auto kind = replication::FindInternalRequest(request.args[0])) return RunnableOf(*kind);
+  const std::string_view names[2] = {request.args[0],
+                                     request.args.size() > 1 ? request.args[1] : std::string_view()};
+  const CommandSpec* parent = nullptr;
+  const CommandSpec* spec = CommandTable::Get().Lookup(Args(names, request.args.size() > 1 ? 2 : 1), &parent);
+  if (spec == nullptr) return {};
+  return {spec->handler, spec};
+}
+
+bool IsTooNew(const CommandSpec& spec, const replication::Request& request, uint32_t feature_level) {
+  const auto count = static_cast<int>(request.args.size());
+  // An entry node of a later release may pass on more arguments than our handler reads.
+  if (spec.arity > 0 && count > spec.arity && !spec.takes_encoding_limits) return true;
+  return feature_level < kCurrentFeatureLevel && spec.level_of_call != nullptr &&
+         spec.level_of_call(ViewsOf(request.args)) > feature_level;
+}
+
+uint64_t PrefetchString(SlotId slot, uint8_t db, std::string_view key, const storage::RowStore& store) {
+  static thread_local std::string row_key;
+  storage::EncodeStringKey(slot, db, key, &row_key);
+  return store.PrefetchKey(row_key);
+}
+
+}  // namespace
+
+void Executor::Execute(const replication::Request& request, storage::Transaction* transaction,
+                       std::string* reply) {
+  resp::ReplyWriter writer(reply, static_cast<resp::Protocol>(request.resp));
+  const Runnable command = Find(request);
+  // An unknown command can only come from a newer node.
+  if (command.handler == nullptr) return writer.Error(kUnknownRequest);
+  if (command.spec != nullptr && IsTooNew(*command.spec, request, transaction->context().feature_level))
+    return writer.Error(kTooNewError);
+  const bool counts_lookups = command.spec != nullptr && command.spec->counts_lookups;
+  CommandContext context{
+      request, *transaction, writer, counts_lookups ? &counts_ : nullptr, DatabasesOf(request),
+      this,    scripts_};
+  if (command.is_for_batch) return RunForBatch(command.handler, context);
+  if (request.tracker.caches && on_cached_read_) ReportReads(request, command.spec);
+  command.handler(context);
+  counts_.expired += transaction->expired_keys();
+}
+
+void Executor::RunForBatch(Handler handler, CommandContext& context) {
+  if (std::exchange(is_in_batch_, true)) return context.reply.Error(kUnknownRequest);
+  handler(context);
+  is_in_batch_ = false;
+}
+
+void Executor::ReportReads(const replication::Request& request, const CommandSpec* spec) const {
+  if (spec != nullptr && (spec->flags & kReadonly) == 0) return;
+  const auto args = ViewsOf(request.args);
+  const auto report = [&](std::string_view key) {
+    if (SlotOf(key) == request.slot) on_cached_read_(request, key);
+  };
+  if (spec == nullptr) {
+    // Any argument may be a key. Reporting too much does no harm.
+    std::for_each(args.begin() + 1, args.end(), report);
+  } else {
+    for (CallKeyWalk walk(*spec, args); walk.valid(); walk.Next()) report(args[walk.position()]);
+  }
+}
+
+bool Executor::ReadsWholeKeys(const replication::Request& request) const {
+  return IsInternalRequest(InternalRequest::kExport, request);
+}
+
+// Guesses that the first argument is a string key, as it is for most requests.
+uint64_t Executor::Prefetch(const replication::Request& request, const storage::RowStore& store) const {
+  if (request.args.size() < 2) return 0;
+  if (IsInternalRequest(InternalRequest::kBatch, request)) {
+    PrefetchBatch(request, store);
+    return 0;
+  }
+  return PrefetchString(request.slot, request.db, request.args[1], store);
+}
+
+void Executor::PrefetchBatch(const replication::Request& request, const storage::RowStore& store) const {
+  // The coordinator keeps only one hint per request, so we prefetch the previous batch's rows ourselves.
+  for (const uint64_t hint : row_hints_) store.PrefetchRow(hint);
+  row_hints_.clear();
+  Decoder in(request.args[1]);
+  in.GetU8();
+  if (in.GetCount() > 0) return;  // WATCH has just read the keys
+  static thread_local DecodedStatement statement;
+  for (uint64_t left = std::min(in.GetCount(), kPrefetchedStatementsMax); left > 0 && in.ok(); --left) {
+    DecodeStatement(&in, &statement);
+    const size_t key = statement.program.sha.empty() ? 1 : kFirstScriptKey;
+    if (key < statement.args.size())
+      row_hints_.push_back(PrefetchString(request.slot, statement.db, statement.args[key], store));
+  }
+}
+
+}  // namespace orrery::commands
