@@ -67,7 +67,8 @@ TEST(DispatcherTest, OutcomesBecomeErrors) {
   cluster.Fail(SlotOf("k"), Response{Outcome::kClusterDown, ""});
   EXPECT_TRUE(cluster.Run({"get", "k"}).starts_with("-CLUSTERDOWN"));
   cluster.Fail(SlotOf("k"), Response{Outcome::kUnknown, ""});
-  EXPECT_TRUE(cluster.Run({"incr", "k"}).starts_with("-UNKNOWN"));
+  EXPECT_EQ(cluster.Run({"incr", "k"}),
+            "-UNKNOWN The write may or may not have been applied: its outcome is unknown\r\n");
 }
 
 TEST(DispatcherTest, NewOptionsWaitUntilAllMembersKnowThem) {

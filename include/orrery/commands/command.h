@@ -24,7 +24,8 @@ using storage::KeyEventClass;
 using Args = std::span<const std::string_view>;
 
 using ArgViews = absl::InlinedVector<std::string_view, 8>;
-inline ArgViews ViewsOf(const replication::Arguments& args) {
+template <typename Words>
+ArgViews ViewsOf(const Words& args) {
   ArgViews views(args.size());
   for (size_t i = 0; i < views.size(); ++i) views[i] = args[i];
   return views;
@@ -71,6 +72,9 @@ using TraitsOfCall = replication::Traits (*)(const replication::Traits& traits,
                                              const replication::Arguments& args);
 /// Returns the feature level that one call needs. REQUIRES: the number of arguments fits the arity.
 using LevelOfCall = uint32_t (*)(Args args);
+/// Returns whether one call replies +OK whatever its key holds. REQUIRES: the arguments fit the arity, and
+/// are small.
+using RepliesOkOfCall = bool (*)(Args args);
 /// Returns the key flags for one call, as a static string.
 using KeyFlagsOfCall = std::string_view (*)(Args args);
 
@@ -97,6 +101,14 @@ enum class MoveKind : uint8_t {
   kSetMember,  ///< the member in argument 3 (SMOVE)
   kListEnd,    ///< the first or last element, as argument 3 says: LEFT or RIGHT (LMOVE)
   kListTail,   ///< the last element (RPOPLPUSH)
+};
+
+/// What happens if a script calls the command.
+enum class InScript : uint8_t {
+  kAsFlagsSay,   ///< it runs as for a client, unless it has kNoscript
+  kNodeDecides,  ///< the node may allow it in spite of kNoscript (DEBUG)
+  kSelects,      ///< it changes the database of the script alone
+  kTellsTime,    ///< it gives the time of the script's batch
 };
 
 /// Redis's flags, as COMMAND INFO prints them (https://redis.io/commands/command/).
@@ -160,10 +172,13 @@ struct CommandSpec {
   uint8_t quorum_options_arg = 0;      ///< where the R, W and TIMEOUT options start, or 0
   bool takes_encoding_limits = false;  ///< the entry node appends its EncodingLimits to the arguments
   bool names_database = false;         ///< an argument may be the number of a database
+  bool is_help = false;                ///< a subcommand that lists the others
+  InScript in_script = InScript::kAsFlagsSay;
   /// Whether lookups count as keyspace hits and misses. As in Redis, some writes count too (GETDEL).
   bool counts_lookups = false;
   TraitsOfCall traits_of_call = nullptr;     ///< set if the traits depend on the arguments
   LevelOfCall level_of_call = nullptr;       ///< set if earlier releases do not know all options
+  RepliesOkOfCall replies_ok = nullptr;      ///< set if a script need not wait for some calls
   Handler handler = nullptr;                 ///< nullptr for kServer and kCluster
   ClusterHandler cluster_handler = nullptr;  ///< set for kCluster
 
@@ -189,6 +204,13 @@ struct CommandSpec {
 /// both check, because the other one may be that member.
 inline constexpr std::string_view kTooNewError =
     "ERR This command or option is not available until all nodes are upgraded";
+
+/// Whether the call needs more than this feature level. args: Args or replication::Arguments.
+template <typename Words>
+bool NeedsHigherLevel(const CommandSpec& spec, const Words& args, uint32_t level) {
+  if (level >= kCurrentFeatureLevel || spec.level_of_call == nullptr) return false;
+  return spec.level_of_call(ViewsOf(args)) > level;
+}
 
 /// The command's traits for a call with these arguments.
 inline replication::Traits TraitsOf(const CommandSpec& spec, const replication::Arguments& args) {

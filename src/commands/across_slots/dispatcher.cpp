@@ -96,11 +96,8 @@ void Dispatcher::Dispatch(const SessionOptions& session, Args args, Done done) {
 }
 
 void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session, Args args, Done done) {
-  if (spec.level_of_call != nullptr) {
-    const uint32_t level = environment_.cluster.FeatureLevel();
-    if (level < kCurrentFeatureLevel && spec.level_of_call(args) > level)
-      return AnswerError(kTooNewError, std::move(done));
-  }
+  if (spec.level_of_call != nullptr && NeedsHigherLevel(spec, args, environment_.cluster.FeatureLevel()))
+    return AnswerError(kTooNewError, std::move(done));
   if (spec.names_database && session.databases == 0) {
     SessionOptions with_databases = session;
     with_databases.databases = environment_.databases;
@@ -202,7 +199,7 @@ void Dispatcher::AnswerHelp(const SessionOptions& session, Args args, Done done)
   const CommandSpec* spec = CommandTable::Get().Lookup(args, &container);
   std::string reply;
   resp::ReplyWriter writer(&reply, static_cast<resp::Protocol>(session.resp));
-  if (spec != nullptr && container != nullptr && spec->name == "help") {
+  if (spec != nullptr && spec->is_help) {
     WriteHelp(*container, &writer);
   } else {
     writer.Error("ERR this node cannot run the command");

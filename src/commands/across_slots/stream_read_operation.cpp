@@ -14,14 +14,14 @@ namespace orrery::commands {
 using replication::Request;
 
 bool StreamReadOperation::IsNeeded(const CommandSpec& spec, Args args) {
-  return ParseStreamRead(args).block_ms || !CommonSlot(spec, args);
+  return ParseStreamRead(spec, args).block_ms || !CommonSlot(spec, args);
 }
 
 void StreamReadOperation::Start(const CommandSpec& spec, Args args, bool may_wait,
                                 std::shared_ptr<BlockedCall> blocked) {
   spec_ = &spec;
   args_.Assign(args);
-  read_ = ParseStreamRead(ViewsOf(args_));
+  read_ = ParseStreamRead(spec, ViewsOf(args_));
   if (!read_.error.empty())
     return environment().cluster.Post([this, alive = shared_from_this()] { FinishWithError(read_.error); });
   if (!may_wait) read_.block_ms.reset();

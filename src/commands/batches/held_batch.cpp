@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "commands/batches/batch_requests.h"
-#include "commands/batches/certain_replies.h"
 #include "orrery/base/marks.h"
 
 namespace orrery::commands {
@@ -15,6 +14,11 @@ constexpr size_t kStatementsPerRound = 1024;
 constexpr uint64_t kDeferringMsMax = 1;
 constexpr size_t kMessageBytesMax = size_t{1} << 30;
 constexpr size_t kBytesPerMessage = 128;  // besides its text
+
+bool CertainlyRepliesOk(const CommandSpec& spec, Args args) {
+  const auto is_small = [](std::string_view arg) { return arg.size() <= 4096; };
+  return spec.replies_ok != nullptr && std::ranges::all_of(args, is_small) && spec.replies_ok(args);
+}
 
 }  // namespace
 

@@ -89,8 +89,7 @@ bool IsTooNew(const CommandSpec& spec, const replication::Request& request, uint
   const auto count = static_cast<int>(request.args.size());
   // An entry node of a later release may pass on more arguments than our handler reads.
   if (spec.arity > 0 && count > spec.arity && !spec.takes_encoding_limits) return true;
-  return feature_level < kCurrentFeatureLevel && spec.level_of_call != nullptr &&
-         spec.level_of_call(ViewsOf(request.args)) > feature_level;
+  return NeedsHigherLevel(spec, request.args, feature_level);
 }
 
 uint64_t PrefetchString(SlotId slot, uint8_t db, std::string_view key, const storage::RowStore& store) {

@@ -16,7 +16,7 @@ constexpr CommandSpec kClusterSubcommands[] = {
         .Syntax("slot:i count:i")
         .Tips(kNondeterministic)
         .Docs("cluster", "3.0.0", "O(N) with N keys asked for", "Keys of a slot"),
-    Command("help", 2, kAnytime).Docs("cluster", "5.0.0", "O(1)", "Lists the subcommands of CLUSTER"),
+    Command::Help().Docs("cluster", "5.0.0", "O(1)", "Lists the subcommands of CLUSTER"),
     Command("info", 2, kStale)
         .Tips(kNondeterministic)
         .Docs("cluster", "3.0.0", "O(1)", "The state of the cluster as this node sees it"),
@@ -57,7 +57,7 @@ constexpr CommandSpec kClusterSubcommands[] = {
 constexpr CommandSpec kRingSubcommands[] = {
     Command("digest", -2, kAnytime)
         .Docs("dynamo", "7.0.0", "O(N) with N slots", "One digest over all rows of this node's slots"),
-    Command("help", 2, kAnytime).Docs("dynamo", "7.0.0", "O(1)", "Lists the subcommands of RING"),
+    Command::Help().Docs("dynamo", "7.0.0", "O(1)", "Lists the subcommands of RING"),
     Command("hints", -2, kAnytime)
         .Docs("dynamo", "7.0.0", "O(N) with N nodes", "The events kept here for homes that are away"),
     Command("leave", 2, kAdmin | kStale)

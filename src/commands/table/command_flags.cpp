@@ -71,7 +71,7 @@ std::vector<std::string_view> CategoriesOf(const CommandSpec& spec) {
   std::string_view own = spec.categories;
   if (own.empty() && !container) own = CategoryOfGroup(spec.group);
   // EVAL_RO is not in @read: the commands that the script calls decide what it may read.
-  const uint32_t flags = spec.group == "scripting" ? spec.flags & ~uint32_t{kReadonly} : spec.flags;
+  const uint32_t flags = HasWord(own, "scripting") ? spec.flags & ~uint32_t{kReadonly} : spec.flags;
   std::vector<std::string_view> found;
   for (std::string_view category : kCategories) {
     const std::string_view name = category.substr(1);

@@ -26,8 +26,8 @@ KeyRange StoreKeyOf(const CommandSpec& spec, Args args) {
   return {};
 }
 
-KeyRange StreamKeysOf(Args args) {
-  const StreamReadArguments read = ParseStreamRead(args);
+KeyRange StreamKeysOf(const CommandSpec& spec, Args args) {
+  const StreamReadArguments read = ParseStreamRead(spec, args);
   return {static_cast<int>(read.first_key), static_cast<int>(read.first_key + read.key_count) - 1, 1};
 }
 
@@ -56,7 +56,7 @@ KeyWalk::KeyWalk(const KeyRange& range, size_t argc) {
 CallKeyWalk::CallKeyWalk(const CommandSpec& spec, Args args)
     : argc_(args.size()), walk_(spec.keys, args.size()) {
   if (spec.key_count_arg != 0) extra_ranges_[0] = RangeOfCall(spec, args);
-  if (spec.routing == RoutingPolicy::kStreams) extra_ranges_[0] = StreamKeysOf(args);
+  if (spec.routing == RoutingPolicy::kStreams) extra_ranges_[0] = StreamKeysOf(spec, args);
   if (spec.store_option_arg != 0) extra_ranges_[1] = StoreKeyOf(spec, args);
   if (!walk_.valid()) Next();
 }

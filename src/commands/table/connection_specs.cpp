@@ -17,7 +17,7 @@ constexpr CommandSpec kClientSubcommands[] = {
     Command("getname", 2, kPlain).Docs("connection", "2.6.9", "O(1)", "The name of this connection"),
     Command("getredir", 2, kPlain)
         .Docs("connection", "6.0.0", "O(1)", "The client that gets this one's invalidations"),
-    Command("help", 2, kAnytime).Docs("connection", "5.0.0", "O(1)", "Lists the subcommands of CLIENT"),
+    Command::Help().Docs("connection", "5.0.0", "O(1)", "Lists the subcommands of CLIENT"),
     Command("id", 2, kPlain).Docs("connection", "5.0.0", "O(1)", "This connection's id"),
     Command("info", 2, kPlain)
         .Tips(kNondeterministic)
@@ -89,6 +89,7 @@ std::span<const CommandSpec> ConnectionCommands() {
       Command("reset", 1, kBeforeAuth)
           .Docs("connection", "6.2.0", "O(1)", "Restores this connection's initial state"),
       Command("select", 2, kAnytime | kFast)
+          .InScripts(InScript::kSelects)
           .Syntax("index:i")
           .Docs("connection", "1.0.0", "O(1)", "Chooses the database of this connection"),
   };

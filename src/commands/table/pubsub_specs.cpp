@@ -12,9 +12,7 @@ constexpr CommandSpec kPubsubSubcommands[] = {
     Command("channels", -2, kInspects)
         .Syntax("[pattern:p]")
         .Docs("pubsub", "2.8.0", "O(N) with N active channels", "Lists the channels that have subscribers"),
-    Command("help", 2, kAnytime)
-        .Categories("-")
-        .Docs("pubsub", "6.2.0", "O(1)", "Lists the subcommands of PUBSUB"),
+    Command::Help().Categories("-").Docs("pubsub", "6.2.0", "O(1)", "Lists the subcommands of PUBSUB"),
     Command("numpat", 2, kInspects)
         .Docs("pubsub", "2.8.0", "O(1)", "Counts the patterns that have subscribers"),
     Command("numsub", -2, kInspects)

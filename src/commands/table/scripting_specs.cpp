@@ -18,7 +18,7 @@ constexpr CommandSpec kScriptSubcommands[] = {
         .Syntax("[async=ASYNC|SYNC]")
         .Tips(kToAllNodes)
         .Docs("scripting", "2.6.0", "O(N) with N scripts", "Removes all scripts from all nodes"),
-    Command("help", 2, kAnytime).Docs("scripting", "5.0.0", "O(1)", "Lists the subcommands of SCRIPT"),
+    Command::Help().Docs("scripting", "5.0.0", "O(1)", "Lists the subcommands of SCRIPT"),
     Command("kill", 2, kNoscript | kAllowBusy)
         .Tips(kToAnyShard)
         .Docs("scripting", "2.6.0", "O(1)", "Ends this node's busy scripts and drops their changes"),
@@ -40,7 +40,7 @@ constexpr CommandSpec kFunctionSubcommands[] = {
         .Syntax("[async=ASYNC|SYNC]")
         .Tips(kToAllShards)
         .Docs("scripting", "7.0.0", "O(N) with N functions", "Removes all libraries from all nodes"),
-    Command("help", 2, kAnytime).Docs("scripting", "7.0.0", "O(1)", "Lists the subcommands of FUNCTION"),
+    Command::Help().Docs("scripting", "7.0.0", "O(1)", "Lists the subcommands of FUNCTION"),
     Command("kill", 2, kNoscript | kAllowBusy)
         .Tips(kToAnyShard)
         .Docs("scripting", "7.0.0", "O(1)", "Ends this node's busy functions and drops their changes"),

@@ -20,7 +20,7 @@ constexpr CommandSpec kCommandSubcommands[] = {
         .Categories("connection")
         .Docs("server", "7.0.0", "O(N) with N arguments",
               "The keys among a command's arguments, and how it accesses them"),
-    Command("help", 2, kAnytime)
+    Command::Help()
         .Categories("connection")
         .Docs("server", "5.0.0", "O(1)", "Lists the subcommands of COMMAND"),
     Command("info", -2, kAnytime)
@@ -40,7 +40,7 @@ constexpr CommandSpec kConfigSubcommands[] = {
     Command("get", -3, kOperator)
         .Syntax("(parameter=parameter)...")
         .Docs("server", "2.0.0", "O(N) with N settings asked for", "Shows settings"),
-    Command("help", 2, kAnytime).Docs("server", "5.0.0", "O(1)", "Lists the subcommands of CONFIG"),
+    Command::Help().Docs("server", "5.0.0", "O(1)", "Lists the subcommands of CONFIG"),
     Command("resetstat", 2, kOperator).Docs("server", "2.0.0", "O(1)", "Sets the counters of INFO to zero"),
     Command("rewrite", 2, kOperator).Docs("server", "2.8.0", "O(1)", "Writes the settings into their file"),
     Command("set", -4, kOperator)
@@ -57,7 +57,7 @@ constexpr CommandSpec kLatencySubcommands[] = {
         .Syntax("event")
         .Tips(kReportPerNode)
         .Docs("server", "2.8.13", "O(1)", "Draws the latest latency spikes of an event"),
-    Command("help", 2, kAnytime).Docs("server", "2.8.13", "O(1)", "Lists the subcommands of LATENCY"),
+    Command::Help().Docs("server", "2.8.13", "O(1)", "Lists the subcommands of LATENCY"),
     Command("histogram", -2, kOperator)
         .Syntax("[command]...")
         .Tips(kReportPerNode)
@@ -79,7 +79,7 @@ constexpr CommandSpec kMemorySubcommands[] = {
     Command("doctor", 2, 0)
         .Tips(kReportPerShard)
         .Docs("server", "4.0.0", "O(1)", "Explains the use of memory, in words"),
-    Command("help", 2, kAnytime).Docs("server", "4.0.0", "O(1)", "Lists the subcommands of MEMORY"),
+    Command::Help().Docs("server", "4.0.0", "O(1)", "Lists the subcommands of MEMORY"),
     Command("malloc-stats", 2, 0)
         .Tips(kReportPerShard)
         .Docs("server", "4.0.0", "Depends on the allocator", "The allocator's own report"),
@@ -99,7 +99,7 @@ constexpr CommandSpec kSlowlogSubcommands[] = {
         .Syntax("[count:i]")
         .Tips("request_policy:all_nodes nondeterministic_output")
         .Docs("server", "2.2.12", "O(N) with N entries", "The latest slow commands"),
-    Command("help", 2, kAnytime).Docs("server", "6.2.0", "O(1)", "Lists the subcommands of SLOWLOG"),
+    Command::Help().Docs("server", "6.2.0", "O(1)", "Lists the subcommands of SLOWLOG"),
     Command("len", 2, kAdmin | kAnytime)
         .Tips("request_policy:all_nodes response_policy:agg_sum nondeterministic_output")
         .Docs("server", "2.2.12", "O(1)", "How many slow commands are kept"),
@@ -109,7 +109,7 @@ constexpr CommandSpec kSlowlogSubcommands[] = {
 };
 
 constexpr CommandSpec kModuleSubcommands[] = {
-    Command("help", 2, kAnytime).Docs("server", "5.0.0", "O(1)", "Lists the subcommands of MODULE"),
+    Command::Help().Docs("server", "5.0.0", "O(1)", "Lists the subcommands of MODULE"),
     Command("list", 2, kAdmin | kNoscript)
         .Tips(kUnordered)
         .Docs("server", "4.0.0", "O(1)", "An empty list, because Orrery has no modules"),
@@ -130,6 +130,7 @@ std::span<const CommandSpec> ServerCommands() {
           .Docs("server", "2.8.13", "O(N) with N commands", "Everything about every command"),
       Container("config", "server", "2.0.0", "Commands about settings", kConfigSubcommands),
       Command("debug", -2, kOperator)
+          .InScripts(InScript::kNodeDecides)
           .SystemCommand()
           .Docs("server", "1.0.0", "Depends on the subcommand.", "Injects failures, for tests"),
       Command("info", -1, kAnytime)
@@ -175,6 +176,7 @@ std::span<const CommandSpec> ServerCommands() {
           .Docs("server", "1.0.0", "O(1)", "The old name of REPLICAOF"),
       Container("slowlog", "server", "2.2.12", "Commands about the slow log", kSlowlogSubcommands),
       Command("time", 1, kAnytime | kFast)
+          .InScripts(InScript::kTellsTime)
           .Tips(kNondeterministic)
           .Docs("server", "2.6.0", "O(1)", "The node's wall clock"),
       Command("wait", 3, kNoscript)

@@ -59,6 +59,13 @@ class Command {
     spec_.cluster_handler = handler;
   }
 
+  /// The subcommand HELP.
+  static constexpr Command Help() {
+    Command help("help", 2, kAnytime);
+    help.spec_.is_help = true;
+    return help;
+  }
+
   constexpr operator CommandSpec() const { return spec_; }  // NOLINT(google-explicit-constructor)
 
   constexpr Command& Subcommands(std::span<const CommandSpec> subcommands) {
@@ -138,6 +145,14 @@ class Command {
   }
   constexpr Command& LevelFrom(LevelOfCall function) {
     spec_.level_of_call = function;
+    return *this;
+  }
+  constexpr Command& RepliesOkIf(RepliesOkOfCall function) {
+    spec_.replies_ok = function;
+    return *this;
+  }
+  constexpr Command& InScripts(InScript what) {
+    spec_.in_script = what;
     return *this;
   }
   constexpr Command& QuorumOptionsFrom(uint8_t arg) {

@@ -19,8 +19,7 @@ std::string_view ParseBlockOption(std::string_view text, StreamReadArguments* re
   return {};
 }
 
-std::string_view ParseReadOptions(Args args, StreamReadArguments* read) {
-  const bool takes_group = EqualsIgnoringCase(args[0], "xreadgroup");
+std::string_view ParseReadOptions(Args args, bool takes_group, StreamReadArguments* read) {
   for (size_t i = 1; i < args.size(); ++i) {
     const size_t more = args.size() - i - 1;
     const auto is = [&](std::string_view option, size_t values) {
@@ -59,9 +58,9 @@ std::string_view ParseReadOptions(Args args, StreamReadArguments* read) {
 
 }  // namespace
 
-StreamReadArguments ParseStreamRead(Args args) {
+StreamReadArguments ParseStreamRead(Args args, bool takes_group) {
   StreamReadArguments read;
-  read.error = ParseReadOptions(args, &read);
+  read.error = ParseReadOptions(args, takes_group, &read);
   return read;
 }
 

@@ -22,6 +22,10 @@ struct StreamReadArguments {
 };
 
 /// Does not check the IDs. Pure.
-StreamReadArguments ParseStreamRead(Args args);
+StreamReadArguments ParseStreamRead(Args args, bool takes_group);
+/// The same for a command's row. Only a read for a group writes.
+inline StreamReadArguments ParseStreamRead(const CommandSpec& spec, Args args) {
+  return ParseStreamRead(args, (spec.flags & kWrite) != 0);
+}
 
 }  // namespace orrery::commands

@@ -256,7 +256,7 @@ constexpr CommandSpec kObjectSubcommands[] = {
         .Categories("keyspace")
         .Tips(kNondeterministic)
         .Docs("generic", "4.0.0", "O(1)", "How often a key is used"),
-    Command("help", 2, kAnytime)
+    Command::Help()
         .Categories("keyspace")
         .Docs("generic", "6.2.0", "O(1)", "Lists the subcommands of OBJECT"),
     Command("idletime", 3, kReadonly, ObjectIdleTime)

@@ -124,7 +124,7 @@ constexpr CommandSpec kXGroupSubcommands[] = {
         .Keys({2, 2, 1}, "RW delete")
         .Syntax("key groupname")
         .Docs("stream", "5.0.0", "O(N) with N pending entries in the group", "Removes a consumer group"),
-    Command("help", 2, kAnytime).Docs("stream", "5.0.0", "O(1)", "Lists the subcommands of XGROUP"),
+    Command::Help().Docs("stream", "5.0.0", "O(1)", "Lists the subcommands of XGROUP"),
     Command("setid", -5, kWrite, XGroupSetId)
         .Keys({2, 2, 1}, "RW update")
         .Syntax("key groupname (id=id|$) [ENTRIESREAD entries_read:i]")

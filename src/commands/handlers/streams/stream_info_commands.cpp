@@ -168,7 +168,7 @@ constexpr CommandSpec kXInfoSubcommands[] = {
         .Keys({2, 2, 1}, "RO access")
         .Syntax("key")
         .Docs("stream", "5.0.0", "O(N) with N groups and consumers", "The consumer groups of a stream"),
-    Command("help", 2, kAnytime).Docs("stream", "5.0.0", "O(1)", "Lists the subcommands of XINFO"),
+    Command::Help().Docs("stream", "5.0.0", "O(1)", "Lists the subcommands of XINFO"),
     Command("stream", -3, kReadonly, XInfoStream)
         .Keys({2, 2, 1}, "RO access")
         .Syntax("key [FULL (full=[COUNT count:i])]")

@@ -99,8 +99,9 @@ struct OneStreamRead {
 
 // XREAD [COUNT count] [BLOCK ms] STREAMS key [key...] id [id...]
 // XREADGROUP GROUP group consumer [COUNT count] [BLOCK ms] [NOACK] STREAMS key [key...] id [id...]
+template <bool kTakesGroup>
 void XRead(CommandContext& context) {
-  const StreamReadArguments read = ParseStreamRead(ViewsOf(context.request.args));
+  const StreamReadArguments read = ParseStreamRead(ViewsOf(context.request.args), kTakesGroup);
   resp::ReplyWriter& reply = context.reply;
   if (!read.error.empty()) return reply.Error(read.error);
   const auto name_of = [&](size_t i) { return context.arg(read.first_key + i); };
@@ -195,13 +196,13 @@ void StreamReady(CommandContext& context) {
 std::span<const CommandSpec> StreamReadCommands() {
   static constexpr std::string_view kStreamReadCost = "O(K+N) with K keys and N entries returned";
   static constexpr CommandSpec kSpecs[] = {
-      Command("xread", -4, kReadonly | kBlocking | kMovableKeys, XRead)
+      Command("xread", -4, kReadonly | kBlocking | kMovableKeys, XRead<false>)
           .Keys({}, "RO access")
           .Routing(RoutingPolicy::kStreams)
           .Syntax("[COUNT count:i] [BLOCK milliseconds:i] STREAMS (streams=key... id...)")
           .Docs("stream", "5.0.0", kStreamReadCost,
                 "The entries after given IDs in one or more streams; can wait for them"),
-      Command("xreadgroup", -7, kWrite | kBlocking | kMovableKeys, XRead)
+      Command("xreadgroup", -7, kWrite | kBlocking | kMovableKeys, XRead<true>)
           .Keys({}, "RO access")
           .Routing(RoutingPolicy::kStreams)
           .CountsLookups()

@@ -6,6 +6,7 @@
 #include "commands/handlers/strings/string_support.h"
 #include "commands/table/command_families.h"
 #include "commands/table/later_options.h"
+#include "orrery/resp/numbers.h"
 
 namespace orrery::commands {
 namespace {
@@ -188,6 +189,21 @@ std::string_view KeyFlagsOfSet(Args args) {
   return "OW update";
 }
 
+// Positive, and far from overflowing a deadline.
+bool IsUsualTtl(std::string_view text) {
+  const int64_t ttl = resp::ParseInteger(text).value_or(0);
+  return ttl > 0 && ttl <= UINT32_MAX;
+}
+
+bool IsPlainSet(Args args) {
+  if (args.size() != 5) return args.size() == 3;
+  return (Is(args[3], "ex") || Is(args[3], "px")) && IsUsualTtl(args[4]);
+}
+
+bool IsPlainSetEx(Args args) {
+  return IsUsualTtl(args[2]);
+}
+
 }  // namespace
 
 void MaySetAll(CommandContext& context) {
@@ -227,6 +243,7 @@ std::span<const CommandSpec> StringSetCommands() {
       Command("psetex", 4, kWrite | kDenyOom, PSetEx)
           .Keys(kFirstKey, "OW update")
           .Blind()
+          .RepliesOkIf(IsPlainSetEx)
           .Syntax("key milliseconds:i value")
           .Docs("string", "2.6.0", "O(1)", "Sets a value and its time to live in milliseconds"),
       Command("set", -3, kWrite | kDenyOom, Set)
@@ -236,6 +253,7 @@ std::span<const CommandSpec> StringSetCommands() {
           .TraitsFrom(TraitsOfSet)
           .KeyFlagsFrom(KeyFlagsOfSet)
           .LevelFrom(LevelOfSetCall)
+          .RepliesOkIf(IsPlainSet)
           .Syntax("key value [condition=NX|XX|IFEQ ifeq-value|IFNE ifne-value|IFDEQ ifdeq-digest|IFDNE "
                   "ifdne-digest] [GET] [expiration=EX seconds:i|PX milliseconds:i|EXAT "
                   "unix-time-seconds:u|PXAT unix-time-milliseconds:u|KEEPTTL]")
@@ -243,6 +261,7 @@ std::span<const CommandSpec> StringSetCommands() {
       Command("setex", 4, kWrite | kDenyOom, SetEx)
           .Keys(kFirstKey, "OW update")
           .Blind()
+          .RepliesOkIf(IsPlainSetEx)
           .Syntax("key seconds:i value")
           .Docs("string", "2.0.0", "O(1)", "Sets a value and its time to live in seconds"),
       Command("setnx", 3, kWrite | kDenyOom | kFast, SetNx)
