@@ -107,6 +107,14 @@ TEST_F(TimeTest, TimeStandsStillButAScriptThatWaitsForItEnds) {
   EXPECT_EQ(twice, first + "||" + first);
 }
 
+TEST_F(TimeTest, EntryNodeWithAWrongClockExpiresOnlyItsOwnKeys) {
+  ASSERT_EQ(ValuesOf("return call('SET', key, 1, 'PX', 100000).ok"), "OK");
+  nodes_.SetClockOffset(0, 200'000);
+  int alive = 0;
+  for (const std::string& key : WithKeys({})) alive += std::stoi(client_.Run({"EXISTS", key}));
+  EXPECT_EQ(client_.Run(WithKeys({"EXISTS"})), std::to_string(alive));
+}
+
 TEST_F(TimeTest, PipelinedReadDoesNotSeeALaterWrite) {
   ASSERT_EQ(ValuesOf("return call('SET', key, 'old', 'PX', 250).ok"), "OK");
   // Each round follows reads that have found keys expired on the node whose clock is ahead.

@@ -47,7 +47,7 @@ Request SampleRequest() {
   request.write_quorum = 3;
   request.timeout_ms = 700;
   request.databases = 1025;
-  request.instant = {1'700'000'000'000, true};
+  request.instant = {1'700'000'000'000, true, 1'700'000'000'020};
   request.args = Arguments({"SET", "", "value"});
   request.attachments.emplace_back("other row", "its bytes");
   request.place = "first of all";

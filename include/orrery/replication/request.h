@@ -53,6 +53,8 @@ struct Instant {
   /// What happens if a later command has already found one of the request's keys expired. True: the request
   /// does not run, and gets a LateReply. False: it runs at the time at which that key expired.
   bool is_strict = false;
+  /// The entry node's clock when it forwarded the request. It tells a wrong clock from an old instant.
+  uint64_t entry_clock_ms = 0;
 };
 
 /// The connection settings that travel with each command, from the client's session to the coordinator.

@@ -16,6 +16,8 @@ constexpr uint8_t kHopsMax = 2;
 constexpr uint64_t kGraceUs = 500'000;
 // A receiver may underestimate a request's age by this much, because it does not know the link's latency.
 constexpr uint64_t kAgeErrorMs = 250;
+// An entry node whose clock is further from ours must not decide when our keys expire.
+constexpr uint64_t kInstantSkewMsMax = 5000;
 // A large reply may overrun its deadline by kReplyUsMax, as long as its parts arrive at most kPartsApartUs
 // apart. The sender may be busy with a large value between two parts.
 constexpr uint64_t kReplyUsMax = 60'000'000;
@@ -27,6 +29,13 @@ Callback MaybeApplied(Callback done) {
     if (response.outcome != Outcome::kReply) response = {Outcome::kUnknown, ""};
     done(std::move(response));
   };
+}
+
+bool HasSkewedInstant(const ShardContext& context, const Request& request) {
+  if (request.instant.ms == 0 || ORRERY_MUTATION("skewed-instants-trusted")) return false;
+  const uint64_t theirs_ms = request.instant.entry_clock_ms + context.AgeMs(request);
+  const uint64_t ours_ms = context.clock->WallMs();
+  return std::max(theirs_ms, ours_ms) - std::min(theirs_ms, ours_ms) > kInstantSkewMsMax;
 }
 
 }  // namespace
@@ -185,6 +194,8 @@ void Router::Forward(NodeId peer, Sent&& sent) {
     ORRERY_MARK("request too large to be forwarded");
     return End(std::move(sent), TooLarge("what the command needs", context_.options.request_bytes_max));
   }
+  if (sent.request.instant.ms != 0 && sent.request.sent_ms == 0)
+    sent.request.instant.entry_clock_ms = context_.clock->WallMs();
   if (!context_.view->Supports(kRequestContextLevel)) {
     sent.request.instant = {};
     sent.request.databases = 0;
@@ -235,6 +246,7 @@ void Router::OnForward(NodeId from, ForwardMessage&& message) {
   const SlotId slot = message.request.slot;
   message.request.entry = from;
   message.request.entry_count = message.count;
+  if (HasSkewedInstant(context_, message.request)) message.request.instant = {};
   Route(std::move(message.request), message.hops, [this, from, id, slot](Response response) {
     // The sender mistook us for the coordinator. Update its placements before it retries.
     if (response.outcome == Outcome::kNotHere) context_.TellPlacements(from, slot);

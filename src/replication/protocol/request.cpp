@@ -86,7 +86,10 @@ void EncodeRequest(const Request& request, Encoder* out) {
   if (request.step) EncodeStep(*request.step, out);
   if (request.tracker.client != 0) EncodeTracker(request.tracker, out);
   if (request.databases != 0) out->PutVarint(request.databases);
-  if (request.instant.ms != 0) out->PutVarint(request.instant.ms);
+  if (request.instant.ms != 0) {
+    out->PutVarint(request.instant.ms);
+    out->PutVarint(request.instant.entry_clock_ms);
+  }
   out->PutVarint(request.attachments.size());
   for (const auto& [row_key, row] : request.attachments) {
     out->PutBytes(row_key);
@@ -110,7 +113,8 @@ Request DecodeRequest(Decoder* in) {
   if ((bits & kHasStep) != 0) request.step = std::make_shared<const Step>(DecodeStep(in));
   if ((bits & kHasTracker) != 0) request.tracker = DecodeTracker(in);
   if ((protocol & kHasDatabases) != 0) request.databases = static_cast<uint32_t>(in->GetVarint());
-  if ((protocol & kHasInstant) != 0) request.instant = {in->GetVarint(), (protocol & kInstantIsStrict) != 0};
+  if ((protocol & kHasInstant) != 0)
+    request.instant = {in->GetVarint(), (protocol & kInstantIsStrict) != 0, in->GetVarint()};
   const uint64_t attachments = in->GetCount(2);
   for (uint64_t i = 0; i < attachments && in->ok(); ++i) {
     std::string row_key(in->GetBytes());

@@ -108,6 +108,16 @@ TEST_F(TimeScenario, TransactionDoesNotReviveAKeyThatAClientHasSeenExpired) {
   Settle();
 }
 
+TEST_F(TimeScenario, EntryNodeWithAWrongClockShiftsNoExpiry) {
+  ExpireIn(15'000, {a_, b_});
+  Skew(entry_, 20'000);
+  EXPECT_EQ(Ask({"EXISTS", a_, b_}), ":2\r\n");
+  EXPECT_EQ(Ask(Multi({{"EXISTS", a_}, {"EXISTS", b_}})), "*2\r\n:1\r\n:1\r\n");
+  Skew(entry_, -20'000);
+  EXPECT_EQ(Ask(Multi({{"PEXPIRE", a_, "9000"}, {"PEXPIRE", b_, "9000"}})), "*2\r\n:1\r\n:1\r\n");
+  EXPECT_EQ(Ask({"GET", b_}), "$1\r\n1\r\n");
+}
+
 TEST_F(TimeScenario, EntryNodeWithAFarOffClockExpiresNothing) {
   ExpireIn(60'000, {a_, b_});
   Skew(entry_, 3'600'000);
