@@ -74,6 +74,22 @@ TEST_F(TimeTest, KeysWithOneDeadlineVanishTogether) {
   }
 }
 
+TEST_F(TimeTest, StreamsWithOneDeadlineVanishTogetherThoughOthersReadThem) {
+  Words read = WithKeys({"XREAD", "STREAMS"});
+  read.insert(read.end(), WithKeys({}).size(), "0");
+  const std::string none = client_.Run(read);
+  ASSERT_EQ(ValuesOf("return call('XADD', key, '1-1', 'f', 'v')"), "1-1");
+  const std::string all = client_.Run(read);
+  ASSERT_EQ(ValuesOf("return call('PEXPIRE', key, 500)"), "1");
+  std::string seen = all;
+  while (seen == all) {
+    // The node whose clock is ahead finds its keys expired first.
+    for (const std::string& key : WithKeys({})) client_.Run({"XLEN", key});
+    seen = client_.Run(read);
+  }
+  EXPECT_EQ(seen, none);
+}
+
 TEST_F(TimeTest, AllCommandsOfAScriptHaveOneTime) {
   EXPECT_EQ(ValuesOf("call('SET', key, 1, 'PX', 9000) return call('PEXPIRETIME', key) - now()"), "9000");
   EXPECT_EQ(ValuesOf("call('PEXPIRE', key, 70000) call('DBSIZE') return call('PTTL', key)"), "70000");

@@ -32,6 +32,26 @@ class StreamBlocking : public testing::Test {
   FakeCluster cluster_;
 };
 
+TEST_F(StreamBlocking, LateReadStartsAgainAtTheClockOfThatSlot) {
+  Add("a", "1");
+  const uint64_t deadline_ms = cluster_.WallMs() + 10;
+  std::vector<replication::Instant> instants;
+  cluster_.on_run = [&](const replication::Request& request) {
+    if (request.slot != SlotOf("b")) return;
+    instants.push_back(request.instant);
+    const auto late = replication::LateReply(deadline_ms + instants.size());
+    cluster_.Fail(request.slot, request.instant.is_strict ? std::optional(late) : std::nullopt);
+  };
+  EXPECT_TRUE(cluster_.Run({"XREAD", "STREAMS", "a", "b", "0", "0"}).starts_with("*1\r\n"));
+  ASSERT_EQ(instants.size(), 4U);
+  EXPECT_EQ(instants[1].ms, deadline_ms + 1);
+  EXPECT_EQ(instants[3].ms, deadline_ms + 3);
+  // A second run would deliver more entries, and lose those of the first.
+  instants.clear();
+  cluster_.Run({"XREADGROUP", "GROUP", "g", "c", "STREAMS", "a", "b", ">", ">"});
+  EXPECT_TRUE(std::ranges::none_of(instants, &replication::Instant::is_strict));
+}
+
 TEST_F(StreamBlocking, EntryWakesAllReadersAndOneConsumerOfEachGroup) {
   for (const char* key : {"a", "b"}) cluster_.Run({"XGROUP", "CREATE", key, "h", "$"});
   const auto& ahead = Block({"XREAD", "BLOCK", "0", "STREAMS", "b", "1"});

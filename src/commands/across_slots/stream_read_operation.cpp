@@ -38,10 +38,13 @@ void StreamReadOperation::Start(const CommandSpec& spec, Args args, bool may_wai
   needs_check ? Check() : Read();
 }
 
-void StreamReadOperation::SubmitAll(std::vector<Request> requests, void (StreamReadOperation::*then)()) {
+void StreamReadOperation::SubmitAll(std::vector<Request> requests, bool may_repeat,
+                                    void (StreamReadOperation::*then)()) {
   replies_.assign(requests.size(), {});
   unanswered_ = requests.size();
-  const replication::Instant now{has_one_slot_ ? 0 : environment().cluster.WallMs()};
+  replication::Instant now;
+  if (!has_one_slot_) now = instants_.Next(environment().cluster.WallMs());
+  now.is_strict = now.is_strict && may_repeat;
   for (size_t i = 0; i < requests.size(); ++i) {
     requests[i].instant = now;
     Submit(std::move(requests[i]), [this, i, then](replication::Response response) {
@@ -62,7 +65,7 @@ void StreamReadOperation::Check() {
     request.args.Append(stream.id);
     if (read_.group) request.args.Append(*read_.group);
   }
-  SubmitAll(std::move(requests), &StreamReadOperation::OnChecked);
+  SubmitAll(std::move(requests), /*may_repeat=*/false, &StreamReadOperation::OnChecked);
 }
 
 void StreamReadOperation::OnChecked() {
@@ -94,10 +97,14 @@ void StreamReadOperation::Read() {
   const size_t step = has_one_slot_ ? streams_.size() : 1;
   for (size_t i = 0; i < streams_.size(); i += step)
     requests.push_back(ReadRequest(std::span(streams_).subspan(i, step), /*has_waited=*/false));
-  SubmitAll(std::move(requests), &StreamReadOperation::OnRead);
+  SubmitAll(std::move(requests), /*may_repeat=*/!read_.group && !session().is_pipelined,
+            &StreamReadOperation::OnRead);
 }
 
 void StreamReadOperation::OnRead() {
+  for (const std::string& reply : replies_) {
+    if (instants_.TakeIfLate(reply)) return Read();
+  }
   std::erase_if(replies_, IsNothing);
   if (replies_.empty()) return read_.block_ms ? Wait() : Conclude(NullReply());
   // Entries that a group has delivered must reach the consumer, even if another slot has failed.

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "commands/across_slots/read_instants.h"
 #include "commands/across_slots/waiting_operation.h"
 #include "commands/table/stream_read_arguments.h"
 
@@ -12,7 +13,7 @@ namespace orrery::commands {
 /// Runs an XREAD or XREADGROUP that may wait, or whose keys are in several slots. It has up to three steps:
 ///
 /// 1. Check each stream. This resolves "$" once, and finds errors before any slot delivers entries.
-/// 2. Read all streams, and join their replies.
+/// 2. Read all streams, and join their replies. XREAD does that again if a stream has expired meanwhile.
 /// 3. If there was nothing, wait. Then read the stream that has news. For XREAD, the coordinator usually
 ///    does that at once.
 class StreamReadOperation final : public WaitingOperation {
@@ -32,7 +33,8 @@ class StreamReadOperation final : public WaitingOperation {
   };
 
   /// Sends the requests in parallel, and calls `then` once replies_ has all their replies.
-  void SubmitAll(std::vector<replication::Request> requests, void (StreamReadOperation::*then)());
+  void SubmitAll(std::vector<replication::Request> requests, bool may_repeat,
+                 void (StreamReadOperation::*then)());
   replication::Request ReadRequest(std::span<const Stream> streams, bool has_waited) const;
   void Check();
   void OnChecked();
@@ -48,6 +50,7 @@ class StreamReadOperation final : public WaitingOperation {
   StreamReadArguments read_;  ///< points into args_
   std::vector<Stream> streams_;
   bool has_one_slot_ = true;
+  ReadInstants instants_;
   std::vector<std::string> replies_;
   size_t unanswered_ = 0;
 };

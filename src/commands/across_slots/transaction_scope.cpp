@@ -3,12 +3,11 @@
 #include <algorithm>
 
 #include "commands/across_slots/operation.h"
+#include "commands/across_slots/read_instants.h"
 #include "orrery/base/marks.h"
 
 namespace orrery::commands {
 namespace {
-
-constexpr int kLateReadsMax = 3;
 
 struct SavedCommand {
   SessionOptions session;
@@ -71,16 +70,14 @@ void RunAsTransaction(DispatchEnvironment* environment, const std::shared_ptr<co
   environment->transactions->Run(command->session, make_body, std::move(on_response));
 }
 
-// not_before_ms: the clock of the coordinator that has found the last run late.
 void ReadAtOneInstant(DispatchEnvironment* environment, const std::shared_ptr<const SavedCommand>& command,
-                      uint64_t not_before_ms, int late_runs, Dispatcher::Done done) {
+                      ReadInstants instants, Dispatcher::Done done) {
   SessionOptions session = command->session;
-  session.instant = {std::max(environment->cluster.WallMs(), not_before_ms), late_runs < kLateReadsMax};
+  session.instant = instants.Next(environment->cluster.WallMs());
   command->start(environment, session, ViewsOf(command->args),
-                 [environment, command, late_runs, done = std::move(done)](std::string reply) {
-                   const auto clock_ms = replication::ClockOfLateReply(reply);
-                   if (!clock_ms) return done(std::move(reply));
-                   ReadAtOneInstant(environment, command, *clock_ms, late_runs + 1, done);
+                 [environment, command, instants, done = std::move(done)](std::string reply) mutable {
+                   if (!instants.TakeIfLate(reply)) return done(std::move(reply));
+                   ReadAtOneInstant(environment, command, instants, done);
                  });
 }
 
@@ -128,7 +125,7 @@ void RunAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec, c
   const auto command =
       std::make_shared<const SavedCommand>(SavedCommand{session, &spec, replication::Arguments(args), start});
   if (is_atomic) return RunAsTransaction(environment, command, /*is_retry=*/false, std::move(done));
-  ReadAtOneInstant(environment, command, /*not_before_ms=*/0, /*late_runs=*/0, std::move(done));
+  ReadAtOneInstant(environment, command, ReadInstants(), std::move(done));
 }
 
 }  // namespace orrery::commands
