@@ -366,7 +366,7 @@ TEST(DebugTest, HandsKeysOnUnderANameThatClientsCannotUse) {
   TestClient client(server.port());
   EXPECT_EQ(client.Ask("debug digest-value a"), "ERR the fake does not know 'orrery.digest'");
   EXPECT_EQ(client.Ask("debug object a"), "ERR the fake does not know 'orrery.object'");
-  EXPECT_EQ(client.Ask("debug digest"), "ERR the fake does not know 'orrery.digestall'");
+  EXPECT_EQ(client.Ask("debug digest"), "ERR the fake does not know 'digest-database'");
   EXPECT_TRUE(client.Ask("orrery.digest a").starts_with("ERR unknown command"));
 }
 
