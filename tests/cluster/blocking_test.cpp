@@ -73,10 +73,12 @@ TEST_F(BlockingTest, ServesBlockedClientsInOrderWhicheverNodeTheyUse) {
 TEST_F(BlockingTest, APopOfUnknownOutcomeClosesTheConnectionIfConfigured) {
   ASSERT_EQ(nodes_.Run(Other(1), {"CONFIG", "SET", "disconnect-on-unknown", "yes"}), "OK");
   Client told = nodes_.ClientOf(Other(0)), disconnected = nodes_.ClientOf(Other(1));
+  // A loop that has just started holds requests back until it has compared placements with a peer.
+  for (Client* client : {&told, &disconnected}) ASSERT_EQ(client->Run({"EXISTS", "queue"}), "0");
   nodes_.Kill(coordinator_, SIGSTOP);
   for (Client* client : {&told, &disconnected}) ASSERT_TRUE(client->Send({"BRPOP", "queue", "5"}));
-  EXPECT_TRUE(told.Receive().starts_with("-UNKNOWN"));
-  EXPECT_TRUE(disconnected.Receive().starts_with("-CONNECTION"));
+  EXPECT_THAT(told.Receive(), testing::StartsWith("-UNKNOWN"));
+  EXPECT_THAT(disconnected.Receive(), testing::StartsWith("-CONNECTION"));
   nodes_.Crash(coordinator_);
 }
 

@@ -258,6 +258,10 @@ void Processes::AddSeeds(size_t node, std::vector<std::string>* args) {
 
 void Processes::Kill(size_t node, int signal) {
   ::kill(nodes_[node].pid, signal);
+  if (signal != SIGSTOP) return;
+  // One thread takes the signal, and the others go on until it gets a processor.
+  siginfo_t stopped{};
+  ::waitid(P_PID, static_cast<id_t>(nodes_[node].pid), &stopped, WSTOPPED | WEXITED | WNOWAIT);
 }
 
 int Processes::Reap(size_t node) {
@@ -283,8 +287,21 @@ bool Processes::AllServe() {
   const std::set<size_t> nodes = running();
   return std::all_of(nodes.begin(), nodes.end(), [&](size_t node) {
     return FieldOf(Run(node, {"CLUSTER", "INFO"}), "cluster_state") == "ok" &&
-           FieldOf(Run(node, {"INFO", "dynamo"}), "members_alive") == std::to_string(nodes.size());
+           FieldOf(Run(node, {"INFO", "dynamo"}), "members_alive") == std::to_string(nodes.size()) &&
+           HasAllLinks(node);
   });
+}
+
+// A peer counts as alive when the first loop has a link to it. Until another loop has its own link, that loop
+// sends the peer's slots to the next home.
+bool Processes::HasAllLinks(size_t node) {
+  const std::string threads = Run(node, {"CONFIG", "GET", "threads"});
+  const size_t loops = std::strtoul(threads.c_str() + threads.find('|') + 1, nullptr, 10);
+  const std::string links = Run(node, {"CLUSTER", "LINKS"});
+  size_t count = 0;
+  for (size_t at = links.find("direction"); at != std::string::npos; at = links.find("direction", at + 1))
+    ++count;
+  return count >= loops * (running().size() - 1);
 }
 
 bool Processes::AllSettled() {

@@ -77,7 +77,7 @@ class Processes {
   Processes(const Processes&) = delete;
   Processes& operator=(const Processes&) = delete;
 
-  /// Whether all running nodes know each other and serve.
+  /// Whether all running nodes know each other and serve, on all loops.
   bool AllServe();
   bool WaitUntilServing() {
     return Eventually([this] { return AllServe(); });
@@ -104,6 +104,7 @@ class Processes {
   void SetClockOffset(size_t node, int64_t offset_ms);
   /// Keeps data and logs after this object is gone, as if the test had failed.
   void KeepData() { keep_data_ = true; }
+  /// With SIGSTOP, returns when all threads of the process have stopped.
   void Kill(size_t node, int signal);
   /// Waits for the process to exit after a fatal signal. Returns its exit code, or -1 if the signal ended it.
   int Reap(size_t node);
@@ -142,6 +143,7 @@ class Processes {
     std::map<std::string, std::string> environment;
     std::vector<std::string> settings;
   };
+  bool HasAllLinks(size_t node);
   std::string ClockFile(size_t node) const;
   void AddSeeds(size_t node, std::vector<std::string>* args);
 
