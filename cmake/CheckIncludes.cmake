@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.25)
 # cmake -DROOT=... -DMODULE=... -DMAY_USE=a,b -DFOLDERS=x,y -P CheckIncludes.cmake
-# Fails at the first #include that the module table of docs/architecture.md does not allow:
+# Fails at the first #include that the module table of docs/internals/architecture.md does not allow:
 #  * a header of a module that is not in MAY_USE,
 #  * another module's private header: one in src/ instead of include/orrery/,
 #  * inside the module, a header of a folder that comes later in FOLDERS.

@@ -17,7 +17,7 @@ set(ORRERY_TEST_FLAGS $<$<CONFIG:Release>:-O0>)
 set(ORRERY_HOT_TEST_FLAGS $<$<CONFIG:Release>:-O1>)
 
 # A command passes through many small functions in several modules, so a release inlines across them
-# (docs/performance.md). Test builds do not, because each of their programs would take a minute to link.
+# (docs/operate/performance.md). Test builds do not, because each of their programs would take a minute to link.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT ORRERY_TESTS)
   set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
   set(CMAKE_CXX_FLAGS_RELEASE "-O3 -fno-plt --param inline-unit-growth=100")

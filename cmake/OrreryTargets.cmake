@@ -45,7 +45,7 @@ function(orrery_test_code target)
 endfunction()
 
 # orrery_check_includes(MODULE [MAY_USE module ...] [FOLDERS folder ...]): fails the build at the first #include of a file in
-# src/MODULE or include/orrery/MODULE that the module table of docs/architecture.md does not allow (CheckIncludes.cmake).
+# src/MODULE or include/orrery/MODULE that the module table of docs/internals/architecture.md does not allow (CheckIncludes.cmake).
 function(orrery_check_includes module)
   cmake_parse_arguments(ARG "" "" "MAY_USE;FOLDERS" ${ARGN})
   list(JOIN ARG_MAY_USE "," may_use)

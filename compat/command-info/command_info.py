@@ -2,7 +2,7 @@
 """Compares COMMAND INFO and COMMAND DOCS of a node (the first in COMPAT_PORTS) with those of redis-server.
 
 There is one test for each command and subcommand that redis-server has in the groups that Orrery supports. The node
-must have it with the same arity, flags, keys, categories, tips, arguments and deprecation, unless docs/differences.md
+must have it with the same arity, flags, keys, categories, tips, arguments and deprecation, unless docs/use/differences.md
 lists it as missing. Texts, notes, and the `since` and `history` of arguments are not compared.
 """
 import os

@@ -5,7 +5,7 @@ replies and the data.
     compat/differential/run [--commands N] [--transactions N] [--seed S] [--verbose]
 
 The cluster's ports are in COMPAT_PORTS (compat/frame/cluster.py). Each batch of commands goes to a random node. Known
-differences (docs/differences.md) are normalized before the comparison: the order of sets with strings, random
+differences (docs/use/differences.md) are normalized before the comparison: the order of sets with strings, random
 choices, cursors of large collections, and the milliseconds of expiry times. Prints its seed; the same seed gives the same
 commands.
 """
@@ -36,7 +36,7 @@ SET_REPLIES = {"SMEMBERS", "SUNION", "SINTER", "SDIFF", "SRANDMEMBER"}
 INTEGER = re.compile(rb"0|-?[1-9][0-9]{0,17}")
 # Scans return a collection in one page up to these sizes.
 COMPACT_BYTES, COMPACT_ELEMENTS = 64, 128
-# If one of these leaves a value as it was, the servers may disagree on whether WATCH notices it (docs/transactions.md).
+# If one of these leaves a value as it was, the servers may disagree on whether WATCH notices it (docs/use/differences.md).
 IDLE_WRITES = {"APPEND", "BITFIELD", "GEOADD", "LTRIM", "PFCOUNT", "SADD", "SET", "SETBIT", "SMOVE", "ZADD", "ZINCRBY"}
 # Here WATCH notices changes of consumer groups and of the last ID. In Redis it does not.
 UNWATCHED_WRITES = {"XACK", "XAUTOCLAIM", "XCLAIM", "XGROUP", "XREADGROUP", "XSETID"}
@@ -67,7 +67,7 @@ class Server:
 
 
 def is_geo_without_order(command):
-    """Radius searches return places in any order unless the command asks for one (docs/differences.md)."""
+    """Radius searches return places in any order unless the command asks for one (docs/use/differences.md)."""
     words = {str(word).upper() for word in command}
     return command[0] in ("GEORADIUS", "GEOSEARCH") and not words & {"ASC", "DESC", "COUNT"}
 
@@ -90,7 +90,7 @@ def same(left, right):
 
 
 def without_minus_zero(reply):
-    """Replaces -0 with 0, because Orrery returns a score of -0 as 0 (docs/differences.md)."""
+    """Replaces -0 with 0, because Orrery returns a score of -0 as 0 (docs/use/differences.md)."""
     if isinstance(reply, (list, tuple)):
         return [without_minus_zero(element) for element in reply]
     return b"0" if reply == b"-0" else reply

@@ -10,7 +10,7 @@ FAR = 100_000
 
 
 def is_newer(args):
-    """Whether a spoilt command has become one that Orrery reads as later versions of Redis do (docs/newer-commands.md)."""
+    """Whether a spoilt command has become one that Orrery reads as later versions of Redis do (docs/use/differences.md)."""
     if args[0] in ("ZRANK", "ZREVRANK"):
         return len(args) > 3
     if args[0] == "XREAD":

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Moves a live Redis into a cluster as docs/moving-in.md says, compares every key, and prints the figures.
+"""Moves a live Redis into a cluster as docs/operate/migration.md says, compares every key, and prints the figures.
 
     compat/moving-in/trial.py --megabytes 5120 --value-bytes 16384 --rate 2000
     compat/moving-in/trial.py --faults link kill pause partition

@@ -362,7 +362,7 @@ OURS |= {"hexpire", "hpexpire", "hexpireat", "hpexpireat", "httl", "hpttl", "hex
 OURS_BELOW = {"ring"}
 OURS |= {"cluster|myshardid", "cluster|slot-stats"}
 
-# Known differences (docs/differences.md): patterns for the call and for the place in the reply, and the
+# Known differences (docs/use/differences.md): patterns for the call and for the place in the reply, and the
 # reason.
 DIFFERENT = [
     (r"COMMAND DOCS.*", r".*\.(history|since|deprecated_since)", "the texts differ, and there is no history"),

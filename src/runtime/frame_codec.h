@@ -9,9 +9,10 @@
 
 namespace orrery::runtime {
 
-// The framing of a peer link (docs/peer-link.md). A header of kFrameHeaderBytes comes before every message,
-// with its length, its type and two checksums. The header's checksum includes the number of the frame on its
-// link. The receiver therefore notices not only damaged frames, but also lost, repeated and swapped ones.
+// The framing of a peer link (docs/internals/peer-protocol.md). A header of kFrameHeaderBytes comes before
+// every message, with its length, its type and two checksums. The header's checksum includes the number of
+// the frame on its link. The receiver therefore notices not only damaged frames, but also lost, repeated and
+// swapped ones.
 
 inline constexpr size_t kFrameHeaderBytes = 16;
 

@@ -12,8 +12,8 @@
 namespace orrery::runtime {
 
 // Two nodes greet each other before their link carries frames. Each side introduces itself and proves,
-// by challenge and response (HMAC-SHA256), that it knows the cluster's secret. docs/peer-link.md
-// describes the messages.
+// by challenge and response (HMAC-SHA256), that it knows the cluster's secret.
+// docs/internals/peer-protocol.md describes the messages.
 //
 //   dialler                       acceptor
 //   Hello         ──────────────▶

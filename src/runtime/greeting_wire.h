@@ -8,7 +8,7 @@
 
 namespace orrery::runtime::greeting {
 
-// The bytes of the greeting's messages (docs/peer-link.md), for both sides.
+// The bytes of the greeting's messages (docs/internals/peer-protocol.md), for both sides.
 
 /// The first bytes in each direction of a link. No text protocol begins like this. The newline makes a server
 /// of a text protocol answer at once, with an error that shows what it is.

@@ -8,7 +8,8 @@ namespace {
 using causality::Actor;
 using causality::Dot;
 
-// A key of Table::kHints. All integers are big-endian, so that keys sort by number (docs/row-format.md):
+// A key of Table::kHints. All integers are big-endian, so that keys sort by number
+// (docs/internals/storage.md):
 //   home (8) | slot (2) | actor's node (8) | actor's incarnation (8) | counter (8)
 constexpr size_t kKeyBytes = 34;
 constexpr uint64_t kFirstCounter = 0;

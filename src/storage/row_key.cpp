@@ -169,7 +169,7 @@ bool IsCollectionRow(std::string_view row_key) {
   return end != 0 && end < row_key.size() && row_key[end] != static_cast<char>(RowTag::kString);
 }
 
-// An entry's element is the byte 1 and its ID (docs/row-format.md).
+// An entry's element is the byte 1 and its ID (docs/internals/storage.md).
 bool EndsLikeStreamEntry(std::string_view key) {
   constexpr size_t kIdBytes = 16;
   static constexpr char kBeforeId[] = {kNul, kEndOfKey, static_cast<char>(RowTag::kStream), 1};

@@ -11,9 +11,9 @@
 
 namespace orrery::types {
 
-// The derived data of a stream, in Table::kIndex (docs/row-format.md): its length, the number of pending
-// entries of each consumer, and a coarse map from dots to entry IDs. The readers include the command's own
-// changes. `stream` is the storage::TagPrefix of the key.
+// The derived data of a stream, in Table::kIndex (docs/internals/storage.md): its length, the number of
+// pending entries of each consumer, and a coarse map from dots to entry IDs. The readers include the
+// command's own changes. `stream` is the storage::TagPrefix of the key.
 
 /// For DerivedIndex. `element` is the end of the changed row's key.
 [[nodiscard]] Status IndexStreamRow(const storage::ObservedChange& change, std::string_view element,

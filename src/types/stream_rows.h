@@ -10,7 +10,7 @@
 
 namespace orrery::types {
 
-// The keys and payloads of a stream's rows (docs/row-format.md). Pure.
+// The keys and payloads of a stream's rows (docs/internals/storage.md). Pure.
 
 /// The first byte of a row key's element. These numbers are stored: never reuse one.
 enum class StreamPart : char { kEntry = 1, kState = 2, kGroup = 3, kConsumer = 4, kPending = 5 };

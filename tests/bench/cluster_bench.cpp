@@ -1,7 +1,7 @@
 // Measures what a client's command costs all nodes together: the entry node, the coordinator and the replicas
 // with RocksDB, and their messages, from the parsed command to its reply. There are no sockets, and
 // everything runs in one thread, so that processor time and instruction counts are comparable
-// (docs/performance.md).
+// (docs/operate/performance.md).
 // at_once is the number of commands that arrive in a turn. With 100,000 keys the caches are as cold as in
 // tests/bench/compare. 5,000 keys are enough for counting instructions.
 

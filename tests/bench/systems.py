@@ -16,7 +16,7 @@ import redis_server  # noqa: E402
 
 SERVER = os.path.join(ROOT, "build/release/src/server/orrery-server")
 
-# The load goes to `port`, the first of `ports`. `pid` is the process behind it.
+# The load goes to `port`, the first of `ports`. `pid` is its process.
 System = collections.namedtuple("System", "name port ports pid")
 
 

@@ -87,7 +87,7 @@ const Garbage kClientGarbage[] = {
     {"UnbalancedQuotes", "SET \"k v\r\n", "unbalanced quotes"},
 };
 
-// A well-formed greeting (docs/peer-link.md) from a node of another cluster.
+// A well-formed greeting (docs/internals/peer-protocol.md) from a node of another cluster.
 const std::string kMagic = "\xd0ORRERY\n";
 std::string Hello(char version, const std::string& cluster) {
   std::string body{version, version, static_cast<char>(cluster.size())};

@@ -1,4 +1,4 @@
-// Quorum reads that share one probe to another home (docs/consistency.md, quorum reads).
+// Quorum reads that share one probe to another home (docs/internals/replication.md, quorum reads).
 
 #include <gtest/gtest.h>
 

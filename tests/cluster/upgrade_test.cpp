@@ -35,8 +35,8 @@ uint64_t Sum(Processes* nodes, const std::string& field) {
   return sum;
 }
 
-// Follows the steps in docs/operations.md for each node: clients change to other nodes, the node is told to
-// stop and comes back, and hints are delivered. It comes back as a newer program, which supports one more
+// Follows the steps in docs/operate/cluster.md for each node: clients change to other nodes, the node is told
+// to stop and comes back, and hints are delivered. It comes back as a newer program, which supports one more
 // protocol version and sends messages that the others do not know.
 //
 // A write may have an unknown outcome if its coordinator got it right before the stop: at most one per client

@@ -77,7 +77,7 @@ TEST(LookupCountsTest, EveryCommandWithKeysIsRecorded) {
                    [](unsigned char c) { return std::tolower(c); });
     std::erase_if(names, [&](const std::string& name) { return lower.starts_with(name + " "); });
   }
-  names.erase("xread");  // Redis counts each stream twice (docs/differences.md)
+  names.erase("xread");  // Redis counts each stream twice (docs/use/differences.md)
   EXPECT_EQ(std::set<std::string>(), names) << "are not in lookups.txt";
 }
 

@@ -1,4 +1,4 @@
-// The promises of docs/catalog.md.
+// The promises of docs/internals/features.md.
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-// When new nodes may found a cluster (docs/membership.md#founding-a-cluster).
+// When new nodes may found a cluster (docs/internals/cluster.md#founding-a-cluster).
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-// What two clusters say when they meet (docs/membership.md#two-clusters).
+// What two clusters say when they meet (docs/internals/cluster.md#two-clusters).
 
 #include <gtest/gtest.h>
 

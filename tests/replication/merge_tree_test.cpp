@@ -75,7 +75,7 @@ class MergeTreeTest : public ::testing::Test {
   uint64_t merged_before_ = 0;
 };
 
-// docs/catch-up.md states the size that is measured here.
+// docs/internals/replication.md states the size that is measured here.
 TEST_F(MergeTreeTest, OneRowOfManyCostsAFewKilobytes) {
   constexpr int kRows = 5'000;
   Fill(kRows, 100);
@@ -153,7 +153,7 @@ TEST_F(MergeTreeTest, SourceReleasesItsSnapshotAtOnce) {
   }
 }
 
-// docs/catch-up.md states the traffic between idle nodes that is measured here.
+// docs/internals/replication.md states the traffic between idle nodes that is measured here.
 TEST(IdleCostTest, IsBoundedPerSlotAndHour) {
   constexpr SlotId kSlots = 1'000;
   constexpr uint64_t kMinutes = 10;

@@ -1,6 +1,6 @@
 // Measures load efficiency and movement in clusters of 3 to 1000 nodes. Prints them as a table and checks
-// them against the limits in docs/ring.md. For comparison: Figure 8 of the Dynamo paper (30 nodes, N = 3)
-// shows an efficiency of 0.9 to 1.0 for strategy 3, which Orrery follows.
+// them against the limits in docs/internals/cluster.md. For comparison: Figure 8 of the Dynamo paper (30
+// nodes, N = 3) shows an efficiency of 0.9 to 1.0 for strategy 3, which Orrery follows.
 
 #include <gtest/gtest.h>
 

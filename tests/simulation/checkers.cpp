@@ -56,7 +56,7 @@ void Checkers::AfterTurn(Port port) {
 }
 
 // The one exception to `copies`: a node that reaches too few homes may rely on other actors' events that it
-// cannot send (docs/consistency.md).
+// cannot send (docs/internals/replication.md).
 void Checkers::RecordPresumable(size_t node, const replication::ShardContext& context,
                                 const SlotReplica& replica) {
   const auto is_reached_peer = [&](NodeId home) {

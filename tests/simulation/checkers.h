@@ -16,7 +16,7 @@
 namespace orrery::simulation {
 
 /// Watches a cluster and fails it as soon as it breaks a promise. A failure names the checker, as listed in
-/// docs/simulation.md: once, exact, voided, monotone, contiguous, copies, survives, fresh, converge, counter,
+/// CONTRIBUTING.md: once, exact, voided, monotone, contiguous, copies, survives, fresh, converge, counter,
 /// sketch, elements, queue, mismatch, order, available, derived, linear, refused, twice, pruned, bounded,
 /// dropped, left, transferred, stream.
 class Checkers final : public ClusterWatcher {

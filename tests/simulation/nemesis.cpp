@@ -35,7 +35,7 @@ Nemesis::Nemesis(Cluster* cluster) : cluster_(*cluster) {
 void Nemesis::Start(const std::set<std::string>& faults) {
   faults_ = faults;
   stopped_ = false;
-  // Never combined with disk images from before the founding (docs/simulation.md).
+  // Never combined with disk images from before the founding (CONTRIBUTING.md).
   if (faults.contains("stranger")) image_ = nullptr;
   ++round_;
   if (!faults_.empty()) Plan();
@@ -260,7 +260,7 @@ void Nemesis::Rot() {
 }
 
 // Like Corrupt(), but walks pass the row without an error. Spares streams, because nothing counts the
-// entries in a part of one (docs/damage.md).
+// entries in a part of one (docs/internals/storage.md).
 void Nemesis::Skip() {
   if (Copies() < 2) return;
   const SlotId slot = cluster_.slots()[cluster_.random().Below(cluster_.slots().size())];
@@ -299,8 +299,8 @@ void Nemesis::Image() {
   const size_t node = cluster_.options().seed % cluster_.options().nodes;
   if (!cluster_.IsMember(node)) return;
   if (image_ == nullptr || cluster_.random().Below(3) == 0) {
-    // An isolated node serves with the members listed in its disk image (docs/membership.md). With fewer than
-    // N members it would make fewer than N copies, so skip such images.
+    // An isolated node serves with the members listed in its disk image (docs/internals/cluster.md). With
+    // fewer than N members it would make fewer than N copies, so skip such images.
     SimNode& taken = cluster_.node(node);
     if (taken.up() && taken.view().members.size() >= cluster_.options().n) image_ = taken.disk().CopyImage();
     return;

@@ -12,7 +12,7 @@ options = {"decode_responses": True, "socket_timeout": int(timeout)}
 if mode == "plain":
     client = Redis("127.0.0.1", ports[0], **options)
 else:
-    # By default, 4.3.4 never recovers from the loss of the first node in its slot map (docs/compatibility.md).
+    # By default, 4.3.4 never recovers from the loss of the first node in its slot map (docs/use/clients.md).
     client = RedisCluster(startup_nodes=[ClusterNode("127.0.0.1", int(port)) for port in ports],
                           dynamic_startup_nodes=False, **options)
 methods = {"connect": client.ping, "set": client.set, "get": client.get,

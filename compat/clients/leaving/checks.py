@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 """Runs each cluster client against four nodes. The client reads and writes 400 keys in a loop while a node leaves as
-described in docs/operations.md, is stopped, and joins again as a new node. The application must not see any error."""
+described in docs/operate/cluster.md, is stopped, and joins again as a new node. The application must not see any error."""
 import json
 import os
 import subprocess
@@ -17,7 +17,7 @@ CLIENTS = {
     "ioredis": ["node", "load.js", "ioredis"],
     "redis-py": ["/usr/bin/python3", "load.py"],
 }
-# Errors that the client itself causes with any cluster (docs/compatibility.md).
+# Errors that the client itself causes with any cluster (docs/use/clients.md).
 KNOWN = {"node-redis 4": "Disconnects client"}
 LEAVER = 3
 COMMANDS = 4000  # between two steps

@@ -6,7 +6,7 @@ namespace orrery {
 
 /// The feature level that each capability needs. A release that adds something that earlier nodes would
 /// misread has a higher level. Nodes use a capability only when all members have its level
-/// (docs/membership.md).
+/// (docs/internals/cluster.md).
 inline constexpr uint32_t kCatalogLevel = 2;
 inline constexpr uint32_t kExportLevel = 2;
 inline constexpr uint32_t kFieldExpiryLevel = 2;

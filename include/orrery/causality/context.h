@@ -14,7 +14,7 @@ namespace orrery::causality {
 ///
 /// Nodes, incarnations and the check are hexadecimal, counters decimal. Entries are sorted, so equal clocks
 /// have equal text. The check is a hash of the key and the clock. It reveals a damaged context, and one that
-/// belongs to another key (docs/dget-dput.md).
+/// belongs to another key (docs/internals/data-model.md).
 std::string FormatContext(std::string_view key, const VersionVector& clock);
 
 /// Returns the clock, or nullopt if the client must get "ERR invalid context". An empty text is

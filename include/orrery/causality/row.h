@@ -28,8 +28,8 @@ struct CellId {
   auto operator<=>(const CellId&) const = default;
 };
 
-/// Where a field stands among the fields of a small hash: when it was first set (docs/data-types.md). The
-/// default value means "no place", and comes before all places.
+/// Where a field stands among the fields of a small hash: when it was first set
+/// (docs/internals/data-model.md). The default value means "no place", and comes before all places.
 struct Place {
   HybridTime time = 0;  ///< of the event that created the field
   uint64_t index = 0;   ///< how many places that event had given out before
@@ -82,7 +82,7 @@ struct Row {
   const Cell* NewestValue() const;
   /// Copies of the cells that the event with this dot wrote.
   std::vector<Cell> CellsOf(const Dot& dot) const;
-  /// The row's version vector: all live dots and the pasts of the values (docs/dget-dput.md).
+  /// The row's version vector: all live dots and the pasts of the values (docs/internals/data-model.md).
   VersionVector Clock() const;
   HybridTime MaxHlc() const;
   /// The first of the places of the values and increments. They differ only after concurrent writes.

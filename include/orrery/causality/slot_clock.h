@@ -12,7 +12,7 @@ namespace orrery::causality {
 ///
 /// Counters of old incarnations are pruned once every home has all their events. A node's floor then covers
 /// all of its pruned incarnations, so the clock grows with the number of nodes, not with the number of
-/// restarts (docs/incarnations.md). A value type.
+/// restarts (docs/internals/replication.md). A value type.
 class SlotClock {
  public:
   struct Floor {

@@ -8,7 +8,7 @@
 
 namespace orrery::commands {
 
-/// A row key has one byte for its database (docs/row-format.md).
+/// A row key has one byte for its database (docs/internals/storage.md).
 inline constexpr uint32_t kDatabasesMax = 256;
 inline constexpr uint32_t kDefaultDatabases = 16;
 

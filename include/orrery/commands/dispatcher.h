@@ -40,8 +40,8 @@ struct DispatchEnvironment {
 /// If all keys share a slot, the command is one atomic request. Otherwise CommandSpec::routing decides how to
 /// split it. AtomicCommands decides whether the parts form a transaction. If they do not and several fail,
 /// the client gets the error for the earliest key, or UNKNOWN if another part has written
-/// (docs/differences.md). Commands that cover the whole keyspace, such as SCAN and FLUSHALL, send internal
-/// requests to the slots.
+/// (docs/use/guarantees.md). Commands that cover the whole keyspace, such as SCAN and FLUSHALL, send
+/// internal requests to the slots.
 ///
 /// One per loop, used on its thread. Must outlive every callback that it gives to the router and the cluster.
 class Dispatcher {

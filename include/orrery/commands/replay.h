@@ -12,9 +12,9 @@
 
 namespace orrery::commands {
 
-// Applies the commands of another server exactly once (docs/following.md). Each slot keeps a bookmark: the
-// position of the last command that it has applied. The bookmark changes in the same event as the keys, so
-// any node may repeat any job.
+// Applies the commands of another server exactly once (docs/internals/features.md). Each slot keeps a
+// bookmark: the position of the last command that it has applied. The bookmark changes in the same event as
+// the keys, so any node may repeat any job.
 
 struct DispatchEnvironment;
 

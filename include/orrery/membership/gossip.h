@@ -21,8 +21,8 @@ namespace orrery::membership {
 /// A node that learns something new tells a few others at once, so a change crosses the cluster in a few
 /// round trips. The hash message also lists the nodes that the sender finds down, for display only.
 ///
-/// Pure: events in, messages out. One loop. Malformed bytes are counted and ignored. docs/membership.md has
-/// the format.
+/// Pure: events in, messages out. One loop. Malformed bytes are counted and ignored.
+/// docs/internals/peer-protocol.md has the format.
 class Gossip {
  public:
   struct Message {

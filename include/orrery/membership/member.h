@@ -37,7 +37,7 @@ struct Member {
   uint32_t feature_stamp = 1;  ///< the low bits of the incarnation that has set feature_level
   uint32_t feature_level = 1;
   /// The members at the time of the first write. Their ring gives the first owners of the placements
-  /// (docs/ownership-transfer.md). Set only by the node that had data first, and by newcomers that do not
+  /// (docs/internals/cluster.md). Set only by the node that had data first, and by newcomers that do not
   /// know its entry yet.
   std::vector<ring::RingMember> founders;
 

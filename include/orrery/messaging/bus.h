@@ -52,9 +52,9 @@ struct Peers {
   bool are_disputed = false;  ///< a missing member may be in reach of another peer
 };
 
-/// Carries messages between all loops of all nodes (docs/messaging.md). Loops tell each other what their
-/// clients listen to, so a message goes only to nodes that want it, once to each. What one loop sends arrives
-/// in order and at most once.
+/// Carries messages between all loops of all nodes (docs/internals/features.md). Loops tell each other what
+/// their clients listen to, so a message goes only to nodes that want it, once to each. What one loop sends
+/// arrives in order and at most once.
 ///
 /// Deterministic. One per loop; not thread-safe.
 class Bus {

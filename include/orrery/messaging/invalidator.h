@@ -12,9 +12,9 @@
 
 namespace orrery::messaging {
 
-/// Keeps client-side caches fresh (docs/messaging.md). The loop that serves a read remembers the reader, and
-/// reports the key's next change. The reader's loop keeps checking that such reports can reach it, and drops
-/// its clients' caches when in doubt.
+/// Keeps client-side caches fresh (docs/internals/features.md). The loop that serves a read remembers the
+/// reader, and reports the key's next change. The reader's loop keeps checking that such reports can reach
+/// it, and drops its clients' caches when in doubt.
 ///
 /// Deterministic. One per loop; not thread-safe.
 class Invalidator {

@@ -36,7 +36,7 @@ struct Record {
   std::string_view payload = {};
 };
 
-/// A packet holds the records that one loop sends to one node in one turn (docs/peer-protocol.md).
+/// A packet holds the records that one loop sends to one node in one turn (docs/internals/peer-protocol.md).
 struct PacketHeader {
   uint16_t loop = 0;   ///< of the sender
   uint16_t loops = 1;  ///< of the sender's node

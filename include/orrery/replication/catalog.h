@@ -52,8 +52,8 @@ using CatalogEntries = std::vector<CatalogEntryPtr>;
 class Catalog;
 using CatalogPtr = std::shared_ptr<const Catalog>;
 
-/// A snapshot of the small facts that every node needs, such as scripts (docs/catalog.md). It is immutable,
-/// so any thread may read it. Successive snapshots share most of their memory.
+/// A snapshot of the small facts that every node needs, such as scripts (docs/internals/features.md). It is
+/// immutable, so any thread may read it. Successive snapshots share most of their memory.
 class Catalog {
  public:
   /// Null if there is no such entry.

@@ -15,9 +15,9 @@
 namespace orrery::replication {
 
 /// Tracks which nodes belong to the cluster and which are alive, and publishes the ClusterViews that the
-/// shards use (docs/membership.md). It passes events to its parts: Roster, SeedBook, NodeAdmission, Departure
-/// and CatalogReplica. Deterministic: events come in, calls of the hooks go out. Each node has one, on its
-/// first loop.
+/// shards use (docs/internals/cluster.md). It passes events to its parts: Roster, SeedBook, NodeAdmission,
+/// Departure and CatalogReplica. Deterministic: events come in, calls of the hooks go out. Each node has one,
+/// on its first loop.
 class ClusterControl {
  public:
   using Hooks = ClusterHooks;

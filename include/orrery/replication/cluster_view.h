@@ -51,7 +51,7 @@ struct ClusterView {
   std::shared_ptr<const ring::Ring> founders;
   std::set<NodeId> alive;  ///< self included
   /// Whether this incarnation has compared its members and catalog with another member's, or has given up
-  /// waiting. Commands wait until then, because the disk may be out of date (docs/membership.md).
+  /// waiting. Commands wait until then, because the disk may be out of date (docs/internals/cluster.md).
   bool is_compared = true;
   bool is_removed = false;  ///< we were removed from the cluster: nothing is served
   /// False while we have left but no member has confirmed it. The node should keep running until then.

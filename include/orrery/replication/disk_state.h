@@ -5,7 +5,7 @@
 
 namespace orrery::replication {
 
-/// The state of a node's disk (docs/disk-space.md). Heartbeats tell it to the other members.
+/// The state of a node's disk (docs/operate/production.md). Heartbeats tell it to the other members.
 enum class DiskState : uint8_t {
   kOk = 0,
   kCrowded = 1,  ///< less than the reserve is free, mostly because of files that are not the node's

@@ -21,7 +21,7 @@ namespace orrery::replication {
 /// The narrow interface between `commands` and `replication`. A command says which slot it needs and how it
 /// behaves. Replication finds the coordinator, gathers the quorums and decides when to reply.
 
-/// How a command behaves, and thus which quorums it needs (docs/consistency.md).
+/// How a command behaves, and thus which quorums it needs (docs/internals/replication.md).
 struct Traits {
   bool reads = false;   ///< reads stored rows: R nodes are compared before it runs
   bool writes = false;  ///< may make an event: W nodes must be in reach before it runs
@@ -47,7 +47,7 @@ class KeyReservations {
 };
 
 /// The one time at which all requests of a transaction or of a command over several slots run
-/// (docs/transactions.md).
+/// (docs/internals/features.md).
 struct Instant {
   uint64_t ms = 0;  ///< since the epoch; 0: none, so the coordinator reads its own clock
   /// What happens if a later command has already found one of the request's keys expired. True: the request

@@ -9,7 +9,7 @@
 
 namespace orrery::replication {
 
-/// One attempt to run a transaction over any slots (docs/transactions.md).
+/// One attempt to run a transaction over any slots (docs/internals/features.md).
 ///
 /// Submit holds the request's slot until the attempt ends. The request sees the attempt's earlier changes,
 /// and nobody else does. Callbacks get only Outcome::kReply: anything else ends the attempt, and an attempt

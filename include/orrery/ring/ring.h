@@ -43,8 +43,8 @@ struct CoordinatedRange {
 /// the same members compute the same ring, on any machine and in whatever order the members are listed.
 ///
 /// No member has more than 1.05 times its fair share of homes, or of slots to coordinate, unless zones or
-/// weights leave no choice. When a node joins or leaves, few homes move besides its own. docs/ring.md
-/// explains the algorithm and has measurements.
+/// weights leave no choice. When a node joins or leaves, few homes move besides its own.
+/// docs/internals/cluster.md explains the algorithm and has measurements.
 ///
 /// Immutable after Build, and usable on any thread.
 class Ring {

@@ -49,7 +49,7 @@ class Permutation {
 /// Positions are not drawn independently. Instead, each node deals itself a shuffled deck: each of the
 /// kFineTokens strongest positions goes to exactly one slot, and each weaker position to a block of adjacent
 /// slots. A deck makes loads more even than independent draws, and the blocks keep adjacent slots together in
-/// small clusters (docs/ring.md).
+/// small clusters (docs/internals/cluster.md).
 ///
 /// A pure function of the node's id and token seed. A value type, usable on any thread.
 class TokenSet {

@@ -14,8 +14,9 @@ namespace orrery::ring {
 ///
 /// The choice matters in large clusters, where each node has few slots and random differences in load are
 /// large. With chosen seeds, the loads of 1000 nodes are even and a join moves little more than the minimum.
-/// Without them, the load limits still hold, but more homes move (docs/ring.md). A node that knows only some
-/// of the members, or joins at the same time as others, chooses slightly worse. This does no harm.
+/// Without them, the load limits still hold, but more homes move (docs/internals/cluster.md). A node that
+/// knows only some of the members, or joins at the same time as others, chooses slightly worse. This does no
+/// harm.
 ///
 /// A pure function, usable on any thread. Takes tens of milliseconds to half a second.
 /// REQUIRES: as Ring::Build. newcomer.token_seed is ignored. The members may already contain the newcomer.

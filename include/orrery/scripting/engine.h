@@ -11,8 +11,8 @@
 #include "orrery/base/status.h"
 #include "orrery/resp/reply_writer.h"
 
-// Runs Lua scripts and functions as Redis 7.0 does (docs/scripting.md). The engine knows no commands: a
-// script stops at each redis.call, and the caller resumes it with the reply.
+// Runs Lua scripts and functions as Redis 7.0 does (docs/internals/features.md). The engine knows no
+// commands: a script stops at each redis.call, and the caller resumes it with the reply.
 //
 // The message of each failed Result is a whole error line for the client, such as "ERR Missing library
 // metadata".

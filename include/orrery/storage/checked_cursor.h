@@ -11,8 +11,8 @@
 namespace orrery::storage {
 
 // The end of a walk proves nothing, because a store may skip rows without an error. So a walk over a whole
-// collection or slot must add up to the totals that we keep ourselves (docs/damage.md). These cover all
-// stored rows, including expired and hidden ones.
+// collection or slot must add up to the totals that we keep ourselves (docs/internals/storage.md). These
+// cover all stored rows, including expired and hidden ones.
 
 /// Returns kCorruption unless a finished walk has seen the expected rows.
 [[nodiscard]] Status CheckWalk(const RowTotals& seen, const ExpectedRows& expected);

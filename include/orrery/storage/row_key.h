@@ -23,7 +23,7 @@ enum class RowTag : uint8_t {
 inline constexpr RowTag kRowTags[] = {RowTag::kHead, RowTag::kString, RowTag::kHash,  RowTag::kSet,
                                       RowTag::kZset, RowTag::kList,   RowTag::kStream};
 
-/// Identifies a row within its slot. Rows are sorted by the encoded form (docs/row-format.md):
+/// Identifies a row within its slot. Rows are sorted by the encoded form (docs/internals/storage.md):
 ///
 ///     db (1) | hash of the key (6, big-endian) | key, with 0x00 as 0x00 0xff | 0x00 0x01 | tag (1) | element
 ///
@@ -56,10 +56,11 @@ void EncodeStringKey(SlotId slot, uint8_t db, std::string_view key, std::string*
 
 inline constexpr size_t kSlotPrefixBytes = 2;
 
-/// The row that holds a slot's commit records (docs/transactions.md). It looks like the row of the empty key
-/// in the last database, but has another hash, so no command can name it.
+/// The row that holds a slot's commit records (docs/internals/features.md). It looks like the row of the
+/// empty key in the last database, but has another hash, so no command can name it.
 inline constexpr std::string_view kCommitRecordsRow{"\xff\xff\xff\xff\xff\xff\xff\x00\x01\x01", 10};
-/// The row that says how far a slot has followed another server (docs/following.md). Hidden in the same way.
+/// The row that says how far a slot has followed another server (docs/internals/features.md). Hidden in the
+/// same way.
 inline constexpr std::string_view kBookmarkRow{"\xff\xff\xff\xff\xff\xff\xfe\x00\x01\x01", 10};
 
 /// A key of Table::kExpiry: slot, expiration time in milliseconds (8, big-endian), row key. With an empty row

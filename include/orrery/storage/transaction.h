@@ -22,8 +22,8 @@ namespace orrery::storage {
 class RowObserver;
 class StagedChanges;
 
-/// Decides which increments of this node may be folded into a later one (docs/data-model.md). Owned by
-/// the coordinator.
+/// Decides which increments of this node may be folded into a later one (docs/internals/data-model.md). Owned
+/// by the coordinator.
 class FoldRule {
  public:
   virtual ~FoldRule() = default;

@@ -11,7 +11,8 @@ namespace orrery::types {
 
 /// Expiry of keys and hash fields. An Expiry cell's payload is its deadline, in decimal milliseconds since
 /// the epoch. The newest Expiry cell applies unless a Value cell is strictly newer, because a later write of
-/// the value clears the expiry. SET ... EX writes both cells with the same hybrid time (docs/data-model.md).
+/// the value clears the expiry. SET ... EX writes both cells with the same hybrid time
+/// (docs/internals/data-model.md).
 
 /// The deadline that applies to the row, if any.
 std::optional<uint64_t> DeadlineOf(const causality::Row& row);

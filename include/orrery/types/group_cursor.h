@@ -26,7 +26,8 @@ struct Watermark {
 };
 
 /// Tracks which entries a consumer group has delivered. An entry is *due* unless a watermark covers it. After
-/// a partition, a due entry may be *late*: its ID is not above the last delivered one (docs/streams.md).
+/// a partition, a due entry may be *late*: its ID is not above the last delivered one
+/// (docs/internals/data-model.md).
 ///
 /// Lives on a command's stack; the stream must outlive it. All functions but MoveTo require exists().
 class GroupCursor {

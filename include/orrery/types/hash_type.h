@@ -18,8 +18,8 @@ struct Field {
 };
 
 /// A hash key, inside one command's transaction: each field is a row like a string key's
-/// (docs/data-types.md). A field's value is its newest Value cell; if that is an integer, the row's Increment
-/// cells are added to it, so increments from both sides of a partition add up.
+/// (docs/internals/data-model.md). A field's value is its newest Value cell; if that is an integer, the row's
+/// Increment cells are added to it, so increments from both sides of a partition add up.
 class HashKey : public CollectionKey {
  public:
   HashKey(storage::Transaction* transaction, uint8_t db, std::string_view key)

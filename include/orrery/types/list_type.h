@@ -14,9 +14,9 @@
 namespace orrery::types {
 
 /// A list, inside one command's transaction. Each element is a row whose key contains its position
-/// (list_position.h, docs/data-types.md). With a CountedIndex of the positions, indexing, pushing and popping
-/// cost O(log n), and a range costs O(log n) plus its length. Reads include the command's own changes and
-/// keys attached from other slots.
+/// (list_position.h, docs/internals/data-model.md). With a CountedIndex of the positions, indexing, pushing
+/// and popping cost O(log n), and a range costs O(log n) plus its length. Reads include the command's own
+/// changes and keys attached from other slots.
 ///
 /// Below, n is the length of the list.
 class ListKey : public CollectionKey {

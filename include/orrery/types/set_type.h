@@ -10,8 +10,8 @@
 namespace orrery::types {
 
 /// A set key, inside one command's transaction: each member is a row with an empty value
-/// (docs/data-types.md). If one side of a partition adds a member while the other removes it, the member
-/// stays. A removal affects only the additions that it saw.
+/// (docs/internals/data-model.md). If one side of a partition adds a member while the other removes it, the
+/// member stays. A removal affects only the additions that it saw.
 class SetKey : public CollectionKey {
  public:
   SetKey(storage::Transaction* transaction, uint8_t db, std::string_view key)

@@ -23,8 +23,8 @@ struct TrimRule {
   bool is_approximate = false;
 };
 
-/// A stream inside one command's transaction (docs/streams.md). Each entry is a row. Another row holds the
-/// stream's state, so an empty stream exists. Reads include the command's own changes.
+/// A stream inside one command's transaction (docs/internals/data-model.md). Each entry is a row. Another row
+/// holds the stream's state, so an empty stream exists. Reads include the command's own changes.
 ///
 /// All functions but Create and Import require that the key holds a stream.
 class StreamKey : public KeyView {

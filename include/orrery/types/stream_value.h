@@ -23,7 +23,7 @@ struct StreamState {
   StreamId last_id;
   StreamId max_deleted_id;
   uint64_t entries_added = 0;
-  bool last_id_is_tagged = false;  ///< its sequence number names a coordinator (docs/streams.md)
+  bool last_id_is_tagged = false;  ///< its sequence number names a coordinator (docs/internals/data-model.md)
 };
 
 /// An entry that a consumer has received but not acknowledged.

@@ -24,7 +24,7 @@ struct Lifetime {
 
 /// A string key inside one command's transaction. Maps the reads and writes of plain commands to a row of
 /// cells. The value is the newest Value cell, plus the row's Increment cells if it is an integer
-/// (docs/data-model.md).
+/// (docs/internals/data-model.md).
 class StringKey : public KeyView {
  public:
   using KeyView::KeyView;

@@ -66,9 +66,9 @@ class ZsetOrder {
 };
 
 /// A sorted set, inside one command's transaction: each member is a row whose cells add up to its score
-/// (zset_score.h, docs/data-types.md); the order is derived from the rows (CountedIndex), so that a rank
-/// costs O(log n) and a range costs O(log n) plus its length. The cost of Score and of writes does not depend
-/// on n.
+/// (zset_score.h, docs/internals/data-model.md); the order is derived from the rows (CountedIndex), so that a
+/// rank costs O(log n) and a range costs O(log n) plus its length. The cost of Score and of writes does not
+/// depend on n.
 ///
 /// Ranks and ranges include the command's own changes. They cost O(n log n) if the command has changed this
 /// key or attached it from another slot.

@@ -10,7 +10,7 @@
 
 namespace orrery::commands {
 
-/// The waiting half of a blocking command (docs/blocking.md). It leaves a blocked request with the
+/// The waiting half of a blocking command (docs/internals/features.md). It leaves a blocked request with the
 /// coordinator of every slot until one reports news. The subclass then tries to take the data.
 ///
 /// Waiting only reads, so it is safe to repeat after a change of coordinator, and every few seconds anyway.

@@ -1,6 +1,6 @@
 #pragma once
 
-// Catalog entries on the wire and on disk (docs/catalog.md).
+// Catalog entries on the wire and on disk (docs/internals/peer-protocol.md).
 
 #include <vector>
 

@@ -15,7 +15,8 @@
 namespace orrery::replication {
 
 /// This node's copy of the catalog. It stores changes, pushes them to its peers, and fetches what it has
-/// missed (docs/catalog.md). Owned by ClusterControl; runs on the first loop. Ignores malformed messages.
+/// missed (docs/internals/features.md). Owned by ClusterControl; runs on the first loop. Ignores malformed
+/// messages.
 class CatalogReplica {
  public:
   using Done = std::function<void(const Status&)>;

@@ -34,7 +34,7 @@ class CatchUpListener {
 
 /// The replica's side of a home. Applies the events of other nodes in order. If a replica has fallen behind,
 /// on this node or on a peer, brings it up to date: with events from a backlog or, if these are not enough,
-/// with a merge. Anti-entropy finds the differences that no node has noticed (docs/catch-up.md).
+/// with a merge. Anti-entropy finds the differences that no node has noticed (docs/internals/replication.md).
 ///
 /// Only homes, and nodes that will become one, apply events. Messages go to the context's outbox, and no call
 /// blocks. Owned by the Shard; used on its loop.

@@ -22,7 +22,7 @@ namespace orrery::replication {
 /// replica's RowWatch). If a row in an equal range changes, the tree keeps the old row, which is also the
 /// image's, as if it had been sent. If rows are erased without being read, the tree fetches them after all.
 /// In the end, each row of the slot is either in image(), or is still the same as in the image. The merge
-/// rule then gives the same result as with the whole image (docs/catch-up.md has the proof).
+/// rule then gives the same result as with the whole image (docs/internals/replication.md has the proof).
 ///
 /// Owned by MergeRequester; used on the shard's loop.
 class MergeTree final : public RowWatch {

@@ -12,8 +12,9 @@ namespace orrery::replication {
 
 /// Repairs slots whose stored data cannot be read. The damaged replica is set aside and answers nothing. What
 /// can still be read of it is joined with the images of the other homes, which may be damaged, too, until no
-/// row is missing that the joined clock covers. The hints of all members help (docs/catch-up.md). This class
-/// decides what to do; CatchUp fetches the images. Owned by CatchUp; used on the shard's loop.
+/// row is missing that the joined clock covers. The hints of all members help
+/// (docs/internals/storage.md). This class decides what to do; CatchUp fetches the images. Owned by
+/// CatchUp; used on the shard's loop.
 class SlotRepair {
  public:
   /// After this many rounds over all homes, rows that none of them can read are given up.

@@ -19,7 +19,7 @@ struct DrainSituation {
   uint64_t forwarded = 0;  ///< commands sent to other nodes so far: grows while clients use this node
 };
 
-/// Decides when a node that leaves stops serving its clients (docs/operations.md). Pure; called every
+/// Decides when a node that leaves stops serving its clients (docs/operate/cluster.md). Pure; called every
 /// heartbeat interval. The counts may be half a second old.
 class ClientDrain {
  public:

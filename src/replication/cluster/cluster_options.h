@@ -39,7 +39,7 @@ struct ClusterOptions {
   std::string machine_name;
   /// This node was reset after it had left a cluster. It serves nothing until it has joined one.
   bool awaits_meeting = false;
-  /// Whether slots with data may move (docs/ownership-transfer.md). If not, all members must join before the
+  /// Whether slots with data may move (docs/internals/cluster.md). If not, all members must join before the
   /// first write.
   bool transfer = false;
   /// How long a leaving node forwards the commands of clients that keep using it.

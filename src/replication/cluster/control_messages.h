@@ -6,7 +6,8 @@
 
 namespace orrery::replication {
 
-/// The first byte of a message between two ClusterControls (docs/membership.md). Nodes ignore unknown kinds.
+/// The first byte of a message between two ClusterControls (docs/internals/peer-protocol.md). Nodes ignore
+/// unknown kinds.
 enum class ControlKind : uint8_t {
   kHeartbeat = 0,  ///< followed by the DiskState, unless that is kOk
   kGossip = 1,

@@ -11,7 +11,7 @@
 
 namespace orrery::replication {
 
-/// Decides whether a newcomer may found a cluster (docs/membership.md#founding-a-cluster). Part of
+/// Decides whether a newcomer may found a cluster (docs/internals/cluster.md#founding-a-cluster). Part of
 /// NodeAdmission.
 ///
 /// An empty disk does not say whether it is new or was lost, and a silent seed may hold a cluster's data. So

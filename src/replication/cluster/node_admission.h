@@ -12,8 +12,8 @@
 
 namespace orrery::replication {
 
-/// Gets this node into its cluster, and decides which other nodes may join (docs/membership.md). It moves the
-/// node through the StartPhases. Part of ClusterControl.
+/// Gets this node into its cluster, and decides which other nodes may join (docs/internals/cluster.md). It
+/// moves the node through the StartPhases. Part of ClusterControl.
 ///
 /// A new node asks the first node that it meets for the member map, chooses its tokens to fit, and only then
 /// introduces itself. If the map already lists it, its disk is old, and it takes its former place. If it

@@ -10,8 +10,8 @@
 namespace orrery::replication {
 
 /// Notices linked nodes that serve another cluster, and warns about them for as long as the link lasts
-/// (docs/membership.md#two-clusters). A refusal in either direction raises the suspicion, and the other
-/// node's member map settles it. So both sides notice, even if only one refuses. Part of NodeAdmission.
+/// (docs/internals/cluster.md#two-clusters). A refusal in either direction raises the suspicion, and the
+/// other node's member map settles it. So both sides notice, even if only one refuses. Part of NodeAdmission.
 class SplitWatch {
  public:
   SplitWatch(const ControlContext* context, const Roster* roster) : context_(*context), roster_(*roster) {}

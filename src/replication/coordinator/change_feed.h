@@ -11,9 +11,9 @@
 
 namespace orrery::replication {
 
-/// Tells listening clients what happens to a shard's keys (docs/messaging.md). Keyspace notifications come
-/// from the commands that run here. Invalidations come from the rows, so they also cover merges and the
-/// events of other nodes. Owned by the Shard; used on its loop.
+/// Tells listening clients what happens to a shard's keys (docs/internals/features.md). Keyspace
+/// notifications come from the commands that run here. Invalidations come from the rows, so they also cover
+/// merges and the events of other nodes. Owned by the Shard; used on its loop.
 class ChangeFeed final : public RowListener {
  public:
   ChangeFeed(const ShardContext* context, messaging::Bus* bus)

@@ -15,7 +15,7 @@
 namespace orrery::replication {
 
 /// Holds each reply until W nodes have everything that its command wrote or may have read, and advances the
-/// slot's commit point (docs/consistency.md). Our own copy counts only after the turn is committed.
+/// slot's commit point (docs/internals/replication.md). Our own copy counts only after the turn is committed.
 ///
 /// Owned by the Coordinator; used on its loop.
 class CommitTracker {

@@ -12,8 +12,8 @@
 namespace orrery::replication {
 
 /// Holds the early replies of other coordinators to requests that we forwarded. Each is bound to an event,
-/// and is released when we have committed that event as a home (docs/consistency.md, bound replies). Owned by
-/// the Router; used on its loop.
+/// and is released when we have committed that event as a home (docs/internals/replication.md, bound
+/// replies). Owned by the Router; used on its loop.
 class HeldReplies {
  public:
   using Release = std::function<void(uint64_t request_id, Response response)>;

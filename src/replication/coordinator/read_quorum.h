@@ -11,10 +11,10 @@
 
 namespace orrery::replication {
 
-/// Decides when the coordinator's rows are current enough for a command to run (docs/consistency.md, quorum
-/// reads). A probe asks another node whether it has events that we lack. A read waits for R - 1 answers, and
-/// for the events that they mention. After the participants change, every command waits until the slot is
-/// ready: compared with at least one other home, if any is in reach.
+/// Decides when the coordinator's rows are current enough for a command to run
+/// (docs/internals/replication.md, quorum reads). A probe asks another node whether it has events that we
+/// lack. A read waits for R - 1 answers, and for the events that they mention. After the participants change,
+/// every command waits until the slot is ready: compared with at least one other home, if any is in reach.
 ///
 /// Owned by the Coordinator; used on its loop.
 class ReadQuorum {

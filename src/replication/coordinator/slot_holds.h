@@ -13,9 +13,9 @@
 
 namespace orrery::replication {
 
-/// The coordinator's side of transactions over several slots (docs/transactions.md): which attempt holds
-/// which slot, with which changes. It runs steps and says what to apply, but changes no stored row and sends
-/// nothing.
+/// The coordinator's side of transactions over several slots (docs/internals/features.md): which attempt
+/// holds which slot, with which changes. It runs steps and says what to apply, but changes no stored row and
+/// sends nothing.
 class SlotHolds {
  public:
   /// The result of a step.

@@ -10,8 +10,9 @@
 
 namespace orrery::replication {
 
-/// Prefetches the slots that a walk over commands or messages is about to reach (docs/performance.md). Each
-/// stage follows the pointers that the previous one has loaded. Owned by the Coordinator; used on its loop.
+/// Prefetches the slots that a walk over commands or messages is about to reach
+/// (docs/internals/storage.md). Each stage follows the pointers that the previous one has loaded. Owned by
+/// the Coordinator; used on its loop.
 class SlotPrefetcher {
  public:
   SlotPrefetcher(const ShardContext* context, const CoordinatedSlots* slots)

@@ -13,7 +13,8 @@ namespace orrery::replication {
 
 /// Lets the quorum reads of many slots share one question to a peer: "Has any other node changed my slots?"
 /// The peer answers with its change count (RemoteChanges). A slot may join if it was current at the count
-/// that the peer last reported (docs/consistency.md, quorum reads). Owned by ReadQuorum; used on its loop.
+/// that the peer last reported (docs/internals/replication.md, quorum reads). Owned by ReadQuorum; used on
+/// its loop.
 class TurnProbes {
  public:
   /// Several round trips on a local network, but a small part of one between distant nodes.

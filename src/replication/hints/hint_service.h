@@ -17,8 +17,8 @@ namespace orrery::replication {
 /// fallbacks what it has.
 ///
 /// A fallback acknowledges a hint only if all events of the actor since the coordinator's starting point are
-/// safe (docs/catch-up.md). A full store refuses hints; it never drops any. Messages go to the context's
-/// outbox. Owned by the Shard; used on its loop.
+/// safe (docs/internals/replication.md). A full store refuses hints; it never drops any. Messages go to the
+/// context's outbox. Owned by the Shard; used on its loop.
 class HintService {
  public:
   static constexpr size_t kMissingBytesMax = size_t{1} << 20;

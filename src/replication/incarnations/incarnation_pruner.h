@@ -16,7 +16,7 @@ namespace orrery::replication {
 
 /// Prunes ended incarnations, so that slot clocks and voided sets do not grow with every restart. The homes
 /// of a slot raise a node's floor once they all have the same events of its old incarnations on disk, and no
-/// member can deliver another one (docs/incarnations.md).
+/// member can deliver another one (docs/internals/replication.md).
 ///
 /// The first home leads a round for many slots at a time, and all members answer. No round starts while a
 /// member is out of reach. Owned by the Shard; used on its loop.

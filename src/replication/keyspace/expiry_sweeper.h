@@ -13,7 +13,8 @@ namespace orrery::replication {
 
 /// Purges expired rows in the slots that this node coordinates. A purge is an ordinary event, so all replicas
 /// agree. It must not remove what an acknowledged EXPIRE or PERSIST has kept alive. So it first reads from
-/// all participants, and waits while the absent members could form a write quorum (docs/data-model.md).
+/// all participants, and waits while the absent members could form a write quorum
+/// (docs/internals/data-model.md).
 ///
 /// Commands do not see expired rows anyway, so the sweeper normally takes its time. A round over all slots
 /// takes a second if few of them have deadlines, and some seconds if all have. Only while clients listen for

@@ -3,7 +3,8 @@
 #include "replication/protocol/messages.h"
 
 /// Body encodes the body of a message, and Read decodes it; there is one pair for each message type.
-/// docs/peer-protocol.md describes the formats. Read fails the decoder if the bytes are not a valid message.
+/// docs/internals/peer-protocol.md describes the formats. Read fails the decoder if the bytes are not a valid
+/// message.
 namespace orrery::replication::bodies {
 
 using causality::EventPtr;

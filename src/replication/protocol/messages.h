@@ -20,8 +20,8 @@
 namespace orrery::replication {
 
 /// The messages that nodes send each other about slots. A frame consists of the sender's clocks and any
-/// number of messages; docs/peer-protocol.md describes the bytes. Type numbers are part of the protocol, so
-/// never reuse one.
+/// number of messages; docs/internals/peer-protocol.md describes the bytes. Type numbers are part of the
+/// protocol, so never reuse one.
 
 /// A request on its way to the coordinator of its slot.
 struct ForwardMessage {
@@ -299,8 +299,8 @@ struct SurveyReplyMessage {
   std::vector<SlotId> hinted;  ///< slots for which the loop keeps hints, for any home
 };
 
-/// One step of pruning old incarnations, for many slots (docs/incarnations.md). For every loop that owns one
-/// of the slots.
+/// One step of pruning old incarnations, for many slots (docs/internals/replication.md). For every loop that
+/// owns one of the slots.
 struct PruneAskMessage {
   static constexpr uint8_t kType = 19;
   enum class Step : uint8_t {

@@ -25,8 +25,8 @@ struct AttemptId {
   bool operator==(const AttemptId&) const = default;
 };
 
-/// Makes a Request one step of a transaction over several slots (docs/transactions.md). Steps travel like all
-/// requests, and their replies wait for the slot's commit point like all replies.
+/// Makes a Request one step of a transaction over several slots (docs/internals/features.md). Steps travel
+/// like all requests, and their replies wait for the slot's commit point like all replies.
 struct Step {
   /// These numbers are sent: never reuse one.
   enum class Kind : uint8_t {

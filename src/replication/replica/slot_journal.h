@@ -16,7 +16,8 @@ namespace orrery::replication {
 /// Saves the states of slots (clock, voided set, digest, counts). A busy turn changes hundreds of slots, so
 /// their states go into one record of a journal: one write instead of hundreds. When the journal is long, its
 /// oldest record is dropped, and the slots that are in no later record get their own entries
-/// (docs/row-format.md). All writes go into the store's pending batch, with the rows that they belong to.
+/// (docs/internals/storage.md). All writes go into the store's pending batch, with the rows that they belong
+/// to.
 ///
 /// Owned by SlotTable; used on the shard's loop. At every start, before any shard opens, FoldSlotJournals
 /// moves the states from the journals of all loops to the slots' own entries, because another loop may own a

@@ -38,7 +38,7 @@ class RowWatch {
 
 /// One replica of one slot. Its rows are in the store; its clock, voided set and digest are in memory, too.
 /// It changes through events and merges. Both put the rows, the clock and the voided set into the same batch
-/// (docs/data-model.md). Owned by SlotTable; used on the slot's loop.
+/// (docs/internals/data-model.md). Owned by SlotTable; used on the slot's loop.
 ///
 /// If any function returns kCorruption, stored bytes cannot be read. The slot must then be set aside and
 /// rebuilt from other replicas (SlotRepair).

@@ -9,10 +9,10 @@
 
 namespace orrery::replication {
 
-/// The old incarnations whose events this node refuses while they are being pruned (docs/incarnations.md). A
-/// member that agrees to prune an incarnation first freezes it, so that its answer stays true until the round
-/// ends. Kept in memory only: messages to a process that has ended cannot reach the next one. Owned by
-/// ShardContext; used on the shard's loop.
+/// The old incarnations whose events this node refuses while they are being pruned
+/// (docs/internals/replication.md). A member that agrees to prune an incarnation first freezes it, so that
+/// its answer stays true until the round ends. Kept in memory only: messages to a process that has ended
+/// cannot reach the next one. Owned by ShardContext; used on the shard's loop.
 class FrozenIncarnations {
  public:
   /// A freeze expires after this many ticks if its round was neither finished nor given up. It counts ticks

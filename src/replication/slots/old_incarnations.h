@@ -12,7 +12,7 @@
 namespace orrery::replication {
 
 /// An incarnation owns this many actor numbers, from its own number on. It needs the next one in a slot when
-/// a transaction there ends in doubt (docs/transactions.md).
+/// a transaction there ends in doubt (docs/internals/features.md).
 inline constexpr uint64_t kActorsPerIncarnation = uint64_t{1} << 16;
 
 /// Whether the actor is one of those that the incarnation owns.
@@ -22,7 +22,7 @@ inline bool BelongsTo(const causality::Actor& actor, const causality::Actor& inc
 }
 
 /// The ended incarnations of which a slot still has a trace, and the events of them that were applied there.
-/// They are pruned together (docs/incarnations.md). Value type.
+/// They are pruned together (docs/internals/replication.md). Value type.
 struct OldIncarnations {
   /// All incarnations of the node from `from` up to, but not including, `to`. `from` is the node's floor in
   /// the slot's clock.

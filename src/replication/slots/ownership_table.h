@@ -16,7 +16,7 @@
 namespace orrery::replication {
 
 /// One placement: the right to hold one copy of a slot. A slot has as many placements as homes
-/// (docs/ownership-transfer.md). Value type.
+/// (docs/internals/cluster.md). Value type.
 struct Placement {
   uint64_t version = 0;  ///< 0: assigned by the founders' ring
   NodeId owner;

@@ -12,7 +12,7 @@ namespace orrery::replication {
 /// One counter for each other node: how often the slots whose first home is that node have changed here, not
 /// counting events that the node itself made and sent. While its counter stays the same, the node lacks
 /// nothing in these slots that it did not lack before. One number thus tells it that it is current in all of
-/// them (docs/consistency.md, turn probes).
+/// them (docs/internals/replication.md, turn probes).
 ///
 /// A change may be counted more than once, so counts can only be compared for equality. Owned by the Shard;
 /// used on its loop.

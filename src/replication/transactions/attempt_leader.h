@@ -16,8 +16,8 @@
 namespace orrery::replication {
 
 /// Leads one attempt of a transaction at the entry node: takes holds as the body needs them, prepares the
-/// parts, commits in the anchor slot, and delivers the parts (docs/transactions.md). It only sends steps and
-/// reads their replies. The callbacks of its steps keep it alive.
+/// parts, commits in the anchor slot, and delivers the parts (docs/internals/features.md). It only sends
+/// steps and reads their replies. The callbacks of its steps keep it alive.
 class AttemptLeader final : public Attempt, public std::enable_shared_from_this<AttemptLeader> {
  public:
   struct Options {

@@ -9,7 +9,7 @@
 
 namespace orrery::replication {
 
-/// Loads, stores and spreads the ownership table (docs/ownership-transfer.md). Every loop has the whole
+/// Loads, stores and spreads the ownership table (docs/internals/cluster.md). Every loop has the whole
 /// table, but stores only the records of its own slots. Our new records go to all peers once they are on
 /// disk. Nodes compare hashes to find lost records. Owned by the Shard; used on its loop.
 class OwnershipSync {

@@ -17,7 +17,7 @@
 namespace orrery::replication {
 
 /// Gives this node's placements to the nodes that the ring assigns them to. Drops a slot's rows once its
-/// homes have them on disk (docs/ownership-transfer.md). Owned by the Shard; used on its loop.
+/// homes have them on disk (docs/internals/cluster.md). Owned by the Shard; used on its loop.
 class TransferSource {
  public:
   TransferSource(ShardContext* context, CatchUp* catch_up, Coordinator* coordinator, OwnershipSync* ownership)

@@ -15,7 +15,7 @@
 
 namespace orrery::replication {
 
-/// Takes the placements that the ring assigns to this node (docs/ownership-transfer.md). It copies the slot
+/// Takes the placements that the ring assigns to this node (docs/internals/cluster.md). It copies the slot
 /// from the owner, asks for the placement, catches up to the owner's final clock, and enters service. If the
 /// owner was removed, it claims the placement once it covers the other homes' clocks and all members' hints.
 ///

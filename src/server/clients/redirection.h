@@ -15,7 +15,7 @@
 namespace orrery::server {
 
 /// The errors with which a node turns clients away while it leaves the cluster, and afterwards
-/// (docs/operations.md). They omit the leading "-". Used on one loop.
+/// (docs/operate/cluster.md). They omit the leading "-". Used on one loop.
 
 /// The slot for MOVED. Clients of Redis Cluster use database 0 and one slot per command; any other client
 /// would not understand it.

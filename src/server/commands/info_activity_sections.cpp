@@ -148,7 +148,7 @@ std::string InfoCluster(const InfoData& data) {
   return data.face == Face::kStandalone ? "cluster_enabled:0\r\n" : "cluster_enabled:1\r\n";
 }
 
-/// The steps of leaving the cluster (docs/operations.md).
+/// The steps of leaving the cluster (docs/operate/cluster.md).
 const char* LeavingText(const replication::ClusterView& view) {
   if (view.is_removed) return view.is_removal_known ? "left" : "redirecting";
   const membership::Member* self = view.Find(view.self);

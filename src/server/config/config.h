@@ -54,8 +54,8 @@ struct SeedAddress {
 Result<SeedAddress> ParseSeedAddress(std::string_view text);
 std::string ToText(const SeedAddress& address);
 
-/// Every setting of a node, with its default. docs/configuration.md and config/orrery.conf say what each one
-/// means. Immutable once ConfigStore has published it.
+/// Every setting of a node, with its default. docs/operate/configuration.md and config/orrery.conf say what
+/// each one means. Immutable once ConfigStore has published it.
 struct Config {
   // Network.
   std::vector<std::string> bind = {"127.0.0.1", "-::1"};

@@ -1,4 +1,4 @@
-// SYNC, PSYNC and REPLCONF. They send a snapshot, but never a stream of commands (docs/import-export.md).
+// SYNC, PSYNC and REPLCONF. They send a snapshot, but never a stream of commands (docs/operate/migration.md).
 
 #include <algorithm>
 

@@ -9,7 +9,7 @@
 
 namespace orrery::server {
 
-/// What the cluster looks like to one connection (docs/faces.md). It never changes while the connection
+/// What the cluster looks like to one connection (docs/use/clients.md). It never changes while the connection
 /// lives.
 enum class Face : uint8_t {
   kShared,      ///< `port` is the only port, so it serves cluster clients, too

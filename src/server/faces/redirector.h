@@ -11,8 +11,8 @@
 
 namespace orrery::server {
 
-/// Decides which commands get MOVED on `cluster-client-port` (docs/faces.md). A node can forward any command,
-/// so it redirects only when the other nodes have had time to reach the same slot map. One per loop.
+/// Decides which commands get MOVED on `cluster-client-port` (docs/use/clients.md). A node can forward any
+/// command, so it redirects only when the other nodes have had time to reach the same slot map. One per loop.
 class Redirector {
  public:
   /// A change counts as settled after this many further ticks.

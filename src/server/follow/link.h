@@ -11,8 +11,8 @@
 
 namespace orrery::server::follow {
 
-/// Follows one master, as a replica of Redis does (docs/following.md). Deterministic: bytes, ticks and the
-/// results of jobs come in; commands and jobs go out. Errors show in status() and in the log.
+/// Follows one master, as a replica of Redis does (docs/internals/features.md). Deterministic: bytes, ticks
+/// and the results of jobs come in; commands and jobs go out. Errors show in status() and in the log.
 class Link final : private Wire::Listener {
  public:
   /// Resumes where `start` says, if it has a replication id. Connects only after SetSource. Stops reading

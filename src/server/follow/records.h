@@ -11,7 +11,8 @@
 
 namespace orrery::server::follow {
 
-// What the catalog says about following another server (docs/following.md). It never holds a password.
+// What the catalog says about following another server (docs/internals/features.md). It never holds a
+// password.
 
 struct Address {
   std::string host;

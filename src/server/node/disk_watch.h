@@ -13,8 +13,8 @@
 namespace orrery::server {
 
 /// Decides what the free space of a node's disk means: when the disk is full, and when a node whose disk has
-/// failed may start again (docs/disk-space.md). The caller supplies the time. Used on the first loop, except
-/// for facts().
+/// failed may start again (docs/operate/production.md). The caller supplies the time. Used on the first loop,
+/// except for facts().
 class DiskWatch {
  public:
   struct Hooks {

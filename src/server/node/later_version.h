@@ -9,7 +9,7 @@
 namespace orrery::server {
 
 /// Lets a node pretend to be a later version, for rolling upgrade tests. Both options can be set only through
-/// environment variables (docs/fault-tests.md).
+/// environment variables (CONTRIBUTING.md).
 
 /// ORRERY_TEST_PEER_VERSIONS="lowest-highest": the peer protocol versions to advertise.
 std::optional<runtime::PeerVersions> PretendedVersions();

@@ -125,7 +125,7 @@ class NodeAccess {
   /// Cuts this loop's links to exactly these peers, and refuses new ones, until called without them.
   virtual void BlockLinks(const std::set<NodeId>& peers) = 0;
 
-  // The catalog (docs/catalog.md).
+  // The catalog (docs/internals/features.md).
   /// This loop's snapshot; never null. Copy the pointer to keep it. While View()->is_compared is false, the
   /// node is starting and the snapshot may be out of date: call AwaitCatalog first.
   virtual const replication::CatalogPtr& Catalog() const = 0;

@@ -1,5 +1,5 @@
 // How collections merge after both sides of a partition have changed them: the examples of
-// docs/data-types.md.
+// docs/use/conflicts.md.
 
 #include <algorithm>
 #include <string>

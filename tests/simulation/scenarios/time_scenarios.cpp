@@ -1,4 +1,4 @@
-// Time stands still for a transaction and for a command over several slots (docs/transactions.md).
+// Time stands still for a transaction and for a command over several slots (docs/internals/features.md).
 
 #include "orrery/base/marks.h"
 #include "simulation/scenarios/scenario.h"

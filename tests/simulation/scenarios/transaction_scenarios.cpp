@@ -1,4 +1,4 @@
-// A transfer between two slots, with a failure at each point of the protocol (docs/transactions.md).
+// A transfer between two slots, with a failure at each point of the protocol (docs/internals/features.md).
 
 #include "orrery/base/marks.h"
 #include "orrery/replication/slot_loss.h"

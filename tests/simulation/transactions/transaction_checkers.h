@@ -15,7 +15,7 @@ namespace orrery::simulation {
 
 class Checkers;
 
-/// The checkers for transactions (docs/simulation.md): atomic, bank, moved, isolated, watch, held.
+/// The checkers for transactions (CONTRIBUTING.md): atomic, bank, moved, isolated, watch, held.
 class TransactionCheckers {
  public:
   TransactionCheckers(Cluster* cluster, const Checkers* rows) : cluster_(*cluster), rows_(*rows) {}

@@ -89,9 +89,9 @@ struct PeerLink {
   size_t queued_bytes = 0;
 };
 
-/// The links of one loop to its peers, over TCP (docs/peer-link.md). Owned by the node and used on the
-/// loop's thread only, except for intake(). It must also be created and destroyed on that thread, or while
-/// the loop does not run.
+/// The links of one loop to its peers, over TCP (docs/internals/peer-protocol.md). Owned by the node and used
+/// on the loop's thread only, except for intake(). It must also be created and destroyed on that thread, or
+/// while the loop does not run.
 ///
 /// Loop i is linked to the peer's loop (i modulo the peer's number of loops). The link carries frames in both
 /// directions. Either side may dial, and only one link remains.

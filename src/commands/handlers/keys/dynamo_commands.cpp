@@ -1,5 +1,5 @@
 // DGET, DPUT, DDEL, DCOMPARE: Dynamo's get and put (section 4.1 of the paper) for ordinary keys. See
-// docs/dget-dput.md.
+// docs/use/conflicts.md.
 
 #include <string>
 
