@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -13,8 +14,9 @@ namespace orrery {
 class Mark {
  public:
   explicit Mark(const char* name);
-  void Hit() { ++hits_; }
-  uint64_t hits() const { return hits_; }
+  /// Any thread. Hits at the same moment may count as one.
+  void Hit() { hits_.store(hits() + 1, std::memory_order_relaxed); }
+  uint64_t hits() const { return hits_.load(std::memory_order_relaxed); }
 
   /// The number of hits of every mark in the program. For single-threaded tests.
   static std::map<std::string, uint64_t> All();
@@ -22,7 +24,7 @@ class Mark {
 
  private:
   const char* name_;
-  uint64_t hits_ = 0;
+  std::atomic<uint64_t> hits_ = 0;
 };
 
 /// ORRERY_MUTATION("name") is the condition of a deliberate bug that the simulation's checkers must catch. It
