@@ -13,7 +13,7 @@ namespace orrery::runtime {
 namespace {
 
 /// A bare connection to a node's peer port. The test decides what it sends.
-class Stranger : public TcpHandler {
+class Stranger : public StreamHandler {
  public:
   Stranger(UvLoop& loop, uint16_t port) : tcp(TcpConnection::Connect(loop, "127.0.0.1", port, *this)) {}
 
@@ -194,7 +194,7 @@ TEST(PeerStrangerTest, ReportsARedisServerAtAPeersAddress) {
   UvLoop loop;
   TestNode a(loop, TestOptions(1));
   std::vector<std::unique_ptr<TcpConnection>> adopted;
-  struct Redis : TcpHandler {
+  struct Redis : StreamHandler {
     std::span<char> PrepareRead(size_t) override { return room; }
     void OnRead(size_t) override {}
     void OnClosed(const Status&) override {}

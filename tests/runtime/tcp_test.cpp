@@ -19,7 +19,7 @@ namespace orrery::runtime {
 namespace {
 
 /// Collects the bytes that arrive. The test chooses the size of the read region.
-class Collector : public TcpHandler {
+class Collector : public StreamHandler {
  public:
   explicit Collector(size_t region = 65536) : room_(region) {}
 

@@ -50,7 +50,7 @@ class PeerConnectionOwner {
 /// A socket between two nodes. It carries the greeting first, and then frames. The transport holds
 /// references to it. So does the connection itself while it calls its owner, which may release it. Used on
 /// the loop's thread only.
-class PeerConnection final : private TcpHandler, public std::enable_shared_from_this<PeerConnection> {
+class PeerConnection final : private StreamHandler, public std::enable_shared_from_this<PeerConnection> {
  public:
   /// How the transport uses the connection. A guest is an additional link, opened by a surplus
   /// loop of the peer.

@@ -38,7 +38,8 @@ struct PeerListener::Impl {
 };
 
 /// A connection whose first message has not arrived yet.
-class PeerListener::Impl::Visitor final : private TcpHandler, public std::enable_shared_from_this<Visitor> {
+class PeerListener::Impl::Visitor final : private StreamHandler,
+                                          public std::enable_shared_from_this<Visitor> {
  public:
   Visitor(Impl& owner, std::shared_ptr<void> ticket) : owner_(owner), ticket_(std::move(ticket)) {}
   ~Visitor() override { owner_.loop.Cancel(timeout_); }

@@ -272,14 +272,14 @@ TcpConnection::~TcpConnection() {
   Close();
 }
 
-std::unique_ptr<TcpConnection> TcpConnection::Adopt(UvLoop& loop, int fd, TcpHandler& handler) {
+std::unique_ptr<TcpConnection> TcpConnection::Adopt(UvLoop& loop, int fd, StreamHandler& handler) {
   auto impl = std::make_shared<Impl>(loop, handler);
   impl->Open(fd);
   return std::unique_ptr<TcpConnection>(new TcpConnection(std::move(impl)));
 }
 
 std::unique_ptr<TcpConnection> TcpConnection::Connect(UvLoop& loop, const std::string& host, uint16_t port,
-                                                      TcpHandler& handler) {
+                                                      StreamHandler& handler) {
   auto impl = std::make_shared<Impl>(loop, handler);
   impl->Resolve(host, port);
   return std::unique_ptr<TcpConnection>(new TcpConnection(std::move(impl)));

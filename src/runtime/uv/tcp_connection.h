@@ -20,7 +20,7 @@ struct TcpConnection::Impl final : Flushable, std::enable_shared_from_this<TcpCo
   /// More output than this does not wait: it fills a packet anyway.
   static constexpr size_t kWaitingBytesMax = 2048;
 
-  Impl(UvLoop& l, TcpHandler& h) : loop(l.impl()), handler(&h), out(loop.chunks) {}
+  Impl(UvLoop& l, StreamHandler& h) : loop(l.impl()), handler(&h), out(loop.chunks) {}
 
   void Resolve(const std::string& host, uint16_t port);
   void OnResolved(int status, const addrinfo* found);
@@ -55,7 +55,7 @@ struct TcpConnection::Impl final : Flushable, std::enable_shared_from_this<TcpCo
   void Release();
 
   UvLoop::Impl& loop;
-  TcpHandler* handler;
+  StreamHandler* handler;
   State state = State::kOpen;
   int fd = -1;
   uv_poll_t poll{};

@@ -32,7 +32,7 @@ inline constexpr std::string_view kTransactionTooLarge =
 /// client-output-buffer-limit, maxmemory-clients and the ClientMemory limit. A window also limits the
 /// commands in flight. Reply sizes are not known in advance, so the window starts small, grows with small
 /// replies and shrinks with large ones.
-class ClientConnection final : public runtime::TcpHandler {
+class ClientConnection final : public runtime::StreamHandler {
  public:
   ClientConnection(Worker& worker, uint64_t id, int fd);
   ~ClientConnection() override;

@@ -10,7 +10,7 @@
 namespace orrery::server {
 namespace {
 
-class TcpWire final : public follow::Wire, private runtime::TcpHandler {
+class TcpWire final : public follow::Wire, private runtime::StreamHandler {
  public:
   TcpWire(runtime::UvLoop* loop, const follow::Address& address, Listener* listener)
       : listener_(*listener),

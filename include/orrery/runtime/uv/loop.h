@@ -5,20 +5,12 @@
 #include <functional>
 #include <memory>
 
-#include "orrery/runtime/clock.h"
-#include "orrery/runtime/timers.h"
+#include "orrery/runtime/event_loop.h"
 
 namespace orrery::runtime {
 
-/// Identifies a callback of OnTurnEnd().
-using TurnEndId = uint64_t;
-
-/// An event loop, based on libuv: sockets, timers, and tasks from other threads.
-///
-/// A *turn* is what one wake-up of the loop processes: sockets that are ready, posted tasks, and timers that
-/// are due. A turn ends before the loop sleeps again. At its end, the loop first runs the OnTurnEnd()
-/// callbacks, which commit the changes of the turn as a group. It then sends everything that was written to
-/// connections during the turn, with one system call per connection.
+/// An event loop, based on libuv: sockets, timers, and tasks from other threads. The output of a turn leaves
+/// with one system call per connection.
 ///
 /// Threads: Run() makes the calling thread the loop's thread. Before Run() and after it has returned, any one
 /// thread may use the loop. Post() and Stop() may always be called on any thread. All listeners, connections
@@ -26,7 +18,7 @@ using TurnEndId = uint64_t;
 ///
 /// Creating a loop makes the process ignore SIGPIPE, so a broken connection is an error of that
 /// connection only.
-class UvLoop final : public Clock, public Timers {
+class UvLoop final : public EventLoop {
  public:
   UvLoop();
   ~UvLoop() override;
@@ -34,27 +26,19 @@ class UvLoop final : public Clock, public Timers {
   UvLoop& operator=(const UvLoop&) = delete;
 
   uint64_t WallMs() const override;
-  /// Microseconds since the Unix epoch. Only for the command TIME.
-  uint64_t WallUs() const;
+  uint64_t UnixTimeUs() const override;
   uint64_t MonotonicUs() const override;
 
   /// Timers fire in the order of their deadlines, never early, with a resolution of one millisecond.
   TimerId After(uint64_t delay_us, std::function<void()> callback) override;
   void Cancel(TimerId id) override;
 
-  /// Runs the task on the loop, in a later turn. May be called on any thread. Tasks from the same thread run
-  /// in order. Tasks that are posted between two turns cause only one wake-up. Tasks that still wait when the
-  /// loop is destroyed do not run.
-  void Post(std::function<void()> task);
+  /// Tasks that are posted between two turns cause only one wake-up.
+  void Post(std::function<void()> task) override;
 
-  /// Runs the callback at the end of every turn in which something happened. Callbacks run in the order in
-  /// which they were registered.
-  TurnEndId OnTurnEnd(std::function<void()> callback);
-  void RemoveTurnEnd(TurnEndId id);
-  /// Ends a turn as soon as it has read this many bytes from connections, before it reads from the
-  /// next connection. Its results can then leave while the loop processes the rest. By default, turns
-  /// have no limit.
-  void LimitTurn(size_t bytes);
+  TurnEndId OnTurnEnd(std::function<void()> callback) override;
+  void RemoveTurnEnd(TurnEndId id) override;
+  void LimitTurn(size_t bytes) override;
 
   /// Runs the callback on the loop when the process gets SIGTERM or SIGINT. The signal then no longer
   /// ends the process.
