@@ -128,6 +128,27 @@ std::vector<EventPtr> HintService::Missing(SlotId slot, const SlotClock& clock) 
   return events;
 }
 
+SlotClock HintService::ReachableFrom(SlotId slot, const SlotClock& clock,
+                                     const std::vector<EventPtr>& missing) const {
+  SlotClock reached = clock;
+  std::set<causality::Actor> stuck;
+  for (const EventPtr& event : missing) {
+    if (event->dot.counter == reached.Get(event->dot.actor) + 1) {
+      reached.Raise(event->dot);
+    } else if (!ORRERY_MUTATION("reads-wait-for-hints-after-a-gap")) {
+      ORRERY_MARK("read did not wait for hints after a gap");
+      stuck.insert(event->dot.actor);
+    }
+  }
+  const SlotClock kept = HintClock(slot);
+  SlotClock reachable;
+  for (const auto& [actor, last] : kept.counters().entries()) {
+    const uint64_t counter = stuck.contains(actor) ? reached.Get(actor) : last;
+    if (counter > 0) reachable.Raise({actor, counter});
+  }
+  return reachable;
+}
+
 std::vector<SlotId> HintService::HintedSlots() const {
   std::set<SlotId> slots;
   for (const auto& [home, totals] : store_.totals()) {

@@ -34,12 +34,16 @@ class HintService {
   [[nodiscard]] Status Keep(NodeId home, const causality::EventPtr& event);
   bool full() const { return store_.full(); }
 
-  /// The clock that this node compares when a quorum read asks it as a fallback: the latest event of each
-  /// actor that it keeps for any home.
+  /// The latest event of each actor that this node keeps for any home.
   causality::SlotClock HintClock(SlotId slot) const;
   /// The kept events that the clock does not cover, sorted by actor and counter, without duplicates. At most
   /// about kMissingBytesMax.
   std::vector<causality::EventPtr> Missing(SlotId slot, const causality::SlotClock& clock) const;
+  /// What a quorum read at this clock must wait for: HintClock, without the events that come after one which
+  /// neither the reader nor this node has. The reader could wait for those as long as a partition lasts.
+  /// missing: the result of Missing.
+  causality::SlotClock ReachableFrom(SlotId slot, const causality::SlotClock& clock,
+                                     const std::vector<causality::EventPtr>& missing) const;
 
   /// Whether this node keeps, for any home, the event that follows the applied ones of one of these
   /// incarnations. Events after a gap do not count: if no member has the events in the gap, no home can ever

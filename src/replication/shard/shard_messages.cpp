@@ -205,10 +205,9 @@ void Shard::Answer(NodeId from, const ProbeMessage& probe) {
   if (probe.as_fallback) {
     ORRERY_MARK("fallback asked in place of a home");
     if (hints_.has_lost()) return;
-    for (const auto& event : hints_.Missing(probe.slot, probe.clock)) {
-      outbox_.SendDurable(from, EventMessage{0, event});
-    }
-    reply.clock = hints_.HintClock(probe.slot);
+    const auto missing = hints_.Missing(probe.slot, probe.clock);
+    for (const auto& event : missing) outbox_.SendDurable(from, EventMessage{0, event});
+    reply.clock = hints_.ReachableFrom(probe.slot, probe.clock, missing);
     outbox_.SendDurable(from, reply);
     return;
   }

@@ -42,6 +42,28 @@ TEST(LoneHomeScenario, HintsTheEventsInItsBacklogBeforeItShowsThem) {
   s.Settle();
 }
 
+// The home misses two events. The first goes to one fallback, and the second to the other.
+TEST(LoneHomeScenario, ServesAlthoughItCannotApplyTheHintsOfItsFallback) {
+  Scenario s;
+  const size_t lone = s.home(2);
+  EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
+  s.RunFor(100'000);
+  for (const size_t absent : {s.away(0), s.away(1)}) {
+    s.cluster().network().Heal();
+    s.Isolate({lone});
+    s.Isolate({absent});
+    s.RunFor(kNoticedUs);
+    EXPECT_TRUE(s.Do(s.home(0), 'b', "INCR").starts_with(':'));
+    s.RunFor(100'000);
+  }
+  s.cluster().network().Heal();
+  s.Isolate({lone, s.away(0)});
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(s.Do(lone, 'b', "INCR"), ":2\r\n");
+  s.Settle();
+  EXPECT_EQ(s.Do(lone, 'b', "GET"), "$1\r\n4\r\n");
+}
+
 // The sides change without a heal in between, so homes also learn events from hints and merges.
 void ExpectBothSidesServeInEachPartition(uint64_t seed) {
   Options options = Scenario::Sizes();
