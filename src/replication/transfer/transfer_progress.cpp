@@ -23,10 +23,10 @@ std::string Megabytes(uint64_t bytes) {
 
 std::string DescribeTransfer(const TransferProgress::Facts& facts) {
   std::string text = std::to_string(facts.placements_done) + " of " +
-                     std::to_string(facts.placements_done + facts.placements_left) + " seats, " +
+                     std::to_string(facts.placements_done + facts.placements_left) + " placements, " +
                      Megabytes(facts.bytes_done) + " of about " +
                      Megabytes(facts.bytes_done + facts.bytes_left) + " MB, " +
-                     std::to_string(facts.placements_per_second) + " seats and " +
+                     std::to_string(facts.placements_per_second) + " placements and " +
                      Megabytes(facts.bytes_per_second) + " MB a second";
   if (facts.seconds_left > 0) text += ", about " + std::to_string(facts.seconds_left) + " s left";
   return text;
@@ -57,14 +57,14 @@ std::string TransferProgress::Begin(uint64_t now_us, const Totals& totals) {
   first_ = totals;
   samples_.clear();
   Measure(now_us, totals);
-  return what_ + ": " + std::to_string(totals.left) + " seats are to move";
+  return what_ + ": " + std::to_string(totals.left) + " placements are to move";
 }
 
 std::string TransferProgress::End(const Totals& totals) {
   is_under_way_ = false;
   facts_ = Facts();
   const uint64_t claimed = totals.claimed - first_.claimed;
-  return what_ + ": done: " + std::to_string(totals.done - first_.done) + " seats" +
+  return what_ + ": done: " + std::to_string(totals.done - first_.done) + " placements" +
          (claimed > 0 ? ", of them " + std::to_string(claimed) + " of removed nodes" : "") + ", " +
          Megabytes(totals.bytes - first_.bytes) + " MB, in " +
          Tenths(static_cast<double>(still_since_us_ - begun_us_) / static_cast<double>(kSecondUs)) + " s";
