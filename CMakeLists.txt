@@ -1,5 +1,9 @@
 cmake_minimum_required(VERSION 3.25)
-project(orrery VERSION 0.1.0 LANGUAGES CXX)
+set(version_header ${CMAKE_CURRENT_SOURCE_DIR}/src/server/config/version.h)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${version_header})
+file(STRINGS ${version_header} version REGEX kReleaseVersion)
+string(REGEX MATCH "[0-9]+\\.[0-9]+\\.[0-9]+" version "${version}")
+project(orrery VERSION ${version} LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)

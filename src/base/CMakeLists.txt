@@ -1,3 +1,3 @@
 orrery_module(base
-  SOURCES codec.cpp glob.cpp hash.cpp marks.cpp node_id.cpp numbers.cpp packed_strings.cpp slot.cpp status.cpp
+  SOURCES codec.cpp glob.cpp hash.cpp marks.cpp node_id.cpp numbers.cpp packed_strings.cpp slot.cpp status.cpp words.cpp
   DEPS PkgConfig::xxhash PkgConfig::absl_inlined_vector)

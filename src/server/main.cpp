@@ -10,16 +10,16 @@
 #include <utility>
 #include <vector>
 
+#include "orrery/importer/import_main.h"
 #include "server/config/announced_host.h"
 #include "server/config/config.h"
 #include "server/config/redis_data.h"
 #include "server/config/system_check.h"
-#include "server/import/import_main.h"
-#include "server/node_main.h"
+#include "server/config/version.h"
 #include "server/process/file_limit.h"
 #include "server/process/log.h"
 #include "server/process/process.h"
-#include "server/version.h"
+#include "server/program/node_main.h"
 
 namespace orrery::server {
 namespace {
@@ -87,7 +87,7 @@ int Report(bool well, const std::string& report) {
 int Main(int argc, char** argv) {
   std::setlocale(LC_ALL, "C");
   const std::vector<std::string> args(argv + 1, argv + argc);
-  if (AsksForImport(args)) return RunImport(args);
+  if (importer::AsksForImport(args)) return importer::RunImport(args);
   const auto startup = LoadStartup(args, std::cin, DefaultSettings());
   if (!startup.ok()) return Fail(startup.status().message());
   std::string report;

@@ -5,13 +5,13 @@
 #include <sstream>
 
 #include "fuzz/fuzz_target.h"
+#include "importer/manifest.h"
 #include "orrery/base/check.h"
-#include "server/import/manifest.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto parse = [&](const std::string& suffix) {
     std::istringstream in(std::string(reinterpret_cast<const char*>(data), size) + suffix);
-    return orrery::server::ParseManifest(in);
+    return orrery::importer::ParseManifest(in);
   };
   auto names = parse("");
   if (!names.ok()) return 0;

@@ -8,9 +8,11 @@
 #include <set>
 #include <sstream>
 
+#include "orrery/base/words.h"
 #include "orrery/runtime/uv/listen_address.h"
 #include "server/config/announced_host.h"
 #include "server/config/setting.h"
+#include "server/config/version.h"
 
 namespace orrery::server {
 namespace {
@@ -206,10 +208,11 @@ TEST(ConfigFileTest, RefusesBadLinesInRedisWords) {
   for (const Case& c : cases) {
     const auto config = ParseConfig("port 7001\n" + c.line + "\n");
     ASSERT_FALSE(config.ok()) << c.line;
-    EXPECT_EQ(config.status().message(),
-              "\n*** FATAL CONFIG FILE ERROR (Orrery 0.1.0) ***\n"
-              "Reading the configuration file, at line 2\n>>> '" +
-                  c.line + "'\n" + c.reason + "\n");
+    EXPECT_EQ(config.status().message(), "\n*** FATAL CONFIG FILE ERROR (Orrery " +
+                                             std::string(kReleaseVersion) +
+                                             ") ***\n"
+                                             "Reading the configuration file, at line 2\n>>> '" +
+                                             c.line + "'\n" + c.reason + "\n");
   }
 }
 

@@ -1,6 +1,6 @@
 #include <gtest/gtest.h>
 
-#include "server/commands/cluster_map.h"
+#include "server/faces/cluster_map.h"
 #include "server/faces/endpoint.h"
 #include "server/faces/redirector.h"
 #include "server/test_server.h"
@@ -32,7 +32,7 @@ class RedirectorTest : public testing::Test {
   /// The address in the MOVED reply, if there is one.
   std::string Target(const std::vector<std::string_view>& args, bool is_pipelined = false) {
     std::string error;
-    error = redirector_.Redirect({}, *CommandIndex::Get().Find(args, &error), args, is_pipelined, &session_);
+    error = redirector_.Redirect({}, *ServerCommands().Find(args, &error), args, is_pipelined, &session_);
     return error.substr(error.rfind(' ') + 1);
   }
 

@@ -14,8 +14,8 @@
 
 #include "orrery/base/numbers.h"
 #include "orrery/runtime/uv/loop.h"
-#include "server/clients/command_runner.h"
-#include "server/node/node_access.h"
+#include "server/ports/command_runner.h"
+#include "server/ports/node_access.h"
 
 namespace orrery::server {
 
@@ -234,7 +234,7 @@ class FakeNode : public NodeAccess {
     return checkpoint_status;
   }
   bool IsOutOfRoom() const override { return View()->is_out_of_room; }
-  DiskFacts Disk() const override { return {}; }
+  DiskFacts DiskSpace() const override { return {}; }
   void SetActiveExpiry(bool active) override { active_expiry = active; }
   ActivityFacts Activity() const override { return activity; }
   void ResetCounts() override { activity = {}; }

@@ -4,14 +4,16 @@
 
 #include <sstream>
 
+#include "importer/importer.h"
+#include "importer/manifest.h"
+#include "importer/progress.h"
 #include "orrery/types/dump.h"
 #include "server/export/export_walk.h"
-#include "server/import/importer.h"
-#include "server/import/manifest.h"
-#include "server/import/progress.h"
 
 namespace orrery::server {
 namespace {
+
+using namespace importer;
 
 /// Answers the first command with an error.
 struct StumblingClient : BatchClient {

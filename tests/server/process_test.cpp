@@ -108,7 +108,7 @@ TEST(FileLimitTest, TheNodesOwnFilesComeFirst) {
     waitpid(child, &status, 0);
     EXPECT_EQ(status, 0) << limit;
   };
-  const auto log = Log::Silent();
+  const auto log = Log::To([](std::string_view) {}, LogLevel::kWarning);
   with_limit(1024, [&] {
     Config config;
     EXPECT_TRUE(FitClientsToFileLimit(2, &config, log.get()).ok());

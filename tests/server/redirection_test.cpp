@@ -1,9 +1,9 @@
-#include "server/clients/redirection.h"
+#include "server/faces/redirection.h"
 
 #include <gtest/gtest.h>
 
 #include "orrery/commands/command_table.h"
-#include "server/commands/cluster_map.h"
+#include "server/faces/cluster_map.h"
 #include "server/fake_node.h"
 #include "server/test_server.h"
 

@@ -5,13 +5,15 @@
 #include <atomic>
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include <deque>
 #include "orrery/runtime/uv/loop_thread.h"
+#include "server/commands/server_commands.h"
 #include "server/fake_node.h"
-#include "server/server.h"
+#include "server/program/client_ports.h"
 #include "server/test_client.h"
 
 namespace orrery::server {
@@ -23,7 +25,7 @@ class TestServer {
   explicit TestServer(const std::string& settings = {}, size_t loops = 2,
                       std::set<NodeId> alive = {NodeId{1}, NodeId{2}, NodeId{3}},
                       uint64_t unread_bytes_max = 0)
-      : log(Log::Silent()) {
+      : log(Log::To([](std::string_view) {}, LogLevel::kWarning)) {
     auto parsed = ParseConfig("port 0\nbind 127.0.0.1\n" + settings);
     EXPECT_TRUE(parsed.ok()) << parsed.status().message();
     if (!parsed->logfile.empty()) log = std::move(*Log::Open(parsed->logfile, parsed->loglevel));
@@ -31,22 +33,28 @@ class TestServer {
     ServerOptions options;
     options.config = config.get();
     options.log = log.get();
+    options.commands = &ServerCommands();
+    options.on_draining = [this] { ports->Close(); };
     options.unread_bytes_max = unread_bytes_max;
     options.on_stopped = [this] { stopped = true; };
+    std::vector<runtime::UvLoop*> uv_loops;
     for (size_t i = 0; i < loops; ++i) {
       threads.push_back(std::make_unique<runtime::LoopThread>());
-      runtime::UvLoop* loop = &threads.back()->loop();
+      runtime::UvLoop* loop = uv_loops.emplace_back(&threads.back()->loop());
       runners.push_back(std::make_unique<FakeRunner>(loop, &keys));
       nodes.push_back(std::make_unique<FakeNode>(loop, alive));
       options.loops.push_back({loop, runners.back().get(), nodes.back().get(), AddBus(i, loops)});
     }
     server = std::make_unique<Server>(std::move(options));
-    const Status listening = server->Listen();
+    server->StartSampling();
+    ports.emplace(uv_loops, config.get(), log.get());
+    const Status listening = ports->Listen(server.get());
     EXPECT_TRUE(listening.ok()) << listening.message();
     for (auto& thread : threads) thread->Start();
   }
   ~TestServer() {
     for (auto& thread : threads) thread->Stop();
+    ports.reset();
     server.reset();
   }
 
@@ -69,7 +77,7 @@ class TestServer {
     return &bus;
   }
 
-  uint16_t port() const { return server->port(); }
+  uint16_t port() const { return ports->port(); }
 
   /// Runs the function on every loop, one after the other.
   void OnEveryLoop(const std::function<void(size_t)>& function) {
@@ -105,6 +113,7 @@ class TestServer {
   std::vector<std::unique_ptr<FakeNode>> nodes;
   std::deque<messaging::Bus> buses;
   std::unique_ptr<Server> server;
+  std::optional<ClientPorts> ports;
   std::atomic<bool> stopped{false};
 };
 

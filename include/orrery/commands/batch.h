@@ -76,7 +76,7 @@ struct ScriptHost {
   /// Translates a name by `rename-command`; an empty result means that there is no such command. Optional.
   std::function<std::string(std::string_view name)> own_name = {};
   /// Returns the error for a command that the node's settings disable, or else an empty string. Optional.
-  std::string_view (*refusal)(const CommandSpec& spec) = nullptr;
+  std::function<std::string_view(const CommandSpec& spec)> refusal = nullptr;
   /// Runs a command that the node answers itself, such as INFO. Calls done once, later. Optional.
   std::function<void(const SessionOptions& session, Args args, std::function<void(std::string reply)> done)>
       run_on_node = {};

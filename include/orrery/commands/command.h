@@ -103,14 +103,6 @@ enum class MoveKind : uint8_t {
   kListTail,   ///< the last element (RPOPLPUSH)
 };
 
-/// What happens if a script calls the command.
-enum class InScript : uint8_t {
-  kAsFlagsSay,   ///< it runs as for a client, unless it has kNoscript
-  kNodeDecides,  ///< the node may allow it in spite of kNoscript (DEBUG)
-  kSelects,      ///< it changes the database of the script alone
-  kTellsTime,    ///< it gives the time of the script's batch
-};
-
 /// Redis's flags, as COMMAND INFO prints them (https://redis.io/commands/command/).
 enum CommandFlag : uint32_t {
   kWrite = 1 << 0,
@@ -135,6 +127,34 @@ enum CommandFlag : uint32_t {
   kNoMandatoryKeys = 1 << 19,
 };
 
+/// How the entry node treats a command before and after it runs. A subcommand also has those of its
+/// container.
+enum HandlingFlag : uint16_t {
+  kNeedsCatalog = 1 << 0,         ///< waits until a starting node has the cluster's scripts and functions
+  kNeedsBus = 1 << 1,             ///< waits until a starting node can exchange messages
+  kNeedsClusterSupport = 1 << 2,  ///< refused with `cluster-enabled no`, unless it is kAdmin
+  kNeverQueued = 1 << 3,          ///< runs at once, even after MULTI
+  kChangesSubscriptions = 1 << 4,
+  kAllowedForSubscribers = 1 << 5,  ///< in RESP2
+  kMonitoredAtItsEnd = 1 << 6,      ///< monitors see EXEC after its commands, and never their own RESET
+  kKeepsCachingChoice = 1 << 7,     ///< CLIENT CACHING applies to the command after this one
+  kDropsClientCaches = 1 << 8,
+};
+
+/// Marks the few commands that other code must recognize, mostly inside a MULTI or a script.
+enum class Role : uint8_t {
+  kNone,
+  kExec,
+  kSelect,
+  kHello,
+  kTime,
+  kDebug,
+  kClientCaching,
+  kClientKill,
+  kScriptLoad,
+  kFunctionLoad,
+};
+
 /// Positions of keys, as in COMMAND INFO: last may be negative (from the end), step 0 means no keys.
 struct KeyRange {
   int first = 0;
@@ -148,6 +168,8 @@ struct CommandSpec {
   int arity = 0;          ///< the number of arguments, including the name; -n means at least n
   uint32_t flags = 0;
   std::span<const CommandSpec> subcommands = {};
+  uint16_t handling = 0;  ///< HandlingFlags
+  Role role = Role::kNone;
 
   // ---- keys ----
 
@@ -173,7 +195,6 @@ struct CommandSpec {
   bool takes_encoding_limits = false;  ///< the entry node appends its EncodingLimits to the arguments
   bool names_database = false;         ///< an argument may be the number of a database
   bool is_help = false;                ///< a subcommand that lists the others
-  InScript in_script = InScript::kAsFlagsSay;
   /// Whether lookups count as keyspace hits and misses. As in Redis, some writes count too (GETDEL).
   bool counts_lookups = false;
   TraitsOfCall traits_of_call = nullptr;     ///< set if the traits depend on the arguments

@@ -23,8 +23,6 @@ class SideThread {
   /// Runs the step and returns when it is done. Until then, calls `meanwhile` on the calling thread every
   /// `every_us` microseconds. `meanwhile` must not call Run. Neither function may throw.
   void Run(const std::function<void()>& step, uint64_t every_us, const std::function<void()>& meanwhile);
-  /// Whether Run is in progress. The step may call this, too.
-  bool is_running() const { return step_ != nullptr; }
 
  private:
   void Work();

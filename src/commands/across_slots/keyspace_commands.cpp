@@ -153,11 +153,13 @@ std::span<const CommandSpec> KeyspaceCommands() {
           .Docs("server", "1.0.0", "O(N) with N nodes",
                 "The number of keys in the database, over the whole cluster"),
       Command("flushall", -1, kWrite, FlushAll)
+          .Handling(kDropsClientCaches)
           .Syntax("[async=ASYNC|SYNC]")
           .Categories("keyspace dangerous")
           .Tips(kToAllShards)
           .Docs("server", "1.0.0", "O(N) with N slots that hold keys", "Removes all keys of all databases"),
       Command("flushdb", -1, kWrite, FlushDb)
+          .Handling(kDropsClientCaches)
           .Syntax("[async=ASYNC|SYNC]")
           .Categories("keyspace dangerous")
           .Tips(kToAllShards)

@@ -61,7 +61,7 @@ std::string_view ScriptSession::Resolve() {
   const CommandSpec* found = CommandTable::Get().Lookup(args_, &parent);
   if (found == nullptr) return "ERR Unknown Redis command called from script";
   if (!ArityAllows(*found, args_.size())) return "ERR Wrong number of args calling Redis command from script";
-  const bool node_decides = found->in_script == InScript::kNodeDecides && host_.run_on_node;
+  const bool node_decides = found->role == Role::kDebug && host_.run_on_node;
   if ((found->flags & kNoscript) != 0 && !node_decides)
     return "ERR This Redis command is not allowed from script";
   if ((found->flags & kWrite) != 0 && read_only_ && host_.is_replica && host_.is_replica())
@@ -87,8 +87,8 @@ void ScriptSession::MarkUnsorted() {
 
 // SELECT concerns only the script. TIME is common enough to be answered wherever the script runs.
 void ScriptSession::AnswerIfTrivial(resp::ReplyWriter* writer) {
-  if (spec_->in_script == InScript::kSelects) return Select(writer);
-  if (spec_->in_script == InScript::kTellsTime) {
+  if (spec_->role == Role::kSelect) return Select(writer);
+  if (spec_->role == Role::kTime) {
     const auto now_us = static_cast<int64_t>(shared_.clock.Read());
     writer->Array(2);
     writer->BulkInteger(now_us / 1'000'000);

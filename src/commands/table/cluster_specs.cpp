@@ -87,15 +87,19 @@ constexpr CommandSpec kRingSubcommands[] = {
 std::span<const CommandSpec> ClusterCommands() {
   static constexpr CommandSpec kSpecs[] = {
       Command("asking", 1, kFast)
+          .Handling(kNeedsClusterSupport)
           .Categories("connection")
           .Docs("cluster", "3.0.0", "O(1)",
                 "Accepted for clients that move slots; there is nothing to ask for here"),
-      Container("cluster", "cluster", "3.0.0", "Commands about the cluster", kClusterSubcommands),
+      Container("cluster", "cluster", "3.0.0", "Commands about the cluster", kClusterSubcommands)
+          .Handling(kNeedsClusterSupport),
       Command("readonly", 1, kAnytime | kFast)
+          .Handling(kNeedsClusterSupport)
           .Categories("connection")
           .Docs("cluster", "3.0.0", "O(1)",
                 "Accepted for clients that read from replicas; every node reads with a quorum"),
       Command("readwrite", 1, kAnytime | kFast)
+          .Handling(kNeedsClusterSupport)
           .Categories("connection")
           .Docs("cluster", "3.0.0", "O(1)", "Undoes READONLY"),
       Container("ring", "dynamo", "7.0.0", "Commands about the ring, for operators", kRingSubcommands),

@@ -9,6 +9,7 @@ constexpr uint32_t kBeforeAuth = kNoscript | kAnytime | kFast | kNoAuth | kAllow
 
 constexpr CommandSpec kClientSubcommands[] = {
     Command("caching", 3, kPlain)
+        .Is(Role::kClientCaching)
         .Syntax("(mode=YES|NO)")
         .Docs("connection", "6.0.0", "O(1)", "Says whether the next command's keys are tracked"),
     Command("capa", -3, kPlain | kAllowBusy)
@@ -23,6 +24,7 @@ constexpr CommandSpec kClientSubcommands[] = {
         .Tips(kNondeterministic)
         .Docs("connection", "6.2.0", "O(1)", "What the node knows of this connection"),
     Command("kill", -3, kOperator)
+        .Is(Role::kClientKill)
         .Syntax("(filter=ip:port|(new-format=[ID client-id:i]|[TYPE "
                 "(normal_master_slave_pubsub=NORMAL|MASTER|SLAVE|REPLICA|PUBSUB)]|[USER username]|[ADDR "
                 "ip:port]|[LADDR ip:port]|[SKIPME yes/no])...)")
@@ -54,6 +56,7 @@ constexpr CommandSpec kClientSubcommands[] = {
         .Syntax("connection-name")
         .Docs("connection", "2.6.9", "O(1)", "Names this connection"),
     Command("tracking", -3, kPlain)
+        .Handling(kNeedsBus)
         .Syntax(
             "(status=ON|OFF) [REDIRECT client-id:i] [PREFIX prefix....] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]")
         .Docs("connection", "6.0.0", "O(1)", "Turns invalidations for a client-side cache on or off"),
@@ -73,23 +76,29 @@ std::span<const CommandSpec> ConnectionCommands() {
       Command("auth", -2, kBeforeAuth)
           .Syntax("[username] password")
           .Docs("connection", "1.0.0", "O(1)", "Authenticates this connection"),
-      Container("client", "connection", "2.4.0", "Commands about connections", kClientSubcommands),
+      Container("client", "connection", "2.4.0", "Commands about connections", kClientSubcommands)
+          .Handling(kKeepsCachingChoice),
       Command("echo", 2, kAnytime | kFast)
           .Syntax("message")
           .Docs("connection", "1.0.0", "O(1)", "Sends the message back"),
       Command("hello", -1, kBeforeAuth)
+          .Is(Role::kHello)
           .Syntax("[arguments=protover:i [AUTH (username_password=username password)] [SETNAME clientname]]")
           .Docs("connection", "6.0.0", "O(1)",
                 "Chooses the protocol, and may authenticate and name the connection"),
       Command("ping", -1, kFast)
+          .Handling(kAllowedForSubscribers)
           .Syntax("[message]")
           .Tips(kToAllShards)
           .Docs("connection", "1.0.0", "O(1)", "Checks that the node responds"),
-      Command("quit", -1, kBeforeAuth).Docs("connection", "1.0.0", "O(1)", "Closes this connection"),
+      Command("quit", -1, kBeforeAuth)
+          .Handling(kNeverQueued | kAllowedForSubscribers)
+          .Docs("connection", "1.0.0", "O(1)", "Closes this connection"),
       Command("reset", 1, kBeforeAuth)
+          .Handling(kNeverQueued | kAllowedForSubscribers | kMonitoredAtItsEnd)
           .Docs("connection", "6.2.0", "O(1)", "Restores this connection's initial state"),
       Command("select", 2, kAnytime | kFast)
-          .InScripts(InScript::kSelects)
+          .Is(Role::kSelect)
           .Syntax("index:i")
           .Docs("connection", "1.0.0", "O(1)", "Chooses the database of this connection"),
   };

@@ -6,6 +6,7 @@ namespace {
 
 constexpr uint32_t kInspects = kPubsub | kAnytime;
 constexpr uint32_t kSubscribes = kPubsub | kAnytime | kNoscript;
+constexpr uint16_t kSubscription = kNeedsBus | kChangesSubscriptions | kAllowedForSubscribers;
 constexpr uint32_t kPublishes = kPubsub | kAnytime | kFast | kMayReplicate;
 
 constexpr CommandSpec kPubsubSubcommands[] = {
@@ -34,34 +35,43 @@ std::span<const CommandSpec> PubsubCommands() {
       Command("monitor", 1, kNoscript | kAnytime | kAdmin)
           .Docs("server", "1.0.0", "O(1)", "Streams the commands of this node's clients"),
       Command("psubscribe", -2, kSubscribes)
+          .Handling(kSubscription)
           .Syntax("(pattern=pattern:p)...")
           .Docs("pubsub", "2.0.0", "O(N) with N patterns", "Listens to all channels that match the patterns"),
       Command("publish", 3, kPublishes)
+          .Handling(kNeedsBus)
           .Syntax("channel message")
           .Docs("pubsub", "2.0.0", "O(N+M) with N receivers and M active patterns",
                 "Sends a message to a channel's subscribers on all nodes"),
       Container("pubsub", "pubsub", "2.8.0", "Shows the subscriptions of the whole cluster",
-                kPubsubSubcommands),
+                kPubsubSubcommands)
+          .Handling(kNeedsBus),
       Command("punsubscribe", -1, kSubscribes)
+          .Handling(kSubscription)
           .Syntax("[pattern:p...]")
           .Docs("pubsub", "2.0.0", "O(N) with N patterns", "Stops listening to patterns"),
       Command("spublish", 3, kPublishes)
+          .Handling(kNeedsBus)
           .Keys({1, 1, 1}, "not_key")
           .Syntax("shardchannel message")
           .Docs("pubsub", "7.0.0", "O(N) with N receivers",
                 "Sends a message to a shard channel's subscribers"),
       Command("ssubscribe", -2, kSubscribes)
+          .Handling(kSubscription)
           .Keys(kAllKeys, "not_key")
           .Syntax("shardchannel...")
           .Docs("pubsub", "7.0.0", "O(N) with N channels", "Listens to shard channels"),
       Command("subscribe", -2, kSubscribes)
+          .Handling(kSubscription)
           .Syntax("channel...")
           .Docs("pubsub", "2.0.0", "O(N) with N channels", "Listens to channels"),
       Command("sunsubscribe", -1, kSubscribes)
+          .Handling(kSubscription)
           .Keys(kAllKeys, "not_key")
           .Syntax("[shardchannel...]")
           .Docs("pubsub", "7.0.0", "O(N) with N channels", "Stops listening to shard channels"),
       Command("unsubscribe", -1, kSubscribes)
+          .Handling(kSubscription)
           .Syntax("[channel...]")
           .Docs("pubsub", "2.0.0", "O(N) with N channels", "Stops listening to channels"),
   };

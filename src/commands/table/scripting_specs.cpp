@@ -23,6 +23,7 @@ constexpr CommandSpec kScriptSubcommands[] = {
         .Tips(kToAnyShard)
         .Docs("scripting", "2.6.0", "O(1)", "Ends this node's busy scripts and drops their changes"),
     Command("load", 3, kNoscript | kStale)
+        .Is(Role::kScriptLoad)
         .Syntax("script")
         .Tips(kToAllNodes)
         .Docs("scripting", "2.6.0", "O(N) with N bytes of source", "Stores a script on all nodes"),
@@ -49,6 +50,7 @@ constexpr CommandSpec kFunctionSubcommands[] = {
         .Tips(kUnordered)
         .Docs("scripting", "7.0.0", "O(N) with N functions", "Lists the libraries and their functions"),
     Command("load", -3, kWrite | kDenyOom | kNoscript)
+        .Is(Role::kFunctionLoad)
         .Syntax("[REPLACE] function-code")
         .Tips(kToAllShards)
         .Docs("scripting", "7.0.0", "O(N) with N bytes of source", "Stores a library on all nodes"),
@@ -66,6 +68,7 @@ constexpr CommandSpec kFunctionSubcommands[] = {
 constexpr CommandSpec ScriptCall(std::string_view name, uint32_t access, std::string_view syntax,
                                  std::string_view since, std::string_view summary) {
   return Command(name, -3, access | kNoscript | kStale | kSkipMonitor | kNoMandatoryKeys)
+      .Handling(kNeedsCatalog | kNeedsBus)  // any script may publish
       .Keys(kCountedKeysOnly, access == kReadonly ? "RO access" : "RW access update")
       .KeyCountAt(2)
       .Syntax(syntax)
@@ -85,8 +88,10 @@ std::span<const CommandSpec> ScriptingCommands() {
       ScriptCall("evalsha_ro", kReadonly, kByDigest, "7.0.0", "Runs a stored script that may only read"),
       ScriptCall("fcall", kMayReplicate, kByName, "7.0.0", "Runs a function as one transaction"),
       ScriptCall("fcall_ro", kReadonly, kByName, "7.0.0", "Runs a function that may only read"),
-      Container("function", "scripting", "7.0.0", "Manages libraries of Lua functions", kFunctionSubcommands),
-      Container("script", "scripting", "2.6.0", "Manages Lua scripts", kScriptSubcommands),
+      Container("function", "scripting", "7.0.0", "Manages libraries of Lua functions", kFunctionSubcommands)
+          .Handling(kNeedsCatalog),
+      Container("script", "scripting", "2.6.0", "Manages Lua scripts", kScriptSubcommands)
+          .Handling(kNeedsCatalog),
   };
   return kCommands;
 }

@@ -130,7 +130,7 @@ std::span<const CommandSpec> ServerCommands() {
           .Docs("server", "2.8.13", "O(N) with N commands", "Everything about every command"),
       Container("config", "server", "2.0.0", "Commands about settings", kConfigSubcommands),
       Command("debug", -2, kOperator)
-          .InScripts(InScript::kNodeDecides)
+          .Is(Role::kDebug)
           .SystemCommand()
           .Docs("server", "1.0.0", "Depends on the subcommand.", "Injects failures, for tests"),
       Command("info", -1, kAnytime)
@@ -155,6 +155,7 @@ std::span<const CommandSpec> ServerCommands() {
           .Categories("admin dangerous")
           .Docs("server", "2.8.12", "O(1)", "Whether the cluster follows another server"),
       Command("psync", -3, kAdmin | kNoscript | kNoAsyncLoading | kNoMulti)
+          .Handling(kNeedsCatalog)
           .Syntax("replicationid offset:i")
           .Docs("server", "2.8.0", "O(N) with N bytes in the cluster",
                 "Sends a replica one snapshot of the whole cluster"),
@@ -162,6 +163,7 @@ std::span<const CommandSpec> ServerCommands() {
           .SystemCommand()
           .Docs("server", "3.0.0", "O(1)", "Sets options for SYNC and PSYNC"),
       Command("sync", 1, kAdmin | kNoscript | kNoAsyncLoading | kNoMulti)
+          .Handling(kNeedsCatalog)
           .Docs("server", "1.0.0", "O(N) with N bytes in the cluster",
                 "Sends an RDB file of the whole cluster"),
       Command("save", 1, kAdmin | kNoscript | kNoAsyncLoading | kNoMulti)
@@ -176,7 +178,7 @@ std::span<const CommandSpec> ServerCommands() {
           .Docs("server", "1.0.0", "O(1)", "The old name of REPLICAOF"),
       Container("slowlog", "server", "2.2.12", "Commands about the slow log", kSlowlogSubcommands),
       Command("time", 1, kAnytime | kFast)
-          .InScripts(InScript::kTellsTime)
+          .Is(Role::kTime)
           .Tips(kNondeterministic)
           .Docs("server", "2.6.0", "O(1)", "The node's wall clock"),
       Command("wait", 3, kNoscript)

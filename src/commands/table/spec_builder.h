@@ -72,6 +72,14 @@ class Command {
     spec_.subcommands = subcommands;
     return *this;
   }
+  constexpr Command& Handling(uint16_t flags) {
+    spec_.handling = flags;
+    return *this;
+  }
+  constexpr Command& Is(Role role) {
+    spec_.role = role;
+    return *this;
+  }
 
   // ---- keys ----
 
@@ -151,10 +159,6 @@ class Command {
     spec_.replies_ok = function;
     return *this;
   }
-  constexpr Command& InScripts(InScript what) {
-    spec_.in_script = what;
-    return *this;
-  }
   constexpr Command& QuorumOptionsFrom(uint8_t arg) {
     spec_.quorum_options_arg = arg;
     return *this;
@@ -209,8 +213,8 @@ class Command {
 };
 
 /// A command that only groups subcommands.
-constexpr CommandSpec Container(std::string_view name, std::string_view group, std::string_view since,
-                                std::string_view summary, std::span<const CommandSpec> subcommands) {
+constexpr Command Container(std::string_view name, std::string_view group, std::string_view since,
+                            std::string_view summary, std::span<const CommandSpec> subcommands) {
   return Command(name, -2, 0)
       .Subcommands(subcommands)
       .Docs(group, since, "Depends on the subcommand.", summary);

@@ -7,8 +7,6 @@
 
 namespace orrery::server {
 
-class Worker;
-
 /// Adds up the memory that the clients of a node use for their buffers. Clients report changes. Any thread.
 class ClientMemory {
  public:
@@ -20,16 +18,9 @@ class ClientMemory {
   uint64_t bytes() const { return bytes_.load(std::memory_order_relaxed); }
   bool has_room() const { return bytes() < unread_max_; }
 
-  /// Closes the largest clients of all loops if the total is above maxmemory-clients. Called on the
-  /// worker's loop; returns before the clients are closed.
-  void EvictBeyondLimit(Worker& asking);
-
  private:
-  void Evict(Worker& asking, uint64_t bytes_max);
-
   const uint64_t unread_max_;
   std::atomic<uint64_t> bytes_{0};
-  std::atomic<bool> evicting_{false};
 };
 
 /// maxmemory-clients in bytes; 0 means no limit. A percentage is relative to maxmemory.

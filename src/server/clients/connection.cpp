@@ -4,14 +4,11 @@
 
 #include <algorithm>
 
-#include "server/worker.h"
+#include "server/clients/client_list.h"
 
 namespace orrery::server {
 namespace {
 
-/// The initial limit on pending replies, while their sizes are unknown. If replies are small, the window
-/// doubles each time it fills up.
-constexpr size_t kFirstWindow = 16;
 /// Reply sizes are forgotten after the client has been idle this long.
 constexpr uint64_t kSizesKnownUs = 100'000;
 
@@ -25,18 +22,20 @@ std::string_view EventsOf(bool reading, bool writing) {
 
 }  // namespace
 
-ClientConnection::ClientConnection(Worker& worker, uint64_t id, int fd)
-    : worker_(worker),
-      id_(id),
-      fd_(fd),
-      tcp_(runtime::TcpConnection::Adopt(worker.loop(), fd, *this)),
-      address_(tcp_->PeerAddress()),
-      local_address_(tcp_->LocalAddress()),
-      connected_us_(worker.loop().MonotonicUs()),
+ClientConnection::ClientConnection(ClientList* list, uint64_t id, const NewClient& client)
+    : list_(*list),
+      context_(list->context_),
+      host_(list->host_),
+      fd_(client.fd),
+      stream_(client.open(context_.index(), *this)),
+      address_(stream_->PeerAddress()),
+      local_address_(stream_->LocalAddress()),
+      connected_us_(context_.loop().MonotonicUs()),
       last_active_us_(connected_us_),
-      parser_(&worker.request_limits()),
-      window_(kFirstWindow) {
-  tcp_->SetKeepAlive(worker.config().tcp_keepalive_s);
+      parser_(&list->request_limits_) {
+  session_.client_id = id;
+  session_.face = client.face;
+  stream_->SetKeepAlive(context_.config().tcp_keepalive_s);
   SetAuthenticated(!asks_for_password());
 }
 
@@ -50,7 +49,7 @@ bool ClientConnection::IsLocal() const {
 }
 
 uint64_t ClientConnection::AgeSeconds() const {
-  return (worker_.loop().MonotonicUs() - connected_us_) / 1'000'000;
+  return (context_.loop().MonotonicUs() - connected_us_) / 1'000'000;
 }
 
 void ClientConnection::SetAuthenticated(bool authenticated) {
@@ -59,7 +58,7 @@ void ClientConnection::SetAuthenticated(bool authenticated) {
 }
 
 bool ClientConnection::asks_for_password() const {
-  return !worker_.config().requirepass.empty();
+  return !context_.config().requirepass.empty();
 }
 
 void ClientConnection::OnConfig() {
@@ -68,8 +67,9 @@ void ClientConnection::OnConfig() {
 
 void ClientConnection::ResetSession() {
   session_.TakeMulti();
-  worker_.subscribers().RemoveAll(*this);
+  host_.StopListening(*this);
   Session fresh;
+  fresh.client_id = session_.client_id;
   fresh.face = session_.face;
   fresh.known_lost_members = session_.known_lost_members;
   fresh.takes_redirects = session_.takes_redirects;
@@ -83,7 +83,7 @@ void ClientConnection::ResetSession() {
 }
 
 bool ClientConnection::is_paused() const {
-  return is_postponed() && worker_.pause().holds_back(worker_.loop().MonotonicUs());
+  return is_postponed() && list_.pause().holds_back(context_.loop().MonotonicUs());
 }
 
 std::string ClientConnection::Flags() const {
@@ -103,7 +103,7 @@ std::string ClientConnection::Flags() const {
 }
 
 uint64_t ClientConnection::IdleSeconds() const {
-  return (worker_.loop().MonotonicUs() - last_active_us_) / 1'000'000;
+  return (context_.loop().MonotonicUs() - last_active_us_) / 1'000'000;
 }
 
 std::string ClientConnection::Describe() const {
@@ -115,27 +115,27 @@ std::string ClientConnection::Describe() const {
       "id={} addr={} laddr={} fd={} name={} age={} idle={} flags={} db={} sub={} psub={} ssub={} multi={} "
       "qbuf={} qbuf-free={} argv-mem={} multi-mem={} rbs={} rbp={} obl={} oll={} omem={} tot-mem={} "
       "events={} cmd={} user=default redir={} resp={} lib-name={} lib-ver={} watch={}",
-      id_, address_, local_address_, fd_, session_.name, AgeSeconds(), IdleSeconds(), Flags(), session_.db,
+      id(), address_, local_address_, fd_, session_.name, AgeSeconds(), IdleSeconds(), Flags(), session_.db,
       topics.of(TopicKind::kChannel).size(), topics.of(TopicKind::kPattern).size(),
       topics.of(TopicKind::kShardChannel).size(),
       multi.is_open ? static_cast<int64_t>(multi.queue.size()) : -1,
-      input_.size() + under_way_bytes_ + running_bytes_,
+      input_.size() + window_.request_bytes() + running_bytes_,
       input_.capacity() - std::min(input_.capacity(), input_.size()), parser_.memory_bytes(),
-      multi.memory_bytes(), replies_.capacity() * sizeof(ReplyQueue::Place), typical_reply_bytes_,
-      std::min(tcp_->queued_bytes(), kFixedBufferBytes),
-      replies_.ReadyCount() + (has_list ? tcp_->queued_pieces() : 0), output, memory_bytes(),
-      EventsOf(reading_, tcp_->queued_bytes() > 0),
+      multi.memory_bytes(), replies_.capacity() * sizeof(ReplyQueue::Place), window_.typical_reply_bytes(),
+      std::min(stream_->queued_bytes(), kFixedBufferBytes),
+      replies_.ReadyCount() + (has_list ? stream_->queued_pieces() : 0), output, memory_bytes(),
+      EventsOf(reading_, stream_->queued_bytes() > 0),
       last_command_ == nullptr ? "NULL" : last_command_->full_name, session_.tracking.shown_redirect(),
       static_cast<int>(session_.protocol), session_.lib_name, session_.lib_version, multi.watched.size());
 }
 
 size_t ClientConnection::output_bytes() const {
-  return tcp_->queued_bytes() + held_bytes_;
+  return stream_->queued_bytes() + held_bytes_;
 }
 
 size_t ClientConnection::memory_bytes() const {
-  return sizeof(*this) + input_.capacity() + parser_.memory_bytes() + output_bytes() + under_way_bytes_ +
-         session_.multi.memory_bytes() + session_.subscriptions.memory_bytes +
+  return sizeof(*this) + input_.capacity() + parser_.memory_bytes() + output_bytes() +
+         window_.request_bytes() + session_.multi.memory_bytes() + session_.subscriptions.memory_bytes +
          replies_.capacity() * sizeof(ReplyQueue::Place);
 }
 
@@ -144,9 +144,9 @@ void ClientConnection::Close() {
   closed_ = closing_ = true;
   AbandonBlocked();
   NoteBlocked();
-  tcp_->Close();
+  stream_->Close();
   NoteMemory(true);
-  worker_.OnClientClosed(*this);
+  list_.OnClosed(*this);
 }
 
 const std::shared_ptr<commands::BlockedCall>& ClientConnection::MakeBlockedCall() {
@@ -158,7 +158,7 @@ const std::shared_ptr<commands::BlockedCall>& ClientConnection::MakeBlockedCall(
 void ClientConnection::NoteBlocked() {
   const bool counts = !closed_ && is_blocked();
   if (std::exchange(counts_as_blocked_, counts) == counts) return;
-  counts ? ++worker_.metrics().blocked_clients : --worker_.metrics().blocked_clients;
+  counts ? ++context_.metrics().blocked_clients : --context_.metrics().blocked_clients;
 }
 
 void ClientConnection::AbandonBlocked() {
@@ -174,7 +174,7 @@ void ClientConnection::CloseAfterReplies() {
 }
 
 void ClientConnection::FinishIfDone() {
-  if (closing_ && !closed_ && replies_.empty()) tcp_->CloseWhenFlushed();
+  if (closing_ && !closed_ && replies_.empty()) stream_->CloseWhenFlushed();
 }
 
 void ClientConnection::Refuse(std::string_view error) {
@@ -184,9 +184,9 @@ void ClientConnection::Refuse(std::string_view error) {
 
 void ClientConnection::OnDrained() {
   if (drain_listener_) drain_listener_();
-  soft_limit_since_us_ = 0;
-  leaves_unread_ = false;
-  last_active_us_ = worker_.loop().MonotonicUs();
+  output_limit_.OnDrained();
+  throttle_.OnDrained();
+  last_active_us_ = context_.loop().MonotonicUs();
   Process();
 }
 
@@ -212,32 +212,29 @@ void ClientConnection::OnClosed(const Status& reason) {
   closed_ = closing_ = true;
   AbandonBlocked();
   NoteMemory(true);
-  if (!reason.ok()) worker_.log().Verbose("Client {} at {}: {}", id_, address_, reason.message());
-  worker_.OnClientClosed(*this);
+  if (!reason.ok()) context_.log().Verbose("Client {} at {}: {}", id(), address_, reason.message());
+  list_.OnClosed(*this);
 }
 
 /// Called when the client becomes active again.
 void ClientConnection::WakeUp() {
-  const uint64_t now_us = worker_.loop().MonotonicUs();
-  if (replies_.empty() && now_us - last_active_us_ > kSizesKnownUs) {
-    window_ = kFirstWindow;
-    typical_reply_bytes_ = 0;
-  }
+  const uint64_t now_us = context_.loop().MonotonicUs();
+  if (replies_.empty() && now_us - last_active_us_ > kSizesKnownUs) window_.ForgetSizes();
   last_active_us_ = now_us;
 }
 
 void ClientConnection::OnTick(uint64_t now_us) {
   if (closed_) return;
   NoteBlocked();  // a pause may have begun while a command was postponed for another reason
-  const uint64_t timeout_us = uint64_t{worker_.config().timeout_s} * 1'000'000;
+  const uint64_t timeout_us = uint64_t{context_.config().timeout_s} * 1'000'000;
   const bool is_subscriber = session_.subscriptions.is_subscriber();
   // No more messages will come, so the client should try another node.
-  if ((is_subscriber || session_.tracking.is_on) && worker_.node().View()->is_removed) return Close();
-  const bool is_idle = under_way_ == 0 && !is_postponed() && !is_subscriber &&
+  if ((is_subscriber || session_.tracking.is_on) && context_.node().View()->is_removed) return Close();
+  const bool is_idle = in_flight() == 0 && !is_postponed() && !is_subscriber &&
                        !session_.subscriptions.Has(TopicKind::kMonitor);
   if (timeout_us != 0 && is_idle && now_us - last_active_us_ > timeout_us) {
-    worker_.log().Verbose("Closing idle client {} at {}", id_, address_);
-    ++worker_.metrics().timed_out;
+    context_.log().Verbose("Closing idle client {} at {}", id(), address_);
+    ++context_.metrics().timed_out;
     return Close();
   }
   if (!CheckOutputLimit(now_us)) return;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -11,36 +12,41 @@
 #include "orrery/commands/blocked_call.h"
 #include "orrery/resp/input_buffer.h"
 #include "orrery/resp/request_parser.h"
-#include "orrery/runtime/uv/tcp.h"
+#include "orrery/runtime/stream.h"
+#include "server/clients/client_host.h"
+#include "server/clients/flow_control.h"
 #include "server/clients/reply_queue.h"
-#include "server/clients/server_call.h"
-#include "server/clients/session.h"
+#include "server/context/loop_context.h"
+#include "server/session/session.h"
 
 namespace orrery::server {
 
-class Worker;
+class ClientList;
+
+/// A connection that has been accepted, and that no loop has adopted yet.
+struct NewClient {
+  /// Makes the stream. Called once, on the loop with this index.
+  std::function<std::unique_ptr<runtime::Stream>(size_t loop, runtime::StreamHandler& handler)> open;
+  int fd = -1;  ///< for CLIENT LIST
+  Face face = Face::kShared;
+};
 
 inline constexpr std::string_view kTransactionTooLarge =
     "ERR The transaction exceeds client-query-buffer-limit";
 
 /// One client on one loop. Parses input into commands, dispatches them as they arrive, and sends the replies
-/// in command order even if they complete out of order. The Worker owns the connection and destroys it only
-/// after it is closed and has no commands in flight, so callbacks may point to it.
-///
-/// If a client is reading its replies, the node buffers only a few and accepts more commands once the client
-/// catches up. If it is not reading, the node keeps going and buffers the replies, as Redis does, within
-/// client-output-buffer-limit, maxmemory-clients and the ClientMemory limit. A window also limits the
-/// commands in flight. Reply sizes are not known in advance, so the window starts small, grows with small
-/// replies and shrinks with large ones.
+/// in command order even if they complete out of order. The ClientList owns the connection and destroys it
+/// only after it is closed and has no commands in flight, so callbacks may point to it. The connection knows
+/// no feature: its ClientHost says whether a command may run, and flow_control.h says when to take the next.
 class ClientConnection final : public runtime::StreamHandler {
  public:
-  ClientConnection(Worker& worker, uint64_t id, int fd);
+  ClientConnection(ClientList* list, uint64_t id, const NewClient& client);
   ~ClientConnection() override;
 
-  uint64_t id() const { return id_; }
+  uint64_t id() const { return session_.client_id; }
   Session& session() { return session_; }
   const Session& session() const { return session_; }
-  Worker& worker() { return worker_; }
+  ClientList& list() { return list_; }
   const std::string& address() const { return address_; }
   const std::string& local_address() const { return local_address_; }
   bool IsLocal() const;
@@ -52,28 +58,39 @@ class ClientConnection final : public runtime::StreamHandler {
   /// This client's line in CLIENT LIST, without the newline.
   std::string Describe() const;
 
+  /// The command of the last pending reply. Null if there is none, or if its command has replied at once.
+  const CommandEntry* last_pending() { return replies_.empty() ? nullptr : replies_.Back().command; }
+  bool has_pending_replies() const { return !replies_.empty(); }
+  /// Whether other commands are in flight or in the input.
+  bool is_pipelined() const { return !replies_.empty() || !input_.empty(); }
+  /// Whether the command must not overlap with the client's earlier and later ones.
+  bool RunsAlone(const CommandEntry& entry, commands::Args args) const;
+  /// When the connection began to take the current commands.
+  uint64_t started_us() const { return batch_us_; }
+
+  /// Reserves the place for the reply to a command whose handler answers later. Returns the number for
+  /// Answer.
+  uint64_t Defer(const ClientCommand& command, bool silent);
+  /// Returns the handle through which CLIENT UNBLOCK or a disconnect ends the current command's wait.
+  const std::shared_ptr<commands::BlockedCall>& MakeBlockedCall();
   /// Answers a deferred command. May be called at any later time, even after the connection is closed.
   void Answer(uint64_t number, std::string reply);
   /// Sends the beginning of a long answer at once. REQUIRES: its command runs alone and is deferred.
   void SendPart(std::string bytes);
-  bool has_unsent_output() const { return tcp_->queued_bytes() > 0; }
+  bool has_unsent_output() const { return stream_->queued_bytes() > 0; }
   /// Calls the listener whenever output that had to wait has left.
   void SetDrainListener(std::function<void()> listener) { drain_listener_ = std::move(listener); }
   /// Sends a message that is not a reply. It follows the replies that are pending now, unless the client is
   /// blocked.
   void Push(std::string_view bytes);
-  /// Adds a finished command to the statistics and, if it was slow, to the slow log. Reads args only if there
-  /// is no preview.
-  void Record(const CommandEntry& entry, std::string_view reply, uint64_t usec,
-              const ArgumentPreview* preview, commands::Args args);
   /// Whether the queued commands and watched keys may grow by a request of this size.
   bool FitsTransaction(size_t request_bytes) const;
   /// Keeps the unsent output back until ReleaseOutput or the next reply, unless it is larger than this.
   void HoldOutput(size_t bytes_max) {
-    if (!closed_ && tcp_->queued_bytes() <= bytes_max) tcp_->AwaitNextWrite();
+    if (!closed_ && stream_->queued_bytes() <= bytes_max) stream_->AwaitNextWrite();
   }
   void ReleaseOutput() {
-    if (!closed_) tcp_->Write({});
+    if (!closed_) stream_->Write({});
   }
   /// Rejects the client: sends the error, then closes the connection.
   void Refuse(std::string_view error);
@@ -83,7 +100,7 @@ class ClientConnection final : public runtime::StreamHandler {
   void Close();
   bool closed() const { return closed_; }
   /// The number of commands in flight. The object must stay alive until this is zero.
-  size_t under_way() const { return under_way_; }
+  size_t in_flight() const { return window_.in_flight(); }
 
   /// Resumes the command that has waited for the end of CLIENT PAUSE, or for a starting node to catch up.
   void ResumePostponed();
@@ -131,20 +148,11 @@ class ClientConnection final : public runtime::StreamHandler {
   bool TakeNext();
   void Take(commands::Args args, size_t request_bytes);
   void TakeNamed(commands::Args args, size_t request_bytes);
-  bool Queues(const CommandEntry& entry) const { return session_.multi.is_open && entry.is_queued; }
-  bool RunsAlone(const CommandEntry& entry, commands::Args args) const;
-  bool MustWait(const CommandEntry& entry, commands::Args args);
-  bool NeedsRoom(const CommandEntry& entry, commands::Args args);
-  bool MayWrite(const CommandEntry& entry, commands::Args args);
-  void Enqueue(const CommandEntry& entry, commands::Args args, size_t request_bytes);
-  bool TakeSilence() { return std::exchange(session_.skip_next, false) || session_.replies_off; }
-  void Postpone(commands::Args args);
+  bool Offer(const ClientCommand& command);
   bool RunPostponed();
-  void Run(const CommandEntry& entry, commands::Args args, size_t request_bytes, uint64_t started_us);
-  void RunHere(const CommandEntry& entry, commands::Args args, size_t request_bytes, uint64_t started_us,
-               bool silent);
-  void Hand(const CommandEntry& entry, commands::Args args, size_t request_bytes, uint64_t started_us,
-            bool silent);
+  bool TakeSilence() { return std::exchange(session_.skip_next, false) || session_.replies_off; }
+  void RunHere(const ClientCommand& command);
+  void Hand(const ClientCommand& command);
   void Reject(const CommandEntry* entry, std::string_view error);
   void RejectProtocol();
   void CloseForeign();
@@ -154,9 +162,8 @@ class ClientConnection final : public runtime::StreamHandler {
   // connection_unread.cpp: replies that the client has not read.
   bool MayOweMore();
   bool HasOutputRoom() const;
-  void WatchReader();
   void OnWatched();
-  void Continue();
+  void OnYielded();
   bool CheckOutputLimit(uint64_t now_us);
   void NoteMemory(bool exactly = false);
 
@@ -165,24 +172,22 @@ class ClientConnection final : public runtime::StreamHandler {
   void SendPushesIfBlocked();
 
   // connection_replies.cpp: from replies to bytes.
-  uint64_t AddPlace(const CommandEntry& entry, commands::Args args, size_t request_bytes, uint64_t started_us,
-                    bool silent);
+  uint64_t AddPlace(const ClientCommand& command, bool silent);
   void ReplyNow(std::string_view reply, bool silent);
   void SendReady();
   void Send(std::string reply);
   void Account(const CommandEntry& entry, std::string_view reply, uint64_t started_us,
                const ArgumentPreview* preview, commands::Args args);
-  void NarrowWindow(size_t reply_bytes);
   void FinishIfDone();
-  const std::shared_ptr<commands::BlockedCall>& MakeBlockedCall();
   void AbandonBlocked();
   /// Keeps INFO's blocked_clients up to date. Call it when is_blocked() may have changed.
   void NoteBlocked();
 
-  Worker& worker_;
-  const uint64_t id_;
+  ClientList& list_;
+  LoopContext& context_;
+  ClientHost& host_;
   const int fd_;
-  std::unique_ptr<runtime::TcpConnection> tcp_;
+  std::unique_ptr<runtime::Stream> stream_;
   std::string address_;
   std::string local_address_;
   const uint64_t connected_us_;
@@ -195,15 +200,11 @@ class ClientConnection final : public runtime::StreamHandler {
   const CommandEntry* last_command_ = nullptr;
 
   ReplyQueue replies_;
-  size_t under_way_ = 0;        ///< commands in flight
-  size_t under_way_bytes_ = 0;  ///< total size of their requests
-  size_t running_bytes_ = 0;    ///< size of the request that a handler is running
-  size_t held_bytes_ = 0;       ///< size of finished replies that wait for earlier ones
-  size_t window_ = 0;           ///< limit on pending replies
-  size_t typical_reply_bytes_ = 0;
-  uint64_t soft_limit_since_us_ = 0;
-  size_t output_before_ = 0;  ///< output_bytes() when Process() began
-  uint64_t sent_before_ = 0;  ///< bytes sent when WatchReader() was called
+  ReplyWindow window_;
+  OutputThrottle throttle_;
+  OutputLimitWatch output_limit_;
+  size_t running_bytes_ = 0;  ///< size of the request that a handler is running
+  size_t held_bytes_ = 0;     ///< size of finished replies that wait for earlier ones
   size_t noted_bytes_ = 0;    ///< usage last reported to ClientMemory
 
   std::vector<std::string> postponed_;  ///< a command that cannot run yet; empty if none
@@ -212,17 +213,12 @@ class ClientConnection final : public runtime::StreamHandler {
   std::shared_ptr<commands::BlockedCall> blocked_;  ///< set if that command is a blocking one
   std::function<void()> drain_listener_;
   bool processing_ = false;
-  bool stalled_ = false;        ///< commands may be waiting in the input
-  bool leaves_unread_ = false;  ///< the client is not reading, so the node does not wait for it
-  bool is_watched_ = false;     ///< until OnWatched()
-  bool yields_ = false;         ///< until Continue()
+  bool stalled_ = false;  ///< commands may be waiting in the input
   bool counts_as_blocked_ = false;
   bool reading_ = true;
   bool ended_ = false;    ///< the client has sent EOF
   bool closing_ = false;  ///< no more commands are accepted
   bool closed_ = false;
-
-  friend struct ServerCall;
 };
 
 }  // namespace orrery::server

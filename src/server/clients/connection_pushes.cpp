@@ -2,8 +2,8 @@
 
 #include <utility>
 
+#include "server/clients/client_list.h"
 #include "server/clients/connection.h"
-#include "server/worker.h"
 
 namespace orrery::server {
 namespace {
@@ -20,18 +20,18 @@ constexpr size_t kSlowListenerBytes = size_t{1} << 20;
 void ClientConnection::Push(std::string_view bytes) {
   if (closing_ || bytes.empty()) return;
   if (replies_.empty()) {
-    worker_.metrics().net_output_bytes += bytes.size();
-    tcp_->Buffer().append(bytes);
+    context_.metrics().net_output_bytes += bytes.size();
+    stream_->Buffer().append(bytes);
   } else {
     std::string& held = replies_.Back().pushes;
     if (blocked_ != nullptr && held.empty())
-      worker_.CallLater(*this, kBlockedPushDelayUs, &ClientConnection::SendPushesIfBlocked);
+      list_.CallLater(*this, kBlockedPushDelayUs, &ClientConnection::SendPushesIfBlocked);
     held.append(bytes);
     held_bytes_ += bytes.size();
   }
-  if (output_bytes() < kUncheckedPushBytes || !CheckOutputLimit(worker_.loop().MonotonicUs())) return;
+  if (output_bytes() < kUncheckedPushBytes || !CheckOutputLimit(context_.loop().MonotonicUs())) return;
   NoteMemory();
-  if (output_bytes() >= kSlowListenerBytes && !worker_.state().client_memory.has_room()) worker_.Evict(id_);
+  if (output_bytes() >= kSlowListenerBytes && !list_.all().memory.has_room()) list_.Evict(id());
 }
 
 void ClientConnection::SendPushes(ReplyQueue::Place& place) {
@@ -42,7 +42,7 @@ void ClientConnection::SendPushes(ReplyQueue::Place& place) {
 void ClientConnection::SendPushesIfBlocked() {
   if (blocked_ == nullptr || replies_.Back().pushes.empty()) return;
   if (is_waiting()) return SendPushes(replies_.Back());
-  worker_.CallLater(*this, kBlockedPushDelayUs, &ClientConnection::SendPushesIfBlocked);
+  list_.CallLater(*this, kBlockedPushDelayUs, &ClientConnection::SendPushesIfBlocked);
 }
 
 }  // namespace orrery::server

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "orrery/base/check.h"
-#include "server/clients/command_index.h"
 #include "server/metrics/slowlog.h"
+#include "server/session/command_index.h"
 
 namespace orrery::server {
 

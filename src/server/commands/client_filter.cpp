@@ -4,7 +4,7 @@
 
 #include "orrery/commands/databases.h"
 #include "orrery/resp/numbers.h"
-#include "server/worker.h"
+#include "server/worker/worker.h"
 
 namespace orrery::server {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "server/clients/connection.h"
-#include "server/clients/server_call.h"
+#include "server/worker/server_call.h"
 
 namespace orrery::server {
 

@@ -91,7 +91,7 @@ void List(ServerCall& call) {
   using Lines = std::map<uint64_t, std::string>;
   const auto ask = [filter](Worker& worker) {
     Lines lines;
-    for (const auto& [id, client] : worker.clients()) {
+    for (const auto& [id, client] : worker.clients().connected()) {
       if (filter.Matches(*client)) lines.emplace(id, client->Describe() + "\n");
     }
     return lines;
@@ -109,11 +109,11 @@ void List(ServerCall& call) {
 /// Closes the matching clients on this loop and returns their count. The requesting client is closed later.
 uint64_t KillMatching(Worker& worker, const ClientFilter& filter, uint64_t asking_id) {
   std::vector<uint64_t> found;
-  for (const auto& [id, client] : worker.clients()) {
+  for (const auto& [id, client] : worker.clients().connected()) {
     if (filter.Matches(*client)) found.push_back(id);
   }
   for (uint64_t id : found) {
-    ClientConnection* client = worker.FindClient(id);
+    ClientConnection* client = worker.clients().Find(id);
     if (client != nullptr && id != asking_id) client->Close();
   }
   return found.size();
@@ -158,12 +158,13 @@ void Pause(ServerCall& call) {
   }
   if (*timeout_ms < 0) return call.reply.Error("ERR timeout is negative");
   const uint64_t duration_us = static_cast<uint64_t>(*timeout_ms) * 1000;
-  AnswerOkAfterAll(
-      call, [=](Worker& worker) { worker.Pause(worker.loop().MonotonicUs() + duration_us, writes_only); });
+  AnswerOkAfterAll(call, [=](Worker& worker) {
+    worker.clients().Pause(worker.loop().MonotonicUs() + duration_us, writes_only);
+  });
 }
 
 void Unpause(ServerCall& call) {
-  AnswerOkAfterAll(call, [](Worker& worker) { worker.Unpause(); });
+  AnswerOkAfterAll(call, [](Worker& worker) { worker.clients().Unpause(); });
 }
 
 bool ParseQuorum(std::string_view text, uint8_t* quorum) {
@@ -209,7 +210,7 @@ void Unblock(ServerCall& call) {
   call.worker.state().Gather<bool>(
       call.worker,
       [id = static_cast<uint64_t>(*id), end](Worker& worker) {
-        ClientConnection* client = worker.FindClient(id);
+        ClientConnection* client = worker.clients().Find(id);
         return client != nullptr && client->Unblock(end);
       },
       [ticket](const std::vector<bool>& unblocked) {

@@ -2,8 +2,8 @@
 
 #include <string>
 
-#include "server/commands/cluster_map.h"
 #include "server/commands/handler_tools.h"
+#include "server/faces/cluster_map.h"
 
 namespace orrery::server {
 namespace {

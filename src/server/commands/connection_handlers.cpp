@@ -3,9 +3,8 @@
 
 #include "orrery/commands/databases.h"
 #include "server/commands/handler_tools.h"
+#include "server/config/version.h"
 #include "server/follow/following.h"
-#include "server/messages/monitor.h"
-#include "server/version.h"
 
 namespace orrery::server {
 namespace {
@@ -186,7 +185,6 @@ constexpr ServerCommand kConnectionHandlers[] = {
     {"select", Select},
     {"auth", Auth, false, HideCredentials},
     {"hello", Hello, false, HideHelloCredentials},
-    {"monitor", Monitor},
     {"readonly", ReadOnly},
     {"readwrite", ReadWrite},
     {"asking", Asking},

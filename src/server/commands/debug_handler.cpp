@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "orrery/commands/debug_commands.h"
-#include "server/commands/cluster_map.h"
 #include "server/commands/handler_tools.h"
+#include "server/faces/cluster_map.h"
 
 namespace orrery::server {
 namespace {

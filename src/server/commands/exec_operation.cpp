@@ -3,9 +3,9 @@
 #include <algorithm>
 
 #include "orrery/commands/databases.h"
+#include "server/clients/command_record.h"
+#include "server/clients/monitor_feed.h"
 #include "server/commands/handler_tools.h"
-#include "server/follow/following.h"
-#include "server/messages/monitor.h"
 #include "server/scripts/script_resolver.h"
 
 namespace orrery::server {
@@ -16,18 +16,18 @@ constexpr size_t kOkBytes = std::string_view("+OK\r\n").size();
 constexpr size_t kQueuedBytes = std::string_view("+QUEUED\r\n").size();
 
 bool IsNodeCommand(const CommandEntry& entry, Face face) {
-  if (IsDisabled(face, *entry.spec)) return true;  // the node answers with the error
+  if (entry.IsDisabled(face)) return true;  // the node answers with the error
   return entry.spec->routing == commands::RoutingPolicy::kServer && entry.script == ScriptKind::kNone;
 }
 
 /// SELECT and HELLO run after the batch, but they affect the statements that follow them.
 void AnticipateOptions(const CommandEntry& entry, commands::Args args, uint32_t databases,
                        commands::SessionOptions* options) {
-  if (entry.full_name == "select") {
+  if (entry.Is(commands::Role::kSelect)) {
     if (const auto db = commands::ParseDatabase(args[1], databases); db.ok()) options->db = *db;
   }
   const int64_t number = args.size() < 2 ? -1 : resp::ParseInteger(args[1]).value_or(-1);
-  if (entry.full_name == "hello" && (number == 2 || number == 3))
+  if (entry.Is(commands::Role::kHello) && (number == 2 || number == 3))
     options->resp = static_cast<uint8_t>(number);
 }
 
@@ -41,7 +41,7 @@ void ExecOperation::Start(const WatchList& watched, uint64_t started_us) {
   // If the client has sent the whole transaction at once, it gets all replies in one packet. Replies to
   // earlier commands never wait.
   client_.HoldOutput(kOkBytes + kQueuedBytes * queue_.size());
-  client_.worker().runner().RunBatch(
+  worker_.runner().RunBatch(
       std::move(batch), client_.session().caller(),
       [self = shared_from_this()](std::string reply) { self->OnBatchReply(std::move(reply)); });
 }
@@ -50,13 +50,13 @@ std::vector<commands::Statement> ExecOperation::MakeStatements() {
   std::vector<commands::Statement> statements;
   statements.reserve(queue_.size());
   commands::SessionOptions options = client_.session().options();
-  ScriptResolver scripts(&client_.worker().scripts(), client_.worker().following().RefusesWrites(),
-                         client_.worker().node().IsOutOfRoom());
+  ScriptResolver scripts(&worker_.scripts(), worker_.following().RefusesWrites(),
+                         worker_.node().IsOutOfRoom());
   for (size_t i = 0; i < queue_.size(); ++i) {
     const CommandEntry& entry = queue_.entry(i);
     const commands::Args args = queue_.Arguments(i);
     if (IsNodeCommand(entry, client_.session().face)) {
-      AnticipateOptions(entry, args, client_.worker().config().databases, &options);
+      AnticipateOptions(entry, args, worker_.config().databases, &options);
       scripts.Anticipate(entry, args);
     } else if (entry.script == ScriptKind::kNone) {
       statements.push_back({entry.spec, options.db, options.resp, replication::Arguments(args)});
@@ -77,7 +77,7 @@ void ExecOperation::OnBatchReply(std::string reply) {
     Append(batch_reply_);
     return ticket_.Answer(std::move(reply_));
   }
-  const uint64_t batch_us = client_.worker().loop().MonotonicUs() - started_us_;
+  const uint64_t batch_us = worker_.loop().MonotonicUs() - started_us_;
   statement_us_ = batch_us / std::max<uint64_t>(statement_replies_->count(), 1);
   reply_.reserve(batch_reply_.size());
   if (!client_.session().replies_off) resp::ReplyWriter(&reply_).Array(queue_.size());
@@ -86,7 +86,7 @@ void ExecOperation::OnBatchReply(std::string reply) {
 
 void ExecOperation::Continue() {
   while (next_ < queue_.size()) {
-    if (!time_reply_.empty() && queue_.entry(next_).full_name == "time") {
+    if (!time_reply_.empty() && queue_.entry(next_).Is(commands::Role::kTime)) {
       AddReply(time_reply_, 0);
     } else if (IsNodeCommand(queue_.entry(next_), client_.session().face)) {
       return RunOnNode();
@@ -103,23 +103,26 @@ void ExecOperation::Continue() {
 
 void ExecOperation::PublishMessagesOf(size_t statement) {
   for (auto [message, end] = messages_.equal_range(statement); message != end; ++message)
-    client_.worker().runner().script_host().publish(commands::ViewsOf(message->second));
+    worker_.runner().script_host().publish(commands::ViewsOf(message->second));
 }
 
 void ExecOperation::RunOnNode() {
-  started_us_ = client_.worker().loop().MonotonicUs();
-  RunNested(client_.worker(), &client_, client_.session(), queue_.entry(next_), queue_.Arguments(next_),
+  started_us_ = worker_.loop().MonotonicUs();
+  RunNested(worker_, &client_, client_.session(), queue_.entry(next_), queue_.Arguments(next_),
             [this, self = shared_from_this()](const std::string& reply) {
-              if (queue_.entry(next_).full_name == "time") time_reply_ = reply;
-              AddReply(reply, client_.worker().loop().MonotonicUs() - started_us_);
+              if (queue_.entry(next_).Is(commands::Role::kTime)) time_reply_ = reply;
+              AddReply(reply, worker_.loop().MonotonicUs() - started_us_);
               Continue();
             });
 }
 
 void ExecOperation::AddReply(std::string_view reply, uint64_t duration_us) {
-  ++client_.worker().metrics().commands;
-  if (IsMonitored(client_.worker())) FeedMonitors(client_, queue_.entry(next_), queue_.Arguments(next_));
-  client_.Record(queue_.entry(next_), reply, duration_us, nullptr, queue_.Arguments(next_));
+  ++worker_.metrics().commands;
+  if (IsMonitored(worker_))
+    FeedMonitors(worker_, client_.session().db, client_.address(), queue_.entry(next_),
+                 queue_.Arguments(next_));
+  RecordCommand(worker_, client_,
+                {queue_.entry(next_), reply, duration_us, nullptr, queue_.Arguments(next_)});
   Append(reply);
   ++next_;
 }

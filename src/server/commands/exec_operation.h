@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "orrery/resp/reply_scanner.h"
-#include "server/clients/connection.h"
+#include "server/worker/server_call.h"
 
 namespace orrery::server {
 
@@ -17,8 +17,8 @@ namespace orrery::server {
 /// queue order. Owned by its callbacks, on the client's loop.
 class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
  public:
-  ExecOperation(ClientConnection* client, CommandQueue queue, ReplyTicket ticket)
-      : client_(*client), queue_(std::move(queue)), ticket_(std::move(ticket)) {}
+  ExecOperation(Worker* worker, ClientConnection* client, CommandQueue queue, ReplyTicket ticket)
+      : worker_(*worker), client_(*client), queue_(std::move(queue)), ticket_(std::move(ticket)) {}
 
   void Start(const WatchList& watched, uint64_t started_us);
 
@@ -31,6 +31,7 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   void AddReply(std::string_view reply, uint64_t duration_us);
   void Append(std::string_view bytes);
 
+  Worker& worker_;
   ClientConnection& client_;
   CommandQueue queue_;
   ReplyTicket ticket_;

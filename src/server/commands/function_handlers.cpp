@@ -4,7 +4,7 @@
 #include "orrery/base/glob.h"
 #include "orrery/types/library_dump.h"
 #include "server/commands/handler_tools.h"
-#include "server/scripts/script_kill.h"
+#include "server/worker/script_kill.h"
 
 namespace orrery::server {
 namespace {

@@ -2,13 +2,7 @@
 
 #include <fmt/format.h>
 
-#include "orrery/commands/command_command.h"
-
 namespace orrery::server {
-
-void Help(ServerCall& call) {
-  commands::WriteHelp(*commands::CommandTable::Get().Find(call.arg(0)), &call.reply);
-}
 
 void SubcommandSyntaxError(ServerCall& call) {
   std::string container(call.arg(0));

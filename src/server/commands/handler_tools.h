@@ -1,7 +1,5 @@
 #pragma once
 
-#include <sys/time.h>
-
 #include <functional>
 #include <optional>
 #include <span>
@@ -10,8 +8,10 @@
 #include <vector>
 
 #include "orrery/resp/numbers.h"
-#include "server/clients/connection.h"
-#include "server/worker.h"
+#include "server/commands/server_commands.h"
+#include "server/session/make_reply.h"
+#include "server/worker/server_call.h"
+#include "server/worker/worker.h"
 
 namespace orrery::server {
 
@@ -37,9 +37,6 @@ inline bool IsClientName(std::string_view name) {
 inline constexpr std::string_view kBadClientName =
     "ERR Client names cannot contain spaces, newlines or special characters.";
 
-/// Implements a HELP subcommand from the descriptions in the command table.
-void Help(ServerCall& call);
-
 // Handlers that have their own source file.
 void Wait(ServerCall& call);
 void WaitAof(ServerCall& call);
@@ -60,21 +57,8 @@ std::function<void(Status)> DeferStatus(ServerCall& call, std::optional<std::str
 /// Asks the node to perform the operation, and replies with OK or the error.
 void Operate(ServerCall& call, const NodeAccess::OperationRequest& request);
 
-/// Serializes one reply, for deferred answers.
-template <typename Write>
-std::string MakeReply(resp::Protocol protocol, const Write& write) {
-  std::string bytes;
-  resp::ReplyWriter writer(&bytes, protocol);
-  write(writer);
-  return bytes;
-}
-
 /// Formats a size like INFO's *_human fields, for example "12.35M".
 std::string HumanBytes(uint64_t bytes);
-
-inline double SecondsOf(const timeval& time) {
-  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
-}
 
 /// Returns a / b, or 0 if b is 0.
 double Ratio(uint64_t a, uint64_t b);

@@ -4,7 +4,7 @@
 #include <cmath>
 
 #include "server/commands/info_data.h"
-#include "server/follow/following.h"
+#include "server/commands/replica_handlers.h"
 
 namespace orrery::server {
 namespace {
@@ -92,7 +92,7 @@ std::string InfoReplication(const InfoData& data) {
 
 std::string InfoCommandStats(const InfoData& data) {
   std::string text;
-  for (const CommandEntry& entry : CommandIndex::Get().entries()) {
+  for (const CommandEntry& entry : ServerCommands().entries()) {
     CommandStats stats;
     for (const auto& worker : data.worker.state().workers) stats.AddCounts(worker->metrics().stats(entry.id));
     if (stats.calls == 0 && stats.rejected == 0 && stats.failed == 0) continue;
@@ -114,7 +114,7 @@ std::string InfoErrorStats(const InfoData& data) {
 
 std::string InfoLatencyStats(const InfoData& data) {
   std::string text;
-  for (const CommandEntry& entry : CommandIndex::Get().entries()) {
+  for (const CommandEntry& entry : ServerCommands().entries()) {
     Histogram latency;
     for (const auto& worker : data.worker.state().workers)
       latency.Merge(worker->metrics().stats(entry.id).latency);

@@ -3,9 +3,9 @@
 #include <string>
 
 #include "server/metrics/metrics.h"
-#include "server/metrics/sampler.h"
-#include "server/node/node_access.h"
-#include "server/worker.h"
+#include "server/ports/node_access.h"
+#include "server/worker/sampler.h"
+#include "server/worker/worker.h"
 
 namespace orrery::server {
 

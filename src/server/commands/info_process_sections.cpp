@@ -8,7 +8,8 @@
 
 #include "server/commands/handler_tools.h"
 #include "server/commands/info_data.h"
-#include "server/version.h"
+#include "server/config/version.h"
+#include "server/metrics/processor_time.h"
 
 namespace orrery::server {
 namespace {
@@ -84,7 +85,7 @@ std::string InfoClients(const InfoData& data) {
       "\r\n"
       "client_recent_max_output_buffer:{}\r\nblocked_clients:{}\r\ntracking_clients:{}\r\nclients_in_timeout_"
       "table:0\r\n",
-      data.worker.state().client_count.load(), data.facts.links.size(), data.worker.config().maxclients,
+      data.worker.state().clients.count.load(), data.facts.links.size(), data.worker.config().maxclients,
       data.metrics.input_buffer_max, data.metrics.output_buffer_max, data.metrics.blocked_clients,
       data.metrics.tracking_clients);
 }
@@ -156,7 +157,7 @@ std::string InfoPersistence(const InfoData& data) {
       "writes_stopped:{}\r\nwrites_stopped_reason:{}\r\n",
       data.facts.writes_stopped ? "err" : "ok", wal == data.files.store.end() ? 0 : wal->second,
       data.facts.writes_stopped ? 1 : 0, data.facts.writes_stopped_reason);
-  const DiskFacts disk = data.worker.node().Disk();
+  const DiskFacts disk = data.worker.node().DiskSpace();
   text += fmt::format(
       "disk_state:{}\r\ndisk_total_bytes:{}\r\ndisk_free_bytes:{}\r\ndisk_reserve_bytes:{}\r\n"
       "disk_refuses_growth:{:d}\r\n",

@@ -4,9 +4,9 @@
 #include <numbers>
 #include <string>
 
-#include "server/commands/cluster_map.h"
 #include "server/commands/handler_tools.h"
-#include "server/version.h"
+#include "server/config/version.h"
+#include "server/faces/cluster_map.h"
 
 namespace orrery::server {
 namespace {

@@ -61,7 +61,7 @@ MemoryPicture MakePicture(Worker& worker, Face face, const std::vector<LoopMemor
 void GatherPicture(ServerCall& call, std::function<void(const MemoryPicture&, resp::ReplyWriter&)> write) {
   const ReplyTicket ticket = call.Defer();
   const auto ask = [](Worker& worker) {
-    worker.MeasureBuffers();
+    worker.clients().MeasureBuffers();
     const LoopMetrics& metrics = worker.metrics();
     return LoopMemory{metrics.input_buffer_bytes + metrics.output_buffer_bytes, worker.node().Facts()};
   };

@@ -110,7 +110,7 @@ void LatencyHistogram(ServerCall& call) {
   const std::vector<std::string> names(call.args.begin() + 2, call.args.end());
   const size_t start = call.reply.Position();
   size_t count = 0;
-  for (const CommandEntry& entry : CommandIndex::Get().entries()) {
+  for (const CommandEntry& entry : ServerCommands().entries()) {
     if (!IsAskedFor(names, entry.full_name)) continue;
     CommandStats stats;
     for (const auto& worker : call.worker.state().workers) {

@@ -8,7 +8,7 @@ namespace orrery::server {
 namespace {
 
 void Time(ServerCall& call) {
-  const uint64_t now_us = call.worker.loop().WallUs();
+  const uint64_t now_us = call.worker.loop().UnixTimeUs();
   call.reply.Array(2);
   call.reply.BulkString(std::to_string(now_us / 1'000'000));
   call.reply.BulkString(std::to_string(now_us % 1'000'000));

@@ -5,8 +5,8 @@
 #include "orrery/base/codec.h"
 #include "orrery/base/hash.h"
 #include "orrery/replication/transfer_progress.h"
-#include "server/commands/cluster_map.h"
 #include "server/commands/handler_tools.h"
+#include "server/faces/cluster_map.h"
 
 namespace orrery::server {
 namespace {

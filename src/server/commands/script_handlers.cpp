@@ -3,8 +3,8 @@
 #include "orrery/base/text.h"
 #include "server/commands/handler_tools.h"
 #include "server/follow/following.h"
-#include "server/scripts/script_kill.h"
 #include "server/scripts/script_resolver.h"
+#include "server/worker/script_kill.h"
 
 namespace orrery::server {
 namespace {

@@ -4,8 +4,8 @@
 #include <optional>
 #include <vector>
 
-#include "server/commands/cluster_map.h"
 #include "server/commands/handler_tools.h"
+#include "server/faces/cluster_map.h"
 
 namespace orrery::server {
 namespace {

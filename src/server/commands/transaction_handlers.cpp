@@ -3,7 +3,7 @@
 
 #include "server/commands/exec_operation.h"
 #include "server/commands/handler_tools.h"
-#include "server/follow/following.h"
+#include "server/commands/replica_handlers.h"
 
 namespace orrery::server {
 namespace {
@@ -39,8 +39,8 @@ void Exec(ServerCall& call) {
   if (multi.watch_failed) return call.reply.NullArray();
   // A queued CLIENT REPLY ON may turn replies back on, so the operation decides which ones to send.
   if (call.session().replies_off) call.AnswerAnyway();
-  std::make_shared<ExecOperation>(&call.client(), std::move(multi.queue), call.Defer())
-      ->Start(multi.watched, call.started_us);
+  std::make_shared<ExecOperation>(&call.worker, &call.client(), std::move(multi.queue), call.Defer())
+      ->Start(multi.watched, call.client().started_us());
 }
 
 /// A WATCH that waits for the versions of its keys.

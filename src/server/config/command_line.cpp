@@ -2,6 +2,7 @@
 
 #include <vector>
 
+#include "orrery/base/words.h"
 #include "orrery/commands/command_table.h"
 #include "server/config/setting.h"
 

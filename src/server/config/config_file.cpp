@@ -12,11 +12,12 @@
 #include <sstream>
 #include <utility>
 
+#include "orrery/base/words.h"
 #include "orrery/commands/command_table.h"
 #include "server/config/default_user.h"
 #include "server/config/file_directives.h"
 #include "server/config/setting.h"
-#include "server/version.h"
+#include "server/config/version.h"
 
 namespace orrery::server {
 namespace {

@@ -1,6 +1,7 @@
 #include <map>
 #include <set>
 
+#include "orrery/base/words.h"
 #include "orrery/commands/command_table.h"
 #include "server/config/config_file.h"
 #include "server/config/setting.h"

@@ -60,12 +60,4 @@ bool ParseMemory(std::string_view text, uint64_t* bytes);
 /// The shortest exact form: 67108864 is "64mb".
 std::string FormatMemory(uint64_t bytes);
 
-/// Splits a configuration line at whitespace. "..." (with escapes) and '...' each form one word. Returns
-/// false if a quote is unclosed, or if text directly follows a closing quote.
-bool SplitWords(std::string_view line, std::vector<std::string>* words);
-/// Formats a word for a configuration line, with quotes if necessary.
-std::string QuoteWord(std::string_view word);
-/// Like QuoteWord, but always adds quotes.
-std::string Quoted(std::string_view word);
-
 }  // namespace orrery::server

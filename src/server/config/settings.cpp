@@ -5,6 +5,7 @@
 #include <unordered_map>
 
 #include "orrery/base/text.h"
+#include "orrery/base/words.h"
 #include "orrery/commands/command_table.h"
 #include "orrery/commands/databases.h"
 #include "server/config/follow_settings.h"

@@ -10,7 +10,7 @@
 #include "server/config/config.h"
 #include "server/config/config_file.h"
 #include "server/config/setting.h"
-#include "server/version.h"
+#include "server/config/version.h"
 
 namespace orrery::server {
 namespace {

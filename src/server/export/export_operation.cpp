@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "orrery/commands/export_commands.h"
+#include "server/config/version.h"
 #include "server/follow/following.h"
-#include "server/version.h"
-#include "server/worker.h"
+#include "server/worker/worker.h"
 
 namespace orrery::server {
 namespace {
@@ -30,9 +30,9 @@ bool HasPartialCopy(Worker& worker) {
          });
 }
 
-ExportOperation::ExportOperation(ClientConnection* client, ReplyTicket ticket, bool closes)
+ExportOperation::ExportOperation(Worker* worker, ClientConnection* client, ReplyTicket ticket, bool closes)
     : client_(client),
-      worker_(client->worker()),
+      worker_(*worker),
       ticket_(std::move(ticket)),
       closes_(closes),
       options_(client->session().sync),

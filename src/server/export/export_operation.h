@@ -3,9 +3,9 @@
 #include <memory>
 #include <string>
 
-#include "server/clients/connection.h"
 #include "server/export/export_walk.h"
 #include "server/export/spool_file.h"
+#include "server/worker/server_call.h"
 
 namespace orrery::server {
 
@@ -20,7 +20,7 @@ inline constexpr std::string_view kPartialCopy =
 class ExportOperation : public std::enable_shared_from_this<ExportOperation> {
  public:
   /// `closes`: whether the connection ends after the file.
-  ExportOperation(ClientConnection* client, ReplyTicket ticket, bool closes);
+  ExportOperation(Worker* worker, ClientConnection* client, ReplyTicket ticket, bool closes);
 
   void Start();
 

@@ -5,7 +5,7 @@
 
 #include <cstdlib>
 
-#include "server/process/system_error.h"
+#include "orrery/base/system_error.h"
 
 namespace orrery::server {
 

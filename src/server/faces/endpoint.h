@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "server/node/node_access.h"
+#include "server/ports/node_access.h"
 
 namespace orrery::server {
 

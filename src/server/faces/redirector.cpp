@@ -1,8 +1,8 @@
 #include "server/faces/redirector.h"
 
-#include "server/clients/redirection.h"
-#include "server/commands/cluster_map.h"
+#include "server/faces/cluster_map.h"
 #include "server/faces/endpoint.h"
+#include "server/faces/redirection.h"
 
 namespace orrery::server {
 

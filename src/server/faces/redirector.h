@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "server/clients/command_index.h"
-#include "server/clients/session.h"
-#include "server/node/node_access.h"
+#include "server/ports/node_access.h"
+#include "server/session/command_index.h"
+#include "server/session/session.h"
 
 namespace orrery::server {
 

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "server/commands/cluster_map.h"
+#include "server/faces/cluster_map.h"
 #include "server/faces/endpoint.h"
 
 namespace orrery::server {

@@ -6,7 +6,7 @@
 #include <tuple>
 
 #include "orrery/resp/reply_writer.h"
-#include "server/node/node_access.h"
+#include "server/ports/node_access.h"
 
 namespace orrery::server {
 

@@ -7,12 +7,11 @@
 
 #include "orrery/base/status.h"
 #include "orrery/runtime/timers.h"
+#include "server/context/loop_context.h"
 #include "server/follow/records.h"
 
 namespace orrery::server {
 
-class CommandQueue;
-class Worker;
 namespace follow {
 class Environment;
 class Follower;
@@ -26,7 +25,16 @@ class Following {
  public:
   using Done = std::function<void(Status)>;
 
-  explicit Following(Worker* worker);
+  struct Hooks {
+    /// Runs a command that the node answers itself. Calls done in a later task.
+    std::function<void(const CommandEntry& entry, commands::Args args, CommandRunner::Done done)> run_on_node;
+    /// Runs the task later, for the Following of each loop.
+    std::function<void(const std::function<void(Following&)>& task)> on_each_loop;
+    /// Ends the blocking commands of this loop's clients with this error.
+    std::function<void(const std::string& error)> fail_blocked;
+  };
+
+  Following(LoopContext* context, Hooks hooks);
   ~Following();
   Following(const Following&) = delete;
   Following& operator=(const Following&) = delete;
@@ -53,7 +61,8 @@ class Following {
   void OnDirectiveGiven(const Status& status);
   void Store(replication::CatalogChange change);
 
-  Worker& worker_;
+  LoopContext& context_;
+  const Hooks hooks_;
   replication::CatalogPtr catalog_;  ///< the snapshot that order_ comes from
   follow::Order order_;
   std::unique_ptr<follow::Environment> environment_;
@@ -64,18 +73,5 @@ class Following {
   bool refused_writes_ = false;  ///< at the last tick
   bool is_storing_ = false;
 };
-
-/// A Sentinel remembers its master's replicas for good, and keeps sending them a transaction that changes
-/// their role and kills their clients. Returns why this transaction must not run, or an empty string.
-std::string RefuseSentinel(Worker& worker, CommandQueue& queue);
-
-/// The lines that replace "role:master" in INFO, and the values of master_replid and master_repl_offset.
-struct ReplicaInfo {
-  std::string role_lines;
-  std::string replication_id;
-  uint64_t offset = 0;
-};
-/// REQUIRES: the cluster follows a source.
-ReplicaInfo DescribeReplica(Worker& worker);
 
 }  // namespace orrery::server

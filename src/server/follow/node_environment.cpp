@@ -3,18 +3,13 @@
 #include <algorithm>
 #include <array>
 
-#include "orrery/runtime/uv/tcp.h"
-#include "server/follow/following.h"
-#include "server/worker.h"
-
 namespace orrery::server {
 namespace {
 
 class TcpWire final : public follow::Wire, private runtime::StreamHandler {
  public:
-  TcpWire(runtime::UvLoop* loop, const follow::Address& address, Listener* listener)
-      : listener_(*listener),
-        tcp_(runtime::TcpConnection::Connect(*loop, address.host, address.port, *this)) {}
+  TcpWire(const LoopParts& loop, const follow::Address& address, Listener* listener)
+      : listener_(*listener), tcp_(loop.connect(address.host, address.port, *this)) {}
 
   void Send(const std::vector<std::string>& command) override {
     std::string bytes;
@@ -38,22 +33,23 @@ class TcpWire final : public follow::Wire, private runtime::StreamHandler {
   Listener& listener_;
   std::array<char, size_t{64} << 10> buffer_{};
   bool is_reading_ = true;
-  std::unique_ptr<runtime::TcpConnection> tcp_;
+  std::unique_ptr<runtime::Stream> tcp_;
 };
 
 class NodeEnvironment final : public follow::Environment {
  public:
-  explicit NodeEnvironment(Worker* worker) : worker_(*worker) {}
+  NodeEnvironment(LoopContext* context, Following* following, const Following::Hooks* hooks)
+      : context_(*context), following_(*following), hooks_(*hooks) {}
 
-  uint64_t WallMs() const override { return worker_.loop().WallMs(); }
-  uint64_t MonotonicUs() const override { return worker_.loop().MonotonicUs(); }
-  void Note(const std::string& line) override { worker_.log().Notice("{}", line); }
-  void Warn(const std::string& line) override { worker_.log().Warning("{}", line); }
+  uint64_t WallMs() const override { return context_.loop().WallMs(); }
+  uint64_t MonotonicUs() const override { return context_.loop().MonotonicUs(); }
+  void Note(const std::string& line) override { context_.log().Notice("{}", line); }
+  void Warn(const std::string& line) override { context_.log().Warning("{}", line); }
 
   follow::LinkSettings Settings() const override {
-    const Config& config = worker_.config();
+    const Config& config = context_.config();
     follow::LinkSettings settings{
-        {}, worker_.state().port, config.databases, worker_.following().order().spares_own_writes};
+        {}, context_.server().port, config.databases, following_.order().spares_own_writes};
     if (config.masterauth.empty()) return settings;
     settings.auth = {"AUTH", config.masterauth};
     if (!config.masteruser.empty()) settings.auth.insert(settings.auth.begin() + 1, config.masteruser);
@@ -62,12 +58,12 @@ class NodeEnvironment final : public follow::Environment {
 
   std::unique_ptr<follow::Wire> Dial(const follow::Address& address,
                                      follow::Wire::Listener* listener) override {
-    return std::make_unique<TcpWire>(&worker_.loop(), address, listener);
+    return std::make_unique<TcpWire>(context_.parts(), address, listener);
   }
 
   // Each job must see the bookmark of the one before it, however low the configured quorums are.
   void Replay(commands::ReplayJobPtr job, commands::ReplayDone done) override {
-    const replication::ClusterViewPtr view = worker_.node().View();
+    const replication::ClusterViewPtr view = context_.node().View();
     const auto majority = static_cast<uint8_t>(view->Homes() / 2 + 1);
     commands::ReplayOptions options;
     if (view->R() < majority) options.read_quorum = majority;
@@ -75,8 +71,8 @@ class NodeEnvironment final : public follow::Environment {
     if (job->kind == commands::ReplayJob::Kind::kCheck ||
         ((job->is_reset() || job->only_reads()) && AllMembersAreUp()))
       options.read_quorum = static_cast<uint8_t>(view->Homes());
-    options.age_max_ms = worker_.config().failure_detection_timeout_ms;
-    worker_.runner().Replay(std::move(job), options, std::move(done));
+    options.age_max_ms = context_.config().failure_detection_timeout_ms;
+    context_.runner().Replay(std::move(job), options, std::move(done));
   }
 
   void RunOnNode(const replication::Arguments& command, commands::ReplayDone done) override {
@@ -87,31 +83,33 @@ class NodeEnvironment final : public follow::Environment {
       finish({follow::Verdict::kFailed, name + " has failed: " + reply.substr(1, reply.find('\r') - 1)});
     };
     std::string error;
-    const CommandEntry* entry = CommandIndex::Get().Find(args, &error);
-    if (!error.empty()) return worker_.loop().Post([on_reply, error] { on_reply("-" + error); });
-    RunNested(worker_, nullptr, session_, *entry, args, on_reply);
+    const CommandEntry* entry = context_.commands().Find(args, &error);
+    if (!error.empty()) return context_.loop().Post([on_reply, error] { on_reply("-" + error); });
+    hooks_.run_on_node(*entry, args, on_reply);
   }
 
   // A node whose disk has failed is down to the others, but not in its own view.
   bool AllMembersAreUp() const override {
-    if (worker_.node().Disk().state == replication::DiskState::kFailed) return false;
-    const replication::ClusterViewPtr view = worker_.node().View();
+    if (context_.node().DiskSpace().state == replication::DiskState::kFailed) return false;
+    const replication::ClusterViewPtr view = context_.node().View();
     return std::ranges::all_of(view->members, [&](const auto& member) { return view->IsAlive(member.id); });
   }
 
   uint64_t NewSyncNumber() override {
-    return (WallMs() << 16) | (worker_.node().View()->self.value & 0xffff);
+    return (WallMs() << 16) | (context_.node().View()->self.value & 0xffff);
   }
 
  private:
-  Worker& worker_;
-  Session session_;
+  LoopContext& context_;
+  Following& following_;
+  const Following::Hooks& hooks_;
 };
 
 }  // namespace
 
-std::unique_ptr<follow::Environment> MakeFollowEnvironment(Worker* worker) {
-  return std::make_unique<NodeEnvironment>(worker);
+std::unique_ptr<follow::Environment> MakeFollowEnvironment(LoopContext* context, Following* following,
+                                                           const Following::Hooks* hooks) {
+  return std::make_unique<NodeEnvironment>(context, following, hooks);
 }
 
 }  // namespace orrery::server

@@ -86,7 +86,7 @@ Status Translator::Translate(commands::Args args) {
   const auto unsupported = [&] { return Status::Invalid("cannot apply the command " + NameOfCall(args)); };
   if (!found) return unsupported();
   const commands::CommandSpec& spec = *found.command;
-  if (found.parent != nullptr && spec.group == "scripting") {
+  if (found.parent != nullptr && (found.parent->name == "script" || found.parent->name == "function")) {
     TranslateCode(commands::FullName(spec, found.parent), args);
   } else if (spec.name == "flushall") {
     TranslateFlush(std::nullopt);

@@ -1,12 +1,7 @@
 #include "server/node/access.h"
 
-#include <algorithm>
-#include <filesystem>
-#include <system_error>
-#include <thread>
 #include <utility>
 
-#include "orrery/causality/context.h"
 #include "orrery/storage/row_key.h"
 #include "server/node/facts.h"
 #include "server/node/node_loop.h"
@@ -17,10 +12,7 @@ namespace {
 class Access final : public NodeAccess {
  public:
   explicit Access(NodeLoop* loop) : loop_(*loop) {}
-  ~Access() override {
-    *alive_ = false;
-    if (checkpoint_.joinable()) checkpoint_.join();
-  }
+  ~Access() override { *alive_ = false; }
 
   replication::ClusterViewPtr View() const override { return loop_.shard().view(); }
   bool IsOutOfRoom() const override { return loop_.shard().view()->is_out_of_room; }
@@ -35,14 +27,14 @@ class Access final : public NodeAccess {
   void Meet(const std::string& host, uint16_t /*port*/, uint16_t peer_port,
             std::function<void(Status)> done) override {
     NodeShared& shared = loop_.shared();
-    shared.loops.front()->loop().Post([&shared, host, peer_port] { shared.control->OnMet(host, peer_port); });
-    shared.OnEachLoop([host, peer_port](NodeLoop& each) { each.transport().Dial(host, peer_port); });
+    shared.first_loop().Post([&shared, host, peer_port] { shared.control->OnMet(host, peer_port); });
+    shared.OnEachLoop([host, peer_port](NodeLoop& each) { each.links().Dial(host, peer_port); });
     done(Status::Ok());
   }
 
   void Operate(const OperationRequest& request, std::function<void(Status)> done) override {
     NodeShared& shared = loop_.shared();
-    shared.loops.front()->loop().Post([&shared, request, answer = OnThisLoop(std::move(done))] {
+    shared.first_loop().Post([&shared, request, answer = OnThisLoop(std::move(done))] {
       if (request.operation == Operation::kReset) return shared.reset(answer);
       answer(Operate(&shared, request));
     });
@@ -55,7 +47,7 @@ class Access final : public NodeAccess {
   void ChangeCatalog(std::vector<replication::CatalogChange> changes,
                      std::function<void(Status)> done) override {
     NodeShared& shared = loop_.shared();
-    shared.loops.front()->loop().Post(
+    shared.first_loop().Post(
         [&shared, batch = std::move(changes), answer = OnThisLoop(std::move(done))]() mutable {
           shared.control->ChangeCatalog(std::move(batch), std::move(answer));
         });
@@ -83,41 +75,26 @@ class Access final : public NodeAccess {
     loop_.shard().copies().Await(slots, replicas, timeout_ms, std::move(given_up), std::move(done), on_disk);
   }
 
-  std::map<std::string, uint64_t> StoreProperties() const override {
-    return loop_.shared().database->Properties();
-  }
+  std::map<std::string, uint64_t> StoreProperties() const override { return disk().Properties(); }
 
-  std::map<std::string, uint64_t> StoreCounters() const override {
-    return loop_.shared().database->ShardProperties();
-  }
+  std::map<std::string, uint64_t> StoreCounters() const override { return disk().Counters(); }
 
   void VisitKeyCounts(const KeyCountVisitor& visit) const override {
-    const auto snapshot = loop_.shared().database->TakeSnapshot();
+    const auto snapshot = disk().TakeSnapshot();
     types::VisitCounts(snapshot->Scan(storage::Table::kCounts, "").get(), visit);
   }
 
-  DiskFacts Disk() const override { return loop_.shared().disk->facts(); }
+  DiskFacts DiskSpace() const override { return loop_.shared().disk_watch->facts(); }
 
   void Checkpoint(std::function<void(Status)> done) override {
     // Its links would keep the space of all that is deleted afterwards.
-    if (Disk().state != replication::DiskState::kOk)
+    if (DiskSpace().state != replication::DiskState::kOk)
       return done(Status::Full("the disk has no room for a checkpoint"));
-    // A checkpoint waits for the disk, so it runs on its own thread.
-    storage::RocksDatabase* database = loop_.shared().database;
-    const std::string path =
-        loop_.shared().config->Get()->dir + "/checkpoints/" + std::to_string(loop_.loop().WallMs());
-    runtime::UvLoop* loop = &loop_.loop();
-    if (checkpoint_.joinable()) checkpoint_.join();
-    std::error_code ignored;  // if the folder cannot be made, the checkpoint says why
-    std::filesystem::create_directories(std::filesystem::path(path).parent_path(), ignored);
-    checkpoint_ = std::thread([database, path, loop, done = std::move(done)] {
-      const Status status = database->Checkpoint(path);
-      loop->Post([done, status] { done(status); });
-    });
+    disk().Checkpoint(std::to_string(loop_.loop().WallMs()), OnThisLoop(std::move(done)));
   }
 
   void ForgetCachedRows() override { loop_.store().ForgetCachedRows(); }
-  Status FlushStore() override { return loop_.shared().database->Flush(); }
+  Status FlushStore() override { return disk().Flush(); }
   void SetActiveExpiry(bool active) override { loop_.shard().SetActiveExpiry(active); }
 
   ActivityFacts Activity() const override { return loop_.board().activity(); }
@@ -126,18 +103,20 @@ class Access final : public NodeAccess {
   void OnConfig(const ConfigPtr& config) override {
     loop_.OnConfig(*config);
     if (loop_.index() != 0) return;
-    loop_.shared().database->SetScrub({config->scrub_interval_s, config->scrub_bytes_per_s});
+    disk().SetScrub({config->scrub_interval_s, config->scrub_bytes_per_s});
     loop_.shared().control->SetExpectedFounders(config->expected_founders);
     loop_.shared().control->SetLeavePatience(uint64_t{config->leave_timeout_s} * 1'000'000);
     loop_.shared().control->SetQuorums(config->replication_factor, config->read_quorum, config->write_quorum);
   }
 
  private:
+  Disk& disk() const { return loop_.shared().machine->disk(); }
+
   // Returns a function that any thread may call once. `done` then runs, and is destroyed, on this loop.
   std::function<void(const Status&)> OnThisLoop(std::function<void(Status)> done) {
     auto callback = std::make_shared<std::function<void(Status)>>(std::move(done));
-    return [this, alive = alive_, callback](const Status& status) {
-      loop_.loop().Post([alive, status, callback] {
+    return [&loop = loop_.loop(), alive = alive_, callback](const Status& status) {
+      loop.Post([alive, status, callback] {
         if (*alive) std::exchange(*callback, nullptr)(status);
       });
     };
@@ -168,7 +147,6 @@ class Access final : public NodeAccess {
   }
 
   NodeLoop& loop_;
-  std::thread checkpoint_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -2,7 +2,7 @@
 
 #include <memory>
 
-#include "server/node/node_access.h"
+#include "server/ports/node_access.h"
 
 namespace orrery::server {
 

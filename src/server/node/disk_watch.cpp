@@ -1,13 +1,9 @@
 #include "server/node/disk_watch.h"
 
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <utility>
-
-#include "server/node/node_files.h"
 
 namespace orrery::server {
 
@@ -23,29 +19,15 @@ constexpr uint64_t kFastBytesPerUs = 1000;
 constexpr uint64_t kStartBytes = uint64_t{3} << 20;
 // Each start disconnects the node's clients, so a node that would probably fail again does not hurry.
 constexpr uint64_t kStartWithoutRoomUs = 60'000'000;
-constexpr size_t kDiskProbeBytes = size_t{1} << 20;
 
 bool OthersCanServe(const replication::ClusterView& view) {
   return view.alive.size() - view.alive.count(view.self) >= std::max(view.R(), view.W());
 }
 
-bool DiskTakesWrites(const std::string& dir) {
-  const std::string path = dir + "/disk-probe";
-  std::FILE* file = std::fopen(path.c_str(), "w");
-  if (file == nullptr) return false;
-  const std::string block(kDiskProbeBytes, 'x');
-  bool written = std::fwrite(block.data(), 1, block.size(), file) == block.size();
-  written = std::fflush(file) == 0 && written;
-  written = ::fsync(::fileno(file)) == 0 && written;
-  std::fclose(file);
-  std::remove(path.c_str());
-  return written;
-}
-
 }  // namespace
 
 uint64_t DiskWatch::Look(const Config& config) {
-  const std::optional<storage::DiskSpace> disk = hooks_.measure();
+  const std::optional<storage::DiskSpace> disk = room_.Measure();
   if (!disk) return kLookAtDiskUsMax;
   const uint64_t reserve =
       config.disk_reserve_bytes.value_or(storage::WorkingRoom(disk->total, config.write_buffer_bytes));
@@ -62,20 +44,21 @@ uint64_t DiskWatch::Look(const Config& config) {
   Enter(DiskState::kOk);
   const uint64_t above = disk->free - reserve;
   if (above > 2 * storage::SpareFile::BytesFor(disk->total) && !std::exchange(has_spare_, true))
-    hooks_.keep_spare(*disk);
+    room_.KeepSpare(*disk);
   return std::clamp(above / kFastBytesPerUs, kLookAtDiskUsMin, kLookAtDiskUsMax);
 }
 
 DiskState DiskWatch::WhoFills(const storage::DiskSpace& disk) const {
-  return 2 * hooks_.own_bytes() >= disk.total - disk.free ? DiskState::kFull : DiskState::kCrowded;
+  return 2 * room_.OwnBytes() >= disk.total - disk.free ? DiskState::kFull : DiskState::kCrowded;
 }
 
 void DiskWatch::Enter(DiskState state) {
   if (state_.exchange(state) == state) return;
   const std::string space = fmt::format("{} MB are free, and disk-reserve is {} MB", free_bytes_.load() >> 20,
                                         reserve_bytes_.load() >> 20);
-  if (state == DiskState::kOk) return hooks_.log("The disk has room again: " + space);
-  hooks_.log((state == DiskState::kFull ? "The disk is full: " : "Other files crowd the disk: ") + space);
+  if (state == DiskState::kOk) return log_.Warning("The disk has room again: {}", space);
+  log_.Warning("{}: {}", state == DiskState::kFull ? "The disk is full" : "Other files crowd the disk",
+               space);
 }
 
 void DiskWatch::OnFailed(uint64_t now_us) {
@@ -85,31 +68,15 @@ void DiskWatch::OnFailed(uint64_t now_us) {
 // Without room, a node is of use only for deletions. These need it if the others cannot serve, or if it has
 // to shrink its own data.
 bool DiskWatch::MayStartAgain(const replication::ClusterView& view, uint64_t now_us) {
-  std::optional<storage::DiskSpace> disk = hooks_.measure();
-  if (!disk || disk->free >= std::max(reserve_bytes_.load(), kStartBytes)) return hooks_.takes_writes();
+  std::optional<storage::DiskSpace> disk = room_.Measure();
+  if (!disk || disk->free >= std::max(reserve_bytes_.load(), kStartBytes)) return room_.TakesWrites();
   const bool must_shrink = now_us >= failed_us_ + kStartWithoutRoomUs && WhoFills(*disk) == DiskState::kFull;
   if (OthersCanServe(view) && !must_shrink) return false;
   if (disk->free < kStartBytes) {
-    hooks_.release_spare();
-    disk = hooks_.measure();
+    room_.ReleaseSpare();
+    disk = room_.Measure();
   }
-  return disk && disk->free >= kStartBytes && hooks_.takes_writes();
-}
-
-DiskWatch::Hooks DiskHooksFor(const std::string& dir) {
-  const storage::SpareFile spare(RowsPath(dir));
-  DiskWatch::Hooks hooks;
-  hooks.measure = [path = RowsPath(dir)] { return storage::MeasureDisk(path); };
-  hooks.keep_spare = [spare](const storage::DiskSpace& disk) { spare.Keep(disk.total); };
-  hooks.release_spare = [spare] { spare.Release(); };
-  hooks.takes_writes = [dir] { return DiskTakesWrites(dir); };
-  return hooks;
-}
-
-void MakeRoomToStart(const std::string& dir) {
-  const std::optional<storage::DiskSpace> disk = storage::MeasureDisk(RowsPath(dir));
-  if (disk && disk->free < storage::SpareFile::BytesFor(disk->total))
-    storage::SpareFile(RowsPath(dir)).Release();
+  return disk && disk->free >= kStartBytes && room_.TakesWrites();
 }
 
 }  // namespace orrery::server

@@ -2,13 +2,11 @@
 
 #include <atomic>
 #include <cstdint>
-#include <functional>
-#include <optional>
-#include <string>
 
 #include "orrery/replication/cluster_view.h"
-#include "orrery/storage/disk_space.h"
-#include "server/node/node_access.h"
+#include "server/node/disk.h"
+#include "server/ports/node_access.h"
+#include "server/process/log.h"
 
 namespace orrery::server {
 
@@ -17,19 +15,7 @@ namespace orrery::server {
 /// except for facts().
 class DiskWatch {
  public:
-  struct Hooks {
-    /// Returns nothing if the disk does not tell. It then counts as having room.
-    std::function<std::optional<storage::DiskSpace>()> measure;
-    /// How much of the disk the node's data takes.
-    std::function<uint64_t()> own_bytes;
-    std::function<void(const storage::DiskSpace&)> keep_spare;
-    std::function<void()> release_spare;
-    /// Tries to write and sync a small file.
-    std::function<bool()> takes_writes;
-    std::function<void(const std::string&)> log;
-  };
-
-  explicit DiskWatch(Hooks hooks) : hooks_(std::move(hooks)) {}
+  DiskWatch(DiskRoom* room, Log* log) : room_(*room), log_(*log) {}
 
   /// Measures the disk and updates the state. Returns the time until the next call.
   uint64_t Look(const Config& config);
@@ -46,7 +32,8 @@ class DiskWatch {
   replication::DiskState WhoFills(const storage::DiskSpace& disk) const;
   void Enter(replication::DiskState state);
 
-  const Hooks hooks_;
+  DiskRoom& room_;
+  Log& log_;
   std::atomic<replication::DiskState> state_ = replication::DiskState::kOk;
   std::atomic<uint64_t> total_bytes_ = 0;
   std::atomic<uint64_t> free_bytes_ = 0;
@@ -54,10 +41,5 @@ class DiskWatch {
   bool has_spare_ = false;
   uint64_t failed_us_ = 0;
 };
-
-/// The hooks for a real directory, except own_bytes and log.
-DiskWatch::Hooks DiskHooksFor(const std::string& dir);
-/// Call this before opening the database. Gives up the spare file if the disk is too full for a start.
-void MakeRoomToStart(const std::string& dir);
 
 }  // namespace orrery::server

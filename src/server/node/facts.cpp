@@ -16,7 +16,7 @@ constexpr uint64_t kSharesIntervalUs = 50'000;
 void WriteCounters(NodeLoop& loop, LoopFacts* facts) {
   replication::Shard& shard = loop.shard();
   const replication::ShardStats& stats = shard.stats();
-  const runtime::PeerTransportStats& links = loop.transport().stats();
+  const runtime::PeerTransportStats& links = loop.links().stats();
   facts->counters = {{"events_made", stats.events_made},
                      {"events_applied", stats.events_applied},
                      {"events_duplicate", stats.events_duplicate},
@@ -60,7 +60,7 @@ void WriteCounters(NodeLoop& loop, LoopFacts* facts) {
                      {"slow_links", links.slow_links},
                      {"transaction_holds", shard.held_slots()},
                      {"commit_records", shard.commit_records()},
-                     {"commands_redirected", loop.redirected()},
+                     {"commands_redirected", loop.runner().redirected()},
                      {"seats_waiting", shard.transfer_target().waiting()},
                      {"seats_under_way", shard.transfer_target().under_way()},
                      {"seats_to_give", shard.transfer_source().to_give()},
@@ -105,6 +105,7 @@ void FactBoard::LoadKeyCounts() {
 }
 
 void FactBoard::Publish() {
+  if (!loop_.shared().instruments->keeps_facts) return;
   if (are_links_stale_) MeasureLinks();
   UpdateShares();
   replication::Shard& shard = loop_.shard();
@@ -152,7 +153,7 @@ void FactBoard::MeasureLinks() {
   const uint64_t now_us = loop_.loop().MonotonicUs();
   const uint64_t now_ms = loop_.loop().WallMs();
   std::vector<LinkFacts> links;
-  for (const auto& link : loop_.transport().Links())
+  for (const auto& link : loop_.links().Links())
     links.push_back(
         {link.peer, link.dialled, now_ms - (now_us - link.up_since_us) / 1000, link.queued_bytes});
   const std::lock_guard lock(mutex_);
@@ -179,7 +180,7 @@ void FactBoard::UpdateShares() {
 }
 
 ActivityFacts FactBoard::ActivitySinceStart() const {
-  const runtime::PeerTransportStats& links = loop_.transport().stats();
+  const runtime::PeerTransportStats& links = loop_.links().stats();
   const replication::ShardStats& stats = loop_.shard().stats();
   return {loop_.executor().counts(), links.bytes_received, links.bytes_sent, stats.merges_done,
           stats.reads_repaired};

@@ -3,7 +3,7 @@
 #include <mutex>
 
 #include "orrery/types/key_census.h"
-#include "server/node/node_access.h"
+#include "server/ports/node_access.h"
 
 namespace orrery::server {
 

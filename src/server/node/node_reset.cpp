@@ -2,9 +2,6 @@
 
 #include <utility>
 
-#include "orrery/storage/rocks_wipe.h"
-#include "server/node/node_files.h"
-
 namespace orrery::server {
 
 using replication::ResetSituation;
@@ -36,9 +33,6 @@ struct NodeReset::Look {
   uint64_t requests = 0;
 };
 
-NodeReset::NodeReset(NodeShared* shared, std::string dir, bool slot_transfer, Hooks hooks)
-    : shared_(*shared), dir_(std::move(dir)), slot_transfer_(slot_transfer), hooks_(std::move(hooks)) {}
-
 void NodeReset::Ask(Done done) {
   if (is_over_) return done(Status::Ok());
   waiting_.push_back(std::move(done));
@@ -51,7 +45,7 @@ void NodeReset::TakeALook() {
   auto look = std::make_shared<Look>();
   look->missing = shared_.loops.size();
   look->refused_requests = quiet_since_us_ != 0;
-  runtime::UvLoop& first = shared_.loops.front()->loop();
+  runtime::EventLoop& first = shared_.first_loop();
   first.Post([this, look, &first] {
     shared_.OnEachLoop([this, look, &first](NodeLoop& each) {
       const uint64_t rows = RowsOf(&each);
@@ -93,13 +87,13 @@ void NodeReset::Step(const Look& look) {
 }
 
 bool NodeReset::IsRemovalKnown() {
-  const uint64_t now_us = shared_.loops.front()->loop().MonotonicUs();
+  const uint64_t now_us = shared_.first_loop().MonotonicUs();
   if (unheard_since_us_ == 0) unheard_since_us_ = now_us;
   return shared_.control->is_removal_known() || now_us > unheard_since_us_ + kUnheardMaxUs;
 }
 
 void NodeReset::BeQuiet() {
-  const uint64_t now_us = shared_.loops.front()->loop().MonotonicUs();
+  const uint64_t now_us = shared_.first_loop().MonotonicUs();
   if (quiet_since_us_ == 0) {
     quiet_since_us_ = now_us;
     shared_.control->RefuseRequests(true);
@@ -116,14 +110,14 @@ void NodeReset::ServeAgain() {
 // The node may have been alone a moment ago, and may still be refusing requests.
 void NodeReset::Leave() {
   ServeAgain();
-  if (!slot_transfer_)
+  if (!shared_.config->Get()->slot_transfer)
     return GiveUp(Status::Invalid("slot-transfer is off: members join before the first write, and stay"));
   if (Status s = shared_.control->Leave(); !s.ok()) return GiveUp(s);
   Again();
 }
 
 void NodeReset::Again() {
-  shared_.loops.front()->loop().After(kAgainUs, [this] { TakeALook(); });
+  shared_.first_loop().After(kAgainUs, [this] { TakeALook(); });
 }
 
 void NodeReset::GiveUp(const Status& why) {
@@ -132,7 +126,7 @@ void NodeReset::GiveUp(const Status& why) {
 }
 
 void NodeReset::EndIncarnation() {
-  if (Status s = storage::MarkForWipe(ResetMarkPath(dir_)); !s.ok()) {
+  if (Status s = shared_.machine->disk().MarkForReset(); !s.ok()) {
     shared_.log->Warning("CLUSTER RESET: {}", s.message());
     return GiveUp(s);
   }

@@ -2,7 +2,7 @@
 
 #include <functional>
 #include <memory>
-#include <string>
+#include <utility>
 #include <vector>
 
 #include "orrery/base/status.h"
@@ -24,9 +24,8 @@ class NodeReset {
     std::function<void(bool was_taken_out)> end;
   };
 
-  /// dir: where the mark goes; slot_transfer: whether members may leave. `shared` and its control outlive
-  /// this.
-  NodeReset(NodeShared* shared, std::string dir, bool slot_transfer, Hooks hooks);
+  /// `shared` and its control outlive this.
+  NodeReset(NodeShared* shared, Hooks hooks) : shared_(*shared), hooks_(std::move(hooks)) {}
 
   /// Calls done on this loop: with Ok when the reset is on disk, or with kInvalid and the reason for a
   /// refusal. May take as long as RING LEAVE. A second caller waits for the reset in progress.
@@ -47,8 +46,6 @@ class NodeReset {
   void Answer(const Status& status);
 
   NodeShared& shared_;
-  const std::string dir_;
-  const bool slot_transfer_;
   const Hooks hooks_;
   std::vector<Done> waiting_;
   uint64_t quiet_since_us_ = 0;    ///< when we began to refuse requests; 0 if we accept them

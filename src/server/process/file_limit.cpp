@@ -1,5 +1,5 @@
 #include "server/process/file_limit.h"
-#include "server/process/system_error.h"
+#include "orrery/base/system_error.h"
 
 #include <sys/resource.h>
 

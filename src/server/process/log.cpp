@@ -2,8 +2,8 @@
 
 #include <spdlog/logger.h>
 #include <spdlog/pattern_formatter.h>
+#include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/basic_file_sink.h>
-#include <spdlog/sinks/null_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
 
 namespace orrery::server {
@@ -23,6 +23,19 @@ class LevelMark final : public spdlog::custom_flag_formatter {
     if (level == spdlog::level::info) return '-';
     return level == spdlog::level::warn ? '*' : '#';
   }
+};
+
+class FunctionSink final : public spdlog::sinks::base_sink<std::mutex> {
+ public:
+  explicit FunctionSink(std::function<void(std::string_view)> receive) : receive_(std::move(receive)) {}
+
+ private:
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    receive_({message.payload.data(), message.payload.size()});
+  }
+  void flush_() override {}
+
+  std::function<void(std::string_view)> receive_;
 };
 
 spdlog::level::level_enum ToSpdlog(LogLevel level) {
@@ -72,9 +85,9 @@ Result<std::unique_ptr<Log>> Log::Open(const std::string& file, LogLevel level) 
   }
 }
 
-std::unique_ptr<Log> Log::Silent() {
-  auto sink = std::make_shared<spdlog::sinks::null_sink_mt>();
-  return std::unique_ptr<Log>(new Log(std::make_unique<Impl>(std::move(sink)), LogLevel::kWarning));
+std::unique_ptr<Log> Log::To(std::function<void(std::string_view)> receive, LogLevel level) {
+  auto sink = std::make_shared<FunctionSink>(std::move(receive));
+  return std::unique_ptr<Log>(new Log(std::make_unique<Impl>(std::move(sink)), level));
 }
 
 Log::Log(std::unique_ptr<Impl> impl, LogLevel level) : impl_(std::move(impl)), level_(level) {}

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -20,8 +21,8 @@ class Log {
  public:
   /// file: empty for standard output. kIoError with the reason when it cannot be opened.
   static Result<std::unique_ptr<Log>> Open(const std::string& file, LogLevel level);
-  /// For tests and tools: drops everything.
-  static std::unique_ptr<Log> Silent();
+  /// For tests: passes the text of each message to the function.
+  static std::unique_ptr<Log> To(std::function<void(std::string_view)> receive, LogLevel level);
   ~Log();
   Log(const Log&) = delete;
   Log& operator=(const Log&) = delete;

@@ -18,8 +18,8 @@
 #include <mutex>
 #include <string_view>
 
+#include "orrery/base/system_error.h"
 #include "server/process/container_limits.h"
-#include "server/process/system_error.h"
 
 namespace orrery::server {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "server/node/node_access.h"
+#include "server/ports/node_access.h"
 #include "server/scripts/library_set.h"
 #include "server/scripts/script_cache.h"
 

@@ -80,11 +80,11 @@ Result<scripting::Flags> ScriptResolver::FindFunction(commands::Args args, comma
 
 // The commands report their own errors when they run.
 void ScriptResolver::Anticipate(const CommandEntry& entry, commands::Args args) {
-  if (entry.full_name == "script|load") {
+  if (entry.Is(commands::Role::kScriptLoad)) {
     const std::string sha = scripting::Sha1Hex(args[2]);
     if (!registry_.engine().CheckScript(sha, args[2]).ok()) return;
     expected_scripts_[sha] = std::make_shared<const std::string>(args[2]);
-  } else if (entry.full_name == "function|load") {
+  } else if (entry.Is(commands::Role::kFunctionLoad)) {
     const bool may_replace = args.size() == 4 && commands::EqualsIgnoringCase(args[2], "replace");
     const auto library = registry_.CompileLibrary(args.back());
     if (!library.ok() || (args.size() > 3 && !may_replace)) return;

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "orrery/commands/batch.h"
-#include "server/clients/command_index.h"
 #include "server/scripts/script_registry.h"
+#include "server/session/command_index.h"
 
 namespace orrery::server {
 

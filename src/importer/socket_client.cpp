@@ -1,0 +1,110 @@
+#include "importer/socket_client.h"
+
+#include <netdb.h>
+#include <netinet/tcp.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cstdio>
+#include <memory>
+#include <utility>
+
+#include "orrery/base/system_error.h"
+#include "orrery/resp/reply_writer.h"
+
+namespace orrery::importer {
+namespace {
+
+constexpr timeval kNodeSilenceMax = {.tv_sec = 300, .tv_usec = 0};
+
+void AppendRequest(const std::vector<std::string>& words, std::string* bytes) {
+  resp::ReplyWriter writer(bytes);
+  writer.Array(words.size());
+  for (const std::string& word : words) writer.BulkString(word);
+}
+
+}  // namespace
+
+SocketClient::~SocketClient() {
+  if (fd_ >= 0) close(fd_);
+}
+
+Status SocketClient::Connect(const std::string& host, const std::string& port) {
+  address_ = host + ":" + port;
+  addrinfo hints = {};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (const int error = getaddrinfo(host.c_str(), port.c_str(), &hints, &found); error != 0)
+    return Status::IoError("Cannot find " + host + ": " + gai_strerror(error));
+  const std::shared_ptr<addrinfo> addresses(found, freeaddrinfo);
+  for (; found != nullptr; found = found->ai_next) {
+    if (fd_ >= 0) close(fd_);
+    fd_ = socket(found->ai_family, SOCK_STREAM, 0);
+    if (fd_ < 0 || connect(fd_, found->ai_addr, found->ai_addrlen) != 0) continue;
+    const int on = 1;
+    setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    for (const int timeout : {SO_RCVTIMEO, SO_SNDTIMEO})
+      setsockopt(fd_, SOL_SOCKET, timeout, &kNodeSilenceMax, sizeof(kNodeSilenceMax));
+    return Status::Ok();
+  }
+  return SystemError("--import needs a running node (--host, --port), but cannot connect to " + address_);
+}
+
+// A node buffers the replies of a client that is still writing, so sending everything first cannot deadlock.
+Result<std::vector<std::string>> SocketClient::Run(const std::vector<rdb::Item>& commands) {
+  std::string bytes;
+  std::vector<bool> is_select;
+  for (const rdb::Item& command : commands) {
+    if (std::exchange(database_, command.database) != command.database) {
+      AppendRequest({"SELECT", std::to_string(database_)}, &bytes);
+      is_select.push_back(true);
+    }
+    AppendRequest(command.words, &bytes);
+    is_select.push_back(false);
+  }
+  if (Status status = Send(bytes); !status.ok()) return status;
+  std::vector<std::string> replies;
+  for (const bool selects : is_select) {
+    Result<std::string> reply = Receive();
+    if (!reply.ok()) return reply.status();
+    if (selects && reply->starts_with('-')) return Status::Refused("SELECT failed: " + *reply);
+    if (!selects) replies.push_back(std::move(*reply));
+  }
+  return replies;
+}
+
+void SocketClient::Pause(const std::string& error) {
+  std::fprintf(stderr, "Waiting for the cluster: %s\n", error.c_str());
+  sleep(1);
+}
+
+Status SocketClient::Send(std::string_view bytes) {
+  while (!bytes.empty()) {
+    const ssize_t sent = send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+    if (sent < 0 && errno != EINTR) return ConnectionError();
+    if (sent > 0) bytes.remove_prefix(static_cast<size_t>(sent));
+  }
+  return Status::Ok();
+}
+
+Result<std::string> SocketClient::Receive() {
+  using Outcome = resp::ReplyScanner::Outcome;
+  for (Outcome outcome; (outcome = scanner_.Scan(input_.view())) != Outcome::kComplete;) {
+    if (outcome == Outcome::kError) return Status::Invalid(address_ + " does not speak the Redis protocol");
+    const std::span<char> room = input_.Prepare(scanner_.bytes_wanted());
+    const ssize_t got = recv(fd_, room.data(), room.size(), 0);
+    if (got == 0) return Status::IoError(address_ + " closed the connection");
+    if (got < 0 && errno != EINTR) return ConnectionError();
+    if (got > 0) input_.Commit(static_cast<size_t>(got));
+  }
+  std::string reply(input_.view().substr(0, scanner_.reply_bytes()));
+  input_.Consume(reply.size());
+  return reply;
+}
+
+Status SocketClient::ConnectionError() const {
+  if (errno == EAGAIN) return Status::Timeout(address_ + " does not answer");
+  return SystemError("Lost the connection to " + address_);
+}
+
+}  // namespace orrery::importer

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "server/session/command_index.h"
+
+namespace orrery::server {
+
+class ClientConnection;
+
+/// A command that a client has sent. Its name and its number of arguments are valid.
+struct ClientCommand {
+  ClientConnection& client;
+  const CommandEntry& entry;
+  commands::Args args;
+  size_t request_bytes = 0;
+};
+
+/// What becomes of a command.
+enum class CheckResult : uint8_t {
+  kRun,
+  kWait,    ///< until its earlier replies are done, or until ClientList::ResumePostponed
+  kQueued,  ///< for EXEC
+  kRefused,
+};
+
+/// All that connections need from the features above them. One per loop; outlives its connections.
+class ClientHost {
+ public:
+  virtual ~ClientHost() = default;
+
+  /// Called before each command, and again whenever one that waits may go on. With kRefused, sets *error to
+  /// the reply without its "-".
+  virtual CheckResult Check(const ClientCommand& command, std::string* error) = 0;
+  /// Runs a command that has a handler. Returns its reply, unless the handler has deferred it. The handler
+  /// may change *silent, which says that the client does not get the reply.
+  virtual std::optional<std::string> RunHandler(const ClientCommand& command, bool* silent) = 0;
+  /// The connection has taken all commands that it can take for now.
+  virtual void AfterCommands(ClientConnection& client) = 0;
+  /// Ends all subscriptions of a client that is reset or has been closed.
+  virtual void StopListening(ClientConnection& client) = 0;
+};
+
+}  // namespace orrery::server

@@ -1,0 +1,156 @@
+#include "server/clients/client_list.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace orrery::server {
+namespace {
+
+constexpr std::string_view kProtectedMode =
+    "DENIED Orrery is running in protected mode because protected mode is enabled and no password is set for "
+    "the default user. In this mode connections are only accepted from the loopback interface. To connect "
+    "from elsewhere, set a password with requirepass, or, where the network itself keeps strangers out, turn "
+    "protected-mode off in the configuration file and restart the server, or with CONFIG SET protected-mode "
+    "no from this host.";
+
+}  // namespace
+
+ClientList::ClientList(LoopContext* context, AllClients* all, ClientHost* host)
+    : context_(*context), all_(*all), host_(*host) {
+  all_.lists.push_back(this);
+}
+
+ClientList::~ClientList() {
+  *self_ = nullptr;
+  loop().Cancel(unpause_timer_);
+  all_.count.fetch_sub(static_cast<uint32_t>(clients_.size()));
+}
+
+ClientConnection* ClientList::Find(uint64_t id) {
+  const auto found = clients_.find(id);
+  return found == clients_.end() ? nullptr : found->second.get();
+}
+
+// A closed connection stays in memory until a later task, so the pointers stay valid.
+void ClientList::ForEach(const std::function<void(ClientConnection&)>& visit) {
+  std::vector<ClientConnection*> now;
+  now.reserve(clients_.size());
+  for (const auto& [id, client] : clients_) now.push_back(client.get());
+  for (ClientConnection* client : now) {
+    if (!client->closed()) visit(*client);
+  }
+}
+
+ClientConnection& ClientList::Adopt(uint64_t id, const NewClient& client) {
+  ClientConnection& connection =
+      *clients_.emplace(id, std::make_unique<ClientConnection>(this, id, client)).first->second;
+  context_.log().Verbose("Accepted {}", connection.address());
+  const Config& config = context_.config();
+  if (is_draining_) {
+    connection.Close();
+  } else if (config.protected_mode && config.requirepass.empty() && !connection.IsLocal()) {
+    ++context_.metrics().connections_rejected;
+    connection.Refuse(kProtectedMode);
+  }
+  return connection;
+}
+
+void ClientList::OnConfig() {
+  const Config& config = context_.config();
+  request_limits_.bulk_bytes_max = static_cast<int64_t>(config.proto_max_bulk_len);
+  request_limits_.request_bytes_max = config.client_query_buffer_limit;
+  memory_limit_ = ClientMemoryLimit(config);
+  for (const auto& [id, client] : clients_) client->OnConfig();
+}
+
+void ClientList::Tick(uint64_t now_us) {
+  ForEach([now_us](ClientConnection& client) { client.OnTick(now_us); });
+  EvictBeyondLimit();
+  MeasureBuffers();
+}
+
+void ClientList::MeasureBuffers() {
+  uint64_t input = 0, output = 0, input_max = 0, output_max = 0;
+  for (const auto& [id, client] : clients_) {
+    input += client->input_bytes();
+    output += client->output_bytes();
+    input_max = std::max<uint64_t>(input_max, client->input_bytes());
+    output_max = std::max<uint64_t>(output_max, client->output_bytes());
+  }
+  LoopMetrics& metrics = context_.metrics();
+  metrics.input_buffer_bytes = input;
+  metrics.output_buffer_bytes = output;
+  metrics.input_buffer_max = input_max;
+  metrics.output_buffer_max = output_max;
+}
+
+void ClientList::Pause(uint64_t until_us, bool writes_only) {
+  // As in Redis, a second pause never shortens or weakens the first.
+  if (pause_.active()) {
+    until_us = std::max(until_us, pause_.until_us);
+    writes_only = writes_only && pause_.writes_only;
+  }
+  pause_ = {until_us, writes_only};
+  loop().Cancel(unpause_timer_);
+  unpause_timer_ = loop().After(until_us - std::min(until_us, loop().MonotonicUs()), [this] { Unpause(); });
+}
+
+void ClientList::Unpause() {
+  loop().Cancel(std::exchange(unpause_timer_, runtime::kNoTimer));
+  pause_ = {};
+  ResumePostponed();
+}
+
+void ClientList::ResumePostponed() {
+  ForEach(&ClientConnection::ResumePostponed);
+}
+
+void ClientList::Drain(std::function<void()> done) {
+  is_draining_ = true;
+  on_drained_ = std::move(done);
+  Unpause();
+  ForEach([](ClientConnection& client) {
+    // A blocked command would keep waiting. Close its connection, so that the client tries another node.
+    if (client.is_waiting()) client.Close();
+    client.CloseAfterReplies();
+  });
+  ScheduleBurial();
+}
+
+void ClientList::CallLater(ClientConnection& client, uint64_t delay_us, void (ClientConnection::*call)()) {
+  auto task = [self = self_, id = client.id(), call] {
+    if (*self == nullptr) return;
+    if (ClientConnection* found = (*self)->Find(id)) (found->*call)();
+  };
+  delay_us == 0 ? loop().Post(std::move(task)) : void(loop().After(delay_us, std::move(task)));
+}
+
+void ClientList::OnClosed(ClientConnection& client) {
+  const auto found = clients_.find(client.id());
+  if (found == clients_.end()) return;
+  dead_.emplace(client.id(), std::move(found->second));
+  clients_.erase(found);
+  all_.count.fetch_sub(1);
+  ScheduleBurial();
+}
+
+void ClientList::OnAnswerForClosed(ClientConnection& client) {
+  if (client.in_flight() == 0) ScheduleBurial();
+}
+
+void ClientList::ScheduleBurial() {
+  if (std::exchange(burial_scheduled_, true)) return;
+  // Use a separate task, because the connection may be in the middle of a call.
+  loop().Post([self = self_] {
+    if (*self != nullptr) (*self)->Bury();
+  });
+}
+
+void ClientList::Bury() {
+  burial_scheduled_ = false;
+  for (const auto& [id, client] : dead_) host_.StopListening(*client);
+  std::erase_if(dead_, [](const auto& entry) { return entry.second->in_flight() == 0; });
+  if (on_drained_ && clients_.empty()) std::exchange(on_drained_, nullptr)();
+}
+
+}  // namespace orrery::server

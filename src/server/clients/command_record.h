@@ -1,0 +1,26 @@
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "server/clients/connection.h"
+
+namespace orrery::server {
+
+/// A command that has its reply.
+struct FinishedCommand {
+  const CommandEntry& entry;
+  std::string_view reply;
+  uint64_t usec = 0;
+  const ArgumentPreview* preview = nullptr;
+  commands::Args args;  ///< read only if there is no preview
+};
+
+/// Keeps the words that SLOWLOG would show, without secrets.
+void Preview(const CommandEntry& entry, commands::Args args, ArgumentPreview* preview);
+
+/// Adds the command to the statistics and, if it was slow, to the latency monitor and the slow log. After a
+/// flush, it also tells tracking clients to drop their caches.
+void RecordCommand(LoopContext& context, const ClientConnection& client, const FinishedCommand& command);
+
+}  // namespace orrery::server

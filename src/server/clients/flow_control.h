@@ -1,0 +1,98 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "server/config/config.h"
+
+namespace orrery::server {
+
+// The rules that bound the memory of one connection. They only decide; ClientConnection acts.
+
+/// Limits a client's commands in flight. Reply sizes are not known in advance, so the window starts small,
+/// grows with small replies and shrinks with large ones.
+class ReplyWindow {
+ public:
+  /// pending: the replies that the client is still owed, finished or not.
+  bool HasRoom(size_t pending) const {
+    return pending < size_ && (in_flight_ == 0 || request_bytes_ < kRequestBytesMax);
+  }
+  bool IsHalfFree(size_t pending) const { return pending <= size_ / 2; }
+
+  void OnStart(size_t request_bytes) {
+    ++in_flight_;
+    request_bytes_ += request_bytes;
+  }
+  void OnEnd(size_t request_bytes) {
+    --in_flight_;
+    request_bytes_ -= request_bytes;
+  }
+  void AdaptTo(size_t reply_bytes);
+  /// For a client that has been idle, and may now ask for something else.
+  void ForgetSizes();
+
+  size_t in_flight() const { return in_flight_; }
+  /// The total size of the requests in flight.
+  size_t request_bytes() const { return request_bytes_; }
+  size_t typical_reply_bytes() const { return typical_reply_bytes_; }
+
+ private:
+  /// If replies are small, the window doubles each time it fills up.
+  static constexpr size_t kFirstSize = 16;
+  /// Requests in flight are copied, so their total size is limited. One request is always allowed.
+  static constexpr size_t kRequestBytesMax = size_t{8} << 20;
+
+  size_t size_ = kFirstSize;
+  size_t in_flight_ = 0;
+  size_t request_bytes_ = 0;
+  size_t typical_reply_bytes_ = 0;
+};
+
+/// Decides whether a client with much unread output may send more commands. The node waits for a client that
+/// is reading, to save memory. It never waits for one that writes all its commands before it reads the first
+/// reply, because that would deadlock. Redis never waits.
+class OutputThrottle {
+ public:
+  /// A client with less output than this is never throttled. After this much new output, it yields to the
+  /// loop's other clients.
+  static constexpr size_t kStepBytes = size_t{1} << 20;
+  /// A client that accepts no output for this long counts as not reading.
+  static constexpr uint64_t kPatienceUs = 50'000;
+
+  enum class Advice : uint8_t {
+    kGoOn,
+    kWait,
+    kWatchReader,  ///< wait, and call OnWatched after kPatienceUs
+    kYield,        ///< wait, and call OnYielded in the next turn
+  };
+
+  void BeginCommands(size_t unread_bytes) { unread_before_ = unread_bytes; }
+  /// sent_bytes: all that the client has accepted so far. has_memory: see ClientMemory::has_room.
+  /// REQUIRES: unread_bytes >= kStepBytes.
+  Advice Advise(size_t unread_bytes, uint64_t sent_bytes, bool has_memory);
+  /// Whether a client with kStepBytes or more of output may get even more.
+  bool AllowsMore(bool has_memory) const { return leaves_unread_ && !yields_ && has_memory; }
+
+  void OnWatched(uint64_t sent_bytes);
+  void OnYielded() { yields_ = false; }
+  void OnDrained() { leaves_unread_ = false; }
+
+ private:
+  size_t unread_before_ = 0;    ///< at BeginCommands
+  uint64_t sent_before_ = 0;    ///< when the watch began
+  bool leaves_unread_ = false;  ///< the client is not reading, so the node does not wait for it
+  bool is_watched_ = false;
+  bool yields_ = false;
+};
+
+/// Applies client-output-buffer-limit.
+class OutputLimitWatch {
+ public:
+  bool IsExceeded(const OutputLimit& limit, size_t unread_bytes, uint64_t now_us);
+  void OnDrained() { above_soft_since_us_ = 0; }
+
+ private:
+  uint64_t above_soft_since_us_ = 0;
+};
+
+}  // namespace orrery::server

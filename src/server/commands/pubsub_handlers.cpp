@@ -1,0 +1,124 @@
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "orrery/base/glob.h"
+#include "server/commands/bus_access.h"
+#include "server/commands/handler_tools.h"
+
+namespace orrery::server {
+namespace {
+
+void WriteConfirmation(ServerCall& call, TopicKind kind, std::optional<std::string_view> name) {
+  const Subscriptions& own = call.session().subscriptions;
+  const size_t count = kind == TopicKind::kShardChannel
+                           ? own.of(kind).size()
+                           : own.of(TopicKind::kChannel).size() + own.of(TopicKind::kPattern).size();
+  call.reply.Push(3);
+  call.reply.BulkString(call.entry.full_name);
+  name ? call.reply.BulkString(*name) : call.reply.Null();
+  call.reply.Integer(static_cast<int64_t>(count));
+}
+
+/// Once the client has its confirmations, a PUBLISH at any node sees the change.
+void SendConfirmations(ServerCall& call) {
+  call.AnswerAnyway();  // they are push messages, which CLIENT REPLY does not suppress
+  AnswerAfterSync(call.worker, call.Defer(), call.reply.out());
+}
+
+template <TopicKind kKind>
+void Subscribe(ServerCall& call) {
+  if (kKind == TopicKind::kShardChannel && call.is_nested())
+    return call.reply.Error("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client");
+  if (!MayUseBus(call)) return;
+  for (const std::string_view name : call.args.subspan(1)) {
+    call.worker.subscribers().Add(call.client(), kKind, name);
+    WriteConfirmation(call, kKind, name);
+  }
+  SendConfirmations(call);
+}
+
+template <TopicKind kKind>
+void Unsubscribe(ServerCall& call) {
+  const Subscriptions::Names& all = call.session().subscriptions.of(kKind);
+  std::vector<std::string> names(call.args.begin() + 1, call.args.end());
+  if (names.empty()) names.assign(all.begin(), all.end());
+  if (names.empty()) WriteConfirmation(call, kKind, std::nullopt);
+  for (const std::string& name : names) {
+    call.worker.subscribers().Remove(call.client(), kKind, name);
+    WriteConfirmation(call, kKind, name);
+  }
+  SendConfirmations(call);
+}
+
+template <TopicKind kKind>
+void PublishMessage(ServerCall& call) {
+  if (!MayUseBus(call)) return;
+  messaging::Bus& bus = call.worker.bus();
+  const messaging::Scope counted = ReceiversSeenBy(call.session().face, kKind);
+  call.reply.Integer(static_cast<int64_t>(bus.Publish(kKind, call.arg(1), call.arg(2), counted)));
+  if (bus.is_congested()) AnswerAfterSync(call.worker, call.Defer(), call.reply.out());
+}
+
+template <TopicKind kKind>
+void ListChannels(ServerCall& call) {
+  if (call.argc() > 3) return SubcommandSyntaxError(call);
+  const messaging::InterestTable& table = call.worker.bus().interests();
+  std::vector<std::string_view> names;
+  for (const auto& [name, interests] : table.topics(kKind)) {
+    if (table.CountClients(interests, SubscribersSeenBy(call.session().face)) == 0) continue;
+    if (call.argc() == 2 || GlobMatches(call.arg(2), name)) names.push_back(name);
+  }
+  call.reply.Array(names.size());
+  for (const std::string_view name : names) call.reply.BulkString(name);
+}
+
+template <TopicKind kKind>
+void CountSubscribers(ServerCall& call) {
+  const messaging::InterestTable& table = call.worker.bus().interests();
+  const messaging::Scope scope = SubscribersSeenBy(call.session().face);
+  call.reply.Array(2 * (call.argc() - 2));
+  for (const std::string_view name : call.args.subspan(2)) {
+    call.reply.BulkString(name);
+    call.reply.Integer(static_cast<int64_t>(table.CountClients(table.Find(kKind, name), scope)));
+  }
+}
+
+void CountPatterns(ServerCall& call) {
+  const messaging::Scope scope = SubscribersSeenBy(call.session().face);
+  call.reply.Integer(
+      static_cast<int64_t>(call.worker.bus().interests().CountTopics(TopicKind::kPattern, scope)));
+}
+
+void Monitor(ServerCall& call) {
+  if (call.is_nested()) return call.reply.Error("ERR MONITOR isn't allowed for DENY BLOCKING client");
+  if (call.session().subscriptions.Has(TopicKind::kMonitor)) return call.SuppressReply();
+  call.worker.subscribers().Add(call.client(), TopicKind::kMonitor, call.worker.bus().self().node.ToHex());
+  AnswerAfterSync(call.worker, call.Defer(), "+OK\r\n");
+}
+
+}  // namespace
+
+std::span<const ServerCommand> PubsubHandlers() {
+  // PUBLISH runs alone, so that a message never overtakes the write that it announces.
+  static constexpr ServerCommand kCommands[] = {
+      {"subscribe", Subscribe<TopicKind::kChannel>},
+      {"psubscribe", Subscribe<TopicKind::kPattern>},
+      {"ssubscribe", Subscribe<TopicKind::kShardChannel>},
+      {"unsubscribe", Unsubscribe<TopicKind::kChannel>},
+      {"punsubscribe", Unsubscribe<TopicKind::kPattern>},
+      {"sunsubscribe", Unsubscribe<TopicKind::kShardChannel>},
+      {"publish", PublishMessage<TopicKind::kChannel>, true},
+      {"spublish", PublishMessage<TopicKind::kShardChannel>, true},
+      {"pubsub|channels", ListChannels<TopicKind::kChannel>},
+      {"pubsub|shardchannels", ListChannels<TopicKind::kShardChannel>},
+      {"pubsub|numsub", CountSubscribers<TopicKind::kChannel>},
+      {"pubsub|shardnumsub", CountSubscribers<TopicKind::kShardChannel>},
+      {"pubsub|numpat", CountPatterns},
+      {"pubsub|help", Help},
+      {"monitor", Monitor},
+  };
+  return kCommands;
+}
+
+}  // namespace orrery::server

@@ -1,0 +1,12 @@
+#pragma once
+
+#include <string_view>
+
+namespace orrery::server {
+
+/// This release. The build and the packages read it from this line.
+inline constexpr std::string_view kReleaseVersion = "0.3.0";
+/// The Redis version whose commands, replies and file syntax we follow. INFO and HELLO report it.
+inline constexpr std::string_view kRedisVersion = "7.0.15";
+
+}  // namespace orrery::server

@@ -1,0 +1,59 @@
+#include "server/node/long_steps.h"
+
+#include <algorithm>
+
+#include "orrery/base/marks.h"
+
+namespace orrery::server {
+namespace {
+
+// Large values keep the store busy after the commit, because they fill memtables that must be flushed.
+constexpr uint64_t kAfterLargeUs = 10'000'000;
+// At least as frequent as heartbeats. Pending output also makes progress each time.
+constexpr uint64_t kSignEveryUs = 20'000;
+constexpr uint64_t kStepUsMax = 5'000'000;
+
+}  // namespace
+
+void LongSteps::Run(size_t bytes, const std::function<void()>& step) {
+  pulse_.BeginStep();
+  MayTakeLong(bytes) ? RunAside(bytes, step) : step();
+  pulse_.EndStep();
+}
+
+bool LongSteps::MayTakeLong(size_t bytes) {
+  const runtime::Clock& clock = shared_.machine->loop(loop_);
+  if (bytes >= shared_.instruments->long_step_bytes) {
+    shared_.large_until_us.store(clock.MonotonicUs() + kAfterLargeUs, std::memory_order_relaxed);
+    return true;
+  }
+  const uint64_t until_us = shared_.large_until_us.load(std::memory_order_relaxed);
+  return until_us != 0 && clock.MonotonicUs() < until_us;
+}
+
+void LongSteps::RunAside(size_t bytes, const std::function<void()>& step) {
+  ORRERY_MARK("long step with signs of life");
+  const runtime::Clock& clock = shared_.machine->loop(loop_);
+  // If the step takes longer than its size justifies, go silent so that peers detect the hang.
+  uint64_t silent_from_us = clock.MonotonicUs() + kStepUsMax + replication::ShardContext::TransportUs(bytes);
+  is_aside_ = true;
+  shared_.machine->RunAside(loop_, step, kSignEveryUs, [&] {
+    const uint64_t now_us = clock.MonotonicUs();
+    if (has_progressed_.exchange(false, std::memory_order_relaxed))
+      silent_from_us = std::max(silent_from_us, now_us + kStepUsMax);
+    if (now_us < silent_from_us) SignOfLife();
+  });
+  is_aside_ = false;
+}
+
+void LongSteps::SignOfLife() {
+  pulse_.Beat();
+  sign_of_life_();
+}
+
+// A short command or event may scan millions of rows.
+void LongSteps::OnScanProgress() {
+  is_aside_ ? has_progressed_.store(true, std::memory_order_relaxed) : SignOfLife();
+}
+
+}  // namespace orrery::server

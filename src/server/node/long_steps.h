@@ -1,0 +1,42 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+
+#include "server/node/loop_watch.h"
+#include "server/node/node_shared.h"
+
+namespace orrery::server {
+
+/// Keeps a loop from going silent while it works on something large, and lets it go silent when it hangs.
+/// Used on that loop.
+class LongSteps {
+ public:
+  /// sign_of_life: sends heartbeats and pending output.
+  LongSteps(NodeShared* shared, size_t loop, std::function<void()> sign_of_life)
+      : shared_(*shared), loop_(loop), sign_of_life_(std::move(sign_of_life)) {}
+
+  /// Runs a step that handles this many bytes, and returns when it is done. A long one runs on another
+  /// thread, while this one gives signs of life.
+  void Run(size_t bytes, const std::function<void()>& step);
+  /// Call it from time to time during a long turn.
+  void SignOfLife();
+  /// The store has passed some thousand rows. May be called by a step on the other thread.
+  void OnScanProgress();
+
+  LoopPulse& pulse() { return pulse_; }
+
+ private:
+  bool MayTakeLong(size_t bytes);
+  void RunAside(size_t bytes, const std::function<void()>& step);
+
+  NodeShared& shared_;
+  const size_t loop_;
+  const std::function<void()> sign_of_life_;
+  LoopPulse pulse_;
+  bool is_aside_ = false;
+  std::atomic<bool> has_progressed_ = false;  ///< set by the other thread
+};
+
+}  // namespace orrery::server

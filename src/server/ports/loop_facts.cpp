@@ -1,0 +1,39 @@
+#include <algorithm>
+
+#include "server/ports/node_access.h"
+
+namespace orrery::server {
+
+uint64_t LoopFacts::counter(std::string_view name) const {
+  const auto found = std::ranges::find(counters, name, &std::pair<std::string_view, uint64_t>::first);
+  return found == counters.end() ? 0 : found->second;
+}
+
+void LoopFacts::Add(const LoopFacts& other) {
+  for (const HintFacts& theirs : other.hints) {
+    auto mine = std::ranges::find(hints, theirs.home, &HintFacts::home);
+    if (mine == hints.end()) mine = hints.insert(mine, {theirs.home});
+    mine->events += theirs.events;
+    mine->bytes += theirs.bytes;
+  }
+  links.insert(links.end(), other.links.begin(), other.links.end());
+  slots_held += other.slots_held;
+  slots_in_service += other.slots_in_service;
+  rows += other.rows;
+  backlog_bytes += other.backlog_bytes;
+  writes_stopped = writes_stopped || other.writes_stopped;
+  if (!other.writes_stopped_reason.empty()) writes_stopped_reason = other.writes_stopped_reason;
+  counters.resize(std::max(counters.size(), other.counters.size()));
+  for (size_t i = 0; i < other.counters.size(); ++i)
+    counters[i] = {other.counters[i].first, counters[i].second + other.counters[i].second};
+}
+
+void ActivityFacts::Add(const ActivityFacts& other) {
+  keyspace.Add(other.keyspace);
+  peer_bytes_received += other.peer_bytes_received;
+  peer_bytes_sent += other.peer_bytes_sent;
+  merges += other.merges;
+  repairs += other.repairs;
+}
+
+}  // namespace orrery::server

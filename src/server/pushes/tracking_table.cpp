@@ -1,0 +1,175 @@
+#include "server/pushes/tracking_table.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orrery/commands/command_keys.h"
+#include "server/pushes/invalidation.h"
+
+namespace orrery::server {
+namespace {
+
+// Beyond this, naming every cached key would take too much time and memory.
+constexpr size_t kNamedItemsMax = 1'000'000;
+
+// Like std::erase_if, which takes only standard containers.
+template <typename Ids, typename Predicate>
+size_t EraseClientsIf(Ids* ids, const Predicate& predicate) {
+  const size_t erased = std::ranges::remove_if(*ids, predicate).size();
+  ids->resize(ids->size() - erased);
+  return erased;
+}
+
+bool MayFillCache(const CommandEntry& entry) {
+  return (entry.spec->flags & commands::kReadonly) != 0 || entry.script != ScriptKind::kNone;
+}
+
+}  // namespace
+
+void TrackingTable::BeforeCommand(ClientConnection& client, const CommandEntry& entry, commands::Args args) {
+  Session& session = client.session();
+  TrackingState& tracking = session.tracking;
+  session.tracker.caches = false;
+  if (tracking.broadcast) return;
+  if (entry.Has(commands::kKeepsCachingChoice)) return;
+  bool caches = std::exchange(tracking.has_opted, false) == tracking.opt_in;
+  if (caches) AddKeys(client, entry, args);
+  if (!entry.Is(commands::Role::kExec)) return;
+  CommandQueue& queue = session.multi.queue;
+  for (size_t i = 0; i < queue.size(); ++i) {
+    caches = caches || (tracking.opt_in && queue.entry(i).Is(commands::Role::kClientCaching));
+    if (caches) AddKeys(client, queue.entry(i), queue.Arguments(i));
+  }
+}
+
+void TrackingTable::AddKeys(ClientConnection& client, const CommandEntry& entry, commands::Args args) {
+  if (!MayFillCache(entry)) return;
+  client.session().tracker.caches = client.session().tracking.may_have_cache = true;
+  for (commands::CallKeyWalk walk(*entry.spec, args); walk.valid(); walk.Next())
+    Add(args[walk.position()], client.id());
+}
+
+void TrackingTable::Add(std::string_view key, uint64_t client) {
+  auto entry = readers_.find(key);
+  if (entry == readers_.end()) {
+    entry = readers_.try_emplace(std::string(key)).first;
+    ++all_.keys;
+  }
+  ClientIds& ids = entry->second;
+  if (std::ranges::binary_search(ids, client)) return;
+  // A key that never changes must not collect the ids of all clients that have come and gone.
+  if (ids.size() == ids.capacity())
+    items_ -= EraseClientsIf(&ids, [this](uint64_t id) { return clients_.Find(id) == nullptr; });
+  ids.insert(std::ranges::lower_bound(ids, client), client);
+  ++items_;
+}
+
+bool TrackingTable::NodeHasPrefixes() const {
+  return context_.bus().interests().CountTopics(TopicKind::kKeyPrefix, messaging::Scope::kNode) > 0;
+}
+
+// The reads of any connection count, because one that listens to a prefix may keep the cache for all.
+void TrackingTable::NoteReadSlots(ClientConnection& client, const CommandEntry& entry, commands::Args args) {
+  if (!NodeHasPrefixes()) return;
+  const auto note = [&slots = all_.read_slots](const CommandEntry& read, commands::Args words) {
+    if (!MayFillCache(read)) return;
+    for (commands::CallKeyWalk walk(*read.spec, words); walk.valid(); walk.Next())
+      slots.Add(SlotOf(words[walk.position()]));
+  };
+  if (!entry.Is(commands::Role::kExec)) return note(entry, args);
+  CommandQueue& queue = client.session().multi.queue;
+  for (size_t i = 0; i < queue.size(); ++i) note(queue.entry(i), queue.Arguments(i));
+}
+
+void TrackingTable::OnKeyChanges(std::span<const messaging::KeyChange> changes) {
+  for (const messaging::KeyChange& change : changes) {
+    const auto entry = change.by_prefix ? readers_.end() : readers_.find(change.key);
+    if (entry != readers_.end()) InvalidateReaders(entry, change.writer);
+  }
+  InvalidatePrefixes(changes);
+}
+
+void TrackingTable::InvalidateReaders(Readers::iterator entry, uint64_t writer) {
+  const std::string_view key = entry->first;
+  items_ -= EraseClientsIf(&entry->second, [&](uint64_t id) {
+    ClientConnection* client = clients_.Find(id);
+    if (client == nullptr) return true;
+    const TrackingState& tracking = client->session().tracking;
+    // The writer stays in the table, because it may have read the key again by now.
+    if (tracking.no_loop && id == writer) return false;
+    if (tracking.is_on && !tracking.broadcast) SendInvalidation(*client, {&key, 1});
+    return true;
+  });
+  if (!entry->second.empty()) return;
+  readers_.erase(entry);
+  --all_.keys;
+}
+
+bool TrackingTable::Hears(const Session& session, uint64_t client, const messaging::KeyChange& change) const {
+  if (change.writer == client && session.tracking.no_loop) return false;
+  if (!change.by_peer || session.face != Face::kCluster) return true;
+  return all_.read_slots.Contains(SlotOf(change.key));
+}
+
+void TrackingTable::InvalidatePrefixes(std::span<const messaging::KeyChange> changes) {
+  std::vector<std::string_view> keys;
+  for (const auto& [prefix, clients] : subscribers_.topics(TopicKind::kKeyPrefix)) {
+    for (const auto& [id, client] : clients) {
+      keys.clear();
+      for (const messaging::KeyChange& change : changes) {
+        if (change.by_prefix && change.key.starts_with(prefix) && Hears(client->session(), id, change))
+          keys.push_back(change.key);
+      }
+      if (!keys.empty()) SendInvalidation(*client, keys);
+    }
+  }
+}
+
+void TrackingTable::Clear() {
+  all_.keys -= readers_.size();
+  readers_ = Readers();
+  items_ = 0;
+}
+
+// After a failure, we name the keys where we can. node-redis 5 does not apply the null invalidation to its
+// reads in flight, and would keep their values for good.
+void TrackingTable::DropCaches(messaging::DropCause cause) {
+  const bool names_keys = cause == messaging::DropCause::kFailure && items_ <= kNamedItemsMax;
+  std::unordered_map<uint64_t, std::vector<std::string_view>> keys_by_client;
+  if (names_keys) {
+    for (const auto& [key, ids] : readers_) {
+      for (const uint64_t id : ids) keys_by_client[id].push_back(key);
+    }
+  }
+  for (const auto& [id, client] : subscribers_.Find(TopicKind::kCaches, {})) {
+    TrackingState& tracking = client->session().tracking;
+    if (names_keys && !tracking.broadcast && tracking.redirect == 0) {
+      if (keys_by_client.contains(id)) SendInvalidation(*client, keys_by_client[id]);
+      continue;
+    }
+    // In broadcast mode, other connections may fill the cache.
+    if (std::exchange(tracking.may_have_cache, tracking.broadcast)) SendInvalidation(*client, {});
+  }
+  Clear();
+}
+
+// CLIENT TRACKING replies when all loops know the prefix. So no read that follows it is forgotten here.
+void TrackingTable::Tick() {
+  Trim();
+  if (!NodeHasPrefixes()) all_.read_slots.Clear();
+}
+
+void TrackingTable::Trim() {
+  if (subscribers_.topics(TopicKind::kCaches).empty()) return Clear();
+  const uint64_t limit = context_.config().tracking_table_max_keys;
+  const uint64_t share = limit / clients_.all().lists.size();
+  while (limit != 0 && readers_.size() > share && all_.keys > limit) {
+    next_victim_ = (next_victim_ + 1) % readers_.bucket_count();
+    const auto victim = readers_.begin(next_victim_);
+    if (victim != readers_.end(next_victim_)) InvalidateReaders(readers_.find(victim->first), 0);
+    // Keeps the search for victims short after the limit was lowered.
+    if (readers_.bucket_count() > 16 * (readers_.size() + 1)) readers_.rehash(0);
+  }
+}
+
+}  // namespace orrery::server

@@ -1,0 +1,63 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "orrery/commands/batch.h"
+#include "server/session/command_index.h"
+
+namespace orrery::server {
+
+/// The commands between MULTI and EXEC. Their arguments share one buffer, so queueing rarely allocates.
+class CommandQueue {
+ public:
+  void Add(const CommandEntry& entry, commands::Args args);
+
+  size_t size() const { return commands_.size(); }
+  const CommandEntry& entry(size_t index) const { return *commands_[index].entry; }
+  /// The result is valid until the next call of any method.
+  commands::Args Arguments(size_t index);
+  size_t memory_bytes() const;
+
+ private:
+  struct Queued {
+    const CommandEntry* entry;
+    size_t first_word;
+    size_t word_count;
+  };
+
+  std::vector<Queued> commands_;
+  replication::Arguments words_;
+  std::vector<std::string_view> views_;
+};
+
+/// The keys that a client watches, each with the version that its first WATCH saw.
+class WatchList {
+ public:
+  void Add(uint8_t db, std::string key, std::string version);
+  std::vector<commands::WatchedKey> Keys() const;
+
+  size_t size() const { return versions_.size(); }
+  size_t memory_bytes() const { return bytes_; }
+
+ private:
+  std::map<std::pair<uint8_t, std::string>, std::string> versions_;
+  size_t bytes_ = 0;
+};
+
+/// What a client has prepared for its next EXEC.
+struct MultiState {
+  bool is_open = false;       ///< between MULTI and EXEC
+  bool has_errors = false;    ///< a command could not be queued, so EXEC aborts
+  bool watch_failed = false;  ///< a key could not be watched, so EXEC acts as if it had changed
+  CommandQueue queue;
+  WatchList watched;
+
+  size_t memory_bytes() const { return queue.memory_bytes() + watched.memory_bytes(); }
+};
+
+}  // namespace orrery::server

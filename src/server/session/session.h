@@ -1,0 +1,77 @@
+#pragma once
+
+#include <bitset>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "orrery/base/slot.h"
+#include "orrery/commands/command.h"
+#include "orrery/resp/reply_writer.h"
+#include "server/config/config.h"
+#include "server/ports/command_runner.h"
+#include "server/session/listening.h"
+#include "server/session/multi_state.h"
+
+namespace orrery::server {
+
+/// What REPLCONF has asked for.
+struct SyncOptions {
+  bool takes_end_mark = false;  ///< needs no length before the file
+  bool wants_only_file = false;
+  bool wants_keys = true;
+  bool wants_functions = true;
+  bool has_synced = false;
+};
+
+/// The state of a client's connection. RESET restores most of these defaults.
+struct Session {
+  uint64_t client_id = 0;  ///< 0 for a script
+  std::string name;
+  std::string lib_name;
+  std::string lib_version;
+  uint8_t db = 0;
+  resp::Protocol protocol = resp::Protocol::kResp2;
+  uint8_t read_quorum = 0;   ///< CLIENT QUORUM; 0: the cluster's
+  uint8_t write_quorum = 0;  ///< likewise
+  /// The client gave the right password, or none was required when it connected.
+  bool authenticated = false;
+  bool replies_off = false;  ///< CLIENT REPLY OFF
+  bool skip_next = false;    ///< CLIENT REPLY SKIP
+  bool no_evict = false;
+  bool no_touch = false;
+  bool readonly = false;
+  bool takes_redirects = false;  ///< CLIENT CAPA redirect; only client filters look at it
+  /// The client understands MOVED: it has asked for the slot map or sent another cluster-only command.
+  bool is_cluster_client = false;
+  Face face = Face::kShared;
+  /// Redirector::lost_members() when the client connected or last got MOVED.
+  uint32_t known_lost_members = 0;
+  /// The slots that this connection has written to, for WAIT. Allocated on the first write.
+  std::unique_ptr<std::bitset<kSlotCount>> written;
+  SyncOptions sync;
+  MultiState multi;
+  TrackingState tracking;
+  messaging::Tracker tracker;  ///< travels with the current command
+  Subscriptions subscriptions;
+
+  /// Ends MULTI and all watches. Dropping the result frees their memory.
+  MultiState TakeMulti() { return std::exchange(multi, {}); }
+  std::bitset<kSlotCount>& WrittenSlots() {
+    if (written == nullptr) written = std::make_unique<std::bitset<kSlotCount>>();
+    return *written;
+  }
+  /// In RESP2, a subscriber can tell messages from replies only as long as it keeps to a few commands.
+  bool is_restricted() const { return protocol == resp::Protocol::kResp2 && subscriptions.is_subscriber(); }
+  ClientClass client_class() const {
+    return subscriptions.is_subscriber() ? ClientClass::kPubsub : ClientClass::kNormal;
+  }
+  Caller caller() const { return {options(), is_cluster_client || face == Face::kCluster, face, client_id}; }
+  commands::SessionOptions options() const {
+    return {db,      static_cast<uint8_t>(protocol), read_quorum, write_quorum, 0,
+            tracker, face == Face::kCluster};
+  }
+};
+
+}  // namespace orrery::server

@@ -1,0 +1,156 @@
+#include "server/worker/command_checks.h"
+
+#include "server/clients/monitor_feed.h"
+#include "server/scripts/script_resolver.h"
+#include "server/worker/worker.h"
+
+namespace orrery::server {
+namespace {
+
+using enum CheckResult;
+using commands::Role;
+
+/// What each check gets.
+struct Candidate : ClientCommand {
+  Worker& worker;
+  Session& session;
+  std::string* error;
+
+  CheckResult Refuse(std::string_view why) const {
+    *error = why;
+    return kRefused;
+  }
+  bool is_queued() const { return session.multi.is_open && !entry.Has(commands::kNeverQueued); }
+  /// Whether the predicate holds for the command or, if that is EXEC, for one that it would run.
+  bool AnyStatement(bool (*holds)(const Candidate&, const CommandEntry&, commands::Args)) const {
+    if (!entry.Is(Role::kExec)) return holds(*this, entry, args);
+    CommandQueue& queue = session.multi.queue;
+    for (size_t i = 0; i < queue.size(); ++i) {
+      if (holds(*this, queue.entry(i), queue.Arguments(i))) return true;
+    }
+    return false;
+  }
+};
+
+CheckResult WaitIf(bool must_wait) {
+  return must_wait ? kWait : kRun;
+}
+
+CheckResult RequirePassword(const Candidate& c) {
+  if (c.client.may_run_commands() || c.entry.Has(commands::kNoAuth)) return kRun;
+  return c.Refuse("NOAUTH Authentication required.");
+}
+
+CheckResult RestrictSubscribers(const Candidate& c) {
+  if (!c.session.is_restricted() || c.entry.Has(commands::kAllowedForSubscribers)) return kRun;
+  return c.Refuse(
+      "ERR Can't execute '" + c.entry.full_name +
+      "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
+}
+
+CheckResult AwaitEarlierCommands(const Candidate& c) {
+  return WaitIf(c.client.has_pending_replies() && c.client.RunsAlone(c.entry, c.args) && !c.is_queued());
+}
+
+CheckResult AwaitCatalog(const Candidate& c) {
+  return WaitIf(c.entry.Has(commands::kNeedsCatalog) && c.worker.AwaitsCatalog());
+}
+
+CheckResult AwaitBus(const Candidate& c) {
+  if (!c.entry.Has(commands::kNeedsBus)) return kRun;
+  const messaging::Bus& bus = c.worker.bus();
+  return WaitIf(!bus.is_ready() || (c.entry.script != ScriptKind::kNone && bus.is_flooded()));
+}
+
+// A client that subscribes and then reads must learn of every change that the read does not show.
+CheckResult AwaitSubscriptions(const Candidate& c) {
+  const CommandEntry* last = c.client.last_pending();
+  return WaitIf(last != nullptr && last->Has(commands::kChangesSubscriptions) &&
+                !c.entry.Has(commands::kChangesSubscriptions));
+}
+
+bool MayWrite(const Candidate& c, const CommandEntry& entry, commands::Args args) {
+  if (entry.script == ScriptKind::kNone) return entry.may_write;
+  const auto statement = ScriptResolver(&c.worker.scripts()).Resolve(entry, args, c.session.options());
+  return statement.ok() ? !statement->script->read_only : entry.may_write;
+}
+
+CheckResult AwaitEndOfPause(const Candidate& c) {
+  const PauseState& pause = c.worker.clients().pause();
+  return WaitIf(pause.active() && pause.holds_back(c.worker.loop().MonotonicUs(), c.AnyStatement(MayWrite)));
+}
+
+// A script without flags is not refused as a whole: its commands are checked one by one.
+bool NeedsRoom(const Candidate& c, const CommandEntry& entry, commands::Args args) {
+  if (entry.script == ScriptKind::kNone) return entry.Has(commands::kDenyOom);
+  ScriptResolver resolver(&c.worker.scripts(), /*refuses_writes=*/false, /*is_out_of_room=*/true);
+  const auto statement = resolver.Resolve(entry, args, c.session.options());
+  return !statement.ok() && statement.status().message() == commands::kOutOfRoom;
+}
+
+CheckResult RequireDiskSpace(const Candidate& c) {
+  return c.worker.node().IsOutOfRoom() && c.AnyStatement(NeedsRoom) ? c.Refuse(commands::kOutOfRoom) : kRun;
+}
+
+CheckResult RefuseWritesWhileFollowing(const Candidate& c) {
+  if (!c.entry.Has(commands::kWrite) || !c.worker.following().RefusesWrites()) return kRun;
+  return c.Refuse(kReadOnlyReplica);
+}
+
+CheckResult QueueAfterMulti(const Candidate& c) {
+  if (!c.is_queued()) return kRun;
+  if (c.entry.Has(commands::kNoMulti)) return c.Refuse("ERR Command not allowed inside a transaction");
+  if (c.session.multi.has_errors) return kQueued;
+  if (!c.client.FitsTransaction(c.request_bytes)) return c.Refuse(kTransactionTooLarge);
+  c.session.multi.queue.Add(c.entry, c.args);
+  return kQueued;
+}
+
+CheckResult RequireClusterSupport(const Candidate& c) {
+  return c.entry.IsDisabled(c.session.face) ? c.Refuse(kClusterDisabled) : kRun;
+}
+
+CheckResult RedirectClusterClients(const Candidate& c) {
+  if (c.session.face != Face::kCluster) return kRun;
+  *c.error =
+      c.worker.redirector().Redirect(c.worker.config(), c.entry, c.args, c.client.is_pipelined(), &c.session);
+  return c.error->empty() ? kRun : kRefused;
+}
+
+CheckResult ShowToMonitors(const Candidate& c) {
+  if (IsMonitored(c.worker) && !c.entry.Has(commands::kMonitoredAtItsEnd))
+    FeedMonitors(c.worker, c.session.db, c.client.address(), c.entry, c.args);
+  return kRun;
+}
+
+CheckResult TrackReads(const Candidate& c) {
+  if (c.session.face == Face::kCluster) c.worker.tracking().NoteReadSlots(c.client, c.entry, c.args);
+  if (c.session.tracking.is_on) c.worker.tracking().BeforeCommand(c.client, c.entry, c.args);
+  return kRun;
+}
+
+/// Runs the checks in order, until one does not let the command run. A template, so that they are inlined.
+template <auto... kChecks>
+CheckResult FirstObjection(const Candidate& candidate) {
+  CheckResult result = kRun;
+  static_cast<void>((((result = kChecks(candidate)) == kRun) && ...));
+  return result;
+}
+
+}  // namespace
+
+CheckResult CheckCommand(Worker& worker, const ClientCommand& command, std::string* error) {
+  return FirstObjection<
+      // Who may send it?
+      RequirePassword, RestrictSubscribers,
+      // Must it wait? A command that waits is checked again, so all up to here must be safe to repeat.
+      AwaitEarlierCommands, AwaitCatalog, AwaitBus, AwaitSubscriptions, AwaitEndOfPause,
+      // These refusals also make a later EXEC fail.
+      RequireDiskSpace, RefuseWritesWhileFollowing, QueueAfterMulti,
+      // Is this the right server?
+      RequireClusterSupport, RedirectClusterClients,
+      // It runs. Who must know?
+      ShowToMonitors, TrackReads>({command, worker, command.client.session(), error});
+}
+
+}  // namespace orrery::server

@@ -1,0 +1,168 @@
+#include "server/worker/server.h"
+
+#include <unistd.h>
+
+#include <atomic>
+#include <climits>
+#include <optional>
+#include <string>
+
+#include "orrery/base/marks.h"
+#include "orrery/runtime/random.h"
+#include "server/process/process.h"
+#include "server/worker/worker.h"
+
+namespace orrery::server {
+namespace {
+
+std::string MakeRunId(uint64_t seed) {
+  std::string id;
+  runtime::SeededRandom random(seed);
+  while (id.size() < 40) id += NodeId{random.Next64()}.ToHex();
+  return id.substr(0, 40);
+}
+
+std::string ExecutablePath() {
+  char path[PATH_MAX];
+  const ssize_t n = readlink("/proc/self/exe", path, sizeof(path));
+  return n <= 0 ? std::string() : std::string(path, static_cast<size_t>(n));
+}
+
+}  // namespace
+
+void ServerState::Post(size_t index, std::function<void(Worker&)> task) {
+  Worker& worker = *workers[index];
+  worker.loop().Post([&worker, task = std::move(task)] { task(worker); });
+}
+
+void ServerState::PostAll(const std::function<void(Worker&)>& task) {
+  for (size_t i = 0; i < workers.size(); ++i) Post(i, task);
+}
+
+struct Server::Impl {
+  explicit Impl(ServerOptions o);
+
+  Worker& first() { return *state.workers.front(); }
+  void ScheduleSample();
+  void BeginShutdown(ServerState::Shutdown how);
+  void BeginDraining(ServerState::Shutdown how);
+  void StartDraining(ServerState::Shutdown how);
+  void OnWorkerDrained();
+
+  ServerOptions options;
+  ServerState state;
+  uint64_t next_client_id = 1;
+  std::atomic<bool> shutting_down{false};
+  std::atomic<bool> draining{false};
+  runtime::TimerId shutdown_timer = runtime::kNoTimer;
+  runtime::TimerId sample_timer = runtime::kNoTimer;
+  size_t undrained = 0;
+};
+
+Server::Impl::Impl(ServerOptions o) : options(std::move(o)), state(options.unread_bytes_max) {
+  const runtime::Clock& clock = *options.loops.front().loop;
+  state.config = options.config;
+  state.log = options.log;
+  state.commands = options.commands;
+  state.started_us = clock.MonotonicUs();
+  state.started_wall_ms = clock.WallMs();
+  state.executable = ExecutablePath();
+  state.run_id = MakeRunId(options.random_seed);
+  state.checkpoint.last_save_s = state.started_wall_ms / 1000;
+  state.begin_shutdown = [this](ServerState::Shutdown how) { BeginShutdown(how); };
+  for (size_t i = 0; i < options.loops.size(); ++i) {
+    state.workers.push_back(std::make_unique<Worker>(&state, i, options.loops[i]));
+  }
+}
+
+void Server::Impl::ScheduleSample() {
+  sample_timer = first().loop().After(Sampler::kTickUs, [this] {
+    uint64_t commands = 0;
+    for (const auto& worker : state.workers) commands += worker->metrics().commands;
+    state.sampler.Tick(first().node(), commands, &state.reader);
+    ScheduleSample();
+  });
+}
+
+void Server::Impl::BeginShutdown(ServerState::Shutdown how) {
+  if (!shutting_down.exchange(true)) {
+    state.log->Warning("User requested shutdown...");
+    NotifyStopping(state.config->Get()->supervised);
+  }
+  BeginDraining(how);
+}
+
+void Server::Impl::BeginDraining(ServerState::Shutdown how) {
+  if (draining.exchange(true)) return;
+  state.Post(0, [this, how](Worker&) { StartDraining(how); });
+}
+
+void Server::Impl::StartDraining(ServerState::Shutdown how) {
+  if (options.on_draining) options.on_draining();
+  undrained = state.workers.size();
+  state.PostAll([this, how](Worker& worker) {
+    worker.Drain([this] { state.Post(0, [this](Worker&) { OnWorkerDrained(); }); });
+    if (how == ServerState::Shutdown::kNow || ORRERY_MUTATION("clients-closed-before-their-replies"))
+      worker.clients().ForEach(&ClientConnection::Close);
+  });
+  const uint64_t patience_us = uint64_t{first().config().shutdown_timeout_s} * 1'000'000;
+  shutdown_timer = first().loop().After(patience_us, [this] {
+    state.log->Warning("Clients were still waiting for replies after shutdown-timeout: closing them");
+    state.PostAll([](Worker& worker) { worker.clients().ForEach(&ClientConnection::Close); });
+  });
+}
+
+void Server::Impl::OnWorkerDrained() {
+  if (--undrained > 0) return;
+  first().loop().Cancel(shutdown_timer);
+  state.log->Notice("All client connections are closed");
+  if (options.on_stopped) options.on_stopped();
+}
+
+Server::Server(ServerOptions options) : impl_(std::make_unique<Impl>(std::move(options))) {}
+
+Server::~Server() {
+  impl_->state.reader.Stop();
+  impl_->first().loop().Cancel(impl_->sample_timer);
+  impl_->state.workers.clear();
+}
+
+void Server::SetPort(uint16_t port) {
+  impl_->state.port = port;
+}
+
+void Server::StartSampling() {
+  ServerState& state = impl_->state;
+  state.startup_memory_bytes = state.sampler.Read(impl_->first().node()).memory.allocated;
+  impl_->ScheduleSample();
+}
+
+std::optional<uint64_t> Server::Accept(const NewClient& client, bool has_room) {
+  ServerState& state = impl_->state;
+  Worker& first = impl_->first();
+  if (!has_room || state.clients.count >= first.config().maxclients) {
+    ++first.metrics().connections_rejected;
+    return std::nullopt;
+  }
+  ++state.clients.count;
+  ++first.metrics().connections_received;
+  const uint64_t id = impl_->next_client_id++;
+  const size_t index = id % state.workers.size();
+  index == 0 ? first.Adopt(id, client)
+             : state.Post(index, [id, client](Worker& worker) { worker.Adopt(id, client); });
+  return id;
+}
+
+void Server::BeginShutdown() {
+  impl_->BeginShutdown(ServerState::Shutdown::kGraceful);
+}
+
+void Server::CloseClients() {
+  impl_->BeginDraining(ServerState::Shutdown::kGraceful);
+}
+
+bool Server::is_shutting_down() const {
+  return impl_->shutting_down;
+}
+
+}  // namespace orrery::server
