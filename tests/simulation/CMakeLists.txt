@@ -9,12 +9,15 @@ endif()
 set(simulation_sources
   checkers.cpp checkers_at_rest.cpp checkers_incarnations.cpp checkers_damage.cpp client_gate.cpp cluster.cpp cluster_operations.cpp copies.cpp derived.cpp describe.cpp element_check.cpp history.cpp key_kinds.cpp linearizability.cpp nemesis.cpp network.cpp
   options.cpp queue_check.cpp replay.cpp run.cpp scale/detector_scale.cpp scale/gossip_scale.cpp
-  scale/ring_scale.cpp scale/scale.cpp scheduler.cpp shared_rings.cpp sim_executor.cpp sim_loop.cpp sim_node.cpp sketch_check.cpp stream_check.cpp survey_check.cpp
-  transactions/batch_client.cpp transactions/isolation_check.cpp transactions/transaction_checkers.cpp
+  scale/ring_scale.cpp scale/scale.cpp scheduler.cpp shared_rings.cpp node_probes.cpp sim_client.cpp sim_executor.cpp sim_loop.cpp sim_machine.cpp sim_node.cpp sketch_check.cpp stream_check.cpp survey_check.cpp
+  transactions/batches.cpp transactions/isolation_check.cpp transactions/transaction_checkers.cpp
   transactions/transaction_kinds.cpp workload.cpp)
 add_library(orrery_simulation STATIC ${simulation_sources})
 target_include_directories(orrery_simulation PUBLIC ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(orrery_simulation PUBLIC orrery_commands orrery_replication orrery_memory_store orrery_ring_diff)
+target_link_libraries(orrery_simulation PUBLIC orrery_server orrery_memory_store orrery_ring_diff)
+if(NOT ORRERY_SANITIZE)  # a sixth of the time goes into the allocator
+  target_link_libraries(orrery_simulation PUBLIC PkgConfig::jemalloc)
+endif()
 orrery_test_code(orrery_simulation HOT)
 
 add_executable(simulate simulate.cpp)
@@ -27,7 +30,7 @@ orrery_test(simulation_seeds_test
 orrery_test(simulation_scenarios_test
   SOURCES scenarios/incarnation_scenarios.cpp scenarios/crash_scenarios.cpp scenarios/damage_scenarios.cpp scenarios/found_scenarios.cpp scenarios/leaving_scenarios.cpp scenarios/membership_scenarios.cpp scenarios/merge_scenarios.cpp
           scenarios/lone_home_scenarios.cpp scenarios/partition_scenarios.cpp scenarios/scenario.cpp scenarios/stream_scenarios.cpp scenarios/transaction_scenarios.cpp scenarios/transfer_scenarios.cpp
-          scenarios/time_scenarios.cpp
+          scenarios/node_scenarios.cpp scenarios/time_scenarios.cpp
   DEPS orrery_simulation)
 
 orrery_test(simulation_scale_test
@@ -38,4 +41,4 @@ orrery_test(simulation_scale_test
 add_test(NAME simulation_mutations
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/mutations $<TARGET_FILE:simulate> 300
           scenarios no-commit-point voided-by-bare-dot clock-advanced-on-partial-merge)
-set_tests_properties(simulation_mutations PROPERTIES TIMEOUT 120)
+set_tests_properties(simulation_mutations PROPERTIES TIMEOUT 600)

@@ -373,7 +373,8 @@ void Checkers::CheckReply(Operation* operation) {
 
 // After these errors clients send the command again, so no part of it may have been applied.
 void Checkers::OnCallReply(const Call& call) {
-  if (!call.attempts.empty() && (call.refused() || call.reply->starts_with("-UNKNOWN"))) OnUnserved(call);
+  const bool has_no_operation_to_blame = call.operations.empty() || !call.attempts.empty();
+  if (has_no_operation_to_blame && (call.refused() || call.reply->starts_with("-UNKNOWN"))) OnUnserved(call);
   if (!call.refused()) return;
   for (const Operation* operation : call.operations) {
     // The command removed nothing that a client could see. The event may have purged an expired key.

@@ -14,6 +14,7 @@
 #include "simulation/replay.h"
 #include "simulation/sketch_check.h"
 #include "simulation/stream_check.h"
+#include "simulation/transactions/batches.h"
 
 namespace orrery::simulation {
 
@@ -167,7 +168,7 @@ void Checkers::CheckAtRest() {
   CheckSiblings();
   CheckOrder();
   CheckDerived();
-  if (cluster_.options().transactions) transactions_.CheckAtRest(expect_fresh_);
+  transactions_.CheckAtRest(expect_fresh_);
   if (expect_fresh_) CheckLinearizable();
   for (size_t node : cluster_.members()) {
     for (size_t loop = 0; loop < cluster_.node(node).loops(); ++loop) {

@@ -2,16 +2,11 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
+#include <map>
 #include <string>
 #include <vector>
 
-#include "orrery/commands/cluster_access.h"
-#include "orrery/commands/dispatcher.h"
-#include "orrery/replication/shard.h"
-#include "orrery/runtime/clock.h"
-#include "orrery/runtime/timers.h"
-#include "simulation/transactions/batch_client.h"
+#include "server/node/instruments.h"
 #include "simulation/transactions/traced_attempt.h"
 
 namespace orrery::simulation {
@@ -27,37 +22,74 @@ class RequestListener {
   virtual TracedAttempt* OnAttempt(uint64_t call, replication::Attempt* real) = 0;
 };
 
-/// Accepts the client commands of one loop: a real Dispatcher on top of the shard's router. Tags each request
-/// with its operation number, so that it can be followed through the cluster.
-class ClientGate final : private replication::RequestRouter,
+/// Stands on both sides of a loop's dispatcher, and follows each call through it. Tags each request with its
+/// operation number, so that it can be followed through the cluster.
+class ClientGate final : private server::CommandRunner,
+                         private replication::RequestRouter,
                          private replication::Transactions,
                          private commands::ClusterAccess {
  public:
-  /// Without a script host there are no transactions, as while a member runs an older version.
-  ClientGate(replication::Shard* shard, RequestListener* listener, uint64_t random_seed,
-             runtime::Timers* timers, runtime::Clock* clock, const commands::ScriptHost* script_host);
+  using CallsByClient = std::map<uint64_t, uint64_t>;
 
-  /// Starts a client's command. Calls done once with the complete reply, unless the process ends first.
-  void Call(uint64_t call, const std::vector<std::string>& args, std::function<void(std::string)> done);
+  /// timers: replace the loop's, so that what a command does after a wait counts as steps.
+  ClientGate(RequestListener* listener, const CallsByClient* calls, runtime::Timers* timers)
+      : listener_(*listener), calls_(*calls), timers_(*timers) {}
+
+  void StandIn(server::CommandPath* path);
+  void StandIn(server::LoopParts* parts);
+
+  /// Runs one of SimExecutor's own commands, which no connection would take. Calls done once with the reply,
+  /// unless the process ends first.
+  void RunElementCommand(uint64_t call, const std::vector<std::string>& args, Done done);
 
  private:
+  // What the connections call.
+  void Run(const commands::CommandSpec& command, commands::Args args, const server::Caller& caller,
+           Done done) override;
+  void RunBatch(commands::Batch batch, const server::Caller& caller, Done done) override;
+  void Watch(std::string_view key, const server::Caller& caller, Done done) override;
+  void Replay(commands::ReplayJobPtr job, const commands::ReplayOptions& options,
+              commands::ReplayDone done) override {
+    runner_->Replay(std::move(job), options, std::move(done));
+  }
+  commands::ScriptHost& script_host() override { return runner_->script_host(); }
+  std::list<commands::RunningScript>& running_scripts() override { return runner_->running_scripts(); }
+
+  // What the dispatcher calls.
   void Submit(replication::Request request, replication::Callback done) override;
-  bool available() const override { return shard_.transactions().available(); }
+  bool available() const override { return real_.transactions->available(); }
   void Run(const replication::SessionOptions& session, MakeBody make_body,
            replication::Callback done) override;
   void SurveyKeys(const commands::SurveyQuery& query,
-                  std::function<void(const commands::KeySurvey&)> done) override;
-  void Post(std::function<void()> task) override { timers_.After(1, std::move(task)); }
-  uint64_t StartTimer(uint64_t ms, std::function<void()> task) override;
+                  std::function<void(const commands::KeySurvey&)> done) override {
+    real_.cluster->SurveyKeys(query, InThisCall(std::move(done)));
+  }
+  std::bitset<kSlotCount> ForeignSlots() override { return real_.cluster->ForeignSlots(); }
+  uint32_t FeatureLevel() override { return real_.cluster->FeatureLevel(); }
+  void RunStep(size_t bytes, const std::function<void()>& step) override {
+    real_.cluster->RunStep(bytes, step);
+  }
+  void Post(std::function<void()> task) override { real_.cluster->Post(InThisCall(std::move(task))); }
+  uint64_t StartTimer(uint64_t ms, std::function<void()> task) override {
+    return timers_.After(ms * 1000, InThisCall(std::move(task)));
+  }
   void StopTimer(uint64_t id) override { timers_.Cancel(id); }
-  uint64_t WallMs() override { return clock_.WallMs(); }
+  uint64_t WallMs() override { return real_.cluster->WallMs(); }
 
-  replication::Shard& shard_;
+  void InCall(uint64_t call, const std::function<void()>& task);
+  /// A command with several rounds continues from its callbacks.
+  template <typename... Args>
+  std::function<void(Args...)> InThisCall(std::function<void(Args...)> callback) {
+    return [this, call = current_call_, callback = std::move(callback)](Args... args) {
+      InCall(call, [&] { callback(std::forward<Args>(args)...); });
+    };
+  }
+
   RequestListener& listener_;
+  const CallsByClient& calls_;
   runtime::Timers& timers_;
-  runtime::Clock& clock_;
-  commands::Dispatcher dispatcher_;
-  std::optional<BatchClient> batches_;
+  server::CommandRunner* runner_ = nullptr;
+  server::CommandPath real_;
   uint64_t current_call_ = 0;  ///< the call whose command is being dispatched or continued
 };
 

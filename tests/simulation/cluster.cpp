@@ -19,6 +19,7 @@ NodeId IdOf(size_t index) {
 
 constexpr uint64_t kStartWithinUs = 300'000;
 constexpr size_t kKeptSlotsEvery = 64;
+constexpr uint64_t kEndWithinUs = 1000;
 constexpr uint64_t kDiskRetryUs = 1'000'000;
 
 }  // namespace
@@ -107,7 +108,9 @@ std::vector<size_t> Cluster::Machines() const {
 
 bool Cluster::IsServing(size_t node) {
   SimNode& asked = *nodes_[node];
-  if (!asked.up() || asked.view().is_removed || asked.view().is_draining) return false;
+  if (!asked.up() || !asked.machine().accepts_clients() || asked.view().is_removed ||
+      asked.view().is_draining)
+    return false;
   // Without seeds, it would found a cluster of its own if a client wrote to it before the others meet it.
   return node < options_.nodes || asked.has_seeds() || KnowsFounders(node);
 }
@@ -270,7 +273,7 @@ void Cluster::Heal() {
     nodes_[i]->StallSyncs(false);
     nodes_[i]->clock().SetOffset(0);
     if (nodes_[i]->paused()) ResumeNode(i);
-    if (nodes_[i]->up() && nodes_[i]->failed()) CrashNode(i, SIZE_MAX, 1000);
+    if (nodes_[i]->up() && nodes_[i]->server().is_shutting_down()) wanted_back_.insert(i);
     StartNode(i);
   }
   network_.Heal();
@@ -291,15 +294,15 @@ void Cluster::Finish(const std::string& why) {
 
 bool Cluster::IsResponsive(Port port) const {
   SimNode& node = *nodes_[port.node];
-  return node.up() && !node.paused() && port.loop < node.loops() && !node.loop(port.loop).shard().failed();
+  return node.up() && !node.paused() && port.loop < node.loops() && !node.machine().links(port.loop).is_cut();
 }
 
 // Loop i of a node dials loop i of each peer, modulo the peer's number of loops.
 bool Cluster::Dials(Port from, Port to) const {
-  const SimNode& dialler = *nodes_[from.node];
+  SimNode& dialler = *nodes_[from.node];
   const SimNode& peer = *nodes_[to.node];
   if (from.node == to.node || !dialler.up() || !peer.up() || from.loop >= dialler.loops()) return false;
-  return to.loop == from.loop % peer.loops() && dialler.DialsNode(peer.id(), to.node);
+  return to.loop == from.loop % peer.loops() && dialler.Dials(from.loop, peer);
 }
 
 bool Cluster::IsOwnLink(Port port, Port peer) const {
@@ -316,14 +319,8 @@ void Cluster::RunOn(Port port, bool quiet, std::function<void()> task) {
 }
 
 void Cluster::LinkUp(Port port, Port peer) {
-  SimNode& node = *nodes_[port.node];
-  SimNode& other = *nodes_[peer.node];
   Note("link up", port.node, peer.node, [&] { return NodeName(port.node) + " to " + NodeName(peer.node); });
-  // The greeting contains the incarnation that the peer knows. If that is later than its own, the node has an
-  // old disk image and starts a new incarnation.
-  const membership::Member* known = other.view().Find(node.id());
-  if (known != nullptr && known->incarnation > node.incarnation()) StartNewIncarnation(port.node, 1'000);
-  node.OnLinkUp(port.loop, other.id(), other.incarnation());
+  nodes_[port.node]->OnLinkUp(port.loop, *nodes_[peer.node], peer.loop);
 }
 
 void Cluster::LinkDown(Port port, Port peer) {
@@ -344,7 +341,7 @@ void Cluster::Deliver(Port port, Port peer, std::string_view frame) {
 // ---- calls from the nodes ----
 
 void Cluster::Send(Port from, NodeId to, std::string frame, bool quiet) {
-  if (watcher_ != nullptr && !quiet) watcher_->OnSend(from.node, frame);
+  if (watcher_ != nullptr) watcher_->OnSend(from.node, frame);
   const size_t peer = IndexOf(to);
   if (!nodes_[peer]->up()) return;
   network_.Send(from, {peer, from.loop % nodes_[peer]->loops()}, std::move(frame), quiet);
@@ -366,8 +363,8 @@ void Cluster::OnPeersChanged(size_t node) {
   if (nodes_[node]->up()) network_.NodeStarted(node);
 }
 
-void Cluster::OnView(size_t node) {
-  Note("view", node, 0, [&] { return NodeName(node) + " " + DescribeView(nodes_[node]->view()); });
+void Cluster::OnView(size_t node, const replication::ClusterView& view) {
+  Note("view", node, 0, [&] { return NodeName(node) + " " + DescribeView(view); });
 }
 
 void Cluster::OnExecution(size_t node, const Execution& execution) {
@@ -379,23 +376,32 @@ void Cluster::OnExecution(size_t node, const Execution& execution) {
   if (watcher_ != nullptr) watcher_->OnExecution(node, execution);
 }
 
-// A loop whose disk refuses a commit closes its links. The node restarts when the disk accepts writes again.
 void Cluster::AfterTurn(Port port) {
   if (watcher_ != nullptr) watcher_->AfterTurn(port);
-  SimNode& node = *nodes_[port.node];
-  if (!node.loop(port.loop).shard().failed() || node.loop(port.loop).given_up) return;
-  node.loop(port.loop).given_up = true;
-  network_.PortGone(port);
-  StartNewIncarnation(port.node, kDiskRetryUs);
 }
 
-void Cluster::StartNewIncarnation(size_t index, uint64_t after_us) {
-  scheduler_.After(after_us, [this, index, run = nodes_[index]->run()] {
-    if (nodes_[index]->run() != run) return;
-    CrashNode(index, SIZE_MAX, 20'000);
-    StartNode(index);
-    if (!nodes_[index]->up()) StartNewIncarnation(index, kDiskRetryUs);
+// Does what the program does when its node has ended.
+void Cluster::OnEnded(size_t index) {
+  scheduler_.After(1 + random_.Below(kEndWithinUs), [this, index, run = nodes_[index]->run()] {
+    SimNode& node = *nodes_[index];
+    if (node.run() != run) return;
+    const server::NodeEnd end = node.end();
+    Note("ended", index, static_cast<uint64_t>(end), [&] { return NodeName(index); });
+    if (end == server::NodeEnd::kReset) {
+      if (!node.machine().is_marked_for_reset())
+        Fail("reset: " + NodeName(index) + " would come back with its old rows");
+      off_.insert(index);  // the next node would have another id
+    }
+    // After a shutdown, the machine is switched off without a sync of its own.
+    CrashNode(index, end == server::NodeEnd::kStopped ? 0 : SIZE_MAX, 20'000);
+    if (end == server::NodeEnd::kNewIncarnation || wanted_back_.erase(index) > 0) StartUntilItWorks(index);
   });
+}
+
+void Cluster::StartUntilItWorks(size_t index) {
+  StartNode(index);
+  if (nodes_[index]->up() || off_.contains(index)) return;
+  scheduler_.After(kDiskRetryUs, [this, index] { StartUntilItWorks(index); });
 }
 
 void Cluster::OnLog(size_t node, const std::string& text) {

@@ -153,7 +153,9 @@ class Cluster final : private NetworkUser, private NodeHost {
   std::shared_ptr<const ring::Ring> RingOf(const std::vector<ring::RingMember>& members, uint8_t n) override;
   void Send(Port from, NodeId to, std::string frame, bool quiet) override;
   void OnPeersChanged(size_t node) override;
-  void OnView(size_t node) override;
+  void OnLinksCut(Port port) override { network_.PortGone(port); }
+  void OnEnded(size_t node) override;
+  void OnView(size_t node, const replication::ClusterView& view) override;
   void OnExecution(size_t node, const Execution& execution) override;
   void AfterTurn(Port port) override;
   RequestListener* listener() override { return listener_; }
@@ -170,7 +172,7 @@ class Cluster final : private NetworkUser, private NodeHost {
   void StopWhenLeft(size_t node);
   void MakeRoomForPlacements();
   void ComeBack(size_t node);
-  void StartNewIncarnation(size_t node, uint64_t after_us);
+  void StartUntilItWorks(size_t node);
 
   Options options_;
   Scheduler scheduler_;
@@ -187,10 +189,11 @@ class Cluster final : private NetworkUser, private NodeHost {
   bool healed_ = false;
   std::vector<size_t> members_;
   std::set<size_t> leaving_;
-  std::set<size_t> gone_;      ///< lost for good, but not removed yet
-  std::set<size_t> unwanted_;  ///< removed, but running again
-  std::set<size_t> off_;       ///< switched off for good
-  size_t used_ = 0;            ///< machines that are or were members; the next one is spare
+  std::set<size_t> gone_;         ///< lost for good, but not removed yet
+  std::set<size_t> unwanted_;     ///< removed, but running again
+  std::set<size_t> off_;          ///< switched off for good
+  std::set<size_t> wanted_back_;  ///< were still shutting down when everything healed
+  size_t used_ = 0;               ///< machines that are or were members; the next one is spare
   ClusterWatcher* watcher_ = nullptr;
   RequestListener* listener_ = nullptr;
   FrameTap tap_;

@@ -13,9 +13,9 @@
 namespace orrery::simulation {
 
 const std::set<std::string>& AllFaults() {
-  static const std::set<std::string> kAll = {"partition", "pair",    "asymmetric", "flap", "slow",
-                                             "crash",     "power",   "pause",      "skew", "disk",
-                                             "image",     "suspect", "stranger"};
+  static const std::set<std::string> kAll = {"partition", "pair",    "asymmetric", "flap",   "slow",
+                                             "crash",     "power",   "pause",      "skew",   "disk",
+                                             "image",     "suspect", "stranger",   "restart"};
   return kAll;
 }
 
@@ -26,7 +26,6 @@ const std::set<std::string>& OperatorFaults() {
 
 Nemesis::Nemesis(Cluster* cluster) : cluster_(*cluster) {
   interval_us_ = 50'000 + cluster_.random().Below(1'500'000);
-  if (!cluster_.options().transactions) return;
   steps_per_strike_ = 4 + cluster_.random().Below(30);
   cluster_.SetFrameTap(
       [this](size_t from, size_t to, std::string_view frame) { AimAtCommit(from, to, frame); });
@@ -92,6 +91,7 @@ void Nemesis::Strike(const std::string& fault) {
   if (fault == "slow") return Slow();
   if (fault == "crash") return Crash(false);
   if (fault == "power") return Crash(true);
+  if (fault == "restart") return Restart();
   if (fault == "pause") return Pause();
   if (fault == "skew") return Skew();
   if (fault == "disk") return Disk();
@@ -184,6 +184,13 @@ void Nemesis::Crash(bool power) {
     cluster_.CrashNode(node, keep, power ? 2'000'000 : 20'000);
     Later(Duration(), [this, node] { cluster_.StartNode(node); });
   }
+}
+
+// If the node takes longer to stop, it stays down until everything heals.
+void Nemesis::Restart() {
+  const size_t node = AnyNode();
+  cluster_.node(node).Shutdown();
+  Later(Duration(), [this, node] { cluster_.StartNode(node); });
 }
 
 void Nemesis::Pause() {

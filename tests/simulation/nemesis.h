@@ -43,6 +43,7 @@ class Nemesis {
   void Flap();
   void Slow();
   void Crash(bool power);
+  void Restart();
   void Pause();
   void Skew();
   void Disk();

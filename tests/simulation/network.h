@@ -22,7 +22,7 @@ struct Port {
 class NetworkUser {
  public:
   virtual ~NetworkUser() = default;
-  /// Whether the port can take part in setting up a link: it is up, not paused, and its disk has not failed.
+  /// Whether the port can take part in setting up a link: it is up, not paused, and has not cut its links.
   virtual bool IsResponsive(Port port) const = 0;
   /// Whether the port dials the other one, as it would with a runtime::Transport.
   virtual bool Dials(Port from, Port to) const = 0;
@@ -49,7 +49,7 @@ class Network {
   Network(size_t nodes, size_t loops_max, Scheduler* scheduler, runtime::Random* random, NetworkUser* user,
           Delays delays);
 
-  /// quiet: the delivery does not count as a step of the scheduler and does not start a turn at the receiver.
+  /// quiet: the delivery does not count as a step of the scheduler.
   void Send(Port from, Port to, std::string frame, bool quiet = false);
   /// Connects the two nodes soon, if either dials the other.
   void PlanConnect(size_t a, size_t b);

@@ -35,9 +35,9 @@ class NodeClock final : public runtime::Clock {
 /// The timers of one process. When it ends, its pending timers never fire.
 class NodeTimers final : public runtime::Timers {
  public:
-  /// run(task) runs the task on the node: at once, or later if the node is paused.
-  NodeTimers(Scheduler* scheduler, std::function<void(std::function<void()>)> run)
-      : scheduler_(*scheduler), run_(std::move(run)) {}
+  /// run(task) runs the task on the node: at once, or later if the node is paused. quiet: see Scheduler.
+  NodeTimers(Scheduler* scheduler, std::function<void(std::function<void()>)> run, bool quiet)
+      : scheduler_(*scheduler), run_(std::move(run)), quiet_(quiet) {}
   ~NodeTimers() override {
     for (uint64_t id : live_) scheduler_.Cancel(id);
   }
@@ -45,11 +45,14 @@ class NodeTimers final : public runtime::Timers {
   runtime::TimerId After(uint64_t delay_us, std::function<void()> callback) override {
     // The callback needs its own timer id, which is known only after After() returns.
     auto id = std::make_shared<uint64_t>(0);
-    *id = scheduler_.After(delay_us, [this, id, callback = std::move(callback)] {
-      run_([this, id, callback] {
-        if (live_.erase(*id) != 0) callback();
-      });
-    });
+    *id = scheduler_.After(
+        delay_us,
+        [this, id, callback = std::move(callback)] {
+          run_([this, id, callback] {
+            if (live_.erase(*id) != 0) callback();
+          });
+        },
+        quiet_);
     live_.insert(*id);
     return *id;
   }
@@ -60,6 +63,7 @@ class NodeTimers final : public runtime::Timers {
  private:
   Scheduler& scheduler_;
   std::function<void(std::function<void()>)> run_;
+  const bool quiet_;
   std::set<uint64_t> live_;
 };
 

@@ -41,7 +41,7 @@ void DrawKeys(runtime::Random* random, Options* options) {
 }
 
 void DrawNodes(runtime::Random* random, Options* options) {
-  static constexpr size_t kLoops[] = {1, 1, 2, 2, 3, 2};
+  static constexpr size_t kLoops[] = {1, 2, 2, 3, 3, 2};
   const uint64_t dice = random->Below(6);
   options->loops = kLoops[dice];
   options->loops_vary = dice >= 4;
@@ -91,7 +91,7 @@ void DrawTransactions(Options* options) {
   runtime::SeededRandom random(options->seed ^ 0x6d756c7469);
   static constexpr const char* kMixes[] = {"r",   "s",     "t",         "w",
                                            "rsb", "rstwk", "xxxafghlm", "rstwxabcdefghjklmnopq"};
-  options->transactions = true;
+  options->atomic_commands = commands::AtomicCommands::kWrites;
   options->slots = 2 + random.Below(4);
   options->kinds = kMixes[random.Below(std::size(kMixes))];
   options->keys_per_slot = options->kinds.size();
@@ -126,6 +126,10 @@ Options DrawOptions(uint64_t seed) {
   shard.backlog_bytes_max = random.Below(2) == 0 ? 200 + random.Below(2'000) : 64 << 20;
   shard.merge_part_bytes = random.Below(2) == 0 ? 1 + random.Below(200) : 256 << 10;
   DrawTree(&random, &shard);
+  if (random.Below(4) == 0) options.long_step_bytes = random.Below(200);
+  const uint64_t commands_dice = random.Below(8);
+  if (commands_dice == 0) options.atomic_commands = commands::AtomicCommands::kNone;
+  if (commands_dice == 1) DrawTransactions(&options);
   DrawOperators(&options);
   FitToFaults(&options);
   return options;

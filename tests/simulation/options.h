@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "orrery/commands/atomic_commands.h"
 #include "replication/context/shard_context.h"
 
 namespace orrery::simulation {
@@ -31,9 +32,11 @@ struct Options {
   size_t spares = 1;              ///< machines that can join
   bool whole_ring = true;         ///< false: only the used slots and a few others have homes
   bool transfer = false;          ///< members can join and leave while there is data
-  bool transactions = false;      ///< false: commands on several slots run slot by slot
   bool faulty_founding = false;   ///< faults already strike while the nodes meet
   double batching = 0.3;          ///< chance that a turn waits for more input
+  commands::AtomicCommands atomic_commands = commands::AtomicCommands::kWrites;
+  size_t long_step_bytes = replication::WorkMeter::kLongStepBytes;
+  /// The nodes get those options that are settings through their settings.
   replication::ShardOptions shard;
   bool trace = false;
 
@@ -42,7 +45,7 @@ struct Options {
   }
 };
 
-/// partition pair asymmetric flap slow crash power pause skew disk image suspect stranger
+/// partition pair asymmetric flap slow crash power pause skew disk image suspect stranger restart
 /// Not included, but available by name: corrupt rot skip stall
 const std::set<std::string>& AllFaults();
 
@@ -56,7 +59,7 @@ void FitToFaults(Options* options);
 /// Draws all options from the seed.
 Options DrawOptions(uint64_t seed);
 
-/// Switches transactions on, and draws slots and keys that suit them.
+/// Draws slots and keys for MULTI, WATCH and scripts. DrawOptions() does that for some seeds.
 void DrawTransactions(Options* options);
 
 }  // namespace orrery::simulation

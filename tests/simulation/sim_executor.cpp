@@ -53,7 +53,7 @@ void SimExecutor::Execute(const Request& request, Transaction* transaction, std:
   if (IsElementCommand(request.args[0])) {
     *reply = RunElementCommand(request, transaction);
   } else {
-    redis_.Execute(request, transaction, reply);
+    real_.Execute(request, transaction, reply);
   }
   if (!transaction->status().ok() || request.traits.blocks) return;  // the latter is only a dry run
   Execution execution;

@@ -6,8 +6,6 @@
 #include <string_view>
 
 #include "orrery/causality/slot_clock.h"
-#include "orrery/commands/batch.h"
-#include "orrery/commands/executor.h"
 #include "orrery/replication/request.h"
 #include "replication/protocol/step.h"
 
@@ -28,7 +26,7 @@ struct Execution {
   size_t node = 0;                ///< the coordinator
 };
 
-/// The real commands::Executor, plus an observer that is told about every execution. It also runs four
+/// Stands before a loop's real executor, and tells an observer about every execution. It also runs four
 /// simple commands on elements, each stored in a row of its own, as collections do:
 ///
 ///   ESET k element v | EREM k element | ECLEAR k (removes all elements, as a scope) | EGET k element
@@ -37,15 +35,15 @@ struct Execution {
 class SimExecutor final : public replication::CommandExecutor {
  public:
   using Observer = std::function<void(const Execution&)>;
-  SimExecutor(const commands::ScriptHost* host, Observer observer)
-      : observer_(std::move(observer)), redis_(host) {}
+  SimExecutor(replication::CommandExecutor* real, Observer observer)
+      : real_(*real), observer_(std::move(observer)) {}
 
   void Execute(const replication::Request& request, storage::Transaction* transaction,
                std::string* reply) override;
 
  private:
+  replication::CommandExecutor& real_;
   Observer observer_;
-  commands::Executor redis_;
 };
 
 bool IsElementCommand(std::string_view command);

@@ -2,66 +2,47 @@
 
 #include <cstdint>
 #include <functional>
-#include <memory>
-#include <string>
+#include <map>
 
-#include "orrery/replication/shard.h"
-#include "orrery/runtime/random.h"
-#include "orrery/types/derived_index.h"
-#include "simulation/client_gate.h"
+#include "orrery/runtime/event_loop.h"
 #include "simulation/node_time.h"
-#include "simulation/sim_executor.h"
-#include "storage/memory_database.h"
 
 namespace orrery::simulation {
 
 class SimNode;
 
-/// One loop of a running node: a real Shard, with its client gate and its mailbox for the node's other loops.
-class SimLoop final : private replication::LoopMessenger {
+/// An event loop under the virtual clock. Its SimNode runs the tasks and ends the turns.
+class SimLoop final : public runtime::EventLoop {
  public:
-  SimLoop(SimNode* node, size_t index, size_t count, uint64_t random_seed);
-  ~SimLoop() override;
+  SimLoop(SimNode* node, size_t index);
 
-  /// Opens the shard with the current view of the node's control.
-  [[nodiscard]] Status Open();
+  uint64_t WallMs() const override;
+  uint64_t UnixTimeUs() const override { return WallMs() * 1000; }
+  uint64_t MonotonicUs() const override;
+  /// These timers are quiet, because most of them are chores that find nothing to do.
+  runtime::TimerId After(uint64_t delay_us, std::function<void()> callback) override {
+    return quiet_timers_.After(delay_us, std::move(callback));
+  }
+  void Cancel(runtime::TimerId id) override { quiet_timers_.Cancel(id); }
+  void Post(std::function<void()> task) override;
+  runtime::TurnEndId OnTurnEnd(std::function<void()> callback) override;
+  void RemoveTurnEnd(runtime::TurnEndId id) override { turn_ends_.erase(id); }
+  void LimitTurn(size_t /*bytes*/) override {}
 
-  size_t index() const { return index_; }
-  replication::Shard& shard() { return *shard_; }
-  ClientGate& gate() { return *gate_; }
-  storage::RowStore& store() { return *store_; }
-  runtime::SeededRandom& random() { return random_; }
-  bool opened() const { return shard_ != nullptr; }
-
-  /// Queues a task from another loop. It runs soon; tasks run in the order in which they were posted.
-  void Post(std::function<void()> task);
+  /// Timers that count as steps of the run.
+  runtime::Timers& counted_timers() { return counted_timers_; }
+  void EndTurn();
 
   // The state of the current turn, managed by the node.
   bool turn_end_planned = false;
-  bool in_turn = false;
-  bool given_up = false;  ///< its disk has refused a commit, and the loop has closed its links
+  bool turn_is_quiet = true;
 
  private:
-  class LoopTransport;
-
-  // replication::LoopMessenger
-  void PostRequest(size_t loop, replication::Request request, uint8_t hops,
-                   replication::Callback done) override;
-  void PostMessage(size_t loop, NodeId from, replication::Message message) override;
-
   SimNode& node_;
-  const size_t index_;
-  const size_t count_;
-  runtime::SeededRandom random_;
-  NodeTimers timers_;
-  std::unique_ptr<LoopTransport> transport_;
-  types::DerivedIndex observer_;
-  scripting::Engine engine_;
-  commands::ScriptHost script_host_{.engine = &engine_};
-  SimExecutor executor_;
-  std::unique_ptr<storage::RowStore> store_;
-  std::unique_ptr<replication::Shard> shard_;
-  std::unique_ptr<ClientGate> gate_;
+  NodeTimers quiet_timers_;
+  NodeTimers counted_timers_;
+  std::map<runtime::TurnEndId, std::function<void()>> turn_ends_;
+  runtime::TurnEndId last_turn_end_ = 0;
   uint64_t last_post_us_ = 0;
 };
 

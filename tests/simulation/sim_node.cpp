@@ -4,16 +4,8 @@
 #include <utility>
 
 #include "orrery/base/check.h"
-#include "orrery/base/marks.h"
-#include "replication/cluster/node_state.h"
-#include "simulation/shared_rings.h"
 
 namespace orrery::simulation {
-namespace {
-
-constexpr uint64_t kHeartbeatUs = 100'000;
-
-}  // namespace
 
 SimNode::SimNode(size_t index, NodeId id, const Options& options, Scheduler* scheduler,
                  runtime::Random* random, NodeHost* host)
@@ -24,71 +16,76 @@ SimNode::SimNode(size_t index, NodeId id, const Options& options, Scheduler* sch
       chance_(*random),
       host_(*host),
       disk_(storage::MemoryDatabase::SyncMode::kManual),
-      clock_(scheduler) {}
+      clock_(scheduler),
+      log_(server::Log::To([this](std::string_view line) { host_.OnLog(index_, std::string(line)); },
+                           server::LogLevel::kNotice)) {}
 
 SimNode::~SimNode() {
-  loops_.clear();
+  EndProcess();
 }
 
 // ---- start and stop ----
+
+server::Config SimNode::Settings(size_t loop_count) const {
+  server::Config config;
+  config.announce_ip = "n" + std::to_string(index_);
+  for (size_t seed : seeds_)
+    config.seeds.push_back({"n" + std::to_string(seed), config.port, config.PeerPort()});
+  config.weight = weight();
+  if (options_.zones > 0) config.zone = std::string(1, static_cast<char>('a' + index_ % options_.zones));
+  config.replication_factor = options_.n;
+  config.read_quorum = options_.r;
+  config.write_quorum = options_.w;
+  config.slot_transfer = options_.transfer;
+  config.atomic_commands = options_.atomic_commands;
+  const replication::ShardOptions& shard = options_.shard;
+  if (shard.sync == replication::SyncPolicy::kAlways) config.appendfsync = server::AppendFsync::kAlways;
+  if (shard.sync == replication::SyncPolicy::kNo) config.appendfsync = server::AppendFsync::kNo;
+  config.request_timeout_ms = static_cast<uint32_t>(shard.request_timeout_us / 1000);
+  config.anti_entropy_interval_ms = shard.anti_entropy_interval_us / 1000;
+  config.backlog_bytes = shard.backlog_bytes_max * loop_count;
+  config.hint_store_bytes = shard.hint_bytes_max * loop_count;
+  config.max_clock_drift_ms = shard.max_clock_ahead_ms;
+  return config;
+}
 
 bool SimNode::Start() {
   ORRERY_CHECK(!up());
   ++run_;
   const size_t count = options_.loops_vary ? 1 + chance_.Below(options_.loops) : options_.loops;
-  for (size_t i = 0; i < count; ++i) {
-    loops_.push_back(std::make_unique<SimLoop>(this, i, count, chance_.Next64()));
+  has_seeds_ = !seeds_.empty();
+  auto opened = server::Node::Open(
+      {&machine_.emplace(this, count), &config_.emplace(Settings(count)), log_.get(), &probes_.emplace(this)},
+      server::NodeOrigin::kProcess);
+  if (!opened.ok()) {
+    EndProcess();
+    return false;
   }
-  if (!OpenControl()) return FailStart();
-  for (auto& loop : loops_) {
-    if (!loop->Open().ok()) return FailStart();
-  }
-  for (size_t i = 0; i < count; ++i) Run(i, [] {});
-  PlanHeartbeat();
+  node_ = std::move(*opened);
+  ORRERY_CHECK(node_->shared().self.node == id_);
+  incarnation_ = node_->shared().self.incarnation;
   return true;
 }
 
-// Begins like a real node: writes the new incarnation to disk before anything else.
-bool SimNode::OpenControl() {
-  storage::RowStore& store = loops_[0]->store();
-  auto state = replication::BeginIncarnation(&store, id_, clock_.WallMs(), &loops_[0]->random());
-  if (!state.ok()) return false;
-  ORRERY_CHECK(state->id == id_);
-  incarnation_ = state->incarnation;
-  has_data_ = store.Scan(storage::Table::kSlots, "")->Valid();
-  replication::ClusterOptions options;
-  options.host = "n" + std::to_string(index_);
-  options.weight = weight();
-  if (options_.zones > 0) options.zone = std::string(1, static_cast<char>('a' + index_ % options_.zones));
-  options.replication_factor = options_.n;
-  options.read_quorum = options_.r;
-  options.write_quorum = options_.w;
-  options.transfer = options_.transfer;
-  has_seeds_ = !seeds_.empty();
-  for (size_t seed : seeds_) options.seeds.push_back({"n" + std::to_string(seed)});
-  options.failure_detector.heartbeat_interval_us = kHeartbeatUs;
-  control_ = std::make_unique<replication::ClusterControl>(options, std::move(*state), &store, &clock_,
-                                                           &loops_[0]->random(), ControlHooks());
-  control_->Start();
-  return store.Commit(storage::Durability::kDisk).ok();
-}
-
-bool SimNode::FailStart() {
-  control_.reset();
-  unpublished_.reset();
-  loops_.clear();
-  peers_.clear();
-  return false;
+void SimNode::EndProcess() {
+  node_.reset();
+  postponed_.clear();
+  after_turn_.clear();
+  machine_.reset();
+  probes_.reset();
 }
 
 void SimNode::Crash(size_t unsynced_to_keep) {
   if (!up()) return;
-  FailStart();
-  postponed_.clear();
+  EndProcess();
   deaf_until_us_.clear();
   paused_ = false;
   ++run_;
   disk_.Crash(std::min(unsynced_to_keep, disk_.unsynced_commits()));
+}
+
+void SimNode::Shutdown() {
+  Run(0, [this] { server().BeginShutdown(); });
 }
 
 void SimNode::Pause() {
@@ -100,66 +97,59 @@ void SimNode::Resume() {
   const uint64_t run = run_;
   for (Input& input : std::exchange(postponed_, {})) {
     if (run != run_ || !up()) return;
-    if (input.quiet) {
-      RunQuietly(input.loop, std::move(input.task));
-    } else {
-      Run(input.loop, std::move(input.task));
-    }
+    Take(std::move(input));
   }
 }
 
 bool SimNode::failed() {
-  return std::any_of(loops_.begin(), loops_.end(), [](const auto& loop) { return loop->shard().failed(); });
+  return std::ranges::any_of(node_->shared().loops, [](const auto& each) { return each->shard().failed(); });
 }
 
 // ---- turns ----
 
 void SimNode::Run(size_t index, std::function<void()> input) {
-  if (!up() || index >= loops_.size()) return;
-  if (paused_) {
-    postponed_.push_back({index, false, std::move(input)});
-    return;
-  }
-  SimLoop& loop = *loops_[index];
-  ORRERY_CHECK(!loop.in_turn);
-  input();
-  if (loop.turn_end_planned) return;
-  if (chance_.Unit() >= options_.batching) return EndTurn(index);
-  PlanTurnEnd(index);
+  Take({index, false, std::move(input)});
 }
 
 void SimNode::RunQuietly(size_t index, std::function<void()> input) {
-  if (!up() || index >= loops_.size()) return;
-  if (paused_) {
-    postponed_.push_back({index, true, std::move(input)});
-    return;
-  }
-  input();
-  FinishControl();
+  Take({index, true, std::move(input)});
+}
+
+void SimNode::Take(Input input) {
+  if (!up() || input.loop >= loops()) return;
+  if (paused_) return postponed_.push_back(std::move(input));
+  ORRERY_CHECK(!is_ending_turn_);
+  is_quiet_ = input.quiet;
+  input.task();
+  SimLoop& taker = machine().loop(input.loop);
+  taker.turn_is_quiet = taker.turn_is_quiet && input.quiet;
+  if (!taker.turn_end_planned)
+    chance_.Unit() < options_.batching ? PlanTurnEnd(input.loop) : EndTurn(input.loop);
+  is_quiet_ = false;
 }
 
 void SimNode::PlanTurnEnd(size_t index) {
-  loops_[index]->turn_end_planned = true;
-  scheduler_.After(1 + chance_.Below(300), [this, index, run = run_] {
-    if (run != run_ || !up()) return;
-    loops_[index]->turn_end_planned = false;
-    if (!paused_) return EndTurn(index);
-    // The pause came between the input and the end of the turn. The turn ends when the node resumes.
-    postponed_.push_front({index, false, [] {}});
-  });
+  machine().loop(index).turn_end_planned = true;
+  scheduler_.After(
+      1 + chance_.Below(300),
+      [this, index, run = run_] {
+        if (run != run_ || !up()) return;
+        machine().loop(index).turn_end_planned = false;
+        if (!paused_) return EndTurn(index);
+        // The pause came between the input and the end of the turn. The turn ends when the node resumes.
+        postponed_.push_front({index, false, [] {}});
+      },
+      is_quiet_);
 }
 
 void SimNode::EndTurn(size_t index) {
-  SimLoop& loop = *loops_[index];
-  loop.in_turn = true;
-  loop.shard().EndTurn();
-  loop.in_turn = false;
-  if (loop.shard().has_work()) PlanTurnEnd(index);
-  if (index == 0) PublishView();
-  const replication::ShardStats& stats = loop.shard().stats();
-  if (stats.events_made + stats.events_applied > 0) has_data_ = true;
+  is_quiet_ = std::exchange(machine().loop(index).turn_is_quiet, true);
+  is_ending_turn_ = true;
+  machine().loop(index).EndTurn();
+  is_ending_turn_ = is_quiet_ = false;
   PlanSync();
   host_.AfterTurn({index_, index});
+  for (const auto& task : std::exchange(after_turn_, {})) task();
 }
 
 // A sync takes some time, during which more is committed.
@@ -172,128 +162,42 @@ void SimNode::PlanSync() {
     Run(0, [this] {
       if (!syncs_stalled_) disk_.CompleteSyncs();
     });
-    for (size_t i = 1; run == run_ && i < loops_.size(); ++i) Run(i, [] {});
+    for (size_t i = 1; run == run_ && i < loops(); ++i) Run(i, [] {});
   });
 }
 
 // ---- membership ----
 
-replication::ClusterControl::Hooks SimNode::ControlHooks() {
-  replication::ClusterControl::Hooks hooks;
-  hooks.on_view = [this](const replication::ClusterViewPtr& view) {
-    unpublished_ = view;
-    host_.OnView(index_);
-  };
-  hooks.set_peers = [this](const std::vector<membership::Member>& members) {
-    std::set<NodeId> peers;
-    for (const auto& member : members) peers.insert(member.id);
-    if (std::exchange(peers_, peers) != peers) host_.OnPeersChanged(index_);
-  };
-  hooks.send = [this](NodeId to, std::string bytes) { SendControl(to, std::move(bytes)); };
-  hooks.send_committed = [this](NodeId to, std::string bytes) {
-    control_spoke_ = true;
-    loops_[0]->shard().SendCommittedGossip(to, std::move(bytes));
-  };
-  hooks.has_data = [this] { return has_data_; };
-  hooks.holdings = [this] {
-    uint64_t sum = 0;
-    for (auto& loop : loops_) sum += loop->shard().Holdings();
-    return sum;
-  };
-  hooks.requests = [this] {
-    uint64_t sum = 0;
-    for (auto& loop : loops_) sum += loop->shard().pending();
-    return sum;
-  };
-  hooks.log = [this](const std::string& line) { host_.OnLog(index_, line); };
-  hooks.warn = hooks.log;
-  hooks.sync_turn = [this] {
-    if (loops_[0]->opened()) loops_[0]->shard().SyncTurn();
-  };
-  hooks.build_ring = [this](const std::vector<ring::RingMember>& members, uint8_t n) {
-    return host_.RingOf(members, n);
-  };
-  hooks.choose_token_seed = SharedTokenSeed;
-  return hooks;
-}
-
-void SimNode::PlanHeartbeat() {
-  const auto beat = [this] {
-    Heartbeat();
-    PlanHeartbeat();
-  };
-  scheduler_.After(
-      kHeartbeatUs,
-      [this, beat, run = run_] {
-        if (run == run_) RunQuietly(0, beat);
-      },
-      true);
-}
-
-void SimNode::Heartbeat() {
-  control_->Tick();
-}
-
-// Heartbeats are by far the most frequent frames. They only carry a time and prove that the node is alive, so
-// they travel like other frames but start no turn at either end.
-void SimNode::SendControl(NodeId to, std::string bytes) {
-  replication::Shard& shard = loops_[0]->shard();
-  if (bytes.size() > 1 || bytes[0] != '\0') {
-    control_spoke_ = true;
-    return shard.SendGossip(to, std::move(bytes));
-  }
-  if (shard.failed()) return;
-  const uint64_t now_ms = shard.context().NowMs();
-  std::string frame = replication::BeginFrame(shard.context().hybrid->Read(clock_.WallMs()), now_ms);
-  replication::AppendMessage(replication::GossipMessage{std::move(bytes)}, &frame);
-  host_.Send({index_, 0}, to, std::move(frame), true);
-}
-
-// If the control sent, wrote or changed anything outside of a turn, a turn begins.
-void SimNode::FinishControl() {
-  const bool spoke = std::exchange(control_spoke_, false);
-  if (spoke || unpublished_ || loops_[0]->store().HasPending()) Run(0, [] {});
-}
-
-void SimNode::PublishView() {
-  const replication::ClusterViewPtr view = std::exchange(unpublished_, nullptr);
-  if (!view || loops_[0]->shard().failed()) return;
-  for (auto& loop : loops_) {
-    loop->Post([shard = &loop->shard(), view] { shard->SetView(view); });
-  }
-}
-
 void SimNode::SetWeight(uint32_t weight) {
   Run(0, [this, weight] {
-    if (control_->SetShare(weight, control_->members().Find(id_)->zone).ok()) weight_ = weight;
+    if (control().SetShare(weight, control().members().Find(id_)->zone).ok()) weight_ = weight;
   });
 }
 
 bool SimNode::HasLeft() const {
-  return control_->members().Find(id_)->state == membership::MemberState::kRemoved &&
-         control_->is_removal_known();
+  return control().members().Find(id_)->state == membership::MemberState::kRemoved &&
+         control().is_removal_known();
 }
 
 void SimNode::Suspect(NodeId peer, uint64_t duration_us) {
   if (up()) deaf_until_us_[peer] = scheduler_.now_us() + duration_us;
 }
 
-void SimNode::OnLinkUp(size_t loop, NodeId peer, uint64_t incarnation) {
-  if (loop == 0) control_->OnPeerUp(peer);
-  loops_[loop]->shard().OnPeerUp(peer, incarnation);
+// ---- the network ----
+
+// The greeting tells this node the latest of its incarnations that the peer knows.
+void SimNode::OnLinkUp(size_t index, SimNode& peer, size_t peer_loop) {
+  SimLinks& links = machine().links(index);
+  links.hooks().on_greeted({peer.id(), peer.incarnation(), static_cast<uint16_t>(peer.loops()),
+                            peer.machine().links(peer_loop).hooks().known_incarnation(id_)});
+  links.events().OnPeerUp(peer.id(), peer.incarnation());
 }
 
-void SimNode::OnLinkDown(size_t loop, NodeId peer) {
-  if (loop == 0) control_->OnPeerDown(peer);
-  loops_[loop]->shard().OnPeerDown(peer);
-}
-
-void SimNode::OnFrame(size_t loop, NodeId peer, std::string_view frame) {
-  if (loop == 0) {
-    const auto deaf = deaf_until_us_.find(peer);
-    if (deaf == deaf_until_us_.end() || deaf->second < scheduler_.now_us()) control_->OnHeard(peer);
-  }
-  loops_[loop]->shard().OnFrame(peer, frame);
+void SimNode::OnFrame(size_t index, NodeId peer, std::string_view frame) {
+  const auto deaf = deaf_until_us_.find(peer);
+  if (deaf != deaf_until_us_.end() && deaf->second >= scheduler_.now_us())
+    return loop(index).shard().OnFrame(peer, frame);
+  machine().links(index).events().OnFrame(peer, frame);
 }
 
 }  // namespace orrery::simulation

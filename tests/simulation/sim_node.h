@@ -10,12 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "orrery/replication/cluster_control.h"
-#include "orrery/runtime/random.h"
-#include "simulation/network.h"
-#include "simulation/node_time.h"
+#include "server/node/node.h"
+#include "simulation/node_probes.h"
 #include "simulation/options.h"
-#include "simulation/sim_loop.h"
+#include "simulation/sim_machine.h"
 #include "storage/memory_database.h"
 
 namespace orrery::simulation {
@@ -29,7 +27,11 @@ class NodeHost {
                                                    uint8_t n) = 0;
   /// The set of peers that the node keeps links to has changed.
   virtual void OnPeersChanged(size_t node) = 0;
-  virtual void OnView(size_t node) = 0;
+  /// The loop closes all its links, and opens none.
+  virtual void OnLinksCut(Port port) = 0;
+  /// The node has ended, so its process should exit. Called inside a turn.
+  virtual void OnEnded(size_t node) = 0;
+  virtual void OnView(size_t node, const replication::ClusterView& view) = 0;
   virtual void OnExecution(size_t node, const Execution& execution) = 0;
   virtual void AfterTurn(Port port) = 0;
   virtual RequestListener* listener() = 0;
@@ -37,7 +39,7 @@ class NodeHost {
 };
 
 /// One simulated machine: a disk that outlives its processes, a wall clock, and at most one running process
-/// with a real ClusterControl and one real Shard per loop. All inputs of a loop go through Run(), so that
+/// with a real server::Node. All inputs of a loop go through Run(), so that
 /// pauses delay them, crashes drop them, and turns end as in production.
 class SimNode {
  public:
@@ -49,11 +51,13 @@ class SimNode {
   bool Start();
   /// Ends the process between two turns. Keeps the first unsynced_to_keep of the unsynced commits.
   void Crash(size_t unsynced_to_keep);
+  /// Like SIGTERM.
+  void Shutdown();
   void Pause();
   void Resume();
   /// Runs an input of a loop: now, or when the node is no longer paused. A restart drops it.
   void Run(size_t loop, std::function<void()> input);
-  /// Like Run(), but without ending a turn.
+  /// Like Run(), for an input that seldom changes anything. What it causes does not count as steps either.
   void RunQuietly(size_t loop, std::function<void()> input);
   /// For this time, the node's failure detector ignores the peer, although its frames arrive.
   void Suspect(NodeId peer, uint64_t duration_us);
@@ -62,13 +66,13 @@ class SimNode {
   void StallSyncs(bool stalled) { syncs_stalled_ = stalled; }
 
   // Events of the network.
-  void OnLinkUp(size_t loop, NodeId peer, uint64_t incarnation);
-  void OnLinkDown(size_t loop, NodeId peer);
+  void OnLinkUp(size_t loop, SimNode& peer, size_t peer_loop);
+  void OnLinkDown(size_t loop, NodeId peer) { machine().links(loop).events().OnPeerDown(peer); }
   void OnFrame(size_t loop, NodeId peer, std::string_view frame);
 
   size_t index() const { return index_; }
   NodeId id() const { return id_; }
-  bool up() const { return control_ != nullptr; }
+  bool up() const { return node_ != nullptr; }
   bool paused() const { return paused_; }
   uint64_t incarnation() const { return incarnation_; }
   causality::Actor actor() const { return {id_, incarnation_}; }
@@ -85,27 +89,32 @@ class SimNode {
     return weight_.value_or(options_.weights.empty() ? 1
                                                      : options_.weights[index_ % options_.weights.size()]);
   }
-  bool DialsNode(NodeId peer, size_t peer_index) const {
-    return peers_.contains(peer) || seeds_.contains(peer_index);
-  }
 
   // REQUIRES for all of these: up().
-  replication::ClusterControl& control() { return *control_; }
-  const replication::ClusterView& view() const { return *control_->view(); }
-  size_t loops() const { return loops_.size(); }
-  SimLoop& loop(size_t index) { return *loops_[index]; }
-  SimLoop& LoopOf(SlotId slot) { return *loops_[slot % loops_.size()]; }
-  replication::Shard& ShardOf(SlotId slot) { return LoopOf(slot).shard(); }
-  storage::RowStore& StoreOf(SlotId slot) { return LoopOf(slot).store(); }
+  bool Dials(size_t loop, const SimNode& peer) {
+    return machine().links(loop).Wants(peer.id()) || seeds_.contains(peer.index());
+  }
+  server::Server& server() { return node_->server(); }
+  server::NodeEnd end() const { return node_->end(); }
+  replication::ClusterControl& control() const { return *node_->shared().control; }
+  const replication::ClusterView& view() const { return *control().view(); }
+  size_t loops() const { return machine_->loop_count(); }
+  server::NodeLoop& loop(size_t index) { return *node_->shared().loops[index]; }
+  replication::Shard& ShardOf(SlotId slot) { return loop(slot % loops()).shard(); }
+  storage::RowStore& StoreOf(SlotId slot) { return loop(slot % loops()).store(); }
   /// Whether the disk of any loop has refused a commit.
   bool failed();
   /// Whether the node has left and all members know that.
   bool HasLeft() const;
   bool IsHome(SlotId slot) { return ShardOf(slot).context().IsHome(slot); }
 
-  // For the loops.
+  // For the parts of the process.
+  SimMachine& machine() { return *machine_; }
+  NodeProbes& probes() { return *probes_; }
+  bool is_quiet() const { return is_quiet_; }
+  /// Runs the task when the current turn is over and the checkers have seen it.
+  void AfterTurn(std::function<void()> task) { after_turn_.push_back(std::move(task)); }
   Scheduler& scheduler() { return scheduler_; }
-  replication::PendingParts& pending_parts() { return pending_parts_; }
   NodeHost& host() { return host_; }
   runtime::Random& chance() { return chance_; }
   const Options& options() const { return options_; }
@@ -117,17 +126,12 @@ class SimNode {
     std::function<void()> task;
   };
 
-  bool OpenControl();
-  replication::ClusterControl::Hooks ControlHooks();
-  void PlanHeartbeat();
-  void Heartbeat();
-  void SendControl(NodeId to, std::string bytes);
-  void FinishControl();
-  void PublishView();
+  server::Config Settings(size_t loop_count) const;
+  void EndProcess();
+  void Take(Input input);
   void EndTurn(size_t loop);
   void PlanTurnEnd(size_t loop);
   void PlanSync();
-  bool FailStart();
 
   const size_t index_;
   const NodeId id_;
@@ -138,14 +142,16 @@ class SimNode {
 
   storage::MemoryDatabase disk_;
   NodeClock clock_;
+  const std::unique_ptr<server::Log> log_;
   std::set<size_t> seeds_;
   bool has_seeds_ = false;
 
   // The state of the running process.
-  replication::PendingParts pending_parts_;
-  std::vector<std::unique_ptr<SimLoop>> loops_;
-  std::unique_ptr<replication::ClusterControl> control_;
-  std::set<NodeId> peers_;
+  std::optional<SimMachine> machine_;
+  std::optional<NodeProbes> probes_;
+  std::optional<server::ConfigStore> config_;
+  std::unique_ptr<server::Node> node_;
+  std::vector<std::function<void()>> after_turn_;
   std::map<NodeId, uint64_t> deaf_until_us_;
   std::deque<Input> postponed_;
   uint64_t run_ = 0;
@@ -154,9 +160,8 @@ class SimNode {
   std::optional<uint32_t> weight_;
   bool paused_ = false;
   bool syncs_stalled_ = false;  ///< the machine's state; survives restarts
-  bool has_data_ = false;
-  bool control_spoke_ = false;
-  replication::ClusterViewPtr unpublished_;  ///< for the loops, after the turn's commit
+  bool is_quiet_ = false;
+  bool is_ending_turn_ = false;
 };
 
 }  // namespace orrery::simulation

@@ -5,7 +5,7 @@
 
 #include "orrery/commands/executor.h"
 #include "orrery/storage/row_key.h"
-#include "simulation/transactions/batch_client.h"
+#include "simulation/transactions/batches.h"
 #include "types/stream_rows.h"
 
 namespace orrery::simulation {

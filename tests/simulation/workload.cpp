@@ -5,6 +5,7 @@
 
 #include "orrery/base/check.h"
 #include "simulation/describe.h"
+#include "simulation/sim_client.h"
 #include "simulation/stream_check.h"
 
 namespace orrery::simulation {
@@ -117,12 +118,13 @@ Call* Workload::Submit(size_t entry, std::vector<std::string> args) {
 
 void Workload::Send(Call* call) {
   SimNode& node = cluster_.node(call->entry);
-  // A client's connection belongs to one loop.
-  const size_t loop = node.up() ? (call->client == kNoClient ? call->id : call->client) % node.loops() : 0;
-  node.Run(loop, [this, call, loop, &node] {
+  const bool has_connection = !IsElementCommand(call->args[0]);
+  const size_t loop = node.up() && !has_connection ? call->id % node.loops() : 0;
+  node.Run(loop, [this, call, loop, has_connection, &node] {
     if (call->given_up) return;
-    node.loop(loop).gate().Call(call->id, call->args,
-                                [this, call](std::string reply) { OnReply(call, std::move(reply)); });
+    const auto done = std::bind_front(&Workload::OnReply, this, call);
+    if (has_connection) return SimClient::Call(&node, call->id, call->args, done);
+    node.probes().gate(loop).RunElementCommand(call->id, call->args, done);
   });
   cluster_.scheduler().After(kClientPatienceUs, [this, call] { GiveUp(call); });
 }
@@ -133,7 +135,7 @@ void Workload::GiveUp(Call* call) {
   --under_way_;
   for (Operation* operation : call->operations) operation->given_up = true;
   cluster_.Note("give up", call->id, 0, [&] { return "call " + std::to_string(call->id); });
-  if (!call->attempts.empty()) checkers_.OnUnserved(*call);
+  if (call->operations.empty() || !call->attempts.empty()) checkers_.OnUnserved(*call);
   PlanNext(call->client);
 }
 

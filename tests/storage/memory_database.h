@@ -58,6 +58,7 @@ class MemoryDatabase {
   /// Makes every commit and sync fail with this error, until it is called with Status::Ok().
   /// RowStore::Reopen fails, too.
   void FailWrites(Status error);
+  bool takes_writes() const { return write_error_.ok(); }
   /// Makes the committed value unreadable until it is overwritten or deleted. REQUIRES: the key exists.
   void CorruptValue(Table table, std::string_view key);
   /// Makes cursors pass the committed value without an error, until it is overwritten or StopSkipping is

@@ -171,8 +171,8 @@ bool RunUntilFrame(Scenario* s, const std::string& part, uint64_t within_us) {
 
 // As above, but the hint reaches a home right after that home has answered, and away(0) has dropped the hint
 // before it is asked. Only the second question to the homes reveals the new event.
-TEST(IncarnationScenario, NothingIsPrunedWhenAHomeGetsTheNextEventBetweenTheQuestions) {
-  Scenario s;
+void DeliverTheHintBetweenTheQuestions(uint64_t seed) {
+  Scenario s(Scenario::Sizes(), seed);
   const size_t asker = s.home(0), keeper = s.away(0);
   const std::vector<size_t> others = {s.home(1), s.home(2)};
   EXPECT_EQ(s.Do(asker, 'b', "INCR"), ":1\r\n");
@@ -199,8 +199,6 @@ TEST(IncarnationScenario, NothingIsPrunedWhenAHomeGetsTheNextEventBetweenTheQues
   Network& network = s.cluster().network();
   network.SetSlow(asker, keeper, kAskedLateUs);
   s.RunFor(kClosedWithinUs);
-  const std::string refused = "incarnations not pruned: a home got an event since it was asked for hints";
-  const uint64_t refused_before = Times(refused);
   const std::string answer = NodeName(others[0]) + " -> " + NodeName(asker) + " | prune! 1 ";
   ASSERT_TRUE(RunUntilFrame(&s, answer, 4 * kClosedWithinUs));
   block_hints(false);
@@ -213,10 +211,18 @@ TEST(IncarnationScenario, NothingIsPrunedWhenAHomeGetsTheNextEventBetweenTheQues
     for (const size_t peer : {asker, others[0], others[1]}) network.SetSlow(home, peer, 0);
   }
   s.RunFor(5 * kClosedWithinUs);
-  EXPECT_GT(Times(refused), refused_before);
   EXPECT_TRUE(HasPruned(&s, asker, asker));
   EXPECT_EQ(s.Do(asker, 'b', "GET"), "$1\r\n2\r\n");
   s.Settle();
+}
+
+// The seed decides whether the homes sync the event soon enough for away(0) to drop its hint.
+TEST(IncarnationScenario, NothingIsPrunedWhenAHomeGetsTheNextEventBetweenTheQuestions) {
+  const std::string refused = "incarnations not pruned: a home got an event since it was asked for hints";
+  const uint64_t refused_before = Times(refused);
+  for (uint64_t seed = 1; seed <= 30 && Times(refused) == refused_before && !HasFailure(); ++seed)
+    DeliverTheHintBetweenTheQuestions(seed);
+  EXPECT_GT(Times(refused), refused_before);
 }
 
 void Suspect(Scenario* s, size_t node, const std::vector<size_t>& peers, uint64_t duration_us) {

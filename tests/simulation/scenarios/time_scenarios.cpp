@@ -2,7 +2,7 @@
 
 #include "orrery/base/marks.h"
 #include "simulation/scenarios/scenario.h"
-#include "simulation/transactions/batch_client.h"
+#include "simulation/transactions/batches.h"
 
 namespace orrery::simulation {
 namespace {
@@ -12,7 +12,6 @@ class TimeScenario : public testing::Test, protected Scenario {
  protected:
   static Options WithExpiringKeys() {
     Options options = Sizes();
-    options.transactions = true;
     options.transfer = true;
     options.whole_ring = false;
     options.slots = 40;

@@ -4,7 +4,7 @@
 #include "orrery/replication/slot_loss.h"
 #include "orrery/storage/row_key.h"
 #include "simulation/scenarios/scenario.h"
-#include "simulation/transactions/batch_client.h"
+#include "simulation/transactions/batches.h"
 
 namespace orrery::simulation {
 namespace {
@@ -14,7 +14,6 @@ class TransactionScenario : public testing::Test, protected Scenario {
  protected:
   static Options WithAccounts() {
     Options options = Sizes();
-    options.transactions = true;
     options.transfer = true;
     options.whole_ring = false;
     options.slots = 40;
@@ -361,7 +360,7 @@ TEST_F(TransactionScenario, HoldEndsWithItsLeaseIfOnlyAStepIsMissing) {
 TEST(GrowthScenario, HeldSlotGetsANewPlacement) {
   Options options = Scenario::Sizes();
   options.nodes = 2;
-  options.transactions = options.transfer = true;
+  options.transfer = true;
   options.whole_ring = false;
   Scenario s(options);
   s.Do(0, 'a', "SET", {"0"});
@@ -385,7 +384,8 @@ TEST(GrowthScenario, UnwantedPlacementDoesNotStallItsSlot) {
   options.transfer = true;
   options.whole_ring = false;
   Mark::ResetAll();
-  for (uint64_t seed = 1; seed <= 6; ++seed) {
+  const std::string rare_moment = "event for a slot that is not ours";
+  for (uint64_t seed = 1; seed <= 6 || (seed <= 100 && Times(rare_moment) == 0); ++seed) {
     Scenario s(options, seed);
     s.Do(0, 'a', "SET", {"0"});
     s.RunFor(2'000'000);
@@ -402,7 +402,7 @@ TEST(GrowthScenario, UnwantedPlacementDoesNotStallItsSlot) {
     s.RunFor(400'000);
     EXPECT_TRUE(read->succeeded()) << "seed " << seed;
   }
-  EXPECT_GT(Mark::All().at("event for a slot that is not ours"), 0U);
+  EXPECT_GT(Times(rare_moment), 0U);
 }
 
 }  // namespace

@@ -6,7 +6,7 @@
 
 #include "simulation/linearizability.h"
 #include "simulation/node_time.h"
-#include "simulation/transactions/batch_client.h"
+#include "simulation/transactions/batches.h"
 #include "simulation/transactions/transaction_kinds.h"
 
 namespace orrery::simulation {

@@ -6,7 +6,7 @@
 #include "orrery/base/marks.h"
 #include "simulation/checkers.h"
 #include "simulation/describe.h"
-#include "simulation/transactions/batch_client.h"
+#include "simulation/transactions/batches.h"
 #include "simulation/transactions/isolation_check.h"
 
 namespace orrery::simulation {

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "simulation/transactions/batch_client.h"
+#include "simulation/transactions/batches.h"
 
 namespace orrery::simulation {
 namespace {

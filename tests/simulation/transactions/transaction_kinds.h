@@ -4,7 +4,7 @@
 
 #include "simulation/key_kinds.h"
 
-// The kinds of keys that need Options::transactions.
+// The kinds of keys that DrawTransactions() adds.
 
 namespace orrery::simulation {
 

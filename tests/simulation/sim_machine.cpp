@@ -1,0 +1,81 @@
+#include "simulation/sim_machine.h"
+
+#include <utility>
+
+#include "orrery/base/check.h"
+#include "simulation/sim_node.h"
+
+namespace orrery::simulation {
+
+void SimLinks::Send(NodeId peer, std::string frame) {
+  node_.host().Send({node_.index(), loop_}, peer, std::move(frame), node_.is_quiet());
+}
+
+void SimLinks::SetPeers(const std::vector<runtime::PeerAddress>& peers) {
+  std::set<NodeId> ids;
+  for (const runtime::PeerAddress& peer : peers) ids.insert(peer.id);
+  if (std::exchange(peers_, ids) != ids) node_.host().OnPeersChanged(node_.index());
+}
+
+void SimLinks::SetBlocked(const std::set<NodeId>& peers) {
+  if (std::exchange(is_cut_, !peers.empty()) == !peers.empty()) return;
+  is_cut_ ? node_.host().OnLinksCut({node_.index(), loop_}) : node_.host().OnPeersChanged(node_.index());
+}
+
+SimMachine::SimMachine(SimNode* node, size_t loops) : node_(*node) {
+  for (size_t i = 0; i < loops; ++i) loops_.emplace_back(node, i);
+}
+
+uint64_t SimMachine::RandomSeed() {
+  return node_.chance().Next64();
+}
+
+NodeId SimMachine::NewNodeId() {
+  return node_.id();
+}
+
+std::unique_ptr<runtime::PeerLinks> SimMachine::OpenLinks(size_t index, runtime::Random& /*random*/,
+                                                          runtime::PeerTransportOptions /*options*/,
+                                                          runtime::PeerEvents& events,
+                                                          runtime::PeerTransportHooks hooks) {
+  auto opened = std::make_unique<SimLinks>(&node_, index, &events, std::move(hooks));
+  links_.push_back(opened.get());
+  return opened;
+}
+
+std::unique_ptr<runtime::Stream> SimMachine::Connect(size_t /*index*/, const std::string& /*host*/,
+                                                     uint16_t /*port*/, runtime::StreamHandler& /*handler*/) {
+  CheckFailed("a simulated node follows no other server", __FILE__, __LINE__);
+}
+
+// The other thread may begin late, and the loop's thread may wake just before it learns that the step is
+// done.
+void SimMachine::RunAside(size_t /*index*/, const std::function<void()>& step, uint64_t /*every_us*/,
+                          const std::function<void()>& meanwhile) {
+  if (node_.chance().Below(2) == 0) meanwhile();
+  step();
+  if (node_.chance().Below(2) == 0) meanwhile();
+}
+
+void SimMachine::Stop() {
+  node_.host().OnEnded(node_.index());
+}
+
+bool SimMachine::TakesWrites() {
+  return node_.disk().takes_writes();
+}
+
+std::unique_ptr<storage::RowStore> SimMachine::OpenStore(storage::RowStoreOptions /*options*/) {
+  return node_.disk().OpenShard();
+}
+
+std::unique_ptr<storage::Snapshot> SimMachine::TakeSnapshot() {
+  return node_.loop(0).store().TakeSnapshot();
+}
+
+Status SimMachine::MarkForReset() {
+  is_marked_for_reset_ = TakesWrites();
+  return is_marked_for_reset_ ? Status::Ok() : Status::IoError("simulated disk");
+}
+
+}  // namespace orrery::simulation
