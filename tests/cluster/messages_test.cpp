@@ -165,8 +165,11 @@ TEST_F(MessagesTest, CachesAreDroppedWhenACoordinatorFallsSilent) {
   Track();
   const std::string key = KeyAt(2);
   const auto expire = [&] {
-    writer_.Run({"SET", key, "v", "PX", "500"});
-    reader_.Run({"GET", key});
+    // On a busy machine, the key may expire before it is read.
+    EXPECT_TRUE(Eventually([&] {
+      writer_.Run({"SET", key, "v", "PX", "500"});
+      return reader_.Run({"GET", key}) == "v";
+    }));
   };
   ASSERT_EQ(InvalidationAfter(expire), key);
   reader_.Run({"GET", key});
