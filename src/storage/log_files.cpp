@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <functional>
 #include <mutex>
 #include <string>
 #include <string_view>
@@ -52,49 +53,72 @@ struct LogFiles::State {
   }
 };
 
-/// RocksDB's handle of an open log.
-class LogFiles::File final : public rocksdb::FSWritableFileWrapper {
+/// RocksDB's handle of an open log. RocksDB passes it among its threads, so every method states its use. This
+/// includes those whose inherited versions would read or write a member.
+class LogFiles::File final : public FSWritableFile {
  public:
   File(std::shared_ptr<OpenLog> log, std::shared_ptr<State> state)
-      : FSWritableFileWrapper(log->file.get()), log_(std::move(log)), state_(std::move(state)) {
+      : log_(std::move(log)), state_(std::move(state)) {
     lifetime_.Begin();
   }
   ~File() override {
     lifetime_.End();
-    write_queue_order.Acquire();  // the writes have also used the inherited methods
     Leave();
   }
 
   IOStatus Append(const Slice& data, const IOOptions& options, IODebugContext* debug) override {
-    return Note(data, FSWritableFileWrapper::Append(data, options, debug));
-  }
-  IOStatus Append(const Slice& data, const IOOptions& options, const rocksdb::DataVerificationInfo& checksum,
-                  IODebugContext* debug) override {
-    return Note(data, FSWritableFileWrapper::Append(data, options, checksum, debug));
-  }
-  IOStatus Sync(const IOOptions& /*options*/, IODebugContext* /*debug*/) override { return SyncLog(); }
-  IOStatus Fsync(const IOOptions& /*options*/, IODebugContext* /*debug*/) override { return SyncLog(); }
-  IOStatus Close(const IOOptions& options, IODebugContext* debug) override {
-    Leave();
-    lifetime_.AfterUse();
-    return FSWritableFileWrapper::Close(options, debug);
-  }
-
- private:
-  IOStatus Note(const Slice& data, IOStatus appended) {
-    lifetime_.BeforeUse();
+    const Use use(lifetime_);
+    IOStatus appended = log_->file->Append(data, options, debug);
     if (appended.ok()) log_->appended.fetch_add(data.size(), std::memory_order_release);
-    lifetime_.AfterUse();
     return appended;
   }
-  IOStatus SyncLog() {
-    lifetime_.BeforeUse();
-    IOStatus synced = state_->SyncLog(log_.get());
-    lifetime_.AfterUse();
-    return synced;
+  IOStatus Append(const Slice& data, const IOOptions& options,
+                  const rocksdb::DataVerificationInfo& /*checksum*/, IODebugContext* debug) override {
+    return Append(data, options, debug);
+  }
+  IOStatus Sync(const IOOptions& /*options*/, IODebugContext* /*debug*/) override {
+    const Use use(lifetime_);
+    return state_->SyncLog(log_.get());
+  }
+  IOStatus Close(const IOOptions& options, IODebugContext* debug) override {
+    const Use use(lifetime_);
+    Leave();
+    return log_->file->Close(options, debug);
+  }
+
+  IOStatus Flush(const IOOptions& options, IODebugContext* debug) override {
+    return Forward(&FSWritableFile::Flush, options, debug);
+  }
+  IOStatus RangeSync(uint64_t offset, uint64_t bytes, const IOOptions& options,
+                     IODebugContext* debug) override {
+    return Forward(&FSWritableFile::RangeSync, offset, bytes, options, debug);
+  }
+  IOStatus Truncate(uint64_t size, const IOOptions& options, IODebugContext* debug) override {
+    return Forward(&FSWritableFile::Truncate, size, options, debug);
+  }
+  uint64_t GetFileSize(const IOOptions& options, IODebugContext* debug) override {
+    return Forward(&FSWritableFile::GetFileSize, options, debug);
+  }
+  bool IsSyncThreadSafe() const override { return Forward(&FSWritableFile::IsSyncThreadSafe); }
+  rocksdb::Env::IOPriority GetIOPriority() override { return Forward(&FSWritableFile::GetIOPriority); }
+  void SetWriteLifeTimeHint(rocksdb::Env::WriteLifeTimeHint hint) override {
+    Forward(&FSWritableFile::SetWriteLifeTimeHint, hint);
+  }
+  // Logs are not preallocated (rocks_options.cpp).
+  void SetPreallocationBlockSize(size_t /*bytes*/) override {}
+  void PrepareWrite(size_t /*offset*/, size_t /*bytes*/, const IOOptions& /*options*/,
+                    IODebugContext* /*debug*/) override {}
+
+ private:
+  using Use = UnseenLifetime::Use;
+
+  template <typename Method, typename... Arguments>
+  std::invoke_result_t<Method, FSWritableFile&, Arguments...> Forward(Method method,
+                                                                      const Arguments&... arguments) const {
+    const Use use(lifetime_);
+    return std::invoke(method, *log_->file, arguments...);
   }
   void Leave() {
-    lifetime_.BeforeUse();
     {
       const std::lock_guard lock(log_->mutex);
       log_->is_open = false;

@@ -30,9 +30,24 @@ class UnseenOrder {
 /// and before its destruction. This states no order between two uses.
 class UnseenLifetime {
  public:
+  /// A use that lasts until the end of a scope.
+  class Use {
+   public:
+    explicit Use(const UnseenLifetime& lifetime) : lifetime_(lifetime) { lifetime_.BeforeUse(); }
+    ~Use() { lifetime_.AfterUse(); }
+    Use(const Use&) = delete;
+    Use& operator=(const Use&) = delete;
+
+   private:
+    const UnseenLifetime& lifetime_;
+  };
+
   /// Call these last in the constructor and first in the destructor.
   void Begin() const { begun_.Release(); }
-  void End() const { used_.Acquire(); }
+  void End() const {
+    begun_.Acquire();
+    used_.Acquire();
+  }
 
   void BeforeUse() const { begun_.Acquire(); }
   void AfterUse() const { used_.Release(); }
