@@ -13,7 +13,7 @@ uint64_t BatchClock::Read() {
   if (time_us_ == 0) Start();
   if (++reads_ > kStillReadsMax) return time_us_ + (std::max(host_.wall_us(), started_us_) - started_us_);
   if (reads_ > 1) return time_us_;
-  // Scripts make unique names from the time, so two batches of one instant must not get the same.
+  // Scripts make unique names from the time, so two batches in the same millisecond get different times.
   if (host_.last_instant_ms == instant_ms_) time_us_ = std::max(time_us_, host_.last_time_us + 1);
   host_.last_instant_ms = instant_ms_;
   host_.last_time_us = time_us_;

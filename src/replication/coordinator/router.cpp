@@ -107,7 +107,7 @@ bool Router::Reaches(NodeId peer) const {
 }
 
 // Our placements may be out of date, but the receiver then relays the request. A client that caches the reply
-// is refused, because nobody sends invalidations to a node that counts as down.
+// is refused, because no coordinator sends invalidations to a node that counts as down.
 void Router::DispatchAfterFailure(Sent&& sent) {
   const Request& request = sent.request;
   const auto homes = context_.Homes(request.slot);
