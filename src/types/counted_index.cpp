@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "orrery/base/check.h"
+#include "orrery/storage/slot_row_key.h"
 #include "types/index_node.h"
 
 namespace orrery::types {
@@ -17,12 +17,13 @@ constexpr size_t kMergeBelow = kIndexNodeEntriesMax / 4;
 constexpr size_t kMergedMax = kIndexNodeEntriesMax * 3 / 4;
 // With nodes this wide, only a corrupt tree can be taller.
 constexpr uint8_t kLevelsMax = 40;
+// Room for the name of a node with a separator of the usual size.
+constexpr size_t kNameBytesReserved = 48;
 
-// A node's key, without the index's prefix.
-std::string NameOf(uint8_t level, std::string_view separator) {
-  std::string name(1, static_cast<char>(level));
-  name.append(separator);
-  return name;
+// Turns the key of the root into that of another node.
+void AppendNodeName(uint8_t level, std::string_view separator, std::string* key) {
+  key->push_back(static_cast<char>(level));
+  key->append(separator);
 }
 
 Status Damaged() {
@@ -40,112 +41,158 @@ RankRange RangeOfRanks(int64_t first, int64_t last, uint64_t count) {
   return {static_cast<uint64_t>(first), static_cast<uint64_t>(last) + 1};
 }
 
+// ---- writing ----
+
 // A node on the path from the root to a leaf, and the entry that the path follows.
 struct CountedIndexWriter::Step {
-  std::string name;  // empty: the root
-  IndexNode node;
-  size_t child = 0;
+  explicit Step(std::string node_key, uint8_t level = 0) : key(std::move(node_key)), node(level) {}
+  Step(std::string node_key, IndexNode content) : key(std::move(node_key)), node(std::move(content)) {}
 
   bool LeadsToEmptyLeaf() const { return node.level() == 1 && node.count(child) == 0; }
+  bool IsAt(std::string_view entry) const { return child < node.size() && node.key(child) == entry; }
+
+  std::string key;  // in the store
+  IndexNode node;
+  size_t child = 0;
+  bool is_changed = false;
 };
 
-Result<std::optional<std::string>> CountedIndexWriter::Read(std::string_view name) const {
-  return store_.Get(Table::kIndex, prefix_ + std::string(name));
+CountedIndexWriter::CountedIndexWriter() = default;
+CountedIndexWriter::CountedIndexWriter(CountedIndexWriter&&) noexcept = default;
+CountedIndexWriter& CountedIndexWriter::operator=(CountedIndexWriter&&) noexcept = default;
+CountedIndexWriter::~CountedIndexWriter() = default;
+
+void CountedIndexWriter::Open(SlotId slot, std::string_view prefix, storage::RowStore* store) {
+  const storage::SlotRowKey root_key(slot, prefix);
+  if (store == store_ && root_key.view() == root_key_) return;
+  Close();
+  store_ = store;
+  root_key_ = root_key.view();
+}
+
+std::string CountedIndexWriter::NodeKey(uint8_t level, std::string_view separator) const {
+  std::string key;
+  key.reserve(root_key_.size() + 1 + separator.size());
+  AppendNodeName(level, separator, &key.append(root_key_));
+  return key;
+}
+
+// Returns whether the node is stored. If it is not, the step does not change.
+Result<bool> CountedIndexWriter::Read(Step* step) const {
+  const auto bytes = store_->View(Table::kIndex, step->key);
+  if (!bytes.ok()) return bytes.status();
+  if (*bytes && !step->node.Assign(**bytes)) return Damaged();
+  return bytes->has_value();
 }
 
 void CountedIndexWriter::Write(const Step& step) {
-  const std::string key = prefix_ + step.name;
-  step.node.size() == 0 ? store_.Delete(Table::kIndex, key)
-                        : store_.Put(Table::kIndex, key, step.node.bytes());
+  step.node.size() == 0 ? store_->Delete(Table::kIndex, step.key)
+                        : store_->Put(Table::kIndex, step.key, step.node.bytes());
 }
 
-Status CountedIndexWriter::Descend(std::string_view key, Path* path) {
-  std::string name;
-  while (true) {
-    auto bytes = Read(name);
-    if (!bytes.ok()) return bytes.status();
-    // An empty leaf is not stored. It is the root, or the only child of a node that cannot merge yet.
-    if (!*bytes && (path->empty() || path->back().LeadsToEmptyLeaf())) {
-      path->push_back({name, IndexNode(0), 0});
+// Makes the path lead to the key. The nodes that are on it already stay.
+Status CountedIndexWriter::Descend(std::string_view key) {
+  for (size_t depth = 0;; ++depth) {
+    if (Status s = depth < path_.size() ? Status::Ok() : EnterNextNode(); !s.ok()) {
+      path_.pop_back();
+      return s;
+    }
+    Step& step = path_[depth];
+    if (step.node.is_leaf()) {
+      step.child = step.node.LowerBound(key);
       return Status::Ok();
     }
-    auto node = *bytes ? IndexNode::Parse(std::move(**bytes)) : std::nullopt;
-    if (!node || node->level() > kLevelsMax) return Damaged();
-    if (!path->empty() && node->level() + 1 != path->back().node.level()) return Damaged();
-    const bool is_leaf = node->is_leaf();
-    const size_t child = is_leaf ? node->LowerBound(key) : node->ChildFor(key);
-    if (!is_leaf && child >= node->size()) return Damaged();
-    path->push_back({std::move(name), std::move(*node), child});
-    if (is_leaf) return Status::Ok();
-    const IndexNode& parent = path->back().node;
-    name = NameOf(static_cast<uint8_t>(parent.level() - 1), parent.key(child));
+    if (step.node.size() == 0) return Damaged();
+    const size_t child = step.node.ChildFor(key);
+    if (std::exchange(step.child, child) != child) LeaveFrom(depth + 1);
+  }
+}
+
+// Adds a step to the path, even if it fails: the root, or the child that the last step leads to.
+Status CountedIndexWriter::EnterNextNode() {
+  if (path_.empty()) {
+    const auto is_stored = Read(&path_.emplace_back(root_key_));
+    return is_stored.ok() && path_.back().node.level() > kLevelsMax ? Damaged() : is_stored.status();
+  }
+  const Step& parent = path_.back();
+  const auto level = static_cast<uint8_t>(parent.node.level() - 1);
+  // An empty leaf is not stored. It is the root, or the only child of a node that cannot merge yet.
+  const bool may_be_absent = parent.LeadsToEmptyLeaf();
+  const auto is_stored = Read(&path_.emplace_back(NodeKey(level, parent.node.key(parent.child))));
+  if (!is_stored.ok()) return is_stored.status();
+  return (*is_stored ? path_.back().node.level() == level : may_be_absent) ? Status::Ok() : Damaged();
+}
+
+// Takes the steps from this depth on off the path, and writes those that have changed.
+void CountedIndexWriter::LeaveFrom(size_t depth) {
+  for (; path_.size() > depth; path_.pop_back()) {
+    if (path_.back().is_changed) Write(path_.back());
+  }
+}
+
+// Call this after the leaf has gained or lost a key.
+void CountedIndexWriter::CountOnPath(int64_t difference) {
+  for (Step& step : path_) {
+    step.is_changed = true;
+    if (!step.node.is_leaf())
+      step.node.SetCount(step.child, step.node.count(step.child) + static_cast<uint64_t>(difference));
   }
 }
 
 Status CountedIndexWriter::Insert(std::string_view key) {
-  Path path;
-  if (Status s = Descend(key, &path); !s.ok()) return s;
-  Step& leaf = path.back();
-  if (leaf.child < leaf.node.size() && leaf.node.key(leaf.child) == key) return Status::Ok();
+  if (Status s = Descend(key); !s.ok()) return s;
+  Step& leaf = path_.back();
+  if (leaf.IsAt(key)) return Status::Ok();
   leaf.node.InsertAt(leaf.child, key);
-  for (size_t i = 0; i + 1 < path.size(); ++i) {
-    path[i].node.SetCount(path[i].child, path[i].node.count(path[i].child) + 1);
-  }
-  SplitUp(&path);
-  for (const Step& step : path) Write(step);
+  CountOnPath(1);
+  SplitUp();
   return Status::Ok();
 }
 
-// Splits oversized nodes from the leaf up. The upper half moves to a new right sibling.
-void CountedIndexWriter::SplitUp(Path* path) {
-  for (size_t i = path->size(); i-- > 0 && (*path)[i].node.IsTooLarge();) {
-    Step& full = (*path)[i];
-    const uint8_t level = full.node.level();
-    IndexNode right = full.node.SplitAt(full.node.size() / 2);
+// Splits oversized nodes from the leaf up, and leaves them. The upper half moves to a new right sibling.
+void CountedIndexWriter::SplitUp() {
+  while (!path_.empty() && path_.back().node.IsTooLarge()) {
+    IndexNode& full = path_.back().node;
+    const uint8_t level = full.level();
+    IndexNode right = full.SplitAt(full.size() / 2);
     const std::string separator(right.key(0));
     const uint64_t right_count = right.Total();
-    Write({NameOf(level, separator), std::move(right), 0});
-    if (i > 0) {
-      Step& parent = (*path)[i - 1];
-      parent.node.SetCount(parent.child, full.node.Total());
+    Write({NodeKey(level, separator), std::move(right)});
+    if (path_.size() > 1) {
+      Step& parent = path_[path_.size() - 2];
+      parent.node.SetCount(parent.child, full.Total());
       parent.node.InsertAt(parent.child + 1, separator, right_count);
-      continue;
+    } else {
+      // The root stays where it is and gains a level.
+      IndexNode root(static_cast<uint8_t>(level + 1));
+      root.InsertAt(0, "", full.Total());
+      root.InsertAt(1, separator, right_count);
+      Write({NodeKey(level, ""), std::exchange(full, std::move(root))});
     }
-    // The root stays where it is and gains a level.
-    IndexNode root(static_cast<uint8_t>(level + 1));
-    root.InsertAt(0, "", full.node.Total());
-    root.InsertAt(1, separator, right_count);
-    Write({NameOf(level, ""), std::exchange(full.node, std::move(root)), 0});
+    LeaveFrom(path_.size() - 1);
   }
 }
 
 Status CountedIndexWriter::Erase(std::string_view key) {
-  Path path;
-  if (Status s = Descend(key, &path); !s.ok()) return s;
-  Step& leaf = path.back();
-  if (leaf.child >= leaf.node.size() || leaf.node.key(leaf.child) != key) return Status::Ok();
+  if (Status s = Descend(key); !s.ok()) return s;
+  Step& leaf = path_.back();
+  if (!leaf.IsAt(key)) return Status::Ok();
+  if (std::ranges::any_of(path_, [](const Step& step) { return step.node.count(step.child) == 0; }))
+    return Damaged();
   leaf.node.EraseAt(leaf.child);
-  for (size_t i = 0; i + 1 < path.size(); ++i) {
-    const uint64_t count = path[i].node.count(path[i].child);
-    if (count == 0) return Damaged();
-    path[i].node.SetCount(path[i].child, count - 1);
-  }
-  return MergeUp(&path);
+  CountOnPath(-1);
+  return MergeUp();
 }
 
 // Merges undersized nodes with an adjacent sibling, from the leaf up.
-Status CountedIndexWriter::MergeUp(Path* path) {
-  size_t changed = path->size();  // earlier steps still have to be written
-  while (changed > 1) {
-    Step& child = (*path)[changed - 1];
-    if (child.node.size() >= kMergeBelow) break;
-    const auto merged = MergeWithSibling(&(*path)[changed - 2], &child);
+Status CountedIndexWriter::MergeUp() {
+  while (path_.size() > 1 && path_.back().node.size() < kMergeBelow) {
+    const auto merged = MergeWithSibling(&path_[path_.size() - 2], &path_.back());
     if (!merged.ok()) return merged.status();
     if (!*merged) break;
-    --changed;
+    path_.pop_back();
   }
-  for (size_t i = 0; i < changed; ++i) Write((*path)[i]);
-  return ShrinkRoot(&path->front());
+  return ShrinkRoot();
 }
 
 // Returns whether it merged the nodes. If so, it has written both children.
@@ -160,13 +207,10 @@ Result<bool> CountedIndexWriter::MergeWithSibling(Step* parent, Step* child) {
   const uint64_t below = above.count(sibling_at);
   if (is_leaf && child->node.size() > 0 && child->node.size() + below > kMergedMax) return false;
 
-  Step sibling{NameOf(child->node.level(), above.key(sibling_at)), IndexNode(0), 0};
-  auto bytes = Read(sibling.name);
-  if (!bytes.ok()) return bytes.status();
   // An empty leaf is not stored.
-  auto node = *bytes ? IndexNode::Parse(std::move(**bytes)) : IndexNode(child->node.level());
-  if (!node || node->level() != child->node.level()) return Damaged();
-  sibling.node = std::move(*node);
+  Step sibling(NodeKey(child->node.level(), above.key(sibling_at)), child->node.level());
+  if (const auto is_stored = Read(&sibling); !is_stored.ok()) return is_stored.status();
+  if (sibling.node.level() != child->node.level()) return Damaged();
   if (child->node.size() > 0 && child->node.size() + sibling.node.size() > kMergedMax) return false;
 
   Step& left = child_is_left ? *child : sibling;
@@ -182,102 +226,116 @@ Result<bool> CountedIndexWriter::MergeWithSibling(Step* parent, Step* child) {
 }
 
 // Replaces a root that has a single entry with its child.
-Status CountedIndexWriter::ShrinkRoot(Step* root) {
-  while (!root->node.is_leaf() && root->node.size() == 1) {
-    const std::string name = NameOf(static_cast<uint8_t>(root->node.level() - 1), root->node.key(0));
-    auto bytes = Read(name);
-    if (!bytes.ok()) return bytes.status();
-    auto node = *bytes ? IndexNode::Parse(std::move(**bytes)) : IndexNode(0);
-    if (!node) return Damaged();
-    store_.Delete(Table::kIndex, prefix_ + name);
-    root->node = std::move(*node);
-    Write(*root);
+Status CountedIndexWriter::ShrinkRoot() {
+  IndexNode& root = path_.front().node;
+  while (!root.is_leaf() && root.size() == 1) {
+    LeaveFrom(1);
+    Step child(NodeKey(static_cast<uint8_t>(root.level() - 1), root.key(0)));
+    if (const auto is_stored = Read(&child); !is_stored.ok()) return is_stored.status();
+    store_->Delete(Table::kIndex, child.key);
+    root = std::move(child.node);
   }
   return Status::Ok();
 }
 
-std::optional<std::string> CountedIndexReader::Read(std::string_view name) {
-  return std::optional<std::string>(transaction_.ViewDerived(Table::kIndex, prefix_ + std::string(name)));
+// ---- reading ----
+
+CountedIndexReader::CountedIndexReader(storage::Transaction* transaction, std::string_view prefix)
+    : transaction_(*transaction), prefix_size_(prefix.size()) {
+  node_key_.reserve(prefix.size() + kNameBytesReserved);
+  node_key_.append(prefix);
+}
+
+std::optional<std::string_view> CountedIndexReader::ViewRoot() {
+  return transaction_.ViewDerived(Table::kIndex, std::string_view(node_key_).substr(0, prefix_size_));
+}
+
+std::optional<std::string_view> CountedIndexReader::ViewNode(uint8_t level, std::string_view separator) {
+  node_key_.resize(prefix_size_);
+  AppendNodeName(level, separator, &node_key_);
+  return transaction_.ViewDerived(Table::kIndex, node_key_);
 }
 
 uint64_t CountedIndexReader::Count() {
-  const auto bytes = Read("");
-  const auto root = bytes ? IndexNode::Parse(*bytes) : std::nullopt;
-  if (bytes && !root) transaction_.Fail(Damaged());
-  return root ? root->Total() : 0;
+  const auto root = ViewRoot();
+  if (!root) return 0;
+  uint64_t total = 0;
+  IndexEntries entries(*root);
+  while (entries.Next()) total += entries.count();
+  if (entries.ok()) return total;
+  transaction_.Fail(Damaged());
+  return 0;
 }
 
 uint64_t CountedIndexReader::CountBefore(std::string_view key) {
   uint64_t before = 0;
-  std::string name;
+  auto bytes = ViewRoot();
   for (uint8_t depth = 0; depth <= kLevelsMax; ++depth) {
-    const auto bytes = Read(name);
     if (!bytes) return before;
-    const auto node = IndexNode::Parse(*bytes);
-    if (!node) break;
-    const size_t end = node->is_leaf() ? node->LowerBound(key) : node->ChildFor(key);
-    for (size_t i = 0; i < end; ++i) before += node->count(i);
-    if (node->is_leaf()) return before;
-    if (end >= node->size()) break;
-    name = NameOf(static_cast<uint8_t>(node->level() - 1), node->key(end));
+    IndexEntries entries(*bytes);
+    if (entries.is_leaf()) {
+      while (entries.Next() && entries.key() < key) ++before;
+      if (!entries.ok()) break;
+      return before;
+    }
+    if (!entries.Next()) break;
+    IndexEntries child = entries;
+    for (; entries.Next() && entries.key() <= key; child = entries) before += child.count();
+    if (!entries.ok()) break;
+    bytes = ViewNode(static_cast<uint8_t>(child.level() - 1), child.key());
   }
   transaction_.Fail(Damaged());
   return 0;
 }
 
-// The leaf that has the rank, and the rank of its first key.
-struct CountedIndexReader::Leaf {
-  std::optional<IndexNode> node;
+// The leaf that has the rank, unless the rank is out of range.
+std::optional<CountedIndexReader::Leaf> CountedIndexReader::FindLeaf(uint64_t rank) {
   uint64_t first_rank = 0;
-};
-
-bool CountedIndexReader::ReadLeaf(uint64_t rank, Leaf* leaf) {
-  leaf->first_rank = 0;
-  std::string name;
+  auto bytes = ViewRoot();
   for (uint8_t depth = 0; depth <= kLevelsMax; ++depth) {
-    const auto bytes = Read(name);
-    if (!bytes) return false;
-    auto node = IndexNode::Parse(*bytes);
-    if (!node) break;
-    if (node->is_leaf()) {
-      if (rank - leaf->first_rank >= node->size()) return false;
-      leaf->node = std::move(node);
-      return true;
-    }
-    size_t child = 0;
-    while (child < node->size() && leaf->first_rank + node->count(child) <= rank) {
-      leaf->first_rank += node->count(child++);
-    }
-    if (child == node->size()) return false;
-    name = NameOf(static_cast<uint8_t>(node->level() - 1), node->key(child));
+    if (!bytes) return std::nullopt;
+    IndexEntries entries(*bytes);
+    if (entries.is_leaf()) return Leaf{*bytes, first_rank};
+    bool is_within = entries.Next();
+    for (; is_within && first_rank + entries.count() <= rank; is_within = entries.Next())
+      first_rank += entries.count();
+    if (!entries.ok()) break;
+    if (!is_within) return std::nullopt;
+    bytes = ViewNode(static_cast<uint8_t>(entries.level() - 1), entries.key());
   }
   transaction_.Fail(Damaged());
-  return false;
+  return std::nullopt;
 }
 
 std::optional<std::string> CountedIndexReader::At(uint64_t rank) {
-  Leaf leaf;
-  if (!ReadLeaf(rank, &leaf)) return std::nullopt;
-  return std::string(leaf.node->key(rank - leaf.first_rank));
+  const auto leaf = FindLeaf(rank);
+  if (!leaf) return std::nullopt;
+  IndexEntries entries(leaf->bytes);
+  for (uint64_t at = leaf->first_rank; entries.Next(); ++at) {
+    if (at == rank) return std::string(entries.key());
+  }
+  if (!entries.ok()) transaction_.Fail(Damaged());
+  return std::nullopt;
 }
 
 void CountedIndexReader::Ascend(uint64_t from_rank, const Visitor& visit) {
-  Leaf leaf;
-  while (ReadLeaf(from_rank, &leaf)) {
-    for (; from_rank < leaf.first_rank + leaf.node->size(); ++from_rank) {
-      if (!visit(leaf.node->key(from_rank - leaf.first_rank))) return;
-    }
-  }
+  Visit(from_rank, true, visit);
 }
 
 void CountedIndexReader::Descend(uint64_t from_rank, const Visitor& visit) {
-  Leaf leaf;
-  while (ReadLeaf(from_rank, &leaf)) {
-    for (uint64_t rank = from_rank + 1; rank-- > leaf.first_rank;) {
-      if (!visit(leaf.node->key(rank - leaf.first_rank))) return;
+  Visit(from_rank, false, visit);
+}
+
+void CountedIndexReader::Visit(uint64_t rank, bool ascends, const Visitor& visit) {
+  IndexNode node(0);  // a copy, because visit may read from the store
+  while (const auto leaf = FindLeaf(rank)) {
+    if (!node.Assign(leaf->bytes)) return transaction_.Fail(Damaged());
+    // A rank below the first one wraps around to a large number.
+    const auto is_in_leaf = [&] { return rank - leaf->first_rank < node.size(); };
+    if (!is_in_leaf()) return;
+    for (; is_in_leaf(); ascends ? ++rank : --rank) {
+      if (!visit(node.key(rank - leaf->first_rank))) return;
     }
-    if (leaf.first_rank == 0) return;
-    from_rank = leaf.first_rank - 1;
   }
 }
 

@@ -6,6 +6,7 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/storage/row_key.h"
+#include "orrery/storage/slot_row_key.h"
 #include "orrery/storage/stored_row.h"
 #include "orrery/types/counted_index.h"
 #include "orrery/types/element.h"
@@ -104,9 +105,8 @@ void CountCollection(const KeySummary& summary, Counted* counted) {
 
 // Reads the key's string row from the store. A change to another row of the key does not affect it.
 Status ReadString(SlotId slot, std::string_view key_prefix, const storage::RowStore& store, Row* row) {
-  std::string key = storage::WithSlot(slot, key_prefix);
-  key.push_back(static_cast<char>(RowTag::kString));
-  const auto bytes = store.View(Table::kRows, key);
+  constexpr auto kTag = static_cast<char>(RowTag::kString);
+  const auto bytes = store.View(Table::kRows, storage::SlotRowKey(slot, key_prefix, {&kTag, 1}).view());
   if (!bytes.ok()) return bytes.status();
   if (*bytes && !causality::DecodeRow(**bytes, row)) return Status::Corruption("row does not decode");
   return Status::Ok();
@@ -180,16 +180,16 @@ Status RecountCollection(SlotId slot, std::string_view key_prefix, const Summary
 }
 
 // Updates the CountedIndex, if the type has one.
-Status Reorder(const ObservedChange& change, const storage::RowKeyParts& parts, storage::RowStore* store) {
+Status Reorder(const ObservedChange& change, const storage::RowKeyParts& parts, CountedIndexWriter* order,
+               storage::RowStore* store) {
   const auto before = CountedOrderOf(parts.tag, parts.element, change.before);
   const auto after = CountedOrderOf(parts.tag, parts.element, change.after);
   if (before == after) return Status::Ok();
-  CountedIndexWriter index(
-      store, storage::WithSlot(change.slot, change.row_key.substr(0, parts.key_prefix.size() + 1)));
+  order->Open(change.slot, change.row_key.substr(0, parts.key_prefix.size() + 1), store);
   if (before) {
-    if (Status s = index.Erase(*before); !s.ok()) return s;
+    if (Status s = order->Erase(*before); !s.ok()) return s;
   }
-  return after ? index.Insert(*after) : Status::Ok();
+  return after ? order->Insert(*after) : Status::Ok();
 }
 
 void MoveExpiryEntry(SlotId slot, std::string_view row_key, std::optional<uint64_t> from_ms,
@@ -202,7 +202,7 @@ void MoveExpiryEntry(SlotId slot, std::string_view row_key, std::optional<uint64
 
 // REQUIRES: Reorder has applied the change.
 Status UpdateFirstFieldDeadline(const ObservedChange& change, const storage::RowKeyParts& parts,
-                                KeySummary* summary, storage::RowStore* store) {
+                                KeySummary* summary, CountedIndexWriter* order, storage::RowStore* store) {
   const auto before = DeadlineOf(change.before), after = DeadlineOf(change.after);
   if (before == after) return Status::Ok();
   const std::string prefix(change.row_key.substr(0, parts.key_prefix.size() + 1));
@@ -210,6 +210,7 @@ Status UpdateFirstFieldDeadline(const ObservedChange& change, const storage::Row
   if (after && (!first || *after < *first)) {
     first = after;
   } else if (before == first) {
+    order->Close();
     storage::Transaction::Context context;
     context.slot = change.slot;
     storage::Transaction reading(*store, context);
@@ -221,16 +222,17 @@ Status UpdateFirstFieldDeadline(const ObservedChange& change, const storage::Row
 }
 
 Status OnCollectionChange(const ObservedChange& change, const storage::RowKeyParts& parts,
-                          KeySummary* summary, storage::RowStore* store, KeyCensus* census) {
+                          KeySummary* summary, CountedIndexWriter* order, storage::RowStore* store,
+                          KeyCensus* census) {
   const SummaryBefore before(*summary);
   if (parts.tag == RowTag::kHead) {
     summary->has_head = !change.after.empty();
   } else {
     CountElement(change, &summary->of(parts.tag));
-    if (Status s = Reorder(change, parts, store); !s.ok()) return s;
+    if (Status s = Reorder(change, parts, order, store); !s.ok()) return s;
   }
   if (parts.tag == RowTag::kHash) {
-    if (Status s = UpdateFirstFieldDeadline(change, parts, summary, store); !s.ok()) return s;
+    if (Status s = UpdateFirstFieldDeadline(change, parts, summary, order, store); !s.ok()) return s;
   }
   if (parts.tag == RowTag::kStream) {
     if (Status s = IndexStreamRow(change, parts.element, summary, store); !s.ok()) return s;
@@ -297,14 +299,19 @@ Status DerivedIndex::OnRowChange(const ObservedChange& change, storage::RowStore
   }
   const auto summary = summary_.Open(change.slot, parts->key_prefix, store);
   if (!summary.ok()) return summary.status();
-  Status status = OnCollectionChange(change, *parts, *summary, store, census_);
-  if (!is_in_event_) summary_.Close(store);
+  Status status = OnCollectionChange(change, *parts, *summary, &order_, store, census_);
+  if (!is_in_event_) Close(store);
   return status;
 }
 
 void DerivedIndex::EndEvent(storage::RowStore* store) {
   is_in_event_ = false;
+  Close(store);
+}
+
+void DerivedIndex::Close(storage::RowStore* store) {
   summary_.Close(store);
+  order_.Close();
 }
 
 Result<std::optional<storage::RowTotals>> DerivedIndex::OnElementsRemoved(SlotId slot,

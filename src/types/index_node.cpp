@@ -1,7 +1,6 @@
 #include "types/index_node.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "orrery/base/check.h"
 #include "orrery/base/codec.h"
@@ -9,65 +8,45 @@
 namespace orrery::types {
 namespace {
 
-constexpr size_t kCountBytes = 8;
 // Nodes with long keys hold fewer entries.
 constexpr size_t kNodeBytesMax = 8192;
 constexpr size_t kEntriesMin = 4;
-
-std::string EncodeEntry(std::string_view key, uint64_t count, bool is_leaf) {
-  std::string bytes;
-  Encoder out(&bytes);
-  out.PutBytes(key);
-  if (!is_leaf) out.PutU64(count);
-  return bytes;
-}
-
-/// The location of a key. begin is 0 if its length does not decode.
-struct KeyPlace {
-  size_t begin = 0;
-  size_t size = 0;
-};
-
-// Nearly all lengths are one byte.
-KeyPlace KeyAt(std::string_view bytes, size_t entry) {
-  const auto first = static_cast<uint8_t>(bytes[entry]);
-  if (first < 0x80) return {entry + 1, first};
-  Decoder in(bytes.substr(entry));
-  const uint64_t size = in.GetVarint();
-  return in.ok() ? KeyPlace{bytes.size() - in.remaining(), size} : KeyPlace();
-}
+// Room for one more entry of the usual size.
+constexpr size_t kSpareBytes = 64;
 
 }  // namespace
 
-std::optional<IndexNode> IndexNode::Parse(std::string bytes) {
-  IndexNode node;
-  node.bytes_ = std::move(bytes);
-  if (node.bytes_.empty() || !node.FindEntries()) return std::nullopt;
-  return node;
+std::string_view IndexEntries::LongKeyOf(std::string_view entries) {
+  Decoder in(entries);
+  const std::string_view key = in.GetBytes();
+  return in.ok() ? key : std::string_view();
+}
+
+bool IndexNode::Assign(std::string_view bytes) {
+  bytes_.reserve(bytes.size() + kSpareBytes);
+  bytes_ = bytes;
+  return FindEntries();
 }
 
 bool IndexNode::FindEntries() {
-  const size_t end = bytes_.size(), after_key = count_bytes();
-  size_ = 0;
-  for (size_t at = 1; at < end; ++size_) {
-    if (size_ == kEntriesMax) return false;
-    begins_[size_] = static_cast<uint32_t>(at);
-    const KeyPlace key = KeyAt(bytes_, at);
-    // Check that both sizes fit in the node without adding them, which could overflow.
-    if (key.begin == 0 || key.size > end - key.begin || after_key > end - key.begin - key.size) return false;
-    at = key.begin + key.size + after_key;
+  const size_t end = bytes_.size();
+  IndexEntries entries(bytes_);
+  size_t found = 0;
+  for (size_t begin = 1; entries.Next(); begin = end - entries.remaining()) {
+    if (found == kEntriesMax) return false;
+    begins_[found++] = static_cast<uint32_t>(begin);
   }
-  return true;
+  size_ = found;
+  return entries.ok();
 }
 
 std::string_view IndexNode::key(size_t position) const {
-  const KeyPlace key = KeyAt(bytes_, begins_[position]);
-  return std::string_view(bytes_).substr(key.begin, key.size);
+  const size_t begin = begins_[position];
+  return IndexEntries::KeyOf({&bytes_[begin], bytes_.size() - begin});
 }
 
 uint64_t IndexNode::count(size_t position) const {
-  if (is_leaf()) return 1;
-  return Decoder(std::string_view(bytes_).substr(BeginOf(position + 1) - kCountBytes, kCountBytes)).GetU64();
+  return is_leaf() ? 1 : LoadLittle<uint64_t>(&bytes_[BeginOf(position + 1) - kIndexCountBytes]);
 }
 
 uint64_t IndexNode::Total() const {
@@ -103,11 +82,14 @@ size_t IndexNode::ChildFor(std::string_view key) const {
 void IndexNode::InsertAt(size_t position, std::string_view key, uint64_t count) {
   ORRERY_CHECK(size_ < kEntriesMax);
   const size_t begin = BeginOf(position);
-  const std::string entry = EncodeEntry(key, count, is_leaf());
-  bytes_.insert(begin, entry);
-  for (size_t i = size_++; i > position; --i)
-    begins_[i] = begins_[i - 1] + static_cast<uint32_t>(entry.size());
+  PieceEncoder<kVarintBytesMax> length;
+  length.PutVarint(key.size());
+  const size_t bytes = length.bytes().size() + key.size() + (is_leaf() ? 0 : kIndexCountBytes);
+  bytes_.insert(begin, bytes, '\0');
+  std::ranges::copy(key, std::ranges::copy(length.bytes(), &bytes_[begin]).out);
+  for (size_t i = size_++; i > position; --i) begins_[i] = begins_[i - 1] + static_cast<uint32_t>(bytes);
   begins_[position] = static_cast<uint32_t>(begin);
+  if (!is_leaf()) SetCount(position, count);
 }
 
 void IndexNode::EraseAt(size_t position) {
@@ -118,9 +100,7 @@ void IndexNode::EraseAt(size_t position) {
 }
 
 void IndexNode::SetCount(size_t position, uint64_t count) {
-  std::string encoded;
-  Encoder(&encoded).PutU64(count);
-  bytes_.replace(BeginOf(position + 1) - kCountBytes, kCountBytes, encoded);
+  StoreLittle(count, &bytes_[BeginOf(position + 1) - kIndexCountBytes]);
 }
 
 IndexNode IndexNode::SplitAt(size_t position) {

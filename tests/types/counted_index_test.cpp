@@ -16,22 +16,30 @@ using storage::Table;
 using storage::Transaction;
 
 /// An index and a reference set, which must always have the same keys.
-class CountedIndexTest : public testing::Test {
+class CountedIndexTest : public testing::TestWithParam<uint64_t> {
  protected:
   CountedIndexTest() : random_(seed_) {}
 
-  CountedIndexWriter Writer() {
-    return CountedIndexWriter(&slot_.store(), storage::WithSlot(slot_.slot(), kPrefix));
+  CountedIndexWriter& Writer() {
+    writer_.Open(slot_.slot(), kPrefix, &slot_.store());
+    return writer_;
+  }
+  // An event may end after any change.
+  void MaybeClose() {
+    if (random_() % changes_per_event_ == 0) writer_.Close();
   }
   void Insert(const std::string& key) {
     ASSERT_TRUE(Writer().Insert(key).ok());
     model_.insert(key);
+    MaybeClose();
   }
   void Erase(const std::string& key) {
     ASSERT_TRUE(Writer().Erase(key).ok());
     model_.erase(key);
+    MaybeClose();
   }
   size_t Nodes() {
+    writer_.Close();
     size_t nodes = 0;
     for (auto cursor = slot_.store().Scan(Table::kIndex, ""); cursor->Valid(); cursor->Next()) ++nodes;
     return nodes;
@@ -42,6 +50,7 @@ class CountedIndexTest : public testing::Test {
   }
 
   void ExpectSame() {
+    writer_.Close();
     const std::vector<std::string> keys(model_.begin(), model_.end());
     slot_.Run([&](Transaction& transaction) {
       CountedIndexReader reader(&transaction, kPrefix);
@@ -70,22 +79,24 @@ class CountedIndexTest : public testing::Test {
   const uint64_t seed_ = std::random_device()();
   std::mt19937_64 random_;
   TestSlot slot_;
+  CountedIndexWriter writer_;
+  const uint64_t changes_per_event_ = GetParam();
   std::set<std::string> model_;
 };
 
-TEST_F(CountedIndexTest, AnAbsentIndexIsEmpty) {
+TEST_P(CountedIndexTest, AnAbsentIndexIsEmpty) {
   ExpectSame();
   Erase("nothing");
   EXPECT_EQ(0u, Nodes());
 }
 
-TEST_F(CountedIndexTest, AKeyIsThereOnce) {
+TEST_P(CountedIndexTest, AKeyIsThereOnce) {
   Insert("a");
   Insert("a");
   ExpectSame();
 }
 
-TEST_F(CountedIndexTest, AnEmptiedIndexLeavesNothing) {
+TEST_P(CountedIndexTest, AnEmptiedIndexLeavesNothing) {
   for (int i = 0; i < 5000; ++i) Insert(std::to_string(i));
   ExpectSame();
   EXPECT_GT(Nodes(), 5000 / kIndexNodeEntriesMax);
@@ -94,13 +105,13 @@ TEST_F(CountedIndexTest, AnEmptiedIndexLeavesNothing) {
   EXPECT_EQ(0u, Nodes());
 }
 
-TEST_F(CountedIndexTest, AscendingKeysFillNodes) {
+TEST_P(CountedIndexTest, AscendingKeysFillNodes) {
   for (int i = 10'000; i < 20'000; ++i) Insert(std::to_string(i));
   ExpectSame();
   EXPECT_LT(Nodes(), 2 * 10'000 / (kIndexNodeEntriesMax / 2));
 }
 
-TEST_F(CountedIndexTest, AQueueStaysSmall) {
+TEST_P(CountedIndexTest, AQueueStaysSmall) {
   for (int i = 10'000; i < 20'000; ++i) {
     Insert(std::to_string(i));
     if (i >= 10'100) Erase(std::to_string(i - 100));
@@ -109,14 +120,14 @@ TEST_F(CountedIndexTest, AQueueStaysSmall) {
   EXPECT_LT(Nodes(), 12u);
 }
 
-TEST_F(CountedIndexTest, HoldsKeysLargerThanANode) {
+TEST_P(CountedIndexTest, HoldsKeysLargerThanANode) {
   for (char c = 'a'; c <= 'z'; ++c) Insert(std::string(5000, c));
   ExpectSame();
   for (char c = 'a'; c <= 'z'; c = static_cast<char>(c + 2)) Erase(std::string(5000, c));
   ExpectSame();
 }
 
-TEST_F(CountedIndexTest, RandomChangesKeepItTrue) {
+TEST_P(CountedIndexTest, RandomChangesKeepItTrue) {
   SCOPED_TRACE("seed " + std::to_string(seed_));
   for (int phase = 0; phase < 6; ++phase) {
     const bool grows = phase % 2 == 0;
@@ -131,8 +142,9 @@ TEST_F(CountedIndexTest, RandomChangesKeepItTrue) {
   EXPECT_EQ(0u, Nodes());
 }
 
-TEST_F(CountedIndexTest, DamageIsAnErrorAndNotAnAbsence) {
+TEST_P(CountedIndexTest, DamageIsAnErrorAndNotAnAbsence) {
   for (int i = 0; i < 200; ++i) Insert(std::to_string(i));
+  writer_.Close();
   slot_.store().Put(Table::kIndex, storage::WithSlot(slot_.slot(), kPrefix), "\x01\xff");
   EXPECT_EQ(StatusCode::kCorruption, Writer().Insert("x").code());
   const causality::SlotClock clock;
@@ -142,7 +154,7 @@ TEST_F(CountedIndexTest, DamageIsAnErrorAndNotAnAbsence) {
 }
 
 // An inner node cannot merge with a well-filled neighbor, so its last leaf becomes empty.
-TEST_F(CountedIndexTest, InsertsIntoAnEmptiedSubtree) {
+TEST_P(CountedIndexTest, InsertsIntoAnEmptiedSubtree) {
   for (int i = 0; i < 2900; ++i) Insert(std::to_string(10'000 + i));
   for (int i = 0; i < 1100; ++i) Erase(std::to_string(10'000 + i));
   ExpectSame();
@@ -151,6 +163,16 @@ TEST_F(CountedIndexTest, InsertsIntoAnEmptiedSubtree) {
   for (const std::string& key : std::set(model_)) Erase(key);
   EXPECT_EQ(0u, Nodes());
 }
+
+TEST_P(CountedIndexTest, OpeningAnotherSetWritesTheFirst) {
+  Insert("a");
+  writer_.Open(slot_.slot(), "other", &slot_.store());
+  ASSERT_TRUE(writer_.Insert("b").ok());
+  ExpectSame();
+  EXPECT_EQ(2u, Nodes());
+}
+
+INSTANTIATE_TEST_SUITE_P(ChangesPerEvent, CountedIndexTest, testing::Values(1, 10, 1000));
 
 }  // namespace
 }  // namespace orrery::types

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "orrery/base/slot.h"
 #include "orrery/base/status.h"
 #include "orrery/storage/row_store.h"
 #include "orrery/storage/transaction.h"
@@ -42,32 +43,42 @@ struct RankRange {
 /// may be empty.
 RankRange RangeOfRanks(int64_t first, int64_t last, uint64_t count);
 
-/// Changes the set; for DerivedIndex. Lives on the stack. The prefix begins with the slot; the store must
-/// outlive it. kCorruption: a node does not decode.
+/// Changes one set at a time; for DerivedIndex. It keeps the nodes on the way to the last key until Close, so
+/// changes of nearby keys read and write each node once. kCorruption: a node does not decode.
 class CountedIndexWriter {
  public:
-  CountedIndexWriter(storage::RowStore* store, std::string prefix)
-      : store_(*store), prefix_(std::move(prefix)) {}
+  CountedIndexWriter();
+  CountedIndexWriter(CountedIndexWriter&&) noexcept;
+  CountedIndexWriter& operator=(CountedIndexWriter&&) noexcept;
+  ~CountedIndexWriter();
 
+  /// Chooses the set, and closes any other first. REQUIRES: nothing else uses the set until Close.
+  void Open(SlotId slot, std::string_view prefix, storage::RowStore* store);
   /// Does nothing if the key exists. O(log n).
   [[nodiscard]] Status Insert(std::string_view key);
   /// Does nothing if the key does not exist. O(log n).
   [[nodiscard]] Status Erase(std::string_view key);
+  /// Writes the changes that are not in the store yet.
+  void Close() { LeaveFrom(0); }
 
  private:
   struct Step;
-  using Path = std::vector<Step>;
 
-  Status Descend(std::string_view key, Path* path);
-  Result<std::optional<std::string>> Read(std::string_view name) const;
+  Status Descend(std::string_view key);
+  Status EnterNextNode();
+  void LeaveFrom(size_t depth);
+  std::string NodeKey(uint8_t level, std::string_view separator) const;
+  Result<bool> Read(Step* step) const;
   void Write(const Step& step);
-  void SplitUp(Path* path);
-  Status MergeUp(Path* path);
+  void CountOnPath(int64_t difference);
+  void SplitUp();
+  Status MergeUp();
   Result<bool> MergeWithSibling(Step* parent, Step* child);
-  Status ShrinkRoot(Step* root);
+  Status ShrinkRoot();
 
-  storage::RowStore& store_;
-  const std::string prefix_;
+  storage::RowStore* store_ = nullptr;
+  std::string root_key_;    // the slot and the prefix
+  std::vector<Step> path_;  // from the root down; empty while closed
 };
 
 /// Reads the set as it was before the command, without the command's own changes. Lives on a command's stack.
@@ -75,8 +86,7 @@ class CountedIndexWriter {
 class CountedIndexReader {
  public:
   /// prefix: without the slot, like the transaction's row keys.
-  CountedIndexReader(storage::Transaction* transaction, std::string prefix)
-      : transaction_(*transaction), prefix_(std::move(prefix)) {}
+  CountedIndexReader(storage::Transaction* transaction, std::string_view prefix);
 
   /// The number of keys. Reads one node.
   uint64_t Count();
@@ -92,12 +102,20 @@ class CountedIndexReader {
   void Descend(uint64_t from_rank, const Visitor& visit);
 
  private:
-  struct Leaf;
-  bool ReadLeaf(uint64_t rank, Leaf* leaf);
-  std::optional<std::string> Read(std::string_view name);
+  /// An encoded leaf, valid until the next read, and the rank of its first key.
+  struct Leaf {
+    std::string_view bytes;
+    uint64_t first_rank = 0;
+  };
+
+  std::optional<Leaf> FindLeaf(uint64_t rank);
+  void Visit(uint64_t rank, bool ascends, const Visitor& visit);
+  std::optional<std::string_view> ViewRoot();
+  std::optional<std::string_view> ViewNode(uint8_t level, std::string_view separator);
 
   storage::Transaction& transaction_;
-  const std::string prefix_;
+  const size_t prefix_size_;
+  std::string node_key_;  // the prefix, and the name of the node that was read last
 };
 
 }  // namespace orrery::types

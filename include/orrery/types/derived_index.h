@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "orrery/storage/row_observer.h"
+#include "orrery/types/counted_index.h"
 #include "orrery/types/key_census.h"
 #include "orrery/types/key_summary.h"
 
@@ -39,8 +40,11 @@ class DerivedIndex final : public storage::RowObserver {
   [[nodiscard]] Status Rebuild(SlotId slot, storage::RowStore* store);
 
  private:
+  void Close(storage::RowStore* store);
+
   KeyCensus* census_;
   OpenSummary summary_;
+  CountedIndexWriter order_;
   bool is_in_event_ = false;
 };
 
