@@ -49,6 +49,12 @@ std::string DoubleToText(double value) {
   if (std::isnan(value)) return "nan";
   if (std::isinf(value)) return InfinityText(value < 0);
   char text[32];
+  // Whole numbers of up to 17 digits are printed in full, and far faster as integers. -0 is not one.
+  if (std::abs(value) < 1e17) {
+    const auto whole = static_cast<int64_t>(value);
+    if (static_cast<double>(whole) == value && (whole != 0 || !std::signbit(value)))
+      return std::string(text, FormatInteger(whole, text));
+  }
   const auto end = std::to_chars(text, text + sizeof(text), value, std::chars_format::general, 17).ptr;
   return std::string(text, end);
 }

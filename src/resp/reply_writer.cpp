@@ -11,6 +11,8 @@ namespace {
 // For blobs of this size or larger, room for the line end is reserved together with the blob. Otherwise,
 // appending the line end could copy the whole blob.
 constexpr size_t kLargeBytes = size_t{64} << 10;
+// A blob up to this size is put together on the stack, because one append is cheaper than three.
+constexpr size_t kShortBlobBytes = 256;
 constexpr size_t kHeaderMax = 1 + kIntegerTextMax + 2;
 
 size_t FormatHeader(char type, int64_t n, char* out) {
@@ -102,6 +104,15 @@ void ReplyWriter::Header(char type, int64_t n) {
 }
 
 void ReplyWriter::Blob(char type, std::string_view bytes) {
+  if (bytes.size() <= kShortBlobBytes) {
+    char blob[kHeaderMax + kShortBlobBytes + 2];
+    size_t size = FormatHeader(type, static_cast<int64_t>(bytes.size()), blob);
+    size += bytes.copy(blob + size, bytes.size());
+    blob[size++] = '\r';
+    blob[size++] = '\n';
+    out_->append(blob, size);
+    return;
+  }
   Header(type, static_cast<int64_t>(bytes.size()));
   if (bytes.size() >= kLargeBytes) out_->reserve(out_->size() + bytes.size() + 2);
   out_->append(bytes).append("\r\n", 2);
