@@ -277,7 +277,10 @@ void KeyView::Persist() {
 }
 
 void KeyView::PrepareWrite() {
-  const bool string_expired = HasKeyExpired(*transaction_, row_key_, row());
+  // If the summary rules out a string, its row has at most an expiry, which a collection leaves to the purge.
+  const bool is_only_collection =
+      transaction_->MayHaveCollections() && !collections().may_have_string && exists();
+  const bool string_expired = !is_only_collection && HasKeyExpired(*transaction_, row_key_, row());
   const bool collections_expired = transaction_->MayHaveCollections() && collections().expired;
   const bool fields_expired = HasOnlyExpiredFields();
   if (string_expired || collections_expired || fields_expired) NoteIfExpired();
