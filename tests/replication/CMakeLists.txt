@@ -30,6 +30,8 @@ orrery_test(replication_test
     ownership_table_test.cpp
     slot_journal_test.cpp
     slot_loss_test.cpp
+    slot_map_test.cpp
+    pending_parts_test.cpp
     slot_replica_test.cpp
     test_net.cpp
     test_replica.cpp

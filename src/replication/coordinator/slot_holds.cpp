@@ -29,10 +29,9 @@ SlotHolds::Effect EffectOf(storage::Transaction* transaction, std::string body =
 // ---- whose turn it is ----
 
 bool SlotHolds::MustWait(const Request& request) const {
-  const auto entry = holds_.find(request.slot);
-  if (entry == holds_.end()) return false;
+  if (!IsHeld(request.slot)) return false;
   if (!request.step) return request.traits.writes || !ORRERY_MUTATION("reads-pass-holds");
-  const Hold& hold = entry->second;
+  const Hold& hold = *holds_.Find(request.slot);
   const Step& step = *request.step;
   if (step.attempt == hold.attempt) return false;
   switch (step.kind) {
@@ -53,9 +52,8 @@ bool SlotHolds::MustWait(const Request& request) const {
 }
 
 bool SlotHolds::MayOvertake(const Request& request) const {
-  const auto entry = holds_.find(request.slot);
-  if (entry == holds_.end() || !request.step) return false;
-  const Hold& hold = entry->second;
+  if (!IsHeld(request.slot) || !request.step) return false;
+  const Hold& hold = *holds_.Find(request.slot);
   if (request.step->kind == Step::Kind::kApply) return IsPartOf(hold, request);
   if (request.step->attempt != hold.attempt) return request.step->takes_hold() && !MustWait(request);
   return request.step->sequence == hold.steps;
@@ -71,13 +69,13 @@ bool SlotHolds::IsCurrent(SlotId slot, const Hold& hold) const {
 }
 
 std::string_view SlotHolds::ErrorForWaiters(SlotId slot) const {
-  const auto entry = holds_.find(slot);
-  return entry == holds_.end() ? std::string_view() : entry->second.waiter_error;
+  const Hold* const hold = holds_.Find(slot);
+  return hold == nullptr ? std::string_view() : hold->waiter_error;
 }
 
 size_t SlotHolds::BytesOf(SlotId slot) const {
-  const auto entry = holds_.find(slot);
-  return entry == holds_.end() ? 0 : entry->second.bytes;
+  const Hold* const hold = holds_.Find(slot);
+  return hold == nullptr ? 0 : hold->bytes;
 }
 
 // ---- steps ----
@@ -92,13 +90,12 @@ SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction&& 
     fresh.Remove(storage::kCommitRecordsRow, {causality::DecodeDot(&in)});
     return EffectOf(&fresh);
   }
-  auto entry = holds_.find(request.slot);
-  if (entry == holds_.end() && step.takes_hold()) {
+  Hold* hold = holds_.Find(request.slot);
+  if (hold == nullptr && step.takes_hold()) {
     const uint64_t token = context_.random->Next64() | 1;
     const causality::SlotClock& clock = context_.slots->At(request.slot).clock();
-    entry = holds_.try_emplace(request.slot, std::move(fresh), step.attempt, token, clock).first;
+    hold = holds_.Emplace(request.slot, std::move(fresh), step.attempt, token, clock);
   }
-  Hold* const hold = entry == holds_.end() ? nullptr : &entry->second;
   if (step.kind == Step::Kind::kApply) return Apply(request, hold);
   if (hold != nullptr && hold->attempt == step.attempt) return RunAsHolder(request, hold);
   if (!step.takes_hold()) return OnlyVerdict(StepReply::Verdict::kLost);
@@ -116,7 +113,7 @@ SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold) {
     Effect effect{.reply = {verdict, hold->token}};
     // A hold that has only read may have missed keys.
     if (!hold->part && !hold->changes.changed()) effect.key_events = std::move(hold->changes.key_events());
-    holds_.erase(request.slot);
+    holds_.Erase(request.slot);
     return effect;
   }
   if (step.kind == Step::Kind::kRenew) {
@@ -179,7 +176,7 @@ SlotHolds::Effect SlotHolds::Commit(const Request& request, Hold* hold) {
   PieceEncoder<causality::kDotBytesMax> dot;
   causality::Encode(hold->changes.context().dot, &dot);
   Effect effect = EffectOf(&hold->changes, std::string(dot.bytes()));
-  holds_.erase(request.slot);
+  holds_.Erase(request.slot);
   return effect;
 }
 
@@ -191,7 +188,7 @@ SlotHolds::Effect SlotHolds::Apply(const Request& request, Hold* hold) {
   }
   Effect effect{.event = std::move(hold->part), .rows = std::move(hold->part_rows)};
   effect.key_events = std::move(hold->changes.key_events());
-  holds_.erase(request.slot);
+  holds_.Erase(request.slot);
   return effect;
 }
 
@@ -202,26 +199,27 @@ void SlotHolds::ShortenLease(Hold* hold) {
 }
 
 void SlotHolds::OnPeerLost(NodeId peer) {
-  for (auto& [slot, hold] : holds_) {
-    if (hold.via == peer) ShortenLease(&hold);
+  for (const SlotId slot : holds_.slots()) {
+    if (Hold* const hold = holds_.Find(slot); hold->via == peer) ShortenLease(hold);
   }
 }
 
 void SlotHolds::OnHandedOver(const Request& request) {
   if (!request.step || ORRERY_MUTATION("holds-outlive-a-handed-over-step")) return;
-  if (IsHeldBy(request.slot, request.step->attempt)) ShortenLease(&holds_.at(request.slot));
+  if (IsHeldBy(request.slot, request.step->attempt)) ShortenLease(holds_.Find(request.slot));
 }
 
 std::vector<SlotHolds::Lapsed> SlotHolds::Tick() {
   std::vector<Lapsed> lapsed;
   if (ORRERY_MUTATION("holds-never-lapse")) return lapsed;
-  for (auto& [slot, hold] : holds_) {
+  for (const SlotId slot : holds_.slots()) {
+    Hold& hold = *holds_.Find(slot);
     if (hold.via && !context_.InReach(hold.via)) ShortenLease(&hold);
     hold.lease_ms -= std::min(hold.lease_ms, kLeaseTickMs);
     const bool has_arrived = hold.part && context_.slots->At(slot).clock().Covers(hold.part->dot);
     if (hold.lease_ms == 0 || has_arrived) lapsed.push_back({slot, hold.part && !has_arrived});
   }
-  for (const Lapsed& one : lapsed) holds_.erase(one.slot);
+  for (const Lapsed& one : lapsed) holds_.Erase(one.slot);
   return lapsed;
 }
 

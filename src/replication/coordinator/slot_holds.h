@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,6 +9,7 @@
 
 #include "replication/context/shard_context.h"
 #include "replication/protocol/step.h"
+#include "replication/slots/slot_map.h"
 
 namespace orrery::replication {
 
@@ -41,9 +41,9 @@ class SlotHolds {
 
   bool empty() const { return holds_.empty(); }
   size_t size() const { return holds_.size(); }
-  bool IsHeld(SlotId slot) const { return !holds_.empty() && holds_.contains(slot); }
+  bool IsHeld(SlotId slot) const { return holds_.Contains(slot); }
   bool IsHeldBy(SlotId slot, const AttemptId& attempt) const {
-    return IsHeld(slot) && holds_.at(slot).attempt == attempt;
+    return IsHeld(slot) && holds_.Find(slot)->attempt == attempt;
   }
   /// Whether the request must wait until its slot's hold has ended.
   bool MustWait(const Request& request) const;
@@ -90,7 +90,7 @@ class SlotHolds {
   Effect Apply(const Request& request, Hold* hold);
 
   ShardContext& context_;
-  std::map<SlotId, Hold> holds_;
+  SlotMap<Hold> holds_;
 };
 
 }  // namespace orrery::replication

@@ -77,7 +77,7 @@ std::pair<SlotId, causality::Dot> IdOfPart(std::string_view event);
 
 /// Write and read a commit record (transactions/commit_record.h).
 void AppendPart(std::string_view event, std::string* record);
-using Parts = absl::InlinedVector<std::string_view, 4>;
+using Parts = absl::InlinedVector<std::string_view, 16>;
 Parts PartsOf(std::string_view record);
 
 struct StepReply {

@@ -1,8 +1,9 @@
 #pragma once
 
+#include <array>
 #include <mutex>
-#include <set>
 #include <utility>
+#include <vector>
 
 #include "orrery/base/inlined_vector.h"
 #include "orrery/base/slot.h"
@@ -15,6 +16,8 @@ namespace orrery::replication {
 ///
 /// All loops of a node share one object, because a part and its commit record belong to different slots.
 class PendingParts {
+  struct Group;
+
  public:
   using Part = std::pair<SlotId, causality::Dot>;
 
@@ -22,12 +25,13 @@ class PendingParts {
   class Entry {
    public:
     Entry(PendingParts* parts, const Part& part);
-    Entry(Entry&& other) noexcept : parts_(std::exchange(other.parts_, nullptr)), at_(other.at_) {}
+    Entry(Entry&& other) noexcept
+        : group_(std::exchange(other.group_, nullptr)), part_(std::move(other.part_)) {}
     ~Entry();
 
    private:
-    PendingParts* parts_;
-    std::multiset<Part>::iterator at_;
+    Group* group_;
+    Part part_;
   };
   using Entries = absl::InlinedVector<Entry, 1>;
 
@@ -35,8 +39,14 @@ class PendingParts {
   bool HoldsNext(SlotId slot, const OldIncarnations& incarnations) const;
 
  private:
-  mutable std::mutex mutex_;
-  std::multiset<Part> parts_;
+  /// The parts of some slots, in no order. Loops rarely need the same group at the same time.
+  struct Group {
+    mutable std::mutex mutex;
+    std::vector<Part> parts;
+  };
+  static constexpr size_t kGroups = 128;
+
+  std::array<Group, kGroups> groups_;
 };
 
 }  // namespace orrery::replication

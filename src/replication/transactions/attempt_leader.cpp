@@ -25,15 +25,14 @@ void AttemptLeader::AcquireNext() {
   const Step::Kind kind = held_.empty() ? Step::Kind::kAwait : Step::Kind::kRun;
   const SlotId slot = first_[held_.size()];
   Held& held = held_[slot];
-  Request request = StepRequest(options_.session, slot, StepIn(slot, kind));
+  Request request = StepRequest(options_.session, slot, StepIn(held, kind));
   ++held.steps;
   Send(std::move(request), [this](const std::string&) { AcquireNext(); });
 }
 
 // ---- steps ----
 
-Step AttemptLeader::StepIn(SlotId slot, Step::Kind kind) const {
-  const Held& held = held_.at(slot);
+Step AttemptLeader::StepIn(const Held& held, Step::Kind kind) const {
   const uint64_t lease_ms =
       options_.lease_ms + ShardContext::TransportUs(written_bytes_ + largest_message_bytes_) / 1000;
   return {kind, options_.id, held.steps, held.token, lease_ms};
@@ -66,7 +65,7 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response)
     held.changed = held.changed || reply->verdict == StepReply::Verdict::kChanged;
     largest_message_bytes_ = std::max(largest_message_bytes_, reply->body.size() + reply->part.size());
     if (!reply->part.empty()) {
-      parts_.emplace_back(&pending_, IdOfPart(reply->part));
+      if (!held.pending_part) held.pending_part.emplace(&pending_, IdOfPart(reply->part));
       held.part = std::move(reply->part);
     }
     return reply;
@@ -87,41 +86,43 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response)
 
 void AttemptLeader::Submit(Request request, Callback done) {
   if (phase_ != Phase::kRunning) return;
-  if (last_) return last_->push_back({std::move(request), std::move(done)});
-  SendCommand(Step::Kind::kRun, std::move(request), std::move(done));
+  Held* const held = &held_[request.slot];
+  if (last_) {
+    last_->emplace_back(held, std::move(request), std::move(done));
+  } else {
+    SendCommand(Step::Kind::kRun, held, std::move(request), std::move(done));
+  }
 }
 
 // The first slot to be written stays unprepared, because it will probably be the anchor.
 void AttemptLeader::SubmitLast(const std::function<void()>& submit) {
-  constexpr size_t kUsualRequests = 8;
+  constexpr size_t kUsualRequests = 16;
+  const Held* first_written = written_bytes_ > 0 ? &held_.at(ChooseAnchor()) : nullptr;
   last_.emplace().reserve(kUsualRequests);
   submit();
   std::vector<Submitted> all = *std::exchange(last_, std::nullopt);
-  std::optional<SlotId> first_written;
-  if (written_bytes_ > 0) first_written = ChooseAnchor();
-  std::map<SlotId, const Request*> last_of_part;
-  for (const auto& [request, done] : all) {
-    if (!request.traits.writes && !last_of_part.contains(request.slot)) continue;
-    if (!first_written) first_written = request.slot;
-    if (request.slot != first_written) last_of_part[request.slot] = &request;
+  for (const auto& [held, request, done] : all) {
+    if (!request.traits.writes && held->prepared_by == nullptr) continue;
+    if (first_written == nullptr) first_written = held;
+    if (held != first_written) held->prepared_by = &request;
   }
   may_read_ = std::ranges::any_of(all, [](const Submitted& one) { return !one.request.traits.blind; });
-  for (auto& [request, done] : all) {
-    const auto last = last_of_part.find(request.slot);
-    const bool prepares = last != last_of_part.end() && last->second == &request;
-    SendCommand(prepares ? Step::Kind::kLastRun : Step::Kind::kRun, std::move(request), std::move(done));
+  for (auto& [held, request, done] : all) {
+    const bool prepares = held->prepared_by == &request;
+    if (prepares) held->prepared_by = nullptr;
+    SendCommand(prepares ? Step::Kind::kLastRun : Step::Kind::kRun, held, std::move(request),
+                std::move(done));
   }
 }
 
-void AttemptLeader::SendCommand(Step::Kind kind, Request&& request, Callback&& done) {
-  Held& held = held_[request.slot];
+void AttemptLeader::SendCommand(Step::Kind kind, Held* held, Request&& request, Callback&& done) {
   ++requests_;
-  if (held.order == 0) held.order = requests_;
+  if (held->order == 0) held->order = requests_;
   largest_message_bytes_ = std::max(largest_message_bytes_, RequestBytes(request));
-  SetStep(StepIn(request.slot, kind), &request);
+  SetStep(StepIn(*held, kind), &request);
   request.traits.reads = request.traits.reads && may_read_;
   request.instant = instant_;
-  ++held.steps;
+  ++held->steps;
   Send(std::move(request), [this, done = std::move(done)](std::string reply) {
     if (written_bytes_ <= options_.bytes_max) return done({Outcome::kReply, std::move(reply)});
     ReleaseAndEnd({TooLarge("what the transaction writes", options_.bytes_max)});
@@ -132,7 +133,7 @@ void AttemptLeader::SendCommand(Step::Kind kind, Request&& request, Callback&& d
 void AttemptLeader::Renew() {
   if (phase_ >= Phase::kCommitting) return;
   was_renewed_ = true;
-  for (const auto& [slot, held] : held_) Notify(slot, StepIn(slot, Step::Kind::kRenew), waiter_error_);
+  for (const auto& [slot, held] : held_) Notify(slot, StepIn(held, Step::Kind::kRenew), waiter_error_);
 }
 
 void AttemptLeader::RefuseWaiters(std::string error) {
@@ -167,7 +168,7 @@ void AttemptLeader::Commit(std::string reply) {
     ++unprepared_;
     // The attempt takes no more holds, so it may release a slot that it has only read (two-phase locking).
     // The reply proves that the hold has lasted until now.
-    const Step step = StepIn(slot, held.changed ? Step::Kind::kPrepare : Step::Kind::kRelease);
+    const Step step = StepIn(held, held.changed ? Step::Kind::kPrepare : Step::Kind::kRelease);
     Send(StepRequest(options_.session, slot, step),
          [this, id = slot](const std::string&) { OnPrepared(id); });
   }
@@ -196,11 +197,15 @@ void AttemptLeader::OnPrepared(SlotId slot) {
 
 void AttemptLeader::SendCommit() {
   phase_ = Phase::kCommitting;
+  size_t bytes = 0;
+  for (const auto& [slot, held] : held_) bytes += kVarintBytesMax + held.part.size();
+  record_.reserve(bytes);
   for (auto& [slot, held] : held_) {
     if (slot != anchor_) AppendPart(std::exchange(held.part, {}), &record_);
   }
-  router_.Submit(StepRequest(options_.session, anchor_, StepIn(anchor_, Step::Kind::kCommit), record_),
-                 [self = shared_from_this()](Response response) { self->OnCommitted(std::move(response)); });
+  router_.Submit(
+      StepRequest(options_.session, anchor_, StepIn(held_.at(anchor_), Step::Kind::kCommit), record_),
+      [self = shared_from_this()](Response response) { self->OnCommitted(std::move(response)); });
   if (ORRERY_MUTATION("transaction-answered-before-its-commit")) End({Response{Outcome::kReply, reply_}});
 }
 
@@ -209,7 +214,7 @@ void AttemptLeader::OnCommitted(Response response) {
     // If the record exists, recovery delivers the parts. Their dots must not be used again.
     ORRERY_MARK("transaction in doubt");
     for (const auto& [slot, held] : held_) {
-      Step step = StepIn(slot, Step::Kind::kRenew);
+      Step step = StepIn(held, Step::Kind::kRenew);
       step.lease_ms = kInDoubtLeaseMs;
       Notify(slot, step);
     }
@@ -228,7 +233,7 @@ void AttemptLeader::OnCommitted(Response response) {
 // ---- ending ----
 
 void AttemptLeader::ReleaseAndEnd(Ending ending) {
-  for (const auto& [slot, held] : held_) Notify(slot, StepIn(slot, Step::Kind::kRelease));
+  for (const auto& [slot, held] : held_) Notify(slot, StepIn(held, Step::Kind::kRelease));
   End(std::move(ending));
 }
 
@@ -242,7 +247,7 @@ void AttemptLeader::Drop() {
   phase_ = Phase::kEnded;
   on_end_ = nullptr;
   body_.reset();
-  parts_.clear();
+  for (auto& [slot, held] : held_) held.pending_part.reset();
 }
 
 }  // namespace orrery::replication

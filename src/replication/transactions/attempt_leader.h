@@ -68,20 +68,23 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     size_t bytes = 0;  ///< of its changes
     bool changed = false;
     std::string part;  ///< set once prepared
+    std::optional<PendingParts::Entry> pending_part;
+    const Request* prepared_by = nullptr;  ///< used only during SubmitLast
   };
   struct Submitted {
+    Held* held = nullptr;
     Request request;
     Callback done;
   };
 
   void AcquireNext();
-  Step StepIn(SlotId slot, Step::Kind kind) const;
+  Step StepIn(const Held& held, Step::Kind kind) const;
   void Notify(SlotId slot, const Step& step, std::string_view payload = {});
   /// Calls on_reply only if the step succeeds while the attempt goes on.
   template <typename OnReply>
   void Send(Request&& request, OnReply on_reply);
   std::optional<StepReply> Accept(SlotId slot, Response&& response);
-  void SendCommand(Step::Kind kind, Request&& request, Callback&& done);
+  void SendCommand(Step::Kind kind, Held* held, Request&& request, Callback&& done);
   SlotId ChooseAnchor() const;
   void OnPrepared(SlotId slot);
   void SendCommit();
@@ -105,7 +108,6 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   std::optional<std::vector<Submitted>> last_;  ///< set during SubmitLast
   bool was_renewed_ = false;
   bool may_read_ = true;  ///< false: only blind writes are left, so a new hold needs no read quorum
-  PendingParts::Entries parts_;
 
   // From Commit on.
   std::string reply_;

@@ -28,8 +28,9 @@ void RecordIndex::Update(SlotId slot, const causality::Row& row) {
     if (!is_new) continue;
     ++count_;
     entry->second.bytes = cell.payload.size();
-    for (const std::string_view part : PartsOf(cell.payload))
-      entry->second.parts.emplace_back(&pending_, IdOfPart(part));
+    const Parts parts = PartsOf(cell.payload);
+    entry->second.parts.reserve(parts.size());
+    for (const std::string_view part : parts) entry->second.parts.emplace_back(&pending_, IdOfPart(part));
   }
 }
 
