@@ -418,6 +418,18 @@ TEST_F(MovedPlacementTest, NonHomeReturnsACommandWithNoHopsLeft) {
   EXPECT_EQ(context_.stats.cluster_down, 0u);
 }
 
+TEST_F(MovedPlacementTest, FirstHomeSlotsFollowThePlacements) {
+  FirstHomeSlots slots(&context_);
+  const SlotId slot = MovedSlot();
+  EXPECT_FALSE(slots.Contains(slot));
+  context_.placements.Merge({slot, 0, {1, NodeId{1}, false, NodeId{2}}});
+  EXPECT_FALSE(slots.Contains(slot));
+  context_.placements.Merge({slot, 0, {1, NodeId{1}, true, NodeId{2}}});
+  EXPECT_TRUE(slots.Contains(slot));
+  context_.placements.Merge({slot, 0, {2, NodeId{2}, false, NodeId{1}}});
+  EXPECT_FALSE(slots.Contains(slot));
+}
+
 // The command arrives after the placement is given away, but before the coordinator is told.
 TEST_F(MovedPlacementTest, QueuedLocalCommandIsPassedOn) {
   Request request = Forwarded(0).request;

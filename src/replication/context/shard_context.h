@@ -101,7 +101,8 @@ struct ShardContext : ShardEnvironment {
   bool Takes(SlotId slot) const { return IsHome(slot) || taking.Contains(slot); }
   /// Whether this node may start commands for the slot. It may not while its own placement changes hands.
   bool MayCoordinate(SlotId slot) const {
-    return !draining.Contains(slot) && (!IsHome(slot) || InService(slot));
+    if (draining.Contains(slot)) return false;
+    return !placements.HasRecords(slot) || !IsHome(slot) || InService(slot);
   }
   /// Whether commands should still wait for a placement that is not in service yet.
   bool IsPatientWith(SlotId slot) const;

@@ -142,8 +142,9 @@ void Coordinator::Enqueue(PendingRequest&& pending) {
   pending.deadline_us = now_us + context_.TimeoutUs(request);
   busy_.Insert(id);
   if (request.step && holds().MayOvertake(request) && runner_.CanRun(slot) && disk_error_.empty()) {
-    to_visit_.Insert(id);
-    return Run(&slot, std::move(pending), Apply::kNow);
+    if (!slot.queue.empty() || !blocked_.empty()) to_visit_.Insert(id);
+    Run(&slot, std::move(pending), Apply::kNow);
+    return UpdateBusy(slot);
   }
   reads_.Plan(&slot, &pending);
   if (slot.queue.empty() && pending.probe_id == 0 && disk_error_.empty()) {
@@ -306,6 +307,7 @@ void Coordinator::PassOn(PendingRequest* pending) {
 // them in order.
 bool Coordinator::TryHandOver(CoordinatedSlot* slot, PendingRequest* pending) {
   const SlotId id = slot->id;
+  if (!catch_up_.Merging(id)) return false;
   const auto ahead = catch_up_.Ahead(id);
   if (!ahead || !hand_over_ || !pending->may_hand_over || !pending->request.place.empty()) return false;
   if (!context_.InReach(*ahead) || !context_.IsHome(id, *ahead) || context_.IsStale(pending->request))

@@ -27,6 +27,8 @@ void NoteCommandSize(size_t bytes, RunState* state) {
 
 }  // namespace
 
+Execution::Execution() = default;
+
 bool RequestRunner::CanRun(const CoordinatedSlot& slot) const {
   return !catch_up_.Merging(slot.id) &&
          context_.slots->At(slot.id).clock().Get(slot.run.ActorOf(context_.self)) >= slot.run.last_counter;

@@ -20,6 +20,9 @@ inline constexpr char kSlotDamaged[] = "the slot's rows are damaged on this node
 
 /// A command that has run, with the changes that are not applied yet.
 struct Execution {
+  /// Defined out of line, so that emplace_back does not first fill the whole object with zeros.
+  Execution();
+
   CoordinatedSlot* slot = nullptr;
   PendingReply reply;
   Status status;

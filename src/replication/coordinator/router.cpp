@@ -70,7 +70,15 @@ void Router::Submit(Request request, Callback done) {
 }
 
 void Router::Route(Request&& request, uint8_t hops, Callback&& done) {
+  if (IsSteady() && first_home_slots_.Contains(request.slot) && !context_.IsStale(request))
+    return coordinator_.Submit(std::move(request), std::move(done), hops < kHopsMax);
   Dispatch({NodeId(), std::move(request), std::move(done), hops});
+}
+
+// Whether nothing about this node could make Dispatch refuse a request or hold it back.
+bool Router::IsSteady() const {
+  return !disk_error_ && !just_started_ && held_slots_.empty() && starting_.empty() && !MustCompare() &&
+         context_.view->WhyNothingIsServed() == nullptr;
 }
 
 // Defers the callback. It may submit another request, and it must not run inside Submit.

@@ -13,6 +13,7 @@
 #include "orrery/replication/request.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/coordinator.h"
+#include "replication/coordinator/first_home_slots.h"
 #include "replication/coordinator/held_replies.h"
 #include "replication/protocol/messages.h"
 
@@ -95,6 +96,7 @@ class Router final : public RequestRouter {
     uint64_t until_us = 0;
   };
 
+  bool IsSteady() const;
   void Dispatch(Sent&& sent);
   void DispatchAfterFailure(Sent&& sent);
   bool Reaches(NodeId peer) const;
@@ -135,6 +137,7 @@ class Router final : public RequestRouter {
   std::set<NodeId> links_after_failure_;
   std::vector<Sent> starting_;  ///< requests that wait for links, in order of arrival
   std::vector<Unsent> unsent_;
+  FirstHomeSlots first_home_slots_{&context_};
   HeldReplies held_replies_;
   const HeldReplies::Release release_ = [this](uint64_t id, Response response) {
     Release(id, std::move(response));
