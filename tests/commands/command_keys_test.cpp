@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+#include <string>
+
 #include "commands/across_slots/slot_split.h"
 
 namespace orrery::commands {
@@ -88,8 +91,8 @@ TEST(SlotSplitTest, PartsKeepTheOrderOfKeysAndTheirValues) {
   const auto parts = SplitBySlot(pairs, args);
   ASSERT_EQ(parts.size(), 2u);
   EXPECT_EQ(parts[0].slot, SlotOf("b"));
-  EXPECT_EQ(parts[0].keys, (std::vector<uint32_t>{0, 2}));
-  EXPECT_EQ(parts[1].keys, (std::vector<uint32_t>{1}));
+  EXPECT_EQ(parts[0].keys, (decltype(SlotPart::keys){0, 2}));
+  EXPECT_EQ(parts[1].keys, (decltype(SlotPart::keys){1}));
   const auto first = PartArguments(pairs, args, parts[0]);
   ASSERT_EQ(first.size(), 5u);
   EXPECT_EQ(first[0], "MSET");
@@ -97,6 +100,22 @@ TEST(SlotSplitTest, PartsKeepTheOrderOfKeysAndTheirValues) {
   EXPECT_EQ(first[2], "v1");
   EXPECT_EQ(first[3], "{b}2");
   EXPECT_EQ(first[4], "v3");
+}
+
+TEST(SlotSplitTest, GivesEachSlotOnePartForAnyNumberOfKeys) {
+  for (const uint32_t count : {3u, 60u, 5000u, 50'000u}) {
+    std::vector<std::string> words = {"MGET"};
+    for (uint32_t key = 0; key < count; ++key) words.push_back(std::to_string(key % (count - count / 3)));
+    const Texts args(words.begin(), words.end());
+    std::set<SlotId> slots;
+    size_t keys = 0;
+    for (const SlotPart& part : SplitBySlot({1, -1, 1}, args)) {
+      ASSERT_TRUE(slots.insert(part.slot).second);
+      for (const uint32_t key : part.keys) ASSERT_EQ(SlotOf(args[key + 1]), part.slot);
+      keys += part.keys.size();
+    }
+    EXPECT_EQ(keys, count);
+  }
 }
 
 }  // namespace

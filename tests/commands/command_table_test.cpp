@@ -32,6 +32,9 @@ TEST(CommandTableTest, FindsNamesWithoutRegardToCase) {
   EXPECT_EQ(table.Find("ge"), nullptr);
   EXPECT_EQ(table.Find("gett"), nullptr);
   EXPECT_EQ(table.Find(""), nullptr);
+  EXPECT_EQ(table.Find(std::string_view("\0get", 4)), nullptr);
+  EXPECT_EQ(table.Find("ZRANGEbySCORE")->name, "zrangebyscore");
+  EXPECT_EQ(table.Find("zrangebyscorf"), nullptr);
   EXPECT_EQ(table.Find(std::string(10'000, 'x')), nullptr);
 }
 

@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -31,6 +32,8 @@ class CommandTable {
 
   /// Returns nullptr for an unknown name. For a name such as "client|kill", use FindFull.
   const CommandSpec* Find(std::string_view name) const;
+  /// The command's index in commands(); nullopt for an unknown name.
+  std::optional<size_t> IndexOf(std::string_view name) const;
   /// Returns nullptr for an unknown name.
   static const CommandSpec* FindSubcommand(const CommandSpec& parent, std::string_view name);
   /// Looks up a full name such as "get" or "client|kill". Sets *parent for a subcommand.
@@ -49,10 +52,17 @@ class CommandTable {
  private:
   static constexpr size_t kBuckets = 1024;
 
+  /// Holds enough of a name to recognize most commands without reading their specs.
+  struct Bucket {
+    uint64_t head = 0;    ///< the name's first eight bytes, in lower case
+    uint32_t length = 0;  ///< of the name; 0: the bucket is empty
+    uint32_t index = 0;   ///< into commands_
+  };
+
   void Insert(const CommandSpec& spec);
 
   std::vector<const CommandSpec*> commands_;
-  std::array<uint16_t, kBuckets> buckets_{};  // index into commands_, plus one; linear probing
+  std::array<Bucket, kBuckets> buckets_{};  // linear probing
 };
 
 /// argc includes the names of the command and its subcommand.

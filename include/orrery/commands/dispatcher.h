@@ -90,7 +90,7 @@ class Dispatcher {
   void AnswerHelp(const SessionOptions& session, Args args, Done done);
   void AnswerError(std::string_view error, Done done);
   void AnswerLater(std::string reply, Done done);
-  void Complete(uint32_t ticket, replication::Response response);
+  void Complete(uint32_t ticket, replication::Response&& response);
 
   DispatchEnvironment environment_;
   /// The callbacks of single requests, by ticket. Capturing only a ticket saves an allocation per request.

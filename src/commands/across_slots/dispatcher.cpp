@@ -162,9 +162,11 @@ replication::Request Dispatcher::MakeRequest(const CommandSpec& spec, const Sess
   constexpr size_t kLongBytes = size_t{1} << 20;  // slow to copy
   size_t bytes = 0;
   for (const std::string_view arg : args) bytes += arg.size();
-  if (bytes < kLongBytes) return WholeRequest(spec, session, slot, args);
-  replication::Request request;
-  environment_.cluster.RunStep(bytes, [&] { request = WholeRequest(spec, session, slot, args); });
+  replication::Request request(session, slot);
+  const auto fill = [&] { SetCommand(spec, args, &request); };
+  bytes < kLongBytes ? fill() : environment_.cluster.RunStep(bytes, fill);
+  if (spec.takes_encoding_limits && !environment_.encoding_limits.empty())
+    request.args.Append(environment_.encoding_limits);
   return request;
 }
 
@@ -179,15 +181,12 @@ void Dispatcher::SubmitOne(const CommandSpec& spec, const SessionOptions& sessio
     free_tickets_.pop_back();
     waiting_[ticket] = std::move(done);
   }
-  replication::Request request = MakeRequest(spec, session, slot, args);
-  if (spec.takes_encoding_limits && !environment_.encoding_limits.empty())
-    request.args.Append(environment_.encoding_limits);
-  environment_.router.Submit(std::move(request), [this, ticket](replication::Response response) {
-    Complete(ticket, std::move(response));
-  });
+  environment_.router.Submit(
+      MakeRequest(spec, session, slot, args),
+      [this, ticket](replication::Response&& response) { Complete(ticket, std::move(response)); });
 }
 
-void Dispatcher::Complete(uint32_t ticket, replication::Response response) {
+void Dispatcher::Complete(uint32_t ticket, replication::Response&& response) {
   const Done done = std::exchange(waiting_[ticket], nullptr);
   free_tickets_.push_back(ticket);
   done(TakeReply(std::move(response)));

@@ -35,11 +35,11 @@ class Operation : public std::enable_shared_from_this<Operation> {
  protected:
   /// Submits a request; the handler is called unless the operation has finished meanwhile.
   template <typename Handler>
-  void Submit(replication::Request request, Handler handler) {
-    environment_.router.Submit(std::move(request),
-                               [self = shared_from_this(), this, handler](auto response) mutable {
-                                 if (done_) handler(std::move(response));
-                               });
+  void Submit(replication::Request&& request, Handler handler) {
+    environment_.router.Submit(std::move(request), [self = shared_from_this(), this,
+                                                    handler](replication::Response&& response) mutable {
+      if (done_) handler(std::move(response));
+    });
   }
 
   /// REQUIRES: not finished.
@@ -64,7 +64,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
 };
 
 /// Converts a response to RESP. A failed outcome becomes an error reply.
-inline std::string TakeReply(replication::Response response) {
+inline std::string TakeReply(replication::Response&& response) {
   if (response.outcome == replication::Outcome::kReply) return std::move(response.reply);
   return replication::ErrorText(response);
 }

@@ -21,10 +21,14 @@ void Assign(std::string_view text, T* out) {
 replication::Request WholeRequest(const CommandSpec& spec, const SessionOptions& session, SlotId slot,
                                   Args args) {
   replication::Request request(session, slot);
-  request.args.Assign(args);
-  request.traits = TraitsOf(spec, request.args);
-  ApplyQuorumOptions(spec, &request);
+  SetCommand(spec, args, &request);
   return request;
+}
+
+void SetCommand(const CommandSpec& spec, Args args, replication::Request* request) {
+  request->args.Assign(args);
+  request->traits = TraitsOf(spec, request->args);
+  ApplyQuorumOptions(spec, request);
 }
 
 void ApplyQuorumOptions(const CommandSpec& spec, replication::Request* request) {

@@ -1,7 +1,7 @@
 #include "commands/across_slots/slot_split.h"
 
 #include <algorithm>
-#include <utility>
+#include <bit>
 
 namespace orrery::commands {
 
@@ -20,17 +20,22 @@ std::optional<SlotId> CommonSlotOf(Walk walk, Args args) {
 
 template <typename Walk>
 std::vector<SlotPart> PartsOf(Walk walk, Args args) {
-  std::vector<std::pair<SlotId, uint32_t>> keys;
-  keys.reserve(args.size());
-  for (; walk.valid(); walk.Next()) keys.emplace_back(SlotOf(args[walk.position()]), keys.size());
-  std::sort(keys.begin(), keys.end());
+  const size_t parts_max = std::min<size_t>(args.size(), kSlotCount);
   std::vector<SlotPart> parts;
-  for (const auto& [slot, key] : keys) {
-    if (parts.empty() || parts.back().slot != slot) parts.push_back({slot, {}});
-    parts.back().keys.push_back(key);
+  parts.reserve(parts_max);
+  // A hash table with linear probing. An entry is the index of a slot's part, plus one.
+  absl::InlinedVector<uint16_t, 128> table(std::bit_ceil(2 * parts_max));
+  const size_t mask = table.size() - 1;
+  for (uint32_t key = 0; walk.valid(); walk.Next(), ++key) {
+    const SlotId slot = SlotOf(args[walk.position()]);
+    size_t at = slot & mask;
+    while (table[at] != 0 && parts[table[at] - 1].slot != slot) at = (at + 1) & mask;
+    if (table[at] == 0) {
+      parts.emplace_back().slot = slot;
+      table[at] = static_cast<uint16_t>(parts.size());
+    }
+    parts[table[at] - 1].keys.push_back(key);
   }
-  std::sort(parts.begin(), parts.end(),
-            [](const SlotPart& a, const SlotPart& b) { return a.keys.front() < b.keys.front(); });
   return parts;
 }
 
@@ -52,7 +57,7 @@ std::vector<SlotPart> SplitBySlot(const CommandSpec& spec, Args args) {
 
 replication::Arguments PartArguments(const KeyRange& range, Args args, const SlotPart& part) {
   const auto step = static_cast<size_t>(range.step);
-  std::vector<std::string_view> words;
+  absl::InlinedVector<std::string_view, 8> words;
   words.reserve(1 + part.keys.size() * step);
   words.push_back(args[0]);
   for (uint32_t key : part.keys) {

@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "orrery/base/inlined_vector.h"
 #include "orrery/base/slot.h"
 #include "orrery/commands/command_keys.h"
 
@@ -12,7 +13,8 @@ namespace orrery::commands {
 /// The keys of one command that share a slot.
 struct SlotPart {
   SlotId slot = 0;
-  std::vector<uint32_t> keys;  ///< zero-based indexes into the command's keys; ascending, never empty
+  /// Zero-based indexes into the command's keys; ascending, never empty.
+  absl::InlinedVector<uint32_t, 4> keys;
 };
 
 /// The slot that all keys share, or nullopt if they differ or there are none. Does not allocate.

@@ -34,7 +34,7 @@ void SplitOperation::Start(const CommandSpec& spec, Args args, std::vector<SlotP
     request.args = PartArguments(spec.keys, args, parts_[i]);
     request.traits = TraitsOf(spec, request.args);
     Submit(std::move(request),
-           [this, i](replication::Response response) { OnReply(i, TakeReply(std::move(response))); });
+           [this, i](replication::Response&& response) { OnReply(i, TakeReply(std::move(response))); });
   }
 }
 

@@ -15,10 +15,16 @@ constexpr char Lower(char c) {
   return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
 }
 
-uint32_t HashIgnoringCase(std::string_view name) {
-  uint32_t hash = 2166136261;  // FNV-1a
-  for (char c : name) hash = (hash ^ static_cast<unsigned char>(Lower(c))) * 16777619;
-  return hash ^ (hash >> 15);
+constexpr size_t kHeadBytes = sizeof(uint64_t);
+
+uint64_t LowerHeadOf(std::string_view name) {
+  uint64_t head = 0;
+  for (const char c : name.substr(0, kHeadBytes)) head = (head << 8) | static_cast<unsigned char>(Lower(c));
+  return head;
+}
+
+size_t HashOfHead(uint64_t head) {
+  return (head * 0x9e3779b97f4a7c15) >> 48;  // Fibonacci hashing
 }
 
 /// Truncates like printf's "%.*s": at `max` bytes or at the first NUL.
@@ -83,19 +89,27 @@ CommandTable::CommandTable(std::vector<std::span<const CommandSpec>> families) {
 void CommandTable::Insert(const CommandSpec& spec) {
   ORRERY_CHECK(Find(spec.name) == nullptr);
   ORRERY_CHECK(commands_.size() < kBuckets / 2);
-  size_t bucket = HashIgnoringCase(spec.name) % kBuckets;
-  while (buckets_[bucket] != 0) bucket = (bucket + 1) % kBuckets;
+  const uint64_t head = LowerHeadOf(spec.name);
+  size_t at = HashOfHead(head) % kBuckets;
+  while (buckets_[at].length != 0) at = (at + 1) % kBuckets;
+  buckets_[at] = {head, static_cast<uint32_t>(spec.name.size()), static_cast<uint32_t>(commands_.size())};
   commands_.push_back(&spec);
-  buckets_[bucket] = static_cast<uint16_t>(commands_.size());
+}
+
+std::optional<size_t> CommandTable::IndexOf(std::string_view name) const {
+  const uint64_t head = LowerHeadOf(name);
+  for (size_t at = HashOfHead(head) % kBuckets; buckets_[at].length != 0; at = (at + 1) % kBuckets) {
+    const Bucket& bucket = buckets_[at];
+    if (bucket.head != head || bucket.length != name.size()) continue;
+    if (name.size() <= kHeadBytes || EqualsIgnoringCase(commands_[bucket.index]->name, name))
+      return bucket.index;
+  }
+  return std::nullopt;
 }
 
 const CommandSpec* CommandTable::Find(std::string_view name) const {
-  for (size_t bucket = HashIgnoringCase(name) % kBuckets; buckets_[bucket] != 0;
-       bucket = (bucket + 1) % kBuckets) {
-    const CommandSpec* spec = commands_[buckets_[bucket] - 1];
-    if (EqualsIgnoringCase(spec->name, name)) return spec;
-  }
-  return nullptr;
+  const auto index = IndexOf(name);
+  return index ? commands_[*index] : nullptr;
 }
 
 const CommandSpec* CommandTable::FindSubcommand(const CommandSpec& parent, std::string_view name) {

@@ -199,7 +199,7 @@ void ClientConnection::Hand(const ClientCommand& command) {
   if (ended_) StopWaiting();
   // Capture only two words, so that the callback does not allocate.
   context_.runner().Run(*entry.spec, args, caller,
-                        [this, number](std::string reply) { Answer(number, std::move(reply)); });
+                        [this, number](std::string&& reply) { Answer(number, std::move(reply)); });
 }
 
 /// WAIT asks about the slots that the connection has written to.

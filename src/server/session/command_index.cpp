@@ -9,6 +9,7 @@ namespace orrery::server {
 CommandIndex::CommandIndex(std::initializer_list<std::span<const ServerCommand>> families) {
   const commands::CommandTable& table = commands::CommandTable::Get();
   for (const commands::CommandSpec* spec : table.commands()) {
+    top_level_ids_.push_back(entries_.size());
     Add(*spec, nullptr);
     for (const commands::CommandSpec& sub : spec->subcommands) Add(sub, spec);
   }
@@ -40,15 +41,16 @@ void CommandIndex::Add(const commands::CommandSpec& spec, const commands::Comman
 
 const CommandEntry* CommandIndex::Find(commands::Args args, std::string* error) const {
   const commands::CommandTable& table = commands::CommandTable::Get();
-  const commands::CommandSpec* parent = nullptr;
-  const commands::CommandSpec* spec = table.Lookup(args, &parent);
-  if (spec == nullptr) {
-    *error = table.Resolve(args).error;
-    return nullptr;
+  const auto index = table.IndexOf(args[0]);
+  const CommandEntry* entry = index ? &entries_[top_level_ids_[*index]] : nullptr;
+  if (entry != nullptr && !entry->spec->subcommands.empty()) {
+    const commands::CommandSpec* parent = nullptr;
+    const commands::CommandSpec* spec = table.Lookup(args, &parent);
+    entry = spec == nullptr ? nullptr : &EntryOf(*spec);
   }
-  const CommandEntry& entry = EntryOf(*spec);
-  if (!commands::ArityAllows(*spec, args.size())) *error = commands::WrongArityText(entry.full_name);
-  return &entry;
+  if (entry == nullptr || !commands::ArityAllows(*entry->spec, args.size()))
+    *error = table.Resolve(args).error;
+  return entry;
 }
 
 }  // namespace orrery::server

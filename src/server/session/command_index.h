@@ -74,6 +74,7 @@ class CommandIndex {
   void Add(const commands::CommandSpec& spec, const commands::CommandSpec* parent);
 
   std::vector<CommandEntry> entries_;
+  std::vector<size_t> top_level_ids_;  ///< in the order of CommandTable::commands
   std::unordered_map<const commands::CommandSpec*, size_t> by_spec_;
 };
 
