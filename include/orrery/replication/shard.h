@@ -132,8 +132,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   const HintService& hints() const { return hints_; }
   const CatchUp& catch_up() const { return catch_up_; }
   const IncarnationPruner& pruner() const { return pruner_; }
-  /// What this loop of a leaving node still has to hand over: the number of its placements, of slots that are
-  /// not dropped yet, and of hints.
+  /// What this loop of a leaving node still has to hand over: the number of slots that are not dropped yet
+  /// and of hints, plus one if it has any placement.
   uint64_t Holdings() const;
   const TransferTarget& transfer_target() const { return transfer_target_; }
   const TransferSource& transfer_source() const { return transfer_source_; }

@@ -260,9 +260,10 @@ void Shard::OnHintWant(NodeId from, const HintWantMessage& want) {
 
 uint64_t Shard::Holdings() const {
   uint64_t held = transfer_source_.leftovers();
-  for (SlotId slot = 0; slot < kSlotCount; ++slot)
-    held += context_.Owns(slot) && context_.IsHome(slot) ? 1 : 0;
   for (const auto& [home, totals] : hints_.totals()) held += totals.count;
+  for (SlotId slot = 0; slot < kSlotCount; ++slot) {
+    if (context_.Owns(slot) && context_.IsHome(slot)) return held + 1;
+  }
   return held;
 }
 
