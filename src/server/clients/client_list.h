@@ -21,8 +21,9 @@ struct AllClients {
   /// unread_max: see ClientMemory.
   explicit AllClients(uint64_t unread_max) : memory(unread_max) {}
 
-  /// The list that has the client, or will have it.
-  ClientList& ListOf(uint64_t client_id) const { return *lists[client_id % lists.size()]; }
+  /// The loop that has the client, or will have it.
+  size_t LoopOf(uint64_t client_id) const { return client_id % lists.size(); }
+  ClientList& ListOf(uint64_t client_id) const { return *lists[LoopOf(client_id)]; }
 
   std::vector<ClientList*> lists;  ///< by loop; constant while the loops run
   std::atomic<uint32_t> count{0};

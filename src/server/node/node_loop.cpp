@@ -204,7 +204,7 @@ void NodeLoop::EndTurn() {
   if (shard_->stats().events_made + shard_->stats().events_applied > 0) {
     shared_.has_data.store(true, std::memory_order_relaxed);
   }
-  if (shard_->failed() && !std::exchange(failure_is_told_, true)) {
+  if (shard_->failed() && !failure_is_told_) {
     OnDiskFailed(shard_->disk_error());
     shared_.on_disk_failed(shard_->disk_error());
   }

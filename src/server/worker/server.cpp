@@ -147,7 +147,7 @@ std::optional<uint64_t> Server::Accept(const NewClient& client, bool has_room) {
   ++state.clients.count;
   ++first.metrics().connections_received;
   const uint64_t id = impl_->next_client_id++;
-  const size_t index = id % state.workers.size();
+  const size_t index = state.clients.LoopOf(id);
   index == 0 ? first.Adopt(id, client)
              : state.Post(index, [id, client](Worker& worker) { worker.Adopt(id, client); });
   return id;
