@@ -22,10 +22,10 @@ bool IsKind(uint8_t byte) {
   return byte >= 1 && byte <= 3;
 }
 
-Place DecodePlace(Decoder* in, const Cell& cell) {
-  const HybridTime time = cell.hlc - in->GetVarint();
+Place DecodePlace(Decoder* in, HybridTime hlc) {
+  const HybridTime time = hlc - in->GetVarint();
   const Place place{time, in->GetVarint()};
-  if (place.empty() || cell.kind == CellKind::kExpiry) in->Fail();
+  if (place.empty()) in->Fail();
   return place;
 }
 
@@ -130,7 +130,8 @@ void DecodeCell(Decoder* in, Cell* cell) {
   cell->birth = cell->kind == CellKind::kIncrement ? in->GetVarint() : cell->dot.counter;
   if (cell->birth == 0 || cell->birth > cell->dot.counter) in->Fail();
   cell->hlc = in->GetU64();
-  if ((first_byte & kHasPlace) != 0) cell->place = DecodePlace(in, *cell);
+  if ((first_byte & kHasPlace) != 0) cell->place = DecodePlace(in, cell->hlc);
+  if (cell->kind == CellKind::kExpiry && !cell->place.empty()) in->Fail();
   cell->payload.append(in->GetBytes());
   if (cell->kind == CellKind::kValue && !in->SkipZero()) cell->past = VersionVector::Decode(in);
 }
@@ -151,22 +152,26 @@ void EncodeRow(const Row& row, std::string* bytes) {
   for (const Cell& cell : row.cells) EncodeCell(cell, &out);
 }
 
-std::optional<std::string_view> SoleValue(std::string_view bytes) {
-  constexpr size_t kNodeBytes = 8, kHlcBytes = 8;
+std::optional<std::string_view> SoleValue(std::string_view bytes, Place* place) {
+  constexpr size_t kNodeBytes = 8;
   constexpr char kLonger = static_cast<char>(0x80);
-  if (bytes.size() < kCellBytesMin || bytes[0] != 1 || bytes[1] != static_cast<char>(CellKind::kValue))
-    return std::nullopt;
-  size_t at = 2 + kNodeBytes;
+  if (bytes.size() < kCellBytesMin || bytes[0] != 1) return std::nullopt;
+  const auto kind = static_cast<uint8_t>(bytes[1]);
+  if ((kind & ~kHasPlace) != static_cast<uint8_t>(CellKind::kValue)) return std::nullopt;
+  bytes.remove_prefix(2 + kNodeBytes);
   for (int varint = 0; varint < 2; ++varint) {  // incarnation, counter
-    while (at < bytes.size() && (bytes[at] & kLonger) != 0) ++at;
-    ++at;
+    const auto last = std::ranges::find_if(bytes, [](char byte) { return (byte & kLonger) == 0; });
+    if (last == bytes.end()) return std::nullopt;
+    bytes = {last + 1, bytes.end()};
   }
-  at += kHlcBytes;
-  if (at >= bytes.size() || (bytes[at] & kLonger) != 0) return std::nullopt;
-  const size_t size = static_cast<uint8_t>(bytes[at++]);
+  Decoder in(bytes);
+  const HybridTime hlc = in.GetU64();
+  const Place found = (kind & kHasPlace) != 0 ? DecodePlace(&in, hlc) : Place();
+  const std::string_view payload = in.GetBytes();
   // The number of entries in `past` follows the payload.
-  if (bytes.size() != at + size + 1 || bytes.back() != 0) return std::nullopt;
-  return bytes.substr(at, size);
+  if (!in.SkipZero() || !in.done()) return std::nullopt;
+  if (place != nullptr) *place = found;
+  return payload;
 }
 
 bool DecodeRow(std::string_view bytes, Row* row) {

@@ -1,8 +1,8 @@
 #include "orrery/storage/row_key.h"
 
 #include <algorithm>
-#include <array>
 
+#include "orrery/base/big_endian.h"
 #include "orrery/base/hash.h"
 
 namespace orrery::storage {
@@ -13,12 +13,7 @@ constexpr char kEscapedNul = '\xff';  // after kNul: the key continues
 constexpr char kEndOfKey = '\x01';    // after kNul: the key ends; sorts before every longer key
 constexpr int kOrderBits = 48;
 constexpr size_t kOrderBytes = kOrderBits / 8;
-
-void AppendBigEndian(uint64_t value, size_t bytes, std::string* out) {
-  std::array<char, sizeof(value)> digits;
-  for (size_t i = 0; i < bytes; ++i) digits[i] = static_cast<char>(value >> (8 * (bytes - 1 - i)));
-  out->append(digits.data(), bytes);
-}
+constexpr size_t kDeadlineBytes = 8;
 
 // Every command encodes a key, so this resizes the string once and then fills it. Returns the address of
 // `trailing` more bytes, which the caller must fill.
@@ -184,19 +179,18 @@ std::string AfterKey(std::string_view key_prefix) {
 }
 
 std::string ExpiryKey(SlotId slot, uint64_t deadline_ms, std::string_view row_key) {
-  std::string key = SlotPrefix(slot);
-  for (int shift = 56; shift >= 0; shift -= 8) key.push_back(static_cast<char>(deadline_ms >> shift));
+  std::string key;
+  key.reserve(kSlotPrefixBytes + kDeadlineBytes + row_key.size());
+  AppendBigEndian(slot, kSlotPrefixBytes, &key);
+  AppendBigEndian(deadline_ms, kDeadlineBytes, &key);
   key.append(row_key);
   return key;
 }
 
 std::optional<ParsedExpiryKey> ParseExpiryKey(std::string_view key) {
-  constexpr size_t kDeadlineBytes = 8;
   if (key.size() < kSlotPrefixBytes + kDeadlineBytes) return std::nullopt;
   ParsedExpiryKey parsed;
-  for (char c : key.substr(kSlotPrefixBytes, kDeadlineBytes)) {
-    parsed.deadline_ms = (parsed.deadline_ms << 8) | static_cast<uint8_t>(c);
-  }
+  parsed.deadline_ms = ReadBigEndian64(key.substr(kSlotPrefixBytes));
   parsed.row_key = key.substr(kSlotPrefixBytes + kDeadlineBytes);
   return parsed;
 }

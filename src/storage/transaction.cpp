@@ -126,27 +126,28 @@ void Transaction::VisitOwn(std::string_view prefix, const OwnVisitor& visit) con
 template <typename OnRow, typename OnBytes>
 void Transaction::Walk(std::string_view prefix, std::string_view from, const OnRow& on_row,
                        const OnBytes& on_bytes) {
-  const std::string slot = SlotPrefix(context_.slot);
   std::string_view first_stored = std::max(prefix, from);
   for (const causality::ScopeRemoval& scope : scopes_) {
     if (scope.Contains(first_stored) && !scope.end.empty() && scope.end.starts_with(prefix))
       first_stored = scope.end;
   }
-  const std::string start = slot + std::string(first_stored);
   // The view of staged changes checks the stored rows beneath it.
   const RowObserver* const checker = staged_ ? nullptr : context_.observer;
-  auto cursor = ScanRows(*store_, checker, context_.slot, slot + std::string(prefix), start);
+  const auto cursor = ScanRows(*store_, checker, context_.slot, SlotRowKey(context_.slot, prefix).view(),
+                               SlotRowKey(context_.slot, first_stored).view());
   auto own = touched_.lower_bound(std::max(prefix, from));
   const auto own_valid = [&] { return own != touched_.end() && own->first.starts_with(prefix); };
-  while (cursor->Valid() || own_valid()) {
-    const std::string_view stored = cursor->Valid() ? cursor->key().substr(slot.size()) : std::string_view();
-    if (own_valid() && (!cursor->Valid() || own->first <= stored)) {
-      if (cursor->Valid() && own->first == stored) cursor->Next();
+  while (true) {
+    const bool has_stored = cursor->Valid();
+    const std::string_view stored = has_stored ? cursor->key().substr(kSlotPrefixBytes) : std::string_view();
+    if (own_valid() && (!has_stored || own->first <= stored)) {
+      if (has_stored && own->first == stored) cursor->Next();
       const auto current = own++;
       const Row& row = current->second.row();
       if (!row.empty() && !on_row(current->first, row)) return;
       continue;
     }
+    if (!has_stored) break;
     if (!IsInScope(stored) && !on_bytes(stored, cursor->value())) return;
     cursor->Next();
   }
@@ -169,10 +170,12 @@ void Transaction::Scan(std::string_view prefix, std::string_view from, const Vis
 void Transaction::ScanShown(std::string_view prefix, std::string_view from, const ShownVisitor& visit) {
   Row decoded;
   const auto visit_row = [&](std::string_view row_key, const Row& row) {
-    return !row.HasValue() || visit(row_key, {std::nullopt, &row});
+    return !row.HasValue() || visit(row_key, {std::nullopt, &row, row.FirstPlace()});
   };
   Walk(prefix, from, visit_row, [&](std::string_view row_key, std::string_view bytes) {
-    if (const auto value = causality::SoleValue(bytes)) return visit(row_key, {value, nullptr});
+    ShownRow sole;
+    sole.value = causality::SoleValue(bytes, &sole.place);
+    if (sole.value) return visit(row_key, sole);
     return !Decode(bytes, &decoded) || visit_row(row_key, decoded);
   });
 }

@@ -19,7 +19,7 @@ CollectionKey::CollectionKey(storage::Transaction* transaction, uint8_t db, std:
     : KeyView(transaction, db, key), own_type_(own_type), elements_prefix_(TagPrefix(TagOfType(own_type))) {}
 
 std::string CollectionKey::ElementKey(std::string_view element) const {
-  return elements_prefix_ + ElementBytes(tag(), element);
+  return ElementRowKey(elements_prefix_, tag(), element);
 }
 
 uint64_t CollectionKey::Count() const {
@@ -158,8 +158,9 @@ bool CollectionKey::Add(std::string_view element, const storage::Transaction::Co
 }
 
 bool CollectionKey::Erase(std::string_view element) {
-  if (!Contains(element)) return false;
-  transaction().Clear(ElementKey(element));
+  const std::string element_key = ElementKey(element);
+  if (!Shows() || !IsVisible(transaction().Get(element_key), transaction().now_ms())) return false;
+  transaction().Clear(element_key);
   Recount(tag(), -1);
   if (HasOnlyExpiredFields()) {
     // A later purge would report the end of the key a second time.

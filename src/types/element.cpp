@@ -1,5 +1,6 @@
 #include "orrery/types/element.h"
 
+#include "orrery/base/big_endian.h"
 #include "orrery/base/numbers.h"
 #include "orrery/types/zset_score.h"
 #include "types/field_expiry.h"
@@ -50,7 +51,7 @@ uint64_t ElementOrder(std::string_view element) {
 
 std::string ElementOrderBytes(uint64_t order) {
   std::string bytes;
-  for (size_t i = kOrderBytes; i-- > 0;) bytes.push_back(static_cast<char>(order >> (8 * i)));
+  AppendBigEndian(order, kOrderBytes, &bytes);
   return bytes;
 }
 
@@ -61,10 +62,16 @@ uint64_t OrderOfElementBytes(std::string_view bytes) {
 }
 
 std::string ElementBytes(RowTag tag, std::string_view element) {
-  if (!HasElementOrder(tag)) return std::string(element);
-  std::string bytes = ElementOrderBytes(ElementOrder(element));
-  bytes.append(element);
-  return bytes;
+  return ElementRowKey({}, tag, element);
+}
+
+std::string ElementRowKey(std::string_view prefix, RowTag tag, std::string_view element) {
+  std::string key;
+  key.reserve(prefix.size() + kOrderBytes + element.size());
+  key.append(prefix);
+  if (HasElementOrder(tag)) AppendBigEndian(ElementOrder(element), kOrderBytes, &key);
+  key.append(element);
+  return key;
 }
 
 std::string_view ElementOf(RowTag tag, std::string_view bytes) {
@@ -80,6 +87,10 @@ std::string_view ShowValue(const Row& row, std::string* scratch) {
   // Increments count only on an integer.
   const std::optional<int64_t> base = ParseInteger(newest->payload);
   return base ? IntegerText(increments.sum + *base, scratch) : std::string_view(newest->payload);
+}
+
+std::string_view ShowValue(const storage::Transaction::ShownRow& shown, std::string* scratch) {
+  return shown.value ? *shown.value : ShowValue(*shown.row, scratch);
 }
 
 std::optional<int64_t> ShowInteger(const Row& row) {

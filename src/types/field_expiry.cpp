@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orrery/base/big_endian.h"
 #include "orrery/types/expiry.h"
 
 namespace orrery::types {
@@ -11,7 +12,7 @@ constexpr size_t kFieldOrderBytes = 9;
 
 std::string FieldOrder(bool has_value, uint64_t deadline_ms) {
   std::string order(1, has_value ? '\0' : '\1');
-  for (int shift = 56; shift >= 0; shift -= 8) order.push_back(static_cast<char>(deadline_ms >> shift));
+  AppendBigEndian(deadline_ms, sizeof(deadline_ms), &order);
   return order;
 }
 

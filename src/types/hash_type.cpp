@@ -12,6 +12,15 @@
 namespace orrery::types {
 
 using causality::Row;
+using ShownRow = storage::Transaction::ShownRow;
+
+namespace {
+
+std::optional<uint64_t> DeadlineOfShown(const ShownRow& shown) {
+  return shown.value ? std::nullopt : DeadlineOf(*shown.row);
+}
+
+}  // namespace
 
 std::optional<std::string> HashKey::Get(std::string_view field) const {
   const Row* row = Find(field);
@@ -75,8 +84,8 @@ size_t HashKey::PurgeFields(size_t rows_max) {
 void HashKey::VisitFields(const FieldVisitor& visit, Order order) const {
   if (order == Order::kShown && Count() <= kOrderedFieldsMax) return VisitByPlace(visit);
   std::string scratch;
-  Visit({}, [&](std::string_view name, const Row& row) {
-    visit({name, ShowValue(row, &scratch), DeadlineOf(row)});
+  VisitShown({}, [&](std::string_view name, const ShownRow& shown) {
+    visit({name, ShowValue(shown, &scratch), DeadlineOfShown(shown)});
     return true;
   });
 }
@@ -95,10 +104,10 @@ void HashKey::VisitByPlace(const FieldVisitor& visit) const {
   PackedStrings texts;
   texts.Reserve(2 * Count(), kUsualFieldBytes * Count());
   std::string scratch;
-  Visit({}, [&](std::string_view name, const Row& row) {
-    fields.push_back({row.FirstPlace(), texts.size(), DeadlineOf(row)});
+  VisitShown({}, [&](std::string_view name, const ShownRow& shown) {
+    fields.push_back({shown.place, texts.size(), DeadlineOfShown(shown)});
     texts.Append(name);
-    texts.Append(ShowValue(row, &scratch));
+    texts.Append(ShowValue(shown, &scratch));
     return true;
   });
   std::sort(fields.begin(), fields.end());

@@ -46,7 +46,7 @@ bool ListKey::VisitUpwards(const RankRange& range, const PlaceVisitor& visit) co
   bool more = true, ends_in_place = false;
   std::string scratch;
   VisitShown(*first, [&](std::string_view position, const storage::Transaction::ShownRow& shown) {
-    more = visit(rank, position, shown.value ? *shown.value : ShowValue(*shown.row, &scratch));
+    more = visit(rank, position, ShowValue(shown, &scratch));
     if (more && rank + 1 < end) return ++rank, true;
     ends_in_place = position == (rank == range.begin ? first : PositionOf(static_cast<int64_t>(rank)));
     return false;

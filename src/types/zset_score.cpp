@@ -1,8 +1,11 @@
 #include "orrery/types/zset_score.h"
 
+#include <algorithm>
 #include <bit>
 #include <cmath>
 #include <cstdint>
+
+#include "orrery/base/big_endian.h"
 
 namespace orrery::types {
 
@@ -14,18 +17,11 @@ namespace {
 constexpr uint64_t kSign = uint64_t{1} << 63;
 
 void AppendBits(uint64_t bits, std::string* out) {
-  for (int shift = 56; shift >= 0; shift -= 8) out->push_back(static_cast<char>(bits >> shift));
-}
-
-uint64_t BitsAt(std::string_view bytes, size_t from) {
-  uint64_t bits = 0;
-  for (size_t i = from; i < from + 8; ++i)
-    bits = (bits << 8) | (i < bytes.size() ? static_cast<uint8_t>(bytes[i]) : 0);
-  return bits;
+  AppendBigEndian(bits, sizeof(bits), out);
 }
 
 double DoubleAt(std::string_view bytes, size_t from) {
-  return std::bit_cast<double>(BitsAt(bytes, from));
+  return std::bit_cast<double>(ReadBigEndian64(bytes.substr(std::min(from, bytes.size()))));
 }
 
 // Converts -0 to 0.
@@ -106,7 +102,7 @@ std::string ScoreOrder(double score) {
 }
 
 double ScoreOfOrder(std::string_view bytes) {
-  const uint64_t order = BitsAt(bytes, 0);
+  const uint64_t order = ReadBigEndian64(bytes);
   return std::bit_cast<double>((order & kSign) != 0 ? order & ~kSign : ~order);
 }
 

@@ -37,7 +37,9 @@ TEST(RowTest, PlacesReadBackAndTheFirstCounts) {
   EXPECT_EQ(copy, row);
   EXPECT_EQ(copy.FirstPlace(), increment.place);
   for (size_t n = 0; n < bytes.size(); ++n) EXPECT_FALSE(DecodeRow(bytes.substr(0, n), &copy)) << n;
-  EXPECT_EQ(SoleValue(EncodeRow(MakeRow({value}))), std::nullopt);
+  Place place;
+  EXPECT_EQ(SoleValue(EncodeRow(MakeRow({value})), &place), "payload");
+  EXPECT_EQ(place, value.place);
   EXPECT_EQ(EncodeRow(MakeRow({value})).size(),
             EncodeRow(MakeRow({Value(D(1, 4), 9, "payload")})).size() + 2);
 }
@@ -49,6 +51,7 @@ TEST(RowTest, RefusesAPlaceThatNoWriterGives) {
   Row copy;
   bytes[bytes.size() - 4] = 10;  // the age, which now makes the time 0
   EXPECT_FALSE(DecodeRow(bytes, &copy));
+  EXPECT_EQ(SoleValue(bytes), std::nullopt);
   EXPECT_FALSE(DecodeRow(EncodeRow(MakeRow({{CellKind::kExpiry, D(1, 4), 4, 10, "99", {}, {1, 0}}})), &copy));
 }
 
@@ -60,9 +63,9 @@ TEST(RowTest, EncodingALargeValueReservesLittleMoreThanItsSize) {
   EXPECT_LT(bytes.capacity(), (1 << 20) + 1000u);
 }
 
-TEST(RowTest, SoleValueFindsAnOnlyShortValue) {
+TEST(RowTest, SoleValueFindsAnOnlyValue) {
   for (const uint64_t counter : {1ULL, 200ULL, 1ULL << 40}) {
-    for (const size_t length : {0, 1, 127}) {
+    for (const size_t length : {0, 1, 127, 128, 70'000}) {
       const std::string payload(length, 'p');
       EXPECT_EQ(SoleValue(EncodeRow(MakeRow({Value(D(1, counter), 10, payload)}))), payload);
     }
@@ -74,8 +77,7 @@ TEST(RowTest, SoleValueRefusesOtherRowsAndTruncations) {
   with_past.past.Raise(D(2, 8));
   const Cell value = Value(D(1, 4), 10, "v");
   const Cell increment = Increment(D(2, 5), 3, "7");
-  for (const Row& row : {Row{}, MakeRow({with_past}), MakeRow({increment}), MakeRow({value, increment}),
-                         MakeRow({Value(D(1, 4), 10, std::string(128, 'p'))})}) {
+  for (const Row& row : {Row{}, MakeRow({with_past}), MakeRow({increment}), MakeRow({value, increment})}) {
     EXPECT_EQ(SoleValue(EncodeRow(row)), std::nullopt);
   }
   const std::string bytes = EncodeRow(MakeRow({value}));

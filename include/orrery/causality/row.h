@@ -105,9 +105,9 @@ std::string EncodeRow(const Row& row);
 void EncodeRow(const Row& row, std::string* bytes);
 /// Returns false if the bytes are malformed; *row is then unspecified.
 [[nodiscard]] bool DecodeRow(std::string_view bytes, Row* row);
-/// The payload of an encoded row, if its only cell is a value of less than 128 bytes without a past or a
-/// place. Most rows are like this. Returns nullopt for all others: callers then use DecodeRow. This takes a
-/// tenth of DecodeRow's time, because it looks only at kinds and lengths.
-std::optional<std::string_view> SoleValue(std::string_view bytes);
+/// The payload of an encoded row, if its only cell is a value without a past. Most rows are like this. Also
+/// sets *place, if that is given. Returns nullopt for all other rows: callers then use DecodeRow. This takes
+/// a fraction of DecodeRow's time, because it skips the dot and copies nothing.
+std::optional<std::string_view> SoleValue(std::string_view bytes, Place* place = nullptr);
 
 }  // namespace orrery::causality

@@ -130,6 +130,7 @@ class Transaction {
   struct ShownRow {
     std::optional<std::string_view> value;  ///< for a row that consists of a single value
     const causality::Row* row = nullptr;    ///< for all other rows
+    causality::Place place = {};            ///< the row's FirstPlace
   };
   using ShownVisitor = std::function<bool(std::string_view row_key, const ShownRow& shown)>;
   void ScanShown(std::string_view prefix, std::string_view from, const ShownVisitor& visit);

@@ -17,6 +17,8 @@ namespace orrery::types {
 /// hash, so scans visit them in a uniform order and a cursor can identify a point in it. List positions are
 /// already ordered.
 std::string ElementBytes(storage::RowTag tag, std::string_view element);
+/// The row key of an element. prefix: the storage::TagPrefix of its key.
+std::string ElementRowKey(std::string_view prefix, storage::RowTag tag, std::string_view element);
 /// The inverse of ElementBytes. Returns a view into bytes, or an empty view if they are invalid.
 std::string_view ElementOf(storage::RowTag tag, std::string_view bytes);
 /// Whether elements of the tag are stored in hash order.
@@ -38,6 +40,7 @@ inline constexpr uint64_t kOrderedIntegersMax = 512;
 /// The visible value of a row with values and integer increments: the newest Value, plus all Increments if it
 /// is an integer. The result points into the row or into *scratch. REQUIRES: row.HasValue().
 std::string_view ShowValue(const causality::Row& row, std::string* scratch);
+std::string_view ShowValue(const storage::Transaction::ShownRow& shown, std::string* scratch);
 /// ShowValue as an integer; nullopt if it is not an integer.
 std::optional<int64_t> ShowInteger(const causality::Row& row);
 
