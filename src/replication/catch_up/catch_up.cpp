@@ -216,7 +216,7 @@ void CatchUp::TakeForRepair(SlotId slot, MergeRequester::Fetched fetched) {
   ++context_.stats.merges_done;
   context_.stats.merge_rows += fetched.image.rows.size();
   repair_.Fetched(slot, fetched.source, std::move(fetched.image));
-  Repair();
+  Repair(slot);
 }
 
 void CatchUp::OnCorruption(SlotId slot, const Status& status) {
@@ -230,7 +230,7 @@ void CatchUp::OnCorruption(SlotId slot, const Status& status) {
     listener_.OnSlotReset(slot);
     for (const auto& event : listener_.HintsOf(slot)) repair_.Keep(event);
   }
-  Repair();
+  Repair(slot);
 }
 
 void CatchUp::OnHalfDone(SlotId slot, const Status& why) {
@@ -238,17 +238,20 @@ void CatchUp::OnHalfDone(SlotId slot, const Status& why) {
 }
 
 // Each damaged slot fetches the images of the homes, one after the other, until they make it whole.
-void CatchUp::Repair() {
-  for (const SlotId slot : repair_.slots()) {
-    if (requester_.Has(slot)) continue;
-    if (const auto home = repair_.NextSource(slot)) {
-      requester_.Want(slot, *home, MergeRequester::What::kWhole);
-    } else if (repair_.TryFinish(slot)) {
-      context_.prune_candidates.Add(slot);
-      listener_.OnSlotAdvanced(slot);
-      AskHomes(slot);
-    }
+void CatchUp::Repair(SlotId slot) {
+  if (!repair_.Has(slot) || requester_.Has(slot)) return;
+  if (const auto home = repair_.NextSource(slot)) {
+    requester_.Want(slot, *home, MergeRequester::What::kWhole);
+  } else if (repair_.TryFinish(slot)) {
+    context_.prune_candidates.Add(slot);
+    listener_.OnSlotAdvanced(slot);
+    AskHomes(slot);
   }
+}
+
+// All slots may be damaged at once, so this must not run once for each of them.
+void CatchUp::RepairAll() {
+  for (const SlotId slot : repair_.slots()) Repair(slot);
 }
 
 // Merges that have ended early: ask the other homes for what this node lacks.
@@ -272,7 +275,7 @@ void CatchUp::AfterCommit() {
 void CatchUp::OnPeerUp(NodeId peer) {
   repair_.OnPeerUp(peer);
   anti_entropy_.Sweep(peer);
-  Repair();
+  RepairAll();
 }
 
 void CatchUp::OnPeerDown(NodeId peer) {
@@ -289,14 +292,14 @@ void CatchUp::OnViewChanged() {
   // Homes may have changed, or a peer that was linked all the time may count as alive again. So compare with
   // all peers.
   for (const NodeId peer : context_.linked) anti_entropy_.Want(peer);
-  Repair();
+  RepairAll();
 }
 
 void CatchUp::Tick(uint64_t now_us) {
   sender_.Tick(now_us);
   requester_.Tick(now_us);
   source_.Tick(now_us);
-  Repair();
+  RepairAll();
   Reask();
   for (const auto& [slot, status] : source_.TakeDamaged()) OnCorruption(slot, status);
   anti_entropy_.Tick(now_us);

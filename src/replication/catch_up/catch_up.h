@@ -115,7 +115,8 @@ class CatchUp {
   void TakeImage(SlotId slot, MergeRequester::Fetched fetched);
   void MergeWhole(SlotId slot, NodeId source, const Status& why);
   void TakeForRepair(SlotId slot, MergeRequester::Fetched fetched);
-  void Repair();
+  void Repair(SlotId slot);
+  void RepairAll();
   void Reask();
   void SendClock(NodeId peer, SlotId slot, bool answer);
 
