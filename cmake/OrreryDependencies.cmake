@@ -2,6 +2,7 @@
 find_package(Threads REQUIRED)
 find_package(PkgConfig REQUIRED)
 find_package(spdlog REQUIRED)
+pkg_check_modules(absl_btree REQUIRED IMPORTED_TARGET absl_btree)
 pkg_check_modules(absl_inlined_vector REQUIRED IMPORTED_TARGET absl_inlined_vector)
 pkg_check_modules(libuv REQUIRED IMPORTED_TARGET libuv)
 pkg_check_modules(rocksdb REQUIRED IMPORTED_TARGET rocksdb)

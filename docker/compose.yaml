@@ -23,21 +23,21 @@ services:
     <<: *node
     hostname: node1
     command: [--cluster-announce-ip, node1, --cluster-client-port, "7101", --cluster-announce-client-ip, *client-ip,
-              --seeds, *seeds, --requirepass, *password, --peer-secret, *peer-secret]
+              --seeds, *seeds, --requirepass, *password, --peer-secret, *peer-secret, --row-cache-size, 512mb]
     ports: ["127.0.0.1:7001:6379", "127.0.0.1:7101:7101"]
     volumes: ["node1:/data"]
   node2:
     <<: *node
     hostname: node2
     command: [--cluster-announce-ip, node2, --cluster-client-port, "7102", --cluster-announce-client-ip, *client-ip,
-              --seeds, *seeds, --requirepass, *password, --peer-secret, *peer-secret]
+              --seeds, *seeds, --requirepass, *password, --peer-secret, *peer-secret, --row-cache-size, 512mb]
     ports: ["127.0.0.1:7002:6379", "127.0.0.1:7102:7102"]
     volumes: ["node2:/data"]
   node3:
     <<: *node
     hostname: node3
     command: [--cluster-announce-ip, node3, --cluster-client-port, "7103", --cluster-announce-client-ip, *client-ip,
-              --seeds, *seeds, --requirepass, *password, --peer-secret, *peer-secret]
+              --seeds, *seeds, --requirepass, *password, --peer-secret, *peer-secret, --row-cache-size, 512mb]
     ports: ["127.0.0.1:7003:6379", "127.0.0.1:7103:7103"]
     volumes: ["node3:/data"]
 volumes:

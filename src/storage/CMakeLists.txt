@@ -1,6 +1,5 @@
 orrery_module(storage
   SOURCES
-    bucket_set.cpp
     buffered_row_store.cpp
     checked_cursor.cpp
     compaction_guard.cpp
@@ -12,6 +11,13 @@ orrery_module(storage
     log_files.cpp
     merged_cursor.cpp
     pending_batch.cpp
+    resident/checkpoints.cpp
+    resident/entries.cpp
+    resident/entry.cpp
+    resident/entry_table.cpp
+    resident/resident_cursor.cpp
+    resident/resident_store.cpp
+    resident/row_journal.cpp
     rocks_compaction.cpp
     rocks_cursor.cpp
     rocks_database.cpp
@@ -26,9 +32,7 @@ orrery_module(storage
     rocks_wipe.cpp
     range_deletion_cleaner.cpp
     range_removal.cpp
-    row_cache.cpp
     row_key.cpp
-    slot_memtable.cpp
     space_reclaimer.cpp
     staged_changes.cpp
     stored_row.cpp
@@ -36,4 +40,4 @@ orrery_module(storage
     wal_syncer.cpp
   DEPS orrery_causality orrery_base Threads::Threads)
 # PRIVATE, so that modules that link storage do not see RocksDB's headers.
-target_link_libraries(orrery_storage PRIVATE PkgConfig::rocksdb)
+target_link_libraries(orrery_storage PRIVATE PkgConfig::rocksdb PkgConfig::absl_btree)

@@ -34,6 +34,10 @@ void BufferedRowStore::Delete(Table table, std::string_view key) {
   pending_.Delete(table, key, HashRow(table, key));
 }
 
+void BufferedRowStore::DeleteOfSize(Table table, std::string_view key, size_t value_bytes) {
+  pending_.Delete(table, key, HashRow(table, key), value_bytes);
+}
+
 void BufferedRowStore::DeletePrefix(Table table, std::string_view prefix, std::string_view end) {
   pending_.DeletePrefix(table, prefix, end);
 }
@@ -76,7 +80,7 @@ Status BufferedRowStore::Reopen() {
   return opened;
 }
 
-std::unique_ptr<Snapshot> BufferedRowStore::TakeSnapshot() const {
+std::unique_ptr<Snapshot> BufferedRowStore::TakeSnapshot(std::span<const SlotId> /*slots*/) {
   ORRERY_CHECK(!HasPending());
   return SnapshotCommitted();
 }

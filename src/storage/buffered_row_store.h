@@ -19,12 +19,13 @@ class BufferedRowStore : public RowStore {
   void Put(Table table, std::string_view key, std::string_view value) final;
   void PutOwned(Table table, std::string_view key, std::string value) final;
   void Delete(Table table, std::string_view key) final;
+  void DeleteOfSize(Table table, std::string_view key, size_t value_bytes) final;
   void DeletePrefix(Table table, std::string_view prefix, std::string_view end) final;
   std::unique_ptr<Cursor> Scan(Table table, std::string_view prefix, std::string_view from) const final;
   bool HasPending() const final { return !pending_.empty(); }
   Status Commit(Durability durability) final;
   Status Reopen() final;
-  std::unique_ptr<Snapshot> TakeSnapshot() const final;
+  std::unique_ptr<Snapshot> TakeSnapshot(std::span<const SlotId> slots) final;
 
  protected:
   /// Like View, but without pending changes. hash: HashRow(table, key).

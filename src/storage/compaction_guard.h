@@ -13,7 +13,7 @@
 namespace orrery::storage {
 
 /// Keeps compactions from filling the disk. A compaction needs room for its output before it frees its input,
-/// and nobody knows the size of the output beforehand. So the guard lets every compaction begin, and stops it
+/// and the size of the output is not known beforehand. So the guard lets every compaction begin, and stops it
 /// when it reaches the space that the log and flushes need. RocksDB then removes the output. Unlike other
 /// errors of the disk, this does not make the database fail.
 ///

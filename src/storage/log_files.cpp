@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "storage/unseen_order.h"
+#include "storage/unseen_lifetime.h"
 
 namespace orrery::storage {
 namespace {
@@ -127,7 +127,7 @@ class LogFiles::File final : public FSWritableFile {
     std::erase(state_->open_logs, log_);
   }
 
-  UnseenLifetime lifetime_;
+  mutable UnseenLifetime lifetime_;
   const std::shared_ptr<OpenLog> log_;
   const std::shared_ptr<State> state_;
 };

@@ -46,9 +46,10 @@ void PendingBatch::PutOwned(Table table, std::string_view key, uint64_t hash, st
   change.value = std::move(value);
 }
 
-void PendingBatch::Delete(Table table, std::string_view key, uint64_t hash) {
+void PendingBatch::Delete(Table table, std::string_view key, uint64_t hash, size_t value_bytes) {
   Change& change = Obtain(table, key, hash);
   change.deleted = true;
+  change.deleted_bytes = value_bytes;
   change.value.clear();
 }
 
@@ -66,6 +67,7 @@ PendingBatch::Change& PendingBatch::Obtain(Table table, std::string_view key, ui
   Change& change = *entries_[used_];
   change.key.assign(key);
   change.hash = hash;
+  change.deleted_bytes = 0;
   change.table = table;
   const auto id = static_cast<uint32_t>(used_++);
   index_.Insert(hash, id);

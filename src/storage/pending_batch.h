@@ -14,7 +14,7 @@
 
 namespace orrery::storage {
 
-/// The hash with which batches and caches find an entry.
+/// The hash with which batches and resident stores find an entry.
 inline uint64_t HashRow(Table table, std::string_view key) {
   return Hash64(key, static_cast<uint64_t>(table));
 }
@@ -36,6 +36,7 @@ class PendingBatch {
     std::string key;
     std::string value;
     uint64_t hash = 0;
+    size_t deleted_bytes = 0;  ///< the size of the deleted value; 0 if it is unknown
     Table table = Table::kRows;
     bool deleted = false;
   };
@@ -49,7 +50,7 @@ class PendingBatch {
   void Put(Table table, std::string_view key, uint64_t hash, std::string_view value);
   /// Like Put, but takes over a large value instead of copying it.
   void PutOwned(Table table, std::string_view key, uint64_t hash, std::string value);
-  void Delete(Table table, std::string_view key, uint64_t hash);
+  void Delete(Table table, std::string_view key, uint64_t hash, size_t value_bytes = 0);
   /// See RowStore::DeletePrefix.
   void DeletePrefix(Table table, std::string_view prefix, std::string_view end = {});
   void Clear();

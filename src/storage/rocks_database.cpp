@@ -8,8 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "storage/failed_reads.h"
-#include "storage/rocks_cursor.h"
 #include "storage/rocks_engine.h"
 #include "storage/rocks_row_store.h"
 #include "storage/rocks_status.h"
@@ -116,12 +114,6 @@ uint64_t RocksDatabase::TableBytes() const {
   if (const auto instance = engine_->instance())
     instance->db().GetAggregatedIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes);
   return bytes;
-}
-
-std::unique_ptr<Snapshot> RocksDatabase::TakeSnapshot() const {
-  auto instance = engine_->instance();
-  if (instance == nullptr) return std::make_unique<FailedSnapshot>(NotOpen());
-  return std::make_unique<RocksSnapshot>(std::move(instance));
 }
 
 std::map<std::string, uint64_t> RocksDatabase::Properties() const {

@@ -155,10 +155,6 @@ std::map<std::string, uint64_t> RocksEngine::Properties() const {
 void RocksEngine::AddShardNumbers(std::map<std::string, uint64_t>* out) const {
   const std::lock_guard lock(shards_mutex_);
   for (const auto& shard : shards_) {
-    (*out)["row_cache_hits"] += shard->cache_hits;
-    (*out)["row_cache_misses"] += shard->cache_misses;
-    (*out)["row_cache_rows"] += shard->cache_rows;
-    (*out)["row_cache_bytes"] += shard->cache_bytes;
     (*out)["commits"] += shard->commits;
     (*out)["failed_commits"] += shard->failed_commits;
   }

@@ -25,19 +25,12 @@ namespace orrery::storage {
 
 /// A shard's counters for Properties(). Written by the shard's thread, read by any thread.
 struct alignas(64) ShardCounters {
-  std::atomic<uint64_t> cache_hits = 0;
-  std::atomic<uint64_t> cache_misses = 0;
-  std::atomic<uint64_t> cache_rows = 0;
-  std::atomic<uint64_t> cache_bytes = 0;
   std::atomic<uint64_t> commits = 0;
   std::atomic<uint64_t> failed_commits = 0;
 
   /// Cheaper than an atomic addition. REQUIRES: only one thread writes the counter.
   static void Add(std::atomic<uint64_t>* counter, uint64_t n = 1) {
     counter->store(counter->load(std::memory_order_relaxed) + n, std::memory_order_relaxed);
-  }
-  static void Set(std::atomic<uint64_t>* counter, uint64_t value) {
-    counter->store(value, std::memory_order_relaxed);
   }
 };
 

@@ -11,20 +11,15 @@
 #include "orrery/storage/disk_space.h"
 #include "storage/rocks_rescue.h"
 #include "storage/rocks_status.h"
-#include "storage/unseen_order.h"
 
 namespace orrery::storage {
 
 std::vector<rocksdb::ColumnFamilyDescriptor> MakeFamilies(
-    const RocksOptions& options, const std::shared_ptr<rocksdb::Cache>& block_cache,
-    const std::shared_ptr<LatestBuckets>& row_buckets,
-    const std::shared_ptr<const SnapshotCount>& snapshots) {
+    const RocksOptions& options, const std::shared_ptr<rocksdb::Cache>& block_cache) {
   std::vector<rocksdb::ColumnFamilyDescriptor> families;
   for (size_t i = 0; i < kTableCount; ++i) {
     const auto table = static_cast<Table>(i);
-    families.emplace_back(std::string(FamilyName(table)),
-                          MakeFamilyOptions(options, table, block_cache,
-                                            table == Table::kRows ? row_buckets : nullptr, snapshots));
+    families.emplace_back(std::string(FamilyName(table)), MakeFamilyOptions(options, table, block_cache));
   }
   families.emplace_back(rocksdb::kDefaultColumnFamilyName, rocksdb::ColumnFamilyOptions());
   return families;
@@ -99,7 +94,7 @@ Result<std::shared_ptr<RocksInstance>> RocksInstance::Open(
   rocksdb::DBOptions db_options = MakeDbOptions(options, statistics);
   db_options.env = instance->logs_->env();
   db_options.listeners = {instance->compaction_guard_, std::make_shared<DamageListener>(options)};
-  auto families = MakeFamilies(options, block_cache, instance->row_buckets_, instance->snapshots_);
+  auto families = MakeFamilies(options, block_cache);
   if (instance->flushes_wait_) {
     if (options.log) options.log("the disk has no room for a flush: the log stays as it is until there is");
     MakeFlushesWait(&db_options, &families);
@@ -119,11 +114,25 @@ RocksInstance::~RocksInstance() {
   if (db_ == nullptr) return;
   // Errors are ignored: nobody can react to them, and commits that are not synced were not
   // promised to survive.
-  static_cast<void>(SyncWal());
+  if (SyncWal().ok()) DropEmptyJournal();
   for (rocksdb::ColumnFamilyHandle* family : all_families_) {
     db_->DestroyColumnFamilyHandle(family).PermitUncheckedError();
   }
   db_->Close().PermitUncheckedError();
+}
+
+// RocksDB refuses to open a database with a family that the program does not name. So version 0.2, which
+// would miss the changes in the journal, can open the database exactly if there are none.
+void RocksInstance::DropEmptyJournal() {
+  rocksdb::ColumnFamilyHandle* const journal = family(Table::kJournal);
+  if (journal == nullptr) return;
+  rocksdb::ReadOptions options;
+  options.ignore_range_deletions = true;  // with them, a walk can skip records (GuardedIterator)
+  std::unique_ptr<rocksdb::Iterator> record(db_->NewIterator(options, journal));
+  record->SeekToFirst();
+  const bool is_empty = !record->Valid() && record->status().ok();
+  record.reset();
+  if (is_empty) db_->DropColumnFamily(journal).PermitUncheckedError();
 }
 
 Status RocksInstance::Write(bool sync, rocksdb::WriteBatch* batch) {
@@ -132,9 +141,7 @@ Status RocksInstance::Write(bool sync, rocksdb::WriteBatch* batch) {
   options.sync = sync;
   const bool deletes_range = batch->HasDeleteRange();
   if (deletes_range) BeginRangeDeletion();
-  write_queue_order.Release();
   const rocksdb::Status written = db_->Write(options, batch);
-  write_queue_order.Acquire();
   if (deletes_range) EndRangeDeletion();
   return written.ok() ? Status::Ok() : FailWith(FromRocks(written, "commit"));
 }

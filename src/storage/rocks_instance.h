@@ -19,15 +19,12 @@
 #include "storage/log_files.h"
 #include "storage/rocks_options.h"
 #include "storage/rocks_status.h"
-#include "storage/slot_memtable.h"
 
 namespace orrery::storage {
 
 /// The column families of a database. The last one is RocksDB's default family, which is not used.
-std::vector<rocksdb::ColumnFamilyDescriptor> MakeFamilies(
-    const RocksOptions& options, const std::shared_ptr<rocksdb::Cache>& block_cache,
-    const std::shared_ptr<LatestBuckets>& row_buckets = nullptr,
-    const std::shared_ptr<const SnapshotCount>& snapshots = nullptr);
+std::vector<rocksdb::ColumnFamilyDescriptor> MakeFamilies(const RocksOptions& options,
+                                                          const std::shared_ptr<rocksdb::Cache>& block_cache);
 
 /// One opening of the database, from DB::Open to DB::Close. All users share it, and the database is closed
 /// when the last one releases it. Usable on any thread.
@@ -48,12 +45,6 @@ class RocksInstance {
 
   rocksdb::DB& db() { return *db_; }
   rocksdb::ColumnFamilyHandle* family(Table table) const { return families_[static_cast<size_t>(table)]; }
-
-  /// The buckets of the memtable that rows are written to. Writers use them for prefetching.
-  std::shared_ptr<const MemTableBuckets> row_buckets() const { return row_buckets_->Get(); }
-
-  /// Code that takes a snapshot must count it here.
-  SnapshotCount& snapshots() { return *snapshots_; }
 
   /// Writes the whole batch atomically.
   Status Write(bool sync, rocksdb::WriteBatch* batch);
@@ -97,14 +88,13 @@ class RocksInstance {
 
  private:
   explicit RocksInstance(const RocksOptions& options);
+  void DropEmptyJournal();
   uint64_t BytesToFlush();
   Status FailWith(Status cause);
 
   // Constant after Open.
   const StepSizes sizes_;
   const std::shared_ptr<CompactionGuard> compaction_guard_;
-  const std::shared_ptr<LatestBuckets> row_buckets_ = std::make_shared<LatestBuckets>();
-  const std::shared_ptr<SnapshotCount> snapshots_ = std::make_shared<SnapshotCount>();
   std::unique_ptr<LogFiles> logs_;
   std::unique_ptr<rocksdb::DB> db_;
   std::array<rocksdb::ColumnFamilyHandle*, kTableCount> families_{};

@@ -11,12 +11,6 @@
 namespace orrery::storage {
 namespace {
 
-// RocksDB warns if a flush finds fewer entries in a memtable than were written to it. Here, this is normal
-// (slot_memtable.h).
-bool IsOfDroppedVersions(std::string_view text) {
-  return text.find(" entries in memtables, but read ") != std::string_view::npos;
-}
-
 // SpaceReclaimer reports this once, in its own words.
 bool IsOfStoppedCompaction(std::string_view text) {
   return text.find(CompactionGuard::kNoRoom) != std::string_view::npos;
@@ -35,7 +29,7 @@ class RocksLogger final : public rocksdb::Logger {
     const int length = std::vsnprintf(line.data(), line.size(), format, arguments);
     if (length <= 0) return;
     const std::string_view text(line.data(), std::min(static_cast<size_t>(length), line.size() - 1));
-    if (!IsOfDroppedVersions(text) && !IsOfStoppedCompaction(text)) log_(text);
+    if (!IsOfStoppedCompaction(text)) log_(text);
   }
 
  private:

@@ -24,10 +24,6 @@ bool IsQueueLike(Table table) {
   return table == Table::kHints || table == Table::kExpiry || table == Table::kIndex;
 }
 
-bool StartsWithSlot(Table table) {
-  return table != Table::kHints && table != Table::kNode;
-}
-
 // The first of these types that this build of RocksDB supports.
 rocksdb::CompressionType Compression(std::initializer_list<rocksdb::CompressionType> wanted) {
   const std::vector<rocksdb::CompressionType> supported = rocksdb::GetSupportedCompressions();
@@ -81,6 +77,8 @@ std::string_view FamilyName(Table table) {
       return "expiry";
     case Table::kIndex:
       return "index";
+    case Table::kJournal:
+      return "journal";
   }
   ORRERY_CHECK(false);
   return {};
@@ -96,9 +94,9 @@ StepSizes::StepSizes(const RocksOptions& options) : write_buffer_bytes(options.w
   compaction_bytes = std::min(compaction_bytes, room / 2);
 }
 
-// The more versions of a row are in the same memtable, the fewer are written to table files.
 uint64_t StepSizes::MemTableBytes(Table table) const {
-  return std::max<uint64_t>(write_buffer_bytes / (table == Table::kRows ? 2 : 8), kMegabyte);
+  const uint64_t share = table == Table::kRows ? 2 : table == Table::kJournal ? 4 : 8;
+  return std::max<uint64_t>(write_buffer_bytes / share, kMegabyte);
 }
 
 rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
@@ -124,9 +122,7 @@ rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
 
   // Measured with tests/bench/storage_bench: with one batch per turn, a second write queue does not help.
   db.enable_pipelined_write = false;
-  db.allow_concurrent_memtable_write = false;  // slot_memtable.h
-  db.flush_verify_memtable_count = false;      // the same
-  db.avoid_unnecessary_blocking_io = true;     // a loop that releases a cursor must not delete files
+  db.avoid_unnecessary_blocking_io = true;  // a loop that releases a cursor must not delete files
   db.max_background_jobs = options.background_jobs;
   db.max_open_files = options.max_open_files;
   // By default, RocksDB's cache of open files has 64 parts. Each would have room for only a few files.
@@ -140,9 +136,7 @@ rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
 }
 
 rocksdb::ColumnFamilyOptions MakeFamilyOptions(const RocksOptions& options, Table table,
-                                               const std::shared_ptr<rocksdb::Cache>& block_cache,
-                                               const std::shared_ptr<LatestBuckets>& latest,
-                                               const std::shared_ptr<const SnapshotCount>& snapshots) {
+                                               const std::shared_ptr<rocksdb::Cache>& block_cache) {
   rocksdb::ColumnFamilyOptions family;
   family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(MakeBlockOptions(block_cache)));
   family.compression = Compression({rocksdb::kLZ4Compression, rocksdb::kSnappyCompression});
@@ -163,13 +157,13 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(const RocksOptions& options, Tabl
   if (HasPrefixFilter(table)) {
     family.prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(kFilterPrefixBytes));
   }
-  if (StartsWithSlot(table)) {
-    // This memtable needs no filter, which every write would have to update. Its buckets show just as quickly
-    // that a key does not exist.
-    family.memtable_factory = NewSlotMemTableFactory(family.write_buffer_size, latest, snapshots);
-  } else {
+  if (table == Table::kJournal) {
+    // Records are hardly ever read, and soon deleted. The later a compaction comes, the fewer it copies.
+    family.compression = family.bottommost_compression = rocksdb::kNoCompression;
+    family.level0_file_num_compaction_trigger = 8;
+  } else if (table != Table::kSlots && table != Table::kExpiry) {
     family.memtable_whole_key_filtering = true;
-    family.memtable_prefix_bloom_size_ratio = 0.05;
+    family.memtable_prefix_bloom_size_ratio = 0.02;
   }
   // In these tables, entries are often deleted in the order in which they were written. Files with many
   // deletions are compacted early, so that walks need not step over them all.

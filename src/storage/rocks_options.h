@@ -8,7 +8,6 @@
 #include <string_view>
 
 #include "orrery/storage/rocks_database.h"
-#include "storage/slot_memtable.h"
 
 namespace orrery::storage {
 
@@ -37,10 +36,7 @@ struct StepSizes {
 
 rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
                                  std::shared_ptr<rocksdb::Statistics> statistics);
-/// latest, snapshots: see NewSlotMemTableFactory. Not used for tables whose keys do not begin with a slot.
-rocksdb::ColumnFamilyOptions MakeFamilyOptions(
-    const RocksOptions& options, Table table, const std::shared_ptr<rocksdb::Cache>& block_cache,
-    const std::shared_ptr<LatestBuckets>& latest = nullptr,
-    const std::shared_ptr<const SnapshotCount>& snapshots = nullptr);
+rocksdb::ColumnFamilyOptions MakeFamilyOptions(const RocksOptions& options, Table table,
+                                               const std::shared_ptr<rocksdb::Cache>& block_cache);
 
 }  // namespace orrery::storage

@@ -163,11 +163,14 @@ Result<std::vector<TableFile>> RocksRescue::List() const {
   rocksdb::DBOptions db_options = MakeDbOptions(options_, nullptr);
   db_options.env = env();
   db_options.paranoid_checks = false;
+  // The database of an earlier version lacks some of today's families.
+  auto families = MakeFamilies(options_, rocksdb::NewLRUCache(size_t{1} << 20));
+  if (std::vector<std::string> names; rocksdb::DB::ListColumnFamilies(db_options, options_.path, &names).ok())
+    std::erase_if(families, [&](const auto& family) { return std::ranges::count(names, family.name) == 0; });
   std::vector<rocksdb::ColumnFamilyHandle*> handles;
   rocksdb::DB* raw = nullptr;
-  const rocksdb::Status opened = rocksdb::DB::OpenForReadOnly(
-      db_options, options_.path, MakeFamilies(options_, rocksdb::NewLRUCache(size_t{1} << 20)), &handles,
-      &raw);
+  const rocksdb::Status opened =
+      rocksdb::DB::OpenForReadOnly(db_options, options_.path, families, &handles, &raw);
   if (!opened.ok()) {
     return Status::Corruption("The database in " + options_.path + " cannot be read at all (" +
                               opened.ToString() + "): its CURRENT or MANIFEST file is damaged. " +

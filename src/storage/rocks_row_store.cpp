@@ -54,28 +54,16 @@ RocksRowStore::RocksRowStore(RocksEngine* engine, RowStoreOptions options)
       mailbox_(options.post ? std::make_shared<Mailbox>(std::move(options.post)) : nullptr),
       counters_(engine->AddShard()),
       instance_(engine->instance()),
-      cache_(options.row_cache_bytes),
       scan_progress_(std::move(options.on_scan_progress)),
       self_(std::make_shared<RocksRowStore*>(this)) {}
 
 RocksRowStore::~RocksRowStore() {
   if (mailbox_ != nullptr) mailbox_->Close();
-  ForgetCachedRows();
-}
-
-uint64_t RocksRowStore::PrefetchKey(std::string_view key) const {
-  const uint64_t hash = HashRow(Table::kRows, key);
-  cache_.PrefetchIndex(hash);
-  return hash;
+  ForgetLastRead();
 }
 
 Result<std::optional<std::string_view>> RocksRowStore::ReadCommitted(Table table, std::string_view key,
                                                                      uint64_t hash) const {
-  if (IsCached(table, key)) {
-    const RowCache::Lookup cached = cache_.Find(table, key, hash);
-    ShardCounters::Add(cached.hit ? &counters_->cache_hits : &counters_->cache_misses);
-    if (cached.hit) return cached.value;
-  }
   if (instance_ == nullptr) return failure();
   ForgetLastRead();
   const rocksdb::Status read =
@@ -89,10 +77,6 @@ Result<std::optional<std::string_view>> RocksRowStore::ReadCommitted(Table table
   if (value && value->size() >= kLargeReadBytes) {
     if (large_reads_.size() >= kLargeReadsMax) large_reads_.clear();
     large_reads_[hash] = value->size();
-  }
-  if (IsCached(table, key)) {
-    cache_.Put(table, key, hash, value);
-    NoteCacheSize();
   }
   return value;
 }
@@ -115,6 +99,7 @@ std::unique_ptr<Snapshot> RocksRowStore::SnapshotCommitted() const {
 }
 
 Status RocksRowStore::Write(const PendingBatch& batch, Durability durability) {
+  ForgetLastRead();  // the next read may be far off
   if (instance_->has_failed()) return instance_->failure();
   if (batch.empty() && durability == Durability::kMemory) return Status::Ok();
   ClearGathered(batch.value_bytes());
@@ -122,7 +107,6 @@ Status RocksRowStore::Write(const PendingBatch& batch, Durability durability) {
   Status outcome = GatherDeletedPrefixes(batch);
   if (outcome.ok()) {
     GatherChanges(batch);
-    PrefetchRows(batch);
     outcome = WriteGathered(durability);
   }
   if (!outcome.ok()) {
@@ -132,7 +116,6 @@ Status RocksRowStore::Write(const PendingBatch& batch, Durability durability) {
   }
   ShardCounters::Add(&counters_->commits);
   instance_->dead_bytes().Add(gathered_dead_);
-  CacheWritten(batch);
   UpdateGaps(batch);
   if (gathered_large_) ClearGathered(0);
   return Status::Ok();
@@ -146,8 +129,6 @@ void RocksRowStore::ClearGathered(size_t value_bytes) {
   gathered_ = rocksdb::WriteBatch(gathered_large_ ? value_bytes + kLargeBatchBytes / 16 : 0);
 }
 
-// Also removes deleted prefixes from the cache. This is correct even if the commit fails, because the cache
-// need not have every key.
 Status RocksRowStore::GatherDeletedPrefixes(const PendingBatch& batch) {
   for (size_t i = 0; i < kTableCount; ++i) {
     const auto table = static_cast<Table>(i);
@@ -171,7 +152,6 @@ Status RocksRowStore::GatherDeletedPrefix(Table table, std::string_view prefix, 
   // Overlapping range deletions are slow in RocksDB, so each trim of a stream begins after the last one.
   const std::string begin(has_more() ? cursor.key() : prefix);
   for (size_t keys = 0; has_more() && keys < keys_max; cursor.Next(), ++keys) {
-    if (IsCached(table)) cache_.Erase(table, cursor.key(), HashRow(table, cursor.key()));
     gathered_.Delete(family, ToSlice(cursor.key())).PermitUncheckedError();  // has no size limit
     gathered_dead_.Add(table, cursor.key(), cursor.value().size());
   }
@@ -183,7 +163,6 @@ Status RocksRowStore::GatherDeletedPrefix(Table table, std::string_view prefix, 
   // There are too many keys, or some cannot be read. A slot with unreadable rows must still be deletable, and
   // a range deletion reads nothing.
   gathered_.RollbackToSavePoint().PermitUncheckedError();
-  if (IsCached(table)) cache_.ErasePrefix(prefix);
   uint64_t in_memory = 0;  // any part of the memtables may be in the range
   instance_->db().GetIntProperty(family, rocksdb::DB::Properties::kCurSizeAllMemTables, &in_memory);
   gathered_dead_.Add(table, begin, StoredBytes(instance_.get(), table, begin, end) + in_memory);
@@ -191,9 +170,7 @@ Status RocksRowStore::GatherDeletedPrefix(Table table, std::string_view prefix, 
 }
 
 void RocksRowStore::GatherChanges(const PendingBatch& batch) {
-  const auto row_buckets = instance_->row_buckets();
   batch.ForEachChange([&](const PendingBatch::Change& change) {
-    if (change.table == Table::kRows) PrefetchBucket(*row_buckets, change.key);
     rocksdb::ColumnFamilyHandle* const family = instance_->family(change.table);
     // Adding to a batch without a size limit cannot fail.
     if (change.deleted) {
@@ -208,19 +185,10 @@ void RocksRowStore::GatherChanges(const PendingBatch& batch) {
 // Rows are read before they are deleted, so their size is usually known. Derived entries are tiny.
 uint64_t RocksRowStore::GuessValueBytes(const PendingBatch::Change& deletion) {
   constexpr uint64_t kUsualBytes = 256;
+  if (deletion.deleted_bytes > 0) return deletion.deleted_bytes;
   if (deletion.table != Table::kRows) return deletion.table == Table::kHints ? kUsualBytes : 0;
-  const RowCache::Lookup cached = cache_.Find(deletion.table, deletion.key, deletion.hash);
-  if (cached.hit) return cached.value ? cached.value->size() : 0;
   const auto large = large_reads_.extract(deletion.hash);
   return large ? large.mapped() : kUsualBytes;
-}
-
-// Each row of a turn has a different place in the memtable, and none of these places is in the CPU cache.
-void RocksRowStore::PrefetchRows(const PendingBatch& batch) const {
-  const auto row_buckets = instance_->row_buckets();
-  batch.ForEachChange([&](const PendingBatch::Change& change) {
-    if (change.table == Table::kRows) PrefetchFirstEntry(*row_buckets, change.key);
-  });
 }
 
 Status RocksRowStore::WriteGathered(Durability durability) {
@@ -239,16 +207,6 @@ Status RocksRowStore::WriteGathered(Durability durability) {
   return Status::Ok();
 }
 
-void RocksRowStore::CacheWritten(const PendingBatch& batch) {
-  batch.ForEachChange([&](const PendingBatch::Change& change) {
-    if (!IsCached(change.table, change.key)) return;
-    std::optional<std::string_view> value;
-    if (!change.deleted) value = change.value;
-    cache_.Put(change.table, change.key, change.hash, value);
-  });
-  NoteCacheSize();
-}
-
 // A deleted prefix has no committed entries, whether its keys were deleted one by one or as a range.
 void RocksRowStore::UpdateGaps(const PendingBatch& batch) {
   for (const Table table : {Table::kRows, Table::kExpiry, Table::kIndex}) {
@@ -264,14 +222,7 @@ void RocksRowStore::UpdateGaps(const PendingBatch& batch) {
 
 void RocksRowStore::ForgetCachedRows() {
   ForgetLastRead();
-  cache_.Clear();
   deleted_ranges_.Clear();
-  NoteCacheSize();
-}
-
-void RocksRowStore::NoteCacheSize() const {
-  ShardCounters::Set(&counters_->cache_rows, cache_.size());
-  ShardCounters::Set(&counters_->cache_bytes, cache_.bytes());
 }
 
 Status RocksRowStore::OpenAnew() {

@@ -10,25 +10,20 @@
 #include <unordered_map>
 
 #include "orrery/storage/rocks_database.h"
-#include "orrery/storage/row_key.h"
 #include "storage/buffered_row_store.h"
 #include "storage/deleted_ranges.h"
 #include "storage/rocks_engine.h"
-#include "storage/row_cache.h"
 #include "storage/scan_progress.h"
 
 namespace orrery::storage {
 
-/// The row store of one shard in a RocksDatabase. It adds a row cache and known deleted ranges to the shared
+/// The row store of one shard in a RocksDatabase. It adds known deleted ranges to the shared
 /// database. Owned by the shard and used on its loop's thread.
 class RocksRowStore final : public BufferedRowStore {
  public:
   RocksRowStore(RocksEngine* engine, RowStoreOptions options);
   ~RocksRowStore() override;
 
-  uint64_t PrefetchKey(std::string_view key) const override;
-  void PrefetchAgain(uint64_t hint) const override { cache_.PrefetchIndex(hint); }
-  void PrefetchRow(uint64_t hint) const override { cache_.PrefetchEntry(hint); }
   void SyncSoon(std::function<void(Status)> done) override;
   void ForgetCachedRows() override;
 
@@ -44,14 +39,6 @@ class RocksRowStore final : public BufferedRowStore {
  private:
   class Mailbox;
 
-  static bool IsCached(Table table) {
-    return table == Table::kRows || table == Table::kCounts || table == Table::kIndex;
-  }
-  // Stream entries are read by scans, which bypass the cache. They would only push other rows out.
-  static bool IsCached(Table table, std::string_view key) {
-    return IsCached(table) && !EndsLikeStreamEntry(key);
-  }
-  void NoteCacheSize() const;
   void ForgetLastRead() const;
 
   void ClearGathered(size_t value_bytes);
@@ -59,9 +46,7 @@ class RocksRowStore final : public BufferedRowStore {
   Status GatherDeletedPrefix(Table table, std::string_view prefix, std::string_view end);
   void GatherChanges(const PendingBatch& batch);
   uint64_t GuessValueBytes(const PendingBatch::Change& deletion);
-  void PrefetchRows(const PendingBatch& batch) const;
   Status WriteGathered(Durability durability);
-  void CacheWritten(const PendingBatch& batch);
   void UpdateGaps(const PendingBatch& batch);
   Status FinishSync(uint64_t opening, uint64_t commits, const Status& outcome);
 
@@ -70,11 +55,11 @@ class RocksRowStore final : public BufferedRowStore {
   const std::shared_ptr<ShardCounters> counters_;
   std::shared_ptr<RocksInstance> instance_;  // null after a failed Reopen, until one succeeds
   uint64_t opening_ = 1;                     // the number of instances that this store has used
-  mutable RowCache cache_;
   mutable DeletedRanges deleted_ranges_;
   mutable ScanProgress scan_progress_;
   mutable std::optional<rocksdb::PinnableSlice> last_read_{std::in_place};
-  /// The sizes of large values that were read lately, by HashRow. The cache may not have them.
+  /// The sizes of large values that were read lately, by HashRow. They may be too large for a ResidentStore
+  /// to know.
   mutable std::unordered_map<uint64_t, size_t> large_reads_;
   rocksdb::WriteBatch gathered_;
   DeadBytes::Batch gathered_dead_;

@@ -109,7 +109,8 @@ void SpaceReclaimer::Run() {
 
 void SpaceReclaimer::Look(RocksInstance* instance) {
   PauseStoppedCompactions(instance);
-  const Threshold threshold = ChooseThreshold(instance);
+  const uint64_t sequence = instance->db().GetLatestSequenceNumber();
+  const uint64_t entries = sequence - std::exchange(last_sequence_, sequence);
   if (instance->flushes_wait()) {
     // No compaction can see the deletions before they are flushed.
     if (!instance->TryResumeFlushes()) return;
@@ -120,7 +121,7 @@ void SpaceReclaimer::Look(RocksInstance* instance) {
     const auto table = static_cast<Table>(i);
     if (!DeadBytes::Covers(table)) continue;
     if (counts_files) CountEarlierDeletions(instance, table);
-    Reclaim(instance, table, threshold);
+    Reclaim(instance, table, ChooseThreshold(table, entries));
   }
 }
 
@@ -145,13 +146,13 @@ void SpaceReclaimer::PauseStoppedCompactions(RocksInstance* instance) {
 }
 
 // A busy database compacts by itself, and its clients need the disk.
-SpaceReclaimer::Threshold SpaceReclaimer::ChooseThreshold(RocksInstance* instance) {
+SpaceReclaimer::Threshold SpaceReclaimer::ChooseThreshold(Table table, uint64_t entries) const {
   constexpr Threshold kShortOfRoom{32, uint64_t{256} << 10};
   constexpr Threshold kQuiet{8, uint64_t{1} << 20};
   constexpr Threshold kBusy{2, uint64_t{1} << 30};
-  const uint64_t sequence = instance->db().GetLatestSequenceNumber();
-  const uint64_t entries = sequence - std::exchange(last_sequence_, sequence);
   if (hooks_.is_short_of_room()) return kShortOfRoom;
+  // Every write ends as a deleted record of the journal, so even a trickle would cause flush after flush.
+  if (table == Table::kJournal && entries > 0) return kBusy;
   return entries * 1000 <= kQuietEntriesPerSecond * static_cast<uint64_t>(interval_.count()) ? kQuiet : kBusy;
 }
 

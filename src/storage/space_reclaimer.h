@@ -53,7 +53,8 @@ class SpaceReclaimer {
   void Run();
   void Look(RocksInstance* instance);
   void PauseStoppedCompactions(RocksInstance* instance);
-  Threshold ChooseThreshold(RocksInstance* instance);
+  /// entries: how many the database has taken since the last look.
+  Threshold ChooseThreshold(Table table, uint64_t entries) const;
   void Reclaim(RocksInstance* instance, Table table, Threshold threshold);
   void Log(std::string_view line) const;
 

@@ -7,6 +7,7 @@
 #include "orrery/storage/range_removal.h"
 #include "orrery/storage/row_key.h"
 #include "storage/buffered_row_store.h"
+#include "storage/failed_reads.h"
 
 namespace orrery::storage {
 namespace {
@@ -30,7 +31,9 @@ class OverlayStore final : public BufferedRowStore {
     return table == Table::kRows ? ScanRows(base_, observer_, slot_, prefix, start)
                                  : base_.Scan(table, prefix, start);
   }
-  std::unique_ptr<Snapshot> SnapshotCommitted() const override { return base_.TakeSnapshot(); }
+  std::unique_ptr<Snapshot> SnapshotCommitted() const override {
+    return std::make_unique<FailedSnapshot>(NeverCommitted());
+  }
   Status Write(const PendingBatch& /*batch*/, Durability /*durability*/) override { return NeverCommitted(); }
   Status OpenAnew() override { return Status::Ok(); }
 

@@ -20,10 +20,10 @@ void KeyCensus::Share::Replace(size_t db, const KeyCounts& before, const KeyCoun
 }
 
 void KeyCensus::Set(SlotId slot, size_t db, const KeyCounts& counts) {
+  const std::lock_guard lock(mutex_);
   auto& entries = slots_[slot];
   auto entry = std::ranges::find(entries, db, &Entry::db);
   if (entry == entries.end()) entry = entries.insert(entry, Entry{db, {}});
-  const std::lock_guard lock(mutex_);
   for (Share& share : shares_) {
     if (share.slots[slot]) share.Replace(db, entry->counts, counts);
   }
@@ -45,6 +45,13 @@ void KeyCensus::SetShare(SlotShare share, const std::bitset<kSlotCount>& slots) 
   }
   const std::lock_guard lock(mutex_);
   current = std::move(next);
+}
+
+void KeyCensus::Visit(const std::function<void(SlotId, uint8_t, const KeyCounts&)>& visit) const {
+  const std::lock_guard lock(mutex_);
+  for (SlotId slot = 0; slot < kSlotCount; ++slot) {
+    for (const Entry& entry : slots_[slot]) visit(slot, static_cast<uint8_t>(entry.db), entry.counts);
+  }
 }
 
 KeyTotals KeyCensus::Totals(SlotShare share) const {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "orrery/base/check.h"
+#include "orrery/storage/resident_store.h"
 #include "orrery/storage/rocks_database.h"
 #include "orrery/storage/row_key.h"
 
@@ -28,7 +29,7 @@ class Fixture {
     auto opened = RocksDatabase::Open(options);
     ORRERY_CHECK(opened.ok());
     database_ = std::move(*opened);
-    const auto store = database_->OpenShard({.row_cache_bytes = 0, .post = nullptr});
+    const auto store = database_->OpenShard();
     for (uint64_t i = 0; i < kKeys; ++i) store->Put(Table::kRows, Key(i), std::string(kValueBytes, 'v'));
     ORRERY_CHECK(store->Commit(Durability::kMemory).ok());
     ORRERY_CHECK(database_->Flush().ok());
@@ -42,8 +43,9 @@ class Fixture {
     const std::string key = "key:" + std::to_string(i);
     return EncodeRowKey(SlotOf(key), {0, key, RowTag::kString, {}});
   }
-  std::unique_ptr<RowStore> OpenShard(size_t cache_bytes) {
-    return database_->OpenShard({.row_cache_bytes = cache_bytes, .post = nullptr});
+  std::unique_ptr<RowStore> OpenShard(size_t cache_bytes, size_t loop = 0) {
+    return std::make_unique<ResidentStore>(database_->OpenShard(), JournalId{loop, 2},
+                                           ResidentLimits{.memory_bytes = cache_bytes, .load_bytes = 0});
   }
 
  private:
@@ -123,7 +125,7 @@ void CommitTurns(benchmark::State& state, Durability durability) {
   const auto rows_per_commit = static_cast<size_t>(state.range(0));
   const auto first = static_cast<uint64_t>(state.thread_index()) * 31;
   const auto keys = Keys(first, 20000);
-  const auto store = shared->OpenShard(64 << 20);
+  const auto store = shared->OpenShard(64 << 20, static_cast<size_t>(state.thread_index()));
   const std::string value(kValueBytes, 'w');
   size_t i = 0;
   for (auto _ : state) {

@@ -27,6 +27,7 @@ orrery_test_program(cluster_test
     founding_test.cpp
     garbage_test.cpp
     hanging_disk_test.cpp
+    journal_test.cpp
     keyspace_test.cpp
     kill_test.cpp
     large_moves_test.cpp

@@ -2,8 +2,10 @@
 // report it. No acknowledged write may be lost.
 
 #include <gtest/gtest.h>
+#include <rocksdb/db.h>
 #include <signal.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
@@ -85,6 +87,26 @@ class DamageTest : public ::testing::Test {
     return stream.flush().good();
   }
 
+  /// Opens the victim's database, which moves its log into table files. Returns a file of the row journal.
+  std::filesystem::path FlushJournal() const {
+    const std::string path = nodes_.dir(kVictim) + "/rows";
+    std::vector<std::string> names;
+    EXPECT_TRUE(rocksdb::DB::ListColumnFamilies({}, path, &names).ok());
+    std::vector<rocksdb::ColumnFamilyDescriptor> families;
+    families.reserve(names.size());
+    for (const std::string& name : names) families.emplace_back(name, rocksdb::ColumnFamilyOptions());
+    std::vector<rocksdb::ColumnFamilyHandle*> handles;
+    rocksdb::DB* opened = nullptr;
+    if (!rocksdb::DB::Open(rocksdb::DBOptions(), path, families, &handles, &opened).ok()) return {};
+    const std::unique_ptr<rocksdb::DB> db(opened);
+    std::vector<rocksdb::LiveFileMetaData> files;
+    db->GetLiveFilesMetaData(&files);
+    for (rocksdb::ColumnFamilyHandle* handle : handles)
+      EXPECT_TRUE(db->DestroyColumnFamilyHandle(handle).ok());
+    const auto file = std::ranges::find(files, "journal", &rocksdb::LiveFileMetaData::column_family_name);
+    return file == files.end() ? "" : path + "/" + file->relative_filename;
+  }
+
   uint64_t Info(const std::string& section, const std::string& field) {
     return std::strtoull(FieldOf(nodes_.Run(kVictim, {"INFO", section}), field).c_str(), nullptr, 10);
   }
@@ -162,6 +184,22 @@ TEST_F(DamageTest, MissingTableFileIsRestoredFromTheOtherNodes) {
   ASSERT_TRUE(nodes_.WaitUntilServing());
   WaitForWrites(load, 200);
   load.Stop();
+  ExpectRepaired();
+  ExpectNothingLost(&nodes_, load);
+}
+
+TEST_F(DamageTest, UnreadableJournalIsRestoredFromTheOtherNodes) {
+  Fill();
+  Load load(nodes_);
+  WaitForWrites(load, 300);
+  Stop(SIGKILL);
+  load.Stop();
+  ASSERT_TRUE(Flip(FlushJournal(), 2));
+  nodes_.SetOwnSettings(kVictim, {"--scrub-interval", "1"});
+  nodes_.Start(kVictim);
+  ASSERT_TRUE(nodes_.WaitUntilServing());
+  EXPECT_NE(LogText().find("Recent changes cannot be read"), std::string::npos);
+  EXPECT_TRUE(Eventually([&] { return Info("rocksdb", "damaged_files_kept") == 1; }, 60));
   ExpectRepaired();
   ExpectNothingLost(&nodes_, load);
 }

@@ -269,7 +269,7 @@ void Cluster::Heal() {
   StopStranger();
   for (size_t i : Machines()) {
     nodes_[i]->disk().FailWrites(Status::Ok());
-    nodes_[i]->disk().StopSkipping();
+    nodes_[i]->StopSkipping();
     nodes_[i]->StallSyncs(false);
     nodes_[i]->clock().SetOffset(0);
     if (nodes_[i]->paused()) ResumeNode(i);

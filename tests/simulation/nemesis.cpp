@@ -283,6 +283,7 @@ void Nemesis::Damage(size_t victim, SlotId slot, const std::function<bool(std::s
   SimNode& node = cluster_.node(victim);
   if (!cluster_.IsMember(victim)) return;
   if (!node.up() || node.StoreOf(slot).HasPending()) return;
+  if (!node.disk().takes_writes() || node.ShardOf(slot).failed()) return;
   const replication::SlotReplica* replica = node.ShardOf(slot).slots().Find(slot);
   if (replica == nullptr || replica->is_aside()) return;
   std::vector<std::string> keys;
@@ -290,7 +291,9 @@ void Nemesis::Damage(size_t victim, SlotId slot, const std::function<bool(std::s
   for (; cursor->Valid(); cursor->Next()) {
     if (may_be(cursor->key())) keys.emplace_back(cursor->key());
   }
+  cursor.reset();
   if (keys.empty()) return;
+  node.StoreOf(slot).ForgetCachedRows();  // rows in memory would hide the damage
   const std::string& key = keys[cluster_.random().Below(keys.size())];
   cluster_.Note("damage", victim, slot, [&] {
     return NodeName(victim) + " slot " + std::to_string(slot) + " row " + std::to_string(Hash64(key));

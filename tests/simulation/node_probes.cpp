@@ -23,6 +23,10 @@ void NodeProbes::AdjustCluster(replication::ClusterHooks* hooks) {
   hooks->choose_token_seed = SharedTokenSeed;
 }
 
+void NodeProbes::AdjustStore(storage::ResidentLimits* limits) {
+  *limits = node_.options().store;
+}
+
 void NodeProbes::AdjustShard(size_t loop, replication::Shard::Parts* parts) {
   parts->timers = &node_.machine().loop(loop).counted_timers();
   parts->executor = &executors_.emplace_back(parts->executor, [this](Execution execution) {

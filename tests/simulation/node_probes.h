@@ -24,6 +24,7 @@ class NodeProbes final : public server::Instruments {
 
  private:
   void AdjustCluster(replication::ClusterHooks* hooks) override;
+  void AdjustStore(storage::ResidentLimits* limits) override;
   void AdjustShard(size_t loop, replication::Shard::Parts* parts) override;
   void AdjustCommandPath(size_t loop, server::CommandPath* path) override;
   void AdjustServer(server::ServerOptions* options) override;

@@ -72,6 +72,18 @@ bool HasOperators(const Options& options) {
                      [&](const std::string& fault) { return options.faults.contains(fault); });
 }
 
+// Most seeds have room for only a few entries and records, so that evictions and checkpoints are common.
+void DrawStore(runtime::Random* random, storage::ResidentLimits* store) {
+  if (random->Below(4) != 0) store->memory_bytes = random->Below(4'000);
+  if (random->Below(3) != 0) store->journal_bytes = random->Below(3'000);
+  if (random->Below(2) == 0) store->record_ticks = 1 + random->Below(4);
+  if (random->Below(2) == 0) store->load_bytes = random->Below(300);
+  if (random->Below(4) == 0) store->large_value_bytes = 30 + random->Below(100);
+  if (random->Below(4) == 0) store->large_record_bytes = random->Below(500);
+  store->single_deletions = random->Below(10);
+  store->slice_bytes = 1 + random->Below(1'000);
+}
+
 }  // namespace
 
 void FitToFaults(Options* options) {
@@ -132,6 +144,7 @@ Options DrawOptions(uint64_t seed) {
   if (commands_dice == 1) DrawTransactions(&options);
   DrawOperators(&options);
   FitToFaults(&options);
+  DrawStore(&random, &options.store);
   return options;
 }
 

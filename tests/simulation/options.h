@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "orrery/commands/atomic_commands.h"
+#include "orrery/storage/resident_store.h"
 #include "replication/context/shard_context.h"
 
 namespace orrery::simulation {
@@ -36,6 +37,7 @@ struct Options {
   double batching = 0.3;          ///< chance that a turn waits for more input
   commands::AtomicCommands atomic_commands = commands::AtomicCommands::kWrites;
   size_t long_step_bytes = replication::WorkMeter::kLongStepBytes;
+  storage::ResidentLimits store;
   /// The nodes get those options that are settings through their settings.
   replication::ShardOptions shard;
   bool trace = false;

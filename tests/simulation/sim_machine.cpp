@@ -69,10 +69,6 @@ std::unique_ptr<storage::RowStore> SimMachine::OpenStore(storage::RowStoreOption
   return node_.disk().OpenShard();
 }
 
-std::unique_ptr<storage::Snapshot> SimMachine::TakeSnapshot() {
-  return node_.loop(0).store().TakeSnapshot();
-}
-
 Status SimMachine::MarkForReset() {
   is_marked_for_reset_ = TakesWrites();
   return is_marked_for_reset_ ? Status::Ok() : Status::IoError("simulated disk");

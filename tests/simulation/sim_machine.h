@@ -80,7 +80,6 @@ class SimMachine final : public server::Machine, private server::Disk {
   void ReleaseSpare() override {}
   bool TakesWrites() override;
   std::unique_ptr<storage::RowStore> OpenStore(storage::RowStoreOptions options) override;
-  std::unique_ptr<storage::Snapshot> TakeSnapshot() override;
   void SetShortOfRoom(bool /*is_short*/) override {}
   void SetScrub(const storage::ScrubOptions& /*options*/) override {}
   std::map<std::string, uint64_t> Properties() override { return {}; }

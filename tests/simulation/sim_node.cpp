@@ -200,4 +200,9 @@ void SimNode::OnFrame(size_t index, NodeId peer, std::string_view frame) {
   machine().links(index).events().OnFrame(peer, frame);
 }
 
+void SimNode::StopSkipping() {
+  for (size_t i = 0; disk_.is_skipping() && up() && i < loops(); ++i) loop(i).store().ForgetCachedRows();
+  disk_.StopSkipping();
+}
+
 }  // namespace orrery::simulation

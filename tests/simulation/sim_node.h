@@ -78,6 +78,8 @@ class SimNode {
   causality::Actor actor() const { return {id_, incarnation_}; }
   uint64_t run() const { return run_; }
   storage::MemoryDatabase& disk() { return disk_; }
+  /// Makes walks find all rows again, on the disk and in memory.
+  void StopSkipping();
   NodeClock& clock() { return clock_; }
   /// The nodes, by index, that this node contacts when it starts.
   std::set<size_t>& seeds() { return seeds_; }

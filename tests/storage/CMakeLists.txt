@@ -7,8 +7,6 @@ orrery_compile(orrery_memory_store)
 
 orrery_test(storage_test
   SOURCES
-    dropped_versions_test.cpp
-    entry_memory_test.cpp
     faulty_file_system.cpp
     guarded_iterator_test.cpp
     hint_store_test.cpp
@@ -16,16 +14,16 @@ orrery_test(storage_test
     memory_row_store_test.cpp
     pending_batch_test.cpp
     range_deletion_cleaner_test.cpp
+    resident_model_test.cpp
+    resident_store_test.cpp
     rocks_rescue_test.cpp
     rocks_wipe_test.cpp
     rocks_database_test.cpp
-    row_cache_test.cpp
     row_key_test.cpp
     row_store_contract_test.cpp
     row_store_model_test.cpp
-    slot_memtable_test.cpp
     store_harness.cpp
     test_random.cpp
     wal_syncer_test.cpp
-  DEPS orrery_memory_store PkgConfig::rocksdb
+  DEPS orrery_memory_store orrery_runtime PkgConfig::rocksdb
   LABELS quick)

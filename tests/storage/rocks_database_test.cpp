@@ -206,7 +206,6 @@ TEST_F(RocksDatabaseTest, PropertiesMatchTheContents) {
   EXPECT_GT(before.at("wal_bytes"), 1000u * 10);
   EXPECT_EQ(before.at("estimated_rows"), 1000u);
   EXPECT_EQ(before.at("commits"), 1u);
-  EXPECT_EQ(before.at("row_cache_rows"), 1000u);
   EXPECT_EQ(before.at("sst_bytes"), 0u);
   EXPECT_EQ(before.at("failed"), 0u);
 
@@ -215,8 +214,6 @@ TEST_F(RocksDatabaseTest, PropertiesMatchTheContents) {
   EXPECT_EQ(ReadOne(*store_, Table::kRows, "no such row"), "(none)");
   const auto after = database_->Properties();
   EXPECT_GT(after.at("sst_bytes"), 0u);
-  EXPECT_EQ(after.at("row_cache_hits"), before.at("row_cache_hits") + 1);
-  EXPECT_EQ(after.at("row_cache_misses"), before.at("row_cache_misses") + 1);
   for (const char* name :
        {"live_data_bytes", "block_cache_bytes", "block_cache_bytes_max", "block_cache_hits",
         "block_cache_misses", "compactions_pending", "compaction_pending_bytes", "compactions_running",
@@ -262,14 +259,6 @@ TEST_F(RocksDatabaseTest, SyncPostsNothingAfterItsShardIsDestroyed) {
   const auto last = start_sync([&] { finished.set_value(); });
   destroyed.set_value();
   finished.get_future().wait();
-}
-
-TEST_F(RocksDatabaseTest, WorksWithoutARowCache) {
-  const auto plain = database_->OpenShard({.row_cache_bytes = 0, .post = nullptr});
-  plain->Put(Table::kRows, "a", "1");
-  ASSERT_TRUE(plain->Commit(Durability::kMemory).ok());
-  EXPECT_EQ(ReadOne(*plain, Table::kRows, "a"), "1");
-  EXPECT_EQ(ReadOne(*plain, Table::kRows, "b"), "(none)");
 }
 
 TEST(RocksDatabaseOpenTest, ReportsWhyItFails) {

@@ -102,10 +102,10 @@ TEST_P(RowStoreContract, TablesAreSeparate) {
   for (size_t i = 0; i < kTableCount; ++i) store().Put(static_cast<Table>(i), "key", std::to_string(i));
   ASSERT_TRUE(store().Commit(Durability::kMemory).ok());
   store().DeletePrefix(Table::kIndex, "");
-  for (size_t i = 0; i + 1 < kTableCount; ++i) {
-    EXPECT_EQ(ReadOne(store(), static_cast<Table>(i), "key"), std::to_string(i));
+  for (size_t i = 0; i < kTableCount; ++i) {
+    const auto table = static_cast<Table>(i);
+    EXPECT_EQ(ReadOne(store(), table, "key"), table == Table::kIndex ? "(none)" : std::to_string(i));
   }
-  EXPECT_EQ(ReadOne(store(), Table::kIndex, "key"), "(none)");
 }
 
 // Walks

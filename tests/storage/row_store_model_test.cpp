@@ -18,7 +18,7 @@ namespace {
 
 using std::string_literals::operator""s;
 
-// Tables with and without a cache, and with and without prefix filters.
+// Tables with and without prefix filters.
 constexpr Table kTables[] = {Table::kRows, Table::kSlots, Table::kHints, Table::kIndex};
 constexpr size_t kTablesUsed = std::size(kTables);
 

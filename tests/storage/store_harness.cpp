@@ -129,7 +129,6 @@ class RocksHarness final : public StoreHarness {
  protected:
   std::unique_ptr<RowStore> OpenShard() override {
     RowStoreOptions options;
-    options.row_cache_bytes = 4096;  // small, so that eviction is part of the test
     options.post = [this](std::function<void()> task) { loop_.Post(std::move(task)); };
     return database_->OpenShard(options);
   }

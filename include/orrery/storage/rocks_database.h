@@ -52,8 +52,6 @@ struct ScrubOptions {
 };
 
 struct RowStoreOptions {
-  /// The shard's cache of recently used values of kRows and kCounts. 0: none.
-  size_t row_cache_bytes = size_t{64} << 20;
   /// Runs a task on the shard's loop. Called on the database's sync thread. Empty: SyncSoon() syncs
   /// before it returns.
   std::function<void(std::function<void()>)> post;
@@ -116,8 +114,6 @@ class RocksDatabase {
   void SetShortOfRoom(bool is_short);
   /// The size of all table files. Cheap.
   uint64_t TableBytes() const;
-  /// The committed rows of all shards, for threads that have no store.
-  std::unique_ptr<Snapshot> TakeSnapshot() const;
   /// Numbers for INFO and metrics, by name. Sizes are in bytes.
   std::map<std::string, uint64_t> Properties() const;
   /// Those of the numbers that the shards count. Unlike Properties(), this never waits for RocksDB or the

@@ -4,9 +4,11 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
+#include "orrery/base/slot.h"
 #include "orrery/base/status.h"
 
 namespace orrery::storage {
@@ -14,15 +16,16 @@ namespace orrery::storage {
 /// The tables of a node's store. Each maps byte strings to byte strings, sorted by key. In RocksDB, each
 /// table is a column family.
 enum class Table : uint8_t {
-  kRows,    ///< slot, row key -> encoded causality::Row; replicated
-  kSlots,   ///< slot -> its clock, voided set, digest and totals; also journals of these
-  kHints,   ///< home, slot, actor, counter -> encoded event for an absent home
-  kNode,    ///< the node's id, incarnation, membership and settings
-  kCounts,  ///< derived: slot, database -> number of keys
-  kExpiry,  ///< derived: slot, expiration time, row key -> nothing
-  kIndex,   ///< derived: summaries and orders of collections, for example by score
+  kRows,     ///< slot, row key -> encoded causality::Row; replicated
+  kSlots,    ///< slot -> its clock, voided set, digest and totals; also journals of these
+  kHints,    ///< home, slot, actor, counter -> encoded event for an absent home
+  kNode,     ///< the node's id, incarnation, membership and settings
+  kCounts,   ///< derived: slot, database -> number of keys
+  kExpiry,   ///< derived: slot, expiration time, row key -> nothing
+  kIndex,    ///< derived: summaries and orders of collections, for example by score
+  kJournal,  ///< loop, number -> changes of rows and derived entries that their tables may lack
 };
-inline constexpr size_t kTableCount = 7;
+inline constexpr size_t kTableCount = 8;
 
 /// Iterates over a table in key order. It must not outlive the store or snapshot that has made it, and is
 /// used on the same thread. key() and value() are valid until the cursor moves.
@@ -56,17 +59,16 @@ enum class Durability : uint8_t {
   kDisk,    ///< on the disk
 };
 
-/// A transactional store with sorted tables and limited memory, for one shard. In production, it uses
-/// RocksDB. In simulations, it is a map that forgets unsynced commits in a crash. The same contract test
-/// runs against both.
+/// A transactional store with sorted tables and limited memory, for one shard. The store on disk uses
+/// RocksDB. In simulations, it is a map that forgets unsynced commits in a crash. The same contract test runs
+/// against both. A loop uses it through a ResidentStore.
 ///
 /// Group commit: Put, Delete and DeletePrefix change only a pending batch, and Commit writes the whole batch
 /// atomically. Reads of the same RowStore include the pending batch. The stores of other shards see the
 /// changes only after the commit.
 ///
 /// Threads: the store is owned by one loop and called on its thread. Several shards share one database, but
-/// no two of them write the same keys. Only the shard that writes a key of kRows or kCounts may read it with
-/// View and Get, because it may have the value in its cache.
+/// no two of them write the same keys.
 ///
 /// Errors: kCorruption means that stored bytes cannot be read (never "not found"). If Commit returns kIoError
 /// or kFull, nothing in the batch may be acknowledged. The batch is dropped, reads show what was committed
@@ -92,6 +94,9 @@ class RowStore {
   /// Like Put, but takes over the value, so that a large one is not copied.
   virtual void PutOwned(Table table, std::string_view key, std::string value) { Put(table, key, value); }
   virtual void Delete(Table table, std::string_view key) = 0;
+  /// Like Delete, if the caller knows the size of the stored value. That tells how much space is to be
+  /// gained.
+  virtual void DeleteOfSize(Table table, std::string_view key, size_t /*value_bytes*/) { Delete(table, key); }
   /// Deletes all keys that begin with prefix, including pending ones. If `end` is given, only those that sort
   /// before it. REQUIRES: `end` is empty or begins with prefix.
   virtual void DeletePrefix(Table table, std::string_view prefix, std::string_view end = {}) = 0;
@@ -99,6 +104,9 @@ class RowStore {
   /// the table or after Commit.
   virtual std::unique_ptr<Cursor> Scan(Table table, std::string_view prefix,
                                        std::string_view from = {}) const = 0;
+
+  /// Says that the slot has no rows and no derived entries, so that they need not be looked for.
+  virtual void NoteEmptySlot(SlotId /*slot*/) {}
 
   virtual bool HasPending() const = 0;
   /// kDisk also makes this store's earlier kMemory commits durable, even if nothing is pending.
@@ -119,10 +127,11 @@ class RowStore {
   /// older cursors and snapshots are destroyed.
   [[nodiscard]] virtual Status Reopen() = 0;
 
-  /// A snapshot of everything that is committed now. REQUIRES: !HasPending().
-  virtual std::unique_ptr<Snapshot> TakeSnapshot() const = 0;
+  /// A snapshot of everything that is committed now. If slots are given, it may show older rows of other
+  /// slots. REQUIRES: !HasPending().
+  virtual std::unique_ptr<Snapshot> TakeSnapshot(std::span<const SlotId> slots = {}) = 0;
 
-  /// Empties the cache of committed rows. This only makes the next reads slower.
+  /// Frees the rows in memory. This only makes the next reads slower.
   virtual void ForgetCachedRows() {}
 };
 

@@ -38,7 +38,7 @@ class FoldRule {
   virtual Foldable FoldableIn(SlotId slot) const = 0;
 };
 
-/// Hears of each key or hash field that a command finds expired. Owned by the coordinator.
+/// Is told about each key or hash field that a command finds expired. Owned by the coordinator.
 class ExpiryWitness {
  public:
   virtual ~ExpiryWitness() = default;

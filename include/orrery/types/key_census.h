@@ -3,6 +3,7 @@
 #include <bitset>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <vector>
 
@@ -30,7 +31,7 @@ struct KeyTotals {
 enum class SlotShare : uint8_t { kStored, kCoordinated };
 
 /// One loop's entries of Table::kCounts in memory, with running totals, so that INFO reads no file and visits
-/// no slot. Only the loop changes it. Any thread may call Totals.
+/// no slot. Only the loop changes it. Any thread may call Totals and Visit.
 class KeyCensus {
  public:
   KeyCensus() : slots_(kSlotCount) {}
@@ -41,6 +42,8 @@ class KeyCensus {
   void SetShare(SlotShare share, const std::bitset<kSlotCount>& slots);
 
   KeyTotals Totals(SlotShare share) const;
+  /// Calls visit for each database of each slot that has keys. The loop cannot add a key meanwhile.
+  void Visit(const std::function<void(SlotId slot, uint8_t db, const KeyCounts& counts)>& visit) const;
 
  private:
   struct Entry {
@@ -55,7 +58,7 @@ class KeyCensus {
   };
 
   std::vector<absl::InlinedVector<Entry, 1>> slots_;
-  mutable std::mutex mutex_;  ///< guards the totals
+  mutable std::mutex mutex_;  ///< guards all against other threads
   Share shares_[2];           ///< by SlotShare
 };
 

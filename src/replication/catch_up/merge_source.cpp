@@ -64,7 +64,10 @@ void MergeSource::AfterCommit() {
     it = next;
   }
   if (now.empty()) return;
-  const std::shared_ptr<const storage::Snapshot> snapshot = context_.store->TakeSnapshot();
+  std::vector<SlotId> slots;
+  slots.reserve(now.size());
+  for (const auto& [key, request] : now) slots.push_back(key.second);
+  const std::shared_ptr<const storage::Snapshot> snapshot = context_.store->TakeSnapshot(slots);
   for (const auto& [key, request] : now) Fix(key, request, snapshot);
 }
 

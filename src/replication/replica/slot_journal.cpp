@@ -4,6 +4,7 @@
 #include <set>
 #include <utility>
 
+#include "orrery/base/big_endian.h"
 #include "orrery/base/codec.h"
 #include "orrery/storage/row_key.h"
 
@@ -18,10 +19,6 @@ constexpr std::string_view kJournalPrefix = "\xff\xff";
 // A value that ParseOwn rejects.
 constexpr std::string_view kDamaged = "\xff";
 
-void AppendBigEndian(uint64_t value, size_t width, std::string* out) {
-  for (size_t i = width; i-- > 0;) out->push_back(static_cast<char>(value >> (8 * i)));
-}
-
 // Prefix, loop (2), sequence (8). The records of a loop are thus sorted by sequence.
 std::string RecordKey(size_t loop_index, uint64_t sequence) {
   std::string key(kJournalPrefix);
@@ -31,9 +28,7 @@ std::string RecordKey(size_t loop_index, uint64_t sequence) {
 }
 
 uint64_t SequenceOf(std::string_view key) {
-  uint64_t sequence = 0;
-  for (const char byte : key.substr(key.size() - 8)) sequence = sequence << 8 | static_cast<uint8_t>(byte);
-  return sequence;
+  return ReadBigEndian64(key.substr(key.size() - 8));
 }
 
 std::string OwnValue(uint64_t as_of, std::string_view state) {

@@ -425,7 +425,7 @@ Status SlotReplica::MergeRange(const SlotImage& theirs, const KeyRange& range,
 
 Result<SlotImage> SlotReplica::Image() const {
   SlotImage image{clock_, voided_, {}, {}};
-  auto snapshot = store_->TakeSnapshot();
+  auto snapshot = store_->TakeSnapshot({&id_, 1});
   auto cursor = storage::CheckedCursor(snapshot->Scan(Table::kRows, SlotKey(id_)), {row_count_, digest_});
   for (; cursor->Valid(); cursor->Next()) {
     Row row;

@@ -23,6 +23,7 @@ SlotReplica& SlotTable::At(SlotId slot) {
   if (!entry) {
     entry = std::make_unique<SlotReplica>(slot, store_, observer_);
     known_.insert(slot);
+    store_->NoteEmptySlot(slot);
   }
   return *entry;
 }

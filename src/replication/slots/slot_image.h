@@ -21,7 +21,7 @@ struct SlotImage {
   causality::VoidedSet voided;
   std::map<std::string, causality::Row> rows;
   /// Ranges of row keys that a damaged replica could not read, in any order. The clock says nothing about
-  /// their rows. If `rows` has some of them all the same, these are doubtful: a walk found them, but did not
+  /// their rows. If `rows` has some of them anyway, these are doubtful: a walk found them, but did not
   /// add up.
   std::vector<KeyRange> holes;
   /// If `rows` has only the rows that differ from ours: the totals of all rows of the image.

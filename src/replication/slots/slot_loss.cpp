@@ -87,7 +87,9 @@ Status NoteLosses(const std::vector<LostRange>& ranges, storage::RowStore* store
   if (!losses.ok()) return losses.status();
   for (const LostRange& range : ranges) {
     if (range.table == Table::kHints) store->Put(Table::kNode, kHintsKey, "1");
-    if (range.table == Table::kHints || range.table == Table::kNode) continue;
+    if (range.table == Table::kJournal) NoteAll(&*losses);
+    if (range.table == Table::kHints || range.table == Table::kNode || range.table == Table::kJournal)
+      continue;
     // The range may have contained journals of slot states, or notes like these. Their slots are unknown.
     if (range.table == Table::kSlots && range.last >= kAfterTheSlots) NoteAll(&*losses);
     const uint32_t last = std::min<uint32_t>(SlotOf(range.last), kSlotCount - 1);

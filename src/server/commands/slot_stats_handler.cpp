@@ -56,7 +56,6 @@ Result<SlotStatsQuery> ParseOrderBy(const ServerCall& call) {
   return query;
 }
 
-/// Reads the disk.
 void WriteSlotStats(const NodeAccess& node, const std::bitset<kSlotCount>& own, const SlotStatsQuery& query,
                     resp::ReplyWriter& reply) {
   std::vector<uint64_t> keys(kSlotCount);

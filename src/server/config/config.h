@@ -155,8 +155,8 @@ struct Config {
   std::optional<uint64_t> disk_reserve_bytes;  ///< none: `auto`, which is storage::WorkingRoom
   uint64_t block_cache_bytes = uint64_t{256} << 20;
   uint64_t write_buffer_bytes = uint64_t{128} << 20;
-  uint64_t row_cache_bytes = uint64_t{64} << 20;
-  uint64_t scrub_interval_s = 86'400;  ///< 0: off
+  std::optional<uint64_t> row_cache_bytes;  ///< none: `auto`, which is a quarter of the usable memory
+  uint64_t scrub_interval_s = 86'400;       ///< 0: off
   uint64_t scrub_bytes_per_s = uint64_t{16} << 20;
 
   /// Commands renamed or disabled by rename-command. Maps the name that clients send to the original name, or

@@ -137,18 +137,18 @@ Setting MaxmemoryClients() {
   return setting;
 }
 
-Setting DiskReserve() {
-  Setting setting{"disk-reserve", {}, 0, {}, {}};
-  setting.parse = [](std::span<const std::string> words, Config* config) -> std::string {
+Setting MemoryOrAuto(std::string_view name, std::optional<uint64_t> Config::*field, uint32_t flags = 0) {
+  Setting setting{name, {}, flags, {}, {}};
+  setting.parse = [field](std::span<const std::string> words, Config* config) -> std::string {
     uint64_t bytes = 0;
     const bool is_auto = LowerCase(words[0]) == "auto";
     if (!is_auto && (!ParseMemory(words[0], &bytes) || bytes > INT64_MAX))
       return "argument must be a memory value or 'auto'";
-    config->disk_reserve_bytes = is_auto ? std::nullopt : std::optional(bytes);
+    config->*field = is_auto ? std::nullopt : std::optional(bytes);
     return {};
   };
-  setting.format = [](const Config& config) {
-    return config.disk_reserve_bytes ? std::to_string(*config.disk_reserve_bytes) : "auto";
+  setting.format = [field](const Config& config) {
+    return config.*field ? std::to_string(*(config.*field)) : "auto";
   };
   return setting;
 }
@@ -381,10 +381,10 @@ std::vector<Setting> StorageSettings() {
                           {"no", AppendFsync::kNo}}),
       Memory("backlog-size", &Config::backlog_bytes, uint64_t{1} << 20, kImmutable),
       Memory("hint-store-size", &Config::hint_store_bytes, uint64_t{1} << 20, kImmutable),
-      DiskReserve(),
+      MemoryOrAuto("disk-reserve", &Config::disk_reserve_bytes),
       Memory("block-cache-size", &Config::block_cache_bytes, 0, kImmutable),
       Memory("write-buffer-size", &Config::write_buffer_bytes, uint64_t{1} << 20, kImmutable),
-      Memory("row-cache-size", &Config::row_cache_bytes, 0, kImmutable),
+      MemoryOrAuto("row-cache-size", &Config::row_cache_bytes, kImmutable),
       Number("scrub-interval", &Config::scrub_interval_s, 0, kInt32Max),
       Memory("scrub-rate", &Config::scrub_bytes_per_s, uint64_t{64} << 10),
   };

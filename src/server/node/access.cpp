@@ -77,11 +77,14 @@ class Access final : public NodeAccess {
 
   std::map<std::string, uint64_t> StoreProperties() const override { return disk().Properties(); }
 
-  std::map<std::string, uint64_t> StoreCounters() const override { return disk().Counters(); }
+  std::map<std::string, uint64_t> StoreCounters() const override {
+    std::map<std::string, uint64_t> numbers = disk().Counters();
+    for (const auto& each : loop_.shared().loops) each->AddStoreNumbers(&numbers);
+    return numbers;
+  }
 
   void VisitKeyCounts(const KeyCountVisitor& visit) const override {
-    const auto snapshot = disk().TakeSnapshot();
-    types::VisitCounts(snapshot->Scan(storage::Table::kCounts, "").get(), visit);
+    for (const auto& each : loop_.shared().loops) each->board().census().Visit(visit);
   }
 
   DiskFacts DiskSpace() const override { return loop_.shared().disk_watch->facts(); }

@@ -3,20 +3,22 @@
 #include <map>
 
 #include "orrery/commands/databases.h"
-#include "orrery/types/derived_index.h"
+#include "server/node/node_loop.h"
 
 namespace orrery::server {
 
-void WarnAboutDatabases(uint32_t setting, const storage::RowStore& store, Log* log) {
+void WarnAboutDatabases(uint32_t setting, const NodeShared& shared) {
+  Log* const log = shared.log;
   if (setting > commands::kDatabasesMax) {
     log->Warning("'databases' is {}, but Orrery has at most {}. Commands that name a higher one get an error",
                  setting, commands::kDatabasesMax);
   }
   std::map<uint32_t, uint64_t> keys_beyond;
-  types::VisitCounts(store.Scan(storage::Table::kCounts, "").get(),
-                     [&](SlotId /*slot*/, uint8_t db, const types::KeyCounts& counts) {
-                       if (db >= setting && counts.keys > 0) keys_beyond[db] += counts.keys;
-                     });
+  for (const auto& loop : shared.loops) {
+    loop->board().census().Visit([&](SlotId /*slot*/, uint8_t db, const types::KeyCounts& counts) {
+      if (db >= setting) keys_beyond[db] += counts.keys;
+    });
+  }
   for (const auto& [db, keys] : keys_beyond) {
     log->Warning("Database {} has {} keys on this node, but 'databases' is {}. Raise it to reach them", db,
                  keys, setting);

@@ -2,12 +2,11 @@
 
 #include <cstdint>
 
-#include "orrery/storage/row_store.h"
-#include "server/process/log.h"
+#include "server/node/node_shared.h"
 
 namespace orrery::server {
 
 /// Warns if the setting `databases` promises databases that do not exist, or leaves out some that have keys.
-void WarnAboutDatabases(uint32_t setting, const storage::RowStore& store, Log* log);
+void WarnAboutDatabases(uint32_t setting, const NodeShared& shared);
 
 }  // namespace orrery::server

@@ -35,8 +35,6 @@ class Disk : public DiskRoom {
  public:
   /// Opens the store of one loop.
   virtual std::unique_ptr<storage::RowStore> OpenStore(storage::RowStoreOptions options) = 0;
-  /// The committed rows of all loops.
-  virtual std::unique_ptr<storage::Snapshot> TakeSnapshot() = 0;
 
   // RocksDatabase describes these.
   virtual void SetShortOfRoom(bool is_short) = 0;

@@ -5,6 +5,7 @@
 #include "orrery/commands/cluster_access.h"
 #include "orrery/replication/cluster_control.h"
 #include "orrery/replication/shard.h"
+#include "orrery/storage/resident_store.h"
 #include "server/worker/server.h"
 
 namespace orrery::server {
@@ -24,6 +25,7 @@ class Instruments {
   virtual ~Instruments() = default;
 
   virtual void AdjustCluster(replication::ClusterHooks* /*hooks*/) {}
+  virtual void AdjustStore(storage::ResidentLimits* /*limits*/) {}
   virtual void AdjustShard(size_t /*loop*/, replication::Shard::Parts* /*parts*/) {}
   virtual void AdjustCommandPath(size_t /*loop*/, CommandPath* /*path*/) {}
   virtual void AdjustServer(ServerOptions* /*options*/) {}

@@ -7,6 +7,7 @@
 #include "server/commands/server_commands.h"
 #include "server/config/cluster_settings.h"
 #include "server/node/database_warnings.h"
+#include "server/node/row_recovery.h"
 
 namespace orrery::server {
 namespace {
@@ -46,13 +47,18 @@ Node::~Node() {
   server_.reset();
   after_commit_.clear();
   control_.reset();
-  for (auto& each : shared_.loops) each->Close();
+  for (auto& each : shared_.loops) {
+    each->Close();
+    if (empties_journals_) each->store().CheckpointAll();
+  }
   shared_.loops.clear();
 }
 
 Status Node::Open() {
   const ConfigPtr config = shared_.config->Get();
-  WarnAboutDatabases(config->databases, first().store(), shared_.log);
+  if (Status s = RecoverRows(&shared_); !s.ok()) return s;
+  for (auto& each : shared_.loops) each->board().LoadKeyCounts();
+  WarnAboutDatabases(config->databases, shared_);
   auto state = TakeIncarnation();
   if (!state.ok()) return state.status();
   shared_.has_data = storage::MayHaveAny(first().store(), storage::Table::kSlots, "");
@@ -228,6 +234,7 @@ void Node::StartNewIncarnation(const std::string& why) {
 void Node::SyncAndStop() {
   is_ending_ = true;
   if (ORRERY_MUTATION("stopped-without-a-sync")) return shared_.machine->Stop();
+  empties_journals_ = disk_watch_.state() == replication::DiskState::kOk;
   auto left = std::make_shared<std::atomic<size_t>>(shared_.loops.size());
   shared_.OnEachLoop([this, left](NodeLoop& each) {
     each.shard().Sync([this, left](const Status& status) {

@@ -82,6 +82,7 @@ class Node {
   NodeOrigin origin_;
   NodeEnd end_ = NodeEnd::kStopped;
   bool is_ending_ = false;
+  bool empties_journals_ = false;  ///< after an orderly stop, so that the next start has nothing to recover
 };
 
 }  // namespace orrery::server

@@ -43,10 +43,14 @@ NodeLoop::NodeLoop(NodeShared* shared, size_t index)
       random_(shared->machine->RandomSeed()),
       engine_(EngineOptionsFor(&loop_, shared->log, random_.Next64())) {
   storage::RowStoreOptions options;
-  options.row_cache_bytes = shared_.config->Get()->row_cache_bytes / shared_.machine->loop_count();
   options.post = [this](std::function<void()> task) { loop_.Post(std::move(task)); };
   options.on_scan_progress = [this] { long_steps_.OnScanProgress(); };
-  store_ = shared_.machine->disk().OpenStore(std::move(options));
+  Disk& disk = shared_.machine->disk();
+  const size_t loops = shared_.machine->loop_count();
+  storage::ResidentLimits limits = ResidentLimitsOf(*shared_.config->Get(), loops, disk.Measure());
+  shared_.instruments->AdjustStore(&limits);
+  store_ = std::make_unique<storage::ResidentStore>(disk.OpenStore(options), storage::JournalId{index, loops},
+                                                    limits, options.on_scan_progress);
 }
 
 NodeLoop::~NodeLoop() {
@@ -100,7 +104,6 @@ Status NodeLoop::Open(replication::ClusterViewPtr view) {
   links_ = shared_.machine->OpenLinks(index_, random_,
                                       LinkOptionsOf(*config, index_, shared_.loops.size(), shared_.self),
                                       *this, LinkHooks());
-  board_.LoadKeyCounts();
   auto shard = replication::Shard::Open(ShardOptions(*config), ShardParts(), shared_.self, std::move(view));
   if (!shard.ok()) return shard.status();
   shard_ = std::move(*shard);
@@ -198,9 +201,10 @@ void NodeLoop::PostMessage(size_t to, NodeId from, replication::Message message)
 // ---- turns and failures ----
 
 void NodeLoop::EndTurn() {
+  if (!shard_->failed()) store_->CheckpointSlice();
   shard_->EndTurn();
   board_.Publish();
-  if (shard_->has_work()) loop_.Post([] {});
+  if (shard_->has_work() || (store_->has_old_records() && !shard_->failed())) loop_.Post([] {});
   if (shard_->stats().events_made + shard_->stats().events_applied > 0) {
     shared_.has_data.store(true, std::memory_order_relaxed);
   }
@@ -265,6 +269,7 @@ void NodeLoop::MeasureFacts() {
 
 void NodeLoop::MeasureLoad() {
   gauges_.Measure(*shard_);
+  store_->Tick();
   loop_.After(kMeasureLoadUs, [this] { MeasureLoad(); });
   if (index_ != 0) return;
   const LoopLoad load = shared_.Load();

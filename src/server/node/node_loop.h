@@ -8,6 +8,7 @@
 #include "orrery/commands/batch.h"
 #include "orrery/commands/executor.h"
 #include "orrery/replication/shard.h"
+#include "orrery/storage/resident_store.h"
 #include "orrery/types/derived_index.h"
 #include "server/node/facts.h"
 #include "server/node/long_steps.h"
@@ -44,8 +45,9 @@ class NodeLoop final : private runtime::PeerEvents, private replication::LoopMes
   runtime::EventLoop& loop() { return loop_; }
   const LoopGauges& gauges() const { return gauges_; }
   FactBoard& board() { return board_; }
+  void AddStoreNumbers(std::map<std::string, uint64_t>* out) const { store_->AddNumbers(out); }
 
-  storage::RowStore& store() { return *store_; }
+  storage::ResidentStore& store() { return *store_; }
   runtime::Random& random() { return random_; }
   commands::Executor& executor() { return executor_; }
   LongSteps& long_steps() { return long_steps_; }
@@ -92,7 +94,7 @@ class NodeLoop final : private runtime::PeerEvents, private replication::LoopMes
   FactBoard board_{this};
 
   // What the shard works with.
-  std::unique_ptr<storage::RowStore> store_;
+  std::unique_ptr<storage::ResidentStore> store_;
   std::unique_ptr<runtime::PeerLinks> links_;
   types::DerivedIndex observer_{&board_.census()};
   scripting::Engine engine_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "server/config/announced_host.h"
+#include "server/process/container_limits.h"
 
 namespace orrery::server {
 namespace {
@@ -74,6 +75,19 @@ replication::ShardOptions ShardOptionsOf(const Config& config, size_t index, siz
   options.forward_age_max_ms =
       std::min<uint64_t>(options.forward_age_max_ms, config.failure_detection_timeout_ms / 2);
   return options;
+}
+
+storage::ResidentLimits ResidentLimitsOf(const Config& config, size_t count,
+                                         const std::optional<storage::DiskSpace>& disk) {
+  static const uint64_t usable_bytes = UsableMemoryBytes();
+  uint64_t journal_bytes = config.write_buffer_bytes / 2;
+  if (disk)
+    journal_bytes =
+        std::min(journal_bytes, storage::WorkingRoom(disk->total, config.write_buffer_bytes) / 16);
+  storage::ResidentLimits limits;
+  limits.memory_bytes = config.row_cache_bytes.value_or(usable_bytes / 4) / count;
+  limits.journal_bytes = journal_bytes / count;
+  return limits;
 }
 
 runtime::PeerTransportOptions LinkOptionsOf(const Config& config, size_t index, size_t count,

@@ -5,6 +5,8 @@
 #include "orrery/replication/cluster_control.h"
 #include "orrery/replication/shard.h"
 #include "orrery/runtime/peer_links.h"
+#include "orrery/storage/disk_space.h"
+#include "orrery/storage/resident_store.h"
 #include "server/config/config.h"
 
 namespace orrery::server {
@@ -22,6 +24,8 @@ replication::ClusterOptions ClusterOptionsOf(const Config& config, NodeOrigin or
 /// options: has those that no setting reaches.
 replication::ShardOptions ShardOptionsOf(const Config& config, size_t index, size_t count,
                                          replication::ShardOptions options);
+storage::ResidentLimits ResidentLimitsOf(const Config& config, size_t count,
+                                         const std::optional<storage::DiskSpace>& disk);
 runtime::PeerTransportOptions LinkOptionsOf(const Config& config, size_t index, size_t count,
                                             causality::Actor self);
 

@@ -167,7 +167,7 @@ class NodeAccess {
   virtual std::map<std::string, uint64_t> StoreProperties() const = 0;
   /// Those of the properties that are at hand without waiting. Any thread.
   virtual std::map<std::string, uint64_t> StoreCounters() const = 0;
-  /// Reports how many keys this node stores in each slot and database. Reads files. Any thread.
+  /// Reports how many keys this node stores in each slot and database. Any thread.
   using KeyCountVisitor = std::function<void(SlotId slot, uint8_t db, const types::KeyCounts& counts)>;
   virtual void VisitKeyCounts(const KeyCountVisitor& visit) const = 0;
   /// Makes a checkpoint in the background, on this node alone.

@@ -33,7 +33,6 @@ class RocksDisk final : public Disk {
   std::unique_ptr<storage::RowStore> OpenStore(storage::RowStoreOptions options) override {
     return database_->OpenShard(std::move(options));
   }
-  std::unique_ptr<storage::Snapshot> TakeSnapshot() override { return database_->TakeSnapshot(); }
   void SetShortOfRoom(bool is_short) override { database_->SetShortOfRoom(is_short); }
   void SetScrub(const storage::ScrubOptions& options) override { database_->SetScrub(options); }
   std::map<std::string, uint64_t> Properties() override { return database_->Properties(); }

@@ -14,6 +14,8 @@ std::vector<std::string> StoredRowsOf(Scenario* s, size_t node, char key) {
   auto cursor = s->cluster().node(node).StoreOf(s->slot()).Scan(storage::Table::kRows, prefix);
   for (; cursor->Valid(); cursor->Next()) rows.emplace_back(cursor->key());
   EXPECT_FALSE(rows.empty());
+  cursor.reset();
+  s->cluster().node(node).StoreOf(s->slot()).ForgetCachedRows();  // rows in memory would hide the damage
   return rows;
 }
 

@@ -1,0 +1,155 @@
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "orrery/storage/row_store.h"
+
+namespace orrery::storage {
+
+namespace resident {
+struct Change;
+class Entries;
+class Entry;
+class RowJournal;
+}  // namespace resident
+class ScanProgress;
+
+/// The limits of one ResidentStore. They count bytes and calls, never time, so its decisions can be repeated.
+struct ResidentLimits {
+  /// All entries in memory. At most half of this is dirty after a commit.
+  size_t memory_bytes = size_t{64} << 20;
+  /// The journal. The longer it is, the more changes of a key become one write of its table.
+  size_t journal_bytes = size_t{64} << 20;
+  /// A record is checkpointed after this many calls of Tick, even if the journal is short.
+  size_t record_ticks = 20;
+  /// Of such old records, a turn checkpoints this many bytes.
+  size_t slice_bytes = size_t{64} << 10;
+  /// A value of this size goes straight to its table, because the journal would double the cost.
+  size_t large_value_bytes = size_t{64} << 10;
+  /// So do all further changes of a turn whose record has this size.
+  size_t large_record_bytes = size_t{4} << 20;
+  /// A range with at most this many keys, all in memory, is deleted key by key.
+  size_t single_deletions = 1024;
+  /// How much a walk loads at a time.
+  size_t load_bytes = size_t{256} << 10;
+
+  /// A larger value does not stay in memory.
+  size_t ValueBytesMax() const {
+    return std::max(std::min(memory_bytes / 16, size_t{16} << 20), large_value_bytes);
+  }
+  size_t CleanBytes(size_t dirty_bytes) const { return memory_bytes - std::min(memory_bytes, dirty_bytes); }
+  /// Leaves room for what open cursors have loaded.
+  size_t CleanBytesWithinATurn(size_t dirty_bytes) const { return CleanBytes(dirty_bytes) + 4 * load_bytes; }
+};
+
+/// Each loop has a journal of its own, for the slots that it owns.
+struct JournalId {
+  size_t loop = 0;
+  size_t loops = 1;
+};
+
+/// Adds the ids of all journals that have ever had records to *ids. After an error, some may be missing.
+[[nodiscard]] Status ListJournals(const RowStore& store, std::vector<JournalId>* ids);
+/// Deletes all records, including unreadable ones, in the pending batch.
+void DeleteJournals(RowStore* store);
+
+/// The store of a loop: it keeps rows and derived entries in memory, on top of the store on disk.
+///
+/// A commit does not write these tables. It writes one record with all their changes to the loop's journal,
+/// and the changed entries stay *dirty*. A *checkpoint* writes dirty entries to their tables, so that old
+/// records can be deleted. The other tables are passed to the disk, in the same atomic batch. See
+/// docs/internals/storage.md.
+///
+/// It differs from the store on disk in two ways. The stores of other loops do not see its dirty entries. And
+/// after a failed commit or sync, it answers reads of rows and derived entries with that error.
+class ResidentStore final : public RowStore {
+ public:
+  /// on_scan_progress: see RowStoreOptions.
+  ResidentStore(std::unique_ptr<RowStore> disk, JournalId id, const ResidentLimits& limits,
+                std::function<void()> on_scan_progress = nullptr);
+  ~ResidentStore() override;
+
+  /// Call this first. It loads the changes of the journal as dirty entries. It writes nothing, so it works on
+  /// a full disk. kCorruption: changes of any slot may be missing.
+  [[nodiscard]] Status Recover();
+
+  /// Makes the records older.
+  void Tick();
+  /// Call this before each turn's commit. Checkpoints a slice of the old records.
+  void CheckpointSlice();
+  bool has_old_records() const;
+  /// Checkpoints all records. Commits that, unless other changes are pending. If this commit fails, so does
+  /// the next one.
+  void CheckpointAll();
+
+  /// Adds the numbers for INFO, as of the last CheckpointSlice or Commit. Any thread.
+  void AddNumbers(std::map<std::string, uint64_t>* out) const;
+
+  Result<std::optional<std::string_view>> View(Table table, std::string_view key) const override;
+  uint64_t PrefetchKey(std::string_view key) const override;
+  void PrefetchAgain(uint64_t hint) const override;
+  void PrefetchRow(uint64_t hint) const override;
+  void Put(Table table, std::string_view key, std::string_view value) override;
+  void PutOwned(Table table, std::string_view key, std::string value) override;
+  void Delete(Table table, std::string_view key) override;
+  /// REQUIRES: for rows and derived entries, the prefix begins with a slot.
+  void DeletePrefix(Table table, std::string_view prefix, std::string_view end = {}) override;
+  /// A walk over several slots first checkpoints the table, in the pending batch.
+  std::unique_ptr<Cursor> Scan(Table table, std::string_view prefix,
+                               std::string_view from = {}) const override;
+  void NoteEmptySlot(SlotId slot) override;
+  bool HasPending() const override;
+  Status Commit(Durability durability) override;
+  void SyncSoon(std::function<void(Status)> done) override;
+  Status Reopen() override;
+  /// Checkpoints the slots, and commits that.
+  std::unique_ptr<Snapshot> TakeSnapshot(std::span<const SlotId> slots = {}) override;
+  /// Calls CheckpointAll first.
+  void ForgetCachedRows() override;
+
+ private:
+  using Entry = resident::Entry;
+
+  Result<std::optional<std::string_view>> Load(Table table, std::string_view key, uint64_t hash,
+                                               Entry* entry) const;
+  Entry* FindOrAdd(Table table, std::string_view key, size_t value_bytes) const;
+  bool GoesToJournal(size_t value_bytes) const;
+  void NoteStored(Entry* entry, std::optional<std::string_view> value);
+  void MakeDirty(Entry* entry, bool may_be_stored);
+  void SetDirtyValue(Entry* entry, std::string_view value);
+  void SetAbsent(Entry* entry);
+  void Redo(const resident::Change& change);
+  void Checkpoint(Entry* entry) const;
+  void CheckpointSorted(std::vector<Entry*>* entries) const;
+  void CheckpointOldest();
+  void Fail(const Status& cause);
+  void Publish();
+
+  const std::unique_ptr<RowStore> disk_;
+  const JournalId id_;
+  const ResidentLimits limits_;
+  const std::unique_ptr<resident::Entries> entries_;
+  std::unique_ptr<resident::RowJournal> journal_;
+  const std::unique_ptr<ScanProgress> progress_;
+  mutable Entry* viewed_ = nullptr;  // pinned, because a view outlives the calls of cursors
+  std::deque<uint64_t> ticks_;       // the number of the open record at each of the last ticks
+  uint64_t old_records_end_ = 0;
+  Status failure_;
+
+  mutable uint64_t hits_ = 0;
+  mutable uint64_t misses_ = 0;
+  struct {
+    std::atomic<uint64_t> hits, misses, entries, bytes, dirty_bytes, journal_bytes;
+  } published_;
+};
+
+}  // namespace orrery::storage

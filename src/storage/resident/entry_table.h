@@ -1,0 +1,56 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+#include <vector>
+
+#include "storage/resident/entry.h"
+
+namespace orrery::storage::resident {
+
+/// Finds entries by their keys. It does not own them.
+///
+/// It is a hash table of our own, because a turn prefetches an entry by its hash alone, and because a table
+/// of millions must not grow in one step. So it has many parts that grow on their own, each with linear
+/// probing (Knuth, "The Art of Computer Programming", vol. 3, section 6.4).
+class EntryTable {
+ public:
+  /// hash: HashRow(table, key), here and below.
+  Entry* Find(Table table, std::string_view key, uint64_t hash) const;
+  /// REQUIRES: the table has no entry with this key.
+  void Insert(Entry* entry, uint64_t hash);
+  /// REQUIRES: the table has the entry.
+  void Erase(const Entry* entry, uint64_t hash);
+  size_t size() const { return size_; }
+
+  void PrefetchBucket(uint64_t hash) const;
+  /// Call this once the bucket has arrived.
+  void PrefetchEntry(uint64_t hash) const;
+
+ private:
+  static constexpr int kPartBits = 7;
+
+  struct Bucket {
+    uint64_t hash = 0;
+    Entry* entry = nullptr;
+  };
+  struct Part {
+    size_t First(uint64_t hash) const { return hash & (buckets.size() - 1); }
+    size_t After(size_t at) const { return (at + 1) & (buckets.size() - 1); }
+    void Place(const Bucket& bucket);
+    void Resize(size_t count);
+
+    std::vector<Bucket> buckets;  // none, or a power of two
+    size_t size = 0;
+  };
+
+  const Part& PartOf(uint64_t hash) const { return parts_[hash >> (64 - kPartBits)]; }
+  Part& PartOf(uint64_t hash) { return parts_[hash >> (64 - kPartBits)]; }
+
+  std::array<Part, size_t{1} << kPartBits> parts_;
+  size_t size_ = 0;
+};
+
+}  // namespace orrery::storage::resident

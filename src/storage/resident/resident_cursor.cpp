@@ -1,0 +1,169 @@
+#include "storage/resident/resident_cursor.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orrery/base/marks.h"
+#include "orrery/base/prefetch.h"
+#include "orrery/storage/row_key.h"
+#include "storage/pending_batch.h"
+
+namespace orrery::storage::resident {
+namespace {
+
+using State = Entry::State;
+
+// Many walks want only their first key.
+constexpr size_t kFirstKeysToLoad = 8;
+constexpr size_t kKeysToLoadMax = 2048;
+constexpr size_t kPrefetchedEntries = 12;
+
+void NoteWalked(Entry* entry) {
+  entry->gap = std::max(entry->gap, Gap::kWalked);
+}
+
+}  // namespace
+
+ResidentCursor::ResidentCursor(const Source& source, Table table, std::string_view prefix,
+                               std::string_view start)
+    : entries_(*source.entries),
+      disk_(*source.disk),
+      limits_(*source.limits),
+      progress_(*source.progress),
+      table_(table),
+      prefix_(prefix),
+      order_(entries_.OrderOf(table, SlotOfKey(prefix))),
+      at_(order_.entries.lower_bound(start)),
+      keys_to_load_(kFirstKeysToLoad) {
+  entries_.Pin(&entry_);
+  if (order_.GapBefore(at_) == Gap::kUnknown) at_ = Bound(start, 0, at_);
+  Settle();
+}
+
+void ResidentCursor::Next() {
+  large_.reset();
+  progress_.CountRow();
+  if (version_ != entries_.version()) FindEntry();
+  if (!Step()) return;
+  if (steps_++ % kPrefetchedEntries == 0) Prefetch();
+  Settle();
+}
+
+// Neighbors in the order are seldom neighbors in memory.
+void ResidentCursor::Prefetch() const {
+  Order::Position ahead = at_;
+  for (size_t i = 0; i < kPrefetchedEntries && ahead != order_.entries.end(); ++i, ++ahead)
+    PrefetchBytes(*ahead, 2 * kCacheLineBytes);
+}
+
+void ResidentCursor::FindEntry() {
+  at_ = order_.entries.lower_bound(entry_->key());
+}
+
+// Moves on from at_ to the first entry that has a value.
+void ResidentCursor::Settle() {
+  while (at_ != order_.entries.end() && (*at_)->key().starts_with(prefix_)) {
+    entry_ = *at_;
+    if (entry_->state() == State::kUnknown && !Load(Need::kEntry)) return;
+    if (entry_->state() == State::kPresent || large_ != nullptr) {
+      version_ = entries_.version();
+      return;
+    }
+    if (!Step()) return;
+  }
+  entry_ = nullptr;
+}
+
+// Moves at_ to the next entry. Returns false if the disk fails.
+bool ResidentCursor::Step() {
+  if (entry_->gap == Gap::kUnknown && !Load(Need::kGap)) return false;
+  const bool has_no_value = entry_->state() == State::kAbsent || entry_->state() == State::kPassed;
+  // The first pass over a key does not count as a use, so one long walk does not push out all else.
+  entry_->is_used = entry_->is_used || keys_to_load_ == kFirstKeysToLoad;
+  at_ = has_no_value ? entries_.DropIfNeedless(&order_, at_) : std::next(at_);
+  return true;
+}
+
+// The position of the key's entry, which is made if necessary. `next`: the first entry that is not less.
+Order::Position ResidentCursor::Bound(std::string_view key, size_t value_bytes, Order::Position next) {
+  if (next != order_.entries.end() && (*next)->key() == key) return next;
+  const uint64_t hash = HashRow(table_, key);
+  Entry* const known = entries_.table().Find(table_, key, hash);
+  return entries_.AddToOrder(known != nullptr ? known : entries_.Add(table_, key, hash, value_bytes), &order_,
+                             next);
+}
+
+// Notes that the disk has no keys from *last up to `key`, and moves *last to the last entry before that key.
+// The caller notes the gap after it. Returns false if it stops early, at keys that need no loading.
+bool ResidentCursor::PassTo(std::string_view key, Order::Position* last) {
+  for (auto next = std::next(*last); next != order_.entries.end() && (key.empty() || (*next)->key() < key);
+       ++next) {
+    NoteWalked(**last);
+    *last = next;
+    if ((*next)->state() == State::kUnknown) entries_.ClearValue(*next, State::kPassed);
+    if ((*next)->gap != Gap::kUnknown) return false;
+  }
+  return true;
+}
+
+// The disk has no more keys with the prefix.
+void ResidentCursor::PassToEnd(Order::Position last) {
+  std::string end = PrefixEnd(prefix_);
+  if (!end.starts_with(std::string_view(prefix_).substr(0, kSlotPrefixBytes))) end.clear();
+  if (!PassTo(end, &last)) return;
+  Entry* const entry = *last;
+  if (!end.empty()) Bound(end, 0, std::next(last));
+  NoteWalked(entry);
+}
+
+// Finds out the state of entry_, or the gap after it, and reads ahead. Returns false if the disk fails.
+bool ResidentCursor::Load(Need need) {
+  entries_.MakeRoom(limits_.CleanBytesWithinATurn(entries_.dirty_bytes()));
+  FindEntry();
+  const bool needs_entry = need == Need::kEntry;
+  auto stored =
+      disk_.Scan(table_, prefix_, std::string(entry_->key()) + std::string(needs_entry ? 0 : 1, '\0'));
+  if (needs_entry && stored->Valid() && stored->key() == entry_->key()) {
+    if (stored->value().size() > limits_.ValueBytesMax()) {
+      large_ = std::move(stored);
+      return true;
+    }
+    entries_.SetValue(entry_, stored->value());
+    stored->Next();
+  } else if (needs_entry && (stored->Valid() || stored->status().ok())) {
+    entries_.ClearValue(entry_, State::kPassed);
+  }
+  if (entry_->gap == Gap::kUnknown) LoadFollowing(stored.get());
+  FindEntry();
+  if (needs_entry ? entry_->state() != State::kUnknown : entry_->gap != Gap::kUnknown) return true;
+  status_ = stored->status();
+  entry_ = nullptr;
+  return false;
+}
+
+// An error does not matter yet, because the caller may never come that far.
+void ResidentCursor::LoadFollowing(Cursor* stored) {
+  ORRERY_MARK("resident entries loaded by a walk");
+  size_t keys_left = std::exchange(keys_to_load_, std::min(4 * keys_to_load_, kKeysToLoadMax));
+  const size_t bytes_end = entries_.bytes() + limits_.load_bytes;
+  Order::Position last = at_;
+  for (; stored->Valid(); stored->Next()) {
+    const std::string_view key = stored->key();
+    if (!PassTo(key, &last)) return;
+    const Entry* const known = entries_.table().Find(table_, key, HashRow(table_, key));
+    const bool is_deleted =
+        known != nullptr && known->state() == State::kAbsent && !ORRERY_MUTATION("walk-loads-deleted-keys");
+    if (is_deleted && !known->is_ordered) continue;
+    Entry* const before = *last;
+    const bool fits = stored->value().size() <= limits_.ValueBytesMax();
+    last = Bound(key, fits ? stored->value().size() : 0, std::next(last));
+    NoteWalked(before);
+    Entry* const entry = *last;
+    if (entry->state() != State::kPresent && !is_deleted)
+      fits ? entries_.SetValue(entry, stored->value()) : entries_.ClearValue(entry, State::kUnknown);
+    if (!fits || entry->gap != Gap::kUnknown || --keys_left == 0 || entries_.bytes() >= bytes_end) return;
+  }
+  if (stored->status().ok()) PassToEnd(last);
+}
+
+}  // namespace orrery::storage::resident

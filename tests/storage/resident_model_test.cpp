@@ -1,0 +1,217 @@
+// Compares a ResidentStore with std::map under random changes, walks, checkpoints and crashes. Each seed
+// draws its own limits, most of them tiny.
+
+#include <gtest/gtest.h>
+
+#include <array>
+#include <cstdlib>
+#include <deque>
+#include <iostream>
+#include <map>
+#include <string>
+
+#include "orrery/base/marks.h"
+#include "orrery/runtime/random.h"
+#include "orrery/storage/resident_store.h"
+#include "orrery/storage/row_key.h"
+#include "storage/memory_database.h"
+#include "storage/store_harness.h"
+
+namespace orrery::storage {
+namespace {
+
+class ResidentModel {
+ public:
+  explicit ResidentModel(uint64_t seed) : random_(seed), states_(1) {
+    if (!OneIn(4)) limits_.memory_bytes = random_.Below(8'000);
+    if (!OneIn(4)) limits_.journal_bytes = random_.Below(4'000);
+    if (OneIn(2)) limits_.large_value_bytes = 20 + random_.Below(150);
+    if (OneIn(4)) limits_.large_record_bytes = random_.Below(600);
+    limits_.load_bytes = random_.Below(OneIn(2) ? 100 : 2'000);
+    limits_.single_deletions = random_.Below(8);
+    limits_.record_ticks = 1 + random_.Below(5);
+    limits_.slice_bytes = 1 + random_.Below(500);
+    Open();
+    if (OneIn(2)) store_->NoteEmptySlot(0);
+  }
+
+  /// Returns the first difference, or nothing.
+  std::string Run(int steps) {
+    for (int i = 0; i < steps && difference_.empty(); ++i) Step();
+    return difference_;
+  }
+
+ private:
+  static constexpr std::array kUsed = {Table::kRows, Table::kIndex};
+  static constexpr SlotId kSlots = 2;
+  using Map = std::map<std::string, std::string>;
+  using State = std::array<Map, kUsed.size()>;
+
+  bool OneIn(uint64_t n) { return random_.Below(n) == 0; }
+  void Expect(bool holds, const std::string& what) {
+    if (!holds && difference_.empty()) difference_ = what;
+  }
+  void Open() {
+    store_ = std::make_unique<ResidentStore>(database_.OpenShard(), JournalId(), limits_);
+    Expect(store_->Recover().ok(), "recovery");
+  }
+
+  std::string DrawKey() {
+    std::string key = SlotPrefix(static_cast<SlotId>(random_.Below(kSlots)));
+    for (uint64_t n = random_.Below(4); n > 0; --n) key += std::string_view("\0a\xff", 3)[random_.Below(3)];
+    return key;
+  }
+  std::string DrawPrefixOf(const std::string& key) {
+    return key.substr(0, kSlotPrefixBytes + random_.Below(key.size() - 1));
+  }
+  // Often a small change of the old value, like that of a tree node.
+  std::string DrawValue(std::string old) {
+    std::string piece(random_.Below(OneIn(3) ? 200 : 20), static_cast<char>('a' + random_.Below(26)));
+    if (OneIn(3) || old.size() > 600) return piece;
+    return old.replace(random_.Below(old.size() + 1), random_.Below(10), piece);
+  }
+  static Rows Range(const Map& map, const std::string& prefix, const std::string& from) {
+    Rows rows;
+    for (auto it = map.lower_bound(from); it != map.end() && it->first.starts_with(prefix); ++it)
+      rows.emplace_back(*it);
+    return rows;
+  }
+
+  void Change(size_t t) {
+    Map& map = now_[t];
+    const std::string key = DrawKey();
+    if (OneIn(30)) {
+      const std::string prefix = DrawPrefixOf(key);
+      const std::string end = OneIn(2) ? key : "";
+      store_->DeletePrefix(kUsed[t], prefix, end);
+      std::erase_if(
+          map, [&](auto& row) { return row.first.starts_with(prefix) && (end.empty() || row.first < end); });
+    } else if (OneIn(3)) {
+      store_->Delete(kUsed[t], key);
+      map.erase(key);
+    } else {
+      map[key] = DrawValue(map[key]);
+      OneIn(2) ? store_->Put(kUsed[t], key, map[key]) : store_->PutOwned(kUsed[t], key, map[key]);
+    }
+  }
+
+  void Read(size_t t) {
+    const std::string key = DrawKey();
+    const auto found = now_[t].find(key);
+    Expect(ReadOne(*store_, kUsed[t], key) == (found == now_[t].end() ? "(none)" : found->second), "a read");
+  }
+
+  // Other reads and walks come in between, and may load and evict entries.
+  void Walk(size_t t, bool is_outer) {
+    const std::string from = DrawKey();
+    const std::string prefix = DrawPrefixOf(from);
+    const auto cursor = store_->Scan(kUsed[t], prefix, from);
+    for (const auto& [key, value] : Range(now_[t], prefix, from)) {
+      if (OneIn(4)) Read(t);
+      if (is_outer && OneIn(8)) Walk(t, false);
+      Expect(cursor->Valid() && cursor->key() == key && cursor->value() == value, "a step of a walk");
+      if (!difference_.empty() || OneIn(12)) return;
+      cursor->Next();
+    }
+    Expect(!cursor->Valid() && cursor->status().ok(), "the end of a walk");
+  }
+
+  void Commit() {
+    if (OneIn(3)) store_->Tick();
+    store_->CheckpointSlice();
+    const bool syncs = OneIn(8);
+    Expect(store_->Commit(syncs ? Durability::kDisk : Durability::kMemory).ok(), "a commit");
+    if (syncs) states_.clear();
+    states_.push_back(now_);
+    std::map<std::string, uint64_t> numbers;
+    store_->AddNumbers(&numbers);
+    Expect(numbers["row_journal_bytes"] <= limits_.journal_bytes, "the size of the journal");
+    Expect(numbers["row_cache_bytes"] <= limits_.memory_bytes + 1'500, "the memory");  // one entry is pinned
+  }
+
+  void CompareSnapshot(size_t t) {
+    Commit();
+    const auto slot = static_cast<SlotId>(random_.Below(kSlots));
+    const std::string prefix = SlotPrefix(slot);
+    const auto snapshot = store_->TakeSnapshot({&slot, 1});
+    Expect(ReadAll(snapshot->Scan(kUsed[t], prefix)) == Range(now_[t], prefix, prefix), "a snapshot");
+  }
+
+  void Crash() {
+    store_.reset();
+    const size_t unsynced = database_.unsynced_commits();
+    const size_t kept = OneIn(2) ? unsynced : random_.Below(unsynced + 1);
+    database_.Crash(kept);
+    // A second store finds out what has survived, so that the first one starts with only its journal in
+    // memory.
+    Open();
+    now_ = {};
+    for (size_t t = 0; t < kUsed.size(); ++t) {
+      for (SlotId slot = 0; slot < kSlots; ++slot) {
+        for (auto& row : ReadAll(*store_, kUsed[t], SlotPrefix(slot))) now_[t].insert(std::move(row));
+      }
+    }
+    Expect(kept == unsynced ? now_ == states_.back() : std::ranges::count(states_, now_) > 0, "a recovery");
+    states_ = {now_};
+    Open();
+  }
+
+  void Step() {
+    const size_t t = random_.Below(kUsed.size());
+    const uint64_t dice = random_.Below(1000);
+    if (dice < 550) return Change(t);
+    if (dice < 700) return Read(t);
+    if (dice < 820) return Walk(t, true);
+    if (dice < 970) return Commit();
+    if (dice < 980) return CompareSnapshot(t);
+    if (dice < 983) return store_->ForgetCachedRows();
+    if (dice < 986)
+      return Expect(ReadAll(*store_, kUsed[t]) == Range(now_[t], "", ""), "a walk of all slots");
+    Crash();
+  }
+
+  runtime::SeededRandom random_;
+  ResidentLimits limits_;
+  MemoryDatabase database_;
+  std::unique_ptr<ResidentStore> store_;
+  State now_;
+  std::deque<State> states_;  // that a power failure may leave
+  std::string difference_;
+};
+
+std::string FirstDifference(uint64_t seeds) {
+  for (uint64_t seed = 1; seed <= seeds; ++seed) {
+    if (const std::string difference = ResidentModel(seed).Run(1'500); !difference.empty())
+      return "seed " + std::to_string(seed) + ": " + difference;
+  }
+  return "";
+}
+
+TEST(ResidentModelTest, BehavesLikeAMapThatCanLoseUnsyncedCommits) {
+  const char* const seeds = std::getenv("ORRERY_TEST_SEEDS");
+  EXPECT_EQ(FirstDifference(seeds != nullptr ? std::stoull(seeds) : 150), "");
+}
+
+#ifdef ORRERY_MUTATIONS
+class ResidentMutationDeathTest : public testing::TestWithParam<const char*> {};
+
+// A mutation stays on, so each needs a process of its own.
+TEST_P(ResidentMutationDeathTest, ModelCatchesIt) {
+  GTEST_FLAG_SET(death_test_style, "threadsafe");
+  const auto run = [] {
+    EnableMutation(GetParam());
+    std::cerr << FirstDifference(300) << std::endl;
+    std::_Exit(1);
+  };
+  EXPECT_DEATH(run(), "seed ");
+}
+
+INSTANTIATE_TEST_SUITE_P(All, ResidentMutationDeathTest,
+                         testing::Values("checkpoint-omits-deletions", "gap-stays-known-after-eviction",
+                                         "image-before-checkpoint", "journal-overrides-a-stored-value",
+                                         "patch-without-a-base", "range-deletion-not-journaled",
+                                         "record-deleted-early", "walk-loads-deleted-keys"));
+#endif
+
+}  // namespace
+}  // namespace orrery::storage

@@ -1,0 +1,188 @@
+#include "orrery/storage/resident_store.h"
+
+#include <gtest/gtest.h>
+
+#include <string>
+
+#include "orrery/storage/row_key.h"
+#include "storage/memory_database.h"
+#include "storage/store_harness.h"
+
+namespace orrery::storage {
+namespace {
+
+class ResidentStoreTest : public testing::Test {
+ protected:
+  static constexpr SlotId kSlot = 7;
+
+  ResidentStoreTest() { EXPECT_TRUE(Start().ok()); }
+
+  Status Start() {
+    store_ = std::make_unique<ResidentStore>(database_.OpenShard(), JournalId{1, 2}, limits_);
+    return store_->Recover();
+  }
+  static std::string Key(uint64_t i) { return WithSlot(kSlot, NumberedKey(i)); }
+  void Commit() { ASSERT_TRUE(store_->Commit(Durability::kMemory).ok()); }
+  void PutRows(uint64_t count) {
+    for (uint64_t i = 0; i < count; ++i) {
+      store_->Put(Table::kRows, Key(i), "v");
+      Commit();
+    }
+  }
+  Rows OnDisk(Table table) { return ReadAll(*database_.OpenShard(), table); }
+  uint64_t Number(const std::string& name) {
+    store_->CheckpointSlice();
+    std::map<std::string, uint64_t> numbers;
+    store_->AddNumbers(&numbers);
+    return numbers.at(name);
+  }
+
+  ResidentLimits limits_;
+  MemoryDatabase database_;
+  std::unique_ptr<ResidentStore> store_;
+};
+
+TEST_F(ResidentStoreTest, CommitWritesOneRecordAndNoRows) {
+  store_->Put(Table::kRows, Key(1), "v");
+  store_->Delete(Table::kExpiry, Key(2));
+  store_->Put(Table::kNode, "node", "n");
+  Commit();
+  using std::string_literals::operator""s;
+  const std::string record = "\x10\x0b" + Key(1) + "\x01v" + "\x35\x0b" + Key(2);
+  EXPECT_EQ(OnDisk(Table::kJournal), (Rows{{"\1\0\2\0\1\0\0\0\0\0\0\0\0"s, record}}));
+  EXPECT_EQ(OnDisk(Table::kRows), Rows());
+  EXPECT_EQ(OnDisk(Table::kNode), (Rows{{"node", "n"}}));
+  std::vector<JournalId> journals;
+  ASSERT_TRUE(ListJournals(*store_, &journals).ok());
+  ASSERT_EQ(journals.size(), 1U);
+  EXPECT_EQ(std::pair(journals[0].loop, journals[0].loops), std::pair(size_t{1}, size_t{2}));
+}
+
+TEST_F(ResidentStoreTest, IdleStoreEmptiesItsJournalInSlices) {
+  limits_.slice_bytes = 100;
+  ASSERT_TRUE(Start().ok());
+  PutRows(50);
+  for (size_t i = 0; i < limits_.record_ticks; ++i) store_->Tick();
+  EXPECT_FALSE(store_->has_old_records());
+  store_->Tick();
+  int turns = 0;
+  for (; store_->has_old_records(); ++turns) {
+    store_->CheckpointSlice();
+    Commit();
+  }
+  EXPECT_GT(turns, 5);
+  EXPECT_EQ(OnDisk(Table::kJournal), Rows());
+  EXPECT_EQ(OnDisk(Table::kRows).size(), 50U);
+}
+
+TEST_F(ResidentStoreTest, RecoversOnAFullDisk) {
+  PutRows(3);
+  database_.FailWrites(Status::Full("simulated"));
+  ASSERT_TRUE(Start().ok());
+  EXPECT_FALSE(store_->HasPending());
+  EXPECT_EQ(ReadAll(*store_, Table::kRows, SlotPrefix(kSlot)).size(), 3U);
+}
+
+TEST_F(ResidentStoreTest, RecoveryReportsAnyRecordThatIsUnreadableOrSkipped) {
+  PutRows(3);
+  ASSERT_TRUE(store_->Commit(Durability::kDisk).ok());
+  const Rows records = OnDisk(Table::kJournal);
+  ASSERT_EQ(records.size(), 3U);
+  for (const auto& [key, record] : records) {
+    database_.SkipInWalks(Table::kJournal, key);
+    EXPECT_EQ(Start().code(), StatusCode::kCorruption);
+    database_.StopSkipping();
+  }
+  EXPECT_TRUE(Start().ok());
+  database_.CorruptValue(Table::kJournal, records[1].first);
+  EXPECT_EQ(Start().code(), StatusCode::kCorruption);
+  EXPECT_EQ(ReadOne(*store_, Table::kRows, Key(0)), "v");
+}
+
+TEST_F(ResidentStoreTest, RecoveryIgnoresADeletedRecordThatHasComeBack) {
+  PutRows(1);
+  const auto [key, record] = OnDisk(Table::kJournal).at(0);
+  store_->Put(Table::kRows, Key(0), "later");
+  Commit();
+  store_->CheckpointAll();
+  store_->Put(Table::kJournal, key, record);
+  Commit();
+  ASSERT_TRUE(Start().ok());
+  EXPECT_EQ(ReadOne(*store_, Table::kRows, Key(0)), "later");
+}
+
+TEST_F(ResidentStoreTest, RecoveryOfGarbledRecordsDoesNotCrash) {
+  store_->Put(Table::kIndex, Key(1), std::string(64, 'a'));
+  store_->Put(Table::kIndex, Key(1), std::string(32, 'a') + 'b' + std::string(32, 'a'));
+  store_->DeletePrefix(Table::kRows, Key(2));
+  Commit();
+  const auto [key, record] = OnDisk(Table::kJournal).at(0);
+  int refused = 0;
+  for (size_t bit = 0; bit < 8 * record.size(); ++bit) {
+    std::string garbled = record;
+    garbled[bit / 8] = static_cast<char>(garbled[bit / 8] ^ (1 << (bit % 8)));
+    const auto disk = database_.OpenShard();
+    disk->Put(Table::kJournal, key, garbled);
+    ASSERT_TRUE(disk->Commit(Durability::kDisk).ok());
+    refused += Start().code() == StatusCode::kCorruption ? 1 : 0;
+  }
+  EXPECT_GT(refused, 20);
+}
+
+TEST_F(ResidentStoreTest, WalkMeetsDamageOnlyWhenItGetsThere) {
+  PutRows(5);
+  store_->ForgetCachedRows();
+  database_.CorruptValue(Table::kRows, Key(3));
+  const auto cursor = store_->Scan(Table::kRows, SlotPrefix(kSlot));
+  for (uint64_t i = 0; i < 3; ++i, cursor->Next()) ASSERT_TRUE(cursor->Valid() && cursor->key() == Key(i));
+  EXPECT_EQ(cursor->status().code(), StatusCode::kCorruption);
+  EXPECT_EQ(store_->View(Table::kRows, Key(3)).status().code(), StatusCode::kCorruption);
+}
+
+TEST_F(ResidentStoreTest, ReadDoesNotTrustAWalkThatHasSkippedItsKey) {
+  PutRows(3);
+  store_->ForgetCachedRows();
+  database_.SkipInWalks(Table::kRows, Key(1));
+  EXPECT_EQ(ReadAll(*store_, Table::kRows, SlotPrefix(kSlot)).size(), 2U);
+  EXPECT_EQ(ReadAll(*store_, Table::kRows, SlotPrefix(kSlot), Key(1)).size(), 1U);
+  EXPECT_EQ(ReadOne(*store_, Table::kRows, Key(1)), "v");
+}
+
+TEST_F(ResidentStoreTest, NewSlotNeedsNoDiskAndItsQueueLeavesNothingThere) {
+  store_->NoteEmptySlot(kSlot);
+  for (uint64_t i = 0; i < 100; ++i) {
+    EXPECT_EQ(ReadOne(*store_, Table::kRows, Key(i)), "(none)");
+    store_->Put(Table::kRows, Key(i), "v");
+    store_->Delete(Table::kRows, Key(i));
+    Commit();
+  }
+  EXPECT_EQ(Number("row_cache_misses"), 0U);
+  EXPECT_EQ(Number("row_cache_bytes"), 0U);
+}
+
+TEST_F(ResidentStoreTest, QueueOnDiskLeavesNoTrailForLaterWalks) {
+  PutRows(200);
+  store_->ForgetCachedRows();
+  for (uint64_t i = 0; i < 200; ++i) {
+    ASSERT_EQ(store_->Scan(Table::kRows, SlotPrefix(kSlot))->key(), Key(i));
+    store_->Delete(Table::kRows, Key(i));
+    Commit();
+  }
+  EXPECT_EQ(ReadAll(*store_, Table::kRows, SlotPrefix(kSlot)), Rows());
+  store_->CheckpointAll();
+  EXPECT_EQ(OnDisk(Table::kRows), Rows());
+}
+
+TEST_F(ResidentStoreTest, FailedStoreShowsNoLostChangeAndRecoversOnReopen) {
+  PutRows(1);
+  database_.FailWrites(Status::IoError("simulated"));
+  store_->Put(Table::kRows, Key(0), "lost");
+  EXPECT_FALSE(store_->Commit(Durability::kMemory).ok());
+  EXPECT_EQ(store_->View(Table::kRows, Key(0)).status().code(), StatusCode::kIoError);
+  database_.FailWrites(Status::Ok());
+  ASSERT_TRUE(store_->Reopen().ok());
+  EXPECT_EQ(ReadOne(*store_, Table::kRows, Key(0)), "v");
+}
+
+}  // namespace
+}  // namespace orrery::storage
