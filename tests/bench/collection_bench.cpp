@@ -112,8 +112,7 @@ void Fill(Slot* slot, const Type& type, const std::string& key, int64_t size) {
 /// Returns a collection of this size. It is filled once, for all benchmarks that do not change the size.
 Slot& Filled(const Type& type, int64_t size) {
   // The globals that RocksDB creates at its first use must outlive the slots.
-  static const bool rocksdb_is_there = (Slot(), true);
-  benchmark::DoNotOptimize(rocksdb_is_there);
+  [[maybe_unused]] static const bool rocksdb_is_there = (Slot(), true);
   static std::map<std::pair<std::string_view, int64_t>, std::unique_ptr<Slot>> slots;
   std::unique_ptr<Slot>& slot = slots[{type.add, size}];
   if (slot == nullptr) {
