@@ -7,23 +7,33 @@ namespace {
 
 constexpr uint16_t kPolynomial = 0x1021;
 
-constexpr std::array<uint16_t, 256> MakeTable() {
-  std::array<uint16_t, 256> table{};
+using CrcTable = std::array<uint16_t, 256>;
+
+// Table i has the checksum of each byte that i zeros follow. Four bytes then take one step.
+constexpr std::array<CrcTable, 4> MakeTables() {
+  std::array<CrcTable, 4> tables{};
   for (uint32_t byte = 0; byte < 256; ++byte) {
     uint32_t crc = byte << 8;
-    for (int bit = 0; bit < 8; ++bit) crc = (crc & 0x8000) ? (crc << 1) ^ kPolynomial : crc << 1;
-    table[byte] = static_cast<uint16_t>(crc);
+    for (CrcTable& table : tables) {
+      for (int bit = 0; bit < 8; ++bit) crc = (crc & 0x8000) ? (crc << 1) ^ kPolynomial : crc << 1;
+      table[byte] = static_cast<uint16_t>(crc);
+    }
   }
-  return table;
+  return tables;
 }
 
-constexpr std::array<uint16_t, 256> kTable = MakeTable();
+constexpr std::array<CrcTable, 4> kTables = MakeTables();
 
 }  // namespace
 
 uint16_t Crc16(std::string_view bytes) {
+  const auto at = [&bytes](size_t i) { return static_cast<uint8_t>(bytes[i]); };
   uint32_t crc = 0;
-  for (char c : bytes) crc = (crc << 8) ^ kTable[((crc >> 8) ^ static_cast<uint8_t>(c)) & 0xff];
+  for (; bytes.size() >= 4; bytes.remove_prefix(4)) {
+    crc = kTables[3][(crc >> 8) ^ at(0)] ^ kTables[2][(crc & 0xff) ^ at(1)] ^ kTables[1][at(2)] ^
+          kTables[0][at(3)];
+  }
+  for (size_t i = 0; i < bytes.size(); ++i) crc = (crc << 8) ^ kTables[0][((crc >> 8) ^ at(i)) & 0xff];
   return static_cast<uint16_t>(crc);
 }
 

@@ -28,9 +28,8 @@ void DecodeChange(Decoder* in, RowChange* change) {
   change->removed.reserve(removed);
   for (uint64_t i = 0; i < removed && in->ok(); ++i) change->removed.push_back(DecodeCellId(in));
   const uint64_t added = in->GetCount(20);
-  change->added.clear();
-  change->added.reserve(added);
-  for (uint64_t i = 0; i < added && in->ok(); ++i) DecodeCell(in, &change->added.emplace_back());
+  change->added.resize(added);
+  for (uint64_t i = 0; i < added && in->ok(); ++i) DecodeCell(in, &change->added[i]);
 }
 
 // Not inlined: GCC 12 gives a false warning when it sees the move of a string that it knows to be long.

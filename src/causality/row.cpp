@@ -1,7 +1,6 @@
 #include "orrery/causality/row.h"
 
 #include <algorithm>
-#include <iterator>
 
 namespace orrery::causality {
 namespace {
@@ -41,6 +40,7 @@ const Cell* Row::Find(const CellId& id) const {
 }
 
 void Row::Upsert(Cell cell) {
+  if (cells.empty()) return cells.push_back(std::move(cell));
   const auto it = CellLowerBound(cells, cell.id());
   if (it != cells.end() && it->id() == cell.id()) {
     *it = std::move(cell);
@@ -64,12 +64,10 @@ const Cell* Row::NewestValue() const {
   return newest;
 }
 
-std::vector<Cell> Row::CellsOf(const Dot& dot) const {
+void Row::CopyCellsOf(const Dot& dot, std::vector<Cell>* written) const {
   const auto has_dot = [&](const Cell& cell) { return cell.dot == dot; };
-  if (std::ranges::all_of(cells, has_dot)) return cells;
-  std::vector<Cell> written;
-  std::ranges::copy_if(cells, std::back_inserter(written), has_dot);
-  return written;
+  written->resize(static_cast<size_t>(std::ranges::count_if(cells, has_dot)));
+  std::ranges::copy_if(cells, written->begin(), has_dot);
 }
 
 VersionVector Row::Clock() const {
@@ -118,7 +116,7 @@ void EncodeCell(const Cell& cell, Encoder* out) {
   head.PutVarint(cell.payload.size());
   out->PutRaw(head.bytes());
   out->PutLarge(cell.payload, Encoder::kVarintBytesMax + kEntryBytesReserved * cell.past.entries().size());
-  if (cell.kind == CellKind::kValue) cell.past.Encode(out);
+  if (cell.kind == CellKind::kValue) cell.past.empty() ? out->PutU8(0) : cell.past.Encode(out);
 }
 
 void DecodeCell(Decoder* in, Cell* cell) {
@@ -130,10 +128,15 @@ void DecodeCell(Decoder* in, Cell* cell) {
   cell->birth = cell->kind == CellKind::kIncrement ? in->GetVarint() : cell->dot.counter;
   if (cell->birth == 0 || cell->birth > cell->dot.counter) in->Fail();
   cell->hlc = in->GetU64();
-  if ((first_byte & kHasPlace) != 0) cell->place = DecodePlace(in, cell->hlc);
+  cell->place = (first_byte & kHasPlace) != 0 ? DecodePlace(in, cell->hlc) : Place();
   if (cell->kind == CellKind::kExpiry && !cell->place.empty()) in->Fail();
+  cell->payload.clear();
   cell->payload.append(in->GetBytes());
-  if (cell->kind == CellKind::kValue && !in->SkipZero()) cell->past = VersionVector::Decode(in);
+  if (cell->kind == CellKind::kValue && !in->SkipZero()) {
+    cell->past = VersionVector::Decode(in);
+  } else if (!cell->past.empty()) {
+    cell->past = {};
+  }
 }
 
 std::string EncodeRow(const Row& row) {
@@ -176,11 +179,10 @@ std::optional<std::string_view> SoleValue(std::string_view bytes, Place* place) 
 
 bool DecodeRow(std::string_view bytes, Row* row) {
   Decoder in(bytes);
-  row->cells.clear();
   const uint64_t n = in.GetCount(kCellBytesMin);
-  row->cells.reserve(n);
+  row->cells.resize(n);
   for (uint64_t i = 0; i < n && in.ok(); ++i) {
-    DecodeCell(&in, &row->cells.emplace_back());
+    DecodeCell(&in, &row->cells[i]);
     if (i > 0 && !(row->cells[i - 1].id() < row->cells[i].id())) return false;
   }
   return in.done();

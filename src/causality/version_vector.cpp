@@ -15,14 +15,8 @@ auto LowerBound(Entries& entries, const Actor& actor) {
 
 }  // namespace
 
-void VersionVector::Raise(const Actor& actor, uint64_t counter) {
-  if (counter == 0) return;
-  const auto it = LowerBound(entries_, actor);
-  if (it != entries_.end() && it->actor == actor) {
-    it->counter = std::max(it->counter, counter);
-  } else {
-    entries_.insert(it, {actor, counter});
-  }
+void VersionVector::Insert(const Actor& actor, uint64_t counter) {
+  entries_.insert(LowerBound(entries_, actor), {actor, counter});
 }
 
 void VersionVector::Erase(const Actor& actor) {

@@ -42,6 +42,12 @@ RequestParser::Outcome RequestParser::Next(InputBuffer* input, Command* command)
       args_.clear();
       pieces_.clear();
       at_ = scanned_ = 0;
+      if (ParseUsual(input->view())) {
+        *command = {args_, input->view().substr(0, at_), false};
+        input->Consume(at_);
+        return Outcome::kCommand;
+      }
+      args_.clear();
       phase_ = *input->data() == '*' ? Phase::kMultibulk : Phase::kInline;
     }
     const Step step = ParseRequest(input);
@@ -74,6 +80,27 @@ void RequestParser::Fill(std::string_view in, Command* command) {
   command->args = args_;
   command->raw = in.substr(0, at_);
   command->is_inline = phase_ == Phase::kInline;
+}
+
+/// Takes a short multibulk request that is complete and within all limits, in one pass. Returns false for any
+/// other input, which the steps below then parse from its start.
+bool RequestParser::ParseUsual(std::string_view in) {
+  const char* const end = in.data() + in.size();
+  int64_t count = 0;
+  const char* at = authenticated_ && in[0] == '*' ? QuickCount(in.data(), end, &count) : nullptr;
+  if (at == nullptr || count == 0 || count > std::min<int64_t>(kKeptArguments, limits_->multibulk_length_max))
+    return false;
+  for (; count > 0; --count) {
+    int64_t length = 0;
+    at = at != end && *at == '$' ? QuickCount(at, end, &length) : nullptr;
+    if (at == nullptr || end - at < length + 2 || length > limits_->bulk_bytes_max) return false;
+    args_.emplace_back(at, static_cast<size_t>(length));
+    at += length + 2;
+  }
+  const auto bytes = static_cast<size_t>(at - in.data());
+  if (bytes + TableBytes(args_.size()) > limits_->request_bytes_max) return false;
+  at_ = bytes;
+  return true;
 }
 
 RequestParser::Step RequestParser::ParseRequest(InputBuffer* input) {
@@ -169,9 +196,7 @@ RequestParser::Step RequestParser::StartBulk(int64_t length) {
     return Fail("Protocol error: unauthenticated bulk length");
   }
   bulk_bytes_ = static_cast<size_t>(length);
-  // Small arguments take more memory in the tables than in the buffer, so both count.
-  const size_t table_bytes = (pieces_.size() + 1) * (sizeof(Piece) + sizeof(std::string_view));
-  if (at_ + bulk_bytes_ + 2 + table_bytes > limits_->request_bytes_max) {
+  if (at_ + bulk_bytes_ + 2 + TableBytes(pieces_.size() + 1) > limits_->request_bytes_max) {
     return Fail("request beyond client-query-buffer-limit", Outcome::kTooLarge);
   }
   return Step::kDone;

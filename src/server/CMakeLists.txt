@@ -32,7 +32,7 @@ orrery_module(server
     commands/transaction_handlers.cpp commands/wait_handler.cpp
     node/access.cpp node/database_warnings.cpp node/disk_watch.cpp node/facts.cpp node/long_steps.cpp node/loop_commands.cpp
     node/loop_gauges.cpp node/loop_watch.cpp node/node.cpp node/node_loop.cpp node/node_reset.cpp node/part_options.cpp
-    node/row_recovery.cpp
+    node/row_recovery.cpp node/loop_mail.cpp
     program/client_ports.cpp program/later_version.cpp program/node_main.cpp program/real_machine.cpp program/rocks_disk.cpp
     program/seed_dialer.cpp
   DEPS orrery_importer orrery_commands orrery_scripting orrery_replication orrery_membership orrery_messaging orrery_ring

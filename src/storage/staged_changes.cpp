@@ -120,7 +120,8 @@ Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<ca
 void StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* rows) {
   for (auto& [prefix, scope] : scopes_) event->scopes.push_back(std::move(scope));
   for (auto& [row_key, change] : changes_) {
-    std::vector<causality::Cell> added = change.update.after.CellsOf(dot_);
+    std::vector<causality::Cell> added;
+    change.update.after.CopyCellsOf(dot_, &added);
     if (added.empty() && change.removed.empty()) continue;
     event->changes.push_back({row_key, std::move(change.removed), std::move(added)});
     if (rows != nullptr) rows->push_back(std::move(change.update));

@@ -1,7 +1,6 @@
 #include "orrery/storage/transaction.h"
 
 #include <algorithm>
-#include <tuple>
 #include <utility>
 
 #include "orrery/base/feature_level.h"
@@ -21,7 +20,40 @@ using causality::Row;
 Transaction::Transaction(const RowStore& store, const Context& context)
     : stored_(store), store_(&store), context_(context) {}
 Transaction::Transaction(Transaction&&) noexcept = default;
-Transaction::~Transaction() = default;
+Transaction::~Transaction() {
+  ForgetTouched();
+}
+
+std::vector<Transaction::TouchedRows::node_type>& Transaction::SpareEntries() {
+  static thread_local std::vector<TouchedRows::node_type> spare;
+  return spare;
+}
+
+Transaction::Touched& Transaction::AddTouched(TouchedRows::const_iterator next, std::string_view row_key) {
+  std::vector<TouchedRows::node_type>& spare = SpareEntries();
+  if (spare.empty()) return (last_loaded_ = &*touched_.try_emplace(next, std::string(row_key)))->second;
+  spare.back().key().clear();
+  spare.back().key().append(row_key);
+  last_loaded_ = &*touched_.insert(next, std::move(spare.back()));
+  spare.pop_back();
+  Touched& touched = last_loaded_->second;
+  touched.differs = touched.attached = touched.stood = false;
+  touched.removed.clear();
+  return touched;
+}
+
+void Transaction::ForgetTouched() {
+  constexpr size_t kSpareMax = 64;
+  last_loaded_ = nullptr;
+  if (touched_.empty()) return;
+  std::vector<TouchedRows::node_type>& spare = SpareEntries();
+  while (!touched_.empty() && spare.size() < kSpareMax) {
+    auto entry = touched_.extract(touched_.begin());
+    if (IsWorthReusing(entry.key(), entry.mapped().before.row, entry.mapped().now))
+      spare.push_back(std::move(entry));
+  }
+  touched_.clear();
+}
 
 void Transaction::NextCommand() {
   ++command_index_;
@@ -59,7 +91,7 @@ void Transaction::Stage() {
     }
   }
   scopes_.clear();
-  touched_.clear();
+  ForgetTouched();
 }
 
 size_t Transaction::ChangedBytes() const {
@@ -71,12 +103,11 @@ size_t Transaction::ChangedBytes() const {
 }
 
 void Transaction::Discard() {
-  last_loaded_ = nullptr;
   key_events_.clear();
   store_ = &stored_;
   staged_.reset();
   scopes_.clear();
-  touched_.clear();
+  ForgetTouched();
   has_changes_ = false;
   expired_keys_ = 0;
 }
@@ -94,21 +125,25 @@ Transaction::Touched& Transaction::Load(std::string_view row_key) {
   if (last_loaded_ != nullptr && last_loaded_->first == row_key) return last_loaded_->second;
   const auto it = touched_.lower_bound(row_key);
   if (it != touched_.end() && it->first == row_key) return (last_loaded_ = &*it)->second;
-  last_loaded_ = &*touched_.emplace_hint(it, std::piecewise_construct, std::tie(row_key), std::tuple());
-  Touched& touched = last_loaded_->second;
-  if (Status s = ReadStoredRow(*store_, context_.slot, row_key, &touched.before); !s.ok()) {
-    status_ = s;
-    touched.before = StoredRow();
-  }
+  Touched& touched = AddTouched(it, row_key);
+  const auto bytes = store_->View(Table::kRows, SlotRowKey(context_.slot, row_key).view());
+  if (!bytes.ok()) status_ = bytes.status();
+  const bool exists = bytes.ok() && *bytes && Decode(**bytes, &touched.before.row);
+  if (!exists) touched.before.row.cells.clear();
+  touched.before.hash = exists && context_.expects_changes ? RowHash(row_key, **bytes) : 0;
   // A scope removes everything that the clock before this event covers, which includes all stored cells.
   if (!scopes_.empty() && IsInScope(row_key)) touched.Modify().cells.clear();
   touched.stood = touched.row().HasValue();
   return touched;
 }
 
-void Transaction::NoteAbsent(std::string row_key) {
+void Transaction::NoteAbsent(std::string_view row_key) {
+  const auto next = touched_.lower_bound(row_key);
   // After RemoveScope, rows may seem absent although the store has them.
-  if (scopes_.empty()) last_loaded_ = &*touched_.try_emplace(std::move(row_key)).first;
+  if (!scopes_.empty() || (next != touched_.end() && next->first == row_key)) return;
+  StoredRow& before = AddTouched(next, row_key).before;
+  before.row.cells.clear();
+  before.hash = 0;
 }
 
 Row Transaction::GetBefore(std::string_view row_key) {
@@ -345,33 +380,55 @@ void Transaction::Attach(std::string row_key, Row row) {
 }
 
 causality::Event Transaction::TakeEvent(std::vector<RowUpdate>* rows) {
-  last_loaded_ = nullptr;
   causality::Event event;
-  event.slot = context_.slot;
-  event.dot = context_.dot;
-  event.hlc = context_.hlc;
+  std::vector<RowUpdate> unwanted;
+  TakeEvent(&event, rows != nullptr ? rows : &unwanted);
+  return event;
+}
+
+void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* rows) {
+  event->slot = context_.slot;
+  event->dot = context_.dot;
+  event->hlc = context_.hlc;
+  event->scopes.clear();
   if (staged_) {
     Stage();
-    staged_->MoveInto(&event, rows);
+    event->changes.clear();
+    rows->clear();
+    staged_->MoveInto(event, rows);
     std::vector<KeyEvent> kept = std::move(key_events_);
     Discard();
     key_events_ = std::move(kept);
-    return event;
+    return;
   }
-  event.scopes = std::move(scopes_);
+  event->scopes.swap(scopes_);
   const auto differs = [](const auto& entry) { return entry.second.differs; };
-  event.changes.reserve(static_cast<size_t>(std::ranges::count_if(touched_, differs)));
-  if (rows != nullptr) rows->reserve(event.changes.capacity());
-  while (!touched_.empty()) {
-    auto node = touched_.extract(touched_.begin());
-    Touched& touched = node.mapped();
-    std::vector<Cell> added = touched.now.CellsOf(context_.dot);
-    if (added.empty() && touched.removed.empty()) continue;
-    event.changes.emplace_back(std::move(node.key()), std::move(touched.removed), std::move(added));
-    if (rows != nullptr) rows->emplace_back(std::move(touched.before), std::move(touched.now));
+  event->changes.resize(static_cast<size_t>(std::ranges::count_if(touched_, differs)));
+  rows->resize(event->changes.size());
+  size_t count = 0;
+  for (auto& [row_key, touched] : touched_) {
+    if (touched.differs && TakeChange(row_key, &touched, &event->changes[count], &(*rows)[count])) ++count;
   }
+  event->changes.resize(count);
+  rows->resize(count);
+  ForgetTouched();
   has_changes_ = false;
-  return event;
+}
+
+// Returns false if the row ends as it began. *touched gets the old memory of *change and *update.
+bool Transaction::TakeChange(std::string_view row_key, Touched* touched, causality::RowChange* change,
+                             RowUpdate* update) const {
+  touched->now.CopyCellsOf(context_.dot, &change->added);
+  if (change->added.empty() && touched->removed.empty()) return false;
+  change->row_key.clear();
+  change->row_key.append(row_key);
+  change->removed.swap(touched->removed);
+  update->after.cells.swap(touched->now.cells);
+  update->before.row.cells.swap(touched->before.row.cells);
+  const bool lacks_hash = !context_.expects_changes && !update->before.row.empty();
+  update->before.hash =
+      lacks_hash ? RowHash(row_key, causality::EncodeRow(update->before.row)) : touched->before.hash;
+  return true;
 }
 
 }  // namespace orrery::storage

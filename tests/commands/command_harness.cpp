@@ -8,6 +8,7 @@
 #include "orrery/base/numbers.h"
 #include "orrery/resp/inline_splitter.h"
 #include "orrery/types/string_type.h"
+#include "replication/unpack_request.h"
 #include "resp/value_parser.h"
 
 namespace orrery::commands {
@@ -190,7 +191,8 @@ std::vector<std::string> CommandHarness::KeyEventsOf(const std::function<void()>
   return std::exchange(key_events_, {});
 }
 
-void CommandHarness::Submit(replication::Request request, replication::Callback done) {
+void CommandHarness::Route(replication::PendingPtr pending) {
+  auto [request, done] = replication::Unpack(std::move(pending));
   // Round-trip through the wire format.
   std::string bytes;
   Encoder out(&bytes);

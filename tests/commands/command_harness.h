@@ -53,7 +53,7 @@ class CommandHarness final : public replication::RequestRouter, public ClusterAc
   bool DerivedTablesAreTrue();
 
   // replication::RequestRouter
-  void Submit(replication::Request request, replication::Callback done) override;
+  void Route(replication::PendingPtr pending) override;
 
   // ClusterAccess
   void SurveyKeys(const SurveyQuery& query, std::function<void(const KeySurvey&)> done) override;

@@ -6,13 +6,15 @@
 
 #include "orrery/base/check.h"
 #include "orrery/storage/row_key.h"
+#include "replication/unpack_request.h"
 
 namespace orrery::commands {
 
 using replication::Request;
 using replication::Response;
 
-void FakeCluster::Submit(Request request, replication::Callback done) {
+void FakeCluster::Route(replication::PendingPtr pending) {
+  auto [request, done] = replication::Unpack(std::move(pending));
   std::string bytes;
   Encoder out(&bytes);
   replication::EncodeRequest(request, &out);
@@ -129,7 +131,7 @@ void FakeCluster::RunRequest(Waiting waiting) {
 // Mirrors the coordinator.
 void FakeCluster::Block(Waiting waiting) {
   const uint64_t until_us = (now_ms_ + waiting.request.timeout_ms) * 1000;
-  blocked_.Block(std::move(waiting.request), std::move(waiting.done), until_us);
+  blocked_.Block(replication::MakePending(std::move(waiting.request), std::move(waiting.done)), until_us);
 }
 
 void FakeCluster::CallBlocked(SlotId slot) {
@@ -141,7 +143,8 @@ void FakeCluster::CallBlocked(SlotId slot) {
   for (auto& [place, response] : called) {
     if (response.reply == Request::kRunUnblocked) {
       auto unblocked = blocked_.Unblock(slot, place);
-      Answer(std::move(unblocked.done), Execute(unblocked.request));
+      Response reply = Execute(unblocked->request);
+      Answer(std::move(unblocked), std::move(reply));
     } else {
       Answer(blocked_.Wake(slot, place, now_ms_ * 1000), std::move(response));
     }
@@ -149,7 +152,11 @@ void FakeCluster::CallBlocked(SlotId slot) {
 }
 
 void FakeCluster::SendBlockedAway(SlotId slot) {
-  for (replication::Callback& done : blocked_.LeaveAll(slot)) Answer(std::move(done), {});
+  for (replication::PendingPtr& done : blocked_.LeaveAll(slot)) Answer(std::move(done), {});
+}
+
+void FakeCluster::Answer(replication::PendingPtr pending, Response response) {
+  Answer(replication::Unpack(std::move(pending)).second, std::move(response));
 }
 
 void FakeCluster::Answer(replication::Callback done, Response response) {
@@ -168,7 +175,7 @@ void FakeCluster::Advance(uint64_t ms) {
     Settle();
   }
   now_ms_ = end_ms;
-  for (replication::Callback& done : blocked_.TakeLate(now_ms_ * 1000)) Answer(std::move(done), {});
+  for (replication::PendingPtr& done : blocked_.TakeLate(now_ms_ * 1000)) Answer(std::move(done), {});
   Settle();
   for (SlotId slot : blocked_.slots()) CallBlocked(slot);
   Settle();

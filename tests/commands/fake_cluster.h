@@ -30,7 +30,7 @@ class FakeCluster final : public replication::RequestRouter, public ClusterAcces
   explicit FakeCluster(uint64_t seed = 1) : random_(seed), dispatcher_(this, this, seed) {}
 
   // replication::RequestRouter
-  void Submit(replication::Request request, replication::Callback done) override;
+  void Route(replication::PendingPtr pending) override;
   // ClusterAccess
   void SurveyKeys(const SurveyQuery& query, std::function<void(const KeySurvey&)> done) override;
   void Post(std::function<void()> task) override { tasks_.push_back(std::move(task)); }
@@ -92,6 +92,7 @@ class FakeCluster final : public replication::RequestRouter, public ClusterAcces
   void Block(Waiting waiting);
   void CallBlocked(SlotId slot);
   void Answer(replication::Callback done, replication::Response response);
+  void Answer(replication::PendingPtr pending, replication::Response response);
 
   std::mt19937_64 random_;
   types::DerivedIndex index_;

@@ -25,19 +25,21 @@ std::vector<std::string> PlacesOf(const std::vector<const Request*>& requests) {
   return places;
 }
 
-const Callback kNobody = [](const Response&) {};
+PendingPtr Blocking(Request request) {
+  return MakePending(std::move(request), [](const Response&) {});
+}
 
 TEST(BlockedRequests, ChecksOnlyTheFirstRequestOfEachKey) {
   BlockedRequests blocked;
-  blocked.Block(Waiting("2", {"a", "b"}), kNobody, 100);
-  blocked.Block(Waiting("1", {"a"}), kNobody, 100);
-  blocked.Block(Waiting("3", {"a", "b"}), kNobody, 100);
+  blocked.Block(Blocking(Waiting("2", {"a", "b"})), 100);
+  blocked.Block(Blocking(Waiting("1", {"a"})), 100);
+  blocked.Block(Blocking(Waiting("3", {"a", "b"})), 100);
   EXPECT_EQ(PlacesOf(blocked.Candidates(7)), (std::vector<std::string>{"1", "2"}));
 }
 
 TEST(BlockedRequests, ChecksAgainOnlyAfterAChange) {
   BlockedRequests blocked;
-  blocked.Block(Waiting("1", {"a"}), kNobody, 100);
+  blocked.Block(Blocking(Waiting("1", {"a"})), 100);
   EXPECT_TRUE(blocked.IsTouched(7));
   blocked.Candidates(7);
   EXPECT_FALSE(blocked.IsTouched(7));
@@ -49,8 +51,8 @@ TEST(BlockedRequests, ChecksAgainOnlyAfterAChange) {
 
 TEST(BlockedRequests, WokenRequestReservesItsKeys) {
   BlockedRequests blocked;
-  blocked.Block(Waiting("1", {"a"}), kNobody, 100);
-  blocked.Block(Waiting("2", {"a"}), kNobody, 100);
+  blocked.Block(Blocking(Waiting("1", {"a"})), 100);
+  blocked.Block(Blocking(Waiting("2", {"a"})), 100);
   EXPECT_TRUE(blocked.Wake(7, "1", 0));
   blocked.Touch(7);
   EXPECT_TRUE(blocked.Candidates(7).empty());
@@ -67,8 +69,8 @@ TEST(BlockedRequests, WokenRequestReservesItsKeys) {
 
 TEST(BlockedRequests, UnusedReservationExpires) {
   BlockedRequests blocked;
-  blocked.Block(Waiting("1", {"a"}), kNobody, 100);
-  blocked.Block(Waiting("2", {"a"}), kNobody, 10'000'000);
+  blocked.Block(Blocking(Waiting("1", {"a"})), 100);
+  blocked.Block(Blocking(Waiting("2", {"a"})), 10'000'000);
   blocked.Wake(7, "1", 1'000);
   EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs - 1).empty());
   blocked.Candidates(7);
@@ -80,8 +82,8 @@ TEST(BlockedRequests, UnusedReservationExpires) {
 
 TEST(BlockedRequests, RequestsExpire) {
   BlockedRequests blocked;
-  blocked.Block(Waiting("1", {"a"}), kNobody, 100);
-  blocked.Block(Waiting("2", {"b"}, 9), kNobody, 200);
+  blocked.Block(Blocking(Waiting("1", {"a"})), 100);
+  blocked.Block(Blocking(Waiting("2", {"b"}, 9)), 200);
   EXPECT_EQ(blocked.TakeLate(99).size(), 0u);
   EXPECT_EQ(blocked.TakeLate(100).size(), 1u);
   EXPECT_EQ(blocked.slots(), std::vector<SlotId>{9});
@@ -91,7 +93,7 @@ TEST(BlockedRequests, RequestsExpire) {
 
 TEST(BlockedRequests, DuplicateKeyCountsOnce) {
   BlockedRequests blocked;
-  blocked.Block(Waiting("1", {"a", "a"}), kNobody, 100);
+  blocked.Block(Blocking(Waiting("1", {"a", "a"})), 100);
   EXPECT_EQ(PlacesOf(blocked.Candidates(7)), std::vector<std::string>{"1"});
   EXPECT_TRUE(blocked.Leave(7, "1"));
   EXPECT_TRUE(blocked.empty());
@@ -100,9 +102,9 @@ TEST(BlockedRequests, DuplicateKeyCountsOnce) {
 
 TEST(BlockedRequests, LeaveAllRemovesRequestsAndReservations) {
   BlockedRequests blocked;
-  blocked.Block(Waiting("1", {"a"}), kNobody, 100);
-  blocked.Block(Waiting("2", {"a"}), kNobody, 100);
-  blocked.Block(Waiting("3", {"x"}, 8), kNobody, 100);
+  blocked.Block(Blocking(Waiting("1", {"a"})), 100);
+  blocked.Block(Blocking(Waiting("2", {"a"})), 100);
+  blocked.Block(Blocking(Waiting("3", {"x"}, 8)), 100);
   blocked.Wake(7, "1", 0);
   EXPECT_EQ(blocked.LeaveAll(7).size(), 1u);
   EXPECT_FALSE(blocked.IsReserved(Waiting("9", {}), "a"));

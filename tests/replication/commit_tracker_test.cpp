@@ -10,8 +10,11 @@ class CommitTrackerTest : public CoordinatorPartsTest {
 
   /// Without an event, this is the reply to a read.
   void AddReply(const causality::Dot& event = {}, bool entry_is_home = false) {
-    commits_.AddReply(slot_, {{}, OpenRequest(), 0, kDeadlineUs, slot_->quorum.last_seen(), event, 0},
-                      entry_is_home);
+    PendingPtr reply = OpenRequest();
+    reply->deadline_us = kDeadlineUs;
+    reply->sequence = slot_->quorum.last_seen();
+    reply->event = event;
+    commits_.AddReply(slot_, std::move(reply), entry_is_home);
   }
 };
 

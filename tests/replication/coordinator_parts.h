@@ -35,16 +35,16 @@ class CoordinatorPartsTest : public testing::Test, private runtime::Transport {
     return event;
   }
   /// Opens a request whose response goes to responses_.
-  Callback OpenRequest() {
+  PendingPtr OpenRequest() {
     completions_.Open();
-    return [this](Response response) { responses_.push_back(std::move(response)); };
+    return MakePending({{}, id_}, [this](Response response) { responses_.push_back(std::move(response)); });
   }
   /// Commits the turn. Returns the number of responses so far.
   size_t Commit() {
     net_.node(1).EndTurn();
     commits_.Release(slot_);
     commits_.ReleaseEarlyReplies();
-    completions_.Deliver();
+    completions_.DeliverAll();
     return responses_.size();
   }
   /// All messages of this type that were sent to the node so far.

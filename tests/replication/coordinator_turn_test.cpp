@@ -36,10 +36,10 @@ class CoordinatorTurnTest : public testing::Test, protected OneCoordinator {
     request.args = Arguments(words);
     const bool reads = request.args[0] == "GET";
     request.traits = {true, !reads, false, true};
-    coordinator_.Submit(std::move(request), [this, slot](Response response) {
+    coordinator_.Submit(MakePending(std::move(request), [this, slot](Response response) {
       outcomes_[slot].push_back(response.outcome);
       replies_[slot].push_back(response.reply);
-    });
+    }));
   }
   void Turn() {
     coordinator_.BeforeCommit();

@@ -91,10 +91,10 @@ class DeferredAcksTest : public testing::Test, protected OneCoordinator {
     request.traits = {false, true, true, true};
     request.entry = entry;
     request.entry_count = entry ? 1 : 0;
-    coordinator_.Submit(std::move(request), [this](const Response& response) {
+    coordinator_.Submit(MakePending(std::move(request), [this](const Response& response) {
       EXPECT_EQ(response.outcome, Outcome::kReply);
       ++replies_;
-    });
+    }));
     Turn();
     for (const auto& [peer, probe] : std::exchange(probes_, {})) {
       coordinator_.OnProbeReply(peer, {probe.slot, probe.probe_id, true, {}});

@@ -43,7 +43,7 @@ TEST_F(PreferenceListTest, FallbackReplacesAnAbsentHome) {
   Lose(homes_[1]);
   const Participants now = Choose();
   EXPECT_EQ(now.we_replace, homes_[0]) << "we are a fallback that is in reach";
-  EXPECT_EQ(now.others, (std::vector<Participant>{{homes_[2], homes_[2]}, {fallbacks_[0], homes_[1]}}));
+  EXPECT_EQ(now.others, (decltype(now.others){{homes_[2], homes_[2]}, {fallbacks_[0], homes_[1]}}));
   EXPECT_EQ(CoordinatorInReach(context_, slot_), homes_[2]);
 }
 

@@ -11,7 +11,9 @@ class ReadQuorumTest : public CoordinatorPartsTest {
   ReadQuorumTest() { slot_->read.ready = true; }
   /// Queues a read. entry_count: the change count with which the second home forwarded it, if it did.
   const PendingRequest& Read(uint8_t quorum = 0, uint64_t entry_count = 0) {
-    PendingRequest& pending = slot_->queue.emplace_back();
+    PendingPtr read = OpenRequest();
+    PendingRequest& pending = *read;
+    slot_->queue.push_back(std::move(read));
     pending.request.traits.reads = true;
     pending.request.read_quorum = quorum;
     pending.request.entry = second_;
@@ -28,11 +30,11 @@ class ReadQuorumTest : public CoordinatorPartsTest {
 
 TEST_F(ReadQuorumTest, EvenBlindWritesWaitUntilTheSlotIsReady) {
   ReadQuorum::ResetReadiness(slot_);
-  const PendingRequest write;
-  EXPECT_FALSE(reads_.Check(slot_, write));
+  const PendingPtr write = OpenRequest();
+  EXPECT_FALSE(reads_.Check(slot_, *write));
   reads_.SendProbes(slot_);
   AnswerEqual(third_, SentTo<ProbeMessage>(third_).at(0).probe_id);
-  EXPECT_TRUE(reads_.Check(slot_, write));
+  EXPECT_TRUE(reads_.Check(slot_, *write));
 }
 
 TEST_F(ReadQuorumTest, OnlyReadsOfTheSameTurnShareAProbe) {

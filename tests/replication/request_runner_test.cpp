@@ -13,9 +13,8 @@ class RequestRunnerTest : public CoordinatorPartsTest, private CommandExecutor {
     *reply = "OK";
   }
   void ExecuteWrite(uint8_t write_quorum = 0) {
-    PendingRequest pending;
-    pending.request.write_quorum = write_quorum;
-    pending.done = OpenRequest();
+    PendingPtr pending = OpenRequest();
+    pending->request.write_quorum = write_quorum;
     ASSERT_TRUE(runner_.Execute(slot_, std::move(pending), &execution_));
   }
   uint64_t RowCount() { return context_.slots->At(id_).row_count(); }

@@ -315,7 +315,7 @@ TEST_F(RouterTest, CoordinatorReportsItsCommitPoint) {
   read.slot = slot;
   read.traits = {true, false, false, true};
   read.args = Arguments({"GET", "k"});
-  coordinator_.Submit(std::move(read), [](Response) {});
+  coordinator_.Submit(MakePending(std::move(read), [](Response) {}));
   coordinator_.BeforeCommit();
   const size_t probes = SentTo<ProbeMessage>(NodeId{2}).size();
 
@@ -390,10 +390,7 @@ TEST_F(LostCoordinatorTest, AReadIsTriedElsewhereAtOnce) {
 /// N + 1 nodes, so that this node is not a home of every slot.
 class MovedPlacementTest : public RouterTest {
  protected:
-  MovedPlacementTest() : RouterTest(4) {
-    coordinator_.SetPassOn(
-        [this](Request request, Callback done) { router_.Route(std::move(request), 0, std::move(done)); });
-  }
+  MovedPlacementTest() : RouterTest(4) { coordinator_.SetPassOn(std::bind_front(&Router::Route, &router_)); }
   SlotId MovedSlot() const { return net_.SlotOf(1, false); }
   void EndTurn() {
     coordinator_.BeforeCommit();
@@ -436,7 +433,7 @@ TEST_F(MovedPlacementTest, QueuedLocalCommandIsPassedOn) {
   request.slot = MovedSlot();
   request.sent_ms = 0;
   int replies = 0;
-  coordinator_.Submit(std::move(request), [&](Response) { ++replies; });
+  coordinator_.Submit(MakePending(std::move(request), [&](Response) { ++replies; }));
   EndTurn();
   EXPECT_EQ(SentTo<ForwardMessage>(context_.Homes(MovedSlot())[0]).size(), 1u);
   EXPECT_EQ(replies, 0);

@@ -159,7 +159,7 @@ TEST(UvLoopTest, CallsTurnEndCallbacksInOrderAndAllowsTheirRemoval) {
 struct CountedOutput final : Flushable {
   explicit CountedOutput(bool waits) : may_wait(waits) {}
   void Flush() override { ++flushes; }
-  bool MayWait() const override { return may_wait; }
+  int TurnsToWait() const override { return may_wait ? 3 : 0; }
 
   const bool may_wait;
   int flushes = 0;

@@ -6,6 +6,7 @@
 
 #include "commands/command_harness.h"
 #include "commands/replay/replay_request.h"
+#include "replication/unpack_request.h"
 #include "server/follow/environment.h"
 
 namespace orrery::server::follow {
@@ -89,10 +90,11 @@ class ModelCluster final : private replication::Transactions, private replicatio
     body_ = make_body(this);
     body_->Start();
   }
-  void Submit(replication::Request request, replication::Callback done) override {
+  void Route(replication::PendingPtr pending) override {
+    auto [request, done] = replication::Unpack(std::move(pending));
     if (!IsInternalRequest(commands::InternalRequest::kReplay, request))
       return keys.Submit(std::move(request), std::move(done));
-    keys.Post([this, request, done] {
+    keys.Post([this, request = request, done = done] {
       replication::Response response;
       keys.SlotAt(request.slot).Run([&](storage::Transaction& transaction) {
         executor_.Execute(request, &transaction, &response.reply);

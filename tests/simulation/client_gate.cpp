@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "orrery/base/check.h"
+#include "replication/unpack_request.h"
 #include "simulation/sim_executor.h"
 
 namespace orrery::simulation {
@@ -51,7 +52,8 @@ void ClientGate::Watch(std::string_view key, const server::Caller& caller, Done 
   InCall(calls_.at(caller.client_id), [&] { runner_->Watch(key, caller, std::move(done)); });
 }
 
-void ClientGate::Submit(Request request, replication::Callback done) {
+void ClientGate::Route(replication::PendingPtr pending) {
+  auto [request, done] = replication::Unpack(std::move(pending));
   if (current_call_ == 0) {  // the node has ended a blocked command, which now leaves its queues
     ORRERY_CHECK(!request.traits.writes);
     return real_.router->Submit(std::move(request), std::move(done));

@@ -56,7 +56,7 @@ class ClientGate final : private server::CommandRunner,
   std::list<commands::RunningScript>& running_scripts() override { return runner_->running_scripts(); }
 
   // What the dispatcher calls.
-  void Submit(replication::Request request, replication::Callback done) override;
+  void Route(replication::PendingPtr pending) override;
   bool available() const override { return real_.transactions->available(); }
   void Run(const replication::SessionOptions& session, MakeBody make_body,
            replication::Callback done) override;

@@ -57,11 +57,12 @@ void SimExecutor::Execute(const Request& request, Transaction* transaction, std:
   }
   if (!transaction->status().ok() || request.traits.blocks) return;  // the latter is only a dry run
   Execution execution;
-  execution.op = TagOf(request);
+  execution.op = TagOf(request) & ~kAttemptTag;
   execution.slot = request.slot;
   execution.before = *transaction->context().clock;
   if (transaction->changed()) execution.made = transaction->context().dot;
-  if (request.step) execution.holder = request.step->attempt;
+  if ((TagOf(request) & kAttemptTag) != 0)
+    execution.holder = request.step ? request.step->attempt : replication::AttemptId();
   execution.hlc = transaction->context().hlc;
   observer_(execution);
 }

@@ -50,6 +50,8 @@ bool IsElementCommand(std::string_view command);
 /// REQUIRES: IsElementCommand(command).
 replication::Traits TraitsOfElementCommand(std::string_view command);
 
+/// Marks the tag of an attempt.
+inline constexpr uint64_t kAttemptTag = uint64_t{1} << 62;
 /// Stores the operation's number in the request. 0 means that the request does not come from a client.
 void TagRequest(uint64_t op, replication::Request* request);
 uint64_t TagOf(const replication::Request& request);

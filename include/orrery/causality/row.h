@@ -80,8 +80,8 @@ struct Row {
 
   /// The value that plain commands show: the newest one (see IsNewer), or nullptr if there is none.
   const Cell* NewestValue() const;
-  /// Copies of the cells that the event with this dot wrote.
-  std::vector<Cell> CellsOf(const Dot& dot) const;
+  /// Overwrites *written with copies of the cells that the event with this dot wrote, and reuses its memory.
+  void CopyCellsOf(const Dot& dot, std::vector<Cell>* written) const;
   /// The row's version vector: all live dots and the pasts of the values (docs/internals/data-model.md).
   VersionVector Clock() const;
   HybridTime MaxHlc() const;
@@ -97,13 +97,13 @@ bool IsNewer(const Cell& a, const Cell& b);
 void EncodeCell(const Cell& cell, Encoder* out);
 /// An upper bound for the number of bytes that EncodeCell writes.
 size_t EncodedCellBytesMax(const Cell& cell);
-/// REQUIRES: *cell is default-constructed.
+/// Overwrites *cell and reuses its memory.
 void DecodeCell(Decoder* in, Cell* cell);
 
 std::string EncodeRow(const Row& row);
 /// The same, but overwrites *bytes and reuses its memory.
 void EncodeRow(const Row& row, std::string* bytes);
-/// Returns false if the bytes are malformed; *row is then unspecified.
+/// Reuses the memory of *row. Returns false if the bytes are malformed; *row is then unspecified.
 [[nodiscard]] bool DecodeRow(std::string_view bytes, Row* row);
 /// The payload of an encoded row, if its only cell is a value without a past. Most rows are like this. Also
 /// sets *place, if that is given. Returns nullopt for all other rows: callers then use DecodeRow. This takes

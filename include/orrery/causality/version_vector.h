@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "orrery/base/inlined_vector.h"
@@ -31,7 +32,14 @@ class VersionVector {
   }
   bool Covers(const Dot& dot) const { return Get(dot.actor) >= dot.counter; }
   /// Raises the actor's counter to at least this value.
-  void Raise(const Actor& actor, uint64_t counter);
+  void Raise(const Actor& actor, uint64_t counter) {
+    for (Entry& entry : entries_) {
+      if (entry.actor != actor) continue;
+      entry.counter = std::max(entry.counter, counter);
+      return;
+    }
+    if (counter != 0) Insert(actor, counter);
+  }
   void Raise(const Dot& dot) { Raise(dot.actor, dot.counter); }
   void Erase(const Actor& actor);
   /// Turns this vector into the smallest one that covers both.
@@ -51,6 +59,8 @@ class VersionVector {
   static VersionVector Decode(Decoder* in);
 
  private:
+  void Insert(const Actor& actor, uint64_t counter);
+
   Entries entries_;
 };
 

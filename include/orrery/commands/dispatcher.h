@@ -13,7 +13,7 @@
 #include "orrery/commands/command_table.h"
 #include "orrery/commands/databases.h"
 #include "orrery/commands/encoding_limits.h"
-#include "orrery/replication/request.h"
+#include "orrery/replication/pending_request.h"
 #include "orrery/replication/transactions.h"
 
 namespace orrery::commands {
@@ -83,19 +83,13 @@ class Dispatcher {
   static std::optional<SlotId> SoleSlot(const CommandSpec& spec, Args args);
 
  private:
-  replication::Request MakeRequest(const CommandSpec& spec, const SessionOptions& session, SlotId slot,
-                                   Args args);
-  void SubmitOne(const CommandSpec& spec, const SessionOptions& session, SlotId slot, Args args, Done done);
+  void SubmitOne(const CommandSpec& spec, const SessionOptions& session, SlotId slot, Args args, Done&& done);
   void DispatchKeys(const CommandSpec& spec, const SessionOptions& session, Args args, Done done);
   void AnswerHelp(const SessionOptions& session, Args args, Done done);
   void AnswerError(std::string_view error, Done done);
   void AnswerLater(std::string reply, Done done);
-  void Complete(uint32_t ticket, replication::Response&& response);
 
   DispatchEnvironment environment_;
-  /// The callbacks of single requests, by ticket. Capturing only a ticket saves an allocation per request.
-  absl::InlinedVector<Done, 2> waiting_;  ///< inline, because each transaction has its own dispatcher
-  absl::InlinedVector<uint32_t, 2> free_tickets_;
 };
 
 }  // namespace orrery::commands

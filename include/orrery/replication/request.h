@@ -169,13 +169,4 @@ class CommandExecutor {
   virtual bool ReadsWholeKeys(const Request& /*request*/) const { return false; }
 };
 
-/// Sends single-slot requests to their coordinators. One per loop; used by `commands` and `server`.
-class RequestRouter {
- public:
-  virtual ~RequestRouter() = default;
-  /// Calls done exactly once, on this loop, after Submit has returned. Requests from one caller for one slot
-  /// run in order.
-  virtual void Submit(Request request, Callback done) = 0;
-};
-
 }  // namespace orrery::replication

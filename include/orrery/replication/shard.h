@@ -97,10 +97,6 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   CopyCounter& copies() { return copies_; }
   messaging::Bus& bus() { return bus_; }
   messaging::Invalidator& invalidator() { return feed_.invalidator(); }
-  /// Runs a request from another loop of this node, for a slot of this loop.
-  void RouteFromLoop(Request request, uint8_t hops, Callback done) {
-    router_.Route(std::move(request), hops, std::move(done));
-  }
 
   void EndTurn();
   /// Syncs the commit of this turn to disk, whatever the policy is. For rare changes that must not be lost.
@@ -109,7 +105,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   /// Whether the last turn has left work for another turn. The caller must start one, because there may be no
   /// other event soon.
   bool has_work() const {
-    return router_.has_ended() || bus_.has_output() || (!failed_ && coordinator_.has_work());
+    return router_.has_ended() || transactions_.has_work() || bus_.has_output() ||
+           (!failed_ && coordinator_.has_work());
   }
 
   /// For tests: whether expired rows are purged.

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "orrery/replication/request.h"
+#include "orrery/replication/pending_request.h"
 
 namespace orrery::replication {
 
@@ -40,6 +40,8 @@ class TransactionBody {
   virtual void Start() = 0;
   /// False if each slot is to use its coordinator's clock.
   virtual bool NeedsOneInstant() const { return true; }
+  /// Whether the body usually waits for nothing but its own requests.
+  virtual bool MayRunInPlace() const { return false; }
 };
 
 /// Runs the transactions of one loop's clients.

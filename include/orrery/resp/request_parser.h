@@ -79,6 +79,11 @@ class RequestParser {
     size_t size;
   };
 
+  /// Small arguments take more memory in the tables than in the buffer, so both count toward the limit.
+  static size_t TableBytes(size_t arguments) {
+    return arguments * (sizeof(Piece) + sizeof(std::string_view));
+  }
+  bool ParseUsual(std::string_view in);
   Step ParseRequest(InputBuffer* input);
   Step ParseInline(InputBuffer* input);
   Step ParseMultibulk(std::string_view in);

@@ -61,6 +61,10 @@ class Stream {
   virtual void Flush() = 0;
   /// Lets the queued output wait for the next Write(), which must come. It may be empty.
   virtual void AwaitNextWrite() = 0;
+  /// From now on, a small amount of output may wait for that of this many further turns, as long as the loop
+  /// has more to do and does not sleep. The other side then gets one packet instead of several, and wakes up
+  /// only once.
+  virtual void LetOutputWait(int /*turns*/) {}
 
   /// Closes the connection at once. Queued output is lost, and no callback follows. Does nothing if it is
   /// already closed.

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
+#include <string>
 #include <string_view>
 
 #include "orrery/base/slot.h"
@@ -22,6 +24,17 @@ struct RowUpdate {
   StoredRow before;
   causality::Row after;
 };
+
+/// Whether the memory of a change is small enough to be kept for the next command.
+inline bool IsWorthReusing(const std::string& row_key, const causality::Row& before,
+                           const causality::Row& after) {
+  constexpr size_t kBytesMax = 1024;
+  const auto is_small = [](const causality::Row& row) {
+    const auto is_short = [](const causality::Cell& cell) { return cell.payload.capacity() <= kBytesMax; };
+    return row.cells.capacity() <= 4 && std::ranges::all_of(row.cells, is_short);
+  };
+  return row_key.capacity() <= kBytesMax && is_small(before) && is_small(after);
+}
 
 /// A row's part of the slot's digest. The digest is the sum over all rows, so a change takes one subtraction
 /// and one addition, and the order of changes does not matter.

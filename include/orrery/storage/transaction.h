@@ -84,6 +84,8 @@ class Transaction {
     /// The lowest feature level among the members. The event must hold nothing that this level cannot read.
     uint32_t feature_level = UINT32_MAX;
     ExpiryWitness* expiry_witness = nullptr;  ///< optional
+    /// False saves work that only changes need, and makes changes slower.
+    bool expects_changes = true;
   };
 
   Transaction(const RowStore& store, const Context& context);
@@ -119,7 +121,7 @@ class Transaction {
   /// the row changes.
   const causality::Row& Get(std::string_view row_key);
   /// Lets later calls skip reading this row. REQUIRES: it does not exist, or this command has touched it.
-  void NoteAbsent(std::string row_key);
+  void NoteAbsent(std::string_view row_key);
   /// Calls visit for each row whose key begins with prefix, in order, until it returns false. Begins
   /// at `from`, or at the first row if it is empty. Includes the command's own changes. visit must
   /// not change rows. A walk over a whole key or collection sets status() if the store has skipped rows.
@@ -201,9 +203,10 @@ class Transaction {
   /// Reports an error, for example a derived entry that does not decode. The coordinator then discards the
   /// reply and the event.
   void Fail(Status status) { status_ = std::move(status); }
-  /// Returns the event and leaves the transaction empty. If `rows` is given, it gets the row before and after
-  /// each of the event's changes, in the same order. The coordinator can then apply the event without reading
-  /// the rows again. May set status(). REQUIRES: changed().
+  /// Overwrites *event, and leaves the transaction empty. *rows gets the row before and after each of the
+  /// event's changes, in the same order. The coordinator can then apply the event without reading the rows
+  /// again. Reuses the memory of both. May set status(). REQUIRES: changed().
+  void TakeEvent(causality::Event* event, std::vector<RowUpdate>* rows);
   causality::Event TakeEvent(std::vector<RowUpdate>* rows = nullptr);
 
  private:
@@ -217,6 +220,13 @@ class Transaction {
     const causality::Row& row() const { return differs ? now : before.row; }
     causality::Row& Modify();
   };
+  using TouchedRows = std::map<std::string, Touched, std::less<>>;
+
+  /// Entries that earlier transactions of this thread have left, with the memory of their keys and rows.
+  static std::vector<TouchedRows::node_type>& SpareEntries();
+  /// Adds an entry whose `before` is unspecified.
+  Touched& AddTouched(TouchedRows::const_iterator next, std::string_view row_key);
+  void ForgetTouched();
 
   /// Calls on_row for rows that this command has touched and on_bytes for all others, in order, until one of
   /// them returns false.
@@ -232,6 +242,8 @@ class Transaction {
   void NoteCollection(std::string_view row_key);
   bool SlowsDownReads() const;
   void Stage();
+  bool TakeChange(std::string_view row_key, Touched* touched, causality::RowChange* change,
+                  RowUpdate* update) const;
 
   const RowStore& stored_;
   std::unique_ptr<StagedChanges> staged_;  // nullptr until Stage has something to keep
@@ -239,7 +251,7 @@ class Transaction {
   uint64_t command_index_ = 0;
   uint64_t places_given_ = 0;
   Context context_;
-  std::map<std::string, Touched, std::less<>> touched_;
+  TouchedRows touched_;
   // A command usually reads, clears and writes one row in succession. Null after entries were erased.
   std::pair<const std::string, Touched>* last_loaded_ = nullptr;
   std::vector<causality::ScopeRemoval> scopes_;

@@ -157,39 +157,19 @@ void Dispatcher::DispatchKeys(const CommandSpec& spec, const SessionOptions& ses
   RunAcrossSlots(&environment_, spec, session, args, start, std::move(done));
 }
 
-replication::Request Dispatcher::MakeRequest(const CommandSpec& spec, const SessionOptions& session,
-                                             SlotId slot, Args args) {
+void Dispatcher::SubmitOne(const CommandSpec& spec, const SessionOptions& session, SlotId slot, Args args,
+                           Done&& done) {
   constexpr size_t kLongBytes = size_t{1} << 20;  // slow to copy
   size_t bytes = 0;
   for (const std::string_view arg : args) bytes += arg.size();
-  replication::Request request(session, slot);
-  const auto fill = [&] { SetCommand(spec, args, &request); };
+  replication::PendingPtr pending = replication::MakePending(
+      {session, slot},
+      [done = std::move(done)](replication::Response&& response) { done(TakeReply(std::move(response))); });
+  const auto fill = [&] { SetCommand(spec, args, &pending->request); };
   bytes < kLongBytes ? fill() : environment_.cluster.RunStep(bytes, fill);
   if (spec.takes_encoding_limits && !environment_.encoding_limits.empty())
-    request.args.Append(environment_.encoding_limits);
-  return request;
-}
-
-void Dispatcher::SubmitOne(const CommandSpec& spec, const SessionOptions& session, SlotId slot, Args args,
-                           Done done) {
-  uint32_t ticket = 0;
-  if (free_tickets_.empty()) {
-    ticket = static_cast<uint32_t>(waiting_.size());
-    waiting_.push_back(std::move(done));
-  } else {
-    ticket = free_tickets_.back();
-    free_tickets_.pop_back();
-    waiting_[ticket] = std::move(done);
-  }
-  environment_.router.Submit(
-      MakeRequest(spec, session, slot, args),
-      [this, ticket](replication::Response&& response) { Complete(ticket, std::move(response)); });
-}
-
-void Dispatcher::Complete(uint32_t ticket, replication::Response&& response) {
-  const Done done = std::exchange(waiting_[ticket], nullptr);
-  free_tickets_.push_back(ticket);
-  done(TakeReply(std::move(response)));
+    pending->request.args.Append(environment_.encoding_limits);
+  environment_.router.Route(std::move(pending));
 }
 
 /// A HELP subcommand needs neither keys nor node state.

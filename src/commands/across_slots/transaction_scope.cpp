@@ -28,6 +28,7 @@ class SingleCommandScope final : public TransactionScope {
     if (routing != RoutingPolicy::kAllOk && routing != RoutingPolicy::kSum) return Run();
     attempt().SubmitLast([this] { Run(); });
   }
+  bool MayRunInPlace() const override { return true; }
 
  private:
   void Run() {

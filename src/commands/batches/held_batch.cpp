@@ -49,6 +49,12 @@ void HeldBatch::Start() {
   Continue();
 }
 
+bool HeldBatch::MayRunInPlace() const {
+  return std::ranges::none_of(job_->batch.statements, [](const Statement& statement) {
+    return statement.script || statement.spec->routing == RoutingPolicy::kCluster;
+  });
+}
+
 void HeldBatch::Continue() {
   const size_t end = EndOfRound();
   if (end > next_) {

@@ -40,6 +40,7 @@ class HeldBatch final : public TransactionScope {
   ~HeldBatch() override { ForgetScript(); }
 
   void Start() override;
+  bool MayRunInPlace() const override;
 
  private:
   void Continue();

@@ -4,7 +4,8 @@
 
 namespace orrery::replication {
 
-void BlockedRequests::Block(Request request, Callback done, uint64_t until_us) {
+void BlockedRequests::Block(PendingPtr pending, uint64_t until_us) {
+  Request request = std::move(pending->request);
   Slot& slot = slots_[request.slot];
   for (size_t i = Request::kBlockedKeys; i < request.args.size(); ++i) {
     slot.places[{request.db, std::string(request.args[i])}].insert(request.place);
@@ -12,12 +13,12 @@ void BlockedRequests::Block(Request request, Callback done, uint64_t until_us) {
   slot.touched = slot.may_have_new_entries = true;
   std::string place = request.place;
   const bool is_new =
-      slot.by_place.try_emplace(std::move(place), Blocked{std::move(request), std::move(done), until_us})
+      slot.by_place.try_emplace(std::move(place), Blocked{std::move(request), std::move(pending), until_us})
           .second;
   ORRERY_CHECK(is_new);
 }
 
-Callback BlockedRequests::Erase(Slot* slot, std::map<std::string, Blocked, std::less<>>::iterator it) {
+PendingPtr BlockedRequests::Erase(Slot* slot, std::map<std::string, Blocked, std::less<>>::iterator it) {
   const Request& request = it->second.request;
   for (size_t i = Request::kBlockedKeys; i < request.args.size(); ++i) {
     const auto key = slot->places.find({request.db, std::string(request.args[i])});
@@ -25,28 +26,28 @@ Callback BlockedRequests::Erase(Slot* slot, std::map<std::string, Blocked, std::
     key->second.erase(request.place);
     if (key->second.empty()) slot->places.erase(key);
   }
-  Callback done = std::move(it->second.done);
+  PendingPtr pending = std::move(it->second.pending);
   slot->by_place.erase(it);
   slot->touched = true;
-  return done;
+  return pending;
 }
 
-Callback BlockedRequests::Leave(SlotId id, std::string_view place) {
+PendingPtr BlockedRequests::Leave(SlotId id, std::string_view place) {
   const auto slot = slots_.find(id);
   if (slot == slots_.end()) return nullptr;
   const auto it = slot->second.by_place.find(place);
   if (it == slot->second.by_place.end()) return nullptr;
-  Callback done = Erase(&slot->second, it);
+  PendingPtr pending = Erase(&slot->second, it);
   if (slot->second.by_place.empty()) slots_.erase(slot);
-  return done;
+  return pending;
 }
 
-std::vector<Callback> BlockedRequests::LeaveAll(SlotId id) {
-  std::vector<Callback> left;
+std::vector<PendingPtr> BlockedRequests::LeaveAll(SlotId id) {
+  std::vector<PendingPtr> left;
   const auto slot = slots_.find(id);
   if (slot == slots_.end()) return left;
   for (auto& [place, blocked] : slot->second.by_place) {
-    if (blocked.done) left.push_back(std::move(blocked.done));
+    if (blocked.pending) left.push_back(std::move(blocked.pending));
   }
   slots_.erase(slot);
   return left;
@@ -78,33 +79,34 @@ std::vector<const Request*> BlockedRequests::Candidates(SlotId id) {
   for (const auto& [key, places] : slot->second.places) firsts.insert(*places.begin());
   for (std::string_view place : firsts) {
     const Blocked& blocked = slot->second.by_place.find(place)->second;
-    if (blocked.done) candidates.push_back(&blocked.request);
+    if (blocked.pending) candidates.push_back(&blocked.request);
   }
   return candidates;
 }
 
-Callback BlockedRequests::Wake(SlotId id, std::string_view place, uint64_t now_us) {
+PendingPtr BlockedRequests::Wake(SlotId id, std::string_view place, uint64_t now_us) {
   Blocked& blocked = slots_.at(id).by_place.find(place)->second;
   blocked.until_us = now_us + kPatienceUs;
-  return std::exchange(blocked.done, nullptr);
+  return std::exchange(blocked.pending, nullptr);
 }
 
-BlockedRequests::Blocked BlockedRequests::Unblock(SlotId id, std::string_view place) {
-  Blocked taken{slots_.at(id).by_place.find(place)->second.request, nullptr};
-  taken.done = Leave(id, taken.request.place);
-  taken.request.traits.blocks = false;
-  taken.request.entry_count = 0;  // it is out of date
-  return taken;
+PendingPtr BlockedRequests::Unblock(SlotId id, std::string_view place) {
+  Request request = slots_.at(id).by_place.find(place)->second.request;
+  request.traits.blocks = false;
+  request.entry_count = 0;  // it is out of date
+  PendingPtr pending = Leave(id, request.place);
+  pending->request = std::move(request);
+  return pending;
 }
 
-std::vector<Callback> BlockedRequests::TakeLate(uint64_t now_us) {
-  std::vector<Callback> late;
+std::vector<PendingPtr> BlockedRequests::TakeLate(uint64_t now_us) {
+  std::vector<PendingPtr> late;
   for (auto slot = slots_.begin(); slot != slots_.end();) {
     auto& by_place = slot->second.by_place;
     for (auto it = by_place.begin(); it != by_place.end();) {
       const auto blocked = it++;
       if (blocked->second.until_us > now_us) continue;
-      if (Callback done = Erase(&slot->second, blocked)) late.push_back(std::move(done));
+      if (PendingPtr pending = Erase(&slot->second, blocked)) late.push_back(std::move(pending));
     }
     slot = by_place.empty() ? slots_.erase(slot) : std::next(slot);
   }

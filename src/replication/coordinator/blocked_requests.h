@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "orrery/base/slot.h"
-#include "orrery/replication/request.h"
+#include "orrery/replication/pending_request.h"
 
 namespace orrery::replication {
 
@@ -26,19 +26,13 @@ class BlockedRequests final : public KeyReservations {
   /// How long a key stays reserved: many round trips, but only a short delay if the client's node has died.
   static constexpr uint64_t kPatienceUs = 500'000;
 
-  struct Blocked {
-    Request request;
-    Callback done;  ///< empty once the request is woken and its keys are reserved
-    uint64_t until_us = 0;
-  };
-
   bool empty() const { return slots_.empty(); }
   /// REQUIRES: the slot has no blocked request with the same place.
-  void Block(Request request, Callback done, uint64_t until_us);
-  /// Removes the request with this place. Returns its callback, which is empty if it is unknown or woken.
-  Callback Leave(SlotId slot, std::string_view place);
+  void Block(PendingPtr pending, uint64_t until_us);
+  /// Removes the request with this place. Returns null if it is unknown or woken.
+  PendingPtr Leave(SlotId slot, std::string_view place);
   /// Removes all requests of the slot.
-  std::vector<Callback> LeaveAll(SlotId slot);
+  std::vector<PendingPtr> LeaveAll(SlotId slot);
 
   /// The slot's rows have changed, so its requests must be checked again.
   void Touch(SlotId slot, bool may_add_entries = true);
@@ -48,18 +42,23 @@ class BlockedRequests final : public KeyReservations {
   /// Returns the first request for each key, unless it is woken already, and marks the slot as untouched. The
   /// pointers are valid until their requests are removed.
   std::vector<const Request*> Candidates(SlotId slot);
-  /// Reserves the request's keys and returns its callback.
-  Callback Wake(SlotId slot, std::string_view place, uint64_t now_us);
+  /// Reserves the request's keys and returns it, to be answered.
+  PendingPtr Wake(SlotId slot, std::string_view place, uint64_t now_us);
   /// Removes the request and returns it as an ordinary one (Request::kRunUnblocked).
-  Blocked Unblock(SlotId slot, std::string_view place);
+  PendingPtr Unblock(SlotId slot, std::string_view place);
 
   /// Removes expired requests and reservations, and touches their slots.
-  std::vector<Callback> TakeLate(uint64_t now_us);
+  std::vector<PendingPtr> TakeLate(uint64_t now_us);
   std::vector<SlotId> slots() const;
 
   bool IsReserved(const Request& request, std::string_view key) const override;
 
  private:
+  struct Blocked {
+    Request request;     ///< taken out of `pending`
+    PendingPtr pending;  ///< null once the request is woken and its keys are reserved
+    uint64_t until_us = 0;
+  };
   using Key = std::pair<uint8_t, std::string>;
   struct Slot {
     std::map<std::string, Blocked, std::less<>> by_place;
@@ -68,7 +67,7 @@ class BlockedRequests final : public KeyReservations {
     bool may_have_new_entries = true;
   };
 
-  Callback Erase(Slot* slot, std::map<std::string, Blocked, std::less<>>::iterator it);
+  PendingPtr Erase(Slot* slot, std::map<std::string, Blocked, std::less<>>::iterator it);
 
   std::map<SlotId, Slot> slots_;
 };

@@ -9,11 +9,11 @@ namespace {
 
 constexpr const char* kNotOnEnoughNodes = "what was read is not known to be on enough nodes";
 
-bool LacksProof(const CoordinatedSlot& slot, const PendingReply& reply) {
+bool LacksProof(const CoordinatedSlot& slot, const PendingRequest& reply) {
   return reply.needs_proof && !slot.quorum.presumed().empty();
 }
 
-Response FailureOf(const PendingReply& reply, const std::string& why) {
+Response FailureOf(const PendingRequest& reply, const std::string& why) {
   return reply.wrote() ? Response{Outcome::kUnknown, ""} : Response{Outcome::kClusterDown, why};
 }
 
@@ -65,7 +65,7 @@ void CommitTracker::TrackRemoteEvents(CoordinatedSlot* slot) const {
 void CommitTracker::TrackPresumedEvents(CoordinatedSlot* slot) const {
   const causality::VersionVector presumed = slot->quorum.TakePresumed();
   for (const auto& [actor, counter] : presumed.entries()) AssignSequence(slot, {actor, counter});
-  for (PendingReply& reply : slot->commit.replies) {
+  for (PendingRequest& reply : slot->commit.replies) {
     if (reply.needs_proof && !presumed.empty()) reply.sequence = slot->quorum.last_seen();
   }
 }
@@ -103,26 +103,25 @@ void CommitTracker::CountDeferredAcks(CoordinatedSlot* slot) {
 
 // ---- replies ----
 
-void CommitTracker::AddReply(CoordinatedSlot* slot, PendingReply&& reply, bool entry_is_home) {
+void CommitTracker::AddReply(CoordinatedSlot* slot, PendingPtr reply, bool entry_is_home) {
   const SlotId id = slot->id;
-  if (LacksProof(*slot, reply)) return Fail(&reply, kNotOnEnoughNodes);
+  if (LacksProof(*slot, *reply)) return Fail(std::move(reply), kNotOnEnoughNodes);
   const bool settled = slot->quorum.all_settled();
-  if (!reply.wrote() && slot->commit.replies.empty() && settled && !context_.slots->IsTouched(id))
-    return completions_.Finish(std::move(reply.done), std::move(reply.response));
-  if (entry_is_home && MayReplyEarly(*slot, reply)) {
-    reply.response.after = context_.slots->At(id).clock().Get(context_.self);
-    early_replies_.emplace_back(id, std::move(reply));
-    return;
+  if (!reply->wrote() && slot->commit.replies.empty() && settled && !context_.slots->IsTouched(id))
+    return completions_.Finish(std::move(reply));
+  if (entry_is_home && MayReplyEarly(*slot, *reply)) {
+    reply->response.after = context_.slots->At(id).clock().Get(context_.self);
+    return AddEarlyReply(std::move(reply));
   }
   // A reply that needs other nodes is checked when they answer.
-  const bool needs_others = !settled && reply.write_quorum == 0 && context_.W(id) > 1;
+  const bool needs_others = !settled && reply->write_quorum == 0 && context_.W(id) > 1;
   if (!needs_others) MarkDue(id);
   slot->commit.replies.push_back(std::move(reply));
 }
 
 // With W = 2, an entry node that is a home makes the second copy itself, so it can hold the reply for us. It
 // checks only our events. Those of other actors must be settled already.
-bool CommitTracker::MayReplyEarly(const CoordinatedSlot& slot, const PendingReply& reply) const {
+bool CommitTracker::MayReplyEarly(const CoordinatedSlot& slot, const PendingRequest& reply) const {
   if (reply.write_quorum != 0 || context_.W(slot.id) != 2) return false;
   if (slot.quorum.all_settled()) return false;  // the reply waits only for our own commit
   if (!slot.quorum.base_settled() || slot.quorum.settled() < slot.commit.last_remote_sequence) return false;
@@ -130,9 +129,10 @@ bool CommitTracker::MayReplyEarly(const CoordinatedSlot& slot, const PendingRepl
 }
 
 bool CommitTracker::HasReplies(const CoordinatedSlot& slot) const {
-  return !slot.commit.replies.empty() ||
-         std::any_of(early_replies_.begin(), early_replies_.end(),
-                     [&](const auto& early) { return early.first == slot.id; });
+  for (const PendingRequest& early : early_replies_) {
+    if (early.request.slot == slot.id) return true;
+  }
+  return !slot.commit.replies.empty();
 }
 
 const std::vector<SlotId>& CommitTracker::TakeDue() {
@@ -142,20 +142,22 @@ const std::vector<SlotId>& CommitTracker::TakeDue() {
 
 void CommitTracker::Release(CoordinatedSlot* slot) {
   const uint64_t settled = Settle(slot);
-  auto& replies = slot->commit.replies;
-  for (auto it = replies.begin(); it != replies.end();) {
-    if (HasEnoughCopies(*slot, *it, settled)) {
-      LacksProof(*slot, *it) ? Fail(&*it, kNotOnEnoughNodes) : Finish(&*it);
-      it = replies.erase(it);
-    } else if (it->write_quorum != 0) {
-      ++it;  // a write with its own W does not hold up later replies
+  PendingQueue& replies = slot->commit.replies;
+  PendingQueue passed;
+  while (!replies.empty()) {
+    if (HasEnoughCopies(*slot, replies.front(), settled)) {
+      LacksProof(*slot, replies.front()) ? Fail(replies.pop_front(), kNotOnEnoughNodes)
+                                         : Finish(replies.pop_front());
+    } else if (replies.front().write_quorum != 0) {
+      passed.push_back(replies.pop_front());  // a write with its own W does not hold up later replies
     } else {
       break;
     }
   }
+  replies.Prepend(&passed);
 }
 
-bool CommitTracker::HasEnoughCopies(const CoordinatedSlot& slot, const PendingReply& reply,
+bool CommitTracker::HasEnoughCopies(const CoordinatedSlot& slot, const PendingRequest& reply,
                                     uint64_t settled) const {
   if (ORRERY_MUTATION("no-commit-point"))
     return !reply.wrote() || slot.quorum.OtherCopies(reply.event) + 1 >= context_.W(slot.id);
@@ -164,53 +166,52 @@ bool CommitTracker::HasEnoughCopies(const CoordinatedSlot& slot, const PendingRe
 }
 
 void CommitTracker::ReleaseEarlyReplies() {
-  for (auto& [id, reply] : early_replies_) Finish(&reply);
-  early_replies_.clear();
+  while (!early_replies_.empty()) Finish(early_replies_.pop_front());
 }
 
-void CommitTracker::Finish(PendingReply* reply) {
+void CommitTracker::Finish(PendingPtr reply) {
   if (context_.pace.is_moving()) {
     const uint64_t now_us = context_.clock->MonotonicUs();
     context_.pace.NoteForeground(now_us - std::min(now_us, reply->begun_us));
   }
-  completions_.Finish(std::move(reply->done), std::move(reply->response));
+  completions_.Finish(std::move(reply));
 }
 
 // ---- failures ----
 
-void CommitTracker::Fail(PendingReply* reply, const std::string& why) {
+void CommitTracker::Fail(PendingPtr reply, const std::string& why) {
   ++(reply->wrote() ? context_.stats.unknown_outcomes : context_.stats.cluster_down);
-  completions_.Finish(std::move(reply->done), FailureOf(*reply, why));
+  reply->response = FailureOf(*reply, why);
+  completions_.Finish(std::move(reply));
+}
+
+void CommitTracker::FailAll(PendingQueue replies, const std::string& why) {
+  while (!replies.empty()) Fail(replies.pop_front(), why);
 }
 
 void CommitTracker::FailReplies(CoordinatedSlot* slot, const std::string& why) {
-  for (PendingReply& reply : slot->commit.replies) Fail(&reply, why);
-  slot->commit.replies.clear();
-  for (auto& [id, reply] : early_replies_) {
-    if (id == slot->id) Fail(&reply, why);
-  }
-  std::erase_if(early_replies_, [slot](const auto& early) { return early.first == slot->id; });
+  FailAll(slot->commit.replies.TakeAll(), why);
+  const auto is_of_slot = [slot](const PendingRequest& early) { return early.request.slot == slot->id; };
+  FailAll(early_replies_.TakeIf(is_of_slot), why);
 }
 
 void CommitTracker::FailExpiredReplies(CoordinatedSlot* slot, uint64_t now_us) {
-  auto& replies = slot->commit.replies;
-  while (!replies.empty() && replies.front().deadline_us <= now_us) {
-    Fail(&replies.front(), kNotOnEnoughNodes);
-    replies.pop_front();
-  }
+  PendingQueue& replies = slot->commit.replies;
+  while (!replies.empty() && replies.front().deadline_us <= now_us)
+    Fail(replies.pop_front(), kNotOnEnoughNodes);
 }
 
 void CommitTracker::FailEarlyReplies(const std::string& why) {
-  for (auto& [id, reply] : early_replies_) Fail(&reply, why);
-  early_replies_.clear();
+  FailAll(early_replies_.TakeAll(), why);
 }
 
 void CommitTracker::OnDiskError(CoordinatedSlot* slot, const std::string& why) {
-  for (PendingReply& reply : slot->commit.replies) {
-    if (reply.wrote()) ++context_.stats.unknown_outcomes;
-    completions_.Finish(std::move(reply.done), FailureOf(reply, why));
+  while (!slot->commit.replies.empty()) {
+    PendingPtr reply = slot->commit.replies.pop_front();
+    if (reply->wrote()) ++context_.stats.unknown_outcomes;
+    reply->response = FailureOf(*reply, why);
+    completions_.Finish(std::move(reply));
   }
-  slot->commit.replies.clear();
 }
 
 }  // namespace orrery::replication

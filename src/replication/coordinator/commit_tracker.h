@@ -39,7 +39,9 @@ class CommitTracker {
   uint64_t CommitPoint(const CoordinatedSlot& slot) const;
 
   /// Takes the reply of a command whose event, if any, is tracked. entry_is_home: another home forwarded it.
-  void AddReply(CoordinatedSlot* slot, PendingReply&& reply, bool entry_is_home);
+  void AddReply(CoordinatedSlot* slot, PendingPtr reply, bool entry_is_home);
+  /// Takes a reply that waits only for this turn's commit.
+  void AddEarlyReply(PendingPtr reply) { early_replies_.push_back(std::move(reply)); }
   bool HasReplies(const CoordinatedSlot& slot) const;
   /// Finishes the replies that have enough copies. REQUIRES: the slot has no uncommitted changes.
   void Release(CoordinatedSlot* slot);
@@ -47,7 +49,8 @@ class CommitTracker {
   void MarkDue(SlotId id) { due_.Insert(id); }
   /// Returns the due slots and clears the marks. The result is valid until the next call.
   const std::vector<SlotId>& TakeDue();
-  /// Finishes the replies that waited only for this turn's commit. Their entry nodes do the rest.
+  /// Finishes the replies that waited only for this turn's commit. For a bound reply, its entry node does the
+  /// rest.
   void ReleaseEarlyReplies();
 
   /// These end replies with an error: kUnknown for a write, kClusterDown for a read.
@@ -69,17 +72,18 @@ class CommitTracker {
  private:
   uint64_t AssignSequence(CoordinatedSlot* slot, const causality::Dot& dot) const;
   uint64_t Settle(CoordinatedSlot* slot) const;
-  bool MayReplyEarly(const CoordinatedSlot& slot, const PendingReply& reply) const;
-  bool HasEnoughCopies(const CoordinatedSlot& slot, const PendingReply& reply, uint64_t settled) const;
-  void Finish(PendingReply* reply);
-  void Fail(PendingReply* reply, const std::string& why);
+  bool MayReplyEarly(const CoordinatedSlot& slot, const PendingRequest& reply) const;
+  bool HasEnoughCopies(const CoordinatedSlot& slot, const PendingRequest& reply, uint64_t settled) const;
+  void Finish(PendingPtr reply);
+  void Fail(PendingPtr reply, const std::string& why);
+  void FailAll(PendingQueue replies, const std::string& why);
 
   ShardContext& context_;
   Completions& completions_;
   DeferredAcks deferred_acks_;
   SlotSet due_;
   std::vector<SlotId> taken_;  ///< the result of TakeDue
-  std::vector<std::pair<SlotId, PendingReply>> early_replies_;
+  PendingQueue early_replies_;
 };
 
 }  // namespace orrery::replication

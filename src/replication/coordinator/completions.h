@@ -1,14 +1,14 @@
 #pragma once
 
 #include <utility>
-#include <vector>
 
-#include "orrery/replication/request.h"
+#include "replication/coordinator/pending_queue.h"
 
 namespace orrery::replication {
 
-/// Counts a coordinator's open requests and collects their responses. A callback may submit the next request,
-/// so callbacks run only in Deliver, when no slot is being changed. Owned by the Coordinator.
+/// Counts a coordinator's open requests and collects those that have their response. A callback may submit
+/// the next request, so callbacks run only in DeliverAll, when no slot is being changed. Owned by the
+/// Coordinator.
 class Completions {
  public:
   /// Counts a request as open.
@@ -16,22 +16,25 @@ class Completions {
   /// Stops counting a request that blocks or goes to another coordinator.
   void Withdraw() { --open_; }
   /// Ends an open request.
-  void Finish(Callback&& done, Response&& response) {
+  void Finish(PendingPtr pending) {
     --open_;
-    Add(std::move(done), std::move(response));
+    finished_.push_back(std::move(pending));
+  }
+  void Finish(PendingPtr pending, Response&& response) {
+    pending->response = std::move(response);
+    Finish(std::move(pending));
+  }
+  void FinishAll(PendingQueue all, const Response& response) {
+    while (!all.empty()) Finish(all.pop_front(), Response(response));
   }
   /// Ends a request that was withdrawn.
-  void Add(Callback&& done, Response&& response) {
-    finished_.emplace_back(std::move(done), std::move(response));
+  void Add(PendingPtr pending, Response&& response) {
+    Open();
+    Finish(std::move(pending), std::move(response));
   }
 
-  void Deliver() {
-    while (!finished_.empty()) {
-      auto finished = std::exchange(finished_, std::move(spare_));
-      for (auto& [done, response] : finished) done(std::move(response));
-      finished.clear();
-      spare_ = std::move(finished);
-    }
+  void DeliverAll() {
+    while (!finished_.empty()) Deliver(finished_.pop_front());
   }
 
   size_t open() const { return open_; }
@@ -39,8 +42,7 @@ class Completions {
 
  private:
   size_t open_ = 0;
-  std::vector<std::pair<Callback, Response>> finished_;
-  std::vector<std::pair<Callback, Response>> spare_;  ///< reused memory of Deliver
+  PendingQueue finished_;
 };
 
 }  // namespace orrery::replication

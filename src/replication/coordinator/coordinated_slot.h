@@ -1,13 +1,12 @@
 #pragma once
 
 #include <cstdint>
-#include <list>
 #include <memory>
 #include <set>
 #include <vector>
 
 #include "orrery/base/prefetch.h"
-#include "orrery/replication/request.h"
+#include "replication/coordinator/pending_queue.h"
 #include "replication/coordinator/preference_list.h"
 #include "replication/coordinator/slot_quorum.h"
 
@@ -18,32 +17,6 @@ struct TurnTime {
   uint64_t number = 1;
   uint64_t monotonic_us = 0;
   uint64_t wall_ms = 0;
-};
-
-/// A request that has not run yet.
-struct PendingRequest {
-  Request request;
-  Callback done;
-  uint64_t begun_us = 0;  ///< when the entry node sent it, or when it arrived
-  uint64_t deadline_us = 0;
-  uint64_t probe_id = 0;      ///< the probe that it waits for; 0: none
-  size_t answers_needed = 0;  ///< R - 1 if it reads
-  uint64_t row_hint = 0;      ///< for RowStore::PrefetchRow
-  bool may_hand_over = true;
-};
-
-/// The reply of a command that has run. It waits until its data is on enough nodes.
-struct PendingReply {
-  Response response;
-  Callback done;
-  uint64_t begun_us = 0;
-  uint64_t deadline_us = 0;
-  uint64_t sequence = 0;     ///< SlotQuorum must settle this far before the reply leaves
-  causality::Dot event;      ///< counter 0: the command made no event
-  size_t write_quorum = 0;   ///< the request's own W; 0: the slot's
-  bool needs_proof = false;  ///< it fails rather than rely on presumed events
-
-  bool wrote() const { return event.counter != 0; }
 };
 
 /// ReadQuorum's state of a slot. A full probe goes to all participants, not just R - 1.
@@ -78,7 +51,7 @@ struct RunState {
 
 /// CommitTracker's state of a slot.
 struct CommitState {
-  std::list<PendingReply> replies;
+  PendingQueue replies;               ///< of commands that have run
   uint64_t last_remote_sequence = 0;  ///< of the last event of another actor
   size_t write_quorum = 0;            ///< W when the placements last changed
   causality::SlotClock tracked;       ///< the events that SlotQuorum knows about
@@ -104,8 +77,7 @@ struct CoordinatedSlot {
   const SlotId id;
   bool has_unapplied = false;  ///< a command has run, but its event is not applied yet
   uint32_t handed_over = 0;    ///< commands that a peer is running for us; later ones wait for them
-  /// A list, because nearly all queues are empty, and an empty list owns no memory.
-  std::list<PendingRequest> queue;
+  PendingQueue queue;
   Participants participants;  ///< chosen by Replicator
   ReadState read;
   RunState run;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <span>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -31,9 +32,10 @@ CoordinatedSlot& Coordinator::At(SlotId id) {
   return *slot;
 }
 
-void Coordinator::Submit(Request&& request, Callback&& done, bool may_hand_over) {
+void Coordinator::Submit(PendingPtr pending) {
   completions_.Open();
-  arrived_.emplace_back(std::move(request), std::move(done)).may_hand_over = may_hand_over;
+  pending->probe_id = pending->answers_needed = 0;  // it may have waited here before
+  arrived_.push_back(std::move(pending));
 }
 
 // ---- the turn ----
@@ -62,7 +64,7 @@ void Coordinator::BeforeCommit() {
   reads_.SendTurnProbes();
   turn_begun_ = false;
   ++turn_.number;
-  for (PendingRequest& pending : std::exchange(redirected_, {})) PassOn(&pending);
+  while (!redirected_.empty()) PassOn(redirected_.pop_front());
 }
 
 void Coordinator::AfterCommit() {
@@ -72,7 +74,7 @@ void Coordinator::AfterCommit() {
     UpdateBusy(slot);
   }
   commits_.ReleaseEarlyReplies();
-  completions_.Deliver();
+  completions_.DeliverAll();
 }
 
 void Coordinator::CommitFailed(const std::string& why) {
@@ -80,23 +82,20 @@ void Coordinator::CommitFailed(const std::string& why) {
   commits_.FailEarlyReplies(why);
   EnqueueArrived();
   while (!parked_.empty()) Unpark(parked_.begin()->first);
-  for (PendingRequest& pending : std::exchange(redirected_, {}))
-    completions_.Finish(std::move(pending.done), {Outcome::kDiskError, why});
+  completions_.FinishAll(redirected_.TakeAll(), {Outcome::kDiskError, why});
   for (const SlotId id : busy_.slots()) {
     CoordinatedSlot& slot = At(id);
     commits_.OnDiskError(&slot, why);
-    for (PendingRequest& pending : slot.queue)
-      completions_.Finish(std::move(pending.done), {Outcome::kDiskError, why});
-    slot.queue.clear();
+    completions_.FinishAll(slot.queue.TakeAll(), {Outcome::kDiskError, why});
   }
   for (const SlotId id : blocked_.slots()) {
-    for (Callback& done : blocked_.LeaveAll(id))
-      completions_.Add(std::move(done), {Outcome::kDiskError, why});
+    for (PendingPtr& pending : blocked_.LeaveAll(id))
+      completions_.Add(std::move(pending), {Outcome::kDiskError, why});
   }
   busy_.Clear();
   to_visit_.Clear();
   commits_.TakeDue();
-  completions_.Deliver();
+  completions_.DeliverAll();
 }
 
 void Coordinator::OnTick(uint64_t now_us) {
@@ -116,48 +115,48 @@ void Coordinator::OnTick(uint64_t now_us) {
     if (reads_.IsOverdue(slot, now_us)) ReadQuorum::ScheduleFullProbe(&slot);
     Revisit(id);
   }
-  completions_.Deliver();
+  completions_.DeliverAll();
 }
 
 // ---- the queue ----
 
 void Coordinator::EnqueueArrived() {
-  prefetcher_.FirstOf(&arrived_);
+  prefetcher_.FirstOf(arrived_);
   for (size_t i = 0; i < arrived_.size(); ++i) {
-    prefetcher_.AheadOf(&arrived_, i);
+    prefetcher_.AheadOf(arrived_, i);
     Enqueue(std::move(arrived_[i]));
   }
   CompleteBatch();
   arrived_.clear();
 }
 
-void Coordinator::Enqueue(PendingRequest&& pending) {
-  const Request& request = pending.request;
+void Coordinator::Enqueue(PendingPtr pending) {
+  const Request& request = pending->request;
   const SlotId id = request.slot;
   CoordinatedSlot& slot = At(id);
   if (slot.has_unapplied && !ORRERY_MUTATION("commands-run-on-unapplied-rows")) CompleteBatch();
   if (!Admit(slot, &pending)) return;
   const uint64_t now_us = turn_.monotonic_us;
-  pending.begun_us = request.sent_ms == 0 ? now_us : std::min(now_us, request.sent_ms * 1000);
-  pending.deadline_us = now_us + context_.TimeoutUs(request);
+  pending->begun_us = request.sent_ms == 0 ? now_us : std::min(now_us, request.sent_ms * 1000);
+  pending->deadline_us = now_us + context_.TimeoutUs(request);
   busy_.Insert(id);
   if (request.step && holds().MayOvertake(request) && runner_.CanRun(slot) && disk_error_.empty()) {
     if (!slot.queue.empty() || !blocked_.empty()) to_visit_.Insert(id);
     Run(&slot, std::move(pending), Apply::kNow);
     return UpdateBusy(slot);
   }
-  reads_.Plan(&slot, &pending);
-  if (slot.queue.empty() && pending.probe_id == 0 && disk_error_.empty()) {
+  reads_.Plan(&slot, pending.get());
+  if (slot.queue.empty() && pending->probe_id == 0 && disk_error_.empty()) {
     // Skip the queue and run the command while its slot is in the cache.
     if (!blocked_.empty() || !request.place.empty()) to_visit_.Insert(id);
     if (TryHandOver(&slot, &pending)) return UpdateBusy(slot);
-    if (CanRun(&slot, pending)) {
+    if (CanRun(&slot, *pending)) {
       Run(&slot, std::move(pending), Apply::kInBatch);
       if (!slot.has_unapplied) UpdateBusy(slot);
       return;
     }
   }
-  const bool only_needs_answers = pending.probe_id != 0 && slot.read.ready && !catch_up_.Merging(id);
+  const bool only_needs_answers = pending->probe_id != 0 && slot.read.ready && !catch_up_.Merging(id);
   slot.queue.push_back(std::move(pending));
   if (only_needs_answers) {
     reads_.SendProbes(&slot);
@@ -167,12 +166,12 @@ void Coordinator::Enqueue(PendingRequest&& pending) {
 }
 
 // Returns false if it has refused or redirected the request.
-bool Coordinator::Admit(const CoordinatedSlot& slot, PendingRequest* pending) {
+bool Coordinator::Admit(const CoordinatedSlot& slot, PendingPtr* pending) {
   if (!slot.participants.we_are_home && TryRedirect(pending)) return false;
-  const auto refusal = FindRefusal(context_, hints_, slot, pending->request);
+  const auto refusal = FindRefusal(context_, hints_, slot, (*pending)->request);
   if (!refusal) return true;
   ++(refusal->outcome == Outcome::kNoReplicas ? context_.stats.no_replicas : context_.stats.cluster_down);
-  completions_.Finish(std::move(pending->done), {refusal->outcome, refusal->detail});
+  completions_.Finish(std::move(*pending), {refusal->outcome, refusal->detail});
   return false;
 }
 
@@ -183,15 +182,10 @@ bool Coordinator::CanRun(CoordinatedSlot* slot, const PendingRequest& pending) {
 
 void Coordinator::RunQueue(CoordinatedSlot* slot) {
   while (!slot->queue.empty()) {
-    PendingRequest& front = slot->queue.front();
+    PendingPtr pending = slot->queue.pop_front();
     // Nodes may have gone down while the command waited.
-    if (!Admit(*slot, &front) || TryHandOver(slot, &front)) {
-      slot->queue.pop_front();
-      continue;
-    }
-    if (!CanRun(slot, front)) return;
-    PendingRequest pending = std::move(front);
-    slot->queue.pop_front();
+    if (!Admit(*slot, &pending) || TryHandOver(slot, &pending)) continue;
+    if (!CanRun(slot, *pending)) return slot->queue.push_front(std::move(pending));
     Run(slot, std::move(pending), Apply::kNow);
   }
 }
@@ -207,9 +201,7 @@ void Coordinator::RunAnswered(CoordinatedSlot* slot) {
 void Coordinator::ExpireQueue(CoordinatedSlot* slot, uint64_t now_us) {
   while (!slot->queue.empty() && slot->queue.front().deadline_us <= now_us) {
     ++context_.stats.cluster_down;
-    completions_.Finish(std::move(slot->queue.front().done),
-                        {Outcome::kClusterDown, "no quorum answered in time"});
-    slot->queue.pop_front();
+    completions_.Finish(slot->queue.pop_front(), {Outcome::kClusterDown, "no quorum answered in time"});
   }
 }
 
@@ -219,38 +211,37 @@ void Coordinator::ExpireQueue(CoordinatedSlot* slot, uint64_t now_us) {
 //
 // Small writes to different slots are executed in a batch and then applied in a batch. The code of each step
 // fits the instruction cache, but the code of both does not.
-void Coordinator::Run(CoordinatedSlot* slot, PendingRequest&& pending, Apply apply) {
+void Coordinator::Run(CoordinatedSlot* slot, PendingPtr pending, Apply apply) {
   // As in Redis, a waiting reader gets a new entry even if the very next command removes it.
-  const bool may_remove = pending.request.traits.writes || pending.request.step;
-  if (!blocked_.empty() && may_remove && AnswerReaders(slot) && !CanRun(slot, pending)) {
+  const bool may_remove = pending->request.traits.writes || pending->request.step;
+  if (!blocked_.empty() && may_remove && AnswerReaders(slot) && !CanRun(slot, *pending)) {
     to_visit_.Insert(slot->id);  // a reader has found damaged rows
     return slot->queue.push_front(std::move(pending));
   }
   if (!Prepare(&pending)) return;
-  Execution& execution = batch_.emplace_back();
-  if (!runner_.Execute(slot, std::move(pending), &execution)) return batch_.pop_back();
+  Execution& execution = batch_[batch_size_];
+  if (!runner_.Execute(slot, std::move(pending), &execution)) return;
   if (!parked_.empty() && !holds().IsHeld(slot->id)) Unpark(slot->id);
   const bool may_wait = apply == Apply::kInBatch && execution.has_event && !slot->participants.we_replace &&
                         execution.step_bytes < WorkMeter::kLongStepBytes;
   if (may_wait) {
     slot->has_unapplied = true;
-    if (batch_.size() == kBatchCommands) CompleteBatch();
+    if (++batch_size_ == kBatchCommands) CompleteBatch();
   } else {
     Complete(&execution);
-    batch_.pop_back();
   }
 }
 
 // Returns false if it has refused, parked or blocked the request.
-bool Coordinator::Prepare(PendingRequest* pending) {
-  Request& request = pending->request;
+bool Coordinator::Prepare(PendingPtr* pending) {
+  Request& request = (*pending)->request;
   if (request.traits.writes && !disk_error_.empty()) {
-    completions_.Finish(std::move(pending->done), {Outcome::kDiskError, disk_error_});
+    completions_.Finish(std::move(*pending), {Outcome::kDiskError, disk_error_});
     return false;
   }
   if (context_.IsStale(request)) {
     ORRERY_MARK("forwarded request too old to run");
-    completions_.Finish(std::move(pending->done), {Outcome::kNotHere, ""});
+    completions_.Finish(std::move(*pending), {Outcome::kNotHere, ""});
     return false;
   }
   if (!holds().empty() && holds().MustWait(request)) {
@@ -261,34 +252,36 @@ bool Coordinator::Prepare(PendingRequest* pending) {
   FinishBlocked(blocked_.Leave(request.slot, request.place), {});
   request.reservations = &blocked_;
   if (!request.traits.blocks) return true;
-  Block(pending);
+  Block(std::move(*pending));
   return false;
 }
 
 void Coordinator::Complete(Execution* execution) {
-  if (!runner_.Complete(execution) || blocked_.empty()) return;
-  blocked_.Touch(execution->slot->id, AddsStreamEntry(execution->event));
+  if (runner_.Complete(execution) && !blocked_.empty())
+    blocked_.Touch(execution->slot->id, AddsStreamEntry(execution->event));
+  execution->FreeIfLarge();
 }
 
 void Coordinator::CompleteBatch() {
-  for (Execution& execution : batch_) {
+  for (Execution& execution : std::span(batch_).first(batch_size_)) {
     execution.slot->has_unapplied = false;
     Complete(&execution);
     UpdateBusy(*execution.slot);
   }
-  batch_.clear();
+  batch_size_ = 0;
 }
 
 // ---- requests that run on another node ----
 
 // Our placement went to another node before the command could run. A forwarded request goes back to its
 // sender, so that two nodes with different views cannot bounce it between them.
-bool Coordinator::TryRedirect(PendingRequest* pending) {
-  const NodeId coordinator = CoordinatorInReach(context_, pending->request.slot);
-  if (!coordinator || !context_.IsHome(pending->request.slot, coordinator)) return false;
-  if (pending->request.sent_ms != 0) {
+bool Coordinator::TryRedirect(PendingPtr* pending) {
+  const Request& request = (*pending)->request;
+  const NodeId coordinator = CoordinatorInReach(context_, request.slot);
+  if (!coordinator || !context_.IsHome(request.slot, coordinator)) return false;
+  if (request.sent_ms != 0) {
     ORRERY_MARK("command given back by a node whose placement is another's");
-    completions_.Finish(std::move(pending->done), {Outcome::kNotHere, ""});
+    completions_.Finish(std::move(*pending), {Outcome::kNotHere, ""});
     return true;
   }
   if (!pass_on_) return false;
@@ -297,51 +290,53 @@ bool Coordinator::TryRedirect(PendingRequest* pending) {
   return true;
 }
 
-void Coordinator::PassOn(PendingRequest* pending) {
+void Coordinator::PassOn(PendingPtr pending) {
   completions_.Withdraw();
-  pass_on_(std::move(pending->request), std::move(pending->done));
+  pending->hops = 0;
+  pass_on_(std::move(pending));
 }
 
 // While we merge a slot, the home that is ahead runs its commands. A command is handed over at most once, so
 // it cannot bounce between two merging nodes. Later commands follow it or wait for its reply, which keeps
 // them in order.
-bool Coordinator::TryHandOver(CoordinatedSlot* slot, PendingRequest* pending) {
+bool Coordinator::TryHandOver(CoordinatedSlot* slot, PendingPtr* pending) {
   const SlotId id = slot->id;
   if (!catch_up_.Merging(id)) return false;
   const auto ahead = catch_up_.Ahead(id);
-  if (!ahead || !hand_over_ || !pending->may_hand_over || !pending->request.place.empty()) return false;
-  if (!context_.InReach(*ahead) || !context_.IsHome(id, *ahead) || context_.IsStale(pending->request))
-    return false;
+  const Request& request = (*pending)->request;
+  if (!ahead || !hand_over_ || !(*pending)->may_hand_over || !request.place.empty()) return false;
+  if (!context_.InReach(*ahead) || !context_.IsHome(id, *ahead) || context_.IsStale(request)) return false;
   ORRERY_MARK("command handed to the home that is ahead");
   ++context_.stats.handed_over;
   ++slot->handed_over;
-  runner_.holds().OnHandedOver(pending->request);
+  runner_.holds().OnHandedOver(request);
   // We need the command's event before we run anything here.
   ReadQuorum::ResetReadiness(slot);
-  auto on_response = [this, id, request = pending->request,
-                      done = std::move(pending->done)](Response response) mutable {
+  const uint64_t deadline_us = (*pending)->deadline_us;
+  auto on_response = [this, id, ours = std::move(*pending)](Response&& response) mutable {
     --At(id).handed_over;
     to_visit_.Insert(id);
     if (response.outcome == Outcome::kNotHere || ORRERY_MUTATION("handed-over-command-also-run-here")) {
       ORRERY_MARK("handed command comes back");
       completions_.Withdraw();
-      return Submit(std::move(request), std::move(done), /*may_hand_over=*/false);
+      ours->may_hand_over = false;
+      return Submit(std::move(ours));
     }
-    completions_.Finish(std::move(done), std::move(response));
+    completions_.Finish(std::move(ours), std::move(response));
   };
-  hand_over_(*ahead, std::move(pending->request), pending->deadline_us, std::move(on_response));
+  hand_over_(*ahead, MakePending(Request(request), std::move(on_response)), deadline_us);
   return true;
 }
 
 // ---- blocking commands ----
 
-void Coordinator::Block(PendingRequest* pending) {
+void Coordinator::Block(PendingPtr pending) {
   // A graceful stop does not wait for blocked requests.
   completions_.Withdraw();
   const uint64_t now_us = context_.clock->MonotonicUs();
   // Answer before the deadline, so that the sender does not time out.
   const uint64_t until_us = now_us + (pending->deadline_us - std::min(now_us, pending->deadline_us)) * 5 / 6;
-  blocked_.Block(std::move(pending->request), std::move(pending->done), until_us);
+  blocked_.Block(std::move(pending), until_us);
 }
 
 void Coordinator::WakeBlocked(CoordinatedSlot* slot) {
@@ -372,11 +367,11 @@ bool Coordinator::AnswerReaders(CoordinatedSlot* slot) {
 }
 
 // The request had its read quorum before it was blocked. If it cannot run now, its sender asks again.
-void Coordinator::RunUnblocked(CoordinatedSlot* slot, BlockedRequests::Blocked blocked) {
-  const uint64_t now_us = context_.clock->MonotonicUs();
-  const uint64_t deadline_us = now_us + context_.TimeoutUs(blocked.request);
-  PendingRequest pending{std::move(blocked.request), std::move(blocked.done), now_us, deadline_us};
-  if (!CanRun(slot, pending) || holds().IsHeld(slot->id)) return FinishBlocked(std::move(pending.done), {});
+void Coordinator::RunUnblocked(CoordinatedSlot* slot, PendingPtr pending) {
+  pending->begun_us = context_.clock->MonotonicUs();
+  pending->deadline_us = pending->begun_us + context_.TimeoutUs(pending->request);
+  pending->probe_id = 0;
+  if (!CanRun(slot, *pending) || holds().IsHeld(slot->id)) return FinishBlocked(std::move(pending), {});
   ORRERY_MARK("blocked reader answered by its coordinator");
   completions_.Open();
   if (!ORRERY_MUTATION("readers-leave-their-slot-idle")) busy_.Insert(slot->id);
@@ -389,20 +384,20 @@ void Coordinator::RedirectBlocked() {
   for (const SlotId id : blocked_.slots()) {
     if (CoordinatorInReach(context_, id) == context_.self.node) continue;
     ORRERY_MARK("blocked requests sent to another coordinator");
-    for (Callback& done : blocked_.LeaveAll(id)) FinishBlocked(std::move(done), {});
+    for (PendingPtr& pending : blocked_.LeaveAll(id)) FinishBlocked(std::move(pending), {});
   }
 }
 
 void Coordinator::ExpireBlocked(uint64_t now_us) {
   if (blocked_.empty()) return;
-  for (Callback& done : blocked_.TakeLate(now_us)) FinishBlocked(std::move(done), {});
+  for (PendingPtr& pending : blocked_.TakeLate(now_us)) FinishBlocked(std::move(pending), {});
   for (const SlotId id : blocked_.slots()) {
     if (blocked_.IsTouched(id)) to_visit_.Insert(id);
   }
 }
 
-void Coordinator::FinishBlocked(Callback done, std::string reply) {
-  if (done) completions_.Add(std::move(done), {Outcome::kReply, std::move(reply)});
+void Coordinator::FinishBlocked(PendingPtr pending, std::string reply) {
+  if (pending) completions_.Add(std::move(pending), {Outcome::kReply, std::move(reply)});
 }
 
 }  // namespace orrery::replication

@@ -1,8 +1,8 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
-#include <list>
 #include <map>
 #include <string>
 #include <utility>
@@ -36,8 +36,8 @@ namespace orrery::replication {
 /// AfterCommit. Owned by the Shard; used on its loop.
 class Coordinator final {
  public:
-  /// Sends a command to a home that is ahead of us. done gets kNotHere if that home did not run it.
-  using HandOver = std::function<void(NodeId peer, Request request, uint64_t deadline_us, Callback done)>;
+  /// Sends a command to a home that is ahead of us. It gets kNotHere if that home did not run it.
+  using HandOver = std::function<void(NodeId peer, PendingPtr pending, uint64_t deadline_us)>;
 
   Coordinator(ShardContext* context, CatchUp* catch_up, HintService* hints)
       : context_(*context), catch_up_(*catch_up), hints_(*hints), slots_(kSlotCount) {}
@@ -46,11 +46,25 @@ class Coordinator final {
 
   void SetHandOver(HandOver hand_over) { hand_over_ = std::move(hand_over); }
   /// Sets where requests go if we no longer coordinate their slot.
-  void SetPassOn(std::function<void(Request, Callback)> pass_on) { pass_on_ = std::move(pass_on); }
+  void SetPassOn(std::function<void(PendingPtr)> pass_on) { pass_on_ = std::move(pass_on); }
 
-  /// Calls done once, after Submit has returned. The commands of a slot run in order. may_hand_over: false if
-  /// another node handed the command to us; it then runs here or not at all.
-  void Submit(Request&& request, Callback&& done, bool may_hand_over = true);
+  /// Delivers the response after Submit has returned. The commands of a slot run in order.
+  void Submit(PendingPtr pending);
+
+  // A lone node runs a whole transaction between two other commands, and commits it in one batch. It needs
+  // neither holds nor a commit record (InPlaceAttempt).
+
+  /// Runs the next requests of the transaction and sets their responses. False if one of them cannot run now.
+  [[nodiscard]] bool RunInPlace(const std::vector<PendingPtr>& requests, uint64_t instant_ms);
+  std::vector<SlotId> SlotsChangedInPlace() const;
+  /// Drops the changes so far.
+  void UndoInPlace();
+  /// Turns the changes into events. False if one of them cannot be applied.
+  [[nodiscard]] bool PrepareInPlace();
+  /// Applies the events, and delivers the reply after the turn's commit.
+  void CommitInPlace(PendingPtr reply);
+  /// Call this last, however the transaction has ended.
+  void EndInPlace();
 
   /// Runs the commands that can run, and sends the turn's probes.
   void BeforeCommit();
@@ -123,37 +137,41 @@ class Coordinator final {
   }
   void UpdateParticipants(CoordinatedSlot* slot);
 
-  // The queue.
+  // The queue. A function that takes a PendingPtr* may take the request away.
   void BeginTurn();
   void EnqueueArrived();
-  void Enqueue(PendingRequest&& pending);
-  bool Admit(const CoordinatedSlot& slot, PendingRequest* pending);
+  void Enqueue(PendingPtr pending);
+  bool Admit(const CoordinatedSlot& slot, PendingPtr* pending);
   bool CanRun(CoordinatedSlot* slot, const PendingRequest& pending);
   void RunQueue(CoordinatedSlot* slot);
   void RunAnswered(CoordinatedSlot* slot);
-  void Run(CoordinatedSlot* slot, PendingRequest&& pending, Apply apply);
-  bool Prepare(PendingRequest* pending);
+  void Run(CoordinatedSlot* slot, PendingPtr pending, Apply apply);
+  bool Prepare(PendingPtr* pending);
   void Complete(Execution* execution);
   void CompleteBatch();
   void ExpireQueue(CoordinatedSlot* slot, uint64_t now_us);
 
   // Requests that run on another node.
-  bool TryRedirect(PendingRequest* pending);
-  bool TryHandOver(CoordinatedSlot* slot, PendingRequest* pending);
-  void PassOn(PendingRequest* pending);
+  bool TryRedirect(PendingPtr* pending);
+  bool TryHandOver(CoordinatedSlot* slot, PendingPtr* pending);
+  void PassOn(PendingPtr pending);
 
   // Requests that wait for a transaction.
   void Unpark(SlotId id);
   void ExpireHolds(uint64_t now_us);
 
+  // Transactions in place.
+  bool MayRunInPlace(CoordinatedSlot* slot, const PendingRequest& pending);
+  void ApplyInPlace(Execution* execution, PendingRequest* reply);
+
   // Blocking commands.
-  void Block(PendingRequest* pending);
+  void Block(PendingPtr pending);
   void WakeBlocked(CoordinatedSlot* slot);
   bool AnswerReaders(CoordinatedSlot* slot);
-  void RunUnblocked(CoordinatedSlot* slot, BlockedRequests::Blocked blocked);
+  void RunUnblocked(CoordinatedSlot* slot, PendingPtr pending);
   void RedirectBlocked();
   void ExpireBlocked(uint64_t now_us);
-  void FinishBlocked(Callback done, std::string reply);
+  void FinishBlocked(PendingPtr pending, std::string reply);
 
   ShardContext& context_;
   CatchUp& catch_up_;
@@ -169,16 +187,20 @@ class Coordinator final {
   RequestRunner runner_{&context_, &catch_up_, &slots_, &turn_, &commits_, &replicator_, &completions_};
   SlotPrefetcher prefetcher_{&context_, &slots_};
   BlockedRequests blocked_;
-  std::map<SlotId, std::list<PendingRequest>> parked_;  ///< until the hold on their slot ends
+  std::map<SlotId, PendingQueue> parked_;   ///< until the hold on their slot ends
+  SlotMap<storage::Transaction> in_place_;  ///< the changes of the transaction that runs in place
+  std::vector<Execution> in_place_events_;  ///< one for each slot of in_place_, and spare ones
 
-  std::vector<PendingRequest> arrived_;     ///< since the last turn
-  std::vector<Execution> batch_;            ///< executed but not applied; at most one for each slot
-  std::vector<PendingRequest> redirected_;  ///< to be passed on at the end of the turn
-  SlotSet to_visit_;                        ///< slots whose queues are checked in this turn
-  SlotSet busy_;                            ///< slots with queued requests or waiting replies
+  std::vector<PendingPtr> arrived_;  ///< since the last turn
+  /// The first batch_size_ are executed but not applied; at most one for each slot.
+  std::array<Execution, kBatchCommands> batch_;
+  size_t batch_size_ = 0;
+  PendingQueue redirected_;  ///< to be passed on at the end of the turn
+  SlotSet to_visit_;         ///< slots whose queues are checked in this turn
+  SlotSet busy_;             ///< slots with queued requests or waiting replies
   std::string disk_error_;
   HandOver hand_over_;
-  std::function<void(Request, Callback)> pass_on_;
+  std::function<void(PendingPtr)> pass_on_;
 };
 
 }  // namespace orrery::replication

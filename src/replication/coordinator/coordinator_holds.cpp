@@ -13,11 +13,10 @@ namespace orrery::replication {
 void Coordinator::Unpark(SlotId id) {
   auto entry = parked_.extract(id);
   if (entry.empty()) return;
-  std::list<PendingRequest>& parked = entry.mapped();
-  std::list<PendingRequest> commands;
+  PendingQueue commands, steps;
   std::set<NodeId> sent_back;
-  for (auto next = parked.begin(); next != parked.end();) {
-    const auto pending = next++;
+  while (!entry.mapped().empty()) {
+    PendingPtr pending = entry.mapped().pop_front();
     Request& request = pending->request;
     const bool is_forwarded = request.sent_ms != 0;
     // A late step can do no harm, so it does not age while it waits.
@@ -27,15 +26,15 @@ void Coordinator::Unpark(SlotId id) {
                          sent_back.contains(request.entry))) {
       // The entry node sends it again. That node's later requests must not overtake it.
       sent_back.insert(request.entry);
-      completions_.Finish(std::move(pending->done), {Outcome::kNotHere, ""});
-      parked.erase(pending);
+      completions_.Finish(std::move(pending), {Outcome::kNotHere, ""});
     } else if (!request.step || request.step->kind == Step::Kind::kForget) {
-      commands.splice(commands.end(), parked, pending);
+      commands.push_back(std::move(pending));
+    } else {
+      steps.push_back(std::move(pending));
     }
   }
-  std::list<PendingRequest>& queue = slots_[id]->queue;
-  queue.splice(queue.begin(), parked);
-  queue.splice(queue.begin(), commands);
+  slots_[id]->queue.Prepend(&steps);
+  slots_[id]->queue.Prepend(&commands);
   busy_.Insert(id);
   to_visit_.Insert(id);
 }
@@ -47,12 +46,9 @@ void Coordinator::ExpireHolds(uint64_t now_us) {
   }
   for (auto& [id, parked] : parked_) {
     const std::string error(holds().ErrorForWaiters(id));
-    parked.remove_if([&](PendingRequest& pending) {
-      if (error.empty() && now_us < pending.deadline_us) return false;
-      std::string reply = error.empty() ? "-BUSY A transaction or script holds the key's slot\r\n" : error;
-      completions_.Finish(std::move(pending.done), {Outcome::kReply, std::move(reply)});
-      return true;
-    });
+    const auto ends = [&](const PendingRequest& one) { return !error.empty() || now_us >= one.deadline_us; };
+    const char* const busy = "-BUSY A transaction or script holds the key's slot\r\n";
+    completions_.FinishAll(parked.TakeIf(ends), {Outcome::kReply, error.empty() ? busy : error});
   }
 }
 

@@ -168,11 +168,10 @@ void Coordinator::OnPlacementsChanged(SlotId id) {
   }
   const NodeId coordinator = CoordinatorInReach(context_, id);
   if (coordinator && coordinator != context_.self.node && pass_on_) {
-    for (PendingRequest& pending : slot->queue) {
+    while (!slot->queue.empty()) {
       ORRERY_MARK("command passed on to the next owner of the placement");
-      PassOn(&pending);
+      PassOn(slot->queue.pop_front());
     }
-    slot->queue.clear();
   }
   RedirectBlocked();
   Revisit(id);

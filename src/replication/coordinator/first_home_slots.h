@@ -25,7 +25,6 @@ class FirstHomeSlots {
 
  private:
   bool LookUp(SlotId slot) const {
-    if (!context_.Owns(slot)) return false;
     const auto homes = context_.Homes(slot);
     return !homes.empty() && homes.front() == context_.self.node && context_.InService(slot);
   }

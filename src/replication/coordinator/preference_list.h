@@ -4,6 +4,7 @@
 #include <set>
 #include <vector>
 
+#include "orrery/base/inlined_vector.h"
 #include "replication/context/shard_context.h"
 
 namespace orrery::replication {
@@ -20,7 +21,7 @@ struct Participant {
 /// The sloppy quorum of a slot (Dynamo, section 4.6): the homes in reach, then the fallbacks. The i-th
 /// fallback in reach replaces the i-th absent home.
 struct Participants {
-  std::vector<Participant> others;
+  absl::InlinedVector<Participant, 2> others;
   /// If we are not a home: the absent home for which we keep our own events as hints.
   std::optional<NodeId> we_replace;
   size_t homes_in_reach = 0;  ///< other homes that are in service

@@ -21,7 +21,7 @@ size_t CountAnswers(const CoordinatedSlot& slot, uint64_t probe_id, bool homes_o
 void ReadQuorum::Plan(CoordinatedSlot* slot, PendingRequest* pending) {
   const Request& request = pending->request;
   if (!request.traits.reads) return;
-  pending->answers_needed = context_.R(slot->id, request.read_quorum) - 1;
+  pending->answers_needed = static_cast<uint8_t>(context_.R(slot->id, request.read_quorum) - 1);
   if (pending->answers_needed == 0 || HasEntryAnswered(*slot, *pending)) return;
   ReadState& read = slot->read;
   if (request.entry_count != 0) read.ask_first = request.entry;
@@ -97,7 +97,7 @@ void ReadQuorum::SendProbes(CoordinatedSlot* slot) {
   if (!std::exchange(read.probe_wanted, false)) return;
   const bool full = std::exchange(read.full_probe_wanted, false);
   size_t needed = 0;
-  for (const PendingRequest& pending : slot->queue) needed = std::max(needed, pending.answers_needed);
+  for (const PendingRequest& pending : slot->queue) needed = std::max<size_t>(needed, pending.answers_needed);
   const uint64_t probe_id = read.next_probe++;
   uint32_t sent = 0;
   const auto ask = [&](const Participant& target) {

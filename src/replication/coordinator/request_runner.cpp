@@ -16,6 +16,8 @@ namespace {
 constexpr int kLargeCommands = 100;
 
 constexpr size_t kUsualRowBytes = 64;
+// Larger requests are freed at once, not when their replies leave.
+constexpr size_t kKeptRequestBytes = 4096;
 
 void NoteCommandSize(size_t bytes, RunState* state) {
   if (bytes >= WorkMeter::kLongStepBytes) {
@@ -27,7 +29,22 @@ void NoteCommandSize(size_t bytes, RunState* state) {
 
 }  // namespace
 
-Execution::Execution() = default;
+void Execution::TakeChanges(storage::Transaction* transaction) {
+  key_events.swap(transaction->key_events());
+  const bool changed = transaction->changed();
+  if (changed) transaction->TakeEvent(&event, &rows);
+  status = transaction->status();
+  has_event = changed && status.ok();
+}
+
+void Execution::FreeIfLarge() {
+  if (!has_event && status.ok()) return;
+  const bool is_small = rows.size() == 1 && event.scopes.empty() &&
+                        storage::IsWorthReusing(event.changes[0].row_key, rows[0].before.row, rows[0].after);
+  if (is_small) return;
+  event = causality::Event();
+  rows = std::vector<storage::RowUpdate>();
+}
 
 bool RequestRunner::CanRun(const CoordinatedSlot& slot) const {
   return !catch_up_.Merging(slot.id) &&
@@ -69,7 +86,7 @@ bool RequestRunner::SettleInstant(Request* request) const {
 
 // ---- executing ----
 
-storage::Transaction RequestRunner::Begin(const CoordinatedSlot& slot) {
+storage::Transaction RequestRunner::Begin(const CoordinatedSlot& slot, bool expects_changes) {
   SlotReplica& replica = context_.slots->At(slot.id);
   context_.hybrid->ObserveStored(replica.newest());
   const causality::Actor actor = slot.run.ActorOf(context_.self);
@@ -78,9 +95,10 @@ storage::Transaction RequestRunner::Begin(const CoordinatedSlot& slot) {
       ORRERY_MUTATION("birth-continued-after-a-partition") ? 0 : slot.run.birth_floor;
   const auto wanted_key_events = context_.feed->WantedKeyEvents();
   return storage::Transaction(
-      *context_.store, {slot.id, &replica.clock(), dot, context_.hybrid->Next(turn_.wall_ms), turn_.wall_ms,
-                        birth_floor, replica.collection_rows() > 0, this, context_.observer,
-                        wanted_key_events, slot.run.may_have_rival, context_.view->feature_level, this});
+      *context_.store,
+      {slot.id, &replica.clock(), dot, context_.hybrid->Next(turn_.wall_ms), turn_.wall_ms, birth_floor,
+       replica.collection_rows() > 0, this, context_.observer, wanted_key_events, slot.run.may_have_rival,
+       context_.view->feature_level, this, expects_changes});
 }
 
 // Called only if a row has increments to fold.
@@ -101,53 +119,48 @@ storage::FoldRule::Foldable RequestRunner::FoldableIn(SlotId id) const {
   return foldable;
 }
 
-bool RequestRunner::Execute(CoordinatedSlot* slot, PendingRequest&& pending, Execution* execution) {
-  const Request& request = pending.request;
-  if (request.instant.ms != 0 && !SettleInstant(&pending.request)) {
+bool RequestRunner::Execute(CoordinatedSlot* slot, PendingPtr pending, Execution* execution) {
+  Request& request = pending->request;
+  if (request.instant.ms != 0 && !SettleInstant(&request)) {
     ORRERY_MARK("request too late for its instant");
-    completions_.Finish(std::move(pending.done), LateReply(turn_.wall_ms));
+    completions_.Finish(std::move(pending), LateReply(turn_.wall_ms));
     return false;
   }
-  storage::Transaction transaction = Begin(*slot);
+  storage::Transaction transaction = Begin(*slot, request.traits.writes || request.step);
   if (request.instant.ms != 0) transaction.SetTime(request.instant.ms);
   if (!request.step && !AttachRows(request, &transaction)) {
-    completions_.Finish(std::move(pending.done), {Outcome::kClusterDown, "malformed rows of another slot"});
+    completions_.Finish(std::move(pending), {Outcome::kClusterDown, "malformed rows of another slot"});
     return false;
   }
-  PendingReply& reply = execution->reply;
   if (catch_up_.TakeLargeValueFlag(slot->id)) slot->run.large_commands = kLargeCommands;
   execution->step_bytes = slot->run.large_commands > 0 ? WorkMeter::kLongStepBytes : request.args.bytes();
   execution->slot = slot;
-  execution->writer = request.tracker;
+  execution->is_part = false;
+  std::string& reply = pending->response.reply;
+  execution->pending = std::move(pending);
   if (request.step) {
     ExecuteStep(request, std::move(transaction), execution);
   } else {
     if (context_.executor->ReadsWholeKeys(request))
       execution->step_bytes += context_.slots->At(slot->id).collection_rows() * kUsualRowBytes;
     context_.work.RunStep(execution->step_bytes,
-                          [&] { context_.executor->Execute(request, &transaction, &reply.response.reply); });
-    execution->key_events = std::move(transaction.key_events());
-    const bool changed = transaction.changed();
-    if (changed) execution->event = transaction.TakeEvent(&execution->rows);
-    execution->status = transaction.status();
-    execution->has_event = changed && execution->status.ok();
+                          [&] { context_.executor->Execute(request, &transaction, &reply); });
+    execution->TakeChanges(&transaction);
   }
-  execution->bytes = request.args.bytes() + reply.response.reply.size();
+  execution->bytes = request.args.bytes() + reply.size();
   context_.work.Add(execution->bytes);
-
-  reply.done = std::move(pending.done);
-  reply.begun_us = pending.begun_us;
-  reply.deadline_us = pending.deadline_us;
-  reply.sequence = slot->quorum.last_seen();
-  execution->has_own_timeout = request.timeout_ms != 0;
-  execution->entry_is_home = slot->participants.IsEntryAHome(request);
+  execution->pending->sequence = slot->quorum.last_seen();
   if (execution->has_event && request.write_quorum != 0)
-    reply.write_quorum = context_.W(slot->id, request.write_quorum);
+    execution->pending->write_quorum = static_cast<uint8_t>(context_.W(slot->id, request.write_quorum));
+  if (RequestBytes(request) > kKeptRequestBytes) {
+    request.args = {};
+    request.attachments.clear();
+  }
   return true;
 }
 
 std::string RequestRunner::DryRun(const CoordinatedSlot& slot, const Request& request) {
-  storage::Transaction transaction = Begin(slot);
+  storage::Transaction transaction = Begin(slot, /*expects_changes=*/false);
   std::string reply;
   context_.executor->Execute(request, &transaction, &reply);
   // The next real command on these rows starts the repair.
@@ -166,14 +179,14 @@ void RequestRunner::ExecuteStep(const Request& request, storage::Transaction&& f
   }
   // These replies let recovery deliver a record's parts, or remove the record. If we had the only copy and
   // then lost it, half a transaction would remain.
-  execution->reply.needs_proof =
+  execution->pending->needs_proof =
       (request.step->kind == Step::Kind::kReadRecords && !ORRERY_MUTATION("presumed-records-delivered")) ||
       (effect.brings_late_part && !ORRERY_MUTATION("presumed-parts-confirmed"));
-  execution->reply.response.reply = EncodeStepReply(effect.reply);
+  execution->pending->response.reply = EncodeStepReply(effect.reply);
   execution->status = std::move(effect.status);
   execution->key_events = std::move(effect.key_events);
-  if (!effect.event || !execution->status.ok()) return;
-  execution->has_event = true;
+  execution->has_event = effect.event && execution->status.ok();
+  if (!execution->has_event) return;
   execution->is_part = request.step->kind == Step::Kind::kApply;
   execution->event = std::move(*effect.event);
   execution->rows = std::move(effect.rows);
@@ -209,14 +222,14 @@ void RequestRunner::OnHoldLapsed(CoordinatedSlot* slot, bool in_doubt) const {
 
 bool RequestRunner::Complete(Execution* execution) {
   CoordinatedSlot* const slot = execution->slot;
-  PendingReply& reply = execution->reply;
+  PendingRequest& reply = *execution->pending;
   if (!execution->status.ok()) {
     Fail(execution, execution->status);
     return false;
   }
   size_t bytes = execution->bytes;
   if (execution->has_event) {
-    context_.feed->SetWriter(&execution->writer);
+    context_.feed->SetWriter(&reply.request.tracker);
     const AppliedEvent applied = ApplyEvent(slot, execution->event, execution->rows, execution->step_bytes);
     context_.feed->SetWriter(nullptr);
     if (!applied.status.ok()) {
@@ -228,12 +241,13 @@ bool RequestRunner::Complete(Execution* execution) {
     // A request's own W applies only to its event. Earlier events still need the slot's W.
     if (reply.write_quorum == 0) reply.sequence = applied.sequence;
     // A short command may have made a large event.
-    if (!execution->has_own_timeout) reply.deadline_us += ShardContext::TransportUs(applied.bytes);
+    if (reply.request.timeout_ms == 0) reply.deadline_us += ShardContext::TransportUs(applied.bytes);
     bytes += applied.bytes;
   }
-  if (!execution->key_events.empty()) context_.feed->AddKeyEvents(std::move(execution->key_events));
+  if (!execution->key_events.empty()) context_.feed->AddKeyEvents(std::exchange(execution->key_events, {}));
   NoteCommandSize(bytes, &slot->run);
-  commits_.AddReply(slot, std::move(reply), execution->entry_is_home);
+  const bool entry_is_home = slot->participants.IsEntryAHome(reply.request);
+  commits_.AddReply(slot, std::move(execution->pending), entry_is_home);
   return execution->has_event;
 }
 
@@ -261,15 +275,16 @@ AppliedEvent RequestRunner::ApplyEvent(CoordinatedSlot* slot, const causality::E
 }
 
 void RequestRunner::Fail(Execution* execution, const Status& status) {
-  Callback& done = execution->reply.done;
+  PendingPtr pending = std::move(execution->pending);
+  execution->key_events.clear();
   if (status.code() == StatusCode::kRefused) {
-    completions_.Finish(std::move(done), {Outcome::kReply, status.message()});
+    completions_.Finish(std::move(pending), {Outcome::kReply, status.message()});
   } else if (execution->has_event) {
     catch_up_.OnHalfDone(execution->slot->id, status);
-    completions_.Finish(std::move(done), {Outcome::kUnknown, kSlotDamaged});
+    completions_.Finish(std::move(pending), {Outcome::kUnknown, kSlotDamaged});
   } else {
     catch_up_.OnCorruption(execution->slot->id, status);
-    completions_.Finish(std::move(done), {Outcome::kClusterDown, kSlotDamaged});
+    completions_.Finish(std::move(pending), {Outcome::kClusterDown, kSlotDamaged});
   }
 }
 

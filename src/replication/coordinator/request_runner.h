@@ -18,13 +18,11 @@ namespace orrery::replication {
 /// The error detail for commands whose slot turns out to be damaged.
 inline constexpr char kSlotDamaged[] = "the slot's rows are damaged on this node and are being repaired";
 
-/// A command that has run, with the changes that are not applied yet.
+/// A command that has run, with the changes that are not applied yet. One object serves many commands, so
+/// that they reuse the memory of `event` and `rows`.
 struct Execution {
-  /// Defined out of line, so that emplace_back does not first fill the whole object with zeros.
-  Execution();
-
   CoordinatedSlot* slot = nullptr;
-  PendingReply reply;
+  PendingPtr pending;
   Status status;
   bool has_event = false;
   bool is_part = false;  ///< the event belongs to a committed transaction
@@ -32,10 +30,12 @@ struct Execution {
   std::vector<storage::RowUpdate> rows;  ///< one for each change of the event
   size_t bytes = 0;                      ///< of the request and the reply
   size_t step_bytes = 0;                 ///< about how many bytes it takes to apply the event
-  bool has_own_timeout = false;
-  bool entry_is_home = false;
-  messaging::Tracker writer;
   std::vector<storage::KeyEvent> key_events;
+
+  /// Takes the event, the key events and the status from the transaction.
+  void TakeChanges(storage::Transaction* transaction);
+  /// Call this when the event is no longer needed.
+  void FreeIfLarge();
 };
 
 /// The result of RequestRunner::ApplyEvent.
@@ -43,7 +43,7 @@ struct AppliedEvent {
   /// kRefused: the event is too large and nothing has changed; the message is a RESP error. After any other
   /// error, the event may be partly applied, and the caller must call CatchUp::OnHalfDone.
   Status status;
-  uint64_t sequence = 0;  ///< for PendingReply::sequence
+  uint64_t sequence = 0;  ///< for PendingRequest::sequence
   size_t bytes = 0;       ///< of the encoded event; 0 on a lone node, which does not encode it
 };
 
@@ -66,9 +66,11 @@ class RequestRunner final : private storage::FoldRule, private storage::ExpiryWi
   /// False while the slot is being merged, or lacks events that we made.
   bool CanRun(const CoordinatedSlot& slot) const;
   /// Returns false if the request is malformed, or too late for its instant. It is then already answered.
-  bool Execute(CoordinatedSlot* slot, PendingRequest&& pending, Execution* execution);
+  bool Execute(CoordinatedSlot* slot, PendingPtr pending, Execution* execution);
   /// Returns whether it applied an event.
   bool Complete(Execution* execution);
+  /// The transaction for the slot's next event. expects_changes: see Transaction::Context.
+  storage::Transaction Begin(const CoordinatedSlot& slot, bool expects_changes);
   /// Returns the reply that the request would get now, or an empty string if its rows are damaged.
   std::string DryRun(const CoordinatedSlot& slot, const Request& request);
 
@@ -87,7 +89,6 @@ class RequestRunner final : private storage::FoldRule, private storage::ExpiryWi
   Foldable FoldableIn(SlotId id) const override;
   void OnExpired(SlotId slot, std::string_view row_key, uint64_t deadline_ms) override;
   bool SettleInstant(Request* request) const;
-  storage::Transaction Begin(const CoordinatedSlot& slot);
   void ExecuteStep(const Request& request, storage::Transaction&& fresh, Execution* execution);
   bool AdoptPart(const CoordinatedSlot& slot, std::string_view bytes);
   void Fail(Execution* execution, const Status& status);

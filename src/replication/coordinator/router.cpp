@@ -23,14 +23,6 @@ constexpr uint64_t kInstantSkewMsMax = 5000;
 constexpr uint64_t kReplyUsMax = 60'000'000;
 constexpr uint64_t kPartsApartUs = 5'000'000;
 
-// A write that was sent once may have been applied, or may still be. We can no longer report it as refused.
-Callback MaybeApplied(Callback done) {
-  return [done = std::move(done)](Response response) {
-    if (response.outcome != Outcome::kReply) response = {Outcome::kUnknown, ""};
-    done(std::move(response));
-  };
-}
-
 bool HasSkewedInstant(const ShardContext& context, const Request& request) {
   if (request.instant.ms == 0 || ORRERY_MUTATION("skewed-instants-trusted")) return false;
   const uint64_t theirs_ms = request.instant.entry_clock_ms + context.AgeMs(request);
@@ -49,46 +41,47 @@ Router::Router(ShardContext* context, Coordinator* coordinator, LoopMessenger* m
       started_until_us_(context->clock->MonotonicUs() + context->options.start_grace_us),
       was_alone_(context->view->members.size() == 1),
       compare_until_us_(started_until_us_) {
-  coordinator_.SetHandOver([this](NodeId peer, Request request, uint64_t deadline_us, Callback done) {
-    HandOver(peer, std::move(request), deadline_us, std::move(done));
-  });
+  coordinator_.SetHandOver(std::bind_front(&Router::HandOver, this));
 }
 
 // Uses up the request's hops, so that the peer does not forward it.
-void Router::HandOver(NodeId peer, Request request, uint64_t deadline_us, Callback done) {
-  Sent sent{peer, std::move(request), std::move(done), kHopsMax - 1, true, deadline_us + kGraceUs};
-  Forward(peer, std::move(sent));
+void Router::HandOver(NodeId peer, PendingPtr pending, uint64_t deadline_us) {
+  pending->hops = kHopsMax - 1;
+  Forward(peer, {std::move(pending), peer, /*handed_over=*/true, deadline_us + kGraceUs});
 }
 
-void Router::SetDeadline(Sent* sent) const {
-  if (sent->deadline_us != 0) return;
-  sent->deadline_us = context_.clock->MonotonicUs() + context_.TimeoutUs(sent->request) + kGraceUs;
+void Router::SetDeadline(Sent* sent, uint64_t now_us) const {
+  if (sent->deadline_us == 0) sent->deadline_us = now_us + context_.TimeoutUs(sent->request()) + kGraceUs;
 }
 
-void Router::Submit(Request request, Callback done) {
-  Route(std::move(request), 0, std::move(done));
+// Only the loop that owns a slot can use our copy of it, as the second copy of a write or a read.
+void Router::Route(PendingPtr pending) {
+  const SlotId slot = pending->request.slot;
+  if (!context_.Owns(slot))
+    return messenger_->PostRequest(slot % context_.options.loop_count, std::move(pending));
+  // The coordinator refuses a request that is too old, so the short way need not read the clock.
+  if (IsSteady() && first_home_slots_.Contains(slot)) return RunHere(std::move(pending));
+  Dispatch({std::move(pending)});
 }
 
-void Router::Route(Request&& request, uint8_t hops, Callback&& done) {
-  if (IsSteady() && first_home_slots_.Contains(request.slot) && !context_.IsStale(request))
-    return coordinator_.Submit(std::move(request), std::move(done), hops < kHopsMax);
-  Dispatch({NodeId(), std::move(request), std::move(done), hops});
-}
-
-// Whether nothing about this node could make Dispatch refuse a request or hold it back.
 bool Router::IsSteady() const {
   return !disk_error_ && !just_started_ && held_slots_.empty() && starting_.empty() && !MustCompare() &&
          context_.view->WhyNothingIsServed() == nullptr;
 }
 
+void Router::RunHere(PendingPtr pending) {
+  pending->may_hand_over = pending->hops < kHopsMax;
+  coordinator_.Submit(std::move(pending));
+}
+
 // Defers the callback. It may submit another request, and it must not run inside Submit.
 void Router::End(Sent&& sent, Response response) {
-  ended_.emplace_back(std::move(sent.done), std::move(response));
+  sent.pending->response = std::move(response);
+  ended_.push_back(std::move(sent.pending));
 }
 
 void Router::DeliverEnded() {
-  if (ended_.empty()) return;
-  for (auto& [done, response] : std::exchange(ended_, {})) done(std::move(response));
+  for (PendingQueue ended = ended_.TakeAll(); !ended.empty();) Deliver(ended.pop_front());
 }
 
 void Router::Fail(const std::string& why) {
@@ -98,7 +91,7 @@ void Router::Fail(const std::string& why) {
   }
   held_slots_.clear();
   for (Sent& sent : TakeSentIf([](const Sent&) { return true; })) {
-    const bool wrote = sent.request.traits.writes;
+    const bool wrote = sent.request().traits.writes;
     End(std::move(sent), wrote ? Response{Outcome::kUnknown, ""} : Response{Outcome::kDiskError, why});
   }
   DeliverEnded();
@@ -117,7 +110,7 @@ bool Router::Reaches(NodeId peer) const {
 // Our placements may be out of date, but the receiver then relays the request. A client that caches the reply
 // is refused, because no coordinator sends invalidations to a node that counts as down.
 void Router::DispatchAfterFailure(Sent&& sent) {
-  const Request& request = sent.request;
+  const Request& request = sent.request();
   const auto homes = context_.Homes(request.slot);
   const auto home = std::ranges::find_if(homes, [this](NodeId node) { return Reaches(node); });
   if (home == homes.end() || request.traits.writes || request.tracker.client != 0 ||
@@ -163,89 +156,87 @@ void Router::DispatchStarting() {
 void Router::Dispatch(Sent&& sent) {
   if (disk_error_) return DispatchAfterFailure(std::move(sent));
   // A leaving node refuses new commands earlier, so a local request belongs to a command in progress.
-  const bool has_begun =
-      sent.request.sent_ms == 0 && !context_.view->is_removed && context_.view->redirects == Redirects::kAll;
+  const bool has_begun = sent.request().sent_ms == 0 && !context_.view->is_removed &&
+                         context_.view->redirects == Redirects::kAll;
   if (const char* why = has_begun ? nullptr : context_.view->WhyNothingIsServed()) {
     // The sender's view is out of date. Let it retry, so that its client sees no error.
-    if (sent.request.sent_ms != 0) return End(std::move(sent), {Outcome::kNotHere, ""});
+    if (sent.request().sent_ms != 0) return End(std::move(sent), {Outcome::kNotHere, ""});
     return End(std::move(sent), {Outcome::kClusterDown, why});
   }
-  if (!held_slots_.empty() && held_slots_.contains(sent.request.slot)) {
+  if (!held_slots_.empty() && held_slots_.contains(sent.request().slot)) {
     ORRERY_MARK("request waited behind a write whose coordinator was lost");
-    SetDeadline(&sent);
+    SetDeadline(&sent, context_.clock->MonotonicUs());
     waiting_.push_back(std::move(sent));
     return;
   }
-  if (!starting_.empty() || MustCompare() || LacksLinks(sent.request)) {
+  if (!starting_.empty() || MustCompare() || LacksLinks(sent.request())) {
     ORRERY_MARK("request waited for the links of a node that has just started");
-    SetDeadline(&sent);
+    SetDeadline(&sent, context_.clock->MonotonicUs());
     starting_.push_back(std::move(sent));
     return;
   }
-  if (context_.IsStale(sent.request)) {
+  if (context_.IsStale(sent.request())) {
     ORRERY_MARK("forwarded request too old to be passed on");
     return End(std::move(sent), {Outcome::kNotHere, ""});
   }
-  const SlotId slot = sent.request.slot;
-  const NodeId node = sent.hops >= kHopsMax ? context_.self.node : CoordinatorInReach(context_, slot);
+  const SlotId slot = sent.request().slot;
+  const NodeId node =
+      sent.pending->hops >= kHopsMax ? context_.self.node : CoordinatorInReach(context_, slot);
   if (node && node != context_.self.node) return Forward(node, std::move(sent));
-  if (context_.Owns(slot)) {
-    return coordinator_.Submit(std::move(sent.request), std::move(sent.done), sent.hops < kHopsMax);
-  }
-  messenger_->PostRequest(slot % context_.options.loop_count, std::move(sent.request), sent.hops,
-                          std::move(sent.done));
+  RunHere(std::move(sent.pending));
 }
 
 void Router::Forward(NodeId peer, Sent&& sent) {
-  const size_t bytes = RequestBytes(sent.request);
+  Request& request = sent.request();
+  const size_t bytes = RequestBytes(request);
   if (bytes > context_.options.request_bytes_max) {
     ORRERY_MARK("request too large to be forwarded");
     return End(std::move(sent), TooLarge("what the command needs", context_.options.request_bytes_max));
   }
-  if (sent.request.instant.ms != 0 && sent.request.sent_ms == 0)
-    sent.request.instant.entry_clock_ms = context_.clock->WallMs();
+  if (request.instant.ms != 0 && request.sent_ms == 0)
+    request.instant.entry_clock_ms = context_.clock->WallMs();
   if (!context_.view->Supports(kRequestContextLevel)) {
-    sent.request.instant = {};
-    sent.request.databases = 0;
+    request.instant = {};
+    request.databases = 0;
   }
   if (sent_.empty()) first_sent_ = next_id_;
   const uint64_t id = (uint64_t{context_.options.loop_index} << 48) | (next_id_++ & kIdMask);
   ++context_.stats.forwarded;
   sent.peer = peer;
   sent.sent_us = context_.clock->MonotonicUs();
-  SetDeadline(&sent);
+  SetDeadline(&sent, sent.sent_us);
   // The message borrows the request, which avoids a copy.
-  Message message = ForwardMessage{id, static_cast<uint8_t>(sent.hops + 1), context_.AgeMs(sent.request),
-                                   CountFor(peer, sent), std::move(sent.request)};
+  Message message(std::in_place_type<ForwardMessage>, id, static_cast<uint8_t>(sent.pending->hops + 1),
+                  context_.AgeMs(request), CountFor(peer, sent), std::move(request));
   context_.work.Add(bytes);
   context_.outbox->Send(peer, message);
-  sent.request = std::move(std::get<ForwardMessage>(message).request);
-  sent_.push_back(std::make_unique<Sent>(std::move(sent)));
+  request = std::move(std::get<ForwardMessage>(message).request);
+  sent_.push_back(std::move(sent));
   ++unanswered_;
 }
 
 // The change count that we would report to the peer's probe. 0 if we would not answer, or could not apply the
 // request's event right away, as during a merge.
 uint64_t Router::CountFor(NodeId peer, const Sent& sent) const {
-  const SlotId slot = sent.request.slot;
-  if (sent.handed_over || disk_error_ || !context_.Owns(slot) || !context_.InService(slot)) return 0;
+  const SlotId slot = sent.request().slot;
+  if (sent.handed_over || disk_error_ || !context_.InService(slot)) return 0;
   return coordinator_.TakesEvents(slot) ? context_.remote_changes->CountOf(peer) : 0;
 }
 
 // Returns null if the request has ended.
-std::unique_ptr<Router::Sent>* Router::FindSent(uint64_t request_id) {
+Router::Sent* Router::FindSent(uint64_t request_id) {
   if (LoopOfRequest(request_id) != context_.options.loop_index) return nullptr;
   const uint64_t place = (request_id - first_sent_) & kIdMask;
-  return place < sent_.size() && sent_[place] != nullptr ? &sent_[place] : nullptr;
+  return place < sent_.size() && sent_[place].pending ? &sent_[place] : nullptr;
 }
 
-std::unique_ptr<Router::Sent> Router::TakeSent(std::unique_ptr<Sent>* sent) {
+Router::Sent Router::TakeSent(Sent* sent) {
   --unanswered_;
   return std::move(*sent);
 }
 
 void Router::TrimSent() {
-  for (; !sent_.empty() && sent_.front() == nullptr; ++first_sent_) sent_.pop_front();
+  for (; !sent_.empty() && !sent_.front().pending; ++first_sent_) sent_.pop_front();
 }
 
 void Router::OnForward(NodeId from, ForwardMessage&& message) {
@@ -255,12 +246,14 @@ void Router::OnForward(NodeId from, ForwardMessage&& message) {
   message.request.entry = from;
   message.request.entry_count = message.count;
   if (HasSkewedInstant(context_, message.request)) message.request.instant = {};
-  Route(std::move(message.request), message.hops, [this, from, id, slot](Response response) {
+  PendingPtr pending = MakePending(std::move(message.request), [this, from, id, slot](Response&& response) {
     // The sender mistook us for the coordinator. Update its placements before it retries.
     if (response.outcome == Outcome::kNotHere) context_.TellPlacements(from, slot);
     const uint64_t after = response.after;
     Answer(from, {id, std::move(response), {context_.self, after}});
   });
+  pending->hops = message.hops;
+  Route(std::move(pending));
 }
 
 // A peer with more loops may send a request before this loop's link to it is up.
@@ -286,24 +279,24 @@ void Router::SendAnswers() {
 }
 
 void Router::OnForwardReply(NodeId from, ForwardReplyMessage&& message) {
-  std::unique_ptr<Sent>* const found = FindSent(message.request_id);
-  if (found == nullptr || (*found)->peer != from) return;
+  Sent* const found = FindSent(message.request_id);
+  if (found == nullptr || found->peer != from) return;
   if (message.after.counter != 0) {
-    return held_replies_.Add((*found)->request.slot, message.request_id, from, message.after,
+    return held_replies_.Add(found->request().slot, message.request_id, from, message.after,
                              std::move(message.response));
   }
-  const auto sent = TakeSent(found);
+  Sent sent = TakeSent(found);
   TrimSent();
-  if (message.response.outcome == Outcome::kNotHere && !sent->handed_over) return TryAgain(std::move(*sent));
-  sent->done(std::move(message.response));
+  if (message.response.outcome == Outcome::kNotHere && !sent.handed_over) return TryAgain(std::move(sent));
+  Deliver(std::move(sent.pending), std::move(message.response));
 }
 
 void Router::Release(uint64_t request_id, Response response) {
-  std::unique_ptr<Sent>* const found = FindSent(request_id);
+  Sent* const found = FindSent(request_id);
   if (found == nullptr) return;
-  const auto sent = TakeSent(found);
+  Sent sent = TakeSent(found);
   TrimSent();
-  sent->done(std::move(response));
+  Deliver(std::move(sent.pending), std::move(response));
 }
 
 void Router::OnCommitTell(const CommitTellMessage& tell) {
@@ -319,32 +312,32 @@ void Router::TryAgain(Sent&& sent) {
   // A receiver that is busy with large values may find every request too old. It is alive and has not run the
   // request, so the lost time does not count toward the deadline.
   const uint64_t took_us = context_.clock->MonotonicUs() - sent.sent_us;
-  if (sent.request.timeout_ms == 0 && took_us > context_.AgeMaxUs(sent.request)) {
+  if (sent.request().timeout_ms == 0 && took_us > context_.AgeMaxUs(sent.request())) {
     ORRERY_MARK("request given back by a busy node");
     const uint64_t more_us = std::min(took_us, sent.extension_us);
     sent.deadline_us += more_us;
     sent.extension_us -= more_us;
   }
   const auto is_later = [&](const Sent& other) {
-    return !other.peer && other.request.slot == sent.request.slot;
+    return !other.peer && other.request().slot == sent.request().slot;
   };
-  const bool first = held_slots_.insert(sent.request.slot).second;
+  const bool first = held_slots_.insert(sent.request().slot).second;
   waiting_.insert(first ? waiting_.end() : std::find_if(waiting_.begin(), waiting_.end(), is_later),
                   std::move(sent));
 }
 
 void Router::Lost(Sent sent) {
-  if (sent.handed_over && !sent.request.traits.writes) return End(std::move(sent), {Outcome::kNotHere, ""});
-  const bool again = !sent.request.traits.writes || sent.request.traits.idempotent;
+  if (sent.handed_over && !sent.request().traits.writes) return End(std::move(sent), {Outcome::kNotHere, ""});
+  const bool again = !sent.request().traits.writes || sent.request().traits.idempotent;
   if (!sent.handed_over && (again || ORRERY_MUTATION("retries-increments"))) {
     ORRERY_MARK("request tried elsewhere after its coordinator was lost");
-    sent.hops = 0;
-    if (sent.request.traits.writes) {
+    sent.pending->hops = 0;
+    if (sent.request().traits.writes) {
       if (!ORRERY_MUTATION("lost-writes-tried-elsewhere-at-once")) {
-        sent.not_before_us = sent.sent_us + context_.AgeMaxUs(sent.request) + kAgeErrorMs * 1000;
-        held_slots_.insert(sent.request.slot);
+        sent.not_before_us = sent.sent_us + context_.AgeMaxUs(sent.request()) + kAgeErrorMs * 1000;
+        held_slots_.insert(sent.request().slot);
       }
-      sent.done = MaybeApplied(std::move(sent.done));
+      sent.pending->may_be_applied = true;
     }
     waiting_.push_back(std::move(sent));
     return;
@@ -372,7 +365,7 @@ void Router::DispatchWaiting(uint64_t now_us) {
     if (sent.deadline_us <= now_us) {
       End(std::move(sent), {Outcome::kClusterDown, "no coordinator in reach"});
     } else if (sent.not_before_us > now_us) {
-      held_slots_.insert(sent.request.slot);
+      held_slots_.insert(sent.request().slot);
       waiting_.push_back(std::move(sent));
     } else {
       Dispatch(std::move(sent));
@@ -382,8 +375,8 @@ void Router::DispatchWaiting(uint64_t now_us) {
 
 std::vector<Router::Sent> Router::TakeSentIf(const std::function<bool(const Sent&)>& condition) {
   std::vector<Sent> taken;
-  for (std::unique_ptr<Sent>& sent : sent_) {
-    if (sent != nullptr && condition(*sent)) taken.push_back(std::move(*TakeSent(&sent)));
+  for (Sent& sent : sent_) {
+    if (sent.pending && condition(sent)) taken.push_back(TakeSent(&sent));
   }
   TrimSent();
   return taken;
@@ -408,7 +401,7 @@ void Router::OnTick(uint64_t now_us) {
   held_replies_.OnTick([this](uint64_t request_id) { return FindSent(request_id) != nullptr; });
   std::erase_if(last_part_us_, [now_us](const auto& part) { return now_us > part.second + kPartsApartUs; });
   for (Sent& sent : TakeSentIf([&](const Sent& s) { return IsOverdue(s, now_us); })) {
-    const bool wrote = sent.request.traits.writes;
+    const bool wrote = sent.request().traits.writes;
     End(std::move(sent), {wrote ? Outcome::kUnknown : Outcome::kClusterDown, ""});
   }
 }

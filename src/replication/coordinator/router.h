@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "orrery/replication/request.h"
+#include "orrery/replication/pending_request.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/coordinator.h"
 #include "replication/coordinator/first_home_slots.h"
@@ -23,8 +23,8 @@ namespace orrery::replication {
 class LoopMessenger {
  public:
   virtual ~LoopMessenger() = default;
-  /// Hands a request to the loop that owns its slot; done comes back on the caller's loop.
-  virtual void PostRequest(size_t loop, Request request, uint8_t hops, Callback done) = 0;
+  /// Hands a request to the loop that owns its slot, by the end of this turn.
+  virtual void PostRequest(size_t loop, PendingPtr pending) = 0;
   /// Hands a peer's message to the loop that it concerns. Messages of one peer to one loop keep their order.
   virtual void PostMessage(size_t loop, NodeId from, Message message) = 0;
 };
@@ -44,9 +44,9 @@ class Router final : public RequestRouter {
  public:
   Router(ShardContext* context, Coordinator* coordinator, LoopMessenger* messenger);
 
-  void Submit(Request request, Callback done) override;
-  /// Like Submit, for a request that has already made this many hops between nodes.
-  void Route(Request&& request, uint8_t hops, Callback&& done);
+  void Route(PendingPtr pending) override;
+  /// Whether nothing about this node makes requests wait or fail.
+  bool IsSteady() const;
 
   void OnForward(NodeId from, ForwardMessage&& message);
   /// Part of a long frame has arrived. It may contain a reply.
@@ -77,10 +77,10 @@ class Router final : public RequestRouter {
 
  private:
   struct Sent {
-    NodeId peer;
-    Request request;
-    Callback done;
-    uint8_t hops = 0;
+    Request& request() const { return pending->request; }
+
+    PendingPtr pending;  ///< null once it is answered
+    NodeId peer = {};
     bool handed_over = false;  ///< by our coordinator, which gets it back if the peer does not run it
     uint64_t deadline_us = 0;  ///< 0 until the request is forwarded or has to wait
     uint64_t sent_us = 0;      ///< to the peer
@@ -96,13 +96,13 @@ class Router final : public RequestRouter {
     uint64_t until_us = 0;
   };
 
-  bool IsSteady() const;
+  void RunHere(PendingPtr pending);
   void Dispatch(Sent&& sent);
   void DispatchAfterFailure(Sent&& sent);
   bool Reaches(NodeId peer) const;
   void Forward(NodeId peer, Sent&& sent);
   uint64_t CountFor(NodeId peer, const Sent& sent) const;
-  void HandOver(NodeId peer, Request request, uint64_t deadline_us, Callback done);
+  void HandOver(NodeId peer, PendingPtr pending, uint64_t deadline_us);
   bool MustCompare() const;
   bool LacksLinks(const Request& request) const;
   void DispatchWaiting(uint64_t now_us);
@@ -111,13 +111,13 @@ class Router final : public RequestRouter {
   void Lost(Sent sent);
   void TryAgain(Sent&& sent);
   void End(Sent&& sent, Response response);
-  std::unique_ptr<Sent>* FindSent(uint64_t request_id);
-  std::unique_ptr<Sent> TakeSent(std::unique_ptr<Sent>* sent);
+  Sent* FindSent(uint64_t request_id);
+  Sent TakeSent(Sent* sent);
   void Release(uint64_t request_id, Response response);
   void TrimSent();
   bool IsOverdue(const Sent& sent, uint64_t now_us) const;
   std::vector<Sent> TakeSentIf(const std::function<bool(const Sent&)>& condition);
-  void SetDeadline(Sent* sent) const;
+  void SetDeadline(Sent* sent, uint64_t now_us) const;
 
   static constexpr uint64_t kIdMask = (uint64_t{1} << 48) - 1;
 
@@ -126,13 +126,13 @@ class Router final : public RequestRouter {
   LoopMessenger* messenger_;  ///< null if there is only one loop
   /// Starts at a different value in each incarnation, because a peer may still answer the previous one.
   uint64_t next_id_;
-  /// Indexed by request id minus first_sent_. Null once the request is answered.
-  std::deque<std::unique_ptr<Sent>> sent_;
+  /// Indexed by request id minus first_sent_.
+  std::deque<Sent> sent_;
   uint64_t first_sent_ = 0;
   size_t unanswered_ = 0;
   std::vector<Sent> waiting_;    ///< retried in order at the next tick, or when the reach changes
   std::set<SlotId> held_slots_;  ///< slots with a request in waiting_ that may not be retried yet
-  std::vector<std::pair<Callback, Response>> ended_;  ///< in this turn
+  PendingQueue ended_;           ///< in this turn
   std::optional<std::string> disk_error_;
   std::set<NodeId> links_after_failure_;
   std::vector<Sent> starting_;  ///< requests that wait for links, in order of arrival

@@ -38,9 +38,9 @@ void SlotPrefetcher::QueuedRow(SlotId id) const {
   if (slot != nullptr && !slot->queue.empty()) context_.store->PrefetchRow(slot->queue.front().row_hint);
 }
 
-void SlotPrefetcher::StateAndKey(std::vector<PendingRequest>* arrived, size_t at) const {
-  PendingRequest& pending = (*arrived)[at];
-  if (at > 0 && HaveSameKey(pending.request, (*arrived)[at - 1].request)) return;
+void SlotPrefetcher::StateAndKey(const std::vector<PendingPtr>& arrived, size_t at) const {
+  PendingRequest& pending = *arrived[at];
+  if (at > 0 && HaveSameKey(pending.request, arrived[at - 1]->request)) return;
   State(pending.request.slot);
   pending.row_hint = context_.executor->Prefetch(pending.request, *context_.store);
 }
@@ -50,17 +50,17 @@ void SlotPrefetcher::QueuesAndRow(const PendingRequest& pending) const {
   if (pending.row_hint != 0) context_.store->PrefetchRow(pending.row_hint);
 }
 
-void SlotPrefetcher::FirstOf(std::vector<PendingRequest>* arrived) const {
-  const size_t count = arrived->size();
-  for (size_t i = 0; i < std::min(count, kPointersAhead); ++i) Pointers((*arrived)[i].request.slot);
+void SlotPrefetcher::FirstOf(const std::vector<PendingPtr>& arrived) const {
+  const size_t count = arrived.size();
+  for (size_t i = 0; i < std::min(count, kPointersAhead); ++i) Pointers(arrived[i]->request.slot);
   for (size_t i = 0; i < std::min(count, kStateAhead); ++i) StateAndKey(arrived, i);
-  for (size_t i = 0; i < std::min(count, kQueuesAhead); ++i) QueuesAndRow((*arrived)[i]);
+  for (size_t i = 0; i < std::min(count, kQueuesAhead); ++i) QueuesAndRow(*arrived[i]);
 }
 
-void SlotPrefetcher::AheadOf(std::vector<PendingRequest>* arrived, size_t at) const {
-  if (at + kPointersAhead < arrived->size()) Pointers((*arrived)[at + kPointersAhead].request.slot);
-  if (at + kStateAhead < arrived->size()) StateAndKey(arrived, at + kStateAhead);
-  if (at + kQueuesAhead < arrived->size()) QueuesAndRow((*arrived)[at + kQueuesAhead]);
+void SlotPrefetcher::AheadOf(const std::vector<PendingPtr>& arrived, size_t at) const {
+  if (at + kPointersAhead < arrived.size()) Pointers(arrived[at + kPointersAhead]->request.slot);
+  if (at + kStateAhead < arrived.size()) StateAndKey(arrived, at + kStateAhead);
+  if (at + kQueuesAhead < arrived.size()) QueuesAndRow(*arrived[at + kQueuesAhead]);
 }
 
 void SlotPrefetcher::AheadOf(const SlotSet& slots, size_t at) const {

@@ -30,14 +30,14 @@ class SlotPrefetcher {
   void Queues(SlotId id) const;
 
   /// Runs the stages that AheadOf would miss for the first requests. A turn often has only a few.
-  void FirstOf(std::vector<PendingRequest>* arrived) const;
+  void FirstOf(const std::vector<PendingPtr>& arrived) const;
   /// These run all stages for the elements after index `at`, and prefetch their first rows.
-  void AheadOf(std::vector<PendingRequest>* arrived, size_t at) const;
+  void AheadOf(const std::vector<PendingPtr>& arrived, size_t at) const;
   void AheadOf(const SlotSet& slots, size_t at) const;
   void AheadOf(const std::vector<TurnProbes::Asked>& asked, size_t at) const;
 
  private:
-  void StateAndKey(std::vector<PendingRequest>* arrived, size_t at) const;
+  void StateAndKey(const std::vector<PendingPtr>& arrived, size_t at) const;
   void QueuesAndRow(const PendingRequest& pending) const;
   void QueuedKey(SlotId id) const;
   void QueuedRow(SlotId id) const;

@@ -86,7 +86,7 @@ void ExpirySweeper::Purge(SlotId slot) {
   BeginInternalRequest(InternalRequest::kPurge, &request);
   request.read_quorum = static_cast<uint8_t>(ChooseParticipants(context_, slot, {}).count());
   purging_.insert(slot);
-  coordinator_.Submit(std::move(request), [this, slot](const Response& response) {
+  coordinator_.Submit(MakePending(std::move(request), [this, slot](const Response& response) {
     purging_.erase(slot);
     if (response.outcome != Outcome::kReply || response.reply.starts_with('-'))
       return InvalidateExpired(slot);
@@ -95,7 +95,7 @@ void ExpirySweeper::Purge(SlotId slot) {
     const uint64_t now_ms = context_.clock->WallMs();
     schedule_.Add(slot, now_ms);  // to find the next deadline
     SweepDueSlots(now_ms);
-  });
+  }));
 }
 
 // Clients must drop expired keys from their caches even if the purge has to wait.

@@ -75,7 +75,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       hints_(&context_, hint_store_.get()),
       coordinator_(&context_, &catch_up_, &hints_),
       router_(&context_, &coordinator_, parts.messenger),
-      transactions_(&context_, &router_),
+      transactions_(&context_, &router_, &coordinator_),
       recovery_(&context_, &records_, &router_),
       expiry_(&context_, &coordinator_, &deadlines_),
       survey_(&context_, &catch_up_, &hints_, parts.observer, parts.messenger),
@@ -95,8 +95,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
   ownership_sync_.UpdateFounders();
   ownership_sync_.StartComparing();
   slots_.CountRemote(&remote_changes_);
-  coordinator_.SetPassOn(
-      [this](Request request, Callback done) { router_.Route(std::move(request), 0, std::move(done)); });
+  coordinator_.SetPassOn(std::bind_front(&Router::Route, &router_));
 }
 
 Shard::~Shard() {

@@ -14,6 +14,7 @@ constexpr uint64_t kSyncIntervalUs = 1'000'000;
 }  // namespace
 
 void Shard::EndTurn() {
+  transactions_.RunInPlace();
   router_.DeliverEnded();
   if (failed_) {
     bus_.Flush();

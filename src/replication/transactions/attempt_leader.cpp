@@ -45,11 +45,11 @@ void AttemptLeader::Notify(SlotId slot, const Step& step, std::string_view paylo
 template <typename OnReply>
 void AttemptLeader::Send(Request&& request, OnReply on_reply) {
   const SlotId slot = request.slot;
-  router_.Submit(std::move(request),
-                 [self = shared_from_this(), slot, on_reply = std::move(on_reply)](Response response) {
-                   const auto body = self->body_;  // on_reply may end the attempt
-                   if (auto reply = self->Accept(slot, std::move(response))) on_reply(std::move(reply->body));
-                 });
+  router_.Submit(std::move(request), [self = shared_from_this(), slot,
+                                      on_reply = std::move(on_reply)](Response&& response) mutable {
+    const auto body = self->body_;  // on_reply may end the attempt
+    if (auto reply = self->Accept(slot, std::move(response))) on_reply(std::move(reply->body));
+  });
 }
 
 // Ends the attempt if the step has failed. Nothing is committed yet, so even an unknown outcome is harmless.
@@ -84,13 +84,13 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response)
 
 // ---- running ----
 
-void AttemptLeader::Submit(Request request, Callback done) {
+void AttemptLeader::Route(PendingPtr command) {
   if (phase_ != Phase::kRunning) return;
-  Held* const held = &held_[request.slot];
+  Held* const held = &held_[command->request.slot];
   if (last_) {
-    last_->emplace_back(held, std::move(request), std::move(done));
+    last_->emplace_back(held, std::move(command));
   } else {
-    SendCommand(Step::Kind::kRun, held, std::move(request), std::move(done));
+    SendCommand(Step::Kind::kRun, held, std::move(command));
   }
 }
 
@@ -101,21 +101,23 @@ void AttemptLeader::SubmitLast(const std::function<void()>& submit) {
   last_.emplace().reserve(kUsualRequests);
   submit();
   std::vector<Submitted> all = *std::exchange(last_, std::nullopt);
-  for (const auto& [held, request, done] : all) {
+  for (const auto& [held, command] : all) {
+    const Request& request = command->request;
     if (!request.traits.writes && held->prepared_by == nullptr) continue;
     if (first_written == nullptr) first_written = held;
     if (held != first_written) held->prepared_by = &request;
   }
-  may_read_ = std::ranges::any_of(all, [](const Submitted& one) { return !one.request.traits.blind; });
-  for (auto& [held, request, done] : all) {
-    const bool prepares = held->prepared_by == &request;
+  may_read_ =
+      std::ranges::any_of(all, [](const Submitted& one) { return !one.command->request.traits.blind; });
+  for (auto& [held, command] : all) {
+    const bool prepares = held->prepared_by == &command->request;
     if (prepares) held->prepared_by = nullptr;
-    SendCommand(prepares ? Step::Kind::kLastRun : Step::Kind::kRun, held, std::move(request),
-                std::move(done));
+    SendCommand(prepares ? Step::Kind::kLastRun : Step::Kind::kRun, held, std::move(command));
   }
 }
 
-void AttemptLeader::SendCommand(Step::Kind kind, Held* held, Request&& request, Callback&& done) {
+void AttemptLeader::SendCommand(Step::Kind kind, Held* held, PendingPtr command) {
+  Request& request = command->request;
   ++requests_;
   if (held->order == 0) held->order = requests_;
   largest_message_bytes_ = std::max(largest_message_bytes_, RequestBytes(request));
@@ -123,8 +125,9 @@ void AttemptLeader::SendCommand(Step::Kind kind, Held* held, Request&& request, 
   request.traits.reads = request.traits.reads && may_read_;
   request.instant = instant_;
   ++held->steps;
-  Send(std::move(request), [this, done = std::move(done)](std::string reply) {
-    if (written_bytes_ <= options_.bytes_max) return done({Outcome::kReply, std::move(reply)});
+  Send(std::move(request), [this, command = std::move(command)](std::string reply) mutable {
+    if (written_bytes_ <= options_.bytes_max)
+      return Deliver(std::move(command), {Outcome::kReply, std::move(reply)});
     ReleaseAndEnd({TooLarge("what the transaction writes", options_.bytes_max)});
   });
 }

@@ -51,7 +51,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   /// Ends the attempt without sending any message.
   void Drop();
 
-  void Submit(Request request, Callback done) override;
+  void Route(PendingPtr command) override;
   void SubmitLast(const std::function<void()>& submit) override;
   void Commit(std::string reply) override;
   void Abort(std::string reply) override;
@@ -73,8 +73,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   };
   struct Submitted {
     Held* held = nullptr;
-    Request request;
-    Callback done;
+    PendingPtr command;
   };
 
   void AcquireNext();
@@ -84,7 +83,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   template <typename OnReply>
   void Send(Request&& request, OnReply on_reply);
   std::optional<StepReply> Accept(SlotId slot, Response&& response);
-  void SendCommand(Step::Kind kind, Held* held, Request&& request, Callback&& done);
+  void SendCommand(Step::Kind kind, Held* held, PendingPtr command);
   SlotId ChooseAnchor() const;
   void OnPrepared(SlotId slot);
   void SendCommit();

@@ -3,7 +3,7 @@
 #include <functional>
 #include <string_view>
 
-#include "orrery/replication/request.h"
+#include "orrery/replication/pending_request.h"
 #include "replication/protocol/step.h"
 
 namespace orrery::replication {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <set>
 
+#include "orrery/replication/pending_request.h"
 #include "replication/context/shard_context.h"
 #include "replication/transactions/record_index.h"
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "orrery/base/marks.h"
+#include "replication/transactions/in_place_attempt.h"
 
 namespace orrery::replication {
 namespace {
@@ -18,11 +19,28 @@ constexpr int kLateAttemptsMax = 4;
 
 void TransactionRunner::Run(const SessionOptions& session, MakeBody make_body, Callback done) {
   ++context_.stats.transactions;
+  Waiting transaction{session, std::move(make_body), std::move(done)};
+  MayRunInPlace() ? waiting_.push_back(std::move(transaction)) : RunWithHolds(std::move(transaction));
+}
+
+bool TransactionRunner::MayRunInPlace() const {
+  return context_.options.loop_count == 1 && context_.view->members.size() == 1 && router_.IsSteady();
+}
+
+void TransactionRunner::RunInPlace() {
+  for (Waiting& one : std::exchange(waiting_, {})) {
+    InPlaceAttempt attempt(&coordinator_, context_.clock->WallMs());
+    if (!MayRunInPlace() || !attempt.Run(one.session, one.make_body, &one.done)) RunWithHolds(std::move(one));
+  }
+}
+
+void TransactionRunner::RunWithHolds(Waiting transaction) {
   const TransactionId id{context_.hybrid->Next(context_.clock->WallMs()), context_.random->Next64()};
   Running& running = running_[id];
-  running.options = {{id, 0}, session, kLeaseMs, context_.options.request_bytes_max, context_.clock};
-  running.make_body = std::move(make_body);
-  running.done = std::move(done);
+  running.options = {
+      {id, 0}, transaction.session, kLeaseMs, context_.options.request_bytes_max, context_.clock};
+  running.make_body = std::move(transaction.make_body);
+  running.done = std::move(transaction.done);
   StartAttempt(&running, std::nullopt);
 }
 
@@ -85,6 +103,7 @@ void TransactionRunner::Tick() {
 }
 
 void TransactionRunner::Stop() {
+  waiting_.clear();
   for (auto& [id, running] : std::exchange(running_, {})) {
     if (running.attempt != nullptr) running.attempt->Drop();
   }

@@ -5,9 +5,11 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <vector>
 
 #include "orrery/replication/transactions.h"
 #include "replication/context/shard_context.h"
+#include "replication/coordinator/router.h"
 #include "replication/transactions/attempt_leader.h"
 
 namespace orrery::replication {
@@ -16,16 +18,25 @@ namespace orrery::replication {
 /// holds alive.
 class TransactionRunner final : public Transactions {
  public:
-  TransactionRunner(ShardContext* context, RequestRouter* router) : context_(*context), router_(*router) {}
+  TransactionRunner(ShardContext* context, Router* router, Coordinator* coordinator)
+      : context_(*context), router_(*router), coordinator_(*coordinator) {}
 
   bool available() const override { return context_.view->Supports(kTransactionsLevel); }
   void Run(const SessionOptions& session, MakeBody make_body, Callback done) override;
 
+  /// Runs the transactions that have waited for the end of the turn, as InPlaceAttempts if possible.
+  void RunInPlace();
+  bool has_work() const { return !waiting_.empty(); }
   void Tick();
   /// Drops all transactions, and with them their bodies. Their callbacks are never called.
   void Stop();
 
  private:
+  struct Waiting {
+    SessionOptions session;
+    MakeBody make_body;
+    Callback done;
+  };
   struct Running {
     AttemptLeader::Options options;
     MakeBody make_body;
@@ -37,13 +48,17 @@ class TransactionRunner final : public Transactions {
     int late_attempts = 0;
   };
 
+  bool MayRunInPlace() const;
+  void RunWithHolds(Waiting transaction);
   void StartAttempt(Running* running, std::optional<SlotId> contended);
   void OnAttemptEnded(Running* running, AttemptLeader::Ending ending);
   void OnLate(Running* running, SlotId slot, uint64_t clock_ms);
   void Finish(Running* running, Response response);
 
   ShardContext& context_;
-  RequestRouter& router_;
+  Router& router_;
+  Coordinator& coordinator_;
+  std::vector<Waiting> waiting_;
   std::map<TransactionId, Running> running_;
 };
 

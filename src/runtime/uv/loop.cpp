@@ -17,8 +17,6 @@ UvLoop::Impl& ImplOf(void* data) {
 
 /// If flushing causes new activity, the end of a turn is repeated, up to this many passes.
 constexpr int kEndPassesMax = 4;
-/// Output waits for at most this many further turns.
-constexpr int kTurnsWaitedMax = 3;
 
 /// The loop whose Run() this thread is in, if any.
 thread_local const UvLoop* running_loop = nullptr;
@@ -72,6 +70,7 @@ void UvLoop::Impl::FlushLater(Flushable& target) {
   NoteActivity();
   if (target.flush_index_ != Flushable::kNotListed) return;
   target.flush_index_ = to_flush.size();
+  target.turns_waited_ = 0;
   to_flush.push_back(&target);
 }
 
@@ -119,14 +118,13 @@ void UvLoop::Impl::RunDueTimers() {
 
 void UvLoop::Impl::EndTurn() {
   read_bytes = 0;
-  const bool may_wait = active && turns_waited < kTurnsWaitedMax;
   if (!active) FlushAll(false);  // the loop has no more work, so waiting output must be sent
   for (int pass = 0; pass < kEndPassesMax && active; ++pass) {
     RunTurnEndCallbacks();
     // This also flushes what the callbacks have written. Another pass is needed only if flushing has called
     // an owner, for example because a connection broke.
     active = false;
-    FlushAll(may_wait);
+    FlushAll(true);
   }
   if (active) uv_async_send(&wake);
   ScheduleOwnTasks();
@@ -154,7 +152,7 @@ void UvLoop::Impl::FlushAll(bool may_wait) {
   for (size_t i = 0; i < to_flush.size(); ++i) {
     Flushable* target = std::exchange(to_flush[i], nullptr);
     if (target == nullptr) continue;
-    if (may_wait && target->MayWait()) {
+    if (may_wait && target->turns_waited_++ < target->TurnsToWait()) {
       target->flush_index_ = waiting;
       to_flush[waiting++] = target;
       continue;
@@ -170,11 +168,9 @@ void UvLoop::Impl::FlushAll(bool may_wait) {
 void UvLoop::Impl::LookAgainIfWaiting() {
   const bool is_looking = uv_is_active(AsHandle(&look_again)) != 0;
   if (to_flush.empty()) {
-    turns_waited = 0;
     if (is_looking) uv_idle_stop(&look_again);
     return;
   }
-  ++turns_waited;
   if (!is_looking) ORRERY_CHECK(uv_idle_start(&look_again, [](uv_idle_t* /*handle*/) {}) == 0);
 }
 

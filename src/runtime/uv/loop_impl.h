@@ -21,11 +21,12 @@ class Flushable {
  public:
   virtual ~Flushable() = default;
   virtual void Flush() = 0;
-  /// Whether the output may wait for that of the next few turns, as long as the loop has more work.
-  virtual bool MayWait() const { return false; }
+  /// For how many further turns the output may wait, as long as the loop has more work.
+  virtual int TurnsToWait() const { return 0; }
 
  private:
   friend struct UvLoop::Impl;
+  int turns_waited_ = 0;
   static constexpr size_t kNotListed = SIZE_MAX;
   size_t flush_index_ = kNotListed;
 };
@@ -38,8 +39,7 @@ struct UvLoop::Impl {
 
   /// Records that something has happened, so that the callbacks of OnTurnEnd() run at the end of this turn.
   void NoteActivity() { active = true; }
-  /// Calls target.Flush() once, at the end of this turn. If target.MayWait(), this may be the end of one of
-  /// the next few turns instead.
+  /// Calls target.Flush() once, at the end of this turn. It may be a later turn, if TurnsToWait() allows.
   void FlushLater(Flushable& target);
   void ForgetFlush(Flushable& target);
 
@@ -82,7 +82,6 @@ struct UvLoop::Impl {
   std::vector<std::shared_ptr<TurnEnd>> turn_ends;
   TurnEndId last_turn_end = 0;
   std::vector<Flushable*> to_flush;
-  int turns_waited = 0;  ///< how many turns the output in to_flush has waited
   bool active = false;
   size_t read_bytes = 0;  ///< bytes read from connections in this turn
   size_t turn_bytes_max = SIZE_MAX;

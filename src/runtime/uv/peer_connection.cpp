@@ -162,7 +162,7 @@ void PeerConnection::AdvanceAccept(std::string_view bytes) {
 
 void PeerConnection::BecomeUp() {
   phase_ = Phase::kUp;
-  tcp_->LetOutputWait();
+  tcp_->LetOutputWait(/*turns=*/3);
   StopTimeout();
   ticket_.reset();
   tcp_->SetKeepAlive(kKeepAliveSeconds);

@@ -335,8 +335,8 @@ void TcpConnection::PushOutput() {
   }
 }
 
-void TcpConnection::LetOutputWait() {
-  impl_->may_wait = true;
+void TcpConnection::LetOutputWait(int turns) {
+  impl_->turns_to_wait = turns;
 }
 
 void TcpConnection::AwaitNextWrite() {

@@ -35,7 +35,7 @@ struct TcpConnection::Impl final : Flushable, std::enable_shared_from_this<TcpCo
   void Read();
   void End();
   void Flush() override;
-  bool MayWait() const override { return may_wait && out.bytes() <= kWaitingBytesMax; }
+  int TurnsToWait() const override { return out.bytes() <= kWaitingBytesMax ? turns_to_wait : 0; }
   /// Sends part of the queue. Returns false if the socket accepts no more for now, or if the
   /// connection has failed.
   bool SendSome();
@@ -64,7 +64,7 @@ struct TcpConnection::Impl final : Flushable, std::enable_shared_from_this<TcpCo
   bool ended = false;    ///< the other side will send nothing more
   bool blocked = false;  ///< output waits until the socket is writable again
   bool close_when_flushed = false;
-  bool may_wait = false;  ///< set by LetOutputWait
+  int turns_to_wait = 0;  ///< set by LetOutputWait
   OutputQueue out;
   uint64_t sent_bytes = 0;
 

@@ -17,6 +17,8 @@ struct ClientCommand {
   const CommandEntry& entry;
   commands::Args args;
   size_t request_bytes = 0;
+  /// The multibulk request in the input buffer, if it still is there and has exactly these arguments.
+  std::string_view request = {};
 };
 
 /// What becomes of a command.

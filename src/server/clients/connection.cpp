@@ -241,6 +241,7 @@ void ClientConnection::OnTick(uint64_t now_us) {
   if (processing_) return;
   if (!reading_) Process();  // other clients may have freed memory meanwhile
   if (closed_) return;
+  replies_.KeepPreviews();
   input_.ShrinkIfIdle(parser_.bytes_wanted());
   if (input_.empty()) parser_.ShrinkIfIdle();
   if (replies_.empty() && replies_.capacity() > 0 && now_us - last_active_us_ > 1'000'000) replies_.Shrink();

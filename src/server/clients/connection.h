@@ -146,8 +146,8 @@ class ClientConnection final : public runtime::StreamHandler {
   void Process();
   bool MayTakeCommand();
   bool TakeNext();
-  void Take(commands::Args args, size_t request_bytes);
-  void TakeNamed(commands::Args args, size_t request_bytes);
+  void Take(const resp::Command& command);
+  void TakeNamed(commands::Args args, size_t request_bytes, std::string_view request);
   bool Offer(const ClientCommand& command);
   bool RunPostponed();
   bool TakeSilence() { return std::exchange(session_.skip_next, false) || session_.replies_off; }
@@ -175,6 +175,7 @@ class ClientConnection final : public runtime::StreamHandler {
   uint64_t AddPlace(const ClientCommand& command, bool silent);
   void ReplyNow(std::string_view reply, bool silent);
   void SendReady();
+  void AwaitMoreReplies();
   void Send(std::string reply);
   void Account(const CommandEntry& entry, std::string_view reply, uint64_t started_us,
                const ArgumentPreview* preview, commands::Args args);

@@ -20,6 +20,7 @@ bool IsForeignProtocol(std::string_view command) {
 }  // namespace
 
 std::span<char> ClientConnection::PrepareRead(size_t) {
+  replies_.KeepPreviews();
   return input_.Prepare(parser_.bytes_wanted());
 }
 
@@ -42,6 +43,7 @@ void ClientConnection::Process() {
   processing_ = false;
   host_.AfterCommands(*this);
   if (closed_) return;
+  AwaitMoreReplies();
   UpdateReading();
   NoteMemory();
   FinishIfDone();
@@ -57,7 +59,7 @@ bool ClientConnection::TakeNext() {
   resp::Command command;
   switch (parser_.Next(&input_, &command)) {
     case resp::RequestParser::Outcome::kCommand:
-      Take(command.args, command.raw.size());
+      Take(command);
       return true;
     case resp::RequestParser::Outcome::kIncomplete:
       stalled_ = false;
@@ -84,24 +86,25 @@ void ClientConnection::RejectProtocol() {
   CloseAfterReplies();
 }
 
-void ClientConnection::Take(commands::Args args, size_t request_bytes) {
+void ClientConnection::Take(const resp::Command& command) {
+  const commands::Args args = command.args;
   const CommandNames& names = context_.config().command_names;
-  if (names.empty()) return TakeNamed(args, request_bytes);
+  if (names.empty()) return TakeNamed(args, command.raw.size(), command.is_inline ? "" : command.raw);
   const std::string own(OwnName(names, args[0]));
   if (own.empty()) return Reject(nullptr, commands::UnknownCommandText(args));
   std::vector<std::string_view> words(args.begin(), args.end());
   words[0] = own;
-  TakeNamed(words, request_bytes);
+  TakeNamed(words, command.raw.size(), {});
 }
 
-void ClientConnection::TakeNamed(commands::Args args, size_t request_bytes) {
+void ClientConnection::TakeNamed(commands::Args args, size_t request_bytes, std::string_view request) {
   std::string error;
   const CommandEntry* entry = context_.commands().Find(args, &error);
   if (!error.empty()) {
     if (entry == nullptr && IsForeignProtocol(args[0])) return CloseForeign();
     return Reject(entry, error);
   }
-  if (Offer({*this, *entry, args, request_bytes})) return;
+  if (Offer({*this, *entry, args, request_bytes, request})) return;
   postponed_.assign(args.begin(), args.end());
   postponed_bytes_ = request_bytes;
   NoteBlocked();

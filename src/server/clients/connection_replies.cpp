@@ -6,6 +6,14 @@
 #include "server/clients/monitor_feed.h"
 
 namespace orrery::server {
+namespace {
+
+/// Keeping a longer request would cost more than its preview.
+constexpr size_t kBorrowedBytesMax = 4096;
+/// The replies to a pipeline wait for each other for this many turns.
+constexpr int kPipelineTurns = 16;
+
+}  // namespace
 
 uint64_t ClientConnection::AddPlace(const ClientCommand& command, bool silent) {
   const CommandEntry& entry = command.entry;
@@ -17,9 +25,9 @@ uint64_t ClientConnection::AddPlace(const ClientCommand& command, bool silent) {
   place.silent = silent;
   // A server command may turn the slow log on.
   if (context_.config().slowlog_log_slower_than_us >= 0 || entry.handler != nullptr) {
-    Preview(entry, command.args, &place.preview);
-  } else {
-    place.preview.Clear();
+    const bool may_borrow = !command.request.empty() && command.request.size() <= kBorrowedBytesMax &&
+                            entry.hide_secrets == nullptr;
+    may_borrow ? place.preview.Borrow(command.request) : Preview(entry, command.args, &place.preview);
   }
   window_.OnStart(command.request_bytes);
   ++context_.metrics().pending_replies;
@@ -59,7 +67,9 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   // Applications recover from a lost connection, but some exit on an error that Redis does not have.
   if (context_.config().disconnect_on_unknown && reply.starts_with("-UNKNOWN ")) return Close();
   window_.AdaptTo(reply.size());
-  if (!place.silent) {
+  if (!place.silent && replies_.IsFront(number)) {
+    Send(std::move(reply));
+  } else if (!place.silent) {
     place.reply = std::move(reply);
     held_bytes_ += place.reply.size();
   }
@@ -78,7 +88,15 @@ void ClientConnection::SendReady() {
     if (closed_) return;
     replies_.PopFront();
   }
-  if (!processing_) FinishIfDone();
+  if (processing_ || closed_) return;
+  if (replies_.empty()) AwaitMoreReplies();
+  FinishIfDone();
+}
+
+// Scripts of a pipeline end in different turns, and so do commands for different nodes. Redis would send all
+// their replies at once.
+void ClientConnection::AwaitMoreReplies() {
+  stream_->LetOutputWait(replies_.empty() || blocked_ != nullptr ? 0 : kPipelineTurns);
 }
 
 void ClientConnection::Send(std::string reply) {

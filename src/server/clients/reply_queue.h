@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -36,6 +37,7 @@ class ReplyQueue {
     place.done = place.silent = false;
     place.command = nullptr;
     place.request_bytes = 0;
+    place.preview.Clear();
     return first_ + size_++;
   }
   Place& At(uint64_t number) {
@@ -43,12 +45,17 @@ class ReplyQueue {
     return ring_[number & (ring_.size() - 1)];
   }
   Place& Front() { return At(first_); }
+  bool IsFront(uint64_t number) const { return number == first_; }
   Place& Back() { return At(first_ + size_ - 1); }
   /// Replies that wait for an earlier one.
   size_t ReadyCount() const {
     size_t ready = 0;
     for (size_t i = 0; i < size_; ++i) ready += ring_[(first_ + i) & (ring_.size() - 1)].done ? 1 : 0;
     return ready;
+  }
+  /// Call this before the input buffer changes. See ArgumentPreview::Borrow.
+  void KeepPreviews() {
+    for (kept_ = std::max(kept_, first_); kept_ < first_ + size_; ++kept_) At(kept_).preview.Keep();
   }
   void PopFront() {
     Place& place = Front();
@@ -79,6 +86,7 @@ class ReplyQueue {
   std::vector<Place> ring_;  ///< the size is a power of two
   uint64_t first_ = 0;
   size_t size_ = 0;
+  uint64_t kept_ = 0;  ///< places before this number borrow nothing
 };
 
 }  // namespace orrery::server

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "orrery/resp/request_parser.h"
+
 namespace orrery::server {
 namespace {
 
@@ -15,8 +17,9 @@ constexpr size_t kArgumentBytesMax = 128;
 void ArgumentPreview::Assign(std::span<const std::string_view> args) {
   const auto is_short = [](std::string_view arg) { return arg.size() <= kArgumentBytesMax; };
   const bool cut = args.size() > kArgumentsMax;
-  if (!cut && std::ranges::all_of(args, is_short)) return words_.Assign(args);
   Clear();
+  is_parsed_ = true;
+  if (!cut && std::ranges::all_of(args, is_short)) return words_.Assign(args);
   const size_t shown = cut ? kArgumentsMax - 1 : args.size();
   for (std::string_view arg : args.first(shown)) {
     if (is_short(arg)) {
@@ -30,6 +33,17 @@ void ArgumentPreview::Assign(std::span<const std::string_view> args) {
 }
 
 std::vector<std::string> ArgumentPreview::Words() const {
+  if (!is_parsed_ && !empty()) {
+    const resp::RequestLimits limits;
+    resp::RequestParser parser(&limits);
+    resp::InputBuffer input;
+    input.Append(borrowed_.empty() ? words_[0] : borrowed_);
+    resp::Command command;
+    ORRERY_CHECK(parser.Next(&input, &command) == resp::RequestParser::Outcome::kCommand);
+    ArgumentPreview parsed;
+    parsed.Assign(command.args);
+    return parsed.Words();
+  }
   std::vector<std::string> words(words_.size());
   for (size_t i = 0; i < words.size(); ++i) words[i] = words_[i];
   return words;

@@ -6,6 +6,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "orrery/base/packed_strings.h"
@@ -17,12 +18,27 @@ namespace orrery::server {
 class ArgumentPreview {
  public:
   void Assign(std::span<const std::string_view> args);
-  void Clear() { words_.Clear(); }
-  bool empty() const { return words_.size() == 0; }
+  /// Like Assign, for a multibulk request, but only refers to its bytes. Nearly all commands end before the
+  /// connection reads again, and are not slow. REQUIRES: Keep is called before the bytes change.
+  void Borrow(std::string_view request) {
+    Clear();
+    borrowed_ = request;
+  }
+  void Keep() {
+    if (!borrowed_.empty()) words_.Append(std::exchange(borrowed_, {}));
+  }
+  void Clear() {
+    words_.Clear();
+    borrowed_ = {};
+    is_parsed_ = false;
+  }
+  bool empty() const { return words_.size() == 0 && borrowed_.empty(); }
   std::vector<std::string> Words() const;
 
  private:
-  PackedStrings words_;
+  PackedStrings words_;  ///< or, unless is_parsed_, the whole request as one word
+  std::string_view borrowed_;
+  bool is_parsed_ = false;
 };
 
 struct SlowlogEntry {

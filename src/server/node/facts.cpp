@@ -109,7 +109,6 @@ void FactBoard::Publish() {
   if (are_links_stale_) MeasureLinks();
   UpdateShares();
   replication::Shard& shard = loop_.shard();
-  published_events_ = shard.stats().events_made;
   const std::lock_guard lock(mutex_);
   activity_ = ActivitySinceReset();
   WriteCounters(loop_, &facts_);
@@ -120,13 +119,6 @@ void FactBoard::Publish() {
   facts_.backlog_bytes = shard.slots().backlog_bytes();
   facts_.writes_stopped = shard.failed();
   facts_.writes_stopped_reason = shard.disk_error();
-}
-
-// The replies to the writes of a turn leave together, so only the first of them pays in full.
-void FactBoard::PublishForReply() {
-  if (published_events_ != loop_.shard().stats().events_made) return Publish();
-  const std::lock_guard lock(mutex_);
-  activity_.keyspace = loop_.executor().counts();
 }
 
 void FactBoard::Measure() {

@@ -19,10 +19,9 @@ class FactBoard {
   /// Fills the census. Call this before the shard changes any row.
   void LoadKeyCounts();
 
-  /// Renews the figures that are cheap. Call this at the end of every turn.
+  /// Renews the figures that are cheap. Call this at the end of every turn, and before replies go to
+  /// another loop.
   void Publish();
-  /// Call this before a reply goes to another loop, whose client may have it before this turn ends.
-  void PublishForReply();
   /// Renews all figures. Visits every slot.
   void Measure();
   void OnLinksChanged() { are_links_stale_ = true; }
@@ -41,7 +40,6 @@ class FactBoard {
   NodeLoop& loop_;
   types::KeyCensus census_;
   ActivityFacts at_reset_;
-  uint64_t published_events_ = 0;
   bool are_links_stale_ = false;
   // What the shares of the census are based on.
   replication::ClusterViewPtr view_;

@@ -9,9 +9,7 @@
 
 namespace orrery::server {
 
-using replication::Callback;
 using replication::Request;
-using replication::Response;
 
 namespace {
 
@@ -51,6 +49,7 @@ NodeLoop::NodeLoop(NodeShared* shared, size_t index)
   shared_.instruments->AdjustStore(&limits);
   store_ = std::make_unique<storage::ResidentStore>(disk.OpenStore(options), storage::JournalId{index, loops},
                                                     limits, options.on_scan_progress);
+  for (size_t receiver = 0; receiver < loops; ++receiver) mail_.emplace_back(this, receiver);
 }
 
 NodeLoop::~NodeLoop() {
@@ -177,22 +176,18 @@ void NodeLoop::SignOfLife() {
 
 // ---- other loops ----
 
-void NodeLoop::PostRequest(size_t to, Request request, uint8_t hops, Callback done) {
+void NodeLoop::PostRequest(size_t to, replication::PendingPtr pending) {
   ORRERY_MARK("request for another loop of the node");
-  NodeLoop* target = shared_.loops[to].get();
-  auto carried = std::make_shared<std::pair<Request, Callback>>(std::move(request), std::move(done));
-  target->loop().Post([this, target, hops, carried] {
-    target->shard_->RouteFromLoop(
-        std::move(carried->first), hops, [this, target, carried](Response response) {
-          target->board_.PublishForReply();
-          loop_.Post(
-              [carried, response = std::move(response)]() mutable { carried->second(std::move(response)); });
-        });
-  });
+  mail_[to].AddRequest(std::move(pending));
+}
+
+void NodeLoop::SendMail() {
+  for (LoopMail& mail : mail_) mail.Send();
 }
 
 void NodeLoop::PostMessage(size_t to, NodeId from, replication::Message message) {
   ORRERY_MARK("message for another loop of the node");
+  mail_[to].Send();  // so that the message overtakes nothing
   NodeLoop* target = shared_.loops[to].get();
   auto carried = std::make_shared<replication::Message>(std::move(message));
   target->loop().Post([target, from, carried] { target->shard_->OnMessage(from, std::move(*carried)); });
@@ -201,9 +196,11 @@ void NodeLoop::PostMessage(size_t to, NodeId from, replication::Message message)
 // ---- turns and failures ----
 
 void NodeLoop::EndTurn() {
+  SendMail();  // the other loops can start
   if (!shard_->failed()) store_->CheckpointSlice();
   shard_->EndTurn();
   board_.Publish();
+  SendMail();
   if (shard_->has_work() || (store_->has_old_records() && !shard_->failed())) loop_.Post([] {});
   if (shard_->stats().events_made + shard_->stats().events_applied > 0) {
     shared_.has_data.store(true, std::memory_order_relaxed);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <deque>
 #include <memory>
 #include <optional>
 #include <set>
@@ -13,6 +14,7 @@
 #include "server/node/facts.h"
 #include "server/node/long_steps.h"
 #include "server/node/loop_commands.h"
+#include "server/node/loop_mail.h"
 #include "server/node/node_shared.h"
 
 namespace orrery::server {
@@ -45,6 +47,7 @@ class NodeLoop final : private runtime::PeerEvents, private replication::LoopMes
   runtime::EventLoop& loop() { return loop_; }
   const LoopGauges& gauges() const { return gauges_; }
   FactBoard& board() { return board_; }
+  LoopMail& mail_to(size_t loop) { return mail_[loop]; }
   void AddStoreNumbers(std::map<std::string, uint64_t>* out) const { store_->AddNumbers(out); }
 
   storage::ResidentStore& store() { return *store_; }
@@ -70,14 +73,14 @@ class NodeLoop final : private runtime::PeerEvents, private replication::LoopMes
   void OnPartOfFrame(NodeId peer) override;
 
   // replication::LoopMessenger
-  void PostRequest(size_t loop, replication::Request request, uint8_t hops,
-                   replication::Callback done) override;
+  void PostRequest(size_t loop, replication::PendingPtr pending) override;
   void PostMessage(size_t loop, NodeId from, replication::Message message) override;
 
   runtime::PeerTransportHooks LinkHooks();
   replication::Shard::Parts ShardParts();
   replication::ShardOptions ShardOptions(const Config& config) const;
   void EndTurn();
+  void SendMail();
   void SignOfLife();
   void StartWatch();
   void WatchOtherLoops();
@@ -92,6 +95,7 @@ class NodeLoop final : private runtime::PeerEvents, private replication::LoopMes
   LongSteps long_steps_{&shared_, index_, [this] { SignOfLife(); }};
   LoopGauges gauges_;
   FactBoard board_{this};
+  std::deque<LoopMail> mail_;  ///< by receiver
 
   // What the shard works with.
   std::unique_ptr<storage::ResidentStore> store_;

@@ -31,9 +31,9 @@ class TracedAttempt final : public replication::Attempt {
   const std::vector<Execution>& executions() const { return executions_; }
 
  private:
-  void Submit(replication::Request request, replication::Callback done) override {
-    TagRequest(id_, &request);
-    real_.Submit(std::move(request), std::move(done));
+  void Route(replication::PendingPtr command) override {
+    TagRequest(id_ | kAttemptTag, &command->request);
+    real_.Route(std::move(command));
   }
   void SubmitLast(const std::function<void()>& submit) override { real_.SubmitLast(submit); }
   void Commit(std::string reply) override {

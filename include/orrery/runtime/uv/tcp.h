@@ -37,6 +37,7 @@ class TcpConnection final : public Stream {
   size_t queued_pieces() const override;
   void Flush() override;
   void AwaitNextWrite() override;
+  void LetOutputWait(int turns) override;
   void Close() override;
   void CloseWhenFlushed() override;
   void SetKeepAlive(uint32_t seconds) override;
@@ -47,10 +48,6 @@ class TcpConnection final : public Stream {
   /// again even if it accepted nothing more before.
   void PushOutput();
 
-  /// From now on, a small amount of output may wait for the output of the next few turns, as long as the
-  /// loop has more to do and does not sleep. The other side then gets one packet instead of several, and
-  /// wakes up only once.
-  void LetOutputWait();
   bool closed() const;
 
   /// Gives the socket away, so that another loop can adopt it. Sends all queued output, closes the connection

@@ -1,0 +1,114 @@
+// Transactions that a lone node runs without holds.
+
+#include <span>
+#include <utility>
+
+#include "orrery/base/marks.h"
+#include "replication/coordinator/change_feed.h"
+#include "replication/coordinator/coordinator.h"
+#include "replication/coordinator/request_admission.h"
+#include "replication/coordinator/request_rows.h"
+
+namespace orrery::replication {
+namespace {
+
+constexpr size_t kReusedEventsMax = 64;
+
+}  // namespace
+
+// All that would make a step wait, or take long, sends the transaction the ordinary way.
+bool Coordinator::MayRunInPlace(CoordinatedSlot* slot, const PendingRequest& pending) {
+  const SlotId id = slot->id;
+  const bool is_alone = slot->participants.we_are_home && slot->participants.others.empty();
+  const bool is_free = slot->queue.empty() && !blocked_.MayHaveNewEntries(id) &&
+                       (!holds().IsHeld(id) || ORRERY_MUTATION("holds-ignored-in-place"));
+  return is_alone && is_free && slot->run.large_commands == 0 && pending.request.place.empty() &&
+         context_.W(id) == 1 && !FindRefusal(context_, hints_, *slot, pending.request) &&
+         CanRun(slot, pending);
+}
+
+bool Coordinator::RunInPlace(const std::vector<PendingPtr>& requests, uint64_t instant_ms) {
+  BeginTurn();
+  prefetcher_.FirstOf(requests);
+  for (size_t i = 0; i < requests.size(); ++i) {
+    prefetcher_.AheadOf(requests, i);
+    PendingRequest& pending = *requests[i];
+    CoordinatedSlot& slot = At(pending.request.slot);
+    if (!MayRunInPlace(&slot, pending)) return false;
+    storage::Transaction* changes = in_place_.Find(slot.id);
+    if (changes == nullptr)
+      changes = in_place_.Emplace(slot.id, runner_.Begin(slot, /*expects_changes=*/true));
+    changes->NextCommand();
+    changes->SetTime(instant_ms);
+    if (!AttachRows(pending.request, changes)) return false;
+    context_.executor->Execute(pending.request, changes, &pending.response.reply);
+    if (!changes->status().ok()) return false;
+  }
+  return true;
+}
+
+std::vector<SlotId> Coordinator::SlotsChangedInPlace() const {
+  std::vector<SlotId> changed = in_place_.slots();
+  std::erase_if(changed, [this](SlotId id) { return !in_place_.Find(id)->changed(); });
+  return changed;
+}
+
+void Coordinator::UndoInPlace() {
+  for (const SlotId id : SlotsChangedInPlace()) in_place_.Find(id)->Discard();
+}
+
+bool Coordinator::PrepareInPlace() {
+  const std::vector<SlotId> slots = in_place_.slots();
+  if (in_place_events_.size() < slots.size()) in_place_events_.resize(slots.size());
+  for (size_t i = 0; i < slots.size(); ++i) {
+    Execution& execution = in_place_events_[i];
+    execution.slot = slots_[slots[i]].get();
+    execution.key_events.clear();
+    execution.TakeChanges(in_place_.Find(slots[i]));
+    if (!execution.status.ok()) return false;
+    if (execution.has_event && !CheckEventSize(context_.options, 0, execution.rows).ok()) return false;
+  }
+  return true;
+}
+
+void Coordinator::CommitInPlace(PendingPtr reply) {
+  ORRERY_MARK("transaction committed in place");
+  for (Execution& execution : std::span(in_place_events_).first(in_place_.size())) {
+    ApplyInPlace(&execution, reply.get());
+    if (ORRERY_MUTATION("one-slot-committed-in-place")) break;
+  }
+  reply->begun_us = turn_.monotonic_us;
+  completions_.Open();
+  commits_.AddEarlyReply(std::move(reply));
+}
+
+void Coordinator::ApplyInPlace(Execution* execution, PendingRequest* reply) {
+  const SlotId id = execution->slot->id;
+  if (execution->has_event) {
+    reply->request.slot = id;
+    reply->event = execution->event.dot;
+    context_.feed->SetWriter(&reply->request.tracker);
+    const Status status = runner_.ApplyEvent(execution->slot, execution->event, execution->rows, 0).status;
+    context_.feed->SetWriter(nullptr);
+    if (!status.ok()) {
+      catch_up_.OnHalfDone(id, status);
+      reply->response = {Outcome::kUnknown, kSlotDamaged};
+      return;
+    }
+    commits_.MarkDue(id);
+    blocked_.Touch(id);
+    if (blocked_.IsTouched(id)) to_visit_.Insert(id);
+  }
+  if (!execution->key_events.empty()) context_.feed->AddKeyEvents(std::exchange(execution->key_events, {}));
+}
+
+void Coordinator::EndInPlace() {
+  const std::vector<SlotId> slots = in_place_.slots();
+  for (const SlotId id : slots) in_place_.Erase(id);
+  in_place_events_.resize(std::min(in_place_events_.size(), kReusedEventsMax));
+  for (Execution& execution :
+       std::span(in_place_events_).first(std::min(slots.size(), in_place_events_.size())))
+    execution.FreeIfLarge();
+}
+
+}  // namespace orrery::replication
