@@ -121,6 +121,20 @@ TEST(PipelineOrderTest, SlowlogHasTheCommandsBefore) {
   EXPECT_EQ(client.Reply(), "1");
 }
 
+TEST(PipelineOrderTest, SlowlogShowsACommandWhoseInputWasOverwritten) {
+  TestServer server("slowlog-log-slower-than 0\n", 1);
+  server.Hold("get");
+  TestClient client(server.port());
+  TestClient other(server.port());
+  client.Send(TestClient::Encode("get first"));
+  ASSERT_TRUE(TestServer::Until([&] { return server.Started() == 1; }));
+  client.Send(TestClient::Encode("set later value"));
+  ASSERT_TRUE(TestServer::Until([&] { return other.Ask("dbsize") == "1"; }));
+  server.Release();
+  EXPECT_EQ(client.Reply(), "(nil)");
+  EXPECT_NE(other.Ask("slowlog get 1").find("[get first]"), std::string::npos);
+}
+
 TEST(PipelineOrderTest, APauseHoldsTheNextCommandBack) {
   TestServer server("", 2);
   TestClient client(server.port());

@@ -39,6 +39,9 @@ struct Statement {
   std::optional<Script> script = {};
 };
 
+/// The keys among the arguments of a script's Statement.
+Args KeysOfScript(Args args);
+
 struct WatchedKey {
   uint8_t db = 0;
   std::string key;
@@ -60,6 +63,10 @@ struct Batch {
   /// If set, receives the messages after the commit, for the caller to publish. Must stay valid until the
   /// reply.
   ScriptMessages* messages = nullptr;
+  /// The statements are scripts that the client has sent one by one, so each gets a TIME of its own.
+  bool is_pipeline = false;
+  /// If set, receives the index of the statement that SCRIPT KILL has ended. Must stay valid until the reply.
+  std::optional<size_t>* killed = nullptr;
 };
 
 /// What scripts need from their node. One per loop.

@@ -12,6 +12,8 @@ struct ReplyLimits {
   size_t line_bytes_max = size_t{1} << 20;
   int depth_max = 128;  ///< how deeply aggregates may be nested, for parsers that build a tree
 };
+/// For replies that this program has made itself.
+inline constexpr ReplyLimits kNoReplyLimits{.bulk_bytes_max = UINT64_MAX, .line_bytes_max = SIZE_MAX};
 
 /// One token of a reply: a line ("+OK"), a whole blob ("$3\r\nabc"), or the header of an aggregate ("*2").
 struct ReplyToken {

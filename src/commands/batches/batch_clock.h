@@ -19,6 +19,8 @@ class BatchClock {
   /// An instant has no microseconds, so this takes them from the node's clock. Optional: the first Read does
   /// it.
   void Start();
+  /// Makes the next Read act like the first one of another batch.
+  void Reset() { time_us_ = reads_ = 0; }
   /// Microseconds since the epoch.
   uint64_t Read();
 

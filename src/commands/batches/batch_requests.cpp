@@ -46,7 +46,8 @@ replication::Request BatchRequest(const SessionOptions& session, SlotId slot, co
   std::string bytes;
   bytes.reserve(kUsualBytes);
   Encoder out(&bytes);
-  out.PutU8(batch.is_exec ? 1 : 0);
+  out.PutU8(
+      static_cast<uint8_t>((batch.is_exec ? kBatchIsExec : 0) | (batch.is_pipeline ? kBatchIsPipeline : 0)));
   out.PutVarint(batch.watched.size());
   for (const WatchedKey& watched : batch.watched) {
     out.PutU8(watched.db);

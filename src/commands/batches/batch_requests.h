@@ -7,6 +7,10 @@
 
 namespace orrery::commands {
 
+/// Flags in the first byte of a batch.
+inline constexpr uint8_t kBatchIsExec = 1;
+inline constexpr uint8_t kBatchIsPipeline = 2;
+
 // The requests that BatchRunner sends. slot_batch.h has their handlers.
 
 /// The reply to a batch that has changed nothing, because it lacks a source that the coordinator has not

@@ -130,6 +130,7 @@ void HeldBatch::StartScript(const Statement& statement, Args args) {
 
 void HeldBatch::ResumeScript(std::string_view reply) {
   if (running_->killed) {
+    if (job_->batch.killed != nullptr) *job_->batch.killed = next_ - 1;
     script_->Abort("ERR Script killed by user with " + KillCommand() + "...");
     return attempt().Abort(std::string(script_->reply()));
   }
@@ -150,6 +151,7 @@ void HeldBatch::ResumeScript(std::string_view reply) {
 void HeldBatch::OnScriptDone() {
   replies_[next_ - 1] = script_->reply();
   ForgetScript();
+  if (job_->batch.is_pipeline) shared_->clock.Reset();
   if (std::exchange(is_busy_, false)) attempt().RefuseWaiters({});
   if (next_ == replies_.size() && !deferred_.empty()) {
     attempt().SubmitLast([this] { SendDeferred(); });

@@ -13,9 +13,6 @@ namespace orrery::commands {
 /// The position of the first key among the arguments of EVAL or FCALL.
 inline constexpr size_t kFirstScriptKey = 3;
 
-/// The keys among the arguments of a script's Statement.
-Args KeysOfScript(Args args);
-
 /// A running script, seen as a client that sends one command at a time. The session checks each call, and
 /// answers those that need neither keys nor the node.
 class ScriptSession {

@@ -15,6 +15,8 @@ constexpr int kSlicesMax = 100;
 // Most scripts end before the clock is read at all.
 constexpr uint64_t kCallsPerClockRead = 8;
 constexpr size_t kChangedBytesMax = size_t{1} << 30;
+// Replies that could travel one by one must not become too large for that together.
+constexpr size_t kPipelineReplyBytesMax = size_t{16} << 20;
 
 std::string VersionOfKey(storage::Transaction* transaction, uint8_t db, std::string_view key) {
   const types::KeyView view(transaction, db, key);
@@ -39,7 +41,7 @@ class SlotBatch {
   // Returns false if the batch cannot run here.
   bool Run(std::string_view bytes, resp::ReplyWriter& writer) {
     Decoder in(bytes);
-    const bool is_exec = in.GetU8() != 0;
+    const uint8_t flags = in.GetU8();
     for (uint64_t left = in.GetCount(); left > 0; --left) {
       const WatchedKey watched = DecodeWatchedKey(&in);
       if (VersionOfKey(&transaction_, watched.db, watched.key) == watched.version) continue;
@@ -47,7 +49,7 @@ class SlotBatch {
       return in.ok();
     }
     const uint64_t count = in.GetCount();
-    if (is_exec) writer.Array(count);
+    if ((flags & kBatchIsExec) != 0) writer.Array(count);
     DecodedStatement statement;
     for (uint64_t i = 0; i < count; ++i) {
       DecodeStatement(&in, &statement);
@@ -57,6 +59,9 @@ class SlotBatch {
       } else if (!RunScript(statement, &writer)) {
         return false;
       }
+      if ((flags & kBatchIsPipeline) == 0) continue;
+      if (writer.Position() > kPipelineReplyBytesMax) return false;
+      shared_.clock.Reset();
     }
     return in.done();
   }

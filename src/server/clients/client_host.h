@@ -42,7 +42,7 @@ class ClientHost {
   virtual std::optional<std::string> RunHandler(const ClientCommand& command, bool* silent) = 0;
   /// The connection has taken all commands that it can take for now.
   virtual void AfterCommands(ClientConnection& client) = 0;
-  /// Ends all subscriptions of a client that is reset or has been closed.
+  /// Ends all subscriptions and waiting scripts of a client that is reset or has been closed.
   virtual void StopListening(ClientConnection& client) = 0;
 };
 

@@ -181,7 +181,8 @@ void ClientConnection::RunHere(const ClientCommand& command) {
 
 uint64_t ClientConnection::Defer(const ClientCommand& command, bool silent) {
   const uint64_t number = AddPlace(command, silent);
-  if (command.entry.alone) alone_ = number;
+  // The host decides what may follow a script.
+  if (command.entry.alone && command.entry.script == ScriptKind::kNone) alone_ = number;
   return number;
 }
 

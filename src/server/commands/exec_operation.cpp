@@ -11,7 +11,6 @@
 namespace orrery::server {
 namespace {
 
-constexpr resp::ReplyLimits kNoReplyLimits{.bulk_bytes_max = UINT64_MAX, .line_bytes_max = SIZE_MAX};
 constexpr size_t kOkBytes = std::string_view("+OK\r\n").size();
 constexpr size_t kQueuedBytes = std::string_view("+QUEUED\r\n").size();
 
@@ -72,7 +71,7 @@ std::vector<commands::Statement> ExecOperation::MakeStatements() {
 void ExecOperation::OnBatchReply(std::string reply) {
   client_.ReleaseOutput();
   batch_reply_ = std::move(reply);
-  statement_replies_.emplace(batch_reply_, kNoReplyLimits);
+  statement_replies_.emplace(batch_reply_, resp::kNoReplyLimits);
   if (!statement_replies_->is_aggregate()) {
     Append(batch_reply_);
     return ticket_.Answer(std::move(reply_));

@@ -3,6 +3,7 @@
 #include "orrery/base/text.h"
 #include "server/commands/handler_tools.h"
 #include "server/follow/following.h"
+#include "server/scripts/script_pipeline.h"
 #include "server/scripts/script_resolver.h"
 #include "server/worker/script_kill.h"
 
@@ -16,10 +17,9 @@ void CallScript(ServerCall& call) {
                                   call.worker.node().IsOutOfRoom())
                        .Resolve(call.entry, call.args, session.options());
   if (!statement.ok()) return call.reply.Error(statement.status().message());
-  commands::Batch batch;
-  batch.statements.push_back(std::move(*statement));
-  batch.written = &session.WrittenSlots();
-  call.worker.runner().RunBatch(std::move(batch), session.caller(), call.Defer().deliver);
+  if (session.scripts == nullptr)
+    session.scripts = std::make_shared<ScriptPipeline>(&call.worker.runner(), &session.WrittenSlots());
+  session.scripts->Add(std::move(*statement), session.caller(), call.Defer().deliver);
 }
 
 void ScriptLoad(ServerCall& call) {

@@ -9,6 +9,9 @@ namespace {
 
 // Large values keep the store busy after the commit, because they fill memtables that must be flushed.
 constexpr uint64_t kAfterLargeUs = 10'000'000;
+// How much larger than a long step they are. A busy turn of small commands can be long, too, but must not
+// send all later commits to the other thread.
+constexpr size_t kLargeFactor = 8;
 // At least as frequent as heartbeats. Pending output also makes progress each time.
 constexpr uint64_t kSignEveryUs = 20'000;
 constexpr uint64_t kStepUsMax = 5'000'000;
@@ -23,10 +26,10 @@ void LongSteps::Run(size_t bytes, const std::function<void()>& step) {
 
 bool LongSteps::MayTakeLong(size_t bytes) {
   const runtime::Clock& clock = shared_.machine->loop(loop_);
-  if (bytes >= shared_.instruments->long_step_bytes) {
+  const size_t long_bytes = shared_.instruments->long_step_bytes;
+  if (bytes / kLargeFactor >= long_bytes)
     shared_.large_until_us.store(clock.MonotonicUs() + kAfterLargeUs, std::memory_order_relaxed);
-    return true;
-  }
+  if (bytes >= long_bytes) return true;
   const uint64_t until_us = shared_.large_until_us.load(std::memory_order_relaxed);
   return until_us != 0 && clock.MonotonicUs() < until_us;
 }

@@ -16,6 +16,8 @@
 
 namespace orrery::server {
 
+class ScriptPipeline;
+
 /// What REPLCONF has asked for.
 struct SyncOptions {
   bool takes_end_mark = false;  ///< needs no length before the file
@@ -50,6 +52,7 @@ struct Session {
   uint32_t known_lost_members = 0;
   /// The slots that this connection has written to, for WAIT. Allocated on the first write.
   std::unique_ptr<std::bitset<kSlotCount>> written;
+  std::shared_ptr<ScriptPipeline> scripts;  ///< made for the first script
   SyncOptions sync;
   MultiState multi;
   TrackingState tracking;

@@ -1,6 +1,7 @@
 #include "server/worker/command_checks.h"
 
 #include "server/clients/monitor_feed.h"
+#include "server/scripts/script_pipeline.h"
 #include "server/scripts/script_resolver.h"
 #include "server/worker/worker.h"
 
@@ -48,7 +49,14 @@ CheckResult RestrictSubscribers(const Candidate& c) {
       "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
 }
 
+// MONITOR shows a script together with its calls, and tracking may differ from script to script.
+bool MayJoinScripts(const Candidate& c) {
+  return c.entry.script != ScriptKind::kNone && !c.session.scripts->is_full() && !c.session.tracking.is_on &&
+         !IsMonitored(c.worker);
+}
+
 CheckResult AwaitEarlierCommands(const Candidate& c) {
+  if (c.session.scripts != nullptr && !c.session.scripts->empty()) return WaitIf(!MayJoinScripts(c));
   return WaitIf(c.client.has_pending_replies() && c.client.RunsAlone(c.entry, c.args) && !c.is_queued());
 }
 

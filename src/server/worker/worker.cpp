@@ -6,6 +6,7 @@
 
 #include "server/metrics/processor_time.h"
 #include "server/process/memory_facts.h"
+#include "server/scripts/script_pipeline.h"
 #include "server/worker/command_checks.h"
 #include "server/worker/script_hooks.h"
 #include "server/worker/script_kill.h"
@@ -77,6 +78,11 @@ std::optional<std::string> Worker::RunHandler(const ClientCommand& command, bool
   *silent = call.silent;
   if (call.deferred) return std::nullopt;
   return reply;
+}
+
+void Worker::StopListening(ClientConnection& client) {
+  subscribers_.RemoveAll(client);
+  if (client.session().scripts != nullptr) client.session().scripts->Abandon();
 }
 
 void Worker::Drain(std::function<void()> done) {

@@ -51,7 +51,7 @@ class Worker final : public LoopContext, private ClientHost, private messaging::
   void AfterCommands(ClientConnection& client) override {
     if (client.session().tracking.is_on) tracking_.Trim();
   }
-  void StopListening(ClientConnection& client) override { subscribers_.RemoveAll(client); }
+  void StopListening(ClientConnection& client) override;
 
   // messaging::BusListener
   void OnMessage(TopicKind kind, std::string_view name, std::string_view payload,

@@ -1,0 +1,102 @@
+#include "server/scripts/script_pipeline.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orrery/resp/reply_scanner.h"
+
+namespace orrery::server {
+namespace {
+
+constexpr size_t kGroupBytesMax = size_t{256} << 10;
+
+using Slots = absl::InlinedVector<SlotId, 16>;
+
+/// Sorted, and without repetitions.
+Slots DeclaredSlots(const commands::Statement& script) {
+  const auto args = commands::ViewsOf(script.args);
+  Slots slots;
+  for (const std::string_view key : commands::KeysOfScript(args)) slots.push_back(SlotOf(key));
+  std::ranges::sort(slots);
+  slots.erase(std::unique(slots.begin(), slots.end()), slots.end());
+  return slots;
+}
+
+// A script in one slot needs no holds, so it joins only scripts of that slot.
+bool BelongTogether(const Slots& a, const Slots& b) {
+  return (a.size() == 1) == (b.size() == 1) && std::ranges::find_first_of(a, b) != a.end();
+}
+
+}  // namespace
+
+void ScriptPipeline::Add(commands::Statement statement, const Caller& caller, CommandRunner::Done done) {
+  if (empty()) caller_ = caller;
+  scripts_.push_back({std::move(statement), std::move(done)});
+  if (!is_running_) RunNext();
+}
+
+size_t ScriptPipeline::GroupSize() const {
+  if (singles_ > 0 || scripts_.size() == 1) return 1;
+  const Slots first = DeclaredSlots(scripts_[0].statement);
+  size_t bytes = scripts_[0].statement.args.bytes();
+  size_t count = 1;
+  for (; count < std::min(scripts_.size(), kGroupMax); ++count) {
+    const commands::Statement& next = scripts_[count].statement;
+    bytes += next.args.bytes();
+    if (bytes > kGroupBytesMax || !BelongTogether(first, DeclaredSlots(next))) break;
+  }
+  return count;
+}
+
+// An answer may make the connection add the next script, or end it.
+void ScriptPipeline::RunNext() {
+  is_running_ = true;
+  while (!empty() && (is_abandoned_ || !scripts_.front().error.empty()))
+    AnswerFirst(std::move(scripts_.front().error));
+  is_running_ = !empty();
+  if (!is_running_) return;
+  const size_t count = GroupSize();
+  commands::Batch batch;
+  batch.is_exec = batch.is_pipeline = count > 1;
+  batch.written = written_;
+  batch.killed = &killed_;
+  batch.statements.reserve(count);
+  if (count == 1) batch.statements.push_back(std::move(scripts_.front().statement));
+  for (size_t i = batch.statements.size(); i < count; ++i) batch.statements.push_back(scripts_[i].statement);
+  killed_.reset();
+  runner_.RunBatch(std::move(batch), caller_, [self = shared_from_this(), count](std::string reply) {
+    self->OnReply(count, std::move(reply));
+  });
+}
+
+void ScriptPipeline::OnReply(size_t count, std::string reply) {
+  if (count == 1) {
+    AnswerFirst(std::move(reply));
+  } else if (resp::ElementWalker replies(reply, resp::kNoReplyLimits); replies.is_aggregate()) {
+    for (size_t i = 0; i < count; ++i)
+      AnswerFirst(std::string(replies.Next().value_or("-ERR the command's reply is malformed\r\n")));
+  } else {
+    OnGroupFailed(count, reply);
+  }
+  RunNext();
+}
+
+// If nothing was applied, each script gets its own chance, and so its own error.
+void ScriptPipeline::OnGroupFailed(size_t count, const std::string& error) {
+  const bool may_be_applied = error.starts_with("-UNKNOWN ") || error.starts_with("-ERR the reply is larger");
+  if (may_be_applied) {
+    for (size_t i = 0; i < count; ++i) AnswerFirst(error);
+    return;
+  }
+  singles_ = count;
+  if (killed_) scripts_[*killed_].error = error;
+}
+
+void ScriptPipeline::AnswerFirst(std::string reply) {
+  const CommandRunner::Done done = std::move(scripts_.front().done);
+  scripts_.pop_front();
+  singles_ -= std::min<size_t>(singles_, 1);
+  done(std::move(reply));
+}
+
+}  // namespace orrery::server

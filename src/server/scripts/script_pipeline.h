@@ -1,0 +1,56 @@
+#pragma once
+
+#include <bitset>
+#include <cstddef>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "server/ports/command_runner.h"
+
+namespace orrery::server {
+
+/// The scripts that one client has sent in a row, and that have no reply yet. They run in order. Neighbours
+/// that use the same slots run as one transaction, so that they share its round trips and its commit.
+/// Owned by the client's session, and by the callback of the running scripts.
+class ScriptPipeline : public std::enable_shared_from_this<ScriptPipeline> {
+ public:
+  /// written: see Batch.
+  ScriptPipeline(CommandRunner* runner, std::bitset<kSlotCount>* written)
+      : runner_(*runner), written_(written) {}
+
+  bool empty() const { return scripts_.empty(); }
+  bool is_full() const { return scripts_.size() >= 2 * kGroupMax; }
+  /// Calls done as CommandRunner::RunBatch does. REQUIRES: all scripts in the pipeline have the same caller.
+  void Add(commands::Statement statement, const Caller& caller, CommandRunner::Done done);
+  /// The client is gone, so scripts that have not started get an empty reply instead.
+  void Abandon() { is_abandoned_ = !empty(); }
+
+ private:
+  /// A longer transaction would keep other clients from its slots for too long.
+  static constexpr size_t kGroupMax = 32;
+
+  struct Script {
+    commands::Statement statement;
+    CommandRunner::Done done;
+    std::string error = {};  ///< the reply of a script that was killed with its group
+  };
+
+  size_t GroupSize() const;
+  void RunNext();
+  void OnReply(size_t count, std::string reply);
+  void OnGroupFailed(size_t count, const std::string& error);
+  void AnswerFirst(std::string reply);
+
+  CommandRunner& runner_;
+  std::bitset<kSlotCount>* const written_;
+  Caller caller_;
+  std::deque<Script> scripts_;
+  size_t singles_ = 0;  ///< how many of the first scripts run one by one, because their group has failed
+  std::optional<size_t> killed_;  ///< see Batch
+  bool is_running_ = false;
+  bool is_abandoned_ = false;
+};
+
+}  // namespace orrery::server

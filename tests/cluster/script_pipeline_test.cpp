@@ -1,0 +1,75 @@
+// Scripts that a client sends in one piece, and that therefore share transactions.
+
+#include <gtest/gtest.h>
+
+#include <set>
+
+#include "cluster/processes.h"
+
+namespace orrery::cluster {
+namespace {
+
+// The parameter is a prefix that puts the keys into one slot or into several.
+class PipelinedScriptsTest : public testing::TestWithParam<std::string> {
+ protected:
+  static constexpr int kScripts = 200;
+
+  void SetUp() override { ASSERT_TRUE(nodes_.WaitUntilServing()); }
+  static std::string Key(const std::string& name) { return GetParam() + name; }
+  static std::vector<std::string> Eval(const std::string& source) {
+    return {"EVAL", source, "2", Key("count"), Key("list")};
+  }
+  /// The first script takes a while, so that the others are there when it ends.
+  void SendAll(const std::vector<std::vector<std::string>>& commands) {
+    ASSERT_TRUE(client_.Send(Eval("for i = 1, 2000000 do end return 0")));
+    for (const auto& command : commands) ASSERT_TRUE(client_.Send(command));
+    ASSERT_EQ(client_.Receive(), "0");
+  }
+
+  const std::vector<std::string> push_ =
+      Eval("return redis.call('rpush', KEYS[2], redis.call('incr', KEYS[1]))");
+  Processes nodes_{3, {}};
+  Client client_ = nodes_.ClientOf(0);
+};
+
+TEST_P(PipelinedScriptsTest, RunInOrderWithTheCommandsBetweenThem) {
+  std::vector<std::vector<std::string>> commands(kScripts, push_);
+  commands[70] = {"GET", Key("count")};
+  commands[90] = Eval("return redis.call('incr', KEYS[2])");
+  commands[91] = {"EVALSHA", std::string(40, '0'), "1", Key("count")};
+  commands[92] = {"GET", Key("count")};
+  SendAll(commands);
+  int pushed = 0;
+  for (int i = 0; i < kScripts; ++i) {
+    const std::string reply = client_.Receive();
+    if (i == 90 || i == 91) {
+      EXPECT_TRUE(reply.starts_with(i == 90 ? "-WRONGTYPE" : "-NOSCRIPT")) << reply;
+    } else {
+      ASSERT_EQ(reply, std::to_string(commands[i] == push_ ? ++pushed : pushed)) << i;
+    }
+  }
+  EXPECT_EQ(nodes_.Run(1, {"LINDEX", Key("list"), "-1"}), std::to_string(pushed));
+}
+
+TEST_P(PipelinedScriptsTest, EachHasItsOwnTime) {
+  SendAll({kScripts, Eval("redis.call('incr', KEYS[1]) return redis.call('time')")});
+  std::set<std::string> times;
+  for (int i = 0; i < kScripts; ++i) times.insert(client_.Receive());
+  EXPECT_EQ(times.size(), size_t{kScripts});
+}
+
+TEST_P(PipelinedScriptsTest, AKillEndsOnlyTheEndlessOne) {
+  ASSERT_EQ(client_.Run({"CONFIG", "SET", "busy-reply-threshold", "2000"}), "OK");
+  SendAll({push_, Eval("redis.call('incrby', KEYS[1], 100) while true do end"), push_});
+  ASSERT_TRUE(Eventually([&] { return nodes_.Run(1, {"GET", Key("count")}).starts_with("-BUSY"); }));
+  EXPECT_EQ(nodes_.Run(0, {"SCRIPT", "KILL"}), "OK");
+  EXPECT_EQ(client_.Receive(), "1");
+  EXPECT_TRUE(client_.Receive().starts_with("-ERR Script killed by user"));
+  EXPECT_EQ(client_.Receive(), "2");
+  EXPECT_EQ(nodes_.Run(2, {"LRANGE", Key("list"), "0", "-1"}), "1|2");
+}
+
+INSTANTIATE_TEST_SUITE_P(Slots, PipelinedScriptsTest, testing::Values("{q}", "q"));
+
+}  // namespace
+}  // namespace orrery::cluster

@@ -1,0 +1,106 @@
+#include "server/scripts/script_pipeline.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <deque>
+
+namespace orrery::server {
+namespace {
+
+using testing::ElementsAre;
+
+class ScriptPipelineTest : public testing::Test, private CommandRunner {
+ protected:
+  struct Started {
+    commands::Batch batch;
+    Done done;
+  };
+
+  void Add(const std::vector<std::string>& keys) {
+    commands::Statement statement{.args = replication::Arguments{"EVAL", "", std::to_string(keys.size())}};
+    for (const std::string& key : keys) statement.args.Append(key);
+    pipeline_->Add(std::move(statement), {},
+                   [this](std::string reply) { replies_.push_back(std::move(reply)); });
+  }
+  /// Ends the only running batch, and returns how many scripts it had.
+  size_t Answer(const std::string& reply) {
+    EXPECT_EQ(started_.size(), 1u);
+    const Started running = std::move(started_.at(0));
+    started_.pop_front();
+    running.done(reply);
+    return running.batch.statements.size();
+  }
+  /// Runs a first script, so that the next three form a group.
+  void StartGroupOfThree() {
+    for (int i = 0; i < 4; ++i) Add({"a"});
+    Answer(":0\r\n");
+    replies_.clear();
+  }
+
+  std::deque<Started> started_;
+  std::vector<std::string> replies_;
+  std::shared_ptr<ScriptPipeline> pipeline_ =
+      std::make_shared<ScriptPipeline>(static_cast<CommandRunner*>(this), nullptr);
+
+ private:
+  void RunBatch(commands::Batch batch, const Caller& /*caller*/, Done done) override {
+    started_.push_back({std::move(batch), std::move(done)});
+  }
+  void Run(const commands::CommandSpec& /*command*/, commands::Args /*args*/, const Caller& /*caller*/,
+           Done /*done*/) override {}
+  void Watch(std::string_view /*key*/, const Caller& /*caller*/, Done /*done*/) override {}
+  void Replay(commands::ReplayJobPtr /*job*/, const commands::ReplayOptions& /*options*/,
+              commands::ReplayDone /*done*/) override {}
+  commands::ScriptHost& script_host() override { return host_; }
+  std::list<commands::RunningScript>& running_scripts() override { return running_; }
+
+  commands::ScriptHost host_;
+  std::list<commands::RunningScript> running_;
+};
+
+TEST_F(ScriptPipelineTest, OnlyNeighboursWithTheSameSlotsShareATransaction) {
+  const std::vector<std::vector<std::string>> scripts = {
+      {"a"}, {"a"}, {"{a}1", "{a}2"}, {"b"}, {"b", "c"}, {"c", "d"}, {"e", "f"}, {}, {}};
+  for (const auto& keys : scripts) Add(keys);
+  EXPECT_EQ(Answer(":1\r\n"), 1u);
+  EXPECT_EQ(Answer("*2\r\n-ERR 2\r\n*1\r\n:3\r\n"), 2u);
+  EXPECT_THAT(replies_, ElementsAre(":1\r\n", "-ERR 2\r\n", "*1\r\n:3\r\n"));
+  EXPECT_EQ(Answer(":4\r\n"), 1u);
+  EXPECT_EQ(Answer("*2\r\n:5\r\n:6\r\n"), 2u);
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(Answer(":7\r\n"), 1u);
+  EXPECT_TRUE(pipeline_->empty());
+}
+
+TEST_F(ScriptPipelineTest, AGroupThatMayHaveRunNeverRunsAgain) {
+  StartGroupOfThree();
+  Answer("-UNKNOWN x\r\n");
+  EXPECT_THAT(replies_, ElementsAre("-UNKNOWN x\r\n", "-UNKNOWN x\r\n", "-UNKNOWN x\r\n"));
+  EXPECT_TRUE(started_.empty());
+}
+
+TEST_F(ScriptPipelineTest, AfterARefusalEachScriptGetsItsOwnReply) {
+  StartGroupOfThree();
+  EXPECT_EQ(Answer("-NOREPLICAS x\r\n"), 3u);
+  for (const char* reply : {":1\r\n", "-NOREPLICAS x\r\n", ":3\r\n"}) EXPECT_EQ(Answer(reply), 1u);
+  EXPECT_THAT(replies_, ElementsAre(":1\r\n", "-NOREPLICAS x\r\n", ":3\r\n"));
+}
+
+TEST_F(ScriptPipelineTest, AKilledScriptDoesNotStartAgain) {
+  StartGroupOfThree();
+  *started_.at(0).batch.killed = 1;
+  for (const char* reply : {"-ERR killed\r\n", ":1\r\n", ":3\r\n"}) Answer(reply);
+  EXPECT_THAT(replies_, ElementsAre(":1\r\n", "-ERR killed\r\n", ":3\r\n"));
+}
+
+TEST_F(ScriptPipelineTest, ScriptsOfAClosedClientDoNotStart) {
+  Add({"a"});
+  Add({"a"});
+  pipeline_->Abandon();
+  Answer(":1\r\n");
+  EXPECT_THAT(replies_, ElementsAre(":1\r\n", ""));
+  EXPECT_TRUE(started_.empty());
+}
+
+}  // namespace
+}  // namespace orrery::server
