@@ -61,7 +61,7 @@ bool TakeEscaped(std::string_view* in, std::string* key) {
 }
 
 bool IsKnownTag(uint8_t tag) {
-  return tag <= static_cast<uint8_t>(RowTag::kStream);
+  return tag < std::size(kRowTags);
 }
 
 }  // namespace
@@ -162,14 +162,6 @@ std::optional<RowKeyParts> SplitRowKey(std::string_view row_key) {
 bool IsCollectionRow(std::string_view row_key) {
   const size_t end = KeyPrefixSize(row_key);
   return end != 0 && end < row_key.size() && row_key[end] != static_cast<char>(RowTag::kString);
-}
-
-// An entry's element is the byte 1 and its ID (docs/internals/storage.md).
-bool EndsLikeStreamEntry(std::string_view key) {
-  constexpr size_t kIdBytes = 16;
-  static constexpr char kBeforeId[] = {kNul, kEndOfKey, static_cast<char>(RowTag::kStream), 1};
-  return key.size() > kIdBytes &&
-         key.substr(0, key.size() - kIdBytes).ends_with({kBeforeId, sizeof(kBeforeId)});
 }
 
 std::string AfterKey(std::string_view key_prefix) {

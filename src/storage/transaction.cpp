@@ -64,15 +64,15 @@ void Transaction::NextCommand() {
   if (SlowsDownReads()) Stage();
 }
 
-// A read corrects the derived tables for each touched row, and sorts a changed sorted set from scratch.
+// A read corrects the derived tables for each touched row, or even builds an order from scratch.
 // Staging ends that, but costs as much as applying the changes.
 bool Transaction::SlowsDownReads() const {
   constexpr size_t kTouchedMax = 32;
   if (touched_.size() + scopes_.size() > kTouchedMax) return true;
-  return MayHaveCollections() && std::any_of(touched_.begin(), touched_.end(), [](const auto& entry) {
-           const auto parts = entry.second.differs ? SplitRowKey(entry.first) : std::nullopt;
-           return parts && parts->tag == RowTag::kZset;
-         });
+  if (!MayHaveCollections() || context_.observer == nullptr) return false;
+  return std::ranges::any_of(touched_, [this](const auto& entry) {
+    return entry.second.differs && context_.observer->IsSlowUntilIndexed(entry.first);
+  });
 }
 
 void Transaction::Stage() {

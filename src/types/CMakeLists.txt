@@ -1,7 +1,20 @@
 orrery_module(types
-  SOURCES causal_context.cpp collection_key.cpp counted_index.cpp crc64.cpp derived_index.cpp dump.cpp element.cpp expiry.cpp field_expiry.cpp geohash.cpp hash_type.cpp hyperloglog.cpp
-          index_node.cpp key_census.cpp key_summary.cpp key_view.cpp library_dump.cpp list_order.cpp list_position.cpp list_type.cpp packed_list.cpp rdb_codec.cpp rdb_value.cpp set_type.cpp string_type.cpp wide_integer.cpp zset_order.cpp zset_score.cpp zset_type.cpp
-          consumer_group.cpp group_cursor.cpp stream_dump.cpp stream_id.cpp stream_index.cpp stream_rows.cpp stream_trimming.cpp stream_type.cpp stream_value.cpp
+  SOURCES
+    keys/collection_key.cpp keys/element.cpp keys/expiry.cpp keys/key_view.cpp keys/type_table.cpp
+    keys/wide_integer.cpp
+    derived/counted_index.cpp derived/counted_index_writer.cpp derived/derived_index.cpp derived/index_node.cpp
+    derived/key_census.cpp derived/key_summary.cpp derived/open_index.cpp
+    values/hashes/field_expiry.cpp values/hashes/hash_type.cpp
+    values/lists/list_order.cpp values/lists/list_position.cpp values/lists/list_type.cpp
+    values/sets/set_type.cpp
+    values/sorted_sets/geohash.cpp values/sorted_sets/zset_order.cpp values/sorted_sets/zset_score.cpp
+    values/sorted_sets/zset_type.cpp
+    values/streams/consumer_group.cpp values/streams/group_cursor.cpp values/streams/stream_id.cpp
+    values/streams/stream_index.cpp values/streams/stream_rows.cpp values/streams/stream_trimming.cpp
+    values/streams/stream_type.cpp values/streams/stream_value.cpp
+    values/strings/causal_context.cpp values/strings/hyperloglog.cpp values/strings/string_type.cpp
+    dumps/crc64.cpp dumps/dump.cpp dumps/library_dump.cpp dumps/packed_list.cpp dumps/rdb_codec.cpp
+    dumps/rdb_value.cpp dumps/stream_dump.cpp
   DEPS orrery_storage orrery_causality orrery_base)
 # Strings in dumps are compressed with LZF. Its header is private to this library.
 target_link_libraries(orrery_types PRIVATE PkgConfig::lzf)

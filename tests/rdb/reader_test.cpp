@@ -10,7 +10,7 @@
 #include "orrery/types/dump.h"
 #include "orrery/types/rdb_codec.h"
 #include "rdb/sample_files.h"
-#include "types/packed_list.h"
+#include "types/dumps/packed_list.h"
 
 namespace orrery::rdb {
 namespace {

@@ -1,6 +1,7 @@
 #include "simulation/derived.h"
 
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -23,6 +24,15 @@ std::map<std::string, std::string> Entries(const RowStore& store, Table table, S
     entries.emplace(cursor->key(), cursor->value());
   }
   return entries;
+}
+
+// nullopt if it cannot be read.
+std::optional<types::KeySummary> SummaryOf(const RowStore& store, SlotId slot,
+                                           const std::string& key_prefix) {
+  types::KeySummary summary;
+  const auto bytes = store.View(Table::kIndex, storage::WithSlot(slot, key_prefix));
+  if (!bytes.ok() || (*bytes && !types::DecodeSummary(**bytes, &summary).ok())) return std::nullopt;
+  return summary;
 }
 
 // The newest timestamp and the bound of stream IDs may be inexact, depending on which cells came and went.
@@ -81,10 +91,8 @@ std::string DerivedDifference(const RowStore& store, SlotId slot) {
            " expire, but has " + std::to_string(wanted.keys) + ", of which " + std::to_string(wanted.expires);
   }
   for (const std::string& key : keys) {
-    const auto kept = types::ReadSummary(slot, key, store),
-               wanted_summary = types::ReadSummary(slot, key, *computed);
-    if (kept.ok() && wanted_summary.ok() && !Agree(*kept, *wanted_summary))
-      return "has a wrong summary of a key";
+    const auto kept = SummaryOf(store, slot, key), wanted_summary = SummaryOf(*computed, slot, key);
+    if (kept && wanted_summary && !Agree(*kept, *wanted_summary)) return "has a wrong summary of a key";
     for (const auto tag : {storage::RowTag::kZset, storage::RowTag::kList}) {
       if (CountedOrder(store, slot, key, tag) != CountedOrder(*computed, slot, key, tag))
         return "has a wrong index of a sorted set or a list";

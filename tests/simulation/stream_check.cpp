@@ -6,7 +6,7 @@
 #include "orrery/commands/executor.h"
 #include "orrery/storage/row_key.h"
 #include "simulation/transactions/batches.h"
-#include "types/stream_rows.h"
+#include "types/values/streams/stream_rows.h"
 
 namespace orrery::simulation {
 namespace {

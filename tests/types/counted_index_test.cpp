@@ -7,6 +7,7 @@
 #include <set>
 
 #include "orrery/storage/row_key.h"
+#include "types/derived/counted_index_writer.h"
 #include "types/test_slot.h"
 
 namespace orrery::types {
@@ -18,15 +19,12 @@ using storage::Transaction;
 /// An index and a reference set, which must always have the same keys.
 class CountedIndexTest : public testing::TestWithParam<uint64_t> {
  protected:
-  CountedIndexTest() : random_(seed_) {}
+  CountedIndexTest() : random_(seed_) { index_.Reset(&slot_.store()); }
 
-  CountedIndexWriter& Writer() {
-    writer_.Open(slot_.slot(), kPrefix, &slot_.store());
-    return writer_;
-  }
-  // An event may end after any change.
+  CountedIndexWriter Writer(std::string_view prefix = kPrefix) { return {&index_, {slot_.slot(), prefix}}; }
+  // A turn may end after any change.
   void MaybeClose() {
-    if (random_() % changes_per_event_ == 0) writer_.Close();
+    if (random_() % changes_per_turn_ == 0) index_.Close();
   }
   void Insert(const std::string& key) {
     ASSERT_TRUE(Writer().Insert(key).ok());
@@ -39,7 +37,7 @@ class CountedIndexTest : public testing::TestWithParam<uint64_t> {
     MaybeClose();
   }
   size_t Nodes() {
-    writer_.Close();
+    index_.Close();
     size_t nodes = 0;
     for (auto cursor = slot_.store().Scan(Table::kIndex, ""); cursor->Valid(); cursor->Next()) ++nodes;
     return nodes;
@@ -50,7 +48,7 @@ class CountedIndexTest : public testing::TestWithParam<uint64_t> {
   }
 
   void ExpectSame() {
-    writer_.Close();
+    index_.Close();
     const std::vector<std::string> keys(model_.begin(), model_.end());
     slot_.Run([&](Transaction& transaction) {
       CountedIndexReader reader(&transaction, kPrefix);
@@ -79,8 +77,8 @@ class CountedIndexTest : public testing::TestWithParam<uint64_t> {
   const uint64_t seed_ = std::random_device()();
   std::mt19937_64 random_;
   TestSlot slot_;
-  CountedIndexWriter writer_;
-  const uint64_t changes_per_event_ = GetParam();
+  OpenIndex index_;
+  const uint64_t changes_per_turn_ = GetParam();
   std::set<std::string> model_;
 };
 
@@ -144,7 +142,7 @@ TEST_P(CountedIndexTest, RandomChangesKeepItTrue) {
 
 TEST_P(CountedIndexTest, DamageIsAnErrorAndNotAnAbsence) {
   for (int i = 0; i < 200; ++i) Insert(std::to_string(i));
-  writer_.Close();
+  index_.Close();
   slot_.store().Put(Table::kIndex, storage::WithSlot(slot_.slot(), kPrefix), "\x01\xff");
   EXPECT_EQ(StatusCode::kCorruption, Writer().Insert("x").code());
   const causality::SlotClock clock;
@@ -164,15 +162,14 @@ TEST_P(CountedIndexTest, InsertsIntoAnEmptiedSubtree) {
   EXPECT_EQ(0u, Nodes());
 }
 
-TEST_P(CountedIndexTest, OpeningAnotherSetWritesTheFirst) {
+TEST_P(CountedIndexTest, SetsAreSeparate) {
   Insert("a");
-  writer_.Open(slot_.slot(), "other", &slot_.store());
-  ASSERT_TRUE(writer_.Insert("b").ok());
+  ASSERT_TRUE(Writer("other").Insert("b").ok());
   ExpectSame();
   EXPECT_EQ(2u, Nodes());
 }
 
-INSTANTIATE_TEST_SUITE_P(ChangesPerEvent, CountedIndexTest, testing::Values(1, 10, 1000));
+INSTANTIATE_TEST_SUITE_P(ChangesPerTurn, CountedIndexTest, testing::Values(1, 10, 1000));
 
 }  // namespace
 }  // namespace orrery::types

@@ -9,7 +9,7 @@
 
 #include "orrery/base/codec.h"
 #include "orrery/types/crc64.h"
-#include "types/packed_list.h"
+#include "types/dumps/packed_list.h"
 
 namespace orrery::types {
 namespace {

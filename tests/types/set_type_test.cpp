@@ -3,6 +3,8 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <cmath>
+#include <map>
 #include <random>
 #include <set>
 
@@ -92,6 +94,36 @@ TEST_F(SetTypeTest, DeletingTheKeyKeepsWhatItHadNotSeen) {
   const Event deleted = Run(0, [](SetKey& key) { key.Remove(); });
   Exchange(deleted, Add(1, "unseen"));
   ExpectBoth({"unseen"});
+}
+
+TEST_F(SetTypeTest, ExistingMemberIsWrittenOnlyIfTheSlotHasOtherCopies) {
+  Add(0, "a");
+  const auto add_again = [](Transaction& transaction) {
+    EXPECT_FALSE(SetKey(&transaction, 0, "key").Insert("a"));
+  };
+  EXPECT_TRUE(sides_[0].Run(add_again).has_value());
+  sides_[0].set_is_only_copy(true);
+  EXPECT_FALSE(sides_[0].Run(add_again).has_value());
+  Add(0, "b");
+  EXPECT_EQ(Show(0), (Members{"a", "b"}));
+}
+
+TEST_F(SetTypeTest, MembersOfALargeSetHaveNearlyEqualChances) {
+  constexpr int kMembers = 600, kPicksEach = 100;
+  Run(0, [](SetKey& key) {
+    for (int i = 0; i < kMembers; ++i) key.Insert(std::to_string(i));
+  });
+  std::map<std::string, int> picks;
+  sides_[0].Run([&](Transaction& transaction) {
+    const SetKey key(&transaction, 0, "key");
+    Chance chance(1);
+    for (int i = 0; i < kMembers * kPicksEach; ++i) ++picks[key.Sample(1, &chance).front()];
+  });
+  EXPECT_EQ(std::ssize(picks), kMembers);
+  double squares = 0;
+  for (const auto& [member, times] : picks) squares += (times - kPicksEach) * (times - kPicksEach);
+  // Chance alone deviates by a tenth.
+  EXPECT_LT(std::sqrt(squares / kMembers), 0.17 * kPicksEach);
 }
 
 TEST_F(SetTypeTest, RandomCommandsOnBothSidesConverge) {

@@ -8,8 +8,8 @@
 
 #include "orrery/types/consumer_group.h"
 #include "orrery/types/dump.h"
-#include "types/stream_rows.h"
 #include "types/two_replicas.h"
+#include "types/values/streams/stream_rows.h"
 
 namespace orrery::types {
 namespace {
@@ -48,11 +48,12 @@ class StreamTypeTest : public TwoReplicas<StreamKey, 's'> {
   }
 };
 
-TEST(StreamRowsTest, TheRowCacheRecognizesEntries) {
+TEST(StreamRowsTest, OnlyEntriesAreNewsForReaders) {
   const std::string stream = storage::TagPrefix(0, "s", storage::RowTag::kStream);
-  EXPECT_TRUE(storage::EndsLikeStreamEntry(EntryKey(stream, {5, 7})));
-  EXPECT_FALSE(storage::EndsLikeStreamEntry(PartPrefix(stream, StreamPart::kState)));
-  EXPECT_FALSE(storage::EndsLikeStreamEntry(WithId(GroupPrefix(stream, StreamPart::kPending, "g"), {5, 7})));
+  EXPECT_TRUE(DerivedIndex().IsNewsForReaders(EntryKey(stream, {5, 7})));
+  EXPECT_FALSE(DerivedIndex().IsNewsForReaders(PartPrefix(stream, StreamPart::kState)));
+  EXPECT_FALSE(
+      DerivedIndex().IsNewsForReaders(WithId(GroupPrefix(stream, StreamPart::kPending, "g"), {5, 7})));
 }
 
 TEST_F(StreamTypeTest, LateEntriesAreDeliveredOnceByEitherCoordinator) {

@@ -31,8 +31,15 @@ class TestSlot::Observer final : public storage::RowObserver {
     if (to == nullptr) return std::optional<storage::RowTotals>();
     return to->OnElementsRemoved(slot, key_prefix, tag, store);
   }
+  storage::DeferredEntries* deferred() override { return to == nullptr ? nullptr : to->deferred(); }
+  void OnSlotErased(SlotId slot) override {
+    if (to != nullptr) to->OnSlotErased(slot);
+  }
   bool IsKnownAbsent(SlotId slot, std::string_view row_key, const storage::RowStore& store) const override {
     return to != nullptr && to->IsKnownAbsent(slot, row_key, store);
+  }
+  bool IsSlowUntilIndexed(std::string_view row_key) const override {
+    return to != nullptr && to->IsSlowUntilIndexed(row_key);
   }
   std::optional<uint64_t> CountKeys(SlotId slot, uint8_t db, const storage::RowStore& store) const override {
     return to == nullptr ? std::nullopt : to->CountKeys(slot, db, store);
@@ -65,7 +72,7 @@ std::optional<Event> TestSlot::Run(const Command& command) {
   const causality::Dot dot{actor_, clock().Get(actor_) + 1};
   storage::Transaction transaction(
       *store_, {slot_, &clock(), dot, hlc_, now_ms_, birth_floor_, replica_->collection_rows() > 0, folding_,
-                observer_.get(), wanted_key_events_, false, feature_level_});
+                observer_.get(), wanted_key_events_, false, feature_level_, nullptr, is_only_copy_});
   command(transaction);
   if (!Accept(transaction.status())) return std::nullopt;
   std::optional<Event> event;

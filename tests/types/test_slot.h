@@ -60,6 +60,7 @@ class TestSlot {
   void set_wanted_key_events(storage::KeyEventClasses classes) { wanted_key_events_ = classes; }
   /// The lowest level among the imagined members.
   void set_feature_level(uint32_t level) { feature_level_ = level; }
+  void set_is_only_copy(bool is_only_copy) { is_only_copy_ = is_only_copy; }
   /// The key events of the latest Run.
   const std::vector<storage::KeyEvent>& key_events() const { return key_events_; }
   /// Called inside Apply, too.
@@ -93,6 +94,7 @@ class TestSlot {
   storage::KeyEventClasses wanted_key_events_ = 0;
   uint32_t feature_level_ = kCurrentFeatureLevel;
   std::vector<storage::KeyEvent> key_events_;
+  bool is_only_copy_ = false;
   bool has_found_damage_ = false;
 };
 

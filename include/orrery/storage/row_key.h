@@ -102,8 +102,6 @@ struct RowKeyParts {
 std::optional<RowKeyParts> SplitRowKey(std::string_view row_key);
 /// Whether the row is an element or the head of a collection, rather than a string.
 bool IsCollectionRow(std::string_view row_key);
-/// True for the row of a stream entry, and by chance for a few others. Does not parse the key.
-bool EndsLikeStreamEntry(std::string_view key);
 /// The size of the KeyPrefix with which the bytes begin, or 0 if it is incomplete.
 size_t KeyPrefixSize(std::string_view bytes);
 /// The first possible row key after all rows of the key. REQUIRES: key_prefix is from KeyPrefix.

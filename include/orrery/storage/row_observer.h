@@ -44,6 +44,18 @@ struct ExpectedRows {
   std::optional<uint64_t> digest = std::nullopt;
 };
 
+/// Derived entries that an observer keeps decoded during a turn, so that many changes cost one write. The
+/// store lacks these changes until Write. Only `types` reads such entries, and it reads them through this
+/// object.
+class DeferredEntries {
+ public:
+  virtual ~DeferredEntries() = default;
+  /// Drops all entries without writing them. From now on, writes to this store are put off.
+  virtual void DeferFor(RowStore* store) = 0;
+  /// Puts the changes into the pending batch. Call this before each commit of that store.
+  virtual void Write() = 0;
+};
+
 /// Keeps the derived tables (kCounts, kExpiry, kIndex) up to date. These are never replicated.
 ///
 /// The observer is called for every change of a row, whether it comes from a local event, a replicated event
@@ -61,6 +73,8 @@ class RowObserver {
   /// until EndEvent. REQUIRES: nothing else reads the derived tables or calls the observer in between.
   virtual void BeginEvent() {}
   virtual void EndEvent(RowStore* /*store*/) {}
+  /// nullptr if the observer never puts off a write beyond EndEvent.
+  virtual DeferredEntries* deferred() { return nullptr; }
   /// All elements of one type of a key are about to be removed without being read. The store still
   /// has them. Returns their totals. If these are unknown, returns nullopt, and OnRowChange must be
   /// called for each row.
@@ -78,6 +92,10 @@ class RowObserver {
   virtual bool IsKnownAbsent(SlotId /*slot*/, std::string_view /*row_key*/, const RowStore& /*store*/) const {
     return false;
   }
+  /// Whether a blocked reader must get a new cell of this row before the next command can remove it.
+  virtual bool IsNewsForReaders(std::string_view /*row_key*/) const { return false; }
+  /// Whether reads of the key are slow while the derived tables lack a change of this row.
+  virtual bool IsSlowUntilIndexed(std::string_view /*row_key*/) const { return false; }
   /// The number of keys in one database of a slot, or nullopt if it is unknown.
   virtual std::optional<uint64_t> CountKeys(SlotId /*slot*/, uint8_t /*db*/,
                                             const RowStore& /*store*/) const {

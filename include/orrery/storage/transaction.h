@@ -84,6 +84,8 @@ class Transaction {
     /// The lowest feature level among the members. The event must hold nothing that this level cannot read.
     uint32_t feature_level = UINT32_MAX;
     ExpiryWitness* expiry_witness = nullptr;  ///< optional
+    /// We are the slot's only home, and no other node is getting its rows. No removal can be concurrent.
+    bool is_only_copy = false;
     /// False saves work that only changes need, and makes changes slower.
     bool expects_changes = true;
   };
@@ -149,6 +151,8 @@ class Transaction {
   /// The row as it was before this command; empty if it did not exist. Only for rows of the
   /// command's own slot.
   causality::Row GetBefore(std::string_view row_key);
+  /// The store as it was before this command.
+  const RowStore& store_before() const { return *store_; }
   /// An entry of this slot in a derived table (kCounts, kExpiry, kIndex), as it was before this command. key:
   /// without the slot. The view is valid until the next read.
   std::optional<std::string_view> ViewDerived(Table table, std::string_view key);

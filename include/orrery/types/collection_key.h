@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -10,6 +11,8 @@
 #include "orrery/causality/row.h"
 #include "orrery/storage/transaction.h"
 #include "orrery/types/chance.h"
+#include "orrery/types/element.h"
+#include "orrery/types/expiry.h"
 #include "orrery/types/key_view.h"
 
 namespace orrery::types {
@@ -25,7 +28,7 @@ class CollectionKey : public KeyView {
   CollectionKey(storage::Transaction* transaction, uint8_t db, std::string_view key, KeyType own_type);
 
   /// The number of visible elements. O(1).
-  uint64_t Count() const;
+  uint64_t Count() const { return Shows() ? Elements() : 0; }
   bool empty() const { return Count() == 0; }
 
   /// The element's row, or nullptr if it is not visible. Valid until the element changes.
@@ -38,10 +41,20 @@ class CollectionKey : public KeyView {
   using Visitor = std::function<bool(std::string_view element, const causality::Row& row)>;
   void Visit(std::string_view from_bytes, const Visitor& visit) const;
 
-  /// Like Visit, but does not decode rows that consist of a single value.
-  using ShownVisitor =
-      std::function<bool(std::string_view element, const storage::Transaction::ShownRow& shown)>;
-  void VisitShown(std::string_view from_bytes, const ShownVisitor& visit) const;
+  /// Like Visit, but does not decode rows that consist of a single value. visit gets the element and a
+  /// storage::Transaction::ShownRow.
+  template <typename ShownVisitor>
+  void VisitShown(std::string_view from_bytes, const ShownVisitor& visit) const {
+    if (!Shows()) return;
+    const size_t element_at = elements_prefix_.size() + (HasElementOrder(tag()) ? kElementOrderBytes : 0);
+    const auto visit_row = [&](std::string_view row_key,
+                               const storage::Transaction::ShownRow& shown) -> bool {
+      if (shown.row != nullptr && !IsVisible(*shown.row, transaction().now_ms())) return true;
+      row_key.remove_prefix(std::min(element_at, row_key.size()));
+      return visit(row_key, shown);
+    };
+    transaction().ScanShown(elements_prefix_, StartOfWalk(from_bytes), std::cref(visit_row));
+  }
 
   /// Sample picks n random elements and may repeat some. SampleDistinct picks min(n, Count()) different
   /// elements, in no particular order. The choice is uniform for up to kSampleAllMax elements. For larger
@@ -51,7 +64,8 @@ class CollectionKey : public KeyView {
   std::vector<std::string> SampleDistinct(uint64_t n, Chance* chance) const;
   static constexpr uint64_t kSampleAllMax = 512;
 
-  /// Replaces the element's cells with one Value. Returns true if the element is new.
+  /// Replaces the element's cells with one Value. Returns true if the element is new. In a slot without other
+  /// copies, a member that has this value already stays as it is.
   bool Put(std::string_view element, std::string payload);
   /// Adds to this actor's sum for the element and keeps all other cells (storage::Transaction::AddIncrement).
   /// Returns true if the element is new.
@@ -64,21 +78,26 @@ class CollectionKey : public KeyView {
   storage::RowTag tag() const { return TagOfType(own_type_); }
 
  protected:
-  std::string ElementKey(std::string_view element) const;
+  ElementRowKey ElementKey(std::string_view element) const { return {elements_prefix_, tag(), element}; }
+  /// Like Put, but does not look for the row. REQUIRES: it does not exist, or this command has touched it.
+  void PutNew(std::string_view element, std::string payload);
   /// Prefix of all element rows, and of the type's CountedIndex.
   const std::string& elements_prefix() const { return elements_prefix_; }
   /// In the order of Visit.
   std::vector<std::string> AllElements() const;
 
  private:
+  std::string StartOfWalk(std::string_view from_bytes) const;
   std::string ElementAfter(uint64_t order, uint64_t steps) const;
   std::string SampleOne(Chance* chance) const;
   bool SamplesAll(uint64_t n) const;
   bool Shows() const { return type() == own_type_; }
+  void PrepareKey();
   /// Prepares to write an element. Returns whether it already exists.
-  bool PrepareElement(const std::string& element_key);
+  bool PrepareElement(std::string_view element_key);
+  bool IsNeedless(std::string_view element_key, std::string_view payload) const;
   /// The place that a write gives to the prepared element. Only hashes have places.
-  causality::Place PlaceOf(const std::string& element_key, bool exists);
+  causality::Place PlaceOf(std::string_view element_key, bool exists);
 
   KeyType own_type_;
   std::string elements_prefix_;

@@ -5,14 +5,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
-#include "orrery/base/slot.h"
-#include "orrery/base/status.h"
-#include "orrery/storage/row_store.h"
 #include "orrery/storage/transaction.h"
 
 namespace orrery::types {
+
+class IndexNode;
 
 /// An ordered set of byte strings with lookup by rank. ZRANK, ZRANGE and LINDEX need it, because rows are
 /// either in the wrong order or carry no ranks. Table::kIndex holds one for each key and type that needs it.
@@ -43,50 +41,13 @@ struct RankRange {
 /// may be empty.
 RankRange RangeOfRanks(int64_t first, int64_t last, uint64_t count);
 
-/// Changes one set at a time; for DerivedIndex. It keeps the nodes on the way to the last key until Close, so
-/// changes of nearby keys read and write each node once. kCorruption: a node does not decode.
-class CountedIndexWriter {
- public:
-  CountedIndexWriter();
-  CountedIndexWriter(CountedIndexWriter&&) noexcept;
-  CountedIndexWriter& operator=(CountedIndexWriter&&) noexcept;
-  ~CountedIndexWriter();
-
-  /// Chooses the set, and closes any other first. REQUIRES: nothing else uses the set until Close.
-  void Open(SlotId slot, std::string_view prefix, storage::RowStore* store);
-  /// Does nothing if the key exists. O(log n).
-  [[nodiscard]] Status Insert(std::string_view key);
-  /// Does nothing if the key does not exist. O(log n).
-  [[nodiscard]] Status Erase(std::string_view key);
-  /// Writes the changes that are not in the store yet.
-  void Close() { LeaveFrom(0); }
-
- private:
-  struct Step;
-
-  Status Descend(std::string_view key);
-  Status EnterNextNode();
-  void LeaveFrom(size_t depth);
-  std::string NodeKey(uint8_t level, std::string_view separator) const;
-  Result<bool> Read(Step* step) const;
-  void Write(const Step& step);
-  void CountOnPath(int64_t difference);
-  void SplitUp();
-  Status MergeUp();
-  Result<bool> MergeWithSibling(Step* parent, Step* child);
-  Status ShrinkRoot();
-
-  storage::RowStore* store_ = nullptr;
-  std::string root_key_;    // the slot and the prefix
-  std::vector<Step> path_;  // from the root down; empty while closed
-};
-
 /// Reads the set as it was before the command, without the command's own changes. Lives on a command's stack.
 /// A node that does not decode fails the transaction and reads as empty.
 class CountedIndexReader {
  public:
-  /// prefix: without the slot, like the transaction's row keys.
-  CountedIndexReader(storage::Transaction* transaction, std::string_view prefix);
+  /// prefix: without the slot, like the transaction's row keys. It must outlive the reader.
+  CountedIndexReader(storage::Transaction* transaction, std::string_view prefix)
+      : transaction_(*transaction), prefix_(prefix) {}
 
   /// The number of keys. Reads one node.
   uint64_t Count();
@@ -102,20 +63,11 @@ class CountedIndexReader {
   void Descend(uint64_t from_rank, const Visitor& visit);
 
  private:
-  /// An encoded leaf, valid until the next read, and the rank of its first key.
-  struct Leaf {
-    std::string_view bytes;
-    uint64_t first_rank = 0;
-  };
-
-  std::optional<Leaf> FindLeaf(uint64_t rank);
+  const IndexNode* FindLeaf(uint64_t* rank);
   void Visit(uint64_t rank, bool ascends, const Visitor& visit);
-  std::optional<std::string_view> ViewRoot();
-  std::optional<std::string_view> ViewNode(uint8_t level, std::string_view separator);
 
   storage::Transaction& transaction_;
-  const size_t prefix_size_;
-  std::string node_key_;  // the prefix, and the name of the node that was read last
+  const std::string_view prefix_;
 };
 
 }  // namespace orrery::types

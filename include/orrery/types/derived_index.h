@@ -2,15 +2,19 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "orrery/storage/row_observer.h"
-#include "orrery/types/counted_index.h"
+#include "orrery/storage/transaction.h"
 #include "orrery/types/key_census.h"
-#include "orrery/types/key_summary.h"
 
 namespace orrery::types {
+
+class OpenIndex;
+class OpenIndexes;
 
 /// Maintains data derived from rows, so that commands need not scan them: key counts per slot and database
 /// (for DBSIZE), sorted deadlines (for purging), a KeySummary per collection (for the type, HLEN and DEL),
@@ -20,18 +24,22 @@ namespace orrery::types {
 class DerivedIndex final : public storage::RowObserver {
  public:
   /// census: gets every change of kCounts, unless it is nullptr.
-  explicit DerivedIndex(KeyCensus* census = nullptr) : census_(census) {}
+  explicit DerivedIndex(KeyCensus* census = nullptr);
+  ~DerivedIndex() override;
 
   [[nodiscard]] Status OnRowChange(const storage::ObservedChange& change, storage::RowStore* store) override;
   void BeginEvent() override { is_in_event_ = true; }
   void EndEvent(storage::RowStore* store) override;
+  storage::DeferredEntries* deferred() override;
   Result<std::optional<storage::RowTotals>> OnElementsRemoved(SlotId slot, std::string_view key_prefix,
                                                               storage::RowTag tag,
                                                               storage::RowStore* store) override;
   void OnSlotErased(SlotId slot) override;
   bool IsKnownAbsent(SlotId slot, std::string_view row_key, const storage::RowStore& store) const override;
+  bool IsNewsForReaders(std::string_view row_key) const override;
+  bool IsSlowUntilIndexed(std::string_view row_key) const override;
   std::optional<uint64_t> CountKeys(SlotId slot, uint8_t db, const storage::RowStore& store) const override;
-  /// Knows the rows of a key, of a collection, the entries of a stream, and all that follows its entries.
+  /// Knows the rows of a key and of a collection, and some parts of collections.
   Result<std::optional<storage::ExpectedRows>> RowsOfWalk(SlotId slot, std::string_view prefix,
                                                           std::string_view from,
                                                           const storage::RowStore& store) const override;
@@ -40,11 +48,14 @@ class DerivedIndex final : public storage::RowObserver {
   [[nodiscard]] Status Rebuild(SlotId slot, storage::RowStore* store);
 
  private:
-  void Close(storage::RowStore* store);
+  Status OnCollectionChange(const storage::ObservedChange& change, const storage::RowKeyParts& parts,
+                            OpenIndex* index);
+  Status Reorder(const storage::ObservedChange& change, const storage::RowKeyParts& parts, OpenIndex* index);
+  Status IndexRows(SlotId slot, storage::RowStore* store);
 
   KeyCensus* census_;
-  OpenSummary summary_;
-  CountedIndexWriter order_;
+  const std::unique_ptr<OpenIndexes> open_;
+  std::string order_before_, order_after_;  // kept for their memory
   bool is_in_event_ = false;
 };
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -17,14 +18,13 @@ namespace orrery::types {
 /// hash, so scans visit them in a uniform order and a cursor can identify a point in it. List positions are
 /// already ordered.
 std::string ElementBytes(storage::RowTag tag, std::string_view element);
-/// The row key of an element. prefix: the storage::TagPrefix of its key.
-std::string ElementRowKey(std::string_view prefix, storage::RowTag tag, std::string_view element);
 /// The inverse of ElementBytes. Returns a view into bytes, or an empty view if they are invalid.
 std::string_view ElementOf(storage::RowTag tag, std::string_view bytes);
 /// Whether elements of the tag are stored in hash order.
 bool HasElementOrder(storage::RowTag tag);
 
 inline constexpr int kElementOrderBits = 48;
+inline constexpr size_t kElementOrderBytes = kElementOrderBits / 8;
 /// The hash that such elements are sorted by.
 uint64_t ElementOrder(std::string_view element);
 /// The hash at the start of an element part. REQUIRES: ElementBytes produced the part, for a tag in hash
@@ -33,6 +33,23 @@ uint64_t OrderOfElementBytes(std::string_view bytes);
 /// A lower bound for all element parts with this hash or a greater one.
 std::string ElementOrderBytes(uint64_t order);
 
+/// The row key of an element. A key of the usual length needs no allocation.
+class ElementRowKey {
+ public:
+  /// prefix: the storage::TagPrefix of its key.
+  ElementRowKey(std::string_view prefix, storage::RowTag tag, std::string_view element);
+  ElementRowKey(const ElementRowKey&) = delete;
+  ElementRowKey& operator=(const ElementRowKey&) = delete;
+
+  /// Points into the object.
+  operator std::string_view() const { return bytes_; }  // NOLINT(google-explicit-constructor)
+
+ private:
+  std::string_view bytes_;
+  std::array<char, 128> inline_;
+  std::string longer_;
+};
+
 /// Redis's default limits for the encodings that keep hashes and sets of integers in order.
 inline constexpr uint64_t kOrderedFieldsMax = 512;
 inline constexpr uint64_t kOrderedIntegersMax = 512;
@@ -40,7 +57,9 @@ inline constexpr uint64_t kOrderedIntegersMax = 512;
 /// The visible value of a row with values and integer increments: the newest Value, plus all Increments if it
 /// is an integer. The result points into the row or into *scratch. REQUIRES: row.HasValue().
 std::string_view ShowValue(const causality::Row& row, std::string* scratch);
-std::string_view ShowValue(const storage::Transaction::ShownRow& shown, std::string* scratch);
+inline std::string_view ShowValue(const storage::Transaction::ShownRow& shown, std::string* scratch) {
+  return shown.value ? *shown.value : ShowValue(*shown.row, scratch);
+}
 /// ShowValue as an integer; nullopt if it is not an integer.
 std::optional<int64_t> ShowInteger(const causality::Row& row);
 
@@ -54,10 +73,5 @@ std::string AddToSum(storage::RowTag tag, std::string_view sum, std::string_view
 
 /// Calls Transaction::FoldIncrements with this tag's rule for adding.
 void FoldIncrements(storage::Transaction* transaction, storage::RowTag tag, std::string_view row_key);
-
-/// The element's key in the CountedIndex that DerivedIndex maintains (counted_index.h). nullopt if the row
-/// is not indexed. Lists and sorted sets index the rows that have a value, and hashes those that expire.
-std::optional<std::string> CountedOrderOf(storage::RowTag tag, std::string_view element_bytes,
-                                          const causality::Row& row);
 
 }  // namespace orrery::types

@@ -3,13 +3,12 @@
 #include <array>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <string_view>
 
+#include "orrery/base/codec.h"
 #include "orrery/base/status.h"
 #include "orrery/causality/hybrid_clock.h"
 #include "orrery/storage/row_key.h"
-#include "orrery/storage/row_store.h"
 #include "orrery/storage/transaction.h"
 #include "orrery/types/stream_id.h"
 
@@ -51,26 +50,13 @@ struct KeySummary {
   bool operator==(const KeySummary&) const = default;
 };
 
-/// Empty if there is none. The key prefix is storage::KeyPrefix.
-Result<KeySummary> ReadSummary(SlotId slot, std::string_view key_prefix, const storage::RowStore& store);
-/// The summary before the transaction's command. Fails the transaction if it cannot be read.
-KeySummary ReadSummary(storage::Transaction* transaction, std::string_view key_prefix);
-/// Deletes the entry if the summary is empty.
-void WriteSummary(SlotId slot, std::string_view key_prefix, const KeySummary& summary,
-                  storage::RowStore* store);
+inline constexpr size_t kSummaryBytesMax = 64 * std::size(storage::kRowTags);
+PieceEncoder<kSummaryBytesMax> EncodeSummary(const KeySummary& summary);
+/// REQUIRES: *summary is default-constructed.
+[[nodiscard]] Status DecodeSummary(std::string_view bytes, KeySummary* summary);
 
-/// Keeps one key's summary decoded while several of its rows change, so that it is read and written once.
-class OpenSummary {
- public:
-  /// Closes any other key's summary first. The caller may change the result until the next call.
-  Result<KeySummary*> Open(SlotId slot, std::string_view key_prefix, storage::RowStore* store);
-  /// Writes the open summary, if there is one.
-  void Close(storage::RowStore* store);
-
- private:
-  SlotId slot_ = 0;
-  std::string key_prefix_;  ///< empty while closed
-  KeySummary summary_;
-};
+/// The summary before the transaction's command; empty if there is none. Valid until the next read of derived
+/// data. Fails the transaction if it cannot be read. The key prefix is storage::KeyPrefix.
+const KeySummary& ReadSummary(storage::Transaction* transaction, std::string_view key_prefix);
 
 }  // namespace orrery::types

@@ -14,14 +14,19 @@
 
 namespace orrery::types {
 
-/// The visible type of a key.
+/// The visible type of a key. Each has the number of its storage::RowTag.
 enum class KeyType : uint8_t { kNone, kString, kHash, kSet, kZset, kList, kStream };
 
 /// The name that TYPE returns.
 std::string_view TypeName(KeyType type);
 /// The type whose rows have the tag.
-KeyType TypeOfTag(storage::RowTag tag);
-storage::RowTag TagOfType(KeyType type);
+constexpr KeyType TypeOfTag(storage::RowTag tag) {
+  return static_cast<KeyType>(tag);
+}
+constexpr storage::RowTag TagOfType(KeyType type) {
+  return static_cast<storage::RowTag>(type);
+}
+static_assert(TypeOfTag(storage::RowTag::kStream) == KeyType::kStream);
 
 /// Reports a keyspace notification about the key that the row belongs to. event: a static string.
 void NoteEventOfRow(storage::Transaction* transaction, storage::KeyEventClass kind, std::string_view event,
@@ -42,12 +47,14 @@ class KeyView {
  public:
   KeyView(storage::Transaction* transaction, uint8_t db, std::string_view key);
 
-  KeyType type() const;
+  KeyType type() const { return transaction_->MayHaveCollections() ? collections().shown : TypeOfString(); }
   bool exists() const { return type() != KeyType::kNone; }
   /// The expiry time; nullopt if the key has none or does not exist.
   std::optional<uint64_t> deadline() const;
   /// The number of elements in the visible collection, or 0 if there is none. O(1).
-  uint64_t Elements() const;
+  uint64_t Elements() const {
+    return type() > KeyType::kString ? collections().elements[static_cast<size_t>(type())] : 0;
+  }
   /// The uncompressed size of the rows and their keys. Estimated for large collections.
   size_t StoredBytes() const;
   /// A hash of the key's stored cells, dots included, for WATCH. Every write changes it, and replicas with
@@ -117,8 +124,11 @@ class KeyView {
     uint64_t expired_fields = 0;  // stored, but not counted in `elements`
     KeyType shown = KeyType::kNone;
   };
-  const Collections& collections() const;
-  void CountRows(Collections* found) const;
+  const Collections& collections() const { return collections_ ? *collections_ : FindCollections(); }
+  const Collections& FindCollections() const;
+  KeyType TypeOfString() const;
+  void CountStoredRows(Collections* found) const;
+  void CountOwnRows(Collections* found) const;
   uint64_t CountStoredExpiredFields() const;
   KeyType Resolve(const Collections& found) const;
   causality::HybridTime NewestOf(storage::RowTag tag, const Collections& found) const;

@@ -58,8 +58,10 @@ class ListKey : public CollectionKey {
   void VisitRange(const RankRange& range, bool reverse, const ValueVisitor& visit) const;
 
  private:
-  using PlaceVisitor = std::function<bool(uint64_t rank, std::string_view position, std::string_view value)>;
+  /// visit gets an element's rank, position and value, and returns whether it wants more.
+  template <typename PlaceVisitor>
   void VisitPlaces(const RankRange& range, bool reverse, const PlaceVisitor& visit) const;
+  template <typename PlaceVisitor>
   bool VisitUpwards(const RankRange& range, const PlaceVisitor& visit) const;
   std::optional<std::string> PositionOf(int64_t index) const;
   std::string ValueAt(std::string_view position) const;

@@ -47,6 +47,7 @@ struct RunState {
   int large_commands = 0;       ///< how many more commands are expected to touch a large value
   uint32_t retired_actors = 0;  ///< one for each prepared part that ended in doubt
   bool may_have_rival = false;  ///< see Transaction::Context
+  bool is_only_copy = false;    ///< see Transaction::Context
 };
 
 /// CommitTracker's state of a slot.

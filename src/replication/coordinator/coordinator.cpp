@@ -6,17 +6,17 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
-#include "orrery/storage/row_key.h"
+#include "orrery/storage/row_observer.h"
 #include "replication/coordinator/change_feed.h"
 #include "replication/coordinator/request_admission.h"
 
 namespace orrery::replication {
 namespace {
 
-bool AddsStreamEntry(const causality::Event& event) {
-  return std::ranges::any_of(event.changes, [](const causality::RowChange& change) {
-    return !change.added.empty() && storage::EndsLikeStreamEntry(change.row_key);
-  });
+bool HasNewsForReaders(const causality::Event& event, const storage::RowObserver* observer) {
+  return observer != nullptr && std::ranges::any_of(event.changes, [&](const causality::RowChange& change) {
+           return !change.added.empty() && observer->IsNewsForReaders(change.row_key);
+         });
 }
 
 }  // namespace
@@ -258,7 +258,7 @@ bool Coordinator::Prepare(PendingPtr* pending) {
 
 void Coordinator::Complete(Execution* execution) {
   if (runner_.Complete(execution) && !blocked_.empty())
-    blocked_.Touch(execution->slot->id, AddsStreamEntry(execution->event));
+    blocked_.Touch(execution->slot->id, HasNewsForReaders(execution->event, context_.observer));
   execution->FreeIfLarge();
 }
 

@@ -60,6 +60,7 @@ void RequestRunner::OnParticipantsChanged(CoordinatedSlot* slot) {
   const auto homes = context_.Homes(slot->id);
   slot->run.may_have_rival =
       slot->participants.homes_in_reach + 1 != homes.size() || homes.front() != context_.self.node;
+  slot->run.is_only_copy = !slot->run.may_have_rival && slot->participants.others.empty();
 }
 
 // ---- time ----
@@ -98,7 +99,7 @@ storage::Transaction RequestRunner::Begin(const CoordinatedSlot& slot, bool expe
       *context_.store,
       {slot.id, &replica.clock(), dot, context_.hybrid->Next(turn_.wall_ms), turn_.wall_ms, birth_floor,
        replica.collection_rows() > 0, this, context_.observer, wanted_key_events, slot.run.may_have_rival,
-       context_.view->feature_level, this, expects_changes});
+       context_.view->feature_level, this, slot.run.is_only_copy, expects_changes});
 }
 
 // Called only if a row has increments to fold.

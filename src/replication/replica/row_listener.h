@@ -50,9 +50,14 @@ class RowBroadcast final : public storage::RowObserver {
   // These concern only the derived tables.
   void BeginEvent() override { tables_.BeginEvent(); }
   void EndEvent(storage::RowStore* store) override { tables_.EndEvent(store); }
+  storage::DeferredEntries* deferred() override { return tables_.deferred(); }
   void OnSlotErased(SlotId slot) override { tables_.OnSlotErased(slot); }
   bool IsKnownAbsent(SlotId slot, std::string_view row_key, const storage::RowStore& store) const override {
     return tables_.IsKnownAbsent(slot, row_key, store);
+  }
+  bool IsNewsForReaders(std::string_view row_key) const override { return tables_.IsNewsForReaders(row_key); }
+  bool IsSlowUntilIndexed(std::string_view row_key) const override {
+    return tables_.IsSlowUntilIndexed(row_key);
   }
   std::optional<uint64_t> CountKeys(SlotId slot, uint8_t db, const storage::RowStore& store) const override {
     return tables_.CountKeys(slot, db, store);

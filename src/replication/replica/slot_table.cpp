@@ -151,6 +151,7 @@ Status SlotTable::ApplyOwn(const causality::Event& event, const std::vector<stor
 }
 
 void SlotTable::SaveTouched(std::vector<SlotId>* touched) {
+  if (storage::DeferredEntries* deferred = observer_->deferred()) deferred->Write();
   touched_.TakeInto(touched);
   dirty_.clear();
   for (SlotId slot : *touched) {

@@ -25,7 +25,9 @@ class SlotTable {
         observer_(observer),
         slots_(kSlotCount),
         budget_(backlog_bytes_max),
-        journal_(store, loop_index, kJournalBytesMax) {}
+        journal_(store, loop_index, kJournalBytesMax) {
+    if (storage::DeferredEntries* deferred = observer->deferred()) deferred->DeferFor(store);
+  }
 
   /// Loads every slot that is in the store and that owns(slot) accepts. Lists the slots that are corrupt or
   /// have lost rows, with the reason.

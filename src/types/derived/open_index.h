@@ -1,0 +1,107 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "orrery/base/slot.h"
+#include "orrery/base/status.h"
+#include "orrery/storage/row_observer.h"
+#include "orrery/storage/row_store.h"
+#include "orrery/storage/transaction.h"
+#include "orrery/types/key_summary.h"
+#include "types/derived/index_node.h"
+#include "types/derived/open_entries.h"
+
+namespace orrery::types {
+
+using OpenNode = OpenEntry<IndexNode>;
+
+/// Where a CountedIndex is stored.
+struct TreeName {
+  SlotId slot = 0;
+  std::string_view prefix;
+};
+
+/// The entries of one store's Table::kIndex that were used lately, decoded. All reads and changes of the
+/// table go through it. A change reaches the store in Write, or when room is needed.
+class OpenIndex {
+ public:
+  /// Drops all entries without writing them.
+  void Reset(storage::RowStore* store);
+  storage::RowStore* store() const { return store_; }
+  bool has_changes() const;
+
+  /// Empty if there is none. Valid until the next summary is opened.
+  Result<const KeySummary*> Summary(SlotId slot, std::string_view key_prefix);
+  Result<KeySummary*> ChangeSummary(SlotId slot, std::string_view key_prefix);
+
+  /// A node that is not stored is empty, and an empty node is not stored. Root begins an operation on a tree,
+  /// and ends the validity of all nodes from earlier calls.
+  Result<OpenNode*> Root(const TreeName& tree);
+  Result<OpenNode*> Node(const TreeName& tree, uint8_t level, std::string_view separator);
+  /// Like Node and Change, but does not read. The caller must set the result.
+  IndexNode& NewNode(const TreeName& tree, uint8_t level, std::string_view separator);
+  /// Call this when a tree gains a key.
+  void CountKeyBytes(size_t bytes);
+
+  /// Any other entry, as its bytes. Empty bytes are not stored. Valid until the next call.
+  Result<std::string*> ChangeBytes(std::string_view key);
+  /// Call this before scanning such entries in the store.
+  void WriteBytes();
+
+  /// Deletes the entries with this prefix, which is longer than a storage::KeyPrefix with its slot.
+  void DeletePrefix(std::string_view prefix);
+  /// Puts all changes into the store.
+  void Write();
+  /// The same, and drops all entries.
+  void Close();
+
+ private:
+  using SummaryEntry = OpenEntry<KeySummary>;
+
+  Result<SummaryEntry*> OpenSummary(std::string_view key, bool even_if_absent);
+  template <typename Nodes>
+  Result<OpenNode*> ReadNode(Nodes* nodes, std::string_view key, uint8_t level);
+  std::string_view NodeKey(const TreeName& tree, uint8_t level, std::string_view separator);
+  template <typename Entries>
+  void WriteChanges(Entries* entries);
+  template <typename Entries>
+  void MakeRoom(Entries* entries);
+
+  storage::RowStore* store_ = nullptr;
+  OpenEntries<KeySummary, 128> summaries_;
+  // Changes of random keys pass through many leaves. They must not push out the nodes above them.
+  OpenEntries<IndexNode, 256> upper_nodes_;  // includes all roots
+  OpenEntries<IndexNode, 64> leaves_;
+  OpenEntries<std::string, 64> others_;
+  std::string node_key_;
+};
+
+/// The open entries of a DerivedIndex. Those of the shard's store stay open until the end of the turn. Those
+/// of any other store, such as the staged changes of a transaction, stay open for one event or one read.
+class OpenIndexes final : public storage::DeferredEntries {
+ public:
+  void DeferFor(storage::RowStore* store) override { of_shard_.Reset(store); }
+  void Write() override { of_shard_.Close(); }
+
+  /// Valid until the next call.
+  OpenIndex& Of(const storage::RowStore& store) {
+    return &store == of_shard_.store() ? of_shard_ : OfOther(store);
+  }
+  void EndEvent() {
+    if (of_other_.store() != nullptr) CloseOther();
+  }
+
+ private:
+  OpenIndex& OfOther(const storage::RowStore& store);
+  void CloseOther();
+
+  OpenIndex of_shard_;
+  OpenIndex of_other_;
+};
+
+/// The index as it was before the transaction's command. Valid until the next call.
+OpenIndex& IndexOf(const storage::Transaction& transaction);
+
+}  // namespace orrery::types

@@ -1,0 +1,198 @@
+#include "orrery/types/collection_key.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "orrery/base/marks.h"
+#include "types/keys/type_table.h"
+
+namespace orrery::types {
+
+using causality::Row;
+using storage::RowTag;
+
+CollectionKey::CollectionKey(storage::Transaction* transaction, uint8_t db, std::string_view key,
+                             KeyType own_type)
+    : KeyView(transaction, db, key), own_type_(own_type), elements_prefix_(TagPrefix(TagOfType(own_type))) {}
+
+const Row* CollectionKey::Find(std::string_view element) const {
+  if (!Shows()) return nullptr;
+  const Row& row = transaction().Get(ElementKey(element));
+  return IsVisible(row, transaction().now_ms()) ? &row : nullptr;
+}
+
+std::string CollectionKey::StartOfWalk(std::string_view from_bytes) const {
+  std::string start;
+  if (from_bytes.empty()) return start;
+  start.reserve(elements_prefix_.size() + from_bytes.size());
+  start.append(elements_prefix_).append(from_bytes);
+  return start;
+}
+
+void CollectionKey::Visit(std::string_view from_bytes, const Visitor& visit) const {
+  if (!Shows()) return;
+  transaction().Scan(elements_prefix_, StartOfWalk(from_bytes),
+                     [&](std::string_view row_key, const Row& row) {
+                       return !IsVisible(row, transaction().now_ms()) ||
+                              visit(ElementOf(tag(), row_key.substr(elements_prefix_.size())), row);
+                     });
+}
+
+std::vector<std::string> CollectionKey::AllElements() const {
+  std::vector<std::string> elements;
+  elements.reserve(Count());
+  VisitShown({}, [&](std::string_view element, const auto&) {
+    elements.emplace_back(element);
+    return true;
+  });
+  return elements;
+}
+
+// The element `steps` places after this point in the hash order, wrapping around once. REQUIRES: there are
+// enough elements.
+std::string CollectionKey::ElementAfter(uint64_t order, uint64_t steps) const {
+  std::optional<std::string> found;
+  const auto walk = [&](std::string_view element, const storage::Transaction::ShownRow&) {
+    if (steps-- == 0) found = element;
+    return !found;
+  };
+  VisitShown(ElementOrderBytes(order), walk);
+  if (!found) VisitShown({}, walk);
+  return std::move(found).value_or(std::string());
+}
+
+// Takes one of the kWindow elements after a random point. An element's chance is then the sum of the kWindow
+// gaps before it. Trying again if it is far from the point cuts off the large sums. The chances differ by
+// about a tenth, and five of six tries succeed.
+std::string CollectionKey::SampleOne(Chance* chance) const {
+  constexpr uint64_t kWindow = 16, kMeanGapsMax = 14;
+  constexpr uint64_t kOrders = uint64_t{1} << kElementOrderBits;
+  // Elements may fill only a small part of the order, for example after a scan has removed the others.
+  constexpr int kTriesMax = 32;
+  if (Count() <= kSampleAllMax) return ElementAfter(0, chance->Below(Count()));
+  for (int tries = 1;; ++tries) {
+    const uint64_t point = chance->Below(kOrders);
+    std::string element = ElementAfter(point, chance->Below(kWindow));
+    const bool is_near = (ElementOrder(element) - point) % kOrders < kOrders / Count() * kMeanGapsMax;
+    if (is_near || tries == kTriesMax || !transaction().status().ok()) return element;
+  }
+}
+
+// Whether one full scan is cheaper than a scan per sample.
+bool CollectionKey::SamplesAll(uint64_t n) const {
+  constexpr uint64_t kRowsPerSample = 32;
+  return n > 1 && (Count() <= kSampleAllMax || n > Count() / kRowsPerSample);
+}
+
+std::vector<std::string> CollectionKey::Sample(uint64_t n, Chance* chance) const {
+  std::vector<std::string> sample;
+  if (empty()) return sample;
+  const bool walk_all = SamplesAll(n);
+  const std::vector<std::string> all = walk_all ? AllElements() : std::vector<std::string>();
+  while (sample.size() < n && transaction().status().ok())
+    sample.push_back(walk_all ? all[chance->Below(all.size())] : SampleOne(chance));
+  return sample;
+}
+
+std::vector<std::string> CollectionKey::SampleDistinct(uint64_t n, Chance* chance) const {
+  n = std::min(n, Count());
+  if (n == 0) return {};
+  if (SamplesAll(n)) {
+    std::vector<std::string> all = AllElements();
+    if (!transaction().status().ok()) return {};
+    for (size_t i = 0; i < n; ++i) std::swap(all[i], all[i + chance->Below(all.size() - i)]);
+    all.resize(n);
+    return all;
+  }
+  if (n == 1) return Sample(1, chance);
+  std::set<std::string> sample;
+  while (sample.size() < n && transaction().status().ok()) sample.insert(SampleOne(chance));
+  return {sample.begin(), sample.end()};
+}
+
+void CollectionKey::PrepareKey() {
+  // This write will be the newest, so it reveals any elements of our type that another type hides.
+  PrepareWrite();
+  NoteIfNew();
+  if (Elements() == 0 && HasCollectionRows()) {
+    // An expiry left over from the old key must not apply to the new one.
+    transaction().Clear(TagPrefix(RowTag::kHead));
+    Changed();
+  }
+}
+
+bool CollectionKey::PrepareElement(std::string_view element_key) {
+  PrepareKey();
+  const Row& stored = transaction().Get(element_key);
+  if (IsVisible(stored, transaction().now_ms())) return true;
+  // A new field must not inherit the increments or the expiry of an old one.
+  if (stored.HasValue()) Notify(storage::KeyEventClass::kHash, "hexpired");
+  if (!stored.empty()) transaction().Clear(element_key);
+  return false;
+}
+
+causality::Place CollectionKey::PlaceOf(std::string_view element_key, bool exists) {
+  if (!InfoOf(tag()).has_fields) return {};
+  if (exists) return transaction().Get(element_key).FirstPlace();
+  return Count() < kOrderedFieldsMax ? transaction().NextPlace() : causality::Place();
+}
+
+// Writing a member again only protects it from a concurrent removal, which takes another copy of the slot.
+bool CollectionKey::IsNeedless(std::string_view element_key, std::string_view payload) const {
+  if (!transaction().context().is_only_copy && !ORRERY_MUTATION("members-not-added-again")) return false;
+  if (!InfoOf(tag()).has_members || !Shows()) return false;
+  const auto& cells = transaction().Get(element_key).cells;
+  return cells.size() == 1 && cells.front().kind == causality::CellKind::kValue &&
+         cells.front().payload == payload;
+}
+
+bool CollectionKey::Put(std::string_view element, std::string payload) {
+  const ElementRowKey element_key = ElementKey(element);
+  const bool was = PrepareElement(element_key);
+  if (was && IsNeedless(element_key, payload)) return false;
+  const causality::Place place = PlaceOf(element_key, was);
+  if (was) transaction().Clear(element_key);
+  transaction().AddValue(element_key, std::move(payload), {}, place);
+  Recount(tag(), was ? 0 : 1);
+  return !was;
+}
+
+void CollectionKey::PutNew(std::string_view element, std::string payload) {
+  const ElementRowKey element_key = ElementKey(element);
+  PrepareKey();
+  transaction().NoteAbsent(std::string(element_key));
+  transaction().AddValue(element_key, std::move(payload));
+  Recount(tag(), 1);
+}
+
+bool CollectionKey::Add(std::string_view element, const storage::Transaction::Combine& combine) {
+  const ElementRowKey element_key = ElementKey(element);
+  const bool was = PrepareElement(element_key);
+  const causality::Place place = PlaceOf(element_key, was);
+  FoldIncrements(&transaction(), tag(), element_key);
+  transaction().AddIncrement(element_key, combine, place);
+  Recount(tag(), was ? 0 : 1);
+  return !was;
+}
+
+bool CollectionKey::Erase(std::string_view element) {
+  const ElementRowKey element_key = ElementKey(element);
+  if (!Shows() || !IsVisible(transaction().Get(element_key), transaction().now_ms())) return false;
+  transaction().Clear(element_key);
+  Recount(tag(), -1);
+  if (HasOnlyExpiredFields()) {
+    // A later purge would report the end of the key a second time.
+    Notify(storage::KeyEventClass::kHash, "hexpired");
+    transaction().RemoveScope(TagPrefix(RowTag::kHash));
+    Changed();
+  }
+  if (Elements() == 0) {
+    transaction().Clear(TagPrefix(RowTag::kHead));
+    Changed();
+  }
+  return true;
+}
+
+}  // namespace orrery::types

@@ -1,0 +1,307 @@
+#include "orrery/types/key_view.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "orrery/types/element.h"
+#include "orrery/types/expiry.h"
+#include "orrery/types/key_summary.h"
+#include "types/keys/type_table.h"
+#include "types/keys/value_time.h"
+#include "types/values/hashes/field_expiry.h"
+
+namespace orrery::types {
+
+using causality::Cell;
+using causality::CellKind;
+using causality::HybridTime;
+using causality::Row;
+using storage::RowTag;
+
+namespace {
+
+// How many rows to sample when estimating the total size.
+constexpr size_t kSampledRows = 100;
+
+struct ElementCopy {
+  std::string element;  // as in the row key
+  std::string payload;
+  std::optional<uint64_t> deadline_ms;
+  causality::Place place;
+};
+
+}  // namespace
+
+std::string_view TypeName(KeyType type) {
+  return InfoOf(TagOfType(type)).name;
+}
+
+void NoteEventOfRow(storage::Transaction* transaction, storage::KeyEventClass kind, std::string_view event,
+                    std::string_view row_key) {
+  if (!transaction->Wants(kind)) return;
+  if (const auto parsed = storage::ParseRowKey(row_key))
+    transaction->NoteKeyEvent(kind, event, parsed->db, parsed->key);
+}
+
+KeyView::KeyView(storage::Transaction* transaction, uint8_t db, std::string_view key)
+    : transaction_(transaction), row_key_(storage::EncodeRowKey({db, key, RowTag::kString, {}})) {}
+
+std::string KeyView::TagPrefix(RowTag tag) const {
+  std::string prefix = row_key_;
+  prefix.back() = static_cast<char>(tag);
+  return prefix;
+}
+
+const Row& KeyView::row() const {
+  if (row_ == nullptr) row_ = &transaction_->Get(row_key_);
+  return *row_;
+}
+
+void KeyView::Changed() {
+  row_ = nullptr;
+  collections_.reset();
+}
+
+KeyType KeyView::TypeOfString() const {
+  return row().HasValue() && !HasKeyExpired(*transaction_, row_key_, row()) ? KeyType::kString
+                                                                            : KeyType::kNone;
+}
+
+const KeyView::Collections& KeyView::FindCollections() const {
+  Collections& found = collections_.emplace(Collections());
+  CountStoredRows(&found);
+  CountOwnRows(&found);
+  found.elements[static_cast<size_t>(RowTag::kHash)] -= found.expired_fields;
+  found.expired = found.has_rows[static_cast<size_t>(RowTag::kHead)] &&
+                  HasKeyExpired(*transaction_, row_key_, transaction_->Get(TagPrefix(RowTag::kHead)));
+  if (found.expired_fields > 0) transaction_->NoteDeadlinePassed(row_key_, transaction_->now_ms());
+  found.shown = Resolve(found);
+  return found;
+}
+
+// Takes the summary, without what this command's scopes remove.
+void KeyView::CountStoredRows(Collections* found) const {
+  const KeySummary& summary = ReadSummary(transaction_, key_prefix());
+  if (summary.empty()) return;
+  found->may_have_string = summary.has_string;
+  found->stream_id_bound = summary.stream_id_bound;
+  for (const RowTag tag : storage::kRowTags) {
+    const auto i = static_cast<size_t>(tag);
+    const bool any = tag == RowTag::kHead ? summary.has_head : summary.of(tag).rows > 0;
+    if (!any || (transaction_->changed() && transaction_->IsRemoved(TagPrefix(tag)))) continue;
+    found->has_rows[i] = true;
+    found->elements[i] = summary.of(tag).elements;
+    if (transaction_->changed()) found->elements[i] -= transaction_->RowsRemovedUnder(TagPrefix(tag));
+    found->newest[i] = summary.of(tag).newest;
+    found->newest_is_exact[i] = summary.of(tag).newest_is_exact;
+  }
+  if (found->has_rows[static_cast<size_t>(RowTag::kHash)] &&
+      summary.first_field_deadline_ms.value_or(UINT64_MAX) <= transaction_->now_ms())
+    found->expired_fields = CountStoredExpiredFields();
+}
+
+// Applies the command's own changes.
+void KeyView::CountOwnRows(Collections* found) const {
+  transaction_->VisitOwn(key_prefix(), [this, found](std::string_view own_key, bool stood, const Row& now) {
+    const size_t i = static_cast<uint8_t>(own_key[key_prefix().size()]);
+    if (i == static_cast<size_t>(RowTag::kString)) found->may_have_string = true;
+    if (i >= found->elements.size() || i == static_cast<size_t>(RowTag::kString)) return;
+    found->has_rows[i] = found->has_rows[i] || !now.empty();
+    found->elements[i] = found->elements[i] + (now.HasValue() ? 1 : 0) - (stood ? 1 : 0);
+    found->newest_is_exact[i] = false;
+    found->newest[i] = std::max(found->newest[i], NewestValueTime(now));
+    if (i == static_cast<size_t>(RowTag::kHash) && now.HasValue() && !IsVisible(now, transaction_->now_ms()))
+      ++found->expired_fields;
+  });
+}
+
+// Leaves out the rows that this command has touched, because the index does not know their current state.
+uint64_t KeyView::CountStoredExpiredFields() const {
+  const std::string prefix = TagPrefix(RowTag::kHash);
+  uint64_t expired = FieldExpiryIndex(transaction_, prefix).CountExpired(transaction_->now_ms());
+  transaction_->VisitOwn(prefix, [&](std::string_view own_key, bool stood, const Row&) {
+    if (stood && IsExpired(transaction_->GetBefore(own_key), transaction_->now_ms())) --expired;
+  });
+  return expired;
+}
+
+KeyType KeyView::Resolve(const Collections& found) const {
+  std::optional<RowTag> shown;
+  if (found.may_have_string && TypeOfString() == KeyType::kString) shown = RowTag::kString;
+  for (const RowTag tag : storage::kRowTags) {
+    const bool is_element = tag != RowTag::kHead && tag != RowTag::kString;
+    if (!is_element || found.expired || found.elements[static_cast<size_t>(tag)] == 0) continue;
+    if (!shown || std::pair(NewestOf(*shown, found), *shown) < std::pair(NewestOf(tag, found), tag))
+      shown = tag;
+  }
+  return shown ? TypeOfTag(*shown) : KeyType::kNone;
+}
+
+HybridTime KeyView::NewestOf(RowTag tag, const Collections& found) const {
+  if (tag == RowTag::kString) return NewestValueTime(row());
+  const auto i = static_cast<size_t>(tag);
+  if (found.newest_is_exact[i]) return found.newest[i];
+  HybridTime newest = 0;
+  transaction_->Scan(TagPrefix(tag), {}, [&](std::string_view, const Row& element) {
+    newest = std::max(newest, NewestValueTime(element));
+    return newest < found.newest[i];
+  });
+  return newest;
+}
+
+std::optional<uint64_t> KeyView::deadline() const {
+  const KeyType shown = type();
+  if (shown == KeyType::kNone) return std::nullopt;
+  if (shown == KeyType::kString) return DeadlineOf(row());
+  const bool has_head = collections().has_rows[static_cast<size_t>(RowTag::kHead)];
+  return has_head ? DeadlineOf(transaction_->Get(TagPrefix(RowTag::kHead))) : std::nullopt;
+}
+
+size_t KeyView::StoredBytes() const {
+  const KeyType shown = type();
+  if (shown == KeyType::kNone || shown == KeyType::kString) {
+    return row_key_.size() + causality::EncodeRow(row()).size();
+  }
+  size_t rows = 0, bytes = 0;
+  transaction_->Scan(TagPrefix(TagOfType(shown)), {}, [&](std::string_view element_key, const Row& element) {
+    bytes += element_key.size() + causality::EncodeRow(element).size();
+    return ++rows < kSampledRows;
+  });
+  return rows < kSampledRows ? bytes : bytes * Elements() / rows;
+}
+
+uint64_t KeyView::Version() const {
+  if (!exists()) return 0;
+  uint64_t version = storage::RowHash(row_key_, causality::EncodeRow(row()));
+  if (type() == KeyType::kString) return version;
+  version += collections().expired_fields;
+  const std::string head = TagPrefix(RowTag::kHead);
+  version += storage::RowHash(head, causality::EncodeRow(transaction_->Get(head)));
+  return version + ReadSummary(transaction_, key_prefix()).of(TagOfType(type())).digest;
+}
+
+bool KeyView::HasCollectionRows() const {
+  if (!transaction_->MayHaveCollections()) return false;
+  const auto& has_rows = collections().has_rows;
+  return std::any_of(has_rows.begin(), has_rows.end(), [](bool has) { return has; });
+}
+
+// Counts the key only if the expiry hides a value. A head row alone does not count.
+void KeyView::NoteIfExpired() const {
+  // A value with an expiry takes at least two cells.
+  const bool is_expired =
+      row().cells.size() > 1 && row().HasValue() && HasKeyExpired(*transaction_, row_key_, row());
+  if (is_expired || (transaction_->MayHaveCollections() && HasExpiredElements())) {
+    NoteExpired(transaction_, row_key_);
+  } else if (HasOnlyExpiredFields()) {
+    Notify(storage::KeyEventClass::kHash, "hexpired");
+    if (!exists()) Notify(storage::KeyEventClass::kGeneric, "del");
+  }
+}
+
+bool KeyView::HasOnlyExpiredFields() const {
+  return transaction_->MayHaveCollections() && collections().expired_fields > 0 &&
+         collections().elements[static_cast<size_t>(RowTag::kHash)] == 0;
+}
+
+bool KeyView::HasExpiredElements() const {
+  const auto& elements = collections().elements;
+  return collections().expired &&
+         std::any_of(elements.begin(), elements.end(), [](uint64_t n) { return n > 0; });
+}
+
+void KeyView::Remove() {
+  NoteIfExpired();
+  if (HasCollectionRows()) {
+    transaction_->RemoveScope(key_prefix());
+  } else {
+    transaction_->Clear(row_key_);
+  }
+  Changed();
+}
+
+void KeyView::RemoveToOverwrite() {
+  overwrites_ = transaction_->Wants(storage::KeyEventClass::kNewKey) && exists();
+  Remove();
+}
+
+void KeyView::RemoveCollections() {
+  for (const RowTag tag : storage::kRowTags) {
+    if (!collections().has_rows[static_cast<size_t>(tag)]) continue;
+    if (tag == RowTag::kHead) {
+      transaction_->Clear(TagPrefix(tag));
+    } else {
+      transaction_->RemoveScope(TagPrefix(tag));
+    }
+  }
+  Changed();
+}
+
+void KeyView::ExpireAt(uint64_t deadline_ms) {
+  const bool is_string = type() == KeyType::kString;
+  SetDeadline(transaction_, is_string ? row_key_ : TagPrefix(RowTag::kHead), deadline_ms);
+  Changed();
+}
+
+void KeyView::Persist() {
+  const bool is_string = type() == KeyType::kString;
+  RemoveDeadline(transaction_, is_string ? row_key_ : TagPrefix(RowTag::kHead));
+  Changed();
+}
+
+void KeyView::PrepareWrite() {
+  // If the summary rules out a string, its row has at most an expiry, which a collection leaves to the purge.
+  const bool is_only_collection =
+      transaction_->MayHaveCollections() && !collections().may_have_string && exists();
+  const bool string_expired = !is_only_collection && HasKeyExpired(*transaction_, row_key_, row());
+  const bool collections_expired = transaction_->MayHaveCollections() && collections().expired;
+  const bool fields_expired = HasOnlyExpiredFields();
+  if (string_expired || collections_expired || fields_expired) NoteIfExpired();
+  if (string_expired) {
+    transaction_->Clear(row_key_);
+    Changed();
+  }
+  if (collections_expired || (fields_expired && !exists())) {
+    RemoveCollections();
+  } else if (fields_expired) {
+    transaction_->RemoveScope(TagPrefix(RowTag::kHash));
+    Changed();
+  }
+}
+
+void KeyView::Recount(RowTag tag, int64_t difference) {
+  if (!collections_) return;
+  uint64_t& elements = collections_->elements[static_cast<size_t>(tag)];
+  elements += static_cast<uint64_t>(difference);
+  if (elements == 0) return Changed();
+  collections_->has_rows[static_cast<size_t>(tag)] = true;
+  if (difference >= 0) collections_->shown = TypeOfTag(tag);
+}
+
+void KeyView::CopyElementsOf(const KeyView& from) {
+  NoteIfNew();
+  const RowTag tag = TagOfType(from.type());
+  std::vector<ElementCopy> copies;
+  const std::string source = from.TagPrefix(tag);
+  transaction_->Scan(source, {}, [&](std::string_view element_key, const Row& element) {
+    if (IsVisible(element, transaction_->now_ms()))
+      copies.push_back({std::string(element_key.substr(source.size())), CopiedPayload(tag, element),
+                        DeadlineOf(element), element.FirstPlace()});
+    return true;
+  });
+  // The copies get new places, because those of another slot may be later than the next ones here.
+  const bool has_places = InfoOf(tag).has_fields && copies.size() <= kOrderedFieldsMax;
+  if (has_places) std::ranges::stable_sort(copies, {}, &ElementCopy::place);
+  const std::string target = TagPrefix(tag);
+  for (ElementCopy& copy : copies) {
+    transaction_->AddValue(target + copy.element, std::move(copy.payload), {},
+                           has_places ? transaction_->NextPlace() : causality::Place());
+    if (copy.deadline_ms) AddDeadline(transaction_, target + copy.element, *copy.deadline_ms);
+  }
+  if (const auto deadline_ms = from.deadline())
+    AddDeadline(transaction_, TagPrefix(RowTag::kHead), *deadline_ms);
+  Changed();
+}
+
+}  // namespace orrery::types

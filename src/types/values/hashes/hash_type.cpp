@@ -1,0 +1,118 @@
+#include "orrery/types/hash_type.h"
+
+#include <algorithm>
+#include <vector>
+
+#include "orrery/base/packed_strings.h"
+#include "orrery/types/element.h"
+#include "orrery/types/expiry.h"
+#include "types/keys/wide_integer.h"
+#include "types/values/hashes/field_expiry.h"
+
+namespace orrery::types {
+
+using causality::Row;
+using ShownRow = storage::Transaction::ShownRow;
+
+namespace {
+
+std::optional<uint64_t> DeadlineOfShown(const ShownRow& shown) {
+  return shown.value ? std::nullopt : DeadlineOf(*shown.row);
+}
+
+}  // namespace
+
+std::optional<std::string> HashKey::Get(std::string_view field) const {
+  const Row* row = Find(field);
+  if (row == nullptr) return std::nullopt;
+  std::string scratch;
+  return std::string(ShowValue(*row, &scratch));
+}
+
+bool HashKey::GetInteger(std::string_view field, int64_t* value) const {
+  const Row* row = Find(field);
+  const std::optional<int64_t> shown = row == nullptr ? 0 : ShowInteger(*row);
+  *value = shown.value_or(0);
+  return shown.has_value();
+}
+
+void HashKey::Increment(std::string_view field, int64_t delta) {
+  Add(field, [delta](std::string_view old_sum) { return WideToText(WideFromText(old_sum) + delta); });
+}
+
+void HashKey::SetKeepingDeadline(std::string_view field, std::string_view value) {
+  const auto kept = FieldDeadline(field);
+  Set(field, value);
+  if (kept) ExpireFieldAt(field, *kept);
+}
+
+std::optional<uint64_t> HashKey::FieldDeadline(std::string_view field) const {
+  const Row* found = Find(field);
+  return found == nullptr ? std::nullopt : DeadlineOf(*found);
+}
+
+void HashKey::ExpireFieldAt(std::string_view field, uint64_t deadline_ms) {
+  SetDeadline(&transaction(), ElementKey(field), deadline_ms);
+}
+
+bool HashKey::PersistField(std::string_view field) {
+  if (!FieldDeadline(field)) return false;
+  RemoveDeadline(&transaction(), ElementKey(field));
+  return true;
+}
+
+size_t HashKey::PurgeFields(size_t rows_max) {
+  PrepareWrite();
+  if (transaction().IsRemoved(elements_prefix())) return 1;
+  const uint64_t now_ms = transaction().now_ms();
+  size_t purged = 0;
+  bool had_value = false;
+  for (const std::string& element :
+       FieldExpiryIndex(&transaction(), elements_prefix()).ExpiredRows(now_ms, rows_max)) {
+    const std::string element_key = elements_prefix() + element;
+    const Row& stored = transaction().Get(element_key);
+    if (!IsExpired(stored, now_ms)) continue;
+    had_value = had_value || stored.HasValue();
+    transaction().Clear(element_key);
+    ++purged;
+  }
+  if (had_value) Notify(storage::KeyEventClass::kHash, "hexpired");
+  Changed();
+  return purged;
+}
+
+void HashKey::VisitFields(const FieldVisitor& visit, Order order) const {
+  if (order == Order::kShown && Count() <= kOrderedFieldsMax) return VisitByPlace(visit);
+  std::string scratch;
+  VisitShown({}, [&](std::string_view name, const ShownRow& shown) {
+    visit({name, ShowValue(shown, &scratch), DeadlineOfShown(shown)});
+    return true;
+  });
+}
+
+// Fields with equal places, or with none, stay in the order of their rows.
+void HashKey::VisitByPlace(const FieldVisitor& visit) const {
+  struct Placed {
+    causality::Place place;
+    size_t name_at;  // in `texts`; the value follows
+    std::optional<uint64_t> deadline_ms;
+    auto operator<=>(const Placed&) const = default;
+  };
+  constexpr size_t kUsualFieldBytes = 32;
+  std::vector<Placed> fields;
+  fields.reserve(Count());
+  PackedStrings texts;
+  texts.Reserve(2 * Count(), kUsualFieldBytes * Count());
+  std::string scratch;
+  VisitShown({}, [&](std::string_view name, const ShownRow& shown) {
+    fields.push_back({shown.place, texts.size(), DeadlineOfShown(shown)});
+    texts.Append(name);
+    texts.Append(ShowValue(shown, &scratch));
+    return true;
+  });
+  std::sort(fields.begin(), fields.end());
+  for (const Placed& field : fields)
+    visit({texts[field.name_at], texts[field.name_at + 1], field.deadline_ms});
+}
+
+}  // namespace orrery::types

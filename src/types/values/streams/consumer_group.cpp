@@ -1,0 +1,179 @@
+#include "orrery/types/consumer_group.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "orrery/base/marks.h"
+#include "types/values/streams/stream_index.h"
+#include "types/values/streams/stream_rows.h"
+
+namespace orrery::types {
+
+using causality::Cell;
+using causality::Row;
+
+ConsumerGroup::ConsumerGroup(StreamKey* stream, std::string_view name)
+    : stream_(*stream),
+      transaction_(stream->transaction()),
+      name_(name),
+      consumers_prefix_(GroupPrefix(stream->prefix_, StreamPart::kConsumer, name)),
+      pending_prefix_(GroupPrefix(stream->prefix_, StreamPart::kPending, name)),
+      cursor_(stream, name) {}
+
+void ConsumerGroup::ClearRows(const std::string& prefix) {
+  std::vector<std::string> keys;
+  transaction_.ScanShown(prefix, {},
+                         [&](std::string_view key, const auto&) { return keys.emplace_back(key), true; });
+  for (const std::string& key : keys) transaction_.Clear(key);
+}
+
+void ConsumerGroup::Create(const GroupPosition& position) {
+  // Writes that were concurrent with the end of an earlier group may have left rows.
+  ClearRows(consumers_prefix_);
+  ClearRows(pending_prefix_);
+  cursor_.MoveTo(position);
+}
+
+void ConsumerGroup::Destroy() {
+  ClearRows(consumers_prefix_);
+  ClearRows(pending_prefix_);
+  transaction_.Clear(GroupPrefix(stream_.prefix_, StreamPart::kGroup, name_));
+}
+
+// ---- consumers ----
+
+ConsumerTimes ConsumerGroup::Consumers() const {
+  ConsumerTimes consumers;
+  transaction_.Scan(consumers_prefix_, {}, [&](std::string_view key, const Row& row) {
+    if (const Cell* newest = row.NewestValue())
+      consumers.emplace(key.substr(consumers_prefix_.size()), Decoder(newest->payload).GetVarint());
+    return true;
+  });
+  return consumers;
+}
+
+bool ConsumerGroup::HasConsumer(std::string_view consumer) const {
+  return !transaction_.Get(consumers_prefix_ + std::string(consumer)).empty();
+}
+
+bool ConsumerGroup::TouchConsumer(std::string_view consumer, uint64_t seen_ms) {
+  const bool is_new = !HasConsumer(consumer);
+  std::string payload;
+  Encoder(&payload).PutVarint(seen_ms);
+  stream_.Overwrite(consumers_prefix_ + std::string(consumer), std::move(payload));
+  return is_new;
+}
+
+uint64_t ConsumerGroup::RemoveConsumer(std::string_view consumer) {
+  const std::vector<PendingEntry> owned = PendingOf(consumer, {}, UINT64_MAX);
+  for (const PendingEntry& pending : owned) Acknowledge(pending.id);
+  transaction_.Clear(consumers_prefix_ + std::string(consumer));
+  return owned.size();
+}
+
+// ---- pending entries ----
+
+std::map<std::string, uint64_t> ConsumerGroup::PendingCounts() const {
+  return CountPending(&transaction_, pending_prefix_);
+}
+
+uint64_t ConsumerGroup::PendingCount() const {
+  uint64_t total = 0;
+  for (const auto& [consumer, count] : PendingCounts()) total += count;
+  return total;
+}
+
+std::optional<PendingEntry> ConsumerGroup::FindPending(StreamId id) const {
+  const std::string key = WithId(pending_prefix_, id);
+  return PendingOfRow(key, transaction_.Get(key));
+}
+
+void ConsumerGroup::VisitPending(StreamRange range, const Visitor& visit) const {
+  transaction_.Scan(pending_prefix_, WithId(pending_prefix_, range.first),
+                    [&](std::string_view key, const Row& row) {
+                      if (IdOfRow(key) > range.last) return false;
+                      const auto pending = PendingOfRow(key, row);
+                      return !pending || visit(*pending);
+                    });
+}
+
+std::vector<PendingEntry> ConsumerGroup::PendingOf(std::string_view consumer, StreamRange range,
+                                                   uint64_t count) const {
+  count = std::min(count, PendingCounts()[std::string(consumer)]);
+  std::vector<PendingEntry> owned;
+  VisitPending(range, [&](const PendingEntry& pending) {
+    if (pending.consumer == consumer) owned.push_back(pending);
+    return owned.size() < count;
+  });
+  return owned;
+}
+
+// Rows can only be scanned forward, so this finds the greatest ID by binary search.
+StreamRange ConsumerGroup::PendingRange() const {
+  const auto first_after = [&](StreamId id) {
+    std::optional<StreamId> first;
+    VisitPending(StreamRange::After(id),
+                 [&](const PendingEntry& pending) { return first = pending.id, false; });
+    return first;
+  };
+  const StreamId least = first_after({}).value_or(StreamId());
+  StreamRange candidates{least};
+  for (StreamId probe = cursor_.position().last_delivered; candidates.first < candidates.last;
+       probe = candidates.Middle()) {
+    if (const auto greater = first_after(probe)) {
+      candidates.first = *greater;
+    } else {
+      candidates.last = probe;
+    }
+  }
+  return {least, candidates.first};
+}
+
+void ConsumerGroup::AddPending(const PendingEntry& pending) {
+  stream_.Overwrite(WithId(pending_prefix_, pending.id), EncodePending(PendingCell::kDelivery, pending));
+}
+
+void ConsumerGroup::AddPending(const std::vector<StreamId>& ids, std::string_view consumer) {
+  // One seek costs about as much as this many reads of rows that do not exist.
+  constexpr size_t kReadsPerSeek = 6;
+  bool are_new = ids.size() > kReadsPerSeek;
+  if (are_new) {
+    transaction_.Scan(pending_prefix_, WithId(pending_prefix_, ids.front()),
+                      [&](std::string_view, const Row&) { return are_new = false; });
+  }
+  const std::string payload =
+      EncodePending(PendingCell::kDelivery, {{}, std::string(consumer), transaction_.wall_ms(), 1});
+  for (const StreamId id : ids) {
+    const std::string key = WithId(pending_prefix_, id);
+    if (are_new) {
+      transaction_.NoteAbsent(key);
+      transaction_.AddValue(key, payload);
+    } else {
+      stream_.Overwrite(key, payload);
+    }
+  }
+}
+
+void ConsumerGroup::UpdatePending(const PendingEntry& pending) {
+  if (ORRERY_MUTATION("claim-counts-as-a-delivery")) return AddPending(pending);
+  const std::string key = WithId(pending_prefix_, pending.id);
+  std::vector<causality::CellId> updates;
+  for (const Cell& cell : transaction_.Get(key).cells) {
+    // One event can add only one value to a row.
+    if (IsDelivery(cell) && cell.dot == transaction_.context().dot) return AddPending(pending);
+    if (!IsDelivery(cell)) updates.push_back(cell.id());
+  }
+  for (const causality::CellId& update : updates) transaction_.Remove(key, update);
+  transaction_.AddValue(key, EncodePending(PendingCell::kUpdate, pending));
+}
+
+bool ConsumerGroup::Acknowledge(StreamId id) {
+  const std::string key = WithId(pending_prefix_, id);
+  const auto& cells = transaction_.Get(key).cells;
+  const bool was_pending = std::any_of(cells.begin(), cells.end(), IsDelivery);
+  transaction_.Clear(key);
+  return was_pending;
+}
+
+}  // namespace orrery::types
