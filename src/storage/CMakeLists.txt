@@ -4,6 +4,7 @@ orrery_module(storage
     checked_cursor.cpp
     compaction_guard.cpp
     deleted_ranges.cpp
+    disk_readers.cpp
     disk_space.cpp
     guarded_iterator.cpp
     hash_index.cpp
@@ -11,10 +12,13 @@ orrery_module(storage
     log_files.cpp
     merged_cursor.cpp
     pending_batch.cpp
-    resident/checkpoints.cpp
+    resident/checkpointer.cpp
+    resident/commits.cpp
+    resident/dirty_states.cpp
     resident/entries.cpp
     resident/entry.cpp
     resident/entry_table.cpp
+    resident/read_ahead.cpp
     resident/resident_cursor.cpp
     resident/resident_store.cpp
     resident/row_journal.cpp

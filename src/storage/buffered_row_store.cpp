@@ -71,15 +71,6 @@ void BufferedRowStore::Fail(const Status& cause) {
   if (failure_.ok()) failure_ = cause;
 }
 
-Status BufferedRowStore::Reopen() {
-  if (failure_.ok()) return Status::Ok();
-  pending_.Clear();
-  gaps_.Clear();
-  Status opened = OpenAnew();
-  if (opened.ok()) failure_ = Status::Ok();
-  return opened;
-}
-
 std::unique_ptr<Snapshot> BufferedRowStore::TakeSnapshot(std::span<const SlotId> /*slots*/) {
   ORRERY_CHECK(!HasPending());
   return SnapshotCommitted();

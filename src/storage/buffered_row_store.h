@@ -24,7 +24,6 @@ class BufferedRowStore : public RowStore {
   std::unique_ptr<Cursor> Scan(Table table, std::string_view prefix, std::string_view from) const final;
   bool HasPending() const final { return !pending_.empty(); }
   Status Commit(Durability durability) final;
-  Status Reopen() final;
   std::unique_ptr<Snapshot> TakeSnapshot(std::span<const SlotId> slots) final;
 
  protected:
@@ -38,8 +37,6 @@ class BufferedRowStore : public RowStore {
   /// Writes the whole batch atomically. Also called with an empty batch, so that a shard without changes
   /// finds out that the commit of another shard has failed.
   virtual Status Write(const PendingBatch& batch, Durability durability) = 0;
-  /// Opens the storage again. Reopen calls this after it has dropped the batch.
-  virtual Status OpenAnew() = 0;
 
   /// Puts the store into the failed state, like a failed Commit. The first cause is kept.
   void Fail(const Status& cause);

@@ -14,7 +14,7 @@
 
 namespace orrery::storage {
 
-/// The hash with which batches and resident stores find an entry.
+/// The hash with which batches find an entry.
 inline uint64_t HashRow(Table table, std::string_view key) {
   return Hash64(key, static_cast<uint64_t>(table));
 }

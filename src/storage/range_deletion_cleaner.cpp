@@ -58,12 +58,9 @@ RangeDeletionCleaner::~RangeDeletionCleaner() {
 void RangeDeletionCleaner::Run() {
   std::chrono::seconds wait = kFirstWait;
   while (!stopping_) {
-    {
-      const auto instance = hooks_.instance();
-      const bool clean =
-          instance == nullptr || !instance->may_have_range_deletions() || Clean(instance.get());
-      wait = clean ? kWaitWhenClean : std::min(2 * wait, kLongestWait);
-    }
+    const bool clean = !hooks_.instance->may_have_range_deletions() || Clean(hooks_.instance);
+    wait = clean ? kWaitWhenClean : std::min(2 * wait, kLongestWait);
+    if (hooks_.after_pass) hooks_.after_pass();
     std::unique_lock lock(mutex_);
     wake_.wait_for(lock, wait, [this] { return stopping_.load(); });
   }

@@ -22,12 +22,12 @@ namespace orrery::storage {
 class RangeDeletionCleaner {
  public:
   struct Hooks {
-    /// Returns the current instance, or null if the database has failed.
-    std::function<std::shared_ptr<RocksInstance>()> instance;
+    RocksInstance* instance;  ///< outlives this object
     /// Reads a whole table file and verifies it. This comes before every compaction, because the database
     /// would fail if the compaction read a damaged file.
     std::function<Status(const TableFile&)> check;
-    std::function<void(std::string_view)> log;  ///< may be empty
+    std::function<void(std::string_view)> log;   ///< may be empty
+    std::function<void()> after_pass = nullptr;  ///< may be empty
   };
   explicit RangeDeletionCleaner(Hooks hooks);
   /// Stops a running compaction.

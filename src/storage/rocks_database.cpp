@@ -15,10 +15,6 @@
 namespace orrery::storage {
 namespace {
 
-Status NotOpen() {
-  return Status::Unavailable("the database has failed and is not open");
-}
-
 Status ClearLocked(const std::string& path) {
   std::error_code error;
   std::vector<std::filesystem::path> entries;
@@ -68,24 +64,19 @@ std::unique_ptr<RowStore> RocksDatabase::OpenShard(RowStoreOptions options) {
 }
 
 Status RocksDatabase::Checkpoint(const std::string& path) {
-  const auto instance = engine_->instance();
-  if (instance == nullptr) return NotOpen();
   rocksdb::Checkpoint* raw = nullptr;
-  const rocksdb::Status made = rocksdb::Checkpoint::Create(&instance->db(), &raw);
+  const rocksdb::Status made = rocksdb::Checkpoint::Create(&engine_->instance()->db(), &raw);
   const std::unique_ptr<rocksdb::Checkpoint> checkpoint(raw);
   if (!made.ok()) return FromRocks(made, "checkpoint");
   return FromRocks(checkpoint->CreateCheckpoint(path), "checkpoint to " + path);
 }
 
 Status RocksDatabase::Flush() {
-  const auto instance = engine_->instance();
-  return instance != nullptr ? instance->Flush() : NotOpen();
+  return engine_->instance()->Flush();
 }
 
 Status RocksDatabase::VerifyChecksums() {
-  const auto instance = engine_->instance();
-  if (instance == nullptr) return NotOpen();
-  return FromRocks(instance->db().VerifyChecksum(), "verify checksums");
+  return FromRocks(engine_->instance()->db().VerifyChecksum(), "verify checksums");
 }
 
 Status RocksDatabase::ForgetLostRanges() {
@@ -111,8 +102,7 @@ void RocksDatabase::SetShortOfRoom(bool is_short) {
 
 uint64_t RocksDatabase::TableBytes() const {
   uint64_t bytes = 0;
-  if (const auto instance = engine_->instance())
-    instance->db().GetAggregatedIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes);
+  engine_->instance()->db().GetAggregatedIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes);
   return bytes;
 }
 

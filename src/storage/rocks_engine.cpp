@@ -38,18 +38,17 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(const RocksOptions& optio
                              raw->OnDamagedFile(file, status);
                            }});
   engine->instance_->OnCorruption([raw = engine.get()] { raw->scrubber_->Hurry(); });
-  engine->syncer_ = std::make_unique<WalSyncer>([raw = engine.get()] { return raw->SyncInstance(); });
+  engine->syncer_ = std::make_unique<WalSyncer>([raw = engine.get()] { return raw->instance_->SyncWal(); });
+  engine->readers_ = std::make_unique<DiskReaders>(engine->instance_);
   engine->StartCompactors();
   return engine;
 }
 
 void RocksEngine::StartCompactors() {
-  cleaner_ = std::make_unique<RangeDeletionCleaner>(
-      RangeDeletionCleaner::Hooks{[this] { return instance(); },
-                                  [this](const TableFile& file) { return CheckFile(file); }, options_.log});
+  cleaner_ = std::make_unique<RangeDeletionCleaner>(RangeDeletionCleaner::Hooks{
+      instance_.get(), [this](const TableFile& file) { return CheckFile(file); }, options_.log});
   reclaimer_ = std::make_unique<SpaceReclaimer>(
-      SpaceReclaimer::Hooks{[this] { return instance(); },
-                            [this](const TableFile& file) { return CheckFile(file); },
+      SpaceReclaimer::Hooks{instance_.get(), [this](const TableFile& file) { return CheckFile(file); },
                             [this] { return is_short_of_room_.load(); }, options_.log},
       std::chrono::milliseconds(options_.reclaim_interval_ms));
 }
@@ -71,8 +70,7 @@ Result<std::shared_ptr<RocksInstance>> RocksEngine::OpenWithRescue() {
 }
 
 std::vector<TableFile> RocksEngine::ListFiles() const {
-  const auto in_use = instance();
-  return in_use != nullptr ? ListTableFiles(&in_use->db()) : std::vector<TableFile>();
+  return ListTableFiles(&instance_->db());
 }
 
 Status RocksEngine::CheckFile(const TableFile& file) const {
@@ -91,42 +89,6 @@ void RocksEngine::OnDamagedFile(const TableFile& file, const Status& status) {
   if (options_.on_damage) options_.on_damage(file.path, status.message());
 }
 
-std::shared_ptr<RocksInstance> RocksEngine::instance() const {
-  const std::lock_guard lock(mutex_);
-  return instance_;
-}
-
-Result<std::shared_ptr<RocksInstance>> RocksEngine::Reopen() {
-  const std::lock_guard no_sync(sync_mutex_);
-  if (const auto in_use = instance(); in_use != nullptr && !in_use->has_failed()) return in_use;
-  // They may have references to the failed instance.
-  cleaner_.reset();
-  reclaimer_.reset();
-  auto opened = ReplaceFailed();
-  if (opened.ok()) StartCompactors();
-  return opened;
-}
-
-Result<std::shared_ptr<RocksInstance>> RocksEngine::ReplaceFailed() {
-  const std::lock_guard lock(mutex_);
-  if (instance_ != nullptr) {
-    failed_instance_ = instance_;
-    instance_.reset();
-  }
-  if (!failed_instance_.expired()) {
-    return Status::Unavailable("the failed database is still in use: another shard, a cursor or a snapshot");
-  }
-  auto opened = OpenInstance();
-  if (opened.ok()) instance_ = *opened;
-  return opened;
-}
-
-Status RocksEngine::SyncInstance() {
-  const std::lock_guard lock(sync_mutex_);
-  const auto in_use = instance();
-  return in_use != nullptr ? in_use->SyncWal() : Status::Unavailable("the database has failed");
-}
-
 std::shared_ptr<ShardCounters> RocksEngine::AddShard() {
   const std::lock_guard lock(shards_mutex_);
   return shards_.emplace_back(std::make_shared<ShardCounters>());
@@ -134,13 +96,9 @@ std::shared_ptr<ShardCounters> RocksEngine::AddShard() {
 
 std::map<std::string, uint64_t> RocksEngine::Properties() const {
   std::map<std::string, uint64_t> out;
-  if (const auto in_use = instance()) {
-    AddInstanceNumbers(in_use.get(), &out);
-    out["failed"] = in_use->has_failed();
-    out["guarded_walks"] = in_use->may_have_range_deletions();
-  } else {
-    out["failed"] = 1;
-  }
+  AddInstanceNumbers(instance_.get(), &out);
+  out["failed"] = instance_->has_failed();
+  out["guarded_walks"] = instance_->may_have_range_deletions();
   out["block_cache_bytes"] = block_cache_->GetUsage();
   out["block_cache_bytes_max"] = block_cache_->GetCapacity();
   out["block_cache_hits"] = statistics_->getTickerCount(rocksdb::BLOCK_CACHE_HIT);

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "orrery/storage/rocks_database.h"
+#include "storage/disk_readers.h"
 #include "storage/range_deletion_cleaner.h"
 #include "storage/rocks_instance.h"
 #include "storage/rocks_rescue.h"
@@ -34,22 +35,18 @@ struct alignas(64) ShardCounters {
   }
 };
 
-/// The part that a RocksDatabase and its stores share: the current instance, the background threads, and
-/// everything that outlives an instance. Usable on any thread.
+/// The part that a RocksDatabase and its stores share: the instance and the background threads. Usable on any
+/// thread.
 class RocksEngine {
  public:
   static Result<std::unique_ptr<RocksEngine>> Open(const RocksOptions& options);
 
-  /// The current instance, or null while a failed one is being replaced.
-  std::shared_ptr<RocksInstance> instance() const;
-  /// Replaces a failed instance with a new one, unless another shard has done so already, and returns the
-  /// new instance. Fails with kUnavailable while others still use the failed one. REQUIRES: the caller
-  /// has released it.
-  Result<std::shared_ptr<RocksInstance>> Reopen();
+  const std::shared_ptr<RocksInstance>& instance() const { return instance_; }
 
-  /// Syncs the current instance on the syncer's thread.
+  /// Syncs the instance on the syncer's thread.
   void SyncSoon(std::function<void(Status)> done) { syncer_->Request(std::move(done)); }
 
+  DiskReaders& readers() { return *readers_; }
   const RocksRescue& rescue() const { return rescue_; }
   RocksScrubber& scrubber() { return *scrubber_; }
   void SetShortOfRoom(bool is_short) { is_short_of_room_ = is_short; }
@@ -62,30 +59,26 @@ class RocksEngine {
   explicit RocksEngine(const RocksOptions& options);
   Result<std::shared_ptr<RocksInstance>> OpenInstance() const;
   Result<std::shared_ptr<RocksInstance>> OpenWithRescue();
-  Result<std::shared_ptr<RocksInstance>> ReplaceFailed();
   void StartCompactors();
   std::vector<TableFile> ListFiles() const;
   /// Like CheckTableFile, but returns Ok if a compaction has replaced the file meanwhile.
   Status CheckFile(const TableFile& file) const;
   bool IsLive(const TableFile& file) const;
   void OnDamagedFile(const TableFile& file, const Status& status);
-  Status SyncInstance();
 
   RocksOptions options_;  // constant after the constructor
   RocksRescue rescue_;
   const std::shared_ptr<rocksdb::Cache> block_cache_;
   const std::shared_ptr<rocksdb::Statistics> statistics_;
 
-  std::mutex sync_mutex_;     // held while the syncer uses an instance, and by Reopen; lock it before mutex_
-  mutable std::mutex mutex_;  // guards the two members below
-  std::shared_ptr<RocksInstance> instance_;
-  std::weak_ptr<RocksInstance> failed_instance_;
+  std::shared_ptr<RocksInstance> instance_;  // constant after Open
   mutable std::mutex shards_mutex_;
   std::vector<std::shared_ptr<ShardCounters>> shards_;
   std::atomic<bool> is_short_of_room_ = false;
 
   // Last, because their threads use the members above.
   std::unique_ptr<WalSyncer> syncer_;
+  std::unique_ptr<DiskReaders> readers_;
   std::unique_ptr<RocksScrubber> scrubber_;
   std::unique_ptr<RangeDeletionCleaner> cleaner_;
   std::unique_ptr<SpaceReclaimer> reclaimer_;

@@ -85,6 +85,8 @@ std::string_view FamilyName(Table table) {
 }
 
 StepSizes::StepSizes(const RocksOptions& options) : write_buffer_bytes(options.write_buffer_bytes) {
+  // Every few flushes rewrite the first level, so it must not be much larger than they are.
+  first_level_bytes = std::clamp(2 * write_buffer_bytes, uint64_t{16} * kMegabyte, first_level_bytes);
   const std::optional<DiskSpace> disk = MeasureDisk(options.path);
   if (!disk) return;
   const uint64_t room = std::max<uint64_t>(WorkingRoom(disk->total, write_buffer_bytes), 8 * kMegabyte);
@@ -139,8 +141,8 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(const RocksOptions& options, Tabl
                                                const std::shared_ptr<rocksdb::Cache>& block_cache) {
   rocksdb::ColumnFamilyOptions family;
   family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(MakeBlockOptions(block_cache)));
+  // Zstandard would make the files smaller, but takes a quarter of the time of a read that misses the caches.
   family.compression = Compression({rocksdb::kLZ4Compression, rocksdb::kSnappyCompression});
-  family.bottommost_compression = Compression({rocksdb::kZSTD, rocksdb::kLZ4Compression});
   family.level_compaction_dynamic_level_bytes = true;
 
   const StepSizes sizes(options);
@@ -159,7 +161,7 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(const RocksOptions& options, Tabl
   }
   if (table == Table::kJournal) {
     // Records are hardly ever read, and soon deleted. The later a compaction comes, the fewer it copies.
-    family.compression = family.bottommost_compression = rocksdb::kNoCompression;
+    family.compression = rocksdb::kNoCompression;
     family.level0_file_num_compaction_trigger = 8;
   } else if (table != Table::kSlots && table != Table::kExpiry) {
     family.memtable_whole_key_filtering = true;

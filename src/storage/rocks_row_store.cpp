@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "storage/failed_reads.h"
 #include "storage/rocks_compaction.h"
 #include "storage/rocks_cursor.h"
 #include "storage/rocks_status.h"
@@ -28,7 +27,7 @@ constexpr size_t kLargeReadsMax = 4096;
 
 }  // namespace
 
-/// Takes tasks from the sync thread to the store's loop. A sync may outlive both the store and the loop, so
+/// Takes tasks from other threads to the store's loop. Their work may outlive both the store and the loop, so
 /// the store closes its mailbox when it is destroyed.
 class RocksRowStore::Mailbox {
  public:
@@ -64,7 +63,6 @@ RocksRowStore::~RocksRowStore() {
 
 Result<std::optional<std::string_view>> RocksRowStore::ReadCommitted(Table table, std::string_view key,
                                                                      uint64_t hash) const {
-  if (instance_ == nullptr) return failure();
   ForgetLastRead();
   const rocksdb::Status read =
       instance_->db().Get(rocksdb::ReadOptions(), instance_->family(table), ToSlice(key), &*last_read_);
@@ -88,13 +86,11 @@ void RocksRowStore::ForgetLastRead() const {
 
 std::unique_ptr<Cursor> RocksRowStore::ScanCommitted(Table table, std::string_view prefix,
                                                      std::string_view start) const {
-  if (instance_ == nullptr) return std::make_unique<FailedCursor>(failure());
   return std::make_unique<RocksCursor>(instance_, table, prefix, start, nullptr, &deleted_ranges_,
                                        &scan_progress_);
 }
 
 std::unique_ptr<Snapshot> RocksRowStore::SnapshotCommitted() const {
-  if (instance_ == nullptr) return std::make_unique<FailedSnapshot>(failure());
   return std::make_unique<RocksSnapshot>(instance_);
 }
 
@@ -225,33 +221,30 @@ void RocksRowStore::ForgetCachedRows() {
   deleted_ranges_.Clear();
 }
 
-Status RocksRowStore::OpenAnew() {
-  ForgetCachedRows();
-  last_read_.emplace();
-  instance_.reset();
-  auto opened = engine_->Reopen();
-  if (!opened.ok()) return opened.status();
-  instance_ = std::move(*opened);
-  ++opening_;
-  synced_commits_ = commits_;  // everything that still exists was read from the disk
-  return Status::Ok();
+void RocksRowStore::ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) {
+  if (mailbox_ == nullptr || engine_->readers().AreCheap(reads)) return done(reads);
+  engine_->readers().Request(std::move(reads),
+                             [mailbox = mailbox_, self = std::weak_ptr(self_),
+                              done = std::move(done)](std::vector<DiskRead> results) mutable {
+                               mailbox->Post([self, done = std::move(done), results = std::move(results)] {
+                                 if (!self.expired()) done(results);
+                               });
+                             });
 }
 
 void RocksRowStore::SyncSoon(std::function<void(Status)> done) {
   if (!failure().ok() || commits_ == synced_commits_) return done(failure());
-  const uint64_t opening = opening_, commits = commits_;
-  if (mailbox_ == nullptr) return done(FinishSync(opening, commits, instance_->SyncWal()));
-  engine_->SyncSoon([mailbox = mailbox_, self = std::weak_ptr(self_), opening, commits,
+  const uint64_t commits = commits_;
+  if (mailbox_ == nullptr) return done(FinishSync(commits, instance_->SyncWal()));
+  engine_->SyncSoon([mailbox = mailbox_, self = std::weak_ptr(self_), commits,
                      done = std::move(done)](const Status& outcome) {
-    mailbox->Post([self, opening, commits, done, outcome] {
-      if (const auto store = self.lock()) done((*store)->FinishSync(opening, commits, outcome));
+    mailbox->Post([self, commits, done, outcome] {
+      if (const auto store = self.lock()) done((*store)->FinishSync(commits, outcome));
     });
   });
 }
 
-Status RocksRowStore::FinishSync(uint64_t opening, uint64_t commits, const Status& outcome) {
-  // The sync was for an earlier opening of the database. This one may not have the commits.
-  if (opening != opening_) return Status::Unavailable("the store was reopened meanwhile");
+Status RocksRowStore::FinishSync(uint64_t commits, const Status& outcome) {
   if (outcome.ok() && failure().ok()) {
     synced_commits_ = std::max(synced_commits_, commits);
     return Status::Ok();

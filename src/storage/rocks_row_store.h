@@ -25,6 +25,7 @@ class RocksRowStore final : public BufferedRowStore {
   ~RocksRowStore() override;
 
   void SyncSoon(std::function<void(Status)> done) override;
+  void ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) override;
   void ForgetCachedRows() override;
 
  protected:
@@ -34,7 +35,6 @@ class RocksRowStore final : public BufferedRowStore {
                                         std::string_view start) const override;
   std::unique_ptr<Snapshot> SnapshotCommitted() const override;
   Status Write(const PendingBatch& batch, Durability durability) override;
-  Status OpenAnew() override;
 
  private:
   class Mailbox;
@@ -48,13 +48,12 @@ class RocksRowStore final : public BufferedRowStore {
   uint64_t GuessValueBytes(const PendingBatch::Change& deletion);
   Status WriteGathered(Durability durability);
   void UpdateGaps(const PendingBatch& batch);
-  Status FinishSync(uint64_t opening, uint64_t commits, const Status& outcome);
+  Status FinishSync(uint64_t commits, const Status& outcome);
 
   RocksEngine* const engine_;
   const std::shared_ptr<Mailbox> mailbox_;  // null if syncs run on the caller's thread
   const std::shared_ptr<ShardCounters> counters_;
-  std::shared_ptr<RocksInstance> instance_;  // null after a failed Reopen, until one succeeds
-  uint64_t opening_ = 1;                     // the number of instances that this store has used
+  const std::shared_ptr<RocksInstance> instance_;
   mutable DeletedRanges deleted_ranges_;
   mutable ScanProgress scan_progress_;
   mutable std::optional<rocksdb::PinnableSlice> last_read_{std::in_place};
@@ -66,7 +65,7 @@ class RocksRowStore final : public BufferedRowStore {
   bool gathered_large_ = false;  ///< gathered_ has memory for a batch with large values
   uint64_t commits_ = 0;
   uint64_t synced_commits_ = 0;
-  /// Running syncs hold weak references to this, to find out whether the store still exists.
+  /// Running syncs and reads hold weak references to this, to find out whether the store still exists.
   std::shared_ptr<RocksRowStore*> self_;
 };
 

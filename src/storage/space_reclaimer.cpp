@@ -102,8 +102,7 @@ void SpaceReclaimer::Run() {
       std::unique_lock lock(mutex_);
       if (wake_.wait_for(lock, interval_, [this] { return stopping_.load(); })) return;
     }
-    const auto instance = hooks_.instance();
-    if (instance != nullptr && !instance->has_failed()) Look(instance.get());
+    if (!hooks_.instance->has_failed()) Look(hooks_.instance);
   }
 }
 

@@ -24,8 +24,7 @@ namespace orrery::storage {
 class SpaceReclaimer {
  public:
   struct Hooks {
-    /// Returns the current instance, or null if the database has failed.
-    std::function<std::shared_ptr<RocksInstance>()> instance;
+    RocksInstance* instance;  ///< outlives this object
     ManualCompactor::Check check;
     std::function<bool()> is_short_of_room;
     std::function<void(std::string_view)> log;  ///< may be empty

@@ -35,7 +35,6 @@ class OverlayStore final : public BufferedRowStore {
     return std::make_unique<FailedSnapshot>(NeverCommitted());
   }
   Status Write(const PendingBatch& /*batch*/, Durability /*durability*/) override { return NeverCommitted(); }
-  Status OpenAnew() override { return Status::Ok(); }
 
   const RowStore& base_;
   const RowObserver* const observer_;

@@ -81,6 +81,7 @@ void DrawStore(runtime::Random* random, storage::ResidentLimits* store) {
   if (random->Below(4) == 0) store->large_value_bytes = 30 + random->Below(100);
   if (random->Below(4) == 0) store->large_record_bytes = random->Below(500);
   store->single_deletions = random->Below(10);
+  store->freed_per_turn = 1 + store->single_deletions / 2;
   store->slice_bytes = 1 + random->Below(1'000);
 }
 

@@ -40,6 +40,10 @@ class SimExecutor final : public replication::CommandExecutor {
 
   void Execute(const replication::Request& request, storage::Transaction* transaction,
                std::string* reply) override;
+  void GuessMisses(const replication::Request& request, bool slot_has_collections,
+                   const storage::RowStore& store, std::vector<storage::DiskRead>* reads) const override {
+    real_.GuessMisses(request, slot_has_collections, store, reads);
+  }
 
  private:
   replication::CommandExecutor& real_;

@@ -160,7 +160,6 @@ TEST_F(HintStoreTest, RebuildsItsTotalsFromCommittedHints) {
   database_.FailWrites(Status::Full("simulated"));
   EXPECT_FALSE(rows_->Commit(Durability::kDisk).ok());
   database_.FailWrites(Status::Ok());
-  ASSERT_TRUE(rows_->Reopen().ok());
   ASSERT_TRUE(hints_->Rebuild().ok());
   EXPECT_EQ(hints_->totals().at(kHome).count, 3u);
   EXPECT_FALSE(hints_->totals().contains(kOtherHome));

@@ -30,6 +30,7 @@ class MemoryDatabase {
     kImmediate,  ///< before it returns
     kManual,     ///< during CompleteSyncs, so that there can be unsynced commits
   };
+  using Delay = std::function<void(std::function<void()>)>;
   /// A copy of the disk.
   using Image = std::array<std::map<std::string, std::string>, kTableCount>;
 
@@ -38,8 +39,9 @@ class MemoryDatabase {
   MemoryDatabase(const MemoryDatabase&) = delete;
   MemoryDatabase& operator=(const MemoryDatabase&) = delete;
 
-  /// Opens the store of a shard. The database must outlive it.
-  std::unique_ptr<RowStore> OpenShard();
+  /// Opens the store of a shard. The database must outlive it. Its ReadSoon reads at once, and gives `delay`
+  /// the task that reports the results. Without that, it reports before it returns.
+  std::unique_ptr<RowStore> OpenShard(Delay delay = nullptr);
 
   /// Completes all requested syncs, in order. Syncs that their callbacks request wait for the next call.
   void CompleteSyncs();
@@ -56,7 +58,6 @@ class MemoryDatabase {
   void RestoreImage(const Image& image);
 
   /// Makes every commit and sync fail with this error, until it is called with Status::Ok().
-  /// RowStore::Reopen fails, too.
   void FailWrites(Status error);
   bool takes_writes() const { return write_error_.ok(); }
   /// Makes the committed value unreadable until it is overwritten or deleted. REQUIRES: the key exists.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "orrery/base/check.h"
+#include "orrery/storage/disk_read.h"
 #include "storage/memory_tables.h"
 
 namespace orrery::storage {
@@ -89,7 +90,8 @@ class MemorySnapshot final : public Snapshot {
 
 }  // namespace
 
-MemoryRowStore::MemoryRowStore(MemoryDatabase* database) : database_(database) {
+MemoryRowStore::MemoryRowStore(MemoryDatabase* database, MemoryDatabase::Delay delay)
+    : database_(database), delay_(std::move(delay)) {
   ++database_->open_stores_;
 }
 
@@ -122,8 +124,19 @@ Status MemoryRowStore::Write(const PendingBatch& batch, Durability durability) {
   return Status::Ok();
 }
 
-Status MemoryRowStore::OpenAnew() {
-  return database_->write_error_;
+void MemoryRowStore::ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) {
+  for (DiskRead& read : reads) {
+    if (read.is_walk()) {
+      read.TakeRows(ScanCommitted(read.table, read.key, read.key).get());
+    } else if (const auto value = ReadCommitted(read.table, read.key, 0); value.ok()) {
+      read.value = *value;
+      read.outcome = DiskRead::Outcome::kAll;
+    }
+  }
+  if (!delay_) return done(reads);
+  delay_([alive = std::weak_ptr(alive_), reads = std::move(reads), done = std::move(done)] {
+    if (!alive.expired()) done(reads);
+  });
 }
 
 void MemoryRowStore::SyncSoon(std::function<void(Status)> done) {
@@ -143,8 +156,8 @@ MemoryDatabase::~MemoryDatabase() {
   ORRERY_CHECK(open_stores_ == 0);
 }
 
-std::unique_ptr<RowStore> MemoryDatabase::OpenShard() {
-  return std::make_unique<MemoryRowStore>(this);
+std::unique_ptr<RowStore> MemoryDatabase::OpenShard(Delay delay) {
+  return std::make_unique<MemoryRowStore>(this, std::move(delay));
 }
 
 void MemoryDatabase::CompleteSyncs() {

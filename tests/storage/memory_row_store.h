@@ -13,9 +13,10 @@ namespace orrery::storage {
 /// The row store of one shard in a MemoryDatabase.
 class MemoryRowStore final : public BufferedRowStore {
  public:
-  explicit MemoryRowStore(MemoryDatabase* database);
+  MemoryRowStore(MemoryDatabase* database, MemoryDatabase::Delay delay);
   ~MemoryRowStore() override;
 
+  void ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) override;
   void SyncSoon(std::function<void(Status)> done) override;
 
  protected:
@@ -25,11 +26,12 @@ class MemoryRowStore final : public BufferedRowStore {
                                         std::string_view start) const override;
   std::unique_ptr<Snapshot> SnapshotCommitted() const override;
   Status Write(const PendingBatch& batch, Durability durability) override;
-  Status OpenAnew() override;
 
  private:
   friend class MemoryDatabase;
   MemoryDatabase* const database_;
+  const MemoryDatabase::Delay delay_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
 }  // namespace orrery::storage

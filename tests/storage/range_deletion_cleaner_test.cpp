@@ -47,12 +47,10 @@ class RangeDeletionCleanerTest : public testing::Test {
   }
   /// Runs a cleaner until it has finished its first pass.
   static void CleanOnce(RocksInstance* instance) {
-    std::promise<void> released;
-    const auto lend = [&] {
-      return std::shared_ptr<RocksInstance>(instance, [&](RocksInstance*) { released.set_value(); });
-    };
-    const RangeDeletionCleaner cleaner({lend, [](const TableFile&) { return Status::Ok(); }, nullptr});
-    released.get_future().wait();
+    std::promise<void> passed;
+    const RangeDeletionCleaner cleaner(
+        {instance, [](const TableFile&) { return Status::Ok(); }, nullptr, [&] { passed.set_value(); }});
+    passed.get_future().wait();
   }
 
   RocksOptions options_;

@@ -12,6 +12,7 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/runtime/random.h"
+#include "orrery/storage/disk_read.h"
 #include "orrery/storage/resident_store.h"
 #include "orrery/storage/row_key.h"
 #include "storage/memory_database.h"
@@ -29,8 +30,10 @@ class ResidentModel {
     if (OneIn(4)) limits_.large_record_bytes = random_.Below(600);
     limits_.load_bytes = random_.Below(OneIn(2) ? 100 : 2'000);
     limits_.single_deletions = random_.Below(8);
+    limits_.freed_per_turn = 1 + random_.Below(4);
     limits_.record_ticks = 1 + random_.Below(5);
     limits_.slice_bytes = 1 + random_.Below(500);
+    if (OneIn(2)) limits_.busy_tick_bytes = random_.Below(2'000);
     Open();
     if (OneIn(2)) store_->NoteEmptySlot(0);
   }
@@ -45,14 +48,15 @@ class ResidentModel {
   static constexpr std::array kUsed = {Table::kRows, Table::kIndex};
   static constexpr SlotId kSlots = 2;
   using Map = std::map<std::string, std::string>;
-  using State = std::array<Map, kUsed.size()>;
+  using State = std::array<Map, kUsed.size() + 1>;  // the last has the states of the slots
 
   bool OneIn(uint64_t n) { return random_.Below(n) == 0; }
   void Expect(bool holds, const std::string& what) {
     if (!holds && difference_.empty()) difference_ = what;
   }
   void Open() {
-    store_ = std::make_unique<ResidentStore>(database_.OpenShard(), JournalId(), limits_);
+    const auto delay = [this](std::function<void()> task) { reads_.push_back(std::move(task)); };
+    store_ = std::make_unique<ResidentStore>(database_.OpenShard(delay), JournalId(), limits_);
     Expect(store_->Recover().ok(), "recovery");
   }
 
@@ -95,10 +99,34 @@ class ResidentModel {
     }
   }
 
+  void ChangeSlotState() {
+    const auto slot = static_cast<SlotId>(random_.Below(kSlots));
+    std::string& state = now_.back()[SlotPrefix(slot)];
+    state = DrawValue(state);
+    store_->PutSlotState(slot, state);
+    if (OneIn(5)) Expect(ReadOne(*store_, Table::kSlots, SlotPrefix(slot)) == state, "the state of a slot");
+  }
+
   void Read(size_t t) {
     const std::string key = DrawKey();
     const auto found = now_[t].find(key);
     Expect(ReadOne(*store_, kUsed[t], key) == (found == now_[t].end() ? "(none)" : found->second), "a read");
+  }
+
+  // Reads end in any order, and often much later.
+  void ReadAhead(size_t t) {
+    if (reads_.size() > random_.Below(8)) {
+      std::swap(reads_[random_.Below(reads_.size())], reads_.back());
+      reads_.back()();
+      return reads_.pop_back();
+    }
+    const std::string key = DrawKey();
+    const DiskRead read =
+        OneIn(2) ? DiskRead{kUsed[t], key} : DiskRead{kUsed[t], DrawPrefixOf(key), 1 + random_.Below(8)};
+    const bool lacks =
+        read.is_walk() ? store_->LacksStartOf(read.table, read.key) : store_->Lacks(read.table, key);
+    Expect(!lacks || store_->MayLack(LeadingSlot(key)), "what a slot may lack");
+    store_->ReadSoon({read}, [](const auto& /*results*/) {});
   }
 
   // Other reads and walks come in between, and may load and evict entries.
@@ -118,7 +146,7 @@ class ResidentModel {
 
   void Commit() {
     if (OneIn(3)) store_->Tick();
-    store_->CheckpointSlice();
+    store_->DoChores();
     const bool syncs = OneIn(8);
     Expect(store_->Commit(syncs ? Durability::kDisk : Durability::kMemory).ok(), "a commit");
     if (syncs) states_.clear();
@@ -151,6 +179,8 @@ class ResidentModel {
         for (auto& row : ReadAll(*store_, kUsed[t], SlotPrefix(slot))) now_[t].insert(std::move(row));
       }
     }
+    for (auto& row : ReadAll(*store_, Table::kSlots, std::string(1, '\0')))
+      now_.back().insert(std::move(row));
     Expect(kept == unsynced ? now_ == states_.back() : std::ranges::count(states_, now_) > 0, "a recovery");
     states_ = {now_};
     Open();
@@ -159,6 +189,8 @@ class ResidentModel {
   void Step() {
     const size_t t = random_.Below(kUsed.size());
     const uint64_t dice = random_.Below(1000);
+    if (dice < 50) return ChangeSlotState();
+    if (dice < 130) return ReadAhead(t);
     if (dice < 550) return Change(t);
     if (dice < 700) return Read(t);
     if (dice < 820) return Walk(t, true);
@@ -174,6 +206,7 @@ class ResidentModel {
   ResidentLimits limits_;
   MemoryDatabase database_;
   std::unique_ptr<ResidentStore> store_;
+  std::vector<std::function<void()>> reads_;
   State now_;
   std::deque<State> states_;  // that a power failure may leave
   std::string difference_;
@@ -207,10 +240,12 @@ TEST_P(ResidentMutationDeathTest, ModelCatchesIt) {
 }
 
 INSTANTIATE_TEST_SUITE_P(All, ResidentMutationDeathTest,
-                         testing::Values("checkpoint-omits-deletions", "gap-stays-known-after-eviction",
-                                         "image-before-checkpoint", "journal-overrides-a-stored-value",
-                                         "patch-without-a-base", "range-deletion-not-journaled",
-                                         "record-deleted-early", "walk-loads-deleted-keys"));
+                         testing::Values("checkpoint-omits-deletions", "doomed-entry-checkpointed",
+                                         "gap-stays-known-after-eviction", "image-before-checkpoint",
+                                         "journal-overrides-a-stored-value", "patch-without-a-base",
+                                         "range-deletion-not-journaled", "record-deleted-early",
+                                         "read-replaces-a-dirty-entry", "slot-state-not-journaled",
+                                         "stale-read-kept", "walk-loads-deleted-keys"));
 #endif
 
 }  // namespace

@@ -3,7 +3,9 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
 
+#include "orrery/storage/disk_read.h"
 #include "orrery/storage/row_key.h"
 #include "storage/memory_database.h"
 #include "storage/store_harness.h"
@@ -31,7 +33,7 @@ class ResidentStoreTest : public testing::Test {
   }
   Rows OnDisk(Table table) { return ReadAll(*database_.OpenShard(), table); }
   uint64_t Number(const std::string& name) {
-    store_->CheckpointSlice();
+    store_->DoChores();
     std::map<std::string, uint64_t> numbers;
     store_->AddNumbers(&numbers);
     return numbers.at(name);
@@ -63,16 +65,74 @@ TEST_F(ResidentStoreTest, IdleStoreEmptiesItsJournalInSlices) {
   ASSERT_TRUE(Start().ok());
   PutRows(50);
   for (size_t i = 0; i < limits_.record_ticks; ++i) store_->Tick();
-  EXPECT_FALSE(store_->has_old_records());
+  EXPECT_FALSE(store_->has_chores());
   store_->Tick();
   int turns = 0;
-  for (; store_->has_old_records(); ++turns) {
-    store_->CheckpointSlice();
+  for (; store_->has_chores(); ++turns) {
+    store_->DoChores();
     Commit();
   }
   EXPECT_GT(turns, 5);
   EXPECT_EQ(OnDisk(Table::kJournal), Rows());
   EXPECT_EQ(OnDisk(Table::kRows).size(), 50U);
+}
+
+TEST_F(ResidentStoreTest, BusyStoreCheckpointsALittleWithEachCommit) {
+  limits_.journal_bytes = 40'000;
+  limits_.slice_bytes = 100;
+  ASSERT_TRUE(Start().ok());
+  size_t stored = 0;
+  for (uint64_t i = 0; i < 1'000; ++i) {
+    store_->Put(Table::kRows, WithSlot(static_cast<SlotId>(i * 7 % 50), NumberedKey(i)),
+                std::string(100, 'v'));
+    Commit();
+    const size_t before = std::exchange(stored, OnDisk(Table::kRows).size());
+    ASSERT_LE(stored - before, 4U) << i;
+    ASSERT_LE(Number("row_journal_bytes"), limits_.journal_bytes);
+  }
+  EXPECT_GT(stored, 600U);
+}
+
+TEST_F(ResidentStoreTest, OldRecordsWaitWhileTheStoreIsBusy) {
+  limits_.busy_tick_bytes = 100;
+  ASSERT_TRUE(Start().ok());
+  for (size_t i = 0; i < 2 * limits_.record_ticks; ++i) {
+    PutRows(10);
+    store_->Tick();
+    EXPECT_FALSE(store_->has_chores());
+  }
+  store_->Tick();
+  EXPECT_TRUE(store_->has_chores());
+}
+
+TEST_F(ResidentStoreTest, DeletedRangeIsGoneAtOnceAndFreedInSlices) {
+  limits_.single_deletions = limits_.freed_per_turn = 10;
+  ASSERT_TRUE(Start().ok());
+  PutRows(100);
+  store_->DeletePrefix(Table::kRows, WithSlot(kSlot, "row"));
+  EXPECT_EQ(ReadOne(*store_, Table::kRows, Key(1)), "(none)");
+  store_->Put(Table::kRows, Key(2), "new");
+  Commit();
+  int turns = 0;
+  for (; store_->has_chores(); ++turns) store_->DoChores();
+  EXPECT_EQ(turns, 10);
+  EXPECT_EQ(Number("row_cache_rows"), 2U);
+  store_->CheckpointAll();
+  EXPECT_EQ(OnDisk(Table::kRows), (Rows{{Key(2), "new"}}));
+}
+
+TEST_F(ResidentStoreTest, WhatWasReadAheadNeedsNoDisk) {
+  PutRows(5);
+  store_->ForgetCachedRows();
+  const std::string prefix = WithSlot(kSlot, "row");
+  EXPECT_TRUE(store_->Lacks(Table::kRows, Key(4)) && store_->LacksStartOf(Table::kRows, prefix));
+  store_->ReadSoon({{Table::kRows, Key(4)}, {Table::kRows, prefix, 2}}, [](const auto& /*results*/) {});
+  EXPECT_FALSE(store_->Lacks(Table::kRows, Key(4)) || store_->Lacks(Table::kRows, Key(1)));
+  EXPECT_TRUE(store_->Lacks(Table::kRows, Key(2)) && store_->LacksStartOf(Table::kRows, prefix));
+  store_->ReadSoon({{Table::kRows, prefix, 10}}, [](const auto& /*results*/) {});
+  EXPECT_FALSE(store_->LacksStartOf(Table::kRows, prefix));
+  for (uint64_t i = 0; i < 5; ++i) database_.CorruptValue(Table::kRows, Key(i));
+  EXPECT_EQ(ReadAll(*store_, Table::kRows, prefix).size(), 5U);
 }
 
 TEST_F(ResidentStoreTest, RecoversOnAFullDisk) {
@@ -173,14 +233,14 @@ TEST_F(ResidentStoreTest, QueueOnDiskLeavesNoTrailForLaterWalks) {
   EXPECT_EQ(OnDisk(Table::kRows), Rows());
 }
 
-TEST_F(ResidentStoreTest, FailedStoreShowsNoLostChangeAndRecoversOnReopen) {
+TEST_F(ResidentStoreTest, FailedStoreShowsNoLostChangeAndRecoversAtTheNextStart) {
   PutRows(1);
   database_.FailWrites(Status::IoError("simulated"));
   store_->Put(Table::kRows, Key(0), "lost");
   EXPECT_FALSE(store_->Commit(Durability::kMemory).ok());
   EXPECT_EQ(store_->View(Table::kRows, Key(0)).status().code(), StatusCode::kIoError);
   database_.FailWrites(Status::Ok());
-  ASSERT_TRUE(store_->Reopen().ok());
+  ASSERT_TRUE(Start().ok());
   EXPECT_EQ(ReadOne(*store_, Table::kRows, Key(0)), "v");
 }
 

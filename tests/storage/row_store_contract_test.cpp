@@ -346,9 +346,31 @@ TEST_P(RowStoreContract, SyncNeverReportsToADestroyedStore) {
   EXPECT_EQ(ReadOne(store(), Table::kRows, "a"), "1");
 }
 
+// Reading ahead
+
+TEST_P(RowStoreContract, ReadSoonFindsCommittedKeysAndTheStartsOfRanges) {
+  const Rows rows = {{"a1", "1"}, {"a2", "2"}, {"b", ""}};
+  PutCommitted(rows, Durability::kMemory);
+  const auto results = harness_->ReadAhead(
+      {{Table::kRows, "b"}, {Table::kRows, "c"}, {Table::kRows, "a", 1}, {Table::kRows, "a", 2}});
+  using Outcome = DiskRead::Outcome;
+  EXPECT_TRUE(results[0].outcome == Outcome::kAll && results[0].value == "");
+  EXPECT_TRUE(results[1].outcome == Outcome::kAll && !results[1].value);
+  EXPECT_TRUE(results[2].outcome == Outcome::kPart && results[2].rows == Rows{rows[0]});
+  EXPECT_TRUE(results[3].outcome == Outcome::kAll && results[3].rows == (Rows{rows[0], rows[1]}));
+}
+
+TEST_P(RowStoreContract, ReadSoonNeverReportsToADestroyedStore) {
+  int reports = 0;
+  store().ReadSoon({{Table::kRows, "a", 1}}, [&](const auto& /*results*/) { ++reports; });
+  const int reports_at_once = reports;
+  harness_->Restart();
+  EXPECT_EQ(reports, reports_at_once);
+}
+
 // Failures
 
-TEST_P(RowStoreContract, FailedCommitDropsItsBatchAndRefusesUntilReopen) {
+TEST_P(RowStoreContract, FailedCommitDropsItsBatchAndRefusesUntilARestart) {
   for (const StatusCode code : {StatusCode::kFull, StatusCode::kIoError}) {
     PutCommitted({{"a", "1"}, {"b", "1"}}, Durability::kDisk);
     EXPECT_EQ(ReadOne(store(), Table::kRows, "a"), "1");
@@ -360,35 +382,17 @@ TEST_P(RowStoreContract, FailedCommitDropsItsBatchAndRefusesUntilReopen) {
     EXPECT_EQ(ReadAll(store(), Table::kRows), (Rows{{"a", "1"}, {"b", "1"}}));
     EXPECT_EQ(ReadOne(store(), Table::kRows, "a"), "1");
 
-    EXPECT_FALSE(harness_->ReopenAll().ok());
     harness_->MendDisk();
     store().Put(Table::kRows, "a", "still refused");
     EXPECT_EQ(store().Commit(Durability::kMemory).code(), code);
     EXPECT_EQ(store().Commit(Durability::kDisk).code(), code);
 
-    ASSERT_TRUE(harness_->ReopenAll().ok());
+    harness_->Restart();
     EXPECT_EQ(ReadAll(store(), Table::kRows), (Rows{{"a", "1"}, {"b", "1"}}));
     PutCommitted({{"a", "2"}}, Durability::kDisk);
     harness_->CutPower();
     EXPECT_EQ(ReadAll(store(), Table::kRows), (Rows{{"a", "2"}, {"b", "1"}}));
   }
-}
-
-TEST_P(RowStoreContract, ReopenSucceedsOnceSnapshotsAreReleased) {
-  PutCommitted({{"a", "1"}}, Durability::kDisk);
-  auto snapshot = store().TakeSnapshot();
-  harness_->BreakDisk(StatusCode::kFull);
-  store().Put(Table::kRows, "b", "1");
-  EXPECT_EQ(store().Commit(Durability::kMemory).code(), StatusCode::kFull);
-  harness_->MendDisk();
-  static_cast<void>(harness_->ReopenAll());
-  EXPECT_EQ(ReadAll(snapshot->Scan(Table::kRows, "")), (Rows{{"a", "1"}}));
-  snapshot.reset();
-  ASSERT_TRUE(harness_->ReopenAll().ok());
-  ASSERT_TRUE(store().Reopen().ok());
-  PutCommitted({{"c", "1"}}, Durability::kDisk);
-  harness_->CutPower();
-  EXPECT_EQ(ReadAll(store(), Table::kRows), (Rows{{"a", "1"}, {"c", "1"}}));
 }
 
 TEST_P(RowStoreContract, FailedSyncFailsTheStore) {
@@ -404,23 +408,6 @@ TEST_P(RowStoreContract, FailedSyncFailsTheStore) {
   EXPECT_EQ(ReadAll(store(), Table::kRows), (Rows{{"a", "1"}}));
 }
 
-TEST_P(RowStoreContract, SyncInterruptedByAReopenReportsOnceAndCorrectly) {
-  PutCommitted({{"a", "1"}}, Durability::kMemory);
-  std::vector<bool> outcomes;
-  harness_->SyncSoon(0, [&](const Status& s) { outcomes.push_back(s.ok()); });
-  harness_->BreakDisk(StatusCode::kFull);
-  store().Put(Table::kRows, "b", "1");
-  EXPECT_EQ(store().Commit(Durability::kMemory).code(), StatusCode::kFull);
-  harness_->MendDisk();
-  ASSERT_TRUE(harness_->ReopenAll().ok());
-  harness_->FinishSyncs();
-  ASSERT_EQ(outcomes.size(), 1u);
-  harness_->CutPower();
-  if (outcomes[0]) {
-    EXPECT_EQ(ReadOne(store(), Table::kRows, "a"), "1");
-  }
-}
-
 TEST_P(RowStoreContract, FailureOfOneShardFailsAllShards) {
   harness_->shard(1).Put(Table::kRows, "b", "1");
   ASSERT_TRUE(harness_->shard(1).Commit(Durability::kMemory).ok());
@@ -434,7 +421,7 @@ TEST_P(RowStoreContract, FailureOfOneShardFailsAllShards) {
   EXPECT_EQ(harness_->shard(1).Commit(Durability::kMemory).code(), StatusCode::kFull);
 
   harness_->MendDisk();
-  ASSERT_TRUE(harness_->ReopenAll().ok());
+  harness_->Restart();
   for (size_t i = 0; i < StoreHarness::kShards; ++i) {
     harness_->shard(i).Put(Table::kRows, std::to_string(i), "after");
     ASSERT_TRUE(harness_->shard(i).Commit(Durability::kDisk).ok());

@@ -34,26 +34,19 @@ void StoreHarness::CutPower() {
   unfinished_syncs_ = 0;
 }
 
-Status StoreHarness::ReopenAll() {
-  for (const auto& shard : shards_) static_cast<void>(shard->Commit(Durability::kMemory));
-  Status first;
-  // In the first round, only the last shard can succeed: the others still use the failed database.
-  for (int round = 0; round < 2; ++round) {
-    first = Status::Ok();
-    for (const auto& shard : shards_) {
-      Status reopened = shard->Reopen();
-      if (first.ok()) first = std::move(reopened);
-    }
-  }
-  return first;
-}
-
 void StoreHarness::SyncSoon(size_t shard, std::function<void(Status)> done) {
   ++unfinished_syncs_;
   shards_[shard]->SyncSoon([this, done = std::move(done)](Status outcome) {
     --unfinished_syncs_;
     done(std::move(outcome));
   });
+}
+
+std::vector<DiskRead> StoreHarness::ReadAhead(std::vector<DiskRead> reads) {
+  std::vector<DiskRead> results;
+  shard().ReadSoon(std::move(reads), [&](const std::vector<DiskRead>& done) { results = done; });
+  while (results.empty()) RunSomeSyncs();
+  return results;
 }
 
 void StoreHarness::FinishSyncs() {

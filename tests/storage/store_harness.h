@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "orrery/storage/disk_read.h"
 #include "orrery/storage/row_store.h"
 
 namespace orrery::storage {
@@ -28,12 +29,10 @@ class StoreHarness {
   void CutPower();
 
   void SyncSoon(size_t shard, std::function<void(Status)> done);
+  /// Calls ReadSoon of the first shard, and waits for the results.
+  std::vector<DiskRead> ReadAhead(std::vector<DiskRead> reads);
   /// Waits until all syncs have reported.
   void FinishSyncs();
-
-  /// Does what a node does after a failure: lets every shard notice the failure, and then reopens all stores.
-  /// If one of them stays failed, returns the first error.
-  Status ReopenAll();
 
   /// Makes writes fail with this code, which must be kFull or kIoError.
   virtual void BreakDisk(StatusCode code) = 0;

@@ -165,6 +165,10 @@ class CommandExecutor {
   virtual uint64_t Prefetch(const Request& /*request*/, const storage::RowStore& /*store*/) const {
     return 0;
   }
+  /// Adds the reads that the request will probably need, and that the store lacks. All are of its slot.
+  virtual void GuessMisses(const Request& /*request*/, bool /*slot_has_collections*/,
+                           const storage::RowStore& /*store*/,
+                           std::vector<storage::DiskRead>* /*reads*/) const {}
   /// Whether the request, however short, is likely to read the largest collection of its slot.
   virtual bool ReadsWholeKeys(const Request& /*request*/) const { return false; }
 };

@@ -55,7 +55,7 @@ class HintCursor {
 /// acknowledged write.
 ///
 /// Changes go into the row store's pending batch, which commits them together with the rest of the turn.
-/// After a failed Commit, the totals no longer match the store: call Rebuild() after Reopen().
+/// After a failed Commit, the totals no longer match the store.
 ///
 /// Owned by the shard and used on its loop's thread. Errors are those of the row store, and kFull.
 class HintStore {

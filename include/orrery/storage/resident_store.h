@@ -4,7 +4,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -17,9 +16,11 @@ namespace orrery::storage {
 
 namespace resident {
 struct Change;
+class Checkpointer;
 class Entries;
 class Entry;
 class RowJournal;
+class SlotWrites;
 }  // namespace resident
 class ScanProgress;
 
@@ -31,14 +32,18 @@ struct ResidentLimits {
   size_t journal_bytes = size_t{64} << 20;
   /// A record is checkpointed after this many calls of Tick, even if the journal is short.
   size_t record_ticks = 20;
-  /// Of such old records, a turn checkpoints this many bytes.
-  size_t slice_bytes = size_t{64} << 10;
+  /// But not while the loop logs this much per tick. The journal is then soon full anyway.
+  size_t busy_tick_bytes = size_t{256} << 10;
+  /// A step of a checkpoint makes up for about this much of the journal.
+  size_t slice_bytes = size_t{16} << 10;
   /// A value of this size goes straight to its table, because the journal would double the cost.
   size_t large_value_bytes = size_t{64} << 10;
   /// So do all further changes of a turn whose record has this size.
   size_t large_record_bytes = size_t{4} << 20;
   /// A range with at most this many keys, all in memory, is deleted key by key.
   size_t single_deletions = 1024;
+  /// The entries of a larger range are freed later, this many in each turn.
+  size_t freed_per_turn = 1024;
   /// How much a walk loads at a time.
   size_t load_bytes = size_t{256} << 10;
 
@@ -46,9 +51,10 @@ struct ResidentLimits {
   size_t ValueBytesMax() const {
     return std::max(std::min(memory_bytes / 16, size_t{16} << 20), large_value_bytes);
   }
-  size_t CleanBytes(size_t dirty_bytes) const { return memory_bytes - std::min(memory_bytes, dirty_bytes); }
-  /// Leaves room for what open cursors have loaded.
-  size_t CleanBytesWithinATurn(size_t dirty_bytes) const { return CleanBytes(dirty_bytes) + 4 * load_bytes; }
+  /// How far memory may be filled between two commits. Leaves room for what open cursors have loaded.
+  size_t BytesWithinATurn(size_t dirty_bytes) const {
+    return std::max(memory_bytes, dirty_bytes) + 4 * load_bytes;
+  }
 };
 
 /// Each loop has a journal of its own, for the slots that it owns.
@@ -57,7 +63,8 @@ struct JournalId {
   size_t loops = 1;
 };
 
-/// Adds the ids of all journals that have ever had records to *ids. After an error, some may be missing.
+/// Adds the ids of all journals that have had records since the last clean stop to *ids. After an error, some
+/// may be missing.
 [[nodiscard]] Status ListJournals(const RowStore& store, std::vector<JournalId>* ids);
 /// Deletes all records, including unreadable ones, in the pending batch.
 void DeleteJournals(RowStore* store);
@@ -66,7 +73,8 @@ void DeleteJournals(RowStore* store);
 ///
 /// A commit does not write these tables. It writes one record with all their changes to the loop's journal,
 /// and the changed entries stay *dirty*. A *checkpoint* writes dirty entries to their tables, so that old
-/// records can be deleted. The other tables are passed to the disk, in the same atomic batch. See
+/// records can be deleted. The states of slots take the same way, but are in memory only while they are
+/// dirty. All else is passed to the disk, in the same atomic batch. See
 /// docs/internals/storage.md.
 ///
 /// It differs from the store on disk in two ways. The stores of other loops do not see its dirty entries. And
@@ -84,14 +92,15 @@ class ResidentStore final : public RowStore {
 
   /// Makes the records older.
   void Tick();
-  /// Call this before each turn's commit. Checkpoints a slice of the old records.
-  void CheckpointSlice();
-  bool has_old_records() const;
+  /// Call this before each turn's commit. Does a slice of the work that can wait:
+  /// checkpoints of old records, and freeing the entries of deleted ranges.
+  void DoChores();
+  bool has_chores() const;
   /// Checkpoints all records. Commits that, unless other changes are pending. If this commit fails, so does
   /// the next one.
   void CheckpointAll();
 
-  /// Adds the numbers for INFO, as of the last CheckpointSlice or Commit. Any thread.
+  /// Adds the numbers for INFO, as of the last DoChores or Commit. Any thread.
   void AddNumbers(std::map<std::string, uint64_t>* out) const;
 
   Result<std::optional<std::string_view>> View(Table table, std::string_view key) const override;
@@ -100,17 +109,23 @@ class ResidentStore final : public RowStore {
   void PrefetchRow(uint64_t hint) const override;
   void Put(Table table, std::string_view key, std::string_view value) override;
   void PutOwned(Table table, std::string_view key, std::string value) override;
+  void PutSlotState(SlotId slot, std::string_view value) override;
   void Delete(Table table, std::string_view key) override;
   /// REQUIRES: for rows and derived entries, the prefix begins with a slot.
   void DeletePrefix(Table table, std::string_view prefix, std::string_view end = {}) override;
   /// A walk over several slots first checkpoints the table, in the pending batch.
   std::unique_ptr<Cursor> Scan(Table table, std::string_view prefix,
                                std::string_view from = {}) const override;
+  bool MayLack(SlotId slot) const override;
+  bool Lacks(Table table, std::string_view key) const override;
+  bool LacksStartOf(Table table, std::string_view prefix) const override;
+  /// Keeps the results in memory, unless their slot has been written to the disk meanwhile. REQUIRES: the
+  /// reads are of rows or derived entries.
+  void ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) override;
   void NoteEmptySlot(SlotId slot) override;
   bool HasPending() const override;
   Status Commit(Durability durability) override;
   void SyncSoon(std::function<void(Status)> done) override;
-  Status Reopen() override;
   /// Checkpoints the slots, and commits that.
   std::unique_ptr<Snapshot> TakeSnapshot(std::span<const SlotId> slots = {}) override;
   /// Calls CheckpointAll first.
@@ -121,6 +136,12 @@ class ResidentStore final : public RowStore {
 
   Result<std::optional<std::string_view>> Load(Table table, std::string_view key, uint64_t hash,
                                                Entry* entry) const;
+  Entry* Install(Table table, std::string_view key, uint64_t hash, Entry* entry,
+                 std::optional<std::string_view> stored) const;
+  bool IsInEmptyGap(Table table, std::string_view key) const;
+  void SetStoredValue(Entry* entry, std::string_view value) const;
+  void Keep(const DiskRead& read);
+  void WriteStates(std::string_view prefix) const;
   Entry* FindOrAdd(Table table, std::string_view key, size_t value_bytes) const;
   bool GoesToJournal(size_t value_bytes) const;
   void NoteStored(Entry* entry, std::optional<std::string_view> value);
@@ -128,9 +149,7 @@ class ResidentStore final : public RowStore {
   void SetDirtyValue(Entry* entry, std::string_view value);
   void SetAbsent(Entry* entry);
   void Redo(const resident::Change& change);
-  void Checkpoint(Entry* entry) const;
-  void CheckpointSorted(std::vector<Entry*>* entries) const;
-  void CheckpointOldest();
+  void NewJournal();
   void Fail(const Status& cause);
   void Publish();
 
@@ -138,11 +157,10 @@ class ResidentStore final : public RowStore {
   const JournalId id_;
   const ResidentLimits limits_;
   const std::unique_ptr<resident::Entries> entries_;
-  std::unique_ptr<resident::RowJournal> journal_;
   const std::unique_ptr<ScanProgress> progress_;
-  mutable Entry* viewed_ = nullptr;  // pinned, because a view outlives the calls of cursors
-  std::deque<uint64_t> ticks_;       // the number of the open record at each of the last ticks
-  uint64_t old_records_end_ = 0;
+  const std::unique_ptr<resident::SlotWrites> writes_;
+  std::unique_ptr<resident::RowJournal> journal_;
+  std::unique_ptr<resident::Checkpointer> checkpointer_;
   Status failure_;
 
   mutable uint64_t hits_ = 0;

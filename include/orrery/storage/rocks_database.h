@@ -52,8 +52,8 @@ struct ScrubOptions {
 };
 
 struct RowStoreOptions {
-  /// Runs a task on the shard's loop. Called on the database's sync thread. Empty: SyncSoon() syncs
-  /// before it returns.
+  /// Runs a task on the shard's loop. Called on the database's threads. Empty: SyncSoon() syncs before it
+  /// returns, and ReadSoon() reads nothing.
   std::function<void(std::function<void()>)> post;
   /// Called after every few thousand rows that the shard's scans pass, so that a long command can send
   /// heartbeats. Must not use the store. May be empty.

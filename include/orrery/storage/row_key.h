@@ -56,6 +56,13 @@ void EncodeStringKey(SlotId slot, uint8_t db, std::string_view key, std::string*
 
 inline constexpr size_t kSlotPrefixBytes = 2;
 
+/// The inverse of SlotPrefix. For a key that begins with no slot, it may be kSlotCount or more. Bytes that
+/// are missing from a short key count as 0.
+inline SlotId LeadingSlot(std::string_view key) {
+  const auto byte = [key](size_t i) { return i < key.size() ? static_cast<uint8_t>(key[i]) : 0; };
+  return static_cast<SlotId>(byte(0) << 8 | byte(1));
+}
+
 /// The row that holds a slot's commit records (docs/internals/features.md). It looks like the row of the
 /// empty key in the last database, but has another hash, so no command can name it.
 inline constexpr std::string_view kCommitRecordsRow{"\xff\xff\xff\xff\xff\xff\xff\x00\x01\x01", 10};

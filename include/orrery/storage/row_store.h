@@ -7,23 +7,26 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "orrery/base/slot.h"
 #include "orrery/base/status.h"
 
 namespace orrery::storage {
 
+struct DiskRead;
+
 /// The tables of a node's store. Each maps byte strings to byte strings, sorted by key. In RocksDB, each
 /// table is a column family.
 enum class Table : uint8_t {
   kRows,     ///< slot, row key -> encoded causality::Row; replicated
-  kSlots,    ///< slot -> its clock, voided set, digest and totals; also journals of these
+  kSlots,    ///< slot -> its clock, voided set, digest and totals
   kHints,    ///< home, slot, actor, counter -> encoded event for an absent home
   kNode,     ///< the node's id, incarnation, membership and settings
   kCounts,   ///< derived: slot, database -> number of keys
   kExpiry,   ///< derived: slot, expiration time, row key -> nothing
   kIndex,    ///< derived: summaries and orders of collections, for example by score
-  kJournal,  ///< loop, number -> changes of rows and derived entries that their tables may lack
+  kJournal,  ///< loop, number -> changes of rows, derived entries and slots that their tables may lack
 };
 inline constexpr size_t kTableCount = 8;
 
@@ -72,8 +75,9 @@ enum class Durability : uint8_t {
 ///
 /// Errors: kCorruption means that stored bytes cannot be read (never "not found"). If Commit returns kIoError
 /// or kFull, nothing in the batch may be acknowledged. The batch is dropped, reads show what was committed
-/// before it, and the store has failed: every further Commit returns the same error until Reopen succeeds. If
-/// the disk fails one shard's commit, the stores of all shards fail.
+/// before it, and the store has failed: every further Commit returns the same error. If
+/// the disk fails one shard's commit, the stores of all shards fail. Only opening the database again ends
+/// that.
 class RowStore {
  public:
   virtual ~RowStore() = default;
@@ -93,6 +97,12 @@ class RowStore {
   virtual void Put(Table table, std::string_view key, std::string_view value) = 0;
   /// Like Put, but takes over the value, so that a large one is not copied.
   virtual void PutOwned(Table table, std::string_view key, std::string value) { Put(table, key, value); }
+  /// Puts a slot's own entry of kSlots, which changes with each of the slot's events. Once it was written in
+  /// this way, it must not be put or deleted in another.
+  virtual void PutSlotState(SlotId slot, std::string_view value) {
+    const char key[] = {static_cast<char>(slot >> 8), static_cast<char>(slot)};
+    Put(Table::kSlots, {key, sizeof(key)}, value);
+  }
   virtual void Delete(Table table, std::string_view key) = 0;
   /// Like Delete, if the caller knows the size of the stored value. That tells how much space is to be
   /// gained.
@@ -105,6 +115,18 @@ class RowStore {
   virtual std::unique_ptr<Cursor> Scan(Table table, std::string_view prefix,
                                        std::string_view from = {}) const = 0;
 
+  /// Reading ahead, so that the loop need not wait for the disk. It never changes what other reads return.
+  /// MayLack is cheap. If it is false, so are Lacks and LacksStartOf for the slot's rows and index.
+  virtual bool MayLack(SlotId /*slot*/) const { return false; }
+  /// Whether View would ask the disk, and ReadSoon can spare it that.
+  virtual bool Lacks(Table /*table*/, std::string_view /*key*/) const { return false; }
+  /// The same for the first steps of a Scan.
+  virtual bool LacksStartOf(Table /*table*/, std::string_view /*prefix*/) const { return false; }
+  /// Reads committed keys on another thread. The results have all commits before this call, and perhaps later
+  /// ones. `done` runs like that of SyncSoon. REQUIRES: the caller keeps no cursor and no view of this store.
+  using ReadsDone = std::function<void(const std::vector<DiskRead>&)>;
+  virtual void ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) { done(reads); }
+
   /// Says that the slot has no rows and no derived entries, so that they need not be looked for.
   virtual void NoteEmptySlot(SlotId /*slot*/) {}
 
@@ -116,16 +138,6 @@ class RowStore {
   /// returns, but never after the store is destroyed. After an error, the store has failed, as after a
   /// failed Commit.
   virtual void SyncSoon(std::function<void(Status)> done) = 0;
-
-  /// Opens a failed store again. Call this until it succeeds. Does nothing if the store has not failed.
-  ///
-  /// This is like a restart of the process. The pending batch is dropped, and reads then show what is on the
-  /// disk. Commits that were never synced may be missing, and the batch that failed may be present. The
-  /// caller must therefore load its state again and take a new incarnation.
-  ///
-  /// Until Reopen succeeds, reads may fail, too. It cannot succeed until all shards have called it, and all
-  /// older cursors and snapshots are destroyed.
-  [[nodiscard]] virtual Status Reopen() = 0;
 
   /// A snapshot of everything that is committed now. If slots are given, it may show older rows of other
   /// slots. REQUIRES: !HasPending().

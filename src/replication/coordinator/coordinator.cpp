@@ -127,6 +127,7 @@ void Coordinator::EnqueueArrived() {
     Enqueue(std::move(arrived_[i]));
   }
   CompleteBatch();
+  loader_.Start();
   arrived_.clear();
 }
 
@@ -145,6 +146,7 @@ void Coordinator::Enqueue(PendingPtr pending) {
     Run(&slot, std::move(pending), Apply::kNow);
     return UpdateBusy(slot);
   }
+  pending->load_ticket = loader_.Ask(request);
   reads_.Plan(&slot, pending.get());
   if (slot.queue.empty() && pending->probe_id == 0 && disk_error_.empty()) {
     // Skip the queue and run the command while its slot is in the cache.
@@ -176,6 +178,7 @@ bool Coordinator::Admit(const CoordinatedSlot& slot, PendingPtr* pending) {
 }
 
 bool Coordinator::CanRun(CoordinatedSlot* slot, const PendingRequest& pending) {
+  if (!loader_.IsDone(pending.load_ticket)) return false;
   return context_.MayCoordinate(slot->id) && slot->handed_over == 0 && runner_.CanRun(*slot) &&
          reads_.Check(slot, pending) && !context_.feed->IsBackedUp();
 }

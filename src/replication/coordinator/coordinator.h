@@ -17,6 +17,7 @@
 #include "replication/coordinator/read_quorum.h"
 #include "replication/coordinator/replicator.h"
 #include "replication/coordinator/request_runner.h"
+#include "replication/coordinator/row_loader.h"
 #include "replication/coordinator/slot_prefetcher.h"
 #include "replication/hints/hint_service.h"
 #include "replication/protocol/messages.h"
@@ -186,6 +187,7 @@ class Coordinator final {
   Replicator replicator_{&context_, &hints_};
   RequestRunner runner_{&context_, &catch_up_, &slots_, &turn_, &commits_, &replicator_, &completions_};
   SlotPrefetcher prefetcher_{&context_, &slots_};
+  RowLoader loader_{&context_, [this](SlotId id) { to_visit_.Insert(id); }};
   BlockedRequests blocked_;
   std::map<SlotId, PendingQueue> parked_;   ///< until the hold on their slot ends
   SlotMap<storage::Transaction> in_place_;  ///< the changes of the transaction that runs in place

@@ -34,6 +34,7 @@ bool Coordinator::RunInPlace(const std::vector<PendingPtr>& requests, uint64_t i
     prefetcher_.AheadOf(requests, i);
     PendingRequest& pending = *requests[i];
     CoordinatedSlot& slot = At(pending.request.slot);
+    pending.load_ticket = loader_.Ask(pending.request);
     if (!MayRunInPlace(&slot, pending)) return false;
     storage::Transaction* changes = in_place_.Find(slot.id);
     if (changes == nullptr)

@@ -16,17 +16,10 @@ namespace {
 
 // No slot's prefix begins with these bytes.
 constexpr std::string_view kJournalPrefix = "\xff\xff";
-// A value that ParseOwn rejects.
+// A value that ParseOwnEntry rejects.
 constexpr std::string_view kDamaged = "\xff";
 
-// Prefix, loop (2), sequence (8). The records of a loop are thus sorted by sequence.
-std::string RecordKey(size_t loop_index, uint64_t sequence) {
-  std::string key(kJournalPrefix);
-  AppendBigEndian(loop_index, 2, &key);
-  AppendBigEndian(sequence, 8, &key);
-  return key;
-}
-
+// A key has the prefix, the loop (2) and the sequence (8).
 uint64_t SequenceOf(std::string_view key) {
   return ReadBigEndian64(key.substr(key.size() - 8));
 }
@@ -66,7 +59,7 @@ Status PutIfNewer(SlotId slot, const Newest& newest, storage::RowStore* store) {
   if (!own.ok()) return own.status();
   if (*own) {
     // An entry that does not parse stays, so that loading the slot finds the damage.
-    const auto parsed = SlotJournal::ParseOwn(**own);
+    const auto parsed = ParseOwnEntry(**own);
     if (!parsed || parsed->as_of >= newest.sequence) return Status::Ok();
   }
   store->Put(Table::kSlots, key, OwnValue(newest.sequence, newest.state));
@@ -106,52 +99,13 @@ void MarkAllDamaged(storage::RowStore* store) {
 
 }  // namespace
 
-std::optional<SlotJournal::Own> SlotJournal::ParseOwn(std::string_view bytes) {
+std::optional<OwnEntry> ParseOwnEntry(std::string_view bytes) {
   Decoder in(bytes);
-  Own own;
+  OwnEntry own;
   own.as_of = in.GetVarint();
   own.state = in.GetRaw(in.remaining());
   if (!in.ok()) return std::nullopt;
   return own;
-}
-
-SlotJournal::SlotJournal(storage::RowStore* store, size_t loop_index, size_t bytes_max)
-    : store_(store), loop_index_(loop_index), bytes_max_(bytes_max), latest_(kSlotCount, 0) {}
-
-void SlotJournal::PutOwn(SlotId slot, std::string_view state) {
-  latest_[slot] = 0;
-  store_->Put(Table::kSlots, storage::SlotPrefix(slot), OwnValue(sequence_, state));
-}
-
-void SlotJournal::BeginRecord() {
-  buffer_.clear();
-  records_.push_back({++sequence_, 0, {}});
-}
-
-void SlotJournal::AddToRecord(SlotId slot, std::string_view state) {
-  Encoder out(&buffer_);
-  out.PutU16(slot);
-  out.PutBytes(state);
-  records_.back().slots.push_back(slot);
-  latest_[slot] = sequence_;
-}
-
-void SlotJournal::EndRecord() {
-  store_->Put(Table::kSlots, RecordKey(loop_index_, sequence_), buffer_);
-  records_.back().bytes = buffer_.size();
-  bytes_ += buffer_.size();
-}
-
-std::vector<SlotId> SlotJournal::DropOldest() {
-  const Record oldest = std::move(records_.front());
-  records_.pop_front();
-  bytes_ -= oldest.bytes;
-  store_->Delete(Table::kSlots, RecordKey(loop_index_, oldest.sequence));
-  std::vector<SlotId> only_here;
-  for (SlotId slot : oldest.slots) {
-    if (latest_[slot] == oldest.sequence) only_here.push_back(slot);
-  }
-  return only_here;
 }
 
 Status FoldSlotJournals(storage::RowStore* store) {

@@ -67,9 +67,8 @@ Status SlotReplica::LoadFrom(std::string_view own_value) {
 }
 
 bool SlotReplica::DecodeOwn(std::string_view bytes) {
-  const auto own = SlotJournal::ParseOwn(bytes);
+  const auto own = ParseOwnEntry(bytes);
   if (!own) return false;
-  state_as_of_ = own->as_of;
   Decoder in(own->state);
   const uint8_t format = in.GetU8();
   clock_ = SlotClock::Decode(&in);

@@ -56,8 +56,6 @@ class SlotReplica {
   [[nodiscard]] Status LoadFrom(std::string_view own_value);
   /// Call this after loading. kCorruption: the slot has lost something and must be set aside.
   [[nodiscard]] Status NoteLoss(const SlotLoss& loss);
-  /// The number of the latest journal record that the loaded entry replaces.
-  uint64_t state_as_of() const { return state_as_of_; }
   /// The clock, the voided set, the digest and the counts, as they are stored.
   std::string State() const;
   void AppendState(std::string* bytes) const;
@@ -208,7 +206,6 @@ class SlotReplica {
   causality::VoidedSet voided_;
 
   causality::SlotClock synced_;
-  uint64_t state_as_of_ = 0;
   /// Ranges of rows that are lost or were changed by half an event. The clock says nothing about what the
   /// store has there, so they are holes in every image of the replica.
   std::vector<KeyRange> unknown_rows_;

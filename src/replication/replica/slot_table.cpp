@@ -11,11 +11,6 @@ namespace {
 // Larger events are decoded into memory that is freed afterwards.
 constexpr size_t kEventBytesKept = 4096;
 
-SlotId LeadingSlot(std::string_view key) {
-  if (key.size() < storage::kSlotPrefixBytes) return 0;
-  return static_cast<SlotId>(static_cast<uint8_t>(key[0]) << 8 | static_cast<uint8_t>(key[1]));
-}
-
 }  // namespace
 
 SlotReplica& SlotTable::At(SlotId slot) {
@@ -32,7 +27,7 @@ SlotTable::StoredStates::StoredStates(const storage::RowStore& store) {
   const auto cursor = store.Scan(storage::Table::kSlots, {});
   for (; cursor->Valid() && end_ < kSlotCount; cursor->Next()) {
     const std::string_view key = cursor->key();
-    const SlotId slot = LeadingSlot(key);
+    const SlotId slot = storage::LeadingSlot(key);
     if (key.size() == storage::kSlotPrefixBytes && slot < kSlotCount) {
       states_.emplace_hint(states_.end(), slot, cursor->value());
     }
@@ -40,7 +35,8 @@ SlotTable::StoredStates::StoredStates(const storage::RowStore& store) {
   }
   if (cursor->status().ok()) end_ = kSlotCount;
   for (auto counts = store.Scan(storage::Table::kCounts, {}); counts->Valid(); counts->Next()) {
-    if (const SlotId slot = LeadingSlot(counts->key()); !states_.contains(slot)) missed_.insert(slot);
+    if (const SlotId slot = storage::LeadingSlot(counts->key()); !states_.contains(slot))
+      missed_.insert(slot);
   }
 }
 
@@ -60,9 +56,6 @@ Status SlotTable::LoadOne(SlotId slot, const StoredStates& states, const SlotLos
     if (Status lost = replica->NoteLoss(*loss); !lost.ok()) status = std::move(lost);
   }
   if (!status.ok()) corrupt->emplace_back(slot, status);
-  // This also matters for a slot that was dropped: journal records with lower numbers than its state are
-  // ignored.
-  journal_.StartAfter(replica->state_as_of());
   if (status.ok() && replica->clock().empty()) return Status::Ok();
   slots_[slot] = std::move(replica);
   known_.insert(slot);
@@ -153,11 +146,14 @@ Status SlotTable::ApplyOwn(const causality::Event& event, const std::vector<stor
 void SlotTable::SaveTouched(std::vector<SlotId>* touched) {
   if (storage::DeferredEntries* deferred = observer_->deferred()) deferred->Write();
   touched_.TakeInto(touched);
-  dirty_.clear();
+  state_ = kOwnEntryStart;
   for (SlotId slot : *touched) {
-    if (At(slot).TakeDirty()) dirty_.push_back(slot);
+    SlotReplica& replica = At(slot);
+    if (!replica.TakeDirty()) continue;
+    state_.resize(kOwnEntryStart.size());
+    replica.AppendState(&state_);
+    store_->PutSlotState(slot, state_);
   }
-  journal_.Save(dirty_, [this](SlotId slot, std::string* bytes) { At(slot).AppendState(bytes); });
 }
 
 void SlotTable::TrimBacklogs(const causality::Actor& self, const std::function<void(SlotId)>& count_copies) {

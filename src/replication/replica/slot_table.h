@@ -19,13 +19,8 @@ namespace orrery::replication {
 /// Shard; used on its loop.
 class SlotTable {
  public:
-  SlotTable(storage::RowStore* store, storage::RowObserver* observer, size_t backlog_bytes_max,
-            size_t loop_index = 0)
-      : store_(store),
-        observer_(observer),
-        slots_(kSlotCount),
-        budget_(backlog_bytes_max),
-        journal_(store, loop_index, kJournalBytesMax) {
+  SlotTable(storage::RowStore* store, storage::RowObserver* observer, size_t backlog_bytes_max)
+      : store_(store), observer_(observer), slots_(kSlotCount), budget_(backlog_bytes_max) {
     if (storage::DeferredEntries* deferred = observer->deferred()) deferred->DeferFor(store);
   }
 
@@ -91,10 +86,6 @@ class SlotTable {
   size_t backlog_bytes() const { return budget_.bytes(); }
 
  private:
-  /// Room for some hundred thousand states. When a record is dropped, nearly all of its slots are then in
-  /// later records.
-  static constexpr size_t kJournalBytesMax = 8 << 20;
-
   /// The slots' own entries, read in one scan that ends at the first damage.
   class StoredStates {
    public:
@@ -123,9 +114,8 @@ class SlotTable {
   SlotSet touched_;
   RemoteChanges* remote_changes_ = nullptr;
   BacklogBudget budget_;
-  SlotJournal journal_;
-  std::vector<SlotId> dirty_;  ///< reused memory of SaveTouched
-  causality::Event event_;     ///< reused memory of Apply
+  std::string state_;       ///< reused memory of SaveTouched
+  causality::Event event_;  ///< reused memory of Apply
 };
 
 }  // namespace orrery::replication

@@ -67,7 +67,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       bus_(BusOptions(options, self.node, &outbox_, parts.messenger)),
       feed_(&context_, &bus_),
       observer_(parts.observer, &feed_, &deadlines_, &records_),
-      slots_(parts.store, &observer_, options.backlog_bytes_max, options.loop_index),
+      slots_(parts.store, &observer_, options.backlog_bytes_max),
       hint_store_(std::move(hint_store)),
       context_(MakeContext(options, parts, self, std::move(view))),
       remote_changes_(&context_.placements, self.node, parts.random->Next64()),

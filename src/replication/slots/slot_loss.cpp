@@ -9,6 +9,7 @@
 
 namespace orrery::replication {
 
+using storage::LeadingSlot;
 using storage::LostRange;
 using storage::Table;
 
@@ -24,14 +25,6 @@ std::string KeyOf(SlotId slot) {
   return std::string(kPrefix) + storage::SlotPrefix(slot);
 }
 
-// The slot in a key. Bytes that are missing from a short key count as 0.
-uint32_t SlotOf(std::string_view key) {
-  const auto byte = [&](size_t i) {
-    return i < key.size() ? static_cast<uint32_t>(static_cast<uint8_t>(key[i])) : 0U;
-  };
-  return byte(0) << 8 | byte(1);
-}
-
 std::string WithoutSlot(std::string_view key) {
   return std::string(key.substr(std::min(key.size(), storage::kSlotPrefixBytes)));
 }
@@ -41,8 +34,8 @@ void NoteInSlot(const LostRange& range, SlotId slot, SlotLoss* loss) {
   // Derived tables need no note: they are rebuilt from the rows, together with the slot.
   if (range.table != Table::kRows) return;
   KeyRange rows;
-  if (SlotOf(range.first) == slot) rows.begin = WithoutSlot(range.first);
-  if (SlotOf(range.last) == slot) rows.end = WithoutSlot(range.last) + '\0';
+  if (LeadingSlot(range.first) == slot) rows.begin = WithoutSlot(range.first);
+  if (LeadingSlot(range.last) == slot) rows.end = WithoutSlot(range.last) + '\0';
   if (std::find(loss->rows.begin(), loss->rows.end(), rows) == loss->rows.end())
     loss->rows.push_back(std::move(rows));
 }
@@ -66,7 +59,7 @@ std::string Encoded(const SlotLoss& loss) {
 
 bool Decode(std::string_view key, std::string_view bytes, std::map<SlotId, SlotLoss>* losses) {
   if (key.size() != kPrefix.size() + storage::kSlotPrefixBytes) return false;
-  const uint32_t slot = SlotOf(key.substr(kPrefix.size()));
+  const uint32_t slot = LeadingSlot(key.substr(kPrefix.size()));
   Decoder in(bytes);
   if (in.GetU8() != kFormat || slot >= kSlotCount) return false;
   SlotLoss loss;
@@ -92,8 +85,8 @@ Status NoteLosses(const std::vector<LostRange>& ranges, storage::RowStore* store
       continue;
     // The range may have contained journals of slot states, or notes like these. Their slots are unknown.
     if (range.table == Table::kSlots && range.last >= kAfterTheSlots) NoteAll(&*losses);
-    const uint32_t last = std::min<uint32_t>(SlotOf(range.last), kSlotCount - 1);
-    for (uint32_t slot = SlotOf(range.first); slot <= last; ++slot) {
+    const uint32_t last = std::min<uint32_t>(LeadingSlot(range.last), kSlotCount - 1);
+    for (uint32_t slot = LeadingSlot(range.first); slot <= last; ++slot) {
       NoteInSlot(range, static_cast<SlotId>(slot), &(*losses)[static_cast<SlotId>(slot)]);
     }
   }

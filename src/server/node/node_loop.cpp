@@ -197,11 +197,11 @@ void NodeLoop::PostMessage(size_t to, NodeId from, replication::Message message)
 
 void NodeLoop::EndTurn() {
   SendMail();  // the other loops can start
-  if (!shard_->failed()) store_->CheckpointSlice();
+  if (!shard_->failed()) store_->DoChores();
   shard_->EndTurn();
   board_.Publish();
   SendMail();
-  if (shard_->has_work() || (store_->has_old_records() && !shard_->failed())) loop_.Post([] {});
+  if (shard_->has_work() || (store_->has_chores() && !shard_->failed())) loop_.Post([] {});
   if (shard_->stats().events_made + shard_->stats().events_applied > 0) {
     shared_.has_data.store(true, std::memory_order_relaxed);
   }

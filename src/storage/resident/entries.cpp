@@ -1,9 +1,11 @@
 #include "storage/resident/entries.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "orrery/base/prefetch.h"
 #include "storage/pending_batch.h"
 
 namespace orrery::storage::resident {
@@ -30,17 +32,31 @@ void DeleteAllOf(Link* head) {
 
 }  // namespace
 
+Order::Position Order::Seek(std::string_view key) {
+  Position& at = last_used;
+  const ByKey less;
+  const bool is_near = at != entries.end() && less(*at, key)
+                           ? ++at == entries.end() || !less(*at, key)
+                           : at == entries.begin() || less(*std::prev(at), key);
+  if (!is_near) at = entries.lower_bound(key);
+  return at;
+}
+
 Entries::~Entries() {
   Clear();
 }
 
 void Entries::Clear() {
+  FreeDoomed(SIZE_MAX);
   DeleteAllOf(&clean_);
   for (std::unique_ptr<OfSlot>& slot : slots_) {
     if (slot != nullptr) DeleteAllOf(&slot->dirty);
     slot.reset();
   }
   table_ = {};
+  dirty_slots_ = {};
+  complete_ = {};
+  viewed_ = nullptr;
   clean_bytes_ = dirty_bytes_ = 0;
   ++version_;
 }
@@ -51,8 +67,14 @@ Entries::OfSlot& Entries::Of(SlotId slot) {
 }
 
 Order& Entries::OrderOf(Table table, SlotId slot) {
-  const size_t after_counts = static_cast<size_t>(table) - static_cast<size_t>(Table::kCounts);
-  return Of(slot).orders[table == Table::kRows ? 0 : 1 + after_counts];
+  return Of(slot).orders[NumberOf(table)];
+}
+
+void Entries::NoteEmpty(Table table, SlotId slot) {
+  Order& order = OrderOf(table, slot);
+  if (!order.entries.empty()) return;
+  order.first_gap = Gap::kEmpty;
+  complete_[NumberOf(table)].Add(slot);
 }
 
 Entry* Entries::Add(Table table, std::string_view key, uint64_t hash, size_t value_bytes) {
@@ -65,25 +87,26 @@ Entry* Entries::Add(Table table, std::string_view key, uint64_t hash, size_t val
 
 Gap Entries::AddToOrder(Entry* entry) {
   if (entry->is_ordered) return Gap::kUnknown;
-  Order& order = OrderOf(entry->table(), SlotOfKey(entry->key()));
-  AddToOrder(entry, &order, order.entries.lower_bound(entry->key()));
+  Order& order = OrderOf(entry->table(), LeadingSlot(entry->key()));
+  AddToOrder(entry, &order, order.Seek(entry->key()));
   return entry->gap;
 }
 
 Order::Position Entries::AddToOrder(Entry* entry, Order* order, Order::Position next) {
-  entry->gap = order->GapBefore(next);
+  entry->gap = IsComplete(entry->table(), LeadingSlot(entry->key())) ? Gap::kEmpty : order->GapBefore(next);
   entry->is_ordered = true;
   ++version_;
-  return order->entries.insert(next, entry);
+  return order->last_used = order->entries.insert(next, RankedEntry(entry));
 }
 
 Order::Position Entries::TakeOutOfOrder(Order* order, Order::Position at) {
   Entry* const entry = *at;
   Gap& joined = order->GapBefore(at);
   joined = std::min({joined, GapLeftBy(*entry), entry->gap});
+  if (joined != Gap::kEmpty) complete_[NumberOf(entry->table())].Remove(LeadingSlot(entry->key()));
   entry->is_ordered = false;
   ++version_;
-  return order->entries.erase(at);
+  return order->last_used = order->entries.erase(at);
 }
 
 Order::Position Entries::DropIfNeedless(Order* order, Order::Position at) {
@@ -106,34 +129,71 @@ void Entries::ClearValue(Entry* entry, Entry::State state) {
   BytesOf(*entry) += entry->cost();
 }
 
-bool Entries::MarkDirty(Entry* entry, uint64_t record) {
-  OfSlot& slot = Of(SlotOfKey(entry->key()));
+void Entries::MarkDirty(Entry* entry, uint64_t record) {
+  const SlotId slot = LeadingSlot(entry->key());
   clean_bytes_ -= entry->cost();
   dirty_bytes_ += entry->cost();
   entry->is_dirty = true;
   entry->dirty_since = static_cast<uint32_t>(record);
-  entry->MoveToEndOf(&slot.dirty);
-  return std::exchange(slot.last_record, record) != record;
+  entry->MoveToEndOf(&Of(slot).dirty);
+  dirty_slots_.Add(slot);
 }
 
 void Entries::MarkClean(Entry* entry) {
   if (!entry->is_dirty) return;
+  const SlotId slot = LeadingSlot(entry->key());
+  if (entry->next == entry->previous) dirty_slots_.Remove(slot);
   dirty_bytes_ -= entry->cost();
   clean_bytes_ += entry->cost();
   entry->is_dirty = false;
   entry->MoveToEndOf(&clean_);
 }
 
-void Entries::Free(Entry* entry) {
-  BytesOf(*entry) -= entry->cost();
+size_t Entries::CollectDirty(SlotId slot, const Due& due, std::vector<Entry*>* found) {
+  found->clear();
+  if (!dirty_slots_.Has(slot)) return 0;
+  const Link* const head = &slots_[slot]->dirty;
+  size_t count = 0;
+  for (Link* at = head->next; at != head && count < due.count_max; ++count) {
+    auto* const entry = static_cast<Entry*>(std::exchange(at, at->next));
+    if (!due.IsOldEnough(entry->dirty_since)) break;
+    if (has_doomed() && !ORRERY_MUTATION("doomed-entry-checkpointed") && RetireIfDoomed(entry)) continue;
+    PrefetchBytes(entry, 4 * kCacheLineBytes);
+    if (due.Covers(entry->table())) found->push_back(entry);
+  }
+  std::ranges::sort(*found, {}, [](const Entry* entry) { return std::pair(entry->table(), entry->key()); });
+  return count;
+}
+
+// Takes the entry out of the table and its list. Its memory then counts as clean.
+void Entries::Retire(Entry* entry) {
+  if (entry == viewed_) viewed_ = nullptr;
+  MarkClean(entry);
   entry->Leave();
-  table_.Erase(entry, HashRow(entry->table(), entry->key()));
+  entry->is_ordered = false;
+  table_.Erase(entry, HashEntry(entry->table(), entry->key()));
+}
+
+bool Entries::RetireIfDoomed(Entry* entry) {
+  const SlotId slot = LeadingSlot(entry->key());
+  if (!entry->is_ordered || !may_have_doomed_.Has(slot)) return false;
+  Order& order = OrderOf(entry->table(), slot);
+  const Order::Position at = order.Seek(entry->key());
+  if (at != order.entries.end() && *at == entry) return false;
+  ORRERY_MARK("doomed entry met before it was freed");
+  Retire(entry);
+  return true;
+}
+
+void Entries::Free(Entry* entry) {
+  Retire(entry);
+  clean_bytes_ -= entry->cost();
   Entry::Delete(entry);
 }
 
 void Entries::Forget(Entry* entry) {
   if (entry->is_ordered) {
-    Order& order = OrderOf(entry->table(), SlotOfKey(entry->key()));
+    Order& order = OrderOf(entry->table(), LeadingSlot(entry->key()));
     TakeOutOfOrder(&order, order.entries.lower_bound(entry->key()));
   }
   Free(entry);
@@ -141,7 +201,7 @@ void Entries::Forget(Entry* entry) {
 
 std::optional<std::vector<std::string>> Entries::AllKeysOf(Table table, std::string_view prefix,
                                                            std::string_view end, size_t keys_max) {
-  Order& order = OrderOf(table, SlotOfKey(prefix));
+  Order& order = OrderOf(table, LeadingSlot(prefix));
   Order::Position at = order.entries.lower_bound(prefix);
   if (order.GapBefore(at) != Gap::kEmpty) return std::nullopt;
   std::vector<std::string> keys;
@@ -152,31 +212,47 @@ std::optional<std::vector<std::string>> Entries::AllKeysOf(Table table, std::str
   return keys;
 }
 
-// Entries that are in no order have no value, so they stay true.
-void Entries::ForgetRange(Table table, std::string_view prefix, std::string_view end,
-                          ScanProgress* progress) {
-  Order& order = OrderOf(table, SlotOfKey(prefix));
+// Entries that are in no order have no value, so they stay true. This touches hardly any entry.
+void Entries::ForgetRange(Table table, std::string_view prefix, std::string_view end, size_t freed_max) {
+  const std::string after = PrefixEnd(prefix);
+  const std::string_view until = end.empty() ? after : std::clamp<std::string_view>(end, prefix, after);
+  Order& order = OrderOf(table, LeadingSlot(prefix));
   const Order::Position first = order.entries.lower_bound(prefix);
-  Gap& before = order.GapBefore(first);
-  Gap after = before;
-  Order::Position last = first;
-  for (; last != order.entries.end() && IsInRange(**last, prefix, end); ++last) {
-    after = (*last)->gap;
-    Free(*last);
-    progress->CountRow();
-  }
-  before = std::min(before, after);
-  order.entries.erase(first, last);
+  const Order::Position last =
+      LeadingSlot(until) == LeadingSlot(prefix) ? order.entries.lower_bound(until) : order.entries.end();
+  order.GapBefore(first) = std::min(order.GapBefore(first), order.GapBefore(last));
+  const size_t doomed_before = doomed_.size();
+  std::copy(first, last, std::back_inserter(doomed_));
+  order.last_used = order.entries.erase(first, last);
   ++version_;
+  viewed_ = nullptr;
+  const size_t count = doomed_.size() - doomed_before;
+  if (count <= freed_max) return FreeDoomed(count);
+  may_have_doomed_.Add(LeadingSlot(prefix));
+}
+
+// The newest come first.
+void Entries::FreeDoomed(size_t count_max) {
+  constexpr size_t kAhead = 8;
+  for (; count_max > 0 && has_doomed(); --count_max) {
+    if (doomed_.size() > kAhead) PrefetchBytes(doomed_[doomed_.size() - kAhead], 2 * kCacheLineBytes);
+    Entry* const entry = doomed_.back();
+    doomed_.pop_back();
+    if (entry->is_ordered) Retire(entry);
+    clean_bytes_ -= entry->cost();
+    Entry::Delete(entry);
+    if (!has_doomed()) may_have_doomed_ = {};
+  }
 }
 
 bool Entries::IsPinned(const Entry* entry) const {
   return std::ranges::any_of(pins_, [entry](Entry* const* pin) { return *pin == entry; });
 }
 
-void Entries::MakeRoom(size_t clean_bytes_max) {
+void Entries::MakeRoom(size_t bytes_max) {
+  while (bytes() > bytes_max && has_doomed()) FreeDoomed(1);
   size_t spared = 0;
-  for (size_t pinned = 0; clean_bytes_ > clean_bytes_max && pinned <= 2 * pins_.size();) {
+  for (size_t pinned = 0; bytes() > bytes_max && clean_bytes_ > 0 && pinned <= 2 * pins_.size();) {
     auto* const oldest = static_cast<Entry*>(clean_.next);
     if (oldest->is_used && ++spared < kSparedMax) {
       oldest->is_used = false;

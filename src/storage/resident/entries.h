@@ -5,6 +5,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,9 +13,11 @@
 #include <vector>
 
 #include "orrery/base/slot.h"
+#include "orrery/storage/row_key.h"
 #include "storage/resident/entry.h"
 #include "storage/resident/entry_table.h"
-#include "storage/scan_progress.h"
+#include "storage/resident/ranked_entry.h"
+#include "storage/resident/slot_bits.h"
 
 namespace orrery::storage::resident {
 
@@ -23,26 +26,44 @@ constexpr bool IsResident(Table table) {
   return table == Table::kRows || table == Table::kCounts || table == Table::kExpiry ||
          table == Table::kIndex;
 }
-/// REQUIRES: the key begins with a slot.
-inline SlotId SlotOfKey(std::string_view key) {
-  return static_cast<SlotId>(static_cast<uint8_t>(key[0]) << 8 | static_cast<uint8_t>(key[1]));
-}
 
 /// The entries of one table and slot, sorted by key, and what is known about the gaps between them. It has
 /// every entry with a value. It has other entries only where they mark the end of a gap.
 struct Order {
+  /// REQUIRES: all keys begin with the order's slot.
   struct ByKey {
     using is_transparent = void;
-    bool operator()(const Entry* a, const Entry* b) const { return a->key() < b->key(); }
-    bool operator()(const Entry* a, std::string_view b) const { return a->key() < b; }
-    bool operator()(std::string_view a, const Entry* b) const { return a < b->key(); }
+    bool operator()(RankedEntry a, RankedEntry b) const {
+      return a.rank() != b.rank() ? a.rank() < b.rank() : a->key() < b->key();
+    }
+    bool operator()(RankedEntry a, std::string_view b) const {
+      return a.rank() != RankOf(b) ? a.rank() < RankOf(b) : a->key() < b;
+    }
+    bool operator()(std::string_view a, RankedEntry b) const {
+      return RankOf(a) != b.rank() ? RankOf(a) < b.rank() : a < b->key();
+    }
   };
-  using Position = absl::btree_set<Entry*, ByKey>::iterator;
+  using Position = absl::btree_set<RankedEntry, ByKey>::iterator;
 
+  /// The first entry that is not less. Fast if that is the last position used, or the next one.
+  Position Seek(std::string_view key);
   Gap& GapBefore(Position at) { return at == entries.begin() ? first_gap : (*std::prev(at))->gap; }
 
-  absl::btree_set<Entry*, ByKey> entries;
+  absl::btree_set<RankedEntry, ByKey> entries;
+  Position last_used = entries.end();  ///< every change of `entries` must set it
   Gap first_gap = Gap::kUnknown;
+};
+
+/// Selects dirty entries, oldest first.
+struct Due {
+  std::optional<uint64_t> before_record = std::nullopt;
+  std::optional<Table> table = std::nullopt;
+  size_t count_max = SIZE_MAX;
+
+  bool IsOldEnough(uint32_t dirty_since) const {
+    return !before_record || static_cast<int32_t>(dirty_since - static_cast<uint32_t>(*before_record)) < 0;
+  }
+  bool Covers(Table other) const { return !table || table == other; }
 };
 
 /// All entries that one loop has in memory. It reads and writes no disk.
@@ -58,7 +79,19 @@ class Entries {
   Entries& operator=(const Entries&) = delete;
 
   const EntryTable& table() const { return table_; }
+  /// hash: HashEntry(table, key), here and below.
+  Entry* Find(Table table, std::string_view key, uint64_t hash) {
+    Entry* const entry = table_.Find(table, key, hash);
+    return has_doomed() && entry != nullptr && RetireIfDoomed(entry) ? nullptr : entry;
+  }
   Order& OrderOf(Table table, SlotId slot);
+  /// True only if all gaps of the order are empty, so that a key without an entry does not exist.
+  bool IsComplete(Table table, SlotId slot) const { return complete_[NumberOf(table)].Has(slot); }
+  /// Says that the disk has no keys of this table and slot. Ignored if the order has entries.
+  void NoteEmpty(Table table, SlotId slot);
+  /// The entry that was read last, or null. It is pinned, because a view outlives the calls of cursors.
+  Entry* viewed() const { return viewed_; }
+  void set_viewed(Entry* entry) { viewed_ = entry; }
   /// Changes whenever positions in an order become invalid.
   uint64_t version() const { return version_; }
   size_t bytes() const { return clean_bytes_ + dirty_bytes_; }
@@ -78,21 +111,13 @@ class Entries {
   void SetValue(Entry* entry, std::string_view value);
   void ClearValue(Entry* entry, Entry::State state);
 
-  /// Returns whether it is the slot's first dirty entry of this record. REQUIRES: !entry->is_dirty.
-  bool MarkDirty(Entry* entry, uint64_t record);
+  /// REQUIRES: !entry->is_dirty.
+  void MarkDirty(Entry* entry, uint64_t record);
   void MarkClean(Entry* entry);
-  /// Calls visit(Entry*) for the slot's dirty entries, oldest first, until it returns false. It may mark the
-  /// entry as clean.
-  template <typename Visit>
-  void VisitDirty(SlotId slot, const Visit& visit) {
-    if (slots_[slot] == nullptr) return;
-    const Link* const head = &slots_[slot]->dirty;
-    for (Link* at = head->next; at != head;) {
-      auto* const entry = static_cast<Entry*>(at);
-      at = at->next;
-      if (!visit(entry)) return;
-    }
-  }
+  const SlotBits& dirty_slots() const { return dirty_slots_; }
+  /// Replaces *found with the slot's entries that are due, sorted by table and key. Returns how many entries
+  /// it has looked at.
+  size_t CollectDirty(SlotId slot, const Due& due, std::vector<Entry*>* found);
 
   /// Frees the entry, even if it is dirty.
   void Forget(Entry* entry);
@@ -100,11 +125,14 @@ class Entries {
   /// more than keys_max, or if the disk may have others.
   std::optional<std::vector<std::string>> AllKeysOf(Table table, std::string_view prefix,
                                                     std::string_view end, size_t keys_max);
-  /// Frees the entries whose keys begin with the prefix and sort before `end` (empty: all). The gaps around
-  /// them become one, as if these keys had been deleted.
-  void ForgetRange(Table table, std::string_view prefix, std::string_view end, ScanProgress* progress);
-  /// Frees clean entries until they take at most this much memory, or only pinned ones are left.
-  void MakeRoom(size_t clean_bytes_max);
+  /// Forgets the entries whose keys begin with the prefix and sort before `end` (empty: all). The gaps around
+  /// them become one, as if these keys had been deleted. If there are more than freed_max, they are *doomed*:
+  /// they cannot be found, but keep their memory until FreeDoomed or MakeRoom.
+  void ForgetRange(Table table, std::string_view prefix, std::string_view end, size_t freed_max);
+  bool has_doomed() const { return !doomed_.empty(); }
+  void FreeDoomed(size_t count_max);
+  /// Frees doomed and clean entries until all take at most this much memory, or no more can be freed.
+  void MakeRoom(size_t bytes_max);
   /// MakeRoom spares the entry to which *pin points at the time.
   void Pin(Entry* const* pin) { pins_.push_back(pin); }
   void Unpin(Entry* const* pin) { std::erase(pins_, pin); }
@@ -112,25 +140,38 @@ class Entries {
   void Clear();
 
  private:
+  static constexpr size_t kOrders = 4;
+
   struct OfSlot {
     Link dirty;
-    uint64_t last_record = UINT64_MAX;  // of its newest dirty entry
-    std::array<Order, 4> orders;
+    std::array<Order, kOrders> orders;
   };
 
+  static size_t NumberOf(Table table) {
+    return table == Table::kRows ? 0 : 1 + static_cast<size_t>(table) - static_cast<size_t>(Table::kCounts);
+  }
   OfSlot& Of(SlotId slot);
   size_t& BytesOf(const Entry& entry) { return entry.is_dirty ? dirty_bytes_ : clean_bytes_; }
   Order::Position TakeOutOfOrder(Order* order, Order::Position at);
+  void Retire(Entry* entry);
+  bool RetireIfDoomed(Entry* entry);
   void Free(Entry* entry);
   bool IsPinned(const Entry* entry) const;
 
   EntryTable table_;
   std::vector<std::unique_ptr<OfSlot>> slots_;
+  SlotBits dirty_slots_;
+  std::array<SlotBits, kOrders> complete_;
+  Entry* viewed_ = nullptr;
+  // A doomed entry is in no order. Until it is retired, it is still in the table and in a list, and its
+  // is_ordered is true.
+  std::deque<Entry*> doomed_;
+  SlotBits may_have_doomed_;
   Link clean_;
   size_t clean_bytes_ = 0;
   size_t dirty_bytes_ = 0;
   uint64_t version_ = 0;
-  std::vector<Entry* const*> pins_;
+  std::vector<Entry* const*> pins_{&viewed_};
 };
 
 }  // namespace orrery::storage::resident

@@ -6,9 +6,18 @@
 #include <string_view>
 #include <vector>
 
+#include "storage/pending_batch.h"
 #include "storage/resident/entry.h"
 
 namespace orrery::storage::resident {
+
+/// A key's summary in Table::kIndex has the same hash as its string would have. A request prefetches the
+/// string before its type is known, and so gets whichever exists.
+inline uint64_t HashEntry(Table table, std::string_view key) {
+  constexpr std::string_view kEndOfStringKey{"\0\1\1", 3};
+  const bool is_string = table == Table::kRows && key.ends_with(kEndOfStringKey);
+  return is_string ? HashRow(Table::kIndex, key.substr(0, key.size() - 1)) : HashRow(table, key);
+}
 
 /// Finds entries by their keys. It does not own them.
 ///
@@ -17,7 +26,7 @@ namespace orrery::storage::resident {
 /// probing (Knuth, "The Art of Computer Programming", vol. 3, section 6.4).
 class EntryTable {
  public:
-  /// hash: HashRow(table, key), here and below.
+  /// hash: HashEntry(table, key), here and below.
   Entry* Find(Table table, std::string_view key, uint64_t hash) const;
   /// REQUIRES: the table has no entry with this key.
   void Insert(Entry* entry, uint64_t hash);

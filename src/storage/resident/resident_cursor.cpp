@@ -5,6 +5,7 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/base/prefetch.h"
+#include "orrery/storage/disk_read.h"
 #include "orrery/storage/row_key.h"
 #include "storage/pending_batch.h"
 
@@ -22,18 +23,39 @@ void NoteWalked(Entry* entry) {
   entry->gap = std::max(entry->gap, Gap::kWalked);
 }
 
+class ReadRowsCursor final : public Cursor {
+ public:
+  ReadRowsCursor(const DiskRead& read, std::string_view from) : read_(read) {
+    while (at_ < read.rows.size() && read.rows[at_].first < from) ++at_;
+  }
+
+  bool Valid() const override { return at_ < read_.rows.size(); }
+  void Next() override { ++at_; }
+  std::string_view key() const override { return read_.rows[at_].first; }
+  std::string_view value() const override { return read_.rows[at_].second; }
+  Status status() const override {
+    return Valid() || read_.outcome == DiskRead::Outcome::kAll ? Status::Ok()
+                                                               : Status::Unavailable("not read");
+  }
+
+ private:
+  const DiskRead& read_;
+  size_t at_ = 0;
+};
+
 }  // namespace
 
 ResidentCursor::ResidentCursor(const Source& source, Table table, std::string_view prefix,
                                std::string_view start)
     : entries_(*source.entries),
       disk_(*source.disk),
+      read_(source.read),
       limits_(*source.limits),
       progress_(*source.progress),
       table_(table),
       prefix_(prefix),
-      order_(entries_.OrderOf(table, SlotOfKey(prefix))),
-      at_(order_.entries.lower_bound(start)),
+      order_(entries_.OrderOf(table, LeadingSlot(prefix))),
+      at_(order_.Seek(start)),
       keys_to_load_(kFirstKeysToLoad) {
   entries_.Pin(&entry_);
   if (order_.GapBefore(at_) == Gap::kUnknown) at_ = Bound(start, 0, at_);
@@ -57,7 +79,7 @@ void ResidentCursor::Prefetch() const {
 }
 
 void ResidentCursor::FindEntry() {
-  at_ = order_.entries.lower_bound(entry_->key());
+  at_ = order_.Seek(entry_->key());
 }
 
 // Moves on from at_ to the first entry that has a value.
@@ -87,8 +109,8 @@ bool ResidentCursor::Step() {
 // The position of the key's entry, which is made if necessary. `next`: the first entry that is not less.
 Order::Position ResidentCursor::Bound(std::string_view key, size_t value_bytes, Order::Position next) {
   if (next != order_.entries.end() && (*next)->key() == key) return next;
-  const uint64_t hash = HashRow(table_, key);
-  Entry* const known = entries_.table().Find(table_, key, hash);
+  const uint64_t hash = HashEntry(table_, key);
+  Entry* const known = entries_.Find(table_, key, hash);
   return entries_.AddToOrder(known != nullptr ? known : entries_.Add(table_, key, hash, value_bytes), &order_,
                              next);
 }
@@ -118,11 +140,12 @@ void ResidentCursor::PassToEnd(Order::Position last) {
 
 // Finds out the state of entry_, or the gap after it, and reads ahead. Returns false if the disk fails.
 bool ResidentCursor::Load(Need need) {
-  entries_.MakeRoom(limits_.CleanBytesWithinATurn(entries_.dirty_bytes()));
+  entries_.MakeRoom(limits_.BytesWithinATurn(entries_.dirty_bytes()));
   FindEntry();
   const bool needs_entry = need == Need::kEntry;
-  auto stored =
-      disk_.Scan(table_, prefix_, std::string(entry_->key()) + std::string(needs_entry ? 0 : 1, '\0'));
+  const std::string from = std::string(entry_->key()) + std::string(needs_entry ? 0 : 1, '\0');
+  std::unique_ptr<Cursor> stored =
+      read_ != nullptr ? std::make_unique<ReadRowsCursor>(*read_, from) : disk_.Scan(table_, prefix_, from);
   if (needs_entry && stored->Valid() && stored->key() == entry_->key()) {
     if (stored->value().size() > limits_.ValueBytesMax()) {
       large_ = std::move(stored);
@@ -150,7 +173,7 @@ void ResidentCursor::LoadFollowing(Cursor* stored) {
   for (; stored->Valid(); stored->Next()) {
     const std::string_view key = stored->key();
     if (!PassTo(key, &last)) return;
-    const Entry* const known = entries_.table().Find(table_, key, HashRow(table_, key));
+    const Entry* const known = entries_.Find(table_, key, HashEntry(table_, key));
     const bool is_deleted =
         known != nullptr && known->state() == State::kAbsent && !ORRERY_MUTATION("walk-loads-deleted-keys");
     if (is_deleted && !known->is_ordered) continue;

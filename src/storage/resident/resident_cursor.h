@@ -21,6 +21,8 @@ class ResidentCursor final : public Cursor {
     const RowStore* disk;
     const ResidentLimits* limits;
     ScanProgress* progress;
+    /// If given, it takes the place of the disk. The cursor fails where its rows end too early.
+    const DiskRead* read = nullptr;
   };
   /// REQUIRES: prefix begins with a slot, and start with prefix.
   ResidentCursor(const Source& source, Table table, std::string_view prefix, std::string_view start);
@@ -49,6 +51,7 @@ class ResidentCursor final : public Cursor {
 
   Entries& entries_;
   const RowStore& disk_;
+  const DiskRead* const read_;
   const ResidentLimits& limits_;
   ScanProgress& progress_;
   const Table table_;

@@ -1,4 +1,4 @@
-// Reads and changes of a ResidentStore. checkpoints.cpp has the way from there to the disk, and back.
+// Reads and changes of a ResidentStore. commits.cpp has the way from there to the disk, and back.
 
 #include "orrery/storage/resident_store.h"
 
@@ -7,18 +7,20 @@
 #include "orrery/base/check.h"
 #include "orrery/base/marks.h"
 #include "orrery/storage/row_key.h"
+#include "orrery/storage/slot_row_key.h"
 #include "storage/failed_reads.h"
-#include "storage/pending_batch.h"
+#include "storage/resident/checkpointer.h"
 #include "storage/resident/entries.h"
 #include "storage/resident/resident_cursor.h"
 #include "storage/resident/row_journal.h"
+#include "storage/resident/slot_writes.h"
 
 namespace orrery::storage {
 
 using resident::Change;
 using resident::Gap;
+using resident::HashEntry;
 using resident::IsResident;
-using resident::SlotOfKey;
 
 ResidentStore::ResidentStore(std::unique_ptr<RowStore> disk, JournalId id, const ResidentLimits& limits,
                              std::function<void()> on_scan_progress)
@@ -26,9 +28,9 @@ ResidentStore::ResidentStore(std::unique_ptr<RowStore> disk, JournalId id, const
       id_(id),
       limits_(limits),
       entries_(std::make_unique<resident::Entries>()),
-      journal_(std::make_unique<resident::RowJournal>(disk_.get(), id)),
-      progress_(std::make_unique<ScanProgress>(std::move(on_scan_progress))) {
-  entries_->Pin(&viewed_);
+      progress_(std::make_unique<ScanProgress>(std::move(on_scan_progress))),
+      writes_(std::make_unique<resident::SlotWrites>()) {
+  NewJournal();
 }
 
 ResidentStore::~ResidentStore() = default;
@@ -36,12 +38,15 @@ ResidentStore::~ResidentStore() = default;
 // ---- reads ----
 
 Result<std::optional<std::string_view>> ResidentStore::View(Table table, std::string_view key) const {
-  if (!IsResident(table)) return disk_->View(table, key);
-  const uint64_t hash = HashRow(table, key);
-  Entry* const entry = entries_->table().Find(table, key, hash);
+  if (!IsResident(table)) {
+    if (table == Table::kSlots) WriteStates(key);
+    return disk_->View(table, key);
+  }
+  const uint64_t hash = HashEntry(table, key);
+  Entry* const entry = entries_->Find(table, key, hash);
   if (entry == nullptr || entry->state() > Entry::State::kAbsent) return Load(table, key, hash, entry);
   ++hits_;
-  viewed_ = entry;
+  entries_->set_viewed(entry);
   entry->is_used = true;
   return entry->state() == Entry::State::kPresent ? std::optional(entry->value()) : std::nullopt;
 }
@@ -50,28 +55,42 @@ Result<std::optional<std::string_view>> ResidentStore::View(Table table, std::st
 Result<std::optional<std::string_view>> ResidentStore::Load(Table table, std::string_view key, uint64_t hash,
                                                             Entry* entry) const {
   if (!failure_.ok()) return failure_;
-  resident::Order& order = entries_->OrderOf(table, SlotOfKey(key));
-  const auto next = order.entries.lower_bound(key);
-  if (entry == nullptr && order.GapBefore(next) == Gap::kEmpty) {
+  if (entry == nullptr && IsInEmptyGap(table, key)) {
     ++hits_;
     return std::optional<std::string_view>();
   }
   ++misses_;
   auto stored = disk_->View(table, key);
   if (!stored.ok() || (*stored && (*stored)->size() > limits_.ValueBytesMax())) return stored;
-  viewed_ = entry != nullptr ? entry : entries_->Add(table, key, hash, stored->value_or("").size());
-  if (*stored) {
-    if (!viewed_->is_ordered) entries_->AddToOrder(viewed_, &order, next);
-    entries_->SetValue(viewed_, **stored);
-  } else {
-    entries_->ClearValue(viewed_, Entry::State::kAbsent);
-  }
-  entries_->MakeRoom(limits_.CleanBytesWithinATurn(entries_->dirty_bytes()));
-  return *stored ? std::optional(viewed_->value()) : std::nullopt;
+  entry = Install(table, key, hash, entry, *stored);
+  entries_->set_viewed(entry);
+  entries_->MakeRoom(limits_.BytesWithinATurn(entries_->dirty_bytes()));
+  return *stored ? std::optional(entry->value()) : std::nullopt;
+}
+
+// REQUIRES: the key has no entry.
+bool ResidentStore::IsInEmptyGap(Table table, std::string_view key) const {
+  if (entries_->IsComplete(table, LeadingSlot(key))) return true;
+  resident::Order& order = entries_->OrderOf(table, LeadingSlot(key));
+  return order.GapBefore(order.Seek(key)) == Gap::kEmpty;
+}
+
+// Keeps what the disk has for the key. entry: the key's, if it has one.
+resident::Entry* ResidentStore::Install(Table table, std::string_view key, uint64_t hash, Entry* entry,
+                                        std::optional<std::string_view> stored) const {
+  if (entry == nullptr) entry = entries_->Add(table, key, hash, stored.value_or("").size());
+  stored ? SetStoredValue(entry, *stored) : entries_->ClearValue(entry, Entry::State::kAbsent);
+  return entry;
+}
+
+void ResidentStore::SetStoredValue(Entry* entry, std::string_view value) const {
+  entries_->AddToOrder(entry);
+  value.size() <= limits_.ValueBytesMax() ? entries_->SetValue(entry, value)
+                                          : entries_->ClearValue(entry, Entry::State::kUnknown);
 }
 
 uint64_t ResidentStore::PrefetchKey(std::string_view key) const {
-  const uint64_t hash = HashRow(Table::kRows, key);
+  const uint64_t hash = HashEntry(Table::kRows, key);
   entries_->table().PrefetchBucket(hash);
   return hash;
 }
@@ -86,34 +105,37 @@ void ResidentStore::PrefetchRow(uint64_t hint) const {
 
 std::unique_ptr<Cursor> ResidentStore::Scan(Table table, std::string_view prefix,
                                             std::string_view from) const {
+  if (table == Table::kSlots) WriteStates(prefix);
   if (!IsResident(table)) return disk_->Scan(table, prefix, from);
   if (!failure_.ok()) return std::make_unique<FailedCursor>(failure_);
   if (prefix.size() >= kSlotPrefixBytes) {
     const resident::ResidentCursor::Source source{entries_.get(), disk_.get(), &limits_, progress_.get()};
     return std::make_unique<resident::ResidentCursor>(source, table, prefix, std::max(prefix, from));
   }
-  for (SlotId slot = 0; slot < kSlotCount; ++slot) {
-    entries_->VisitDirty(slot, [&](Entry* entry) {
-      if (entry->table() == table) Checkpoint(entry);
-      return true;
-    });
-  }
+  checkpointer_->WriteAllSlots({.table = table});
   return disk_->Scan(table, prefix, from);
+}
+
+// States are read only when a node starts, so a read may just as well come from the pending batch.
+void ResidentStore::WriteStates(std::string_view prefix) const {
+  const resident::Due states{.table = Table::kSlots};
+  if (prefix.size() < kSlotPrefixBytes) return checkpointer_->WriteAllSlots(states);
+  if (LeadingSlot(prefix) < kSlotCount) checkpointer_->WriteSlot(LeadingSlot(prefix), states);
 }
 
 void ResidentStore::NoteEmptySlot(SlotId slot) {
   if (!failure_.ok()) return;
-  for (const Table table : {Table::kRows, Table::kCounts, Table::kExpiry, Table::kIndex}) {
-    resident::Order& order = entries_->OrderOf(table, slot);
-    if (order.entries.empty()) order.first_gap = Gap::kEmpty;
-  }
+  for (const Table table : {Table::kRows, Table::kCounts, Table::kExpiry, Table::kIndex})
+    entries_->NoteEmpty(table, slot);
 }
 
 // ---- changes ----
 
 resident::Entry* ResidentStore::FindOrAdd(Table table, std::string_view key, size_t value_bytes) const {
-  const uint64_t hash = HashRow(table, key);
-  Entry* const entry = entries_->table().Find(table, key, hash);
+  Entry* const viewed = entries_->viewed();
+  if (viewed != nullptr && viewed->table() == table && viewed->key() == key) return viewed;
+  const uint64_t hash = HashEntry(table, key);
+  Entry* const entry = entries_->Find(table, key, hash);
   return entry != nullptr ? entry : entries_->Add(table, key, hash, value_bytes);
 }
 
@@ -145,6 +167,13 @@ void ResidentStore::PutOwned(Table table, std::string_view key, std::string valu
   disk_->PutOwned(table, key, std::move(value));
 }
 
+void ResidentStore::PutSlotState(SlotId slot, std::string_view value) {
+  if (!failure_.ok()) return disk_->PutSlotState(slot, value);
+  if (!ORRERY_MUTATION("slot-state-not-journaled"))
+    journal_->Add({Change::Kind::kPut, Table::kSlots, SlotRowKey(slot, {}).view(), value});
+  checkpointer_->NoteState(slot, value);
+}
+
 void ResidentStore::Delete(Table table, std::string_view key) {
   if (!IsResident(table) || !failure_.ok()) return disk_->Delete(table, key);
   Entry* const entry = FindOrAdd(table, key, 0);
@@ -170,35 +199,35 @@ void ResidentStore::DeletePrefix(Table table, std::string_view prefix, std::stri
     return;
   }
   disk_->DeletePrefix(table, prefix, end);
+  writes_->OnWrite(prefix);
   if (!ORRERY_MUTATION("range-deletion-not-journaled"))
     journal_->Add({Change::Kind::kRangeDeleted, table, prefix, end});
-  entries_->ForgetRange(table, prefix, end, progress_.get());
-  if (is_whole_slot) entries_->OrderOf(table, SlotOfKey(prefix)).first_gap = Gap::kEmpty;
+  entries_->ForgetRange(table, prefix, end, limits_.freed_per_turn);
+  if (is_whole_slot) entries_->NoteEmpty(table, LeadingSlot(prefix));
 }
 
 // The pending batch has the change itself. value: nullopt for a deletion.
 void ResidentStore::NoteStored(Entry* entry, std::optional<std::string_view> value) {
   ORRERY_MARK("change written past the journal");
+  writes_->OnWrite(entry->key());
   if (entry->may_be_journaled && !ORRERY_MUTATION("journal-overrides-a-stored-value"))
     journal_->Add({Change::Kind::kStored, entry->table(), entry->key()});
   entry->may_be_journaled = false;
   entries_->MarkClean(entry);
   if (value) {
-    entries_->AddToOrder(entry);
-    value->size() <= limits_.ValueBytesMax() ? entries_->SetValue(entry, *value)
-                                             : entries_->ClearValue(entry, Entry::State::kUnknown);
+    SetStoredValue(entry, *value);
   } else {
     SetAbsent(entry);
   }
-  entries_->MakeRoom(limits_.CleanBytesWithinATurn(entries_->dirty_bytes()));
+  entries_->MakeRoom(limits_.BytesWithinATurn(entries_->dirty_bytes()));
 }
 
 void ResidentStore::MakeDirty(Entry* entry, bool may_be_stored) {
   entry->may_be_journaled = true;
   if (entry->is_dirty) return;
   entry->may_be_stored = may_be_stored;
-  resident::RowJournal::Record& record = journal_->open();
-  if (entries_->MarkDirty(entry, record.number)) record.slots.push_back(SlotOfKey(entry->key()));
+  entries_->MarkDirty(entry, journal_->open().number);
+  ++journal_->open().entries;
 }
 
 void ResidentStore::SetDirtyValue(Entry* entry, std::string_view value) {
@@ -212,8 +241,8 @@ void ResidentStore::SetDirtyValue(Entry* entry, std::string_view value) {
 void ResidentStore::SetAbsent(Entry* entry) {
   entries_->ClearValue(entry, Entry::State::kAbsent);
   if (!entry->is_ordered) return;
-  resident::Order& order = entries_->OrderOf(entry->table(), SlotOfKey(entry->key()));
-  entries_->DropIfNeedless(&order, order.entries.lower_bound(entry->key()));
+  resident::Order& order = entries_->OrderOf(entry->table(), LeadingSlot(entry->key()));
+  entries_->DropIfNeedless(&order, order.Seek(entry->key()));
 }
 
 // ---- numbers ----

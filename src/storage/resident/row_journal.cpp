@@ -7,14 +7,15 @@
 
 #include "orrery/base/big_endian.h"
 #include "orrery/base/codec.h"
+#include "orrery/base/varint.h"
 #include "orrery/storage/row_key.h"
+#include "storage/journal_start.h"
 #include "storage/resident/entries.h"
 
 namespace orrery::storage {
 namespace {
 
 constexpr std::string_view kJournalFormat = "\x01";
-constexpr std::string_view kStartPrefix = "\xff\xfd";  // in Table::kSlots
 constexpr size_t kRecordNumberBytes = 8;
 
 std::string WithJournalId(std::string_view prefix, JournalId id) {
@@ -27,9 +28,9 @@ std::string WithJournalId(std::string_view prefix, JournalId id) {
 }  // namespace
 
 Status ListJournals(const RowStore& store, std::vector<JournalId>* ids) {
-  const auto start = store.Scan(Table::kSlots, kStartPrefix);
+  const auto start = store.Scan(Table::kSlots, kJournalStartPrefix);
   for (; start->Valid(); start->Next()) {
-    const uint64_t id = ReadBigEndian64(start->key().substr(kStartPrefix.size())) >> 32;
+    const uint64_t id = ReadBigEndian64(start->key().substr(kJournalStartPrefix.size())) >> 32;
     ids->push_back({.loop = id & 0xffff, .loops = id >> 16});
   }
   return start->status();
@@ -49,8 +50,26 @@ constexpr size_t kPatchedBytesMin = 32;
 // A larger buffer is not kept for the next record.
 constexpr size_t kKeptBufferBytes = size_t{1} << 20;
 
-bool AreEqualWords(const char* a, const char* b) {
-  return std::memcmp(a, b, sizeof(uint64_t)) == 0;
+// The number of equal bytes at the fronts, rounded down to a multiple of kStep, beginning with `known`.
+template <size_t kStep>
+size_t EqualAtFront(std::string_view a, std::string_view b, size_t known) {
+  const size_t size = std::min(a.size(), b.size());
+  while (known + kStep <= size && std::memcmp(&a[known], &b[known], kStep) == 0) known += kStep;
+  return known;
+}
+
+template <size_t kStep>
+size_t EqualAtBack(std::string_view a, std::string_view b, size_t known) {
+  const size_t size = std::min(a.size(), b.size());
+  while (known + kStep <= size &&
+         std::memcmp(&a[a.size() - known - kStep], &b[b.size() - known - kStep], kStep) == 0)
+    known += kStep;
+  return known;
+}
+
+char* WriteSized(std::string_view bytes, char* out) {
+  out += varint::Write(bytes.size(), out);
+  return out + bytes.copy(out, bytes.size());
 }
 
 bool HasValue(Kind kind) {
@@ -66,9 +85,11 @@ std::optional<Change> ReadChange(Decoder* in) {
     change.kept_front = in->GetVarint();
     change.kept_back = in->GetVarint();
   }
-  const bool is_known =
-      change.kind >= Kind::kPut && change.kind <= Kind::kRangeDeleted && IsResident(change.table);
-  const bool has_slot = change.key.size() >= kSlotPrefixBytes && SlotOfKey(change.key) < kSlotCount;
+  const bool is_state =
+      change.table == Table::kSlots && change.kind == Kind::kPut && change.key.size() == kSlotPrefixBytes;
+  const bool is_known = is_state || (change.kind >= Kind::kPut && change.kind <= Kind::kRangeDeleted &&
+                                     IsResident(change.table));
+  const bool has_slot = change.key.size() >= kSlotPrefixBytes && LeadingSlot(change.key) < kSlotCount;
   return in->ok() && is_known && has_slot ? std::optional(change) : std::nullopt;
 }
 
@@ -77,20 +98,20 @@ std::optional<Change> ReadChange(Decoder* in) {
 // Compares whole words, so the patch may be a few bytes longer than it must be.
 Change Difference(Table table, std::string_view key, std::string_view before, std::string_view after) {
   constexpr size_t kWord = sizeof(uint64_t);
-  const size_t shorter = std::min(before.size(), after.size());
-  if (shorter < kPatchedBytesMin) return {Kind::kPut, table, key, after};
-  size_t front = 0;
-  while (front + kWord <= shorter && AreEqualWords(&before[front], &after[front])) front += kWord;
-  size_t back = 0;
-  while (front + back + kWord <= shorter &&
-         AreEqualWords(&before[before.size() - back - kWord], &after[after.size() - back - kWord]))
-    back += kWord;
+  constexpr size_t kBlock = 256;
+  if (std::min(before.size(), after.size()) < kPatchedBytesMin) return {Kind::kPut, table, key, after};
+  const size_t front = EqualAtFront<kWord>(before, after, EqualAtFront<kBlock>(before, after, 0));
+  const std::string_view old_rest = before.substr(front);
+  const std::string_view new_rest = after.substr(front);
+  const size_t back = EqualAtBack<kWord>(old_rest, new_rest, EqualAtBack<kBlock>(old_rest, new_rest, 0));
   if (front + back == 0) return {Kind::kPut, table, key, after};
   return {Kind::kPatch, table, key, after.substr(front, after.size() - front - back), front, back};
 }
 
 RowJournal::RowJournal(RowStore* disk, JournalId id)
-    : disk_(*disk), prefix_(WithJournalId(kJournalFormat, id)), start_key_(WithJournalId(kStartPrefix, id)) {}
+    : disk_(*disk),
+      prefix_(WithJournalId(kJournalFormat, id)),
+      start_key_(WithJournalId(kJournalStartPrefix, id)) {}
 
 std::string RowJournal::KeyOf(uint64_t number) const {
   std::string key = prefix_;
@@ -129,42 +150,56 @@ Status RowJournal::Replay(const std::function<void(const Change&)>& apply) {
 }
 
 void RowJournal::Add(const Change& change) {
-  Encoder out(&changes_);
-  out.PutU8(
-      static_cast<uint8_t>(static_cast<uint8_t>(change.kind) << 4 | static_cast<uint8_t>(change.table)));
-  out.PutBytes(change.key);
-  if (HasValue(change.kind)) out.PutBytes(change.value);
-  if (change.kind != Kind::kPatch) return;
-  out.PutVarint(change.kept_front);
-  out.PutVarint(change.kept_back);
+  const size_t needed = size_ + 1 + change.key.size() + change.value.size() + 4 * kVarintBytesMax;
+  if (needed > buffer_.size()) buffer_.resize(std::max(needed, 2 * buffer_.size()));
+  char* out = &buffer_[size_];
+  *out++ = static_cast<char>(static_cast<uint8_t>(change.kind) << 4 | static_cast<uint8_t>(change.table));
+  out = WriteSized(change.key, out);
+  if (HasValue(change.kind)) out = WriteSized(change.value, out);
+  if (change.kind == Kind::kPatch) {
+    out += varint::Write(change.kept_front, out);
+    out += varint::Write(change.kept_back, out);
+  }
+  size_ = static_cast<size_t>(out - buffer_.data());
 }
 
 void RowJournal::Close() {
-  if (changes_.empty()) return;
+  if (size_ == 0) return;
   if (!has_start_) PutStart();
-  disk_.Put(Table::kJournal, KeyOf(open_.number), changes_);
-  Keep(changes_.size());
-  changes_.clear();
-  if (changes_.capacity() > kKeptBufferBytes) changes_.shrink_to_fit();
+  disk_.Put(Table::kJournal, KeyOf(open_.number), {buffer_.data(), size_});
+  Keep(std::exchange(size_, 0));
+  if (buffer_.size() > kKeptBufferBytes) std::string().swap(buffer_);
 }
 
 void RowJournal::Keep(size_t bytes) {
-  // The copy of the slots has no spare room, and the open record keeps its memory.
-  records_.push_back({open_.number++, bytes, open_.slots});
-  open_.slots.clear();
-  bytes_ += bytes;
+  open_.bytes = bytes;
+  needed_.push_back(std::exchange(open_, {.number = open_.number + 1}));
+  needed_bytes_ += bytes;
 }
 
-void RowJournal::DeleteOldest() {
-  disk_.DeleteOfSize(Table::kJournal, KeyOf(records_.front().number), records_.front().bytes);
-  bytes_ -= records_.front().bytes;
-  records_.pop_front();
+void RowJournal::ReleaseBefore(uint64_t number) {
+  for (; !needed_.empty() && needed_.front().number < number; needed_.pop_front()) {
+    released_.push_back(needed_.front());
+    needed_bytes_ -= released_.back().bytes;
+    released_bytes_ += released_.back().bytes;
+  }
+}
+
+void RowJournal::DeleteReleased(size_t bytes) {
+  if (released_.empty()) return;
+  for (size_t deleted = 0; !released_.empty() && deleted < bytes; released_.pop_front()) {
+    const Record& oldest = released_.front();
+    disk_.DeleteOfSize(Table::kJournal, KeyOf(oldest.number), oldest.bytes);
+    released_bytes_ -= oldest.bytes;
+    deleted += oldest.bytes;
+  }
   PutStart();
 }
 
 void RowJournal::PutStart() {
+  const Record& oldest = !released_.empty() ? released_.front() : !needed_.empty() ? needed_.front() : open_;
   std::string number;
-  AppendBigEndian(records_.empty() ? open_.number : records_.front().number, kRecordNumberBytes, &number);
+  AppendBigEndian(oldest.number, kRecordNumberBytes, &number);
   disk_.Put(Table::kSlots, start_key_, number);
   has_start_ = true;
 }

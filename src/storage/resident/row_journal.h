@@ -6,9 +6,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
-#include <vector>
 
-#include "orrery/base/slot.h"
 #include "orrery/storage/resident_store.h"
 
 namespace orrery::storage::resident {
@@ -35,13 +33,14 @@ struct Change {
 Change Difference(Table table, std::string_view key, std::string_view before, std::string_view after);
 
 /// The changes of one loop that its tables on disk may lack: one record of Table::kJournal per commit
-/// (docs/internals/storage.md). Records are deleted oldest first.
+/// (docs/internals/storage.md). A record is *needed* until the tables have its changes. It is then
+/// *released*, and may be deleted. Both happen oldest first.
 class RowJournal {
  public:
   struct Record {
     uint64_t number = 0;
     size_t bytes = 0;
-    std::vector<SlotId> slots;  ///< in which it has made entries dirty
+    size_t entries = 0;  ///< that it has made dirty
   };
 
   RowJournal(RowStore* disk, JournalId id);
@@ -52,16 +51,22 @@ class RowJournal {
 
   /// The record of the next commit.
   Record& open() { return open_; }
-  size_t open_bytes() const { return changes_.size(); }
+  size_t open_bytes() const { return size_; }
   void Add(const Change& change);
   /// Puts the open record into the disk's pending batch, unless it is empty.
   void Close();
 
-  /// The closed records, oldest first.
-  const std::deque<Record>& records() const { return records_; }
-  size_t bytes() const { return bytes_; }
-  /// REQUIRES: the disk's tables have all changes of the oldest record, or get them in the same commit.
-  void DeleteOldest();
+  /// Of all closed records.
+  size_t bytes() const { return needed_bytes_ + released_bytes_; }
+  size_t needed_bytes() const { return needed_bytes_; }
+  /// Oldest first.
+  const std::deque<Record>& needed() const { return needed_; }
+  bool has_released() const { return !released_.empty(); }
+  /// REQUIRES: the disk's tables have all changes of the records before this number, or get them in the same
+  /// commit.
+  void ReleaseBefore(uint64_t number);
+  /// Deletes released records, until they have at least this size or none is left.
+  void DeleteReleased(size_t bytes);
 
  private:
   std::string KeyOf(uint64_t number) const;
@@ -73,9 +78,12 @@ class RowJournal {
   const std::string start_key_;  // its value is the number of the oldest record
   bool has_start_ = false;
   Record open_;
-  std::string changes_;
-  std::deque<Record> records_;
-  size_t bytes_ = 0;
+  std::string buffer_;  // begins with the open record
+  size_t size_ = 0;
+  std::deque<Record> needed_;
+  std::deque<Record> released_;
+  size_t needed_bytes_ = 0;
+  size_t released_bytes_ = 0;
 };
 
 }  // namespace orrery::storage::resident

@@ -7,6 +7,7 @@
 #include "orrery/base/marks.h"
 #include "orrery/storage/resident_store.h"
 #include "storage/failed_reads.h"
+#include "storage/resident/checkpointer.h"
 #include "storage/resident/entries.h"
 #include "storage/resident/row_journal.h"
 #include "storage/scan_progress.h"
@@ -17,15 +18,14 @@ bool ResidentStore::HasPending() const {
   return journal_->open_bytes() > 0 || disk_->HasPending();
 }
 
-// Under a steady load, each commit checkpoints about as much as it adds.
 Status ResidentStore::Commit(Durability durability) {
+  const size_t logged_bytes = journal_->open_bytes();
   journal_->Close();
-  while (!journal_->records().empty() &&
-         (journal_->bytes() > limits_.journal_bytes || entries_->dirty_bytes() > limits_.memory_bytes / 2))
-    CheckpointOldest();
+  checkpointer_->KeepUp(logged_bytes);
   Status committed = disk_->Commit(durability);
+  writes_->OnCommit();
   if (!committed.ok()) Fail(committed);
-  entries_->MakeRoom(limits_.CleanBytes(entries_->dirty_bytes()));
+  entries_->MakeRoom(limits_.memory_bytes);
   Publish();
   return committed;
 }
@@ -42,79 +42,43 @@ void ResidentStore::Fail(const Status& cause) {
   if (!failure_.ok()) return;
   failure_ = cause;
   entries_->Clear();
+  NewJournal();
+}
+
+void ResidentStore::NewJournal() {
   journal_ = std::make_unique<resident::RowJournal>(disk_.get(), id_);
+  checkpointer_ = std::make_unique<resident::Checkpointer>(resident::Checkpointer::Parts{
+      entries_.get(), journal_.get(), disk_.get(), writes_.get(), &limits_, progress_.get()});
 }
 
 // ---- checkpoints ----
 
-// The entry may have changes of the open record. That is safe, because both are in the same commit.
-void ResidentStore::Checkpoint(Entry* entry) const {
-  if (entry->state() == Entry::State::kPresent) {
-    disk_->Put(entry->table(), entry->key(), entry->value());
-  } else if (!ORRERY_MUTATION("checkpoint-omits-deletions")) {
-    disk_->DeleteOfSize(entry->table(), entry->key(), entry->value_size());
-  }
-  entries_->MarkClean(entry);
-  progress_->CountRow();
-}
-
-// RocksDB inserts ascending keys without a search.
-void ResidentStore::CheckpointSorted(std::vector<Entry*>* entries) const {
-  std::ranges::sort(*entries, {}, [](const Entry* entry) { return std::pair(entry->table(), entry->key()); });
-  for (Entry* const entry : *entries) Checkpoint(entry);
-  entries->clear();
-}
-
-void ResidentStore::CheckpointOldest() {
-  ORRERY_MARK("journal record checkpointed");
-  const resident::RowJournal::Record& record = journal_->records().front();
-  std::vector<Entry*> due;
-  for (const SlotId slot : record.slots) {
-    entries_->VisitDirty(slot, [&](Entry* entry) {
-      if (entry->dirty_since != static_cast<uint32_t>(record.number)) return false;
-      due.push_back(entry);
-      return !ORRERY_MUTATION("record-deleted-early");
-    });
-    CheckpointSorted(&due);
-  }
-  journal_->DeleteOldest();
-}
-
 void ResidentStore::Tick() {
-  ticks_.push_back(journal_->open().number);
-  if (ticks_.size() <= limits_.record_ticks) return;
-  old_records_end_ = ticks_.front();
-  ticks_.pop_front();
+  checkpointer_->Tick();
 }
 
-bool ResidentStore::has_old_records() const {
-  return !journal_->records().empty() && journal_->records().front().number < old_records_end_;
+bool ResidentStore::has_chores() const {
+  return entries_->has_doomed() || checkpointer_->has_idle_work();
 }
 
-void ResidentStore::CheckpointSlice() {
-  const size_t bytes = journal_->bytes();
-  while (has_old_records() && bytes - journal_->bytes() < limits_.slice_bytes) CheckpointOldest();
+void ResidentStore::DoChores() {
+  entries_->FreeDoomed(limits_.freed_per_turn);
+  checkpointer_->DoIdleSlice();
   Publish();
 }
 
 void ResidentStore::CheckpointAll() {
   const bool is_within_a_turn = HasPending();
   journal_->Close();
-  while (!journal_->records().empty()) CheckpointOldest();
+  checkpointer_->EmptyJournal();
   if (!is_within_a_turn && HasPending()) static_cast<void>(Commit(Durability::kMemory));
 }
 
 std::unique_ptr<Snapshot> ResidentStore::TakeSnapshot(std::span<const SlotId> slots) {
   ORRERY_CHECK(!HasPending());
   if (slots.empty()) CheckpointAll();
-  std::vector<Entry*> due;
   for (const SlotId slot : slots) {
-    if (ORRERY_MUTATION("image-before-checkpoint")) break;
-    entries_->VisitDirty(slot, [&](Entry* entry) {
-      due.push_back(entry);
-      return true;
-    });
-    CheckpointSorted(&due);
+    if (!ORRERY_MUTATION("image-before-checkpoint")) checkpointer_->WriteSlot(slot, {});
   }
   if (HasPending()) static_cast<void>(Commit(Durability::kMemory));
   if (!failure_.ok()) return std::make_unique<FailedSnapshot>(failure_);
@@ -140,8 +104,9 @@ Status ResidentStore::Recover() {
 void ResidentStore::Redo(const resident::Change& change) {
   using Kind = resident::Change::Kind;
   ORRERY_MARK("change recovered from the journal");
+  if (change.table == Table::kSlots) return checkpointer_->NoteState(LeadingSlot(change.key), change.value);
   if (change.kind == Kind::kRangeDeleted)
-    return entries_->ForgetRange(change.table, change.key, change.value, progress_.get());
+    return entries_->ForgetRange(change.table, change.key, change.value, SIZE_MAX);
   Entry* const entry = FindOrAdd(change.table, change.key, change.value.size());
   if (change.kind == Kind::kPut) {
     SetDirtyValue(entry, change.value);
@@ -158,14 +123,6 @@ void ResidentStore::Redo(const resident::Change& change) {
     // deleted by a checkpoint that came after the patch.
     entries_->Forget(entry);
   }
-}
-
-Status ResidentStore::Reopen() {
-  if (Status s = disk_->Reopen(); !s.ok() || failure_.ok()) return s;
-  failure_ = Status::Ok();
-  ticks_.clear();
-  old_records_end_ = 0;
-  return Recover();
 }
 
 }  // namespace orrery::storage

@@ -1,0 +1,131 @@
+// Guesses which rows a request reads, so that they can be loaded before it runs. A wrong guess costs only
+// time.
+
+#include <algorithm>
+#include <string>
+
+#include "commands/batches/batch_requests.h"
+#include "orrery/commands/command_keys.h"
+#include "orrery/commands/command_table.h"
+#include "orrery/commands/executor.h"
+#include "orrery/storage/disk_read.h"
+#include "orrery/storage/row_key.h"
+#include "orrery/types/element.h"
+
+namespace orrery::commands {
+namespace {
+
+using storage::RowTag;
+
+// Of one request. The guesses must stay cheap, also if all rows are in memory.
+constexpr size_t kGuessesMax = 64;
+constexpr size_t kWholeKeyRows = 512;
+constexpr size_t kFirstKeyRows = 16;
+
+/// Where the fields or members are among a command's arguments. Without a step, it reads all of them.
+struct ElementArguments {
+  std::string_view command;
+  uint8_t first = 0;
+  uint8_t step = 0;
+};
+constexpr ElementArguments kElementArguments[] = {
+    {"hget", 2, 1},      {"hset", 2, 2},         {"hgetall"},
+    {"hmget", 2, 1},     {"hmset", 2, 2},        {"hsetnx", 2, 2},
+    {"hincrby", 2, 2},   {"hincrbyfloat", 2, 2}, {"hdel", 2, 1},
+    {"hexists", 2, 1},   {"hstrlen", 2, 1},      {"hkeys"},
+    {"hvals"},           {"sadd", 2, 1},         {"srem", 2, 1},
+    {"sismember", 2, 1}, {"smismember", 2, 1},   {"smembers"},
+    {"zadd", 3, 2},      {"zincrby", 3, 1},      {"zscore", 2, 1},
+    {"zmscore", 2, 1},   {"zrem", 2, 1},         {"zrank", 2, 1},
+    {"zrevrank", 2, 1},
+};
+
+RowTag TagOfGroup(std::string_view group) {
+  if (group == "hash") return RowTag::kHash;
+  if (group == "set") return RowTag::kSet;
+  if (group == "sorted-set" || group == "geo") return RowTag::kZset;
+  if (group == "list") return RowTag::kList;
+  return group == "stream" ? RowTag::kStream : RowTag::kString;
+}
+
+class MissGuesser {
+ public:
+  MissGuesser(SlotId slot, bool has_collections, const storage::RowStore& store,
+              std::vector<storage::DiskRead>* reads)
+      : slot_(slot), has_collections_(has_collections), store_(store), reads_(*reads) {}
+
+  void ForCommand(uint8_t db, Args args) {
+    const CommandSpec* parent = nullptr;
+    const CommandSpec* const spec = args.size() < 2 ? nullptr : CommandTable::Get().Lookup(args, &parent);
+    if (spec == nullptr || !ArityAllows(*spec, args.size())) return;
+    const RowTag tag = has_collections_ ? TagOfGroup(spec->group) : RowTag::kString;
+    for (CallKeyWalk walk(*spec, args); walk.valid() && guesses_ < kGuessesMax; walk.Next()) {
+      if (spec->routing != RoutingPolicy::kOneKey && SlotOf(args[walk.position()]) != slot_) continue;
+      storage::EncodeStringKey(slot_, db, args[walk.position()], &prefix_);
+      const bool lacks_summary =
+          has_collections_ &&
+          Want(storage::Table::kIndex, std::string_view(prefix_).substr(0, prefix_.size() - 1));
+      prefix_.back() = static_cast<char>(tag);
+      tag == RowTag::kString ? void(Want(storage::Table::kRows, prefix_))
+                             : ForElements(*spec, args, tag, lacks_summary);
+    }
+  }
+
+  void ForBatch(std::string_view batch) {
+    Decoder in(batch);
+    in.GetU8();
+    if (in.GetCount() > 0) return;  // WATCH has just read the keys
+    static thread_local DecodedStatement statement;
+    for (uint64_t left = std::min<uint64_t>(in.GetCount(), kGuessesMax); left > 0; --left) {
+      DecodeStatement(&in, &statement);
+      if (!in.ok()) return;
+      ForCommand(statement.db, statement.args);
+    }
+  }
+
+ private:
+  // Returns whether the store lacks the key.
+  bool Want(storage::Table table, std::string_view key) {
+    ++guesses_;
+    if (!store_.Lacks(table, key)) return false;
+    reads_.push_back({table, std::string(key)});
+    return true;
+  }
+
+  void WantFirstRows(size_t count) {
+    if (store_.LacksStartOf(storage::Table::kRows, prefix_))
+      reads_.push_back({storage::Table::kRows, prefix_, count});
+  }
+
+  // Of a cold collection, other commands get the first rows. Most collections have no more.
+  void ForElements(const CommandSpec& spec, Args args, RowTag tag, bool is_cold) {
+    const auto* const known = std::ranges::find(kElementArguments, spec.name, &ElementArguments::command);
+    if (known == std::end(kElementArguments)) {
+      if (is_cold) WantFirstRows(kFirstKeyRows);
+      return;
+    }
+    if (known->step == 0) return WantFirstRows(kWholeKeyRows);
+    for (size_t i = known->first; i < args.size() && guesses_ < kGuessesMax; i += known->step)
+      Want(storage::Table::kRows, types::ElementRowKey(prefix_, tag, args[i]));
+  }
+
+  static inline thread_local std::string prefix_;  // of the key's rows, with the slot and the tag
+
+  const SlotId slot_;
+  const bool has_collections_;
+  const storage::RowStore& store_;
+  std::vector<storage::DiskRead>& reads_;
+  size_t guesses_ = 0;
+};
+
+}  // namespace
+
+void Executor::GuessMisses(const replication::Request& request, bool slot_has_collections,
+                           const storage::RowStore& store, std::vector<storage::DiskRead>* reads) const {
+  if (request.args.size() < 2) return;
+  MissGuesser guesser(request.slot, slot_has_collections, store, reads);
+  if (IsInternalRequest(InternalRequest::kBatch, request)) return guesser.ForBatch(request.args[1]);
+  guesser.ForCommand(request.db, ViewsOf(request.args));
+}
+
+}  // namespace orrery::commands

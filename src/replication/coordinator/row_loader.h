@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "orrery/replication/request.h"
+#include "orrery/storage/disk_read.h"
+#include "replication/context/shard_context.h"
+
+namespace orrery::replication {
+
+/// Has the rows that a request will probably read loaded on other threads, so that only its slot waits for
+/// the disk. A request waits once. If the guess was wrong or the rows are gone again, it reads them on the
+/// loop. Owned by the Coordinator; used on its loop.
+class RowLoader {
+ public:
+  /// Names a group of reads. 0: none.
+  using Ticket = uint64_t;
+
+  /// on_loaded: a request of this slot may be able to run now.
+  RowLoader(const ShardContext* context, std::function<void(SlotId)> on_loaded)
+      : context_(*context), on_loaded_(std::move(on_loaded)) {}
+
+  /// Call this when the request arrives. It should not run until IsDone.
+  Ticket Ask(const Request& request) { return context_.store->MayLack(request.slot) ? AskFor(request) : 0; }
+  /// Call this after the last Ask of a turn. Both may call on_loaded.
+  void Start();
+  bool IsDone(Ticket ticket) const { return ticket == 0 || (ticket != open_ && !running_.contains(ticket)); }
+
+ private:
+  Ticket AskFor(const Request& request);
+
+  const ShardContext& context_;
+  const std::function<void(SlotId)> on_loaded_;
+  Ticket open_ = 1;
+  std::vector<storage::DiskRead> reads_;  ///< of the open group
+  std::set<Ticket> running_;
+  const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< the store may outlive this object
+};
+
+}  // namespace orrery::replication

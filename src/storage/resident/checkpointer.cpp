@@ -1,0 +1,135 @@
+#include "storage/resident/checkpointer.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orrery/base/marks.h"
+
+namespace orrery::storage::resident {
+
+void Checkpointer::KeepUp(size_t logged_bytes) {
+  tick_bytes_ += logged_bytes;
+  unpaced_bytes_ += logged_bytes;
+  if (unpaced_bytes_ >= limits_.slice_bytes) KeepPace(std::exchange(unpaced_bytes_, 0));
+  while (entries_.dirty_bytes() > limits_.memory_bytes / 2 && !journal_.needed().empty())
+    SweepOn(SliceEntries());
+  while (journal_.bytes() > limits_.journal_bytes)
+    journal_.has_released() ? journal_.DeleteReleased(limits_.slice_bytes) : SweepOn(SliceEntries());
+}
+
+// A sweep begins when three quarters of the journal are needed, and ends shortly before it is full.
+void Checkpointer::KeepPace(size_t logged_bytes) {
+  journal_.DeleteReleased(2 * logged_bytes);
+  const size_t sixteenth = limits_.journal_bytes / 16;
+  if (journal_.needed_bytes() <= 12 * sixteenth) return;
+  if (!sweep_) BeginSweep(UINT64_MAX);
+  const size_t room = 15 * sixteenth - std::min(15 * sixteenth, journal_.needed_bytes());
+  SweepOn(1 + sweep_->entries_left * logged_bytes / (1 + room + logged_bytes));
+}
+
+size_t Checkpointer::SliceEntries() const {
+  constexpr size_t kUsualChangeBytes = 128;
+  return 1 + limits_.slice_bytes / kUsualChangeBytes;
+}
+
+// ---- sweeps ----
+
+// Takes the oldest third of the needed records. REQUIRES: the oldest is before records_end_max.
+void Checkpointer::BeginSweep(uint64_t records_end_max) {
+  sweep_.emplace();
+  size_t bytes = 0;
+  for (const RowJournal::Record& record : journal_.needed()) {
+    if (record.number >= records_end_max || bytes > journal_.needed_bytes() / 3) break;
+    sweep_->records_end = record.number + 1;
+    sweep_->entries_left += record.entries;
+    bytes += record.bytes;
+  }
+}
+
+// REQUIRES: a record is needed.
+void Checkpointer::SweepOn(size_t entries) {
+  if (!sweep_) BeginSweep(UINT64_MAX);
+  sweep_->entries_left -= std::min(sweep_->entries_left, entries);
+  size_t& slot = sweep_->slot;
+  for (slot = NextDirtySlot(slot); slot < kSlotCount; slot = NextDirtySlot(slot + 1)) {
+    entries -=
+        WriteSlot(static_cast<SlotId>(slot), {.before_record = sweep_->records_end, .count_max = entries});
+    if (entries == 0 && !ORRERY_MUTATION("record-deleted-early")) return;
+  }
+  ORRERY_MARK("journal record checkpointed");
+  journal_.ReleaseBefore(sweep_->records_end);
+  sweep_.reset();
+}
+
+// ---- old records ----
+
+void Checkpointer::Tick() {
+  last_tick_bytes_ = std::exchange(tick_bytes_, 0);
+  ticks_.push_back(journal_.open().number);
+  if (ticks_.size() <= limits_.record_ticks) return;
+  old_records_end_ = ticks_.front();
+  ticks_.pop_front();
+}
+
+bool Checkpointer::has_old_records() const {
+  return !journal_.needed().empty() && journal_.needed().front().number < old_records_end_;
+}
+
+bool Checkpointer::has_idle_work() const {
+  return std::max(tick_bytes_, last_tick_bytes_) < limits_.busy_tick_bytes &&
+         (journal_.has_released() || has_old_records());
+}
+
+void Checkpointer::DoIdleSlice() {
+  if (!has_idle_work()) return;
+  if (journal_.has_released()) return journal_.DeleteReleased(4 * limits_.slice_bytes);
+  if (!sweep_) BeginSweep(old_records_end_);
+  SweepOn(SliceEntries());
+}
+
+// ---- writing ----
+
+size_t Checkpointer::NextDirtySlot(size_t from) const {
+  return std::min(entries_.dirty_slots().FirstFrom(from), states_.slots().FirstFrom(from));
+}
+
+size_t Checkpointer::WriteSlot(SlotId slot, const Due& due) {
+  const size_t count = due.table == Table::kSlots ? 0 : WriteEntries(slot, due);
+  if (count == due.count_max || !due.Covers(Table::kSlots) || !states_.slots().Has(slot) ||
+      !due.IsOldEnough(states_.DirtySince(slot)))
+    return count;
+  disk_.PutSlotState(slot, states_.Get(slot));
+  states_.MarkClean(slot);
+  return count + 1;
+}
+
+size_t Checkpointer::WriteEntries(SlotId slot, const Due& due) {
+  const size_t count = entries_.CollectDirty(slot, due, &due_);
+  for (Entry* const entry : due_) Write(entry);
+  return count;
+}
+
+void Checkpointer::WriteAllSlots(const Due& due) {
+  for (size_t slot = NextDirtySlot(0); slot < kSlotCount; slot = NextDirtySlot(slot + 1))
+    WriteSlot(static_cast<SlotId>(slot), due);
+}
+
+void Checkpointer::EmptyJournal() {
+  WriteAllSlots({});
+  sweep_.reset();
+  journal_.ReleaseBefore(UINT64_MAX);
+  journal_.DeleteReleased(SIZE_MAX);
+}
+
+void Checkpointer::Write(Entry* entry) {
+  writes_.OnWrite(entry->key());
+  if (entry->state() == Entry::State::kPresent) {
+    disk_.Put(entry->table(), entry->key(), entry->value());
+  } else if (!ORRERY_MUTATION("checkpoint-omits-deletions")) {
+    disk_.DeleteOfSize(entry->table(), entry->key(), entry->value_size());
+  }
+  entries_.MarkClean(entry);
+  progress_.CountRow();
+}
+
+}  // namespace orrery::storage::resident

@@ -1,0 +1,97 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <vector>
+
+#include "orrery/storage/resident_store.h"
+#include "storage/resident/dirty_states.h"
+#include "storage/resident/entries.h"
+#include "storage/resident/row_journal.h"
+#include "storage/resident/slot_writes.h"
+#include "storage/scan_progress.h"
+
+namespace orrery::storage::resident {
+
+/// Writes dirty entries and states of slots to their tables, in the disk's pending batch, and decides when.
+///
+/// It works in *sweeps*. A sweep picks the oldest records of the journal, and goes through the slots in
+/// order. It writes the entries that these records have made dirty, and then releases the records. So RocksDB
+/// gets ascending keys, which it inserts, flushes and compacts much faster than random ones.
+///
+/// An entry may have changes of the open record. That is safe, because both are in the same commit.
+class Checkpointer {
+ public:
+  /// All of these outlive the object.
+  struct Parts {
+    Entries* entries;
+    RowJournal* journal;
+    RowStore* disk;
+    SlotWrites* writes;
+    const ResidentLimits* limits;
+    ScanProgress* progress;
+  };
+  explicit Checkpointer(const Parts& parts)
+      : entries_(*parts.entries),
+        journal_(*parts.journal),
+        disk_(*parts.disk),
+        writes_(*parts.writes),
+        limits_(*parts.limits),
+        progress_(*parts.progress) {}
+
+  /// Call this for each state in the open record.
+  void NoteState(SlotId slot, std::string_view state) {
+    if (states_.Put(slot, state, journal_.open().number)) ++journal_.open().entries;
+  }
+  /// Call this after closing a record of this size. Keeps the journal and the dirty entries within their
+  /// limits, with about the same work for each byte that is logged.
+  void KeepUp(size_t logged_bytes);
+
+  /// Makes the records older.
+  void Tick();
+  /// Whether there are old records, and the loop has time for them.
+  bool has_idle_work() const;
+  void DoIdleSlice();
+
+  /// Writes a slot's entries that are due. Returns how many it has looked at.
+  size_t WriteSlot(SlotId slot, const Due& due);
+  void WriteAllSlots(const Due& due);
+  /// Writes all entries and deletes all records. REQUIRES: the open record is empty.
+  void EmptyJournal();
+
+ private:
+  struct Sweep {
+    uint64_t records_end = 0;
+    size_t entries_left = 0;  ///< at most
+    size_t slot = 0;
+  };
+
+  bool has_old_records() const;
+  size_t SliceEntries() const;
+  size_t NextDirtySlot(size_t from) const;
+  void BeginSweep(uint64_t records_end_max);
+  void SweepOn(size_t entries);
+  void KeepPace(size_t logged_bytes);
+  size_t WriteEntries(SlotId slot, const Due& due);
+  void Write(Entry* entry);
+
+  Entries& entries_;
+  RowJournal& journal_;
+  RowStore& disk_;
+  SlotWrites& writes_;
+  const ResidentLimits& limits_;
+  ScanProgress& progress_;
+
+  DirtyStates states_;
+  std::optional<Sweep> sweep_;
+  size_t unpaced_bytes_ = 0;    // logged since the last call of KeepPace
+  std::deque<uint64_t> ticks_;  // the number of the open record at each of the last ticks
+  uint64_t old_records_end_ = 0;
+  size_t tick_bytes_ = 0;  // logged since the last tick
+  size_t last_tick_bytes_ = 0;
+  std::vector<Entry*> due_;  // reused memory
+};
+
+}  // namespace orrery::storage::resident

@@ -1,0 +1,70 @@
+// How a ResidentStore loads entries without waiting for the disk.
+
+#include <utility>
+
+#include "orrery/base/marks.h"
+#include "orrery/storage/disk_read.h"
+#include "orrery/storage/resident_store.h"
+#include "storage/resident/entries.h"
+#include "storage/resident/resident_cursor.h"
+#include "storage/resident/slot_writes.h"
+
+namespace orrery::storage {
+
+bool ResidentStore::MayLack(SlotId slot) const {
+  return !entries_->IsComplete(Table::kRows, slot) || !entries_->IsComplete(Table::kIndex, slot);
+}
+
+// A value that is too large for memory would be read twice.
+bool ResidentStore::Lacks(Table table, std::string_view key) const {
+  const Entry* const entry = entries_->Find(table, key, resident::HashEntry(table, key));
+  return entry != nullptr ? entry->state() == Entry::State::kPassed : !IsInEmptyGap(table, key);
+}
+
+bool ResidentStore::LacksStartOf(Table table, std::string_view prefix) const {
+  constexpr int kCheckedEntries = 16;
+  resident::Order& order = entries_->OrderOf(table, LeadingSlot(prefix));
+  auto at = order.Seek(prefix);
+  const auto has_entry = [&] { return at != order.entries.end() && (*at)->key().starts_with(prefix); };
+  if (order.GapBefore(at) == resident::Gap::kUnknown && !(has_entry() && (*at)->key() == prefix)) return true;
+  for (int i = 0; i < kCheckedEntries && has_entry(); ++i, ++at) {
+    if ((*at)->gap == resident::Gap::kUnknown) return true;
+  }
+  return false;
+}
+
+// Memory and the tables together are always right. So a result is good as long as the tables still have it,
+// whatever has changed in memory.
+void ResidentStore::ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) {
+  auto keep = [this, batch = writes_->batch(), done = std::move(done)](const std::vector<DiskRead>& results) {
+    for (const DiskRead& read : results) {
+      if (read.outcome == DiskRead::Outcome::kNothing || !failure_.ok()) continue;
+      if (writes_->IsWrittenSince(batch, read.key) && !ORRERY_MUTATION("stale-read-kept")) {
+        ORRERY_MARK("read ahead overtaken by a write");
+      } else {
+        Keep(read);
+      }
+    }
+    entries_->MakeRoom(limits_.BytesWithinATurn(entries_->dirty_bytes()));
+    done(results);
+  };
+  disk_->ReadSoon(std::move(reads), std::move(keep));
+}
+
+void ResidentStore::Keep(const DiskRead& read) {
+  ORRERY_MARK("resident entries read ahead");
+  ++misses_;
+  if (read.is_walk()) {
+    resident::ResidentCursor cursor({entries_.get(), disk_.get(), &limits_, progress_.get(), &read},
+                                    read.table, read.key, read.key);
+    for (size_t i = 0; i < read.rows_max && cursor.Valid(); ++i) cursor.Next();
+    return;
+  }
+  const uint64_t hash = resident::HashEntry(read.table, read.key);
+  Entry* const entry = entries_->Find(read.table, read.key, hash);
+  const bool is_known = entry != nullptr && entry->state() <= Entry::State::kAbsent;
+  if (!is_known || ORRERY_MUTATION("read-replaces-a-dirty-entry"))
+    Install(read.table, read.key, hash, entry, read.value);
+}
+
+}  // namespace orrery::storage
