@@ -1,47 +1,24 @@
+# FOLDERS in order: each may include those before it.
 orrery_module(storage
+  FOLDERS rows batch hints resident rocks
   SOURCES
-    buffered_row_store.cpp
-    checked_cursor.cpp
-    compaction_guard.cpp
-    deleted_ranges.cpp
-    disk_readers.cpp
-    disk_space.cpp
-    guarded_iterator.cpp
-    hash_index.cpp
-    hint_store.cpp
-    log_files.cpp
-    merged_cursor.cpp
-    pending_batch.cpp
-    resident/checkpointer.cpp
-    resident/commits.cpp
-    resident/dirty_states.cpp
-    resident/entries.cpp
-    resident/entry.cpp
-    resident/entry_table.cpp
-    resident/read_ahead.cpp
-    resident/resident_cursor.cpp
-    resident/resident_store.cpp
+    rows/checked_cursor.cpp rows/range_removal.cpp rows/row_key.cpp
+    batch/buffered_row_store.cpp batch/deleted_ranges.cpp batch/hash_index.cpp batch/merged_cursor.cpp
+    batch/pending_batch.cpp
+    hints/hint_store.cpp
+    resident/checkpointer.cpp resident/commits.cpp resident/dirty_states.cpp resident/entries.cpp resident/entry.cpp
+    resident/entry_table.cpp resident/read_ahead.cpp resident/resident_cursor.cpp resident/resident_store.cpp
     resident/row_journal.cpp
-    rocks_compaction.cpp
-    rocks_cursor.cpp
-    rocks_database.cpp
-    rocks_engine.cpp
-    rocks_instance.cpp
-    rocks_logger.cpp
-    rocks_options.cpp
-    rocks_properties.cpp
-    rocks_rescue.cpp
-    rocks_row_store.cpp
-    rocks_scrubber.cpp
-    rocks_wipe.cpp
-    range_deletion_cleaner.cpp
-    range_removal.cpp
-    row_key.cpp
-    space_reclaimer.cpp
+    rocks/disk_readers.cpp rocks/rocks_cursor.cpp rocks/rocks_database.cpp rocks/rocks_engine.cpp
+    rocks/rocks_instance.cpp rocks/rocks_logger.cpp rocks/rocks_options.cpp rocks/rocks_properties.cpp
+    rocks/rocks_row_store.cpp
+    rocks/damage/guarded_iterator.cpp rocks/damage/rocks_rescue.cpp rocks/damage/rocks_scrubber.cpp
+    rocks/log/log_files.cpp rocks/log/wal_syncer.cpp
+    rocks/space/compaction_guard.cpp rocks/space/disk_space.cpp rocks/space/range_deletion_cleaner.cpp
+    rocks/space/rocks_compaction.cpp rocks/space/rocks_wipe.cpp rocks/space/space_reclaimer.cpp
     staged_changes.cpp
     stored_row.cpp
     transaction.cpp
-    wal_syncer.cpp
   DEPS orrery_causality orrery_base Threads::Threads)
 # PRIVATE, so that modules that link storage do not see RocksDB's headers.
 target_link_libraries(orrery_storage PRIVATE PkgConfig::rocksdb PkgConfig::absl_btree)

@@ -6,8 +6,8 @@
 #include "orrery/storage/checked_cursor.h"
 #include "orrery/storage/range_removal.h"
 #include "orrery/storage/row_key.h"
-#include "storage/buffered_row_store.h"
-#include "storage/failed_reads.h"
+#include "storage/batch/buffered_row_store.h"
+#include "storage/rows/failed_reads.h"
 
 namespace orrery::storage {
 namespace {

@@ -1,4 +1,4 @@
-#include "storage/deleted_ranges.h"
+#include "storage/batch/deleted_ranges.h"
 
 #include <gtest/gtest.h>
 #include <rocksdb/perf_context.h>
@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/pending_batch.h"
+#include "storage/batch/pending_batch.h"
 #include "storage/store_harness.h"
 #include "storage/test_random.h"
 

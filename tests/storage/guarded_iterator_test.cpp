@@ -1,4 +1,4 @@
-#include "storage/guarded_iterator.h"
+#include "storage/rocks/damage/guarded_iterator.h"
 
 #include <gtest/gtest.h>
 #include <rocksdb/db.h>

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "storage/buffered_row_store.h"
+#include "storage/batch/buffered_row_store.h"
 #include "storage/memory_database.h"
 
 namespace orrery::storage {

@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "orrery/storage/row_store.h"
+#include "storage/batch/pending_batch.h"
 #include "storage/memory_database.h"
-#include "storage/pending_batch.h"
 
 namespace orrery::storage {
 

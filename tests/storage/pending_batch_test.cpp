@@ -1,4 +1,4 @@
-#include "storage/pending_batch.h"
+#include "storage/batch/pending_batch.h"
 
 #include <gtest/gtest.h>
 
@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "storage/hash_index.h"
+#include "storage/batch/hash_index.h"
 #include "storage/test_random.h"
 
 namespace orrery::storage {

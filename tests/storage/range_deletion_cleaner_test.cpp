@@ -1,4 +1,4 @@
-#include "storage/range_deletion_cleaner.h"
+#include "storage/rocks/space/range_deletion_cleaner.h"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include <thread>
 
 #include "orrery/storage/rocks_database.h"
-#include "storage/rocks_instance.h"
+#include "storage/rocks/rocks_instance.h"
 #include "storage/store_harness.h"
 
 namespace orrery::storage {

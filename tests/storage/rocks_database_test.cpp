@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "orrery/storage/may_have_any.h"
-#include "storage/scan_progress.h"
+#include "storage/rows/scan_progress.h"
 #include "storage/store_harness.h"
 
 // What RocksDatabase does beyond the contract of all row stores.

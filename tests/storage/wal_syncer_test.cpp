@@ -1,4 +1,4 @@
-#include "storage/wal_syncer.h"
+#include "storage/rocks/log/wal_syncer.h"
 
 #include <gtest/gtest.h>
 

@@ -11,7 +11,7 @@
 #include "storage/resident/entries.h"
 #include "storage/resident/row_journal.h"
 #include "storage/resident/slot_writes.h"
-#include "storage/scan_progress.h"
+#include "storage/rows/scan_progress.h"
 
 namespace orrery::storage::resident {
 

@@ -6,11 +6,11 @@
 #include "orrery/base/check.h"
 #include "orrery/base/marks.h"
 #include "orrery/storage/resident_store.h"
-#include "storage/failed_reads.h"
 #include "storage/resident/checkpointer.h"
 #include "storage/resident/entries.h"
 #include "storage/resident/row_journal.h"
-#include "storage/scan_progress.h"
+#include "storage/rows/failed_reads.h"
+#include "storage/rows/scan_progress.h"
 
 namespace orrery::storage {
 

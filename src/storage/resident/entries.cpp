@@ -6,7 +6,7 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/base/prefetch.h"
-#include "storage/pending_batch.h"
+#include "storage/batch/pending_batch.h"
 
 namespace orrery::storage::resident {
 namespace {

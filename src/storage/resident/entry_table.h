@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "storage/pending_batch.h"
+#include "storage/batch/pending_batch.h"
 #include "storage/resident/entry.h"
 
 namespace orrery::storage::resident {

@@ -7,7 +7,7 @@
 #include "orrery/base/prefetch.h"
 #include "orrery/storage/disk_read.h"
 #include "orrery/storage/row_key.h"
-#include "storage/pending_batch.h"
+#include "storage/batch/pending_batch.h"
 
 namespace orrery::storage::resident {
 namespace {

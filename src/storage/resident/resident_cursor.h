@@ -7,7 +7,7 @@
 
 #include "orrery/storage/resident_store.h"
 #include "storage/resident/entries.h"
-#include "storage/scan_progress.h"
+#include "storage/rows/scan_progress.h"
 
 namespace orrery::storage::resident {
 

@@ -8,12 +8,12 @@
 #include "orrery/base/marks.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/slot_row_key.h"
-#include "storage/failed_reads.h"
 #include "storage/resident/checkpointer.h"
 #include "storage/resident/entries.h"
 #include "storage/resident/resident_cursor.h"
 #include "storage/resident/row_journal.h"
 #include "storage/resident/slot_writes.h"
+#include "storage/rows/failed_reads.h"
 
 namespace orrery::storage {
 

@@ -9,8 +9,8 @@
 #include "orrery/base/codec.h"
 #include "orrery/base/varint.h"
 #include "orrery/storage/row_key.h"
-#include "storage/journal_start.h"
 #include "storage/resident/entries.h"
+#include "storage/rows/journal_start.h"
 
 namespace orrery::storage {
 namespace {

@@ -1,0 +1,67 @@
+#include "storage/batch/merged_cursor.h"
+
+#include <utility>
+
+namespace orrery::storage {
+
+MergedCursor::MergedCursor(ScanCommitted scan_committed, const PendingBatch& pending, Table table,
+                           std::string_view prefix, std::string_view start)
+    : scan_committed_(std::move(scan_committed)), pending_(pending), table_(table), prefix_(prefix) {
+  SeekCommitted(start);
+  const PendingBatch::Ordered& order = pending_.InOrder(table_);
+  next_pending_ = order.lower_bound(start);
+  pending_end_ = order.end();
+  Settle();
+}
+
+void MergedCursor::Next() {
+  if (at_ == Source::kPending) {
+    ++next_pending_;
+  } else {
+    committed_->Next();
+  }
+  Settle();
+}
+
+// Skips a deleted prefix, which may have millions of committed keys.
+void MergedCursor::SeekCommitted(std::string_view from) {
+  const std::string* const end = pending_.DeletedUntil(table_, from);
+  const bool has_more = end == nullptr || (!end->empty() && end->starts_with(prefix_));
+  committed_ = has_more ? scan_committed_(prefix_, end != nullptr ? *end : from) : nullptr;
+}
+
+// Moves both sides forward to the first visible key.
+void MergedCursor::Settle() {
+  at_ = Source::kNowhere;
+  while (HasCommitted() || !AtPendingEnd()) {
+    // We cannot tell which committed keys follow an unreadable block. So the walk ends here, even if there
+    // are more pending keys.
+    if (!HasCommitted() && !status().ok()) return;
+    const bool has_pending = !AtPendingEnd();
+    if (has_pending && (!HasCommitted() || next_pending_->first <= committed_->key())) {
+      if (HasCommitted() && committed_->key() == next_pending_->first) committed_->Next();
+      if (!pending_.change(next_pending_->second).deleted) {
+        at_ = Source::kPending;
+        return;
+      }
+      ++next_pending_;
+      ++skipped_;
+    } else if (pending_.DeletedUntil(table_, committed_->key()) != nullptr) {
+      SeekCommitted(committed_->key());
+    } else {
+      at_ = Source::kCommitted;
+      return;
+    }
+  }
+}
+
+std::string_view MergedCursor::key() const {
+  return at_ == Source::kPending ? next_pending_->first : committed_->key();
+}
+
+std::string_view MergedCursor::value() const {
+  return at_ == Source::kPending ? std::string_view(pending_.change(next_pending_->second).value)
+                                 : committed_->value();
+}
+
+}  // namespace orrery::storage

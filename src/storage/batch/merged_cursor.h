@@ -1,0 +1,53 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "orrery/storage/row_store.h"
+#include "storage/batch/pending_batch.h"
+
+namespace orrery::storage {
+
+/// Iterates over committed and pending entries as if they were one table. Pending changes replace committed
+/// entries, and deleted keys are left out. Must not be used after the next change of the batch.
+class MergedCursor final : public Cursor {
+ public:
+  /// Opens a cursor over the table's committed entries.
+  using ScanCommitted =
+      std::function<std::unique_ptr<Cursor>(std::string_view prefix, std::string_view start)>;
+  /// REQUIRES: start >= prefix.
+  MergedCursor(ScanCommitted scan_committed, const PendingBatch& pending, Table table,
+               std::string_view prefix, std::string_view start);
+
+  bool Valid() const override { return at_ != Source::kNowhere; }
+  void Next() override;
+  std::string_view key() const override;
+  std::string_view value() const override;
+  Status status() const override { return committed_ != nullptr ? committed_->status() : Status::Ok(); }
+  /// The number of pending deletions that the cursor has passed.
+  size_t skipped() const { return skipped_; }
+
+ private:
+  enum class Source : uint8_t { kNowhere, kCommitted, kPending };
+
+  void SeekCommitted(std::string_view from);
+  void Settle();
+  bool HasCommitted() const { return committed_ != nullptr && committed_->Valid(); }
+  bool AtPendingEnd() const {
+    return next_pending_ == pending_end_ || !next_pending_->first.starts_with(prefix_);
+  }
+
+  const ScanCommitted scan_committed_;
+  std::unique_ptr<Cursor> committed_;  // null if the batch deletes all the rest
+  const PendingBatch& pending_;
+  const Table table_;
+  const std::string prefix_;
+  PendingBatch::Ordered::const_iterator next_pending_;
+  PendingBatch::Ordered::const_iterator pending_end_;
+  Source at_ = Source::kNowhere;
+  size_t skipped_ = 0;
+};
+
+}  // namespace orrery::storage

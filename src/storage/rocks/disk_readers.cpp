@@ -1,0 +1,83 @@
+#include "storage/rocks/disk_readers.h"
+
+#include <rocksdb/perf_level.h>
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "storage/rocks/rocks_cursor.h"
+#include "storage/rocks/rocks_status.h"
+
+namespace orrery::storage {
+namespace {
+
+// A solid-state disk needs several reads at a time to reach its rate.
+constexpr size_t kReaderThreadsMax = 16;
+constexpr size_t kCheapReadsMax = 2;
+
+}  // namespace
+
+DiskReaders::~DiskReaders() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  wake_.notify_all();
+  for (std::thread& thread : threads_) thread.join();
+}
+
+// The results are not used: a read that may not open a file can report an empty value.
+bool DiskReaders::AreCheap(const std::vector<DiskRead>& reads) const {
+  rocksdb::ReadOptions options;
+  options.read_tier = rocksdb::kBlockCacheTier;
+  return reads.size() <= kCheapReadsMax && std::ranges::all_of(reads, [&](const DiskRead& read) {
+           if (read.is_walk()) return false;
+           rocksdb::PinnableSlice value;
+           const rocksdb::Status status =
+               instance_->db().Get(options, instance_->family(read.table), ToSlice(read.key), &value);
+           return status.IsNotFound() || (status.ok() && !value.empty());
+         });
+}
+
+void DiskReaders::Request(std::vector<DiskRead> reads, Done done) {
+  {
+    const std::lock_guard lock(mutex_);
+    jobs_.push_back({std::move(reads), std::move(done)});
+    if (jobs_.size() > idle_threads_ && threads_.size() < kReaderThreadsMax)
+      threads_.emplace_back([this] { Run(); });
+  }
+  wake_.notify_one();
+}
+
+void DiskReaders::Run() {
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable);
+  std::unique_lock lock(mutex_);
+  while (true) {
+    ++idle_threads_;
+    wake_.wait(lock, [this] { return stopping_ || !jobs_.empty(); });
+    --idle_threads_;
+    if (stopping_) return;
+    Job job = std::move(jobs_.front());
+    jobs_.pop_front();
+    lock.unlock();
+    for (DiskRead& read : job.reads) Read(&read);
+    job.done(std::move(job.reads));
+    lock.lock();
+  }
+}
+
+// After an error, the loop reads the key itself and deals with the damage.
+void DiskReaders::Read(DiskRead* read) const {
+  if (read->is_walk()) {
+    RocksCursor cursor(instance_, read->table, read->key, read->key, nullptr, nullptr, nullptr);
+    return read->TakeRows(&cursor);
+  }
+  std::string value;
+  const rocksdb::Status status =
+      instance_->db().Get(rocksdb::ReadOptions(), instance_->family(read->table), ToSlice(read->key), &value);
+  if (status.ok()) read->value = std::move(value);
+  if (status.ok() || status.IsNotFound()) read->outcome = DiskRead::Outcome::kAll;
+}
+
+}  // namespace orrery::storage

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <condition_variable>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <thread>
+#include <vector>
+
+#include "orrery/storage/disk_read.h"
+#include "storage/rocks/rocks_instance.h"
+
+namespace orrery::storage {
+
+/// Threads that read for the loops (RowStore::ReadSoon). They start when they are needed. Owned by the
+/// database; usable on any thread.
+class DiskReaders {
+ public:
+  using Done = std::function<void(std::vector<DiskRead>)>;
+
+  explicit DiskReaders(std::shared_ptr<RocksInstance> instance) : instance_(std::move(instance)) {}
+  /// Waits for running reads. The others are dropped, and their callbacks never called.
+  ~DiskReaders();
+
+  /// Whether these are a few reads that need no disk. They then take less time than waking a thread.
+  bool AreCheap(const std::vector<DiskRead>& reads) const;
+  /// Calls `done` on one of the threads.
+  void Request(std::vector<DiskRead> reads, Done done);
+
+ private:
+  struct Job {
+    std::vector<DiskRead> reads;
+    Done done;
+  };
+
+  void Run();
+  void Read(DiskRead* read) const;
+
+  const std::shared_ptr<RocksInstance> instance_;
+  std::mutex mutex_;  // guards the members below
+  std::condition_variable wake_;
+  std::deque<Job> jobs_;
+  size_t idle_threads_ = 0;
+  bool stopping_ = false;
+  std::vector<std::thread> threads_;
+};
+
+}  // namespace orrery::storage

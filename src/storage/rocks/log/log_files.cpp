@@ -1,0 +1,206 @@
+#include "storage/rocks/log/log_files.h"
+
+#include <algorithm>
+#include <atomic>
+#include <functional>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "storage/rocks/log/unseen_lifetime.h"
+
+namespace orrery::storage {
+namespace {
+
+using rocksdb::FileOptions;
+using rocksdb::FSWritableFile;
+using rocksdb::IODebugContext;
+using rocksdb::IOOptions;
+using rocksdb::IOStatus;
+using rocksdb::Slice;
+
+}  // namespace
+
+/// A log that RocksDB has open.
+struct LogFiles::OpenLog {
+  std::unique_ptr<FSWritableFile> file;
+  std::atomic<uint64_t> appended = 0;
+  std::atomic<uint64_t> synced = 0;
+  std::mutex mutex;  // guards is_open; held during a sync, so that the file is not closed meanwhile
+  bool is_open = true;
+};
+
+/// The part of LogFiles that its files need, too. They may outlive it.
+struct LogFiles::State {
+  std::shared_ptr<rocksdb::FileSystem> files;
+  std::string directory;
+  std::atomic<uint64_t> sync_count = 0;
+
+  std::mutex mutex;  // guards the two members below
+  std::vector<std::shared_ptr<OpenLog>> open_logs;
+  bool has_new_names = false;  // the names of new logs may not be on the disk yet
+
+  IOStatus SyncLog(OpenLog* log) {
+    const uint64_t appended = log->appended.load(std::memory_order_acquire);
+    if (log->synced.load(std::memory_order_acquire) >= appended) return IOStatus::OK();
+    IOStatus synced = log->file->Sync(IOOptions(), nullptr);
+    if (!synced.ok()) return synced;
+    log->synced.store(appended, std::memory_order_release);
+    sync_count.fetch_add(1, std::memory_order_relaxed);
+    return synced;
+  }
+};
+
+/// RocksDB's handle of an open log. RocksDB passes it among its threads, so every method states its use. This
+/// includes those whose inherited versions would read or write a member.
+class LogFiles::File final : public FSWritableFile {
+ public:
+  File(std::shared_ptr<OpenLog> log, std::shared_ptr<State> state)
+      : log_(std::move(log)), state_(std::move(state)) {
+    lifetime_.Begin();
+  }
+  ~File() override {
+    lifetime_.End();
+    Leave();
+  }
+
+  IOStatus Append(const Slice& data, const IOOptions& options, IODebugContext* debug) override {
+    const Use use(lifetime_);
+    IOStatus appended = log_->file->Append(data, options, debug);
+    if (appended.ok()) log_->appended.fetch_add(data.size(), std::memory_order_release);
+    return appended;
+  }
+  IOStatus Append(const Slice& data, const IOOptions& options,
+                  const rocksdb::DataVerificationInfo& /*checksum*/, IODebugContext* debug) override {
+    return Append(data, options, debug);
+  }
+  IOStatus Sync(const IOOptions& /*options*/, IODebugContext* /*debug*/) override {
+    const Use use(lifetime_);
+    return state_->SyncLog(log_.get());
+  }
+  IOStatus Close(const IOOptions& options, IODebugContext* debug) override {
+    const Use use(lifetime_);
+    Leave();
+    return log_->file->Close(options, debug);
+  }
+
+  IOStatus Flush(const IOOptions& options, IODebugContext* debug) override {
+    return Forward(&FSWritableFile::Flush, options, debug);
+  }
+  IOStatus RangeSync(uint64_t offset, uint64_t bytes, const IOOptions& options,
+                     IODebugContext* debug) override {
+    return Forward(&FSWritableFile::RangeSync, offset, bytes, options, debug);
+  }
+  IOStatus Truncate(uint64_t size, const IOOptions& options, IODebugContext* debug) override {
+    return Forward(&FSWritableFile::Truncate, size, options, debug);
+  }
+  uint64_t GetFileSize(const IOOptions& options, IODebugContext* debug) override {
+    return Forward(&FSWritableFile::GetFileSize, options, debug);
+  }
+  bool IsSyncThreadSafe() const override { return Forward(&FSWritableFile::IsSyncThreadSafe); }
+  rocksdb::Env::IOPriority GetIOPriority() override { return Forward(&FSWritableFile::GetIOPriority); }
+  void SetWriteLifeTimeHint(rocksdb::Env::WriteLifeTimeHint hint) override {
+    Forward(&FSWritableFile::SetWriteLifeTimeHint, hint);
+  }
+  // Logs are not preallocated (rocks_options.cpp).
+  void SetPreallocationBlockSize(size_t /*bytes*/) override {}
+  void PrepareWrite(size_t /*offset*/, size_t /*bytes*/, const IOOptions& /*options*/,
+                    IODebugContext* /*debug*/) override {}
+
+ private:
+  using Use = UnseenLifetime::Use;
+
+  template <typename Method, typename... Arguments>
+  std::invoke_result_t<Method, FSWritableFile&, Arguments...> Forward(Method method,
+                                                                      const Arguments&... arguments) const {
+    const Use use(lifetime_);
+    return std::invoke(method, *log_->file, arguments...);
+  }
+  void Leave() {
+    {
+      const std::lock_guard lock(log_->mutex);
+      log_->is_open = false;
+    }
+    const std::lock_guard lock(state_->mutex);
+    std::erase(state_->open_logs, log_);
+  }
+
+  mutable UnseenLifetime lifetime_;
+  const std::shared_ptr<OpenLog> log_;
+  const std::shared_ptr<State> state_;
+};
+
+/// The file system that RocksDB uses. It records which logs are open.
+class LogFiles::FileSystem final : public rocksdb::FileSystemWrapper {
+ public:
+  explicit FileSystem(std::shared_ptr<State> state)
+      : FileSystemWrapper(state->files), state_(std::move(state)) {}
+
+  static const char* kClassName() { return "OrreryLogFiles"; }
+  const char* Name() const override { return kClassName(); }
+
+  IOStatus NewWritableFile(const std::string& path, const FileOptions& options,
+                           std::unique_ptr<FSWritableFile>* result, IODebugContext* debug) override {
+    IOStatus made = FileSystemWrapper::NewWritableFile(path, options, result, debug);
+    // Logs in other folders are copies made by a checkpoint.
+    if (!made.ok() || !path.ends_with(".log") || path.substr(0, path.rfind('/')) != state_->directory)
+      return made;
+    auto log = std::make_shared<OpenLog>();
+    log->file = std::move(*result);
+    *result = std::make_unique<File>(log, state_);
+    const std::lock_guard lock(state_->mutex);
+    state_->open_logs.push_back(std::move(log));
+    state_->has_new_names = true;
+    return made;
+  }
+
+ private:
+  const std::shared_ptr<State> state_;
+};
+
+LogFiles::LogFiles(std::shared_ptr<rocksdb::FileSystem> files, std::string directory)
+    : state_(std::make_shared<State>()), env_([&] {
+        state_->files = std::move(files);
+        state_->directory = std::move(directory);
+        return rocksdb::NewCompositeEnv(std::make_shared<FileSystem>(state_));
+      }()) {}
+
+LogFiles::~LogFiles() = default;
+
+IOStatus LogFiles::Sync() {
+  std::vector<std::shared_ptr<OpenLog>> logs;
+  bool has_new_names = false;
+  {
+    const std::lock_guard lock(state_->mutex);
+    logs = state_->open_logs;
+    has_new_names = std::exchange(state_->has_new_names, false);
+  }
+  IOStatus synced;
+  for (const auto& log : logs) {
+    const std::lock_guard lock(log->mutex);
+    if (synced.ok() && log->is_open) synced = state_->SyncLog(log.get());
+  }
+  if (synced.ok() && has_new_names) {
+    std::unique_ptr<rocksdb::FSDirectory> opened;
+    synced = state_->files->NewDirectory(state_->directory, IOOptions(), &opened, nullptr);
+    if (synced.ok()) synced = opened->FsyncWithDirOptions(IOOptions(), nullptr, rocksdb::DirFsyncOptions());
+  }
+  if (!synced.ok() && has_new_names) {
+    const std::lock_guard lock(state_->mutex);
+    state_->has_new_names = true;
+  }
+  return synced;
+}
+
+bool LogFiles::has_logs() const {
+  const std::lock_guard lock(state_->mutex);
+  return !state_->open_logs.empty();
+}
+
+uint64_t LogFiles::sync_count() const {
+  return state_->sync_count.load(std::memory_order_relaxed);
+}
+
+}  // namespace orrery::storage

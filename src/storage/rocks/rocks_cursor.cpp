@@ -1,0 +1,167 @@
+#include "storage/rocks/rocks_cursor.h"
+
+#include <rocksdb/perf_context.h>
+#include <rocksdb/perf_level.h>
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "storage/batch/pending_batch.h"
+#include "storage/rocks/rocks_options.h"
+#include "storage/rocks/rocks_status.h"
+
+namespace orrery::storage {
+namespace {
+
+/// Counts the deleted entries that RocksDB has skipped on this thread since the object was created.
+class SkipCount {
+ public:
+  SkipCount() {
+    rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
+    before_ = Now();
+  }
+  ~SkipCount() { rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable); }
+  SkipCount(const SkipCount&) = delete;
+  SkipCount& operator=(const SkipCount&) = delete;
+
+  uint64_t Get() const { return Now() - before_; }
+
+ private:
+  static uint64_t Now() { return rocksdb::get_perf_context()->internal_delete_skipped_count; }
+
+  uint64_t before_ = 0;
+};
+
+}  // namespace
+
+RocksCursor::RocksCursor(std::shared_ptr<RocksInstance> instance, Table table, std::string_view prefix,
+                         std::string_view start, const rocksdb::Snapshot* snapshot,
+                         DeletedRanges* deleted_ranges, ScanProgress* progress)
+    : instance_(std::move(instance)),
+      table_(table),
+      deleted_ranges_(DeletedRanges::Covers(table) && DeletedRanges::IsOfOneSlot(prefix) ? deleted_ranges
+                                                                                         : nullptr),
+      progress_(progress),
+      prefix_(prefix),
+      end_(PrefixEnd(prefix)),
+      end_slice_(end_),
+      snapshot_(snapshot) {
+  Open(deleted_ranges_ == nullptr ? 0 : DeletedRanges::kWorthNoting);
+  Seek(start);
+}
+
+// The iterator gives up if it would have to pass more than skips_max deleted entries in a row. 0: no limit.
+void RocksCursor::Open(uint64_t skips_max) {
+  rocksdb::ReadOptions options;
+  options.snapshot = snapshot_;
+  options.max_skippable_internal_keys = skips_max;
+  if (!end_.empty()) options.iterate_upper_bound = &end_slice_;
+  const bool is_wide = prefix_.size() < kFilterPrefixBytes;
+  options.total_order_seek = is_wide || !HasPrefixFilter(table_);
+  // A walk over a whole slot or table must not push frequently used blocks out of the cache.
+  options.fill_cache = !is_wide || !HasPrefixFilter(table_);
+  const auto end_of_gap = [this](const rocksdb::Slice& key) {
+    return deleted_ranges_ != nullptr ? deleted_ranges_->EndOf(table_, ToView(key)) : nullptr;
+  };
+  iterator_ = GuardedIterator(&instance_->db(), instance_->family(table_), options,
+                              instance_->may_have_range_deletions(), progress_, end_of_gap);
+}
+
+// Moves the iterator to the first entry at or after `from`, and notes a long gap on the way. Returns false if
+// the iterator has given up. It is then replaced by one that never does.
+template <typename Move>
+bool RocksCursor::TryMove(std::string_view from, const Move& move) {
+  std::optional<SkipCount> skipped;
+  if (counts_) skipped.emplace();
+  move();
+  if (HasMetGap()) {
+    counts_ = true;
+    Open(0);
+    return false;
+  }
+  if (iterator_.hidden_rows() + (skipped ? skipped->Get() : 0) >= DeletedRanges::kWorthNoting) NoteGap(from);
+  return true;
+}
+
+void RocksCursor::Seek(std::string_view from) {
+  if (deleted_ranges_ == nullptr) return iterator_.Seek(ToSlice(from));
+  std::string begin(from);
+  if (const std::string* successor = deleted_ranges_->EndOf(table_, begin)) {
+    begin = *successor;
+    at_end_ = begin.empty() || (!end_.empty() && begin >= end_);
+    if (at_end_) return;
+  }
+  const auto seek = [&] { iterator_.Seek(ToSlice(begin)); };
+  if (!TryMove(begin, seek)) TryMove(begin, seek);
+}
+
+void RocksCursor::Next() {
+  if (deleted_ranges_ == nullptr) return iterator_.Next();
+  position_.assign(key());
+  position_.push_back('\0');
+  if (ShouldSeek() || !TryMove(position_, [&] { iterator_.Next(); })) Seek(position_);
+}
+
+// If a collection was deleted and filled again, a known range follows each key, but has few deleted entries.
+// A seek pays off only once the walk has met a long gap, or if the guard sees one ahead.
+bool RocksCursor::ShouldSeek() {
+  if (!counts_ && !iterator_.is_guarded()) return false;
+  const std::string* const end = deleted_ranges_->EndOf(table_, position_);
+  return end != nullptr && (counts_ || !iterator_.IsNear(ToSlice(*end), DeletedRanges::kWorthNoting));
+}
+
+// Whether the iterator has given up because it would have had to skip more than kWorthNoting deleted entries.
+bool RocksCursor::HasMetGap() const {
+  return !iterator_.Valid() && iterator_.status().IsIncomplete();
+}
+
+// There are no committed entries between `from` and the iterator's position.
+void RocksCursor::NoteGap(std::string_view from) {
+  if (!iterator_.status().ok()) return;
+  deleted_ranges_->Note(table_, from, iterator_.Valid() ? ToView(iterator_.key()) : std::string_view(end_));
+}
+
+bool RocksCursor::Valid() const {
+  return !at_end_ && iterator_.Valid() && (!end_.empty() || ToView(iterator_.key()).starts_with(prefix_));
+}
+
+std::string_view RocksCursor::key() const {
+  return ToView(iterator_.key());
+}
+std::string_view RocksCursor::value() const {
+  return ToView(iterator_.value());
+}
+Status RocksCursor::status() const {
+  const rocksdb::Status status = iterator_.status();
+  if (!status.ok()) instance_->NoteRead(status);
+  return FromRead(status, "walk");
+}
+
+RocksSnapshot::RocksSnapshot(std::shared_ptr<RocksInstance> instance)
+    : instance_(std::move(instance)), snapshot_(instance_->db().GetSnapshot()) {}
+
+RocksSnapshot::~RocksSnapshot() {
+  instance_->db().ReleaseSnapshot(snapshot_);
+}
+
+Result<std::optional<std::string>> RocksSnapshot::Get(Table table, std::string_view key) const {
+  rocksdb::ReadOptions options;
+  options.snapshot = snapshot_;
+  std::string value;
+  const rocksdb::Status read = instance_->db().Get(options, instance_->family(table), ToSlice(key), &value);
+  if (read.IsNotFound()) return std::optional<std::string>();
+  if (!read.ok()) {
+    instance_->NoteRead(read);
+    return FromRead(read, "read");
+  }
+  return std::optional<std::string>(std::move(value));
+}
+
+std::unique_ptr<Cursor> RocksSnapshot::Scan(Table table, std::string_view prefix,
+                                            std::string_view from) const {
+  return std::make_unique<RocksCursor>(instance_, table, prefix, std::max(prefix, from), snapshot_, nullptr,
+                                       nullptr);
+}
+
+}  // namespace orrery::storage

@@ -1,0 +1,180 @@
+#include "storage/rocks/rocks_options.h"
+
+#include <rocksdb/convenience.h>
+#include <rocksdb/env.h>
+#include <rocksdb/filter_policy.h>
+#include <rocksdb/slice_transform.h>
+#include <rocksdb/table.h>
+#include <rocksdb/utilities/table_properties_collectors.h>
+#include <rocksdb/write_buffer_manager.h>
+
+#include <algorithm>
+#include <vector>
+
+#include "orrery/base/check.h"
+#include "orrery/storage/disk_space.h"
+#include "storage/rocks/rocks_logger.h"
+
+namespace orrery::storage {
+namespace {
+
+constexpr size_t kMegabyte = size_t{1} << 20;
+
+bool IsQueueLike(Table table) {
+  return table == Table::kHints || table == Table::kExpiry || table == Table::kIndex;
+}
+
+// The first of these types that this build of RocksDB supports.
+rocksdb::CompressionType Compression(std::initializer_list<rocksdb::CompressionType> wanted) {
+  const std::vector<rocksdb::CompressionType> supported = rocksdb::GetSupportedCompressions();
+  for (const rocksdb::CompressionType type : wanted) {
+    if (std::find(supported.begin(), supported.end(), type) != supported.end()) return type;
+  }
+  return rocksdb::kNoCompression;
+}
+
+rocksdb::BlockBasedTableOptions MakeBlockOptions(const std::shared_ptr<rocksdb::Cache>& block_cache) {
+  rocksdb::BlockBasedTableOptions block;
+  block.block_cache = block_cache;
+  block.format_version = 5;
+  block.checksum = rocksdb::kXXH3;
+  // Rows are small, so blocks are small, too. Each has a hash index, so that reading one row needs no search.
+  block.block_size = 4096;
+  block.data_block_index_type = rocksdb::BlockBasedTableOptions::kDataBlockBinaryAndHash;
+  block.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
+  block.whole_key_filtering = true;
+  block.optimize_filters_for_memory = true;
+  // Indexes and filters are partitioned and use the block cache, so memory does not grow with the
+  // number of rows.
+  block.cache_index_and_filter_blocks = true;
+  block.cache_index_and_filter_blocks_with_high_priority = true;
+  block.index_type = rocksdb::BlockBasedTableOptions::kTwoLevelIndexSearch;
+  block.partition_filters = true;
+  block.metadata_cache_options.top_level_index_pinning = rocksdb::PinningTier::kAll;
+  block.metadata_cache_options.partition_pinning = rocksdb::PinningTier::kFlushedAndSimilar;
+  return block;
+}
+
+}  // namespace
+
+bool HasPrefixFilter(Table table) {
+  return table == Table::kRows || table == Table::kCounts || table == Table::kIndex;
+}
+
+std::string_view FamilyName(Table table) {
+  switch (table) {
+    case Table::kRows:
+      return "rows";
+    case Table::kSlots:
+      return "slots";
+    case Table::kHints:
+      return "hints";
+    case Table::kNode:
+      return "node";
+    case Table::kCounts:
+      return "counts";
+    case Table::kExpiry:
+      return "expiry";
+    case Table::kIndex:
+      return "index";
+    case Table::kJournal:
+      return "journal";
+  }
+  ORRERY_CHECK(false);
+  return {};
+}
+
+StepSizes::StepSizes(const RocksOptions& options) : write_buffer_bytes(options.write_buffer_bytes) {
+  // Every few flushes rewrite the first level, so it must not be much larger than they are.
+  first_level_bytes = std::clamp(2 * write_buffer_bytes, uint64_t{16} * kMegabyte, first_level_bytes);
+  const std::optional<DiskSpace> disk = MeasureDisk(options.path);
+  if (!disk) return;
+  const uint64_t room = std::max<uint64_t>(WorkingRoom(disk->total, write_buffer_bytes), 8 * kMegabyte);
+  write_buffer_bytes = std::min(write_buffer_bytes, room / 8);
+  file_bytes = std::min(file_bytes, room / 32);
+  first_level_bytes = std::min(first_level_bytes, room / 4);
+  compaction_bytes = std::min(compaction_bytes, room / 2);
+}
+
+uint64_t StepSizes::MemTableBytes(Table table) const {
+  const uint64_t share = table == Table::kRows ? 2 : table == Table::kJournal ? 4 : 8;
+  return std::max<uint64_t>(write_buffer_bytes / share, kMegabyte);
+}
+
+rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
+                                 std::shared_ptr<rocksdb::Statistics> statistics) {
+  const StepSizes sizes(options);
+  rocksdb::DBOptions db;
+  db.create_if_missing = true;
+  db.create_missing_column_families = true;
+  db.statistics = std::move(statistics);
+
+  // After a power failure, the log may have holes after its last sync, because pages reach the disk in any
+  // order. Replay stops at the first hole; everything that was synced comes before it. Refusing to open would
+  // be wrong, because appendfsync everysec accepts this loss. Skipping a hole would apply events without
+  // their predecessors.
+  db.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
+  // Overwriting the same rows again and again does not fill a memtable, but makes the log grow, which the
+  // next start must read. At this size, memtables are flushed and the log is truncated.
+  db.max_total_wal_size = sizes.log_bytes();
+  db.wal_bytes_per_sync = kMegabyte;  // leaves little to write for the sync once a second
+  db.bytes_per_sync = kMegabyte;
+  db.write_buffer_manager = std::make_shared<rocksdb::WriteBufferManager>(sizes.write_buffer_bytes);
+  db.allow_fallocate = false;  // each new log and table file would take its full size at once
+
+  // Measured with tests/bench/storage_bench: with one batch per turn, a second write queue does not help.
+  db.enable_pipelined_write = false;
+  db.avoid_unnecessary_blocking_io = true;  // a loop that releases a cursor must not delete files
+  db.max_background_jobs = options.background_jobs;
+  db.max_open_files = options.max_open_files;
+  // By default, RocksDB's cache of open files has 64 parts. Each would have room for only a few files.
+  if (options.max_open_files < 1024) db.table_cache_numshardbits = 2;
+
+  db.info_log_level = rocksdb::InfoLogLevel::WARN_LEVEL;
+  db.info_log = MakeRocksLogger(options.log);
+  db.stats_dump_period_sec = 0;
+  db.stats_persist_period_sec = 0;
+  return db;
+}
+
+rocksdb::ColumnFamilyOptions MakeFamilyOptions(const RocksOptions& options, Table table,
+                                               const std::shared_ptr<rocksdb::Cache>& block_cache) {
+  rocksdb::ColumnFamilyOptions family;
+  family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(MakeBlockOptions(block_cache)));
+  // Zstandard would make the files smaller, but takes a quarter of the time of a read that misses the caches.
+  family.compression = Compression({rocksdb::kLZ4Compression, rocksdb::kSnappyCompression});
+  family.level_compaction_dynamic_level_bytes = true;
+
+  const StepSizes sizes(options);
+  family.target_file_size_base = sizes.file_bytes;
+  family.max_bytes_for_level_base = sizes.first_level_bytes;
+  family.max_compaction_bytes = sizes.compaction_bytes;
+  family.write_buffer_size = sizes.MemTableBytes(table);
+  family.max_write_buffer_number = 4;
+  // A stalled write stalls a whole loop, including its heartbeats. It is better to let reads
+  // become slower first.
+  family.level0_slowdown_writes_trigger = 24;
+  family.level0_stop_writes_trigger = 48;
+
+  if (HasPrefixFilter(table)) {
+    family.prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(kFilterPrefixBytes));
+  }
+  if (table == Table::kJournal) {
+    // Records are hardly ever read, and soon deleted. The later a compaction comes, the fewer it copies.
+    family.compression = rocksdb::kNoCompression;
+    family.level0_file_num_compaction_trigger = 8;
+  } else if (table != Table::kSlots && table != Table::kExpiry) {
+    family.memtable_whole_key_filtering = true;
+    family.memtable_prefix_bloom_size_ratio = 0.02;
+  }
+  // In these tables, entries are often deleted in the order in which they were written. Files with many
+  // deletions are compacted early, so that walks need not step over them all.
+  if (IsQueueLike(table)) {
+    family.table_properties_collector_factories.push_back(
+        rocksdb::NewCompactOnDeletionCollectorFactory(/*sliding_window_size=*/8192, /*deletion_trigger=*/4096,
+                                                      /*deletion_ratio=*/0.5));
+  }
+  return family;
+}
+
+}  // namespace orrery::storage

@@ -1,0 +1,184 @@
+#include "storage/rocks/space/space_reclaimer.h"
+
+#include <rocksdb/table_properties.h>
+
+#include <algorithm>
+#include <numeric>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "storage/rocks/rocks_options.h"
+
+namespace orrery::storage {
+namespace {
+
+constexpr std::chrono::seconds kWaitWithoutRoom{60};
+// A database that takes fewer entries per second is quiet.
+constexpr uint64_t kQuietEntriesPerSecond = 2000;
+// Zones that are this close share table files, so one compaction costs less than two.
+constexpr uint64_t kJoinedGapBytes = uint64_t{256} << 20;
+
+// The first key of a zone. For the zone after the last one, a key that follows all others.
+std::string ZoneKey(size_t zone) {
+  return zone < DeadBytes::kZones ? std::string(1, static_cast<char>(zone)) : std::string(64, '\xff');
+}
+
+struct ZoneSpan {
+  size_t first = 0;
+  size_t end = 0;  // excluded
+};
+
+uint64_t StoredIn(RocksInstance* instance, Table table, ZoneSpan span) {
+  return span.first == span.end ? 0 : StoredBytes(instance, table, ZoneKey(span.first), ZoneKey(span.end));
+}
+
+uint64_t DeadIn(const DeadBytes::Zones& dead, ZoneSpan span) {
+  return std::accumulate(dead.begin() + span.first, dead.begin() + span.end, uint64_t{0});
+}
+
+std::vector<ZoneSpan> FindDueZones(RocksInstance* instance, Table table, const DeadBytes::Zones& dead,
+                                   uint64_t stored_per_dead) {
+  std::vector<ZoneSpan> due;
+  for (size_t zone = 0; zone < DeadBytes::kZones; ++zone) {
+    if (dead[zone] == 0 || dead[zone] * stored_per_dead < StoredIn(instance, table, {zone, zone + 1}))
+      continue;
+    if (due.empty() || StoredIn(instance, table, {due.back().end, zone}) > kJoinedGapBytes)
+      due.push_back({zone, zone});
+    due.back().end = zone + 1;
+  }
+  return due;
+}
+
+// The share of the table's entries that were deleted before the database was opened, from 0 to 1.
+double DeletedShare(RocksInstance* instance, Table table) {
+  rocksdb::DB& db = instance->db();
+  uint64_t entries = 0, deletions = 0;
+  db.GetIntProperty(instance->family(table), rocksdb::DB::Properties::kNumEntriesActiveMemTable, &entries);
+  db.GetIntProperty(instance->family(table), rocksdb::DB::Properties::kNumDeletesActiveMemTable, &deletions);
+  rocksdb::TablePropertiesCollection files;
+  db.GetPropertiesOfAllTables(instance->family(table), &files).PermitUncheckedError();
+  for (const auto& [path, file] : files) {
+    entries += file->num_entries;
+    deletions += file->num_deletions;
+  }
+  if (deletions == 0) return 0;
+  return entries <= 2 * deletions ? 1
+                                  : static_cast<double>(deletions) / static_cast<double>(entries - deletions);
+}
+
+// The files tell how many entries were deleted, but not which ones, so they count as evenly spread.
+void CountEarlierDeletions(RocksInstance* instance, Table table) {
+  const double share = DeletedShare(instance, table);
+  for (size_t zone = 0; share > 0 && zone < DeadBytes::kZones; ++zone) {
+    const auto stored = static_cast<double>(StoredIn(instance, table, {zone, zone + 1}));
+    instance->dead_bytes().Add(table, zone, static_cast<uint64_t>(share * stored));
+  }
+}
+
+void SetAutoCompactions(RocksInstance* instance, Table table, bool on) {
+  instance->db()
+      .SetOptions(instance->family(table), {{"disable_auto_compactions", on ? "false" : "true"}})
+      .PermitUncheckedError();  // it takes effect even if the file with the options cannot be written
+}
+
+}  // namespace
+
+SpaceReclaimer::SpaceReclaimer(Hooks hooks, std::chrono::milliseconds interval)
+    : hooks_(std::move(hooks)), interval_(interval), thread_([this] { Run(); }) {}
+
+SpaceReclaimer::~SpaceReclaimer() {
+  {
+    const std::lock_guard lock(mutex_);
+    stopping_ = true;
+  }
+  wake_.notify_one();
+  thread_.join();
+}
+
+void SpaceReclaimer::Run() {
+  while (true) {
+    {
+      std::unique_lock lock(mutex_);
+      if (wake_.wait_for(lock, interval_, [this] { return stopping_.load(); })) return;
+    }
+    if (!hooks_.instance->has_failed()) Look(hooks_.instance);
+  }
+}
+
+void SpaceReclaimer::Look(RocksInstance* instance) {
+  PauseStoppedCompactions(instance);
+  const uint64_t sequence = instance->db().GetLatestSequenceNumber();
+  const uint64_t entries = sequence - std::exchange(last_sequence_, sequence);
+  if (instance->flushes_wait()) {
+    // No compaction can see the deletions before they are flushed.
+    if (!instance->TryResumeFlushes()) return;
+    Log("the disk has room for flushes again");
+  }
+  const bool counts_files = !std::exchange(has_counted_files_, true);
+  for (size_t i = 0; i < kTableCount && !stopping_; ++i) {
+    const auto table = static_cast<Table>(i);
+    if (!DeadBytes::Covers(table)) continue;
+    if (counts_files) CountEarlierDeletions(instance, table);
+    Reclaim(instance, table, ChooseThreshold(table, entries));
+  }
+}
+
+// RocksDB would repeat a stopped compaction every second, and would stall all writes, deletions included,
+// when the files pile up. It does neither while its compactions are off.
+void SpaceReclaimer::PauseStoppedCompactions(RocksInstance* instance) {
+  const std::set<std::string> stopped = instance->compaction_guard().TakeStopped();
+  for (size_t i = 0; i < kTableCount; ++i) {
+    const auto table = static_cast<Table>(i);
+    const std::string name(FamilyName(table));
+    const auto paused = paused_until_.find(table);
+    if (paused == paused_until_.end() && stopped.contains(name)) {
+      Log("the disk has no room to compact the table " + name + " now");
+      SetAutoCompactions(instance, table, false);
+      paused_until_[table] = Clock::now() + kWaitWithoutRoom;
+      ManualCompactor(instance, &hooks_.check, &stopping_).SpreadLevelZero(table);
+    } else if (paused != paused_until_.end() && Clock::now() >= paused->second) {
+      SetAutoCompactions(instance, table, true);
+      paused_until_.erase(paused);
+    }
+  }
+}
+
+// A busy database compacts by itself, and its clients need the disk.
+SpaceReclaimer::Threshold SpaceReclaimer::ChooseThreshold(Table table, uint64_t entries) const {
+  constexpr Threshold kShortOfRoom{32, uint64_t{256} << 10};
+  constexpr Threshold kQuiet{8, uint64_t{1} << 20};
+  constexpr Threshold kBusy{2, uint64_t{1} << 30};
+  if (hooks_.is_short_of_room()) return kShortOfRoom;
+  // Every write ends as a deleted record of the journal, so even a trickle would cause flush after flush.
+  if (table == Table::kJournal && entries > 0) return kBusy;
+  return entries * 1000 <= kQuietEntriesPerSecond * static_cast<uint64_t>(interval_.count()) ? kQuiet : kBusy;
+}
+
+void SpaceReclaimer::Reclaim(RocksInstance* instance, Table table, Threshold threshold) {
+  const DeadBytes::Zones dead = instance->dead_bytes().Of(table);
+  const uint64_t all_dead = DeadIn(dead, {0, DeadBytes::kZones});
+  Retry& retry = retries_[table];
+  if (all_dead < threshold.dead_bytes_min || (Clock::now() < retry.at && all_dead < retry.dead_bytes)) return;
+  const std::vector<ZoneSpan> due = FindDueZones(instance, table, dead, threshold.stored_per_dead);
+  uint64_t due_bytes = 0;
+  for (const ZoneSpan span : due) due_bytes += DeadIn(dead, span);
+  // Flushing all tables also frees the log.
+  if (due_bytes < threshold.dead_bytes_min || !instance->Flush().ok()) return;
+  ManualCompactor compactor(instance, &hooks_.check, &stopping_);
+  for (const ZoneSpan span : due) {
+    if (!compactor.Compact({table, ZoneKey(span.first), ZoneKey(span.end)})) {
+      retry = {Clock::now() + kWaitWithoutRoom, all_dead + all_dead / 16};
+      return;
+    }
+    for (size_t zone = span.first; zone < span.end; ++zone)
+      instance->dead_bytes().Remove(table, zone, dead[zone]);
+  }
+  retry = {};
+}
+
+void SpaceReclaimer::Log(std::string_view line) const {
+  if (hooks_.log) hooks_.log(line);
+}
+
+}  // namespace orrery::storage
