@@ -25,9 +25,10 @@ orrery_module(replication
     coordinator/read_quorum.cpp coordinator/replicator.cpp coordinator/router.cpp coordinator/slot_prefetcher.cpp
     coordinator/slot_quorum.cpp coordinator/turn_probes.cpp coordinator/coordinator_holds.cpp
     coordinator/change_feed.cpp coordinator/request_rows.cpp coordinator/slot_holds.cpp
-    coordinator/recent_expiries.cpp coordinator/coordinator_in_place.cpp coordinator/row_loader.cpp
+    coordinator/recent_expiries.cpp coordinator/coordinator_in_place.cpp coordinator/row_loader.cpp coordinator/guesser.cpp
     transactions/attempt_leader.cpp transactions/commit_record.cpp transactions/record_index.cpp
     transactions/record_recovery.cpp transactions/transaction_runner.cpp transactions/in_place_attempt.cpp
+    transactions/attempt_guesses.cpp
     incarnations/incarnation_pruner.cpp incarnations/incarnation_pruner_answers.cpp
     transfer/ownership_sync.cpp transfer/reach_check.cpp transfer/transfer_progress.cpp transfer/transfer_source.cpp
     transfer/transfer_target.cpp

@@ -58,6 +58,21 @@ TEST_P(PipelinedScriptsTest, EachHasItsOwnTime) {
   EXPECT_EQ(times.size(), size_t{kScripts});
 }
 
+// TIME starts to run after a hundred calls, so each script lasts at least 40 ms.
+TEST_P(PipelinedScriptsTest, SlowOnesDoNotShareAnInstant) {
+  const auto slow = Eval(
+      "local function now() local t = redis.call('time') return t[1] * 1000 + math.floor(t[2] / 1000) end "
+      "local begun = now() redis.call('incr', KEYS[1]) while now() < begun + 40 do end return begun");
+  SendAll({5, slow});
+  int64_t last_ms = 0;
+  for (int i = 0; i < 5; ++i) {
+    const int64_t begun_ms = std::stoll(client_.Receive());
+    EXPECT_GE(begun_ms, last_ms + 30);
+    last_ms = begun_ms;
+  }
+  EXPECT_EQ(client_.Run({"GET", Key("count")}), "5");
+}
+
 TEST_P(PipelinedScriptsTest, AKillEndsOnlyTheEndlessOne) {
   ASSERT_EQ(client_.Run({"CONFIG", "SET", "busy-reply-threshold", "2000"}), "OK");
   SendAll({push_, Eval("redis.call('incrby', KEYS[1], 100) while true do end"), push_});

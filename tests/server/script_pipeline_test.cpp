@@ -72,6 +72,13 @@ TEST_F(ScriptPipelineTest, OnlyNeighboursWithTheSameSlotsShareATransaction) {
   EXPECT_TRUE(pipeline_->empty());
 }
 
+TEST_F(ScriptPipelineTest, TheRestOfAGroupThatEndedEarlyRunsNext) {
+  StartGroupOfThree();
+  EXPECT_EQ(Answer("*1\r\n:1\r\n"), 3u);
+  EXPECT_EQ(Answer("*2\r\n:2\r\n:3\r\n"), 2u);
+  EXPECT_THAT(replies_, ElementsAre(":1\r\n", ":2\r\n", ":3\r\n"));
+}
+
 TEST_F(ScriptPipelineTest, AGroupThatMayHaveRunNeverRunsAgain) {
   StartGroupOfThree();
   Answer("-UNKNOWN x\r\n");

@@ -27,6 +27,7 @@ orrery_test_code(simulate HOT)
 orrery_test(simulation_seeds_test
   SOURCES linearizability_test.cpp seeds_test.cpp
   DEPS orrery_simulation)
+set_tests_properties(simulation_seeds_test PROPERTIES TIMEOUT 1200)  # it shares two cores with three other tests
 orrery_test(simulation_scenarios_test
   SOURCES scenarios/incarnation_scenarios.cpp scenarios/crash_scenarios.cpp scenarios/damage_scenarios.cpp scenarios/found_scenarios.cpp scenarios/leaving_scenarios.cpp scenarios/membership_scenarios.cpp scenarios/merge_scenarios.cpp
           scenarios/lone_home_scenarios.cpp scenarios/partition_scenarios.cpp scenarios/scenario.cpp scenarios/stream_scenarios.cpp scenarios/transaction_scenarios.cpp scenarios/transfer_scenarios.cpp

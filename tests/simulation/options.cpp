@@ -138,6 +138,7 @@ Options DrawOptions(uint64_t seed) {
   // Small backlogs make merges common. Large ones leave the work to the stream of events.
   shard.backlog_bytes_max = random.Below(2) == 0 ? 200 + random.Below(2'000) : 64 << 20;
   shard.merge_part_bytes = random.Below(2) == 0 ? 1 + random.Below(200) : 256 << 10;
+  shard.takes_guesses = seed % 5 != 0;
   DrawTree(&random, &shard);
   if (random.Below(4) == 0) options.long_step_bytes = random.Below(200);
   const uint64_t commands_dice = random.Below(8);

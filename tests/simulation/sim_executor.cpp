@@ -55,7 +55,7 @@ void SimExecutor::Execute(const Request& request, Transaction* transaction, std:
   } else {
     real_.Execute(request, transaction, reply);
   }
-  if (!transaction->status().ok() || request.traits.blocks) return;  // the latter is only a dry run
+  if (!transaction->status().ok() || request.traits.blocks || request.is_guess) return;  // dry runs
   Execution execution;
   execution.op = TagOf(request) & ~kAttemptTag;
   execution.slot = request.slot;

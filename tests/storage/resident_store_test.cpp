@@ -62,17 +62,20 @@ TEST_F(ResidentStoreTest, CommitWritesOneRecordAndNoRows) {
 
 TEST_F(ResidentStoreTest, IdleStoreEmptiesItsJournalInSlices) {
   limits_.slice_bytes = 100;
+  limits_.idle_slices_per_tick = 5;
   ASSERT_TRUE(Start().ok());
   PutRows(50);
   for (size_t i = 0; i < limits_.record_ticks; ++i) store_->Tick();
   EXPECT_FALSE(store_->has_chores());
-  store_->Tick();
-  int turns = 0;
-  for (; store_->has_chores(); ++turns) {
-    store_->DoChores();
-    Commit();
+  int ticks = 0;
+  for (store_->Tick(); store_->has_chores(); store_->Tick(), ++ticks) {
+    for (size_t turns = 0; store_->has_chores(); ++turns) {
+      ASSERT_LT(turns, limits_.idle_slices_per_tick);
+      store_->DoChores();
+      Commit();
+    }
   }
-  EXPECT_GT(turns, 5);
+  EXPECT_GE(ticks, 10);
   EXPECT_EQ(OnDisk(Table::kJournal), Rows());
   EXPECT_EQ(OnDisk(Table::kRows).size(), 50U);
 }

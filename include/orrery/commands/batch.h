@@ -51,6 +51,9 @@ struct WatchedKey {
 /// The PUBLISH and SPUBLISH calls of scripts, in order, by the index of their statement.
 using ScriptMessages = std::multimap<size_t, replication::Arguments>;
 
+/// Bounds how long scripts of a pipeline keep their slots, and how old their shared instant gets.
+inline constexpr uint64_t kPipelineMsMax = 25;
+
 /// Commands that run as one transaction: those between MULTI and EXEC, or a single script.
 struct Batch {
   std::vector<Statement> statements;
@@ -64,6 +67,7 @@ struct Batch {
   /// reply.
   ScriptMessages* messages = nullptr;
   /// The statements are scripts that the client has sent one by one, so each gets a TIME of its own.
+  /// After kPipelineMsMax, the batch commits what has run. Its reply then has fewer elements.
   bool is_pipeline = false;
   /// If set, receives the index of the statement that SCRIPT KILL has ended. Must stay valid until the reply.
   std::optional<size_t>* killed = nullptr;

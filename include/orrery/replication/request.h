@@ -82,6 +82,8 @@ struct Request : SessionOptions {
 
   SlotId slot = 0;
   Traits traits;
+  /// It runs on a copy and has no effect, so it counts in no statistics (Guesser). Not encoded.
+  bool is_guess = false;
   /// For a forwarded request: when the other node sent it, on this node's monotonic clock. Calculated from
   /// the frame (FrameDelay), so it is not encoded. 0: the request comes from a client of this node.
   uint64_t sent_ms = 0;

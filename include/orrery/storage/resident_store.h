@@ -34,6 +34,8 @@ struct ResidentLimits {
   size_t record_ticks = 20;
   /// But not while the loop logs this much per tick. The journal is then soon full anyway.
   size_t busy_tick_bytes = size_t{256} << 10;
+  /// And only this many slices per tick, because the loop may be busy with reads.
+  size_t idle_slices_per_tick = 64;
   /// A step of a checkpoint makes up for about this much of the journal.
   size_t slice_bytes = size_t{16} << 10;
   /// A value of this size goes straight to its table, because the journal would double the cost.
@@ -63,8 +65,7 @@ struct JournalId {
   size_t loops = 1;
 };
 
-/// Adds the ids of all journals that have had records since the last clean stop to *ids. After an error, some
-/// may be missing.
+/// Adds the ids of all journals that have ever had records to *ids. After an error, some may be missing.
 [[nodiscard]] Status ListJournals(const RowStore& store, std::vector<JournalId>* ids);
 /// Deletes all records, including unreadable ones, in the pending batch.
 void DeleteJournals(RowStore* store);

@@ -11,10 +11,12 @@ void BatchClock::Start() {
 
 uint64_t BatchClock::Read() {
   if (time_us_ == 0) Start();
-  if (++reads_ > kStillReadsMax) return time_us_ + (std::max(host_.wall_us(), started_us_) - started_us_);
+  if (++reads_ > kStillReadsMax)
+    return last_read_us_ = time_us_ + (std::max(host_.wall_us(), started_us_) - started_us_);
   if (reads_ > 1) return time_us_;
   // Scripts make unique names from the time, so two batches in the same millisecond get different times.
   if (host_.last_instant_ms == instant_ms_) time_us_ = std::max(time_us_, host_.last_time_us + 1);
+  time_us_ = last_read_us_ = std::max(time_us_, last_read_us_ + 1);
   host_.last_instant_ms = instant_ms_;
   host_.last_time_us = time_us_;
   return time_us_;

@@ -19,7 +19,7 @@ class BatchClock {
   /// An instant has no microseconds, so this takes them from the node's clock. Optional: the first Read does
   /// it.
   void Start();
-  /// Makes the next Read act like the first one of another batch.
+  /// The next Read acts like the first one of a later batch.
   void Reset() { time_us_ = reads_ = 0; }
   /// Microseconds since the epoch.
   uint64_t Read();
@@ -30,6 +30,7 @@ class BatchClock {
   uint64_t time_us_ = 0;
   uint64_t started_us_ = 0;  ///< by the node's clock
   uint64_t reads_ = 0;
+  uint64_t last_read_us_ = 0;  ///< survives Reset
 };
 
 }  // namespace orrery::commands

@@ -55,6 +55,14 @@ bool HeldBatch::MayRunInPlace() const {
   });
 }
 
+// MONITOR would show the calls that follow a wrong guess.
+bool HeldBatch::TakesGuesses() const {
+  const ScriptHost& host = *job_->host;
+  const bool has_script = std::ranges::any_of(job_->batch.statements,
+                                              [](const Statement& one) { return one.script.has_value(); });
+  return has_script && !(host.is_monitored && host.is_monitored());
+}
+
 void HeldBatch::Continue() {
   const size_t end = EndOfRound();
   if (end > next_) {
@@ -151,7 +159,10 @@ void HeldBatch::ResumeScript(std::string_view reply) {
 void HeldBatch::OnScriptDone() {
   replies_[next_ - 1] = script_->reply();
   ForgetScript();
-  if (job_->batch.is_pipeline) shared_->clock.Reset();
+  if (job_->batch.is_pipeline) {
+    shared_->clock.Reset();
+    if (cluster().WallMs() > attempt().instant_ms() + kPipelineMsMax) replies_.resize(next_);
+  }
   if (std::exchange(is_busy_, false)) attempt().RefuseWaiters({});
   if (next_ == replies_.size() && !deferred_.empty()) {
     attempt().SubmitLast([this] { SendDeferred(); });

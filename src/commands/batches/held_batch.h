@@ -41,6 +41,7 @@ class HeldBatch final : public TransactionScope {
 
   void Start() override;
   bool MayRunInPlace() const override;
+  bool TakesGuesses() const override;
 
  private:
   void Continue();

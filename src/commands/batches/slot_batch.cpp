@@ -49,25 +49,39 @@ class SlotBatch {
       return in.ok();
     }
     const uint64_t count = in.GetCount();
+    if ((flags & kBatchIsPipeline) != 0) return RunPipeline(&in, count, &writer);
     if ((flags & kBatchIsExec) != 0) writer.Array(count);
-    DecodedStatement statement;
     for (uint64_t i = 0; i < count; ++i) {
-      DecodeStatement(&in, &statement);
-      if (!in.ok() || transaction_.ChangedBytes() > kChangedBytesMax) return false;
-      if (statement.program.sha.empty()) {
-        writer.Raw(RunCommand(statement.db, statement.resp, statement.args));
-      } else if (!RunScript(statement, &writer)) {
-        return false;
-      }
-      if ((flags & kBatchIsPipeline) == 0) continue;
-      if (writer.Position() > kPipelineReplyBytesMax) return false;
-      shared_.clock.Reset();
+      if (!RunStatement(&in, &writer)) return false;
     }
     return in.done();
   }
   bool needs_source() const { return needs_source_; }
 
  private:
+  bool RunPipeline(Decoder* in, uint64_t count, resp::ReplyWriter* writer) {
+    const size_t start = writer->Position();
+    const uint64_t until_us = host_.wall_us() + kPipelineMsMax * 1000;
+    uint64_t done = 0;
+    while (done < count) {
+      if (!RunStatement(in, writer)) return false;
+      ++done;
+      shared_.clock.Reset();
+      if (writer->Position() > kPipelineReplyBytesMax) return false;
+      if (host_.wall_us() > until_us) break;
+    }
+    writer->InsertArray(start, done);
+    return true;
+  }
+
+  bool RunStatement(Decoder* in, resp::ReplyWriter* writer) {
+    DecodeStatement(in, &statement_);
+    if (!in->ok() || transaction_.ChangedBytes() > kChangedBytesMax) return false;
+    if (!statement_.program.sha.empty()) return RunScript(statement_, writer);
+    writer->Raw(RunCommand(statement_.db, statement_.resp, statement_.args));
+    return true;
+  }
+
   std::string_view RunCommand(uint8_t db, uint8_t protocol, Args args) {
     command_.db = db;
     command_.resp = protocol;
@@ -115,6 +129,7 @@ class SlotBatch {
   const ScriptHost& host_;
   storage::Transaction& transaction_;
   ScriptSession::Shared shared_;
+  DecodedStatement statement_;
   replication::Request command_;
   std::string command_reply_;
   bool needs_source_ = false;

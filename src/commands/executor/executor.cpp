@@ -108,11 +108,12 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
   if (command.handler == nullptr) return writer.Error(kUnknownRequest);
   if (command.spec != nullptr && IsTooNew(*command.spec, request, transaction->context().feature_level))
     return writer.Error(kTooNewError);
-  const bool counts_lookups = command.spec != nullptr && command.spec->counts_lookups;
+  const bool counts_lookups = command.spec != nullptr && command.spec->counts_lookups && !request.is_guess;
   CommandContext context{
       request, *transaction, writer, counts_lookups ? &counts_ : nullptr, DatabasesOf(request),
       this,    scripts_};
   if (command.is_for_batch) return RunForBatch(command.handler, context);
+  if (request.is_guess) return command.handler(context);
   if (request.tracker.caches && on_cached_read_) ReportReads(request, command.spec);
   command.handler(context);
   counts_.expired += transaction->expired_keys();

@@ -21,6 +21,8 @@ struct ShardOptions {
   size_t backlog_bytes_max = 64 << 20;
   /// Fill the backlog even if no other member could ask for its events. For tests that read them there.
   bool lone_backlog = false;
+  /// Whether scripts go on with guessed replies. Tests that need slow scripts turn it off.
+  bool takes_guesses = true;
   size_t hint_bytes_max = size_t{1} << 30;
   /// Size limits. A command is refused if it would make a larger event or leave a larger row. Larger requests
   /// and replies are not forwarded. Links and stores take up to 4 GiB at once, so a row still fits if both

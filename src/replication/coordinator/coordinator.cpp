@@ -48,6 +48,7 @@ void Coordinator::BeginTurn() {
 
 void Coordinator::BeforeCommit() {
   BeginTurn();
+  guesser_.Run();
   EnqueueArrived();
   // By index, because running a command may add slots.
   for (size_t i = 0; i < to_visit_.size(); ++i) {
@@ -101,6 +102,7 @@ void Coordinator::CommitFailed(const std::string& why) {
 void Coordinator::OnTick(uint64_t now_us) {
   ExpireHolds(now_us);
   ExpireBlocked(now_us);
+  guesser_.Tick();
   for (const SlotId id : replicator_.SlotsWithRefusals()) {
     CoordinatedSlot& slot = At(id);
     if (replicator_.RetryFallbacks(&slot, now_us)) UpdateParticipants(&slot);

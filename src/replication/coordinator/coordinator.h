@@ -14,6 +14,7 @@
 #include "replication/coordinator/commit_tracker.h"
 #include "replication/coordinator/completions.h"
 #include "replication/coordinator/coordinated_slot.h"
+#include "replication/coordinator/guesser.h"
 #include "replication/coordinator/read_quorum.h"
 #include "replication/coordinator/replicator.h"
 #include "replication/coordinator/request_runner.h"
@@ -51,6 +52,8 @@ class Coordinator final {
 
   /// Delivers the response after Submit has returned. The commands of a slot run in order.
   void Submit(PendingPtr pending);
+  /// Like Submit, for a request that is_guess.
+  void Guess(PendingPtr pending) { guesser_.Submit(std::move(pending)); }
 
   // A lone node runs a whole transaction between two other commands, and commits it in one batch. It needs
   // neither holds nor a commit record (InPlaceAttempt).
@@ -119,7 +122,9 @@ class Coordinator final {
   size_t pending() const { return completions_.open(); }
   /// The error of the failed commit, or empty. No write runs after a failure.
   const std::string& disk_error() const { return disk_error_; }
-  bool has_work() const { return !to_visit_.empty() || completions_.has_finished() || !arrived_.empty(); }
+  bool has_work() const {
+    return !to_visit_.empty() || completions_.has_finished() || !arrived_.empty() || guesser_.has_work();
+  }
 
  private:
   /// When the event of a command is applied.
@@ -188,6 +193,7 @@ class Coordinator final {
   RequestRunner runner_{&context_, &catch_up_, &slots_, &turn_, &commits_, &replicator_, &completions_};
   SlotPrefetcher prefetcher_{&context_, &slots_};
   RowLoader loader_{&context_, [this](SlotId id) { to_visit_.Insert(id); }};
+  Guesser guesser_{&context_, &loader_};
   BlockedRequests blocked_;
   std::map<SlotId, PendingQueue> parked_;   ///< until the hold on their slot ends
   SlotMap<storage::Transaction> in_place_;  ///< the changes of the transaction that runs in place

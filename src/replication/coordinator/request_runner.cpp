@@ -60,7 +60,8 @@ void RequestRunner::OnParticipantsChanged(CoordinatedSlot* slot) {
   const auto homes = context_.Homes(slot->id);
   slot->run.may_have_rival =
       slot->participants.homes_in_reach + 1 != homes.size() || homes.front() != context_.self.node;
-  slot->run.is_only_copy = !slot->run.may_have_rival && slot->participants.others.empty();
+  slot->run.is_only_copy =
+      !slot->run.may_have_rival && slot->participants.others.empty() && slot->run.retired_actors == 0;
 }
 
 // ---- time ----
@@ -215,6 +216,7 @@ void RequestRunner::OnHoldLapsed(CoordinatedSlot* slot, bool in_doubt) const {
   ORRERY_MARK("slot goes on under a new actor");
   ++context_.stats.holds_abandoned;
   ++run.retired_actors;
+  run.is_only_copy = false;  // the part may remove what later commands add
   run.last_counter = 0;
   run.birth_floor = 0;
 }

@@ -59,6 +59,9 @@ void Router::Route(PendingPtr pending) {
   const SlotId slot = pending->request.slot;
   if (!context_.Owns(slot))
     return messenger_->PostRequest(slot % context_.options.loop_count, std::move(pending));
+  if (pending->request.is_guess)
+    return IsSteady() ? coordinator_.Guess(std::move(pending))
+                      : End({std::move(pending)}, {Outcome::kNotHere, ""});
   // The coordinator refuses a request that is too old, so the short way need not read the clock.
   if (IsSteady() && first_home_slots_.Contains(slot)) return RunHere(std::move(pending));
   Dispatch({std::move(pending)});

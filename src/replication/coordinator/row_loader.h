@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <set>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -39,6 +40,7 @@ class RowLoader {
   Ticket open_ = 1;
   std::vector<storage::DiskRead> reads_;  ///< of the open group
   std::set<Ticket> running_;
+  std::unordered_map<uint64_t, Ticket> asked_;  ///< the reads of all these groups, by their hash
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< the store may outlive this object
 };
 

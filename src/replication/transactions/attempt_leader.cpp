@@ -11,6 +11,7 @@ namespace orrery::replication {
 
 void AttemptLeader::Start(std::shared_ptr<TransactionBody> body, std::vector<SlotId> first) {
   body_ = std::move(body);
+  takes_guesses_ = options_.guesses != nullptr && body_->TakesGuesses();
   first_ = std::move(first);
   AcquireNext();
 }
@@ -27,7 +28,7 @@ void AttemptLeader::AcquireNext() {
   Held& held = held_[slot];
   Request request = StepRequest(options_.session, slot, StepIn(held, kind));
   ++held.steps;
-  Send(std::move(request), [this](const std::string&) { AcquireNext(); });
+  Send(std::move(request), [this](const StepReply&) { AcquireNext(); });
 }
 
 // ---- steps ----
@@ -40,16 +41,6 @@ Step AttemptLeader::StepIn(const Held& held, Step::Kind kind) const {
 
 void AttemptLeader::Notify(SlotId slot, const Step& step, std::string_view payload) {
   router_.Submit(StepRequest(options_.session, slot, step, payload), [](const Response&) {});
-}
-
-template <typename OnReply>
-void AttemptLeader::Send(Request&& request, OnReply on_reply) {
-  const SlotId slot = request.slot;
-  router_.Submit(std::move(request), [self = shared_from_this(), slot,
-                                      on_reply = std::move(on_reply)](Response&& response) mutable {
-    const auto body = self->body_;  // on_reply may end the attempt
-    if (auto reply = self->Accept(slot, std::move(response))) on_reply(std::move(reply->body));
-  });
 }
 
 // Ends the attempt if the step has failed. Nothing is committed yet, so even an unknown outcome is harmless.
@@ -68,7 +59,9 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response)
       if (!held.pending_part) held.pending_part.emplace(&pending_, IdOfPart(reply->part));
       held.part = std::move(reply->part);
     }
-    return reply;
+    if (written_bytes_ <= options_.bytes_max) return reply;
+    ReleaseAndEnd({TooLarge("what the transaction writes", options_.bytes_max)});
+    return std::nullopt;
   }
   Ending ending;
   if (reply && reply->verdict == StepReply::Verdict::kYield) ending.contended = slot;
@@ -98,6 +91,7 @@ void AttemptLeader::Route(PendingPtr command) {
 void AttemptLeader::SubmitLast(const std::function<void()>& submit) {
   constexpr size_t kUsualRequests = 16;
   const Held* first_written = written_bytes_ > 0 ? &held_.at(ChooseAnchor()) : nullptr;
+  takes_guesses_ = false;  // nothing follows that could start sooner
   last_.emplace().reserve(kUsualRequests);
   submit();
   std::vector<Submitted> all = *std::exchange(last_, std::nullopt);
@@ -125,11 +119,16 @@ void AttemptLeader::SendCommand(Step::Kind kind, Held* held, PendingPtr command)
   request.traits.reads = request.traits.reads && may_read_;
   request.instant = instant_;
   ++held->steps;
-  Send(std::move(request), [this, command = std::move(command)](std::string reply) mutable {
-    if (written_bytes_ <= options_.bytes_max)
-      return Deliver(std::move(command), {Outcome::kReply, std::move(reply)});
-    ReleaseAndEnd({TooLarge("what the transaction writes", options_.bytes_max)});
+  ++held->commands;
+  const GuessPolicy::Trust trust = TrustIn(request);
+  if (trust != GuessPolicy::Trust::kNever) return SendWithGuess(std::move(command), *held, trust);
+  Send(std::move(request), [this, command = std::move(command)](StepReply&& reply) mutable {
+    Answer(std::move(command), std::move(reply.body));
   });
+}
+
+void AttemptLeader::Answer(PendingPtr command, std::string reply) {
+  if (finish_ == nullptr) Deliver(std::move(command), {Outcome::kReply, std::move(reply)});
 }
 
 // Not during the commit: if that takes long, something has failed, and the other slots must serve again.
@@ -147,18 +146,20 @@ void AttemptLeader::RefuseWaiters(std::string error) {
 std::vector<SlotId> AttemptLeader::ChangedSlots() const {
   std::vector<SlotId> slots;
   for (const auto& [slot, held] : held_) {
-    if (held.changed) slots.push_back(slot);
+    if (held.changed || held.is_guessed_to_change) slots.push_back(slot);
   }
   return slots;
 }
 
 void AttemptLeader::Abort(std::string reply) {
+  if (WaitsForProof(&AttemptLeader::Abort, &reply)) return;
   ReleaseAndEnd({Response{Outcome::kReply, std::move(reply)}});
 }
 
 // ---- committing ----
 
 void AttemptLeader::Commit(std::string reply) {
+  if (WaitsForProof(&AttemptLeader::Commit, &reply)) return;
   const auto is_changed = [](const auto& entry) { return entry.second.changed; };
   if (std::none_of(held_.begin(), held_.end(), is_changed)) return Abort(std::move(reply));
   phase_ = Phase::kPreparing;
@@ -172,8 +173,7 @@ void AttemptLeader::Commit(std::string reply) {
     // The attempt takes no more holds, so it may release a slot that it has only read (two-phase locking).
     // The reply proves that the hold has lasted until now.
     const Step step = StepIn(held, held.changed ? Step::Kind::kPrepare : Step::Kind::kRelease);
-    Send(StepRequest(options_.session, slot, step),
-         [this, id = slot](const std::string&) { OnPrepared(id); });
+    Send(StepRequest(options_.session, slot, step), [this, id = slot](const StepReply&) { OnPrepared(id); });
   }
   if (unprepared_ == 0) SendCommit();
 }

@@ -12,6 +12,7 @@
 #include "orrery/runtime/clock.h"
 #include "replication/protocol/step.h"
 #include "replication/slots/pending_parts.h"
+#include "replication/transactions/guess_policy.h"
 
 namespace orrery::replication {
 
@@ -26,8 +27,9 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     uint64_t lease_ms = 0;
     size_t bytes_max = 0;  ///< for the changes in all slots
     const runtime::Clock* clock = nullptr;
-    uint64_t lead_ms = 0;   ///< how far the instant is ahead of that clock
-    bool is_strict = true;  ///< see Instant
+    uint64_t lead_ms = 0;                  ///< how far the instant is ahead of that clock
+    bool is_strict = true;                 ///< see Instant
+    const GuessPolicy* guesses = nullptr;  ///< null: the body gets only real replies
   };
   struct Ending {
     /// For the client. nullopt: nothing was applied, and another attempt may succeed.
@@ -37,6 +39,8 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     /// The slot that the attempt has reached too late for its instant, if that was the reason.
     std::optional<SlotId> late = {};
     uint64_t late_clock_ms = 0;  ///< of that slot's coordinator
+    /// The slot in which a guess was wrong, if that was the reason.
+    std::optional<SlotId> misguessed = {};
   };
 
   AttemptLeader(const Options& options, RequestRouter* router, PendingParts* pending,
@@ -64,9 +68,11 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   struct Held {
     uint64_t order = 0;  ///< of its first use by the body
     uint64_t steps = 0;
+    uint64_t commands = 0;  ///< of these
     uint64_t token = 0;
     size_t bytes = 0;  ///< of its changes
     bool changed = false;
+    bool is_guessed_to_change = false;
     std::string part;  ///< set once prepared
     std::optional<PendingParts::Entry> pending_part;
     const Request* prepared_by = nullptr;  ///< used only during SubmitLast
@@ -75,15 +81,36 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     Held* held = nullptr;
     PendingPtr command;
   };
+  /// A command that waits for its guess and its real reply. The body gets whichever comes first.
+  struct Race {
+    PendingPtr command;  ///< null once the body has a reply
+    SlotId slot = 0;
+    StepReply guess = {};  ///< if the body has got it
+  };
 
   void AcquireNext();
   Step StepIn(const Held& held, Step::Kind kind) const;
   void Notify(SlotId slot, const Step& step, std::string_view payload = {});
-  /// Calls on_reply only if the step succeeds while the attempt goes on.
+  /// Calls on_reply with the StepReply, but only if the step succeeds while the attempt goes on.
   template <typename OnReply>
-  void Send(Request&& request, OnReply on_reply);
+  void Send(Request&& request, OnReply on_reply) {
+    const SlotId slot = request.slot;
+    router_.Submit(std::move(request), [self = shared_from_this(), slot,
+                                        on_reply = std::move(on_reply)](Response&& response) mutable {
+      const auto body = self->body_;  // on_reply may end the attempt
+      if (auto reply = self->Accept(slot, std::move(response))) on_reply(std::move(*reply));
+    });
+  }
   std::optional<StepReply> Accept(SlotId slot, Response&& response);
   void SendCommand(Step::Kind kind, Held* held, PendingPtr command);
+  void Answer(PendingPtr command, std::string reply);
+  // attempt_guesses.cpp
+  GuessPolicy::Trust TrustIn(const Request& request) const;
+  void SendWithGuess(PendingPtr command, const Held& held, GuessPolicy::Trust trust);
+  void OnGuess(Race* race, Response&& response);
+  void OnRealReply(Race* race, StepReply&& reply);
+  bool WaitsForProof(void (AttemptLeader::*finish)(std::string), std::string* reply);
+
   SlotId ChooseAnchor() const;
   void OnPrepared(SlotId slot);
   void SendCommit();
@@ -107,6 +134,10 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   std::optional<std::vector<Submitted>> last_;  ///< set during SubmitLast
   bool was_renewed_ = false;
   bool may_read_ = true;  ///< false: only blind writes are left, so a new hold needs no read quorum
+
+  bool takes_guesses_ = false;
+  size_t unproven_ = 0;  ///< guesses that the body has got, and whose real replies are missing
+  void (AttemptLeader::*finish_)(std::string) = nullptr;  ///< Commit or Abort, if it waits for these
 
   // From Commit on.
   std::string reply_;

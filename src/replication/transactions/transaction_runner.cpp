@@ -14,6 +14,7 @@ constexpr uint64_t kLeaseMs = 1'500;
 constexpr uint64_t kTicksPerRenewal = 3;
 // Keys may expire faster than a long script runs, but the script must end.
 constexpr int kLateAttemptsMax = 4;
+constexpr int kWrongGuessesMax = 2;
 
 }  // namespace
 
@@ -39,6 +40,8 @@ void TransactionRunner::RunWithHolds(Waiting transaction) {
   Running& running = running_[id];
   running.options = {
       {id, 0}, transaction.session, kLeaseMs, context_.options.request_bytes_max, context_.clock};
+  if (context_.options.takes_guesses) running.options.guesses = &guesses_;
+  guesses_.OnTransaction();
   running.make_body = std::move(transaction.make_body);
   running.done = std::move(transaction.done);
   StartAttempt(&running, std::nullopt);
@@ -63,6 +66,7 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
   ++context_.stats.transaction_restarts;
   // The transaction keeps its age. Sooner or later it is the oldest one, and then it never yields.
   if (ending.contended) return StartAttempt(running, ending.contended);
+  if (ending.misguessed) return OnWrongGuess(running, *ending.misguessed);
   if (ending.late) return OnLate(running, *ending.late, ending.late_clock_ms);
   ORRERY_MARK("transaction lost a hold");
   const uint64_t now_us = context_.clock->MonotonicUs();
@@ -74,6 +78,12 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
     return Finish(running, {Outcome::kClusterDown, "the transaction keeps losing its slots"});
   }
   running->attempt = nullptr;
+}
+
+void TransactionRunner::OnWrongGuess(Running* running, SlotId slot) {
+  guesses_.OnWrongGuess(slot);
+  if (++running->wrong_guesses == kWrongGuessesMax) running->options.guesses = nullptr;
+  StartAttempt(running, std::nullopt);
 }
 
 // The next instant must not be behind the clock of the slot's coordinator, which may be ahead of ours.
@@ -91,6 +101,7 @@ void TransactionRunner::Finish(Running* running, Response response) {
 }
 
 void TransactionRunner::Tick() {
+  guesses_.Tick();
   std::vector<Running*> resting;
   for (auto& [id, running] : running_) {
     if (running.attempt == nullptr) {

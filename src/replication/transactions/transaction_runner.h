@@ -46,18 +46,21 @@ class TransactionRunner final : public Transactions {
     uint64_t ticks = 0;
     std::set<SlotId> late_slots;  ///< later attempts hold them before they choose their instant
     int late_attempts = 0;
+    int wrong_guesses = 0;
   };
 
   bool MayRunInPlace() const;
   void RunWithHolds(Waiting transaction);
   void StartAttempt(Running* running, std::optional<SlotId> contended);
   void OnAttemptEnded(Running* running, AttemptLeader::Ending ending);
+  void OnWrongGuess(Running* running, SlotId slot);
   void OnLate(Running* running, SlotId slot, uint64_t clock_ms);
   void Finish(Running* running, Response response);
 
   ShardContext& context_;
   Router& router_;
   Coordinator& coordinator_;
+  GuessPolicy guesses_{&context_};
   std::vector<Waiting> waiting_;
   std::map<TransactionId, Running> running_;
 };

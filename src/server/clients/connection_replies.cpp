@@ -65,7 +65,10 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   if (blocked != nullptr && blocked->has_waited()) place.started_us = context_.loop().MonotonicUs();
   Account(*place.command, reply, place.started_us, &place.preview, {});
   // Applications recover from a lost connection, but some exit on an error that Redis does not have.
-  if (context_.config().disconnect_on_unknown && reply.starts_with("-UNKNOWN ")) return Close();
+  if (context_.config().disconnect_on_unknown && reply.starts_with("-UNKNOWN ")) {
+    stream_->Flush();  // earlier replies may be waiting for this one
+    return Close();
+  }
   window_.AdaptTo(reply.size());
   if (!place.silent && replies_.IsFront(number)) {
     Send(std::move(reply));

@@ -73,7 +73,7 @@ void ScriptPipeline::OnReply(size_t count, std::string reply) {
   if (count == 1) {
     AnswerFirst(std::move(reply));
   } else if (resp::ElementWalker replies(reply, resp::kNoReplyLimits); replies.is_aggregate()) {
-    for (size_t i = 0; i < count; ++i)
+    for (size_t i = 0; i < std::min<uint64_t>(count, replies.count()); ++i)
       AnswerFirst(std::string(replies.Next().value_or("-ERR the command's reply is malformed\r\n")));
   } else {
     OnGroupFailed(count, reply);

@@ -65,6 +65,7 @@ void Checkpointer::SweepOn(size_t entries) {
 
 void Checkpointer::Tick() {
   last_tick_bytes_ = std::exchange(tick_bytes_, 0);
+  idle_slices_ = 0;
   ticks_.push_back(journal_.open().number);
   if (ticks_.size() <= limits_.record_ticks) return;
   old_records_end_ = ticks_.front();
@@ -77,11 +78,12 @@ bool Checkpointer::has_old_records() const {
 
 bool Checkpointer::has_idle_work() const {
   return std::max(tick_bytes_, last_tick_bytes_) < limits_.busy_tick_bytes &&
-         (journal_.has_released() || has_old_records());
+         idle_slices_ < limits_.idle_slices_per_tick && (journal_.has_released() || has_old_records());
 }
 
 void Checkpointer::DoIdleSlice() {
   if (!has_idle_work()) return;
+  ++idle_slices_;
   if (journal_.has_released()) return journal_.DeleteReleased(4 * limits_.slice_bytes);
   if (!sweep_) BeginSweep(old_records_end_);
   SweepOn(SliceEntries());

@@ -91,6 +91,7 @@ class Checkpointer {
   uint64_t old_records_end_ = 0;
   size_t tick_bytes_ = 0;  // logged since the last tick
   size_t last_tick_bytes_ = 0;
+  size_t idle_slices_ = 0;   // since the last tick
   std::vector<Entry*> due_;  // reused memory
 };
 

@@ -10,12 +10,12 @@
 #include "orrery/base/varint.h"
 #include "orrery/storage/row_key.h"
 #include "storage/resident/entries.h"
-#include "storage/rows/journal_start.h"
 
 namespace orrery::storage {
 namespace {
 
 constexpr std::string_view kJournalFormat = "\x01";
+constexpr std::string_view kStartPrefix = "\xff\xfd";  // in Table::kSlots
 constexpr size_t kRecordNumberBytes = 8;
 
 std::string WithJournalId(std::string_view prefix, JournalId id) {
@@ -28,9 +28,9 @@ std::string WithJournalId(std::string_view prefix, JournalId id) {
 }  // namespace
 
 Status ListJournals(const RowStore& store, std::vector<JournalId>* ids) {
-  const auto start = store.Scan(Table::kSlots, kJournalStartPrefix);
+  const auto start = store.Scan(Table::kSlots, kStartPrefix);
   for (; start->Valid(); start->Next()) {
-    const uint64_t id = ReadBigEndian64(start->key().substr(kJournalStartPrefix.size())) >> 32;
+    const uint64_t id = ReadBigEndian64(start->key().substr(kStartPrefix.size())) >> 32;
     ids->push_back({.loop = id & 0xffff, .loops = id >> 16});
   }
   return start->status();
@@ -109,9 +109,7 @@ Change Difference(Table table, std::string_view key, std::string_view before, st
 }
 
 RowJournal::RowJournal(RowStore* disk, JournalId id)
-    : disk_(*disk),
-      prefix_(WithJournalId(kJournalFormat, id)),
-      start_key_(WithJournalId(kJournalStartPrefix, id)) {}
+    : disk_(*disk), prefix_(WithJournalId(kJournalFormat, id)), start_key_(WithJournalId(kStartPrefix, id)) {}
 
 std::string RowJournal::KeyOf(uint64_t number) const {
   std::string key = prefix_;
@@ -168,7 +166,10 @@ void RowJournal::Close() {
   if (!has_start_) PutStart();
   disk_.Put(Table::kJournal, KeyOf(open_.number), {buffer_.data(), size_});
   Keep(std::exchange(size_, 0));
-  if (buffer_.size() > kKeptBufferBytes) std::string().swap(buffer_);
+  if (buffer_.size() > kKeptBufferBytes) {
+    buffer_.clear();
+    buffer_.shrink_to_fit();
+  }
 }
 
 void RowJournal::Keep(size_t bytes) {

@@ -15,6 +15,8 @@ namespace {
 // A solid-state disk needs several reads at a time to reach its rate.
 constexpr size_t kReaderThreadsMax = 16;
 constexpr size_t kCheapReadsMax = 2;
+// Values beyond this are left to the loop, which holds only one at a time.
+constexpr size_t kJobBytesMax = size_t{4} << 20;
 
 }  // namespace
 
@@ -61,22 +63,25 @@ void DiskReaders::Run() {
     Job job = std::move(jobs_.front());
     jobs_.pop_front();
     lock.unlock();
-    for (DiskRead& read : job.reads) Read(&read);
+    size_t room = kJobBytesMax;
+    for (DiskRead& read : job.reads) Read(&read, &room);
     job.done(std::move(job.reads));
     lock.lock();
   }
 }
 
 // After an error, the loop reads the key itself and deals with the damage.
-void DiskReaders::Read(DiskRead* read) const {
+void DiskReaders::Read(DiskRead* read, size_t* room) const {
   if (read->is_walk()) {
     RocksCursor cursor(instance_, read->table, read->key, read->key, nullptr, nullptr, nullptr);
     return read->TakeRows(&cursor);
   }
-  std::string value;
+  rocksdb::PinnableSlice value;
   const rocksdb::Status status =
       instance_->db().Get(rocksdb::ReadOptions(), instance_->family(read->table), ToSlice(read->key), &value);
-  if (status.ok()) read->value = std::move(value);
+  if (value.size() > *room) return;
+  *room -= value.size();
+  if (status.ok()) read->value = value.ToString();
   if (status.ok() || status.IsNotFound()) read->outcome = DiskRead::Outcome::kAll;
 }
 

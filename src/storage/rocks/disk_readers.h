@@ -35,7 +35,8 @@ class DiskReaders {
   };
 
   void Run();
-  void Read(DiskRead* read) const;
+  /// room: the bytes of values that the job may still keep.
+  void Read(DiskRead* read, size_t* room) const;
 
   const std::shared_ptr<RocksInstance> instance_;
   std::mutex mutex_;  // guards the members below

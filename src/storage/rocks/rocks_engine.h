@@ -78,8 +78,8 @@ class RocksEngine {
 
   // Last, because their threads use the members above.
   std::unique_ptr<WalSyncer> syncer_;
-  std::unique_ptr<DiskReaders> readers_;
   std::unique_ptr<RocksScrubber> scrubber_;
+  std::unique_ptr<DiskReaders> readers_;
   std::unique_ptr<RangeDeletionCleaner> cleaner_;
   std::unique_ptr<SpaceReclaimer> reclaimer_;
 };

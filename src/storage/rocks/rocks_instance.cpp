@@ -11,7 +11,6 @@
 #include "orrery/storage/disk_space.h"
 #include "storage/rocks/damage/rocks_rescue.h"
 #include "storage/rocks/rocks_status.h"
-#include "storage/rows/journal_start.h"
 
 namespace orrery::storage {
 
@@ -133,19 +132,7 @@ void RocksInstance::DropEmptyJournal() {
   record->SeekToFirst();
   const bool is_empty = !record->Valid() && record->status().ok();
   record.reset();
-  if (is_empty && db_->DropColumnFamily(journal).ok()) DeleteJournalStarts();
-}
-
-// A start hides deleted records that come back when a damaged file is removed. Without the family, none can.
-// A start that stays does no harm.
-void RocksInstance::DeleteJournalStarts() {
-  rocksdb::ColumnFamilyHandle* const slots = family(Table::kSlots);
-  rocksdb::WriteBatch batch;
-  const rocksdb::Slice prefix = ToSlice(kJournalStartPrefix);
-  const std::unique_ptr<rocksdb::Iterator> start(db_->NewIterator(rocksdb::ReadOptions(), slots));
-  for (start->Seek(prefix); start->Valid() && start->key().starts_with(prefix); start->Next())
-    batch.Delete(slots, start->key()).PermitUncheckedError();
-  if (batch.Count() > 0) static_cast<void>(Write(/*sync=*/true, &batch));
+  if (is_empty) db_->DropColumnFamily(journal).PermitUncheckedError();
 }
 
 Status RocksInstance::Write(bool sync, rocksdb::WriteBatch* batch) {

@@ -89,7 +89,6 @@ class RocksInstance {
  private:
   explicit RocksInstance(const RocksOptions& options);
   void DropEmptyJournal();
-  void DeleteJournalStarts();
   uint64_t BytesToFlush();
   Status FailWith(Status cause);
 

@@ -36,7 +36,7 @@ struct TypeInfo {
   bool has_fields = false;
   /// Writing an element's value again is no change for clients.
   bool has_members = false;
-  /// A command that reads its own changes must build the order anew (RowObserver::IsSlowUntilIndexed).
+  /// A command that reads its own changes must build the order again (RowObserver::IsSlowUntilIndexed).
   bool is_slow_until_indexed = false;
 
   /// See element.h. Without these two, increments are integers.

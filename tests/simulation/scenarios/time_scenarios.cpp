@@ -17,6 +17,7 @@ class TimeScenario : public testing::Test, protected Scenario {
     options.slots = 40;
     options.kinds = "e";
     options.keys_per_slot = 2;
+    options.shard.takes_guesses = false;
     return options;
   }
 

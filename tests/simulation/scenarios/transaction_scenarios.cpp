@@ -362,6 +362,7 @@ TEST(GrowthScenario, HeldSlotGetsANewPlacement) {
   options.nodes = 2;
   options.transfer = true;
   options.whole_ring = false;
+  options.shard.takes_guesses = false;
   Scenario s(options);
   s.Do(0, 'a', "SET", {"0"});
   s.RunFor(2'000'000);
@@ -374,6 +375,36 @@ TEST(GrowthScenario, HeldSlotGetsANewPlacement) {
   s.Settle();
   EXPECT_EQ(call->attempts.size(), 1U);
   EXPECT_EQ(s.Do(2, 'a', "GET"), "$4\r\n2000\r\n");
+}
+
+TEST(GuessScenario, LongScriptDoesNotWaitForItsCalls) {
+  Scenario s;
+  s.Do(0, 'a', "SET", {"0"});
+  s.RunFor(2'000'000);
+  const uint64_t guessed = Times("reply of a step guessed");
+  const Call* call = s.Send(
+      s.home(1),
+      {"EVAL", "local n for i = 1, 2000 do n = redis.call('INCR', ARGV[1]) end return n", "0", s.Key('a')});
+  s.RunFor(1'000'000);
+  EXPECT_EQ(Scenario::Seen(*call), ":2000\r\n");
+  EXPECT_EQ(call->attempts.size(), 1U);
+  EXPECT_EQ(Times("reply of a step guessed") - guessed, 2000U);
+  s.Settle();
+}
+
+TEST(GuessScenario, RandomRepliesComeFromTheCoordinator) {
+  Scenario s;
+  s.Do(0, 'a', "SET", {"0"});
+  s.RunFor(2'000'000);
+  const std::string set = s.Key('a') + ":set";
+  const uint64_t wrong = Times("guess was wrong");
+  const char* const script =
+      "for i = 1, 50 do redis.call('SADD', ARGV[1], i) end local kept = 0 "
+      "for i = 1, 40 do kept = kept + redis.call('SISMEMBER', ARGV[1], redis.call('SPOP', ARGV[1])) end "
+      "return kept + redis.call('SCARD', ARGV[1])";
+  EXPECT_EQ(s.Await(s.Send(s.home(1), {"EVAL", script, "0", set})), ":10\r\n");
+  EXPECT_GT(Times("guess was wrong"), wrong);
+  s.Settle();
 }
 
 // A newcomer gives up its share just after it has asked for the slot's second placement, and gets it anyway.

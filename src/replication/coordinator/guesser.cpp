@@ -1,0 +1,79 @@
+#include "replication/coordinator/guesser.h"
+
+#include <utility>
+
+#include "orrery/base/marks.h"
+#include "replication/coordinator/request_rows.h"
+
+namespace orrery::replication {
+namespace {
+
+constexpr size_t kShadowBytesMax = size_t{16} << 20;
+constexpr size_t kGuessesPerTurn = 64;
+
+}  // namespace
+
+// A script of this loop submits its next call from the callback. Its real steps then leave together.
+void Guesser::Run() {
+  for (size_t left = kGuessesPerTurn; left > 0 && !arrived_.empty(); --left) {
+    PendingPtr pending = arrived_.pop_front();
+    std::string reply = EncodeStepReply(Guess(pending->request));
+    Deliver(std::move(pending), {Outcome::kReply, std::move(reply)});
+  }
+}
+
+// Returns null if the slot has changed since the attempt's first step, or if an earlier step is missing.
+Guesser::Shadow* Guesser::ShadowFor(const Request& request) {
+  const SlotId slot = request.slot;
+  const Step& step = *request.step;
+  if (!context_.InService(slot)) return nullptr;
+  const SlotReplica& replica = context_.slots->At(slot);
+  if (replica.is_aside()) return nullptr;
+  const causality::SlotClock& clock = replica.clock();
+  if (step.sequence != 0) {
+    Shadow* const shadow = shadows_.Find(slot);
+    const bool fits = shadow != nullptr && shadow->attempt == step.attempt && shadow->steps == step.sequence;
+    return fits && shadow->clock == clock ? shadow : nullptr;
+  }
+  const uint64_t now_ms = context_.clock->WallMs();
+  storage::Transaction::Context before;
+  before.slot = slot;
+  before.clock = &clock;
+  before.dot = {context_.self, clock.Get(context_.self) + 1};
+  before.hlc = context_.hybrid->Next(now_ms);
+  before.now_ms = now_ms;
+  before.slot_has_collections = replica.collection_rows() > 0;
+  before.observer = context_.observer;
+  before.feature_level = context_.view->feature_level;
+  shadows_.Erase(slot);
+  return shadows_.Emplace(slot, storage::Transaction(*context_.store, before), step.attempt, clock);
+}
+
+StepReply Guesser::Guess(const Request& request) {
+  Shadow* const shadow = loader_.Ask(request) == 0 ? ShadowFor(request) : nullptr;
+  if (shadow == nullptr) return {StepReply::Verdict::kLost};
+  ++shadow->steps;
+  shadow->is_silent = false;
+  storage::Transaction& changes = shadow->changes;
+  changes.NextCommand();
+  if (request.instant.ms != 0) changes.SetTime(request.instant.ms);
+  StepReply reply;
+  const bool is_valid = AttachRows(request, &changes);
+  if (is_valid) context_.executor->Execute(request, &changes, &reply.body);
+  if (!is_valid || !changes.status().ok() || reply.body.size() > kBytesMax ||
+      changes.ChangedBytes() > kShadowBytesMax) {
+    shadows_.Erase(request.slot);
+    return {StepReply::Verdict::kLost};
+  }
+  ORRERY_MARK("reply of a step guessed");
+  if (changes.changed()) reply.verdict = StepReply::Verdict::kChanged;
+  return reply;
+}
+
+void Guesser::Tick() {
+  for (const SlotId slot : std::vector(shadows_.slots())) {
+    if (std::exchange(shadows_.Find(slot)->is_silent, true)) shadows_.Erase(slot);
+  }
+}
+
+}  // namespace orrery::replication

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <cstdint>
+
+#include "replication/context/shard_context.h"
+#include "replication/coordinator/pending_queue.h"
+#include "replication/coordinator/row_loader.h"
+#include "replication/protocol/step.h"
+#include "replication/slots/slot_map.h"
+
+namespace orrery::replication {
+
+/// Guesses what the coordinator will reply to a step of a transaction, by running the step on this node's
+/// copy of the slot (docs/internals/features.md). It changes no stored row. A guess may be wrong, so the
+/// leader compares it with the real reply. Owned by the Coordinator; used on its loop.
+class Guesser {
+ public:
+  /// Larger requests and replies are not worth running twice.
+  static constexpr size_t kBytesMax = size_t{64} << 10;
+
+  Guesser(ShardContext* context, RowLoader* loader) : context_(*context), loader_(*loader) {}
+
+  /// The response is a StepReply, whose verdict is kLost if there is no guess. The step's sequence counts
+  /// only commands.
+  void Submit(PendingPtr pending) { arrived_.push_back(std::move(pending)); }
+  /// Answers the first requests. REQUIRES: no slot is being changed.
+  void Run();
+  /// Forgets the attempts that have been silent since the last call.
+  void Tick();
+  bool has_work() const { return !arrived_.empty(); }
+
+ private:
+  /// What one attempt has changed in a slot so far.
+  struct Shadow {
+    storage::Transaction changes;
+    AttemptId attempt;
+    causality::SlotClock clock;  ///< the state on which the changes are based
+    uint64_t steps = 0;
+    bool is_silent = false;
+  };
+
+  Shadow* ShadowFor(const Request& request);
+  StepReply Guess(const Request& request);
+
+  ShardContext& context_;
+  RowLoader& loader_;
+  PendingQueue arrived_;
+  SlotMap<Shadow> shadows_;
+};
+
+}  // namespace orrery::replication

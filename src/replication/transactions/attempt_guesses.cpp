@@ -1,0 +1,69 @@
+// Lets the body of an attempt go on with guessed replies, and checks them against the real ones.
+
+#include <utility>
+
+#include "orrery/base/marks.h"
+#include "replication/coordinator/guesser.h"
+#include "replication/transactions/attempt_leader.h"
+
+namespace orrery::replication {
+namespace {
+
+// How far the body may run ahead.
+constexpr size_t kUnprovenMax = 256;
+
+}  // namespace
+
+GuessPolicy::Trust AttemptLeader::TrustIn(const Request& request) const {
+  const bool may_guess = takes_guesses_ && RequestBytes(request) <= Guesser::kBytesMax;
+  return may_guess ? options_.guesses->TrustIn(request.slot) : GuessPolicy::Trust::kNever;
+}
+
+// While a guess would come too early, our copy runs the command after the real reply, to be ready for the
+// next.
+void AttemptLeader::SendWithGuess(PendingPtr command, const Held& held, GuessPolicy::Trust trust) {
+  Request request = std::move(command->request);
+  Request copy = request;
+  copy.is_guess = true;
+  SetStep({Step::Kind::kRun, options_.id, held.commands - 1}, &copy);
+  const auto race = std::make_shared<Race>(Race{std::move(command), request.slot});
+  PendingPtr guess = MakePending(std::move(copy), [self = shared_from_this(), race](Response&& response) {
+    self->OnGuess(race.get(), std::move(response));
+  });
+  if (trust == GuessPolicy::Trust::kAtOnce || held.token != 0) router_.Route(std::exchange(guess, nullptr));
+  Send(std::move(request), [this, race, later = std::move(guess)](StepReply&& reply) mutable {
+    if (later) router_.Route(std::move(later));
+    OnRealReply(race.get(), std::move(reply));
+  });
+}
+
+void AttemptLeader::OnGuess(Race* race, Response&& response) {
+  if (phase_ != Phase::kRunning || finish_ != nullptr || !race->command || unproven_ >= kUnprovenMax) return;
+  const auto guess = TakeStepReply(&response);
+  if (!guess || !guess->ok()) return;
+  ++unproven_;
+  race->guess = *guess;
+  if (guess->verdict == StepReply::Verdict::kChanged) held_.at(race->slot).is_guessed_to_change = true;
+  const auto body = body_;  // the answer may end the attempt
+  Answer(std::move(race->command), guess->body);
+}
+
+void AttemptLeader::OnRealReply(Race* race, StepReply&& reply) {
+  if (race->command) return Answer(std::move(race->command), std::move(reply.body));
+  const bool was_right = race->guess.verdict == reply.verdict && race->guess.body == reply.body;
+  if (!was_right && !ORRERY_MUTATION("guesses-not-compared")) {
+    ORRERY_MARK("guess was wrong");
+    return ReleaseAndEnd({.misguessed = race->slot});
+  }
+  if (--unproven_ == 0 && finish_ != nullptr) (this->*finish_)(std::move(reply_));
+}
+
+// Even the reply of an abort may depend on a guess.
+bool AttemptLeader::WaitsForProof(void (AttemptLeader::*finish)(std::string), std::string* reply) {
+  if (unproven_ == 0 || ORRERY_MUTATION("finished-on-unproven-guesses")) return false;
+  finish_ = finish;
+  reply_ = std::move(*reply);
+  return true;
+}
+
+}  // namespace orrery::replication
