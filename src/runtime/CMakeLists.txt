@@ -13,5 +13,5 @@ find_package(Threads REQUIRED)
 orrery_module(runtime_uv
   SOURCES uv/listen_address.cpp uv/loop.cpp uv/loop_thread.cpp uv/output_queue.cpp uv/peer_connection.cpp uv/peer_links.cpp
           uv/peer_listener.cpp uv/peer_transport.cpp side_thread.cpp uv/socket.cpp task_thread.cpp uv/tcp_connection.cpp
-          uv/tcp_listener.cpp uv/host_lookup.cpp
+          uv/tcp_listener.cpp uv/host_lookup.cpp uv/termination.cpp
   DEPS orrery_runtime orrery_peer_link orrery_base PkgConfig::libuv Threads::Threads)

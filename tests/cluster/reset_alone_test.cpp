@@ -162,6 +162,18 @@ TEST_F(ResetOfOneTest, ProcessKilledDuringAResetComesBackAsTheOldOrTheNewNode) {
   }
 }
 
+TEST_F(ResetOfOneTest, SigtermBetweenTwoIncarnationsEndsTheProcess) {
+  for (int round = 0; round < 8; ++round) {
+    ASSERT_EQ(Run({"CLUSTER", "RESET"}), "OK");
+    // The delays range from the old node's last turn to the new node's start.
+    std::this_thread::sleep_for(std::chrono::microseconds(125 << round));
+    nodes_.Kill(0, SIGTERM);
+    ASSERT_EQ(nodes_.Reap(0), 0) << round;
+    nodes_.Start(0);
+    ASSERT_TRUE(nodes_.WaitUntilServing());
+  }
+}
+
 TEST_F(ResetOfOneTest, NextStartWipesWhatACrashDuringAResetLeft) {
   for (int left : {1, 0}) {
     const std::string old_id = Id(nodes_, 0);

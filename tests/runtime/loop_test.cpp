@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "orrery/runtime/uv/loop_thread.h"
+#include "orrery/runtime/uv/termination.h"
 #include "runtime/loop_driver.h"
 #include "runtime/uv/loop_impl.h"
 
@@ -223,14 +224,22 @@ TEST(UvLoopTest, WaitingOutputLeavesWhenTheLoopStops) {
   EXPECT_EQ(output.flushes, 1);
 }
 
-TEST(UvLoopTest, HandlesSigtermAndIgnoresSigpipe) {
-  UvLoop loop;
-  int signal_seen = 0;
-  loop.OnTerminate([&](int signal) { signal_seen = signal; });
-  std::raise(SIGPIPE);
-  std::raise(SIGTERM);
-  ASSERT_REACHED(loop, signal_seen != 0);
-  EXPECT_EQ(signal_seen, SIGTERM);
+TEST(UvLoopTest, SigtermThatOneLoopMissedReachesTheNextAndSigpipeIsIgnored) {
+  int calls = 0;
+  {
+    UvLoop ending;
+    ending.OnTerminate([&] { ++calls; });
+    std::raise(SIGPIPE);
+    EXPECT_FALSE(WasToldToTerminate());
+    std::raise(SIGTERM);
+  }
+  EXPECT_TRUE(WasToldToTerminate());
+  UvLoop next;
+  next.OnTerminate([&] { ++calls; });
+  ASSERT_REACHED(next, calls == 1);
+  next.Post([] {});
+  next.RunTurn();
+  EXPECT_EQ(calls, 1);
 }
 
 TEST(UvLoopTest, DropsWaitingTasksAndCallbacksWhenDestroyed) {

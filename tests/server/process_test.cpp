@@ -7,7 +7,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include <csignal>
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
@@ -49,15 +48,6 @@ TEST(PidFileTest, FailureIsToldAndHarmless) {
   const PidFile file("/nonexistent/folder/pid");
   EXPECT_FALSE(file.status().ok());
   EXPECT_TRUE(PidFile("").status().ok());
-}
-
-TEST(TerminationTest, IsRememberedBetweenTwoIncarnations) {
-  EXPECT_FALSE(WasToldToTerminate());
-  RememberTermination();
-  std::raise(SIGTERM);
-  EXPECT_TRUE(WasToldToTerminate());
-  std::signal(SIGTERM, SIG_DFL);
-  std::signal(SIGINT, SIG_DFL);
 }
 
 TEST(SupervisedTest, TellsSystemdThroughItsSocket) {

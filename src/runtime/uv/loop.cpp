@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "orrery/base/check.h"
+#include "orrery/runtime/uv/termination.h"
 #include "runtime/uv/loop_impl.h"
 
 namespace orrery::runtime {
@@ -49,9 +50,7 @@ UvLoop::Impl::~Impl() {
   uv_close(AsHandle(&before_poll), nullptr);
   uv_close(AsHandle(&look_again), nullptr);
   uv_close(AsHandle(&own_wake), nullptr);
-  for (auto& handle : terminate) {
-    if (handle) uv_close(AsHandle(&*handle), nullptr);
-  }
+  if (terminate) uv_close(AsHandle(&*terminate), nullptr);
   // Waits until closed connections and pending name lookups are finished. If a connection were still open,
   // this would never return.
   uv_run(&uv, UV_RUN_DEFAULT);
@@ -234,20 +233,18 @@ void UvLoop::LimitTurn(size_t bytes) {
   impl_->turn_bytes_max = bytes;
 }
 
-void UvLoop::OnTerminate(std::function<void(int signal)> callback) {
+void UvLoop::OnTerminate(std::function<void()> callback) {
   impl_->on_terminate = std::move(callback);
-  const int signals[] = {SIGTERM, SIGINT};
-  for (size_t i = 0; i < 2; ++i) {
-    if (impl_->terminate[i]) continue;
-    uv_signal_t& handle = impl_->terminate[i].emplace();
-    ORRERY_CHECK(uv_signal_init(&impl_->uv, &handle) == 0);
-    handle.data = impl_.get();
-    const auto deliver = [](uv_signal_t* h, int signal) {
-      ImplOf(h->data).NoteActivity();
-      ImplOf(h->data).on_terminate(signal);
-    };
-    ORRERY_CHECK(uv_signal_start(&handle, deliver, signals[i]) == 0);
-  }
+  if (impl_->terminate) return;
+  uv_poll_t& handle = impl_->terminate.emplace();
+  ORRERY_CHECK(uv_poll_init(&impl_->uv, &handle, CatchTermination()) == 0);
+  handle.data = impl_.get();
+  const auto deliver = [](uv_poll_t* h, int /*status*/, int /*events*/) {
+    uv_poll_stop(h);
+    ImplOf(h->data).NoteActivity();
+    ImplOf(h->data).on_terminate();
+  };
+  ORRERY_CHECK(uv_poll_start(&handle, UV_READABLE, deliver) == 0);
 }
 
 void UvLoop::Run() {

@@ -64,8 +64,8 @@ struct UvLoop::Impl {
   uv_timer_t timer{};
   uv_prepare_t before_poll{};
   uv_idle_t look_again{};  ///< while this is active, the loop does not sleep
-  std::optional<uv_signal_t> terminate[2];
-  std::function<void(int)> on_terminate;
+  std::optional<uv_poll_t> terminate;
+  std::function<void()> on_terminate;
 
   TaskQueue tasks;
   bool has_own_tasks = false;  ///< the loop's own thread has posted some in this turn

@@ -27,8 +27,6 @@ namespace {
 /// The largest value of `threads`.
 constexpr uint32_t kLoopsMax = 128;
 
-volatile std::sig_atomic_t told_to_terminate = 0;
-
 /// The protocol of sd_notify(3): a datagram to the socket that systemd names.
 void TellSystemd(std::string_view message) {
   const char* path = std::getenv("NOTIFY_SOCKET");
@@ -116,14 +114,6 @@ PidFile::~PidFile() {
 
 void IgnoreHangUps() {
   std::signal(SIGHUP, SIG_IGN);
-}
-
-void RememberTermination() {
-  for (int signal : {SIGTERM, SIGINT}) std::signal(signal, [](int) { told_to_terminate = 1; });
-}
-
-bool WasToldToTerminate() {
-  return told_to_terminate != 0;
 }
 
 StartInProgress::StartInProgress(Supervised supervised) {

@@ -49,12 +49,6 @@ class PidFile {
 /// Ignores SIGHUP, so that the node survives a closed terminal or a logrotate that signals every daemon.
 void IgnoreHangUps();
 
-/// Records SIGTERM and SIGINT until a loop handles signals again, so that they do not kill the process
-/// between incarnations.
-void RememberTermination();
-/// Whether either signal has been recorded.
-bool WasToldToTerminate();
-
 /// While this object exists, it tells systemd every few seconds that the node is still starting. This keeps a
 /// long repair from hitting the unit's TimeoutStartSec. Does nothing without `supervised`.
 class StartInProgress {

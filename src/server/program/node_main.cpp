@@ -6,8 +6,8 @@
 #include <thread>
 #include <utility>
 
+#include "orrery/runtime/uv/termination.h"
 #include "orrery/storage/rocks_wipe.h"
-#include "server/process/process.h"
 #include "server/program/node_files.h"
 #include "server/program/real_machine.h"
 
@@ -43,7 +43,7 @@ int RunNode(ConfigStore& config, Log& log, const std::function<void()>& on_ready
       if (has_served && opened.code() == StatusCode::kFull) {
         // A node that has run before does not end because its disk has filled up again.
         std::this_thread::sleep_for(kWaitForRoom);
-        if (WasToldToTerminate()) return 0;
+        if (runtime::WasToldToTerminate()) return 0;
         continue;
       }
       // Retry once, because the next open removes a damaged table file.

@@ -20,8 +20,7 @@ RealMachine::~RealMachine() {
   client_ports_.reset();
   peer_port_.reset();
   node_.reset();
-  threads_.clear();  // now, because a loop gives the signals back
-  if (end_ != NodeEnd::kStopped) RememberTermination();
+  threads_.clear();
 }
 
 Status RealMachine::Open(NodeOrigin origin) {
@@ -60,13 +59,12 @@ Status RealMachine::OpenPorts() {
 }
 
 NodeEnd RealMachine::Run() {
-  loop(0).OnTerminate([this](int) { node_->server().BeginShutdown(); });
-  if (WasToldToTerminate()) node_->server().BeginShutdown();
+  loop(0).OnTerminate([this] { node_->server().BeginShutdown(); });
   seed_dialer_.emplace(&node_->shared(), &loop(0));
   for (size_t i = 1; i < threads_.size(); ++i) threads_[i].main.Start();
   log_.Notice("Ready to accept connections on port {}", client_ports_->port());
   loop(0).Run();
-  return end_ = node_->end();
+  return node_->end();
 }
 
 std::string RealMachine::Name() const {

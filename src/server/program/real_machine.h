@@ -72,7 +72,6 @@ class RealMachine final : private Machine {
   std::unique_ptr<runtime::PeerListener> peer_port_;
   std::optional<ClientPorts> client_ports_;
   std::optional<SeedDialer> seed_dialer_;
-  NodeEnd end_ = NodeEnd::kStopped;
 };
 
 }  // namespace orrery::server

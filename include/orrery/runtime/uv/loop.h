@@ -40,9 +40,9 @@ class UvLoop final : public EventLoop {
   void RemoveTurnEnd(TurnEndId id) override;
   void LimitTurn(size_t bytes) override;
 
-  /// Runs the callback on the loop when the process gets SIGTERM or SIGINT. The signal then no longer
-  /// ends the process.
-  void OnTerminate(std::function<void(int signal)> callback);
+  /// Runs the callback once, on the loop, when the process gets SIGTERM or SIGINT, or if it got one under an
+  /// earlier loop. The signal no longer ends the process.
+  void OnTerminate(std::function<void()> callback);
 
   /// Runs turns until Stop() is called. The last turn is completed.
   void Run();
