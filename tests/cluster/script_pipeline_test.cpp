@@ -51,6 +51,20 @@ TEST_P(PipelinedScriptsTest, RunInOrderWithTheCommandsBetweenThem) {
   EXPECT_EQ(nodes_.Run(1, {"LINDEX", Key("list"), "-1"}), std::to_string(pushed));
 }
 
+TEST_P(PipelinedScriptsTest, DoNotStartDuringAPauseOfWrites) {
+  // The first script runs until it is killed, so the others are queued when the pause begins.
+  ASSERT_TRUE(client_.Send({"EVAL", "while true do end", "0"}));
+  for (int i = 0; i < 10; ++i) ASSERT_TRUE(client_.Send(push_));
+  const auto pending = [&] { return FieldOf(nodes_.Run(0, {"INFO"}), "pending_replies"); };
+  ASSERT_TRUE(Eventually([&] { return std::stoi(pending()) >= 11; }));
+  ASSERT_EQ(nodes_.Run(0, {"CLIENT", "PAUSE", "600000", "WRITE"}), "OK");
+  ASSERT_EQ(nodes_.Run(0, {"SCRIPT", "KILL"}), "OK");
+  ASSERT_TRUE(client_.Receive().starts_with("-ERR Script killed"));
+  for (int i = 0; i < 20; ++i) ASSERT_EQ(nodes_.Run(0, {"LLEN", Key("list")}), "0");
+  ASSERT_EQ(nodes_.Run(0, {"CLIENT", "UNPAUSE"}), "OK");
+  for (int i = 1; i <= 10; ++i) EXPECT_EQ(client_.Receive(), std::to_string(i));
+}
+
 TEST_P(PipelinedScriptsTest, EachHasItsOwnTime) {
   SendAll({kScripts, Eval("redis.call('incr', KEYS[1]) return redis.call('time')")});
   std::set<std::string> times;

@@ -19,6 +19,7 @@ class ScriptPipelineTest : public testing::Test, private CommandRunner {
 
   void Add(const std::vector<std::string>& keys) {
     commands::Statement statement{.args = replication::Arguments{"EVAL", "", std::to_string(keys.size())}};
+    statement.script.emplace();
     for (const std::string& key : keys) statement.args.Append(key);
     pipeline_->Add(std::move(statement), {},
                    [this](std::string reply) { replies_.push_back(std::move(reply)); });
@@ -40,8 +41,13 @@ class ScriptPipelineTest : public testing::Test, private CommandRunner {
 
   std::deque<Started> started_;
   std::vector<std::string> replies_;
-  std::shared_ptr<ScriptPipeline> pipeline_ =
-      std::make_shared<ScriptPipeline>(static_cast<CommandRunner*>(this), nullptr);
+  bool writes_are_paused_ = false;
+  std::function<void()> after_pause_;
+  std::shared_ptr<ScriptPipeline> pipeline_ = std::make_shared<ScriptPipeline>(
+      static_cast<CommandRunner*>(this), nullptr, [this](bool may_write, std::function<void()> retry) {
+        after_pause_ = std::move(retry);
+        return may_write && writes_are_paused_;
+      });
 
  private:
   void RunBatch(commands::Batch batch, const Caller& /*caller*/, Done done) override {
@@ -81,6 +87,7 @@ TEST_F(ScriptPipelineTest, TheRestOfAGroupThatEndedEarlyRunsNext) {
 
 TEST_F(ScriptPipelineTest, AGroupThatMayHaveRunNeverRunsAgain) {
   StartGroupOfThree();
+  started_.at(0).batch.failure->may_be_applied = true;
   Answer("-UNKNOWN x\r\n");
   EXPECT_THAT(replies_, ElementsAre("-UNKNOWN x\r\n", "-UNKNOWN x\r\n", "-UNKNOWN x\r\n"));
   EXPECT_TRUE(started_.empty());
@@ -95,9 +102,19 @@ TEST_F(ScriptPipelineTest, AfterARefusalEachScriptGetsItsOwnReply) {
 
 TEST_F(ScriptPipelineTest, AKilledScriptDoesNotStartAgain) {
   StartGroupOfThree();
-  *started_.at(0).batch.killed = 1;
+  started_.at(0).batch.failure->killed = 1;
   for (const char* reply : {"-ERR killed\r\n", ":1\r\n", ":3\r\n"}) Answer(reply);
   EXPECT_THAT(replies_, ElementsAre(":1\r\n", "-ERR killed\r\n", ":3\r\n"));
+}
+
+TEST_F(ScriptPipelineTest, QueuedScriptsWaitForTheEndOfAPause) {
+  for (int i = 0; i < 3; ++i) Add({"a"});
+  writes_are_paused_ = true;
+  Answer(":1\r\n");
+  EXPECT_TRUE(started_.empty());
+  writes_are_paused_ = false;
+  std::exchange(after_pause_, nullptr)();
+  EXPECT_EQ(Answer("*2\r\n:2\r\n:3\r\n"), 2u);
 }
 
 TEST_F(ScriptPipelineTest, ScriptsOfAClosedClientDoNotStart) {

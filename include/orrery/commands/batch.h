@@ -54,6 +54,12 @@ using ScriptMessages = std::multimap<size_t, replication::Arguments>;
 /// Bounds how long scripts of a pipeline keep their slots, and how old their shared instant gets.
 inline constexpr uint64_t kPipelineMsMax = 25;
 
+/// What a caller must know before it runs the statements of a failed batch again.
+struct BatchFailure {
+  bool may_be_applied = false;
+  std::optional<size_t> killed;  ///< the index of the statement that SCRIPT KILL has ended
+};
+
 /// Commands that run as one transaction: those between MULTI and EXEC, or a single script.
 struct Batch {
   std::vector<Statement> statements;
@@ -69,8 +75,8 @@ struct Batch {
   /// The statements are scripts that the client has sent one by one, so each gets a TIME of its own.
   /// After kPipelineMsMax, the batch commits what has run. Its reply then has fewer elements.
   bool is_pipeline = false;
-  /// If set, receives the index of the statement that SCRIPT KILL has ended. Must stay valid until the reply.
-  std::optional<size_t>* killed = nullptr;
+  /// Optional; must stay valid until the reply. It has a meaning only if the batch as a whole fails.
+  BatchFailure* failure = nullptr;
 };
 
 /// What scripts need from their node. One per loop.

@@ -16,6 +16,11 @@ constexpr size_t kSlotStatementsMax = 10'000;
 // A longer source travels only if the coordinator asks for it.
 constexpr size_t kShortSourceBytes = 512;
 
+std::string TakeReplyOf(const Batch& batch, replication::Response&& response) {
+  if (batch.failure != nullptr) batch.failure->may_be_applied = replication::MayBeApplied(response);
+  return TakeReply(std::move(response));
+}
+
 }  // namespace
 
 bool BatchRunner::RefuseIfUnavailable(Dispatcher::Done* done) {
@@ -51,7 +56,7 @@ void BatchRunner::RunInSlot(const SessionOptions& session, SlotId slot, size_t s
   environment_.router.Submit(std::move(request),
                              [this, session, slot, batch = std::move(batch),
                               done = std::move(done)](replication::Response response) mutable {
-                               std::string reply = TakeReply(std::move(response));
+                               std::string reply = TakeReplyOf(batch, std::move(response));
                                if (reply == kSourceNeeded)
                                  return RunInSlot(session, slot, SIZE_MAX, std::move(batch), std::move(done));
                                if (!reply.empty()) return done(std::move(reply));
@@ -104,7 +109,7 @@ void BatchRunner::RunWithHolds(const SessionOptions& session, Batch batch, Dispa
         return std::make_shared<HeldBatch>(&environment_, attempt, job);
       },
       [job, done = std::move(done)](replication::Response response) {
-        std::string reply = TakeReply(std::move(response));
+        std::string reply = TakeReplyOf(job->batch, std::move(response));
         job->PublishIfCommitted(reply);
         done(std::move(reply));
       });

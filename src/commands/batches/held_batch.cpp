@@ -138,7 +138,7 @@ void HeldBatch::StartScript(const Statement& statement, Args args) {
 
 void HeldBatch::ResumeScript(std::string_view reply) {
   if (running_->killed) {
-    if (job_->batch.killed != nullptr) *job_->batch.killed = next_ - 1;
+    if (job_->batch.failure != nullptr) job_->batch.failure->killed = next_ - 1;
     script_->Abort("ERR Script killed by user with " + KillCommand() + "...");
     return attempt().Abort(std::string(script_->reply()));
   }

@@ -263,7 +263,7 @@ void Router::OnForward(NodeId from, ForwardMessage&& message) {
 void Router::Answer(NodeId to, ForwardReplyMessage&& message) {
   if (message.response.reply.size() > context_.options.reply_bytes_max) {
     ORRERY_MARK("reply too large to be passed on");
-    message.response = TooLarge("the reply", context_.options.reply_bytes_max);
+    message.response = ReplyTooLarge(context_.options.reply_bytes_max);
   }
   if (context_.linked.contains(to)) return context_.outbox->SendDurable(to, std::move(message));
   ORRERY_MARK("answer waited for a link to who asked");

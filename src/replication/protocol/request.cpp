@@ -21,6 +21,7 @@ constexpr uint8_t kHasInstant = 64;
 constexpr uint8_t kInstantIsStrict = 128;
 
 constexpr std::string_view kLatePrefix = "-LATE ";
+constexpr std::string_view kReplyTooLargePrefix = "-ERR the reply is larger than ";
 
 uint8_t ProtocolByte(const Request& request) {
   return static_cast<uint8_t>(request.resp | (request.databases != 0 ? kHasDatabases : 0) |
@@ -128,6 +129,15 @@ Request DecodeRequest(Decoder* in) {
 Response TooLarge(std::string_view what, size_t bytes_max) {
   return {Outcome::kReply,
           "-ERR " + std::string(what) + " is larger than " + std::to_string(bytes_max) + " bytes\r\n"};
+}
+
+Response ReplyTooLarge(size_t bytes_max) {
+  return {Outcome::kReply, std::string(kReplyTooLargePrefix) + std::to_string(bytes_max) + " bytes\r\n"};
+}
+
+// Earlier releases know no Outcome for a reply that is too large, so it travels as text, like LateReply.
+bool MayBeApplied(const Response& failure) {
+  return failure.outcome == Outcome::kUnknown || failure.reply.starts_with(kReplyTooLargePrefix);
 }
 
 Response LateReply(uint64_t now_ms) {

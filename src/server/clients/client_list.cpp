@@ -98,7 +98,14 @@ void ClientList::Pause(uint64_t until_us, bool writes_only) {
 void ClientList::Unpause() {
   loop().Cancel(std::exchange(unpause_timer_, runtime::kNoTimer));
   pause_ = {};
+  for (const auto& retry : std::exchange(after_pause_, {})) retry();
   ResumePostponed();
+}
+
+bool ClientList::AwaitPause(bool may_write, std::function<void()> retry) {
+  if (!pause_.active() || !pause_.holds_back(loop().MonotonicUs(), may_write)) return false;
+  after_pause_.push_back(std::move(retry));
+  return true;
 }
 
 void ClientList::ResumePostponed() {

@@ -72,6 +72,8 @@ class ClientList {
   const PauseState& pause() const { return pause_; }
   void Pause(uint64_t until_us, bool writes_only);
   void Unpause();
+  /// For commands that were accepted earlier. See ScriptPipeline::AwaitPause.
+  bool AwaitPause(bool may_write, std::function<void()> retry);
   /// Checks again all commands that wait.
   void ResumePostponed();
 
@@ -102,6 +104,7 @@ class ClientList {
   uint64_t memory_limit_ = 0;  ///< maxmemory-clients; 0: none
   PauseState pause_;
   runtime::TimerId unpause_timer_ = runtime::kNoTimer;
+  std::vector<std::function<void()>> after_pause_;
 
   std::map<uint64_t, std::unique_ptr<ClientConnection>> clients_;
   /// Closed connections that still have commands in flight.

@@ -17,8 +17,11 @@ void CallScript(ServerCall& call) {
                                   call.worker.node().IsOutOfRoom())
                        .Resolve(call.entry, call.args, session.options());
   if (!statement.ok()) return call.reply.Error(statement.status().message());
-  if (session.scripts == nullptr)
-    session.scripts = std::make_shared<ScriptPipeline>(&call.worker.runner(), &session.WrittenSlots());
+  if (session.scripts == nullptr) {
+    session.scripts =
+        std::make_shared<ScriptPipeline>(&call.worker.runner(), &session.WrittenSlots(),
+                                         std::bind_front(&ClientList::AwaitPause, &call.worker.clients()));
+  }
   session.scripts->Add(std::move(*statement), session.caller(), call.Defer().deliver);
 }
 

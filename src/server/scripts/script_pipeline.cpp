@@ -48,6 +48,14 @@ size_t ScriptPipeline::GroupSize() const {
   return count;
 }
 
+// The connection has checked each script when it arrived, but a pause may have begun since.
+bool ScriptPipeline::WaitsForPause(size_t count) {
+  const bool may_write = std::any_of(scripts_.begin(), scripts_.begin() + static_cast<ptrdiff_t>(count),
+                                     [](const Script& one) { return !one.statement.script->read_only; });
+  // A client with unanswered commands stays in its list, and so does its pipeline.
+  return await_pause_(may_write, [this] { RunNext(); });
+}
+
 // An answer may make the connection add the next script, or end it.
 void ScriptPipeline::RunNext() {
   is_running_ = true;
@@ -56,14 +64,15 @@ void ScriptPipeline::RunNext() {
   is_running_ = !empty();
   if (!is_running_) return;
   const size_t count = GroupSize();
+  if (WaitsForPause(count)) return;
   commands::Batch batch;
   batch.is_exec = batch.is_pipeline = count > 1;
   batch.written = written_;
-  batch.killed = &killed_;
+  batch.failure = &failure_;
   batch.statements.reserve(count);
   if (count == 1) batch.statements.push_back(std::move(scripts_.front().statement));
   for (size_t i = batch.statements.size(); i < count; ++i) batch.statements.push_back(scripts_[i].statement);
-  killed_.reset();
+  failure_ = {};
   runner_.RunBatch(std::move(batch), caller_, [self = shared_from_this(), count](std::string reply) {
     self->OnReply(count, std::move(reply));
   });
@@ -83,13 +92,12 @@ void ScriptPipeline::OnReply(size_t count, std::string reply) {
 
 // If nothing was applied, each script gets its own chance, and so its own error.
 void ScriptPipeline::OnGroupFailed(size_t count, const std::string& error) {
-  const bool may_be_applied = error.starts_with("-UNKNOWN ") || error.starts_with("-ERR the reply is larger");
-  if (may_be_applied) {
+  if (failure_.may_be_applied) {
     for (size_t i = 0; i < count; ++i) AnswerFirst(error);
     return;
   }
   singles_ = count;
-  if (killed_) scripts_[*killed_].error = error;
+  if (failure_.killed) scripts_[*failure_.killed].error = error;
 }
 
 void ScriptPipeline::AnswerFirst(std::string reply) {

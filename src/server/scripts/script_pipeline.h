@@ -3,9 +3,10 @@
 #include <bitset>
 #include <cstddef>
 #include <deque>
+#include <functional>
 #include <memory>
-#include <optional>
 #include <string>
+#include <utility>
 
 #include "server/ports/command_runner.h"
 
@@ -16,9 +17,12 @@ namespace orrery::server {
 /// Owned by the client's session, and by the callback of the running scripts.
 class ScriptPipeline : public std::enable_shared_from_this<ScriptPipeline> {
  public:
+  /// Returns true if CLIENT PAUSE holds such scripts back now. It then calls `retry` when the pause ends.
+  using AwaitPause = std::function<bool(bool may_write, std::function<void()> retry)>;
+
   /// written: see Batch.
-  ScriptPipeline(CommandRunner* runner, std::bitset<kSlotCount>* written)
-      : runner_(*runner), written_(written) {}
+  ScriptPipeline(CommandRunner* runner, std::bitset<kSlotCount>* written, AwaitPause await_pause)
+      : runner_(*runner), written_(written), await_pause_(std::move(await_pause)) {}
 
   bool empty() const { return scripts_.empty(); }
   bool is_full() const { return scripts_.size() >= 2 * kGroupMax; }
@@ -38,6 +42,7 @@ class ScriptPipeline : public std::enable_shared_from_this<ScriptPipeline> {
   };
 
   size_t GroupSize() const;
+  bool WaitsForPause(size_t count);
   void RunNext();
   void OnReply(size_t count, std::string reply);
   void OnGroupFailed(size_t count, const std::string& error);
@@ -45,10 +50,11 @@ class ScriptPipeline : public std::enable_shared_from_this<ScriptPipeline> {
 
   CommandRunner& runner_;
   std::bitset<kSlotCount>* const written_;
+  const AwaitPause await_pause_;
   Caller caller_;
   std::deque<Script> scripts_;
   size_t singles_ = 0;  ///< how many of the first scripts run one by one, because their group has failed
-  std::optional<size_t> killed_;  ///< see Batch
+  commands::BatchFailure failure_;
   bool is_running_ = false;
   bool is_abandoned_ = false;
 };
