@@ -62,9 +62,9 @@ TEST_F(RequestRunnerTest, AppliesTracksAndSendsAnEventOfAnotherActor) {
   const causality::Dot dot{{NodeId{99}, 1}, 1};
   storage::Transaction transaction(*context_.store, {id_, &context_.slots->At(id_).clock(), dot, 1, 1, 0});
   transaction.AddValue(StringRow("k"), "v");
-  std::vector<storage::RowUpdate> rows;
-  const causality::Event event = transaction.TakeEvent(&rows);
-  ASSERT_TRUE(runner_.ApplyEvent(slot_, event, rows, 0).status.ok());
+  execution_.slot = slot_;
+  execution_.TakeChanges(&transaction);
+  ASSERT_TRUE(runner_.ApplyEvent(execution_, {}).status.ok());
   EXPECT_EQ(SentTo<EventMessage>(third_).at(0).event->dot, dot);
   EXPECT_EQ(slot_->quorum.OldestUnsettled(dot.actor), 1u);
   EXPECT_TRUE(runner_.CanRun(*slot_));

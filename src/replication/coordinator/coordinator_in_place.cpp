@@ -39,10 +39,8 @@ bool Coordinator::RunInPlace(const std::vector<PendingPtr>& requests, uint64_t i
     storage::Transaction* changes = in_place_.Find(slot.id);
     if (changes == nullptr)
       changes = in_place_.Emplace(slot.id, runner_.Begin(slot, /*expects_changes=*/true));
-    changes->NextCommand();
-    changes->SetTime(instant_ms);
-    if (!AttachRows(pending.request, changes)) return false;
-    context_.executor->Execute(pending.request, changes, &pending.response.reply);
+    if (!RunNextCommand(context_, pending.request, instant_ms, changes, &pending.response.reply))
+      return false;
     if (!changes->status().ok()) return false;
   }
   return true;
@@ -64,6 +62,7 @@ bool Coordinator::PrepareInPlace() {
   for (size_t i = 0; i < slots.size(); ++i) {
     Execution& execution = in_place_events_[i];
     execution.slot = slots_[slots[i]].get();
+    execution.step_bytes = 0;
     execution.key_events.clear();
     execution.TakeChanges(in_place_.Find(slots[i]));
     if (!execution.status.ok()) return false;
@@ -88,9 +87,7 @@ void Coordinator::ApplyInPlace(Execution* execution, PendingRequest* reply) {
   if (execution->has_event) {
     reply->request.slot = id;
     reply->event = execution->event.dot;
-    context_.feed->SetWriter(&reply->request.tracker);
-    const Status status = runner_.ApplyEvent(execution->slot, execution->event, execution->rows, 0).status;
-    context_.feed->SetWriter(nullptr);
+    const Status status = runner_.ApplyEvent(*execution, reply->request.tracker).status;
     if (!status.ok()) {
       catch_up_.OnHalfDone(id, status);
       reply->response = {Outcome::kUnknown, kSlotDamaged};

@@ -35,16 +35,7 @@ Guesser::Shadow* Guesser::ShadowFor(const Request& request) {
     const bool fits = shadow != nullptr && shadow->attempt == step.attempt && shadow->steps == step.sequence;
     return fits && shadow->clock == clock ? shadow : nullptr;
   }
-  const uint64_t now_ms = context_.clock->WallMs();
-  storage::Transaction::Context before;
-  before.slot = slot;
-  before.clock = &clock;
-  before.dot = {context_.self, clock.Get(context_.self) + 1};
-  before.hlc = context_.hybrid->Next(now_ms);
-  before.now_ms = now_ms;
-  before.slot_has_collections = replica.collection_rows() > 0;
-  before.observer = context_.observer;
-  before.feature_level = context_.view->feature_level;
+  const auto before = NextEventIn(context_, replica, slot, context_.self, context_.clock->WallMs());
   shadows_.Erase(slot);
   return shadows_.Emplace(slot, storage::Transaction(*context_.store, before), step.attempt, clock);
 }
@@ -55,11 +46,8 @@ StepReply Guesser::Guess(const Request& request) {
   ++shadow->steps;
   shadow->is_silent = false;
   storage::Transaction& changes = shadow->changes;
-  changes.NextCommand();
-  if (request.instant.ms != 0) changes.SetTime(request.instant.ms);
   StepReply reply;
-  const bool is_valid = AttachRows(request, &changes);
-  if (is_valid) context_.executor->Execute(request, &changes, &reply.body);
+  const bool is_valid = RunNextCommand(context_, request, request.instant.ms, &changes, &reply.body);
   if (!is_valid || !changes.status().ok() || reply.body.size() > kBytesMax ||
       changes.ChangedBytes() > kShadowBytesMax) {
     shadows_.Erase(request.slot);

@@ -6,6 +6,29 @@
 
 namespace orrery::replication {
 
+storage::Transaction::Context NextEventIn(const ShardContext& context, const SlotReplica& replica,
+                                          SlotId slot, const causality::Actor& actor, uint64_t now_ms) {
+  storage::Transaction::Context next;
+  next.slot = slot;
+  next.clock = &replica.clock();
+  next.dot = {actor, replica.clock().Get(actor) + 1};
+  next.hlc = context.hybrid->Next(now_ms);
+  next.now_ms = now_ms;
+  next.slot_has_collections = replica.collection_rows() > 0;
+  next.observer = context.observer;
+  next.feature_level = context.view->feature_level;
+  return next;
+}
+
+bool RunNextCommand(const ShardContext& context, const Request& request, uint64_t instant_ms,
+                    storage::Transaction* transaction, std::string* reply) {
+  transaction->NextCommand();
+  if (instant_ms != 0) transaction->SetTime(instant_ms);
+  if (!AttachRows(request, transaction)) return false;
+  context.executor->Execute(request, transaction, reply);
+  return true;
+}
+
 bool AttachRows(const Request& request, storage::Transaction* transaction) {
   for (const auto& [row_key, bytes] : request.attachments) {
     causality::Row row;

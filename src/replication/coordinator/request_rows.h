@@ -3,12 +3,19 @@
 #include <vector>
 
 #include "orrery/replication/request.h"
-#include "replication/context/shard_options.h"
+#include "replication/context/shard_context.h"
 
 namespace orrery::replication {
 
 // The rows that go into a command and come out of it, with or without a hold.
 
+/// What every transaction must know of its slot. Its event would be the actor's next one.
+storage::Transaction::Context NextEventIn(const ShardContext& context, const SlotReplica& replica,
+                                          SlotId slot, const causality::Actor& actor, uint64_t now_ms);
+/// Runs the request as the next command of an open transaction. instant_ms: 0 keeps its time. Returns false
+/// if the request's rows of other slots are malformed.
+bool RunNextCommand(const ShardContext& context, const Request& request, uint64_t instant_ms,
+                    storage::Transaction* transaction, std::string* reply);
 /// Adds the request's rows of other slots to the transaction. Returns false if they are malformed.
 bool AttachRows(const Request& request, storage::Transaction* transaction);
 /// Refuses an event that is too large for other nodes. The message is the RESP error.

@@ -91,16 +91,15 @@ bool RequestRunner::SettleInstant(Request* request) const {
 storage::Transaction RequestRunner::Begin(const CoordinatedSlot& slot, bool expects_changes) {
   SlotReplica& replica = context_.slots->At(slot.id);
   context_.hybrid->ObserveStored(replica.newest());
-  const causality::Actor actor = slot.run.ActorOf(context_.self);
-  const causality::Dot dot{actor, replica.clock().Get(actor) + 1};
-  const uint64_t birth_floor =
-      ORRERY_MUTATION("birth-continued-after-a-partition") ? 0 : slot.run.birth_floor;
-  const auto wanted_key_events = context_.feed->WantedKeyEvents();
-  return storage::Transaction(
-      *context_.store,
-      {slot.id, &replica.clock(), dot, context_.hybrid->Next(turn_.wall_ms), turn_.wall_ms, birth_floor,
-       replica.collection_rows() > 0, this, context_.observer, wanted_key_events, slot.run.may_have_rival,
-       context_.view->feature_level, this, slot.run.is_only_copy, expects_changes});
+  auto next = NextEventIn(context_, replica, slot.id, slot.run.ActorOf(context_.self), turn_.wall_ms);
+  next.birth_floor = ORRERY_MUTATION("birth-continued-after-a-partition") ? 0 : slot.run.birth_floor;
+  next.folding = this;
+  next.expiry_witness = this;
+  next.wanted_key_events = context_.feed->WantedKeyEvents();
+  next.may_have_rival = slot.run.may_have_rival;
+  next.is_only_copy = slot.run.is_only_copy;
+  next.expects_changes = expects_changes;
+  return {*context_.store, next};
 }
 
 // Called only if a row has increments to fold.
@@ -232,9 +231,7 @@ bool RequestRunner::Complete(Execution* execution) {
   }
   size_t bytes = execution->bytes;
   if (execution->has_event) {
-    context_.feed->SetWriter(&reply.request.tracker);
-    const AppliedEvent applied = ApplyEvent(slot, execution->event, execution->rows, execution->step_bytes);
-    context_.feed->SetWriter(nullptr);
+    const AppliedEvent applied = ApplyEvent(*execution, reply.request.tracker);
     if (!applied.status.ok()) {
       if (execution->is_part) OnHoldLapsed(slot, /*in_doubt=*/true);
       Fail(execution, applied.status);
@@ -254,18 +251,21 @@ bool RequestRunner::Complete(Execution* execution) {
   return execution->has_event;
 }
 
-AppliedEvent RequestRunner::ApplyEvent(CoordinatedSlot* slot, const causality::Event& event,
-                                       const std::vector<storage::RowUpdate>& rows, size_t step_bytes) {
+AppliedEvent RequestRunner::ApplyEvent(const Execution& execution, const messaging::Tracker& writer) {
+  CoordinatedSlot* const slot = execution.slot;
+  const causality::Event& event = execution.event;
   // A lone node needs no backlog: a node that joins later copies the whole slot.
   const bool alone = context_.view->members.size() == 1 && slot->participants.others.empty() &&
                      !context_.options.lone_backlog;
   causality::EventPtr encoded;
   AppliedEvent applied;
-  context_.work.RunStep(step_bytes, [&] {
+  context_.feed->SetWriter(&writer);
+  context_.work.RunStep(execution.step_bytes, [&] {
     if (!alone) encoded = causality::MakeEventPtr(event);
-    applied.status = CheckEventSize(context_.options, alone ? 0 : encoded->bytes.size(), rows);
-    if (applied.status.ok()) applied.status = context_.slots->ApplyOwn(event, rows, encoded);
+    applied.status = CheckEventSize(context_.options, alone ? 0 : encoded->bytes.size(), execution.rows);
+    if (applied.status.ok()) applied.status = context_.slots->ApplyOwn(event, execution.rows, encoded);
   });
+  context_.feed->SetWriter(nullptr);
   if (!applied.status.ok()) return applied;
   ++context_.stats.events_made;
   applied.sequence = commits_.Track(slot, event.dot);

@@ -74,10 +74,9 @@ class RequestRunner final : private storage::FoldRule, private storage::ExpiryWi
   /// Returns the reply that the request would get now, or an empty string if its rows are damaged.
   std::string DryRun(const CoordinatedSlot& slot, const Request& request);
 
-  /// Applies an event to our replica, tracks its copies, and sends it to the participants. REQUIRES: it is
-  /// the next event of its actor; `rows` come from TakeEvent, and the slot has not changed since.
-  [[nodiscard]] AppliedEvent ApplyEvent(CoordinatedSlot* slot, const causality::Event& event,
-                                        const std::vector<storage::RowUpdate>& rows, size_t step_bytes);
+  /// Applies the event to our replica, tracks its copies, and sends it to the participants. REQUIRES: it is
+  /// the next event of its actor, and the slot has not changed since the command ran.
+  [[nodiscard]] AppliedEvent ApplyEvent(const Execution& execution, const messaging::Tracker& writer);
 
   void OnParticipantsChanged(CoordinatedSlot* slot);
   /// See SlotHolds::Lapsed.

@@ -141,13 +141,10 @@ SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold) {
   ++hold->steps;
   Effect effect{.reply = {.token = hold->token}};
   if (PayloadOf(request).empty()) return effect;  // it only takes the hold
-  hold->changes.NextCommand();
-  if (request.instant.ms != 0) hold->changes.SetTime(request.instant.ms);
-  if (!AttachRows(request, &hold->changes)) {
+  if (!RunNextCommand(context_, request, request.instant.ms, &hold->changes, &effect.reply.body)) {
     effect.reply.verdict = StepReply::Verdict::kLost;
     return effect;
   }
-  context_.executor->Execute(request, &hold->changes, &effect.reply.body);
   hold->bytes = effect.reply.changed_bytes = hold->changes.ChangedBytes();
   hold->lease_ms += ShardContext::TransportUs(hold->bytes + effect.reply.body.size()) / 1000;
   effect.status = hold->changes.status();
