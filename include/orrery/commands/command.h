@@ -162,6 +162,13 @@ struct KeyRange {
   int step = 0;
 };
 
+/// The elements of a collection that a command reads, so that they can be loaded from the disk beforehand.
+struct ElementRange {
+  bool is_whole_key = false;
+  uint8_t first = 0;  ///< the position of the first field or member; 0: the arguments name none
+  uint8_t step = 0;
+};
+
 /// The complete description of a command or subcommand. Static data, built with table/spec_builder.h.
 struct CommandSpec {
   std::string_view name;  ///< lowercase; for a subcommand, without its parent
@@ -179,6 +186,7 @@ struct CommandSpec {
   uint8_t counted_key_step = 1;  ///< the distance between the keys that follow numkeys
   /// The first position where a STORE or STOREDIST option may add a key, or 0. The last such option wins.
   uint8_t store_option_arg = 0;
+  ElementRange elements;
 
   // ---- routing ----
 

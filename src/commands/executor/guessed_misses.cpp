@@ -22,24 +22,6 @@ constexpr size_t kGuessesMax = 64;
 constexpr size_t kWholeKeyRows = 512;
 constexpr size_t kFirstKeyRows = 16;
 
-/// Where the fields or members are among a command's arguments. Without a step, it reads all of them.
-struct ElementArguments {
-  std::string_view command;
-  uint8_t first = 0;
-  uint8_t step = 0;
-};
-constexpr ElementArguments kElementArguments[] = {
-    {"hget", 2, 1},      {"hset", 2, 2},         {"hgetall"},
-    {"hmget", 2, 1},     {"hmset", 2, 2},        {"hsetnx", 2, 2},
-    {"hincrby", 2, 2},   {"hincrbyfloat", 2, 2}, {"hdel", 2, 1},
-    {"hexists", 2, 1},   {"hstrlen", 2, 1},      {"hkeys"},
-    {"hvals"},           {"sadd", 2, 1},         {"srem", 2, 1},
-    {"sismember", 2, 1}, {"smismember", 2, 1},   {"smembers"},
-    {"zadd", 3, 2},      {"zincrby", 3, 1},      {"zscore", 2, 1},
-    {"zmscore", 2, 1},   {"zrem", 2, 1},         {"zrank", 2, 1},
-    {"zrevrank", 2, 1},
-};
-
 RowTag TagOfGroup(std::string_view group) {
   if (group == "hash") return RowTag::kHash;
   if (group == "set") return RowTag::kSet;
@@ -99,13 +81,13 @@ class MissGuesser {
 
   // Of a cold collection, other commands get the first rows. Most collections have no more.
   void ForElements(const CommandSpec& spec, Args args, RowTag tag, bool is_cold) {
-    const auto* const known = std::ranges::find(kElementArguments, spec.name, &ElementArguments::command);
-    if (known == std::end(kElementArguments)) {
+    const ElementRange& elements = spec.elements;
+    if (elements.is_whole_key) return WantFirstRows(kWholeKeyRows);
+    if (elements.first == 0) {
       if (is_cold) WantFirstRows(kFirstKeyRows);
       return;
     }
-    if (known->step == 0) return WantFirstRows(kWholeKeyRows);
-    for (size_t i = known->first; i < args.size() && guesses_ < kGuessesMax; i += known->step)
+    for (size_t i = elements.first; i < args.size() && guesses_ < kGuessesMax; i += elements.step)
       Want(storage::Table::kRows, types::ElementRowKey(prefix_, tag, args[i]));
   }
 

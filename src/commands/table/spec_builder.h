@@ -88,6 +88,14 @@ class Command {
     spec_.key_flags = key_flags;
     return *this;
   }
+  constexpr Command& ElementsFrom(uint8_t arg, uint8_t step = 1) {
+    spec_.elements = {.first = arg, .step = step};
+    return *this;
+  }
+  constexpr Command& ReadsAllElements() {
+    spec_.elements.is_whole_key = true;
+    return *this;
+  }
   constexpr Command& KeyCountAt(uint8_t arg, uint8_t step = 1) {
     spec_.flags |= kMovableKeys;
     spec_.key_count_arg = arg;

@@ -196,31 +196,38 @@ std::span<const CommandSpec> HashCommands() {
   static constexpr CommandSpec kSpecs[] = {
       Command("hdel", -3, kWrite | kFast, HDel)
           .Keys(kFirstKey, "RW delete")
+          .ElementsFrom(2)
           .Syntax("key field...")
           .Docs("hash", "2.0.0", "O(N) with N fields given", "Removes fields"),
       Command("hexists", 3, kReadonly | kFast, HExists)
           .Keys(kFirstKey, "RO")
+          .ElementsFrom(2)
           .Syntax("key field")
           .Docs("hash", "2.0.0", "O(1)", "Whether a field exists"),
       Command("hget", 3, kReadonly | kFast, HGet)
           .Keys(kFirstKey, "RO access")
+          .ElementsFrom(2)
           .Syntax("key field")
           .Docs("hash", "2.0.0", "O(1)", "The value of a field"),
       Command("hgetall", 2, kReadonly, HGetAll)
           .Keys(kFirstKey, "RO access")
+          .ReadsAllElements()
           .Syntax("key")
           .Tips(kUnordered)
           .Docs("hash", "2.0.0", "O(N) with N fields", "All fields and their values"),
       Command("hincrby", 4, kWrite | kDenyOom | kFast, HIncrBy)
           .Keys(kFirstKey, "RW access update")
+          .ElementsFrom(2, 2)
           .Syntax("key field increment:i")
           .Docs("hash", "2.0.0", "O(1)", "Adds an integer to a field"),
       Command("hincrbyfloat", 4, kWrite | kDenyOom | kFast, HIncrByFloat)
           .Keys(kFirstKey, "RW access update")
+          .ElementsFrom(2, 2)
           .Syntax("key field increment:d")
           .Docs("hash", "2.6.0", "O(1)", "Adds a floating-point number to a field"),
       Command("hkeys", 2, kReadonly, HKeys)
           .Keys(kFirstKey, "RO access")
+          .ReadsAllElements()
           .Syntax("key")
           .Tips(kUnordered)
           .Docs("hash", "2.0.0", "O(N) with N fields", "All fields"),
@@ -230,10 +237,12 @@ std::span<const CommandSpec> HashCommands() {
           .Docs("hash", "2.0.0", "O(1)", "How many fields there are"),
       Command("hmget", -3, kReadonly | kFast, HMGet)
           .Keys(kFirstKey, "RO access")
+          .ElementsFrom(2)
           .Syntax("key field...")
           .Docs("hash", "2.0.0", "O(N) with N fields given", "The values of fields"),
       Command("hmset", -4, kWrite | kDenyOom | kFast, HMSet)
           .Keys(kFirstKey, "RW update")
+          .ElementsFrom(2, 2)
           .Syntax("key (field_value=field value)...")
           .Deprecated("4.0.0", "`HSET` with multiple field-value pairs")
           .Docs("hash", "2.0.0", "O(N) with N fields given", "Sets fields"),
@@ -251,18 +260,22 @@ std::span<const CommandSpec> HashCommands() {
                 "Some of the fields, and the next cursor"),
       Command("hset", -4, kWrite | kDenyOom | kFast, HSet)
           .Keys(kFirstKey, "RW update")
+          .ElementsFrom(2, 2)
           .Syntax("key (field_value=field value)...")
           .Docs("hash", "2.0.0", "O(N) with N fields given", "Sets fields"),
       Command("hsetnx", 4, kWrite | kDenyOom | kFast, HSetNx)
           .Keys(kFirstKey, "RW insert")
+          .ElementsFrom(2, 2)
           .Syntax("key field value")
           .Docs("hash", "2.0.0", "O(1)", "Sets a field if it is absent"),
       Command("hstrlen", 3, kReadonly | kFast, HStrLen)
           .Keys(kFirstKey, "RO")
+          .ElementsFrom(2)
           .Syntax("key field")
           .Docs("hash", "3.2.0", "O(1)", "The length of a field's value"),
       Command("hvals", 2, kReadonly, HVals)
           .Keys(kFirstKey, "RO access")
+          .ReadsAllElements()
           .Syntax("key")
           .Tips(kUnordered)
           .Docs("hash", "2.0.0", "O(N) with N fields", "All values"),

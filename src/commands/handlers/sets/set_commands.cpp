@@ -142,6 +142,7 @@ std::span<const CommandSpec> SetCommands() {
   static constexpr CommandSpec kSpecs[] = {
       Command("sadd", -3, kWrite | kDenyOom | kFast, SAdd)
           .Keys(kFirstKey, "RW insert")
+          .ElementsFrom(2)
           .Syntax("key member...")
           .Docs("set", "1.0.0", "O(N) with N members given", "Adds members"),
       Command("scard", 2, kReadonly | kFast, SCard)
@@ -150,15 +151,18 @@ std::span<const CommandSpec> SetCommands() {
           .Docs("set", "1.0.0", "O(1)", "How many members there are"),
       Command("sismember", 3, kReadonly | kFast, SIsMember)
           .Keys(kFirstKey, "RO")
+          .ElementsFrom(2)
           .Syntax("key member")
           .Docs("set", "1.0.0", "O(1)", "Whether a member exists"),
       Command("smembers", 2, kReadonly, SMembers)
           .Keys(kFirstKey, "RO access")
+          .ReadsAllElements()
           .Syntax("key")
           .Tips(kUnordered)
           .Docs("set", "1.0.0", "O(N) with N members", "All members"),
       Command("smismember", -3, kReadonly | kFast, SMIsMember)
           .Keys(kFirstKey, "RO access")
+          .ElementsFrom(2)
           .Syntax("key member...")
           .Docs("set", "6.2.0", "O(N) with N members given", "Which of these members exist"),
       Command("smove", 4, kWrite | kFast, SMove)
@@ -180,6 +184,7 @@ std::span<const CommandSpec> SetCommands() {
           .Docs("set", "1.0.0", "O(N) with N members returned", "Members chosen at random"),
       Command("srem", -3, kWrite | kFast, SRem)
           .Keys(kFirstKey, "RW delete")
+          .ElementsFrom(2)
           .Syntax("key member...")
           .Docs("set", "1.0.0", "O(N) with N members given", "Removes members"),
       Command("sscan", -3, kReadonly, SScan)

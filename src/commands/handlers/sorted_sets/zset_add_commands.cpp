@@ -117,11 +117,13 @@ std::span<const CommandSpec> ZsetAddCommands() {
   static constexpr CommandSpec kSpecs[] = {
       Command("zadd", -4, kWrite | kDenyOom | kFast, ZAdd<false>)
           .Keys(kFirstKey, "RW update")
+          .ElementsFrom(3, 2)
           .Syntax("key [condition=NX|XX] [comparison=GT|LT] [CH] [INCR] (score_member=score:d member)...")
           .Docs("sorted-set", "1.2.0", "O(log(N)) for each member, with N members",
                 "Adds members, or updates their scores"),
       Command("zincrby", 4, kWrite | kDenyOom | kFast, ZAdd<true>)
           .Keys(kFirstKey, "RW access update")
+          .ElementsFrom(3)
           .Syntax("key increment:i member")
           .Docs("sorted-set", "1.2.0", "O(log(N)) with N members", "Adds to a member's score"),
   };

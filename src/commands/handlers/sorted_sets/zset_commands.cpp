@@ -140,6 +140,7 @@ std::span<const CommandSpec> ZsetCommands() {
                 "How many members are in a lexicographic range"),
       Command("zmscore", -3, kReadonly | kFast, ZMScore)
           .Keys(kFirstKey, "RO access")
+          .ElementsFrom(2)
           .Syntax("key member...")
           .Docs("sorted-set", "6.2.0", "O(N) with N members given", "The scores of members"),
       Command("zpopmax", -2, kWrite | kFast, ZPop<ZsetKey::End::kMax>)
@@ -159,16 +160,19 @@ std::span<const CommandSpec> ZsetCommands() {
           .Docs("sorted-set", "6.2.0", "O(N) with N members returned", "Members chosen at random"),
       Command("zrank", -3, kReadonly | kFast, ZRank<false>)
           .Keys(kFirstKey, "RO access")
+          .ElementsFrom(2)
           .LevelFrom(LevelOfRankCall)
           .Syntax("key member [WITHSCORE]")
           .Docs("sorted-set", "2.0.0", "O(log(N)) with N members",
                 "A member's rank, counted from the lowest score"),
       Command("zrem", -3, kWrite | kFast, ZRem)
           .Keys(kFirstKey, "RW delete")
+          .ElementsFrom(2)
           .Syntax("key member...")
           .Docs("sorted-set", "1.2.0", "O(M*log(N)) with N members, M of which are given", "Removes members"),
       Command("zrevrank", -3, kReadonly | kFast, ZRank<true>)
           .Keys(kFirstKey, "RO access")
+          .ElementsFrom(2)
           .LevelFrom(LevelOfRankCall)
           .Syntax("key member [WITHSCORE]")
           .Docs("sorted-set", "2.0.0", "O(log(N)) with N members",
@@ -181,6 +185,7 @@ std::span<const CommandSpec> ZsetCommands() {
                 "Some of the members and their scores, and the next cursor"),
       Command("zscore", 3, kReadonly | kFast, ZScore)
           .Keys(kFirstKey, "RO access")
+          .ElementsFrom(2)
           .Syntax("key member")
           .Docs("sorted-set", "1.2.0", "O(1)", "The score of a member"),
   };
