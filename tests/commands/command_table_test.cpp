@@ -38,6 +38,23 @@ TEST(CommandTableTest, FindsNamesWithoutRegardToCase) {
   EXPECT_EQ(table.Find(std::string(10'000, 'x')), nullptr);
 }
 
+TEST(CommandTableTest, OnlyAsciiLettersHaveTwoCasesAtAnyPosition) {
+  const auto lower = [](int byte) { return byte >= 'A' && byte <= 'Z' ? byte + ('a' - 'A') : byte; };
+  for (size_t size = 1; size <= 17; ++size) {
+    for (size_t at = 0; at < size; ++at) {
+      std::string a(size, 'z'), b(size, 'Z');
+      for (int byte = 0; byte < 256; ++byte) {
+        for (const int other : {byte, byte ^ 0x20, byte ^ 0x80, byte ^ 1}) {
+          a[at] = static_cast<char>(byte);
+          b[at] = static_cast<char>(other);
+          ASSERT_EQ(EqualsIgnoringCase(a, b), lower(byte) == lower(other))
+              << size << " " << at << " " << byte;
+        }
+      }
+    }
+  }
+}
+
 TEST(CommandTableTest, FindsEveryCommandItHolds) {
   const CommandTable& table = CommandTable::Get();
   EXPECT_GT(table.commands().size(), 80u);

@@ -54,7 +54,7 @@ class CommandTable {
 
   /// Holds enough of a name to recognize most commands without reading their specs.
   struct Bucket {
-    uint64_t head = 0;    ///< the name's first eight bytes, in lower case
+    uint64_t head = 0;    ///< stands for the name's first eight bytes, in lower case
     uint32_t length = 0;  ///< of the name; 0: the bucket is empty
     uint32_t index = 0;   ///< into commands_
   };

@@ -1,6 +1,7 @@
 #include "orrery/commands/command_table.h"
 
 #include <algorithm>
+#include <cstring>
 
 #include "commands/table/command_families.h"
 #include "orrery/base/check.h"
@@ -11,16 +12,33 @@ namespace {
 /// The most bytes of client input that an error quotes.
 constexpr size_t kQuotedMax = 128;
 
-constexpr char Lower(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
-}
-
 constexpr size_t kHeadBytes = sizeof(uint64_t);
 
+// Lowers eight bytes at once. A sum has its top bit set where the byte is at least 'A', or above 'Z'.
+uint64_t LowerWord(uint64_t word) {
+  constexpr uint64_t kEachByte = 0x0101010101010101;
+  const uint64_t low_bits = word & (0x7f * kEachByte);
+  const uint64_t from_a = low_bits + (0x80 - 'A') * kEachByte;
+  const uint64_t after_z = low_bits + (0x7f - 'Z') * kEachByte;
+  const uint64_t is_upper = from_a & ~after_z & ~word & (0x80 * kEachByte);
+  return word | (is_upper >> 2);
+}
+
+template <typename Word>
+uint64_t WordAt(std::string_view text, size_t at) {
+  Word word = 0;
+  std::memcpy(&word, text.data() + at, sizeof(word));
+  return word;
+}
+
+// A number that differs for all names of one length that differ in their first eight bytes, except in case.
+// The parts of a short name overlap.
 uint64_t LowerHeadOf(std::string_view name) {
-  uint64_t head = 0;
-  for (const char c : name.substr(0, kHeadBytes)) head = (head << 8) | static_cast<unsigned char>(Lower(c));
-  return head;
+  const size_t size = name.size();
+  if (size >= kHeadBytes) return LowerWord(WordAt<uint64_t>(name, 0));
+  if (size >= 4) return LowerWord(WordAt<uint32_t>(name, 0) << 32 | WordAt<uint32_t>(name, size - 4));
+  if (size >= 2) return LowerWord(WordAt<uint16_t>(name, 0) << 16 | WordAt<uint16_t>(name, size - 2));
+  return size == 0 ? 0 : LowerWord(WordAt<uint8_t>(name, 0));
 }
 
 size_t HashOfHead(uint64_t head) {
@@ -44,8 +62,11 @@ std::string UnknownSubcommandText(const CommandSpec& parent, std::string_view na
 }  // namespace
 
 bool EqualsIgnoringCase(std::string_view a, std::string_view b) {
-  return a.size() == b.size() &&
-         std::equal(a.begin(), a.end(), b.begin(), [](char x, char y) { return Lower(x) == Lower(y); });
+  if (a.size() != b.size()) return false;
+  for (size_t at = 0; at < a.size(); at += kHeadBytes) {
+    if (LowerHeadOf(a.substr(at)) != LowerHeadOf(b.substr(at))) return false;
+  }
+  return true;
 }
 
 bool ArityAllows(const CommandSpec& spec, size_t argc) {
