@@ -115,10 +115,12 @@ int Main(int argc, char** argv) {
 
 // Default options for jemalloc; the MALLOC_CONF environment variable overrides them. Memory accesses are
 // scattered across slots and rows, so 4 KB pages waste much time on TLB misses. Freed memory is kept for five
-// minutes, because tables and logs soon need it again and the kernel zeroes every page that it hands back.
+// minutes, because tables and logs soon need it again and the kernel zeroes every page that it hands back. A
+// turn allocates a thousand requests before it frees one, so a thread's cache must hold as many.
 extern "C" {
 extern const char* malloc_conf;
-const char* malloc_conf = "thp:always,dirty_decay_ms:300000";
+const char* malloc_conf =
+    "thp:always,dirty_decay_ms:300000,lg_tcache_nslots_mul:5,tcache_nslots_small_max:2048";
 }
 
 int main(int argc, char** argv) {
