@@ -61,7 +61,7 @@ uint64_t Backlog::LastMissing(const causality::Dot& upto) const {
 }
 
 size_t Backlog::DropOldest() {
-  const size_t bytes = events_.front()->bytes.size();
+  const size_t bytes = BacklogBytesOf(*events_.front());
   events_.pop_front();
   return bytes;
 }

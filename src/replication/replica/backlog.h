@@ -11,6 +11,12 @@
 
 namespace orrery::replication {
 
+/// The memory that an event takes in a backlog. For a small write, about half of it is overhead.
+inline size_t BacklogBytesOf(const causality::EncodedEvent& event) {
+  constexpr size_t kAllocatorBytes = 32;  // the reference counts, and rounding
+  return event.bytes.size() + sizeof(event) + sizeof(causality::EventPtr) + sizeof(SlotId) + kAllocatorBytes;
+}
+
 /// The latest events that a replica has applied in one slot, from all actors and in the order in which it
 /// applied them (like Redis's replication backlog). It serves peers that lack a few events; a peer that lacks
 /// more merges the slot. In memory only. The end of the backlog does not mean that a peer is current: only

@@ -68,7 +68,7 @@ Status SlotTable::Apply(const causality::Event& event, const causality::EventPtr
   Touch(event.slot, event.dot.actor.node == by ? by : NodeId());
   const Status status = At(event.slot).Apply(event, encoded);
   if (status.ok()) {
-    if (encoded != nullptr) budget_.Added(event.slot, encoded->bytes.size());
+    if (encoded != nullptr) budget_.Added(event.slot, BacklogBytesOf(*encoded));
   } else {
     At(event.slot).NoteHalfApplied(event);
   }
@@ -79,7 +79,7 @@ Status SlotTable::Apply(const causality::EventPtr& encoded, NodeId by) {
   const auto replacement = causality::ReplacementIn(encoded->bytes);
   if (replacement && At(encoded->slot).TryReplace(*replacement, encoded)) {
     Touch(encoded->slot, encoded->dot.actor.node == by ? by : NodeId());
-    budget_.Added(encoded->slot, encoded->bytes.size());
+    budget_.Added(encoded->slot, BacklogBytesOf(*encoded));
     return Status::Ok();
   }
   if (encoded->bytes.size() <= kEventBytesKept) return DecodeAndApply(encoded, by, &event_);
@@ -95,7 +95,7 @@ Status SlotTable::DecodeAndApply(const causality::EventPtr& encoded, NodeId by, 
 void SlotTable::SetAside(SlotId slot) {
   Touch(slot);
   size_t bytes = 0;
-  for (const auto& event : At(slot).backlog().All()) bytes += event->bytes.size();
+  for (const auto& event : At(slot).backlog().All()) bytes += BacklogBytesOf(*event);
   At(slot).SetAside();
   budget_.Forget(slot, bytes);
 }
@@ -108,7 +108,7 @@ void SlotTable::PruneIncarnations(SlotId slot, const OldIncarnations& incarnatio
 void SlotTable::Drop(SlotId slot) {
   Touch(slot);
   size_t bytes = 0;
-  for (const auto& event : At(slot).backlog().All()) bytes += event->bytes.size();
+  for (const auto& event : At(slot).backlog().All()) bytes += BacklogBytesOf(*event);
   At(slot).Reset();
   if (bytes > 0) budget_.Forget(slot, bytes);
 }
@@ -125,7 +125,7 @@ Status SlotTable::Replay(SlotId slot, const std::vector<causality::EventPtr>& ev
     causality::Event event;
     if (!causality::DecodeEvent(encoded->bytes, &event)) continue;
     replica.backlog().Append(encoded);
-    budget_.Added(slot, encoded->bytes.size());
+    budget_.Added(slot, BacklogBytesOf(*encoded));
   }
   return Status::Ok();
 }
@@ -136,7 +136,7 @@ Status SlotTable::ApplyOwn(const causality::Event& event, const std::vector<stor
   Touch(event.slot);
   const Status status = At(event.slot).ApplyOwn(event, rows, encoded);
   if (status.ok()) {
-    if (encoded != nullptr) budget_.Added(event.slot, encoded->bytes.size());
+    if (encoded != nullptr) budget_.Added(event.slot, BacklogBytesOf(*encoded));
   } else {
     At(event.slot).NoteHalfApplied(event);
   }
