@@ -63,6 +63,16 @@ inline SlotId LeadingSlot(std::string_view key) {
   return static_cast<SlotId>(byte(0) << 8 | byte(1));
 }
 
+/// Writes the same bytes as SlotPrefix, and returns their end.
+inline char* WriteSlotPrefix(SlotId slot, char* out) {
+  *out++ = static_cast<char>(slot >> 8);
+  *out++ = static_cast<char>(slot);
+  return out;
+}
+
+/// The last bytes of every string's row key: the end of the key, and the tag.
+inline constexpr std::string_view kEndOfStringRowKey{"\0\1\1", 3};
+
 /// The row that holds a slot's commit records (docs/internals/features.md). It looks like the row of the
 /// empty key in the last database, but has another hash, so no command can name it.
 inline constexpr std::string_view kCommitRecordsRow{"\xff\xff\xff\xff\xff\xff\xff\x00\x01\x01", 10};

@@ -11,6 +11,7 @@
 
 #include "orrery/base/slot.h"
 #include "orrery/base/status.h"
+#include "orrery/storage/row_key.h"
 
 namespace orrery::storage {
 
@@ -100,8 +101,7 @@ class RowStore {
   /// Puts a slot's own entry of kSlots, which changes with each of the slot's events. Once it was written in
   /// this way, it must not be put or deleted in another.
   virtual void PutSlotState(SlotId slot, std::string_view value) {
-    const char key[] = {static_cast<char>(slot >> 8), static_cast<char>(slot)};
-    Put(Table::kSlots, {key, sizeof(key)}, value);
+    Put(Table::kSlots, SlotPrefix(slot), value);
   }
   virtual void Delete(Table table, std::string_view key) = 0;
   /// Like Delete, if the caller knows the size of the stored value. That tells how much space is to be

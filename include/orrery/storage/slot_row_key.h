@@ -20,10 +20,9 @@ class SlotRowKey {
       longer_ += suffix;
       return;
     }
-    inline_[0] = static_cast<char>(slot >> 8);
-    inline_[1] = static_cast<char>(slot);
-    row_key.copy(inline_ + kSlotPrefixBytes, row_key.size());
-    suffix.copy(inline_ + kSlotPrefixBytes + row_key.size(), suffix.size());
+    char* const at = WriteSlotPrefix(slot, inline_);
+    row_key.copy(at, row_key.size());
+    suffix.copy(at + row_key.size(), suffix.size());
   }
   SlotRowKey(const SlotRowKey&) = delete;
   SlotRowKey& operator=(const SlotRowKey&) = delete;
@@ -31,8 +30,6 @@ class SlotRowKey {
   std::string_view view() const { return {size_ > sizeof(inline_) ? longer_.data() : inline_, size_}; }
 
  private:
-  static_assert(kSlotPrefixBytes == 2);
-
   size_t size_;
   char inline_[120];
   std::string longer_;

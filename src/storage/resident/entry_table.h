@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "orrery/storage/row_key.h"
 #include "storage/batch/pending_batch.h"
 #include "storage/resident/entry.h"
 
@@ -14,8 +15,7 @@ namespace orrery::storage::resident {
 /// A key's summary in Table::kIndex has the same hash as its string would have. A request prefetches the
 /// string before its type is known, and so gets whichever exists.
 inline uint64_t HashEntry(Table table, std::string_view key) {
-  constexpr std::string_view kEndOfStringKey{"\0\1\1", 3};
-  const bool is_string = table == Table::kRows && key.ends_with(kEndOfStringKey);
+  const bool is_string = table == Table::kRows && key.ends_with(kEndOfStringRowKey);
   return is_string ? HashRow(Table::kIndex, key.substr(0, key.size() - 1)) : HashRow(table, key);
 }
 

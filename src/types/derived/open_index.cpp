@@ -115,9 +115,7 @@ Result<KeySummary*> OpenIndex::ChangeSummary(SlotId slot, std::string_view key_p
 std::string_view OpenIndex::NodeKey(const TreeName& tree, uint8_t level, std::string_view separator) {
   const size_t size = storage::kSlotPrefixBytes + tree.prefix.size() + 1 + separator.size();
   if (node_key_.size() < size) node_key_.resize(size);
-  char* at = node_key_.data();
-  *at++ = static_cast<char>(tree.slot >> 8);
-  *at++ = static_cast<char>(tree.slot);
+  char* at = storage::WriteSlotPrefix(tree.slot, node_key_.data());
   at = std::copy(tree.prefix.begin(), tree.prefix.end(), at);
   *at++ = static_cast<char>(level);
   std::copy(separator.begin(), separator.end(), at);

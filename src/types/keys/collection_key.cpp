@@ -162,7 +162,7 @@ bool CollectionKey::Put(std::string_view element, std::string payload) {
 void CollectionKey::PutNew(std::string_view element, std::string payload) {
   const ElementRowKey element_key = ElementKey(element);
   PrepareKey();
-  transaction().NoteAbsent(std::string(element_key));
+  transaction().NoteAbsent(element_key);
   transaction().AddValue(element_key, std::move(payload));
   Recount(tag(), 1);
 }
