@@ -10,6 +10,7 @@ pkg_check_modules(xxhash REQUIRED IMPORTED_TARGET libxxhash)
 pkg_check_modules(lzf REQUIRED IMPORTED_TARGET liblzf)
 pkg_check_modules(jemalloc REQUIRED IMPORTED_TARGET jemalloc)
 pkg_check_modules(crypto REQUIRED IMPORTED_TARGET libcrypto)
+pkg_check_modules(ssl REQUIRED IMPORTED_TARGET libssl>=3)
 # This build of Lua raises errors as exceptions. The pkg-config files of bitop and cjson would link the other one.
 pkg_check_modules(lua REQUIRED IMPORTED_TARGET lua5.1-c++)
 find_library(ORRERY_LUA_BITOP lua5.1-bitop REQUIRED)

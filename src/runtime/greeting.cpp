@@ -29,6 +29,10 @@ uint64_t LinkId(std::string_view acceptor_nonce) {
   return std::max<uint64_t>(1, Decoder(acceptor_nonce).GetU64());
 }
 
+std::string ProofKey(const std::string& secret, std::string_view binding) {
+  return binding.empty() ? secret : HmacSha256(secret, binding);
+}
+
 void Note(const Introduction& introduction, GreetedPeer* peer) {
   peer->id = introduction.id;
   peer->incarnation = introduction.incarnation;
@@ -68,6 +72,8 @@ std::string RefusalText(Refusal refusal) {
       return "another link exists already";
     case Refusal::kBlocked:
       return "its operator has cut this link";
+    case Refusal::kPlain:
+      return "it takes only links with TLS";
   }
   return "it gave the unknown reason " + std::to_string(static_cast<int>(refusal));
 }
@@ -177,7 +183,8 @@ std::string DialGreeting::Proof(uint64_t known_incarnation, uint64_t dead_link) 
   Encoder encoder(&body);
   encoder.PutU64(known_incarnation);
   encoder.PutU64(dead_link);
-  encoder.PutRaw(greeting::DialMac(self_.secret, hello_, challenge_, known_incarnation, dead_link));
+  encoder.PutRaw(
+      greeting::DialMac(ProofKey(secret(), binding_), hello_, challenge_, known_incarnation, dead_link));
   proof_ = greeting::MakeMessage(greeting::kProof, body, false);
   state_ = State::kAwaitWelcome;
   return proof_;
@@ -189,7 +196,7 @@ DialGreeting::Step DialGreeting::TakeWelcome(std::string_view body) {
   const std::string_view mac = decoder.GetRaw(kHmacBytes);
   if (!decoder.done()) return Fail("its greeting is malformed");
   const std::string expected =
-      greeting::AcceptMac(self_.secret, hello_, challenge_, proof_, peer_.known_incarnation);
+      greeting::AcceptMac(ProofKey(secret(), binding_), hello_, challenge_, proof_, peer_.known_incarnation);
   if (!EqualInConstantTime(mac, expected)) return Fail(RefusalText(Refusal::kSecret));
   state_ = State::kDone;
   return Step::kWelcomed;
@@ -279,9 +286,13 @@ AcceptGreeting::Step AcceptGreeting::TakeProof(std::string_view body, std::strin
   peer_.dead_link = decoder.GetU64();
   const std::string_view mac = decoder.GetRaw(kHmacBytes);
   if (!decoder.done()) return Fail("its greeting is malformed", Refusal::kMalformed);
-  const std::string expected =
-      greeting::DialMac(self_.secret, hello_, challenge_, peer_.known_incarnation, peer_.dead_link);
-  if (!EqualInConstantTime(mac, expected)) return Fail(RefusalText(Refusal::kSecret), Refusal::kSecret);
+  const auto knows = [&](const std::string& candidate) {
+    return EqualInConstantTime(mac, greeting::DialMac(ProofKey(candidate, binding_), hello_, challenge_,
+                                                      peer_.known_incarnation, peer_.dead_link));
+  };
+  knows_next_secret_ = !self_.next_secret.empty() && knows(self_.next_secret);
+  if (!knows_next_secret_ && !knows(self_.secret))
+    return Fail(RefusalText(Refusal::kSecret), Refusal::kSecret);
   proof_ = whole;
   state_ = State::kProven;
   return Step::kProven;
@@ -292,7 +303,8 @@ std::string AcceptGreeting::Welcome(uint64_t known_incarnation) {
   std::string body;
   Encoder encoder(&body);
   encoder.PutU64(known_incarnation);
-  encoder.PutRaw(greeting::AcceptMac(self_.secret, hello_, challenge_, proof_, known_incarnation));
+  encoder.PutRaw(
+      greeting::AcceptMac(ProofKey(secret(), binding_), hello_, challenge_, proof_, known_incarnation));
   return greeting::MakeMessage(greeting::kWelcome, body, false);
 }
 

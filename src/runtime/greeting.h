@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "orrery/base/node_id.h"
 #include "orrery/runtime/peer_versions.h"
@@ -41,6 +42,7 @@ enum class Refusal : uint8_t {
   kSelf = 5,       ///< both ends are the same node
   kDuplicate = 6,  ///< another link between the two nodes is kept; the detail is its id
   kBlocked = 7,    ///< an operator has cut this link
+  kPlain = 8,      ///< the acceptor takes only links with TLS
 };
 
 /// What this side needs to introduce and authenticate itself.
@@ -52,6 +54,7 @@ struct GreetingIdentity {
   uint16_t loop_index = 0;
   uint16_t loop_count = 1;
   PeerVersions versions = {};
+  std::string next_secret = {};  ///< an acceptor takes this one, too, unless it is empty
 };
 
 /// What the other side has said in its greeting. Not verified until the greeting is complete.
@@ -100,12 +103,15 @@ class DialGreeting {
   /// Processes the bytes that have arrived. After kChallenged and Proof(), call it again even without new
   /// bytes, because the next message may have arrived already.
   Step Feed(std::string_view bytes);
+  /// Makes the proofs valid in one TLS session only, so that nobody can pass them on. Call it before Proof().
+  void BindTo(std::string binding) { binding_ = std::move(binding); }
   /// The bytes to send after kChallenged.
   std::string Proof(uint64_t known_incarnation, uint64_t dead_link);
 
   const GreetedPeer& peer() const { return peer_; }
   /// The id of the new link, which is the same on both sides. Known from kChallenged on.
   uint64_t link_id() const { return link_id_; }
+  const std::string& secret() const { return self_.secret; }
   std::string_view rest() const { return in_; }
   const GreetingFailure& failure() const { return failure_; }
 
@@ -118,6 +124,7 @@ class DialGreeting {
   Step TakeWelcome(std::string_view body);
 
   const GreetingIdentity self_;
+  std::string binding_;
   State state_ = State::kAwaitChallenge;
   bool magic_seen_ = false;
   std::string in_;
@@ -141,6 +148,8 @@ class AcceptGreeting {
     kProven,  ///< peer() is verified; send Welcome() or Refuse()
     kFailed,  ///< send reply() unless it is empty, and close; failure() says why
   };
+  /// As for DialGreeting. Call it before Feed().
+  void BindTo(std::string binding) { binding_ = std::move(binding); }
   Step Feed(std::string_view bytes);
   /// The bytes to send after kHello.
   std::string Challenge();
@@ -152,6 +161,8 @@ class AcceptGreeting {
   uint64_t link_id() const { return link_id_; }
   const GreetingFailure& failure() const { return failure_; }
   const std::string& reply() const { return reply_; }
+  /// The secret that the dialler knows. Known from kProven on.
+  const std::string& secret() const { return knows_next_secret_ ? self_.next_secret : self_.secret; }
 
  private:
   enum class State { kAwaitHello, kHello, kAwaitProof, kProven, kFailed };
@@ -161,6 +172,8 @@ class AcceptGreeting {
 
   const GreetingIdentity self_;
   const std::string nonce_;
+  std::string binding_;
+  bool knows_next_secret_ = false;
   State state_ = State::kAwaitHello;
   size_t fed_bytes_ = 0;
   bool magic_sent_ = false;

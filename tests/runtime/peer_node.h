@@ -18,7 +18,7 @@ namespace orrery::runtime {
 inline PeerTransportOptions TestOptions(uint64_t id, uint64_t incarnation = 1) {
   PeerTransportOptions options;
   options.cluster = "test";
-  options.secret = "s3cret";
+  options.security.secret = "s3cret";
   options.id = NodeId{id};
   options.incarnation = incarnation;
   options.reconnect_min_ms = 2;

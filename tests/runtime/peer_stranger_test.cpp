@@ -52,7 +52,7 @@ class HandMadePeer : public Stranger {
  private:
   static GreetingIdentity Identity(uint64_t id) {
     const PeerTransportOptions options = TestOptions(id);
-    return {options.cluster, options.secret, options.id, options.incarnation, 0, 1};
+    return {options.cluster, options.security.secret, options.id, options.incarnation, 0, 1};
   }
   DialGreeting greeting_;
 };

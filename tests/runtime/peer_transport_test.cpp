@@ -236,7 +236,7 @@ TEST(PeerTransportTest, TellsANodeFromAnOldDiskImageItsLastIncarnation) {
 TEST(PeerTransportTest, RefusesAWrongSecretOnBothSides) {
   UvLoop loop;
   PeerTransportOptions other = TestOptions(2);
-  other.secret = "guess";
+  other.security.secret = "guess";
   TestNode a(loop, TestOptions(1)), b(loop, other);
   Introduce({&a, &b});
   ASSERT_REACHED(loop, a.Noted("no link to node 0000000000000002 at 127.0.0.1:" +

@@ -9,6 +9,7 @@
 
 #include "orrery/base/node_id.h"
 #include "orrery/runtime/peer_versions.h"
+#include "orrery/runtime/tls_context.h"
 #include "orrery/runtime/transport.h"
 
 namespace orrery::runtime {
@@ -31,9 +32,18 @@ struct PeerGreeting {
   uint64_t known_incarnation = 0;
 };
 
+/// How nodes prove themselves. While a cluster changes over, a node takes both the old way and the new one.
+/// It dials in the new way first.
+struct LinkSecurity {
+  std::string secret;
+  std::string next_secret = {};  ///< empty: none
+  TlsContextPtr tls = nullptr;   ///< for dialling; null: dial without TLS
+  bool allows_plain = true;
+};
+
 struct PeerTransportOptions {
   std::string cluster;  ///< at most 64 bytes
-  std::string secret;
+  LinkSecurity security;
   NodeId id;
   uint64_t incarnation = 0;
   uint16_t loop_index = 0;  ///< index of this transport's loop in the node

@@ -21,23 +21,48 @@ PeerConnection::~PeerConnection() {
   StopTimeout();
 }
 
-void PeerConnection::Dial(const GreetingIdentity& self, const std::string& host, uint16_t port,
-                          uint32_t timeout_ms) {
-  dial_.emplace(self, UnpredictableBytes(kNonceBytes));
-  tcp_ = TcpConnection::Connect(loop_, host, port, *this);
+void PeerConnection::Dial(const GreetingIdentity& self, const LinkSecurity& security, const std::string& host,
+                          uint16_t port, uint32_t timeout_ms) {
+  plan_ = {self, security, port, timeout_ms};
   host_ = host;
-  tcp_->Write(dial_->hello());
-  StartTimeout(timeout_ms);
+  Attempt();
 }
 
-void PeerConnection::Accept(const GreetingIdentity& self, int fd, std::string_view received,
-                            std::shared_ptr<void> ticket, uint32_t timeout_ms) {
+void PeerConnection::Attempt() {
+  const LinkSecurity& security = plan_.security;
+  plan_.self.secret = security.next_secret.empty() ? security.secret : security.next_secret;
+  dial_.emplace(plan_.self, UnpredictableBytes(kNonceBytes));
+  proven_ = false;
+  tcp_ = TcpConnection::Connect(loop_, host_, plan_.port, *this);
+  if (security.tls != nullptr) tcp_->StartTls(std::make_unique<TlsSession>(*security.tls, host_));
+  tcp_->Write(dial_->hello());
+  StopTimeout();
+  StartTimeout(plan_.timeout_ms);
+}
+
+void PeerConnection::OnConnected() {
+  if (has_tls()) dial_->BindTo(tcp_->tls()->Binding());
+}
+
+void PeerConnection::Accept(const GreetingIdentity& self, PeerArrival* arrival, uint32_t timeout_ms) {
   accept_.emplace(self, UnpredictableBytes(kNonceBytes));
-  ticket_ = std::move(ticket);
-  tcp_ = TcpConnection::Adopt(loop_, fd, *this);
+  ticket_ = std::move(arrival->ticket);
+  tcp_ = TcpConnection::Adopt(loop_, std::exchange(arrival->fd, -1), *this);
+  if (arrival->tls != nullptr) {
+    accept_->BindTo(arrival->tls->Binding());
+    tcp_->StartTls(std::move(arrival->tls));
+  }
   host_ = tcp_->PeerHost();
   StartTimeout(timeout_ms);
-  AdvanceAccept(received);
+  AdvanceAccept(arrival->received);
+}
+
+void PeerConnection::Enforce(const LinkSecurity& security) {
+  if (!up()) return End({.text = "the settings for links have changed"});
+  if (!has_tls() && !security.allows_plain) return End({.text = "links must have TLS now"});
+  const std::string& secret = dial_ ? dial_->secret() : accept_->secret();
+  if (secret != security.secret && (secret != security.next_secret || secret.empty()))
+    End({.text = "its secret is no longer valid"});
 }
 
 void PeerConnection::StartTimeout(uint32_t timeout_ms) {
@@ -119,6 +144,8 @@ void PeerConnection::AdvanceDial(std::string_view bytes) {
         break;
       case DialGreeting::Step::kFailed: {
         const GreetingFailure& failure = dial_->failure();
+        if (failure.refused == Refusal::kSecret && !std::exchange(plan_.security.next_secret, {}).empty())
+          return Attempt();
         return End({.text = failure.text, .refused = failure.refused, .detail = failure.detail});
       }
       case DialGreeting::Step::kWelcomed: {
@@ -184,6 +211,11 @@ void PeerConnection::DeliverFrames() {
 }
 
 void PeerConnection::OnClosed(const Status& reason) {
+  // A bad certificate is an error, and no reason to do without TLS.
+  if (dial_ && reason.code() == StatusCode::kRefused && plan_.security.allows_plain) {
+    plan_.security.tls = nullptr;
+    return Attempt();
+  }
   End({.text = reason.ok() ? "the other side closed it" : reason.message()});
 }
 

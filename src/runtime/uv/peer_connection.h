@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include "orrery/runtime/peer_links.h"
 #include "orrery/runtime/uv/tcp.h"
 #include "runtime/frame_codec.h"
 #include "runtime/greeting.h"
@@ -24,6 +25,19 @@ struct PeerConnectionEnd {
   uint64_t detail = 0;                            ///< of the refusal
   bool suspicious = false;                        ///< the other side did something that no peer does
   bool corrupt = false;                           ///< a frame was damaged
+};
+
+/// A connection on its way from the listener to a transport. It closes the socket unless that is taken.
+struct PeerArrival {
+  PeerArrival() = default;
+  PeerArrival(const PeerArrival&) = delete;
+  PeerArrival& operator=(const PeerArrival&) = delete;
+  ~PeerArrival() { CloseSocket(fd); }
+
+  int fd = -1;
+  std::unique_ptr<TlsSession> tls;  ///< established, or null
+  std::string received;             ///< the bytes that were read from it
+  std::shared_ptr<void> ticket;     ///< released when the link is up or closed
 };
 
 /// Receives the events of a connection. Each function may close and release the connection.
@@ -59,10 +73,12 @@ class PeerConnection final : private StreamHandler, public std::enable_shared_fr
   PeerConnection(UvLoop& loop, PeerConnectionOwner& owner, size_t frame_max_bytes);
   ~PeerConnection() override;
 
-  void Dial(const GreetingIdentity& self, const std::string& host, uint16_t port, uint32_t timeout_ms);
-  /// received: bytes that were read from the socket before. ticket: released when the link is up or closed.
-  void Accept(const GreetingIdentity& self, int fd, std::string_view received, std::shared_ptr<void> ticket,
-              uint32_t timeout_ms);
+  /// Connects again by itself if the other side takes only the older of two ways that `security` allows.
+  void Dial(const GreetingIdentity& self, const LinkSecurity& security, const std::string& host,
+            uint16_t port, uint32_t timeout_ms);
+  void Accept(const GreetingIdentity& self, PeerArrival* arrival, uint32_t timeout_ms);
+  /// Ends the connection, with OnEnded(), unless it is up and `security` allows the way in which it was made.
+  void Enforce(const LinkSecurity& security);
 
   void Prove(uint64_t known_incarnation, uint64_t dead_link);
   void Challenge();
@@ -81,6 +97,7 @@ class PeerConnection final : private StreamHandler, public std::enable_shared_fr
   /// Dialler: Proof is sent, and the answer has not arrived yet.
   bool proven() const { return proven_; }
   bool dialled() const { return dial_.has_value(); }
+  bool has_tls() const { return tcp_->tls() != nullptr; }
   const GreetedPeer& peer() const { return dial_ ? dial_->peer() : accept_->peer(); }
   uint64_t link_id() const { return dial_ ? dial_->link_id() : accept_->link_id(); }
   size_t queued_bytes() const { return tcp_ ? tcp_->queued_bytes() : 0; }
@@ -97,11 +114,20 @@ class PeerConnection final : private StreamHandler, public std::enable_shared_fr
 
  private:
   enum class Phase { kGreeting, kUp, kEnded };
+  /// What a dialler tries, and what it can fall back on.
+  struct DialPlan {
+    GreetingIdentity self;
+    LinkSecurity security;
+    uint16_t port = 0;
+    uint32_t timeout_ms = 0;
+  };
 
   std::span<char> PrepareRead(size_t hint) override;
   void OnRead(size_t n) override;
+  void OnConnected() override;
   void OnClosed(const Status& reason) override;
 
+  void Attempt();
   void StartTimeout(uint32_t timeout_ms);
   void StopTimeout();
   void AdvanceDial(std::string_view bytes);
@@ -118,6 +144,7 @@ class PeerConnection final : private StreamHandler, public std::enable_shared_fr
   std::string host_;
   TimerId timeout_ = kNoTimer;
   std::shared_ptr<void> ticket_;
+  DialPlan plan_;
   std::optional<DialGreeting> dial_;
   std::optional<AcceptGreeting> accept_;
   std::array<char, kGreetingMaxBytes> greeting_room_;

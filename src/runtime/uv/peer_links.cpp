@@ -9,12 +9,12 @@ namespace orrery::runtime {
 
 using Impl = PeerTransport::Impl;
 
-void Impl::AcceptSocket(int fd, std::string_view received, std::shared_ptr<void> ticket) {
+void Impl::AcceptSocket(PeerArrival* arrival) {
   PayOwed();
   const ConnectionPtr connection = NewConnection();
   connection->role = PeerConnection::Role::kIncoming;
   incoming.insert(connection);
-  connection->Accept(self, fd, received, std::move(ticket), options.greeting_timeout_ms);
+  connection->Accept(self, arrival, options.greeting_timeout_ms);
 }
 
 void Impl::OnChallenged(PeerConnection& connection) {
@@ -77,12 +77,19 @@ void Impl::OnWelcomed(PeerConnection& connection) {
 void Impl::OnHello(PeerConnection& connection) {
   PayOwed();
   const GreetedPeer& who = connection.peer();
-  const bool blocked_peer = IsBlocked(who.id);
-  if (!blocked_peer && who.loop_index % options.loop_count == options.loop_index)
-    return connection.Challenge();
-  const ConnectionPtr keep = connection.shared_from_this();
-  incoming.erase(keep);
-  connection.Refuse(blocked_peer ? Refusal::kBlocked : Refusal::kMalformed);
+  const auto refuse = [&](Refusal reason) {
+    const ConnectionPtr keep = connection.shared_from_this();
+    incoming.erase(keep);
+    connection.Refuse(reason);
+  };
+  if (!connection.has_tls() && !options.security.allows_plain) {
+    ++stats.refused;
+    Note("refused a peer at " + connection.host() + ": it does not use TLS");
+    return refuse(Refusal::kPlain);
+  }
+  if (IsBlocked(who.id)) return refuse(Refusal::kBlocked);
+  if (who.loop_index % options.loop_count != options.loop_index) return refuse(Refusal::kMalformed);
+  connection.Challenge();
 }
 
 void Impl::OnProven(PeerConnection& connection) {

@@ -46,24 +46,41 @@ class PeerListener::Impl::Visitor final : private StreamHandler,
 
   void Start(int fd) {
     connection_ = TcpConnection::Adopt(owner_.loop, fd, *this);
+    host_ = connection_->PeerHost();
     const uint32_t timeout_ms = owner_.options.greeting_timeout_ms;
     timeout_ = owner_.loop.After(uint64_t{timeout_ms} * 1000, [this, timeout_ms] {
-      owner_.Refuse(*this, connection_->PeerHost(),
-                    "no greeting within " + std::to_string(timeout_ms) + " ms");
+      owner_.Refuse(*this, host_, "no greeting within " + std::to_string(timeout_ms) + " ms");
     });
   }
 
-  /// Gives away the socket. received() has the bytes that were read from it.
-  int Detach() { return connection_->Detach(); }
-  std::string received() const { return std::string(room_.data(), received_); }
-  std::shared_ptr<void> ticket() const { return ticket_; }
+  std::shared_ptr<PeerArrival> Detach() {
+    auto arrival = std::make_shared<PeerArrival>();
+    arrival->fd = connection_->Detach();
+    arrival->tls = connection_->TakeTls();
+    arrival->received.assign(room_.data(), received_);
+    arrival->ticket = ticket_;
+    return arrival;
+  }
 
  private:
+  /// Returns whether the received bytes have begun a TLS handshake.
+  bool StartTls() {
+    constexpr char kHandshakeRecord = 0x16;
+    if (connection_->tls() != nullptr || room_[0] != kHandshakeRecord) return false;
+    const TlsContextPtr context = owner_.options.tls();
+    if (context == nullptr) return false;
+    auto session = std::make_unique<TlsSession>(*context);
+    session->Receive({room_.data(), std::exchange(received_, 0)});
+    connection_->StartTls(std::move(session));
+    return true;
+  }
+
   std::span<char> PrepareRead(size_t) override { return std::span<char>(room_).subspan(received_); }
 
   void OnRead(size_t n) override {
     const std::shared_ptr<Visitor> keep = shared_from_this();
     received_ += n;
+    if (StartTls()) return;
     const HelloPeek peek = PeekHello({room_.data(), received_});
     switch (peek.state) {
       case HelloPeek::State::kNeedMore:
@@ -71,15 +88,19 @@ class PeerListener::Impl::Visitor final : private StreamHandler,
       case HelloPeek::State::kHello:
         return owner_.HandOver(*this, peek.loop_index);
       case HelloPeek::State::kStranger:
-        return owner_.Refuse(*this, connection_->PeerHost(), "not an Orrery node but " + peek.stranger);
+        return owner_.Refuse(*this, host_, "not an Orrery node but " + peek.stranger);
     }
   }
 
-  void OnClosed(const Status&) override { owner_.Forget(this); }
+  void OnClosed(const Status& reason) override {
+    if (connection_->tls() != nullptr && !reason.ok()) return owner_.Refuse(*this, host_, reason.message());
+    owner_.Forget(this);
+  }
 
   Impl& owner_;
   std::shared_ptr<void> ticket_;
   std::unique_ptr<TcpConnection> connection_;
+  std::string host_;
   TimerId timeout_ = kNoTimer;
   size_t received_ = 0;
   std::array<char, kGreetingMaxBytes> room_;
@@ -120,9 +141,7 @@ void PeerListener::Impl::Refuse(const Visitor& visitor, const std::string& host,
 }
 
 void PeerListener::Impl::HandOver(Visitor& visitor, uint16_t loop_index) {
-  const int fd = visitor.Detach();
-  const auto& intake = intakes[loop_index % intakes.size()];
-  PeerTransport::Intake::Deliver(intake, fd, visitor.received(), visitor.ticket());
+  PeerTransport::Intake::Deliver(intakes[loop_index % intakes.size()], visitor.Detach());
   Forget(&visitor);
 }
 

@@ -10,16 +10,10 @@ namespace orrery::runtime {
 
 using Impl = PeerTransport::Impl;
 
-void PeerTransport::Intake::Deliver(const std::shared_ptr<Intake>& intake, int fd, std::string received,
-                                    std::shared_ptr<void> ticket) {
-  // Closes the socket if the loop is destroyed before the task runs.
-  auto socket = std::shared_ptr<int>(new int(fd), [](int* held) {
-    CloseSocket(*held);
-    delete held;
-  });
-  intake->loop.Post([intake, socket, received = std::move(received), ticket = std::move(ticket)] {
-    if (intake->transport == nullptr) return;
-    intake->transport->AcceptSocket(std::exchange(*socket, -1), received, ticket);
+void PeerTransport::Intake::Deliver(const std::shared_ptr<Intake>& intake,
+                                    std::shared_ptr<PeerArrival> arrival) {
+  intake->loop.Post([intake, arrival = std::move(arrival)] {
+    if (intake->transport != nullptr) intake->transport->AcceptSocket(arrival.get());
   });
 }
 
@@ -27,7 +21,8 @@ Impl::Impl(UvLoop& l, Random& r, const PeerTransportOptions& o, PeerEvents& e, P
     : loop(l),
       random(r),
       options(o),
-      self{o.cluster, o.secret, o.id, o.incarnation, o.loop_index, o.loop_count, o.versions},
+      self{o.cluster,    o.security.secret, o.id,       o.incarnation,
+           o.loop_index, o.loop_count,      o.versions, o.security.next_secret},
       events(e),
       hooks(std::move(h)),
       notes(hooks.on_note),
@@ -35,17 +30,31 @@ Impl::Impl(UvLoop& l, Random& r, const PeerTransportOptions& o, PeerEvents& e, P
 
 Impl::~Impl() {
   intake->transport = nullptr;
-  for (const ConnectionPtr& connection : incoming) connection->Close();
-  for (Seed& seed : seeds) {
-    loop.Cancel(seed.retry);
-    if (seed.dial != nullptr) seed.dial->Close();
+  for (const ConnectionPtr& connection : AllConnections()) connection->Close();
+  for (const Seed& seed : seeds) loop.Cancel(seed.retry);
+  for (const auto& [id, peer] : peers) loop.Cancel(peer->retry);
+}
+
+std::vector<ConnectionPtr> Impl::AllConnections() const {
+  std::vector<ConnectionPtr> all(incoming.begin(), incoming.end());
+  for (const Seed& seed : seeds) all.push_back(seed.dial);
+  for (const auto& [id, peer] : peers) {
+    all.insert(all.end(), {peer->dial, peer->link});
+    for (const auto& [index, guest] : peer->guests) all.push_back(guest);
   }
-  for (auto& [id, peer] : peers) {
-    loop.Cancel(peer->retry);
-    if (peer->dial != nullptr) peer->dial->Close();
-    if (peer->link != nullptr) peer->link->Close();
-    for (auto& [index, guest] : peer->guests) guest->Close();
-  }
+  std::erase(all, nullptr);
+  return all;
+}
+
+void Impl::SetSecurity(const LinkSecurity& security) {
+  const LinkSecurity before = std::exchange(options.security, security);
+  self.secret = security.secret;
+  self.next_secret = security.next_secret;
+  if (before.secret == security.secret && before.next_secret == security.next_secret &&
+      before.allows_plain == security.allows_plain)
+    return;
+  for (const ConnectionPtr& connection : AllConnections()) connection->Enforce(security);
+  for (const auto& [id, peer] : peers) RetryNow(id);
 }
 
 void Impl::Send(NodeId id, std::string frame) {
@@ -173,7 +182,7 @@ ConnectionPtr Impl::NewDial(NodeId expected, const std::string& host, uint16_t p
   const ConnectionPtr connection = NewConnection();
   connection->role = PeerConnection::Role::kDial;
   connection->expected = expected;
-  connection->Dial(self, host, port, options.greeting_timeout_ms);
+  connection->Dial(self, options.security, host, port, options.greeting_timeout_ms);
   return connection;
 }
 
@@ -322,6 +331,12 @@ void PeerTransport::SetBlocked(const std::set<NodeId>& peers) {
 }
 void PeerTransport::SetIncarnation(uint64_t incarnation) {
   impl_->SetIncarnation(incarnation);
+}
+
+void PeerTransport::SetSecurity(LinkSecurity security) {
+  impl_->loop.Post([intake = impl_->intake, security = std::move(security)] {
+    if (intake->transport != nullptr) intake->transport->SetSecurity(security);
+  });
 }
 
 void PeerTransport::PushOutput() {

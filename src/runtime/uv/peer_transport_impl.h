@@ -22,10 +22,8 @@ namespace orrery::runtime {
 /// still on their way; these are then closed.
 struct PeerTransport::Intake {
   explicit Intake(UvLoop& l, PeerTransport::Impl* t) : loop(l), transport(t) {}
-  /// May be called on any thread. received: bytes that were read from the socket before. ticket: held until
-  /// the dialler is authenticated.
-  static void Deliver(const std::shared_ptr<Intake>& intake, int fd, std::string received,
-                      std::shared_ptr<void> ticket);
+  /// May be called on any thread.
+  static void Deliver(const std::shared_ptr<Intake>& intake, std::shared_ptr<PeerArrival> arrival);
 
   UvLoop& loop;
   PeerTransport::Impl* transport;  ///< null once it is destroyed; used on the loop's thread only
@@ -81,7 +79,9 @@ struct PeerTransport::Impl final : PeerConnectionOwner {
   void RetryNow(NodeId id);
   void SetBlocked(const std::set<NodeId>& ids);
   void SetIncarnation(uint64_t incarnation);
-  void AcceptSocket(int fd, std::string_view received, std::shared_ptr<void> ticket);
+  void SetSecurity(const LinkSecurity& security);
+  std::vector<ConnectionPtr> AllConnections() const;
+  void AcceptSocket(PeerArrival* arrival);
   void RejectAnswer(PeerConnection& connection, const PeerConnectionEnd& end);
   bool ClaimSeed(PeerConnection& connection);
   void AcceptGuest(const ConnectionPtr& connection);

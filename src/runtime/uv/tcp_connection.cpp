@@ -15,12 +15,8 @@
 namespace orrery::runtime {
 namespace {
 
-constexpr size_t kReadHintBytes = 64 * 1024;
-/// After this many reads, other connections get their turn, even if there is more to read.
-constexpr int kReadsPerTurnMax = 8;
 constexpr size_t kPushedMax = size_t{8} << 20;
 constexpr size_t kReadMax = size_t{1} << 20;
-constexpr size_t kPiecesMax = 64;
 /// After this many bytes, other connections get their turn, even if the socket accepts more.
 constexpr size_t kSentPerTurnMax = size_t{1} << 20;
 
@@ -91,10 +87,15 @@ void TcpConnection::Impl::OnConnectable() {
     if (!candidates.empty()) return ConnectNext();
     return Fail(SystemError("cannot connect to " + target, error));
   }
+  tls == nullptr ? BecomeOpen() : BeginHandshake();
+}
+
+void TcpConnection::Impl::BecomeOpen() {
   state = State::kOpen;
   UpdateInterest();
   if (!out.empty() || close_when_flushed) loop.FlushLater(*this);
-  handler->OnConnected();
+  if (tls != nullptr) DeliverDecryptedLater();
+  if (is_outgoing()) handler->OnConnected();
 }
 
 void TcpConnection::Impl::Open(int socket) {
@@ -134,6 +135,7 @@ void TcpConnection::Impl::UpdateInterest() {
   int wanted = 0;
   if (state == State::kConnecting || blocked) wanted |= UV_WRITABLE;
   if (state == State::kOpen && reading) wanted |= UV_READABLE;
+  if (state == State::kShaking && !blocked && tls->held_by_step == nullptr) wanted |= UV_READABLE;
   if (wanted == interest) return;
   interest = wanted;
   if (wanted == 0) {
@@ -151,7 +153,8 @@ void TcpConnection::Impl::OnReady(int status, int events) {
   loop.NoteActivity();
   if (status < 0) interest = 0;  // libuv has stopped watching; the socket has the exact error
   if (state == State::kConnecting) return OnConnectable();
-  if (status < 0 || (events & UV_READABLE) != 0) Read();
+  if (state == State::kShaking) return ContinueHandshake();
+  if (status < 0 || (events & UV_READABLE) != 0) tls == nullptr ? Read() : ReadTls();
   if (state == State::kOpen && (events & UV_WRITABLE) != 0) {
     blocked = false;
     Flush();
@@ -191,6 +194,7 @@ void TcpConnection::Impl::End() {
 }
 
 void TcpConnection::Impl::Flush() {
+  if (state == State::kShaking && close_when_flushed && out.empty()) return Fail(Status::Ok());
   if (state != State::kOpen || blocked) return;
   const std::shared_ptr<Impl> keep = shared_from_this();
   const bool waited = (interest & UV_WRITABLE) != 0;
@@ -213,6 +217,7 @@ bool TcpConnection::Impl::SendSome() {
 }
 
 TcpConnection::Impl::Sent TcpConnection::Impl::SendOnce() {
+  if (tls != nullptr) return SendEncrypted();
   iovec pieces[kPiecesMax];
   msghdr message{};
   message.msg_iov = pieces;
@@ -247,6 +252,7 @@ void TcpConnection::Impl::Close() {
   if (state == State::kClosed) return;
   state = State::kClosed;
   loop.ForgetFlush(*this);
+  if (tls != nullptr) CloseTls();
   out.Clear();
   candidates.clear();
   if (held_by_lookup != nullptr) uv_cancel(reinterpret_cast<uv_req_t*>(&lookup));
@@ -292,8 +298,9 @@ void TcpConnection::PauseRead() {
 
 void TcpConnection::ResumeRead() {
   if (impl_->close_when_flushed || impl_->ended) return;
-  impl_->reading = true;
+  const bool was_paused = !std::exchange(impl_->reading, true);
   impl_->UpdateInterest();
+  if (was_paused && impl_->tls != nullptr) impl_->DeliverDecryptedLater();
 }
 
 void TcpConnection::Write(std::string bytes) {

@@ -16,9 +16,26 @@ namespace orrery::runtime {
 /// The socket of a TcpConnection. It lives until both the TcpConnection and the loop have released it, so
 /// callbacks may destroy the TcpConnection.
 struct TcpConnection::Impl final : Flushable, std::enable_shared_from_this<TcpConnection::Impl> {
-  enum class State { kResolving, kConnecting, kOpen, kClosed };
+  enum class State { kResolving, kConnecting, kShaking, kOpen, kClosed };
   /// More output than this does not wait: it fills a packet anyway.
   static constexpr size_t kWaitingBytesMax = 2048;
+  static constexpr size_t kReadHintBytes = 64 * 1024;
+  /// After this many reads, other connections get their turn, even if there is more to read.
+  static constexpr int kReadsPerTurnMax = 8;
+  static constexpr size_t kPiecesMax = 64;
+
+  struct Tls {
+    std::unique_ptr<TlsSession> session;
+    size_t encrypted_bytes = 0;  ///< at the front of the queue; the session has their records
+
+    // The handshake.
+    uint32_t timeout_ms = 0;
+    TimerId timer = kNoTimer;
+    bool has_heard = false;  ///< the other side has sent something
+    uv_work_t step{};
+    std::shared_ptr<Impl> held_by_step;  ///< set while another thread owns `session` and `outcome`
+    Status outcome;
+  };
 
   Impl(UvLoop& l, StreamHandler& h) : loop(l.impl()), handler(&h), out(loop.chunks) {}
 
@@ -27,6 +44,8 @@ struct TcpConnection::Impl final : Flushable, std::enable_shared_from_this<TcpCo
   void ConnectNext();
   void OnConnectable();
   void Open(int socket);
+  void BecomeOpen();
+  bool is_outgoing() const { return !target.empty(); }
 
   void WatchSocket();
   void UnwatchSocket();
@@ -48,6 +67,25 @@ struct TcpConnection::Impl final : Flushable, std::enable_shared_from_this<TcpCo
   /// Makes the loop send the rest once the socket is writable again.
   void WaitForSocket();
 
+  // tcp_connection_tls.cpp
+  void BeginHandshake();
+  void ShakeAside();
+  void ContinueHandshake();
+  /// error: an errno, or 0 if the other side has closed the connection.
+  void FailHandshake(int error);
+  /// Moves bytes from the socket to the session. Returns what recv does.
+  ssize_t ReceiveRecords();
+  void ReadTls();
+  /// Hands the session's input to the handler. Returns whether the handler wants more.
+  bool DeliverDecrypted();
+  void DeliverDecryptedLater();
+  /// SendOnce() with TLS.
+  Sent SendEncrypted();
+  bool EncryptBatch();
+  /// Offers the session's output to the socket.
+  Sent SendRecords();
+  void CloseTls();
+
   void Close();
   void Fail(const Status& reason);
   /// Like Fail(), but in a later turn. For functions that the owner calls, which must not call it back.
@@ -67,6 +105,7 @@ struct TcpConnection::Impl final : Flushable, std::enable_shared_from_this<TcpCo
   int turns_to_wait = 0;  ///< set by LetOutputWait
   OutputQueue out;
   uint64_t sent_bytes = 0;
+  std::unique_ptr<Tls> tls;  ///< null without TLS
 
   uv_getaddrinfo_t lookup{};
   std::vector<SocketAddress> candidates;  ///< addresses that have not been tried yet, in reverse order

@@ -92,7 +92,7 @@ runtime::PeerTransportOptions LinkOptionsOf(const Config& config, size_t index, 
                                             causality::Actor self) {
   runtime::PeerTransportOptions options;
   options.cluster = config.cluster_name;
-  options.secret = config.peer_secret;
+  options.security.secret = config.peer_secret;
   options.id = self.node;
   options.incarnation = self.incarnation;
   options.loop_index = static_cast<uint16_t>(index);

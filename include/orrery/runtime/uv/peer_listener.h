@@ -21,6 +21,8 @@ struct PeerListenerOptions {
   /// The largest number of open connections, on all loops together, that have not authenticated themselves
   /// yet. Further ones are closed at once.
   int unproven_max = 128;
+  /// Returns the current context for peers that begin with a TLS handshake, or null if they are refused.
+  std::function<TlsContextPtr()> tls = [] { return nullptr; };
 };
 
 /// Listens on the port to which a node's peers connect. It runs on one loop. From the first message of a

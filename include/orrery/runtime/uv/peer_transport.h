@@ -16,8 +16,8 @@
 namespace orrery::runtime {
 
 /// The links of one loop to its peers, over TCP (docs/internals/peer-protocol.md). Owned by the node and used
-/// on the loop's thread only, except for intake(). It must also be created and destroyed on that thread, or
-/// while the loop does not run.
+/// on the loop's thread only, except for intake() and SetSecurity(). It must also be created and destroyed on
+/// that thread, or while the loop does not run.
 ///
 /// Loop i is linked to the peer's loop (i modulo the peer's number of loops). The link carries frames in both
 /// directions. Either side may dial, and only one link remains.
@@ -55,6 +55,10 @@ class PeerTransport final : public PeerLinks {
   void Break(NodeId peer, const std::string& reason);
   /// Gives this node a new incarnation. All links are broken and greeted again.
   void SetIncarnation(uint64_t incarnation);
+
+  /// Applies to all further greetings, and breaks the links that it does not allow. May be called on any
+  /// thread, and takes effect in a later turn.
+  void SetSecurity(LinkSecurity security);
 
   bool IsUp(NodeId peer) const;
 

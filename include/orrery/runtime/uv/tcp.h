@@ -8,6 +8,7 @@
 
 #include "orrery/base/status.h"
 #include "orrery/runtime/stream.h"
+#include "orrery/runtime/tls_session.h"
 #include "orrery/runtime/uv/loop.h"
 
 namespace orrery::runtime {
@@ -27,6 +28,16 @@ class TcpConnection final : public Stream {
   ~TcpConnection() override;
   TcpConnection(const TcpConnection&) = delete;
   TcpConnection& operator=(const TcpConnection&) = delete;
+
+  /// Encrypts all further bytes. Call it before anything is written: after Adopt() or Connect(), or in
+  /// OnRead() with a session that has received those bytes. Unless the session is established, other threads
+  /// compute the handshake, and output and OnConnected() wait for it. If the other side hangs up without
+  /// having sent a byte of it, OnClosed() gets kRefused.
+  void StartTls(std::unique_ptr<TlsSession> session, uint32_t timeout_ms = 10'000);
+  /// Null without TLS. Do not use the session during the handshake.
+  const TlsSession* tls() const;
+  /// After Detach(): the session that belongs to the socket, or null.
+  std::unique_ptr<TlsSession> TakeTls();
 
   void PauseRead() override;
   void ResumeRead() override;
