@@ -20,6 +20,7 @@ namespace orrery::server {
 struct Caller : commands::SessionOptions {
   bool is_cluster_client = false;  ///< understands MOVED
   Face face = Face::kShared;
+  bool uses_tls = false;
   uint64_t client_id = 0;
   /// Lets the connection interrupt a blocking command. Null for other commands.
   std::shared_ptr<commands::BlockedCall> blocked = {};

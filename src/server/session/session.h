@@ -48,6 +48,7 @@ struct Session {
   /// The client understands MOVED: it has asked for the slot map or sent another cluster-only command.
   bool is_cluster_client = false;
   Face face = Face::kShared;
+  bool uses_tls = false;
   /// Redirector::lost_members() when the client connected or last got MOVED.
   uint32_t known_lost_members = 0;
   /// The slots that this connection has written to, for WAIT. Allocated on the first write.
@@ -70,7 +71,9 @@ struct Session {
   ClientClass client_class() const {
     return subscriptions.is_subscriber() ? ClientClass::kPubsub : ClientClass::kNormal;
   }
-  Caller caller() const { return {options(), is_cluster_client || face == Face::kCluster, face, client_id}; }
+  Caller caller() const {
+    return {options(), is_cluster_client || face == Face::kCluster, face, uses_tls, client_id};
+  }
   commands::SessionOptions options() const {
     return {db,      static_cast<uint8_t>(protocol), read_quorum, write_quorum, 0,
             tracker, face == Face::kCluster};
