@@ -6,7 +6,7 @@ orrery_module(server
     config/config_file.cpp config/config_rewrite.cpp config/config_store.cpp config/default_user.cpp
     config/file_directives.cpp config/follow_settings.cpp config/inert_settings.cpp config/inert_table.cpp
     config/inert_value.cpp config/key_event_setting.cpp config/memory_units.cpp config/redis_data.cpp config/settings.cpp
-    config/startup.cpp config/system_check.cpp
+    config/startup.cpp config/system_check.cpp config/tls_contexts.cpp config/tls_settings.cpp
     process/container_limits.cpp process/file_limit.cpp process/log.cpp process/memory_facts.cpp process/process.cpp
     metrics/histogram.cpp metrics/latency_monitor.cpp metrics/metrics.cpp metrics/slowlog.cpp
     ports/loop_facts.cpp
@@ -35,7 +35,7 @@ orrery_module(server
     node/loop_gauges.cpp node/loop_watch.cpp node/node.cpp node/node_loop.cpp node/node_reset.cpp node/part_options.cpp
     node/row_recovery.cpp node/loop_mail.cpp
     program/client_ports.cpp program/later_version.cpp program/node_main.cpp program/real_machine.cpp program/rocks_disk.cpp
-    program/seed_dialer.cpp
+    program/seed_dialer.cpp program/tls_reloader.cpp
   DEPS orrery_importer orrery_commands orrery_scripting orrery_replication orrery_membership orrery_messaging orrery_ring
        orrery_resp orrery_runtime_uv orrery_storage orrery_rdb orrery_types orrery_causality orrery_base
        spdlog::spdlog fmt::fmt PkgConfig::crypto)

@@ -15,6 +15,7 @@
 #include "server/config/config.h"
 #include "server/config/redis_data.h"
 #include "server/config/system_check.h"
+#include "server/config/tls_contexts.h"
 #include "server/config/version.h"
 #include "server/process/file_limit.h"
 #include "server/process/log.h"
@@ -33,6 +34,19 @@ int Fail(const std::string& text) {
 std::string DefaultSettings() {
   const char* lines = std::getenv("ORRERY_DEFAULTS");
   return lines == nullptr ? "" : lines;
+}
+
+bool StartTls(Config* config, Log& log) {
+  const Result<TlsContexts> loaded = LoadTlsContexts(*config);
+  if (!loaded.ok()) {
+    log.Warning("{}", loaded.status().message());
+    log.Warning("Failed to configure TLS. Check logs for more info.");
+    return false;
+  }
+  config->tls = *loaded;
+  if (config->HasTlsPort() && config->tls_cluster != PeerTls::kYes)
+    log.Warning("Clients have TLS, but the peer port takes links without it. See tls-cluster");
+  return true;
 }
 
 int RunWith(Startup startup) {
@@ -57,6 +71,7 @@ int RunWith(Startup startup) {
     (*log)->Warning("{}", status.message());
     return 1;
   }
+  if (!StartTls(&config, **log)) return 1;
   if (AnnouncesLoopbackForAll(config)) {
     (*log)->Warning(
         "No address of this machine but loopback was found: clients and other nodes are told 127.0.0.1. If "

@@ -92,10 +92,11 @@ TEST(EndpointTest, PeersUseTheAnnouncementUnlessTheMemberWasDowngraded) {
   peer.Change([](ClusterView* view) { view->self = NodeId{2}; });
   server.OnEveryLoop([&](size_t i) { peer.catalog = server.nodes[i]->catalog; });
   membership::Member member = *peer.View()->Find(FakeNode::kSelf);
-  EXPECT_EQ(MovedTo(peer, {}, 5, member), "MOVED 5 127.0.0.1:7001");
+  EXPECT_EQ(MovedTo(peer, {}, 5, member, /*uses_tls=*/false), "MOVED 5 127.0.0.1:7001");
   member.DeclareFeatures(kCatalogLevel);
-  EXPECT_EQ(MovedTo(peer, {}, 5, member), "MOVED 5 192.0.2.1:99");
-  EXPECT_EQ(MovedTo(peer, *ParseConfig("cluster-preferred-endpoint-type unknown-endpoint"), 5, member),
+  EXPECT_EQ(MovedTo(peer, {}, 5, member, /*uses_tls=*/false), "MOVED 5 192.0.2.1:99");
+  EXPECT_EQ(MovedTo(peer, *ParseConfig("cluster-preferred-endpoint-type unknown-endpoint"), 5, member,
+                    /*uses_tls=*/false),
             "MOVED 5 :99");
 }
 

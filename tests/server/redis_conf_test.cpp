@@ -97,9 +97,6 @@ TEST(RedisConfTest, ConfigSetTakesWhatConfigGetShowsAndRewriteKeepsTheFile) {
 
 TEST(RedisConfTest, RefusesWhatWouldDoHarmIfItWereIgnored) {
   const std::pair<std::string, std::string> cases[] = {
-      {"tls-port 6380", "there is no TLS here"},
-      {"tls-cluster yes", "there is no TLS here"},
-      {"tls-replication yes", "there is no TLS here"},
       {"aclfile /etc/redis/users.acl", "only 'default' can log in here"},
       {"user alice on >pw ~* +@all", "'alice' could not log in"},
       {"user default on nopass ~cache:* +@all", "its rights cannot be restricted"},
@@ -155,8 +152,9 @@ TEST(RedisConfTest, TellsOnceWhatHasNoEffectAndNothingOfDefaults) {
       notes({"--appendonly no", "--save 3600 1 300 100 60 10000", "--repl-diskless-sync", "no", "--hz", "10",
              "--cluster-enabled", "no", "--list-max-ziplist-size", "-2", "--maxmemory", "0"})
           .empty());
-  EXPECT_EQ(notes({"--tls-key-file-pass", "s3cret", "--tls-key-file-pass", "s3cret"}),
-            (std::vector<std::string>{"'tls-key-file-pass' has no effect: there is no TLS here"}));
+  EXPECT_EQ(
+      notes({"--tls-auth-clients-user", "CN", "--tls-auth-clients-user", "CN"}),
+      (std::vector<std::string>{"'tls-auth-clients-user' has no effect: there is no user but 'default'"}));
   EXPECT_EQ(notes({"--save", ""}).size(), 1u);  // warn users who want nothing on disk
   EXPECT_EQ(notes({"--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru"}).size(), 2u);
 }

@@ -35,6 +35,7 @@ ClientConnection::ClientConnection(ClientList* list, uint64_t id, const NewClien
       parser_(&list->request_limits_) {
   session_.client_id = id;
   session_.face = client.face;
+  session_.uses_tls = client.uses_tls;
   stream_->SetKeepAlive(context_.config().tcp_keepalive_s);
   SetAuthenticated(!asks_for_password());
 }
@@ -71,6 +72,7 @@ void ClientConnection::ResetSession() {
   Session fresh;
   fresh.client_id = session_.client_id;
   fresh.face = session_.face;
+  fresh.uses_tls = session_.uses_tls;
   fresh.known_lost_members = session_.known_lost_members;
   fresh.takes_redirects = session_.takes_redirects;
   // Redis keeps these through RESET.

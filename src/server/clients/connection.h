@@ -29,6 +29,7 @@ struct NewClient {
   std::function<std::unique_ptr<runtime::Stream>(size_t loop, runtime::StreamHandler& handler)> open;
   int fd = -1;  ///< for CLIENT LIST
   Face face = Face::kShared;
+  bool uses_tls = false;
 };
 
 inline constexpr std::string_view kTransactionTooLarge =

@@ -43,13 +43,15 @@ void ClusterInfo(ServerCall& call) {
 void Nodes(ServerCall& call) {
   call.session().is_cluster_client = true;
   Worker& worker = call.worker;
-  call.reply.Verbatim("txt", ClusterNodesText(worker.node(), worker.config(), worker.loop().WallMs()));
+  call.reply.Verbatim("txt", ClusterNodesText(worker.node(), worker.config(), worker.loop().WallMs(),
+                                              call.session().uses_tls));
 }
 
 void Slots(ServerCall& call) {
   call.session().is_cluster_client = true;
   Worker& worker = call.worker;
-  call.reply.Raw(worker.slots_cache().Reply(worker.node(), worker.config_ptr(), call.session().protocol));
+  call.reply.Raw(worker.slots_cache().Reply(worker.node(), worker.config_ptr(), call.session().protocol,
+                                            call.session().uses_tls));
 }
 
 void Shards(ServerCall& call) {

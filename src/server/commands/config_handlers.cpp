@@ -36,7 +36,10 @@ void Set(ServerCall& call) {
   std::vector<std::pair<std::string, std::string>> changes;
   for (size_t i = 2; i < call.argc(); i += 2) changes.emplace_back(call.arg(i), call.arg(i + 1));
   ConfigStore& store = *call.worker.state().config;
-  if (const Status set = store.Set(changes); !set.ok()) return call.reply.Error(set.message());
+  std::string for_log;
+  const Status set = store.Set(changes, &for_log);
+  if (!for_log.empty()) call.worker.log().Warning("{}", for_log);
+  if (!set.ok()) return call.reply.Error(set.message());
   auto shared = ClusterWideChanges(changes);
   if (shared.empty()) return Publish(call.worker, call.Defer(), Status::Ok());
   call.worker.node().ChangeCatalog(

@@ -12,10 +12,11 @@ namespace orrery::server {
 /// The input for INFO: totals over all loops, and node-wide state. It comes from memory alone. Nothing here
 /// waits for another loop, or takes longer with more keys or clients.
 struct InfoData {
-  InfoData(Worker& asking, Face asking_face);
+  InfoData(Worker& asking, const Session& session);
 
   Worker& worker;
   const Face face;
+  const bool uses_tls;
   LoopMetrics metrics;
   LoopFacts facts;
   ActivityFacts activity;
@@ -40,6 +41,7 @@ std::string InfoLatencyStats(const InfoData& data);
 std::string InfoCluster(const InfoData& data);
 std::string InfoKeyspace(const InfoData& data);
 std::string InfoDynamo(const InfoData& data);
+std::string InfoTls(const InfoData& data);
 std::string InfoRocksdb(const InfoData& data);
 
 }  // namespace orrery::server

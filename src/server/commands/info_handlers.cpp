@@ -28,6 +28,7 @@ constexpr Section kSections[] = {
     {"cluster", "Cluster", true, InfoCluster},
     {"keyspace", "Keyspace", true, InfoKeyspace},
     {"dynamo", "Dynamo", true, InfoDynamo},
+    {"tls", "TLS", false, InfoTls},
     {"rocksdb", "RocksDB", false, InfoRocksdb},
 };
 
@@ -41,7 +42,7 @@ bool IsChosen(const Section& section, commands::Args names) {
 }
 
 void Info(ServerCall& call) {
-  const InfoData data(call.worker, call.session().face);
+  const InfoData data(call.worker, call.session());
   std::string text;
   for (const Section& section : kSections) {
     if (!IsChosen(section, call.args.subspan(1))) continue;
@@ -55,8 +56,8 @@ constexpr ServerCommand kInfoHandlers[] = {{"info", Info, true}};
 
 }  // namespace
 
-InfoData::InfoData(Worker& asking, Face asking_face)
-    : worker(asking), face(asking_face), files(asking.state().sampler.Latest()) {
+InfoData::InfoData(Worker& asking, const Session& session)
+    : worker(asking), face(session.face), uses_tls(session.uses_tls), files(asking.state().sampler.Latest()) {
   for (const auto& each : worker.state().workers) {
     metrics.Merge(each->metrics());
     facts.Add(each->node().PublishedFacts());

@@ -54,6 +54,13 @@ std::string ScriptMemory(const InfoData& data) {
       code_bytes, HumanBytes(code_bytes));
 }
 
+std::string CertificateLines(std::string_view role, const std::optional<runtime::CertificateFacts>& facts,
+                             int64_t now_s) {
+  if (!facts) return {};
+  return fmt::format("tls_{0}_cert_serial:{1}\r\ntls_{0}_cert_expires_in_seconds:{2}\r\n", role,
+                     facts->serial, facts->expires_s - now_s);
+}
+
 }  // namespace
 
 std::string InfoServer(const InfoData& data) {
@@ -61,7 +68,9 @@ std::string InfoServer(const InfoData& data) {
   const ServerState& state = worker.state();
   const uint64_t uptime_s = (worker.loop().MonotonicUs() - state.started_us) / 1'000'000;
   const uint64_t now_ms = worker.loop().WallMs();
-  const uint16_t port = data.face == Face::kCluster ? worker.config().cluster_client_port : state.port;
+  const Config& config = worker.config();
+  const uint16_t cluster_port = data.uses_tls ? config.cluster_client_tls_port : config.cluster_client_port;
+  const uint16_t port = data.face == Face::kCluster ? cluster_port : state.port;
   return fmt::format(
       "redis_version:{}\r\norrery_version:{}\r\nredis_git_sha1:00000000\r\nredis_git_dirty:0\r\nredis_build_"
       "id:orrery-{}"
@@ -74,9 +83,9 @@ std::string InfoServer(const InfoData& data) {
       "lru_clock:{}\r\nexecutable:{}\r\nconfig_file:{}\r\nio_threads_active:{}\r\nthreads:{}\r\n",
       kRedisVersion, kReleaseVersion, kReleaseVersion, ModeName(data.face), SystemName(),
       sizeof(void*) * CHAR_BIT, __GNUC__, __GNUC_MINOR__, __GNUC_PATCHLEVEL__, getpid(),
-      SupervisedName(worker.config().supervised), state.run_id, port, now_ms * 1000, uptime_s,
-      uptime_s / 86400, now_ms / 1000 % (1 << 24), state.executable, state.config->file(),
-      state.workers.size() > 1 ? 1 : 0, state.workers.size());
+      SupervisedName(config.supervised), state.run_id, port, now_ms * 1000, uptime_s, uptime_s / 86400,
+      now_ms / 1000 % (1 << 24), state.executable, state.config->file(), state.workers.size() > 1 ? 1 : 0,
+      state.workers.size());
 }
 
 std::string InfoClients(const InfoData& data) {
@@ -178,6 +187,20 @@ std::string InfoCpu(const InfoData& data) {
       "used_cpu_sys_main_thread:{:.6f}\r\nused_cpu_user_main_thread:{:.6f}\r\n",
       SecondsOf(self.ru_stime), SecondsOf(self.ru_utime), SecondsOf(children.ru_stime),
       SecondsOf(children.ru_utime), first_loop.system_seconds, first_loop.user_seconds);
+}
+
+std::string InfoTls(const InfoData& data) {
+  const ConfigPtr config = data.worker.state().config->Get();
+  const runtime::TlsContextPtr& dialling = config->tls.for_dialling;
+  const runtime::TlsContextPtr& accepting =
+      config->HasTlsPort() ? config->tls.for_clients : config->tls.for_peers;
+  const auto now_s = static_cast<int64_t>(data.worker.loop().WallMs() / 1000);
+  std::string text;
+  if (accepting) text += CertificateLines("server", accepting->certificate(), now_s);
+  if (dialling) text += CertificateLines("client", dialling->certificate(), now_s);
+  if (const auto& either = accepting ? accepting : dialling)
+    text += CertificateLines("ca", either->authority(), now_s);
+  return text;
 }
 
 std::string InfoModules(const InfoData&) {

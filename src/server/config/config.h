@@ -18,6 +18,7 @@
 #include "orrery/commands/atomic_commands.h"
 #include "orrery/commands/encoding_limits.h"
 #include "orrery/rdb/export_format.h"
+#include "orrery/runtime/tls_context.h"
 #include "orrery/storage/key_event.h"
 
 namespace orrery::server {
@@ -29,6 +30,18 @@ enum class DebugCommand : uint8_t { kNo, kYes, kLocal };
 enum class Supervised : uint8_t { kNo, kAuto, kSystemd, kUpstart };
 /// How the slot map and MOVED name a host.
 enum class EndpointType : uint8_t { kIp, kHostname, kUnknown };
+/// tls-cluster. With kOptional, a node uses TLS with the peers that speak it, and plain links with the
+/// others.
+enum class PeerTls : uint8_t { kNo, kYes, kOptional };
+
+/// What was loaded from the files of the TLS settings. A context that the settings do not need is null.
+struct TlsContexts {
+  runtime::TlsContextPtr for_clients;
+  runtime::TlsContextPtr for_peers;     ///< that dial us
+  runtime::TlsContextPtr for_dialling;  ///< peers, and the server that we follow
+  std::string file_stamps;              ///< TlsFileStamps() at that time
+  bool operator==(const TlsContexts&) const = default;
+};
 
 /// A limit on a client's unread output. The connection is closed if it exceeds the hard limit, or stays above
 /// the soft limit for soft_seconds. 0 means no limit.
@@ -78,6 +91,34 @@ struct Config {
   uint32_t timeout_s = 0;
   bool disconnect_on_unknown = false;
 
+  // TLS.
+  uint16_t tls_port = 0;                 ///< 0: off
+  uint16_t cluster_client_tls_port = 0;  ///< 0: off
+  uint16_t announce_tls_port = 0;
+  uint16_t announce_client_tls_port = 0;
+  PeerTls tls_cluster = PeerTls::kNo;
+  bool tls_replication = false;
+  std::string tls_cert_file;
+  std::string tls_key_file;
+  std::string tls_key_password;
+  std::string tls_client_cert_file;
+  std::string tls_client_key_file;
+  std::string tls_client_key_password;
+  std::string tls_ca_file;
+  std::string tls_ca_dir;
+  runtime::TlsProof tls_auth_clients = runtime::TlsProof::kRequired;
+  uint32_t tls_reload_interval_s = 0;  ///< 0: off
+  std::string tls_protocols;
+  std::string tls_ciphers;
+  std::string tls_ciphersuites;
+  bool tls_prefer_server_ciphers = false;
+  std::string tls_dh_params_file;
+  bool tls_session_caching = true;
+  uint32_t tls_session_cache_size = 20480;
+  uint32_t tls_session_cache_timeout_s = 300;
+  /// Take it from ConfigStore::Get(). A loop's copy of the settings misses the reloading of changed files.
+  TlsContexts tls;
+
   // Process.
   std::string dir = "./";
   uint32_t threads = 0;  ///< 0: one per core
@@ -126,6 +167,7 @@ struct Config {
   // Cluster.
   std::string cluster_name = "orrery";
   std::string peer_secret;
+  std::string next_peer_secret;  ///< empty: none
   std::vector<SeedAddress> seeds;
   uint32_t expected_founders = 0;  ///< 0: all seeds
   std::string zone;
@@ -166,7 +208,12 @@ struct Config {
   /// Settings of redis.conf that have no effect here, as they were given: name -> value.
   std::map<std::string, std::string, std::less<>> inert;
 
+  /// The port by which operators and other nodes name this node.
+  uint16_t MainPort() const { return port != 0 ? port : tls_port; }
   uint16_t PeerPort() const;
+  bool HasClusterPort() const { return cluster_client_port != 0 || cluster_client_tls_port != 0; }
+  bool HasTlsPort() const { return tls_port != 0 || cluster_client_tls_port != 0; }
+  bool UsesTls() const { return HasTlsPort() || tls_cluster != PeerTls::kNo || tls_replication; }
   commands::EncodingLimits Encodings() const {
     return {hash_max_listpack_entries, hash_max_listpack_value, set_max_intset_entries,
             zset_max_listpack_entries, zset_max_listpack_value};
@@ -218,18 +265,27 @@ class ConfigStore {
   using Check = std::function<std::optional<Refusal>(const Config& now, const Config& next)>;
   void SetCheck(Check check) { check_ = std::move(check); }
   /// Applies all changes or none. The error message is the reply for CONFIG SET, including the error code.
-  Status Set(std::span<const std::pair<std::string, std::string>> changes);
+  /// If that refers to the log, *for_log receives the line.
+  Status Set(std::span<const std::pair<std::string, std::string>> changes, std::string* for_log = nullptr);
+  /// Puts reloaded files in force. Returns false, and does nothing, if `old` is no longer current.
+  bool ReplaceTls(const TlsContexts& old, const TlsContexts& reloaded);
+  /// The observer gets each new snapshot under the store's lock, on the thread that has made the change.
+  /// nullptr removes it.
+  void SetObserver(std::function<void(const Config&)> observer);
   /// Writes the current settings to the configuration file, preserving its comments and order. The error
   /// message is the reply for CONFIG REWRITE.
   Status Rewrite() const;
   const std::string& file() const { return file_; }
 
  private:
+  void Publish(Config next);
+
   mutable std::mutex mutex_;
   ConfigPtr config_;
   std::string file_;
   std::string defaults_;
   Check check_;
+  std::function<void(const Config&)> observer_;
 };
 
 /// Names and values of the settings that match one of the patterns, for CONFIG GET. Any thread.

@@ -7,6 +7,7 @@
 #include "server/config/config.h"
 #include "server/config/config_file.h"
 #include "server/config/setting.h"
+#include "server/config/tls_contexts.h"
 
 namespace orrery::server {
 namespace {
@@ -29,11 +30,25 @@ bool IsInForce(const Setting& setting, const std::string& value, const Config& c
          setting.format(changed) == setting.format(config);
 }
 
+Status LoadTlsIfNamed(std::span<const std::pair<std::string, std::string>> changes, Config* config,
+                      std::string* for_log) {
+  const auto named = std::ranges::find_if(
+      changes, [](const auto& change) { return FindSetting(change.first)->has(Setting::kTls); });
+  if (named == changes.end()) return Status::Ok();
+  const Result<TlsContexts> loaded = LoadTlsContexts(*config);
+  if (!loaded.ok()) {
+    if (for_log != nullptr) *for_log = loaded.status().message();
+    return SetError(named->first, "Unable to update TLS configuration. Check server logs.");
+  }
+  config->tls = *loaded;
+  return Status::Ok();
+}
+
 }  // namespace
 
 uint16_t Config::PeerPort() const {
-  if (peer_port != 0 || port == 0) return peer_port;
-  return static_cast<uint16_t>(port + kPeerPortOffset);
+  if (peer_port != 0 || MainPort() == 0) return peer_port;
+  return static_cast<uint16_t>(MainPort() + kPeerPortOffset);
 }
 
 Result<SeedAddress> ParseSeedAddress(std::string_view text) {
@@ -76,7 +91,7 @@ ConfigPtr ConfigStore::Get() const {
   return config_;
 }
 
-Status ConfigStore::Set(std::span<const std::pair<std::string, std::string>> changes) {
+Status ConfigStore::Set(std::span<const std::pair<std::string, std::string>> changes, std::string* for_log) {
   const std::lock_guard lock(mutex_);
   Config next = *config_;
   std::set<const Setting*> seen;
@@ -96,11 +111,31 @@ Status ConfigStore::Set(std::span<const std::pair<std::string, std::string>> cha
     if (const std::string error = ApplySetting(*setting, {&value, 1}, &next); !error.empty())
       return SetError(name, error);
   }
+  if (Status loaded = LoadTlsIfNamed(changes, &next, for_log); !loaded.ok()) return loaded;
   if (check_) {
     if (const auto refusal = check_(*config_, next)) return SetError(refusal->setting, refusal->reason);
   }
-  config_ = std::make_shared<const Config>(std::move(next));
+  Publish(std::move(next));
   return Status::Ok();
+}
+
+bool ConfigStore::ReplaceTls(const TlsContexts& old, const TlsContexts& reloaded) {
+  const std::lock_guard lock(mutex_);
+  if (config_->tls != old) return false;
+  Config next = *config_;
+  next.tls = reloaded;
+  Publish(std::move(next));
+  return true;
+}
+
+void ConfigStore::SetObserver(std::function<void(const Config&)> observer) {
+  const std::lock_guard lock(mutex_);
+  observer_ = std::move(observer);
+}
+
+void ConfigStore::Publish(Config next) {
+  config_ = std::make_shared<const Config>(std::move(next));
+  if (observer_) observer_(*config_);
 }
 
 Status ConfigStore::Rewrite() const {

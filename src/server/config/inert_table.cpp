@@ -48,7 +48,6 @@ constexpr InertChoice kOomScoreKinds[] = {{"no"}, {"yes"}, {"relative", "yes"}, 
 
 constexpr InertChoice kChannelRights[] = {{"allchannels"}, {"resetchannels"}};
 constexpr InertChoice kAllowed[] = {{"no"}, {"yes"}, {"local"}};
-constexpr InertChoice kTlsClients[] = {{"no"}, {"yes"}, {"optional"}};
 constexpr InertChoice kFacilities[] = {{"user"},   {"local0"}, {"local1"}, {"local2"}, {"local3"},
                                        {"local4"}, {"local5"}, {"local6"}, {"local7"}};
 constexpr InertChoice kShutdowns[] = {{"default"}, {"save"}, {"nosave"}, {"now"}, {"force"}};
@@ -65,7 +64,6 @@ constexpr std::string_view kNoDefrag = "jemalloc gives memory back by itself";
 constexpr std::string_view kNoTimer = "there is no periodic task whose pace it could set";
 constexpr std::string_view kSystem = "it is left to the operating system";
 constexpr std::string_view kNoUsers = "there is no user but 'default'";
-constexpr std::string_view kNoTls = "there is no TLS here";
 constexpr std::string_view kNodeNames = "the log names nodes by their ids";
 constexpr std::string_view kNoChildren = "there is no such thread or process";
 constexpr std::string_view kNoDelays = "it delays or watches Redis's own code, for its tests";
@@ -73,10 +71,6 @@ constexpr std::string_view kObsolete = "Redis itself ignores it";
 constexpr std::string_view kFixedSandbox = "the Lua sandbox is not configurable";
 constexpr std::string_view kNoUserFile =
     "only 'default' can log in here, and may do everything: the users and rights in the file would be lost";
-constexpr std::string_view kNoTlsPort =
-    "there is no TLS here. Let a TLS proxy listen on that port, and give the node another one as 'port'";
-constexpr std::string_view kNoTlsBetweenNodes =
-    "there is no TLS here: messages between nodes would not be encrypted";
 constexpr std::string_view kAcceptsAll = "all connections that wait are accepted";
 constexpr std::string_view kSyslog = "the log goes to logfile, or to standard output";
 constexpr std::string_view kIsOnDisk = "all writes are on disk when a node ends";
@@ -190,34 +184,11 @@ constexpr Inert kInert[] = {
     {"enable-module-command", Choice(kAllowed), "no", "there are no modules", {}, Setting::kImmutable},
     {"enable-protected-configs", Choice(kAllowed), "no", kFixedDir, {}, Setting::kImmutable},
 
-    // TLS. Settings are rejected if ignoring them would send data in the clear.
-    {"tls-port", Integer(0, 65535), "0", kNoTlsPort, {}, Setting::kRefused},
-    {"tls-cluster", kYesNo, "no", kNoTlsBetweenNodes, {}, Setting::kRefused},
-    {"tls-replication", kYesNo, "no", kNoTlsBetweenNodes, {}, Setting::kRefused},
-    {"tls-cert-file", kText, "", kNoTls},
-    {"tls-key-file", kText, "", kNoTls},
-    {"tls-key-file-pass", kText, "", kNoTls, {}, Setting::kSecret},
-    {"tls-client-cert-file", kText, "", kNoTls},
-    {"tls-client-key-file", kText, "", kNoTls},
-    {"tls-client-key-file-pass", kText, "", kNoTls, {}, Setting::kSecret},
-    {"tls-dh-params-file", kText, "", kNoTls},
-    {"tls-ca-cert-file", kText, "", kNoTls},
-    {"tls-ca-cert-dir", kText, "", kNoTls},
-    {"tls-protocols", kText, "", kNoTls},
-    {"tls-ciphers", kText, "", kNoTls},
-    {"tls-ciphersuites", kText, "", kNoTls},
-    {"tls-auth-clients", Choice(kTlsClients), "yes", kNoTls},
-    {"tls-prefer-server-ciphers", kYesNo, "no", kNoTls},
-    {"tls-session-caching", kYesNo, "yes", kNoTls},
-    {"tls-session-cache-size", Integer(0, kIntMax), "20480", kNoTls},
-    {"tls-session-cache-timeout", Integer(0, kIntMax), "300", kNoTls},
-    {"cluster-announce-tls-port", Integer(0, 65535), "0", kNoTls},
-
     // The process and its sockets.
     {"bind-source-addr", kText, "", "the system chooses the address from which a node connects to others"},
     {"socket-mark-id", Integer(0, UINT32_MAX), "0", kSystem},
     {"max-new-connections-per-cycle", Integer(1, 1000), "10", kAcceptsAll, {}, Setting::kHidden},
-    {"max-new-tls-connections-per-cycle", Integer(1, 1000), "1", kNoTls, {}, Setting::kHidden},
+    {"max-new-tls-connections-per-cycle", Integer(1, 1000), "1", kAcceptsAll, {}, Setting::kHidden},
     {"server_cpulist", kText, "", kSystem, "server-cpulist", Setting::kImmutable},
     {"bio_cpulist", kText, "", kNoChildren, "bio-cpulist", Setting::kImmutable},
     {"aof_rewrite_cpulist", kText, "", kNoChildren, "aof-rewrite-cpulist", Setting::kImmutable},
@@ -293,15 +264,13 @@ constexpr Inert kNewerInert[] = {
     {"slowlog-entry-max-string-len", Integer(1, INT64_MAX), "128", kFixedSlowlog},
     {"stream-idmp-duration", Integer(1, 86400), "100", kNoIdempotence},
     {"stream-idmp-maxsize", Integer(1, 10000), "100", kNoIdempotence},
-    {"tls-auth-clients-user", kText, "off", kNoTls},
+    {"tls-auth-clients-user", kText, "off", kNoUsers},
     {"vset-force-single-threaded-execution", kYesNo, "no", "there are no vector sets"},
 
     // Valkey, up to 9.1.
     {"active-defrag-cycle-us", Integer(0, 100000), "500", kNoDefrag},
     {"cluster-announce-client-ipv4", kText, "", kClientAddress},
     {"cluster-announce-client-ipv6", kText, "", kClientAddress},
-    {"cluster-announce-client-tls-port", Integer(0, 65535), "0", kNoTls},
-    {"tls-auto-reload-interval", Integer(0, kIntMax), "0", kNoTls},
     {"cluster-blacklist-ttl", Integer(0, INT64_MAX), "60", "the removal of a node is final"},
     {"cluster-config-save-behavior", Choice(kSaveBehaviors), "sync", kAlwaysCluster},
     {"cluster-manual-failover-timeout", Integer(1, kIntMax), "5000", kAlwaysCluster},

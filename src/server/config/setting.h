@@ -23,6 +23,7 @@ struct Setting {
     kHidden = 1 << 5,       ///< not in Redis 7.0, so CONFIG GET shows it only by exact name
     kRefused = 1 << 6,      ///< inert, and only the default is accepted
     kClusterWide = 1 << 7,  ///< see cluster_settings.h
+    kTls = 1 << 8,          ///< setting it, even to its current value, reads the TLS files again
   };
   /// Updates the configuration, or returns Redis's error text.
   using Parse = std::function<std::string(std::span<const std::string> words, Config* config)>;

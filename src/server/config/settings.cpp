@@ -13,6 +13,7 @@
 #include "server/config/key_event_setting.h"
 #include "server/config/setting.h"
 #include "server/config/setting_kinds.h"
+#include "server/config/tls_settings.h"
 
 namespace orrery::server {
 namespace {
@@ -355,7 +356,8 @@ std::vector<Setting> EncodingSettings() {
 std::vector<Setting> ClusterSettings() {
   return {
       Name("cluster-name", &Config::cluster_name, 64, false),
-      Text("peer-secret", &Config::peer_secret, kImmutable | Setting::kSecret),
+      Text("peer-secret", &Config::peer_secret, Setting::kSecret),
+      Text("peer-secret-next", &Config::next_peer_secret, Setting::kSecret),
       Seeds(),
       Number("expected-founders", &Config::expected_founders, 0, 1000),
       Name("zone", &Config::zone, 64, true),
@@ -416,7 +418,7 @@ const std::vector<Setting>& AllSettings() {
   static const std::vector<Setting> settings = [] {
     std::vector<Setting> all;
     for (auto* part : {&NetworkSettings, &ProcessSettings, &ClientSettings, &TransactionSettings,
-                       &ObservationSettings, &EncodingSettings, &ClusterSettings, &FaceSettings,
+                       &ObservationSettings, &EncodingSettings, &ClusterSettings, &FaceSettings, &TlsSettings,
                        &FollowSettings, &StorageSettings, &InertSettings}) {
       for (Setting& setting : (*part)()) all.push_back(std::move(setting));
     }

@@ -9,9 +9,23 @@ std::string EndpointEntryName(NodeId member) {
   return "endpoint/" + member.ToHex();
 }
 
+uint16_t TlsPortForClusterClients(const Config& config) {
+  if (!config.HasTlsPort()) return 0;
+  if (config.announce_client_tls_port != 0) return config.announce_client_tls_port;
+  if (config.cluster_client_tls_port != 0) return config.cluster_client_tls_port;
+  if (config.announce_tls_port != 0) return config.announce_tls_port;
+  // As in Redis, cluster-announce-port also serves a node that has only a TLS port.
+  return config.port == 0 && config.announce_port != 0 ? config.announce_port : config.tls_port;
+}
+
 Endpoint ConfiguredEndpoint(const Config& config) {
-  return {config.announce_client_ip, config.announce_hostname,
-          config.announce_client_port != 0 ? config.announce_client_port : config.cluster_client_port};
+  Endpoint endpoint{config.announce_client_ip, config.announce_hostname};
+  endpoint.tls_port = TlsPortForClusterClients(config);
+  endpoint.has_only_tls = config.HasTlsPort() && config.port == 0 && config.cluster_client_port == 0;
+  if (!endpoint.has_only_tls)
+    endpoint.port =
+        config.announce_client_port != 0 ? config.announce_client_port : config.cluster_client_port;
+  return endpoint;
 }
 
 std::string EncodeEndpoint(const Endpoint& endpoint) {
@@ -20,6 +34,8 @@ std::string EncodeEndpoint(const Endpoint& endpoint) {
   out.PutBytes(endpoint.ip);
   out.PutBytes(endpoint.hostname);
   out.PutU16(endpoint.port);
+  out.PutU16(endpoint.tls_port);
+  out.PutU8(endpoint.has_only_tls ? 1 : 0);
   return bytes;
 }
 
@@ -28,7 +44,11 @@ Endpoint AnnouncedEndpoint(const NodeAccess& node, NodeId member) {
   const auto entry = node.Catalog()->Find(EndpointEntryName(member));
   if (entry == nullptr) return {};
   Decoder in(entry->value);
-  const Endpoint endpoint{std::string(in.GetBytes()), std::string(in.GetBytes()), in.GetU16()};
+  Endpoint endpoint{std::string(in.GetBytes()), std::string(in.GetBytes()), in.GetU16()};
+  if (in.remaining() > 0) {  // releases without TLS end here
+    endpoint.tls_port = in.GetU16();
+    endpoint.has_only_tls = in.GetU8() != 0;
+  }
   return in.ok() ? endpoint : Endpoint();
 }
 
@@ -47,15 +67,15 @@ Endpoint EndpointOf(const NodeAccess& node, const Config& config, const membersh
     endpoint = AnnouncedEndpoint(node, member.id);
   }
   if (endpoint.ip.empty()) endpoint.ip = member.host;
-  if (endpoint.port == 0) endpoint.port = member.client_port;
+  if (endpoint.port == 0 && !endpoint.has_only_tls) endpoint.port = member.client_port;
   return endpoint;
 }
 
 std::string MovedTo(const NodeAccess& node, const Config& config, SlotId slot,
-                    const membership::Member& member) {
+                    const membership::Member& member, bool uses_tls) {
   const Endpoint endpoint = EndpointOf(node, config, member);
   return "MOVED " + std::to_string(slot) + " " + endpoint.Host(config.endpoint_type) + ":" +
-         std::to_string(endpoint.port);
+         std::to_string(endpoint.PortFor(uses_tls));
 }
 
 void EndpointAnnouncer::Announce(NodeAccess& node, const Config& config) {

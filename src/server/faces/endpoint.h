@@ -12,7 +12,13 @@ struct Endpoint {
   std::string ip;
   std::string hostname;  ///< may be empty
   uint16_t port = 0;
+  uint16_t tls_port = 0;      ///< 0: none
+  bool has_only_tls = false;  ///< then `port` is 0
 
+  /// The port that a client should dial. If the member has none of that kind, it is the other one.
+  uint16_t PortFor(bool uses_tls) const {
+    return (uses_tls && tls_port != 0) || has_only_tls ? tls_port : port;
+  }
   /// The host that clients should dial. Empty for EndpointType::kUnknown.
   std::string Host(EndpointType type) const;
   bool operator==(const Endpoint&) const = default;
@@ -23,7 +29,7 @@ Endpoint EndpointOf(const NodeAccess& node, const Config& config, const membersh
 
 /// "MOVED slot host:port".
 std::string MovedTo(const NodeAccess& node, const Config& config, SlotId slot,
-                    const membership::Member& member);
+                    const membership::Member& member, bool uses_tls);
 
 /// Keeps this node's endpoint in the catalog, because the first release could not read it in gossip. A node
 /// with default settings has no entry. Used on one loop.

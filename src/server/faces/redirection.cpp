@@ -38,17 +38,19 @@ bool IsRedirected(const NodeAccess& node, const Caller& caller) {
          (redirects == Redirects::kClusterClients && caller.is_cluster_client);
 }
 
-std::string MovedError(const NodeAccess& node, const Config& config, std::optional<SlotId> slot) {
+std::string MovedError(const NodeAccess& node, const Config& config, std::optional<SlotId> slot,
+                       bool uses_tls) {
   if (!slot) return "";
   const auto view = node.View();
   const membership::Member* member = view->Find(CoordinatorOf(node, *slot));
   if (member == nullptr || member->id == view->self) return "";
-  return MovedTo(node, config, *slot, *member);
+  return MovedTo(node, config, *slot, *member, uses_tls);
 }
 
-std::string ErrorFor(const NodeAccess& node, const Config& config, std::optional<SlotId> slot) {
+std::string ErrorFor(const NodeAccess& node, const Config& config, std::optional<SlotId> slot,
+                     bool uses_tls) {
   const auto view = node.View();
-  std::string moved = MovedError(node, config, slot);
+  std::string moved = MovedError(node, config, slot, uses_tls);
   if (!moved.empty() || view->redirects != Redirects::kAll) return moved;
   const char* why = view->WhyNothingIsServed();
   return why == nullptr ? "" : std::string("CLUSTERDOWN ") + why;
@@ -71,12 +73,13 @@ std::optional<SlotId> SlotToMove(const commands::CommandSpec& command, std::span
 std::string ErrorInstead(const NodeAccess& node, const Config& config, const commands::CommandSpec& command,
                          std::span<const std::string_view> args, const Caller& caller) {
   if (!IsRedirected(node, caller) || command.routing == commands::RoutingPolicy::kServer) return "";
-  return ErrorFor(node, config, SlotForCaller(command, args, caller));
+  return ErrorFor(node, config, SlotForCaller(command, args, caller), caller.uses_tls);
 }
 
 std::string ErrorInstead(const NodeAccess& node, const Config& config, const commands::Batch& batch,
                          const Caller& caller) {
-  return IsRedirected(node, caller) ? ErrorFor(node, config, SlotForCaller(batch, caller)) : "";
+  return IsRedirected(node, caller) ? ErrorFor(node, config, SlotForCaller(batch, caller), caller.uses_tls)
+                                    : "";
 }
 
 void WaitingCalls::Add(const commands::CommandSpec& command, std::span<const std::string_view> args,
@@ -85,13 +88,13 @@ void WaitingCalls::Add(const commands::CommandSpec& command, std::span<const std
     std::erase_if(calls_, [](const Call& call) { return call.blocked.expired(); });
     prune_at_ = std::max<size_t>(64, 2 * calls_.size());
   }
-  calls_.push_back({caller.blocked, SlotForCaller(command, args, caller)});
+  calls_.push_back({caller.blocked, SlotForCaller(command, args, caller), caller.uses_tls});
 }
 
 void WaitingCalls::SendAway(const NodeAccess& node, const Config& config) {
   for (const Call& call : std::exchange(calls_, {})) {
     const auto blocked = call.blocked.lock();
-    if (blocked != nullptr) blocked->Fail(ErrorFor(node, config, call.slot));
+    if (blocked != nullptr) blocked->Fail(ErrorFor(node, config, call.slot, call.uses_tls));
   }
 }
 

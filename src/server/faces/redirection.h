@@ -41,6 +41,7 @@ class WaitingCalls {
   struct Call {
     std::weak_ptr<commands::BlockedCall> blocked;
     std::optional<SlotId> slot;
+    bool uses_tls;
   };
   std::vector<Call> calls_;
   size_t prune_at_ = 64;  ///< finished calls are removed at this size

@@ -49,7 +49,7 @@ std::string Redirector::Redirect(const Config& config, const CommandEntry& entry
   // A node that finds the target down hands out a different map, which may have sent the client here.
   if (target == nullptr || !IsSettled(*slot, target->id) || view->OthersFindDown(target->id) > 0) return "";
   session->known_lost_members = lost_members_;
-  return MovedTo(node_, config, *slot, *target);
+  return MovedTo(node_, config, *slot, *target, session->uses_tls);
 }
 
 }  // namespace orrery::server

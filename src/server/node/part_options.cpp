@@ -28,12 +28,18 @@ replication::SyncPolicy SyncPolicyOf(AppendFsync fsync) {
   return replication::SyncPolicy::kNo;
 }
 
+uint16_t AnnouncedMainPort(const Config& config) {
+  const bool is_tls = config.port == 0 && config.tls_port != 0;
+  if (is_tls && config.announce_tls_port != 0) return config.announce_tls_port;
+  return config.announce_port != 0 ? config.announce_port : config.MainPort();
+}
+
 }  // namespace
 
 replication::ClusterOptions ClusterOptionsOf(const Config& config, NodeOrigin origin) {
   replication::ClusterOptions options;
   options.host = AnnouncedHost(config);
-  options.client_port = config.announce_port != 0 ? config.announce_port : config.port;
+  options.client_port = AnnouncedMainPort(config);
   options.peer_port = config.announce_peer_port != 0 ? config.announce_peer_port : config.PeerPort();
   // A node that was reset does not rejoin by itself.
   if (origin == NodeOrigin::kProcess) {
@@ -88,11 +94,18 @@ storage::ResidentLimits ResidentLimitsOf(const Config& config, size_t count,
   return limits;
 }
 
+runtime::LinkSecurity LinkSecurityOf(const Config& config) {
+  return {.secret = config.peer_secret,
+          .next_secret = config.next_peer_secret,
+          .tls = config.tls_cluster == PeerTls::kNo ? nullptr : config.tls.for_dialling,
+          .allows_plain = config.tls_cluster != PeerTls::kYes};
+}
+
 runtime::PeerTransportOptions LinkOptionsOf(const Config& config, size_t index, size_t count,
                                             causality::Actor self) {
   runtime::PeerTransportOptions options;
   options.cluster = config.cluster_name;
-  options.security.secret = config.peer_secret;
+  options.security = LinkSecurityOf(config);
   options.id = self.node;
   options.incarnation = self.incarnation;
   options.loop_index = static_cast<uint16_t>(index);

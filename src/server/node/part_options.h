@@ -26,6 +26,7 @@ replication::ShardOptions ShardOptionsOf(const Config& config, size_t index, siz
                                          replication::ShardOptions options);
 storage::ResidentLimits ResidentLimitsOf(const Config& config, size_t count,
                                          const std::optional<storage::DiskSpace>& disk);
+runtime::LinkSecurity LinkSecurityOf(const Config& config);
 runtime::PeerTransportOptions LinkOptionsOf(const Config& config, size_t index, size_t count,
                                             causality::Actor self);
 

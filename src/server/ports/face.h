@@ -14,13 +14,13 @@ enum class Face : uint8_t {
   kShared,      ///< `port` is the only port, so it serves cluster clients, too
   kSingle,      ///< `port`, while cluster clients have their own
   kStandalone,  ///< `port` with `cluster-enabled no`
-  kCluster,     ///< `cluster-client-port`
+  kCluster,     ///< `cluster-client-port` and `cluster-client-tls-port`
 };
 
-/// The face of `port` and of the Unix socket.
+/// The face of `port`, of `tls-port` and of the Unix socket.
 inline Face MainFace(const Config& config) {
   if (!config.cluster_enabled) return Face::kStandalone;
-  return config.cluster_client_port == 0 ? Face::kShared : Face::kSingle;
+  return config.HasClusterPort() ? Face::kSingle : Face::kShared;
 }
 
 /// For INFO and HELLO.

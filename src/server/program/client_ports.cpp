@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "server/process/file_limit.h"
@@ -29,15 +30,15 @@ std::optional<ConfigStore::Refusal> MakeRoomForClients(uint32_t loops, const Con
 }  // namespace
 
 ClientPorts::ClientPorts(std::vector<runtime::UvLoop*> loops, ConfigStore* config, Log* log)
-    : loops_(std::move(loops)), config_(config->Get()), log_(*log) {
+    : loops_(std::move(loops)), store_(*config), config_(config->Get()), log_(*log) {
   config->SetCheck(std::bind_front(MakeRoomForClients, static_cast<uint32_t>(loops_.size())));
 }
 
 /// Binds the port on every address of `bind`. If *port is 0, it receives the system's choice.
-Status ClientPorts::ListenOnAll(Face face, uint16_t* port) {
+Status ClientPorts::ListenOnAll(Kind kind, uint16_t* port) {
   for (const std::string& text : config_->bind) {
     const runtime::ListenAddress address = runtime::ParseListenAddress(text);
-    Status bound = ListenOn(address, face, port);
+    Status bound = ListenOn(address, kind, port);
     if (bound.ok()) continue;
     if (!address.optional || bound.code() != StatusCode::kUnavailable) return bound;
     log_.Notice("Not listening on {}: {}", address.host, bound.message());
@@ -45,13 +46,13 @@ Status ClientPorts::ListenOnAll(Face face, uint16_t* port) {
   return Status::Ok();
 }
 
-Status ClientPorts::ListenOn(const runtime::ListenAddress& address, Face face, uint16_t* port) {
+Status ClientPorts::ListenOn(const runtime::ListenAddress& address, Kind kind, uint16_t* port) {
   runtime::TcpListener::Options listen;
   listen.host = address.host;
   listen.port = *port;
   listen.backlog = static_cast<int>(config_->tcp_backlog);
   auto listener =
-      runtime::TcpListener::Listen(*loops_.front(), listen, [this, face](int fd) { OnAccept(fd, face); });
+      runtime::TcpListener::Listen(*loops_.front(), listen, [this, kind](int fd) { OnAccept(fd, kind); });
   if (!listener.ok()) return listener.status();
   *port = (*listener)->port();
   listeners_.push_back(std::move(*listener));
@@ -63,38 +64,55 @@ Status ClientPorts::ListenOnPath() {
       std::filesystem::absolute(config_->unixsocket);  // ClientConnection::IsLocal() looks for the '/'
   auto listener = runtime::TcpListener::ListenOnPath(
       *loops_.front(), path, config_->unixsocketperm, static_cast<int>(config_->tcp_backlog),
-      [this, face = MainFace(*config_)](int fd) { OnAccept(fd, face); });
+      [this, face = MainFace(*config_)](int fd) { OnAccept(fd, {face}); });
   if (!listener.ok()) return listener.status();
   log_.Notice("Listening on {}", path);
   listeners_.push_back(std::move(*listener));
   return Status::Ok();
 }
 
-Status ClientPorts::Listen(Server* server) {
-  server_ = server;
-  if (uint16_t port = config_->cluster_client_port; port != 0) {
+Status ClientPorts::ListenOnFurtherPorts() {
+  const std::tuple<std::string, uint16_t, Kind, std::string_view> ports[] = {
+      {"tls-port", config_->tls_port, {MainFace(*config_), true}, "TLS clients"},
+      {"cluster-client-port", config_->cluster_client_port, {Face::kCluster}, "cluster clients"},
+      {"cluster-client-tls-port",
+       config_->cluster_client_tls_port,
+       {Face::kCluster, true},
+       "TLS cluster clients"}};
+  for (auto [setting, port, kind, who] : ports) {
+    if (port == 0) continue;
     if (port == config_->port || port == config_->PeerPort())
-      return Status::Invalid("cluster-client-port must differ from port and peer-port");
-    if (Status s = ListenOnAll(Face::kCluster, &port); !s.ok()) return s;
-    log_.Notice("Listening for cluster clients on port {}", port);
+      return Status::Invalid(setting + " must differ from port and peer-port");
+    if (Status s = ListenOnAll(kind, &port); !s.ok()) return s;
+    log_.Notice("Listening for {} on port {}", who, port);
   }
-  if (!config_->unixsocket.empty()) {
-    if (Status s = ListenOnPath(); !s.ok()) return s;
-    if (config_->port == 0) return Status::Ok();  // Unix socket only, as in Redis
-  }
-  uint16_t port = config_->port;
-  if (Status s = ListenOnAll(MainFace(*config_), &port); !s.ok()) return s;
-  if (listeners_.empty()) return Status::IoError("Configured to not listen anywhere, exiting.");
-  port_ = port;
-  server->SetPort(port);
   return Status::Ok();
 }
 
-void ClientPorts::OnAccept(int fd, Face face) {
-  const auto open = [this, fd](size_t loop, runtime::StreamHandler& handler) {
-    return runtime::TcpConnection::Adopt(*loops_[loop], fd, handler);
+Status ClientPorts::Listen(Server* server) {
+  server_ = server;
+  if (Status s = ListenOnFurtherPorts(); !s.ok()) return s;
+  const bool has_path = !config_->unixsocket.empty();
+  if (Status s = has_path ? ListenOnPath() : Status::Ok(); !s.ok()) return s;
+  port_ = config_->MainPort();
+  // As in Redis, port 0 means no plain port. But clients need some way in.
+  if (config_->port != 0 || (!has_path && !config_->HasTlsPort())) {
+    if (Status s = ListenOnAll({MainFace(*config_)}, &port_); !s.ok()) return s;
+  }
+  if (listeners_.empty()) return Status::IoError("Configured to not listen anywhere, exiting.");
+  server->SetPort(port_);
+  return Status::Ok();
+}
+
+void ClientPorts::OnAccept(int fd, Kind kind) {
+  const auto open = [this, fd, kind](size_t loop, runtime::StreamHandler& handler) {
+    auto connection = runtime::TcpConnection::Adopt(*loops_[loop], fd, handler);
+    if (kind.uses_tls)
+      connection->StartTls(std::make_unique<runtime::TlsSession>(*store_.Get()->tls.for_clients));
+    return connection;
   };
-  if (server_->Accept({open, fd, face}, !IsAmongLastFiles(fd))) return;
+  if (server_->Accept({open, fd, kind.face, kind.uses_tls}, !IsAmongLastFiles(fd))) return;
+  if (kind.uses_tls) return runtime::CloseSocket(fd);  // it could read an error only after a handshake
   static constexpr std::string_view kError = "-ERR max number of clients reached\r\n";
   [[maybe_unused]] const ssize_t sent = send(fd, kError.data(), kError.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
   runtime::CloseSocket(fd);

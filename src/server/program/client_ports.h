@@ -20,16 +20,23 @@ class ClientPorts {
   /// address and the reason.
   Status Listen(Server* server);
   void Close() { listeners_.clear(); }
-  /// The port that clients connect to; the system's choice if the setting is 0. After Listen().
+  /// The main port; the system's choice if the settings name none. After Listen().
   uint16_t port() const { return port_; }
 
  private:
-  Status ListenOnAll(Face face, uint16_t* port);
-  Status ListenOn(const runtime::ListenAddress& address, Face face, uint16_t* port);
+  struct Kind {
+    Face face;
+    bool uses_tls = false;
+  };
+
+  Status ListenOnFurtherPorts();
+  Status ListenOnAll(Kind kind, uint16_t* port);
+  Status ListenOn(const runtime::ListenAddress& address, Kind kind, uint16_t* port);
   Status ListenOnPath();
-  void OnAccept(int fd, Face face);
+  void OnAccept(int fd, Kind kind);
 
   const std::vector<runtime::UvLoop*> loops_;
+  const ConfigStore& store_;
   const ConfigPtr config_;  ///< the addresses cannot change while the node runs
   Log& log_;
   Server* server_ = nullptr;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "orrery/runtime/uv/listen_address.h"
+#include "server/node/part_options.h"
 #include "server/process/process.h"
 
 namespace orrery::server {
@@ -15,6 +16,8 @@ RealMachine::RealMachine(ConfigStore* config, Log* log)
 
 RealMachine::~RealMachine() {
   for (Threads& each : threads_) each.main.Stop();
+  tls_reloader_.reset();
+  config_.SetObserver(nullptr);
   disk_.StopBackgroundWork();
   seed_dialer_.reset();
   client_ports_.reset();
@@ -48,10 +51,14 @@ Status RealMachine::OpenPorts() {
   options.addresses.clear();
   for (const std::string& word : config->bind) options.addresses.push_back(runtime::ParseListenAddress(word));
   options.port = config->PeerPort();
+  options.tls = [this] { return config_.Get()->tls.for_peers; };
   auto opened = runtime::PeerListener::Listen(
       loop(0), options, transports_, [this](const std::string& note) { log_.Notice("peers: {}", note); });
   if (!opened.ok()) return opened.status();
   peer_port_ = std::move(*opened);
+  config_.SetObserver([this](const Config& changed) {
+    for (runtime::PeerTransport* transport : transports_) transport->SetSecurity(LinkSecurityOf(changed));
+  });
 
   std::vector<runtime::UvLoop*> loops;
   for (Threads& each : threads_) loops.push_back(&each.main.loop());
@@ -61,6 +68,7 @@ Status RealMachine::OpenPorts() {
 NodeEnd RealMachine::Run() {
   loop(0).OnTerminate([this] { node_->server().BeginShutdown(); });
   seed_dialer_.emplace(&node_->shared(), &loop(0));
+  tls_reloader_.emplace(&loop(0), &config_, &log_);
   for (size_t i = 1; i < threads_.size(); ++i) threads_[i].main.Start();
   log_.Notice("Ready to accept connections on port {}", client_ports_->port());
   loop(0).Run();
@@ -81,6 +89,14 @@ std::unique_ptr<runtime::PeerLinks> RealMachine::OpenLinks(size_t index, runtime
       std::make_unique<runtime::PeerTransport>(loop(index), random, options, events, std::move(hooks));
   transports_.push_back(transport.get());
   return transport;
+}
+
+std::unique_ptr<runtime::Stream> RealMachine::Connect(size_t index, const std::string& host, uint16_t port,
+                                                      runtime::StreamHandler& handler) {
+  auto connection = runtime::TcpConnection::Connect(loop(index), host, port, handler);
+  if (const ConfigPtr config = config_.Get(); config->tls_replication)
+    connection->StartTls(std::make_unique<runtime::TlsSession>(*config->tls.for_dialling, host));
+  return connection;
 }
 
 // A single node cannot get the rows from anywhere else, so it keeps the file and reads what it can.

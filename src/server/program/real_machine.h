@@ -13,6 +13,7 @@
 #include "server/program/later_version.h"
 #include "server/program/rocks_disk.h"
 #include "server/program/seed_dialer.h"
+#include "server/program/tls_reloader.h"
 
 namespace orrery::server {
 
@@ -48,9 +49,7 @@ class RealMachine final : private Machine {
                                                 runtime::PeerEvents& events,
                                                 runtime::PeerTransportHooks hooks) override;
   std::unique_ptr<runtime::Stream> Connect(size_t index, const std::string& host, uint16_t port,
-                                           runtime::StreamHandler& handler) override {
-    return runtime::TcpConnection::Connect(loop(index), host, port, handler);
-  }
+                                           runtime::StreamHandler& handler) override;
   void RunAside(size_t index, const std::function<void()>& step, uint64_t every_us,
                 const std::function<void()>& meanwhile) override {
     threads_[index].side.Run(step, every_us, meanwhile);
@@ -72,6 +71,7 @@ class RealMachine final : private Machine {
   std::unique_ptr<runtime::PeerListener> peer_port_;
   std::optional<ClientPorts> client_ports_;
   std::optional<SeedDialer> seed_dialer_;
+  std::optional<TlsReloader> tls_reloader_;
 };
 
 }  // namespace orrery::server
