@@ -136,7 +136,7 @@ void Worker::Tick() {
   MeasureThread();
   tracking_.Tick();
   if (index() == 0) announcer_.Announce(node(), config());
-  if (config().cluster_client_port != 0) redirector_.Tick();
+  if (config().HasClusterPort()) redirector_.Tick();
   if (clients_.is_draining()) KillAllBusy(*this);
   ScheduleTick();
 }
