@@ -23,9 +23,26 @@ struct ImportOptions {
   std::string path;
   std::string host = "127.0.0.1";
   std::string port = "6379";
+  std::string user;
   std::string password;
   bool force = false;
+  bool uses_tls = false;
+  runtime::TlsOptions tls;
 };
+
+/// Returns null without --tls.
+Result<runtime::TlsContextPtr> LoadImportTls(const ImportOptions& options) {
+  runtime::TlsOptions tls = options.tls;
+  if (!options.uses_tls) {
+    if ((tls.ca_file + tls.ca_dir + tls.cert_file + tls.key_file).empty()) return runtime::TlsContextPtr();
+    return Status::Invalid("--cacert, --cacertdir, --cert and --key need --tls");
+  }
+  if (tls.ca_file.empty() && tls.ca_dir.empty())
+    return Status::Invalid("--tls needs --cacert or --cacertdir");
+  if (tls.cert_file.empty() != tls.key_file.empty()) return Status::Invalid("--cert and --key go together");
+  tls.dials = true;
+  return runtime::TlsContext::Load(tls);
+}
 
 Result<ImportOptions> ParseImportOptions(const std::vector<std::string>& args) {
   ImportOptions options;
@@ -33,17 +50,23 @@ Result<ImportOptions> ParseImportOptions(const std::vector<std::string>& args) {
   const std::map<std::string, std::string*> values = {{"--import", &options.path},
                                                       {"--host", &options.host},
                                                       {"--port", &options.port},
-                                                      {"--password", &options.password}};
+                                                      {"--user", &options.user},
+                                                      {"--password", &options.password},
+                                                      {"--cacert", &options.tls.ca_file},
+                                                      {"--cacertdir", &options.tls.ca_dir},
+                                                      {"--cert", &options.tls.cert_file},
+                                                      {"--key", &options.tls.key_file}};
+  const std::map<std::string, bool*> switches = {{"--force", &options.force}, {"--tls", &options.uses_tls}};
   for (size_t i = 0; i < args.size(); ++i) {
-    if (args[i] == "--force") {
-      options.force = true;
+    if (const auto found = switches.find(args[i]); found != switches.end()) {
+      *found->second = true;
       continue;
     }
     const auto value = values.find(args[i]);
     if (value == values.end()) {
       return Status::Invalid(
-          "--import sends a file to a running cluster. It takes --host, --port, --password and --force, but "
-          "not '" +
+          "--import sends a file to a running cluster. It takes --host, --port, --user, --password, --force, "
+          "--tls, --cacert, --cacertdir, --cert and --key, but not '" +
           args[i] + "'");
     }
     if (++i == args.size()) return Status::Invalid(value->first + " needs a value");
@@ -73,7 +96,7 @@ Status PrepareImport(const ImportOptions& options, const SourceFiles& source, So
                      Importer* importer) {
   const auto connect = [&] {
     const Status status = client->Connect(options.host, options.port);
-    return status.ok() ? importer->Start(options.password) : status;
+    return status.ok() ? importer->Start(options.user, options.password) : status;
   };
   if (Status status = connect(); !status.ok()) return status;
   const Result<bool> has_log = CheckSource(source, importer);
@@ -126,7 +149,9 @@ int RunImport(const std::vector<std::string>& args) {
   if (!options.ok()) return FailImport(options.status());
   const auto source = SourceFiles::Open(options->path);
   if (!source.ok()) return FailImport(source.status());
-  SocketClient client;
+  const auto tls = LoadImportTls(*options);
+  if (!tls.ok()) return FailImport(tls.status());
+  SocketClient client(*tls);
   Importer importer(&client,
                     std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1));
   if (const Status status = PrepareImport(*options, *source, &client, &importer); !status.ok())

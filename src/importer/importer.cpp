@@ -88,8 +88,10 @@ Result<std::string> Importer::Ask(uint32_t database, std::vector<std::string> wo
   return replies->front();
 }
 
-Status Importer::Start(const std::string& password) {
-  const auto greeting = password.empty() ? Ask(0, {"PING"}) : Ask(0, {"AUTH", password});
+Status Importer::Start(const std::string& user, const std::string& password) {
+  const auto greeting = !user.empty()      ? Ask(0, {"AUTH", user, password})
+                        : password.empty() ? Ask(0, {"PING"})
+                                           : Ask(0, {"AUTH", password});
   if (!greeting.ok()) return greeting.status();
   while (databases_ < commands::kDatabasesMax && Ask(0, {"SELECT", std::to_string(databases_)}).ok())
     ++databases_;

@@ -21,8 +21,8 @@ class Importer {
   /// `client` must outlive the importer.
   Importer(BatchClient* client, int64_t now_ms) : client_(*client), now_ms_(now_ms) {}
 
-  /// Logs in, and finds out how many databases the cluster has.
-  Status Start(const std::string& password);
+  /// Logs in, and finds out how many databases the cluster has. An empty user is the default one.
+  Status Start(const std::string& user, const std::string& password);
   /// Call this with all items before the first Add().
   void Preview(const rdb::Item& item) { slot_imports_.Note(item); }
   /// Call this before Add() if logged commands will come. Unless `force`, the cluster must be empty.

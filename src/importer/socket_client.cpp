@@ -45,9 +45,20 @@ Status SocketClient::Connect(const std::string& host, const std::string& port) {
     setsockopt(fd_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     for (const int timeout : {SO_RCVTIMEO, SO_SNDTIMEO})
       setsockopt(fd_, SOL_SOCKET, timeout, &kNodeSilenceMax, sizeof(kNodeSilenceMax));
-    return Status::Ok();
+    return tls_context_ == nullptr ? Status::Ok() : Shake(host);
   }
   return SystemError("--import needs a running node (--host, --port), but cannot connect to " + address_);
+}
+
+Status SocketClient::Shake(const std::string& host) {
+  tls_.emplace(*tls_context_, host);
+  while (true) {
+    const Status step = tls_->Shake();
+    Status sent = SendRecords();
+    if (!step.ok()) return Status::IoError(address_ + ": " + step.message());
+    if (!sent.ok() || tls_->established()) return sent;
+    if (Status received = ReceiveRecords(); !received.ok()) return received;
+  }
 }
 
 // A node buffers the replies of a client that is still writing, so sending everything first cannot deadlock.
@@ -79,6 +90,23 @@ void SocketClient::Pause(const std::string& error) {
 }
 
 Status SocketClient::Send(std::string_view bytes) {
+  if (!tls_) return WriteSocket(bytes);
+  while (!bytes.empty()) {
+    const std::string_view batch = bytes.substr(0, runtime::TlsSession::kBatchBytes);
+    if (Status status = tls_->Encrypt(batch); !status.ok()) return status;
+    if (Status status = SendRecords(); !status.ok()) return status;
+    bytes.remove_prefix(batch.size());
+  }
+  return Status::Ok();
+}
+
+Status SocketClient::SendRecords() {
+  Status status = WriteSocket(tls_->output());
+  tls_->OnSent(tls_->output().size());
+  return status;
+}
+
+Status SocketClient::WriteSocket(std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t sent = send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     if (sent < 0 && errno != EINTR) return ConnectionError();
@@ -91,15 +119,38 @@ Result<std::string> SocketClient::Receive() {
   using Outcome = resp::ReplyScanner::Outcome;
   for (Outcome outcome; (outcome = scanner_.Scan(input_.view())) != Outcome::kComplete;) {
     if (outcome == Outcome::kError) return Status::Invalid(address_ + " does not speak the Redis protocol");
-    const std::span<char> room = input_.Prepare(scanner_.bytes_wanted());
-    const ssize_t got = recv(fd_, room.data(), room.size(), 0);
-    if (got == 0) return Status::IoError(address_ + " closed the connection");
-    if (got < 0 && errno != EINTR) return ConnectionError();
-    if (got > 0) input_.Commit(static_cast<size_t>(got));
+    const Result<size_t> got = ReceiveSome(input_.Prepare(scanner_.bytes_wanted()));
+    if (!got.ok()) return got.status();
+    input_.Commit(*got);
   }
   std::string reply(input_.view().substr(0, scanner_.reply_bytes()));
   input_.Consume(reply.size());
   return reply;
+}
+
+Result<size_t> SocketClient::ReceiveSome(std::span<char> room) {
+  if (!tls_) return ReadSocket(room);
+  if (tls_->ended()) return Status::IoError(address_ + " closed the connection");
+  if (Status status = tls_->has_input() ? Status::Ok() : ReceiveRecords(); !status.ok()) return status;
+  Result<size_t> got = tls_->Decrypt(room);
+  if (!got.ok()) return Status::IoError(address_ + ": " + got.status().message());
+  return got;
+}
+
+Status SocketClient::ReceiveRecords() {
+  char room[runtime::TlsSession::kBatchBytes];
+  const Result<size_t> got = ReadSocket(room);
+  if (got.ok()) tls_->Receive({room, *got});
+  return got.status();
+}
+
+Result<size_t> SocketClient::ReadSocket(std::span<char> room) {
+  while (true) {
+    const ssize_t got = recv(fd_, room.data(), room.size(), 0);
+    if (got > 0) return static_cast<size_t>(got);
+    if (got == 0) return Status::IoError(address_ + " closed the connection");
+    if (errno != EINTR) return ConnectionError();
+  }
 }
 
 Status SocketClient::ConnectionError() const {
