@@ -11,7 +11,7 @@ orrery_entry_test(compat redis-suite)
 add_executable(compat_hiredis clients/hiredis/checks.cpp)
 target_link_libraries(compat_hiredis PRIVATE PkgConfig::hiredis)
 orrery_test_code(compat_hiredis)
-foreach(client redis-cli hiredis redis-py)
+foreach(client redis-cli hiredis redis-py tls)
   orrery_entry_test(compat clients/${client})
 endforeach()
 # Comparisons with redis-server.

@@ -110,15 +110,19 @@ class Cluster:
     def log(self, node: int) -> str:
         return os.path.join(self.dir(node), "log")
 
+    def port_settings(self, node: int) -> list[object]:
+        words: list[object] = ["--port", self.ports[node]]
+        if self.cluster_ports:
+            words += ["--cluster-client-port", self.cluster_ports[node]]
+        return words
+
     def start(self, node: int) -> None:
         """Starts the node with the data that it has, unless it runs. Does not wait until it serves."""
         if self.pid(node):
             return
         os.makedirs(self.dir(node), exist_ok=True)
-        words = [self.program, "--bind", "127.0.0.1", "--port", self.ports[node], "--dir", self.dir(node),
+        words = [self.program, "--bind", "127.0.0.1", *self.port_settings(node), "--dir", self.dir(node),
                  "--logfile", self.log(node), "--threads", 2 + node % 2, "--cluster-name", os.path.basename(self.root)]
-        if self.cluster_ports:
-            words += ["--cluster-client-port", self.cluster_ports[node]]
         words += [*self.defaults, *self.settings, "--seeds", *(f"127.0.0.1:{port}" for port in self.ports)]
         self._children[node] = processes.start_server(words, self.dir(node), "out")
 
@@ -159,19 +163,25 @@ class Cluster:
         if not keep:
             shutil.rmtree(self.root, ignore_errors=True)
 
+    @contextlib.contextmanager
+    def closing(self) -> Iterator[None]:
+        """Closes the cluster after a with block. Its data is kept if the block raises an exception."""
+        try:
+            yield
+        except BaseException:
+            self.close(keep=True)
+            print(f"# data and logs of the nodes: {self.root}", flush=True)
+            raise
+        self.close()
+
 
 @contextlib.contextmanager
 def running(nodes: int = 3, settings: Sequence[str] = (), cluster_ports: bool = False, *,
             ports: Sequence[int] = ()) -> Iterator[Cluster]:
-    """A cluster for a with block. Its data is kept if the block raises an exception."""
+    """A cluster for a with block."""
     cluster = Cluster.create(nodes, settings, cluster_ports, ports=ports)
-    try:
+    with cluster.closing():
         yield cluster
-    except BaseException:
-        cluster.close(keep=True)
-        print(f"# data and logs of the nodes: {cluster.root}", flush=True)
-        raise
-    cluster.close()
 
 
 # $COMPAT_CLUSTER only passes its words to the launcher, through a Unix socket. So all nodes are the launcher's children

@@ -2,6 +2,7 @@
 from __future__ import annotations
 
 import socket
+import ssl
 from typing import BinaryIO, NamedTuple, Sequence, cast
 
 LINES = {b"+": "simple string", b"-": "error", b":": "integer", b"_": "null", b",": "double", b"#": "boolean",
@@ -69,9 +70,11 @@ def read(stream: BinaryIO) -> Reply:
 class Connection:
     """A connection to a port of 127.0.0.1, or to the path of a Unix socket. It sends nothing by itself."""
 
-    def __init__(self, address: int | str, seconds: float = 60) -> None:
+    def __init__(self, address: int | str, seconds: float = 60, tls: ssl.SSLContext | None = None) -> None:
         self.address = address
         self.socket = socket.socket(socket.AF_INET if isinstance(address, int) else socket.AF_UNIX)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_hostname="localhost")
         self.socket.settimeout(seconds)
         self.stream = cast(BinaryIO, self.socket.makefile("rb", 1 << 20))
         try:

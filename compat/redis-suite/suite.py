@@ -119,7 +119,11 @@ def run_unit_with_own_servers(source, unit, program, patterns, log_path, control
         if os.path.lexists(path):
             os.remove(path)
         os.symlink(target, path)
-    return run(source, unit, ["--clients", "1", "--portcount", "100"], patterns, log_path, control_port)
+    where = ["--clients", "1", "--portcount", "100"]
+    if unit == "unit/tls":
+        subprocess.run(["bash", "utils/gen-test-certs.sh"], cwd=source, check=True, capture_output=True)
+        where.append("--tls")
+    return run(source, unit, where, patterns, log_path, control_port)
 
 
 def run(source, unit, where, patterns, log_path, control_port):

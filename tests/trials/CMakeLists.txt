@@ -2,6 +2,7 @@
 # ctest runs those below, in their quick form.
 orrery_entry_test(trial faces)
 orrery_entry_test(trial newer-commands)
+orrery_entry_test(trial tls)
 orrery_entry_test(trial transactions/redis-py)
 
 add_executable(trial_hiredis_messages messages/delivery/hiredis.cpp)
