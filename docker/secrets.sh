@@ -16,3 +16,21 @@ read_secret() {
 
 read_password() { read_secret orrery_password "${ORRERY_PASSWORD_FILE:-${REDIS_PASSWORD_FILE:-}}"; }
 read_peer_secret() { read_secret orrery_peer_secret "${ORRERY_PEER_SECRET_FILE:-}"; }
+
+escape() { printf %s "$1" | LC_ALL=C sed 's/["\\]/\\&/g'; }
+
+# If ORRERY_TLS_DIR is set, prints the settings of a node that speaks only TLS. The files have the names that
+# Kubernetes gives them.
+tls_settings() {
+	[ -n "${ORRERY_TLS_DIR:-}" ] || return 0
+	folder=$(escape "$ORRERY_TLS_DIR")
+	cat <<END
+port 0
+tls-port 6379
+tls-cluster yes
+tls-cert-file "$folder/tls.crt"
+tls-key-file "$folder/tls.key"
+tls-ca-cert-file "$folder/ca.crt"
+tls-auto-reload-interval 10
+END
+}
