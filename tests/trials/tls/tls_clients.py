@@ -150,13 +150,14 @@ def bad_settings_are_refused(nodes):
 
 def changed_files_are_reloaded(nodes):
     live, renewed = nodes.authority.issue("live"), nodes.authority.issue("renewed")
+    logged = len(log_of(nodes, 2))
     with changed(nodes, 2, {"tls-cert-file": live.cert, "tls-key-file": live.key, "tls-auto-reload-interval": "1"}):
         os.replace(renewed.cert, live.cert)
         cluster.expect_soon(lambda: "the old ones stay in use" in log_of(nodes, 2), "half a change is refused")
         expect(shown_name(nodes, 2), "live")
         os.replace(renewed.key, live.key)
         cluster.expect_soon(lambda: shown_name(nodes, 2) == "renewed", "the new certificate is shown")
-    assert "lost the link" not in log_of(nodes, 2)
+    assert "lost the link" not in log_of(nodes, 2)[logged:]
 
 
 def a_bad_certificate_stops_the_start(nodes):
