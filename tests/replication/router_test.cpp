@@ -107,6 +107,48 @@ TEST_F(RouterTest, ReturnsARequestThatGoesStaleWhileWaiting) {
   EXPECT_EQ(SentTo<ForwardReplyMessage>(NodeId{3})[0].response.outcome, Outcome::kNotHere);
 }
 
+TEST_F(RouterTest, GivesRequestsBackUntilTheSenderKnowsOfTheLastOne) {
+  const auto forward = [this](uint64_t id, uint64_t age_ms, uint64_t resumes_after) {
+    ForwardMessage message = Forwarded(age_ms);
+    message.request_id = id;
+    message.resumes_after = resumes_after;
+    router_.OnForward(NodeId{3}, std::move(message));
+    router_.DeliverEnded();
+    return SentTo<ForwardReplyMessage>(NodeId{3}).size();
+  };
+  EXPECT_EQ(forward(1, context_.options.forward_age_max_ms + 1, 0), 1u);
+  EXPECT_EQ(forward(2, 0, 0), 2u);
+  EXPECT_EQ(forward(3, 0, 1), 3u);
+  EXPECT_EQ(forward(4, 0, 3), 3u);
+  EXPECT_EQ(forward(5, 0, 0), 3u);
+}
+
+TEST_F(RouterTest, RetriesInTheOriginalOrderOnceAllLaterRequestsAreBack) {
+  const NodeId coordinator = net_.view->ring->Coordinator(ForeignSlot());
+  const auto submit = [this](std::string_view value) {
+    Request request = Forwarded(0).request;
+    request.sent_ms = 0;
+    request.args = Arguments({"SET", "k", value});
+    router_.Submit(request, [](const Response&) {});
+  };
+  const auto give_back = [&](const ForwardMessage& message) {
+    router_.OnForwardReply(coordinator, {message.request_id, {Outcome::kNotHere, ""}});
+    router_.OnTick(net_.clock.MonotonicUs());
+    return SentTo<ForwardMessage>(coordinator);
+  };
+  for (const char* value : {"a", "b", "c"}) submit(value);
+  const auto first = SentTo<ForwardMessage>(coordinator);
+  ASSERT_EQ(give_back(first.at(1)).size(), 3u);
+  submit("d");
+  ASSERT_EQ(give_back(first.at(0)).size(), 3u);
+  std::string values;
+  const auto all = give_back(first.at(2));
+  for (const ForwardMessage& message : all) values += message.request.args[2];
+  ASSERT_EQ(values, "abcabcd");
+  EXPECT_EQ(all[3].resumes_after, first[2].request_id);
+  EXPECT_EQ(all[4].resumes_after, 0u);
+}
+
 TEST_F(RouterTest, LocalRequestNeverGoesStale) {
   Request request = Forwarded(0).request;
   request.sent_ms = 0;

@@ -87,8 +87,9 @@ struct Request : SessionOptions {
   /// For a forwarded request: when the other node sent it, on this node's monotonic clock. Calculated from
   /// the frame (FrameDelay), so it is not encoded. 0: the request comes from a client of this node.
   uint64_t sent_ms = 0;
-  /// The node that forwarded the request, and its ForwardMessage::count. Not encoded either.
+  /// The node that forwarded the request, and the id and count of its ForwardMessage. Not encoded either.
   NodeId entry;
+  uint64_t entry_request_id = 0;
   uint64_t entry_count = 0;
   Arguments args;
   /// For a blocking command: the client's place in the queue. Places are compared as bytes, and the lowest is

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "orrery/base/marks.h"
+
 namespace orrery::replication {
 namespace {
 
@@ -36,6 +38,12 @@ size_t ShardContext::R(SlotId slot, uint8_t requested) const {
 
 size_t ShardContext::W(SlotId slot, uint8_t requested) const {
   return Capped(requested, view->write_quorum, placements.PlacementCount(slot));
+}
+
+Response ShardContext::GiveBack(const Request& request) {
+  if (view->Supports(kOrderedRetriesLevel) && !ORRERY_MUTATION("given-back-requests-overtaken"))
+    given_back.Note(request.entry, request.slot, request.entry_request_id, clock->MonotonicUs());
+  return {Outcome::kNotHere, ""};
 }
 
 void ShardContext::TellPlacements(NodeId peer, SlotId slot) const {

@@ -14,6 +14,7 @@
 #include "replication/context/transfer_pace.h"
 #include "replication/context/work_meter.h"
 #include "replication/slots/frozen_incarnations.h"
+#include "replication/slots/given_back.h"
 #include "replication/slots/old_incarnations.h"
 #include "replication/slots/ownership_table.h"
 #include "replication/slots/prune_candidates.h"
@@ -58,6 +59,7 @@ struct ShardContext : ShardEnvironment {
   WorkMeter work;
   TransferPace pace{50'000};
   PruneCandidates prune_candidates;
+  GivenBack given_back;  ///< by this node; see GiveBack
 
   bool InReach(NodeId node) const {
     return node == self.node || (linked.contains(node) && view->IsAlive(node));
@@ -85,9 +87,14 @@ struct ShardContext : ShardEnvironment {
     const uint64_t now_ms = NowMs();
     return request.sent_ms > now_ms ? 0 : now_ms - request.sent_ms;
   }
-  /// Whether the request is too old to run. Its sender may have turned to another coordinator, so no node may
-  /// run it any more.
-  bool IsStale(const Request& request) const { return AgeMs(request) * 1000 > AgeMaxUs(request); }
+  /// Whether the request must go back to its sender, because it would overtake one that did, or because it is
+  /// too old. The sender of an old request may have turned to another coordinator, so no node may run it.
+  bool IsStale(const Request& request) const {
+    if (request.sent_ms == 0) return false;
+    return AgeMs(request) * 1000 > AgeMaxUs(request) || given_back.Has(request.entry, request.slot);
+  }
+  /// The response for a forwarded request that this node does not run. The sender will try again.
+  Response GiveBack(const Request& request);
   /// The slot's homes: the owners of its placements. The first one in reach coordinates.
   std::span<const NodeId> Homes(SlotId slot) const { return placements.Owners(slot); }
   /// The other members, in the order in which they replace homes that are out of reach.

@@ -246,7 +246,7 @@ bool Coordinator::Prepare(PendingPtr* pending) {
   }
   if (context_.IsStale(request)) {
     ORRERY_MARK("forwarded request too old to run");
-    completions_.Finish(std::move(*pending), {Outcome::kNotHere, ""});
+    completions_.Finish(std::move(*pending), context_.GiveBack(request));
     return false;
   }
   if (!holds().empty() && holds().MustWait(request)) {
@@ -286,7 +286,7 @@ bool Coordinator::TryRedirect(PendingPtr* pending) {
   if (!coordinator || !context_.IsHome(request.slot, coordinator)) return false;
   if (request.sent_ms != 0) {
     ORRERY_MARK("command given back by a node whose placement is another's");
-    completions_.Finish(std::move(*pending), {Outcome::kNotHere, ""});
+    completions_.Finish(std::move(*pending), context_.GiveBack(request));
     return true;
   }
   if (!pass_on_) return false;

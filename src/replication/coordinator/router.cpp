@@ -50,7 +50,8 @@ void Router::HandOver(NodeId peer, PendingPtr pending, uint64_t deadline_us) {
   Forward(peer, {std::move(pending), peer, /*handed_over=*/true, deadline_us + kGraceUs});
 }
 
-void Router::SetDeadline(Sent* sent, uint64_t now_us) const {
+void Router::BeginWaiting(Sent* sent, uint64_t now_us) {
+  if (sent->order == 0) sent->order = ++last_order_;
   if (sent->deadline_us == 0) sent->deadline_us = now_us + context_.TimeoutUs(sent->request()) + kGraceUs;
 }
 
@@ -81,6 +82,11 @@ void Router::RunHere(PendingPtr pending) {
 void Router::End(Sent&& sent, Response response) {
   sent.pending->response = std::move(response);
   ended_.push_back(std::move(sent.pending));
+}
+
+void Router::GiveBack(Sent&& sent) {
+  Response response = context_.GiveBack(sent.request());
+  End(std::move(sent), std::move(response));
 }
 
 void Router::DeliverEnded() {
@@ -163,24 +169,24 @@ void Router::Dispatch(Sent&& sent) {
                          context_.view->redirects == Redirects::kAll;
   if (const char* why = has_begun ? nullptr : context_.view->WhyNothingIsServed()) {
     // The sender's view is out of date. Let it retry, so that its client sees no error.
-    if (sent.request().sent_ms != 0) return End(std::move(sent), {Outcome::kNotHere, ""});
+    if (sent.request().sent_ms != 0) return GiveBack(std::move(sent));
     return End(std::move(sent), {Outcome::kClusterDown, why});
   }
   if (!held_slots_.empty() && held_slots_.contains(sent.request().slot)) {
     ORRERY_MARK("request waited behind a write whose coordinator was lost");
-    SetDeadline(&sent, context_.clock->MonotonicUs());
+    BeginWaiting(&sent, context_.clock->MonotonicUs());
     waiting_.push_back(std::move(sent));
     return;
   }
   if (!starting_.empty() || MustCompare() || LacksLinks(sent.request())) {
     ORRERY_MARK("request waited for the links of a node that has just started");
-    SetDeadline(&sent, context_.clock->MonotonicUs());
+    BeginWaiting(&sent, context_.clock->MonotonicUs());
     starting_.push_back(std::move(sent));
     return;
   }
   if (context_.IsStale(sent.request())) {
     ORRERY_MARK("forwarded request too old to be passed on");
-    return End(std::move(sent), {Outcome::kNotHere, ""});
+    return GiveBack(std::move(sent));
   }
   const SlotId slot = sent.request().slot;
   const NodeId node =
@@ -207,10 +213,11 @@ void Router::Forward(NodeId peer, Sent&& sent) {
   ++context_.stats.forwarded;
   sent.peer = peer;
   sent.sent_us = context_.clock->MonotonicUs();
-  SetDeadline(&sent, sent.sent_us);
+  BeginWaiting(&sent, sent.sent_us);
+  const uint64_t resumes_after = got_back_.Take(peer, request.slot);
   // The message borrows the request, which avoids a copy.
   Message message(std::in_place_type<ForwardMessage>, id, static_cast<uint8_t>(sent.pending->hops + 1),
-                  context_.AgeMs(request), CountFor(peer, sent), std::move(request));
+                  context_.AgeMs(request), CountFor(peer, sent), std::move(request), resumes_after);
   context_.work.Add(bytes);
   context_.outbox->Send(peer, message);
   request = std::move(std::get<ForwardMessage>(message).request);
@@ -246,7 +253,9 @@ void Router::OnForward(NodeId from, ForwardMessage&& message) {
   const uint64_t id = message.request_id;
   if (message.hops > 1) ++context_.stats.relayed;
   const SlotId slot = message.request.slot;
+  if (message.resumes_after != 0) context_.given_back.Settle(from, slot, message.resumes_after);
   message.request.entry = from;
+  message.request.entry_request_id = id;
   message.request.entry_count = message.count;
   if (HasSkewedInstant(context_, message.request)) message.request.instant = {};
   PendingPtr pending = MakePending(std::move(message.request), [this, from, id, slot](Response&& response) {
@@ -290,7 +299,11 @@ void Router::OnForwardReply(NodeId from, ForwardReplyMessage&& message) {
   }
   Sent sent = TakeSent(found);
   TrimSent();
-  if (message.response.outcome == Outcome::kNotHere && !sent.handed_over) return TryAgain(std::move(sent));
+  if (message.response.outcome == Outcome::kNotHere) {
+    if (context_.view->Supports(kOrderedRetriesLevel))
+      got_back_.Note(from, sent.request().slot, message.request_id, context_.clock->MonotonicUs());
+    if (!sent.handed_over) return TryAgain(std::move(sent));
+  }
   Deliver(std::move(sent.pending), std::move(message.response));
 }
 
@@ -321,12 +334,8 @@ void Router::TryAgain(Sent&& sent) {
     sent.deadline_us += more_us;
     sent.extension_us -= more_us;
   }
-  const auto is_later = [&](const Sent& other) {
-    return !other.peer && other.request().slot == sent.request().slot;
-  };
-  const bool first = held_slots_.insert(sent.request().slot).second;
-  waiting_.insert(first ? waiting_.end() : std::find_if(waiting_.begin(), waiting_.end(), is_later),
-                  std::move(sent));
+  held_slots_.insert(sent.request().slot);
+  waiting_.push_back(std::move(sent));
 }
 
 void Router::Lost(Sent sent) {
@@ -361,9 +370,25 @@ void Router::OnReachChanged() {
   DispatchWaiting(context_.clock->MonotonicUs());
 }
 
+// The requests that we sent behind one that came back will come back, too. A retry before then would be given
+// back again. REQUIRES: waiting_ is in order.
+std::set<SlotId> Router::SlotsWithMoreComingBack() const {
+  std::map<SlotId, uint64_t> first_waiting;
+  for (const Sent& sent : waiting_) first_waiting.emplace(sent.request().slot, sent.order);
+  std::set<SlotId> slots;
+  for (const Sent& sent : sent_) {
+    if (!sent.pending || sent.request().traits.blocks || !got_back_.Has(sent.peer, sent.request().slot))
+      continue;
+    const auto first = first_waiting.find(sent.request().slot);
+    if (first != first_waiting.end() && first->second < sent.order) slots.insert(first->first);
+  }
+  return slots;
+}
+
 void Router::DispatchWaiting(uint64_t now_us) {
-  if (waiting_.empty()) return;
-  held_slots_.clear();
+  if (waiting_.empty()) return held_slots_.clear();
+  std::ranges::sort(waiting_, {}, &Sent::order);
+  held_slots_ = SlotsWithMoreComingBack();
   for (Sent& sent : std::exchange(waiting_, {})) {
     if (sent.deadline_us <= now_us) {
       End(std::move(sent), {Outcome::kClusterDown, "no coordinator in reach"});
@@ -401,6 +426,8 @@ void Router::OnTick(uint64_t now_us) {
   SendAnswers();
   DispatchStarting();
   DispatchWaiting(now_us);
+  const uint64_t retried_for_us = context_.options.request_timeout_us + kGraceUs + kExtensionMaxUs;
+  for (GivenBack* list : {&got_back_, &context_.given_back}) list->ForgetOlderThan(retried_for_us, now_us);
   held_replies_.OnTick([this](uint64_t request_id) { return FindSent(request_id) != nullptr; });
   std::erase_if(last_part_us_, [now_us](const auto& part) { return now_us > part.second + kPartsApartUs; });
   for (Sent& sent : TakeSentIf([&](const Sent& s) { return IsOverdue(s, now_us); })) {

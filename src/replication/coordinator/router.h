@@ -32,10 +32,10 @@ class LoopMessenger {
 /// Takes requests to their coordinators. It also relays requests from nodes that mistook us for the
 /// coordinator. Owned by the Shard; used on its loop.
 ///
-/// A request that no coordinator accepted is retried until its deadline. A request that got no answer is
-/// retried only if it is idempotent; otherwise its outcome is unknown. The retry of a write waits until the
-/// original is too old to run, because a late run could undo the client's next write. Later requests for the
-/// slot wait behind it.
+/// A request that no coordinator accepted is retried until its deadline, in its original order. A request
+/// that got no answer is retried only if it is idempotent; otherwise its outcome is unknown. The retry of a
+/// write waits until the original is too old to run, because a late run could undo the client's next write.
+/// Later requests for the slot wait behind it.
 ///
 /// A node that has just started or joined has no links yet. Requests that lack a quorum then wait briefly, in
 /// order, instead of failing. All requests wait until the node has compared members and placements with
@@ -85,6 +85,7 @@ class Router final : public RequestRouter {
     uint64_t deadline_us = 0;  ///< 0 until the request is forwarded or has to wait
     uint64_t sent_us = 0;      ///< to the peer
     uint64_t not_before_us = 0;
+    uint64_t order = 0;                       ///< in which this router got the requests
     uint64_t extension_us = kExtensionMaxUs;  ///< how far busy receivers may still extend the deadline
   };
   static constexpr uint64_t kExtensionMaxUs = 25'000'000;
@@ -105,19 +106,22 @@ class Router final : public RequestRouter {
   void HandOver(NodeId peer, PendingPtr pending, uint64_t deadline_us);
   bool MustCompare() const;
   bool LacksLinks(const Request& request) const;
+  std::set<SlotId> SlotsWithMoreComingBack() const;
   void DispatchWaiting(uint64_t now_us);
   void Answer(NodeId to, ForwardReplyMessage&& message);
   void SendAnswers();
   void Lost(Sent sent);
   void TryAgain(Sent&& sent);
   void End(Sent&& sent, Response response);
+  void GiveBack(Sent&& sent);
   Sent* FindSent(uint64_t request_id);
   Sent TakeSent(Sent* sent);
   void Release(uint64_t request_id, Response response);
   void TrimSent();
   bool IsOverdue(const Sent& sent, uint64_t now_us) const;
   std::vector<Sent> TakeSentIf(const std::function<bool(const Sent&)>& condition);
-  void SetDeadline(Sent* sent, uint64_t now_us) const;
+  /// Gives the request its place in the order of retries, and its deadline, unless it has them.
+  void BeginWaiting(Sent* sent, uint64_t now_us);
 
   static constexpr uint64_t kIdMask = (uint64_t{1} << 48) - 1;
 
@@ -130,6 +134,8 @@ class Router final : public RequestRouter {
   std::deque<Sent> sent_;
   uint64_t first_sent_ = 0;
   size_t unanswered_ = 0;
+  uint64_t last_order_ = 0;
+  GivenBack got_back_;
   std::vector<Sent> waiting_;    ///< retried in order at the next tick, or when the reach changes
   std::set<SlotId> held_slots_;  ///< slots with a request in waiting_ that may not be retried yet
   PendingQueue ended_;           ///< in this turn

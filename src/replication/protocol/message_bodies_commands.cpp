@@ -7,6 +7,8 @@ namespace {
 
 // A flag in the byte of the outcome: the reply is bound, and a dot follows.
 constexpr uint8_t kIsHeld = 128;
+// A flag in the byte of the hops: resumes_after follows the request.
+constexpr uint8_t kResumes = 128;
 
 template <typename Message>
 void SlotAndDot(const Message& m, Encoder* out) {
@@ -27,18 +29,21 @@ void ReadSlotAndDot(Decoder* in, Message* m) {
 void Body(const ForwardMessage& m, Encoder* out) {
   PieceEncoder<17 + Encoder::kVarintBytesMax> head;
   head.PutU64(m.request_id);
-  head.PutU8(m.hops);
+  head.PutU8(static_cast<uint8_t>(m.hops | (m.resumes_after != 0 ? kResumes : 0)));
   head.PutVarint(m.age_ms);
   head.PutU64(m.count);
   out->PutRaw(head.bytes());
   EncodeRequest(m.request, out);
+  if (m.resumes_after != 0) out->PutU64(m.resumes_after);
 }
 void Read(Decoder* in, ForwardMessage* m) {
   m->request_id = in->GetU64();
-  m->hops = in->GetU8();
+  const uint8_t hops_and_flag = in->GetU8();
+  m->hops = static_cast<uint8_t>(hops_and_flag & ~kResumes);
   m->age_ms = in->GetVarint();
   m->count = in->GetU64();
   m->request = DecodeRequest(in);
+  m->resumes_after = (hops_and_flag & kResumes) != 0 ? in->GetU64() : 0;
 }
 
 void Body(const ForwardReplyMessage& m, Encoder* out) {

@@ -35,6 +35,8 @@ struct ForwardMessage {
   /// answers the question that a quorum read would otherwise ask. 0: the sender is not a home.
   uint64_t count = 0;
   Request request;
+  /// If not 0: the last request of this slot that the sender has got back from the receiver (GivenBack).
+  uint64_t resumes_after = 0;
 };
 
 /// The coordinator's answer to a ForwardMessage.

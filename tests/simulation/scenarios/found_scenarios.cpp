@@ -96,6 +96,30 @@ TEST(FoundScenario, FallbackForTwoHomesIsOneCopy) {
   s.Settle();
 }
 
+// Regression: a coordinator that had stalled gave the oldest commands of a pipeline back, and ran the others.
+TEST(FoundScenario, CommandsDoNotOvertakeOneThatWasGivenBack) {
+  Options options = Scenario::Sizes();
+  options.shard.forward_age_max_ms = 100;  // so that the stall is too short to count as a failure
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    Scenario s(options, seed);
+    s.RunFor(2'000'000);  // until the nodes no longer count as starting
+    const size_t entry = seed % 2 == 0 ? s.home(1) : s.away(0);
+    EXPECT_EQ(s.Do(entry, 'b', "INCR"), ":1\r\n");
+    const uint64_t given_back = Times("forwarded request too old to run");
+    s.cluster().PauseNode(s.home(0));
+    std::vector<const Call*> calls;
+    for (int i = 0; i < 20; ++i) {
+      if (i == 14) s.cluster().ResumeNode(s.home(0));
+      calls.push_back(s.Send(entry, 'b', "INCR"));
+      s.RunFor(15'000);
+    }
+    for (size_t i = 0; i < calls.size(); ++i)
+      EXPECT_EQ(s.Await(calls[i]), ":" + std::to_string(i + 2) + "\r\n");
+    EXPECT_GT(Times("forwarded request too old to run"), given_back);
+    s.Settle();
+  }
+}
+
 // Regression: a fallback acted as the coordinator. Its hint store was too full for the events that it made,
 // but it acknowledged them anyway.
 TEST(FoundScenario, FallbackWithoutRoomForHintsRefusesWrites) {
