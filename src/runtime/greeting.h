@@ -103,7 +103,8 @@ class DialGreeting {
   /// Processes the bytes that have arrived. After kChallenged and Proof(), call it again even without new
   /// bytes, because the next message may have arrived already.
   Step Feed(std::string_view bytes);
-  /// Makes the proofs valid in one TLS session only, so that nobody can pass them on. Call it before Proof().
+  /// Makes the proofs valid in one TLS session only, so that no relay can pass them on. Call it before
+  /// Proof().
   void BindTo(std::string binding) { binding_ = std::move(binding); }
   /// The bytes to send after kChallenged.
   std::string Proof(uint64_t known_incarnation, uint64_t dead_link);

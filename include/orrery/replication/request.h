@@ -149,7 +149,7 @@ std::string ErrorText(const Response& response);
 Response TooLarge(std::string_view what, size_t bytes_max);
 /// Replaces the reply of a command that has run.
 Response ReplyTooLarge(size_t bytes_max);
-/// For a request that got an error instead of its own reply: whether its changes may count all the same.
+/// For a request that got an error instead of its own reply: whether it may still have been applied.
 bool MayBeApplied(const Response& failure);
 
 /// The reply if a request has come too late for its strict Instant. Only nodes see it. now_ms: the

@@ -114,7 +114,7 @@ void ExpirySweeper::InvalidateExpired(SlotId slot) {
     if (entry->deadline_ms >= now_ms) return schedule_.Add(slot, entry->deadline_ms);
     context_.feed->Invalidate(slot, entry->row_key);
     const auto parts = storage::SplitRowKey(entry->row_key);
-    // Any other entry stands for elements with deadlines of their own, and has only the first of them.
+    // Other entries belong to elements with deadlines of their own, and have only the earliest deadline.
     if (!parts || parts->tag == storage::RowTag::kString || parts->tag == storage::RowTag::kHead) continue;
     overdue_hashes_[slot].emplace(entry->row_key);
     schedule_.Add(slot, now_ms + kOverdueHashIntervalMs);
