@@ -54,7 +54,7 @@ ClientConnection& ClientList::Adopt(uint64_t id, const NewClient& client) {
     connection.Close();
   } else if (config.protected_mode && !connection.users().asks_for_password() && !connection.IsLocal()) {
     ++context_.metrics().connections_rejected;
-    connection.Refuse(client.face == Face::kSentinel ? kProtectedSentinel : kProtectedMode);
+    connection.Refuse(TraitsOf(client.face).has_users ? kProtectedMode : kProtectedSentinel);
   }
   return connection;
 }

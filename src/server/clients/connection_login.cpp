@@ -22,7 +22,7 @@ void ClientConnection::LogOut() {
 // As in Valkey, a client whose certificate names no enabled user can still log in with a password.
 void ClientConnection::LogInByCertificate() {
   const std::optional<runtime::CertificateField> field = context_.config().tls_user_field;
-  if (!field || session_.face == Face::kSentinel) return;
+  if (!field || !TraitsOf(session_.face).has_users) return;
   const std::vector<std::string> names = stream_->PeerNames(*field);
   if (AccountPtr account = users().FirstEnabled(names)) return LogIn(std::move(account));
   if (!names.empty()) RecordFailedLogin(context_, *this, "tls-cert", names.front());

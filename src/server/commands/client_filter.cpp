@@ -149,7 +149,7 @@ bool MatchesSession(const ClientFilter& filter, const Session& session) {
 
 bool ClientFilter::Matches(const ClientConnection& client) const {
   if (nobody || client.id() == spared_id || !MatchesSession(*this, client.session())) return false;
-  if (only_sentinel && client.session().face != Face::kSentinel) return false;
+  if (only_face && client.session().face != only_face) return false;
   if (std::ranges::any_of(excluded, [&](const ClientFilter& other) { return other.Matches(client); }))
     return false;
   return (ids.empty() || ids.contains(client.id())) && (address.empty() || client.address() == address) &&

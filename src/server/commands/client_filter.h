@@ -26,8 +26,8 @@ struct ClientFilter {
   std::string flags;                   ///< the client must have each of these letters
   std::vector<ClientFilter> excluded;  ///< one for each NOT- option
   std::optional<uint64_t> spared_id;
-  bool only_sentinel = false;  ///< a client of the Sentinel face sees only its like
-  bool nobody = false;         ///< no client can have the requested type or ids
+  std::optional<Face> only_face;  ///< see FaceTraits::sees_all_clients
+  bool nobody = false;            ///< no client can have the requested type or ids
 
   bool Matches(const ClientConnection& client) const;
 };

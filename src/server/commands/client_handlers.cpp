@@ -84,7 +84,7 @@ void Reply(ServerCall& call) {
 
 ClientFilter AllVisibleClients(ServerCall& call) {
   ClientFilter filter;
-  filter.only_sentinel = call.session().face == Face::kSentinel;
+  if (const Face face = call.session().face; !TraitsOf(face).sees_all_clients) filter.only_face = face;
   return filter;
 }
 

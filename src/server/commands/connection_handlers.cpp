@@ -134,7 +134,7 @@ void Hello(ServerCall& call) {
   if (options.protocol) call.session().protocol = *options.protocol;
   resp::ReplyWriter& reply = call.reply;
   reply.set_protocol(call.session().protocol);
-  const bool has_role = call.session().face != Face::kSentinel;
+  const bool has_role = TraitsOf(call.session().face).has_data;
   reply.Map(has_role ? 7 : 6);
   reply.BulkString("server");
   reply.BulkString("redis");
@@ -145,7 +145,7 @@ void Hello(ServerCall& call) {
   reply.BulkString("id");
   reply.Integer(static_cast<int64_t>(call.client().id()));
   reply.BulkString("mode");
-  reply.BulkString(ModeName(call.session().face));
+  reply.BulkString(TraitsOf(call.session().face).mode);
   if (has_role) {
     reply.BulkString("role");
     reply.BulkString(call.worker.following().is_active() ? "replica" : "master");

@@ -49,15 +49,16 @@ bool IsChosen(const Section& section, commands::Args names) {
 
 void Info(ServerCall& call) {
   const InfoData data(call.worker, call.session(), call.connection);
+  const bool has_data = TraitsOf(data.face).has_data;
   std::span<const Section> sections = kSections;
-  if (data.face == Face::kSentinel) sections = kSentinelSections;
+  if (!has_data) sections = kSentinelSections;
   std::string text;
   for (const Section& section : sections) {
     if (!IsChosen(section, call.args.subspan(1))) continue;
     if (!text.empty()) text += "\r\n";
     text.append("# ").append(section.title).append("\r\n").append(section.write(data));
   }
-  data.face == Face::kSentinel ? call.reply.BulkString(text) : call.reply.Verbatim("txt", text);
+  has_data ? call.reply.Verbatim("txt", text) : call.reply.BulkString(text);
 }
 
 constexpr ServerCommand kInfoHandlers[] = {{"info", Info, true}};

@@ -93,7 +93,7 @@ std::string InfoServer(const InfoData& data) {
       "tcp_port:{}\r\nserver_time_usec:{}\r\nuptime_in_seconds:{}\r\nuptime_in_days:{}\r\nhz:1\r\nconfigured_"
       "hz:1\r\n"
       "lru_clock:{}\r\nexecutable:{}\r\nconfig_file:{}\r\nio_threads_active:{}\r\nthreads:{}\r\n",
-      kRedisVersion, kReleaseVersion, kReleaseVersion, ModeName(data.face), SystemName(),
+      kRedisVersion, kReleaseVersion, kReleaseVersion, TraitsOf(data.face).mode, SystemName(),
       sizeof(void*) * CHAR_BIT, __GNUC__, __GNUC_MINOR__, __GNUC_PATCHLEVEL__, getpid(),
       SupervisedName(config.supervised), state.run_id, PortOfFace(data), now_ms * 1000, uptime_s,
       uptime_s / 86400, now_ms / 1000 % (1 << 24), state.executable, state.config->file(),

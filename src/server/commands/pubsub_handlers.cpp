@@ -23,7 +23,7 @@ void WriteConfirmation(ServerCall& call, TopicKind kind, std::optional<std::stri
 /// Once the client has its confirmations, a PUBLISH at any node sees the change.
 void SendConfirmations(ServerCall& call) {
   call.AnswerAnyway();  // they are push messages, which CLIENT REPLY does not suppress
-  if (call.session().face == Face::kSentinel) return;
+  if (!TraitsOf(call.session().face).uses_bus) return;
   AnswerAfterSync(call.worker, call.Defer(), call.reply.out());
 }
 
@@ -31,7 +31,7 @@ template <TopicKind kKind>
 void Subscribe(ServerCall& call) {
   if (kKind == TopicKind::kShardChannel && call.is_nested())
     return call.reply.Error("ERR SSUBSCRIBE isn't allowed for a DENY BLOCKING client");
-  if (call.session().face != Face::kSentinel && !MayUseBus(call)) return;
+  if (TraitsOf(call.session().face).uses_bus && !MayUseBus(call)) return;
   for (const std::string_view name : call.args.subspan(1)) {
     call.worker.subscribers().Add(call.client(), kKind, name);
     WriteConfirmation(call, kKind, name);

@@ -83,7 +83,7 @@ class LoopContext {
   const ConfigPtr& config_ptr() const { return config_; }
   const UserTable& users() const { return users_; }
   /// The Sentinel face knows none of the cluster's users, only its own password.
-  const UserTable& users(Face face) const { return face == Face::kSentinel ? sentinel_users_ : users_; }
+  const UserTable& users(Face face) const { return TraitsOf(face).has_users ? users_ : sentinel_users_; }
   LoopMetrics& metrics() { return metrics_; }
 
  protected:

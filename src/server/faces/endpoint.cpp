@@ -1,12 +1,10 @@
 #include "server/faces/endpoint.h"
 
 #include "orrery/base/codec.h"
+#include "orrery/base/feature_level.h"
 
 namespace orrery::server {
 namespace {
-
-/// The first feature level whose nodes keep their Sentinel ports up to date.
-constexpr uint32_t kSentinelLevel = 3;
 
 std::string EndpointEntryName(NodeId member) {
   return "endpoint/" + member.ToHex();

@@ -15,11 +15,11 @@ using replication::Redirects;
 
 std::optional<SlotId> SlotForCaller(const commands::CommandSpec& command,
                                     std::span<const std::string_view> args, const Caller& caller) {
-  return SendsMoved(caller.face) ? SlotToMove(command, args, caller.db) : std::nullopt;
+  return TraitsOf(caller.face).sends_moved ? SlotToMove(command, args, caller.db) : std::nullopt;
 }
 
 std::optional<SlotId> SlotForCaller(const commands::Batch& batch, const Caller& caller) {
-  if (!SendsMoved(caller.face)) return std::nullopt;
+  if (!TraitsOf(caller.face).sends_moved) return std::nullopt;
   std::set<std::optional<SlotId>> slots;
   for (const commands::WatchedKey& watched : batch.watched) {
     if (watched.db != 0) return std::nullopt;

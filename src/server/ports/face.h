@@ -19,8 +19,32 @@ enum class Face : uint8_t {
   kSentinel,        ///< `sentinel-port` and `sentinel-tls-port`
 };
 
+/// Where the code that all faces share must tell them apart.
+struct FaceTraits {
+  std::string_view mode;  ///< for INFO and HELLO
+  bool sends_moved = false;
+  bool has_data = true;          ///< it has a role, and INFO describes the node's data
+  bool has_users = true;         ///< clients log in as the cluster's users
+  bool uses_bus = true;          ///< subscribers get the messages that clients publish
+  bool sees_all_clients = true;  ///< false: CLIENT LIST and CLIENT KILL reach only clients of this face
+};
+
+/// In the order of Face.
+inline constexpr FaceTraits kFaceTraits[] = {
+    {.mode = "cluster", .sends_moved = true},
+    {.mode = "cluster"},
+    {.mode = "standalone"},
+    {.mode = "cluster", .sends_moved = true},
+    {.mode = "standalone"},
+    {.mode = "sentinel", .has_data = false, .has_users = false, .uses_bus = false, .sees_all_clients = false},
+};
+
+inline const FaceTraits& TraitsOf(Face face) {
+  return kFaceTraits[static_cast<size_t>(face)];
+}
+
 inline bool IsStandalone(Face face) {
-  return face == Face::kStandalone || face == Face::kSentinelMaster;
+  return TraitsOf(face).mode == "standalone";
 }
 
 /// The face of `port`, of `tls-port` and of the Unix socket.
@@ -28,16 +52,6 @@ inline Face MainFace(const Config& config) {
   const bool is_named_by_sentinels = config.HasSentinelPort() && !config.HasSentinelMasterPort();
   if (!config.cluster_enabled || is_named_by_sentinels) return Face::kStandalone;
   return config.HasClusterPort() ? Face::kSingle : Face::kShared;
-}
-
-/// For INFO and HELLO.
-inline std::string_view ModeName(Face face) {
-  if (face == Face::kSentinel) return "sentinel";
-  return IsStandalone(face) ? "standalone" : "cluster";
-}
-
-inline bool SendsMoved(Face face) {
-  return face == Face::kShared || face == Face::kCluster;
 }
 
 /// Whose subscribers PUBSUB and INFO count. Cluster clients add up the answers of all nodes.

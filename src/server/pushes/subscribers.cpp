@@ -35,7 +35,7 @@ void Subscribers::Add(ClientConnection& client, TopicKind kind, std::string_view
   Subscriptions& own = client.session().subscriptions;
   if (!own.of(kind).emplace(name).second) return;
   own.memory_bytes += SubscriptionBytes(name);
-  if (client.session().face == Face::kSentinel) return;
+  if (!TraitsOf(client.session().face).uses_bus) return;
   Clients& clients = topics_[static_cast<size_t>(kind)][std::string(name)];
   clients.emplace(client.id(), &client);
   bus_.SetInterest(kind, name, clients.size());
@@ -45,7 +45,7 @@ void Subscribers::Remove(ClientConnection& client, TopicKind kind, std::string_v
   Subscriptions& own = client.session().subscriptions;
   const auto subscription = own.of(kind).find(name);
   if (subscription == own.of(kind).end()) return;
-  if (client.session().face != Face::kSentinel) {
+  if (TraitsOf(client.session().face).uses_bus) {
     Topics& of_kind = topics_[static_cast<size_t>(kind)];
     const auto topic = of_kind.find(name);
     topic->second.erase(client.id());

@@ -95,6 +95,12 @@ std::string TagPrefix(uint8_t db, std::string_view key, RowTag tag) {
   return EncodeRowKey({db, key, tag, {}});
 }
 
+std::string WithTag(std::string_view tag_prefix, RowTag tag) {
+  std::string prefix(tag_prefix);
+  prefix.back() = static_cast<char>(tag);
+  return prefix;
+}
+
 std::string DbPrefix(uint8_t db) {
   return std::string(1, static_cast<char>(db));
 }

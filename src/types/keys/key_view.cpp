@@ -58,9 +58,7 @@ KeyView::KeyView(storage::Transaction* transaction, uint8_t db, std::string_view
     : transaction_(transaction), row_key_(storage::EncodeRowKey({db, key, RowTag::kString, {}})) {}
 
 std::string KeyView::TagPrefix(RowTag tag) const {
-  std::string prefix = row_key_;
-  prefix.back() = static_cast<char>(tag);
-  return prefix;
+  return storage::WithTag(row_key_, tag);
 }
 
 const Row& KeyView::row() const {

@@ -12,6 +12,7 @@ namespace orrery::types {
 using causality::Cell;
 using causality::Row;
 using storage::RowTag;
+using storage::WithTag;
 
 namespace {
 
@@ -22,12 +23,6 @@ constexpr uint64_t kSingleReadsMax = 4;
 constexpr size_t kKeyBytesOfUsualChunks = 512;
 // Even few rows may give this many bytes. After a break, the node expects a long step.
 constexpr uint64_t kLongReadBytes = 4 << 20;
-
-std::string WithTag(std::string_view row_key, RowTag tag) {
-  std::string prefix(row_key);
-  prefix.back() = static_cast<char>(tag);
-  return prefix;
-}
 
 std::string PrefixOfChunks(std::string_view row_key, const causality::Dot& birth) {
   std::string prefix = WithTag(row_key, RowTag::kChunk);
@@ -168,7 +163,12 @@ void ChunkedValue::VisitRows(uint64_t first, uint64_t end, const OnRow& on_row) 
 
 // ---- reading ----
 
+uint64_t ChunkedValue::LengthWithin(uint64_t offset, uint64_t length) const {
+  return offset < size() ? std::min(length, size() - offset) : 0;
+}
+
 void ChunkedValue::Visit(uint64_t offset, uint64_t length, const StringKey::BytesVisitor& visit) const {
+  length = LengthWithin(offset, length);
   if (length == 0) return;
   const uint64_t first = offset / layout_.chunk_bytes;
   uint64_t end = ChunksFor(offset + length);
@@ -191,6 +191,7 @@ void ChunkedValue::Visit(uint64_t offset, uint64_t length, const StringKey::Byte
 }
 
 std::string ChunkedValue::Read(uint64_t offset, uint64_t length) const {
+  length = LengthWithin(offset, length);
   if (length >= kLongReadBytes) transaction_.TakeBreak();
   std::string read;
   read.reserve(length);

@@ -37,8 +37,7 @@ class ChunkedValue {
   ChunkedValue(storage::Transaction* transaction, std::string_view row_key, const causality::Cell& cell);
 
   uint64_t size() const { return layout_.size; }
-  /// See StringKey::VisitBytes. Fails the transaction if chunks are missing. REQUIRES for this and Read: the
-  /// range lies within the value.
+  /// See StringKey::VisitBytes. Fails the transaction if chunks are missing.
   void Visit(uint64_t offset, uint64_t length, const StringKey::BytesVisitor& visit) const;
   std::string Read(uint64_t offset, uint64_t length) const;
   Contents Copy() const;
@@ -51,6 +50,7 @@ class ChunkedValue {
  private:
   ChunkedValue(storage::Transaction* transaction, std::string_view row_key, const causality::Dot& birth);
   uint64_t ChunksFor(uint64_t bytes) const { return (bytes + layout_.chunk_bytes - 1) / layout_.chunk_bytes; }
+  uint64_t LengthWithin(uint64_t offset, uint64_t length) const;
   uint64_t ChunksIn(std::string_view payload) const;
   std::string ChunkKey(uint64_t index) const;
   std::string_view PayloadAt(uint64_t index) const;

@@ -71,23 +71,19 @@ size_t StringKey::Length() const {
 }
 
 std::string StringKey::Read(uint64_t offset, uint64_t length) const {
-  const uint64_t size = Length();
-  if (offset >= size) return {};
-  length = std::min(length, size - offset);
   if (const Cell* cell = ChunkedCell())
     return ChunkedValue(&transaction(), row_key(), *cell).Read(offset, length);
-  std::string scratch;
-  return std::string(ShowValue(row(), &scratch).substr(offset, length));
+  std::string read;
+  VisitBytes(offset, length, [&read](uint64_t, std::string_view bytes) { return read = bytes, true; });
+  return read;
 }
 
 void StringKey::VisitBytes(uint64_t offset, uint64_t length, const BytesVisitor& visit) const {
-  const uint64_t size = Length();
-  if (offset >= size) return;
-  length = std::min(length, size - offset);
   if (const Cell* cell = ChunkedCell())
     return ChunkedValue(&transaction(), row_key(), *cell).Visit(offset, length, visit);
   std::string scratch;
-  visit(offset, ShowValue(row(), &scratch).substr(offset, length));
+  const std::string_view value = exists() ? ShowValue(row(), &scratch) : std::string_view();
+  if (offset < value.size()) visit(offset, value.substr(offset, length));
 }
 
 std::optional<int64_t> StringKey::AsInteger() const {
@@ -149,14 +145,15 @@ bool StringKey::MayWriteInPlace() const {
 }
 
 void StringKey::Write(std::span<const Patch> patches) {
-  uint64_t size = Length();
-  for (const Patch& patch : patches) size = std::max(size, patch.offset + patch.bytes.size());
-  if (ChunkedCell() == nullptr &&
-      !WantsChunks(size, transaction().context().chunk_sizes->patched_bytes_min)) {
-    std::string value = Value();
-    value.resize(size);
-    for (const Patch& patch : patches) value.replace(patch.offset, patch.bytes.size(), patch.bytes);
-    return Set(value, Lifetime::Keep());
+  if (ChunkedCell() == nullptr) {
+    uint64_t size = Length();
+    for (const Patch& patch : patches) size = std::max(size, patch.offset + patch.bytes.size());
+    if (!WantsChunks(size, transaction().context().chunk_sizes->patched_bytes_min)) {
+      std::string value = Value();
+      value.resize(size);
+      for (const Patch& patch : patches) value.replace(patch.offset, patch.bytes.size(), patch.bytes);
+      return Set(value, Lifetime::Keep());
+    }
   }
   if (MayWriteInPlace()) {
     ORRERY_MARK("large string changed in place");
@@ -193,8 +190,7 @@ std::vector<std::string> StringKey::Siblings() const {
   if (cells.empty()) return {Value()};
   for (const Cell* cell : cells) {
     if (cell->is_chunked) {
-      const ChunkedValue chunked(&transaction(), row_key(), *cell);
-      values.push_back(chunked.Read(0, chunked.size()));
+      values.push_back(ChunkedValue(&transaction(), row_key(), *cell).Read(0, UINT64_MAX));
     } else {
       values.push_back(cell == cells.front() ? Value() : cell->payload);
     }
