@@ -1,5 +1,8 @@
 #include "orrery/runtime/uv/loop.h"
 
+#include <sys/eventfd.h>
+#include <unistd.h>
+
 #include <algorithm>
 #include <chrono>
 #include <csignal>
@@ -29,10 +32,16 @@ uv_handle_t* AsHandle(Handle* handle) {
 
 }  // namespace
 
-UvLoop::Impl::Impl(UvLoop& loop) : owner(loop) {
+UvLoop::Impl::Impl(UvLoop& loop) : owner(loop), wake_fd(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
   std::signal(SIGPIPE, SIG_IGN);
   ORRERY_CHECK(uv_loop_init(&uv) == 0);
-  ORRERY_CHECK(uv_async_init(&uv, &wake, [](uv_async_t* handle) { ImplOf(handle->data).RunTasks(); }) == 0);
+  ORRERY_CHECK(wake_fd >= 0 && uv_poll_init(&uv, &wake, wake_fd) == 0);
+  const auto on_wake = [](uv_poll_t* handle, int /*status*/, int /*events*/) {
+    eventfd_t count = 0;
+    eventfd_read(ImplOf(handle->data).wake_fd, &count);
+    ImplOf(handle->data).RunTasks();
+  };
+  ORRERY_CHECK(uv_poll_start(&wake, UV_READABLE, on_wake) == 0);
   ORRERY_CHECK(uv_timer_init(&uv, &timer) == 0);
   ORRERY_CHECK(uv_prepare_init(&uv, &before_poll) == 0);
   ORRERY_CHECK(uv_idle_init(&uv, &look_again) == 0);
@@ -55,6 +64,7 @@ UvLoop::Impl::~Impl() {
   // this would never return.
   uv_run(&uv, UV_RUN_DEFAULT);
   ORRERY_CHECK(uv_loop_close(&uv) == 0);
+  close(wake_fd);
 }
 
 void UvLoop::Impl::DropWaiting() {
@@ -78,11 +88,17 @@ void UvLoop::Impl::ForgetFlush(Flushable& target) {
   to_flush[std::exchange(target.flush_index_, Flushable::kNotListed)] = nullptr;
 }
 
+// libuv's uv_async_t is not used. Before version 1.45, the loop spins until the sender has returned from
+// uv_async_send. That takes long if the loop has displaced the sender from its core.
+void UvLoop::Impl::Interrupt() const {
+  eventfd_write(wake_fd, 1);
+}
+
 void UvLoop::Impl::Wake() {
   if (running_loop == &owner) {
     has_own_tasks = true;
   } else {
-    uv_async_send(&wake);
+    Interrupt();
   }
 }
 
@@ -125,7 +141,7 @@ void UvLoop::Impl::EndTurn() {
     active = false;
     FlushAll(true);
   }
-  if (active) uv_async_send(&wake);
+  if (active) Interrupt();
   ScheduleOwnTasks();
   LookAgainIfWaiting();
   ArmTimer();
@@ -263,7 +279,7 @@ void UvLoop::RunTurn() {
 
 void UvLoop::Stop() {
   impl_->stop.store(true, std::memory_order_release);
-  uv_async_send(&impl_->wake);
+  impl_->Interrupt();
 }
 
 }  // namespace orrery::runtime

@@ -32,7 +32,7 @@ class Flushable {
 };
 
 /// The parts of a loop that the sources in runtime/uv share. Used on the loop's thread only, except for
-/// tasks, stop and wake.
+/// tasks, stop and wake_fd.
 struct UvLoop::Impl {
   explicit Impl(UvLoop& loop);
   ~Impl();
@@ -45,6 +45,8 @@ struct UvLoop::Impl {
 
   /// Makes the loop call RunTasks soon. May be called on any thread.
   void Wake();
+  /// The same, with a system call even on the loop's own thread.
+  void Interrupt() const;
   void ScheduleOwnTasks();
   void RunTasks();
   void RunDueTimers();
@@ -59,7 +61,8 @@ struct UvLoop::Impl {
 
   UvLoop& owner;
   uv_loop_t uv{};
-  uv_async_t wake{};
+  const int wake_fd;
+  uv_poll_t wake{};      ///< watches wake_fd
   uv_idle_t own_wake{};  ///< replaces `wake` on the loop's own thread, which saves two system calls
   uv_timer_t timer{};
   uv_prepare_t before_poll{};
