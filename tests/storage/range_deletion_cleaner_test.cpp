@@ -35,7 +35,9 @@ class RangeDeletionCleanerTest : public testing::Test {
     auto* const family = instance->family(Table::kRows);
     for (int i = 0; i < 1000; ++i) ASSERT_TRUE(instance->db().Put({}, family, NumberedKey(i), "value").ok());
     ASSERT_TRUE(instance->Flush().ok());
+    instance->BeginRangeDeletion();
     ASSERT_TRUE(instance->db().DeleteRange({}, family, NumberedKey(100), NumberedKey(900)).ok());
+    instance->EndRangeDeletion();
   }
   static bool WaitUntilClean(const RocksDatabase& database) {
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(60);

@@ -95,6 +95,8 @@ Result<std::shared_ptr<RocksInstance>> RocksInstance::Open(
   db_options.env = instance->logs_->env();
   db_options.listeners = {instance->compaction_guard_, std::make_shared<DamageListener>(options)};
   auto families = MakeFamilies(options, block_cache);
+  for (rocksdb::ColumnFamilyDescriptor& family : families)
+    family.options.memtable_insert_with_hint_prefix_extractor = instance->insert_hint_;
   if (instance->flushes_wait_) {
     if (options.log) options.log("the disk has no room for a flush: the log stays as it is until there is");
     MakeFlushesWait(&db_options, &families);
@@ -104,6 +106,7 @@ Result<std::shared_ptr<RocksInstance>> RocksInstance::Open(
       rocksdb::DB::Open(db_options, options.path, families, &instance->all_families_, &db);
   if (!opened.ok()) return FromRead(opened, "open " + options.path);
   instance->db_.reset(db);
+  instance->insert_hint_->Resume();
   // Without the logs, nothing could be synced.
   if (!instance->logs_->has_logs()) return Status::IoError("the write-ahead log is not in " + options.path);
   std::copy_n(instance->all_families_.begin(), kTableCount, instance->families_.begin());

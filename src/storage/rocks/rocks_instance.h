@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "orrery/storage/rocks_database.h"
+#include "storage/rocks/insert_hint.h"
 #include "storage/rocks/log/log_files.h"
 #include "storage/rocks/rocks_options.h"
 #include "storage/rocks/rocks_status.h"
@@ -68,8 +69,14 @@ class RocksInstance {
   /// until RangeDeletionCleaner has checked.
   bool may_have_range_deletions() const { return none_among_first_ != range_deletions_begun_; }
   /// These two must enclose every write of range deletions. Write calls them.
-  void BeginRangeDeletion() { ++range_deletions_begun_; }
-  void EndRangeDeletion() { ++range_deletions_written_; }
+  void BeginRangeDeletion() {
+    insert_hint_->Pause();
+    ++range_deletions_begun_;
+  }
+  void EndRangeDeletion() {
+    ++range_deletions_written_;
+    insert_hint_->Resume();
+  }
   /// The number of such writes that have ended since the database was opened.
   uint64_t range_deletions_written() const { return range_deletions_written_; }
   /// Notes that none are left from before the opening, nor of the first `count` written since.
@@ -95,6 +102,7 @@ class RocksInstance {
   // Constant after Open.
   const StepSizes sizes_;
   const std::shared_ptr<CompactionGuard> compaction_guard_;
+  const std::shared_ptr<InsertHint> insert_hint_ = std::make_shared<InsertHint>();
   std::unique_ptr<LogFiles> logs_;
   std::unique_ptr<rocksdb::DB> db_;
   std::array<rocksdb::ColumnFamilyHandle*, kTableCount> families_{};
