@@ -62,6 +62,8 @@ class ResidentModel {
 
   std::string DrawKey() {
     std::string key = SlotPrefix(static_cast<SlotId>(random_.Below(kSlots)));
+    // Rows of two keys with the same hash, whose ranks may contradict their order.
+    if (OneIn(2)) key += std::string(7, 'h') + (OneIn(2) ? 'a' : 'b') + std::string("\0\1", 2);
     for (uint64_t n = random_.Below(4); n > 0; --n) key += std::string_view("\0a\xff", 3)[random_.Below(3)];
     return key;
   }

@@ -35,10 +35,21 @@ void DeleteAllOf(Link* head) {
 Order::Position Order::Seek(std::string_view key) {
   Position& at = last_used;
   const ByKey less;
-  const bool is_near = at != entries.end() && less(*at, key)
-                           ? ++at == entries.end() || !less(*at, key)
-                           : at == entries.begin() || less(*std::prev(at), key);
-  if (!is_near) at = entries.lower_bound(key);
+  Wanted wanted{RankOf(table, key), key};
+  const bool is_near = at != entries.end() && less(*at, wanted)
+                           ? ++at == entries.end() || !less(*at, wanted)
+                           : at == entries.begin() || less(*std::prev(at), wanted);
+  if (!is_near) at = entries.lower_bound(wanted);
+  // Tails may have misled the search. They have not if both neighbors are on the right side.
+  const auto is_misplaced = [&](RankedEntry entry, bool is_before) {
+    const bool tails_decided = entry.rank().head == wanted.rank.head && entry.rank().tail != wanted.rank.tail;
+    return tails_decided && (entry->key() < key) != is_before;
+  };
+  if ((at != entries.end() && is_misplaced(*at, false)) ||
+      (at != entries.begin() && is_misplaced(*std::prev(at), true))) {
+    wanted.trusts_tails = false;
+    at = entries.lower_bound(wanted);
+  }
   return at;
 }
 
@@ -62,7 +73,9 @@ void Entries::Clear() {
 }
 
 Entries::OfSlot& Entries::Of(SlotId slot) {
-  if (slots_[slot] == nullptr) slots_[slot] = std::make_unique<OfSlot>();
+  if (slots_[slot] != nullptr) return *slots_[slot];
+  slots_[slot] = std::make_unique<OfSlot>();
+  for (const Table table : kResidentTables) slots_[slot]->orders[NumberOf(table)].table = table;
   return *slots_[slot];
 }
 
@@ -194,7 +207,7 @@ void Entries::Free(Entry* entry) {
 void Entries::Forget(Entry* entry) {
   if (entry->is_ordered) {
     Order& order = OrderOf(entry->table(), LeadingSlot(entry->key()));
-    TakeOutOfOrder(&order, order.entries.lower_bound(entry->key()));
+    TakeOutOfOrder(&order, order.Seek(entry->key()));
   }
   Free(entry);
 }
@@ -202,7 +215,7 @@ void Entries::Forget(Entry* entry) {
 std::optional<std::vector<std::string>> Entries::AllKeysOf(Table table, std::string_view prefix,
                                                            std::string_view end, size_t keys_max) {
   Order& order = OrderOf(table, LeadingSlot(prefix));
-  Order::Position at = order.entries.lower_bound(prefix);
+  Order::Position at = order.Seek(prefix);
   if (order.GapBefore(at) != Gap::kEmpty) return std::nullopt;
   std::vector<std::string> keys;
   for (; at != order.entries.end() && IsInRange(**at, prefix, end); ++at) {
@@ -217,9 +230,9 @@ void Entries::ForgetRange(Table table, std::string_view prefix, std::string_view
   const std::string after = PrefixEnd(prefix);
   const std::string_view until = end.empty() ? after : std::clamp<std::string_view>(end, prefix, after);
   Order& order = OrderOf(table, LeadingSlot(prefix));
-  const Order::Position first = order.entries.lower_bound(prefix);
+  const Order::Position first = order.Seek(prefix);
   const Order::Position last =
-      LeadingSlot(until) == LeadingSlot(prefix) ? order.entries.lower_bound(until) : order.entries.end();
+      LeadingSlot(until) == LeadingSlot(prefix) ? order.Seek(until) : order.entries.end();
   order.GapBefore(first) = std::min(order.GapBefore(first), order.GapBefore(last));
   const size_t doomed_before = doomed_.size();
   std::copy(first, last, std::back_inserter(doomed_));

@@ -2,6 +2,7 @@
 
 #include <absl/container/btree_set.h>
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -21,26 +22,36 @@
 
 namespace orrery::storage::resident {
 
-/// Whether the table's entries stay in memory. All keys of these tables begin with a slot.
+/// The tables whose entries stay in memory. All their keys begin with a slot.
+inline constexpr std::array kResidentTables = {Table::kRows, Table::kCounts, Table::kExpiry, Table::kIndex};
+
 constexpr bool IsResident(Table table) {
-  return table == Table::kRows || table == Table::kCounts || table == Table::kExpiry ||
-         table == Table::kIndex;
+  return std::ranges::find(kResidentTables, table) != kResidentTables.end();
 }
 
 /// The entries of one table and slot, sorted by key, and what is known about the gaps between them. It has
 /// every entry with a value. It has other entries only where they mark the end of a gap.
 struct Order {
+  /// A key to search for.
+  struct Wanted {
+    Rank rank;
+    std::string_view key;
+    bool trusts_tails = true;
+  };
   /// REQUIRES: all keys begin with the order's slot.
   struct ByKey {
     using is_transparent = void;
     bool operator()(RankedEntry a, RankedEntry b) const {
-      return a.rank() != b.rank() ? a.rank() < b.rank() : a->key() < b->key();
+      return a.rank().head != b.rank().head ? a.rank().head < b.rank().head : a->key() < b->key();
     }
-    bool operator()(RankedEntry a, std::string_view b) const {
-      return a.rank() != RankOf(b) ? a.rank() < RankOf(b) : a->key() < b;
+    bool operator()(RankedEntry a, const Wanted& b) const {
+      return RanksDecide(a.rank(), b) ? a.rank() < b.rank : a->key() < b.key;
     }
-    bool operator()(std::string_view a, RankedEntry b) const {
-      return RankOf(a) != b.rank() ? RankOf(a) < b.rank() : a < b->key();
+    bool operator()(const Wanted& a, RankedEntry b) const {
+      return RanksDecide(b.rank(), a) ? a.rank < b.rank() : a.key < b->key();
+    }
+    static bool RanksDecide(Rank rank, const Wanted& wanted) {
+      return rank.head != wanted.rank.head || (wanted.trusts_tails && rank.tail != wanted.rank.tail);
     }
   };
   using Position = absl::btree_set<RankedEntry, ByKey>::iterator;
@@ -52,6 +63,7 @@ struct Order {
   absl::btree_set<RankedEntry, ByKey> entries;
   Position last_used = entries.end();  ///< every change of `entries` must set it
   Gap first_gap = Gap::kUnknown;
+  Table table = Table::kRows;
 };
 
 /// Selects dirty entries, oldest first.
@@ -140,7 +152,7 @@ class Entries {
   void Clear();
 
  private:
-  static constexpr size_t kOrders = 4;
+  static constexpr size_t kOrders = kResidentTables.size();
 
   struct OfSlot {
     Link dirty;

@@ -9,7 +9,7 @@ constexpr size_t kInlineBytesMax = 512;
 // A value often grows by a few bytes, because the counter of its dot does.
 constexpr size_t kSpareBytes = 2;
 constexpr size_t kAllocationStep = 16;
-constexpr size_t kTableAndOrderBytes = 48;
+constexpr size_t kTableAndOrderBytes = 56;
 
 }  // namespace
 

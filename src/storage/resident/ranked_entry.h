@@ -1,41 +1,54 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string_view>
 
-#include "orrery/base/check.h"
+#include "orrery/base/big_endian.h"
 #include "orrery/storage/row_key.h"
 #include "storage/resident/entry.h"
 
 namespace orrery::storage::resident {
 
-/// Of two keys of a slot, the one with the lower rank sorts first. For a row of database 0, it is the start
-/// of its key's hash.
-inline uint16_t RankOf(std::string_view key) {
-  const auto byte = [key](size_t i) {
-    return kSlotPrefixBytes + i < key.size() ? static_cast<uint8_t>(key[kSlotPrefixBytes + i]) : 0;
-  };
-  return byte(0) > 0 ? UINT16_MAX : static_cast<uint16_t>(byte(1) << 8 | byte(2));
+/// Eight bytes that stand for a key when a slot's keys are compared. Reading the key itself would be a cache
+/// miss.
+struct Rank {
+  /// The key with the lower head sorts first. For a row, this is its database and the start of its key's
+  /// hash.
+  uint32_t head = 0;
+  /// For a row, its tag and the start of its element. It orders the rows of one key. It may put rows of
+  /// different keys into the wrong order, if their heads are equal.
+  uint32_t tail = 0;
+
+  auto operator<=>(const Rank&) const = default;
+};
+
+inline Rank RankOf(Table table, std::string_view key) {
+  constexpr int kAboutASecond = 10;  // in bits
+  key.remove_prefix(std::min(kSlotPrefixBytes, key.size()));
+  const uint64_t start = ReadBigEndian64(key);
+  if (table == Table::kExpiry)
+    return {static_cast<uint32_t>(std::min<uint64_t>(start >> kAboutASecond, UINT32_MAX))};
+  Rank rank{static_cast<uint32_t>(start >> 32)};
+  if (const size_t tag_at = KeyPrefixSize(key); tag_at > 0) {
+    for (size_t at = tag_at; at < tag_at + sizeof(rank.tail); ++at)
+      rank.tail = rank.tail << 8 | (at < key.size() ? static_cast<uint8_t>(key[at]) : 0);
+  }
+  return rank;
 }
 
-/// A pointer to an entry, with the key's rank in its unused bits. Most comparisons then need no entry, which
-/// would be a cache miss.
+/// A pointer to an entry, with the rank of its key.
 class RankedEntry {
  public:
-  explicit RankedEntry(Entry* entry) : bits_(reinterpret_cast<uintptr_t>(entry)) {
-    ORRERY_CHECK(rank() == 0);
-    bits_ |= uint64_t{RankOf(entry->key())} << kAddressBits;
-  }
+  explicit RankedEntry(Entry* entry) : rank_(RankOf(entry->table(), entry->key())), entry_(entry) {}
 
-  uint16_t rank() const { return static_cast<uint16_t>(bits_ >> kAddressBits); }
-  operator Entry*() const { return reinterpret_cast<Entry*>(bits_ & ((uint64_t{1} << kAddressBits) - 1)); }
-  Entry* operator->() const { return *this; }
+  Rank rank() const { return rank_; }
+  operator Entry*() const { return entry_; }
+  Entry* operator->() const { return entry_; }
 
  private:
-  // Linux gives a process higher addresses only if it asks for them.
-  static constexpr int kAddressBits = 48;
-
-  uint64_t bits_;
+  Rank rank_;
+  Entry* entry_;
 };
 
 }  // namespace orrery::storage::resident

@@ -126,8 +126,7 @@ void ResidentStore::WriteStates(std::string_view prefix) const {
 
 void ResidentStore::NoteEmptySlot(SlotId slot) {
   if (!failure_.ok()) return;
-  for (const Table table : {Table::kRows, Table::kCounts, Table::kExpiry, Table::kIndex})
-    entries_->NoteEmpty(table, slot);
+  for (const Table table : resident::kResidentTables) entries_->NoteEmpty(table, slot);
 }
 
 // ---- changes ----
