@@ -6,6 +6,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <limits>
 
 #include "orrery/base/check.h"
 
@@ -45,18 +46,22 @@ void AppendInteger(int64_t value, std::string* out) {
   out->append(text, FormatInteger(value, text));
 }
 
-std::string DoubleToText(double value) {
-  if (std::isnan(value)) return "nan";
-  if (std::isinf(value)) return InfinityText(value < 0);
-  char text[32];
+size_t FormatDouble(double value, char* out) {
   // Whole numbers of up to 17 digits are printed in full, and far faster as integers. -0 is not one.
   if (std::abs(value) < 1e17) {
     const auto whole = static_cast<int64_t>(value);
     if (static_cast<double>(whole) == value && (whole != 0 || !std::signbit(value)))
-      return std::string(text, FormatInteger(whole, text));
+      return FormatInteger(whole, out);
   }
-  const auto end = std::to_chars(text, text + sizeof(text), value, std::chars_format::general, 17).ptr;
-  return std::string(text, end);
+  if (!std::isfinite(value))
+    return std::string_view(std::isnan(value) ? "nan" : InfinityText(value < 0)).copy(out, kDoubleTextMax);
+  const char* const end = std::to_chars(out, out + kDoubleTextMax, value, std::chars_format::general, 17).ptr;
+  return static_cast<size_t>(end - out);
+}
+
+std::string DoubleToText(double value) {
+  char text[kDoubleTextMax];
+  return {text, FormatDouble(value, text)};
 }
 
 std::string LongDoubleToText(long double value) {
@@ -75,10 +80,16 @@ std::optional<int64_t> ParseInteger(std::string_view text) {
   if (text == "0") return 0;
   const std::string_view digits = text.substr(!text.empty() && text[0] == '-' ? 1 : 0);
   if (digits.empty() || digits[0] < '1' || digits[0] > '9') return std::nullopt;
-  int64_t value = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
+  // With this limit, the loop cannot overflow. from_chars checks each step, and takes twice as long.
+  if (digits.size() > std::numeric_limits<uint64_t>::digits10) return std::nullopt;
+  uint64_t magnitude = 0;
+  for (const char digit : digits) {
+    if (digit < '0' || digit > '9') return std::nullopt;
+    magnitude = 10 * magnitude + static_cast<uint64_t>(digit - '0');
+  }
+  const bool is_negative = digits.size() < text.size();
+  if (magnitude > uint64_t{INT64_MAX} + (is_negative ? 1 : 0)) return std::nullopt;
+  return static_cast<int64_t>(is_negative ? 0 - magnitude : magnitude);
 }
 
 std::optional<double> ParseDouble(std::string_view text) {

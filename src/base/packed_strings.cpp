@@ -19,9 +19,8 @@ void PackedStrings::Assign(std::span<const std::string_view> strings) {
   for (const std::string_view text : strings) AppendReserved(text);
 }
 
-void PackedStrings::Append(std::string_view text) {
+void PackedStrings::GrowAndAppend(std::string_view text) {
   const size_t needed = WordsFor(size_ + 1, bytes() + text.size());
-  if (needed <= capacity_) return AppendReserved(text);
   // The text may point into the old memory.
   PackedStrings larger(*this, std::max(needed, 2 * capacity_));
   larger.AppendReserved(text);
@@ -30,7 +29,7 @@ void PackedStrings::Append(std::string_view text) {
 
 void PackedStrings::Reserve(size_t count, size_t total_bytes) {
   if (const size_t needed = WordsFor(count, total_bytes); needed > capacity_)
-    *this = PackedStrings(*this, needed);
+    PackedStrings(*this, needed).Swap(*this);
 }
 
 }  // namespace orrery

@@ -40,5 +40,5 @@ orrery_module(commands
     replay/replay.cpp replay/replay_request.cpp
     batches/batch_requests.cpp batches/batch_runner.cpp batches/held_batch.cpp
     batches/batch_clock.cpp batches/script_session.cpp batches/slot_batch.cpp
-    executor/executor.cpp executor/guessed_misses.cpp
+    executor/executor.cpp executor/guessed_rows.cpp
   DEPS orrery_acl orrery_replication orrery_scripting orrery_rdb orrery_types orrery_resp orrery_storage orrery_causality orrery_base)

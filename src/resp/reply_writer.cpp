@@ -15,9 +15,22 @@ constexpr size_t kLargeBytes = size_t{64} << 10;
 constexpr size_t kShortBlobBytes = 256;
 constexpr size_t kHeaderMax = 1 + kIntegerTextMax + 2;
 
+// An aggregate reserves this much for each element, up to a limit. It would otherwise grow in many steps.
+constexpr size_t kUsualElementBytes = 48;
+constexpr size_t kReservedBytesMax = 8192;
+
+// Most headers have a length of one or two digits.
+size_t FormatSmallInteger(int64_t n, char* out) {
+  if (n < 0 || n > 99) return FormatInteger(n, out);
+  const size_t tens = n > 9 ? 1 : 0;
+  out[0] = static_cast<char>('0' + n / 10);
+  out[tens] = static_cast<char>('0' + n % 10);
+  return tens + 1;
+}
+
 size_t FormatHeader(char type, int64_t n, char* out) {
   out[0] = type;
-  const size_t size = 1 + FormatInteger(n, out + 1);
+  const size_t size = 1 + FormatSmallInteger(n, out + 1);
   out[size] = '\r';
   out[size + 1] = '\n';
   return size + 2;
@@ -26,7 +39,8 @@ size_t FormatHeader(char type, int64_t n, char* out) {
 }  // namespace
 
 void ReplyWriter::Double(double value) {
-  const std::string text = DoubleToText(value);
+  char buffer[kDoubleTextMax];
+  const std::string_view text(buffer, FormatDouble(value, buffer));
   resp3() ? Line(',', text) : BulkString(text);
 }
 
@@ -101,6 +115,12 @@ void ReplyWriter::Line(char type, std::string_view text) {
 void ReplyWriter::Header(char type, int64_t n) {
   char header[kHeaderMax];
   out_->append(header, FormatHeader(type, n, header));
+}
+
+void ReplyWriter::Aggregate(char type, size_t n) {
+  if (n > 2 && out_->empty())
+    out_->reserve(std::min(n, kReservedBytesMax / kUsualElementBytes) * kUsualElementBytes);
+  Header(type, static_cast<int64_t>(n));
 }
 
 void ReplyWriter::Blob(char type, std::string_view bytes) {

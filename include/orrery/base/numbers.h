@@ -23,6 +23,9 @@ void AppendInteger(int64_t value, std::string* out);
 /// 17 significant digits, like printf's %.17g: 0.1 becomes "0.10000000000000001", and 3 becomes "3". Also
 /// "inf", "-inf" and "nan".
 std::string DoubleToText(double value);
+inline constexpr size_t kDoubleTextMax = 32;
+/// Writes that text to out, which has room for kDoubleTextMax, and returns its length.
+size_t FormatDouble(double value, char* out);
 
 /// The format of INCRBYFLOAT: at most 17 digits after the point, no trailing zeros, no exponent, no "-0".
 /// Also "inf", "-inf" and "nan".

@@ -25,7 +25,9 @@ class PackedStrings {
 
   /// Replaces the strings and reuses the memory. REQUIRES: they do not point into this list.
   void Assign(std::span<const std::string_view> strings);
-  void Append(std::string_view text);
+  void Append(std::string_view text) {
+    WordsFor(size_ + 1, bytes() + text.size()) <= capacity_ ? AppendReserved(text) : GrowAndAppend(text);
+  }
   void Reserve(size_t count, size_t total_bytes);
   /// Keeps the memory.
   void Clear() { size_ = 0; }
@@ -50,6 +52,7 @@ class PackedStrings {
     const size_t start = bytes();
     words_[capacity_ - ++size_] = start + text.copy(chars() + start, text.size());
   }
+  void GrowAndAppend(std::string_view text);
   void Swap(PackedStrings& other) noexcept {
     std::swap(words_, other.words_);
     std::swap(capacity_, other.capacity_);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <optional>
@@ -73,6 +74,9 @@ std::string FullName(const CommandSpec& spec, const CommandSpec* parent);
 std::string WrongArityText(std::string_view full_name);
 std::string UnknownCommandText(Args args);
 /// ASCII only, as Redis compares names and options.
-bool EqualsIgnoringCase(std::string_view a, std::string_view b);
+inline bool EqualsIgnoringCase(std::string_view a, std::string_view b) {
+  const auto lower = [](char c) { return c >= 'A' && c <= 'Z' ? c + ('a' - 'A') : c; };
+  return std::ranges::equal(a, b, {}, lower, lower);
+}
 
 }  // namespace orrery::commands

@@ -20,6 +20,8 @@ class Executor final : public replication::CommandExecutor {
   void Execute(const replication::Request& request, storage::Transaction* transaction,
                std::string* reply) override;
   uint64_t Prefetch(const replication::Request& request, const storage::RowStore& store) const override;
+  uint64_t PrefetchElement(const replication::Request& request,
+                           const storage::RowStore& store) const override;
   void GuessMisses(const replication::Request& request, bool slot_has_collections,
                    const storage::RowStore& store, std::vector<storage::DiskRead>* reads) const override;
   bool ReadsWholeKeys(const replication::Request& request) const override;

@@ -172,6 +172,10 @@ class CommandExecutor {
   virtual uint64_t Prefetch(const Request& /*request*/, const storage::RowStore& /*store*/) const {
     return 0;
   }
+  /// The same for the first field or member that the request names.
+  virtual uint64_t PrefetchElement(const Request& /*request*/, const storage::RowStore& /*store*/) const {
+    return 0;
+  }
   /// Adds the reads that the request will probably need, and that the store lacks. All are of its slot.
   virtual void GuessMisses(const Request& /*request*/, bool /*slot_has_collections*/,
                            const storage::RowStore& /*store*/,

@@ -50,9 +50,9 @@ class ReplyWriter {
   void Null();
   void NullArray();
 
-  void Array(size_t n) { Header('*', static_cast<int64_t>(n)); }
-  void Map(size_t pairs) { resp3() ? Header('%', static_cast<int64_t>(pairs)) : Array(2 * pairs); }
-  void Set(size_t n) { Header(resp3() ? '~' : '*', static_cast<int64_t>(n)); }
+  void Array(size_t n) { Aggregate('*', n); }
+  void Map(size_t pairs) { resp3() ? Aggregate('%', pairs) : Array(2 * pairs); }
+  void Set(size_t n) { Aggregate(resp3() ? '~' : '*', n); }
   void Push(size_t n) { Header(resp3() ? '>' : '*', static_cast<int64_t>(n)); }
   /// Begins the attributes of the reply that follows. Returns false in RESP2, which has no attributes: the
   /// caller must then write neither keys nor values.
@@ -72,6 +72,7 @@ class ReplyWriter {
  private:
   void Line(char type, std::string_view text);
   void Header(char type, int64_t n);
+  void Aggregate(char type, size_t n);
   void Blob(char type, std::string_view bytes);
   void InsertHeader(size_t position, char type, size_t n);
 

@@ -72,6 +72,13 @@ std::string SplitOperation::JoinElements() const {
   std::vector<std::string_view> elements(key_count_);
   size_t bytes = 0;
   for (size_t i = 0; i < parts_.size(); ++i) {
+    bytes += replies_[i].size();
+    // Most slots have only one of the keys.
+    if (constexpr std::string_view kOne = "*1\r\n";
+        parts_[i].keys.size() == 1 && replies_[i].starts_with(kOne)) {
+      elements[parts_[i].keys[0]] = std::string_view(replies_[i]).substr(kOne.size());
+      continue;
+    }
     resp::ElementWalker walker(replies_[i]);
     if (!walker.is_aggregate() || walker.count() != parts_[i].keys.size())
       return std::string(kMalformedReply);
@@ -80,7 +87,6 @@ std::string SplitOperation::JoinElements() const {
       if (!element) return std::string(kMalformedReply);
       elements[key] = *element;
     }
-    bytes += replies_[i].size();
   }
   std::string joined;
   joined.reserve(bytes);

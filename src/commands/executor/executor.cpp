@@ -15,12 +15,9 @@
 #include "orrery/commands/command_keys.h"
 #include "orrery/commands/command_table.h"
 #include "orrery/commands/debug_commands.h"
-#include "orrery/storage/row_key.h"
 
 namespace orrery::commands {
 namespace {
-
-constexpr uint64_t kPrefetchedStatementsMax = 8;
 
 struct Runnable {
   Handler handler = nullptr;
@@ -92,12 +89,6 @@ bool IsTooNew(const CommandSpec& spec, const replication::Request& request, uint
   return NeedsHigherLevel(spec, request.args, feature_level);
 }
 
-uint64_t PrefetchString(SlotId slot, uint8_t db, std::string_view key, const storage::RowStore& store) {
-  static thread_local std::string row_key;
-  storage::EncodeStringKey(slot, db, key, &row_key);
-  return store.PrefetchKey(row_key);
-}
-
 }  // namespace
 
 void Executor::Execute(const replication::Request& request, storage::Transaction* transaction,
@@ -139,32 +130,6 @@ void Executor::ReportReads(const replication::Request& request, const CommandSpe
 
 bool Executor::ReadsWholeKeys(const replication::Request& request) const {
   return IsInternalRequest(InternalRequest::kExport, request);
-}
-
-// Guesses that the first argument is a string key, as it is for most requests.
-uint64_t Executor::Prefetch(const replication::Request& request, const storage::RowStore& store) const {
-  if (request.args.size() < 2) return 0;
-  if (IsInternalRequest(InternalRequest::kBatch, request)) {
-    PrefetchBatch(request, store);
-    return 0;
-  }
-  return PrefetchString(request.slot, request.db, request.args[1], store);
-}
-
-void Executor::PrefetchBatch(const replication::Request& request, const storage::RowStore& store) const {
-  // The coordinator keeps only one hint per request, so we prefetch the previous batch's rows ourselves.
-  for (const uint64_t hint : row_hints_) store.PrefetchRow(hint);
-  row_hints_.clear();
-  Decoder in(request.args[1]);
-  in.GetU8();
-  if (in.GetCount() > 0) return;  // WATCH has just read the keys
-  static thread_local DecodedStatement statement;
-  for (uint64_t left = std::min(in.GetCount(), kPrefetchedStatementsMax); left > 0 && in.ok(); --left) {
-    DecodeStatement(&in, &statement);
-    const size_t key = statement.program.sha.empty() ? 1 : kFirstScriptKey;
-    if (key < statement.args.size())
-      row_hints_.push_back(PrefetchString(request.slot, statement.db, statement.args[key], store));
-  }
 }
 
 }  // namespace orrery::commands

@@ -1,5 +1,5 @@
-// Guesses which rows a request reads, so that they can be loaded before it runs. A wrong guess costs only
-// time.
+// Guesses which rows a request reads, so that they are in memory and in the processor's cache when it runs. A
+// wrong guess costs only time.
 
 #include <algorithm>
 #include <string>
@@ -21,6 +21,7 @@ using storage::RowTag;
 constexpr size_t kGuessesMax = 64;
 constexpr size_t kWholeKeyRows = 512;
 constexpr size_t kFirstKeyRows = 16;
+constexpr uint64_t kPrefetchedStatementsMax = 8;
 
 RowTag TagOfGroup(std::string_view group) {
   if (group == "hash") return RowTag::kHash;
@@ -28,6 +29,12 @@ RowTag TagOfGroup(std::string_view group) {
   if (group == "sorted-set" || group == "geo") return RowTag::kZset;
   if (group == "list") return RowTag::kList;
   return group == "stream" ? RowTag::kStream : RowTag::kString;
+}
+
+uint64_t PrefetchString(SlotId slot, uint8_t db, std::string_view key, const storage::RowStore& store) {
+  static thread_local std::string row_key;
+  storage::EncodeStringKey(slot, db, key, &row_key);
+  return store.PrefetchKey(row_key);
 }
 
 class MissGuesser {
@@ -101,6 +108,44 @@ class MissGuesser {
 };
 
 }  // namespace
+
+// Guesses that the first argument is a string key, as it is for most requests.
+uint64_t Executor::Prefetch(const replication::Request& request, const storage::RowStore& store) const {
+  if (request.args.size() < 2) return 0;
+  if (IsInternalRequest(InternalRequest::kBatch, request)) {
+    PrefetchBatch(request, store);
+    return 0;
+  }
+  return PrefetchString(request.slot, request.db, request.args[1], store);
+}
+
+uint64_t Executor::PrefetchElement(const replication::Request& request,
+                                   const storage::RowStore& store) const {
+  const CommandSpec* const spec =
+      request.args.size() > 2 ? CommandTable::Get().Find(request.args[0]) : nullptr;
+  if (spec == nullptr || spec->elements.first == 0 || spec->elements.first >= request.args.size()) return 0;
+  static thread_local std::string prefix;
+  const storage::RowTag tag = TagOfGroup(spec->group);
+  storage::EncodeStringKey(request.slot, request.db, request.args[1], &prefix);
+  prefix.back() = static_cast<char>(tag);
+  return store.PrefetchKey(types::ElementRowKey(prefix, tag, request.args[spec->elements.first]));
+}
+
+void Executor::PrefetchBatch(const replication::Request& request, const storage::RowStore& store) const {
+  // The coordinator keeps only one hint per request, so we prefetch the previous batch's rows ourselves.
+  for (const uint64_t hint : row_hints_) store.PrefetchRow(hint);
+  row_hints_.clear();
+  Decoder in(request.args[1]);
+  in.GetU8();
+  if (in.GetCount() > 0) return;  // WATCH has just read the keys
+  static thread_local DecodedStatement statement;
+  for (uint64_t left = std::min(in.GetCount(), kPrefetchedStatementsMax); left > 0 && in.ok(); --left) {
+    DecodeStatement(&in, &statement);
+    const size_t key = statement.program.sha.empty() ? 1 : kFirstScriptKey;
+    if (key < statement.args.size())
+      row_hints_.push_back(PrefetchString(request.slot, statement.db, statement.args[key], store));
+  }
+}
 
 void Executor::GuessMisses(const replication::Request& request, bool slot_has_collections,
                            const storage::RowStore& store, std::vector<storage::DiskRead>* reads) const {

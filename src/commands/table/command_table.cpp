@@ -61,14 +61,6 @@ std::string UnknownSubcommandText(const CommandSpec& parent, std::string_view na
 
 }  // namespace
 
-bool EqualsIgnoringCase(std::string_view a, std::string_view b) {
-  if (a.size() != b.size()) return false;
-  for (size_t at = 0; at < a.size(); at += kHeadBytes) {
-    if (LowerHeadOf(a.substr(at)) != LowerHeadOf(b.substr(at))) return false;
-  }
-  return true;
-}
-
 bool ArityAllows(const CommandSpec& spec, size_t argc) {
   const auto count = static_cast<int64_t>(argc);
   return spec.arity >= 0 ? count == spec.arity : count >= -spec.arity;

@@ -71,8 +71,10 @@ void Coordinator::BeforeCommit() {
 }
 
 void Coordinator::AfterCommit() {
-  for (const SlotId id : commits_.TakeDue()) {
-    CoordinatedSlot& slot = At(id);
+  const std::vector<SlotId>& due = commits_.TakeDue();
+  for (size_t i = 0; i < due.size(); ++i) {
+    prefetcher_.AheadOfRelease(due, i);
+    CoordinatedSlot& slot = At(due[i]);
     commits_.Release(&slot);
     UpdateBusy(slot);
   }
@@ -84,9 +86,9 @@ void Coordinator::CommitFailed(const std::string& why) {
   disk_error_ = why;
   commits_.FailEarlyReplies(why);
   while (!context_.paused.empty()) {
-    if (Execution ended; runner_.Resume(context_.paused.Next(), LongCommands::Until::kEnd, &ended)) {
-      const Outcome outcome = ended.has_event ? Outcome::kUnknown : Outcome::kDiskError;
-      completions_.Finish(std::move(ended.pending), {outcome, why});
+    if (const ExecutionPtr ended = runner_.Resume(context_.paused.Next(), LongCommands::Until::kEnd)) {
+      const Outcome outcome = ended->has_event ? Outcome::kUnknown : Outcome::kDiskError;
+      completions_.Finish(std::move(ended->pending), {outcome, why});
     }
   }
   EnqueueArrived();
@@ -232,8 +234,8 @@ void Coordinator::Run(CoordinatedSlot* slot, PendingPtr pending, Apply apply) {
     return slot->queue.push_front(std::move(pending));
   }
   if (!Prepare(&pending)) return;
-  Execution& execution = batch_[batch_size_];
-  if (!runner_.Execute(slot, std::move(pending), &execution)) return;
+  if (!runner_.Execute(slot, std::move(pending), &batch_[batch_size_])) return;
+  Execution& execution = *batch_[batch_size_];
   if (!parked_.empty() && !holds().IsHeld(slot->id)) Unpark(slot->id);
   const bool may_wait = apply == Apply::kInBatch && execution.has_event && !slot->participants.we_replace &&
                         execution.step_bytes < WorkMeter::kLongStepBytes;
@@ -277,10 +279,10 @@ void Coordinator::FinishCommand(SlotId id) {
 }
 
 void Coordinator::Resume(SlotId id, LongCommands::Until until) {
-  if (Execution execution; runner_.Resume(id, until, &execution)) {
+  if (const ExecutionPtr ended = runner_.Resume(id, until)) {
     busy_.Insert(id);
     if (!parked_.empty() && !holds().IsHeld(id)) Unpark(id);
-    Complete(&execution);
+    Complete(ended.get());
   }
   if (!context_.IsPaused(id)) Revisit(id);
 }
@@ -295,10 +297,10 @@ void Coordinator::Complete(Execution* execution) {
 }
 
 void Coordinator::CompleteBatch() {
-  for (Execution& execution : std::span(batch_).first(batch_size_)) {
-    execution.slot->has_unapplied = false;
-    Complete(&execution);
-    UpdateBusy(*execution.slot);
+  for (const ExecutionPtr& execution : std::span(batch_).first(batch_size_)) {
+    execution->slot->has_unapplied = false;
+    Complete(execution.get());
+    UpdateBusy(*execution->slot);
   }
   batch_size_ = 0;
 }
@@ -409,8 +411,8 @@ void Coordinator::RunUnblocked(CoordinatedSlot* slot, PendingPtr pending) {
   ORRERY_MARK("blocked reader answered by its coordinator");
   completions_.Open();
   if (!ORRERY_MUTATION("readers-leave-their-slot-idle")) busy_.Insert(slot->id);
-  Execution execution;
-  if (runner_.Execute(slot, std::move(pending), &execution)) runner_.Complete(&execution);
+  auto execution = std::make_unique<Execution>();
+  if (runner_.Execute(slot, std::move(pending), &execution)) runner_.Complete(execution.get());
 }
 
 // A new coordinator does not know our blocked requests. An empty reply makes their senders ask again there.

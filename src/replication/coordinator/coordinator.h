@@ -42,7 +42,9 @@ class Coordinator final {
   using HandOver = std::function<void(NodeId peer, PendingPtr pending, uint64_t deadline_us)>;
 
   Coordinator(ShardContext* context, CatchUp* catch_up, HintService* hints)
-      : context_(*context), catch_up_(*catch_up), hints_(*hints), slots_(kSlotCount) {}
+      : context_(*context), catch_up_(*catch_up), hints_(*hints), slots_(kSlotCount) {
+    for (ExecutionPtr& execution : batch_) execution = std::make_unique<Execution>();
+  }
   Coordinator(const Coordinator&) = delete;
   Coordinator& operator=(const Coordinator&) = delete;
 
@@ -210,7 +212,7 @@ class Coordinator final {
 
   std::vector<PendingPtr> arrived_;  ///< since the last turn
   /// The first batch_size_ are executed but not applied; at most one for each slot.
-  std::array<Execution, kBatchCommands> batch_;
+  std::array<ExecutionPtr, kBatchCommands> batch_;
   size_t batch_size_ = 0;
   PendingQueue redirected_;  ///< to be passed on at the end of the turn
   SlotSet to_visit_;         ///< slots whose queues are checked in this turn

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <memory>
 #include <vector>
 
 #include "orrery/causality/event.h"
@@ -35,5 +36,8 @@ struct Execution {
   /// Call this when the event is no longer needed.
   void FreeIfLarge();
 };
+
+/// A command that pauses keeps its Execution, and leaves another one in its place.
+using ExecutionPtr = std::unique_ptr<Execution>;
 
 }  // namespace orrery::replication

@@ -19,41 +19,42 @@ std::unique_ptr<LongCommands::Job> LongCommands::NewJob() {
   job->owner = this;
   const auto run = [](void* argument) {
     Job& running = *static_cast<Job*>(argument);
-    running.owner->body_(&running.execution, &*running.transaction);
+    running.owner->body_(running.execution.get(), &*running.transaction);
     running.transaction->Discard();  // unlike the destructor, this takes breaks
   };
   job->fiber = Fiber::Create(run, job.get());
   return job->fiber != nullptr ? std::move(job) : nullptr;
 }
 
-bool LongCommands::Start(Execution* execution, storage::Transaction&& transaction) {
+bool LongCommands::Start(ExecutionPtr* execution, storage::Transaction&& transaction) {
+  const size_t step_bytes = (*execution)->step_bytes;
+  const SlotId slot = (*execution)->slot->id;
   if (spare_ == nullptr) spare_ = NewJob();
   if (spare_ == nullptr) {
-    context_.work.RunStep(execution->step_bytes, [&] { body_(execution, &transaction); });
+    context_.work.RunStep(step_bytes, [&] { body_(execution->get(), &transaction); });
     return true;
   }
-  std::swap(spare_->execution, *execution);
+  spare_->execution = std::move(*execution);
   spare_->transaction.emplace(std::move(transaction));
-  const SlotId slot = spare_->execution.slot->id;
-  if (context_.work.ResultOf(spare_->execution.step_bytes,
-                             [&] { return Enter(spare_.get(), Until::kNextBreak); })) {
-    std::swap(spare_->execution, *execution);
+  if (context_.work.ResultOf(step_bytes, [&] { return Enter(spare_.get(), Until::kNextBreak); })) {
+    *execution = std::move(spare_->execution);
     return true;
   }
   ORRERY_MARK("command paused");
+  *execution = std::make_unique<Execution>();
   paused_[slot] = std::move(spare_);
   context_.paused.Insert(slot);
   return false;
 }
 
 // The command may sort all its rows before the next break, so the step counts as long.
-bool LongCommands::Resume(SlotId slot, Until until, Execution* execution) {
+ExecutionPtr LongCommands::Resume(SlotId slot, Until until) {
   Job& job = *paused_.at(slot);
-  if (!context_.work.ResultOf(WorkMeter::kLongStepBytes, [&] { return Enter(&job, until); })) return false;
-  *execution = std::move(job.execution);
+  if (!context_.work.ResultOf(WorkMeter::kLongStepBytes, [&] { return Enter(&job, until); })) return nullptr;
+  ExecutionPtr ended = std::move(job.execution);
   paused_.erase(slot);
   context_.paused.Erase(slot);
-  return true;
+  return ended;
 }
 
 // Returns whether the body has ended.

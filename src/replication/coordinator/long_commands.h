@@ -25,10 +25,10 @@ class LongCommands final : public storage::Breaks {
   LongCommands(const LongCommands&) = delete;
   LongCommands& operator=(const LongCommands&) = delete;
 
-  /// Returns whether the body has ended. Otherwise it keeps *execution until Resume returns true.
-  bool Start(Execution* execution, storage::Transaction&& transaction);
-  /// REQUIRES: the slot is paused.
-  bool Resume(SlotId slot, Until until, Execution* execution);
+  /// Returns whether the body has ended. Otherwise it keeps the execution, and *execution gets a new one.
+  bool Start(ExecutionPtr* execution, storage::Transaction&& transaction);
+  /// Returns the execution if the body has ended, and null otherwise. REQUIRES: the slot is paused.
+  ExecutionPtr Resume(SlotId slot, Until until);
   /// Drops the paused commands. It runs them to their ends first, because only that frees their stacks.
   void DropAll();
 
@@ -36,7 +36,7 @@ class LongCommands final : public storage::Breaks {
   struct Job {
     LongCommands* owner = nullptr;
     std::unique_ptr<Fiber> fiber;
-    Execution execution;
+    ExecutionPtr execution;
     std::optional<storage::Transaction> transaction;
   };
 

@@ -108,7 +108,8 @@ storage::FoldRule::Foldable RequestRunner::FoldableIn(SlotId id) const {
   return foldable;
 }
 
-bool RequestRunner::Execute(CoordinatedSlot* slot, PendingPtr pending, Execution* execution) {
+bool RequestRunner::Execute(CoordinatedSlot* slot, PendingPtr pending, ExecutionPtr* result) {
+  Execution* const execution = result->get();
   Request& request = pending->request;
   if (request.instant.ms != 0 && !SettleInstant(&request)) {
     ORRERY_MARK("request too late for its instant");
@@ -127,14 +128,15 @@ bool RequestRunner::Execute(CoordinatedSlot* slot, PendingPtr pending, Execution
   if (request.instant.ms != 0) transaction.SetTime(request.instant.ms);
   if (!MayTakeLong(*slot, request)) {
     context_.work.RunStep(execution->step_bytes, [&] { RunBody(execution, &transaction); });
-  } else if (!long_commands_.Start(execution, std::move(transaction))) {
+  } else if (!long_commands_.Start(result, std::move(transaction))) {
     return false;
   }
   return Conclude(execution);
 }
 
-bool RequestRunner::Resume(SlotId slot, LongCommands::Until until, Execution* execution) {
-  return long_commands_.Resume(slot, until, execution) && Conclude(execution);
+ExecutionPtr RequestRunner::Resume(SlotId slot, LongCommands::Until until) {
+  ExecutionPtr ended = long_commands_.Resume(slot, until);
+  return ended != nullptr && Conclude(ended.get()) ? std::move(ended) : nullptr;
 }
 
 // Apart from scripts, a command can meet much data only in its slot, in its request or in its hold.

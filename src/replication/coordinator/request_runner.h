@@ -48,10 +48,10 @@ class RequestRunner final : private storage::FoldRule, private storage::ExpiryWi
   /// False while the slot is occupied or being merged, or lacks events that we made.
   bool CanRun(const CoordinatedSlot& slot) const;
   /// Returns false if the request is malformed or too late for its instant, and thus answered already. Or if
-  /// it has paused.
-  bool Execute(CoordinatedSlot* slot, PendingPtr pending, Execution* execution);
-  /// Goes on with the slot's paused command. Returns like Execute.
-  bool Resume(SlotId slot, LongCommands::Until until, Execution* execution);
+  /// it has paused. Otherwise **result is ready for Complete.
+  bool Execute(CoordinatedSlot* slot, PendingPtr pending, ExecutionPtr* result);
+  /// Goes on with the slot's paused command. Returns null where Execute returns false.
+  ExecutionPtr Resume(SlotId slot, LongCommands::Until until);
   /// Prepares an event that needs slices. May set the status.
   void PackIfLarge(Execution* execution);
   /// Returns whether it applied an event.

@@ -45,22 +45,34 @@ void SlotPrefetcher::StateAndKey(const std::vector<PendingPtr>& arrived, size_t 
   pending.row_hint = context_.executor->Prefetch(pending.request, *context_.store);
 }
 
-void SlotPrefetcher::QueuesAndRow(const PendingRequest& pending) const {
-  Queues(pending.request.slot);
-  if (pending.row_hint != 0) context_.store->PrefetchRow(pending.row_hint);
+void SlotPrefetcher::QueuesAndRow(PendingRequest* pending) const {
+  Queues(pending->request.slot);
+  if (pending->row_hint != 0) context_.store->PrefetchRow(pending->row_hint);
+  const SlotReplica* const replica = context_.slots->Find(pending->request.slot);
+  if (replica != nullptr && replica->collection_rows() > 0)
+    pending->element_hint = context_.executor->PrefetchElement(pending->request, *context_.store);
 }
 
 void SlotPrefetcher::FirstOf(const std::vector<PendingPtr>& arrived) const {
   const size_t count = arrived.size();
   for (size_t i = 0; i < std::min(count, kPointersAhead); ++i) Pointers(arrived[i]->request.slot);
   for (size_t i = 0; i < std::min(count, kStateAhead); ++i) StateAndKey(arrived, i);
-  for (size_t i = 0; i < std::min(count, kQueuesAhead); ++i) QueuesAndRow(*arrived[i]);
+  for (size_t i = 0; i < std::min(count, kQueuesAhead); ++i) QueuesAndRow(arrived[i].get());
 }
 
 void SlotPrefetcher::AheadOf(const std::vector<PendingPtr>& arrived, size_t at) const {
   if (at + kPointersAhead < arrived.size()) Pointers(arrived[at + kPointersAhead]->request.slot);
   if (at + kStateAhead < arrived.size()) StateAndKey(arrived, at + kStateAhead);
-  if (at + kQueuesAhead < arrived.size()) QueuesAndRow(*arrived[at + kQueuesAhead]);
+  if (at + kQueuesAhead < arrived.size()) QueuesAndRow(arrived[at + kQueuesAhead].get());
+  if (at + 1 < arrived.size() && arrived[at + 1]->element_hint != 0)
+    context_.store->PrefetchRow(arrived[at + 1]->element_hint);
+}
+
+// The commit has pushed the slots out of the nearest caches.
+void SlotPrefetcher::AheadOfRelease(const std::vector<SlotId>& due, size_t at) const {
+  if (at + kQueuesAhead >= due.size()) return;
+  State(due[at + kQueuesAhead]);
+  context_.placements.PrefetchOwners(due[at + kQueuesAhead]);
 }
 
 void SlotPrefetcher::AheadOf(const SlotSet& slots, size_t at) const {

@@ -35,10 +35,12 @@ class SlotPrefetcher {
   void AheadOf(const std::vector<PendingPtr>& arrived, size_t at) const;
   void AheadOf(const SlotSet& slots, size_t at) const;
   void AheadOf(const std::vector<TurnProbes::Asked>& asked, size_t at) const;
+  /// For a walk that only releases replies.
+  void AheadOfRelease(const std::vector<SlotId>& due, size_t at) const;
 
  private:
   void StateAndKey(const std::vector<PendingPtr>& arrived, size_t at) const;
-  void QueuesAndRow(const PendingRequest& pending) const;
+  void QueuesAndRow(PendingRequest* pending) const;
   void QueuedKey(SlotId id) const;
   void QueuedRow(SlotId id) const;
 

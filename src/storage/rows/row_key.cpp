@@ -25,6 +25,7 @@ char* AppendKeyPrefix(uint8_t db, std::string_view key, size_t trailing, std::st
   char* at = out->data() + start;
   *at++ = static_cast<char>(db);
   const uint64_t order = KeyOrder(key);
+#pragma GCC unroll 8
   for (int shift = kOrderBits - 8; shift >= 0; shift -= 8) *at++ = static_cast<char>(order >> shift);
   if (nuls == 0) {
     at += key.copy(at, key.size());

@@ -98,7 +98,7 @@ void HashKey::VisitByPlace(const FieldVisitor& visit) const {
     std::optional<uint64_t> deadline_ms;
     auto operator<=>(const Placed&) const = default;
   };
-  constexpr size_t kUsualFieldBytes = 32;
+  constexpr size_t kUsualFieldBytes = 96;
   std::vector<Placed> fields;
   fields.reserve(Count());
   PackedStrings texts;
