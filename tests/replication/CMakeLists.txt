@@ -1,5 +1,6 @@
 orrery_test(replication_test
   SOURCES
+    attempt_leader_test.cpp
     deferred_acks_test.cpp
     backlog_test.cpp held_replies_test.cpp
     frame_delay_test.cpp

@@ -8,6 +8,12 @@
 #include "replication/transactions/commit_record.h"
 
 namespace orrery::replication {
+namespace {
+
+// An attempt with more slots takes longer leases. Renewing them would otherwise cost more than its commands.
+constexpr size_t kRenewalsAtOnce = 512;
+
+}  // namespace
 
 void AttemptLeader::Start(std::shared_ptr<TransactionBody> body, std::vector<SlotId> first) {
   body_ = std::move(body);
@@ -34,8 +40,8 @@ void AttemptLeader::AcquireNext() {
 // ---- steps ----
 
 Step AttemptLeader::StepIn(const Held& held, Step::Kind kind) const {
-  const uint64_t lease_ms =
-      options_.lease_ms + ShardContext::TransportUs(written_bytes_ + largest_message_bytes_) / 1000;
+  const uint64_t lease_ms = options_.lease_ms + spared_renewals_ * kRenewalMs +
+                            ShardContext::TransportUs(written_bytes_ + largest_message_bytes_) / 1000;
   return {kind, options_.id, held.steps, held.token, lease_ms};
 }
 
@@ -135,11 +141,21 @@ void AttemptLeader::Answer(PendingPtr command, std::string reply) {
 void AttemptLeader::Renew() {
   if (phase_ >= Phase::kCommitting) return;
   was_renewed_ = true;
-  for (const auto& [slot, held] : held_) Notify(slot, StepIn(held, Step::Kind::kRenew), waiter_error_);
+  spared_renewals_ = std::max<uint64_t>(spared_renewals_, held_.size() / kRenewalsAtOnce);
+  for (auto& [slot, held] : held_) {
+    if (held.spared_renewals > 0) {
+      --held.spared_renewals;
+      continue;
+    }
+    Notify(slot, StepIn(held, Step::Kind::kRenew), waiter_error_);
+    // A step that still waits for the slot will take it with an earlier, shorter lease.
+    if (held.token != 0) held.spared_renewals = spared_renewals_;
+  }
 }
 
 void AttemptLeader::RefuseWaiters(std::string error) {
   waiter_error_ = std::move(error);
+  for (auto& [slot, held] : held_) held.spared_renewals = 0;
   Renew();
 }
 

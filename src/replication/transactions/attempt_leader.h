@@ -50,8 +50,9 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   /// Acquires the slots in `first`, chooses the instant, and starts the body. Waits for the first of these
   /// slots even if an older transaction holds it. REQUIRES: no slot is named twice.
   void Start(std::shared_ptr<TransactionBody> body, std::vector<SlotId> first);
-  /// Renews the leases of the holds.
+  /// Renews the leases that need it. Call this every kRenewalMs.
   void Renew();
+  static constexpr uint64_t kRenewalMs = 300;
   /// Ends the attempt without sending any message.
   void Drop();
 
@@ -70,7 +71,8 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     uint64_t steps = 0;
     uint64_t commands = 0;  ///< of these
     uint64_t token = 0;
-    size_t bytes = 0;  ///< of its changes
+    uint64_t spared_renewals = 0;  ///< its lease lasts without these
+    size_t bytes = 0;              ///< of its changes
     bool changed = false;
     bool is_guessed_to_change = false;
     std::string part;  ///< set once prepared
@@ -132,6 +134,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   size_t largest_message_bytes_ = 0;
   std::string waiter_error_;
   std::optional<std::vector<Submitted>> last_;  ///< set during SubmitLast
+  uint64_t spared_renewals_ = 0;                ///< all leases are longer by so many periods
   bool was_renewed_ = false;
   bool may_read_ = true;  ///< false: only blind writes are left, so a new hold needs no read quorum
 

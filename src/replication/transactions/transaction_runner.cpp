@@ -11,7 +11,7 @@ namespace orrery::replication {
 namespace {
 
 constexpr uint64_t kLeaseMs = 1'500;
-constexpr uint64_t kTicksPerRenewal = 3;
+constexpr uint64_t kTicksPerRenewal = AttemptLeader::kRenewalMs / 100;
 // Keys may expire faster than a long script runs, but the script must end.
 constexpr int kLateAttemptsMax = 4;
 constexpr int kWrongGuessesMax = 2;

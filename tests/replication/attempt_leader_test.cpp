@@ -1,0 +1,90 @@
+#include "replication/transactions/attempt_leader.h"
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <utility>
+#include <vector>
+
+namespace orrery::replication {
+namespace {
+
+// The coordinators of all slots. They grant every hold, and keep track of the leases.
+class LeaseKeepers final : public RequestRouter {
+ public:
+  void Route(PendingPtr pending) override {
+    const Step& step = *pending->request.step;
+    ends_ms[pending->request.slot] = now_ms + step.lease_ms;
+    renewals += step.kind == Step::Kind::kRenew ? 1 : 0;
+    unanswered.push_back(std::move(pending));
+  }
+  void AnswerAll() {
+    for (PendingPtr& pending : std::exchange(unanswered, {}))
+      Deliver(std::move(pending), {Outcome::kReply, EncodeStepReply({.token = 1})});
+  }
+  uint64_t ShortestLeaseMs() const {
+    const uint64_t end_ms =
+        std::ranges::min_element(ends_ms, {}, [](const auto& one) { return one.second; })->second;
+    return end_ms - std::min(end_ms, now_ms);
+  }
+
+  uint64_t now_ms = 0;
+  size_t renewals = 0;
+  std::map<SlotId, uint64_t> ends_ms;
+  std::vector<PendingPtr> unanswered;
+};
+
+class AttemptLeaderTest : public testing::Test {
+ protected:
+  static constexpr uint64_t kLeaseMs = 1500;
+
+  void Hold(size_t first, size_t count) {
+    for (size_t slot = first; slot < first + count; ++slot) {
+      Request request({}, static_cast<SlotId>(slot));
+      request.args.Append("GET");
+      leader_->Submit(std::move(request), [](const Response&) {});
+    }
+    keepers_.AnswerAll();
+  }
+  // Returns the number of renewals.
+  size_t PassOnePeriod() {
+    keepers_.now_ms += AttemptLeader::kRenewalMs;
+    EXPECT_GE(keepers_.ShortestLeaseMs(), kLeaseMs - AttemptLeader::kRenewalMs);
+    leader_->Renew();
+    keepers_.AnswerAll();
+    return std::exchange(keepers_.renewals, 0);
+  }
+
+  LeaseKeepers keepers_;
+  PendingParts parts_;
+  std::shared_ptr<AttemptLeader> leader_ = std::make_shared<AttemptLeader>(
+      AttemptLeader::Options{.id = {}, .session = {}, .lease_ms = kLeaseMs}, &keepers_, &parts_, nullptr);
+};
+
+TEST_F(AttemptLeaderTest, FewSlotsKeepShortLeases) {
+  Hold(0, 100);
+  for (int period = 0; period < 5; ++period) EXPECT_EQ(PassOnePeriod(), 100u);
+  EXPECT_EQ(keepers_.ShortestLeaseMs(), kLeaseMs);
+}
+
+TEST_F(AttemptLeaderTest, ManySlotsAreRenewedRarelyButInTime) {
+  constexpr size_t kSlotsPerPeriod = 400, kPeriods = 20;
+  size_t renewals = 0;
+  for (size_t period = 0; period < 2 * kPeriods; ++period) {
+    if (period < kPeriods) Hold(period * kSlotsPerPeriod, kSlotsPerPeriod);
+    renewals += PassOnePeriod();
+  }
+  EXPECT_LT(renewals, 4 * kPeriods * kSlotsPerPeriod);
+}
+
+TEST_F(AttemptLeaderTest, AllSlotsHearAtOnceThatWaitersAreRefused) {
+  Hold(0, 2000);
+  PassOnePeriod();
+  leader_->RefuseWaiters("-BUSY\r\n");
+  EXPECT_EQ(keepers_.renewals, 2000u);
+}
+
+}  // namespace
+}  // namespace orrery::replication
