@@ -23,6 +23,7 @@ CatchUp::CatchUp(ShardContext* context, CatchUpListener* listener)
 
 void CatchUp::OnEvent(NodeId from, const EventMessage& message) {
   const SlotId slot = message.event->slot;
+  if (context_.IsPaused(slot) && ORRERY_MUTATION("paused-slots-take-events")) return TakeEvent(from, message);
   const bool must_wait = context_.IsOccupied(slot) || (!waiting_.empty() && waiting_.contains(slot));
   must_wait ? KeepInLine(from, message) : TakeEvent(from, message);
 }
