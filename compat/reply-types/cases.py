@@ -372,6 +372,7 @@ OURS = {"dget", "dput", "ddel", "dcompare", "client|quorum", "client|capa", "cli
 # tests/commands/transcripts compares the replies of these with those of newer servers, except for WAITAOF.
 OURS |= {"hexpire", "hpexpire", "hexpireat", "hpexpireat", "httl", "hpttl", "hexpiretime", "hpexpiretime", "hpersist", "hgetex",
          "hsetex", "hgetdel", "delex", "delifeq", "digest", "msetex", "waitaof", "xdelex", "xackdel", "xnack"}
+OURS |= {f"hotkeys|{name}" for name in ("get", "help", "reset", "start", "stop")}
 OURS_BELOW = {"ring"}
 OURS |= {"cluster|myshardid", "cluster|slot-stats"}
 

@@ -12,6 +12,7 @@ orrery_module(server
     process/container_limits.cpp process/file_limit.cpp process/log.cpp process/memory_facts.cpp process/process.cpp
     process/escapes.cpp process/log_line.cpp
     metrics/histogram.cpp metrics/latency_monitor.cpp metrics/metrics.cpp metrics/slowlog.cpp
+    metrics/hot_keys.cpp metrics/top_keys.cpp
     health/member_report.cpp health/node_health.cpp health/stop_safety.cpp
     ports/loop_facts.cpp
     users/acl_log.cpp users/user_changes.cpp users/user_table.cpp
@@ -39,6 +40,7 @@ orrery_module(server
     commands/replica_handlers.cpp commands/ring_handlers.cpp commands/script_handlers.cpp commands/server_commands.cpp
     commands/slot_stats_handler.cpp commands/sync_handlers.cpp commands/tracking_handlers.cpp
     commands/transaction_handlers.cpp commands/wait_handler.cpp commands/sentinel_handlers.cpp
+    commands/hot_key_handlers.cpp
     http/exchanges.cpp http/exposition.cpp http/gate.cpp http/metrics_cluster.cpp http/metrics_commands.cpp
     http/metrics_page.cpp http/metrics_storage.cpp http/probes.cpp http/request.cpp http/response.cpp http/site.cpp
     node/access.cpp node/database_warnings.cpp node/disk_watch.cpp node/facts.cpp node/long_steps.cpp node/loop_commands.cpp

@@ -44,6 +44,9 @@ class DerivedIndex final : public storage::RowObserver {
                                                           std::string_view from,
                                                           const storage::RowStore& store) const override;
 
+  /// How often a string or a hash field has gained a sibling. Only for monitoring.
+  uint64_t siblings_gained() const { return siblings_gained_; }
+
   /// Recomputes the slot's entries from its rows and adds them to the pending batch.
   [[nodiscard]] Status Rebuild(SlotId slot, storage::RowStore* store);
 
@@ -57,6 +60,7 @@ class DerivedIndex final : public storage::RowObserver {
   const std::unique_ptr<OpenIndexes> open_;
   std::string order_before_, order_after_;  // kept for their memory
   bool is_in_event_ = false;
+  uint64_t siblings_gained_ = 0;
 };
 
 /// The counts for one database of a slot, including pending changes.

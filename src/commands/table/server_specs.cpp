@@ -49,6 +49,24 @@ constexpr CommandSpec kConfigSubcommands[] = {
         .Docs("server", "2.0.0", "O(N) with N settings", "Changes settings, all or none"),
 };
 
+constexpr CommandSpec kHotKeysSubcommands[] = {
+    Command("get", 2, kAdmin | kNoscript)
+        .Tips("nondeterministic_output request_policy:special response_policy:special")
+        .Docs("server", "8.6.0", "O(1)", "The keys on which this node's clients spent most time and bytes"),
+    Command::Help().Docs("server", "8.6.1", "O(1)", "Lists the subcommands of HOTKEYS"),
+    Command("reset", 2, kAdmin | kNoscript)
+        .Tips("request_policy:special")
+        .Docs("server", "8.6.0", "O(1)", "Forgets the hot keys"),
+    Command("start", -2, kAdmin | kNoscript)
+        .Syntax("METRICS (metrics=count:i [CPU] [NET]) [COUNT k:i] [DURATION seconds:i] [SAMPLE ratio:i] "
+                "[SLOTS (slots=count:i slot:i...)]")
+        .Tips("request_policy:special")
+        .Docs("server", "8.6.0", "O(1)", "Begins to look for hot keys"),
+    Command("stop", 2, kAdmin | kNoscript)
+        .Tips("request_policy:special")
+        .Docs("server", "8.6.0", "O(1)", "Stops looking for hot keys, and keeps the result"),
+};
+
 constexpr CommandSpec kLatencySubcommands[] = {
     Command("doctor", 2, kOperator)
         .Tips(kReportPerNode)
@@ -133,6 +151,7 @@ std::span<const CommandSpec> ServerCommands() {
           .Is(Role::kDebug)
           .SystemCommand()
           .Docs("server", "1.0.0", "Depends on the subcommand.", "Injects failures, for tests"),
+      Container("hotkeys", "server", "8.6.0", "Commands about the most used keys", kHotKeysSubcommands),
       Command("info", -1, kAnytime)
           .Syntax("[section]...")
           .Categories("dangerous")

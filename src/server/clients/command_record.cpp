@@ -1,6 +1,10 @@
 #include "server/clients/command_record.h"
 
+#include <fmt/format.h>
+
 #include <vector>
+
+#include "orrery/commands/command_keys.h"
 
 namespace orrery::server {
 namespace {
@@ -27,6 +31,15 @@ void AddToSlowlog(LoopContext& context, const ClientConnection& client, const Fi
 void Preview(const CommandEntry& entry, commands::Args args, ArgumentPreview* preview) {
   if (entry.hide_secrets != nullptr) return PreviewWithoutSecrets(entry, args, preview);
   preview->Assign(args);
+}
+
+KeyedCall KeyedCallOf(const CommandEntry& entry, commands::Args args) {
+  const auto header_bytes = [](size_t count) { return fmt::formatted_size("*{}\r\n", count); };
+  KeyedCall call{{}, header_bytes(args.size())};
+  for (const std::string_view arg : args) call.request_bytes += header_bytes(arg.size()) + arg.size() + 2;
+  for (const commands::KeyUse& use : commands::KeysOfCall(*entry.spec, args))
+    call.keys.emplace_back(SlotOf(use.key), use.key.substr(0, KeyedCall::kKeyBytesMax));
+  return call;
 }
 
 void RecordCommand(LoopContext& context, const ClientConnection& client, const FinishedCommand& command) {

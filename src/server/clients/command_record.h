@@ -19,6 +19,9 @@ struct FinishedCommand {
 /// Keeps the words that SLOWLOG would show, without secrets.
 void Preview(const CommandEntry& entry, commands::Args args, ArgumentPreview* preview);
 
+/// What HOTKEYS needs to know of a command.
+KeyedCall KeyedCallOf(const CommandEntry& entry, commands::Args args);
+
 /// Adds the command to the statistics and, if it was slow, to the latency monitor and the slow log. After a
 /// flush, it also tells tracking clients to drop their caches.
 void RecordCommand(LoopContext& context, const ClientConnection& client, const FinishedCommand& command);

@@ -29,6 +29,8 @@ uint64_t ClientConnection::AddPlace(const ClientCommand& command, bool silent) {
                             entry.hide_secrets == nullptr;
     may_borrow ? place.preview.Borrow(command.request) : Preview(entry, command.args, &place.preview);
   }
+  if (context_.server().hot_keys.is_on())
+    place.keyed = std::make_unique<KeyedCall>(KeyedCallOf(entry, command.args));
   window_.OnStart(command.request_bytes);
   ++context_.metrics().pending_replies;
   return number;
@@ -51,6 +53,7 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   window_.OnEnd(place.request_bytes);
   --context_.metrics().pending_replies;
   if (alone_ == number) alone_.reset();
+  const std::unique_ptr<KeyedCall> keyed = std::move(place.keyed);
   const auto blocked = std::exchange(blocked_, nullptr);
   if (blocked != nullptr) {
     blocked->Observe(nullptr);
@@ -65,6 +68,9 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   // Time spent blocked does not count toward the command's duration.
   if (blocked != nullptr && blocked->has_waited()) place.started_us = context_.loop().MonotonicUs();
   Account(*place.command, reply, place.started_us, &place.preview, {});
+  if (keyed != nullptr)
+    context_.server().hot_keys.Record(context_.index(), *keyed, last_active_us_ - place.started_us,
+                                      reply.size());
   // Applications recover from a lost connection, but some exit on an error that Redis does not have.
   if (context_.config().disconnect_on_unknown && reply.starts_with("-UNKNOWN ")) {
     stream_->Flush();  // earlier replies may be waiting for this one

@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <vector>
 
 #include "orrery/base/check.h"
+#include "server/metrics/hot_keys.h"
 #include "server/metrics/slowlog.h"
 #include "server/session/command_index.h"
 
@@ -20,6 +22,7 @@ class ReplyQueue {
     std::string reply;
     std::string pushes;  ///< messages that follow the reply
     ArgumentPreview preview;
+    std::unique_ptr<KeyedCall> keyed;  ///< only while HOTKEYS is on
     const CommandEntry* command = nullptr;
     uint64_t started_us = 0;
     size_t request_bytes = 0;
@@ -67,7 +70,7 @@ class ReplyQueue {
   /// Frees the memory. REQUIRES: empty().
   void Shrink() {
     ORRERY_CHECK(empty());
-    ring_ = {};
+    ring_ = std::vector<Place>();
   }
   size_t capacity() const { return ring_.size(); }
 

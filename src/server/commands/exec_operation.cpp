@@ -135,6 +135,10 @@ void ExecOperation::AddReply(std::string_view reply, uint64_t duration_us) {
                  queue_.Arguments(next_));
   RecordCommand(worker_, client_,
                 {queue_.entry(next_), reply, duration_us, nullptr, queue_.Arguments(next_)});
+  if (HotKeys& hot_keys = worker_.state().hot_keys; hot_keys.is_on()) {
+    hot_keys.Record(worker_.index(), KeyedCallOf(queue_.entry(next_), queue_.Arguments(next_)), duration_us,
+                    reply.size());
+  }
   Append(reply);
   ++next_;
 }

@@ -19,6 +19,7 @@ std::span<const ServerCommand> ClientHandlers();
 std::span<const ServerCommand> ConfigHandlers();
 std::span<const ServerCommand> InfoHandlers();
 std::span<const ServerCommand> ObservationHandlers();
+std::span<const ServerCommand> HotKeyHandlers();
 std::span<const ServerCommand> MemoryHandlers();
 std::span<const ServerCommand> SyncHandlers();
 std::span<const ServerCommand> ProcessHandlers();

@@ -12,8 +12,8 @@ namespace {
 /// configuration file may still disable them. A misspelled name remains an error, because it would leave the
 /// intended command open to everyone.
 constexpr std::string_view kAbsentCommands[] = {
-    "bgrewriteaof", "commandlog", "failover", "host:",   "hotkeys", "migrate",
-    "pfselftest",   "post",       "sflush",   "stralgo", "swapdb",  "trimslots"};
+    "bgrewriteaof", "commandlog", "failover", "host:",  "migrate",  "pfselftest",
+    "post",         "sflush",     "stralgo",  "swapdb", "trimslots"};
 
 bool IsCommand(std::string_view name) {
   return commands::CommandTable::Get().Find(name) != nullptr || std::ranges::count(kAbsentCommands, name) > 0;

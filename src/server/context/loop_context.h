@@ -11,6 +11,7 @@
 #include "orrery/runtime/event_loop.h"
 #include "orrery/runtime/stream.h"
 #include "server/config/config.h"
+#include "server/metrics/hot_keys.h"
 #include "server/metrics/latency_monitor.h"
 #include "server/metrics/metrics.h"
 #include "server/metrics/slowlog.h"
@@ -38,6 +39,8 @@ struct LoopParts {
 
 /// What all loops of a server share. Each field is constant while the loops run, or thread-safe.
 struct ServerContext {
+  explicit ServerContext(size_t loops) : hot_keys(loops) {}
+
   ConfigStore* config = nullptr;
   Log* log = nullptr;
   const CommandIndex* commands = nullptr;
@@ -46,6 +49,7 @@ struct ServerContext {
   Slowlog slowlog;
   AclLog acl_log;
   LatencyMonitor latency;
+  HotKeys hot_keys;
 };
 
 /// What all parts of one loop share. Used on that loop's thread; any thread may read the metrics.

@@ -17,6 +17,8 @@ constexpr DynamoFigure kDynamoFigures[] = {
     {"events_made", "orrery_writes_coordinated_total", "Writes coordinated here."},
     {"events_applied", "orrery_writes_applied_total", "Writes applied here."},
     {"reads_repaired", "orrery_reads_repaired_total", "Reads that first had to fetch missing writes."},
+    {"siblings_gained", "orrery_siblings_total",
+     "Conflicting values that strings and hash fields gained here."},
     {"transactions", "orrery_transactions_total", "Transactions that locked slots."},
     {"transaction_restarts", "orrery_transaction_restarts_total", "Repeated attempts of transactions."},
     {"transaction_holds", "orrery_slots_locked", "Slots that transactions have locked."},

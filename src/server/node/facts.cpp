@@ -25,6 +25,7 @@ void WriteCounters(NodeLoop& loop, LoopFacts* facts) {
                      {"probes_joined", stats.probes_joined},
                      {"probes_spared", stats.probes_spared},
                      {"reads_repaired", stats.reads_repaired},
+                     {"siblings_gained", loop.derived_index().siblings_gained()},
                      {"hints_stored", stats.hints_stored},
                      {"hints_delivered", stats.hints_delivered},
                      {"hints_refused", stats.hints_refused},

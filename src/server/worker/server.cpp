@@ -59,7 +59,8 @@ struct Server::Impl {
   size_t undrained = 0;
 };
 
-Server::Impl::Impl(ServerOptions o) : options(std::move(o)), state(options.unread_bytes_max) {
+Server::Impl::Impl(ServerOptions o)
+    : options(std::move(o)), state(options.loops.size(), options.unread_bytes_max) {
   const runtime::Clock& clock = *options.loops.front().loop;
   state.config = options.config;
   state.log = options.log;
@@ -81,6 +82,7 @@ void Server::Impl::ScheduleSample() {
     uint64_t commands = 0;
     for (const auto& worker : state.workers) commands += worker->metrics().commands;
     state.sampler.Tick(first().node(), commands, &state.reader);
+    state.hot_keys.Tick(first().loop());
     ScheduleSample();
   });
 }

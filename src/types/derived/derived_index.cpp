@@ -91,6 +91,17 @@ bool StaysShown(const Row& row) {
                                       [](const Cell& cell) { return cell.kind == CellKind::kExpiry; });
 }
 
+uint64_t SiblingsGained(const ObservedChange& change) {
+  const auto values = [](const Row& row) {
+    return std::ranges::count(row.cells, CellKind::kValue, &Cell::kind);
+  };
+  const ptrdiff_t gained = values(change.after) - std::max<ptrdiff_t>(values(change.before), 1);
+  if (gained <= 0 || change.row_key == storage::kCommitRecordsRow) return 0;
+  const auto parts = storage::SplitRowKey(change.row_key);
+  const bool shows_one_value = parts && (parts->tag == RowTag::kString || parts->tag == RowTag::kHash);
+  return shows_one_value ? static_cast<uint64_t>(gained) : 0;
+}
+
 void CountString(const Row& row, Counted* counted) {
   counted->string = row.HasValue();
   counted->string_has_expiry = DeadlineOf(row).has_value();
@@ -260,6 +271,7 @@ storage::DeferredEntries* DerivedIndex::deferred() {
 }
 
 Status DerivedIndex::OnRowChange(const ObservedChange& change, storage::RowStore* store) {
+  if (change.after.cells.size() > 1) siblings_gained_ += SiblingsGained(change);
   // The common case: overwriting an existing string changes no derived data.
   if (!change.slot_has_collections && StaysShown(change.before) && StaysShown(change.after))
     return Status::Ok();
