@@ -113,3 +113,21 @@ groups:
         annotations:
           summary: "The {{ $labels.role }} certificate of {{ $labels.instance }} ends within two weeks."
           description: Renew it. The node needs no restart for that.
+
+      - alert: OrreryBackupFailed
+        expr: max by (job) (orrery_backup_failed) == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: Backups fail.
+          description: INFO persistence on any node has the reason. Check that the nodes can write to backup-dir.
+
+      - alert: OrreryBackupLate
+        expr: >-
+          time() - max by (job) (orrery_backup_time_seconds)
+          > 2 * max by (job) (orrery_backup_interval_seconds > 0) + 600
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: The last verified backup is more than two intervals old.
+          description: Read the logs of the nodes that have backup-interval.

@@ -14,6 +14,7 @@ orrery_module(server
     metrics/histogram.cpp metrics/latency_monitor.cpp metrics/metrics.cpp metrics/slowlog.cpp
     metrics/hot_keys.cpp metrics/top_keys.cpp
     health/member_report.cpp health/node_health.cpp health/stop_safety.cpp
+    health/backup_record.cpp
     ports/loop_facts.cpp
     users/acl_log.cpp users/user_changes.cpp users/user_table.cpp
     session/command_index.cpp session/multi_state.cpp
@@ -31,6 +32,7 @@ orrery_module(server
     worker/command_checks.cpp worker/sampler.cpp worker/script_hooks.cpp worker/script_kill.cpp worker/server.cpp
     worker/server_call.cpp worker/worker.cpp worker/client_review.cpp worker/user_editor.cpp worker/node_totals.cpp
     export/export_operation.cpp export/export_walk.cpp export/spool_file.cpp
+    export/backup_file.cpp export/backup_rule.cpp export/backups.cpp export/cluster_export.cpp
     commands/acl_change_handlers.cpp commands/acl_handlers.cpp
     commands/client_filter.cpp commands/client_handlers.cpp commands/cluster_handlers.cpp commands/config_handlers.cpp
     commands/connection_handlers.cpp commands/debug_handler.cpp commands/debug_protocol.cpp commands/exec_operation.cpp

@@ -1,5 +1,6 @@
 # Orrery's own trials: real nodes and real clients, while nodes die, pause or lose contact. compat/run runs all of them.
 # ctest runs those below, in their quick form.
+orrery_entry_test(trial backups)
 orrery_entry_test(trial faces)
 orrery_entry_test(trial monitoring/http)
 orrery_entry_test(trial newer-commands)

@@ -9,6 +9,7 @@
 #include "server/commands/handler_tools.h"
 #include "server/commands/info_data.h"
 #include "server/config/version.h"
+#include "server/health/backup_record.h"
 #include "server/metrics/processor_time.h"
 
 namespace orrery::server {
@@ -73,6 +74,21 @@ uint16_t PortOfFace(const InfoData& data) {
     default:
       return data.worker.state().port;
   }
+}
+
+std::string BackupLines(const BackupRecord& record) {
+  const auto one_line = [](std::string text) {
+    std::ranges::replace_if(
+        text, [](char c) { return c == '\r' || c == '\n'; }, ' ');
+    return text;
+  };
+  const FinishedBackup& latest = record.latest;
+  const char* status = !record.error.empty() ? "err" : latest.started_ms != 0 ? "ok" : "none";
+  return fmt::format(
+      "backup_in_progress:{:d}\r\nbackup_last_status:{}\r\nbackup_last_error:{}\r\nbackup_last_time:{}\r\n"
+      "backup_last_node:{}\r\nbackup_last_file:{}\r\nbackup_last_keys:{}\r\nbackup_last_bytes:{}\r\n",
+      record.is_running, status, one_line(record.error), latest.started_ms / 1000,
+      latest.node ? latest.node.ToName() : "", one_line(latest.path), latest.keys, latest.bytes);
 }
 
 }  // namespace
@@ -184,7 +200,7 @@ std::string InfoPersistence(const InfoData& data) {
       "disk_refuses_growth:{:d}\r\n",
       NameOf(disk.state), disk.total_bytes, disk.free_bytes, disk.reserve_bytes,
       data.worker.node().IsOutOfRoom());
-  return text;
+  return text + BackupLines(ReadBackupRecord(*data.worker.node().Catalog()));
 }
 
 std::string InfoCpu(const InfoData& data) {

@@ -228,6 +228,11 @@ struct Config {
   uint64_t scrub_interval_s = 86'400;       ///< 0: off
   uint64_t scrub_bytes_per_s = uint64_t{16} << 20;
 
+  // Backups.
+  std::string backup_dir = "backups";
+  uint64_t backup_interval_s = 0;  ///< 0: this node makes none
+  uint32_t backup_keep = 7;
+
   /// Commands renamed or disabled by rename-command. Maps the name that clients send to the original name, or
   /// to an empty string.
   std::map<std::string, std::string, std::less<>> command_names;

@@ -401,6 +401,9 @@ std::vector<Setting> StorageSettings() {
       MemoryOrAuto("row-cache-size", &Config::row_cache_bytes, kImmutable),
       Number("scrub-interval", &Config::scrub_interval_s, 0, kInt32Max),
       Memory("scrub-rate", &Config::scrub_bytes_per_s, uint64_t{64} << 10),
+      Text("backup-dir", &Config::backup_dir, Setting::kProtected),
+      Number("backup-interval", &Config::backup_interval_s, 0, kInt32Max),
+      Number("backup-keep", &Config::backup_keep, 1, 100'000),
   };
 }
 

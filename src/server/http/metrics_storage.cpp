@@ -1,3 +1,4 @@
+#include "server/health/backup_record.h"
 #include "server/http/metrics_page.h"
 
 namespace orrery::server {
@@ -52,11 +53,24 @@ void WriteKeyMetrics(const ServerState& server, const ActivityFacts& activity, E
               activity.keyspace.misses);
 }
 
+// These are about the whole cluster, so all nodes report the same.
+void WriteBackupMetrics(const BackupRecord& record, Exposition* out) {
+  out->Single("orrery_backup_time_seconds",
+              "When the last verified backup began, in Unix time; 0 without one.",
+              record.latest.started_ms / 1000);
+  out->Single("orrery_backup_keys", "The keys in that backup.", record.latest.keys);
+  out->Single("orrery_backup_bytes", "Its size.", record.latest.bytes);
+  out->Single("orrery_backup_failed", "1 if the last attempt at a backup has failed.", !record.error.empty());
+}
+
 }  // namespace
 
 void WriteStorageMetrics(const ServerState& server, const NodeTotals& totals, Exposition* out) {
   const NodeAccess& node = server.workers.front()->node();
   WriteKeyMetrics(server, totals.activity, out);
+  WriteBackupMetrics(ReadBackupRecord(*node.Health()->catalog), out);
+  out->Single("orrery_backup_interval_seconds", "The setting backup-interval.",
+              server.config->Get()->backup_interval_s);
   const DiskFacts disk = node.DiskSpace();
   out->Single("orrery_disk_size_bytes", "The size of the data's file system.", disk.total_bytes);
   out->Single("orrery_disk_free_bytes", "Its free space.", disk.free_bytes);

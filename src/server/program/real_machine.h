@@ -8,6 +8,7 @@
 #include "orrery/runtime/uv/loop_thread.h"
 #include "orrery/runtime/uv/peer_listener.h"
 #include "orrery/runtime/uv/peer_transport.h"
+#include "server/export/backups.h"
 #include "server/node/node.h"
 #include "server/program/client_ports.h"
 #include "server/program/later_version.h"
@@ -74,6 +75,7 @@ class RealMachine final : private Machine {
   std::optional<ClientPorts> client_ports_;
   std::optional<SeedDialer> seed_dialer_;
   std::optional<TlsReloader> tls_reloader_;
+  std::optional<Backups> backups_;
 };
 
 }  // namespace orrery::server

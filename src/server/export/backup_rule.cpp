@@ -1,0 +1,35 @@
+#include "server/export/backup_rule.h"
+
+#include <algorithm>
+
+namespace orrery::server {
+namespace {
+
+constexpr uint64_t kBackupRetryMs = 300'000;
+/// How long the others leave the turn to the preferred nodes. It covers the difference between their clocks.
+constexpr uint64_t kBackupGraceMs = 5'000;
+
+}  // namespace
+
+bool IsBackupDue(const BackupRecord& record, const replication::ClusterView& view, uint64_t interval_s,
+                 uint64_t now_ms) {
+  const membership::Member* last = view.Find(record.node);
+  const bool is_ours = record.node == view.self;
+  const bool is_present = last != nullptr && view.IsAlive(record.node);
+  if (record.is_running && !is_ours && is_present && last->incarnation == record.incarnation) return false;
+  const uint64_t interval_ms = interval_s * 1000;
+  // A time in the future came from a wrong clock, and must not put off all backups.
+  const auto has_passed = [&](uint64_t since_ms, uint64_t wait_ms) {
+    return now_ms >= since_ms + wait_ms || since_ms > now_ms + interval_ms;
+  };
+  if (!record.error.empty() || record.is_running) {
+    const uint64_t pause_ms = record.is_running ? 0 : std::min(interval_ms, kBackupRetryMs);
+    return has_passed(record.changed_ms, pause_ms + (is_ours ? kBackupGraceMs : 0));
+  }
+  // A backup may take longer than the interval, so the grace begins no earlier than at its end.
+  const uint64_t grace_ms = is_ours || !is_present ? 0 : kBackupGraceMs;
+  return has_passed(record.latest.started_ms, interval_ms + grace_ms) &&
+         has_passed(record.changed_ms, grace_ms);
+}
+
+}  // namespace orrery::server

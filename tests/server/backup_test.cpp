@@ -1,0 +1,100 @@
+#include <gtest/gtest.h>
+
+#include <cstdlib>
+#include <filesystem>
+
+#include "orrery/rdb/writer.h"
+#include "server/export/backup_file.h"
+#include "server/export/backup_rule.h"
+
+namespace orrery::server {
+namespace {
+
+class BackupRuleTest : public testing::Test {
+ protected:
+  static constexpr uint64_t kIntervalS = 3600, kBeganS = 1'000'000;
+
+  /// Node 1 has made a backup, which took ten seconds.
+  BackupRuleTest() {
+    for (const uint64_t node : {1, 2}) {
+      view_.members.emplace_back().id = NodeId{node};
+      view_.alive.insert(NodeId{node});
+    }
+    record_.node = NodeId{1};
+    record_.latest.started_ms = kBeganS * 1000;
+    record_.changed_ms = (kBeganS + 10) * 1000;
+  }
+
+  /// How many seconds after that began the node would begin the next; 0 if not within two intervals.
+  uint64_t TurnOf(uint64_t node) {
+    view_.self = NodeId{node};
+    for (uint64_t s = 10; s < 2 * kIntervalS; ++s) {
+      if (IsBackupDue(record_, view_, kIntervalS, (kBeganS + s) * 1000)) return s;
+    }
+    return 0;
+  }
+
+  replication::ClusterView view_;
+  BackupRecord record_;
+};
+
+TEST_F(BackupRuleTest, TheLastMakerGoesFirst) {
+  EXPECT_EQ(TurnOf(1), 3600U);
+  EXPECT_EQ(TurnOf(2), 3605U);
+}
+
+TEST_F(BackupRuleTest, AnotherGoesFirstAfterAFailure) {
+  record_.error = "no room";
+  EXPECT_EQ(TurnOf(2), 310U);
+  EXPECT_EQ(TurnOf(1), 315U);
+}
+
+TEST_F(BackupRuleTest, ARunningBackupCountsOnlyWhileItsProcessIsThere) {
+  record_.is_running = true;
+  EXPECT_EQ(TurnOf(2), 0U);
+  ++view_.members[0].incarnation;
+  EXPECT_EQ(TurnOf(2), 10U);
+  --view_.members[0].incarnation;
+  view_.alive.erase(NodeId{1});
+  EXPECT_EQ(TurnOf(2), 10U);
+}
+
+TEST_F(BackupRuleTest, AClockThatWasAheadPutsNothingOff) {
+  record_.latest.started_ms = record_.changed_ms = 2 * kBeganS * 1000;
+  EXPECT_EQ(TurnOf(2), 10U);
+}
+
+class BackupFileTest : public testing::Test {
+ protected:
+  BackupFileTest() { EXPECT_NE(mkdtemp(folder_.data()), nullptr); }
+  ~BackupFileTest() override { std::filesystem::remove_all(folder_); }
+
+  Status Make(const std::string& bytes, uint64_t keys) {
+    BackupFile file(folder_, 1, 0, 0);
+    const Status written = file.Append(bytes);
+    return written.ok() ? file.Complete(keys, false) : written;
+  }
+
+  std::string folder_ = testing::TempDir() + "backups-XXXXXX";
+};
+
+TEST_F(BackupFileTest, OnlyAVerifiedFileStays) {
+  rdb::Writer writer(rdb::ExportFormat::kRedis70);
+  writer.AddKeys(0, std::string_view("\0\1k\1v", 5));
+  const std::string good = writer.Finish();
+  std::string flipped = good;
+  flipped[good.rfind("k\1v") + 2] = 'w';
+  EXPECT_EQ(Make(flipped, 1).code(), StatusCode::kCorruption);
+  EXPECT_EQ(Make(good.substr(0, good.size() - 1), 1).code(), StatusCode::kCorruption);
+  EXPECT_EQ(Make(good, 2).code(), StatusCode::kCorruption);
+  EXPECT_TRUE(std::filesystem::is_empty(folder_));
+  EXPECT_EQ(Make(good, 1).message(), "");
+  EXPECT_EQ(std::filesystem::file_size(folder_ + "/orrery-19700101T000000Z-00000000.rdb"), good.size());
+}
+
+TEST_F(BackupFileTest, LeavesTheReserveOfTheNodesDisk) {
+  EXPECT_EQ(BackupFile(".", 1, 0, UINT64_MAX / 2).Append("bytes").code(), StatusCode::kFull);
+}
+
+}  // namespace
+}  // namespace orrery::server
