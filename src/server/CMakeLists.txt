@@ -14,7 +14,7 @@ orrery_module(server
     metrics/histogram.cpp metrics/latency_monitor.cpp metrics/metrics.cpp metrics/slowlog.cpp
     metrics/hot_keys.cpp metrics/top_keys.cpp
     health/member_report.cpp health/node_health.cpp health/stop_safety.cpp
-    health/backup_record.cpp
+    health/backup_record.cpp health/succession.cpp
     ports/loop_facts.cpp
     users/acl_log.cpp users/user_changes.cpp users/user_table.cpp
     session/command_index.cpp session/multi_state.cpp
@@ -50,6 +50,7 @@ orrery_module(server
     node/row_recovery.cpp node/loop_mail.cpp node/health_watch.cpp
     program/client_ports.cpp program/later_version.cpp program/node_main.cpp program/real_machine.cpp program/rocks_disk.cpp
     program/seed_dialer.cpp program/tls_reloader.cpp program/exposure.cpp program/http_ports.cpp program/listen.cpp
+    program/name_keeper.cpp
   DEPS orrery_acl orrery_importer orrery_commands orrery_scripting orrery_replication orrery_membership orrery_messaging orrery_ring
        orrery_resp orrery_runtime_uv orrery_storage orrery_rdb orrery_types orrery_causality orrery_base
        spdlog::spdlog fmt::fmt PkgConfig::crypto)

@@ -197,6 +197,8 @@ struct Config {
   std::string next_peer_secret;  ///< empty: none
   std::vector<SeedAddress> seeds;
   uint32_t expected_founders = 0;  ///< 0: all seeds
+  std::string node_name;           ///< empty: none
+  bool rejoin_after_leaving = false;
   std::string zone;
   uint32_t weight = 1;
   bool slot_transfer = true;                 ///< nodes may join and leave a cluster that has data

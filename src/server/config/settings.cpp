@@ -372,6 +372,8 @@ std::vector<Setting> ClusterSettings() {
       Text("peer-secret-next", &Config::next_peer_secret, Setting::kSecret),
       Seeds(),
       Number("expected-founders", &Config::expected_founders, 0, 1000),
+      Name("node-name", &Config::node_name, 255, true),
+      YesNo("rejoin-after-leaving", &Config::rejoin_after_leaving, kImmutable),
       Name("zone", &Config::zone, 64, true),
       Number("weight", &Config::weight, 0, 10000, kImmutable),
       YesNo("slot-transfer", &Config::slot_transfer, kImmutable),

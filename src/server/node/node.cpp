@@ -77,6 +77,8 @@ Status Node::Open() {
   health_.Start();
   MakeServer();
   shared_.first_loop().Post([this] { Heartbeat(); });
+  if (config->rejoin_after_leaving && origin_ == NodeOrigin::kProcess && control_->view()->is_removed)
+    Rejoin();
   return Status::Ok();
 }
 
@@ -131,7 +133,7 @@ NodeReset::Hooks Node::ResetHooks() {
   hooks.is_shutting_down = [this] { return server_->is_shutting_down(); };
   hooks.end = [this](bool was_taken_out) {
     end_ = NodeEnd::kReset;
-    origin_ = was_taken_out ? NodeOrigin::kTakenOut : NodeOrigin::kReset;
+    if (!rejoins_) origin_ = was_taken_out ? NodeOrigin::kTakenOut : NodeOrigin::kReset;
     is_ending_ = true;
     server_->CloseClients();
   };
@@ -173,6 +175,13 @@ void Node::MakeServer() {
 }
 
 // ---- membership ----
+
+// The next node keeps our origin, so it dials the seeds.
+void Node::Rejoin() {
+  shared_.log->Notice("This node has left its cluster. It joins again as a new one (rejoin-after-leaving)");
+  rejoins_ = true;
+  reset_.Ask([this](const Status& status) { rejoins_ = status.ok(); });
+}
 
 void Node::Heartbeat() {
   if (is_ending_) return;

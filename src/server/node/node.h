@@ -62,6 +62,7 @@ class Node {
   Status OpenLoops();
   void MakeServer();
 
+  void Rejoin();
   void Heartbeat();
   void WatchDisk();
   void OnDiskFailed(const std::string& why);
@@ -83,6 +84,7 @@ class Node {
   NodeOrigin origin_;
   NodeEnd end_ = NodeEnd::kStopped;
   bool is_ending_ = false;
+  bool rejoins_ = false;
   bool empties_journals_ = false;  ///< after an orderly stop, so that the next start has nothing to recover
 };
 

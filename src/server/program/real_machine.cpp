@@ -18,6 +18,7 @@ RealMachine::RealMachine(ConfigStore* config, Log* log)
 RealMachine::~RealMachine() {
   for (Threads& each : threads_) each.main.Stop();
   backups_.reset();
+  name_keeper_.reset();
   tls_reloader_.reset();
   config_.SetObserver(nullptr);
   disk_.StopBackgroundWork();
@@ -72,6 +73,7 @@ NodeEnd RealMachine::Run() {
   seed_dialer_.emplace(&node_->shared(), &loop(0));
   tls_reloader_.emplace(&loop(0), &config_, &log_);
   Worker* first_worker = server().state().workers.front().get();
+  if (!config_.Get()->node_name.empty()) name_keeper_.emplace(first_worker);
   backups_.emplace(first_worker);
   for (size_t i = 1; i < threads_.size(); ++i) threads_[i].main.Start();
   WarnAboutOpenPorts(*config_.Get(), node_->server().AsksForPassword(), client_ports_->port(),

@@ -12,6 +12,7 @@
 #include "server/node/node.h"
 #include "server/program/client_ports.h"
 #include "server/program/later_version.h"
+#include "server/program/name_keeper.h"
 #include "server/program/rocks_disk.h"
 #include "server/program/seed_dialer.h"
 #include "server/program/tls_reloader.h"
@@ -75,6 +76,7 @@ class RealMachine final : private Machine {
   std::optional<ClientPorts> client_ports_;
   std::optional<SeedDialer> seed_dialer_;
   std::optional<TlsReloader> tls_reloader_;
+  std::optional<NameKeeper> name_keeper_;
   std::optional<Backups> backups_;
 };
 
