@@ -36,7 +36,7 @@ orrery_module(commands
     across_slots/random_key_operation.cpp across_slots/request_builder.cpp across_slots/scan_operation.cpp
     across_slots/slot_fan_operation.cpp across_slots/slot_split.cpp across_slots/sort_operation.cpp
     across_slots/split_operation.cpp across_slots/stream_read_operation.cpp across_slots/transaction_scope.cpp
-    across_slots/set_all_operation.cpp across_slots/waiting_operation.cpp
+    across_slots/set_all_operation.cpp across_slots/waiting_operation.cpp across_slots/string_row.cpp
     replay/replay.cpp replay/replay_request.cpp
     batches/batch_requests.cpp batches/batch_runner.cpp batches/held_batch.cpp
     batches/batch_clock.cpp batches/script_session.cpp batches/slot_batch.cpp

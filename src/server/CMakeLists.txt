@@ -1,7 +1,7 @@
 # A whole node, and the program around it. FOLDERS in order: each may include those before it.
 orrery_module(server
   FOLDERS config process metrics health ports users session context faces scripts follow clients pushes sentinel worker export
-          commands http node program
+          commands console http node program
   SOURCES
     config/announced_host.cpp config/cluster_settings.cpp config/command_line.cpp config/command_names.cpp
     config/config_file.cpp config/config_rewrite.cpp config/config_store.cpp config/declared_users.cpp
@@ -12,9 +12,9 @@ orrery_module(server
     process/container_limits.cpp process/file_limit.cpp process/log.cpp process/memory_facts.cpp process/process.cpp
     process/escapes.cpp process/log_line.cpp
     metrics/histogram.cpp metrics/latency_monitor.cpp metrics/metrics.cpp metrics/slowlog.cpp
-    metrics/hot_keys.cpp metrics/top_keys.cpp
+    metrics/hot_keys.cpp metrics/top_keys.cpp metrics/traffic_history.cpp
     health/member_report.cpp health/node_health.cpp health/stop_safety.cpp
-    health/backup_record.cpp health/succession.cpp
+    health/backup_record.cpp health/cluster_history.cpp health/succession.cpp
     ports/loop_facts.cpp
     users/acl_log.cpp users/user_changes.cpp users/user_table.cpp
     session/command_index.cpp session/multi_state.cpp
@@ -43,8 +43,10 @@ orrery_module(server
     commands/slot_stats_handler.cpp commands/sync_handlers.cpp commands/tracking_handlers.cpp
     commands/transaction_handlers.cpp commands/wait_handler.cpp commands/sentinel_handlers.cpp
     commands/hot_key_handlers.cpp
+    console/cluster_picture.cpp console/key_lookup.cpp console/member_summary.cpp
     http/exchanges.cpp http/exposition.cpp http/gate.cpp http/metrics_cluster.cpp http/metrics_commands.cpp
     http/metrics_page.cpp http/metrics_storage.cpp http/probes.cpp http/request.cpp http/response.cpp http/site.cpp
+    http/console_pages.cpp
     node/access.cpp node/database_warnings.cpp node/disk_watch.cpp node/facts.cpp node/long_steps.cpp node/loop_commands.cpp
     node/loop_gauges.cpp node/loop_watch.cpp node/node.cpp node/node_loop.cpp node/node_reset.cpp node/part_options.cpp
     node/row_recovery.cpp node/loop_mail.cpp node/health_watch.cpp
@@ -54,6 +56,16 @@ orrery_module(server
   DEPS orrery_acl orrery_importer orrery_commands orrery_scripting orrery_replication orrery_membership orrery_messaging orrery_ring
        orrery_resp orrery_runtime_uv orrery_storage orrery_rdb orrery_types orrery_causality orrery_base
        spdlog::spdlog fmt::fmt PkgConfig::crypto)
+
+# The console's page is a unit of its own, so a change to it builds in seconds.
+file(GLOB page_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/console/page/*)
+list(JOIN page_files "," page_list)
+set(embed_page ${PROJECT_SOURCE_DIR}/cmake/EmbedPage.cmake)
+add_custom_command(OUTPUT page_files.cpp
+  COMMAND ${CMAKE_COMMAND} -DFILES=${page_list} -DOUTPUT=page_files.cpp -P ${embed_page}
+  DEPENDS ${page_files} ${embed_page}
+  VERBATIM)
+target_sources(orrery_server PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/page_files.cpp)
 
 add_executable(orrery-server main.cpp)
 target_include_directories(orrery-server PRIVATE ${PROJECT_SOURCE_DIR}/src)

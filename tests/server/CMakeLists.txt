@@ -13,7 +13,7 @@ orrery_test(server_metrics_test
   LABELS quick)
 
 orrery_test(server_monitoring_test
-  SOURCES backup_test.cpp http_test.cpp stop_safety_test.cpp succession_test.cpp
+  SOURCES backup_test.cpp console_test.cpp http_test.cpp stop_safety_test.cpp succession_test.cpp
   DEPS orrery_server
   LABELS quick)
 

@@ -181,6 +181,15 @@ TEST(MemberReportTest, SkipsLaterFieldsAndRefusesShortReports) {
     EXPECT_FALSE(DecodeReport(bytes.substr(0, size))) << size;
 }
 
+TEST(MemberReportTest, CarriesASummaryAfterTheOtherFields) {
+  MemberReport report;
+  report.wants_summary = true;
+  report.summary = {"{}", "[]", "null"};
+  const std::string bytes = EncodeReport(report);
+  EXPECT_EQ(DecodeReport(bytes + "more"), report);
+  EXPECT_FALSE(DecodeReport(bytes.substr(0, bytes.size() - 1)));
+}
+
 TEST(MemberReportTest, MeasuresRoundTripAndClockOffset) {
   // Each way takes 100, the peer answers after 5000, and its clock is 70000 behind.
   const MemberReport report{{}, 42, 935'100, 1000, 5000};

@@ -2,6 +2,7 @@
 # ctest runs those below, in their quick form.
 orrery_entry_test(trial backups)
 orrery_entry_test(trial faces)
+orrery_entry_test(trial monitoring/console)
 orrery_entry_test(trial monitoring/http)
 orrery_entry_test(trial newer-commands)
 orrery_entry_test(trial tls)

@@ -8,6 +8,8 @@ namespace {
 
 constexpr uint8_t kCatchingUpFlag = 1;
 constexpr uint8_t kStoppingFlag = 2;
+constexpr uint8_t kWantsSummaryFlag = 4;
+constexpr uint8_t kHasSummaryFlag = 8;
 
 }  // namespace
 
@@ -23,11 +25,16 @@ std::string EncodeReport(const MemberReport& report) {
   const MemberWork& work = report.work;
   std::string bytes;
   Encoder out(&bytes);
-  out.PutU8((work.is_catching_up ? kCatchingUpFlag : 0) | (work.is_stopping ? kStoppingFlag : 0));
+  out.PutU8((work.is_catching_up ? kCatchingUpFlag : 0) | (work.is_stopping ? kStoppingFlag : 0) |
+            (report.wants_summary ? kWantsSummaryFlag : 0) | (report.summary ? kHasSummaryFlag : 0));
   out.PutU64(work.view_hash);
   for (const uint64_t number :
        {work.hints, work.moves, report.sent_us, report.unix_us, report.echoed_us, report.held_us})
     out.PutVarint(number);
+  if (const auto& summary = report.summary) {
+    for (const std::string* part : {&summary->figures, &summary->slow_commands, &summary->hot_keys})
+      out.PutBytes(*part);
+  }
   return bytes;
 }
 
@@ -42,6 +49,12 @@ std::optional<MemberReport> DecodeReport(std::string_view bytes) {
   for (uint64_t* number :
        {&work.hints, &work.moves, &report.sent_us, &report.unix_us, &report.echoed_us, &report.held_us})
     *number = in.GetVarint();
+  report.wants_summary = (flags & kWantsSummaryFlag) != 0;
+  if ((flags & kHasSummaryFlag) != 0) {
+    MemberSummary& summary = report.summary.emplace();
+    for (std::string* part : {&summary.figures, &summary.slow_commands, &summary.hot_keys})
+      *part = in.GetBytes();
+  }
   return in.ok() ? std::optional(report) : std::nullopt;
 }
 

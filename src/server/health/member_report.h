@@ -23,13 +23,25 @@ struct MemberWork {
 /// Equal on nodes that know the same ring and find the same members alive.
 uint64_t HashOfView(const replication::ClusterView& view);
 
+/// What a member tells the console of another, as JSON that only the page reads. Each part needs its own
+/// rights.
+struct MemberSummary {
+  std::string figures;
+  std::string slow_commands;
+  std::string hot_keys;
+
+  bool operator==(const MemberSummary&) const = default;
+};
+
 /// What members send each other a few times a second (docs/internals/peer-protocol.md).
 struct MemberReport {
   MemberWork work;
-  uint64_t sent_us = 0;    ///< on the sender's monotonic clock
-  uint64_t unix_us = 0;    ///< the same moment on its wall clock
-  uint64_t echoed_us = 0;  ///< sent_us of the receiver's last report; 0 if there is none
-  uint64_t held_us = 0;    ///< how long ago that report arrived
+  uint64_t sent_us = 0;        ///< on the sender's monotonic clock
+  uint64_t unix_us = 0;        ///< the same moment on its wall clock
+  uint64_t echoed_us = 0;      ///< sent_us of the receiver's last report; 0 if there is none
+  uint64_t held_us = 0;        ///< how long ago that report arrived
+  bool wants_summary = false;  ///< somebody looks at the sender's console
+  std::optional<MemberSummary> summary{};
 
   bool operator==(const MemberReport&) const = default;
 };

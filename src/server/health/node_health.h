@@ -1,9 +1,11 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "orrery/replication/catalog.h"
@@ -16,7 +18,20 @@ struct PeerHealth {
   MemberReport report;       ///< the latest
   uint64_t received_us = 0;  ///< on our monotonic clock
   std::optional<LinkTiming> timing{};
+  std::shared_ptr<const MemberSummary> summary{};  ///< the latest; `report` has none
+  uint64_t summary_received_us = 0;
 };
+
+/// Something that has happened in the cluster, as this node saw it.
+struct ClusterEvent {
+  enum class Tone : uint8_t { kPlain, kGood, kBad };
+
+  uint64_t unix_ms = 0;
+  Tone tone = Tone::kPlain;
+  std::string text;
+};
+/// Newest first.
+using ClusterEvents = std::deque<ClusterEvent>;
 
 /// What a node knows at one instant about itself and the other members. Immutable once it is published, so
 /// any thread can answer probes from it while the loops are busy or stuck.
@@ -32,6 +47,8 @@ struct NodeHealth {
   bool does_disk_hang = false;
   /// Since when this node has kept hints for some home without a break.
   std::optional<uint64_t> hints_since_us;
+  std::map<NodeId, uint32_t> home_counts;  ///< how many slots the ring gives each member
+  std::shared_ptr<const ClusterEvents> events = std::make_shared<ClusterEvents>();
 
   bool IsStalled(uint64_t now_us) const { return does_disk_hang || now_us > taken_us + kLifetimeUs; }
   bool HasDiskFailed() const;

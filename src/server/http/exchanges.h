@@ -6,8 +6,8 @@
 #include <map>
 #include <memory>
 
+#include "orrery/runtime/event_loop.h"
 #include "orrery/runtime/stream.h"
-#include "orrery/runtime/timers.h"
 #include "server/http/response.h"
 
 namespace orrery::server {
@@ -21,10 +21,11 @@ class HttpExchanges {
   /// From connecting until the response has left.
   static constexpr uint64_t kLifetimeUs = 10'000'000;
 
-  using Answer = std::function<HttpResponse(const HttpRequest& request, const runtime::Stream& from)>;
+  using Answer = std::function<void(const HttpRequest& request, const runtime::Stream& from,
+                                    const HttpRespond& respond)>;
   using Open = std::function<std::unique_ptr<runtime::Stream>(runtime::StreamHandler& handler)>;
 
-  HttpExchanges(runtime::Timers* timers, Answer answer);
+  HttpExchanges(runtime::EventLoop* loop, Answer answer);
   ~HttpExchanges();
   HttpExchanges(const HttpExchanges&) = delete;
   HttpExchanges& operator=(const HttpExchanges&) = delete;
@@ -34,7 +35,9 @@ class HttpExchanges {
  private:
   class Exchange;
 
-  runtime::Timers& timers_;
+  HttpRespond ResponderOf(uint64_t id);
+
+  runtime::EventLoop& loop_;
   const Answer answer_;
   uint64_t next_id_ = 0;
   std::map<uint64_t, std::unique_ptr<Exchange>> open_;

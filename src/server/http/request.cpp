@@ -7,6 +7,7 @@
 
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/parser.hpp>
+#include <charconv>
 
 #include "orrery/base/text.h"
 
@@ -33,6 +34,21 @@ std::optional<std::string> FromBase64(std::string_view text) {
   return bytes;
 }
 
+std::optional<std::string> FromPercentEncoding(std::string_view text) {
+  std::string bytes;
+  for (size_t i = 0; i < text.size(); ++i) {
+    auto byte = static_cast<uint8_t>(text[i] == '+' ? ' ' : text[i]);
+    if (text[i] == '%') {
+      const std::string_view digits = text.substr(i + 1, 2);
+      const char* end = std::from_chars(digits.data(), digits.data() + digits.size(), byte, 16).ptr;
+      if (end - digits.data() != 2) return std::nullopt;
+      i += 2;
+    }
+    bytes += static_cast<char>(byte);
+  }
+  return bytes;
+}
+
 }  // namespace
 
 // Beast's own limit applies again to each piece that it gets, so a new parser gets all bytes at once.
@@ -54,10 +70,27 @@ std::optional<HttpRequest> ParseHttpRequest(std::string_view bytes) {
   if (!is_head && message.method() != beast_http::verb::get)
     return RefusedRequest(HttpStatus::kMethodNotAllowed);
   if (!parser.is_done()) return RefusedRequest(HttpStatus::kContentTooLarge);
-  const auto path = message.target().substr(0, message.target().find('?'));
-  const auto authorization = message[beast_http::field::authorization];
-  return HttpRequest{
-      HttpStatus::kOk, is_head, {path.begin(), path.end()}, {authorization.begin(), authorization.end()}};
+  const std::string target(message.target());
+  const size_t mark = target.find('?');
+  return HttpRequest{.is_head = is_head,
+                     .path = target.substr(0, mark),
+                     .authorization = std::string(message[beast_http::field::authorization]),
+                     .query = mark == std::string::npos ? "" : target.substr(mark + 1),
+                     .host = std::string(message[beast_http::field::host])};
+}
+
+std::optional<std::string> QueryValue(std::string_view query, std::string_view name) {
+  const std::string start = "&" + std::string(name) + "=", all = "&" + std::string(query);
+  const size_t found = all.find(start);
+  if (found == std::string::npos) return std::nullopt;
+  const std::string_view rest = std::string_view(all).substr(found + start.size());
+  return FromPercentEncoding(rest.substr(0, rest.find('&')));
+}
+
+bool IsLiteralHost(std::string_view host) {
+  const std::string name = LowerCase(host.substr(0, host.find(':')));
+  return name.starts_with('[') || name == "localhost" ||
+         name.find_first_not_of("0123456789.") == std::string::npos;
 }
 
 std::optional<HttpLogin> ParseBasicLogin(std::string_view authorization) {

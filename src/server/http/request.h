@@ -29,11 +29,20 @@ struct HttpRequest {
   bool is_head = false;
   std::string path;           ///< as it was sent, without the query
   std::string authorization;  ///< the value of that header field
+  std::string query;          ///< as it was sent, without the '?'
+  std::string host;           ///< the value of that header field
 };
 
 /// Reads the request at the start of the bytes. Returns nothing while more bytes are needed, which is never
 /// so for kHttpRequestBytesMax of them. The input may be hostile.
 std::optional<HttpRequest> ParseHttpRequest(std::string_view bytes);
+
+/// The decoded value of a query's parameter, with any bytes. Nothing if it is missing or malformed.
+std::optional<std::string> QueryValue(std::string_view query, std::string_view name);
+
+/// Whether the value of a Host field can only mean the machine that the client has chosen: it is a numeric
+/// address, or "localhost". The owner of another name can point it at this machine.
+bool IsLiteralHost(std::string_view host);
 
 struct HttpLogin {
   std::string user;

@@ -42,6 +42,7 @@ std::string WriteHttpResponse(const HttpResponse& response, bool with_body) {
   const std::string_view body = response.body.empty() ? name_line : response.body;
   return fmt::format(
       "HTTP/1.1 {} {}\r\n{}Content-Type: {}\r\nContent-Length: {}\r\n"
+      "Content-Security-Policy: default-src 'self'; base-uri 'none'; frame-ancestors 'none'\r\n"
       "Cache-Control: no-store\r\nX-Content-Type-Options: nosniff\r\nConnection: close\r\n\r\n{}",
       static_cast<int>(response.status), status.name, status.fields, response.content_type, body.size(),
       with_body ? body : "");

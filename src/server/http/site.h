@@ -12,7 +12,7 @@ class HttpSite {
 
   /// Sets the server that the pages describe. Null while the node loads its data or ends.
   void Show(ServerState* server) { server_ = server; }
-  HttpResponse Answer(const HttpRequest& request, const runtime::Stream& from);
+  void Answer(const HttpRequest& request, const runtime::Stream& from, const HttpRespond& respond);
 
  private:
   const runtime::Clock& clock_;

@@ -39,6 +39,14 @@ void Histogram::Merge(const Histogram& other) {
   count_ += added;
 }
 
+void Histogram::Subtract(const Histogram& earlier) {
+  for (size_t i = 0; i < std::min<size_t>(used_, earlier.used_); ++i) {
+    const uint64_t samples = std::min<uint64_t>(counts_[i], earlier.counts_[i]);
+    counts_[i] = counts_[i] - samples;
+    count_ = count_ - samples;
+  }
+}
+
 void Histogram::Clear() {
   for (Counter& samples : counts_) samples = 0;
   count_ = 0;

@@ -22,6 +22,8 @@ class Histogram {
     ++count_;
   }
   void Merge(const Histogram& other);
+  /// Removes the samples of an earlier copy.
+  void Subtract(const Histogram& earlier);
   void Clear();
 
   uint64_t count() const { return count_; }

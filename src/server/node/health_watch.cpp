@@ -3,14 +3,25 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/console/member_summary.h"
 #include "server/node/node_loop.h"
 
 namespace orrery::server {
 namespace {
 
 constexpr uint64_t kReportIntervalUs = 250'000;
+/// Every second report may have a summary.
+constexpr uint64_t kSummaryIntervalUs = 400'000;
 /// A peer for which more than this waits on one link is behind.
 constexpr uint64_t kQueuedBytesOfLag = uint64_t{1} << 20;
+
+std::map<NodeId, uint32_t> CountHomesIn(const ring::Ring& ring) {
+  std::map<NodeId, uint32_t> counts;
+  for (uint32_t slot = 0; slot < kSlotCount; ++slot) {
+    for (const NodeId home : ring.Homes(static_cast<SlotId>(slot))) ++counts[home];
+  }
+  return counts;
+}
 
 }  // namespace
 
@@ -40,13 +51,19 @@ void HealthWatch::OnStopping() {
 }
 
 void HealthWatch::OnReport(NodeId from, std::string_view bytes) {
-  const std::optional<MemberReport> report = DecodeReport(bytes);
+  std::optional<MemberReport> report = DecodeReport(bytes);
   if (!report || !next_.view->IsAlive(from)) return;
   const runtime::EventLoop& loop = shared_.first_loop();
   const uint64_t now_us = loop.MonotonicUs();
   PeerHealth& peer = next_.peers[from];
-  const bool is_news = peer.report.work != report->work;
-  peer = {*report, now_us, TimingOf(*report, now_us, loop.UnixTimeUs())};
+  const bool is_news = peer.report.work != report->work || report->summary;
+  if (report->summary) {
+    peer.summary = std::make_shared<const MemberSummary>(*std::exchange(report->summary, {}));
+    peer.summary_received_us = now_us;
+  }
+  peer.report = *report;
+  peer.received_us = now_us;
+  peer.timing = TimingOf(*report, now_us, loop.UnixTimeUs());
   if (is_news) Publish();
 }
 
@@ -55,7 +72,9 @@ void HealthWatch::Measure() {
   LoopFacts facts;
   for (const auto& each : shared_.loops) facts.Add(each->board().facts());
   next_.taken_us = first.loop().MonotonicUs();
-  next_.view = first.shard().view();
+  const replication::ClusterViewPtr before = std::exchange(next_.view, first.shard().view());
+  if (shared_.instruments->keeps_facts && (before == nullptr || before->ring != next_.view->ring))
+    next_.home_counts = CountHomesIn(*next_.view->ring);
   next_.catalog = first.catalog();
   next_.does_disk_hang = shared_.hang_is_told;
   std::erase_if(next_.peers, [&](const auto& peer) { return !next_.view->IsAlive(peer.first); });
@@ -67,6 +86,8 @@ void HealthWatch::Measure() {
   const auto lags = [](const LinkFacts& link) { return link.queued_bytes > kQueuedBytesOfLag; };
   own.is_catching_up = shared_.Load().is_catching_up || std::ranges::any_of(facts.links, lags);
   NoteHints(facts);
+  history_.Observe(next_, first.loop().WallMs());
+  next_.events = history_.events();
 }
 
 void HealthWatch::NoteHints(const LoopFacts& facts) {
@@ -90,12 +111,29 @@ void HealthWatch::Publish() {
   latest_.swap(snapshot);
 }
 
+std::optional<MemberSummary> HealthWatch::SummaryIfDue() {
+  const runtime::Clock& clock = shared_.first_loop();
+  const auto wants_it = [](const auto& peer) { return peer.second.report.wants_summary; };
+  if (clock.MonotonicUs() < summarized_us_ + kSummaryIntervalUs ||
+      std::ranges::none_of(next_.peers, wants_it))
+    return std::nullopt;
+  summarized_us_ = clock.MonotonicUs();
+  return Summarize(*server_, next_, clock);
+}
+
 void HealthWatch::SendReports() {
   NodeLoop& first = *shared_.loops.front();
+  const std::optional<MemberSummary> summary = SummaryIfDue();
   for (const NodeId peer : next_.view->alive) {
     if (peer == next_.view->self) continue;
-    MemberReport report{next_.own, first.loop().MonotonicUs(), first.loop().UnixTimeUs()};
-    if (const auto heard = next_.peers.find(peer); heard != next_.peers.end()) {
+    const auto heard = next_.peers.find(peer);
+    const bool gets_summary = heard != next_.peers.end() && heard->second.report.wants_summary;
+    MemberReport report{.work = next_.own,
+                        .sent_us = first.loop().MonotonicUs(),
+                        .unix_us = first.loop().UnixTimeUs(),
+                        .wants_summary = first.loop().MonotonicUs() < server_->watched_until_us,
+                        .summary = gets_summary ? summary : std::nullopt};
+    if (heard != next_.peers.end()) {
       report.echoed_us = heard->second.report.sent_us;
       report.held_us = report.sent_us - heard->second.received_us;
     }

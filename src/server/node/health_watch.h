@@ -5,12 +5,13 @@
 #include <mutex>
 #include <string_view>
 
-#include "server/health/node_health.h"
+#include "server/health/cluster_history.h"
 #include "server/ports/node_access.h"
 
 namespace orrery::server {
 
 struct NodeShared;
+struct ServerState;
 
 /// Exchanges MemberReports with the other members, and publishes the NodeHealth. Nothing else depends on the
 /// reports, so an older node may ignore them. Used on the first loop, unless noted.
@@ -20,6 +21,8 @@ class HealthWatch {
 
   /// Call this once all loops are open.
   void Start();
+  /// From now on, reports carry summaries of this server to the members that want them.
+  void Describe(const ServerState* server) { server_ = server; }
   /// The first loop has a new view or catalog.
   void OnChange();
   /// The node takes no more clients.
@@ -35,9 +38,13 @@ class HealthWatch {
   void NoteHints(const LoopFacts& facts);
   void Publish();
   void SendReports();
+  std::optional<MemberSummary> SummaryIfDue();
 
   NodeShared& shared_;
   NodeHealth next_;
+  const ServerState* server_ = nullptr;
+  ClusterHistory history_;
+  uint64_t summarized_us_ = 0;
   std::map<NodeId, uint64_t> hints_since_us_;  ///< by home
 
   mutable std::mutex mutex_;

@@ -172,6 +172,7 @@ void Node::MakeServer() {
   options.on_stopped = [this] { SyncAndStop(); };
   shared_.instruments->AdjustServer(&options);
   server_ = std::make_unique<Server>(std::move(options));
+  health_.Describe(&server_->state());
 }
 
 // ---- membership ----

@@ -44,6 +44,7 @@ struct Server::Impl {
 
   Worker& first() { return *state.workers.front(); }
   void ScheduleSample();
+  void SampleTraffic(uint64_t commands);
   void BeginShutdown(ServerState::Shutdown how);
   void BeginDraining(ServerState::Shutdown how);
   void StartDraining(ServerState::Shutdown how);
@@ -83,8 +84,19 @@ void Server::Impl::ScheduleSample() {
     for (const auto& worker : state.workers) commands += worker->metrics().commands;
     state.sampler.Tick(first().node(), commands, &state.reader);
     state.hot_keys.Tick(first().loop());
+    SampleTraffic(commands);
     ScheduleSample();
   });
+}
+
+void Server::Impl::SampleTraffic(uint64_t commands) {
+  const uint64_t unix_s = first().loop().WallMs() / 1000;
+  if (!state.traffic.IsDue(unix_s)) return;
+  Histogram latency;
+  for (const auto& worker : state.workers) {
+    for (const CommandStats& stats : worker->metrics().commands_by_id) latency.Merge(stats.latency);
+  }
+  state.traffic.Add(unix_s, commands, latency);
 }
 
 void Server::Impl::BeginShutdown(ServerState::Shutdown how) {

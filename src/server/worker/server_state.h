@@ -14,6 +14,7 @@
 #include "orrery/runtime/task_thread.h"
 #include "server/clients/client_list.h"
 #include "server/context/loop_context.h"
+#include "server/metrics/traffic_history.h"
 #include "server/pushes/tracking_table.h"
 #include "server/scripts/script_cache.h"
 #include "server/worker/sampler.h"
@@ -52,6 +53,11 @@ struct ServerState : ServerContext {
   Sampler sampler;
   CheckpointState checkpoint;
   ScriptCache script_cache;
+
+  // For the console.
+  TrafficHistory traffic;
+  std::atomic<uint64_t> watched_until_us = 0;  ///< on the monotonic clock
+  std::atomic<size_t> lookups = 0;             ///< of keys, in flight
 
   std::mutex blocked_mutex;
   std::set<NodeId> blocked_links;  ///< DEBUG LINK DROP
