@@ -14,6 +14,7 @@ orrery_module(commands
     handlers/keys/debug_commands.cpp handlers/keys/dump_commands.cpp handlers/keys/dynamo_commands.cpp
     handlers/keys/key_commands.cpp handlers/keys/key_walk.cpp handlers/keys/object_encoding.cpp
     handlers/keys/scan_cursor.cpp handlers/keys/slot_digest.cpp handlers/keys/sort_commands.cpp
+    handlers/keys/eviction.cpp handlers/keys/key_usage.cpp
     handlers/lists/list_blocking_commands.cpp handlers/lists/list_commands.cpp handlers/lists/list_element_commands.cpp
     handlers/lists/list_support.cpp
     handlers/sets/set_algebra_commands.cpp handlers/sets/set_commands.cpp
@@ -40,5 +41,5 @@ orrery_module(commands
     replay/replay.cpp replay/replay_request.cpp
     batches/batch_requests.cpp batches/batch_runner.cpp batches/held_batch.cpp
     batches/batch_clock.cpp batches/script_session.cpp batches/slot_batch.cpp
-    executor/executor.cpp executor/guessed_misses.cpp
+    executor/executor.cpp executor/guessed_misses.cpp executor/victim_finder.cpp
   DEPS orrery_acl orrery_replication orrery_scripting orrery_rdb orrery_types orrery_resp orrery_storage orrery_causality orrery_base)

@@ -10,6 +10,7 @@ orrery_module(replication
     protocol/request.cpp protocol/step.cpp
     replica/backlog.cpp replica/readable_rows.cpp replica/slot_damage.cpp replica/slot_journal.cpp
     replica/slot_replica.cpp replica/slot_slices.cpp replica/slot_table.cpp replica/slot_trimming.cpp
+    replica/slot_bytes.cpp
     catalog/catalog.cpp catalog/catalog_format.cpp catalog/catalog_replica.cpp
     cluster/node_admission.cpp cluster/client_drain.cpp cluster/cluster_control.cpp cluster/departure.cpp
     cluster/cluster_view.cpp cluster/node_state.cpp cluster/reset_rule.cpp cluster/roster.cpp
@@ -34,5 +35,6 @@ orrery_module(replication
     transfer/ownership_sync.cpp transfer/reach_check.cpp transfer/transfer_progress.cpp transfer/transfer_source.cpp
     transfer/transfer_target.cpp
     keyspace/expiry_schedule.cpp keyspace/expiry_sweeper.cpp keyspace/key_survey.cpp
+    keyspace/evictor.cpp keyspace/fill_meter.cpp keyspace/removal_rule.cpp
     shard/shard.cpp shard/shard_messages.cpp shard/shard_turn.cpp
   DEPS orrery_storage orrery_membership orrery_messaging orrery_ring orrery_runtime orrery_causality orrery_base)

@@ -5,6 +5,7 @@ orrery_module(server
   SOURCES
     config/announced_host.cpp config/cluster_settings.cpp config/command_line.cpp config/command_names.cpp
     config/config_file.cpp config/config_rewrite.cpp config/config_store.cpp config/declared_users.cpp
+    config/eviction_settings.cpp
     config/file_directives.cpp config/follow_settings.cpp config/inert_settings.cpp config/inert_table.cpp
     config/inert_value.cpp config/key_event_setting.cpp config/memory_units.cpp config/redis_data.cpp config/settings.cpp
     config/startup.cpp config/system_check.cpp config/tls_contexts.cpp config/tls_settings.cpp
@@ -42,6 +43,7 @@ orrery_module(server
     http/exchanges.cpp http/exposition.cpp http/gate.cpp http/metrics_cluster.cpp http/metrics_commands.cpp
     http/metrics_page.cpp http/metrics_storage.cpp http/probes.cpp http/request.cpp http/response.cpp http/site.cpp
     node/access.cpp node/database_warnings.cpp node/disk_watch.cpp node/facts.cpp node/long_steps.cpp node/loop_commands.cpp
+    node/disk_limit.cpp node/eviction_gate.cpp
     node/loop_gauges.cpp node/loop_watch.cpp node/node.cpp node/node_loop.cpp node/node_reset.cpp node/part_options.cpp
     node/row_recovery.cpp node/loop_mail.cpp node/health_watch.cpp
     program/client_ports.cpp program/later_version.cpp program/node_main.cpp program/real_machine.cpp program/rocks_disk.cpp

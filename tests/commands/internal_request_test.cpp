@@ -38,6 +38,7 @@ TEST(InternalRequestTest, NamesAndTraitsStayAsReleased) {
       {kScan, "orrery.scan reads idempotent"},
       {kFlush, "orrery.flush reads writes idempotent"},
       {kPurge, "orrery.purge reads writes idempotent"},
+      {kEvict, "orrery.evict writes idempotent"},
       {kExport, "orrery.export reads idempotent"},
       {kDatabases, "orrery.databases reads idempotent"},
       {kDigestSlot, "orrery.digestslot reads idempotent"},

@@ -134,6 +134,7 @@ std::vector<Message> SampleMessages() {
           SummaryMessage{{{1, 2, 3}, {kSampleSlot, 5, 6}}},
           GossipMessage{std::string("\0\x01gossip", 8)},
           BusMessage{std::make_shared<std::string>("packet")},
+          FillMessage{7, 1 << 21, 1 << 20, uint64_t{1} << 40, 300, 200, true},
           SurveyMessage{0xfeedfacecafebeef, 3},
           SampleSurveyReply(),
           OwnershipMessage{

@@ -245,6 +245,7 @@ class FakeNode : public NodeAccess {
   bool IsOutOfRoom() const override { return View()->is_out_of_room; }
   DiskFacts DiskSpace() const override { return {}; }
   void SetActiveExpiry(bool active) override { active_expiry = active; }
+  EvictionFacts Eviction() const override { return {}; }
   ActivityFacts Activity() const override { return activity; }
   void ResetCounts() override { activity = {}; }
   void OnConfig(const ConfigPtr& config) override { seen_config = config; }

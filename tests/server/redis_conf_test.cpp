@@ -157,7 +157,7 @@ TEST(RedisConfTest, TellsOnceWhatHasNoEffectAndNothingOfDefaults) {
             (std::vector<std::string>{
                 "'stream-idmp-maxsize' has no effect: XADD does not detect repeated messages"}));
   EXPECT_EQ(notes({"--save", ""}).size(), 1u);  // warn users who want nothing on disk
-  EXPECT_EQ(notes({"--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru"}).size(), 2u);
+  EXPECT_TRUE(notes({"--maxmemory", "100mb", "--maxmemory-policy", "allkeys-lru"}).empty());
 }
 
 TEST(RedisConfTest, ReadsTheLinesOfRedis8AndValkey) {

@@ -8,8 +8,9 @@ namespace orrery {
 /// misread has a higher level. Nodes use a capability only when all members have its level
 /// (docs/internals/cluster.md).
 inline constexpr uint32_t kCatalogLevel = 2;
-inline constexpr uint32_t kChunksLevel = 3;   ///< large strings in chunks
-inline constexpr uint32_t kDropKeyLevel = 3;  ///< orrery.drop can remove a whole key
+inline constexpr uint32_t kChunksLevel = 3;    ///< large strings in chunks
+inline constexpr uint32_t kDropKeyLevel = 3;   ///< orrery.drop can remove a whole key
+inline constexpr uint32_t kEvictionLevel = 3;  ///< FillMessage, orrery.evict, and bytes in slot states
 inline constexpr uint32_t kExportLevel = 2;
 inline constexpr uint32_t kFieldExpiryLevel = 2;
 inline constexpr uint32_t kFollowingLevel = 2;

@@ -31,6 +31,7 @@ ArgViews ViewsOf(const Words& args) {
   return views;
 }
 
+class KeyUsage;
 struct ScriptHost;
 
 /// The inputs and outputs of a handler at the slot's coordinator. Valid for one call.
@@ -45,6 +46,8 @@ struct CommandContext {
   /// For a request that carries commands: what runs them, and what runs its scripts.
   replication::CommandExecutor* executor = nullptr;
   const ScriptHost* scripts = nullptr;
+  /// nullptr unless a policy evicts.
+  KeyUsage* usage = nullptr;
 
   void CountLookup(bool found) {
     if (lookups != nullptr) ++(found ? lookups->hits : lookups->misses);
@@ -216,6 +219,8 @@ struct CommandSpec {
   bool is_help = false;                ///< a subcommand that lists the others
   /// Whether lookups count as keyspace hits and misses. As in Redis, some writes count too (GETDEL).
   bool counts_lookups = false;
+  /// Whether a call counts as a use of its keys, for eviction. If not, the handler may still note one.
+  bool uses_keys = true;
   TraitsOfCall traits_of_call = nullptr;     ///< set if the traits depend on the arguments
   LevelOfCall level_of_call = nullptr;       ///< set if earlier releases do not know all options
   RepliesOkOfCall replies_ok = nullptr;      ///< set if a script need not wait for some calls

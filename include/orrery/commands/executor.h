@@ -31,6 +31,9 @@ class Executor final : public replication::CommandExecutor {
   /// This node's setting `databases`. It applies to requests that do not bring that of their entry node.
   void SetDatabases(uint32_t setting) { databases_ = setting; }
 
+  /// From now on, notes there which keys the commands use. Not owned. nullptr: nowhere.
+  void NoteUseIn(KeyUsage* usage) { usage_ = usage; }
+
   const KeyspaceCounts& counts() const { return counts_; }
   void ResetCounts() { counts_ = {}; }
 
@@ -42,6 +45,7 @@ class Executor final : public replication::CommandExecutor {
   void ReportReads(const replication::Request& request, const CommandSpec* spec) const;
 
   const ScriptHost* scripts_ = nullptr;
+  KeyUsage* usage_ = nullptr;
   ReadHook on_cached_read_;
   KeyspaceCounts counts_;
   uint32_t databases_ = kDefaultDatabases;

@@ -28,6 +28,7 @@ enum class InternalRequest : uint8_t {
   kScan,         ///< gives a page of key names
   kFlush,        ///< removes all keys
   kPurge,        ///< removes expired rows
+  kEvict,        ///< removes keys to make room
   kExport,       ///< gives a page of keys for an RDB file
   kDatabases,    ///< gives the databases that have rows
   kDigestSlot,   ///< for DEBUG DIGEST
@@ -68,6 +69,7 @@ inline constexpr InternalRequestSpec kInternalRequests[] = {
     {InternalRequest::kScan, "orrery.scan", InternalRequestSpec::kReads},
     {InternalRequest::kFlush, "orrery.flush", InternalRequestSpec::kRemoves},
     {InternalRequest::kPurge, "orrery.purge", InternalRequestSpec::kRemoves},
+    {InternalRequest::kEvict, "orrery.evict", {.writes = true, .idempotent = true}},
     {InternalRequest::kExport, "orrery.export", InternalRequestSpec::kReads},
     {InternalRequest::kDatabases, "orrery.databases", InternalRequestSpec::kReads},
     {InternalRequest::kDigestSlot, "orrery.digestslot", InternalRequestSpec::kReads},

@@ -70,6 +70,7 @@ struct SessionOptions {
   /// The client's next commands may start before this one ends, so it must not run a second time. Not
   /// encoded.
   bool is_pipelined = false;
+  bool no_touch = false;  ///< CLIENT NO-TOUCH: reads do not count as uses of their keys
   /// The entry node's setting, for commands that can name another database. 0: that of the coordinator.
   uint32_t databases = 0;
   Instant instant = {};

@@ -18,6 +18,7 @@
 #include "replication/coordinator/router.h"
 #include "replication/hints/hint_service.h"
 #include "replication/incarnations/incarnation_pruner.h"
+#include "replication/keyspace/evictor.h"
 #include "replication/keyspace/expiry_sweeper.h"
 #include "replication/keyspace/key_survey.h"
 #include "replication/protocol/frame_delay.h"
@@ -49,6 +50,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
     CommandExecutor* executor = nullptr;
     LoopMessenger* messenger = nullptr;     ///< may be null if there is only one loop
     PendingParts* pending_parts = nullptr;  ///< the same for all loops; may be null if there is only one
+    NodeFill* fill = nullptr;               ///< likewise
+    VictimSource* victims = nullptr;        ///< null: nothing is evicted
     /// Receives the messages for membership. Set on the first loop only.
     std::function<void(NodeId from, std::string_view bytes)> on_gossip;
     /// Called during turns that process many bytes. May send gossip, and should pass the transport's output
@@ -70,7 +73,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
 
   void SetView(ClusterViewPtr view);
   /// Applies the options that may change while the shard runs: sync policy, timeouts, the paces of
-  /// anti-entropy and transfers, notifications and tracking.
+  /// anti-entropy and transfers, notifications, tracking and eviction.
   void SetLiveOptions(const ShardOptions& options);
   const ClusterViewPtr& view() const { return context_.view; }
 
@@ -96,6 +99,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   size_t held_slots() const { return coordinator_.holds().size(); }
   size_t commit_records() const { return records_.count(); }
   KeySurveyor& survey() { return survey_; }
+  const Evictor& evictor() const { return evictor_; }
   CopyCounter& copies() { return copies_; }
   messaging::Bus& bus() { return bus_; }
   messaging::Invalidator& invalidator() { return feed_.invalidator(); }
@@ -108,7 +112,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   /// other event soon.
   bool has_work() const {
     return router_.has_ended() || transactions_.has_work() || bus_.has_output() ||
-           (!failed_ && (coordinator_.has_work() || catch_up_.has_work()));
+           (!failed_ && (coordinator_.has_work() || catch_up_.has_work() || evictor_.has_work()));
   }
 
   /// For tests: whether expired rows are purged.
@@ -216,6 +220,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   TransactionRunner transactions_;
   RecordRecovery recovery_;
   ExpirySweeper expiry_;
+  Evictor evictor_;
   KeySurveyor survey_;
   CopyCounter copies_;
   IncarnationPruner pruner_;

@@ -41,6 +41,10 @@ class KeyCensus {
   /// Says which slots belong to the share. At first, none do.
   void SetShare(SlotShare share, const std::bitset<kSlotCount>& slots);
 
+  /// Of all databases. Only for the loop.
+  KeyCounts InSlot(SlotId slot) const;
+  const KeyCounts& all() const { return all_; }
+
   KeyTotals Totals(SlotShare share) const;
   /// Calls visit for each database of each slot that has keys. The loop cannot add a key meanwhile.
   void Visit(const std::function<void(SlotId slot, uint8_t db, const KeyCounts& counts)>& visit) const;
@@ -58,6 +62,7 @@ class KeyCensus {
   };
 
   std::vector<absl::InlinedVector<Entry, 1>> slots_;
+  KeyCounts all_;
   mutable std::mutex mutex_;  ///< guards all against other threads
   Share shares_[2];           ///< by SlotShare
 };

@@ -61,6 +61,9 @@ class KeyView {
   /// the same rows agree on it. 0 if the key does not exist. O(1) for a collection. REQUIRES: the transaction
   /// has not changed the key.
   uint64_t Version() const;
+  /// No value of the key is newer. O(1).
+  causality::HybridTime WrittenAt() const;
+  std::string_view key_prefix() const { return std::string_view(row_key_).substr(0, row_key_.size() - 1); }
 
   /// Removes every cell that this coordinator sees, of all types, expired ones included. O(1).
   void Remove();
@@ -83,7 +86,6 @@ class KeyView {
   storage::Transaction& transaction() const { return *transaction_; }
   const std::string& row_key() const { return row_key_; }
   const causality::Row& row() const;
-  std::string_view key_prefix() const { return std::string_view(row_key_).substr(0, row_key_.size() - 1); }
   std::string TagPrefix(storage::RowTag tag) const;
 
   /// Whether the key has any collection rows or chunks, including hidden and expired ones.

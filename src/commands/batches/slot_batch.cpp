@@ -49,6 +49,7 @@ class SlotBatch {
         shared_{{&host_, transaction_.wall_ms()}} {
     command_.slot = transaction_.context().slot;
     command_.tracker = context.request.tracker;
+    command_.no_touch = context.request.no_touch;
     command_.databases = shared_.databases = context.databases;
   }
 

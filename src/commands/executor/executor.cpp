@@ -7,6 +7,7 @@
 #include "commands/batches/script_session.h"
 #include "commands/batches/slot_batch.h"
 #include "commands/handlers/internal_commands.h"
+#include "commands/handlers/keys/eviction.h"
 #include "commands/handlers/keys/slot_digest.h"
 #include "commands/handlers/streams/stream_read_commands.h"
 #include "commands/handlers/strings/string_set_commands.h"
@@ -61,6 +62,8 @@ Runnable RunnableOf(InternalRequest kind) {
       return {FlushSlot};
     case InternalRequest::kPurge:
       return {PurgeSlot};
+    case InternalRequest::kEvict:
+      return {EvictKeys};
     case InternalRequest::kExport:
       return {ExportKeys};
     case InternalRequest::kDatabases:
@@ -92,6 +95,25 @@ bool IsTooNew(const CommandSpec& spec, const replication::Request& request, uint
   return NeedsHigherLevel(spec, request.args, feature_level);
 }
 
+// As in Redis, CLIENT NO-TOUCH spares only the keys that a command reads.
+[[gnu::noinline]] void RunAndNoteUses(const Runnable& command, KeyUsage* usage, CommandContext& context) {
+  context.usage = usage;
+  command.handler(context);
+  const replication::Request& request = context.request;
+  const bool is_write = command.spec != nullptr && (command.spec->flags & kWrite) != 0;
+  if (request.no_touch && !is_write) return;
+  if (command.handler == FetchRows) {
+    for (size_t i = 1; i < context.argc(); ++i) NoteUse(context, context.arg(i), is_write);
+  }
+  if (command.spec == nullptr || !command.spec->uses_keys) return;
+  const auto args = ViewsOf(request.args);
+  for (CallKeyWalk walk(*command.spec, args); walk.valid(); walk.Next()) {
+    const std::string_view key = args[walk.position()];
+    if (command.spec->routing == RoutingPolicy::kOneKey || SlotOf(key) == request.slot)
+      NoteUse(context, key, is_write);
+  }
+}
+
 uint64_t PrefetchString(SlotId slot, uint8_t db, std::string_view key, const storage::RowStore& store) {
   static thread_local std::string row_key;
   storage::EncodeStringKey(slot, db, key, &row_key);
@@ -119,7 +141,7 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
   }
   if (request.is_guess) return command.handler(context);
   if (request.tracker.caches && on_cached_read_) ReportReads(request, command.spec);
-  command.handler(context);
+  usage_ == nullptr ? command.handler(context) : RunAndNoteUses(command, usage_, context);
   counts_.expired += transaction->expired_keys();
 }
 

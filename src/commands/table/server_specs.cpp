@@ -89,6 +89,7 @@ constexpr CommandSpec kMemorySubcommands[] = {
     Command("stats", 2, 0).Tips(kReportPerShard).Docs("server", "4.0.0", "O(1)", "How memory is used"),
     Command("usage", -3, kReadonly, MemoryUsage)
         .Keys({2, 2, 1}, "RO")
+        .LeavesKeysIdle()
         .Syntax("key [SAMPLES count:i]")
         .Categories("-")
         .Docs("server", "4.0.0", "O(1)", "Bytes that a key takes on the disk, before compression"),

@@ -183,6 +183,10 @@ class Command {
     spec_.names_database = true;
     return *this;
   }
+  constexpr Command& LeavesKeysIdle() {
+    spec_.uses_keys = false;
+    return *this;
+  }
   constexpr Command& CountsLookups() {
     spec_.counts_lookups = true;
     return *this;

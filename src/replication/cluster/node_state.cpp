@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orrery/base/feature_level.h"
 #include "orrery/base/marks.h"
 #include "replication/catalog/catalog_format.h"
 #include "replication/replica/slot_journal.h"
@@ -11,6 +12,7 @@ namespace orrery::replication {
 namespace {
 
 constexpr std::string_view kKey = "node";
+constexpr std::string_view kFirstLevelKey = "first-level";
 constexpr uint8_t kFormat = 1;
 constexpr uint8_t kAwaitsMeeting = 1;  // follows the members
 constexpr int kRandomBits = 12;
@@ -30,6 +32,9 @@ Result<NodeState> LoadNodeState(const storage::RowStore& store) {
   state.members = membership::MembershipMap::Decode(&in);
   state.awaits_meeting = !in.done() && in.GetU8() == kAwaitsMeeting;
   if (!in.done() || format != kFormat || !state.id) return Status::Corruption("node state does not decode");
+  const auto first_level = store.Get(storage::Table::kNode, kFirstLevelKey);
+  if (!first_level.ok()) return first_level.status();
+  state.is_from_earlier_release = !*first_level;
   auto catalog = LoadCatalog(store);
   if (!catalog.ok()) return catalog.status();
   state.catalog = std::move(*catalog);
@@ -63,7 +68,10 @@ Result<NodeState> BeginIncarnation(storage::RowStore* store, NodeId fresh_id, ui
   auto state = LoadNodeState(*store);
   if (!state.ok()) return state;
   state->is_first_incarnation = !state->id;
-  if (!state->id) state->id = fresh_id;
+  if (state->is_first_incarnation) {
+    state->id = fresh_id;
+    store->Put(storage::Table::kNode, kFirstLevelKey, std::to_string(kCurrentFeatureLevel));
+  }
   const membership::Member* own = state->members.Find(state->id);
   const uint64_t known = own == nullptr ? 0 : own->incarnation;
   state->incarnation = NextIncarnation(state->incarnation, known, wall_ms, random);

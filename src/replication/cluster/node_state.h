@@ -19,7 +19,8 @@ struct NodeState {
   membership::MembershipMap members;
   /// It is a newcomer that no member has admitted yet (ClusterView::awaits_meeting).
   bool awaits_meeting = false;
-  bool is_first_incarnation = false;  ///< not stored: the disk was empty when this incarnation began
+  bool is_first_incarnation = false;     ///< not stored: the disk was empty when this incarnation began
+  bool is_from_earlier_release = false;  ///< a release before 0.3 has made this disk
   /// Loaded with the rest, but saved by CatalogReplica, which takes it over.
   CatalogPtr catalog = std::make_shared<const Catalog>();
 };

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "orrery/replication/eviction_settings.h"
 #include "orrery/storage/chunk_sizes.h"
 #include "orrery/storage/key_event.h"
 #include "replication/replica/slot_table.h"
@@ -50,6 +51,7 @@ struct ShardOptions {
   /// are not up yet.
   uint64_t start_grace_us = 1'000'000;
   uint64_t probe_patience_us = 50'000;  ///< after this, all homes are asked, not just R - 1
+  EvictionSettings eviction;
   storage::KeyEventSettings key_events;
   size_t tracked_keys_max = 0;     ///< see Invalidator
   uint64_t bus_patience_ms = 700;  ///< how long the message bus waits for a silent node

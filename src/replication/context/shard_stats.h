@@ -11,6 +11,7 @@ struct ShardStats {
   uint64_t events_duplicate = 0;
   uint64_t events_early = 0;
   uint64_t events_foreign = 0;  ///< for slots of which this node is not a home
+  uint64_t evicted_keys = 0;
   uint64_t probes_sent = 0;
   uint64_t probes_joined = 0;  ///< reads that shared one question to another home with the whole turn
   uint64_t probes_spared = 0;  ///< reads whose entry node had already answered for them

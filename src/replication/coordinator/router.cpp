@@ -207,6 +207,7 @@ void Router::Forward(NodeId peer, Sent&& sent) {
   if (!context_.view->Supports(kRequestContextLevel)) {
     request.instant = {};
     request.databases = 0;
+    request.no_touch = false;
   }
   if (sent_.empty()) first_sent_ = next_id_;
   const uint64_t id = (uint64_t{context_.options.loop_index} << 48) | (next_id_++ & kIdMask);

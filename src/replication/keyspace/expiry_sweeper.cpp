@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "orrery/base/marks.h"
 #include "orrery/base/numbers.h"
 #include "orrery/replication/internal_request.h"
 #include "orrery/storage/row_key.h"
 #include "replication/coordinator/change_feed.h"
+#include "replication/keyspace/removal_rule.h"
 
 namespace orrery::replication {
 namespace {
@@ -69,31 +69,14 @@ void ExpirySweeper::Sweep(SlotId slot, uint64_t now_ms) {
   const auto first = cursor->Valid() ? storage::ParseExpiryKey(cursor->key()) : std::nullopt;
   if (!first) return;
   if (first->deadline_ms >= now_ms) return schedule_.Add(slot, first->deadline_ms);
-  MayPurge(slot) ? Purge(slot) : InvalidateExpired(slot);
-}
-
-bool ExpirySweeper::MayPurge(SlotId slot) const {
-  // While a placement changes hands, this node cannot tell what every home has.
-  if (context_.placements.HasPending(slot)) return false;
-  const ClusterView& view = *context_.view;
-  const auto in_reach = [this](NodeId node) { return context_.InReach(node); };
-  if (std::ranges::all_of(context_.Homes(slot), in_reach)) return true;
-  const auto present =
-      static_cast<size_t>(std::ranges::count_if(view.members, in_reach, &membership::Member::id));
-  // W absent members may be acknowledging writes among themselves.
-  if (view.members.size() - present >= context_.W(slot) && !ORRERY_MUTATION("purged-despite-another-quorum"))
-    return false;
-  // A home that others still reach may purge the same rows, and report them a second time.
-  return std::ranges::all_of(context_.Homes(slot), [&](NodeId home) {
-    return in_reach(home) || view.OthersFindDown(home) + 1 >= present;
-  });
+  MayRemoveByExpiry(context_, slot) ? Purge(slot) : InvalidateExpired(slot);
 }
 
 void ExpirySweeper::Purge(SlotId slot) {
   Request request;
   request.slot = slot;
   BeginInternalRequest(InternalRequest::kPurge, &request);
-  request.read_quorum = static_cast<uint8_t>(ChooseParticipants(context_, slot, {}).count());
+  ReadFromAll(context_, &request);
   purging_.insert(slot);
   coordinator_.Submit(MakePending(std::move(request), [this, slot](const Response& response) {
     purging_.erase(slot);

@@ -32,7 +32,6 @@ class ExpirySweeper {
   bool HasRowsInService(SlotId slot) const;
   void SweepDueSlots(uint64_t now_ms);
   void Sweep(SlotId slot, uint64_t now_ms);
-  bool MayPurge(SlotId slot) const;
   void Purge(SlotId slot);
   void InvalidateExpired(SlotId slot);
 

@@ -74,6 +74,8 @@ void Body(const GossipMessage& m, Encoder* out);
 void Read(Decoder* in, GossipMessage* m);
 void Body(const BusMessage& m, Encoder* out);
 void Read(Decoder* in, BusMessage* m);
+void Body(const FillMessage& m, Encoder* out);
+void Read(Decoder* in, FillMessage* m);
 void Body(const SurveyMessage& m, Encoder* out);
 void Read(Decoder* in, SurveyMessage* m);
 void Body(const SurveyReplyMessage& m, Encoder* out);

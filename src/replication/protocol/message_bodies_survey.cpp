@@ -1,4 +1,4 @@
-// Bodies of the messages for surveys and for pruning old incarnations.
+// Bodies of the messages for surveys, for eviction and for pruning old incarnations.
 
 #include "replication/protocol/message_bodies.h"
 
@@ -29,6 +29,16 @@ PruneAskMessage::Step ReadStep(Decoder* in) {
 }
 
 }  // namespace
+
+void Body(const FillMessage& m, Encoder* out) {
+  for (const uint64_t n : {m.number, m.bytes, m.limit, m.grown, m.keys, m.evictable_keys}) out->PutVarint(n);
+  out->PutU8(m.is_stuck ? 1 : 0);
+}
+void Read(Decoder* in, FillMessage* m) {
+  for (uint64_t* n : {&m->number, &m->bytes, &m->limit, &m->grown, &m->keys, &m->evictable_keys})
+    *n = in->GetVarint();
+  m->is_stuck = in->GetU8() != 0;
+}
 
 void Body(const SurveyMessage& m, Encoder* out) {
   out->PutU64(m.survey_id);

@@ -386,12 +386,26 @@ struct WorkingMessage {
   static constexpr uint8_t kType = 40;
 };
 
+/// "This is how full I am." For every loop of the receiver.
+struct FillMessage {
+  static constexpr uint8_t kType = 55;
+  uint64_t number = 0;  ///< ascending within an incarnation
+  uint64_t bytes = 0;
+  uint64_t limit = 0;  ///< 0: none
+  uint64_t grown = 0;  ///< all bytes that this incarnation has added
+  uint64_t keys = 0;
+  uint64_t evictable_keys = 0;
+  bool is_stuck = false;  ///< eviction does not help, so clients must not add data
+
+  uint64_t excess() const { return limit != 0 && bytes > limit ? bytes - limit : 0; }
+};
+
 using Message =
     std::variant<ForwardMessage, ForwardReplyMessage, EventMessage, AckMessage, ProbeMessage,
                  ProbeReplyMessage, TurnProbeMessage, TurnProbeReplyMessage, CountedReplyMessage,
                  ClockMessage, ClockAskMessage, ClockTellMessage, BehindMessage, CommitAskMessage,
                  CommitTellMessage, MergeRequestMessage, MergePartMessage, HintMessage, HintAckMessage,
-                 HintOfferMessage, HintWantMessage, SummaryMessage, GossipMessage, SurveyMessage,
+                 HintOfferMessage, HintWantMessage, SummaryMessage, FillMessage, GossipMessage, SurveyMessage,
                  SurveyReplyMessage, OwnershipMessage, OwnershipHashMessage, OwnershipDigestsMessage,
                  TransferAskMessage, TransferGrantMessage, ReachCheckMessage, PruneAskMessage,
                  PruneAnswerMessage, MergeAskMessage, MergeTreeMessage, BusMessage, WorkingMessage>;

@@ -16,6 +16,7 @@ constexpr uint8_t kHasStep = 64;
 constexpr uint8_t kHasTracker = 128;
 // Flags in the byte of the protocol. Their values follow the tracker.
 constexpr uint8_t kProtocolBits = 7;
+constexpr uint8_t kNoTouch = 16;
 constexpr uint8_t kHasDatabases = 32;
 constexpr uint8_t kHasInstant = 64;
 constexpr uint8_t kInstantIsStrict = 128;
@@ -28,9 +29,9 @@ std::string TooLargePrefix(std::string_view what) {
 }
 
 uint8_t ProtocolByte(const Request& request) {
-  return static_cast<uint8_t>(request.resp | (request.databases != 0 ? kHasDatabases : 0) |
-                              (request.instant.ms != 0 ? kHasInstant : 0) |
-                              (request.instant.is_strict ? kInstantIsStrict : 0));
+  return static_cast<uint8_t>(
+      request.resp | (request.no_touch ? kNoTouch : 0) | (request.databases != 0 ? kHasDatabases : 0) |
+      (request.instant.ms != 0 ? kHasInstant : 0) | (request.instant.is_strict ? kInstantIsStrict : 0));
 }
 
 uint8_t TraitBits(const Traits& t) {
@@ -108,6 +109,7 @@ Request DecodeRequest(Decoder* in) {
   request.db = in->GetU8();
   const uint8_t protocol = in->GetU8();
   request.resp = protocol & kProtocolBits;
+  request.no_touch = (protocol & kNoTouch) != 0;
   const uint8_t bits = in->GetU8();
   request.traits = TraitsFromBits(bits);
   request.read_quorum = in->GetU8();

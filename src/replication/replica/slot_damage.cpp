@@ -20,6 +20,7 @@ void SlotReplica::Forget() {
   digest_ = 0;
   row_count_ = 0;
   collection_rows_ = 0;
+  if (bytes_ != nullptr) bytes_->OnAllErased();
   backlog_ = Backlog();
   unfinished_.reset();
 }

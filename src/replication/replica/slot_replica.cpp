@@ -8,6 +8,7 @@
 #include "orrery/base/check.h"
 #include "orrery/base/marks.h"
 #include "orrery/storage/checked_cursor.h"
+#include "orrery/storage/logical_bytes.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/slot_row_key.h"
 
@@ -27,7 +28,10 @@ using storage::Table;
 namespace {
 
 constexpr uint8_t kFormat = 2;
-constexpr uint8_t kIsUnfinished = 1;  // may follow the state
+// Flags in a byte that follows the state, unless it is 0.
+constexpr uint8_t kIsUnfinished = 1;
+constexpr uint8_t kHasBytes = 2;  // the logical bytes follow
+constexpr uint8_t kBytesAreExact = 4;
 // Larger rows are not copied into the batch; they take the buffer with them.
 constexpr size_t kRowBytesKept = 4096;
 
@@ -80,7 +84,13 @@ bool SlotReplica::DecodeOwn(std::string_view bytes) {
   newest_ = in.GetU64();
   synced_ = clock_;
   if (format != kFormat) return false;
-  return in.done() || (in.GetU8() == kIsUnfinished && in.done() && ResumeSlices());
+  if (in.done()) return true;
+  const uint8_t flags = in.GetU8();
+  const uint64_t count = (flags & kHasBytes) != 0 ? in.GetVarint() : 0;
+  if (!in.done() || flags == 0 || flags > (kIsUnfinished | kHasBytes | kBytesAreExact)) return false;
+  if ((flags & kHasBytes) != 0 && byte_totals_ != nullptr)
+    SetBytes(std::make_unique<SlotBytes>(id_, store_, byte_totals_, count, (flags & kBytesAreExact) != 0));
+  return (flags & kIsUnfinished) == 0 || ResumeSlices();
 }
 
 std::string SlotReplica::State() const {
@@ -98,13 +108,39 @@ void SlotReplica::AppendState(std::string* bytes) const {
   out.PutU8(kFormat);
   clock_.Encode(&out);
   voided_.Encode(&out);
-  PieceEncoder<4 * Encoder::kVarintBytesMax> tail;
+  PieceEncoder<5 * Encoder::kVarintBytesMax> tail;
   tail.PutU64(digest_);
   tail.PutVarint(row_count_);
   tail.PutVarint(collection_rows_);
   tail.PutU64(newest_);
-  if (is_unfinished()) tail.PutU8(kIsUnfinished);
+  if (bytes_ != nullptr) [[unlikely]] {
+    tail.PutU8(static_cast<uint8_t>((is_unfinished() ? kIsUnfinished : 0) | kHasBytes |
+                                    (bytes_->is_exact() ? kBytesAreExact : 0)));
+    tail.PutVarint(bytes_->bytes());
+  } else if (is_unfinished()) {
+    tail.PutU8(kIsUnfinished);
+  }
   out.PutRaw(tail.bytes());
+}
+
+void SlotReplica::SetBytes(std::unique_ptr<SlotBytes> bytes) {
+  bytes_ = std::move(bytes);
+  Watch(watch_);
+}
+
+// Earlier releases cannot read a state with a count, so it goes when counting stops.
+bool SlotReplica::CountBytes(bool counts) {
+  if (counts == (bytes_ != nullptr)) return false;
+  SetBytes(counts ? std::make_unique<SlotBytes>(id_, store_, byte_totals_, 0, row_count_ == 0) : nullptr);
+  if (counts || clock_.empty()) return false;
+  dirty_ = true;
+  return true;
+}
+
+bool SlotReplica::CountOn(uint64_t* budget_bytes) {
+  bytes_->CountOn(budget_bytes);
+  dirty_ = dirty_ || bytes_->is_exact();
+  return bytes_->is_exact();
 }
 
 SlotReplica::Fit SlotReplica::Classify(const causality::Dot& dot) const {
@@ -138,6 +174,10 @@ bool SlotReplica::TryReplace(const causality::Replacement& event, const causalit
   observer_->OnValueReplaced(id_, event.row_key);
   has_written_ = true;
   digest_ += storage::RowHash(event.row_key, event.row) - storage::RowHash(event.row_key, **stored);
+  if (bytes_ != nullptr) [[unlikely]] {
+    bytes_->OnRowChange(event.row_key, storage::LogicalBytes(event.row_key, **stored),
+                        storage::LogicalBytes(event.row_key, event.row));
+  }
   store_->Put(Table::kRows, key.view(), event.row);
   NoteAdvanced(event.dot, event.hlc, encoded);
   return true;
@@ -282,13 +322,14 @@ Status SlotReplica::EraseTag(std::string_view key_prefix, storage::RowTag tag) {
   if (!totals.ok()) return totals.status();
   if (!*totals) return EraseRows(prefix);
   if ((*totals)->rows == 0) return Status::Ok();
-  Uncount(**totals);
+  Uncount(prefix, **totals);
   if (watch_ != nullptr) watch_->OnRangeErased(KeyRange::Under(prefix));
   store_->DeletePrefix(Table::kRows, storage::WithSlot(id_, prefix));
   return Status::Ok();
 }
 
-void SlotReplica::Uncount(const storage::RowTotals& elements) {
+void SlotReplica::Uncount(std::string_view prefix, const storage::RowTotals& elements) {
+  if (bytes_ != nullptr) bytes_->BeforeErasing(prefix, elements.rows);
   digest_ -= elements.digest;
   row_count_ -= elements.rows;
   collection_rows_ -= elements.rows;
@@ -334,11 +375,19 @@ Status SlotReplica::WriteChanges(const Event& event, std::span<const RowUpdate> 
   return status;
 }
 
+void SlotReplica::TellWatchers(std::string_view row_key, const Row& before, const Row& after) {
+  if (watch_ != nullptr) watch_->OnRowChange(row_key, before);
+  if (bytes_ != nullptr)
+    bytes_->OnRowChange(row_key, storage::LogicalBytes(row_key, before),
+                        storage::LogicalBytes(row_key, after));
+}
+
 // Updates everything that depends on the row, but not the row itself.
 Status SlotReplica::NoteRowChange(std::string_view row_key, const StoredRow& before, const Row& after,
                                   std::string_view after_bytes) {
   has_written_ = true;
-  if (watch_ != nullptr) watch_->OnRowChange(row_key, before.row);
+  if (is_watched_) [[unlikely]]
+    TellWatchers(row_key, before.row, after);
   const bool was = !before.row.empty();
   const bool is = !after.empty();
   const uint64_t digest_change = (is ? storage::RowHash(row_key, after_bytes) : 0) - (was ? before.hash : 0);
@@ -455,6 +504,7 @@ void SlotReplica::EraseAllRows() {
   observer_->OnSlotErased(id_);
   has_written_ = true;
   if (watch_ != nullptr) watch_->OnRangeErased(KeyRange());
+  if (bytes_ != nullptr) bytes_->OnAllErased();
   for (const Table table : {Table::kRows, Table::kCounts, Table::kExpiry, Table::kIndex}) {
     store_->DeletePrefix(table, SlotKey(id_));
   }

@@ -22,6 +22,7 @@
 #include "orrery/storage/stored_row.h"
 #include "replication/replica/backlog.h"
 #include "replication/replica/readable_rows.h"
+#include "replication/replica/slot_bytes.h"
 #include "replication/replica/slot_journal.h"
 #include "replication/slots/slot_image.h"
 
@@ -48,8 +49,10 @@ class SlotReplica {
   /// Only this many bytes at the beginning of the object are needed to apply an event.
   static constexpr size_t kHotBytes = 6 * kCacheLineBytes;
 
-  SlotReplica(SlotId id, storage::RowStore* store, storage::RowObserver* observer)
-      : id_(id), store_(store), observer_(observer) {}
+  /// Without byte_totals, the replica cannot count its bytes.
+  SlotReplica(SlotId id, storage::RowStore* store, storage::RowObserver* observer,
+              ByteTotals* byte_totals = nullptr)
+      : id_(id), store_(store), observer_(observer), byte_totals_(byte_totals) {}
 
   /// Reads the slot's own entry. A slot without an entry is empty.
   [[nodiscard]] Status Load();
@@ -103,7 +106,16 @@ class SlotReplica {
   /// totals disprove this, returns kInvalid and changes nothing.
   [[nodiscard]] Status Merge(const SlotImage& theirs, const std::vector<KeyRange>& where);
   /// Reports row changes to this object from now on. nullptr: to none.
-  void Watch(RowWatch* watch) { watch_ = watch; }
+  void Watch(RowWatch* watch) {
+    watch_ = watch;
+    is_watched_ = watch_ != nullptr || bytes_ != nullptr;
+  }
+  /// Starts or stops counting the slot's logical bytes. Returns whether its state should be saved again.
+  bool CountBytes(bool counts);
+  /// See SlotBytes::CountOn. Returns like CountBytes.
+  bool CountOn(uint64_t* budget_bytes);
+  /// nullptr unless the bytes are counted.
+  const SlotBytes* bytes() const { return bytes_.get(); }
   /// The committed state of the slot. REQUIRES: the store has no pending changes.
   [[nodiscard]] Result<SlotImage> Image() const;
   /// The rows for an image, checked against the slot's totals. They have holes only if the slot is set aside.
@@ -194,7 +206,9 @@ class SlotReplica {
   Status EraseKeys(std::string_view prefix);
   Status EraseKey(std::string_view key_prefix);
   Status EraseTag(std::string_view key_prefix, storage::RowTag tag);
-  void Uncount(const storage::RowTotals& elements);
+  void Uncount(std::string_view prefix, const storage::RowTotals& elements);
+  void SetBytes(std::unique_ptr<SlotBytes> bytes);
+  void TellWatchers(std::string_view row_key, const causality::Row& before, const causality::Row& after);
   Status EraseRows(std::string_view prefix);
   void EraseAllRows();
   Status ApplyChanges(const causality::Event& event);
@@ -226,15 +240,18 @@ class SlotReplica {
   bool dirty_ = false;
   bool has_written_ = false;  ///< whether the current event or merge has changed anything
   bool has_chunked_values_ = false;
+  bool is_watched_ = false;  ///< by watch_ or bytes_
   bool is_aside_ = false;
   bool loaded_ = true;  ///< false if the stored clock could not be read
   bool half_merged_ = false;
   bool half_done_ = false;  ///< rows and clock no longer match, for another reason than a lost file
   bool has_loss_ = false;   ///< whether the store has a note of lost data
   RowWatch* watch_ = nullptr;
+  std::unique_ptr<SlotBytes> bytes_;
   std::unique_ptr<UnfinishedEvent> unfinished_;
   causality::VoidedSet voided_;
 
+  ByteTotals* byte_totals_;
   causality::SlotClock synced_;
   /// Ranges of rows that are lost or were changed by half an event. The clock says nothing about what the
   /// store has there, so they are holes in every image of the replica.

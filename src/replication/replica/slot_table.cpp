@@ -17,7 +17,8 @@ constexpr size_t kEventBytesKept = 4096;
 SlotReplica& SlotTable::At(SlotId slot) {
   auto& entry = slots_[slot];
   if (!entry) {
-    entry = std::make_unique<SlotReplica>(slot, store_, observer_);
+    entry = std::make_unique<SlotReplica>(slot, store_, observer_, &byte_totals_);
+    entry->CountBytes(counts_bytes_.value_or(false));
     known_.insert(slot);
     store_->NoteEmptySlot(slot);
   }
@@ -50,7 +51,7 @@ Status SlotTable::LoadOne(SlotId slot, const StoredStates& states, const SlotLos
                           std::vector<std::pair<SlotId, Status>>* corrupt) {
   const std::string* state = states.IsKnown(slot) ? states.Find(slot) : nullptr;
   if (state == nullptr && states.IsKnown(slot) && loss == nullptr) return Status::Ok();
-  auto replica = std::make_unique<SlotReplica>(slot, store_, observer_);
+  auto replica = std::make_unique<SlotReplica>(slot, store_, observer_, &byte_totals_);
   Status status = state != nullptr ? replica->LoadFrom(*state) : replica->Load();
   if (!status.ok() && status.code() != StatusCode::kCorruption) return status;
   if (loss != nullptr) {
@@ -181,6 +182,20 @@ Status SlotTable::ApplyOwn(const causality::Event& event, const std::vector<stor
     At(event.slot).NoteHalfApplied(event);
   }
   return status;
+}
+
+void SlotTable::CountBytes(bool counts) {
+  if (std::exchange(counts_bytes_, counts) == counts) return;
+  for (const SlotId slot : known_) {
+    if (At(slot).CountBytes(counts)) touched_.Insert(slot);
+  }
+}
+
+void SlotTable::CountOn(uint64_t budget_bytes) {
+  while (budget_bytes > 0 && !byte_totals_.uncounted.empty()) {
+    const SlotId slot = *byte_totals_.uncounted.begin();
+    if (At(slot).CountOn(&budget_bytes)) touched_.Insert(slot);
+  }
 }
 
 void SlotTable::SaveTouched(std::vector<SlotId>* touched) {

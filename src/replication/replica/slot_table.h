@@ -3,6 +3,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -114,6 +115,13 @@ class SlotTable {
   void TrimBacklogs(const causality::Actor& self, const std::function<void(SlotId)>& count_copies);
   size_t backlog_bytes() const { return budget_.bytes(); }
 
+  /// Sets whether the replicas count their logical bytes. Until the first call, they do as they did before
+  /// the start.
+  void CountBytes(bool counts);
+  /// Goes on with the slots whose bytes are not exact, for about as long as it takes to read budget_bytes.
+  void CountOn(uint64_t budget_bytes);
+  const ByteTotals& byte_totals() const { return byte_totals_; }
+
  private:
   /// The slots' own entries, read in one scan that ends at the first damage.
   class StoredStates {
@@ -140,6 +148,8 @@ class SlotTable {
 
   storage::RowStore* store_;
   storage::RowObserver* observer_;
+  std::optional<bool> counts_bytes_;
+  ByteTotals byte_totals_;
   std::vector<std::unique_ptr<SlotReplica>> slots_;
   std::set<SlotId> known_;
   SlotSet touched_;

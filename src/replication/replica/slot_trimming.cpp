@@ -48,7 +48,7 @@ Status SlotReplica::EraseRange(const causality::ScopeRemoval& scope) {
   if (!totals.ok()) return totals.status();
   if (!*totals) return ApplyRange(scope);
   ORRERY_MARK("range removed without being read");
-  Uncount(**totals);
+  Uncount(ElementsAround(scope), **totals);
   store_->DeletePrefix(storage::Table::kRows, storage::WithSlot(id_, scope.prefix),
                        storage::WithSlot(id_, scope.end));
   observer_->BeginEvent();

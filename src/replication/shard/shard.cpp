@@ -79,6 +79,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       transactions_(&context_, &router_, &coordinator_),
       recovery_(&context_, &records_, &router_),
       expiry_(&context_, &coordinator_, &deadlines_),
+      evictor_(&context_, {&catch_up_, &coordinator_, parts.victims, parts.fill, parts.messenger}),
       survey_(&context_, &catch_up_, &hints_, parts.observer, parts.messenger),
       copies_(&context_, &hints_),
       pruner_(&context_, &hints_, &coordinator_),
@@ -128,6 +129,7 @@ Status Shard::Load() {
   PlanAllPlacements();
   hints_.Load();
   recovery_.Load();
+  evictor_.OnReachChanged();
   ArmTimer();
   return Status::Ok();
 }
@@ -166,6 +168,7 @@ void Shard::Tick() {
   catch_up_.Tick(now_us);
   hints_.Tick(now_us);
   expiry_.Tick();
+  evictor_.Tick();
   survey_.OnTick(context_.PatientNowUs());
   pruner_.Tick(now_us);
   ownership_sync_.Tick(now_us);
@@ -218,6 +221,7 @@ void Shard::SetView(ClusterViewPtr view) {
   coordinator_.OnReachChanged();
   catch_up_.OnViewChanged();
   pruner_.OnViewChanged();
+  evictor_.OnReachChanged();
   if (has_joined || before->members.size() != context_.view->members.size()) ownership_sync_.OnViewChanged();
   router_.OnReachChanged();
 }
@@ -228,6 +232,8 @@ void Shard::SetLiveOptions(const ShardOptions& options) {
   context_.options.transfer_latency_target_us = options.transfer_latency_target_us;
   context_.pace.SetTarget(options.transfer_latency_target_us);
   context_.options.key_events = options.key_events;
+  context_.options.eviction = options.eviction;
+  evictor_.Configure();
   invalidator().set_keys_max(options.tracked_keys_max);
   const SyncPolicy before = std::exchange(context_.options.sync, options.sync);
   // With `always`, a slot counts as synced after its next commit. So first sync what earlier commits have
@@ -250,6 +256,7 @@ void Shard::OnPeerUp(NodeId peer, uint64_t incarnation) {
   coordinator_.OnReachChanged();
   catch_up_.OnPeerUp(peer);
   hints_.OnPeerUp(peer);
+  evictor_.OnReachChanged();
   ownership_sync_.OnPeerUp(peer);
   transfer_target_.OnPeerUp(peer);
   router_.OnReachChanged();
@@ -270,6 +277,7 @@ void Shard::ForgetPeer(NodeId peer) {
   hints_.OnPeerDown(peer);
   pruner_.OnPeerDown(peer);
   survey_.OnPeerDown(peer);
+  evictor_.OnReachChanged();
   transfer_target_.OnPeerDown(peer);
   router_.OnReachChanged();
 }

@@ -14,7 +14,7 @@ namespace {
 constexpr size_t kLongFrameBytes = size_t{4} << 20;
 
 bool IsForEveryLoop(const Message& message) {
-  return std::holds_alternative<SurveyMessage>(message) ||
+  return std::holds_alternative<SurveyMessage>(message) || std::holds_alternative<FillMessage>(message) ||
          std::holds_alternative<OwnershipMessage>(message) || std::holds_alternative<WorkingMessage>(message);
 }
 
@@ -188,6 +188,7 @@ void Shard::Handle(NodeId from, Message& message) {
       if (shard.on_gossip_) shard.on_gossip_(from, m.bytes);
     }
     void operator()(BusMessage& m) { shard.bus_.OnPosted(from, *m.packet); }
+    void operator()(FillMessage& m) { shard.evictor_.OnFill(from, m); }
     void operator()(SurveyMessage& m) { shard.survey_.OnSurvey(from, m); }
     void operator()(SurveyReplyMessage& m) { shard.survey_.OnReply(from, m); }
     void operator()(PruneAskMessage& m) { shard.pruner_.OnAsk(from, m); }

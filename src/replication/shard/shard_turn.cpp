@@ -22,6 +22,7 @@ void Shard::EndTurn() {
     return outbox_.DropDurable();
   }
   catch_up_.TakeWaitingEvents();
+  evictor_.BeforeCommit();
   coordinator_.BeforeCommit();
   transfer_target_.BeforeCommit();
   transfer_source_.BeforeCommit();
@@ -32,6 +33,7 @@ void Shard::EndTurn() {
   if (ORRERY_MUTATION("acknowledged-before-the-commit")) FlushDurable();
   CommitTurn();
   if (failed_) return;
+  evictor_.AfterCommit();
   FlushBus();
   coordinator_.AfterCommit();
   router_.AfterCommit(touched_);

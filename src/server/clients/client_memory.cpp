@@ -26,10 +26,7 @@ ClientMemory::ClientMemory(uint64_t unread_max)
 uint64_t ClientMemoryLimit(const Config& config) {
   const std::string& text = config.maxmemory_clients;
   uint64_t bytes = NumberIn(text);
-  if (text.ends_with('%')) {
-    const auto maxmemory = config.inert.find("maxmemory");
-    bytes = maxmemory == config.inert.end() ? 0 : NumberIn(maxmemory->second) / 100 * bytes;
-  }
+  if (text.ends_with('%')) bytes *= config.maxmemory_bytes / 100;
   return bytes == 0 ? 0 : std::max(bytes, kLimitMin);
 }
 

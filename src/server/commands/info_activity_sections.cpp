@@ -62,7 +62,7 @@ std::string InfoStats(const InfoData& data) {
   };
   text += fmt::format(
       "expired_stale_perc:0.00\r\nexpired_time_cap_reached_count:0\r\nexpire_cycle_cpu_milliseconds:0\r\n"
-      "evicted_keys:0\r\nevicted_clients:{}\r\ntotal_eviction_exceeded_time:0\r\ncurrent_eviction_exceeded_"
+      "evicted_keys:{}\r\nevicted_clients:{}\r\ntotal_eviction_exceeded_time:0\r\ncurrent_eviction_exceeded_"
       "time:0\r\n"
       "keyspace_hits:{}\r\nkeyspace_misses:{}\r\npubsub_channels:{}\r\npubsub_patterns:{}\r\n"
       "pubsubshard_channels:{}\r\n"
@@ -71,9 +71,9 @@ std::string InfoStats(const InfoData& data) {
       "misses:0\r\n"
       "total_active_defrag_time:0\r\ncurrent_active_defrag_time:0\r\ntracking_total_keys:{}\r\n"
       "tracking_total_items:{}\r\ntracking_total_prefixes:{}\r\nunexpected_error_replies:0\r\n",
-      metrics.evicted_clients, activity.keyspace.hits, activity.keyspace.misses, topics(TopicKind::kChannel),
-      topics(TopicKind::kPattern), topics(TopicKind::kShardChannel), metrics.tracked_keys,
-      metrics.tracked_items, topics(TopicKind::kKeyPrefix));
+      activity.evicted_keys, metrics.evicted_clients, activity.keyspace.hits, activity.keyspace.misses,
+      topics(TopicKind::kChannel), topics(TopicKind::kPattern), topics(TopicKind::kShardChannel),
+      metrics.tracked_keys, metrics.tracked_items, topics(TopicKind::kKeyPrefix));
   text += fmt::format(
       "total_error_replies:{}\r\ndump_payload_sanitizations:0\r\ntotal_reads_processed:{}\r\n"
       "total_writes_processed:{}\r\nio_threaded_reads_processed:{}\r\nio_threaded_writes_processed:{}\r\n"

@@ -8,6 +8,7 @@
 
 #include "server/commands/handler_tools.h"
 #include "server/commands/info_data.h"
+#include "server/config/eviction_settings.h"
 #include "server/config/version.h"
 #include "server/metrics/processor_time.h"
 
@@ -113,6 +114,9 @@ std::string InfoClients(const InfoData& data) {
 
 std::string InfoMemory(const InfoData& data) {
   const MemoryFacts& memory = data.files.memory;
+  const EvictionFacts eviction = data.worker.node().Eviction();
+  // Tools compare this figure with maxmemory.
+  const uint64_t used = eviction.policy.evicts() ? eviction.bytes : memory.allocated;
   const uint64_t peak = data.worker.state().sampler.peak_bytes();
   const uint64_t startup = data.worker.state().startup_memory_bytes;
   const uint64_t clients = data.metrics.input_buffer_bytes + data.metrics.output_buffer_bytes;
@@ -128,12 +132,17 @@ std::string InfoMemory(const InfoData& data) {
       "used_memory_dataset:{}\r\nused_memory_dataset_perc:{:.2f}%\r\nallocator_allocated:{}\r\nallocator_"
       "active:{}\r\n"
       "allocator_resident:{}\r\ntotal_system_memory:{}\r\ntotal_system_memory_human:{}\r\n",
-      memory.allocated, HumanBytes(memory.allocated), memory.rss, HumanBytes(memory.rss), peak,
-      HumanBytes(peak), 100 * Ratio(memory.allocated, peak), overhead, startup, dataset,
+      used, HumanBytes(used), memory.rss, HumanBytes(memory.rss), peak, HumanBytes(peak),
+      100 * Ratio(memory.allocated, peak), overhead, startup, dataset,
       100 * Ratio(dataset, Minus(memory.allocated, startup)), memory.allocated, memory.active,
       memory.resident, memory.total_system, HumanBytes(memory.total_system));
   text += ScriptMemory(data);
-  text += "maxmemory:0\r\nmaxmemory_human:0B\r\nmaxmemory_policy:noeviction\r\n";
+  text += fmt::format("maxmemory:{}\r\nmaxmemory_human:{}\r\nmaxmemory_policy:{}\r\n", eviction.bytes_max,
+                      HumanBytes(eviction.bytes_max), NameOf(eviction.policy));
+  if (eviction.policy.evicts()) {
+    text += fmt::format("maxmemory_of_disk:{}\r\nused_memory_uncounted_slots:{}\r\n", eviction.disk_bytes_max,
+                        eviction.uncounted_slots);
+  }
   text += fmt::format(
       "allocator_frag_ratio:{:.2f}\r\nallocator_frag_bytes:{}\r\nallocator_rss_ratio:{:.2f}\r\nallocator_rss_"
       "bytes:{}\r\n"
@@ -183,7 +192,7 @@ std::string InfoPersistence(const InfoData& data) {
       "disk_state:{}\r\ndisk_total_bytes:{}\r\ndisk_free_bytes:{}\r\ndisk_reserve_bytes:{}\r\n"
       "disk_refuses_growth:{:d}\r\n",
       NameOf(disk.state), disk.total_bytes, disk.free_bytes, disk.reserve_bytes,
-      data.worker.node().IsOutOfRoom());
+      data.worker.node().View()->is_out_of_room);
   return text;
 }
 

@@ -19,6 +19,7 @@
 #include "orrery/commands/atomic_commands.h"
 #include "orrery/commands/encoding_limits.h"
 #include "orrery/rdb/export_format.h"
+#include "orrery/replication/eviction_settings.h"
 #include "orrery/runtime/stream.h"
 #include "orrery/runtime/tls_context.h"
 #include "orrery/storage/key_event.h"
@@ -227,6 +228,15 @@ struct Config {
   std::optional<uint64_t> row_cache_bytes;  ///< none: `auto`, which is a quarter of the usable memory
   uint64_t scrub_interval_s = 86'400;       ///< 0: off
   uint64_t scrub_bytes_per_s = uint64_t{16} << 20;
+
+  // Eviction.
+  std::optional<bool>
+      eviction;  ///< none: `auto`, which is yes unless an earlier release has made the cluster
+  uint64_t maxmemory_bytes = 0;  ///< 0: no limit
+  replication::EvictionPolicy maxmemory_policy;
+  uint32_t maxmemory_samples = 5;
+  uint32_t lfu_log_factor = 10;
+  uint32_t lfu_decay_minutes = 1;
 
   /// Commands renamed or disabled by rename-command. Maps the name that clients send to the original name, or
   /// to an empty string.

@@ -38,9 +38,6 @@ constexpr InertValue Choices(std::span<const InertChoice> choices) {
   return value;
 }
 
-constexpr InertChoice kPolicies[] = {{"volatile-lru"},   {"volatile-lfu"}, {"volatile-random"},
-                                     {"volatile-ttl"},   {"allkeys-lru"},  {"allkeys-lfu"},
-                                     {"allkeys-random"}, {"noeviction"}};
 constexpr InertChoice kPropagationErrors[] = {{"ignore"}, {"panic"}, {"panic-on-replicas"}};
 constexpr InertChoice kSanitizing[] = {{"no"}, {"yes"}, {"clients"}};
 constexpr InertChoice kDisklessLoads[] = {{"disabled"}, {"on-empty-db"}, {"swapdb"}};
@@ -53,8 +50,6 @@ constexpr InertChoice kShutdowns[] = {{"default"}, {"save"}, {"nosave"}, {"now"}
 
 constexpr std::string_view kNoSnapshots = "every write goes to the write-ahead log, there are no RDB files";
 constexpr std::string_view kNoAof = "the write-ahead log is always on; appendfsync says when it is synced";
-constexpr std::string_view kNoEviction =
-    "rows live on disk and are never evicted; block-cache-size bounds memory";
 constexpr std::string_view kNoEncodings = "rows on disk have one encoding";
 constexpr std::string_view kNoReplicaOf = "all nodes are equal; replication-factor says how many hold a key";
 constexpr std::string_view kAlwaysCluster = "every node is a member of a cluster that needs no set-up";
@@ -92,12 +87,7 @@ constexpr Inert kInert[] = {
     {"aof-use-rdb-preamble", kYesNo, "yes", kNoAof},
     {"aof-timestamp-enabled", kYesNo, "no", kNoAof},
     {"aof-rewrite-incremental-fsync", kYesNo, "yes", kNoAof},
-    {"maxmemory", Memory(), "0", kNoEviction},
-    {"maxmemory-policy", Choice(kPolicies), "noeviction", kNoEviction},
-    {"maxmemory-samples", Integer(1, kIntMax), "5", kNoEviction},
-    {"maxmemory-eviction-tenacity", Integer(0, 100), "10", kNoEviction},
-    {"lfu-log-factor", Integer(0, kIntMax), "10", kNoEviction},
-    {"lfu-decay-time", Integer(0, kIntMax), "1", kNoEviction},
+    {"maxmemory-eviction-tenacity", Integer(0, 100), "10", "eviction keeps pace with the writes"},
     {"active-expire-effort", Integer(1, 10), "1",
      "expired keys are hidden at once and purged in the background"},
     {"activerehashing", kYesNo, "yes", kNoTimer},

@@ -8,6 +8,7 @@
 #include "orrery/base/words.h"
 #include "orrery/commands/command_table.h"
 #include "orrery/commands/databases.h"
+#include "server/config/eviction_settings.h"
 #include "server/config/follow_settings.h"
 #include "server/config/inert_value.h"
 #include "server/config/key_event_setting.h"
@@ -432,7 +433,7 @@ const std::vector<Setting>& AllSettings() {
     for (auto* part :
          {&NetworkSettings, &ProcessSettings, &ClientSettings, &UserSettings, &TransactionSettings,
           &ObservationSettings, &EncodingSettings, &ClusterSettings, &FaceSettings, &SentinelSettings,
-          &TlsSettings, &FollowSettings, &StorageSettings, &InertSettings}) {
+          &TlsSettings, &FollowSettings, &StorageSettings, &EvictionSettings, &InertSettings}) {
       for (Setting& setting : (*part)()) all.push_back(std::move(setting));
     }
     return all;

@@ -47,6 +47,7 @@ void WriteKeyMetrics(const ServerState& server, const ActivityFacts& activity, E
   write("orrery_keys_stored", "Keys of which this node has a copy.", types::SlotShare::kStored,
         &types::KeyCounts::keys);
   out->Single("orrery_keys_expired_total", "Keys that have expired.", activity.keyspace.expired);
+  out->Single("orrery_keys_evicted_total", "Keys that were evicted.", activity.evicted_keys);
   out->Single("orrery_keyspace_hits_total", "Lookups that found their key.", activity.keyspace.hits);
   out->Single("orrery_keyspace_misses_total", "Lookups that did not find their key.",
               activity.keyspace.misses);

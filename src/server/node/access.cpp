@@ -15,7 +15,10 @@ class Access final : public NodeAccess {
   ~Access() override { *alive_ = false; }
 
   replication::ClusterViewPtr View() const override { return loop_.shard().view(); }
-  bool IsOutOfRoom() const override { return loop_.shard().view()->is_out_of_room; }
+  bool IsOutOfRoom() const override { return loop_.shard().evictor().is_out_of_room(); }
+  EvictionFacts Eviction() const override {
+    return loop_.shared().eviction.Facts(*loop_.shared().config->Get(), loop_.shared().fill);
+  }
   NodeHealthPtr Health() const override { return loop_.shared().health->Latest(); }
   uint64_t Incarnation() const override { return loop_.shared().self.incarnation; }
 

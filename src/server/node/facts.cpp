@@ -174,8 +174,8 @@ void FactBoard::UpdateShares() {
 ActivityFacts FactBoard::ActivitySinceStart() const {
   const runtime::PeerTransportStats& links = loop_.links().stats();
   const replication::ShardStats& stats = loop_.shard().stats();
-  return {loop_.executor().counts(), links.bytes_received, links.bytes_sent, stats.merges_done,
-          stats.reads_repaired};
+  return {loop_.executor().counts(), links.bytes_received, links.bytes_sent,
+          stats.merges_done,         stats.reads_repaired, stats.evicted_keys};
 }
 
 ActivityFacts FactBoard::ActivitySinceReset() const {
@@ -184,6 +184,7 @@ ActivityFacts FactBoard::ActivitySinceReset() const {
   facts.peer_bytes_sent -= at_reset_.peer_bytes_sent;
   facts.merges -= at_reset_.merges;
   facts.repairs -= at_reset_.repairs;
+  facts.evicted_keys -= at_reset_.evicted_keys;
   return facts;
 }
 

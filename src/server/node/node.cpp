@@ -67,6 +67,7 @@ Status Node::Open() {
   auto state = TakeIncarnation();
   if (!state.ok()) return state.status();
   shared_.has_data = storage::MayHaveAny(first().store(), storage::Table::kSlots, "");
+  if (state->is_from_earlier_release) shared_.eviction.Close();
   MakeControl(std::move(*state));
   control_->Start();
   WatchDisk();  // now, so that the first view shows a full disk
@@ -140,6 +141,7 @@ NodeReset::Hooks Node::ResetHooks() {
 
 Status Node::OpenLoops() {
   AdoptClusterSettings(*control_->catalog(), shared_.config);
+  shared_.eviction.Look(*control_->view(), *control_->catalog());
   for (auto& owned : shared_.loops) {
     owned->SetCatalog(control_->catalog());
     if (Status s = owned->Open(control_->view()); !s.ok()) return s;
@@ -177,6 +179,7 @@ void Node::MakeServer() {
 void Node::Heartbeat() {
   if (is_ending_) return;
   control_->Tick();
+  UpdateEvictionGate();
   shared_.first_loop().After(heartbeat_us_, [this] { Heartbeat(); });
 }
 
@@ -190,6 +193,7 @@ void Node::PublishCatalog(const replication::CatalogPtr& catalog,
                           const std::function<void(const Status&)>& done) {
   if (first().shard().failed()) return done(Status::IoError(first().shard().disk_error()));
   AdoptClusterSettings(*catalog, shared_.config);
+  shared_.eviction.Look(*control_->view(), *catalog);
   auto left = std::make_shared<std::atomic<size_t>>(shared_.loops.size());
   shared_.OnEachLoop([this, catalog, done, left](NodeLoop& each) {
     if (each.index() == 0 || !ORRERY_MUTATION("catalog-shown-to-one-loop")) each.SetCatalog(catalog);
@@ -206,12 +210,36 @@ void Node::KeepLinks(const std::vector<membership::Member>& members) {
   shared_.OnEachLoop([peers](NodeLoop& each) { each.links().SetPeers(peers); });
 }
 
+// Nodes that join later must learn that an earlier release has made the cluster.
+void Node::UpdateEvictionGate() {
+  if (shared_.eviction.Look(*control_->view(), *control_->catalog()))
+    shared_.OnEachLoop([this](NodeLoop& each) { each.OnConfig(*shared_.config->Get()); });
+  shared_.eviction.Explain(*shared_.config->Get(), shared_.log);
+  shared_.eviction.Share(control_.get());
+}
+
 // ---- the disk ----
 
 void Node::WatchDisk() {
-  shared_.first_loop().After(disk_watch_.Look(*shared_.config->Get()), [this] { WatchDisk(); });
-  shared_.machine->disk().SetShortOfRoom(disk_watch_.state() != replication::DiskState::kOk);
+  const ConfigPtr config = shared_.config->Get();
+  shared_.first_loop().After(disk_watch_.Look(*config), [this] { WatchDisk(); });
+  LimitToDisk(*config);
+  shared_.machine->disk().SetShortOfRoom(disk_watch_.state() != replication::DiskState::kOk ||
+                                         disk_limit_.is_pressed());
   control_->SetDiskState(disk_watch_.state());
+}
+
+void Node::LimitToDisk(const Config& config) {
+  const bool had_limit = disk_limit_.bytes() != 0;
+  if (shared_.eviction.SettingsOf(config).policy.evicts()) {
+    disk_limit_.Look(disk_watch_.facts(), &shared_.machine->disk(), shared_.fill.bytes,
+                     shared_.first_loop().MonotonicUs());
+  } else {
+    disk_limit_ = {};
+  }
+  shared_.fill.disk_limit = disk_limit_.bytes();
+  if (!had_limit && disk_limit_.bytes() != 0)
+    shared_.log->Warning("The disk fills up: eviction limits the data to {} MB", disk_limit_.bytes() >> 20);
 }
 
 // All loops share the database, so all have failed. Their next commit would only show it.

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "server/node/disk_limit.h"
 #include "server/node/node_loop.h"
 #include "server/node/node_reset.h"
 #include "server/node/part_options.h"
@@ -63,7 +64,9 @@ class Node {
   void MakeServer();
 
   void Heartbeat();
+  void UpdateEvictionGate();
   void WatchDisk();
+  void LimitToDisk(const Config& config);
   void OnDiskFailed(const std::string& why);
   void AwaitDisk();
   void PublishView(const replication::ClusterViewPtr& view);
@@ -72,6 +75,7 @@ class Node {
   void SyncAndStop();
 
   DiskWatch disk_watch_;
+  DiskLimit disk_limit_;
   NodeShared shared_;
   HealthWatch health_{&shared_};
   NodeReset reset_{&shared_, ResetHooks()};

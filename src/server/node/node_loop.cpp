@@ -49,6 +49,7 @@ NodeLoop::NodeLoop(NodeShared* shared, size_t index)
   shared_.instruments->AdjustStore(&limits);
   store_ = std::make_unique<storage::ResidentStore>(disk.OpenStore(options), storage::JournalId{index, loops},
                                                     limits, options.on_scan_progress);
+  victims_.emplace(&executor_, &board_.census(), limits.memory_bytes / 4);
   for (size_t receiver = 0; receiver < loops; ++receiver) mail_.emplace_back(this, receiver);
 }
 
@@ -84,6 +85,8 @@ replication::Shard::Parts NodeLoop::ShardParts() {
   parts.observer = &observer_;
   parts.executor = &executor_;
   parts.pending_parts = &shared_.pending_parts;
+  parts.fill = &shared_.fill;
+  parts.victims = &*victims_;
   parts.messenger = this;
   parts.log = [this](const std::string& line) { shared_.log->Warning("{}", line); };
   parts.sign_of_life = [this] { long_steps_.SignOfLife(); };
@@ -94,7 +97,9 @@ replication::Shard::Parts NodeLoop::ShardParts() {
 }
 
 replication::ShardOptions NodeLoop::ShardOptions(const Config& config) const {
-  return ShardOptionsOf(config, index_, shared_.loops.size(), shared_.instruments->shard_options);
+  auto options = ShardOptionsOf(config, index_, shared_.loops.size(), shared_.instruments->shard_options);
+  options.eviction = shared_.eviction.SettingsOf(config);
+  return options;
 }
 
 Status NodeLoop::Open(replication::ClusterViewPtr view) {

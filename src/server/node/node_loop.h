@@ -9,6 +9,7 @@
 
 #include "orrery/commands/batch.h"
 #include "orrery/commands/executor.h"
+#include "orrery/commands/victim_finder.h"
 #include "orrery/replication/shard.h"
 #include "orrery/storage/resident_store.h"
 #include "orrery/types/derived_index.h"
@@ -108,6 +109,7 @@ class NodeLoop final : private runtime::PeerEvents, private replication::LoopMes
   scripting::Engine engine_;
   commands::ScriptHost script_host_{&engine_};
   commands::Executor executor_{&script_host_};
+  std::optional<commands::VictimFinder> victims_;
   std::unique_ptr<replication::Shard> shard_;
 
   // What the server sees.

@@ -9,6 +9,7 @@
 #include "orrery/replication/cluster_control.h"
 #include "orrery/replication/transfer_progress.h"
 #include "server/node/disk_watch.h"
+#include "server/node/eviction_gate.h"
 #include "server/node/health_watch.h"
 #include "server/node/instruments.h"
 #include "server/node/loop_gauges.h"
@@ -27,6 +28,8 @@ struct NodeShared {
   Instruments* instruments = nullptr;
   causality::Actor self;
   replication::PendingParts pending_parts;  ///< thread-safe
+  replication::NodeFill fill;               ///< thread-safe
+  EvictionGate eviction;                    ///< thread-safe
   std::vector<std::unique_ptr<NodeLoop>> loops;
   /// Lives on the first loop.
   replication::ClusterControl* control = nullptr;

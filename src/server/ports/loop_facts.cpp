@@ -43,6 +43,7 @@ void ActivityFacts::Add(const ActivityFacts& other) {
   peer_bytes_sent += other.peer_bytes_sent;
   merges += other.merges;
   repairs += other.repairs;
+  evicted_keys += other.evicted_keys;
 }
 
 }  // namespace orrery::server

@@ -81,13 +81,23 @@ struct DiskFacts {
   uint64_t reserve_bytes = 0;
 };
 
+/// The eviction that is in force. Without one, all members have their default.
+struct EvictionFacts {
+  replication::EvictionPolicy policy;
+  uint64_t bytes_max = 0;        ///< `maxmemory`
+  uint64_t disk_bytes_max = 0;   ///< a lower limit that the disk sets, or 0
+  uint64_t bytes = 0;            ///< the logical bytes of the node's data
+  uint64_t uncounted_slots = 0;  ///< of these, `bytes` has only an estimate
+};
+
 /// Counters for INFO's `stats` section, since the start or the last ResetCounts().
 struct ActivityFacts {
   commands::KeyspaceCounts keyspace;  ///< of commands that ran here, at their slot's coordinator
   uint64_t peer_bytes_received = 0;
   uint64_t peer_bytes_sent = 0;
-  uint64_t merges = 0;   ///< slots compared and made equal with another home
-  uint64_t repairs = 0;  ///< reads that brought events which this node lacked
+  uint64_t merges = 0;        ///< slots compared and made equal with another home
+  uint64_t repairs = 0;       ///< reads that brought events which this node lacked
+  uint64_t evicted_keys = 0;  ///< by this node, as their coordinator
 
   void Add(const ActivityFacts& other);
 };
@@ -102,8 +112,10 @@ class NodeAccess {
 
   // The cluster.
   virtual replication::ClusterViewPtr View() const = 0;
-  /// View()->is_out_of_room, but cheap enough for every write.
+  /// Whether a disk is full, or a member finds nothing to evict. Cheap enough for every write.
   virtual bool IsOutOfRoom() const = 0;
+  /// Any thread.
+  virtual EvictionFacts Eviction() const = 0;
   /// Never null. Any thread.
   virtual NodeHealthPtr Health() const = 0;
   virtual uint64_t Incarnation() const = 0;

@@ -92,8 +92,13 @@ struct Session {
     return {options(), is_cluster_client || face == Face::kCluster, face, uses_tls, client_id};
   }
   commands::SessionOptions options() const {
-    return {db,      static_cast<uint8_t>(protocol), read_quorum, write_quorum, 0,
-            tracker, face == Face::kCluster};
+    return {.db = db,
+            .resp = static_cast<uint8_t>(protocol),
+            .read_quorum = read_quorum,
+            .write_quorum = write_quorum,
+            .tracker = tracker,
+            .own_slots_only = face == Face::kCluster,
+            .no_touch = no_touch};
   }
 };
 

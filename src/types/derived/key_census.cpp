@@ -27,8 +27,19 @@ void KeyCensus::Set(SlotId slot, size_t db, const KeyCounts& counts) {
   for (Share& share : shares_) {
     if (share.slots[slot]) share.Replace(db, entry->counts, counts);
   }
+  all_.keys += counts.keys - entry->counts.keys;
+  all_.expires += counts.expires - entry->counts.expires;
   entry->counts = counts;
   if (counts.keys == 0) entries.erase(entry);
+}
+
+KeyCounts KeyCensus::InSlot(SlotId slot) const {
+  KeyCounts sum;
+  for (const Entry& entry : slots_[slot]) {
+    sum.keys += entry.counts.keys;
+    sum.expires += entry.counts.expires;
+  }
+  return sum;
 }
 
 void KeyCensus::Clear(SlotId slot) {

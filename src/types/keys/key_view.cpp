@@ -187,6 +187,10 @@ uint64_t KeyView::Version() const {
   return version + ReadSummary(transaction_, key_prefix()).of(TagOfType(type())).digest;
 }
 
+HybridTime KeyView::WrittenAt() const {
+  return type() > KeyType::kString ? collections().newest[static_cast<size_t>(type())] : row().MaxHlc();
+}
+
 bool KeyView::HasCollectionRows() const {
   if (!transaction_->MayHaveCollections()) return false;
   const auto& has_rows = collections().has_rows;

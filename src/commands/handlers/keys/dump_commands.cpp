@@ -8,6 +8,7 @@
 #include "commands/handlers/keys/dump_commands.h"
 #include "commands/handlers/streams/stream_support.h"
 #include "commands/table/command_families.h"
+#include "orrery/commands/key_usage.h"
 #include "orrery/types/dump.h"
 #include "orrery/types/element.h"
 #include "orrery/types/hash_type.h"
@@ -66,17 +67,25 @@ struct RestoreOptions {
   bool replace = false;
   bool absolute = false;
   bool adds_groups = false;
-  bool has_idle_time = false;
-  bool has_frequency = false;
+  std::optional<uint64_t> idle_s;
+  std::optional<uint64_t> frequency;
 };
 
-// Validates IDLETIME or FREQ, or replies with an error. The value is ignored because nothing is evicted.
-bool EvictionHintArg(CommandContext& context, size_t arg, int64_t max, std::string_view error) {
+// Parses the value of IDLETIME or FREQ, or replies with an error.
+std::optional<uint64_t> UsageArg(CommandContext& context, size_t arg, int64_t max, std::string_view error) {
   const auto number = IntegerArg(context, arg);
-  if (!number) return false;
-  if (*number >= 0 && *number <= max) return true;
+  if (!number) return std::nullopt;
+  if (*number >= 0 && *number <= max) return static_cast<uint64_t>(*number);
   context.reply.Error(error);
-  return false;
+  return std::nullopt;
+}
+
+void RestoreUsage(CommandContext& context, const RestoreOptions& options) {
+  const uint64_t now_ms = context.transaction.wall_ms();
+  const uint64_t idle_s = context.usage->counts_frequency() ? 0 : options.idle_s.value_or(0);
+  const auto frequency = static_cast<uint8_t>(options.frequency.value_or(KeyUsage::kFirstFrequency));
+  context.usage->Set(context.request.slot, AnyKeyAt(context, 1).key_prefix(),
+                     {now_ms - std::min(idle_s, now_ms / 1000) * 1000, frequency});
 }
 
 bool ParseRestoreOptions(CommandContext& context, RestoreOptions* options) {
@@ -88,13 +97,12 @@ bool ParseRestoreOptions(CommandContext& context, RestoreOptions* options) {
       options->absolute = true;
     } else if (Is(context.arg(i), "addgroups") && context.argc() == 5 && context.arg(2) == "0") {
       options->adds_groups = true;
-    } else if (Is(context.arg(i), "idletime") && has_value && !options->has_frequency) {
-      options->has_idle_time = true;
-      if (!EvictionHintArg(context, ++i, INT64_MAX, "ERR Invalid IDLETIME value, must be >= 0")) return false;
-    } else if (Is(context.arg(i), "freq") && has_value && !options->has_idle_time) {
-      options->has_frequency = true;
-      if (!EvictionHintArg(context, ++i, 255, "ERR Invalid FREQ value, must be >= 0 and <= 255"))
-        return false;
+    } else if (Is(context.arg(i), "idletime") && has_value && !options->frequency) {
+      options->idle_s = UsageArg(context, ++i, INT64_MAX, "ERR Invalid IDLETIME value, must be >= 0");
+      if (!options->idle_s) return false;
+    } else if (Is(context.arg(i), "freq") && has_value && !options->idle_s) {
+      options->frequency = UsageArg(context, ++i, 255, "ERR Invalid FREQ value, must be >= 0 and <= 255");
+      if (!options->frequency) return false;
     } else {
       return context.reply.Error(kSyntaxError), false;
     }
@@ -187,6 +195,7 @@ void Restore(CommandContext& context) {
   } else {
     Write(context, std::move(*value), *ttl > 0 ? Lifetime::Until(deadline_ms) : Lifetime::Forever());
     context.Notify(KeyEventClass::kGeneric, "restore", context.arg(1));
+    if (context.usage != nullptr) RestoreUsage(context, options);
   }
   context.reply.Ok();
 }
@@ -221,12 +230,14 @@ std::span<const CommandSpec> DumpCommands() {
                 "A value as bytes that RESTORE takes, here and in Redis"),
       Command("restore", -4, kWrite | kDenyOom, Restore)
           .Keys(kFirstKey, "OW update")
+          .LeavesKeysIdle()
           .Syntax("key ttl:i serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds:i] [FREQ frequency:i]")
           .Categories("keyspace dangerous")
           .Docs("generic", "2.6.0", "O(N) with N bytes of the value",
                 "Creates a key from a DUMP of Orrery or Redis"),
       Command("restore-asking", -4, kWrite | kDenyOom | kAsking, Restore)
           .Keys(kFirstKey, "OW update")
+          .LeavesKeysIdle()
           .SystemCommand()
           .Syntax("key ttl:i serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds:i] [FREQ frequency:i]")
           .Categories("keyspace dangerous")

@@ -1,14 +1,17 @@
 // https://redis.io/commands/?group=generic: commands for keys of any type.
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
 #include "commands/handlers/handler_support.h"
+#include "commands/handlers/keys/eviction.h"
 #include "commands/handlers/keys/object_encoding.h"
 #include "commands/handlers/row_order.h"
 #include "commands/table/command_families.h"
 #include "commands/table/spec_builder.h"
 #include "orrery/commands/databases.h"
+#include "orrery/commands/key_usage.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/types/stream_type.h"
 
@@ -33,6 +36,13 @@ void Exists(CommandContext& context) {
   int64_t found = 0;
   for (size_t i = 1; i < context.argc(); ++i) found += Finds(context, AnyKeyAt(context, i)) ? 1 : 0;
   context.reply.Integer(found);
+}
+
+// Counts as a use even after CLIENT NO-TOUCH.
+void Touch(CommandContext& context) {
+  Exists(context);
+  if (context.usage == nullptr) return;
+  for (size_t i = 1; i < context.argc(); ++i) NoteUse(context, context.arg(i), /*is_write=*/false);
 }
 
 void Type(CommandContext& context) {
@@ -224,27 +234,40 @@ void ObjectEncoding(CommandContext& context) {
   context.reply.BulkString(EncodingOf(context, key, context.arg(2), *limits));
 }
 
-void ObjectNumber(CommandContext& context, int64_t number) {
-  FindsObject(context, AnyKeyAt(context, 2)) ? context.reply.Integer(number) : context.reply.Null();
-}
 void ObjectRefCount(CommandContext& context) {
-  ObjectNumber(context, 1);
+  FindsObject(context, AnyKeyAt(context, 2)) ? context.reply.Integer(1) : context.reply.Null();
 }
+
+void ReplyNotTracked(CommandContext& context, std::string_view why) {
+  context.reply.Error(
+      "ERR An LFU maxmemory policy is " + std::string(why) +
+      " not tracked. Please note that when switching between policies at runtime LRU and LFU data "
+      "will take some time to adjust.");
+}
+
 void ObjectIdleTime(CommandContext& context) {
-  ObjectNumber(context, 0);
+  const KeyView key = AnyKeyAt(context, 2);
+  if (!FindsObject(context, key)) return context.reply.Null();
+  if (context.usage == nullptr) return context.reply.Integer(0);
+  if (context.usage->counts_frequency()) return ReplyNotTracked(context, "selected, idle time");
+  const uint64_t now_ms = context.transaction.wall_ms();
+  const uint64_t used_ms = context.usage->Of(key, context.request.slot, now_ms).ms;
+  context.reply.Integer(static_cast<int64_t>((now_ms - std::min(now_ms, used_ms)) / 1000));
 }
 
 void ObjectFreq(CommandContext& context) {
-  if (!FindsObject(context, AnyKeyAt(context, 2))) return context.reply.Null();
-  context.reply.Error(
-      "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that when "
-      "switching "
-      "between policies at runtime LRU and LFU data will take some time to adjust.");
+  const KeyView key = AnyKeyAt(context, 2);
+  if (!FindsObject(context, key)) return context.reply.Null();
+  if (context.usage == nullptr || !context.usage->counts_frequency())
+    return ReplyNotTracked(context, "not selected, access frequency");
+  context.reply.Integer(
+      context.usage->Of(key, context.request.slot, context.transaction.wall_ms()).frequency);
 }
 
 constexpr CommandSpec kObjectSubcommands[] = {
     Command("encoding", 3, kReadonly, ObjectEncoding)
         .Keys({2, 2, 1}, "RO")
+        .LeavesKeysIdle()
         .TakesEncodingLimits()
         .Syntax("key")
         .Categories("keyspace")
@@ -252,6 +275,7 @@ constexpr CommandSpec kObjectSubcommands[] = {
         .Docs("generic", "2.2.3", "O(1)", "How Redis would store the value"),
     Command("freq", 3, kReadonly, ObjectFreq)
         .Keys({2, 2, 1}, "RO")
+        .LeavesKeysIdle()
         .Syntax("key")
         .Categories("keyspace")
         .Tips(kNondeterministic)
@@ -261,12 +285,14 @@ constexpr CommandSpec kObjectSubcommands[] = {
         .Docs("generic", "6.2.0", "O(1)", "Lists the subcommands of OBJECT"),
     Command("idletime", 3, kReadonly, ObjectIdleTime)
         .Keys({2, 2, 1}, "RO")
+        .LeavesKeysIdle()
         .Syntax("key")
         .Categories("keyspace")
         .Tips(kNondeterministic)
         .Docs("generic", "2.2.3", "O(1)", "How long a key has been idle"),
     Command("refcount", 3, kReadonly, ObjectRefCount)
         .Keys({2, 2, 1}, "RO")
+        .LeavesKeysIdle()
         .Syntax("key")
         .Categories("keyspace")
         .Tips(kNondeterministic)
@@ -293,6 +319,7 @@ std::span<const CommandSpec> KeyCommands() {
           .Docs("generic", "1.0.0", "O(N) with N keys", "Removes keys"),
       Command("exists", -2, kReadonly | kFast, Exists)
           .Keys(kAllKeys, "RO")
+          .LeavesKeysIdle()
           .Routing(RoutingPolicy::kSum)
           .Syntax("key...")
           .Tips(kSumOverShards)
@@ -307,6 +334,7 @@ std::span<const CommandSpec> KeyCommands() {
           .Docs("generic", "1.2.0", "O(1)", "Sets a key's expiry, as a Unix time in seconds"),
       Command("expiretime", 2, kReadonly | kFast, ExpireTime)
           .Keys(kFirstKey, "RO access")
+          .LeavesKeysIdle()
           .Syntax("key")
           .Docs("generic", "7.0.0", "O(1)", "A key's expiry, as a Unix time in seconds"),
       Command("move", 3, kWrite | kFast, MoveDatabase)
@@ -329,10 +357,12 @@ std::span<const CommandSpec> KeyCommands() {
           .Docs("generic", "2.6.0", "O(1)", "Sets a key's expiry, as a Unix time in milliseconds"),
       Command("pexpiretime", 2, kReadonly | kFast, PExpireTime)
           .Keys(kFirstKey, "RO access")
+          .LeavesKeysIdle()
           .Syntax("key")
           .Docs("generic", "7.0.0", "O(1)", "A key's expiry, as a Unix time in milliseconds"),
       Command("pttl", 2, kReadonly | kFast, PTtl)
           .Keys(kFirstKey, "RO access")
+          .LeavesKeysIdle()
           .Syntax("key")
           .Tips(kNondeterministic)
           .Docs("generic", "2.6.0", "O(1)", "A key's remaining time to live, in milliseconds"),
@@ -349,19 +379,22 @@ std::span<const CommandSpec> KeyCommands() {
           .Syntax("key newkey:k1")
           .Docs("generic", "1.0.0", "O(N) with N bytes of the value",
                 "Renames a key unless the new name exists"),
-      Command("touch", -2, kReadonly | kFast, Exists)
+      Command("touch", -2, kReadonly | kFast, Touch)
           .Keys(kAllKeys, "RO")
+          .LeavesKeysIdle()
           .Routing(RoutingPolicy::kSum)
           .Syntax("key...")
           .Tips(kSumOverShards)
-          .Docs("generic", "3.2.1", "O(N) with N keys", "How many of the keys exist"),
+          .Docs("generic", "3.2.1", "O(N) with N keys", "Marks keys as used, and counts those that exist"),
       Command("ttl", 2, kReadonly | kFast, Ttl)
           .Keys(kFirstKey, "RO access")
+          .LeavesKeysIdle()
           .Syntax("key")
           .Tips(kNondeterministic)
           .Docs("generic", "1.0.0", "O(1)", "A key's remaining time to live, in seconds"),
       Command("type", 2, kReadonly | kFast, Type)
           .Keys(kFirstKey, "RO")
+          .LeavesKeysIdle()
           .Syntax("key")
           .Docs("generic", "1.0.0", "O(1)", "What kind of value a key holds"),
       Command("unlink", -2, kWrite | kFast, Del)

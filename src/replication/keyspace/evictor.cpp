@@ -1,0 +1,304 @@
+#include "replication/keyspace/evictor.h"
+
+#include <algorithm>
+#include <cmath>
+#include <tuple>
+#include <utility>
+
+#include "orrery/base/marks.h"
+#include "orrery/base/numbers.h"
+#include "orrery/replication/internal_request.h"
+#include "replication/keyspace/removal_rule.h"
+
+namespace orrery::replication {
+namespace {
+
+constexpr size_t kVictimsPerTurnMax = 1024;
+constexpr size_t kSamplesPerTurnMax = 8192;
+constexpr size_t kEvictionsInFlightMax = 2048;
+// Keys that lie together are cheap to read, and their victims share an event.
+constexpr uint64_t kSamplesPerVisit = 32;
+constexpr size_t kPoolSize = 16;
+constexpr uint64_t kSurveyLifeUs = 100'000;
+constexpr int kTicksPerStandingPeriod = 2;
+
+// The reply is the number of victims that have stayed.
+std::optional<int64_t> VictimsSpared(const Response& response) {
+  const std::string_view reply = response.reply;
+  if (response.outcome != Outcome::kReply || !reply.starts_with(':')) return std::nullopt;
+  return ParseInteger(reply.substr(1, reply.find('\r') - 1));
+}
+
+}  // namespace
+
+Evictor::Evictor(ShardContext* context, const Parts& parts)
+    : context_(*context),
+      parts_(parts),
+      meter_(context, parts.fill != nullptr ? parts.fill : &lone_fill_, parts.messenger) {}
+
+// ---- what the homes ask for ----
+
+double Evictor::Home::KeyBytes() const {
+  return static_cast<double>(fill.bytes) / static_cast<double>(std::max<uint64_t>(fill.keys, 1));
+}
+
+void Evictor::Configure() {
+  EvictionSettings wanted = context_.options.eviction;
+  if (parts_.victims == nullptr || !context_.view->Supports(kEvictionLevel)) wanted.policy = {};
+  const EvictionSettings before = std::exchange(settings_, wanted);
+  if (parts_.victims != nullptr) parts_.victims->Configure(settings_);
+  if (before.policy != settings_.policy) {
+    pool_.clear();
+    survey_until_us_ = 0;
+  }
+  meter_.Configure(settings_);
+  if (is_on()) return Measure();
+  own_slots_.reset();
+  has_reach_changed_ = true;
+  homes_.erase(context_.self.node);
+  UpdateVerdicts();
+}
+
+void Evictor::OnReachChanged() {
+  has_reach_changed_ = true;
+  meter_.NoteBehind();
+  // A peer that comes back may be a new incarnation, whose figures begin anew.
+  std::erase_if(homes_, [this](const auto& home) { return !context_.InReach(home.first); });
+  Configure();
+}
+
+void Evictor::OnFill(NodeId from, const FillMessage& fill) {
+  if (from == context_.self.node || !context_.InReach(from)) return;
+  const auto known = homes_.find(from);
+  // Each loop of the sender has its own link, so reports can overtake each other.
+  if (known != homes_.end() && fill.number < known->second.fill.number) return;
+  Learn(from, fill);
+  UpdateVerdicts();
+}
+
+void Evictor::Measure() {
+  meter_.AfterCommit(parts_.victims->CountKeys());
+  Learn(context_.self.node, meter_.Measure());
+  UpdateVerdicts();
+}
+
+void Evictor::Learn(NodeId node, const FillMessage& fill) {
+  const auto [entry, is_new] = homes_.try_emplace(node);
+  if (is_new) survey_until_us_ = 0;
+  Home& home = entry->second;
+  const uint64_t growth = is_new ? 0 : fill.grown - std::min(fill.grown, home.fill.grown);
+  home.fill = fill;
+  home.least_excess = std::min(home.least_excess, fill.excess());
+  if (fill.excess() > 0 && growth > 0 && is_on()) SurveyIfStale();
+  // If the home is well above its limit, some other coordinator does not do its part.
+  const double urgency = fill.excess() > fill.limit / 32 ? 2 : 1;
+  const double debt_max =
+      fill.excess() == 0 ? 0 : std::max(static_cast<double>(fill.excess()), home.KeyBytes());
+  home.debt = std::min(home.debt + urgency * home.share * static_cast<double>(growth), debt_max);
+}
+
+// Growth does not explain all excess: the limit may have been lowered.
+void Evictor::TakeOnStandingExcess(Home* home) {
+  const uint64_t excess = std::exchange(home->least_excess, home->fill.excess());
+  if (excess == 0) return;
+  SurveyIfStale();
+  double part = home->share * static_cast<double>(excess);
+  // Of the last bytes, each loop's part is less than a key. Chance decides who evicts one.
+  if (part < home->KeyBytes() && context_.random->Unit() < home->share) part = home->KeyBytes();
+  home->debt = std::max(home->debt, part - static_cast<double>(home->bytes_in_flight));
+}
+
+void Evictor::UpdateVerdicts() {
+  bool is_any_owed = false;
+  is_out_of_room_ = context_.view->is_out_of_room;
+  for (const auto& [node, home] : homes_) {
+    is_any_owed = is_any_owed || home.IsOwed();
+    is_out_of_room_ = is_out_of_room_ || home.fill.is_stuck;
+  }
+  // A starting node may not know the settings yet, nor that its cluster must not evict.
+  has_work_ = is_any_owed && is_on() && !is_resting_ && evicting_.size() < kEvictionsInFlightMax &&
+              context_.view->is_compared;
+}
+
+void Evictor::Tick() {
+  if (!is_on()) return;
+  if (parts_.catch_up->is_busy() || !context_.view->is_compared) meter_.NoteBehind();
+  meter_.Tick();
+  FindOwnSlots();
+  is_resting_ = false;
+  if (++ticks_ % kTicksPerStandingPeriod == 0) {
+    for (auto& [node, home] : homes_) TakeOnStandingExcess(&home);
+  }
+  UpdateVerdicts();
+}
+
+// ---- where we can evict ----
+
+void Evictor::FindOwnSlots() {
+  const uint64_t changes = context_.placements.changes();
+  const bool have_placements_changed = std::exchange(placement_changes_, changes) != changes;
+  if (!std::exchange(has_reach_changed_, false) && !have_placements_changed) return;
+  const uint64_t now_ms = context_.clock->WallMs();
+  for (size_t i = context_.options.loop_index; i < kSlotCount; i += context_.options.loop_count) {
+    const auto slot = static_cast<SlotId>(i);
+    const bool is_ours = context_.InService(slot) && CoordinatorInReach(context_, slot) == context_.self.node;
+    if (is_ours != own_slots_[slot]) parts_.victims->SetCoordinated(slot, is_ours, now_ms);
+    own_slots_[slot] = is_ours;
+  }
+}
+
+// Weighs the slots so that each key is sampled about equally often.
+void Evictor::SurveyIfStale() {
+  const uint64_t now_us = context_.clock->MonotonicUs();
+  if (now_us < survey_until_us_ && !has_reach_changed_) return;
+  survey_until_us_ = now_us + kSurveyLifeUs;
+  FindOwnSlots();
+  for (auto& [node, home] : homes_) {
+    home.slots.clear();
+    home.share = 0;
+  }
+  for (size_t i = context_.options.loop_index; i < kSlotCount; i += context_.options.loop_count) {
+    const auto slot = static_cast<SlotId>(i);
+    const uint64_t keys = own_slots_[slot] ? parts_.victims->EvictableIn(slot) : 0;
+    if (keys == 0) continue;
+    ForHomes(context_.Homes(slot), [&](Home* home) {
+      const uint64_t before = home->slots.empty() ? 0 : home->slots.back().weights;
+      home->slots.push_back({slot, before + (keys + kSamplesPerVisit - 1) / kSamplesPerVisit});
+      home->share +=
+          static_cast<double>(keys) / static_cast<double>(std::max(home->fill.evictable_keys, keys));
+    });
+  }
+  for (auto& [node, home] : homes_) home.share = std::min(home.share, 1.0);
+}
+
+template <typename Change>
+void Evictor::ForHomes(std::span<const NodeId> nodes, const Change& change) {
+  for (const NodeId node : nodes) {
+    if (const auto home = homes_.find(node); home != homes_.end()) change(&home->second);
+  }
+}
+
+bool Evictor::MayEvictIn(SlotId slot) const {
+  if (!own_slots_[slot] || evicting_.contains(slot) || context_.IsOccupied(slot)) return false;
+  if (!context_.MayCoordinate(slot) || !parts_.coordinator->TakesEvents(slot)) return false;
+  if (ORRERY_MUTATION("evicted-despite-another-quorum")) return true;
+  const bool must_see_all = settings_.policy.is_volatile || ORRERY_MUTATION("eviction-waits-for-all-homes");
+  return !must_see_all || MayRemoveByExpiry(context_, slot);
+}
+
+storage::Transaction Evictor::Look(SlotId slot) const {
+  const SlotReplica& replica = context_.slots->At(slot);
+  storage::Transaction::Context look;
+  look.slot = slot;
+  look.clock = &replica.clock();
+  look.now_ms = context_.clock->WallMs();
+  look.slot_has_collections = replica.collection_rows() > 0;
+  look.observer = context_.observer;
+  look.expects_changes = false;
+  return {*context_.store, look};
+}
+
+// ---- evicting ----
+
+void Evictor::PayDebts() {
+  SurveyIfStale();
+  const auto most_owed = std::ranges::max_element(
+      homes_, {}, [](const auto& home) { return home.second.IsOwed() ? home.second.debt : 0; });
+  std::vector<Victim> victims = Choose(most_owed->first, &most_owed->second);
+  // Otherwise this loop would search again and again, and neglect the other homes.
+  if (victims.empty() && evicting_.empty()) most_owed->second.debt = 0;
+  is_resting_ = victims.empty();
+  std::ranges::stable_sort(victims, {}, &Victim::slot);
+  for (auto first = victims.begin(); first != victims.end();) {
+    const auto end =
+        std::find_if(first, victims.end(), [&](const Victim& v) { return v.slot != first->slot; });
+    Evict({std::exchange(first, end), end});
+  }
+  UpdateVerdicts();
+}
+
+void Evictor::Sample(const Home& home, size_t count) {
+  constexpr size_t kSpareVisits = 16;
+  if (home.slots.empty()) return;
+  const size_t wanted = pool_.size() + count;
+  // A visit may find nothing. But few slots need no more than a few visits each.
+  size_t visits = std::min<uint64_t>(count, 2 * home.slots.back().weights) + kSpareVisits;
+  for (; visits > 0 && pool_.size() < wanted; --visits) {
+    const uint64_t drawn = context_.random->Below(home.slots.back().weights);
+    const SlotId slot = std::ranges::upper_bound(home.slots, drawn, {}, &WeightedSlot::weights)->slot;
+    if (parts_.victims->EvictableIn(slot) == 0 || !MayEvictIn(slot)) continue;
+    storage::Transaction transaction = Look(slot);
+    parts_.victims->Sample(&transaction, std::min<size_t>(wanted - pool_.size(), kSamplesPerVisit), &pool_);
+  }
+}
+
+// As in Redis, the victims are the best of some samples each, and of those left from earlier rounds.
+std::vector<Victim> Evictor::Choose(NodeId node, Home* home) {
+  std::erase_if(pool_,
+                [&](const Victim& v) { return !context_.IsHome(v.slot, node) || !MayEvictIn(v.slot); });
+  const size_t samples = settings_.policy.order == EvictionPolicy::Order::kRandom
+                             ? 1
+                             : std::min<size_t>(settings_.samples, kSamplesPerTurnMax);
+  const auto count_max = static_cast<double>(std::min(kVictimsPerTurnMax, kSamplesPerTurnMax / samples));
+  const auto count =
+      static_cast<size_t>(std::clamp(std::round(home->debt / home->KeyBytes()), 1.0, count_max));
+  Sample(*home, count * samples);
+  const auto rank = [](const Victim& v) { return std::tie(v.worth, v.slot, v.key_prefix); };
+  std::ranges::sort(pool_, {}, rank);
+  pool_.erase(std::ranges::unique(pool_, {}, rank).begin(), pool_.end());
+
+  std::vector<Victim> victims;
+  while (victims.size() < std::min(count, pool_.size()) && home->IsOwed()) {
+    Victim& victim = victims.emplace_back(std::move(pool_[victims.size()]));
+    if (victim.bytes == 0) {
+      storage::Transaction transaction = Look(victim.slot);
+      victim.bytes = parts_.victims->BytesOf(&transaction, victim);
+    }
+    ForHomes(context_.Homes(victim.slot),
+             [&](Home* each) { each->debt -= static_cast<double>(victim.bytes); });
+  }
+  pool_.erase(pool_.begin(), pool_.begin() + static_cast<ptrdiff_t>(victims.size()));
+  pool_.resize(std::min(pool_.size(), kPoolSize));
+  return victims;
+}
+
+// REQUIRES: the victims are of one slot.
+void Evictor::Evict(std::span<const Victim> victims) {
+  const SlotId slot = victims.front().slot;
+  Request request;
+  request.slot = slot;
+  BeginInternalRequest(InternalRequest::kEvict, &request);
+  uint64_t bytes = 0;
+  for (const Victim& victim : victims) {
+    request.args.Append(parts_.victims->ArgumentFor(victim));
+    bytes += victim.bytes;
+  }
+  // Other policies need no read: a write that the eviction has not seen survives it.
+  if (settings_.policy.is_volatile && !ORRERY_MUTATION("volatile-keys-evicted-without-a-read"))
+    ReadFromAll(context_, &request);
+  // Clients may write with a lower quorum than the usual one.
+  if (const size_t copies = ChooseParticipants(context_, slot, {}).count(); copies < context_.W(slot))
+    request.write_quorum = static_cast<uint8_t>(copies);
+  evicting_.insert(slot);
+  ForHomes(context_.Homes(slot), [&](Home* home) { home->bytes_in_flight += bytes; });
+  auto on_response = [this, slot, bytes, count = victims.size()](const Response& response) {
+    evicting_.erase(slot);
+    const std::optional<int64_t> spared = VictimsSpared(response);
+    const double not_freed =
+        static_cast<double>(bytes) * static_cast<double>(spared.value_or(0)) / static_cast<double>(count);
+    ForHomes(context_.Homes(slot), [&](Home* home) {
+      // The slot may have other homes by now.
+      home->bytes_in_flight -= std::min(home->bytes_in_flight, bytes);
+      home->debt += not_freed;
+    });
+    if (evicting_.empty()) {
+      for (auto& [node, home] : homes_) home.bytes_in_flight = 0;
+    }
+    if (spared) context_.stats.evicted_keys += count - static_cast<size_t>(*spared);
+    is_resting_ = !spared;
+    UpdateVerdicts();
+  };
+  parts_.coordinator->Submit(MakePending(std::move(request), std::move(on_response)));
+}
+
+}  // namespace orrery::replication

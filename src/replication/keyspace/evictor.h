@@ -1,0 +1,110 @@
+#pragma once
+
+#include <bitset>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <span>
+#include <vector>
+
+#include "orrery/replication/eviction.h"
+#include "replication/catch_up/catch_up.h"
+#include "replication/context/shard_context.h"
+#include "replication/coordinator/coordinator.h"
+#include "replication/keyspace/fill_meter.h"
+
+namespace orrery::replication {
+
+/// Evicts keys from the slots that this loop coordinates, while one of their homes is above its limit
+/// (docs/internals/features.md#eviction). Like a purge, an eviction is an ordinary event.
+///
+/// Many loops of many nodes free space for one home, and they do not talk to each other. Each has a *debt*:
+/// the part of the home's growth that matches its part of the home's keys. So together they free what was
+/// added, and a quick loop does not lose more keys than a slow one. Owned by the Shard; used on its loop.
+class Evictor {
+ public:
+  struct Parts {
+    const CatchUp* catch_up = nullptr;
+    Coordinator* coordinator = nullptr;
+    VictimSource* victims = nullptr;  ///< null: nothing is ever evicted
+    NodeFill* fill = nullptr;         ///< may be null if there is only one loop
+    LoopMessenger* messenger = nullptr;
+  };
+
+  Evictor(ShardContext* context, const Parts& parts);
+
+  /// Call this when the options or the view have changed.
+  void Configure();
+  void OnReachChanged();
+  void OnFill(NodeId from, const FillMessage& fill);
+  void Tick();
+  /// Submits the evictions of this turn.
+  void BeforeCommit() {
+    if (has_work_) PayDebts();
+  }
+  void AfterCommit() {
+    if (is_on()) Measure();
+  }
+
+  bool is_on() const { return settings_.policy.evicts(); }
+  bool has_work() const { return has_work_; }
+  /// Whether clients may not add data now, because a disk is full or a home finds nothing to evict.
+  bool is_out_of_room() const { return is_out_of_room_; }
+
+ private:
+  /// A slot, and the sum of the weights up to and including it.
+  struct WeightedSlot {
+    SlotId slot = 0;
+    uint64_t weights = 0;
+  };
+  struct Home {
+    FillMessage fill;
+    uint64_t least_excess = 0;  ///< in this period
+    double debt = 0;            ///< bytes; negative if we have freed more than we had to
+    uint64_t bytes_in_flight = 0;
+    // As of the last survey.
+    std::vector<WeightedSlot> slots;  ///< those that we coordinate
+    double share = 0;                 ///< our part of its keys
+
+    double KeyBytes() const;
+    bool IsOwed() const { return fill.excess() > 0 && debt >= KeyBytes() / 2; }
+  };
+
+  void Measure();
+  void Learn(NodeId node, const FillMessage& fill);
+  void UpdateVerdicts();
+  void TakeOnStandingExcess(Home* home);
+
+  void FindOwnSlots();
+  void SurveyIfStale();
+  bool MayEvictIn(SlotId slot) const;
+  storage::Transaction Look(SlotId slot) const;
+
+  void PayDebts();
+  void Sample(const Home& home, size_t count);
+  std::vector<Victim> Choose(NodeId node, Home* home);
+  void Evict(std::span<const Victim> victims);
+  template <typename Change>
+  void ForHomes(std::span<const NodeId> nodes, const Change& change);
+
+  ShardContext& context_;
+  const Parts parts_;
+  NodeFill lone_fill_;
+  FillMeter meter_;
+  EvictionSettings settings_;     ///< in force
+  std::map<NodeId, Home> homes_;  ///< this node, and the peers that have reported
+  bool has_work_ = false;
+  bool is_out_of_room_ = false;
+  bool is_resting_ = false;  ///< until the next tick
+  int ticks_ = 0;
+
+  std::bitset<kSlotCount> own_slots_;  ///< those that we coordinate as a home
+  bool has_reach_changed_ = true;
+  uint64_t placement_changes_ = 0;
+  uint64_t survey_until_us_ = 0;
+
+  std::vector<Victim> pool_;   ///< the best of the samples so far
+  std::set<SlotId> evicting_;  ///< the slots with an eviction in flight
+};
+
+}  // namespace orrery::replication

@@ -1,0 +1,128 @@
+#include "replication/keyspace/fill_meter.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orrery/base/marks.h"
+
+namespace orrery::replication {
+namespace {
+
+constexpr uint64_t kCountedBytesPerTick = uint64_t{16} << 20;
+// Catching up has gaps in which a node knows of no work.
+constexpr uint64_t kBehindUs = 2'000'000;
+// A full node reports whenever this share of its limit has come or gone.
+constexpr uint64_t kReportsPerLimit = 256;
+constexpr int kTicksPerPeriod = 20;
+
+bool IsNearlyFull(const FillMessage& fill) {
+  return fill.limit != 0 && fill.bytes > fill.limit - fill.limit / 16;
+}
+
+// All bytes that have come or gone, modulo 2^64.
+uint64_t TrafficOf(const FillMessage& fill) {
+  return 2 * fill.grown - fill.bytes;
+}
+
+}  // namespace
+
+void FillMeter::Configure(const EvictionSettings& settings) {
+  context_.slots->CountBytes(settings.policy.evicts());
+  AddShare({added_.keys, added_.evictable_keys});
+  if (!is_first_loop()) return;
+  bytes_max_ = settings.bytes_max;
+  if (settings.policy.evicts()) return UpdateLimit();
+  node_.limit = 0;
+  node_.is_stalled = false;
+  if (std::exchange(was_nearly_full_, false) || node_.reported_stuck) Report(Measure());
+}
+
+FillMessage FillMeter::Measure() const {
+  FillMessage fill{.bytes = node_.bytes,
+                   .limit = node_.limit,
+                   .grown = node_.grown,
+                   .keys = node_.keys,
+                   .evictable_keys = node_.evictable_keys};
+  fill.is_stuck = fill.excess() > 0 && (fill.evictable_keys == 0 || node_.is_stalled);
+  return fill;
+}
+
+// Returns whether anything has changed.
+bool FillMeter::AddShare(const KeyTally& keys) {
+  const ByteTotals& totals = context_.slots->byte_totals();
+  const Share now{totals.bytes, totals.grown, keys.all, keys.evictable, totals.uncounted.size()};
+  const Share before = std::exchange(added_, now);
+  if (now == before) return false;
+  // In this order, no other loop sees the bytes of keys without the keys, which would mean OOM.
+  node_.evictable_keys += now.evictable_keys;
+  node_.grown += now.grown - before.grown;
+  node_.bytes += now.bytes - before.bytes;
+  node_.evictable_keys -= before.evictable_keys;
+  node_.keys += now.keys - before.keys;
+  node_.uncounted_slots += now.uncounted_slots - before.uncounted_slots;
+  return true;
+}
+
+void FillMeter::AfterCommit(const KeyTally& keys) {
+  if (!AddShare(keys)) return;
+  const FillMessage fill = Measure();
+  const bool has_moved = TrafficOf(fill) - node_.reported_traffic > fill.limit / kReportsPerLimit;
+  if ((has_moved && IsNearlyFull(fill)) || fill.is_stuck != node_.reported_stuck) Report(fill);
+}
+
+void FillMeter::Tick() {
+  context_.slots->CountOn(kCountedBytesPerTick);
+  if (!is_first_loop()) return;
+  UpdateLimit();
+  WatchProgress();
+  const FillMessage fill = Measure();
+  const bool is_nearly_full = IsNearlyFull(fill);
+  if (std::exchange(was_nearly_full_, is_nearly_full) || is_nearly_full || node_.reported_stuck) Report(fill);
+}
+
+void FillMeter::NoteBehind() {
+  if (context_.view->members.size() > 1) node_.behind_until_us = context_.clock->MonotonicUs() + kBehindUs;
+}
+
+// A node that is behind may have much that is evicted already. It only asks not to grow, or else the
+// coordinators would evict as much again.
+void FillMeter::UpdateLimit() {
+  const bool is_behind = context_.clock->MonotonicUs() < node_.behind_until_us &&
+                         !ORRERY_MUTATION("stale-home-asks-for-eviction");
+  if (!is_behind || bytes_when_behind_ == 0) bytes_when_behind_ = is_behind ? node_.bytes.load() : 0;
+  const uint64_t disk_limit = node_.disk_limit;
+  const uint64_t limit = bytes_max_ == 0 || disk_limit == 0 ? std::max(bytes_max_, disk_limit)
+                                                            : std::min(bytes_max_, disk_limit);
+  node_.limit = limit == 0 ? 0 : std::max(limit, bytes_when_behind_);
+}
+
+// Coordinators may be unable to evict although we have keys for it, as in a partition. We notice that when we
+// stay far above the limit and do not shrink.
+void FillMeter::WatchProgress() {
+  const FillMessage fill = Measure();
+  if (fill.excess() <= fill.limit / 10) {
+    node_.is_stalled = false;
+    least_bytes_ = least_bytes_before_ = UINT64_MAX;
+    ticks_ = 0;
+    return;
+  }
+  least_bytes_ = std::min(least_bytes_, fill.bytes);
+  if (++ticks_ % kTicksPerPeriod != 0) return;
+  node_.is_stalled = least_bytes_ >= least_bytes_before_ && !ORRERY_MUTATION("stalled-eviction-not-noticed");
+  least_bytes_before_ = std::exchange(least_bytes_, UINT64_MAX);
+}
+
+void FillMeter::Report(FillMessage fill) {
+  fill.number = ++node_.reports;
+  node_.reported_traffic = TrafficOf(fill);
+  node_.reported_stuck = fill.is_stuck;
+  if (!ORRERY_MUTATION("homes-keep-their-fill-to-themselves")) {
+    for (const NodeId peer : context_.linked) context_.outbox->Send(peer, fill);
+  }
+  // Our other loops read the node's figures themselves, but they may be asleep.
+  for (size_t loop = 0; loop < context_.options.loop_count; ++loop) {
+    if (loop != context_.options.loop_index) messenger_->PostMessage(loop, context_.self.node, fill);
+  }
+}
+
+}  // namespace orrery::replication

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <cstdint>
+
+#include "orrery/replication/eviction.h"
+#include "replication/context/shard_context.h"
+#include "replication/coordinator/router.h"
+#include "replication/protocol/messages.h"
+
+namespace orrery::replication {
+
+/// Eviction, as a home sees it. Adds this loop's bytes to those of the node, and tells all coordinators how
+/// full the node is. The first loop also decides which limit is in force. Owned by the Evictor; used on its
+/// loop.
+class FillMeter {
+ public:
+  FillMeter(ShardContext* context, NodeFill* node, LoopMessenger* messenger)
+      : context_(*context), node_(*node), messenger_(messenger) {}
+
+  /// Starts or stops counting bytes.
+  void Configure(const EvictionSettings& settings);
+  void AfterCommit(const KeyTally& keys);
+  void Tick();
+  /// This loop may lack events of other nodes.
+  void NoteBehind();
+
+  FillMessage Measure() const;
+
+ private:
+  struct Share {
+    uint64_t bytes = 0;
+    uint64_t grown = 0;
+    uint64_t keys = 0;
+    uint64_t evictable_keys = 0;
+    uint64_t uncounted_slots = 0;
+    bool operator==(const Share&) const = default;
+  };
+
+  bool is_first_loop() const { return context_.options.loop_index == 0; }
+  bool AddShare(const KeyTally& keys);
+  void UpdateLimit();
+  void WatchProgress();
+  void Report(FillMessage fill);
+
+  ShardContext& context_;
+  NodeFill& node_;
+  LoopMessenger* messenger_;
+  Share added_;  ///< to the node's figures
+
+  // Only on the first loop.
+  uint64_t bytes_max_ = 0;
+  uint64_t bytes_when_behind_ = 0;  ///< 0 unless the node is behind
+  bool was_nearly_full_ = false;
+  int ticks_ = 0;
+  uint64_t least_bytes_ = UINT64_MAX;  ///< in this period
+  uint64_t least_bytes_before_ = UINT64_MAX;
+};
+
+}  // namespace orrery::replication
