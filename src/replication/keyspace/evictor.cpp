@@ -205,8 +205,14 @@ void Evictor::PayDebts() {
   const auto most_owed = std::ranges::max_element(
       homes_, {}, [](const auto& home) { return home.second.IsOwed() ? home.second.debt : 0; });
   std::vector<Victim> victims = Choose(most_owed->first, &most_owed->second);
-  // Otherwise this loop would search again and again, and neglect the other homes.
-  if (victims.empty() && evicting_.empty()) most_owed->second.debt = 0;
+  if (victims.empty() && evicting_.empty()) {
+    // If few keys may go, all of them may be newer than the survey.
+    survey_until_us_ = 0;
+    SurveyIfStale();
+    victims = Choose(most_owed->first, &most_owed->second);
+    // A debt that we cannot pay would keep us from the other homes.
+    if (victims.empty()) most_owed->second.debt = 0;
+  }
   is_resting_ = victims.empty();
   std::ranges::stable_sort(victims, {}, &Victim::slot);
   for (auto first = victims.begin(); first != victims.end();) {

@@ -38,12 +38,14 @@ void FillMeter::Configure(const EvictionSettings& settings) {
 }
 
 FillMessage FillMeter::Measure() const {
+  // Another loop may add or evict the only key while we read.
+  const bool had_keys = node_.evictable_keys > 0;
   FillMessage fill{.bytes = node_.bytes,
                    .limit = node_.limit,
                    .grown = node_.grown,
                    .keys = node_.keys,
                    .evictable_keys = node_.evictable_keys};
-  fill.is_stuck = fill.excess() > 0 && (fill.evictable_keys == 0 || node_.is_stalled);
+  fill.is_stuck = fill.excess() > 0 && ((!had_keys && fill.evictable_keys == 0) || node_.is_stalled);
   return fill;
 }
 
