@@ -386,6 +386,11 @@ void Checkers::CheckDerived() {
     for (SlotId slot : cluster_.slots()) {
       const std::string difference = DerivedDifference(cluster_.node(node).StoreOf(slot), slot);
       if (!difference.empty()) Fail("derived", At(node, slot) + " " + difference);
+      const replication::SlotReplica* replica = cluster_.node(node).ShardOf(slot).slots().Find(slot);
+      if (replica == nullptr || replica->bytes() == nullptr || !replica->bytes()->is_exact()) continue;
+      const auto bytes = LogicalBytesOf(cluster_.node(node).StoreOf(slot), slot);
+      if (bytes && *bytes != replica->bytes()->bytes())
+        Fail("derived", At(node, slot) + " has miscounted its bytes");
     }
   }
 }

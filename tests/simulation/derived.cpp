@@ -5,6 +5,7 @@
 #include <set>
 #include <vector>
 
+#include "orrery/storage/logical_bytes.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/transaction.h"
 #include "orrery/types/counted_index.h"
@@ -68,6 +69,16 @@ std::vector<std::string> CountedOrder(const RowStore& store, SlotId slot, const 
 }
 
 }  // namespace
+
+std::optional<uint64_t> LogicalBytesOf(const RowStore& store, SlotId slot) {
+  uint64_t sum = 0;
+  const auto cursor = store.Scan(Table::kRows, storage::SlotPrefix(slot));
+  for (causality::Row row; cursor->Valid(); cursor->Next()) {
+    if (!causality::DecodeRow(cursor->value(), &row)) return std::nullopt;
+    sum += storage::LogicalBytes(cursor->key().substr(storage::kSlotPrefixBytes), row);
+  }
+  return cursor->status().ok() ? std::optional(sum) : std::nullopt;
+}
 
 std::string DerivedDifference(const RowStore& store, SlotId slot) {
   auto all = store.Scan(Table::kRows, storage::SlotPrefix(slot));

@@ -156,6 +156,8 @@ Options DrawOptions(uint64_t seed) {
   shard.backlog_bytes_max = random.Below(2) == 0 ? 200 + random.Below(2'000) : 64 << 20;
   shard.merge_part_bytes = random.Below(2) == 0 ? 1 + random.Below(200) : 256 << 10;
   shard.takes_guesses = seed % 5 != 0;
+  // Without a limit, the nodes only count their bytes.
+  if (seed % 9 == 0) shard.eviction.policy.order = replication::EvictionPolicy::Order::kLru;
   DrawTree(&random, &shard);
   if (random.Below(4) == 0) options.long_step_bytes = random.Below(200);
   const uint64_t commands_dice = random.Below(8);

@@ -49,6 +49,24 @@ TEST(SeedsTest, TransactionsAreIsolatedWhileMembersComeAndGo) {
   RunSeeds(26, 35, &planned, true);
 }
 
+// The checkers of other kinds of keys would miss what is evicted.
+TEST(SeedsTest, ReplicasAgreeWhileKeysAreEvicted) {
+  using Order = replication::EvictionPolicy::Order;
+  constexpr Order kOrders[] = {Order::kLru, Order::kLfu, Order::kRandom, Order::kLrm, Order::kTtl};
+  uint64_t runs = 0;
+  for (uint64_t seed = 701; runs < 30; ++seed) {
+    Options options = DrawOptions(seed);
+    if (!options.faults.contains("partition") && !options.faults.contains("crash")) continue;
+    options.kinds = "aeghlmv";
+    options.keys_per_slot = 21;
+    const Order order = kOrders[runs++ % std::size(kOrders)];
+    options.shard.eviction = {{order, order == Order::kTtl}, order == Order::kTtl ? 1500U : 500U};
+    const RunResult result = RunSeed(options);
+    ASSERT_TRUE(result.ok()) << "seed " << seed << ": " << result.failure;
+  }
+  EXPECT_GT(Mark::All().at("key evicted"), 100u);
+}
+
 TEST(SeedsTest, SeedRunsTheSameWayTwice) {
   for (uint64_t seed = 501; seed <= 540; ++seed) {
     Options options = DrawOptions(seed);

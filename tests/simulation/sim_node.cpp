@@ -46,6 +46,8 @@ server::Config SimNode::Settings(size_t loop_count) const {
   config.backlog_bytes = shard.backlog_bytes_max * loop_count;
   config.hint_store_bytes = shard.hint_bytes_max * loop_count;
   config.max_clock_drift_ms = shard.max_clock_ahead_ms;
+  config.maxmemory_policy = shard.eviction.policy;
+  config.maxmemory_bytes = shard.eviction.bytes_max;
   return config;
 }
 

@@ -1,0 +1,180 @@
+// The rules of eviction (docs/internals/features.md#eviction), on whole nodes.
+
+#include <gmock/gmock.h>
+
+#include "simulation/scenarios/scenario.h"
+
+namespace orrery::simulation {
+namespace {
+
+using testing::StartsWith;
+
+// With its key, each value counts about 1,050 bytes.
+const std::string kCachedValue(1000, 'v');
+
+class Cache : public Scenario {
+ public:
+  explicit Cache(const Options& options = Sizes()) : Scenario(options) {}
+
+  static Options ThreeNodes() {
+    Options options = Sizes();
+    options.nodes = 3;
+    return options;
+  }
+
+  std::string At(size_t node, Command command) { return Await(Send(node, std::move(command))); }
+  std::string Name(int number) { return "a" + std::to_string(number) + Key('a').substr(1); }
+  void Configure(const std::string& policy, const std::string& bytes) {
+    EXPECT_EQ(At(0, {"CONFIG", "SET", "maxmemory-policy", policy, "maxmemory", bytes}), "+OK\r\n");
+  }
+  /// As if the node's own file said so.
+  void LimitOnly(size_t node, const std::string& bytes) {
+    cluster().node(node).Run(0, [this, node, bytes] {
+      server::NodeLoop& loop = cluster().node(node).loop(0);
+      const std::pair<std::string, std::string> change("maxmemory", bytes);
+      ASSERT_TRUE(loop.shared().config->Set({&change, 1}).ok());
+      loop.OnConfig(*loop.shared().config->Get());
+    });
+  }
+  void Fill(size_t entry, int first, int count) {
+    for (int i = first; i < first + count; ++i) {
+      EXPECT_EQ(At(entry, {"SET", Name(i), kCachedValue}), "+OK\r\n");
+      RunFor(2000);
+    }
+  }
+  uint64_t BytesAt(size_t node) { return cluster().node(node).loop(0).shared().fill.bytes; }
+  uint64_t KeysAt(size_t node) { return cluster().node(node).ShardOf(slot()).slots().At(slot()).row_count(); }
+};
+
+TEST(EvictionScenario, CoordinatorEvictsForAnotherHomeThatIsFull) {
+  Cache s;
+  s.Configure("allkeys-lru", "0");
+  s.LimitOnly(s.home(2), "20000");
+  s.RunFor(kNoticedUs);
+  s.Fill(s.away(0), 0, 60);
+  s.RunFor(1'000'000);
+  EXPECT_THAT(s.BytesAt(s.home(2)), testing::AllOf(testing::Le(20'000u), testing::Ge(17'000u)));
+  EXPECT_EQ(s.At(s.home(1), {"EXISTS", s.Name(0), s.Name(1), s.Name(2)}), ":0\r\n");
+  EXPECT_EQ(s.At(s.home(1), {"EXISTS", s.Name(57), s.Name(58), s.Name(59)}), ":3\r\n");
+  EXPECT_EQ(s.cluster().node(s.home(2)).ShardOf(s.slot()).stats().events_made, 0u);
+  s.Settle();
+}
+
+TEST(EvictionScenario, BothSidesFreeSpaceAndAConcurrentWriteSurvives) {
+  Cache s;
+  s.Configure("allkeys-lru", "10000");
+  s.Fill(s.home(0), 0, 5);
+  s.Isolate({s.home(2), s.away(0)});
+  s.RunFor(kNoticedUs);
+  s.Fill(s.home(0), 100, 60);
+  s.Fill(s.home(2), 200, 60);
+  EXPECT_EQ(s.At(s.home(2), {"SET", s.Name(0), "written again"}), "+OK\r\n");
+  s.RunFor(1'000'000);
+  EXPECT_EQ(s.At(s.home(0), {"EXISTS", s.Name(0)}), ":0\r\n");
+  EXPECT_LE(s.BytesAt(s.home(0)), 10'000u);
+  EXPECT_LE(s.BytesAt(s.home(2)), 10'000u);
+  s.Configure("allkeys-lru", "0");
+  s.Settle();
+  EXPECT_EQ(s.At(s.home(0), {"GET", s.Name(0)}), "$13\r\nwritten again\r\n");
+}
+
+TEST(EvictionScenario, KeyThatTheOtherSidePersistsStaysAndWritesAreRefused) {
+  Cache s;
+  s.Configure("volatile-lru", "5000");
+  EXPECT_EQ(s.Do(s.home(0), 'e', "SET", {"7", "EX", "1000"}), "+OK\r\n");
+  s.RunFor(100'000);
+  s.Isolate({s.home(2), s.away(0)});
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(s.Do(s.home(2), 'e', "PERSIST"), ":1\r\n");
+  EXPECT_EQ(s.At(s.home(0), {"SET", s.Name(0), std::string(9000, 'v'), "EX", "1000"}), "+OK\r\n");
+  s.RunFor(kNoticedUs);
+  EXPECT_THAT(s.At(s.away(1), {"SET", s.Name(1), "v"}), StartsWith("-OOM"));
+  s.Settle();
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(s.Do(s.home(0), 'e', "GET"), "$1\r\n7\r\n");
+  EXPECT_EQ(s.At(s.away(1), {"SET", s.Name(1), "v"}), "+OK\r\n");
+}
+
+// Only the second home's failure detector is wrong, so the first home has no reason to doubt its rows.
+TEST(EvictionScenario, CoordinatorThatHasMissedAPersistDoesNotEvictTheKey) {
+  Options options = Cache::ThreeNodes();
+  options.shard.anti_entropy_interval_us = 20'000'000;
+  Cache s(options);
+  s.Configure("volatile-random", "0");
+  s.cluster().node(s.home(1)).Suspect(s.cluster().node(s.home(0)).id(), 2 * kNoticedUs);
+  EXPECT_EQ(s.Do(s.home(0), 'e', "SET", {"7", "EX", "1000"}), "+OK\r\n");
+  s.RunFor(kNoticedUs);
+  const uint64_t before = Times("victim has lost its expiry");
+  s.LimitOnly(s.home(0), "1");
+  EXPECT_EQ(s.Do(s.home(1), 'e', "PERSIST"), ":1\r\n");
+  s.RunFor(1'000'000);
+  EXPECT_GT(Times("victim has lost its expiry"), before);
+  s.Settle();
+  EXPECT_EQ(s.Do(s.home(0), 'e', "GET"), "$1\r\n7\r\n");
+}
+
+TEST(EvictionScenario, HomeThatReturnsWithEvictedKeysCostsNoOthers) {
+  Options options = Cache::ThreeNodes();
+  // It has to merge the slot, and that takes a round trip for each row.
+  options.shard.backlog_bytes_max = 200;
+  options.shard.merge_part_bytes = 1;
+  options.shard.merge_whole_bytes = 1 << 30;
+  Cache s(options);
+  s.Configure("allkeys-lru", "0");
+  Command set = {"MSET"};
+  for (int i = 0; i < 2000; ++i) set.insert(set.end(), {s.Name(i), "v"});
+  EXPECT_EQ(s.At(0, set), "+OK\r\n");
+  s.RunFor(kNoticedUs);
+  const size_t coordinator = s.home(0), away = s.home(2);
+  s.cluster().CrashNode(away, SIZE_MAX, 1000);
+  const std::string half = std::to_string(s.BytesAt(coordinator) / 2);
+  EXPECT_EQ(s.At(coordinator, {"CONFIG", "SET", "maxmemory", half}), "+OK\r\n");
+  s.RunFor(kNoticedUs);
+  const uint64_t keys = s.KeysAt(coordinator);
+  EXPECT_NEAR(static_cast<double>(keys), 1000, 20);
+  s.cluster().StartNode(away);
+  s.RunFor(kNoticedUs);
+  s.Settle();
+  EXPECT_EQ(s.KeysAt(away), keys);
+}
+
+TEST(EvictionScenario, CollectionsAreCountedAndEvictedWhole) {
+  Cache s(Cache::ThreeNodes());
+  Command add = {"SADD", s.Key('m')};
+  for (int i = 0; i < 4000; ++i) add.push_back(std::to_string(i));
+  EXPECT_EQ(s.At(0, add), ":4000\r\n");
+  EXPECT_EQ(s.Do(0, 'g', "HSET", {"field", "value"}), ":1\r\n");
+  s.Configure("allkeys-lru", "0");
+  s.RunFor(kNoticedUs);
+  s.Fill(0, 0, 3);
+  EXPECT_GT(s.BytesAt(0), 200'000u);
+  const uint64_t before = Times("bytes of an erased collection estimated");
+  s.Configure("allkeys-lru", "100000");
+  s.RunFor(1'000'000);
+  EXPECT_EQ(s.At(0, {"EXISTS", s.Key('m'), s.Name(0), s.Name(1), s.Name(2)}), ":3\r\n");
+  EXPECT_EQ(Times("bytes of an erased collection estimated"), before + 3);
+  s.Do(0, 'g', "DEL");
+  s.Settle();
+}
+
+TEST(EvictionScenario, OneDiskOfAnEarlierReleaseKeepsAllNodesFromEvicting) {
+  Cache s(Cache::ThreeNodes());
+  s.Fill(0, 0, 20);
+  const size_t old = s.home(2);
+  SimNode& node = s.cluster().node(old);
+  node.Run(0, [&] { node.loop(0).store().Delete(storage::Table::kNode, "first-level"); });
+  s.cluster().CrashNode(old, SIZE_MAX, 1000);
+  s.cluster().StartNode(old);
+  s.RunFor(kNoticedUs);
+  s.Configure("allkeys-lru", "10000");
+  s.RunUntilTraced("CONFIG SET eviction yes");
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(s.KeysAt(s.home(0)), 20u);
+  EXPECT_EQ(s.At(0, {"CONFIG", "SET", "eviction", "yes"}), "+OK\r\n");
+  s.RunFor(kNoticedUs);
+  EXPECT_LT(s.KeysAt(s.home(0)), 10u);
+  s.Settle();
+}
+
+}  // namespace
+}  // namespace orrery::simulation
