@@ -9,7 +9,7 @@ LINE = re.compile(r"^\[(ok|err|skip|ignore|exception|timeout)\]: ?(.*)$", re.IGN
 DONE = re.compile(r"^\[\d+/\d+ done\]")
 ELAPSED = re.compile(r" \(\d+ ms\)$")
 # The suite's tags for features that a server may not support.
-TAGS = "-needs:repl -needs:save -needs:config-maxmemory -large-memory"
+TAGS = "-needs:repl -needs:save -large-memory"
 SILENT_SECONDS = 600  # a test that takes longer fails, and with it its unit
 
 

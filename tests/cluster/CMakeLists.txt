@@ -22,6 +22,7 @@ orrery_test_program(cluster_test
     damage_test.cpp
     databases_test.cpp
     disk_full_test.cpp
+    eviction_test.cpp
     exec_test.cpp
     figure3_test.cpp
     founding_test.cpp
