@@ -19,6 +19,7 @@
 #include "orrery/commands/atomic_commands.h"
 #include "orrery/commands/encoding_limits.h"
 #include "orrery/rdb/export_format.h"
+#include "orrery/replication/eviction_settings.h"
 #include "orrery/runtime/stream.h"
 #include "orrery/runtime/tls_context.h"
 #include "orrery/storage/key_event.h"
@@ -234,6 +235,16 @@ struct Config {
   std::string backup_dir = "backups";
   uint64_t backup_interval_s = 0;  ///< 0: this node makes none
   uint32_t backup_keep = 7;
+
+
+  // Eviction.
+  /// None: `auto`, which is yes unless an earlier release has made the cluster.
+  std::optional<bool> eviction;
+  uint64_t maxmemory_bytes = 0;  ///< 0: no limit
+  replication::EvictionPolicy maxmemory_policy;
+  uint32_t maxmemory_samples = 5;
+  uint32_t lfu_log_factor = 10;
+  uint32_t lfu_decay_minutes = 1;
 
   /// Commands renamed or disabled by rename-command. Maps the name that clients send to the original name, or
   /// to an empty string.
