@@ -13,7 +13,7 @@ orrery_module(replication
     catalog/catalog.cpp catalog/catalog_format.cpp catalog/catalog_replica.cpp
     cluster/node_admission.cpp cluster/client_drain.cpp cluster/cluster_control.cpp cluster/departure.cpp
     cluster/cluster_view.cpp cluster/node_state.cpp cluster/reset_rule.cpp cluster/roster.cpp
-    cluster/founding.cpp cluster/seed_book.cpp cluster/split_watch.cpp
+    cluster/founding.cpp cluster/seed_book.cpp cluster/split_watch.cpp cluster/role_keeper.cpp
     context/shard_context.cpp context/transfer_pace.cpp
     catch_up/anti_entropy.cpp catch_up/catch_up.cpp catch_up/merge_answer.cpp catch_up/merge_requester.cpp
     catch_up/merge_source.cpp catch_up/merge_staging.cpp catch_up/merge_tree.cpp catch_up/missing_events_sender.cpp

@@ -9,6 +9,7 @@
 #include "replication/catalog/catalog_replica.h"
 #include "replication/cluster/departure.h"
 #include "replication/cluster/node_admission.h"
+#include "replication/cluster/role_keeper.h"
 #include "replication/cluster/roster.h"
 #include "replication/cluster/seed_book.h"
 
@@ -16,7 +17,7 @@ namespace orrery::replication {
 
 /// Tracks which nodes belong to the cluster and which are alive, and publishes the ClusterViews that the
 /// shards use (docs/internals/cluster.md). It passes events to its parts: Roster, SeedBook, NodeAdmission,
-/// Departure and CatalogReplica. Deterministic: events come in, calls of the hooks go out. Each node has one,
+/// Departure, RoleKeeper and CatalogReplica. Deterministic: events come in, calls of the hooks go out. Each node has one,
 /// on its first loop.
 class ClusterControl {
  public:
@@ -70,6 +71,12 @@ class ClusterControl {
   /// Like Remove, but only if enough other members can take its place.
   Status Replace(NodeId node) { return departure_.Replace(node); }
   Status SetShare(uint32_t weight, const std::string& zone);
+  /// The node is about to stop: the other homes take over its slots. Calls done when they have, or if they
+  /// cannot. That may take for ever, so the caller needs a time limit.
+  void Resign(std::function<void()> done);
+  /// A loop has ended the work that Roles::pause holds back.
+  void OnLoopPaused(uint64_t pause_id);
+
   /// For CLUSTER RESET of the only member: while this is set, the node starts no new requests.
   void RefuseRequests(bool refuses);
   /// Ignores messages and new links from now on, so that no cluster admits a node that is being reset.
@@ -112,6 +119,7 @@ class ClusterControl {
   SeedBook seeds_;
   NodeAdmission admission_;
   Departure departure_;
+  RoleKeeper roles_{&context_, &roster_};
   ClusterViewPtr view_;
   uint64_t last_gossip_us_ = 0;
   uint64_t last_heartbeat_us_ = 0;

@@ -10,6 +10,7 @@
 #include "orrery/base/slot.h"
 #include "orrery/membership/member.h"
 #include "orrery/replication/disk_state.h"
+#include "orrery/replication/roles.h"
 #include "orrery/ring/ring.h"
 
 namespace orrery::replication {
@@ -50,6 +51,7 @@ struct ClusterView {
   /// `ring`.
   std::shared_ptr<const ring::Ring> founders;
   std::set<NodeId> alive;  ///< self included
+  Roles roles;
   /// Whether this incarnation has compared its members and catalog with another member's, or has given up
   /// waiting. Commands wait until then, because the disk may be out of date (docs/internals/cluster.md).
   bool is_compared = true;

@@ -58,6 +58,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
     /// another thread, and give signs of life meanwhile. If empty, steps run directly.
     std::function<void(size_t bytes, const std::function<void()>& step)> run_step;
     std::function<void(const std::string&)> log;
+    /// Receives Roles::pause_id, once the paused work has ended on this loop. Needed only if views pause.
+    std::function<void(uint64_t pause_id)> on_paused;
   };
 
   /// Loads slots and hints. kIoError: the store cannot be read at all.
@@ -69,6 +71,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void Stop();
 
   void SetView(ClusterViewPtr view);
+  /// Like SetView, but cheaper. REQUIRES: only the roles differ.
+  void SetRoles(ClusterViewPtr view);
   /// Applies the options that may change while the shard runs: sync policy, timeouts, the paces of
   /// anti-entropy and transfers, notifications and tracking.
   void SetLiveOptions(const ShardOptions& options);
@@ -188,6 +192,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void FlushDurable();
   void FlushBus();
   void CommitTurn();
+  void OnRolesChanged(const Roles& before);
+  void ReportPause();
   /// The clocks of the slots committed since the last sync began. Slots that this turn has touched wait for
   /// the next sync, because their latest changes are not committed yet.
   std::vector<std::pair<SlotId, causality::SlotClock>> TakeUnsynced();
@@ -224,6 +230,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   TransferSource transfer_source_;
   LoopMessenger* messenger_;
   std::function<void(NodeId, std::string_view)> on_gossip_;
+  std::function<void(uint64_t)> on_paused_;
+  uint64_t reported_pause_id_ = 0;
   static constexpr size_t kMessagesAhead = 16;
   static constexpr size_t kStageMessages = 4;  ///< the distance between two prefetch steps
   struct Ahead {

@@ -25,6 +25,7 @@ void ClusterControl::Start() {
   roster_.WriteOwnEntry();
   admission_.Start();
   departure_.Start();
+  roles_.Start();
   roster_.Apply();
 }
 
@@ -42,6 +43,7 @@ void ClusterControl::Tick() {
     roster_.ApplyAndSpread();
   }
   departure_.Tick(now_us);
+  if (roles_.Tick()) PublishIfChanged();
   if (now_us < last_gossip_us_ + kGossipIntervalUs) return;
   last_gossip_us_ = now_us;
   AskAgain();
@@ -110,6 +112,7 @@ void ClusterControl::OnPeerUp(NodeId peer) {
   if (context_.state.reset == ResetPhase::kEnded) return;
   roster_.AddLink(peer);
   admission_.OnPeerUp(peer);
+  roles_.OnPeerUp(peer);
   if (!roster_.IsMember(peer)) return;
   roster_.detector().OnConnected(peer, context_.NowUs());
   PublishIfChanged();
@@ -120,6 +123,7 @@ void ClusterControl::OnPeerDown(NodeId peer) {
   roster_.RemoveLink(peer);
   admission_.OnPeerDown(peer);
   catalog_.OnLinkDown(peer);
+  roles_.OnPeerDown(peer);
   PublishIfChanged();
 }
 
@@ -158,6 +162,12 @@ void ClusterControl::Dispatch(NodeId from, ControlKind kind, std::string_view bo
       return departure_.OnAskedToLeave(from);
     case ControlKind::kVote:
       return admission_.OnVote(from, body);
+    case ControlKind::kStanding:
+      roles_.OnStanding(from, body);
+      return PublishIfChanged();
+    case ControlKind::kPaused:
+      roles_.OnPaused(from, body);
+      return PublishIfChanged();
     case ControlKind::kReport:
       return;
     case ControlKind::kCatalog:
@@ -234,6 +244,18 @@ void ClusterControl::RefuseRequests(bool refuses) {
   if (std::exchange(context_.state.reset, phase) != phase) Publish(true);
 }
 
+// ---- roles ----
+
+void ClusterControl::Resign(std::function<void()> done) {
+  roles_.Resign(std::move(done));
+  PublishIfChanged();
+}
+
+void ClusterControl::OnLoopPaused(uint64_t pause_id) {
+  roles_.OnLoopPaused(pause_id);
+  PublishIfChanged();
+}
+
 // ---- the catalog ----
 
 CatalogReplica::Hooks ClusterControl::CatalogHooks() {
@@ -288,6 +310,7 @@ void ClusterControl::Publish(bool always) {
   next->read_quorum = context_.options.read_quorum;
   next->write_quorum = context_.options.write_quorum;
   next->is_out_of_room = next->FindLackOfRoom();
+  roles_.Update(next.get());
   const bool down_list_changed = UpdateDownList(*next);
   next->found_down = roster_.gossip().FoundDown();
   if (always || next->alive != view_->alive || next->found_down != view_->found_down ||
@@ -295,6 +318,11 @@ void ClusterControl::Publish(bool always) {
       next->foreign_nodes != view_->foreign_nodes || next->disks != view_->disks) {
     view_ = std::move(next);
     context_.hooks.on_view(view_);
+  } else if (next->roles != view_->roles) {
+    auto same = std::make_shared<ClusterView>(*view_);
+    same->roles = next->roles;
+    view_ = std::move(same);
+    context_.hooks.on_roles(view_);
   }
   if (down_list_changed) roster_.Spread();
   for (auto& [changes, done] : std::exchange(held_changes_, {}))

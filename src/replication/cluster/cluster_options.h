@@ -44,6 +44,7 @@ struct ClusterOptions {
   bool transfer = false;
   /// How long a leaving node forwards the commands of clients that keep using it.
   uint64_t leave_patience_us = 0;
+  size_t loop_count = 1;
   size_t catalog_bytes_max = size_t{32} << 20;
 
   bool has_seeds() const { return !seeds.empty(); }
@@ -54,12 +55,15 @@ struct ClusterHooks {
   /// Show the view to the shards only after this turn's commit. A node that has served as a member must still
   /// be one after a crash.
   std::function<void(const ClusterViewPtr&)> on_view;
+  /// Takes the place of on_view if only the roles have changed.
+  std::function<void(const ClusterViewPtr&)> on_roles = [](const ClusterViewPtr&) {};
   /// Sets the members to keep links to.
   std::function<void(const std::vector<membership::Member>&)> set_peers;
   std::function<void(NodeId to, std::string bytes)> send;
   /// Sends after this turn's commit, or never if the commit fails.
   std::function<void(NodeId to, std::string bytes)> send_committed;
   std::function<bool()> has_data;
+  std::function<bool()> is_catching_up = [] { return false; };
   /// Counts what a leaving node still has to hand over: placements, slots not dropped yet, and hints.
   std::function<uint64_t()> holdings;
   /// Counts the client commands in flight. A leaving node waits for them before it loses its links.

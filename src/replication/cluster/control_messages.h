@@ -19,6 +19,8 @@ enum class ControlKind : uint8_t {
   kCatalog = 7,
   kVote = 8,
   kReport = 9,  ///< for monitoring; the server sends and reads it
+  kStanding = 50,
+  kPaused = 51,
 };
 
 inline std::string ControlMessage(ControlKind kind, std::string_view body = {}) {

@@ -100,6 +100,8 @@ class Coordinator final {
   /// A link or the view has changed. Events in flight to a lost home go to a fallback.
   void OnReachChanged();
   void OnPeerDown(NodeId peer);
+  /// The view has other ranks. A slot that comes to us is first compared with the other homes.
+  void OnRanksChanged(const Roles& before);
 
   /// Runs the slot's paused command, if any, to its end, because the slot is about to change.
   void FinishCommand(SlotId id);
@@ -122,6 +124,8 @@ class Coordinator final {
   bool IsIdle(SlotId id) const {
     return slots_[id] == nullptr || (!commits_.HasReplies(*slots_[id]) && !context_.IsPaused(id));
   }
+  /// Whether a command has not ended in a slot whose coordinator may change.
+  bool IsBusyInChangingSlots() const;
   const SlotHolds& holds() const { return runner_.holds(); }
   /// Whether events of other nodes are applied as they arrive. False during a merge or a repair.
   bool TakesEvents(SlotId id) const { return !catch_up_.Merging(id); }

@@ -1,5 +1,8 @@
 // Passes messages and changes of the cluster to the parts of the coordinator that they concern.
 
+#include <algorithm>
+#include <ranges>
+
 #include "orrery/base/marks.h"
 #include "replication/coordinator/coordinator.h"
 
@@ -137,6 +140,26 @@ void Coordinator::OnReachChanged() {
     UpdateParticipants(slot);
   }
   RedirectBlocked();
+}
+
+void Coordinator::OnRanksChanged(const Roles& before) {
+  const NodeId self = context_.self.node;
+  for (SlotId id = 0; id < kSlotCount; ++id) {
+    if (slots_[id] == nullptr || CoordinatorInReach(context_, id) != self) continue;
+    if (CoordinatorInReach(context_, id, before) == self || ORRERY_MUTATION("roles-taken-without-comparing"))
+      continue;
+    CoordinatedSlot* const slot = Find(id);
+    runner_.OnParticipantsChanged(slot);
+    ReadQuorum::ResetReadiness(slot);
+  }
+  RedirectBlocked();
+}
+
+bool Coordinator::IsBusyInChangingSlots() const {
+  const auto may_change = [this](SlotId id) { return MayChangeCoordinator(context_, id); };
+  const auto is_for_changing = [&](const PendingPtr& pending) { return may_change(pending->request.slot); };
+  return std::ranges::any_of(arrived_, is_for_changing) || std::ranges::any_of(busy_.slots(), may_change) ||
+         std::ranges::any_of(std::views::keys(parked_), may_change) || context_.paused.HasAny(may_change);
 }
 
 void Coordinator::OnPeerDown(NodeId peer) {

@@ -7,8 +7,8 @@
 
 namespace orrery::replication {
 
-/// Remembers the slots of this loop whose first home is this node, and in service. This node coordinates them
-/// no matter who is in reach. Unlike the table of owners, this bitmap stays in the processor's cache. Owned
+/// Remembers the slots of this loop whose first home is this node, in service and ready. This node
+/// coordinates them no matter who is in reach. Unlike the table of owners, this bitmap stays in the processor's cache. Owned
 /// by the Router.
 class FirstHomeSlots {
  public:
@@ -22,11 +22,14 @@ class FirstHomeSlots {
     if (!known_[slot]) known_[slot] = LookUp(slot);
     return known_[slot];
   }
+  /// Call this when the node's standing may have changed.
+  void Forget() { known_.reset(); }
 
  private:
   bool LookUp(SlotId slot) const {
     const auto homes = context_.Homes(slot);
-    return !homes.empty() && homes.front() == context_.self.node && context_.InService(slot);
+    return !homes.empty() && homes.front() == context_.self.node && context_.InService(slot) &&
+           context_.view->roles.StandingOf(context_.self.node) == Standing{};
   }
 
   const ShardContext& context_;

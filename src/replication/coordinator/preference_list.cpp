@@ -3,6 +3,17 @@
 #include <algorithm>
 
 namespace orrery::replication {
+namespace {
+
+template <typename RankOfNode>
+NodeId ServingHome(const ShardContext& context, SlotId slot, const RankOfNode& rank_of) {
+  const auto serves = [&](NodeId home) {
+    return context.InReach(home) && (context.InService(slot, home) || context.IsPatientWith(slot));
+  };
+  return FirstOfLowestRank(context.Homes(slot), serves, rank_of);
+}
+
+}  // namespace
 
 const Participant* Participants::FindOther(NodeId node) const {
   const auto at =
@@ -35,12 +46,10 @@ Participants ChooseParticipants(const ShardContext& context, SlotId slot, const 
   return participants;
 }
 
-NodeId CoordinatorInReach(const ShardContext& context, SlotId slot) {
+NodeId CoordinatorInReach(const ShardContext& context, SlotId slot, const Roles& roles) {
+  if (const NodeId home = ServingHome(context, slot, [&](NodeId node) { return roles.RankOf(node); }))
+    return home;
   const auto homes = context.Homes(slot);
-  for (NodeId home : homes) {
-    if (!context.InReach(home)) continue;
-    if (context.InService(slot, home) || context.IsPatientWith(slot)) return home;
-  }
   // A home that is not in service yet is still better than a fallback.
   for (NodeId home : homes) {
     if (context.InReach(home)) return home;
@@ -49,6 +58,21 @@ NodeId CoordinatorInReach(const ShardContext& context, SlotId slot) {
     if (context.InReach(node)) return node;
   }
   return {};
+}
+
+// The coordinator is certain if it wins with the worse of its two ranks, and no other home beats that with
+// the better of its own.
+bool MayChangeCoordinator(const ShardContext& context, SlotId slot) {
+  const Roles& roles = context.view->roles;
+  if (roles.pause == Pause::kNone) return false;
+  const auto winner_if_favoured = [&](NodeId favoured) {
+    return ServingHome(context, slot, [&](NodeId node) {
+      const auto [rank, next] = roles.StandingOf(node);
+      return node == favoured ? std::min(rank, next) : std::max(rank, next);
+    });
+  };
+  const NodeId winner = winner_if_favoured({});
+  return std::ranges::any_of(context.Homes(slot), [&](NodeId home) { return winner_if_favoured(home) != winner; });
 }
 
 }  // namespace orrery::replication

@@ -42,8 +42,13 @@ struct Participants {
 /// refused: fallbacks to skip, because they refused our hints.
 Participants ChooseParticipants(const ShardContext& context, SlotId slot, const std::set<NodeId>& refused);
 
-/// The slot's coordinator in our view: the first home in reach, or else the first fallback in reach. Skips a
-/// home whose placement takes too long to enter service.
-NodeId CoordinatorInReach(const ShardContext& context, SlotId slot);
+/// The slot's coordinator in our view: the first home in reach with the lowest rank, or else the first fallback
+/// in reach. Skips a home whose placement takes too long to enter service.
+NodeId CoordinatorInReach(const ShardContext& context, SlotId slot, const Roles& roles);
+inline NodeId CoordinatorInReach(const ShardContext& context, SlotId slot) {
+  return CoordinatorInReach(context, slot, context.view->roles);
+}
+/// Whether the changes of rank that are under way can give the slot another coordinator.
+bool MayChangeCoordinator(const ShardContext& context, SlotId slot);
 
 }  // namespace orrery::replication

@@ -5,6 +5,7 @@
 
 #include "orrery/base/hash.h"
 #include "orrery/base/marks.h"
+#include "replication/protocol/step.h"
 
 namespace orrery::replication {
 namespace {
@@ -69,7 +70,7 @@ void Router::Route(PendingPtr pending) {
 }
 
 bool Router::IsSteady() const {
-  return !disk_error_ && !just_started_ && held_slots_.empty() && starting_.empty() && !MustCompare() &&
+  return !disk_error_ && !just_started_ && held_slots_.empty() && starting_.empty() && paused_slots_.empty() && !MustCompare() &&
          context_.view->WhyNothingIsServed() == nullptr;
 }
 
@@ -132,16 +133,47 @@ void Router::DispatchAfterFailure(Sent&& sent) {
 // Whether the request lacks a quorum or a home only because this node has just started or joined.
 bool Router::LacksLinks(const Request& request) const {
   if (!just_started_ || context_.clock->MonotonicUs() >= started_until_us_) return false;
+  if (!context_.view->roles.are_known && !ORRERY_MUTATION("routed-without-knowing-the-ranks")) return true;
   const size_t needed = std::max(request.traits.writes ? context_.W(request.slot, request.write_quorum) : 0,
                                  request.traits.reads ? context_.R(request.slot, request.read_quorum) : 0);
   bool has_home = false;
   bool may_have = false;
   for (const NodeId home : context_.Homes(request.slot)) {
+    // It may be the coordinator, and only this loop's link is late.
+    if (context_.view->IsAlive(home) && !context_.InReach(home)) return true;
     has_home |= context_.InReach(home);
     // A newcomer may not have heard of the home yet, so only a known removal rules it out.
     may_have |= home && !context_.view->removed.contains(home);
   }
   return (may_have && !has_home) || ChooseParticipants(context_, request.slot, {}).count() < needed;
+}
+
+// If so, the slot's later requests wait as well. A forwarded request that is not for us comes from a node
+// that already knows of the change.
+bool Router::AwaitsNewCoordinator(const Sent& sent) {
+  const Request& request = sent.request();
+  const SlotId slot = request.slot;
+  if (request.sent_ms != 0) {
+    if (sent.pending->hops >= kHopsMax || !MayChangeCoordinator(context_, slot) ||
+        CoordinatorInReach(context_, slot) == context_.self.node) {
+      return false;
+    }
+    held_slots_.insert(slot);
+    return true;
+  }
+  if (request.step && request.step->kind == Step::Kind::kRelease) return false;  // the old one has the hold
+  const bool waits = paused_slots_.contains(slot) ||
+                     (context_.view->roles.pause == Pause::kRequests && MayChangeCoordinator(context_, slot));
+  if (!waits || ORRERY_MUTATION("requests-not-paused")) return false;
+  paused_slots_.insert(slot);
+  return true;
+}
+
+// A blocked request changes nothing, and its coordinator sends it back after the change.
+bool Router::AwaitsOldCoordinator() const {
+  return std::ranges::any_of(sent_, [this](const Sent& sent) {
+    return sent.pending && !sent.request().traits.blocks && MayChangeCoordinator(context_, sent.request().slot);
+  });
 }
 
 bool Router::MustCompare() const {
@@ -187,6 +219,12 @@ void Router::Dispatch(Sent&& sent) {
   if (context_.MustGiveBack(sent.request())) {
     ORRERY_MARK("forwarded request given back instead of passed on");
     return GiveBack(std::move(sent));
+  }
+  if (context_.view->roles.pause != Pause::kNone && AwaitsNewCoordinator(sent)) {
+    ORRERY_MARK("request waited for a change of coordinators");
+    SetOrderAndDeadline(&sent, context_.clock->MonotonicUs());
+    waiting_.push_back(std::move(sent));
+    return;
   }
   const SlotId slot = sent.request().slot;
   const NodeId node =
@@ -359,6 +397,7 @@ void Router::Lost(Sent sent) {
 }
 
 void Router::OnReachChanged() {
+  first_home_slots_.Forget();
   const size_t members = context_.view->members.size();
   if (std::exchange(was_alone_, members == 1) && members > 1) {
     just_started_ = true;
@@ -386,6 +425,7 @@ std::set<SlotId> Router::SlotsWithMoreComingBack() const {
 }
 
 void Router::DispatchWaiting(uint64_t now_us) {
+  paused_slots_.clear();
   if (waiting_.empty()) return held_slots_.clear();
   std::ranges::sort(waiting_, {}, &Sent::order);
   held_slots_ = SlotsWithMoreComingBack();

@@ -40,6 +40,8 @@ class LoopMessenger {
 /// A node that has just started or joined has no links yet. Requests that lack a quorum then wait briefly, in
 /// order, instead of failing. All requests wait until the node has compared members and placements with
 /// another member, because an old disk may list too few homes.
+///
+/// While a slot's coordinator may change, our own requests for it wait, too (Roles::pause).
 class Router final : public RequestRouter {
  public:
   Router(ShardContext* context, Coordinator* coordinator, LoopMessenger* messenger);
@@ -47,6 +49,8 @@ class Router final : public RequestRouter {
   void Route(PendingPtr pending) override;
   /// Whether nothing about this node makes requests wait or fail.
   bool IsSteady() const;
+  /// Whether a request is still at another node, for a slot whose coordinator may change.
+  bool AwaitsOldCoordinator() const;
 
   void OnForward(NodeId from, ForwardMessage&& message);
   /// Part of a long frame has arrived. It may contain a reply.
@@ -106,6 +110,7 @@ class Router final : public RequestRouter {
   void HandOver(NodeId peer, PendingPtr pending, uint64_t deadline_us);
   bool MustCompare() const;
   bool LacksLinks(const Request& request) const;
+  bool AwaitsNewCoordinator(const Sent& sent);
   std::set<SlotId> SlotsWithMoreComingBack() const;
   void DispatchWaiting(uint64_t now_us);
   void Answer(NodeId to, ForwardReplyMessage&& message);
@@ -138,6 +143,7 @@ class Router final : public RequestRouter {
   GivenBack got_back_;
   std::vector<Sent> waiting_;    ///< retried in order at the next tick, or when the reach changes
   std::set<SlotId> held_slots_;  ///< slots with a request in waiting_ that may not be retried yet
+  std::set<SlotId> paused_slots_;  ///< slots whose next coordinator our own requests in waiting_ wait for
   PendingQueue ended_;           ///< in this turn
   std::optional<std::string> disk_error_;
   std::set<NodeId> links_after_failure_;

@@ -64,6 +64,7 @@ void ExpirySweeper::SweepDueSlots(uint64_t now_ms) {
 
 void ExpirySweeper::Sweep(SlotId slot, uint64_t now_ms) {
   if (purging_.contains(slot) || CoordinatorInReach(context_, slot) != context_.self.node) return;
+  if (MayChangeCoordinator(context_, slot)) return;
   const auto cursor = context_.store->Scan(storage::Table::kExpiry, storage::SlotPrefix(slot));
   if (!cursor->Valid() && cursor->status().ok()) return schedule_.MarkEmpty(slot);
   const auto first = cursor->Valid() ? storage::ParseExpiryKey(cursor->key()) : std::nullopt;

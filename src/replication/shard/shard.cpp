@@ -87,6 +87,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       transfer_source_(&context_, &catch_up_, &coordinator_, &ownership_sync_),
       messenger_(parts.messenger),
       on_gossip_(parts.on_gossip),
+      on_paused_(parts.on_paused),
       ticked_us_(parts.clock->MonotonicUs()) {
   context_.pending_parts = &pending_parts_;
   context_.hybrid = &hybrid_;
@@ -219,7 +220,34 @@ void Shard::SetView(ClusterViewPtr view) {
   catch_up_.OnViewChanged();
   pruner_.OnViewChanged();
   if (has_joined || before->members.size() != context_.view->members.size()) ownership_sync_.OnViewChanged();
+  OnRolesChanged(before->roles);
+}
+
+void Shard::SetRoles(ClusterViewPtr view) {
+  const ClusterViewPtr before = std::exchange(context_.view, std::move(view));
+  OnRolesChanged(before->roles);
+}
+
+// The router goes before the transactions, because a client's earlier commands may be waiting there.
+void Shard::OnRolesChanged(const Roles& before) {
+  const auto has_new_rank = [&](const membership::Member& member) {
+    return before.RankOf(member.id) != context_.view->roles.RankOf(member.id);
+  };
+  if (std::ranges::any_of(context_.view->members, has_new_rank)) coordinator_.OnRanksChanged(before);
   router_.OnReachChanged();
+  transactions_.OnRolesChanged();
+}
+
+void Shard::ReportPause() {
+  const Roles& roles = context_.view->roles;
+  if (roles.pause_id == reported_pause_id_) return;
+  const bool is_busy = roles.pause == Pause::kTransactions
+                           ? transactions_.is_leading() && !ORRERY_MUTATION("transactions-not-awaited")
+                           : (router_.AwaitsOldCoordinator() || coordinator_.IsBusyInChangingSlots()) &&
+                                 !ORRERY_MUTATION("requests-not-awaited");
+  if (is_busy) return;
+  reported_pause_id_ = roles.pause_id;
+  on_paused_(roles.pause_id);
 }
 
 void Shard::SetLiveOptions(const ShardOptions& options) {

@@ -41,6 +41,7 @@ void Shard::EndTurn() {
   copies_.AfterCommit();
   FlushDurable();
   FlushNow();
+  if (context_.view->roles.pause != Pause::kNone) ReportPause();
   context_.work.EndTurn();
 }
 

@@ -16,6 +16,10 @@ class SlotRota {
   /// Returns whether the slot was there.
   bool Erase(SlotId slot) { return ticks_.erase(slot) > 0; }
   bool Contains(SlotId slot) const { return !ticks_.empty() && ticks_.contains(slot); }
+  template <typename Condition>
+  bool HasAny(const Condition& condition) const {
+    return std::ranges::any_of(ticks_, [&](const auto& entry) { return condition(entry.first); });
+  }
   bool empty() const { return ticks_.empty(); }
   size_t size() const { return ticks_.size(); }
 

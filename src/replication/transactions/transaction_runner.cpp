@@ -35,7 +35,12 @@ void TransactionRunner::RunInPlace() {
   }
 }
 
+void TransactionRunner::OnRolesChanged() {
+  for (Waiting& one : std::exchange(paused_, {})) RunWithHolds(std::move(one));
+}
+
 void TransactionRunner::RunWithHolds(Waiting transaction) {
+  if (context_.view->roles.pause != Pause::kNone) return paused_.push_back(std::move(transaction));
   const TransactionId id{context_.hybrid->Next(context_.clock->WallMs()), context_.random->Next64()};
   Running& running = running_[id];
   running.options = {
@@ -115,6 +120,7 @@ void TransactionRunner::Tick() {
 
 void TransactionRunner::Stop() {
   waiting_.clear();
+  paused_.clear();
   for (auto& [id, running] : std::exchange(running_, {})) {
     if (running.attempt != nullptr) running.attempt->Drop();
   }

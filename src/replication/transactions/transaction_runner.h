@@ -27,6 +27,10 @@ class TransactionRunner final : public Transactions {
   /// Runs the transactions that have waited for the end of the turn, as InPlaceAttempts if possible.
   void RunInPlace();
   bool has_work() const { return !waiting_.empty(); }
+  /// Whether a transaction has begun and not ended.
+  bool is_leading() const { return !running_.empty(); }
+  /// Starts the transactions that Roles::pause has held back, if it is over.
+  void OnRolesChanged();
   void Tick();
   /// Drops all transactions, and with them their bodies. Their callbacks are never called.
   void Stop();
@@ -62,6 +66,7 @@ class TransactionRunner final : public Transactions {
   Coordinator& coordinator_;
   GuessPolicy guesses_{&context_};
   std::vector<Waiting> waiting_;
+  std::vector<Waiting> paused_;
   std::map<TransactionId, Running> running_;
 };
 

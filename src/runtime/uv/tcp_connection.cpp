@@ -1,7 +1,9 @@
 #include "runtime/uv/tcp_connection.h"
 
+#include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
@@ -19,6 +21,11 @@ constexpr size_t kPushedMax = size_t{8} << 20;
 constexpr size_t kReadMax = size_t{1} << 20;
 /// After this many bytes, other connections get their turn, even if the socket accepts more.
 constexpr size_t kSentPerTurnMax = size_t{1} << 20;
+
+bool HasUnsentBytes(int fd) {
+  int bytes = 0;
+  return ioctl(fd, SIOCOUTQNSD, &bytes) == 0 && bytes > 0;
+}
 
 }  // namespace
 
@@ -202,6 +209,11 @@ void TcpConnection::Impl::Flush() {
   while (!out.empty()) {
     if (before - out.bytes() >= kSentPerTurnMax) return WaitForSocket();
     if (!SendSome()) return;
+  }
+  if (close_when_flushed && HasUnsentBytes(fd)) {
+    // Closing resets a connection with unread input, and the system then drops what it has not sent.
+    SetOption(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, 1);
+    return WaitForSocket();
   }
   if (close_when_flushed) return Fail(Status::Ok());
   if (waited) {

@@ -99,8 +99,8 @@ class ClientConnection final : public runtime::StreamHandler {
   void CloseAfterReplies();
   /// Like CloseAfterReplies, but does not wait for a blocked command, so that the client tries another node.
   void SendAway() {
-    if (is_waiting()) Close();
     CloseAfterReplies();
+    if (const auto blocked = blocked_) blocked->StopWaiting();
   }
   /// Closes the connection immediately.
   void Close();

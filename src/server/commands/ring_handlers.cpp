@@ -219,11 +219,13 @@ std::string StatusText(Worker& worker, const LoopFacts& sum) {
   for (const replication::ForeignNode& node : view->foreign_nodes) text += node.Describe() + "\n";
   for (const Member* member : PresentMembers(*view)) {
     const size_t doubts = view->OthersFindDown(member->id);
+    const replication::Rank rank = view->roles.RankOf(member->id);
     text +=
-        fmt::format("{} {:<21} {:<5} weight={} zone={} coordinates={} home-of={}{}{}\n", member->id.ToHex(),
+        fmt::format("{} {:<21} {:<5} weight={} zone={} coordinates={} home-of={}{}{}{}\n", member->id.ToHex(),
                     ClientAddress(*member), view->IsAlive(member->id) ? "alive" : "down", member->weight,
                     member->zone.empty() ? "-" : member->zone, CountSlots(slots[member->id]),
                     homes[member->id], member->state == membership::MemberState::kLeaving ? " leaving" : "",
+rank == replication::Rank::kReady ? "" : fmt::format(" {}", NameOf(rank)),
                     doubts == 0 ? "" : fmt::format(" down-for={}", doubts));
   }
   text += fmt::format("here: rows={} slots={} in-service={} hints={} links={}{}\n", sum.rows, sum.slots_held,

@@ -10,9 +10,9 @@ NodeId CoordinatorOf(const NodeAccess& node, SlotId slot) {
 
 NodeId CoordinatorOf(const NodeAccess& node, const replication::ClusterView& view, SlotId slot) {
   if (view.awaits_meeting) return {};
-  for (NodeId home : node.HomesOf(slot)) {
-    if (view.Serves(home)) return home;
-  }
+  const auto serves = [&](NodeId home) { return view.Serves(home); };
+  const auto rank_of = [&](NodeId home) { return view.roles.RankOf(home); };
+  if (const NodeId home = replication::FirstOfLowestRank(node.HomesOf(slot), serves, rank_of)) return home;
   for (NodeId fallback : node.FallbacksOf(slot)) {
     if (view.Serves(fallback)) return fallback;
   }

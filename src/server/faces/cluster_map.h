@@ -18,8 +18,8 @@ struct SlotRun {
 
 /// The current runs of the whole ring. Omits slots that have no coordinator.
 std::vector<SlotRun> SlotRuns(const NodeAccess& node);
-/// The slot's current coordinator: the first live node in its preference list. Returns an empty id if there
-/// is none.
+/// The slot's current coordinator: the first live home with the lowest rank, or else the first live fallback.
+/// Returns an empty id if there is none.
 NodeId CoordinatorOf(const NodeAccess& node, SlotId slot);
 /// The same, for a caller that already has node.View().
 NodeId CoordinatorOf(const NodeAccess& node, const replication::ClusterView& view, SlotId slot);

@@ -77,7 +77,8 @@ class StopCheck {
     if (member.state == membership::MemberState::kLeaving) Add("leaving", member, "is leaving the cluster");
     if (work->moves > 0) Add("slots_moving", member, fmt::format("has {} moves left", work->moves));
     if (work->hints > 0) Add("hints_pending", member, fmt::format("has {} hints to deliver", work->hints));
-    if (work->is_catching_up) Add("catching_up", member, "is catching up, or helps another member to");
+    const bool returns = view_.roles.RankOf(member.id) == replication::Rank::kReturning;
+    if (work->is_catching_up || returns) Add("catching_up", member, "is catching up, or helps another member to");
   }
 
   void CheckRemainder() {

@@ -93,6 +93,9 @@ Result<replication::NodeState> Node::TakeIncarnation() {
 replication::ClusterHooks Node::ControlHooks() {
   replication::ClusterHooks hooks;
   hooks.on_view = [this](const replication::ClusterViewPtr& view) { PublishView(view); };
+  hooks.on_roles = [this](const replication::ClusterViewPtr& view) {
+    after_commit_.emplace_back([this, view] { shared_.OnEachLoop([view](NodeLoop& each) { each.SetRoles(view); }); });
+  };
   hooks.publish_catalog = [this](const replication::CatalogPtr& catalog,
                                  const std::function<void(const Status&)>& done) {
     after_commit_.emplace_back([this, catalog, done] { PublishCatalog(catalog, done); });
@@ -103,6 +106,7 @@ replication::ClusterHooks Node::ControlHooks() {
     first().shard().SendCommittedGossip(to, std::move(bytes));
   };
   hooks.has_data = [this] { return shared_.has_data.load(std::memory_order_relaxed); };
+  hooks.is_catching_up = [this] { return shared_.Load().is_catching_up; };
   hooks.holdings = [this] { return shared_.Load().holdings; };
   hooks.requests = [this] { return shared_.Load().requests; };
   hooks.forwarded = [this] { return shared_.Load().forwarded; };
@@ -117,6 +121,7 @@ replication::ClusterHooks Node::ControlHooks() {
 void Node::MakeControl(replication::NodeState state) {
   replication::ClusterOptions options = ClusterOptionsOf(*shared_.config->Get(), origin_);
   options.machine_name = shared_.machine->Name();
+  options.loop_count = shared_.loops.size();
   replication::ClusterHooks hooks = ControlHooks();
   shared_.instruments->AdjustCluster(&hooks);
   heartbeat_us_ = options.failure_detector.heartbeat_interval_us;
@@ -167,6 +172,7 @@ void Node::MakeServer() {
     machine->StopAccepting();
     health_.OnStopping();
   };
+  options.hand_over = [this](std::function<void()> done) { control_->Resign(std::move(done)); };
   options.on_stopped = [this] { SyncAndStop(); };
   shared_.instruments->AdjustServer(&options);
   server_ = std::make_unique<Server>(std::move(options));
@@ -247,6 +253,7 @@ void Node::SyncAndStop() {
   empties_journals_ = disk_watch_.state() == replication::DiskState::kOk;
   auto left = std::make_shared<std::atomic<size_t>>(shared_.loops.size());
   shared_.OnEachLoop([this, left](NodeLoop& each) {
+    each.CutAllLinks();  // the rest may take long, and no peer must wait for it
     each.shard().Sync([this, left](const Status& status) {
       if (!status.ok()) shared_.log->Warning("sync at shutdown failed: {}", status.message());
       if (left->fetch_sub(1) == 1) shared_.machine->Stop();

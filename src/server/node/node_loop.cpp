@@ -88,6 +88,9 @@ replication::Shard::Parts NodeLoop::ShardParts() {
   parts.log = [this](const std::string& line) { shared_.log->Warning("{}", line); };
   parts.sign_of_life = [this] { long_steps_.SignOfLife(); };
   parts.run_step = std::bind_front(&LongSteps::Run, &long_steps_);
+  parts.on_paused = [this](uint64_t pause_id) {
+    shared_.first_loop().Post([this, pause_id] { shared_.control->OnLoopPaused(pause_id); });
+  };
   if (index_ == 0) parts.on_gossip = std::bind_front(&NodeLoop::OnGossip, this);
   shared_.instruments->AdjustShard(index_, &parts);
   return parts;
@@ -141,6 +144,12 @@ void NodeLoop::SetView(const replication::ClusterViewPtr& view) {
   if (index_ == 0) shared_.health->OnChange();
   if (shard_->failed()) ApplyCuts();
   runner_->OnView();
+  if (on_change_) on_change_();
+}
+
+void NodeLoop::SetRoles(const replication::ClusterViewPtr& view) {
+  shard_->SetRoles(view);
+  if (index_ == 0) shared_.health->OnChange();
   if (on_change_) on_change_();
 }
 
@@ -236,6 +245,11 @@ void NodeLoop::CutLinks(std::set<NodeId> peers) {
   ApplyCuts();
 }
 
+void NodeLoop::CutAllLinks() {
+  is_ending_ = true;
+  ApplyCuts();
+}
+
 // Peers must not wait for a node that cannot write. Dropping the links makes them switch to the next home
 // immediately. After a failed commit, a heartbeat does the same and keeps the links for reads, if all members
 // understand it.
@@ -243,7 +257,7 @@ void NodeLoop::ApplyCuts() {
   std::set<NodeId> cut = blocked_by_operator_;
   const bool keeps_links =
       shard_->view()->Supports(kDiskStateLevel) && !ORRERY_MUTATION("failed-disk-cuts-links");
-  if (other_hangs_ || (shard_->failed() && !keeps_links)) {
+  if (is_ending_ || other_hangs_ || (shard_->failed() && !keeps_links)) {
     for (const auto& member : shard_->view()->members) cut.insert(member.id);
   }
   links_->SetBlocked(cut);

@@ -35,6 +35,8 @@ class NodeLoop final : private runtime::PeerEvents, private replication::LoopMes
   /// Applies the settings that can change at runtime.
   void OnConfig(const Config& config);
   void SetView(const replication::ClusterViewPtr& view);
+  /// For a view that differs only in its roles.
+  void SetRoles(const replication::ClusterViewPtr& view);
   void SetCatalog(replication::CatalogPtr snapshot);
   /// See NodeAccess::Observe.
   void Observe(std::function<void()> observer) { on_change_ = std::move(observer); }
@@ -42,6 +44,8 @@ class NodeLoop final : private runtime::PeerEvents, private replication::LoopMes
   void OnDiskFailed(const std::string& why);
   /// Simulates a network partition by blocking links to these peers. Replaces the previous set.
   void CutLinks(std::set<NodeId> peers);
+  /// For good, because the node is ending.
+  void CutAllLinks();
 
   // Any thread.
   size_t index() const { return index_; }
@@ -120,6 +124,7 @@ class NodeLoop final : private runtime::PeerEvents, private replication::LoopMes
   bool failure_is_told_ = false;
   std::optional<LoopWatch> watch_;  ///< none if the node has one loop
   bool other_hangs_ = false;
+  bool is_ending_ = false;
   std::set<NodeId> blocked_by_operator_;
 };
 

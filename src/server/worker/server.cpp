@@ -48,6 +48,8 @@ struct Server::Impl {
   void BeginDraining(ServerState::Shutdown how);
   void StartDraining(ServerState::Shutdown how);
   void OnWorkerDrained();
+  void OnHandedOver();
+  void StopIfDone();
 
   ServerOptions options;
   ServerState state;
@@ -57,6 +59,7 @@ struct Server::Impl {
   runtime::TimerId shutdown_timer = runtime::kNoTimer;
   runtime::TimerId sample_timer = runtime::kNoTimer;
   size_t undrained = 0;
+  bool is_handing_over = false;
 };
 
 Server::Impl::Impl(ServerOptions o) : options(std::move(o)), state(options.unread_bytes_max) {
@@ -108,15 +111,32 @@ void Server::Impl::StartDraining(ServerState::Shutdown how) {
   });
   const uint64_t patience_us = uint64_t{first().config().shutdown_timeout_s} * 1'000'000;
   shutdown_timer = first().loop().After(patience_us, [this] {
+    if (is_handing_over) {
+      state.log->Warning("The other nodes had not taken over after shutdown-timeout: stopping anyway");
+      OnHandedOver();
+    }
+    if (undrained == 0) return;
     state.log->Warning("Clients were still waiting for replies after shutdown-timeout: closing them");
     state.PostAll([](Worker& worker) { worker.clients().ForEach(&ClientConnection::Close); });
   });
+  is_handing_over = options.hand_over && shutting_down && how == ServerState::Shutdown::kGraceful &&
+                    patience_us > 0 && !ORRERY_MUTATION("stopped-without-handing-over");
+  if (is_handing_over) options.hand_over([this] { OnHandedOver(); });
 }
 
 void Server::Impl::OnWorkerDrained() {
   if (--undrained > 0) return;
-  first().loop().Cancel(shutdown_timer);
   state.log->Notice("All client connections are closed");
+  StopIfDone();
+}
+
+void Server::Impl::OnHandedOver() {
+  if (std::exchange(is_handing_over, false)) StopIfDone();
+}
+
+void Server::Impl::StopIfDone() {
+  if (undrained > 0 || is_handing_over) return;
+  first().loop().Cancel(shutdown_timer);
   if (options.on_stopped) options.on_stopped();
 }
 

@@ -22,6 +22,9 @@ struct ServerOptions {
   uint64_t random_seed = 0;
   /// Called once, on the first loop, when the server wants no more clients. May be empty.
   std::function<void()> on_draining;
+  /// Called on the first loop when an orderly shutdown begins. The server waits for `done`, on the same loop,
+  /// as it does for its clients. May be empty.
+  std::function<void(std::function<void()> done)> hand_over;
   /// Called once, on the first loop, when every client has been answered after SHUTDOWN, BeginShutdown() or
   /// CloseClients(). The owner must still sync the store, notify the peers and stop the loops.
   std::function<void()> on_stopped;
