@@ -24,11 +24,7 @@ void Publish(Worker& asking, const ReplyTicket& ticket, const Status& result) {
   asking.state().Gather<bool>(
       asking,
       [](Worker& worker) {
-        const ConfigPtr config = worker.state().config->Get();
-        worker.log().SetLevel(config->loglevel);
-        worker.log().SetFormat(config->log_format, config->log_time_format);
-        worker.SetConfig(config);
-        worker.node().OnConfig(config);
+        worker.LoadConfig();
         return true;
       },
       [ticket, result](const std::vector<bool>&) { AnswerStatus(ticket, result); });
@@ -53,7 +49,7 @@ void Set(ServerCall& call) {
   if (!for_log.empty()) call.worker.log().Warning("{}", for_log);
   if (!set.ok()) return call.reply.Error(set.message());
   const auto share = [&worker = call.worker, ticket = call.Defer(),
-                      shared = ClusterWideChanges(changes)](const Status& so_far) {
+                      shared = ClusterWideChanges(*store.Get(), changes)](const Status& so_far) {
     so_far.ok() ? ShareAndPublish(worker, ticket, shared) : Publish(worker, ticket, so_far);
   };
   const auto password = std::ranges::find_if(

@@ -7,6 +7,7 @@
 #include "orrery/replication/transfer_progress.h"
 #include "server/commands/handler_tools.h"
 #include "server/faces/cluster_map.h"
+#include "server/health/differing_settings.h"
 #include "server/health/stop_safety.h"
 
 namespace orrery::server {
@@ -228,6 +229,8 @@ std::string StatusText(Worker& worker, const LoopFacts& sum) {
 rank == replication::Rank::kReady ? "" : fmt::format(" {}", NameOf(rank)),
                     doubts == 0 ? "" : fmt::format(" down-for={}", doubts));
   }
+  for (const std::string& line : DescribeDifferingSettings(*worker.node().Health(), ComparedSettings(worker.config())))
+    text += line + "\n";
   text += fmt::format("here: rows={} slots={} in-service={} hints={} links={}{}\n", sum.rows, sum.slots_held,
                       sum.slots_in_service, sum.AllHints().events, sum.links.size(),
                       sum.writes_stopped ? " WRITES STOPPED: " + sum.writes_stopped_reason : "");

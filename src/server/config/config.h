@@ -31,6 +31,8 @@ enum class LogTimeFormat : uint8_t { kLegacy, kIso8601, kMilliseconds };
 /// When a commit counts as durable, as in redis.conf.
 enum class AppendFsync : uint8_t { kAlways, kEverySecond, kNo };
 enum class DebugCommand : uint8_t { kNo, kYes, kLocal };
+/// Which nodes CONFIG SET changes.
+enum class ConfigScope : uint8_t { kNode, kCluster };
 enum class Supervised : uint8_t { kNo, kAuto, kSystemd, kUpstart };
 /// How the slot map and MOVED name a host.
 enum class EndpointType : uint8_t { kIp, kHostname, kUnknown };
@@ -193,6 +195,7 @@ struct Config {
 
   // Cluster.
   std::string cluster_name = "orrery";
+  ConfigScope config_scope = ConfigScope::kNode;
   std::string peer_secret;
   std::string next_peer_secret;  ///< empty: none
   std::vector<SeedAddress> seeds;

@@ -24,6 +24,7 @@ struct Setting {
     kRefused = 1 << 6,      ///< inert, and only the default is accepted
     kClusterWide = 1 << 7,  ///< see cluster_settings.h
     kTls = 1 << 8,          ///< setting it, even to its current value, reads the TLS files again
+    kPerNode = 1 << 9,      ///< describes one node, so others never get its value
   };
   /// Updates the configuration, or returns Redis's error text.
   using Parse = std::function<std::string(std::span<const std::string> words, Config* config)>;

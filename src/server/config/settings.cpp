@@ -256,7 +256,7 @@ std::vector<Setting> NetworkSettings() {
 
 Setting AnnouncedHostname() {
   static constexpr InertValue kHostName{InertValue::Kind::kHostName};
-  Setting setting = Text("cluster-announce-hostname", &Config::announce_hostname);
+  Setting setting = Text("cluster-announce-hostname", &Config::announce_hostname, Setting::kPerNode);
   setting.parse = [](std::span<const std::string> words, Config* config) -> std::string {
     if (words[0].size() > 255) return "Hostnames must be less than 256 characters";
     std::string error = CheckInert(kHostName, "cluster-announce-hostname", words);
@@ -368,6 +368,8 @@ std::vector<Setting> EncodingSettings() {
 std::vector<Setting> ClusterSettings() {
   return {
       Name("cluster-name", &Config::cluster_name, 64, false),
+      OneOf<ConfigScope>("config-scope", &Config::config_scope,
+                         {{"node", ConfigScope::kNode}, {"cluster", ConfigScope::kCluster}}, Setting::kClusterWide),
       Text("peer-secret", &Config::peer_secret, Setting::kSecret),
       Text("peer-secret-next", &Config::next_peer_secret, Setting::kSecret),
       Seeds(),

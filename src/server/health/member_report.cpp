@@ -9,6 +9,23 @@ namespace {
 constexpr uint8_t kCatchingUpFlag = 1;
 constexpr uint8_t kStoppingFlag = 2;
 
+void PutSettings(const SettingValues& settings, Encoder* out) {
+  out->PutVarint(settings.size());
+  for (const auto& [name, value] : settings) {
+    out->PutBytes(name);
+    out->PutBytes(value);
+  }
+}
+
+std::optional<SettingValues> GetSettings(Decoder* in) {
+  SettingValues settings;
+  for (uint64_t left = in->GetCount(2); left > 0 && in->ok(); --left) {
+    const std::string name(in->GetBytes());
+    settings[name] = in->GetBytes();
+  }
+  return in->ok() ? std::optional(std::move(settings)) : std::nullopt;
+}
+
 }  // namespace
 
 uint64_t HashOfView(const replication::ClusterView& view) {
@@ -28,6 +45,7 @@ std::string EncodeReport(const MemberReport& report) {
   for (const uint64_t number :
        {work.hints, work.moves, report.sent_us, report.unix_us, report.echoed_us, report.held_us})
     out.PutVarint(number);
+  if (report.settings) PutSettings(*report.settings, &out);
   return bytes;
 }
 
@@ -42,7 +60,9 @@ std::optional<MemberReport> DecodeReport(std::string_view bytes) {
   for (uint64_t* number :
        {&work.hints, &work.moves, &report.sent_us, &report.unix_us, &report.echoed_us, &report.held_us})
     *number = in.GetVarint();
-  return in.ok() ? std::optional(report) : std::nullopt;
+  if (!in.ok()) return std::nullopt;
+  report.settings = GetSettings(&in);
+  return report;
 }
 
 std::optional<LinkTiming> TimingOf(const MemberReport& report, uint64_t now_us, uint64_t unix_us) {

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "orrery/replication/cluster_view.h"
+#include "server/config/cluster_settings.h"
 
 namespace orrery::server {
 
@@ -30,6 +31,7 @@ struct MemberReport {
   uint64_t unix_us = 0;    ///< the same moment on its wall clock
   uint64_t echoed_us = 0;  ///< sent_us of the receiver's last report; 0 if there is none
   uint64_t held_us = 0;    ///< how long ago that report arrived
+  std::optional<SettingValues> settings{};
 
   bool operator==(const MemberReport&) const = default;
 };

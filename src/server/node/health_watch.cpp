@@ -91,10 +91,13 @@ void HealthWatch::Publish() {
 }
 
 void HealthWatch::SendReports() {
+  if (const ConfigPtr config = shared_.config->Get(); std::exchange(reported_config_, config) != config)
+    reported_settings_ = ComparedSettings(*config);
   NodeLoop& first = *shared_.loops.front();
   for (const NodeId peer : next_.view->alive) {
     if (peer == next_.view->self) continue;
     MemberReport report{next_.own, first.loop().MonotonicUs(), first.loop().UnixTimeUs()};
+    report.settings = reported_settings_;
     if (const auto heard = next_.peers.find(peer); heard != next_.peers.end()) {
       report.echoed_us = heard->second.report.sent_us;
       report.held_us = report.sent_us - heard->second.received_us;

@@ -38,6 +38,8 @@ class HealthWatch {
 
   NodeShared& shared_;
   NodeHealth next_;
+  ConfigPtr reported_config_;
+  SettingValues reported_settings_;  ///< of that
   std::map<NodeId, uint64_t> hints_since_us_;  ///< by home
 
   mutable std::mutex mutex_;

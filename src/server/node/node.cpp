@@ -5,7 +5,6 @@
 #include "orrery/base/marks.h"
 #include "orrery/storage/may_have_any.h"
 #include "server/commands/server_commands.h"
-#include "server/config/cluster_settings.h"
 #include "server/node/database_warnings.h"
 #include "server/node/row_recovery.h"
 
@@ -60,12 +59,17 @@ Node::~Node() {
 }
 
 Status Node::Open() {
-  const ConfigPtr config = shared_.config->Get();
   if (Status s = RecoverRows(&shared_); !s.ok()) return s;
   for (auto& each : shared_.loops) each->board().LoadKeyCounts();
-  WarnAboutDatabases(config->databases, shared_);
+  WarnAboutDatabases(shared_.config->Get()->databases, shared_);
   auto state = TakeIncarnation();
   if (!state.ok()) return state.status();
+  const bool has_settings = settings_.Adopt(*state->catalog, shared_.config);
+  const ConfigPtr config = shared_.config->Get();
+  if (has_settings) {
+    shared_.log->SetLevel(config->loglevel);
+    shared_.log->SetFormat(config->log_format, config->log_time_format);
+  }
   shared_.has_data = storage::MayHaveAny(first().store(), storage::Table::kSlots, "");
   MakeControl(std::move(*state));
   control_->Start();
@@ -144,7 +148,6 @@ NodeReset::Hooks Node::ResetHooks() {
 }
 
 Status Node::OpenLoops() {
-  AdoptClusterSettings(*control_->catalog(), shared_.config);
   for (auto& owned : shared_.loops) {
     owned->SetCatalog(control_->catalog());
     if (Status s = owned->Open(control_->view()); !s.ok()) return s;
@@ -195,11 +198,11 @@ void Node::PublishView(const replication::ClusterViewPtr& view) {
 void Node::PublishCatalog(const replication::CatalogPtr& catalog,
                           const std::function<void(const Status&)>& done) {
   if (first().shard().failed()) return done(Status::IoError(first().shard().disk_error()));
-  AdoptClusterSettings(*catalog, shared_.config);
+  const bool has_settings = settings_.Adopt(*catalog, shared_.config);
   auto left = std::make_shared<std::atomic<size_t>>(shared_.loops.size());
-  shared_.OnEachLoop([this, catalog, done, left](NodeLoop& each) {
+  shared_.OnEachLoop([this, catalog, done, left, has_settings](NodeLoop& each) {
     if (each.index() == 0 || !ORRERY_MUTATION("catalog-shown-to-one-loop")) each.SetCatalog(catalog);
-    each.OnConfig(*shared_.config->Get());
+    if (has_settings) server_->LoadConfig(each.index());
     if (left->fetch_sub(1) == 1) shared_.first_loop().Post([done] { done(Status::Ok()); });
   });
 }

@@ -73,6 +73,7 @@ class Node {
 
   DiskWatch disk_watch_;
   NodeShared shared_;
+  SettingAdopter settings_;
   HealthWatch health_{&shared_};
   NodeReset reset_{&shared_, ResetHooks()};
   std::unique_ptr<replication::ClusterControl> control_;

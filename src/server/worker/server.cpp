@@ -166,6 +166,10 @@ void Server::StartSampling() {
   impl_->ScheduleSample();
 }
 
+void Server::LoadConfig(size_t loop) {
+  impl_->state.workers[loop]->LoadConfig();
+}
+
 std::optional<uint64_t> Server::Accept(const NewClient& client, bool has_room) {
   ServerState& state = impl_->state;
   Worker& first = impl_->first();

@@ -54,6 +54,9 @@ class Server {
   /// For the HTTP pages. Any thread; each field says who may use it.
   ServerState& state();
 
+  /// Puts the current settings in force on this loop. Call it on that loop.
+  void LoadConfig(size_t loop);
+
   /// Gives the client an id and a loop, round-robin. Returns the id, or nothing if there are maxclients
   /// already or if `has_room` is false. On the first loop.
   std::optional<uint64_t> Accept(const NewClient& client, bool has_room = true);

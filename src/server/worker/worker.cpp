@@ -66,6 +66,14 @@ void Worker::SetConfig(ConfigPtr next) {
   ReviewClients(/*are_logins_in_doubt=*/false);
 }
 
+void Worker::LoadConfig() {
+  const ConfigPtr latest = state_.config->Get();
+  log().SetLevel(latest->loglevel);
+  log().SetFormat(latest->log_format, latest->log_time_format);
+  SetConfig(latest);
+  node().OnConfig(latest);
+}
+
 void Worker::OnNodeChanged() {
   const replication::ClusterViewPtr view = node().View();
   ReviewClients(is_starting_ || view->awaits_meeting);

@@ -45,6 +45,8 @@ class Worker final : public LoopContext, private ClientHost, private messaging::
   /// REQUIRES: the count of all clients includes this one already.
   void Adopt(uint64_t id, const NewClient& client);
   void SetConfig(ConfigPtr next);
+  /// Puts the current settings in force on this loop, in the server and in the node.
+  void LoadConfig();
   /// True while a starting node's catalog may be out of date. Postponed commands resume when that ends.
   bool AwaitsCatalog();
   /// Lets every client finish, and calls done() when none is left.
