@@ -13,7 +13,7 @@ orrery_module(server
     process/escapes.cpp process/log_line.cpp
     metrics/histogram.cpp metrics/latency_monitor.cpp metrics/metrics.cpp metrics/slowlog.cpp
     health/member_report.cpp health/node_health.cpp health/stop_safety.cpp
-    health/differing_settings.cpp
+    health/differing_settings.cpp health/zone_warnings.cpp
     ports/loop_facts.cpp
     users/acl_log.cpp users/user_changes.cpp users/user_table.cpp
     session/command_index.cpp session/multi_state.cpp

@@ -55,6 +55,7 @@ class ClusterControl {
   std::set<PeerEndpoint> SeedsToDial() const;
 
   void SetQuorums(uint8_t n, uint8_t r, uint8_t w);
+  void SetZoneRules(uint8_t write_zones, const std::string& coordinator_zone);
   /// Takes effect at the next Tick.
   void SetExpectedFounders(uint32_t count) { context_.options.expected_founders = count; }
   /// Tells the other members at once if the state has changed.

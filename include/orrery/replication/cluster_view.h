@@ -81,6 +81,7 @@ struct ClusterView {
   uint8_t replication_factor = 3;
   uint8_t read_quorum = 2;
   uint8_t write_quorum = 2;
+  uint8_t write_zones = 1;  ///< an acknowledged write is in this many zones; never capped
 
   bool Supports(uint32_t level) const { return feature_level >= level; }
   bool IsAlive(NodeId node) const { return alive.contains(node); }
@@ -89,6 +90,8 @@ struct ClusterView {
   /// Why this node refuses its clients' commands, or null if it does not. Valid as long as the view.
   const char* WhyNothingIsServed() const;
   const membership::Member* Find(NodeId node) const;
+  /// Empty if the node has none, or is no member.
+  std::string_view ZoneOf(NodeId node) const;
   bool HasRoom(NodeId node) const { return !disks.contains(node); }
   /// Whether a live member with a share is full, or too few are left without the crowded ones. A full node
   /// must stay in the cluster to get the deletions. Deletions would not help a crowded one, so the others go

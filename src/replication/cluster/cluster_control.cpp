@@ -226,6 +226,11 @@ void ClusterControl::SetQuorums(uint8_t n, uint8_t r, uint8_t w) {
   roster_.Apply();
 }
 
+void ClusterControl::SetZoneRules(uint8_t write_zones, const std::string& coordinator_zone) {
+  context_.options.coordinator_zone = coordinator_zone;
+  if (std::exchange(context_.options.write_zones, write_zones) != write_zones) Publish(true);
+}
+
 Status ClusterControl::SetShare(uint32_t weight, const std::string& zone) {
   if (weight == 0 && departure_.IsShareNeeded()) {
     return Status::Invalid(
@@ -309,6 +314,7 @@ void ClusterControl::Publish(bool always) {
   next->replication_factor = context_.options.replication_factor;
   next->read_quorum = context_.options.read_quorum;
   next->write_quorum = context_.options.write_quorum;
+  next->write_zones = context_.options.write_zones;
   next->is_out_of_room = next->FindLackOfRoom();
   roles_.Update(next.get());
   const bool down_list_changed = UpdateDownList(*next);

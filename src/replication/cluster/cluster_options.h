@@ -30,6 +30,8 @@ struct ClusterOptions {
   uint8_t replication_factor = 3;
   uint8_t read_quorum = 2;
   uint8_t write_quorum = 2;
+  uint8_t write_zones = 1;
+  std::string coordinator_zone;  ///< nodes of other zones stand by; empty: none do
   membership::FailureDetectorOptions failure_detector;
   /// A new node with seeds serves nothing until it has joined their cluster or has founded one with them.
   std::vector<Seed> seeds;

@@ -16,6 +16,11 @@ const membership::Member* ClusterView::Find(NodeId node) const {
   return it == members.end() ? nullptr : &*it;
 }
 
+std::string_view ClusterView::ZoneOf(NodeId node) const {
+  const membership::Member* member = Find(node);
+  return member == nullptr ? std::string_view() : member->zone;
+}
+
 const char* ClusterView::WhyNothingIsServed() const {
   if (is_draining || !is_removal_known) return "this node is about to leave the cluster";
   if (is_removed) return "this node was removed from the cluster";

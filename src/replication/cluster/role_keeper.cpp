@@ -45,7 +45,8 @@ Rank RoleKeeper::WantedRank() const {
   const bool is_behind = context_.state.phase != StartPhase::kReady || context_.hooks.is_catching_up();
   if (own_.rank == Rank::kReturning && is_behind && !ORRERY_MUTATION("roles-taken-before-catching-up"))
     return Rank::kReturning;
-  return Rank::kReady;
+  const std::string& preferred = context_.options.coordinator_zone;
+  return preferred.empty() || preferred == context_.options.zone ? Rank::kReady : Rank::kStandby;
 }
 
 bool RoleKeeper::Tick() {

@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "orrery/base/marks.h"
+#include "orrery/replication/zone_count.h"
+
 namespace orrery::replication {
 namespace {
 
@@ -11,6 +14,21 @@ NodeId ServingHome(const ShardContext& context, SlotId slot, const RankOfNode& r
     return context.InReach(home) && (context.InService(slot, home) || context.IsPatientWith(slot));
   };
   return FirstOfLowestRank(context.Homes(slot), serves, rank_of);
+}
+
+ZoneCount ZonesOf(const ShardContext& context, const Participants& participants) {
+  ZoneCount zones(*context.view);
+  zones.Add(context.self.node);
+  for (const Participant& other : participants.others) zones.Add(other.node);
+  return zones;
+}
+
+// Moves one node of each zone that the participants lack to the front.
+void PreferMissingZones(ZoneCount zones, std::vector<NodeId>* fallbacks) {
+  std::vector<NodeId> first, rest;
+  for (const NodeId node : *fallbacks) (zones.Add(node) ? first : rest).push_back(node);
+  first.insert(first.end(), rest.begin(), rest.end());
+  *fallbacks = std::move(first);
 }
 
 }  // namespace
@@ -38,12 +56,21 @@ Participants ChooseParticipants(const ShardContext& context, SlotId slot, const 
   if (absent.empty()) return participants;
   auto next_absent = absent.begin();
   if (!participants.we_are_home) participants.we_replace = *next_absent++;
-  for (NodeId node : context.Fallbacks(slot)) {
+  std::vector<NodeId> fallbacks = context.Fallbacks(slot);
+  std::erase_if(fallbacks, [&](NodeId node) {
+    return node == context.self.node || !context.InReach(node) || refused.contains(node);
+  });
+  if (context.view->write_zones > 1 && !ORRERY_MUTATION("fallbacks-chosen-without-regard-to-zones"))
+    PreferMissingZones(ZonesOf(context, participants), &fallbacks);
+  for (const NodeId node : fallbacks) {
     if (next_absent == absent.end()) break;
-    if (node == context.self.node || !context.InReach(node) || refused.contains(node)) continue;
     participants.others.push_back({node, *next_absent++});
   }
   return participants;
+}
+
+bool SpansWriteZones(const ShardContext& context, const Participants& participants) {
+  return ZonesOf(context, participants).is_enough_for_writes();
 }
 
 NodeId CoordinatorInReach(const ShardContext& context, SlotId slot, const Roles& roles) {

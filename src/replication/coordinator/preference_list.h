@@ -41,6 +41,8 @@ struct Participants {
 
 /// refused: fallbacks to skip, because they refused our hints.
 Participants ChooseParticipants(const ShardContext& context, SlotId slot, const std::set<NodeId>& refused);
+/// Whether this node and the participants are in as many zones as a write needs.
+bool SpansWriteZones(const ShardContext& context, const Participants& participants);
 
 /// The slot's coordinator in our view: the first home in reach with the lowest rank, or else the first fallback
 /// in reach. Skips a home whose placement takes too long to enter service.

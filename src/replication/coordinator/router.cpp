@@ -145,7 +145,9 @@ bool Router::LacksLinks(const Request& request) const {
     // A newcomer may not have heard of the home yet, so only a known removal rules it out.
     may_have |= home && !context_.view->removed.contains(home);
   }
-  return (may_have && !has_home) || ChooseParticipants(context_, request.slot, {}).count() < needed;
+  const Participants participants = ChooseParticipants(context_, request.slot, {});
+  return (may_have && !has_home) || participants.count() < needed ||
+         (request.traits.writes && !SpansWriteZones(context_, participants));
 }
 
 // If so, the slot's later requests wait as well. A forwarded request that is not for us comes from a node

@@ -84,6 +84,14 @@ size_t SlotQuorum::OtherCopies(const Dot& dot) const {
   return std::min(homes.size(), holders.size());
 }
 
+void SlotQuorum::VisitHolders(const Dot& dot, const std::function<void(NodeId)>& visit) const {
+  const auto has_hint = [&](const auto& for_home) { return for_home.second.Covers(dot); };
+  for (const Node& node : nodes_) {
+    if (node.holds.Covers(dot) || (node.has_hints() && std::ranges::any_of(node.rare->hints, has_hint)))
+      visit(node.id);
+  }
+}
+
 void SlotQuorum::Rebase(const SlotClock& clock) {
   base_ = clock;
   base_settled_ = base_.counters().empty();
@@ -97,8 +105,9 @@ uint64_t SlotQuorum::Saw(const Dot& dot) {
   return last_seen_;
 }
 
-uint64_t SlotQuorum::Settle(size_t write_quorum) {
+uint64_t SlotQuorum::Settle(size_t write_quorum, const Condition* is_spread) {
   const auto on_enough = [&](const Dot& dot) {
+    if (is_spread != nullptr && !(*is_spread)(dot)) return false;
     return OtherCopies(dot) + 1 >= write_quorum || presumed_.Covers(dot);
   };
   if (!base_settled_) {

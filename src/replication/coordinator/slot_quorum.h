@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -32,6 +33,8 @@ class SlotQuorum {
   /// How many other homes have the event, directly or as a hint on a fallback. A home and its hint count as
   /// one copy, because the fallback drops the hint once the home has it.
   size_t OtherCopies(const causality::Dot& dot) const;
+  /// Visits the other nodes that have the event, as homes or as fallbacks.
+  void VisitHolders(const causality::Dot& dot, const std::function<void(NodeId)>& visit) const;
 
   /// Starts over with this clock as the base. All its events must be found on W nodes again.
   void Rebase(const causality::SlotClock& clock);
@@ -40,7 +43,9 @@ class SlotQuorum {
   uint64_t Saw(const causality::Dot& dot);
   uint64_t last_seen() const { return last_seen_; }
   /// Returns the sequence number up to which all events are on write_quorum nodes, including this one.
-  uint64_t Settle(size_t write_quorum);
+  /// is_spread, if given, is a further condition for each event.
+  using Condition = std::function<bool(const causality::Dot&)>;
+  uint64_t Settle(size_t write_quorum, const Condition* is_spread = nullptr);
   /// The last result of Settle.
   uint64_t settled() const { return settled_; }
   bool base_settled() const { return base_settled_; }

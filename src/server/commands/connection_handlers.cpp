@@ -135,7 +135,9 @@ void Hello(ServerCall& call) {
   resp::ReplyWriter& reply = call.reply;
   reply.set_protocol(call.session().protocol);
   const bool has_role = call.session().face != Face::kSentinel;
-  reply.Map(has_role ? 7 : 6);
+  const replication::ClusterViewPtr view = call.worker.node().View();
+  const std::string_view zone = has_role ? view->ZoneOf(view->self) : "";
+  reply.Map(6 + size_t{has_role} + size_t{!zone.empty()});
   reply.BulkString("server");
   reply.BulkString("redis");
   reply.BulkString("version");
@@ -152,6 +154,9 @@ void Hello(ServerCall& call) {
   }
   reply.BulkString("modules");
   reply.Array(0);
+  if (zone.empty()) return;
+  reply.BulkString("availability_zone");
+  reply.BulkString(zone);
 }
 
 /// Redis Cluster clients send these. Every node serves every slot, so they only tell us what kind of client

@@ -83,6 +83,7 @@ std::string InfoServer(const InfoData& data) {
   const uint64_t uptime_s = (worker.loop().MonotonicUs() - state.started_us) / 1'000'000;
   const uint64_t now_ms = worker.loop().WallMs();
   const Config& config = worker.config();
+  const replication::ClusterViewPtr view = worker.node().View();
   return fmt::format(
       "redis_version:{}\r\norrery_version:{}\r\nredis_git_sha1:00000000\r\nredis_git_dirty:0\r\nredis_build_"
       "id:orrery-{}"
@@ -92,12 +93,13 @@ std::string InfoServer(const InfoData& data) {
       "\r\nrun_id:{}\r\n"
       "tcp_port:{}\r\nserver_time_usec:{}\r\nuptime_in_seconds:{}\r\nuptime_in_days:{}\r\nhz:1\r\nconfigured_"
       "hz:1\r\n"
-      "lru_clock:{}\r\nexecutable:{}\r\nconfig_file:{}\r\nio_threads_active:{}\r\nthreads:{}\r\n",
+      "lru_clock:{}\r\nexecutable:{}\r\nconfig_file:{}\r\nio_threads_active:{}\r\nthreads:{}\r\n"
+      "availability_zone:{}\r\n",
       kRedisVersion, kReleaseVersion, kReleaseVersion, ModeName(data.face), SystemName(),
       sizeof(void*) * CHAR_BIT, __GNUC__, __GNUC_MINOR__, __GNUC_PATCHLEVEL__, getpid(),
       SupervisedName(config.supervised), state.run_id, PortOfFace(data), now_ms * 1000, uptime_s,
       uptime_s / 86400, now_ms / 1000 % (1 << 24), state.executable, state.config->file(),
-      state.workers.size() > 1 ? 1 : 0, state.workers.size());
+      state.workers.size() > 1 ? 1 : 0, state.workers.size(), view->ZoneOf(view->self));
 }
 
 std::string InfoClients(const InfoData& data) {

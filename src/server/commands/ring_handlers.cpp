@@ -9,6 +9,7 @@
 #include "server/faces/cluster_map.h"
 #include "server/health/differing_settings.h"
 #include "server/health/stop_safety.h"
+#include "server/health/zone_warnings.h"
 
 namespace orrery::server {
 namespace {
@@ -231,6 +232,8 @@ rank == replication::Rank::kReady ? "" : fmt::format(" {}", NameOf(rank)),
   }
   for (const std::string& line : DescribeDifferingSettings(*worker.node().Health(), ComparedSettings(worker.config())))
     text += line + "\n";
+  for (const std::string& line : FindZoneWarnings(*view, worker.config().coordinator_zone))
+    text += "zone warning: " + line + "\n";
   text += fmt::format("here: rows={} slots={} in-service={} hints={} links={}{}\n", sum.rows, sum.slots_held,
                       sum.slots_in_service, sum.AllHints().events, sum.links.size(),
                       sum.writes_stopped ? " WRITES STOPPED: " + sum.writes_stopped_reason : "");

@@ -208,6 +208,8 @@ struct Config {
   uint8_t replication_factor = 3;
   uint8_t read_quorum = 2;
   uint8_t write_quorum = 2;
+  uint8_t write_zones = 1;
+  std::string coordinator_zone;  ///< empty: any
   uint32_t request_timeout_ms = 5000;
   uint32_t failure_detection_timeout_ms = 1000;
   uint64_t max_clock_drift_ms = 300'000;

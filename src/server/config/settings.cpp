@@ -184,8 +184,9 @@ Setting Percentiles() {
 }
 
 /// A single word without spaces, for names that nodes send each other.
-Setting Name(std::string_view name, std::string Config::*member, size_t length_max, bool may_be_empty) {
-  Setting setting = Text(name, member, kImmutable);
+Setting Name(std::string_view name, std::string Config::*member, size_t length_max, bool may_be_empty,
+ uint32_t flags = kImmutable) {
+  Setting setting = Text(name, member, flags);
   setting.parse = [=](std::span<const std::string> words, Config* config) -> std::string {
     const std::string& word = words[0];
     const bool plain =
@@ -382,6 +383,8 @@ std::vector<Setting> ClusterSettings() {
       Number("replication-factor", &Config::replication_factor, 1, 16, kImmutable),
       Number("read-quorum", &Config::read_quorum, 1, 16),
       Number("write-quorum", &Config::write_quorum, 1, 16),
+      Number("write-zones", &Config::write_zones, 1, 16, Setting::kClusterWide),
+      Name("coordinator-zone", &Config::coordinator_zone, 64, true, Setting::kClusterWide),
       Number("request-timeout", &Config::request_timeout_ms, 1, 3'600'000),
       Number("failure-detection-timeout", &Config::failure_detection_timeout_ms, 100, 60'000, kImmutable),
       Number("max-clock-drift", &Config::max_clock_drift_ms, 1, kInt64Max, kImmutable),

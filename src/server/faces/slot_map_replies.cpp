@@ -32,17 +32,18 @@ void WriteNodeField(std::string_view name, int64_t value, resp::ReplyWriter& rep
   reply.Integer(value);
 }
 
-void WriteSlotNode(NodeId id, const Endpoint& endpoint, EndpointType type, bool uses_tls,
+void WriteSlotNode(const membership::Member& member, const Endpoint& endpoint, EndpointType type, bool uses_tls,
                    resp::ReplyWriter& reply) {
   reply.Array(4);
   type == EndpointType::kUnknown ? reply.Null() : reply.BulkString(endpoint.Host(type));
   reply.Integer(endpoint.PortFor(uses_tls));
-  reply.BulkString(id.ToName());
+  reply.BulkString(member.id.ToName());
   const bool adds_ip = type != EndpointType::kIp;
   const bool adds_hostname = type != EndpointType::kHostname && !endpoint.hostname.empty();
-  reply.Map(size_t{adds_ip} + size_t{adds_hostname});
+  reply.Map(size_t{adds_ip} + size_t{adds_hostname} + size_t{!member.zone.empty()});
   if (adds_ip) WriteNodeField("ip", endpoint.ip, reply);
   if (adds_hostname) WriteNodeField("hostname", endpoint.hostname, reply);
+  if (!member.zone.empty()) WriteNodeField("availability-zone", member.zone, reply);
 }
 
 /// Lists only coordinators. The other homes coordinate slots of their own, and clients get confused if a node
@@ -53,7 +54,7 @@ std::string ClusterSlotsReply(const NodeAccess& node, const Config& config, resp
   std::map<NodeId, std::string> encoded;
   for (const membership::Member& member : view->members) {
     resp::ReplyWriter writer(&encoded[member.id], protocol);
-    WriteSlotNode(member.id, EndpointOf(node, config, member), config.endpoint_type, uses_tls, writer);
+    WriteSlotNode(member, EndpointOf(node, config, member), config.endpoint_type, uses_tls, writer);
   }
   std::vector<SlotRun> runs = SlotRuns(node);
   std::erase_if(runs, [&](const SlotRun& run) { return !encoded.contains(run.coordinator); });
@@ -73,7 +74,7 @@ void WriteShardNode(const NodeAccess& node, const Config& config, const membersh
                     resp::ReplyWriter& reply) {
   const Endpoint endpoint = EndpointOf(node, config, member);
   const bool has_tls_port = endpoint.tls_port != 0;
-  reply.Map(6 + size_t{!endpoint.has_only_tls} + size_t{has_tls_port} + size_t{!endpoint.hostname.empty()});
+  reply.Map(6 + size_t{!endpoint.has_only_tls} + size_t{has_tls_port} + size_t{!endpoint.hostname.empty()} + size_t{!member.zone.empty()});
   WriteNodeField("id", member.id.ToName(), reply);
   if (!endpoint.has_only_tls) WriteNodeField("port", endpoint.port, reply);
   if (has_tls_port) WriteNodeField("tls-port", endpoint.tls_port, reply);
@@ -83,6 +84,7 @@ void WriteShardNode(const NodeAccess& node, const Config& config, const membersh
   WriteNodeField("role", "master", reply);
   WriteNodeField("replication-offset", int64_t{0}, reply);
   WriteNodeField("health", node.View()->Serves(member.id) ? "online" : "fail", reply);
+  if (!member.zone.empty()) WriteNodeField("availability-zone", member.zone, reply);
 }
 
 }  // namespace

@@ -6,6 +6,8 @@
 #include <set>
 #include <utility>
 
+#include "orrery/replication/zone_count.h"
+
 namespace orrery::server {
 namespace {
 
@@ -83,11 +85,13 @@ class StopCheck {
 
   void CheckRemainder() {
     size_t stopping = 0, left = 0, left_with_room = 0;
+    replication::ZoneCount zones_left(view_);
     for (const ring::RingMember& member : view_.ring->members()) {
       if (stopping_.contains(member.id)) {
         ++stopping;
       } else if (view_.IsAlive(member.id)) {
         ++left;
+        zones_left.Add(member.id);
         left_with_room += view_.HasRoom(member.id) ? 1 : 0;
       }
     }
@@ -95,6 +99,8 @@ class StopCheck {
     // The ring gives each slot homes in two zones or more, if it has two zones and two copies.
     if (left < needed) {
       Add("quorum_lost", fmt::format("the quorums need {} nodes, and {} would be left", needed, left));
+    } else if (!zones_left.is_enough_for_writes()) {
+      Add("zones_lost", fmt::format("writes need {} zones, and {} would be left", view_.write_zones, zones_left.count()));
     } else if (stopping > 0 && view_.Homes() == 1) {
       Add("only_copy", "some slots have no other copy");
     } else if (left_with_room < view_.W() && !view_.is_out_of_room) {

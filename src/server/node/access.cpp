@@ -112,6 +112,7 @@ class Access final : public NodeAccess {
     disk().SetScrub({config->scrub_interval_s, config->scrub_bytes_per_s});
     loop_.shared().control->SetExpectedFounders(config->expected_founders);
     loop_.shared().control->SetLeavePatience(uint64_t{config->leave_timeout_s} * 1'000'000);
+    loop_.shared().control->SetZoneRules(config->write_zones, config->coordinator_zone);
     loop_.shared().control->SetQuorums(config->replication_factor, config->read_quorum, config->write_quorum);
   }
 

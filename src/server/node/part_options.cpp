@@ -53,6 +53,8 @@ replication::ClusterOptions ClusterOptionsOf(const Config& config, NodeOrigin or
   options.replication_factor = config.replication_factor;
   options.read_quorum = config.read_quorum;
   options.write_quorum = config.write_quorum;
+  options.write_zones = config.write_zones;
+  options.coordinator_zone = config.coordinator_zone;
   options.transfer = config.slot_transfer;
   options.leave_patience_us = uint64_t{config.leave_timeout_s} * 1'000'000;
   options.failure_detector.heartbeat_interval_us =
