@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "server/health/zone_warnings.h"
+
 namespace orrery::server {
 namespace {
 
@@ -52,6 +54,33 @@ TEST(StopSafetyTest, LetsOneOfThreeStop) {
   EXPECT_EQ(RestingCluster("abc").Codes(), "");
   EXPECT_EQ(RestingCluster("abc").Codes(StopScope::kZone), "");
   EXPECT_EQ(RestingCluster("---").Codes(StopScope::kZone), "");
+}
+
+TEST(StopSafetyTest, WaitsUntilAReturningMemberHasItsSlotsAgain) {
+  RestingCluster cluster("abc");
+  cluster.view->roles.standings[NodeId{2}] = {replication::Rank::kReturning, replication::Rank::kReturning};
+  EXPECT_EQ(cluster.Codes(), "catching_up");
+}
+
+TEST(StopSafetyTest, KeepsTheZonesThatWritesNeed) {
+  RestingCluster cluster("aabb");
+  cluster.view->write_zones = 2;
+  EXPECT_EQ(cluster.Codes(), "");
+  EXPECT_EQ(cluster.Codes(StopScope::kZone), "zones_lost");
+}
+
+TEST(ZoneWarningsTest, NameWhatALayoutCannotDo) {
+  using Lines = std::vector<std::string>;
+  EXPECT_EQ(FindZoneWarnings(*RestingCluster("abc").view, "a"), Lines{});
+  EXPECT_EQ(FindZoneWarnings(*RestingCluster("---").view, ""), Lines{});
+  EXPECT_EQ(FindZoneWarnings(*RestingCluster("aab").view, ""),
+            (Lines{"the cluster cannot lose zone a: the quorums need 2 nodes, and 1 would be left",
+                   "an acknowledged write may be in only one zone; see write-zones"}));
+  RestingCluster one_zone("aaa");
+  one_zone.view->write_zones = 2;
+  EXPECT_EQ(FindZoneWarnings(*one_zone.view, "b"),
+            (Lines{"coordinator-zone is b, but no member with a share is there",
+                   "all writes are refused: write-zones is 2, but a slot's copies are in 1"}));
 }
 
 TEST(StopSafetyTest, WaitsForAMemberThatIsDown) {

@@ -341,7 +341,10 @@ void Checkers::CheckReply(Operation* operation) {
   const bool made = std::any_of(operation->executions.begin(), operation->executions.end(),
                                 [](const Execution& e) { return e.made.counter != 0; });
   if (!operation->acknowledged()) {
-    if (MustServe(operation->entry) && cluster_.HasHomes(operation->slot))
+    // A node that stops waits for its connections, and commands on elements have none.
+    const bool is_unawaited =
+        IsElementCommand(operation->args[0]) && !cluster_.node(operation->entry).machine().accepts_clients();
+    if (MustServe(operation->entry) && cluster_.HasHomes(operation->slot) && !is_unawaited)
       Fail("available", Describe(*operation) + " was refused although nothing had failed");
     if (made && operation->response->outcome != Outcome::kUnknown) {
       Fail("refused", Describe(*operation) + " was refused although it had been applied");
@@ -371,6 +374,7 @@ void Checkers::CheckReply(Operation* operation) {
     return Fail("copies", Describe(*operation) + " was answered although it depends on " + missing);
   if (expect_fresh_ && operation->traits.reads) CheckFresh(*operation);
   if (answered->made.counter == 0) return;
+  if (write_zones_ > 1 && operation->executions.size() == 1) CheckZones(*operation, *answered);
   causality::VersionVector counters;
   counters.Raise(answered->made);
   acknowledged_[operation->slot].JoinCounters(counters);
@@ -417,6 +421,15 @@ std::string Checkers::NotOnEnough(const Execution& execution) {
     }
   }
   return {};
+}
+
+void Checkers::CheckZones(const Operation& operation, const Execution& execution) {
+  std::set<size_t> zones;
+  for (size_t node = 0; node < cluster_.size(); ++node) {
+    if (copies_.HasHad(node, execution.slot, execution.made)) zones.insert(node % cluster_.options().zones);
+  }
+  if (zones.size() < write_zones_)
+    Fail("zones", Describe(operation) + " was acknowledged in " + std::to_string(zones.size()) + " zones");
 }
 
 void Checkers::CheckFresh(const Operation& operation) {

@@ -60,6 +60,8 @@ class Checkers final : public ClusterWatcher {
   void ExpectFresh() { expect_fresh_ = true; }
   /// The run has no faults that could make the cluster refuse a command.
   void ExpectAnswers() { expect_answers_ = true; }
+  /// A scenario has changed the setting.
+  void ExpectWriteZones(size_t zones) { write_zones_ = zones; }
 
  private:
   struct Known {
@@ -110,6 +112,7 @@ class Checkers final : public ClusterWatcher {
   void CheckReply(Operation* operation);
   std::string NotOnEnough(const Execution& execution);
   void CheckFresh(const Operation& operation);
+  void CheckZones(const Operation& operation, const Execution& execution);
   void CheckSurvivors();
   void CheckCounters();
   void CheckSketches();
@@ -153,6 +156,7 @@ class Checkers final : public ClusterWatcher {
   uint64_t lost_excused_ = 0;
   bool expect_fresh_ = false;
   bool expect_answers_ = false;
+  size_t write_zones_ = cluster_.options().WriteZones();
 };
 
 }  // namespace orrery::simulation

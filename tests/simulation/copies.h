@@ -33,6 +33,9 @@ class Copies {
   /// The node owes nothing from now on, whatever it still has.
   void Dismiss(size_t node);
 
+  bool HasHad(size_t node, SlotId slot, const causality::Dot& dot) const {
+    return nodes_[node].had.Has(slot, dot);
+  }
   /// The number of nodes that have ever had the event.
   size_t CountHad(SlotId slot, const causality::Dot& dot) const;
   /// The number of nodes that owe all these events according to their clocks.

@@ -5,6 +5,7 @@
 
 #include "orrery/causality/row.h"
 #include "orrery/storage/row_key.h"
+#include "replication/cluster/control_messages.h"
 #include "replication/protocol/messages.h"
 #include "simulation/node_time.h"
 #include "simulation/operation.h"
@@ -111,6 +112,8 @@ struct Describer {
     static constexpr const char* kKinds[] = {"heartbeat", "gossip",   "introduction",
                                              "refusal",   "members?", "members"};
     const auto kind = static_cast<size_t>(m.bytes.empty() ? 99 : m.bytes[0]);
+    if (kind == static_cast<size_t>(ControlKind::kStanding)) return "standing";
+    if (kind == static_cast<size_t>(ControlKind::kPaused)) return "paused";
     return kind < std::size(kKinds) ? kKinds[kind] : "control?";
   }
   std::string operator()(const SurveyMessage&) { return "survey?"; }

@@ -51,8 +51,8 @@ void Nemesis::StrikeAny() {
   Strike(*std::next(faults_.begin(), static_cast<std::ptrdiff_t>(cluster_.random().Below(faults_.size()))));
 }
 
-// Faults at random times rarely hit the few milliseconds of a commit. So some of its steps bring a fault on
-// their sender or receiver.
+// Faults at random times rarely hit the few milliseconds of a commit, or of a change of coordinators. So some
+// of their steps bring a fault on their sender or receiver.
 void Nemesis::AimAtCommit(size_t from, size_t to, std::string_view frame) {
   using enum replication::Step::Kind;
   if (stopped_ || faults_.empty()) return;
@@ -60,7 +60,10 @@ void Nemesis::AimAtCommit(size_t from, size_t to, std::string_view frame) {
   for (replication::Message message; reader.Next(&message);) {
     const auto* forward = std::get_if<replication::ForwardMessage>(&message);
     const auto kind = forward != nullptr && forward->request.step ? forward->request.step->kind : kRun;
-    if ((kind != kLastRun && kind != kPrepare && kind != kCommit && kind != kApply) ||
+    const auto* control = std::get_if<replication::GossipMessage>(&message);
+    const bool is_in_round = control != nullptr &&
+                             control->bytes.starts_with(static_cast<char>(replication::ControlKind::kPaused));
+    if ((kind != kLastRun && kind != kPrepare && kind != kCommit && kind != kApply && !is_in_round) ||
         cluster_.random().Below(steps_per_strike_) != 0)
       continue;
     Later(cluster_.random().Below(1'500), [this, from, to] {
@@ -92,6 +95,9 @@ void Nemesis::Strike(const std::string& fault) {
   if (fault == "crash") return Crash(false);
   if (fault == "power") return Crash(true);
   if (fault == "restart") return Restart();
+  if (fault == "rolling") return RestartInTurn();
+  if (fault == "standby") return Standby();
+  if (fault == "zone") return LoseZone();
   if (fault == "pause") return Pause();
   if (fault == "skew") return Skew();
   if (fault == "disk") return Disk();
@@ -191,6 +197,45 @@ void Nemesis::Restart() {
   const size_t node = AnyNode();
   cluster_.node(node).Shutdown();
   Later(Duration(), [this, node] { cluster_.StartNode(node); });
+}
+
+// As in an upgrade: the next node stops only when the last one is back at work.
+void Nemesis::RestartInTurn() {
+  if (cluster_.members().size() < cluster_.options().n || !cluster_.NotMet().empty()) return;
+  const auto is_away = [](const auto& member) { return member.second.rank > replication::Rank::kStandby; };
+  for (const size_t i : cluster_.members()) {
+    SimNode& member = cluster_.node(i);
+    if (!member.machine().accepts_clients() || std::ranges::any_of(member.view().roles.standings, is_away))
+      return;
+  }
+  const size_t node = AnyNode();
+  cluster_.node(node).Shutdown();
+  StartWhenStopped(node);
+}
+
+void Nemesis::StartWhenStopped(size_t node) {
+  Later(1'000 + cluster_.random().Below(300'000),
+        [this, node] { cluster_.node(node).up() ? StartWhenStopped(node) : cluster_.StartNode(node); });
+}
+
+// Some nodes find themselves outside the zone that should coordinate, and others inside it.
+void Nemesis::Standby() {
+  for (const size_t i : cluster_.members()) {
+    SimNode& node = cluster_.node(i);
+    node.Run(0, [&node, stands_by = cluster_.random().Below(2) == 0] {
+      node.control().SetZoneRules(node.view().write_zones, stands_by ? "elsewhere" : "");
+    });
+  }
+}
+
+void Nemesis::LoseZone() {
+  const size_t zones = cluster_.options().zones, zone = AnyNode() % zones;
+  const uint64_t duration_us = Duration();
+  for (const size_t node : cluster_.members()) {
+    if (node % zones != zone) continue;
+    cluster_.CrashNode(node, 0, 2'000'000);
+    Later(duration_us, [this, node] { cluster_.StartNode(node); });
+  }
 }
 
 void Nemesis::Pause() {

@@ -44,6 +44,10 @@ class Nemesis {
   void Slow();
   void Crash(bool power);
   void Restart();
+  void RestartInTurn();
+  void StartWhenStopped(size_t node);
+  void Standby();
+  void LoseZone();
   void Pause();
   void Skew();
   void Disk();

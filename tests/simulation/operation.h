@@ -52,7 +52,8 @@ struct Call {
   uint64_t invoked_us = 0;
   uint64_t replied_us = UINT64_MAX;
   std::optional<std::string> reply;
-  bool given_up = false;  ///< the client has stopped waiting
+  uint64_t entry_run = 0;  ///< SimNode::run() when it was sent
+  bool given_up = false;   ///< the client has stopped waiting
 
   bool succeeded() const { return reply && !reply->starts_with('-'); }
   /// Whether the cluster has replied that it could not run the command, and that nothing has changed.

@@ -46,6 +46,7 @@ void DrawNodes(runtime::Random* random, Options* options) {
   options->loops = kLoops[dice];
   options->loops_vary = dice >= 4;
   if (random->Below(4) == 0) options->zones = 2 + random->Below(2);
+  if (options->zones > 0) options->write_zones = 1 + options->seed % 2;
   if (random->Below(4) == 0) options->weights = {1, 2, 1, 3};
   options->faulty_founding = random->Below(4) == 0;
 }
@@ -93,6 +94,13 @@ void DrawLargeStrings(Options* options) {
 }  // namespace
 
 void FitToFaults(Options* options) {
+  if (options->faults.contains("rolling")) {
+    // Other quorums, or fallbacks without room, cannot always do without a node.
+    options->r = options->w = 2;
+    options->write_zones = 1;
+    options->shard.hint_bytes_max = replication::ShardOptions().hint_bytes_max;
+  }
+  if (options->faults.contains("zone") && options->zones == 0) options->zones = options->write_zones = 2;
   runtime::SeededRandom random(options->seed ^ 0x73697a6573);
   options->transfer = HasOperators(*options);
   if (!options->transfer) return;

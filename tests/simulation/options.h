@@ -25,10 +25,11 @@ struct Options {
   std::set<std::string> faults;
   /// Kinds of keys by letter (key_kinds.h). The keys of a slot take these kinds in turn.
   std::string kinds = "abcdefghjklmnopq";
-  uint64_t think_us = 20'000;     ///< mean pause of a client between two commands
-  size_t loops = 1;               ///< maximum per node
-  bool loops_vary = false;        ///< each start of a node draws a new number of loops
-  size_t zones = 0;               ///< 0: each node is its own zone
+  uint64_t think_us = 20'000;  ///< mean pause of a client between two commands
+  size_t loops = 1;            ///< maximum per node
+  bool loops_vary = false;     ///< each start of a node draws a new number of loops
+  size_t zones = 0;            ///< 0: each node is its own zone
+  uint8_t write_zones = 1;
   std::vector<uint32_t> weights;  ///< assigned to the nodes round-robin; empty: all equal
   size_t spares = 1;              ///< machines that can join
   bool whole_ring = true;         ///< false: only the used slots and a few others have homes
@@ -42,13 +43,15 @@ struct Options {
   replication::ShardOptions shard;
   bool trace = false;
 
+  /// Operators may leave too few zones, so their runs do without the setting.
+  uint8_t WriteZones() const { return transfer || nodes < write_zones ? 1 : write_zones; }
   bool DamagesRows() const {
     return faults.contains("corrupt") || faults.contains("rot") || faults.contains("skip");
   }
 };
 
 /// partition pair asymmetric flap slow crash power pause skew disk image suspect stranger restart
-/// Not included, but available by name: corrupt rot skip stall
+/// Not included, but available by name: corrupt rot skip stall rolling standby zone
 const std::set<std::string>& AllFaults();
 
 /// What operators do to the members while there is data: join leave replace weight

@@ -22,10 +22,11 @@ void RunFor(Cluster* cluster, uint64_t duration_us) {
   while (cluster->scheduler().now_us() < until_us && cluster->Step()) continue;
 }
 
-// Whether nothing fails. Members may still come and go.
+// Whether nothing fails. Members may still come and go, or restart one after the other.
 bool IsCalm(const std::set<std::string>& faults) {
   return std::all_of(faults.begin(), faults.end(), [](const std::string& fault) {
-    return fault == "join" || fault == "leave" || fault == "weight";
+    return fault == "join" || fault == "leave" || fault == "weight" || fault == "rolling" ||
+           fault == "standby";
   });
 }
 

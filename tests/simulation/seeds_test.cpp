@@ -49,6 +49,17 @@ TEST(SeedsTest, TransactionsAreIsolatedWhileMembersComeAndGo) {
   RunSeeds(26, 35, &planned, true);
 }
 
+TEST(SeedsTest, PlannedRestartsAndChangesOfRankRefuseNothing) {
+  const std::set<std::string> planned = {"rolling", "standby"};
+  RunSeeds(701, 720, &planned);
+  RunSeeds(721, 726, &planned, true);
+}
+
+TEST(SeedsTest, EveryPromiseIsKeptWhenZonesAreLostWhileRanksChange) {
+  const std::set<std::string> faults = {"zone", "standby", "restart", "crash"};
+  RunSeeds(731, 750, &faults);
+}
+
 TEST(SeedsTest, SeedRunsTheSameWayTwice) {
   for (uint64_t seed = 501; seed <= 540; ++seed) {
     Options options = DrawOptions(seed);

@@ -36,6 +36,7 @@ server::Config SimNode::Settings(size_t loop_count) const {
   config.replication_factor = options_.n;
   config.read_quorum = options_.r;
   config.write_quorum = options_.w;
+  config.write_zones = options_.WriteZones();
   config.slot_transfer = options_.transfer;
   config.atomic_commands = options_.atomic_commands;
   const replication::ShardOptions& shard = options_.shard;

@@ -103,6 +103,7 @@ Call* Workload::Make(size_t client, size_t entry, std::vector<std::string> args)
   call.id = calls_.size();
   call.client = client;
   call.entry = entry;
+  call.entry_run = cluster_.node(entry).run();
   call.args = std::move(args);
   call.invoked_us = cluster_.scheduler().now_us();
   checkers_.transactions().OnCall(&call);
@@ -135,7 +136,9 @@ void Workload::GiveUp(Call* call) {
   --under_way_;
   for (Operation* operation : call->operations) operation->given_up = true;
   cluster_.Note("give up", call->id, 0, [&] { return "call " + std::to_string(call->id); });
-  if (call->operations.empty() || !call->attempts.empty()) checkers_.OnUnserved(*call);
+  // A node that stops closes its clients before their next command.
+  const bool was_closed = call->entry_run != cluster_.node(call->entry).run();
+  if (!was_closed && (call->operations.empty() || !call->attempts.empty())) checkers_.OnUnserved(*call);
   PlanNext(call->client);
 }
 

@@ -3,8 +3,11 @@
 orrery_entry_test(trial faces)
 orrery_entry_test(trial monitoring/http)
 orrery_entry_test(trial newer-commands)
+orrery_entry_test(trial restarts)
+orrery_entry_test(trial settings)
 orrery_entry_test(trial tls)
 orrery_entry_test(trial transactions/redis-py)
+orrery_entry_test(trial zones)
 
 add_executable(trial_hiredis_messages messages/delivery/hiredis.cpp)
 target_link_libraries(trial_hiredis_messages PRIVATE PkgConfig::hiredis)

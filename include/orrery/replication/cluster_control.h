@@ -17,8 +17,8 @@ namespace orrery::replication {
 
 /// Tracks which nodes belong to the cluster and which are alive, and publishes the ClusterViews that the
 /// shards use (docs/internals/cluster.md). It passes events to its parts: Roster, SeedBook, NodeAdmission,
-/// Departure, RoleKeeper and CatalogReplica. Deterministic: events come in, calls of the hooks go out. Each node has one,
-/// on its first loop.
+/// Departure, RoleKeeper and CatalogReplica. Deterministic: events come in, calls of the hooks go out. Each
+/// node has one, on its first loop.
 class ClusterControl {
  public:
   using Hooks = ClusterHooks;

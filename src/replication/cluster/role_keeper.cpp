@@ -165,7 +165,8 @@ Standing RoleKeeper::StandingOf(NodeId member) const {
 void RoleKeeper::UpdatePause(const ClusterView& view) {
   std::map<NodeId, uint64_t> rounds;
   for (const NodeId member : view.alive) {
-    if (StandingOf(member).is_changing()) rounds[member] = member == view.self ? round_ : peers_.at(member).round;
+    if (StandingOf(member).is_changing())
+      rounds[member] = member == view.self ? round_ : peers_.at(member).round;
   }
   Pause pause = rounds.empty() ? Pause::kNone : std::max(pause_, Pause::kTransactions);
   if (pause_ == Pause::kTransactions && pause == pause_ && paused_loops_ == context_.options.loop_count)
@@ -199,7 +200,8 @@ bool RoleKeeper::HaveAllPaused(const ClusterView& view) const {
 bool RoleKeeper::KnowsAllRanks(const ClusterView& view) const {
   return std::ranges::all_of(view.members, [&](const membership::Member& member) {
     if (view.IsAlive(member.id)) return member.id == view.self || peers_.contains(member.id);
-    return std::ranges::any_of(peers_, [&](const auto& peer) { return peer.second.down.contains(member.id); });
+    return std::ranges::any_of(peers_,
+                               [&](const auto& peer) { return peer.second.down.contains(member.id); });
   });
 }
 

@@ -56,7 +56,9 @@ class RoleKeeper {
   void Announce(NodeId peer) const;
   Standing StandingOf(NodeId member) const;
   void UpdatePause(const ClusterView& view);
-  bool HasPaused() const { return pause_ == Pause::kRequests && paused_loops_ == context_.options.loop_count; }
+  bool HasPaused() const {
+    return pause_ == Pause::kRequests && paused_loops_ == context_.options.loop_count;
+  }
   void AnswerRounds();
   bool HaveAllPaused(const ClusterView& view) const;
   bool KnowsAllRanks(const ClusterView& view) const;

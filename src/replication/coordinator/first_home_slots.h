@@ -8,8 +8,8 @@
 namespace orrery::replication {
 
 /// Remembers the slots of this loop whose first home is this node, in service and ready. This node
-/// coordinates them no matter who is in reach. Unlike the table of owners, this bitmap stays in the processor's cache. Owned
-/// by the Router.
+/// coordinates them no matter who is in reach. Unlike the table of owners, this bitmap stays in the
+/// processor's cache. Owned by the Router.
 class FirstHomeSlots {
  public:
   explicit FirstHomeSlots(const ShardContext* context) : context_(*context) {}

@@ -99,7 +99,8 @@ bool MayChangeCoordinator(const ShardContext& context, SlotId slot) {
     });
   };
   const NodeId winner = winner_if_favoured({});
-  return std::ranges::any_of(context.Homes(slot), [&](NodeId home) { return winner_if_favoured(home) != winner; });
+  return std::ranges::any_of(context.Homes(slot),
+                             [&](NodeId home) { return winner_if_favoured(home) != winner; });
 }
 
 }  // namespace orrery::replication

@@ -44,8 +44,8 @@ Participants ChooseParticipants(const ShardContext& context, SlotId slot, const 
 /// Whether this node and the participants are in as many zones as a write needs.
 bool SpansWriteZones(const ShardContext& context, const Participants& participants);
 
-/// The slot's coordinator in our view: the first home in reach with the lowest rank, or else the first fallback
-/// in reach. Skips a home whose placement takes too long to enter service.
+/// The slot's coordinator in our view: the first home in reach with the lowest rank, or else the first
+/// fallback in reach. Skips a home whose placement takes too long to enter service.
 NodeId CoordinatorInReach(const ShardContext& context, SlotId slot, const Roles& roles);
 inline NodeId CoordinatorInReach(const ShardContext& context, SlotId slot) {
   return CoordinatorInReach(context, slot, context.view->roles);

@@ -70,8 +70,8 @@ void Router::Route(PendingPtr pending) {
 }
 
 bool Router::IsSteady() const {
-  return !disk_error_ && !just_started_ && held_slots_.empty() && starting_.empty() && paused_slots_.empty() && !MustCompare() &&
-         context_.view->WhyNothingIsServed() == nullptr;
+  return !disk_error_ && !just_started_ && held_slots_.empty() && starting_.empty() &&
+         paused_slots_.empty() && !MustCompare() && context_.view->WhyNothingIsServed() == nullptr;
 }
 
 void Router::RunHere(PendingPtr pending) {
@@ -174,7 +174,8 @@ bool Router::AwaitsNewCoordinator(const Sent& sent) {
 // A blocked request changes nothing, and its coordinator sends it back after the change.
 bool Router::AwaitsOldCoordinator() const {
   return std::ranges::any_of(sent_, [this](const Sent& sent) {
-    return sent.pending && !sent.request().traits.blocks && MayChangeCoordinator(context_, sent.request().slot);
+    return sent.pending && !sent.request().traits.blocks &&
+           MayChangeCoordinator(context_, sent.request().slot);
   });
 }
 

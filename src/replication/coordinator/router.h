@@ -141,10 +141,10 @@ class Router final : public RequestRouter {
   size_t unanswered_ = 0;
   uint64_t last_order_ = 0;
   GivenBack got_back_;
-  std::vector<Sent> waiting_;    ///< retried in order at the next tick, or when the reach changes
-  std::set<SlotId> held_slots_;  ///< slots with a request in waiting_ that may not be retried yet
+  std::vector<Sent> waiting_;      ///< retried in order at the next tick, or when the reach changes
+  std::set<SlotId> held_slots_;    ///< slots with a request in waiting_ that may not be retried yet
   std::set<SlotId> paused_slots_;  ///< slots whose next coordinator our own requests in waiting_ wait for
-  PendingQueue ended_;           ///< in this turn
+  PendingQueue ended_;             ///< in this turn
   std::optional<std::string> disk_error_;
   std::set<NodeId> links_after_failure_;
   std::vector<Sent> starting_;  ///< requests that wait for links, in order of arrival

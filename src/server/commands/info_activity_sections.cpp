@@ -195,7 +195,8 @@ std::string InfoDynamo(const InfoData& data) {
       hints.bytes, data.facts.links.size(), data.facts.backlog_bytes);
   text += fmt::format("awaits_cluster:{:d}\r\nforeign_nodes:{}\r\n", view->awaits_meeting,
                       view->foreign_nodes.size());
-  text += fmt::format("coordinator_rank:{}\r\n", NameOf(view->roles.RankOf(view->self)));
+  text += fmt::format("coordinator_rank:{}\r\nwrite_zones:{}\r\n", NameOf(view->roles.RankOf(view->self)),
+                      view->write_zones);
   text += SafeToStopLine(data.worker);
   auto counters = data.facts.counters;
   std::ranges::sort(counters);

@@ -227,10 +227,11 @@ std::string StatusText(Worker& worker, const LoopFacts& sum) {
                     ClientAddress(*member), view->IsAlive(member->id) ? "alive" : "down", member->weight,
                     member->zone.empty() ? "-" : member->zone, CountSlots(slots[member->id]),
                     homes[member->id], member->state == membership::MemberState::kLeaving ? " leaving" : "",
-rank == replication::Rank::kReady ? "" : fmt::format(" {}", NameOf(rank)),
+                    rank == replication::Rank::kReady ? "" : fmt::format(" {}", NameOf(rank)),
                     doubts == 0 ? "" : fmt::format(" down-for={}", doubts));
   }
-  for (const std::string& line : DescribeDifferingSettings(*worker.node().Health(), ComparedSettings(worker.config())))
+  for (const std::string& line :
+       DescribeDifferingSettings(*worker.node().Health(), ComparedSettings(worker.config())))
     text += line + "\n";
   for (const std::string& line : FindZoneWarnings(*view, worker.config().coordinator_zone))
     text += "zone warning: " + line + "\n";

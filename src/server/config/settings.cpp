@@ -185,7 +185,7 @@ Setting Percentiles() {
 
 /// A single word without spaces, for names that nodes send each other.
 Setting Name(std::string_view name, std::string Config::*member, size_t length_max, bool may_be_empty,
- uint32_t flags = kImmutable) {
+             uint32_t flags = kImmutable) {
   Setting setting = Text(name, member, flags);
   setting.parse = [=](std::span<const std::string> words, Config* config) -> std::string {
     const std::string& word = words[0];
@@ -370,7 +370,8 @@ std::vector<Setting> ClusterSettings() {
   return {
       Name("cluster-name", &Config::cluster_name, 64, false),
       OneOf<ConfigScope>("config-scope", &Config::config_scope,
-                         {{"node", ConfigScope::kNode}, {"cluster", ConfigScope::kCluster}}, Setting::kClusterWide),
+                         {{"node", ConfigScope::kNode}, {"cluster", ConfigScope::kCluster}},
+                         Setting::kClusterWide),
       Text("peer-secret", &Config::peer_secret, Setting::kSecret),
       Text("peer-secret-next", &Config::next_peer_secret, Setting::kSecret),
       Seeds(),

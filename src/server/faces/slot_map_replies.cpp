@@ -32,8 +32,8 @@ void WriteNodeField(std::string_view name, int64_t value, resp::ReplyWriter& rep
   reply.Integer(value);
 }
 
-void WriteSlotNode(const membership::Member& member, const Endpoint& endpoint, EndpointType type, bool uses_tls,
-                   resp::ReplyWriter& reply) {
+void WriteSlotNode(const membership::Member& member, const Endpoint& endpoint, EndpointType type,
+                   bool uses_tls, resp::ReplyWriter& reply) {
   reply.Array(4);
   type == EndpointType::kUnknown ? reply.Null() : reply.BulkString(endpoint.Host(type));
   reply.Integer(endpoint.PortFor(uses_tls));
@@ -74,7 +74,8 @@ void WriteShardNode(const NodeAccess& node, const Config& config, const membersh
                     resp::ReplyWriter& reply) {
   const Endpoint endpoint = EndpointOf(node, config, member);
   const bool has_tls_port = endpoint.tls_port != 0;
-  reply.Map(6 + size_t{!endpoint.has_only_tls} + size_t{has_tls_port} + size_t{!endpoint.hostname.empty()} + size_t{!member.zone.empty()});
+  reply.Map(6 + size_t{!endpoint.has_only_tls} + size_t{has_tls_port} + size_t{!endpoint.hostname.empty()} +
+            size_t{!member.zone.empty()});
   WriteNodeField("id", member.id.ToName(), reply);
   if (!endpoint.has_only_tls) WriteNodeField("port", endpoint.port, reply);
   if (has_tls_port) WriteNodeField("tls-port", endpoint.tls_port, reply);

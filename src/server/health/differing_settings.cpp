@@ -38,7 +38,8 @@ std::vector<std::string> DescribeDifferingSettings(const NodeHealth& health, con
     std::map<std::string, std::vector<std::string>> addresses_by_value;
     for (const auto& [address, settings] : all) {
       const auto found = settings->find(name);
-      addresses_by_value[found == settings->end() ? DefaultOfSetting(name) : found->second].push_back(address);
+      addresses_by_value[found == settings->end() ? DefaultOfSetting(name) : found->second].push_back(
+          address);
     }
     if (addresses_by_value.size() == 1) continue;
     std::vector<std::string> groups;

@@ -80,7 +80,8 @@ class StopCheck {
     if (work->moves > 0) Add("slots_moving", member, fmt::format("has {} moves left", work->moves));
     if (work->hints > 0) Add("hints_pending", member, fmt::format("has {} hints to deliver", work->hints));
     const bool returns = view_.roles.RankOf(member.id) == replication::Rank::kReturning;
-    if (work->is_catching_up || returns) Add("catching_up", member, "is catching up, or helps another member to");
+    if (work->is_catching_up || returns)
+      Add("catching_up", member, "is catching up, or helps another member to");
   }
 
   void CheckRemainder() {
@@ -100,7 +101,8 @@ class StopCheck {
     if (left < needed) {
       Add("quorum_lost", fmt::format("the quorums need {} nodes, and {} would be left", needed, left));
     } else if (!zones_left.is_enough_for_writes()) {
-      Add("zones_lost", fmt::format("writes need {} zones, and {} would be left", view_.write_zones, zones_left.count()));
+      Add("zones_lost",
+          fmt::format("writes need {} zones, and {} would be left", view_.write_zones, zones_left.count()));
     } else if (stopping > 0 && view_.Homes() == 1) {
       Add("only_copy", "some slots have no other copy");
     } else if (left_with_room < view_.W() && !view_.is_out_of_room) {

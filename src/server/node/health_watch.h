@@ -39,7 +39,7 @@ class HealthWatch {
   NodeShared& shared_;
   NodeHealth next_;
   ConfigPtr reported_config_;
-  SettingValues reported_settings_;  ///< of that
+  SettingValues reported_settings_;            ///< of that
   std::map<NodeId, uint64_t> hints_since_us_;  ///< by home
 
   mutable std::mutex mutex_;

@@ -98,7 +98,8 @@ replication::ClusterHooks Node::ControlHooks() {
   replication::ClusterHooks hooks;
   hooks.on_view = [this](const replication::ClusterViewPtr& view) { PublishView(view); };
   hooks.on_roles = [this](const replication::ClusterViewPtr& view) {
-    after_commit_.emplace_back([this, view] { shared_.OnEachLoop([view](NodeLoop& each) { each.SetRoles(view); }); });
+    after_commit_.emplace_back(
+        [this, view] { shared_.OnEachLoop([view](NodeLoop& each) { each.SetRoles(view); }); });
   };
   hooks.publish_catalog = [this](const replication::CatalogPtr& catalog,
                                  const std::function<void(const Status&)>& done) {

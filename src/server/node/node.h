@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "server/config/cluster_settings.h"
 #include "server/node/node_loop.h"
 #include "server/node/node_reset.h"
 #include "server/node/part_options.h"

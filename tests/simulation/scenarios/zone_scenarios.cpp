@@ -1,0 +1,86 @@
+// write-zones, coordinator-zone, and the loss of a whole zone.
+
+#include <gmock/gmock.h>
+
+#include "simulation/scenarios/scenario.h"
+
+namespace orrery::simulation {
+namespace {
+
+/// Node i is in zone i % zones. Writes need all zones.
+Options InZones(size_t nodes, uint8_t zones) {
+  Options options = Scenario::Sizes();
+  options.nodes = nodes;
+  options.zones = options.write_zones = zones;
+  options.whole_ring = false;
+  return options;
+}
+
+/// 2 + 2 nodes. `near` and `neighbour` are the two homes in one zone, and `far` is the third.
+class ZoneScenario : public testing::Test, protected Scenario {
+ protected:
+  ZoneScenario() : Scenario(InZones(4, 2)) {
+    for (size_t i = 0; i < 3; ++i) {
+      if (home(i) % 2 == away(0) % 2) far_ = home(i);
+    }
+    near_ = (far_ + 1) % 2;
+    neighbour_ = near_ + 2;
+    EXPECT_EQ(Configure(near_, "coordinator-zone", near_ == 0 ? "a" : "b"), "+OK\r\n");
+    EXPECT_EQ(Do(near_, 'b', "INCR"), ":1\r\n");
+    RunFor(3'000'000);
+  }
+
+  std::string Configure(size_t entry, const std::string& name, const std::string& value) {
+    return Await(Send(entry, {"CONFIG", "SET", name, value}));
+  }
+  uint64_t EventsMadeBy(size_t index) { return cluster().node(index).ShardOf(slot()).stats().events_made; }
+
+  size_t near_ = 0, neighbour_ = 0, far_ = 0;
+};
+
+TEST_F(ZoneScenario, WriteWaitsForTheOtherZoneWhicheverNodeItEnters) {
+  for (const size_t sender : {near_, neighbour_}) cluster().network().SetSlow(sender, far_, 50'000);
+  for (const size_t entry : {near_, neighbour_, near_, neighbour_}) {
+    const Call* call = Send(entry, 'b', "INCR");
+    EXPECT_THAT(Await(call), testing::StartsWith(":"));
+    EXPECT_GE(call->replied_us - call->invoked_us, 50'000U);
+  }
+  Settle();
+}
+
+TEST_F(ZoneScenario, StandbyZoneHasEveryWriteAndTakesOver) {
+  const uint64_t made_before = EventsMadeBy(far_);
+  EXPECT_EQ(Do(far_, 'b', "INCR"), ":2\r\n");
+  EXPECT_EQ(EventsMadeBy(far_), made_before);
+  EXPECT_EQ(Do(neighbour_, 'b', "INCR"), ":3\r\n");
+  for (const size_t lost : {near_, neighbour_}) cluster().CrashNode(lost, 0, 1'000);
+  RunFor(kNoticedUs);
+
+  EXPECT_EQ(Do(far_, 'b', "GET"), "$1\r\n3\r\n");
+  EXPECT_THAT(Do(far_, 'b', "INCR"), testing::StartsWith("-NOREPLICAS"));
+  EXPECT_EQ(Configure(far_, "write-zones", "1"), "+OK\r\n");
+  checkers().ExpectWriteZones(1);
+  EXPECT_EQ(Do(far_, 'b', "INCR"), ":4\r\n");
+  Settle();
+}
+
+TEST_F(ZoneScenario, FallbackMakesTheCopyInTheOtherZone) {
+  cluster().CrashNode(far_, SIZE_MAX, 1'000);
+  RunFor(100'000);
+  EXPECT_EQ(Do(near_, 'b', "INCR"), ":2\r\n");
+  Settle();
+}
+
+TEST(ThreeZoneScenario, FallbackComesFromTheZoneOfTheAbsentHome) {
+  Scenario s(InZones(6, 3));
+  EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
+  size_t absent = s.home(0), entry = s.home(1);
+  if (absent % 3 == s.away(0) % 3) std::swap(absent, entry);
+  s.cluster().CrashNode(absent, SIZE_MAX, 1'000);
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(s.Do(entry, 'b', "INCR"), ":2\r\n");
+  s.Settle();
+}
+
+}  // namespace
+}  // namespace orrery::simulation
