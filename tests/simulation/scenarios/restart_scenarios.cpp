@@ -96,8 +96,10 @@ TEST_F(RestartScenario, ReturningCoordinatorDoesNotOverlapItsStandIn) {
 }
 
 TEST_F(RestartScenario, CommandsKeepTheirOrderWhileTheRoleGoesBackAndForth) {
-  cluster().network().SetSlow(outsider_, first_, 5'000);
   for (const bool stands_by : {true, false, true, false}) {
+    // Commands take longer to the old coordinator than to the new one.
+    cluster().network().SetSlow(outsider_, first_, stands_by ? 5'000 : 0);
+    cluster().network().SetSlow(outsider_, second_, stands_by ? 0 : 10'000);
     SetStandby(first_, stands_by);
     Load({first_, second_, outsider_}, 130'000, 2'000);
     EXPECT_EQ(RankOf(first_), stands_by ? Rank::kStandby : Rank::kReady);

@@ -47,7 +47,8 @@ void TransactionCheckers::CheckHolds(Port port) {
       continue;
     // A longer gap between two turns is a pause, which does not count.
     const uint64_t ran_us = std::min(now_us - std::exchange(hold.seen_us, now_us), kShardTickUs);
-    if (hold.attempt->ended()) hold.orphaned_us += ran_us;
+    const bool is_slow = shard.context().patience.is_slow();  // as leases are, during long work
+    if (hold.attempt->ended()) hold.orphaned_us += ran_us / (is_slow ? replication::Patience::kSlowdown : 1);
     if (hold.orphaned_us <= kHoldPromiseUs + kShardTickUs + shard.context().AgeMaxUs({})) continue;
     FailIf("held",
            NodeName(node) + " holds slot " + std::to_string(slot) + " long after its attempt has ended");
