@@ -80,6 +80,7 @@ class SkippedRowsTest : public ::testing::Test {
     ASSERT_TRUE(second.seekp(200).put(byte).flush().good());
     nodes_.Start(victim_);
     ASSERT_TRUE(nodes_.WaitUntilServing());
+    ASSERT_TRUE(Eventually([&] { return Info(victim_, "coordinator_rank") == "ready"; }));
     ASSERT_TRUE(Eventually([&] { return Info(victim_, "guarded_walks") == "0"; }));
   }
 

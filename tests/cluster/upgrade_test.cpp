@@ -4,7 +4,6 @@
 #include <signal.h>
 
 #include <fstream>
-#include <iostream>
 #include <set>
 #include <sstream>
 #include <string>
@@ -38,13 +37,10 @@ uint64_t Sum(Processes* nodes, const std::string& field) {
 // Follows the steps in docs/operate/cluster.md for each node: clients change to other nodes, the node is told
 // to stop and comes back, and hints are delivered. It comes back as a newer program, which supports one more
 // protocol version and sends messages that the others do not know.
-//
-// A write may have an unknown outcome if its coordinator got it right before the stop: at most one per client
-// and node.
 TEST(UpgradeTest, NodesAreUpgradedOneByOneUnderLoadAndNothingIsLost) {
   Processes nodes(kUpgradedNodes, kPatient);
   ASSERT_TRUE(nodes.WaitUntilServing());
-  StrictClients clients(nodes, nodes.running(), {.keys = 100, .may_be_unknown = true});
+  StrictClients clients(nodes, nodes.running(), {.keys = 100});
   clients.WaitForMore(300);
   for (size_t node = 0; node < kUpgradedNodes; ++node) {
     std::set<size_t> others = nodes.running();
@@ -62,8 +58,6 @@ TEST(UpgradeTest, NodesAreUpgradedOneByOneUnderLoadAndNothingIsLost) {
     clients.WaitForMore(300);
   }
   clients.Stop();
-  std::cout << clients.unknown() << " writes of unknown outcome" << std::endl;
-  EXPECT_LE(clients.unknown(), static_cast<int64_t>(kUpgradedNodes * StrictClients::Options().clients));
   clients.ExpectNoFailure();
   clients.ExpectAllThere(nodes.running());
   EXPECT_TRUE(Eventually([&] { return nodes.HaveConverged(clients.Keys()); }))

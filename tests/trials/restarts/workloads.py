@@ -86,8 +86,8 @@ class Locks:
 
     def try_lock(self, client):
         token = random.getrandbits(64)
-        taken, number = client.run(("SET", "lock", token, "NX", "PX", 600000), ("GET", "guarded"))
-        if taken:
+        if client.run(("SET", "lock", token, "NX", "PX", 600000)) == ["OK"]:
+            [number] = client.run(("GET", "guarded"))  # in one pipeline, a command for another slot might run first
             self.written.append(int(number or 0) + 1)
             client.run(("SET", "guarded", self.written[-1]))
             assert client.run(("EVAL", UNLOCK, 1, "lock", token)) == ["1"], "the lock was lost"
