@@ -16,6 +16,7 @@ orrery_module(server
     metrics/hot_keys.cpp metrics/top_keys.cpp metrics/traffic_history.cpp
     health/member_report.cpp health/node_health.cpp health/stop_safety.cpp
     health/backup_record.cpp health/cluster_history.cpp health/succession.cpp
+    health/differing_settings.cpp health/zone_warnings.cpp
     ports/loop_facts.cpp
     users/acl_log.cpp users/user_changes.cpp users/user_table.cpp
     session/command_index.cpp session/multi_state.cpp

@@ -2,7 +2,36 @@
 
 #include <algorithm>
 
+#include "orrery/base/marks.h"
+#include "orrery/replication/zone_count.h"
+
 namespace orrery::replication {
+namespace {
+
+template <typename RankOfNode>
+NodeId ServingHome(const ShardContext& context, SlotId slot, const RankOfNode& rank_of) {
+  const auto serves = [&](NodeId home) {
+    return context.InReach(home) && (context.InService(slot, home) || context.IsPatientWith(slot));
+  };
+  return FirstOfLowestRank(context.Homes(slot), serves, rank_of);
+}
+
+ZoneCount ZonesOf(const ShardContext& context, const Participants& participants) {
+  ZoneCount zones(*context.view);
+  zones.Add(context.self.node);
+  for (const Participant& other : participants.others) zones.Add(other.node);
+  return zones;
+}
+
+// Moves one node of each zone that the participants lack to the front.
+void PreferMissingZones(ZoneCount zones, std::vector<NodeId>* fallbacks) {
+  std::vector<NodeId> first, rest;
+  for (const NodeId node : *fallbacks) (zones.Add(node) ? first : rest).push_back(node);
+  first.insert(first.end(), rest.begin(), rest.end());
+  *fallbacks = std::move(first);
+}
+
+}  // namespace
 
 const Participant* Participants::FindOther(NodeId node) const {
   const auto at =
@@ -27,20 +56,27 @@ Participants ChooseParticipants(const ShardContext& context, SlotId slot, const 
   if (absent.empty()) return participants;
   auto next_absent = absent.begin();
   if (!participants.we_are_home) participants.we_replace = *next_absent++;
-  for (NodeId node : context.Fallbacks(slot)) {
+  std::vector<NodeId> fallbacks = context.Fallbacks(slot);
+  std::erase_if(fallbacks, [&](NodeId node) {
+    return node == context.self.node || !context.InReach(node) || refused.contains(node);
+  });
+  if (context.view->write_zones > 1 && !ORRERY_MUTATION("fallbacks-chosen-without-regard-to-zones"))
+    PreferMissingZones(ZonesOf(context, participants), &fallbacks);
+  for (const NodeId node : fallbacks) {
     if (next_absent == absent.end()) break;
-    if (node == context.self.node || !context.InReach(node) || refused.contains(node)) continue;
     participants.others.push_back({node, *next_absent++});
   }
   return participants;
 }
 
-NodeId CoordinatorInReach(const ShardContext& context, SlotId slot) {
+bool SpansWriteZones(const ShardContext& context, const Participants& participants) {
+  return ZonesOf(context, participants).is_enough_for_writes();
+}
+
+NodeId CoordinatorInReach(const ShardContext& context, SlotId slot, const Roles& roles) {
+  if (const NodeId home = ServingHome(context, slot, [&](NodeId node) { return roles.RankOf(node); }))
+    return home;
   const auto homes = context.Homes(slot);
-  for (NodeId home : homes) {
-    if (!context.InReach(home)) continue;
-    if (context.InService(slot, home) || context.IsPatientWith(slot)) return home;
-  }
   // A home that is not in service yet is still better than a fallback.
   for (NodeId home : homes) {
     if (context.InReach(home)) return home;
@@ -49,6 +85,22 @@ NodeId CoordinatorInReach(const ShardContext& context, SlotId slot) {
     if (context.InReach(node)) return node;
   }
   return {};
+}
+
+// The coordinator is certain if it wins with the worse of its two ranks, and no other home beats that with
+// the better of its own.
+bool MayChangeCoordinator(const ShardContext& context, SlotId slot) {
+  const Roles& roles = context.view->roles;
+  if (roles.pause == Pause::kNone) return false;
+  const auto winner_if_favoured = [&](NodeId favoured) {
+    return ServingHome(context, slot, [&](NodeId node) {
+      const auto [rank, next] = roles.StandingOf(node);
+      return node == favoured ? std::min(rank, next) : std::max(rank, next);
+    });
+  };
+  const NodeId winner = winner_if_favoured({});
+  return std::ranges::any_of(context.Homes(slot),
+                             [&](NodeId home) { return winner_if_favoured(home) != winner; });
 }
 
 }  // namespace orrery::replication

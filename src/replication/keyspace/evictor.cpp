@@ -181,6 +181,7 @@ void Evictor::ForHomes(std::span<const NodeId> nodes, const Change& change) {
 bool Evictor::MayEvictIn(SlotId slot) const {
   if (!own_slots_[slot] || evicting_.contains(slot) || context_.IsOccupied(slot)) return false;
   if (!context_.MayCoordinate(slot) || !parts_.coordinator->TakesEvents(slot)) return false;
+  if (MayChangeCoordinator(context_, slot)) return false;
   if (ORRERY_MUTATION("evicted-despite-another-quorum")) return true;
   const bool must_see_all = settings_.policy.is_volatile || ORRERY_MUTATION("eviction-waits-for-all-homes");
   return !must_see_all || MayRemoveByExpiry(context_, slot);

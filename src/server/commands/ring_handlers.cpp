@@ -7,7 +7,9 @@
 #include "orrery/replication/transfer_progress.h"
 #include "server/commands/handler_tools.h"
 #include "server/faces/cluster_map.h"
+#include "server/health/differing_settings.h"
 #include "server/health/stop_safety.h"
+#include "server/health/zone_warnings.h"
 
 namespace orrery::server {
 namespace {
@@ -219,13 +221,20 @@ std::string StatusText(Worker& worker, const LoopFacts& sum) {
   for (const replication::ForeignNode& node : view->foreign_nodes) text += node.Describe() + "\n";
   for (const Member* member : PresentMembers(*view)) {
     const size_t doubts = view->OthersFindDown(member->id);
+    const replication::Rank rank = view->roles.RankOf(member->id);
     text +=
-        fmt::format("{} {:<21} {:<5} weight={} zone={} coordinates={} home-of={}{}{}\n", member->id.ToHex(),
+        fmt::format("{} {:<21} {:<5} weight={} zone={} coordinates={} home-of={}{}{}{}\n", member->id.ToHex(),
                     ClientAddress(*member), view->IsAlive(member->id) ? "alive" : "down", member->weight,
                     member->zone.empty() ? "-" : member->zone, CountSlots(slots[member->id]),
                     homes[member->id], member->state == membership::MemberState::kLeaving ? " leaving" : "",
+                    rank == replication::Rank::kReady ? "" : fmt::format(" {}", NameOf(rank)),
                     doubts == 0 ? "" : fmt::format(" down-for={}", doubts));
   }
+  for (const std::string& line :
+       DescribeDifferingSettings(*worker.node().Health(), ComparedSettings(worker.config())))
+    text += line + "\n";
+  for (const std::string& line : FindZoneWarnings(*view, worker.config().coordinator_zone))
+    text += "zone warning: " + line + "\n";
   text += fmt::format("here: rows={} slots={} in-service={} hints={} links={}{}\n", sum.rows, sum.slots_held,
                       sum.slots_in_service, sum.AllHints().events, sum.links.size(),
                       sum.writes_stopped ? " WRITES STOPPED: " + sum.writes_stopped_reason : "");

@@ -32,6 +32,8 @@ enum class LogTimeFormat : uint8_t { kLegacy, kIso8601, kMilliseconds };
 /// When a commit counts as durable, as in redis.conf.
 enum class AppendFsync : uint8_t { kAlways, kEverySecond, kNo };
 enum class DebugCommand : uint8_t { kNo, kYes, kLocal };
+/// Which nodes CONFIG SET changes.
+enum class ConfigScope : uint8_t { kNode, kCluster };
 enum class Supervised : uint8_t { kNo, kAuto, kSystemd, kUpstart };
 /// How the slot map and MOVED name a host.
 enum class EndpointType : uint8_t { kIp, kHostname, kUnknown };
@@ -194,6 +196,7 @@ struct Config {
 
   // Cluster.
   std::string cluster_name = "orrery";
+  ConfigScope config_scope = ConfigScope::kNode;
   std::string peer_secret;
   std::string next_peer_secret;  ///< empty: none
   std::vector<SeedAddress> seeds;
@@ -208,6 +211,8 @@ struct Config {
   uint8_t replication_factor = 3;
   uint8_t read_quorum = 2;
   uint8_t write_quorum = 2;
+  uint8_t write_zones = 1;
+  std::string coordinator_zone;  ///< empty: any
   uint32_t request_timeout_ms = 5000;
   uint32_t failure_detection_timeout_ms = 1000;
   uint64_t max_clock_drift_ms = 300'000;
@@ -235,7 +240,6 @@ struct Config {
   std::string backup_dir = "backups";
   uint64_t backup_interval_s = 0;  ///< 0: this node makes none
   uint32_t backup_keep = 7;
-
 
   // Eviction.
   /// None: `auto`, which is yes unless an earlier release has made the cluster.

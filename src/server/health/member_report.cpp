@@ -11,6 +11,23 @@ constexpr uint8_t kStoppingFlag = 2;
 constexpr uint8_t kWantsSummaryFlag = 4;
 constexpr uint8_t kHasSummaryFlag = 8;
 
+void PutSettings(const SettingValues& settings, Encoder* out) {
+  out->PutVarint(settings.size());
+  for (const auto& [name, value] : settings) {
+    out->PutBytes(name);
+    out->PutBytes(value);
+  }
+}
+
+std::optional<SettingValues> GetSettings(Decoder* in) {
+  SettingValues settings;
+  for (uint64_t left = in->GetCount(2); left > 0 && in->ok(); --left) {
+    const std::string name(in->GetBytes());
+    settings[name] = in->GetBytes();
+  }
+  return in->ok() ? std::optional(std::move(settings)) : std::nullopt;
+}
+
 }  // namespace
 
 uint64_t HashOfView(const replication::ClusterView& view) {
@@ -35,6 +52,7 @@ std::string EncodeReport(const MemberReport& report) {
     for (const std::string* part : {&summary->figures, &summary->slow_commands, &summary->hot_keys})
       out.PutBytes(*part);
   }
+  if (report.settings) PutSettings(*report.settings, &out);
   return bytes;
 }
 
@@ -55,7 +73,9 @@ std::optional<MemberReport> DecodeReport(std::string_view bytes) {
     for (std::string* part : {&summary.figures, &summary.slow_commands, &summary.hot_keys})
       *part = in.GetBytes();
   }
-  return in.ok() ? std::optional(report) : std::nullopt;
+  if (!in.ok()) return std::nullopt;
+  report.settings = GetSettings(&in);
+  return report;
 }
 
 std::optional<LinkTiming> TimingOf(const MemberReport& report, uint64_t now_us, uint64_t unix_us) {

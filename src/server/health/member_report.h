@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "orrery/replication/cluster_view.h"
+#include "server/config/cluster_settings.h"
 
 namespace orrery::server {
 
@@ -42,6 +43,7 @@ struct MemberReport {
   uint64_t held_us = 0;        ///< how long ago that report arrived
   bool wants_summary = false;  ///< somebody looks at the sender's console
   std::optional<MemberSummary> summary{};
+  std::optional<SettingValues> settings{};
 
   bool operator==(const MemberReport&) const = default;
 };

@@ -122,6 +122,8 @@ std::optional<MemberSummary> HealthWatch::SummaryIfDue() {
 }
 
 void HealthWatch::SendReports() {
+  if (const ConfigPtr config = shared_.config->Get(); std::exchange(reported_config_, config) != config)
+    reported_settings_ = ComparedSettings(*config);
   NodeLoop& first = *shared_.loops.front();
   const std::optional<MemberSummary> summary = SummaryIfDue();
   for (const NodeId peer : next_.view->alive) {
@@ -132,7 +134,8 @@ void HealthWatch::SendReports() {
                         .sent_us = first.loop().MonotonicUs(),
                         .unix_us = first.loop().UnixTimeUs(),
                         .wants_summary = first.loop().MonotonicUs() < server_->watched_until_us,
-                        .summary = gets_summary ? summary : std::nullopt};
+                        .summary = gets_summary ? summary : std::nullopt,
+                        .settings = reported_settings_};
     if (heard != next_.peers.end()) {
       report.echoed_us = heard->second.report.sent_us;
       report.held_us = report.sent_us - heard->second.received_us;

@@ -45,6 +45,8 @@ class HealthWatch {
   const ServerState* server_ = nullptr;
   ClusterHistory history_;
   uint64_t summarized_us_ = 0;
+  ConfigPtr reported_config_;
+  SettingValues reported_settings_;            ///< of that
   std::map<NodeId, uint64_t> hints_since_us_;  ///< by home
 
   mutable std::mutex mutex_;

@@ -5,7 +5,6 @@
 #include "orrery/base/marks.h"
 #include "orrery/storage/may_have_any.h"
 #include "server/commands/server_commands.h"
-#include "server/config/cluster_settings.h"
 #include "server/node/database_warnings.h"
 #include "server/node/row_recovery.h"
 
@@ -60,12 +59,17 @@ Node::~Node() {
 }
 
 Status Node::Open() {
-  const ConfigPtr config = shared_.config->Get();
   if (Status s = RecoverRows(&shared_); !s.ok()) return s;
   for (auto& each : shared_.loops) each->board().LoadKeyCounts();
-  WarnAboutDatabases(config->databases, shared_);
+  WarnAboutDatabases(shared_.config->Get()->databases, shared_);
   auto state = TakeIncarnation();
   if (!state.ok()) return state.status();
+  const bool has_settings = settings_.Adopt(*state->catalog, shared_.config);
+  const ConfigPtr config = shared_.config->Get();
+  if (has_settings) {
+    shared_.log->SetLevel(config->loglevel);
+    shared_.log->SetFormat(config->log_format, config->log_time_format);
+  }
   shared_.has_data = storage::MayHaveAny(first().store(), storage::Table::kSlots, "");
   if (state->is_from_earlier_release) shared_.eviction.Close();
   MakeControl(std::move(*state));
@@ -96,6 +100,10 @@ Result<replication::NodeState> Node::TakeIncarnation() {
 replication::ClusterHooks Node::ControlHooks() {
   replication::ClusterHooks hooks;
   hooks.on_view = [this](const replication::ClusterViewPtr& view) { PublishView(view); };
+  hooks.on_roles = [this](const replication::ClusterViewPtr& view) {
+    after_commit_.emplace_back(
+        [this, view] { shared_.OnEachLoop([view](NodeLoop& each) { each.SetRoles(view); }); });
+  };
   hooks.publish_catalog = [this](const replication::CatalogPtr& catalog,
                                  const std::function<void(const Status&)>& done) {
     after_commit_.emplace_back([this, catalog, done] { PublishCatalog(catalog, done); });
@@ -106,6 +114,7 @@ replication::ClusterHooks Node::ControlHooks() {
     first().shard().SendCommittedGossip(to, std::move(bytes));
   };
   hooks.has_data = [this] { return shared_.has_data.load(std::memory_order_relaxed); };
+  hooks.is_catching_up = [this] { return shared_.Load().is_catching_up; };
   hooks.holdings = [this] { return shared_.Load().holdings; };
   hooks.requests = [this] { return shared_.Load().requests; };
   hooks.forwarded = [this] { return shared_.Load().forwarded; };
@@ -120,6 +129,7 @@ replication::ClusterHooks Node::ControlHooks() {
 void Node::MakeControl(replication::NodeState state) {
   replication::ClusterOptions options = ClusterOptionsOf(*shared_.config->Get(), origin_);
   options.machine_name = shared_.machine->Name();
+  options.loop_count = shared_.loops.size();
   replication::ClusterHooks hooks = ControlHooks();
   shared_.instruments->AdjustCluster(&hooks);
   heartbeat_us_ = options.failure_detector.heartbeat_interval_us;
@@ -142,7 +152,6 @@ NodeReset::Hooks Node::ResetHooks() {
 }
 
 Status Node::OpenLoops() {
-  AdoptClusterSettings(*control_->catalog(), shared_.config);
   shared_.eviction.Look(*control_->view(), *control_->catalog());
   for (auto& owned : shared_.loops) {
     owned->SetCatalog(control_->catalog());
@@ -171,6 +180,7 @@ void Node::MakeServer() {
     machine->StopAccepting();
     health_.OnStopping();
   };
+  options.hand_over = [this](std::function<void()> done) { control_->Resign(std::move(done)); };
   options.on_stopped = [this] { SyncAndStop(); };
   shared_.instruments->AdjustServer(&options);
   server_ = std::make_unique<Server>(std::move(options));
@@ -202,12 +212,13 @@ void Node::PublishView(const replication::ClusterViewPtr& view) {
 void Node::PublishCatalog(const replication::CatalogPtr& catalog,
                           const std::function<void(const Status&)>& done) {
   if (first().shard().failed()) return done(Status::IoError(first().shard().disk_error()));
-  AdoptClusterSettings(*catalog, shared_.config);
-  shared_.eviction.Look(*control_->view(), *catalog);
+  const bool has_settings = settings_.Adopt(*catalog, shared_.config);
+  const bool stops_evicting = shared_.eviction.Look(*control_->view(), *catalog);
   auto left = std::make_shared<std::atomic<size_t>>(shared_.loops.size());
-  shared_.OnEachLoop([this, catalog, done, left](NodeLoop& each) {
+  shared_.OnEachLoop([this, catalog, done, left, has_settings, stops_evicting](NodeLoop& each) {
     if (each.index() == 0 || !ORRERY_MUTATION("catalog-shown-to-one-loop")) each.SetCatalog(catalog);
-    each.OnConfig(*shared_.config->Get());
+    if (has_settings) server_->LoadConfig(each.index());
+    if (stops_evicting) each.OnConfig(*shared_.config->Get());
     if (left->fetch_sub(1) == 1) shared_.first_loop().Post([done] { done(Status::Ok()); });
   });
 }
@@ -285,6 +296,7 @@ void Node::SyncAndStop() {
   empties_journals_ = disk_watch_.state() == replication::DiskState::kOk;
   auto left = std::make_shared<std::atomic<size_t>>(shared_.loops.size());
   shared_.OnEachLoop([this, left](NodeLoop& each) {
+    each.CutAllLinks();  // the rest may take long, and no peer must wait for it
     each.shard().Sync([this, left](const Status& status) {
       if (!status.ok()) shared_.log->Warning("sync at shutdown failed: {}", status.message());
       if (left->fetch_sub(1) == 1) shared_.machine->Stop();

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "server/config/cluster_settings.h"
 #include "server/node/disk_limit.h"
 #include "server/node/node_loop.h"
 #include "server/node/node_reset.h"
@@ -78,6 +79,7 @@ class Node {
   DiskWatch disk_watch_;
   DiskLimit disk_limit_;
   NodeShared shared_;
+  SettingAdopter settings_;
   HealthWatch health_{&shared_};
   NodeReset reset_{&shared_, ResetHooks()};
   std::unique_ptr<replication::ClusterControl> control_;

@@ -49,6 +49,8 @@ struct Server::Impl {
   void BeginDraining(ServerState::Shutdown how);
   void StartDraining(ServerState::Shutdown how);
   void OnWorkerDrained();
+  void OnHandedOver();
+  void StopIfDone();
 
   ServerOptions options;
   ServerState state;
@@ -58,6 +60,7 @@ struct Server::Impl {
   runtime::TimerId shutdown_timer = runtime::kNoTimer;
   runtime::TimerId sample_timer = runtime::kNoTimer;
   size_t undrained = 0;
+  bool is_handing_over = false;
 };
 
 Server::Impl::Impl(ServerOptions o)
@@ -122,15 +125,32 @@ void Server::Impl::StartDraining(ServerState::Shutdown how) {
   });
   const uint64_t patience_us = uint64_t{first().config().shutdown_timeout_s} * 1'000'000;
   shutdown_timer = first().loop().After(patience_us, [this] {
+    if (is_handing_over) {
+      state.log->Warning("The other nodes had not taken over after shutdown-timeout: stopping anyway");
+      OnHandedOver();
+    }
+    if (undrained == 0) return;
     state.log->Warning("Clients were still waiting for replies after shutdown-timeout: closing them");
     state.PostAll([](Worker& worker) { worker.clients().ForEach(&ClientConnection::Close); });
   });
+  is_handing_over = options.hand_over && shutting_down && how == ServerState::Shutdown::kGraceful &&
+                    patience_us > 0 && !ORRERY_MUTATION("stopped-without-handing-over");
+  if (is_handing_over) options.hand_over([this] { OnHandedOver(); });
 }
 
 void Server::Impl::OnWorkerDrained() {
   if (--undrained > 0) return;
-  first().loop().Cancel(shutdown_timer);
   state.log->Notice("All client connections are closed");
+  StopIfDone();
+}
+
+void Server::Impl::OnHandedOver() {
+  if (std::exchange(is_handing_over, false)) StopIfDone();
+}
+
+void Server::Impl::StopIfDone() {
+  if (undrained > 0 || is_handing_over) return;
+  first().loop().Cancel(shutdown_timer);
   if (options.on_stopped) options.on_stopped();
 }
 
@@ -158,6 +178,10 @@ void Server::StartSampling() {
   ServerState& state = impl_->state;
   state.startup_memory_bytes = state.sampler.Read(impl_->first().node()).memory.allocated;
   impl_->ScheduleSample();
+}
+
+void Server::LoadConfig(size_t loop) {
+  impl_->state.workers[loop]->LoadConfig();
 }
 
 std::optional<uint64_t> Server::Accept(const NewClient& client, bool has_room) {
