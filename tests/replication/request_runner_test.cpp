@@ -21,14 +21,14 @@ class RequestRunnerTest : public CoordinatorPartsTest, private CommandExecutor {
 
   RequestRunner runner_{&context_, &net_.node(1).catch_up, &slots_,      &turn_,
                         &commits_, &replicator_,           &completions_};
-  Execution execution_;
+  ExecutionPtr execution_ = std::make_unique<Execution>();
 };
 
 TEST_F(RequestRunnerTest, NothingChangesUntilComplete) {
   ExecuteWrite();
   EXPECT_EQ(RowCount(), 0u);
   EXPECT_TRUE(SentTo<EventMessage>(second_).empty());
-  EXPECT_TRUE(runner_.Complete(&execution_));
+  EXPECT_TRUE(runner_.Complete(execution_.get()));
   EXPECT_EQ(RowCount(), 1u);
   EXPECT_EQ(Commit(), 0u);
   slot_->quorum.LearnDot(second_, SentTo<EventMessage>(second_).at(0).event->dot);
@@ -37,14 +37,14 @@ TEST_F(RequestRunnerTest, NothingChangesUntilComplete) {
 
 TEST_F(RequestRunnerTest, RequestMayLowerItsWriteQuorum) {
   ExecuteWrite(1);
-  runner_.Complete(&execution_);
+  runner_.Complete(execution_.get());
   EXPECT_EQ(Commit(), 1u);
 }
 
 TEST_F(RequestRunnerTest, OversizedEventChangesNothing) {
   context_.options.event_bytes_max = 4;
   ExecuteWrite();
-  EXPECT_FALSE(runner_.Complete(&execution_));
+  EXPECT_FALSE(runner_.Complete(execution_.get()));
   EXPECT_EQ(RowCount(), 0u);
   ASSERT_EQ(Commit(), 1u);
   EXPECT_TRUE(responses_[0].reply.starts_with("-ERR"));
@@ -52,7 +52,7 @@ TEST_F(RequestRunnerTest, OversizedEventChangesNothing) {
 
 TEST_F(RequestRunnerTest, DoesNotReuseADotAfterTheSlotIsEmptied) {
   ExecuteWrite();
-  runner_.Complete(&execution_);
+  runner_.Complete(execution_.get());
   EXPECT_TRUE(runner_.CanRun(*slot_));
   context_.slots->Drop(id_);
   EXPECT_FALSE(runner_.CanRun(*slot_));
@@ -62,9 +62,9 @@ TEST_F(RequestRunnerTest, AppliesTracksAndSendsAnEventOfAnotherActor) {
   const causality::Dot dot{{NodeId{99}, 1}, 1};
   storage::Transaction transaction(*context_.store, {id_, &context_.slots->At(id_).clock(), dot, 1, 1, 0});
   transaction.AddValue(StringRow("k"), "v");
-  execution_.slot = slot_;
-  execution_.TakeChanges(&transaction);
-  ASSERT_TRUE(runner_.ApplyEvent(execution_, {}).status.ok());
+  execution_->slot = slot_;
+  execution_->TakeChanges(&transaction);
+  ASSERT_TRUE(runner_.ApplyEvent(*execution_, {}).status.ok());
   EXPECT_EQ(SentTo<EventMessage>(third_).at(0).event->dot, dot);
   EXPECT_EQ(slot_->quorum.OldestUnsettled(dot.actor), 1u);
   EXPECT_TRUE(runner_.CanRun(*slot_));
