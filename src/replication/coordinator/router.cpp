@@ -136,11 +136,12 @@ bool Router::LacksLinks(const Request& request) const {
   if (!context_.view->roles.are_known && !ORRERY_MUTATION("routed-without-knowing-the-ranks")) return true;
   const size_t needed = std::max(request.traits.writes ? context_.W(request.slot, request.write_quorum) : 0,
                                  request.traits.reads ? context_.R(request.slot, request.read_quorum) : 0);
+  const bool returns = context_.view->roles.RankOf(context_.self.node) == Rank::kReturning;
   bool has_home = false;
   bool may_have = false;
   for (const NodeId home : context_.Homes(request.slot)) {
     // It may be the coordinator, and only this loop's link is late.
-    if (context_.view->IsAlive(home) && !context_.InReach(home)) return true;
+    if (returns && context_.view->IsAlive(home) && !context_.InReach(home)) return true;
     has_home |= context_.InReach(home);
     // A newcomer may not have heard of the home yet, so only a known removal rules it out.
     may_have |= home && !context_.view->removed.contains(home);
