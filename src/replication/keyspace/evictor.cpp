@@ -54,13 +54,13 @@ void Evictor::Configure() {
   meter_.Configure(settings_);
   if (is_on()) return Measure();
   own_slots_.reset();
-  has_reach_changed_ = true;
+  are_own_slots_stale_ = true;
   homes_.erase(context_.self.node);
   UpdateVerdicts();
 }
 
 void Evictor::OnReachChanged() {
-  has_reach_changed_ = true;
+  are_own_slots_stale_ = true;
   meter_.NoteBehind();
   // A peer that comes back may be a new incarnation, whose figures begin anew.
   std::erase_if(homes_, [this](const auto& home) { return !context_.InReach(home.first); });
@@ -137,7 +137,7 @@ void Evictor::Tick() {
 void Evictor::FindOwnSlots() {
   const uint64_t changes = context_.placements.changes();
   const bool have_placements_changed = std::exchange(placement_changes_, changes) != changes;
-  if (!std::exchange(has_reach_changed_, false) && !have_placements_changed) return;
+  if (!std::exchange(are_own_slots_stale_, false) && !have_placements_changed) return;
   const uint64_t now_ms = context_.clock->WallMs();
   for (size_t i = context_.options.loop_index; i < kSlotCount; i += context_.options.loop_count) {
     const auto slot = static_cast<SlotId>(i);
@@ -150,7 +150,7 @@ void Evictor::FindOwnSlots() {
 // Weighs the slots so that each key is sampled about equally often.
 void Evictor::SurveyIfStale() {
   const uint64_t now_us = context_.clock->MonotonicUs();
-  if (now_us < survey_until_us_ && !has_reach_changed_) return;
+  if (now_us < survey_until_us_ && !are_own_slots_stale_) return;
   survey_until_us_ = now_us + kSurveyLifeUs;
   FindOwnSlots();
   for (auto& [node, home] : homes_) {

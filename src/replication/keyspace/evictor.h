@@ -36,6 +36,7 @@ class Evictor {
   /// Call this when the options or the view have changed.
   void Configure();
   void OnReachChanged();
+  void OnRanksChanged() { are_own_slots_stale_ = true; }
   void OnFill(NodeId from, const FillMessage& fill);
   void Tick();
   /// Submits the evictions of this turn.
@@ -99,7 +100,7 @@ class Evictor {
   int ticks_ = 0;
 
   std::bitset<kSlotCount> own_slots_;  ///< those that we coordinate as a home
-  bool has_reach_changed_ = true;
+  bool are_own_slots_stale_ = true;
   uint64_t placement_changes_ = 0;
   uint64_t survey_until_us_ = 0;
 

@@ -239,7 +239,7 @@ void Shard::OnRolesChanged(const Roles& before) {
   };
   if (std::ranges::any_of(context_.view->members, has_new_rank)) {
     coordinator_.OnRanksChanged(before);
-    evictor_.OnReachChanged();
+    evictor_.OnRanksChanged();
   }
   router_.OnReachChanged();
   transactions_.OnRolesChanged();
