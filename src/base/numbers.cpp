@@ -1,11 +1,13 @@
 #include "orrery/base/numbers.h"
 
+#include <algorithm>
 #include <cerrno>
 #include <charconv>
 #include <cmath>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <iterator>
 
 #include "orrery/base/check.h"
 
@@ -34,6 +36,38 @@ std::optional<Float> ParseWhole(const char* text, size_t size, Float (*parse)(co
   return value;
 }
 
+/// Whole numbers up to this size are printed with all their digits.
+constexpr double kWholeMax = 0x1p62;
+
+struct Decimal {
+  std::string digits;
+  int exponent = 0;  ///< of the first digit
+};
+
+/// The fewest digits that read back as this positive value.
+Decimal ShortestDecimal(double value) {
+  char text[32];
+  char* const end = std::to_chars(text, text + sizeof(text), value, std::chars_format::scientific).ptr;
+  char* const mark = std::find(text, end, 'e');
+  Decimal decimal;
+  std::remove_copy(text, mark, std::back_inserter(decimal.digits), '.');
+  std::from_chars(mark + (mark[1] == '+' ? 2 : 1), end, decimal.exponent);
+  return decimal;
+}
+
+/// Uses an exponent exactly where Redis does.
+std::string LayOut(Decimal decimal) {
+  auto& [digits, exponent] = decimal;
+  const int decimals = static_cast<int>(digits.size()) - 1 - exponent;
+  if (decimals <= 0 && decimals > -8) return digits.append(static_cast<size_t>(-decimals), '0');
+  if (decimals > 0 && (decimals < 7 || std::abs(exponent) < 4)) {
+    if (exponent >= 0) return digits.insert(static_cast<size_t>(exponent) + 1, ".");
+    return "0." + std::string(static_cast<size_t>(-exponent - 1), '0') + digits;
+  }
+  if (digits.size() > 1) digits.insert(1, ".");
+  return digits + (exponent < 0 ? "e" : "e+") + std::to_string(exponent);
+}
+
 }  // namespace
 
 size_t FormatInteger(int64_t value, char* out) {
@@ -48,15 +82,12 @@ void AppendInteger(int64_t value, std::string* out) {
 std::string DoubleToText(double value) {
   if (std::isnan(value)) return "nan";
   if (std::isinf(value)) return InfinityText(value < 0);
-  char text[32];
-  // Whole numbers of up to 17 digits are printed in full, and far faster as integers. -0 is not one.
-  if (std::abs(value) < 1e17) {
-    const auto whole = static_cast<int64_t>(value);
-    if (static_cast<double>(whole) == value && (whole != 0 || !std::signbit(value)))
-      return std::string(text, FormatInteger(whole, text));
+  if (value == 0) return std::signbit(value) ? "-0" : "0";
+  if (std::abs(value) <= kWholeMax && std::trunc(value) == value) {
+    char text[kIntegerTextMax];
+    return std::string(text, FormatInteger(static_cast<int64_t>(value), text));
   }
-  const auto end = std::to_chars(text, text + sizeof(text), value, std::chars_format::general, 17).ptr;
-  return std::string(text, end);
+  return (value < 0 ? "-" : "") + LayOut(ShortestDecimal(std::abs(value)));
 }
 
 std::string LongDoubleToText(long double value) {

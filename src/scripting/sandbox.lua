@@ -10,7 +10,7 @@ end
 
 redis.LOG_DEBUG, redis.LOG_VERBOSE, redis.LOG_NOTICE, redis.LOG_WARNING = 0, 1, 2, 3
 redis.REPL_NONE, redis.REPL_AOF, redis.REPL_SLAVE, redis.REPL_REPLICA, redis.REPL_ALL = 0, 1, 2, 2, 3
-redis.REDIS_VERSION, redis.REDIS_VERSION_NUM = "7.0.15", 0x07000f
+redis.REDIS_VERSION, redis.REDIS_VERSION_NUM = "7.2.11", 0x07020b
 
 if for_scripts then
   function redis.replicate_commands() return true end

@@ -27,8 +27,8 @@ struct DispatchEnvironment {
   /// nullptr inside a transaction.
   replication::Transactions* transactions = nullptr;
   AtomicCommands atomic_commands = AtomicCommands::kWrites;
-  std::string encoding_limits = {};        ///< encoded; empty for the defaults
-  uint32_t databases = kDefaultDatabases;  ///< the setting
+  std::vector<std::string> encoding_limits = {};  ///< encoded; empty for the defaults
+  uint32_t databases = kDefaultDatabases;         ///< the setting
   bool is_in_transaction = false;
 
   bool HasTransactions() const { return transactions != nullptr && transactions->available(); }

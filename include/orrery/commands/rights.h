@@ -10,7 +10,7 @@
 #include "orrery/acl/rights.h"
 #include "orrery/commands/command.h"
 
-// Connects the command table with the rules of the acl module. Texts are those of Redis 7.0, and of Valkey
+// Connects the command table with the rules of the acl module. Texts are those of Redis 7.2, and of Valkey
 // for databases.
 
 namespace orrery::commands {
@@ -41,10 +41,10 @@ struct Refusal {
   bool is_commands_own_error() const { return reason == Reason::kUnnamedKeys; }
   /// As ACL LOG shows it.
   std::string_view ReasonName() const;
-  std::string ErrorForClient() const;
+  std::string ErrorForClient(std::string_view user) const;
   std::string ErrorInExec() const;
-  std::string ErrorInScript() const;
-  std::string ReplyToDryRun() const;
+  std::string ErrorInScript(std::string_view user) const;
+  std::string ReplyToDryRun(std::string_view user) const;
 };
 
 /// db: the selected database. REQUIRES: args resolve to spec.

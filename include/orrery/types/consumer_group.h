@@ -27,8 +27,14 @@ class ConsumerGroup {
 
   ConsumerTimes Consumers() const;
   bool HasConsumer(std::string_view consumer) const;
-  /// Records when the consumer was seen. Returns true if it is new.
-  bool TouchConsumer(std::string_view consumer, uint64_t seen_ms);
+  struct Activity {
+    uint64_t seen_ms = 0;               ///< when the consumer last asked for entries
+    std::optional<uint64_t> active_ms;  ///< when it last got one
+  };
+  /// nullopt if there is no such consumer.
+  std::optional<Activity> ActivityOf(std::string_view consumer) const;
+  /// Also creates the consumer.
+  void SetActivity(std::string_view consumer, const Activity& activity);
   /// Also drops the consumer's pending entries, and returns their number.
   uint64_t RemoveConsumer(std::string_view consumer);
 

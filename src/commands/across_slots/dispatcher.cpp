@@ -63,7 +63,8 @@ Dispatcher::Dispatcher(replication::RequestRouter* router, ClusterAccess* cluste
     : environment_{*router, *cluster, random_seed, 0, transactions} {}
 
 void Dispatcher::SetEncodingLimits(const EncodingLimits& limits) {
-  environment_.encoding_limits = limits == EncodingLimits() ? std::string() : ToText(limits);
+  environment_.encoding_limits =
+      limits == EncodingLimits() ? std::vector<std::string>() : ToArguments(limits);
 }
 
 bool Dispatcher::RunsAlone(const CommandSpec& spec) {
@@ -167,8 +168,9 @@ void Dispatcher::SubmitOne(const CommandSpec& spec, const SessionOptions& sessio
       [done = std::move(done)](replication::Response&& response) { done(TakeReply(std::move(response))); });
   const auto fill = [&] { SetCommand(spec, args, &pending->request); };
   bytes < kLongBytes ? fill() : environment_.cluster.RunStep(bytes, fill);
-  if (spec.takes_encoding_limits && !environment_.encoding_limits.empty())
-    pending->request.args.Append(environment_.encoding_limits);
+  if (spec.takes_encoding_limits) {
+    for (const std::string& limits : environment_.encoding_limits) pending->request.args.Append(limits);
+  }
   environment_.router.Route(std::move(pending));
 }
 

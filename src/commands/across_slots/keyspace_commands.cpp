@@ -171,11 +171,11 @@ std::span<const CommandSpec> KeyspaceCommands() {
           .Tips("request_policy:all_shards nondeterministic_output_order")
           .Docs("generic", "1.0.0", "O(N) with N keys in the database", "All keys that match a pattern"),
       Command("randomkey", 1, kReadonly, RandomKey)
-          .Tips("request_policy:all_shards nondeterministic_output")
+          .Tips("request_policy:all_shards response_policy:special nondeterministic_output")
           .Docs("generic", "1.0.0", "O(N) with N nodes", "A key, chosen at random"),
       Command("scan", -2, kReadonly, ScanKeyspace)
           .Syntax("cursor:i [MATCH pattern:p] [COUNT count:i] [TYPE type]")
-          .Tips("nondeterministic_output request_policy:special")
+          .Tips("nondeterministic_output request_policy:special response_policy:special")
           .Docs("generic", "2.8.0", "O(1) for a call, O(N) for all N keys of the database",
                 "Some of the keys, and the next cursor"),
   };

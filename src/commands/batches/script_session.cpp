@@ -91,7 +91,7 @@ std::string_view ScriptSession::Resolve() {
 
 std::string_view ScriptSession::Refuse(const Refusal& refusal) {
   on_refusal_(refusal);
-  return refusal_ = refusal.ErrorInScript();
+  return refusal_ = refusal.ErrorInScript(restriction_->user);
 }
 
 scripting::Permission ScriptSession::PermissionFor(Args args) const {

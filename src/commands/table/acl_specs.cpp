@@ -11,6 +11,7 @@ constexpr CommandSpec kAclSubcommands[] = {
     Command("deluser", -3, kOperator)
         .Handling(kNeedsCatalog)
         .Syntax("username...")
+        .Tips(kToAllNodes)
         .Docs("server", "6.0.0", "O(N) with N users", "Deletes users and closes their clients, on all nodes"),
     Command("dryrun", -4, kOperator)
         .Syntax("username command [arg]...")
@@ -32,10 +33,12 @@ constexpr CommandSpec kAclSubcommands[] = {
         .Docs("server", "6.0.0", "O(N) with N entries", "The logins and commands that this node has refused"),
     Command("save", 2, kOperator)
         .Handling(kNeedsCatalog)
+        .Tips(kToAllNodes)
         .Docs("server", "6.0.0", "O(N) with N users", "Writes all users into this node's aclfile"),
     Command("setuser", -3, kOperator)
         .Handling(kNeedsCatalog)
         .Syntax("username [rule]...")
+        .Tips(kToAllNodes)
         .Docs("server", "6.0.0", "O(N) with N rules", "Creates or changes a user, on all nodes"),
     Command("users", 2, kOperator).Docs("server", "6.0.0", "O(N) with N users", "The names of all users"),
     Command("whoami", 2, kNoscript | kAnytime).Docs("server", "6.0.0", "O(1)", "The user of this connection"),

@@ -188,12 +188,16 @@ void WriteFlags(const Argument& argument, resp::ReplyWriter* reply) {
 
 void WriteArgument(const Argument& argument, resp::ReplyWriter* reply) {
   const bool has_flags = argument.optional || argument.multiple || argument.multiple_token;
-  reply->Map(size_t{2} + size_t{argument.key_spec >= 0} + size_t{!argument.token.empty()} +
-             size_t{has_flags} + size_t{!argument.children.empty()});
+  reply->Map(size_t{3} + size_t{argument.key_spec >= 0} + size_t{!argument.token.empty()} +
+             size_t{has_flags});
   reply->BulkString("name");
   reply->BulkString(NameOf(argument));
   reply->BulkString("type");
   reply->BulkString(argument.type);
+  if (argument.children.empty()) {
+    reply->BulkString("display_text");
+    reply->BulkString(NameOf(argument));
+  }
   if (argument.key_spec >= 0) {
     reply->BulkString("key_spec_index");
     reply->Integer(argument.key_spec);

@@ -39,7 +39,7 @@ constexpr CommandSpec kClusterSubcommands[] = {
     Command("reset", -2, kAdmin | kNoscript | kStale)
         .Syntax("[hard_soft=HARD|SOFT]")
         .Docs("cluster", "3.0.0", "O(1)", "Turns this node into a new, empty one, if that is safe"),
-    Command("shards", 2, kStale)
+    Command("shards", 2, kAnytime)
         .Tips(kNondeterministic)
         .Docs("cluster", "7.0.0", "O(N) with N nodes",
               "Which slots each node coordinates, with addresses and health"),
@@ -48,7 +48,7 @@ constexpr CommandSpec kClusterSubcommands[] = {
                 "limit:i] [order=ASC|DESC]))")
         .Tips("nondeterministic_output request_policy:all_shards")
         .Docs("cluster", "8.2.0", "O(N) with N slots", "Key counts of the slots that this node coordinates"),
-    Command("slots", 2, kStale)
+    Command("slots", 2, kAnytime)
         .Tips(kNondeterministic)
         .Deprecated("7.0.0", "`CLUSTER SHARDS`")
         .Docs("cluster", "3.0.0", "O(N) with N nodes", "Which node coordinates which slots"),

@@ -51,9 +51,11 @@ constexpr CommandSpec kClientSubcommands[] = {
         .Docs("connection", "3.2.0", "O(1)", "Switches replies on this connection on or off"),
     Command("setinfo", 4, kPlain)
         .Syntax("(attr=LIB-NAME libname|LIB-VER libver)")
+        .Tips(kToAllNodes)
         .Docs("connection", "7.2.0", "O(1)", "Records the name or version of the client's library"),
     Command("setname", 3, kPlain)
         .Syntax("connection-name")
+        .Tips(kToAllNodes)
         .Docs("connection", "2.6.9", "O(1)", "Names this connection"),
     Command("tracking", -3, kPlain)
         .Handling(kNeedsBus)

@@ -3,42 +3,40 @@
 namespace orrery::commands {
 namespace {
 
-/// In each text, {} is replaced with the object.
+/// In each text, {user} and {object} are replaced.
 struct RefusalTexts {
   std::string_view name;
-  std::string_view for_client;
+  std::string_view for_client;  ///< after the error code
   std::string_view in_exec;
-  std::string_view in_script;
   std::string_view for_dry_run;
 };
 
-constexpr std::string_view kSortDenied = "ERR {} option of SORT denied due to insufficient ACL permissions.";
+constexpr std::string_view kCommandDenied = "User {user} has no permissions to run the '{object}' command";
+constexpr std::string_view kSortDenied =
+    "{object} option of SORT denied due to insufficient ACL permissions.";
 
 /// In the order of Refusal::Reason.
 constexpr RefusalTexts kRefusalTexts[] = {
-    {"database", "NOPERM No permissions to access database", "no permission to access the database",
-     "ERR ACL failure in script: No permissions to access database",
-     "This user has no permissions to access a database that the '{}' command uses"},
-    {"command", "NOPERM this user has no permissions to run the '{}' command",
-     "no permission to execute the command or subcommand",
-     "ERR The user executing the script can't run this command or subcommand",
-     "This user has no permissions to run the '{}' command"},
-    {"key", "NOPERM this user has no permissions to access one of the keys used as arguments",
-     "no permission to touch the specified keys",
-     "ERR The user executing the script can't access at least one of the keys mentioned in the command "
-     "arguments",
-     "This user has no permissions to access the '{}' key"},
-    {"channel", "NOPERM this user has no permissions to access one of the channels used as arguments",
+    {"database", "No permissions to access database", "no permission to access the database",
+     "User {user} has no permissions to access a database that the '{object}' command uses"},
+    {"command", kCommandDenied, "no permission to execute the command or subcommand", kCommandDenied},
+    {"key", "No permissions to access a key", "no permission to touch the specified keys",
+     "User {user} has no permissions to access the '{object}' key"},
+    {"channel", "No permissions to access a channel",
      "no permission to access one of the channels used as arguments",
-     "ERR The user executing the script can't publish to the channel mentioned in the command",
-     "This user has no permissions to access the '{}' channel"},
-    {"key", kSortDenied, {}, kSortDenied, kSortDenied.substr(4)},
+     "User {user} has no permissions to access the '{object}' channel"},
+    {"key", kSortDenied, {}, kSortDenied},
 };
 
-std::string TextOf(const Refusal& refusal, std::string_view RefusalTexts::*which) {
-  std::string text(kRefusalTexts[static_cast<size_t>(refusal.reason)].*which);
-  if (const size_t gap = text.find("{}"); gap != std::string::npos) text.replace(gap, 2, refusal.object);
-  return text;
+// The names may contain braces themselves, so the text is read only once.
+std::string TextOf(const Refusal& refusal, std::string_view RefusalTexts::*which, std::string_view user) {
+  std::string_view rest = kRefusalTexts[static_cast<size_t>(refusal.reason)].*which;
+  std::string text;
+  for (size_t gap = rest.find('{'); gap != std::string_view::npos; gap = rest.find('{')) {
+    text.append(rest.substr(0, gap)).append(rest.substr(gap).starts_with("{user}") ? user : refusal.object);
+    rest.remove_prefix(rest.find('}') + 1);
+  }
+  return text.append(rest);
 }
 
 }  // namespace
@@ -47,23 +45,24 @@ std::string_view Refusal::ReasonName() const {
   return kRefusalTexts[static_cast<size_t>(reason)].name;
 }
 
-std::string Refusal::ErrorForClient() const {
-  return TextOf(*this, &RefusalTexts::for_client);
+std::string Refusal::ErrorForClient(std::string_view user) const {
+  return (is_commands_own_error() ? "ERR " : "NOPERM ") + TextOf(*this, &RefusalTexts::for_client, user);
 }
 
 std::string Refusal::ErrorInExec() const {
-  if (is_commands_own_error()) return ErrorForClient();
+  if (is_commands_own_error()) return ErrorForClient({});
   return "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. "
          "This command is no longer allowed for the following reason: " +
-         TextOf(*this, &RefusalTexts::in_exec);
+         TextOf(*this, &RefusalTexts::in_exec, {});
 }
 
-std::string Refusal::ErrorInScript() const {
-  return TextOf(*this, &RefusalTexts::in_script);
+std::string Refusal::ErrorInScript(std::string_view user) const {
+  if (is_commands_own_error()) return ErrorForClient(user);
+  return "ERR ACL failure in script: " + TextOf(*this, &RefusalTexts::for_client, user);
 }
 
-std::string Refusal::ReplyToDryRun() const {
-  return TextOf(*this, &RefusalTexts::for_dry_run);
+std::string Refusal::ReplyToDryRun(std::string_view user) const {
+  return TextOf(*this, &RefusalTexts::for_dry_run, user);
 }
 
 }  // namespace orrery::commands

@@ -13,10 +13,12 @@ constexpr CommandSpec kCommandSubcommands[] = {
         .Categories("connection")
         .Tips(kUnordered)
         .Docs("server", "7.0.0", "O(N) with N commands asked for", "Describes commands and their arguments"),
-    Command("getkeys", -4, kAnytime)
+    Command("getkeys", -3, kAnytime)
+        .Syntax("command [arg]...")
         .Categories("connection")
         .Docs("server", "2.8.13", "O(N) with N arguments", "The keys among a command's arguments"),
-    Command("getkeysandflags", -4, kAnytime)
+    Command("getkeysandflags", -3, kAnytime)
+        .Syntax("command [arg]...")
         .Categories("connection")
         .Docs("server", "7.0.0", "O(N) with N arguments",
               "The keys among a command's arguments, and how it accesses them"),
@@ -41,8 +43,12 @@ constexpr CommandSpec kConfigSubcommands[] = {
         .Syntax("(parameter=parameter)...")
         .Docs("server", "2.0.0", "O(N) with N settings asked for", "Shows settings"),
     Command::Help().Docs("server", "5.0.0", "O(1)", "Lists the subcommands of CONFIG"),
-    Command("resetstat", 2, kOperator).Docs("server", "2.0.0", "O(1)", "Sets the counters of INFO to zero"),
-    Command("rewrite", 2, kOperator).Docs("server", "2.8.0", "O(1)", "Writes the settings into their file"),
+    Command("resetstat", 2, kOperator)
+        .Tips(kToAllNodes)
+        .Docs("server", "2.0.0", "O(1)", "Sets the counters of INFO to zero"),
+    Command("rewrite", 2, kOperator)
+        .Tips(kToAllNodes)
+        .Docs("server", "2.8.0", "O(1)", "Writes the settings into their file"),
     Command("set", -4, kOperator)
         .Syntax("(parameter_value=parameter value)...")
         .Tips(kToAllNodes)
@@ -71,7 +77,7 @@ constexpr CommandSpec kLatencySubcommands[] = {
         .Docs("server", "2.8.13", "O(1)", "The last latency spike of every event"),
     Command("reset", -2, kOperator)
         .Syntax("[event]...")
-        .Tips(kToAllNodes)
+        .Tips("request_policy:all_nodes response_policy:agg_sum")
         .Docs("server", "2.8.13", "O(1)", "Clears the recorded latency spikes"),
 };
 
@@ -183,7 +189,7 @@ std::span<const CommandSpec> ServerCommands() {
           .Is(Role::kTime)
           .Tips(kNondeterministic)
           .Docs("server", "2.6.0", "O(1)", "The node's wall clock"),
-      Command("wait", 3, kNoscript)
+      Command("wait", 3, 0)
           .Syntax("numreplicas:i timeout:i")
           .Categories("connection")
           .Tips("request_policy:all_shards response_policy:agg_min")

@@ -39,7 +39,7 @@ void ClientConnection::CheckBlockedCommand() {
   const auto refusal = session_.CheckRights(spec, commands::ViewsOf(blocked_command_), session_.db);
   if (!refusal) return;
   RecordRefusal(context_, this, "toplevel", *session_.restriction(), *refusal);
-  FailBlocked(refusal->ErrorForClient());
+  FailBlocked(refusal->ErrorForClient(session_.account->name));
 }
 
 }  // namespace orrery::server

@@ -105,7 +105,7 @@ void AclDryRun(ServerCall& call) {
   if (entry == nullptr) return call.reply.Error("ERR Command '" + std::string(args[0]) + "' not found");
   if (!error.empty()) return call.reply.Error(error);
   const auto refusal = commands::CheckRights(account->user().rights, *entry->spec, args, call.session().db);
-  refusal ? call.reply.BulkString(refusal->ReplyToDryRun()) : call.reply.Ok();
+  refusal ? call.reply.BulkString(refusal->ReplyToDryRun(account->name)) : call.reply.Ok();
 }
 
 /// The call to be tried may be an AUTH.

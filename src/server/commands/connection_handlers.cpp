@@ -4,7 +4,6 @@
 #include "orrery/commands/databases.h"
 #include "server/clients/refusal_record.h"
 #include "server/commands/handler_tools.h"
-#include "server/config/version.h"
 #include "server/follow/following.h"
 
 namespace orrery::server {
@@ -119,6 +118,7 @@ bool ParseHello(ServerCall& call, HelloOptions* options) {
 void Hello(ServerCall& call) {
   HelloOptions options;
   if (!ParseHello(call, &options)) return;
+  if (options.name && !IsClientName(*options.name)) return call.reply.Error(kBadClientName);
   if (options.user && !Authenticate(call, *options.user, options.password)) return;
   if (!call.client().may_run_commands()) {
     return call.reply.Error(
@@ -127,10 +127,7 @@ void Hello(ServerCall& call) {
         "<pass> option can be used to authenticate the client and select the RESP protocol version at the "
         "same time");
   }
-  if (options.name) {
-    if (!IsClientName(*options.name)) return call.reply.Error(kBadClientName);
-    call.session().name = *options.name;
-  }
+  if (options.name) call.session().name = *options.name;
   if (options.protocol) call.session().protocol = *options.protocol;
   resp::ReplyWriter& reply = call.reply;
   reply.set_protocol(call.session().protocol);
@@ -139,7 +136,7 @@ void Hello(ServerCall& call) {
   reply.BulkString("server");
   reply.BulkString("redis");
   reply.BulkString("version");
-  reply.BulkString(kRedisVersion);
+  reply.BulkString(call.worker.config().reported_version);
   reply.BulkString("proto");
   reply.Integer(static_cast<int>(call.session().protocol));
   reply.BulkString("id");

@@ -24,6 +24,17 @@ std::string LinesOf(const NamedNumbers& numbers) {
   return text;
 }
 
+/// Over all loops. A cycle is a turn, and its duration is processor time. The commands' share is not
+/// measured.
+std::string EventLoopLines(const LoopMetrics& metrics) {
+  const double turns_rate = metrics.turns_rate;
+  return fmt::format(
+      "eventloop_cycles:{}\r\neventloop_duration_sum:{}\r\neventloop_duration_cmd_sum:0\r\n"
+      "instantaneous_eventloop_cycles_per_sec:{}\r\ninstantaneous_eventloop_duration_usec:{}\r\n",
+      metrics.turns, metrics.busy_us, std::llround(turns_rate),
+      turns_rate > 0 ? std::llround(metrics.busy_us_rate / turns_rate) : 0);
+}
+
 std::string SafeToStopLine(const Worker& worker) {
   const NodeHealthPtr health = worker.node().Health();
   const auto answer = [&](StopScope scope) {
@@ -83,6 +94,7 @@ std::string InfoStats(const InfoData& data) {
       errors, metrics.reads, metrics.writes, threaded ? metrics.reads : Counter(),
       threaded ? metrics.writes : Counter(), metrics.query_limit_closed, metrics.output_limit_closed,
       metrics.timed_out, metrics.pending_replies);
+  text += EventLoopLines(metrics);
   constexpr std::pair<std::string_view, std::string_view> kDenials[] = {
       {"auth", "auth"},       {"cmd", "command"},       {"key", "key"},
       {"channel", "channel"}, {"tls_cert", "tls-cert"}, {"db", "database"}};

@@ -75,6 +75,18 @@ uint16_t PortOfFace(const InfoData& data) {
   }
 }
 
+/// Redis numbers them by their kind.
+std::string ListenerLines(const Config& config, uint16_t main_port) {
+  std::string binds;
+  for (const std::string& address : config.bind) binds += ",bind=" + address;
+  std::string text;
+  if (config.port != 0 || config.tls_port == 0)
+    text += fmt::format("listener0:name=tcp{},port={}\r\n", binds, main_port);
+  if (!config.unixsocket.empty()) text += fmt::format("listener1:name=unix,bind={}\r\n", config.unixsocket);
+  if (config.tls_port != 0) text += fmt::format("listener2:name=tls{},port={}\r\n", binds, config.tls_port);
+  return text;
+}
+
 }  // namespace
 
 std::string InfoServer(const InfoData& data) {
@@ -92,12 +104,12 @@ std::string InfoServer(const InfoData& data) {
       "\r\nrun_id:{}\r\n"
       "tcp_port:{}\r\nserver_time_usec:{}\r\nuptime_in_seconds:{}\r\nuptime_in_days:{}\r\nhz:1\r\nconfigured_"
       "hz:1\r\n"
-      "lru_clock:{}\r\nexecutable:{}\r\nconfig_file:{}\r\nio_threads_active:{}\r\nthreads:{}\r\n",
-      kRedisVersion, kReleaseVersion, kReleaseVersion, ModeName(data.face), SystemName(),
+      "lru_clock:{}\r\nexecutable:{}\r\nconfig_file:{}\r\nio_threads_active:{}\r\n{}threads:{}\r\n",
+      config.reported_version, kReleaseVersion, kReleaseVersion, ModeName(data.face), SystemName(),
       sizeof(void*) * CHAR_BIT, __GNUC__, __GNUC_MINOR__, __GNUC_PATCHLEVEL__, getpid(),
       SupervisedName(config.supervised), state.run_id, PortOfFace(data), now_ms * 1000, uptime_s,
       uptime_s / 86400, now_ms / 1000 % (1 << 24), state.executable, state.config->file(),
-      state.workers.size() > 1 ? 1 : 0, state.workers.size());
+      state.workers.size() > 1 ? 1 : 0, ListenerLines(config, state.port), state.workers.size());
 }
 
 std::string InfoClients(const InfoData& data) {
@@ -105,7 +117,7 @@ std::string InfoClients(const InfoData& data) {
       "connected_clients:{}\r\ncluster_connections:{}\r\nmaxclients:{}\r\nclient_recent_max_input_buffer:{}"
       "\r\n"
       "client_recent_max_output_buffer:{}\r\nblocked_clients:{}\r\ntracking_clients:{}\r\nclients_in_timeout_"
-      "table:0\r\n",
+      "table:0\r\ntotal_blocking_keys:0\r\ntotal_blocking_keys_on_nokey:0\r\n",
       data.worker.state().clients.count.load(), data.facts.links.size(), data.worker.config().maxclients,
       data.metrics.input_buffer_max, data.metrics.output_buffer_max, data.metrics.blocked_clients,
       data.metrics.tracking_clients);

@@ -22,6 +22,7 @@
 #include "orrery/runtime/stream.h"
 #include "orrery/runtime/tls_context.h"
 #include "orrery/storage/key_event.h"
+#include "server/config/version.h"
 
 namespace orrery::server {
 
@@ -156,6 +157,7 @@ struct Config {
                                               OutputLimit{uint64_t{32} << 20, uint64_t{8} << 20, 60}};
   std::string maxmemory_clients = "0";  ///< bytes, or a percentage of maxmemory
   uint32_t databases = 16;
+  std::string reported_version = std::string(kRedisVersion);
   rdb::ExportFormat export_format = rdb::ExportFormat::kAuto;
 
   // Users.
@@ -188,6 +190,9 @@ struct Config {
   uint64_t hash_max_listpack_entries = 512;
   uint64_t hash_max_listpack_value = 64;
   uint64_t set_max_intset_entries = 512;
+  uint64_t set_max_listpack_entries = 128;
+  uint64_t set_max_listpack_value = 64;
+  int32_t list_max_listpack_size = -2;
   uint64_t zset_max_listpack_entries = 128;
   uint64_t zset_max_listpack_value = 64;
 
@@ -249,7 +254,8 @@ struct Config {
   bool UsesTls() const { return TakesTlsClients() || tls_cluster != PeerTls::kNo || tls_replication; }
   commands::EncodingLimits Encodings() const {
     return {hash_max_listpack_entries, hash_max_listpack_value, set_max_intset_entries,
-            zset_max_listpack_entries, zset_max_listpack_value};
+            zset_max_listpack_entries, zset_max_listpack_value, set_max_listpack_entries,
+            set_max_listpack_value,    list_max_listpack_size};
   }
   const OutputLimit& output_limit(ClientClass c) const { return output_limits[static_cast<size_t>(c)]; }
   bool operator==(const Config&) const = default;

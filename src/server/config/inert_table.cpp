@@ -117,7 +117,6 @@ constexpr Inert kInert[] = {
     {"lazyfree-lazy-server-del", kYesNo, "no", kNoLazyFree},
     {"lazyfree-lazy-user-del", kYesNo, "no", kNoLazyFree},
     {"lazyfree-lazy-user-flush", kYesNo, "no", kNoLazyFree},
-    {"list-max-listpack-size", Integer(INT32_MIN, kIntMax), "-2", kNoEncodings, "list-max-ziplist-size"},
     {"list-compress-depth", Integer(0, kIntMax), "0", kNoEncodings},
     {"hll-sparse-max-bytes", Memory(), "3000", kNoEncodings},
     {"stream-node-max-bytes", Memory(), "4096", kNoEncodings},
@@ -166,7 +165,7 @@ constexpr Inert kInert[] = {
     {"sanitize-dump-payload", Choice(kSanitizing), "no", "RESTORE checks all of what it is given"},
 
     // Access control and identity.
-    {"cluster-announce-human-nodename", Of(Kind::kHostName), "", kNodeNames, {}, Setting::kHidden},
+    {"cluster-announce-human-nodename", Of(Kind::kHostName), "", kNodeNames},
     {"cluster-allow-pubsubshard-when-down", kYesNo, "yes", kAlwaysCluster},
     {"enable-module-command", Choice(kAllowed), "no", "there are no modules", {}, Setting::kImmutable},
     {"enable-protected-configs", Choice(kAllowed), "no", kFixedDir, {}, Setting::kImmutable},
@@ -186,13 +185,11 @@ constexpr Inert kInert[] = {
     {"syslog-ident", kText, "redis", kSyslog, {}, Setting::kImmutable},
     {"syslog-facility", Choice(kFacilities), "local0", kSyslog, {}, Setting::kImmutable},
     {"hide-user-data-from-log", kYesNo, "no", "the log does not show values", {}, Setting::kHidden},
+    {"locale-collate", kText, "", "texts are compared byte by byte"},
     {"ignore-warnings", kText, "", "what it silences is not checked here"},
     {"aof-disable-auto-gc", kYesNo, "no", kNoAof},
 
-    // Settings from Redis versions before or after 7.0.
-    {"set-max-listpack-entries", Integer(0, INT64_MAX), "128", kNoEncodings, {}, Setting::kHidden},
-    {"set-max-listpack-value", Memory(), "64", kNoEncodings, {}, Setting::kHidden},
-    {"locale-collate", kText, "", "texts are compared byte by byte", {}, Setting::kHidden},
+    // Settings from Redis versions before or after 7.2.
     {"gopher-enabled", kYesNo, "no", "nothing speaks Gopher here", {}, Setting::kHidden},
     {"lua-replicate-commands", kText, "yes", kObsolete, {}, Setting::kHidden},
     {"list-max-ziplist-entries", kText, "512", kObsolete, {}, Setting::kHidden},
@@ -224,7 +221,7 @@ constexpr std::string_view kOnlyTcp = "connections use plain TCP";
 constexpr std::string_view kOwnTuning = "it tunes code that is not part of Orrery";
 constexpr std::string_view kClientAddress = "cluster-announce-client-ip is the setting here";
 
-/// Redis 7.0 has none of these, so all of them are hidden.
+/// Redis 7.2 has none of these, so all of them are hidden.
 constexpr Inert kNewerInert[] = {
     // Redis, up to 8.8.
     {"cluster-ping-interval", Integer(0, INT64_MAX), "0", kFailureTimeout},

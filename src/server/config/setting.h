@@ -20,7 +20,7 @@ struct Setting {
     kManyWords = 1 << 2,    ///< takes any number of words
     kInert = 1 << 3,        ///< accepted only for compatibility with redis.conf
     kSecret = 1 << 4,       ///< not shown in SLOWLOG
-    kHidden = 1 << 5,       ///< not in Redis 7.0, so CONFIG GET shows it only by exact name
+    kHidden = 1 << 5,       ///< not in Redis 7.2, so CONFIG GET shows it only by exact name
     kRefused = 1 << 6,      ///< inert, and only the default is accepted
     kClusterWide = 1 << 7,  ///< see cluster_settings.h
     kTls = 1 << 8,          ///< setting it, even to its current value, reads the TLS files again

@@ -129,6 +129,27 @@ Setting Databases() {
   return setting;
 }
 
+/// Clients split the version at its dots, and some pack each number into a byte.
+bool IsVersionNumber(std::string_view text) {
+  for (int dots = 2; dots >= 0; --dots) {
+    const size_t end = dots > 0 ? text.find('.') : text.size();
+    const int64_t number = resp::ParseInteger(text.substr(0, end)).value_or(-1);
+    if (end == std::string_view::npos || number < 0 || number > UINT8_MAX) return false;
+    text.remove_prefix(std::min(end + 1, text.size()));
+  }
+  return true;
+}
+
+Setting ReportedVersion() {
+  Setting setting = Text("reported-redis-version", &Config::reported_version);
+  setting.parse = [](std::span<const std::string> words, Config* config) -> std::string {
+    if (!IsVersionNumber(words[0])) return "argument must be three numbers from 0 to 255, such as 7.2.4";
+    config->reported_version = words[0];
+    return {};
+  };
+  return setting;
+}
+
 Setting MaxmemoryClients() {
   static constexpr InertValue kBytesOrPercent{InertValue::Kind::kMemoryOrPercent};
   Setting setting = Text("maxmemory-clients", &Config::maxmemory_clients);
@@ -218,7 +239,7 @@ Setting SocketRights() {
   return setting;
 }
 
-/// Also accepts "nothing" from Redis 7.2, which the 7.0 error text does not list.
+/// Also accepts "nothing". The error text does not list it, and stays as it was released.
 Setting Level() {
   Setting setting = OneOf<LogLevel>("loglevel", &Config::loglevel,
                                     {{"debug", LogLevel::kDebug},
@@ -319,6 +340,7 @@ std::vector<Setting> ClientSettings() {
                                 {"redis-7.4", rdb::ExportFormat::kRedis74},
                                 {"valkey-9", rdb::ExportFormat::kValkey9}}),
       Databases(),
+      ReportedVersion(),
   };
 }
 
@@ -359,6 +381,10 @@ std::vector<Setting> EncodingSettings() {
              "hash-max-ziplist-entries"),
       Memory("hash-max-listpack-value", &Config::hash_max_listpack_value, 0, 0, "hash-max-ziplist-value"),
       Number("set-max-intset-entries", &Config::set_max_intset_entries, 0, kInt64Max),
+      Number("set-max-listpack-entries", &Config::set_max_listpack_entries, 0, kInt64Max),
+      Memory("set-max-listpack-value", &Config::set_max_listpack_value, 0),
+      Number("list-max-listpack-size", &Config::list_max_listpack_size, INT32_MIN, kInt32Max, 0,
+             "list-max-ziplist-size"),
       Number("zset-max-listpack-entries", &Config::zset_max_listpack_entries, 0, kInt64Max, 0,
              "zset-max-ziplist-entries"),
       Memory("zset-max-listpack-value", &Config::zset_max_listpack_value, 0, 0, "zset-max-ziplist-value"),

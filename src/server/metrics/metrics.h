@@ -43,6 +43,8 @@ struct LoopMetrics {
   Counter output_limit_closed;
   Counter query_limit_closed;
   Counter timed_out;
+  Counter turns;
+  Counter busy_us;              ///< processor time, up to the last tick
   Counter evicted_clients;      ///< by maxmemory-clients
   Counter blocked_clients;      ///< waiting now: WAIT, CLIENT PAUSE
   Counter pending_replies;      ///< commands currently in flight
@@ -60,6 +62,8 @@ struct LoopMetrics {
   Figure<double> user_seconds;
   /// Per second, over the last tick.
   Figure<double> commands_rate;
+  Figure<double> turns_rate;
+  Figure<double> busy_us_rate;
   Figure<double> input_rate;
   Figure<double> output_rate;
   Figure<double> peer_input_rate;

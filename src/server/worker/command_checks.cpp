@@ -59,7 +59,7 @@ CheckResult AwaitUsers(const Candidate& c) {
   if (refusal && !(refusal->is_commands_own_error() && c.is_queued())) {
     RecordRefusal(c.worker, &c.client, multi.is_open ? "multi" : "toplevel", *c.session.restriction(),
                   *refusal);
-    return c.Refuse(refusal->ErrorForClient());
+    return c.Refuse(refusal->ErrorForClient(c.session.account->name));
   }
   if (c.entry.Is(Role::kSelect) && c.is_queued()) {
     if (const auto db = commands::ParseDatabase(c.args[1], c.worker.config().databases); db.ok())

@@ -136,12 +136,16 @@ bool Worker::AwaitsCatalog() {
 void Worker::MeasureThread() {
   rusage usage{};
   getrusage(RUSAGE_THREAD, &usage);
+  const double before_s = metrics().system_seconds + metrics().user_seconds;
+  const double since_s = SecondsOf(usage.ru_stime) + SecondsOf(usage.ru_utime) - before_s;
+  if (since_s > 0) metrics().busy_us += static_cast<uint64_t>(since_s * 1e6);
   metrics().system_seconds = SecondsOf(usage.ru_stime);
   metrics().user_seconds = SecondsOf(usage.ru_utime);
 }
 
 // Runs at the end of every turn, before the replies leave. So it must be cheap.
 void Worker::UpdateGauges() {
+  ++metrics().turns;
   scripts_.Refresh();
   metrics().tracking_clients = subscribers_.Find(TopicKind::kCaches, {}).size();
   metrics().tracked_keys = tracking_.keys();
@@ -180,6 +184,8 @@ void Worker::UpdateRates(uint64_t now_us) {
     return now < before || seconds <= 0 ? 0.0 : static_cast<double>(now - before) / seconds;
   };
   metrics().commands_rate = rate(metrics().commands, &last_commands_);
+  metrics().turns_rate = rate(metrics().turns, &last_turns_);
+  metrics().busy_us_rate = rate(metrics().busy_us, &last_busy_us_);
   metrics().input_rate = rate(metrics().net_input_bytes, &last_input_);
   metrics().output_rate = rate(metrics().net_output_bytes, &last_output_);
   const ActivityFacts activity = node().Activity();

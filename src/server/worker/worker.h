@@ -101,6 +101,8 @@ class Worker final : public LoopContext, private ClientHost, private messaging::
   uint64_t tick_due_us_ = 0;
   uint64_t last_tick_us_ = 0;
   uint64_t last_commands_ = 0;
+  uint64_t last_turns_ = 0;
+  uint64_t last_busy_us_ = 0;
   uint64_t last_input_ = 0;
   uint64_t last_output_ = 0;
   uint64_t last_peer_input_ = 0;

@@ -155,7 +155,7 @@ void RestoreGroups(CommandContext& context, const DumpValue& value) {
   for (const auto& [name, copy] : value.stream.groups) {
     ConsumerGroup group(&stream, name);
     if (!group.exists()) group.Create(copy.position);
-    for (const auto& [consumer, seen_ms] : copy.consumers) group.TouchConsumer(consumer, seen_ms);
+    for (const auto& [consumer, seen_ms] : copy.consumers) group.SetActivity(consumer, {seen_ms, seen_ms});
     for (const PendingEntry& pending : copy.pending) {
       if (!group.FindPending(pending.id)) group.AddPending(pending);
     }

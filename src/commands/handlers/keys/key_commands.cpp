@@ -219,7 +219,8 @@ bool FindsObject(CommandContext& context, const KeyView& key) {
 void ObjectEncoding(CommandContext& context) {
   const StringKey key = KeyAt(context, 2);
   if (!FindsObject(context, key)) return context.reply.Null();
-  const auto limits = context.argc() > 3 ? ParseEncodingLimits(context.arg(3)) : EncodingLimits();
+  const ArgViews args = ViewsOf(context.request.args);
+  const auto limits = ParseEncodingLimits(Args(args).subspan(3));
   if (!limits) return context.reply.Error("ERR malformed limits");
   context.reply.BulkString(EncodingOf(context, key, context.arg(2), *limits));
 }

@@ -1,7 +1,8 @@
 #include "commands/handlers/keys/object_encoding.h"
 
-#include <array>
+#include <algorithm>
 #include <string>
+#include <utility>
 
 #include "orrery/base/numbers.h"
 #include "orrery/types/collection_key.h"
@@ -14,9 +15,6 @@ using types::CollectionKey;
 using types::KeyType;
 
 constexpr size_t kEmbeddedBytesMax = 44;  // Redis's limit for embstr
-// The defaults of set-max-listpack-entries and set-max-listpack-value.
-constexpr uint64_t kCompactMembersMax = 128;
-constexpr uint64_t kCompactMemberBytesMax = 64;
 
 std::string_view StringEncoding(const types::StringKey& key) {
   if (key.AsInteger()) return "int";
@@ -56,29 +54,56 @@ bool IsOfIntegers(const CollectionKey& key, uint64_t elements_max) {
   return integers;
 }
 
-}  // namespace
-
-std::string ToText(const EncodingLimits& limits) {
-  std::string text;
-  for (uint64_t limit : {limits.hash_entries, limits.hash_bytes, limits.set_integers, limits.zset_entries,
-                         limits.zset_bytes}) {
-    text += (text.empty() ? "" : ",") + std::to_string(limit);
-  }
-  return text;
+// An element with its two lengths. Redis would store an integer in fewer bytes.
+uint64_t ListpackBytes(uint64_t size) {
+  if (size < 64) return size + 2;
+  return size < 4096 ? size + (size < 126 ? 3 : 4) : size + 7;
 }
 
-std::optional<EncodingLimits> ParseEncodingLimits(std::string_view text) {
+bool FitsOneListpack(const CollectionKey& key, int64_t list_size) {
+  if (list_size >= 0 && key.Count() > static_cast<uint64_t>(std::max<int64_t>(list_size, 1))) return false;
+  const uint64_t bytes_max = list_size >= 0 ? 8192 : uint64_t{2048} << -std::max<int64_t>(list_size, -5);
+  uint64_t bytes = 7;  // the header and the end mark
+  key.Visit({}, [&](std::string_view, const causality::Row& row) {
+    if (const causality::Cell* value = row.NewestValue()) bytes += ListpackBytes(value->payload.size());
+    return bytes <= bytes_max;
+  });
+  return bytes <= bytes_max;
+}
+
+template <typename... Numbers>
+std::string JoinLimits(Numbers... numbers) {
+  return (... + ("," + std::to_string(numbers))).substr(1);
+}
+
+template <typename... Numbers>
+bool SplitLimits(std::string_view text, Numbers*... numbers) {
+  if (std::cmp_not_equal(std::ranges::count(text, ',') + 1, sizeof...(numbers))) return false;
+  const auto take = [&text]<typename Number>(Number* number) {
+    const auto parsed = ParseInteger(text.substr(0, text.find(',')));
+    if (!parsed || !std::in_range<Number>(*parsed)) return false;
+    *number = static_cast<Number>(*parsed);
+    text.remove_prefix(text.find(',') + 1);
+    return true;
+  };
+  return (take(numbers) && ...);
+}
+
+}  // namespace
+
+std::vector<std::string> ToArguments(const EncodingLimits& limits) {
+  return {JoinLimits(limits.hash_entries, limits.hash_bytes, limits.set_integers, limits.zset_entries,
+                     limits.zset_bytes),
+          JoinLimits(limits.set_entries, limits.set_bytes, limits.list_size)};
+}
+
+std::optional<EncodingLimits> ParseEncodingLimits(Args args) {
   EncodingLimits limits;
-  const std::array fields = {&limits.hash_entries, &limits.hash_bytes, &limits.set_integers,
-                             &limits.zset_entries, &limits.zset_bytes};
-  for (size_t i = 0; i < fields.size(); ++i) {
-    const size_t comma = text.find(',');
-    if ((comma == std::string_view::npos) != (i + 1 == fields.size())) return std::nullopt;
-    const auto number = ParseInteger(text.substr(0, comma));
-    if (!number || *number < 0) return std::nullopt;
-    *fields[i] = static_cast<uint64_t>(*number);
-    if (comma != std::string_view::npos) text.remove_prefix(comma + 1);
-  }
+  if (!args.empty() && !SplitLimits(args[0], &limits.hash_entries, &limits.hash_bytes, &limits.set_integers,
+                                    &limits.zset_entries, &limits.zset_bytes))
+    return std::nullopt;
+  if (args.size() > 1 && !SplitLimits(args[1], &limits.set_entries, &limits.set_bytes, &limits.list_size))
+    return std::nullopt;
   return limits;
 }
 
@@ -91,11 +116,12 @@ std::string_view EncodingOf(CommandContext& context, const types::StringKey& key
       if (!IsSmall(elements, limits.hash_entries, limits.hash_bytes)) return "hashtable";
       return HasExpiringField(elements) ? "listpackex" : "listpack";
     case KeyType::kSet:
-      return IsOfIntegers(elements, limits.set_integers) ? "intset" : "hashtable";
+      if (IsOfIntegers(elements, limits.set_integers)) return "intset";
+      return IsSmall(elements, limits.set_entries, limits.set_bytes) ? "listpack" : "hashtable";
     case KeyType::kZset:
       return IsSmall(elements, limits.zset_entries, limits.zset_bytes) ? "listpack" : "skiplist";
     case KeyType::kList:
-      return "quicklist";
+      return FitsOneListpack(elements, limits.list_size) ? "listpack" : "quicklist";
     case KeyType::kStream:
       return "stream";
     case KeyType::kString:
@@ -109,7 +135,7 @@ bool IsCompact(const CollectionKey& key) {
   constexpr EncodingLimits kLimits;
   if (key.own_type() == KeyType::kHash) return IsSmall(key, kLimits.hash_entries, kLimits.hash_bytes);
   if (key.own_type() == KeyType::kZset) return IsSmall(key, kLimits.zset_entries, kLimits.zset_bytes);
-  return IsOfIntegers(key, kLimits.set_integers) || IsSmall(key, kCompactMembersMax, kCompactMemberBytesMax);
+  return IsOfIntegers(key, kLimits.set_integers) || IsSmall(key, kLimits.set_entries, kLimits.set_bytes);
 }
 
 }  // namespace orrery::commands

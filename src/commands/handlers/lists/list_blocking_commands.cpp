@@ -61,7 +61,7 @@ constexpr std::string_view kBlockingMoveCost = "O(log(L)) with L elements in the
 
 std::span<const CommandSpec> ListBlockingCommands() {
   static constexpr CommandSpec kSpecs[] = {
-      Command("blmove", 6, kDenyOom | kNoscript | kWrite | kBlocking, BLMove)
+      Command("blmove", 6, kDenyOom | kWrite | kBlocking, BLMove)
           .Keys(kTwoKeys, "RW access delete/RW insert")
           .WaitsFor("list")
           .Moves(MoveKind::kListEnd)
@@ -76,19 +76,19 @@ std::span<const CommandSpec> ListBlockingCommands() {
           .Syntax("timeout:d numkeys:i key... (where=LEFT|RIGHT) [COUNT count:i]")
           .Docs("list", "7.0.0", "O(K+N*log(L)) with K keys, N elements returned and L in the list",
                 "Removes elements of the first list that has any, or waits for some"),
-      Command("blpop", -3, kNoscript | kWrite | kBlocking, BPop<End::kHead>)
+      Command("blpop", -3, kWrite | kBlocking, BPop<End::kHead>)
           .Keys({1, -2, 1}, "RW access delete")
           .WaitsFor("list")
           .Syntax("key... timeout:d")
           .Docs("list", "2.0.0", kBlockingPopCost,
                 "Removes the first element of the first list that has any, or waits for one"),
-      Command("brpop", -3, kNoscript | kWrite | kBlocking, BPop<End::kTail>)
+      Command("brpop", -3, kWrite | kBlocking, BPop<End::kTail>)
           .Keys({1, -2, 1}, "RW access delete")
           .WaitsFor("list")
           .Syntax("key... timeout:d")
           .Docs("list", "2.0.0", kBlockingPopCost,
                 "Removes the last element of the first list that has any, or waits for one"),
-      Command("brpoplpush", 4, kDenyOom | kNoscript | kWrite | kBlocking, BRPopLPush)
+      Command("brpoplpush", 4, kDenyOom | kWrite | kBlocking, BRPopLPush)
           .Keys(kTwoKeys, "RW access delete/RW insert")
           .WaitsFor("list")
           .Moves(MoveKind::kListTail)

@@ -86,14 +86,14 @@ void BZPop(CommandContext& context) {
 
 std::span<const CommandSpec> ZsetPopCommands() {
   static constexpr CommandSpec kSpecs[] = {
-      Command("bzpopmax", -3, kWrite | kFast | kNoscript | kBlocking, BZPop<ZsetKey::End::kMax>)
+      Command("bzpopmax", -3, kWrite | kFast | kBlocking, BZPop<ZsetKey::End::kMax>)
           .Keys({1, -2, 1}, "RW access delete")
           .WaitsFor("zset")
           .Syntax("key... timeout:d")
           .Docs("sorted-set", "5.0.0", "O(log(N)) with N members",
                 "Removes the member with the highest score of the first sorted set that has any, or waits "
                 "for one"),
-      Command("bzpopmin", -3, kWrite | kFast | kNoscript | kBlocking, BZPop<ZsetKey::End::kMin>)
+      Command("bzpopmin", -3, kWrite | kFast | kBlocking, BZPop<ZsetKey::End::kMin>)
           .Keys({1, -2, 1}, "RW access delete")
           .WaitsFor("zset")
           .Syntax("key... timeout:d")

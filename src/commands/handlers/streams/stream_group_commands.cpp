@@ -92,7 +92,7 @@ void XGroupCreateConsumer(CommandContext& context) {
   ConsumerGroup group(&key, context.arg(3));
   if (!HasStreamForGroup(context, key) || !GroupOfSubcommandExists(context, group)) return;
   if (group.HasConsumer(context.arg(4))) return context.reply.Integer(0);
-  TouchConsumer(context, context.arg(2), &group, context.arg(4));
+  TouchConsumer(context, context.arg(2), &group, context.arg(4), /*is_active=*/false);
   context.reply.Integer(1);
 }
 

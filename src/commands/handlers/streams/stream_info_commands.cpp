@@ -63,6 +63,12 @@ void InfoPending(ReplyWriter* reply, uint64_t total, const std::vector<PendingEn
   }
 }
 
+constexpr uint64_t kNeverActive = UINT64_MAX;  // shown as -1
+
+std::optional<uint64_t> ActiveTime(const ConsumerGroup& group, std::string_view consumer) {
+  return group.ActivityOf(consumer).value_or(ConsumerGroup::Activity()).active_ms;
+}
+
 void ReplyFullGroup(ReplyWriter* reply, std::string_view name, const ConsumerGroup& group, uint64_t count) {
   std::vector<PendingEntry> first;
   std::map<std::string, std::vector<PendingEntry>> first_by_owner;
@@ -81,9 +87,10 @@ void ReplyFullGroup(ReplyWriter* reply, std::string_view name, const ConsumerGro
   reply->BulkString("consumers");
   reply->Array(consumers.size());
   for (const auto& [consumer, seen_ms] : consumers) {
-    reply->Map(4);
+    reply->Map(5);
     InfoText(reply, "name", consumer);
     InfoNumber(reply, "seen-time", seen_ms);
+    InfoNumber(reply, "active-time", ActiveTime(group, consumer).value_or(kNeverActive));
     InfoPending(reply, counts[consumer], first_by_owner[consumer], /*with_owners=*/false);
   }
 }
@@ -151,10 +158,13 @@ void XInfoConsumers(CommandContext& context) {
   const types::ConsumerTimes consumers = group.Consumers();
   context.reply.Array(consumers.size());
   for (const auto& [consumer, seen_ms] : consumers) {
-    context.reply.Map(3);
+    context.reply.Map(4);
     InfoText(&context.reply, "name", consumer);
     InfoNumber(&context.reply, "pending", counts[consumer]);
     InfoNumber(&context.reply, "idle", static_cast<uint64_t>(MsSince(context, seen_ms)));
+    const auto active_ms = ActiveTime(group, consumer);
+    InfoNumber(&context.reply, "inactive",
+               active_ms ? static_cast<uint64_t>(MsSince(context, *active_ms)) : kNeverActive);
   }
 }
 

@@ -169,7 +169,6 @@ class Claimer {
       return;
     }
     if (old ? MsSince(context_, old->delivered_ms) < options_.min_idle_ms : !options_.force) return;
-    if (claimed_.empty()) TouchConsumer(context_, context_.arg(1), &group_, context_.arg(3));
     PendingEntry pending{id, std::string(context_.arg(3)), context_.transaction.wall_ms(),
                          old ? old->deliveries : 1};
     if (options_.idle_ms > 0 && std::cmp_less_equal(options_.idle_ms, pending.delivered_ms))
@@ -179,6 +178,8 @@ class Claimer {
     old ? group_.UpdatePending(pending) : group_.AddPending(pending);
     claimed_.push_back(id);
   }
+
+  void Finish() { TouchConsumer(context_, context_.arg(1), &group_, context_.arg(3), !claimed_.empty()); }
 
   size_t changed() const { return claimed_.size() + deleted_.size(); }
   void ReplyClaimed() const {
@@ -215,6 +216,7 @@ void XClaim(CommandContext& context) {
     group.cursor().MoveTo({options.last_id, position.entries_read});
   Claimer claimer(&context, &key, &group, options);
   for (const StreamId id : ids) claimer.Claim(id);
+  claimer.Finish();
   claimer.ReplyClaimed();
 }
 
@@ -253,6 +255,7 @@ void XAutoClaim(CommandContext& context) {
   Claimer claimer(&context, &key, &group, options);
   size_t next = 0;
   while (next < ids.size() && next < attempts && claimer.changed() < count) claimer.Claim(ids[next++]);
+  claimer.Finish();
   context.reply.Array(3);
   context.reply.BulkString((next < ids.size() ? ids[next] : StreamId()).ToText());
   claimer.ReplyClaimed();

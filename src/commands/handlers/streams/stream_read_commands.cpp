@@ -72,16 +72,16 @@ struct OneStreamRead {
     ConsumerGroup group(&key, *read.group);
     const auto ids = group.cursor().Advance(
         read.count, [&](StreamId id, std::string_view fields) { ReplyEntry(&out, id, fields); });
+    TouchConsumer(context, name, &group, read.consumer, /*is_active=*/!ids.empty());
     if (ids.empty()) return false;
     out.InsertArray(0, ids.size());
-    TouchConsumer(context, name, &group, read.consumer);
     if (!read.no_ack) group.AddPending(ids, read.consumer);
     return true;
   }
 
   void Redeliver(StreamRange range) {
     ConsumerGroup group(&key, *read.group);
-    TouchConsumer(context, name, &group, read.consumer);
+    TouchConsumer(context, name, &group, read.consumer, /*is_active=*/false);
     std::vector<PendingEntry> owned = group.PendingOf(read.consumer, range, read.count);
     if (group.cursor().MayLackDeliveredEntries())
       std::erase_if(owned, [&](const PendingEntry& pending) { return !key.Find(pending.id); });

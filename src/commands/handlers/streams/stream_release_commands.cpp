@@ -160,7 +160,7 @@ void XNack(CommandContext& context) {
     old ? group.UpdatePending(pending) : group.AddPending(pending);
     ++released;
   }
-  if (released > 0) group.TouchConsumer("", context.transaction.wall_ms());
+  if (released > 0) group.SetActivity("", {context.transaction.wall_ms(), std::nullopt});
   context.reply.Integer(released);
 }
 

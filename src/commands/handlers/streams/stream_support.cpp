@@ -75,9 +75,16 @@ std::optional<StreamRange> IdRangeArgs(CommandContext& context, size_t start_arg
 }
 
 void TouchConsumer(CommandContext& context, std::string_view key, ConsumerGroup* group,
-                   std::string_view consumer) {
-  if (group->TouchConsumer(consumer, context.transaction.wall_ms()))
-    context.Notify(KeyEventClass::kStream, "xgroup-createconsumer", key);
+                   std::string_view consumer, bool is_active) {
+  // Consumers poll in tight loops, and each new time is a write to all homes.
+  constexpr int64_t kSeenStepMs = 100;
+  const auto old = group->ActivityOf(consumer);
+  if (old && !is_active && MsSince(context, old->seen_ms) < kSeenStepMs) return;
+  ConsumerGroup::Activity activity = old.value_or(ConsumerGroup::Activity());
+  activity.seen_ms = context.transaction.wall_ms();
+  if (is_active) activity.active_ms = activity.seen_ms;
+  group->SetActivity(consumer, activity);
+  if (!old) context.Notify(KeyEventClass::kStream, "xgroup-createconsumer", key);
 }
 
 int64_t MsSince(const CommandContext& context, uint64_t unix_ms) {

@@ -43,9 +43,9 @@ std::optional<std::vector<StreamId>> IdArgs(CommandContext& context, size_t firs
 std::optional<StreamId> BoundArg(CommandContext& context, size_t arg, bool is_end);
 std::optional<StreamRange> IdRangeArgs(CommandContext& context, size_t start_arg, size_t end_arg);
 
-/// Marks the consumer as seen now, and creates it if necessary.
+/// Marks the consumer as seen now, and creates it if necessary. is_active: it has got entries.
 void TouchConsumer(CommandContext& context, std::string_view key, ConsumerGroup* group,
-                   std::string_view consumer);
+                   std::string_view consumer, bool is_active);
 /// 0 for a time in the future, which another node's clock may have given.
 int64_t MsSince(const CommandContext& context, uint64_t unix_ms);
 

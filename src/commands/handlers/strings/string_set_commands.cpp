@@ -238,7 +238,6 @@ std::span<const CommandSpec> StringSetCommands() {
           .Keys({1, -1, 2}, "OW insert")
           .Routing(RoutingPolicy::kAllOrNone)
           .Syntax("(key_value=key value)...")
-          .Tips("request_policy:multi_shard response_policy:agg_min")
           .Docs("string", "1.0.1", "O(N) with N keys", "Sets several keys if none of them exists"),
       Command("psetex", 4, kWrite | kDenyOom, PSetEx)
           .Keys(kFirstKey, "OW update")

@@ -57,12 +57,23 @@ bool ConsumerGroup::HasConsumer(std::string_view consumer) const {
   return !transaction_.Get(consumers_prefix_ + std::string(consumer)).empty();
 }
 
-bool ConsumerGroup::TouchConsumer(std::string_view consumer, uint64_t seen_ms) {
-  const bool is_new = !HasConsumer(consumer);
+// The row has the time seen. If the active time differs, it follows, with 0 for never. Version 0.2 reads and
+// writes only the first.
+std::optional<ConsumerGroup::Activity> ConsumerGroup::ActivityOf(std::string_view consumer) const {
+  const Cell* newest = transaction_.Get(consumers_prefix_ + std::string(consumer)).NewestValue();
+  if (newest == nullptr) return std::nullopt;
+  Decoder in(newest->payload);
+  const uint64_t seen_ms = in.GetVarint();
+  const uint64_t active_ms = in.done() ? seen_ms : in.GetVarint();
+  return Activity{seen_ms, active_ms == 0 ? std::nullopt : std::optional(active_ms)};
+}
+
+void ConsumerGroup::SetActivity(std::string_view consumer, const Activity& activity) {
   std::string payload;
-  Encoder(&payload).PutVarint(seen_ms);
+  Encoder out(&payload);
+  out.PutVarint(activity.seen_ms);
+  if (activity.active_ms != activity.seen_ms) out.PutVarint(activity.active_ms.value_or(0));
   stream_.Overwrite(consumers_prefix_ + std::string(consumer), std::move(payload));
-  return is_new;
 }
 
 uint64_t ConsumerGroup::RemoveConsumer(std::string_view consumer) {

@@ -42,7 +42,7 @@ void StreamKey::Import(StreamValue value) {
   for (const auto& [name, copy] : value.groups) {
     ConsumerGroup group(this, name);
     group.cursor().MoveTo(copy.position);
-    for (const auto& [consumer, seen_ms] : copy.consumers) group.TouchConsumer(consumer, seen_ms);
+    for (const auto& [consumer, seen_ms] : copy.consumers) group.SetActivity(consumer, {seen_ms, seen_ms});
     for (const PendingEntry& pending : copy.pending) group.AddPending(pending);
   }
 }
