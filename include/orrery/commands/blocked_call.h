@@ -32,6 +32,18 @@ class BlockedCall {
     unblock(end);
     return true;
   }
+  /// Like Unblock, but also for a command that is trying to pop: it ends instead of blocking. Calls done as
+  /// soon as it is known whether this has ended the command.
+  void UnblockSoon(End end, std::function<void(bool)> done) {
+    if (Unblock(end)) return done(true);
+    if (on_unblocked_) return done(false);
+    requested_end_ = end;
+    on_unblocked_ = std::move(done);
+  }
+  /// The connection calls this when the command has its reply.
+  void OnAnswered() {
+    if (on_unblocked_) std::exchange(on_unblocked_, nullptr)(false);
+  }
   /// Makes the command fail with this error instead of blocking, because the node is going out of service. A
   /// pop that is already in flight still delivers its element.
   void Fail(std::string error) {
@@ -63,15 +75,19 @@ class BlockedCall {
     was_stopped_ = was_stopped_ || never_waits_;
     return !abandoned_ && !never_waits_;
   }
+  /// nullptr: the command no longer blocks. After UnblockSoon, this calls `unblock` at once.
   void OnUnblock(std::function<void(End)> unblock) {
     has_waited_ = has_waited_ || unblock != nullptr;
     unblock_ = std::move(unblock);
     if (observer_) observer_();
+    if (unblock_ && on_unblocked_) UnblockSoon(requested_end_, std::exchange(on_unblocked_, nullptr));
   }
 
  private:
   std::function<void(End)> unblock_;
   std::function<void()> observer_;
+  std::function<void(bool)> on_unblocked_;  ///< set while UnblockSoon waits
+  End requested_end_ = End::kTimeout;
   std::string error_;
   bool has_failed_ = false;
   bool abandoned_ = false;

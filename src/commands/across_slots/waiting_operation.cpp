@@ -91,7 +91,7 @@ bool WaitingOperation::BeginWaiting() {
   blocked_->OnUnblock([weak = std::weak_ptr(self())](BlockedCall::End end) {
     if (const auto operation = weak.lock()) operation->End(end);
   });
-  return true;
+  return !finished();
 }
 
 void WaitingOperation::StopWaiting() {

@@ -114,8 +114,8 @@ class ClientConnection final : public runtime::StreamHandler {
   /// For INFO's blocked_clients: in BLPOP and the like, in WAIT, or until CLIENT PAUSE is over.
   bool is_blocked() const { return is_waiting() || is_paused(); }
   bool is_waiting() const { return blocked_ != nullptr && blocked_->waits(); }
-  /// Implements CLIENT UNBLOCK. Returns false if the client is not blocked.
-  bool Unblock(commands::BlockedCall::End end) { return blocked_ != nullptr && blocked_->Unblock(end); }
+  /// The handle of the blocking command that runs now, for CLIENT UNBLOCK. Null if there is none.
+  std::shared_ptr<commands::BlockedCall> blocked_call() const { return blocked_; }
   /// Ends a blocking command with this error, if there is one.
   void FailBlocked(std::string error) {
     if (const auto call = blocked_) call->Fail(std::move(error));

@@ -54,6 +54,7 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   const auto blocked = std::exchange(blocked_, nullptr);
   if (blocked != nullptr) {
     blocked->Observe(nullptr);
+    blocked->OnAnswered();
     blocked_command_ = {};
     NoteBlocked();
   }

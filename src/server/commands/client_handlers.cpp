@@ -212,17 +212,20 @@ void Unblock(ServerCall& call) {
   }
   using End = commands::BlockedCall::End;
   const End end = call.argc() == 4 && call.ArgIs(3, "error") ? End::kError : End::kTimeout;
-  const ReplyTicket ticket = call.Defer();
-  call.worker.state().Gather<bool>(
-      call.worker,
-      [id = static_cast<uint64_t>(*id), end](Worker& worker) {
-        ClientConnection* client = worker.clients().Find(id);
-        return client != nullptr && client->Unblock(end);
-      },
-      [ticket](const std::vector<bool>& unblocked) {
-        const bool any = std::find(unblocked.begin(), unblocked.end(), true) != unblocked.end();
-        ticket.Answer(any ? ":1\r\n" : ":0\r\n");
-      });
+  // Other loops hold this pointer too, but the ticket is used and destroyed on this one.
+  const auto ticket = std::make_shared<ReplyTicket>(call.Defer());
+  const auto answer = [ticket, &state = call.worker.state(), home = call.worker.index()](bool unblocked) {
+    state.Post(home, [=](Worker&) { std::exchange(*ticket, {}).Answer(unblocked ? ":1\r\n" : ":0\r\n"); });
+  };
+  const auto ask = [id = static_cast<uint64_t>(*id), end, answer](Worker& worker) {
+    const ClientConnection* client = worker.clients().Find(id);
+    const auto blocked = client != nullptr ? client->blocked_call() : nullptr;
+    if (blocked != nullptr) blocked->UnblockSoon(end, answer);
+    return blocked != nullptr;
+  };
+  call.worker.state().Gather<bool>(call.worker, ask, [answer](const std::vector<bool>& found) {
+    if (std::find(found.begin(), found.end(), true) == found.end()) answer(false);
+  });
 }
 
 constexpr ServerCommand kClientHandlers[] = {
