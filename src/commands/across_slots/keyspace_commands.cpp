@@ -23,6 +23,29 @@ constexpr uint64_t kWalkPageKeys = 1000;
 /// The most keys that one SCAN request examines, regardless of COUNT.
 constexpr uint64_t kScanPageKeysMax = 10'000;
 
+std::optional<SlotId> SlotArg(std::string_view text) {
+  const auto number = resp::ParseInteger(text);
+  if (!number || *number < 0 || *number >= int64_t{kSlotCount}) return std::nullopt;
+  return static_cast<SlotId>(*number);
+}
+
+// MATCH, COUNT or TYPE. Returns an error text, which is empty on success.
+std::string_view TakeScanOption(std::string_view name, std::string_view value, ScanQuery* query) {
+  if (EqualsIgnoringCase(name, "count")) {
+    const auto count = resp::ParseInteger(value);
+    if (!count) return kNotInteger;
+    if (*count < 1) return kSyntaxError;
+    query->count = std::min(static_cast<uint64_t>(*count), kScanPageKeysMax);
+  } else if (EqualsIgnoringCase(name, "match")) {
+    query->pattern = value;
+  } else if (EqualsIgnoringCase(name, "type")) {
+    query->type = value;
+  } else {
+    return kSyntaxError;
+  }
+  return {};
+}
+
 // SCAN cursor [MATCH pattern] [COUNT count] [TYPE type]
 void ScanKeyspace(ClusterCall& call) {
   const auto position = ParseCursor(call.args[1]);
@@ -30,21 +53,38 @@ void ScanKeyspace(ClusterCall& call) {
   ScanQuery query;
   for (size_t i = 2; i < call.args.size(); i += 2) {
     if (i + 1 == call.args.size()) return call.Fail(kSyntaxError);
-    const std::string_view value = call.args[i + 1];
-    if (EqualsIgnoringCase(call.args[i], "count")) {
-      const auto count = resp::ParseInteger(value);
-      if (!count) return call.Fail(kNotInteger);
-      if (*count < 1) return call.Fail(kSyntaxError);
-      query.count = std::min(static_cast<uint64_t>(*count), kScanPageKeysMax);
-    } else if (EqualsIgnoringCase(call.args[i], "match")) {
-      query.pattern = value;
-    } else if (EqualsIgnoringCase(call.args[i], "type")) {
-      query.type = value;
-    } else {
-      return call.Fail(kSyntaxError);
-    }
+    if (const auto error = TakeScanOption(call.args[i], call.args[i + 1], &query); !error.empty())
+      return call.Fail(error);
   }
   call.Make<ScanOperation>()->Start(*position, std::move(query));
+}
+
+std::string_view TakeSlotOption(std::string_view value, std::optional<SlotId>* slot) {
+  if (*slot) return "ERR SLOT option can only be specified once";
+  *slot = SlotArg(value);
+  return *slot ? "" : "ERR Invalid or out of range slot";
+}
+
+// CLUSTERSCAN cursor [MATCH pattern] [COUNT count] [TYPE type] [SLOT slot]. Clients choose a node by the hash
+// of the cursor. Every node can go on from any cursor, so those of SCAN will do.
+void ScanCluster(ClusterCall& call) {
+  const auto position = ParseCursor(call.args[1]);
+  if (!position) return call.Fail("ERR Invalid cursor");
+  ScanQuery query;
+  std::optional<SlotId> slot;
+  for (size_t i = 2; i < call.args.size(); i += 2) {
+    if (i + 1 == call.args.size()) return call.Fail(kSyntaxError);
+    const std::string_view error = EqualsIgnoringCase(call.args[i], "slot")
+                                       ? TakeSlotOption(call.args[i + 1], &slot)
+                                       : TakeScanOption(call.args[i], call.args[i + 1], &query);
+    if (!error.empty()) return call.Fail(error);
+  }
+  if (slot && *position != ScanPosition() && position->slot != *slot)
+    return call.Fail("ERR Cursor slot mismatch with SLOT argument");
+  SessionOptions on_all_nodes = call.session;
+  on_all_nodes.own_slots_only = false;
+  std::make_shared<ScanOperation>(call.environment, on_all_nodes, std::move(call.done))
+      ->Start(*position, std::move(query), slot);
 }
 
 // KEYS pattern
@@ -97,12 +137,6 @@ void RandomKey(ClusterCall& call) {
   call.Make<RandomKeyOperation>()->Start();
 }
 
-std::optional<SlotId> SlotArg(std::string_view text) {
-  const auto number = resp::ParseInteger(text);
-  if (!number || *number < 0 || *number >= int64_t{kSlotCount}) return std::nullopt;
-  return static_cast<SlotId>(*number);
-}
-
 bool SeesSlot(const ClusterCall& call, SlotId slot) {
   return !call.session.own_slots_only || !call.environment->cluster.ForeignSlots()[slot];
 }
@@ -147,6 +181,13 @@ void RunKeyspaceCommand(DispatchEnvironment* environment, const CommandSpec& spe
 
 std::span<const CommandSpec> KeyspaceCommands() {
   static constexpr CommandSpec kSpecs[] = {
+      Command("clusterscan", -2, kReadonly, ScanCluster)
+          .Handling(kNeedsClusterSupport)
+          .Syntax("cursor [MATCH match-pattern:p] [COUNT count:i] [TYPE type] [SLOT slot:i]")
+          .Categories("keyspace")
+          .Tips("nondeterministic_output request_policy:special response_policy:special")
+          .Docs("cluster", "9.1.0", "O(1) for a call, O(N) for all N keys of the database",
+                "Like SCAN, but covers the whole cluster on every port, or one slot"),
       Command("dbsize", 1, kReadonly | kFast, DbSize)
           .Categories("keyspace")
           .Tips("request_policy:all_shards response_policy:agg_sum")

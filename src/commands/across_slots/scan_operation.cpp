@@ -5,10 +5,13 @@
 
 namespace orrery::commands {
 
-void ScanOperation::Start(ScanPosition position, ScanQuery query) {
+void ScanOperation::Start(ScanPosition position, ScanQuery query, std::optional<SlotId> only_slot) {
+  if (only_slot) position.slot = *only_slot;
+  only_slot_ = only_slot;
   start_ = position_ = position;
   query_ = std::move(query);
   survey_query_ = VisibleSurveyOf(session(), environment().cluster);
+  if (only_slot) survey_query_.skipped.set().reset(*only_slot);
   // Even if no slot is left to ask, the reply must come after Start has returned.
   if (session().own_slots_only && SlotsOfRound().empty())
     return environment().cluster.Post([self = shared_from_this(), this] { NextRound(); });
@@ -106,6 +109,7 @@ bool ScanOperation::TakePage(const std::string& reply, SlotId slot) {
   ++visited_;
   position_ =
       page->next_order > 0 ? ScanPosition{slot, page->next_order} : ScanPosition{slot + uint32_t{1}, 0};
+  if (only_slot_ && page->next_order == 0) position_.slot = kSlotCount;
   return true;
 }
 

@@ -21,7 +21,7 @@ class ScanOperation final : public Operation {
  public:
   using Operation::Operation;
 
-  void Start(ScanPosition position, ScanQuery query);
+  void Start(ScanPosition position, ScanQuery query, std::optional<SlotId> only_slot = {});
 
  private:
   /// The most slots to visit in parallel.
@@ -47,6 +47,7 @@ class ScanOperation final : public Operation {
 
   ScanPosition start_;
   ScanPosition position_;
+  std::optional<SlotId> only_slot_;
   ScanQuery query_;
   SurveyQuery survey_query_;
   std::optional<KeySurvey> survey_;

@@ -13,6 +13,15 @@ namespace orrery::commands {
 
 using replication::Request;
 
+namespace {
+
+/// How late a waiting XREADGROUP with CLAIM may notice that an entry has been idle long enough.
+uint64_t ClaimPollMs(int64_t idle_ms) {
+  return static_cast<uint64_t>(std::clamp<int64_t>(idle_ms / 10, 100, 5000));
+}
+
+}  // namespace
+
 bool StreamReadOperation::IsNeeded(const CommandSpec& spec, Args args) {
   return ParseStreamRead(spec, args).block_ms || !CommonSlot(spec, args);
 }
@@ -34,6 +43,7 @@ void StreamReadOperation::Start(const CommandSpec& spec, Args args, bool may_wai
   }
   has_one_slot_ = slots.size() == 1;
   if (read_.block_ms) Enqueue({slots.begin(), slots.end()}, *read_.block_ms, std::move(blocked));
+  if (read_.block_ms && read_.claim_idle_ms) PollEvery(ClaimPollMs(*read_.claim_idle_ms), [this] { Read(); });
   const bool needs_check = read_.group ? !has_one_slot_ : read_.block_ms && has_dollar;
   needs_check ? Check() : Read();
 }
@@ -114,7 +124,8 @@ void StreamReadOperation::OnRead() {
   std::stable_partition(replies_.begin(), replies_.end(),
                         [](const std::string& reply) { return reply.starts_with("-UNKNOWN"); });
   const auto error = std::find_if(replies_.begin(), replies_.end(), IsError);
-  if (error != replies_.end()) return Conclude(std::move(*error));
+  if (error != replies_.end())
+    return has_waited() && IsTransient(*error) ? WaitLater() : Conclude(std::move(*error));
   if (replies_.size() == 1) return Conclude(std::move(replies_.front()));
   std::string joined;
   resp::ReplyWriter writer(&joined, protocol());
@@ -125,7 +136,7 @@ void StreamReadOperation::OnRead() {
 
 // ---- waiting ----
 
-// Redis 7.0 has the same default.
+// Bounds the reply of a reader that many entries have overtaken.
 uint64_t StreamReadOperation::CountAfterWaiting() const {
   return read_.count == UINT64_MAX ? 1000 : read_.count;
 }

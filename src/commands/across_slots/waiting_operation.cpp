@@ -32,6 +32,24 @@ void WaitingOperation::Enqueue(std::vector<SlotId> slots, uint64_t timeout_ms,
   });
 }
 
+void WaitingOperation::PollEvery(uint64_t interval_ms, std::function<void()> retry) {
+  poll_ms_ = interval_ms;
+  poll_ = std::move(retry);
+  SchedulePoll();
+}
+
+void WaitingOperation::SchedulePoll() {
+  poll_timer_ = environment().cluster.StartTimer(poll_ms_, [weak = std::weak_ptr(self())] {
+    const auto operation = weak.lock();
+    if (operation == nullptr) return;
+    operation->SchedulePoll();
+    if (!operation->waiting_ || operation->retry_timer_ != 0) return;
+    operation->StopWaiting();
+    operation->Leave();
+    operation->poll_();
+  });
+}
+
 void WaitingOperation::Wait() {
   if (!BeginWaiting()) return;
   for (const SlotId slot : slots_) {
@@ -115,7 +133,7 @@ void WaitingOperation::End(BlockedCall::End end) {
 }
 
 void WaitingOperation::Conclude(std::string reply) {
-  for (uint64_t* timer : {&timeout_timer_, &retry_timer_}) {
+  for (uint64_t* timer : {&timeout_timer_, &retry_timer_, &poll_timer_}) {
     if (*timer != 0) environment().cluster.StopTimer(std::exchange(*timer, 0));
   }
   Finish(std::move(reply));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -27,6 +28,9 @@ class WaitingOperation : public Operation {
   virtual void BuildBlocked(replication::Request* request) const = 0;
   /// The subclass must send a request with place() to the slot, which ends the client's reservation there.
   virtual void OnReady(SlotId slot, const std::string& news) = 0;
+  /// For data that becomes ready with time alone, which no coordinator reports: the wait is interrupted at
+  /// this interval, and `retry` is called.
+  void PollEvery(uint64_t interval_ms, std::function<void()> retry);
 
   /// Both finish the operation instead if its time is up.
   void Wait();
@@ -48,6 +52,7 @@ class WaitingOperation : public Operation {
 
  private:
   void OnWoken(uint64_t round, SlotId slot, const replication::Response& response);
+  void SchedulePoll();
   bool BeginWaiting();
   void StopWaiting();
   void End(BlockedCall::End end);
@@ -58,12 +63,15 @@ class WaitingOperation : public Operation {
   std::vector<SlotId> slots_;
   std::string place_;
   std::shared_ptr<BlockedCall> blocked_;
+  std::function<void()> poll_;
+  uint64_t poll_ms_ = 0;
   uint64_t round_ = 0;  ///< replies from earlier rounds are ignored
   bool has_waited_ = false;
   bool waiting_ = false;    ///< false while the subclass tries to take data
   bool timed_out_ = false;  ///< the timeout fired during such a try
   uint64_t timeout_timer_ = 0;
   uint64_t retry_timer_ = 0;
+  uint64_t poll_timer_ = 0;
 };
 
 }  // namespace orrery::commands

@@ -13,7 +13,7 @@ std::vector<std::span<const CommandSpec>> CommandFamilies() {
       GeoCommands(),           GeoSearchCommands(),     TransactionCommands(),  ScriptingCommands(),
       PubsubCommands(),        StreamCommands(),        StreamReadCommands(),   StreamGroupCommands(),
       StreamPendingCommands(), StreamInfoCommands(),    HashExpiryCommands(),   StringSetCommands(),
-      StringCompareCommands(), StreamReleaseCommands(), AclCommands(),
+      StringCompareCommands(), StreamReleaseCommands(), AclCommands(),          IncrExCommands(),
   };
 }
 

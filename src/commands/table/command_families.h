@@ -23,6 +23,7 @@ std::span<const CommandSpec> PubsubCommands();
 std::span<const CommandSpec> StringCommands();
 std::span<const CommandSpec> StringSetCommands();
 std::span<const CommandSpec> StringCompareCommands();
+std::span<const CommandSpec> IncrExCommands();
 std::span<const CommandSpec> LcsCommands();
 std::span<const CommandSpec> BitmapCommands();
 std::span<const CommandSpec> BitfieldCommands();

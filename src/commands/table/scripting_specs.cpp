@@ -27,6 +27,9 @@ constexpr CommandSpec kScriptSubcommands[] = {
         .Syntax("script")
         .Tips(kToAllNodes)
         .Docs("scripting", "2.6.0", "O(N) with N bytes of source", "Stores a script on all nodes"),
+    Command("show", 3, kNoscript | kStale)
+        .Syntax("sha1")
+        .Docs("scripting", "8.0.0", "O(N) with N bytes of source", "The source of a script"),
 };
 
 constexpr CommandSpec kFunctionSubcommands[] = {

@@ -114,6 +114,22 @@ constexpr CommandSpec kSlowlogSubcommands[] = {
         .Docs("server", "2.2.12", "O(N) with N entries", "Clears the slow log"),
 };
 
+constexpr CommandSpec kCommandlogSubcommands[] = {
+    Command("get", 4, kAdmin | kAnytime)
+        .Syntax("count:i (type=SLOW|LARGE-REQUEST|LARGE-REPLY)")
+        .Tips("request_policy:all_nodes nondeterministic_output")
+        .Docs("server", "8.1.0", "O(N) with N entries", "The latest slow or large commands"),
+    Command::Help().Docs("server", "8.1.0", "O(1)", "Lists the subcommands of COMMANDLOG"),
+    Command("len", 3, kAdmin | kAnytime)
+        .Syntax("(type=SLOW|LARGE-REQUEST|LARGE-REPLY)")
+        .Tips("request_policy:all_nodes response_policy:agg_sum nondeterministic_output")
+        .Docs("server", "8.1.0", "O(1)", "How many commands a log has"),
+    Command("reset", 3, kAdmin | kAnytime)
+        .Syntax("(type=SLOW|LARGE-REQUEST|LARGE-REPLY)")
+        .Tips(kToAllNodes)
+        .Docs("server", "8.1.0", "O(N) with N entries", "Clears a log"),
+};
+
 constexpr CommandSpec kModuleSubcommands[] = {
     Command::Help().Docs("server", "5.0.0", "O(1)", "Lists the subcommands of MODULE"),
     Command("list", 2, kAdmin | kNoscript)
@@ -134,6 +150,8 @@ std::span<const CommandSpec> ServerCommands() {
           .Categories("connection")
           .Tips(kUnordered)
           .Docs("server", "2.8.13", "O(N) with N commands", "Everything about every command"),
+      Container("commandlog", "server", "8.1.0", "Commands about the logs of slow and large commands",
+                kCommandlogSubcommands),
       Container("config", "server", "2.0.0", "Commands about settings", kConfigSubcommands),
       Command("debug", -2, kOperator)
           .Is(Role::kDebug)

@@ -19,6 +19,13 @@ std::string_view ParseBlockOption(std::string_view text, StreamReadArguments* re
   return {};
 }
 
+std::string_view ParseClaimIdle(std::string_view text, bool takes_group, StreamReadArguments* read) {
+  if (!takes_group) return "ERR The CLAIM option is only supported by XREADGROUP. You called XREAD instead.";
+  read->claim_idle_ms = ParseInteger(text);
+  if (!read->claim_idle_ms) return "ERR min-idle-time is not an integer or out of range";
+  return *read->claim_idle_ms < 0 ? "ERR min-idle-time must be a positive integer" : "";
+}
+
 std::string_view ParseReadOptions(Args args, bool takes_group, StreamReadArguments* read) {
   for (size_t i = 1; i < args.size(); ++i) {
     const size_t more = args.size() - i - 1;
@@ -36,6 +43,8 @@ std::string_view ParseReadOptions(Args args, bool takes_group, StreamReadArgumen
     if (is("block", 1)) {
       read->has_block_option = true;
       if (const auto error = ParseBlockOption(args[++i], read); !error.empty()) return error;
+    } else if (is("claim", 1)) {
+      if (const auto error = ParseClaimIdle(args[++i], takes_group, read); !error.empty()) return error;
     } else if (is("count", 1)) {
       const auto count = ParseInteger(args[++i]);
       if (!count) return kNotInteger;

@@ -14,8 +14,9 @@ struct StreamReadArguments {
   std::optional<std::string_view> group;
   std::string_view consumer;
   uint64_t count = UINT64_MAX;
-  std::optional<uint64_t> block_ms;  ///< 0 means forever
-  bool has_block_option = false;     ///< even if its value is invalid
+  std::optional<uint64_t> block_ms;      ///< 0 means forever
+  bool has_block_option = false;         ///< even if its value is invalid
+  std::optional<int64_t> claim_idle_ms;  ///< CLAIM
   bool no_ack = false;
   size_t first_key = 0;
   size_t key_count = 0;  ///< as many IDs follow the keys

@@ -11,15 +11,21 @@ void PreviewWithoutSecrets(const CommandEntry& entry, commands::Args args, Argum
   preview->Assign(shown);
 }
 
-void AddToSlowlog(LoopContext& context, const ClientConnection& client, const FinishedCommand& command) {
+/// No cost reaches a threshold of -1.
+bool Reaches(uint64_t cost, int64_t threshold) {
+  return cost >= static_cast<uint64_t>(threshold);
+}
+
+void AddToLog(LoopContext& context, const ClientConnection& client, const FinishedCommand& command,
+              uint64_t cost, Slowlog* log, uint64_t length_max) {
   if (command.entry.Has(commands::kSkipSlowlog)) return;
   ArgumentPreview here;
   if (command.preview == nullptr) Preview(command.entry, command.args, &here);
   const ArgumentPreview& preview = command.preview == nullptr ? here : *command.preview;
-  if (preview.empty()) return;  // the slow log was off when the command arrived
-  context.server().slowlog.Add({0, context.loop().WallMs() / 1000, command.usec, preview.Words(),
-                                client.address(), client.session().name},
-                               context.config().slowlog_max_len);
+  if (preview.empty()) return;  // the logs were off when the command arrived
+  log->Add(
+      {0, context.loop().WallMs() / 1000, cost, preview.Words(), client.address(), client.session().name},
+      length_max);
 }
 
 }  // namespace
@@ -45,9 +51,13 @@ void RecordCommand(LoopContext& context, const ClientConnection& client, const F
     context.server().latency.Add(command.entry.Has(commands::kFast) ? "fast-command" : "command",
                                  context.loop().WallMs() / 1000, usec / 1000);
   }
-  if (config.slowlog_log_slower_than_us >= 0 &&
-      usec >= static_cast<uint64_t>(config.slowlog_log_slower_than_us))
-    AddToSlowlog(context, client, command);
+  ServerContext& server = context.server();
+  if (Reaches(usec, config.slowlog_log_slower_than_us))
+    AddToLog(context, client, command, usec, &server.slowlog, config.slowlog_max_len);
+  if (const size_t bytes = command.request_bytes; Reaches(bytes, config.large_request_bytes))
+    AddToLog(context, client, command, bytes, &server.large_requests, config.large_request_log_max_len);
+  if (const size_t bytes = command.reply.size(); Reaches(bytes, config.large_reply_bytes))
+    AddToLog(context, client, command, bytes, &server.large_replies, config.large_reply_log_max_len);
 }
 
 }  // namespace orrery::server

@@ -14,13 +14,19 @@ struct FinishedCommand {
   uint64_t usec = 0;
   const ArgumentPreview* preview = nullptr;
   commands::Args args;  ///< read only if there is no preview
+  size_t request_bytes = 0;
 };
+
+inline bool LogsCommands(const Config& config) {
+  return config.slowlog_log_slower_than_us >= 0 || config.large_request_bytes >= 0 ||
+         config.large_reply_bytes >= 0;
+}
 
 /// Keeps the words that SLOWLOG would show, without secrets.
 void Preview(const CommandEntry& entry, commands::Args args, ArgumentPreview* preview);
 
-/// Adds the command to the statistics and, if it was slow, to the latency monitor and the slow log. After a
-/// flush, it also tells tracking clients to drop their caches.
+/// Adds the command to the statistics and, if it was slow or large, to the latency monitor and the logs.
+/// After a flush, it also tells tracking clients to drop their caches.
 void RecordCommand(LoopContext& context, const ClientConnection& client, const FinishedCommand& command);
 
 }  // namespace orrery::server

@@ -190,7 +190,7 @@ class ClientConnection final : public runtime::StreamHandler {
   void AwaitMoreReplies();
   void Send(std::string reply);
   void Account(const CommandEntry& entry, std::string_view reply, uint64_t started_us,
-               const ArgumentPreview* preview, commands::Args args);
+               const ArgumentPreview* preview, commands::Args args, size_t request_bytes);
   void FinishIfDone();
   void AbandonBlocked();
   /// Keeps INFO's blocked_clients up to date. Call it when is_blocked() may have changed.

@@ -176,7 +176,7 @@ void ClientConnection::RunHere(const ClientCommand& command) {
     if (ended_) StopWaiting();
     return;
   }
-  Account(command.entry, *reply, batch_us_, nullptr, command.args);
+  Account(command.entry, *reply, batch_us_, nullptr, command.args, command.request_bytes);
   ReplyNow(*reply, silent);
 }
 

@@ -23,8 +23,8 @@ uint64_t ClientConnection::AddPlace(const ClientCommand& command, bool silent) {
   place.started_us = batch_us_;
   place.request_bytes = command.request_bytes;
   place.silent = silent;
-  // A server command may turn the slow log on.
-  if (context_.config().slowlog_log_slower_than_us >= 0 || entry.handler != nullptr) {
+  // A server command may turn a log on.
+  if (LogsCommands(context_.config()) || entry.handler != nullptr) {
     const bool may_borrow = !command.request.empty() && command.request.size() <= kBorrowedBytesMax &&
                             entry.hide_secrets == nullptr;
     may_borrow ? place.preview.Borrow(command.request) : Preview(entry, command.args, &place.preview);
@@ -65,7 +65,7 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   }
   // Time spent blocked does not count toward the command's duration.
   if (blocked != nullptr && blocked->has_waited()) place.started_us = context_.loop().MonotonicUs();
-  Account(*place.command, reply, place.started_us, &place.preview, {});
+  Account(*place.command, reply, place.started_us, &place.preview, {}, place.request_bytes);
   // Applications recover from a lost connection, but some exit on an error that Redis does not have.
   if (context_.config().disconnect_on_unknown && reply.starts_with("-UNKNOWN ")) {
     stream_->Flush();  // earlier replies may be waiting for this one
@@ -122,11 +122,11 @@ void ClientConnection::SendPart(std::string bytes) {
 }
 
 void ClientConnection::Account(const CommandEntry& entry, std::string_view reply, uint64_t started_us,
-                               const ArgumentPreview* preview, commands::Args args) {
+                               const ArgumentPreview* preview, commands::Args args, size_t request_bytes) {
   last_active_us_ = context_.loop().MonotonicUs();
   if (entry.Has(commands::kMonitoredAtItsEnd) && IsMonitored(context_))
     FeedMonitors(context_, session_.db, address_, entry, {&entry.spec->name, 1});
-  RecordCommand(context_, *this, {entry, reply, last_active_us_ - started_us, preview, args});
+  RecordCommand(context_, *this, {entry, reply, last_active_us_ - started_us, preview, args, request_bytes});
 }
 
 }  // namespace orrery::server

@@ -133,8 +133,10 @@ void ExecOperation::AddReply(std::string_view reply, uint64_t duration_us) {
   if (IsMonitored(worker_))
     FeedMonitors(worker_, client_.session().db, client_.address(), queue_.entry(next_),
                  queue_.Arguments(next_));
-  RecordCommand(worker_, client_,
-                {queue_.entry(next_), reply, duration_us, nullptr, queue_.Arguments(next_)});
+  const commands::Args args = queue_.Arguments(next_);
+  size_t request_bytes = 0;
+  for (const std::string_view arg : args) request_bytes += arg.size();
+  RecordCommand(worker_, client_, {queue_.entry(next_), reply, duration_us, nullptr, args, request_bytes});
   Append(reply);
   ++next_;
 }

@@ -9,32 +9,46 @@ void WriteEntry(const SlowlogEntry& entry, resp::ReplyWriter& reply) {
   reply.Array(6);
   reply.Integer(static_cast<int64_t>(entry.id));
   reply.Integer(static_cast<int64_t>(entry.time_s));
-  reply.Integer(static_cast<int64_t>(entry.duration_us));
+  reply.Integer(static_cast<int64_t>(entry.cost));
   reply.Array(entry.args.size());
   for (const std::string& arg : entry.args) reply.BulkString(arg);
   reply.BulkString(entry.address);
   reply.BulkString(entry.client_name);
 }
 
-void SlowlogGet(ServerCall& call) {
-  int64_t count = 10;
-  if (call.argc() > 3) return SubcommandSyntaxError(call);
-  if (call.argc() == 3) {
-    const auto given = resp::ParseInteger(call.arg(2));
-    if (!given || *given < -1) return call.reply.Error("ERR count should be greater than or equal to -1");
-    count = *given;
-  }
-  const auto entries = call.worker.state().slowlog.Newest(count < 0 ? SIZE_MAX : static_cast<size_t>(count));
+/// The log that SLOWLOG means, or that the last argument of COMMANDLOG names. nullptr after an error reply.
+Slowlog* ChosenLog(ServerCall& call) {
+  ServerState& state = call.worker.state();
+  const size_t last = call.argc() - 1;
+  if (call.entry.full_name.starts_with("slowlog") || call.ArgIs(last, "slow")) return &state.slowlog;
+  if (call.ArgIs(last, "large-request")) return &state.large_requests;
+  if (call.ArgIs(last, "large-reply")) return &state.large_replies;
+  call.reply.Error("ERR type should be one of the following: slow, large-request, large-reply");
+  return nullptr;
+}
+
+void LogGet(ServerCall& call) {
+  const auto count = call.argc() > 2 ? resp::ParseInteger(call.arg(2)) : 10;
+  if (!count || *count < -1) return call.reply.Error("ERR count should be greater than or equal to -1");
+  const Slowlog* log = ChosenLog(call);
+  if (log == nullptr) return;
+  const auto entries = log->Newest(*count < 0 ? SIZE_MAX : static_cast<size_t>(*count));
   call.reply.Array(entries.size());
   for (const SlowlogEntry& entry : entries) WriteEntry(entry, call.reply);
 }
 
-void SlowlogLen(ServerCall& call) {
-  call.reply.Integer(static_cast<int64_t>(call.worker.state().slowlog.size()));
+void SlowlogGet(ServerCall& call) {
+  call.argc() > 3 ? SubcommandSyntaxError(call) : LogGet(call);
 }
 
-void SlowlogReset(ServerCall& call) {
-  call.worker.state().slowlog.Reset();
+void LogLen(ServerCall& call) {
+  if (const Slowlog* log = ChosenLog(call)) call.reply.Integer(static_cast<int64_t>(log->size()));
+}
+
+void LogReset(ServerCall& call) {
+  Slowlog* log = ChosenLog(call);
+  if (log == nullptr) return;
+  log->Reset();
   call.reply.Ok();
 }
 
@@ -126,9 +140,13 @@ void LatencyHistogram(ServerCall& call) {
 
 constexpr ServerCommand kObservationHandlers[] = {
     {"slowlog|get", SlowlogGet, true},
-    {"slowlog|len", SlowlogLen, true},
-    {"slowlog|reset", SlowlogReset, true},
+    {"slowlog|len", LogLen, true},
+    {"slowlog|reset", LogReset, true},
     {"slowlog|help", Help},
+    {"commandlog|get", LogGet, true},
+    {"commandlog|len", LogLen, true},
+    {"commandlog|reset", LogReset, true},
+    {"commandlog|help", Help},
     {"latency|history", LatencyHistory, true},
     {"latency|latest", LatencyLatest, true},
     {"latency|reset", LatencyReset, true},

@@ -41,6 +41,11 @@ void ScriptExists(ServerCall& call) {
   }
 }
 
+void ScriptShow(ServerCall& call) {
+  const ScriptSource source = call.worker.scripts().FindScript(LowerCase(call.arg(2)));
+  source != nullptr ? call.reply.BulkString(*source) : call.reply.Error("NOSCRIPT No matching script.");
+}
+
 void ScriptFlush(ServerCall& call) {
   const bool has_mode = call.argc() == 3 && (call.ArgIs(2, "sync") || call.ArgIs(2, "async"));
   if (call.argc() > 2 && !has_mode)
@@ -67,6 +72,7 @@ std::span<const ServerCommand> ScriptHandlers() {
       {"fcall_ro", CallScript, true, nullptr, ScriptKind::kFunction},
       {"script|load", ScriptLoad, true},
       {"script|exists", ScriptExists},
+      {"script|show", ScriptShow},
       {"script|flush", ScriptFlush, true},
       {"script|kill", KillScripts, true},
       {"script|debug", ScriptDebug},

@@ -181,6 +181,10 @@ struct Config {
   std::vector<std::string> http_bind = {"127.0.0.1", "-::1"};
   int64_t slowlog_log_slower_than_us = 10000;
   uint64_t slowlog_max_len = 128;
+  int64_t large_request_bytes = int64_t{1} << 20;  ///< -1: none is logged
+  uint64_t large_request_log_max_len = 128;
+  int64_t large_reply_bytes = int64_t{1} << 20;  ///< -1: none is logged
+  uint64_t large_reply_log_max_len = 128;
   uint64_t latency_monitor_threshold_ms = 0;
   bool latency_tracking = true;
   std::vector<double> latency_percentiles = {50, 99, 99.9};

@@ -213,7 +213,6 @@ constexpr InertChoice kVersionChecks[] = {{"strict"}, {"relaxed"}};
 
 constexpr std::string_view kOwnTransfer = "slots move by themselves; transfer-latency-target sets the pace";
 constexpr std::string_view kNoArrays = "there is no array type";
-constexpr std::string_view kNoCommandLog = "there is no COMMANDLOG, only SLOWLOG";
 constexpr std::string_view kFixedSlowlog = "the slow log keeps 32 arguments of 128 bytes";
 constexpr std::string_view kNoIdempotence = "XADD does not detect repeated messages";
 constexpr std::string_view kFixedStatistics = "the statistics are not configurable";
@@ -258,10 +257,6 @@ constexpr Inert kNewerInert[] = {
     {"cluster-databases", Integer(1, kIntMax), "1", "databases is the setting here"},
     {"cluster-slot-migration-log-max-len", Integer(0, INT64_MAX), "1000", kOwnTransfer},
     {"slot-migration-max-failover-repl-bytes", kText, "0", kOwnTransfer},
-    {"commandlog-large-reply-max-len", Integer(0, INT64_MAX), "128", kNoCommandLog},
-    {"commandlog-large-request-max-len", Integer(0, INT64_MAX), "128", kNoCommandLog},
-    {"commandlog-reply-larger-than", kText, "1048576", kNoCommandLog},
-    {"commandlog-request-larger-than", kText, "1048576", kNoCommandLog},
     {"dual-channel-replication-enabled", kYesNo, "no", kOwnTuning},
     {"extended-redis-compatibility", kYesNo, "no", "a node always presents itself as Redis"},
     {"hash-seed", kText, "", "all nodes scan keys in the same order"},

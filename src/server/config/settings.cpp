@@ -178,6 +178,19 @@ Setting MemoryOrAuto(std::string_view name, std::optional<uint64_t> Config::*fie
   return setting;
 }
 
+/// A size, or -1.
+Setting MemoryOrNone(std::string_view name, int64_t Config::*field) {
+  Setting setting = Number(name, field, -1, kInt64Max);
+  setting.parse = [field, number = setting.parse](std::span<const std::string> words,
+                                                  Config* config) -> std::string {
+    uint64_t bytes = 0;
+    if (!ParseMemory(words[0], &bytes) || bytes > INT64_MAX) return number(words, config);
+    config->*field = static_cast<int64_t>(bytes);
+    return {};
+  };
+  return setting;
+}
+
 Setting Percentiles() {
   Setting setting{"latency-tracking-info-percentiles", {}, Setting::kManyWords, {}, {}};
   setting.parse = [](std::span<const std::string> words, Config* config) -> std::string {
@@ -365,6 +378,10 @@ std::vector<Setting> ObservationSettings() {
       Bind("http-bind", &Config::http_bind),
       Number("slowlog-log-slower-than", &Config::slowlog_log_slower_than_us, -1, kInt64Max),
       Number("slowlog-max-len", &Config::slowlog_max_len, 0, kInt64Max),
+      MemoryOrNone("commandlog-request-larger-than", &Config::large_request_bytes),
+      Number("commandlog-large-request-max-len", &Config::large_request_log_max_len, 0, kInt64Max),
+      MemoryOrNone("commandlog-reply-larger-than", &Config::large_reply_bytes),
+      Number("commandlog-large-reply-max-len", &Config::large_reply_log_max_len, 0, kInt64Max),
       Number("latency-monitor-threshold", &Config::latency_monitor_threshold_ms, 0, kInt64Max),
       YesNo("latency-tracking", &Config::latency_tracking),
       Percentiles(),

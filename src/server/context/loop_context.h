@@ -44,6 +44,8 @@ struct ServerContext {
   const CommandIndex* sentinel_commands = nullptr;  ///< null if no client can have the Sentinel face
   uint16_t port = 0;
   Slowlog slowlog;
+  Slowlog large_requests;
+  Slowlog large_replies;
   AclLog acl_log;
   LatencyMonitor latency;
 };

@@ -44,14 +44,14 @@ class ArgumentPreview {
 struct SlowlogEntry {
   uint64_t id = 0;
   uint64_t time_s = 0;
-  uint64_t duration_us = 0;
+  uint64_t cost = 0;  ///< microseconds, or bytes
   std::vector<std::string> args;
   std::string address;
   std::string client_name;
 };
 
-/// The latest slow commands of the node, newest first. Any thread: the lock is taken for slow commands and
-/// SLOWLOG only.
+/// The latest slow commands of the node, or its large requests or replies, newest first. Any thread: only
+/// such commands, SLOWLOG and COMMANDLOG take the lock.
 class Slowlog {
  public:
   void Add(SlowlogEntry entry, uint64_t length_max);

@@ -131,6 +131,7 @@ void HGetEx(CommandContext& context) {
 }
 
 bool MaySetFields(CommandContext& context, const HashKey& key, const FieldCall& call) {
+  if (key.exists() ? call.key_condition.nx : call.key_condition.xx) return false;
   if (!call.condition.nx && !call.condition.xx) return true;
   for (size_t i = call.first; i < call.end; i += 2) {
     if (key.Contains(context.arg(i)) != call.condition.xx) return false;
@@ -209,9 +210,10 @@ std::span<const CommandSpec> HashExpiryCommands() {
           .Docs("hash", "7.4.0", kFieldsGiven, "The remaining time to live of fields, in milliseconds"),
       Command("hsetex", -6, kWrite | kDenyOom | kFast, HSetEx)
           .Keys(kFirstKey, "RW update")
-          .Syntax("key [condition=FNX|FXX] [expiration=EX seconds:i|PX milliseconds:i|EXAT "
-                  "unix-time-seconds:u|PXAT unix-time-milliseconds:u|KEEPTTL] FIELDS (fields=numfields:i "
-                  "(data=field value)...)")
+          .Syntax(
+              "key [key-condition=NX|XX] [condition=FNX|FXX] [expiration=EX seconds:i|PX milliseconds:i|EXAT "
+              "unix-time-seconds:u|PXAT unix-time-milliseconds:u|KEEPTTL] FIELDS (fields=numfields:i "
+              "(data=field value)...)")
           .Docs("hash", "8.0.0", kFieldsIndexed, "Sets fields and their expiry"),
       Command("httl", -5, kReadonly | kFast, HTtl<TimeUnit::kSeconds, TimeBase::kRelative>)
           .Keys(kFirstKey, "RO access")

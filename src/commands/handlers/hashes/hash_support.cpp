@@ -75,6 +75,12 @@ class FieldCallParser {
     return call_.condition.Take(option.substr(1));
   }
 
+  /// NX or XX.
+  bool TakeKeyCondition(std::string_view option) {
+    call_.key_condition.Take(option);
+    return !(call_.key_condition.nx && call_.key_condition.xx) || Fail(kSyntaxError);
+  }
+
  private:
   size_t left() const { return context_.argc() - next_; }
   bool Fail(std::string_view error) { return context_.reply.Error(error), false; }
@@ -139,6 +145,7 @@ std::optional<FieldCall> ParseHSetExCall(CommandContext& context) {
   FieldCallParser parser(context, "hsetex");
   return parser.Parse([&](std::string_view arg) {
     if (Is(arg, "fields")) return parser.TakeFields(2, {}, kBadFieldCount);
+    if (Is(arg, "nx") || Is(arg, "xx")) return parser.TakeKeyCondition(arg);
     if (Is(arg, "fnx") || Is(arg, "fxx")) return parser.TakeFieldCondition(arg);
     return parser.TakeExpiry(arg, "KEEPTTL", &FieldCall::keep_ttl);
   });

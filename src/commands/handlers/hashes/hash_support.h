@@ -28,7 +28,8 @@ struct FieldCall {
   size_t first = 0;  ///< position of the first field
   size_t end = 0;    ///< position after the list
   std::optional<uint64_t> deadline_ms = {};
-  ExpireCondition condition = {};  ///< for HSETEX: FNX and FXX
+  ExpireCondition condition = {};      ///< for HSETEX: FNX and FXX
+  ExpireCondition key_condition = {};  ///< for HSETEX: NX and XX
   bool persist = false;
   bool keep_ttl = false;
 

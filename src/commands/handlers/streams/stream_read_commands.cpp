@@ -3,6 +3,7 @@
 
 #include "commands/handlers/streams/stream_read_commands.h"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -70,13 +71,43 @@ struct OneStreamRead {
 
   bool Deliver() {
     ConsumerGroup group(&key, *read.group);
-    const auto ids = group.cursor().Advance(
-        read.count, [&](StreamId id, std::string_view fields) { ReplyEntry(&out, id, fields); });
-    TouchConsumer(context, name, &group, read.consumer, /*is_active=*/!ids.empty());
-    if (ids.empty()) return false;
-    out.InsertArray(0, ids.size());
-    if (!read.no_ack) group.AddPending(ids, read.consumer);
-    return true;
+    uint64_t count = read.claim_idle_ms ? ClaimIdle(&group) : 0;
+    if (count < read.count) count += DeliverDue(&group, read.count - count);
+    TouchConsumer(context, name, &group, read.consumer, /*is_active=*/count > 0);
+    if (count > 0) out.InsertArray(0, count);
+    return count > 0;
+  }
+
+  uint64_t DeliverDue(ConsumerGroup* group, uint64_t count) {
+    const auto ids = group->cursor().Advance(count, [&](StreamId id, std::string_view fields) {
+      read.claim_idle_ms ? ReplyClaimedEntry(&out, id, fields, 0, 0) : ReplyEntry(&out, id, fields);
+    });
+    if (!read.no_ack && !ids.empty()) group->AddPending(ids, read.consumer);
+    return ids.size();
+  }
+
+  // The longest idle come first. No index has this order, so this reads all pending entries.
+  std::vector<PendingEntry> FindIdle(const ConsumerGroup& group) {
+    std::vector<PendingEntry> idle;
+    group.VisitPending({}, [&](const PendingEntry& pending) {
+      if (MsSince(context, pending.delivered_ms) >= *read.claim_idle_ms) idle.push_back(pending);
+      return true;
+    });
+    std::ranges::stable_sort(idle, {}, &PendingEntry::delivered_ms);
+    return idle;
+  }
+
+  uint64_t ClaimIdle(ConsumerGroup* group) {
+    uint64_t count = 0;
+    for (const PendingEntry& old : FindIdle(*group)) {
+      const auto fields = key.Find(old.id);
+      if (!fields) continue;
+      ReplyClaimedEntry(&out, old.id, *fields, MsSince(context, old.delivered_ms), old.deliveries);
+      group->UpdatePending(
+          {old.id, std::string(read.consumer), context.transaction.wall_ms(), old.deliveries + 1});
+      if (++count == read.count) break;
+    }
+    return count;
   }
 
   void Redeliver(StreamRange range) {
@@ -98,7 +129,7 @@ struct OneStreamRead {
 };
 
 // XREAD [COUNT count] [BLOCK ms] STREAMS key [key...] id [id...]
-// XREADGROUP GROUP group consumer [COUNT count] [BLOCK ms] [NOACK] STREAMS key [key...] id [id...]
+// XREADGROUP GROUP group consumer [COUNT count] [BLOCK ms] [CLAIM ms] [NOACK] STREAMS key... id...
 template <bool kTakesGroup>
 void XRead(CommandContext& context) {
   const StreamReadArguments read = ParseStreamRead(ViewsOf(context.request.args), kTakesGroup);
@@ -206,8 +237,8 @@ std::span<const CommandSpec> StreamReadCommands() {
           .Keys({}, "RO access")
           .Routing(RoutingPolicy::kStreams)
           .CountsLookups()
-          .Syntax("GROUP (group_consumer=group consumer) [COUNT count:i] [BLOCK milliseconds:i] [NOACK] "
-                  "STREAMS (streams=key... id...)")
+          .Syntax("GROUP (group_consumer=group consumer) [COUNT count:i] [BLOCK milliseconds:i] "
+                  "[CLAIM min-idle-time:i] [NOACK] STREAMS (streams=key... id...)")
           .Docs("stream", "5.0.0", kStreamReadCost,
                 "Delivers new or pending entries to a consumer of a group; can wait for new ones"),
   };

@@ -92,14 +92,30 @@ int64_t MsSince(const CommandContext& context, uint64_t unix_ms) {
   return static_cast<int64_t>(now_ms - std::min(now_ms, unix_ms));
 }
 
-void ReplyEntry(resp::ReplyWriter* reply, StreamId id, std::optional<std::string_view> fields) {
-  reply->Array(2);
+namespace {
+
+void ReplyIdAndFields(resp::ReplyWriter* reply, StreamId id, std::optional<std::string_view> fields) {
   reply->BulkString(id.ToText());
   if (!fields) return reply->NullArray();
   Decoder in(*fields);
   const uint64_t count = in.GetCount();
   reply->Array(count);
   for (uint64_t i = 0; i < count; ++i) reply->BulkString(in.GetBytes());
+}
+
+}  // namespace
+
+void ReplyEntry(resp::ReplyWriter* reply, StreamId id, std::optional<std::string_view> fields) {
+  reply->Array(2);
+  ReplyIdAndFields(reply, id, fields);
+}
+
+void ReplyClaimedEntry(resp::ReplyWriter* reply, StreamId id, std::string_view fields, int64_t idle_ms,
+                       uint64_t deliveries) {
+  reply->Array(4);
+  ReplyIdAndFields(reply, id, fields);
+  reply->Integer(idle_ms);
+  reply->Integer(static_cast<int64_t>(deliveries));
 }
 
 uint64_t ReplyEntries(resp::ReplyWriter* reply, const StreamKey& key, StreamRange range, uint64_t count,

@@ -51,6 +51,9 @@ int64_t MsSince(const CommandContext& context, uint64_t unix_ms);
 
 /// A deleted entry has no fields.
 void ReplyEntry(resp::ReplyWriter* reply, StreamId id, std::optional<std::string_view> fields);
+/// For XREADGROUP with CLAIM, which also tells of the earlier deliveries.
+void ReplyClaimedEntry(resp::ReplyWriter* reply, StreamId id, std::string_view fields, int64_t idle_ms,
+                       uint64_t deliveries);
 /// Replies with an array of up to `count` entries, which must be at least 1. Returns their number.
 uint64_t ReplyEntries(resp::ReplyWriter* reply, const StreamKey& key, StreamRange range, uint64_t count,
                       bool reverse = false);
