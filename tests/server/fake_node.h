@@ -237,6 +237,8 @@ class FakeNode : public NodeAccess {
     }
     loop_->Post([done = std::move(done), status = checkpoint_status] { done(status); });
   }
+  bool CompactSoon() override { return true; }
+  storage::CompactionRequests Compactions() const override { return {}; }
   void ForgetCachedRows() override { ++forgotten; }
   Status FlushStore() override {
     ++flushes;

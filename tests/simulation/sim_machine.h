@@ -85,6 +85,8 @@ class SimMachine final : public server::Machine, private server::Disk {
   std::map<std::string, uint64_t> Properties() override { return {}; }
   std::map<std::string, uint64_t> Counters() override { return {}; }
   Status Flush() override { return Status::Ok(); }
+  bool CompactSoon() override { return true; }
+  storage::CompactionRequests Compactions() override { return {}; }
   void Checkpoint(const std::string& /*name*/, std::function<void(const Status&)> done) override {
     done(Status::Invalid("a simulated disk has no checkpoints"));
   }

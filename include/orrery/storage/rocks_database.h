@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "orrery/base/status.h"
+#include "orrery/storage/compaction_requests.h"
 #include "orrery/storage/lost_range.h"
 #include "orrery/storage/row_store.h"
 
@@ -96,6 +97,10 @@ class RocksDatabase {
   Status Checkpoint(const std::string& path);
   /// Writes all memtables to table files, and waits until this is done.
   Status Flush();
+  /// Compacts all tables in the background. Returns false if the last such request is not finished.
+  bool CompactSoon();
+  /// Cheap.
+  CompactionRequests Compactions() const;
   /// Verifies the checksums of all blocks in all files. This takes as long as reading the whole database.
   Status VerifyChecksums();
   /// The ranges in which data was lost with damaged table files, now or in earlier openings of the database.

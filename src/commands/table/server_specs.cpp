@@ -141,6 +141,9 @@ constexpr CommandSpec kModuleSubcommands[] = {
 
 std::span<const CommandSpec> ServerCommands() {
   static constexpr CommandSpec kSpecs[] = {
+      Command("bgrewriteaof", 1, kAdmin | kNoscript | kNoAsyncLoading)
+          .Docs("server", "1.0.0", "O(N) with N bytes on the node's disk",
+                "Compacts the node's store in the background"),
       Command("bgsave", -1, kAdmin | kNoscript | kNoAsyncLoading)
           .Syntax("[SCHEDULE]")
           .Docs("server", "1.0.0", "O(N) with N files",

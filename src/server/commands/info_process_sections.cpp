@@ -179,12 +179,16 @@ std::string InfoPersistence(const InfoData& data) {
       "rdb_last_cow_size:0\r\nrdb_last_load_keys_expired:0\r\nrdb_last_load_keys_loaded:0\r\n",
       checkpoint.in_progress ? 1 : 0, checkpoint.last_save_s, checkpoint.last_ok ? "ok" : "err",
       checkpoint.last_duration_s, running_s, checkpoint.saves);
-  // The write-ahead log serves as the append-only file. It is never rewritten.
+  // The write-ahead log serves as the append-only file, and a requested compaction as its rewrite.
+  const storage::CompactionRequests rewrites = data.worker.node().Compactions();
   text += fmt::format(
-      "aof_enabled:1\r\naof_rewrite_in_progress:0\r\naof_rewrite_scheduled:0\r\naof_last_rewrite_time_sec:-"
-      "1\r\n"
-      "aof_current_rewrite_time_sec:-1\r\naof_last_bgrewrite_status:ok\r\naof_rewrites:0\r\n"
-      "aof_rewrites_consecutive_failures:0\r\naof_last_write_status:{}\r\naof_last_cow_size:0\r\n"
+      "aof_enabled:1\r\naof_rewrite_in_progress:{:d}\r\naof_rewrite_scheduled:0\r\n"
+      "aof_last_rewrite_time_sec:{}\r\naof_current_rewrite_time_sec:{}\r\naof_last_bgrewrite_status:{}\r\n"
+      "aof_rewrites:{}\r\naof_rewrites_consecutive_failures:{}\r\n",
+      rewrites.running_s >= 0, rewrites.last_duration_s, rewrites.running_s,
+      rewrites.failures_in_a_row == 0 ? "ok" : "err", rewrites.count, rewrites.failures_in_a_row);
+  text += fmt::format(
+      "aof_last_write_status:{}\r\naof_last_cow_size:0\r\n"
       "module_fork_in_progress:0\r\nmodule_fork_last_cow_size:0\r\naof_current_size:{}\r\naof_base_size:0\r\n"
       "aof_pending_rewrite:0\r\naof_buffer_length:0\r\naof_pending_bio_fsync:0\r\naof_delayed_fsync:0\r\n"
       "writes_stopped:{}\r\nwrites_stopped_reason:{}\r\n",

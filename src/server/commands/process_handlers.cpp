@@ -72,6 +72,13 @@ void BgSave(ServerCall& call) {
   call.reply.SimpleString("Background saving started");
 }
 
+void BgRewriteAof(ServerCall& call) {
+  if (!call.worker.node().CompactSoon())
+    return call.reply.Error("ERR Background append only file rewriting already in progress");
+  call.worker.log().Notice("Compacting the store, as BGREWRITEAOF has asked");
+  call.reply.SimpleString("Background append only file rewriting started");
+}
+
 void LastSave(ServerCall& call) {
   CheckpointState& state = call.worker.state().checkpoint;
   const std::lock_guard lock(state.mutex);
@@ -152,6 +159,7 @@ constexpr ServerCommand kProcessHandlers[] = {
     {"time", Time},
     {"save", Save, true},
     {"bgsave", BgSave},
+    {"bgrewriteaof", BgRewriteAof},
     {"lastsave", LastSave},
     {"shutdown", Shutdown},
     {"wait", Wait, true},

@@ -99,6 +99,9 @@ class Access final : public NodeAccess {
     disk().Checkpoint(std::to_string(loop_.loop().WallMs()), OnThisLoop(std::move(done)));
   }
 
+  bool CompactSoon() override { return disk().CompactSoon(); }
+  storage::CompactionRequests Compactions() const override { return disk().Compactions(); }
+
   void ForgetCachedRows() override { loop_.store().ForgetCachedRows(); }
   Status FlushStore() override { return disk().Flush(); }
   void SetActiveExpiry(bool active) override { loop_.shard().SetActiveExpiry(active); }

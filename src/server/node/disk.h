@@ -42,6 +42,8 @@ class Disk : public DiskRoom {
   virtual std::map<std::string, uint64_t> Properties() = 0;
   virtual std::map<std::string, uint64_t> Counters() = 0;
   virtual Status Flush() = 0;
+  virtual bool CompactSoon() = 0;
+  virtual storage::CompactionRequests Compactions() = 0;
 
   /// Makes a copy of the committed data under this name, in the background. Calls done on any thread.
   virtual void Checkpoint(const std::string& name, std::function<void(const Status&)> done) = 0;

@@ -19,6 +19,7 @@
 #include "orrery/commands/keyspace_counts.h"
 #include "orrery/replication/catalog.h"
 #include "orrery/replication/cluster_view.h"
+#include "orrery/storage/compaction_requests.h"
 #include "orrery/types/key_census.h"
 #include "server/config/config.h"
 #include "server/health/node_health.h"
@@ -179,6 +180,10 @@ class NodeAccess {
   virtual void VisitKeyCounts(const KeyCountVisitor& visit) const = 0;
   /// Makes a checkpoint in the background, on this node alone.
   virtual void Checkpoint(std::function<void(Status)> done) = 0;
+  /// Compacts the store in the background. Returns false if the last such request is not finished.
+  virtual bool CompactSoon() = 0;
+  /// Cheap. Any thread.
+  virtual storage::CompactionRequests Compactions() const = 0;
 
   /// Empties this loop's cache of committed rows. RocksDB's caches stay.
   virtual void ForgetCachedRows() = 0;

@@ -38,6 +38,8 @@ class RocksDisk final : public Disk {
   std::map<std::string, uint64_t> Properties() override { return database_->Properties(); }
   std::map<std::string, uint64_t> Counters() override { return database_->ShardProperties(); }
   Status Flush() override { return database_->Flush(); }
+  bool CompactSoon() override { return database_->CompactSoon(); }
+  storage::CompactionRequests Compactions() override { return database_->Compactions(); }
   void Checkpoint(const std::string& name, std::function<void(const Status&)> done) override;
   Status MarkForReset() override;
 

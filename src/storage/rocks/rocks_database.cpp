@@ -75,6 +75,14 @@ Status RocksDatabase::Flush() {
   return engine_->instance()->Flush();
 }
 
+bool RocksDatabase::CompactSoon() {
+  return engine_->reclaimer().RequestFullCompaction();
+}
+
+CompactionRequests RocksDatabase::Compactions() const {
+  return engine_->reclaimer().requests();
+}
+
 Status RocksDatabase::VerifyChecksums() {
   return FromRocks(engine_->instance()->db().VerifyChecksum(), "verify checksums");
 }

@@ -49,6 +49,7 @@ class RocksEngine {
   DiskReaders& readers() { return *readers_; }
   const RocksRescue& rescue() const { return rescue_; }
   RocksScrubber& scrubber() { return *scrubber_; }
+  SpaceReclaimer& reclaimer() { return *reclaimer_; }
   void SetShortOfRoom(bool is_short) { is_short_of_room_ = is_short; }
 
   std::shared_ptr<ShardCounters> AddShard();

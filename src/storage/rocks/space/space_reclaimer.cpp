@@ -96,14 +96,56 @@ SpaceReclaimer::~SpaceReclaimer() {
   thread_.join();
 }
 
+bool SpaceReclaimer::RequestFullCompaction() {
+  const std::lock_guard lock(mutex_);
+  if (requested_at_) return false;
+  requested_at_ = Clock::now();
+  ++requests_.count;
+  wake_.notify_one();
+  return true;
+}
+
+CompactionRequests SpaceReclaimer::requests() const {
+  const std::lock_guard lock(mutex_);
+  CompactionRequests requests = requests_;
+  if (requested_at_) requests.running_s = (Clock::now() - *requested_at_) / std::chrono::seconds(1);
+  return requests;
+}
+
 void SpaceReclaimer::Run() {
   while (true) {
+    bool is_requested = false;
     {
       std::unique_lock lock(mutex_);
-      if (wake_.wait_for(lock, interval_, [this] { return stopping_.load(); })) return;
+      is_requested = wake_.wait_for(lock, interval_, [this] { return stopping_ || requested_at_; });
     }
+    if (stopping_) return;
+    if (is_requested) ServeRequest();
     if (!hooks_.instance->has_failed()) Look(hooks_.instance);
   }
+}
+
+void SpaceReclaimer::ServeRequest() {
+  const bool has_succeeded = CompactAll(hooks_.instance);
+  if (!has_succeeded && !stopping_)
+    Log("the requested compaction has failed: the disk may be full or damaged");
+  const std::lock_guard lock(mutex_);
+  requests_.failures_in_a_row = has_succeeded ? 0 : requests_.failures_in_a_row + 1;
+  requests_.last_duration_s = (Clock::now() - *requested_at_) / std::chrono::seconds(1);
+  requested_at_.reset();
+}
+
+bool SpaceReclaimer::CompactAll(RocksInstance* instance) {
+  if (instance->has_failed() || instance->flushes_wait() || !instance->Flush().ok()) return false;
+  ManualCompactor compactor(instance, &hooks_.check, &stopping_);
+  for (size_t i = 0; i < kTableCount; ++i) {
+    const auto table = static_cast<Table>(i);
+    const DeadBytes::Zones dead = instance->dead_bytes().Of(table);
+    if (!compactor.Compact({table, "", ZoneKey(DeadBytes::kZones)})) return false;
+    for (size_t zone = 0; zone < DeadBytes::kZones; ++zone)
+      instance->dead_bytes().Remove(table, zone, dead[zone]);
+  }
+  return true;
 }
 
 void SpaceReclaimer::Look(RocksInstance* instance) {

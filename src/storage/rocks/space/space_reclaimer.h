@@ -8,9 +8,11 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string_view>
 #include <thread>
 
+#include "orrery/storage/compaction_requests.h"
 #include "storage/rocks/rocks_instance.h"
 #include "storage/rocks/space/dead_bytes.h"
 #include "storage/rocks/space/rocks_compaction.h"
@@ -36,6 +38,11 @@ class SpaceReclaimer {
   SpaceReclaimer(const SpaceReclaimer&) = delete;
   SpaceReclaimer& operator=(const SpaceReclaimer&) = delete;
 
+  /// Makes the thread compact all tables, whatever was deleted. Returns false if the last request is not
+  /// finished.
+  bool RequestFullCompaction();
+  CompactionRequests requests() const;
+
  private:
   using Clock = std::chrono::steady_clock;
   /// When a compaction is worth its cost.
@@ -50,6 +57,8 @@ class SpaceReclaimer {
   };
 
   void Run();
+  void ServeRequest();
+  bool CompactAll(RocksInstance* instance);
   void Look(RocksInstance* instance);
   void PauseStoppedCompactions(RocksInstance* instance);
   /// entries: how many the database has taken since the last look.
@@ -66,7 +75,9 @@ class SpaceReclaimer {
   std::map<Table, Retry> retries_;
 
   std::atomic<bool> stopping_ = false;
-  std::mutex mutex_;  // for wake_
+  mutable std::mutex mutex_;  // for wake_ and the next two
+  std::optional<Clock::time_point> requested_at_;
+  CompactionRequests requests_;
   std::condition_variable wake_;
   std::thread thread_;  // last, because it uses the members above
 };
