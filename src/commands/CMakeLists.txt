@@ -7,7 +7,7 @@ orrery_module(commands
     table/command_table.cpp table/connection_specs.cpp table/pubsub_specs.cpp table/server_specs.cpp
     table/scripting_specs.cpp table/sort_arguments.cpp table/transaction_specs.cpp
     table/acl_specs.cpp table/refusal_texts.cpp table/rights.cpp table/sentinel_table.cpp
-    table/databases.cpp table/later_options.cpp table/stream_read_arguments.cpp
+    table/databases.cpp table/later_options.cpp table/migrate_arguments.cpp table/stream_read_arguments.cpp
     handlers/blocking_timeout.cpp handlers/bookmark.cpp handlers/collection_support.cpp
     handlers/handler_support.cpp handlers/internal_commands.cpp
     handlers/hashes/hash_commands.cpp handlers/hashes/hash_expiry_commands.cpp handlers/hashes/hash_support.cpp

@@ -30,7 +30,8 @@ orrery_module(server
     worker/command_checks.cpp worker/sampler.cpp worker/script_hooks.cpp worker/script_kill.cpp worker/server.cpp
     worker/server_call.cpp worker/worker.cpp worker/client_review.cpp worker/user_editor.cpp worker/node_totals.cpp
     export/export_operation.cpp export/export_walk.cpp export/spool_file.cpp
-    commands/acl_change_handlers.cpp commands/acl_handlers.cpp
+    export/migrate_operation.cpp export/migrate_target.cpp
+    commands/acl_change_handlers.cpp commands/acl_handlers.cpp commands/migrate_handler.cpp
     commands/client_filter.cpp commands/client_handlers.cpp commands/cluster_handlers.cpp commands/config_handlers.cpp
     commands/connection_handlers.cpp commands/debug_handler.cpp commands/debug_protocol.cpp commands/exec_operation.cpp
     commands/function_handlers.cpp commands/handler_tools.cpp commands/info_activity_sections.cpp commands/info_handlers.cpp

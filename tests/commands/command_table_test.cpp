@@ -131,7 +131,7 @@ TEST(CommandTableTest, EverySpecIsConsistent) {
         spec.routing != RoutingPolicy::kServer && spec.routing != RoutingPolicy::kCluster;
     EXPECT_EQ(spec.handler != nullptr, runs_at_slot);
     const bool has_keys_for_a_batch =
-        name == "watch" || name.starts_with("eval") || name.starts_with("fcall");
+        name == "watch" || name == "migrate" || name.starts_with("eval") || name.starts_with("fcall");
     EXPECT_EQ(spec.keys.step > 0 || spec.key_count_arg > 0 || spec.routing == RoutingPolicy::kStreams,
               runs_at_slot || has_keys_for_a_batch || spec.key_flags == "not_key");
     EXPECT_EQ(spec.cluster_handler != nullptr, spec.routing == RoutingPolicy::kCluster);

@@ -153,6 +153,7 @@ enum class Role : uint8_t {
   kClientKill,
   kScriptLoad,
   kFunctionLoad,
+  kMigrate,
 };
 
 /// What a call needs rights to, besides the command, its keys and their database.

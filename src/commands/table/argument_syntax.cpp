@@ -75,9 +75,14 @@ class SyntaxParser {
   }
 
   Argument ParseOne() {
+    constexpr std::string_view kEmptyString = R"("")";
     Argument argument;
     if (rest_[0] == '[' || rest_[0] == '(') {
       argument = ParseGroup();
+    } else if (Take(kEmptyString)) {
+      argument.name = "empty-string";
+      argument.type = "pure-token";
+      argument.token = kEmptyString;
     } else if (const std::string_view name = NameOfSymbol(rest_[0]); !name.empty()) {
       argument.name = name;
       argument.type = "pure-token";

@@ -5,6 +5,7 @@
 #include "commands/table/sort_arguments.h"
 #include "commands/table/stream_read_arguments.h"
 #include "orrery/base/numbers.h"
+#include "orrery/commands/migrate_arguments.h"
 
 namespace orrery::commands {
 namespace {
@@ -29,6 +30,11 @@ KeyRange StoreKeyOf(const CommandSpec& spec, Args args) {
 KeyRange StreamKeysOf(const CommandSpec& spec, Args args) {
   const StreamReadArguments read = ParseStreamRead(spec, args);
   return {static_cast<int>(read.first_key), static_cast<int>(read.first_key + read.key_count) - 1, 1};
+}
+
+KeyRange MigratedKeysOf(Args args) {
+  const MigrateArguments call = ParseMigrate(args);
+  return {static_cast<int>(call.first_key), static_cast<int>(call.first_key + call.key_count) - 1, 1};
 }
 
 }  // namespace
@@ -58,6 +64,7 @@ CallKeyWalk::CallKeyWalk(const CommandSpec& spec, Args args)
   if (spec.key_count_arg != 0) extra_ranges_[0] = RangeOfCall(spec, args);
   if (spec.routing == RoutingPolicy::kStreams) extra_ranges_[0] = StreamKeysOf(spec, args);
   if (spec.store_option_arg != 0) extra_ranges_[1] = StoreKeyOf(spec, args);
+  if (spec.role == Role::kMigrate) walk_ = KeyWalk(MigratedKeysOf(args), argc_);
   if (!walk_.valid()) Next();
 }
 
@@ -72,6 +79,9 @@ std::vector<KeySpec> KeySpecsOf(const CommandSpec& spec) {
   // The shortest call ends with STREAMS, a key and an ID.
   if (spec.routing == RoutingPolicy::kStreams)
     return {{-spec.arity - 3, -1, 1, flags, KeySpec::Search::kOption, "STREAMS", 2}};
+  if (spec.role == Role::kMigrate)
+    return {{range.first, 0, 1, flags},
+            {-2, -1, 1, "RW access delete incomplete", KeySpec::Search::kOption, "KEYS"}};
   const size_t slash = flags.find('/');
   const std::string_view later_flags = slash == std::string_view::npos ? flags : flags.substr(slash + 1);
   const auto relative = [&](int first) { return range.last < 0 ? range.last : range.last - first; };
@@ -104,7 +114,8 @@ std::vector<KeyUse> KeysOfCall(const CommandSpec& spec, Args args) {
   const std::vector<KeySpec> specs = KeySpecsOf(spec);
   for (CallKeyWalk walk(spec, args); walk.valid(); walk.Next()) {
     // The first key may have flags of its own.
-    const std::string_view flags = uses.empty() ? specs.front().flags : specs.back().flags;
+    const bool has_first_flags = uses.empty() || spec.role == Role::kMigrate;
+    const std::string_view flags = has_first_flags ? specs.front().flags : specs.back().flags;
     uses.push_back(
         {args[walk.position()], spec.key_flags_of_call != nullptr ? spec.key_flags_of_call(args) : flags});
   }

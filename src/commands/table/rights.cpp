@@ -13,7 +13,7 @@ namespace {
 
 /// What Redis and Valkey have and we lack. Rules that were written for them may name it.
 constexpr std::string_view kAbsentNames =
-    "failover hotkeys migrate pfselftest sflush swapdb trimslots "
+    "failover hotkeys pfselftest sflush swapdb trimslots "
     "module|load module|loadex module|unload cluster|addslots cluster|addslotsrange cluster|bumpepoch "
     "cluster|count-failure-reports cluster|delslots cluster|delslotsrange cluster|failover "
     "cluster|flushslots cluster|replicas cluster|replicate cluster|saveconfig cluster|set-config-epoch "

@@ -174,6 +174,15 @@ std::span<const CommandSpec> ServerCommands() {
           .Syntax("[VERSION version:i]")
           .Docs("server", "5.0.0", "O(N) with N nodes", "Draws the ring"),
       Container("memory", "server", "4.0.0", "Commands about memory", kMemorySubcommands),
+      Command("migrate", -6, kWrite | kMovableKeys | kNoscript | kNoMulti)
+          .Is(Role::kMigrate)
+          .Keys({3, 3, 1}, "RW access delete")
+          .Syntax(R"(host port:i (key-selector=key|"") destination-db:i timeout:i [COPY] [REPLACE] )"
+                  "[authentication=AUTH password|AUTH2 (auth2=username password)] [KEYS key:k1]...")
+          .Categories("keyspace dangerous")
+          .Tips(kNondeterministic)
+          .Docs("generic", "2.6.0", "O(N) with N bytes in the keys",
+                "Moves or copies keys to another server"),
       Container("module", "server", "4.0.0", "Commands about modules", kModuleSubcommands),
       Command("replicaof", -3, kAdmin | kNoscript | kStale | kNoAsyncLoading)
           .Syntax("(args=(host-port=host port:i)|(no-one=NO ONE))")

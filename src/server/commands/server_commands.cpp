@@ -5,11 +5,11 @@
 namespace orrery::server {
 
 const CommandIndex& ServerCommands() {
-  static const CommandIndex index({ConnectionHandlers(), ClientHandlers(), ConfigHandlers(), InfoHandlers(),
-                                   ObservationHandlers(), MemoryHandlers(), SyncHandlers(), ProcessHandlers(),
-                                   ClusterHandlers(), RingHandlers(), ReplicaHandlers(),
-                                   TransactionHandlers(), ScriptHandlers(), FunctionHandlers(),
-                                   PubsubHandlers(), TrackingHandlers(), AclHandlers(), AclChangeHandlers()});
+  static const CommandIndex index(
+      {ConnectionHandlers(), ClientHandlers(), ConfigHandlers(), InfoHandlers(), ObservationHandlers(),
+       MemoryHandlers(), SyncHandlers(), ProcessHandlers(), ClusterHandlers(), RingHandlers(),
+       ReplicaHandlers(), TransactionHandlers(), ScriptHandlers(), FunctionHandlers(), PubsubHandlers(),
+       TrackingHandlers(), AclHandlers(), AclChangeHandlers(), MigrateHandlers()});
   return index;
 }
 

@@ -21,6 +21,7 @@ std::span<const ServerCommand> InfoHandlers();
 std::span<const ServerCommand> ObservationHandlers();
 std::span<const ServerCommand> MemoryHandlers();
 std::span<const ServerCommand> SyncHandlers();
+std::span<const ServerCommand> MigrateHandlers();
 std::span<const ServerCommand> ProcessHandlers();
 std::span<const ServerCommand> ClusterHandlers();
 std::span<const ServerCommand> RingHandlers();

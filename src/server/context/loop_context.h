@@ -30,7 +30,7 @@ struct LoopParts {
   CommandRunner* runner = nullptr;
   NodeAccess* node = nullptr;
   messaging::Bus* bus = nullptr;
-  /// Connects to another server, for REPLICAOF. The handler learns the result later.
+  /// Connects to another server, for REPLICAOF and MIGRATE. The handler learns the result later.
   std::function<std::unique_ptr<runtime::Stream>(const std::string& host, uint16_t port,
                                                  runtime::StreamHandler& handler)>
       connect = nullptr;
