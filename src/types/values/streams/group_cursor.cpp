@@ -115,10 +115,12 @@ std::optional<uint64_t> GroupCursor::Lag() const {
 std::optional<uint64_t> GroupCursor::LagByCounters() const {
   const StreamId last = position().last_delivered;
   const StreamState state = stream_.State();
-  if (state.entries_added == 0) return 0;
+  const uint64_t length = stream_.Length();
+  if (state.entries_added == 0 || length == 0) return 0;
+  const StreamId first = stream_.FirstId();
+  if (last < first && state.max_deleted_id < first) return length;
   std::optional<uint64_t> read = position().entries_read;
-  if (!read || HasGapFrom(last, state))
-    read = EntriesAddedThrough(last, state, stream_.Length(), stream_.FirstId());
+  if (!read || HasGapFrom(last, state)) read = EntriesAddedThrough(last, state, length, first);
   if (!read) return std::nullopt;
   return state.entries_added - std::min(*read, state.entries_added);
 }
@@ -128,18 +130,20 @@ std::optional<uint64_t> GroupCursor::EntriesReadAfter(const std::vector<StreamId
   const StreamId last = position().last_delivered;
   const bool has_merged = marks_.size() > 1 || (!ids.empty() && ids.front() <= last);
   std::optional<uint64_t> read = has_merged ? std::nullopt : position().entries_read;
-  const auto counts_on = [&](StreamId id) {
-    return read && *read < state.entries_added && id > state.max_deleted_id;
+  // Counting goes on only if no entry between the last one and the next has been trimmed or deleted.
+  if (!ids.empty() && read && !stream_.Find(last) && last < stream_.FirstId()) read.reset();
+  const auto counts_on = [&](size_t next) {
+    return read && *read < state.entries_added && (next == 0 ? last : ids[next - 1]) > state.max_deleted_id;
   };
   size_t done = 0;
-  for (; done < ids.size() && counts_on(ids[done]); ++done) ++*read;
+  for (; done < ids.size() && counts_on(done); ++done) ++*read;
   if (done == ids.size() && !has_merged) return read;
   const uint64_t length = stream_.Length();
   const StreamId first = stream_.FirstId();
   if (has_merged)
     return EntriesAddedThrough(ids.empty() ? last : std::max(last, ids.back()), state, length, first);
   for (; done < ids.size(); ++done)
-    read = counts_on(ids[done]) ? *read + 1 : EntriesAddedThrough(ids[done], state, length, first);
+    read = counts_on(done) ? *read + 1 : EntriesAddedThrough(ids[done], state, length, first);
   return read;
 }
 
