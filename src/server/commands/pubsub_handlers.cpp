@@ -57,8 +57,13 @@ void PublishMessage(ServerCall& call) {
   if (!MayUseBus(call)) return;
   messaging::Bus& bus = call.worker.bus();
   const messaging::Scope counted = ReceiversSeenBy(call.session().face, kKind);
+  // A client that publishes to itself gets the reply first, so the reply needs its place beforehand.
+  std::optional<ReplyTicket> ticket;
+  if (call.session().subscriptions.is_subscriber()) ticket = call.Defer();
   call.reply.Integer(static_cast<int64_t>(bus.Publish(kKind, call.arg(1), call.arg(2), counted)));
-  if (bus.is_congested()) AnswerAfterSync(call.worker, call.Defer(), call.reply.out());
+  if (bus.is_congested())
+    return AnswerAfterSync(call.worker, ticket ? *ticket : call.Defer(), call.reply.out());
+  if (ticket) call.worker.loop().Post([ticket, reply = call.reply.out()] { ticket->Answer(reply); });
 }
 
 template <TopicKind kKind>
