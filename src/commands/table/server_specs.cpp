@@ -13,11 +13,11 @@ constexpr CommandSpec kCommandSubcommands[] = {
         .Categories("connection")
         .Tips(kUnordered)
         .Docs("server", "7.0.0", "O(N) with N commands asked for", "Describes commands and their arguments"),
-    Command("getkeys", -3, kAnytime)
+    Command("getkeys", -4, kAnytime)
         .Syntax("command [arg]...")
         .Categories("connection")
         .Docs("server", "2.8.13", "O(N) with N arguments", "The keys among a command's arguments"),
-    Command("getkeysandflags", -3, kAnytime)
+    Command("getkeysandflags", -4, kAnytime)
         .Syntax("command [arg]...")
         .Categories("connection")
         .Docs("server", "7.0.0", "O(N) with N arguments",
