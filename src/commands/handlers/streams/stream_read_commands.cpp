@@ -87,24 +87,26 @@ struct OneStreamRead {
   }
 
   // The longest idle come first. No index has this order, so this reads all pending entries.
-  std::vector<PendingEntry> FindIdle(const ConsumerGroup& group) {
-    std::vector<PendingEntry> idle;
+  std::vector<std::pair<uint64_t, StreamId>> FindIdle(const ConsumerGroup& group) {
+    std::vector<std::pair<uint64_t, StreamId>> idle;
     group.VisitPending({}, [&](const PendingEntry& pending) {
-      if (MsSince(context, pending.delivered_ms) >= *read.claim_idle_ms) idle.push_back(pending);
+      if (MsSince(context, pending.delivered_ms) >= *read.claim_idle_ms)
+        idle.emplace_back(pending.delivered_ms, pending.id);
       return true;
     });
-    std::ranges::stable_sort(idle, {}, &PendingEntry::delivered_ms);
+    std::ranges::sort(idle);
     return idle;
   }
 
   uint64_t ClaimIdle(ConsumerGroup* group) {
     uint64_t count = 0;
-    for (const PendingEntry& old : FindIdle(*group)) {
-      const auto fields = key.Find(old.id);
-      if (!fields) continue;
-      ReplyClaimedEntry(&out, old.id, *fields, MsSince(context, old.delivered_ms), old.deliveries);
+    for (const auto& [delivered_ms, id] : FindIdle(*group)) {
+      const auto old = group->FindPending(id);
+      const auto fields = key.Find(id);
+      if (!old || !fields) continue;
+      ReplyClaimedEntry(&out, id, *fields, MsSince(context, delivered_ms), old->deliveries);
       group->UpdatePending(
-          {old.id, std::string(read.consumer), context.transaction.wall_ms(), old.deliveries + 1});
+          {id, std::string(read.consumer), context.transaction.wall_ms(), old->deliveries + 1});
       if (++count == read.count) break;
     }
     return count;
