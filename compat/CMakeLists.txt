@@ -17,6 +17,7 @@ endforeach()
 # Comparisons with redis-server.
 orrery_entry_test(compat command-info)
 orrery_entry_test(compat differential)
+orrery_entry_test(compat later-commands)
 orrery_entry_test(compat masters)
 orrery_entry_test(compat sentinel)
 orrery_entry_test(compat import-export)

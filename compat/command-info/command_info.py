@@ -16,15 +16,28 @@ from redis_server import RedisServer  # noqa: E402
 GROUPS = {"string", "bitmap", "generic", "hash", "list", "set", "sorted-set", "hyperloglog", "geo", "connection", "server", "cluster",
           "transactions", "scripting", "stream", "pubsub"}
 FIELDS = ["name", "arity", "flags", "first key", "last key", "step", "categories", "tips", "key specifications"]
-ABSENT = {"migrate", "pfselftest", "swapdb", "bgrewriteaof", "failover",
+ABSENT = {"pfselftest", "swapdb", "failover",
           "module|load", "module|loadex", "module|unload"}
 # manual slot transfer, and the roles and epochs of Redis
 ABSENT |= {"cluster|" + name for name in (
     "addslots", "addslotsrange", "delslots", "delslotsrange", "flushslots", "setslot", "replicate", "replicas", "slaves", "failover",
     "bumpepoch", "set-config-epoch", "count-failure-reports", "saveconfig", "reset", "forget")}
 # what later versions of Redis have added
-NEWER_TOKENS = {"IFEQ", "IFNE", "IFDEQ", "IFDNE", "NOVALUES", "WITHSCORE"}
+NEWER_TOKENS = {"IFEQ", "IFNE", "IFDEQ", "IFDNE", "NOVALUES", "WITHSCORE", "CLAIM"}
 NEWER_ARITY = {"zrank": -3, "zrevrank": -3}
+# Flags and tips that Redis 7.2 has added (+) or removed (-).
+TO_ALL_NODES = ["+request_policy:all_nodes", "+response_policy:all_succeeded"]
+CHANGED_WORDS = {
+    "flags": {**dict.fromkeys(["blmove", "blpop", "brpop", "brpoplpush", "bzpopmax", "bzpopmin", "wait"], ["-noscript"]),
+              **dict.fromkeys(["cluster|shards", "cluster|slots"], ["+loading"]),
+              "migrate": ["+noscript", "+no_multi"]},  # only here
+    "tips": {**dict.fromkeys(["acl|deluser", "acl|save", "acl|setuser", "client|setname", "config|resetstat",
+                              "config|rewrite"], TO_ALL_NODES),
+             **dict.fromkeys(["randomkey", "scan"], ["+response_policy:special"]),
+             "latency|reset": ["-response_policy:all_succeeded", "+response_policy:agg_sum"],
+             "msetnx": ["-request_policy:multi_shard", "-response_policy:agg_min"]}}
+# These follow Redis 7.2, which describes them differently.
+NEWER_ARGUMENTS = {"command|getkeys", "command|getkeysandflags", "migrate"}
 # REPLICAOF NO ONE FORCE
 OWN_ARITY = {"replicaof": -3, "slaveof": -3}
 
@@ -68,7 +81,7 @@ def arguments(tree):
         fields = mapping(flat)
         if fields.get("token") in NEWER_TOKENS:
             continue
-        for text in ("since", "deprecated_since"):
+        for text in ("since", "deprecated_since", "display_text"):
             fields.pop(text, None)
         if fields["type"] == "pure-token":
             fields.pop("name")
@@ -80,12 +93,15 @@ def arguments(tree):
 def differences(name, theirs, ours, their_docs, our_docs):
     their, our = information(theirs, name), information(ours, name)
     their["arity"] = (NEWER_ARITY | OWN_ARITY).get(name, their["arity"])
+    for field, changes in CHANGED_WORDS.items():
+        added, removed = ({word[1:] for word in changes.get(name, []) if word[0] == sign} for sign in "+-")
+        their[field] = sorted((set(their[field]) | added) - removed)
     found = [(field, their[field], our[field]) for field in FIELDS if their[field] != our[field]]
     for field in ("since", "group", "doc_flags", "deprecated_since", "replaced_by"):
         if their_docs.get(field) != our_docs.get(field):
             found.append((field, their_docs.get(field), our_docs.get(field)))
     their_arguments, our_arguments = (arguments(docs.get("arguments")) for docs in (their_docs, our_docs))
-    if their_arguments != our_arguments:
+    if their_arguments != our_arguments and name not in NEWER_ARGUMENTS:
         found.append(("arguments", their_arguments, our_arguments))
     return found
 

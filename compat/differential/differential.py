@@ -4,6 +4,8 @@ the replies and the data.
 
     compat/differential/run [--commands N] [--transactions N] [--users N] [--seed S] [--verbose]
 
+The redis-server in PATH may be 7.0 or 7.2 (versions.py).
+
 The cluster's ports are in COMPAT_PORTS (compat/frame/cluster.py). Each batch of commands goes to a random node. Known
 differences (docs/use/differences.md) are normalized before the comparison: the order of sets with strings, random
 choices, cursors of large collections, and the milliseconds of expiry times. Prints its seed; the same seed gives the same
@@ -19,8 +21,9 @@ import time
 
 import redis
 
+import versions
 from generator import Generator
-from stream_commands import normalized, without_times
+from stream_commands import StreamCommands, normalized, without_times
 from transactions import SETUP, Compound, TransactionGenerator
 from users import user_rules
 
@@ -48,6 +51,8 @@ ENDS = {"TTL": 1000, "EXPIRETIME": 1000, "PTTL": 1, "PEXPIRETIME": 1}
 class Server:
     """A connection that uses RESP2 and returns replies undecoded: bytes, int, list, None, or an error."""
 
+    version = versions.Redis72  # of redis-server
+
     def __init__(self, **where):
         kind = redis.connection.UnixDomainSocketConnection if "path" in where else redis.connection.Connection
         self.connection = kind(socket_timeout=60, **where)
@@ -63,9 +68,9 @@ class Server:
 
     def read(self):
         try:
-            return self.connection.read_response(disable_decoding=True)
+            return self.version.reply(self.connection.read_response(disable_decoding=True))
         except redis.exceptions.ResponseError as error:
-            return error
+            return self.version.reply(error)
 
 
 def is_geo_without_order(command):
@@ -152,6 +157,7 @@ class Comparison:
 
     def agree(self, command, their, our):
         name = command[0]
+        their, our = (Server.version.consumers(command, reply) for reply in (their, our))
         if same(normalized(name, their), normalized(name, our)):
             return True
         if isinstance(their, list) and isinstance(our, list):
@@ -243,7 +249,7 @@ class Comparison:
         if len(whole) > COMPACT_ELEMENTS or max(map(len, whole)) > COMPACT_BYTES:
             return
         their, our = self.theirs.run(*command), node.run(*command)
-        if command[0] == "SSCAN" and not all(map(INTEGER.fullmatch, whole)):
+        if command[0] == "SSCAN" and self.theirs.run("OBJECT", "ENCODING", command[1]) != b"intset":
             their[1].sort()
             our[1].sort()
         if not same(their, our):
@@ -300,7 +306,8 @@ class Comparison:
         if kind == b"string" and key.removeprefix(b"{t}").startswith(b"p"):
             return kind, ends, server.run("PFCOUNT", key)
         if kind == b"stream":
-            return kind, ends, without_times(server.run("XINFO", "STREAM", key, "FULL", "COUNT", "0"))
+            info = ["XINFO", "STREAM", key, "FULL", "COUNT", "0"]
+            return kind, ends, without_times(Server.version.consumers(info, server.run(*info)))
         read = {b"string": ["GET", key], b"hash": ["HGETALL", key], b"list": ["LRANGE", key, "0", "-1"],
                 b"set": ["SMEMBERS", key], b"zset": ["ZRANGE", key, "0", "-1", "WITHSCORES"]}
         value = server.run(*read[kind])
@@ -378,7 +385,8 @@ class UserComparison(TransactionComparison):
     def compare_user(self, node):
         """Redis 7.0 describes the same commands with other rules (docs/use/differences.md)."""
         def without_commands(fields):
-            return [[without_commands(one) for one in value] if name == b"selectors" else value
+            return [[without_commands(one) for one in value] if name == b"selectors" else
+                    [flag for flag in value if flag != b"sanitize-payload"] if name == b"flags" else value
                     for name, value in zip(fields[0::2], fields[1::2]) if name != b"commands"]
 
         their, our = (without_commands(server.run("ACL", "GETUSER", "app")) for server in (self.theirs, node))
@@ -419,6 +427,9 @@ def main():
     # Like Orrery, trim streams in steps of 100 entries, whatever their size, and keep the order of a hash's fields,
     # however long its values are.
     with RedisServer("--stream-node-max-bytes", "0", "--hash-max-listpack-value", "1mb", port=0) as theirs:
+        Server.version = versions.of_server(theirs.call("INFO", "server").text)
+        TransactionGenerator.refused_in_scripts = Server.version.refused_in_scripts
+        StreamCommands.may_lower_last_id = Server.version.may_lower_last_id
         ours = [Server(host="127.0.0.1", port=int(port)) for port in os.environ["COMPAT_PORTS"].split()]
         return 0 if compare(Server(path=theirs.address), ours, arguments) else 1
 

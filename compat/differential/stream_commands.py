@@ -1,7 +1,7 @@
 """Random stream commands, and what must be hidden to compare their replies."""
 
 # Times, and the shape of Redis's radix tree.
-VOLATILE_FIELDS = {b"idle", b"seen-time", b"radix-tree-keys", b"radix-tree-nodes"}
+VOLATILE_FIELDS = {b"idle", b"seen-time", b"inactive", b"active-time", b"radix-tree-keys", b"radix-tree-nodes"}
 EARLIEST_TIME_MS = 10**12
 HOUR_MS = 3_600_000
 IDS_PER_MS = 40
@@ -25,6 +25,8 @@ def normalized(name, reply):
 
 class StreamCommands:
     """A group of commands for a Generator. IDs never depend on the clock."""
+
+    may_lower_last_id = True
 
     def __init__(self, generator):
         self.generator = generator
@@ -126,7 +128,8 @@ class StreamCommands:
             (1, lambda: ["XREVRANGE", k(), bound("+"), bound("-"), *count()]),
             (1, lambda: ["XDEL", k(), *ids()]),
             (0.5, lambda: ["XTRIM", k(), *trim()]),
-            (0.5, lambda: ["XSETID", k(), old(), *g.maybe([["ENTRIESADDED", self.added]])]),
+            (0.5, lambda: ["XSETID", k(), old() if self.may_lower_last_id else self.added // IDS_PER_MS + 1,
+                           *g.maybe([["ENTRIESADDED", self.added]])]),
             (1, lambda: ["XREAD", *count(), *block(), *streams("$")]),
             (5, lambda: ["XREADGROUP", "GROUP", group(), consumer(), *count(), *block(), *g.maybe(["NOACK"], 0.1),
                          *streams(*">>>>>")]),

@@ -40,6 +40,8 @@ def keys_of(commands):
 
 
 class TransactionGenerator(Generator):
+    refused_in_scripts = set()  # by redis-server only
+
     def transaction(self):
         """Returns the commands that send one transaction or script."""
         self.choose_keys()
@@ -102,6 +104,7 @@ class TransactionGenerator(Generator):
         return [["MULTI"], *body, ["DISCARD"] if self.chance(0.03) else Compound(["EXEC"], body)]
 
     def script(self, body):
+        body = [command for command in body if command[0] not in self.refused_in_scripts]
         keys = keys_of(body)
         declared = self.one([keys, keys, keys[:1], []])
         call = self.one([["EVAL", SCRIPT], ["EVALSHA", hashlib.sha1(SCRIPT.encode()).hexdigest()], ["FCALL", "run"]])

@@ -123,7 +123,9 @@ def groups_of(client, key):
 def compare_keys(master, copy, keys):
     kinds = ask_all(master, [("TYPE", key) for key in keys])
     reads = [(READS[kind][0], key, *READS[kind][1:]) for key, kind in zip(keys, kinds)]
-    for key, wanted, found in zip(keys, ask_all(master, reads), ask_all(copy, reads)):
+    for key, kind, wanted, found in zip(keys, kinds, ask_all(master, reads), ask_all(copy, reads)):
+        if kind == b"zset":  # before Redis 7.2, scores have 17 digits
+            wanted, found = ([*reply[::2], *map(float, reply[1::2])] for reply in (wanted, found))
         assert wanted == found, f"{key} differs: {str(wanted)[-200:]} at the source, {str(found)[-200:]} here"
     for key in (key for key, kind in zip(keys, kinds) if kind == b"stream"):
         assert groups_of(master, key) == groups_of(copy, key), f"the groups of {key} differ"

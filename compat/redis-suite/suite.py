@@ -10,6 +10,8 @@ DONE = re.compile(r"^\[\d+/\d+ done\]")
 ELAPSED = re.compile(r" \(\d+ ms\)$")
 # The suite's tags for features that a server may not support.
 TAGS = "-needs:repl -needs:save -needs:config-maxmemory -large-memory"
+# These units expect Redis 7.0's encodings for small lists, which 7.2 calls listpacks.
+WITH_OLD_ENCODINGS = {"unit/type/list", "unit/sort", "unit/keyspace"}
 SILENT_SECONDS = 600  # a test that takes longer fails, and with it its unit
 
 
@@ -134,6 +136,8 @@ def run(source, unit, where, patterns, log_path, control_port):
         file.write("\n".join(pattern for pattern in patterns if not pattern.startswith("!")))
     words = ["tclsh", "tests/test_helper.tcl", *where, "--single", unit, "--durable", "--tags", TAGS, "--skipfile", skip,
              "--baseport", str(control_port + 32), "--timeout", str(SILENT_SECONDS)]
+    if unit in WITH_OLD_ENCODINGS:
+        words.append("--ignore-encoding")
     result = UnitResult()
     with open(log_path, "w", buffering=1) as log:
         log.write(" ".join(words) + "\n")

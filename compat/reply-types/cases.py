@@ -196,6 +196,7 @@ CALLS = {
     "memory|stats": ["MEMORY STATS", "SELECT 3 ; SET k v ; MEMORY STATS"],
     "memory|usage": ["MEMORY USAGE string", "MEMORY USAGE none"],
     "mget": ["MGET string none list"],
+    "migrate": ["MIGRATE 127.0.0.1 0 none 0 1000", "! MIGRATE 127.0.0.1 0 string 0 1000 KEYS string"],
     "move": ["MOVE string 1", "MOVE none 1"],
     "mset": ["MSET a 1 b 2"],
     "msetnx": ["MSETNX a 1 b 2", "MSETNX string 1 b 2"],
@@ -372,7 +373,10 @@ OURS = {"dget", "dput", "ddel", "dcompare", "client|quorum", "client|capa", "cli
 # tests/commands/transcripts compares the replies of these with those of newer servers, except for WAITAOF.
 OURS |= {"hexpire", "hpexpire", "hexpireat", "hpexpireat", "httl", "hpttl", "hexpiretime", "hpexpiretime", "hpersist", "hgetex",
          "hsetex", "hgetdel", "delex", "delifeq", "digest", "msetex", "waitaof", "xdelex", "xackdel", "xnack"}
-OURS_BELOW = {"ring"}
+OURS |= {"increx", "clusterscan", "script|show"}
+# With this one, redis-server would refuse the next BGSAVE. compat/later-commands tries it.
+OURS |= {"bgrewriteaof"}
+OURS_BELOW = {"ring", "commandlog"}
 OURS |= {"cluster|myshardid", "cluster|slot-stats"}
 
 # Known differences (docs/use/differences.md): patterns for the call and for the place in the reply, and the
@@ -383,6 +387,9 @@ DIFFERENT = [
     (r"COMMAND DOCS.*", r"\.client\.subcommands\.[^.]+", "a command that only one of the two has"),
     (r"COMMAND DOCS.*", r".*\.lolwut\.complexity", "LOLWUT draws the ring"),
     (r"COMMAND DOCS.*", r"\.z(rev)?rank\.arguments\[\]\.(token|flags)", "WITHSCORE is newer than Redis 7.0"),
+    (r"COMMAND DOCS.*", r".*\.display_text", "newer than Redis 7.0"),
+    (r"COMMAND DOCS", r".*\.(command\|getkeys(andflags)?|migrate|xreadgroup)\.arguments.*", "as after Redis 7.0"),
+    (r".*XINFO .*", r".*\.(inactive|active-time)", "newer than Redis 7.0"),
     (r"COMMAND INFO.*", r".*\.notes", "key specifications have no notes"),
     (r"COMMAND DOCS.*", r".*\.(monitor|p?sync)\.complexity", "every command here states its complexity"),
     (r"PFDEBUG DECODE sketch", r"", "there is no sparse encoding"),

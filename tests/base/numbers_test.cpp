@@ -35,23 +35,29 @@ TEST(IntegerTextTest, RefusesTextsThatAreNotCanonical) {
   }
 }
 
-TEST(DoubleTextTest, ShowsSeventeenDigits) {
+TEST(DoubleTextTest, IsAsShortAsInRedis) {
   const std::pair<double, const char*> cases[] = {
       {0, "0"},
       {-0.0, "-0"},
       {3, "3"},
       {-17, "-17"},
       {0.5, "0.5"},
-      {0.1, "0.10000000000000001"},
-      {3.14159, "3.1415899999999999"},
+      {0.1, "0.1"},
+      {3.14159, "3.14159"},
       {123456789.123, "123456789.123"},
       {1e15, "1000000000000000"},
       {1e16, "10000000000000000"},
-      {1e17, "1e+17"},
+      {1e17, "100000000000000000"},
+      {5e18, "5e+18"},
+      {1.2345678901234567e23, "123456789012345670000000"},
+      {1.2345678901234567e24, "1.2345678901234568e+24"},
       {4503599627370497, "4503599627370497"},
-      {1e-5, "1.0000000000000001e-05"},
-      {1e300, "1.0000000000000001e+300"},
-      {5e-324, "4.9406564584124654e-324"},
+      {1e-5, "0.00001"},
+      {1e-7, "1e-7"},
+      {1.2345e-4, "1.2345e-4"},
+      {1.234567e-3, "0.001234567"},
+      {1e300, "1e+300"},
+      {5e-324, "5e-324"},
       {kInfinity, "inf"},
       {-kInfinity, "-inf"},
       {kNan, "nan"},
@@ -60,7 +66,7 @@ TEST(DoubleTextTest, ShowsSeventeenDigits) {
   for (const auto& [value, text] : cases) EXPECT_EQ(DoubleToText(value), text);
 }
 
-TEST(DoubleTextTest, AgreesWithPrintfAndReadsBackTheSameBits) {
+TEST(DoubleTextTest, ReadsBackTheSameBits) {
   const uint32_t seed = std::random_device{}();
   SCOPED_TRACE("seed " + std::to_string(seed));
   std::mt19937_64 random(seed);
@@ -69,9 +75,7 @@ TEST(DoubleTextTest, AgreesWithPrintfAndReadsBackTheSameBits) {
     if (i % 3 == 0) value = static_cast<double>(static_cast<int64_t>(random() >> (random() % 64)));
     if (i % 3 == 1) value = static_cast<double>(random() % 1000000) / 1000;
     if (!std::isfinite(value)) continue;
-    char printed[64];
-    std::snprintf(printed, sizeof(printed), "%.17g", value);
-    ASSERT_EQ(DoubleToText(value), printed);
+    const std::string printed = DoubleToText(value);
     const std::optional<double> parsed = ParseDouble(printed);
     ASSERT_TRUE(parsed) << printed;
     ASSERT_EQ(std::bit_cast<uint64_t>(*parsed), std::bit_cast<uint64_t>(value)) << printed;

@@ -116,10 +116,10 @@ TEST_F(UsersTest, ScriptsHaveTheRightsOfTheirClientOnEveryNode) {
       return app.Run(words);
     };
     EXPECT_EQ(eval(run, "incr {app}:1"), std::to_string(node + 1));
-    EXPECT_THAT(eval(run, "del {app}:1"), HasSubstr("can't run this command"));
-    EXPECT_THAT(eval(run, "get {app}secret"), HasSubstr("can't access at least one of the keys"));
-    EXPECT_THAT(eval(run, "get elsewhere"), HasSubstr("can't access at least one of the keys"));
-    EXPECT_THAT(eval(run, "publish other 1"), HasSubstr("can't publish"));
+    EXPECT_THAT(eval(run, "del {app}:1"), HasSubstr("has no permissions to run the 'del' command"));
+    EXPECT_THAT(eval(run, "get {app}secret"), HasSubstr("No permissions to access a key"));
+    EXPECT_THAT(eval(run, "get elsewhere"), HasSubstr("No permissions to access a key"));
+    EXPECT_THAT(eval(run, "publish other 1"), HasSubstr("No permissions to access a channel"));
     EXPECT_THAT(eval(run, "sort {app}:2 get {app}*"), HasSubstr("GET option of SORT denied"));
     EXPECT_THAT(eval(run, "select 1"), HasSubstr("No permissions to access database"));
     EXPECT_EQ(eval("return redis.acl_check_cmd(unpack(ARGV))", "get {app}secret"), "(nil)");
@@ -127,7 +127,7 @@ TEST_F(UsersTest, ScriptsHaveTheRightsOfTheirClientOnEveryNode) {
         eval("redis.call('incr', KEYS[1]) redis.pcall('del', KEYS[1]) return redis.call('decr', KEYS[1])",
              ""),
         std::to_string(node + 1));
-    EXPECT_THAT(Say(app, "FCALL run 1 {app}:1 get {app}secret"), HasSubstr("can't access"));
+    EXPECT_THAT(Say(app, "FCALL run 1 {app}:1 get {app}secret"), HasSubstr("No permissions to access a key"));
     EXPECT_THAT(At(node, "ACL LOG 1"),
                 HasSubstr("count|2|reason|key|context|lua|object|{app}secret|username|app"));
   }
@@ -141,7 +141,7 @@ TEST_F(UsersTest, ExecChecksAgain) {
   ASSERT_EQ(app.Run({"EVAL", "return redis.pcall('incr', 'two')", "0"}), "QUEUED");
   SetApp(2, "-decr clearselectors (+@all ~one db=1)");
   EXPECT_THAT(Say(app, "EXEC"), AllOf(StartsWith("1|-NOPERM ACLs rules changed"),
-                                      HasSubstr("|OK|1|-ERR The user executing the script can't access")));
+                                      HasSubstr("|OK|1|-ERR ACL failure in script: No permissions")));
   EXPECT_EQ(At(0, "MGET a b"), "1|(nil)");
 }
 

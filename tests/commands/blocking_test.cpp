@@ -379,6 +379,25 @@ TEST(Blocking, CanBeUnblocked) {
   }
 }
 
+TEST(Blocking, UnblockingDuringATryCountsUnlessItFindsAnElement) {
+  for (const bool has_element : {false, true}) {
+    FakeCluster cluster;
+    if (has_element) cluster.Run({"RPUSH", "b", "x"});
+    Reply reply;
+    auto blocked = std::make_shared<BlockedCall>();
+    cluster.Start({"BLPOP", "a", "b", "0"}, &reply, blocked);
+    std::optional<bool> unblocked;
+    blocked->UnblockSoon(BlockedCall::End::kTimeout, [&](bool result) { unblocked = result; });
+    EXPECT_FALSE(unblocked);
+    cluster.Settle();
+    blocked->OnAnswered();
+    EXPECT_EQ(unblocked, !has_element);
+    EXPECT_EQ(reply, has_element ? "*2\r\n$1\r\nb\r\n$1\r\nx\r\n" : std::string(kNothing));
+    cluster.Run({"RPUSH", "a", "y"});
+    EXPECT_EQ(cluster.Run({"LLEN", "a"}), ":1\r\n");
+  }
+}
+
 TEST(Blocking, NothingIsTakenForAClientThatIsGone) {
   for (uint64_t seed = 1; seed <= 50; ++seed) {
     SCOPED_TRACE(seed);

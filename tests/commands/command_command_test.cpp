@@ -44,7 +44,7 @@ const Value* Field(const Value& map, std::string_view name) {
   return nullptr;
 }
 
-// The bytes of these replies were compared with those of Redis 7.0.15.
+// The bytes of these replies were compared with those of Redis 7.2.11.
 
 TEST(CommandInfoTest, OneCommandHasTheShapeOfRedis) {
   EXPECT_EQ(
@@ -105,8 +105,10 @@ TEST(CommandDocsTest, ArgumentsHaveTheShapeOfRedis) {
   EXPECT_TRUE(reply.ends_with(
       "$9\r\narguments\r\n*1\r\n%4\r\n$4\r\nname\r\n$9\r\nkey_value\r\n$4\r\ntype\r\n$5\r\nblock\r\n"
       "$5\r\nflags\r\n~1\r\n+multiple\r\n$9\r\narguments\r\n*2\r\n"
-      "%3\r\n$4\r\nname\r\n$3\r\nkey\r\n$4\r\ntype\r\n$3\r\nkey\r\n$14\r\nkey_spec_index\r\n:0\r\n"
-      "%2\r\n$4\r\nname\r\n$5\r\nvalue\r\n$4\r\ntype\r\n$6\r\nstring\r\n"))
+      "%4\r\n$4\r\nname\r\n$3\r\nkey\r\n$4\r\ntype\r\n$3\r\nkey\r\n$12\r\ndisplay_text\r\n$3\r\nkey\r\n"
+      "$14\r\nkey_spec_index\r\n:0\r\n"
+      "%3\r\n$4\r\nname\r\n$5\r\nvalue\r\n$4\r\ntype\r\n$6\r\nstring\r\n$12\r\ndisplay_text\r\n$"
+      "5\r\nvalue\r\n"))
       << reply;
 }
 

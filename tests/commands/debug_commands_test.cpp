@@ -92,10 +92,12 @@ TEST(DescribeObjectTest, TellsEncodingAndLengthOfTheDump) {
 }
 
 TEST(EncodingLimitsTest, RoundTripsThroughText) {
-  const EncodingLimits limits{1, 2, 3, 4, uint64_t{1} << 40};
-  EXPECT_EQ(ParseEncodingLimits(ToText(limits)), limits);
+  const EncodingLimits limits{1, 2, 3, 4, uint64_t{1} << 40, 6, 7, -3};
+  EXPECT_EQ(ParseEncodingLimits(ViewsOf(ToArguments(limits))), limits);
+  const std::string_view of_older_node = "1,2,3,4,5";
+  EXPECT_EQ(ParseEncodingLimits({&of_older_node, 1}), (EncodingLimits{1, 2, 3, 4, 5}));
   for (const std::string_view bad : {"", "1", "1,2,3,4", "1,2,3,4,5,6", "1,2,3,4,x", "1,2,3,4,-5", ",,,,"}) {
-    EXPECT_FALSE(ParseEncodingLimits(bad).has_value()) << bad;
+    EXPECT_FALSE(ParseEncodingLimits({&bad, 1}).has_value()) << bad;
   }
 }
 
@@ -111,13 +113,14 @@ TEST(EncodingLimitsTest, DecideWhatObjectEncodingSays) {
   EXPECT_EQ(encoding("h") + encoding("s") + encoding("z"), "listpack\r\nintset\r\nlistpack\r\n");
   const std::pair<EncodingLimits, std::string> cases[] = {
       {{1, 64, 2, 2, 64}, "hashtable\r\nintset\r\nlistpack\r\n"},
-      {{2, 1, 1, 2, 2}, "hashtable\r\nhashtable\r\nlistpack\r\n"},
+      {{2, 1, 1, 2, 2}, "hashtable\r\nlistpack\r\nlistpack\r\n"},
+      {{2, 2, 1, 2, 2, 1}, "listpack\r\nhashtable\r\nlistpack\r\n"},
       {{2, 2, 2, 1, 64}, "listpack\r\nintset\r\nskiplist\r\n"},
       {{2, 2, 2, 2, 1}, "listpack\r\nintset\r\nskiplist\r\n"},
   };
   for (const auto& [limits, encodings] : cases) {
     cluster.dispatcher().SetEncodingLimits(limits);
-    EXPECT_EQ(encoding("h") + encoding("s") + encoding("z"), encodings) << ToText(limits);
+    EXPECT_EQ(encoding("h") + encoding("s") + encoding("z"), encodings) << ToArguments(limits)[0];
   }
   cluster.dispatcher().SetEncodingLimits({});
   EXPECT_EQ(encoding("h"), "listpack\r\n");

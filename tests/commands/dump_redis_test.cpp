@@ -7,6 +7,7 @@
 #include <random>
 
 #include "commands/command_harness.h"
+#include "orrery/base/numbers.h"
 #include "real_redis/real_redis.h"
 #include "resp/value_parser.h"
 
@@ -77,8 +78,10 @@ class DumpRedisTest : public testing::Test {
     if (kind == "set") return {"SMEMBERS", key};
     return {"ZRANGE", key, "0", "-1", "WITHSCORES"};
   }
-  /// Normalizes the order of fields and members.
+  /// Normalizes the order of fields and members, and the 17 digits of Redis 7.0's scores.
   static Words Comparable(const std::string& kind, Words shown) {
+    for (size_t i = 1; kind == "zset" && i < shown.size(); i += 2)
+      shown[i] = DoubleToText(std::stod(shown[i]));
     if (kind == "set") std::sort(shown.begin(), shown.end());
     if (kind != "hash") return shown;
     std::vector<std::pair<std::string, std::string>> pairs;

@@ -61,7 +61,7 @@ TEST(LookupCountsTest, CountsWhatRedisCounts) {
 void AddKeyed(const CommandSpec& spec, const std::string& name, std::set<std::string>* names) {
   for (const CommandSpec& subcommand : spec.subcommands)
     AddKeyed(subcommand, name + " " + std::string(subcommand.name), names);
-  // Orrery's own commands cannot be recorded from Redis 7.0. For newer ones, key_events/ records the misses.
+  // Orrery's own commands cannot be recorded from Redis 7.2. For newer ones, key_events/ records the misses.
   const bool in_redis = spec.since < "7.2" && spec.group != "dynamo" && spec.name != "pfdebug" &&
                         !spec.name.starts_with("restore");
   if (spec.handler != nullptr && in_redis) names->insert(name);

@@ -3,12 +3,13 @@
 
     tests/commands/record_transcripts.py [transcripts/strings.txt ...]
 
-Starts redis-server (7.0) for itself on a socket in a temporary directory, empties it before each file, runs the file's
+Starts redis-server for itself on a socket in a temporary directory, empties it before each file, runs the file's
 commands and writes every reply below its command, in place of the one that stood there. New commands are written into a
 transcript as "> ..." lines alone and recorded once; from then on the tests need no Redis. In lookups.txt it is the numbers
 before the commands that are written, and in key_events/ the events after them.
 
-A file whose name starts with "redis8_" or "valkey_" needs that server: set REDIS8_SERVER or VALKEY_SERVER to its path.
+Set REDIS72_SERVER to the path of Redis 7.2. A file whose name starts with "redis70_", "redis8_" or "valkey_" needs
+REDIS70_SERVER, REDIS8_SERVER or VALKEY_SERVER instead.
 """
 
 import os
@@ -151,7 +152,7 @@ def record_key_events(redis, path):
 
 def record_with_own_server(file):
     kind = file.name.split("_")[0]
-    program = os.environ[kind.upper() + "_SERVER"] if kind in ("redis8", "valkey") else "redis-server"
+    program = os.environ[(kind.upper() if kind in ("redis70", "redis8", "valkey") else "REDIS72") + "_SERVER"]
     recorders = {"transcripts": record, "key_events": record_key_events}
     with RedisServer(program=program, port=0) as server:
         recorders.get(file.resolve().parent.name, record_lookups)(Redis(server.address), file)

@@ -32,6 +32,36 @@ class StreamBlocking : public testing::Test {
   FakeCluster cluster_;
 };
 
+TEST_F(StreamBlocking, ClaimWakesOnceAnEntryIsIdleLongEnough) {
+  Add("b", "1");
+  Consume("g");
+  const auto& reply =
+      Block({"XREADGROUP", "GROUP", "g", "d", "BLOCK", "0", "CLAIM", "2000", "STREAMS", "a", "b", ">", ">"});
+  for (int step = 0; step < 19; ++step) cluster_.Advance(100);
+  EXPECT_FALSE(reply);
+  for (int step = 0; step < 4; ++step) cluster_.Advance(100);
+  ASSERT_TRUE(reply);
+  EXPECT_TRUE(reply->starts_with("*1\r\n*2\r\n$1\r\nb\r\n*1\r\n*4\r\n$3\r\n1-0\r\n")) << *reply;
+  EXPECT_TRUE(cluster_.Run({"XPENDING", "b", "g"}).ends_with(Array({"d", "1"})));
+}
+
+TEST_F(StreamBlocking, ConsumerHasATimeForAskingAndOneForGettingEntries) {
+  const auto times = [&] {
+    const std::string info = cluster_.Run({"XINFO", "CONSUMERS", "a", "g"});
+    return info.substr(info.find("idle"));
+  };
+  const auto ask = [&] { cluster_.Run({"XREADGROUP", "GROUP", "g", "c", "STREAMS", "a", ">"}); };
+  ask();
+  EXPECT_EQ(times(), "idle\r\n:0\r\n$8\r\ninactive\r\n:-1\r\n");
+  Add("a", "1");
+  ask();
+  cluster_.Advance(500);
+  ask();
+  cluster_.Advance(20);
+  ask();  // too soon for another write
+  EXPECT_EQ(times(), "idle\r\n:20\r\n$8\r\ninactive\r\n:520\r\n");
+}
+
 TEST_F(StreamBlocking, LateReadStartsAgainAtTheClockOfThatSlot) {
   Add("a", "1");
   const uint64_t deadline_ms = cluster_.WallMs() + 10;

@@ -6,9 +6,9 @@
 
 namespace orrery::commands {
 
-/// A session with redis-server 7.0, recorded by record_transcripts.py. Orrery must give the same replies.
-/// Files named redis8_* and valkey_* come from Redis 8.8 and Valkey 9.1. Empty lines are ignored, and the
-/// others are:
+/// A session with redis-server 7.2, recorded by record_transcripts.py. Orrery must give the same replies.
+/// Files named redis8_* and valkey_* come from Redis 8.8 and Valkey 9.1. Files named redis70_* have replies
+/// that we keep as in Redis 7.0. Empty lines are ignored, and the others are:
 ///
 ///     # text          a comment
 ///     > GET key       a command in redis-cli syntax; the next line is its reply, as RenderReply prints it

@@ -1,4 +1,4 @@
-// Replays the sessions in transcripts/ and expects the replies of redis-server 7.0. See transcript.h.
+// Replays the sessions in transcripts/ and expects the replies of redis-server. See transcript.h.
 
 #include "commands/transcript.h"
 

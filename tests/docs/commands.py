@@ -48,7 +48,8 @@ TITLES = {
 }
 # COMMAND DOCS gives Orrery's own commands this version, and does not say whose version a later one is.
 OWN_VERSION = "7.0.0"
-FROM_VALKEY = {"CLIENT CAPA", "DELIFEQ"}
+FROM_VALKEY = {"CLIENT CAPA", "CLUSTERSCAN", "COMMANDLOG GET", "COMMANDLOG HELP", "COMMANDLOG LEN", "COMMANDLOG RESET",
+               "DELIFEQ", "SCRIPT SHOW"}
 
 
 @dataclass(frozen=True)

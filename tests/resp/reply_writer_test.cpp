@@ -41,7 +41,7 @@ const WriterCase kCases[] = {
     {"Integer", [](auto& w) { w.Integer(-42); }, ":-42\r\n", ":-42\r\n"},
     {"SmallestInteger", [](auto& w) { w.Integer(std::numeric_limits<int64_t>::min()); },
      ":-9223372036854775808\r\n", ":-9223372036854775808\r\n"},
-    {"Double", [](auto& w) { w.Double(0.1); }, "$19\r\n0.10000000000000001\r\n", ",0.10000000000000001\r\n"},
+    {"Double", [](auto& w) { w.Double(0.1); }, "$3\r\n0.1\r\n", ",0.1\r\n"},
     {"WholeDouble", [](auto& w) { w.Double(3); }, "$1\r\n3\r\n", ",3\r\n"},
     {"InfiniteDouble", [](auto& w) { w.Double(-std::numeric_limits<double>::infinity()); }, "$4\r\n-inf\r\n",
      ",-inf\r\n"},

@@ -1,4 +1,4 @@
-// Compares INFO's sections and fields with those of redis-server 7.0.
+// Compares INFO's sections and fields with those of redis-server 7.2.
 
 #include <gtest/gtest.h>
 
@@ -17,16 +17,17 @@ struct RedisSection {
   const char* fields;
 };
 
-// What redis-server 7.0.15 with appendonly shows, in its order.
+// What redis-server 7.2.11 with appendonly shows, in its order.
 constexpr RedisSection kRedisSections[] = {
     {"server",
      "redis_version redis_git_sha1 redis_git_dirty redis_build_id redis_mode os arch_bits monotonic_clock "
      "multiplexing_api atomicvar_api gcc_version process_id process_supervised run_id tcp_port "
      "server_time_usec uptime_in_seconds uptime_in_days hz configured_hz lru_clock executable config_file "
-     "io_threads_active"},
+     "io_threads_active listener0"},
     {"clients",
      "connected_clients cluster_connections maxclients client_recent_max_input_buffer "
-     "client_recent_max_output_buffer blocked_clients tracking_clients clients_in_timeout_table"},
+     "client_recent_max_output_buffer blocked_clients tracking_clients clients_in_timeout_table "
+     "total_blocking_keys total_blocking_keys_on_nokey"},
     {"memory",
      "used_memory used_memory_human used_memory_rss used_memory_rss_human used_memory_peak "
      "used_memory_peak_human used_memory_peak_perc used_memory_overhead used_memory_startup "
@@ -64,7 +65,10 @@ constexpr RedisSection kRedisSections[] = {
      "active_defrag_key_misses total_active_defrag_time current_active_defrag_time tracking_total_keys "
      "tracking_total_items tracking_total_prefixes unexpected_error_replies total_error_replies "
      "dump_payload_sanitizations total_reads_processed total_writes_processed io_threaded_reads_processed "
-     "io_threaded_writes_processed reply_buffer_shrinks reply_buffer_expands"},
+     "io_threaded_writes_processed reply_buffer_shrinks reply_buffer_expands eventloop_cycles "
+     "eventloop_duration_sum eventloop_duration_cmd_sum instantaneous_eventloop_cycles_per_sec "
+     "instantaneous_eventloop_duration_usec acl_access_denied_auth acl_access_denied_cmd "
+     "acl_access_denied_key acl_access_denied_channel"},
     {"replication",
      "role connected_slaves master_failover_state master_replid master_replid2 master_repl_offset "
      "second_repl_offset repl_backlog_active repl_backlog_size repl_backlog_first_byte_offset "

@@ -75,7 +75,7 @@ TEST(RedisConfTest, ConfigGetShowsWhatRedisShows) {
     const std::string_view pattern[] = {directive.name};
     EXPECT_EQ(MatchSettings(Config(), pattern).size(), 1u) << directive.name;
     const Setting* setting = FindSetting(directive.name);
-    // A setting that Redis 7.0 omits from pattern matches is omitted here too.
+    // A setting that Redis 7.2 omits from pattern matches is omitted here too.
     EXPECT_EQ(shown.contains(directive.name), !setting->has(Setting::kHidden)) << directive.name;
   }
 }

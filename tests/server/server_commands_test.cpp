@@ -13,7 +13,7 @@ TEST(InfoTest, HasSectionsAndFieldsOfRedis) {
   client.Ask("set k v");
   client.Ask("nonsense");
   const std::string info = client.Ask("info everything");
-  for (const char* part : {"# Server\r\nredis_version:7.0.15\r\n",
+  for (const char* part : {"# Server\r\nredis_version:7.2.11\r\n",
                            "redis_mode:cluster\r\n",
                            "# Clients\r\nconnected_clients:1\r\n",
                            "maxclients:10000\r\n",

@@ -60,7 +60,7 @@ TEST(SessionTest, HelloChoosesTheProtocol) {
   const auto reply = client.ReadReply();
   ASSERT_TRUE(reply.has_value());
   EXPECT_EQ(reply->type(), resp::Value::Type::kMap);
-  EXPECT_TRUE(TestClient::ToText(*reply).starts_with("[server redis version 7.0.15 proto 3 id "));
+  EXPECT_TRUE(TestClient::ToText(*reply).starts_with("[server redis version 7.2.11 proto 3 id "));
   EXPECT_EQ(client.Ask("client getname"), "me");
   client.Send(TestClient::Encode("config get port"));
   EXPECT_EQ(client.ReadReply()->type(), resp::Value::Type::kMap);
