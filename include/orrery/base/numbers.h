@@ -7,7 +7,7 @@
 
 namespace orrery {
 
-// Reads and prints numbers exactly as Redis 7.0 does. Clients compare these texts byte for byte, so every
+// Reads and prints numbers exactly as Redis 7.2 does. Clients compare these texts byte for byte, so every
 // command that takes or returns a number uses these functions.
 //
 // All are pure functions, safe on any thread. Some use strtod, which depends on the locale: the process must
@@ -20,8 +20,7 @@ inline constexpr size_t kIntegerTextMax = 20;
 size_t FormatInteger(int64_t value, char* out);
 void AppendInteger(int64_t value, std::string* out);
 
-/// 17 significant digits, like printf's %.17g: 0.1 becomes "0.10000000000000001", and 3 becomes "3". Also
-/// "inf", "-inf" and "nan".
+/// The shortest text that reads back as the same number: "0.1", "3", "1e-7". Also "inf", "-inf" and "nan".
 std::string DoubleToText(double value);
 
 /// The format of INCRBYFLOAT: at most 17 digits after the point, no trailing zeros, no exponent, no "-0".
