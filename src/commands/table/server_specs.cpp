@@ -14,9 +14,11 @@ constexpr CommandSpec kCommandSubcommands[] = {
         .Tips(kUnordered)
         .Docs("server", "7.0.0", "O(N) with N commands asked for", "Describes commands and their arguments"),
     Command("getkeys", -4, kAnytime)
+        .Syntax("command [arg]...")
         .Categories("connection")
         .Docs("server", "2.8.13", "O(N) with N arguments", "The keys among a command's arguments"),
     Command("getkeysandflags", -4, kAnytime)
+        .Syntax("command [arg]...")
         .Categories("connection")
         .Docs("server", "7.0.0", "O(N) with N arguments",
               "The keys among a command's arguments, and how it accesses them"),
@@ -41,8 +43,12 @@ constexpr CommandSpec kConfigSubcommands[] = {
         .Syntax("(parameter=parameter)...")
         .Docs("server", "2.0.0", "O(N) with N settings asked for", "Shows settings"),
     Command::Help().Docs("server", "5.0.0", "O(1)", "Lists the subcommands of CONFIG"),
-    Command("resetstat", 2, kOperator).Docs("server", "2.0.0", "O(1)", "Sets the counters of INFO to zero"),
-    Command("rewrite", 2, kOperator).Docs("server", "2.8.0", "O(1)", "Writes the settings into their file"),
+    Command("resetstat", 2, kOperator)
+        .Tips(kToAllNodes)
+        .Docs("server", "2.0.0", "O(1)", "Sets the counters of INFO to zero"),
+    Command("rewrite", 2, kOperator)
+        .Tips(kToAllNodes)
+        .Docs("server", "2.8.0", "O(1)", "Writes the settings into their file"),
     Command("set", -4, kOperator)
         .Syntax("(parameter_value=parameter value)...")
         .Tips(kToAllNodes)
@@ -89,7 +95,7 @@ constexpr CommandSpec kLatencySubcommands[] = {
         .Docs("server", "2.8.13", "O(1)", "The last latency spike of every event"),
     Command("reset", -2, kOperator)
         .Syntax("[event]...")
-        .Tips(kToAllNodes)
+        .Tips("request_policy:all_nodes response_policy:agg_sum")
         .Docs("server", "2.8.13", "O(1)", "Clears the recorded latency spikes"),
 };
 
@@ -127,6 +133,22 @@ constexpr CommandSpec kSlowlogSubcommands[] = {
         .Docs("server", "2.2.12", "O(N) with N entries", "Clears the slow log"),
 };
 
+constexpr CommandSpec kCommandlogSubcommands[] = {
+    Command("get", 4, kAdmin | kAnytime)
+        .Syntax("count:i (type=SLOW|LARGE-REQUEST|LARGE-REPLY)")
+        .Tips("request_policy:all_nodes nondeterministic_output")
+        .Docs("server", "8.1.0", "O(N) with N entries", "The latest slow or large commands"),
+    Command::Help().Docs("server", "8.1.0", "O(1)", "Lists the subcommands of COMMANDLOG"),
+    Command("len", 3, kAdmin | kAnytime)
+        .Syntax("(type=SLOW|LARGE-REQUEST|LARGE-REPLY)")
+        .Tips("request_policy:all_nodes response_policy:agg_sum nondeterministic_output")
+        .Docs("server", "8.1.0", "O(1)", "How many commands a log has"),
+    Command("reset", 3, kAdmin | kAnytime)
+        .Syntax("(type=SLOW|LARGE-REQUEST|LARGE-REPLY)")
+        .Tips(kToAllNodes)
+        .Docs("server", "8.1.0", "O(N) with N entries", "Clears a log"),
+};
+
 constexpr CommandSpec kModuleSubcommands[] = {
     Command::Help().Docs("server", "5.0.0", "O(1)", "Lists the subcommands of MODULE"),
     Command("list", 2, kAdmin | kNoscript)
@@ -138,6 +160,9 @@ constexpr CommandSpec kModuleSubcommands[] = {
 
 std::span<const CommandSpec> ServerCommands() {
   static constexpr CommandSpec kSpecs[] = {
+      Command("bgrewriteaof", 1, kAdmin | kNoscript | kNoAsyncLoading)
+          .Docs("server", "1.0.0", "O(N) with N bytes on the node's disk",
+                "Compacts the node's store in the background"),
       Command("bgsave", -1, kAdmin | kNoscript | kNoAsyncLoading)
           .Syntax("[SCHEDULE]")
           .Docs("server", "1.0.0", "O(N) with N files",
@@ -147,6 +172,8 @@ std::span<const CommandSpec> ServerCommands() {
           .Categories("connection")
           .Tips(kUnordered)
           .Docs("server", "2.8.13", "O(N) with N commands", "Everything about every command"),
+      Container("commandlog", "server", "8.1.0", "Commands about the logs of slow and large commands",
+                kCommandlogSubcommands),
       Container("config", "server", "2.0.0", "Commands about settings", kConfigSubcommands),
       Command("debug", -2, kOperator)
           .Is(Role::kDebug)
@@ -167,6 +194,15 @@ std::span<const CommandSpec> ServerCommands() {
           .Syntax("[VERSION version:i]")
           .Docs("server", "5.0.0", "O(N) with N nodes", "Draws the ring"),
       Container("memory", "server", "4.0.0", "Commands about memory", kMemorySubcommands),
+      Command("migrate", -6, kWrite | kMovableKeys | kNoscript | kNoMulti)
+          .Is(Role::kMigrate)
+          .Keys({3, 3, 1}, "RW access delete")
+          .Syntax(R"(host port:i (key-selector=key|"") destination-db:i timeout:i [COPY] [REPLACE] )"
+                  "[authentication=AUTH password|AUTH2 (auth2=username password)] [KEYS key:k1]...")
+          .Categories("keyspace dangerous")
+          .Tips(kNondeterministic)
+          .Docs("generic", "2.6.0", "O(N) with N bytes in the keys",
+                "Moves or copies keys to another server"),
       Container("module", "server", "4.0.0", "Commands about modules", kModuleSubcommands),
       Command("replicaof", -3, kAdmin | kNoscript | kStale | kNoAsyncLoading)
           .Syntax("(args=(host-port=host port:i)|(no-one=NO ONE))")
@@ -203,7 +239,7 @@ std::span<const CommandSpec> ServerCommands() {
           .Is(Role::kTime)
           .Tips(kNondeterministic)
           .Docs("server", "2.6.0", "O(1)", "The node's wall clock"),
-      Command("wait", 3, kNoscript)
+      Command("wait", 3, 0)
           .Syntax("numreplicas:i timeout:i")
           .Categories("connection")
           .Tips("request_policy:all_shards response_policy:agg_min")

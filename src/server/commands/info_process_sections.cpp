@@ -92,6 +92,18 @@ std::string BackupLines(const BackupRecord& record) {
       latest.node ? latest.node.ToName() : "", one_line(latest.path), latest.keys, latest.bytes);
 }
 
+/// Redis numbers them by their kind.
+std::string ListenerLines(const Config& config, uint16_t main_port) {
+  std::string binds;
+  for (const std::string& address : config.bind) binds += ",bind=" + address;
+  std::string text;
+  if (config.port != 0 || config.tls_port == 0)
+    text += fmt::format("listener0:name=tcp{},port={}\r\n", binds, main_port);
+  if (!config.unixsocket.empty()) text += fmt::format("listener1:name=unix,bind={}\r\n", config.unixsocket);
+  if (config.tls_port != 0) text += fmt::format("listener2:name=tls{},port={}\r\n", binds, config.tls_port);
+  return text;
+}
+
 }  // namespace
 
 std::string InfoServer(const InfoData& data) {
@@ -110,13 +122,14 @@ std::string InfoServer(const InfoData& data) {
       "\r\nrun_id:{}\r\n"
       "tcp_port:{}\r\nserver_time_usec:{}\r\nuptime_in_seconds:{}\r\nuptime_in_days:{}\r\nhz:1\r\nconfigured_"
       "hz:1\r\n"
-      "lru_clock:{}\r\nexecutable:{}\r\nconfig_file:{}\r\nio_threads_active:{}\r\nthreads:{}\r\n"
+      "lru_clock:{}\r\nexecutable:{}\r\nconfig_file:{}\r\nio_threads_active:{}\r\n{}threads:{}\r\n"
       "availability_zone:{}\r\n",
-      kRedisVersion, kReleaseVersion, kReleaseVersion, TraitsOf(data.face).mode, SystemName(),
+      config.reported_version, kReleaseVersion, kReleaseVersion, TraitsOf(data.face).mode, SystemName(),
       sizeof(void*) * CHAR_BIT, __GNUC__, __GNUC_MINOR__, __GNUC_PATCHLEVEL__, getpid(),
       SupervisedName(config.supervised), state.run_id, PortOfFace(data), now_ms * 1000, uptime_s,
       uptime_s / 86400, now_ms / 1000 % (1 << 24), state.executable, state.config->file(),
-      state.workers.size() > 1 ? 1 : 0, state.workers.size(), view->ZoneOf(view->self));
+      state.workers.size() > 1 ? 1 : 0, ListenerLines(config, state.port), state.workers.size(),
+      view->ZoneOf(view->self));
 }
 
 std::string InfoClients(const InfoData& data) {
@@ -124,7 +137,7 @@ std::string InfoClients(const InfoData& data) {
       "connected_clients:{}\r\ncluster_connections:{}\r\nmaxclients:{}\r\nclient_recent_max_input_buffer:{}"
       "\r\n"
       "client_recent_max_output_buffer:{}\r\nblocked_clients:{}\r\ntracking_clients:{}\r\nclients_in_timeout_"
-      "table:0\r\n",
+      "table:0\r\ntotal_blocking_keys:0\r\ntotal_blocking_keys_on_nokey:0\r\n",
       data.worker.state().clients.count.load(), data.facts.links.size(), data.worker.config().maxclients,
       data.metrics.input_buffer_max, data.metrics.output_buffer_max, data.metrics.blocked_clients,
       data.metrics.tracking_clients);
@@ -194,12 +207,16 @@ std::string InfoPersistence(const InfoData& data) {
       "rdb_last_cow_size:0\r\nrdb_last_load_keys_expired:0\r\nrdb_last_load_keys_loaded:0\r\n",
       checkpoint.in_progress ? 1 : 0, checkpoint.last_save_s, checkpoint.last_ok ? "ok" : "err",
       checkpoint.last_duration_s, running_s, checkpoint.saves);
-  // The write-ahead log serves as the append-only file. It is never rewritten.
+  // The write-ahead log serves as the append-only file, and a requested compaction as its rewrite.
+  const storage::CompactionRequests rewrites = data.worker.node().Compactions();
   text += fmt::format(
-      "aof_enabled:1\r\naof_rewrite_in_progress:0\r\naof_rewrite_scheduled:0\r\naof_last_rewrite_time_sec:-"
-      "1\r\n"
-      "aof_current_rewrite_time_sec:-1\r\naof_last_bgrewrite_status:ok\r\naof_rewrites:0\r\n"
-      "aof_rewrites_consecutive_failures:0\r\naof_last_write_status:{}\r\naof_last_cow_size:0\r\n"
+      "aof_enabled:1\r\naof_rewrite_in_progress:{:d}\r\naof_rewrite_scheduled:0\r\n"
+      "aof_last_rewrite_time_sec:{}\r\naof_current_rewrite_time_sec:{}\r\naof_last_bgrewrite_status:{}\r\n"
+      "aof_rewrites:{}\r\naof_rewrites_consecutive_failures:{}\r\n",
+      rewrites.running_s >= 0, rewrites.last_duration_s, rewrites.running_s,
+      rewrites.failures_in_a_row == 0 ? "ok" : "err", rewrites.count, rewrites.failures_in_a_row);
+  text += fmt::format(
+      "aof_last_write_status:{}\r\naof_last_cow_size:0\r\n"
       "module_fork_in_progress:0\r\nmodule_fork_last_cow_size:0\r\naof_current_size:{}\r\naof_base_size:0\r\n"
       "aof_pending_rewrite:0\r\naof_buffer_length:0\r\naof_pending_bio_fsync:0\r\naof_delayed_fsync:0\r\n"
       "writes_stopped:{}\r\nwrites_stopped_reason:{}\r\n",

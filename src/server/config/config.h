@@ -23,6 +23,7 @@
 #include "orrery/runtime/stream.h"
 #include "orrery/runtime/tls_context.h"
 #include "orrery/storage/key_event.h"
+#include "server/config/version.h"
 
 namespace orrery::server {
 
@@ -159,6 +160,7 @@ struct Config {
                                               OutputLimit{uint64_t{32} << 20, uint64_t{8} << 20, 60}};
   std::string maxmemory_clients = "0";  ///< bytes, or a percentage of maxmemory
   uint32_t databases = 16;
+  std::string reported_version = std::string(kRedisVersion);
   rdb::ExportFormat export_format = rdb::ExportFormat::kAuto;
 
   // Users.
@@ -182,6 +184,10 @@ struct Config {
   std::vector<std::string> http_bind = {"127.0.0.1", "-::1"};
   int64_t slowlog_log_slower_than_us = 10000;
   uint64_t slowlog_max_len = 128;
+  int64_t large_request_bytes = int64_t{1} << 20;  ///< -1: none is logged
+  uint64_t large_request_log_max_len = 128;
+  int64_t large_reply_bytes = int64_t{1} << 20;  ///< -1: none is logged
+  uint64_t large_reply_log_max_len = 128;
   uint64_t latency_monitor_threshold_ms = 0;
   bool latency_tracking = true;
   std::vector<double> latency_percentiles = {50, 99, 99.9};
@@ -191,6 +197,9 @@ struct Config {
   uint64_t hash_max_listpack_entries = 512;
   uint64_t hash_max_listpack_value = 64;
   uint64_t set_max_intset_entries = 512;
+  uint64_t set_max_listpack_entries = 128;
+  uint64_t set_max_listpack_value = 64;
+  int32_t list_max_listpack_size = -2;
   uint64_t zset_max_listpack_entries = 128;
   uint64_t zset_max_listpack_value = 64;
 
@@ -271,7 +280,8 @@ struct Config {
   bool UsesTls() const { return TakesTlsClients() || tls_cluster != PeerTls::kNo || tls_replication; }
   commands::EncodingLimits Encodings() const {
     return {hash_max_listpack_entries, hash_max_listpack_value, set_max_intset_entries,
-            zset_max_listpack_entries, zset_max_listpack_value};
+            zset_max_listpack_entries, zset_max_listpack_value, set_max_listpack_entries,
+            set_max_listpack_value,    list_max_listpack_size};
   }
   const OutputLimit& output_limit(ClientClass c) const { return output_limits[static_cast<size_t>(c)]; }
   bool operator==(const Config&) const = default;

@@ -31,7 +31,7 @@ struct LoopParts {
   CommandRunner* runner = nullptr;
   NodeAccess* node = nullptr;
   messaging::Bus* bus = nullptr;
-  /// Connects to another server, for REPLICAOF. The handler learns the result later.
+  /// Connects to another server, for REPLICAOF and MIGRATE. The handler learns the result later.
   std::function<std::unique_ptr<runtime::Stream>(const std::string& host, uint16_t port,
                                                  runtime::StreamHandler& handler)>
       connect = nullptr;
@@ -47,6 +47,8 @@ struct ServerContext {
   const CommandIndex* sentinel_commands = nullptr;  ///< null if no client can have the Sentinel face
   uint16_t port = 0;
   Slowlog slowlog;
+  Slowlog large_requests;
+  Slowlog large_replies;
   AclLog acl_log;
   LatencyMonitor latency;
   HotKeys hot_keys;
