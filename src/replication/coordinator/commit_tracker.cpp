@@ -130,10 +130,6 @@ void CommitTracker::AddReply(CoordinatedSlot* slot, PendingPtr reply, bool entry
     reply->response.after = context_.slots->At(id).clock().Get(context_.self);
     return AddEarlyReply(std::move(reply));
   }
-  // With W = 1, only our own commit is missing. Settling now saves another visit to the slot after it.
-  if (reply->write_quorum == 0 && context_.W(id) == 1 && slot->participants.others.empty() &&
-      slot->commit.replies.empty() && reply->sequence <= Settle(slot))
-    return AddEarlyReply(std::move(reply));
   // A reply that needs other nodes is checked when they answer.
   const bool needs_others = !settled && reply->write_quorum == 0 && context_.W(id) > 1;
   if (!needs_others) MarkDue(id);
