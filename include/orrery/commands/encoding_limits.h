@@ -26,7 +26,7 @@ struct EncodingLimits {
 /// Encodes the limits as two arguments, so that the entry node can send them to the coordinator. Version 0.2
 /// sends and reads only the first.
 std::vector<std::string> ToArguments(const EncodingLimits& limits);
-/// A missing argument stands for the defaults. nullopt if one is malformed.
+/// A missing argument means the defaults. nullopt if one is malformed.
 std::optional<EncodingLimits> ParseEncodingLimits(std::span<const std::string_view> args);
 
 }  // namespace orrery::commands

@@ -10,7 +10,7 @@
 namespace orrery::commands {
 
 /// Samples the keys of a slot, and ranks them by the eviction policy. It reads the stored keys, so it also
-/// finds those that nobody has used since the start. One per loop.
+/// finds those that no client has used since the start. One per loop.
 class VictimFinder final : public replication::VictimSource {
  public:
   /// While a policy evicts, the executor notes the use of keys here. Both must outlive this object.

@@ -62,7 +62,7 @@ void Evictor::Configure() {
 void Evictor::OnReachChanged() {
   are_own_slots_stale_ = true;
   meter_.NoteBehind();
-  // A peer that comes back may be a new incarnation, whose figures begin anew.
+  // A peer that comes back may be a new incarnation, whose figures start at zero.
   std::erase_if(homes_, [this](const auto& home) { return !context_.InReach(home.first); });
   Configure();
 }

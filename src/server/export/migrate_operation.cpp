@@ -39,7 +39,7 @@ void MigrateOperation::NextRound() {
   for (Item& item : round_) Read(&item);
 }
 
-// The version comes first, so the dump has at least what the version stands for.
+// The version comes first, so the dump is at least as new as the version.
 void MigrateOperation::Read(Item* item) {
   const auto on_version = [this, self = shared_from_this(), item](const std::string& version) {
     if (version.starts_with('-')) return OnDumped(item, version);

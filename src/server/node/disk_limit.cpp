@@ -17,7 +17,7 @@ void DiskLimit::Look(const DiskFacts& disk, DiskRoom* room, uint64_t data_bytes,
   if (now_us < next_step_us_ || disk.total_bytes == 0) return;
   // The files cannot be larger than all that is used, and it takes time to measure them.
   const uint64_t own = bytes_ == 0 && used < 3 * spare ? 0 : room->OwnBytes();
-  // If other files fill the disk, eviction would empty the cache in vain.
+  // If other files fill the disk, eviction would empty the cache and not help.
   is_pressed_ = own > 3 * spare && 2 * own >= used;
   if (is_pressed_) {
     // Files that are three times as large as their data will shrink by themselves.

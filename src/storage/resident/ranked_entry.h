@@ -10,7 +10,7 @@
 
 namespace orrery::storage::resident {
 
-/// Eight bytes that stand for a key when a slot's keys are compared. Reading the key itself would be a cache
+/// Eight bytes that replace a key when a slot's keys are compared. Reading the key itself would be a cache
 /// miss.
 struct Rank {
   /// The key with the lower head sorts first. For a row, this is its database and the start of its key's
