@@ -10,7 +10,7 @@ The command gets these environment variables:
                        "$COMPAT_CLUSTER kill 1"   ends node 1 with SIGKILL
                        "$COMPAT_CLUSTER stop 1"   ends node 1 with SIGTERM
                        "$COMPAT_CLUSTER start 1"  starts node 1 again with its data
-                       "$COMPAT_CLUSTER wait"     waits until all running nodes serve
+                       "$COMPAT_CLUSTER wait"     waits until all running nodes serve and coordinate
                        "$COMPAT_CLUSTER agree"    also waits until no hints are left and all nodes have the same
                                                   RING DIGEST; every node must hold all slots
 
@@ -145,6 +145,11 @@ class Cluster:
         """Waits until all running nodes serve and know each other. Returns False after the timeout."""
         return wait_until(self._serves, seconds)
 
+    def wait_for_slots(self, seconds: float = START_SECONDS) -> bool:
+        """Waits until each node that has returned coordinates its slots again, and so is in the slot map."""
+        return wait_until(lambda: all(self.info(node).get("coordinator_rank") != "returning"
+                                      for node in range(len(self.ports)) if self.pid(node)), seconds)
+
     def agree(self, seconds: float = START_SECONDS) -> bool:
         """Waits until all nodes have equal data and no hints. All of them must run and hold all slots."""
 
@@ -189,7 +194,7 @@ def running(nodes: int = 3, settings: Sequence[str] = (), cluster_ports: bool = 
 
 def act(cluster: Cluster, action: str, *nodes: str) -> bool:
     if action in ("wait", "agree"):
-        return cluster.wait() if action == "wait" else cluster.agree()
+        return cluster.wait() and cluster.wait_for_slots() if action == "wait" else cluster.agree()
     for node in map(int, nodes):
         if action == "start":
             cluster.start(node)
