@@ -59,12 +59,16 @@ void Evictor::Configure() {
   UpdateVerdicts();
 }
 
-void Evictor::OnReachChanged() {
+void Evictor::OnViewChanged() {
   are_own_slots_stale_ = true;
+  Configure();
+}
+
+void Evictor::OnReachChanged() {
   meter_.NoteBehind();
   // A peer that comes back may be a new incarnation, whose figures start at zero.
   std::erase_if(homes_, [this](const auto& home) { return !context_.InReach(home.first); });
-  Configure();
+  OnViewChanged();
 }
 
 void Evictor::OnFill(NodeId from, const FillMessage& fill) {

@@ -33,10 +33,11 @@ class Evictor {
 
   Evictor(ShardContext* context, const Parts& parts);
 
-  /// Call this when the options or the view have changed.
+  /// Call this when the options have changed.
   void Configure();
+  void OnViewChanged();
+  /// Also notes that this node may have missed evictions.
   void OnReachChanged();
-  void OnRanksChanged() { are_own_slots_stale_ = true; }
   void OnFill(NodeId from, const FillMessage& fill);
   void Tick();
   /// Submits the evictions of this turn.

@@ -222,7 +222,7 @@ void Shard::SetView(ClusterViewPtr view) {
   coordinator_.OnReachChanged();
   catch_up_.OnViewChanged();
   pruner_.OnViewChanged();
-  evictor_.OnReachChanged();
+  before->alive == context_.view->alive ? evictor_.OnViewChanged() : evictor_.OnReachChanged();
   if (has_joined || before->members.size() != context_.view->members.size()) ownership_sync_.OnViewChanged();
   OnRolesChanged(before->roles);
 }
@@ -239,7 +239,7 @@ void Shard::OnRolesChanged(const Roles& before) {
   };
   if (std::ranges::any_of(context_.view->members, has_new_rank)) {
     coordinator_.OnRanksChanged(before);
-    evictor_.OnRanksChanged();
+    evictor_.OnViewChanged();
   }
   router_.OnReachChanged();
   transactions_.OnRolesChanged();
