@@ -78,6 +78,23 @@ TEST_F(LongWorkScenario, OtherSlotsAreServedMeanwhile) {
   Settle();
 }
 
+TEST_F(LongWorkScenario, EventOfAnotherCoordinatorWaitsForAPausedCommand) {
+  EXPECT_EQ(Do(home(0), 'm', "SADD", {"0"}), ":1\r\n");
+  Send(home(0), WithMembers("SMISMEMBER", set_, 8000));
+  RunUntil([this] { return ShardOf(home(0)).context().IsPaused(slot()); });
+  cluster().PauseNode(home(0));
+  RunFor(kNoticedUs);
+  EXPECT_EQ(Do(home(1), 'm', "SADD", {"7999"}), ":1\r\n");
+  const auto events = ReplicaOf(home(1)).backlog().Of(cluster().node(home(1)).actor(), 0, 1);
+  ASSERT_TRUE(events);
+  cluster().ResumeNode(home(0));
+  ASSERT_TRUE(ShardOf(home(0)).context().IsPaused(slot()));
+  ShardOf(home(0)).OnMessage(cluster().node(home(1)).id(), replication::EventMessage{0, events->front()});
+  ASSERT_EQ(ReplicaOf(home(0)).row_count(), 1u);
+  RunUntil([this] { return ReplicaOf(home(0)).row_count() == 2; });
+  Settle();
+}
+
 TEST_F(LongWorkScenario, LongScriptPausesAtItsCoordinator) {
   const std::string other = cluster().KeysOf(cluster().slots()[1])[0];
   const uint64_t returned = Times("batch does not fit one slot");
