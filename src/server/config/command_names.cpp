@@ -11,9 +11,8 @@ namespace {
 /// Commands of Redis 6 and 7 that do not exist here, and the dangerous ones of Redis 8 and Valkey. A
 /// configuration file may still disable them. A misspelled name remains an error, because it would leave the
 /// intended command open to everyone.
-constexpr std::string_view kAbsentCommands[] = {
-    "bgrewriteaof", "commandlog", "failover", "host:",  "migrate",  "pfselftest",
-    "post",         "sflush",     "stralgo",  "swapdb", "trimslots"};
+constexpr std::string_view kAbsentCommands[] = {"failover", "host:",   "pfselftest", "post",
+                                                "sflush",   "stralgo", "swapdb",     "trimslots"};
 
 bool IsCommand(std::string_view name) {
   return commands::CommandTable::Get().Find(name) != nullptr || std::ranges::count(kAbsentCommands, name) > 0;
