@@ -17,16 +17,19 @@ class ScriptPipelineTest : public testing::Test, private CommandRunner {
     Done done;
   };
 
-  void Add(const std::vector<std::string>& keys) {
+  void Add(const std::vector<std::string>& keys, bool is_confined = false) {
     commands::Statement statement{.args = replication::Arguments{"EVAL", "", std::to_string(keys.size())}};
     statement.script.emplace();
     for (const std::string& key : keys) statement.args.Append(key);
-    pipeline_->Add(std::move(statement), {},
+    pipeline_->Add(std::move(statement), is_confined, {},
                    [this](std::string reply) { replies_.push_back(std::move(reply)); });
   }
   /// Ends the only running batch, and returns how many scripts it had.
   size_t Answer(const std::string& reply) {
     EXPECT_EQ(started_.size(), 1u);
+    return AnswerOldest(reply);
+  }
+  size_t AnswerOldest(const std::string& reply) {
     const Started running = std::move(started_.at(0));
     started_.pop_front();
     running.done(reply);
@@ -75,6 +78,24 @@ TEST_F(ScriptPipelineTest, OnlyNeighboursWithTheSameSlotsShareATransaction) {
   EXPECT_EQ(Answer(":4\r\n"), 1u);
   EXPECT_EQ(Answer("*2\r\n:5\r\n:6\r\n"), 2u);
   for (int i = 0; i < 3; ++i) EXPECT_EQ(Answer(":7\r\n"), 1u);
+  EXPECT_TRUE(pipeline_->empty());
+}
+
+TEST_F(ScriptPipelineTest, ConfinedScriptsRunSideBySideUntilOneRepeatsASlot) {
+  for (const char* key : {"a", "b", "{a}1", "c"}) Add({key}, /*is_confined=*/true);
+  EXPECT_EQ(started_.size(), 2u);
+  AnswerOldest(":1\r\n");
+  EXPECT_FALSE(pipeline_->empty());
+  for (const char* reply : {":2\r\n", ":3\r\n", ":4\r\n"}) Answer(reply);
+  EXPECT_THAT(replies_, ElementsAre(":1\r\n", ":2\r\n", ":3\r\n", ":4\r\n"));
+  EXPECT_TRUE(pipeline_->empty());
+}
+
+TEST_F(ScriptPipelineTest, AScriptThatMayTouchAnyKeyRunsAlone) {
+  Add({"a"}, /*is_confined=*/true);
+  Add({"b"});
+  Add({"c"}, /*is_confined=*/true);
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(Answer(":1\r\n"), 1u);
   EXPECT_TRUE(pipeline_->empty());
 }
 

@@ -23,7 +23,10 @@ void CallScript(ServerCall& call) {
         std::make_shared<ScriptPipeline>(&call.worker.runner(), &session.WrittenSlots(),
                                          std::bind_front(&ClientList::AwaitPause, &call.worker.clients()));
   }
-  session.scripts->Add(std::move(*statement), session.caller(), call.Defer().deliver);
+  // With `rename-command`, a name in the source may mean another command.
+  const bool is_confined = call.worker.config().command_names.empty() &&
+                           call.worker.scripts().confined().Contains(*statement->script);
+  session.scripts->Add(std::move(*statement), is_confined, session.caller(), call.Defer().deliver);
 }
 
 void ScriptLoad(ServerCall& call) {

@@ -29,10 +29,29 @@ bool BelongTogether(const Slots& a, const Slots& b) {
 
 }  // namespace
 
-void ScriptPipeline::Add(commands::Statement statement, const Caller& caller, CommandRunner::Done done) {
+void ScriptPipeline::Add(commands::Statement statement, bool is_confined, const Caller& caller,
+                         CommandRunner::Done done) {
   if (empty()) caller_ = caller;
+  if (is_confined && scripts_.empty()) {
+    const Slots slots = DeclaredSlots(statement);
+    if (slots.size() == 1 && std::ranges::count(side_by_side_, slots[0]) == 0)
+      return RunBesideOthers(slots[0], std::move(statement), std::move(done));
+  }
   scripts_.push_back({std::move(statement), std::move(done)});
   if (!is_running_) RunNext();
+}
+
+void ScriptPipeline::RunBesideOthers(SlotId slot, commands::Statement statement, CommandRunner::Done done) {
+  side_by_side_.push_back(slot);
+  commands::Batch batch;
+  batch.written = written_;
+  batch.statements.push_back(std::move(statement));
+  runner_.RunBatch(std::move(batch), caller_,
+                   [self = shared_from_this(), slot, done = std::move(done)](std::string reply) {
+                     std::erase(self->side_by_side_, slot);
+                     done(std::move(reply));
+                     if (!self->is_running_) self->RunNext();
+                   });
 }
 
 size_t ScriptPipeline::GroupSize() const {
@@ -59,9 +78,9 @@ bool ScriptPipeline::WaitsForPause(size_t count) {
 // An answer may make the connection add the next script, or end it.
 void ScriptPipeline::RunNext() {
   is_running_ = true;
-  while (!empty() && (is_abandoned_ || !scripts_.front().error.empty()))
+  while (!scripts_.empty() && (is_abandoned_ || !scripts_.front().error.empty()))
     AnswerFirst(std::move(scripts_.front().error));
-  is_running_ = !empty();
+  is_running_ = !scripts_.empty() && side_by_side_.empty();
   if (!is_running_) return;
   const size_t count = GroupSize();
   if (WaitsForPause(count)) return;

@@ -7,13 +7,16 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "server/ports/command_runner.h"
 
 namespace orrery::server {
 
-/// The scripts that one client has sent in a row, and that have no reply yet. They run in order. Neighbours
-/// that use the same slots run as one transaction, so that they share its round trips and its commit.
+/// The scripts that one client has sent in a row, and that have no reply yet. Each sees what the earlier ones
+/// did. Confined scripts of different slots cannot affect each other, so they run side by side. All others
+/// queue up. Neighbours in the queue that use the same slots run as one transaction, so that they share its
+/// round trips and its commit.
 /// Owned by the client's session, and by the callback of the running scripts.
 class ScriptPipeline : public std::enable_shared_from_this<ScriptPipeline> {
  public:
@@ -24,10 +27,11 @@ class ScriptPipeline : public std::enable_shared_from_this<ScriptPipeline> {
   ScriptPipeline(CommandRunner* runner, std::bitset<kSlotCount>* written, AwaitPause await_pause)
       : runner_(*runner), written_(written), await_pause_(std::move(await_pause)) {}
 
-  bool empty() const { return scripts_.empty(); }
-  bool is_full() const { return scripts_.size() >= 2 * kGroupMax; }
-  /// Calls done as CommandRunner::RunBatch does. REQUIRES: all scripts in the pipeline have the same caller.
-  void Add(commands::Statement statement, const Caller& caller, CommandRunner::Done done);
+  bool empty() const { return scripts_.empty() && side_by_side_.empty(); }
+  bool is_full() const { return scripts_.size() + side_by_side_.size() >= 2 * kGroupMax; }
+  /// Calls done as CommandRunner::RunBatch does. is_confined: see ConfinedScripts.
+  /// REQUIRES: all scripts in the pipeline have the same caller.
+  void Add(commands::Statement statement, bool is_confined, const Caller& caller, CommandRunner::Done done);
   /// The client is gone, so scripts that have not started get an empty reply instead.
   void Abandon() { is_abandoned_ = !empty(); }
 
@@ -41,6 +45,7 @@ class ScriptPipeline : public std::enable_shared_from_this<ScriptPipeline> {
     std::string error = {};  ///< the reply of a script that was killed with its group
   };
 
+  void RunBesideOthers(SlotId slot, commands::Statement statement, CommandRunner::Done done);
   size_t GroupSize() const;
   bool WaitsForPause(size_t count);
   void RunNext();
@@ -52,7 +57,8 @@ class ScriptPipeline : public std::enable_shared_from_this<ScriptPipeline> {
   std::bitset<kSlotCount>* const written_;
   const AwaitPause await_pause_;
   Caller caller_;
-  std::deque<Script> scripts_;
+  std::vector<SlotId> side_by_side_;  ///< the slots of the running scripts that have skipped the queue
+  std::deque<Script> scripts_;        ///< the queue; it waits until those have ended
   size_t singles_ = 0;  ///< how many of the first scripts run one by one, because their group has failed
   commands::BatchFailure failure_;
   bool is_running_ = false;

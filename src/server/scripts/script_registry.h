@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "server/ports/node_access.h"
+#include "server/scripts/confined_scripts.h"
 #include "server/scripts/library_set.h"
 #include "server/scripts/script_cache.h"
 
@@ -31,6 +32,7 @@ class ScriptRegistry {
       : node_(*node), engine_(*engine), cache_(*cache) {}
 
   scripting::Engine& engine() { return engine_; }
+  ConfinedScripts& confined() { return confined_; }
   /// Frees what any node has flushed since the last call. Cheap if the catalog has not changed.
   void Refresh();
   /// Makes Libraries() try again to load the libraries that have failed on this loop.
@@ -73,6 +75,7 @@ class ScriptRegistry {
   ScriptCache& cache_;
   replication::CatalogPtr catalog_;  ///< the snapshot of the last Refresh
   replication::CatalogVersion last_flush_;
+  ConfinedScripts confined_;
   LibrarySet libraries_;
   bool libraries_are_stale_ = false;
   std::array<Digest, 61> recent_digests_;  ///< by the length of the source
