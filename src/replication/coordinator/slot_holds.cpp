@@ -5,12 +5,11 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/storage/row_key.h"
+#include "replication/context/tick.h"
 #include "replication/coordinator/request_rows.h"
 
 namespace orrery::replication {
 namespace {
-
-constexpr uint64_t kLeaseTickMs = 100;
 
 SlotHolds::Effect OnlyVerdict(StepReply::Verdict verdict) {
   return {.reply = {verdict}};
@@ -218,7 +217,7 @@ std::vector<SlotHolds::Lapsed> SlotHolds::Tick() {
     if (hold.via && !context_.InReach(hold.via)) ShortenLease(&hold);
     // A leader that is at long work cannot renew. A short lease says that it is gone.
     const bool may_be_working = context_.patience.is_slow() && hold.lease_ms > kInDoubtLeaseMs;
-    hold.lease_ms -= std::min(hold.lease_ms, kLeaseTickMs / (may_be_working ? Patience::kSlowdown : 1));
+    hold.lease_ms -= std::min(hold.lease_ms, kTickMs / (may_be_working ? Patience::kSlowdown : 1));
     const bool has_arrived = hold.part && context_.slots->At(slot).clock().Covers(hold.part->dot);
     if (hold.lease_ms == 0 || has_arrived) lapsed.push_back({slot, hold.part && !has_arrived});
   }

@@ -7,12 +7,12 @@
 #include "orrery/base/check.h"
 #include "orrery/base/marks.h"
 #include "orrery/storage/may_have_any.h"
+#include "replication/context/tick.h"
 
 namespace orrery::replication {
 namespace {
 
-constexpr uint64_t kTickUs = 100'000;
-static_assert(kTickUs == messaging::Bus::kTickMs * 1000);
+static_assert(kTickMs == messaging::Bus::kTickMs);
 
 ShardContext MakeContext(const ShardOptions& options, const Shard::Parts& parts, causality::Actor self,
                          ClusterViewPtr view) {

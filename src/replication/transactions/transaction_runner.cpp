@@ -5,13 +5,14 @@
 #include <vector>
 
 #include "orrery/base/marks.h"
+#include "replication/context/tick.h"
 #include "replication/transactions/in_place_attempt.h"
 
 namespace orrery::replication {
 namespace {
 
 constexpr uint64_t kLeaseMs = 1'500;
-constexpr uint64_t kTicksPerRenewal = AttemptLeader::kRenewalMs / 100;
+constexpr uint64_t kTicksPerRenewal = AttemptLeader::kRenewalMs / kTickMs;
 // Keys may expire faster than a long script runs, but the script must end.
 constexpr int kLateAttemptsMax = 4;
 constexpr int kWrongGuessesMax = 2;
