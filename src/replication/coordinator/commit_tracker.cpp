@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "orrery/base/marks.h"
-#include "orrery/replication/zone_count.h"
 
 namespace orrery::replication {
 namespace {
@@ -79,8 +78,7 @@ uint64_t CommitTracker::CommitPoint(const CoordinatedSlot& slot) const {
 uint64_t CommitTracker::Settle(CoordinatedSlot* slot) const {
   size_t wanted = context_.W(slot->id);
   if (ORRERY_MUTATION("one-copy-too-few") && wanted > 1) --wanted;
-  const uint64_t settled =
-      context_.view->write_zones > 1 ? SettleInZones(slot, wanted) : slot->quorum.Settle(wanted);
+  const uint64_t settled = slot->quorum.Settle(wanted, context_.view.get(), context_.self);
   SlotReplica& replica = context_.slots->At(slot->id);
   if (!slot->quorum.base_settled()) return settled;
   for (uint32_t i = 0; i <= slot->run.retired_actors; ++i) {
@@ -91,21 +89,6 @@ uint64_t CommitTracker::Settle(CoordinatedSlot* slot) const {
     replica.committed().Raise(actor, own);
   }
   return settled;
-}
-
-// Events of other coordinators need only their W copies. So reads go on when a zone is lost.
-uint64_t CommitTracker::SettleInZones(CoordinatedSlot* slot, size_t write_quorum) const {
-  const SlotQuorum::Condition is_spread = [this, slot](const causality::Dot& dot) {
-    return !BelongsTo(dot.actor, context_.self) || IsInEnoughZones(*slot, dot);
-  };
-  return slot->quorum.Settle(write_quorum, &is_spread);
-}
-
-bool CommitTracker::IsInEnoughZones(const CoordinatedSlot& slot, const causality::Dot& dot) const {
-  ZoneCount zones(*context_.view);
-  zones.Add(context_.self.node);
-  slot.quorum.VisitHolders(dot, [&](NodeId holder) { zones.Add(holder); });
-  return zones.is_enough_for_writes() || ORRERY_MUTATION("zones-of-copies-not-counted");
 }
 
 void CommitTracker::CountDeferredAcks(CoordinatedSlot* slot) {
@@ -141,11 +124,9 @@ void CommitTracker::AddReply(CoordinatedSlot* slot, PendingPtr reply, bool entry
 bool CommitTracker::MayReplyEarly(const CoordinatedSlot& slot, const PendingRequest& reply) const {
   if (reply.write_quorum != 0 || context_.W(slot.id) != 2) return false;
   if (slot.quorum.all_settled()) return false;  // the reply waits only for our own commit
-  if (context_.view->write_zones > 1 && !ORRERY_MUTATION("replies-bound-within-a-zone")) {
-    ZoneCount zones(*context_.view);
-    zones.Add(context_.self.node);
-    zones.Add(reply.request.entry);
-    if (!zones.is_enough_for_writes()) return false;
+  if (!SlotQuorum::SpansWriteZones(*context_.view, {&reply.request.entry, 1}) &&
+      !ORRERY_MUTATION("replies-bound-within-a-zone")) {
+    return false;
   }
   if (!slot.quorum.base_settled() || slot.quorum.settled() < slot.commit.last_remote_sequence) return false;
   return slot.participants.we_are_home && context_.slots->At(slot.id).clock().Get(context_.self) != 0;
@@ -187,7 +168,7 @@ bool CommitTracker::HasEnoughCopies(const CoordinatedSlot& slot, const PendingRe
   if (reply.sequence > settled) return false;
   if (reply.write_quorum == 0) return true;
   return slot.quorum.OtherCopies(reply.event) + 1 >= reply.write_quorum &&
-         (context_.view->write_zones == 1 || IsInEnoughZones(slot, reply.event));
+         slot.quorum.IsInWriteZones(*context_.view, reply.event);
 }
 
 void CommitTracker::ReleaseEarlyReplies() {

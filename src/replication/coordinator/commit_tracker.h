@@ -72,8 +72,6 @@ class CommitTracker {
  private:
   uint64_t AssignSequence(CoordinatedSlot* slot, const causality::Dot& dot) const;
   uint64_t Settle(CoordinatedSlot* slot) const;
-  uint64_t SettleInZones(CoordinatedSlot* slot, size_t write_quorum) const;
-  bool IsInEnoughZones(const CoordinatedSlot& slot, const causality::Dot& dot) const;
   bool MayReplyEarly(const CoordinatedSlot& slot, const PendingRequest& reply) const;
   bool HasEnoughCopies(const CoordinatedSlot& slot, const PendingRequest& reply, uint64_t settled) const;
   void Finish(PendingPtr reply);

@@ -4,6 +4,7 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/replication/zone_count.h"
+#include "replication/coordinator/slot_quorum.h"
 
 namespace orrery::replication {
 namespace {
@@ -60,7 +61,7 @@ Participants ChooseParticipants(const ShardContext& context, SlotId slot, const 
   std::erase_if(fallbacks, [&](NodeId node) {
     return node == context.self.node || !context.InReach(node) || refused.contains(node);
   });
-  if (context.view->write_zones > 1 && !ORRERY_MUTATION("fallbacks-chosen-without-regard-to-zones"))
+  if (!SpansWriteZones(context, participants) && !ORRERY_MUTATION("fallbacks-chosen-without-regard-to-zones"))
     PreferMissingZones(ZonesOf(context, participants), &fallbacks);
   for (const NodeId node : fallbacks) {
     if (next_absent == absent.end()) break;
@@ -70,7 +71,10 @@ Participants ChooseParticipants(const ShardContext& context, SlotId slot, const 
 }
 
 bool SpansWriteZones(const ShardContext& context, const Participants& participants) {
-  return ZonesOf(context, participants).is_enough_for_writes();
+  if (SlotQuorum::SpansWriteZones(*context.view, {})) return true;  // the usual case: one zone is enough
+  absl::InlinedVector<NodeId, 4> others;
+  for (const Participant& other : participants.others) others.push_back(other.node);
+  return SlotQuorum::SpansWriteZones(*context.view, others);
 }
 
 NodeId CoordinatorInReach(const ShardContext& context, SlotId slot, const Roles& roles) {

@@ -32,8 +32,7 @@ std::optional<Refusal> FindRefusal(const ShardContext& context, const HintServic
   }
   if (request.traits.writes && participants.count() < context.W(slot.id, request.write_quorum))
     return kTooFewCopies;
-  if (context.view->write_zones > 1 && request.traits.writes && !SpansWriteZones(context, participants))
-    return kTooFewCopies;
+  if (request.traits.writes && !SpansWriteZones(context, participants)) return kTooFewCopies;
   if (request.traits.reads && participants.count() < context.R(slot.id, request.read_quorum))
     return Refusal{Outcome::kClusterDown, kTooFewNodesToRead};
   return std::nullopt;

@@ -4,6 +4,8 @@
 #include <set>
 
 #include "orrery/base/marks.h"
+#include "orrery/replication/zone_count.h"
+#include "replication/slots/old_incarnations.h"
 
 namespace orrery::replication {
 
@@ -84,12 +86,22 @@ size_t SlotQuorum::OtherCopies(const Dot& dot) const {
   return std::min(homes.size(), holders.size());
 }
 
-void SlotQuorum::VisitHolders(const Dot& dot, const std::function<void(NodeId)>& visit) const {
+bool SlotQuorum::HasEnoughZones(const ClusterView& view, std::span<const NodeId> others) {
+  ZoneCount zones(view);
+  zones.Add(view.self);
+  for (const NodeId node : others) zones.Add(node);
+  return zones.is_enough_for_writes();
+}
+
+bool SlotQuorum::IsInWriteZones(const ClusterView& view, const Dot& dot) const {
+  if (!CountsZones(view) || ORRERY_MUTATION("zones-of-copies-not-counted")) return true;
   const auto has_hint = [&](const auto& for_home) { return for_home.second.Covers(dot); };
+  absl::InlinedVector<NodeId, 4> holders;
   for (const Node& node : nodes_) {
     if (node.holds.Covers(dot) || (node.has_hints() && std::ranges::any_of(node.rare->hints, has_hint)))
-      visit(node.id);
+      holders.push_back(node.id);
   }
+  return HasEnoughZones(view, holders);
 }
 
 void SlotQuorum::Rebase(const SlotClock& clock) {
@@ -105,9 +117,9 @@ uint64_t SlotQuorum::Saw(const Dot& dot) {
   return last_seen_;
 }
 
-uint64_t SlotQuorum::Settle(size_t write_quorum, const Condition* is_spread) {
+uint64_t SlotQuorum::Settle(size_t write_quorum, const ClusterView* view, const Actor& self) {
   const auto on_enough = [&](const Dot& dot) {
-    if (is_spread != nullptr && !(*is_spread)(dot)) return false;
+    if (view != nullptr && !IsInWriteZones(*view, dot) && BelongsTo(dot.actor, self)) return false;
     return OtherCopies(dot) + 1 >= write_quorum || presumed_.Covers(dot);
   };
   if (!base_settled_) {

@@ -1,16 +1,17 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <vector>
 
 #include <utility>
 #include "orrery/base/fifo.h"
 #include "orrery/base/prefetch.h"
 #include "orrery/causality/slot_clock.h"
+#include "orrery/replication/cluster_view.h"
 
 namespace orrery::replication {
 
@@ -33,8 +34,13 @@ class SlotQuorum {
   /// How many other homes have the event, directly or as a hint on a fallback. A home and its hint count as
   /// one copy, because the fallback drops the hint once the home has it.
   size_t OtherCopies(const causality::Dot& dot) const;
-  /// Visits the other nodes that have the event, as homes or as fallbacks.
-  void VisitHolders(const causality::Dot& dot, const std::function<void(NodeId)>& visit) const;
+
+  /// Whether copies on this node and on these others satisfy `write-zones`.
+  static bool SpansWriteZones(const ClusterView& view, std::span<const NodeId> others) {
+    return !CountsZones(view) || HasEnoughZones(view, others);
+  }
+  /// The same for the nodes that have the event, as homes or as fallbacks.
+  bool IsInWriteZones(const ClusterView& view, const causality::Dot& dot) const;
 
   /// Starts over with this clock as the base. All its events must be found on W nodes again.
   void Rebase(const causality::SlotClock& clock);
@@ -43,9 +49,9 @@ class SlotQuorum {
   uint64_t Saw(const causality::Dot& dot);
   uint64_t last_seen() const { return last_seen_; }
   /// Returns the sequence number up to which all events are on write_quorum nodes, including this one.
-  /// is_spread, if given, is a further condition for each event.
-  using Condition = std::function<bool(const causality::Dot&)>;
-  uint64_t Settle(size_t write_quorum, const Condition* is_spread = nullptr);
+  /// With a view, the events of `self` must also be in its write zones. Those of other coordinators need not,
+  /// so that reads go on when a zone is lost.
+  uint64_t Settle(size_t write_quorum, const ClusterView* view = nullptr, const causality::Actor& self = {});
   /// The last result of Settle.
   uint64_t settled() const { return settled_; }
   bool base_settled() const { return base_settled_; }
@@ -102,6 +108,8 @@ class SlotQuorum {
     causality::Dot dot;
   };
 
+  static bool CountsZones(const ClusterView& view) { return view.write_zones > 1; }
+  static bool HasEnoughZones(const ClusterView& view, std::span<const NodeId> others);
   Node& At(NodeId id);
   const Node* Find(NodeId id) const;
 
