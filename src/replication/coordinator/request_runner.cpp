@@ -228,17 +228,23 @@ void RequestRunner::ExecuteStep(Execution* execution, storage::Transaction&& fre
   execution->rows = std::move(effect.rows);
 }
 
-// Applies and replicates a part whose hold is gone. Returns whether the slot has the part now.
+// Applies and replicates a part whose hold is gone. Returns whether its commit record may go. Until the part
+// is in enough zones, the record stays as its copy there, and recovery brings the part again.
 bool RequestRunner::AdoptPart(const CoordinatedSlot& slot, std::string_view bytes) {
-  const auto has_it = [&] { return context_.slots->At(slot.id).clock().Covers(IdOfPart(bytes).second); };
-  if (has_it()) return true;
+  const causality::Dot dot = IdOfPart(bytes).second;
+  const auto has_it = [&] { return context_.slots->At(slot.id).clock().Covers(dot); };
+  const bool is_spread =
+      slot.quorum.IsInWriteZones(*context_.view, dot) || ORRERY_MUTATION("late-parts-confirmed-in-one-zone");
+  if (has_it() && is_spread) return true;
   const causality::EventPtr part = causality::EventPtrFromBytes(bytes);
   if (part == nullptr || part->slot != slot.id) return false;
-  catch_up_.OnEvent(context_.self.node, EventMessage{0, part});
-  if (!has_it()) return false;
-  ORRERY_MARK("part applied after its hold was gone");
+  if (!has_it()) {
+    catch_up_.OnEvent(context_.self.node, EventMessage{0, part});
+    if (!has_it()) return false;
+    ORRERY_MARK("part applied after its hold was gone");
+  }
   replicator_.Send(slot, part);
-  return true;
+  return is_spread;
 }
 
 void RequestRunner::OnHoldLapsed(CoordinatedSlot* slot, bool in_doubt) const {

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "simulation/scenarios/scenario.h"
+#include "simulation/transactions/batches.h"
 
 namespace orrery::simulation {
 namespace {
@@ -69,6 +70,41 @@ TEST_F(ZoneScenario, FallbackMakesTheCopyInTheOtherZone) {
   RunFor(100'000);
   EXPECT_EQ(Do(near_, 'b', "INCR"), ":2\r\n");
   Settle();
+}
+
+// The part's coordinator dies after it has prepared. Its two other homes are in one zone.
+TEST(LatePartScenario, RecordStaysUntilThePartIsInBothZones) {
+  Options options = InZones(4, 2);
+  options.slots = 60;
+  options.kinds = "r";
+  Scenario s(options);
+  Cluster& cluster = s.cluster();
+  const auto home = [&](SlotId slot, size_t i) { return cluster.IndexOf(cluster.Homes(slot)[i]); };
+  const auto& slots = cluster.slots();
+  const auto other =
+      std::ranges::find_if(slots, [&](SlotId id) { return home(id, 1) % 2 == home(id, 2) % 2; });
+  ASSERT_NE(other, slots.end());
+  const size_t doomed = home(*other, 0), heir = home(*other, 1), leader = home(*other, 2);
+  const size_t fallback = (doomed + 2) % 4;
+  const auto anchor = std::ranges::find_if(slots, [&](SlotId id) { return home(id, 0) == leader; });
+  ASSERT_NE(anchor, slots.end());
+  const auto records = [&] { return cluster.node(leader).ShardOf(*anchor).commit_records(); };
+  const std::string from = cluster.KeysOf(*anchor)[0], to = cluster.KeysOf(*other)[0];
+  s.RunFor(3'000'000);
+
+  cluster.network().SetSlow(heir, fallback, 300'000);
+  const Call* transfer = s.Send(leader, Multi({{"DECRBY", from, "5"}, {"INCRBY", to, "5"}}));
+  s.RunUntilTraced(" LastRun ");
+  cluster.network().SetSlow(leader, doomed, 300'000);
+  s.RunFor(20'000);
+  cluster.CrashNode(doomed, SIZE_MAX, 1'000);
+  EXPECT_EQ(s.Await(transfer), "*2\r\n:-5\r\n:5\r\n");
+  EXPECT_GT(Times("part applied after its hold was gone"), 0U);
+  s.RunFor(100'000);
+  EXPECT_EQ(records(), 1U);
+  s.RunFor(2'000'000);
+  EXPECT_EQ(records(), 0U);
+  s.Settle();
 }
 
 TEST(ThreeZoneScenario, FallbackComesFromTheZoneOfTheAbsentHome) {
