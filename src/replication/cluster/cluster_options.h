@@ -66,6 +66,8 @@ struct ClusterHooks {
   std::function<void(NodeId to, std::string bytes)> send_committed;
   std::function<bool()> has_data;
   std::function<bool()> is_catching_up = [] { return false; };
+  /// Whether any loop of the cluster is at long work (Patience).
+  std::function<bool()> has_long_work = [] { return false; };
   /// Counts what a leaving node still has to hand over: placements, slots not dropped yet, and hints.
   std::function<uint64_t()> holdings;
   /// Counts the client commands in flight. A leaving node waits for them before it loses its links.

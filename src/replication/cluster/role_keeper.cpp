@@ -76,7 +76,9 @@ void RoleKeeper::BeginRound(Rank next) {
 void RoleKeeper::CallOffRound() {
   ORRERY_MARK("change of coordinators called off");
   due_us_ = context_.NowUs() + (has_resigned_ ? 0 : kRestPerRound * RoundUs(failed_rounds_));
-  ++failed_rounds_;
+  // A longer round would not outlast long work either, and would only make more clients wait for it.
+  const bool stays_short = context_.hooks.has_long_work() && !ORRERY_MUTATION("rounds-grow-behind-long-work");
+  failed_rounds_ = stays_short ? 0 : failed_rounds_ + 1;
   SetStanding({own_.rank, own_.rank});
 }
 

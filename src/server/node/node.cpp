@@ -115,6 +115,7 @@ replication::ClusterHooks Node::ControlHooks() {
   };
   hooks.has_data = [this] { return shared_.has_data.load(std::memory_order_relaxed); };
   hooks.is_catching_up = [this] { return shared_.Load().is_catching_up; };
+  hooks.has_long_work = [this] { return first().opened() && first().shard().context().patience.is_slow(); };
   hooks.holdings = [this] { return shared_.Load().holdings; };
   hooks.requests = [this] { return shared_.Load().requests; };
   hooks.forwarded = [this] { return shared_.Load().forwarded; };

@@ -182,6 +182,39 @@ TEST_F(RestartScenario, RoundsGrowUntilASlowNetworkFits) {
   Settle();
 }
 
+TEST(SlowRoundScenario, RoundsStayShortBehindALongCommand) {
+  Options options = Scenario::Sizes();
+  options.nodes = 3;
+  options.loops = 1;
+  options.shard.rows_between_breaks = 1;
+  Scenario s(options);
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(s.Do(s.home(0), 'm', "SADD", {"0"}), ":1\r\n");
+  std::vector<std::string> members(20'000);
+  for (size_t i = 0; i < members.size(); ++i) members[i] = std::to_string(i);
+  const Call* long_read = s.Send(s.home(1), 'm', "SMISMEMBER", members);
+  SimNode &stopping = s.cluster().node(s.home(0)), &other = s.cluster().node(s.home(2));
+  while (!stopping.ShardOf(s.slot()).context().IsPaused(s.slot())) ASSERT_TRUE(s.cluster().Step());
+  const uint64_t called_off = Times("change of coordinators called off");
+  stopping.Shutdown();
+  uint64_t pause_us = 0, longest_pause_us = 0;
+  // Turns take almost no time here, so the coordinator gets only a sliver of it.
+  while (!long_read->reply && !long_read->given_up && s.cluster().failure().empty()) {
+    const uint64_t begun_us = s.cluster().scheduler().now_us();
+    s.cluster().PauseNode(s.home(0));
+    s.RunFor(20'000);
+    s.cluster().ResumeNode(s.home(0));
+    s.RunFor(100);
+    const bool is_paused = other.view().roles.pause != replication::Pause::kNone;
+    pause_us = is_paused ? pause_us + s.cluster().scheduler().now_us() - begun_us : 0;
+    longest_pause_us = std::max(longest_pause_us, pause_us);
+  }
+  EXPECT_THAT(s.Await(long_read), testing::StartsWith("*20000"));
+  EXPECT_GE(Times("change of coordinators called off") - called_off, 5U);
+  EXPECT_LT(longest_pause_us, 250'000U);
+  s.Settle();
+}
+
 TEST_F(RestartScenario, RoundThatNeverEndsDoesNotHoldClientsForEver) {
   const std::string about_to_stop = {static_cast<char>(replication::ControlKind::kStanding), 0, 3, 99, 0};
   node(outsider_).Run(0, [&] { node(outsider_).control().OnMessage(node(first_).id(), about_to_stop); });
