@@ -11,6 +11,7 @@
 namespace orrery::rdb {
 namespace {
 
+using types::AfterElement;
 using types::DumpValue;
 using types::PutRdbLength;
 using types::PutRdbString;
@@ -22,14 +23,15 @@ void PutProperty(std::string_view name, std::string_view value, Encoder* out) {
 }
 
 // In a file, the key stands between the type byte and the rest of a dump.
-void PutKey(std::string_view key, const DumpValue& value, Encoder* out) {
-  const std::string dump = types::WriteDump(value);
-  out->PutU8(static_cast<uint8_t>(dump[0]));
+void PutKey(std::string_view key, const DumpValue& value, const AfterElement& after_element, Encoder* out) {
+  const std::string body = types::WriteDumpBody(value, after_element);
+  out->PutU8(static_cast<uint8_t>(body[0]));
   PutRdbString(key, out);
-  out->PutRaw(std::string_view(dump).substr(1, dump.size() - 1 - types::kDumpFooterBytes));
+  out->PutRaw(std::string_view(body).substr(1));
 }
 
-void PutValkeyHash(std::string_view key, const DumpValue& hash, Encoder* out) {
+void PutValkeyHash(std::string_view key, const DumpValue& hash, const AfterElement& after_element,
+                   Encoder* out) {
   out->PutU8(static_cast<uint8_t>(types::RdbForm::kValkeyExpiringHash));
   PutRdbString(key, out);
   PutRdbLength(hash.field_deadlines_ms.size(), out);
@@ -37,15 +39,18 @@ void PutValkeyHash(std::string_view key, const DumpValue& hash, Encoder* out) {
     PutRdbString(hash.elements[2 * i], out);
     PutRdbString(hash.elements[2 * i + 1], out);
     out->PutU64(hash.field_deadlines_ms[i] == 0 ? UINT64_MAX : hash.field_deadlines_ms[i]);
+    after_element();
   }
 }
 
-void PutHashWithHiddenDeadlines(std::string_view key, DumpValue hash, Encoder* out) {
+void PutHashWithHiddenDeadlines(std::string_view key, DumpValue hash, const AfterElement& after_element,
+                                Encoder* out) {
   const std::vector<uint64_t> deadlines_ms = std::exchange(hash.field_deadlines_ms, {});
-  PutKey(key, hash, out);
+  PutKey(key, hash, after_element, out);
   for (size_t i = 0; i < deadlines_ms.size(); ++i) {
     if (deadlines_ms[i] == 0) continue;
     PutProperty(kFieldDeadlineProperty, std::to_string(deadlines_ms[i]) + " " + hash.elements[2 * i], out);
+    after_element();
   }
 }
 
@@ -57,7 +62,7 @@ std::string_view HeaderOf(ExportFormat format) {
 }  // namespace
 
 void EncodedKeys::Add(std::string_view key, DumpValue value, std::optional<uint64_t> deadline_ms,
-                      ExportFormat format) {
+                      ExportFormat format, const AfterElement& after_element) {
   ++keys;
   Encoder out(&bytes);
   if (deadline_ms) {
@@ -65,10 +70,10 @@ void EncodedKeys::Add(std::string_view key, DumpValue value, std::optional<uint6
     out.PutU64(*deadline_ms);
   }
   const auto expiring = std::ranges::count_if(value.field_deadlines_ms, [](uint64_t ms) { return ms != 0; });
-  if (expiring == 0 || format == ExportFormat::kRedis74) return PutKey(key, value, &out);
-  if (format == ExportFormat::kValkey9) return PutValkeyHash(key, value, &out);
+  if (expiring == 0 || format == ExportFormat::kRedis74) return PutKey(key, value, after_element, &out);
+  if (format == ExportFormat::kValkey9) return PutValkeyHash(key, value, after_element, &out);
   hidden_deadlines += static_cast<uint64_t>(expiring);
-  PutHashWithHiddenDeadlines(key, std::move(value), &out);
+  PutHashWithHiddenDeadlines(key, std::move(value), after_element, &out);
 }
 
 Writer::Writer(ExportFormat format) : bytes_(HeaderOf(format)) {}

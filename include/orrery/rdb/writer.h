@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -20,8 +21,10 @@ struct EncodedKeys {
   /// Field deadlines that the format lacks. They go into auxiliary fields, which only our Reader understands.
   uint64_t hidden_deadlines = 0;
 
-  void Add(std::string_view key, types::DumpValue value, std::optional<uint64_t> deadline_ms,
-           ExportFormat format);
+  /// after_element may pause.
+  void Add(
+      std::string_view key, types::DumpValue value, std::optional<uint64_t> deadline_ms, ExportFormat format,
+      const std::function<void()>& after_element = [] {});
 };
 
 /// Writes an RDB file piece by piece. No server loads the file unless Finish() has ended it. Pure.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -33,7 +34,13 @@ inline constexpr uint16_t kFieldExpiryDumpVersion = 12;
 inline constexpr uint64_t kDumpFieldDeadlineMaxMs = (uint64_t{1} << 46) - 1;
 inline constexpr size_t kDumpFooterBytes = 10;  ///< the version and the checksum
 
-std::string WriteDump(const DumpValue& value);
+/// Is called after each element of a list, set, sorted set or hash. It may pause.
+using AfterElement = std::function<void()>;
+
+std::string WriteDump(
+    const DumpValue& value, const AfterElement& after_element = [] {});
+/// A dump without the version and the checksum.
+std::string WriteDumpBody(const DumpValue& value, const AfterElement& after_element);
 /// Whether the version is supported and the checksum matches.
 bool DumpIsSound(std::string_view dump);
 /// nullopt: the value is invalid or unsupported. REQUIRES: DumpIsSound().

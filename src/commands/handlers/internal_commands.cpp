@@ -75,7 +75,9 @@ uint64_t EncodePage(CommandContext& context, uint64_t order, rdb::ExportFormat f
         storage::KeyOrder(name) != storage::KeyOrder(page.keys[i - 1]))
       return storage::KeyOrder(name);
     const types::StringKey key(&context.transaction, context.db(), name);
-    if (key.exists()) encoded->Add(name, DumpValueOf(context, key, name), key.deadline(), format);
+    if (!key.exists()) continue;
+    encoded->Add(name, DumpValueOf(context, key, name), key.deadline(), format,
+                 [&] { context.transaction.MayTakeBreak(); });
   }
   if (order != 0 && page.next_order == 0) RecountKeys(&context.transaction, context.db());
   return page.next_order;

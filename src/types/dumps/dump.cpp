@@ -30,7 +30,8 @@ uint64_t EarliestFieldDeadline(const DumpValue& value) {
   return earliest_ms;
 }
 
-std::string WriteExpiringHash(const DumpValue& value, uint64_t earliest_ms) {
+std::string WriteExpiringHash(const DumpValue& value, uint64_t earliest_ms,
+                              const AfterElement& after_element) {
   std::string body;
   Encoder out(&body);
   PutForm(RdbForm::kExpiringHash, &out);
@@ -41,8 +42,9 @@ std::string WriteExpiringHash(const DumpValue& value, uint64_t earliest_ms) {
     PutRdbLength(deadline_ms == 0 ? 0 : deadline_ms - earliest_ms + 1, &out);
     PutRdbString(value.elements[2 * i], &out);
     PutRdbString(value.elements[2 * i + 1], &out);
+    after_element();
   }
-  return SealDump(std::move(body), kFieldExpiryDumpVersion);
+  return body;
 }
 
 bool HasTwice(std::vector<std::string_view> names) {
@@ -81,8 +83,14 @@ std::string SealDump(std::string body, uint16_t version) {
   return body;
 }
 
-std::string WriteDump(const DumpValue& value) {
-  if (const uint64_t earliest_ms = EarliestFieldDeadline(value)) return WriteExpiringHash(value, earliest_ms);
+std::string WriteDump(const DumpValue& value, const AfterElement& after_element) {
+  const uint16_t version = EarliestFieldDeadline(value) != 0 ? kFieldExpiryDumpVersion : kDumpVersion;
+  return SealDump(WriteDumpBody(value, after_element), version);
+}
+
+std::string WriteDumpBody(const DumpValue& value, const AfterElement& after_element) {
+  if (const uint64_t earliest_ms = EarliestFieldDeadline(value))
+    return WriteExpiringHash(value, earliest_ms, after_element);
   std::string body;
   Encoder out(&body);
   if (value.type == KeyType::kString) {
@@ -97,14 +105,18 @@ std::string WriteDump(const DumpValue& value) {
     for (const ScoredMember& scored : value.scored) {
       PutRdbString(scored.member, &out);
       PutRdbScore(scored.score, &out);
+      after_element();
     }
   } else {
     const bool is_hash = value.type == KeyType::kHash;
     PutForm(is_hash ? RdbForm::kHash : value.type == KeyType::kSet ? RdbForm::kSet : RdbForm::kList, &out);
     PutRdbLength(value.elements.size() / (is_hash ? 2 : 1), &out);
-    for (const std::string& element : value.elements) PutRdbString(element, &out);
+    for (const std::string& element : value.elements) {
+      PutRdbString(element, &out);
+      after_element();
+    }
   }
-  return SealDump(std::move(body));
+  return body;
 }
 
 bool DumpIsSound(std::string_view dump) {

@@ -36,6 +36,7 @@ std::vector<types::ScoredMember> ScoredOf(CommandContext& context, std::string_v
 
 // Adds the members of a set or the values of a list.
 void DumpElements(const CollectionKey& key, DumpValue* value) {
+  value->elements.reserve(key.Count());
   std::string scratch;
   key.Visit({}, [&](std::string_view element, const causality::Row& row) {
     value->elements.emplace_back(key.own_type() == KeyType::kList ? types::ShowValue(row, &scratch)
@@ -45,6 +46,7 @@ void DumpElements(const CollectionKey& key, DumpValue* value) {
 }
 
 void DumpFields(const types::HashKey& hash, types::HashKey::Order order, DumpValue* value) {
+  value->elements.reserve(2 * hash.Count());
   const auto add = [&](const types::Field& field) {
     if (field.deadline_ms) {
       value->field_deadlines_ms.resize(value->elements.size() / 2);
@@ -60,7 +62,8 @@ void DumpFields(const types::HashKey& hash, types::HashKey::Order order, DumpVal
 void Dump(CommandContext& context) {
   const StringKey key = KeyAt(context, 1);
   if (!Finds(context, key)) return context.reply.Null();
-  context.reply.BulkString(types::WriteDump(DumpValueOf(context, key, context.arg(1))));
+  const DumpValue value = DumpValueOf(context, key, context.arg(1));
+  context.reply.BulkString(types::WriteDump(value, [&] { context.transaction.MayTakeBreak(); }));
 }
 
 struct RestoreOptions {
