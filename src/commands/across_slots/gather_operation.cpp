@@ -29,6 +29,11 @@ std::string_view SourceEventOf(MoveKind moves, Args args) {
   return TakesTail(moves, args) ? "rpop" : "lpop";
 }
 
+void AppendRows(FetchedRows rows, FetchedRows* all) {
+  if (all->empty()) return all->swap(rows);
+  all->insert(all->end(), std::move_iterator(rows.begin()), std::move_iterator(rows.end()));
+}
+
 }  // namespace
 
 void GatherOperation::Start(const CommandSpec& spec, Args args, const std::vector<SlotPart>& parts,
@@ -93,8 +98,7 @@ void GatherOperation::Run() {
     if (!fetched.error.empty()) return Finish(fetched.error);
   }
   if (!source_event_.empty()) PlanDrop(fetched_.front());
-  for (Fetched& fetched : fetched_)
-    std::ranges::move(fetched.rows, std::back_inserter(home_request_.attachments));
+  for (Fetched& fetched : fetched_) AppendRows(std::move(fetched.rows), &home_request_.attachments);
   Submit(std::move(home_request_),
          [this](replication::Response response) { OnRun(TakeReply(std::move(response))); });
 }

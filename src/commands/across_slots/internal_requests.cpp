@@ -1,5 +1,8 @@
 #include "commands/across_slots/internal_requests.h"
 
+#include <algorithm>
+#include <utility>
+
 #include "orrery/replication/internal_request.h"
 #include "orrery/resp/numbers.h"
 #include "orrery/resp/reply_scanner.h"
@@ -16,14 +19,23 @@ void AppendNumber(uint64_t number, Request* request) {
   request->args.Append(std::to_string(number));
 }
 
-/// The text of a bulk string, a status line or an integer.
-std::optional<std::string_view> TextOf(std::optional<std::string_view> reply) {
-  if (!reply) return std::nullopt;
+std::optional<resp::ReplyToken> TakeToken(std::string_view* reply) {
   resp::ReplyTokenReader reader;
   resp::ReplyToken token;
   if (reader.Read(*reply, {}, &token) != resp::ReplyTokenReader::Outcome::kDone) return std::nullopt;
-  if (token.is_aggregate || token.is_null || token.type == '-') return std::nullopt;
-  return token.text;
+  reply->remove_prefix(token.bytes);
+  return token;
+}
+
+/// The text of a bulk string, a status line or an integer.
+std::optional<std::string_view> TakeText(std::string_view* reply) {
+  const auto token = TakeToken(reply);
+  if (!token || token->is_aggregate || token->is_null || token->type == '-') return std::nullopt;
+  return token->text;
+}
+
+std::optional<std::string_view> TextOf(std::optional<std::string_view> reply) {
+  return reply ? TakeText(&*reply) : std::nullopt;
 }
 
 std::optional<uint64_t> NumberOf(std::optional<std::string_view> reply) {
@@ -54,17 +66,19 @@ void BuildFetchEnd(bool last, std::string_view key, Request* request) {
   request->args.Append(key);
 }
 
+// The reply may have millions of rows, so it is read only once.
 std::optional<FetchedRows> ParseFetchReply(std::string_view reply) {
-  ElementWalker walker(reply);
-  if (!walker.is_aggregate() || walker.count() % 2 != 0) return std::nullopt;
+  const auto array = TakeToken(&reply);
+  if (!array || array->type != '*' || !array->is_aggregate) return std::nullopt;
   FetchedRows rows;
-  while (const auto element = walker.Next()) {
-    const auto row_key = TextOf(element);
-    const auto row = TextOf(walker.Next());
+  rows.reserve(std::min<size_t>(array->count / 2, reply.size()));
+  while (!reply.empty()) {
+    const auto row_key = TakeText(&reply);
+    const auto row = TakeText(&reply);
     if (!row_key || !row) return std::nullopt;
     rows.emplace_back(*row_key, *row);
   }
-  return rows;
+  return 2 * rows.size() == array->count ? std::optional(std::move(rows)) : std::nullopt;
 }
 
 void BuildDrop(const FetchedRows& rows, std::string_view event, Request* request) {

@@ -1,6 +1,7 @@
 #include "orrery/types/key_view.h"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 #include <vector>
 
@@ -290,7 +291,7 @@ void KeyView::Recount(RowTag tag, int64_t difference) {
 void KeyView::CopyElementsOf(const KeyView& from) {
   NoteIfNew();
   const RowTag tag = TagOfType(from.type());
-  std::vector<ElementCopy> copies;
+  std::deque<ElementCopy> copies;  // a vector would move them all between two breaks
   const std::string source = from.TagPrefix(tag);
   transaction_->Scan(source, {}, [&](std::string_view element_key, const Row& element) {
     if (IsVisible(element, transaction_->now_ms()))
