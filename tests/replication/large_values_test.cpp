@@ -64,9 +64,9 @@ class LargeValuesTest : public testing::Test {
     std::unique_ptr<Shard> shard;
   };
 
-  void Start(const ShardOptions& options) {
-    std::vector<ring::RingMember> members(3);
-    for (size_t i = 0; i < 3; ++i) members[i].id = NodeId{i + 1};
+  void Start(const ShardOptions& options, size_t count = 3) {
+    std::vector<ring::RingMember> members(count);
+    for (size_t i = 0; i < count; ++i) members[i].id = NodeId{i + 1};
     const auto ring = std::make_shared<const ring::Ring>(ring::Ring::Build(members, 3));
     for (const auto& member : members) {
       auto view = std::make_shared<ClusterView>();
@@ -87,7 +87,7 @@ class LargeValuesTest : public testing::Test {
     Settle();
     const NodeId first = ring->Coordinator(slot_);
     coordinator_ = nodes_[first.value - 1].get();
-    entry_ = nodes_[first.value % 3].get();
+    entry_ = nodes_[first.value % count].get();
   }
 
   void Open(NodeId id, const ClusterViewPtr& view, const ShardOptions& options) {
@@ -172,6 +172,26 @@ TEST_F(LargeValuesTest, EventTooLargeForOtherNodesIsRefusedBeforeAnythingIsWritt
     EXPECT_EQ(node->shard->slots().At(slot_).clock().Get({coordinator_->id, 1}), 2u);
     EXPECT_EQ(node->shard->pending(), 0u);
   }
+}
+
+TEST_F(LargeValuesTest, LoneNodeRefusesWhatAClusterWouldRefuse) {
+  ShardOptions options;
+  options.event_bytes_max = 10'000;
+  Start(options, 1);
+  EXPECT_EQ(Run(entry_, {"SET", "k", "9000"}), "+OK\r\n");
+  EXPECT_EQ(Run(entry_, {"SET", "k", "10000"}),
+            "-ERR what the command writes is larger than 10000 bytes\r\n");
+  EXPECT_EQ(Run(entry_, {"GET", "k"}), std::string(9000, 'v'));
+}
+
+TEST_F(LargeValuesTest, LoneNodeAlsoRefusesAnEventThatNeedsSlices) {
+  ShardOptions options;
+  options.event_bytes_max = 10'000;
+  options.slices.unsliced_max = 0;
+  Start(options, 1);
+  EXPECT_EQ(Run(entry_, {"SET", "k", "10000"}),
+            "-ERR what the command writes is larger than 10000 bytes\r\n");
+  EXPECT_EQ(coordinator_->shard->stats().events_made, 0u);
 }
 
 TEST_F(LargeValuesTest, SiblingsThatWouldFillARowAreRefused) {

@@ -65,7 +65,9 @@ bool Coordinator::PrepareInPlace() {
     execution.step_bytes = 0;
     execution.key_events.clear();
     execution.TakeChanges(in_place_.Find(slots[i]));
-    if (execution.has_event && !CheckEventSize(context_.options, 0, execution.rows).ok()) return false;
+    if (execution.has_event &&
+        !CheckEventSize(context_.options, ContentBytesOf(execution.event), execution.rows).ok())
+      return false;
     runner_.PackIfLarge(&execution);
     if (!execution.status.ok()) return false;
   }

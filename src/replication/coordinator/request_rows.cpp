@@ -39,6 +39,15 @@ bool AttachRows(const Request& request, storage::Transaction* transaction) {
   return true;
 }
 
+size_t ContentBytesOf(const causality::Event& event) {
+  size_t bytes = 0;
+  for (const causality::RowChange& change : event.changes) {
+    bytes += change.row_key.size();
+    for (const causality::Cell& cell : change.added) bytes += cell.payload.size();
+  }
+  return bytes;
+}
+
 Status CheckEventSize(const ShardOptions& options, size_t event_bytes,
                       const std::vector<storage::RowUpdate>& rows) {
   if (event_bytes > options.event_bytes_max) {

@@ -18,6 +18,8 @@ bool RunNextCommand(const ShardContext& context, const Request& request, uint64_
                     storage::Transaction* transaction, std::string* reply);
 /// Adds the request's rows of other slots to the transaction. Returns false if they are malformed.
 bool AttachRows(const Request& request, storage::Transaction* transaction);
+/// The bytes of the keys and values that the event writes. Its encoding is a little larger.
+size_t ContentBytesOf(const causality::Event& event);
 /// Refuses an event that is too large for other nodes. The message is the RESP error.
 Status CheckEventSize(const ShardOptions& options, size_t event_bytes,
                       const std::vector<storage::RowUpdate>& rows);

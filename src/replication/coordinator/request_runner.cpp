@@ -170,7 +170,8 @@ void RequestRunner::ExecuteCommand(Execution* execution, storage::Transaction* t
 
 void RequestRunner::PackIfLarge(Execution* execution) {
   if (!execution->has_event || !context_.slots->NeedsSlices(execution->event.changes.size())) return;
-  execution->status = CheckEventSize(context_.options, 0, execution->rows);
+  execution->status = CheckEventSize(context_.options, ContentBytesOf(execution->event), execution->rows);
+  if (!execution->status.ok()) return;
   execution->Pack(&long_commands_);
   execution->step_bytes += execution->packed->bytes.size();
 }
@@ -303,7 +304,8 @@ AppliedEvent RequestRunner::ApplyEvent(const Execution& execution, const messagi
   context_.feed->SetWriter(&writer);
   context_.work.RunStep(execution.step_bytes, [&] {
     if (!alone && encoded == nullptr) encoded = causality::MakeEventPtr(event);
-    applied.status = CheckEventSize(context_.options, alone ? 0 : encoded->bytes.size(), execution.rows);
+    const size_t bytes = alone ? ContentBytesOf(event) : encoded->bytes.size();
+    applied.status = CheckEventSize(context_.options, bytes, execution.rows);
     if (!applied.status.ok()) return;
     applied.status = execution.packed != nullptr ? context_.slots->Apply(encoded)
                                                  : context_.slots->ApplyOwn(event, execution.rows, encoded);

@@ -45,7 +45,7 @@ void TransactionRunner::RunWithHolds(Waiting transaction) {
   const TransactionId id{context_.hybrid->Next(context_.clock->WallMs()), context_.random->Next64()};
   Running& running = running_[id];
   running.options = {
-      {id, 0}, transaction.session, kLeaseMs, context_.options.request_bytes_max, context_.clock};
+      {id, 0}, transaction.session, kLeaseMs, context_.options.event_bytes_max, context_.clock};
   if (context_.options.takes_guesses) running.options.guesses = &guesses_;
   guesses_.OnTransaction();
   running.make_body = std::move(transaction.make_body);

@@ -20,7 +20,7 @@ class TransactionScenario : public testing::Test, protected Scenario {
     options.kinds = "rb";
     options.keys_per_slot = 2;
     options.shard.request_timeout_us = 3'000'000;
-    options.shard.request_bytes_max = 10'000;
+    options.shard.event_bytes_max = 10'000;
     return options;
   }
 
