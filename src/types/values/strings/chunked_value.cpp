@@ -24,6 +24,12 @@ constexpr size_t kKeyBytesOfUsualChunks = 512;
 // Even few rows may give this many bytes. After a break, the node expects a long step.
 constexpr uint64_t kLongReadBytes = 4 << 20;
 
+// Breaks come after a number of rows, and a chunk's row takes as long as many usual ones.
+void MayTakeBreakAfter(std::string_view payload, const storage::Transaction& transaction) {
+  constexpr size_t kBytesPerRow = 1024;
+  for (size_t rows = payload.size() / kBytesPerRow; rows > 0; --rows) transaction.MayTakeBreak();
+}
+
 std::string PrefixOfChunks(std::string_view row_key, const causality::Dot& birth) {
   std::string prefix = WithTag(row_key, RowTag::kChunk);
   Encoder out(&prefix);
@@ -156,6 +162,7 @@ void ChunkedValue::VisitRows(uint64_t first, uint64_t end, const OnRow& on_row) 
   const std::string from = is_all ? std::string() : ChunkKey(RowOfChunk(first));
   transaction_.Scan(prefix, from, [&](std::string_view chunk_key, const Row& row) {
     if (!chunk_key.starts_with(prefix_)) return true;
+    MayTakeBreakAfter(row.cells.front().payload, transaction_);
     const uint64_t index = ReadBigEndian64(chunk_key.substr(prefix_.size())) >> (64 - 8 * kChunkIndexBytes);
     return index < end && on_row(index, row.cells.front().payload);
   });
