@@ -106,6 +106,21 @@ TEST_F(LongWorkScenario, LongScriptPausesAtItsCoordinator) {
   EXPECT_EQ(Times("batch does not fit one slot"), returned);
 }
 
+TEST_F(LongWorkScenario, DumpTakesBreaksWhileItEncodes) {
+  constexpr int kMembers = 1000;
+  Await(Send(home(0), WithMembers("SADD", set_, kMembers)));
+  Settle();
+  const auto steps_of = [this](const std::string& name) {
+    Send(home(0), {name, set_});
+    RunUntil([this] { return ShardOf(home(0)).context().IsPaused(slot()); });
+    int steps = 0;
+    RunUntil([&] { return ++steps, !ShardOf(home(0)).context().IsPaused(slot()); });
+    return steps;
+  };
+  const int reading = steps_of("SMEMBERS");
+  EXPECT_GT(steps_of("DUMP"), reading + kMembers / 2);
+}
+
 TEST_F(LongWorkScenario, ImageWaitsForTheLastSlice) {
   Send(home(0), WithMembers("SADD", set_, 3000));
   RunUntil([this] { return ReplicaOf(home(2)).is_unfinished(); });
@@ -163,6 +178,16 @@ TEST(ExpiryScenario, PurgesGoOnUntilTheSlotIsClean) {
   s.RunFor(100'000);
   EXPECT_EQ(rows(), 0u);
   s.Settle();
+}
+
+class UsualStepsScenario : public testing::Test, protected Scenario {};
+
+TEST_F(UsualStepsScenario, ReadOfFewButLargeRowsPauses) {
+  RunFor(kNoticedUs);
+  EXPECT_EQ(Do(home(0), 'a', "SET", {std::string(3'000'000, '\x01')}), "+OK\r\n");
+  const uint64_t paused = Times("command paused");
+  EXPECT_EQ(Do(home(0), 'a', "BITCOUNT"), ":3000000\r\n");
+  EXPECT_GT(Times("command paused"), paused);
 }
 
 }  // namespace
