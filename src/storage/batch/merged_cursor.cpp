@@ -19,8 +19,19 @@ void MergedCursor::Next() {
     ++next_pending_;
   } else {
     committed_->Next();
+    if (committed_->Valid() && (!unchanged_until_ || committed_->key() < *unchanged_until_)) return;
   }
   Settle();
+}
+
+// The first pending key or deleted prefix after the current committed key, if the walk may reach one.
+std::optional<std::string_view> MergedCursor::NextChangedKey() const {
+  std::optional<std::string_view> changed;
+  if (!AtPendingEnd()) changed = next_pending_->first;
+  const PendingBatch::Prefixes& prefixes = pending_.deleted_prefixes(table_);
+  const auto deleted = prefixes.upper_bound(committed_->key());
+  if (deleted == prefixes.end() || !deleted->first.starts_with(prefix_)) return changed;
+  return changed && *changed < deleted->first ? changed : deleted->first;
 }
 
 // Skips a deleted prefix, which may have millions of committed keys.
@@ -50,6 +61,7 @@ void MergedCursor::Settle() {
       SeekCommitted(committed_->key());
     } else {
       at_ = Source::kCommitted;
+      unchanged_until_ = NextChangedKey();
       return;
     }
   }

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -34,6 +35,7 @@ class MergedCursor final : public Cursor {
 
   void SeekCommitted(std::string_view from);
   void Settle();
+  std::optional<std::string_view> NextChangedKey() const;
   bool HasCommitted() const { return committed_ != nullptr && committed_->Valid(); }
   bool AtPendingEnd() const {
     return next_pending_ == pending_end_ || !next_pending_->first.starts_with(prefix_);
@@ -47,6 +49,8 @@ class MergedCursor final : public Cursor {
   PendingBatch::Ordered::const_iterator next_pending_;
   PendingBatch::Ordered::const_iterator pending_end_;
   Source at_ = Source::kNowhere;
+  // While at_ is kCommitted: the batch changes nothing between the current key and this one, or the end.
+  std::optional<std::string_view> unchanged_until_;
   size_t skipped_ = 0;
 };
 
