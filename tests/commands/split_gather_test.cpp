@@ -22,6 +22,25 @@ std::vector<std::string_view> Call(std::string_view name, const std::vector<std:
   return args;
 }
 
+TEST(SplitTest, ACommandWithManyKeysSendsAFewAtATime) {
+  FakeCluster cluster;
+  std::vector<std::string> keys;
+  std::vector<std::string> pairs;
+  std::string values = "*3000\r\n";
+  for (int i = 1000; i < 4000; ++i) {
+    keys.push_back("key" + std::to_string(i));
+    pairs.insert(pairs.end(), {keys.back(), std::to_string(i)});
+    values += "$4\r\n" + pairs.back() + "\r\n";
+  }
+  EXPECT_EQ(cluster.Run(Call("MSET", pairs)), "+OK\r\n");
+  EXPECT_EQ(cluster.Run(Call("MGET", keys)), values);
+  EXPECT_EQ(cluster.Run(Call("DEL", keys)), ":3000\r\n");
+  EXPECT_LE(cluster.in_flight_max(), 1024u);
+  // Otherwise the client's next command could overtake the last keys.
+  EXPECT_TRUE(
+      Dispatcher::RunsAlone(*CommandTable::Get().Find("DEL"), Call("DEL", keys), AtomicCommands::kNone));
+}
+
 TEST(SplitTest, RepliesAreInTheOrderOfTheKeysWhateverTheOrderOfArrival) {
   for (uint64_t seed = 1; seed <= kSeeds; ++seed) {
     SCOPED_TRACE(seed);

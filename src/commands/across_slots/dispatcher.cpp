@@ -76,7 +76,8 @@ bool Dispatcher::RunsAlone(const CommandSpec& spec) {
 bool Dispatcher::RunsAlone(const CommandSpec& spec, Args args, AtomicCommands setting) {
   if (spec.routing == RoutingPolicy::kOneKey || spec.routing == RoutingPolicy::kServer) return false;
   if (spec.routing == RoutingPolicy::kStreams) return StreamReadOperation::IsNeeded(spec, args);
-  return RunsAlone(spec) || (IsAtomicAcrossSlots(spec, setting) && !CommonSlot(spec, args));
+  const bool may_take_rounds = IsAtomicAcrossSlots(spec, setting) || SplitOperation::MayTakeRounds(args);
+  return RunsAlone(spec) || (may_take_rounds && !CommonSlot(spec, args));
 }
 
 bool Dispatcher::ReadsSeveralSlots(const CommandSpec& spec, Args args) {

@@ -33,12 +33,26 @@ void SplitOperation::Start(const CommandSpec& spec, Args args, std::vector<SlotP
     replication::Request request = NewRequest(parts_[i].slot);
     request.args = PartArguments(spec.keys, args, parts_[i]);
     request.traits = TraitsOf(spec, request.args);
-    Submit(std::move(request),
-           [this, i](replication::Response&& response) { OnReply(i, TakeReply(std::move(response))); });
+    if (keys_in_flight_ < kKeysAtOnce || environment().is_in_transaction) {
+      SubmitPart(i, std::move(request));
+    } else {
+      unsent_.push_back(std::move(request));
+    }
   }
+  std::ranges::reverse(unsent_);
+}
+
+void SplitOperation::SubmitPart(size_t part, replication::Request&& request) {
+  keys_in_flight_ += parts_[part].keys.size();
+  Submit(std::move(request),
+         [this, part](replication::Response&& response) { OnReply(part, TakeReply(std::move(response))); });
 }
 
 void SplitOperation::OnReply(size_t part, std::string reply) {
+  keys_in_flight_ -= parts_[part].keys.size();
+  // After an error, the client must not wait for one time-out after the other.
+  for (; !unsent_.empty() && (keys_in_flight_ < kKeysAtOnce || IsError(reply)); unsent_.pop_back())
+    SubmitPart(parts_.size() - unsent_.size(), std::move(unsent_.back()));
   replies_[part] = std::move(reply);
   if (--missing_ > 0) return;
   Finish(writes_ ? ReplyOfWrites(Join(), replies_) : Join());

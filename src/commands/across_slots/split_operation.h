@@ -9,14 +9,21 @@
 namespace orrery::commands {
 
 /// Runs a RoutingPolicy::kSum, kEach or kAllOk command across slots. Sends one request per slot in parallel
-/// and combines the replies.
+/// and combines the replies. A command with many keys sends them a few slots at a time, so that other clients
+/// get their turns.
 class SplitOperation final : public Operation {
  public:
   using Operation::Operation;
 
+  /// Whether a call with these arguments may send some requests later. A transaction never does.
+  static bool MayTakeRounds(Args args) { return args.size() > kKeysAtOnce; }
+
   void Start(const CommandSpec& spec, Args args, std::vector<SlotPart> parts);
 
  private:
+  static constexpr size_t kKeysAtOnce = 1024;
+
+  void SubmitPart(size_t part, replication::Request&& request);
   void OnReply(size_t part, std::string reply);
   /// Combines the replies once all have arrived.
   std::string Join() const;
@@ -26,8 +33,10 @@ class SplitOperation final : public Operation {
   RoutingPolicy routing_ = RoutingPolicy::kSum;
   bool writes_ = false;
   std::vector<SlotPart> parts_;
-  std::vector<std::string> replies_;  ///< by part
+  std::vector<std::string> replies_;          ///< by part
+  std::vector<replication::Request> unsent_;  ///< of the last parts, in reverse order
   size_t key_count_ = 0;
+  size_t keys_in_flight_ = 0;
   size_t missing_ = 0;
 };
 
