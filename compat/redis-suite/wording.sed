@@ -5,3 +5,5 @@ s/{NOPERM this user has no permissions to access one of the keys used as argumen
 s/assert_equal "This user has no permissions/assert_match "* has no permissions/
 # Its scores have the fewest digits. Tcl gives them 17 again.
 s/\(assert_equal \[lindex $aux $i\]\) \(\[r zm\?score zscoretest $i\]\)/\1 [expr {double(\2)}]/
+# CONFIG sanity skips the protected settings by name. Orrery has one more.
+s/^\( *\)socket-mark-id$/& backup-dir/
