@@ -81,6 +81,7 @@ class SimMachine final : public server::Machine, private server::Disk {
   bool TakesWrites() override;
   std::unique_ptr<storage::RowStore> OpenStore(storage::RowStoreOptions options) override;
   void SetShortOfRoom(bool /*is_short*/) override {}
+  void SetDataLimit(uint64_t /*bytes*/) override {}
   void SetScrub(const storage::ScrubOptions& /*options*/) override {}
   std::map<std::string, uint64_t> Properties() override { return {}; }
   std::map<std::string, uint64_t> Counters() override { return {}; }

@@ -96,6 +96,22 @@ TEST_F(ResidentStoreTest, BusyStoreCheckpointsALittleWithEachCommit) {
   EXPECT_GT(stored, 600U);
 }
 
+TEST_F(ResidentStoreTest, CappedJournalShrinksInStepsAndMayGrowAgain) {
+  limits_.slice_bytes = 100;
+  ASSERT_TRUE(Start().ok());
+  PutRows(1'000);
+  const uint64_t full = Number("row_journal_bytes");
+  const auto bytes_with_cap = [&](size_t cap, uint64_t rows) {
+    store_->CapJournal(cap);
+    PutRows(rows);
+    return Number("row_journal_bytes");
+  };
+  EXPECT_GT(bytes_with_cap(full / 10, 1), full / 2);
+  for (int i = 0; i < 10; ++i) bytes_with_cap(full / 10, 1);
+  EXPECT_LE(bytes_with_cap(full / 10, 1'000), full / 10);
+  EXPECT_GE(bytes_with_cap(SIZE_MAX, 1'000), full);
+}
+
 TEST_F(ResidentStoreTest, OldRecordsWaitWhileTheStoreIsBusy) {
   limits_.busy_tick_bytes = 100;
   ASSERT_TRUE(Start().ok());

@@ -68,6 +68,25 @@ class RocksDatabaseTest : public testing::Test {
   std::unique_ptr<RowStore> store_;
 };
 
+TEST_F(RocksDatabaseTest, DataLimitShortensTheLog) {
+  constexpr uint64_t kLimit = uint64_t{8} << 20;
+  Close();
+  RocksOptions options;
+  options.path = path_;
+  database_ = std::move(*RocksDatabase::Open(options));
+  store_ = database_->OpenShard();
+  store_->Put(Table::kRows, "large", std::string(kLimit, 'v'));
+  PutRows(1);
+  ASSERT_GT(database_->Properties().at("wal_bytes"), kLimit);
+  database_->SetDataLimit(kLimit);
+  // Only a write starts a flush. All these writes together are too small to start one without the limit.
+  for (int i = 0; i < 20'000 && database_->Properties().at("wal_bytes") > kLimit / 4; ++i) {
+    PutRows(1);
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
+  }
+  EXPECT_LE(database_->Properties().at("wal_bytes"), kLimit / 4);
+}
+
 TEST_F(RocksDatabaseTest, DamagedBlockIsCorruptionAndNeverNotFound) {
   PutRows(1000);
   ASSERT_TRUE(database_->Flush().ok());

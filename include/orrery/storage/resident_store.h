@@ -93,6 +93,9 @@ class ResidentStore final : public RowStore {
 
   /// Makes the records older.
   void Tick();
+  /// Keeps the journal below this size, too. Call it regularly: a long journal shrinks by a quarter at each
+  /// call, so that no commit has to checkpoint all of it.
+  void CapJournal(size_t bytes);
   /// Call this before each turn's commit. Does a slice of the work that can wait:
   /// checkpoints of old records, and freeing the entries of deleted ranges.
   void DoChores();
@@ -156,7 +159,8 @@ class ResidentStore final : public RowStore {
 
   const std::unique_ptr<RowStore> disk_;
   const JournalId id_;
-  const ResidentLimits limits_;
+  const size_t uncapped_journal_bytes_;
+  ResidentLimits limits_;
   const std::unique_ptr<resident::Entries> entries_;
   const std::unique_ptr<ScanProgress> progress_;
   const std::unique_ptr<resident::SlotWrites> writes_;

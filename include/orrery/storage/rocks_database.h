@@ -117,6 +117,9 @@ class RocksDatabase {
   void StopScrub();
   /// While the disk is short of room, the database compacts even for a small gain.
   void SetShortOfRoom(bool is_short);
+  /// Promises that the live data stays below this size; 0 withdraws the promise. The database then keeps its
+  /// log and its dead data in proportion, and lets writes wait if compactions fall behind. Cheap.
+  void SetDataLimit(uint64_t bytes);
   /// The size of all table files. Cheap.
   uint64_t TableBytes() const;
   /// Numbers for INFO and metrics, by name. Sizes are in bytes.

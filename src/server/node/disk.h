@@ -38,6 +38,7 @@ class Disk : public DiskRoom {
 
   // RocksDatabase describes these.
   virtual void SetShortOfRoom(bool is_short) = 0;
+  virtual void SetDataLimit(uint64_t bytes) = 0;
   virtual void SetScrub(const storage::ScrubOptions& options) = 0;
   virtual std::map<std::string, uint64_t> Properties() = 0;
   virtual std::map<std::string, uint64_t> Counters() = 0;

@@ -1,5 +1,7 @@
 #include "server/node/node.h"
 
+#include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -12,6 +14,11 @@ namespace orrery::server {
 namespace {
 
 constexpr uint64_t kDiskRetryUs = 1'000'000;
+
+// Far above a lowered maxmemory, small steps would slow down the evictions. The limit then follows the data.
+uint64_t DataLimitOf(uint64_t maxmemory, uint64_t data_bytes) {
+  return maxmemory == 0 ? 0 : std::max(maxmemory, std::bit_floor(data_bytes / 2));
+}
 
 }  // namespace
 
@@ -246,6 +253,8 @@ void Node::WatchDisk() {
   const ConfigPtr config = shared_.config->Get();
   shared_.first_loop().After(disk_watch_.Look(*config), [this] { WatchDisk(); });
   LimitToDisk(*config);
+  shared_.machine->disk().SetDataLimit(
+      DataLimitOf(shared_.eviction.SettingsOf(*config).bytes_max, shared_.fill.bytes));
   shared_.machine->disk().SetShortOfRoom(disk_watch_.state() != replication::DiskState::kOk ||
                                          disk_limit_.is_pressed());
   control_->SetDiskState(disk_watch_.state());

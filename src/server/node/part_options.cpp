@@ -96,6 +96,11 @@ storage::ResidentLimits ResidentLimitsOf(const Config& config, size_t count,
   return limits;
 }
 
+size_t JournalCapOf(uint64_t data_limit, size_t count) {
+  constexpr uint64_t kCapMin = uint64_t{1} << 20;
+  return data_limit == 0 ? SIZE_MAX : std::max(data_limit / 32, kCapMin) / count;
+}
+
 runtime::LinkSecurity LinkSecurityOf(const Config& config) {
   return {.secret = config.peer_secret,
           .next_secret = config.next_peer_secret,

@@ -26,6 +26,8 @@ replication::ShardOptions ShardOptionsOf(const Config& config, size_t index, siz
                                          replication::ShardOptions options);
 storage::ResidentLimits ResidentLimitsOf(const Config& config, size_t count,
                                          const std::optional<storage::DiskSpace>& disk);
+/// How long a loop's journal may be in a cache of this size. 0: the node is no cache.
+size_t JournalCapOf(uint64_t data_limit, size_t count);
 runtime::LinkSecurity LinkSecurityOf(const Config& config);
 runtime::PeerTransportOptions LinkOptionsOf(const Config& config, size_t index, size_t count,
                                             causality::Actor self);

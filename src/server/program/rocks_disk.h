@@ -34,6 +34,7 @@ class RocksDisk final : public Disk {
     return database_->OpenShard(std::move(options));
   }
   void SetShortOfRoom(bool is_short) override { database_->SetShortOfRoom(is_short); }
+  void SetDataLimit(uint64_t bytes) override { database_->SetDataLimit(bytes); }
   void SetScrub(const storage::ScrubOptions& options) override { database_->SetScrub(options); }
   std::map<std::string, uint64_t> Properties() override { return database_->Properties(); }
   std::map<std::string, uint64_t> Counters() override { return database_->ShardProperties(); }

@@ -57,6 +57,10 @@ void ResidentStore::Tick() {
   checkpointer_->Tick();
 }
 
+void ResidentStore::CapJournal(size_t bytes) {
+  limits_.journal_bytes = std::min(uncapped_journal_bytes_, std::max(bytes, journal_->bytes() / 4 * 3));
+}
+
 bool ResidentStore::has_chores() const {
   return entries_->has_doomed() || checkpointer_->has_idle_work();
 }

@@ -108,6 +108,10 @@ void RocksDatabase::SetShortOfRoom(bool is_short) {
   engine_->SetShortOfRoom(is_short);
 }
 
+void RocksDatabase::SetDataLimit(uint64_t bytes) {
+  engine_->reclaimer().SetDataLimit(bytes);
+}
+
 uint64_t RocksDatabase::TableBytes() const {
   uint64_t bytes = 0;
   engine_->instance()->db().GetAggregatedIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &bytes);

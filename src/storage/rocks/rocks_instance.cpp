@@ -178,13 +178,16 @@ uint64_t RocksInstance::BytesToFlush() {
   return bytes;
 }
 
+// Options take effect even if their file cannot be written.
+void RocksInstance::Resize(const StepSizes& sizes) {
+  for (size_t i = 0; i < kTableCount; ++i)
+    db_->SetOptions(families_[i], SizeOptions(sizes, static_cast<Table>(i))).PermitUncheckedError();
+  db_->SetDBOptions({{"max_total_wal_size", std::to_string(sizes.log_bytes())}}).PermitUncheckedError();
+}
+
 bool RocksInstance::TryResumeFlushes() {
   if (!HasRoomToFlush(db_->GetName(), BytesToFlush())) return false;
-  for (size_t i = 0; i < kTableCount; ++i) {
-    const std::string bytes = std::to_string(sizes_.MemTableBytes(static_cast<Table>(i)));
-    db_->SetOptions(families_[i], {{"write_buffer_size", bytes}}).PermitUncheckedError();
-  }
-  db_->SetDBOptions({{"max_total_wal_size", std::to_string(sizes_.log_bytes())}}).PermitUncheckedError();
+  Resize(sizes_);
   db_->GetDBOptions().write_buffer_manager->SetBufferSize(sizes_.write_buffer_bytes);
   flushes_wait_ = false;
   return Flush().ok();

@@ -55,7 +55,11 @@ class RocksInstance {
   /// Fails with kFull while flushes wait.
   Status Flush();
 
+  /// As of the opening.
   const StepSizes& sizes() const { return sizes_; }
+  /// Makes flushes and compactions work in these steps from now on. Waits for the disk. REQUIRES: flushes do
+  /// not wait.
+  void Resize(const StepSizes& sizes);
   DeadBytes& dead_bytes() { return dead_bytes_; }
   CompactionGuard& compaction_guard() { return *compaction_guard_; }
 

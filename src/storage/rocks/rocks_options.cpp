@@ -96,9 +96,41 @@ StepSizes::StepSizes(const RocksOptions& options) : write_buffer_bytes(options.w
   compaction_bytes = std::min(compaction_bytes, room / 2);
 }
 
+StepSizes StepSizes::ForDataOf(uint64_t data_bytes) const {
+  if (data_bytes == 0) return *this;
+  const auto part = [&](uint64_t divisor) { return std::max<uint64_t>(data_bytes / divisor, kMegabyte); };
+  StepSizes sizes = *this;
+  sizes.write_buffer_bytes = std::min(write_buffer_bytes, part(8));
+  sizes.file_bytes = std::min(file_bytes, part(32));
+  sizes.first_level_bytes = std::min(first_level_bytes, part(4));
+  sizes.compaction_bytes = std::min(compaction_bytes, part(4));
+  sizes.backlog_bytes = std::min(backlog_bytes, part(2));
+  return sizes;
+}
+
 uint64_t StepSizes::MemTableBytes(Table table) const {
   const uint64_t share = table == Table::kRows ? 2 : table == Table::kJournal ? 4 : 8;
   return std::max<uint64_t>(write_buffer_bytes / share, kMegabyte);
+}
+
+std::unordered_map<std::string, std::string> SizeOptions(const StepSizes& sizes, Table table) {
+  using std::to_string;
+  const uint64_t memtable_bytes = sizes.MemTableBytes(table);
+  // A stalled write stalls a whole loop, including its heartbeats. It is better to let reads become slower
+  // first, as far as the backlog allows.
+  const uint64_t slowing_files =
+      std::clamp<uint64_t>(sizes.backlog_bytes / 2 / sizes.MemTableBytes(Table::kRows), 5, 24);
+  // The journal's records are soon deleted. The later a compaction comes, the fewer it copies.
+  const uint64_t compacted_files = table == Table::kJournal ? std::min<uint64_t>(slowing_files - 1, 8) : 4;
+  return {{"write_buffer_size", to_string(memtable_bytes)},
+          {"arena_block_size", to_string(std::min<uint64_t>(memtable_bytes / 8, kMegabyte))},
+          {"target_file_size_base", to_string(sizes.file_bytes)},
+          {"max_bytes_for_level_base", to_string(sizes.first_level_bytes)},
+          {"max_compaction_bytes", to_string(sizes.compaction_bytes)},
+          {"soft_pending_compaction_bytes_limit", to_string(sizes.backlog_bytes)},
+          {"level0_file_num_compaction_trigger", to_string(compacted_files)},
+          {"level0_slowdown_writes_trigger", to_string(slowing_files)},
+          {"level0_stop_writes_trigger", to_string(2 * slowing_files)}};
 }
 
 rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
@@ -140,29 +172,21 @@ rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
 rocksdb::ColumnFamilyOptions MakeFamilyOptions(const RocksOptions& options, Table table,
                                                const std::shared_ptr<rocksdb::Cache>& block_cache) {
   rocksdb::ColumnFamilyOptions family;
+  const rocksdb::Status sized =
+      rocksdb::GetColumnFamilyOptionsFromMap(rocksdb::ConfigOptions(), rocksdb::ColumnFamilyOptions(),
+                                             SizeOptions(StepSizes(options), table), &family);
+  ORRERY_CHECK(sized.ok());
   family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(MakeBlockOptions(block_cache)));
   // Zstandard would make the files smaller, but takes a quarter of the time of a read that misses the caches.
   family.compression = Compression({rocksdb::kLZ4Compression, rocksdb::kSnappyCompression});
   family.level_compaction_dynamic_level_bytes = true;
-
-  const StepSizes sizes(options);
-  family.target_file_size_base = sizes.file_bytes;
-  family.max_bytes_for_level_base = sizes.first_level_bytes;
-  family.max_compaction_bytes = sizes.compaction_bytes;
-  family.write_buffer_size = sizes.MemTableBytes(table);
   family.max_write_buffer_number = 4;
-  // A stalled write stalls a whole loop, including its heartbeats. It is better to let reads
-  // become slower first.
-  family.level0_slowdown_writes_trigger = 24;
-  family.level0_stop_writes_trigger = 48;
 
   if (HasPrefixFilter(table)) {
     family.prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(kFilterPrefixBytes));
   }
   if (table == Table::kJournal) {
-    // Records are hardly ever read, and soon deleted. The later a compaction comes, the fewer it copies.
-    family.compression = rocksdb::kNoCompression;
-    family.level0_file_num_compaction_trigger = 8;
+    family.compression = rocksdb::kNoCompression;  // records are hardly ever read, and soon deleted
   } else if (table != Table::kSlots && table != Table::kExpiry) {
     family.memtable_whole_key_filtering = true;
     family.memtable_prefix_bloom_size_ratio = 0.02;

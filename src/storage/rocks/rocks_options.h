@@ -5,7 +5,9 @@
 #include <rocksdb/statistics.h>
 
 #include <memory>
+#include <string>
 #include <string_view>
+#include <unordered_map>
 
 #include "orrery/storage/rocks_database.h"
 
@@ -25,6 +27,10 @@ struct StepSizes {
   /// Measures the disk of options.path.
   explicit StepSizes(const RocksOptions& options);
 
+  /// The steps for at most this much live data, so that the log, dead data and the output of a compaction
+  /// stay below twice that. 0: there is no limit.
+  StepSizes ForDataOf(uint64_t data_bytes) const;
+
   uint64_t log_bytes() const { return 2 * write_buffer_bytes; }
   uint64_t MemTableBytes(Table table) const;
 
@@ -32,7 +38,11 @@ struct StepSizes {
   uint64_t file_bytes = uint64_t{32} << 20;
   uint64_t first_level_bytes = uint64_t{256} << 20;
   uint64_t compaction_bytes = uint64_t{800} << 20;
+  uint64_t backlog_bytes = uint64_t{64} << 30;  ///< writes slow down while compactions are this far behind
 };
+
+/// The options of a family that depend on the sizes, as DB::SetOptions takes them.
+std::unordered_map<std::string, std::string> SizeOptions(const StepSizes& sizes, Table table);
 
 rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
                                  std::shared_ptr<rocksdb::Statistics> statistics);

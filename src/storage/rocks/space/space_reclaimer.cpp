@@ -112,12 +112,21 @@ CompactionRequests SpaceReclaimer::requests() const {
   return requests;
 }
 
+void SpaceReclaimer::SetDataLimit(uint64_t bytes) {
+  const std::lock_guard lock(mutex_);
+  if (data_limit_.exchange(bytes) == bytes) return;
+  has_new_limit_ = true;
+  wake_.notify_one();
+}
+
 void SpaceReclaimer::Run() {
   while (true) {
     bool is_requested = false;
     {
       std::unique_lock lock(mutex_);
-      is_requested = wake_.wait_for(lock, interval_, [this] { return stopping_ || requested_at_; });
+      wake_.wait_for(lock, interval_, [this] { return stopping_ || requested_at_ || has_new_limit_; });
+      is_requested = requested_at_.has_value();
+      has_new_limit_ = false;
     }
     if (stopping_) return;
     if (is_requested) ServeRequest();
@@ -157,6 +166,7 @@ void SpaceReclaimer::Look(RocksInstance* instance) {
     if (!instance->TryResumeFlushes()) return;
     Log("the disk has room for flushes again");
   }
+  FitDataLimit(instance);
   const bool counts_files = !std::exchange(has_counted_files_, true);
   for (size_t i = 0; i < kTableCount && !stopping_; ++i) {
     const auto table = static_cast<Table>(i);
@@ -164,6 +174,11 @@ void SpaceReclaimer::Look(RocksInstance* instance) {
     if (counts_files) CountEarlierDeletions(instance, table);
     Reclaim(instance, table, ChooseThreshold(table, entries));
   }
+}
+
+void SpaceReclaimer::FitDataLimit(RocksInstance* instance) {
+  const uint64_t limit = data_limit_;
+  if (std::exchange(fitted_data_limit_, limit) != limit) instance->Resize(instance->sizes().ForDataOf(limit));
 }
 
 // RocksDB would repeat a stopped compaction every second, and would stall all writes, deletions included,

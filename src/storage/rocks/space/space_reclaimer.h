@@ -42,6 +42,8 @@ class SpaceReclaimer {
   /// finished.
   bool RequestFullCompaction();
   CompactionRequests requests() const;
+  /// See RocksDatabase::SetDataLimit.
+  void SetDataLimit(uint64_t bytes);
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -60,6 +62,7 @@ class SpaceReclaimer {
   void ServeRequest();
   bool CompactAll(RocksInstance* instance);
   void Look(RocksInstance* instance);
+  void FitDataLimit(RocksInstance* instance);
   void PauseStoppedCompactions(RocksInstance* instance);
   /// entries: how many the database has taken since the last look.
   Threshold ChooseThreshold(Table table, uint64_t entries) const;
@@ -71,11 +74,14 @@ class SpaceReclaimer {
   // Used by the thread only.
   bool has_counted_files_ = false;
   uint64_t last_sequence_ = 0;
+  uint64_t fitted_data_limit_ = 0;
   std::map<Table, Clock::time_point> paused_until_;
   std::map<Table, Retry> retries_;
 
   std::atomic<bool> stopping_ = false;
-  mutable std::mutex mutex_;  // for wake_ and the next two
+  std::atomic<uint64_t> data_limit_ = 0;
+  mutable std::mutex mutex_;  // for wake_ and the next three
+  bool has_new_limit_ = false;
   std::optional<Clock::time_point> requested_at_;
   CompactionRequests requests_;
   std::condition_variable wake_;
