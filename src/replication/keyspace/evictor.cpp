@@ -7,6 +7,7 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/base/numbers.h"
+#include "orrery/base/reply_line.h"
 #include "orrery/replication/internal_request.h"
 #include "replication/keyspace/removal_rule.h"
 
@@ -26,7 +27,7 @@ constexpr int kTicksPerStandingPeriod = 2;
 std::optional<int64_t> VictimsSpared(const Response& response) {
   const std::string_view reply = response.reply;
   if (response.outcome != Outcome::kReply || !reply.starts_with(':')) return std::nullopt;
-  return ParseInteger(reply.substr(1, reply.find('\r') - 1));
+  return ParseInteger(ReplyLine(reply));
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "orrery/base/reply_line.h"
 #include "orrery/commands/string_row.h"
 #include "orrery/resp/numbers.h"
 #include "server/console/json.h"
@@ -46,8 +47,6 @@ class KeyLookup : public std::enable_shared_from_this<KeyLookup> {
  private:
   using Step = void (KeyLookup::*)(std::string_view reply);
 
-  static std::string_view TextOfLine(std::string_view reply) { return reply.substr(1, reply.size() - 3); }
-
   void Ask(const std::vector<std::string_view>& args, Step next) {
     std::string error;
     Ask(*context_.commands().Find(args, &error)->spec, args, next);
@@ -59,22 +58,22 @@ class KeyLookup : public std::enable_shared_from_this<KeyLookup> {
     caller.face = Face::kStandalone;
     caller.timeout_ms = context_.config().request_timeout_ms;
     context_.runner().Run(spec, args, caller, [self = shared_from_this(), this, next](std::string reply) {
-      reply.starts_with('-') ? Finish(TextOfLine(reply)) : (this->*next)(reply);
+      reply.starts_with('-') ? Finish(ReplyLine(reply)) : (this->*next)(reply);
     });
   }
 
   void OnType(std::string_view reply) {
-    type_ = TextOfLine(reply);
+    type_ = ReplyLine(reply);
     type_ == "none" ? Finish() : Ask({"pttl", key_}, &KeyLookup::OnLifetime);
   }
 
   void OnLifetime(std::string_view reply) {
-    ttl_ms_ = resp::ParseInteger(TextOfLine(reply));
+    ttl_ms_ = resp::ParseInteger(ReplyLine(reply));
     Ask({"memory", "usage", key_}, &KeyLookup::OnSize);
   }
 
   void OnSize(std::string_view reply) {
-    bytes_ = resp::ParseInteger(TextOfLine(reply));
+    bytes_ = resp::ParseInteger(ReplyLine(reply));
     if (type_ != "string" || bytes_.value_or(0) > kFetchedKeyBytesMax) return Finish();
     const commands::CommandSpec& spec = commands::StringRowCommand();
     Ask(spec, {spec.name, key_, ""}, &KeyLookup::OnRow);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orrery/base/reply_line.h"
 #include "orrery/resp/numbers.h"
 #include "orrery/resp/reply_scanner.h"
 #include "server/session/make_reply.h"
@@ -12,11 +13,6 @@ namespace {
 
 constexpr size_t kMigratedKeysPerRound = 16;
 constexpr std::string_view kTargetError = "ERR Target instance replied with error: ";
-
-/// Returns the text of an error, or the digits of an integer.
-std::string_view LineOf(std::string_view reply) {
-  return reply.substr(1, reply.find('\r') - 1);
-}
 
 void AppendCommand(std::string_view name, std::span<const std::string> args, std::string* out) {
   resp::ReplyWriter writer(out);
@@ -55,10 +51,10 @@ void MigrateOperation::OnDumped(Item* item, std::string_view reply) {
   const std::string_view ttl = replies.Next().value_or(reply);
   const std::string_view dump = replies.Next().value_or(reply);
   if (ttl.starts_with('-') || dump.starts_with('-')) {
-    NoteError(LineOf(ttl.starts_with('-') ? ttl : dump));
+    NoteError(ReplyLine(ttl.starts_with('-') ? ttl : dump));
     goes_on_ = false;
   } else if (!dump.starts_with("$-1")) {
-    const int64_t ttl_ms = resp::ParseInteger(LineOf(ttl)).value_or(-1);
+    const int64_t ttl_ms = resp::ParseInteger(ReplyLine(ttl)).value_or(-1);
     resp::ReplyWriter writer(&item->restore);
     writer.Array(order_.replaces ? 5 : 4);
     writer.BulkString("RESTORE");
@@ -123,7 +119,8 @@ void MigrateOperation::Delete(const Item* item) {
     if (const std::string_view own = resp::ElementWalker(reply).Next().value_or(reply);
         own.starts_with('-')) {
       const std::string code = own.starts_with("-UNKNOWN") ? "UNKNOWN" : "ERR";
-      NoteError(code + " The target has a key that could not be deleted here: " + std::string(LineOf(own)));
+      NoteError(code +
+                " The target has a key that could not be deleted here: " + std::string(ReplyLine(own)));
       goes_on_ = false;
     }
     OnItemDone(&MigrateOperation::NextRound);
