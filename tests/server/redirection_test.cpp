@@ -5,6 +5,7 @@
 #include "orrery/commands/command_table.h"
 #include "server/faces/cluster_map.h"
 #include "server/fake_node.h"
+#include "server/health/client_address.h"
 #include "server/test_server.h"
 
 namespace orrery::server {

@@ -7,6 +7,7 @@
 #include "server/commands/handler_tools.h"
 #include "server/config/version.h"
 #include "server/faces/cluster_map.h"
+#include "server/health/client_address.h"
 
 namespace orrery::server {
 namespace {

@@ -7,6 +7,7 @@
 #include "orrery/replication/transfer_progress.h"
 #include "server/commands/handler_tools.h"
 #include "server/faces/cluster_map.h"
+#include "server/health/client_address.h"
 #include "server/health/differing_settings.h"
 #include "server/health/stop_safety.h"
 #include "server/health/zone_warnings.h"

@@ -5,6 +5,7 @@
 #include "server/console/json.h"
 #include "server/faces/cluster_map.h"
 #include "server/health/backup_record.h"
+#include "server/health/client_address.h"
 #include "server/health/succession.h"
 
 namespace orrery::server {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "server/health/client_address.h"
+
 namespace orrery::server {
 
 NodeId CoordinatorOf(const NodeAccess& node, SlotId slot) {
@@ -100,10 +102,6 @@ const membership::Member* FindMember(const replication::ClusterView& view, std::
     if ((id && member->id == *id) || ClientAddress(*member) == text) return member;
   }
   return nullptr;
-}
-
-std::string ClientAddress(const membership::Member& member) {
-  return member.host + ":" + std::to_string(member.client_port);
 }
 
 }  // namespace orrery::server

@@ -54,7 +54,5 @@ std::vector<const membership::Member*> PresentMembers(const replication::Cluster
 /// Finds a member by its id (40 or 16 hex digits) or its client address (host:port). Returns nullptr if there
 /// is no such member.
 const membership::Member* FindMember(const replication::ClusterView& view, std::string_view text);
-/// "127.0.0.1:7001".
-std::string ClientAddress(const membership::Member& member);
 
 }  // namespace orrery::server

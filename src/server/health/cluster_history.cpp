@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "server/health/client_address.h"
 #include "server/health/succession.h"
 
 namespace orrery::server {
@@ -82,8 +83,7 @@ void ClusterHistory::CompareBackups(const BackupRecord& record) {
 
 void ClusterHistory::Add(Tone tone, const membership::Member& member, std::string_view what) {
   const std::string name = AnnouncedName(member.id, *catalog_);
-  Add(tone, name.empty() ? fmt::format("{}:{} {}", member.host, member.client_port, what)
-                         : fmt::format("{} {}", name, what));
+  Add(tone, fmt::format("{} {}", name.empty() ? ClientAddress(member) : name, what));
 }
 
 void ClusterHistory::Add(Tone tone, std::string text) {

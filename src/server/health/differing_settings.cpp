@@ -7,6 +7,7 @@
 #include <set>
 
 #include "orrery/base/words.h"
+#include "server/health/client_address.h"
 
 namespace orrery::server {
 namespace {
@@ -16,7 +17,7 @@ using SettingsByAddress = std::map<std::string, const SettingValues*>;
 SettingsByAddress SettingsOfMembers(const NodeHealth& health, const SettingValues& own) {
   SettingsByAddress all;
   for (const membership::Member& member : health.view->members) {
-    const std::string address = fmt::format("{}:{}", member.host, member.client_port);
+    const std::string address = ClientAddress(member);
     if (member.id == health.view->self) all[address] = &own;
     const auto peer = health.peers.find(member.id);
     if (peer == health.peers.end()) continue;

@@ -1,4 +1,5 @@
 #include "server/faces/cluster_map.h"
+#include "server/health/client_address.h"
 #include "server/health/stop_safety.h"
 #include "server/http/metrics_page.h"
 
