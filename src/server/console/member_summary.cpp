@@ -37,9 +37,9 @@ Json HintsJson(const HintFacts& hints) {
   return Json::Object({{"home", hints.home.ToHex()}, {"events", hints.events}, {"bytes", hints.bytes}});
 }
 
-uint64_t KeysOfShare(const ServerState& server, types::SlotShare share) {
+uint64_t SumOfKeys(const types::KeyTotals& totals) {
   uint64_t keys = 0;
-  for (const types::KeyCounts& counts : CountKeysOfNode(server, share).databases) keys += counts.keys;
+  for (const types::KeyCounts& counts : totals.databases) keys += counts.keys;
   return keys;
 }
 
@@ -52,6 +52,7 @@ Json FiguresJson(const ServerState& server, const NodeHealth& health, uint64_t n
   const NodeTotals totals(server);
   const ConfigPtr config = server.config->Get();
   const DiskFacts disk = server.workers.front()->node().DiskSpace();
+  const types::KeyTotals stored = CountKeysOfNode(server, types::SlotShare::kStored);
   const uint64_t damaged = totals.facts.counter("corrupt_slots");
   return Json::Object({
       {"version", kReleaseVersion},
@@ -61,9 +62,9 @@ Json FiguresJson(const ServerState& server, const NodeHealth& health, uint64_t n
       {"is_catching_up", health.own.is_catching_up},
       {"clients", server.clients.count.load()},
       {"clients_max", config->maxclients},
-      {"keys", KeysOfShare(server, types::SlotShare::kCoordinated)},
-      {"keys_stored", KeysOfShare(server, types::SlotShare::kStored)},
-      {"slots_stored", CountKeysOfNode(server, types::SlotShare::kStored).slots},
+      {"keys", SumOfKeys(CountKeysOfNode(server, types::SlotShare::kCoordinated))},
+      {"keys_stored", SumOfKeys(stored)},
+      {"slots_stored", stored.slots},
       {"slots_damaged", damaged - std::min(damaged, totals.facts.counter("repaired_slots"))},
       {"memory_bytes", totals.files.memory.rss},
       {"disk_bytes", disk.total_bytes},
