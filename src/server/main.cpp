@@ -66,7 +66,7 @@ int RunWith(Startup startup) {
   IgnoreHangUps();
   auto log = Log::Open(config.logfile, config.loglevel);
   if (!log.ok()) return Fail(log.status().message());
-  (*log)->SetFormat(config.log_format, config.log_time_format);
+  (*log)->Configure(config);
   (*log)->Notice("Orrery {} is starting, {} loops, configuration {}", kReleaseVersion, LoopCount(config),
                  startup.file.empty() ? "by command line" : startup.file);
   for (const std::string& note : startup.notes) (*log)->Notice("{}", note);

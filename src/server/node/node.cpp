@@ -73,10 +73,7 @@ Status Node::Open() {
   if (!state.ok()) return state.status();
   const bool has_settings = settings_.Adopt(*state->catalog, shared_.config);
   const ConfigPtr config = shared_.config->Get();
-  if (has_settings) {
-    shared_.log->SetLevel(config->loglevel);
-    shared_.log->SetFormat(config->log_format, config->log_time_format);
-  }
+  if (has_settings) shared_.log->Configure(*config);
   shared_.has_data = storage::MayHaveAny(first().store(), storage::Table::kSlots, "");
   if (state->is_from_earlier_release) shared_.eviction.Close();
   MakeControl(std::move(*state));

@@ -103,8 +103,9 @@ std::unique_ptr<Log> Log::To(std::function<void(std::string_view)> receive, LogL
 Log::Log(std::unique_ptr<Impl> impl, LogLevel level) : impl_(std::move(impl)), level_(level) {}
 Log::~Log() = default;
 
-void Log::SetFormat(LogFormat format, LogTimeFormat time_format) {
-  impl_->logger.set_formatter(std::make_unique<LineFormatter>(format, time_format));
+void Log::Configure(const Config& config) {
+  SetLevel(config.loglevel);
+  impl_->logger.set_formatter(std::make_unique<LineFormatter>(config.log_format, config.log_time_format));
 }
 
 void Log::Write(LogLevel level, std::string_view text) {

@@ -28,7 +28,8 @@ class Log {
   Log& operator=(const Log&) = delete;
 
   void SetLevel(LogLevel level) { level_.store(level, std::memory_order_relaxed); }
-  void SetFormat(LogFormat format, LogTimeFormat time_format);
+  /// Takes the level and the formats from the settings.
+  void Configure(const Config& config);
   bool Wants(LogLevel level) const { return level >= level_.load(std::memory_order_relaxed); }
   void Write(LogLevel level, std::string_view text);
   void Flush();

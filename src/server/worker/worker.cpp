@@ -68,8 +68,7 @@ void Worker::SetConfig(ConfigPtr next) {
 
 void Worker::LoadConfig() {
   const ConfigPtr latest = state_.config->Get();
-  log().SetLevel(latest->loglevel);
-  log().SetFormat(latest->log_format, latest->log_time_format);
+  log().Configure(*latest);
   SetConfig(latest);
   node().OnConfig(latest);
 }
