@@ -1,24 +1,18 @@
 #include "server/node/node.h"
 
-#include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "orrery/base/marks.h"
 #include "orrery/storage/may_have_any.h"
 #include "server/commands/server_commands.h"
 #include "server/node/database_warnings.h"
+#include "server/node/part_options.h"
 #include "server/node/row_recovery.h"
 
 namespace orrery::server {
 namespace {
 
 constexpr uint64_t kDiskRetryUs = 1'000'000;
-
-// Far above a lowered maxmemory, small steps would slow down the evictions. The limit then follows the data.
-uint64_t DataLimitOf(uint64_t maxmemory, uint64_t data_bytes) {
-  return maxmemory == 0 ? 0 : std::max(maxmemory, std::bit_floor(data_bytes / 2));
-}
 
 }  // namespace
 

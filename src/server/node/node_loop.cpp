@@ -300,8 +300,8 @@ void NodeLoop::MeasureFacts() {
 void NodeLoop::MeasureLoad() {
   gauges_.Measure(*shard_);
   store_->Tick();
-  const uint64_t data_limit = shared_.eviction.SettingsOf(*shared_.config->Get()).bytes_max;
-  store_->CapJournal(JournalCapOf(data_limit, shared_.loops.size()));
+  const uint64_t maxmemory = shared_.eviction.SettingsOf(*shared_.config->Get()).bytes_max;
+  store_->CapJournal(JournalCapOf(DataLimitOf(maxmemory, shared_.fill.bytes), shared_.loops.size()));
   loop_.After(kMeasureLoadUs, [this] { MeasureLoad(); });
   if (index_ != 0) return;
   const LoopLoad load = shared_.Load();
