@@ -13,7 +13,7 @@ orrery_module(storage
     rocks/rocks_instance.cpp rocks/rocks_logger.cpp rocks/rocks_options.cpp rocks/rocks_properties.cpp
     rocks/rocks_row_store.cpp
     rocks/damage/guarded_iterator.cpp rocks/damage/rocks_rescue.cpp rocks/damage/rocks_scrubber.cpp
-    rocks/log/log_files.cpp rocks/log/wal_syncer.cpp
+    rocks/log/log_checksum.cpp rocks/log/log_files.cpp rocks/log/wal_syncer.cpp
     rocks/space/compaction_guard.cpp rocks/space/disk_space.cpp rocks/space/range_deletion_cleaner.cpp
     rocks/space/rocks_compaction.cpp rocks/space/rocks_wipe.cpp rocks/space/space_reclaimer.cpp
     staged_changes.cpp
@@ -21,4 +21,4 @@ orrery_module(storage
     transaction.cpp
   DEPS orrery_causality orrery_base Threads::Threads)
 # PRIVATE, so that modules that link storage do not see RocksDB's headers.
-target_link_libraries(orrery_storage PRIVATE PkgConfig::rocksdb PkgConfig::absl_btree)
+target_link_libraries(orrery_storage PRIVATE PkgConfig::rocksdb PkgConfig::isal PkgConfig::absl_btree)
