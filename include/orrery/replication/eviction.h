@@ -21,7 +21,7 @@ struct Victim {
   SlotId slot = 0;
   std::string key_prefix;
   uint64_t used_ms = 0;  ///< if the key is used after this time, it stays
-  uint64_t bytes = 0;    ///< 0 if the sample did not show it
+  uint64_t bytes = 0;    ///< set once it is chosen
 };
 
 struct KeyTally {

@@ -26,11 +26,8 @@ std::string WalkAllKeys(const storage::RowStore& store, SlotId slot, std::string
       continue;
     }
     Victim victim{.slot = slot, .key_prefix = std::string(parts->key_prefix)};
-    if (parts->tag == storage::RowTag::kString)
-      victim.bytes = storage::LogicalBytes(row_key, cursor->value());
     cursor->Next();
     if (cursor->Valid() && cursor->key().substr(storage::kSlotPrefixBytes).starts_with(victim.key_prefix)) {
-      victim.bytes = 0;
       from = storage::WithSlot(slot, storage::AfterKey(victim.key_prefix));
       cursor = store.Scan(storage::Table::kRows, storage::SlotPrefix(slot), from);
     }
@@ -99,7 +96,11 @@ void VictimFinder::Rank(storage::Transaction* transaction, Victim* victim) {
 
 uint64_t VictimFinder::BytesOf(storage::Transaction* transaction, const Victim& victim) const {
   const auto key = KeyOfPrefix(transaction, victim.key_prefix);
-  return key ? key->StoredBytes() : 0;
+  if (!key) return 0;
+  const std::string row_key = victim.key_prefix + static_cast<char>(storage::RowTag::kString);
+  const causality::Row& row = transaction->Get(row_key);
+  const bool is_one_row = key->type() <= types::KeyType::kString && !row.HasChunkedValue();
+  return is_one_row ? storage::LogicalBytes(row_key, row) : key->StoredBytes();
 }
 
 std::string VictimFinder::ArgumentFor(const Victim& victim) const {

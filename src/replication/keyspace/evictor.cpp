@@ -262,10 +262,8 @@ std::vector<Victim> Evictor::Choose(NodeId node, Home* home) {
   std::vector<Victim> victims;
   while (victims.size() < std::min(count, pool_.size()) && home->IsOwed()) {
     Victim& victim = victims.emplace_back(std::move(pool_[victims.size()]));
-    if (victim.bytes == 0) {
-      storage::Transaction transaction = Look(victim.slot);
-      victim.bytes = parts_.victims->BytesOf(&transaction, victim);
-    }
+    storage::Transaction transaction = Look(victim.slot);
+    victim.bytes = parts_.victims->BytesOf(&transaction, victim);
     ForHomes(context_.Homes(victim.slot),
              [&](Home* each) { each->debt -= static_cast<double>(victim.bytes); });
   }

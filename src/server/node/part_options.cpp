@@ -100,12 +100,12 @@ storage::ResidentLimits ResidentLimitsOf(const Config& config, size_t count,
 // Far above a lowered maxmemory, small steps would slow down the evictions. The limit then follows the data.
 uint64_t DataLimitOf(uint64_t maxmemory, uint64_t data_bytes) {
   // Below this, smaller steps would save little space, and would slow down all writes.
-  constexpr uint64_t kLimitMin = uint64_t{100} << 20;
+  constexpr uint64_t kLimitMin = uint64_t{16} << 20;
   return maxmemory == 0 ? 0 : std::max({maxmemory, std::bit_floor(data_bytes / 2), kLimitMin});
 }
 
 size_t JournalCapOf(uint64_t data_limit, size_t count) {
-  return data_limit == 0 ? SIZE_MAX : data_limit / 32 / count;
+  return data_limit == 0 ? SIZE_MAX : data_limit / 10 / count;
 }
 
 runtime::LinkSecurity LinkSecurityOf(const Config& config) {

@@ -77,7 +77,7 @@ void MakeFlushesWait(rocksdb::DBOptions* db, std::vector<rocksdb::ColumnFamilyDe
 
 RocksInstance::RocksInstance(const RocksOptions& options)
     : sizes_(options),
-      compaction_guard_(std::make_shared<CompactionGuard>(sizes_.log_bytes())),
+      compaction_guard_(std::make_shared<CompactionGuard>(sizes_.log_bytes)),
       flushes_wait_(!HasRoomToFlush(options.path, BytesOfLogs(options.path))) {}
 
 Result<std::shared_ptr<RocksInstance>> RocksInstance::Open(
@@ -182,7 +182,7 @@ uint64_t RocksInstance::BytesToFlush() {
 void RocksInstance::Resize(const StepSizes& sizes) {
   for (size_t i = 0; i < kTableCount; ++i)
     db_->SetOptions(families_[i], SizeOptions(sizes, static_cast<Table>(i))).PermitUncheckedError();
-  db_->SetDBOptions({{"max_total_wal_size", std::to_string(sizes.log_bytes())}}).PermitUncheckedError();
+  db_->SetDBOptions({{"max_total_wal_size", std::to_string(sizes.log_bytes)}}).PermitUncheckedError();
 }
 
 bool RocksInstance::TryResumeFlushes() {

@@ -24,13 +24,15 @@ bool IsQueueLike(Table table) {
   return table == Table::kHints || table == Table::kExpiry || table == Table::kIndex;
 }
 
-// The first of these types that this build of RocksDB supports.
-rocksdb::CompressionType Compression(std::initializer_list<rocksdb::CompressionType> wanted) {
+// Zstandard would make the files smaller, but takes a quarter of the time of a read that misses the caches.
+std::string CompressionOf(const StepSizes& sizes, Table table) {
   const std::vector<rocksdb::CompressionType> supported = rocksdb::GetSupportedCompressions();
-  for (const rocksdb::CompressionType type : wanted) {
-    if (std::find(supported.begin(), supported.end(), type) != supported.end()) return type;
+  // The journal's records are hardly ever read, and soon deleted.
+  if (sizes.compresses && table != Table::kJournal) {
+    if (std::ranges::count(supported, rocksdb::kLZ4Compression) > 0) return "kLZ4Compression";
+    if (std::ranges::count(supported, rocksdb::kSnappyCompression) > 0) return "kSnappyCompression";
   }
-  return rocksdb::kNoCompression;
+  return "kNoCompression";
 }
 
 rocksdb::BlockBasedTableOptions MakeBlockOptions(const std::shared_ptr<rocksdb::Cache>& block_cache) {
@@ -87,41 +89,51 @@ std::string_view FamilyName(Table table) {
 StepSizes::StepSizes(const RocksOptions& options) : write_buffer_bytes(options.write_buffer_bytes) {
   // Every few flushes rewrite the first level, so it must not be much larger than they are.
   first_level_bytes = std::clamp(2 * write_buffer_bytes, uint64_t{16} * kMegabyte, first_level_bytes);
-  const std::optional<DiskSpace> disk = MeasureDisk(options.path);
-  if (!disk) return;
-  const uint64_t room = std::max<uint64_t>(WorkingRoom(disk->total, write_buffer_bytes), 8 * kMegabyte);
-  write_buffer_bytes = std::min(write_buffer_bytes, room / 8);
-  file_bytes = std::min(file_bytes, room / 32);
-  first_level_bytes = std::min(first_level_bytes, room / 4);
-  compaction_bytes = std::min(compaction_bytes, room / 2);
+  if (const std::optional<DiskSpace> disk = MeasureDisk(options.path)) {
+    const uint64_t room = std::max<uint64_t>(WorkingRoom(disk->total, write_buffer_bytes), 8 * kMegabyte);
+    write_buffer_bytes = std::min(write_buffer_bytes, room / 8);
+    file_bytes = std::min(file_bytes, room / 32);
+    first_level_bytes = std::min(first_level_bytes, room / 4);
+    compaction_bytes = std::min(compaction_bytes, room / 2);
+  }
+  flush_bytes = write_buffer_bytes / 2;
+  log_bytes = 2 * write_buffer_bytes;
 }
 
+// The log gets most of the room: the larger a flush is, the less often compactions rewrite the data.
+// tests/bench/eviction measures the result.
 StepSizes StepSizes::ForDataOf(uint64_t data_bytes) const {
   if (data_bytes == 0) return *this;
-  const auto part = [&](uint64_t divisor) { return std::max<uint64_t>(data_bytes / divisor, kMegabyte); };
+  const auto percent = [&](uint64_t share) {
+    return std::max<uint64_t>(data_bytes / 100 * share, kMegabyte);
+  };
   StepSizes sizes = *this;
-  sizes.write_buffer_bytes = std::min(write_buffer_bytes, part(8));
-  sizes.file_bytes = std::min(file_bytes, part(32));
-  sizes.first_level_bytes = std::min(first_level_bytes, part(4));
-  sizes.compaction_bytes = std::min(compaction_bytes, part(4));
-  sizes.backlog_bytes = std::min(backlog_bytes, part(2));
+  sizes.log_bytes = std::min(log_bytes, percent(64));
+  sizes.flush_bytes = std::min(flush_bytes, percent(40));
+  sizes.level_zero_bytes = percent(40);
+  sizes.file_bytes = std::min(file_bytes, percent(6));
+  sizes.first_level_bytes = std::min(first_level_bytes, percent(12));
+  sizes.compaction_bytes = std::min(compaction_bytes, percent(36));
+  sizes.backlog_bytes = std::min(backlog_bytes, percent(250));
+  // A small cache would save little space, and rewrites its files all the time.
+  sizes.compresses = sizes.log_bytes == log_bytes;
   return sizes;
 }
 
 uint64_t StepSizes::MemTableBytes(Table table) const {
   const uint64_t share = table == Table::kRows ? 2 : table == Table::kJournal ? 4 : 8;
-  return std::max<uint64_t>(write_buffer_bytes / share, kMegabyte);
+  return std::max<uint64_t>(std::min(write_buffer_bytes / share, flush_bytes), kMegabyte);
 }
 
 std::unordered_map<std::string, std::string> SizeOptions(const StepSizes& sizes, Table table) {
   using std::to_string;
   const uint64_t memtable_bytes = sizes.MemTableBytes(table);
-  // A stalled write stalls a whole loop, including its heartbeats. It is better to let reads become slower
-  // first, as far as the backlog allows.
-  const uint64_t slowing_files =
-      std::clamp<uint64_t>(sizes.backlog_bytes / 2 / sizes.MemTableBytes(Table::kRows), 5, 24);
+  const uint64_t flushes = std::max<uint64_t>(sizes.level_zero_bytes / memtable_bytes, 1);
   // The journal's records are soon deleted. The later a compaction comes, the fewer it copies.
-  const uint64_t compacted_files = table == Table::kJournal ? std::min<uint64_t>(slowing_files - 1, 8) : 4;
+  const uint64_t compacted_files = std::min<uint64_t>(flushes, table == Table::kJournal ? 8 : 4);
+  // A stalled write stalls a whole loop, including its heartbeats. It is better to let reads become slower
+  // first, as far as the room allows.
+  const uint64_t slowing_files = std::min<uint64_t>(flushes * (table == Table::kRows ? 2 : 4), 24);
   return {{"write_buffer_size", to_string(memtable_bytes)},
           {"arena_block_size", to_string(std::min<uint64_t>(memtable_bytes / 8, kMegabyte))},
           {"target_file_size_base", to_string(sizes.file_bytes)},
@@ -130,7 +142,8 @@ std::unordered_map<std::string, std::string> SizeOptions(const StepSizes& sizes,
           {"soft_pending_compaction_bytes_limit", to_string(sizes.backlog_bytes)},
           {"level0_file_num_compaction_trigger", to_string(compacted_files)},
           {"level0_slowdown_writes_trigger", to_string(slowing_files)},
-          {"level0_stop_writes_trigger", to_string(2 * slowing_files)}};
+          {"level0_stop_writes_trigger", to_string(std::max<uint64_t>(2 * slowing_files, 8))},
+          {"compression", CompressionOf(sizes, table)}};
 }
 
 rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
@@ -148,9 +161,11 @@ rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
   db.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
   // Overwriting the same rows again and again does not fill a memtable, but makes the log grow, which the
   // next start must read. At this size, memtables are flushed and the log is truncated.
-  db.max_total_wal_size = sizes.log_bytes();
+  db.max_total_wal_size = sizes.log_bytes;
   db.wal_bytes_per_sync = kMegabyte;  // leaves little to write for the sync once a second
   db.bytes_per_sync = kMegabyte;
+  db.compaction_readahead_size = kMegabyte / 4;  // otherwise each block takes a system call
+  db.max_manifest_file_size = 16 * kMegabyte;    // by default, it may outgrow a small cache
   db.write_buffer_manager = std::make_shared<rocksdb::WriteBufferManager>(sizes.write_buffer_bytes);
   db.allow_fallocate = false;  // each new log and table file would take its full size at once
 
@@ -177,17 +192,13 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(const RocksOptions& options, Tabl
                                              SizeOptions(StepSizes(options), table), &family);
   ORRERY_CHECK(sized.ok());
   family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(MakeBlockOptions(block_cache)));
-  // Zstandard would make the files smaller, but takes a quarter of the time of a read that misses the caches.
-  family.compression = Compression({rocksdb::kLZ4Compression, rocksdb::kSnappyCompression});
   family.level_compaction_dynamic_level_bytes = true;
   family.max_write_buffer_number = 4;
 
   if (HasPrefixFilter(table)) {
     family.prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(kFilterPrefixBytes));
   }
-  if (table == Table::kJournal) {
-    family.compression = rocksdb::kNoCompression;  // records are hardly ever read, and soon deleted
-  } else if (table != Table::kSlots && table != Table::kExpiry) {
+  if (table != Table::kJournal && table != Table::kSlots && table != Table::kExpiry) {
     family.memtable_whole_key_filtering = true;
     family.memtable_prefix_bloom_size_ratio = 0.02;
   }

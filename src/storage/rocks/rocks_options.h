@@ -31,14 +31,17 @@ struct StepSizes {
   /// stay below twice that. 0: there is no limit.
   StepSizes ForDataOf(uint64_t data_bytes) const;
 
-  uint64_t log_bytes() const { return 2 * write_buffer_bytes; }
   uint64_t MemTableBytes(Table table) const;
 
   uint64_t write_buffer_bytes;  ///< all memtables together
+  uint64_t flush_bytes = 0;     ///< the largest memtable
+  uint64_t log_bytes = 0;
+  uint64_t level_zero_bytes = UINT64_MAX;  ///< this many flushed bytes start a compaction, at the latest
   uint64_t file_bytes = uint64_t{32} << 20;
   uint64_t first_level_bytes = uint64_t{256} << 20;
   uint64_t compaction_bytes = uint64_t{800} << 20;
   uint64_t backlog_bytes = uint64_t{64} << 30;  ///< writes slow down while compactions are this far behind
+  bool compresses = true;
 };
 
 /// The options of a family that depend on the sizes, as DB::SetOptions takes them.
