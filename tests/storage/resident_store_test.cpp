@@ -96,6 +96,30 @@ TEST_F(ResidentStoreTest, BusyStoreCheckpointsALittleWithEachCommit) {
   EXPECT_GT(stored, 600U);
 }
 
+TEST_F(ResidentStoreTest, BusyStoreCarriesStatesAndCountsInItsJournal) {
+  limits_.journal_bytes = 4'000;
+  limits_.slice_bytes = 100;
+  ASSERT_TRUE(Start().ok());
+  store_->PutSlotState(kSlot, "state");
+  store_->Put(Table::kCounts, Key(0), "count");
+  PutRows(1'000);
+  EXPECT_GT(OnDisk(Table::kRows).size(), 600U);
+  EXPECT_EQ(OnDisk(Table::kCounts), Rows());
+  EXPECT_EQ(*database_.OpenShard()->Get(Table::kSlots, SlotPrefix(kSlot)), std::nullopt);
+  ASSERT_TRUE(Start().ok());
+  EXPECT_EQ(*store_->Get(Table::kCounts, Key(0)), "count");
+  EXPECT_EQ(*store_->Get(Table::kSlots, SlotPrefix(kSlot)), "state");
+}
+
+TEST_F(ResidentStoreTest, SnapshotCanBePreparedInSlices) {
+  PutRows(25);
+  for (const size_t stored : {10U, 20U, 25U}) {
+    EXPECT_EQ(store_->PrepareSnapshot(kSlot, 10), stored == 25);
+    Commit();
+    EXPECT_EQ(OnDisk(Table::kRows).size(), stored);
+  }
+}
+
 TEST_F(ResidentStoreTest, CappedJournalShrinksInStepsAndMayGrowAgain) {
   limits_.slice_bytes = 100;
   ASSERT_TRUE(Start().ok());

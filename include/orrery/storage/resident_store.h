@@ -31,11 +31,11 @@ struct ResidentLimits {
   /// The journal. The longer it is, the more changes of a key become one write of its table.
   size_t journal_bytes = size_t{64} << 20;
   /// A record is checkpointed after this many calls of Tick, even if the journal is short.
-  size_t record_ticks = 20;
+  size_t record_ticks = 100;
   /// But not while the loop logs this much per tick. The journal is then soon full anyway.
-  size_t busy_tick_bytes = size_t{256} << 10;
+  size_t busy_tick_bytes = size_t{50} << 10;
   /// And only this many slices per tick, because the loop may be busy with reads.
-  size_t idle_slices_per_tick = 64;
+  size_t idle_slices_per_tick = 12;
   /// A step of a checkpoint makes up for about this much of the journal.
   size_t slice_bytes = size_t{16} << 10;
   /// A value of this size goes straight to its table, because the journal would double the cost.
@@ -91,7 +91,7 @@ class ResidentStore final : public RowStore {
   /// a full disk. kCorruption: changes of any slot may be missing.
   [[nodiscard]] Status Recover();
 
-  /// Makes the records older.
+  /// Makes the records older. The default limits expect ten calls a second.
   void Tick();
   /// Keeps the journal below this size, too. Call it regularly: a long journal shrinks by a quarter at each
   /// call, so that no commit has to checkpoint all of it.
@@ -132,6 +132,7 @@ class ResidentStore final : public RowStore {
   void SyncSoon(std::function<void(Status)> done) override;
   /// Checkpoints the slots, and commits that.
   std::unique_ptr<Snapshot> TakeSnapshot(std::span<const SlotId> slots = {}) override;
+  bool PrepareSnapshot(SlotId slot, size_t rows_max) override;
   /// Calls CheckpointAll first.
   void ForgetCachedRows() override;
 

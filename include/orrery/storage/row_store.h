@@ -142,6 +142,9 @@ class RowStore {
   /// A snapshot of everything that is committed now. If slots are given, it may show older rows of other
   /// slots. REQUIRES: !HasPending().
   virtual std::unique_ptr<Snapshot> TakeSnapshot(std::span<const SlotId> slots = {}) = 0;
+  /// Does some of the work of a snapshot of the slot in advance, in the pending batch. Returns whether that
+  /// was all.
+  virtual bool PrepareSnapshot(SlotId /*slot*/, size_t /*rows_max*/) { return true; }
 
   /// Frees the rows in memory. This only makes the next reads slower.
   virtual void ForgetCachedRows() {}

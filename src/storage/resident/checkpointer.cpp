@@ -4,13 +4,15 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "orrery/storage/slot_row_key.h"
 
 namespace orrery::storage::resident {
 
-void Checkpointer::KeepUp(size_t logged_bytes) {
-  tick_bytes_ += logged_bytes;
-  unpaced_bytes_ += logged_bytes;
+void Checkpointer::CloseRecord() {
+  tick_bytes_ += journal_.open_bytes();
+  unpaced_bytes_ += journal_.open_bytes();
   if (unpaced_bytes_ >= limits_.slice_bytes) KeepPace(std::exchange(unpaced_bytes_, 0));
+  journal_.Close();
   while (entries_.dirty_bytes() > limits_.memory_bytes / 2 && !journal_.needed().empty())
     SweepOn(SliceEntries());
   while (journal_.bytes() > limits_.journal_bytes)
@@ -24,7 +26,7 @@ void Checkpointer::KeepPace(size_t logged_bytes) {
   if (journal_.needed_bytes() <= 12 * sixteenth) return;
   if (!sweep_) BeginSweep(UINT64_MAX);
   const size_t room = 15 * sixteenth - std::min(15 * sixteenth, journal_.needed_bytes());
-  SweepOn(1 + sweep_->entries_left * logged_bytes / (1 + room + logged_bytes));
+  SweepOn(1 + sweep_->entries_left * logged_bytes / (1 + room + logged_bytes), Carry::kStatesAndCounts);
 }
 
 size_t Checkpointer::SliceEntries() const {
@@ -44,16 +46,18 @@ void Checkpointer::BeginSweep(uint64_t records_end_max) {
     sweep_->entries_left += record.entries;
     bytes += record.bytes;
   }
+  sweep_->carry_bytes_left = bytes / 4;
 }
 
 // REQUIRES: a record is needed.
-void Checkpointer::SweepOn(size_t entries) {
+void Checkpointer::SweepOn(size_t entries, Carry carry) {
   if (!sweep_) BeginSweep(UINT64_MAX);
   sweep_->entries_left -= std::min(sweep_->entries_left, entries);
   size_t& slot = sweep_->slot;
   for (slot = NextDirtySlot(slot); slot < kSlotCount; slot = NextDirtySlot(slot + 1)) {
-    entries -=
-        WriteSlot(static_cast<SlotId>(slot), {.before_record = sweep_->records_end, .count_max = entries});
+    entries_.PrefetchDirtyAfter(slot);
+    entries -= WriteSlot(static_cast<SlotId>(slot),
+                         {.before_record = sweep_->records_end, .count_max = entries}, carry);
     if (entries == 0 && !ORRERY_MUTATION("record-deleted-early")) return;
   }
   ORRERY_MARK("journal record checkpointed");
@@ -95,20 +99,42 @@ size_t Checkpointer::NextDirtySlot(size_t from) const {
   return std::min(entries_.dirty_slots().FirstFrom(from), states_.slots().FirstFrom(from));
 }
 
-size_t Checkpointer::WriteSlot(SlotId slot, const Due& due) {
-  const size_t count = due.table == Table::kSlots ? 0 : WriteEntries(slot, due);
+size_t Checkpointer::WriteSlot(SlotId slot, const Due& due, Carry carry) {
+  const size_t count = due.table == Table::kSlots ? 0 : WriteEntries(slot, due, carry);
   if (count == due.count_max || !due.Covers(Table::kSlots) || !states_.slots().Has(slot) ||
       !due.IsOldEnough(states_.DirtySince(slot)))
     return count;
-  disk_.PutSlotState(slot, states_.Get(slot));
-  states_.MarkClean(slot);
+  if (TryCarry({Change::Kind::kPut, Table::kSlots, SlotRowKey(slot, {}).view(), states_.Get(slot)}, carry)) {
+    states_.SetDirtySince(slot, journal_.open().number);
+  } else {
+    disk_.PutSlotState(slot, states_.Get(slot));
+    states_.MarkClean(slot);
+  }
   return count + 1;
 }
 
-size_t Checkpointer::WriteEntries(SlotId slot, const Due& due) {
+size_t Checkpointer::WriteEntries(SlotId slot, const Due& due, Carry carry) {
   const size_t count = entries_.CollectDirty(slot, due, &due_);
-  for (Entry* const entry : due_) Write(entry);
+  for (Entry* const entry : due_) {
+    const bool is_count = entry->table() == Table::kCounts && entry->state() == Entry::State::kPresent;
+    if (is_count && TryCarry({Change::Kind::kPut, Table::kCounts, entry->key(), entry->value()}, carry)) {
+      entries_.MarkClean(entry);
+      entries_.MarkDirty(entry, journal_.open().number);
+    } else {
+      Write(entry);
+    }
+  }
   return count;
+}
+
+bool Checkpointer::TryCarry(const Change& change, Carry carry) {
+  const size_t bytes = change.key.size() + change.value.size();
+  if (carry == Carry::kNothing || bytes > sweep_->carry_bytes_left) return false;
+  ORRERY_MARK("change carried to the open record");
+  sweep_->carry_bytes_left -= bytes;
+  if (!ORRERY_MUTATION("carried-change-not-journaled")) journal_.Add(change);
+  ++journal_.open().entries;
+  return true;
 }
 
 void Checkpointer::WriteAllSlots(const Due& due) {

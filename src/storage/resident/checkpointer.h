@@ -21,6 +21,9 @@ namespace orrery::storage::resident {
 /// order. It writes the entries that these records have made dirty, and then releases the records. So RocksDB
 /// gets ascending keys, which it inserts, flushes and compacts much faster than random ones.
 ///
+/// Under load, a slot's state and key counts would be dirty again soon. So a sweep *carries* them: it copies
+/// them to the open record, which costs far less than a write of their tables.
+///
 /// An entry may have changes of the open record. That is safe, because both are in the same commit.
 class Checkpointer {
  public:
@@ -45,9 +48,9 @@ class Checkpointer {
   void NoteState(SlotId slot, std::string_view state) {
     if (states_.Put(slot, state, journal_.open().number)) ++journal_.open().entries;
   }
-  /// Call this after closing a record of this size. Keeps the journal and the dirty entries within their
-  /// limits, with about the same work for each byte that is logged.
-  void KeepUp(size_t logged_bytes);
+  /// Closes the journal's open record. Keeps the journal and the dirty entries within their limits, with
+  /// about the same work for each byte that is logged.
+  void CloseRecord();
 
   /// Makes the records older.
   void Tick();
@@ -56,25 +59,30 @@ class Checkpointer {
   void DoIdleSlice();
 
   /// Writes a slot's entries that are due. Returns how many it has looked at.
-  size_t WriteSlot(SlotId slot, const Due& due);
+  size_t WriteSlot(SlotId slot, const Due& due) { return WriteSlot(slot, due, Carry::kNothing); }
   void WriteAllSlots(const Due& due);
   /// Writes all entries and deletes all records. REQUIRES: the open record is empty.
   void EmptyJournal();
 
  private:
+  enum class Carry : uint8_t { kNothing, kStatesAndCounts };
+
   struct Sweep {
     uint64_t records_end = 0;
     size_t entries_left = 0;  ///< at most
     size_t slot = 0;
+    size_t carry_bytes_left = 0;
   };
 
   bool has_old_records() const;
   size_t SliceEntries() const;
   size_t NextDirtySlot(size_t from) const;
   void BeginSweep(uint64_t records_end_max);
-  void SweepOn(size_t entries);
+  void SweepOn(size_t entries, Carry carry = Carry::kNothing);
   void KeepPace(size_t logged_bytes);
-  size_t WriteEntries(SlotId slot, const Due& due);
+  size_t WriteSlot(SlotId slot, const Due& due, Carry carry);
+  size_t WriteEntries(SlotId slot, const Due& due, Carry carry);
+  bool TryCarry(const Change& change, Carry carry);
   void Write(Entry* entry);
 
   Entries& entries_;

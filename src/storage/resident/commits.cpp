@@ -19,9 +19,7 @@ bool ResidentStore::HasPending() const {
 }
 
 Status ResidentStore::Commit(Durability durability) {
-  const size_t logged_bytes = journal_->open_bytes();
-  journal_->Close();
-  checkpointer_->KeepUp(logged_bytes);
+  checkpointer_->CloseRecord();
   Status committed = disk_->Commit(durability);
   writes_->OnCommit();
   if (!committed.ok()) Fail(committed);
@@ -81,12 +79,15 @@ void ResidentStore::CheckpointAll() {
 std::unique_ptr<Snapshot> ResidentStore::TakeSnapshot(std::span<const SlotId> slots) {
   ORRERY_CHECK(!HasPending());
   if (slots.empty()) CheckpointAll();
-  for (const SlotId slot : slots) {
-    if (!ORRERY_MUTATION("image-before-checkpoint")) checkpointer_->WriteSlot(slot, {});
-  }
+  for (const SlotId slot : slots) PrepareSnapshot(slot, SIZE_MAX);
   if (HasPending()) static_cast<void>(Commit(Durability::kMemory));
   if (!failure_.ok()) return std::make_unique<FailedSnapshot>(failure_);
   return disk_->TakeSnapshot(slots);
+}
+
+bool ResidentStore::PrepareSnapshot(SlotId slot, size_t rows_max) {
+  if (ORRERY_MUTATION("image-before-checkpoint")) return true;
+  return checkpointer_->WriteSlot(slot, {.count_max = rows_max}) < rows_max;
 }
 
 void ResidentStore::ForgetCachedRows() {

@@ -24,6 +24,9 @@ class DirtyStates {
   std::string_view Get(SlotId slot) const { return {&buffer_[places_[slot].offset], places_[slot].size}; }
   /// See Entry::dirty_since.
   uint32_t DirtySince(SlotId slot) const { return places_[slot].dirty_since; }
+  void SetDirtySince(SlotId slot, uint64_t record) {
+    places_[slot].dirty_since = static_cast<uint32_t>(record);
+  }
   void MarkClean(SlotId slot) { slots_.Remove(slot); }
 
  private:

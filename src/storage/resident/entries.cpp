@@ -178,6 +178,18 @@ size_t Entries::CollectDirty(SlotId slot, const Due& due, std::vector<Entry*>* f
   return count;
 }
 
+// The nearer a slot is, the more links of its list have arrived.
+void Entries::PrefetchDirtyAfter(size_t slot) const {
+  constexpr int kSlotsAhead = 5;
+  for (int arrived = kSlotsAhead - 1; arrived >= 0; --arrived) {
+    slot = dirty_slots_.FirstFrom(slot + 1);
+    if (slot == kSlotCount) return;
+    const Link* link = &slots_[slot]->dirty;
+    for (int i = 0; i < arrived; ++i) link = link->next;
+    PrefetchBytes(link, sizeof(Entry));
+  }
+}
+
 // Takes the entry out of the table and its list. Its memory then counts as clean.
 void Entries::Retire(Entry* entry) {
   if (entry == viewed_) viewed_ = nullptr;

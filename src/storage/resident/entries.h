@@ -130,6 +130,8 @@ class Entries {
   /// Replaces *found with the slot's entries that are due, sorted by table and key. Returns how many entries
   /// it has looked at.
   size_t CollectDirty(SlotId slot, const Due& due, std::vector<Entry*>* found);
+  /// For a sweep that has come to this slot: prefetches the oldest dirty entries of the next ones.
+  void PrefetchDirtyAfter(size_t slot) const;
 
   /// Frees the entry, even if it is dirty.
   void Forget(Entry* entry);

@@ -75,7 +75,7 @@ void ResidentCursor::Next() {
 void ResidentCursor::Prefetch() const {
   Order::Position ahead = at_;
   for (size_t i = 0; i < kPrefetchedEntries && ahead != order_.entries.end(); ++i, ++ahead)
-    PrefetchBytes(*ahead, 2 * kCacheLineBytes);
+    PrefetchBytes(*ahead, 3 * kCacheLineBytes);
 }
 
 void ResidentCursor::FindEntry() {
