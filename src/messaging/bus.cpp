@@ -162,6 +162,8 @@ void Bus::SetPeers(Peers peers) {
   if (before.in_reach != peers_.in_reach && HasTrackingClients() &&
       !ORRERY_MUTATION("caches-outlive-a-lost-peer"))
     ++disruptions_;
+  // It may be ready now, but must not call the listener here. A packet to itself makes it check later.
+  if (!is_ready_ && peers_.are_all) Send(self(), {Type::kHello});
 }
 
 void Bus::OnPacket(NodeId from, const Packet& packet) {

@@ -125,6 +125,16 @@ TEST(BusStartTest, ANodeIsReadyWhenEveryLoopHasSentItsInterests) {
   EXPECT_TRUE(net.loops[0].bus.is_ready());
 }
 
+TEST(BusStartTest, ANodeThatLearnsItsMembersLastDoesNotWaitForATick) {
+  TestLoop loop({.self = {NodeId{1}, 0}, .loops = 1, .sync_ticks = 2, .send = nullptr, .post = nullptr});
+  Peers peers;
+  peers.are_all = true;
+  loop.bus.SetPeers(peers);
+  EXPECT_EQ(loop.wake_ups, 0);
+  loop.bus.Flush();
+  EXPECT_EQ(loop.wake_ups, 1);
+}
+
 TEST(InterestTableTest, CountsTheTopicsOfItsOwnNode) {
   InterestTable table(NodeId{1});
   table.Set(TopicKind::kChannel, "a", {NodeId{1}, 0}, 2);

@@ -26,6 +26,7 @@ class SimLinks final : public runtime::PeerLinks {
   void StopDialing(const std::string& /*host*/, uint16_t /*port*/) override {}
   /// Cuts all links if any peer is blocked, which is all that a node does by itself.
   void SetBlocked(const std::set<NodeId>& peers) override;
+  void RetryNow(NodeId /*peer*/) override {}
   void PushOutput() override {}  // frames leave at once
   std::vector<runtime::PeerLink> Links() const override { return {}; }
   const runtime::PeerTransportStats& stats() const override { return stats_; }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <string_view>
@@ -51,6 +52,10 @@ struct Roles {
     return found == standings.end() ? Standing{} : found->second;
   }
   Rank RankOf(NodeId node) const { return StandingOf(node).rank; }
+  bool HasSameRanksAs(const Roles& other) const {
+    const auto is_same = [&](const auto& entry) { return RankOf(entry.first) == other.RankOf(entry.first); };
+    return std::ranges::all_of(standings, is_same) && std::ranges::all_of(other.standings, is_same);
+  }
   bool operator==(const Roles&) const = default;
 };
 

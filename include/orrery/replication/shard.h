@@ -74,7 +74,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void Stop();
 
   void SetView(ClusterViewPtr view);
-  /// Like SetView, but cheaper. REQUIRES: only the roles differ.
+  /// Like SetView, but cheaper. REQUIRES: only `roles` and `found_down` differ.
   void SetRoles(ClusterViewPtr view);
   /// Applies the options that may change while the shard runs: sync policy, timeouts, the paces of
   /// anti-entropy and transfers, notifications, tracking and eviction.

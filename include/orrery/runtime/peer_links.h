@@ -111,6 +111,9 @@ class PeerLinks : public Transport {
   virtual void StopDialing(const std::string& host, uint16_t port) = 0;
   /// Breaks the links to these peers and refuses new ones, until this is called without them.
   virtual void SetBlocked(const std::set<NodeId>& peers) = 0;
+  /// Dials the peer at once if there is no link. Call this when there is reason to believe that it can be
+  /// reached again.
+  virtual void RetryNow(NodeId peer) = 0;
 
   /// Hands output to the operating system now instead of at the end of the turn, as far as the system accepts
   /// it. For turns that take long. Makes no callbacks: a broken link is reported in a later turn.

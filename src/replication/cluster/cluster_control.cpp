@@ -319,14 +319,15 @@ void ClusterControl::Publish(bool always) {
   roles_.Update(next.get());
   const bool down_list_changed = UpdateDownList(*next);
   next->found_down = roster_.gossip().FoundDown();
-  if (always || next->alive != view_->alive || next->found_down != view_->found_down ||
-      next->serving != view_->serving || next->is_compared != view_->is_compared ||
-      next->foreign_nodes != view_->foreign_nodes || next->disks != view_->disks) {
+  if (always || next->alive != view_->alive || next->serving != view_->serving ||
+      next->is_compared != view_->is_compared || next->foreign_nodes != view_->foreign_nodes ||
+      next->disks != view_->disks) {
     view_ = std::move(next);
     context_.hooks.on_view(view_);
-  } else if (next->roles != view_->roles) {
+  } else if (next->roles != view_->roles || next->found_down != view_->found_down) {
     auto same = std::make_shared<ClusterView>(*view_);
     same->roles = next->roles;
+    same->found_down = next->found_down;
     view_ = std::move(same);
     context_.hooks.on_roles(view_);
   }

@@ -57,7 +57,7 @@ struct ClusterHooks {
   /// Show the view to the shards only after this turn's commit. A node that has served as a member must still
   /// be one after a crash.
   std::function<void(const ClusterViewPtr&)> on_view;
-  /// Takes the place of on_view if only the roles have changed.
+  /// Takes the place of on_view if only `roles` or `found_down` have changed.
   std::function<void(const ClusterViewPtr&)> on_roles = [](const ClusterViewPtr&) {};
   /// Sets the members to keep links to.
   std::function<void(const std::vector<membership::Member>&)> set_peers;

@@ -229,15 +229,13 @@ void Shard::SetView(ClusterViewPtr view) {
 
 void Shard::SetRoles(ClusterViewPtr view) {
   const ClusterViewPtr before = std::exchange(context_.view, std::move(view));
+  feed_.OnReachChanged();
   OnRolesChanged(before->roles);
 }
 
 // The router goes before the transactions, because a client's earlier commands may be waiting there.
 void Shard::OnRolesChanged(const Roles& before) {
-  const auto has_new_rank = [&](const membership::Member& member) {
-    return before.RankOf(member.id) != context_.view->roles.RankOf(member.id);
-  };
-  if (std::ranges::any_of(context_.view->members, has_new_rank)) {
+  if (!before.HasSameRanksAs(context_.view->roles)) {
     coordinator_.OnRanksChanged(before);
     evictor_.OnViewChanged();
   }

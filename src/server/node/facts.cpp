@@ -155,18 +155,17 @@ void FactBoard::MeasureLinks() {
 
 void FactBoard::UpdateShares() {
   const replication::ShardContext& context = loop_.shard().context();
-  const bool has_new_view = view_ != context.view;
+  const bool has_new_view = std::exchange(are_shares_stale_, false);
   if (!has_new_view && ownership_version_ == context.placements.changes()) return;
   const uint64_t now_us = loop_.loop().MonotonicUs();
   if (!has_new_view && now_us < shares_updated_us_ + kSharesIntervalUs) return;
-  view_ = context.view;
   ownership_version_ = context.placements.changes();
   shares_updated_us_ = now_us;
   std::bitset<kSlotCount> stored, coordinated;
   for (size_t i = loop_.index(); i < kSlotCount; i += loop_.shared().loops.size()) {
     const auto slot = static_cast<SlotId>(i);
     stored[slot] = context.IsHome(slot);
-    coordinated[slot] = CoordinatorOf(loop_.access(), *view_, slot) == view_->self;
+    coordinated[slot] = CoordinatorOf(loop_.access(), *context.view, slot) == context.self.node;
   }
   census_.SetShare(types::SlotShare::kStored, stored);
   census_.SetShare(types::SlotShare::kCoordinated, coordinated);

@@ -24,6 +24,7 @@ class FactBoard {
   void Publish();
   /// Renews all figures. Visits every slot.
   void Measure();
+  void OnCoordinatorsChanged() { are_shares_stale_ = true; }
   void OnLinksChanged() { are_links_stale_ = true; }
   void ResetActivity();
 
@@ -42,7 +43,7 @@ class FactBoard {
   ActivityFacts at_reset_;
   bool are_links_stale_ = false;
   // What the shares of the census are based on.
-  replication::ClusterViewPtr view_;
+  bool are_shares_stale_ = true;
   uint64_t ownership_version_ = 0;
   uint64_t shares_updated_us_ = 0;
 

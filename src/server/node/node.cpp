@@ -244,8 +244,7 @@ void Node::WatchDisk() {
   const ConfigPtr config = shared_.config->Get();
   shared_.first_loop().After(disk_watch_.Look(*config), [this] { WatchDisk(); });
   LimitToDisk(*config);
-  shared_.machine->disk().SetDataLimit(
-      DataLimitOf(shared_.eviction.SettingsOf(*config).bytes_max, shared_.fill.bytes));
+  shared_.machine->disk().SetDataLimit(shared_.DataLimit());
   shared_.machine->disk().SetShortOfRoom(disk_watch_.state() != replication::DiskState::kOk ||
                                          disk_limit_.is_pressed());
   control_->SetDiskState(disk_watch_.state());

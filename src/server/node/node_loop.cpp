@@ -14,6 +14,7 @@ using replication::Request;
 namespace {
 
 constexpr uint64_t kMeasureLoadUs = 500'000;
+constexpr uint64_t kTickStoreUs = 100'000;
 constexpr uint64_t kMeasureFactsUs = 1'000'000;
 constexpr uint64_t kLookAtLoopsUs = 100'000;
 // With this much input, a turn's working set still fits in the CPU caches. Other nodes can also start on a
@@ -25,6 +26,10 @@ LoopLoad NodeShared::Load() const {
   LoopLoad sum;
   for (const auto& each : loops) sum.Add(each->gauges().Latest());
   return sum;
+}
+
+uint64_t NodeShared::DataLimit() const {
+  return DataLimitOf(eviction.SettingsOf(*config->Get()).bytes_max, fill.bytes);
 }
 
 void NodeShared::OnEachLoop(const std::function<void(NodeLoop&)>& task) const {
@@ -120,6 +125,7 @@ Status NodeLoop::Open(replication::ClusterViewPtr view) {
   runner_ = std::make_unique<LoopCommands>(this, &script_host_);
   OnConfig(*config);
   loop_.OnTurnEnd([this] { EndTurn(); });
+  TickStore();
   MeasureLoad();
   if (shared_.instruments->keeps_facts) MeasureFacts();
   if (shared_.loops.size() > 1) StartWatch();
@@ -144,6 +150,7 @@ void NodeLoop::OnConfig(const Config& config) {
 
 void NodeLoop::SetView(const replication::ClusterViewPtr& view) {
   shard_->SetView(view);
+  board_.OnCoordinatorsChanged();
   board_.Publish();
   gauges_.OnPeersChanged();
   if (index_ == 0) shared_.health->OnChange();
@@ -153,6 +160,7 @@ void NodeLoop::SetView(const replication::ClusterViewPtr& view) {
 }
 
 void NodeLoop::SetRoles(const replication::ClusterViewPtr& view) {
+  if (!view->roles.HasSameRanksAs(shard_->view()->roles)) board_.OnCoordinatorsChanged();
   shard_->SetRoles(view);
   if (index_ == 0) shared_.health->OnChange();
   if (on_change_) on_change_();
@@ -167,7 +175,13 @@ void NodeLoop::SetCatalog(replication::CatalogPtr snapshot) {
 // ---- peers ----
 
 void NodeLoop::OnPeerUp(NodeId peer, uint64_t incarnation) {
-  if (index_ == 0) shared_.control->OnPeerUp(peer);
+  if (index_ == 0) {
+    shared_.control->OnPeerUp(peer);
+    // A peer with fewer loops does not dial all of ours, and its clients wait for the missing links.
+    shared_.OnEachLoop([peer](NodeLoop& each) {
+      if (each.index() != 0) each.links().RetryNow(peer);
+    });
+  }
   shard_->OnPeerUp(peer, incarnation);
   board_.OnLinksChanged();
   gauges_.OnPeersChanged();
@@ -292,6 +306,12 @@ void NodeLoop::WatchOtherLoops() {
                              : "The disk is responding again");
 }
 
+// Each tick starts a burst of checkpoints, so frequent ticks keep the bursts short.
+void NodeLoop::TickStore() {
+  store_->Tick();
+  loop_.After(kTickStoreUs, [this] { TickStore(); });
+}
+
 void NodeLoop::MeasureFacts() {
   board_.Measure();
   loop_.After(kMeasureFactsUs, [this] { MeasureFacts(); });
@@ -299,9 +319,7 @@ void NodeLoop::MeasureFacts() {
 
 void NodeLoop::MeasureLoad() {
   gauges_.Measure(*shard_);
-  store_->Tick();
-  const uint64_t maxmemory = shared_.eviction.SettingsOf(*shared_.config->Get()).bytes_max;
-  store_->CapJournal(JournalCapOf(DataLimitOf(maxmemory, shared_.fill.bytes), shared_.loops.size()));
+  store_->CapJournal(JournalCapOf(shared_.DataLimit(), shared_.loops.size()));
   loop_.After(kMeasureLoadUs, [this] { MeasureLoad(); });
   if (index_ != 0) return;
   const LoopLoad load = shared_.Load();

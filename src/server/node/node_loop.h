@@ -36,7 +36,7 @@ class NodeLoop final : private runtime::PeerEvents, private replication::LoopMes
   /// Applies the settings that can change at runtime.
   void OnConfig(const Config& config);
   void SetView(const replication::ClusterViewPtr& view);
-  /// For a view that differs only in its roles.
+  /// For a view that differs only in `roles` and `found_down`.
   void SetRoles(const replication::ClusterViewPtr& view);
   void SetCatalog(replication::CatalogPtr snapshot);
   /// See NodeAccess::Observe.
@@ -95,6 +95,7 @@ class NodeLoop final : private runtime::PeerEvents, private replication::LoopMes
   void StartWatch();
   void WatchOtherLoops();
   void ApplyCuts();
+  void TickStore();
   void MeasureFacts();
   void MeasureLoad();
 

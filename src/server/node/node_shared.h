@@ -57,6 +57,8 @@ struct NodeShared {
   runtime::EventLoop& first_loop() const { return machine->loop(0); }
   /// The sum of what the loops have last measured.
   LoopLoad Load() const;
+  /// See DataLimitOf. Thread-safe.
+  uint64_t DataLimit() const;
   /// Posts the task to every open loop.
   void OnEachLoop(const std::function<void(NodeLoop&)>& task) const;
 };

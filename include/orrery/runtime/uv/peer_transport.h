@@ -44,13 +44,11 @@ class PeerTransport final : public PeerLinks {
   void Dial(const std::string& host, uint16_t port) override;
   void StopDialing(const std::string& host, uint16_t port) override;
   void SetBlocked(const std::set<NodeId>& peers) override;
+  void RetryNow(NodeId peer) override;
   void PushOutput() override;
   std::vector<PeerLink> Links() const override;
   const PeerTransportStats& stats() const override;
 
-  /// Dials the peer at once if there is no link. Call this when there is reason to believe that it can be
-  /// reached again.
-  void RetryNow(NodeId peer);
   /// Breaks the link to the peer, if there is one, and dials again. For a peer whose frames make no sense.
   void Break(NodeId peer, const std::string& reason);
   /// Gives this node a new incarnation. All links are broken and greeted again.
