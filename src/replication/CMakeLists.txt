@@ -10,7 +10,7 @@ orrery_module(replication
     protocol/request.cpp protocol/step.cpp
     replica/backlog.cpp replica/readable_rows.cpp replica/slot_damage.cpp replica/slot_journal.cpp
     replica/slot_replica.cpp replica/slot_slices.cpp replica/slot_table.cpp replica/slot_trimming.cpp
-    replica/slot_bytes.cpp
+    replica/merge_walk.cpp replica/slot_bytes.cpp replica/slot_merging.cpp
     catalog/catalog.cpp catalog/catalog_format.cpp catalog/catalog_replica.cpp
     cluster/node_admission.cpp cluster/client_drain.cpp cluster/cluster_control.cpp cluster/departure.cpp
     cluster/cluster_view.cpp cluster/node_state.cpp cluster/reset_rule.cpp cluster/roster.cpp
@@ -18,7 +18,7 @@ orrery_module(replication
     context/shard_context.cpp context/transfer_pace.cpp
     catch_up/anti_entropy.cpp catch_up/catch_up.cpp catch_up/merge_answer.cpp catch_up/merge_requester.cpp
     catch_up/merge_source.cpp catch_up/merge_staging.cpp catch_up/merge_tree.cpp catch_up/missing_events_sender.cpp
-    catch_up/catch_up_slices.cpp catch_up/slot_repair.cpp
+    catch_up/catch_up_merges.cpp catch_up/catch_up_slices.cpp catch_up/slot_repair.cpp
     hints/hint_delivery.cpp hints/hint_runs.cpp hints/hint_service.cpp hints/hinted_records.cpp
     coordinator/request_admission.cpp coordinator/blocked_requests.cpp coordinator/request_runner.cpp
     coordinator/commit_tracker.cpp coordinator/coordinator.cpp coordinator/coordinator_inputs.cpp

@@ -109,6 +109,8 @@ void TestNode::Handle(NodeId from, const Message& message) {
 }
 
 void TestNode::EndTurn() {
+  catch_up.TakeWaitingEvents();
+  catch_up.ApplyNextSlice();
   catch_up.FlushAcks();
   hints.FlushAcks();
   outbox_.FlushNow(0, 0);
@@ -221,7 +223,7 @@ bool TestNet::Step() {
       EXPECT_TRUE(reader.ok());
     }
   }
-  return !frames.empty();
+  return !frames.empty() || std::ranges::any_of(nodes_, [](const auto& n) { return n->catch_up.has_work(); });
 }
 
 void TestNet::Settle() {

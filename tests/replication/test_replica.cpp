@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "replication/replica/merge_walk.h"
+
 namespace orrery::replication {
 
 using causality::Event;
@@ -31,8 +33,10 @@ void TestReplica::MergeFrom(TestReplica* source) {
   source->Commit();
   const Result<SlotImage> image = source->slot().Image();
   ASSERT_TRUE(image.ok());
-  slots_.Touch(kSlot);
-  ASSERT_TRUE(slot().Merge(*image).ok());
+  MergeWalk walk(&slot(), &store(), *image);
+  const auto updates = walk.Next(SIZE_MAX);
+  ASSERT_TRUE(updates.ok() && walk.done());
+  ASSERT_TRUE(slots_.Merge(kSlot, walk.theirs(), *updates, 0).ok());
 }
 
 void TestReplica::Commit() {

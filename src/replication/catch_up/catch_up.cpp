@@ -24,6 +24,8 @@ CatchUp::CatchUp(ShardContext* context, CatchUpListener* listener)
 void CatchUp::OnEvent(NodeId from, const EventMessage& message) {
   const SlotId slot = message.event->slot;
   if (context_.IsPaused(slot) && ORRERY_MUTATION("paused-slots-take-events")) return TakeEvent(from, message);
+  if (context_.walked.Contains(slot) && ORRERY_MUTATION("walked-slots-take-events"))
+    return TakeEvent(from, message);
   const bool must_wait = context_.IsOccupied(slot) || (!waiting_.empty() && waiting_.contains(slot));
   must_wait ? KeepInLine(from, message) : TakeEvent(from, message);
 }
@@ -171,6 +173,7 @@ void CatchUp::OnMergeRequest(NodeId from, const MergeRequestMessage& message) {
 }
 
 void CatchUp::OnMergePart(NodeId from, const MergePartMessage& message) {
+  if (!requester_.Has(message.slot)) return;
   if (!ORRERY_MUTATION("merge-into-an-occupied-slot") && !Vacate(message.slot)) return;
   auto fetched = requester_.OnPart(from, message);
   if (fetched) TakeImage(message.slot, std::move(*fetched));
@@ -178,47 +181,12 @@ void CatchUp::OnMergePart(NodeId from, const MergePartMessage& message) {
 }
 
 void CatchUp::OnMergeTree(NodeId from, const MergeTreeMessage& message) {
+  if (!requester_.Has(message.slot)) return;
   if (!ORRERY_MUTATION("merge-into-an-occupied-slot") && !Vacate(message.slot)) return;
   auto fetched = requester_.OnTree(from, message);
   if (fetched) TakeImage(message.slot, std::move(*fetched));
   for (const auto& [slot, status] : requester_.TakeDamaged()) OnCorruption(slot, status);
   Reask();
-}
-
-void CatchUp::TakeImage(SlotId slot, MergeRequester::Fetched fetched) {
-  if (repair_.Has(slot)) return TakeForRepair(slot, std::move(fetched));
-  if (!context_.Takes(slot)) return;
-  if (!fetched.image.holes.empty()) return AskHomes(slot);  // only the repair of a damaged slot can use holes
-  if (context_.frozen.Forbids(slot, fetched.image.clock)) {
-    ORRERY_MARK("image with events of an incarnation that is being pruned");
-    return;
-  }
-  context_.slots->Touch(slot);
-  SlotReplica& replica = context_.slots->At(slot);
-  if (Status s = replica.Merge(fetched.image, fetched.where); !s.ok()) {
-    replica.NoteHalfMerged();
-    if (s.code() == StatusCode::kInvalid && !replica.is_half_done())
-      return MergeWhole(slot, fetched.source, s);
-    return OnHalfDone(slot, s);
-  }
-  ++context_.stats.merges_done;
-  context_.stats.merge_rows += fetched.image.rows.size();
-  context_.prune_candidates.Add(slot);
-  listener_.OnSlotAdvanced(slot);
-  listener_.OnCopied(slot);
-  // With our clock, the source can send the events that it has applied since it took the image, and can ask
-  // for events that only we have.
-  SendClock(fetched.source, slot, false);
-}
-
-// A comparison cannot tell which node has skipped rows. With a whole image, each node checks its own walk.
-void CatchUp::MergeWhole(SlotId slot, NodeId source, const Status& why) {
-  ORRERY_MARK("comparison does not add up");
-  ++context_.stats.merges_refuted;
-  if (context_.log)
-    context_.log("slot " + std::to_string(slot) + ": " + why.message() + "; fetching all rows from " +
-                 source.ToHex());
-  requester_.Want(slot, source, MergeRequester::What::kWhole);
 }
 
 void CatchUp::TakeForRepair(SlotId slot, MergeRequester::Fetched fetched) {
@@ -233,6 +201,7 @@ void CatchUp::OnCorruption(SlotId slot, const Status& status) {
     if (context_.log) context_.log("slot " + std::to_string(slot) + " cannot be read: " + status.message());
     return;
   }
+  CancelMerge(slot);
   Vacate(slot);
   if (repair_.Has(slot)) return;
   requester_.Cancel(slot);
@@ -307,6 +276,8 @@ void CatchUp::OnViewChanged() {
 
 void CatchUp::Tick(uint64_t now_us) {
   has_slice_failed_ = false;
+  // A slot that was dropped has no last slice.
+  std::erase_if(merges_, [this](const auto& merge) { return !context_.IsOccupied(merge.first); });
   sender_.Tick(now_us);
   requester_.Tick(now_us);
   source_.Tick(now_us);

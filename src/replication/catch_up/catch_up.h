@@ -13,6 +13,7 @@
 #include "replication/catch_up/missing_events_sender.h"
 #include "replication/catch_up/slot_repair.h"
 #include "replication/context/shard_context.h"
+#include "replication/replica/merge_walk.h"
 
 namespace orrery::replication {
 
@@ -56,7 +57,9 @@ class CatchUp {
   void AskFor(NodeId peer, SlotId slot);
 
   /// Merges the slot from the peer, unless the slot is already being merged.
-  void MergeFrom(NodeId peer, SlotId slot) { requester_.Want(slot, peer, MergeRequester::What::kDiffers); }
+  void MergeFrom(NodeId peer, SlotId slot) {
+    if (!merges_.contains(slot)) requester_.Want(slot, peer, MergeRequester::What::kDiffers);
+  }
 
   void OnEvent(NodeId from, const EventMessage& message);
   void OnClock(NodeId from, const ClockMessage& message);
@@ -75,15 +78,18 @@ class CatchUp {
   /// An event or a merge of the slot has failed, for whatever reason. If it had already changed something,
   /// this cannot be taken out of the batch again, so the slot counts as damaged.
   void OnHalfDone(SlotId slot, const Status& why);
-  /// While this is true, this node must not coordinate the slot. A merging slot still answers probes and
-  /// takes events.
-  bool Merging(SlotId slot) const { return requester_.Has(slot) || repair_.Has(slot); }
+  /// While this is true, this node must not coordinate the slot. A merging slot still answers probes. It
+  /// takes events unless it is occupied.
+  bool Merging(SlotId slot) const {
+    return requester_.Has(slot) || repair_.Has(slot) || merges_.contains(slot);
+  }
   /// The home from which the slot is being merged, and which is thus ahead of this node. nullopt if there is
   /// none, or while a damaged slot is repaired.
   std::optional<NodeId> Ahead(SlotId slot) const {
+    if (const auto merge = merges_.find(slot); merge != merges_.end()) return merge->second.source;
     return repair_.Has(slot) ? std::nullopt : requester_.SourceOf(slot);
   }
-  size_t merges() const { return requester_.size(); }
+  size_t merges() const { return requester_.size() + merges_.size(); }
   /// Whether slots are being merged or repaired, or events wait to be sent to a peer that is behind.
   bool is_busy() const { return merges() > 0 || repair_.has_any() || sender_.has_deferred(); }
 
@@ -96,10 +102,11 @@ class CatchUp {
   void Tick(uint64_t now_us);
   /// Takes the events that have waited for their slots, if these are no longer occupied.
   void TakeWaitingEvents();
-  /// Goes on with one unfinished event. Call this last in each turn, so that a slot whose event it finishes
-  /// can give an image.
+  /// Goes on with the long work of events, merges and images. Call this last in each turn, so that a slot
+  /// that it finishes can give an image.
   void ApplyNextSlice();
   bool has_work() const {
+    if (!context_.walked.empty() || source_.is_preparing()) return true;
     return !has_slice_failed_ && (context_.slots->unfinished() > 0 || !waiting_.empty());
   }
   /// Queues the turn's acknowledgements. Call this after the last event of the turn and before the commit.
@@ -127,6 +134,21 @@ class CatchUp {
     size_t bytes = 0;
   };
 
+  /// A merge from the arrival of its image to its last slice.
+  struct Merge {
+    NodeId source;
+    causality::SlotClock clock;  ///< ours, when the walk began
+    MergeWalk walk;
+    uint64_t slices = 0;  ///< stored so far
+  };
+
+  // catch_up_merges.cpp
+  void TakeImage(SlotId slot, MergeRequester::Fetched fetched);
+  void WalkOn(SlotId slot, size_t rows_max);
+  void FailMerge(SlotId slot, const Status& why);
+  void CancelMerge(SlotId slot);
+  void EndMerge(SlotId slot);
+
   // catch_up_slices.cpp
   void KeepInLine(NodeId from, const EventMessage& message);
   void TakeWaitingEvents(SlotId slot);
@@ -137,8 +159,6 @@ class CatchUp {
   void Apply(NodeId from, const EventMessage& message);
   void OnGap(NodeId from, SlotId slot, const causality::Actor& actor);
   void AskHomes(SlotId slot);
-  void TakeImage(SlotId slot, MergeRequester::Fetched fetched);
-  void MergeWhole(SlotId slot, NodeId source, const Status& why);
   void TakeForRepair(SlotId slot, MergeRequester::Fetched fetched);
   void Repair(SlotId slot);
   void RepairAll();
@@ -156,6 +176,7 @@ class CatchUp {
   std::map<std::pair<NodeId, SlotId>, uint64_t> asked_us_;
   SlotSet large_values_;
   std::map<SlotId, WaitingEvents> waiting_;
+  std::map<SlotId, Merge> merges_;
   bool has_slice_failed_ = false;  ///< since the last tick
 };
 

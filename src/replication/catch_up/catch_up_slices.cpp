@@ -1,4 +1,4 @@
-// Goes on with unfinished events, and keeps the events of occupied slots in line.
+// Goes on with unfinished events and merges, and keeps the events of occupied slots in line.
 
 #include <utility>
 
@@ -41,16 +41,20 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
   waiting_.erase(slot);
 }
 
-// Only one, so that a turn is short however many slots are unfinished.
+// Only one of each kind, so that a turn is short however many slots are unfinished.
 void CatchUp::ApplyNextSlice() {
-  if (context_.slots->unfinished() == 0 || has_slice_failed_) return;
-  const SlotId slot = context_.slots->NextUnfinished();
-  AfterSlice(slot, context_.slots->ApplySlice(slot));
+  if (!context_.walked.empty()) WalkOn(context_.walked.Next(), context_.options.slices.slice);
+  if (context_.slots->unfinished() > 0 && !has_slice_failed_) {
+    const SlotId slot = context_.slots->NextUnfinished();
+    AfterSlice(slot, context_.slots->ApplySlice(slot));
+  }
+  source_.BeforeCommit();
 }
 
 // Ends the slot's long work at once, for rare changes that cannot wait. Returns false if the disk fails.
 bool CatchUp::Vacate(SlotId slot) {
   listener_.FinishCommand(slot);
+  while (context_.walked.Contains(slot)) WalkOn(slot, SIZE_MAX);
   if (!context_.slots->IsUnfinished(slot)) return true;
   ORRERY_MARK("event finished at once");
   AfterSlice(slot, context_.slots->FinishSlices(slot));
@@ -59,7 +63,10 @@ bool CatchUp::Vacate(SlotId slot) {
 
 void CatchUp::AfterSlice(SlotId slot, const Status& status) {
   if (!status.ok()) OnHalfDone(slot, status);
-  if (!context_.slots->IsUnfinished(slot)) return listener_.OnSlotAdvanced(slot);
+  if (!context_.slots->IsUnfinished(slot)) {
+    EndMerge(slot);
+    return listener_.OnSlotAdvanced(slot);
+  }
   has_slice_failed_ = has_slice_failed_ || !status.ok();
 }
 

@@ -55,6 +55,16 @@ void MergeSource::Count(const Key& key, size_t bytes) {
   context_.pace.Spend(bytes);
 }
 
+// The slices grow, so that a flood of writes cannot put off an image forever.
+void MergeSource::BeforeCommit() {
+  preparing_turns_ = is_preparing() ? preparing_turns_ + 1 : 0;
+  unprepared_.Clear();
+  for (const auto& [key, request] : asked_) {
+    if (!context_.store->PrepareSnapshot(request.slot, context_.options.slices.slice + preparing_turns_))
+      unprepared_.Insert(request.slot);
+  }
+}
+
 void MergeSource::AfterCommit() {
   if (asked_.empty() || context_.store->HasPending()) return;
   std::map<Key, MergeRequestMessage> now;
@@ -62,7 +72,8 @@ void MergeSource::AfterCommit() {
     const auto next = std::next(it);
     const bool is_whole =
         !context_.slots->IsUnfinished(it->first.second) || ORRERY_MUTATION("image-of-unfinished-rows");
-    if (is_whole && (!IsTransfer(it->first) || context_.pace.TryTake())) now.insert(asked_.extract(it));
+    const bool is_ready = is_whole && !unprepared_.Contains(it->first.second);
+    if (is_ready && (!IsTransfer(it->first) || context_.pace.TryTake())) now.insert(asked_.extract(it));
     it = next;
   }
   if (now.empty()) return;

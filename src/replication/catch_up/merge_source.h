@@ -30,6 +30,9 @@ class MergeSource {
 
   void OnRequest(NodeId from, const MergeRequestMessage& request);
   void OnAsk(NodeId from, const MergeAskMessage& ask);
+  /// Lets the store get ready for the snapshots, a slice in each turn.
+  void BeforeCommit();
+  bool is_preparing() const { return !unprepared_.empty(); }
   /// Takes the snapshots that this turn's requests need, and sends their first parts.
   void AfterCommit();
   void OnPeerDown(NodeId peer);
@@ -75,6 +78,8 @@ class MergeSource {
 
   ShardContext& context_;
   std::map<Key, MergeRequestMessage> asked_;  ///< requests for part 0 that wait for a commit or for the pace
+  SlotSet unprepared_;                        ///< slots of asked_ whose snapshot would still take long
+  size_t preparing_turns_ = 0;
   std::map<Key, Image> images_;
   std::deque<Late> late_;
   std::vector<std::pair<SlotId, Status>> damaged_;

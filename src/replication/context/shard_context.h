@@ -57,6 +57,10 @@ struct ShardContext : ShardEnvironment {
   /// Slots whose command takes a break. They must not change.
   SlotRota paused;
 
+  // Written by CatchUp.
+  /// Slots whose MergeWalk takes a break. They must not change either.
+  SlotRota walked;
+
   // Written by IncarnationPruner.
   NodeIncarnations incarnations;
   FrozenIncarnations frozen;
@@ -124,7 +128,9 @@ struct ShardContext : ShardEnvironment {
   bool InService(SlotId slot) const { return InService(slot, self.node); }
   bool InService(SlotId slot, NodeId node) const { return placements.InService(slot, node); }
   /// Whether long work has the slot's rows, so that commands and events must wait.
-  bool IsOccupied(SlotId slot) const { return IsPaused(slot) || slots->IsUnfinished(slot); }
+  bool IsOccupied(SlotId slot) const {
+    return IsPaused(slot) || walked.Contains(slot) || slots->IsUnfinished(slot);
+  }
   bool IsPaused(SlotId slot) const { return paused.Contains(slot); }
   /// Whether this node applies events of the slot.
   bool Takes(SlotId slot) const { return IsHome(slot) || taking.Contains(slot); }

@@ -67,7 +67,8 @@ void ChangeFeed::Invalidate(SlotId slot, std::string_view row_key) {
 
 void ChangeFeed::OnRowChange(const storage::ObservedChange& change) {
   // OnRowWillChange has reported the rows of an unfinished event.
-  if (!context_.slots->IsUnfinished(change.slot)) Invalidate(change.slot, change.row_key);
+  if (!context_.slots->IsUnfinished(change.slot) || context_.slots->At(change.slot).has_unfinished_merge())
+    Invalidate(change.slot, change.row_key);
 }
 
 void ChangeFeed::OnElementsRemoved(SlotId slot, std::string_view key_prefix) {

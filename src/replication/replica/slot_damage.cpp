@@ -34,10 +34,6 @@ void SlotReplica::NoteHalfApplied(const causality::Event& event) {
   for (const auto& change : event.changes) unknown_rows_.push_back(KeyRange::Of(change.row_key));
 }
 
-void SlotReplica::NoteHalfMerged() {
-  if (has_written_) Disbelieve();
-}
-
 void SlotReplica::Disbelieve() {
   half_done_ = true;
   half_merged_ = true;

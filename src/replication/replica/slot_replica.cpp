@@ -1,6 +1,7 @@
 #include "replication/replica/slot_replica.h"
 
 #include <algorithm>
+#include <array>
 #include <span>
 #include <utility>
 #include <vector>
@@ -29,9 +30,10 @@ namespace {
 
 constexpr uint8_t kFormat = 2;
 // Flags in a byte that follows the state, unless it is 0.
-constexpr uint8_t kIsUnfinished = 1;
+constexpr uint8_t kHasUnfinishedEvent = 1;
 constexpr uint8_t kHasBytes = 2;  // the logical bytes follow
 constexpr uint8_t kBytesAreExact = 4;
+constexpr uint8_t kHasUnfinishedMerge = 8;  // its next slice and its number of slices follow
 // Larger rows are not copied into the batch; they take the buffer with them.
 constexpr size_t kRowBytesKept = 4096;
 
@@ -48,13 +50,29 @@ Row CopyWithout(const Row& row, const std::vector<causality::CellId>& removed) {
   return rest;
 }
 
-}  // namespace
+// Prefetches the rows of an event's next changes, in the store's two stages.
+class RowsAhead {
+ public:
+  RowsAhead(const storage::RowStore& store, SlotId slot, std::span<const RowChange> changes)
+      : store_(store), slot_(slot), changes_(changes) {}
 
-// The change of one row. Changes are collected while a cursor is open and written afterwards.
-struct SlotReplica::KeyedUpdate {
-  std::string row_key;
-  RowUpdate update;
+  void PrefetchAfter(size_t at) {
+    for (; next_ < std::min(at + kAhead, changes_.size()); ++next_)
+      hints_[next_ % kAhead] = store_.PrefetchKey(storage::SlotRowKey(slot_, changes_[next_].row_key).view());
+    if (const size_t near = at + kAhead / 2; near < next_) store_.PrefetchRow(hints_[near % kAhead]);
+  }
+
+ private:
+  static constexpr size_t kAhead = 8;
+
+  const storage::RowStore& store_;
+  const SlotId slot_;
+  const std::span<const RowChange> changes_;
+  std::array<uint64_t, kAhead> hints_{};
+  size_t next_ = 0;
 };
+
+}  // namespace
 
 Status SlotReplica::Load() {
   auto bytes = store_->Get(Table::kSlots, SlotKey(id_));
@@ -87,10 +105,15 @@ bool SlotReplica::DecodeOwn(std::string_view bytes) {
   if (in.done()) return true;
   const uint8_t flags = in.GetU8();
   const uint64_t count = (flags & kHasBytes) != 0 ? in.GetVarint() : 0;
-  if (!in.done() || flags == 0 || flags > (kIsUnfinished | kHasBytes | kBytesAreExact)) return false;
+  if ((flags & kHasUnfinishedMerge) != 0) {
+    ORRERY_MARK("unfinished merge resumed after a start");
+    const UnfinishedMerge merge{in.GetVarint(), in.GetVarint()};
+    if (!ORRERY_MUTATION("unfinished-merges-forgotten")) unfinished_ = std::make_unique<Unfinished>(merge);
+  }
+  if (!in.done() || flags == 0 || flags >= 2 * kHasUnfinishedMerge) return false;
   if ((flags & kHasBytes) != 0 && byte_totals_ != nullptr)
     SetBytes(std::make_unique<SlotBytes>(id_, store_, byte_totals_, count, (flags & kBytesAreExact) != 0));
-  return (flags & kIsUnfinished) == 0 || ResumeSlices();
+  return (flags & kHasUnfinishedEvent) == 0 || ResumeSlices();
 }
 
 std::string SlotReplica::State() const {
@@ -108,19 +131,27 @@ void SlotReplica::AppendState(std::string* bytes) const {
   out.PutU8(kFormat);
   clock_.Encode(&out);
   voided_.Encode(&out);
-  PieceEncoder<5 * Encoder::kVarintBytesMax> tail;
+  PieceEncoder<4 * Encoder::kVarintBytesMax> tail;
   tail.PutU64(digest_);
   tail.PutVarint(row_count_);
   tail.PutVarint(collection_rows_);
   tail.PutU64(newest_);
-  if (bytes_ != nullptr) [[unlikely]] {
-    tail.PutU8(static_cast<uint8_t>((is_unfinished() ? kIsUnfinished : 0) | kHasBytes |
-                                    (bytes_->is_exact() ? kBytesAreExact : 0)));
-    tail.PutVarint(bytes_->bytes());
-  } else if (is_unfinished()) {
-    tail.PutU8(kIsUnfinished);
-  }
   out.PutRaw(tail.bytes());
+  if (bytes_ != nullptr || is_unfinished()) [[unlikely]]
+    AppendFlags(&out);
+}
+
+void SlotReplica::AppendFlags(Encoder* out) const {
+  const auto* const merge = std::get_if<UnfinishedMerge>(unfinished_.get());
+  uint8_t flags = 0;
+  if (is_unfinished()) flags |= merge != nullptr ? kHasUnfinishedMerge : kHasUnfinishedEvent;
+  if (bytes_ != nullptr) flags |= kHasBytes;
+  if (bytes_ != nullptr && bytes_->is_exact()) flags |= kBytesAreExact;
+  out->PutU8(flags);
+  if (bytes_ != nullptr) out->PutVarint(bytes_->bytes());
+  if (merge == nullptr) return;
+  out->PutVarint(merge->next_slice);
+  out->PutVarint(merge->slices);
 }
 
 void SlotReplica::SetBytes(std::unique_ptr<SlotBytes> bytes) {
@@ -353,7 +384,9 @@ Status SlotReplica::ApplyChanges(const Event& event) {
   RowUpdate only;  // most events change only one row
   std::vector<RowUpdate> several(event.changes.size() > 1 ? event.changes.size() : 0);
   const std::span<RowUpdate> updates = event.changes.size() == 1 ? std::span(&only, 1) : std::span(several);
+  RowsAhead ahead(*store_, id_, event.changes);
   for (size_t i = 0; i < updates.size(); ++i) {
+    if (updates.size() > 1) ahead.PrefetchAfter(i);
     const RowChange& change = event.changes[i];
     if (!change.removed.empty() || !observer_->IsKnownAbsent(id_, change.row_key, *store_)) {
       if (Status s = ReadStoredRow(*store_, id_, change.row_key, &updates[i].before); !s.ok()) return s;
@@ -417,71 +450,6 @@ Status SlotReplica::WriteRow(std::string_view row_key, const StoredRow& before, 
   } else {
     store_->PutOwned(Table::kRows, key.view(), std::exchange(bytes, {}));
   }
-  return Status::Ok();
-}
-
-Status SlotReplica::Merge(const SlotImage& theirs, const std::vector<KeyRange>& where) {
-  has_written_ = false;
-  std::vector<KeyedUpdate> updates;
-  storage::RowTotals walked;
-  for (const KeyRange& range : where) {
-    if (Status s = MergeRange(theirs, range, &updates, &walked); !s.ok()) return s;
-  }
-  if (Status s = CheckMerge(theirs, where, walked); !s.ok()) return s;
-  if (!clock_.CoversAll(theirs.clock) && !theirs.clock.CoversAll(clock_))
-    ORRERY_MARK("merge of concurrent clocks");
-
-  for (const auto& [row_key, update] : updates) {
-    if (Status s = WriteRow(row_key, update.before, update.after); !s.ok()) return s;
-    newest_ = std::max(newest_, update.after.MaxHlc());
-  }
-  clock_.Join(theirs.clock);
-  if (!ORRERY_MUTATION("merge-forgets-what-the-other-voided")) voided_.Join(theirs.voided);
-  voided_.Prune(clock_);
-  dirty_ = true;
-  return Status::Ok();
-}
-
-// `walked`: our rows in the ranges. With the image's rows in their place, the slot must have the image's
-// totals. Otherwise one of the two nodes has skipped rows, here or while they compared.
-Status SlotReplica::CheckMerge(const SlotImage& theirs, const std::vector<KeyRange>& where,
-                               const storage::RowTotals& walked) const {
-  if (where == std::vector{KeyRange()}) {
-    if (Status s = storage::CheckWalk(walked, {row_count_, digest_}); !s.ok()) return s;
-  }
-  if (!theirs.totals || ORRERY_MUTATION("comparisons-not-added-up")) return Status::Ok();
-  storage::RowTotals implied{row_count_ - walked.rows, digest_ - walked.digest};
-  for (const auto& [row_key, row] : theirs.rows)
-    implied.Add(storage::RowHash(row_key, causality::EncodeRow(row)));
-  return implied == *theirs.totals ? Status::Ok() : Status::Invalid("the compared rows do not add up");
-}
-
-// Iterates over our rows and those of the image in parallel, and adds ours to `walked`.
-Status SlotReplica::MergeRange(const SlotImage& theirs, const KeyRange& range,
-                               std::vector<KeyedUpdate>* updates, storage::RowTotals* walked) const {
-  const Knowledge we{clock_, voided_};
-  const Knowledge they{theirs.clock, theirs.voided};
-  const size_t slot_bytes = SlotKey(id_).size();
-  auto cursor = store_->Scan(Table::kRows, SlotKey(id_), storage::WithSlot(id_, range.begin));
-  auto peer = theirs.rows.lower_bound(range.begin);
-  const auto peer_end = range.end.empty() ? theirs.rows.end() : theirs.rows.lower_bound(range.end);
-  const auto consider = [&](std::string_view row_key, StoredRow ours, const Row& other) {
-    Row merged = causality::MergeRows(row_key, ours.row, we, other, they);
-    if (merged != ours.row) updates->push_back({std::string(row_key), {std::move(ours), std::move(merged)}});
-  };
-  for (; cursor->Valid(); cursor->Next()) {
-    const std::string row_key(cursor->key().substr(slot_bytes));
-    if (!range.IsBefore(row_key)) break;
-    for (; peer != peer_end && peer->first < row_key; ++peer) consider(peer->first, {}, peer->second);
-    StoredRow ours;
-    if (Status s = DecodeStoredRow(row_key, cursor->value(), &ours); !s.ok()) return s;
-    walked->Add(ours.hash);
-    const bool both = peer != peer_end && peer->first == row_key;
-    consider(row_key, std::move(ours), both ? peer->second : Row());
-    if (both) ++peer;
-  }
-  if (!cursor->status().ok()) return cursor->status();
-  for (; peer != peer_end; ++peer) consider(peer->first, {}, peer->second);
   return Status::Ok();
 }
 

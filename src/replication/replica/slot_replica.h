@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "orrery/base/prefetch.h"
@@ -36,6 +37,12 @@ class RowWatch {
   virtual void OnRowChange(std::string_view row_key, const causality::Row& before) = 0;
   /// All rows in the range are erased, without being read.
   virtual void OnRangeErased(const KeyRange& range) = 0;
+};
+
+/// The change of one row. Changes are collected while a cursor is open and written afterwards.
+struct KeyedUpdate {
+  std::string row_key;
+  storage::RowUpdate update;
 };
 
 /// One replica of one slot. Its rows are in the store; its clock, voided set and digest are in memory, too.
@@ -99,12 +106,21 @@ class SlotReplica {
   void GiveUpSlices();
   bool is_unfinished() const { return unfinished_ != nullptr; }
 
-  /// Merges a peer's image, in the pending batch. REQUIRES: the image has no holes.
-  [[nodiscard]] Status Merge(const SlotImage& theirs) { return Merge(theirs, {KeyRange{}}); }
-  /// Like Merge above, for an image that only has the rows in the ranges `where` (ascending, without
-  /// overlaps). All other rows of this replica must currently be the same as in the image. If the image's
-  /// totals disprove this, returns kInvalid and changes nothing.
-  [[nodiscard]] Status Merge(const SlotImage& theirs, const std::vector<KeyRange>& where);
+  // A large merge is unfinished in the same way. Its slices are stored one by one, before the clock moves.
+
+  /// Keeps a result of MergeWalk::Next. It has no effect until Merge.
+  void StoreMergeSlice(uint64_t number, const std::vector<KeyedUpdate>& updates);
+  /// Takes the peer's clock and the walk's last result, in the pending batch. slices: how many are stored. If
+  /// it fails after its first change, the replica is half done.
+  [[nodiscard]] Status Merge(const SlotImage& theirs, const std::vector<KeyedUpdate>& last, uint64_t slices);
+  bool has_unfinished_merge() const {
+    return is_unfinished() && std::holds_alternative<UnfinishedMerge>(*unfinished_);
+  }
+  /// For a merge that will not go on.
+  void DeleteMergeSlices();
+  /// For a key of Table::kSlots that begins with a slot.
+  static bool IsKeyOfMergeSlice(std::string_view key);
+
   /// Reports row changes to this object from now on. nullptr: to none.
   void Watch(RowWatch* watch) {
     watch_ = watch;
@@ -141,13 +157,12 @@ class SlotReplica {
   bool has_loss() const { return has_loss_; }
   /// Deletes all contents of the slot, in the pending batch. The counters of this node's own events go, too.
   void Reset();
-  /// Call this when an event or a merge has failed. If it had changed anything, the rows no longer match
+  /// Call this when an event has failed. If it had changed anything, the rows no longer match
   /// the clock.
   void NoteHalfApplied(const causality::Event& event);
-  void NoteHalfMerged();
   /// The stored data can be read, but it is wrong.
   void Disbelieve();
-  /// Whether one of these three has marked the slot since it was last rebuilt.
+  /// Whether one of these has marked the slot since it was last rebuilt.
   bool is_half_done() const { return half_done_; }
   /// Raises the node's floor, which prunes its incarnations below this one.
   void PruneIncarnations(NodeId node, uint64_t incarnation);
@@ -187,9 +202,20 @@ class SlotReplica {
     causality::EventPtr encoded;
     causality::EventReader rest;
   };
+  struct UnfinishedMerge {
+    uint64_t next_slice = 0;
+    uint64_t slices = 0;
+  };
+  using Unfinished = std::variant<UnfinishedEvent, UnfinishedMerge>;
 
   bool DecodeOwn(std::string_view bytes);
+  void AppendFlags(Encoder* out) const;
   bool ResumeSlices();
+  /// Returns whether that was the last slice.
+  Result<bool> ApplySliceOf(UnfinishedEvent* event, size_t changes_max);
+  Result<bool> ApplySliceOf(UnfinishedMerge* merge);
+  void GiveUp(const UnfinishedEvent& unfinished);
+  void GiveUp(const UnfinishedMerge& merge);
   void EndSlices();
   void PruneVoided();
   Status ApplyToRows(const causality::Event& event);
@@ -212,11 +238,7 @@ class SlotReplica {
   Status EraseRows(std::string_view prefix);
   void EraseAllRows();
   Status ApplyChanges(const causality::Event& event);
-  struct KeyedUpdate;
-  Status MergeRange(const SlotImage& theirs, const KeyRange& range, std::vector<KeyedUpdate>* updates,
-                    storage::RowTotals* walked) const;
-  Status CheckMerge(const SlotImage& theirs, const std::vector<KeyRange>& where,
-                    const storage::RowTotals& walked) const;
+  Status WriteMergedRows(const std::vector<KeyedUpdate>& updates);
   void NoteApplied(const causality::Event& event, const causality::EventPtr& encoded);
   void NoteAdvanced(const causality::Dot& dot, causality::HybridTime hlc, const causality::EventPtr& encoded);
   Status WriteRows(const std::vector<KeyedUpdate>& updates);
@@ -248,7 +270,7 @@ class SlotReplica {
   bool has_loss_ = false;   ///< whether the store has a note of lost data
   RowWatch* watch_ = nullptr;
   std::unique_ptr<SlotBytes> bytes_;
-  std::unique_ptr<UnfinishedEvent> unfinished_;
+  std::unique_ptr<Unfinished> unfinished_;
   causality::VoidedSet voided_;
 
   ByteTotals* byte_totals_;

@@ -39,7 +39,7 @@ Status SlotReplica::BeginSlices(const causality::EventPtr& encoded, const RowKey
   }
   if (!ORRERY_MUTATION("unfinished-events-not-stored"))
     store_->Put(Table::kSlots, UnfinishedEventKey(id_), encoded->bytes);
-  unfinished_ = std::make_unique<UnfinishedEvent>(UnfinishedEvent{encoded, rest});
+  unfinished_ = std::make_unique<Unfinished>(UnfinishedEvent{encoded, rest});
   NoteApplied(first, encoded);
   return Status::Ok();
 }
@@ -52,46 +52,61 @@ bool SlotReplica::ResumeSlices() {
   ORRERY_MARK("unfinished event resumed after a start");
   if (ORRERY_MUTATION("unfinished-events-forgotten")) return true;
   Event head;
-  unfinished_ =
-      std::make_unique<UnfinishedEvent>(UnfinishedEvent{encoded, EventReader(encoded->bytes, &head)});
+  unfinished_ = std::make_unique<Unfinished>(UnfinishedEvent{encoded, EventReader(encoded->bytes, &head)});
   return true;
 }
 
 Status SlotReplica::ApplySlice(size_t changes_max) {
-  EventReader rest = unfinished_->rest;
+  dirty_ = true;
+  has_written_ = false;
+  const Result<bool> was_last = has_unfinished_merge()
+                                    ? ApplySliceOf(&std::get<UnfinishedMerge>(*unfinished_))
+                                    : ApplySliceOf(&std::get<UnfinishedEvent>(*unfinished_), changes_max);
+  if (!was_last.ok()) {
+    if (was_last.status().code() == StatusCode::kCorruption || has_written_) GiveUpSlices();
+    return was_last.status();
+  }
+  if (*was_last) EndSlices();
+  return Status::Ok();
+}
+
+Result<bool> SlotReplica::ApplySliceOf(UnfinishedEvent* event, size_t changes_max) {
+  EventReader rest = event->rest;
   Event slice;
   slice.changes.resize(std::min(changes_max, rest.changes_left()));
   for (causality::RowChange& change : slice.changes) rest.Next(&change);
-  dirty_ = true;
-  Status status = rest.ok() ? ApplyToRows(slice) : Status::Corruption("an unfinished event does not decode");
-  if (!status.ok()) {
-    if (status.code() == StatusCode::kCorruption || has_written_) GiveUpSlices();
-    return status;
-  }
+  if (!rest.ok()) return Status::Corruption("an unfinished event does not decode");
+  if (Status s = ApplyToRows(slice); !s.ok()) return s;
   causality::VoidUnseen(slice, clock_, &voided_);
-  unfinished_->rest = rest;
-  if (rest.changes_left() == 0) EndSlices();
-  return status;
+  event->rest = rest;
+  return rest.changes_left() == 0;
 }
 
-// The clock covers the event, so none of its rows can be trusted.
 void SlotReplica::GiveUpSlices() {
-  ORRERY_MARK("unfinished event given up");
-  if (Event event; causality::DecodeEvent(unfinished_->encoded->bytes, &event)) {
-    event.scopes.clear();
-    causality::VoidUnseen(event, clock_, &voided_);
-    has_written_ = true;
-    NoteHalfApplied(event);
-  } else {
-    Disbelieve();
-  }
+  std::visit([this](const auto& unfinished) { GiveUp(unfinished); }, *unfinished_);
   dirty_ = true;
   EndSlices();
 }
 
+// The clock covers the event, so none of its rows can be trusted.
+void SlotReplica::GiveUp(const UnfinishedEvent& unfinished) {
+  ORRERY_MARK("unfinished event given up");
+  Event event;
+  if (!causality::DecodeEvent(unfinished.encoded->bytes, &event)) return Disbelieve();
+  event.scopes.clear();
+  causality::VoidUnseen(event, clock_, &voided_);
+  has_written_ = true;
+  NoteHalfApplied(event);
+}
+
 void SlotReplica::EndSlices() {
-  unfinished_.reset();
-  store_->Delete(Table::kSlots, UnfinishedEventKey(id_));
+  const std::unique_ptr<Unfinished> ended = std::move(unfinished_);
+  const auto* const merge = std::get_if<UnfinishedMerge>(ended.get());
+  if (merge == nullptr) {
+    store_->Delete(Table::kSlots, UnfinishedEventKey(id_));
+  } else if (merge->next_slice < merge->slices) {
+    DeleteMergeSlices();
+  }
   PruneVoided();
 }
 

@@ -33,6 +33,7 @@ SlotTable::StoredStates::StoredStates(const storage::RowStore& store) {
     if (key.size() == storage::kSlotPrefixBytes && slot < kSlotCount) {
       states_.emplace_hint(states_.end(), slot, cursor->value());
     }
+    if (slot < kSlotCount && SlotReplica::IsKeyOfMergeSlice(key)) with_merge_slices_.insert(slot);
     end_ = std::min<uint32_t>(slot + 1U, kSlotCount);
   }
   if (cursor->status().ok()) end_ = kSlotCount;
@@ -123,6 +124,14 @@ Status SlotTable::ApplySlice(SlotId slot) {
 Status SlotTable::FinishSlices(SlotId slot) {
   Status status;
   while (status.ok() && IsUnfinished(slot)) status = ApplySlice(slot);
+  return status;
+}
+
+Status SlotTable::Merge(SlotId slot, const SlotImage& theirs, const std::vector<KeyedUpdate>& last,
+                        uint64_t slices) {
+  Touch(slot);
+  Status status = At(slot).Merge(theirs, last, slices);
+  if (At(slot).is_unfinished()) unfinished_.Insert(slot);
   return status;
 }
 

@@ -20,7 +20,7 @@ namespace orrery::replication {
 
 /// Counts changes of rows.
 struct SliceSizes {
-  size_t unsliced_max = 4096;  ///< an event with more is applied in slices
+  size_t unsliced_max = 4096;  ///< an event or merge with more is applied in slices
   size_t slice = 512;
 };
 
@@ -45,6 +45,8 @@ class SlotTable {
       const auto loss = losses->find(slot);
       if (Status s = LoadOne(slot, states, loss == losses->end() ? nullptr : &loss->second, corrupt); !s.ok())
         return s;
+      // The node has stopped before the merge took effect.
+      if (states.HasMergeSlices(slot) && !At(slot).has_unfinished_merge()) At(slot).DeleteMergeSlices();
     }
     return Status::Ok();
   }
@@ -82,13 +84,16 @@ class SlotTable {
   size_t unfinished() const { return unfinished_.size(); }
   /// The unfinished slots take turns. REQUIRES: there is one.
   SlotId NextUnfinished() { return unfinished_.Next(); }
-  /// Returns the most ticks that an unfinished event has seen.
+  /// Returns the most ticks that an unfinished slot has seen.
   uint64_t TickUnfinished() { return unfinished_.Tick(); }
   /// REQUIRES: IsUnfinished(slot).
   [[nodiscard]] Status ApplySlice(SlotId slot);
   /// Applies all slices that are left, if any, or stops at an error.
   [[nodiscard]] Status FinishSlices(SlotId slot);
 
+  /// Calls SlotReplica::Merge.
+  [[nodiscard]] Status Merge(SlotId slot, const SlotImage& theirs, const std::vector<KeyedUpdate>& last,
+                             uint64_t slices);
   /// Calls SlotReplica::SetAside. The slot's backlog no longer counts toward the limit.
   void SetAside(SlotId slot);
   /// Calls SlotReplica::Rebuild.
@@ -131,10 +136,12 @@ class SlotTable {
     const std::string* Find(SlotId slot) const;
     /// False for slots after the damage that ended the scan, and for slots with keys that it has missed.
     bool IsKnown(SlotId slot) const { return slot < end_ && !missed_.contains(slot); }
+    bool HasMergeSlices(SlotId slot) const { return with_merge_slices_.contains(slot); }
 
    private:
     std::map<SlotId, std::string> states_;
     std::set<SlotId> missed_;
+    std::set<SlotId> with_merge_slices_;
     uint32_t end_ = 0;
   };
 

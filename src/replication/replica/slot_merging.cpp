@@ -1,0 +1,104 @@
+// The part of SlotReplica that takes the result of a MergeWalk, at once or a slice at a time.
+
+#include <algorithm>
+
+#include "orrery/base/marks.h"
+#include "replication/replica/slot_replica.h"
+
+namespace orrery::replication {
+namespace {
+
+constexpr char kMergeSliceMark = 'm';
+
+// Next to the slot's state, like an unfinished event.
+std::string MergeSlicesPrefix(SlotId slot) {
+  return storage::SlotPrefix(slot) + kMergeSliceMark;
+}
+
+std::string MergeSliceKey(SlotId slot, uint64_t number) {
+  std::string key = MergeSlicesPrefix(slot);
+  AppendBigEndian(number, sizeof(number), &key);
+  return key;
+}
+
+// The updates lack their `before`.
+Result<std::vector<KeyedUpdate>> ReadMergeSlice(const storage::RowStore& store, SlotId slot,
+                                                uint64_t number) {
+  const auto bytes = store.View(storage::Table::kSlots, MergeSliceKey(slot, number));
+  if (!bytes.ok()) return bytes.status();
+  Decoder in(bytes->value_or(""));
+  std::vector<KeyedUpdate> updates(in.GetCount(2));
+  for (auto& [row_key, update] : updates) {
+    row_key = in.GetBytes();
+    const std::string_view row = in.GetBytes();
+    if (!row.empty() && !causality::DecodeRow(row, &update.after)) in.Fail();
+  }
+  if (!in.done()) return Status::Corruption("a slice of a merge is missing or does not decode");
+  return updates;
+}
+
+}  // namespace
+
+bool SlotReplica::IsKeyOfMergeSlice(std::string_view key) {
+  return key.size() > storage::kSlotPrefixBytes && key[storage::kSlotPrefixBytes] == kMergeSliceMark;
+}
+
+void SlotReplica::StoreMergeSlice(uint64_t number, const std::vector<KeyedUpdate>& updates) {
+  std::string bytes;
+  Encoder out(&bytes);
+  out.PutVarint(updates.size());
+  for (const auto& [row_key, update] : updates) {
+    out.PutBytes(row_key);
+    out.PutBytes(update.after.empty() ? "" : causality::EncodeRow(update.after));
+  }
+  store_->PutOwned(storage::Table::kSlots, MergeSliceKey(id_, number), std::move(bytes));
+}
+
+void SlotReplica::DeleteMergeSlices() {
+  store_->DeletePrefix(storage::Table::kSlots, MergeSlicesPrefix(id_));
+}
+
+// The row of commit records is the slot's last, so it never waits for a slice. Pruning relies on that.
+Status SlotReplica::Merge(const SlotImage& theirs, const std::vector<KeyedUpdate>& last, uint64_t slices) {
+  if (!clock_.CoversAll(theirs.clock) && !theirs.clock.CoversAll(clock_))
+    ORRERY_MARK("merge of concurrent clocks");
+  has_written_ = false;
+  if (Status s = WriteMergedRows(last); !s.ok()) {
+    if (has_written_) Disbelieve();
+    return s;
+  }
+  clock_.Join(theirs.clock);
+  if (!ORRERY_MUTATION("merge-forgets-what-the-other-voided")) voided_.Join(theirs.voided);
+  voided_.Prune(clock_);
+  dirty_ = true;
+  if (slices > 0) unfinished_ = std::make_unique<Unfinished>(UnfinishedMerge{0, slices});
+  return Status::Ok();
+}
+
+Status SlotReplica::WriteMergedRows(const std::vector<KeyedUpdate>& updates) {
+  for (const KeyedUpdate& keyed : updates) newest_ = std::max(newest_, keyed.update.after.MaxHlc());
+  return WriteRows(updates);
+}
+
+Result<bool> SlotReplica::ApplySliceOf(UnfinishedMerge* merge) {
+  auto updates = ReadMergeSlice(*store_, id_, merge->next_slice);
+  if (!updates.ok()) return updates.status();
+  for (auto& [row_key, update] : *updates) {
+    if (Status s = storage::ReadStoredRow(*store_, id_, row_key, &update.before); !s.ok()) return s;
+  }
+  if (Status s = WriteMergedRows(*updates); !s.ok()) return s;
+  store_->Delete(storage::Table::kSlots, MergeSliceKey(id_, merge->next_slice));
+  return ++merge->next_slice == merge->slices;
+}
+
+void SlotReplica::GiveUp(const UnfinishedMerge& merge) {
+  ORRERY_MARK("unfinished merge given up");
+  half_done_ = true;
+  for (uint64_t number = merge.next_slice; number < merge.slices; ++number) {
+    const auto updates = ReadMergeSlice(*store_, id_, number);
+    if (!updates.ok()) return Disbelieve();
+    for (const KeyedUpdate& keyed : *updates) unknown_rows_.push_back(KeyRange::Of(keyed.row_key));
+  }
+}
+
+}  // namespace orrery::replication
