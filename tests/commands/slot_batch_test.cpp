@@ -199,5 +199,22 @@ TEST_F(SlotBatchTest, ATruncatedBatchChangesNothing) {
   }
 }
 
+TEST_F(SlotBatchTest, NothingIsLostWithAReplyThatIsTooLarge) {
+  const std::string value(600, 'v');
+  Exec({"set {t}s " + value, "rpush {t}l " + value + " " + value});
+  executor_.LimitReplies(1000);
+  const auto run = [this](const std::vector<std::string_view>& args) {
+    replication::Request request({}, SlotOf("t"));
+    request.args.Assign(args);
+    return Execute(request);
+  };
+  EXPECT_EQ(run({"mget", "{t}s", "{t}s"}), "-ERR the reply is larger than 1000 bytes\r\n");
+  const std::string refusal = "-ERR what the command returns is larger than 1000 bytes\r\n";
+  EXPECT_EQ(run({"lpop", "{t}l", "2"}), refusal);
+  EXPECT_EQ(Exec({"lpop {t}l", "lpop {t}l"}), refusal);
+  EXPECT_EQ(run({"llen", "{t}l"}), ":2\r\n");
+  EXPECT_EQ(run({"lpop", "{t}l"}), "$600\r\n" + value + "\r\n");
+}
+
 }  // namespace
 }  // namespace orrery::commands

@@ -325,5 +325,15 @@ TEST(FirstOfTest, AnErrorEndsTheSearch) {
   EXPECT_EQ(cluster.Run({"zcard", "b"}), ":1\r\n");
 }
 
+TEST(ReplyLimitTest, ReadOfManySlotsStopsAtTheLimit) {
+  FakeCluster cluster;
+  const std::vector<std::string> keys = KeysOfDistinctSlots("k", 3000);
+  std::vector<std::string_view> args = {"mget"};
+  args.insert(args.end(), keys.begin(), keys.end());
+  cluster.dispatcher().environment().reply_bytes_max = 1000;
+  EXPECT_EQ(cluster.Run(args), "-ERR the reply is larger than 1000 bytes\r\n");
+  EXPECT_LT(cluster.log().size(), keys.size() / 2);
+}
+
 }  // namespace
 }  // namespace orrery::commands

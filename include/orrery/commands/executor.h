@@ -6,6 +6,7 @@
 #include "orrery/commands/command.h"
 #include "orrery/commands/databases.h"
 #include "orrery/replication/request.h"
+#include "orrery/resp/reply_writer.h"
 
 namespace orrery::commands {
 
@@ -33,6 +34,8 @@ class Executor final : public replication::CommandExecutor {
   /// This node's setting `databases`. It applies to requests that do not bring that of their entry node.
   void SetDatabases(uint32_t setting) { databases_ = setting; }
 
+  void LimitReplies(size_t bytes_max) { reply_bytes_max_ = bytes_max; }
+
   /// From now on, notes there which keys the commands use. Not owned. nullptr: nowhere.
   void NoteUseIn(KeyUsage* usage) { usage_ = usage; }
 
@@ -43,6 +46,7 @@ class Executor final : public replication::CommandExecutor {
   uint32_t DatabasesOf(const replication::Request& request) const {
     return request.databases != 0 ? request.databases : databases_;
   }
+  void Run(const replication::Request& request, storage::Transaction* transaction, resp::ReplyWriter& writer);
   void PrefetchBatch(const replication::Request& request, const storage::RowStore& store) const;
   void ReportReads(const replication::Request& request, const CommandSpec* spec) const;
 
@@ -51,6 +55,7 @@ class Executor final : public replication::CommandExecutor {
   ReadHook on_cached_read_;
   KeyspaceCounts counts_;
   uint32_t databases_ = kDefaultDatabases;
+  size_t reply_bytes_max_ = replication::kReplyBytesMax;
   mutable std::vector<uint64_t> row_hints_;  ///< of the last batch that was prefetched
 };
 

@@ -148,8 +148,11 @@ std::string ErrorText(const Response& response);
 
 /// The reply if `what` is larger than bytes_max, so that a command is not run or its reply is not passed on.
 Response TooLarge(std::string_view what, size_t bytes_max);
+inline constexpr size_t kReplyBytesMax = size_t{2} << 30;
 /// Replaces the reply of a command that has run.
 Response ReplyTooLarge(size_t bytes_max);
+/// The same if the command's changes were dropped.
+Response ReplyWouldBeTooLarge(size_t bytes_max);
 /// For a request that got an error instead of its own reply: whether it may still have been applied.
 bool MayBeApplied(const Response& failure);
 

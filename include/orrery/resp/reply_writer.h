@@ -15,7 +15,7 @@ enum class Protocol : uint8_t { kResp2 = 2, kResp3 = 3 };
 /// Functions such as Array write only a header. The caller then writes the elements: n of them, or 2n for Map
 /// and Attribute.
 ///
-/// A writer appends to a string that the caller owns, and has no other state. It is cheap to create.
+/// A writer appends to a string that the caller owns. It is cheap to create.
 class ReplyWriter {
  public:
   explicit ReplyWriter(std::string* out, Protocol protocol = Protocol::kResp2)
@@ -25,6 +25,10 @@ class ReplyWriter {
   void set_protocol(Protocol protocol) { protocol_ = protocol; }
   bool resp3() const { return protocol_ == Protocol::kResp3; }
   const std::string& out() const { return *out_; }
+
+  /// A string that would make the output longer than this is dropped. The output is then of no use.
+  void LimitTo(size_t bytes_max) { bytes_max_ = bytes_max; }
+  bool has_overflowed() const { return bytes_max_ == 0; }
 
   /// Replaces line breaks in the text with blanks, so that text quoted from a client cannot forge a reply.
   /// So does Error.
@@ -59,7 +63,9 @@ class ReplyWriter {
   [[nodiscard]] bool Attribute(size_t pairs);
 
   /// Appends one or more complete replies that are already encoded.
-  void Raw(std::string_view bytes) { out_->append(bytes); }
+  void Raw(std::string_view bytes) {
+    if (HasRoomFor(bytes)) out_->append(bytes);
+  }
   /// For an aggregate whose length is not known in advance: save Position() before the first element, and
   /// call one of the Insert functions with it after the last one.
   size_t Position() const { return out_->size(); }
@@ -70,6 +76,11 @@ class ReplyWriter {
   void Rewind(size_t position) { out_->resize(position); }
 
  private:
+  bool HasRoomFor(std::string_view bytes) {
+    if (out_->size() + bytes.size() > bytes_max_) [[unlikely]]
+      bytes_max_ = 0;
+    return !has_overflowed();
+  }
   void Line(char type, std::string_view text);
   void Header(char type, int64_t n);
   void Aggregate(char type, size_t n);
@@ -78,6 +89,7 @@ class ReplyWriter {
 
   std::string* out_;
   Protocol protocol_;
+  size_t bytes_max_ = SIZE_MAX;
 };
 
 }  // namespace orrery::resp

@@ -6,6 +6,7 @@
 #include "commands/across_slots/malformed.h"
 #include "commands/across_slots/partial_write.h"
 #include "commands/across_slots/request_builder.h"
+#include "orrery/base/reply_line.h"
 #include "orrery/resp/numbers.h"
 #include "orrery/resp/reply_scanner.h"
 
@@ -19,7 +20,7 @@ const std::string* FirstError(const std::vector<std::string>& replies) {
 
 std::optional<int64_t> IntegerOfReply(std::string_view reply) {
   if (!reply.starts_with(':') || !reply.ends_with("\r\n")) return std::nullopt;
-  return resp::ParseInteger(reply.substr(1, reply.size() - 3));
+  return resp::ParseInteger(ReplyLine(reply));
 }
 
 void SplitOperation::Start(const CommandSpec& spec, Args args, std::vector<SlotPart> parts) {
@@ -39,7 +40,6 @@ void SplitOperation::Start(const CommandSpec& spec, Args args, std::vector<SlotP
       unsent_.push_back(std::move(request));
     }
   }
-  std::ranges::reverse(unsent_);
 }
 
 void SplitOperation::SubmitPart(size_t part, replication::Request&& request) {
@@ -50,9 +50,14 @@ void SplitOperation::SubmitPart(size_t part, replication::Request&& request) {
 
 void SplitOperation::OnReply(size_t part, std::string reply) {
   keys_in_flight_ -= parts_[part].keys.size();
+  reply_bytes_ += reply.size();
+  if (reply_bytes_ > environment().reply_bytes_max) {
+    replication::ReplyTooLarge(environment().reply_bytes_max).reply.swap(reply);  // frees the memory
+    missing_ -= std::exchange(unsent_, {}).size();
+  }
   // After an error, the client must not wait for one time-out after the other.
-  for (; !unsent_.empty() && (keys_in_flight_ < kKeysAtOnce || IsError(reply)); unsent_.pop_back())
-    SubmitPart(parts_.size() - unsent_.size(), std::move(unsent_.back()));
+  for (; !unsent_.empty() && (keys_in_flight_ < kKeysAtOnce || IsError(reply)); unsent_.pop_front())
+    SubmitPart(parts_.size() - unsent_.size(), std::move(unsent_.front()));
   replies_[part] = std::move(reply);
   if (--missing_ > 0) return;
   Finish(writes_ ? ReplyOfWrites(Join(), replies_) : Join());

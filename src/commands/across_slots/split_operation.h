@@ -1,5 +1,6 @@
 #pragma once
 
+#include <list>
 #include <string>
 #include <vector>
 
@@ -33,10 +34,11 @@ class SplitOperation final : public Operation {
   RoutingPolicy routing_ = RoutingPolicy::kSum;
   bool writes_ = false;
   std::vector<SlotPart> parts_;
-  std::vector<std::string> replies_;          ///< by part
-  std::vector<replication::Request> unsent_;  ///< of the last parts, in reverse order
+  std::vector<std::string> replies_;        ///< by part
+  std::list<replication::Request> unsent_;  ///< of the last parts
   size_t key_count_ = 0;
   size_t keys_in_flight_ = 0;
+  size_t reply_bytes_ = 0;
   size_t missing_ = 0;
 };
 

@@ -68,6 +68,7 @@ class SlotBatch {
     if ((flags & kBatchIsExec) != 0) writer.Array(count);
     for (uint64_t i = 0; i < count; ++i) {
       if (!RunStatement(&in, &writer)) return false;
+      if (writer.has_overflowed()) return true;  // the executor drops the changes
     }
     return in.done();
   }

@@ -116,7 +116,22 @@ bool IsTooNew(const CommandSpec& spec, const replication::Request& request, uint
 void Executor::Execute(const replication::Request& request, storage::Transaction* transaction,
                        std::string* reply) {
   resp::ReplyWriter writer(reply, static_cast<resp::Protocol>(request.resp));
+  const size_t start = writer.Position();
+  const bool has_own_transaction = transaction->command_index() == 0;
+  Run(request, transaction, writer);
+  if (!writer.has_overflowed()) return;
+  // The client would never see what it has popped.
+  const bool is_undone = has_own_transaction && transaction->changed();
+  if (is_undone) transaction->Discard();
+  const auto error = is_undone ? replication::ReplyWouldBeTooLarge : replication::ReplyTooLarge;
+  *reply = reply->substr(0, start) + error(reply_bytes_max_).reply;
+}
+
+void Executor::Run(const replication::Request& request, storage::Transaction* transaction,
+                   resp::ReplyWriter& writer) {
   const Runnable command = Find(request);
+  // Other replies are for nodes, and have their own limits.
+  if (command.spec != nullptr || command.handler == RunSlotBatch) writer.LimitTo(reply_bytes_max_);
   // An unknown command can only come from a newer node.
   if (command.handler == nullptr) return writer.Error(kUnknownRequest);
   if (command.spec != nullptr && IsTooNew(*command.spec, request, transaction->context().feature_level))

@@ -141,6 +141,10 @@ Response ReplyTooLarge(size_t bytes_max) {
   return TooLarge(kTheReply, bytes_max);
 }
 
+Response ReplyWouldBeTooLarge(size_t bytes_max) {
+  return TooLarge("what the command returns", bytes_max);
+}
+
 // Earlier releases know no Outcome for a reply that is too large, so it travels as text, like LateReply.
 bool MayBeApplied(const Response& failure) {
   static const std::string kPrefix = TooLargePrefix(kTheReply);

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orrery/base/reply_line.h"
 #include "orrery/commands/databases.h"
 #include "orrery/commands/export_commands.h"
 
@@ -42,7 +43,7 @@ Status ExportWalk::OnReply(Read read, std::string_view reply) {
   ++read.failures;
   reads_.push_front(read);
   if (read.failures < kExportFailuresMax) return Status::Ok();
-  const std::string_view why = reply.starts_with('-') ? reply.substr(1, reply.size() - 3) : "malformed reply";
+  const std::string_view why = reply.starts_with('-') ? ReplyLine(reply) : "malformed reply";
   return Status::Unavailable("cannot read " +
                              (read.slot ? "slot " + std::to_string(*read.slot) : "the slots") + ": " +
                              std::string(why));

@@ -14,6 +14,7 @@ using types::StringKey;
 
 void ReplyValue(CommandContext& context, const StringKey& key) {
   if (key.type() != KeyType::kString) return context.reply.Null();
+  if (context.reply.has_overflowed()) return;  // a large value takes long to put together
   std::string scratch;
   context.reply.BulkString(key.Show(&scratch));
 }
