@@ -77,7 +77,7 @@ bool HasOperators(const Options& options) {
 void DrawStore(runtime::Random* random, storage::ResidentLimits* store) {
   if (random->Below(4) != 0) store->memory_bytes = random->Below(4'000);
   if (random->Below(3) != 0) store->journal_bytes = random->Below(3'000);
-  if (random->Below(2) == 0) store->record_ticks = 1 + random->Below(4);
+  if (random->Below(2) == 0) store->record_ticks = 1 + random->Below(20);
   if (random->Below(2) == 0) store->load_bytes = random->Below(300);
   if (random->Below(4) == 0) store->large_value_bytes = 30 + random->Below(100);
   if (random->Below(4) == 0) store->large_record_bytes = random->Below(500);
@@ -164,6 +164,7 @@ Options DrawOptions(uint64_t seed) {
   shard.backlog_bytes_max = random.Below(2) == 0 ? 200 + random.Below(2'000) : 64 << 20;
   shard.merge_part_bytes = random.Below(2) == 0 ? 1 + random.Below(200) : 256 << 10;
   shard.takes_guesses = seed % 5 != 0;
+  if (seed % 3 != 0) shard.calls_per_bundled_step = 1;
   // Without a limit, the nodes only count their bytes.
   if (seed % 9 == 0) shard.eviction.policy.order = replication::EvictionPolicy::Order::kLru;
   DrawTree(&random, &shard);

@@ -104,8 +104,16 @@ void HeldBatch::Send(const CommandSpec& spec, uint8_t db, uint8_t protocol, Args
 }
 
 void HeldBatch::OnReply(size_t index, std::string reply) {
+  if (KeepReply(index, std::move(reply))) CountAnswer();
+}
+
+bool HeldBatch::KeepReply(size_t index, std::string reply) {
+  reply_bytes_ += reply.size();
   replies_[index] = std::move(reply);
-  CountAnswer();
+  const size_t bytes_max = dispatcher().environment().reply_bytes_max;
+  if (reply_bytes_ <= bytes_max) return true;
+  attempt().Abort(replication::ReplyWouldBeTooLarge(bytes_max).reply);
+  return false;
 }
 
 void HeldBatch::CountAnswer() {
@@ -163,7 +171,7 @@ void HeldBatch::ResumeScript(std::string_view reply) {
 }
 
 void HeldBatch::OnScriptDone() {
-  replies_[next_ - 1] = script_->reply();
+  if (!KeepReply(next_ - 1, std::string(script_->reply()))) return;
   ForgetScript();
   if (job_->batch.is_pipeline) {
     shared_->clock.Reset();
@@ -210,11 +218,14 @@ void HeldBatch::RunScriptCall() {
   const CommandSpec& spec = script_->spec();
   const Args args = script_->args();
   if (host.is_monitored && host.is_monitored()) host.monitor(spec, script_->db(), script_->written_args());
-  const auto resume = [this](std::string reply) {
-    call_reply_ = std::move(reply);
-    AfterDeferred([this] { ResumeScript(std::exchange(call_reply_, {})); });
-  };
-  if (spec.routing != RoutingPolicy::kServer) return Send(spec, script_->db(), script_->resp(), args, resume);
+  if (spec.routing != RoutingPolicy::kServer) {
+    return Send(spec, script_->db(), script_->resp(), args,
+                [this, sent_ms = cluster().WallMs()](std::string reply) {
+                  waited_ms_ += std::max(cluster().WallMs(), sent_ms) - sent_ms;
+                  OnCallReply(std::move(reply));
+                });
+  }
+  const auto resume = [this](std::string reply) { OnCallReply(std::move(reply)); };
   const bool publishes = (spec.flags & kPubsub) != 0 && (spec.flags & kMayReplicate) != 0;
   SessionOptions session = job_->session;
   session.resp = script_->resp();
@@ -227,9 +238,18 @@ void HeldBatch::RunScriptCall() {
   });
 }
 
+void HeldBatch::OnCallReply(std::string reply) {
+  call_reply_ = std::move(reply);
+  AfterDeferred([this] { ResumeScript(std::exchange(call_reply_, {})); });
+}
+
+// Clients should not get BUSY behind a script that Redis would finish in time. So its round trips count only
+// in part.
 void HeldBatch::RefuseWaitersIfBusy() {
+  constexpr uint64_t kWaitingSlowdown = 8;
+  const uint64_t since_ms = running_->started_ms + waited_ms_ - waited_ms_ / kWaitingSlowdown;
   const uint64_t threshold_ms = job_->host->busy_threshold_ms;
-  if (is_busy_ || threshold_ms == 0 || cluster().WallMs() < running_->started_ms + threshold_ms) return;
+  if (is_busy_ || threshold_ms == 0 || cluster().WallMs() < since_ms + threshold_ms) return;
   is_busy_ = true;
   attempt().RefuseWaiters("-BUSY Redis is busy running a script. You can only call " + KillCommand() +
                           " or SHUTDOWN NOSAVE.\r\n");
@@ -242,6 +262,7 @@ std::string HeldBatch::KillCommand() const {
 void HeldBatch::ForgetScript() {
   if (script_) job_->running_scripts->erase(running_);
   script_.reset();
+  waited_ms_ = 0;
 }
 
 }  // namespace orrery::commands

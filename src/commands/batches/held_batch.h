@@ -48,6 +48,8 @@ class HeldBatch final : public TransactionScope {
   size_t EndOfRound() const;
   void StartStatements(size_t end);
   void OnReply(size_t index, std::string reply);
+  /// Returns false if it has aborted the attempt.
+  bool KeepReply(size_t index, std::string reply);
   void CountAnswer();
   void Commit();
   void Send(const CommandSpec& spec, uint8_t db, uint8_t protocol, Args args, Dispatcher::Done done);
@@ -59,6 +61,7 @@ class HeldBatch final : public TransactionScope {
   bool TryDeferCall(uint64_t begun_ms);
   void SendDeferred();
   void RunScriptCall();
+  void OnCallReply(std::string reply);
   /// Runs `next` once all deferred writes are answered.
   void AfterDeferred(std::function<void()> next);
   void RefuseWaitersIfBusy();
@@ -69,11 +72,13 @@ class HeldBatch final : public TransactionScope {
   std::vector<std::string> replies_;
   size_t next_ = 0;  ///< the first statement that has not started
   size_t unanswered_ = 0;
+  size_t reply_bytes_ = 0;
   size_t message_bytes_ = 0;
   std::optional<ScriptSession::Shared> shared_;  ///< from Start on
   std::optional<ScriptSession> script_;
   std::list<RunningScript>::iterator running_;  ///< valid while there is a script
   bool is_busy_ = false;
+  uint64_t waited_ms_ = 0;           ///< by the script, for the replies of slots
   std::vector<Statement> deferred_;  ///< not sent yet
   size_t deferred_in_flight_ = 0;
   std::function<void()> after_deferred_;

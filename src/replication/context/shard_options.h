@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "orrery/replication/eviction_settings.h"
+#include "orrery/replication/request.h"
 #include "orrery/storage/chunk_sizes.h"
 #include "orrery/storage/key_event.h"
 #include "replication/replica/slot_table.h"
@@ -27,6 +28,9 @@ struct ShardOptions {
   bool lone_backlog = false;
   /// Whether scripts go on with guessed replies. Tests that need slow scripts turn it off.
   bool takes_guesses = true;
+  /// The bundles of a script grow by one step for this many calls. A short script thus takes its slots at
+  /// once.
+  size_t calls_per_bundled_step = 32;
   size_t hint_bytes_max = size_t{1} << 30;
   /// Size limits. A command is refused if it would make a larger event or leave a larger row. Larger requests
   /// and replies are not forwarded. Links and stores take up to 4 GiB at once, so a row still fits if both
@@ -34,7 +38,7 @@ struct ShardOptions {
   size_t event_bytes_max = size_t{1} << 30;
   size_t row_bytes_max = size_t{1} << 30;
   size_t request_bytes_max = size_t{2} << 30;
-  size_t reply_bytes_max = size_t{2} << 30;
+  size_t reply_bytes_max = kReplyBytesMax;
   SliceSizes slices;
   storage::ChunkSizes chunks;
   size_t rows_between_breaks = 2048;  ///< of a long command

@@ -1,5 +1,6 @@
 #include "replication/coordinator/guesser.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -10,6 +11,7 @@ namespace {
 
 constexpr size_t kShadowBytesMax = size_t{16} << 20;
 constexpr size_t kGuessesPerTurn = 64;
+constexpr int kSilentTicksMax = 3;
 
 }  // namespace
 
@@ -41,27 +43,36 @@ Guesser::Shadow* Guesser::ShadowFor(const Request& request) {
 }
 
 StepReply Guesser::Guess(const Request& request) {
+  const TransactionId& transaction = request.step->attempt.transaction;
+  if (heard_.empty() || heard_.back() != transaction) heard_.push_back(transaction);
   Shadow* const shadow = loader_.Ask(request) == 0 ? ShadowFor(request) : nullptr;
   if (shadow == nullptr) return {StepReply::Verdict::kLost};
   ++shadow->steps;
-  shadow->is_silent = false;
   storage::Transaction& changes = shadow->changes;
   StepReply reply;
   const bool is_valid = RunNextCommand(context_, request, request.instant.ms, &changes, &reply.body);
-  if (!is_valid || !changes.status().ok() || reply.body.size() > kBytesMax ||
-      changes.ChangedBytes() > kShadowBytesMax) {
+  if (!is_valid || !changes.status().ok() || changes.ChangedBytes() > kShadowBytesMax) {
     shadows_.Erase(request.slot);
     return {StepReply::Verdict::kLost};
   }
+  if (reply.body.size() > kBytesMax) return {StepReply::Verdict::kLost};
   ORRERY_MARK("reply of a step guessed");
   if (changes.changed()) reply.verdict = StepReply::Verdict::kChanged;
   return reply;
 }
 
+// A long script comes back to a slot after seconds.
 void Guesser::Tick() {
+  std::ranges::sort(heard_);
   for (const SlotId slot : std::vector(shadows_.slots())) {
-    if (std::exchange(shadows_.Find(slot)->is_silent, true)) shadows_.Erase(slot);
+    Shadow& shadow = *shadows_.Find(slot);
+    if (std::ranges::binary_search(heard_, shadow.attempt.transaction)) {
+      shadow.silent_ticks = 0;
+    } else if (++shadow.silent_ticks == kSilentTicksMax) {
+      shadows_.Erase(slot);
+    }
   }
+  heard_.clear();
 }
 
 }  // namespace orrery::replication

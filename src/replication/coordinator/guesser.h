@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/pending_queue.h"
@@ -25,7 +26,7 @@ class Guesser {
   void Submit(PendingPtr pending) { arrived_.push_back(std::move(pending)); }
   /// Answers the first requests. REQUIRES: no slot is being changed.
   void Run();
-  /// Forgets the attempts that have been silent since the last call.
+  /// Forgets the transactions that have been silent in all slots for a few calls.
   void Tick();
   bool has_work() const { return !arrived_.empty(); }
 
@@ -36,7 +37,7 @@ class Guesser {
     AttemptId attempt;
     causality::SlotClock clock;  ///< the state on which the changes are based
     uint64_t steps = 0;
-    bool is_silent = false;
+    int silent_ticks = 0;
   };
 
   Shadow* ShadowFor(const Request& request);
@@ -46,6 +47,7 @@ class Guesser {
   RowLoader& loader_;
   PendingQueue arrived_;
   SlotMap<Shadow> shadows_;
+  std::vector<TransactionId> heard_;  ///< since the last tick
 };
 
 }  // namespace orrery::replication

@@ -10,13 +10,19 @@ namespace orrery::replication {
 namespace {
 
 // How far the body may run ahead.
-constexpr size_t kUnprovenMax = 256;
+constexpr size_t kUnprovenMax = 2048;
+constexpr size_t kBundleMax = 256;
 
 }  // namespace
 
+// A step that travels alone costs each node on its way a turn and some system calls.
+size_t AttemptLeader::BundleSize() const {
+  return std::min<size_t>(requests_ / options_.calls_per_bundled_step, kBundleMax);
+}
+
 GuessPolicy::Trust AttemptLeader::TrustIn(const Request& request) const {
   const bool may_guess = takes_guesses_ && RequestBytes(request) <= Guesser::kBytesMax;
-  return may_guess ? options_.guesses->TrustIn(request.slot) : GuessPolicy::Trust::kNever;
+  return may_guess ? options_.guesses->TrustIn(request.slot, BundleSize() > 1) : GuessPolicy::Trust::kNever;
 }
 
 // While a guess would come too early, our copy runs the command after the real reply, to be ready for the
@@ -30,17 +36,20 @@ void AttemptLeader::SendWithGuess(PendingPtr command, const Held& held, GuessPol
   PendingPtr guess = MakePending(std::move(copy), [self = shared_from_this(), race](Response&& response) {
     self->OnGuess(race.get(), std::move(response));
   });
-  if (trust == GuessPolicy::Trust::kAtOnce || held.token != 0) router_.Route(std::exchange(guess, nullptr));
-  Send(std::move(request), [this, race, later = std::move(guess)](StepReply&& reply) mutable {
+  const bool is_guessed_now = trust == GuessPolicy::Trust::kAtOnce || held.token != 0;
+  if (is_guessed_now) router_.Route(std::exchange(guess, nullptr));
+  Bundle(std::move(request), [this, race, later = std::move(guess)](StepReply&& reply) mutable {
     if (later) router_.Route(std::move(later));
     OnRealReply(race.get(), std::move(reply));
   });
+  if (!is_guessed_now || bundled_ >= BundleSize()) return SendBundle();
+  ORRERY_MARK("real step waits in a bundle");
 }
 
 void AttemptLeader::OnGuess(Race* race, Response&& response) {
-  if (phase_ != Phase::kRunning || finish_ != nullptr || !race->command || unproven_ >= kUnprovenMax) return;
+  if (phase_ != Phase::kRunning || finish_ != nullptr || !race->command) return;
   const auto guess = TakeStepReply(&response);
-  if (!guess || !guess->ok()) return;
+  if (!guess || !guess->ok() || unproven_ >= kUnprovenMax) return SendBundle();
   ++unproven_;
   race->guess = *guess;
   if (guess->verdict == StepReply::Verdict::kChanged) held_.at(race->slot).is_guessed_to_change = true;
@@ -60,6 +69,7 @@ void AttemptLeader::OnRealReply(Race* race, StepReply&& reply) {
 
 // Even the reply of an abort may depend on a guess.
 bool AttemptLeader::WaitsForProof(void (AttemptLeader::*finish)(std::string), std::string* reply) {
+  if (!ORRERY_MUTATION("last-bundle-not-sent")) SendBundle();
   if (unproven_ == 0 || ORRERY_MUTATION("finished-on-unproven-guesses")) return false;
   finish_ = finish;
   reply_ = std::move(*reply);

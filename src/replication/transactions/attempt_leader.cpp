@@ -45,6 +45,10 @@ Step AttemptLeader::StepIn(const Held& held, Step::Kind kind) const {
   return {kind, options_.id, held.steps, held.token, lease_ms};
 }
 
+void AttemptLeader::SendBundle() {
+  for (; !bundle_.empty(); --bundled_) router_.Route(bundle_.pop_front());
+}
+
 void AttemptLeader::Notify(SlotId slot, const Step& step, std::string_view payload) {
   router_.Submit(StepRequest(options_.session, slot, step, payload), [](const Response&) {});
 }
@@ -56,6 +60,7 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response)
   Held& held = entry->second;
   auto reply = TakeStepReply(&response);
   if (reply && reply->ok() && (held.token == 0 || held.token == reply->token)) {
+    has_progressed_ = true;
     held.token = reply->token;
     if (phase_ == Phase::kRunning)
       written_bytes_ += reply->changed_bytes - std::exchange(held.bytes, reply->changed_bytes);
@@ -140,6 +145,7 @@ void AttemptLeader::Answer(PendingPtr command, std::string reply) {
 // Not during the commit: if that takes long, something has failed, and the other slots must serve again.
 void AttemptLeader::Renew() {
   if (phase_ >= Phase::kCommitting) return;
+  SendBundle();
   was_renewed_ = true;
   spared_renewals_ = std::max<uint64_t>(spared_renewals_, held_.size() / kRenewalsAtOnce);
   for (auto& [slot, held] : held_) {
@@ -151,6 +157,12 @@ void AttemptLeader::Renew() {
     // A step that still waits for the slot will take it with an earlier, shorter lease.
     if (held.token != 0) held.spared_renewals = spared_renewals_;
   }
+}
+
+bool AttemptLeader::TakeProgress() {
+  constexpr uint64_t kManyRequests = 256;
+  const bool is_at_work = std::exchange(has_progressed_, false) || phase_ == Phase::kCommitting;
+  return is_at_work && requests_ >= kManyRequests && waiter_error_.empty();
 }
 
 void AttemptLeader::RefuseWaiters(std::string error) {
@@ -267,6 +279,7 @@ void AttemptLeader::Drop() {
   on_end_ = nullptr;
   body_.reset();
   for (auto& [slot, held] : held_) held.pending_part.reset();
+  bundle_.TakeAll();  // its callbacks would keep this object alive
 }
 
 }  // namespace orrery::replication

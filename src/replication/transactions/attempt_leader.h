@@ -10,6 +10,7 @@
 
 #include "orrery/replication/transactions.h"
 #include "orrery/runtime/clock.h"
+#include "replication/coordinator/pending_queue.h"
 #include "replication/protocol/step.h"
 #include "replication/slots/pending_parts.h"
 #include "replication/transactions/guess_policy.h"
@@ -30,6 +31,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     uint64_t lead_ms = 0;                  ///< how far the instant is ahead of that clock
     bool is_strict = true;                 ///< see Instant
     const GuessPolicy* guesses = nullptr;  ///< null: the body gets only real replies
+    size_t calls_per_bundled_step = 1;     ///< see ShardOptions
   };
   struct Ending {
     /// For the client. nullopt: nothing was applied, and another attempt may succeed.
@@ -53,6 +55,9 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   /// Renews the leases that need it. Call this every kRenewalMs.
   void Renew();
   static constexpr uint64_t kRenewalMs = 300;
+  /// Whether the attempt has many steps and has made progress since the last call, so that others should wait
+  /// for it.
+  bool TakeProgress();
   /// Ends the attempt without sending any message.
   void Drop();
 
@@ -93,20 +98,29 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   void AcquireNext();
   Step StepIn(const Held& held, Step::Kind kind) const;
   void Notify(SlotId slot, const Step& step, std::string_view payload = {});
-  /// Calls on_reply with the StepReply, but only if the step succeeds while the attempt goes on.
+  /// Adds a step to the bundle. Calls on_reply with the StepReply, but only if the step succeeds while the
+  /// attempt goes on.
   template <typename OnReply>
-  void Send(Request&& request, OnReply on_reply) {
-    const SlotId slot = request.slot;
-    router_.Submit(std::move(request), [self = shared_from_this(), slot,
-                                        on_reply = std::move(on_reply)](Response&& response) mutable {
+  void Bundle(Request&& request, OnReply on_reply) {
+    auto on_response = [self = shared_from_this(), slot = request.slot,
+                        on_reply = std::move(on_reply)](Response&& response) mutable {
       const auto body = self->body_;  // on_reply may end the attempt
       if (auto reply = self->Accept(slot, std::move(response))) on_reply(std::move(*reply));
-    });
+    };
+    bundle_.push_back(MakePending(std::move(request), std::move(on_response)));
+    ++bundled_;
+  }
+  void SendBundle();
+  template <typename OnReply>
+  void Send(Request&& request, OnReply on_reply) {
+    Bundle(std::move(request), std::move(on_reply));
+    SendBundle();
   }
   std::optional<StepReply> Accept(SlotId slot, Response&& response);
   void SendCommand(Step::Kind kind, Held* held, PendingPtr command);
   void Answer(PendingPtr command, std::string reply);
   // attempt_guesses.cpp
+  size_t BundleSize() const;
   GuessPolicy::Trust TrustIn(const Request& request) const;
   void SendWithGuess(PendingPtr command, const Held& held, GuessPolicy::Trust trust);
   void OnGuess(Race* race, Response&& response);
@@ -130,6 +144,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   Phase phase_ = Phase::kRunning;
   std::map<SlotId, Held> held_;
   uint64_t requests_ = 0;
+  bool has_progressed_ = false;
   size_t written_bytes_ = 0;
   size_t largest_message_bytes_ = 0;
   std::string waiter_error_;
@@ -139,6 +154,8 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   bool may_read_ = true;  ///< false: only blind writes are left, so a new hold needs no read quorum
 
   bool takes_guesses_ = false;
+  PendingQueue bundle_;  ///< real steps that wait for each other, while the body goes on with guesses
+  size_t bundled_ = 0;
   size_t unproven_ = 0;  ///< guesses that the body has got, and whose real replies are missing
   void (AttemptLeader::*finish_)(std::string) = nullptr;  ///< Commit or Abort, if it waits for these
 

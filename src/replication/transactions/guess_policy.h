@@ -22,11 +22,13 @@ class GuessPolicy {
 
   explicit GuessPolicy(const ShardContext* context) : context_(*context), trust_(kSlotCount) {}
 
-  Trust TrustIn(SlotId slot) const {
+  /// is_bundled: the real step may wait for later ones.
+  Trust TrustIn(SlotId slot, bool is_bundled) const {
     const bool is_ours = CoordinatorInReach(context_, slot) == context_.self.node;
     // The real reply of this loop takes a turn, and a probe if there are other homes.
     const bool saves_a_trip =
-        context_.InService(slot) && (!is_ours || (context_.Owns(slot) && context_.Homes(slot).size() > 1));
+        context_.InService(slot) &&
+        (!is_ours || ((is_bundled || context_.Owns(slot)) && context_.Homes(slot).size() > 1));
     return saves_a_trip && wrong_ < kWrongMin + transactions_ / kTransactionsPerWrong ? trust_[slot]
                                                                                       : Trust::kNever;
   }

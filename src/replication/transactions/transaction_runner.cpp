@@ -16,6 +16,8 @@ constexpr uint64_t kTicksPerRenewal = AttemptLeader::kRenewalMs / kTickMs;
 // Keys may expire faster than a long script runs, but the script must end.
 constexpr int kLateAttemptsMax = 4;
 constexpr int kWrongGuessesMax = 2;
+// A script may never end, and never count as busy.
+constexpr uint64_t kWorkTicksMax = 60'000 / kTickMs;
 
 }  // namespace
 
@@ -47,6 +49,7 @@ void TransactionRunner::RunWithHolds(Waiting transaction) {
   running.options = {
       {id, 0}, transaction.session, kLeaseMs, context_.options.event_bytes_max, context_.clock};
   if (context_.options.takes_guesses) running.options.guesses = &guesses_;
+  running.options.calls_per_bundled_step = context_.options.calls_per_bundled_step;
   guesses_.OnTransaction();
   running.make_body = std::move(transaction.make_body);
   running.done = std::move(transaction.done);
@@ -108,13 +111,17 @@ void TransactionRunner::Finish(Running* running, Response response) {
 
 void TransactionRunner::Tick() {
   guesses_.Tick();
+  work_ticks_ = 0;
   std::vector<Running*> resting;
   for (auto& [id, running] : running_) {
     if (running.attempt == nullptr) {
       resting.push_back(&running);
-    } else if (++running.ticks % kTicksPerRenewal == 0) {
-      running.attempt->Renew();
+      continue;
     }
+    if (++running.ticks % kTicksPerRenewal == 0) running.attempt->Renew();
+    if (running.attempt->TakeProgress() && running.ticks < kWorkTicksMax &&
+        !ORRERY_MUTATION("long-scripts-not-reported"))
+      work_ticks_ = std::max(work_ticks_, running.ticks);
   }
   for (Running* running : resting) StartAttempt(running, std::nullopt);
 }

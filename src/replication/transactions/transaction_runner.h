@@ -32,6 +32,8 @@ class TransactionRunner final : public Transactions {
   /// Starts the transactions that Roles::pause has held back, if it is over.
   void OnRolesChanged();
   void Tick();
+  /// The age of the oldest transaction that counts as long work, or 0. As of the last tick.
+  uint64_t work_ticks() const { return work_ticks_; }
   /// Drops all transactions, and with them their bodies. Their callbacks are never called.
   void Stop();
 
@@ -68,6 +70,7 @@ class TransactionRunner final : public Transactions {
   std::vector<Waiting> waiting_;
   std::vector<Waiting> paused_;
   std::map<TransactionId, Running> running_;
+  uint64_t work_ticks_ = 0;
 };
 
 }  // namespace orrery::replication

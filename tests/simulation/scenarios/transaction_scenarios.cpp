@@ -392,6 +392,35 @@ TEST(GuessScenario, LongScriptDoesNotWaitForItsCalls) {
   s.Settle();
 }
 
+TEST(GuessScenario, LastBundleDoesNotWaitForARenewal) {
+  Options options = Scenario::Sizes();
+  options.shard.calls_per_bundled_step = 1;
+  Scenario s(options);
+  s.Do(0, 'a', "SET", {"0"});
+  s.RunFor(2'000'000);
+  const uint64_t bundled = Times("real step waits in a bundle");
+  const Call* call = s.Send(
+      s.home(1), {"EVAL", "for i = 1, 20 do redis.call('INCR', ARGV[1]) end return 1", "0", s.Key('a')});
+  s.RunFor(150'000);
+  EXPECT_EQ(Scenario::Seen(*call), ":1\r\n");
+  EXPECT_GT(Times("real step waits in a bundle"), bundled);
+  s.Settle();
+}
+
+// Redis would run the script in some milliseconds. Here its round trips outlast all time limits.
+TEST(LongScriptScenario, OthersWaitWithoutAnError) {
+  Scenario s;
+  s.Do(0, 'a', "SET", {"0"});
+  s.RunFor(2'000'000);
+  ASSERT_EQ(s.Await(s.Send(s.away(0), {"CONFIG", "SET", "busy-reply-threshold", "1000"})), "+OK\r\n");
+  s.Send(s.away(0), {"EVAL", "for i = 1, 2000 do redis.call('INCR', ARGV[1]) end", "0", s.Key('a')});
+  s.RunFor(100'000);
+  const uint64_t begun_us = s.cluster().scheduler().now_us();
+  EXPECT_EQ(s.Do(s.home(1), 'a', "GET"), "$4\r\n2000\r\n");
+  EXPECT_GT(s.cluster().scheduler().now_us() - begun_us, 1'500'000U);
+  s.Settle();
+}
+
 TEST(GuessScenario, RandomRepliesComeFromTheCoordinator) {
   Scenario s;
   s.Do(0, 'a', "SET", {"0"});
