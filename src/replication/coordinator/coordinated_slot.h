@@ -44,8 +44,8 @@ struct RunState {
   uint64_t birth_floor = 0;  ///< see Transaction::Context
   /// The counter of our last event. A repair may set the slot's clock back, but no dot may be used twice.
   uint64_t last_counter = 0;
-  int large_commands = 0;       ///< how many more commands are expected to touch a large value
   uint32_t retired_actors = 0;  ///< one for each prepared part that ended in doubt
+  uint16_t large_commands = 0;  ///< how many more commands are expected to touch a large value
   bool may_have_rival = false;  ///< see Transaction::Context
   bool is_only_copy = false;    ///< see Transaction::Context
 };

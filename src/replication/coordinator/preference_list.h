@@ -24,7 +24,7 @@ struct Participants {
   absl::InlinedVector<Participant, 2> others;
   /// If we are not a home: the absent home for which we keep our own events as hints.
   std::optional<NodeId> we_replace;
-  size_t homes_in_reach = 0;  ///< other homes that are in service
+  uint32_t homes_in_reach = 0;  ///< other homes that are in service
   bool we_are_home = false;
 
   /// Returns nullptr if the node is not among `others`.

@@ -14,7 +14,7 @@ namespace {
 
 // A short command may read or write a large value. Once a slot has shown one, we expect this many of its
 // commands to take long.
-constexpr int kLargeCommands = 100;
+constexpr uint16_t kLargeCommands = 100;
 
 constexpr size_t kUsualRowBytes = 64;
 // Larger requests are freed at once, not when their replies leave.

@@ -211,7 +211,7 @@ void ClientConnection::Hand(const ClientCommand& command) {
 /// WAIT asks about the slots that the connection has written to.
 void ClientConnection::NoteWrites(const CommandEntry& entry, commands::Args args) {
   for (commands::CallKeyWalk walk(*entry.spec, args); walk.valid(); walk.Next()) {
-    session_.WrittenSlots().set(SlotOf(args[walk.position()]));
+    session_.written.Add(SlotOf(args[walk.position()]));
   }
 }
 

@@ -35,8 +35,7 @@ void AnticipateOptions(const CommandEntry& entry, commands::Args args, uint32_t 
 
 void ExecOperation::Start(const WatchList& watched, uint64_t started_us) {
   started_us_ = started_us;
-  commands::Batch batch{MakeStatements(), watched.Keys(), true, &client_.session().WrittenSlots(),
-                        &messages_};
+  commands::Batch batch{MakeStatements(), watched.Keys(), true, &client_.session().written.All(), &messages_};
   if (batch.statements.empty() && batch.watched.empty()) return OnBatchReply("*0\r\n");
   // If the client has sent the whole transaction at once, it gets all replies in one packet. Replies to
   // earlier commands never wait.

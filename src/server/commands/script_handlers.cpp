@@ -20,7 +20,7 @@ void CallScript(ServerCall& call) {
   session.PassRightsTo(&*statement);
   if (session.scripts == nullptr) {
     session.scripts =
-        std::make_shared<ScriptPipeline>(&call.worker.runner(), &session.WrittenSlots(),
+        std::make_shared<ScriptPipeline>(&call.worker.runner(), &session.written.All(),
                                          std::bind_front(&ClientList::AwaitPause, &call.worker.clients()));
   }
   // With `rename-command`, a name in the source may mean another command.

@@ -97,12 +97,12 @@ void AwaitCopies(ServerCall& call, uint64_t copies, bool on_disk) {
   const auto timeout_ms = resp::ParseInteger(call.args.back());
   if (!timeout_ms) return call.reply.Error("ERR timeout is not an integer or out of range");
   if (*timeout_ms < 0) return call.reply.Error("ERR timeout is negative");
-  const auto& written = call.session().written;
-  if (written == nullptr || written->none()) {
+  WrittenSlots& written = call.session().written;
+  if (written.empty()) {
     return call.reply.Raw(
         CopiesReply(ReachableReplicas(*call.worker.node().View()) + (on_disk ? 1 : 0), on_disk));
   }
-  const auto slots = SlotsByLoop(*written, call.worker.state().workers.size());
+  const auto slots = SlotsByLoop(written.All(), call.worker.state().workers.size());
   const auto waiter = std::make_shared<Waiter>(call.Defer());
   waiter->on_disk = on_disk;
   if (call.is_nested()) return AskLoops(call.worker, slots, 0, 1, waiter);

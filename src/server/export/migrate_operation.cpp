@@ -150,7 +150,7 @@ void MigrateOperation::Run(std::initializer_list<std::string_view> names, const 
   }
   if (is_watched) {
     batch.watched.push_back({session_.db, std::string(item.key), item.version});
-    batch.written = &session_.WrittenSlots();
+    batch.written = &session_.written.All();
   }
   Caller caller = session_.caller();
   caller.resp = 2;

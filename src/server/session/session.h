@@ -1,6 +1,5 @@
 #pragma once
 
-#include <bitset>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -14,6 +13,7 @@
 #include "server/ports/command_runner.h"
 #include "server/session/listening.h"
 #include "server/session/multi_state.h"
+#include "server/session/written_slots.h"
 #include "server/users/account.h"
 
 namespace orrery::server {
@@ -56,8 +56,7 @@ struct Session {
   bool uses_tls = false;
   /// Redirector::lost_members() when the client connected or last got MOVED.
   uint32_t known_lost_members = 0;
-  /// The slots that this connection has written to, for WAIT. Allocated on the first write.
-  std::unique_ptr<std::bitset<kSlotCount>> written;
+  WrittenSlots written;
   std::shared_ptr<ScriptPipeline> scripts;  ///< made for the first script
   SyncOptions sync;
   MultiState multi;
@@ -79,10 +78,6 @@ struct Session {
   }
   /// Ends MULTI and all watches. Dropping the result frees their memory.
   MultiState TakeMulti() { return std::exchange(multi, {}); }
-  std::bitset<kSlotCount>& WrittenSlots() {
-    if (written == nullptr) written = std::make_unique<std::bitset<kSlotCount>>();
-    return *written;
-  }
   /// In RESP2, a subscriber can tell messages from replies only as long as it keeps to a few commands.
   bool is_restricted() const { return protocol == resp::Protocol::kResp2 && subscriptions.is_subscriber(); }
   ClientClass client_class() const {
