@@ -26,6 +26,7 @@ orrery_module(replication
     coordinator/read_quorum.cpp coordinator/replicator.cpp coordinator/router.cpp coordinator/slot_prefetcher.cpp
     coordinator/slot_quorum.cpp coordinator/turn_probes.cpp coordinator/coordinator_holds.cpp
     coordinator/change_feed.cpp coordinator/request_rows.cpp coordinator/slot_holds.cpp
+    coordinator/receipts.cpp coordinator/reply_search.cpp
     coordinator/recent_expiries.cpp coordinator/coordinator_in_place.cpp coordinator/row_loader.cpp coordinator/guesser.cpp
     coordinator/execution.cpp coordinator/long_commands.cpp
     transactions/attempt_leader.cpp transactions/commit_record.cpp transactions/record_index.cpp

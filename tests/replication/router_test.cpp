@@ -302,6 +302,7 @@ TEST_F(LostCoordinatorTest, QueuesAllLostRequestsBeforeAnyCallback) {
   increment.slot = ForeignSlot();
   increment.traits = {true, true, false, false};
   increment.args = Arguments({"INCR", "n"});
+  increment.write_quorum = 2;  // so it has no receipt, and ends at once
   router_.Submit(std::move(increment), [this](Response response) {
     outcomes_.push_back(response.outcome);
     Submit({"SET", "k", "2"}, write_);
@@ -405,6 +406,7 @@ TEST_F(LostCoordinatorTest, HeldReplyIsDroppedIfTheCoordinatorIsLost) {
   router_.AfterCommit({});
   net_.Unlink(1, first_.value);
   router_.OnReachChanged();
+  for (int tick = 0; tick < 5; ++tick) Pass(100);  // no home has a receipt
   router_.DeliverEnded();
   EXPECT_EQ(outcomes_, std::vector{Outcome::kUnknown});
   EXPECT_EQ(router_.pending(), 0u);

@@ -60,6 +60,12 @@ struct Describer {
            std::to_string(m.committed);
   }
   std::string operator()(const AckMessage& m) { return "ack" + Slot(m.slot) + " " + DescribeDot(m.upto); }
+  std::string operator()(const ReceiptMessage& m) {
+    return "receipt" + Slot(m.slot) + " " + DescribeDot(m.event);
+  }
+  std::string operator()(const ReceiptTellMessage& m) {
+    return (m.has_event ? "has event" : "lacks event") + Slot(m.slot) + " " + DescribeDot(m.event);
+  }
   std::string operator()(const ProbeMessage& m) {
     return "probe" + Slot(m.slot) + " #" + std::to_string(m.probe_id) +
            (m.as_fallback ? " as fallback " : " ") + DescribeClock(m.clock);

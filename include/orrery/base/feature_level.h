@@ -19,6 +19,7 @@ inline constexpr uint32_t kNewerOptionsLevel = 2;    ///< options of Redis 7.2 t
 inline constexpr uint32_t kOrderedRetriesLevel = 3;  ///< ForwardMessage::resumes_after
 inline constexpr uint32_t kOwnWritesLevel = 3;  ///< the jobs that look for writes of a cluster's own clients
 inline constexpr uint32_t kPlacesLevel = 3;     ///< the order of the fields of a small hash
+inline constexpr uint32_t kReceiptsLevel = 3;   ///< ReceiptMessage and its questions
 inline constexpr uint32_t kRequestContextLevel = 3;  ///< requests carry a time and `databases`
 inline constexpr uint32_t kRolesLevel = 3;           ///< the ranks of the homes decide which one coordinates
 inline constexpr uint32_t kSentinelLevel = 3;        ///< members keep their Sentinel ports up to date

@@ -128,7 +128,7 @@ bool CommitTracker::MayReplyEarly(const CoordinatedSlot& slot, const PendingRequ
       !ORRERY_MUTATION("replies-bound-within-a-zone")) {
     return false;
   }
-  if (!slot.quorum.base_settled() || slot.quorum.settled() < slot.commit.last_remote_sequence) return false;
+  if (!slot.AreOtherActorsSettled()) return false;
   return slot.participants.we_are_home && context_.slots->At(slot.id).clock().Get(context_.self) != 0;
 }
 

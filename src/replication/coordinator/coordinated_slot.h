@@ -74,6 +74,10 @@ struct CoordinatedSlot {
 
   explicit CoordinatedSlot(SlotId slot) : id(slot) {}
   bool is_busy() const { return !queue.empty() || !commit.replies.empty(); }
+  /// Whether only events of this node's own actor may lack copies.
+  bool AreOtherActorsSettled() const {
+    return quorum.base_settled() && quorum.settled() >= commit.last_remote_sequence;
+  }
 
   const SlotId id;
   bool has_unapplied = false;  ///< a command has run, but its event is not applied yet

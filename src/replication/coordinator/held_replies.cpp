@@ -1,5 +1,6 @@
 #include "replication/coordinator/held_replies.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -9,6 +10,18 @@ namespace orrery::replication {
 void HeldReplies::Add(SlotId slot, uint64_t request_id, NodeId coordinator, const causality::Dot& after,
                       Response response) {
   arrived_.emplace_back(slot, Held{request_id, coordinator, after, std::move(response)});
+}
+
+std::optional<ReceiptMessage> HeldReplies::AsReceipt(SlotId slot, uint64_t request_id) const {
+  const auto find = [&](auto first, auto end) -> const Held* {
+    const auto at =
+        std::find_if(first, end, [&](const auto& one) { return one.second.request_id == request_id; });
+    return at == end ? nullptr : &at->second;
+  };
+  const Held* held = find(arrived_.begin(), arrived_.end());
+  if (held == nullptr) held = find(late_.lower_bound(slot), late_.upper_bound(slot));
+  if (held == nullptr) return std::nullopt;
+  return ReceiptMessage{slot, context_.self.node, request_id, held->after, held->response.reply};
 }
 
 // The same condition under which a home acknowledges an event.

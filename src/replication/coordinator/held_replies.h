@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <vector>
 
 #include "orrery/replication/request.h"
@@ -30,6 +31,8 @@ class HeldReplies {
   /// Asks the coordinators about replies that have waited since the last tick. Drops replies whose requests
   /// have ended.
   void OnTick(const std::function<bool(uint64_t request_id)>& is_wanted);
+  /// A held reply says as much as a receipt. Returns nullopt if the request has none.
+  std::optional<ReceiptMessage> AsReceipt(SlotId slot, uint64_t request_id) const;
 
  private:
   struct Held {

@@ -7,6 +7,7 @@
 #include "orrery/replication/internal_request.h"
 #include "orrery/storage/row_key.h"
 #include "replication/coordinator/change_feed.h"
+#include "replication/coordinator/receipts.h"
 #include "replication/coordinator/request_rows.h"
 
 namespace orrery::replication {
@@ -280,6 +281,7 @@ bool RequestRunner::Complete(Execution* execution) {
       return false;
     }
     reply.event = execution->event.dot;
+    SendReceipt(context_, *slot, reply);
     // A request's own W applies only to its event. Earlier events still need the slot's W.
     if (reply.write_quorum == 0) reply.sequence = applied.sequence;
     // A short command may have made a large event.

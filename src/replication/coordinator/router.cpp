@@ -104,6 +104,7 @@ void Router::Fail(const std::string& why) {
     const bool wrote = sent.request().traits.writes;
     End(std::move(sent), wrote ? Response{Outcome::kUnknown, ""} : Response{Outcome::kDiskError, why});
   }
+  reply_search_.GiveUpAll();
   DeliverEnded();
 }
 
@@ -255,6 +256,7 @@ void Router::Forward(NodeId peer, Sent&& sent) {
   const uint64_t id = (uint64_t{context_.options.loop_index} << 48) | (next_id_++ & kIdMask);
   ++context_.stats.forwarded;
   sent.peer = peer;
+  sent.request_id = id;
   sent.sent_us = context_.clock->MonotonicUs();
   SetOrderAndDeadline(&sent, sent.sent_us);
   const uint64_t resumes_after = got_back_.Take(peer, request.slot);
@@ -364,6 +366,7 @@ void Router::OnCommitTell(const CommitTellMessage& tell) {
 
 void Router::AfterCommit(const std::vector<SlotId>& changed) {
   held_replies_.AfterCommit(changed, release_);
+  reply_search_.AfterCommit();
 }
 
 // Queues the request for a retry, ahead of later requests for its slot.
@@ -381,9 +384,11 @@ void Router::TryAgain(Sent&& sent) {
   waiting_.push_back(std::move(sent));
 }
 
-void Router::Lost(Sent sent) {
-  if (sent.handed_over && !sent.request().traits.writes) return End(std::move(sent), {Outcome::kNotHere, ""});
+// repeating: the slots in which an earlier lost request will run again.
+void Router::Lost(Sent sent, std::set<SlotId>* repeating) {
   const bool again = !sent.request().traits.writes || sent.request().traits.idempotent;
+  if (again && !sent.request().traits.blocks) repeating->insert(sent.request().slot);
+  if (sent.handed_over && !sent.request().traits.writes) return End(std::move(sent), {Outcome::kNotHere, ""});
   if (!sent.handed_over && (again || ORRERY_MUTATION("retries-increments"))) {
     ORRERY_MARK("request tried elsewhere after its coordinator was lost");
     sent.pending->hops = 0;
@@ -397,8 +402,12 @@ void Router::Lost(Sent sent) {
     waiting_.push_back(std::move(sent));
     return;
   }
-  ++context_.stats.unknown_outcomes;
-  End(std::move(sent), {Outcome::kUnknown, ""});
+  // A repeated SET could undo this write, and a repeated read could see it.
+  if (repeating->contains(sent.request().slot) && !ORRERY_MUTATION("receipts-overtake-retries"))
+    return reply_search_.GiveUp(std::move(sent.pending));
+  if (auto receipt = held_replies_.AsReceipt(sent.request().slot, sent.request_id))
+    receipts_.Keep(sent.peer, *std::move(receipt));
+  reply_search_.Begin(std::move(sent.pending), sent.peer, sent.request_id);
 }
 
 void Router::OnReachChanged() {
@@ -410,7 +419,9 @@ void Router::OnReachChanged() {
   }
   SendAnswers();
   DispatchStarting();
-  for (Sent& sent : TakeSentIf([this](const Sent& s) { return !Reaches(s.peer); })) Lost(std::move(sent));
+  std::set<SlotId> repeating;
+  for (Sent& sent : TakeSentIf([this](const Sent& s) { return !Reaches(s.peer); }))
+    Lost(std::move(sent), &repeating);
   DispatchWaiting(context_.clock->MonotonicUs());
 }
 
@@ -472,6 +483,8 @@ void Router::OnTick(uint64_t now_us) {
   const uint64_t retried_for_us = context_.options.request_timeout_us + kGraceUs + kExtensionMaxUs;
   for (GivenBack* list : {&got_back_, &context_.given_back})
     list->ForgetOlderThan(retried_for_us, context_.patience.ClockUs(now_us));
+  receipts_.Tick();
+  reply_search_.Tick();
   held_replies_.OnTick([this](uint64_t request_id) { return FindSent(request_id) != nullptr; });
   std::erase_if(last_part_us_, [now_us](const auto& part) { return now_us > part.second + kPartsApartUs; });
   const auto is_overdue = [&](const Sent& sent) {

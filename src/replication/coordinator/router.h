@@ -15,6 +15,8 @@
 #include "replication/coordinator/coordinator.h"
 #include "replication/coordinator/first_home_slots.h"
 #include "replication/coordinator/held_replies.h"
+#include "replication/coordinator/receipts.h"
+#include "replication/coordinator/reply_search.h"
 #include "replication/protocol/messages.h"
 
 namespace orrery::replication {
@@ -33,7 +35,7 @@ class LoopMessenger {
 /// coordinator. Owned by the Shard; used on its loop.
 ///
 /// A request that no coordinator accepted is retried until its deadline, in its original order. A request
-/// that got no answer is retried only if it is idempotent; otherwise its outcome is unknown. The retry of a
+/// that got no answer is retried only if it is idempotent; otherwise ReplySearch takes over. The retry of a
 /// write waits until the original is too old to run, because a late run could undo the client's next write.
 /// Later requests for the slot wait for that retry.
 ///
@@ -57,6 +59,8 @@ class Router final : public RequestRouter {
   void OnPartOfFrame(NodeId peer) { last_part_us_[peer] = context_.clock->MonotonicUs(); }
   void OnForwardReply(NodeId from, ForwardReplyMessage&& message);
   void OnCommitTell(const CommitTellMessage& tell);
+  Receipts& receipts() { return receipts_; }
+  ReplySearch& reply_search() { return reply_search_; }
   /// Call this after each commit, with the slots that it changed.
   void AfterCommit(const std::vector<SlotId>& changed);
   /// A link or the view has changed. Requests sent to nodes that are now out of reach count as lost.
@@ -77,7 +81,7 @@ class Router final : public RequestRouter {
   /// Requests wait until this time at most for placements to be compared with another member.
   uint64_t compare_until_us() const { return compare_until_us_; }
   static size_t LoopOfRequest(uint64_t request_id) { return request_id >> 48; }
-  size_t pending() const { return unanswered_ + waiting_.size() + starting_.size(); }
+  size_t pending() const { return unanswered_ + waiting_.size() + starting_.size() + reply_search_.size(); }
 
  private:
   struct Sent {
@@ -88,6 +92,7 @@ class Router final : public RequestRouter {
     bool handed_over = false;  ///< by our coordinator, which gets it back if the peer does not run it
     uint64_t deadline_us = 0;  ///< 0 until the request is forwarded or has to wait
     uint64_t sent_us = 0;      ///< to the peer
+    uint64_t request_id = 0;
     uint64_t not_before_us = 0;
     uint64_t order = 0;                       ///< in which this router got the requests
     uint64_t extension_us = kExtensionMaxUs;  ///< how far busy receivers may still extend the deadline
@@ -115,7 +120,7 @@ class Router final : public RequestRouter {
   void DispatchWaiting(uint64_t now_us);
   void Answer(NodeId to, ForwardReplyMessage&& message);
   void SendAnswers();
-  void Lost(Sent sent);
+  void Lost(Sent sent, std::set<SlotId>* repeating);
   void TryAgain(Sent&& sent);
   void End(Sent&& sent, Response response);
   void GiveBack(Sent&& sent);
@@ -150,6 +155,10 @@ class Router final : public RequestRouter {
   std::vector<Sent> starting_;  ///< requests that wait for links, in order of arrival
   std::vector<Unsent> unsent_;
   FirstHomeSlots first_home_slots_{&context_};
+  Receipts receipts_;
+  ReplySearch reply_search_{&context_, &receipts_, [this](PendingPtr write, Response response) {
+                              End({std::move(write)}, std::move(response));
+                            }};
   HeldReplies held_replies_;
   const HeldReplies::Release release_ = [this](uint64_t id, Response response) {
     Release(id, std::move(response));

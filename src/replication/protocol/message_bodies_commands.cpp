@@ -24,6 +24,21 @@ void ReadSlotAndDot(Decoder* in, Message* m) {
   m->upto = causality::DecodeDot(in);
 }
 
+constexpr size_t kReceiptHeadBytesMax = sizeof(SlotId) + sizeof(uint64_t) + causality::kDotBytesMax;
+
+template <typename M, typename Out>
+void ReceiptHead(const M& m, Out* out) {
+  out->PutU16(m.slot);
+  out->PutU64(m.request_id);
+  causality::Encode(m.event, out);
+}
+template <typename M>
+void ReadReceiptHead(Decoder* in, M* m) {
+  m->slot = ReadSlot(in);
+  m->request_id = in->GetU64();
+  m->event = causality::DecodeDot(in);
+}
+
 }  // namespace
 
 void Body(const ForwardMessage& m, Encoder* out) {
@@ -95,6 +110,37 @@ void Body(const CommitTellMessage& m, Encoder* out) {
 }
 void Read(Decoder* in, CommitTellMessage* m) {
   ReadSlotAndDot(in, m);
+}
+
+void Body(const ReceiptMessage& m, Encoder* out) {
+  PieceEncoder<kReceiptHeadBytesMax + sizeof(NodeId)> head;
+  ReceiptHead(m, &head);
+  head.PutU64(m.entry.value);
+  out->PutRaw(head.bytes());
+  out->PutBytes(m.reply);
+}
+void Read(Decoder* in, ReceiptMessage* m) {
+  ReadReceiptHead(in, m);
+  m->entry = NodeId{in->GetU64()};
+  m->reply = in->GetBytes();
+}
+
+void Body(const ReceiptAskMessage& m, Encoder* out) {
+  ReceiptHead(m, out);
+}
+void Read(Decoder* in, ReceiptAskMessage* m) {
+  ReadReceiptHead(in, m);
+}
+
+void Body(const ReceiptTellMessage& m, Encoder* out) {
+  ReceiptHead(m, out);
+  out->PutU8(m.has_event ? 1 : 0);
+  out->PutBytes(m.reply);
+}
+void Read(Decoder* in, ReceiptTellMessage* m) {
+  ReadReceiptHead(in, m);
+  m->has_event = in->GetU8() != 0;
+  m->reply = in->GetBytes();
 }
 
 void Body(const ProbeMessage& m, Encoder* out) {

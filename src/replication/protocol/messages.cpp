@@ -20,7 +20,7 @@ void SetLength(size_t begin, size_t width, std::string* frame) {
 
 template <typename M>
 size_t ValueBytesOf(const M& message) {
-  if constexpr (requires { message.event; }) {
+  if constexpr (requires { message.event->bytes; }) {
     return message.event->bytes.size();
   } else if constexpr (requires { message.request; }) {
     return RequestBytes(message.request);

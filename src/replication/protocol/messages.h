@@ -64,6 +64,34 @@ struct CommitTellMessage {
   causality::Dot upto;
 };
 
+/// The reply that belongs to an event. The coordinator sends it to the homes along with the event.
+struct ReceiptMessage {
+  static constexpr uint8_t kType = 41;
+  SlotId slot = 0;
+  NodeId entry;
+  uint64_t request_id = 0;
+  causality::Dot event;
+  std::string reply;
+};
+
+/// "I have lost this coordinator. Do you have the receipt for my request, and its event?"
+struct ReceiptAskMessage {
+  static constexpr uint8_t kType = 42;
+  SlotId slot = 0;
+  uint64_t request_id = 0;
+  /// Until the asker has the receipt, this names only the coordinator's node, and the counter is 0.
+  causality::Dot event;
+};
+
+struct ReceiptTellMessage {
+  static constexpr uint8_t kType = 43;
+  SlotId slot = 0;
+  uint64_t request_id = 0;
+  causality::Dot event;    ///< of the receipt; otherwise as in the question
+  bool has_event = false;  ///< committed
+  std::string reply = {};  ///< only if the asker lacked the receipt
+};
+
 /// An event for a home, from its coordinator or from another node that has seen that the home lacks it.
 struct EventMessage {
   static constexpr uint8_t kType = 3;
@@ -408,7 +436,8 @@ using Message =
                  HintOfferMessage, HintWantMessage, SummaryMessage, FillMessage, GossipMessage, SurveyMessage,
                  SurveyReplyMessage, OwnershipMessage, OwnershipHashMessage, OwnershipDigestsMessage,
                  TransferAskMessage, TransferGrantMessage, ReachCheckMessage, PruneAskMessage,
-                 PruneAnswerMessage, MergeAskMessage, MergeTreeMessage, BusMessage, WorkingMessage>;
+                 PruneAnswerMessage, MergeAskMessage, MergeTreeMessage, BusMessage, WorkingMessage,
+                 ReceiptMessage, ReceiptAskMessage, ReceiptTellMessage>;
 
 /// The size of the values in the message; 0 for types without values. All other parts of a message are small.
 size_t ValueBytes(const Message& message);

@@ -62,7 +62,8 @@ bool Shard::ReadAhead(FrameReader* reader, uint64_t left_ms, Ahead* ahead) {
   if (!reader->Next(&ahead->message)) return false;
   ahead->slot = SlotOfMessage(ahead->message);
   ahead->row_hint = 0;
-  if (std::holds_alternative<AckMessage>(ahead->message) && coordinator_.PrefetchDeferred(*ahead->slot)) {
+  if (std::holds_alternative<ReceiptMessage>(ahead->message) ||
+      (std::holds_alternative<AckMessage>(ahead->message) && coordinator_.PrefetchDeferred(*ahead->slot))) {
     ahead->slot.reset();
     return true;
   }
@@ -173,6 +174,9 @@ void Shard::Handle(NodeId from, Message& message) {
     void operator()(ClockTellMessage& m) { shard.copies_.OnTell(from, m); }
     void operator()(CommitAskMessage& m) { shard.coordinator_.OnCommitAsk(from, m); }
     void operator()(CommitTellMessage& m) { shard.router_.OnCommitTell(m); }
+    void operator()(ReceiptMessage& m) { shard.router_.receipts().Keep(from, std::move(m)); }
+    void operator()(ReceiptAskMessage& m) { shard.router_.reply_search().OnAsk(from, m); }
+    void operator()(ReceiptTellMessage& m) { shard.router_.reply_search().OnTell(from, std::move(m)); }
     void operator()(ClockMessage& m) { shard.catch_up_.OnClock(from, m); }
     void operator()(BehindMessage& m) { shard.catch_up_.OnBehind(from, m); }
     void operator()(MergeRequestMessage& m) { shard.catch_up_.OnMergeRequest(from, m); }
