@@ -177,6 +177,7 @@ bool Server::AsksForPassword() const {
 void Server::StartSampling() {
   ServerState& state = impl_->state;
   state.startup_memory_bytes = state.sampler.Read(impl_->first().node()).memory.allocated;
+  impl_->SampleTraffic(0);  // commands count from the first sample on
   impl_->ScheduleSample();
 }
 
