@@ -263,14 +263,21 @@ std::unique_ptr<storage::Cursor> SlotReplica::ScanAllRows() const {
                                                   storage::ExpectedRows{row_count_, digest_});
 }
 
+// The rows of a database are counted only as part of the slot, and the chunks of a value as part of its key.
+std::unique_ptr<storage::Cursor> SlotReplica::ScanAround(std::string_view prefix) const {
+  const auto parts = storage::SplitRowKey(prefix);
+  if (parts && parts->tag == storage::RowTag::kChunk && !ORRERY_MUTATION("removed-chunks-not-added-up"))
+    prefix.remove_suffix(parts->element.size());
+  if (storage::KeyPrefixSize(prefix) == 0) return ScanAllRows();
+  const std::string stored = storage::WithSlot(id_, prefix);
+  return storage::ScanRows(*store_, observer_, id_, stored, stored);
+}
+
 Status SlotReplica::ApplyScope(const causality::ScopeRemoval& scope) {
   const size_t slot_bytes = SlotKey(id_).size();
   std::vector<KeyedUpdate> updates;
   const std::string prefix = storage::WithSlot(id_, scope.prefix);
-  // The rows of a database are counted only as part of the slot.
-  auto cursor = storage::KeyPrefixSize(scope.prefix) == 0
-                    ? ScanAllRows()
-                    : storage::ScanRows(*store_, observer_, id_, prefix, prefix);
+  auto cursor = ScanAround(scope.prefix);
   for (; cursor->Valid(); cursor->Next()) {
     if (!cursor->key().starts_with(prefix)) continue;
     KeyedUpdate keyed{std::string(cursor->key().substr(slot_bytes)), {}};

@@ -221,6 +221,8 @@ class SlotReplica {
   Status ApplyToRows(const causality::Event& event);
   void Forget();
   std::unique_ptr<storage::Cursor> ScanAllRows() const;
+  /// At least the rows with this prefix, and more if the walk can then be checked against totals.
+  std::unique_ptr<storage::Cursor> ScanAround(std::string_view prefix) const;
   Status CheckFlushed(std::string_view db_prefix) const;
   Status ApplyScopes(const causality::Event& event);
   Status ApplyScope(const causality::ScopeRemoval& scope);

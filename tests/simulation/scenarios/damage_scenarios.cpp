@@ -1,6 +1,7 @@
 // Rows that can no longer be read. The slot goes out of service and is restored from the other homes.
 
 #include <algorithm>
+#include <sstream>
 
 #include "orrery/storage/row_key.h"
 #include "simulation/scenarios/scenario.h"
@@ -49,6 +50,24 @@ TEST(DamageScenario, ReadThatSkipsARowSetsTheSlotAside) {
   expect_repair('g', "HGETALL", {});
   expect_repair('l', "LRANGE", {"0", "1"});
   EXPECT_EQ(RepairedSlots(&s, s.home(0)), 2u);
+  s.Settle();
+}
+
+// Regression: DPUT removed the chunks of one value in a walk that nothing checked, so a skipped chunk stayed.
+TEST(DamageScenario, RemovalThatSkipsAChunkSetsTheSlotAside) {
+  Options options = Scenario::Sizes();
+  options.kinds = "i";
+  options.keys_per_slot = 1;
+  Scenario s(WithChunksForKinds(options));
+  s.RunFor(kNoticedUs);
+  s.Do(s.home(0), 'i', "SET", {std::string(40, '.')});
+  s.RunFor(kNoticedUs);
+  std::string array, length, context;
+  std::istringstream(s.Do(s.home(0), 'i', "DGET")) >> array >> length >> context;
+  SkipRow(&s, s.home(1), 'i', 1);
+  s.Do(s.home(0), 'i', "DPUT", {context, std::string(40, '-')});
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(RepairedSlots(&s, s.home(1)), 1u);
   s.Settle();
 }
 
