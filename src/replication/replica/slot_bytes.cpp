@@ -36,7 +36,9 @@ void SlotBytes::BeginWalk() {
 void SlotBytes::OnRowChange(std::string_view row_key, uint64_t before, uint64_t after) {
   Set(std::max(bytes_ + after, before) - before);
   totals_.grown += std::max(after, before) - before;
-  if (walk_ && row_key < walk_->next) walk_->bytes += after - before;
+  if (!walk_ || row_key >= walk_->next) return;
+  walk_->bytes += after - before;
+  walk_->rows = walk_->rows + (after > 0 ? 1 : 0) - (before > 0 ? 1 : 0);
 }
 
 void SlotBytes::BeforeErasing(std::string_view prefix, uint64_t rows) {
@@ -62,7 +64,7 @@ void SlotBytes::OnAllErased() {
   totals_.uncounted.erase(slot_);
 }
 
-void SlotBytes::CountOn(uint64_t* budget_bytes) {
+void SlotBytes::CountOn(uint64_t rows, uint64_t* budget_bytes) {
   const auto spend = [budget_bytes](uint64_t cost) { *budget_bytes -= std::min(*budget_bytes, cost); };
   const auto cursor =
       store_.Scan(storage::Table::kRows, storage::SlotPrefix(slot_), storage::WithSlot(slot_, walk_->next));
@@ -73,12 +75,13 @@ void SlotBytes::CountOn(uint64_t* budget_bytes) {
       return Set(std::max(bytes_, walk_->bytes));
     }
     walk_->bytes += storage::LogicalBytes(row_key, cursor->value());
+    ++walk_->rows;
     spend(kCostOfRow + cursor->value().size());
   }
   spend(kCostOfWalk);
   totals_.uncounted.erase(slot_);
-  // A slot that cannot be read keeps its estimate until its repair, or until the next start.
-  if (!cursor->status().ok()) return;
+  // A slot that cannot be read whole keeps its estimate until its repair, or until the next start.
+  if (!cursor->status().ok() || (walk_->rows != rows && !ORRERY_MUTATION("counting-walks-believed"))) return;
   Set(walk_->bytes);
   walk_.reset();
 }

@@ -35,8 +35,9 @@ class SlotBytes {
   void BeforeErasing(std::string_view prefix, uint64_t rows);
   void OnAllErased();
 
-  /// Takes the next steps of the walk, and subtracts their cost from *budget_bytes. REQUIRES: !is_exact().
-  void CountOn(uint64_t* budget_bytes);
+  /// Takes the next steps of the walk, and subtracts their cost from *budget_bytes. rows: how many the slot
+  /// has. REQUIRES: !is_exact().
+  void CountOn(uint64_t rows, uint64_t* budget_bytes);
 
   uint64_t bytes() const { return bytes_; }
   bool is_exact() const { return !walk_; }
@@ -46,6 +47,7 @@ class SlotBytes {
   struct Walk {
     std::string next;
     uint64_t bytes = 0;
+    uint64_t rows = 0;
   };
 
   void Set(uint64_t bytes);

@@ -169,7 +169,7 @@ bool SlotReplica::CountBytes(bool counts) {
 }
 
 bool SlotReplica::CountOn(uint64_t* budget_bytes) {
-  bytes_->CountOn(budget_bytes);
+  bytes_->CountOn(row_count_, budget_bytes);
   dirty_ = dirty_ || bytes_->is_exact();
   return bytes_->is_exact();
 }

@@ -53,6 +53,19 @@ TEST(DamageScenario, ReadThatSkipsARowSetsTheSlotAside) {
   s.Settle();
 }
 
+// Regression: the count of a slot's bytes lacked a skipped row, and passed for exact.
+TEST(DamageScenario, CountThatSkipsARowStaysAnEstimate) {
+  Scenario s;
+  s.RunFor(kNoticedUs);
+  s.Do(s.home(0), 'm', "SADD", {"1", "2", "3"});
+  s.RunFor(kNoticedUs);
+  SkipRow(&s, s.home(1), 'm', 1);
+  replication::SlotTable& slots = s.cluster().node(s.home(1)).ShardOf(s.slot()).slots();
+  slots.CountBytes(true);
+  slots.CountOn(UINT32_MAX);
+  EXPECT_FALSE(slots.At(s.slot()).bytes()->is_exact());
+}
+
 // Regression: DPUT removed the chunks of one value in a walk that nothing checked, so a skipped chunk stayed.
 TEST(DamageScenario, RemovalThatSkipsAChunkSetsTheSlotAside) {
   Options options = Scenario::Sizes();
