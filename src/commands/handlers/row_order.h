@@ -20,10 +20,21 @@ namespace orrery::commands {
 /// Sorting fewer items does not pay off.
 inline constexpr size_t kWorthSorting = 64;
 
+/// Makes a comparison with which a long sort takes breaks. *calls must outlive it.
+template <typename Less>
+auto WithBreaks(const storage::Transaction& transaction, size_t* calls, Less less) {
+  return [&transaction, calls, less](const auto& a, const auto& b) {
+    constexpr size_t kCallsPerRow = 16;
+    if (++*calls % kCallsPerRow == 0) transaction.MayTakeBreak();
+    return less(a, b);
+  };
+}
+
 /// Stably sorts items into row order, so that equal names become adjacent. name_of returns an item's key or
 /// element.
 template <typename Item, typename NameOf>
-void SortInRowOrder(std::vector<Item>* items, const NameOf& name_of) {
+void SortInRowOrder(const storage::Transaction& transaction, std::vector<Item>* items,
+                    const NameOf& name_of) {
   struct Place {
     uint64_t order;
     std::string_view name;
@@ -34,13 +45,19 @@ void SortInRowOrder(std::vector<Item>* items, const NameOf& name_of) {
   for (size_t i = 0; i < items->size(); ++i) {
     const std::string_view name = name_of((*items)[i]);
     places.push_back({storage::KeyOrder(name), name, i});
+    transaction.MayTakeBreak();
   }
-  std::sort(places.begin(), places.end(), [](const Place& a, const Place& b) {
+  size_t calls = 0;
+  const auto is_before = [](const Place& a, const Place& b) {
     return std::tie(a.order, a.name, a.at) < std::tie(b.order, b.name, b.at);
-  });
+  };
+  std::sort(places.begin(), places.end(), WithBreaks(transaction, &calls, is_before));
   std::vector<Item> sorted;
   sorted.reserve(items->size());
-  for (const Place& place : places) sorted.push_back(std::move((*items)[place.at]));
+  for (const Place& place : places) {
+    sorted.push_back(std::move((*items)[place.at]));
+    transaction.MayTakeBreak();
+  }
   *items = std::move(sorted);
 }
 
@@ -54,7 +71,7 @@ void VisitInRowOrder(const CommandContext& context, size_t first, size_t step, c
   std::vector<size_t> args;
   args.reserve((context.argc() - first + step - 1) / step);
   for (size_t i = first; i < context.argc(); i += step) args.push_back(i);
-  SortInRowOrder(&args, [&](size_t i) { return context.arg(i); });
+  SortInRowOrder(context.transaction, &args, [&](size_t i) { return context.arg(i); });
   for (const size_t i : args) visit(i);
 }
 

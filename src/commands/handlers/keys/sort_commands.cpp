@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "commands/handlers/handler_support.h"
+#include "commands/handlers/row_order.h"
 #include "commands/table/command_families.h"
 #include "commands/table/sort_arguments.h"
 #include "orrery/types/element.h"
@@ -112,7 +113,10 @@ bool ReadWeight(const std::string& text, double* number) {
 
 Weights WeightsOf(CommandContext& context, const SortArguments& sort, const Texts& elements) {
   Weights weights;
+  weights.numbers.reserve(elements.size());
+  if (sort.alpha) weights.texts.reserve(elements.size());
   for (const std::string& element : elements) {
+    context.transaction.MayTakeBreak();
     auto text = sort.by.empty() ? std::optional(element) : LookUp(context, sort.by, element);
     double number = 0;
     if (!sort.alpha && text && !ReadWeight(*text, &number)) weights.all_are_numbers = false;
@@ -122,7 +126,8 @@ Weights WeightsOf(CommandContext& context, const SortArguments& sort, const Text
   return weights;
 }
 
-Texts Sorted(const SortArguments& sort, const Weights& weights, const Window& window, Texts elements) {
+Texts Sorted(const storage::Transaction& transaction, const SortArguments& sort, const Weights& weights,
+             const Window& window, Texts elements) {
   std::vector<size_t> order(elements.size());
   std::iota(order.begin(), order.end(), size_t{0});
   const auto is_before = [&](size_t a, size_t b) {
@@ -132,9 +137,11 @@ Texts Sorted(const SortArguments& sort, const Weights& weights, const Window& wi
     return std::pair(weights.numbers[a], std::string_view(elements[a])) <
            std::pair(weights.numbers[b], std::string_view(elements[b]));
   };
-  std::stable_sort(order.begin(), order.end(), is_before);
+  size_t calls = 0;
+  std::stable_sort(order.begin(), order.end(), WithBreaks(transaction, &calls, is_before));
   Texts sorted;
-  for (size_t i = window.begin; i < window.end; ++i) sorted.push_back(std::move(elements[order[i]]));
+  for (size_t i = window.begin; i < window.end; ++i, transaction.MayTakeBreak())
+    sorted.push_back(std::move(elements[order[i]]));
   return sorted;
 }
 
@@ -160,7 +167,7 @@ std::optional<Texts> Chosen(CommandContext& context, const SortArguments& sort) 
   if (!context.transaction.status().ok()) return Texts();  // some are missing; the reply is discarded
   const Weights weights = WeightsOf(context, by, elements);
   if (!weights.all_are_numbers) return context.reply.Error(kNotNumbers), std::nullopt;
-  return Sorted(by, weights, window, std::move(elements));
+  return Sorted(context.transaction, by, weights, window, std::move(elements));
 }
 
 // Calls emit for each result, with nullopt where a pattern finds nothing.
@@ -168,6 +175,7 @@ template <typename Emit>
 void ForEachResult(CommandContext& context, const SortArguments& sort, const Texts& chosen,
                    const Emit& emit) {
   for (const std::string& element : chosen) {
+    context.transaction.MayTakeBreak();
     if (sort.gets.empty()) emit(std::optional(element));
     for (const std::string_view pattern : sort.gets) emit(LookUp(context, pattern, element));
   }

@@ -45,7 +45,7 @@ Members SetIntersection(const std::vector<SetKey>& sets, uint64_t limit) {
   return members;
 }
 
-Members SetUnion(const std::vector<SetKey>& sets) {
+Members SetUnion(const storage::Transaction& transaction, const std::vector<SetKey>& sets) {
   Members members;
   for (const SetKey& set : sets) {
     VisitMembers(set, [&](std::string_view member) {
@@ -54,7 +54,7 @@ Members SetUnion(const std::vector<SetKey>& sets) {
     });
   }
   // Sorting makes duplicates adjacent.
-  SortInRowOrder(&members, [](const std::string& member) { return std::string_view(member); });
+  SortInRowOrder(transaction, &members, [](const std::string& member) { return std::string_view(member); });
   members.erase(std::unique(members.begin(), members.end()), members.end());
   return members;
 }
@@ -72,16 +72,17 @@ Members SetDifference(const std::vector<SetKey>& sets) {
 
 enum class SetAlgebra : uint8_t { kInter, kUnion, kDiff };
 
-Members CombineSets(SetAlgebra algebra, const std::vector<SetKey>& sets) {
+Members CombineSets(const storage::Transaction& transaction, SetAlgebra algebra,
+                    const std::vector<SetKey>& sets) {
   if (algebra == SetAlgebra::kInter) return SetIntersection(sets, 0);
-  return algebra == SetAlgebra::kUnion ? SetUnion(sets) : SetDifference(sets);
+  return algebra == SetAlgebra::kUnion ? SetUnion(transaction, sets) : SetDifference(sets);
 }
 
 template <SetAlgebra kAlgebra>
 void ReplySet(CommandContext& context) {
   const auto sets = SetsAt(context, 1, context.argc());
   if (!sets) return;
-  Members members = CombineSets(kAlgebra, *sets);
+  Members members = CombineSets(context.transaction, kAlgebra, *sets);
   types::SortIfFewIntegers(&members);
   context.reply.Set(members.size());
   for (const std::string& member : members) context.reply.BulkString(member);
@@ -91,7 +92,7 @@ template <SetAlgebra kAlgebra>
 void StoreSet(CommandContext& context) {
   const auto sets = SetsAt(context, 2, context.argc());
   if (!sets) return;
-  const Members members = CombineSets(kAlgebra, *sets);
+  const Members members = CombineSets(context.transaction, kAlgebra, *sets);
   SetKey target(&context.transaction, context.db(), context.arg(1));
   constexpr std::string_view kEvent = kAlgebra == SetAlgebra::kInter   ? "sinterstore"
                                       : kAlgebra == SetAlgebra::kUnion ? "sunionstore"

@@ -86,7 +86,7 @@ void AddScores(CommandContext& context, const AddOptions& options, std::vector<A
   ZsetKey key = ZsetAt(context, 1);
   if (!IsZset(context, key)) return;
   if (pairs.size() >= kWorthSorting)
-    SortInRowOrder(&pairs, [](const AddedScore& pair) { return pair.member; });
+    SortInRowOrder(context.transaction, &pairs, [](const AddedScore& pair) { return pair.member; });
   int64_t added = 0, changed = 0;
   for (const auto& [score, member] : pairs) {
     const auto was = key.Score(member);

@@ -136,7 +136,7 @@ void SortBySize(std::vector<Source>* sources) {
                    [](const Source& a, const Source& b) { return a.key.Count() < b.key.Count(); });
 }
 
-ScoredMembers Union(Call* call) {
+ScoredMembers Union(const storage::Transaction& transaction, Call* call) {
   SortBySize(&call->sources);
   ScoredMembers members;
   for (const Source& source : call->sources) {
@@ -146,7 +146,8 @@ ScoredMembers Union(Call* call) {
     });
   }
   // Sorting groups each member's scores, in source order.
-  SortInRowOrder(&members, [](const ScoredMember& each) { return std::string_view(each.member); });
+  SortInRowOrder(transaction, &members,
+                 [](const ScoredMember& each) { return std::string_view(each.member); });
   size_t kept = 0;
   for (size_t i = 1; i < members.size(); ++i) {
     if (members[i].member == members[kept].member) {
@@ -195,8 +196,8 @@ ScoredMembers Difference(const Call& call) {
   return members;
 }
 
-ScoredMembers Combine(Algebra algebra, Call* call) {
-  if (algebra == Algebra::kUnion) return Union(call);
+ScoredMembers Combine(const storage::Transaction& transaction, Algebra algebra, Call* call) {
+  if (algebra == Algebra::kUnion) return Union(transaction, call);
   return algebra == Algebra::kInter ? Intersection(call) : Difference(*call);
 }
 
@@ -205,7 +206,7 @@ void RunZsetAlgebra(CommandContext& context, std::string_view name, const Form& 
   Call call;
   if (!ParseSources(context, name, count_arg, &call)) return;
   if (!ParseOptions(context, form, count_arg + 1 + call.sources.size(), &call)) return;
-  ScoredMembers members = Combine(form.algebra, &call);
+  ScoredMembers members = Combine(context.transaction, form.algebra, &call);
   if (form.counts) return context.reply.Integer(static_cast<int64_t>(members.size()));
   if (form.stores) return StoreMembers(context, name, context.arg(1), members);
   std::sort(members.begin(), members.end(), [](const ScoredMember& a, const ScoredMember& b) {
