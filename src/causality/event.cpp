@@ -50,6 +50,14 @@ void DecodeChange(Decoder* in, RowChange* change) {
   for (uint64_t i = 0; i < added && in->ok(); ++i) DecodeCell(in, &change->added[i]);
 }
 
+Decoder AtScopes(const EncodedEvent& event) {
+  Decoder in(event.bytes);
+  in.GetU16();
+  DecodeDot(&in);
+  in.GetU64();
+  return in;
+}
+
 // Not inlined: GCC 12 gives a false warning when it sees the move of a string that it knows to be long.
 [[gnu::noinline]] std::string TakeBuffer(std::string* buffer) {
   return std::exchange(*buffer, {});
@@ -70,19 +78,20 @@ std::string EncodeEvent(const Event& event) {
 }
 
 // Reserves what the changes may need, because growing would copy them without a pause.
-std::string EncodeLargeEvent(const Event& event, const std::function<void()>& after_change) {
+std::string EncodeLargeEvent(const Event& event, const std::function<void(size_t bytes)>& after_change) {
   std::string bytes;
   Encoder out(&bytes);
   EncodeAllButChanges(event, &out);
   size_t bytes_max = bytes.size();
   for (const RowChange& change : event.changes) {
     bytes_max += EncodedChangeBytesMax(change);
-    after_change();
+    after_change(0);
   }
   bytes.reserve(bytes_max);
   for (const RowChange& change : event.changes) {
+    const size_t before = bytes.size();
     EncodeChange(change, &out);
-    after_change();
+    after_change(bytes.size() - before);
   }
   return bytes;
 }
@@ -120,12 +129,17 @@ bool DecodeEvent(std::string_view bytes, Event* event) {
 }
 
 std::string_view FirstRowKeyOf(const EncodedEvent& event) {
-  Decoder in(event.bytes);
-  in.GetU16();
-  DecodeDot(&in);
-  in.GetU64();
+  Decoder in = AtScopes(event);
   const bool has_scopes = in.GetVarint() > 0;
   return has_scopes || in.GetVarint() == 0 ? std::string_view() : in.GetBytes();
+}
+
+size_t CountSteps(const EncodedEvent& event, size_t enough) {
+  Decoder in = AtScopes(event);
+  const uint64_t scopes = in.GetCount();
+  if (scopes >= enough) return scopes;
+  for (uint64_t i = 0; i < scopes; ++i) DecodeScope(&in);
+  return scopes + in.GetCount();
 }
 
 EventPtr EventPtrFromBytes(std::string_view bytes) {

@@ -7,10 +7,10 @@ orrery_module(replication
     slots/pending_parts.cpp slots/remote_changes.cpp slots/slot_image.cpp slots/slot_loss.cpp
     protocol/message_bodies_commands.cpp protocol/message_bodies_hints.cpp protocol/message_bodies_merge.cpp
     protocol/message_bodies_ownership.cpp protocol/message_bodies_survey.cpp protocol/messages.cpp protocol/outbox.cpp
-    protocol/request.cpp protocol/step.cpp
+    protocol/request.cpp protocol/slow_lane.cpp protocol/step.cpp
     replica/backlog.cpp replica/readable_rows.cpp replica/slot_damage.cpp replica/slot_journal.cpp
     replica/slot_replica.cpp replica/slot_slices.cpp replica/slot_table.cpp replica/slot_trimming.cpp
-    replica/merge_walk.cpp replica/slot_bytes.cpp replica/slot_merging.cpp
+    replica/merge_walk.cpp replica/slot_bytes.cpp replica/slot_merging.cpp replica/stored_event.cpp
     catalog/catalog.cpp catalog/catalog_format.cpp catalog/catalog_replica.cpp
     cluster/node_admission.cpp cluster/client_drain.cpp cluster/cluster_control.cpp cluster/departure.cpp
     cluster/cluster_view.cpp cluster/node_state.cpp cluster/reset_rule.cpp cluster/roster.cpp

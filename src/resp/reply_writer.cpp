@@ -124,7 +124,7 @@ void ReplyWriter::Aggregate(char type, size_t n) {
 }
 
 void ReplyWriter::Blob(char type, std::string_view bytes) {
-  if (!HasRoomFor(bytes)) return;
+  if (!HasRoomFor(bytes.size())) return;
   if (bytes.size() <= kShortBlobBytes) {
     char blob[kHeaderMax + kShortBlobBytes + 2];
     size_t size = FormatHeader(type, static_cast<int64_t>(bytes.size()), blob);

@@ -52,9 +52,7 @@ StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotI
 
 size_t StagedChanges::BytesOf(std::string_view row_key, const causality::Row& row) {
   constexpr size_t kBytesPerChange = 128;
-  size_t sum = kBytesPerChange + row_key.size();
-  for (const causality::Cell& cell : row.cells) sum += cell.payload.size();
-  return sum;
+  return kBytesPerChange + row_key.size() + row.PayloadBytes();
 }
 
 Status StagedChanges::RemoveScope(causality::ScopeRemoval scope) {
@@ -116,14 +114,22 @@ Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<ca
   return Status::Ok();
 }
 
-void StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* rows) {
-  for (auto& [prefix, scope] : scopes_) event->scopes.push_back(std::move(scope));
-  for (auto& [row_key, change] : changes_) {
+void StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* rows,
+                             const std::function<void(size_t bytes)>& after_row) {
+  event->scopes.reserve(scopes_.size());
+  event->changes.reserve(changes_.size());
+  rows->reserve(changes_.size());
+  for (; !scopes_.empty(); after_row(0))
+    event->scopes.push_back(std::move(scopes_.extract(scopes_.begin()).mapped()));
+  while (!changes_.empty()) {
+    auto entry = changes_.extract(changes_.begin());
+    Change& change = entry.mapped();
     std::vector<causality::Cell> added;
     change.update.after.CopyCellsOf(dot_, &added);
+    after_row(change.update.after.PayloadBytes());
     if (added.empty() && change.removed.empty()) continue;
-    event->changes.push_back({row_key, std::move(change.removed), std::move(added)});
-    if (rows != nullptr) rows->push_back(std::move(change.update));
+    event->changes.push_back({std::move(entry.key()), std::move(change.removed), std::move(added)});
+    rows->push_back(std::move(change.update));
   }
 }
 

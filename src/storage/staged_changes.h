@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -32,8 +33,9 @@ class StagedChanges {
   [[nodiscard]] Status ChangeRow(const std::string& row_key, const std::vector<causality::CellId>& removed,
                                  causality::Row after);
 
-  /// Moves all changes into the event. See Transaction::TakeEvent for `rows`.
-  void MoveInto(causality::Event* event, std::vector<RowUpdate>* rows);
+  /// Moves all changes into the event. See Transaction::TakeEvent for `rows`. after_row may pause.
+  void MoveInto(causality::Event* event, std::vector<RowUpdate>* rows,
+                const std::function<void(size_t bytes)>& after_row);
 
  private:
   struct Change {

@@ -89,6 +89,7 @@ void Transaction::Stage() {
       if (status_.ok()) status_ = staged_->RemoveScope(std::move(scope));
     }
     for (auto& [row_key, touched] : touched_) {
+      CountBytes(touched.row().PayloadBytes());
       if (status_.ok() && touched.differs)
         status_ = staged_->ChangeRow(row_key, touched.removed, std::move(touched.now));
       MayTakeBreak();
@@ -135,7 +136,7 @@ Transaction::Touched& Transaction::Load(std::string_view row_key) {
   const auto bytes = store_->View(Table::kRows, SlotRowKey(context_.slot, row_key).view());
   if (!bytes.ok()) status_ = bytes.status();
   const bool exists = bytes.ok() && *bytes && Decode(**bytes, &touched.before.row);
-  if (!exists) touched.before.row.cells.clear();
+  exists ? CountBytes((*bytes)->size()) : touched.before.row.cells.clear();
   touched.before.hash = exists && context_.expects_changes ? RowHash(row_key, **bytes) : 0;
   // A scope removes everything that the clock before this event covers, which includes all stored cells.
   if (!scopes_.empty() && IsInScope(row_key)) touched.Modify().cells.clear();
@@ -201,9 +202,12 @@ void Transaction::Walk(std::string_view prefix, std::string_view from, const OnR
       if (has_stored && own->first == stored) cursor->Next();
       const auto current = own++;
       const Row& row = current->second.row();
+      CountBytes(row.PayloadBytes());
       goes_on = row.empty() || on_row(current->first, row);
     } else if (has_stored) {
-      goes_on = IsInScope(stored) || on_bytes(stored, cursor->value());
+      const std::string_view bytes = cursor->value();
+      CountBytes(bytes.size());
+      goes_on = IsInScope(stored) || on_bytes(stored, bytes);
       if (goes_on) cursor->Next();
     } else {
       if (!cursor->status().ok()) status_ = cursor->status();
@@ -342,6 +346,7 @@ void Transaction::AddCell(std::string_view row_key, Cell&& cell) {
   ORRERY_CHECK(!touched.attached);
   has_changes_ = true;
   NoteCollection(row_key);
+  CountBytes(cell.payload.size());
   touched.Modify().Upsert(std::move(cell));
 }
 
@@ -411,6 +416,7 @@ void Transaction::NoteCollection(std::string_view row_key) {
 void Transaction::Attach(std::string row_key, Row row) {
   MayTakeBreak();
   NoteCollection(row_key);
+  CountBytes(row.PayloadBytes());
   Touched touched;
   touched.before.row = std::move(row);
   touched.attached = has_attachments_ = true;
@@ -434,7 +440,10 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
     Stage();
     event->changes.clear();
     rows->clear();
-    staged_->MoveInto(event, rows);
+    staged_->MoveInto(event, rows, [this](size_t bytes) {
+      CountBytes(bytes);
+      MayTakeBreak();
+    });
     std::vector<KeyEvent> kept = std::move(key_events_);
     Discard();
     key_events_ = std::move(kept);
@@ -460,6 +469,7 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
 // Returns false if the row ends as it began. *touched gets the old memory of *change and *update.
 bool Transaction::TakeChange(std::string_view row_key, Touched* touched, causality::RowChange* change,
                              RowUpdate* update) const {
+  CountBytes(touched->now.PayloadBytes());
   touched->now.CopyCellsOf(context_.dot, &change->added);
   if (change->added.empty() && touched->removed.empty()) return false;
   change->row_key.clear();

@@ -160,7 +160,7 @@ std::string CommandHarness::Execute(const replication::Request& request) {
     for (const auto& [row_key, bytes] : request.attachments) {
       causality::Row row;
       ORRERY_CHECK(causality::DecodeRow(bytes, &row));
-      transaction.Attach(row_key, std::move(row));
+      transaction.Attach(std::string(row_key), std::move(row));
     }
     executor_.Execute(request, &transaction, &reply);
     ORRERY_CHECK(request.traits.writes || !transaction.changed());

@@ -118,7 +118,7 @@ TEST_F(ExecutorTest, FetchesTheRowsOfAKeyAndDropsExactlyThose) {
   harness_.Run("SETEX key 100 value");
   const FetchedRows rows = Fetch("key");
   ASSERT_EQ(1u, rows.size());
-  EXPECT_EQ(storage::EncodeRowKey({0, "key", storage::RowTag::kString, {}}), rows[0].first);
+  EXPECT_EQ(storage::EncodeRowKey({0, "key", storage::RowTag::kString, {}}), rows.front().first);
   EXPECT_EQ("+OK\r\n", Drop(rows));
   EXPECT_EQ("", harness_.SlotOfKey("key").Dump(storage::Table::kRows));
 }

@@ -188,7 +188,7 @@ Response FakeCluster::Execute(const Request& request) {
     for (const auto& [row_key, bytes] : request.attachments) {
       causality::Row row;
       ORRERY_CHECK(causality::DecodeRow(bytes, &row));
-      transaction.Attach(row_key, std::move(row));
+      transaction.Attach(std::string(row_key), std::move(row));
     }
     executor_.Execute(request, &transaction, &response.reply);
   });

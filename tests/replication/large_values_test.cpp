@@ -221,7 +221,9 @@ TEST_F(LargeValuesTest, OnlyTheClientOfATooLargeRequestGetsAnError) {
 // Regression: a node that worked on one turn for longer than the failure detection timeout sent no
 // heartbeats.
 TEST_F(LargeValuesTest, LongTurnSendsHeartbeatsAndItsEventsBeforeTheCommit) {
-  Start({});
+  ShardOptions options;
+  options.pieces.whole_bytes_max = SIZE_MAX;  // as beside a node of an earlier release
+  Start(options);
   const std::string large = std::to_string(WorkMeter::kSilentBytesMax);
   EXPECT_EQ(Run(coordinator_, {"SET", "k", "1000"}), "+OK\r\n");
   EXPECT_TRUE(coordinator_->committed.empty());

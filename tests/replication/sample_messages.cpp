@@ -49,7 +49,7 @@ Request SampleRequest() {
   request.databases = 1025;
   request.instant = {1'700'000'000'000, true, 1'700'000'000'020};
   request.args = Arguments({"SET", "", "value"});
-  request.attachments.emplace_back("other row", "its bytes");
+  request.attachments.Add("other row", "its bytes");
   request.place = "first of all";
   request.traits.blocks = true;
   request.step = std::make_shared<const Step>(Step{Step::Kind::kCommit, {{77, 78}, 2}, 3, 79, 1500});
@@ -148,6 +148,8 @@ std::vector<Message> SampleMessages() {
           TransferGrantMessage{kSampleSlot, 2, 7, SampleClock()},
           ReachCheckMessage{kSampleSlot, 3},
           WorkingMessage{},
+          PieceMessage{3, 300, 1000, 995, "piece", "rest"},
+          PieceAckMessage{3, 300},
           PruneAskMessage{0xfeedfacecafebeef,
                           PruneAskMessage::Step::kConfirm,
                           77,

@@ -78,14 +78,13 @@ replication::Traits TraitsOfElementCommand(std::string_view command) {
 }
 
 void TagRequest(uint64_t op, Request* request) {
-  request->attachments.emplace_back(std::string(kTagPrefix) + std::to_string(op),
-                                    causality::EncodeRow(causality::Row()));
+  request->attachments.Add(std::string(kTagPrefix) + std::to_string(op),
+                           causality::EncodeRow(causality::Row()));
 }
 
 uint64_t TagOf(const Request& request) {
   for (const auto& [row_key, bytes] : request.attachments) {
-    if (row_key.starts_with(kTagPrefix))
-      return std::strtoull(row_key.c_str() + kTagPrefix.size(), nullptr, 10);
+    if (row_key.starts_with(kTagPrefix)) return std::stoull(std::string(row_key.substr(kTagPrefix.size())));
   }
   return 0;
 }

@@ -18,6 +18,7 @@ inline constexpr uint32_t kMessagingLevel = 2;
 inline constexpr uint32_t kNewerOptionsLevel = 2;    ///< options of Redis 7.2 to 8.8, such as WITHSCORE
 inline constexpr uint32_t kOrderedRetriesLevel = 3;  ///< ForwardMessage::resumes_after
 inline constexpr uint32_t kOwnWritesLevel = 3;  ///< the jobs that look for writes of a cluster's own clients
+inline constexpr uint32_t kPiecesLevel = 3;     ///< PieceMessage
 inline constexpr uint32_t kPlacesLevel = 3;     ///< the order of the fields of a small hash
 inline constexpr uint32_t kReceiptsLevel = 3;   ///< ReceiptMessage and its questions
 inline constexpr uint32_t kRequestContextLevel = 3;  ///< requests carry a time and `databases`

@@ -66,6 +66,7 @@ class EventReader {
   EventReader(std::string_view bytes, Event* event);
 
   size_t changes_left() const { return changes_left_; }
+  size_t bytes_left() const { return in_.remaining(); }
   /// Overwrites *change and reuses its memory. Returns false at the end, and at malformed bytes.
   bool Next(RowChange* change);
   /// The same for all changes that are left. Returns done().
@@ -81,7 +82,7 @@ class EventReader {
 
 std::string EncodeEvent(const Event& event);
 /// The same bytes. after_change may pause, and other events may be encoded meanwhile.
-std::string EncodeLargeEvent(const Event& event, const std::function<void()>& after_change);
+std::string EncodeLargeEvent(const Event& event, const std::function<void(size_t bytes)>& after_change);
 EventPtr MakeEventPtr(const Event& event);
 /// Overwrites *event and reuses its memory. Returns false if the bytes are malformed: the peer that sent them
 /// is broken or hostile, and *event is unspecified.
@@ -89,6 +90,8 @@ EventPtr MakeEventPtr(const Event& event);
 /// The key of the first row that the event changes. Empty if the event has scopes, changes no row,
 /// or is malformed.
 std::string_view FirstRowKeyOf(const EncodedEvent& event);
+/// The number of the event's scopes and changes, but it stops counting at `enough`.
+size_t CountSteps(const EncodedEvent& event, size_t enough);
 /// Decodes only the slot and the dot. Returns nullptr if these are malformed.
 EventPtr EventPtrFromBytes(std::string_view bytes);
 

@@ -80,6 +80,11 @@ struct Row {
     return std::ranges::any_of(cells, [](const Cell& cell) { return cell.kind <= CellKind::kIncrement; });
   }
   bool HasChunkedValue() const { return std::ranges::any_of(cells, &Cell::is_chunked); }
+  size_t PayloadBytes() const {
+    size_t bytes = 0;
+    for (const Cell& cell : cells) bytes += cell.payload.size();
+    return bytes;
+  }
   Cell* Find(const CellId& id);
   const Cell* Find(const CellId& id) const;
   /// Inserts the cell, or replaces the one with the same id.

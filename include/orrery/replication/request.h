@@ -14,6 +14,7 @@
 #include "orrery/base/packed_strings.h"
 #include "orrery/base/slot.h"
 #include "orrery/messaging/endpoint.h"
+#include "orrery/replication/encoded_rows.h"
 #include "orrery/storage/transaction.h"
 
 namespace orrery::replication {
@@ -104,8 +105,8 @@ struct Request : SessionOptions {
   static constexpr std::string_view kRunUnblocked = "+RUN\r\n";
   /// Set by the coordinator while it executes the request.
   const KeyReservations* reservations = nullptr;
-  /// Rows of other slots that the command needs: (row key, encoded row). Read-only at the coordinator.
-  std::vector<std::pair<std::string, std::string>> attachments;
+  /// Rows of other slots that the command needs. Read-only at the coordinator.
+  EncodedRows attachments;
   /// Set if the request is a step of a transaction over several slots.
   std::shared_ptr<const Step> step;
 

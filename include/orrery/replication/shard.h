@@ -144,9 +144,11 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   uint64_t Holdings() const;
   const TransferTarget& transfer_target() const { return transfer_target_; }
   const TransferSource& transfer_source() const { return transfer_source_; }
-  /// The number of commands in progress, including unfinished events. A graceful stop waits until it is 0.
+  /// The number of commands in progress, including unfinished events and long messages. A graceful stop waits
+  /// until it is 0.
   size_t pending() const {
-    return coordinator_.pending() + router_.pending() + survey_.pending() + slots_.unfinished();
+    return coordinator_.pending() + router_.pending() + survey_.pending() + slots_.unfinished() +
+           (outbox_.has_parcels() ? 1 : 0);
   }
   /// Makes all commits so far durable, then calls done. For graceful stops and checkpoints.
   void Sync(std::function<void(Status)> done);
@@ -174,6 +176,10 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void Handle(NodeId from, Message& message);
   template <typename M>
   void DeliverParts(NodeId from, const M& message);
+  uint64_t WhenLeftMs(NodeId peer, const FrameReader& frame);
+  void OnPiece(NodeId from, const PieceMessage& piece);
+  void NoteMalformedFrame(NodeId peer);
+  void ChoosePieces();
   struct Ahead;
   bool ReadAhead(FrameReader* reader, uint64_t left_ms, Ahead* ahead);
   void Answer(NodeId from, const ProbeMessage& probe);
@@ -249,9 +255,10 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
     FrameDelay delay;
   };
   std::map<NodeId, PeerDelay> delays_;
-  std::array<Ahead, kMessagesAhead> ahead_;  ///< reused memory of OnFrame
-  std::vector<SlotId> touched_;              ///< reused memory of CommitTurn
-  SlotSet unsynced_;                         ///< changed since the last sync began
+  std::map<NodeId, std::map<uint16_t, PieceCollector>> pieces_;  ///< by peer and its loop
+  std::array<Ahead, kMessagesAhead> ahead_;                      ///< reused memory of OnFrame
+  std::vector<SlotId> touched_;                                  ///< reused memory of CommitTurn
+  SlotSet unsynced_;                                             ///< changed since the last sync began
   bool sync_turn_ = false;
   bool syncing_ = false;
   uint64_t ticked_us_;

@@ -45,6 +45,14 @@ class ReplyWriter {
   void BigNumber(std::string_view digits);
 
   void BulkString(std::string_view bytes) { Blob('$', bytes); }
+  /// For a large string that is not in one piece. append(std::string*) must add exactly that many bytes.
+  template <typename Append>
+  void BulkString(size_t bytes, const Append& append) {
+    if (!HasRoomFor(bytes)) return;
+    Header('$', static_cast<int64_t>(bytes));
+    append(out_);
+    out_->append("\r\n");
+  }
   void BulkInteger(int64_t value);
   /// extension: three letters that tell clients the text's format, "txt" or "mkd".
   void Verbatim(std::string_view extension, std::string_view text);
@@ -64,7 +72,7 @@ class ReplyWriter {
 
   /// Appends one or more complete replies that are already encoded.
   void Raw(std::string_view bytes) {
-    if (HasRoomFor(bytes)) out_->append(bytes);
+    if (HasRoomFor(bytes.size())) out_->append(bytes);
   }
   /// For an aggregate whose length is not known in advance: save Position() before the first element, and
   /// call one of the Insert functions with it after the last one.
@@ -76,8 +84,8 @@ class ReplyWriter {
   void Rewind(size_t position) { out_->resize(position); }
 
  private:
-  bool HasRoomFor(std::string_view bytes) {
-    if (out_->size() + bytes.size() > bytes_max_) [[unlikely]]
+  bool HasRoomFor(size_t bytes) {
+    if (out_->size() + bytes > bytes_max_) [[unlikely]]
       bytes_max_ = 0;
     return !has_overflowed();
   }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -15,17 +16,25 @@ class Breaks {
 
   /// Returns whether a break is due. Never, unless the running command can pause.
   bool CountRow() { return rows_left_ == 0 || --rows_left_ == 0; }
+  /// A large row takes as long as many usual ones. This only brings the next break nearer.
+  void CountBytes(size_t bytes) {
+    rows_left_ -= std::min(rows_left_, bytes / kBytesPerRow);
+    bytes_ += bytes;
+  }
   bool can_pause() const { return rows_left_ < kNever / 2; }
   /// Returns in a later turn. REQUIRES: can_pause().
   virtual void Take() = 0;
   /// For a loop over rows that does not use the store.
-  void AfterRow() {
+  void AfterRow(size_t bytes = 0) {
+    CountBytes(bytes);
     if (CountRow()) Take();
   }
 
  protected:
   static constexpr size_t kNever = SIZE_MAX;
+  static constexpr size_t kBytesPerRow = 1024;
   size_t rows_left_ = kNever;
+  size_t bytes_ = 0;
 };
 
 }  // namespace orrery::storage

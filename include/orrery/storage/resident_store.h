@@ -113,6 +113,7 @@ class ResidentStore final : public RowStore {
   void PrefetchRow(uint64_t hint) const override;
   void Put(Table table, std::string_view key, std::string_view value) override;
   void PutOwned(Table table, std::string_view key, std::string value) override;
+  void PutUncached(Table table, std::string_view key, std::string value) override;
   void PutSlotState(SlotId slot, std::string_view value) override;
   void Delete(Table table, std::string_view key) override;
   /// REQUIRES: for rows and derived entries, the prefix begins with a slot.

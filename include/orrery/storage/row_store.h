@@ -98,6 +98,10 @@ class RowStore {
   virtual void Put(Table table, std::string_view key, std::string_view value) = 0;
   /// Like Put, but takes over the value, so that a large one is not copied.
   virtual void PutOwned(Table table, std::string_view key, std::string value) { Put(table, key, value); }
+  /// Like PutOwned, for one of many large values, which must not displace all others from memory.
+  virtual void PutUncached(Table table, std::string_view key, std::string value) {
+    PutOwned(table, key, std::move(value));
+  }
   /// Puts a slot's own entry of kSlots, which changes with each of the slot's events. Once it was written in
   /// this way, it must not be put or deleted in another.
   virtual void PutSlotState(SlotId slot, std::string_view value) {

@@ -113,6 +113,11 @@ class Transaction {
     if (IsBreakDue() && open_cursors_ == 0) context_.breaks->Take();
   }
 
+  /// See Breaks::CountBytes. The transaction counts the rows that it reads and writes by itself.
+  void CountBytes(size_t bytes) const {
+    if (context_.breaks != nullptr) context_.breaks->CountBytes(bytes);
+  }
+
   bool can_take_break() const {
     return context_.breaks != nullptr && context_.breaks->can_pause() && open_cursors_ == 0;
   }

@@ -37,8 +37,11 @@ class StringKey : public KeyView {
   std::string Value() const;
   /// 0 if the key does not exist.
   size_t Length() const;
+  bool is_chunked() const { return ChunkedCell() != nullptr; }
   /// A part of the value, which costs only its own length. Bytes after the value's end are left out.
   std::string Read(uint64_t offset, uint64_t length) const;
+  /// The same, without a copy in between.
+  void AppendTo(uint64_t offset, uint64_t length, std::string* out) const;
   /// Calls visit for pieces of that part, in order, until it returns false. The bytes between the pieces are
   /// zero. visit must not use the transaction.
   using BytesVisitor = std::function<bool(uint64_t offset, std::string_view bytes)>;

@@ -1,8 +1,5 @@
 #include "commands/across_slots/gather_operation.h"
 
-#include <algorithm>
-#include <iterator>
-
 #include "commands/across_slots/malformed.h"
 #include "commands/across_slots/partial_write.h"
 #include "commands/across_slots/request_builder.h"
@@ -27,11 +24,6 @@ std::string_view SourceEventOf(MoveKind moves, Args args) {
   if (moves == MoveKind::kKey) return "rename_from";
   if (moves == MoveKind::kSetMember) return "srem";
   return TakesTail(moves, args) ? "rpop" : "lpop";
-}
-
-void AppendRows(FetchedRows rows, FetchedRows* all) {
-  if (all->empty()) return all->swap(rows);
-  all->insert(all->end(), std::move_iterator(rows.begin()), std::move_iterator(rows.end()));
 }
 
 }  // namespace
@@ -98,7 +90,7 @@ void GatherOperation::Run() {
     if (!fetched.error.empty()) return Finish(fetched.error);
   }
   if (!source_event_.empty()) PlanDrop(fetched_.front());
-  for (Fetched& fetched : fetched_) AppendRows(std::move(fetched.rows), &home_request_.attachments);
+  for (Fetched& fetched : fetched_) home_request_.attachments.AddAll(std::move(fetched.rows));
   Submit(std::move(home_request_),
          [this](replication::Response response) { OnRun(TakeReply(std::move(response))); });
 }
@@ -111,17 +103,20 @@ void GatherOperation::OnRun(std::string reply) {
 
 void GatherOperation::PlanDrop(const Fetched& source) {
   drop_request_ = NewRequest(source.slot);
+  FetchedRows dropped;
   // A transaction holds the source, so the key has just the rows that were fetched.
   if (moves_whole_key_ && source.rows.size() > 1 && environment().is_in_transaction &&
-      environment().cluster.FeatureLevel() >= kDropKeyLevel)
-    return BuildDrop({{source.rows.front().first, ""}}, source_event_, &drop_request_);
+      environment().cluster.FeatureLevel() >= kDropKeyLevel) {
+    dropped.Add(source.rows.front().first, "");
+    return BuildDrop(dropped, source_event_, &drop_request_);
+  }
   if (!moved_element_) return BuildDrop(source.rows, source_event_, &drop_request_);
-  FetchedRows member;
-  std::ranges::copy_if(source.rows, std::back_inserter(member), [this](const auto& row) {
-    const auto key = storage::ParseRowKey(row.first);
-    return key && key->tag == storage::RowTag::kSet && key->element == *moved_element_;
-  });
-  BuildDrop(member, source_event_, &drop_request_);
+  for (const auto& [row_key, row] : source.rows) {
+    const auto key = storage::SplitRowKey(row_key);
+    if (key && key->tag == storage::RowTag::kSet && key->element == *moved_element_)
+      dropped.Add(row_key, row);
+  }
+  BuildDrop(dropped, source_event_, &drop_request_);
 }
 
 void GatherOperation::DropSource() {

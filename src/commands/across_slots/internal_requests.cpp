@@ -71,12 +71,12 @@ std::optional<FetchedRows> ParseFetchReply(std::string_view reply) {
   const auto array = TakeToken(&reply);
   if (!array || array->type != '*' || !array->is_aggregate) return std::nullopt;
   FetchedRows rows;
-  rows.reserve(std::min<size_t>(array->count / 2, reply.size()));
+  rows.Reserve(reply.size());
   while (!reply.empty()) {
     const auto row_key = TakeText(&reply);
     const auto row = TakeText(&reply);
     if (!row_key || !row) return std::nullopt;
-    rows.emplace_back(*row_key, *row);
+    rows.Add(*row_key, *row);
   }
   return 2 * rows.size() == array->count ? std::optional(std::move(rows)) : std::nullopt;
 }

@@ -14,8 +14,8 @@ namespace orrery::commands {
 /// Builds internal single-slot requests and parses their replies. Clients cannot send these commands. Each
 /// builder fills in the arguments and traits; the caller sets the slot and session options.
 
-/// Rows as orrery.fetch sends them: (row key, encoded row).
-using FetchedRows = std::vector<std::pair<std::string, std::string>>;
+/// Rows as orrery.fetch sends them.
+using FetchedRows = replication::EncodedRows;
 
 void BuildFetch(const std::vector<std::string_view>& keys, replication::Request* request);
 /// Fetches only the first or last element of a list. For another type, fetches one row that reveals the type.

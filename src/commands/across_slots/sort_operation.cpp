@@ -100,7 +100,7 @@ void SortOperation::Visit(SlotId slot) {
 std::string SortOperation::Attach(const std::string& reply) {
   auto rows = ParseFetchReply(reply);
   if (!rows) return IsError(reply) ? reply : std::string(kMalformedRows);
-  std::move(rows->begin(), rows->end(), std::back_inserter(home_request_.attachments));
+  home_request_.attachments.AddAll(*std::move(rows));
   return {};
 }
 

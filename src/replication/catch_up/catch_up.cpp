@@ -26,7 +26,8 @@ void CatchUp::OnEvent(NodeId from, const EventMessage& message) {
   if (context_.IsPaused(slot) && ORRERY_MUTATION("paused-slots-take-events")) return TakeEvent(from, message);
   if (context_.walked.Contains(slot) && ORRERY_MUTATION("walked-slots-take-events"))
     return TakeEvent(from, message);
-  const bool must_wait = context_.IsOccupied(slot) || (!waiting_.empty() && waiting_.contains(slot));
+  const bool must_wait = context_.IsOccupied(slot) || (!waiting_.empty() && waiting_.contains(slot)) ||
+                         (NeedsStoringAhead(*message.event) && from != context_.self.node);
   must_wait ? KeepInLine(from, message) : TakeEvent(from, message);
 }
 
@@ -78,6 +79,7 @@ void CatchUp::Apply(NodeId from, const EventMessage& message) {
   if (!applied.ok()) return OnHalfDone(event.slot, applied);
   context_.work.Add(event.bytes.size());
   if (event.bytes.size() >= WorkMeter::kLongStepBytes) large_values_.Insert(event.slot);
+  sender_.OnApplied(event);
   ++context_.stats.events_applied;
   if (!asked_us_.empty()) asked_us_.erase({from, event.slot});
   if (context_.incarnations.IsOver(event.dot.actor)) context_.prune_candidates.Add(event.slot);
@@ -137,7 +139,7 @@ void CatchUp::AskHomes(SlotId slot) {
 void CatchUp::OnClock(NodeId from, const ClockMessage& message) {
   const SlotId slot = message.slot;
   if (context_.IsHome(slot)) listener_.OnPeerClock(from, slot, message.clock);
-  SendMissing(from, slot, message.clock);
+  SendOverdue(from, slot, message.clock);
   if (!context_.Takes(slot)) return context_.TellPlacements(from, slot);
   const SlotClock& ours = context_.slots->At(slot).clock();
   if (!message.answer && !ours.CoversEveryDotOf(message.clock)) SendClock(from, slot, true);
@@ -252,6 +254,7 @@ void CatchUp::AfterCommit() {
 // ---- reach and time ----
 
 void CatchUp::OnPeerUp(NodeId peer) {
+  sender_.ForgetLongEvents();
   repair_.OnPeerUp(peer);
   anti_entropy_.Sweep(peer);
   RepairAll();

@@ -52,6 +52,11 @@ class CatchUp {
   void SendMissing(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock) {
     sender_.Send(peer, slot, peer_clock);
   }
+  /// The same for a peer that does not wait for an answer. A long event gets time to arrive first.
+  void SendOverdue(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock) {
+    if (!sender_.IsAboutToCatchUp(peer, slot, peer_clock)) sender_.Send(peer, slot, peer_clock);
+  }
+  void OnOwnEvent(const causality::EncodedEvent& event) { sender_.OnApplied(event); }
   void ForgetSent(NodeId peer, SlotId slot) { sender_.ForgetSent(peer, slot); }
   /// Asks the peer for events that this node lacks.
   void AskFor(NodeId peer, SlotId slot);
@@ -101,6 +106,7 @@ class CatchUp {
   /// Call this about every tenth of a second.
   void Tick(uint64_t now_us);
   /// Takes the events that have waited for their slots, if these are no longer occupied.
+  /// A large one is first stored, a piece in each call.
   void TakeWaitingEvents();
   /// Goes on with the long work of events, merges and images. Call this last in each turn, so that a slot
   /// that it finishes can give an image.
@@ -150,6 +156,7 @@ class CatchUp {
   void EndMerge(SlotId slot);
 
   // catch_up_slices.cpp
+  bool NeedsStoringAhead(const causality::EncodedEvent& event) const;
   void KeepInLine(NodeId from, const EventMessage& message);
   void TakeWaitingEvents(SlotId slot);
   bool Vacate(SlotId slot);

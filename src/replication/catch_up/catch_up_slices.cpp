@@ -1,5 +1,6 @@
 // Goes on with unfinished events and merges, and keeps the events of occupied slots in line.
 
+#include <algorithm>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -12,14 +13,27 @@ namespace {
 // their sender.
 constexpr size_t kWaitingBytesMax = size_t{256} << 20;
 
+// Two huge events and some small ones may wait, too.
+size_t WaitingBytesOf(const causality::EncodedEvent& event) {
+  return std::min(BacklogBytesOf(event), kWaitingBytesMax / 3);
+}
+
 }  // namespace
+
+bool CatchUp::NeedsStoringAhead(const causality::EncodedEvent& event) const {
+  if (!context_.slots->NeedsSlices(event) || !context_.Takes(event.slot) ||
+      ORRERY_MUTATION("large-events-stored-at-once"))
+    return false;
+  const SlotReplica& replica = context_.slots->At(event.slot);
+  return !replica.is_aside() && replica.Classify(event.dot) == SlotReplica::Fit::kNext;
+}
 
 void CatchUp::KeepInLine(NodeId from, const EventMessage& message) {
   ORRERY_MARK("event waited for an occupied slot");
   const SlotId slot = message.event->slot;
   WaitingEvents& waiting = waiting_[slot];
   waiting.events.emplace_back(from, message);
-  waiting.bytes += BacklogBytesOf(*message.event);
+  waiting.bytes += WaitingBytesOf(*message.event);
   while (waiting_.contains(slot) && waiting_.at(slot).bytes > kWaitingBytesMax) {
     if (!Vacate(slot)) return static_cast<void>(waiting_.erase(slot));  // catching up brings them again
     TakeWaitingEvents(slot);
@@ -35,8 +49,10 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
   for (; !waiting.events.empty(); waiting.events.pop_front()) {
     if (context_.IsOccupied(slot)) return;
     const auto& [from, message] = waiting.events.front();
-    waiting.bytes -= BacklogBytesOf(*message.event);
+    if (NeedsStoringAhead(*message.event) && !context_.slots->StoreAhead(message.event)) return;
+    waiting.bytes -= WaitingBytesOf(*message.event);
     TakeEvent(from, message);
+    context_.slots->At(slot).DropStoredAhead();  // if it was not applied
   }
   waiting_.erase(slot);
 }

@@ -69,7 +69,21 @@ void MissingEventsSender::SendEvents(const Key& key, const std::vector<EventPtr>
   context_.pace.Spend(bytes);
 }
 
+void MissingEventsSender::NoteLongEvent(const causality::EncodedEvent& event) {
+  long_until_us_[{event.slot, event.dot}] =
+      context_.clock->MonotonicUs() + ShardContext::TransportUs(event.bytes.size());
+}
+
+bool MissingEventsSender::IsAboutToCatchUp(NodeId peer, SlotId slot, const SlotClock& peer_clock) const {
+  if (!context_.IsHome(slot, peer) || ORRERY_MUTATION("long-events-sent-twice")) return false;
+  return std::ranges::any_of(long_until_us_, [&](const auto& entry) {
+    const auto& [its_slot, dot] = entry.first;
+    return its_slot == slot && peer_clock.Get(dot.actor) + 1 == dot.counter;
+  });
+}
+
 void MissingEventsSender::OnPeerDown(NodeId peer) {
+  ForgetLongEvents();
   std::erase_if(in_flight_, [&](const auto& entry) { return entry.first.first == peer; });
   std::erase_if(deferred_, [&](const auto& entry) { return entry.first.first == peer; });
   bytes_.erase(peer);
@@ -77,6 +91,7 @@ void MissingEventsSender::OnPeerDown(NodeId peer) {
 
 void MissingEventsSender::Tick(uint64_t now_us) {
   bytes_.clear();
+  std::erase_if(long_until_us_, [&](const auto& entry) { return now_us > entry.second; });
   std::erase_if(in_flight_, [&](const auto& entry) { return now_us > entry.second.until_us; });
   for (const auto& [key, clock] : std::exchange(deferred_, {})) Send(key.first, key.second, clock);
 }

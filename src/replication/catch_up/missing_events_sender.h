@@ -25,8 +25,16 @@ class MissingEventsSender {
   explicit MissingEventsSender(ShardContext* context) : context_(*context) {}
 
   void Send(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock);
+  /// This node has applied the event. If it is long, the other homes need time to receive and store it.
+  void OnApplied(const causality::EncodedEvent& event) {
+    if (event.bytes.size() > context_.options.pieces.whole_bytes_max) NoteLongEvent(event);
+  }
+  /// Whether the next event that the peer lacks is a long one that is probably still on its way.
+  bool IsAboutToCatchUp(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock) const;
   /// The peer may have dropped what was sent. If it asks again, it gets the events at once.
   void ForgetSent(NodeId peer, SlotId slot) { in_flight_.erase({peer, slot}); }
+  /// A link has come or gone, so they may not be on their way.
+  void ForgetLongEvents() { long_until_us_.clear(); }
   bool has_deferred() const { return !deferred_.empty(); }
   void OnPeerDown(NodeId peer);
   /// Sends what had to wait, and forgets what counts as lost.
@@ -41,12 +49,14 @@ class MissingEventsSender {
     uint64_t until_us = 0;  ///< from then on, the events count as lost
   };
 
+  void NoteLongEvent(const causality::EncodedEvent& event);
   void SendEvents(const Key& key, const std::vector<causality::EventPtr>& events, InFlight* in_flight);
 
   ShardContext& context_;
   std::map<Key, InFlight> in_flight_;
   std::map<Key, causality::SlotClock> deferred_;
-  std::map<NodeId, size_t> bytes_;  ///< sent since the last tick
+  std::map<NodeId, size_t> bytes_;                                       ///< sent since the last tick
+  std::map<std::pair<SlotId, causality::Dot>, uint64_t> long_until_us_;  ///< then an event counts as lost
 };
 
 }  // namespace orrery::replication

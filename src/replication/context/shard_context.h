@@ -84,7 +84,7 @@ struct ShardContext : ShardEnvironment {
   /// The time limit of the request: its own, or the configured one plus an allowance for its size.
   uint64_t TimeoutUs(const Request& request) const {
     if (request.timeout_ms != 0) return request.timeout_ms * uint64_t{1000};
-    return options.request_timeout_us + TransportUs(request.args.bytes());
+    return options.request_timeout_us + TransportUs(RequestBytes(request));
   }
   /// The time to compare the request's deadline with. A limit that a client has chosen counts real time.
   uint64_t LimitClockUs(const Request& request, uint64_t now_us) const {
@@ -98,7 +98,9 @@ struct ShardContext : ShardEnvironment {
   }
   /// The maximum age at which a forwarded request is run.
   uint64_t AgeMaxUs(const Request& request) const {
-    return options.forward_age_max_ms * 1000 + TransportUs(request.args.bytes());
+    // Both ends must agree, and earlier releases count only the arguments.
+    const size_t bytes = view->Supports(kPiecesLevel) ? RequestBytes(request) : request.args.bytes();
+    return options.forward_age_max_ms * 1000 + TransportUs(bytes);
   }
   /// The monotonic clock, in milliseconds.
   uint64_t NowMs() const { return clock->MonotonicUs() / 1000; }

@@ -7,6 +7,7 @@
 #include "orrery/replication/request.h"
 #include "orrery/storage/chunk_sizes.h"
 #include "orrery/storage/key_event.h"
+#include "replication/protocol/slow_lane.h"
 #include "replication/replica/slot_table.h"
 
 namespace orrery::replication {
@@ -40,8 +41,10 @@ struct ShardOptions {
   size_t request_bytes_max = size_t{2} << 30;
   size_t reply_bytes_max = kReplyBytesMax;
   SliceSizes slices;
+  PieceSizes pieces;
   storage::ChunkSizes chunks;
-  size_t rows_between_breaks = 2048;  ///< of a long command
+  size_t rows_between_breaks = 2048;    ///< of a long command
+  size_t paused_bytes_max = 256 << 20;  ///< for all paused commands but the largest
   size_t merge_part_bytes = 256 << 10;
   size_t merge_whole_bytes = 8 << 10;  ///< an image up to this size is sent whole, without comparing
   size_t merge_leaf_bytes = 4 << 10;   ///< a range up to this size is not divided further

@@ -65,13 +65,20 @@ void ChangeFeed::Invalidate(SlotId slot, std::string_view row_key) {
   invalidator_.InvalidatePrefixes(parsed->key, writer);
 }
 
+// OnKeyWillChange has reported the keys of an unfinished event.
+bool ChangeFeed::IsReported(SlotId slot) const {
+  return context_.slots->IsUnfinished(slot) && context_.slots->At(slot).has_unfinished_event();
+}
+
 void ChangeFeed::OnRowChange(const storage::ObservedChange& change) {
-  // OnRowWillChange has reported the rows of an unfinished event.
-  if (!context_.slots->IsUnfinished(change.slot) || context_.slots->At(change.slot).has_unfinished_merge())
-    Invalidate(change.slot, change.row_key);
+  if (!IsReported(change.slot)) Invalidate(change.slot, change.row_key);
 }
 
 void ChangeFeed::OnElementsRemoved(SlotId slot, std::string_view key_prefix) {
+  if (!IsReported(slot)) OnKeyWillChange(slot, key_prefix);
+}
+
+void ChangeFeed::OnKeyWillChange(SlotId slot, std::string_view key_prefix) {
   if (IsWatched(slot)) Invalidate(slot, std::string(key_prefix) + static_cast<char>(storage::RowTag::kHead));
 }
 

@@ -44,9 +44,10 @@ class ChangeFeed final : public RowListener {
   void OnElementsRemoved(SlotId slot, std::string_view key_prefix) override;
   void OnValueReplaced(SlotId slot, std::string_view row_key) override { Invalidate(slot, row_key); }
   void OnFlush(SlotId slot) override;
-  void OnRowWillChange(SlotId slot, std::string_view row_key) override { Invalidate(slot, row_key); }
+  void OnKeyWillChange(SlotId slot, std::string_view key_prefix) override;
 
  private:
+  bool IsReported(SlotId slot) const;
   bool ServesPrefixes(SlotId slot) const;
 
   const ShardContext& context_;

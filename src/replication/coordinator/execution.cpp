@@ -1,6 +1,9 @@
 #include "replication/coordinator/execution.h"
 
+#include <functional>
 #include <memory>
+
+#include "replication/coordinator/request_rows.h"
 
 namespace orrery::replication {
 
@@ -12,13 +15,24 @@ void Execution::TakeChanges(storage::Transaction* transaction) {
   has_event = changed && status.ok();
 }
 
-void Execution::Pack(storage::Breaks* breaks) {
-  packed = std::make_shared<const causality::EncodedEvent>(causality::EncodedEvent{
-      event.slot, event.dot, causality::EncodeLargeEvent(event, [breaks] { breaks->AfterRow(); })});
-  for (; !rows.empty(); breaks->AfterRow()) {
+void Execution::Pack(const ShardOptions& options, storage::Breaks* breaks) {
+  for (; !rows.empty() && status.ok(); breaks->AfterRow()) {
+    status = CheckEventSize(options, 0, {&rows.back(), 1});
     rows.pop_back();
-    event.changes.pop_back();
   }
+  size_t content_bytes = 0;
+  for (const causality::RowChange& change : event.changes) {
+    content_bytes += ContentBytesOf(change);
+    breaks->AfterRow();
+  }
+  if (status.ok()) status = CheckEventSize(options, content_bytes, {});
+  if (status.ok()) {
+    packed = std::make_shared<const causality::EncodedEvent>(causality::EncodedEvent{
+        event.slot, event.dot,
+        causality::EncodeLargeEvent(event, std::bind_front(&storage::Breaks::AfterRow, breaks))});
+    status = CheckEventSize(options, packed->bytes.size(), {});
+  }
+  for (; !event.changes.empty(); breaks->AfterRow()) event.changes.pop_back();
 }
 
 void Execution::FreeIfLarge() {

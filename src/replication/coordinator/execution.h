@@ -7,6 +7,7 @@
 #include "orrery/causality/event.h"
 #include "orrery/replication/pending_request.h"
 #include "orrery/storage/transaction.h"
+#include "replication/context/shard_options.h"
 #include "replication/coordinator/coordinated_slot.h"
 
 namespace orrery::replication {
@@ -31,8 +32,8 @@ struct Execution {
 
   /// Takes the event, the key events and the status from the transaction.
   void TakeChanges(storage::Transaction* transaction);
-  /// Sets `packed`, and frees what it replaces.
-  void Pack(storage::Breaks* breaks);
+  /// Sets `packed`, and frees what it replaces. Sets the status if the event is too large.
+  void Pack(const ShardOptions& options, storage::Breaks* breaks);
   /// Call this when the event is no longer needed.
   void FreeIfLarge();
 };

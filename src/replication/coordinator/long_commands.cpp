@@ -1,5 +1,6 @@
 #include "replication/coordinator/long_commands.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -35,6 +36,7 @@ bool LongCommands::Start(ExecutionPtr* execution, storage::Transaction&& transac
     return true;
   }
   spare_->execution = std::move(*execution);
+  spare_->bytes = 0;
   spare_->transaction.emplace(std::move(transaction));
   if (context_.work.ResultOf(step_bytes, [&] { return Enter(spare_.get(), Until::kNextBreak); })) {
     *execution = std::move(spare_->execution);
@@ -45,6 +47,15 @@ bool LongCommands::Start(ExecutionPtr* execution, storage::Transaction&& transac
   paused_[slot] = std::move(spare_);
   context_.paused.Insert(slot);
   return false;
+}
+
+// Commands take turns. But large ones that grow side by side would need all their memory at once, so the
+// largest gets their turns.
+SlotId LongCommands::NextPaused() {
+  const SlotId next = context_.paused.Next();
+  const size_t share = context_.options.paused_bytes_max / paused_.size();
+  if (paused_.at(next)->bytes <= share || ORRERY_MUTATION("large-commands-grow-side-by-side")) return next;
+  return std::ranges::max_element(paused_, {}, [](const auto& entry) { return entry.second->bytes; })->first;
 }
 
 // The command may sort all its rows before the next break, so the step counts as long.
@@ -61,7 +72,9 @@ ExecutionPtr LongCommands::Resume(SlotId slot, Until until) {
 bool LongCommands::Enter(Job* job, Until until) {
   running_ = job;
   rows_left_ = until == Until::kEnd ? kNever : context_.options.rows_between_breaks;
+  bytes_ = job->bytes;
   job->fiber->Enter();
+  job->bytes = bytes_;
   rows_left_ = kNever;
   running_ = nullptr;
   if (job->fiber->in_body()) return false;

@@ -29,8 +29,11 @@ class LongCommands final : public storage::Breaks {
   bool Start(ExecutionPtr* execution, storage::Transaction&& transaction);
   /// Returns the execution if the body has ended, and null otherwise. REQUIRES: the slot is paused.
   ExecutionPtr Resume(SlotId slot, Until until);
+  /// The slot whose command goes on next. REQUIRES: one is paused.
+  SlotId NextPaused();
   /// Drops the paused commands. It runs them to their ends first, because only that frees their stacks.
   void DropAll();
+  void Take() override { running_->fiber->Leave(); }
 
  private:
   struct Job {
@@ -38,9 +41,9 @@ class LongCommands final : public storage::Breaks {
     std::unique_ptr<Fiber> fiber;
     ExecutionPtr execution;
     std::optional<storage::Transaction> transaction;
+    size_t bytes = 0;  ///< that it has read and written, and may thus keep in memory
   };
 
-  void Take() override { running_->fiber->Leave(); }
   std::unique_ptr<Job> NewJob();
   bool Enter(Job* job, Until until);
 

@@ -159,7 +159,7 @@ ReadQuorum::News ReadQuorum::OnProbeReply(CoordinatedSlot* slot, NodeId from,
     slot->quorum.Answered(from, reply.probe_id, reply.clock, ours);
     if (!ours.CoversEveryDotOf(reply.clock)) ++context_.stats.reads_repaired;
     if (full && !reply.clock.CoversAll(slot->full_probe_clock))
-      catch_up_.SendMissing(from, slot->id, reply.clock);
+      catch_up_.SendOverdue(from, slot->id, reply.clock);
   }
   return reply.equal && !full ? News::kCurrent : News::kCopies;
 }

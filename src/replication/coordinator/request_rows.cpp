@@ -34,30 +34,36 @@ bool AttachRows(const Request& request, storage::Transaction* transaction) {
   for (const auto& [row_key, bytes] : request.attachments) {
     causality::Row row;
     if (!causality::DecodeRow(bytes, &row)) return false;
-    transaction->Attach(row_key, std::move(row));
+    transaction->Attach(std::string(row_key), std::move(row));
   }
   return true;
 }
 
-size_t ContentBytesOf(const causality::Event& event) {
-  size_t bytes = 0;
-  for (const causality::RowChange& change : event.changes) {
-    bytes += change.row_key.size();
-    for (const causality::Cell& cell : change.added) bytes += cell.payload.size();
-  }
+size_t ContentBytesOf(const causality::RowChange& change) {
+  size_t bytes = change.row_key.size();
+  for (const causality::Cell& cell : change.added) bytes += cell.payload.size();
   return bytes;
 }
 
+size_t ContentBytesOf(const causality::Event& event) {
+  size_t bytes = 0;
+  for (const causality::RowChange& change : event.changes) bytes += ContentBytesOf(change);
+  return bytes;
+}
+
+bool NeedsSlices(const SliceSizes& sizes, const causality::Event& event) {
+  const size_t steps = event.scopes.size() + event.changes.size();
+  return sizes.NeedsSlices(steps, 0) || (steps > 1 && sizes.NeedsSlices(steps, ContentBytesOf(event)));
+}
+
 Status CheckEventSize(const ShardOptions& options, size_t event_bytes,
-                      const std::vector<storage::RowUpdate>& rows) {
+                      std::span<const storage::RowUpdate> rows) {
   if (event_bytes > options.event_bytes_max) {
     ORRERY_MARK("event too large");
     return Status::Refused(TooLarge("what the command writes", options.event_bytes_max).reply);
   }
   for (const storage::RowUpdate& row : rows) {
-    size_t bytes = 0;
-    for (const causality::Cell& cell : row.after.cells) bytes += cell.payload.size();
-    if (bytes <= options.row_bytes_max) continue;
+    if (row.after.PayloadBytes() <= options.row_bytes_max) continue;
     ORRERY_MARK("row too large");
     return Status::Refused(TooLarge("the value with its siblings", options.row_bytes_max).reply);
   }

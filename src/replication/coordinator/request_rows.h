@@ -20,8 +20,10 @@ bool RunNextCommand(const ShardContext& context, const Request& request, uint64_
 bool AttachRows(const Request& request, storage::Transaction* transaction);
 /// The bytes of the keys and values that the event writes. Its encoding is a little larger.
 size_t ContentBytesOf(const causality::Event& event);
+size_t ContentBytesOf(const causality::RowChange& change);
+bool NeedsSlices(const SliceSizes& sizes, const causality::Event& event);
 /// Refuses an event that is too large for other nodes. The message is the RESP error.
 Status CheckEventSize(const ShardOptions& options, size_t event_bytes,
-                      const std::vector<storage::RowUpdate>& rows);
+                      std::span<const storage::RowUpdate> rows);
 
 }  // namespace orrery::replication

@@ -170,11 +170,11 @@ void RequestRunner::ExecuteCommand(Execution* execution, storage::Transaction* t
 }
 
 void RequestRunner::PackIfLarge(Execution* execution) {
-  if (!execution->has_event || !context_.slots->NeedsSlices(execution->event.changes.size())) return;
-  execution->status = CheckEventSize(context_.options, ContentBytesOf(execution->event), execution->rows);
+  if (!execution->has_event || !NeedsSlices(context_.options.slices, execution->event)) return;
+  execution->Pack(context_.options, &long_commands_);
   if (!execution->status.ok()) return;
-  execution->Pack(&long_commands_);
   execution->step_bytes += execution->packed->bytes.size();
+  while (long_commands_.can_pause() && !context_.slots->StoreAhead(execution->packed)) long_commands_.Take();
 }
 
 bool RequestRunner::Conclude(Execution* execution) {
@@ -195,7 +195,7 @@ bool RequestRunner::Conclude(Execution* execution) {
     pending.write_quorum = static_cast<uint8_t>(context_.W(slot.id, request.write_quorum));
   if (RequestBytes(request) > kKeptRequestBytes) {
     request.args = {};
-    request.attachments.clear();
+    request.attachments.Clear();
   }
   return true;
 }
@@ -320,6 +320,7 @@ AppliedEvent RequestRunner::ApplyEvent(const Execution& execution, const messagi
   if (encoded == nullptr) return applied;
   applied.bytes = encoded->bytes.size();
   context_.work.Add(applied.bytes);
+  catch_up_.OnOwnEvent(*encoded);
   if (!alone) replicator_.Send(*slot, encoded);
   return applied;
 }

@@ -307,22 +307,22 @@ void Router::OnForward(NodeId from, ForwardMessage&& message) {
     // The sender mistook us for the coordinator. Update its placements before it retries.
     if (response.outcome == Outcome::kNotHere) context_.TellPlacements(from, slot);
     const uint64_t after = response.after;
-    Answer(from, {id, std::move(response), {context_.self, after}});
+    Answer(from, slot, {id, std::move(response), {context_.self, after}});
   });
   pending->hops = message.hops;
   Route(std::move(pending));
 }
 
 // A peer with more loops may send a request before this loop's link to it is up.
-void Router::Answer(NodeId to, ForwardReplyMessage&& message) {
+void Router::Answer(NodeId to, SlotId slot, ForwardReplyMessage&& message) {
   if (message.response.reply.size() > context_.options.reply_bytes_max) {
     ORRERY_MARK("reply too large to be passed on");
     message.response = ReplyTooLarge(context_.options.reply_bytes_max);
   }
-  if (context_.linked.contains(to)) return context_.outbox->SendDurable(to, std::move(message));
+  if (context_.linked.contains(to)) return context_.outbox->SendReply(to, slot, std::move(message));
   ORRERY_MARK("answer waited for a link to who asked");
   unsent_.push_back(
-      {to, std::move(message), context_.clock->MonotonicUs() + context_.options.start_grace_us});
+      {to, slot, std::move(message), context_.clock->MonotonicUs() + context_.options.start_grace_us});
 }
 
 void Router::SendAnswers() {
@@ -330,7 +330,7 @@ void Router::SendAnswers() {
   const uint64_t now_us = context_.clock->MonotonicUs();
   std::erase_if(unsent_, [&](const Unsent& unsent) {
     const bool linked = context_.linked.contains(unsent.to);
-    if (linked) context_.outbox->SendDurable(unsent.to, unsent.message);
+    if (linked) context_.outbox->SendReply(unsent.to, unsent.slot, ForwardReplyMessage(unsent.message));
     return linked || now_us >= unsent.until_us;
   });
 }

@@ -102,6 +102,7 @@ class Router final : public RequestRouter {
   /// A reply that waits for a link to its peer.
   struct Unsent {
     NodeId to;
+    SlotId slot = 0;
     ForwardReplyMessage message;
     uint64_t until_us = 0;
   };
@@ -118,7 +119,7 @@ class Router final : public RequestRouter {
   bool AwaitsNewCoordinator(const Sent& sent);
   std::set<SlotId> SlotsWithMoreComingBack() const;
   void DispatchWaiting(uint64_t now_us);
-  void Answer(NodeId to, ForwardReplyMessage&& message);
+  void Answer(NodeId to, SlotId slot, ForwardReplyMessage&& message);
   void SendAnswers();
   void Lost(Sent sent, std::set<SlotId>* repeating);
   void TryAgain(Sent&& sent);

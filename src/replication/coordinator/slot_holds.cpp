@@ -159,8 +159,12 @@ SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold) {
 void SlotHolds::Prepare(Hold* hold, Effect* effect) const {
   if (!hold->part) hold->part = hold->changes.TakeEvent(&hold->part_rows);
   const causality::Event& part = *hold->part;
-  effect->reply.part = context_.slots->NeedsSlices(part.changes.size())
-                           ? causality::EncodeLargeEvent(part, [hold] { hold->changes.MayTakeBreak(); })
+  const auto after_change = [hold](size_t bytes) {
+    hold->changes.CountBytes(bytes);
+    hold->changes.MayTakeBreak();
+  };
+  effect->reply.part = NeedsSlices(context_.options.slices, part)
+                           ? causality::EncodeLargeEvent(part, after_change)
                            : causality::EncodeEvent(part);
   effect->status = hold->changes.status();
   if (effect->status.ok())

@@ -102,6 +102,10 @@ void Body(const TransferGrantMessage& m, Encoder* out);
 void Read(Decoder* in, TransferGrantMessage* m);
 void Body(const ReachCheckMessage& m, Encoder* out);
 void Read(Decoder* in, ReachCheckMessage* m);
+void Body(const PieceMessage& m, Encoder* out);
+void Read(Decoder* in, PieceMessage* m);
+void Body(const PieceAckMessage& m, Encoder* out);
+void Read(Decoder* in, PieceAckMessage* m);
 
 inline void Body(const WorkingMessage& /*m*/, Encoder* /*out*/) {}
 inline void Read(Decoder* /*in*/, WorkingMessage* /*m*/) {}

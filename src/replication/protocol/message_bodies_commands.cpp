@@ -251,4 +251,26 @@ void Read(Decoder* in, BehindMessage* m) {
   m->slot = ReadSlot(in);
 }
 
+void Body(const PieceMessage& m, Encoder* out) {
+  Body(PieceAckMessage{m.loop, m.number}, out);
+  out->PutVarint(m.value_bytes);
+  out->PutVarint(m.offset);
+  out->PutBytes(m.bytes);
+  out->PutBytes(m.rest);
+}
+void Read(Decoder* in, PieceMessage* m) {
+  *m = {in->GetU16(), in->GetVarint(), in->GetVarint(), in->GetVarint(), in->GetBytes(), in->GetBytes()};
+  if (m->value_bytes > UINT32_MAX || m->offset > m->value_bytes ||
+      m->bytes.size() > m->value_bytes - m->offset)
+    in->Fail();
+}
+
+void Body(const PieceAckMessage& m, Encoder* out) {
+  out->PutU16(m.loop);
+  out->PutVarint(m.number);
+}
+void Read(Decoder* in, PieceAckMessage* m) {
+  *m = {in->GetU16(), in->GetVarint()};
+}
+
 }  // namespace orrery::replication::bodies

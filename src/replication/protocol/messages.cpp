@@ -24,6 +24,8 @@ size_t ValueBytesOf(const M& message) {
     return message.event->bytes.size();
   } else if constexpr (requires { message.request; }) {
     return RequestBytes(message.request);
+  } else if constexpr (requires { message.rest; }) {
+    return message.bytes.size();
   } else if constexpr (requires { message.packet; }) {
     return message.packet->size();
   } else if constexpr (requires { message.response; }) {

@@ -414,6 +414,26 @@ struct WorkingMessage {
   static constexpr uint8_t kType = 40;
 };
 
+/// A part of the value of a long message (SlowLane).
+struct PieceMessage {
+  static constexpr uint8_t kType = 44;
+  uint16_t loop = 0;  ///< of the sender
+  uint64_t number = 0;
+  uint64_t value_bytes = 0;
+  uint64_t offset = 0;
+  /// Both point into the frame or the value. `rest` comes with the last piece: a frame with the message,
+  /// which lacks its value.
+  std::string_view bytes;
+  std::string_view rest;
+};
+
+/// "I have this loop's pieces up to this one."
+struct PieceAckMessage {
+  static constexpr uint8_t kType = 45;
+  uint16_t loop = 0;
+  uint64_t number = 0;
+};
+
 /// "This is how full I am." For every loop of the receiver.
 struct FillMessage {
   static constexpr uint8_t kType = 55;
@@ -437,7 +457,7 @@ using Message =
                  SurveyReplyMessage, OwnershipMessage, OwnershipHashMessage, OwnershipDigestsMessage,
                  TransferAskMessage, TransferGrantMessage, ReachCheckMessage, PruneAskMessage,
                  PruneAnswerMessage, MergeAskMessage, MergeTreeMessage, BusMessage, WorkingMessage,
-                 ReceiptMessage, ReceiptAskMessage, ReceiptTellMessage>;
+                 ReceiptMessage, ReceiptAskMessage, ReceiptTellMessage, PieceMessage, PieceAckMessage>;
 
 /// The size of the values in the message; 0 for types without values. All other parts of a message are small.
 size_t ValueBytes(const Message& message);

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "orrery/base/marks.h"
+
 namespace orrery::replication {
 
 namespace {
@@ -30,7 +32,17 @@ void DropSummary(SlotId slot, Message* message) {
 
 }  // namespace
 
+void Outbox::DropDurable() {
+  durable_.clear();
+  for (auto& [peer, lane] : lanes_) lane.DropDurableIf([](const Parcel&) { return true; });
+}
+
 void Outbox::DropClaims(SlotId slot) {
+  const auto is_claim = [slot](const Parcel& parcel) {
+    Message message;
+    return FrameReader(parcel.frame).Next(&message) && IsClaim(message, slot);
+  };
+  for (auto& [peer, lane] : lanes_) lane.DropDurableIf(is_claim);
   for (auto& [peer, frames] : durable_) {
     const std::string empty = BeginFrame(0, 0);
     for (std::string& frame : frames) {
@@ -46,11 +58,55 @@ void Outbox::DropClaims(SlotId slot) {
   }
 }
 
-void Outbox::Append(const Message& message, Frames* frames) {
-  if (const size_t bytes = run_step_ ? ValueBytes(message) : 0; bytes >= kLongBytes) {
+void Outbox::OpenLane(NodeId peer, const PieceSizes& sizes, uint16_t loop) {
+  CloseLane(peer);
+  lanes_.try_emplace(peer, sizes, loop);
+}
+
+void Outbox::OnPieceAck(NodeId peer, uint64_t number) {
+  if (const auto lane = lanes_.find(peer); lane != lanes_.end()) lane->second.OnAck(number);
+}
+
+void Outbox::Tick() {
+  for (auto& [peer, lane] : lanes_) lane.Tick();
+}
+
+SlowLane* Outbox::LaneFor(NodeId peer, std::optional<SlotId> slot, bool is_long) {
+  const auto lane = slot ? lanes_.find(peer) : lanes_.end();
+  if (lane == lanes_.end()) return nullptr;
+  const bool must_wait = lane->second.Has(*slot) && !ORRERY_MUTATION("long-messages-overtaken-in-their-slot");
+  return is_long || must_wait ? &lane->second : nullptr;
+}
+
+void Outbox::Add(NodeId peer, const Message& message, Queue* queue) {
+  const size_t bytes = ValueBytes(message);
+  const bool is_long = bytes > whole_bytes_max_ && HasSeparableValue(message);
+  const std::optional<SlotId> slot = is_long || has_parcels_ ? SlotOfMessage(message) : std::nullopt;
+  SlowLane* const lane = LaneFor(peer, slot, is_long);
+  if (lane == nullptr) return Append(message, bytes, &(*queue)[peer]);
+  Parcel parcel;
+  const auto pack = [&] { parcel = is_long ? Parcel::Split(*slot, message) : Parcel::Whole(*slot, message); };
+  run_step_&& bytes >= kLongBytes ? run_step_(bytes, pack) : pack();
+  lane->Add(std::move(parcel), queue == &durable_);
+  has_parcels_ = true;
+}
+
+// If a later reply overtook that of a read and the link then broke, the repeated read would see a later
+// write.
+void Outbox::SendReply(NodeId peer, SlotId slot, ForwardReplyMessage&& reply) {
+  const bool is_long = reply.response.reply.size() > whole_bytes_max_;
+  SlowLane* const lane = is_long || has_parcels_ ? LaneFor(peer, slot, is_long) : nullptr;
+  if (lane == nullptr) return SendDurable(peer, std::move(reply));
+  lane->Add(is_long ? Parcel::SplitReply(slot, std::move(reply)) : Parcel::Whole(slot, std::move(reply)),
+            /*is_durable=*/true);
+  has_parcels_ = true;
+}
+
+void Outbox::Append(const Message& message, size_t value_bytes, Frames* frames) {
+  if (run_step_ && value_bytes >= kLongBytes) {
     // The message gets its own frame, because others may be sent while it is copied.
     std::string frame = BeginFrame(0, 0);
-    run_step_(bytes, [&] { AppendMessage(message, &frame); });
+    run_step_(value_bytes, [&] { AppendMessage(message, &frame); });
     frames->push_back(std::move(frame));
     return;
   }
@@ -70,6 +126,11 @@ void Outbox::Flush(Queue* queue, causality::HybridTime time, uint64_t now_ms) {
       transport_->Send(peer, std::move(frame));
     }
     frames.clear();
+  }
+  if (!std::exchange(has_parcels_, false)) return;
+  for (auto& [peer, lane] : lanes_) {
+    lane.Release(queue == &durable_, begin, std::bind_front(&runtime::Transport::Send, transport_, peer));
+    has_parcels_ = has_parcels_ || !lane.empty();
   }
 }
 

@@ -9,6 +9,7 @@
 #include "orrery/causality/hybrid_clock.h"
 #include "orrery/runtime/transport.h"
 #include "replication/protocol/messages.h"
+#include "replication/protocol/slow_lane.h"
 
 namespace orrery::replication {
 
@@ -26,31 +27,48 @@ class Outbox {
 
   /// For events, probes and requests. The message leaves with the next FlushNow, whether or not the turn is
   /// committed.
-  void Send(NodeId peer, const Message& message) { Append(message, &now_[peer]); }
+  void Send(NodeId peer, const Message& message) { Add(peer, message, &now_); }
   /// For acknowledgements, and for answers that show rows or clocks. The message leaves after the commit.
-  void SendDurable(NodeId peer, const Message& message) { Append(message, &durable_[peer]); }
+  void SendDurable(NodeId peer, const Message& message) { Add(peer, message, &durable_); }
+  /// Like SendDurable. slot: that of the request.
+  void SendReply(NodeId peer, SlotId slot, ForwardReplyMessage&& reply);
 
   /// The times go into the frames: the hybrid clock, and the monotonic clock in milliseconds.
   void FlushNow(causality::HybridTime time, uint64_t now_ms) { Flush(&now_, time, now_ms); }
   void FlushDurable(causality::HybridTime time, uint64_t now_ms) { Flush(&durable_, time, now_ms); }
   /// Discards the messages that wait for the commit, because it has failed.
-  void DropDurable() { durable_.clear(); }
+  void DropDurable();
   /// Discards the messages of this turn that show the slot's clock, because the slot has lost data since they
   /// were written. The other nodes will ask again.
   void DropClaims(SlotId slot);
   bool empty() const { return now_.empty() && durable_.empty(); }
 
+  /// A peer has a SlowLane while its link is up.
+  void OpenLane(NodeId peer, const PieceSizes& sizes, uint16_t loop);
+  void CloseLane(NodeId peer) { lanes_.erase(peer); }
+  /// From now on, larger values travel in pieces. SIZE_MAX: none does.
+  void SplitAbove(size_t bytes) { whole_bytes_max_ = bytes; }
+  void OnPieceAck(NodeId peer, uint64_t number);
+  void Tick();
+  bool has_parcels() const { return has_parcels_; }
+
  private:
   /// Usually one frame. There are more if a turn sends more than fits into a frame.
   using Frames = std::vector<std::string>;
   using Queue = std::map<NodeId, Frames>;
-  void Append(const Message& message, Frames* frames);
+  void Add(NodeId peer, const Message& message, Queue* queue);
+  /// Returns null if the message need not take the lane.
+  SlowLane* LaneFor(NodeId peer, std::optional<SlotId> slot, bool is_long);
+  void Append(const Message& message, size_t value_bytes, Frames* frames);
   void Flush(Queue* queue, causality::HybridTime time, uint64_t now_ms);
 
   runtime::Transport* transport_;
   RunStep run_step_;
   Queue now_;
   Queue durable_;
+  std::map<NodeId, SlowLane> lanes_;
+  size_t whole_bytes_max_ = SIZE_MAX;
+  bool has_parcels_ = false;  ///< true if a lane has any
 };
 
 }  // namespace orrery::replication

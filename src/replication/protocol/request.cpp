@@ -69,9 +69,7 @@ messaging::Tracker DecodeTracker(Decoder* in) {
 }  // namespace
 
 size_t RequestBytes(const Request& request) {
-  size_t bytes = request.args.bytes();
-  for (const auto& [row_key, row] : request.attachments) bytes += row_key.size() + row.size();
-  return bytes;
+  return request.args.bytes() + request.attachments.bytes();
 }
 
 void EncodeRequest(const Request& request, Encoder* out) {
@@ -96,11 +94,7 @@ void EncodeRequest(const Request& request, Encoder* out) {
     out->PutVarint(request.instant.ms);
     out->PutVarint(request.instant.entry_clock_ms);
   }
-  out->PutVarint(request.attachments.size());
-  for (const auto& [row_key, row] : request.attachments) {
-    out->PutBytes(row_key);
-    out->PutBytes(row);
-  }
+  request.attachments.Encode(out);
 }
 
 Request DecodeRequest(Decoder* in) {
@@ -122,11 +116,7 @@ Request DecodeRequest(Decoder* in) {
   if ((protocol & kHasDatabases) != 0) request.databases = static_cast<uint32_t>(in->GetVarint());
   if ((protocol & kHasInstant) != 0)
     request.instant = {in->GetVarint(), (protocol & kInstantIsStrict) != 0, in->GetVarint()};
-  const uint64_t attachments = in->GetCount(2);
-  for (uint64_t i = 0; i < attachments && in->ok(); ++i) {
-    std::string row_key(in->GetBytes());
-    request.attachments.emplace_back(std::move(row_key), in->GetBytes());
-  }
+  request.attachments.Decode(in);
   if (request.slot >= kSlotCount || request.args.size() == 0) in->Fail();
   if (request.traits.blocks && request.place.empty()) in->Fail();
   if ((protocol & kHasInstant) != 0 && request.instant.ms == 0) in->Fail();

@@ -17,8 +17,8 @@ class RowListener {
   virtual void OnElementsRemoved(SlotId /*slot*/, std::string_view /*key_prefix*/) {}
   virtual void OnValueReplaced(SlotId /*slot*/, std::string_view /*row_key*/) {}
   virtual void OnFlush(SlotId /*slot*/) {}
-  /// An event counts as applied, but the row changes only in one of its slices. See SlotTable::SliceEvents.
-  virtual void OnRowWillChange(SlotId /*slot*/, std::string_view /*row_key*/) {}
+  /// An event counts as applied, but the key changes only in its slices. See SlotTable::SliceEvents.
+  virtual void OnKeyWillChange(SlotId /*slot*/, std::string_view /*key_prefix*/) {}
 };
 
 /// The observer of a shard's replicas. It tells each change to all listeners, and passes every call on to the

@@ -39,10 +39,6 @@ Result<std::vector<KeyedUpdate>> ReadMergeSlice(const storage::RowStore& store, 
 
 }  // namespace
 
-bool SlotReplica::IsKeyOfMergeSlice(std::string_view key) {
-  return key.size() > storage::kSlotPrefixBytes && key[storage::kSlotPrefixBytes] == kMergeSliceMark;
-}
-
 void SlotReplica::StoreMergeSlice(uint64_t number, const std::vector<KeyedUpdate>& updates) {
   std::string bytes;
   Encoder out(&bytes);

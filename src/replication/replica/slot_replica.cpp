@@ -34,6 +34,8 @@ constexpr uint8_t kHasUnfinishedEvent = 1;
 constexpr uint8_t kHasBytes = 2;  // the logical bytes follow
 constexpr uint8_t kBytesAreExact = 4;
 constexpr uint8_t kHasUnfinishedMerge = 8;  // its next slice and its number of slices follow
+// The state does not tell chunks from elements. So many chunks take long enough to need a break.
+constexpr uint64_t kRowsOfALongString = 32;
 // Larger rows are not copied into the batch; they take the buffer with them.
 constexpr size_t kRowBytesKept = 4096;
 
@@ -101,6 +103,7 @@ bool SlotReplica::DecodeOwn(std::string_view bytes) {
   collection_rows_ = in.GetVarint();
   newest_ = in.GetU64();
   synced_ = clock_;
+  has_chunked_values_ = collection_rows_ >= kRowsOfALongString;
   if (format != kFormat) return false;
   if (in.done()) return true;
   const uint8_t flags = in.GetU8();
@@ -245,7 +248,9 @@ void SlotReplica::PruneVoided() {
 Status SlotReplica::ApplyScopes(const Event& event) {
   for (const auto& scope : event.scopes) {
     // Usually the removal covers all that this replica has. Then the cells need not be checked one by one.
-    const bool takes_all = scope.covered.CoversEveryDotOf(clock_);
+    SlotClock covered = scope.covered;
+    if (is_unfinished()) covered.Raise(event.dot);  // the clock has it already
+    const bool takes_all = covered.CoversEveryDotOf(clock_);
     if (!takes_all) ORRERY_MARK("scope removal of less than all");
     Status status;
     if (scope.end.empty()) {
@@ -454,6 +459,8 @@ Status SlotReplica::WriteRow(std::string_view row_key, const StoredRow& before, 
     store_->Delete(Table::kRows, key.view());
   } else if (bytes.size() <= kRowBytesKept) {
     store_->Put(Table::kRows, key.view(), bytes);
+  } else if (is_unfinished()) {
+    store_->PutUncached(Table::kRows, key.view(), std::exchange(bytes, {}));
   } else {
     store_->PutOwned(Table::kRows, key.view(), std::exchange(bytes, {}));
   }
@@ -489,7 +496,8 @@ void SlotReplica::EraseAllRows() {
 }
 
 void SlotReplica::Reset() {
-  if (is_unfinished() || !loaded_) EndSlices();  // a lost state may have had an unfinished event
+  if (is_unfinished()) EndSlices();
+  DropStoredAhead();
   EraseAllRows();
   if (std::exchange(has_loss_, false)) ForgetLoss(id_, store_);
   loaded_ = true;

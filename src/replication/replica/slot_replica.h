@@ -25,6 +25,7 @@
 #include "replication/replica/readable_rows.h"
 #include "replication/replica/slot_bytes.h"
 #include "replication/replica/slot_journal.h"
+#include "replication/replica/stored_event.h"
 #include "replication/slots/slot_image.h"
 
 namespace orrery::replication {
@@ -95,13 +96,19 @@ class SlotReplica {
   // and the store keeps its bytes until the rows have all of it. Until then, the replica is *unfinished*:
   // its rows must not be shown, and it takes no other event and no merge.
 
-  /// Calls announce for each row that the event will change. kInvalid: the event is malformed, and nothing
+  /// Stores the next piece of an event that may come, so that BeginSlices need not store it all. Returns
+  /// whether it was the last. The pieces of another event are dropped. REQUIRES: !is_unfinished().
+  bool StoreAhead(const causality::EventPtr& encoded, const SliceSizes& sizes);
+  /// For an event that does not come after all.
+  void DropStoredAhead();
+  /// Calls announce for each key that the slices will change. kInvalid: the event is malformed, and nothing
   /// has changed. REQUIRES: as for Apply.
-  using RowKeyVisitor = std::function<void(std::string_view row_key)>;
-  [[nodiscard]] Status BeginSlices(const causality::EventPtr& encoded, const RowKeyVisitor& announce);
+  using KeyVisitor = std::function<void(std::string_view key_prefix)>;
+  [[nodiscard]] Status BeginSlices(const causality::EventPtr& encoded, const SliceSizes& sizes,
+                                   const KeyVisitor& announce);
   /// If the disk fails before anything has changed, the slice can be tried again. After any other error, it
   /// calls GiveUpSlices. REQUIRES: is_unfinished(), as for that.
-  [[nodiscard]] Status ApplySlice(size_t changes_max);
+  [[nodiscard]] Status ApplySlice(const SliceSizes& sizes);
   /// Makes the replica half done instead of unfinished.
   void GiveUpSlices();
   bool is_unfinished() const { return unfinished_ != nullptr; }
@@ -113,13 +120,14 @@ class SlotReplica {
   /// Takes the peer's clock and the walk's last result, in the pending batch. slices: how many are stored. If
   /// it fails after its first change, the replica is half done.
   [[nodiscard]] Status Merge(const SlotImage& theirs, const std::vector<KeyedUpdate>& last, uint64_t slices);
+  bool has_unfinished_event() const { return is_unfinished() && !has_unfinished_merge(); }
   bool has_unfinished_merge() const {
     return is_unfinished() && std::holds_alternative<UnfinishedMerge>(*unfinished_);
   }
   /// For a merge that will not go on.
   void DeleteMergeSlices();
-  /// For a key of Table::kSlots that begins with a slot.
-  static bool IsKeyOfMergeSlice(std::string_view key);
+  /// Call this after loading. Deletes the pieces and slices that had not taken effect when the node stopped.
+  void DeleteUnusedSlices();
 
   /// Reports row changes to this object from now on. nullptr: to none.
   void Watch(RowWatch* watch) {
@@ -181,7 +189,7 @@ class SlotReplica {
   uint64_t row_count() const { return row_count_; }
   /// The number of rows that belong to collections. If it is 0, every key consists of one string row.
   uint64_t collection_rows() const { return collection_rows_; }
-  /// Whether a chunked value has been written since the start. Few rows may then mean many bytes.
+  /// Whether the slot seems to have a chunked value. Few rows may then mean many bytes.
   bool has_chunked_values() const { return has_chunked_values_; }
   causality::HybridTime newest() const { return newest_; }
 
@@ -198,10 +206,7 @@ class SlotReplica {
   causality::VersionVector& committed() { return committed_; }
 
  private:
-  struct UnfinishedEvent {
-    causality::EventPtr encoded;
-    causality::EventReader rest;
-  };
+  using UnfinishedEvent = std::unique_ptr<StoredEvent>;
   struct UnfinishedMerge {
     uint64_t next_slice = 0;
     uint64_t slices = 0;
@@ -212,7 +217,7 @@ class SlotReplica {
   void AppendFlags(Encoder* out) const;
   bool ResumeSlices();
   /// Returns whether that was the last slice.
-  Result<bool> ApplySliceOf(UnfinishedEvent* event, size_t changes_max);
+  Result<bool> ApplySliceOf(StoredEvent* event, const SliceSizes& sizes);
   Result<bool> ApplySliceOf(UnfinishedMerge* merge);
   void GiveUp(const UnfinishedEvent& unfinished);
   void GiveUp(const UnfinishedMerge& merge);
@@ -276,6 +281,7 @@ class SlotReplica {
   causality::VoidedSet voided_;
 
   ByteTotals* byte_totals_;
+  std::unique_ptr<StoredEvent> stored_ahead_;
   causality::SlotClock synced_;
   /// Ranges of rows that are lost or were changed by half an event. The clock says nothing about what the
   /// store has there, so they are holes in every image of the replica.

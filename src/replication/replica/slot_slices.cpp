@@ -1,6 +1,5 @@
 // The part of SlotReplica that applies a large event a slice at a time.
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -11,57 +10,60 @@
 namespace orrery::replication {
 
 using causality::Event;
-using causality::EventReader;
-using storage::Table;
 
-namespace {
-
-// Next to the slot's state, so that a lost table file takes both.
-std::string UnfinishedEventKey(SlotId slot) {
-  return storage::SlotPrefix(slot) + 'e';
+bool SlotReplica::StoreAhead(const causality::EventPtr& encoded, const SliceSizes& sizes) {
+  if (stored_ahead_ != nullptr && stored_ahead_->encoded() != encoded) DropStoredAhead();
+  if (stored_ahead_ == nullptr) stored_ahead_ = std::make_unique<StoredEvent>(encoded, store_);
+  return stored_ahead_->StoreNextPiece(sizes);
 }
 
-}  // namespace
+void SlotReplica::DropStoredAhead() {
+  if (const auto dropped = std::move(stored_ahead_)) dropped->DeletePieces();
+}
 
-// The commit record cannot wait for its slice: pruning relies on a node to know the parts that it has.
-Status SlotReplica::BeginSlices(const causality::EventPtr& encoded, const RowKeyVisitor& announce) {
-  Event first;
-  EventReader all(encoded->bytes, &first);
-  const EventReader rest = all;
-  for (causality::RowChange change; all.Next(&change);) {
-    announce(change.row_key);
-    if (change.row_key == storage::kCommitRecordsRow) first.changes.push_back(change);
+void SlotReplica::DeleteUnusedSlices() {
+  if (!has_unfinished_merge()) DeleteMergeSlices();
+  if (!has_unfinished_event() && !ORRERY_MUTATION("unused-pieces-stay"))
+    store_->DeletePrefix(storage::Table::kSlots, storage::SlotPrefix(id_) + StoredEvent::kMark);
+}
+
+Status SlotReplica::BeginSlices(const causality::EventPtr& encoded, const SliceSizes& sizes,
+                                const KeyVisitor& announce) {
+  while (!StoreAhead(encoded, sizes)) {
   }
-  if (!all.done()) return Status::Invalid("malformed event");
-  if (Status s = ApplyToRows(first); !s.ok()) {
-    NoteHalfApplied(first);
+  if (!stored_ahead_->is_well_formed()) {
+    DropStoredAhead();
+    return Status::Invalid("malformed event");
+  }
+  for (const std::string& key_prefix : stored_ahead_->key_prefixes()) announce(key_prefix);
+  const Event& urgent = stored_ahead_->urgent();
+  if (Status s = ApplyToRows(urgent); !s.ok()) {
+    NoteHalfApplied(urgent);
+    DropStoredAhead();
     return s;
   }
-  if (!ORRERY_MUTATION("unfinished-events-not-stored"))
-    store_->Put(Table::kSlots, UnfinishedEventKey(id_), encoded->bytes);
-  unfinished_ = std::make_unique<Unfinished>(UnfinishedEvent{encoded, rest});
-  NoteApplied(first, encoded);
+  unfinished_ = std::make_unique<Unfinished>(std::move(stored_ahead_));
+  NoteApplied(urgent, encoded);
   return Status::Ok();
 }
 
-// Begins again with the first change. A change has no effect on a row that has it already.
+// Begins again with the first step. A change has no effect on a row that has it already, and adds again what
+// a repeated scope has removed.
 bool SlotReplica::ResumeSlices() {
-  const auto bytes = store_->View(Table::kSlots, UnfinishedEventKey(id_));
-  const causality::EventPtr encoded = bytes.ok() && *bytes ? causality::EventPtrFromBytes(**bytes) : nullptr;
-  if (encoded == nullptr) return false;
+  UnfinishedEvent event = StoredEvent::Load(id_, store_);
+  if (event == nullptr) return false;
   ORRERY_MARK("unfinished event resumed after a start");
-  if (ORRERY_MUTATION("unfinished-events-forgotten")) return true;
-  Event head;
-  unfinished_ = std::make_unique<Unfinished>(UnfinishedEvent{encoded, EventReader(encoded->bytes, &head)});
+  if (!ORRERY_MUTATION("unfinished-events-forgotten"))
+    unfinished_ = std::make_unique<Unfinished>(std::move(event));
   return true;
 }
 
-Status SlotReplica::ApplySlice(size_t changes_max) {
+Status SlotReplica::ApplySlice(const SliceSizes& sizes) {
   dirty_ = true;
   has_written_ = false;
   const Result<bool> was_last = has_unfinished_merge()
                                     ? ApplySliceOf(&std::get<UnfinishedMerge>(*unfinished_))
-                                    : ApplySliceOf(&std::get<UnfinishedEvent>(*unfinished_), changes_max);
+                                    : ApplySliceOf(std::get<UnfinishedEvent>(*unfinished_).get(), sizes);
   if (!was_last.ok()) {
     if (was_last.status().code() == StatusCode::kCorruption || has_written_) GiveUpSlices();
     return was_last.status();
@@ -70,16 +72,12 @@ Status SlotReplica::ApplySlice(size_t changes_max) {
   return Status::Ok();
 }
 
-Result<bool> SlotReplica::ApplySliceOf(UnfinishedEvent* event, size_t changes_max) {
-  EventReader rest = event->rest;
-  Event slice;
-  slice.changes.resize(std::min(changes_max, rest.changes_left()));
-  for (causality::RowChange& change : slice.changes) rest.Next(&change);
-  if (!rest.ok()) return Status::Corruption("an unfinished event does not decode");
-  if (Status s = ApplyToRows(slice); !s.ok()) return s;
-  causality::VoidUnseen(slice, clock_, &voided_);
-  event->rest = rest;
-  return rest.changes_left() == 0;
+Result<bool> SlotReplica::ApplySliceOf(StoredEvent* event, const SliceSizes& sizes) {
+  const Result<Event> slice = event->NextSlice(sizes);
+  if (!slice.ok()) return slice.status();
+  if (Status s = ApplyToRows(*slice); !s.ok()) return s;
+  causality::VoidUnseen(*slice, clock_, &voided_);
+  return event->EndSlice();
 }
 
 void SlotReplica::GiveUpSlices() {
@@ -92,8 +90,7 @@ void SlotReplica::GiveUpSlices() {
 void SlotReplica::GiveUp(const UnfinishedEvent& unfinished) {
   ORRERY_MARK("unfinished event given up");
   Event event;
-  if (!causality::DecodeEvent(unfinished.encoded->bytes, &event)) return Disbelieve();
-  event.scopes.clear();
+  if (!causality::DecodeEvent(unfinished->encoded()->bytes, &event)) return Disbelieve();
   causality::VoidUnseen(event, clock_, &voided_);
   has_written_ = true;
   NoteHalfApplied(event);
@@ -103,7 +100,7 @@ void SlotReplica::EndSlices() {
   const std::unique_ptr<Unfinished> ended = std::move(unfinished_);
   const auto* const merge = std::get_if<UnfinishedMerge>(ended.get());
   if (merge == nullptr) {
-    store_->Delete(Table::kSlots, UnfinishedEventKey(id_));
+    std::get<UnfinishedEvent>(*ended)->DeletePieces();
   } else if (merge->next_slice < merge->slices) {
     DeleteMergeSlices();
   }

@@ -33,7 +33,7 @@ SlotTable::StoredStates::StoredStates(const storage::RowStore& store) {
     if (key.size() == storage::kSlotPrefixBytes && slot < kSlotCount) {
       states_.emplace_hint(states_.end(), slot, cursor->value());
     }
-    if (slot < kSlotCount && SlotReplica::IsKeyOfMergeSlice(key)) with_merge_slices_.insert(slot);
+    if (slot < kSlotCount && key.size() > storage::kSlotPrefixBytes) with_slices_.insert(slot);
     end_ = std::min<uint32_t>(slot + 1U, kSlotCount);
   }
   if (cursor->status().ok()) end_ = kSlotCount;
@@ -84,6 +84,7 @@ Status SlotTable::Apply(const causality::Event& event, const causality::EventPtr
 }
 
 Status SlotTable::Apply(const causality::EventPtr& encoded, NodeId by) {
+  if (NeedsSlices(*encoded)) return BeginSlices(encoded, by);
   const auto replacement = causality::ReplacementIn(encoded->bytes);
   if (replacement && At(encoded->slot).TryReplace(*replacement, encoded)) {
     TouchFor(encoded->slot, encoded->dot, by);
@@ -96,18 +97,25 @@ Status SlotTable::Apply(const causality::EventPtr& encoded, NodeId by) {
 }
 
 Status SlotTable::DecodeAndApply(const causality::EventPtr& encoded, NodeId by, causality::Event* memory) {
-  causality::EventReader reader(encoded->bytes, memory);
-  if (NeedsSlices(reader.changes_left())) return BeginSlices(encoded, by);
-  if (!reader.ReadRest(&memory->changes)) return Status::Invalid("malformed event");
+  if (!causality::DecodeEvent(encoded->bytes, memory)) return Status::Invalid("malformed event");
   return Apply(*memory, encoded, by);
+}
+
+bool SlotTable::NeedsSlices(const causality::EncodedEvent& event) const {
+  const size_t bytes = event.bytes.size();
+  // No event has more steps than bytes, so most need no counting.
+  return slice_sizes_.NeedsSlices(bytes, bytes) &&
+         slice_sizes_.NeedsSlices(causality::CountSteps(event, slice_sizes_.unsliced_max + 1), bytes);
 }
 
 Status SlotTable::BeginSlices(const causality::EventPtr& encoded, NodeId by) {
   ORRERY_MARK("event applied in slices");
   const SlotId slot = encoded->slot;
   TouchFor(slot, encoded->dot, by);
-  const auto announce = [&](std::string_view row_key) { slice_listener_->OnRowWillChange(slot, row_key); };
-  if (Status s = At(slot).BeginSlices(encoded, announce); !s.ok()) return s;
+  const auto announce = [&](std::string_view key_prefix) {
+    slice_listener_->OnKeyWillChange(slot, key_prefix);
+  };
+  if (Status s = At(slot).BeginSlices(encoded, slice_sizes_, announce); !s.ok()) return s;
   budget_.Added(slot, BacklogBytesOf(*encoded));
   unfinished_.Insert(slot);
   return Status::Ok();
@@ -116,7 +124,7 @@ Status SlotTable::BeginSlices(const causality::EventPtr& encoded, NodeId by) {
 // The clock stays as it is, so this counts as no remote change.
 Status SlotTable::ApplySlice(SlotId slot) {
   touched_.Insert(slot);
-  Status status = At(slot).ApplySlice(slice_sizes_.slice);
+  Status status = At(slot).ApplySlice(slice_sizes_);
   if (!At(slot).is_unfinished()) unfinished_.Erase(slot);
   return status;
 }

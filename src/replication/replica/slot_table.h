@@ -18,12 +18,6 @@
 
 namespace orrery::replication {
 
-/// Counts changes of rows.
-struct SliceSizes {
-  size_t unsliced_max = 4096;  ///< an event or merge with more is applied in slices
-  size_t slice = 512;
-};
-
 /// The replicas of a shard's slots, and the set of slots that the current turn has changed. Owned by the
 /// Shard; used on its loop.
 class SlotTable {
@@ -45,8 +39,7 @@ class SlotTable {
       const auto loss = losses->find(slot);
       if (Status s = LoadOne(slot, states, loss == losses->end() ? nullptr : &loss->second, corrupt); !s.ok())
         return s;
-      // The node has stopped before the merge took effect.
-      if (states.HasMergeSlices(slot) && !At(slot).has_unfinished_merge()) At(slot).DeleteMergeSlices();
+      if (states.HasSlices(slot)) At(slot).DeleteUnusedSlices();
     }
     return Status::Ok();
   }
@@ -79,7 +72,11 @@ class SlotTable {
     slice_sizes_ = sizes;
     slice_listener_ = listener;
   }
-  bool NeedsSlices(size_t changes) const { return changes > slice_sizes_.unsliced_max; }
+  bool NeedsSlices(const causality::EncodedEvent& event) const;
+  /// Calls SlotReplica::StoreAhead.
+  bool StoreAhead(const causality::EventPtr& event) {
+    return At(event->slot).StoreAhead(event, slice_sizes_);
+  }
   bool IsUnfinished(SlotId slot) const { return unfinished_.Contains(slot); }
   size_t unfinished() const { return unfinished_.size(); }
   /// The unfinished slots take turns. REQUIRES: there is one.
@@ -136,12 +133,12 @@ class SlotTable {
     const std::string* Find(SlotId slot) const;
     /// False for slots after the damage that ended the scan, and for slots with keys that it has missed.
     bool IsKnown(SlotId slot) const { return slot < end_ && !missed_.contains(slot); }
-    bool HasMergeSlices(SlotId slot) const { return with_merge_slices_.contains(slot); }
+    bool HasSlices(SlotId slot) const { return with_slices_.contains(slot); }
 
    private:
     std::map<SlotId, std::string> states_;
     std::set<SlotId> missed_;
-    std::set<SlotId> with_merge_slices_;
+    std::set<SlotId> with_slices_;
     uint32_t end_ = 0;
   };
 
@@ -161,7 +158,7 @@ class SlotTable {
   std::set<SlotId> known_;
   SlotSet touched_;
   SlotRota unfinished_;
-  SliceSizes slice_sizes_{.unsliced_max = SIZE_MAX};
+  SliceSizes slice_sizes_{.unsliced_max = SIZE_MAX, .unsliced_bytes_max = SIZE_MAX};
   RowListener* slice_listener_ = nullptr;
   RemoteChanges* remote_changes_ = nullptr;
   BacklogBudget budget_;

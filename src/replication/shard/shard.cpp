@@ -101,6 +101,12 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
   slots_.CountRemote(&remote_changes_);
   slots_.SliceEvents(options.slices, &feed_);
   coordinator_.SetPassOn(std::bind_front(&Router::Route, &router_));
+  ChoosePieces();
+}
+
+void Shard::ChoosePieces() {
+  outbox_.SplitAbove(context_.view->Supports(kPiecesLevel) ? context_.options.pieces.whole_bytes_max
+                                                           : SIZE_MAX);
 }
 
 Shard::~Shard() {
@@ -155,6 +161,7 @@ void Shard::Tick() {
   context_.patience.Tick(now_us);
   if (!bus_.is_ready()) feed_.OnReachChanged();  // a lone node sees no other event
   bus_.Tick();
+  outbox_.Tick();
   invalidator().Tick();
   transactions_.Tick();  // also after a failure, so that their clients get an answer
   if (links_for_reads_) router_.OnTick(now_us);
@@ -209,6 +216,7 @@ void Shard::ReportLongWork(uint64_t now_us) {
 void Shard::SetView(ClusterViewPtr view) {
   const ClusterViewPtr before = std::exchange(context_.view, std::move(view));
   feed_.OnReachChanged();
+  ChoosePieces();
   ownership_sync_.UpdateFounders();
   const bool wants_others = before->ring != context_.view->ring ||
                             before->founders != context_.view->founders ||
@@ -276,6 +284,7 @@ void Shard::OnPeerUp(NodeId peer, uint64_t incarnation) {
   // A new incarnation may run on another machine, whose monotonic clock is different.
   PeerDelay& known = delays_[peer];
   if (known.incarnation != incarnation) known = {incarnation, {}};
+  outbox_.OpenLane(peer, context_.options.pieces, static_cast<uint16_t>(context_.options.loop_index));
   if (links_for_reads_) {
     links_for_reads_->insert(peer);
     return router_.SetLinksAfterFailure(*links_for_reads_);
@@ -293,6 +302,9 @@ void Shard::OnPeerUp(NodeId peer, uint64_t incarnation) {
 }
 
 void Shard::OnPeerDown(NodeId peer) {
+  outbox_.CloseLane(peer);
+  // The peer's other loops have their own links, which may still be up.
+  pieces_[peer].erase(static_cast<uint16_t>(context_.options.loop_index));
   if (!links_for_reads_) return ForgetPeer(peer);
   links_for_reads_->erase(peer);
   router_.SetLinksAfterFailure(*links_for_reads_);

@@ -18,6 +18,10 @@ bool IsForEveryLoop(const Message& message) {
          std::holds_alternative<OwnershipMessage>(message) || std::holds_alternative<WorkingMessage>(message);
 }
 
+void SetSentTime(uint64_t frame_left_ms, ForwardMessage* forward) {
+  forward->request.sent_ms = frame_left_ms > forward->age_ms ? frame_left_ms - forward->age_ms : 1;
+}
+
 }  // namespace
 
 void Shard::OnFrame(NodeId peer, std::string_view frame) {
@@ -27,8 +31,7 @@ void Shard::OnFrame(NodeId peer, std::string_view frame) {
   if (Status s = hybrid_.Observe(reader.time(), context_.clock->WallMs()); !s.ok()) {
     if (context_.stats.clock_refused++ == 0 && context_.log) context_.log(peer.ToHex() + ": " + s.message());
   }
-  const uint64_t now_ms = context_.NowMs();
-  const uint64_t left_ms = now_ms - std::min(now_ms, delays_[peer].delay.LateMs(reader.sent_ms(), now_ms));
+  const uint64_t left_ms = WhenLeftMs(peer, reader);
   // Each message of a frame usually concerns a different slot, which is not in the cache. Messages are
   // therefore read ahead, and their memory is prefetched step by step until they are handled.
   const auto at = [this](size_t place) -> Ahead& { return ahead_[place % kMessagesAhead]; };
@@ -53,9 +56,32 @@ void Shard::OnFrame(NodeId peer, std::string_view frame) {
     }
   }
   context_.stats.unknown_messages += reader.unknown();
-  if (reader.ok()) return;
+  if (!reader.ok()) NoteMalformedFrame(peer);
+}
+
+void Shard::NoteMalformedFrame(NodeId peer) {
   ++context_.stats.bad_frames;
   if (context_.log) context_.log("malformed frame from " + peer.ToHex());
+}
+
+// On our monotonic clock.
+uint64_t Shard::WhenLeftMs(NodeId peer, const FrameReader& frame) {
+  const uint64_t now_ms = context_.NowMs();
+  return now_ms - std::min(now_ms, delays_[peer].delay.LateMs(frame.sent_ms(), now_ms));
+}
+
+void Shard::OnPiece(NodeId from, const PieceMessage& piece) {
+  outbox_.Send(from, PieceAckMessage{piece.loop, piece.number});
+  OnPartOfFrame(from);
+  std::optional<std::string> value = pieces_[from][piece.loop].Add(piece);
+  if (!value) return;
+  FrameReader rest(piece.rest);
+  Message message;
+  const auto join = [&] { return rest.Next(&message) && JoinValue(*std::move(value), &message); };
+  const uint64_t left_ms = WhenLeftMs(from, rest);
+  if (!context_.work.ResultOf(piece.value_bytes, join)) return NoteMalformedFrame(from);
+  if (auto* forward = std::get_if<ForwardMessage>(&message)) SetSentTime(left_ms, forward);
+  Deliver(from, &message);
 }
 
 bool Shard::ReadAhead(FrameReader* reader, uint64_t left_ms, Ahead* ahead) {
@@ -69,7 +95,7 @@ bool Shard::ReadAhead(FrameReader* reader, uint64_t left_ms, Ahead* ahead) {
   }
   if (ahead->slot) coordinator_.prefetcher().Pointers(*ahead->slot);
   if (auto* forward = std::get_if<ForwardMessage>(&ahead->message)) {
-    forward->request.sent_ms = left_ms > forward->age_ms ? left_ms - forward->age_ms : 1;
+    SetSentTime(left_ms, forward);
   } else if (const auto* message = std::get_if<EventMessage>(&ahead->message)) {
     const std::string_view row_key = causality::FirstRowKeyOf(*message->event);
     if (!row_key.empty()) {
@@ -96,6 +122,8 @@ size_t Shard::LoopOf(const Message& message) const {
   if (const auto* reply = std::get_if<TurnProbeReplyMessage>(&message)) {
     return reply->loop % context_.options.loop_count;
   }
+  if (const auto* ack = std::get_if<PieceAckMessage>(&message))
+    return ack->loop % context_.options.loop_count;
   if (const auto* answer = std::get_if<PruneAnswerMessage>(&message)) {
     return IncarnationPruner::LoopOfRound(answer->round) % context_.options.loop_count;
   }
@@ -149,8 +177,10 @@ void Shard::OnMessage(NodeId from, Message message) {
 
 bool Shard::Accepts(const Message& message) const {
   if (!failed_) return true;
-  return links_for_reads_ && (std::holds_alternative<ForwardReplyMessage>(message) ||
-                              std::holds_alternative<GossipMessage>(message));
+  return links_for_reads_ &&
+         (std::holds_alternative<ForwardReplyMessage>(message) ||
+          std::holds_alternative<GossipMessage>(message) || std::holds_alternative<PieceMessage>(message) ||
+          std::holds_alternative<PieceAckMessage>(message));
 }
 
 void Shard::Handle(NodeId from, Message& message) {
@@ -206,6 +236,8 @@ void Shard::Handle(NodeId from, Message& message) {
     void operator()(TransferAskMessage& m) { shard.transfer_source_.OnAsk(from, m); }
     void operator()(TransferGrantMessage& m) { shard.transfer_target_.OnGiven(from, m); }
     void operator()(ReachCheckMessage& m) { shard.transfer_target_.OnReach(from, m); }
+    void operator()(PieceMessage& m) { shard.OnPiece(from, m); }
+    void operator()(PieceAckMessage& m) { shard.outbox_.OnPieceAck(from, m.number); }
     void operator()(WorkingMessage& /*m*/) {
       shard.context_.patience.NoteLongWork(shard.context_.clock->MonotonicUs());
     }

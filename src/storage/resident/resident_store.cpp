@@ -169,6 +169,12 @@ void ResidentStore::PutOwned(Table table, std::string_view key, std::string valu
   disk_->PutOwned(table, key, std::move(value));
 }
 
+void ResidentStore::PutUncached(Table table, std::string_view key, std::string value) {
+  PutOwned(table, key, std::move(value));
+  Entry* const entry = entries_->Find(table, key, HashEntry(table, key));
+  if (entry != nullptr && !entry->is_dirty) entries_->ClearValue(entry, Entry::State::kUnknown);
+}
+
 void ResidentStore::PutSlotState(SlotId slot, std::string_view value) {
   if (!failure_.ok()) return disk_->PutSlotState(slot, value);
   if (!ORRERY_MUTATION("slot-state-not-journaled"))
@@ -216,15 +222,7 @@ void ResidentStore::NoteStored(Entry* entry, std::optional<std::string_view> val
     journal_->Add({Change::Kind::kStored, entry->table(), entry->key()});
   entry->may_be_journaled = false;
   entries_->MarkClean(entry);
-  if (value) {
-    SetStoredValue(entry, *value);
-    // The rows of one huge string must not displace all others.
-    if (value->size() >= limits_.large_value_bytes &&
-        writes_->CountLargeValue(value->size()) > limits_.ValueBytesMax())
-      entries_->ClearValue(entry, Entry::State::kUnknown);
-  } else {
-    SetAbsent(entry);
-  }
+  value ? SetStoredValue(entry, *value) : SetAbsent(entry);
   entries_->MakeRoom(limits_.BytesWithinATurn(entries_->dirty_bytes()));
 }
 

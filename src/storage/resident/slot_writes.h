@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <string_view>
 #include <vector>
@@ -16,12 +15,7 @@ class SlotWrites {
  public:
   /// The number of the pending batch.
   uint64_t batch() const { return batch_; }
-  void OnCommit() {
-    ++batch_;
-    large_bytes_ = 0;
-  }
-  /// Returns the bytes of all large values in the pending batch.
-  size_t CountLargeValue(size_t bytes) { return large_bytes_ += bytes; }
+  void OnCommit() { ++batch_; }
   /// REQUIRES: the key begins with a slot, here and below.
   void OnWrite(std::string_view key) { last_batch_[LeadingSlot(key)] = batch_; }
   /// Whether this batch or a later one has written the key's slot.
@@ -31,7 +25,6 @@ class SlotWrites {
 
  private:
   uint64_t batch_ = 1;
-  size_t large_bytes_ = 0;
   std::vector<uint64_t> last_batch_ = std::vector<uint64_t>(kSlotCount);
 };
 

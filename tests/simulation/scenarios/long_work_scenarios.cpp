@@ -28,7 +28,9 @@ class LongWorkScenario : public testing::Test, protected Scenario {
     return options;
   }
 
-  LongWorkScenario() : Scenario(WithTinySteps()) { RunFor(kNoticedUs); }
+  explicit LongWorkScenario(const Options& options = WithTinySteps()) : Scenario(options) {
+    RunFor(kNoticedUs);
+  }
   replication::Shard& ShardOf(size_t node) { return cluster().node(node).ShardOf(slot()); }
   const replication::SlotReplica& ReplicaOf(size_t node) { return ShardOf(node).slots().At(slot()); }
   void RunUntil(const std::function<bool()>& condition) {
@@ -123,7 +125,7 @@ TEST_F(LongWorkScenario, DumpTakesBreaksWhileItEncodes) {
 
 TEST_F(LongWorkScenario, ImageWaitsForTheLastSlice) {
   Send(home(0), WithMembers("SADD", set_, 3000));
-  RunUntil([this] { return ReplicaOf(home(2)).is_unfinished(); });
+  RunUntil([this] { return ReplicaOf(home(0)).is_unfinished(); });
   MergeFromFirstHome();
   RunFor(kNoticedUs);
   EXPECT_EQ(ShardOf(home(2)).stats().merges_done, 1u);
@@ -161,6 +163,109 @@ TEST_F(LongWorkScenario, NoLimitEndsALongCommandOrThoseBehindIt) {
   EXPECT_EQ(Await(behind), ":1\r\n");
   EXPECT_GT(cluster().scheduler().now_us() - begun_us, 2 * cluster().options().shard.request_timeout_us);
   Settle();
+}
+
+TEST_F(LongWorkScenario, CrashWhileAnEventIsStoredAheadLeavesNothing) {
+  const auto has_pieces = [this] {
+    const std::string prefix = storage::SlotPrefix(slot()) + replication::StoredEvent::kMark;
+    return ShardOf(home(2)).context().store->Scan(storage::Table::kSlots, prefix)->Valid();
+  };
+  Send(home(0), WithMembers("SADD", set_, 1000));
+  RunUntil(has_pieces);
+  ASSERT_TRUE(ReplicaOf(home(2)).clock().empty());
+  cluster().CrashNode(home(2), SIZE_MAX, 1000);
+  cluster().StartNode(home(2));
+  EXPECT_FALSE(has_pieces());
+  Settle();
+  EXPECT_EQ(ReplicaOf(home(2)).row_count(), 1000u);
+  EXPECT_FALSE(has_pieces());
+}
+
+TEST_F(LongWorkScenario, ScopeThatIsRepeatedAfterACrashLosesNothing) {
+  Await(Send(home(0), WithMembers("SADD", set_, 200)));
+  Settle();
+  const char* const refill =
+      "redis.call('del', KEYS[1]) for i = 1, 100 do redis.call('sadd', KEYS[1], i) end";
+  Send(home(0), {"EVAL", refill, "1", set_});
+  RunUntil([this] { return ReplicaOf(home(0)).row_count() < 200; });
+  RunUntil([this] { return ReplicaOf(home(0)).row_count() >= 10; });
+  cluster().CrashNode(home(0), SIZE_MAX, 1000);
+  cluster().StartNode(home(0));
+  EXPECT_TRUE(ReplicaOf(home(0)).has_unfinished_event());
+  Settle();
+  EXPECT_EQ(ReplicaOf(home(0)).row_count(), 100u);
+}
+
+class LongMessageScenario : public LongWorkScenario {
+ protected:
+  static Options WithTinyPieces() {
+    Options options = WithTinySteps();
+    options.shard.pieces = {.whole_bytes_max = 1000, .piece_bytes = 100, .unacknowledged_max = 2};
+    options.shard.paused_bytes_max = 0;
+    return options;
+  }
+
+  LongMessageScenario() : LongWorkScenario(WithTinyPieces()) {}
+  void RunUntilAPieceIsSent() {
+    const uint64_t before = Times("piece of a long message sent");
+    RunUntil([&] { return Times("piece of a long message sent") > before; });
+  }
+
+  const std::string value_ = std::string(5000, 'v');
+};
+
+TEST_F(LongMessageScenario, OtherSlotsOvertakeALongEvent) {
+  const Call* slow = Send(home(0), 'a', "SET", {value_});
+  RunUntilAPieceIsSent();
+  const Call* quick = Send(home(1), {"SET", cluster().KeysOf(cluster().slots()[1])[0], "1"});
+  RunUntil([quick] { return quick->reply.has_value(); });
+  EXPECT_TRUE(ReplicaOf(home(1)).clock().empty());
+  EXPECT_EQ(Await(slow), "+OK\r\n");
+  Settle();
+}
+
+TEST_F(LongMessageScenario, CommandsOfOneSlotKeepTheirOrder) {
+  Send(home(1), 'a', "SET", {value_});
+  EXPECT_EQ(Do(home(1), 'a', "GET"), "$5000\r\n" + value_ + "\r\n");
+  Settle();
+}
+
+TEST_F(LongMessageScenario, HomeThatCrashesAmongThePiecesCatchesUp) {
+  const Call* set = Send(home(0), 'a', "SET", {value_});
+  RunUntilAPieceIsSent();
+  RunUntilAPieceIsSent();
+  cluster().CrashNode(home(2), SIZE_MAX, 1000);
+  cluster().StartNode(home(2));
+  EXPECT_EQ(Await(set), "+OK\r\n");
+  Settle();
+  EXPECT_EQ(ReplicaOf(home(2)).row_count(), 1u);
+}
+
+TEST_F(LongMessageScenario, EventOnItsWayIsNotSentAgain) {
+  Send(home(0), 'a', "SET", {value_});
+  RunUntilAPieceIsSent();
+  ShardOf(home(0)).OnMessage(cluster().node(home(2)).id(), replication::ClockMessage{slot(), true, {}});
+  RunFor(kNoticedUs);
+  EXPECT_EQ(ShardOf(home(2)).stats().events_duplicate, 0u);
+  Settle();
+}
+
+// Regression: an MGET of large values built up to 2 GiB in each of its slots at once.
+TEST_F(LongMessageScenario, LargeCommandsRunOneAfterTheOther) {
+  std::string other = "other";
+  while (SlotOf(other) == slot() ||
+         ShardOf(home(0)).context().Homes(SlotOf(other)).front() != cluster().node(home(0)).id())
+    other += 'x';
+  const auto is_paused = [this](const std::string& key) {
+    return ShardOf(home(0)).context().IsPaused(SlotOf(key));
+  };
+  Command larger = WithMembers("RPUSH", Key('a'), 3000);
+  larger[2] = std::string(100'000, 'v');
+  Send(home(0), std::move(larger));
+  Send(home(0), WithMembers("RPUSH", other, 100));
+  RunUntil([&] { return is_paused(Key('a')) && is_paused(other); });
+  RunUntil([&] { return !is_paused(Key('a')) || !is_paused(other); });
+  EXPECT_TRUE(is_paused(other));
 }
 
 // The third home has missed a large set, and no backlog has it any more.
@@ -225,7 +330,12 @@ TEST_F(LongMergeScenario, RemovalWaitsForTheWalk) {
   const uint64_t waited = Times("event waited for an occupied slot");
   cluster().PauseNode(behind_);
   EXPECT_EQ(Do(home(0), 'm', "DEL"), ":1\r\n");
+  const auto events = ReplicaOf(home(0)).backlog().Of(cluster().node(home(0)).actor(), 0, 1);
+  ASSERT_TRUE(events);
   cluster().ResumeNode(behind_);
+  ASSERT_TRUE(IsWalking());
+  // The coordinator's link may not be up yet.
+  ShardOf(behind_).OnMessage(cluster().node(home(0)).id(), replication::EventMessage{0, events->front()});
   ExpectAtRest(0);
   EXPECT_GT(Times("event waited for an occupied slot"), waited);
 }
@@ -255,6 +365,15 @@ TEST_F(UsualStepsScenario, ReadOfFewButLargeRowsPauses) {
   const uint64_t paused = Times("command paused");
   EXPECT_EQ(Do(home(0), 'a', "BITCOUNT"), ":3000000\r\n");
   EXPECT_GT(Times("command paused"), paused);
+}
+
+TEST_F(UsualStepsScenario, LargeStringTravelsInPiecesAndIsAppliedInSlices) {
+  RunFor(kNoticedUs);
+  const uint64_t pieces = Times("piece of a long message sent"), sliced = Times("event applied in slices");
+  EXPECT_EQ(Do(home(1), 'a', "SET", {std::string(8'400'000, '\x01')}), "+OK\r\n");
+  EXPECT_EQ(Do(home(2), 'a', "BITCOUNT"), ":8400000\r\n");
+  EXPECT_GT(Times("piece of a long message sent"), pieces);
+  EXPECT_GT(Times("event applied in slices"), sliced);
 }
 
 }  // namespace

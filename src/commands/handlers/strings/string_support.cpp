@@ -14,7 +14,9 @@ using types::StringKey;
 
 void ReplyValue(CommandContext& context, const StringKey& key) {
   if (key.type() != KeyType::kString) return context.reply.Null();
-  if (context.reply.has_overflowed()) return;  // a large value takes long to put together
+  if (key.is_chunked())
+    return context.reply.BulkString(key.Length(),
+                                    [&](std::string* out) { key.AppendTo(0, UINT64_MAX, out); });
   std::string scratch;
   context.reply.BulkString(key.Show(&scratch));
 }

@@ -21,14 +21,8 @@ constexpr size_t kChunkIndexBytes = 4;
 constexpr uint64_t kSingleReadsMax = 4;
 // Each chunk's row repeats the key, so a long key gets larger chunks.
 constexpr size_t kKeyBytesOfUsualChunks = 512;
-// Even few rows may give this many bytes. After a break, the node expects a long step.
-constexpr uint64_t kLongReadBytes = 4 << 20;
-
-// Breaks come after a number of rows, and a chunk's row takes as long as many usual ones.
-void MayTakeBreakAfter(std::string_view payload, const storage::Transaction& transaction) {
-  constexpr size_t kBytesPerRow = 1024;
-  for (size_t rows = payload.size() / kBytesPerRow; rows > 0; --rows) transaction.MayTakeBreak();
-}
+// A sparse value has few rows and many zeros. A read takes a break after it has made this many.
+constexpr uint64_t kClearedBytes = 2 << 20;
 
 std::string PrefixOfChunks(std::string_view row_key, const causality::Dot& birth) {
   std::string prefix = WithTag(row_key, RowTag::kChunk);
@@ -162,7 +156,6 @@ void ChunkedValue::VisitRows(uint64_t first, uint64_t end, const OnRow& on_row) 
   const std::string from = is_all ? std::string() : ChunkKey(RowOfChunk(first));
   transaction_.Scan(prefix, from, [&](std::string_view chunk_key, const Row& row) {
     if (!chunk_key.starts_with(prefix_)) return true;
-    MayTakeBreakAfter(row.cells.front().payload, transaction_);
     const uint64_t index = ReadBigEndian64(chunk_key.substr(prefix_.size())) >> (64 - 8 * kChunkIndexBytes);
     return index < end && on_row(index, row.cells.front().payload);
   });
@@ -197,22 +190,30 @@ void ChunkedValue::Visit(uint64_t offset, uint64_t length, const StringKey::Byte
     transaction_.Fail(Status::Refused("-ERR parts of this value are lost; set or delete the key\r\n"));
 }
 
-std::string ChunkedValue::Read(uint64_t offset, uint64_t length) const {
+void ChunkedValue::AppendTo(uint64_t offset, uint64_t length, std::string* out) const {
+  constexpr size_t kTrailerBytes = 64;  // what the caller appends next must not copy the value
   length = LengthWithin(offset, length);
-  if (length >= kLongReadBytes) transaction_.TakeBreak();
-  std::string read;
-  read.reserve(length);
+  const size_t start = out->size();
+  transaction_.CountBytes(length);
+  transaction_.MayTakeBreak();
+  out->reserve(start + length + kTrailerBytes);
+  while (out->size() < start + length) {
+    out->resize(std::min(out->size() + kClearedBytes, start + length));
+    if (out->size() < start + length) transaction_.TakeBreak();
+  }
   Visit(offset, length, [&](uint64_t at, std::string_view bytes) {
-    read.resize(at - offset);
-    read.append(bytes);
+    bytes.copy(&(*out)[start + at - offset], bytes.size());
     return true;
   });
-  read.resize(length);
+}
+
+std::string ChunkedValue::Read(uint64_t offset, uint64_t length) const {
+  std::string read;
+  AppendTo(offset, length, &read);
   return read;
 }
 
 ChunkedValue::Contents ChunkedValue::Copy() const {
-  if (layout_.stored_chunks * layout_.chunk_bytes >= kLongReadBytes) transaction_.TakeBreak();
   Contents contents{layout_, {}};
   VisitRows(0, ChunksFor(size()), [&](uint64_t index, std::string_view payload) {
     contents.rows.emplace_back(index, payload);

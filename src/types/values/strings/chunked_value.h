@@ -39,6 +39,7 @@ class ChunkedValue {
   uint64_t size() const { return layout_.size; }
   /// See StringKey::VisitBytes. Fails the transaction if chunks are missing.
   void Visit(uint64_t offset, uint64_t length, const StringKey::BytesVisitor& visit) const;
+  void AppendTo(uint64_t offset, uint64_t length, std::string* out) const;
   std::string Read(uint64_t offset, uint64_t length) const;
   Contents Copy() const;
 

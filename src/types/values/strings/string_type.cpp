@@ -71,11 +71,15 @@ size_t StringKey::Length() const {
 }
 
 std::string StringKey::Read(uint64_t offset, uint64_t length) const {
-  if (const Cell* cell = ChunkedCell())
-    return ChunkedValue(&transaction(), row_key(), *cell).Read(offset, length);
   std::string read;
-  VisitBytes(offset, length, [&read](uint64_t, std::string_view bytes) { return read = bytes, true; });
+  AppendTo(offset, length, &read);
   return read;
+}
+
+void StringKey::AppendTo(uint64_t offset, uint64_t length, std::string* out) const {
+  if (const Cell* cell = ChunkedCell())
+    return ChunkedValue(&transaction(), row_key(), *cell).AppendTo(offset, length, out);
+  VisitBytes(offset, length, [out](uint64_t, std::string_view bytes) { return out->append(bytes), true; });
 }
 
 void StringKey::VisitBytes(uint64_t offset, uint64_t length, const BytesVisitor& visit) const {

@@ -1,0 +1,153 @@
+#include "replication/protocol/slow_lane.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orrery/base/marks.h"
+
+namespace orrery::replication {
+namespace {
+
+// Null unless the message is an event or a hint.
+causality::EventPtr* EventIn(Message* message) {
+  if (auto* const hint = std::get_if<HintMessage>(message)) return &hint->event;
+  auto* const event = std::get_if<EventMessage>(message);
+  return event != nullptr ? &event->event : nullptr;
+}
+
+Parcel SplitRequest(const ForwardMessage& forward) {
+  constexpr size_t kOtherFieldsBytes = 1024;
+  const Request& request = forward.request;
+  Request stub({}, request.slot);
+  stub.args.Append("");
+  Parcel parcel =
+      Parcel::Whole(request.slot, ForwardMessage{forward.request_id, forward.hops, forward.age_ms,
+                                                 forward.count, std::move(stub), forward.resumes_after});
+  std::string value;
+  value.reserve(RequestBytes(request) + request.args.size() * kVarintBytesMax + kOtherFieldsBytes);
+  Encoder out(&value);
+  EncodeRequest(request, &out);
+  parcel.value = std::make_shared<const std::string>(std::move(value));
+  return parcel;
+}
+
+size_t BytesOf(const Parcel& parcel) {
+  return sizeof(parcel) + parcel.frame.size() + (parcel.value != nullptr ? parcel.value->size() : 0);
+}
+
+}  // namespace
+
+// ---- messages and their values ----
+
+bool HasSeparableValue(const Message& message) {
+  return std::holds_alternative<ForwardMessage>(message) || std::holds_alternative<EventMessage>(message) ||
+         std::holds_alternative<HintMessage>(message);
+}
+
+Parcel Parcel::Whole(SlotId slot, const Message& message) {
+  Parcel parcel{slot, BeginFrame(0, 0), nullptr};
+  AppendMessage(message, &parcel.frame);
+  return parcel;
+}
+
+Parcel Parcel::Split(SlotId slot, const Message& message) {
+  if (const auto* const forward = std::get_if<ForwardMessage>(&message)) return SplitRequest(*forward);
+  Message rest = message;
+  causality::EventPtr& event = *EventIn(&rest);
+  std::shared_ptr<const std::string> value(event, &event->bytes);
+  event = causality::MakeEventPtr({slot, event->dot, 0, {}, {}});
+  return {slot, Whole(slot, rest).frame, std::move(value)};
+}
+
+Parcel Parcel::SplitReply(SlotId slot, ForwardReplyMessage&& reply) {
+  auto value = std::make_shared<const std::string>(std::exchange(reply.response.reply, {}));
+  return {slot, Whole(slot, std::move(reply)).frame, std::move(value)};
+}
+
+bool JoinValue(std::string value, Message* message) {
+  Decoder in(value);
+  if (auto* const forward = std::get_if<ForwardMessage>(message)) {
+    forward->request = DecodeRequest(&in);
+    return in.done();
+  }
+  if (auto* const reply = std::get_if<ForwardReplyMessage>(message)) {
+    reply->response.reply = std::move(value);
+    return true;
+  }
+  causality::EventPtr* const event = EventIn(message);
+  if (event == nullptr || in.GetU16() != (*event)->slot || causality::DecodeDot(&in) != (*event)->dot)
+    return false;
+  *event = std::make_shared<const causality::EncodedEvent>(
+      causality::EncodedEvent{(*event)->slot, (*event)->dot, std::move(value)});
+  return true;
+}
+
+// ---- sending ----
+
+void SlowLane::Add(Parcel parcel, bool is_durable) {
+  ++counts_[parcel.slot];
+  bytes_ += BytesOf(parcel);
+  (is_durable ? durable_ : now_).push_back(std::move(parcel));
+}
+
+void SlowLane::Uncount(const Parcel& parcel) {
+  if (--counts_[parcel.slot] == 0) counts_.erase(parcel.slot);
+  bytes_ -= BytesOf(parcel);
+}
+
+void SlowLane::DropDurableIf(const std::function<bool(const Parcel&)>& condition) {
+  for (Parcel& parcel : std::exchange(durable_, {}))
+    condition(parcel) ? Uncount(parcel) : durable_.push_back(std::move(parcel));
+}
+
+// A parcel has the time at which it got in line, so that the receiver knows the true age of a request.
+void SlowLane::Release(bool durable_ones, const std::string& frame_start, const SendFrame& send) {
+  for (Parcel& parcel : std::exchange(durable_ones ? durable_ : now_, {})) {
+    parcel.frame.replace(0, frame_start.size(), frame_start);
+    line_.push_back(std::move(parcel));
+  }
+  while (!line_.empty()) {
+    Parcel& first = line_.front();
+    if (first.value != nullptr && !MaySendPiece()) return;
+    if (first.value != nullptr && !SendPiece(frame_start, send)) continue;
+    Uncount(first);
+    if (first.value == nullptr) send(std::move(first.frame));
+    line_.pop_front();
+  }
+}
+
+bool SlowLane::MaySendPiece() const {
+  return sent_ - acknowledged_ < sizes_.unacknowledged_max || bytes_ - offset_ > sizes_.waiting_bytes_max ||
+         ORRERY_MUTATION("pieces-sent-at-once");
+}
+
+bool SlowLane::SendPiece(const std::string& frame_start, const SendFrame& send) {
+  ORRERY_MARK("piece of a long message sent");
+  const std::string_view value = *line_.front().value;
+  PieceMessage piece{loop_, ++sent_, value.size(), offset_, value.substr(offset_, sizes_.piece_bytes), {}};
+  offset_ = (offset_ + piece.bytes.size()) % value.size();
+  if (offset_ == 0) piece.rest = line_.front().frame;
+  std::string frame = frame_start;
+  AppendMessage(piece, &frame);
+  send(std::move(frame));
+  return offset_ == 0;
+}
+
+// The number may be one of an earlier link.
+void SlowLane::OnAck(uint64_t number) {
+  acknowledged_ = std::clamp(number, acknowledged_, sent_);
+}
+
+// ---- receiving ----
+
+std::optional<std::string> PieceCollector::Add(const PieceMessage& piece) {
+  if (piece.offset == 0) {
+    std::string().swap(value_);
+    value_.reserve(piece.value_bytes);
+  }
+  if (piece.offset != value_.size()) return std::nullopt;
+  value_.append(piece.bytes);
+  return value_.size() == piece.value_bytes ? std::optional(std::exchange(value_, {})) : std::nullopt;
+}
+
+}  // namespace orrery::replication

@@ -1,0 +1,92 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "replication/protocol/messages.h"
+
+namespace orrery::replication {
+
+struct PieceSizes {
+  size_t whole_bytes_max = 4 << 20;  ///< a larger value travels in pieces
+  size_t piece_bytes = 512 << 10;
+  size_t unacknowledged_max = 8;
+  /// If more waits, pieces leave without acknowledgements. The link then applies its own limit.
+  size_t waiting_bytes_max = size_t{2} << 30;
+};
+
+/// One message in a SlowLane.
+struct Parcel {
+  /// These take the message's value out of it. Only a request's is copied. REQUIRES: HasSeparableValue.
+  static Parcel Split(SlotId slot, const Message& message);
+  static Parcel SplitReply(SlotId slot, ForwardReplyMessage&& reply);
+  static Parcel Whole(SlotId slot, const Message& message);
+
+  SlotId slot = 0;
+  std::string frame;
+  std::shared_ptr<const std::string> value;  ///< null if the frame has all of the message
+};
+
+/// True for requests, events and hints.
+bool HasSeparableValue(const Message& message);
+/// Undoes the split. Returns false if the value does not fit the message.
+[[nodiscard]] bool JoinValue(std::string value, Message* message);
+
+/// Sends long messages to one peer in pieces, so that they do not hold up the link
+/// (docs/internals/peer-protocol.md). Later messages of the same slot wait behind them, and all others
+/// overtake them. Owned by the Outbox; it ends with its link.
+class SlowLane {
+ public:
+  using SendFrame = std::function<void(std::string frame)>;
+
+  SlowLane(const PieceSizes& sizes, uint16_t loop) : sizes_(sizes), loop_(loop) {}
+
+  bool empty() const { return counts_.empty(); }
+  /// Whether the slot's next message must take this lane.
+  bool Has(SlotId slot) const { return counts_.contains(slot); }
+  /// The parcel waits for Release.
+  void Add(Parcel parcel, bool is_durable);
+  /// Drops unreleased parcels that wait for the commit.
+  void DropDurableIf(const std::function<bool(const Parcel&)>& condition);
+  /// Puts parcels in line, and sends what may leave. frame_start: from BeginFrame.
+  void Release(bool durable_ones, const std::string& frame_start, const SendFrame& send);
+
+  void OnAck(uint64_t number);
+  /// Lets one more piece leave, because acknowledgements may take another link, and get lost there.
+  void Tick() { OnAck(acknowledged_ + 1); }
+
+ private:
+  bool MaySendPiece() const;
+  /// Returns whether it was the last of the first parcel.
+  bool SendPiece(const std::string& frame_start, const SendFrame& send);
+  void Uncount(const Parcel& parcel);
+
+  const PieceSizes sizes_;
+  const uint16_t loop_;
+  std::vector<Parcel> now_;
+  std::vector<Parcel> durable_;
+  std::deque<Parcel> line_;
+  std::map<SlotId, size_t> counts_;  ///< of all these parcels
+  size_t bytes_ = 0;                 ///< likewise
+  size_t offset_ = 0;                ///< in the value of the first in line
+  uint64_t sent_ = 0;
+  uint64_t acknowledged_ = 0;
+};
+
+/// Puts the pieces from one loop of a peer together.
+class PieceCollector {
+ public:
+  /// Returns the value with its last piece. Ignores a value of which it has missed pieces.
+  std::optional<std::string> Add(const PieceMessage& piece);
+
+ private:
+  std::string value_;
+};
+
+}  // namespace orrery::replication

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <cstddef>
+
+namespace orrery::replication {
+
+/// How large events and merges are divided. The steps of an event are its scopes and its changes of rows.
+struct SliceSizes {
+  size_t unsliced_max = 4096;  ///< an event or merge with more steps is applied in slices
+  size_t slice = 512;
+  size_t unsliced_bytes_max = 8 << 20;  ///< likewise for an event, if it has several steps
+  size_t slice_bytes = 1 << 20;
+
+  bool NeedsSlices(size_t steps, size_t bytes) const {
+    return steps > unsliced_max || (steps > 1 && bytes > unsliced_bytes_max);
+  }
+};
+
+}  // namespace orrery::replication

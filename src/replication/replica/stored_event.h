@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "orrery/causality/event.h"
+#include "orrery/storage/row_store.h"
+#include "replication/replica/slice_sizes.h"
+
+namespace orrery::replication {
+
+/// An event that needs slices, with its copy in the store. The copy is written a piece at a time, and has no
+/// effect until the slot's state says so. A slot has at most one. Owned by the SlotReplica.
+class StoredEvent {
+ public:
+  /// Follows the slot in the keys of the pieces, in Table::kSlots.
+  static constexpr char kMark = 'e';
+
+  /// The store must outlive this object.
+  StoredEvent(causality::EventPtr encoded, storage::RowStore* store);
+  /// Reads the copy after a start. Returns null if it is missing or cannot be read.
+  static std::unique_ptr<StoredEvent> Load(SlotId slot, storage::RowStore* store);
+
+  /// Checks and stores the next piece, if there is one. Returns whether the end is reached.
+  bool StoreNextPiece(const SliceSizes& sizes);
+  void DeletePieces();
+
+  const causality::EventPtr& encoded() const { return encoded_; }
+  /// These need the end to be reached.
+  bool is_well_formed() const { return unstored_.done(); }
+  /// The prefixes of the keys that the slices will change.
+  const std::vector<std::string>& key_prefixes() const { return key_prefixes_; }
+  /// What cannot wait for a slice. Pruning relies on a node to know its commit records, and a flush concerns
+  /// all keys.
+  const causality::Event& urgent() const { return urgent_; }
+
+  /// The steps after those that are done. kCorruption: they do not decode.
+  Result<causality::Event> NextSlice(const SliceSizes& sizes);
+  /// Marks the last result of NextSlice as done. Returns whether that was all.
+  bool EndSlice();
+
+ private:
+  struct Position {
+    size_t scope = 0;
+    causality::EventReader changes;
+  };
+
+  void NoteKeyOf(std::string_view row_key);
+
+  const causality::EventPtr encoded_;
+  storage::RowStore& store_;
+  causality::Event urgent_;
+  std::vector<causality::ScopeRemoval> scopes_;  ///< those that are not urgent
+  std::vector<std::string> key_prefixes_;
+  causality::EventReader unstored_;
+  uint64_t pieces_ = 0;
+  Position done_;
+  Position after_slice_;
+};
+
+}  // namespace orrery::replication
