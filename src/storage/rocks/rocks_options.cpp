@@ -108,13 +108,13 @@ StepSizes StepSizes::ForDataOf(uint64_t data_bytes) const {
     return std::max<uint64_t>(data_bytes / 100 * share, kMegabyte);
   };
   StepSizes sizes = *this;
-  sizes.log_bytes = std::min(log_bytes, percent(64));
-  sizes.flush_bytes = std::min(flush_bytes, percent(40));
-  sizes.level_zero_bytes = percent(40);
+  sizes.log_bytes = std::min(log_bytes, percent(52));
+  sizes.flush_bytes = std::min(flush_bytes, percent(32));
+  sizes.level_zero_bytes = percent(32);
   sizes.file_bytes = std::min(file_bytes, percent(6));
   sizes.first_level_bytes = std::min(first_level_bytes, percent(12));
   sizes.compaction_bytes = std::min(compaction_bytes, percent(36));
-  sizes.backlog_bytes = std::min(backlog_bytes, percent(250));
+  sizes.backlog_bytes = std::min(backlog_bytes, percent(160));
   // A small cache would save little space, and rewrites its files all the time.
   sizes.compresses = sizes.log_bytes == log_bytes;
   return sizes;
@@ -142,7 +142,7 @@ std::unordered_map<std::string, std::string> SizeOptions(const StepSizes& sizes,
           {"soft_pending_compaction_bytes_limit", to_string(sizes.backlog_bytes)},
           {"level0_file_num_compaction_trigger", to_string(compacted_files)},
           {"level0_slowdown_writes_trigger", to_string(slowing_files)},
-          {"level0_stop_writes_trigger", to_string(std::max<uint64_t>(2 * slowing_files, 8))},
+          {"level0_stop_writes_trigger", to_string(2 * slowing_files - 1)},
           {"compression", CompressionOf(sizes, table)}};
 }
 
