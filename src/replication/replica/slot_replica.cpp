@@ -34,7 +34,7 @@ constexpr uint8_t kHasUnfinishedEvent = 1;
 constexpr uint8_t kHasBytes = 2;  // the logical bytes follow
 constexpr uint8_t kBytesAreExact = 4;
 constexpr uint8_t kHasUnfinishedMerge = 8;  // its next slice and its number of slices follow
-// The state does not tell chunks from elements. So many chunks take long enough to need a break.
+// The state does not tell chunks from elements. 32 rows of chunks have 2 MB, and need a break.
 constexpr uint64_t kRowsOfALongString = 32;
 // Larger rows are not copied into the batch; they take the buffer with them.
 constexpr size_t kRowBytesKept = 4096;
