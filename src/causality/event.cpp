@@ -118,14 +118,11 @@ bool EventReader::Next(RowChange* change) {
   return in_.ok();
 }
 
-bool EventReader::ReadRest(std::vector<RowChange>* changes) {
-  changes->resize(changes_left_);
-  for (RowChange& change : *changes) Next(&change);
-  return done();
-}
-
 bool DecodeEvent(std::string_view bytes, Event* event) {
-  return EventReader(bytes, event).ReadRest(&event->changes);
+  EventReader reader(bytes, event);
+  event->changes.resize(reader.changes_left());
+  for (RowChange& change : event->changes) reader.Next(&change);
+  return reader.done();
 }
 
 std::string_view FirstRowKeyOf(const EncodedEvent& event) {

@@ -440,10 +440,7 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
     Stage();
     event->changes.clear();
     rows->clear();
-    staged_->MoveInto(event, rows, [this](size_t bytes) {
-      CountBytes(bytes);
-      MayTakeBreak();
-    });
+    staged_->MoveInto(event, rows, std::bind_front(&Transaction::MayTakeBreakAfter, this));
     std::vector<KeyEvent> kept = std::move(key_events_);
     Discard();
     key_events_ = std::move(kept);

@@ -6,6 +6,7 @@
 #include "orrery/base/check.h"
 #include "orrery/causality/event.h"
 #include "replication/protocol/messages.h"
+#include "replication/protocol/slow_lane.h"
 #include "replication/sample_messages.h"
 
 namespace orrery::replication {
@@ -37,17 +38,34 @@ void CheckEvent(const causality::EventPtr& encoded) {
   ORRERY_CHECK(causality::DecodeEvent(causality::EncodeEvent(event), &again) && again == event);
 }
 
+void CheckMessage(const Message& message) {
+  if (const auto slot = SlotOfMessage(message)) ORRERY_CHECK(*slot < kSlotCount);
+  if (const auto* event = std::get_if<EventMessage>(&message)) CheckEvent(event->event);
+  if (const auto* hint = std::get_if<HintMessage>(&message)) CheckEvent(hint->event);
+}
+
+void CheckAsOnlyPiece(const PieceMessage& piece) {
+  Message joined;
+  if (FrameReader(piece.rest).Next(&joined) && JoinValue(std::string(piece.bytes), &joined))
+    CheckMessage(joined);
+}
+
 void CheckFrame(std::string_view frame) {
   FrameReader reader(frame);
   Message message;
   while (reader.Next(&message)) {
-    if (const auto slot = SlotOfMessage(message)) ORRERY_CHECK(*slot < kSlotCount);
-    if (const auto* event = std::get_if<EventMessage>(&message)) CheckEvent(event->event);
-    if (const auto* hint = std::get_if<HintMessage>(&message)) CheckEvent(hint->event);
+    CheckMessage(message);
+    if (const auto* piece = std::get_if<PieceMessage>(&message)) CheckAsOnlyPiece(*piece);
     CheckRoundTrip(message);
     message = Message();
   }
   ORRERY_CHECK(!reader.Next(&message));
+}
+
+std::string AsOnlyPiece(const Message& message) {
+  const Parcel parcel = Parcel::Split(*SlotOfMessage(message), message);
+  return BeginFrame(77, 78) +
+         Written(PieceMessage{0, 1, parcel.value->size(), 0, *parcel.value, parcel.frame});
 }
 
 /// Its flags announce a strict instant, but the time is 0, which means that there is none.
@@ -82,6 +100,7 @@ Seeds MakeSeeds() {
     seeds.inputs.push_back(replication::BeginFrame(77, 78) + bytes);
     seeds.tokens.push_back(bytes);
     all += bytes;
+    if (replication::HasSeparableValue(message)) seeds.inputs.push_back(replication::AsOnlyPiece(message));
   }
   seeds.inputs.push_back(all);
   seeds.inputs.push_back(replication::BeginFrame(77, 78) + replication::ForwardWithEmptyInstant());

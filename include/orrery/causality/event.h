@@ -69,8 +69,6 @@ class EventReader {
   size_t bytes_left() const { return in_.remaining(); }
   /// Overwrites *change and reuses its memory. Returns false at the end, and at malformed bytes.
   bool Next(RowChange* change);
-  /// The same for all changes that are left. Returns done().
-  [[nodiscard]] bool ReadRest(std::vector<RowChange>* changes);
   bool ok() const { return in_.ok(); }
   /// Whether the whole event has been read, and is well-formed.
   bool done() const { return changes_left_ == 0 && in_.done(); }

@@ -150,6 +150,7 @@ class ResidentStore final : public RowStore {
   void WriteStates(std::string_view prefix) const;
   Entry* FindOrAdd(Table table, std::string_view key, size_t value_bytes) const;
   bool GoesToJournal(size_t value_bytes) const;
+  void BypassJournal(Entry* entry);
   void NoteStored(Entry* entry, std::optional<std::string_view> value);
   void MakeDirty(Entry* entry, bool may_be_stored);
   void SetDirtyValue(Entry* entry, std::string_view value);

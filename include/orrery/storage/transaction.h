@@ -113,6 +113,11 @@ class Transaction {
     if (IsBreakDue() && open_cursors_ == 0) context_.breaks->Take();
   }
 
+  void MayTakeBreakAfter(size_t bytes) const {
+    CountBytes(bytes);
+    MayTakeBreak();
+  }
+
   /// See Breaks::CountBytes. The transaction counts the rows that it reads and writes by itself.
   void CountBytes(size_t bytes) const {
     if (context_.breaks != nullptr) context_.breaks->CountBytes(bytes);

@@ -66,7 +66,7 @@ bool Coordinator::PrepareInPlace() {
     execution.key_events.clear();
     execution.TakeChanges(in_place_.Find(slots[i]));
     if (execution.has_event &&
-        !CheckEventSize(context_.options, ContentBytesOf(execution.event), execution.rows).ok())
+        !CheckSizes(context_.options, ContentBytesOf(execution.event), execution.rows).ok())
       return false;
     runner_.PackIfLarge(&execution);
     if (!execution.status.ok()) return false;

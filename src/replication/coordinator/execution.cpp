@@ -17,7 +17,7 @@ void Execution::TakeChanges(storage::Transaction* transaction) {
 
 void Execution::Pack(const ShardOptions& options, storage::Breaks* breaks) {
   for (; !rows.empty() && status.ok(); breaks->AfterRow()) {
-    status = CheckEventSize(options, 0, {&rows.back(), 1});
+    status = CheckRowSize(options, rows.back().after);
     rows.pop_back();
   }
   size_t content_bytes = 0;
@@ -25,12 +25,12 @@ void Execution::Pack(const ShardOptions& options, storage::Breaks* breaks) {
     content_bytes += ContentBytesOf(change);
     breaks->AfterRow();
   }
-  if (status.ok()) status = CheckEventSize(options, content_bytes, {});
+  if (status.ok()) status = CheckEventSize(options, content_bytes);
   if (status.ok()) {
     packed = std::make_shared<const causality::EncodedEvent>(causality::EncodedEvent{
         event.slot, event.dot,
         causality::EncodeLargeEvent(event, std::bind_front(&storage::Breaks::AfterRow, breaks))});
-    status = CheckEventSize(options, packed->bytes.size(), {});
+    status = CheckEventSize(options, packed->bytes.size());
   }
   for (; !event.changes.empty(); breaks->AfterRow()) event.changes.pop_back();
 }

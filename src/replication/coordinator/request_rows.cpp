@@ -56,16 +56,22 @@ bool NeedsSlices(const SliceSizes& sizes, const causality::Event& event) {
   return sizes.NeedsSlices(steps, 0) || (steps > 1 && sizes.NeedsSlices(steps, ContentBytesOf(event)));
 }
 
-Status CheckEventSize(const ShardOptions& options, size_t event_bytes,
-                      std::span<const storage::RowUpdate> rows) {
-  if (event_bytes > options.event_bytes_max) {
-    ORRERY_MARK("event too large");
-    return Status::Refused(TooLarge("what the command writes", options.event_bytes_max).reply);
-  }
+Status CheckEventSize(const ShardOptions& options, size_t event_bytes) {
+  if (event_bytes <= options.event_bytes_max) return Status::Ok();
+  ORRERY_MARK("event too large");
+  return Status::Refused(TooLarge("what the command writes", options.event_bytes_max).reply);
+}
+
+Status CheckRowSize(const ShardOptions& options, const causality::Row& row) {
+  if (row.PayloadBytes() <= options.row_bytes_max) return Status::Ok();
+  ORRERY_MARK("row too large");
+  return Status::Refused(TooLarge("the value with its siblings", options.row_bytes_max).reply);
+}
+
+Status CheckSizes(const ShardOptions& options, size_t event_bytes, std::span<const storage::RowUpdate> rows) {
+  if (Status s = CheckEventSize(options, event_bytes); !s.ok()) return s;
   for (const storage::RowUpdate& row : rows) {
-    if (row.after.PayloadBytes() <= options.row_bytes_max) continue;
-    ORRERY_MARK("row too large");
-    return Status::Refused(TooLarge("the value with its siblings", options.row_bytes_max).reply);
+    if (Status s = CheckRowSize(options, row.after); !s.ok()) return s;
   }
   return Status::Ok();
 }

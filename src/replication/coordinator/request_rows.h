@@ -22,8 +22,9 @@ bool AttachRows(const Request& request, storage::Transaction* transaction);
 size_t ContentBytesOf(const causality::Event& event);
 size_t ContentBytesOf(const causality::RowChange& change);
 bool NeedsSlices(const SliceSizes& sizes, const causality::Event& event);
-/// Refuses an event that is too large for other nodes. The message is the RESP error.
-Status CheckEventSize(const ShardOptions& options, size_t event_bytes,
-                      std::span<const storage::RowUpdate> rows);
+/// These refuse what is too large for other nodes. The message is the RESP error.
+Status CheckEventSize(const ShardOptions& options, size_t event_bytes);
+Status CheckRowSize(const ShardOptions& options, const causality::Row& row);
+Status CheckSizes(const ShardOptions& options, size_t event_bytes, std::span<const storage::RowUpdate> rows);
 
 }  // namespace orrery::replication

@@ -307,7 +307,7 @@ AppliedEvent RequestRunner::ApplyEvent(const Execution& execution, const messagi
   context_.work.RunStep(execution.step_bytes, [&] {
     if (!alone && encoded == nullptr) encoded = causality::MakeEventPtr(event);
     const size_t bytes = alone ? ContentBytesOf(event) : encoded->bytes.size();
-    applied.status = CheckEventSize(context_.options, bytes, execution.rows);
+    applied.status = CheckSizes(context_.options, bytes, execution.rows);
     if (!applied.status.ok()) return;
     applied.status = execution.packed != nullptr ? context_.slots->Apply(encoded)
                                                  : context_.slots->ApplyOwn(event, execution.rows, encoded);

@@ -159,16 +159,13 @@ SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold) {
 void SlotHolds::Prepare(Hold* hold, Effect* effect) const {
   if (!hold->part) hold->part = hold->changes.TakeEvent(&hold->part_rows);
   const causality::Event& part = *hold->part;
-  const auto after_change = [hold](size_t bytes) {
-    hold->changes.CountBytes(bytes);
-    hold->changes.MayTakeBreak();
-  };
+  const auto after_change = std::bind_front(&storage::Transaction::MayTakeBreakAfter, &hold->changes);
   effect->reply.part = NeedsSlices(context_.options.slices, part)
                            ? causality::EncodeLargeEvent(part, after_change)
                            : causality::EncodeEvent(part);
   effect->status = hold->changes.status();
   if (effect->status.ok())
-    effect->status = CheckEventSize(context_.options, effect->reply.part.size(), hold->part_rows);
+    effect->status = CheckSizes(context_.options, effect->reply.part.size(), hold->part_rows);
 }
 
 SlotHolds::Effect SlotHolds::Commit(const Request& request, Hold* hold) {

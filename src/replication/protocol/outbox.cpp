@@ -78,6 +78,10 @@ SlowLane* Outbox::LaneFor(NodeId peer, std::optional<SlotId> slot, bool is_long)
   return is_long || must_wait ? &lane->second : nullptr;
 }
 
+bool Outbox::IsLongStep(size_t value_bytes) const {
+  return value_bytes >= kLongBytes && run_step_ != nullptr;
+}
+
 void Outbox::Add(NodeId peer, const Message& message, Queue* queue) {
   const size_t bytes = ValueBytes(message);
   const bool is_long = bytes > whole_bytes_max_ && HasSeparableValue(message);
@@ -86,7 +90,7 @@ void Outbox::Add(NodeId peer, const Message& message, Queue* queue) {
   if (lane == nullptr) return Append(message, bytes, &(*queue)[peer]);
   Parcel parcel;
   const auto pack = [&] { parcel = is_long ? Parcel::Split(*slot, message) : Parcel::Whole(*slot, message); };
-  run_step_&& bytes >= kLongBytes ? run_step_(bytes, pack) : pack();
+  IsLongStep(bytes) ? run_step_(bytes, pack) : pack();
   lane->Add(std::move(parcel), queue == &durable_);
   has_parcels_ = true;
 }
@@ -103,7 +107,7 @@ void Outbox::SendReply(NodeId peer, SlotId slot, ForwardReplyMessage&& reply) {
 }
 
 void Outbox::Append(const Message& message, size_t value_bytes, Frames* frames) {
-  if (run_step_ && value_bytes >= kLongBytes) {
+  if (IsLongStep(value_bytes)) {
     // The message gets its own frame, because others may be sent while it is copied.
     std::string frame = BeginFrame(0, 0);
     run_step_(value_bytes, [&] { AppendMessage(message, &frame); });

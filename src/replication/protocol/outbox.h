@@ -57,6 +57,7 @@ class Outbox {
   using Frames = std::vector<std::string>;
   using Queue = std::map<NodeId, Frames>;
   void Add(NodeId peer, const Message& message, Queue* queue);
+  bool IsLongStep(size_t value_bytes) const;
   /// Returns null if the message need not take the lane.
   SlowLane* LaneFor(NodeId peer, std::optional<SlotId> slot, bool is_long);
   void Append(const Message& message, size_t value_bytes, Frames* frames);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "replication/protocol/step.h"
 
 namespace orrery::replication {
 namespace {
@@ -65,8 +66,8 @@ Parcel Parcel::SplitReply(SlotId slot, ForwardReplyMessage&& reply) {
 }
 
 bool JoinValue(std::string value, Message* message) {
-  Decoder in(value);
   if (auto* const forward = std::get_if<ForwardMessage>(message)) {
+    Decoder in(value);
     forward->request = DecodeRequest(&in);
     return in.done();
   }
@@ -75,8 +76,7 @@ bool JoinValue(std::string value, Message* message) {
     return true;
   }
   causality::EventPtr* const event = EventIn(message);
-  if (event == nullptr || in.GetU16() != (*event)->slot || causality::DecodeDot(&in) != (*event)->dot)
-    return false;
+  if (event == nullptr || IdOfPart(value) != std::pair((*event)->slot, (*event)->dot)) return false;
   *event = std::make_shared<const causality::EncodedEvent>(
       causality::EncodedEvent{(*event)->slot, (*event)->dot, std::move(value)});
   return true;

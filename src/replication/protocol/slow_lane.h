@@ -39,8 +39,8 @@ bool HasSeparableValue(const Message& message);
 [[nodiscard]] bool JoinValue(std::string value, Message* message);
 
 /// Sends long messages to one peer in pieces, so that they do not hold up the link
-/// (docs/internals/peer-protocol.md). Later messages of the same slot wait behind them, and all others
-/// overtake them. Owned by the Outbox; it ends with its link.
+/// (docs/internals/peer-protocol.md). A slot's messages stay in order, but other slots overtake a long
+/// message. Owned by the Outbox; it ends with its link.
 class SlowLane {
  public:
   using SendFrame = std::function<void(std::string frame)>;

@@ -93,7 +93,7 @@ Status SlotReplica::Replace(const SlotImage& image) {
   is_aside_ = false;
   aside_.reset();
   for (const auto& [row_key, row] : image.rows) {
-    if (Status s = WriteRow(row_key, {}, row); !s.ok()) return s;
+    if (Status s = WriteRow(row_key, {}, row, /*is_repair=*/true); !s.ok()) return s;
     newest_ = std::max(newest_, row.MaxHlc());
   }
   clock_ = image.clock;

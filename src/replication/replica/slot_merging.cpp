@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orrery/base/marks.h"
+#include "replication/replica/slice_keys.h"
 #include "replication/replica/slot_replica.h"
 
 namespace orrery::replication {
@@ -10,21 +11,10 @@ namespace {
 
 constexpr char kMergeSliceMark = 'm';
 
-// Next to the slot's state, like an unfinished event.
-std::string MergeSlicesPrefix(SlotId slot) {
-  return storage::SlotPrefix(slot) + kMergeSliceMark;
-}
-
-std::string MergeSliceKey(SlotId slot, uint64_t number) {
-  std::string key = MergeSlicesPrefix(slot);
-  AppendBigEndian(number, sizeof(number), &key);
-  return key;
-}
-
 // The updates lack their `before`.
 Result<std::vector<KeyedUpdate>> ReadMergeSlice(const storage::RowStore& store, SlotId slot,
                                                 uint64_t number) {
-  const auto bytes = store.View(storage::Table::kSlots, MergeSliceKey(slot, number));
+  const auto bytes = store.View(storage::Table::kSlots, SliceKey(slot, kMergeSliceMark, number));
   if (!bytes.ok()) return bytes.status();
   Decoder in(bytes->value_or(""));
   std::vector<KeyedUpdate> updates(in.GetCount(2));
@@ -47,11 +37,11 @@ void SlotReplica::StoreMergeSlice(uint64_t number, const std::vector<KeyedUpdate
     out.PutBytes(row_key);
     out.PutBytes(update.after.empty() ? "" : causality::EncodeRow(update.after));
   }
-  store_->PutOwned(storage::Table::kSlots, MergeSliceKey(id_, number), std::move(bytes));
+  store_->PutOwned(storage::Table::kSlots, SliceKey(id_, kMergeSliceMark, number), std::move(bytes));
 }
 
 void SlotReplica::DeleteMergeSlices() {
-  store_->DeletePrefix(storage::Table::kSlots, MergeSlicesPrefix(id_));
+  store_->DeletePrefix(storage::Table::kSlots, storage::SlotPrefix(id_) + kMergeSliceMark);
 }
 
 // The row of commit records is the slot's last, so it never waits for a slice. Pruning relies on that.
@@ -83,7 +73,7 @@ Result<bool> SlotReplica::ApplySliceOf(UnfinishedMerge* merge) {
     if (Status s = storage::ReadStoredRow(*store_, id_, row_key, &update.before); !s.ok()) return s;
   }
   if (Status s = WriteMergedRows(*updates); !s.ok()) return s;
-  store_->Delete(storage::Table::kSlots, MergeSliceKey(id_, merge->next_slice));
+  store_->Delete(storage::Table::kSlots, SliceKey(id_, kMergeSliceMark, merge->next_slice));
   return ++merge->next_slice == merge->slices;
 }
 

@@ -449,7 +449,8 @@ Status SlotReplica::NoteRowChange(std::string_view row_key, const StoredRow& bef
   return Status::Ok();
 }
 
-Status SlotReplica::WriteRow(std::string_view row_key, const StoredRow& before, const Row& after) {
+Status SlotReplica::WriteRow(std::string_view row_key, const StoredRow& before, const Row& after,
+                             bool is_repair) {
   static thread_local std::string bytes;
   bytes.clear();
   if (!after.empty()) causality::EncodeRow(after, &bytes);
@@ -459,7 +460,7 @@ Status SlotReplica::WriteRow(std::string_view row_key, const StoredRow& before, 
     store_->Delete(Table::kRows, key.view());
   } else if (bytes.size() <= kRowBytesKept) {
     store_->Put(Table::kRows, key.view(), bytes);
-  } else if (is_unfinished()) {
+  } else if (is_unfinished() || is_repair) {
     store_->PutUncached(Table::kRows, key.view(), std::exchange(bytes, {}));
   } else {
     store_->PutOwned(Table::kRows, key.view(), std::exchange(bytes, {}));

@@ -251,7 +251,8 @@ class SlotReplica {
   Status WriteRows(const std::vector<KeyedUpdate>& updates);
   /// updates: one for each change of the event.
   Status WriteChanges(const causality::Event& event, std::span<const storage::RowUpdate> updates);
-  Status WriteRow(std::string_view row_key, const storage::StoredRow& before, const causality::Row& after);
+  Status WriteRow(std::string_view row_key, const storage::StoredRow& before, const causality::Row& after,
+                  bool is_repair = false);
   Status NoteRowChange(std::string_view row_key, const storage::StoredRow& before,
                        const causality::Row& after, std::string_view after_bytes);
 

@@ -3,19 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "orrery/base/big_endian.h"
 #include "orrery/base/marks.h"
 #include "orrery/storage/row_key.h"
+#include "replication/replica/slice_keys.h"
 
 namespace orrery::replication {
 namespace {
-
-// Next to the slot's state, so that a lost table file takes both.
-std::string PieceKey(SlotId slot, uint64_t number) {
-  std::string key = storage::SlotPrefix(slot) + StoredEvent::kMark;
-  AppendBigEndian(number, sizeof(number), &key);
-  return key;
-}
 
 bool IsWithinAKey(const causality::ScopeRemoval& scope) {
   return storage::KeyPrefixSize(scope.prefix) > 0;
@@ -37,7 +30,7 @@ std::unique_ptr<StoredEvent> StoredEvent::Load(SlotId slot, storage::RowStore* s
   std::string bytes;
   uint64_t pieces = 0;
   for (;; ++pieces) {
-    const auto piece = store->View(storage::Table::kSlots, PieceKey(slot, pieces));
+    const auto piece = store->View(storage::Table::kSlots, SliceKey(slot, kMark, pieces));
     if (!piece.ok()) return nullptr;
     if (!*piece) break;
     bytes.append(**piece);
@@ -69,16 +62,16 @@ bool StoredEvent::StoreNextPiece(const SliceSizes& sizes) {
   }
   piece.remove_suffix(unstored_.bytes_left());
   if (!ORRERY_MUTATION("unfinished-events-not-stored"))
-    store_.Put(storage::Table::kSlots, PieceKey(encoded_->slot, pieces_), piece);
+    store_.Put(storage::Table::kSlots, SliceKey(encoded_->slot, kMark, pieces_), piece);
   ++pieces_;
   // The removal of a damaged file can bring back the pieces of an earlier event.
-  if (is_at_end()) store_.Delete(storage::Table::kSlots, PieceKey(encoded_->slot, pieces_));
+  if (is_at_end()) store_.Delete(storage::Table::kSlots, SliceKey(encoded_->slot, kMark, pieces_));
   return is_at_end();
 }
 
 void StoredEvent::DeletePieces() {
   for (uint64_t number = 0; number < pieces_; ++number)
-    store_.DeleteOfSize(storage::Table::kSlots, PieceKey(encoded_->slot, number),
+    store_.DeleteOfSize(storage::Table::kSlots, SliceKey(encoded_->slot, kMark, number),
                         encoded_->bytes.size() / pieces_);
 }
 

@@ -162,6 +162,9 @@ void Shard::Tick() {
   if (!bus_.is_ready()) feed_.OnReachChanged();  // a lone node sees no other event
   bus_.Tick();
   outbox_.Tick();
+  std::erase_if(pieces_, [this](const auto& of_peer) {
+    return !context_.linked.contains(of_peer.first) && !context_.view->IsAlive(of_peer.first);
+  });
   invalidator().Tick();
   transactions_.Tick();  // also after a failure, so that their clients get an answer
   if (links_for_reads_) router_.OnTick(now_us);

@@ -170,9 +170,13 @@ void ResidentStore::PutOwned(Table table, std::string_view key, std::string valu
 }
 
 void ResidentStore::PutUncached(Table table, std::string_view key, std::string value) {
-  PutOwned(table, key, std::move(value));
-  Entry* const entry = entries_->Find(table, key, HashEntry(table, key));
-  if (entry != nullptr && !entry->is_dirty) entries_->ClearValue(entry, Entry::State::kUnknown);
+  if (!IsResident(table) || !failure_.ok() || GoesToJournal(value.size()))
+    return PutOwned(table, key, std::move(value));
+  Entry* const entry = FindOrAdd(table, key, 0);
+  BypassJournal(entry);
+  entries_->AddToOrder(entry);
+  entries_->ClearValue(entry, Entry::State::kUnknown);
+  disk_->PutOwned(table, key, std::move(value));
 }
 
 void ResidentStore::PutSlotState(SlotId slot, std::string_view value) {
@@ -214,14 +218,19 @@ void ResidentStore::DeletePrefix(Table table, std::string_view prefix, std::stri
   if (is_whole_slot) entries_->NoteEmpty(table, LeadingSlot(prefix));
 }
 
-// The pending batch has the change itself. value: nullopt for a deletion.
-void ResidentStore::NoteStored(Entry* entry, std::optional<std::string_view> value) {
+// The pending batch has the change itself.
+void ResidentStore::BypassJournal(Entry* entry) {
   ORRERY_MARK("change written past the journal");
   writes_->OnWrite(entry->key());
   if (entry->may_be_journaled && !ORRERY_MUTATION("journal-overrides-a-stored-value"))
     journal_->Add({Change::Kind::kStored, entry->table(), entry->key()});
   entry->may_be_journaled = false;
   entries_->MarkClean(entry);
+}
+
+// value: nullopt for a deletion.
+void ResidentStore::NoteStored(Entry* entry, std::optional<std::string_view> value) {
+  BypassJournal(entry);
   value ? SetStoredValue(entry, *value) : SetAbsent(entry);
   entries_->MakeRoom(limits_.BytesWithinATurn(entries_->dirty_bytes()));
 }

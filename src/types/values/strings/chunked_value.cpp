@@ -194,9 +194,9 @@ void ChunkedValue::AppendTo(uint64_t offset, uint64_t length, std::string* out) 
   constexpr size_t kTrailerBytes = 64;  // what the caller appends next must not copy the value
   length = LengthWithin(offset, length);
   const size_t start = out->size();
-  transaction_.CountBytes(length);
-  transaction_.MayTakeBreak();
+  transaction_.MayTakeBreakAfter(length);
   out->reserve(start + length + kTrailerBytes);
+  // A walk cannot pause within a gap between two chunks, so the zeros come first.
   while (out->size() < start + length) {
     out->resize(std::min(out->size() + kClearedBytes, start + length));
     if (out->size() < start + length) transaction_.TakeBreak();
@@ -205,12 +205,6 @@ void ChunkedValue::AppendTo(uint64_t offset, uint64_t length, std::string* out) 
     bytes.copy(&(*out)[start + at - offset], bytes.size());
     return true;
   });
-}
-
-std::string ChunkedValue::Read(uint64_t offset, uint64_t length) const {
-  std::string read;
-  AppendTo(offset, length, &read);
-  return read;
 }
 
 ChunkedValue::Contents ChunkedValue::Copy() const {

@@ -40,7 +40,6 @@ class ChunkedValue {
   /// See StringKey::VisitBytes. Fails the transaction if chunks are missing.
   void Visit(uint64_t offset, uint64_t length, const StringKey::BytesVisitor& visit) const;
   void AppendTo(uint64_t offset, uint64_t length, std::string* out) const;
-  std::string Read(uint64_t offset, uint64_t length) const;
   Contents Copy() const;
 
   /// Grows the value with zeros if need be. REQUIRES: the transaction may continue the value's cell.

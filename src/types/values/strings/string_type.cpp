@@ -194,7 +194,7 @@ std::vector<std::string> StringKey::Siblings() const {
   if (cells.empty()) return {Value()};
   for (const Cell* cell : cells) {
     if (cell->is_chunked) {
-      values.push_back(ChunkedValue(&transaction(), row_key(), *cell).Read(0, UINT64_MAX));
+      ChunkedValue(&transaction(), row_key(), *cell).AppendTo(0, UINT64_MAX, &values.emplace_back());
     } else {
       values.push_back(cell == cells.front() ? Value() : cell->payload);
     }
