@@ -24,7 +24,7 @@ struct ReadState {
   bool ready = false;  ///< compared with other homes since the participants last changed
   bool probe_wanted = false;
   bool full_probe_wanted = false;
-  uint32_t probed_nodes = 0;  ///< how many nodes got the last probe
+  uint32_t probed_nodes = 0;  ///< how many answers to the last probe are expected
   uint64_t probed_turn = 0;
   uint64_t probed_us = 0;
   uint64_t next_probe = 1;

@@ -16,6 +16,11 @@ size_t CountAnswers(const CoordinatedSlot& slot, uint64_t probe_id, bool homes_o
   }));
 }
 
+// A node's loops open and close their links one by one. The loop that has the slot may be unable to answer.
+bool MayStaySilent(const ClusterView& view, NodeId node) {
+  return view.roles.RankOf(node) >= Rank::kReturning && !ORRERY_MUTATION("reads-rely-on-a-returning-home");
+}
+
 }  // namespace
 
 void ReadQuorum::Plan(CoordinatedSlot* slot, PendingRequest* pending) {
@@ -103,7 +108,7 @@ void ReadQuorum::SendProbes(CoordinatedSlot* slot) {
   const auto ask = [&](const Participant& target) {
     if (target.pending || (!full && sent >= needed)) return;
     if (full || !JoinTurnProbe(*slot, target, probe_id)) SendProbe(slot->id, target, probe_id);
-    ++sent;
+    if (!MayStaySilent(*context_.view, target.node)) ++sent;
   };
   const Participant* const first = slot->participants.FindOther(read.ask_first);
   if (first != nullptr) ask(*first);

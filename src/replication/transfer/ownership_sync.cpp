@@ -93,12 +93,18 @@ void OwnershipSync::Compare(NodeId peer) {
   context_.outbox->Send(peer, OwnershipDigestsMessage{false, context_.placements.digests()});
 }
 
+void OwnershipSync::StopComparing() {
+  if (std::exchange(context_.placements_compared, true) || context_.view->awaits_meeting) return;
+  ORRERY_MARK("placements not compared in time");
+}
+
 // Only one loop gets the answer, so it tells the others. The missing records went through the same queues
 // earlier.
 void OwnershipSync::OnCompared(NodeId with) {
   if (context_.placements_compared || context_.view->awaits_meeting || context_.view->Find(with) == nullptr)
     return;
   context_.placements_compared = true;
+  for (const auto& [peer, question] : std::exchange(unanswered_, {})) OnDigests(peer, question);
   for (size_t loop = 0; loop < context_.options.loop_count; ++loop) {
     if (loop == context_.options.loop_index) continue;
     messenger_->PostMessage(loop, with, OwnershipDigestsMessage{true, context_.placements.digests()});
@@ -111,6 +117,7 @@ void OwnershipSync::OnViewChanged() {
 }
 
 void OwnershipSync::OnPeerUp(NodeId peer) {
+  unanswered_.erase(peer);
   if (!context_.placements_compared) return Compare(peer);
   if (!context_.placements.empty())
     context_.outbox->Send(peer, OwnershipHashMessage{context_.placements.Hash()});
@@ -141,11 +148,13 @@ void OwnershipSync::OnDigests(NodeId from, const OwnershipDigestsMessage& messag
   }
   // Some records may be from this turn, so they must wait for the commit.
   if (!records.records.empty()) context_.outbox->SendDurable(from, records);
-  if (message.answer) OnCompared(from);
-  // The answer follows the records, because the peer starts to serve when it arrives. A newcomer does not
-  // answer, since its table proves nothing.
-  if (!message.answer && !context_.view->awaits_meeting)
+  if (message.answer) return OnCompared(from);
+  if (!context_.view->awaits_meeting) {
+    // The answer follows the records, because the peer starts to serve when it arrives.
     context_.outbox->SendDurable(from, OwnershipDigestsMessage{true, context_.placements.digests()});
+  } else if (!ORRERY_MUTATION("first-founder-never-answered")) {
+    unanswered_[from] = message;
+  }
 }
 
 }  // namespace orrery::replication

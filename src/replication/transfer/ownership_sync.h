@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <utility>
 #include <vector>
 
@@ -25,7 +26,7 @@ class OwnershipSync {
   /// After a start or a join, the table may be out of date until it is compared with another member's.
   void StartComparing() { context_.placements_compared = false; }
   /// Stops waiting for the comparison, and trusts the table as it is.
-  void StopComparing() { context_.placements_compared = true; }
+  void StopComparing();
 
   /// Adds our own record to the pending batch. It takes effect here at once.
   void Record(const PlacementRecord& record);
@@ -51,6 +52,8 @@ class OwnershipSync {
   ShardContext& context_;
   LoopMessenger* messenger_;
   std::vector<PlacementRecord> written_;  ///< in this turn
+  /// A newcomer's table proves nothing, so it answers only after its own comparison.
+  std::map<NodeId, OwnershipDigestsMessage> unanswered_;
   uint64_t next_us_;
 };
 

@@ -25,6 +25,18 @@ TEST(MembershipScenario, MemberThatLosesPowerRightAfterJoiningStaysAMember) {
   }
 }
 
+// Regression: the first founder asked the others for their placements while they were still newcomers. They
+// never answered, and its clients waited for a second.
+TEST(MembershipScenario, AllFoundersServeAtOnce) {
+  Options options = Scenario::Sizes();
+  options.nodes = 2;
+  for (uint64_t seed = 1; seed <= 10; ++seed) {
+    const uint64_t before = Times("placements not compared in time");
+    Scenario(options, seed).RunFor(1'500'000);
+    EXPECT_EQ(Times("placements not compared in time"), before) << "seed " << seed;
+  }
+}
+
 uint64_t Forgotten() {
   return Times("member that has forgotten the cluster");
 }

@@ -127,6 +127,16 @@ TEST_F(RestartScenario, ReturningNodeTakesItsSlotsOnlyWhenItHasTheirData) {
   Settle();
 }
 
+TEST_F(RestartScenario, ReadsDoNotWaitForAReturningHome) {
+  StopFirst();
+  cluster().StartNode(first_);
+  while (!node(second_).ShardOf(slot()).context().InReach(node(first_).id())) ASSERT_TRUE(cluster().Step());
+  cluster().network().SetSlow(first_, second_, 500'000);
+  Load({second_}, 50'000, 10'000);
+  ExpectExact(10'000);
+  Settle();
+}
+
 TEST_F(RestartScenario, ReturningNodeWaitsForItsLinkToTheCoordinator) {
   StopFirst();
   cluster().SetBlocked(first_, second_, true);
@@ -164,7 +174,7 @@ TEST_F(RestartScenario, ClientsGoOnIfTheStoppingNodeCrashesInItsRound) {
 TEST_F(RestartScenario, NodeStopsAlthoughItsHeirCrashesInTheRound) {
   cluster().network().SetSlow(second_, first_, 40'000);
   node(first_).Shutdown();
-  RunFor(10'000);
+  Load({}, 10'000);  // RunFor would go on until the next event, which may end the round
   Load({third_, outsider_}, 10'000);
   cluster().CrashNode(second_, SIZE_MAX, 1'000);
   ExpectExact(200'000);
