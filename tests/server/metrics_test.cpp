@@ -95,12 +95,17 @@ TEST(LoopMetricsTest, MergeAddsAndResetKeepsThePresent) {
 
 TEST(SlowlogTest, KeepsTheNewestFirst) {
   Slowlog log;
-  for (int i = 0; i < 5; ++i) log.Add({0, 0, 0, {std::to_string(i)}, "", ""}, 3);
+  for (int i = 0; i < 5; ++i) {
+    const std::string request = "*1\r\n$1\r\n" + std::to_string(i) + "\r\n";
+    ArgumentPreview preview;
+    preview.Borrow(request);
+    log.Add(3, [&](SlowlogEntry* entry) { entry->args.CopyFrom(preview); });
+  }
   const auto entries = log.Newest(2);
   ASSERT_EQ(entries.size(), 2u);
-  EXPECT_EQ(entries[0].args[0], "4");
+  EXPECT_EQ(entries[0].args.Words()[0], "4");
   EXPECT_EQ(entries[0].id, 4u);
-  EXPECT_EQ(entries[1].args[0], "3");
+  EXPECT_EQ(entries[1].args.Words()[0], "3");
   EXPECT_EQ(log.size(), 3u);
   log.Reset();
   EXPECT_EQ(log.size(), 0u);

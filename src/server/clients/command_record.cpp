@@ -27,9 +27,13 @@ void AddToLog(LoopContext& context, const ClientConnection& client, const Finish
   if (command.preview == nullptr) Preview(command.entry, command.args, &here);
   const ArgumentPreview& preview = command.preview == nullptr ? here : *command.preview;
   if (preview.empty()) return;  // the logs were off when the command arrived
-  log->Add(
-      {0, context.loop().WallMs() / 1000, cost, preview.Words(), client.address(), client.session().name},
-      length_max);
+  log->Add(length_max, [&](SlowlogEntry* entry) {
+    entry->time_s = context.loop().WallMs() / 1000;
+    entry->cost = cost;
+    entry->args.CopyFrom(preview);
+    entry->address = client.address();
+    entry->client_name = client.session().name;
+  });
 }
 
 }  // namespace

@@ -10,8 +10,9 @@ void WriteEntry(const SlowlogEntry& entry, resp::ReplyWriter& reply) {
   reply.Integer(static_cast<int64_t>(entry.id));
   reply.Integer(static_cast<int64_t>(entry.time_s));
   reply.Integer(static_cast<int64_t>(entry.cost));
-  reply.Array(entry.args.size());
-  for (const std::string& arg : entry.args) reply.BulkString(arg);
+  const std::vector<std::string> words = entry.args.Words();
+  reply.Array(words.size());
+  for (const std::string& word : words) reply.BulkString(word);
   reply.BulkString(entry.address);
   reply.BulkString(entry.client_name);
 }

@@ -82,7 +82,7 @@ Json FiguresJson(const ServerState& server, const NodeHealth& health, uint64_t n
 
 Json SlowCommandJson(const SlowlogEntry& entry) {
   std::string line;
-  for (const std::string& arg : entry.args) line.append(line.empty() ? "" : " ").append(arg);
+  for (const std::string& arg : entry.args.Words()) line.append(line.empty() ? "" : " ").append(arg);
   return Json::Object(
       {{"time_s", entry.time_s}, {"duration_us", entry.cost}, {"command", line.substr(0, kBytesShown)}});
 }

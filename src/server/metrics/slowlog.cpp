@@ -32,6 +32,13 @@ void ArgumentPreview::Assign(std::span<const std::string_view> args) {
   if (cut) words_.Append("... (" + std::to_string(args.size() - shown) + " more arguments)");
 }
 
+void ArgumentPreview::CopyFrom(const ArgumentPreview& other) {
+  Borrow(other.borrowed_);
+  Keep();
+  for (size_t i = 0; i < other.words_.size(); ++i) words_.Append(other.words_[i]);
+  is_parsed_ = other.is_parsed_;
+}
+
 std::vector<std::string> ArgumentPreview::Words() const {
   if (!is_parsed_ && !empty()) {
     const resp::RequestLimits limits;
@@ -47,13 +54,6 @@ std::vector<std::string> ArgumentPreview::Words() const {
   std::vector<std::string> words(words_.size());
   for (size_t i = 0; i < words.size(); ++i) words[i] = words_[i];
   return words;
-}
-
-void Slowlog::Add(SlowlogEntry entry, uint64_t length_max) {
-  const std::lock_guard lock(mutex_);
-  entry.id = next_id_++;
-  entries_.push_front(std::move(entry));
-  while (entries_.size() > length_max) entries_.pop_back();
 }
 
 std::vector<SlowlogEntry> Slowlog::Newest(size_t count) const {

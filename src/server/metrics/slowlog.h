@@ -27,6 +27,8 @@ class ArgumentPreview {
   void Keep() {
     if (!borrowed_.empty()) words_.Append(std::exchange(borrowed_, {}));
   }
+  /// Like an assignment and Keep, but reuses the memory.
+  void CopyFrom(const ArgumentPreview& other);
   void Clear() {
     words_.Clear();
     borrowed_ = {};
@@ -45,7 +47,7 @@ struct SlowlogEntry {
   uint64_t id = 0;
   uint64_t time_s = 0;
   uint64_t cost = 0;  ///< microseconds, or bytes
-  std::vector<std::string> args;
+  ArgumentPreview args;
   std::string address;
   std::string client_name;
 };
@@ -54,7 +56,16 @@ struct SlowlogEntry {
 /// such commands, SLOWLOG and COMMANDLOG take the lock.
 class Slowlog {
  public:
-  void Add(SlowlogEntry entry, uint64_t length_max);
+  /// On an overloaded node all commands are slow, so this must be cheap. fill(SlowlogEntry*) gets the memory
+  /// of the oldest entry, and must set all but the id.
+  template <typename Fill>
+  void Add(uint64_t length_max, const Fill& fill) {
+    const std::lock_guard lock(mutex_);
+    spare_.id = next_id_++;
+    fill(&spare_);
+    entries_.push_front(std::move(spare_));
+    for (; entries_.size() > length_max; entries_.pop_back()) spare_ = std::move(entries_.back());
+  }
   /// The newest `count` entries.
   std::vector<SlowlogEntry> Newest(size_t count) const;
   size_t size() const;
@@ -63,6 +74,7 @@ class Slowlog {
  private:
   mutable std::mutex mutex_;
   std::deque<SlowlogEntry> entries_;
+  SlowlogEntry spare_;
   uint64_t next_id_ = 0;
 };
 
