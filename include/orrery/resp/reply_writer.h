@@ -29,6 +29,12 @@ class ReplyWriter {
   /// A string that would make the output longer than this is dropped. The output is then of no use.
   void LimitTo(size_t bytes_max) { bytes_max_ = bytes_max; }
   bool has_overflowed() const { return bytes_max_ == 0; }
+  /// If there is no room, the output has overflowed.
+  bool HasRoomFor(size_t bytes) {
+    if (out_->size() + bytes > bytes_max_) [[unlikely]]
+      bytes_max_ = 0;
+    return !has_overflowed();
+  }
 
   /// Replaces line breaks in the text with blanks, so that text quoted from a client cannot forge a reply.
   /// So does Error.
@@ -84,11 +90,6 @@ class ReplyWriter {
   void Rewind(size_t position) { out_->resize(position); }
 
  private:
-  bool HasRoomFor(size_t bytes) {
-    if (out_->size() + bytes > bytes_max_) [[unlikely]]
-      bytes_max_ = 0;
-    return !has_overflowed();
-  }
   void Line(char type, std::string_view text);
   void Header(char type, int64_t n);
   void Aggregate(char type, size_t n);

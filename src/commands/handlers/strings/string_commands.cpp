@@ -147,10 +147,24 @@ void IncrByFloat(CommandContext& context) {
   context.reply.BulkString(text);
 }
 
+// The length of the values from this argument on.
+size_t LengthOfValues(CommandContext& context, size_t first) {
+  size_t bytes = 0;
+  for (size_t i = first; i < context.argc(); ++i) {
+    if (const StringKey key = KeyAt(context, i); key.type() == KeyType::kString) bytes += key.Length();
+  }
+  return bytes;
+}
+
 void MGet(CommandContext& context) {
+  bool is_measured = false;
   context.reply.Array(context.argc() - 1);
   for (size_t i = 1; i < context.argc(); ++i) {
     const StringKey key = KeyAt(context, i);
+    // A reply that will be too large is refused before any large value is copied.
+    if (key.type() == KeyType::kString && key.is_chunked() && !std::exchange(is_measured, true) &&
+        !context.reply.HasRoomFor(LengthOfValues(context, i)))
+      return;
     Finds(context, key) ? ReplyValue(context, key) : context.reply.Null();
   }
 }
