@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <map>
+#include <string_view>
+#include <unordered_map>
 
 #include "orrery/base/check.h"
 #include "orrery/base/codec.h"
@@ -51,26 +53,47 @@ Ring Ring::Build(std::vector<RingMember> members, int replication_factor) {
 
   ring.homes_per_slot_ = count;
   ring.order_ = order;
-  ring.homes_.reserve(static_cast<size_t>(kSlotCount) * count);
+  std::vector<NodeId> all;
+  all.reserve(static_cast<size_t>(kSlotCount) * count);
   for (uint32_t i = 0; i < kSlotCount; ++i) {
     Home* homes = dealing.HomesOf(static_cast<SlotId>(i));
     std::swap(homes[0], homes[coordinators[i]]);
     std::sort(homes + 1, homes + count);
-    for (int k = 0; k < count; ++k) ring.homes_.push_back(order->members()[homes[k].member].id);
+    for (int k = 0; k < count; ++k) all.push_back(order->members()[homes[k].member].id);
   }
-  ring.fingerprint_ = ring.HashHomes();
+  ring.SetHomes(all);
   return ring;
 }
 
 Ring Ring::Only(const std::bitset<kSlotCount>& kept) const {
-  Ring ring = *this;
+  std::vector<NodeId> all = AllHomes();
   for (SlotId slot = 0; slot < kSlotCount; ++slot) {
     if (kept[slot]) continue;
-    std::fill_n(ring.homes_.begin() + static_cast<std::ptrdiff_t>(slot) * homes_per_slot_, homes_per_slot_,
-                NodeId{});
+    std::fill_n(all.begin() + static_cast<std::ptrdiff_t>(slot) * homes_per_slot_, homes_per_slot_, NodeId{});
   }
-  ring.fingerprint_ = ring.HashHomes();
+  Ring ring = *this;
+  ring.SetHomes(all);
   return ring;
+}
+
+void Ring::SetHomes(std::span<const NodeId> homes) {
+  std::unordered_map<std::string_view, uint16_t> numbers;
+  lists_.clear();
+  for (size_t slot = 0; slot < kSlotCount; ++slot) {
+    const auto list = homes.subspan(slot * homes_per_slot_, homes_per_slot_);
+    const std::string_view bytes(reinterpret_cast<const char*>(list.data()), list.size_bytes());
+    const auto [known, is_new] = numbers.try_emplace(bytes, static_cast<uint16_t>(numbers.size()));
+    if (is_new) lists_.insert(lists_.end(), list.begin(), list.end());
+    list_of_slot_[slot] = known->second;
+  }
+  fingerprint_ = HashHomes();
+}
+
+std::vector<NodeId> Ring::AllHomes() const {
+  std::vector<NodeId> all(size_t{kSlotCount} * homes_per_slot_);
+  auto end = all.begin();
+  for (SlotId slot = 0; end != all.end(); ++slot) end = std::ranges::copy(Homes(slot), end).out;
+  return all;
 }
 
 const std::vector<RingMember>& Ring::members() const {
@@ -146,14 +169,14 @@ uint32_t Ring::CoordinatorCount(NodeId node) const {
 }
 
 uint32_t Ring::HomeCount(NodeId node) const {
-  return static_cast<uint32_t>(std::count(homes_.begin(), homes_.end(), node));
+  return static_cast<uint32_t>(std::ranges::count(AllHomes(), node));
 }
 
 uint64_t Ring::HashHomes() const {
   std::string bytes;
   Encoder out(&bytes);
   out.PutVarint(static_cast<uint64_t>(homes_per_slot_));
-  for (NodeId home : homes_) out.PutU64(home.value);
+  for (NodeId home : AllHomes()) out.PutU64(home.value);
   return Hash64(bytes);
 }
 

@@ -244,11 +244,11 @@ TEST_P(ResidentMutationDeathTest, ModelCatchesIt) {
 INSTANTIATE_TEST_SUITE_P(All, ResidentMutationDeathTest,
                          testing::Values("carried-change-not-journaled", "checkpoint-omits-deletions",
                                          "doomed-entry-checkpointed", "gap-stays-known-after-eviction",
-                                         "image-before-checkpoint", "journal-overrides-a-stored-value",
-                                         "patch-without-a-base", "range-deletion-not-journaled",
-                                         "record-deleted-early", "read-replaces-a-dirty-entry",
-                                         "slot-state-not-journaled", "stale-read-kept",
-                                         "walk-loads-deleted-keys"));
+                                         "late-entry-never-ordered", "image-before-checkpoint",
+                                         "journal-overrides-a-stored-value", "patch-without-a-base",
+                                         "range-deletion-not-journaled", "record-deleted-early",
+                                         "read-replaces-a-dirty-entry", "slot-state-not-journaled",
+                                         "stale-read-kept", "walk-loads-deleted-keys"));
 #endif
 
 }  // namespace

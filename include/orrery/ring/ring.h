@@ -70,7 +70,7 @@ class Ring {
   /// The slot's homes, with the preferred coordinator first. Empty if there are no members. Takes constant
   /// time and allocates nothing.
   std::span<const NodeId> Homes(SlotId slot) const {
-    return {homes_.data() + static_cast<size_t>(slot) * homes_per_slot_,
+    return {lists_.data() + static_cast<size_t>(list_of_slot_[slot]) * homes_per_slot_,
             static_cast<size_t>(homes_per_slot_)};
   }
   /// The slot's preferred coordinator, or zero if there are no members.
@@ -95,11 +95,16 @@ class Ring {
   uint64_t Fingerprint() const { return fingerprint_; }
 
  private:
+  /// homes: homes_per_slot_ for each slot.
+  void SetHomes(std::span<const NodeId> homes);
+  std::vector<NodeId> AllHomes() const;
   uint64_t HashHomes() const;
 
   int replication_factor_ = 1;
   int homes_per_slot_ = 0;
-  std::vector<NodeId> homes_;  // homes_per_slot_ entries for each slot
+  // Slots with the same homes share one list, so that the ring of a small cluster fits the processor's cache.
+  std::vector<NodeId> lists_;  // homes_per_slot_ entries each
+  std::vector<uint16_t> list_of_slot_ = std::vector<uint16_t>(kSlotCount);
   std::shared_ptr<const TokenOrder> order_;
   uint64_t fingerprint_ = HashHomes();
 };

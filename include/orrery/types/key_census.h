@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "orrery/base/inlined_vector.h"
+#include "orrery/base/prefetch.h"
 #include "orrery/base/slot.h"
 
 namespace orrery::types {
@@ -38,6 +39,7 @@ class KeyCensus {
 
   void Set(SlotId slot, size_t db, const KeyCounts& counts);
   void Clear(SlotId slot);
+  void Prefetch(SlotId slot) const { PrefetchBytes(&slots_[slot], sizeof(slots_[slot])); }
   /// Says which slots belong to the share. At first, none do.
   void SetShare(SlotShare share, const std::bitset<kSlotCount>& slots);
 

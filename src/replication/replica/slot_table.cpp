@@ -218,13 +218,21 @@ void SlotTable::CountOn(uint64_t budget_bytes) {
 void SlotTable::SaveTouched(std::vector<SlotId>* touched) {
   if (storage::DeferredEntries* deferred = observer_->deferred()) deferred->Write();
   touched_.TakeInto(touched);
-  state_ = kOwnEntryStart;
-  for (SlotId slot : *touched) {
-    SlotReplica& replica = At(slot);
+  // Storing a state misses the processor's cache. In a pass of their own, these misses overlap.
+  constexpr size_t kAhead = 4;
+  states_.clear();
+  state_ends_.clear();
+  for (size_t i = 0; i < touched->size(); ++i) {
+    if (i + kAhead < touched->size()) PrefetchBytes(Find((*touched)[i + kAhead]), SlotReplica::kHotBytes);
+    SlotReplica& replica = At((*touched)[i]);
     if (!replica.TakeDirty()) continue;
-    state_.resize(kOwnEntryStart.size());
-    replica.AppendState(&state_);
-    store_->PutSlotState(slot, state_);
+    replica.AppendState(&states_.append(kOwnEntryStart));
+    state_ends_.emplace_back((*touched)[i], states_.size());
+  }
+  size_t begin = 0;
+  for (const auto& [slot, end] : state_ends_) {
+    store_->PutSlotState(slot, std::string_view(states_).substr(begin, end - begin));
+    begin = end;
   }
 }
 

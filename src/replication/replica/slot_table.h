@@ -162,7 +162,9 @@ class SlotTable {
   RowListener* slice_listener_ = nullptr;
   RemoteChanges* remote_changes_ = nullptr;
   BacklogBudget budget_;
-  std::string state_;       ///< reused memory of SaveTouched
+  // Memory that SaveTouched reuses.
+  std::string states_;
+  std::vector<std::pair<SlotId, size_t>> state_ends_;
   causality::Event event_;  ///< reused memory of Apply
 };
 

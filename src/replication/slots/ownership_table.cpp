@@ -118,9 +118,7 @@ std::span<const NodeId> OwnershipTable::Owners(SlotId slot) const {
 }
 
 void OwnershipTable::PrefetchOwners(SlotId slot) const {
-  if (HasRecords(slot)) return PrefetchBytes(&slots_[slot], sizeof(Slot));
-  const std::span<const NodeId> founders = Founders(slot);
-  PrefetchBytes(founders.data(), founders.size_bytes());
+  if (HasRecords(slot)) PrefetchBytes(&slots_[slot], sizeof(Slot));
 }
 
 bool OwnershipTable::IsOwner(SlotId slot, NodeId node) const {

@@ -21,6 +21,10 @@ Gap GapLeftBy(const Entry& entry) {
   return entry.state() == Entry::State::kPassed ? Gap::kWalked : Gap::kUnknown;
 }
 
+bool IsLate(const Entry& entry) {
+  return !entry.is_ordered && entry.state() == Entry::State::kPresent;
+}
+
 bool IsInRange(const Entry& entry, std::string_view prefix, std::string_view end) {
   return entry.key().starts_with(prefix) && (end.empty() || entry.key() < end);
 }
@@ -60,10 +64,9 @@ Entries::~Entries() {
 void Entries::Clear() {
   FreeDoomed(SIZE_MAX);
   DeleteAllOf(&clean_);
-  for (std::unique_ptr<OfSlot>& slot : slots_) {
-    if (slot != nullptr) DeleteAllOf(&slot->dirty);
-    slot.reset();
-  }
+  for (Link& dirty : dirty_) DeleteAllOf(&dirty);
+  std::ranges::fill(orders_, nullptr);
+  std::ranges::fill(late_, 0);
   table_ = {};
   dirty_slots_ = {};
   complete_ = {};
@@ -72,15 +75,27 @@ void Entries::Clear() {
   ++version_;
 }
 
-Entries::OfSlot& Entries::Of(SlotId slot) {
-  if (slots_[slot] != nullptr) return *slots_[slot];
-  slots_[slot] = std::make_unique<OfSlot>();
-  for (const Table table : kResidentTables) slots_[slot]->orders[NumberOf(table)].table = table;
-  return *slots_[slot];
+Order& Entries::OrderOf(Table table, SlotId slot) {
+  std::unique_ptr<Orders>& orders = orders_[slot];
+  if (orders == nullptr) {
+    orders = std::make_unique<Orders>();
+    for (const Table each : kResidentTables) (*orders)[NumberOf(each)].table = each;
+  }
+  if (late_[slot] > 0) OrderLateEntries(slot);
+  return (*orders)[NumberOf(table)];
 }
 
-Order& Entries::OrderOf(Table table, SlotId slot) {
-  return Of(slot).orders[NumberOf(table)];
+void Entries::NoteLate(const Entry& entry) {
+  uint8_t& late = late_[LeadingSlot(entry.key())];
+  late = std::max<uint8_t>(late, 1);
+}
+
+void Entries::OrderLateEntries(SlotId slot) {
+  const Link* const head = &dirty_[slot];
+  Link* at = head->previous;
+  for (int left = std::exchange(late_[slot], 0); left > 0 && at != head; --left, at = at->previous) {
+    if (auto* const entry = static_cast<Entry*>(at); IsLate(*entry)) AddToOrder(entry);
+  }
 }
 
 void Entries::NoteEmpty(Table table, SlotId slot) {
@@ -144,17 +159,20 @@ void Entries::ClearValue(Entry* entry, Entry::State state) {
 
 void Entries::MarkDirty(Entry* entry, uint64_t record) {
   const SlotId slot = LeadingSlot(entry->key());
+  if (late_[slot] == UINT8_MAX) OrderLateEntries(slot);
+  if (late_[slot] > 0) ++late_[slot];
   clean_bytes_ -= entry->cost();
   dirty_bytes_ += entry->cost();
   entry->is_dirty = true;
   entry->dirty_since = static_cast<uint32_t>(record);
-  entry->MoveToEndOf(&Of(slot).dirty);
+  entry->MoveToEndOf(&dirty_[slot]);
   dirty_slots_.Add(slot);
 }
 
 void Entries::MarkClean(Entry* entry) {
   if (!entry->is_dirty) return;
   const SlotId slot = LeadingSlot(entry->key());
+  if (IsLate(*entry) && !ORRERY_MUTATION("late-entry-never-ordered")) OrderLateEntries(slot);
   if (entry->next == entry->previous) dirty_slots_.Remove(slot);
   dirty_bytes_ -= entry->cost();
   clean_bytes_ += entry->cost();
@@ -165,7 +183,7 @@ void Entries::MarkClean(Entry* entry) {
 size_t Entries::CollectDirty(SlotId slot, const Due& due, std::vector<Entry*>* found) {
   found->clear();
   if (!dirty_slots_.Has(slot)) return 0;
-  const Link* const head = &slots_[slot]->dirty;
+  const Link* const head = &dirty_[slot];
   size_t count = 0;
   for (Link* at = head->next; at != head && count < due.count_max; ++count) {
     auto* const entry = static_cast<Entry*>(std::exchange(at, at->next));
@@ -184,9 +202,10 @@ void Entries::PrefetchDirtyAfter(size_t slot) const {
   for (int arrived = kSlotsAhead - 1; arrived >= 0; --arrived) {
     slot = dirty_slots_.FirstFrom(slot + 1);
     if (slot == kSlotCount) return;
-    const Link* link = &slots_[slot]->dirty;
+    const Link* link = &dirty_[slot];
     for (int i = 0; i < arrived; ++i) link = link->next;
     PrefetchBytes(link, sizeof(Entry));
+    if (arrived == 1 && late_[slot] > 0) PrefetchBytes(orders_[slot].get(), sizeof(Orders));
   }
 }
 
@@ -217,7 +236,7 @@ void Entries::Free(Entry* entry) {
 }
 
 void Entries::Forget(Entry* entry) {
-  if (entry->is_ordered) {
+  if (entry->is_ordered || IsLate(*entry)) {
     Order& order = OrderOf(entry->table(), LeadingSlot(entry->key()));
     TakeOutOfOrder(&order, order.Seek(entry->key()));
   }

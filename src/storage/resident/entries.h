@@ -83,9 +83,12 @@ struct Due {
 /// A dirty entry is in its slot's list, in the order of `dirty_since`. All other entries are in one list,
 /// from which MakeRoom takes the oldest that was not used lately (CLOCK: Corbató, "A Paging Experiment with
 /// the Multics System").
+///
+/// A new entry of a complete order may be *late*: it joins the order only when that is needed, or when the
+/// entry becomes clean. This saves several cache misses, and short-lived keys never join.
 class Entries {
  public:
-  Entries() : slots_(kSlotCount) {}
+  Entries() : orders_(kSlotCount), dirty_(kSlotCount), late_(kSlotCount) {}
   ~Entries();
   Entries(const Entries&) = delete;
   Entries& operator=(const Entries&) = delete;
@@ -115,11 +118,18 @@ class Entries {
   Gap AddToOrder(Entry* entry);
   /// The same, if the caller has found the entry that comes next. REQUIRES: !entry->is_ordered.
   Order::Position AddToOrder(Entry* entry, Order* order, Order::Position next);
+  /// Whether NoteLate may take the place of AddToOrder. Not while a cursor is open.
+  bool MayBeLate(const Entry& entry) const {
+    return !entry.is_ordered && !entry.is_dirty && pins_.size() == 1 &&
+           IsComplete(entry.table(), LeadingSlot(entry.key()));
+  }
+  /// REQUIRES: the entry has just become dirty.
+  void NoteLate(const Entry& entry);
   /// Takes an entry out of its order unless one of its two gaps is known and the other is not. Frees it if
   /// it is clean. Returns the position of the next entry. REQUIRES: its state is kAbsent or kPassed.
   Order::Position DropIfNeedless(Order* order, Order::Position at);
 
-  /// REQUIRES: entry->is_ordered.
+  /// REQUIRES: the entry is ordered or late.
   void SetValue(Entry* entry, std::string_view value);
   void ClearValue(Entry* entry, Entry::State state);
 
@@ -156,15 +166,12 @@ class Entries {
  private:
   static constexpr size_t kOrders = kResidentTables.size();
 
-  struct OfSlot {
-    Link dirty;
-    std::array<Order, kOrders> orders;
-  };
+  using Orders = std::array<Order, kOrders>;
 
   static size_t NumberOf(Table table) {
     return table == Table::kRows ? 0 : 1 + static_cast<size_t>(table) - static_cast<size_t>(Table::kCounts);
   }
-  OfSlot& Of(SlotId slot);
+  void OrderLateEntries(SlotId slot);
   size_t& BytesOf(const Entry& entry) { return entry.is_dirty ? dirty_bytes_ : clean_bytes_; }
   Order::Position TakeOutOfOrder(Order* order, Order::Position at);
   void Retire(Entry* entry);
@@ -173,7 +180,11 @@ class Entries {
   bool IsPinned(const Entry* entry) const;
 
   EntryTable table_;
-  std::vector<std::unique_ptr<OfSlot>> slots_;
+  // By slot.
+  std::vector<std::unique_ptr<Orders>> orders_;
+  std::vector<Link> dirty_;
+  std::vector<uint8_t> late_;  // so many entries at the end of the dirty list may be late
+
   SlotBits dirty_slots_;
   std::array<SlotBits, kOrders> complete_;
   Entry* viewed_ = nullptr;

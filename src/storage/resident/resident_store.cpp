@@ -195,8 +195,6 @@ void ResidentStore::Delete(Table table, std::string_view key) {
   }
   journal_->Add({Change::Kind::kDelete, table, key});
   MakeDirty(entry, entry->state() != Entry::State::kAbsent);
-  // A key that comes and goes between two checkpoints never reaches its table.
-  if (!entry->may_be_stored) entries_->MarkClean(entry);
   SetAbsent(entry);
 }
 
@@ -244,16 +242,26 @@ void ResidentStore::MakeDirty(Entry* entry, bool may_be_stored) {
 }
 
 void ResidentStore::SetDirtyValue(Entry* entry, std::string_view value) {
-  const bool was_absent =
-      entries_->AddToOrder(entry) == Gap::kEmpty || entry->state() == Entry::State::kAbsent;
-  MakeDirty(entry, !was_absent);
+  if (entry->state() == Entry::State::kPresent) {
+    MakeDirty(entry, /*may_be_stored=*/true);
+  } else if (entries_->MayBeLate(*entry)) {
+    MakeDirty(entry, /*may_be_stored=*/false);
+    entries_->NoteLate(*entry);
+  } else {
+    MakeDirty(entry, entries_->AddToOrder(entry) != Gap::kEmpty && entry->state() != Entry::State::kAbsent);
+  }
   entries_->SetValue(entry, value);
 }
 
 // May free the entry.
 void ResidentStore::SetAbsent(Entry* entry) {
   entries_->ClearValue(entry, Entry::State::kAbsent);
-  if (!entry->is_ordered) return;
+  // A key that comes and goes between two checkpoints never reaches its table.
+  if (!entry->may_be_stored) entries_->MarkClean(entry);
+  if (!entry->is_ordered) {
+    if (entries_->MayBeLate(*entry)) entries_->Forget(entry);  // its order knows that it is absent
+    return;
+  }
   resident::Order& order = entries_->OrderOf(entry->table(), LeadingSlot(entry->key()));
   entries_->DropIfNeedless(&order, order.Seek(entry->key()));
 }

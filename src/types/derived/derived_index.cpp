@@ -73,6 +73,7 @@ Status Recount(SlotId slot, std::string_view row_key, const Counted& before, con
                storage::RowStore* store, KeyCensus* census) {
   if (before.is_key() == after.is_key() && before.has_expiry() == after.has_expiry()) return Status::Ok();
   const auto db = static_cast<uint8_t>(row_key.front());
+  if (census != nullptr) census->Prefetch(slot);
   auto counts = ReadCounts(slot, db, *store);
   if (!counts.ok()) return counts.status();
   if ((counts->keys == 0 && before.is_key()) || (counts->expires == 0 && before.has_expiry())) {
