@@ -8,6 +8,8 @@ namespace {
 // An idle batch keeps at most this much, so that one very large turn does not take up memory forever.
 constexpr size_t kEntriesKept = 4096;
 constexpr size_t kStringBytesKept = 512;
+// The slot, the database and the start of the key's hash.
+constexpr size_t kPrefixHeadBytes = 8;
 
 void Recycle(std::string* s) {
   if (s->capacity() > kStringBytesKept) {
@@ -112,10 +114,21 @@ void PendingBatch::DeletePrefix(Table table, std::string_view prefix, std::strin
   }
   of.prefixes.emplace_hint(range, std::move(begin), std::move(until));
   ++prefix_count_;
+  has_short_prefix_ = has_short_prefix_ || prefix.size() < kPrefixHeadBytes;
+  if (!SharesHeadWithAPrefix(table, prefix))
+    prefix_heads_.Insert(HashRow(table, prefix.substr(0, kPrefixHeadBytes)),
+                         static_cast<uint32_t>(prefix_heads_.size()));
+}
+
+// May be true by chance.
+bool PendingBatch::SharesHeadWithAPrefix(Table table, std::string_view key) const {
+  return has_short_prefix_ || prefix_heads_.Find(HashRow(table, key.substr(0, kPrefixHeadBytes)),
+                                                 [](uint32_t) { return true; }) != HashIndex::kNone;
 }
 
 const std::string* PendingBatch::DeletedUntil(Table table, std::string_view key) const {
   const Prefixes& prefixes = Of(table).prefixes;
+  if (prefixes.empty() || !SharesHeadWithAPrefix(table, key)) return nullptr;
   const auto after = prefixes.upper_bound(key);
   if (after == prefixes.begin()) return nullptr;
   const std::string& end = std::prev(after)->second;
@@ -139,7 +152,8 @@ void PendingBatch::Clear() {
   }
   used_ = 0;
   value_bytes_ = 0;
-  prefix_count_ = 0;
+  if (std::exchange(prefix_count_, 0) > 0) prefix_heads_.Clear();
+  has_short_prefix_ = false;
   index_.Clear();
 }
 

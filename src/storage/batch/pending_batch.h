@@ -88,6 +88,7 @@ class PendingBatch {
 
   PerTable& Of(Table table) { return tables_[static_cast<size_t>(table)]; }
   const PerTable& Of(Table table) const { return tables_[static_cast<size_t>(table)]; }
+  bool SharesHeadWithAPrefix(Table table, std::string_view key) const;
   Change& Obtain(Table table, std::string_view key, uint64_t hash);
 
   std::vector<std::unique_ptr<Change>> entries_;  // the first used_ are in use; views of them stay valid
@@ -96,6 +97,9 @@ class PendingBatch {
   HashIndex index_;
   mutable std::array<PerTable, kTableCount> tables_;  // mutable, because InOrder sorts when first called
   size_t prefix_count_ = 0;
+  // A script may delete many thousands of prefixes. Hashes of their first bytes spare most reads the search.
+  HashIndex prefix_heads_;
+  bool has_short_prefix_ = false;
 };
 
 }  // namespace orrery::storage
