@@ -9,6 +9,7 @@ namespace {
 
 // Added to the length of a scope's prefix. No key is that long.
 constexpr uint64_t kScopeHasEnd = uint64_t{1} << 32;
+constexpr uint64_t kScopeSparesRows = uint64_t{1} << 33;
 
 std::string Bytes(const ScopeRemoval& scope) {
   std::string bytes;
@@ -79,25 +80,35 @@ VoidedSet VoidedSet::Decode(Decoder* in) {
 }
 
 void EncodeScope(const ScopeRemoval& scope, Encoder* out) {
-  out->PutVarint(scope.prefix.size() | (scope.end.empty() ? 0 : kScopeHasEnd));
+  out->PutVarint(scope.prefix.size() | (scope.end.empty() ? 0 : kScopeHasEnd) |
+                 (scope.spared.empty() ? 0 : kScopeSparesRows));
   out->PutRaw(scope.prefix);
   if (!scope.end.empty()) {
     out->PutBytes(std::string_view(scope.end).substr(scope.prefix.size()));
-    out->PutVarint(scope.rows);
+  } else if (!scope.spared.empty()) {
+    out->PutVarint(scope.spared.size());
+    for (const std::string& row : scope.spared) out->PutBytes(row);
   }
+  if (!scope.is_whole()) out->PutVarint(scope.rows);
   scope.covered.Encode(out);
 }
 
 ScopeRemoval DecodeScope(Decoder* in) {
   ScopeRemoval scope;
   const uint64_t length = in->GetVarint();
-  scope.prefix = in->GetRaw(length & ~kScopeHasEnd);
+  scope.prefix = in->GetRaw(length & ~(kScopeHasEnd | kScopeSparesRows));
   if ((length & kScopeHasEnd) != 0) {
     const std::string_view suffix = in->GetBytes();
     if (suffix.empty()) in->Fail();
     scope.end = scope.prefix + std::string(suffix);
-    scope.rows = in->GetVarint();
   }
+  if ((length & kScopeSparesRows) != 0) {
+    for (uint64_t left = in->GetCount(); left > 0 && in->ok(); --left)
+      scope.spared.emplace_back(in->GetBytes());
+    const bool ascends = std::ranges::adjacent_find(scope.spared, std::greater_equal()) == scope.spared.end();
+    if (scope.spared.empty() || !ascends || !scope.end.empty()) in->Fail();
+  }
+  if (!scope.is_whole()) scope.rows = in->GetVarint();
   scope.covered = SlotClock::Decode(in);
   return scope;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orrery/base/marks.h"
 #include "orrery/storage/checked_cursor.h"
 #include "orrery/storage/range_removal.h"
 #include "orrery/storage/row_key.h"
@@ -41,6 +42,16 @@ class OverlayStore final : public BufferedRowStore {
   const SlotId slot_;
 };
 
+// Makes *both remove what either scope does. REQUIRES: they have the same prefix and clock.
+void Join(const causality::ScopeRemoval& later, causality::ScopeRemoval* both) {
+  if (!both->end.empty()) both->end = later.end.empty() ? later.end : std::max(both->end, later.end);
+  std::erase_if(both->spared, [&](const std::string& row) {
+    return !std::ranges::binary_search(later.spared, row) &&
+           !ORRERY_MUTATION("second-trim-spares-the-same-rows");
+  });
+  both->rows = both->is_whole() ? 0 : both->rows + later.rows;
+}
+
 }  // namespace
 
 StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotId slot,
@@ -56,20 +67,30 @@ size_t StagedChanges::BytesOf(std::string_view row_key, const causality::Row& ro
 }
 
 Status StagedChanges::RemoveScope(causality::ScopeRemoval scope) {
-  if (Status s = scope.end.empty() ? RemoveAllUnder(scope.prefix) : RemoveUpToEnd(scope); !s.ok()) return s;
+  if (Status s = scope.end.empty() ? RemoveWithoutEnd(scope) : RemoveUpToEnd(scope); !s.ok()) return s;
   auto change = changes_.lower_bound(scope.prefix);
-  while (change != changes_.end() && scope.Contains(change->first)) {
+  while (change != changes_.end() && scope.Spans(change->first)) {
+    if (!scope.Contains(change->first)) {
+      ++change;
+      continue;
+    }
     bytes_ -= BytesOf(change->first, change->second.update.after);
     change = changes_.erase(change);
   }
   bytes_ += BytesOf(scope.prefix, {});
-  // Of two scopes with the same prefix, one includes the other.
-  const auto [entry, is_first] = scopes_.try_emplace(scope.prefix, scope);
-  if (causality::ScopeRemoval& both = entry->second; !is_first && !both.end.empty()) {
-    both.rows = scope.end.empty() ? 0 : both.rows + scope.rows;
-    both.end = scope.end.empty() ? scope.end : std::max(both.end, scope.end);
-  }
+  for (const std::string& row : scope.spared) bytes_ += row.size();
+  if (const auto [entry, is_first] = scopes_.try_emplace(scope.prefix, scope); !is_first)
+    Join(scope, &entry->second);
   return Status::Ok();
+}
+
+Status StagedChanges::RemoveWithoutEnd(const causality::ScopeRemoval& scope) {
+  observer_.BeginEvent();
+  Status status = RemoveAllButSpared(
+      slot_, scope, *view_, [&] { return RemoveAllUnder(scope.prefix); },
+      [this](std::string_view row_key, const causality::Row& row) { return WriteRow(row_key, {}, row); });
+  observer_.EndEvent(view_.get());
+  return status;
 }
 
 // Commands read only kRows and kIndex, so the view's key counts and digests need not be exact.
@@ -94,17 +115,23 @@ Status StagedChanges::RemoveUpToEnd(causality::ScopeRemoval scope) {
   return status;
 }
 
-Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<causality::CellId>& removed,
-                                causality::Row after) {
-  StoredRow before;
-  if (Status s = ReadStoredRow(*view_, slot_, row_key, &before); !s.ok()) return s;
-  if (before.row == after) return Status::Ok();
-  if (Status s = observer_.OnRowChange({slot_, row_key, before.row, after}, view_.get()); !s.ok()) return s;
+Status StagedChanges::WriteRow(std::string_view row_key, const causality::Row& before,
+                               const causality::Row& after) {
+  if (Status s = observer_.OnRowChange({slot_, row_key, before, after}, view_.get()); !s.ok()) return s;
   if (after.empty()) {
     view_->Delete(Table::kRows, WithSlot(slot_, row_key));
   } else {
     view_->PutOwned(Table::kRows, WithSlot(slot_, row_key), causality::EncodeRow(after));
   }
+  return Status::Ok();
+}
+
+Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<causality::CellId>& removed,
+                                causality::Row after) {
+  StoredRow before;
+  if (Status s = ReadStoredRow(*view_, slot_, row_key, &before); !s.ok()) return s;
+  if (before.row == after) return Status::Ok();
+  if (Status s = WriteRow(row_key, before.row, after); !s.ok()) return s;
   const auto [entry, is_first] = changes_.try_emplace(row_key);
   Change& change = entry->second;
   if (is_first) change.update.before = std::move(before);

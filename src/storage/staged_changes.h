@@ -44,7 +44,9 @@ class StagedChanges {
   };
 
   Status RemoveAllUnder(std::string_view prefix);
+  Status RemoveWithoutEnd(const causality::ScopeRemoval& scope);
   Status RemoveUpToEnd(causality::ScopeRemoval scope);
+  Status WriteRow(std::string_view row_key, const causality::Row& before, const causality::Row& after);
 
   std::unique_ptr<RowStore> view_;
   RowObserver& observer_;

@@ -376,17 +376,21 @@ void Transaction::RemoveScope(std::string_view prefix) {
 }
 
 void Transaction::RemoveUpTo(std::string_view prefix, std::string end, uint64_t shown) {
-  uint64_t stored = shown;
-  VisitOwn(prefix, [&](std::string_view row_key, bool stood, const Row& now) {
-    if (row_key < end) stored = stored + (stood ? 1 : 0) - (now.HasValue() ? 1 : 0);
-  });
-  AddScope({std::string(prefix), *context_.clock, std::move(end), stored});
+  AddScope({std::string(prefix), *context_.clock, std::move(end), shown});
 }
 
+void Transaction::RemoveAllBut(std::string_view prefix, std::vector<std::string> spared, uint64_t shown) {
+  std::ranges::sort(spared);
+  AddScope({std::string(prefix), *context_.clock, {}, shown, std::move(spared)});
+  Stage();  // reads cannot correct an index for such a scope
+}
+
+// Changes scope.rows from the rows that are shown to those that are stored.
 void Transaction::AddScope(causality::ScopeRemoval scope) {
-  for (auto it = touched_.lower_bound(scope.prefix); it != touched_.end() && scope.Contains(it->first);
-       ++it) {
-    if (it->second.attached) continue;
+  for (auto it = touched_.lower_bound(scope.prefix); it != touched_.end() && scope.Spans(it->first); ++it) {
+    if (it->second.attached || !scope.Contains(it->first)) continue;
+    if (!scope.is_whole())
+      scope.rows = scope.rows + (it->second.stood ? 1 : 0) - (it->second.row().HasValue() ? 1 : 0);
     it->second.Modify().cells.clear();
     it->second.removed.clear();
     it->second.stood = false;
@@ -400,7 +404,7 @@ bool Transaction::IsInScope(std::string_view row_key) const {
 
 bool Transaction::IsRemoved(std::string_view prefix) const {
   return std::ranges::any_of(scopes_,
-                             [&](const auto& scope) { return scope.end.empty() && scope.Contains(prefix); });
+                             [&](const auto& scope) { return scope.is_whole() && scope.Contains(prefix); });
 }
 
 uint64_t Transaction::RowsRemovedUnder(std::string_view prefix) const {

@@ -150,7 +150,7 @@ Command ChooseForLists(const Draw& draw, const std::string& key) {
   if (dice < 55) return {"LINSERT", key, dice % 2 == 0 ? "BEFORE" : "AFTER", few, TextValue(draw)};
   if (dice < 60) return {"LSET", key, std::to_string(draw.random.Below(4)), TextValue(draw)};
   if (dice < 65) return {"LREM", key, dice % 2 == 0 ? "1" : "-1", few};
-  if (dice < 69) return {"LTRIM", key, "-20", "-1"};
+  if (dice < 69) return {"LTRIM", key, dice < 67 ? "-20" : "-2", "-1"};
   if (dice < 74) return {"LMOVE", key, draw.any_key('l'), "LEFT", dice % 2 == 0 ? "LEFT" : "RIGHT"};
   if (dice < 75) return {"BLMOVE", key, draw.any_key('l'), "RIGHT", "LEFT", "0.3"};
   if (dice < 77) return {"LMPOP", "2", key, draw.any_key('l'), "RIGHT", "COUNT", "2"};

@@ -161,6 +161,7 @@ Options DrawOptions(uint64_t seed) {
   if (random.Below(4) == 0) shard.hint_bytes_max = 100 + random.Below(1'000);
   if (random.Below(4) == 0) shard.max_clock_ahead_ms = 3'000;
   // Small backlogs make merges common. Large ones leave the work to the stream of events.
+  shard.deep_trim_min = options.seed % 4 == 0 ? storage::kUsualDeepTrimMin : 1;
   shard.backlog_bytes_max = random.Below(2) == 0 ? 200 + random.Below(2'000) : 64 << 20;
   shard.merge_part_bytes = random.Below(2) == 0 ? 1 + random.Below(200) : 256 << 10;
   shard.takes_guesses = seed % 5 != 0;

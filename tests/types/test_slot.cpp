@@ -73,7 +73,7 @@ std::optional<Event> TestSlot::Run(const Command& command) {
   storage::Transaction transaction(
       *store_, {slot_, &clock(), dot, hlc_, now_ms_, birth_floor_, replica_->collection_rows() > 0, folding_,
                 observer_.get(), wanted_key_events_, false, feature_level_, nullptr, is_only_copy_, true,
-                nullptr, &chunk_sizes_});
+                storage::kUsualDeepTrimMin, nullptr, &chunk_sizes_});
   command(transaction);
   if (!Accept(transaction.status())) return std::nullopt;
   std::optional<Event> event;

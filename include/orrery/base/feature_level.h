@@ -24,6 +24,7 @@ inline constexpr uint32_t kReceiptsLevel = 3;   ///< ReceiptMessage and its ques
 inline constexpr uint32_t kRequestContextLevel = 3;  ///< requests carry a time and `databases`
 inline constexpr uint32_t kRolesLevel = 3;           ///< the ranks of the homes decide which one coordinates
 inline constexpr uint32_t kSentinelLevel = 3;        ///< members keep their Sentinel ports up to date
+inline constexpr uint32_t kSparingLevel = 3;         ///< ScopeRemoval::spared
 inline constexpr uint32_t kStreamsLevel = 2;
 inline constexpr uint32_t kTransactionsLevel = 2;
 inline constexpr uint32_t kUsersLevel = 3;  ///< nodes enforce users, and scripts carry their rights

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <memory>
 #include <string>
@@ -21,19 +22,26 @@ struct RowChange {
 };
 
 /// Removes all cells that the clock covers from all rows whose key has this prefix. Used for DEL of a
-/// collection, FLUSHDB, FLUSHALL and XTRIM. The clock is the coordinator's clock just before the event, so
+/// collection, FLUSHDB, FLUSHALL and trims. The clock is the coordinator's clock just before the event, so
 /// cells that the coordinator had not seen stay.
 struct ScopeRemoval {
   std::string prefix;
   SlotClock covered;
   /// If not empty, the scope ends before this row key, which begins with the prefix.
   std::string end = {};
-  /// For a scope with an end: how many of its rows the coordinator had stored. Replicas take this only as
+  /// Unless the scope is whole: how many of its rows the coordinator had stored. Replicas take this only as
   /// an estimate, to choose the cheaper way to remove them.
   uint64_t rows = 0;
+  /// The keys of rows that stay, sorted and without the prefix. Only for a scope without an end.
+  std::vector<std::string> spared = {};
 
-  bool Contains(std::string_view row_key) const {
+  bool is_whole() const { return end.empty() && spared.empty(); }
+  /// Also true for spared rows.
+  bool Spans(std::string_view row_key) const {
     return row_key.starts_with(prefix) && (end.empty() || row_key < end);
+  }
+  bool Contains(std::string_view row_key) const {
+    return Spans(row_key) && !std::binary_search(spared.begin(), spared.end(), row_key.substr(prefix.size()));
   }
   bool operator==(const ScopeRemoval&) const = default;
 };

@@ -20,4 +20,11 @@ using OnRowRemoval =
 [[nodiscard]] Status RemoveRange(SlotId slot, const causality::ScopeRemoval& scope, RowStore* store,
                                  const OnRowRemoval& on_removal);
 
+/// Applies a scope that spares some rows, without reading the others. Calls remove_all() for the scope's
+/// prefix, and then restore(row_key, row) for each spared row. REQUIRES: the scope covers all stored cells.
+[[nodiscard]] Status RemoveAllButSpared(
+    SlotId slot, const causality::ScopeRemoval& scope, const RowStore& store,
+    const std::function<Status()>& remove_all,
+    const std::function<Status(std::string_view, const causality::Row&)>& restore);
+
 }  // namespace orrery::storage

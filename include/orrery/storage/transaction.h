@@ -25,6 +25,8 @@ class CheckedCursor;
 class RowObserver;
 class StagedChanges;
 
+inline constexpr uint16_t kUsualDeepTrimMin = 128;
+
 /// Decides which increments of this node may be folded into a later one (docs/internals/data-model.md). Owned
 /// by the coordinator.
 class FoldRule {
@@ -91,6 +93,8 @@ class Transaction {
     bool is_only_copy = false;
     /// False saves work that only changes need, and makes changes slower.
     bool expects_changes = true;
+    /// A trim that removes fewer elements always names them.
+    uint16_t deep_trim_min = kUsualDeepTrimMin;
     /// If given, any function that reads or changes rows may take a break.
     Breaks* breaks = nullptr;
     const ChunkSizes* chunk_sizes = &kUsualChunkSizes;
@@ -221,6 +225,10 @@ class Transaction {
   /// The same for the rows before `end`, which begins with prefix. `shown`: how many of them ScanShown finds.
   /// REQUIRES: the rows are elements of one key, whose type has no CountedIndex.
   void RemoveUpTo(std::string_view prefix, std::string end, uint64_t shown);
+  /// The same for all rows but these, whose keys are given without the prefix. References to rows become
+  /// invalid. REQUIRES: the prefix is that of all elements of one key. There is an observer, and no attached
+  /// row.
+  void RemoveAllBut(std::string_view prefix, std::vector<std::string> spared, uint64_t shown);
 
   /// Adds a row of another slot, which the entry node has fetched. Get and Scan find it under its row key. It
   /// must not be changed.

@@ -85,6 +85,11 @@ class CollectionKey : public KeyView {
   const std::string& elements_prefix() const { return elements_prefix_; }
   /// In the order of Visit.
   std::vector<std::string> AllElements() const;
+  /// A *deep trim* names the elements that stay, and costs only as much as they do.
+  bool IsDeepTrim(uint64_t kept) const;
+  /// Makes a deep trim, unless these elements are too large. See Transaction::RemoveAllBut.
+  /// REQUIRES: they are distinct and all exist.
+  bool TryKeepOnly(std::vector<std::string> elements);
 
  private:
   std::string StartOfWalk(std::string_view from_bytes) const;

@@ -48,7 +48,7 @@ class ListKey : public CollectionKey {
   /// Removes `count` elements that equal value: from the head if positive, from the tail if negative, or all
   /// if 0. Returns how many it removed. O(n).
   uint64_t RemoveEqual(std::string_view value, int64_t count);
-  /// Removes the elements outside the range. O(log n) per removed element.
+  /// Removes the elements outside the range. O(log n) per removed element, but see IsDeepTrim.
   void Trim(const RankRange& kept);
 
   RankRange Range(int64_t first, int64_t last) const { return RangeOfRanks(first, last, Count()); }

@@ -102,6 +102,8 @@ class ZsetKey : public CollectionKey {
 
   /// REQUIRES: the members are distinct and all exist.
   void EraseAll(const std::vector<ScoredMember>& members);
+  /// REQUIRES: the range is not empty.
+  void EraseRange(const RankRange& range);
   enum class End : uint8_t { kMin, kMax };
   /// Removes and returns up to count members from that end, outermost first.
   std::vector<ScoredMember> Pop(End end, uint64_t count);

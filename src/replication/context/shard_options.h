@@ -7,6 +7,7 @@
 #include "orrery/replication/request.h"
 #include "orrery/storage/chunk_sizes.h"
 #include "orrery/storage/key_event.h"
+#include "orrery/storage/transaction.h"
 #include "replication/protocol/slow_lane.h"
 #include "replication/replica/slot_table.h"
 
@@ -43,6 +44,7 @@ struct ShardOptions {
   SliceSizes slices;
   PieceSizes pieces;
   storage::ChunkSizes chunks;
+  uint16_t deep_trim_min = storage::kUsualDeepTrimMin;
   size_t rows_between_breaks = 2048;    ///< of a long command
   size_t paused_bytes_max = 256 << 20;  ///< for all paused commands but the largest
   size_t merge_part_bytes = 256 << 10;

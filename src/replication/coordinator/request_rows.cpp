@@ -18,6 +18,7 @@ storage::Transaction::Context NextEventIn(const ShardContext& context, const Slo
   next.observer = context.observer;
   next.feature_level = context.view->feature_level;
   next.chunk_sizes = &context.options.chunks;
+  next.deep_trim_min = context.options.deep_trim_min;
   return next;
 }
 

@@ -250,11 +250,12 @@ Status SlotReplica::ApplyScopes(const Event& event) {
     // Usually the removal covers all that this replica has. Then the cells need not be checked one by one.
     SlotClock covered = scope.covered;
     if (is_unfinished()) covered.Raise(event.dot);  // the clock has it already
-    const bool takes_all = covered.CoversEveryDotOf(clock_);
+    const bool takes_all = covered.CoversEveryDotOf(clock_) ||
+                           (!scope.spared.empty() && ORRERY_MUTATION("deep-trims-remove-unseen-elements"));
     if (!takes_all) ORRERY_MARK("scope removal of less than all");
     Status status;
     if (scope.end.empty()) {
-      status = takes_all ? EraseUnder(scope.prefix) : ApplyScope(scope);
+      status = takes_all ? EraseScope(scope) : ApplyScope(scope);
     } else {
       status = takes_all && LeavesFewRows(scope) ? EraseRange(scope) : ApplyRange(scope);
     }
@@ -281,10 +282,9 @@ std::unique_ptr<storage::Cursor> SlotReplica::ScanAround(std::string_view prefix
 Status SlotReplica::ApplyScope(const causality::ScopeRemoval& scope) {
   const size_t slot_bytes = SlotKey(id_).size();
   std::vector<KeyedUpdate> updates;
-  const std::string prefix = storage::WithSlot(id_, scope.prefix);
   auto cursor = ScanAround(scope.prefix);
   for (; cursor->Valid(); cursor->Next()) {
-    if (!cursor->key().starts_with(prefix)) continue;
+    if (!scope.Contains(cursor->key().substr(slot_bytes))) continue;
     KeyedUpdate keyed{std::string(cursor->key().substr(slot_bytes)), {}};
     RowUpdate& update = keyed.update;
     if (Status s = DecodeStoredRow(keyed.row_key, cursor->value(), &update.before); !s.ok()) return s;

@@ -235,6 +235,7 @@ class SlotReplica {
   bool LeavesFewRows(const causality::ScopeRemoval& scope) const;
   Status EraseRange(const causality::ScopeRemoval& scope);
   Status CountAgain(std::string_view prefix);
+  Status EraseScope(const causality::ScopeRemoval& scope);
   Status EraseUnder(std::string_view prefix);
   Status EraseKeys(std::string_view prefix);
   Status EraseKey(std::string_view key_prefix);

@@ -1,4 +1,4 @@
-// The part of SlotReplica that applies scopes with an end: the trimming of streams.
+// The part of SlotReplica that applies trims: scopes that have an end, or spare some rows.
 //
 // The digest and the derived tables need the totals of the removed rows, so a replica reads these rows. If
 // far fewer rows stay, it reads those instead.
@@ -18,6 +18,13 @@ std::string_view ElementsAround(const causality::ScopeRemoval& scope) {
 }
 
 }  // namespace
+
+// REQUIRES: the scope has no end, and covers everything that is stored.
+Status SlotReplica::EraseScope(const causality::ScopeRemoval& scope) {
+  return storage::RemoveAllButSpared(
+      id_, scope, *store_, [&] { return EraseUnder(scope.prefix); },
+      [this](std::string_view row_key, const causality::Row& row) { return WriteRow(row_key, {}, row); });
+}
 
 Status SlotReplica::ApplyRange(const causality::ScopeRemoval& scope) {
   const auto note = [this](std::string_view row_key, const storage::StoredRow& before,

@@ -38,4 +38,19 @@ Status RemoveRange(SlotId slot, const causality::ScopeRemoval& scope, RowStore* 
   return Status::Ok();
 }
 
+Status RemoveAllButSpared(SlotId slot, const causality::ScopeRemoval& scope, const RowStore& store,
+                          const std::function<Status()>& remove_all,
+                          const std::function<Status(std::string_view, const causality::Row&)>& restore) {
+  std::vector<StoredRow> spared(scope.spared.size());
+  for (size_t i = 0; i < spared.size(); ++i) {
+    if (Status s = ReadStoredRow(store, slot, scope.prefix + scope.spared[i], &spared[i]); !s.ok()) return s;
+  }
+  Status status = remove_all();
+  for (size_t i = 0; i < spared.size() && status.ok(); ++i) {
+    ORRERY_MARK("spared row restored");
+    if (!spared[i].row.empty()) status = restore(scope.prefix + scope.spared[i], spared[i].row);
+  }
+  return status;
+}
+
 }  // namespace orrery::storage

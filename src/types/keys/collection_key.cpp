@@ -5,6 +5,7 @@
 #include <set>
 #include <utility>
 
+#include "orrery/base/feature_level.h"
 #include "orrery/base/marks.h"
 #include "types/keys/type_table.h"
 
@@ -192,6 +193,29 @@ bool CollectionKey::Erase(std::string_view element) {
     transaction().Clear(TagPrefix(RowTag::kHead));
     Changed();
   }
+  return true;
+}
+
+// Each home writes the kept rows again in one step, so they must be few.
+bool CollectionKey::IsDeepTrim(uint64_t kept) const {
+  constexpr uint64_t kKeptMax = 10'000;
+  const storage::Transaction::Context& context = transaction().context();
+  return context.feature_level >= kSparingLevel && context.observer != nullptr && kept > 0 &&
+         kept <= kKeptMax && Count() - kept >= std::max<uint64_t>(kept, context.deep_trim_min);
+}
+
+bool CollectionKey::TryKeepOnly(std::vector<std::string> elements) {
+  constexpr size_t kKeptBytesMax = size_t{4} << 20;
+  size_t bytes = 0;
+  for (std::string& element : elements) {
+    const ElementRowKey row_key = ElementKey(element);
+    bytes += std::string_view(row_key).size() + transaction().Get(row_key).PayloadBytes();
+    if (bytes > kKeptBytesMax) return false;
+    element = std::string_view(row_key).substr(elements_prefix_.size());
+  }
+  const uint64_t removed = Count() - elements.size();
+  transaction().RemoveAllBut(elements_prefix_, std::move(elements), removed);
+  Changed();
   return true;
 }
 

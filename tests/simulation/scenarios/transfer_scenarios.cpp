@@ -337,22 +337,24 @@ TEST(TransferScenario, SourceKeepsItsRowsUntilTheTargetIsInService) {
 TEST(TransferScenario, RestartedTargetServesOnlyWithEverythingThatTheSourceHad) {
   Options options = GrowingFrom(5);
   options.shard.anti_entropy_interval_us = 60'000'000;
-  Scenario s(options);
-  const size_t transfer_source = s.home(0);
-  EXPECT_EQ(s.Do(transfer_source, 'b', "INCR"), ":1\r\n");
-  s.RunFor(3'000'000);
-  const size_t transfer_target = StopTheTaker(&s, transfer_source);
-  s.RunFor(3'000'000);
-  for (const size_t home : {s.home(1), s.home(2)}) {
-    s.cluster().SetBlocked(home, transfer_target, true);
-    s.cluster().SetBlocked(transfer_target, home, true);
+  for (uint64_t seed = 1; seed <= 4; ++seed) {
+    Scenario s(options, seed);
+    const size_t transfer_source = s.home(0);
+    EXPECT_EQ(s.Do(transfer_source, 'b', "INCR"), ":1\r\n");
+    s.RunFor(3'000'000);
+    const size_t transfer_target = StopTheTaker(&s, transfer_source);
+    s.RunFor(3'000'000);
+    for (const size_t home : {s.home(1), s.home(2)}) {
+      s.cluster().SetBlocked(home, transfer_target, true);
+      s.cluster().SetBlocked(transfer_target, home, true);
+    }
+    s.cluster().StartNode(transfer_target);
+    s.RunFor(5'000'000);
+    s.Isolate({transfer_target}, false);
+    s.RunFor(2'000'000);
+    EXPECT_EQ(s.Do(transfer_target, 'b', "INCR"), ":2\r\n");
+    s.Settle();
   }
-  s.cluster().StartNode(transfer_target);
-  s.RunFor(5'000'000);
-  s.Isolate({transfer_target}, false);
-  s.RunFor(2'000'000);
-  EXPECT_EQ(s.Do(transfer_target, 'b', "INCR"), ":2\r\n");
-  s.Settle();
 }
 
 // A node is removed while it is down. It comes back with all its data but must not serve.

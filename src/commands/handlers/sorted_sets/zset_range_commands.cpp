@@ -170,15 +170,14 @@ void ZRemRange(CommandContext& context) {
   if (!ends.Parse(context, kBy, 2, false)) return;
   ZsetKey key = ZsetAt(context, 1);
   if (!IsZset(context, key)) return;
-  const std::vector<ScoredMember> members =
-      key.empty() ? std::vector<ScoredMember>() : key.Slice(ends.In(key, false), false);
-  if (members.empty()) return context.reply.Integer(0);
-  key.EraseAll(members);
+  const types::RankRange range = key.empty() ? types::RankRange() : ends.In(key, false);
+  if (range.size() == 0) return context.reply.Integer(0);
+  key.EraseRange(range);
   constexpr std::string_view kEvent = kBy == By::kRank    ? "zremrangebyrank"
                                       : kBy == By::kScore ? "zremrangebyscore"
                                                           : "zremrangebylex";
   NotifyRemoval(context, key, KeyEventClass::kSortedSet, kEvent);
-  context.reply.Integer(static_cast<int64_t>(members.size()));
+  context.reply.Integer(static_cast<int64_t>(range.size()));
 }
 
 constexpr std::string_view kRangeCost = "O(log(N)+M) with N members, M of which are in the range";

@@ -188,6 +188,10 @@ void ListKey::Trim(const RankRange& kept) {
     positions.emplace_back(position);
     return true;
   };
+  if (IsDeepTrim(kept.size())) {
+    VisitPlaces(kept, false, gather);
+    if (TryKeepOnly(std::exchange(positions, {}))) return;
+  }
   VisitPlaces({0, kept.begin}, false, gather);
   VisitPlaces({kept.end, count}, false, gather);
   EraseAll(positions);

@@ -70,6 +70,18 @@ void ZsetKey::EraseAll(const std::vector<ScoredMember>& members) {
   for (const ScoredMember& member : members) Erase(member.member);
 }
 
+void ZsetKey::EraseRange(const RankRange& range) {
+  if (range.size() == Count()) return Remove();
+  if (IsDeepTrim(Count() - range.size())) {
+    std::vector<std::string> kept;
+    for (const RankRange& side : {RankRange{0, range.begin}, RankRange{range.end, Count()}}) {
+      for (ScoredMember& one : Slice(side, false)) kept.push_back(std::move(one.member));
+    }
+    if (TryKeepOnly(std::move(kept))) return;
+  }
+  EraseAll(Slice(range, false));
+}
+
 std::vector<ScoredMember> ZsetKey::Pop(End end, uint64_t count) {
   const uint64_t size = Count();
   count = std::min(count, size);
