@@ -104,11 +104,18 @@ void Checkers::RecordParts(size_t node) {
 
 // If a turn makes an event and then finds the slot damaged, the frames that it sent are the only trace of the
 // event.
-void Checkers::OnSend(size_t node, std::string_view frame) {
+void Checkers::OnSend(size_t node, NodeId to, std::string_view frame) {
   if (!cluster_.options().DamagesRows()) return;
   replication::FrameReader reader(frame);
   replication::Message message;
   while (reader.Next(&message)) {
+    if (const auto* piece = std::get_if<replication::PieceMessage>(&message)) {
+      std::optional<std::string> value = sent_pieces_[{node, piece->loop, to}].Add(*piece);
+      replication::Message whole;
+      if (!value || !replication::FrameReader(piece->rest).Next(&whole)) continue;
+      ORRERY_CHECK(replication::JoinValue(*std::move(value), &whole));
+      message = std::move(whole);
+    }
     causality::EventPtr event;
     if (const auto* sent = std::get_if<replication::EventMessage>(&message)) event = sent->event;
     if (const auto* hint = std::get_if<replication::HintMessage>(&message)) event = hint->event;

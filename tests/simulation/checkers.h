@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "replication/protocol/slow_lane.h"
 #include "simulation/cluster.h"
 #include "simulation/copies.h"
 #include "simulation/operation.h"
@@ -26,7 +27,7 @@ class Checkers final : public ClusterWatcher {
   // Events of the simulation.
   void AfterTurn(Port port) override;
   void OnExecution(size_t node, const Execution& execution) override;
-  void OnSend(size_t node, std::string_view frame) override;
+  void OnSend(size_t node, NodeId to, std::string_view frame) override;
   void BeforeCrash(size_t node) override;
   void AfterStart(size_t node) override;
   void OnDiskGone(size_t node) override;
@@ -137,6 +138,8 @@ class Checkers final : public ClusterWatcher {
   Copies copies_;
   TransactionCheckers transactions_;
   std::vector<std::string> new_records_;  ///< commit records whose parts are not in the history yet
+  /// By sender, its loop, and receiver.
+  std::map<std::tuple<size_t, uint16_t, NodeId>, replication::PieceCollector> sent_pieces_;
   std::vector<NodeBook> books_;
   std::map<uint64_t, Operation*> operations_;
   std::map<SlotId, causality::SlotClock> acknowledged_;

@@ -201,6 +201,7 @@ size_t Cluster::IndexOf(NodeId id) const {
 
 void Cluster::StartStranger(size_t seed) {
   if (used_ == nodes_.size()) return;
+  if (std::ranges::none_of(members_, [this](size_t i) { return nodes_[i]->up(); })) return;
   const auto knows_of_data = [](const membership::Member& member) { return member.has_data; };
   for (size_t i : members_) {
     if (!nodes_[i]->up()) continue;
@@ -341,7 +342,7 @@ void Cluster::Deliver(Port port, Port peer, std::string_view frame) {
 // ---- calls from the nodes ----
 
 void Cluster::Send(Port from, NodeId to, std::string frame, bool quiet) {
-  if (watcher_ != nullptr) watcher_->OnSend(from.node, frame);
+  if (watcher_ != nullptr) watcher_->OnSend(from.node, to, frame);
   const size_t peer = IndexOf(to);
   if (!nodes_[peer]->up()) return;
   network_.Send(from, {peer, from.loop % nodes_[peer]->loops()}, std::move(frame), quiet);

@@ -25,7 +25,7 @@ class ClusterWatcher {
   virtual ~ClusterWatcher() = default;
   virtual void AfterTurn(Port port) = 0;
   virtual void OnExecution(size_t node, const Execution& execution) = 0;
-  virtual void OnSend(size_t node, std::string_view frame) = 0;
+  virtual void OnSend(size_t node, NodeId to, std::string_view frame) = 0;
   /// Called just before a process ends.
   virtual void BeforeCrash(size_t node) = 0;
   virtual void AfterStart(size_t node) = 0;
