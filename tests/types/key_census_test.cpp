@@ -2,10 +2,30 @@
 
 #include <gtest/gtest.h>
 
+#include "orrery/storage/row_key.h"
+#include "orrery/types/derived_index.h"
+#include "storage/memory_database.h"
+
 namespace orrery::types {
 namespace {
 
 using Databases = std::vector<KeyCounts>;
+
+TEST(KeyCensusTest, OnlyChangesOfTheShardsStoreCount) {
+  storage::MemoryDatabase database;
+  const auto of_shard = database.OpenShard(), staged = database.OpenShard();
+  KeyCensus census;
+  DerivedIndex index(&census);
+  index.deferred()->DeferFor(of_shard.get());
+  const std::string key = storage::EncodeRowKey({0, "key", storage::RowTag::kString, {}});
+  const causality::Row absent;
+  causality::Row row;
+  row.cells.emplace_back().kind = causality::CellKind::kValue;
+  ASSERT_TRUE(index.OnRowChange({1, key, absent, row}, staged.get()).ok());
+  EXPECT_EQ(census.all().keys, 0U);
+  ASSERT_TRUE(index.OnRowChange({1, key, absent, row}, of_shard.get()).ok());
+  EXPECT_EQ(census.all().keys, 1U);
+}
 
 TEST(KeyCensusTest, TotalsFollowTheCountsAndTheShares) {
   KeyCensus census;

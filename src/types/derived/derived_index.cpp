@@ -86,6 +86,11 @@ Status Recount(SlotId slot, std::string_view row_key, const Counted& before, con
   return Status::Ok();
 }
 
+// Staged changes may never be applied, so they must not count.
+KeyCensus* CensusFor(const OpenIndexes& open, const OpenIndex& index, KeyCensus* census) {
+  return open.IsBesideTheShard(index) ? nullptr : census;
+}
+
 // Whether the row has a value and no expiry.
 bool StaysShown(const Row& row) {
   return !row.empty() && std::none_of(row.cells.begin(), row.cells.end(),
@@ -283,8 +288,9 @@ Status DerivedIndex::OnRowChange(const ObservedChange& change, storage::RowStore
   if (!InfoOf(parts->tag).has_fields)
     MoveExpiryEntry(change.slot, change.row_key, DeadlineOf(change.before), DeadlineOf(change.after), store);
   OpenIndex* const index = &open_->Of(*store);
-  Status status = parts->tag == RowTag::kString ? OnStringChange(change, parts->key_prefix, index, census_)
-                                                : OnCollectionChange(change, *parts, index);
+  Status status = parts->tag == RowTag::kString
+                      ? OnStringChange(change, parts->key_prefix, index, CensusFor(*open_, *index, census_))
+                      : OnCollectionChange(change, *parts, index);
   if (!is_in_event_) open_->EndEvent();
   return status;
 }
@@ -293,7 +299,8 @@ Status DerivedIndex::OnCollectionChange(const ObservedChange& change, const stor
                                         OpenIndex* index) {
   const auto summary = index->ChangeSummary(change.slot, parts.key_prefix);
   if (!summary.ok()) return summary.status();
-  if (Status s = CountChange(change, parts, *summary, index->store(), census_); !s.ok()) return s;
+  KeyCensus* const census = CensusFor(*open_, *index, census_);
+  if (Status s = CountChange(change, parts, *summary, index->store(), census); !s.ok()) return s;
   if (Status s = Reorder(change, parts, index); !s.ok()) return s;
   const auto index_element = InfoOf(parts.tag).index_element;
   return index_element == nullptr ? Status::Ok() : index_element({change, parts, *summary, index, this});
@@ -339,7 +346,8 @@ Result<std::optional<storage::RowTotals>> DerivedIndex::OnElementsRemoved(SlotId
     MoveExpiryEntry(slot, std::string_view(prefix).substr(storage::kSlotPrefixBytes),
                     std::exchange(summary->first_field_deadline_ms, std::nullopt), std::nullopt, store);
   }
-  const Status status = RecountCollection(slot, key_prefix, before, summary, store, census_);
+  const Status status =
+      RecountCollection(slot, key_prefix, before, summary, store, CensusFor(*open_, index, census_));
   open_->EndEvent();
   if (!status.ok()) return status;
   return std::optional(totals);

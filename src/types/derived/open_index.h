@@ -89,6 +89,9 @@ class OpenIndexes final : public storage::DeferredEntries {
   OpenIndex& Of(const storage::RowStore& store) {
     return &store == of_shard_.store() ? of_shard_ : OfOther(store);
   }
+  bool IsBesideTheShard(const OpenIndex& index) const {
+    return &index != &of_shard_ && of_shard_.store() != nullptr;
+  }
   void EndEvent() {
     if (of_other_.store() != nullptr) CloseOther();
   }
