@@ -85,11 +85,11 @@ void EncodeScope(const ScopeRemoval& scope, Encoder* out) {
   out->PutRaw(scope.prefix);
   if (!scope.end.empty()) {
     out->PutBytes(std::string_view(scope.end).substr(scope.prefix.size()));
+    out->PutVarint(scope.rows);
   } else if (!scope.spared.empty()) {
     out->PutVarint(scope.spared.size());
     for (const std::string& row : scope.spared) out->PutBytes(row);
   }
-  if (!scope.is_whole()) out->PutVarint(scope.rows);
   scope.covered.Encode(out);
 }
 
@@ -101,6 +101,7 @@ ScopeRemoval DecodeScope(Decoder* in) {
     const std::string_view suffix = in->GetBytes();
     if (suffix.empty()) in->Fail();
     scope.end = scope.prefix + std::string(suffix);
+    scope.rows = in->GetVarint();
   }
   if ((length & kScopeSparesRows) != 0) {
     for (uint64_t left = in->GetCount(); left > 0 && in->ok(); --left)
@@ -108,7 +109,6 @@ ScopeRemoval DecodeScope(Decoder* in) {
     const bool ascends = std::ranges::adjacent_find(scope.spared, std::greater_equal()) == scope.spared.end();
     if (scope.spared.empty() || !ascends || !scope.end.empty()) in->Fail();
   }
-  if (!scope.is_whole()) scope.rows = in->GetVarint();
   scope.covered = SlotClock::Decode(in);
   return scope;
 }

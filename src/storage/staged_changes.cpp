@@ -49,7 +49,7 @@ void Join(const causality::ScopeRemoval& later, causality::ScopeRemoval* both) {
     return !std::ranges::binary_search(later.spared, row) &&
            !ORRERY_MUTATION("second-trim-spares-the-same-rows");
   });
-  both->rows = both->is_whole() ? 0 : both->rows + later.rows;
+  both->rows = both->end.empty() ? 0 : both->rows + later.rows;
 }
 
 }  // namespace

@@ -379,9 +379,9 @@ void Transaction::RemoveUpTo(std::string_view prefix, std::string end, uint64_t 
   AddScope({std::string(prefix), *context_.clock, std::move(end), shown});
 }
 
-void Transaction::RemoveAllBut(std::string_view prefix, std::vector<std::string> spared, uint64_t shown) {
+void Transaction::RemoveAllBut(std::string_view prefix, std::vector<std::string> spared) {
   std::ranges::sort(spared);
-  AddScope({std::string(prefix), *context_.clock, {}, shown, std::move(spared)});
+  AddScope({std::string(prefix), *context_.clock, {}, 0, std::move(spared)});
   Stage();  // reads cannot correct an index for such a scope
 }
 
@@ -389,7 +389,7 @@ void Transaction::RemoveAllBut(std::string_view prefix, std::vector<std::string>
 void Transaction::AddScope(causality::ScopeRemoval scope) {
   for (auto it = touched_.lower_bound(scope.prefix); it != touched_.end() && scope.Spans(it->first); ++it) {
     if (it->second.attached || !scope.Contains(it->first)) continue;
-    if (!scope.is_whole())
+    if (!scope.end.empty())
       scope.rows = scope.rows + (it->second.stood ? 1 : 0) - (it->second.row().HasValue() ? 1 : 0);
     it->second.Modify().cells.clear();
     it->second.removed.clear();

@@ -29,7 +29,7 @@ struct ScopeRemoval {
   SlotClock covered;
   /// If not empty, the scope ends before this row key, which begins with the prefix.
   std::string end = {};
-  /// Unless the scope is whole: how many of its rows the coordinator had stored. Replicas take this only as
+  /// For a scope with an end: how many of its rows the coordinator had stored. Replicas take this only as
   /// an estimate, to choose the cheaper way to remove them.
   uint64_t rows = 0;
   /// The keys of rows that stay, sorted and without the prefix. Only for a scope without an end.

@@ -228,7 +228,7 @@ class Transaction {
   /// The same for all rows but these, whose keys are given without the prefix. References to rows become
   /// invalid. REQUIRES: the prefix is that of all elements of one key. There is an observer, and no attached
   /// row.
-  void RemoveAllBut(std::string_view prefix, std::vector<std::string> spared, uint64_t shown);
+  void RemoveAllBut(std::string_view prefix, std::vector<std::string> spared);
 
   /// Adds a row of another slot, which the entry node has fetched. Get and Scan find it under its row key. It
   /// must not be changed.

@@ -100,8 +100,6 @@ class ZsetKey : public CollectionKey {
   }
   std::vector<ScoredMember> Slice(const RankRange& range, bool reverse) const;
 
-  /// REQUIRES: the members are distinct and all exist.
-  void EraseAll(const std::vector<ScoredMember>& members);
   /// REQUIRES: the range is not empty.
   void EraseRange(const RankRange& range);
   enum class End : uint8_t { kMin, kMax };
@@ -110,6 +108,8 @@ class ZsetKey : public CollectionKey {
 
  private:
   friend ZsetOrder;
+  /// REQUIRES: the members are distinct and all exist.
+  void EraseAll(const std::vector<ScoredMember>& members);
   /// The order as this command sees it, if it differs from the index.
   std::optional<std::vector<std::string>> OwnOrder() const;
 };

@@ -213,8 +213,7 @@ bool CollectionKey::TryKeepOnly(std::vector<std::string> elements) {
     if (bytes > kKeptBytesMax) return false;
     element = std::string_view(row_key).substr(elements_prefix_.size());
   }
-  const uint64_t removed = Count() - elements.size();
-  transaction().RemoveAllBut(elements_prefix_, std::move(elements), removed);
+  transaction().RemoveAllBut(elements_prefix_, std::move(elements));
   Changed();
   return true;
 }
