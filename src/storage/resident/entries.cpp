@@ -29,6 +29,15 @@ bool IsInRange(const Entry& entry, std::string_view prefix, std::string_view end
   return entry.key().starts_with(prefix) && (end.empty() || entry.key() < end);
 }
 
+// Whether the range has most of the tree's entries. Takes time for the smaller part.
+bool IsMostOf(Order::Tree* tree, Order::Position first, Order::Position last) {
+  for (auto inside = first, outside = tree->begin(); inside != last; ++inside, ++outside) {
+    if (outside == first) outside = last;
+    if (outside == tree->end()) return true;
+  }
+  return false;
+}
+
 void DeleteAllOf(Link* head) {
   for (Link* at = head->next; at != head;) Entry::Delete(static_cast<Entry*>(std::exchange(at, at->next)));
   head->previous = head->next = head;
@@ -265,14 +274,40 @@ void Entries::ForgetRange(Table table, std::string_view prefix, std::string_view
   const Order::Position last =
       LeadingSlot(until) == LeadingSlot(prefix) ? order.Seek(until) : order.entries.end();
   order.GapBefore(first) = std::min(order.GapBefore(first), order.GapBefore(last));
-  const size_t doomed_before = doomed_.size();
-  std::copy(first, last, std::back_inserter(doomed_));
-  order.last_used = order.entries.erase(first, last);
   ++version_;
   viewed_ = nullptr;
-  const size_t count = doomed_.size() - doomed_before;
-  if (count <= freed_max) return FreeDoomed(count);
+  const size_t size_before = order.entries.size();
+  if (size_before / 2 > freed_max && IsMostOf(&order.entries, first, last)) {
+    DoomWithTree(&order, first, last);
+  } else {
+    std::copy(first, last, std::back_inserter(doomed_));
+    order.last_used = order.entries.erase(first, last);
+    if (const size_t count = size_before - order.entries.size(); count <= freed_max) return FreeDoomed(count);
+  }
   may_have_doomed_.Add(LeadingSlot(prefix));
+}
+
+// Takes no time for the entries in the range, because the others move to a new tree.
+void Entries::DoomWithTree(Order* order, Order::Position first, Order::Position last) {
+  Order::Tree& tree = order->entries;
+  Order::Tree kept(tree.begin(), first);
+  const auto before = static_cast<std::ptrdiff_t>(kept.size());
+  kept.insert(last, tree.end());
+  tree.erase(last, tree.end());
+  tree.erase(tree.begin(), std::next(tree.begin(), before));
+  doomed_trees_.push_back(std::exchange(tree, std::move(kept)));
+  order->last_used = tree.end();
+  RefillDoomed();
+}
+
+void Entries::RefillDoomed() {
+  constexpr size_t kAtOnce = 256;
+  if (doomed_trees_.empty()) return;
+  Order::Tree& tree = doomed_trees_.back();
+  const auto first = std::prev(tree.end(), static_cast<std::ptrdiff_t>(std::min(kAtOnce, tree.size())));
+  std::copy(first, tree.end(), std::back_inserter(doomed_));
+  tree.erase(first, tree.end());
+  if (tree.empty()) doomed_trees_.pop_back();
 }
 
 // The newest come first.
@@ -285,6 +320,7 @@ void Entries::FreeDoomed(size_t count_max) {
     if (entry->is_ordered) Retire(entry);
     clean_bytes_ -= entry->cost();
     Entry::Delete(entry);
+    if (doomed_.empty()) RefillDoomed();
     if (!has_doomed()) may_have_doomed_ = {};
   }
 }

@@ -54,13 +54,14 @@ struct Order {
       return rank.head != wanted.rank.head || (wanted.trusts_tails && rank.tail != wanted.rank.tail);
     }
   };
-  using Position = absl::btree_set<RankedEntry, ByKey>::iterator;
+  using Tree = absl::btree_set<RankedEntry, ByKey>;
+  using Position = Tree::iterator;
 
   /// The first entry that is not less. Fast if that is the last position used, or the next one.
   Position Seek(std::string_view key);
   Gap& GapBefore(Position at) { return at == entries.begin() ? first_gap : (*std::prev(at))->gap; }
 
-  absl::btree_set<RankedEntry, ByKey> entries;
+  Tree entries;
   Position last_used = entries.end();  ///< every change of `entries` must set it
   Gap first_gap = Gap::kUnknown;
   Table table = Table::kRows;
@@ -174,6 +175,8 @@ class Entries {
   void OrderLateEntries(SlotId slot);
   size_t& BytesOf(const Entry& entry) { return entry.is_dirty ? dirty_bytes_ : clean_bytes_; }
   Order::Position TakeOutOfOrder(Order* order, Order::Position at);
+  void DoomWithTree(Order* order, Order::Position first, Order::Position last);
+  void RefillDoomed();
   void Retire(Entry* entry);
   bool RetireIfDoomed(Entry* entry);
   void Free(Entry* entry);
@@ -191,6 +194,7 @@ class Entries {
   // A doomed entry is in no order. Until it is retired, it is still in the table and in a list, and its
   // is_ordered is true.
   std::deque<Entry*> doomed_;
+  std::vector<Order::Tree> doomed_trees_;  // more of them; empty if doomed_ is
   SlotBits may_have_doomed_;
   Link clean_;
   size_t clean_bytes_ = 0;
