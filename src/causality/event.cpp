@@ -28,15 +28,13 @@ size_t EncodedChangeBytesMax(const RowChange& change) {
   return bytes;
 }
 
-void EncodeAllButChanges(const Event& event, Encoder* out) {
+void EncodeHead(const Event& event, Encoder* out) {
   PieceEncoder<kHeadBytesMax> head;
   head.PutU16(event.slot);
   Encode(event.dot, &head);
   head.PutU64(event.hlc);
   head.PutVarint(event.scopes.size());
   out->PutRaw(head.bytes());
-  for (const ScopeRemoval& scope : event.scopes) EncodeScope(scope, out);
-  out->PutVarint(event.changes.size());
 }
 
 void DecodeChange(Decoder* in, RowChange* change) {
@@ -71,27 +69,35 @@ std::string EncodeEvent(const Event& event) {
   static thread_local std::string gathered;
   gathered.clear();
   Encoder out(&gathered);
-  EncodeAllButChanges(event, &out);
+  EncodeHead(event, &out);
+  for (const ScopeRemoval& scope : event.scopes) EncodeScope(scope, &out);
+  out.PutVarint(event.changes.size());
   for (const RowChange& change : event.changes) EncodeChange(change, &out);
   if (gathered.size() <= kBufferBytesKept) return gathered;
   return TakeBuffer(&gathered);
 }
 
 // Reserves what the changes may need, because growing would copy them without a pause.
-std::string EncodeLargeEvent(const Event& event, const std::function<void(size_t bytes)>& after_change) {
+std::string EncodeLargeEvent(const Event& event, const std::function<void(size_t bytes)>& after_step) {
   std::string bytes;
   Encoder out(&bytes);
-  EncodeAllButChanges(event, &out);
+  EncodeHead(event, &out);
+  for (const ScopeRemoval& scope : event.scopes) {
+    const size_t before = bytes.size();
+    EncodeScope(scope, &out);
+    after_step(bytes.size() - before);
+  }
+  out.PutVarint(event.changes.size());
   size_t bytes_max = bytes.size();
   for (const RowChange& change : event.changes) {
     bytes_max += EncodedChangeBytesMax(change);
-    after_change(0);
+    after_step(0);
   }
   bytes.reserve(bytes_max);
   for (const RowChange& change : event.changes) {
     const size_t before = bytes.size();
     EncodeChange(change, &out);
-    after_change(bytes.size() - before);
+    after_step(bytes.size() - before);
   }
   return bytes;
 }
@@ -105,10 +111,15 @@ EventReader::EventReader(std::string_view bytes, Event* event) : in_(bytes) {
   event->dot = DecodeDot(&in_);
   event->hlc = in_.GetU64();
   if (event->slot >= kSlotCount || event->dot.counter == 0) in_.Fail();
-  const uint64_t scopes = in_.GetCount(3);
-  event->scopes.clear();
-  for (uint64_t i = 0; i < scopes && in_.ok(); ++i) event->scopes.push_back(DecodeScope(&in_));
-  changes_left_ = in_.GetCount(3);
+  scopes_left_ = in_.GetCount(3);
+  if (scopes_left_ == 0) changes_left_ = in_.GetCount(3);
+}
+
+std::optional<ScopeRemoval> EventReader::NextScope() {
+  if (scopes_left_ == 0) return std::nullopt;
+  ScopeRemoval scope = DecodeScope(&in_);
+  if (--scopes_left_ == 0) changes_left_ = in_.GetCount(3);
+  return in_.ok() ? std::optional(std::move(scope)) : std::nullopt;
 }
 
 bool EventReader::Next(RowChange* change) {
@@ -120,6 +131,8 @@ bool EventReader::Next(RowChange* change) {
 
 bool DecodeEvent(std::string_view bytes, Event* event) {
   EventReader reader(bytes, event);
+  event->scopes.clear();
+  while (auto scope = reader.NextScope()) event->scopes.push_back(*std::move(scope));
   event->changes.resize(reader.changes_left());
   for (RowChange& change : event->changes) reader.Next(&change);
   return reader.done();
@@ -131,12 +144,17 @@ std::string_view FirstRowKeyOf(const EncodedEvent& event) {
   return has_scopes || in.GetVarint() == 0 ? std::string_view() : in.GetBytes();
 }
 
+size_t CountSteps(const Event& event, size_t enough) {
+  size_t steps = event.changes.size();
+  for (size_t i = 0; i < event.scopes.size() && steps < enough; ++i) steps += event.scopes[i].steps();
+  return steps;
+}
+
 size_t CountSteps(const EncodedEvent& event, size_t enough) {
   Decoder in = AtScopes(event);
-  const uint64_t scopes = in.GetCount();
-  if (scopes >= enough) return scopes;
-  for (uint64_t i = 0; i < scopes; ++i) DecodeScope(&in);
-  return scopes + in.GetCount();
+  size_t steps = 0;
+  for (uint64_t left = in.GetCount(); left > 0 && steps < enough; --left) steps += DecodeScope(&in).steps();
+  return steps < enough ? steps + in.GetCount() : steps;
 }
 
 EventPtr EventPtrFromBytes(std::string_view bytes) {

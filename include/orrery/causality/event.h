@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -36,6 +37,8 @@ struct ScopeRemoval {
   std::vector<std::string> spared = {};
 
   bool is_whole() const { return end.empty() && spared.empty(); }
+  /// How many changes of rows it counts as, when an event is divided into slices.
+  size_t steps() const { return 1 + spared.size(); }
   /// Also true for spared rows.
   bool Spans(std::string_view row_key) const {
     return row_key.starts_with(prefix) && (end.empty() || row_key < end);
@@ -66,29 +69,34 @@ struct EncodedEvent {
 };
 using EventPtr = std::shared_ptr<const EncodedEvent>;
 
-/// Decodes the changes of an event one by one, so that a large event need not be in memory twice. The bytes
-/// must outlive the reader.
+/// Decodes the scopes and then the changes of an event one by one, so that a large event need not be in
+/// memory twice. The bytes must outlive the reader.
 class EventReader {
  public:
-  /// Overwrites all of *event except its changes.
+  /// Sets the slot, the dot and the time of *event.
   EventReader(std::string_view bytes, Event* event);
 
+  bool is_at_end() const { return (scopes_left_ == 0 && changes_left_ == 0) || !ok(); }
+  /// 0 while scopes are left.
   size_t changes_left() const { return changes_left_; }
   size_t bytes_left() const { return in_.remaining(); }
-  /// Overwrites *change and reuses its memory. Returns false at the end, and at malformed bytes.
+  /// Returns nothing after the last scope, and at malformed bytes.
+  std::optional<ScopeRemoval> NextScope();
+  /// Overwrites *change and reuses its memory. Returns false if no change is next, and at malformed bytes.
   bool Next(RowChange* change);
   bool ok() const { return in_.ok(); }
   /// Whether the whole event has been read, and is well-formed.
-  bool done() const { return changes_left_ == 0 && in_.done(); }
+  bool done() const { return is_at_end() && in_.done(); }
 
  private:
   Decoder in_;
+  size_t scopes_left_ = 0;
   size_t changes_left_ = 0;
 };
 
 std::string EncodeEvent(const Event& event);
-/// The same bytes. after_change may pause, and other events may be encoded meanwhile.
-std::string EncodeLargeEvent(const Event& event, const std::function<void(size_t bytes)>& after_change);
+/// The same bytes. after_step may pause, and other events may be encoded meanwhile.
+std::string EncodeLargeEvent(const Event& event, const std::function<void(size_t bytes)>& after_step);
 EventPtr MakeEventPtr(const Event& event);
 /// Overwrites *event and reuses its memory. Returns false if the bytes are malformed: the peer that sent them
 /// is broken or hostile, and *event is unspecified.
@@ -96,7 +104,8 @@ EventPtr MakeEventPtr(const Event& event);
 /// The key of the first row that the event changes. Empty if the event has scopes, changes no row,
 /// or is malformed.
 std::string_view FirstRowKeyOf(const EncodedEvent& event);
-/// The number of the event's scopes and changes, but it stops counting at `enough`.
+/// The event's changes and the steps of its scopes. May stop counting at `enough`.
+size_t CountSteps(const Event& event, size_t enough);
 size_t CountSteps(const EncodedEvent& event, size_t enough);
 /// Decodes only the slot and the dot. Returns nullptr if these are malformed.
 EventPtr EventPtrFromBytes(std::string_view bytes);

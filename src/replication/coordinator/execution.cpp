@@ -33,6 +33,7 @@ void Execution::Pack(const ShardOptions& options, storage::Breaks* breaks) {
     status = CheckEventSize(options, packed->bytes.size());
   }
   for (; !event.changes.empty(); breaks->AfterRow()) event.changes.pop_back();
+  for (; !event.scopes.empty(); breaks->AfterRow()) event.scopes.pop_back();
 }
 
 void Execution::FreeIfLarge() {

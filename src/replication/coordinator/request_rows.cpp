@@ -53,7 +53,7 @@ size_t ContentBytesOf(const causality::Event& event) {
 }
 
 bool NeedsSlices(const SliceSizes& sizes, const causality::Event& event) {
-  const size_t steps = event.scopes.size() + event.changes.size();
+  const size_t steps = causality::CountSteps(event, sizes.unsliced_max + 1);
   return sizes.NeedsSlices(steps, 0) || (steps > 1 && sizes.NeedsSlices(steps, ContentBytesOf(event)));
 }
 

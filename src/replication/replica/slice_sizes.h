@@ -4,7 +4,7 @@
 
 namespace orrery::replication {
 
-/// How large events and merges are divided. The steps of an event are its scopes and its changes of rows.
+/// How large events and merges are divided. See causality::CountSteps.
 struct SliceSizes {
   size_t unsliced_max = 4096;  ///< an event or merge with more steps is applied in slices
   size_t slice = 512;

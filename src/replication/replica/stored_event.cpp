@@ -20,11 +20,8 @@ StoredEvent::StoredEvent(causality::EventPtr encoded, storage::RowStore* store)
     : encoded_(std::move(encoded)),
       store_(*store),
       unstored_(encoded_->bytes, &urgent_),
-      done_{0, unstored_},
-      after_slice_(done_) {
-  if (std::ranges::all_of(urgent_.scopes, IsWithinAKey)) scopes_.swap(urgent_.scopes);
-  for (const causality::ScopeRemoval& scope : scopes_) NoteKeyOf(scope.prefix);
-}
+      done_(unstored_),
+      after_slice_(done_) {}
 
 std::unique_ptr<StoredEvent> StoredEvent::Load(SlotId slot, storage::RowStore* store) {
   std::string bytes;
@@ -49,15 +46,24 @@ void StoredEvent::NoteKeyOf(std::string_view row_key) {
     key_prefixes_.emplace_back(row_key.substr(0, storage::KeyPrefixSize(row_key)));
 }
 
+size_t StoredEvent::CheckNext(causality::RowChange* change) {
+  if (const auto scope = unstored_.NextScope()) {
+    IsWithinAKey(*scope) ? NoteKeyOf(scope->prefix) : urgent_.scopes.push_back(*scope);
+    return scope->steps();
+  }
+  if (!unstored_.Next(change)) return 0;
+  change->row_key == storage::kCommitRecordsRow ? urgent_.changes.push_back(*change)
+                                                : NoteKeyOf(change->row_key);
+  return 1;
+}
+
 bool StoredEvent::StoreNextPiece(const SliceSizes& sizes) {
-  const auto is_at_end = [this] { return unstored_.changes_left() == 0 || !unstored_.ok(); };
-  if (pieces_ > 0 && is_at_end()) return true;
+  if (pieces_ > 0 && unstored_.is_at_end()) return true;
   std::string_view piece = encoded_->bytes;
   if (pieces_ > 0) piece.remove_prefix(piece.size() - unstored_.bytes_left());
   causality::RowChange change;
-  for (size_t changes = 0; changes <= sizes.unsliced_max && unstored_.Next(&change); ++changes) {
-    change.row_key == storage::kCommitRecordsRow ? urgent_.changes.push_back(change)
-                                                 : NoteKeyOf(change.row_key);
+  for (size_t steps = 0; steps <= sizes.unsliced_max && !unstored_.is_at_end();) {
+    steps += CheckNext(&change);
     if (piece.size() - unstored_.bytes_left() >= sizes.slice_bytes) break;
   }
   piece.remove_suffix(unstored_.bytes_left());
@@ -65,8 +71,8 @@ bool StoredEvent::StoreNextPiece(const SliceSizes& sizes) {
     store_.Put(storage::Table::kSlots, SliceKey(encoded_->slot, kMark, pieces_), piece);
   ++pieces_;
   // The removal of a damaged file can bring back the pieces of an earlier event.
-  if (is_at_end()) store_.Delete(storage::Table::kSlots, SliceKey(encoded_->slot, kMark, pieces_));
-  return is_at_end();
+  if (unstored_.is_at_end()) store_.Delete(storage::Table::kSlots, SliceKey(encoded_->slot, kMark, pieces_));
+  return unstored_.is_at_end();
 }
 
 void StoredEvent::DeletePieces() {
@@ -79,20 +85,23 @@ void StoredEvent::DeletePieces() {
 
 Result<causality::Event> StoredEvent::NextSlice(const SliceSizes& sizes) {
   causality::Event slice{urgent_.slot, urgent_.dot, urgent_.hlc, {}, {}};
-  auto& [scope, changes] = after_slice_ = done_;
+  causality::EventReader& reader = after_slice_ = done_;
   size_t room = sizes.slice;
-  for (; room > 0 && scope < scopes_.size(); --room) slice.scopes.push_back(scopes_[scope++]);
-  room = std::min(room, changes.changes_left());
+  while (auto scope = room > 0 ? reader.NextScope() : std::nullopt) {
+    room -= std::min(room, scope->steps());
+    if (IsWithinAKey(*scope)) slice.scopes.push_back(*std::move(scope));
+  }
+  room = std::min(room, reader.changes_left());
   slice.changes.reserve(room);
-  for (; room > 0 && done_.changes.bytes_left() - changes.bytes_left() < sizes.slice_bytes; --room)
-    changes.Next(&slice.changes.emplace_back());
-  if (!changes.ok()) return Status::Corruption("an unfinished event does not decode");
+  for (; room > 0 && done_.bytes_left() - reader.bytes_left() < sizes.slice_bytes; --room)
+    reader.Next(&slice.changes.emplace_back());
+  if (!reader.ok()) return Status::Corruption("an unfinished event does not decode");
   return slice;
 }
 
 bool StoredEvent::EndSlice() {
   done_ = after_slice_;
-  return done_.scope == scopes_.size() && done_.changes.changes_left() == 0;
+  return done_.is_at_end();
 }
 
 }  // namespace orrery::replication

@@ -43,22 +43,18 @@ class StoredEvent {
   bool EndSlice();
 
  private:
-  struct Position {
-    size_t scope = 0;
-    causality::EventReader changes;
-  };
-
+  /// Returns how many steps it has read. change: reused memory.
+  size_t CheckNext(causality::RowChange* change);
   void NoteKeyOf(std::string_view row_key);
 
   const causality::EventPtr encoded_;
   storage::RowStore& store_;
   causality::Event urgent_;
-  std::vector<causality::ScopeRemoval> scopes_;  ///< those that are not urgent
   std::vector<std::string> key_prefixes_;
   causality::EventReader unstored_;
   uint64_t pieces_ = 0;
-  Position done_;
-  Position after_slice_;
+  causality::EventReader done_;
+  causality::EventReader after_slice_;
 };
 
 }  // namespace orrery::replication
