@@ -112,6 +112,21 @@ TEST(FlushTest, FlushDbLeavesOtherDatabases) {
   EXPECT_EQ(cluster.Run({"dbsize"}), ":0\r\n");
 }
 
+TEST(FlushTest, FlushDbOfALargeSlotLeavesOtherDatabases) {
+  FakeCluster cluster;
+  for (uint8_t db = 0; db < 2; ++db) {
+    cluster.session.db = db;
+    for (int i = 0; i < 5000; ++i) cluster.Run({"set", "{a}" + std::to_string(i), "v"});
+  }
+  for (uint8_t db = 0; db < 2; ++db) {
+    cluster.session.db = db;
+    EXPECT_EQ(cluster.Run({"dbsize"}), ":5000\r\n");
+    EXPECT_EQ(cluster.Run({"flushdb"}), "+OK\r\n");
+    EXPECT_EQ(cluster.Run({"dbsize"}), ":0\r\n");
+    EXPECT_EQ(cluster.Run({"exists", "{a}7"}), ":0\r\n");
+  }
+}
+
 TEST(FlushTest, FlushAllTakesEveryDatabase) {
   FakeCluster cluster;
   Fill(&cluster, 100);

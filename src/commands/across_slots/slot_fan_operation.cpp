@@ -7,7 +7,17 @@
 #include "orrery/resp/reply_scanner.h"
 
 namespace orrery::commands {
-namespace {}  // namespace
+namespace {
+
+// Each home removes the keys of a slot in one step, and other clients wait for all slots in flight.
+size_t SlotsFlushedAtOnce(const KeySurvey& survey) {
+  constexpr size_t kKeysAtOnce = 2048;
+  constexpr size_t kIfNotCounted = 64;
+  return survey.keys == 0 ? kIfNotCounted
+                          : 1 + kKeysAtOnce * (survey.counted & survey.may_have_keys).count() / survey.keys;
+}
+
+}  // namespace
 
 std::vector<SlotId> SlotsWithKeys(const KeySurvey& survey) {
   std::vector<SlotId> slots;
@@ -17,13 +27,14 @@ std::vector<SlotId> SlotsWithKeys(const KeySurvey& survey) {
   return slots;
 }
 
-void SlotFanOperation::VisitAll(std::vector<SlotId> slots) {
+void SlotFanOperation::VisitAll(std::vector<SlotId> slots, size_t at_once) {
   slots_ = std::move(slots);
+  at_once_ = std::min(at_once, kParallelMax);
   Continue();
 }
 
 void SlotFanOperation::Continue() {
-  while (in_flight_ < kParallelMax && next_ < slots_.size()) {
+  while (in_flight_ < at_once_ && next_ < slots_.size()) {
     ++in_flight_;
     Visit(slots_[next_++]);
   }
@@ -106,8 +117,9 @@ void FlushOperation::Start(bool all_databases) {
   all_databases_ = all_databases;
   SurveyQuery query = VisibleSurveyOf(session(), environment().cluster);
   if (all_databases) query.db.reset();
-  environment().cluster.SurveyKeys(
-      query, [self = shared_from_this(), this](const KeySurvey& survey) { VisitAll(SlotsWithKeys(survey)); });
+  environment().cluster.SurveyKeys(query, [self = shared_from_this(), this](const KeySurvey& survey) {
+    VisitAll(SlotsWithKeys(survey), SlotsFlushedAtOnce(survey));
+  });
 }
 
 void FlushOperation::Visit(SlotId slot) {

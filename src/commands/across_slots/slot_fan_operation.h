@@ -17,7 +17,7 @@ class SlotFanOperation : public Operation {
  protected:
   static constexpr size_t kParallelMax = 256;
 
-  void VisitAll(std::vector<SlotId> slots);
+  void VisitAll(std::vector<SlotId> slots, size_t at_once = kParallelMax);
   /// Sends the slot's request. Calls SlotDone or SlotFailed once, later.
   virtual void Visit(SlotId slot) = 0;
   void SlotDone(SlotId slot);
@@ -34,6 +34,7 @@ class SlotFanOperation : public Operation {
 
   std::vector<SlotId> slots_;
   size_t next_ = 0;
+  size_t at_once_ = 0;
   size_t in_flight_ = 0;
   bool has_written_ = false;
   uint32_t failed_slot_ = kSlotCount;

@@ -296,9 +296,17 @@ Status SlotReplica::ApplyScope(const causality::ScopeRemoval& scope) {
   return WriteRows(updates);
 }
 
+// Whether the slot has many rows, and each is a key of the database with this prefix. A few keys go just as
+// fast one by one, which also notices skipped rows.
+bool SlotReplica::IsFilledBy(std::string_view prefix) const {
+  constexpr uint64_t kManyRows = 4096;
+  return prefix.size() == 1 && row_count_ >= kManyRows &&
+         observer_->CountKeys(id_, static_cast<uint8_t>(prefix[0]), *store_) == row_count_;
+}
+
 // Removes all rows with the prefix: those of the slot, of databases, of a key, or of one type of a key.
 Status SlotReplica::EraseUnder(std::string_view prefix) {
-  if (prefix.empty()) {
+  if (prefix.empty() || IsFilledBy(prefix)) {
     EraseAllRows();
     return Status::Ok();
   }

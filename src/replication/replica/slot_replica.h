@@ -236,6 +236,7 @@ class SlotReplica {
   Status EraseRange(const causality::ScopeRemoval& scope);
   Status CountAgain(std::string_view prefix);
   Status EraseScope(const causality::ScopeRemoval& scope);
+  bool IsFilledBy(std::string_view prefix) const;
   Status EraseUnder(std::string_view prefix);
   Status EraseKeys(std::string_view prefix);
   Status EraseKey(std::string_view key_prefix);
