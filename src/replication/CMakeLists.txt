@@ -37,5 +37,5 @@ orrery_module(replication
     transfer/transfer_target.cpp
     keyspace/expiry_schedule.cpp keyspace/expiry_sweeper.cpp keyspace/key_survey.cpp
     keyspace/evictor.cpp keyspace/fill_meter.cpp keyspace/removal_rule.cpp
-    shard/shard.cpp shard/shard_messages.cpp shard/shard_turn.cpp
+    shard/shard.cpp shard/shard_messages.cpp shard/shard_turn.cpp shard/slot_syncer.cpp
   DEPS orrery_storage orrery_membership orrery_messaging orrery_ring orrery_runtime orrery_causality orrery_base)

@@ -22,6 +22,7 @@
 #include "replication/keyspace/expiry_sweeper.h"
 #include "replication/keyspace/key_survey.h"
 #include "replication/protocol/frame_delay.h"
+#include "replication/shard/slot_syncer.h"
 #include "replication/transactions/record_recovery.h"
 #include "replication/transactions/transaction_runner.h"
 #include "replication/transfer/ownership_sync.h"
@@ -116,7 +117,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   /// other event soon.
   bool has_work() const {
     return router_.has_ended() || transactions_.has_work() || bus_.has_output() ||
-           (!failed_ && (coordinator_.has_work() || catch_up_.has_work() || evictor_.has_work()));
+           (!failed_ &&
+            (coordinator_.has_work() || catch_up_.has_work() || evictor_.has_work() || syncer_.has_work()));
   }
 
   /// For tests: whether expired rows are purged.
@@ -151,7 +153,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
            (outbox_.has_parcels() ? 1 : 0);
   }
   /// Makes all commits so far durable, then calls done. For graceful stops and checkpoints.
-  void Sync(std::function<void(Status)> done);
+  void Sync(SlotSyncer::Done done) { syncer_.SyncAll(std::move(done)); }
 
  private:
   Shard(const ShardOptions& options, const Parts& parts, causality::Actor self, ClusterViewPtr view,
@@ -197,16 +199,13 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void Tick();
   void ReportLongWork(uint64_t now_us);
   void ArmTimer();
-  void SyncIfDue(uint64_t now_us);
   void FlushNow();
   void FlushDurable();
   void FlushBus();
   void CommitTurn();
   void OnRolesChanged(const Roles& before);
   void ReportPause();
-  /// The clocks of the slots committed since the last sync began. Slots that this turn has touched wait for
-  /// the next sync, because their latest changes are not committed yet.
-  std::vector<std::pair<SlotId, causality::SlotClock>> TakeUnsynced();
+  void OnSyncFailed(const Status& status);
   void Fail(const std::string& what, const Status& status);
   void ForgetPeer(NodeId peer);
   bool Accepts(const Message& message) const;
@@ -239,6 +238,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   OwnershipSync ownership_sync_;
   TransferTarget transfer_target_;
   TransferSource transfer_source_;
+  SlotSyncer syncer_;
   LoopMessenger* messenger_;
   std::function<void(NodeId, std::string_view)> on_gossip_;
   std::function<void(uint64_t)> on_paused_;
@@ -258,17 +258,13 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   std::map<NodeId, std::map<uint16_t, PieceCollector>> pieces_;  ///< by peer and its loop
   std::array<Ahead, kMessagesAhead> ahead_;                      ///< reused memory of OnFrame
   std::vector<SlotId> touched_;                                  ///< reused memory of CommitTurn
-  SlotSet unsynced_;                                             ///< changed since the last sync began
   bool sync_turn_ = false;
-  bool syncing_ = false;
   uint64_t ticked_us_;
   uint64_t reported_work_us_ = 0;
-  uint64_t last_sync_us_ = 0;
   runtime::TimerId timer_ = runtime::kNoTimer;
   bool failed_ = false;
   /// Set by ForwardReadsOnly: the peers with a link. All parts but the router believe that there are none.
   std::optional<std::set<NodeId>> links_for_reads_;
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);  ///< for callbacks that may outlive the shard
 };
 
 }  // namespace orrery::replication

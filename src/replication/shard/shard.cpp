@@ -86,6 +86,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       ownership_sync_(&context_, parts.messenger),
       transfer_target_(&context_, &catch_up_, &hints_, &ownership_sync_),
       transfer_source_(&context_, &catch_up_, &coordinator_, &ownership_sync_),
+      syncer_(&context_, std::bind_front(&Shard::OnSyncFailed, this)),
       messenger_(parts.messenger),
       on_gossip_(parts.on_gossip),
       on_paused_(parts.on_paused),
@@ -142,7 +143,7 @@ Status Shard::Load() {
 }
 
 void Shard::Stop() {
-  *alive_ = false;
+  syncer_.Stop();
   coordinator_.DropPausedCommands();
   transactions_.Stop();
   context_.timers->Cancel(std::exchange(timer_, runtime::kNoTimer));
@@ -186,7 +187,7 @@ void Shard::Tick() {
   ownership_sync_.Tick(now_us);
   transfer_target_.Tick(now_us);
   transfer_source_.Tick(now_us);
-  SyncIfDue(now_us);
+  syncer_.Tick(now_us);
 }
 
 // The delay of a tick shows how long commands have to wait for the loop.

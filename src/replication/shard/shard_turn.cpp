@@ -1,17 +1,11 @@
 // The end of a turn: commits its changes, then sends the messages that had to wait for the commit.
 
 #include <utility>
-#include <vector>
 
 #include "orrery/base/marks.h"
 #include "orrery/replication/shard.h"
 
 namespace orrery::replication {
-namespace {
-
-constexpr uint64_t kSyncIntervalUs = 1'000'000;
-
-}  // namespace
 
 void Shard::EndTurn() {
   transactions_.RunInPlace();
@@ -32,6 +26,7 @@ void Shard::EndTurn() {
   FlushNow();
   if (ORRERY_MUTATION("acknowledged-before-the-commit")) FlushDurable();
   CommitTurn();
+  if (!failed_) syncer_.DoSlice();
   if (failed_) return;
   evictor_.AfterCommit();
   FlushBus();
@@ -69,19 +64,12 @@ void Shard::CommitTurn() {
                        context_.options.sync == SyncPolicy::kAlways;
   if (!context_.store->HasPending()) return;
   context_.work.Add(context_.work.turn_bytes());
+  const auto durability = to_disk ? storage::Durability::kDisk : storage::Durability::kMemory;
   Status status;
-  context_.work.RunCommit([&] {
-    status = context_.store->Commit(to_disk ? storage::Durability::kDisk : storage::Durability::kMemory);
-  });
+  context_.work.RunCommit([&] { status = context_.store->Commit(durability); });
   if (!status.ok()) return Fail("commit", status);
   context_.work.Add(context_.work.turn_bytes());
-  for (SlotId slot : touched_) {
-    if (to_disk) {
-      slots_.At(slot).MarkSynced(slots_.At(slot).clock());
-    } else {
-      unsynced_.Insert(slot);
-    }
-  }
+  syncer_.OnCommitted(touched_, durability);
   slots_.TrimBacklogs(context_.self, [this](SlotId slot) { coordinator_.CountDeferred(slot); });
 }
 
@@ -101,44 +89,9 @@ void Shard::ForwardReadsOnly(const std::string& disk_error) {
   router_.SetLinksAfterFailure(*links_for_reads_);
 }
 
-void Shard::SyncIfDue(uint64_t now_us) {
-  const bool due =
-      context_.options.sync == SyncPolicy::kEverySecond && now_us >= last_sync_us_ + kSyncIntervalUs;
-  if (!due || syncing_ || unsynced_.empty()) return;
-  last_sync_us_ = now_us;
-  Sync([](Status) {});
-}
-
-std::vector<std::pair<SlotId, causality::SlotClock>> Shard::TakeUnsynced() {
-  std::vector<std::pair<SlotId, causality::SlotClock>> clocks;
-  std::vector<SlotId> unsynced;
-  unsynced_.TakeInto(&unsynced);
-  clocks.reserve(unsynced.size());
-  for (SlotId slot : unsynced) {
-    if (slots_.IsTouched(slot)) {
-      unsynced_.Insert(slot);
-    } else {
-      clocks.emplace_back(slot, slots_.At(slot).clock());
-    }
-  }
-  return clocks;
-}
-
-void Shard::Sync(std::function<void(Status)> done) {
-  syncing_ = true;
-  context_.store->SyncSoon(
-      [this, alive = alive_, clocks = TakeUnsynced(), done = std::move(done)](Status status) {
-        if (!*alive) return;
-        syncing_ = false;
-        if (status.ok()) {
-          for (const auto& [slot, clock] : clocks) slots_.At(slot).MarkSynced(clock);
-        } else if (!failed_) {
-          // Events that were acknowledged from memory may never reach the disk. This is as bad as a failed
-          // commit.
-          Fail("sync", status);
-        }
-        done(status);
-      });
+// Events that were acknowledged from memory may never reach the disk. This is as bad as a failed commit.
+void Shard::OnSyncFailed(const Status& status) {
+  if (!failed_) Fail("sync", status);
 }
 
 }  // namespace orrery::replication

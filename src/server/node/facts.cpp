@@ -123,22 +123,37 @@ void FactBoard::Publish() {
 }
 
 void FactBoard::Measure() {
-  replication::Shard& shard = loop_.shard();
-  uint64_t held = 0, in_service = 0, rows = 0;
-  for (size_t i = loop_.index(); i < kSlotCount; i += loop_.shared().loops.size()) {
-    const auto slot = static_cast<SlotId>(i);
-    const auto* replica = shard.slots().Find(slot);
-    if (replica == nullptr || !shard.context().IsHome(slot)) continue;
-    ++held;
-    if (!shard.catch_up().Merging(slot)) ++in_service;
-    rows += replica->row_count();
-  }
+  for (size_t i = 1; i < kParts; ++i) CountNextPart();
+  MeasurePart();
+}
+
+void FactBoard::MeasurePart() {
+  CountNextPart();
   MeasureLinks();
   Publish();
   const std::lock_guard lock(mutex_);
-  facts_.slots_held = held;
-  facts_.slots_in_service = in_service;
-  facts_.rows = rows;
+  facts_.slots_held = facts_.slots_in_service = facts_.rows = 0;
+  for (const SlotCounts& part : parts_) {
+    facts_.slots_held += part.held;
+    facts_.slots_in_service += part.in_service;
+    facts_.rows += part.rows;
+  }
+}
+
+void FactBoard::CountNextPart() {
+  replication::Shard& shard = loop_.shard();
+  const size_t loops = loop_.shared().loops.size();
+  SlotCounts counts;
+  for (size_t i = loop_.index() + next_part_ * loops; i < kSlotCount; i += kParts * loops) {
+    const auto slot = static_cast<SlotId>(i);
+    const auto* replica = shard.slots().Find(slot);
+    if (replica == nullptr || !shard.context().IsHome(slot)) continue;
+    ++counts.held;
+    if (!shard.catch_up().Merging(slot)) ++counts.in_service;
+    counts.rows += replica->row_count();
+  }
+  parts_[next_part_] = counts;
+  next_part_ = (next_part_ + 1) % kParts;
 }
 
 void FactBoard::MeasureLinks() {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <mutex>
 
 #include "orrery/types/key_census.h"
@@ -24,6 +25,9 @@ class FactBoard {
   void Publish();
   /// Renews all figures. Visits every slot.
   void Measure();
+  /// The same for the next of kParts parts of the slots.
+  void MeasurePart();
+  static constexpr size_t kParts = 10;
   void OnCoordinatorsChanged() { are_shares_stale_ = true; }
   void OnLinksChanged() { are_links_stale_ = true; }
   void ResetActivity();
@@ -33,6 +37,13 @@ class FactBoard {
   ActivityFacts activity() const;
 
  private:
+  struct SlotCounts {
+    uint64_t held = 0;
+    uint64_t in_service = 0;
+    uint64_t rows = 0;
+  };
+
+  void CountNextPart();
   void MeasureLinks();
   void UpdateShares();
   ActivityFacts ActivitySinceStart() const;
@@ -41,6 +52,8 @@ class FactBoard {
   NodeLoop& loop_;
   types::KeyCensus census_;
   ActivityFacts at_reset_;
+  std::array<SlotCounts, kParts> parts_;
+  size_t next_part_ = 0;
   bool are_links_stale_ = false;
   // What the shares of the census are based on.
   bool are_shares_stale_ = true;

@@ -15,7 +15,7 @@ namespace {
 
 constexpr uint64_t kMeasureLoadUs = 500'000;
 constexpr uint64_t kTickStoreUs = 100'000;
-constexpr uint64_t kMeasureFactsUs = 1'000'000;
+constexpr uint64_t kMeasureFactsUs = 1'000'000 / FactBoard::kParts;
 constexpr uint64_t kLookAtLoopsUs = 100'000;
 // With this much input, a turn's working set still fits in the CPU caches. Other nodes can also start on a
 // large pipeline while we work on the rest.
@@ -127,7 +127,10 @@ Status NodeLoop::Open(replication::ClusterViewPtr view) {
   loop_.OnTurnEnd([this] { EndTurn(); });
   TickStore();
   MeasureLoad();
-  if (shared_.instruments->keeps_facts) MeasureFacts();
+  if (shared_.instruments->keeps_facts) {
+    board_.Measure();
+    MeasureFacts();
+  }
   if (shared_.loops.size() > 1) StartWatch();
   return Status::Ok();
 }
@@ -313,7 +316,7 @@ void NodeLoop::TickStore() {
 }
 
 void NodeLoop::MeasureFacts() {
-  board_.Measure();
+  board_.MeasurePart();
   loop_.After(kMeasureFactsUs, [this] { MeasureFacts(); });
 }
 
