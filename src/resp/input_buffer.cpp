@@ -37,6 +37,14 @@ void InputBuffer::Append(std::string_view bytes) {
   Commit(bytes.size());
 }
 
+BytesOwner InputBuffer::GiveAway() {
+  const std::string_view unconsumed = view();
+  BytesOwner owner(bytes_.release(), Free());
+  begin_ = end_ = capacity_ = 0;
+  Append(unconsumed);
+  return owner;
+}
+
 void InputBuffer::ShrinkIfIdle(size_t bytes_wanted) {
   if (empty() && bytes_wanted == 0) {
     bytes_.reset();

@@ -28,6 +28,13 @@ TEST(PackedStringsTest, BehavesLikeAVectorAsItGrowsAndIsCopied) {
       model.resize(random() % 4);
       packed.Assign(std::vector<std::string_view>(model.begin(), model.end()));
     }
+    if (random() % 7 == 0) {
+      const auto owner = std::make_shared<const std::vector<std::string>>(model);
+      packed.Assign(std::vector<std::string_view>(owner->begin(), owner->end()), owner);
+      packed = PackedStrings(packed);
+      ASSERT_EQ(packed.owner(), owner);
+      packed.Reserve(random() % 2, 0);
+    }
     ASSERT_EQ(Unpack(packed), model) << step;
   }
 }

@@ -46,8 +46,7 @@ void CheckMessage(const Message& message) {
 
 void CheckAsOnlyPiece(const PieceMessage& piece) {
   Message joined;
-  if (FrameReader(piece.rest).Next(&joined) && JoinValue(std::string(piece.bytes), &joined))
-    CheckMessage(joined);
+  if (JoinParcel(piece.rest, std::string(piece.bytes), &joined)) CheckMessage(joined);
 }
 
 void CheckFrame(std::string_view frame) {
@@ -63,9 +62,10 @@ void CheckFrame(std::string_view frame) {
 }
 
 std::string AsOnlyPiece(const Message& message) {
-  const Parcel parcel = Parcel::Split(*SlotOfMessage(message), message);
-  return BeginFrame(77, 78) +
-         Written(PieceMessage{0, 1, parcel.value->size(), 0, *parcel.value, parcel.frame});
+  Parcel parcel = Parcel::Split(*SlotOfMessage(message), message);
+  std::string buffer;
+  return BeginFrame(77, 78) + Written(PieceMessage{0, 1, parcel.value.size(), 0,
+                                                   parcel.value.Take(SIZE_MAX, &buffer), parcel.frame});
 }
 
 /// Its flags announce a strict instant, but the time is 0, which means that there is none.

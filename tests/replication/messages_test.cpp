@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "replication/protocol/slow_lane.h"
 #include "replication/sample_messages.h"
 
 namespace orrery::replication {
@@ -23,6 +24,26 @@ TEST(MessagesTest, SamplesCoverEveryType) {
   std::set<size_t> types;
   for (const Message& message : SampleMessages()) types.insert(message.index());
   EXPECT_EQ(types.size(), std::variant_size_v<Message>);
+}
+
+// From the second hop on, the request borrows its arguments and rows.
+TEST(MessagesTest, LongRequestSurvivesPiecesOfAnySize) {
+  ForwardMessage forward;
+  forward.request.args = Arguments{"HSET", "", std::string(5000, 'a'), std::string(3000, 'b'), "c"};
+  forward.request.attachments.Add("key", std::string(2000, 'r'));
+  Message message = forward;
+  for (const size_t piece_bytes : {100, 1, 777, 5000, 20000}) {
+    Parcel parcel = Parcel::Split(0, std::exchange(message, {}));
+    std::string value, buffer;
+    while (value.size() < parcel.value.size()) value += parcel.value.Take(piece_bytes, &buffer);
+    const char* const end = value.data() + value.size();
+    ASSERT_TRUE(JoinParcel(parcel.frame, std::move(value), &message));
+    Request copy = std::get<ForwardMessage>(message).request;
+    EXPECT_NE(copy.args.owner(), nullptr);
+    EXPECT_TRUE(copy.attachments.front().second.end() == end);
+    copy.attachments.Add("only", "in the copy");
+    EXPECT_EQ(FrameOf(message), FrameOf(forward));
+  }
 }
 
 // A decoded message equals the original if it has the same type and encodes to the same bytes. Fields that

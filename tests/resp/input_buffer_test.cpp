@@ -19,6 +19,18 @@ TEST(InputBufferTest, HasNoMemoryUntilFirstUse) {
   EXPECT_EQ(buffer.Prepare().size(), InputBuffer::kReadBytes);
 }
 
+TEST(InputBufferTest, ViewsOutliveABufferThatWasGivenAway) {
+  InputBuffer buffer;
+  buffer.Append("firstsec");
+  const std::string_view first = buffer.view().substr(0, 5);
+  buffer.Consume(first.size());
+  const BytesOwner owner = buffer.GiveAway();
+  buffer.Append("ond");
+  EXPECT_EQ(buffer.view(), "second");
+  buffer.Append(std::string(kMegabyte, 'x'));
+  EXPECT_EQ(first, "first");
+}
+
 TEST(InputBufferTest, KeepsUnconsumedBytesInOrder) {
   const uint32_t seed = std::random_device{}();
   SCOPED_TRACE("seed " + std::to_string(seed));

@@ -112,8 +112,8 @@ void Checkers::OnSend(size_t node, NodeId to, std::string_view frame) {
     if (const auto* piece = std::get_if<replication::PieceMessage>(&message)) {
       std::optional<std::string> value = sent_pieces_[{node, piece->loop, to}].Add(*piece);
       replication::Message whole;
-      if (!value || !replication::FrameReader(piece->rest).Next(&whole)) continue;
-      ORRERY_CHECK(replication::JoinValue(*std::move(value), &whole));
+      if (!value) continue;
+      ORRERY_CHECK(replication::JoinParcel(piece->rest, *std::move(value), &whole));
       message = std::move(whole);
     }
     causality::EventPtr event;

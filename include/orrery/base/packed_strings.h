@@ -6,41 +6,60 @@
 #include <span>
 #include <string_view>
 #include <utility>
+#include <vector>
+
+#include "orrery/base/shared_bytes.h"
 
 namespace orrery {
 
 /// A list of byte strings in a single allocation. The bytes fill it from the front, and the offsets of the
 /// strings' ends fill it from the back. Views stay valid until the list changes, even if it is moved.
+///
+/// A long list can *borrow* its strings from a buffer instead. So do its copies, until they change.
 class PackedStrings {
  public:
   PackedStrings() = default;
   explicit PackedStrings(std::span<const std::string_view> strings) { Assign(strings); }
   explicit PackedStrings(std::initializer_list<std::string_view> strings) { Assign(strings); }
-  PackedStrings(const PackedStrings& other) : PackedStrings(other, WordsFor(other.size_, other.bytes())) {}
+  PackedStrings(const PackedStrings& other);
   PackedStrings(PackedStrings&& other) noexcept { Swap(other); }
   PackedStrings& operator=(PackedStrings other) noexcept {
     Swap(other);
     return *this;
   }
 
-  /// Replaces the strings and reuses the memory. REQUIRES: they do not point into this list.
-  void Assign(std::span<const std::string_view> strings);
+  /// Replaces the strings and reuses the memory. With their owner, it borrows them. REQUIRES: they do not
+  /// point into this list.
+  void Assign(std::span<const std::string_view> strings, const BytesOwner& owner = nullptr);
   void Append(std::string_view text) {
     WordsFor(size_ + 1, bytes() + text.size()) <= capacity_ ? AppendReserved(text) : GrowAndAppend(text);
   }
   void Reserve(size_t count, size_t total_bytes);
   /// Keeps the memory.
-  void Clear() { size_ = 0; }
+  void Clear() {
+    size_ = 0;
+    borrowed_.reset();
+  }
 
   size_t size() const { return size_; }
   /// The total length of the strings.
-  size_t bytes() const { return StartOf(size_); }
+  size_t bytes() const { return borrowed_ != nullptr ? borrowed_->bytes : StartOf(size_); }
+  /// Null unless the strings are borrowed.
+  BytesOwner owner() const { return borrowed_ != nullptr ? borrowed_->owner : nullptr; }
   std::string_view operator[](size_t i) const {
+    if (borrowed_ != nullptr) [[unlikely]]
+      return borrowed_->strings[i];
     const size_t start = StartOf(i);
     return {chars() + start, words_[capacity_ - i - 1] - start};
   }
 
  private:
+  struct Borrowed {
+    std::vector<std::string_view> strings;
+    size_t bytes = 0;
+    BytesOwner owner;
+  };
+
   PackedStrings(const PackedStrings& other, size_t capacity);
 
   static size_t WordsFor(size_t count, size_t total_bytes) {
@@ -49,7 +68,7 @@ class PackedStrings {
   char* chars() const { return reinterpret_cast<char*>(words_.get()); }
   size_t StartOf(size_t i) const { return i == 0 ? 0 : words_[capacity_ - i]; }
   void AppendReserved(std::string_view text) {
-    const size_t start = bytes();
+    const size_t start = StartOf(size_);
     words_[capacity_ - ++size_] = start + text.copy(chars() + start, text.size());
   }
   void GrowAndAppend(std::string_view text);
@@ -57,11 +76,13 @@ class PackedStrings {
     std::swap(words_, other.words_);
     std::swap(capacity_, other.capacity_);
     std::swap(size_, other.size_);
+    std::swap(borrowed_, other.borrowed_);
   }
 
   std::unique_ptr<size_t[]> words_;
   size_t capacity_ = 0;  ///< in words
   size_t size_ = 0;
+  std::unique_ptr<const Borrowed> borrowed_;  ///< if set, the capacity is 0
 };
 
 }  // namespace orrery

@@ -119,7 +119,10 @@ struct Request : SessionOptions {
 /// The size of the arguments and attachments. They are nearly all of a large request.
 size_t RequestBytes(const Request& request);
 void EncodeRequest(const Request& request, Encoder* out);
-Request DecodeRequest(Decoder* in);
+/// The same bytes in parts. Attachments and long borrowed arguments are not copied.
+std::vector<SharedBytes> EncodeLongRequest(const Request& request);
+/// input: if given, all that `in` reads. The request then borrows from it.
+Request DecodeRequest(Decoder* in, const std::shared_ptr<std::string>& input = nullptr);
 
 /// How a request ended. ErrorText translates it for the client.
 enum class Outcome : uint8_t {

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "orrery/base/check.h"
+#include "orrery/base/shared_bytes.h"
 
 namespace orrery::resp {
 
@@ -49,6 +50,10 @@ class InputBuffer {
     ORRERY_CHECK(n <= size());
     begin_ += n;
   }
+
+  /// Gives the memory away, so that all views stay valid as long as the result. Goes on with a copy of the
+  /// unconsumed bytes.
+  BytesOwner GiveAway();
 
   /// Frees memory that is not needed now. Call it from time to time, say once a second, with the
   /// parser's bytes_wanted.

@@ -97,7 +97,8 @@ void Dispatcher::Dispatch(const SessionOptions& session, Args args, Done done) {
   AnswerError(found.error, std::move(done));
 }
 
-void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session, Args args, Done done) {
+void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session, Args args, Done done,
+                          const BytesOwner& owner) {
   if (spec.level_of_call != nullptr && NeedsHigherLevel(spec, args, environment_.cluster.FeatureLevel()))
     return AnswerError(kTooNewError, std::move(done));
   if (spec.names_database && session.databases == 0) {
@@ -112,7 +113,7 @@ void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session
       return RunKeyspaceCommand(&environment_, spec, session, args, std::move(done));
     case RoutingPolicy::kOneKey:
       return SubmitOne(spec, session, SlotOf(args[static_cast<size_t>(spec.keys.first)]), args,
-                       std::move(done));
+                       std::move(done), owner);
     case RoutingPolicy::kStreams:
       if (!StreamReadOperation::IsNeeded(spec, args))
         return DispatchKeys(spec, session, args, std::move(done));
@@ -160,15 +161,15 @@ void Dispatcher::DispatchKeys(const CommandSpec& spec, const SessionOptions& ses
 }
 
 void Dispatcher::SubmitOne(const CommandSpec& spec, const SessionOptions& session, SlotId slot, Args args,
-                           Done&& done) {
+                           Done&& done, const BytesOwner& owner) {
   constexpr size_t kLongBytes = size_t{1} << 20;  // slow to copy
   size_t bytes = 0;
   for (const std::string_view arg : args) bytes += arg.size();
   replication::PendingPtr pending = replication::MakePending(
       {session, slot},
       [done = std::move(done)](replication::Response&& response) { done(TakeReply(std::move(response))); });
-  const auto fill = [&] { SetCommand(spec, args, &pending->request); };
-  bytes < kLongBytes ? fill() : environment_.cluster.RunStep(bytes, fill);
+  const auto fill = [&] { SetCommand(spec, args, &pending->request, owner); };
+  bytes < kLongBytes || owner != nullptr ? fill() : environment_.cluster.RunStep(bytes, fill);
   if (spec.takes_encoding_limits) {
     for (const std::string& limits : environment_.encoding_limits) pending->request.args.Append(limits);
   }

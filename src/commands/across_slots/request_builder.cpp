@@ -25,8 +25,8 @@ replication::Request WholeRequest(const CommandSpec& spec, const SessionOptions&
   return request;
 }
 
-void SetCommand(const CommandSpec& spec, Args args, replication::Request* request) {
-  request->args.Assign(args);
+void SetCommand(const CommandSpec& spec, Args args, replication::Request* request, const BytesOwner& owner) {
+  request->args.Assign(args, owner);
   request->traits = TraitsOf(spec, request->args);
   ApplyQuorumOptions(spec, request);
 }

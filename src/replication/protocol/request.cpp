@@ -46,13 +46,13 @@ Traits TraitsFromBits(uint8_t bits) {
 // Most commands have few arguments. Up to this number are collected on the stack, which saves an allocation.
 constexpr size_t kFewWords = 8;
 
-Arguments DecodeArguments(Decoder* in) {
+void DecodeArguments(Decoder* in, const BytesOwner& owner, Arguments* args) {
   const uint64_t count = in->GetCount();
   std::array<std::string_view, kFewWords> few;
   std::vector<std::string_view> many(count > kFewWords ? count : 0);
   const std::span<std::string_view> words = many.empty() ? std::span(few).first(count) : std::span(many);
   for (std::string_view& word : words) word = in->GetBytes();
-  return Arguments(words);
+  args->Assign(words, owner);
 }
 
 void EncodeTracker(const messaging::Tracker& tracker, Encoder* out) {
@@ -66,13 +66,7 @@ messaging::Tracker DecodeTracker(Decoder* in) {
   return {NodeId{in->GetU64()}, in->GetVarint(), in->GetU16(), in->GetU8() != 0};
 }
 
-}  // namespace
-
-size_t RequestBytes(const Request& request) {
-  return request.args.bytes() + request.attachments.bytes();
-}
-
-void EncodeRequest(const Request& request, Encoder* out) {
+void EncodeUpToArguments(const Request& request, Encoder* out) {
   PieceEncoder<7 + 2 * Encoder::kVarintBytesMax> head;
   head.PutU16(request.slot);
   head.PutU8(request.db);
@@ -85,7 +79,10 @@ void EncodeRequest(const Request& request, Encoder* out) {
   head.PutVarint(request.timeout_ms);
   head.PutVarint(request.args.size());
   out->PutRaw(head.bytes());
-  for (size_t i = 0; i < request.args.size(); ++i) out->PutBytes(request.args[i]);
+}
+
+// All between the arguments and the attached rows.
+void EncodeAfterArguments(const Request& request, Encoder* out) {
   if (!request.place.empty()) out->PutBytes(request.place);
   if (request.step) EncodeStep(*request.step, out);
   if (request.tracker.client != 0) EncodeTracker(request.tracker, out);
@@ -94,10 +91,46 @@ void EncodeRequest(const Request& request, Encoder* out) {
     out->PutVarint(request.instant.ms);
     out->PutVarint(request.instant.entry_clock_ms);
   }
-  request.attachments.Encode(out);
+  out->PutVarint(request.attachments.size());
 }
 
-Request DecodeRequest(Decoder* in) {
+}  // namespace
+
+size_t RequestBytes(const Request& request) {
+  return request.args.bytes() + request.attachments.bytes();
+}
+
+void EncodeRequest(const Request& request, Encoder* out) {
+  EncodeUpToArguments(request, out);
+  for (size_t i = 0; i < request.args.size(); ++i) out->PutBytes(request.args[i]);
+  EncodeAfterArguments(request, out);
+  if (!request.attachments.empty()) out->PutRaw(request.attachments.encoded().view);
+}
+
+std::vector<SharedBytes> EncodeLongRequest(const Request& request) {
+  constexpr size_t kCopiedBytesMax = 1024;
+  constexpr size_t kOtherFieldsBytes = 1024;
+  const Arguments& args = request.args;
+  const BytesOwner owner = args.owner();
+  std::vector<SharedBytes> parts;
+  std::string copied;
+  if (owner == nullptr) copied.reserve(args.bytes() + args.size() * kVarintBytesMax + kOtherFieldsBytes);
+  Encoder out(&copied);
+  const auto share = [&](SharedBytes bytes) {
+    parts.push_back(SharedBytes::Of(std::exchange(copied, {})));
+    parts.push_back(std::move(bytes));
+  };
+  EncodeUpToArguments(request, &out);
+  for (size_t i = 0; i < args.size(); ++i) {
+    out.PutVarint(args[i].size());
+    owner != nullptr&& args[i].size() > kCopiedBytesMax ? share({args[i], owner}) : out.PutRaw(args[i]);
+  }
+  EncodeAfterArguments(request, &out);
+  share(request.attachments.encoded());
+  return parts;
+}
+
+Request DecodeRequest(Decoder* in, const std::shared_ptr<std::string>& input) {
   Request request;
   request.slot = in->GetU16();
   request.db = in->GetU8();
@@ -109,14 +142,14 @@ Request DecodeRequest(Decoder* in) {
   request.read_quorum = in->GetU8();
   request.write_quorum = in->GetU8();
   request.timeout_ms = static_cast<uint32_t>(in->GetVarint());
-  request.args = DecodeArguments(in);
+  DecodeArguments(in, input, &request.args);
   if ((bits & kHasPlace) != 0) request.place = in->GetBytes();
   if ((bits & kHasStep) != 0) request.step = std::make_shared<const Step>(DecodeStep(in));
   if ((bits & kHasTracker) != 0) request.tracker = DecodeTracker(in);
   if ((protocol & kHasDatabases) != 0) request.databases = static_cast<uint32_t>(in->GetVarint());
   if ((protocol & kHasInstant) != 0)
     request.instant = {in->GetVarint(), (protocol & kInstantIsStrict) != 0, in->GetVarint()};
-  request.attachments.Decode(in);
+  request.attachments.Decode(in, input);
   if (request.slot >= kSlotCount || request.args.size() == 0) in->Fail();
   if (request.traits.blocks && request.place.empty()) in->Fail();
   if ((protocol & kHasInstant) != 0 && request.instant.ms == 0) in->Fail();

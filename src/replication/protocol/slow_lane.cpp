@@ -17,28 +17,43 @@ causality::EventPtr* EventIn(Message* message) {
 }
 
 Parcel SplitRequest(const ForwardMessage& forward) {
-  constexpr size_t kOtherFieldsBytes = 1024;
   const Request& request = forward.request;
   Request stub({}, request.slot);
   stub.args.Append("");
   Parcel parcel =
       Parcel::Whole(request.slot, ForwardMessage{forward.request_id, forward.hops, forward.age_ms,
                                                  forward.count, std::move(stub), forward.resumes_after});
-  std::string value;
-  value.reserve(RequestBytes(request) + request.args.size() * kVarintBytesMax + kOtherFieldsBytes);
-  Encoder out(&value);
-  EncodeRequest(request, &out);
-  parcel.value = std::make_shared<const std::string>(std::move(value));
+  parcel.value = LongValue(EncodeLongRequest(request));
   return parcel;
 }
 
 size_t BytesOf(const Parcel& parcel) {
-  return sizeof(parcel) + parcel.frame.size() + (parcel.value != nullptr ? parcel.value->size() : 0);
+  return sizeof(parcel) + parcel.frame.size() + parcel.value.size();
 }
 
 }  // namespace
 
 // ---- messages and their values ----
+
+LongValue::LongValue(std::vector<SharedBytes> parts) : parts_(std::move(parts)) {
+  for (const SharedBytes& part : parts_) size_ += part.view.size();
+}
+
+std::string_view LongValue::Take(size_t bytes_max, std::string* buffer) {
+  const size_t wanted = std::min(bytes_max, size_ - taken_);
+  taken_ += wanted;
+  if (parts_[next_].view.size() >= wanted) return TakeFromOnePart(wanted);
+  for (buffer->clear(); buffer->size() < wanted;) buffer->append(TakeFromOnePart(wanted - buffer->size()));
+  return *buffer;
+}
+
+std::string_view LongValue::TakeFromOnePart(size_t bytes_max) {
+  std::string_view& part = parts_[next_].view;
+  const std::string_view bytes = part.substr(0, bytes_max);
+  part.remove_prefix(bytes.size());
+  if (part.empty()) ++next_;
+  return bytes;
+}
 
 bool HasSeparableValue(const Message& message) {
   return std::holds_alternative<ForwardMessage>(message) || std::holds_alternative<EventMessage>(message) ||
@@ -46,7 +61,7 @@ bool HasSeparableValue(const Message& message) {
 }
 
 Parcel Parcel::Whole(SlotId slot, const Message& message) {
-  Parcel parcel{slot, BeginFrame(0, 0), nullptr};
+  Parcel parcel{slot, BeginFrame(0, 0)};
   AppendMessage(message, &parcel.frame);
   return parcel;
 }
@@ -55,20 +70,22 @@ Parcel Parcel::Split(SlotId slot, const Message& message) {
   if (const auto* const forward = std::get_if<ForwardMessage>(&message)) return SplitRequest(*forward);
   Message rest = message;
   causality::EventPtr& event = *EventIn(&rest);
-  std::shared_ptr<const std::string> value(event, &event->bytes);
+  LongValue value({SharedBytes{event->bytes, event}});
   event = causality::MakeEventPtr({slot, event->dot, 0, {}, {}});
   return {slot, Whole(slot, rest).frame, std::move(value)};
 }
 
 Parcel Parcel::SplitReply(SlotId slot, ForwardReplyMessage&& reply) {
-  auto value = std::make_shared<const std::string>(std::exchange(reply.response.reply, {}));
+  LongValue value({SharedBytes::Of(std::exchange(reply.response.reply, {}))});
   return {slot, Whole(slot, std::move(reply)).frame, std::move(value)};
 }
 
-bool JoinValue(std::string value, Message* message) {
+bool JoinParcel(std::string_view frame, std::string value, Message* message) {
+  if (!FrameReader(frame).Next(message)) return false;
   if (auto* const forward = std::get_if<ForwardMessage>(message)) {
-    Decoder in(value);
-    forward->request = DecodeRequest(&in);
+    const auto input = std::make_shared<std::string>(std::move(value));
+    Decoder in(*input);
+    forward->request = DecodeRequest(&in, input);
     return in.done();
   }
   if (auto* const reply = std::get_if<ForwardReplyMessage>(message)) {
@@ -108,29 +125,32 @@ void SlowLane::Release(bool durable_ones, const std::string& frame_start, const 
   }
   while (!line_.empty()) {
     Parcel& first = line_.front();
-    if (first.value != nullptr && !MaySendPiece()) return;
-    if (first.value != nullptr && !SendPiece(frame_start, send)) continue;
+    if (!first.value.empty() && !MaySendPiece()) return;
+    if (!first.value.empty() && !SendPiece(frame_start, send)) continue;
     Uncount(first);
-    if (first.value == nullptr) send(std::move(first.frame));
+    if (first.value.empty()) send(std::move(first.frame));
     line_.pop_front();
   }
 }
 
 bool SlowLane::MaySendPiece() const {
-  return sent_ - acknowledged_ < sizes_.unacknowledged_max || bytes_ - offset_ > sizes_.waiting_bytes_max ||
+  return sent_ - acknowledged_ < sizes_.unacknowledged_max ||
+         bytes_ - line_.front().value.taken() > sizes_.waiting_bytes_max ||
          ORRERY_MUTATION("pieces-sent-at-once");
 }
 
 bool SlowLane::SendPiece(const std::string& frame_start, const SendFrame& send) {
   ORRERY_MARK("piece of a long message sent");
-  const std::string_view value = *line_.front().value;
-  PieceMessage piece{loop_, ++sent_, value.size(), offset_, value.substr(offset_, sizes_.piece_bytes), {}};
-  offset_ = (offset_ + piece.bytes.size()) % value.size();
-  if (offset_ == 0) piece.rest = line_.front().frame;
+  LongValue& value = line_.front().value;
+  std::string buffer;
+  PieceMessage piece{loop_, ++sent_, value.size(), value.taken(), {}, {}};
+  piece.bytes = value.Take(sizes_.piece_bytes, &buffer);
+  const bool is_last = value.taken() == value.size();
+  if (is_last) piece.rest = line_.front().frame;
   std::string frame = frame_start;
   AppendMessage(piece, &frame);
   send(std::move(frame));
-  return offset_ == 0;
+  return is_last;
 }
 
 // The number may be one of an earlier link.

@@ -21,22 +21,43 @@ struct PieceSizes {
   size_t waiting_bytes_max = size_t{2} << 30;
 };
 
+/// The bytes that travel in pieces. They may lie in several places.
+class LongValue {
+ public:
+  LongValue() = default;
+  explicit LongValue(std::vector<SharedBytes> parts);
+
+  bool empty() const { return size_ == 0; }
+  size_t size() const { return size_; }
+  size_t taken() const { return taken_; }
+  /// Returns the next bytes. They are in *buffer if they span several parts. REQUIRES: some are left.
+  std::string_view Take(size_t bytes_max, std::string* buffer);
+
+ private:
+  std::string_view TakeFromOnePart(size_t bytes_max);
+
+  std::vector<SharedBytes> parts_;  ///< without what was taken
+  size_t next_ = 0;
+  size_t size_ = 0;
+  size_t taken_ = 0;
+};
+
 /// One message in a SlowLane.
 struct Parcel {
-  /// These take the message's value out of it. Only a request's is copied. REQUIRES: HasSeparableValue.
+  /// These take the message's value out of it. REQUIRES: HasSeparableValue.
   static Parcel Split(SlotId slot, const Message& message);
   static Parcel SplitReply(SlotId slot, ForwardReplyMessage&& reply);
   static Parcel Whole(SlotId slot, const Message& message);
 
   SlotId slot = 0;
   std::string frame;
-  std::shared_ptr<const std::string> value;  ///< null if the frame has all of the message
+  LongValue value = {};  ///< empty if the frame has all of the message
 };
 
 /// True for requests, events and hints.
 bool HasSeparableValue(const Message& message);
-/// Undoes the split. Returns false if the value does not fit the message.
-[[nodiscard]] bool JoinValue(std::string value, Message* message);
+/// Undoes the split. Returns false if the frame is malformed, or if the value does not fit its message.
+[[nodiscard]] bool JoinParcel(std::string_view frame, std::string value, Message* message);
 
 /// Sends long messages to one peer in pieces, so that they do not hold up the link
 /// (docs/internals/peer-protocol.md). A slot's messages stay in order, but other slots overtake a long
@@ -74,7 +95,6 @@ class SlowLane {
   std::deque<Parcel> line_;
   std::map<SlotId, size_t> counts_;  ///< of all these parcels
   size_t bytes_ = 0;                 ///< likewise
-  size_t offset_ = 0;                ///< in the value of the first in line
   uint64_t sent_ = 0;
   uint64_t acknowledged_ = 0;
 };

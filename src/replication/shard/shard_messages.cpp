@@ -75,10 +75,9 @@ void Shard::OnPiece(NodeId from, const PieceMessage& piece) {
   OnPartOfFrame(from);
   std::optional<std::string> value = pieces_[from][piece.loop].Add(piece);
   if (!value) return;
-  FrameReader rest(piece.rest);
   Message message;
-  const auto join = [&] { return rest.Next(&message) && JoinValue(*std::move(value), &message); };
-  const uint64_t left_ms = WhenLeftMs(from, rest);
+  const auto join = [&] { return JoinParcel(piece.rest, *std::move(value), &message); };
+  const uint64_t left_ms = WhenLeftMs(from, FrameReader(piece.rest));
   if (!context_.work.ResultOf(piece.value_bytes, join)) return NoteMalformedFrame(from);
   if (auto* forward = std::get_if<ForwardMessage>(&message)) SetSentTime(left_ms, forward);
   Deliver(from, &message);

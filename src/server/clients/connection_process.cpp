@@ -8,6 +8,8 @@ namespace {
 
 /// How far to read ahead while a command waits.
 constexpr size_t kReadAheadBytes = size_t{64} << 10;
+/// A request of this size takes the input buffer with it, unless that is much larger.
+constexpr size_t kLentBytesMin = size_t{1} << 20;
 /// The minimum interval between warnings about HTTP connections.
 constexpr uint64_t kForeignWarningUs = 60'000'000;
 
@@ -203,6 +205,10 @@ void ClientConnection::Hand(const ClientCommand& command) {
     blocked_command_.Assign(args);
   }
   if (ended_) StopWaiting();
+  if (command.request.size() >= std::max(kLentBytesMin, input_.capacity() / 4)) {
+    replies_.KeepPreviews();
+    caller.args_owner = input_.GiveAway();
+  }
   // Capture only two words, so that the callback does not allocate.
   context_.runner().Run(*entry.spec, args, caller,
                         [this, number](std::string&& reply) { Answer(number, std::move(reply)); });
