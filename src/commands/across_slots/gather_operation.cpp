@@ -69,18 +69,28 @@ void GatherOperation::FetchEnd(SlotId slot, bool last, std::string_view key) {
 
 void GatherOperation::SubmitFetch(SlotId slot, replication::Request request) {
   const size_t index = fetched_.size();
-  fetched_.push_back({slot, {}, {}});
+  fetched_.push_back({slot});
   Submit(std::move(request),
          [this, index](replication::Response response) { OnFetched(index, TakeReply(std::move(response))); });
 }
 
 void GatherOperation::OnFetched(size_t index, std::string reply) {
-  std::optional<FetchedRows> rows;
-  environment().cluster.RunStep(reply.size(), [&] { rows = ParseFetchReply(reply); });
-  if (rows) {
-    fetched_[index].rows = std::move(*rows);
+  Fetched& fetched = fetched_[index];
+  fetched.reply = std::move(reply);
+  fetched.parser.emplace(fetched.reply);
+  Parse(index);
+}
+
+void GatherOperation::Parse(size_t index) {
+  constexpr size_t kBytesPerTurn = size_t{1} << 20;
+  Fetched& fetched = fetched_[index];
+  if (!fetched.parser->ParseOn(kBytesPerTurn))
+    return environment().cluster.Post([self = shared_from_this(), this, index] { Parse(index); });
+  std::string reply = std::move(fetched.reply);
+  if (auto rows = fetched.parser->TakeResult()) {
+    fetched.rows = std::move(*rows);
   } else {
-    fetched_[index].error = IsError(reply) ? std::move(reply) : std::string(kMalformedRows);
+    fetched.error = IsError(reply) ? std::move(reply) : std::string(kMalformedRows);
   }
   if (--missing_ == 0) Run();
 }

@@ -30,6 +30,7 @@ class GatherOperation final : public Operation {
   void FetchEnd(SlotId slot, bool last, std::string_view key);
   void SubmitFetch(SlotId slot, replication::Request request);
   void OnFetched(size_t index, std::string reply);
+  void Parse(size_t index);
   void Run();
   void OnRun(std::string reply);
   void DropSource();
@@ -37,8 +38,10 @@ class GatherOperation final : public Operation {
   /// Rows of one other slot.
   struct Fetched {
     SlotId slot = 0;
-    FetchedRows rows;
-    std::string error;
+    std::string reply = {};  ///< while it is parsed
+    std::optional<FetchReplyParser> parser = {};
+    FetchedRows rows = {};
+    std::string error = {};
   };
   void PlanDrop(const Fetched& source);
 

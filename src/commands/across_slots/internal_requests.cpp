@@ -66,19 +66,33 @@ void BuildFetchEnd(bool last, std::string_view key, Request* request) {
   request->args.Append(key);
 }
 
-// The reply may have millions of rows, so it is read only once.
 std::optional<FetchedRows> ParseFetchReply(std::string_view reply) {
-  const auto array = TakeToken(&reply);
-  if (!array || array->type != '*' || !array->is_aggregate) return std::nullopt;
-  FetchedRows rows;
-  rows.Reserve(reply.size());
-  while (!reply.empty()) {
-    const auto row_key = TakeText(&reply);
-    const auto row = TakeText(&reply);
-    if (!row_key || !row) return std::nullopt;
-    rows.Add(*row_key, *row);
+  FetchReplyParser parser(reply);
+  parser.ParseOn(reply.size());
+  return parser.TakeResult();
+}
+
+FetchReplyParser::FetchReplyParser(std::string_view reply) : rest_(reply) {
+  const auto array = TakeToken(&rest_);
+  if (array && array->type == '*' && array->is_aggregate) count_ = array->count;
+  rows_.Reserve(rest_.size());
+}
+
+bool FetchReplyParser::ParseOn(size_t bytes) {
+  for (const size_t left = rest_.size() - std::min(bytes, rest_.size()); count_ && rest_.size() > left;) {
+    const auto row_key = TakeText(&rest_);
+    const auto row = TakeText(&rest_);
+    if (row_key && row) {
+      rows_.Add(*row_key, *row);
+    } else {
+      count_.reset();
+    }
   }
-  return 2 * rows.size() == array->count ? std::optional(std::move(rows)) : std::nullopt;
+  return !count_ || rest_.empty();
+}
+
+std::optional<FetchedRows> FetchReplyParser::TakeResult() {
+  return count_ == 2 * rows_.size() ? std::optional(std::move(rows_)) : std::nullopt;
 }
 
 void BuildDrop(const FetchedRows& rows, std::string_view event, Request* request) {

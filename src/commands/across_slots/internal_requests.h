@@ -23,6 +23,20 @@ void BuildFetchEnd(bool last, std::string_view key, replication::Request* reques
 /// nullopt if the reply is malformed.
 std::optional<FetchedRows> ParseFetchReply(std::string_view reply);
 
+/// Does the same a part at a time, because the reply may have millions of rows. The reply must outlive it.
+class FetchReplyParser {
+ public:
+  explicit FetchReplyParser(std::string_view reply);
+  /// Parses about this many bytes. Returns whether the result is ready.
+  bool ParseOn(size_t bytes);
+  std::optional<FetchedRows> TakeResult();
+
+ private:
+  std::string_view rest_;
+  std::optional<size_t> count_;  ///< of the array; nullopt if the reply is malformed
+  FetchedRows rows_;
+};
+
 /// Fetches each key's string rows or, if its field is not empty, the rows of that hash field. Keys of another
 /// type yield no rows. Parse the reply with ParseFetchReply.
 void BuildPick(const std::vector<std::pair<std::string, std::string>>& keys_and_fields,
