@@ -55,7 +55,7 @@ class CallSiteFinder {
     const std::string_view token = At(at);
     const std::string_view previous = at == 0 ? "" : At(at - 1);
     if (IsOneOf(previous, {".", ":"})) return 1;
-    if (IsOneOf(token, {"_G", "load", "loadstring"})) return 0;  // see sandbox.lua
+    if (IsWayToOtherCode(token)) return 0;
     if (IsOneOf(token, {"redis", "server"})) return AcceptApi(at);
     if (DeclaresAlias(at)) return 7;
     if (token != "KEYS" && !aliases_.contains(token)) return 1;

@@ -10,6 +10,7 @@ namespace orrery::scripting {
 
 struct Script {
   Flags flags;
+  std::shared_ptr<const CallStatements> statements;
   Reference function;
 };
 
@@ -22,7 +23,7 @@ Result<Script> LoadScript(Interpreter* interpreter, std::string_view source) {
   if (!Compile(main, WithoutShebang(source), "@user_script")) {
     return Status::Invalid("ERR Error compiling script (new function): " + PopText(main));
   }
-  return Script{*flags, Reference(main)};
+  return Script{*flags, std::make_shared<const CallStatements>(main), Reference(main)};
 }
 
 void PushArguments(lua_State* lua, Arguments arguments) {
@@ -47,6 +48,7 @@ std::unique_ptr<RunState> StartScript(ProgramCache<Script>* cache, const Program
   if (!script.ok()) return FailedRun(&interpreter, script.status().message());
   std::unique_ptr<RunState> run = interpreter.NewRun();
   run->name = program.sha;
+  run->statements = (*script)->statements;
   (*script)->function.Push(run->lua);
   PushArguments(interpreter.main(), keys);
   run->keys = Reference(interpreter.main());
@@ -64,6 +66,7 @@ std::unique_ptr<RunState> StartFunction(ProgramCache<Library>* cache, const Prog
   if (callback == (*library)->callbacks.end()) return FailedRun(&interpreter, "ERR Function not found");
   std::unique_ptr<RunState> run = interpreter.NewRun();
   run->name = program.function;
+  run->statements = (*library)->statements;
   lua_State* lua = run->lua;
   callback->second.Push(lua);
   PushArguments(lua, keys);

@@ -34,7 +34,7 @@ int ReturnError(lua_State* lua, std::string_view line) {
 }
 
 /// Pushes the reply of the command in the arguments. Returns false if it is an error.
-bool Invoke(lua_State* lua) {
+bool Invoke(lua_State* lua, bool is_protected) {
   Interpreter& interpreter = Interpreter::Of(lua);
   RunState& run = interpreter.running();
   interpreter.Charge(lua, kCallInstructions);
@@ -42,17 +42,18 @@ bool Invoke(lua_State* lua) {
     PushErrorTable(lua, error);
     return false;
   }
+  run.is_call_protected = is_protected;
   interpreter.Suspend(lua, Run::Step::kCall);
   lua_settop(lua, 0);
   return PushReply(lua, run.call_reply);
 }
 
 int RedisCall(lua_State* lua) {
-  return Invoke(lua) ? 1 : lua_error(lua);
+  return Invoke(lua, /*is_protected=*/false) ? 1 : lua_error(lua);
 }
 
 int RedisProtectedCall(lua_State* lua) {
-  Invoke(lua);
+  Invoke(lua, /*is_protected=*/true);
   return 1;
 }
 

@@ -126,6 +126,7 @@ Result<Library> LoadLibrary(Interpreter* interpreter, std::string_view source) {
   }
   Library library;
   library.info.name = *name;
+  library.statements = std::make_shared<const CallStatements>(main);
   const Status status = CollectFunctions(interpreter, &library);
   if (!status.ok()) return Status::Invalid("ERR Error registering functions: " + status.message());
   if (library.callbacks.empty()) return Status::Invalid("ERR No functions registered");

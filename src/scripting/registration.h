@@ -9,6 +9,7 @@ namespace orrery::scripting {
 struct Library {
   LibraryInfo info;
   size_t info_bytes = 0;
+  std::shared_ptr<const CallStatements> statements;
   std::map<std::string, Reference, std::less<>> callbacks;
 };
 

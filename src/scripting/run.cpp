@@ -42,6 +42,9 @@ void Run::SetPermissionCheck(std::function<Permission(Arguments command)> check)
 Arguments Run::call() const {
   return state_->call;
 }
+bool Run::IgnoresReply() const {
+  return !state_->is_call_protected && state_->statements->HasCallerOf(state_->current);
+}
 resp::Protocol Run::protocol() const {
   return state_->protocol;
 }

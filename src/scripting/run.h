@@ -5,6 +5,7 @@
 
 #include "orrery/base/fiber.h"
 #include "orrery/scripting/engine.h"
+#include "scripting/call_statements.h"
 #include "scripting/stack.h"
 
 namespace orrery::scripting {
@@ -19,6 +20,7 @@ struct RunProgress {
   resp::Protocol client_protocol = resp::Protocol::kResp2;
   bool failed = false;  ///< the program has ended with an error
   bool repeats_call_error = false;
+  bool is_call_protected = false;  ///< the latest call is by redis.pcall
   lua_State* current = nullptr;  ///< the run's thread, or the innermost coroutine that the script has resumed
   int64_t instructions = 0;      ///< since the last pause
   int64_t clock_us = -1;         ///< when the engine began to time the slice; -1 before that
@@ -27,6 +29,7 @@ struct RunProgress {
   std::string_view fatal_error;  ///< a constant; ends the run, and pcall cannot catch it
   Library* loading = nullptr;    ///< set if the run loads a library
   std::string error_place;
+  std::shared_ptr<const CallStatements> statements;
   Reference keys;
   Reference args;
   std::function<Permission(Arguments command)> check_permission;

@@ -19,7 +19,7 @@ if for_scripts then
 end
 
 -- With getfenv or setfenv, a script could change what others see (CVE-2025-46818). With newproxy, it could leave
--- code for the collector to run (CVE-2024-46981). call_sites.cpp must know every global that can lead to `redis`.
+-- code for the collector to run (CVE-2024-46981). IsWayToOtherCode must know every global that can lead to `redis`.
 local globals = pick(_G, [[
   _VERSION assert collectgarbage error gcinfo getmetatable ipairs load loadstring next pairs pcall rawequal rawget
   rawset select setmetatable tonumber tostring type unpack xpcall

@@ -14,4 +14,9 @@ std::vector<std::string_view> TokensOf(std::string_view source);
 /// Also true for a keyword.
 bool IsName(std::string_view token);
 
+/// Whether this global lets a script run code that its source does not show. See sandbox.lua.
+inline bool IsWayToOtherCode(std::string_view name) {
+  return name == "_G" || name == "load" || name == "loadstring";
+}
+
 }  // namespace orrery::scripting

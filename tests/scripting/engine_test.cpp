@@ -56,6 +56,34 @@ TEST(EngineTest, SuspendedRunsKeepTheirOwnState) {
   EXPECT_NE(Eval(engine, "return math.random(1e9)"), Eval(engine, "return math.random(1e9)"));
 }
 
+// Each call's command says whether it counts as ignored.
+TEST(EngineTest, KnowsWhichRepliesAScriptIgnores) {
+  Engine engine;
+  for (const char* source : {
+           "redis.call('yes')\nlocal x = redis.call('no')\nredis.pcall('no')",
+           "local call, half, flag = redis.call, 0.5, {[true] = 1} call('yes', call('no'), "
+           "unpack({call('no')}))",
+           "local function f(...) redis.call(...) end f('yes')",
+           "local function f() return redis.call('no') end f()",
+           "for i = 1, 2 do\nif redis.call('no') then\nredis.call(\n'yes',\ni) end end",
+           "for _ in redis.call, 'no', 1 do break end local a, b, c tostring(1)",
+           "coroutine.wrap(function()\nredis.call('yes')\nend)() coroutine.wrap(redis.call)('no')",
+           "pcall(redis.call, 'no') string.gsub('no', 'no', redis.call)",
+           "local f = loadstring([[local a local b = redis.call('no')]], '@user_script') f()",
+           "redis.call('no') return redis.call('no') -- the sites look alike",
+       }) {
+    auto run = StartRun(engine, source);
+    ASSERT_EQ(run.Resume(), Step::kCall) << source;
+    do {
+      EXPECT_EQ(run.IgnoresReply(), run.call()[0] == "yes") << source;
+    } while (run.Resume(":1\r\n") == Step::kCall);
+  }
+  auto run = StartRun(engine, "#!lua name=a\nredis.register_function('f', function() redis.call('yes') end)",
+                      "", "f");
+  ASSERT_EQ(run.Resume(), Step::kCall);
+  EXPECT_TRUE(run.IgnoresReply());
+}
+
 TEST(EngineTest, EndlessScriptsPauseAndCanBeAborted) {
   Engine engine;
   for (const char* loop :

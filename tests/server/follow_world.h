@@ -105,6 +105,7 @@ class ModelCluster final : private replication::Transactions, private replicatio
   void SubmitLast(const std::function<void()>& submit) override { submit(); }
   void Commit(std::string reply) override { done_({replication::Outcome::kReply, std::move(reply)}); }
   void Abort(std::string reply) override { Commit(std::move(reply)); }
+  void Restart() override { ADD_FAILURE() << "only scripts start again"; }
   void RefuseWaiters(std::string) override {}
   std::vector<SlotId> ChangedSlots() const override { return {}; }
   uint64_t instant_ms() const override { return 0; }

@@ -23,6 +23,8 @@ class Attempt : public RequestRouter {
   virtual void Commit(std::string reply) = 0;
   /// Drops all changes.
   virtual void Abort(std::string reply) = 0;
+  /// Drops all changes, and makes another attempt.
+  virtual void Restart() = 0;
   /// From now on, commands that need one of the held slots get this RESP error instead of waiting. Empty:
   /// they wait again.
   virtual void RefuseWaiters(std::string error) = 0;
@@ -36,7 +38,7 @@ class Attempt : public RequestRouter {
 class TransactionBody {
  public:
   virtual ~TransactionBody() = default;
-  /// Submits requests, and finally calls Commit or Abort. Must not use the attempt after that.
+  /// Submits requests, and finally calls Commit, Abort or Restart. Must not use the attempt after that.
   virtual void Start() = 0;
   /// False if each slot is to use its coordinator's clock.
   virtual bool NeedsOneInstant() const { return true; }

@@ -105,6 +105,8 @@ class Run {
 
   /// After kCall: the command's name and arguments, never empty. Valid until the next Resume.
   Arguments call() const;
+  /// After kCall: true only if the script drops the reply, and expects no error.
+  bool IgnoresReply() const;
   /// The protocol that the script has chosen with redis.setresp.
   resp::Protocol protocol() const;
   /// After kDone: one complete reply in the client's protocol. Valid as long as the run.

@@ -15,9 +15,20 @@ constexpr uint64_t kDeferringMsMax = 1;
 constexpr size_t kMessageBytesMax = size_t{1} << 30;
 constexpr size_t kBytesPerMessage = 128;  // besides its text
 
-bool CertainlyRepliesOk(const CommandSpec& spec, Args args) {
-  const auto is_small = [](std::string_view arg) { return arg.size() <= 4096; };
-  return spec.replies_ok != nullptr && std::ranges::all_of(args, is_small) && spec.replies_ok(args);
+// Whether all requests of the command leave at once, so that later ones cannot overtake them.
+bool TakesOneRound(const CommandSpec& spec, Args args) {
+  return spec.routing == RoutingPolicy::kSum || spec.routing == RoutingPolicy::kAllOk ||
+         Dispatcher::SoleSlot(spec, args);
+}
+
+bool NeedsNoReply(const ScriptSession& script) {
+  constexpr size_t kCopiedBytesMax = size_t{16} << 10;
+  const CommandSpec& spec = script.spec();
+  size_t bytes = 0;
+  for (const std::string_view arg : script.args()) bytes += sizeof(size_t) + arg.size();
+  if (bytes > kCopiedBytesMax || (spec.flags & kWrite) == 0) return false;
+  if (spec.replies_ok != nullptr && spec.replies_ok(script.args())) return true;
+  return script.IgnoresReply() && TakesOneRound(spec, script.args());
 }
 
 }  // namespace
@@ -165,8 +176,7 @@ void HeldBatch::ResumeScript(std::string_view reply) {
   if (step == ScriptSession::Step::kPaused)
     return AfterDeferred([this] { cluster().Post([this] { ResumeScript({}); }); });
   // Each slot keeps the order of its requests. But KEYS and the like must know which slots have changed.
-  if (deferred_in_flight_ == 0 || Dispatcher::SoleSlot(script_->spec(), script_->args()))
-    return RunScriptCall();
+  if (deferred_in_flight_ == 0 || TakesOneRound(script_->spec(), script_->args())) return RunScriptCall();
   AfterDeferred([this] { RunScriptCall(); });
 }
 
@@ -190,7 +200,7 @@ void HeldBatch::OnScriptDone() {
 bool HeldBatch::TryDeferCall(uint64_t begun_ms) {
   const ScriptHost& host = *job_->host;
   if (deferred_.size() == kStatementsPerRound || (host.is_monitored && host.is_monitored())) return false;
-  if (!CertainlyRepliesOk(script_->spec(), script_->args())) return false;
+  if (!job_->defers_calls || !NeedsNoReply(*script_)) return false;
   if (cluster().WallMs() - begun_ms > kDeferringMsMax) return false;
   deferred_.push_back(
       {&script_->spec(), script_->db(), script_->resp(), replication::Arguments(script_->args())});
@@ -200,17 +210,30 @@ bool HeldBatch::TryDeferCall(uint64_t begun_ms) {
 void HeldBatch::SendDeferred() {
   deferred_in_flight_ += deferred_.size();
   for (const Statement& write : deferred_) {
-    Send(*write.spec, write.db, write.resp, ViewsOf(write.args), [this](const std::string& reply) {
-      if (reply.starts_with('-')) return attempt().Abort(reply);
-      if (--deferred_in_flight_ == 0 && after_deferred_) std::exchange(after_deferred_, nullptr)();
-    });
+    Send(*write.spec, write.db, write.resp, ViewsOf(write.args),
+         [this](const std::string& reply) { OnDeferredReply(reply); });
   }
   deferred_.clear();
 }
 
+void HeldBatch::OnDeferredReply(std::string_view reply) {
+  if (reply.starts_with('-') && !ORRERY_MUTATION("errors-of-deferred-calls-ignored")) {
+    job_->defers_calls = false;
+    return attempt().Restart();
+  }
+  if (--deferred_in_flight_ == 0 && after_deferred_) std::exchange(after_deferred_, nullptr)();
+}
+
 void HeldBatch::AfterDeferred(std::function<void()> next) {
   if (deferred_in_flight_ == 0) return next();
-  after_deferred_ = std::move(next);
+  after_deferred_ = [this, next = std::move(next), since_ms = cluster().WallMs()] {
+    CountWait(since_ms);
+    next();
+  };
+}
+
+void HeldBatch::CountWait(uint64_t since_ms) {
+  if (script_) waited_ms_ += std::max(cluster().WallMs(), since_ms) - since_ms;
 }
 
 void HeldBatch::RunScriptCall() {
@@ -221,7 +244,7 @@ void HeldBatch::RunScriptCall() {
   if (spec.routing != RoutingPolicy::kServer) {
     return Send(spec, script_->db(), script_->resp(), args,
                 [this, sent_ms = cluster().WallMs()](std::string reply) {
-                  waited_ms_ += std::max(cluster().WallMs(), sent_ms) - sent_ms;
+                  CountWait(sent_ms);
                   OnCallReply(std::move(reply));
                 });
   }
@@ -239,6 +262,7 @@ void HeldBatch::RunScriptCall() {
 }
 
 void HeldBatch::OnCallReply(std::string reply) {
+  if (deferred_in_flight_ < kStatementsPerRound) return ResumeScript(reply);
   call_reply_ = std::move(reply);
   AfterDeferred([this] { ResumeScript(std::exchange(call_reply_, {})); });
 }

@@ -15,8 +15,8 @@ namespace orrery::commands {
 /// One attempt to run a batch at the entry node, holding each slot that it uses. Single-slot commands are
 /// sent together, since each slot keeps their order. A script or any other command runs alone.
 ///
-/// A script does not wait for a write whose reply is certain. Such writes are deferred until it waits,
-/// pauses or ends.
+/// A script does not wait for a reply that is certain, or that it ignores. Such calls are deferred until it
+/// waits, pauses or ends. If one fails, the batch starts again, and then defers nothing.
 class HeldBatch final : public TransactionScope {
  public:
   /// What all attempts share.
@@ -28,6 +28,7 @@ class HeldBatch final : public TransactionScope {
     /// What the scripts of the latest attempt have published, and the reply if that attempt commits.
     ScriptMessages messages = {};
     std::string reply_on_commit = {};
+    bool defers_calls = true;
 
     /// Sends the messages, unless the final reply shows that the batch has failed.
     void PublishIfCommitted(std::string_view reply);
@@ -60,10 +61,12 @@ class HeldBatch final : public TransactionScope {
   /// Returns false if the script must wait for its call's reply. begun_ms: when it last stopped waiting.
   bool TryDeferCall(uint64_t begun_ms);
   void SendDeferred();
+  void OnDeferredReply(std::string_view reply);
   void RunScriptCall();
   void OnCallReply(std::string reply);
-  /// Runs `next` once all deferred writes are answered.
+  /// Runs `next` once all deferred calls are answered.
   void AfterDeferred(std::function<void()> next);
+  void CountWait(uint64_t since_ms);
   void RefuseWaitersIfBusy();
   void ForgetScript();
   std::string KillCommand() const;
@@ -82,7 +85,7 @@ class HeldBatch final : public TransactionScope {
   std::vector<Statement> deferred_;  ///< not sent yet
   size_t deferred_in_flight_ = 0;
   std::function<void()> after_deferred_;
-  std::string call_reply_;  ///< while it waits for the replies to deferred writes
+  std::string call_reply_;  ///< while it waits for the replies to deferred calls
 };
 
 }  // namespace orrery::commands

@@ -49,6 +49,7 @@ class ScriptSession {
   Args args() const { return args_; }
   /// Without what the session has added.
   Args written_args() const { return args_.first(run_.call().size()); }
+  bool IgnoresReply() const { return run_.IgnoresReply(); }
   uint8_t db() const { return db_; }
   uint8_t resp() const { return static_cast<uint8_t>(run_.protocol()); }
 

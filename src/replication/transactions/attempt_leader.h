@@ -43,6 +43,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     uint64_t late_clock_ms = 0;  ///< of that slot's coordinator
     /// The slot in which a guess was wrong, if that was the reason.
     std::optional<SlotId> misguessed = {};
+    bool is_restart = false;  ///< the body has asked for it
   };
 
   AttemptLeader(const Options& options, RequestRouter* router, PendingParts* pending,
@@ -65,6 +66,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   void SubmitLast(const std::function<void()>& submit) override;
   void Commit(std::string reply) override;
   void Abort(std::string reply) override;
+  void Restart() override { ReleaseAndEnd({.is_restart = true}); }
   void RefuseWaiters(std::string error) override;
   std::vector<SlotId> ChangedSlots() const override;
   uint64_t instant_ms() const override { return instant_.ms; }

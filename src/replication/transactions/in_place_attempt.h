@@ -26,6 +26,7 @@ class InPlaceAttempt final : public Attempt {
   void SubmitLast(const std::function<void()>& submit) override { submit(); }
   void Commit(std::string reply) override { reply_ = std::move(reply); }
   void Abort(std::string reply) override;
+  void Restart() override { submitted_.clear(); }
   void RefuseWaiters(std::string /*error*/) override {}
   std::vector<SlotId> ChangedSlots() const override { return coordinator_.SlotsChangedInPlace(); }
   uint64_t instant_ms() const override { return instant_ms_; }

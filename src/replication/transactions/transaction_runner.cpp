@@ -74,7 +74,7 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
   if (ending.response) return Finish(running, std::move(*ending.response));
   ++context_.stats.transaction_restarts;
   // The transaction keeps its age. Sooner or later it is the oldest one, and then it never yields.
-  if (ending.contended) return StartAttempt(running, ending.contended);
+  if (ending.contended || ending.is_restart) return StartAttempt(running, ending.contended);
   if (ending.misguessed) return OnWrongGuess(running, *ending.misguessed);
   if (ending.late) return OnLate(running, *ending.late, ending.late_clock_ms);
   ORRERY_MARK("transaction lost a hold");

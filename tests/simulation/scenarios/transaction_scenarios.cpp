@@ -144,6 +144,28 @@ TEST_F(TransactionScenario, ScriptDoesNotWaitForEachSet) {
   Settle();
 }
 
+TEST_F(TransactionScenario, ScriptDoesNotWaitForRepliesThatItIgnores) {
+  cluster().network().SetSlow(anchor_, other_, 10'000);
+  const Call* call =
+      Send(anchor_, {"EVAL",
+                     "for i = 1, 100 do redis.call('DECR', KEYS[1]) redis.call('INCR', KEYS[2]) end\n"
+                     "return redis.call('GET', KEYS[2])",
+                     "2", from_, to_});
+  EXPECT_EQ(Await(call), "$3\r\n100\r\n");
+  EXPECT_LT(call->replied_us - call->invoked_us, 100'000U);
+  EXPECT_EQ(BalancesAtRest(), "-100 100");
+}
+
+TEST_F(TransactionScenario, ScriptEndsAtAFailedCallWhoseReplyItIgnores) {
+  const std::string reply = Await(Send(leader_, {"EVAL",
+                                                 "redis.call('DECR', KEYS[1]) redis.call('INCR', KEYS[2])\n"
+                                                 "redis.call('LPUSH', KEYS[2], 'x')\n"
+                                                 "redis.call('DECR', KEYS[1]) redis.call('INCR', KEYS[2])",
+                                                 "2", from_, to_}));
+  EXPECT_TRUE(reply.starts_with("-WRONGTYPE") && reply.ends_with(":2.\r\n")) << reply;
+  EXPECT_EQ(BalancesAtRest(), "-1 1");
+}
+
 TEST_F(TransactionScenario, TooLargeATransactionChangesNothingAndFreesItsSlots) {
   const std::string half(6'000, '1');
   const std::string reply = Await(Send(leader_, Multi({{"SET", from_, half}, {"SET", to_, half}})));
@@ -366,8 +388,8 @@ TEST(GrowthScenario, HeldSlotGetsANewPlacement) {
   Scenario s(options);
   s.Do(0, 'a', "SET", {"0"});
   s.RunFor(2'000'000);
-  const Call* call =
-      s.Send(s.home(1), {"EVAL", "for i = 1, 2000 do redis.call('INCR', ARGV[1]) end", "0", s.Key('a')});
+  const Call* call = s.Send(
+      s.home(1), {"EVAL", "for i = 1, 2000 do local n = redis.call('INCR', ARGV[1]) end", "0", s.Key('a')});
   ASSERT_TRUE(s.cluster().Join());
   s.RunFor(1'500'000);
   ASSERT_FALSE(call->reply);
@@ -400,7 +422,8 @@ TEST(GuessScenario, LastBundleDoesNotWaitForARenewal) {
   s.RunFor(2'000'000);
   const uint64_t bundled = Times("real step waits in a bundle");
   const Call* call = s.Send(
-      s.home(1), {"EVAL", "for i = 1, 20 do redis.call('INCR', ARGV[1]) end return 1", "0", s.Key('a')});
+      s.home(1),
+      {"EVAL", "for i = 1, 20 do local n = redis.call('INCR', ARGV[1]) end return 1", "0", s.Key('a')});
   s.RunFor(150'000);
   EXPECT_EQ(Scenario::Seen(*call), ":1\r\n");
   EXPECT_GT(Times("real step waits in a bundle"), bundled);
@@ -413,7 +436,8 @@ TEST(LongScriptScenario, OthersWaitWithoutAnError) {
   s.Do(0, 'a', "SET", {"0"});
   s.RunFor(2'000'000);
   ASSERT_EQ(s.Await(s.Send(s.away(0), {"CONFIG", "SET", "busy-reply-threshold", "1000"})), "+OK\r\n");
-  s.Send(s.away(0), {"EVAL", "for i = 1, 2000 do redis.call('INCR', ARGV[1]) end", "0", s.Key('a')});
+  s.Send(s.away(0),
+         {"EVAL", "for i = 1, 2000 do local n = redis.call('INCR', ARGV[1]) end", "0", s.Key('a')});
   s.RunFor(100'000);
   const uint64_t begun_us = s.cluster().scheduler().now_us();
   EXPECT_EQ(s.Do(s.home(1), 'a', "GET"), "$4\r\n2000\r\n");

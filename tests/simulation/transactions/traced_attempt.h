@@ -41,6 +41,7 @@ class TracedAttempt final : public replication::Attempt {
     real_.Commit(std::move(reply));
   }
   void Abort(std::string reply) override { real_.Abort(std::move(reply)); }
+  void Restart() override { real_.Restart(); }
   void RefuseWaiters(std::string error) override { real_.RefuseWaiters(std::move(error)); }
   std::vector<SlotId> ChangedSlots() const override { return real_.ChangedSlots(); }
   uint64_t instant_ms() const override { return real_.instant_ms(); }

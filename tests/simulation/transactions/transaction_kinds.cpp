@@ -12,6 +12,11 @@ namespace {
 // Each script uses keys that it does not declare.
 constexpr const char* kTransferScript =
     "redis.call('DECRBY', KEYS[1], ARGV[2]) return redis.call('INCRBY', ARGV[1], ARGV[2])";
+// Its second call is deferred and fails, so it starts again.
+constexpr const char* kRestartedScript =
+    "redis.call('DECRBY', KEYS[1], ARGV[2])\n"
+    "if pcall(function()\nredis.call('INCRBY', KEYS[1], 'x')\nend) then return end\n"
+    "return redis.call('INCRBY', ARGV[1], ARGV[2])";
 constexpr const char* kAuditScript =
     "local all = {} for i, key in ipairs(ARGV) do all[i] = redis.call('GET', key) end return all";
 constexpr const char* kMoveScript =
@@ -39,7 +44,8 @@ Command ReadAllKeys(const Draw& draw, char kind) {
 Command ChooseForAccounts(const Draw& draw, const std::string& key) {
   const uint64_t dice = draw.random.Below(100);
   const std::string amount = std::to_string(draw.number);
-  Command script = {"EVAL", kTransferScript, "1", key, draw.any_key('r'), amount};
+  Command script = {"EVAL", dice % 4 == 0 ? kRestartedScript : kTransferScript, "1", key, draw.any_key('r'),
+                    amount};
   const Command debit = {"DECRBY", draw.any_key('r'), amount};
   const Command credit = {"INCRBY", draw.any_key('r'), amount};
   if (dice < 30) return Multi({debit, credit});
