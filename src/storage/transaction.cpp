@@ -43,15 +43,24 @@ Transaction::Touched& Transaction::AddTouched(TouchedRows::const_iterator next, 
   return touched;
 }
 
-void Transaction::ForgetTouched() {
+void Transaction::Forget(TouchedRows::const_iterator row) {
   constexpr size_t kSpareMax = 64;
   last_loaded_ = nullptr;
-  for (; !touched_.empty(); MayTakeBreak()) {
-    auto entry = touched_.extract(touched_.begin());
-    std::vector<TouchedRows::node_type>& spare = SpareEntries();
-    if (spare.size() < kSpareMax &&
-        IsWorthReusing(entry.key(), entry.mapped().before.row, entry.mapped().now))
-      spare.push_back(std::move(entry));
+  auto entry = touched_.extract(row);
+  std::vector<TouchedRows::node_type>& spare = SpareEntries();
+  if (spare.size() < kSpareMax && IsWorthReusing(entry.key(), entry.mapped().before.row, entry.mapped().now))
+    spare.push_back(std::move(entry));
+}
+
+void Transaction::ForgetTouched() {
+  for (; !touched_.empty(); MayTakeBreak()) Forget(touched_.begin());
+}
+
+void Transaction::ForgetUnchanged() {
+  open_cursors_ = 0;
+  has_attachments_ = false;
+  for (auto next = touched_.begin(); next != touched_.end(); MayTakeBreak()) {
+    if (const auto row = next++; !row->second.differs) Forget(row);
   }
 }
 
@@ -60,10 +69,7 @@ void Transaction::NextCommand() {
   open_cursors_ = 0;
   last_loaded_ = nullptr;
   expired_keys_ = 0;
-  if (std::exchange(has_attachments_, false)) {
-    for (auto it = touched_.begin(); it != touched_.end(); MayTakeBreak())
-      it = it->second.attached ? touched_.erase(it) : std::next(it);
-  }
+  if (has_attachments_) ForgetUnchanged();
   if (SlowsDownReads()) Stage();
 }
 

@@ -107,6 +107,8 @@ class Transaction {
   /// Call this between two commands. The next one sees the changes of the earlier ones, but not their
   /// attachments. "This command" in the comments below may include some of the earlier commands.
   void NextCommand();
+  /// Frees the rows that were only read or attached. REQUIRES: the command has ended.
+  void ForgetUnchanged();
   /// The number of calls of NextCommand.
   uint64_t command_index() const { return command_index_; }
   /// Drops the changes of all commands.
@@ -276,6 +278,7 @@ class Transaction {
   static std::vector<TouchedRows::node_type>& SpareEntries();
   /// Adds an entry whose `before` is unspecified.
   Touched& AddTouched(TouchedRows::const_iterator next, std::string_view row_key);
+  void Forget(TouchedRows::const_iterator row);
   void ForgetTouched();
   bool IsBreakDue() const { return context_.breaks != nullptr && context_.breaks->CountRow(); }
   void MayTakeBreakInWalk(std::string_view prefix, CheckedCursor* cursor) const;

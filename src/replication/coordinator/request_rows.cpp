@@ -28,6 +28,7 @@ bool RunNextCommand(const ShardContext& context, const Request& request, uint64_
   if (instant_ms != 0) transaction->SetTime(instant_ms);
   if (!AttachRows(request, transaction)) return false;
   context.executor->Execute(request, transaction, reply);
+  transaction->ForgetUnchanged();  // the next command of this slot may be far off
   return true;
 }
 

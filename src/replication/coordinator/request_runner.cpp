@@ -119,7 +119,10 @@ bool RequestRunner::Execute(CoordinatedSlot* slot, PendingPtr pending, Execution
   }
   if (catch_up_.TakeLargeValueFlag(slot->id)) slot->run.large_commands = kLargeCommands;
   execution->step_bytes = slot->run.large_commands > 0 ? WorkMeter::kLongStepBytes : 0;
-  execution->step_bytes += RequestBytes(request) + (request.step ? holds_.BytesOf(slot->id) : 0);
+  execution->step_bytes += RequestBytes(request);
+  // One more call of a long script does not touch what the earlier ones have changed.
+  if (request.step && request.step->kind != Step::Kind::kRun)
+    execution->step_bytes += holds_.BytesOf(slot->id);
   if (context_.executor->ReadsWholeKeys(request))
     execution->step_bytes += context_.slots->At(slot->id).collection_rows() * kUsualRowBytes;
   execution->slot = slot;
@@ -220,7 +223,7 @@ void RequestRunner::ExecuteStep(Execution* execution, storage::Transaction&& fre
   execution->pending->needs_proof =
       (request.step->kind == Step::Kind::kReadRecords && !ORRERY_MUTATION("presumed-records-delivered")) ||
       (effect.brings_late_part && !ORRERY_MUTATION("presumed-parts-confirmed"));
-  execution->pending->response.reply = EncodeStepReply(effect.reply);
+  execution->pending->response.reply = EncodeStepReply(std::move(effect.reply));
   execution->status = std::move(effect.status);
   execution->key_events = std::move(effect.key_events);
   execution->has_event = effect.event && execution->status.ok();

@@ -93,12 +93,13 @@ Parts PartsOf(std::string_view record) {
   return parts;
 }
 
-std::string EncodeStepReply(const StepReply& reply) {
+std::string EncodeStepReply(StepReply reply) {
   PieceEncoder<kStepReplyHeadBytes> head;
   head.PutU8(static_cast<uint8_t>(reply.verdict));
   head.PutU64(reply.token);
   head.PutVarint(reply.changed_bytes);
   head.PutVarint(reply.part.size());
+  if (reply.part.empty()) return std::move(reply.body.insert(0, head.bytes()));
   std::string bytes;
   bytes.reserve(head.bytes().size() + reply.part.size() + reply.body.size());
   bytes.append(head.bytes()).append(reply.part).append(reply.body);

@@ -96,7 +96,7 @@ struct StepReply {
   bool ok() const { return verdict == Verdict::kDone || verdict == Verdict::kChanged; }
 };
 
-std::string EncodeStepReply(const StepReply& reply);
+std::string EncodeStepReply(StepReply reply);
 /// Returns nullopt, and leaves the response as it is, if the step has failed with an error for the client.
 std::optional<StepReply> TakeStepReply(Response* response);
 
