@@ -161,15 +161,15 @@ void EncodeRow(const Row& row, std::string* bytes) {
 
 std::optional<std::string_view> SoleValue(std::string_view bytes, Place* place) {
   constexpr size_t kNodeBytes = 8;
-  constexpr char kLonger = static_cast<char>(0x80);
   if (bytes.size() < kCellBytesMin || bytes[0] != 1) return std::nullopt;
   const auto kind = static_cast<uint8_t>(bytes[1]);
   if ((kind & ~kHasPlace) != static_cast<uint8_t>(CellKind::kValue)) return std::nullopt;
   bytes.remove_prefix(2 + kNodeBytes);
-  for (int varint = 0; varint < 2; ++varint) {  // incarnation, counter
-    const auto last = std::ranges::find_if(bytes, [](char byte) { return (byte & kLonger) == 0; });
-    if (last == bytes.end()) return std::nullopt;
-    bytes = {last + 1, bytes.end()};
+  for (int numbers = 2; numbers > 0; --numbers) {  // incarnation, counter
+    uint64_t number = 0;
+    const size_t size = bytes.size() < kVarintBytesMax ? 0 : varint::Read(bytes.data(), &number);
+    if (size == 0) return std::nullopt;
+    bytes.remove_prefix(size);
   }
   Decoder in(bytes);
   const HybridTime hlc = in.GetU64();
