@@ -182,7 +182,9 @@ uint64_t RocksInstance::BytesToFlush() {
 void RocksInstance::Resize(const StepSizes& sizes) {
   for (size_t i = 0; i < kTableCount; ++i)
     db_->SetOptions(families_[i], SizeOptions(sizes, static_cast<Table>(i))).PermitUncheckedError();
-  db_->SetDBOptions({{"max_total_wal_size", std::to_string(sizes.log_bytes)}}).PermitUncheckedError();
+  db_->SetDBOptions({{"max_total_wal_size", std::to_string(sizes.log_bytes)},
+                     {"delayed_write_rate", std::to_string(sizes.slowed_rate)}})
+      .PermitUncheckedError();
 }
 
 bool RocksInstance::TryResumeFlushes() {

@@ -115,6 +115,7 @@ StepSizes StepSizes::ForDataOf(uint64_t data_bytes) const {
   sizes.first_level_bytes = std::min(first_level_bytes, percent(12));
   sizes.compaction_bytes = std::min(compaction_bytes, percent(36));
   sizes.backlog_bytes = std::min(backlog_bytes, percent(160));
+  sizes.slowed_rate = std::clamp<uint64_t>(percent(16), 16 * kMegabyte, slowed_rate);
   // A small cache would save little space, and rewrites its files all the time.
   sizes.compresses = sizes.log_bytes == log_bytes;
   return sizes;
@@ -162,6 +163,7 @@ rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
   // Overwriting the same rows again and again does not fill a memtable, but makes the log grow, which the
   // next start must read. At this size, memtables are flushed and the log is truncated.
   db.max_total_wal_size = sizes.log_bytes;
+  db.delayed_write_rate = sizes.slowed_rate;
   db.wal_bytes_per_sync = kMegabyte;  // leaves little to write for the sync once a second
   db.bytes_per_sync = kMegabyte;
   db.compaction_readahead_size = kMegabyte / 4;  // otherwise each block takes a system call

@@ -41,6 +41,8 @@ struct StepSizes {
   uint64_t first_level_bytes = uint64_t{256} << 20;
   uint64_t compaction_bytes = uint64_t{800} << 20;
   uint64_t backlog_bytes = uint64_t{64} << 30;  ///< writes slow down while compactions are this far behind
+  /// In bytes per second, at first. A commit of 1 MB would hold up its loop for 60 ms at RocksDB's own rate.
+  uint64_t slowed_rate = uint64_t{64} << 20;
   bool compresses = true;
 };
 
