@@ -34,7 +34,7 @@ inline constexpr uint16_t kFieldExpiryDumpVersion = 12;
 inline constexpr uint64_t kDumpFieldDeadlineMaxMs = (uint64_t{1} << 46) - 1;
 inline constexpr size_t kDumpFooterBytes = 10;  ///< the version and the checksum
 
-/// Is called after each element of a list, set, sorted set or hash. It may pause.
+/// Is called after each element of a collection. It may pause.
 using AfterElement = std::function<void()>;
 
 std::string WriteDump(
@@ -44,7 +44,8 @@ std::string WriteDumpBody(const DumpValue& value, const AfterElement& after_elem
 /// Whether the version is supported and the checksum matches.
 bool DumpIsSound(std::string_view dump);
 /// nullopt: the value is invalid or unsupported. REQUIRES: DumpIsSound().
-std::optional<DumpValue> ReadDump(std::string_view dump);
+std::optional<DumpValue> ReadDump(
+    std::string_view dump, const AfterElement& after_element = [] {});
 /// If ReadDump fails because Orrery lacks the type, names the type. REQUIRES: DumpIsSound().
 std::optional<std::string> ForeignTypeIn(std::string_view dump);
 

@@ -10,10 +10,10 @@ namespace orrery::types {
 
 bool IsStreamForm(RdbForm form);
 /// Writes RdbForm::kStream2, which Redis 7.0 and later can read.
-void PutRdbStream(const StreamValue& stream, Encoder* out);
+void PutRdbStream(const StreamValue& stream, const AfterElement& after_element, Encoder* out);
 /// Bad input fails the decoder, and so do entries that would be lost. Drops what Orrery does not track:
 /// idempotent producers and the times at which consumers were active. REQUIRES: IsStreamForm(form).
-StreamValue GetRdbStream(RdbForm form, Decoder* in);
+StreamValue GetRdbStream(RdbForm form, const AfterElement& after_element, Decoder* in);
 
 /// The steps of GetRdbStream, after the number of nodes.
 class RdbStreamDecoder {

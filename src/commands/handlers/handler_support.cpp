@@ -126,4 +126,11 @@ std::optional<uint64_t> ExpiryArg(CommandContext& context, const ExpiryOption& o
   return static_cast<uint64_t>(*unix_ms);
 }
 
+void ReplyEach(CommandContext& context, std::span<const std::string> values) {
+  for (const std::string& value : values) {
+    context.reply.BulkString(value);
+    context.transaction.MayTakeBreakAfter(value.size());
+  }
+}
+
 }  // namespace orrery::commands

@@ -110,4 +110,7 @@ std::optional<ExpiryOption> ExpiryOptionOf(std::string_view option);
 /// mentions the command `name`.
 std::optional<uint64_t> ExpiryArg(CommandContext& context, const ExpiryOption& option, std::string_view name);
 
+/// Writes bulk strings, without a header. May take breaks.
+void ReplyEach(CommandContext& context, std::span<const std::string> values);
+
 }  // namespace orrery::commands

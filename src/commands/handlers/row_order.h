@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "orrery/base/pausing_less.h"
 #include "orrery/commands/command.h"
 #include "orrery/storage/row_key.h"
 
@@ -23,11 +24,7 @@ inline constexpr size_t kWorthSorting = 64;
 /// Makes a comparison with which a long sort takes breaks. *calls must outlive it.
 template <typename Less>
 auto WithBreaks(const storage::Transaction& transaction, size_t* calls, Less less) {
-  return [&transaction, calls, less](const auto& a, const auto& b) {
-    constexpr size_t kCallsPerRow = 16;
-    if (++*calls % kCallsPerRow == 0) transaction.MayTakeBreak();
-    return less(a, b);
-  };
+  return PausingLess([&transaction] { transaction.MayTakeBreak(); }, calls, less);
 }
 
 /// Stably sorts items into row order, so that equal names become adjacent. name_of returns an item's key or

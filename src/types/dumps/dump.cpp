@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "orrery/base/codec.h"
+#include "orrery/base/pausing_less.h"
 #include "orrery/types/crc64.h"
 #include "orrery/types/rdb_codec.h"
 #include "orrery/types/rdb_value.h"
@@ -47,14 +48,17 @@ std::string WriteExpiringHash(const DumpValue& value, uint64_t earliest_ms,
   return body;
 }
 
-bool HasTwice(std::vector<std::string_view> names) {
-  std::sort(names.begin(), names.end());
-  return std::adjacent_find(names.begin(), names.end()) != names.end();
+bool HasTwice(std::vector<std::string_view> names, const AfterElement& after_element) {
+  size_t calls = 0;
+  const auto is_less = PausingLess(std::cref(after_element), &calls, std::less());
+  std::sort(names.begin(), names.end(), is_less);
+  return std::adjacent_find(names.begin(), names.end(), std::not_fn(is_less)) != names.end();
 }
 
 /// A collection must not be empty, members and fields must be distinct, and scores must be numbers.
-bool MakesSense(const DumpValue& value) {
+bool MakesSense(const DumpValue& value, const AfterElement& after_element) {
   std::vector<std::string_view> names;
+  names.reserve(value.scored.size() + value.elements.size());
   switch (value.type) {
     case KeyType::kString:
       return true;
@@ -71,7 +75,7 @@ bool MakesSense(const DumpValue& value) {
       for (size_t i = 0; i < value.elements.size(); i += step) names.push_back(value.elements[i]);
       break;
   }
-  return !names.empty() && !HasTwice(std::move(names));
+  return !names.empty() && !HasTwice(std::move(names), after_element);
 }
 
 }  // namespace
@@ -98,7 +102,7 @@ std::string WriteDumpBody(const DumpValue& value, const AfterElement& after_elem
     PutRdbString(value.text, &out);
   } else if (value.type == KeyType::kStream) {
     PutForm(RdbForm::kStream2, &out);
-    PutRdbStream(value.stream, &out);
+    PutRdbStream(value.stream, after_element, &out);
   } else if (value.type == KeyType::kZset) {
     PutForm(RdbForm::kZset, &out);
     PutRdbLength(value.scored.size(), &out);
@@ -125,11 +129,11 @@ bool DumpIsSound(std::string_view dump) {
   return footer.GetU16() <= kRdbVersionMax && footer.GetU64() == Crc64Jones(dump.substr(0, dump.size() - 8));
 }
 
-std::optional<DumpValue> ReadDump(std::string_view dump) {
+std::optional<DumpValue> ReadDump(std::string_view dump, const AfterElement& after_element) {
   Decoder in(dump.substr(0, dump.size() - kDumpFooterBytes));
   const RdbForm form = FormOf(in.GetU8(), VersionOfDump(dump));
   if (IsStreamForm(form)) {
-    DumpValue value{KeyType::kStream, {}, {}, {}, {}, GetRdbStream(form, &in)};
+    DumpValue value{KeyType::kStream, {}, {}, {}, {}, GetRdbStream(form, after_element, &in)};
     return in.done() ? std::optional(std::move(value)) : std::nullopt;
   }
   const HashTemplates no_templates;
@@ -137,12 +141,14 @@ std::optional<DumpValue> ReadDump(std::string_view dump) {
   if (!decoder) return std::nullopt;
   DumpValue value;
   value.type = decoder->type();
-  for (uint64_t left = decoder->ReadHead(&in); left > 0 && in.ok(); --left) decoder->ReadRecord(&in, &value);
+  for (uint64_t left = decoder->ReadHead(&in); left > 0 && in.ok(); --left, after_element())
+    decoder->ReadRecord(&in, &value);
   if (!in.done()) return std::nullopt;
-  if (MakesSense(value)) return value;
+  if (MakesSense(value, after_element)) return value;
   // Redis never writes a repeat in a plain hash. The importer passes hashes on in that form, to get them
   // checked.
-  if (form != RdbForm::kHash && decoder->DropRepeats(&value) && MakesSense(value)) return value;
+  if (form != RdbForm::kHash && decoder->DropRepeats(&value) && MakesSense(value, after_element))
+    return value;
   return std::nullopt;
 }
 

@@ -72,7 +72,7 @@ std::string PackNode(std::span<const StreamEntry> entries) {
   return WriteListpack(items);
 }
 
-void PutNodes(std::span<const StreamEntry> rest, Encoder* out) {
+void PutNodes(std::span<const StreamEntry> rest, const AfterElement& after_element, Encoder* out) {
   std::vector<std::span<const StreamEntry>> nodes;
   while (!rest.empty()) {
     const size_t most = std::min<size_t>(rest.size(), kStreamNodeEntries);
@@ -86,10 +86,11 @@ void PutNodes(std::span<const StreamEntry> rest, Encoder* out) {
   for (const auto node : nodes) {
     PutRdbString(BytesOfId(node.front().id), out);
     PutRdbString(PackNode(node), out);
+    for (size_t i = 0; i < node.size(); ++i) after_element();
   }
 }
 
-void PutGroup(const StreamValue::Group& group, Encoder* out) {
+void PutGroup(const StreamValue::Group& group, const AfterElement& after_element, Encoder* out) {
   PutLengthsOfId(group.position.last_delivered, out);
   PutRdbLength(group.position.entries_read.value_or(UINT64_MAX), out);
   std::map<std::string_view, std::string> ids_by_owner;
@@ -99,6 +100,7 @@ void PutGroup(const StreamValue::Group& group, Encoder* out) {
     out->PutU64(pending.delivered_ms);
     PutRdbLength(pending.deliveries, out);
     pending.id.AppendTo(&ids_by_owner[pending.consumer]);
+    after_element();
   }
   PutRdbLength(group.consumers.size(), out);
   for (const auto& [name, seen_ms] : group.consumers) {
@@ -230,8 +232,8 @@ bool IsStreamForm(RdbForm form) {
          form == RdbForm::kStream4 || form == RdbForm::kStream5;
 }
 
-void PutRdbStream(const StreamValue& stream, Encoder* out) {
-  PutNodes(stream.entries, out);
+void PutRdbStream(const StreamValue& stream, const AfterElement& after_element, Encoder* out) {
+  PutNodes(stream.entries, after_element, out);
   PutRdbLength(stream.entries.size(), out);
   for (const StreamId id : {stream.state.last_id, stream.first_id(), stream.state.max_deleted_id})
     PutLengthsOfId(id, out);
@@ -239,14 +241,18 @@ void PutRdbStream(const StreamValue& stream, Encoder* out) {
   PutRdbLength(stream.groups.size(), out);
   for (const auto& [name, group] : stream.groups) {
     PutRdbString(name, out);
-    PutGroup(group, out);
+    PutGroup(group, after_element, out);
   }
 }
 
-StreamValue GetRdbStream(RdbForm form, Decoder* in) {
+StreamValue GetRdbStream(RdbForm form, const AfterElement& after_element, Decoder* in) {
   StreamValue stream;
   RdbStreamDecoder decoder;
-  for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) decoder.ReadNode(in, &stream);
+  for (uint64_t left = GetRdbCount(in); left > 0 && in->ok(); --left) {
+    const size_t known = stream.entries.size();
+    decoder.ReadNode(in, &stream);
+    for (size_t i = known; i < stream.entries.size(); ++i) after_element();
+  }
   decoder.ReadTail(form, in, &stream);
   if (decoder.flaws().lost_entries) in->Fail();
   return stream;

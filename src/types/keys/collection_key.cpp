@@ -92,7 +92,7 @@ std::vector<std::string> CollectionKey::Sample(uint64_t n, Chance* chance) const
   if (empty()) return sample;
   const bool walk_all = SamplesAll(n);
   const std::vector<std::string> all = walk_all ? AllElements() : std::vector<std::string>();
-  while (sample.size() < n && transaction().status().ok())
+  for (; sample.size() < n && transaction().status().ok(); transaction().MayTakeBreak())
     sample.push_back(walk_all ? all[chance->Below(all.size())] : SampleOne(chance));
   return sample;
 }
@@ -103,7 +103,8 @@ std::vector<std::string> CollectionKey::SampleDistinct(uint64_t n, Chance* chanc
   if (SamplesAll(n)) {
     std::vector<std::string> all = AllElements();
     if (!transaction().status().ok()) return {};
-    for (size_t i = 0; i < n; ++i) std::swap(all[i], all[i + chance->Below(all.size() - i)]);
+    for (size_t i = 0; i < n; ++i, transaction().MayTakeBreak())
+      std::swap(all[i], all[i + chance->Below(all.size() - i)]);
     all.resize(n);
     return all;
   }

@@ -183,6 +183,7 @@ void HRandField(CommandContext& context) {
     if (pairs) context.reply.Array(2);
     context.reply.BulkString(field);
     if (with_values) ReplyField(context, key, field);
+    context.transaction.MayTakeBreak();
   }
 }
 

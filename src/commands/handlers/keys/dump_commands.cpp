@@ -184,7 +184,7 @@ void Restore(CommandContext& context) {
   if (!ttl) return;
   if (*ttl < 0) return context.reply.Error("ERR Invalid TTL value, must be >= 0");
   if (!types::DumpIsSound(context.arg(3))) return context.reply.Error(kUnsound);
-  auto value = types::ReadDump(context.arg(3));
+  auto value = types::ReadDump(context.arg(3), [&] { context.transaction.MayTakeBreak(); });
   if (!value) return context.reply.Error(WhyUnreadable(context.arg(3)));
   if (options.adds_groups) return RestoreGroups(context, *value);
   if (value->type == KeyType::kStream && !MayCreateStream(context)) return;

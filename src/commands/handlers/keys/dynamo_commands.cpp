@@ -53,7 +53,7 @@ void DGet(CommandContext& context) {
   context.reply.BulkString(types::FormatContext(context.arg(1), key.Context()));
   const std::vector<std::string> values = key.Siblings();
   context.reply.Array(values.size());
-  for (const std::string& value : values) context.reply.BulkString(value);
+  ReplyEach(context, values);
 }
 
 void DPut(CommandContext& context) {

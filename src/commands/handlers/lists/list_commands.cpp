@@ -35,7 +35,7 @@ void PopCount(CommandContext& context, End end) {
   if (key.empty()) return context.reply.NullArray();
   const auto popped = PopElements(context, &key, end, static_cast<uint64_t>(*count));
   context.reply.Array(popped.size());
-  for (const std::string& value : popped) context.reply.BulkString(value);
+  ReplyEach(context, popped);
 }
 
 // LPOP key [count]

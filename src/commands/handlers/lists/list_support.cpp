@@ -77,7 +77,7 @@ void PopFirst(CommandContext& context, const MultiPop& pop) {
     context.reply.BulkString(context.arg(i));
     const auto popped = PopElements(context, &key, pop.end, pop.count);
     context.reply.Array(popped.size());
-    for (const std::string& value : popped) context.reply.BulkString(value);
+    ReplyEach(context, popped);
     return;
   }
   context.reply.NullArray();

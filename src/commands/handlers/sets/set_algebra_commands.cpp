@@ -85,7 +85,7 @@ void ReplySet(CommandContext& context) {
   Members members = CombineSets(context.transaction, kAlgebra, *sets);
   types::SortIfFewIntegers(&members);
   context.reply.Set(members.size());
-  for (const std::string& member : members) context.reply.BulkString(member);
+  ReplyEach(context, members);
 }
 
 template <SetAlgebra kAlgebra>

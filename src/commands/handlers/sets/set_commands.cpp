@@ -23,10 +23,6 @@ bool IsSet(CommandContext& context, const types::KeyView& key) {
   return TypeFits(context, key, KeyType::kSet);
 }
 
-void ReplyMembers(CommandContext& context, const std::vector<std::string>& members) {
-  for (const std::string& member : members) context.reply.BulkString(member);
-}
-
 // ---- writing ----
 
 void SAdd(CommandContext& context) {
@@ -68,7 +64,7 @@ void SPop(CommandContext& context) {
   if (!popped.empty()) NotifyRemoval(context, key, KeyEventClass::kSet, "spop");
   if (one && popped.empty()) return context.reply.Null();
   if (!one) context.reply.Set(popped.size());
-  ReplyMembers(context, popped);
+  ReplyEach(context, popped);
 }
 
 // SMOVE source destination member. If the source is in another slot, the entry node attaches its rows and
@@ -129,7 +125,7 @@ void SRandMember(CommandContext& context) {
   const std::vector<std::string>& members = *chosen;
   if (one && members.empty()) return context.reply.Null();
   if (!one) context.reply.Array(members.size());
-  ReplyMembers(context, members);
+  ReplyEach(context, members);
 }
 
 void SScan(CommandContext& context) {

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "commands/handlers/row_order.h"
 #include "commands/handlers/sorted_sets/geo_search.h"
 #include "commands/table/command_families.h"
 
@@ -38,7 +39,7 @@ std::vector<Found> Search(const ZsetKey& key, const GeoQuery& query) {
   return found;
 }
 
-void SortAndCut(const GeoQuery& query, std::vector<Found>* found) {
+void SortAndCut(const storage::Transaction& transaction, const GeoQuery& query, std::vector<Found>* found) {
   const bool down = query.sort == GeoQuery::Sort::kFarthestFirst;
   const auto is_before = [down](const Found& a, const Found& b) {
     if (a.distance != b.distance) return down ? a.distance > b.distance : a.distance < b.distance;
@@ -46,8 +47,9 @@ void SortAndCut(const GeoQuery& query, std::vector<Found>* found) {
   };
   const size_t wanted = query.count == 0 ? found->size() : std::min<size_t>(found->size(), query.count);
   if (query.sort != GeoQuery::Sort::kNone) {
+    size_t calls = 0;
     std::partial_sort(found->begin(), found->begin() + static_cast<ptrdiff_t>(wanted), found->end(),
-                      is_before);
+                      WithBreaks(transaction, &calls, is_before));
   }
   found->resize(wanted);
 }
@@ -70,6 +72,7 @@ void Reply(CommandContext& context, const GeoQuery& query, const std::vector<Fou
     if (query.with_distance) ReplyDistance(context, each.distance / query.unit);
     if (query.with_score) context.reply.Integer(static_cast<int64_t>(each.score));
     if (query.with_point) ReplyPoint(context, each.point);
+    context.transaction.MayTakeBreak();
   }
 }
 
@@ -80,7 +83,7 @@ void RunGeoSearch(CommandContext& context, const GeoForm& form) {
   if (!query) return;
   std::vector<Found> found;
   if (key.exists()) found = Search(key, *query);
-  SortAndCut(*query, &found);
+  SortAndCut(context.transaction, *query, &found);
   query->store_key ? Store(context, form, *query, found) : Reply(context, *query, found);
 }
 

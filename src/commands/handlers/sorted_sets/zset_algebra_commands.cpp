@@ -209,9 +209,11 @@ void RunZsetAlgebra(CommandContext& context, std::string_view name, const Form& 
   ScoredMembers members = Combine(context.transaction, form.algebra, &call);
   if (form.counts) return context.reply.Integer(static_cast<int64_t>(members.size()));
   if (form.stores) return StoreMembers(context, name, context.arg(1), members);
-  std::sort(members.begin(), members.end(), [](const ScoredMember& a, const ScoredMember& b) {
+  const auto is_before = [](const ScoredMember& a, const ScoredMember& b) {
     return a.score != b.score ? a.score < b.score : a.member < b.member;
-  });
+  };
+  size_t calls = 0;
+  std::sort(members.begin(), members.end(), WithBreaks(context.transaction, &calls, is_before));
   ReplyMembers(context, members, call.scores);
 }
 

@@ -113,6 +113,7 @@ void ZRandMember(CommandContext& context) {
   ReplyMemberCount(context.reply, members.size(), scores);
   for (const std::string& member : members) {
     ReplyMember(context.reply, member, with_scores ? key.Score(member).value_or(0) : 0, scores);
+    context.transaction.MayTakeBreak();
   }
 }
 

@@ -68,7 +68,10 @@ void ReplyMember(resp::ReplyWriter& reply, std::string_view member, double score
 
 void ReplyMembers(CommandContext& context, const std::vector<ScoredMember>& members, Scores scores) {
   ReplyMemberCount(context.reply, members.size(), scores);
-  for (const ScoredMember& each : members) ReplyMember(context.reply, each.member, each.score, scores);
+  for (const ScoredMember& each : members) {
+    ReplyMember(context.reply, each.member, each.score, scores);
+    context.transaction.MayTakeBreak();
+  }
 }
 
 std::vector<ScoredMember> PopMembers(CommandContext& context, types::ZsetKey* key, types::ZsetKey::End end,
