@@ -79,6 +79,7 @@ void CatchUp::Apply(NodeId from, const EventMessage& message) {
   if (!applied.ok()) return OnHalfDone(event.slot, applied);
   context_.work.Add(event.bytes.size());
   if (event.bytes.size() >= WorkMeter::kLongStepBytes) large_values_.Insert(event.slot);
+  if (!context_.IsHome(event.slot, from)) hinted_.Insert(event.slot);
   sender_.OnApplied(event);
   ++context_.stats.events_applied;
   if (!asked_us_.empty()) asked_us_.erase({from, event.slot});
@@ -134,6 +135,18 @@ void CatchUp::AskHomes(SlotId slot) {
   for (const NodeId home : context_.Homes(slot)) {
     if (home != context_.self.node && context_.linked.contains(home)) AskFor(home, slot);
   }
+}
+
+// With fewer fallbacks than absent homes, some home gets no hint. The homes have compared their slots when
+// the fallbacks returned, but that may have been before the hints arrived.
+void CatchUp::TellHomesOfHints() {
+  for (const SlotId slot : hinted_.slots()) {
+    if (!context_.IsHome(slot) || ORRERY_MUTATION("hints-not-passed-on")) continue;
+    for (const NodeId home : context_.Homes(slot)) {
+      if (home != context_.self.node && context_.linked.contains(home)) SendClock(home, slot, false);
+    }
+  }
+  hinted_.Clear();
 }
 
 void CatchUp::OnClock(NodeId from, const ClockMessage& message) {
@@ -287,6 +300,7 @@ void CatchUp::Tick(uint64_t now_us) {
   RepairAll();
   Reask();
   for (const auto& [slot, status] : source_.TakeDamaged()) OnCorruption(slot, status);
+  TellHomesOfHints();
   anti_entropy_.Tick(now_us);
   std::erase_if(asked_us_, [&](const auto& entry) { return now_us > entry.second + kAskPatienceUs; });
 }

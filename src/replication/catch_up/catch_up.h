@@ -166,6 +166,7 @@ class CatchUp {
   void Apply(NodeId from, const EventMessage& message);
   void OnGap(NodeId from, SlotId slot, const causality::Actor& actor);
   void AskHomes(SlotId slot);
+  void TellHomesOfHints();
   void TakeForRepair(SlotId slot, MergeRequester::Fetched fetched);
   void Repair(SlotId slot);
   void RepairAll();
@@ -182,6 +183,7 @@ class CatchUp {
   std::vector<Ack> acks_;
   std::map<std::pair<NodeId, SlotId>, uint64_t> asked_us_;
   SlotSet large_values_;
+  SlotSet hinted_;  ///< have got an event from a fallback since the last tick
   std::map<SlotId, WaitingEvents> waiting_;
   std::map<SlotId, Merge> merges_;
   bool has_slice_failed_ = false;  ///< since the last tick

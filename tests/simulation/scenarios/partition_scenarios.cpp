@@ -403,5 +403,27 @@ TEST(PartitionScenario, BlockedClientIsToldThatItsElementMayBeLost) {
   s.Settle();
 }
 
+// Two fallbacks keep hints for only two of the three homes. These take several slow rounds, so the last ones
+// arrive after the homes have compared their slots.
+TEST(HintScenario, HomeWithoutAHintDoesNotWaitForAntiEntropy) {
+  Options options = Scenario::Sizes();
+  options.shard.anti_entropy_interval_us = 3'600'000'000;
+  options.shard.hint_bytes_max = size_t{64} << 20;
+  Scenario s(options);
+  s.RunFor(2'000'000);
+  s.Isolate({s.away(0), s.away(1)});
+  s.RunFor(kNoticedUs);
+  for (int i = 0; i < 80; ++i)
+    ASSERT_EQ(s.Do(s.away(0), 'a', "SET", {std::to_string(i) + std::string(60'000, 'x')}), "+OK\r\n");
+  for (size_t i = 0; i < 6; ++i) s.cluster().network().SetSlow(s.away(i / 3), s.home(i % 3), 700'000);
+  s.Isolate({s.away(0), s.away(1)}, false);
+  s.RunFor(2 * kNoticedUs);
+  for (size_t i = 0; i < 3; ++i) {
+    const auto& replica = s.cluster().node(s.home(i)).ShardOf(s.slot()).slots().At(s.slot());
+    EXPECT_EQ(replica.clock().Get(s.cluster().node(s.away(0)).actor()), 80U) << i;
+  }
+  s.Settle();
+}
+
 }  // namespace
 }  // namespace orrery::simulation
