@@ -29,6 +29,10 @@ PendingPtr Blocking(Request request) {
   return MakePending(std::move(request), [](const Response&) {});
 }
 
+bool IsNeverLost(NodeId /*entry*/) {
+  return false;
+}
+
 TEST(BlockedRequests, ChecksOnlyTheFirstRequestOfEachKey) {
   BlockedRequests blocked;
   blocked.Block(Blocking(Waiting("2", {"a", "b"})), 100);
@@ -72,9 +76,9 @@ TEST(BlockedRequests, UnusedReservationExpires) {
   blocked.Block(Blocking(Waiting("1", {"a"})), 100);
   blocked.Block(Blocking(Waiting("2", {"a"})), 10'000'000);
   blocked.Wake(7, "1", 1'000);
-  EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs - 1).empty());
+  EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs - 1, IsNeverLost).empty());
   blocked.Candidates(7);
-  EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs).empty())
+  EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs, IsNeverLost).empty())
       << "a woken request has no callback";
   EXPECT_TRUE(blocked.IsTouched(7));
   EXPECT_EQ(PlacesOf(blocked.Candidates(7)), std::vector<std::string>{"2"});
@@ -84,10 +88,10 @@ TEST(BlockedRequests, RequestsExpire) {
   BlockedRequests blocked;
   blocked.Block(Blocking(Waiting("1", {"a"})), 100);
   blocked.Block(Blocking(Waiting("2", {"b"}, 9)), 200);
-  EXPECT_EQ(blocked.TakeLate(99).size(), 0u);
-  EXPECT_EQ(blocked.TakeLate(100).size(), 1u);
+  EXPECT_EQ(blocked.TakeLate(99, IsNeverLost).size(), 0u);
+  EXPECT_EQ(blocked.TakeLate(100, IsNeverLost).size(), 1u);
   EXPECT_EQ(blocked.slots(), std::vector<SlotId>{9});
-  EXPECT_EQ(blocked.TakeLate(200).size(), 1u);
+  EXPECT_EQ(blocked.TakeLate(200, IsNeverLost).size(), 1u);
   EXPECT_TRUE(blocked.empty());
 }
 

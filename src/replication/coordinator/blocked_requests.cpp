@@ -99,13 +99,15 @@ PendingPtr BlockedRequests::Unblock(SlotId id, std::string_view place) {
   return pending;
 }
 
-std::vector<PendingPtr> BlockedRequests::TakeLate(uint64_t now_us) {
+std::vector<PendingPtr> BlockedRequests::TakeLate(uint64_t now_us,
+                                                  const std::function<bool(NodeId)>& is_lost) {
   std::vector<PendingPtr> late;
   for (auto slot = slots_.begin(); slot != slots_.end();) {
     auto& by_place = slot->second.by_place;
     for (auto it = by_place.begin(); it != by_place.end();) {
       const auto blocked = it++;
-      if (blocked->second.until_us > now_us) continue;
+      const NodeId entry = blocked->second.request.entry;
+      if (blocked->second.until_us > now_us && !(entry && is_lost(entry))) continue;
       if (PendingPtr pending = Erase(&slot->second, blocked)) late.push_back(std::move(pending));
     }
     slot = by_place.empty() ? slots_.erase(slot) : std::next(slot);

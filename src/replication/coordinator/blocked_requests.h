@@ -48,7 +48,8 @@ class BlockedRequests final : public KeyReservations {
   PendingPtr Unblock(SlotId slot, std::string_view place);
 
   /// Removes expired requests and reservations, and touches their slots.
-  std::vector<PendingPtr> TakeLate(uint64_t now_us);
+  /// A request whose entry node is lost counts as late.
+  std::vector<PendingPtr> TakeLate(uint64_t now_us, const std::function<bool(NodeId)>& is_lost);
   std::vector<SlotId> slots() const;
 
   bool IsReserved(const Request& request, std::string_view key) const override;

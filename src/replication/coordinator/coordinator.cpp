@@ -426,7 +426,11 @@ void Coordinator::RedirectBlocked() {
 
 void Coordinator::ExpireBlocked(uint64_t now_us) {
   if (blocked_.empty()) return;
-  for (PendingPtr& pending : blocked_.TakeLate(now_us)) FinishBlocked(std::move(pending), {});
+  // Each client of a dead node would otherwise be woken in turn, and hold up its queue.
+  const auto is_lost = [this](NodeId entry) {
+    return !context_.InReach(entry) && !ORRERY_MUTATION("clients-of-dead-nodes-stay-in-line");
+  };
+  for (PendingPtr& pending : blocked_.TakeLate(now_us, is_lost)) FinishBlocked(std::move(pending), {});
   for (const SlotId id : blocked_.slots()) {
     if (blocked_.IsTouched(id)) to_visit_.Insert(id);
   }

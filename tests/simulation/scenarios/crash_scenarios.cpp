@@ -50,5 +50,19 @@ TEST(CrashScenario, HintsStayUntilTheHomeHasThemOnDisk) {
   s.Settle();
 }
 
+TEST(QueueScenario, WorkersOfADeadNodeDoNotHoldUpTheOthers) {
+  Scenario s;
+  s.RunFor(2'000'000);
+  for (int i = 0; i < 10; ++i) s.Send(s.away(0), 'k', "BRPOP", {"20"});
+  s.RunFor(100'000);
+  const Call* survivor = s.Send(s.away(1), 'k', "BRPOP", {"20"});
+  s.RunFor(100'000);
+  s.cluster().CrashNode(s.away(0), 0, 1000);
+  ASSERT_EQ(s.Do(s.home(0), 'k', "LPUSH", {"job"}), ":1\r\n");
+  s.RunFor(1'500'000);
+  EXPECT_TRUE(Scenario::Seen(*survivor).ends_with("job\r\n")) << Scenario::Seen(*survivor);
+  s.Settle();
+}
+
 }  // namespace
 }  // namespace orrery::simulation
