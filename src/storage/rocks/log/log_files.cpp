@@ -25,9 +25,19 @@ using rocksdb::Slice;
 
 /// A log that RocksDB has open.
 struct LogFiles::OpenLog {
+  // Only a restart reads the log. Its pages would push those of tables out of the kernel's cache, and a
+  // virtual machine pays much more for a fresh page than for a used one. The last pages are still written.
+  void FreeCachedPages(uint64_t synced_bytes) {
+    constexpr uint64_t kStepBytes = uint64_t{2} << 20;
+    const uint64_t end = synced_bytes - synced_bytes % kStepBytes;
+    if (uncached.exchange(end, std::memory_order_relaxed) < end)
+      file->InvalidateCache(0, end).PermitUncheckedError();
+  }
+
   std::unique_ptr<FSWritableFile> file;
   std::atomic<uint64_t> appended = 0;
   std::atomic<uint64_t> synced = 0;
+  std::atomic<uint64_t> uncached = 0;
   std::mutex mutex;  // guards is_open; held during a sync, so that the file is not closed meanwhile
   bool is_open = true;
 };
@@ -49,6 +59,7 @@ struct LogFiles::State {
     if (!synced.ok()) return synced;
     log->synced.store(appended, std::memory_order_release);
     sync_count.fetch_add(1, std::memory_order_relaxed);
+    log->FreeCachedPages(appended);
     return synced;
   }
 };
