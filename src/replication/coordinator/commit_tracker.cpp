@@ -47,9 +47,16 @@ uint64_t CommitTracker::AssignSequence(CoordinatedSlot* slot, const causality::D
   return sequence;
 }
 
+// Whether our own commit is all that the slot's events and replies wait for.
+bool CommitTracker::NeedsNoCopies(const CoordinatedSlot& slot) const {
+  const bool is_only_home = (slot.run.is_only_copy && slot.commit.write_quorum == 1) ||
+                            ORRERY_MUTATION("every-coordinator-is-the-only-home");
+  return is_only_home && slot.quorum.all_settled() && SlotQuorum::SpansWriteZones(*context_.view, {});
+}
+
 uint64_t CommitTracker::Track(CoordinatedSlot* slot, const causality::Dot& dot) const {
   slot->commit.tracked.Advance(dot);
-  return AssignSequence(slot, dot);
+  return NeedsNoCopies(*slot) ? slot->quorum.SawSettled() : AssignSequence(slot, dot);
 }
 
 // A node that has an actor's event also has the earlier ones, so it is enough to track the newest.
@@ -109,6 +116,8 @@ void CommitTracker::AddReply(CoordinatedSlot* slot, PendingPtr reply, bool entry
   const bool settled = slot->quorum.all_settled();
   if (!reply->wrote() && slot->commit.replies.empty() && settled && !context_.slots->IsTouched(id))
     return completions_.Finish(std::move(reply));
+  if (NeedsNoCopies(*slot) && reply->write_quorum == 0 && slot->commit.replies.empty())
+    return AddEarlyReply(std::move(reply));
   if (entry_is_home && MayReplyEarly(*slot, *reply)) {
     reply->response.after = context_.slots->At(id).clock().Get(context_.self);
     return AddEarlyReply(std::move(reply));

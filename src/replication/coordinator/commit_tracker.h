@@ -70,6 +70,7 @@ class CommitTracker {
   const DeferredAcks& deferred_acks() const { return deferred_acks_; }
 
  private:
+  bool NeedsNoCopies(const CoordinatedSlot& slot) const;
   uint64_t AssignSequence(CoordinatedSlot* slot, const causality::Dot& dot) const;
   uint64_t Settle(CoordinatedSlot* slot) const;
   bool MayReplyEarly(const CoordinatedSlot& slot, const PendingRequest& reply) const;

@@ -96,7 +96,7 @@ void Coordinator::ApplyInPlace(Execution* execution, PendingRequest* reply) {
       reply->response = {Outcome::kUnknown, kSlotDamaged};
       return;
     }
-    commits_.MarkDue(id);
+    if (!execution->slot->quorum.all_settled()) commits_.MarkDue(id);
     blocked_.Touch(id);
     if (blocked_.IsTouched(id)) to_visit_.Insert(id);
   }

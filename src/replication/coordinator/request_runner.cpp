@@ -321,6 +321,8 @@ AppliedEvent RequestRunner::ApplyEvent(const Execution& execution, const messagi
   applied.sequence = commits_.Track(slot, event.dot);
   if (event.dot.actor == slot->run.ActorOf(context_.self)) slot->run.last_counter = event.dot.counter;
   if (encoded == nullptr) return applied;
+  // The backlog needs the commit point even if no reply waits for it.
+  if (slot->run.is_only_copy) commits_.MarkDue(slot->id);
   applied.bytes = encoded->bytes.size();
   context_.work.Add(applied.bytes);
   catch_up_.OnOwnEvent(*encoded);

@@ -47,6 +47,8 @@ class SlotQuorum {
   /// Records an event that was applied here, and returns its sequence number. A reply that depends on the
   /// event waits until settled() reaches that number.
   uint64_t Saw(const causality::Dot& dot);
+  /// The same for an event that needs no other copy. REQUIRES: all_settled().
+  uint64_t SawSettled() { return settled_ = ++last_seen_; }
   uint64_t last_seen() const { return last_seen_; }
   /// Returns the sequence number up to which all events are on write_quorum nodes, including this one.
   /// With a view, the events of `self` must also be in its write zones. Those of other coordinators need not,
