@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "orrery/base/varint.h"
+
 namespace orrery {
 
 // Numbers within keys are big-endian, so that the keys sort by them.
@@ -12,8 +14,7 @@ namespace orrery {
 /// Appends the lowest `bytes` bytes of the value. REQUIRES: bytes <= 8.
 inline void AppendBigEndian(uint64_t value, size_t bytes, std::string* out) {
   char digits[sizeof(value)];
-#pragma GCC unroll 8
-  for (size_t i = 0; i < sizeof(value); ++i) digits[i] = static_cast<char>(value >> (56 - 8 * i));
+  StoreLittle(__builtin_bswap64(value), digits);
   out->append(digits + sizeof(value) - bytes, bytes);
 }
 
@@ -25,11 +26,7 @@ inline uint64_t ReadBigEndian64(std::string_view bytes) {
     bytes.copy(padded, bytes.size());
     digits = padded;
   }
-  uint64_t value = 0;
-#pragma GCC unroll 8
-  for (size_t i = 0; i < sizeof(value); ++i)
-    value |= uint64_t{static_cast<uint8_t>(digits[i])} << (56 - 8 * i);
-  return value;
+  return __builtin_bswap64(LoadLittle<uint64_t>(digits));
 }
 
 }  // namespace orrery

@@ -155,9 +155,12 @@ void ResidentStore::Put(Table table, std::string_view key, std::string_view valu
   // Tree nodes are long and change a little at a time. A patch needs the whole value earlier in the journal,
   // which a dirty entry has. Rows get no patches, so that damage to a record cannot garble them.
   const bool has_base = entry->is_dirty || ORRERY_MUTATION("patch-without-a-base");
-  journal_->Add(table == Table::kIndex && has_base && entry->state() == Entry::State::kPresent
-                    ? resident::Difference(table, key, entry->value(), value)
-                    : Change{Change::Kind::kPut, table, key, value});
+  const Change put{Change::Kind::kPut, table, key, value};
+  if (table == Table::kIndex && has_base && entry->state() == Entry::State::kPresent) {
+    journal_->AddDifference(put, entry->value());
+  } else {
+    journal_->Add(put);
+  }
   SetDirtyValue(entry, value);
 }
 

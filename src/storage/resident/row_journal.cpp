@@ -95,19 +95,6 @@ std::optional<Change> ReadChange(Decoder* in) {
 
 }  // namespace
 
-// Compares whole words, so the patch may be a few bytes longer than it must be.
-Change Difference(Table table, std::string_view key, std::string_view before, std::string_view after) {
-  constexpr size_t kWord = sizeof(uint64_t);
-  constexpr size_t kBlock = 256;
-  if (std::min(before.size(), after.size()) < kPatchedBytesMin) return {Kind::kPut, table, key, after};
-  const size_t front = EqualAtFront<kWord>(before, after, EqualAtFront<kBlock>(before, after, 0));
-  const std::string_view old_rest = before.substr(front);
-  const std::string_view new_rest = after.substr(front);
-  const size_t back = EqualAtBack<kWord>(old_rest, new_rest, EqualAtBack<kBlock>(old_rest, new_rest, 0));
-  if (front + back == 0) return {Kind::kPut, table, key, after};
-  return {Kind::kPatch, table, key, after.substr(front, after.size() - front - back), front, back};
-}
-
 RowJournal::RowJournal(RowStore* disk, JournalId id)
     : disk_(*disk), prefix_(WithJournalId(kJournalFormat, id)), start_key_(WithJournalId(kStartPrefix, id)) {}
 
@@ -159,6 +146,30 @@ void RowJournal::Add(const Change& change) {
     out += varint::Write(change.kept_back, out);
   }
   size_ = static_cast<size_t>(out - buffer_.data());
+}
+
+// Compares whole words, so a patch may be a few bytes longer than it must be. Inner nodes of trees keep their
+// size, and change in a few places that are far apart. Each of these gets its own patch.
+void RowJournal::AddDifference(const Change& put, std::string_view before) {
+  constexpr size_t kWord = sizeof(uint64_t);
+  constexpr size_t kBlock = 128;
+  const std::string_view after = put.value;
+  if (std::min(before.size(), after.size()) < kPatchedBytesMin) return Add(put);
+  const auto next_difference = [&](size_t from) {
+    return EqualAtFront<kWord>(before, after, EqualAtFront<kBlock>(before, after, from));
+  };
+  const auto add_patch = [&](size_t begin, size_t end) {
+    Add({Kind::kPatch, put.table, put.key, after.substr(begin, end - begin), begin, after.size() - end});
+  };
+  size_t begin = next_difference(0);
+  const std::string_view old_rest = before.substr(begin), new_rest = after.substr(begin);
+  const size_t end =
+      after.size() - EqualAtBack<kWord>(old_rest, new_rest, EqualAtBack<kBlock>(old_rest, new_rest, 0));
+  for (size_t at = begin + 2 * kWord; before.size() == after.size() && at + kBlock < end; at += 2 * kWord) {
+    const size_t equal_from = std::exchange(at, std::min(next_difference(at), end));
+    if (at - equal_from > 2 * put.key.size()) add_patch(std::exchange(begin, at), equal_from);
+  }
+  end - begin == after.size() ? Add(put) : add_patch(begin, end);
 }
 
 void RowJournal::Close() {

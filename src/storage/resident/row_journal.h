@@ -29,9 +29,6 @@ struct Change {
   size_t kept_back = 0;
 };
 
-/// The smaller of the two changes that turn `before` into `after`: a kPut or a kPatch.
-Change Difference(Table table, std::string_view key, std::string_view before, std::string_view after);
-
 /// The changes of one loop that its tables on disk may lack: one record of Table::kJournal per commit
 /// (docs/internals/storage.md). A record is *needed* until the tables have its changes. It is then
 /// *released*, and may be deleted. Both happen oldest first.
@@ -53,6 +50,8 @@ class RowJournal {
   Record& open() { return open_; }
   size_t open_bytes() const { return size_; }
   void Add(const Change& change);
+  /// Adds a kPut, or patches if they are smaller. REQUIRES: the journal has `before` as the key's value.
+  void AddDifference(const Change& put, std::string_view before);
   /// Puts the open record into the disk's pending batch, unless it is empty.
   void Close();
 

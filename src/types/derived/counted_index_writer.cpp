@@ -23,7 +23,7 @@ Result<OpenNode*> EnterRoot(OpenIndex* index, const TreeName& tree) {
 // Only a leaf can be empty. It is the only child of a node that cannot merge yet.
 Result<OpenNode*> EnterChild(OpenIndex* index, const TreeName& tree, const IndexNode& parent, size_t child) {
   const auto level = static_cast<uint8_t>(parent.level() - 1);
-  Result<OpenNode*> entered = index->Node(tree, level, parent.key(child));
+  Result<OpenNode*> entered = index->Child(tree, parent, child);
   if (!entered.ok()) return entered;
   const IndexNode& node = (*entered)->value();
   if (node.level() != level || node.Total() != parent.count(child) || (node.size() == 0 && level != 0))
@@ -69,6 +69,7 @@ Status CountedIndexWriter::Insert(std::string_view key) {
 // Splits oversized nodes from the leaf up. The upper half moves to a new right sibling.
 void CountedIndexWriter::SplitUp() {
   for (size_t depth = leaf_ + 1; depth-- > 0 && path_[depth].node->value().IsTooLarge();) {
+    index_.ForgetEdges();
     IndexNode& full = path_[depth].node->Change();
     const uint8_t level = full.level();
     IndexNode right = full.SplitAt(full.size() / 2);
@@ -128,6 +129,7 @@ Result<bool> CountedIndexWriter::MergeWithSibling(const Step& parent, OpenNode* 
   right.Clear(right.level());
   above.SetCount(left_at, left.Total());
   above.EraseAt(left_at + 1);
+  index_.ForgetEdges();
   return true;
 }
 
@@ -139,6 +141,7 @@ Status CountedIndexWriter::ShrinkRoot() {
     if (!child.ok()) return child.status();
     root = (*child)->value();
     (*child)->Change().Clear(root.level());
+    index_.ForgetEdges();
   }
   return Status::Ok();
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "orrery/base/big_endian.h"
 #include "orrery/base/check.h"
 #include "orrery/base/codec.h"
 
@@ -76,12 +77,17 @@ bool IndexNode::IsTooLarge() const {
 
 // Lists and sets that are ordered by time change at their ends, so these are tried first.
 size_t IndexNode::UpperBound(std::string_view key) const {
-  if (size_ == 0 || key >= this->key(size_ - 1)) return size_;
-  if (size_ == 1 || key < this->key(1)) return key < this->key(0) ? 0 : 1;
+  // The first eight bytes nearly always decide, and need no call of memcmp.
+  const auto is_before = [this, key, head = ReadBigEndian64(key)](size_t position) {
+    const uint64_t other = ReadBigEndian64(this->key(position));
+    return head != other ? head < other : key < this->key(position);
+  };
+  if (size_ == 0 || !is_before(size_ - 1)) return size_;
+  if (size_ == 1 || is_before(1)) return is_before(0) ? 0 : 1;
   size_t least = 2, end = size_ - 1;
   while (least < end) {
     const size_t middle = least + (end - least) / 2;
-    if (this->key(middle) <= key) {
+    if (!is_before(middle)) {
       least = middle + 1;
     } else {
       end = middle;

@@ -46,6 +46,7 @@ void OpenIndex::MakeRoom(Entries* entries) {
   if (!entries->is_full()) return;
   if (!ORRERY_MUTATION("open-entries-dropped-unwritten")) WriteChanges(entries);
   entries->Clear();
+  ForgetEdges();
 }
 
 void OpenIndex::Reset(storage::RowStore* store) {
@@ -54,6 +55,7 @@ void OpenIndex::Reset(storage::RowStore* store) {
   upper_nodes_.Clear();
   leaves_.Clear();
   others_.Clear();
+  ForgetEdges();
 }
 
 bool OpenIndex::has_changes() const {
@@ -77,6 +79,7 @@ void OpenIndex::DeletePrefix(std::string_view prefix) {
   if (!ORRERY_MUTATION("deleted-trees-stay-open")) {
     const auto close = [this](auto*... entries) { ((WriteChanges(entries), entries->Clear()), ...); };
     close(&upper_nodes_, &leaves_, &others_);
+    ForgetEdges();
   }
   store_->DeletePrefix(Table::kIndex, prefix);
 }
@@ -145,9 +148,14 @@ Result<OpenNode*> OpenIndex::Root(const TreeName& tree) {
   return ReadNode(&upper_nodes_, storage::SlotRowKey(tree.slot, tree.prefix).view(), 0);
 }
 
-Result<OpenNode*> OpenIndex::Node(const TreeName& tree, uint8_t level, std::string_view separator) {
-  const std::string_view key = NodeKey(tree, level, separator);
-  return level == 0 ? ReadNode(&leaves_, key, level) : ReadNode(&upper_nodes_, key, level);
+Result<OpenNode*> OpenIndex::Child(const TreeName& tree, const IndexNode& parent, size_t position) {
+  const auto level = static_cast<uint8_t>(parent.level() - 1);
+  Edge& edge = edges_[(size_t{2} * level + (position == 0 ? 0 : 1)) % edges_.size()];
+  if (edge.parent == &parent && edge.position == position) return edge.child;
+  const std::string_view key = NodeKey(tree, level, parent.key(position));
+  Result<OpenNode*> child = level == 0 ? ReadNode(&leaves_, key, level) : ReadNode(&upper_nodes_, key, level);
+  if (child.ok()) edge = {&parent, position, *child};
+  return child;
 }
 
 IndexNode& OpenIndex::NewNode(const TreeName& tree, uint8_t level, std::string_view separator) {

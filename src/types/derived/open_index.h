@@ -39,8 +39,11 @@ class OpenIndex {
   /// A node that is not stored is empty, and an empty node is not stored. Root begins an operation on a tree,
   /// and ends the validity of all nodes from earlier calls.
   Result<OpenNode*> Root(const TreeName& tree);
-  Result<OpenNode*> Node(const TreeName& tree, uint8_t level, std::string_view separator);
-  /// Like Node and Change, but does not read. The caller must set the result.
+  /// REQUIRES: `parent` is an open inner node.
+  Result<OpenNode*> Child(const TreeName& tree, const IndexNode& parent, size_t position);
+  /// Call this when an inner node gains or loses entries.
+  void ForgetEdges() { edges_ = {}; }
+  /// Opens a node without reading it. The caller must set the result.
   IndexNode& NewNode(const TreeName& tree, uint8_t level, std::string_view separator);
   /// Call this when a tree gains a key.
   void CountKeyBytes(size_t bytes);
@@ -59,6 +62,11 @@ class OpenIndex {
 
  private:
   using SummaryEntry = OpenEntry<KeySummary>;
+  struct Edge {
+    const IndexNode* parent = nullptr;
+    size_t position = 0;
+    OpenNode* child = nullptr;
+  };
 
   Result<SummaryEntry*> OpenSummary(std::string_view key, bool even_if_absent);
   template <typename Nodes>
@@ -75,6 +83,8 @@ class OpenIndex {
   OpenEntries<IndexNode, 256> upper_nodes_;  // includes all roots
   OpenEntries<IndexNode, 64> leaves_;
   OpenEntries<std::string, 64> others_;
+  // The latest results of Child, two for each level. A queue uses the same ones at its ends all the time.
+  std::array<Edge, 8> edges_;
   std::string node_key_;
 };
 
