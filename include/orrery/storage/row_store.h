@@ -39,6 +39,10 @@ class Cursor {
   virtual bool Valid() const = 0;
   /// REQUIRES: Valid(), here and for key() and value().
   virtual void Next() = 0;
+  /// Like so many calls of Next, but stops at the end.
+  virtual void Skip(uint64_t count) {
+    for (; count > 0 && Valid(); --count) Next();
+  }
   virtual std::string_view key() const = 0;
   virtual std::string_view value() const = 0;
   /// If a block cannot be read, the cursor becomes invalid and status() has the error. So check status() at

@@ -93,6 +93,7 @@ class CollectionKey : public KeyView {
 
  private:
   std::string StartOfWalk(std::string_view from_bytes) const;
+  bool ShowsJustStoredRows() const;
   std::string ElementAfter(uint64_t order, uint64_t steps) const;
   std::string SampleOne(Chance* chance) const;
   bool SamplesAll(uint64_t n) const;

@@ -71,6 +71,15 @@ void ResidentCursor::Next() {
   Settle();
 }
 
+// Each entry of a complete order is a key, so it need not be read to be counted.
+void ResidentCursor::Skip(uint64_t count) {
+  if (!Valid() || !entries_.IsComplete(table_, LeadingSlot(prefix_))) return Cursor::Skip(count);
+  large_.reset();
+  if (version_ != entries_.version()) FindEntry();
+  for (; count > 0 && at_ != order_.entries.end(); --count) ++at_;
+  Settle();
+}
+
 // Neighbors in the order are seldom neighbors in memory.
 void ResidentCursor::Prefetch() const {
   Order::Position ahead = at_;

@@ -32,6 +32,7 @@ class ResidentCursor final : public Cursor {
 
   bool Valid() const override { return entry_ != nullptr; }
   void Next() override;
+  void Skip(uint64_t count) override;
   std::string_view key() const override { return entry_->key(); }
   std::string_view value() const override { return large_ != nullptr ? large_->value() : entry_->value(); }
   Status status() const override { return status_; }

@@ -7,6 +7,8 @@
 
 #include "orrery/base/feature_level.h"
 #include "orrery/base/marks.h"
+#include "orrery/storage/slot_row_key.h"
+#include "orrery/types/key_summary.h"
 #include "types/keys/type_table.h"
 
 namespace orrery::types {
@@ -51,9 +53,21 @@ std::vector<std::string> CollectionKey::AllElements() const {
   return elements;
 }
 
+// Whether the elements are exactly the stored rows: none is hidden, changed or attached.
+bool CollectionKey::ShowsJustStoredRows() const {
+  return !transaction().changed() && ReadSummary(&transaction(), key_prefix()).of(tag()).rows == Count();
+}
+
 // The element `steps` places after this point in the hash order, wrapping around once. REQUIRES: there are
 // enough elements.
 std::string CollectionKey::ElementAfter(uint64_t order, uint64_t steps) const {
+  if (ShowsJustStoredRows()) {
+    const storage::SlotRowKey from(transaction().context().slot, elements_prefix_, ElementOrderBytes(order));
+    const std::string_view prefix = from.view().substr(0, from.view().size() - kElementOrderBytes);
+    const auto cursor = transaction().store_before().Scan(storage::Table::kRows, prefix, from.view());
+    cursor->Skip(steps);
+    if (cursor->Valid()) return std::string(ElementOf(tag(), cursor->key().substr(prefix.size())));
+  }
   std::optional<std::string> found;
   const auto walk = [&](std::string_view element, const storage::Transaction::ShownRow&) {
     if (steps-- == 0) found = element;
@@ -110,7 +124,8 @@ std::vector<std::string> CollectionKey::SampleDistinct(uint64_t n, Chance* chanc
   }
   if (n == 1) return Sample(1, chance);
   std::set<std::string> sample;
-  while (sample.size() < n && transaction().status().ok()) sample.insert(SampleOne(chance));
+  for (; sample.size() < n && transaction().status().ok(); transaction().MayTakeBreak())
+    sample.insert(SampleOne(chance));
   return {sample.begin(), sample.end()};
 }
 
