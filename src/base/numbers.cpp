@@ -11,6 +11,7 @@
 #include <limits>
 
 #include "orrery/base/check.h"
+#include "orrery/base/varint.h"
 
 namespace orrery {
 namespace {
@@ -19,6 +20,19 @@ constexpr size_t kLongDoubleTextMax = 5 * 1024;  // 4933 digits, a point, 17 mor
 
 bool IsBlank(char c) {
   return c == ' ' || (c >= '\t' && c <= '\r');
+}
+
+/// If the text begins with eight digits, as each deadline does, sets *value to their number. Joins neighbors
+/// to numbers of two, four and eight digits.
+bool TakeEightDigits(std::string_view text, uint64_t* value) {
+  constexpr uint64_t kEachByte = 0x0101010101010101;
+  if (text.size() < sizeof(uint64_t)) return false;
+  uint64_t word = LoadLittle<uint64_t>(text.data()) ^ ('0' * kEachByte);
+  if (((word | (word + 6 * kEachByte)) & (0xf0 * kEachByte)) != 0) return false;
+  word = (10 * word + (word >> 8)) & 0x00ff00ff00ff00ff;
+  word = (100 * word + (word >> 16)) & 0x0000ffff0000ffff;
+  *value = (10'000 * word + (word >> 32)) & 0xffffffff;
+  return true;
 }
 
 const char* InfinityText(bool negative) {
@@ -117,7 +131,7 @@ std::optional<int64_t> ParseInteger(std::string_view text) {
   // With this limit, the loop cannot overflow. from_chars checks each step, and takes twice as long.
   if (digits.size() > std::numeric_limits<uint64_t>::digits10) return std::nullopt;
   uint64_t magnitude = 0;
-  for (const char digit : digits) {
+  for (const char digit : digits.substr(TakeEightDigits(digits, &magnitude) ? sizeof(uint64_t) : 0)) {
     if (digit < '0' || digit > '9') return std::nullopt;
     magnitude = 10 * magnitude + static_cast<uint64_t>(digit - '0');
   }

@@ -18,7 +18,9 @@ Status DecodeStoredRow(std::string_view row_key, std::string_view bytes, StoredR
 Status ReadStoredRow(const RowStore& store, SlotId slot, std::string_view row_key, StoredRow* stored) {
   const auto bytes = store.View(Table::kRows, SlotRowKey(slot, row_key).view());
   if (!bytes.ok()) return bytes.status();
-  return *bytes ? DecodeStoredRow(row_key, **bytes, stored) : Status::Ok();
+  if (*bytes) return DecodeStoredRow(row_key, **bytes, stored);
+  stored->Clear();
+  return Status::Ok();
 }
 
 }  // namespace orrery::storage

@@ -156,9 +156,7 @@ void Transaction::NoteAbsent(std::string_view row_key) {
   // After RemoveScope, rows may seem absent although the store has them.
   if (!scopes_.empty() || (next != touched_.end() && next->first == row_key)) return;
   store_->PrefetchKey(SlotRowKey(context_.slot, row_key).view());  // the row is about to be added
-  StoredRow& before = AddTouched(next, row_key).before;
-  before.row.cells.clear();
-  before.hash = 0;
+  AddTouched(next, row_key).before.Clear();
 }
 
 Row Transaction::GetBefore(std::string_view row_key) {

@@ -249,6 +249,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
     Message message;
     std::optional<SlotId> slot;
     uint64_t row_hint = 0;  ///< for RowStore::PrefetchRow
+    uint64_t key_hint = 0;  ///< likewise, for the summary of an element's key
   };
   struct PeerDelay {
     uint64_t incarnation = 0;

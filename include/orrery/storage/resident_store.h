@@ -115,6 +115,7 @@ class ResidentStore final : public RowStore {
   void PutOwned(Table table, std::string_view key, std::string value) override;
   void PutUncached(Table table, std::string_view key, std::string value) override;
   void PutSlotState(SlotId slot, std::string_view value) override;
+  void PrefetchSlotState(SlotId slot) const override;
   void Delete(Table table, std::string_view key) override;
   /// REQUIRES: for rows and derived entries, the prefix begins with a slot.
   void DeletePrefix(Table table, std::string_view prefix, std::string_view end = {}) override;

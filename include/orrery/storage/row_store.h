@@ -111,6 +111,7 @@ class RowStore {
   virtual void PutSlotState(SlotId slot, std::string_view value) {
     Put(Table::kSlots, SlotPrefix(slot), value);
   }
+  virtual void PrefetchSlotState(SlotId /*slot*/) const {}
   virtual void Delete(Table table, std::string_view key) = 0;
   /// Like Delete, if the caller knows the size of the stored value. That tells how much space is to be
   /// gained.

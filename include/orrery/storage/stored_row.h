@@ -7,6 +7,7 @@
 
 #include "orrery/base/slot.h"
 #include "orrery/base/status.h"
+#include "orrery/causality/event.h"
 #include "orrery/causality/row.h"
 #include "orrery/storage/row_store.h"
 
@@ -15,6 +16,11 @@ namespace orrery::storage {
 /// A row as it is in the store, with its part of the slot's digest. A row that does not exist is empty and
 /// has the hash 0.
 struct StoredRow {
+  void Clear() {
+    row.cells.clear();
+    hash = 0;
+  }
+
   causality::Row row;
   uint64_t hash = 0;
 };
@@ -36,13 +42,23 @@ inline bool IsWorthReusing(const std::string& row_key, const causality::Row& bef
   return row_key.capacity() <= kBytesMax && is_small(before) && is_small(after);
 }
 
+/// The same for the changes of an event, with one update for each.
+inline bool AreWorthReusing(const std::vector<causality::RowChange>& changes,
+                            const std::vector<RowUpdate>& updates) {
+  constexpr size_t kRowsMax = 4;
+  const auto is_small = [](const causality::RowChange& change, const RowUpdate& update) {
+    return IsWorthReusing(change.row_key, update.before.row, update.after);
+  };
+  return updates.capacity() <= kRowsMax && std::ranges::equal(changes, updates, is_small);
+}
+
 /// A row's part of the slot's digest. The digest is the sum over all rows, so a change takes one subtraction
 /// and one addition, and the order of changes does not matter.
 uint64_t RowHash(std::string_view row_key, std::string_view bytes);
 
 /// row_key: without the slot. Fails with kCorruption if the bytes are not a row.
 [[nodiscard]] Status DecodeStoredRow(std::string_view row_key, std::string_view bytes, StoredRow* stored);
-/// Reads a row, including pending changes. If it does not exist, *stored does not change.
+/// Reads a row, including pending changes. Reuses the memory of *stored.
 [[nodiscard]] Status ReadStoredRow(const RowStore& store, SlotId slot, std::string_view row_key,
                                    StoredRow* stored);
 

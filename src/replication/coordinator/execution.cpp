@@ -37,11 +37,9 @@ void Execution::Pack(const ShardOptions& options, storage::Breaks* breaks) {
 }
 
 void Execution::FreeIfLarge() {
-  constexpr size_t kReusedRowsMax = 16;
   if (!has_event && status.ok()) return;
-  const bool is_small = rows.size() == 1 && rows.capacity() <= kReusedRowsMax && event.scopes.empty() &&
-                        storage::IsWorthReusing(event.changes[0].row_key, rows[0].before.row, rows[0].after);
-  if (is_small) return;
+  if (packed == nullptr && event.scopes.capacity() == 0 && storage::AreWorthReusing(event.changes, rows))
+    return;
   event = causality::Event();
   rows = std::vector<storage::RowUpdate>();
   packed.reset();

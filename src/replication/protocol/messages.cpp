@@ -15,7 +15,11 @@ constexpr size_t kRowBytes = 2 * Encoder::kVarintBytesMax;
 void SetLength(size_t begin, size_t width, std::string* frame) {
   PieceEncoder<Encoder::kVarintBytesMax> length;
   length.PutVarint(frame->size() - begin);
-  frame->replace(begin - width, width, length.bytes());
+  if (length.bytes().size() == width) {
+    length.bytes().copy(&(*frame)[begin - width], width);
+  } else {
+    frame->replace(begin - width, width, length.bytes());
+  }
 }
 
 template <typename M>
@@ -39,12 +43,13 @@ size_t ValueBytesOf(const M& message) {
   }
 }
 
-// Prepares the frame for a large body: allocates all of its memory at once, and puts a length in front that
-// is as wide as the final one, because moving a large body is slow. Returns that width in bytes.
-size_t BeginLargeBody(size_t value_bytes, Encoder* out, std::string* frame) {
+// Puts a length in front that is likely as wide as the final one, so that the body need not move. Returns
+// that width in bytes. A large body gets all of its memory at once.
+size_t BeginBody(size_t value_bytes, Encoder* out, std::string* frame) {
   const size_t begin = frame->size();
-  frame->reserve(begin + value_bytes + kRestBytes);
-  out->PutVarint(value_bytes + kRestBytes / 4);
+  const bool is_large = value_bytes >= Encoder::kLargeBytes;
+  if (is_large) frame->reserve(begin + value_bytes + kRestBytes);
+  out->PutVarint(value_bytes + (is_large ? kRestBytes / 4 : 0));
   return frame->size() - begin;
 }
 
@@ -72,12 +77,7 @@ void AppendMessage(const Message& message, std::string* frame) {
       [frame](const auto& m) {
         Encoder out(frame);
         out.PutU8(m.kType);
-        frame->push_back(0);
-        size_t width = 1;
-        if (const size_t bytes = ValueBytesOf(m); bytes >= Encoder::kLargeBytes) {
-          frame->pop_back();
-          width = BeginLargeBody(bytes, &out, frame);
-        }
+        const size_t width = BeginBody(ValueBytesOf(m), &out, frame);
         const size_t begin = frame->size();
         bodies::Body(m, &out);
         SetLength(begin, width, frame);

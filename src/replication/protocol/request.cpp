@@ -123,7 +123,8 @@ std::vector<SharedBytes> EncodeLongRequest(const Request& request) {
   EncodeUpToArguments(request, &out);
   for (size_t i = 0; i < args.size(); ++i) {
     out.PutVarint(args[i].size());
-    owner != nullptr&& args[i].size() > kCopiedBytesMax ? share({args[i], owner}) : out.PutRaw(args[i]);
+    const bool is_shared = owner != nullptr && args[i].size() > kCopiedBytesMax;
+    is_shared ? share({args[i], owner}) : out.PutRaw(args[i]);
   }
   EncodeAfterArguments(request, &out);
   share(request.attachments.encoded());

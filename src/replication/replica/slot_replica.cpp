@@ -44,12 +44,11 @@ std::string SlotKey(SlotId slot) {
 }
 
 // An event usually replaces most of a row, so the removed cells are not copied first.
-Row CopyWithout(const Row& row, const std::vector<causality::CellId>& removed) {
-  Row rest;
+void CopyWithout(const Row& row, const std::vector<causality::CellId>& removed, Row* rest) {
+  rest->cells.clear();
   for (const causality::Cell& cell : row.cells) {
-    if (std::find(removed.begin(), removed.end(), cell.id()) == removed.end()) rest.cells.push_back(cell);
+    if (std::find(removed.begin(), removed.end(), cell.id()) == removed.end()) rest->cells.push_back(cell);
   }
-  return rest;
 }
 
 // Prefetches the rows of an event's next changes, in the store's two stages.
@@ -401,20 +400,24 @@ Status SlotReplica::WriteRows(const std::vector<KeyedUpdate>& updates) {
 // Reads all rows before it writes any, so that an unreadable row leaves the batch unchanged.
 Status SlotReplica::ApplyChanges(const Event& event) {
   const Knowledge before{clock_, voided_};
-  RowUpdate only;  // most events change only one row
-  std::vector<RowUpdate> several(event.changes.size() > 1 ? event.changes.size() : 0);
-  const std::span<RowUpdate> updates = event.changes.size() == 1 ? std::span(&only, 1) : std::span(several);
+  static thread_local std::vector<RowUpdate> reused;
+  std::vector<RowUpdate> updates = std::exchange(reused, {});
+  updates.resize(event.changes.size());
   RowsAhead ahead(*store_, id_, event.changes);
   for (size_t i = 0; i < updates.size(); ++i) {
     if (updates.size() > 1) ahead.PrefetchAfter(i);
     const RowChange& change = event.changes[i];
-    if (!change.removed.empty() || !observer_->IsKnownAbsent(id_, change.row_key, *store_)) {
-      if (Status s = ReadStoredRow(*store_, id_, change.row_key, &updates[i].before); !s.ok()) return s;
+    if (change.removed.empty() && observer_->IsKnownAbsent(id_, change.row_key, *store_)) {
+      updates[i].before.Clear();
+    } else if (Status s = ReadStoredRow(*store_, id_, change.row_key, &updates[i].before); !s.ok()) {
+      return s;
     }
-    updates[i].after = CopyWithout(updates[i].before.row, change.removed);
+    CopyWithout(updates[i].before.row, change.removed, &updates[i].after);
     causality::ApplyChange(change, before, &updates[i].after);
   }
-  return WriteChanges(event, updates);
+  Status status = WriteChanges(event, updates);
+  if (storage::AreWorthReusing(event.changes, updates)) reused = std::move(updates);
+  return status;
 }
 
 Status SlotReplica::WriteChanges(const Event& event, std::span<const RowUpdate> updates) {

@@ -226,6 +226,7 @@ void SlotTable::SaveTouched(std::vector<SlotId>* touched) {
     if (i + kAhead < touched->size()) PrefetchBytes(Find((*touched)[i + kAhead]), SlotReplica::kHotBytes);
     SlotReplica& replica = At((*touched)[i]);
     if (!replica.TakeDirty()) continue;
+    store_->PrefetchSlotState(replica.id());
     replica.AppendState(&states_.append(kOwnEntryStart));
     state_ends_.emplace_back((*touched)[i], states_.size());
   }

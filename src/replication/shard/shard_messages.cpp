@@ -50,6 +50,7 @@ void Shard::OnFrame(NodeId peer, std::string_view frame) {
     if (const size_t i = place - 2 * kStageMessages; place >= 2 * kStageMessages && i < read && at(i).slot) {
       coordinator_.prefetcher().Queues(*at(i).slot);
       if (at(i).row_hint != 0) context_.store->PrefetchRow(at(i).row_hint);
+      if (at(i).key_hint != 0) context_.store->PrefetchRow(at(i).key_hint);
     }
     if (const size_t i = place - 3 * kStageMessages; place >= 3 * kStageMessages && i < read) {
       Deliver(peer, &at(i).message);
@@ -86,7 +87,7 @@ void Shard::OnPiece(NodeId from, const PieceMessage& piece) {
 bool Shard::ReadAhead(FrameReader* reader, uint64_t left_ms, Ahead* ahead) {
   if (!reader->Next(&ahead->message)) return false;
   ahead->slot = SlotOfMessage(ahead->message);
-  ahead->row_hint = 0;
+  ahead->row_hint = ahead->key_hint = 0;
   if (std::holds_alternative<ReceiptMessage>(ahead->message) ||
       (std::holds_alternative<AckMessage>(ahead->message) && coordinator_.PrefetchDeferred(*ahead->slot))) {
     ahead->slot.reset();
@@ -99,6 +100,12 @@ bool Shard::ReadAhead(FrameReader* reader, uint64_t left_ms, Ahead* ahead) {
     const std::string_view row_key = causality::FirstRowKeyOf(*message->event);
     if (!row_key.empty()) {
       ahead->row_hint = context_.store->PrefetchKey(storage::SlotRowKey(*ahead->slot, row_key).view());
+    }
+    // A summary comes with the string that its key would have.
+    if (const auto parts = storage::SplitRowKey(row_key); parts && parts->tag != storage::RowTag::kString) {
+      constexpr auto kTag = static_cast<char>(storage::RowTag::kString);
+      ahead->key_hint = context_.store->PrefetchKey(
+          storage::SlotRowKey(*ahead->slot, parts->key_prefix, {&kTag, 1}).view());
     }
   }
   return true;

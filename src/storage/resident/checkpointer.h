@@ -44,6 +44,7 @@ class Checkpointer {
         limits_(*parts.limits),
         progress_(*parts.progress) {}
 
+  void PrefetchState(SlotId slot) const { states_.Prefetch(slot); }
   /// Call this for each state in the open record.
   void NoteState(SlotId slot, std::string_view state) {
     if (states_.Put(slot, state, journal_.open().number)) ++journal_.open().entries;

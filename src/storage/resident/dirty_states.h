@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "orrery/base/prefetch.h"
 #include "orrery/base/slot.h"
 #include "storage/resident/slot_bits.h"
 
@@ -18,6 +19,10 @@ namespace orrery::storage::resident {
 class DirtyStates {
  public:
   const SlotBits& slots() const { return slots_; }
+  /// For a Put that follows soon.
+  void Prefetch(SlotId slot) const {
+    if (!places_.empty()) PrefetchBytes(&places_[slot], sizeof(Place));
+  }
   /// Returns whether the state was clean. It is then dirty since this record.
   bool Put(SlotId slot, std::string_view state, uint64_t record);
   /// REQUIRES: slots().Has(slot), here and below.

@@ -189,6 +189,10 @@ void ResidentStore::PutSlotState(SlotId slot, std::string_view value) {
   checkpointer_->NoteState(slot, value);
 }
 
+void ResidentStore::PrefetchSlotState(SlotId slot) const {
+  checkpointer_->PrefetchState(slot);
+}
+
 void ResidentStore::Delete(Table table, std::string_view key) {
   if (!IsResident(table) || !failure_.ok()) return disk_->Delete(table, key);
   Entry* const entry = FindOrAdd(table, key, 0);
