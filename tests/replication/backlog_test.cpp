@@ -2,8 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include <algorithm>
-#include <map>
+#include <string>
 
 namespace orrery::replication {
 namespace {
@@ -16,8 +15,9 @@ using causality::SlotClock;
 const Actor kActorA{NodeId{1}, 1};
 const Actor kActorB{NodeId{2}, 1};
 
-EventPtr MakeEvent(const Actor& actor, uint64_t counter) {
+EventPtr MakeEvent(const Actor& actor, uint64_t counter, size_t bytes = 0) {
   causality::Event event;
+  event.changes.push_back({std::string(bytes, 'k'), {}, {}});
   event.slot = 3;
   event.dot = {actor, counter};
   return causality::MakeEventPtr(event);
@@ -46,7 +46,8 @@ class BacklogTest : public ::testing::Test {
       backlog_.Append(MakeEvent(actor, static_cast<uint64_t>(counter)));
     }
   }
-  Backlog backlog_;
+  BacklogRing ring_;
+  Backlog backlog_{&ring_};
 };
 
 TEST_F(BacklogTest, GivesMissingEventsInTheOrderOfApplication) {
@@ -62,7 +63,7 @@ TEST_F(BacklogTest, GivesNothingToAPeerThatIsAhead) {
 }
 
 TEST_F(BacklogTest, ReportsThatItNoLongerHasTheMissingEvents) {
-  backlog_.DropOldest();
+  ring_.DropOldest();
   EXPECT_FALSE(backlog_.Since(Clock(0, 0), Clock(3, 2)).has_value());
   EXPECT_TRUE(backlog_.Since(Clock(1, 0), Clock(3, 2)).has_value());
 }
@@ -91,58 +92,47 @@ TEST_F(BacklogTest, GivesOneActorsEventsOfARange) {
   ASSERT_TRUE(events.has_value());
   EXPECT_EQ(Dots(*events), (std::vector<Dot>{{kActorA, 2}, {kActorA, 3}}));
   EXPECT_FALSE(backlog_.Of(kActorA, 1, 4).has_value());
-  backlog_.DropOldest();
+  ring_.DropOldest();
   EXPECT_FALSE(backlog_.Of(kActorA, 0, 3).has_value());
 }
 
-TEST(BacklogBudgetTest, DropsTheOldestOfAllSlotsFirst) {
-  BacklogBudget budget(30);
-  for (const int slot : {5, 6, 5, 7}) budget.Added(static_cast<SlotId>(slot), 10);
-  std::vector<SlotId> dropped;
-  budget.Trim([&](SlotId slot) -> size_t {
-    dropped.push_back(slot);
-    return 10;
-  });
-  EXPECT_EQ(dropped, (std::vector<SlotId>{5}));
-  EXPECT_EQ(budget.bytes(), 30u);
+TEST_F(BacklogTest, CopiesOneEventMoreThanARoundSends) {
+  EXPECT_EQ(Dots(backlog_.Since({}, Clock(3, 2), 1).value()), (std::vector<Dot>{{kActorA, 1}, {kActorB, 1}}));
+  EXPECT_FALSE(backlog_.Since({}, Clock(4, 2), 1).has_value());
 }
 
-TEST(BacklogBudgetTest, EventsThatMustStayAreTriedAgainLater) {
-  BacklogBudget budget(15);
-  for (const int slot : {1, 2, 3}) budget.Added(static_cast<SlotId>(slot), 10);
-  std::map<SlotId, int> tries;
-  bool first_must_stay = true;
-  const auto drop = [&](SlotId slot) -> size_t {
-    ++tries[slot];
-    return slot == 1 && first_must_stay ? 0 : 10;
-  };
-  budget.Trim(drop);
-  EXPECT_EQ(budget.bytes(), 10u);
-  EXPECT_EQ(tries[1], 1);
-  first_must_stay = false;
-  budget.Added(4, 10);
-  budget.Trim(drop);
-  EXPECT_EQ(tries[1], 2);
-  EXPECT_EQ(budget.bytes(), 10u);
+TEST_F(BacklogTest, KeptEventsOutliveTheRingUntilTheyAreCommitted) {
+  for (; ring_.begin() <= 3; ring_.DropOldest()) {
+    if (ring_[ring_.begin()].dot.actor == kActorA) backlog_.KeepOldestOfRing();
+  }
+  EXPECT_EQ(Dots(backlog_.All()), (std::vector<Dot>{{kActorA, 1}, {kActorA, 2}, {kActorA, 3}, {kActorB, 2}}));
+  backlog_.DropKept(Clock(1, 0).counters());
+  EXPECT_EQ(backlog_.LastMissing({kActorA, 3}), 1u);
+  backlog_.DropKept(Clock(2, 0).counters());
+  EXPECT_EQ(backlog_.kept_bytes(), 0u);
 }
 
-TEST(BacklogBudgetTest, PrefetchesStepByStepWhatItIsAboutToDrop) {
-  constexpr SlotId kSlots = 100;
-  BacklogBudget budget(0);
-  for (SlotId slot = 0; slot < kSlots; ++slot) budget.Added(slot, 10);
-  std::map<SlotId, std::vector<size_t>> steps;
-  int unprepared = 0;
-  const auto drop = [&](SlotId slot) -> size_t {
-    unprepared += steps[slot].size() < BacklogBudget::kPrefetchSteps ? 1 : 0;
-    return 10;
-  };
-  budget.Trim(drop, [&](SlotId slot, size_t step) { steps[slot].push_back(step); });
-  EXPECT_EQ(budget.bytes(), 0u);
-  for (const auto& [slot, of_slot] : steps)
-    EXPECT_TRUE(std::is_sorted(of_slot.begin(), of_slot.end())) << slot;
-  // Only the first slots, which are dropped at once.
-  EXPECT_LT(unprepared, 30);
-  EXPECT_EQ(steps[kSlots - 1], (std::vector<size_t>{0, 1, 2, 3}));
+TEST_F(BacklogTest, ClearedEventsDoNotComeBack) {
+  backlog_.Clear();
+  backlog_.Append(MakeEvent(kActorB, 7));
+  backlog_.KeepOldestOfRing();
+  ring_.DropOldest();
+  EXPECT_EQ(Dots(backlog_.All()), (std::vector<Dot>{{kActorB, 7}}));
+}
+
+TEST(BacklogRingTest, SlotsGetTheirOwnEventsOfAllSizesBack) {
+  const auto event_of = [](uint64_t counter) { return MakeEvent(kActorA, counter, counter * 37 % 1500); };
+  BacklogRing ring;
+  Backlog even(&ring), odd(&ring);
+  for (uint64_t counter = 1; counter <= 1000; ++counter) {
+    (counter % 2 == 0 ? even : odd).Append(event_of(counter));
+    if (counter > 300) ring.DropOldest();
+  }
+  uint64_t counter = 700;
+  for (const EventPtr& event : even.All()) EXPECT_EQ(event->bytes, event_of(counter += 2)->bytes);
+  EXPECT_EQ(counter, 1000u);
+  while (!ring.empty()) ring.DropOldest();
+  EXPECT_EQ(ring.bytes() + odd.size(), 0u);
 }
 
 }  // namespace

@@ -244,7 +244,7 @@ TEST_F(RepairTest, WaitsForHomesThatAreAway) {
   Spread(&damaged_, damaged_.Set(kSlot, "k", "v"));
   net_.Settle();
   net_.Unlink(1, 2);
-  damaged_.slot(kSlot).backlog() = Backlog();
+  damaged_.slot(kSlot).backlog().Clear();
   Corrupt(&damaged_, "k");
   net_.Pass(500'000);
   EXPECT_TRUE(damaged_.catch_up.Merging(kSlot));
@@ -292,7 +292,7 @@ TEST_F(RepairTest, HomesThatLostFilesTellEachOtherWhichRowsAreUnknown) {
   for (uint64_t number = 1; number <= 2; ++number) {
     TestNode& node = net_.node(number);
     const std::string row_key = StringRow("k" + std::to_string(number));
-    node.slot(kSlot).backlog() = Backlog();
+    node.slot(kSlot).backlog().Clear();
     node.context.store->Delete(storage::Table::kRows, storage::WithSlot(kSlot, row_key));
     node.EndTurn();
     const Status loss = node.slot(kSlot).NoteLoss({false, {KeyRange::Of(row_key)}});
@@ -314,7 +314,7 @@ TEST_F(RepairTest, RowThatNoHomeCanReadIsGivenUp) {
   Spread(&net_.node(2), net_.node(2).Set(kSlot, "kept", "v"));
   net_.Settle();
   for (uint64_t node = 1; node <= 3; ++node) {
-    net_.node(node).slot(kSlot).backlog() = Backlog();
+    net_.node(node).slot(kSlot).backlog().Clear();
     Corrupt(&net_.node(node), "lost");
   }
   net_.Pass(60'000'000);

@@ -81,8 +81,8 @@ void Checkers::CheckBounds(Port port) {
       Fail("bounded", At(node, slot) + " has too many floors");
     const Actor self = cluster_.node(node).actor();
     const auto committed = std::exchange(book.committed[slot], replica->committed());
-    if (!must_be_cut || replica->backlog().empty()) continue;
-    const Dot& oldest = replica->backlog().Oldest()->dot;
+    if (!must_be_cut || replica->backlog().size() == 0) continue;
+    const Dot oldest = replica->backlog().All().front()->dot;
     if (!replication::BelongsTo(oldest.actor, self) || committed.Covers(oldest))
       Fail("bounded", At(node, slot) + " keeps " + DescribeDot(oldest) + " in a backlog of " +
                           std::to_string(backlog_bytes) + " bytes");

@@ -33,8 +33,6 @@ class Fifo {
   }
   /// Prefetches the memory that the next push_back writes to.
   void PrefetchEnd() const { PrefetchBytes(items_.data() + items_.size(), sizeof(T)); }
-  /// Prefetches the front element.
-  void PrefetchFront() const { PrefetchBytes(items_.data() + head_, sizeof(T)); }
   void clear() {
     items_.clear();
     head_ = 0;

@@ -15,7 +15,7 @@ constexpr size_t kWaitingBytesMax = size_t{256} << 20;
 
 // Two huge events and some small ones may wait, too.
 size_t WaitingBytesOf(const causality::EncodedEvent& event) {
-  return std::min(BacklogBytesOf(event), kWaitingBytesMax / 3);
+  return std::min(BacklogRing::CostOf(event.bytes.size()), kWaitingBytesMax / 3);
 }
 
 }  // namespace

@@ -33,7 +33,7 @@ void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_c
     return;
   }
   in_flight.until_us = std::max(in_flight.until_us, now_us + kPatienceUs);
-  const auto events = replica->backlog().Since(from, replica->clock());
+  const auto events = replica->backlog().Since(from, replica->clock(), kSlotBytesMax);
   if (!events) {
     ORRERY_MARK("backlog no longer has what a peer lacks");
     in_flight.told_behind = peer_clock;

@@ -24,7 +24,6 @@ void SlotPrefetcher::State(SlotId id) const {
 
 void SlotPrefetcher::Queues(SlotId id) const {
   if (const CoordinatedSlot* slot = slots_[id].get()) slot->quorum.Prefetch();
-  if (const SlotReplica* replica = context_.slots->Find(id)) replica->backlog().Prefetch();
 }
 
 // The key was prefetched when the command arrived, but that may be several turns ago.

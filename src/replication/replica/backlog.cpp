@@ -1,6 +1,8 @@
 #include "replication/replica/backlog.h"
 
+#include <algorithm>
 #include <map>
+#include <utility>
 
 #include "orrery/base/marks.h"
 
@@ -10,11 +12,29 @@ using causality::Actor;
 using causality::EventPtr;
 using causality::SlotClock;
 
-void Backlog::Append(EventPtr event) {
-  events_.push_back(std::move(event));
+void Backlog::Append(const EventPtr& event) {
+  if (ring_ != nullptr) ring_->Append(event, std::exchange(newest_, ring_->end()));
 }
 
-std::optional<std::vector<EventPtr>> Backlog::Since(const SlotClock& from, const SlotClock& have) const {
+void Backlog::Clear() {
+  cleared_to_ = newest_;
+  kept_.reset();
+}
+
+// In apply order.
+std::vector<const Backlog::Record*> Backlog::Records() const {
+  std::vector<const Record*> records;
+  for (uint64_t at = newest_; at > cleared_to_ && at >= ring_->begin(); at = records.back()->previous)
+    records.push_back(&(*ring_)[at]);
+  if (kept_ != nullptr) {
+    for (auto record = kept_->records.end(); record != kept_->records.begin();) records.push_back(&*--record);
+  }
+  std::ranges::reverse(records);
+  return records;
+}
+
+std::optional<std::vector<EventPtr>> Backlog::Since(const SlotClock& from, const SlotClock& have,
+                                                    size_t bytes_max) const {
   // The events that a floor covers are not available one by one.
   for (const auto& floor : have.floors()) {
     if (from.FloorOf(floor.node) < floor.incarnation && !ORRERY_MUTATION("floors-do-not-count"))
@@ -25,11 +45,14 @@ std::optional<std::vector<EventPtr>> Backlog::Since(const SlotClock& from, const
     if (!from.Covers({entry.actor, entry.counter})) reached[entry.actor] = from.Get(entry.actor);
   }
   std::vector<EventPtr> missing;
-  for (const EventPtr& event : events_) {
+  size_t bytes_before_last = 0;
+  for (const Record* event : Records()) {
     const auto it = reached.find(event->dot.actor);
     if (it == reached.end() || event->dot.counter != it->second + 1) continue;
     it->second = event->dot.counter;
-    missing.push_back(event);
+    if (bytes_before_last >= bytes_max) continue;
+    if (!missing.empty()) bytes_before_last += missing.back()->bytes.size();
+    missing.push_back(event->Event());
   }
   for (const auto& [actor, counter] : reached) {
     if (counter != have.Get(actor) && !ORRERY_MUTATION("end-of-backlog-means-current")) return std::nullopt;
@@ -39,10 +62,10 @@ std::optional<std::vector<EventPtr>> Backlog::Since(const SlotClock& from, const
 
 std::optional<std::vector<EventPtr>> Backlog::Of(const Actor& actor, uint64_t from, uint64_t to) const {
   std::vector<EventPtr> found;
-  for (const EventPtr& event : events_) {
+  for (const Record* event : Records()) {
     if (event->dot.actor == actor && event->dot.counter == from + found.size() + 1 &&
         event->dot.counter <= to) {
-      found.push_back(event);
+      found.push_back(event->Event());
     }
   }
   if (from + found.size() < to) return std::nullopt;
@@ -52,7 +75,7 @@ std::optional<std::vector<EventPtr>> Backlog::Of(const Actor& actor, uint64_t fr
 uint64_t Backlog::LastMissing(const causality::Dot& upto) const {
   uint64_t missing = 0;
   uint64_t previous = 0;
-  for (const EventPtr& event : events_) {
+  for (const Record* event : Records()) {
     if (event->dot.actor != upto.actor || event->dot.counter > upto.counter) continue;
     if (event->dot.counter != previous + 1) missing = event->dot.counter - 1;
     previous = event->dot.counter;
@@ -60,46 +83,27 @@ uint64_t Backlog::LastMissing(const causality::Dot& upto) const {
   return previous == upto.counter ? missing : upto.counter;
 }
 
-size_t Backlog::Bytes() const {
-  size_t bytes = 0;
-  for (const causality::EventPtr& event : events_) bytes += BacklogBytesOf(*event);
-  return bytes;
+std::vector<EventPtr> Backlog::All() const {
+  std::vector<EventPtr> all;
+  for (const Record* record : Records()) all.push_back(record->Event());
+  return all;
 }
 
-size_t Backlog::DropOldest() {
-  const size_t bytes = BacklogBytesOf(*events_.front());
-  events_.pop_front();
-  return bytes;
+void Backlog::KeepOldestOfRing() {
+  if (ring_->begin() <= cleared_to_ || ORRERY_MUTATION("unsettled-events-leave-the-backlog")) return;
+  Record record = (*ring_)[ring_->begin()];
+  record.owner = record.Event();
+  record.bytes = record.owner->bytes;
+  if (kept_ == nullptr) kept_ = std::make_unique<Kept>();
+  kept_->bytes += BacklogRing::CostOf(record.bytes.size());
+  kept_->records.push_back(std::move(record));
 }
 
-void BacklogBudget::Added(SlotId slot, size_t bytes) {
-  bytes_ += bytes;
-  order_.push_back(slot);
-}
-
-void BacklogBudget::Forget(SlotId slot, size_t bytes) {
-  bytes_ -= bytes;
-  std::erase(order_, slot);
-}
-
-void BacklogBudget::Trim(const std::function<size_t(SlotId)>& drop,
-                         const std::function<void(SlotId, size_t)>& prefetch) {
-  if (bytes_ <= bytes_max_) return;
-  const size_t bytes_left = bytes_max_ - bytes_max_ / kRoomShare;
-  for (size_t tries = order_.size(); bytes_ > bytes_left && tries > 0; --tries) {
-    if (prefetch) PrefetchAhead(prefetch);
-    const SlotId slot = order_.front();
-    order_.pop_front();
-    const size_t bytes = drop(slot);
-    bytes_ -= bytes;
-    if (bytes == 0) order_.push_back(slot);
-  }
-}
-
-void BacklogBudget::PrefetchAhead(const std::function<void(SlotId, size_t)>& prefetch) const {
-  for (size_t step = 0; step < kPrefetchSteps; ++step) {
-    const size_t ahead = (kPrefetchSteps - step) * kStepSlots;
-    if (ahead < order_.size()) prefetch(order_[ahead], step);
+void Backlog::DropKept(const causality::VersionVector& committed) {
+  while (kept_ != nullptr && committed.Covers(kept_->records.front().dot)) {
+    kept_->bytes -= BacklogRing::CostOf(kept_->records.front().bytes.size());
+    kept_->records.pop_front();
+    if (kept_->records.empty()) kept_.reset();
   }
 }
 

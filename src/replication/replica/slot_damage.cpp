@@ -21,7 +21,7 @@ void SlotReplica::Forget() {
   row_count_ = 0;
   collection_rows_ = 0;
   if (bytes_ != nullptr) bytes_->OnAllErased();
-  backlog_ = Backlog();
+  backlog_.Clear();
   unfinished_.reset();
 }
 

@@ -519,7 +519,7 @@ void SlotReplica::Reset() {
   clock_ = SlotClock();
   synced_ = SlotClock();
   voided_ = causality::VoidedSet();
-  backlog_ = Backlog();
+  backlog_.Clear();
   dirty_ = true;
 }
 

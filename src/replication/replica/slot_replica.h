@@ -57,10 +57,10 @@ class SlotReplica {
   /// Only this many bytes at the beginning of the object are needed to apply an event.
   static constexpr size_t kHotBytes = 6 * kCacheLineBytes;
 
-  /// Without byte_totals, the replica cannot count its bytes.
+  /// Without byte_totals, the replica cannot count its bytes. Without a ring, it keeps no backlog.
   SlotReplica(SlotId id, storage::RowStore* store, storage::RowObserver* observer,
-              ByteTotals* byte_totals = nullptr)
-      : id_(id), store_(store), observer_(observer), byte_totals_(byte_totals) {}
+              ByteTotals* byte_totals = nullptr, BacklogRing* ring = nullptr)
+      : id_(id), store_(store), observer_(observer), backlog_(ring), byte_totals_(byte_totals) {}
 
   /// Reads the slot's own entry. A slot without an entry is empty.
   [[nodiscard]] Status Load();
@@ -195,12 +195,6 @@ class SlotReplica {
 
   Backlog& backlog() { return backlog_; }
   const Backlog& backlog() const { return backlog_; }
-  /// Prefetches the memory that is needed to drop an event from the backlog.
-  void PrefetchBacklog() const {
-    PrefetchBytes(&committed_, sizeof(committed_));
-    PrefetchBytes(&backlog_, sizeof(backlog_));
-  }
-
   /// The highest counters known to be on W nodes. They come from the messages of the coordinators and are
   /// lost at a restart, so they may be too low, but never too high.
   causality::VersionVector& committed() { return committed_; }

@@ -17,7 +17,7 @@ constexpr size_t kEventBytesKept = 4096;
 SlotReplica& SlotTable::At(SlotId slot) {
   auto& entry = slots_[slot];
   if (!entry) {
-    entry = std::make_unique<SlotReplica>(slot, store_, observer_, &byte_totals_);
+    entry = std::make_unique<SlotReplica>(slot, store_, observer_, &byte_totals_, &ring_);
     entry->CountBytes(counts_bytes_.value_or(false));
     known_.insert(slot);
     store_->NoteEmptySlot(slot);
@@ -52,7 +52,7 @@ Status SlotTable::LoadOne(SlotId slot, const StoredStates& states, const SlotLos
                           std::vector<std::pair<SlotId, Status>>* corrupt) {
   const std::string* state = states.IsKnown(slot) ? states.Find(slot) : nullptr;
   if (state == nullptr && states.IsKnown(slot) && loss == nullptr) return Status::Ok();
-  auto replica = std::make_unique<SlotReplica>(slot, store_, observer_, &byte_totals_);
+  auto replica = std::make_unique<SlotReplica>(slot, store_, observer_, &byte_totals_, &ring_);
   Status status = state != nullptr ? replica->LoadFrom(*state) : replica->Load();
   if (!status.ok() && status.code() != StatusCode::kCorruption) return status;
   if (loss != nullptr) {
@@ -74,12 +74,8 @@ void SlotTable::TouchFor(SlotId slot, const causality::Dot& dot, NodeId by) {
 
 Status SlotTable::Apply(const causality::Event& event, const causality::EventPtr& encoded, NodeId by) {
   TouchFor(event.slot, event.dot, by);
-  const Status status = At(event.slot).Apply(event, encoded);
-  if (status.ok()) {
-    if (encoded != nullptr) budget_.Added(event.slot, BacklogBytesOf(*encoded));
-  } else {
-    At(event.slot).NoteHalfApplied(event);
-  }
+  Status status = At(event.slot).Apply(event, encoded);
+  if (!status.ok()) At(event.slot).NoteHalfApplied(event);
   return status;
 }
 
@@ -88,7 +84,6 @@ Status SlotTable::Apply(const causality::EventPtr& encoded, NodeId by) {
   const auto replacement = causality::ReplacementIn(encoded->bytes);
   if (replacement && At(encoded->slot).TryReplace(*replacement, encoded)) {
     TouchFor(encoded->slot, encoded->dot, by);
-    budget_.Added(encoded->slot, BacklogBytesOf(*encoded));
     return Status::Ok();
   }
   if (encoded->bytes.size() <= kEventBytesKept) return DecodeAndApply(encoded, by, &event_);
@@ -116,7 +111,6 @@ Status SlotTable::BeginSlices(const causality::EventPtr& encoded, NodeId by) {
     slice_listener_->OnKeyWillChange(slot, key_prefix);
   };
   if (Status s = At(slot).BeginSlices(encoded, slice_sizes_, announce); !s.ok()) return s;
-  budget_.Added(slot, BacklogBytesOf(*encoded));
   unfinished_.Insert(slot);
   return Status::Ok();
 }
@@ -146,9 +140,7 @@ Status SlotTable::Merge(SlotId slot, const SlotImage& theirs, const std::vector<
 void SlotTable::SetAside(SlotId slot) {
   Touch(slot);
   if (unfinished_.Erase(slot)) At(slot).GiveUpSlices();
-  const size_t bytes = At(slot).backlog().Bytes();
   At(slot).SetAside();
-  budget_.Forget(slot, bytes);
 }
 
 Status SlotTable::Rebuild(SlotId slot) {
@@ -164,10 +156,8 @@ void SlotTable::PruneIncarnations(SlotId slot, const OldIncarnations& incarnatio
 
 void SlotTable::Drop(SlotId slot) {
   Touch(slot);
-  const size_t bytes = At(slot).backlog().Bytes();
   At(slot).Reset();
   unfinished_.Erase(slot);
-  if (bytes > 0) budget_.Forget(slot, bytes);
 }
 
 Status SlotTable::Replay(SlotId slot, const std::vector<causality::EventPtr>& events) {
@@ -183,7 +173,6 @@ Status SlotTable::Replay(SlotId slot, const std::vector<causality::EventPtr>& ev
     causality::Event event;
     if (!causality::DecodeEvent(encoded->bytes, &event)) continue;
     replica.backlog().Append(encoded);
-    budget_.Added(slot, BacklogBytesOf(*encoded));
   }
   return Status::Ok();
 }
@@ -192,12 +181,8 @@ Status SlotTable::ApplyOwn(const causality::Event& event, const std::vector<stor
                            const causality::EventPtr& encoded) {
   if (!event.scopes.empty()) return Apply(event, encoded);
   Touch(event.slot);
-  const Status status = At(event.slot).ApplyOwn(event, rows, encoded);
-  if (status.ok()) {
-    if (encoded != nullptr) budget_.Added(event.slot, BacklogBytesOf(*encoded));
-  } else {
-    At(event.slot).NoteHalfApplied(event);
-  }
+  Status status = At(event.slot).ApplyOwn(event, rows, encoded);
+  if (!status.ok()) At(event.slot).NoteHalfApplied(event);
   return status;
 }
 
@@ -237,30 +222,45 @@ void SlotTable::SaveTouched(std::vector<SlotId>* touched) {
   }
 }
 
-void SlotTable::TrimBacklogs(const causality::Actor& self, const std::function<void(SlotId)>& count_copies) {
-  const auto drop = [&](SlotId slot) -> size_t {
-    SlotReplica* replica = Find(slot);
-    if (replica == nullptr || replica->backlog().empty()) return 1;
-    const causality::Dot& oldest = replica->backlog().Oldest()->dot;
-    const auto must_stay = [&] {
-      return BelongsTo(oldest.actor, self) && oldest.counter > replica->committed().Get(oldest.actor);
-    };
-    if (must_stay()) {
-      count_copies(slot);
-      if (must_stay()) return 0;
-    }
-    return replica->backlog().DropOldest();
-  };
-  budget_.Trim(drop, [this](SlotId slot, size_t step) { PrefetchOldest(slot, step); });
+size_t SlotTable::backlog_bytes() const {
+  size_t bytes = ring_.bytes();
+  for (const SlotId slot : keeping_.slots()) bytes += Find(slot)->backlog().kept_bytes();
+  return bytes;
 }
 
-void SlotTable::PrefetchOldest(SlotId slot, size_t step) const {
-  if (step == 0) return PrefetchFind(slot);
-  const SlotReplica* replica = Find(slot);
-  if (replica == nullptr) return;
-  if (step == 1) return replica->PrefetchBacklog();
-  if (step == 2) return replica->backlog().PrefetchFront();
-  replica->backlog().PrefetchOldest();
+void SlotTable::TrimBacklogs(const causality::Actor& self, const std::function<void(SlotId)>& count_copies) {
+  if (backlog_bytes() <= backlog_bytes_max_) return;
+  for (const SlotId slot : std::vector(keeping_.slots())) {
+    count_copies(slot);
+    At(slot).backlog().DropKept(At(slot).committed());
+    if (At(slot).backlog().kept_bytes() == 0) keeping_.Erase(slot);
+  }
+  // Dropping many events at once costs less, so this leaves a little room.
+  const size_t bytes_left = backlog_bytes_max_ - backlog_bytes_max_ / 1024;
+  for (size_t kept = backlog_bytes() - ring_.bytes(); !ring_.empty() && kept + ring_.bytes() > bytes_left;
+       ring_.DropOldest()) {
+    PrefetchNextToDrop(self.node);
+    const BacklogRing::Record& oldest = ring_[ring_.begin()];
+    const auto must_stay = [&] {
+      return BelongsTo(oldest.dot.actor, self) && !At(oldest.slot).committed().Covers(oldest.dot);
+    };
+    if (must_stay()) count_copies(oldest.slot);
+    if (!must_stay()) continue;
+    Backlog& backlog = At(oldest.slot).backlog();
+    kept -= backlog.kept_bytes();
+    backlog.KeepOldestOfRing();
+    kept += backlog.kept_bytes();
+    keeping_.Insert(oldest.slot);
+  }
+}
+
+// This memory has long left the cache. Only our own events need their slots.
+void SlotTable::PrefetchNextToDrop(NodeId self) const {
+  constexpr uint64_t kAhead = 16;
+  if (ring_.begin() + 2 * kAhead >= ring_.end()) return;
+  PrefetchBytes(&ring_[ring_.begin() + 2 * kAhead], sizeof(BacklogRing::Record));
+  if (const BacklogRing::Record& next = ring_[ring_.begin() + kAhead]; next.dot.actor.node == self)
+    PrefetchBytes(&slots_[next.slot]->committed(), 2 * kCacheLineBytes);
 }
 
 }  // namespace orrery::replication

@@ -23,7 +23,7 @@ namespace orrery::replication {
 class SlotTable {
  public:
   SlotTable(storage::RowStore* store, storage::RowObserver* observer, size_t backlog_bytes_max)
-      : store_(store), observer_(observer), slots_(kSlotCount), budget_(backlog_bytes_max) {
+      : store_(store), observer_(observer), slots_(kSlotCount), backlog_bytes_max_(backlog_bytes_max) {
     if (storage::DeferredEntries* deferred = observer->deferred()) deferred->DeferFor(store);
   }
 
@@ -56,8 +56,7 @@ class SlotTable {
 
   /// Reports all changes to this object from now on. Not owned. nullptr: to none.
   void CountRemote(RemoteChanges* remote_changes) { remote_changes_ = remote_changes; }
-  /// Applies the event to its replica, and counts its size toward the limit of the backlogs. by: the node
-  /// that sent the event, or zero.
+  /// Applies the event to its replica. by: the node that sent the event, or zero.
   [[nodiscard]] Status Apply(const causality::Event& event, const causality::EventPtr& encoded,
                              NodeId by = {});
   /// Like Apply above, for an encoded event. kInvalid: the event is malformed, and nothing has changed.
@@ -91,7 +90,7 @@ class SlotTable {
   /// Calls SlotReplica::Merge.
   [[nodiscard]] Status Merge(SlotId slot, const SlotImage& theirs, const std::vector<KeyedUpdate>& last,
                              uint64_t slices);
-  /// Calls SlotReplica::SetAside. The slot's backlog no longer counts toward the limit.
+  /// Calls SlotReplica::SetAside.
   void SetAside(SlotId slot);
   /// Calls SlotReplica::Rebuild.
   [[nodiscard]] Status Rebuild(SlotId slot);
@@ -115,7 +114,7 @@ class SlotTable {
   /// nodes. count_copies(slot) is called before an event is kept for this reason, and may move the slot's
   /// commit point.
   void TrimBacklogs(const causality::Actor& self, const std::function<void(SlotId)>& count_copies);
-  size_t backlog_bytes() const { return budget_.bytes(); }
+  size_t backlog_bytes() const;
 
   /// Sets whether the replicas count their logical bytes. Until the first call, they do as they did before
   /// the start.
@@ -142,8 +141,7 @@ class SlotTable {
     uint32_t end_ = 0;
   };
 
-  /// Prefetches the event that TrimBacklogs drops next in the slot, in the steps of BacklogBudget::Trim.
-  void PrefetchOldest(SlotId slot, size_t step) const;
+  void PrefetchNextToDrop(NodeId self) const;
   Status DecodeAndApply(const causality::EventPtr& encoded, NodeId by, causality::Event* memory);
   Status BeginSlices(const causality::EventPtr& encoded, NodeId by);
   void TouchFor(SlotId slot, const causality::Dot& dot, NodeId by);
@@ -161,7 +159,9 @@ class SlotTable {
   SliceSizes slice_sizes_{.unsliced_max = SIZE_MAX, .unsliced_bytes_max = SIZE_MAX};
   RowListener* slice_listener_ = nullptr;
   RemoteChanges* remote_changes_ = nullptr;
-  BacklogBudget budget_;
+  const size_t backlog_bytes_max_;
+  BacklogRing ring_;
+  SlotSet keeping_;  ///< their backlogs may have events that the ring has dropped
   // Memory that SaveTouched reuses.
   std::string states_;
   std::vector<std::pair<SlotId, size_t>> state_ends_;

@@ -78,7 +78,7 @@ TransferSource::Distance TransferSource::DistanceOf(NodeId target, const Transfe
   const SlotReplica* replica = context_.slots->Find(ask.slot);
   if (replica == nullptr || ask.clock.CoversEveryDotOf(replica->clock())) return Distance::kNear;
   causality::SlotClock from = ask.clock;
-  const auto events = replica->backlog().Since(from, replica->clock());
+  const auto events = replica->backlog().Since(from, replica->clock(), kNearBytes);
   catch_up_.SendMissing(target, ask.slot, ask.clock);
   if (!events) return Distance::kFar;
   size_t bytes = 0;
