@@ -28,6 +28,7 @@ class SimLoop final : public runtime::EventLoop {
   runtime::TurnEndId OnTurnEnd(std::function<void()> callback) override;
   void RemoveTurnEnd(runtime::TurnEndId id) override { turn_ends_.erase(id); }
   void LimitTurn(size_t /*bytes*/) override {}
+  void AddToTurn(size_t /*bytes*/) override {}
 
   /// Timers that count as steps of the run.
   runtime::Timers& counted_timers() { return counted_timers_; }

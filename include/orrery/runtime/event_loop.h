@@ -36,6 +36,8 @@ class EventLoop : public Clock, public Timers {
   /// connection. Its results can then leave while the loop processes the rest. By default, turns have no
   /// limit.
   virtual void LimitTurn(size_t bytes) = 0;
+  /// Counts other memory that the turn uses toward this limit.
+  virtual void AddToTurn(size_t bytes) = 0;
 };
 
 }  // namespace orrery::runtime

@@ -249,6 +249,10 @@ void UvLoop::LimitTurn(size_t bytes) {
   impl_->turn_bytes_max = bytes;
 }
 
+void UvLoop::AddToTurn(size_t bytes) {
+  impl_->read_bytes += bytes;
+}
+
 void UvLoop::OnTerminate(std::function<void()> callback) {
   impl_->on_terminate = std::move(callback);
   if (impl_->terminate) return;

@@ -6,6 +6,8 @@
 namespace orrery::server {
 namespace {
 
+/// A command fills a turn like this much more input. Turns of about 250 small commands are the fastest.
+constexpr size_t kTurnBytesPerCommand = 192;
 /// How far to read ahead while a command waits.
 constexpr size_t kReadAheadBytes = size_t{64} << 10;
 /// A request of this size takes the input buffer with it, unless that is much larger.
@@ -41,8 +43,9 @@ void ClientConnection::Process() {
   processing_ = stalled_ = true;
   throttle_.BeginCommands(output_bytes());
   batch_us_ = context_.loop().MonotonicUs();  // once per batch, because reading the clock is not free
-  while (MayTakeCommand() && TakeNext()) {
-  }
+  size_t taken = 0;
+  while (MayTakeCommand() && TakeNext()) ++taken;
+  context_.loop().AddToTurn(taken * kTurnBytesPerCommand);
   processing_ = false;
   host_.AfterCommands(*this);
   if (closed_) return;

@@ -19,7 +19,7 @@ constexpr uint64_t kMeasureFactsUs = 1'000'000 / FactBoard::kParts;
 constexpr uint64_t kLookAtLoopsUs = 100'000;
 // With this much input, a turn's working set still fits in the CPU caches. Other nodes can also start on a
 // large pipeline while we work on the rest.
-constexpr size_t kTurnBytes = 8192;
+constexpr size_t kTurnBytes = size_t{64} << 10;
 }  // namespace
 
 LoopLoad NodeShared::Load() const {

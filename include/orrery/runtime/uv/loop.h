@@ -39,6 +39,7 @@ class UvLoop final : public EventLoop {
   TurnEndId OnTurnEnd(std::function<void()> callback) override;
   void RemoveTurnEnd(TurnEndId id) override;
   void LimitTurn(size_t bytes) override;
+  void AddToTurn(size_t bytes) override;
 
   /// Runs the callback once, on the loop, when the process gets SIGTERM or SIGINT, or if it got one under an
   /// earlier loop. The signal no longer ends the process.
