@@ -145,6 +145,7 @@ class ResidentStore final : public RowStore {
                                                Entry* entry) const;
   Entry* Install(Table table, std::string_view key, uint64_t hash, Entry* entry,
                  std::optional<std::string_view> stored) const;
+  void PrefetchForNewRow(std::string_view key) const;
   bool IsInEmptyGap(Table table, std::string_view key) const;
   void SetStoredValue(Entry* entry, std::string_view value) const;
   void Keep(const DiskRead& read);

@@ -63,8 +63,15 @@ void CatchUp::TakeEvent(NodeId from, const EventMessage& message) {
   replica.committed().Raise(dot.actor, message.committed);
   // A copy that owns no placement promises nothing.
   if (!context_.IsHome(slot) || from == context_.self.node) return;
-  const Ack ack{from, slot, dot.actor};
-  if (acks_.empty() || acks_.back() != ack) acks_.push_back(ack);
+  AddAck({from, slot, dot.actor});
+}
+
+// A second acknowledgement does no harm, so only the latest ones are searched.
+void CatchUp::AddAck(const Ack& ack) {
+  constexpr size_t kSearchedMax = 128;
+  const auto latest = std::span(acks_).last(acked_[ack.slot] ? std::min(acks_.size(), kSearchedMax) : 0);
+  if (std::find(latest.rbegin(), latest.rend(), ack) == latest.rend()) acks_.push_back(ack);
+  acked_[ack.slot] = true;
 }
 
 void CatchUp::Apply(NodeId from, const EventMessage& message) {
@@ -100,9 +107,8 @@ void CatchUp::OnGap(NodeId from, SlotId slot, const causality::Actor& actor) {
 }
 
 void CatchUp::FlushAcks() {
-  std::sort(acks_.begin(), acks_.end());
-  acks_.erase(std::unique(acks_.begin(), acks_.end()), acks_.end());
   for (const Ack& ack : acks_) {
+    acked_[ack.slot] = false;
     const uint64_t counter = context_.slots->At(ack.slot).clock().Get(ack.actor);
     if (counter == 0) continue;
     const AckMessage message{ack.slot, {ack.actor, counter}};

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bitset>
 #include <cstdint>
 #include <deque>
 #include <map>
@@ -132,7 +133,7 @@ class CatchUp {
     NodeId peer;
     SlotId slot = 0;
     causality::Actor actor;
-    auto operator<=>(const Ack&) const = default;
+    bool operator==(const Ack&) const = default;
   };
 
   struct WaitingEvents {
@@ -164,6 +165,7 @@ class CatchUp {
 
   void TakeEvent(NodeId from, const EventMessage& message);
   void Apply(NodeId from, const EventMessage& message);
+  void AddAck(const Ack& ack);
   void OnGap(NodeId from, SlotId slot, const causality::Actor& actor);
   void AskHomes(SlotId slot);
   void TellHomesOfHints();
@@ -181,6 +183,7 @@ class CatchUp {
   AntiEntropy anti_entropy_;
   SlotRepair repair_;
   std::vector<Ack> acks_;
+  std::bitset<kSlotCount> acked_;  ///< at least the slots in acks_
   std::map<std::pair<NodeId, SlotId>, uint64_t> asked_us_;
   SlotSet large_values_;
   SlotSet hinted_;  ///< have got an event from a fallback since the last tick

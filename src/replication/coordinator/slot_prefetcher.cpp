@@ -37,16 +37,18 @@ void SlotPrefetcher::QueuedRow(SlotId id) const {
   if (slot != nullptr && !slot->queue.empty()) context_.store->PrefetchRow(slot->queue.front().row_hint);
 }
 
+// A prefetch waits for its walk through the page tables. These walks overlap only if little code lies between
+// them, so the key is hashed first.
 void SlotPrefetcher::StateAndKey(const std::vector<PendingPtr>& arrived, size_t at) const {
   PendingRequest& pending = *arrived[at];
   if (at > 0 && HaveSameKey(pending.request, arrived[at - 1]->request)) return;
-  State(pending.request.slot);
   pending.row_hint = context_.executor->Prefetch(pending.request, *context_.store);
+  State(pending.request.slot);
 }
 
 void SlotPrefetcher::QueuesAndRow(PendingRequest* pending) const {
-  Queues(pending->request.slot);
   if (pending->row_hint != 0) context_.store->PrefetchRow(pending->row_hint);
+  Queues(pending->request.slot);
   const SlotReplica* const replica = context_.slots->Find(pending->request.slot);
   if (replica != nullptr && replica->collection_rows() > 0)
     pending->element_hint = context_.executor->PrefetchElement(pending->request, *context_.store);
@@ -60,8 +62,8 @@ void SlotPrefetcher::FirstOf(const std::vector<PendingPtr>& arrived) const {
 }
 
 void SlotPrefetcher::AheadOf(const std::vector<PendingPtr>& arrived, size_t at) const {
-  if (at + kPointersAhead < arrived.size()) Pointers(arrived[at + kPointersAhead]->request.slot);
   if (at + kStateAhead < arrived.size()) StateAndKey(arrived, at + kStateAhead);
+  if (at + kPointersAhead < arrived.size()) Pointers(arrived[at + kPointersAhead]->request.slot);
   if (at + kQueuesAhead < arrived.size()) QueuesAndRow(arrived[at + kQueuesAhead].get());
   if (at + 1 < arrived.size() && arrived[at + 1]->element_hint != 0)
     context_.store->PrefetchRow(arrived[at + 1]->element_hint);

@@ -180,6 +180,10 @@ class SlotReplica {
   const causality::VoidedSet& voided() const { return voided_; }
   /// What is known to be on disk. Hints for events that this covers may be deleted.
   const causality::SlotClock& synced() const { return synced_; }
+  void PrefetchClocks() const {
+    PrefetchBytes(&clock_, sizeof(clock_));
+    PrefetchBytes(&synced_, sizeof(synced_));
+  }
   /// Ignores a sync that began before a Reset, because it says nothing about later changes.
   void MarkSynced(const causality::SlotClock& clock) {
     if (clock_.CoversEveryDotOf(clock)) synced_.Join(clock);

@@ -4,6 +4,7 @@ namespace orrery::replication {
 namespace {
 
 constexpr uint64_t kSyncIntervalUs = 1'000'000;
+constexpr size_t kClocksAhead = 6;
 
 }  // namespace
 
@@ -44,6 +45,8 @@ void SlotSyncer::SyncAll(Done done) {
 // A slot that this turn has touched waits for the next sync, because its latest changes are not committed.
 void SlotSyncer::CopyClocks(size_t count_max) {
   for (; count_max > 0 && !uncopied_.empty(); --count_max, uncopied_.pop_back()) {
+    if (uncopied_.size() > kClocksAhead)
+      context_.slots->At(uncopied_[uncopied_.size() - kClocksAhead]).PrefetchClocks();
     if (const SlotId slot = uncopied_.back(); context_.slots->IsTouched(slot)) {
       changed_.Insert(slot);
     } else {
@@ -68,8 +71,10 @@ void SlotSyncer::SyncStore(Done done) {
 void SlotSyncer::MarkSlice() {
   if (synced_.empty()) return;
   Clocks& clocks = synced_.front();
-  for (size_t left = context_.options.slices.slice; left > 0 && !clocks.empty(); --left, clocks.pop_front())
+  for (size_t left = context_.options.slices.slice; left > 0 && !clocks.empty(); --left, clocks.pop_front()) {
+    if (clocks.size() > kClocksAhead) context_.slots->At(clocks[kClocksAhead].first).PrefetchClocks();
     context_.slots->At(clocks.front().first).MarkSynced(clocks.front().second);
+  }
   if (clocks.empty()) synced_.pop_front();
 }
 

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "orrery/base/prefetch.h"
 #include "orrery/base/slot.h"
 #include "orrery/storage/row_key.h"
 #include "storage/resident/entry.h"
@@ -141,6 +142,11 @@ class Entries {
   /// Replaces *found with the slot's entries that are due, sorted by table and key. Returns how many entries
   /// it has looked at.
   size_t CollectDirty(SlotId slot, const Due& due, std::vector<Entry*>* found);
+  /// For a slot that is likely to get a new key.
+  void PrefetchDirtyList(SlotId slot) const {
+    PrefetchBytes(&dirty_[slot], sizeof(Link));
+    PrefetchBytes(&late_[slot], 1);
+  }
   /// For a sweep that has come to this slot: prefetches the oldest dirty entries of the next ones.
   void PrefetchDirtyAfter(size_t slot) const;
 

@@ -59,6 +59,7 @@ Result<std::optional<std::string_view>> ResidentStore::Load(Table table, std::st
   if (!failure_.ok()) return failure_;
   if (entry == nullptr && IsInEmptyGap(table, key)) {
     ++hits_;
+    if (table == Table::kRows) PrefetchForNewRow(key);
     return std::optional<std::string_view>();
   }
   ++misses_;
@@ -68,6 +69,12 @@ Result<std::optional<std::string_view>> ResidentStore::Load(Table table, std::st
   entries_->set_viewed(entry);
   entries_->MakeRoom(limits_.BytesWithinATurn(entries_->dirty_bytes()));
   return *stored ? std::optional(entry->value()) : std::nullopt;
+}
+
+// A command that misses a row often adds it, which may change the key count of its database.
+void ResidentStore::PrefetchForNewRow(std::string_view key) const {
+  entries_->table().PrefetchBucket(HashEntry(Table::kCounts, key.substr(0, kSlotPrefixBytes + 1)));
+  entries_->PrefetchDirtyList(LeadingSlot(key));
 }
 
 // REQUIRES: the key has no entry.
