@@ -134,5 +134,16 @@ TEST(LongDoubleTextTest, ReadsInFullPrecision) {
   EXPECT_EQ(ParseLongDouble(std::string(5120, '0')), std::nullopt);
 }
 
+TEST(NumbersTest, LongIntegersAllowOnlyDigitsAtEachPlace) {
+  const std::string deadline = "1798441956886";
+  for (size_t at = 1; at < deadline.size(); ++at) {
+    for (int byte = 0; byte < 256; ++byte) {
+      std::string text = deadline;
+      text[at] = static_cast<char>(byte);
+      EXPECT_EQ(ParseInteger(text).value_or(-1), byte >= '0' && byte <= '9' ? std::stoll(text) : -1) << text;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace orrery

@@ -74,6 +74,10 @@ class ResidentModel {
   std::string DrawValue(std::string old) {
     std::string piece(random_.Below(OneIn(3) ? 200 : 20), static_cast<char>('a' + random_.Below(26)));
     if (OneIn(3) || old.size() > 600) return piece;
+    if (old.size() > 150 && OneIn(2)) {
+      for (uint64_t n = random_.Below(5); n > 0; --n) ++old[random_.Below(old.size())];
+      return old;
+    }
     return old.replace(random_.Below(old.size() + 1), random_.Below(10), piece);
   }
   static Rows Range(const Map& map, const std::string& prefix, const std::string& from) {
@@ -136,7 +140,10 @@ class ResidentModel {
     const std::string from = DrawKey();
     const std::string prefix = DrawPrefixOf(from);
     const auto cursor = store_->Scan(kUsed[t], prefix, from);
-    for (const auto& [key, value] : Range(now_[t], prefix, from)) {
+    const Rows rows = Range(now_[t], prefix, from);
+    const size_t skipped = OneIn(3) ? random_.Below(rows.size() + 2) : 0;
+    if (skipped > 0) cursor->Skip(skipped);
+    for (const auto& [key, value] : std::span(rows).subspan(std::min(skipped, rows.size()))) {
       if (OneIn(4)) Read(t);
       if (is_outer && OneIn(8)) Walk(t, false);
       Expect(cursor->Valid() && cursor->key() == key && cursor->value() == value, "a step of a walk");
