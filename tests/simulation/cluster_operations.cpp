@@ -42,8 +42,23 @@ void Cluster::SeeThatItJoins(size_t index) {
     const std::vector<size_t> joined = Joined();
     const size_t seed = joined.empty() ? index : joined[random_.Below(joined.size())];
     if (seed != index && nodes_[index]->seeds().insert(seed).second) OnPeersChanged(index);
+    if (seed != index) MeetIfNoneBelongs(seed, index);
     SeeThatItJoins(index);
   });
+}
+
+// A lone founder without data waits like a newcomer if it restarts with other nodes as its seeds. Then all
+// nodes wait, until the operator sends CLUSTER MEET.
+void Cluster::MeetIfNoneBelongs(size_t index, size_t other) {
+  const auto waits = [this](size_t i) {
+    return nodes_[i]->up() && !nodes_[i]->paused() && nodes_[i]->view().awaits_meeting;
+  };
+  if (!std::ranges::all_of(members_, waits)) return;
+  SimNode& node = *nodes_[index];
+  const membership::Member* met = node.view().Find(nodes_[other]->id());
+  if (met == nullptr) return;
+  Note("meet", index, other, [&] { return NodeName(index) + " " + NodeName(other); });
+  node.Run(0, [&] { node.control().OnMet(met->host, met->peer_port); });
 }
 
 // Leaves out newcomers that are still waiting to be met: two of them would found a cluster of their own.

@@ -124,6 +124,24 @@ TEST(MembershipScenario, NewcomerThatReachesNoMemberServesNoClient) {
   EXPECT_EQ(s.Do(lonely.node(), 'b', "INCR"), ":2\r\n");
 }
 
+// It cannot know that its seed holds no cluster, so it waits for CLUSTER MEET.
+TEST(MembershipScenario, EmptyFounderThatRestartsWithASeedServesOnceItIsMet) {
+  Options options = Growing();
+  options.nodes = 1;
+  Scenario s(options);
+  s.cluster().CrashNode(0, SIZE_MAX, 20'000);
+  ASSERT_TRUE(s.cluster().Join());
+  s.cluster().CrashNode(1, SIZE_MAX, 20'000);
+  for (size_t node = 0; node < 2; ++node) {
+    s.cluster().node(node).seeds() = {1 - node};
+    s.cluster().StartNode(node);
+  }
+  s.RunFor(1'500'000);
+  EXPECT_TRUE(s.cluster().node(0).view().awaits_meeting);
+  s.RunFor(10'000'000);
+  EXPECT_EQ(s.Do(1, 'b', "INCR"), ":1\r\n");
+}
+
 // Regression: only one member knew the newcomer when that member was lost for good. The newcomer had accepted
 // writes, and the cluster refused it because it accepts no node that already holds data.
 TEST(MembershipScenario, NewcomerKnownOnlyToALostMemberIsAccepted) {
