@@ -10,6 +10,7 @@ if(ORRERY_CHECKS)
 endif()
 
 set(ORRERY_SANITIZE "" CACHE STRING "Sanitizers for -fsanitize=, for example address,undefined")
+set(ORRERY_PROFILE "" CACHE STRING "For packaging/build: generate or use a profile")
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -fno-plt")
 set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
 set(CMAKE_CXX_FLAGS_SANITIZE "-O0 -g1")
@@ -20,7 +21,20 @@ set(ORRERY_HOT_TEST_FLAGS $<$<CONFIG:Release>:-O1>)
 # (docs/operate/performance.md). Test builds do not, because each of their programs would take a minute to link.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT ORRERY_TESTS)
   set(CMAKE_INTERPROCEDURAL_OPTIMIZATION ON)
-  set(CMAKE_CXX_FLAGS_RELEASE "-O3 -fno-plt --param inline-unit-growth=100")
+  set(CMAKE_CXX_FLAGS_RELEASE "-O3 -fno-plt")
+  if(ORRERY_PROFILE STREQUAL "generate")
+    # This program only counts. GCC adds its counters before these slow passes, so they can stay off.
+    string(APPEND CMAKE_CXX_FLAGS_RELEASE " -fprofile-generate --param inline-unit-growth=0 -fno-ipa-cp -fno-ipa-icf"
+      " -fno-tree-loop-optimize -fno-tree-vectorize -fno-tree-pre -fno-code-hoisting -fno-tree-dominator-opts"
+      " -fno-gcse -fno-gcse-after-reload -fno-rerun-cse-after-loop -fno-dse -fno-schedule-insns2")
+  elseif(ORRERY_PROFILE STREQUAL "use")
+    # Threads race on the counters, so these need correction. By default, GCC would optimize for size whatever the
+    # training has missed or has run rarely. A function that was edited since just has no profile.
+    string(APPEND CMAKE_CXX_FLAGS_RELEASE " -fprofile-use -fprofile-correction -fprofile-partial-training"
+      " --param hot-bb-count-ws-permille=999 -Wno-error=coverage-mismatch -Wno-missing-profile")
+  else()
+    string(APPEND CMAKE_CXX_FLAGS_RELEASE " --param inline-unit-growth=100")
+  endif()
   add_link_options(-Wno-stringop-overflow)  # GCC 12 gives false warnings about std::string
   if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
     # GCC would clear small structs with `rep stos`, which is slow to start.
