@@ -38,7 +38,7 @@ struct ScopeRemoval {
 
   bool is_whole() const { return end.empty() && spared.empty(); }
   /// How many changes of rows it counts as, when an event is divided into slices.
-  size_t steps() const { return 1 + spared.size(); }
+  size_t steps() const { return 1 + spared.size() + std::min<uint64_t>(rows, UINT32_MAX); }
   /// Also true for spared rows.
   bool Spans(std::string_view row_key) const {
     return row_key.starts_with(prefix) && (end.empty() || row_key < end);

@@ -244,13 +244,18 @@ void SlotReplica::PruneVoided() {
   if (!is_unfinished() || ORRERY_MUTATION("voided-set-pruned-before-the-last-slice")) voided_.Prune(clock_);
 }
 
+// Usually a removal covers all that this replica has. Then the cells need not be checked one by one.
+bool SlotReplica::TakesAll(const causality::ScopeRemoval& scope) const {
+  SlotClock covered = scope.covered;
+  if (const auto* event = std::get_if<UnfinishedEvent>(unfinished_.get()))
+    covered.Raise((*event)->encoded()->dot);  // the clock has it already
+  return covered.CoversEveryDotOf(clock_) ||
+         (!scope.spared.empty() && ORRERY_MUTATION("deep-trims-remove-unseen-elements"));
+}
+
 Status SlotReplica::ApplyScopes(const Event& event) {
   for (const auto& scope : event.scopes) {
-    // Usually the removal covers all that this replica has. Then the cells need not be checked one by one.
-    SlotClock covered = scope.covered;
-    if (is_unfinished()) covered.Raise(event.dot);  // the clock has it already
-    const bool takes_all = covered.CoversEveryDotOf(clock_) ||
-                           (!scope.spared.empty() && ORRERY_MUTATION("deep-trims-remove-unseen-elements"));
+    const bool takes_all = TakesAll(scope);
     if (!takes_all) ORRERY_MARK("scope removal of less than all");
     Status status;
     if (scope.end.empty()) {

@@ -230,6 +230,10 @@ class SlotReplica {
   Status ApplyScopes(const causality::Event& event);
   Status ApplyScope(const causality::ScopeRemoval& scope);
   Status ApplyRange(const causality::ScopeRemoval& scope);
+  bool TakesAll(const causality::ScopeRemoval& scope) const;
+  std::optional<causality::ScopeRemoval> FrontOfTrim(const causality::ScopeRemoval& scope,
+                                                     const std::string& done_to,
+                                                     const SliceSizes& sizes) const;
   bool LeavesFewRows(const causality::ScopeRemoval& scope) const;
   Status EraseRange(const causality::ScopeRemoval& scope);
   Status CountAgain(std::string_view prefix);

@@ -75,6 +75,15 @@ Status SlotReplica::ApplySlice(const SliceSizes& sizes) {
 Result<bool> SlotReplica::ApplySliceOf(StoredEvent* event, const SliceSizes& sizes) {
   const Result<Event> slice = event->NextSlice(sizes);
   if (!slice.ok()) return slice.status();
+  // A long trim fills its slice, so it comes last. Removals have the same result in any order.
+  if (const auto front = slice->scopes.empty()
+                             ? std::nullopt
+                             : FrontOfTrim(slice->scopes.back(), event->trimmed_to(), sizes)) {
+    ORRERY_MARK("trim applied in slices");
+    if (Status s = ApplyRange(*front); !s.ok()) return s;
+    event->NoteTrimmedTo(front->end);
+    return ORRERY_MUTATION("trim-ends-after-a-slice") && event->EndSlice();
+  }
   if (Status s = ApplyToRows(*slice); !s.ok()) return s;
   causality::VoidUnseen(*slice, clock_, &voided_);
   return event->EndSlice();

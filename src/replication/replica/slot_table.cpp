@@ -93,12 +93,13 @@ Status SlotTable::Apply(const causality::EventPtr& encoded, NodeId by) {
 
 Status SlotTable::DecodeAndApply(const causality::EventPtr& encoded, NodeId by, causality::Event* memory) {
   if (!causality::DecodeEvent(encoded->bytes, memory)) return Status::Invalid("malformed event");
-  return Apply(*memory, encoded, by);
+  const size_t steps = causality::CountSteps(*memory, SIZE_MAX);
+  return steps > slice_sizes_.unsliced_max ? BeginSlices(encoded, by) : Apply(*memory, encoded, by);
 }
 
 bool SlotTable::NeedsSlices(const causality::EncodedEvent& event) const {
   const size_t bytes = event.bytes.size();
-  // No event has more steps than bytes, so most need no counting.
+  // Most events need no counting. Only a trim has more steps than bytes, and DecodeAndApply notices that.
   return slice_sizes_.NeedsSlices(bytes, bytes) &&
          slice_sizes_.NeedsSlices(causality::CountSteps(event, slice_sizes_.unsliced_max + 1), bytes);
 }

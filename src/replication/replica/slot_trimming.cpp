@@ -37,13 +37,29 @@ Status SlotReplica::ApplyRange(const causality::ScopeRemoval& scope) {
   return status;
 }
 
+// The part of a trim for the next turn, or nothing if the rest takes only one. done_to: the end of the last
+// part.
+std::optional<causality::ScopeRemoval> SlotReplica::FrontOfTrim(const causality::ScopeRemoval& scope,
+                                                                const std::string& done_to,
+                                                                const SliceSizes& sizes) const {
+  if (scope.end.empty() || (done_to.empty() && TakesAll(scope) && LeavesFewRows(scope))) return std::nullopt;
+  const auto cursor = store_->Scan(storage::Table::kRows, storage::WithSlot(id_, scope.prefix),
+                                   storage::WithSlot(id_, std::max(scope.prefix, done_to)));
+  cursor->Skip(sizes.slice);
+  if (!cursor->Valid()) return std::nullopt;
+  causality::ScopeRemoval front = scope;
+  front.end = cursor->key().substr(storage::kSlotPrefixBytes);
+  return front.end < scope.end ? std::optional(std::move(front)) : std::nullopt;
+}
+
+// The rows that are left would be counted again in one step.
 bool SlotReplica::LeavesFewRows(const causality::ScopeRemoval& scope) const {
-  constexpr uint64_t kRemovedPerRowLeft = 4;
+  constexpr uint64_t kRemovedPerRowLeft = 4, kRowsLeftMax = 16'384;
   // A merge must be told of each row's old cells.
   if (watch_ != nullptr || !storage::SplitRowKey(scope.prefix)) return false;
   const auto cursor = store_->Scan(storage::Table::kRows, storage::WithSlot(id_, ElementsAround(scope)),
                                    storage::WithSlot(id_, scope.end));
-  for (uint64_t i = 0; i < scope.rows / kRemovedPerRowLeft && cursor->Valid(); ++i) cursor->Next();
+  cursor->Skip(std::min(scope.rows / kRemovedPerRowLeft, kRowsLeftMax));
   return !cursor->Valid() && cursor->status().ok();
 }
 

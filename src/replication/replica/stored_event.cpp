@@ -101,6 +101,7 @@ Result<causality::Event> StoredEvent::NextSlice(const SliceSizes& sizes) {
 
 bool StoredEvent::EndSlice() {
   done_ = after_slice_;
+  trimmed_to_.clear();
   return done_.is_at_end();
 }
 

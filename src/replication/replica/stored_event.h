@@ -39,6 +39,9 @@ class StoredEvent {
 
   /// The steps after those that are done. kCorruption: they do not decode.
   Result<causality::Event> NextSlice(const SliceSizes& sizes);
+  /// How far the last scope of that slice is applied already. Empty: not at all.
+  const std::string& trimmed_to() const { return trimmed_to_; }
+  void NoteTrimmedTo(std::string row_key) { trimmed_to_ = std::move(row_key); }
   /// Marks the last result of NextSlice as done. Returns whether that was all.
   bool EndSlice();
 
@@ -55,6 +58,7 @@ class StoredEvent {
   uint64_t pieces_ = 0;
   causality::EventReader done_;
   causality::EventReader after_slice_;
+  std::string trimmed_to_;
 };
 
 }  // namespace orrery::replication

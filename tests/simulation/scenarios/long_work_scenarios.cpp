@@ -57,6 +57,31 @@ TEST_F(LongWorkScenario, EventSurvivesACrashBetweenItsSlicesWhole) {
   Settle();
 }
 
+class LongTrimScenario : public LongWorkScenario {
+ protected:
+  static Options WithStreams() {
+    Options options = WithTinySteps();
+    options.kinds = "my";
+    return options;
+  }
+
+  LongTrimScenario() : LongWorkScenario(WithStreams()) {}
+};
+
+TEST_F(LongTrimScenario, SurvivesACrashBetweenItsSlices) {
+  for (int i = 0; i < 300; ++i) Do(home(0), 'y', "XADD", {"*", "f", std::to_string(i)});
+  RunFor(kNoticedUs);
+  Send(home(0), {"XTRIM", Key('y'), "MAXLEN", "100"});
+  RunUntil([this] { return ReplicaOf(home(1)).row_count() <= 290; });
+  ASSERT_TRUE(ReplicaOf(home(1)).is_unfinished());
+  cluster().CrashNode(home(1), SIZE_MAX, 1000);
+  cluster().StartNode(home(1));
+  RunFor(kNoticedUs);
+  EXPECT_EQ(Do(home(1), 'y', "XLEN"), ":100\r\n");
+  EXPECT_EQ(ReplicaOf(home(1)).digest(), ReplicaOf(home(0)).digest());
+  Settle();
+}
+
 TEST_F(LongWorkScenario, NextCommandSeesAllSlices) {
   const Call* add = Send(home(1), WithMembers("SADD", set_, 100));
   const Call* count = Send(home(1), 'm', "SCARD");
