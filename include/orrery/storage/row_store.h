@@ -39,7 +39,7 @@ class Cursor {
   virtual bool Valid() const = 0;
   /// REQUIRES: Valid(), here and for key() and value().
   virtual void Next() = 0;
-  /// Like so many calls of Next, but stops at the end.
+  /// Moves forward by `count` entries, or to the end if fewer are left.
   virtual void Skip(uint64_t count) {
     for (; count > 0 && Valid(); --count) Next();
   }
