@@ -1,11 +1,11 @@
 #include "replication/keyspace/expiry_schedule.h"
 
+#include "orrery/base/marks.h"
 #include "orrery/base/numbers.h"
 
 namespace orrery::replication {
 
 void ExpirySchedule::Add(SlotId slot, uint64_t deadline_ms) {
-  empty_.reset(slot);
   due_ms_.resize(kSlotCount, kNever);
   if (due_ms_[slot] <= deadline_ms) return;
   queue_.erase({due_ms_[slot], slot});
@@ -17,15 +17,16 @@ std::optional<SlotId> ExpirySchedule::TakeDue(uint64_t now_ms) {
   if (queue_.empty() || queue_.begin()->first >= now_ms) return std::nullopt;
   const SlotId slot = queue_.extract(queue_.begin()).value().second;
   due_ms_[slot] = kNever;
+  if (!ORRERY_MUTATION("due-slots-stay-known")) known_.reset(slot);
   return slot;
 }
 
 void ExpirySchedule::OnRowChange(const storage::ObservedChange& change) {
   // Chunks that have lost their value are purged, too.
   if (change.slot_has_collections && !change.after.HasValue() && change.before.HasChunkedValue())
-    empty_.reset(change.slot);
+    known_.reset(change.slot);
   for (const causality::Cell& cell : change.after.cells) {
-    if (cell.kind == causality::CellKind::kChunk) empty_.reset(change.slot);
+    if (cell.kind == causality::CellKind::kChunk) known_.reset(change.slot);
     if (cell.kind != causality::CellKind::kExpiry) continue;
     if (const auto deadline_ms = ParseInteger(cell.payload))
       Add(change.slot, static_cast<uint64_t>(*deadline_ms));

@@ -19,9 +19,12 @@ class ExpirySchedule final : public RowListener {
   void Add(SlotId slot, uint64_t deadline_ms);
   /// Removes and returns the slot that has been due for longest.
   std::optional<SlotId> TakeDue(uint64_t now_ms);
-  /// Records that the slot has no deadlines, until the next Add.
-  void MarkEmpty(SlotId slot) { empty_.set(slot); }
-  bool IsKnownEmpty(SlotId slot) const { return empty_[slot]; }
+  /// Says that the slot's earliest deadline has been added, or that it has none.
+  void MarkKnown(SlotId slot) { known_.set(slot); }
+  /// False only if the slot has nothing to purge.
+  bool MayBeDue(SlotId slot, uint64_t now_ms) const {
+    return !known_[slot] || (!due_ms_.empty() && due_ms_[slot] < now_ms);
+  }
 
   void OnRowChange(const storage::ObservedChange& change) override;
 
@@ -30,7 +33,7 @@ class ExpirySchedule final : public RowListener {
 
   std::vector<uint64_t> due_ms_;  ///< by slot; empty until the first deadline
   std::set<std::pair<uint64_t, SlotId>> queue_;
-  std::bitset<kSlotCount> empty_;
+  std::bitset<kSlotCount> known_;  ///< slots that have no deadline before their due_ms_
 };
 
 }  // namespace orrery::replication

@@ -12,7 +12,8 @@
 namespace orrery::replication {
 namespace {
 
-// A slot without deadlines costs almost nothing. Any other slot costs a read from the disk or its cache.
+// A slot that is known not to be due costs almost nothing. Any other slot costs a read from the disk or its
+// cache.
 constexpr int kSlotsPassedPerTick = 2048;
 constexpr int kSlotsLookedAtPerTick = 256;
 constexpr int kDueSlotsPerTick = 2048;
@@ -41,7 +42,7 @@ void ExpirySweeper::Tick() {
        ++passed) {
     if (purging_.size() >= kPurgesInFlightMax) return;
     const SlotId slot = std::exchange(next_, static_cast<SlotId>((next_ + 1) % kSlotCount));
-    if (schedule_.IsKnownEmpty(slot) || !HasRowsInService(slot)) continue;
+    if (!schedule_.MayBeDue(slot, now_ms) || !HasRowsInService(slot)) continue;
     ++looked_at;
     Sweep(slot, now_ms - std::min(now_ms, kPurgeDelayMs));
   }
@@ -66,10 +67,13 @@ void ExpirySweeper::Sweep(SlotId slot, uint64_t now_ms) {
   if (purging_.contains(slot) || CoordinatorInReach(context_, slot) != context_.self.node) return;
   if (MayChangeCoordinator(context_, slot)) return;
   const auto cursor = context_.store->Scan(storage::Table::kExpiry, storage::SlotPrefix(slot));
-  if (!cursor->Valid() && cursor->status().ok()) return schedule_.MarkEmpty(slot);
+  if (!cursor->Valid() && cursor->status().ok()) return schedule_.MarkKnown(slot);
   const auto first = cursor->Valid() ? storage::ParseExpiryKey(cursor->key()) : std::nullopt;
   if (!first) return;
-  if (first->deadline_ms >= now_ms) return schedule_.Add(slot, first->deadline_ms);
+  if (first->deadline_ms >= now_ms) {
+    schedule_.Add(slot, first->deadline_ms);
+    return schedule_.MarkKnown(slot);
+  }
   MayRemoveByExpiry(context_, slot) ? Purge(slot) : InvalidateExpired(slot);
 }
 

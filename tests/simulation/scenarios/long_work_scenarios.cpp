@@ -382,6 +382,20 @@ TEST(ExpiryScenario, PurgesGoOnUntilTheSlotIsClean) {
   s.Settle();
 }
 
+// In between, the sweeper knows the deadline and does not look at the slot.
+TEST(ExpiryScenario, SlotIsPurgedLongAfterItsFirstSweep) {
+  Scenario s;
+  s.RunFor(kNoticedUs);
+  const replication::SlotReplica& replica =
+      s.cluster().node(s.home(0)).ShardOf(s.slot()).slots().At(s.slot());
+  EXPECT_EQ(s.Do(s.home(0), 'e', "SET", {"v", "PX", "9000"}), "+OK\r\n");
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(replica.row_count(), 1u);
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(replica.row_count(), 0u);
+  s.Settle();
+}
+
 class UsualStepsScenario : public testing::Test, protected Scenario {};
 
 TEST_F(UsualStepsScenario, ReadOfFewButLargeRowsPauses) {
