@@ -80,6 +80,23 @@ TEST_F(ResidentStoreTest, IdleStoreEmptiesItsJournalInSlices) {
   EXPECT_EQ(OnDisk(Table::kRows).size(), 50U);
 }
 
+// Regression: a dozen slices in a row made reads queue up for 10 ms.
+TEST_F(ResidentStoreTest, StoreThatIsBusyWithReadsDoesOneSlicePerTick) {
+  limits_.slice_bytes = 100;
+  ASSERT_TRUE(Start().ok());
+  PutRows(50);
+  for (size_t i = 0; i < limits_.record_ticks; ++i) store_->Tick();
+  const auto slices_after = [this](size_t reads) {
+    for (size_t i = 0; i < reads; ++i) ReadOne(*store_, Table::kRows, Key(1));
+    size_t slices = 0;
+    for (store_->Tick(); store_->has_chores(); ++slices) store_->DoChores();
+    return slices;
+  };
+  EXPECT_EQ(slices_after(limits_.busy_tick_rows), 1U);
+  EXPECT_EQ(slices_after(0), limits_.idle_slices_per_tick);
+  EXPECT_EQ(slices_after(limits_.busy_tick_rows - 1), limits_.idle_slices_per_tick);
+}
+
 TEST_F(ResidentStoreTest, BusyStoreCheckpointsALittleWithEachCommit) {
   limits_.journal_bytes = 40'000;
   limits_.slice_bytes = 100;

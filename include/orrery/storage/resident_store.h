@@ -34,8 +34,11 @@ struct ResidentLimits {
   size_t record_ticks = 100;
   /// But not while the loop logs this much per tick. The journal is then soon full anyway.
   size_t busy_tick_bytes = size_t{50} << 10;
-  /// And only this many slices per tick, because the loop may be busy with reads.
+  /// And only this many slices per tick.
   size_t idle_slices_per_tick = 12;
+  /// A loop that has touched this many rows in the last tick does only one slice, so that reads do not queue
+  /// up.
+  size_t busy_tick_rows = 500;
   /// A step of a checkpoint makes up for about this much of the journal.
   size_t slice_bytes = size_t{16} << 10;
   /// A value of this size goes straight to its table, because the journal would double the cost.

@@ -69,7 +69,8 @@ void Checkpointer::SweepOn(size_t entries, Carry carry) {
 
 void Checkpointer::Tick() {
   last_tick_bytes_ = std::exchange(tick_bytes_, 0);
-  idle_slices_ = 0;
+  const uint64_t rows = progress_.rows() - std::exchange(rows_counted_, progress_.rows());
+  idle_slices_left_ = rows < limits_.busy_tick_rows ? limits_.idle_slices_per_tick : 1;
   ticks_.push_back(journal_.open().number);
   if (ticks_.size() <= limits_.record_ticks) return;
   old_records_end_ = ticks_.front();
@@ -81,16 +82,18 @@ bool Checkpointer::has_old_records() const {
 }
 
 bool Checkpointer::has_idle_work() const {
-  return std::max(tick_bytes_, last_tick_bytes_) < limits_.busy_tick_bytes &&
-         idle_slices_ < limits_.idle_slices_per_tick && (journal_.has_released() || has_old_records());
+  return std::max(tick_bytes_, last_tick_bytes_) < limits_.busy_tick_bytes && idle_slices_left_ > 0 &&
+         (journal_.has_released() || has_old_records());
 }
 
 void Checkpointer::DoIdleSlice() {
   if (!has_idle_work()) return;
-  ++idle_slices_;
+  --idle_slices_left_;
   if (journal_.has_released()) return journal_.DeleteReleased(4 * limits_.slice_bytes);
   if (!sweep_) BeginSweep(old_records_end_);
+  const uint64_t rows_before = progress_.rows();
   SweepOn(SliceEntries());
+  rows_counted_ += progress_.rows() - rows_before;
 }
 
 // ---- writing ----

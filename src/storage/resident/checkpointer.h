@@ -100,8 +100,9 @@ class Checkpointer {
   uint64_t old_records_end_ = 0;
   size_t tick_bytes_ = 0;  // logged since the last tick
   size_t last_tick_bytes_ = 0;
-  size_t idle_slices_ = 0;   // since the last tick
-  std::vector<Entry*> due_;  // reused memory
+  uint64_t rows_counted_ = 0;    // by the last tick, and by idle slices since
+  size_t idle_slices_left_ = 0;  // until the next tick
+  std::vector<Entry*> due_;      // reused memory
 };
 
 }  // namespace orrery::storage::resident

@@ -17,6 +17,7 @@ class ScanProgress {
   void CountRow() {
     if (++rows_ % kRowsPerReport == 0 && report_) report_();
   }
+  uint64_t rows() const { return rows_; }
 
  private:
   std::function<void()> report_;
