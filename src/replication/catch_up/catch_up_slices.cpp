@@ -21,6 +21,7 @@ size_t WaitingBytesOf(const causality::EncodedEvent& event) {
 }  // namespace
 
 bool CatchUp::NeedsStoringAhead(const causality::EncodedEvent& event) const {
+  if (event.bytes.size() <= context_.options.slices.unsliced_max) return false;  // quick to store
   if (!context_.slots->NeedsSlices(event) || !context_.Takes(event.slot) ||
       ORRERY_MUTATION("large-events-stored-at-once"))
     return false;

@@ -80,12 +80,12 @@ Status SlotTable::Apply(const causality::Event& event, const causality::EventPtr
 }
 
 Status SlotTable::Apply(const causality::EventPtr& encoded, NodeId by) {
-  if (NeedsSlices(*encoded)) return BeginSlices(encoded, by);
   const auto replacement = causality::ReplacementIn(encoded->bytes);
   if (replacement && At(encoded->slot).TryReplace(*replacement, encoded)) {
     TouchFor(encoded->slot, encoded->dot, by);
     return Status::Ok();
   }
+  if (NeedsSlices(*encoded)) return BeginSlices(encoded, by);
   if (encoded->bytes.size() <= kEventBytesKept) return DecodeAndApply(encoded, by, &event_);
   causality::Event event;
   return DecodeAndApply(encoded, by, &event);
@@ -93,15 +93,12 @@ Status SlotTable::Apply(const causality::EventPtr& encoded, NodeId by) {
 
 Status SlotTable::DecodeAndApply(const causality::EventPtr& encoded, NodeId by, causality::Event* memory) {
   if (!causality::DecodeEvent(encoded->bytes, memory)) return Status::Invalid("malformed event");
-  const size_t steps = causality::CountSteps(*memory, SIZE_MAX);
-  return steps > slice_sizes_.unsliced_max ? BeginSlices(encoded, by) : Apply(*memory, encoded, by);
+  return Apply(*memory, encoded, by);
 }
 
 bool SlotTable::NeedsSlices(const causality::EncodedEvent& event) const {
-  const size_t bytes = event.bytes.size();
-  // Most events need no counting. Only a trim has more steps than bytes, and DecodeAndApply notices that.
-  return slice_sizes_.NeedsSlices(bytes, bytes) &&
-         slice_sizes_.NeedsSlices(causality::CountSteps(event, slice_sizes_.unsliced_max + 1), bytes);
+  return slice_sizes_.NeedsSlices(causality::CountSteps(event, slice_sizes_.unsliced_max + 1),
+                                  event.bytes.size());
 }
 
 Status SlotTable::BeginSlices(const causality::EventPtr& encoded, NodeId by) {
