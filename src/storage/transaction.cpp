@@ -173,14 +173,33 @@ void Transaction::VisitOwn(std::string_view prefix, const OwnVisitor& visit) con
 }
 
 // The view of staged changes checks the rows beneath it by itself, and a new cursor would lose that check.
+bool Transaction::IsBreakDueInWalk() const {
+  return IsBreakDue() && open_cursors_ <= 1 && !staged_;
+}
+
 void Transaction::MayTakeBreakInWalk(std::string_view prefix, CheckedCursor* cursor) const {
-  if (!IsBreakDue() || open_cursors_ > 1 || staged_ || !cursor->status().ok()) return;
+  if (!IsBreakDueInWalk() || !cursor->status().ok()) return;
   const std::string stored_prefix = WithSlot(context_.slot, prefix);
   const std::optional<std::string> next =
       cursor->Valid() ? std::optional<std::string>(cursor->key()) : std::nullopt;
   cursor->Close();
   context_.breaks->Take();
   if (next) cursor->GoOnWith(store_->Scan(Table::kRows, stored_prefix, *next));
+}
+
+// Passes one or more stored rows before `end`, which may be empty. Returns whether on_bytes wants more.
+template <typename OnBytes>
+bool Transaction::WalkStored(CheckedCursor* cursor, std::string_view end, const OnBytes& on_bytes) {
+  bool is_first = true, goes_on = true;
+  const auto visit = [&](std::string_view key, std::string_view bytes) {
+    if (!std::exchange(is_first, false) && IsBreakDueInWalk()) return false;
+    CountBytes(bytes.size());
+    key.remove_prefix(kSlotPrefixBytes);
+    goes_on = IsInScope(key) || on_bytes(key, bytes);
+    return goes_on;
+  };
+  cursor->VisitRun(end.empty() ? end : SlotRowKey(context_.slot, end).view(), std::cref(visit));
+  return goes_on;
 }
 
 template <typename OnRow, typename OnBytes>
@@ -209,10 +228,7 @@ void Transaction::Walk(std::string_view prefix, std::string_view from, const OnR
       CountBytes(row.PayloadBytes());
       goes_on = row.empty() || on_row(current->first, row);
     } else if (has_stored) {
-      const std::string_view bytes = cursor->value();
-      CountBytes(bytes.size());
-      goes_on = IsInScope(stored) || on_bytes(stored, bytes);
-      if (goes_on) cursor->Next();
+      goes_on = WalkStored(cursor.get(), own_valid() ? own->first : std::string_view(), on_bytes);
     } else {
       if (!cursor->status().ok()) status_ = cursor->status();
       goes_on = false;

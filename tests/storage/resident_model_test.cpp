@@ -153,6 +153,26 @@ class ResidentModel {
     Expect(!cursor->Valid() && cursor->status().ok(), "the end of a walk");
   }
 
+  void WalkInRuns(size_t t) {
+    const std::string prefix = DrawPrefixOf(DrawKey());
+    const auto cursor = store_->Scan(kUsed[t], prefix);
+    Rows passed;
+    while (cursor->Valid()) {
+      std::string end = DrawKey();
+      if (end <= cursor->key()) end.clear();
+      const size_t before = passed.size();
+      const uint64_t count = cursor->VisitRun(end, [&](std::string_view key, std::string_view value) {
+        Expect(end.empty() || key < end, "the end of a run");
+        if (OneIn(4)) Read(t);
+        if (OneIn(8)) return false;
+        passed.emplace_back(key, value);
+        return true;
+      });
+      Expect(count == passed.size() - before, "the length of a run");
+    }
+    Expect(cursor->status().ok() && passed == Range(now_[t], prefix, prefix), "a walk in runs");
+  }
+
   void Commit() {
     if (OneIn(3)) store_->Tick();
     store_->DoChores();
@@ -202,7 +222,8 @@ class ResidentModel {
     if (dice < 130) return ReadAhead(t);
     if (dice < 550) return Change(t);
     if (dice < 700) return Read(t);
-    if (dice < 820) return Walk(t, true);
+    if (dice < 790) return Walk(t, true);
+    if (dice < 820) return WalkInRuns(t);
     if (dice < 970) return Commit();
     if (dice < 980) return CompareSnapshot(t);
     if (dice < 983) return store_->ForgetCachedRows();
@@ -255,7 +276,8 @@ INSTANTIATE_TEST_SUITE_P(All, ResidentMutationDeathTest,
                                          "journal-overrides-a-stored-value", "patch-without-a-base",
                                          "range-deletion-not-journaled", "record-deleted-early",
                                          "read-replaces-a-dirty-entry", "slot-state-not-journaled",
-                                         "stale-read-kept", "walk-loads-deleted-keys"));
+                                         "runs-jump-over-gaps", "stale-read-kept",
+                                         "walk-loads-deleted-keys"));
 #endif
 
 }  // namespace

@@ -348,6 +348,25 @@ TEST_P(RowStoreContract, SyncNeverReportsToADestroyedStore) {
 
 // Reading ahead
 
+TEST_P(RowStoreContract, RunsShowWhatStepsShow) {
+  const std::string prefix = SlotPrefix(1) + "rows";
+  for (int i = 100; i < 300; i += 2) store().Put(Table::kRows, prefix + std::to_string(i), "old");
+  ASSERT_TRUE(store().Commit(Durability::kMemory).ok());
+  store().Put(Table::kRows, prefix + "111", "new");
+  store().Put(Table::kRows, prefix + "120", "new");
+  store().Delete(Table::kRows, prefix + "130");
+  store().DeletePrefix(Table::kRows, prefix + "15");
+  Rows passed;
+  for (const auto cursor = store().Scan(Table::kRows, prefix); cursor->Valid();) {
+    cursor->VisitRun({}, [&](std::string_view key, std::string_view value) {
+      passed.emplace_back(key, value);
+      return true;
+    });
+  }
+  EXPECT_EQ(passed.size(), 95U);
+  EXPECT_EQ(passed, ReadAll(store(), Table::kRows, prefix));
+}
+
 TEST_P(RowStoreContract, ReadSoonFindsCommittedKeysAndTheStartsOfRanges) {
   const Rows rows = {{"a1", "1"}, {"a2", "2"}, {"b", ""}};
   PutCommitted(rows, Durability::kMemory);

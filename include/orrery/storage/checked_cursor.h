@@ -28,6 +28,7 @@ class CheckedCursor final : public Cursor {
 
   bool Valid() const override { return rows_ != nullptr && rows_->Valid(); }
   void Next() override;
+  uint64_t VisitRun(std::string_view end, const Visitor& visit) override;
   std::string_view key() const override { return rows_->key(); }
   std::string_view value() const override { return rows_->value(); }
   Status status() const override;

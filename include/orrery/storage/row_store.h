@@ -37,11 +37,20 @@ class Cursor {
  public:
   virtual ~Cursor() = default;
   virtual bool Valid() const = 0;
-  /// REQUIRES: Valid(), here and for key() and value().
+  /// REQUIRES: Valid(), here and for VisitRun, key() and value().
   virtual void Next() = 0;
   /// Moves forward by `count` entries, or to the end if fewer are left.
   virtual void Skip(uint64_t count) {
     for (; count > 0 && Valid(); --count) Next();
+  }
+  /// Calls visit for the current entry and moves on, unless it returns false. Does the same for as many
+  /// further entries before `end` as are cheap to reach. An empty end is no limit. Returns how far it has
+  /// moved.
+  using Visitor = std::function<bool(std::string_view key, std::string_view value)>;
+  virtual uint64_t VisitRun(std::string_view /*end*/, const Visitor& visit) {
+    if (!visit(key(), value())) return 0;
+    Next();
+    return 1;
   }
   virtual std::string_view key() const = 0;
   virtual std::string_view value() const = 0;

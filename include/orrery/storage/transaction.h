@@ -281,12 +281,15 @@ class Transaction {
   void Forget(TouchedRows::const_iterator row);
   void ForgetTouched();
   bool IsBreakDue() const { return context_.breaks != nullptr && context_.breaks->CountRow(); }
+  bool IsBreakDueInWalk() const;
   void MayTakeBreakInWalk(std::string_view prefix, CheckedCursor* cursor) const;
 
   /// Calls on_row for rows that this command has touched and on_bytes for all others, in order, until one of
   /// them returns false.
   template <typename OnRow, typename OnBytes>
   void Walk(std::string_view prefix, std::string_view from, const OnRow& on_row, const OnBytes& on_bytes);
+  template <typename OnBytes>
+  bool WalkStored(CheckedCursor* cursor, std::string_view end, const OnBytes& on_bytes);
   bool Decode(std::string_view bytes, causality::Row* row);
 
   Touched& Load(std::string_view row_key);

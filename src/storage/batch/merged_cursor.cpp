@@ -19,9 +19,17 @@ void MergedCursor::Next() {
     ++next_pending_;
   } else {
     committed_->Next();
-    if (committed_->Valid() && (!unchanged_until_ || committed_->key() < *unchanged_until_)) return;
+    if (IsAtUnchangedKey()) return;
   }
   Settle();
+}
+
+uint64_t MergedCursor::VisitRun(std::string_view end, const Visitor& visit) {
+  if (at_ == Source::kPending) return Cursor::VisitRun(end, visit);
+  if (unchanged_until_ && (end.empty() || *unchanged_until_ < end)) end = *unchanged_until_;
+  const uint64_t passed = committed_->VisitRun(end, visit);
+  if (!IsAtUnchangedKey()) Settle();
+  return passed;
 }
 
 // The first pending key or deleted prefix after the current committed key, if the walk may reach one.

@@ -24,6 +24,7 @@ class MergedCursor final : public Cursor {
 
   bool Valid() const override { return at_ != Source::kNowhere; }
   void Next() override;
+  uint64_t VisitRun(std::string_view end, const Visitor& visit) override;
   std::string_view key() const override;
   std::string_view value() const override;
   Status status() const override { return committed_ != nullptr ? committed_->status() : Status::Ok(); }
@@ -37,6 +38,9 @@ class MergedCursor final : public Cursor {
   void Settle();
   std::optional<std::string_view> NextChangedKey() const;
   bool HasCommitted() const { return committed_ != nullptr && committed_->Valid(); }
+  bool IsAtUnchangedKey() const {
+    return committed_->Valid() && (!unchanged_until_ || committed_->key() < *unchanged_until_);
+  }
   bool AtPendingEnd() const {
     return next_pending_ == pending_end_ || !next_pending_->first.starts_with(prefix_);
   }

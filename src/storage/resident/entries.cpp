@@ -25,10 +25,6 @@ bool IsLate(const Entry& entry) {
   return !entry.is_ordered && entry.state() == Entry::State::kPresent;
 }
 
-bool IsInRange(const Entry& entry, std::string_view prefix, std::string_view end) {
-  return entry.key().starts_with(prefix) && (end.empty() || entry.key() < end);
-}
-
 // Whether the range has most of the tree's entries. Takes time for the smaller part.
 bool IsMostOf(Order::Tree* tree, Order::Position first, Order::Position last) {
   for (auto inside = first, outside = tree->begin(); inside != last; ++inside, ++outside) {

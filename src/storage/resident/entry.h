@@ -97,4 +97,9 @@ class Entry : public Link {
   bool may_be_journaled : 1 = true;
 };
 
+/// An empty end is no limit.
+inline bool IsInRange(const Entry& entry, std::string_view prefix, std::string_view end) {
+  return entry.key().starts_with(prefix) && (end.empty() || entry.key() < end);
+}
+
 }  // namespace orrery::storage::resident

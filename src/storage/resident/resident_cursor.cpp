@@ -80,6 +80,48 @@ void ResidentCursor::Skip(uint64_t count) {
   Settle();
 }
 
+// visit may use the store, which may free any entry but the current one.
+uint64_t ResidentCursor::VisitRun(std::string_view end, const Visitor& visit) {
+  if (large_ != nullptr || steps_ == 0) return Cursor::VisitRun(end, visit);
+  Run run;
+  const size_t size = FindRun(end, &run);
+  for (size_t passed = 0;; ++passed) {
+    if (!visit(entry_->key(), entry_->value())) return passed;
+    const bool has_gap = entry_->gap == Gap::kUnknown && !ORRERY_MUTATION("runs-jump-over-gaps");
+    if (passed == size || version_ != entries_.version() || has_gap ||
+        (*run[passed])->state() != State::kPresent) {
+      Next();
+      return passed + 1;
+    }
+    progress_.CountRow();
+    NoteUse();
+    at_ = run[passed];
+    entry_ = *at_;
+  }
+}
+
+// Lists and prefetches the next entries of the walk, as far as their ranks show the same key. Returns their
+// number.
+size_t ResidentCursor::FindRun(std::string_view end, Run* run) {
+  if (version_ != entries_.version()) FindEntry();
+  const uint32_t head = at_->rank().head;
+  const Order::Position last = order_.entries.end();
+  size_t size = 0;
+  for (Order::Position at = at_; size < run->size() && ++at != last && at->rank().head == head; ++size) {
+    PrefetchBytes(*at, 3 * kCacheLineBytes);
+    (*run)[size] = at;
+  }
+  const auto is_inside = [&](Order::Position at) { return IsInRange(**at, prefix_, end); };
+  if (size == 0 || is_inside((*run)[size - 1])) return size;
+  return static_cast<size_t>(std::partition_point(run->begin(), run->begin() + size, is_inside) -
+                             run->begin());
+}
+
+// The first pass over a key does not count as a use, so one long walk does not push out all else.
+void ResidentCursor::NoteUse() {
+  if (!entry_->is_used && keys_to_load_ == kFirstKeysToLoad) entry_->is_used = true;
+}
+
 // Neighbors in the order are seldom neighbors in memory.
 void ResidentCursor::Prefetch() const {
   Order::Position ahead = at_;
@@ -109,8 +151,7 @@ void ResidentCursor::Settle() {
 bool ResidentCursor::Step() {
   if (entry_->gap == Gap::kUnknown && !Load(Need::kGap)) return false;
   const bool has_no_value = entry_->state() == State::kAbsent || entry_->state() == State::kPassed;
-  // The first pass over a key does not count as a use, so one long walk does not push out all else.
-  entry_->is_used = entry_->is_used || keys_to_load_ == kFirstKeysToLoad;
+  NoteUse();
   at_ = has_no_value ? entries_.DropIfNeedless(&order_, at_) : std::next(at_);
   return true;
 }

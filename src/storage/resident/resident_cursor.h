@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <memory>
 #include <string>
@@ -33,6 +34,7 @@ class ResidentCursor final : public Cursor {
   bool Valid() const override { return entry_ != nullptr; }
   void Next() override;
   void Skip(uint64_t count) override;
+  uint64_t VisitRun(std::string_view end, const Visitor& visit) override;
   std::string_view key() const override { return entry_->key(); }
   std::string_view value() const override { return large_ != nullptr ? large_->value() : entry_->value(); }
   Status status() const override { return status_; }
@@ -40,6 +42,10 @@ class ResidentCursor final : public Cursor {
  private:
   enum class Need { kEntry, kGap };
 
+  using Run = std::array<Order::Position, 32>;
+
+  size_t FindRun(std::string_view end, Run* run);
+  void NoteUse();
   void Settle();
   bool Step();
   bool Load(Need need);

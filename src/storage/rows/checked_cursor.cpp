@@ -26,6 +26,18 @@ void CheckedCursor::Next() {
   rows_->Next();
 }
 
+uint64_t CheckedCursor::VisitRun(std::string_view end, const Visitor& visit) {
+  const auto visit_and_hash = [this, &visit](std::string_view stored_key, std::string_view bytes) {
+    if (!visit(stored_key, bytes)) return false;
+    seen_.digest += RowHash(stored_key.substr(kSlotPrefixBytes), bytes);
+    return true;
+  };
+  const uint64_t passed =
+      expected_ && expected_->digest ? rows_->VisitRun(end, visit_and_hash) : rows_->VisitRun(end, visit);
+  seen_.rows += passed;
+  return passed;
+}
+
 Status CheckedCursor::status() const {
   Status read = rows_ != nullptr ? rows_->status() : Status::Ok();
   return expected_ && read.ok() && !Valid() ? CheckWalk(seen_, *expected_) : read;
