@@ -11,8 +11,8 @@ namespace {
 // For blobs of this size or larger, room for the line end is reserved together with the blob. Otherwise,
 // appending the line end could copy the whole blob.
 constexpr size_t kLargeBytes = size_t{64} << 10;
-// A blob up to this size is put together on the stack, because one append is cheaper than three.
-constexpr size_t kShortBlobBytes = 256;
+// A blob up to this size is written in place, because one append is cheaper than three.
+constexpr size_t kShortBlobBytes = 999;
 constexpr size_t kHeaderMax = 1 + kIntegerTextMax + 2;
 
 // An aggregate reserves this much for each element, up to a limit. It would otherwise grow in many steps.
@@ -126,12 +126,11 @@ void ReplyWriter::Aggregate(char type, size_t n) {
 void ReplyWriter::Blob(char type, std::string_view bytes) {
   if (!HasRoomFor(bytes.size())) return;
   if (bytes.size() <= kShortBlobBytes) {
-    char blob[kHeaderMax + kShortBlobBytes + 2];
-    size_t size = FormatHeader(type, static_cast<int64_t>(bytes.size()), blob);
-    size += bytes.copy(blob + size, bytes.size());
-    blob[size++] = '\r';
-    blob[size++] = '\n';
-    out_->append(blob, size);
+    const size_t start = out_->size();
+    const size_t header_bytes = bytes.size() < 10 ? 4 : bytes.size() < 100 ? 5 : 6;
+    char* at = out_->append(header_bytes + bytes.size() + 2, '\n').data() + start;
+    at += FormatHeader(type, static_cast<int64_t>(bytes.size()), at);
+    at[bytes.copy(at, bytes.size())] = '\r';
     return;
   }
   Header(type, static_cast<int64_t>(bytes.size()));

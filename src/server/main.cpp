@@ -138,7 +138,8 @@ int Main(int argc, char** argv) {
 extern "C" {
 extern const char* malloc_conf;
 const char* malloc_conf =
-    "thp:always,dirty_decay_ms:300000,lg_tcache_nslots_mul:5,tcache_nslots_small_max:2048";
+    "thp:always,dirty_decay_ms:300000,lg_tcache_nslots_mul:5,tcache_nslots_small_min:512,tcache_nslots_small_"
+    "max:2048";
 }
 
 int main(int argc, char** argv) {
