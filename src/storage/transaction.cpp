@@ -155,7 +155,8 @@ void Transaction::NoteAbsent(std::string_view row_key) {
   const auto next = touched_.lower_bound(row_key);
   // After RemoveScope, rows may seem absent although the store has them.
   if (!scopes_.empty() || (next != touched_.end() && next->first == row_key)) return;
-  store_->PrefetchKey(SlotRowKey(context_.slot, row_key).view());  // the row is about to be added
+  // The row is about to be added.
+  store_->PrefetchKey(store_->HintFor(Table::kRows, SlotRowKey(context_.slot, row_key)));
   AddTouched(next, row_key).before.Clear();
 }
 

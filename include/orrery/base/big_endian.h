@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -11,11 +12,17 @@ namespace orrery {
 
 // Numbers within keys are big-endian, so that the keys sort by them.
 
-/// Appends the lowest `bytes` bytes of the value. REQUIRES: bytes <= 8.
+/// Writes the lowest `bytes` bytes of the value, and returns their end. REQUIRES: 0 < bytes <= 8.
+inline char* WriteBigEndian(uint64_t value, size_t bytes, char* out) {
+  char digits[sizeof(value)];
+  StoreLittle(__builtin_bswap64(value << (64 - 8 * bytes)), digits);
+  return std::copy_n(digits, bytes, out);
+}
+
+/// Appends them. REQUIRES: bytes <= 8.
 inline void AppendBigEndian(uint64_t value, size_t bytes, std::string* out) {
   char digits[sizeof(value)];
-  StoreLittle(__builtin_bswap64(value), digits);
-  out->append(digits + sizeof(value) - bytes, bytes);
+  out->append(WriteBigEndian(value, sizeof(value), digits) - bytes, bytes);
 }
 
 /// The number in the first eight bytes. Missing bytes count as zero.

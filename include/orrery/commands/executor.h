@@ -20,9 +20,8 @@ class Executor final : public replication::CommandExecutor {
 
   void Execute(const replication::Request& request, storage::Transaction* transaction,
                std::string* reply) override;
-  uint64_t Prefetch(const replication::Request& request, const storage::RowStore& store) const override;
-  uint64_t PrefetchElement(const replication::Request& request,
-                           const storage::RowStore& store) const override;
+  storage::RowHints GuessRows(const replication::Request& request,
+                              const storage::RowStore& store) const override;
   void GuessMisses(const replication::Request& request, bool slot_has_collections,
                    const storage::RowStore& store, std::vector<storage::DiskRead>* reads) const override;
   bool ReadsWholeKeys(const replication::Request& request) const override;
@@ -47,7 +46,6 @@ class Executor final : public replication::CommandExecutor {
     return request.databases != 0 ? request.databases : databases_;
   }
   void Run(const replication::Request& request, storage::Transaction* transaction, resp::ReplyWriter& writer);
-  void PrefetchBatch(const replication::Request& request, const storage::RowStore& store) const;
   void ReportReads(const replication::Request& request, const CommandSpec* spec) const;
 
   const ScriptHost* scripts_ = nullptr;
@@ -56,7 +54,6 @@ class Executor final : public replication::CommandExecutor {
   KeyspaceCounts counts_;
   uint32_t databases_ = kDefaultDatabases;
   size_t reply_bytes_max_ = replication::kReplyBytesMax;
-  mutable std::vector<uint64_t> row_hints_;  ///< of the last batch that was prefetched
 };
 
 }  // namespace orrery::commands

@@ -54,10 +54,9 @@ class PendingRequest {
   uint8_t answers_needed = 0;  ///< R - 1 if it reads
   uint64_t begun_us = 0;       ///< when the entry node sent it, or when it arrived
   uint64_t deadline_us = 0;
-  uint64_t probe_id = 0;      ///< the probe that it waits for; 0: none
-  uint64_t row_hint = 0;      ///< for RowStore::PrefetchRow
-  uint64_t element_hint = 0;  ///< likewise
-  uint64_t load_ticket = 0;   ///< for RowLoader::IsDone
+  uint64_t probe_id = 0;     ///< the probe that it waits for; 0: none
+  uint64_t row_hint = 0;     ///< for RowStore::PrefetchRow
+  uint64_t load_ticket = 0;  ///< for RowLoader::IsDone
 
   // From then on, the reply waits until its data is on enough nodes.
   uint64_t sequence = 0;     ///< SlotQuorum must settle this far

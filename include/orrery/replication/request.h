@@ -175,14 +175,9 @@ class CommandExecutor {
   virtual ~CommandExecutor() = default;
   /// Writes the reply as RESP.
   virtual void Execute(const Request& request, storage::Transaction* transaction, std::string* reply) = 0;
-  /// Starts to prefetch the row that the request will probably read first. To continue, pass the result to
-  /// RowStore::PrefetchRow. 0: there is nothing to prefetch.
-  virtual uint64_t Prefetch(const Request& /*request*/, const storage::RowStore& /*store*/) const {
-    return 0;
-  }
-  /// The same for the first field or member that the request names.
-  virtual uint64_t PrefetchElement(const Request& /*request*/, const storage::RowStore& /*store*/) const {
-    return 0;
+  /// The rows that the request will probably read first, for prefetching.
+  virtual storage::RowHints GuessRows(const Request& /*request*/, const storage::RowStore& /*store*/) const {
+    return {};
   }
   /// Adds the reads that the request will probably need, and that the store lacks. All are of its slot.
   virtual void GuessMisses(const Request& /*request*/, bool /*slot_has_collections*/,

@@ -182,8 +182,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void OnPiece(NodeId from, const PieceMessage& piece);
   void NoteMalformedFrame(NodeId peer);
   void ChoosePieces();
-  struct Ahead;
-  bool ReadAhead(FrameReader* reader, uint64_t left_ms, Ahead* ahead);
+  size_t ReadAhead(FrameReader* reader, uint64_t left_ms);
+  void DeliverAhead(NodeId from, size_t count);
   void Answer(NodeId from, const ProbeMessage& probe);
   void SendAnswer(NodeId from, const ProbeReplyMessage& reply);
   void OnTurnProbe(NodeId from, const TurnProbeMessage& probe);
@@ -243,13 +243,9 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   std::function<void(NodeId, std::string_view)> on_gossip_;
   std::function<void(uint64_t)> on_paused_;
   uint64_t reported_pause_id_ = 0;
-  static constexpr size_t kMessagesAhead = 16;
-  static constexpr size_t kStageMessages = 4;  ///< the distance between two prefetch steps
   struct Ahead {
     Message message;
     std::optional<SlotId> slot;
-    uint64_t row_hint = 0;  ///< for RowStore::PrefetchRow
-    uint64_t key_hint = 0;  ///< likewise, for the summary of an element's key
   };
   struct PeerDelay {
     uint64_t incarnation = 0;
@@ -257,7 +253,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   };
   std::map<NodeId, PeerDelay> delays_;
   std::map<NodeId, std::map<uint16_t, PieceCollector>> pieces_;  ///< by peer and its loop
-  std::array<Ahead, kMessagesAhead> ahead_;                      ///< reused memory of OnFrame
+  std::array<Ahead, SlotPrefetcher::kGroupSize> ahead_;          ///< reused memory of OnFrame
   std::vector<SlotId> touched_;                                  ///< reused memory of CommitTurn
   bool sync_turn_ = false;
   uint64_t ticked_us_;

@@ -111,8 +111,8 @@ class ResidentStore final : public RowStore {
   void AddNumbers(std::map<std::string, uint64_t>* out) const;
 
   Result<std::optional<std::string_view>> View(Table table, std::string_view key) const override;
-  uint64_t PrefetchKey(std::string_view key) const override;
-  void PrefetchAgain(uint64_t hint) const override;
+  uint64_t HintFor(Table table, std::string_view key) const override;
+  void PrefetchKey(uint64_t hint) const override;
   void PrefetchRow(uint64_t hint) const override;
   void Put(Table table, std::string_view key, std::string_view value) override;
   void PutOwned(Table table, std::string_view key, std::string value) override;

@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "orrery/base/inline_bytes.h"
 #include "orrery/base/slot.h"
 
 namespace orrery::storage {
@@ -54,8 +55,8 @@ std::string DbPrefix(uint8_t db);
 /// The slot as two big-endian bytes. All keys of kRows, kCounts, kExpiry and kIndex begin with it.
 std::string SlotPrefix(SlotId slot);
 std::string WithSlot(SlotId slot, std::string_view row_key);
-/// The key of a string's row in Table::kRows. Overwrites *out and reuses its memory.
-void EncodeStringKey(SlotId slot, uint8_t db, std::string_view key, std::string* out);
+/// TagPrefix with the slot before it. For a string, this is the key of its row in Table::kRows.
+InlineBytes StoredTagPrefix(SlotId slot, uint8_t db, std::string_view key, RowTag tag);
 
 inline constexpr size_t kSlotPrefixBytes = 2;
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -30,6 +31,9 @@ enum class Table : uint8_t {
   kJournal,  ///< loop, number -> changes of rows, derived entries and slots that their tables may lack
 };
 inline constexpr size_t kTableCount = 8;
+
+/// The results of RowStore::HintFor for the rows of one command or event. The first 0 ends the list.
+using RowHints = std::array<uint64_t, 4>;
 
 /// Iterates over a table in key order. It must not outlive the store or snapshot that has made it, and is
 /// used on the same thread. key() and value() are valid until the cursor moves.
@@ -101,12 +105,10 @@ class RowStore {
   virtual Result<std::optional<std::string_view>> View(Table table, std::string_view key) const = 0;
   /// Like View, but returns a copy.
   Result<std::optional<std::string>> Get(Table table, std::string_view key) const;
-  /// Prefetching, for callers that are about to View several keys of kRows. First, call PrefetchKey for each
-  /// key: it loads the index entry into the CPU cache. Then pass its results to PrefetchRow, which loads the
-  /// rows themselves.
-  virtual uint64_t PrefetchKey(std::string_view /*key*/) const { return 0; }
-  /// Repeats PrefetchKey, if the index entry may have left the CPU cache since.
-  virtual void PrefetchAgain(uint64_t /*hint*/) const {}
+  /// Prefetching, for callers that are about to use several keys. First get all hints. Then pass them to
+  /// PrefetchKey, which loads the index entries into the CPU cache, and then to PrefetchRow.
+  virtual uint64_t HintFor(Table /*table*/, std::string_view /*key*/) const { return 0; }
+  virtual void PrefetchKey(uint64_t /*hint*/) const {}
   virtual void PrefetchRow(uint64_t /*hint*/) const {}
   virtual void Put(Table table, std::string_view key, std::string_view value) = 0;
   /// Like Put, but takes over the value, so that a large one is not copied.

@@ -1,11 +1,11 @@
 #pragma once
 
-#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "orrery/base/inline_bytes.h"
 #include "orrery/causality/row.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/transaction.h"
@@ -33,21 +33,11 @@ uint64_t OrderOfElementBytes(std::string_view bytes);
 /// A lower bound for all element parts with this hash or a greater one.
 std::string ElementOrderBytes(uint64_t order);
 
-/// The row key of an element. A key of the usual length needs no allocation.
-class ElementRowKey {
+/// The row key of an element.
+class ElementRowKey : public InlineBytes {
  public:
   /// prefix: the storage::TagPrefix of its key.
   ElementRowKey(std::string_view prefix, storage::RowTag tag, std::string_view element);
-  ElementRowKey(const ElementRowKey&) = delete;
-  ElementRowKey& operator=(const ElementRowKey&) = delete;
-
-  /// Points into the object.
-  operator std::string_view() const { return bytes_; }  // NOLINT(google-explicit-constructor)
-
- private:
-  std::string_view bytes_;
-  std::array<char, 128> inline_;
-  std::string longer_;
 };
 
 /// Redis's default limits for the encodings that keep hashes and sets of integers in order.

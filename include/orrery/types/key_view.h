@@ -63,7 +63,7 @@ class KeyView {
   uint64_t Version() const;
   /// No value of the key is newer. O(1).
   causality::HybridTime WrittenAt() const;
-  std::string_view key_prefix() const { return std::string_view(row_key_).substr(0, row_key_.size() - 1); }
+  std::string_view key_prefix() const { return row_key().substr(0, row_key().size() - 1); }
 
   /// Removes every cell that this coordinator sees, of all types, expired ones included. O(1).
   void Remove();
@@ -79,12 +79,14 @@ class KeyView {
 
   /// Reports a keyspace notification about this key. The types report only "new" and expiry themselves.
   void Notify(storage::KeyEventClass kind, std::string_view event) const {
-    if (transaction_->Wants(kind)) NoteEventOfRow(transaction_, kind, event, row_key_);
+    if (transaction_->Wants(kind)) NoteEventOfRow(transaction_, kind, event, row_key());
   }
 
  protected:
   storage::Transaction& transaction() const { return *transaction_; }
-  const std::string& row_key() const { return row_key_; }
+  /// Of the key's string, with and without the slot.
+  std::string_view stored_key() const { return stored_key_; }
+  std::string_view row_key() const { return stored_key().substr(storage::kSlotPrefixBytes); }
   const causality::Row& row() const;
   std::string TagPrefix(storage::RowTag tag) const;
 
@@ -136,7 +138,7 @@ class KeyView {
   causality::HybridTime NewestOf(storage::RowTag tag, const Collections& found) const;
 
   storage::Transaction* transaction_;
-  std::string row_key_;
+  InlineBytes stored_key_;
   bool overwrites_ = false;
   mutable const causality::Row* row_ = nullptr;
   mutable std::optional<Collections> collections_;

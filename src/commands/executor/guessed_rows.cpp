@@ -21,7 +21,6 @@ using storage::RowTag;
 constexpr size_t kGuessesMax = 64;
 constexpr size_t kWholeKeyRows = 512;
 constexpr size_t kFirstKeyRows = 16;
-constexpr uint64_t kPrefetchedStatementsMax = 8;
 
 RowTag TagOfGroup(std::string_view group) {
   if (group == "hash") return RowTag::kHash;
@@ -31,10 +30,34 @@ RowTag TagOfGroup(std::string_view group) {
   return group == "stream" ? RowTag::kStream : RowTag::kString;
 }
 
-uint64_t PrefetchString(SlotId slot, uint8_t db, std::string_view key, const storage::RowStore& store) {
-  static thread_local std::string row_key;
-  storage::EncodeStringKey(slot, db, key, &row_key);
-  return store.PrefetchKey(row_key);
+// The hint for a key's string also serves for its summary.
+uint64_t HintForKey(SlotId slot, uint8_t db, std::string_view key, const storage::RowStore& store) {
+  return store.HintFor(storage::Table::kRows, storage::StoredTagPrefix(slot, db, key, RowTag::kString));
+}
+
+// Calls visit for the first statements of a batch, unless WATCH has just read its keys.
+template <typename Visit>
+void VisitStatements(std::string_view batch, uint64_t count_max, const Visit& visit) {
+  Decoder in(batch);
+  in.GetU8();
+  if (in.GetCount() > 0) return;
+  static thread_local DecodedStatement statement;
+  for (uint64_t left = std::min(in.GetCount(), count_max); left > 0; --left) {
+    DecodeStatement(&in, &statement);
+    if (!in.ok()) return;
+    visit(statement);
+  }
+}
+
+storage::RowHints HintsForBatch(const replication::Request& request, const storage::RowStore& store) {
+  storage::RowHints hints{};
+  size_t count = 0;
+  VisitStatements(request.args[1], hints.size(), [&](const DecodedStatement& statement) {
+    const size_t key = statement.program.sha.empty() ? 1 : kFirstScriptKey;
+    if (key < statement.args.size())
+      hints[count++] = HintForKey(request.slot, statement.db, statement.args[key], store);
+  });
+  return hints;
 }
 
 class MissGuesser {
@@ -50,26 +73,18 @@ class MissGuesser {
     const RowTag tag = has_collections_ ? TagOfGroup(spec->group) : RowTag::kString;
     for (CallKeyWalk walk(*spec, args); walk.valid() && guesses_ < kGuessesMax; walk.Next()) {
       if (spec->routing != RoutingPolicy::kOneKey && SlotOf(args[walk.position()]) != slot_) continue;
-      storage::EncodeStringKey(slot_, db, args[walk.position()], &prefix_);
+      prefix_ = storage::StoredTagPrefix(slot_, db, args[walk.position()], tag);
       const bool lacks_summary =
           has_collections_ &&
           Want(storage::Table::kIndex, std::string_view(prefix_).substr(0, prefix_.size() - 1));
-      prefix_.back() = static_cast<char>(tag);
       tag == RowTag::kString ? void(Want(storage::Table::kRows, prefix_))
                              : ForElements(*spec, args, tag, lacks_summary);
     }
   }
 
   void ForBatch(std::string_view batch) {
-    Decoder in(batch);
-    in.GetU8();
-    if (in.GetCount() > 0) return;  // WATCH has just read the keys
-    static thread_local DecodedStatement statement;
-    for (uint64_t left = std::min<uint64_t>(in.GetCount(), kGuessesMax); left > 0; --left) {
-      DecodeStatement(&in, &statement);
-      if (!in.ok()) return;
-      ForCommand(statement.db, statement.args);
-    }
+    VisitStatements(batch, kGuessesMax,
+                    [this](const DecodedStatement& one) { ForCommand(one.db, one.args); });
   }
 
  private:
@@ -109,42 +124,21 @@ class MissGuesser {
 
 }  // namespace
 
-// Guesses that the first argument is a string key, as it is for most requests.
-uint64_t Executor::Prefetch(const replication::Request& request, const storage::RowStore& store) const {
-  if (request.args.size() < 2) return 0;
-  if (IsInternalRequest(InternalRequest::kBatch, request)) {
-    PrefetchBatch(request, store);
-    return 0;
-  }
-  return PrefetchString(request.slot, request.db, request.args[1], store);
-}
-
-uint64_t Executor::PrefetchElement(const replication::Request& request,
-                                   const storage::RowStore& store) const {
-  const CommandSpec* const spec =
-      request.args.size() > 2 ? CommandTable::Get().Find(request.args[0]) : nullptr;
-  if (spec == nullptr || spec->elements.first == 0 || spec->elements.first >= request.args.size()) return 0;
-  static thread_local std::string prefix;
-  const storage::RowTag tag = TagOfGroup(spec->group);
-  storage::EncodeStringKey(request.slot, request.db, request.args[1], &prefix);
-  prefix.back() = static_cast<char>(tag);
-  return store.PrefetchKey(types::ElementRowKey(prefix, tag, request.args[spec->elements.first]));
-}
-
-void Executor::PrefetchBatch(const replication::Request& request, const storage::RowStore& store) const {
-  // The coordinator keeps only one hint per request, so we prefetch the previous batch's rows ourselves.
-  for (const uint64_t hint : row_hints_) store.PrefetchRow(hint);
-  row_hints_.clear();
-  Decoder in(request.args[1]);
-  in.GetU8();
-  if (in.GetCount() > 0) return;  // WATCH has just read the keys
-  static thread_local DecodedStatement statement;
-  for (uint64_t left = std::min(in.GetCount(), kPrefetchedStatementsMax); left > 0 && in.ok(); --left) {
-    DecodeStatement(&in, &statement);
-    const size_t key = statement.program.sha.empty() ? 1 : kFirstScriptKey;
-    if (key < statement.args.size())
-      row_hints_.push_back(PrefetchString(request.slot, statement.db, statement.args[key], store));
-  }
+// Guesses that the first argument is a key, as it is for most requests.
+storage::RowHints Executor::GuessRows(const replication::Request& request,
+                                      const storage::RowStore& store) const {
+  const replication::Arguments& args = request.args;
+  if (args.size() < 2) return {};
+  if (IsInternalRequest(InternalRequest::kBatch, request)) return HintsForBatch(request, store);
+  storage::RowHints hints{HintForKey(request.slot, request.db, args[1], store)};
+  const CommandSpec* const spec = args.size() > 2 ? CommandTable::Get().Find(args[0]) : nullptr;
+  if (spec == nullptr || spec->elements.first == 0) return hints;
+  const RowTag tag = TagOfGroup(spec->group);
+  const InlineBytes prefix = storage::StoredTagPrefix(request.slot, request.db, args[1], tag);
+  for (size_t i = spec->elements.first, count = 1; i < args.size() && count < hints.size();
+       i += spec->elements.step)
+    hints[count++] = store.HintFor(storage::Table::kRows, types::ElementRowKey(prefix, tag, args[i]));
+  return hints;
 }
 
 void Executor::GuessMisses(const replication::Request& request, bool slot_has_collections,

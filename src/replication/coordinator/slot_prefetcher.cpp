@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "orrery/base/inlined_vector.h"
+
 namespace orrery::replication {
 namespace {
 
@@ -11,8 +13,9 @@ constexpr size_t kStateAhead = 6;
 constexpr size_t kQueuesAhead = 3;
 
 // The first argument is usually the key.
-bool HaveSameKey(const Request& a, const Request& b) {
-  return a.slot == b.slot && a.args.size() > 1 && b.args.size() > 1 && a.args[1] == b.args[1];
+bool HaveSameNameAndKey(const Request& a, const Request& b) {
+  return a.slot == b.slot && a.args.size() > 1 && b.args.size() > 1 && a.args[1] == b.args[1] &&
+         a.args[0] == b.args[0];
 }
 
 }  // namespace
@@ -29,7 +32,7 @@ void SlotPrefetcher::Queues(SlotId id) const {
 // The key was prefetched when the command arrived, but that may be several turns ago.
 void SlotPrefetcher::QueuedKey(SlotId id) const {
   const CoordinatedSlot* slot = slots_[id].get();
-  if (slot != nullptr && !slot->queue.empty()) context_.store->PrefetchAgain(slot->queue.front().row_hint);
+  if (slot != nullptr && !slot->queue.empty()) context_.store->PrefetchKey(slot->queue.front().row_hint);
 }
 
 void SlotPrefetcher::QueuedRow(SlotId id) const {
@@ -38,35 +41,43 @@ void SlotPrefetcher::QueuedRow(SlotId id) const {
 }
 
 // A prefetch waits for its walk through the page tables. These walks overlap only if little code lies between
-// them, so the key is hashed first.
-void SlotPrefetcher::StateAndKey(const std::vector<PendingPtr>& arrived, size_t at) const {
-  PendingRequest& pending = *arrived[at];
-  if (at > 0 && HaveSameKey(pending.request, arrived[at - 1]->request)) return;
-  pending.row_hint = context_.executor->Prefetch(pending.request, *context_.store);
-  State(pending.request.slot);
+// them.
+void SlotPrefetcher::Group(std::span<const Need> needs) const {
+  const storage::RowStore& store = *context_.store;
+  for (const auto& [slot, rows] : needs) {
+    PrefetchBytes(slots_[slot].get(), 1);
+    PrefetchBytes(context_.slots->Find(slot), 1);
+    for (size_t i = 0; i < rows.size() && rows[i] != 0; ++i) store.PrefetchKey(rows[i]);
+  }
+  for (const auto& [slot, rows] : needs) {
+    for (size_t i = 0; i < rows.size() && rows[i] != 0; ++i) store.PrefetchRow(rows[i]);
+  }
 }
 
-void SlotPrefetcher::QueuesAndRow(PendingRequest* pending) const {
-  if (pending->row_hint != 0) context_.store->PrefetchRow(pending->row_hint);
-  Queues(pending->request.slot);
-  const SlotReplica* const replica = context_.slots->Find(pending->request.slot);
-  if (replica != nullptr && replica->collection_rows() > 0)
-    pending->element_hint = context_.executor->PrefetchElement(pending->request, *context_.store);
+void SlotPrefetcher::GroupAt(const std::vector<PendingPtr>& arrived, size_t first) const {
+  absl::InlinedVector<Need, kGroupSize> needs;
+  for (size_t i = first; i < std::min(first + kGroupSize, arrived.size()); ++i) {
+    const Request& request = arrived[i]->request;
+    const bool follows_key_alone = i > first && needs.back().rows[1] == 0;
+    if (follows_key_alone && HaveSameNameAndKey(request, arrived[i - 1]->request)) continue;
+    Pointers(request.slot);
+    needs.push_back({request.slot, context_.executor->GuessRows(request, *context_.store)});
+    arrived[i]->row_hint = needs.back().rows[0];
+  }
+  Group(needs);
 }
 
 void SlotPrefetcher::FirstOf(const std::vector<PendingPtr>& arrived) const {
-  const size_t count = arrived.size();
-  for (size_t i = 0; i < std::min(count, kPointersAhead); ++i) Pointers(arrived[i]->request.slot);
-  for (size_t i = 0; i < std::min(count, kStateAhead); ++i) StateAndKey(arrived, i);
-  for (size_t i = 0; i < std::min(count, kQueuesAhead); ++i) QueuesAndRow(arrived[i].get());
+  GroupAt(arrived, 0);
+  for (size_t i = 0; i < std::min(arrived.size(), kQueuesAhead); ++i) State(arrived[i]->request.slot);
 }
 
 void SlotPrefetcher::AheadOf(const std::vector<PendingPtr>& arrived, size_t at) const {
-  if (at + kStateAhead < arrived.size()) StateAndKey(arrived, at + kStateAhead);
-  if (at + kPointersAhead < arrived.size()) Pointers(arrived[at + kPointersAhead]->request.slot);
-  if (at + kQueuesAhead < arrived.size()) QueuesAndRow(arrived[at + kQueuesAhead].get());
-  if (at + 1 < arrived.size() && arrived[at + 1]->element_hint != 0)
-    context_.store->PrefetchRow(arrived[at + 1]->element_hint);
+  if (const size_t next = at + kQueuesAhead; next < arrived.size()) {
+    if (next % kGroupSize == 0) GroupAt(arrived, next);
+    State(arrived[next]->request.slot);
+  }
+  if (at + 1 < arrived.size()) Queues(arrived[at + 1]->request.slot);
 }
 
 // The commit has pushed the slots out of the nearest caches.

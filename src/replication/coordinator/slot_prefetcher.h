@@ -1,5 +1,6 @@
 #pragma once
 
+#include <span>
 #include <vector>
 
 #include "orrery/base/prefetch.h"
@@ -15,6 +16,13 @@ namespace orrery::replication {
 /// the Coordinator; used on its loop.
 class SlotPrefetcher {
  public:
+  /// What one command or message will probably use.
+  struct Need {
+    SlotId slot = 0;
+    storage::RowHints rows = {};
+  };
+  static constexpr size_t kGroupSize = 16;
+
   SlotPrefetcher(const ShardContext* context, const CoordinatedSlots* slots)
       : context_(*context), slots_(*slots) {}
 
@@ -24,9 +32,11 @@ class SlotPrefetcher {
     context_.slots->PrefetchFind(id);
     context_.placements.PrefetchOwners(id);
   }
-  /// Stage 2: the state itself.
+  /// Stage 2, for several needs at once: their rows, and the pages that have their states.
+  void Group(std::span<const Need> needs) const;
+  /// Stage 3: the state itself.
   void State(SlotId id) const;
-  /// Stage 3: the queues that the next event is added to.
+  /// Stage 4: the queues that the next event is added to.
   void Queues(SlotId id) const;
 
   /// Runs the stages that AheadOf would miss for the first requests. A turn often has only a few.
@@ -39,8 +49,7 @@ class SlotPrefetcher {
   void AheadOfRelease(const std::vector<SlotId>& due, size_t at) const;
 
  private:
-  void StateAndKey(const std::vector<PendingPtr>& arrived, size_t at) const;
-  void QueuesAndRow(PendingRequest* pending) const;
+  void GroupAt(const std::vector<PendingPtr>& arrived, size_t first) const;
   void QueuedKey(SlotId id) const;
   void QueuedRow(SlotId id) const;
 

@@ -1,7 +1,6 @@
 #include "replication/replica/slot_replica.h"
 
 #include <algorithm>
-#include <array>
 #include <span>
 #include <utility>
 #include <vector>
@@ -51,27 +50,15 @@ void CopyWithout(const Row& row, const std::vector<causality::CellId>& removed, 
   }
 }
 
-// Prefetches the rows of an event's next changes, in the store's two stages.
-class RowsAhead {
- public:
-  RowsAhead(const storage::RowStore& store, SlotId slot, std::span<const RowChange> changes)
-      : store_(store), slot_(slot), changes_(changes) {}
+constexpr size_t kPrefetchedRows = 16;
 
-  void PrefetchAfter(size_t at) {
-    for (; next_ < std::min(at + kAhead, changes_.size()); ++next_)
-      hints_[next_ % kAhead] = store_.PrefetchKey(storage::SlotRowKey(slot_, changes_[next_].row_key).view());
-    if (const size_t near = at + kAhead / 2; near < next_) store_.PrefetchRow(hints_[near % kAhead]);
-  }
-
- private:
-  static constexpr size_t kAhead = 8;
-
-  const storage::RowStore& store_;
-  const SlotId slot_;
-  const std::span<const RowChange> changes_;
-  std::array<uint64_t, kAhead> hints_{};
-  size_t next_ = 0;
-};
+void PrefetchFirstRows(const storage::RowStore& store, SlotId slot, std::span<const RowChange> changes) {
+  absl::InlinedVector<uint64_t, kPrefetchedRows> hints;
+  for (const RowChange& change : changes.first(std::min(changes.size(), kPrefetchedRows)))
+    hints.push_back(store.HintFor(Table::kRows, storage::SlotRowKey(slot, change.row_key)));
+  for (const uint64_t hint : hints) store.PrefetchKey(hint);
+  for (const uint64_t hint : hints) store.PrefetchRow(hint);
+}
 
 }  // namespace
 
@@ -408,9 +395,9 @@ Status SlotReplica::ApplyChanges(const Event& event) {
   static thread_local std::vector<RowUpdate> reused;
   std::vector<RowUpdate> updates = std::exchange(reused, {});
   updates.resize(event.changes.size());
-  RowsAhead ahead(*store_, id_, event.changes);
   for (size_t i = 0; i < updates.size(); ++i) {
-    if (updates.size() > 1) ahead.PrefetchAfter(i);
+    if (updates.size() > 1 && i % kPrefetchedRows == 0)
+      PrefetchFirstRows(*store_, id_, std::span(event.changes).subspan(i));
     const RowChange& change = event.changes[i];
     if (change.removed.empty() && observer_->IsKnownAbsent(id_, change.row_key, *store_)) {
       updates[i].before.Clear();

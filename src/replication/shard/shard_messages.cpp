@@ -22,6 +22,17 @@ void SetSentTime(uint64_t frame_left_ms, ForwardMessage* forward) {
   forward->request.sent_ms = frame_left_ms > forward->age_ms ? frame_left_ms - forward->age_ms : 1;
 }
 
+storage::RowHints GuessRowsOf(const Message& message, const storage::RowStore& store) {
+  const auto* const carrier = std::get_if<EventMessage>(&message);
+  const std::string_view row_key = carrier != nullptr ? causality::FirstRowKeyOf(*carrier->event) : "";
+  if (row_key.empty()) return {};
+  const SlotId slot = carrier->event->slot;
+  storage::RowHints hints{store.HintFor(storage::Table::kRows, storage::SlotRowKey(slot, row_key))};
+  if (const auto parts = storage::SplitRowKey(row_key); parts && parts->tag != storage::RowTag::kString)
+    hints[1] = store.HintFor(storage::Table::kIndex, storage::SlotRowKey(slot, parts->key_prefix));
+  return hints;
+}
+
 }  // namespace
 
 void Shard::OnFrame(NodeId peer, std::string_view frame) {
@@ -32,29 +43,11 @@ void Shard::OnFrame(NodeId peer, std::string_view frame) {
     if (context_.stats.clock_refused++ == 0 && context_.log) context_.log(peer.ToHex() + ": " + s.message());
   }
   const uint64_t left_ms = WhenLeftMs(peer, reader);
-  // Each message of a frame usually concerns a different slot, which is not in the cache. Messages are
-  // therefore read ahead, and their memory is prefetched step by step until they are handled.
-  const auto at = [this](size_t place) -> Ahead& { return ahead_[place % kMessagesAhead]; };
   // Only a message with a large value, which takes long to copy, makes a frame this long.
   const size_t long_bytes = frame.size() >= kLongFrameBytes ? frame.size() : 0;
-  size_t read = 0;
-  bool more = true;
-  for (size_t place = 0; more || place < read + 3 * kStageMessages; ++place) {
-    if (more) {
-      context_.work.RunStep(long_bytes, [&] { more = ReadAhead(&reader, left_ms, &at(place)); });
-      read += more ? 1 : 0;
-    }
-    if (const size_t i = place - kStageMessages; place >= kStageMessages && i < read && at(i).slot) {
-      coordinator_.prefetcher().State(*at(i).slot);
-    }
-    if (const size_t i = place - 2 * kStageMessages; place >= 2 * kStageMessages && i < read && at(i).slot) {
-      coordinator_.prefetcher().Queues(*at(i).slot);
-      if (at(i).row_hint != 0) context_.store->PrefetchRow(at(i).row_hint);
-      if (at(i).key_hint != 0) context_.store->PrefetchRow(at(i).key_hint);
-    }
-    if (const size_t i = place - 3 * kStageMessages; place >= 3 * kStageMessages && i < read) {
-      Deliver(peer, &at(i).message);
-    }
+  for (size_t count = ahead_.size(); count == ahead_.size();) {
+    count = context_.work.ResultOf(long_bytes, [&] { return ReadAhead(&reader, left_ms); });
+    DeliverAhead(peer, count);
   }
   context_.stats.unknown_messages += reader.unknown();
   if (!reader.ok()) NoteMalformedFrame(peer);
@@ -84,31 +77,34 @@ void Shard::OnPiece(NodeId from, const PieceMessage& piece) {
   Deliver(from, &message);
 }
 
-bool Shard::ReadAhead(FrameReader* reader, uint64_t left_ms, Ahead* ahead) {
-  if (!reader->Next(&ahead->message)) return false;
-  ahead->slot = SlotOfMessage(ahead->message);
-  ahead->row_hint = ahead->key_hint = 0;
-  if (std::holds_alternative<ReceiptMessage>(ahead->message) ||
-      (std::holds_alternative<AckMessage>(ahead->message) && coordinator_.PrefetchDeferred(*ahead->slot))) {
-    ahead->slot.reset();
-    return true;
+// Each message of a frame usually concerns a different slot, which is not in the cache. So messages are read
+// and prefetched in groups. Returns how many it has read.
+size_t Shard::ReadAhead(FrameReader* reader, uint64_t left_ms) {
+  absl::InlinedVector<SlotPrefetcher::Need, SlotPrefetcher::kGroupSize> needs;
+  size_t count = 0;
+  for (; count < ahead_.size() && reader->Next(&ahead_[count].message); ++count) {
+    auto& [message, slot] = ahead_[count];
+    if (auto* forward = std::get_if<ForwardMessage>(&message)) SetSentTime(left_ms, forward);
+    slot = std::holds_alternative<ReceiptMessage>(message) ? std::nullopt : SlotOfMessage(message);
+    if (std::holds_alternative<AckMessage>(message) && coordinator_.PrefetchDeferred(*slot)) slot.reset();
+    if (!slot) continue;
+    coordinator_.prefetcher().Pointers(*slot);
+    needs.push_back({*slot, GuessRowsOf(message, *context_.store)});
   }
-  if (ahead->slot) coordinator_.prefetcher().Pointers(*ahead->slot);
-  if (auto* forward = std::get_if<ForwardMessage>(&ahead->message)) {
-    SetSentTime(left_ms, forward);
-  } else if (const auto* message = std::get_if<EventMessage>(&ahead->message)) {
-    const std::string_view row_key = causality::FirstRowKeyOf(*message->event);
-    if (!row_key.empty()) {
-      ahead->row_hint = context_.store->PrefetchKey(storage::SlotRowKey(*ahead->slot, row_key).view());
+  coordinator_.prefetcher().Group(needs);
+  return count;
+}
+
+void Shard::DeliverAhead(NodeId from, size_t count) {
+  constexpr size_t kStatesAhead = 4;
+  const SlotPrefetcher& prefetcher = coordinator_.prefetcher();
+  for (size_t i = 0, next = 0; i < count; ++i) {
+    for (; next < std::min(i + kStatesAhead, count); ++next) {
+      if (ahead_[next].slot) prefetcher.State(*ahead_[next].slot);
     }
-    // A summary comes with the string that its key would have.
-    if (const auto parts = storage::SplitRowKey(row_key); parts && parts->tag != storage::RowTag::kString) {
-      constexpr auto kTag = static_cast<char>(storage::RowTag::kString);
-      ahead->key_hint = context_.store->PrefetchKey(
-          storage::SlotRowKey(*ahead->slot, parts->key_prefix, {&kTag, 1}).view());
-    }
+    if (i + 1 < count && ahead_[i + 1].slot) prefetcher.Queues(*ahead_[i + 1].slot);
+    Deliver(from, &ahead_[i].message);
   }
-  return true;
 }
 
 size_t Shard::LoopOf(const Message& message) const {

@@ -73,7 +73,10 @@ class OwnershipTable {
   void PrefetchOwners(SlotId slot) const;
   /// Whether the node owns a placement of the slot that is in service.
   bool InService(SlotId slot, NodeId node) const;
-  size_t PlacementCount(SlotId slot) const { return Owners(slot).size(); }
+  size_t PlacementCount(SlotId slot) const {
+    if (HasRecords(slot)) return slots_[slot].owners.size();
+    return founders_ != nullptr ? founders_->homes_per_slot() : 0;
+  }
   size_t InServiceCount(SlotId slot) const;
   /// The number of placements that count for R: all but new ones that have never been in service.
   size_t ReadPlacements(SlotId slot) const {

@@ -248,15 +248,15 @@ void Entries::Forget(Entry* entry) {
   Free(entry);
 }
 
-std::optional<std::vector<std::string>> Entries::AllKeysOf(Table table, std::string_view prefix,
-                                                           std::string_view end, size_t keys_max) {
+std::optional<PackedStrings> Entries::AllKeysOf(Table table, std::string_view prefix, std::string_view end,
+                                                size_t keys_max) {
   Order& order = OrderOf(table, LeadingSlot(prefix));
   Order::Position at = order.Seek(prefix);
   if (order.GapBefore(at) != Gap::kEmpty) return std::nullopt;
-  std::vector<std::string> keys;
+  PackedStrings keys;
   for (; at != order.entries.end() && IsInRange(**at, prefix, end); ++at) {
     if ((*at)->gap != Gap::kEmpty || keys.size() == keys_max) return std::nullopt;
-    keys.emplace_back((*at)->key());
+    keys.Append((*at)->key());
   }
   return keys;
 }

@@ -13,6 +13,7 @@
 #include <string_view>
 #include <vector>
 
+#include "orrery/base/packed_strings.h"
 #include "orrery/base/prefetch.h"
 #include "orrery/base/slot.h"
 #include "orrery/storage/row_key.h"
@@ -154,8 +155,8 @@ class Entries {
   void Forget(Entry* entry);
   /// All keys that begin with the prefix and sort before `end` (empty: all). Returns nothing if there are
   /// more than keys_max, or if the disk may have others.
-  std::optional<std::vector<std::string>> AllKeysOf(Table table, std::string_view prefix,
-                                                    std::string_view end, size_t keys_max);
+  std::optional<PackedStrings> AllKeysOf(Table table, std::string_view prefix, std::string_view end,
+                                         size_t keys_max);
   /// Forgets the entries whose keys begin with the prefix and sort before `end` (empty: all). The gaps around
   /// them become one, as if these keys had been deleted. If there are more than freed_max, they are *doomed*:
   /// they cannot be found, but keep their memory until FreeDoomed or MakeRoom.

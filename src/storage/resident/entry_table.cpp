@@ -58,9 +58,10 @@ void EntryTable::Erase(const Entry* entry, uint64_t hash) {
     part.Resize(part.buckets.size() / 2);
 }
 
+// A search for a missing key often runs into the next cache line.
 void EntryTable::PrefetchBucket(uint64_t hash) const {
   const Part& part = PartOf(hash);
-  if (part.size > 0) PrefetchBytes(&part.buckets[part.First(hash)], 2 * sizeof(Bucket));
+  if (part.size > 0) PrefetchBytes(&part.buckets[part.First(hash)], 2 * kCacheLineBytes);
 }
 
 void EntryTable::PrefetchEntry(uint64_t hash) const {

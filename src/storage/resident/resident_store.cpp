@@ -98,13 +98,11 @@ void ResidentStore::SetStoredValue(Entry* entry, std::string_view value) const {
                                           : entries_->ClearValue(entry, Entry::State::kUnknown);
 }
 
-uint64_t ResidentStore::PrefetchKey(std::string_view key) const {
-  const uint64_t hash = HashEntry(Table::kRows, key);
-  entries_->table().PrefetchBucket(hash);
-  return hash;
+uint64_t ResidentStore::HintFor(Table table, std::string_view key) const {
+  return HashEntry(table, key);
 }
 
-void ResidentStore::PrefetchAgain(uint64_t hint) const {
+void ResidentStore::PrefetchKey(uint64_t hint) const {
   entries_->table().PrefetchBucket(hint);
 }
 
@@ -219,7 +217,8 @@ void ResidentStore::DeletePrefix(Table table, std::string_view prefix, std::stri
   const bool is_whole_slot = prefix.size() == kSlotPrefixBytes && end.empty();
   if (const auto keys =
           is_whole_slot ? std::nullopt : entries_->AllKeysOf(table, prefix, end, limits_.single_deletions)) {
-    for (const std::string& key : *keys) Delete(table, key);
+    for (size_t i = 0; i < keys->size(); ++i) PrefetchKey(HintFor(table, (*keys)[i]));
+    for (size_t i = 0; i < keys->size(); ++i) Delete(table, (*keys)[i]);
     return;
   }
   disk_->DeletePrefix(table, prefix, end);

@@ -14,20 +14,18 @@ constexpr char kEndOfKey = '\x01';    // after kNul: the key ends; sorts before 
 constexpr int kOrderBits = 48;
 constexpr size_t kOrderBytes = kOrderBits / 8;
 constexpr size_t kDeadlineBytes = 8;
+constexpr size_t kFrameBytes = 1 + kOrderBytes + 2;  // of a key prefix, besides the key
 
-// Every command encodes a key, so this resizes the string once and then fills it. Returns the address of
-// `trailing` more bytes, which the caller must fill.
-char* AppendKeyPrefix(uint8_t db, std::string_view key, size_t trailing, std::string* out) {
-  const auto nuls =
-      key.find(kNul) == std::string_view::npos ? 0 : static_cast<size_t>(std::ranges::count(key, kNul));
-  const size_t start = out->size();
-  out->resize(start + 1 + kOrderBytes + key.size() + nuls + 2 + trailing);
-  char* at = out->data() + start;
+size_t KeyPrefixBytesFor(std::string_view key) {
+  const bool has_nuls = key.find(kNul) != std::string_view::npos;
+  return kFrameBytes + key.size() + (has_nuls ? static_cast<size_t>(std::ranges::count(key, kNul)) : 0);
+}
+
+// Returns the end. bytes: KeyPrefixBytesFor(key).
+char* WriteKeyPrefix(uint8_t db, std::string_view key, size_t bytes, char* at) {
   *at++ = static_cast<char>(db);
-  const uint64_t order = KeyOrder(key);
-#pragma GCC unroll 8
-  for (int shift = kOrderBits - 8; shift >= 0; shift -= 8) *at++ = static_cast<char>(order >> shift);
-  if (nuls == 0) {
+  at = WriteBigEndian(KeyOrder(key), kOrderBytes, at);
+  if (bytes == kFrameBytes + key.size()) {
     at += key.copy(at, key.size());
   } else {
     for (const char byte : key) {
@@ -38,6 +36,13 @@ char* AppendKeyPrefix(uint8_t db, std::string_view key, size_t trailing, std::st
   *at++ = kNul;
   *at++ = kEndOfKey;
   return at;
+}
+
+// Returns the address of `trailing` more bytes, which the caller must fill.
+char* AppendKeyPrefix(uint8_t db, std::string_view key, size_t trailing, std::string* out) {
+  const size_t start = out->size(), bytes = KeyPrefixBytesFor(key);
+  out->resize(start + bytes + trailing);
+  return WriteKeyPrefix(db, key, bytes, out->data() + start);
 }
 
 void AppendRowKey(const RowKey& row_key, std::string* out) {
@@ -80,10 +85,12 @@ std::string EncodeRowKey(SlotId slot, const RowKey& row_key) {
   return out;
 }
 
-void EncodeStringKey(SlotId slot, uint8_t db, std::string_view key, std::string* out) {
-  out->clear();
-  AppendBigEndian(slot, kSlotPrefixBytes, out);
-  AppendRowKey({db, key, RowTag::kString, {}}, out);
+InlineBytes StoredTagPrefix(SlotId slot, uint8_t db, std::string_view key, RowTag tag) {
+  InlineBytes out;
+  const size_t bytes = KeyPrefixBytesFor(key);
+  char* const at = WriteSlotPrefix(slot, out.Reset(kSlotPrefixBytes + bytes + 1));
+  *WriteKeyPrefix(db, key, bytes, at) = static_cast<char>(tag);
+  return out;
 }
 
 std::string KeyPrefix(uint8_t db, std::string_view key) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "orrery/base/check.h"
+#include "orrery/storage/row_key.h"
 
 namespace orrery::types {
 
@@ -51,10 +52,16 @@ class OpenEntries {
   bool is_full() const { return size_ >= kEntriesMax || bytes_ >= kBytesMax; }
   bool has_changes() const { return !changed_.empty(); }
 
-  Entry* Find(std::string_view key, uint64_t hash) const {
+  /// The entry that was found or added last, if it has this slot and rest of a key. A command asks for the
+  /// same entry several times, and this needs no hash.
+  Entry* FindAgain(SlotId slot, std::string_view rest) const {
+    if (last_ == nullptr || storage::LeadingSlot(last_->key_) != slot) return nullptr;
+    return std::string_view(last_->key_).substr(storage::kSlotPrefixBytes) == rest ? last_ : nullptr;
+  }
+  Entry* Find(std::string_view key, uint64_t hash) {
     for (size_t bucket = hash % kBuckets; buckets_[bucket] != 0; bucket = (bucket + 1) % kBuckets) {
       Entry* const entry = pool_[buckets_[bucket] - 1].get();
-      if (entry->hash_ == hash && entry->key_ == key) return entry;
+      if (entry->hash_ == hash && entry->key_ == key) return last_ = entry;
     }
     return nullptr;
   }
@@ -70,10 +77,13 @@ class OpenEntries {
     while (buckets_[entry->bucket_] != 0) entry->bucket_ = (entry->bucket_ + 1) % kBuckets;
     buckets_[entry->bucket_] = static_cast<uint16_t>(size_);
     CountBytes(key.size() + value_bytes);
-    return entry;
+    return last_ = entry;
   }
   /// Undoes the last Add. REQUIRES: that entry is unchanged.
-  void RemoveLast() { buckets_[pool_[--size_]->bucket_] = 0; }
+  void RemoveLast() {
+    buckets_[pool_[--size_]->bucket_] = 0;
+    last_ = nullptr;
+  }
   /// Call this when an entry grows.
   void CountBytes(size_t bytes) {
     bytes_ += bytes;
@@ -96,6 +106,7 @@ class OpenEntries {
     for (size_t i = 0; i < size_; ++i) buckets_[pool_[i]->bucket_] = 0;
     if (std::exchange(has_large_, false)) pool_.clear();
     size_ = bytes_ = 0;
+    last_ = nullptr;
   }
 
  private:
@@ -107,6 +118,7 @@ class OpenEntries {
   std::array<uint16_t, kBuckets> buckets_{};  // index into pool_, plus 1
   std::vector<std::unique_ptr<Entry>> pool_;  // the first size_ are in use
   std::vector<Entry*> changed_;
+  Entry* last_ = nullptr;
   size_t size_ = 0;
   size_t bytes_ = 0;
   bool has_large_ = false;

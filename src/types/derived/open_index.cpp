@@ -87,7 +87,10 @@ void OpenIndex::DeletePrefix(std::string_view prefix) {
 // ---- summaries ----
 
 // Commands on strings look for summaries that do not exist. These get no entry.
-Result<OpenIndex::SummaryEntry*> OpenIndex::OpenSummary(std::string_view key, bool even_if_absent) {
+Result<OpenIndex::SummaryEntry*> OpenIndex::OpenSummary(SlotId slot, std::string_view key_prefix,
+                                                        bool even_if_absent) {
+  if (SummaryEntry* last = summaries_.FindAgain(slot, key_prefix)) return last;
+  const storage::SlotRowKey key(slot, key_prefix);
   const uint64_t hash = Hash64(key);
   if (SummaryEntry* known = summaries_.Find(key, hash)) return known;
   const auto bytes = store_->View(Table::kIndex, key);
@@ -102,13 +105,13 @@ Result<OpenIndex::SummaryEntry*> OpenIndex::OpenSummary(std::string_view key, bo
 }
 
 Result<const KeySummary*> OpenIndex::Summary(SlotId slot, std::string_view key_prefix) {
-  const auto entry = OpenSummary(storage::SlotRowKey(slot, key_prefix).view(), false);
+  const auto entry = OpenSummary(slot, key_prefix, false);
   if (!entry.ok()) return entry.status();
   return *entry == nullptr ? &kNoSummary : &(*entry)->value();
 }
 
 Result<KeySummary*> OpenIndex::ChangeSummary(SlotId slot, std::string_view key_prefix) {
-  const auto entry = OpenSummary(storage::SlotRowKey(slot, key_prefix).view(), true);
+  const auto entry = OpenSummary(slot, key_prefix, true);
   if (!entry.ok()) return entry.status();
   return &(*entry)->Change();
 }
@@ -145,6 +148,7 @@ Result<OpenNode*> OpenIndex::ReadNode(Nodes* nodes, std::string_view key, uint8_
 Result<OpenNode*> OpenIndex::Root(const TreeName& tree) {
   MakeRoom(&upper_nodes_);
   MakeRoom(&leaves_);
+  if (OpenNode* last = upper_nodes_.FindAgain(tree.slot, tree.prefix)) return last;
   return ReadNode(&upper_nodes_, storage::SlotRowKey(tree.slot, tree.prefix).view(), 0);
 }
 

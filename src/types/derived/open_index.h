@@ -68,7 +68,7 @@ class OpenIndex {
     OpenNode* child = nullptr;
   };
 
-  Result<SummaryEntry*> OpenSummary(std::string_view key, bool even_if_absent);
+  Result<SummaryEntry*> OpenSummary(SlotId slot, std::string_view key_prefix, bool even_if_absent);
   template <typename Nodes>
   Result<OpenNode*> ReadNode(Nodes* nodes, std::string_view key, uint8_t level);
   std::string_view NodeKey(const TreeName& tree, uint8_t level, std::string_view separator);

@@ -65,16 +65,10 @@ std::string ElementBytes(RowTag tag, std::string_view element) {
 }
 
 ElementRowKey::ElementRowKey(std::string_view prefix, RowTag tag, std::string_view element) {
-  const size_t size = prefix.size() + (HasElementOrder(tag) ? kElementOrderBytes : 0) + element.size();
-  if (size > inline_.size()) longer_.resize(size);
-  char* at = size > inline_.size() ? longer_.data() : inline_.data();
-  bytes_ = {at, size};
-  at = std::copy(prefix.begin(), prefix.end(), at);
-  if (HasElementOrder(tag)) {
-    const uint64_t order = ElementOrder(element);
-    for (int shift = kElementOrderBits - 8; shift >= 0; shift -= 8) *at++ = static_cast<char>(order >> shift);
-  }
-  std::copy(element.begin(), element.end(), at);
+  char* at = Reset(prefix.size() + (HasElementOrder(tag) ? kElementOrderBytes : 0) + element.size());
+  at += prefix.copy(at, prefix.size());
+  if (HasElementOrder(tag)) at = WriteBigEndian(ElementOrder(element), kElementOrderBytes, at);
+  element.copy(at, element.size());
 }
 
 std::string_view ElementOf(RowTag tag, std::string_view bytes) {

@@ -56,14 +56,15 @@ void NoteEventOfRow(storage::Transaction* transaction, storage::KeyEventClass ki
 }
 
 KeyView::KeyView(storage::Transaction* transaction, uint8_t db, std::string_view key)
-    : transaction_(transaction), row_key_(storage::EncodeRowKey({db, key, RowTag::kString, {}})) {}
+    : transaction_(transaction),
+      stored_key_(storage::StoredTagPrefix(transaction->context().slot, db, key, RowTag::kString)) {}
 
 std::string KeyView::TagPrefix(RowTag tag) const {
-  return storage::WithTag(row_key_, tag);
+  return storage::WithTag(row_key(), tag);
 }
 
 const Row& KeyView::row() const {
-  if (row_ == nullptr) row_ = &transaction_->Get(row_key_);
+  if (row_ == nullptr) row_ = &transaction_->Get(row_key());
   return *row_;
 }
 
@@ -73,8 +74,8 @@ void KeyView::Changed() {
 }
 
 KeyType KeyView::TypeOfString() const {
-  return row().HasValue() && !HasKeyExpired(*transaction_, row_key_, row()) ? KeyType::kString
-                                                                            : KeyType::kNone;
+  return row().HasValue() && !HasKeyExpired(*transaction_, row_key(), row()) ? KeyType::kString
+                                                                             : KeyType::kNone;
 }
 
 const KeyView::Collections& KeyView::FindCollections() const {
@@ -83,8 +84,8 @@ const KeyView::Collections& KeyView::FindCollections() const {
   CountOwnRows(&found);
   found.elements[static_cast<size_t>(RowTag::kHash)] -= found.expired_fields;
   found.expired = found.has_rows[static_cast<size_t>(RowTag::kHead)] &&
-                  HasKeyExpired(*transaction_, row_key_, transaction_->Get(TagPrefix(RowTag::kHead)));
-  if (found.expired_fields > 0) transaction_->NoteDeadlinePassed(row_key_, transaction_->now_ms());
+                  HasKeyExpired(*transaction_, row_key(), transaction_->Get(TagPrefix(RowTag::kHead)));
+  if (found.expired_fields > 0) transaction_->NoteDeadlinePassed(row_key(), transaction_->now_ms());
   found.shown = Resolve(found);
   return found;
 }
@@ -170,7 +171,7 @@ std::optional<uint64_t> KeyView::deadline() const {
 size_t KeyView::StoredBytes() const {
   const KeyType shown = type();
   if (shown > KeyType::kString) return BytesOfRows(transaction_, TagPrefix(TagOfType(shown)), Elements());
-  const size_t bytes = row_key_.size() + causality::EncodeRow(row()).size();
+  const size_t bytes = row_key().size() + causality::EncodeRow(row()).size();
   if (!row().HasChunkedValue()) return bytes;
   const uint64_t chunks = ReadSummary(transaction_, key_prefix()).of(RowTag::kChunk).rows;
   return bytes + BytesOfRows(transaction_, TagPrefix(RowTag::kChunk), chunks);
@@ -178,7 +179,7 @@ size_t KeyView::StoredBytes() const {
 
 uint64_t KeyView::Version() const {
   if (!exists()) return 0;
-  uint64_t version = storage::RowHash(row_key_, causality::EncodeRow(row()));
+  uint64_t version = storage::RowHash(row_key(), causality::EncodeRow(row()));
   if (type() == KeyType::kString) return version;
   version += collections().expired_fields;
   const std::string head = TagPrefix(RowTag::kHead);
@@ -200,9 +201,9 @@ bool KeyView::HasCollectionRows() const {
 void KeyView::NoteIfExpired() const {
   // A value with an expiry takes at least two cells.
   const bool is_expired =
-      row().cells.size() > 1 && row().HasValue() && HasKeyExpired(*transaction_, row_key_, row());
+      row().cells.size() > 1 && row().HasValue() && HasKeyExpired(*transaction_, row_key(), row());
   if (is_expired || (transaction_->MayHaveCollections() && HasExpiredElements())) {
-    NoteExpired(transaction_, row_key_);
+    NoteExpired(transaction_, row_key());
   } else if (HasOnlyExpiredFields()) {
     Notify(storage::KeyEventClass::kHash, "hexpired");
     if (!exists()) Notify(storage::KeyEventClass::kGeneric, "del");
@@ -225,7 +226,7 @@ void KeyView::Remove() {
   if (HasCollectionRows()) {
     transaction_->RemoveScope(key_prefix());
   } else {
-    transaction_->Clear(row_key_);
+    transaction_->Clear(row_key());
   }
   Changed();
 }
@@ -249,13 +250,13 @@ void KeyView::RemoveCollections() {
 
 void KeyView::ExpireAt(uint64_t deadline_ms) {
   const bool is_string = type() == KeyType::kString;
-  SetDeadline(transaction_, is_string ? row_key_ : TagPrefix(RowTag::kHead), deadline_ms);
+  SetDeadline(transaction_, TagPrefix(is_string ? RowTag::kString : RowTag::kHead), deadline_ms);
   Changed();
 }
 
 void KeyView::Persist() {
   const bool is_string = type() == KeyType::kString;
-  RemoveDeadline(transaction_, is_string ? row_key_ : TagPrefix(RowTag::kHead));
+  RemoveDeadline(transaction_, TagPrefix(is_string ? RowTag::kString : RowTag::kHead));
   Changed();
 }
 
@@ -263,12 +264,12 @@ void KeyView::PrepareWrite() {
   // If the summary rules out a string, its row has at most an expiry, which a collection leaves to the purge.
   const bool is_only_collection =
       transaction_->MayHaveCollections() && !collections().may_have_string && exists();
-  const bool string_expired = !is_only_collection && HasKeyExpired(*transaction_, row_key_, row());
+  const bool string_expired = !is_only_collection && HasKeyExpired(*transaction_, row_key(), row());
   const bool collections_expired = transaction_->MayHaveCollections() && collections().expired;
   const bool fields_expired = HasOnlyExpiredFields();
   if (string_expired || collections_expired || fields_expired) NoteIfExpired();
   if (string_expired) {
-    ClearString(transaction_, row_key_);
+    ClearString(transaction_, row_key());
     Changed();
   }
   if (collections_expired || (fields_expired && !exists())) {
