@@ -15,12 +15,10 @@ size_t ReadNearEnd(std::string_view in, uint64_t* v) {
 
 }  // namespace
 
-uint64_t Decoder::GetLongVarint() {
+std::pair<uint64_t, size_t> Decoder::ReadLongVarint(std::string_view in) {
   uint64_t v = 0;
-  const size_t bytes = in_.size() >= kVarintBytesMax ? varint::Read(in_.data(), &v) : ReadNearEnd(in_, &v);
-  if (bytes == 0) return Fail(), 0;
-  in_.remove_prefix(bytes);
-  return v;
+  const size_t bytes = in.size() >= kVarintBytesMax ? varint::Read(in.data(), &v) : ReadNearEnd(in, &v);
+  return {v, bytes};
 }
 
 }  // namespace orrery

@@ -30,6 +30,26 @@ Place DecodePlace(Decoder* in, HybridTime hlc) {
   return place;
 }
 
+inline void SkipDot(Decoder* in) {
+  in->GetU64();
+  in->SkipVarint();
+  in->SkipVarint();
+}
+
+// Passes a cell and returns its payload. Fails if it is of another kind, or has versions.
+inline std::string_view SkimCell(CellKind kind, Decoder* in, Place* place) {
+  const uint8_t first_byte = in->GetU8();
+  if ((first_byte & ~kHasPlace) != static_cast<uint8_t>(kind)) return in->Fail(), std::string_view();
+  SkipDot(in);
+  const HybridTime hlc = in->GetU64();
+  *place = (first_byte & kHasPlace) != 0 ? DecodePlace(in, hlc) : Place();
+  const std::string_view payload = in->GetBytes();
+  if (kind == CellKind::kValue && !in->SkipZero()) {
+    for (uint64_t past = in->GetCount(); past > 0; --past) SkipDot(in);
+  }
+  return payload;
+}
+
 }  // namespace
 
 Cell* Row::Find(const CellId& id) {
@@ -160,25 +180,22 @@ void EncodeRow(const Row& row, std::string* bytes) {
 }
 
 std::optional<std::string_view> SoleValue(std::string_view bytes, Place* place) {
-  constexpr size_t kNodeBytes = 8;
-  if (bytes.size() < kCellBytesMin || bytes[0] != 1) return std::nullopt;
-  const auto kind = static_cast<uint8_t>(bytes[1]);
-  if ((kind & ~kHasPlace) != static_cast<uint8_t>(CellKind::kValue)) return std::nullopt;
-  bytes.remove_prefix(2 + kNodeBytes);
-  for (int numbers = 2; numbers > 0; --numbers) {  // incarnation, counter
-    uint64_t number = 0;
-    const size_t size = bytes.size() < kVarintBytesMax ? 0 : varint::Read(bytes.data(), &number);
-    if (size == 0) return std::nullopt;
-    bytes.remove_prefix(size);
-  }
   Decoder in(bytes);
-  const HybridTime hlc = in.GetU64();
-  const Place found = (kind & kHasPlace) != 0 ? DecodePlace(&in, hlc) : Place();
-  const std::string_view payload = in.GetBytes();
-  // The number of entries in `past` follows the payload.
-  if (!in.SkipZero() || !in.done()) return std::nullopt;
+  if (in.GetU8() != 1) return std::nullopt;
+  Place found;
+  const std::string_view payload = SkimCell(CellKind::kValue, &in, &found);
+  if (!in.done()) return std::nullopt;
   if (place != nullptr) *place = found;
   return payload;
+}
+
+std::optional<ExpiringValue> SoleExpiringValue(std::string_view bytes) {
+  Decoder in(bytes);
+  if (in.GetU8() != 2) return std::nullopt;
+  Place unused;
+  const ExpiringValue found{SkimCell(CellKind::kValue, &in, &unused),
+                            SkimCell(CellKind::kExpiry, &in, &unused)};
+  return in.done() ? std::optional(found) : std::nullopt;
 }
 
 bool DecodeRow(std::string_view bytes, Row* row) {

@@ -72,12 +72,25 @@ TEST(RowTest, SoleValueFindsAnOnlyValue) {
   }
 }
 
+TEST(RowTest, SoleValuesMayHaveAPast) {
+  Cell value = Value(D(1, 4), 10, "v");
+  value.past.Raise(D(2, 8));
+  value.past.Raise(D(3, 1ULL << 40));
+  EXPECT_EQ(SoleValue(EncodeRow(MakeRow({value}))), "v");
+  Cell expiry = Value(D(1, 5), 11, "1234");
+  EXPECT_FALSE(SoleExpiringValue(EncodeRow(MakeRow({value, expiry}))));
+  expiry.kind = CellKind::kExpiry;
+  const std::string bytes = EncodeRow(MakeRow({value, expiry}));
+  const ExpiringValue found = SoleExpiringValue(bytes).value_or(ExpiringValue());
+  EXPECT_EQ(found.value, "v");
+  EXPECT_EQ(found.deadline, "1234");
+  for (size_t n = 0; n < bytes.size(); ++n) EXPECT_FALSE(SoleExpiringValue(bytes.substr(0, n))) << n;
+}
+
 TEST(RowTest, SoleValueRefusesOtherRowsAndTruncations) {
-  Cell with_past = Value(D(1, 4), 10, "v");
-  with_past.past.Raise(D(2, 8));
   const Cell value = Value(D(1, 4), 10, "v");
   const Cell increment = Increment(D(2, 5), 3, "7");
-  for (const Row& row : {Row{}, MakeRow({with_past}), MakeRow({increment}), MakeRow({value, increment})}) {
+  for (const Row& row : {Row{}, MakeRow({increment}), MakeRow({value, increment})}) {
     EXPECT_EQ(SoleValue(EncodeRow(row)), std::nullopt);
   }
   const std::string bytes = EncodeRow(MakeRow({value}));

@@ -7,6 +7,7 @@
 #include "orrery/storage/row_key.h"
 #include "types/string_steps.h"
 #include "types/test_slot.h"
+#include "types/two_replicas.h"
 
 namespace orrery::types {
 namespace {
@@ -24,7 +25,9 @@ std::string Shown(TestSlot& slot) {
   std::string shown;
   slot.Run([&](Transaction& transaction) {
     const StringKey key = At(transaction);
+    const std::optional<std::string> peeked(key.Peek());
     shown = key.exists() ? key.Value() : "(none)";
+    EXPECT_EQ(peeked.value_or(shown), shown);
     EXPECT_EQ(key.exists() ? shown.size() : 0, key.Length());
   });
   return shown;
@@ -47,6 +50,25 @@ size_t CellCount(TestSlot& slot, CellKind kind) {
 }
 
 using Values = std::vector<std::string>;
+
+TEST(StringKeyTest, PeekSeesAStoredValueUntilItExpires) {
+  TestSlot slot;
+  Set(slot, "a", {Lifetime::Kind::kUntil, slot.now_ms() + 1});
+  slot.Run([](Transaction& transaction) { EXPECT_EQ(At(transaction).Peek(), "a"); });
+  slot.Advance(1);
+  EXPECT_EQ(Shown(slot), "(none)");
+}
+
+using StringTypeTest = TwoReplicas<StringKey, 'k'>;
+
+TEST_F(StringTypeTest, PeekYieldsToOwnChanges) {
+  RunEverywhere([](StringKey& key) { key.Set("a", Lifetime::Forever()); });
+  RunEverywhere([](StringKey& key) {
+    EXPECT_EQ(key.Peek(), "a");
+    key.Remove();
+    EXPECT_EQ(key.Peek(), std::nullopt);
+  });
+}
 
 TEST(StringKeyTest, AnAbsentKeyHasNothing) {
   TestSlot slot;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "orrery/base/varint.h"
 
@@ -92,7 +93,15 @@ class Decoder {
       in_.remove_prefix(1);
       return v;
     }
-    return GetLongVarint();
+    const auto [v, bytes] = ReadLongVarint(in_);
+    if (bytes == 0) return Fail(), 0;
+    in_.remove_prefix(bytes);
+    return v;
+  }
+  void SkipVarint() {
+    uint64_t unused = 0;
+    const size_t bytes = in_.size() >= kVarintBytesMax ? varint::Read(in_.data(), &unused) : 0;
+    bytes != 0 ? in_.remove_prefix(bytes) : void(GetVarint());
   }
   int64_t GetSigned() {
     uint64_t v = GetVarint();
@@ -135,7 +144,10 @@ class Decoder {
     in_.remove_prefix(sizeof(T));
     return v;
   }
-  uint64_t GetLongVarint();
+  /// The value and its length, which is 0 if it is malformed. Static, so that a decoder can stay in
+  /// registers.
+  static std::pair<uint64_t, size_t> ReadLongVarint(std::string_view in);
+
   std::string_view in_;
   bool ok_ = true;
 };

@@ -119,9 +119,16 @@ std::string EncodeRow(const Row& row);
 void EncodeRow(const Row& row, std::string* bytes);
 /// Reuses the memory of *row. Returns false if the bytes are malformed; *row is then unspecified.
 [[nodiscard]] bool DecodeRow(std::string_view bytes, Row* row);
-/// The payload of an encoded row, if its only cell is a plain value without a past. Most rows are like this.
+/// The payload of an encoded row, if its only cell is a plain value. Most rows are like this.
 /// Also sets *place, if that is given. Returns nullopt for all other rows: callers then use DecodeRow. This
 /// takes a fraction of DecodeRow's time, because it skips the dot and copies nothing.
 std::optional<std::string_view> SoleValue(std::string_view bytes, Place* place = nullptr);
+
+struct ExpiringValue {
+  std::string_view value;
+  std::string_view deadline;
+};
+/// The same for a row that has a plain value and then an expiry.
+std::optional<ExpiringValue> SoleExpiringValue(std::string_view bytes);
 
 }  // namespace orrery::causality

@@ -157,6 +157,8 @@ class Transaction {
   /// The row as this command sees it; empty if it does not exist. The reference is valid until
   /// the row changes.
   const causality::Row& Get(std::string_view row_key);
+  /// Whether the command sees just what the store has.
+  bool is_untouched() const { return touched_.empty() && scopes_.empty(); }
   /// Lets later calls skip reading this row. REQUIRES: it does not exist, or this command has touched it.
   void NoteAbsent(std::string_view row_key);
   /// Calls visit for each row whose key begins with prefix, in order, until it returns false. Begins

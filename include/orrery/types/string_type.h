@@ -34,6 +34,9 @@ class StringKey : public KeyView {
   /// What GET returns. The result points into the row, or into *scratch, and is valid until either
   /// changes. REQUIRES: exists().
   std::string_view Show(std::string* scratch) const;
+  /// The same for the usual string, without decoding its row. The result is valid until the transaction's
+  /// next use. nullopt says nothing about the key.
+  std::optional<std::string_view> Peek() const;
   std::string Value() const;
   /// 0 if the key does not exist.
   size_t Length() const;

@@ -14,9 +14,17 @@ using types::KeyType;
 using types::Lifetime;
 using types::StringKey;
 
+bool ReplyIfUsual(CommandContext& context, const StringKey& key) {
+  const std::optional<std::string_view> value = key.Peek();
+  if (!value) return false;
+  context.CountLookup(true);
+  context.reply.BulkString(*value);
+  return true;
+}
+
 void Get(CommandContext& context) {
   const StringKey key = KeyAt(context, 1);
-  if (TypeFits(context, key, KeyType::kString)) ReplyValue(context, key);
+  if (!ReplyIfUsual(context, key) && TypeFits(context, key, KeyType::kString)) ReplyValue(context, key);
 }
 
 void GetDel(CommandContext& context) {
@@ -161,6 +169,7 @@ void MGet(CommandContext& context) {
   context.reply.Array(context.argc() - 1);
   for (size_t i = 1; i < context.argc(); ++i) {
     const StringKey key = KeyAt(context, i);
+    if (ReplyIfUsual(context, key)) continue;
     // A reply that will be too large is refused before any large value is copied.
     if (key.type() == KeyType::kString && key.is_chunked() && !std::exchange(is_measured, true) &&
         !context.reply.HasRoomFor(LengthOfValues(context, i)))

@@ -8,6 +8,7 @@
 #include "orrery/base/numbers.h"
 #include "orrery/types/element.h"
 #include "orrery/types/expiry.h"
+#include "orrery/types/key_summary.h"
 #include "types/keys/wide_integer.h"
 #include "types/values/strings/chunked_value.h"
 
@@ -58,6 +59,22 @@ std::string_view StringKey::Show(std::string* scratch) const {
   if (ChunkedCell() == nullptr) return ShowValue(row(), scratch);
   *scratch = Value();
   return *scratch;
+}
+
+std::optional<std::string_view> StringKey::Peek() const {
+  storage::Transaction& reader = transaction();
+  reader.MayTakeBreak();
+  if (!reader.is_untouched() && !ORRERY_MUTATION("peeks-miss-own-changes")) return std::nullopt;
+  if (reader.MayHaveCollections() && !ReadSummary(&reader, key_prefix()).empty()) return std::nullopt;
+  const auto bytes = reader.store_before().View(storage::Table::kRows, stored_key());
+  if (!bytes.ok()) reader.Fail(bytes.status());
+  if (!bytes.ok() || !*bytes) return std::nullopt;
+  reader.CountBytes((*bytes)->size());
+  if (const auto value = causality::SoleValue(**bytes)) return value;
+  const auto expiring = causality::SoleExpiringValue(**bytes);
+  const bool is_alive =
+      expiring && std::cmp_greater(ParseInteger(expiring->deadline).value_or(0), reader.now_ms());
+  return is_alive ? std::optional(expiring->value) : std::nullopt;
 }
 
 std::string StringKey::Value() const {
