@@ -33,7 +33,9 @@ orrery_test(simulation_scenarios_test
           scenarios/lone_home_scenarios.cpp scenarios/partition_scenarios.cpp scenarios/scenario.cpp scenarios/stream_scenarios.cpp scenarios/transaction_scenarios.cpp scenarios/transfer_scenarios.cpp
           scenarios/trim_scenarios.cpp
           scenarios/eviction_scenarios.cpp
-          scenarios/node_scenarios.cpp scenarios/time_scenarios.cpp scenarios/in_place_scenarios.cpp scenarios/long_work_scenarios.cpp scenarios/large_string_scenarios.cpp scenarios/user_scenarios.cpp
+          scenarios/node_scenarios.cpp scenarios/time_scenarios.cpp scenarios/in_place_scenarios.cpp
+          scenarios/long_work_scenarios.cpp scenarios/large_string_scenarios.cpp scenarios/user_scenarios.cpp
+          scenarios/disk_read_scenarios.cpp
           scenarios/receipt_scenarios.cpp scenarios/restart_scenarios.cpp scenarios/zone_scenarios.cpp
   DEPS orrery_simulation)
 

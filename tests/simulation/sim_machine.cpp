@@ -69,7 +69,7 @@ bool SimMachine::TakesWrites() {
 std::unique_ptr<storage::RowStore> SimMachine::OpenStore(storage::RowStoreOptions options) {
   return node_.disk().OpenShard([this, post = std::move(options.post)](std::function<void()> task) {
     const uint64_t delay_us = 1 + node_.chance().Below(node_.chance().Below(8) == 0 ? 20'000 : 300);
-    loop(0).After(delay_us, [post, task = std::move(task)] { post(task); });
+    loop(0).After(delay_us + node_.read_delay_us(), [post, task = std::move(task)] { post(task); });
   });
 }
 

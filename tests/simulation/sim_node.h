@@ -64,6 +64,9 @@ class SimNode {
   /// The disk accepts writes but syncs none of them, so everything stays unsynced until the stall ends.
   /// Commits that must be on disk do not wait for it.
   void StallSyncs(bool stalled) { syncs_stalled_ = stalled; }
+  /// Reads that other threads begin from now on take so much longer.
+  void DelayReads(uint64_t us) { read_delay_us_ = us; }
+  uint64_t read_delay_us() const { return read_delay_us_; }
 
   // Events of the network.
   void OnLinkUp(size_t loop, SimNode& peer, size_t peer_loop);
@@ -161,6 +164,7 @@ class SimNode {
   uint64_t syncs_planned_ = 0;
   std::optional<uint32_t> weight_;
   bool paused_ = false;
+  uint64_t read_delay_us_ = 0;
   bool syncs_stalled_ = false;  ///< the machine's state; survives restarts
   bool is_quiet_ = false;
   bool is_ending_turn_ = false;

@@ -26,9 +26,13 @@ void CatchUp::OnEvent(NodeId from, const EventMessage& message) {
   if (context_.IsPaused(slot) && ORRERY_MUTATION("paused-slots-take-events")) return TakeEvent(from, message);
   if (context_.walked.Contains(slot) && ORRERY_MUTATION("walked-slots-take-events"))
     return TakeEvent(from, message);
-  const bool must_wait = context_.IsOccupied(slot) || (!waiting_.empty() && waiting_.contains(slot)) ||
-                         (NeedsStoringAhead(*message.event) && from != context_.self.node);
-  must_wait ? KeepInLine(from, message) : TakeEvent(from, message);
+  const bool is_remote = from != context_.self.node;
+  const RowLoader::Ticket rows =
+      is_remote && !ORRERY_MUTATION("events-read-on-the-loop") ? loader_.Ask(*message.event) : 0;
+  const bool must_wait = rows != 0 || context_.IsOccupied(slot) ||
+                         (!waiting_.empty() && waiting_.contains(slot)) ||
+                         (is_remote && NeedsStoringAhead(*message.event));
+  must_wait ? KeepInLine({from, message, rows}) : TakeEvent(from, message);
 }
 
 void CatchUp::TakeEvent(NodeId from, const EventMessage& message) {

@@ -13,6 +13,7 @@
 #include "replication/catch_up/merge_source.h"
 #include "replication/catch_up/missing_events_sender.h"
 #include "replication/catch_up/slot_repair.h"
+#include "replication/context/row_loader.h"
 #include "replication/context/shard_context.h"
 #include "replication/replica/merge_walk.h"
 
@@ -106,7 +107,7 @@ class CatchUp {
   void OnViewChanged();
   /// Call this about every tenth of a second.
   void Tick(uint64_t now_us);
-  /// Takes the events that have waited for their slots, if these are no longer occupied.
+  /// Takes the events that have waited for an occupied slot or for the disk, if they can be applied now.
   /// A large one is first stored, a piece in each call.
   void TakeWaitingEvents();
   /// Goes on with the long work of events, merges and images. Call this last in each turn, so that a slot
@@ -114,7 +115,8 @@ class CatchUp {
   void ApplyNextSlice();
   bool has_work() const {
     if (!context_.walked.empty() || source_.is_preparing()) return true;
-    return !has_slice_failed_ && (context_.slots->unfinished() > 0 || !waiting_.empty());
+    return !has_slice_failed_ &&
+           (context_.slots->unfinished() > 0 || (!waiting_.empty() && HasEventsWithRows()));
   }
   /// Queues the turn's acknowledgements. Call this after the last event of the turn and before the commit.
   void FlushAcks();
@@ -136,8 +138,13 @@ class CatchUp {
     bool operator==(const Ack&) const = default;
   };
 
+  struct WaitingEvent {
+    NodeId from;
+    EventMessage message;
+    RowLoader::Ticket rows = 0;
+  };
   struct WaitingEvents {
-    std::deque<std::pair<NodeId, EventMessage>> events;  ///< with their senders
+    std::deque<WaitingEvent> events;
     size_t bytes = 0;
   };
 
@@ -158,7 +165,8 @@ class CatchUp {
 
   // catch_up_slices.cpp
   bool NeedsStoringAhead(const causality::EncodedEvent& event) const;
-  void KeepInLine(NodeId from, const EventMessage& message);
+  bool HasEventsWithRows() const;
+  void KeepInLine(WaitingEvent event);
   void TakeWaitingEvents(SlotId slot);
   bool Vacate(SlotId slot);
   void AfterSlice(SlotId slot, const Status& status);
@@ -182,6 +190,7 @@ class CatchUp {
   MergeSource source_;
   AntiEntropy anti_entropy_;
   SlotRepair repair_;
+  RowLoader loader_{&context_};
   std::vector<Ack> acks_;
   std::bitset<kSlotCount> acked_;  ///< at least the slots in acks_
   std::map<std::pair<NodeId, SlotId>, uint64_t> asked_us_;

@@ -1,4 +1,4 @@
-// Goes on with unfinished events and merges, and keeps the events of occupied slots in line.
+// Goes on with unfinished events and merges, and keeps events in line until their slots can take them.
 
 #include <algorithm>
 #include <utility>
@@ -29,12 +29,18 @@ bool CatchUp::NeedsStoringAhead(const causality::EncodedEvent& event) const {
   return !replica.is_aside() && replica.Classify(event.dot) == SlotReplica::Fit::kNext;
 }
 
-void CatchUp::KeepInLine(NodeId from, const EventMessage& message) {
-  ORRERY_MARK("event waited for an occupied slot");
-  const SlotId slot = message.event->slot;
+// The end of a read wakes the loop by itself.
+bool CatchUp::HasEventsWithRows() const {
+  return std::ranges::any_of(
+      waiting_, [this](const auto& entry) { return !loader_.IsRunning(entry.second.events.front().rows); });
+}
+
+void CatchUp::KeepInLine(WaitingEvent event) {
+  if (event.rows == 0) ORRERY_MARK("event waited for an occupied slot");
+  const SlotId slot = event.message.event->slot;
   WaitingEvents& waiting = waiting_[slot];
-  waiting.events.emplace_back(from, message);
-  waiting.bytes += WaitingBytesOf(*message.event);
+  waiting.bytes += WaitingBytesOf(*event.message.event);
+  waiting.events.push_back(std::move(event));
   while (waiting_.contains(slot) && waiting_.at(slot).bytes > kWaitingBytesMax) {
     if (!Vacate(slot)) return static_cast<void>(waiting_.erase(slot));  // catching up brings them again
     TakeWaitingEvents(slot);
@@ -42,6 +48,7 @@ void CatchUp::KeepInLine(NodeId from, const EventMessage& message) {
 }
 
 void CatchUp::TakeWaitingEvents() {
+  loader_.Start();
   for (auto next = waiting_.begin(); next != waiting_.end();) TakeWaitingEvents((next++)->first);
 }
 
@@ -49,7 +56,8 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
   WaitingEvents& waiting = waiting_.at(slot);
   for (; !waiting.events.empty(); waiting.events.pop_front()) {
     if (context_.IsOccupied(slot)) return;
-    const auto& [from, message] = waiting.events.front();
+    const auto& [from, message, rows] = waiting.events.front();
+    if (!loader_.IsDone(rows) && waiting.bytes <= kWaitingBytesMax) return;
     if (NeedsStoringAhead(*message.event) && !context_.slots->StoreAhead(message.event)) return;
     waiting.bytes -= WaitingBytesOf(*message.event);
     TakeEvent(from, message);

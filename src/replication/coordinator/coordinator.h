@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "replication/catch_up/catch_up.h"
+#include "replication/context/row_loader.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/blocked_requests.h"
 #include "replication/coordinator/commit_tracker.h"
@@ -18,7 +19,6 @@
 #include "replication/coordinator/read_quorum.h"
 #include "replication/coordinator/replicator.h"
 #include "replication/coordinator/request_runner.h"
-#include "replication/coordinator/row_loader.h"
 #include "replication/coordinator/slot_prefetcher.h"
 #include "replication/hints/hint_service.h"
 #include "replication/protocol/messages.h"

@@ -3,9 +3,9 @@
 #include <cstdint>
 #include <vector>
 
+#include "replication/context/row_loader.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/pending_queue.h"
-#include "replication/coordinator/row_loader.h"
 #include "replication/protocol/step.h"
 #include "replication/slots/slot_map.h"
 
