@@ -16,7 +16,7 @@ orrery_test(storage_test
     pending_batch_test.cpp
     range_deletion_cleaner_test.cpp
     resident_model_test.cpp
-    resident_store_test.cpp
+    resident_store_test.cpp warm_up_test.cpp
     rocks_rescue_test.cpp
     rocks_wipe_test.cpp
     rocks_database_test.cpp

@@ -15,6 +15,7 @@
 #include "orrery/storage/disk_read.h"
 #include "orrery/storage/resident_store.h"
 #include "orrery/storage/row_key.h"
+#include "orrery/storage/stored_row.h"
 #include "storage/memory_database.h"
 #include "storage/store_harness.h"
 
@@ -58,6 +59,17 @@ class ResidentModel {
     const auto delay = [this](std::function<void()> task) { reads_.push_back(std::move(task)); };
     store_ = std::make_unique<ResidentStore>(database_.OpenShard(delay), JournalId(), limits_);
     Expect(store_->Recover().ok(), "recovery");
+  }
+  // It begins at any time, so that it meets all kinds of entries.
+  void WarmUp() {
+    store_->BeginWarmUp([this](SlotId slot) -> std::optional<RowTotals> {
+      if (slot >= kSlots) return std::nullopt;
+      RowTotals totals;
+      for (const auto& [key, value] : Range(now_[0], SlotPrefix(slot), SlotPrefix(slot)))
+        totals.Add(RowHash(key.substr(kSlotPrefixBytes), value));
+      return totals;
+    });
+    store_->Tick();
   }
 
   std::string DrawKey() {
@@ -218,6 +230,7 @@ class ResidentModel {
   void Step() {
     const size_t t = random_.Below(kUsed.size());
     const uint64_t dice = random_.Below(1000);
+    if (dice < 10) return WarmUp();
     if (dice < 50) return ChangeSlotState();
     if (dice < 130) return ReadAhead(t);
     if (dice < 550) return Change(t);
@@ -276,7 +289,7 @@ INSTANTIATE_TEST_SUITE_P(All, ResidentMutationDeathTest,
                                          "journal-overrides-a-stored-value", "patch-without-a-base",
                                          "range-deletion-not-journaled", "record-deleted-early",
                                          "read-replaces-a-dirty-entry", "slot-state-not-journaled",
-                                         "runs-jump-over-gaps", "stale-read-kept",
+                                         "runs-jump-over-gaps", "stale-read-kept", "stale-slot-warmed",
                                          "walk-loads-deleted-keys"));
 #endif
 

@@ -31,7 +31,9 @@ struct DiskRead {
   /// Fills in the outcome of a walk.
   void TakeRows(Cursor* cursor) {
     constexpr size_t kBytesMax = size_t{256} << 10;
+    constexpr size_t kValueBytesMax = size_t{16} << 20;  // memory would not keep a larger one
     for (size_t bytes = 0; cursor->Valid() && rows.size() < rows_max && bytes < kBytesMax; cursor->Next()) {
+      if (cursor->value().size() > kValueBytesMax) break;
       rows.emplace_back(cursor->key(), cursor->value());
       bytes += cursor->value().size();
     }

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "orrery/storage/row_observer.h"
 #include "orrery/storage/row_store.h"
 
 namespace orrery::storage {
@@ -21,6 +22,7 @@ class Entries;
 class Entry;
 class RowJournal;
 class SlotWrites;
+class WarmUp;
 }  // namespace resident
 class ScanProgress;
 
@@ -51,6 +53,8 @@ struct ResidentLimits {
   size_t freed_per_turn = 1024;
   /// How much a walk loads at a time.
   size_t load_bytes = size_t{256} << 10;
+  /// How much a warm-up loads between two ticks.
+  size_t warmed_bytes_per_tick = size_t{2} << 20;
 
   /// A larger value does not stay in memory.
   size_t ValueBytesMax() const {
@@ -94,7 +98,12 @@ class ResidentStore final : public RowStore {
   /// a full disk. kCorruption: changes of any slot may be missing.
   [[nodiscard]] Status Recover();
 
-  /// Makes the records older. The default limits expect ten calls a second.
+  /// The current totals of a slot's rows; nullopt if the slot is not worth loading.
+  using TotalsOf = std::function<std::optional<RowTotals>(SlotId slot)>;
+  /// The next ticks load the slots into memory, as far as they fit. Only the first call counts.
+  void BeginWarmUp(TotalsOf totals_of);
+
+  /// Makes the records older, and goes on with the warm-up. The default limits expect ten calls a second.
   void Tick();
   /// Keeps the journal below this size, too. Call it regularly: a long journal shrinks by a quarter at each
   /// call, so that no commit has to checkpoint all of it.
@@ -174,12 +183,13 @@ class ResidentStore final : public RowStore {
   const std::unique_ptr<resident::SlotWrites> writes_;
   std::unique_ptr<resident::RowJournal> journal_;
   std::unique_ptr<resident::Checkpointer> checkpointer_;
+  std::unique_ptr<resident::WarmUp> warm_up_;
   Status failure_;
 
   mutable uint64_t hits_ = 0;
   mutable uint64_t misses_ = 0;
   struct {
-    std::atomic<uint64_t> hits, misses, entries, bytes, dirty_bytes, journal_bytes;
+    std::atomic<uint64_t> hits, misses, entries, bytes, dirty_bytes, journal_bytes, cold_slots;
   } published_;
 };
 

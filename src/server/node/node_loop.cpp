@@ -126,6 +126,7 @@ Status NodeLoop::Open(replication::ClusterViewPtr view) {
   OnConfig(*config);
   loop_.OnTurnEnd([this] { EndTurn(); });
   TickStore();
+  store_->BeginWarmUp(std::bind_front(&NodeLoop::TotalsOf, this));
   MeasureLoad();
   if (shared_.instruments->keeps_facts) {
     board_.Measure();
@@ -307,6 +308,12 @@ void NodeLoop::WatchOtherLoops() {
   shared_.log->Warning("{}",
                        hangs ? "The disk hangs: a write is stuck. This node serves nothing until it completes"
                              : "The disk is responding again");
+}
+
+std::optional<storage::RowTotals> NodeLoop::TotalsOf(SlotId slot) const {
+  const replication::SlotReplica* const replica = opened() ? shard_->slots().Find(slot) : nullptr;
+  if (replica == nullptr || replica->is_aside()) return std::nullopt;
+  return storage::RowTotals{replica->row_count(), replica->digest()};
 }
 
 // Each tick starts a burst of checkpoints, so frequent ticks keep the bursts short.

@@ -95,6 +95,7 @@ class NodeLoop final : private runtime::PeerEvents, private replication::LoopMes
   void StartWatch();
   void WatchOtherLoops();
   void ApplyCuts();
+  std::optional<storage::RowTotals> TotalsOf(SlotId slot) const;
   void TickStore();
   void MeasureFacts();
   void MeasureLoad();

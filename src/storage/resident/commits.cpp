@@ -9,6 +9,7 @@
 #include "storage/resident/checkpointer.h"
 #include "storage/resident/entries.h"
 #include "storage/resident/row_journal.h"
+#include "storage/resident/warm_up.h"
 #include "storage/rows/failed_reads.h"
 #include "storage/rows/scan_progress.h"
 
@@ -39,6 +40,7 @@ void ResidentStore::SyncSoon(std::function<void(Status)> done) {
 void ResidentStore::Fail(const Status& cause) {
   if (!failure_.ok()) return;
   failure_ = cause;
+  if (warm_up_ != nullptr) warm_up_->Stop();
   entries_->Clear();
   NewJournal();
 }
@@ -53,6 +55,7 @@ void ResidentStore::NewJournal() {
 
 void ResidentStore::Tick() {
   checkpointer_->Tick();
+  if (warm_up_ != nullptr) warm_up_->Tick();
 }
 
 void ResidentStore::CapJournal(size_t bytes) {
@@ -92,6 +95,7 @@ bool ResidentStore::PrepareSnapshot(SlotId slot, size_t rows_max) {
 
 void ResidentStore::ForgetCachedRows() {
   CheckpointAll();
+  if (warm_up_ != nullptr) warm_up_->Stop();
   entries_->Clear();
   disk_->ForgetCachedRows();
 }

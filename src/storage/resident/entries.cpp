@@ -104,9 +104,21 @@ void Entries::OrderLateEntries(SlotId slot) {
 }
 
 void Entries::NoteEmpty(Table table, SlotId slot) {
+  if (OrderOf(table, slot).entries.empty()) NoteComplete(table, slot);
+}
+
+void Entries::NoteComplete(Table table, SlotId slot) {
   Order& order = OrderOf(table, slot);
-  if (!order.entries.empty()) return;
   order.first_gap = Gap::kEmpty;
+  for (auto at = order.entries.begin(); at != order.entries.end();) {
+    (*at)->gap = Gap::kEmpty;
+    if ((*at)->state() == Entry::State::kPresent) {
+      ++at;
+    } else {
+      ClearValue(*at, Entry::State::kAbsent);
+      at = DropIfNeedless(&order, at);
+    }
+  }
   complete_[NumberOf(table)].Add(slot);
 }
 

@@ -107,6 +107,8 @@ class Entries {
   bool IsComplete(Table table, SlotId slot) const { return complete_[NumberOf(table)].Has(slot); }
   /// Says that the disk has no keys of this table and slot. Ignored if the order has entries.
   void NoteEmpty(Table table, SlotId slot);
+  /// Says that each key of this table and slot has an entry with its value. REQUIRES: no cursor is open.
+  void NoteComplete(Table table, SlotId slot);
   /// The entry that was read last, or null. It is pinned, because a view outlives the calls of cursors.
   Entry* viewed() const { return viewed_; }
   void set_viewed(Entry* entry) { viewed_ = entry; }
@@ -117,6 +119,11 @@ class Entries {
 
   /// Makes a clean entry that is in no order, in the state kUnknown. REQUIRES: the key has none.
   Entry* Add(Table table, std::string_view key, uint64_t hash, size_t value_bytes);
+  Entry* FindOrAdd(Table table, std::string_view key, size_t value_bytes) {
+    const uint64_t hash = HashEntry(table, key);
+    Entry* const known = Find(table, key, hash);
+    return known != nullptr ? known : Add(table, key, hash, value_bytes);
+  }
   /// Puts the entry into its order, if it is not there. Returns what was known of its gap.
   Gap AddToOrder(Entry* entry);
   /// The same, if the caller has found the entry that comes next. REQUIRES: !entry->is_ordered.

@@ -8,8 +8,15 @@
 #include "storage/resident/entries.h"
 #include "storage/resident/resident_cursor.h"
 #include "storage/resident/slot_writes.h"
+#include "storage/resident/warm_up.h"
 
 namespace orrery::storage {
+
+void ResidentStore::BeginWarmUp(TotalsOf totals_of) {
+  const resident::WarmUp::Parts parts{entries_.get(), disk_.get(), writes_.get(), &limits_};
+  if (failure_.ok() && warm_up_ == nullptr)
+    warm_up_ = std::make_unique<resident::WarmUp>(parts, std::move(totals_of));
+}
 
 bool ResidentStore::MayLack(SlotId slot) const {
   return !entries_->IsComplete(Table::kRows, slot) || !entries_->IsComplete(Table::kIndex, slot);

@@ -13,6 +13,7 @@
 #include "storage/resident/resident_cursor.h"
 #include "storage/resident/row_journal.h"
 #include "storage/resident/slot_writes.h"
+#include "storage/resident/warm_up.h"
 #include "storage/rows/failed_reads.h"
 
 namespace orrery::storage {
@@ -141,9 +142,7 @@ resident::Entry* ResidentStore::FindOrAdd(Table table, std::string_view key, siz
   progress_->CountRow();
   Entry* const viewed = entries_->viewed();
   if (viewed != nullptr && viewed->table() == table && viewed->key() == key) return viewed;
-  const uint64_t hash = HashEntry(table, key);
-  Entry* const entry = entries_->Find(table, key, hash);
-  return entry != nullptr ? entry : entries_->Add(table, key, hash, value_bytes);
+  return entries_->FindOrAdd(table, key, value_bytes);
 }
 
 bool ResidentStore::GoesToJournal(size_t value_bytes) const {
@@ -287,6 +286,7 @@ void ResidentStore::Publish() {
   published_.entries.store(entries_->table().size(), std::memory_order_relaxed);
   published_.bytes.store(entries_->bytes(), std::memory_order_relaxed);
   published_.dirty_bytes.store(entries_->dirty_bytes(), std::memory_order_relaxed);
+  published_.cold_slots.store(warm_up_ != nullptr ? warm_up_->slots_left() : 0, std::memory_order_relaxed);
   published_.journal_bytes.store(journal_->bytes(), std::memory_order_relaxed);
 }
 
@@ -296,6 +296,7 @@ void ResidentStore::AddNumbers(std::map<std::string, uint64_t>* out) const {
   (*out)["row_cache_rows"] += published_.entries;
   (*out)["row_cache_bytes"] += published_.bytes;
   (*out)["row_cache_dirty_bytes"] += published_.dirty_bytes;
+  (*out)["row_cache_slots_to_load"] += published_.cold_slots;
   (*out)["row_journal_bytes"] += published_.journal_bytes;
 }
 
