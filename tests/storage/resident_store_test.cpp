@@ -86,13 +86,14 @@ TEST_F(ResidentStoreTest, StoreThatIsBusyWithReadsDoesOneSlicePerTick) {
   ASSERT_TRUE(Start().ok());
   PutRows(50);
   for (size_t i = 0; i < limits_.record_ticks; ++i) store_->Tick();
-  const auto slices_after = [this](size_t reads) {
+  const auto slices_after = [this](size_t reads, bool needs_space = false) {
     for (size_t i = 0; i < reads; ++i) ReadOne(*store_, Table::kRows, Key(1));
     size_t slices = 0;
-    for (store_->Tick(); store_->has_chores(); ++slices) store_->DoChores();
+    for (store_->Tick(needs_space); store_->has_chores(); ++slices) store_->DoChores();
     return slices;
   };
   EXPECT_EQ(slices_after(limits_.busy_tick_rows), 1U);
+  EXPECT_EQ(slices_after(limits_.busy_tick_rows, /*needs_space=*/true), limits_.idle_slices_per_tick);
   EXPECT_EQ(slices_after(0), limits_.idle_slices_per_tick);
   EXPECT_EQ(slices_after(limits_.busy_tick_rows - 1), limits_.idle_slices_per_tick);
 }

@@ -104,7 +104,8 @@ class ResidentStore final : public RowStore {
   void BeginWarmUp(TotalsOf totals_of);
 
   /// Makes the records older, and goes on with the warm-up. The default limits expect ten calls a second.
-  void Tick();
+  /// needs_space: checkpoints do not yield to reads, because a deletion frees no space before its checkpoint.
+  void Tick(bool needs_space = false);
   /// Keeps the journal below this size, too. Call it regularly: a long journal shrinks by a quarter at each
   /// call, so that no commit has to checkpoint all of it.
   void CapJournal(size_t bytes);

@@ -67,10 +67,10 @@ void Checkpointer::SweepOn(size_t entries, Carry carry) {
 
 // ---- old records ----
 
-void Checkpointer::Tick() {
+void Checkpointer::Tick(bool needs_space) {
   last_tick_bytes_ = std::exchange(tick_bytes_, 0);
   const uint64_t rows = progress_.rows() - std::exchange(rows_counted_, progress_.rows());
-  idle_slices_left_ = rows < limits_.busy_tick_rows ? limits_.idle_slices_per_tick : 1;
+  idle_slices_left_ = needs_space || rows < limits_.busy_tick_rows ? limits_.idle_slices_per_tick : 1;
   ticks_.push_back(journal_.open().number);
   if (ticks_.size() <= limits_.record_ticks) return;
   old_records_end_ = ticks_.front();

@@ -53,8 +53,8 @@ class Checkpointer {
   /// about the same work for each byte that is logged.
   void CloseRecord();
 
-  /// Makes the records older.
-  void Tick();
+  /// Makes the records older. See ResidentStore::Tick.
+  void Tick(bool needs_space);
   /// Whether there are old records, and the loop has time for them.
   bool has_idle_work() const;
   void DoIdleSlice();

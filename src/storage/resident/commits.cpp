@@ -53,8 +53,8 @@ void ResidentStore::NewJournal() {
 
 // ---- checkpoints ----
 
-void ResidentStore::Tick() {
-  checkpointer_->Tick();
+void ResidentStore::Tick(bool needs_space) {
+  checkpointer_->Tick(needs_space);
   if (warm_up_ != nullptr) warm_up_->Tick();
 }
 
