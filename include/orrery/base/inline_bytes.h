@@ -17,7 +17,7 @@ class InlineBytes {
     return *this;
   }
 
-  /// Returns the place of so many bytes, which the caller must fill.
+  /// Returns the place of `size` bytes, which the caller must fill.
   char* Reset(size_t size) {
     size_ = size;
     if (size <= sizeof(inline_)) return inline_;
