@@ -196,7 +196,7 @@ bool Transaction::WalkStored(CheckedCursor* cursor, std::string_view end, const 
     if (!std::exchange(is_first, false) && IsBreakDueInWalk()) return false;
     CountBytes(bytes.size());
     key.remove_prefix(kSlotPrefixBytes);
-    goes_on = IsInScope(key) || on_bytes(key, bytes);
+    goes_on = on_bytes(key, bytes);
     return goes_on;
   };
   cursor->VisitRun(end.empty() ? end : SlotRowKey(context_.slot, end).view(), std::cref(visit));
@@ -207,7 +207,9 @@ template <typename OnRow, typename OnBytes>
 void Transaction::Walk(std::string_view prefix, std::string_view from, const OnRow& on_row,
                        const OnBytes& on_bytes) {
   std::string_view first_stored = std::max(prefix, from);
+  bool meets_scope = false;
   for (const causality::ScopeRemoval& scope : scopes_) {
+    meets_scope = meets_scope || scope.prefix.starts_with(prefix) || prefix.starts_with(scope.prefix);
     if (scope.Contains(first_stored) && !scope.end.empty() && scope.end.starts_with(prefix))
       first_stored = scope.end;
   }
@@ -217,6 +219,9 @@ void Transaction::Walk(std::string_view prefix, std::string_view from, const OnR
                                SlotRowKey(context_.slot, first_stored).view());
   auto own = touched_.lower_bound(std::max(prefix, from));
   const auto own_valid = [&] { return own != touched_.end() && own->first.starts_with(prefix); };
+  const auto on_stored = [&](std::string_view row_key, std::string_view bytes) {
+    return (meets_scope && IsInScope(row_key)) || on_bytes(row_key, bytes);
+  };
   ++open_cursors_;
   for (bool goes_on = true; goes_on;) {
     MayTakeBreakInWalk(prefix, cursor.get());
@@ -229,7 +234,7 @@ void Transaction::Walk(std::string_view prefix, std::string_view from, const OnR
       CountBytes(row.PayloadBytes());
       goes_on = row.empty() || on_row(current->first, row);
     } else if (has_stored) {
-      goes_on = WalkStored(cursor.get(), own_valid() ? own->first : std::string_view(), on_bytes);
+      goes_on = WalkStored(cursor.get(), own_valid() ? own->first : std::string_view(), on_stored);
     } else {
       if (!cursor->status().ok()) status_ = cursor->status();
       goes_on = false;
@@ -251,12 +256,15 @@ void Transaction::Scan(std::string_view prefix, std::string_view from, const Vis
   });
 }
 
-void Transaction::ScanShown(std::string_view prefix, std::string_view from, const ShownVisitor& visit) {
+void Transaction::ScanShown(std::string_view prefix, std::string_view from, const ShownVisitor& visit,
+                            Sieve* sieve) {
   Row decoded;
   const auto visit_row = [&](std::string_view row_key, const Row& row) {
     return !row.HasValue() || visit(row_key, {std::nullopt, &row, row.FirstPlace()});
   };
   Walk(prefix, from, visit_row, [&](std::string_view row_key, std::string_view bytes) {
+    if (sieve != nullptr && sieve->rows_left > 0 && causality::HasOtherSoleValue(bytes, sieve->value))
+      return --sieve->rows_left, true;
     ShownRow sole;
     sole.value = causality::SoleValue(bytes, &sole.place);
     if (sole.value) return visit(row_key, sole);

@@ -87,6 +87,18 @@ TEST(RowTest, SoleValuesMayHaveAPast) {
   for (size_t n = 0; n < bytes.size(); ++n) EXPECT_FALSE(SoleExpiringValue(bytes.substr(0, n))) << n;
 }
 
+TEST(RowTest, HasOtherSoleValueNeverHidesARowThatMayShowTheValue) {
+  Cell value = Value(D(1, 4), 10, "job");
+  EXPECT_TRUE(HasOtherSoleValue(EncodeRow(MakeRow({value})), "jot"));
+  EXPECT_FALSE(HasOtherSoleValue(EncodeRow(MakeRow({value})), "job"));
+  EXPECT_FALSE(HasOtherSoleValue(EncodeRow(MakeRow({value, Value(D(2, 1), 9, "older")})), "job"));
+  EXPECT_FALSE(HasOtherSoleValue(EncodeRow(Row{}), "job"));
+  for (const uint64_t counter : {1ULL, 128ULL, 1ULL << 40}) {
+    value.past.Raise(D(2, counter));
+    EXPECT_FALSE(HasOtherSoleValue(EncodeRow(MakeRow({value})), "job")) << counter;
+  }
+}
+
 TEST(RowTest, SoleValueRefusesOtherRowsAndTruncations) {
   const Cell value = Value(D(1, 4), 10, "v");
   const Cell increment = Increment(D(2, 5), 3, "7");

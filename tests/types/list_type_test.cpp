@@ -146,6 +146,32 @@ TEST_F(ListTypeTest, ALongListIsReadFromAnyPlaceInBothDirections) {
   EXPECT_EQ(0u, a_.replica().row_count());
 }
 
+// Stored, changed and concurrent elements take different ways past the sieve.
+TEST_F(ListTypeTest, ASearchFindsTheRanksOfEqualElements) {
+  Values values;
+  for (int i = 0; i < 300; ++i) values.push_back(Values{"1", "11", "21", "", "12"}[i * i % 11 % 5]);
+  RunEverywhere(Pushing(End::kTail, values));
+  b_.Advance(1);
+  RunApart([](ListKey& list) { list.Set(7, "older"); }, [](ListKey& list) { list.Set(7, "1"); });
+  values[7] = values[150] = values[299] = "1";
+  Run(a_, [&](ListKey& list) {
+    list.Set(150, "1"), list.Set(-1, "1");
+    for (const RankRange range : {RankRange{0, 300}, RankRange{7, 8}, RankRange{5, 280}}) {
+      for (const std::string wanted : {"1", "", "older"}) {
+        std::vector<uint64_t> expected, up, down;
+        for (uint64_t rank = range.begin; rank < range.end; ++rank) {
+          if (values[rank] == wanted) expected.push_back(rank);
+        }
+        list.VisitEqual(range, false, wanted, [&](uint64_t rank) { return up.push_back(rank), true; });
+        list.VisitEqual(range, true, wanted, [&](uint64_t rank) { return down.push_back(rank), true; });
+        std::ranges::reverse(down);
+        EXPECT_EQ(up, expected) << wanted;
+        EXPECT_EQ(down, expected) << wanted;
+      }
+    }
+  });
+}
+
 // ---- randomized tests ----
 
 class RandomListTest : public ListTypeTest {

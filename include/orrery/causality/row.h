@@ -123,6 +123,15 @@ void EncodeRow(const Row& row, std::string* bytes);
 /// Also sets *place, if that is given. Returns nullopt for all other rows: callers then use DecodeRow. This
 /// takes a fraction of DecodeRow's time, because it skips the dot and copies nothing.
 std::optional<std::string_view> SoleValue(std::string_view bytes, Place* place = nullptr);
+/// True if the row has a SoleValue, and that is not `value`. This looks only at the two ends of the row, so
+/// false means that the row may or may not show the value.
+inline bool HasOtherSoleValue(std::string_view bytes, std::string_view value) {
+  // One cell, which is a plain value. A value without a past is followed by a zero, and no past ends in one.
+  constexpr char kStart[] = {1, static_cast<char>(CellKind::kValue)};
+  if (!bytes.starts_with(std::string_view(kStart, sizeof(kStart))) || bytes.back() != 0) return false;
+  bytes.remove_suffix(1);
+  return !bytes.ends_with(value);
+}
 
 struct ExpiringValue {
   std::string_view value;

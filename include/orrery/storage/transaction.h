@@ -174,7 +174,13 @@ class Transaction {
     causality::Place place = {};            ///< the row's FirstPlace
   };
   using ShownVisitor = std::function<bool(std::string_view row_key, const ShownRow& shown)>;
-  void ScanShown(std::string_view prefix, std::string_view from, const ShownVisitor& visit);
+  /// Lets a search pass most rows of other values without a visit.
+  struct Sieve {
+    std::string_view value;
+    uint64_t rows_left = 0;  ///< so many may be passed; the walk counts them off
+  };
+  void ScanShown(std::string_view prefix, std::string_view from, const ShownVisitor& visit,
+                 Sieve* sieve = nullptr);
   /// Calls visit for each row whose key begins with prefix and that this command has read, changed or
   /// attached, in order. stood: the row showed a value before this command, and no scope of this
   /// command removes it.

@@ -44,7 +44,8 @@ class CollectionKey : public KeyView {
   /// Like Visit, but does not decode rows that consist of a single value. visit gets the element and a
   /// storage::Transaction::ShownRow.
   template <typename ShownVisitor>
-  void VisitShown(std::string_view from_bytes, const ShownVisitor& visit) const {
+  void VisitShown(std::string_view from_bytes, const ShownVisitor& visit,
+                  storage::Transaction::Sieve* sieve = nullptr) const {
     if (!Shows()) return;
     const size_t element_at = elements_prefix_.size() + (HasElementOrder(tag()) ? kElementOrderBytes : 0);
     const auto visit_row = [&](std::string_view row_key,
@@ -53,7 +54,7 @@ class CollectionKey : public KeyView {
       row_key.remove_prefix(std::min(element_at, row_key.size()));
       return visit(row_key, shown);
     };
-    transaction().ScanShown(elements_prefix_, StartOfWalk(from_bytes), std::cref(visit_row));
+    transaction().ScanShown(elements_prefix_, StartOfWalk(from_bytes), std::cref(visit_row), sieve);
   }
 
   /// Sample picks n random elements and may repeat some. SampleDistinct picks min(n, Count()) different

@@ -56,13 +56,24 @@ class ListKey : public CollectionKey {
   /// change the key.
   using ValueVisitor = std::function<bool(uint64_t rank, std::string_view value)>;
   void VisitRange(const RankRange& range, bool reverse, const ValueVisitor& visit) const;
+  /// The same for the elements that equal value. It passes the others quickly.
+  using RankVisitor = std::function<bool(uint64_t rank)>;
+  void VisitEqual(const RankRange& range, bool reverse, std::string_view value,
+                  const RankVisitor& visit) const;
 
  private:
+  /// Which elements a walk visits.
+  struct Walk {
+    RankRange range;
+    bool reverse = false;
+    std::optional<std::string_view> only_value = std::nullopt;
+  };
+
   /// visit gets an element's rank, position and value, and returns whether it wants more.
   template <typename PlaceVisitor>
-  void VisitPlaces(const RankRange& range, bool reverse, const PlaceVisitor& visit) const;
+  void VisitPlaces(const Walk& walk, const PlaceVisitor& visit) const;
   template <typename PlaceVisitor>
-  bool VisitUpwards(const RankRange& range, const PlaceVisitor& visit) const;
+  void VisitUpwards(const Walk& walk, const PlaceVisitor& visit) const;
   std::optional<std::string> PositionOf(int64_t index) const;
   std::string ValueAt(std::string_view position) const;
   /// Returns the new element's position, or nullopt if a neighbor's position is invalid.

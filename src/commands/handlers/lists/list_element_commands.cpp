@@ -145,8 +145,8 @@ std::vector<uint64_t> Matches(const ListKey& key, std::string_view value, const 
     range = reverse ? RankRange{range.end - maxlen, range.end} : RankRange{0, maxlen};
   }
   std::vector<uint64_t> found;
-  key.VisitRange(range, reverse, [&](uint64_t rank, std::string_view shown) {
-    if (shown == value && to_skip-- <= 0) found.push_back(rank);
+  key.VisitEqual(range, reverse, value, [&](uint64_t rank) {
+    if (to_skip-- <= 0) found.push_back(rank);
     return wanted == 0 || found.size() < wanted;
   });
   return found;

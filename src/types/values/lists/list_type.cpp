@@ -1,6 +1,7 @@
 #include "orrery/types/list_type.h"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -37,49 +38,57 @@ std::string ListKey::ValueAt(std::string_view position) const {
   return std::string(ShowValue(*row, &scratch));
 }
 
-// Returns whether visit wants more. If the store skips rows, the walk ends elsewhere than the index says.
+// If the store skips rows, the walk ends elsewhere than the index says. So the sieve never passes the last
+// one.
 template <typename PlaceVisitor>
-bool ListKey::VisitUpwards(const RankRange& range, const PlaceVisitor& visit) const {
-  const auto first = PositionOf(static_cast<int64_t>(range.begin));
-  if (!first) return true;
-  const uint64_t end = std::min(range.end, Count());
-  uint64_t rank = range.begin;
-  bool more = true, ends_in_place = false;
+void ListKey::VisitUpwards(const Walk& walk, const PlaceVisitor& visit) const {
+  const auto first = PositionOf(static_cast<int64_t>(walk.range.begin));
+  if (!first) return;
+  const uint64_t last = std::min(walk.range.end, Count()) - 1;
+  storage::Transaction::Sieve sieve{walk.only_value.value_or(""), last - walk.range.begin};
+  bool ends_in_place = false;
   std::string scratch;
-  VisitShown(*first, [&](std::string_view position, const storage::Transaction::ShownRow& shown) {
-    more = visit(rank, position, ShowValue(shown, &scratch));
-    if (more && rank + 1 < end) return ++rank, true;
-    ends_in_place = position == (rank == range.begin ? first : PositionOf(static_cast<int64_t>(rank)));
+  const auto visit_row = [&](std::string_view position, const storage::Transaction::ShownRow& shown) {
+    const uint64_t rank = last - sieve.rows_left;
+    const std::string_view value = ShowValue(shown, &scratch);
+    const bool more = (walk.only_value && value != *walk.only_value) || visit(rank, position, value);
+    if (more && rank < last) return --sieve.rows_left, true;
+    ends_in_place = position == (rank == walk.range.begin ? first : PositionOf(static_cast<int64_t>(rank)));
     return false;
-  });
+  };
+  VisitShown(*first, visit_row, walk.only_value ? &sieve : nullptr);
   if (!ends_in_place && transaction().status().ok() && !ORRERY_MUTATION("short-list-walks-believed"))
     transaction().Fail(Status::Corruption("a walk over a list does not match its index"));
-  return more;
 }
 
 template <typename PlaceVisitor>
-void ListKey::VisitPlaces(const RankRange& range, bool reverse, const PlaceVisitor& visit) const {
-  if (range.size() == 0) return;
-  if (!reverse) {
-    VisitUpwards(range, visit);
-    return;
-  }
-  uint64_t end = range.end;
-  for (bool more = true; more && end > range.begin;) {
-    const uint64_t begin = end - std::min(end - range.begin, kBlock);
-    std::vector<std::pair<std::string, std::string>> block;
-    VisitUpwards({begin, end}, [&](uint64_t, std::string_view position, std::string_view value) {
-      block.emplace_back(position, value);
-      return true;
-    });
-    for (size_t i = block.size(); more && i-- > 0;) more = visit(begin + i, block[i].first, block[i].second);
+void ListKey::VisitPlaces(const Walk& walk, const PlaceVisitor& visit) const {
+  if (walk.range.size() == 0) return;
+  if (!walk.reverse) return VisitUpwards(walk, visit);
+  std::vector<std::tuple<uint64_t, std::string, std::string>> block;
+  const auto keep = [&](uint64_t rank, std::string_view position, std::string_view value) {
+    block.emplace_back(rank, position, value);
+    return true;
+  };
+  for (uint64_t end = walk.range.end; end > walk.range.begin;) {
+    const uint64_t begin = end - std::min(end - walk.range.begin, kBlock);
+    VisitUpwards({.range = {begin, end}, .only_value = walk.only_value}, keep);
+    for (; !block.empty(); block.pop_back()) {
+      if (!std::apply(visit, block.back())) return;
+    }
     end = begin;
   }
 }
 
 void ListKey::VisitRange(const RankRange& range, bool reverse, const ValueVisitor& visit) const {
-  VisitPlaces(range, reverse,
+  VisitPlaces({range, reverse},
               [&](uint64_t rank, std::string_view, std::string_view value) { return visit(rank, value); });
+}
+
+void ListKey::VisitEqual(const RankRange& range, bool reverse, std::string_view value,
+                         const RankVisitor& visit) const {
+  VisitPlaces({range, reverse, value},
+              [&](uint64_t rank, std::string_view, std::string_view) { return visit(rank); });
 }
 
 // ---- elements ----
@@ -127,7 +136,7 @@ std::vector<std::string> ListKey::Pop(End end, uint64_t count) {
     return values;
   }
   const bool tail = end == End::kTail;
-  VisitPlaces(tail ? RankRange{size - count, size} : RankRange{0, count}, tail,
+  VisitPlaces({tail ? RankRange{size - count, size} : RankRange{0, count}, tail},
               [&](uint64_t, std::string_view position, std::string_view value) {
                 positions.emplace_back(position);
                 values.emplace_back(value);
@@ -151,29 +160,20 @@ std::optional<std::string> ListKey::Move(End from, ListKey* target, End to) {
 }
 
 bool ListKey::Insert(std::string_view pivot, bool after, std::string_view value) {
-  std::optional<std::string> left, at, right;
-  VisitPlaces({0, Count()}, false, [&](uint64_t, std::string_view position, std::string_view shown) {
-    if (at) {
-      right.emplace(position);
-      return false;
-    }
-    if (shown == pivot) {
-      at.emplace(position);
-      return after;
-    }
-    left.emplace(position);
-    return true;
+  std::optional<int64_t> index;  // of the new element
+  VisitEqual({0, Count()}, false, pivot, [&](uint64_t rank) {
+    index = static_cast<int64_t>(rank) + (after ? 1 : 0);
+    return false;
   });
-  if (!at) return false;
-  after ? PutBetween(at, right, value) : PutBetween(left, at, value);
-  return true;
+  if (index) PutBetween(*index == 0 ? std::nullopt : PositionOf(*index - 1), PositionOf(*index), value);
+  return index.has_value();
 }
 
 uint64_t ListKey::RemoveEqual(std::string_view value, int64_t count) {
   const uint64_t wanted = count < 0 ? -static_cast<uint64_t>(count) : static_cast<uint64_t>(count);
   std::vector<std::string> positions;
-  VisitPlaces({0, Count()}, count < 0, [&](uint64_t, std::string_view position, std::string_view shown) {
-    if (shown == value) positions.emplace_back(position);
+  VisitPlaces({{0, Count()}, count < 0, value}, [&](uint64_t, std::string_view position, std::string_view) {
+    positions.emplace_back(position);
     return wanted == 0 || positions.size() < wanted;
   });
   EraseAll(positions);
@@ -189,11 +189,11 @@ void ListKey::Trim(const RankRange& kept) {
     return true;
   };
   if (IsDeepTrim(kept.size())) {
-    VisitPlaces(kept, false, gather);
+    VisitPlaces({kept}, gather);
     if (TryKeepOnly(std::exchange(positions, {}))) return;
   }
-  VisitPlaces({0, kept.begin}, false, gather);
-  VisitPlaces({kept.end, count}, false, gather);
+  VisitPlaces({.range = {0, kept.begin}}, gather);
+  VisitPlaces({.range = {kept.end, count}}, gather);
   EraseAll(positions);
 }
 
