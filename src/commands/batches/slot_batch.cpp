@@ -93,7 +93,7 @@ class SlotBatch {
 
   bool RunStatement(Decoder* in, resp::ReplyWriter* writer) {
     DecodeStatement(in, &statement_);
-    if (!in->ok() || transaction_.ChangedBytes() > kChangedBytesMax) return false;
+    if (!in->ok() || HasChangedTooMuch()) return false;
     if (!statement_.program.sha.empty()) return RunScript(statement_, writer);
     writer->Raw(RunCommand(statement_.db, statement_.resp, statement_.args));
     return true;
@@ -134,12 +134,14 @@ class SlotBatch {
         case ScriptSession::Step::kCall:
           if (Dispatcher::SoleSlot(script.spec(), script.args()) != command_.slot) return false;
           reply = RunCommand(script.db(), script.resp(), script.args());
+          if ((script.spec().flags & kReadonly) == 0 && HasChangedTooMuch()) return false;
           break;
       }
     }
     return false;
   }
 
+  bool HasChangedTooMuch() const { return transaction_.ChangedBytes() > kChangedBytesMax; }
   bool MayTakeLong() const { return can_pause_ && transaction_.context().feature_level >= kWorkingLevel; }
 
   uint64_t BudgetMs() const {
@@ -157,7 +159,6 @@ class SlotBatch {
 
   bool HasBudgetLeft() {
     if (!transaction_.status().ok()) return false;  // the last reply may be incomplete
-    if (transaction_.ChangedBytes() > kChangedBytesMax) return false;
     if (HasTimeLeft()) return true;
     if (MayTakeLong()) refusal_ = kOutOfTime;
     return false;
