@@ -36,7 +36,7 @@ bool LongCommands::Start(ExecutionPtr* execution, storage::Transaction&& transac
     return true;
   }
   spare_->execution = std::move(*execution);
-  spare_->bytes = 0;
+  spare_->bytes = spare_->breaks = 0;
   spare_->transaction.emplace(std::move(transaction));
   if (context_.work.ResultOf(step_bytes, [&] { return Enter(spare_.get(), Until::kNextBreak); })) {
     *execution = std::move(spare_->execution);
@@ -58,10 +58,15 @@ SlotId LongCommands::NextPaused() {
   return std::ranges::max_element(paused_, {}, [](const auto& entry) { return entry.second->bytes; })->first;
 }
 
-// The command may sort all its rows before the next break, so the step counts as long.
+// A long step runs on another thread, and that switch takes as long as a short step. So a step counts as long
+// only if it has no break, or if the command has done so much that it may copy or free much data in one go.
 ExecutionPtr LongCommands::Resume(SlotId slot, Until until) {
+  constexpr size_t kShortBreaksMax = 64;
+  constexpr size_t kShortBytesMax = size_t{16} << 20;
   Job& job = *paused_.at(slot);
-  if (!context_.work.ResultOf(WorkMeter::kLongStepBytes, [&] { return Enter(&job, until); })) return nullptr;
+  const bool is_long = until == Until::kEnd || ++job.breaks > kShortBreaksMax || job.bytes > kShortBytesMax;
+  const size_t step_bytes = std::max(job.execution->step_bytes, is_long ? WorkMeter::kLongStepBytes : 0);
+  if (!context_.work.ResultOf(step_bytes, [&] { return Enter(&job, until); })) return nullptr;
   ExecutionPtr ended = std::move(job.execution);
   paused_.erase(slot);
   context_.paused.Erase(slot);

@@ -42,6 +42,7 @@ class LongCommands final : public storage::Breaks {
     ExecutionPtr execution;
     std::optional<storage::Transaction> transaction;
     size_t bytes = 0;  ///< that it has read and written, and may thus keep in memory
+    size_t breaks = 0;
   };
 
   std::unique_ptr<Job> NewJob();
