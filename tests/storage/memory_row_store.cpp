@@ -133,9 +133,9 @@ void MemoryRowStore::ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) {
       read.outcome = DiskRead::Outcome::kAll;
     }
   }
-  if (!delay_) return done(reads);
-  delay_([alive = std::weak_ptr(alive_), reads = std::move(reads), done = std::move(done)] {
-    if (!alive.expired()) done(reads);
+  if (!delay_) return done(std::move(reads));
+  delay_([alive = std::weak_ptr(alive_), reads = std::move(reads), done = std::move(done)]() mutable {
+    if (!alive.expired()) done(std::move(reads));
   });
 }
 

@@ -35,6 +35,8 @@ class ResidentModel {
     limits_.record_ticks = 1 + random_.Below(5);
     limits_.slice_bytes = 1 + random_.Below(500);
     if (OneIn(2)) limits_.busy_tick_bytes = random_.Below(2'000);
+    if (OneIn(2)) limits_.warmed_bytes_per_tick = 1 + random_.Below(20'000);
+    if (OneIn(2)) limits_.small_slot_rows = random_.Below(8);
     Open();
     if (OneIn(2)) store_->NoteEmptySlot(0);
   }
@@ -135,8 +137,9 @@ class ResidentModel {
   void ReadAhead(size_t t) {
     if (reads_.size() > random_.Below(8)) {
       std::swap(reads_[random_.Below(reads_.size())], reads_.back());
-      reads_.back()();
-      return reads_.pop_back();
+      const std::function<void()> end_read = std::move(reads_.back());  // it may start another one
+      reads_.pop_back();
+      return end_read();
     }
     const std::string key = DrawKey();
     const DiskRead read =

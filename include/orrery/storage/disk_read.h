@@ -11,6 +11,9 @@
 
 namespace orrery::storage {
 
+/// No limits let a larger value stay in memory.
+inline constexpr size_t kResidentValueBytesMax = size_t{16} << 20;
+
 /// One read of RowStore::ReadSoon: a key, or the first keys with a prefix.
 struct DiskRead {
   enum class Outcome : uint8_t {
@@ -21,7 +24,8 @@ struct DiskRead {
 
   Table table = Table::kRows;
   std::string key;
-  size_t rows_max = 0;  ///< 0: only this key. Otherwise `key` is a prefix.
+  size_t rows_max = 0;                   ///< 0: only this key. Otherwise `key` is a prefix.
+  size_t bytes_max = size_t{256} << 10;  ///< a walk ends once its keys and values have this size
 
   Outcome outcome = Outcome::kNothing;
   std::optional<std::string> value = std::nullopt;             ///< of a single key
@@ -30,12 +34,10 @@ struct DiskRead {
   bool is_walk() const { return rows_max > 0; }
   /// Fills in the outcome of a walk.
   void TakeRows(Cursor* cursor) {
-    constexpr size_t kBytesMax = size_t{256} << 10;
-    constexpr size_t kValueBytesMax = size_t{16} << 20;  // memory would not keep a larger one
-    for (size_t bytes = 0; cursor->Valid() && rows.size() < rows_max && bytes < kBytesMax; cursor->Next()) {
-      if (cursor->value().size() > kValueBytesMax) break;
+    for (size_t bytes = 0; cursor->Valid() && rows.size() < rows_max && bytes < bytes_max; cursor->Next()) {
+      if (cursor->value().size() > kResidentValueBytesMax) break;
       rows.emplace_back(cursor->key(), cursor->value());
-      bytes += cursor->value().size();
+      bytes += cursor->key().size() + cursor->value().size();
     }
     if (cursor->status().ok()) outcome = cursor->Valid() ? Outcome::kPart : Outcome::kAll;
   }

@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "orrery/storage/disk_read.h"
 #include "orrery/storage/row_observer.h"
 #include "orrery/storage/row_store.h"
 
@@ -55,10 +56,12 @@ struct ResidentLimits {
   size_t load_bytes = size_t{256} << 10;
   /// How much a warm-up loads between two ticks.
   size_t warmed_bytes_per_tick = size_t{2} << 20;
+  /// A warm-up reads slots with more rows than this last, and one at a time.
+  size_t small_slot_rows = 4096;
 
   /// A larger value does not stay in memory.
   size_t ValueBytesMax() const {
-    return std::max(std::min(memory_bytes / 16, size_t{16} << 20), large_value_bytes);
+    return std::max(std::min(memory_bytes / 16, kResidentValueBytesMax), large_value_bytes);
   }
   /// How far memory may be filled between two commits. Leaves room for what open cursors have loaded.
   size_t BytesWithinATurn(size_t dirty_bytes) const {

@@ -8,6 +8,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "orrery/base/slot.h"
@@ -144,8 +145,8 @@ class RowStore {
   virtual bool LacksStartOf(Table /*table*/, std::string_view /*prefix*/) const { return false; }
   /// Reads committed keys on another thread. The results have all commits before this call, and perhaps later
   /// ones. `done` runs like that of SyncSoon. REQUIRES: the caller keeps no cursor and no view of this store.
-  using ReadsDone = std::function<void(const std::vector<DiskRead>&)>;
-  virtual void ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) { done(reads); }
+  using ReadsDone = std::function<void(std::vector<DiskRead>&&)>;
+  virtual void ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) { done(std::move(reads)); }
 
   /// Says that the slot has no rows and no derived entries, so that they need not be looked for.
   virtual void NoteEmptySlot(SlotId /*slot*/) {}

@@ -54,8 +54,9 @@ void ResidentStore::NewJournal() {
 // ---- checkpoints ----
 
 void ResidentStore::Tick(bool needs_space) {
-  checkpointer_->Tick(needs_space);
   if (warm_up_ != nullptr) warm_up_->Tick();
+  const bool spares_warm_up = warm_up_ != nullptr && warm_up_->is_at_large_slot() && !needs_space;
+  if (!spares_warm_up) checkpointer_->Tick(needs_space);
 }
 
 void ResidentStore::CapJournal(size_t bytes) {

@@ -351,6 +351,7 @@ void Entries::MakeRoom(size_t bytes_max) {
     } else {
       ORRERY_MARK("resident entry evicted");
       Forget(oldest);
+      ++evictions_;
       spared = 0;
     }
   }

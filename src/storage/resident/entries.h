@@ -116,6 +116,8 @@ class Entries {
   uint64_t version() const { return version_; }
   size_t bytes() const { return clean_bytes_ + dirty_bytes_; }
   size_t dirty_bytes() const { return dirty_bytes_; }
+  /// How many entries MakeRoom has taken so far.
+  uint64_t evictions() const { return evictions_; }
 
   /// Makes a clean entry that is in no order, in the state kUnknown. REQUIRES: the key has none.
   Entry* Add(Table table, std::string_view key, uint64_t hash, size_t value_bytes);
@@ -214,6 +216,7 @@ class Entries {
   size_t clean_bytes_ = 0;
   size_t dirty_bytes_ = 0;
   uint64_t version_ = 0;
+  uint64_t evictions_ = 0;
   std::vector<Entry* const*> pins_{&viewed_};
 };
 

@@ -59,6 +59,8 @@ class Entry : public Link {
   /// For a deleted key, this is the size of its last value.
   size_t value_size() const { return value_size_; }
   State state() const { return state_; }
+  /// Whether it has the key's latest value, or knows that there is none.
+  bool is_settled() const { return state_ <= State::kAbsent; }
   Table table() const { return table_; }
   /// The memory of the entry, with its share of the hash table and of its slot's order.
   size_t cost() const;

@@ -43,7 +43,7 @@ bool ResidentStore::LacksStartOf(Table table, std::string_view prefix) const {
 // Memory and the tables together are always right. So a result is good as long as the tables still have it,
 // whatever has changed in memory.
 void ResidentStore::ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) {
-  auto keep = [this, batch = writes_->batch(), done = std::move(done)](const std::vector<DiskRead>& results) {
+  auto keep = [this, batch = writes_->batch(), done = std::move(done)](std::vector<DiskRead>&& results) {
     for (const DiskRead& read : results) {
       if (read.outcome == DiskRead::Outcome::kNothing || !failure_.ok()) continue;
       if (writes_->IsWrittenSince(batch, read.key) && !ORRERY_MUTATION("stale-read-kept")) {
@@ -53,7 +53,7 @@ void ResidentStore::ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) {
       }
     }
     entries_->MakeRoom(limits_.BytesWithinATurn(entries_->dirty_bytes()));
-    done(results);
+    done(std::move(results));
   };
   disk_->ReadSoon(std::move(reads), std::move(keep));
 }
@@ -69,8 +69,7 @@ void ResidentStore::Keep(const DiskRead& read) {
   }
   const uint64_t hash = resident::HashEntry(read.table, read.key);
   Entry* const entry = entries_->Find(read.table, read.key, hash);
-  const bool is_known = entry != nullptr && entry->state() <= Entry::State::kAbsent;
-  if (!is_known || ORRERY_MUTATION("read-replaces-a-dirty-entry"))
+  if (entry == nullptr || !entry->is_settled() || ORRERY_MUTATION("read-replaces-a-dirty-entry"))
     Install(read.table, read.key, hash, entry, read.value);
 }
 

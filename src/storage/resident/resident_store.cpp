@@ -47,7 +47,7 @@ Result<std::optional<std::string_view>> ResidentStore::View(Table table, std::st
   progress_->CountRow();
   const uint64_t hash = HashEntry(table, key);
   Entry* const entry = entries_->Find(table, key, hash);
-  if (entry == nullptr || entry->state() > Entry::State::kAbsent) return Load(table, key, hash, entry);
+  if (entry == nullptr || !entry->is_settled()) return Load(table, key, hash, entry);
   ++hits_;
   entries_->set_viewed(entry);
   entry->is_used = true;

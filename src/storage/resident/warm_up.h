@@ -3,12 +3,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
-#include <span>
 #include <vector>
 
 #include "orrery/storage/disk_read.h"
 #include "orrery/storage/resident_store.h"
 #include "storage/resident/entries.h"
+#include "storage/resident/slot_load.h"
 #include "storage/resident/slot_writes.h"
 
 namespace orrery::storage::resident {
@@ -29,30 +29,40 @@ class WarmUp {
   void Tick();
   /// Also drops the reads that are under way.
   void Stop();
-  size_t slots_left() const { return cold_.size() + reading_.size(); }
+  /// A large slot takes many ticks, and a checkpoint of it spoils the try.
+  bool is_at_large_slot() const;
+  size_t slots_left() const { return cold_.size() + reading_.size() + read_.size(); }
 
  private:
   struct ColdSlot {
     SlotId slot = 0;
     uint8_t tries = 0;
+    bool is_large = false;
+  };
+  struct ReadSlot {
+    ColdSlot cold;
+    uint64_t batch = 0;  ///< that was pending when the read began
+    SlotLoad load;
   };
 
   bool HasRoom() const;
+  bool HasTime() const { return tick_bytes_ < limits_.warmed_bytes_per_tick; }
+  void GoOn();
+  bool GoOnWith(ReadSlot* read);
+  DiskRead WalkOf(Table table, const ColdSlot& cold) const;
   void ReadNextGroup();
-  void OnRead(uint64_t batch, std::span<const DiskRead> reads);
-  bool IsSettled(Table table, std::string_view key);
-  bool AddsUp(const DiskRead& rows);
-  bool HasEntriesFor(const DiskRead& rows, const DiskRead& index);
-  void Keep(const DiskRead& read);
+  void OnRead(uint64_t batch, std::vector<DiskRead> reads);
 
   Entries& entries_;
   RowStore& disk_;
   const SlotWrites& writes_;
   const ResidentLimits& limits_;
   const ResidentStore::TotalsOf totals_of_;
+  // A slot goes through these three in turn.
   std::deque<ColdSlot> cold_;
   std::vector<ColdSlot> reading_;
-  size_t read_bytes_ = 0;  // including those that were of no use
+  std::deque<ReadSlot> read_;
+  size_t read_bytes_ = 0;  // of first tries, including those that were of no use
   size_t tick_bytes_ = 0;  // since the last tick
 };
 

@@ -222,14 +222,14 @@ void RocksRowStore::ForgetCachedRows() {
 }
 
 void RocksRowStore::ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) {
-  if (mailbox_ == nullptr || engine_->readers().AreCheap(reads)) return done(reads);
-  engine_->readers().Request(std::move(reads),
-                             [mailbox = mailbox_, self = std::weak_ptr(self_),
-                              done = std::move(done)](std::vector<DiskRead> results) mutable {
-                               mailbox->Post([self, done = std::move(done), results = std::move(results)] {
-                                 if (!self.expired()) done(results);
-                               });
-                             });
+  if (mailbox_ == nullptr || engine_->readers().AreCheap(reads)) return done(std::move(reads));
+  engine_->readers().Request(
+      std::move(reads), [mailbox = mailbox_, self = std::weak_ptr(self_),
+                         done = std::move(done)](std::vector<DiskRead> results) mutable {
+        mailbox->Post([self, done = std::move(done), results = std::move(results)]() mutable {
+          if (!self.expired()) done(std::move(results));
+        });
+      });
 }
 
 void RocksRowStore::SyncSoon(std::function<void(Status)> done) {
