@@ -176,6 +176,25 @@ TEST(TurnTest, EndsBeforeTheNextConnectionOnceItHasReadEnough) {
   for (const int writer : writers) close(writer);
 }
 
+TEST(TurnTest, ConnectionsWhoseInputTakesLongTakeTurns) {
+  UvLoop loop;
+  loop.LimitTurn(1);
+  Collector readers[] = {Collector(1), Collector(1)};
+  std::string order;
+  for (size_t i = 0; i < 2; ++i) {
+    int ends[2];
+    ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
+    readers[i].tcp = TcpConnection::Adopt(loop, ends[0], readers[i]);
+    readers[i].on_read = [&order, i] { order += "ab"[i]; };
+    ASSERT_EQ(write(ends[1], "1234", 4), 4);
+    close(ends[1]);
+  }
+  loop.OnTurnEnd([] { usleep(5000); });  // stands for the commands
+  ASSERT_REACHED(loop, order.size() == 8);
+  EXPECT_EQ(order.find("aaa"), std::string::npos) << order;
+  EXPECT_EQ(order.find("bbb"), std::string::npos) << order;
+}
+
 TEST_F(TcpTest, ReportsAnOrderlyClose) {
   ConnectPair();
   server.tcp->Write("last words");

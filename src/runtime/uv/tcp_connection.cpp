@@ -172,7 +172,7 @@ void TcpConnection::Impl::OnReady(int status, int events) {
 }
 
 void TcpConnection::Impl::Read() {
-  for (int i = 0; i < kReadsPerTurnMax && state == State::kOpen && reading; ++i) {
+  for (ReadBurst burst; state == State::kOpen && reading;) {
     std::span<char> region = handler->PrepareRead(kReadHintBytes);
     if (state != State::kOpen) return;
     ORRERY_CHECK(!region.empty());
@@ -187,8 +187,20 @@ void TcpConnection::Impl::Read() {
     }
     loop.read_bytes += static_cast<size_t>(n);
     handler->OnRead(static_cast<size_t>(n));
-    if (static_cast<size_t>(n) < region.size()) return;
+    if (static_cast<size_t>(n) < region.size() || !MayReadOn(&burst)) return;
   }
+}
+
+// Bytes say little about the work: one read may bring a large value, or a thousand members of a sorted set.
+// Much of that work comes at the end of the turn, so a turn that has read enough ends first.
+bool TcpConnection::Impl::MayReadOn(ReadBurst* burst) {
+  constexpr int kBurstReadsMax = 8;
+  constexpr uint64_t kBurstUsMax = 3000;
+  if (burst->reads == 0) burst->begun_us = loop.owner.MonotonicUs();
+  if (++burst->reads == kBurstReadsMax) return false;
+  loop.EndLongTurn();
+  loop.NoteActivity();
+  return state == State::kOpen && reading && loop.owner.MonotonicUs() - burst->begun_us < kBurstUsMax;
 }
 
 void TcpConnection::Impl::End() {

@@ -20,8 +20,11 @@ struct TcpConnection::Impl final : Flushable, std::enable_shared_from_this<TcpCo
   /// More output than this does not wait: it fills a packet anyway.
   static constexpr size_t kWaitingBytesMax = 2048;
   static constexpr size_t kReadHintBytes = 64 * 1024;
-  /// After this many reads, other connections get their turn, even if there is more to read.
-  static constexpr int kReadsPerTurnMax = 8;
+  /// How long a connection has been read since the loop last looked at the others.
+  struct ReadBurst {
+    int reads = 0;
+    uint64_t begun_us = 0;
+  };
   static constexpr size_t kPiecesMax = 64;
 
   struct Tls {
@@ -52,6 +55,8 @@ struct TcpConnection::Impl final : Flushable, std::enable_shared_from_this<TcpCo
   void UpdateInterest();
   void OnReady(int status, int events);
   void Read();
+  /// Call this after a read that has filled its room. Returns false if other connections are due.
+  bool MayReadOn(ReadBurst* burst);
   void End();
   void Flush() override;
   int TurnsToWait() const override { return out.bytes() <= kWaitingBytesMax ? turns_to_wait : 0; }

@@ -75,7 +75,7 @@ ssize_t TcpConnection::Impl::ReceiveRecords() {
 
 void TcpConnection::Impl::ReadTls() {
   if (!DeliverDecrypted()) return;
-  for (int i = 0; i < kReadsPerTurnMax; ++i) {
+  for (ReadBurst burst;;) {
     const ssize_t n = ReceiveRecords();
     // Many clients close without TLS's notice. A cut cannot pass for a whole command or frame anyway.
     if (n == 0) return End();
@@ -83,7 +83,7 @@ void TcpConnection::Impl::ReadTls() {
       if (errno != EAGAIN) Fail(SystemError("connection lost", errno));
       return;
     }
-    if (!DeliverDecrypted() || static_cast<size_t>(n) < TlsSession::kBatchBytes) return;
+    if (!DeliverDecrypted() || static_cast<size_t>(n) < TlsSession::kBatchBytes || !MayReadOn(&burst)) return;
   }
 }
 
