@@ -10,6 +10,9 @@
 namespace orrery::replication {
 namespace {
 
+// A change updates its key's index at a random place, so it takes longer than a removed or merged row.
+constexpr size_t kStepsPerChange = 4;
+
 bool IsWithinAKey(const causality::ScopeRemoval& scope) {
   return storage::KeyPrefixSize(scope.prefix) > 0;
 }
@@ -91,7 +94,7 @@ Result<causality::Event> StoredEvent::NextSlice(const SliceSizes& sizes) {
     room -= std::min(room, scope->steps());
     if (IsWithinAKey(*scope)) slice.scopes.push_back(*std::move(scope));
   }
-  room = std::min(room, reader.changes_left());
+  room = std::min((room + kStepsPerChange - 1) / kStepsPerChange, reader.changes_left());
   slice.changes.reserve(room);
   for (; room > 0 && done_.bytes_left() - reader.bytes_left() < sizes.slice_bytes; --room)
     reader.Next(&slice.changes.emplace_back());
