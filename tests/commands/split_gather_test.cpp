@@ -335,5 +335,57 @@ TEST(ReplyLimitTest, ReadOfManySlotsStopsAtTheLimit) {
   EXPECT_LT(cluster.log().size(), keys.size() / 2);
 }
 
+// A dispatcher starts a read again only outside of a transaction, where it could begin one.
+class ReplyShareTest : public testing::Test, private replication::Transactions {
+ protected:
+  static constexpr size_t kLimit = 100'000;
+
+  ReplyShareTest() {
+    cluster_.dispatcher().environment().transactions = this;
+    cluster_.dispatcher().environment().reply_bytes_max = kLimit;
+  }
+  // Stores values of these sizes in as many slots, and reads them with one MGET.
+  std::string SetAndRead(const std::vector<size_t>& sizes) {
+    const std::vector<std::string> keys = KeysOfDistinctSlots("k", sizes.size());
+    for (size_t i = 0; i < keys.size(); ++i) cluster_.Run({"set", keys[i], std::string(sizes[i], 'v')});
+    cluster_.on_run = [&, this](const replication::Request& request) {
+      const size_t size = sizes[static_cast<size_t>(std::ranges::find(keys, request.args[1]) - keys.begin())];
+      if (request.reply_share == 0 || size < request.reply_share) copied_bytes_ += size;
+    };
+    cluster_.ClearLog();
+    std::vector<std::string_view> args = {"mget"};
+    args.insert(args.end(), keys.begin(), keys.end());
+    return cluster_.Run(args);
+  }
+
+  FakeCluster cluster_;
+  size_t copied_bytes_ = 0;
+
+ private:
+  bool available() const override { return false; }
+  void Run(const SessionOptions& /*session*/, MakeBody /*make_body*/,
+           replication::Callback /*done*/) override {
+    ADD_FAILURE() << "a read needs no transaction";
+  }
+};
+
+TEST_F(ReplyShareTest, ValuesWithinTheirSharesAreReadOnce) {
+  EXPECT_TRUE(SetAndRead(std::vector<size_t>(50, 1900)).starts_with("*50\r\n"));
+  EXPECT_EQ(cluster_.log().size(), 50U);
+}
+
+TEST_F(ReplyShareTest, OneValueMayTakeNearlyAllOfTheReply) {
+  std::vector<size_t> sizes(50, 1);
+  sizes[30] = kLimit - 1000;
+  std::string expected = "*50\r\n";
+  for (const size_t size : sizes) expected += Bulk(std::string(size, 'v'));
+  EXPECT_EQ(SetAndRead(sizes), expected);
+}
+
+TEST_F(ReplyShareTest, ARefusedReadHasCopiedLittleMoreThanTheLimit) {
+  EXPECT_EQ(SetAndRead(std::vector<size_t>(50, 30'000)), "-ERR the reply is larger than 100000 bytes\r\n");
+  EXPECT_LE(copied_bytes_, kLimit + 30'000);
+}
+
 }  // namespace
 }  // namespace orrery::commands

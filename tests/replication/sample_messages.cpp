@@ -47,6 +47,7 @@ Request SampleRequest() {
   request.write_quorum = 3;
   request.timeout_ms = 700;
   request.databases = 1025;
+  request.reply_share = 2 << 20;
   request.instant = {1'700'000'000'000, true, 1'700'000'000'020};
   request.args = Arguments({"SET", "", "value"});
   request.attachments.Add("other row", "its bytes");

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,10 @@ class Executor final : public replication::CommandExecutor {
  private:
   uint32_t DatabasesOf(const replication::Request& request) const {
     return request.databases != 0 ? request.databases : databases_;
+  }
+  size_t ReplyLimitOf(const replication::Request& request) const {
+    return request.reply_share != 0 ? std::min<size_t>(request.reply_share, reply_bytes_max_)
+                                    : reply_bytes_max_;
   }
   void Run(const replication::Request& request, storage::Transaction* transaction, resp::ReplyWriter& writer);
   void ReportReads(const replication::Request& request, const CommandSpec* spec) const;

@@ -74,6 +74,8 @@ struct SessionOptions {
   bool no_touch = false;  ///< CLIENT NO-TOUCH: reads do not count as uses of their keys
   /// The entry node's setting, for commands that can name another database. 0: that of the coordinator.
   uint32_t databases = 0;
+  /// For a part of a read over several slots: its share of kReplyBytesMax. 0: all of that.
+  uint32_t reply_share = 0;
   Instant instant = {};
 };
 
@@ -155,7 +157,9 @@ Response TooLarge(std::string_view what, size_t bytes_max);
 inline constexpr size_t kReplyBytesMax = size_t{2} << 30;
 /// Replaces the reply of a command that has run.
 Response ReplyTooLarge(size_t bytes_max);
-/// The same if the command's changes were dropped.
+/// The limit that a ReplyTooLarge names; nullopt for any other reply.
+std::optional<uint64_t> LimitOfTooLargeReply(std::string_view reply);
+/// Like ReplyTooLarge, if the command's changes were dropped.
 Response ReplyWouldBeTooLarge(size_t bytes_max);
 /// For a request that got an error instead of its own reply: whether it may still have been applied.
 bool MayBeApplied(const Response& failure);

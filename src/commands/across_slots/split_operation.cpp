@@ -23,6 +23,17 @@ std::optional<int64_t> IntegerOfReply(std::string_view reply) {
   return resp::ParseInteger(ReplyLine(reply));
 }
 
+uint32_t SplitOperation::FirstShare(size_t reply_bytes_max) {
+  return static_cast<uint32_t>(std::max<size_t>(reply_bytes_max / kKeysAtOnce, 1));
+}
+
+std::optional<uint32_t> SplitOperation::NextShare(std::string_view reply, size_t reply_bytes_max) {
+  constexpr uint64_t kGrowth = 4;
+  const std::optional<uint64_t> exceeded = replication::LimitOfTooLargeReply(reply);
+  if (!exceeded || *exceeded >= reply_bytes_max) return std::nullopt;
+  return static_cast<uint32_t>(std::min<uint64_t>(*exceeded * kGrowth, reply_bytes_max));
+}
+
 void SplitOperation::Start(const CommandSpec& spec, Args args, std::vector<SlotPart> parts) {
   routing_ = spec.routing;
   writes_ = (spec.flags & kWrite) != 0;
@@ -30,11 +41,15 @@ void SplitOperation::Start(const CommandSpec& spec, Args args, std::vector<SlotP
   replies_.resize(parts_.size());
   missing_ = parts_.size();
   key_count_ = KeyWalk(spec.keys, args.size()).count();
+  if (session().reply_share != 0)
+    share_ =
+        std::max(session().reply_share, static_cast<uint32_t>(environment().reply_bytes_max / parts_.size()));
   for (size_t i = 0; i < parts_.size(); ++i) {
     replication::Request request = NewRequest(parts_[i].slot);
+    request.reply_share = share_;
     request.args = PartArguments(spec.keys, args, parts_[i]);
     request.traits = TraitsOf(spec, request.args);
-    if (keys_in_flight_ < kKeysAtOnce || environment().is_in_transaction) {
+    if (HasRoomForPart() || environment().is_in_transaction) {
       SubmitPart(i, std::move(request));
     } else {
       unsent_.push_back(std::move(request));
@@ -42,21 +57,28 @@ void SplitOperation::Start(const CommandSpec& spec, Args args, std::vector<SlotP
   }
 }
 
+bool SplitOperation::HasRoomForPart() {
+  const bool fits = reply_bytes_ + (parts_in_flight_ + 1) * share_ <= environment().reply_bytes_max;
+  return parts_in_flight_ == 0 || (fits && keys_in_flight_ < kKeysAtOnce);
+}
+
 void SplitOperation::SubmitPart(size_t part, replication::Request&& request) {
+  ++parts_in_flight_;
   keys_in_flight_ += parts_[part].keys.size();
   Submit(std::move(request),
          [this, part](replication::Response&& response) { OnReply(part, TakeReply(std::move(response))); });
 }
 
 void SplitOperation::OnReply(size_t part, std::string reply) {
+  --parts_in_flight_;
   keys_in_flight_ -= parts_[part].keys.size();
   reply_bytes_ += reply.size();
-  if (reply_bytes_ > environment().reply_bytes_max) {
+  if (reply_bytes_ > environment().reply_bytes_max)
     replication::ReplyTooLarge(environment().reply_bytes_max).reply.swap(reply);  // frees the memory
-    missing_ -= std::exchange(unsent_, {}).size();
-  }
-  // After an error, the client must not wait for one time-out after the other.
-  for (; !unsent_.empty() && (keys_in_flight_ < kKeysAtOnce || IsError(reply)); unsent_.pop_front())
+  // After an error, the rest of a read is of no use. The rest of a write leaves at once, so that the client
+  // does not wait for one time-out after the other.
+  if (IsError(reply) && !writes_) missing_ -= std::exchange(unsent_, {}).size();
+  for (; !unsent_.empty() && (HasRoomForPart() || IsError(reply)); unsent_.pop_front())
     SubmitPart(parts_.size() - unsent_.size(), std::move(unsent_.front()));
   replies_[part] = std::move(reply);
   if (--missing_ > 0) return;

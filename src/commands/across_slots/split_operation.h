@@ -1,6 +1,7 @@
 #pragma once
 
 #include <list>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -12,6 +13,9 @@ namespace orrery::commands {
 /// Runs a RoutingPolicy::kSum, kEach or kAllOk command across slots. Sends one request per slot in parallel
 /// and combines the replies. A command with many keys sends them a few slots at a time, so that other clients
 /// get their turns.
+///
+/// If the session has a reply_share, each part may reply with at least that much. Only so many parts are then
+/// in flight as fit into what is left of the limit for replies.
 class SplitOperation final : public Operation {
  public:
   using Operation::Operation;
@@ -19,11 +23,17 @@ class SplitOperation final : public Operation {
   /// Whether a call with these arguments may send some requests later. A transaction never does.
   static bool MayTakeRounds(Args args) { return args.size() > kKeysAtOnce; }
 
+  /// The reply_share with which a read starts. It lets as many parts run at once as without a share.
+  static uint32_t FirstShare(size_t reply_bytes_max);
+  /// If the reply says that a part has exceeded its share: the larger one for the next try.
+  static std::optional<uint32_t> NextShare(std::string_view reply, size_t reply_bytes_max);
+
   void Start(const CommandSpec& spec, Args args, std::vector<SlotPart> parts);
 
  private:
   static constexpr size_t kKeysAtOnce = 1024;
 
+  bool HasRoomForPart();
   void SubmitPart(size_t part, replication::Request&& request);
   void OnReply(size_t part, std::string reply);
   /// Combines the replies once all have arrived.
@@ -38,6 +48,8 @@ class SplitOperation final : public Operation {
   std::list<replication::Request> unsent_;  ///< of the last parts
   size_t key_count_ = 0;
   size_t keys_in_flight_ = 0;
+  size_t parts_in_flight_ = 0;
+  uint32_t share_ = 0;  ///< of each part
   size_t reply_bytes_ = 0;
   size_t missing_ = 0;
 };

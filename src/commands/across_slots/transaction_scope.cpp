@@ -4,6 +4,7 @@
 
 #include "commands/across_slots/operation.h"
 #include "commands/across_slots/read_instants.h"
+#include "commands/across_slots/split_operation.h"
 #include "orrery/base/marks.h"
 
 namespace orrery::commands {
@@ -71,15 +72,20 @@ void RunAsTransaction(DispatchEnvironment* environment, const std::shared_ptr<co
   environment->transactions->Run(command->session, make_body, std::move(on_response));
 }
 
+// Starts again if a part is late, or has exceeded its share of the reply.
 void ReadAtOneInstant(DispatchEnvironment* environment, const std::shared_ptr<const SavedCommand>& command,
-                      ReadInstants instants, Dispatcher::Done done) {
+                      ReadInstants instants, uint32_t reply_share, Dispatcher::Done done) {
   SessionOptions session = command->session;
   session.instant = instants.Next(environment->cluster.WallMs());
-  command->start(environment, session, ViewsOf(command->args),
-                 [environment, command, instants, done = std::move(done)](std::string reply) mutable {
-                   if (!instants.TakeIfLate(reply)) return done(std::move(reply));
-                   ReadAtOneInstant(environment, command, instants, done);
-                 });
+  session.reply_share = reply_share;
+  auto on_reply = [environment, command, instants, reply_share,
+                   done = std::move(done)](std::string reply) mutable {
+    const auto next_share =
+        reply_share != 0 ? SplitOperation::NextShare(reply, environment->reply_bytes_max) : std::nullopt;
+    if (next_share.value_or(0) <= reply_share && !instants.TakeIfLate(reply)) return done(std::move(reply));
+    ReadAtOneInstant(environment, command, instants, next_share.value_or(reply_share), done);
+  };
+  command->start(environment, session, ViewsOf(command->args), std::move(on_reply));
 }
 
 }  // namespace
@@ -128,7 +134,10 @@ void RunAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec, c
   const auto command =
       std::make_shared<const SavedCommand>(SavedCommand{session, &spec, replication::Arguments(args), start});
   if (is_atomic) return RunAsTransaction(environment, command, /*is_retry=*/false, std::move(done));
-  ReadAtOneInstant(environment, command, ReadInstants(), std::move(done));
+  const bool gathers_values = spec.routing == RoutingPolicy::kEach;
+  ReadAtOneInstant(environment, command, ReadInstants(),
+                   gathers_values ? SplitOperation::FirstShare(environment->reply_bytes_max) : 0,
+                   std::move(done));
 }
 
 }  // namespace orrery::commands

@@ -124,14 +124,14 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
   const bool is_undone = has_own_transaction && transaction->changed();
   if (is_undone) transaction->Discard();
   const auto error = is_undone ? replication::ReplyWouldBeTooLarge : replication::ReplyTooLarge;
-  *reply = reply->substr(0, start) + error(reply_bytes_max_).reply;
+  *reply = reply->substr(0, start) + error(ReplyLimitOf(request)).reply;
 }
 
 void Executor::Run(const replication::Request& request, storage::Transaction* transaction,
                    resp::ReplyWriter& writer) {
   const Runnable command = Find(request);
   // Other replies are for nodes, and have their own limits.
-  if (command.spec != nullptr || command.handler == RunSlotBatch) writer.LimitTo(reply_bytes_max_);
+  if (command.spec != nullptr || command.handler == RunSlotBatch) writer.LimitTo(ReplyLimitOf(request));
   // An unknown command can only come from a newer node.
   if (command.handler == nullptr) return writer.Error(kUnknownRequest);
   if (command.spec != nullptr && IsTooNew(*command.spec, request, transaction->context().feature_level))

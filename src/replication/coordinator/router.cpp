@@ -249,7 +249,7 @@ void Router::Forward(NodeId peer, Sent&& sent) {
     request.instant.entry_clock_ms = context_.clock->WallMs();
   if (!context_.view->Supports(kRequestContextLevel)) {
     request.instant = {};
-    request.databases = 0;
+    request.databases = request.reply_share = 0;
     request.no_touch = false;
   }
   if (sent_.empty()) first_sent_ = next_id_;

@@ -16,6 +16,7 @@ constexpr uint8_t kHasStep = 64;
 constexpr uint8_t kHasTracker = 128;
 // Flags in the byte of the protocol. Their values follow the tracker.
 constexpr uint8_t kProtocolBits = 7;
+constexpr uint8_t kHasReplyShare = 8;
 constexpr uint8_t kNoTouch = 16;
 constexpr uint8_t kHasDatabases = 32;
 constexpr uint8_t kHasInstant = 64;
@@ -30,8 +31,9 @@ std::string TooLargePrefix(std::string_view what) {
 
 uint8_t ProtocolByte(const Request& request) {
   return static_cast<uint8_t>(
-      request.resp | (request.no_touch ? kNoTouch : 0) | (request.databases != 0 ? kHasDatabases : 0) |
-      (request.instant.ms != 0 ? kHasInstant : 0) | (request.instant.is_strict ? kInstantIsStrict : 0));
+      request.resp | (request.reply_share != 0 ? kHasReplyShare : 0) | (request.no_touch ? kNoTouch : 0) |
+      (request.databases != 0 ? kHasDatabases : 0) | (request.instant.ms != 0 ? kHasInstant : 0) |
+      (request.instant.is_strict ? kInstantIsStrict : 0));
 }
 
 uint8_t TraitBits(const Traits& t) {
@@ -91,6 +93,7 @@ void EncodeAfterArguments(const Request& request, Encoder* out) {
     out->PutVarint(request.instant.ms);
     out->PutVarint(request.instant.entry_clock_ms);
   }
+  if (request.reply_share != 0) out->PutVarint(request.reply_share);
   out->PutVarint(request.attachments.size());
 }
 
@@ -150,6 +153,7 @@ Request DecodeRequest(Decoder* in, const std::shared_ptr<std::string>& input) {
   if ((protocol & kHasDatabases) != 0) request.databases = static_cast<uint32_t>(in->GetVarint());
   if ((protocol & kHasInstant) != 0)
     request.instant = {in->GetVarint(), (protocol & kInstantIsStrict) != 0, in->GetVarint()};
+  if ((protocol & kHasReplyShare) != 0) request.reply_share = static_cast<uint32_t>(in->GetVarint());
   request.attachments.Decode(in, input);
   if (request.slot >= kSlotCount || request.args.size() == 0) in->Fail();
   if (request.traits.blocks && request.place.empty()) in->Fail();
@@ -165,14 +169,20 @@ Response ReplyTooLarge(size_t bytes_max) {
   return TooLarge(kTheReply, bytes_max);
 }
 
+std::optional<uint64_t> LimitOfTooLargeReply(std::string_view reply) {
+  static const std::string kPrefix = TooLargePrefix(kTheReply);
+  if (!reply.starts_with(kPrefix)) return std::nullopt;
+  reply.remove_prefix(kPrefix.size());
+  return ParseInteger(reply.substr(0, reply.find(' ')));
+}
+
 Response ReplyWouldBeTooLarge(size_t bytes_max) {
   return TooLarge("what the command returns", bytes_max);
 }
 
 // Earlier releases know no Outcome for a reply that is too large, so it travels as text, like LateReply.
 bool MayBeApplied(const Response& failure) {
-  static const std::string kPrefix = TooLargePrefix(kTheReply);
-  return failure.outcome == Outcome::kUnknown || failure.reply.starts_with(kPrefix);
+  return failure.outcome == Outcome::kUnknown || LimitOfTooLargeReply(failure.reply).has_value();
 }
 
 Response LateReply(uint64_t now_ms) {
