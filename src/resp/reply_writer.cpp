@@ -127,6 +127,7 @@ void ReplyWriter::Blob(char type, std::string_view bytes) {
   if (!HasRoomFor(bytes.size())) return;
   if (bytes.size() <= kShortBlobBytes) {
     const size_t start = out_->size();
+    static_assert(kShortBlobBytes < 1000, "the header has at most three digits");
     const size_t header_bytes = bytes.size() < 10 ? 4 : bytes.size() < 100 ? 5 : 6;
     char* at = out_->append(header_bytes + bytes.size() + 2, '\n').data() + start;
     at += FormatHeader(type, static_cast<int64_t>(bytes.size()), at);
