@@ -10,7 +10,8 @@ orrery_module(server
     config/inert_value.cpp config/key_event_setting.cpp config/memory_units.cpp config/redis_data.cpp config/settings.cpp
     config/startup.cpp config/system_check.cpp config/tls_contexts.cpp config/tls_settings.cpp
     config/user_settings.cpp config/sentinel_settings.cpp
-    process/container_limits.cpp process/file_limit.cpp process/log.cpp process/memory_facts.cpp process/process.cpp
+    process/container_limits.cpp process/file_limit.cpp process/log.cpp
+    process/memory_budget.cpp process/memory_facts.cpp process/process.cpp
     process/escapes.cpp process/log_line.cpp
     metrics/histogram.cpp metrics/latency_monitor.cpp metrics/metrics.cpp metrics/slowlog.cpp
     metrics/hot_keys.cpp metrics/top_keys.cpp metrics/traffic_history.cpp

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <cstdlib>
 #include <fstream>
 #include <memory>
@@ -115,10 +116,7 @@ TEST(MemoryTest, RowCachesOfAllLoopsTogetherHaveTheConfiguredSize) {
   EXPECT_LE(bytes, 4u << 20);
 }
 
-TEST(MemoryTest, IdleNodeReleasesMemory) {
-  Processes nodes(1, {}, {.prepare = [](Processes* processes) {
-                    processes->SetEnvironment(0, "MALLOC_CONF", "dirty_decay_ms:1000");
-                  }});
+void ExpectReleaseOfUnreadReplies(Processes& nodes) {
   ASSERT_TRUE(nodes.WaitUntilServing());
   Client client = nodes.ClientOf(0);
   ASSERT_EQ(client.Run({"SET", "k", std::string(10'000, 'v')}), "OK");
@@ -130,6 +128,45 @@ TEST(MemoryTest, IdleNodeReleasesMemory) {
   }
   // From here on the node is idle.
   EXPECT_TRUE(Eventually([&] { return nodes.ResidentBytes(0) < before + (50 << 20); }));
+}
+
+TEST(MemoryTest, IdleNodeReleasesMemory) {
+  Processes nodes(1, {}, {.prepare = [](Processes* processes) {
+                    processes->SetEnvironment(0, "MALLOC_CONF", "dirty_decay_ms:1000");
+                  }});
+  ExpectReleaseOfUnreadReplies(nodes);
+}
+
+// The allocator alone would keep the pages for five minutes.
+TEST(MemoryTest, NodeAboveItsSettingsKeepsNoFreedMemory) {
+  Processes nodes(1, {"--row-cache-size", "4mb", "--block-cache-size", "8mb", "--write-buffer-size", "8mb",
+                      "--backlog-size", "1mb"});
+  ExpectReleaseOfUnreadReplies(nodes);
+}
+
+TEST(MemoryTest, RestartedNodeLoadsALargeSet) {
+  constexpr int kMembers = 20'000;
+  Processes nodes(1, {});
+  const auto add = [&](int first) {
+    std::vector<std::string> command = {"SADD", "set"};
+    for (int i = first; i < first + kMembers; ++i) command.push_back(std::to_string(i));
+    return nodes.Run(0, command);
+  };
+  const auto number = [&](const std::string& name) {
+    return FieldOf(nodes.Run(0, {"INFO", "rocksdb"}), name);
+  };
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  ASSERT_EQ(add(0), std::to_string(kMembers));
+  nodes.Kill(0, SIGTERM);
+  ASSERT_EQ(nodes.Reap(0), 0);
+  nodes.Start(0);
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  ASSERT_TRUE(Eventually([&] { return std::stoi(number("row_cache_rows")) > kMembers; }));
+  ASSERT_TRUE(Eventually([&] { return number("row_cache_slots_to_load") == "0"; }));
+  const int hits = std::stoi(number("row_cache_hits"));
+  EXPECT_EQ(add(kMembers / 2), std::to_string(kMembers / 2));
+  ASSERT_TRUE(Eventually([&] { return std::stoi(number("row_cache_hits")) > hits + kMembers; }));
+  EXPECT_LT(std::stoi(number("row_cache_misses")), 100);
 }
 
 TEST(LongPipelineTest, ThreeNodesAnswerAllOfItInOrder) {

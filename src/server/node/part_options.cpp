@@ -4,7 +4,7 @@
 #include <bit>
 
 #include "server/config/announced_host.h"
-#include "server/process/container_limits.h"
+#include "server/process/memory_budget.h"
 
 namespace orrery::server {
 namespace {
@@ -88,11 +88,10 @@ replication::ShardOptions ShardOptionsOf(const Config& config, size_t index, siz
 
 storage::ResidentLimits ResidentLimitsOf(const Config& config, size_t count,
                                          const std::optional<storage::DiskSpace>& disk) {
-  static const uint64_t usable_bytes = UsableMemoryBytes();
   uint64_t journal_bytes = config.write_buffer_bytes;
   if (disk) journal_bytes = std::min(journal_bytes, disk->total / 64);
   storage::ResidentLimits limits;
-  limits.memory_bytes = config.row_cache_bytes.value_or(usable_bytes / 4) / count;
+  limits.memory_bytes = RowCacheBytesOf(config) / count;
   limits.journal_bytes = journal_bytes / count;
   return limits;
 }

@@ -21,6 +21,7 @@ bool HasJemalloc() {
   return mallctl != nullptr;
 }
 
+// In the names of jemalloc's controls, the arena 4096 stands for all (MALLCTL_ARENAS_ALL).
 uint64_t Statistic(const char* name) {
   size_t value = 0;
   size_t size = sizeof(value);
@@ -63,6 +64,7 @@ MemoryFacts ReadMemoryFacts() {
     facts.allocated = Statistic("stats.allocated");
     facts.active = Statistic("stats.active");
     facts.resident = Statistic("stats.resident");
+    facts.purgeable = Statistic("stats.arenas.4096.pdirty") * Statistic("arenas.page");
     facts.allocator = JemallocName();
     return facts;
   }
@@ -91,8 +93,12 @@ bool SetPurgingThread(bool on) {
 
 bool PurgeMemory() {
   if (!HasJemalloc()) return malloc_trim(0) >= 0;
-  // 4096 is jemalloc's MALLCTL_ARENAS_ALL.
   return mallctl("arena.4096.purge", nullptr, nullptr, nullptr, 0) == 0;
+}
+
+bool IsWorthPurging(const MemoryFacts& memory, uint64_t budget_bytes) {
+  constexpr uint64_t kPurgedBytesMin = uint64_t{16} << 20;
+  return memory.rss > budget_bytes && memory.purgeable >= kPurgedBytesMin;
 }
 
 }  // namespace orrery::server

@@ -12,6 +12,7 @@ struct MemoryFacts {
   uint64_t active = 0;
   uint64_t resident = 0;
   uint64_t rss = 0;
+  uint64_t purgeable = 0;  ///< freed pages that the allocator keeps
   uint64_t total_system = 0;
   std::string allocator;
 };
@@ -25,5 +26,8 @@ std::string AllocatorReport();
 bool SetPurgingThread(bool on);
 /// Releases unused pages to the system. Returns false if the allocator cannot do that.
 bool PurgeMemory();
+/// The allocator keeps freed pages, because the kernel would have to zero them again. That gain is not worth
+/// exceeding the budget.
+bool IsWorthPurging(const MemoryFacts& memory, uint64_t budget_bytes);
 
 }  // namespace orrery::server

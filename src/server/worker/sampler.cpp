@@ -25,14 +25,15 @@ FileFacts Sampler::Read(const NodeAccess& node) {
   return facts;
 }
 
-void Sampler::Tick(const NodeAccess& node, uint64_t commands, runtime::TaskThread* reader) {
+void Sampler::Tick(const NodeAccess& node, uint64_t commands, uint64_t memory_budget,
+                   runtime::TaskThread* reader) {
   if (is_reading_) return;  // tasks must not pile up behind a disk that hangs
   const bool reads_all = ++ticks_since_read_ == kTicksPerFullRead;
   if (std::exchange(commands_, commands) == commands && !reads_all) return;
   if (reads_all) ticks_since_read_ = 0;
   is_reading_ = true;
-  reader->Post([this, &node, reads_all] {
-    reads_all ? void(Read(node)) : void(ReadMemory());
+  reader->Post([this, &node, reads_all, memory_budget] {
+    if (IsWorthPurging(reads_all ? Read(node).memory : ReadMemory(), memory_budget)) PurgeMemory();
     is_reading_ = false;
   });
 }

@@ -28,7 +28,8 @@ class Sampler {
   FileFacts Read(const NodeAccess& node);
   /// Has the reader renew all facts once a second, and the memory at every tick after a command.
   /// Call it every kTickUs, on one loop. commands: the number that the node has run.
-  void Tick(const NodeAccess& node, uint64_t commands, runtime::TaskThread* reader);
+  /// Above memory_budget, the reader also gives freed pages back to the system.
+  void Tick(const NodeAccess& node, uint64_t commands, uint64_t memory_budget, runtime::TaskThread* reader);
 
   FileFacts Latest() const;
   /// The most memory that any sample has found allocated.
