@@ -11,7 +11,7 @@
 
 namespace orrery::storage {
 
-/// No limits let a larger value stay in memory.
+/// A larger value never stays in memory, whatever the ResidentLimits are.
 inline constexpr size_t kResidentValueBytesMax = size_t{16} << 20;
 
 /// One read of RowStore::ReadSoon: a key, or the first keys with a prefix.

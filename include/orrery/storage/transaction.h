@@ -177,7 +177,7 @@ class Transaction {
   /// Lets a search pass most rows of other values without a visit.
   struct Sieve {
     std::string_view value;
-    uint64_t rows_left = 0;  ///< so many may be passed; the walk counts them off
+    uint64_t rows_left = 0;  ///< the most rows to pass; the walk counts them off
   };
   void ScanShown(std::string_view prefix, std::string_view from, const ShownVisitor& visit,
                  Sieve* sieve = nullptr);

@@ -14,8 +14,8 @@ namespace orrery::commands {
 /// and combines the replies. A command with many keys sends them a few slots at a time, so that other clients
 /// get their turns.
 ///
-/// If the session has a reply_share, each part may reply with at least that much. Only so many parts are then
-/// in flight as fit into what is left of the limit for replies.
+/// If the session has a reply_share, each part may reply with at least that much. A part then starts only if
+/// the limit for replies has room for its share, or if no other part is in flight.
 class SplitOperation final : public Operation {
  public:
   using Operation::Operation;

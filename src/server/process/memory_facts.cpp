@@ -21,7 +21,7 @@ bool HasJemalloc() {
   return mallctl != nullptr;
 }
 
-// In the names of jemalloc's controls, the arena 4096 stands for all (MALLCTL_ARENAS_ALL).
+// In the names of jemalloc's controls, 4096 means all arenas (MALLCTL_ARENAS_ALL).
 uint64_t Statistic(const char* name) {
   size_t value = 0;
   size_t size = sizeof(value);

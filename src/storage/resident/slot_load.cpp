@@ -11,7 +11,7 @@
 namespace orrery::storage::resident {
 namespace {
 
-// To keep a key takes about so many times as long as to look at it.
+// How much longer it takes to keep a key than to look at it.
 constexpr size_t kKeepingFactor = 4;
 constexpr size_t kDiskReadCost = 2048;
 // One step adds them all up.

@@ -25,7 +25,7 @@ class SlotLoad {
   /// `entries` and `disk` outlive the object.
   SlotLoad(Entries* entries, const RowStore* disk, Tables tables);
 
-  /// Roughly the memory that a key takes, which also stands for the time to load it.
+  /// Roughly the memory that a key takes. The time to load it is in proportion.
   static size_t CostOf(std::string_view key, std::string_view value);
 
   /// Does at least one step, and works for about this cost. Returns the cost. totals: the slot's current
