@@ -145,27 +145,27 @@ TEST(MemoryTest, NodeAboveItsSettingsKeepsNoFreedMemory) {
 }
 
 TEST(MemoryTest, RestartedNodeLoadsALargeSet) {
-  constexpr int kMembers = 20'000;
+  constexpr int kSetSize = 20'000;
   Processes nodes(1, {});
   const auto add = [&](int first) {
     std::vector<std::string> command = {"SADD", "set"};
-    for (int i = first; i < first + kMembers; ++i) command.push_back(std::to_string(i));
+    for (int i = first; i < first + kSetSize; ++i) command.push_back(std::to_string(i));
     return nodes.Run(0, command);
   };
   const auto number = [&](const std::string& name) {
     return FieldOf(nodes.Run(0, {"INFO", "rocksdb"}), name);
   };
   ASSERT_TRUE(nodes.WaitUntilServing());
-  ASSERT_EQ(add(0), std::to_string(kMembers));
+  ASSERT_EQ(add(0), std::to_string(kSetSize));
   nodes.Kill(0, SIGTERM);
   ASSERT_EQ(nodes.Reap(0), 0);
   nodes.Start(0);
   ASSERT_TRUE(nodes.WaitUntilServing());
-  ASSERT_TRUE(Eventually([&] { return std::stoi(number("row_cache_rows")) > kMembers; }));
+  ASSERT_TRUE(Eventually([&] { return std::stoi(number("row_cache_rows")) > kSetSize; }));
   ASSERT_TRUE(Eventually([&] { return number("row_cache_slots_to_load") == "0"; }));
   const int hits = std::stoi(number("row_cache_hits"));
-  EXPECT_EQ(add(kMembers / 2), std::to_string(kMembers / 2));
-  ASSERT_TRUE(Eventually([&] { return std::stoi(number("row_cache_hits")) > hits + kMembers; }));
+  EXPECT_EQ(add(kSetSize / 2), std::to_string(kSetSize / 2));
+  ASSERT_TRUE(Eventually([&] { return std::stoi(number("row_cache_hits")) > hits + kSetSize; }));
   EXPECT_LT(std::stoi(number("row_cache_misses")), 100);
 }
 
