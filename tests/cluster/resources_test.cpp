@@ -164,9 +164,10 @@ TEST(MemoryTest, RestartedNodeLoadsALargeSet) {
   ASSERT_TRUE(Eventually([&] { return std::stoi(number("row_cache_rows")) > kSetSize; }));
   ASSERT_TRUE(Eventually([&] { return number("row_cache_slots_to_load") == "0"; }));
   const int hits = std::stoi(number("row_cache_hits"));
+  const int misses = std::stoi(number("row_cache_misses"));  // the start has read the key counts
   EXPECT_EQ(add(kSetSize / 2), std::to_string(kSetSize / 2));
   ASSERT_TRUE(Eventually([&] { return std::stoi(number("row_cache_hits")) > hits + kSetSize; }));
-  EXPECT_LT(std::stoi(number("row_cache_misses")), 100);
+  EXPECT_LT(std::stoi(number("row_cache_misses")), misses + 100);
 }
 
 TEST(LongPipelineTest, ThreeNodesAnswerAllOfItInOrder) {
