@@ -96,6 +96,16 @@ TEST_F(BacklogTest, GivesOneActorsEventsOfARange) {
   EXPECT_FALSE(backlog_.Of(kActorA, 0, 3).has_value());
 }
 
+TEST_F(BacklogTest, FindsTheLastGapOfARange) {
+  backlog_.Append(MakeEvent(kActorA, 6));
+  backlog_.Append(MakeEvent(kActorA, 7));
+  EXPECT_EQ(backlog_.LastMissing(kActorA, 1, 3), 1u);
+  EXPECT_EQ(backlog_.LastMissing(kActorA, 1, 4), 4u);
+  EXPECT_EQ(backlog_.LastMissing(kActorA, 1, 7), 5u);
+  EXPECT_EQ(backlog_.LastMissing(kActorA, 6, 7), 6u);
+  EXPECT_EQ(backlog_.LastMissing(kActorA, 7, 7), 7u);
+}
+
 TEST_F(BacklogTest, CopiesOneEventMoreThanARoundSends) {
   EXPECT_EQ(Dots(backlog_.Since({}, Clock(3, 2), 1).value()), (std::vector<Dot>{{kActorA, 1}, {kActorB, 1}}));
   EXPECT_FALSE(backlog_.Since({}, Clock(4, 2), 1).has_value());
@@ -107,7 +117,7 @@ TEST_F(BacklogTest, KeptEventsOutliveTheRingUntilTheyAreCommitted) {
   }
   EXPECT_EQ(Dots(backlog_.All()), (std::vector<Dot>{{kActorA, 1}, {kActorA, 2}, {kActorA, 3}, {kActorB, 2}}));
   backlog_.DropKept(Clock(1, 0).counters());
-  EXPECT_EQ(backlog_.LastMissing({kActorA, 3}), 1u);
+  EXPECT_EQ(backlog_.LastMissing(kActorA, 0, 3), 1u);
   backlog_.DropKept(Clock(2, 0).counters());
   EXPECT_EQ(backlog_.kept_bytes(), 0u);
 }

@@ -67,7 +67,7 @@ void Checkers::RecordPresumable(size_t node, const replication::ShardContext& co
   if (peers + 1 >= context.W(replica.id())) return;
   for (const auto& [actor, counter] : replica.clock().counters().entries()) {
     const uint64_t missing =
-        replication::BelongsTo(actor, context.self) ? 0 : replica.backlog().LastMissing({actor, counter});
+        replication::BelongsTo(actor, context.self) ? 0 : replica.backlog().LastMissing(actor, 0, counter);
     if (missing > 0) books_[node].presumable[replica.id()].Raise(actor, missing);
   }
 }

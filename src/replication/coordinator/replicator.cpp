@@ -70,15 +70,16 @@ void Replicator::HintRemoteEvents(CoordinatedSlot* slot) {
     // Never presume our own events. If they were lost, no home could apply our next one.
     if (BelongsTo(actor, context_.self)) continue;
     const Dot newest{actor, counter};
+    const uint64_t committed = std::min(counter, CommittedOf(*slot, actor));
+    const Backlog& backlog = context_.slots->At(slot->id).backlog();
     const uint64_t missing = ORRERY_MUTATION("backlog-presumed-settled")
                                  ? counter
-                                 : context_.slots->At(slot->id).backlog().LastMissing(newest);
-    const uint64_t committed = std::min(counter, CommittedOf(*slot, actor));
+                                 : backlog.LastMissing(actor, committed, counter);
     // Hints begin after the commit point. They prove nothing if they follow a gap, or if there are none.
     if (missing > committed || committed == counter) {
       if (context_.clock->MonotonicUs() < presumes_from_us_) continue;
       ORRERY_MARK("events presumed settled while too few homes are in reach");
-      slot->quorum.Presume({actor, std::max(missing, committed)});
+      slot->quorum.Presume({actor, missing});
     }
     for (const Participant& target : slot->participants.others) {
       if (target.is_fallback()) SendHints(*slot, target, slot->fallbacks.hinted.Get(actor), newest);

@@ -9,6 +9,7 @@
 namespace orrery::replication {
 
 using causality::Actor;
+using causality::Dot;
 using causality::EventPtr;
 using causality::SlotClock;
 
@@ -21,16 +22,27 @@ void Backlog::Clear() {
   kept_.reset();
 }
 
-// In apply order.
-std::vector<const Backlog::Record*> Backlog::Records() const {
+// The newest records in apply order, back to the one for which is_first is true. Most questions are about the
+// last few events, while those of a hot slot may fill the whole ring.
+std::vector<const Backlog::Record*> Backlog::Records(const IsFirst& is_first) const {
   std::vector<const Record*> records;
-  for (uint64_t at = newest_; at > cleared_to_ && at >= ring_->begin(); at = records.back()->previous)
+  const auto wants_more = [&] { return !is_first || !is_first(records.back()->dot); };
+  bool goes_on = true;
+  for (uint64_t at = newest_; goes_on && at > cleared_to_ && at >= ring_->begin(); goes_on = wants_more()) {
     records.push_back(&(*ring_)[at]);
-  if (kept_ != nullptr) {
-    for (auto record = kept_->records.end(); record != kept_->records.begin();) records.push_back(&*--record);
+    at = records.back()->previous;
   }
+  for (size_t left = kept_ == nullptr ? 0 : kept_->records.size(); goes_on && left > 0;
+       goes_on = wants_more())
+    records.push_back(&*(kept_->records.begin() + static_cast<ptrdiff_t>(--left)));
   std::ranges::reverse(records);
   return records;
+}
+
+// Includes all of the actor's records after this dot, and may include others.
+std::vector<const Backlog::Record*> Backlog::RecordsAfter(const Dot& before) const {
+  return Records(
+      [&](const Dot& dot) { return dot.actor == before.actor && dot.counter <= before.counter + 1; });
 }
 
 std::optional<std::vector<EventPtr>> Backlog::Since(const SlotClock& from, const SlotClock& have,
@@ -44,9 +56,15 @@ std::optional<std::vector<EventPtr>> Backlog::Since(const SlotClock& from, const
   for (const auto& entry : have.counters().entries()) {
     if (!from.Covers({entry.actor, entry.counter})) reached[entry.actor] = from.Get(entry.actor);
   }
+  size_t actors_left = reached.size();
+  const auto is_first = [&](const Dot& dot) {
+    const auto it = reached.find(dot.actor);
+    if (it != reached.end() && dot.counter == it->second + 1) --actors_left;
+    return actors_left == 0;
+  };
   std::vector<EventPtr> missing;
   size_t bytes_before_last = 0;
-  for (const Record* event : Records()) {
+  for (const Record* event : Records(is_first)) {
     const auto it = reached.find(event->dot.actor);
     if (it == reached.end() || event->dot.counter != it->second + 1) continue;
     it->second = event->dot.counter;
@@ -62,7 +80,7 @@ std::optional<std::vector<EventPtr>> Backlog::Since(const SlotClock& from, const
 
 std::optional<std::vector<EventPtr>> Backlog::Of(const Actor& actor, uint64_t from, uint64_t to) const {
   std::vector<EventPtr> found;
-  for (const Record* event : Records()) {
+  for (const Record* event : RecordsAfter({actor, from})) {
     if (event->dot.actor == actor && event->dot.counter == from + found.size() + 1 &&
         event->dot.counter <= to) {
       found.push_back(event->Event());
@@ -72,15 +90,15 @@ std::optional<std::vector<EventPtr>> Backlog::Of(const Actor& actor, uint64_t fr
   return found;
 }
 
-uint64_t Backlog::LastMissing(const causality::Dot& upto) const {
-  uint64_t missing = 0;
-  uint64_t previous = 0;
-  for (const Record* event : Records()) {
-    if (event->dot.actor != upto.actor || event->dot.counter > upto.counter) continue;
+uint64_t Backlog::LastMissing(const Actor& actor, uint64_t from, uint64_t to) const {
+  uint64_t missing = from;
+  uint64_t previous = from;
+  for (const Record* event : RecordsAfter({actor, from})) {
+    if (event->dot.actor != actor || event->dot.counter <= from || event->dot.counter > to) continue;
     if (event->dot.counter != previous + 1) missing = event->dot.counter - 1;
     previous = event->dot.counter;
   }
-  return previous == upto.counter ? missing : upto.counter;
+  return previous == to ? missing : to;
 }
 
 std::vector<EventPtr> Backlog::All() const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <vector>
 
@@ -30,8 +31,8 @@ class Backlog {
   /// The actor's events with from < counter <= to, in order. nullopt if some of them are no longer here.
   std::optional<std::vector<causality::EventPtr>> Of(const causality::Actor& actor, uint64_t from,
                                                      uint64_t to) const;
-  /// The counter of the actor's newest event that is not here, among those up to `upto`. 0 if all are here.
-  uint64_t LastMissing(const causality::Dot& upto) const;
+  /// The actor's highest counter with from < counter <= to whose event is not here; `from` if all are here.
+  uint64_t LastMissing(const causality::Actor& actor, uint64_t from, uint64_t to) const;
 
   /// All events, in apply order.
   std::vector<causality::EventPtr> All() const;
@@ -51,8 +52,10 @@ class Backlog {
     Fifo<Record> records;
     size_t bytes = 0;
   };
+  using IsFirst = std::function<bool(const causality::Dot&)>;
 
-  std::vector<const Record*> Records() const;
+  std::vector<const Record*> Records(const IsFirst& is_first = {}) const;
+  std::vector<const Record*> RecordsAfter(const causality::Dot& before) const;
 
   BacklogRing* ring_;
   uint64_t newest_ = 0;      // the number of the slot's last record in the ring
