@@ -169,7 +169,9 @@ uint32_t Ring::CoordinatorCount(NodeId node) const {
 }
 
 uint32_t Ring::HomeCount(NodeId node) const {
-  return static_cast<uint32_t>(std::ranges::count(AllHomes(), node));
+  uint32_t count = 0;
+  for (SlotId slot = 0; slot < kSlotCount; ++slot) count += IsHome(slot, node) ? 1 : 0;
+  return count;
 }
 
 uint64_t Ring::HashHomes() const {
