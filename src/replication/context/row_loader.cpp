@@ -40,8 +40,9 @@ RowLoader::Ticket RowLoader::AskFor(const Request& request) {
 // A new row needs no read ahead, because the filters of the table files rule it out.
 RowLoader::Ticket RowLoader::AskFor(const causality::EncodedEvent& event) {
   if (event.bytes.size() > kEventBytesMax || asked_.size() >= kReadsForEventsMax) return 0;
+  // Most events change one row, and need no decoding if it is in memory.
   const std::string_view first_row = causality::FirstRowKeyOf(event);
-  if (!first_row.empty() &&
+  if (!first_row.empty() && causality::CountSteps(event, /*enough=*/2) == 1 &&
       !context_.store->Lacks(storage::Table::kRows, storage::SlotRowKey(event.slot, first_row)))
     return 0;
   if (reads_.size() >= kReadsPerGroup) Start();
