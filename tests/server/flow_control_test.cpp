@@ -26,10 +26,20 @@ TEST(ReplyWindowTest, GrowsWithSmallRepliesAndShrinksAtOnceWithALargeOne) {
 
 TEST(ReplyWindowTest, LargeRequestRunsAlone) {
   ReplyWindow window;
-  window.OnStart(100 * kMegabyte);
+  window.OnStart({100 * kMegabyte, 3});
   EXPECT_FALSE(window.HasRoom(1));
-  window.OnEnd(100 * kMegabyte);
+  window.OnEnd({100 * kMegabyte, 3});
   EXPECT_TRUE(window.HasRoom(1));
+}
+
+TEST(ReplyWindowTest, FewRequestsWithManyElementsRunAtOnce) {
+  constexpr RequestSize kThousandPairs = {.bytes = 20'000, .words = 2002};
+  ReplyWindow window;
+  while (window.HasRoom(window.in_flight())) window.OnStart(kThousandPairs);
+  EXPECT_EQ(window.in_flight(), 4);
+  window.OnEnd(kThousandPairs);
+  EXPECT_TRUE(window.HasRoom(3));
+  EXPECT_FALSE(window.IsHalfFree(3));
 }
 
 TEST(OutputThrottleTest, WaitsOnlyForAClientThatReads) {

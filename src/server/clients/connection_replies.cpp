@@ -21,7 +21,7 @@ uint64_t ClientConnection::AddPlace(const ClientCommand& command, bool silent) {
   ReplyQueue::Place& place = replies_.At(number);
   place.command = &entry;
   place.started_us = batch_us_;
-  place.request_bytes = command.request_bytes;
+  place.request = {command.request_bytes, command.args.size()};
   place.silent = silent;
   // A server command may turn a log on.
   if (LogsCommands(context_.config()) || entry.handler != nullptr) {
@@ -31,7 +31,7 @@ uint64_t ClientConnection::AddPlace(const ClientCommand& command, bool silent) {
   }
   if (context_.server().hot_keys.is_on())
     place.keyed = std::make_unique<KeyedCall>(KeyedCallOf(entry, command.args));
-  window_.OnStart(command.request_bytes);
+  window_.OnStart(place.request);
   ++context_.metrics().pending_replies;
   return number;
 }
@@ -50,7 +50,7 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   ReplyQueue::Place& place = replies_.At(number);
   ORRERY_CHECK(!place.done);
   place.done = true;
-  window_.OnEnd(place.request_bytes);
+  window_.OnEnd(place.request);
   --context_.metrics().pending_replies;
   if (alone_ == number) alone_.reset();
   const std::unique_ptr<KeyedCall> keyed = std::move(place.keyed);
@@ -68,7 +68,7 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   }
   // Time spent blocked does not count toward the command's duration.
   if (blocked != nullptr && blocked->has_waited()) place.started_us = context_.loop().MonotonicUs();
-  Account(*place.command, reply, place.started_us, &place.preview, {}, place.request_bytes);
+  Account(*place.command, reply, place.started_us, &place.preview, {}, place.request.bytes);
   if (keyed != nullptr)
     context_.server().hot_keys.Record(context_.index(), *keyed, last_active_us_ - place.started_us,
                                       reply.size());

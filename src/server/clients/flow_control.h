@@ -9,23 +9,32 @@ namespace orrery::server {
 
 // The rules that bound the memory of one connection. They only decide; ClientConnection acts.
 
+struct RequestSize {
+  size_t bytes = 0;
+  size_t words = 0;
+};
+
 /// Limits a client's commands in flight. Reply sizes are not known in advance, so the window starts small,
 /// grows with small replies and shrinks with large ones.
 class ReplyWindow {
  public:
   /// pending: the replies that the client is still owed, finished or not.
   bool HasRoom(size_t pending) const {
-    return pending < size_ && (in_flight_ == 0 || request_bytes_ < kRequestBytesMax);
+    return pending < size_ && requests_.bytes < kRequestsMax.bytes && requests_.words < kRequestsMax.words;
   }
-  bool IsHalfFree(size_t pending) const { return pending <= size_ / 2; }
+  bool IsHalfFree(size_t pending) const {
+    return pending <= size_ / 2 && requests_.words <= kRequestsMax.words / 2;
+  }
 
-  void OnStart(size_t request_bytes) {
+  void OnStart(RequestSize request) {
     ++in_flight_;
-    request_bytes_ += request_bytes;
+    requests_.bytes += request.bytes;
+    requests_.words += request.words;
   }
-  void OnEnd(size_t request_bytes) {
+  void OnEnd(RequestSize request) {
     --in_flight_;
-    request_bytes_ -= request_bytes;
+    requests_.bytes -= request.bytes;
+    requests_.words -= request.words;
   }
   void AdaptTo(size_t reply_bytes);
   /// For a client that has been idle, and may now ask for something else.
@@ -33,18 +42,19 @@ class ReplyWindow {
 
   size_t in_flight() const { return in_flight_; }
   /// The total size of the requests in flight.
-  size_t request_bytes() const { return request_bytes_; }
+  size_t request_bytes() const { return requests_.bytes; }
   size_t typical_reply_bytes() const { return typical_reply_bytes_; }
 
  private:
   /// If replies are small, the window doubles each time it fills up.
   static constexpr size_t kFirstSize = 16;
-  /// Requests in flight are copied, so their total size is limited. One request is always allowed.
-  static constexpr size_t kRequestBytesMax = size_t{8} << 20;
+  /// Requests in flight are copied, so their bytes are limited. So are their words, because each makes work
+  /// for the homes, and the events of other clients wait behind it. One request is always allowed.
+  static constexpr RequestSize kRequestsMax = {.bytes = size_t{8} << 20, .words = 6144};
 
   size_t size_ = kFirstSize;
   size_t in_flight_ = 0;
-  size_t request_bytes_ = 0;
+  RequestSize requests_;  ///< in flight
   size_t typical_reply_bytes_ = 0;
 };
 

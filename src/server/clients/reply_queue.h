@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "orrery/base/check.h"
+#include "server/clients/flow_control.h"
 #include "server/metrics/hot_keys.h"
 #include "server/metrics/slowlog.h"
 #include "server/session/command_index.h"
@@ -25,7 +26,7 @@ class ReplyQueue {
     std::unique_ptr<KeyedCall> keyed;  ///< only while HOTKEYS is on
     const CommandEntry* command = nullptr;
     uint64_t started_us = 0;
-    size_t request_bytes = 0;
+    RequestSize request;
     bool done = false;
     bool silent = false;  ///< CLIENT REPLY OFF or SKIP: the reply is dropped
   };
@@ -39,7 +40,7 @@ class ReplyQueue {
     Place& place = ring_[(first_ + size_) & (ring_.size() - 1)];
     place.done = place.silent = false;
     place.command = nullptr;
-    place.request_bytes = 0;
+    place.request = {};
     place.preview.Clear();
     return first_ + size_++;
   }
