@@ -95,5 +95,19 @@ TEST(ReplyWriterTest, InsertsTheHeaderOfAnArrayCountedLate) {
   EXPECT_EQ(Written(Protocol::kResp3, write(&ReplyWriter::InsertSet)), "+OK\r\n~2\r\n:1\r\n:2\r\n");
 }
 
+TEST(ReplyWriterTest, HugeReplyIsCopiedOnlyWhileItIsShort) {
+  const std::string element(100, 'e');
+  std::string out;
+  ReplyWriter writer(&out);
+  size_t copied_bytes = 0;
+  while (out.size() < size_t{100} << 20) {
+    const size_t size = out.size(), capacity = out.capacity();
+    writer.BulkString(element);
+    writer.Integer(1);
+    if (out.capacity() != capacity) copied_bytes += size;
+  }
+  EXPECT_LT(copied_bytes, size_t{20} << 20);
+}
+
 }  // namespace
 }  // namespace orrery::resp

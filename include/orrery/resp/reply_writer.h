@@ -94,6 +94,7 @@ class ReplyWriter {
   void Header(char type, int64_t n);
   void Aggregate(char type, size_t n);
   void Blob(char type, std::string_view bytes);
+  void ReserveFarAhead(size_t blob_bytes);
   void InsertHeader(size_t position, char type, size_t n);
 
   std::string* out_;
