@@ -7,7 +7,6 @@
 #include "orrery/storage/checked_cursor.h"
 #include "orrery/storage/range_removal.h"
 #include "orrery/storage/row_key.h"
-#include "storage/batch/buffered_row_store.h"
 #include "storage/rows/failed_reads.h"
 
 namespace orrery::storage {
@@ -99,7 +98,8 @@ Status StagedChanges::RemoveAllUnder(std::string_view prefix) {
     const auto removed = observer_.OnElementsRemoved(slot_, one_type->key_prefix, one_type->tag, view_.get());
     if (!removed.ok()) return removed.status();
   }
-  for (const Table table : {Table::kRows, Table::kIndex}) view_->DeletePrefix(table, WithSlot(slot_, prefix));
+  for (const Table table : {Table::kRows, Table::kIndex})
+    view_->DeletePrefix(table, WithSlot(slot_, prefix), {});
   return Status::Ok();
 }
 
@@ -158,6 +158,13 @@ void StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* ro
     event->changes.push_back({std::move(entry.key()), std::move(change.removed), std::move(added)});
     rows->push_back(std::move(change.update));
   }
+}
+
+void StagedChanges::Discard(const std::function<void()>& after_row) {
+  for (; !scopes_.empty(); after_row()) scopes_.erase(scopes_.begin());
+  for (; !changes_.empty(); after_row()) changes_.erase(changes_.begin());
+  view_->DiscardSlowly(after_row);
+  bytes_ = 0;
 }
 
 }  // namespace orrery::storage

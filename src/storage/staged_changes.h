@@ -10,6 +10,7 @@
 #include "orrery/causality/event.h"
 #include "orrery/storage/row_observer.h"
 #include "orrery/storage/stored_row.h"
+#include "storage/batch/buffered_row_store.h"
 
 namespace orrery::storage {
 
@@ -36,6 +37,8 @@ class StagedChanges {
   /// Moves all changes into the event. See Transaction::TakeEvent for `rows`. after_row may pause.
   void MoveInto(causality::Event* event, std::vector<RowUpdate>* rows,
                 const std::function<void(size_t bytes)>& after_row);
+  /// Drops all changes, one at a time. after_row may pause.
+  void Discard(const std::function<void()>& after_row);
 
  private:
   struct Change {
@@ -48,7 +51,7 @@ class StagedChanges {
   Status RemoveUpToEnd(causality::ScopeRemoval scope);
   Status WriteRow(std::string_view row_key, const causality::Row& before, const causality::Row& after);
 
-  std::unique_ptr<RowStore> view_;
+  std::unique_ptr<BufferedRowStore> view_;
   RowObserver& observer_;
   SlotId slot_;
   causality::Dot dot_;

@@ -117,7 +117,7 @@ size_t Transaction::ChangedBytes() const {
 void Transaction::Discard() {
   key_events_.clear();
   store_ = &stored_;
-  staged_.reset();
+  if (const auto staged = std::move(staged_)) staged->Discard([this] { MayTakeBreak(); });
   scopes_.clear();
   ForgetTouched();
   has_changes_ = false;

@@ -25,6 +25,11 @@ class BufferedRowStore : public RowStore {
   bool HasPending() const final { return !pending_.empty(); }
   Status Commit(Durability durability) final;
   std::unique_ptr<Snapshot> TakeSnapshot(std::span<const SlotId> slots) final;
+  /// Drops the pending changes. See PendingBatch::ClearSlowly.
+  void DiscardSlowly(const std::function<void()>& after_each) {
+    pending_.ClearSlowly(after_each);
+    gaps_.Clear();
+  }
 
  protected:
   /// Like View, but without pending changes. hash: HashRow(table, key).

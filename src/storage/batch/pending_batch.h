@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -54,6 +55,8 @@ class PendingBatch {
   /// See RowStore::DeletePrefix.
   void DeletePrefix(Table table, std::string_view prefix, std::string_view end = {});
   void Clear();
+  /// Like Clear, for a batch that may be huge. It frees one thing at a time, and after_each may pause.
+  void ClearSlowly(const std::function<void()>& after_each);
 
   /// The total size of all values that were put, including those that were replaced or deleted since.
   size_t value_bytes() const { return value_bytes_; }

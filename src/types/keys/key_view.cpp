@@ -304,7 +304,8 @@ void KeyView::CopyElementsOf(const KeyView& from) {
   const bool has_places = InfoOf(tag).has_fields && copies.size() <= kOrderedFieldsMax;
   if (has_places) std::ranges::stable_sort(copies, {}, &ElementCopy::place);
   const std::string target = TagPrefix(tag);
-  for (ElementCopy& copy : copies) {
+  for (; !copies.empty(); copies.pop_front()) {
+    ElementCopy& copy = copies.front();
     transaction_->AddValue(target + copy.element, std::move(copy.payload), {},
                            has_places ? transaction_->NextPlace() : causality::Place());
     if (copy.deadline_ms) AddDeadline(transaction_, target + copy.element, *copy.deadline_ms);
