@@ -31,6 +31,7 @@ std::vector<Transaction::TouchedRows::node_type>& Transaction::SpareEntries() {
 }
 
 Transaction::Touched& Transaction::AddTouched(TouchedRows::const_iterator next, std::string_view row_key) {
+  if (context_.breaks != nullptr) context_.breaks->CountLookup();
   std::vector<TouchedRows::node_type>& spare = SpareEntries();
   if (spare.empty()) return (last_loaded_ = &*touched_.try_emplace(next, std::string(row_key)))->second;
   spare.back().key().clear();

@@ -21,6 +21,8 @@ class Breaks {
     rows_left_ -= std::min(rows_left_, bytes / kBytesPerRow);
     bytes_ += bytes;
   }
+  /// A lookup counts as four rows, because the command usually goes on to change that row.
+  void CountLookup() { rows_left_ -= std::min(rows_left_, kRowsPerLookup - 1); }
   bool can_pause() const { return rows_left_ < kNever / 2; }
   /// Returns in a later turn. REQUIRES: can_pause().
   virtual void Take() = 0;
@@ -33,6 +35,7 @@ class Breaks {
  protected:
   static constexpr size_t kNever = SIZE_MAX;
   static constexpr size_t kBytesPerRow = 1024;
+  static constexpr size_t kRowsPerLookup = 4;
   size_t rows_left_ = kNever;
   size_t bytes_ = 0;
 };
