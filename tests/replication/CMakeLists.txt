@@ -42,6 +42,7 @@ orrery_test(replication_test
     read_quorum_test.cpp
     recent_expiries_test.cpp
     replicator_test.cpp
+    rests_test.cpp
     transfer_pace_test.cpp
     transfer_progress_test.cpp
     turn_probes_test.cpp

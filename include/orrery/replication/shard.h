@@ -203,6 +203,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void FlushDurable();
   void FlushBus();
   void CommitTurn();
+  void RestAfterStep();
   void OnRolesChanged(const Roles& before);
   void ReportPause();
   void OnSyncFailed(const Status& status);
@@ -259,6 +260,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   uint64_t ticked_us_;
   uint64_t reported_work_us_ = 0;
   runtime::TimerId timer_ = runtime::kNoTimer;
+  runtime::TimerId rest_timer_ = runtime::kNoTimer;
   bool failed_ = false;
   /// Set by ForwardReadsOnly: the peers with a link. All parts but the router believe that there are none.
   std::optional<std::set<NodeId>> links_for_reads_;

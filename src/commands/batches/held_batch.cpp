@@ -267,11 +267,8 @@ void HeldBatch::OnCallReply(std::string reply) {
   AfterDeferred([this] { ResumeScript(std::exchange(call_reply_, {})); });
 }
 
-// Clients should not get BUSY behind a script that Redis would finish in time. So its round trips count only
-// in part.
 void HeldBatch::RefuseWaitersIfBusy() {
-  constexpr uint64_t kWaitingSlowdown = 8;
-  const uint64_t since_ms = running_->started_ms + waited_ms_ - waited_ms_ / kWaitingSlowdown;
+  const uint64_t since_ms = running_->started_ms + ExcusedPartOf(waited_ms_);
   const uint64_t threshold_ms = job_->host->busy_threshold_ms;
   if (is_busy_ || threshold_ms == 0 || cluster().WallMs() < since_ms + threshold_ms) return;
   is_busy_ = true;

@@ -13,6 +13,12 @@
 
 namespace orrery::commands {
 
+/// Clients should not get BUSY behind a script that Redis would finish in time. So this part of its round
+/// trips and breaks does not count as its time.
+constexpr uint64_t ExcusedPartOf(uint64_t waited) {
+  return waited - waited / 8;
+}
+
 /// The position of the first key among the arguments of EVAL or FCALL.
 inline constexpr size_t kFirstScriptKey = 3;
 

@@ -152,9 +152,12 @@ class SlotBatch {
 
   void TakeBreak() {
     transaction_.NextCommand();
+    const uint64_t paused_us = host_.wall_us();
     transaction_.TakeBreak();
     can_pause_ = transaction_.can_take_break();  // a node that stops runs the script to its end
     last_break_us_ = host_.wall_us();
+    if (last_break_us_ > paused_us && !ORRERY_MUTATION("breaks-count-as-script-time"))
+      begun_us_ += ExcusedPartOf(last_break_us_ - paused_us);
   }
 
   bool HasBudgetLeft() {
@@ -171,7 +174,7 @@ class SlotBatch {
     const uint64_t now_us = host_.wall_us();
     if (calls_ == kCallsPerClockRead) begun_us_ = last_break_us_ = now_us;
     if (now_us - last_break_us_ >= kUsBetweenBreaks) TakeBreak();
-    return now_us - begun_us_ < BudgetMs() * 1000;
+    return now_us < begun_us_ + BudgetMs() * 1000;
   }
 
   replication::CommandExecutor& commands_;
@@ -185,7 +188,7 @@ class SlotBatch {
   bool can_pause_ = transaction_.can_take_break();
   uint64_t slices_ = 0;
   uint64_t calls_ = 0;
-  uint64_t begun_us_ = 0;
+  uint64_t begun_us_ = 0;  // moves on with each break
   uint64_t last_break_us_ = 0;
 };
 

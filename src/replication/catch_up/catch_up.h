@@ -114,9 +114,10 @@ class CatchUp {
   /// that it finishes can give an image.
   void ApplyNextSlice();
   bool has_work() const {
-    if (!context_.walked.empty() || source_.is_preparing()) return true;
-    return !has_slice_failed_ &&
-           (context_.slots->unfinished() > 0 || (!waiting_.empty() && HasEventsWithRows()));
+    const bool has_slices =
+        !context_.walked.empty() || (!has_slice_failed_ && context_.slots->unfinished() > 0);
+    if ((has_slices && !context_.rests.is_resting()) || source_.is_preparing()) return true;
+    return !has_slice_failed_ && !waiting_.empty() && HasEventsToTake();
   }
   /// Queues the turn's acknowledgements. Call this after the last event of the turn and before the commit.
   void FlushAcks();
@@ -165,7 +166,7 @@ class CatchUp {
 
   // catch_up_slices.cpp
   bool NeedsStoringAhead(const causality::EncodedEvent& event) const;
-  bool HasEventsWithRows() const;
+  bool HasEventsToTake() const;
   void KeepInLine(WaitingEvent event);
   void TakeWaitingEvents(SlotId slot);
   bool Vacate(SlotId slot);

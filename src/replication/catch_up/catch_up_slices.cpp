@@ -29,10 +29,11 @@ bool CatchUp::NeedsStoringAhead(const causality::EncodedEvent& event) const {
   return !replica.is_aside() && replica.Classify(event.dot) == SlotReplica::Fit::kNext;
 }
 
-// The end of a read wakes the loop by itself.
-bool CatchUp::HasEventsWithRows() const {
-  return std::ranges::any_of(
-      waiting_, [this](const auto& entry) { return !loader_.IsRunning(entry.second.events.front().rows); });
+// The end of a read or a rest wakes the loop by itself.
+bool CatchUp::HasEventsToTake() const {
+  return std::ranges::any_of(waiting_, [this](const auto& entry) {
+    return !context_.IsOccupied(entry.first) && !loader_.IsRunning(entry.second.events.front().rows);
+  });
 }
 
 void CatchUp::KeepInLine(WaitingEvent event) {
@@ -68,8 +69,9 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
 
 // Only one of each kind, so that a turn is short however many slots are unfinished.
 void CatchUp::ApplyNextSlice() {
-  if (!context_.walked.empty()) WalkOn(context_.walked.Next(), context_.options.slices.slice);
-  if (context_.slots->unfinished() > 0 && !has_slice_failed_) {
+  if (!context_.walked.empty() && context_.TryLongStep())
+    WalkOn(context_.walked.Next(), context_.options.slices.slice);
+  if (context_.slots->unfinished() > 0 && !has_slice_failed_ && context_.TryLongStep()) {
     const SlotId slot = context_.slots->NextUnfinished();
     AfterSlice(slot, context_.slots->ApplySlice(slot));
   }

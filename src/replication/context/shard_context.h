@@ -7,9 +7,11 @@
 #include <span>
 #include <vector>
 
+#include "orrery/base/marks.h"
 #include "orrery/replication/cluster_view.h"
 #include "orrery/replication/pending_request.h"
 #include "replication/context/patience.h"
+#include "replication/context/rests.h"
 #include "replication/context/shard_environment.h"
 #include "replication/context/shard_options.h"
 #include "replication/context/shard_stats.h"
@@ -34,6 +36,7 @@ struct ShardContext : ShardEnvironment {
   /// Peers with a link. A node is in reach if it has a link and is alive in the view.
   std::set<NodeId> linked;
   Patience patience;
+  Rests rests;
 
   // Written by OwnershipSync.
   OwnershipTable placements;
@@ -132,6 +135,10 @@ struct ShardContext : ShardEnvironment {
   /// Whether long work has the slot's rows, so that commands and events must wait.
   bool IsOccupied(SlotId slot) const {
     return IsPaused(slot) || walked.Contains(slot) || slots->IsUnfinished(slot);
+  }
+  /// Ask this before a paused command goes on, and before the next slice of an event or a merge.
+  bool TryLongStep() {
+    return rests.TryStep(clock->MonotonicUs()) || ORRERY_MUTATION("long-work-never-rests");
   }
   bool IsPaused(SlotId slot) const { return paused.Contains(slot); }
   /// Whether this node applies events of the slot.

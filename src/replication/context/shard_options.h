@@ -47,6 +47,7 @@ struct ShardOptions {
   uint16_t deep_trim_min = storage::kUsualDeepTrimMin;
   size_t rows_between_breaks = 2048;    ///< of a long command
   size_t paused_bytes_max = 256 << 20;  ///< for all paused commands but the largest
+  uint64_t rest_us_min = 0;  ///< after a step of long work; for simulations, whose steps take no time
   size_t merge_part_bytes = 256 << 10;
   size_t merge_whole_bytes = 8 << 10;  ///< an image up to this size is sent whole, without comparing
   size_t merge_leaf_bytes = 4 << 10;   ///< a range up to this size is not divided further

@@ -137,7 +137,7 @@ class Coordinator final {
   const std::string& disk_error() const { return disk_error_; }
   bool has_work() const {
     return !to_visit_.empty() || completions_.has_finished() || !arrived_.empty() || guesser_.has_work() ||
-           !context_.paused.empty();
+           (!context_.paused.empty() && !context_.rests.is_resting());
   }
 
  private:

@@ -147,6 +147,7 @@ void Shard::Stop() {
   coordinator_.DropPausedCommands();
   transactions_.Stop();
   context_.timers->Cancel(std::exchange(timer_, runtime::kNoTimer));
+  context_.timers->Cancel(std::exchange(rest_timer_, runtime::kNoTimer));
 }
 
 void Shard::ArmTimer() {
@@ -172,6 +173,7 @@ void Shard::Tick() {
   if (failed_) return;
   const uint64_t work_ticks = std::max(
       {context_.paused.Tick(), context_.walked.Tick(), slots_.TickUnfinished(), transactions_.work_ticks()});
+  context_.rests.Allow(work_ticks > 1);
   if (work_ticks * kTickUs > Patience::kLongWorkUs) ReportLongWork(now_us);
   PaceTransfers(now_us, due_us);
   coordinator_.OnTick(now_us);

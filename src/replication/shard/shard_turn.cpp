@@ -40,6 +40,18 @@ void Shard::EndTurn() {
   FlushNow();
   if (context_.view->roles.pause != Pause::kNone) ReportPause();
   context_.work.EndTurn();
+  if (context_.rests.has_stepped()) RestAfterStep();
+}
+
+void Shard::RestAfterStep() {
+  const uint64_t rest_us =
+      context_.rests.EndTurn(context_.clock->MonotonicUs(), context_.options.rest_us_min);
+  if (rest_us == 0) return;
+  ORRERY_MARK("long work rests");
+  rest_timer_ = context_.timers->After(rest_us, [this] {
+    rest_timer_ = runtime::kNoTimer;
+    context_.rests.EndRest();
+  });
 }
 
 // Runs before replies are released, so that invalidations are on their way when a writer gets its reply.

@@ -71,6 +71,43 @@ TEST_F(LongWorkScenario, OnlyACommandWithManyBreaksGoesOnAside) {
   Settle();
 }
 
+class RestScenario : public LongWorkScenario {
+ protected:
+  static constexpr uint64_t kRestUs = 50'000;
+  static Options WithRests() {
+    Options options = WithTinySteps();
+    options.shard.rest_us_min = kRestUs;
+    return options;
+  }
+
+  RestScenario() : LongWorkScenario(WithRests()) {}
+};
+
+TEST_F(RestScenario, TurnsForOtherSlotsApplyNoSlices) {
+  const std::string other = cluster().KeysOf(cluster().slots()[1])[0];
+  Send(home(0), WithMembers("SADD", set_, 10));
+  for (int i = 0; i < 1000 && ReplicaOf(home(0)).row_count() == 0; ++i) RunFor(kRestUs / 2);
+  ASSERT_EQ(ReplicaOf(home(0)).row_count(), 1u);
+  const uint64_t begun_us = cluster().scheduler().now_us();
+  for (int i = 0; i < 5; ++i) EXPECT_EQ(Await(Send(home(0), {"GET", other})), "$-1\r\n");
+  EXPECT_LE(ReplicaOf(home(0)).row_count(), 2 + (cluster().scheduler().now_us() - begun_us) / kRestUs);
+  RunFor(kNoticedUs);
+  EXPECT_EQ(ReplicaOf(home(0)).row_count(), 10u);
+  Settle();
+}
+
+// The breaks add up to eight seconds. That is longer than a simulated client waits for its reply.
+TEST_F(RestScenario, ScriptIsNotTakenForBusyBecauseOfItsBreaks) {
+  const uint64_t returned = Times("batch does not fit one slot");
+  Send(home(0), {"EVAL", "for i = 1, 4e7 do end return redis.call('incr', KEYS[1])", "1", Key('a')});
+  RunFor(6'000'000);
+  ASSERT_EQ(Times("batch does not fit one slot"), returned);
+  ASSERT_TRUE(ShardOf(home(0)).context().IsPaused(slot()));
+  RunFor(6'000'000);
+  EXPECT_EQ(ReplicaOf(home(1)).row_count(), 1u);
+  EXPECT_EQ(Times("batch does not fit one slot"), returned);
+}
+
 class LongTrimScenario : public LongWorkScenario {
  protected:
   static Options WithStreams() {
