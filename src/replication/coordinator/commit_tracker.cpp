@@ -41,8 +41,9 @@ void CommitTracker::OnPlacementsChanged(CoordinatedSlot* slot) const {
   slot->quorum.Rebase(slot->commit.tracked);
 }
 
-uint64_t CommitTracker::AssignSequence(CoordinatedSlot* slot, const causality::Dot& dot) const {
-  const uint64_t sequence = slot->quorum.Saw(dot);
+uint64_t CommitTracker::AssignSequence(CoordinatedSlot* slot, const causality::Dot& dot,
+                                       uint64_t events) const {
+  const uint64_t sequence = slot->quorum.Saw(dot, events);
   if (dot.actor != context_.self) slot->commit.last_remote_sequence = sequence;
   return sequence;
 }
@@ -64,7 +65,10 @@ void CommitTracker::TrackRemoteEvents(CoordinatedSlot* slot) const {
   const causality::SlotClock& clock = context_.slots->At(slot->id).clock();
   for (const auto& entry : clock.counters().entries()) {
     const causality::Dot newest{entry.actor, entry.counter};
-    if (!slot->commit.tracked.Covers(newest)) AssignSequence(slot, newest);
+    if (slot->commit.tracked.Covers(newest)) continue;
+    // A repair may bring back events of our own. The commit point must stay before all of them.
+    const uint64_t events = newest.counter - slot->commit.tracked.Get(newest.actor);
+    AssignSequence(slot, newest, ORRERY_MUTATION("restored-events-count-as-committed") ? 1 : events);
   }
   slot->commit.tracked = clock;
 }

@@ -112,8 +112,8 @@ void SlotQuorum::Rebase(const SlotClock& clock) {
   ++last_seen_;
 }
 
-uint64_t SlotQuorum::Saw(const Dot& dot) {
-  unsettled_.push_back({++last_seen_, dot});
+uint64_t SlotQuorum::Saw(const Dot& dot, uint64_t events) {
+  unsettled_.push_back({++last_seen_, dot, dot.counter + 1 - events});
   return last_seen_;
 }
 
@@ -144,7 +144,7 @@ causality::VersionVector SlotQuorum::Unsettled() const {
 uint64_t SlotQuorum::OldestUnsettled(const Actor& actor) const {
   const auto oldest = std::find_if(unsettled_.begin(), unsettled_.end(),
                                    [&](const Seen& seen) { return seen.dot.actor == actor; });
-  return oldest == unsettled_.end() ? 0 : oldest->dot.counter;
+  return oldest == unsettled_.end() ? 0 : oldest->first_counter;
 }
 
 void SlotQuorum::Answered(NodeId id, uint64_t probe_id, const SlotClock& theirs, const SlotClock& ours) {

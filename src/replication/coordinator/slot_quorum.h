@@ -45,8 +45,9 @@ class SlotQuorum {
   /// Starts over with this clock as the base. All its events must be found on W nodes again.
   void Rebase(const causality::SlotClock& clock);
   /// Records an event that was applied here, and returns its sequence number. A reply that depends on the
-  /// event waits until settled() reaches that number.
-  uint64_t Saw(const causality::Dot& dot);
+  /// event waits until settled() reaches that number. `events`: how many of the actor's events, up to this
+  /// one, are new here. They settle together.
+  uint64_t Saw(const causality::Dot& dot, uint64_t events = 1);
   /// The same for an event that needs no other copy. REQUIRES: all_settled().
   uint64_t SawSettled() { return settled_ = ++last_seen_; }
   uint64_t last_seen() const { return last_seen_; }
@@ -108,6 +109,7 @@ class SlotQuorum {
   struct Seen {
     uint64_t sequence = 0;
     causality::Dot dot;
+    uint64_t first_counter = 0;  ///< of the events that came with it
   };
 
   static bool CountsZones(const ClusterView& view) { return view.write_zones > 1; }

@@ -204,6 +204,32 @@ TEST(DamageScenario, DifferentRowsDamagedOnAllHomesAreAllRestored) {
   }
 }
 
+// Regression: after its repair, a coordinator took all but the last of its events for committed. Its hints
+// left them out, so a read could rely on an event with one copy.
+TEST(DamageScenario, RepairDoesNotAdvanceTheCommitPoint) {
+  Scenario s;
+  s.Do(s.home(0), 'a', "INCR");
+  s.Do(s.home(0), 'b', "INCR");
+  s.RunFor(3'000'000);
+  Damage(&s, s.home(0), 'a');
+  for (const size_t home : {1, 2}) Damage(&s, s.home(home), 'b');
+  for (int i = 0; i < 3; ++i) s.Send(s.home(0), 'b', "INCR");
+  s.Send(s.home(0), 'a', "INCR");
+  const causality::Actor actor = s.cluster().node(s.home(0)).actor();
+  const auto replica = [&](size_t home) -> replication::SlotReplica& {
+    return s.cluster().node(s.home(home)).ShardOf(s.slot()).slots().At(s.slot());
+  };
+  uint64_t copied = 2;
+  const uint64_t until_us = s.cluster().scheduler().now_us() + kNoticedUs;
+  while (s.cluster().scheduler().now_us() < until_us && s.cluster().Step()) {
+    copied = std::max({copied, replica(1).clock().Get(actor), replica(2).clock().Get(actor)});
+    ASSERT_LE(replica(0).committed().Get(actor), copied);
+  }
+  EXPECT_EQ(RepairedSlots(&s, s.home(0)), 1u);
+  EXPECT_GE(copied, 5u);
+  s.Settle();
+}
+
 // home(0) loses its latest acknowledged row to a damaged disk, so only a fallback still has the event, as a
 // hint. home(1) misses another row and home(2) is behind, so the homes' images together are incomplete.
 // Regression: the row was given up although the clock covered its event, and then the hint was dropped.
