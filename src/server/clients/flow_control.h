@@ -49,7 +49,7 @@ class ReplyWindow {
   /// If replies are small, the window doubles each time it fills up.
   static constexpr size_t kFirstSize = 16;
   /// Requests in flight are copied, so their bytes are limited. So are their words, because each makes work
-  /// for the homes, and the events of other clients wait behind it. One request is always allowed.
+  /// for the homes, which delays the events of other clients. One request is always allowed.
   static constexpr RequestSize kRequestsMax = {.bytes = size_t{8} << 20, .words = 6144};
 
   size_t size_ = kFirstSize;
