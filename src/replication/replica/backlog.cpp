@@ -26,15 +26,18 @@ void Backlog::Clear() {
 // last few events, while those of a hot slot may fill the whole ring.
 std::vector<const Backlog::Record*> Backlog::Records(const IsFirst& is_first) const {
   std::vector<const Record*> records;
-  const auto wants_more = [&] { return !is_first || !is_first(records.back()->dot); };
-  bool goes_on = true;
-  for (uint64_t at = newest_; goes_on && at > cleared_to_ && at >= ring_->begin(); goes_on = wants_more()) {
-    records.push_back(&(*ring_)[at]);
-    at = records.back()->previous;
+  bool is_complete = false;
+  const auto add = [&](const Record& record) {
+    records.push_back(&record);
+    is_complete = is_first && is_first(record.dot);
+  };
+  for (uint64_t at = newest_; !is_complete && at > cleared_to_ && at >= ring_->begin();
+       at = records.back()->previous)
+    add((*ring_)[at]);
+  if (kept_ != nullptr) {
+    for (auto record = kept_->records.end(); !is_complete && record != kept_->records.begin();)
+      add(*--record);
   }
-  for (size_t left = kept_ == nullptr ? 0 : kept_->records.size(); goes_on && left > 0;
-       goes_on = wants_more())
-    records.push_back(&*(kept_->records.begin() + static_cast<ptrdiff_t>(--left)));
   std::ranges::reverse(records);
   return records;
 }
