@@ -25,7 +25,7 @@ uint64_t LowerWord(uint64_t word) {
 }
 
 template <typename Word>
-uint64_t WordAt(std::string_view text, size_t at) {
+uint64_t LoadWord(std::string_view text, size_t at) {
   Word word = 0;
   std::memcpy(&word, text.data() + at, sizeof(word));
   return word;
@@ -35,10 +35,10 @@ uint64_t WordAt(std::string_view text, size_t at) {
 // The parts of a short name overlap.
 uint64_t LowerHeadOf(std::string_view name) {
   const size_t size = name.size();
-  if (size >= kHeadBytes) return LowerWord(WordAt<uint64_t>(name, 0));
-  if (size >= 4) return LowerWord(WordAt<uint32_t>(name, 0) << 32 | WordAt<uint32_t>(name, size - 4));
-  if (size >= 2) return LowerWord(WordAt<uint16_t>(name, 0) << 16 | WordAt<uint16_t>(name, size - 2));
-  return size == 0 ? 0 : LowerWord(WordAt<uint8_t>(name, 0));
+  if (size >= kHeadBytes) return LowerWord(LoadWord<uint64_t>(name, 0));
+  if (size >= 4) return LowerWord(LoadWord<uint32_t>(name, 0) << 32 | LoadWord<uint32_t>(name, size - 4));
+  if (size >= 2) return LowerWord(LoadWord<uint16_t>(name, 0) << 16 | LoadWord<uint16_t>(name, size - 2));
+  return size == 0 ? 0 : LowerWord(LoadWord<uint8_t>(name, 0));
 }
 
 size_t HashOfHead(uint64_t head) {

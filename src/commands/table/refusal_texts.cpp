@@ -29,7 +29,7 @@ constexpr RefusalTexts kRefusalTexts[] = {
 };
 
 // The names may contain braces themselves, so the text is read only once.
-std::string TextOf(const Refusal& refusal, std::string_view RefusalTexts::*which, std::string_view user) {
+std::string WordingOf(const Refusal& refusal, std::string_view RefusalTexts::*which, std::string_view user) {
   std::string_view rest = kRefusalTexts[static_cast<size_t>(refusal.reason)].*which;
   std::string text;
   for (size_t gap = rest.find('{'); gap != std::string_view::npos; gap = rest.find('{')) {
@@ -46,23 +46,23 @@ std::string_view Refusal::ReasonName() const {
 }
 
 std::string Refusal::ErrorForClient(std::string_view user) const {
-  return (is_commands_own_error() ? "ERR " : "NOPERM ") + TextOf(*this, &RefusalTexts::for_client, user);
+  return (is_commands_own_error() ? "ERR " : "NOPERM ") + WordingOf(*this, &RefusalTexts::for_client, user);
 }
 
 std::string Refusal::ErrorInExec() const {
   if (is_commands_own_error()) return ErrorForClient({});
   return "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. "
          "This command is no longer allowed for the following reason: " +
-         TextOf(*this, &RefusalTexts::in_exec, {});
+         WordingOf(*this, &RefusalTexts::in_exec, {});
 }
 
 std::string Refusal::ErrorInScript(std::string_view user) const {
   if (is_commands_own_error()) return ErrorForClient(user);
-  return "ERR ACL failure in script: " + TextOf(*this, &RefusalTexts::for_client, user);
+  return "ERR ACL failure in script: " + WordingOf(*this, &RefusalTexts::for_client, user);
 }
 
 std::string Refusal::ReplyToDryRun(std::string_view user) const {
-  return TextOf(*this, &RefusalTexts::for_dry_run, user);
+  return WordingOf(*this, &RefusalTexts::for_dry_run, user);
 }
 
 }  // namespace orrery::commands

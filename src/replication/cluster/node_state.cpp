@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::string_view kKey = "node";
 constexpr std::string_view kFirstLevelKey = "first-level";
-constexpr uint8_t kFormat = 1;
+constexpr uint8_t kNodeStateFormat = 1;
 constexpr uint8_t kAwaitsMeeting = 1;  // follows the members
 constexpr int kRandomBits = 12;
 constexpr int kRandomBitsOfOldClocks = 20;  // a quarter of a second
@@ -31,7 +31,8 @@ Result<NodeState> LoadNodeState(const storage::RowStore& store) {
   state.incarnation = in.GetVarint();
   state.members = membership::MembershipMap::Decode(&in);
   state.awaits_meeting = !in.done() && in.GetU8() == kAwaitsMeeting;
-  if (!in.done() || format != kFormat || !state.id) return Status::Corruption("node state does not decode");
+  if (!in.done() || format != kNodeStateFormat || !state.id)
+    return Status::Corruption("node state does not decode");
   const auto first_level = store.Get(storage::Table::kNode, kFirstLevelKey);
   if (!first_level.ok()) return first_level.status();
   state.is_from_earlier_release = !*first_level;
@@ -44,7 +45,7 @@ Result<NodeState> LoadNodeState(const storage::RowStore& store) {
 void SaveNodeState(const NodeState& state, storage::RowStore* store) {
   std::string bytes;
   Encoder out(&bytes);
-  out.PutU8(kFormat);
+  out.PutU8(kNodeStateFormat);
   out.PutU64(state.id.value);
   out.PutVarint(state.incarnation);
   state.members.Encode(&out);

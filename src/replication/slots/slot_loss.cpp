@@ -16,13 +16,13 @@ using storage::Table;
 namespace {
 
 // Sorts after the states of the slots and before the journals (slot_journal.cpp).
-constexpr std::string_view kPrefix = "\xff\xfe";
+constexpr std::string_view kLossPrefix = "\xff\xfe";
 constexpr std::string_view kAfterTheSlots = "\xff";
 constexpr std::string_view kHintsKey = "hints-lost";  // in Table::kNode
-constexpr uint8_t kFormat = 1;
+constexpr uint8_t kLossFormat = 1;
 
-std::string KeyOf(SlotId slot) {
-  return std::string(kPrefix) + storage::SlotPrefix(slot);
+std::string LossKeyOf(SlotId slot) {
+  return std::string(kLossPrefix) + storage::SlotPrefix(slot);
 }
 
 std::string WithoutSlot(std::string_view key) {
@@ -47,7 +47,7 @@ void NoteAll(std::map<SlotId, SlotLoss>* losses) {
 std::string Encoded(const SlotLoss& loss) {
   std::string bytes;
   Encoder out(&bytes);
-  out.PutU8(kFormat);
+  out.PutU8(kLossFormat);
   out.PutU8(loss.state ? 1 : 0);
   out.PutVarint(loss.rows.size());
   for (const KeyRange& range : loss.rows) {
@@ -58,10 +58,10 @@ std::string Encoded(const SlotLoss& loss) {
 }
 
 bool Decode(std::string_view key, std::string_view bytes, std::map<SlotId, SlotLoss>* losses) {
-  if (key.size() != kPrefix.size() + storage::kSlotPrefixBytes) return false;
-  const uint32_t slot = LeadingSlot(key.substr(kPrefix.size()));
+  if (key.size() != kLossPrefix.size() + storage::kSlotPrefixBytes) return false;
+  const uint32_t slot = LeadingSlot(key.substr(kLossPrefix.size()));
   Decoder in(bytes);
-  if (in.GetU8() != kFormat || slot >= kSlotCount) return false;
+  if (in.GetU8() != kLossFormat || slot >= kSlotCount) return false;
   SlotLoss loss;
   loss.state = in.GetU8() != 0;
   const uint64_t count = in.GetCount(2);
@@ -95,12 +95,12 @@ Status NoteLosses(const std::vector<LostRange>& ranges, storage::RowStore* store
 }
 
 void NoteLoss(SlotId slot, const SlotLoss& loss, storage::RowStore* store) {
-  store->Put(Table::kSlots, KeyOf(slot), Encoded(loss));
+  store->Put(Table::kSlots, LossKeyOf(slot), Encoded(loss));
 }
 
 Result<std::map<SlotId, SlotLoss>> LoadLosses(const storage::RowStore& store) {
   std::map<SlotId, SlotLoss> losses;
-  const auto cursor = store.Scan(Table::kSlots, kPrefix);
+  const auto cursor = store.Scan(Table::kSlots, kLossPrefix);
   bool readable = true;
   for (; cursor->Valid() && readable; cursor->Next())
     readable = Decode(cursor->key(), cursor->value(), &losses);
@@ -121,7 +121,7 @@ void ForgetLostHints(storage::RowStore* store) {
 }
 
 void ForgetLoss(SlotId slot, storage::RowStore* store) {
-  store->Delete(Table::kSlots, KeyOf(slot));
+  store->Delete(Table::kSlots, LossKeyOf(slot));
 }
 
 }  // namespace orrery::replication

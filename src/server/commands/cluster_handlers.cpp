@@ -47,7 +47,7 @@ void Nodes(ServerCall& call) {
                                               call.session().uses_tls));
 }
 
-void Slots(ServerCall& call) {
+void ClusterSlots(ServerCall& call) {
   call.session().is_cluster_client = true;
   Worker& worker = call.worker;
   call.reply.Raw(worker.slots_cache().Reply(worker.node(), worker.config_ptr(), call.session().protocol,
@@ -139,18 +139,12 @@ void ClusterReset(ServerCall& call) {
 }
 
 constexpr ServerCommand kClusterHandlers[] = {
-    {"cluster|info", ClusterInfo, true},
-    {"cluster|nodes", Nodes},
-    {"cluster|slots", Slots},
-    {"cluster|shards", Shards},
-    {"cluster|links", Links, true},
-    {"cluster|myid", MyId},
-    {"cluster|myshardid", MyId},
-    {"cluster|slot-stats", SlotStats, true},
-    {"cluster|forget", Forget, true},
-    {"cluster|reset", ClusterReset, true},
-    {"cluster|meet", Meet, true},
-    {"cluster|help", Help},
+    {"cluster|info", ClusterInfo, true}, {"cluster|nodes", Nodes},
+    {"cluster|slots", ClusterSlots},     {"cluster|shards", Shards},
+    {"cluster|links", Links, true},      {"cluster|myid", MyId},
+    {"cluster|myshardid", MyId},         {"cluster|slot-stats", SlotStats, true},
+    {"cluster|forget", Forget, true},    {"cluster|reset", ClusterReset, true},
+    {"cluster|meet", Meet, true},        {"cluster|help", Help},
     {"cluster|keyslot", KeySlot},
 };
 

@@ -59,7 +59,7 @@ void Sleep(ServerCall& call) {
 /// DEBUG LINK DROP node [node ...] closes the links to these nodes and refuses new ones. DEBUG LINK HEAL
 /// [node ...] undoes that, for all nodes if none is named. Running it on one side is enough, because a link
 /// needs both.
-void Link(ServerCall& call) {
+void DebugLink(ServerCall& call) {
   const bool drop = call.ArgIs(2, "drop");
   if ((!drop && !call.ArgIs(2, "heal")) || (drop && call.argc() == 3)) return SyntaxError(call);
   const auto view = call.worker.node().View();
@@ -154,7 +154,7 @@ constexpr Subcommand kSubcommands[] = {
     {"digest-value", 3, kAnyNumber, DigestValue},
     {"error", 3, 3, Error},
     {"help", 2, 2, DebugHelp},
-    {"link", 3, kAnyNumber, Link},
+    {"link", 3, kAnyNumber, DebugLink},
     {"loadaof", 2, 2, Reload},
     {"log", 3, 3, WriteLog},
     {"object", 3, 3, DescribeObject},

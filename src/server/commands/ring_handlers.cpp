@@ -18,7 +18,7 @@ namespace {
 using membership::Member;
 using replication::ClusterView;
 
-std::string Address(const ClusterView& view, NodeId node) {
+std::string AddressText(const ClusterView& view, NodeId node) {
   const Member* member = view.Find(node);
   return member == nullptr ? "?" : ClientAddress(*member);
 }
@@ -35,9 +35,9 @@ void PrefList(ServerCall& call) {
   call.reply.Array(list.size());
   for (size_t i = 0; i < list.size(); ++i) {
     const NodeId node = list[i];
-    call.reply.BulkString(fmt::format("{} {} {} {}{}", i < homes ? "home" : "fallback", Address(*view, node),
-                                      node.ToName(), view->IsAlive(node) ? "alive" : "down",
-                                      node == coordinator ? " coordinator" : ""));
+    call.reply.BulkString(
+        fmt::format("{} {} {} {}{}", i < homes ? "home" : "fallback", AddressText(*view, node), node.ToName(),
+                    view->IsAlive(node) ? "alive" : "down", node == coordinator ? " coordinator" : ""));
   }
 }
 
@@ -57,11 +57,11 @@ void WriteSlot(const NodeAccess& node, const SlotFacts& facts, resp::ReplyWriter
   const NodeId coordinator = CoordinatorOf(node, facts.slot);
   reply.Map(10);
   WriteField(reply, "slot", facts.slot);
-  WriteField(reply, "coordinator", coordinator ? Address(view, coordinator) : "none");
+  WriteField(reply, "coordinator", coordinator ? AddressText(view, coordinator) : "none");
   reply.BulkString("homes");
   const auto homes = node.HomesOf(facts.slot);
   reply.Array(homes.size());
-  for (NodeId home : homes) reply.BulkString(Address(view, home));
+  for (NodeId home : homes) reply.BulkString(AddressText(view, home));
   WriteField(reply, "is-home", facts.is_home ? "yes" : "no");
   WriteField(reply, "in-service", facts.in_service ? "yes" : "no");
   WriteField(reply, "clock", facts.clock);
@@ -188,7 +188,7 @@ void Hints(ServerCall& call) {
     for (const HintFacts& hints : sum.hints) {
       reply.Map(4);
       WriteField(reply, "home", hints.home.ToName());
-      WriteField(reply, "address", Address(*view, hints.home));
+      WriteField(reply, "address", AddressText(*view, hints.home));
       WriteField(reply, "events", hints.events);
       WriteField(reply, "bytes", hints.bytes);
     }
@@ -216,7 +216,7 @@ std::string StatusText(Worker& worker, const LoopFacts& sum) {
   auto slots = CoordinatedSlots(worker.node());
   auto homes = HomeCounts(worker.node());
   std::string text = fmt::format("node {} {}\nring {:016x}  N={} R={} W={}  {}\n", view->self.ToName(),
-                                 Address(*view, view->self), view->ring->Fingerprint(), view->Homes(),
+                                 AddressText(*view, view->self), view->ring->Fingerprint(), view->Homes(),
                                  view->R(), view->W(), ServiceText(*view));
   if (!view->why_not_founded.empty()) text += view->why_not_founded + "\n";
   for (const replication::ForeignNode& node : view->foreign_nodes) text += node.Describe() + "\n";

@@ -41,7 +41,7 @@ Status LineError(int number, std::string_view line, std::string_view reason) {
                          "\n>>> '" + std::string(line) + "'\n" + std::string(reason) + "\n");
 }
 
-Status SystemError(const std::string& what, const std::string& path) {
+Status FileError(const std::string& what, const std::string& path) {
   return Status::IoError(what + " '" + path + "': " + std::strerror(errno));
 }
 
@@ -49,10 +49,10 @@ Status WriteAndSync(int fd, std::string_view text, const std::string& path) {
   while (!text.empty()) {
     const ssize_t n = write(fd, text.data(), text.size());
     if (n < 0 && errno == EINTR) continue;
-    if (n < 0) return SystemError("can't write", path);
+    if (n < 0) return FileError("can't write", path);
     text.remove_prefix(static_cast<size_t>(n));
   }
-  return fsync(fd) == 0 ? Status::Ok() : SystemError("can't sync", path);
+  return fsync(fd) == 0 ? Status::Ok() : FileError("can't sync", path);
 }
 
 mode_t ModeOf(const std::string& path) {
@@ -153,23 +153,22 @@ Result<std::string> ReadWholeFile(const std::string& path) {
 Status ReplaceFile(const std::string& path, std::string_view text) {
   std::string temporary = path + ".XXXXXX";
   const int fd = mkostemp(temporary.data(), O_CLOEXEC);
-  if (fd < 0) return SystemError("can't create", temporary);
+  if (fd < 0) return FileError("can't create", temporary);
   Status written = WriteAndSync(fd, text, temporary);
-  if (written.ok() && fchmod(fd, ModeOf(path)) != 0)
-    written = SystemError("can't set the mode of", temporary);
+  if (written.ok() && fchmod(fd, ModeOf(path)) != 0) written = FileError("can't set the mode of", temporary);
   close(fd);
   if (written.ok() && rename(temporary.c_str(), path.c_str()) != 0)
-    written = SystemError("can't replace", path);
+    written = FileError("can't replace", path);
   if (!written.ok()) {
     unlink(temporary.c_str());
     return written;
   }
   const std::string folder = path.find('/') == std::string::npos ? "." : path.substr(0, path.rfind('/') + 1);
   const int folder_fd = open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (folder_fd < 0) return SystemError("can't open", folder);
+  if (folder_fd < 0) return FileError("can't open", folder);
   const bool synced = fsync(folder_fd) == 0;
   close(folder_fd);
-  return synced ? Status::Ok() : SystemError("can't sync", folder);
+  return synced ? Status::Ok() : FileError("can't sync", folder);
 }
 
 }  // namespace orrery::server

@@ -23,7 +23,7 @@ std::vector<std::string> SplitLines(std::string_view text) {
   return lines;
 }
 
-std::vector<std::string> LinesOf(const Setting& setting, const Config& config) {
+std::vector<std::string> DirectivesOf(const Setting& setting, const Config& config) {
   const std::string name(setting.name);
   if (!setting.lines) {
     const std::string value = setting.format(config);
@@ -90,7 +90,7 @@ std::vector<std::string> ReplaceInPlace(const std::vector<std::string>& lines, c
     if (setting == nullptr || !changed.contains(setting)) {
       out.push_back(line);
     } else if (written.insert(setting).second) {
-      for (std::string& replacement : LinesOf(*setting, config)) out.push_back(std::move(replacement));
+      for (std::string& replacement : DirectivesOf(*setting, config)) out.push_back(std::move(replacement));
     }
   }
   return out;
@@ -103,7 +103,7 @@ void AppendSettings(const std::set<const Setting*>& missing, const Config& confi
   for (const Setting& setting : AllSettings()) {
     if (!missing.contains(&setting)) continue;
     if (!std::exchange(signed_already, true)) lines->emplace_back(kSignature);
-    for (std::string& line : LinesOf(setting, config)) lines->push_back(std::move(line));
+    for (std::string& line : DirectivesOf(setting, config)) lines->push_back(std::move(line));
   }
 }
 

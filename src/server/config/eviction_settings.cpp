@@ -9,15 +9,15 @@ namespace orrery::server {
 namespace {
 
 using replication::EvictionPolicy;
-using Order = EvictionPolicy::Order;
+using EvictOrder = EvictionPolicy::Order;
 
 constexpr size_t kPoliciesOfRedis7 = 8;
 constexpr std::pair<std::string_view, EvictionPolicy> kPolicies[] = {
-    {"volatile-lru", {Order::kLru, true}},       {"volatile-lfu", {Order::kLfu, true}},
-    {"volatile-random", {Order::kRandom, true}}, {"volatile-ttl", {Order::kTtl, true}},
-    {"allkeys-lru", {Order::kLru, false}},       {"allkeys-lfu", {Order::kLfu, false}},
-    {"allkeys-random", {Order::kRandom, false}}, {"noeviction", {}},
-    {"volatile-lrm", {Order::kLrm, true}},       {"allkeys-lrm", {Order::kLrm, false}},
+    {"volatile-lru", {EvictOrder::kLru, true}},       {"volatile-lfu", {EvictOrder::kLfu, true}},
+    {"volatile-random", {EvictOrder::kRandom, true}}, {"volatile-ttl", {EvictOrder::kTtl, true}},
+    {"allkeys-lru", {EvictOrder::kLru, false}},       {"allkeys-lfu", {EvictOrder::kLfu, false}},
+    {"allkeys-random", {EvictOrder::kRandom, false}}, {"noeviction", {}},
+    {"volatile-lrm", {EvictOrder::kLrm, true}},       {"allkeys-lrm", {EvictOrder::kLrm, false}},
 };
 
 /// The error text is that of Redis 7, which does not list the policies of Redis 8.

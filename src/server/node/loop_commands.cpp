@@ -8,7 +8,7 @@
 namespace orrery::server {
 namespace {
 
-bool MayWrite(const commands::Batch& batch) {
+bool BatchMayWrite(const commands::Batch& batch) {
   return std::ranges::any_of(batch.statements, [](const commands::Statement& statement) {
     return statement.script ? !statement.script->read_only : (statement.spec->flags & commands::kWrite) != 0;
   });
@@ -57,7 +57,7 @@ void LoopCommands::RunBatch(commands::Batch batch, const Caller& caller, Done do
   const auto redirection = [&] {
     return ErrorInstead(loop_.access(), *loop_.shared().config->Get(), batch, caller);
   };
-  if (Refuse(MayWrite(batch), redirection, &done)) return;
+  if (Refuse(BatchMayWrite(batch), redirection, &done)) return;
   batches_->Run(caller, std::move(batch), std::move(done));
 }
 

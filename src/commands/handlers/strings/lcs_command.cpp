@@ -17,7 +17,7 @@ struct Options {
   int64_t match_length_min = 0;
 };
 
-bool Parse(CommandContext& context, Options* options) {
+bool ParseLcsOptions(CommandContext& context, Options* options) {
   for (size_t i = 3; i < context.argc(); ++i) {
     if (Is(context.arg(i), "idx")) {
       options->indexes = true;
@@ -119,7 +119,7 @@ void Lcs(CommandContext& context) {
     }
   }
   Options options;
-  if (!Parse(context, &options)) return;
+  if (!ParseLcsOptions(context, &options)) return;
   const std::string a = has_first ? first.Value() : std::string();
   const std::string b = has_second ? second.Value() : std::string();
   if ((a.size() + 1) * (b.size() + 1) > kValueBytesMax / sizeof(uint32_t)) {
