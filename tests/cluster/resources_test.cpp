@@ -116,6 +116,17 @@ TEST(MemoryTest, RowCachesOfAllLoopsTogetherHaveTheConfiguredSize) {
   EXPECT_LE(bytes, 4u << 20);
 }
 
+TEST(MemoryTest, RowCacheLeavesRoomForTheRestOfTheProcess) {
+  Processes nodes(1, {"--row-cache-size", "32mb", "--block-cache-size", "1mb", "--backlog-size", "1mb"});
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  Client client = nodes.ClientOf(0);
+  WriteValues(client, 30'000, 1000);
+  const auto bytes = [&] { return std::stoull(FieldOf(client.Run({"INFO", "rocksdb"}), "row_cache_bytes")); };
+  EXPECT_TRUE(Eventually([&] { return bytes() < 17u << 20; }));
+  EXPECT_GT(bytes(), 15u << 20);
+  EXPECT_EQ(client.Run({"GET", "key:0"}), std::string(1000, 'v'));
+}
+
 void ExpectReleaseOfUnreadReplies(Processes& nodes) {
   ASSERT_TRUE(nodes.WaitUntilServing());
   Client client = nodes.ClientOf(0);

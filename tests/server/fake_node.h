@@ -224,7 +224,8 @@ class FakeNode : public NodeAccess {
     if (replicas <= 1 || timeout_ms != 0) return loop_->Post([done = std::move(done)] { done(1); });
     waits.push_back(std::move(done));
   }
-  std::map<std::string, uint64_t> StoreProperties() const override { return {{"block_cache_usage", 123}}; }
+  std::map<std::string, uint64_t> StoreProperties() const override { return {{"block_cache_bytes", 123}}; }
+  void LimitCaches(const CacheBytes& /*limits*/) override {}
   std::map<std::string, uint64_t> StoreCounters() const override { return {}; }
   /// Slot n has n keys.
   void VisitKeyCounts(const KeyCountVisitor& visit) const override {

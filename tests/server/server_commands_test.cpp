@@ -34,7 +34,7 @@ TEST(InfoTest, HasSectionsAndFieldsOfRedis) {
                            "events_made:42\r\n",
                            "incarnation:42\r\n",
                            "hints:10\r\n",
-                           "# RocksDB\r\nblock_cache_usage:123\r\n"}) {
+                           "# RocksDB\r\nblock_cache_bytes:123\r\n"}) {
     EXPECT_TRUE(Has(info, part)) << part << "\nin\n" << info;
   }
 }
@@ -223,7 +223,7 @@ TEST(MemoryTest, ReportsAndPurges) {
   const std::string stats = client.Ask("memory stats");
   EXPECT_TRUE(Has(stats, "total.allocated "));
   EXPECT_TRUE(Has(stats, "keys.count 10 "));
-  EXPECT_TRUE(Has(stats, "rocksdb.block_cache_usage 123"));
+  EXPECT_TRUE(Has(stats, "rocksdb.block_cache_bytes 123"));
   EXPECT_FALSE(client.Ask("memory doctor").empty());
   EXPECT_FALSE(client.Ask("memory malloc-stats").empty());
   EXPECT_EQ(client.Ask("memory purge"), "OK");

@@ -112,6 +112,8 @@ class ResidentStore final : public RowStore {
   /// Keeps the journal below this size, too. Call it regularly: a long journal shrinks by a quarter at each
   /// call, so that no commit has to checkpoint all of it.
   void CapJournal(size_t bytes);
+  /// The same for the entries in memory. Each call frees only a few thousand of them.
+  void CapMemory(size_t bytes);
   /// Call this before each turn's commit. Does a slice of the work that can wait:
   /// checkpoints of old records, and freeing the entries of deleted ranges.
   void DoChores();
@@ -180,7 +182,7 @@ class ResidentStore final : public RowStore {
 
   const std::unique_ptr<RowStore> disk_;
   const JournalId id_;
-  const size_t uncapped_journal_bytes_;
+  const ResidentLimits uncapped_;
   ResidentLimits limits_;
   const std::unique_ptr<resident::Entries> entries_;
   const std::unique_ptr<ScanProgress> progress_;

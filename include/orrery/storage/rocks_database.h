@@ -120,6 +120,8 @@ class RocksDatabase {
   /// Promises that the live data stays below this size; 0 withdraws the promise. The database then keeps its
   /// log and its dead data in proportion, and lets writes wait if compactions fall behind. Cheap.
   void SetDataLimit(uint64_t bytes);
+  /// Lets the block cache use only this much of RocksOptions::block_cache_bytes.
+  void LimitBlockCache(uint64_t bytes);
   /// The size of all table files. Cheap.
   uint64_t TableBytes() const;
   /// Numbers for INFO and metrics, by name. Sizes are in bytes.

@@ -168,7 +168,7 @@ std::string Diagnose(const MemoryPicture& picture) {
     text += fmt::format("* The peak was {}, {} are in use now: fragmentation after a peak is normal.\n",
                         HumanBytes(picture.peak), HumanBytes(process.allocated));
   }
-  const uint64_t cache = StoreBytes(picture.files.store, "block_cache_usage");
+  const uint64_t cache = StoreBytes(picture.files.store, "block_cache_bytes");
   if (process.total_system > 0 && process.rss > process.total_system / 10 * 9) {
     text += fmt::format(
         "* The process fills {} of the machine's {}; the block cache has {}: lower block-cache-size.\n",

@@ -89,6 +89,8 @@ class Access final : public NodeAccess {
     return numbers;
   }
 
+  void LimitCaches(const CacheBytes& limits) override { disk().LimitCaches(limits); }
+
   void VisitKeyCounts(const KeyCountVisitor& visit) const override {
     for (const auto& each : loop_.shared().loops) each->board().census().Visit(visit);
   }

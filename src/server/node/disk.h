@@ -10,6 +10,7 @@
 #include "orrery/base/status.h"
 #include "orrery/storage/disk_space.h"
 #include "orrery/storage/rocks_database.h"
+#include "server/process/memory_budget.h"
 
 namespace orrery::server {
 
@@ -45,6 +46,11 @@ class Disk : public DiskRoom {
   virtual Status Flush() = 0;
   virtual bool CompactSoon() = 0;
   virtual storage::CompactionRequests Compactions() = 0;
+
+  /// See NodeAccess::LimitCaches. A simulated disk ignores it, because the limits depend on the real process.
+  virtual void LimitCaches(const CacheBytes& /*limits*/) {}
+  /// For all loops together.
+  virtual uint64_t RowCacheLimit() const { return UINT64_MAX; }
 
   /// Makes a copy of the committed data under this name, in the background. Calls done on any thread.
   virtual void Checkpoint(const std::string& name, std::function<void(const Status&)> done) = 0;

@@ -23,6 +23,7 @@
 #include "orrery/types/key_census.h"
 #include "server/config/config.h"
 #include "server/health/node_health.h"
+#include "server/process/memory_budget.h"
 
 namespace orrery::server {
 
@@ -187,6 +188,8 @@ class NodeAccess {
   virtual std::map<std::string, uint64_t> StoreProperties() const = 0;
   /// Those of the properties that are at hand without waiting. Any thread.
   virtual std::map<std::string, uint64_t> StoreCounters() const = 0;
+  /// Keeps the caches below these sizes, which are at most their settings. Any thread.
+  virtual void LimitCaches(const CacheBytes& limits) = 0;
   /// Reports how many keys this node stores in each slot and database. Any thread.
   using KeyCountVisitor = std::function<void(SlotId slot, uint8_t db, const types::KeyCounts& counts)>;
   virtual void VisitKeyCounts(const KeyCountVisitor& visit) const = 0;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -41,6 +42,11 @@ class RocksDisk final : public Disk {
   Status Flush() override { return database_->Flush(); }
   bool CompactSoon() override { return database_->CompactSoon(); }
   storage::CompactionRequests Compactions() override { return database_->Compactions(); }
+  void LimitCaches(const CacheBytes& limits) override {
+    row_cache_limit_ = limits.rows;
+    database_->LimitBlockCache(limits.blocks);
+  }
+  uint64_t RowCacheLimit() const override { return row_cache_limit_; }
   void Checkpoint(const std::string& name, std::function<void(const Status&)> done) override;
   Status MarkForReset() override;
 
@@ -50,6 +56,7 @@ class RocksDisk final : public Disk {
   std::string dir_;
   Log* log_ = nullptr;
   std::unique_ptr<storage::RocksDatabase> database_;
+  std::atomic<uint64_t> row_cache_limit_ = UINT64_MAX;
   runtime::TaskThread checkpoints_;
 };
 

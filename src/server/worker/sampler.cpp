@@ -25,15 +25,24 @@ FileFacts Sampler::Read(const NodeAccess& node) {
   return facts;
 }
 
-void Sampler::Tick(const NodeAccess& node, uint64_t commands, uint64_t memory_budget,
+MemoryFacts Sampler::ReadAndFitCaches(NodeAccess* node, const MemoryBudget& budget) {
+  FileFacts facts = Read(*node);
+  const CacheBytes used{node->StoreCounters()["row_cache_bytes"], facts.store["block_cache_bytes"]};
+  const uint64_t known = used.total() + facts.store["memtable_bytes"] + facts.memory.purgeable;
+  node->LimitCaches(fitter_.Fit(budget, used, facts.memory.rss - std::min(facts.memory.rss, known)));
+  return facts.memory;
+}
+
+void Sampler::Tick(NodeAccess* node, uint64_t commands, const MemoryBudget& budget,
                    runtime::TaskThread* reader) {
   if (is_reading_) return;  // tasks must not pile up behind a disk that hangs
   const bool reads_all = ++ticks_since_read_ == kTicksPerFullRead;
   if (std::exchange(commands_, commands) == commands && !reads_all) return;
   if (reads_all) ticks_since_read_ = 0;
   is_reading_ = true;
-  reader->Post([this, &node, reads_all, memory_budget] {
-    if (IsWorthPurging(reads_all ? Read(node).memory : ReadMemory(), memory_budget)) PurgeMemory();
+  reader->Post([this, node, reads_all, budget] {
+    const MemoryFacts memory = reads_all ? ReadAndFitCaches(node, budget) : ReadMemory();
+    if (IsWorthPurging(memory, budget.total())) PurgeMemory();
     is_reading_ = false;
   });
 }

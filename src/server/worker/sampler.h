@@ -9,6 +9,7 @@
 
 #include "orrery/runtime/task_thread.h"
 #include "server/ports/node_access.h"
+#include "server/process/memory_budget.h"
 #include "server/process/memory_facts.h"
 
 namespace orrery::server {
@@ -28,8 +29,9 @@ class Sampler {
   FileFacts Read(const NodeAccess& node);
   /// Has the reader renew all facts once a second, and the memory at every tick after a command.
   /// Call it every kTickUs, on one loop. commands: the number that the node has run.
-  /// Above memory_budget, the reader also gives freed pages back to the system.
-  void Tick(const NodeAccess& node, uint64_t commands, uint64_t memory_budget, runtime::TaskThread* reader);
+  /// The reader also keeps the process within the budget: it limits the caches, and gives freed pages back to
+  /// the system.
+  void Tick(NodeAccess* node, uint64_t commands, const MemoryBudget& budget, runtime::TaskThread* reader);
 
   FileFacts Latest() const;
   /// The most memory that any sample has found allocated.
@@ -37,11 +39,13 @@ class Sampler {
 
  private:
   MemoryFacts ReadMemory();
+  MemoryFacts ReadAndFitCaches(NodeAccess* node, const MemoryBudget& budget);
 
   mutable std::mutex mutex_;  ///< guards the next two
   FileFacts latest_;
   uint64_t peak_bytes_ = 0;
 
+  CacheFitter fitter_;  ///< used by the reader
   std::atomic<bool> is_reading_ = false;
   int ticks_since_read_ = 0;
   uint64_t commands_ = 0;

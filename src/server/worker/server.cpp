@@ -86,7 +86,7 @@ void Server::Impl::ScheduleSample() {
   sample_timer = first().loop().After(Sampler::kTickUs, [this] {
     uint64_t commands = 0;
     for (const auto& worker : state.workers) commands += worker->metrics().commands;
-    state.sampler.Tick(first().node(), commands, MemoryBudgetOf(first().config()), &state.reader);
+    state.sampler.Tick(&first().node(), commands, MemoryBudgetOf(first().config()), &state.reader);
     state.hot_keys.Tick(first().loop());
     SampleTraffic(commands);
     ScheduleSample();

@@ -60,7 +60,14 @@ void ResidentStore::Tick(bool needs_space) {
 }
 
 void ResidentStore::CapJournal(size_t bytes) {
-  limits_.journal_bytes = std::min(uncapped_journal_bytes_, std::max(bytes, journal_->bytes() / 4 * 3));
+  limits_.journal_bytes = std::min(uncapped_.journal_bytes, std::max(bytes, journal_->bytes() / 4 * 3));
+}
+
+void ResidentStore::CapMemory(size_t bytes) {
+  constexpr size_t kStepBytes = size_t{512} << 10;
+  const size_t after_step = entries_->bytes() - std::min(entries_->bytes(), kStepBytes);
+  limits_.memory_bytes = std::min(uncapped_.memory_bytes, std::max(bytes, after_step));
+  entries_->MakeRoom(limits_.memory_bytes);
 }
 
 bool ResidentStore::has_chores() const {

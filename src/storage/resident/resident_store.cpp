@@ -27,7 +27,7 @@ ResidentStore::ResidentStore(std::unique_ptr<RowStore> disk, JournalId id, const
                              std::function<void()> on_scan_progress)
     : disk_(std::move(disk)),
       id_(id),
-      uncapped_journal_bytes_(limits.journal_bytes),
+      uncapped_(limits),
       limits_(limits),
       entries_(std::make_unique<resident::Entries>()),
       progress_(std::make_unique<ScanProgress>(std::move(on_scan_progress))),

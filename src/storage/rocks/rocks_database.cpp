@@ -108,6 +108,10 @@ void RocksDatabase::SetShortOfRoom(bool is_short) {
   engine_->SetShortOfRoom(is_short);
 }
 
+void RocksDatabase::LimitBlockCache(uint64_t bytes) {
+  engine_->LimitBlockCache(bytes);
+}
+
 void RocksDatabase::SetDataLimit(uint64_t bytes) {
   engine_->reclaimer().SetDataLimit(bytes);
 }
