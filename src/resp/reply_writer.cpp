@@ -8,10 +8,6 @@
 namespace orrery::resp {
 namespace {
 
-// For blobs of this size or larger, room for the line end is reserved together with the blob. Otherwise,
-// appending the line end could copy the whole blob.
-constexpr size_t kLargeBytes = size_t{64} << 10;
-constexpr size_t kHugeBytes = size_t{4} << 20;
 // A blob up to this size is written in place, because one append is cheaper than three.
 constexpr size_t kShortBlobBytes = 999;
 constexpr size_t kHeaderMax = 1 + kIntegerTextMax + 2;
@@ -126,8 +122,6 @@ void ReplyWriter::Aggregate(char type, size_t n) {
 
 void ReplyWriter::Blob(char type, std::string_view bytes) {
   if (!HasRoomFor(bytes.size())) return;
-  if (out_->size() >= kHugeBytes) [[unlikely]]
-    ReserveFarAhead(bytes.size());
   if (bytes.size() <= kShortBlobBytes) {
     const size_t start = out_->size();
     static_assert(kShortBlobBytes < 1000, "the header has at most three digits");
@@ -138,19 +132,24 @@ void ReplyWriter::Blob(char type, std::string_view bytes) {
     return;
   }
   Header(type, static_cast<int64_t>(bytes.size()));
-  if (bytes.size() >= kLargeBytes) out_->reserve(out_->size() + bytes.size() + 2);
   out_->append(bytes).append("\r\n", 2);
 }
 
-// Each growth copies the reply in one step, for which the loop's other clients wait. So a huge reply grows by
-// a large factor. The allocator counts all of it as used, but the kernel gives no memory to untouched pages.
-void ReplyWriter::ReserveFarAhead(size_t blob_bytes) {
+// Each growth copies the reply in one step, for which the loop's other clients wait. So the framing must not
+// cause one, and a huge reply grows by a large factor. The allocator counts all of it as used, but the kernel
+// gives no memory to untouched pages.
+bool ReplyWriter::MakeRoomFor(size_t bytes, size_t framing_bytes) {
+  constexpr size_t kHugeBytes = size_t{4} << 20;
   constexpr size_t kFactor = 32;
   constexpr size_t kAheadBytesMax = size_t{1} << 30;
-  // The slack is for the headers and numbers up to the next blob.
-  const size_t needed = out_->size() + blob_bytes + kLargeBytes;
-  if (needed <= out_->capacity()) return;
-  out_->reserve(needed + std::min({kFactor * out_->size(), kAheadBytesMax, bytes_max_ - out_->size()}));
+  const size_t size = out_->size();
+  if (size + bytes > bytes_max_) bytes_max_ = 0;
+  if (has_overflowed()) return false;
+  if (const size_t needed = size + bytes + framing_bytes; needed > out_->capacity()) {
+    const size_t ahead = std::min({kFactor * size, kAheadBytesMax, bytes_max_ - size - bytes});
+    out_->reserve(needed + (size < kHugeBytes ? 0 : ahead));
+  }
+  return true;
 }
 
 void ReplyWriter::InsertHeader(size_t position, char type, size_t n) {

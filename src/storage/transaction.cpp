@@ -116,6 +116,7 @@ size_t Transaction::ChangedBytes() const {
 }
 
 void Transaction::Discard() {
+  open_cursors_ = 0;
   key_events_.clear();
   store_ = &stored_;
   if (const auto staged = std::move(staged_)) staged->Discard([this] { MayTakeBreak(); });

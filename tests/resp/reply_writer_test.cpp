@@ -109,5 +109,17 @@ TEST(ReplyWriterTest, HugeReplyIsCopiedOnlyWhileItIsShort) {
   EXPECT_LT(copied_bytes, size_t{20} << 20);
 }
 
+TEST(ReplyWriterTest, EncodedRepliesGrowTheOutputOnlyIfTheyMust) {
+  const std::string part(size_t{5} << 20, 'p');
+  std::string out;
+  out.reserve(2 * part.size());
+  const size_t reserved = out.capacity();
+  ReplyWriter writer(&out);
+  for (int i = 0; i < 2; ++i) writer.Raw(part);
+  EXPECT_EQ(out.capacity(), reserved);
+  writer.Raw(part);
+  EXPECT_GT(out.capacity(), 8 * out.size());
+}
+
 }  // namespace
 }  // namespace orrery::resp

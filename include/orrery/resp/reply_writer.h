@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -29,11 +30,9 @@ class ReplyWriter {
   /// A string that would make the output longer than this is dropped. The output is then of no use.
   void LimitTo(size_t bytes_max) { bytes_max_ = bytes_max; }
   bool has_overflowed() const { return bytes_max_ == 0; }
-  /// If there is no room, the output has overflowed.
-  bool HasRoomFor(size_t bytes) {
-    if (out_->size() + bytes > bytes_max_) [[unlikely]]
-      bytes_max_ = 0;
-    return !has_overflowed();
+  /// Call this before writing strings of this size. If there is no room, the output has overflowed.
+  bool HasRoomFor(size_t bytes, size_t framing_bytes = kFramingBytesMax) {
+    return out_->size() + bytes < std::min(bytes_max_, kLargeBytes) || MakeRoomFor(bytes, framing_bytes);
   }
 
   /// Replaces line breaks in the text with blanks, so that text quoted from a client cannot forge a reply.
@@ -78,7 +77,7 @@ class ReplyWriter {
 
   /// Appends one or more complete replies that are already encoded.
   void Raw(std::string_view bytes) {
-    if (HasRoomFor(bytes.size())) out_->append(bytes);
+    if (HasRoomFor(bytes.size(), 0)) out_->append(bytes);
   }
   /// For an aggregate whose length is not known in advance: save Position() before the first element, and
   /// call one of the Insert functions with it after the last one.
@@ -90,11 +89,14 @@ class ReplyWriter {
   void Rewind(size_t position) { out_->resize(position); }
 
  private:
+  static constexpr size_t kFramingBytesMax = 32;  // a header and a line end
+  static constexpr size_t kLargeBytes = size_t{64} << 10;
+
+  bool MakeRoomFor(size_t bytes, size_t framing_bytes);
   void Line(char type, std::string_view text);
   void Header(char type, int64_t n);
   void Aggregate(char type, size_t n);
   void Blob(char type, std::string_view bytes);
-  void ReserveFarAhead(size_t blob_bytes);
   void InsertHeader(size_t position, char type, size_t n);
 
   std::string* out_;

@@ -133,7 +133,9 @@ void HeldBatch::CountAnswer() {
 
 // As in Redis, the error of one command or script does not undo anything.
 void HeldBatch::Commit() {
+  constexpr size_t kArrayHeaderBytesMax = 24;
   std::string reply;
+  reply.reserve(kArrayHeaderBytesMax + reply_bytes_);
   resp::ReplyWriter writer(&reply);
   if (job_->batch.is_exec) writer.Array(replies_.size());
   for (const std::string& one : replies_) writer.Raw(one);
