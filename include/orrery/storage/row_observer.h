@@ -4,6 +4,7 @@
 #include <optional>
 #include <string_view>
 
+#include "orrery/base/packed_strings.h"
 #include "orrery/base/slot.h"
 #include "orrery/base/status.h"
 #include "orrery/causality/row.h"
@@ -23,6 +24,8 @@ struct ObservedChange {
   /// False only if the slot has no rows of collections, before the change or after it. Each key then consists
   /// of a single string row.
   bool slot_has_collections = true;
+  /// If the row IsWorthIndexingAhead, the edits of this change are made already.
+  bool is_indexed_ahead = false;
 };
 
 /// The number of rows in a range, and their part of the slot's digest.
@@ -96,6 +99,20 @@ class RowObserver {
   virtual bool IsNewsForReaders(std::string_view /*row_key*/) const { return false; }
   /// Whether reads of the key are slow while the derived tables lack a change of this row.
   virtual bool IsSlowUntilIndexed(std::string_view /*row_key*/) const { return false; }
+
+  // A large event has its changes in the order of their rows, and may thus edit an index at random places. It
+  // is much faster to sort these edits and to make them first. Until the rows follow, nothing may read the
+  // index.
+
+  virtual bool IsWorthIndexingAhead(std::string_view /*row_key*/) const { return false; }
+  /// Appends the edits for a change of such a row. As byte strings, they sort in the order of the index.
+  virtual void ListIndexEdits(std::string_view /*row_key*/, const causality::Row& /*before*/,
+                              const causality::Row& /*after*/, PackedStrings* /*edits*/) {}
+  /// It does no harm if an edit is made again, here or by OnRowChange. REQUIRES: BeginEvent was called.
+  [[nodiscard]] virtual Status EditIndex(SlotId /*slot*/, std::string_view /*edit*/, RowStore* /*store*/) {
+    return Status::Ok();
+  }
+
   /// The number of keys in one database of a slot, or nullopt if it is unknown.
   virtual std::optional<uint64_t> CountKeys(SlotId /*slot*/, uint8_t /*db*/,
                                             const RowStore& /*store*/) const {

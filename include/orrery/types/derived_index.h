@@ -38,6 +38,10 @@ class DerivedIndex final : public storage::RowObserver {
   bool IsKnownAbsent(SlotId slot, std::string_view row_key, const storage::RowStore& store) const override;
   bool IsNewsForReaders(std::string_view row_key) const override;
   bool IsSlowUntilIndexed(std::string_view row_key) const override;
+  bool IsWorthIndexingAhead(std::string_view row_key) const override;
+  void ListIndexEdits(std::string_view row_key, const causality::Row& before, const causality::Row& after,
+                      PackedStrings* edits) override;
+  [[nodiscard]] Status EditIndex(SlotId slot, std::string_view edit, storage::RowStore* store) override;
   std::optional<uint64_t> CountKeys(SlotId slot, uint8_t db, const storage::RowStore& store) const override;
   /// Knows the rows of a key and of a collection, and some parts of collections.
   Result<std::optional<storage::ExpectedRows>> RowsOfWalk(SlotId slot, std::string_view prefix,
@@ -58,7 +62,7 @@ class DerivedIndex final : public storage::RowObserver {
 
   KeyCensus* census_;
   const std::unique_ptr<OpenIndexes> open_;
-  std::string order_before_, order_after_;  // kept for their memory
+  std::string order_before_, order_after_, edit_;  // kept for their memory
   bool is_in_event_ = false;
   uint64_t siblings_gained_ = 0;
 };

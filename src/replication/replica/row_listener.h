@@ -61,6 +61,16 @@ class RowBroadcast final : public storage::RowObserver {
   bool IsSlowUntilIndexed(std::string_view row_key) const override {
     return tables_.IsSlowUntilIndexed(row_key);
   }
+  bool IsWorthIndexingAhead(std::string_view row_key) const override {
+    return tables_.IsWorthIndexingAhead(row_key);
+  }
+  void ListIndexEdits(std::string_view row_key, const causality::Row& before, const causality::Row& after,
+                      PackedStrings* edits) override {
+    tables_.ListIndexEdits(row_key, before, after, edits);
+  }
+  Status EditIndex(SlotId slot, std::string_view edit, storage::RowStore* store) override {
+    return tables_.EditIndex(slot, edit, store);
+  }
   std::optional<uint64_t> CountKeys(SlotId slot, uint8_t db, const storage::RowStore& store) const override {
     return tables_.CountKeys(slot, db, store);
   }

@@ -10,6 +10,7 @@ struct SliceSizes {
   size_t slice = 512;
   size_t unsliced_bytes_max = 8 << 20;  ///< likewise for an event, if it has several steps
   size_t slice_bytes = 1 << 20;
+  size_t index_edit_bytes = 16 << 20;  ///< that are sorted together (IndexAhead)
 
   bool NeedsSlices(size_t steps, size_t bytes) const {
     return steps > unsliced_max || (steps > 1 && bytes > unsliced_bytes_max);

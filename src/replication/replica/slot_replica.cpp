@@ -389,24 +389,29 @@ Status SlotReplica::WriteRows(const std::vector<KeyedUpdate>& updates) {
   return Status::Ok();
 }
 
-// Reads all rows before it writes any, so that an unreadable row leaves the batch unchanged.
-Status SlotReplica::ApplyChanges(const Event& event) {
-  const Knowledge before{clock_, voided_};
-  static thread_local std::vector<RowUpdate> reused;
-  std::vector<RowUpdate> updates = std::exchange(reused, {});
-  updates.resize(event.changes.size());
-  for (size_t i = 0; i < updates.size(); ++i) {
-    if (updates.size() > 1 && i % kPrefetchedRows == 0)
-      PrefetchFirstRows(*store_, id_, std::span(event.changes).subspan(i));
-    const RowChange& change = event.changes[i];
+Status SlotReplica::ReadUpdates(std::span<const RowChange> changes, std::vector<RowUpdate>* updates) const {
+  const Knowledge known{clock_, voided_};
+  updates->resize(changes.size());
+  for (size_t i = 0; i < changes.size(); ++i) {
+    if (changes.size() > 1 && i % kPrefetchedRows == 0) PrefetchFirstRows(*store_, id_, changes.subspan(i));
+    const RowChange& change = changes[i];
+    auto& [before, after] = (*updates)[i];
     if (change.removed.empty() && observer_->IsKnownAbsent(id_, change.row_key, *store_)) {
-      updates[i].before.Clear();
-    } else if (Status s = ReadStoredRow(*store_, id_, change.row_key, &updates[i].before); !s.ok()) {
+      before.Clear();
+    } else if (Status s = ReadStoredRow(*store_, id_, change.row_key, &before); !s.ok()) {
       return s;
     }
-    CopyWithout(updates[i].before.row, change.removed, &updates[i].after);
-    causality::ApplyChange(change, before, &updates[i].after);
+    CopyWithout(before.row, change.removed, &after);
+    causality::ApplyChange(change, known, &after);
   }
+  return Status::Ok();
+}
+
+// Reads all rows before it writes any, so that an unreadable row leaves the batch unchanged.
+Status SlotReplica::ApplyChanges(const Event& event) {
+  static thread_local std::vector<RowUpdate> reused;
+  std::vector<RowUpdate> updates = std::exchange(reused, {});
+  if (Status s = ReadUpdates(event.changes, &updates); !s.ok()) return s;
   Status status = WriteChanges(event, updates);
   if (storage::AreWorthReusing(event.changes, updates)) reused = std::move(updates);
   return status;
@@ -442,8 +447,8 @@ Status SlotReplica::NoteRowChange(std::string_view row_key, const StoredRow& bef
   const uint64_t row_change = (is ? uint64_t{1} : 0) - (was ? 1 : 0);
   const bool in_collection = storage::IsCollectionRow(row_key);
   const bool has_collections = in_collection || collection_rows_ > 0;
-  Status observed =
-      observer_->OnRowChange({id_, row_key, before.row, after, digest_change, has_collections}, store_);
+  Status observed = observer_->OnRowChange(
+      {id_, row_key, before.row, after, digest_change, has_collections, is_indexed_ahead_}, store_);
   if (!observed.ok()) return observed;
   has_chunked_values_ = has_chunked_values_ || after.HasChunkedValue();
   digest_ += digest_change;

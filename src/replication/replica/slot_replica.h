@@ -217,6 +217,8 @@ class SlotReplica {
   /// Returns whether that was the last slice.
   Result<bool> ApplySliceOf(StoredEvent* event, const SliceSizes& sizes);
   Result<bool> ApplySliceOf(UnfinishedMerge* merge);
+  Status ListIndexEdits(StoredEvent* event, const SliceSizes& sizes);
+  Status EditIndex(IndexAhead* ahead, const SliceSizes& sizes);
   void GiveUp(const UnfinishedEvent& unfinished);
   void GiveUp(const UnfinishedMerge& merge);
   void EndSlices();
@@ -248,6 +250,9 @@ class SlotReplica {
   void TellWatchers(std::string_view row_key, const causality::Row& before, const causality::Row& after);
   Status EraseRows(std::string_view prefix);
   void EraseAllRows();
+  /// Overwrites *updates with the row before and after each change.
+  Status ReadUpdates(std::span<const causality::RowChange> changes,
+                     std::vector<storage::RowUpdate>* updates) const;
   Status ApplyChanges(const causality::Event& event);
   Status WriteMergedRows(const std::vector<KeyedUpdate>& updates);
   void NoteApplied(const causality::Event& event, const causality::EventPtr& encoded);
@@ -272,7 +277,8 @@ class SlotReplica {
   uint64_t collection_rows_ = 0;
   causality::HybridTime newest_ = 0;
   bool dirty_ = false;
-  bool has_written_ = false;  ///< whether the current event or merge has changed anything
+  bool has_written_ = false;       ///< whether the current event or merge has changed anything
+  bool is_indexed_ahead_ = false;  ///< of the current slice; see ObservedChange
   bool has_chunked_values_ = false;
   bool is_watched_ = false;  ///< by watch_ or bytes_
   bool is_aside_ = false;

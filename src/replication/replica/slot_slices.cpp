@@ -73,8 +73,18 @@ Status SlotReplica::ApplySlice(const SliceSizes& sizes) {
 }
 
 Result<bool> SlotReplica::ApplySliceOf(StoredEvent* event, const SliceSizes& sizes) {
+  IndexAhead* const ahead = event->index_ahead();
+  if (ahead != nullptr && (ahead->is_listing() || ahead->has_edits())) {
+    const Status status = ahead->is_listing() ? ListIndexEdits(event, sizes) : EditIndex(ahead, sizes);
+    return status.ok() ? Result<bool>(false) : status;
+  }
   const Result<Event> slice = event->NextSlice(sizes);
   if (!slice.ok()) return slice.status();
+  if (ahead == nullptr && !event->has_scopes_left() && !slice->changes.empty() &&
+      observer_->IsWorthIndexingAhead(slice->changes.back().row_key)) {
+    event->BeginIndexAhead();
+    return ApplySliceOf(event, sizes);
+  }
   // A long trim fills its slice, so it comes last. Removals have the same result in any order.
   if (const auto front = slice->scopes.empty()
                              ? std::nullopt
@@ -84,9 +94,45 @@ Result<bool> SlotReplica::ApplySliceOf(StoredEvent* event, const SliceSizes& siz
     event->NoteTrimmedTo(front->end);
     return ORRERY_MUTATION("trim-ends-after-a-slice") && event->EndSlice();
   }
-  if (Status s = ApplyToRows(*slice); !s.ok()) return s;
+  is_indexed_ahead_ = ahead != nullptr;
+  const Status status = ApplyToRows(*slice);
+  is_indexed_ahead_ = false;
+  if (!status.ok()) return status;
   causality::VoidUnseen(*slice, clock_, &voided_);
   return event->EndSlice();
+}
+
+// The slot takes no other event meanwhile, so the changes will later have the same results.
+Status SlotReplica::ListIndexEdits(StoredEvent* event, const SliceSizes& sizes) {
+  std::vector<causality::RowChange> changes = event->index_ahead()->NextChanges(sizes);
+  std::erase_if(changes,
+                [this](const auto& change) { return !observer_->IsWorthIndexingAhead(change.row_key); });
+  std::vector<storage::RowUpdate> updates;
+  if (Status s = ReadUpdates(changes, &updates); !s.ok()) {
+    event->DropIndexAhead();
+    return s;
+  }
+  PackedStrings edits;
+  for (size_t i = 0; i < changes.size(); ++i)
+    observer_->ListIndexEdits(changes[i].row_key, updates[i].before.row, updates[i].after, &edits);
+  event->index_ahead()->AddEdits(edits, sizes);
+  return Status::Ok();
+}
+
+Status SlotReplica::EditIndex(IndexAhead* ahead, const SliceSizes& sizes) {
+  ORRERY_MARK("index edited ahead of its rows");
+  has_written_ = true;
+  Status status;
+  observer_->BeginEvent();
+  size_t bytes = 0;
+  for (size_t i = 0; i < sizes.slice && bytes < sizes.slice_bytes && ahead->has_edits() && status.ok(); ++i) {
+    const std::string_view edit = ahead->TakeEdit();
+    bytes += edit.size();
+    if (ahead->has_edits() || !ORRERY_MUTATION("last-index-edit-left-out"))
+      status = observer_->EditIndex(id_, edit, store_);
+  }
+  observer_->EndEvent(store_);
+  return status;
 }
 
 void SlotReplica::GiveUpSlices() {

@@ -94,10 +94,11 @@ Result<causality::Event> StoredEvent::NextSlice(const SliceSizes& sizes) {
     room -= std::min(room, scope->steps());
     if (IsWithinAKey(*scope)) slice.scopes.push_back(*std::move(scope));
   }
-  room = std::min((room + kStepsPerChange - 1) / kStepsPerChange, reader.changes_left());
-  slice.changes.reserve(room);
-  for (; room > 0 && done_.bytes_left() - reader.bytes_left() < sizes.slice_bytes; --room)
-    reader.Next(&slice.changes.emplace_back());
+  room = (room + kStepsPerChange - 1) / kStepsPerChange;
+  if (index_ahead_ && !ORRERY_MUTATION("slices-pass-the-indexed-stretch"))
+    room = std::min(room, reader.changes_left() - index_ahead_->changes_after());
+  const size_t scope_bytes = done_.bytes_left() - reader.bytes_left();
+  slice.changes = ReadChanges(&reader, room, sizes.slice_bytes - std::min(sizes.slice_bytes, scope_bytes));
   if (!reader.ok()) return Status::Corruption("an unfinished event does not decode");
   return slice;
 }
@@ -105,6 +106,7 @@ Result<causality::Event> StoredEvent::NextSlice(const SliceSizes& sizes) {
 bool StoredEvent::EndSlice() {
   done_ = after_slice_;
   trimmed_to_.clear();
+  if (index_ahead_ && done_.changes_left() <= index_ahead_->changes_after()) index_ahead_.reset();
   return done_.is_at_end();
 }
 

@@ -2,12 +2,14 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "orrery/causality/event.h"
 #include "orrery/storage/row_store.h"
+#include "replication/replica/index_ahead.h"
 #include "replication/replica/slice_sizes.h"
 
 namespace orrery::replication {
@@ -45,6 +47,15 @@ class StoredEvent {
   /// Marks the last result of NextSlice as done. Returns whether that was all.
   bool EndSlice();
 
+  /// Begins a stretch with the next change. No slice goes beyond its end, at which it is dropped. REQUIRES:
+  /// no scope is left.
+  void BeginIndexAhead() { index_ahead_.emplace(done_); }
+  /// REQUIRES: none of its edits was made.
+  void DropIndexAhead() { index_ahead_.reset(); }
+  /// Null outside of a stretch.
+  IndexAhead* index_ahead() { return index_ahead_ ? &*index_ahead_ : nullptr; }
+  bool has_scopes_left() const { return !done_.is_at_end() && done_.changes_left() == 0; }
+
  private:
   /// Returns how many steps it has read. change: reused memory.
   size_t CheckNext(causality::RowChange* change);
@@ -59,6 +70,7 @@ class StoredEvent {
   causality::EventReader done_;
   causality::EventReader after_slice_;
   std::string trimmed_to_;
+  std::optional<IndexAhead> index_ahead_;
 };
 
 }  // namespace orrery::replication

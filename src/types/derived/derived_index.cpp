@@ -29,6 +29,10 @@ using storage::Table;
 
 namespace {
 
+// An edit is the prefix of a tree, a key of the tree, and one of these.
+constexpr char kEraseEdit = '-';
+constexpr char kInsertEdit = '+';
+
 std::string CountKey(SlotId slot, uint8_t db) {
   return storage::SlotPrefix(slot) + static_cast<char>(db);
 }
@@ -310,7 +314,8 @@ Status DerivedIndex::OnCollectionChange(const ObservedChange& change, const stor
 Status DerivedIndex::Reorder(const ObservedChange& change, const storage::RowKeyParts& parts,
                              OpenIndex* index) {
   const auto order_of = InfoOf(parts.tag).order_of;
-  if (order_of == nullptr) return Status::Ok();
+  if (order_of == nullptr || (change.is_indexed_ahead && InfoOf(parts.tag).is_worth_indexing_ahead))
+    return Status::Ok();
   const auto before = order_of(parts.element, change.before, &order_before_);
   const auto after = order_of(parts.element, change.after, &order_after_);
   if (before == after) return Status::Ok();
@@ -319,6 +324,30 @@ Status DerivedIndex::Reorder(const ObservedChange& change, const storage::RowKey
     if (Status s = order.Erase(*before); !s.ok()) return s;
   }
   return after ? order.Insert(*after) : Status::Ok();
+}
+
+bool DerivedIndex::IsWorthIndexingAhead(std::string_view row_key) const {
+  const auto parts = storage::SplitRowKey(row_key);
+  return parts && InfoOf(parts->tag).is_worth_indexing_ahead;
+}
+
+void DerivedIndex::ListIndexEdits(std::string_view row_key, const Row& before, const Row& after,
+                                  PackedStrings* edits) {
+  const storage::RowKeyParts parts = *storage::SplitRowKey(row_key);
+  const auto order_of = InfoOf(parts.tag).order_of;
+  const auto erased = order_of(parts.element, before, &order_before_);
+  const auto inserted = order_of(parts.element, after, &order_after_);
+  if (erased == inserted) return;
+  const std::string_view tree = row_key.substr(0, parts.key_prefix.size() + 1);
+  if (erased) edits->Append(edit_.assign(tree).append(*erased) += kEraseEdit);
+  if (inserted) edits->Append(edit_.assign(tree).append(*inserted) += kInsertEdit);
+}
+
+Status DerivedIndex::EditIndex(SlotId slot, std::string_view edit, storage::RowStore* store) {
+  const size_t tree_bytes = storage::KeyPrefixSize(edit) + 1;
+  const std::string_view key = edit.substr(tree_bytes, edit.size() - tree_bytes - 1);
+  CountedIndexWriter order(&open_->Of(*store), {slot, edit.substr(0, tree_bytes)});
+  return edit.back() == kInsertEdit ? order.Insert(key) : order.Erase(key);
 }
 
 void DerivedIndex::EndEvent(storage::RowStore* /*store*/) {

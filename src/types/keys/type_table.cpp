@@ -39,6 +39,7 @@ constinit const std::array<TypeInfo, std::size(storage::kRowTags)> kTypeTable = 
      .is_in_hash_order = true,
      .has_members = true,
      .is_slow_until_indexed = true,
+     .is_worth_indexing_ahead = true,
      .copied_payload = CopiedScore,
      .add_to_sum = AddToScoreSum,
      .order_of = OrderByScore},

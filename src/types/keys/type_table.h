@@ -38,6 +38,8 @@ struct TypeInfo {
   bool has_members = false;
   /// A command that reads its own changes must build the order again (RowObserver::IsSlowUntilIndexed).
   bool is_slow_until_indexed = false;
+  /// See RowObserver::IsWorthIndexingAhead. The type needs order_of, and must not have index_element.
+  bool is_worth_indexing_ahead = false;
 
   /// See element.h. Without these two, increments are integers.
   std::string (*copied_payload)(const causality::Row& row) = nullptr;
