@@ -325,14 +325,24 @@ TEST(FirstOfTest, AnErrorEndsTheSearch) {
   EXPECT_EQ(cluster.Run({"zcard", "b"}), ":1\r\n");
 }
 
-TEST(ReplyLimitTest, ReadOfManySlotsStopsAtTheLimit) {
-  FakeCluster cluster;
-  const std::vector<std::string> keys = KeysOfDistinctSlots("k", 3000);
+size_t PartsOfARefusedRead(FakeCluster* cluster, size_t key_count) {
+  const std::vector<std::string> keys = KeysOfDistinctSlots("k", key_count);
   std::vector<std::string_view> args = {"mget"};
   args.insert(args.end(), keys.begin(), keys.end());
-  cluster.dispatcher().environment().reply_bytes_max = 1000;
-  EXPECT_EQ(cluster.Run(args), "-ERR the reply is larger than 1000 bytes\r\n");
-  EXPECT_LT(cluster.log().size(), keys.size() / 2);
+  cluster->dispatcher().environment().reply_bytes_max = 1000;
+  EXPECT_EQ(cluster->Run(args), "-ERR the reply is larger than 1000 bytes\r\n");
+  return cluster->log().size();
+}
+
+TEST(ReplyLimitTest, ReadOfManySlotsStopsAtTheLimit) {
+  FakeCluster cluster;
+  EXPECT_LT(PartsOfARefusedRead(&cluster, 3000), 1500U);
+}
+
+TEST(ReplyLimitTest, ReadInATransactionStopsAtTheLimitToo) {
+  FakeCluster cluster;
+  cluster.dispatcher().environment().is_in_transaction = true;
+  EXPECT_LT(PartsOfARefusedRead(&cluster, 3000), 1500U);
 }
 
 // A dispatcher starts a read again only outside of a transaction, where it could begin one.

@@ -182,6 +182,8 @@ Options DrawOptions(uint64_t seed) {
   if (random.Below(3) == 0) shard.rows_between_breaks = 1 + random.Below(8);
   if (random.Below(3) == 0) shard.pieces = {random.Below(120), 20 + random.Below(100), 1 + random.Below(8)};
   if (random.Below(2) == 0) shard.paused_bytes_max = random.Below(200);
+  if (random.Below(2) == 0) shard.slices.index_edit_bytes = random.Below(100);
+  if (random.Below(2) == 0) shard.pieces.backed_up_bytes = random.Below(2000);
   return options;
 }
 

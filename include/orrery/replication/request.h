@@ -74,7 +74,7 @@ struct SessionOptions {
   bool no_touch = false;  ///< CLIENT NO-TOUCH: reads do not count as uses of their keys
   /// The entry node's setting, for commands that can name another database. 0: that of the coordinator.
   uint32_t databases = 0;
-  /// For a part of a read over several slots: its share of kReplyBytesMax. 0: all of that.
+  /// A lower limit for the reply, if the request can run again with a higher one. 0: kReplyBytesMax.
   uint32_t reply_share = 0;
   Instant instant = {};
 };

@@ -44,12 +44,13 @@ void SplitOperation::Start(const CommandSpec& spec, Args args, std::vector<SlotP
   if (session().reply_share != 0)
     share_ =
         std::max(session().reply_share, static_cast<uint32_t>(environment().reply_bytes_max / parts_.size()));
+  const bool takes_one_round = environment().is_in_transaction && routing_ != RoutingPolicy::kEach;
   for (size_t i = 0; i < parts_.size(); ++i) {
     replication::Request request = NewRequest(parts_[i].slot);
     request.reply_share = share_;
     request.args = PartArguments(spec.keys, args, parts_[i]);
     request.traits = TraitsOf(spec, request.args);
-    if (HasRoomForPart() || environment().is_in_transaction) {
+    if (HasRoomForPart() || takes_one_round) {
       SubmitPart(i, std::move(request));
     } else {
       unsent_.push_back(std::move(request));
@@ -73,8 +74,14 @@ void SplitOperation::OnReply(size_t part, std::string reply) {
   --parts_in_flight_;
   keys_in_flight_ -= parts_[part].keys.size();
   reply_bytes_ += reply.size();
-  if (reply_bytes_ > environment().reply_bytes_max)
+  if (reply_bytes_ > environment().reply_bytes_max) {
     replication::ReplyTooLarge(environment().reply_bytes_max).reply.swap(reply);  // frees the memory
+    // A transaction must not go on while it has steps under way.
+    if (!writes_ && !environment().is_in_transaction) {
+      replies_.clear();
+      return Finish(std::move(reply));
+    }
+  }
   // After an error, the rest of a read is of no use. The rest of a write leaves at once, so that the client
   // does not wait for one time-out after the other.
   if (IsError(reply) && !writes_) missing_ -= std::exchange(unsent_, {}).size();

@@ -27,8 +27,10 @@ bool Coordinator::MayRunInPlace(CoordinatedSlot* slot, const PendingRequest& pen
          CanRun(slot, pending);
 }
 
-bool Coordinator::RunInPlace(const std::vector<PendingPtr>& requests, uint64_t instant_ms) {
+bool Coordinator::RunInPlace(const std::vector<PendingPtr>& requests, uint64_t instant_ms,
+                             uint32_t reply_bytes_max) {
   BeginTurn();
+  size_t reply_bytes = 0;
   prefetcher_.FirstOf(requests);
   for (size_t i = 0; i < requests.size(); ++i) {
     prefetcher_.AheadOf(requests, i);
@@ -39,9 +41,12 @@ bool Coordinator::RunInPlace(const std::vector<PendingPtr>& requests, uint64_t i
     storage::Transaction* changes = in_place_.Find(slot.id);
     if (changes == nullptr)
       changes = in_place_.Emplace(slot.id, runner_.Begin(slot, /*expects_changes=*/true));
-    if (!RunNextCommand(context_, pending.request, instant_ms, changes, &pending.response.reply))
-      return false;
-    if (!changes->status().ok()) return false;
+    pending.request.reply_share = reply_bytes_max;
+    std::string& reply = pending.response.reply;
+    if (!RunNextCommand(context_, pending.request, instant_ms, changes, &reply)) return false;
+    reply_bytes += reply.size();
+    if (!changes->status().ok() || reply_bytes > reply_bytes_max) return false;
+    if (LimitOfTooLargeReply(reply) && !ORRERY_MUTATION("cut-reply-taken-in-place")) return false;
   }
   return true;
 }

@@ -19,6 +19,7 @@ constexpr int kSilentTicksMax = 3;
 void Guesser::Run() {
   for (size_t left = kGuessesPerTurn; left > 0 && !arrived_.empty(); --left) {
     PendingPtr pending = arrived_.pop_front();
+    pending->request.reply_share = kBytesMax;
     std::string reply = EncodeStepReply(Guess(pending->request));
     Deliver(std::move(pending), {Outcome::kReply, std::move(reply)});
   }
@@ -55,7 +56,7 @@ StepReply Guesser::Guess(const Request& request) {
     shadows_.Erase(request.slot);
     return {StepReply::Verdict::kLost};
   }
-  if (reply.body.size() > kBytesMax) return {StepReply::Verdict::kLost};
+  if (reply.body.size() > kBytesMax || LimitOfTooLargeReply(reply.body)) return {StepReply::Verdict::kLost};
   ORRERY_MARK("reply of a step guessed");
   if (changes.changed()) reply.verdict = StepReply::Verdict::kChanged;
   return reply;

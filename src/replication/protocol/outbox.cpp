@@ -1,5 +1,6 @@
 #include "replication/protocol/outbox.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -69,6 +70,10 @@ void Outbox::OnPieceAck(NodeId peer, uint64_t number) {
 
 void Outbox::Tick() {
   for (auto& [peer, lane] : lanes_) lane.Tick();
+}
+
+bool Outbox::is_backed_up() const {
+  return std::ranges::any_of(lanes_, [](const auto& entry) { return entry.second.is_backed_up(); });
 }
 
 SlowLane* Outbox::LaneFor(NodeId peer, std::optional<SlotId> slot, bool is_long) {

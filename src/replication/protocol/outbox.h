@@ -51,6 +51,8 @@ class Outbox {
   void OnPieceAck(NodeId peer, uint64_t number);
   void Tick();
   bool has_parcels() const { return has_parcels_; }
+  /// Whether any lane is.
+  bool is_backed_up() const;
 
  private:
   /// Usually one frame. There are more if a turn sends more than fits into a frame.

@@ -107,6 +107,10 @@ void SlowLane::Add(Parcel parcel, bool is_durable) {
   (is_durable ? durable_ : now_).push_back(std::move(parcel));
 }
 
+bool SlowLane::is_backed_up() const {
+  return !line_.empty() && bytes_ - BytesOf(line_.front()) > sizes_.backed_up_bytes;
+}
+
 void SlowLane::Uncount(const Parcel& parcel) {
   if (--counts_[parcel.slot] == 0) counts_.erase(parcel.slot);
   bytes_ -= BytesOf(parcel);

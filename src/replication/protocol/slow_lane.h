@@ -19,6 +19,8 @@ struct PieceSizes {
   size_t unacknowledged_max = 8;
   /// If more waits, pieces leave without acknowledgements. The link then applies its own limit.
   size_t waiting_bytes_max = size_t{2} << 30;
+  /// If more waits behind the message that is on its way, the lane is backed up.
+  size_t backed_up_bytes = 256 << 20;
 };
 
 /// The bytes that travel in pieces. They may lie in several places.
@@ -69,6 +71,7 @@ class SlowLane {
   SlowLane(const PieceSizes& sizes, uint16_t loop) : sizes_(sizes), loop_(loop) {}
 
   bool empty() const { return counts_.empty(); }
+  bool is_backed_up() const;
   /// Whether the slot's next message must take this lane.
   bool Has(SlotId slot) const { return counts_.contains(slot); }
   /// The parcel waits for Release.

@@ -8,7 +8,7 @@ namespace orrery::replication {
 namespace {
 
 // A larger transaction takes holds, so that the loop serves other clients between its steps.
-constexpr size_t kInPlaceBytesMax = size_t{1} << 20;
+constexpr uint32_t kInPlaceBytesMax = 1 << 20;
 constexpr size_t kBytesPerRequest = 512;  // besides its arguments
 constexpr size_t kUsualCommands = 16;
 
@@ -34,7 +34,8 @@ bool InPlaceAttempt::RunBody(TransactionBody* body) {
   body->Start();
   while (!reply_) {
     std::vector<PendingPtr> round = std::exchange(submitted_, {});
-    if (round.empty() || bytes_ > kInPlaceBytesMax || !coordinator_.RunInPlace(round, instant_ms_)) {
+    if (round.empty() || bytes_ > kInPlaceBytesMax ||
+        !coordinator_.RunInPlace(round, instant_ms_, kInPlaceBytesMax)) {
       ORRERY_MARK("transaction could not run in place");
       return false;
     }

@@ -38,5 +38,13 @@ TEST_F(InPlaceScenario, TransferSurvivesACrashWhole) {
   Settle();
 }
 
+TEST_F(InPlaceScenario, LargeReplyGoesTheOrdinaryWay) {
+  EXPECT_EQ(Await(Send(0, {"SETRANGE", from_, "1999999", "x"})), ":2000000\r\n");
+  const uint64_t before = InPlace();
+  const std::string reply = Await(Send(0, Multi({{"GET", from_}, {"GET", to_}})));
+  EXPECT_TRUE(reply.starts_with("*2\r\n$2000000\r\n")) << reply.substr(0, 100);
+  EXPECT_EQ(InPlace(), before);
+}
+
 }  // namespace
 }  // namespace orrery::simulation

@@ -1,8 +1,10 @@
 // Commands that pause, and events and merges that are applied in slices (docs/internals/replication.md).
 
+#include <algorithm>
 #include <functional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "simulation/scenarios/scenario.h"
 
@@ -106,6 +108,60 @@ TEST_F(RestScenario, ScriptIsNotTakenForBusyBecauseOfItsBreaks) {
   RunFor(6'000'000);
   EXPECT_EQ(ReplicaOf(home(1)).row_count(), 1u);
   EXPECT_EQ(Times("batch does not fit one slot"), returned);
+}
+
+class IndexAheadScenario : public LongWorkScenario {
+ protected:
+  // A stretch has five changes, and a slice two.
+  static Options WithShortStretches() {
+    Options options = WithTinySteps();
+    options.shard.slices = {.unsliced_max = 1, .slice = 5, .index_edit_bytes = 1};
+    return options;
+  }
+
+  IndexAheadScenario() : LongWorkScenario(WithShortStretches()) {}
+  // Gives the members 0 to 59 their numbers, times this factor, as scores.
+  const Call* Score(int factor) {
+    Command command = {"ZADD", Key('h')};
+    for (int i = 0; i < 60; ++i)
+      command.insert(command.end(), {std::to_string(i * factor), std::to_string(i)});
+    return Send(home(0), command);
+  }
+  void ExpectRanks(int first, int step) {
+    std::string expected = "*60\r\n";
+    for (int i = 0; i < 60; ++i) {
+      const std::string member = std::to_string(first + i * step);
+      expected += "$" + std::to_string(member.size()) + "\r\n" + member + "\r\n";
+    }
+    EXPECT_EQ(Do(home(0), 'h', "ZRANGE", {"0", "-1"}), expected);
+  }
+};
+
+TEST_F(IndexAheadScenario, SortedSetHasTheOrderOfItsRows) {
+  const uint64_t edited = Times("index edited ahead of its rows");
+  EXPECT_EQ(Await(Score(1)), ":60\r\n");
+  ExpectRanks(0, 1);
+  EXPECT_GT(Times("index edited ahead of its rows"), edited);
+  EXPECT_EQ(Await(Score(-1)), ":0\r\n");
+  ExpectRanks(59, -1);
+  EXPECT_EQ(Do(home(0), 'h', "ZREMRANGEBYRANK", {"0", "29"}), ":30\r\n");
+  EXPECT_EQ(Do(home(0), 'h', "ZRANK", {"0"}), ":29\r\n");
+  Settle();
+}
+
+TEST_F(IndexAheadScenario, EditsWithoutTheirRowsSurviveACrash) {
+  Await(Score(1));
+  RunFor(kNoticedUs);
+  const uint64_t edited = Times("index edited ahead of its rows");
+  const uint64_t resumed = Times("unfinished event resumed after a start");
+  Score(-1);
+  RunUntil([&] { return Times("index edited ahead of its rows") > edited + 20; });
+  for (size_t node = 0; node < 3; ++node) cluster().CrashNode(node, SIZE_MAX, 1000);
+  for (size_t node = 0; node < 3; ++node) cluster().StartNode(node);
+  RunFor(kNoticedUs);
+  EXPECT_GT(Times("unfinished event resumed after a start"), resumed);
+  ExpectRanks(59, -1);
+  Settle();
 }
 
 class LongTrimScenario : public LongWorkScenario {
@@ -277,6 +333,7 @@ class LongMessageScenario : public LongWorkScenario {
   static Options WithTinyPieces() {
     Options options = WithTinySteps();
     options.shard.pieces = {.whole_bytes_max = 1000, .piece_bytes = 100, .unacknowledged_max = 2};
+    options.shard.pieces.backed_up_bytes = 8000;
     options.shard.paused_bytes_max = 0;
     return options;
   }
@@ -297,6 +354,18 @@ TEST_F(LongMessageScenario, OtherSlotsOvertakeALongEvent) {
   RunUntil([quick] { return quick->reply.has_value(); });
   EXPECT_TRUE(ReplicaOf(home(1)).clock().empty());
   EXPECT_EQ(Await(slow), "+OK\r\n");
+  Settle();
+}
+
+TEST_F(LongMessageScenario, LongRepliesAreNotBuiltFasterThanTheyTravel) {
+  EXPECT_EQ(Do(home(0), 'a', "SET", {value_}), "+OK\r\n");
+  RunFor(kNoticedUs);
+  std::vector<const Call*> reads;
+  for (int i = 0; i < 12; ++i) reads.push_back(Send(home(1), 'a', "GET"));
+  RunUntil([&] { return reads.front()->reply.has_value(); });
+  const auto has_run = [](const Call* read) { return !read->operations.front()->executions.empty(); };
+  EXPECT_LT(std::ranges::count_if(reads, has_run), 7);
+  for (const Call* read : reads) EXPECT_EQ(Await(read), "$5000\r\n" + value_ + "\r\n");
   Settle();
 }
 
