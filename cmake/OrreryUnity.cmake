@@ -7,7 +7,7 @@ option(ORRERY_UNITY "Compile each folder of a target as one unit; OFF is quicker
 cmake_host_system_information(RESULT cores QUERY NUMBER_OF_LOGICAL_CORES)
 cmake_host_system_information(RESULT megabytes QUERY TOTAL_PHYSICAL_MEMORY)
 set(suits_whole_modules OFF)
-if(cores LESS_EQUAL 2 AND megabytes GREATER 7000)
+if(cores LESS_EQUAL 2 AND megabytes GREATER 12000)
   set(suits_whole_modules ON)
 endif()
 option(ORRERY_UNITY_MODULES "Compile each module of the product as one unit" ${suits_whole_modules})
