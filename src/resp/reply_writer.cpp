@@ -121,7 +121,7 @@ void ReplyWriter::Aggregate(char type, size_t n) {
 }
 
 void ReplyWriter::Blob(char type, std::string_view bytes) {
-  if (!HasRoomFor(bytes.size())) return;
+  if (!MakeRoomFor(bytes.size())) return;
   if (bytes.size() <= kShortBlobBytes) {
     const size_t start = out_->size();
     static_assert(kShortBlobBytes < 1000, "the header has at most three digits");
@@ -138,7 +138,7 @@ void ReplyWriter::Blob(char type, std::string_view bytes) {
 // Each growth copies the reply in one step, for which the loop's other clients wait. So the framing must not
 // cause one, and a huge reply grows by a large factor. The allocator counts all of it as used, but the kernel
 // gives no memory to untouched pages.
-bool ReplyWriter::MakeRoomFor(size_t bytes, size_t framing_bytes) {
+bool ReplyWriter::Grow(size_t bytes, size_t framing_bytes) {
   constexpr size_t kHugeBytes = size_t{4} << 20;
   constexpr size_t kFactor = 32;
   constexpr size_t kAheadBytesMax = size_t{1} << 30;

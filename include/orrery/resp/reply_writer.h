@@ -30,9 +30,12 @@ class ReplyWriter {
   /// A string that would make the output longer than this is dropped. The output is then of no use.
   void LimitTo(size_t bytes_max) { bytes_max_ = bytes_max; }
   bool has_overflowed() const { return bytes_max_ == 0; }
-  /// Call this before writing strings of this size. If there is no room, the output has overflowed.
-  bool HasRoomFor(size_t bytes, size_t framing_bytes = kFramingBytesMax) {
-    return out_->size() + bytes < std::min(bytes_max_, kLargeBytes) || MakeRoomFor(bytes, framing_bytes);
+  /// For the header and the line end of a string, and for what an `append` below may reserve beyond it.
+  static constexpr size_t kFramingBytesMax = 96;
+  /// Reserves memory for strings of this size, if the output gets large. Returns false if they exceed the
+  /// limit. The output has then overflowed.
+  bool MakeRoomFor(size_t bytes, size_t framing_bytes = kFramingBytesMax) {
+    return out_->size() + bytes < std::min(bytes_max_, kLargeBytes) || Grow(bytes, framing_bytes);
   }
 
   /// Replaces line breaks in the text with blanks, so that text quoted from a client cannot forge a reply.
@@ -53,7 +56,7 @@ class ReplyWriter {
   /// For a large string that is not in one piece. append(std::string*) must add exactly that many bytes.
   template <typename Append>
   void BulkString(size_t bytes, const Append& append) {
-    if (!HasRoomFor(bytes)) return;
+    if (!MakeRoomFor(bytes)) return;
     Header('$', static_cast<int64_t>(bytes));
     append(out_);
     out_->append("\r\n");
@@ -77,7 +80,7 @@ class ReplyWriter {
 
   /// Appends one or more complete replies that are already encoded.
   void Raw(std::string_view bytes) {
-    if (HasRoomFor(bytes.size(), 0)) out_->append(bytes);
+    if (MakeRoomFor(bytes.size(), 0)) out_->append(bytes);
   }
   /// For an aggregate whose length is not known in advance: save Position() before the first element, and
   /// call one of the Insert functions with it after the last one.
@@ -89,10 +92,9 @@ class ReplyWriter {
   void Rewind(size_t position) { out_->resize(position); }
 
  private:
-  static constexpr size_t kFramingBytesMax = 32;  // a header and a line end
   static constexpr size_t kLargeBytes = size_t{64} << 10;
 
-  bool MakeRoomFor(size_t bytes, size_t framing_bytes);
+  bool Grow(size_t bytes, size_t framing_bytes);
   void Line(char type, std::string_view text);
   void Header(char type, int64_t n);
   void Aggregate(char type, size_t n);

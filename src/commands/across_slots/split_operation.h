@@ -20,7 +20,7 @@ class SplitOperation final : public Operation {
  public:
   using Operation::Operation;
 
-  /// Whether a call with these arguments may send some requests later. In a transaction, only kEach does.
+  /// Whether a call with these arguments may send some requests later. In a transaction, only MGET does.
   static bool MayTakeRounds(Args args) { return args.size() > kKeysAtOnce; }
 
   /// The reply_share with which a read starts. It lets as many parts run at once as without a share.

@@ -172,7 +172,8 @@ void MGet(CommandContext& context) {
     if (ReplyIfUsual(context, key)) continue;
     // A reply that will be too large is refused before any large value is copied.
     if (key.type() == KeyType::kString && key.is_chunked() && !std::exchange(is_measured, true) &&
-        !context.reply.HasRoomFor(LengthOfValues(context, i)))
+        !context.reply.MakeRoomFor(LengthOfValues(context, i),
+                                   (context.argc() - i) * resp::ReplyWriter::kFramingBytesMax))
       return;
     Finds(context, key) ? ReplyValue(context, key) : context.reply.Null();
   }
