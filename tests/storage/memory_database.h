@@ -59,6 +59,8 @@ class MemoryDatabase {
 
   /// Makes every commit and sync fail with this error, until it is called with Status::Ok().
   void FailWrites(Status error);
+  /// See RowStore::IsBehind.
+  void SetBehind(bool is_behind) { is_behind_ = is_behind; }
   bool takes_writes() const { return write_error_.ok(); }
   /// Makes the committed value unreadable until it is overwritten or deleted. REQUIRES: the key exists.
   void CorruptValue(Table table, std::string_view key);
@@ -89,6 +91,7 @@ class MemoryDatabase {
   std::deque<SyncRequest> sync_requests_;
   uint64_t last_sync_request_ = 0;
   size_t open_stores_ = 0;
+  bool is_behind_ = false;
   bool is_skipping_ = false;
   bool was_damaged_ = false;
 };

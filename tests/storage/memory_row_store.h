@@ -18,6 +18,7 @@ class MemoryRowStore final : public BufferedRowStore {
 
   void ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) override;
   void SyncSoon(std::function<void(Status)> done) override;
+  bool IsBehind() const override { return database_->is_behind_; }
 
  protected:
   Result<std::optional<std::string_view>> ReadCommitted(Table table, std::string_view key,

@@ -204,8 +204,6 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void FlushBus();
   void CommitTurn();
   void RestAfterStep();
-  void Rest(uint64_t rest_us);
-  bool IsAheadOfLinks() const;
   void OnRolesChanged(const Roles& before);
   void ReportPause();
   void OnSyncFailed(const Status& status);

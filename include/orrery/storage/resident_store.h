@@ -112,7 +112,7 @@ class ResidentStore final : public RowStore {
   /// Keeps the journal below this size, too. Call it regularly: a long journal shrinks by a quarter at each
   /// call, so that no commit has to checkpoint all of it.
   void CapJournal(size_t bytes);
-  /// The same for the entries in memory. Each call frees only a few thousand of them.
+  /// The same for the entries in memory. Each call frees at most half a megabyte.
   void CapMemory(size_t bytes);
   /// Call this before each turn's commit. Does a slice of the work that can wait:
   /// checkpoints of old records, and freeing the entries of deleted ranges.
@@ -147,6 +147,7 @@ class ResidentStore final : public RowStore {
   /// reads are of rows or derived entries.
   void ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) override;
   void NoteEmptySlot(SlotId slot) override;
+  bool IsBehind() const override { return disk_->IsBehind(); }
   bool HasPending() const override;
   Status Commit(Durability durability) override;
   void SyncSoon(std::function<void(Status)> done) override;

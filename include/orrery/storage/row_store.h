@@ -151,6 +151,9 @@ class RowStore {
   /// Says that the slot has no rows and no derived entries, so that they need not be looked for.
   virtual void NoteEmptySlot(SlotId /*slot*/) {}
 
+  /// Whether the store will soon make all commits wait, unless the writers slow down.
+  virtual bool IsBehind() const { return false; }
+
   virtual bool HasPending() const = 0;
   /// kDisk also makes this store's earlier kMemory commits durable, even if nothing is pending.
   [[nodiscard]] virtual Status Commit(Durability durability) = 0;

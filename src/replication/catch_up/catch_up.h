@@ -119,6 +119,8 @@ class CatchUp {
     if ((has_slices && !context_.rests.is_resting()) || source_.is_preparing()) return true;
     return !has_slice_failed_ && !waiting_.empty() && HasEventsToTake();
   }
+  /// Returns the most ticks that a slot has seen while it stores events ahead.
+  uint64_t TickStoringAhead();
   /// Queues the turn's acknowledgements. Call this after the last event of the turn and before the commit.
   void FlushAcks();
   /// Takes snapshots for the peers that merge from this node.
@@ -147,6 +149,7 @@ class CatchUp {
   struct WaitingEvents {
     std::deque<WaitingEvent> events;
     size_t bytes = 0;
+    uint64_t storing_ticks = 0;  ///< since it began to store events ahead
   };
 
   /// A merge from the arrival of its image to its last slice.
@@ -166,6 +169,7 @@ class CatchUp {
 
   // catch_up_slices.cpp
   bool NeedsStoringAhead(const causality::EncodedEvent& event) const;
+  bool IsStoringAhead(SlotId slot, const WaitingEvents& waiting) const;
   bool HasEventsToTake() const;
   void KeepInLine(WaitingEvent event);
   void TakeWaitingEvents(SlotId slot);

@@ -32,8 +32,25 @@ bool CatchUp::NeedsStoringAhead(const causality::EncodedEvent& event) const {
 // The end of a read or a rest wakes the loop by itself.
 bool CatchUp::HasEventsToTake() const {
   return std::ranges::any_of(waiting_, [this](const auto& entry) {
-    return !context_.IsOccupied(entry.first) && !loader_.IsRunning(entry.second.events.front().rows);
+    const auto& [slot, waiting] = entry;
+    if (context_.IsOccupied(slot) || loader_.IsRunning(waiting.events.front().rows)) return false;
+    return !context_.rests.is_resting() || !IsStoringAhead(slot, waiting);
   });
+}
+
+bool CatchUp::IsStoringAhead(SlotId slot, const WaitingEvents& waiting) const {
+  const WaitingEvent& first = waiting.events.front();
+  return !context_.IsOccupied(slot) && !loader_.IsRunning(first.rows) &&
+         NeedsStoringAhead(*first.message.event);
+}
+
+uint64_t CatchUp::TickStoringAhead() {
+  uint64_t most = 0;
+  for (auto& [slot, waiting] : waiting_) {
+    waiting.storing_ticks = IsStoringAhead(slot, waiting) ? waiting.storing_ticks + 1 : 0;
+    most = std::max(most, waiting.storing_ticks);
+  }
+  return most;
 }
 
 void CatchUp::KeepInLine(WaitingEvent event) {
@@ -50,7 +67,10 @@ void CatchUp::KeepInLine(WaitingEvent event) {
 
 void CatchUp::TakeWaitingEvents() {
   loader_.Start();
-  for (auto next = waiting_.begin(); next != waiting_.end();) TakeWaitingEvents((next++)->first);
+  for (auto next = waiting_.begin(); next != waiting_.end();) {
+    const auto& [slot, waiting] = *next++;
+    if (!IsStoringAhead(slot, waiting) || context_.TryLongStep()) TakeWaitingEvents(slot);
+  }
 }
 
 void CatchUp::TakeWaitingEvents(SlotId slot) {

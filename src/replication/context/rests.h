@@ -17,7 +17,7 @@ class Rests {
   static constexpr uint64_t kStepUs = 2'000;
   static constexpr uint64_t kRestUsMax = 20'000;
 
-  /// Work that has only just begun should not rest, because it will probably end soon.
+  /// Work that has only just begun need not rest for its slow steps, because it will probably end soon.
   void Allow(bool is_allowed) { is_allowed_ = is_allowed; }
 
   bool is_resting() const { return is_resting_; }

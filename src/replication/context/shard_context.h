@@ -136,7 +136,7 @@ struct ShardContext : ShardEnvironment {
   bool IsOccupied(SlotId slot) const {
     return IsPaused(slot) || walked.Contains(slot) || slots->IsUnfinished(slot);
   }
-  /// Ask this before a paused command goes on, and before the next slice of an event or a merge.
+  /// Ask this before a paused command goes on, and before the next piece or slice of an event or a merge.
   bool TryLongStep() {
     return rests.TryStep(clock->MonotonicUs()) || ORRERY_MUTATION("long-work-never-rests");
   }

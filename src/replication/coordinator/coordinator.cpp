@@ -63,7 +63,7 @@ void Coordinator::BeforeCommit() {
   }
   to_visit_.Clear();
   // Last, so that the events that have waited for the command come before the slot's next one.
-  if (!context_.paused.empty() && context_.TryLongStep())
+  if (MayResume() && context_.TryLongStep())
     Resume(runner_.long_commands().NextPaused(), LongCommands::Until::kNextBreak);
   reads_.SendTurnProbes();
   turn_begun_ = false;

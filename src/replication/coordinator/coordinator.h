@@ -139,7 +139,7 @@ class Coordinator final {
   const std::string& disk_error() const { return disk_error_; }
   bool has_work() const {
     return !to_visit_.empty() || completions_.has_finished() || !arrived_.empty() || guesser_.has_work() ||
-           (!context_.paused.empty() && !context_.rests.is_resting());
+           (MayResume() && !context_.rests.is_resting());
   }
 
  private:
@@ -169,6 +169,11 @@ class Coordinator final {
   void RunAnswered(CoordinatedSlot* slot);
   void Run(CoordinatedSlot* slot, PendingPtr pending, Apply apply);
   bool Prepare(PendingPtr* pending);
+  /// Paused commands wait while they have built more replies than the links can take.
+  bool MayResume() const {
+    return !context_.paused.empty() &&
+           (!context_.outbox->is_backed_up() || ORRERY_MUTATION("long-work-outruns-the-links"));
+  }
   void Resume(SlotId id, LongCommands::Until until);
   void Complete(Execution* execution);
   void CompleteBatch();

@@ -73,7 +73,8 @@ void Outbox::Tick() {
 }
 
 bool Outbox::is_backed_up() const {
-  return std::ranges::any_of(lanes_, [](const auto& entry) { return entry.second.is_backed_up(); });
+  return has_parcels_ &&
+         std::ranges::any_of(lanes_, [](const auto& entry) { return entry.second.is_backed_up(); });
 }
 
 SlowLane* Outbox::LaneFor(NodeId peer, std::optional<SlotId> slot, bool is_long) {

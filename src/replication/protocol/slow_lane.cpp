@@ -77,7 +77,8 @@ Parcel Parcel::Split(SlotId slot, const Message& message) {
 
 Parcel Parcel::SplitReply(SlotId slot, ForwardReplyMessage&& reply) {
   LongValue value({SharedBytes::Of(std::exchange(reply.response.reply, {}))});
-  return {slot, Whole(slot, std::move(reply)).frame, std::move(value)};
+  const size_t bytes = value.size();
+  return {slot, Whole(slot, std::move(reply)).frame, std::move(value), bytes};
 }
 
 bool JoinParcel(std::string_view frame, std::string value, Message* message) {
@@ -104,16 +105,18 @@ bool JoinParcel(std::string_view frame, std::string value, Message* message) {
 void SlowLane::Add(Parcel parcel, bool is_durable) {
   ++counts_[parcel.slot];
   bytes_ += BytesOf(parcel);
+  reply_bytes_ += parcel.reply_bytes;
   (is_durable ? durable_ : now_).push_back(std::move(parcel));
 }
 
 bool SlowLane::is_backed_up() const {
-  return !line_.empty() && bytes_ - BytesOf(line_.front()) > sizes_.backed_up_bytes;
+  return !line_.empty() && reply_bytes_ - line_.front().reply_bytes > sizes_.backed_up_bytes;
 }
 
 void SlowLane::Uncount(const Parcel& parcel) {
   if (--counts_[parcel.slot] == 0) counts_.erase(parcel.slot);
   bytes_ -= BytesOf(parcel);
+  reply_bytes_ -= parcel.reply_bytes;
 }
 
 void SlowLane::DropDurableIf(const std::function<bool(const Parcel&)>& condition) {

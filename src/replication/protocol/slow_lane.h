@@ -19,7 +19,7 @@ struct PieceSizes {
   size_t unacknowledged_max = 8;
   /// If more waits, pieces leave without acknowledgements. The link then applies its own limit.
   size_t waiting_bytes_max = size_t{2} << 30;
-  /// If more waits behind the message that is on its way, the lane is backed up.
+  /// If more replies wait behind the message that is on its way, the lane is backed up.
   size_t backed_up_bytes = 256 << 20;
 };
 
@@ -53,7 +53,8 @@ struct Parcel {
 
   SlotId slot = 0;
   std::string frame;
-  LongValue value = {};  ///< empty if the frame has all of the message
+  LongValue value = {};    ///< empty if the frame has all of the message
+  size_t reply_bytes = 0;  ///< the size of that value, if it is a reply
 };
 
 /// True for requests, events and hints.
@@ -98,6 +99,7 @@ class SlowLane {
   std::deque<Parcel> line_;
   std::map<SlotId, size_t> counts_;  ///< of all these parcels
   size_t bytes_ = 0;                 ///< likewise
+  size_t reply_bytes_ = 0;           ///< likewise
   uint64_t sent_ = 0;
   uint64_t acknowledged_ = 0;
 };

@@ -116,6 +116,7 @@ Status SlotTable::BeginSlices(const causality::EventPtr& encoded, NodeId by) {
 // The clock stays as it is, so this counts as no remote change.
 Status SlotTable::ApplySlice(SlotId slot) {
   touched_.Insert(slot);
+  wrote_a_slice_ = true;
   Status status = At(slot).ApplySlice(slice_sizes_);
   if (!At(slot).is_unfinished()) unfinished_.Erase(slot);
   return status;

@@ -74,8 +74,11 @@ class SlotTable {
   bool NeedsSlices(const causality::EncodedEvent& event) const;
   /// Calls SlotReplica::StoreAhead.
   bool StoreAhead(const causality::EventPtr& event) {
+    wrote_a_slice_ = true;
     return At(event->slot).StoreAhead(event, slice_sizes_);
   }
+  /// Whether StoreAhead or ApplySlice has run since the last call.
+  bool TakeWroteASlice() { return std::exchange(wrote_a_slice_, false); }
   bool IsUnfinished(SlotId slot) const { return unfinished_.Contains(slot); }
   size_t unfinished() const { return unfinished_.size(); }
   /// The unfinished slots take turns. REQUIRES: there is one.
@@ -156,6 +159,7 @@ class SlotTable {
   std::set<SlotId> known_;
   SlotSet touched_;
   SlotRota unfinished_;
+  bool wrote_a_slice_ = false;
   SliceSizes slice_sizes_{.unsliced_max = SIZE_MAX, .unsliced_bytes_max = SIZE_MAX};
   RowListener* slice_listener_ = nullptr;
   RemoteChanges* remote_changes_ = nullptr;

@@ -47,8 +47,7 @@ class StoredEvent {
   /// Marks the last result of NextSlice as done. Returns whether that was all.
   bool EndSlice();
 
-  /// Begins a stretch with the next change. No slice goes beyond its end, at which it is dropped. REQUIRES:
-  /// no scope is left.
+  /// Begins a stretch with the next change. No slice passes the end of a stretch. REQUIRES: no scope is left.
   void BeginIndexAhead() { index_ahead_.emplace(done_); }
   /// REQUIRES: none of its edits was made.
   void DropIndexAhead() { index_ahead_.reset(); }

@@ -171,8 +171,9 @@ void Shard::Tick() {
   transactions_.Tick();  // also after a failure, so that their clients get an answer
   if (links_for_reads_) router_.OnTick(now_us);
   if (failed_) return;
-  const uint64_t work_ticks = std::max(
-      {context_.paused.Tick(), context_.walked.Tick(), slots_.TickUnfinished(), transactions_.work_ticks()});
+  const uint64_t work_ticks =
+      std::max({context_.paused.Tick(), context_.walked.Tick(), slots_.TickUnfinished(),
+                catch_up_.TickStoringAhead(), transactions_.work_ticks()});
   context_.rests.Allow(work_ticks > 1);
   if (work_ticks * kTickUs > Patience::kLongWorkUs) ReportLongWork(now_us);
   PaceTransfers(now_us, due_us);

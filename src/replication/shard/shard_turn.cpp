@@ -44,23 +44,16 @@ void Shard::EndTurn() {
 }
 
 void Shard::RestAfterStep() {
-  const uint64_t rest_us_min = IsAheadOfLinks() ? Rests::kRestUsMax : context_.options.rest_us_min;
-  if (const uint64_t rest_us = context_.rests.EndTurn(context_.clock->MonotonicUs(), rest_us_min);
-      rest_us > 0)
-    Rest(rest_us);
-}
-
-void Shard::Rest(uint64_t rest_us) {
+  const bool outruns_store = slots_.TakeWroteASlice() && context_.store->IsBehind() &&
+                             !ORRERY_MUTATION("long-work-outruns-the-store");
+  const uint64_t rest_us = context_.rests.EndTurn(
+      context_.clock->MonotonicUs(), outruns_store ? Rests::kRestUsMax : context_.options.rest_us_min);
+  if (rest_us == 0) return;
   ORRERY_MARK("long work rests");
   rest_timer_ = context_.timers->After(rest_us, [this] {
     rest_timer_ = runtime::kNoTimer;
-    IsAheadOfLinks() ? Rest(Rests::kRestUsMax) : context_.rests.EndRest();
+    context_.rests.EndRest();
   });
-}
-
-// Long commands can build replies and events faster than a link takes them.
-bool Shard::IsAheadOfLinks() const {
-  return outbox_.is_backed_up() && !ORRERY_MUTATION("long-work-outruns-the-links");
 }
 
 // Runs before replies are released, so that invalidations are on their way when a writer gets its reply.

@@ -149,6 +149,15 @@ Status RocksInstance::Write(bool sync, rocksdb::WriteBatch* batch) {
   return written.ok() ? Status::Ok() : FailWith(FromRocks(written, "commit"));
 }
 
+// RocksDB delays all writes once three memtables of a family wait (max_write_buffer_number).
+bool RocksInstance::AreFlushesBehind() const {
+  return std::ranges::any_of(families_, [this](rocksdb::ColumnFamilyHandle* family) {
+    uint64_t waiting = 0;
+    return db_->GetIntProperty(family, rocksdb::DB::Properties::kNumImmutableMemTable, &waiting) &&
+           waiting >= 2;
+  });
+}
+
 Status RocksInstance::SyncWal() {
   if (has_failed()) return failure();
   const rocksdb::IOStatus synced = logs_->Sync();

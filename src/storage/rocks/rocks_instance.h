@@ -49,6 +49,8 @@ class RocksInstance {
 
   /// Writes the whole batch atomically.
   Status Write(bool sync, rocksdb::WriteBatch* batch);
+  /// See RowStore::IsBehind.
+  bool AreFlushesBehind() const;
   /// Makes all commits so far durable. Waits for the disk.
   Status SyncWal();
   uint64_t sync_count() const { return logs_->sync_count(); }

@@ -27,6 +27,7 @@ class RocksRowStore final : public BufferedRowStore {
   void SyncSoon(std::function<void(Status)> done) override;
   void ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) override;
   void ForgetCachedRows() override;
+  bool IsBehind() const override { return instance_->AreFlushesBehind(); }
 
  protected:
   Result<std::optional<std::string_view>> ReadCommitted(Table table, std::string_view key,

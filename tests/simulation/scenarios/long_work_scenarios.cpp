@@ -297,6 +297,29 @@ TEST_F(LongWorkScenario, NoLimitEndsALongCommandOrThoseBehindIt) {
   Settle();
 }
 
+class SlowStoreScenario : public LongWorkScenario {
+ protected:
+  static constexpr uint64_t kTimeoutUs = 1'000'000;
+  static Options WithShortTimeout() {
+    Options options = WithTinySteps();
+    options.shard.request_timeout_us = kTimeoutUs;
+    return options;
+  }
+
+  SlowStoreScenario() : LongWorkScenario(WithShortTimeout()) {}
+};
+
+TEST_F(SlowStoreScenario, HomesTakeALargeEventSlowlyAndItsTimeLimitWaits) {
+  for (const size_t node : {home(1), home(2)}) cluster().node(node).disk().SetBehind(true);
+  const Call* add = Send(home(0), WithMembers("SADD", set_, 250));
+  RunFor(kTimeoutUs);
+  EXPECT_EQ(Await(Send(home(1), {"SET", cluster().KeysOf(cluster().slots()[1])[0], "1"})), "+OK\r\n");
+  EXPECT_TRUE(ReplicaOf(home(1)).clock().empty());
+  EXPECT_EQ(Await(add), ":250\r\n");
+  EXPECT_GT(add->replied_us - add->invoked_us, 2 * kTimeoutUs);
+  Settle();
+}
+
 TEST_F(LongWorkScenario, CrashWhileAnEventIsStoredAheadLeavesNothing) {
   const auto has_pieces = [this] {
     const std::string prefix = storage::SlotPrefix(slot()) + replication::StoredEvent::kMark;
