@@ -62,7 +62,8 @@ orrery_module(server
        orrery_resp orrery_runtime_uv orrery_storage orrery_rdb orrery_types orrery_causality orrery_base
        spdlog::spdlog fmt::fmt PkgConfig::crypto)
 
-# The console's page is a unit of its own, so a change to it builds in seconds.
+# The console's page is a target of its own, so a change to it builds in seconds. As a source of orrery_server, it would
+# also make that module's compilation wait for all of its libraries.
 file(GLOB page_files CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/console/page/*)
 list(JOIN page_files "," page_list)
 set(embed_page ${PROJECT_SOURCE_DIR}/cmake/EmbedPage.cmake)
@@ -70,7 +71,10 @@ add_custom_command(OUTPUT page_files.cpp
   COMMAND ${CMAKE_COMMAND} -DFILES=${page_list} -DOUTPUT=page_files.cpp -P ${embed_page}
   DEPENDS ${page_files} ${embed_page}
   VERBATIM)
-target_sources(orrery_server PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/page_files.cpp)
+add_library(orrery_console_page STATIC ${CMAKE_CURRENT_BINARY_DIR}/page_files.cpp)
+target_include_directories(orrery_console_page PRIVATE ${PROJECT_SOURCE_DIR}/src)
+target_link_libraries(orrery_console_page PRIVATE orrery_flags)
+target_link_libraries(orrery_server PUBLIC orrery_console_page)
 
 add_executable(orrery-server main.cpp)
 target_include_directories(orrery-server PRIVATE ${PROJECT_SOURCE_DIR}/src)

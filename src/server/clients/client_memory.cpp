@@ -10,7 +10,7 @@ namespace orrery::server {
 namespace {
 
 /// As in Redis: with a lower limit, no client could connect to correct the setting.
-constexpr uint64_t kLimitMin = uint64_t{128} << 10;
+constexpr uint64_t kClientMemoryMin = uint64_t{128} << 10;
 
 uint64_t NumberIn(const std::string& text) {
   uint64_t number = 0;
@@ -27,7 +27,7 @@ uint64_t ClientMemoryLimit(const Config& config) {
   const std::string& text = config.maxmemory_clients;
   uint64_t bytes = NumberIn(text);
   if (text.ends_with('%')) bytes *= config.maxmemory_bytes / 100;
-  return bytes == 0 ? 0 : std::max(bytes, kLimitMin);
+  return bytes == 0 ? 0 : std::max(bytes, kClientMemoryMin);
 }
 
 }  // namespace orrery::server
