@@ -10,8 +10,8 @@
 
 #include <cerrno>
 #include <cstring>
-#include <system_error>
 
+#include "orrery/base/system_error.h"
 #include "orrery/runtime/uv/tcp.h"
 
 namespace orrery::runtime {
@@ -74,10 +74,6 @@ Result<std::vector<SocketAddress>> ResolveBlocking(const std::string& host, uint
   }
   freeaddrinfo(found);
   return addresses;
-}
-
-Status SystemError(const std::string& prefix, int error) {
-  return Status::IoError(prefix + ": " + std::generic_category().message(error));
 }
 
 namespace {

@@ -30,9 +30,6 @@ SocketAddress FromSockaddr(const sockaddr* address, socklen_t length);
 /// Resolves a host name. It blocks, so use it only while the node starts.
 Result<std::vector<SocketAddress>> ResolveBlocking(const std::string& host, uint16_t port);
 
-/// kIoError with the prefix and the system's text for the error: "prefix: text".
-Status SystemError(const std::string& prefix, int error);
-
 /// Opens a non-blocking socket that is closed on exec.
 Result<int> OpenSocket(int family);
 /// Fails with kUnavailable if the machine does not have the address or does not support its address family.

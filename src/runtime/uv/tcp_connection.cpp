@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "orrery/base/check.h"
+#include "orrery/base/system_error.h"
 
 namespace orrery::runtime {
 namespace {

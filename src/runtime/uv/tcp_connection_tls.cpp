@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "orrery/base/check.h"
+#include "orrery/base/system_error.h"
 #include "runtime/uv/tcp_connection.h"
 
 namespace orrery::runtime {

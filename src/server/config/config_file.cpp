@@ -7,11 +7,11 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <fstream>
 #include <sstream>
 #include <utility>
 
+#include "orrery/base/system_error.h"
 #include "orrery/base/words.h"
 #include "orrery/commands/command_table.h"
 #include "server/config/declared_users.h"
@@ -41,8 +41,8 @@ Status LineError(int number, std::string_view line, std::string_view reason) {
                          "\n>>> '" + std::string(line) + "'\n" + std::string(reason) + "\n");
 }
 
-Status FileError(const std::string& what, const std::string& path) {
-  return Status::IoError(what + " '" + path + "': " + std::strerror(errno));
+Status FileError(const std::string& what, const std::string& path, int error = errno) {
+  return SystemError(what + " '" + path + "'", error);
 }
 
 Status WriteAndSync(int fd, std::string_view text, const std::string& path) {
@@ -137,12 +137,11 @@ Status ConfigReader::ReadFile(const std::string& path) {
 
 Result<std::string> ReadWholeFile(const std::string& path) {
   std::ifstream in(path, std::ios::binary);
-  if (!in)
-    return Status::IoError("Fatal error, can't open config file '" + path + "': " + std::strerror(errno));
+  if (!in) return FileError("Fatal error, can't open config file", path);
   std::ostringstream text;
   text << in.rdbuf();
   if (in.bad() || (in.fail() && !in.eof())) {
-    return Status::IoError("Fatal error, can't read config file '" + path + "': " + std::strerror(EIO));
+    return FileError("Fatal error, can't read config file", path, EIO);
   }
   std::string lines = text.str();
   // With only carriage returns, a comment in the first line would hide all settings.

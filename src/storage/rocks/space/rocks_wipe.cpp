@@ -4,17 +4,13 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstring>
 #include <filesystem>
 
+#include "orrery/base/system_error.h"
 #include "orrery/storage/rocks_database.h"
 
 namespace orrery::storage {
 namespace {
-
-Status SystemError(const std::string& what) {
-  return Status::IoError(what + ": " + std::strerror(errno));
-}
 
 /// Makes the creation or deletion of the file durable.
 Status SyncFolderOf(const std::string& file) {
