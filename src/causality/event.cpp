@@ -129,6 +129,15 @@ bool EventReader::Next(RowChange* change) {
   return in_.ok();
 }
 
+std::vector<RowChange> EventReader::NextChanges(size_t count_max, size_t bytes_max) {
+  const size_t count = std::min(count_max, changes_left_);
+  const size_t bytes_before = bytes_left();
+  std::vector<RowChange> changes;
+  changes.reserve(count);
+  while (changes.size() < count && bytes_before - bytes_left() < bytes_max) Next(&changes.emplace_back());
+  return changes;
+}
+
 bool DecodeEvent(std::string_view bytes, Event* event) {
   EventReader reader(bytes, event);
   event->scopes.clear();

@@ -84,6 +84,8 @@ class EventReader {
   std::optional<ScopeRemoval> NextScope();
   /// Overwrites *change and reuses its memory. Returns false if no change is next, and at malformed bytes.
   bool Next(RowChange* change);
+  /// Reads up to count_max changes, and stops early after bytes_max.
+  std::vector<RowChange> NextChanges(size_t count_max, size_t bytes_max);
   bool ok() const { return in_.ok(); }
   /// Whether the whole event has been read, and is well-formed.
   bool done() const { return is_at_end() && in_.done(); }

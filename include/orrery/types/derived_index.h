@@ -55,6 +55,13 @@ class DerivedIndex final : public storage::RowObserver {
   [[nodiscard]] Status Rebuild(SlotId slot, storage::RowStore* store);
 
  private:
+  /// Keys of a CountedIndex.
+  struct OrderChange {
+    std::optional<std::string_view> erased, inserted;
+  };
+
+  OrderChange ChangeOfOrder(const storage::RowKeyParts& parts, const causality::Row& before,
+                            const causality::Row& after);
   Status OnCollectionChange(const storage::ObservedChange& change, const storage::RowKeyParts& parts,
                             OpenIndex* index);
   Status Reorder(const storage::ObservedChange& change, const storage::RowKeyParts& parts, OpenIndex* index);

@@ -169,6 +169,7 @@ class CatchUp {
 
   // catch_up_slices.cpp
   bool NeedsStoringAhead(const causality::EncodedEvent& event) const;
+  bool IsReady(SlotId slot, const WaitingEvents& waiting) const;
   bool IsStoringAhead(SlotId slot, const WaitingEvents& waiting) const;
   bool HasEventsToTake() const;
   void KeepInLine(WaitingEvent event);

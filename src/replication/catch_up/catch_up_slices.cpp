@@ -29,19 +29,20 @@ bool CatchUp::NeedsStoringAhead(const causality::EncodedEvent& event) const {
   return !replica.is_aside() && replica.Classify(event.dot) == SlotReplica::Fit::kNext;
 }
 
+bool CatchUp::IsReady(SlotId slot, const WaitingEvents& waiting) const {
+  return !context_.IsOccupied(slot) && !loader_.IsRunning(waiting.events.front().rows);
+}
+
+bool CatchUp::IsStoringAhead(SlotId slot, const WaitingEvents& waiting) const {
+  return IsReady(slot, waiting) && NeedsStoringAhead(*waiting.events.front().message.event);
+}
+
 // The end of a read or a rest wakes the loop by itself.
 bool CatchUp::HasEventsToTake() const {
   return std::ranges::any_of(waiting_, [this](const auto& entry) {
     const auto& [slot, waiting] = entry;
-    if (context_.IsOccupied(slot) || loader_.IsRunning(waiting.events.front().rows)) return false;
-    return !context_.rests.is_resting() || !IsStoringAhead(slot, waiting);
+    return IsReady(slot, waiting) && !(context_.rests.is_resting() && IsStoringAhead(slot, waiting));
   });
-}
-
-bool CatchUp::IsStoringAhead(SlotId slot, const WaitingEvents& waiting) const {
-  const WaitingEvent& first = waiting.events.front();
-  return !context_.IsOccupied(slot) && !loader_.IsRunning(first.rows) &&
-         NeedsStoringAhead(*first.message.event);
 }
 
 uint64_t CatchUp::TickStoringAhead() {

@@ -4,19 +4,8 @@
 
 namespace orrery::replication {
 
-std::vector<causality::RowChange> ReadChanges(causality::EventReader* reader, size_t count_max,
-                                              size_t bytes_max) {
-  const size_t count = std::min(count_max, reader->changes_left());
-  const size_t bytes_before = reader->bytes_left();
-  std::vector<causality::RowChange> changes;
-  changes.reserve(count);
-  while (changes.size() < count && bytes_before - reader->bytes_left() < bytes_max)
-    reader->Next(&changes.emplace_back());
-  return changes;
-}
-
 std::vector<causality::RowChange> IndexAhead::NextChanges(const SliceSizes& sizes) {
-  return ReadChanges(&unlisted_, sizes.slice, sizes.slice_bytes);
+  return unlisted_.NextChanges(sizes.slice, sizes.slice_bytes);
 }
 
 void IndexAhead::AddEdits(const PackedStrings& edits, const SliceSizes& sizes) {

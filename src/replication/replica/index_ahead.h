@@ -48,8 +48,4 @@ class IndexAhead {
   std::priority_queue<Head, std::vector<Head>, std::greater<>> heads_;
 };
 
-/// Reads up to count_max changes, and stops early after bytes_max.
-std::vector<causality::RowChange> ReadChanges(causality::EventReader* reader, size_t count_max,
-                                              size_t bytes_max);
-
 }  // namespace orrery::replication

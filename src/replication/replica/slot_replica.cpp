@@ -448,7 +448,7 @@ Status SlotReplica::NoteRowChange(std::string_view row_key, const StoredRow& bef
   const bool in_collection = storage::IsCollectionRow(row_key);
   const bool has_collections = in_collection || collection_rows_ > 0;
   Status observed = observer_->OnRowChange(
-      {id_, row_key, before.row, after, digest_change, has_collections, is_indexed_ahead_}, store_);
+      {id_, row_key, before.row, after, digest_change, has_collections, is_indexed_ahead()}, store_);
   if (!observed.ok()) return observed;
   has_chunked_values_ = has_chunked_values_ || after.HasChunkedValue();
   digest_ += digest_change;

@@ -217,6 +217,10 @@ class SlotReplica {
   /// Returns whether that was the last slice.
   Result<bool> ApplySliceOf(StoredEvent* event, const SliceSizes& sizes);
   Result<bool> ApplySliceOf(UnfinishedMerge* merge);
+  bool is_indexed_ahead() const {
+    const auto* const event = std::get_if<UnfinishedEvent>(unfinished_.get());
+    return event != nullptr && (*event)->index_ahead() != nullptr;
+  }
   Status ListIndexEdits(StoredEvent* event, const SliceSizes& sizes);
   Status EditIndex(IndexAhead* ahead, const SliceSizes& sizes);
   void GiveUp(const UnfinishedEvent& unfinished);
@@ -277,8 +281,7 @@ class SlotReplica {
   uint64_t collection_rows_ = 0;
   causality::HybridTime newest_ = 0;
   bool dirty_ = false;
-  bool has_written_ = false;       ///< whether the current event or merge has changed anything
-  bool is_indexed_ahead_ = false;  ///< of the current slice; see ObservedChange
+  bool has_written_ = false;  ///< whether the current event or merge has changed anything
   bool has_chunked_values_ = false;
   bool is_watched_ = false;  ///< by watch_ or bytes_
   bool is_aside_ = false;

@@ -94,10 +94,7 @@ Result<bool> SlotReplica::ApplySliceOf(StoredEvent* event, const SliceSizes& siz
     event->NoteTrimmedTo(front->end);
     return ORRERY_MUTATION("trim-ends-after-a-slice") && event->EndSlice();
   }
-  is_indexed_ahead_ = ahead != nullptr;
-  const Status status = ApplyToRows(*slice);
-  is_indexed_ahead_ = false;
-  if (!status.ok()) return status;
+  if (Status s = ApplyToRows(*slice); !s.ok()) return s;
   causality::VoidUnseen(*slice, clock_, &voided_);
   return event->EndSlice();
 }

@@ -98,7 +98,7 @@ Result<causality::Event> StoredEvent::NextSlice(const SliceSizes& sizes) {
   if (index_ahead_ && !ORRERY_MUTATION("slices-pass-the-indexed-stretch"))
     room = std::min(room, reader.changes_left() - index_ahead_->changes_after());
   const size_t scope_bytes = done_.bytes_left() - reader.bytes_left();
-  slice.changes = ReadChanges(&reader, room, sizes.slice_bytes - std::min(sizes.slice_bytes, scope_bytes));
+  slice.changes = reader.NextChanges(room, sizes.slice_bytes - std::min(sizes.slice_bytes, scope_bytes));
   if (!reader.ok()) return Status::Corruption("an unfinished event does not decode");
   return slice;
 }

@@ -310,20 +310,28 @@ Status DerivedIndex::OnCollectionChange(const ObservedChange& change, const stor
   return index_element == nullptr ? Status::Ok() : index_element({change, parts, *summary, index, this});
 }
 
+// Both keys are empty if the element keeps its place. They last until the next call.
+DerivedIndex::OrderChange DerivedIndex::ChangeOfOrder(const storage::RowKeyParts& parts, const Row& before,
+                                                      const Row& after) {
+  const auto order_of = InfoOf(parts.tag).order_of;
+  const OrderChange change{order_of(parts.element, before, &order_before_),
+                           order_of(parts.element, after, &order_after_)};
+  return change.erased == change.inserted ? OrderChange() : change;
+}
+
 // Updates the CountedIndex, if the type has one.
 Status DerivedIndex::Reorder(const ObservedChange& change, const storage::RowKeyParts& parts,
                              OpenIndex* index) {
-  const auto order_of = InfoOf(parts.tag).order_of;
-  if (order_of == nullptr || (change.is_indexed_ahead && InfoOf(parts.tag).is_worth_indexing_ahead))
+  const TypeInfo& type = InfoOf(parts.tag);
+  if (type.order_of == nullptr || (change.is_indexed_ahead && type.is_worth_indexing_ahead))
     return Status::Ok();
-  const auto before = order_of(parts.element, change.before, &order_before_);
-  const auto after = order_of(parts.element, change.after, &order_after_);
-  if (before == after) return Status::Ok();
+  const auto [erased, inserted] = ChangeOfOrder(parts, change.before, change.after);
+  if (!erased && !inserted) return Status::Ok();
   CountedIndexWriter order(index, {change.slot, change.row_key.substr(0, parts.key_prefix.size() + 1)});
-  if (before) {
-    if (Status s = order.Erase(*before); !s.ok()) return s;
+  if (erased) {
+    if (Status s = order.Erase(*erased); !s.ok()) return s;
   }
-  return after ? order.Insert(*after) : Status::Ok();
+  return inserted ? order.Insert(*inserted) : Status::Ok();
 }
 
 bool DerivedIndex::IsWorthIndexingAhead(std::string_view row_key) const {
@@ -334,10 +342,7 @@ bool DerivedIndex::IsWorthIndexingAhead(std::string_view row_key) const {
 void DerivedIndex::ListIndexEdits(std::string_view row_key, const Row& before, const Row& after,
                                   PackedStrings* edits) {
   const storage::RowKeyParts parts = *storage::SplitRowKey(row_key);
-  const auto order_of = InfoOf(parts.tag).order_of;
-  const auto erased = order_of(parts.element, before, &order_before_);
-  const auto inserted = order_of(parts.element, after, &order_after_);
-  if (erased == inserted) return;
+  const auto [erased, inserted] = ChangeOfOrder(parts, before, after);
   const std::string_view tree = row_key.substr(0, parts.key_prefix.size() + 1);
   if (erased) edits->Append(edit_.assign(tree).append(*erased) += kEraseEdit);
   if (inserted) edits->Append(edit_.assign(tree).append(*inserted) += kInsertEdit);
