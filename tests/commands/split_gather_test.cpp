@@ -345,6 +345,21 @@ TEST(ReplyLimitTest, ReadInATransactionStopsAtTheLimitToo) {
   EXPECT_LT(PartsOfARefusedRead(&cluster, 3000), 1500U);
 }
 
+TEST(ReplyLimitTest, ReadIsRefusedBeforeItsOtherPartsAreAnswered) {
+  FakeCluster cluster;
+  const std::vector<std::string> keys = KeysOfDistinctSlots("k", 20);
+  std::vector<std::string_view> args = {"mget"};
+  args.insert(args.end(), keys.begin(), keys.end());
+  for (const std::string& key : keys) cluster.Run({"set", key, std::string(600, 'v')});
+  cluster.dispatcher().environment().reply_bytes_max = 1000;
+  std::optional<std::string> reply;
+  cluster.Start(args, &reply);
+  while (!reply) ASSERT_TRUE(cluster.Step());
+  EXPECT_EQ(reply, "-ERR the reply is larger than 1000 bytes\r\n");
+  EXPECT_TRUE(cluster.Step());
+  cluster.Settle();
+}
+
 // A dispatcher starts a read again only outside of a transaction, where it could begin one.
 class ReplyShareTest : public testing::Test, private replication::Transactions {
  protected:

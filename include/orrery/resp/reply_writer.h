@@ -30,7 +30,7 @@ class ReplyWriter {
   /// A string that would make the output longer than this is dropped. The output is then of no use.
   void LimitTo(size_t bytes_max) { bytes_max_ = bytes_max; }
   bool has_overflowed() const { return bytes_max_ == 0; }
-  /// For the header and the line end of a string, and for what an `append` below may reserve beyond it.
+  /// For the header and the line end of a string, and for a few bytes that may follow it.
   static constexpr size_t kFramingBytesMax = 96;
   /// Reserves memory for strings of this size, if the output gets large. Returns false if they exceed the
   /// limit. The output has then overflowed.

@@ -60,10 +60,9 @@ class Coordinator final {
   // A lone node runs a whole transaction between two other commands, and commits it in one batch. It needs
   // neither holds nor a commit record (InPlaceAttempt).
 
-  /// Runs the next requests of the transaction and sets their responses. False if one of them cannot run now,
-  /// or if their replies would have more than reply_bytes_max.
-  [[nodiscard]] bool RunInPlace(const std::vector<PendingPtr>& requests, uint64_t instant_ms,
-                                uint32_t reply_bytes_max);
+  /// Runs the next requests of the transaction and sets their responses. Subtracts the bytes of their
+  /// replies from *room. False if one of them cannot run now, or has no room for its reply.
+  [[nodiscard]] bool RunInPlace(const std::vector<PendingPtr>& requests, uint64_t instant_ms, int64_t* room);
   std::vector<SlotId> SlotsChangedInPlace() const;
   /// Drops the changes so far.
   void UndoInPlace();

@@ -27,25 +27,23 @@ bool Coordinator::MayRunInPlace(CoordinatedSlot* slot, const PendingRequest& pen
          CanRun(slot, pending);
 }
 
-bool Coordinator::RunInPlace(const std::vector<PendingPtr>& requests, uint64_t instant_ms,
-                             uint32_t reply_bytes_max) {
+bool Coordinator::RunInPlace(const std::vector<PendingPtr>& requests, uint64_t instant_ms, int64_t* room) {
   BeginTurn();
-  size_t reply_bytes = 0;
   prefetcher_.FirstOf(requests);
   for (size_t i = 0; i < requests.size(); ++i) {
     prefetcher_.AheadOf(requests, i);
     PendingRequest& pending = *requests[i];
     CoordinatedSlot& slot = At(pending.request.slot);
     pending.load_ticket = loader_.Ask(pending.request);
-    if (!MayRunInPlace(&slot, pending)) return false;
+    if (*room <= 0 || !MayRunInPlace(&slot, pending)) return false;
     storage::Transaction* changes = in_place_.Find(slot.id);
     if (changes == nullptr)
       changes = in_place_.Emplace(slot.id, runner_.Begin(slot, /*expects_changes=*/true));
-    pending.request.reply_share = reply_bytes_max;
+    pending.request.reply_share = static_cast<uint32_t>(*room);
     std::string& reply = pending.response.reply;
     if (!RunNextCommand(context_, pending.request, instant_ms, changes, &reply)) return false;
-    reply_bytes += reply.size();
-    if (!changes->status().ok() || reply_bytes > reply_bytes_max) return false;
+    *room -= std::ssize(reply);
+    if (!changes->status().ok()) return false;
     if (LimitOfTooLargeReply(reply) && !ORRERY_MUTATION("cut-reply-taken-in-place")) return false;
   }
   return true;

@@ -7,8 +7,6 @@
 namespace orrery::replication {
 namespace {
 
-// A larger transaction takes holds, so that the loop serves other clients between its steps.
-constexpr uint32_t kInPlaceBytesMax = 1 << 20;
 constexpr size_t kBytesPerRequest = 512;  // besides its arguments
 constexpr size_t kUsualCommands = 16;
 
@@ -34,13 +32,11 @@ bool InPlaceAttempt::RunBody(TransactionBody* body) {
   body->Start();
   while (!reply_) {
     std::vector<PendingPtr> round = std::exchange(submitted_, {});
-    if (round.empty() || bytes_ > kInPlaceBytesMax ||
-        !coordinator_.RunInPlace(round, instant_ms_, kInPlaceBytesMax)) {
+    if (round.empty() || !coordinator_.RunInPlace(round, instant_ms_, &room_)) {
       ORRERY_MARK("transaction could not run in place");
       return false;
     }
     for (PendingPtr& command : round) {
-      bytes_ += command->response.reply.size();
       if (!reply_) Deliver(std::move(command));
     }
   }
@@ -48,7 +44,7 @@ bool InPlaceAttempt::RunBody(TransactionBody* body) {
 }
 
 void InPlaceAttempt::Route(PendingPtr command) {
-  bytes_ += kBytesPerRequest + RequestBytes(command->request);
+  room_ -= static_cast<int64_t>(kBytesPerRequest + RequestBytes(command->request));
   submitted_.push_back(std::move(command));
 }
 

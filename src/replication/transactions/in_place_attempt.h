@@ -22,6 +22,9 @@ class InPlaceAttempt final : public Attempt {
                          Callback* done);
 
  private:
+  /// A larger transaction takes holds, so that the loop serves other clients between its steps.
+  static constexpr int64_t kBytesMax = 1 << 20;
+
   void Route(PendingPtr command) override;
   void SubmitLast(const std::function<void()>& submit) override { submit(); }
   void Commit(std::string reply) override { reply_ = std::move(reply); }
@@ -36,7 +39,7 @@ class InPlaceAttempt final : public Attempt {
   Coordinator& coordinator_;
   const uint64_t instant_ms_;
   std::vector<PendingPtr> submitted_;  ///< and not run yet
-  size_t bytes_ = 0;                   ///< of all requests and replies so far
+  int64_t room_ = kBytesMax;           ///< for more requests and replies
   std::optional<std::string> reply_;   ///< set once the body has ended
 };
 

@@ -191,11 +191,10 @@ void ChunkedValue::Visit(uint64_t offset, uint64_t length, const StringKey::Byte
 }
 
 void ChunkedValue::AppendTo(uint64_t offset, uint64_t length, std::string* out) const {
-  constexpr size_t kTrailerBytes = 64;  // what the caller appends next must not copy the value
   length = LengthWithin(offset, length);
   const size_t start = out->size();
   transaction_.MayTakeBreakAfter(length);
-  out->reserve(start + length + kTrailerBytes);
+  out->reserve(start + length);
   // A walk cannot pause within a gap between two chunks, so the zeros come first.
   while (out->size() < start + length) {
     out->resize(std::min(out->size() + kClearedBytes, start + length));
