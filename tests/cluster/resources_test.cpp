@@ -124,6 +124,7 @@ TEST(MemoryTest, RowCacheLeavesRoomForTheRestOfTheProcess) {
   const auto bytes = [&] { return std::stoull(FieldOf(client.Run({"INFO", "rocksdb"}), "row_cache_bytes")); };
   EXPECT_TRUE(Eventually([&] { return bytes() < 17u << 20; }));
   EXPECT_GT(bytes(), 15u << 20);
+  EXPECT_LT(std::stoull(FieldOf(client.Run({"INFO", "rocksdb"}), "row_cache_limit")), 17u << 20);
   EXPECT_EQ(client.Run({"GET", "key:0"}), std::string(1000, 'v'));
 }
 

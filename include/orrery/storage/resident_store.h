@@ -196,7 +196,7 @@ class ResidentStore final : public RowStore {
   mutable uint64_t hits_ = 0;
   mutable uint64_t misses_ = 0;
   struct {
-    std::atomic<uint64_t> hits, misses, entries, bytes, dirty_bytes, journal_bytes, cold_slots;
+    std::atomic<uint64_t> hits, misses, entries, bytes, limit, dirty_bytes, journal_bytes, cold_slots;
   } published_;
 };
 

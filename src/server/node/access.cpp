@@ -89,7 +89,10 @@ class Access final : public NodeAccess {
     return numbers;
   }
 
-  void LimitCaches(const CacheBytes& limits) override { disk().LimitCaches(limits); }
+  void LimitCaches(const CacheBytes& limits) override {
+    loop_.shared().row_cache_limit = limits.rows;
+    disk().LimitBlockCache(limits.blocks);
+  }
 
   void VisitKeyCounts(const KeyCountVisitor& visit) const override {
     for (const auto& each : loop_.shared().loops) each->board().census().Visit(visit);

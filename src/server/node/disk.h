@@ -10,7 +10,6 @@
 #include "orrery/base/status.h"
 #include "orrery/storage/disk_space.h"
 #include "orrery/storage/rocks_database.h"
-#include "server/process/memory_budget.h"
 
 namespace orrery::server {
 
@@ -47,10 +46,8 @@ class Disk : public DiskRoom {
   virtual bool CompactSoon() = 0;
   virtual storage::CompactionRequests Compactions() = 0;
 
-  /// See NodeAccess::LimitCaches. A simulated disk ignores it, because the limits depend on the real process.
-  virtual void LimitCaches(const CacheBytes& /*limits*/) {}
-  /// For all loops together.
-  virtual uint64_t RowCacheLimit() const { return UINT64_MAX; }
+  /// See NodeAccess::LimitCaches. A simulated disk has no such cache.
+  virtual void LimitBlockCache(uint64_t /*bytes*/) {}
 
   /// Makes a copy of the committed data under this name, in the background. Calls done on any thread.
   virtual void Checkpoint(const std::string& name, std::function<void(const Status&)> done) = 0;

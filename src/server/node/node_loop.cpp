@@ -318,7 +318,7 @@ std::optional<storage::RowTotals> NodeLoop::TotalsOf(SlotId slot) const {
 
 // Each tick starts a burst of checkpoints, so frequent ticks keep the bursts short.
 void NodeLoop::TickStore() {
-  store_->CapMemory(shared_.machine->disk().RowCacheLimit() / shared_.loops.size());
+  store_->CapMemory(shared_.row_cache_limit / shared_.loops.size());
   store_->Tick(/*needs_space=*/!shard_->context().HasRoom());
   loop_.After(kTickStoreUs, [this] { TickStore(); });
 }

@@ -45,6 +45,8 @@ struct NodeShared {
   std::atomic<uint64_t> large_until_us = 0;
   /// When a long step of any loop was last seen to compute.
   std::atomic<uint64_t> computed_us = 0;
+  /// For all loops together; see NodeAccess::LimitCaches.
+  std::atomic<uint64_t> row_cache_limit = UINT64_MAX;
   /// Whether the current hang has been logged.
   std::atomic<bool> hang_is_told = false;
   /// Makes the node start a new incarnation. Thread-safe.

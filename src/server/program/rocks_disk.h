@@ -1,6 +1,5 @@
 #pragma once
 
-#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -42,11 +41,7 @@ class RocksDisk final : public Disk {
   Status Flush() override { return database_->Flush(); }
   bool CompactSoon() override { return database_->CompactSoon(); }
   storage::CompactionRequests Compactions() override { return database_->Compactions(); }
-  void LimitCaches(const CacheBytes& limits) override {
-    row_cache_limit_ = limits.rows;
-    database_->LimitBlockCache(limits.blocks);
-  }
-  uint64_t RowCacheLimit() const override { return row_cache_limit_; }
+  void LimitBlockCache(uint64_t bytes) override { database_->LimitBlockCache(bytes); }
   void Checkpoint(const std::string& name, std::function<void(const Status&)> done) override;
   Status MarkForReset() override;
 
@@ -56,7 +51,6 @@ class RocksDisk final : public Disk {
   std::string dir_;
   Log* log_ = nullptr;
   std::unique_ptr<storage::RocksDatabase> database_;
-  std::atomic<uint64_t> row_cache_limit_ = UINT64_MAX;
   runtime::TaskThread checkpoints_;
 };
 

@@ -285,6 +285,7 @@ void ResidentStore::Publish() {
   published_.misses.store(misses_, std::memory_order_relaxed);
   published_.entries.store(entries_->table().size(), std::memory_order_relaxed);
   published_.bytes.store(entries_->bytes(), std::memory_order_relaxed);
+  published_.limit.store(limits_.memory_bytes, std::memory_order_relaxed);
   published_.dirty_bytes.store(entries_->dirty_bytes(), std::memory_order_relaxed);
   published_.cold_slots.store(warm_up_ != nullptr ? warm_up_->slots_left() : 0, std::memory_order_relaxed);
   published_.journal_bytes.store(journal_->bytes(), std::memory_order_relaxed);
@@ -295,6 +296,7 @@ void ResidentStore::AddNumbers(std::map<std::string, uint64_t>* out) const {
   (*out)["row_cache_misses"] += published_.misses;
   (*out)["row_cache_rows"] += published_.entries;
   (*out)["row_cache_bytes"] += published_.bytes;
+  (*out)["row_cache_limit"] += published_.limit;
   (*out)["row_cache_dirty_bytes"] += published_.dirty_bytes;
   (*out)["row_cache_slots_to_load"] += published_.cold_slots;
   (*out)["row_journal_bytes"] += published_.journal_bytes;

@@ -101,6 +101,7 @@ std::map<std::string, uint64_t> RocksEngine::Properties() const {
   out["guarded_walks"] = instance_->may_have_range_deletions();
   out["block_cache_bytes"] = block_cache_->GetUsage();
   out["block_cache_bytes_max"] = options_.block_cache_bytes;
+  out["block_cache_limit"] = block_cache_->GetCapacity();
   out["block_cache_hits"] = statistics_->getTickerCount(rocksdb::BLOCK_CACHE_HIT);
   out["block_cache_misses"] = statistics_->getTickerCount(rocksdb::BLOCK_CACHE_MISS);
   out["write_stall_us"] = statistics_->getTickerCount(rocksdb::STALL_MICROS);
