@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "storage/rocks/log/unseen_lifetime.h"
+#include "storage/rocks/log/wal_syncer.h"
 
 namespace orrery::storage {
 namespace {
@@ -34,12 +35,24 @@ struct LogFiles::OpenLog {
       file->InvalidateCache(0, end).PermitUncheckedError();
   }
 
+  // Only starts the writes. The next sync reports their errors. The last page is left out, because it would
+  // be written again.
+  void WriteBack() {
+    constexpr uint64_t kPageBytes = 4096;
+    const std::lock_guard lock(mutex);
+    const uint64_t end = appended / kPageBytes * kPageBytes;
+    if (is_open && end > written_back)
+      file->RangeSync(written_back, end - written_back, IOOptions(), nullptr).PermitUncheckedError();
+    written_back = end;
+  }
+
   std::unique_ptr<FSWritableFile> file;
   std::atomic<uint64_t> appended = 0;
   std::atomic<uint64_t> synced = 0;
   std::atomic<uint64_t> uncached = 0;
-  std::mutex mutex;  // guards is_open; held during a sync, so that the file is not closed meanwhile
+  std::mutex mutex;  // guards the members below; held during a sync, so that the file is not closed meanwhile
   bool is_open = true;
+  uint64_t written_back = 0;
 };
 
 /// The part of LogFiles that its files need, too. They may outlive it.
@@ -51,6 +64,16 @@ struct LogFiles::State {
   std::mutex mutex;  // guards the two members below
   std::vector<std::shared_ptr<OpenLog>> open_logs;
   bool has_new_names = false;  // the names of new logs may not be on the disk yet
+
+  WalSyncer write_back{std::bind_front(&State::WriteBack, this)};  // last, because it uses the other members
+
+  Status WriteBack() {
+    std::unique_lock lock(mutex);
+    const std::vector<std::shared_ptr<OpenLog>> logs = open_logs;
+    lock.unlock();
+    for (const auto& log : logs) log->WriteBack();
+    return Status::Ok();
+  }
 
   IOStatus SyncLog(OpenLog* log) {
     const uint64_t appended = log->appended.load(std::memory_order_acquire);
@@ -91,6 +114,13 @@ class LogFiles::File final : public FSWritableFile {
     const Use use(lifetime_);
     return state_->SyncLog(log_.get());
   }
+  // RocksDB calls this within a commit. It would wait there while the disk is busy with tables.
+  IOStatus RangeSync(uint64_t /*offset*/, uint64_t /*bytes*/, const IOOptions& /*options*/,
+                     IODebugContext* /*debug*/) override {
+    const Use use(lifetime_);
+    state_->write_back.Request([](const Status&) {});
+    return IOStatus::OK();
+  }
   IOStatus Close(const IOOptions& options, IODebugContext* debug) override {
     const Use use(lifetime_);
     Leave();
@@ -99,10 +129,6 @@ class LogFiles::File final : public FSWritableFile {
 
   IOStatus Flush(const IOOptions& options, IODebugContext* debug) override {
     return Forward(&FSWritableFile::Flush, options, debug);
-  }
-  IOStatus RangeSync(uint64_t offset, uint64_t bytes, const IOOptions& options,
-                     IODebugContext* debug) override {
-    return Forward(&FSWritableFile::RangeSync, offset, bytes, options, debug);
   }
   IOStatus Truncate(uint64_t size, const IOOptions& options, IODebugContext* debug) override {
     return Forward(&FSWritableFile::Truncate, size, options, debug);
