@@ -182,6 +182,24 @@ TEST(MemoryTest, RestartedNodeLoadsALargeSet) {
   EXPECT_LT(std::stoi(number("row_cache_misses")), misses + 100);
 }
 
+TEST(MemoryTest, ElementsOfANewKeyAreNotLookedUpInTheFiles) {
+  Processes nodes(3, {"--row-cache-size", "1mb", "--write-quorum", "3"});
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  Client client = nodes.ClientOf(0);
+  const auto add_hash = [&](int number) {
+    std::vector<std::string> command = {"HSET", "{slot}" + std::to_string(number)};
+    for (int i = 0; i < 50; ++i) command.insert(command.end(), {std::to_string(i), std::string(1000, 'v')});
+    ASSERT_EQ(client.Run(command), "50");
+  };
+  constexpr int kHashes = 200;
+  for (int i = 0; i < kHashes; ++i) add_hash(i);
+  for (size_t node = 0; node < 3; ++node) {
+    const int misses = std::stoi(FieldOf(nodes.Run(node, {"INFO", "rocksdb"}), "row_cache_misses"));
+    EXPECT_GT(misses, 0);
+    EXPECT_LT(misses, 5 * kHashes);
+  }
+}
+
 TEST(LongPipelineTest, ThreeNodesAnswerAllOfItInOrder) {
   Processes nodes(3, {});
   ASSERT_TRUE(nodes.WaitUntilServing());

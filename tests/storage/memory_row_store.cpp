@@ -125,14 +125,14 @@ Status MemoryRowStore::Write(const PendingBatch& batch, Durability durability) {
 }
 
 void MemoryRowStore::ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) {
-  for (DiskRead& read : reads) {
-    if (read.is_walk()) {
-      read.TakeRows(ScanCommitted(read.table, read.key, read.key).get());
-    } else if (const auto value = ReadCommitted(read.table, read.key, 0); value.ok()) {
-      read.value = *value;
-      read.outcome = DiskRead::Outcome::kAll;
+  MakeReads(&reads, [this](DiskRead* read) {
+    if (read->is_walk()) {
+      read->TakeRows(ScanCommitted(read->table, read->key, read->key).get());
+    } else if (const auto value = ReadCommitted(read->table, read->key, 0); value.ok()) {
+      read->value = *value;
+      read->outcome = DiskRead::Outcome::kAll;
     }
-  }
+  });
   if (!delay_) return done(std::move(reads));
   delay_([alive = std::weak_ptr(alive_), reads = std::move(reads), done = std::move(done)]() mutable {
     if (!alive.expired()) done(std::move(reads));

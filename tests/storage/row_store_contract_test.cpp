@@ -379,6 +379,16 @@ TEST_P(RowStoreContract, ReadSoonFindsCommittedKeysAndTheStartsOfRanges) {
   EXPECT_TRUE(results[3].outcome == Outcome::kAll && results[3].rows == (Rows{rows[0], rows[1]}));
 }
 
+TEST_P(RowStoreContract, ReadSoonSkipsWhatAMissingParentRulesOut) {
+  PutCommitted({{"a", ""}, {"a1", "1"}, {"c1", "2"}}, Durability::kMemory);
+  const auto parent = [](const char* key) { return DiskRead{.key = key, .is_parent = true}; };
+  const auto results = harness_->ReadAhead(
+      {parent("a"), {.key = "a1"}, parent("b"), {.key = "b1"}, {.key = "b2"}, {.key = "c1"}});
+  EXPECT_EQ(results[1].value, "1");
+  for (const size_t skipped : {3, 4}) EXPECT_EQ(results[skipped].outcome, DiskRead::Outcome::kNothing);
+  EXPECT_EQ(results[5].value, "2");
+}
+
 TEST_P(RowStoreContract, ReadSoonNeverReportsToADestroyedStore) {
   int reports = 0;
   store().ReadSoon({{Table::kRows, "a", 1}}, [&](const auto& /*results*/) { ++reports; });

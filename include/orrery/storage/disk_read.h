@@ -26,6 +26,8 @@ struct DiskRead {
   std::string key;
   size_t rows_max = 0;                   ///< 0: only this key. Otherwise `key` is a prefix.
   size_t bytes_max = size_t{256} << 10;  ///< a walk ends once its keys and values have this size
+  /// If this key is missing, the reads right after it are not worth making, as long as they begin with it.
+  bool is_parent = false;
 
   Outcome outcome = Outcome::kNothing;
   std::optional<std::string> value = std::nullopt;             ///< of a single key
@@ -42,5 +44,16 @@ struct DiskRead {
     if (cursor->status().ok()) outcome = cursor->Valid() ? Outcome::kPart : Outcome::kAll;
   }
 };
+
+/// Calls make(DiskRead*) for each read, except those whose parent turns out to be missing.
+template <typename Make>
+void MakeReads(std::vector<DiskRead>* reads, const Make& make) {
+  const DiskRead* missing = nullptr;
+  for (DiskRead& read : *reads) {
+    if (missing != nullptr && read.key.starts_with(missing->key)) continue;
+    make(&read);
+    missing = read.is_parent && read.outcome == DiskRead::Outcome::kAll && !read.value ? &read : nullptr;
+  }
+}
 
 }  // namespace orrery::storage

@@ -93,6 +93,7 @@ class CollectionKey : public KeyView {
   bool TryKeepOnly(std::vector<std::string> elements);
 
  private:
+  const causality::Row& RowOf(std::string_view element_key) const;
   std::string StartOfWalk(std::string_view from_bytes) const;
   bool ShowsJustStoredRows() const;
   std::string ElementAfter(uint64_t order, uint64_t steps) const;

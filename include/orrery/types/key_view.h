@@ -92,6 +92,8 @@ class KeyView {
 
   /// Whether the key has any collection rows or chunks, including hidden and expired ones.
   bool HasCollectionRows() const;
+  /// Whether rows with this tag existed before this command.
+  bool HadRows(storage::RowTag tag) const { return collections().had_rows[static_cast<size_t>(tag)]; }
   /// No stream entry that existed before this command has a greater ID.
   StreamId StreamIdBound() const { return collections().stream_id_bound; }
   /// Call this before a write that keeps existing data. Removes expired data in the same event.
@@ -119,6 +121,7 @@ class KeyView {
   /// The state of the key's collections, including this command's changes.
   struct Collections {
     ByTag<bool> has_rows{};
+    ByTag<bool> had_rows{};  // before this command
     ByTag<uint64_t> elements{};
     ByTag<causality::HybridTime> newest{};  // as in TagSummary
     ByTag<bool> newest_is_exact{};

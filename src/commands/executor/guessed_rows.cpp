@@ -103,6 +103,7 @@ class MissGuesser {
 
   // Of a cold collection, other commands get the first rows. Most collections have no more.
   void ForElements(const CommandSpec& spec, Args args, RowTag tag, bool is_cold) {
+    if (is_cold) reads_.back().is_parent = true;  // without a summary, it has no elements
     const ElementRange& elements = spec.elements;
     if (elements.is_whole_key) return WantFirstRows(kWholeKeyRows);
     if (elements.first == 0) {

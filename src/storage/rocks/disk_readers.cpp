@@ -64,7 +64,7 @@ void DiskReaders::Run() {
     jobs_.pop_front();
     lock.unlock();
     size_t room = kJobBytesMax;
-    for (DiskRead& read : job.reads) Read(&read, &room);
+    MakeReads(&job.reads, [&](DiskRead* read) { Read(read, &room); });
     job.done(std::move(job.reads));
     lock.lock();
   }

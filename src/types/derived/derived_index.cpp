@@ -396,10 +396,12 @@ void DerivedIndex::OnSlotErased(SlotId slot) {
 bool DerivedIndex::IsKnownAbsent(SlotId slot, std::string_view row_key,
                                  const storage::RowStore& store) const {
   const auto parts = storage::SplitRowKey(row_key);
-  const auto is_known_absent = parts ? InfoOf(parts->tag).is_known_absent : nullptr;
-  if (is_known_absent == nullptr) return false;
+  if (!parts || parts->tag == RowTag::kHead || parts->tag == RowTag::kString) return false;
   const auto summary = open_->Of(store).Summary(slot, parts->key_prefix);
-  return summary.ok() && is_known_absent(parts->element, **summary);
+  if (!summary.ok()) return false;
+  if ((*summary)->of(parts->tag).rows == 0) return true;
+  const auto is_known_absent = InfoOf(parts->tag).is_known_absent;
+  return is_known_absent != nullptr && is_known_absent(parts->element, **summary);
 }
 
 bool DerivedIndex::IsNewsForReaders(std::string_view row_key) const {

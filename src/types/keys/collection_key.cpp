@@ -20,9 +20,15 @@ CollectionKey::CollectionKey(storage::Transaction* transaction, uint8_t db, std:
                              KeyType own_type)
     : KeyView(transaction, db, key), own_type_(own_type), elements_prefix_(TagPrefix(TagOfType(own_type))) {}
 
+// In a slot that is not in memory, each element of a new collection would cost a lookup in the table files.
+const Row& CollectionKey::RowOf(std::string_view element_key) const {
+  if (!HadRows(tag())) transaction().NoteAbsent(element_key);
+  return transaction().Get(element_key);
+}
+
 const Row* CollectionKey::Find(std::string_view element) const {
   if (!Shows()) return nullptr;
-  const Row& row = transaction().Get(ElementKey(element));
+  const Row& row = RowOf(ElementKey(element));
   return IsVisible(row, transaction().now_ms()) ? &row : nullptr;
 }
 
@@ -142,7 +148,7 @@ void CollectionKey::PrepareKey() {
 
 bool CollectionKey::PrepareElement(std::string_view element_key) {
   PrepareKey();
-  const Row& stored = transaction().Get(element_key);
+  const Row& stored = RowOf(element_key);
   if (IsVisible(stored, transaction().now_ms())) return true;
   // A new field must not inherit the increments or the expiry of an old one.
   if (stored.HasValue()) Notify(storage::KeyEventClass::kHash, "hexpired");

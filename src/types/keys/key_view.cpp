@@ -99,6 +99,7 @@ void KeyView::CountStoredRows(Collections* found) const {
   for (const RowTag tag : storage::kRowTags) {
     const auto i = static_cast<size_t>(tag);
     const bool any = tag == RowTag::kHead ? summary.has_head : summary.of(tag).rows > 0;
+    found->had_rows[i] = any;
     if (!any || (transaction_->changed() && transaction_->IsRemoved(TagPrefix(tag)))) continue;
     found->has_rows[i] = true;
     found->elements[i] = summary.of(tag).elements;
