@@ -178,7 +178,8 @@ Options DrawOptions(uint64_t seed) {
   DrawOperators(&options);
   FitToFaults(&options);
   DrawStore(&random, &options.store);
-  if (random.Below(2) == 0) shard.slices = {.unsliced_max = random.Below(3), .slice = 1 + random.Below(2)};
+  if (random.Below(2) == 0)
+    shard.slices = {.unsliced_max = random.Below(3), .slice = 1 + random.Below(2), .bulk_min = 1};
   if (random.Below(3) == 0) shard.rows_between_breaks = 1 + random.Below(8);
   if (random.Below(3) == 0) shard.pieces = {random.Below(120), 20 + random.Below(100), 1 + random.Below(8)};
   if (random.Below(2) == 0) shard.paused_bytes_max = random.Below(200);

@@ -31,7 +31,7 @@ void CatchUp::OnEvent(NodeId from, const EventMessage& message) {
       is_remote && !ORRERY_MUTATION("events-read-on-the-loop") ? loader_.Ask(*message.event) : 0;
   const bool must_wait = rows != 0 || context_.IsOccupied(slot) ||
                          (!waiting_.empty() && waiting_.contains(slot)) ||
-                         (is_remote && NeedsStoringAhead(*message.event));
+                         (is_remote && (context_.HasHadItsShare(slot) || NeedsStoringAhead(*message.event)));
   must_wait ? KeepInLine({from, message, rows}) : TakeEvent(from, message);
 }
 

@@ -107,7 +107,7 @@ class CatchUp {
   void OnViewChanged();
   /// Call this about every tenth of a second.
   void Tick(uint64_t now_us);
-  /// Takes the events that have waited for an occupied slot or for the disk, if they can be applied now.
+  /// Takes the events that have waited for their slot or for the disk, if they can be applied now.
   /// A large one is first stored, a piece in each call.
   void TakeWaitingEvents();
   /// Goes on with the long work of events, merges and images. Call this last in each turn, so that a slot

@@ -79,7 +79,8 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
   for (; !waiting.events.empty(); waiting.events.pop_front()) {
     if (context_.IsOccupied(slot)) return;
     const auto& [from, message, rows] = waiting.events.front();
-    if (!loader_.IsDone(rows) && waiting.bytes <= kWaitingBytesMax) return;
+    const bool should_wait = !loader_.IsDone(rows) || context_.HasHadItsShare(slot);
+    if (should_wait && waiting.bytes <= kWaitingBytesMax) return;
     if (NeedsStoringAhead(*message.event) && !context_.slots->StoreAhead(message.event)) return;
     waiting.bytes -= WaitingBytesOf(*message.event);
     TakeEvent(from, message);

@@ -191,7 +191,7 @@ bool Coordinator::Admit(const CoordinatedSlot& slot, PendingPtr* pending) {
 }
 
 bool Coordinator::CanRun(CoordinatedSlot* slot, const PendingRequest& pending) {
-  if (!loader_.IsDone(pending.load_ticket)) return false;
+  if (!loader_.IsDone(pending.load_ticket) || context_.HasHadItsShare(slot->id)) return false;
   return context_.MayCoordinate(slot->id) && slot->handed_over == 0 && runner_.CanRun(*slot) &&
          reads_.Check(slot, pending) && !context_.feed->IsBackedUp();
 }

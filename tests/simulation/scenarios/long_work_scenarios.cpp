@@ -73,6 +73,42 @@ TEST_F(LongWorkScenario, OnlyACommandWithManyBreaksGoesOnAside) {
   Settle();
 }
 
+class BulkScenario : public LongWorkScenario {
+ protected:
+  static Options WithSmallShares() {
+    Options options = WithTinySteps();
+    options.shard.slices = {.unsliced_max = 100, .slice = 2, .bulk_min = 2};
+    options.shard.rows_between_breaks = 1000;
+    return options;
+  }
+
+  BulkScenario() : LongWorkScenario(WithSmallShares()) {}
+  // Notes the most rows that one turn of the node adds.
+  void WatchTurns(size_t node) {
+    cluster().node(node).machine().loop(0).OnTurnEnd([this, node, before = uint64_t{0}]() mutable {
+      const uint64_t rows = ReplicaOf(node).row_count();
+      most_rows_ = std::max(most_rows_, rows - std::exchange(before, rows));
+    });
+  }
+
+  uint64_t most_rows_ = 0;
+};
+
+// The small commands pile up behind the slices of a large one, and so do their events at a late home.
+TEST_F(BulkScenario, EachTurnTakesOneEventOfAPipeline) {
+  for (size_t node = 0; node < 3; ++node) WatchTurns(node);
+  cluster().node(home(2)).Pause();
+  Send(home(0), WithMembers("SADD", set_, 200));
+  RunUntil([this] { return ReplicaOf(home(0)).is_unfinished(); });
+  for (int i = 0; i < 10; ++i)
+    Send(home(0), {"SADD", set_, "a" + std::to_string(i), "b" + std::to_string(i)});
+  RunUntil([this] { return ReplicaOf(home(1)).row_count() == 220; });
+  cluster().node(home(2)).Resume();
+  RunUntil([this] { return ReplicaOf(home(2)).row_count() == 220; });
+  EXPECT_EQ(most_rows_, 2U);
+  Settle();
+}
+
 class RestScenario : public LongWorkScenario {
  protected:
   static constexpr uint64_t kRestUs = 50'000;
