@@ -154,6 +154,11 @@ TEST(MemoryTest, NodeAboveItsSettingsKeepsNoFreedMemory) {
   Processes nodes(1, {"--row-cache-size", "4mb", "--block-cache-size", "8mb", "--write-buffer-size", "8mb",
                       "--backlog-size", "1mb"});
   ExpectReleaseOfUnreadReplies(nodes);
+  EXPECT_TRUE(Eventually([&] {
+    std::ifstream status("/proc/" + std::to_string(nodes.pid(0)) + "/status");
+    return std::string(std::istreambuf_iterator<char>(status), {}).find("THP_enabled:\t1") ==
+           std::string::npos;
+  }));
 }
 
 TEST(MemoryTest, RestartedNodeLoadsALargeSet) {

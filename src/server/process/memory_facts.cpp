@@ -1,6 +1,7 @@
 #include "server/process/memory_facts.h"
 
 #include <malloc.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <cstddef>
@@ -99,6 +100,12 @@ bool PurgeMemory() {
 bool IsWorthPurging(const MemoryFacts& memory, uint64_t budget_bytes) {
   constexpr uint64_t kPurgedBytesMin = uint64_t{16} << 20;
   return memory.rss > budget_bytes && memory.purgeable >= kPurgedBytesMin;
+}
+
+void FitHugePages(const MemoryFacts& memory, uint64_t budget_bytes) {
+  static const bool were_allowed = prctl(PR_GET_THP_DISABLE, 0UL, 0UL, 0UL, 0UL) == 0;
+  const bool is_near_budget = memory.rss > budget_bytes - budget_bytes / 4;
+  if (were_allowed) prctl(PR_SET_THP_DISABLE, is_near_budget ? 1UL : 0UL, 0UL, 0UL, 0UL);
 }
 
 }  // namespace orrery::server

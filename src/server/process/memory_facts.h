@@ -29,5 +29,8 @@ bool PurgeMemory();
 /// The allocator keeps freed pages, because the kernel would have to zero them again. That gain is not worth
 /// exceeding the budget.
 bool IsWorthPurging(const MemoryFacts& memory, uint64_t budget_bytes);
+/// Lets the process get new huge pages only while it is well below its budget. The kernel builds one around
+/// any page in use, and so takes back the memory that a purge has freed.
+void FitHugePages(const MemoryFacts& memory, uint64_t budget_bytes);
 
 }  // namespace orrery::server

@@ -30,6 +30,7 @@ MemoryFacts Sampler::ReadAndFitCaches(NodeAccess* node, const MemoryBudget& budg
   const CacheBytes used{node->StoreCounters()["row_cache_bytes"], facts.store["block_cache_bytes"]};
   const uint64_t known = used.total() + facts.store["memtable_bytes"] + facts.memory.purgeable;
   node->LimitCaches(fitter_.Fit(budget, used, facts.memory.rss - std::min(facts.memory.rss, known)));
+  FitHugePages(facts.memory, budget.total());
   return facts.memory;
 }
 
