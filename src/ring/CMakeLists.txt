@@ -5,3 +5,8 @@ orrery_module(ring
 # All machines must compute the same ring, so the compiler must not use fused multiply-add where a
 # processor has it.
 target_compile_options(orrery_ring PRIVATE -ffp-contract=off)
+# Many tests build rings. Under a sanitizer, that would take minutes without optimization.
+if(CMAKE_BUILD_TYPE STREQUAL "Sanitize")
+  target_compile_options(orrery_ring PRIVATE -O1)
+  set_target_properties(orrery_ring PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+endif()
