@@ -31,7 +31,7 @@ void CatchUp::OnEvent(NodeId from, const EventMessage& message) {
       is_remote && !ORRERY_MUTATION("events-read-on-the-loop") ? loader_.Ask(*message.event) : 0;
   const bool must_wait = rows != 0 || context_.IsOccupied(slot) ||
                          (!waiting_.empty() && waiting_.contains(slot)) ||
-                         (is_remote && (context_.HasHadItsShare(slot) || NeedsStoringAhead(*message.event)));
+                         (is_remote && (share_.IsUsedUp(slot) || NeedsStoringAhead(*message.event)));
   must_wait ? KeepInLine({from, message, rows}) : TakeEvent(from, message);
 }
 
@@ -92,6 +92,7 @@ void CatchUp::Apply(NodeId from, const EventMessage& message) {
   if (event.bytes.size() >= WorkMeter::kLongStepBytes) large_values_.Insert(event.slot);
   if (!context_.IsHome(event.slot, from)) hinted_.Insert(event.slot);
   sender_.OnApplied(event);
+  share_.OnApplied(event);
   ++context_.stats.events_applied;
   if (!asked_us_.empty()) asked_us_.erase({from, event.slot});
   if (context_.incarnations.IsOver(event.dot.actor)) context_.prune_candidates.Add(event.slot);

@@ -15,6 +15,7 @@
 #include "replication/catch_up/slot_repair.h"
 #include "replication/context/row_loader.h"
 #include "replication/context/shard_context.h"
+#include "replication/context/turn_share.h"
 #include "replication/replica/merge_walk.h"
 
 namespace orrery::replication {
@@ -108,7 +109,7 @@ class CatchUp {
   /// Call this about every tenth of a second.
   void Tick(uint64_t now_us);
   /// Takes the events that have waited for their slot or for the disk, if they can be applied now.
-  /// A large one is first stored, a piece in each call.
+  /// A large one is first stored, a piece in each call. Call this once in each turn.
   void TakeWaitingEvents();
   /// Goes on with the long work of events, merges and images. Call this last in each turn, so that a slot
   /// that it finishes can give an image.
@@ -197,6 +198,7 @@ class CatchUp {
   AntiEntropy anti_entropy_;
   SlotRepair repair_;
   RowLoader loader_{&context_};
+  TurnShare share_{&context_.options};
   std::vector<Ack> acks_;
   std::bitset<kSlotCount> acked_;  ///< at least the slots in acks_
   std::map<std::pair<NodeId, SlotId>, uint64_t> asked_us_;

@@ -72,6 +72,7 @@ void CatchUp::TakeWaitingEvents() {
     const auto& [slot, waiting] = *next++;
     if (!IsStoringAhead(slot, waiting) || context_.TryLongStep()) TakeWaitingEvents(slot);
   }
+  share_.EndTurn();
 }
 
 void CatchUp::TakeWaitingEvents(SlotId slot) {
@@ -79,7 +80,7 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
   for (; !waiting.events.empty(); waiting.events.pop_front()) {
     if (context_.IsOccupied(slot)) return;
     const auto& [from, message, rows] = waiting.events.front();
-    const bool should_wait = !loader_.IsDone(rows) || context_.HasHadItsShare(slot);
+    const bool should_wait = !loader_.IsDone(rows) || share_.IsUsedUp(slot);
     if (should_wait && waiting.bytes <= kWaitingBytesMax) return;
     if (NeedsStoringAhead(*message.event) && !context_.slots->StoreAhead(message.event)) return;
     waiting.bytes -= WaitingBytesOf(*message.event);

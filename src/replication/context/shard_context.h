@@ -136,8 +136,6 @@ struct ShardContext : ShardEnvironment {
   bool IsOccupied(SlotId slot) const {
     return IsPaused(slot) || walked.Contains(slot) || slots->IsUnfinished(slot);
   }
-  /// Whether the slot's commands and events must wait for the next turn.
-  bool HasHadItsShare(SlotId slot) const { return slots->turn_share().IsUsedUp(slot); }
   /// Ask this before a paused command goes on, and before the next piece or slice of an event or a merge.
   bool TryLongStep() {
     return rests.TryStep(clock->MonotonicUs()) || ORRERY_MUTATION("long-work-never-rests");

@@ -65,6 +65,7 @@ void Coordinator::BeforeCommit() {
   // Last, so that the events that have waited for the command come before the slot's next one.
   if (MayResume() && context_.TryLongStep())
     Resume(runner_.long_commands().NextPaused(), LongCommands::Until::kNextBreak);
+  for (const SlotId id : share_.EndTurn()) to_visit_.Insert(id);
   reads_.SendTurnProbes();
   turn_begun_ = false;
   ++turn_.number;
@@ -165,7 +166,7 @@ void Coordinator::Enqueue(PendingPtr pending) {
     // Skip the queue and run the command while its slot is in the cache.
     if (!blocked_.empty() || !request.place.empty()) to_visit_.Insert(id);
     if (TryHandOver(&slot, &pending)) return UpdateBusy(slot);
-    if (CanRun(&slot, *pending)) {
+    if (!share_.IsUsedUp(id) && CanRun(&slot, *pending)) {
       Run(&slot, std::move(pending), Apply::kInBatch);
       if (!slot.has_unapplied) UpdateBusy(slot);
       return;
@@ -191,13 +192,13 @@ bool Coordinator::Admit(const CoordinatedSlot& slot, PendingPtr* pending) {
 }
 
 bool Coordinator::CanRun(CoordinatedSlot* slot, const PendingRequest& pending) {
-  if (!loader_.IsDone(pending.load_ticket) || context_.HasHadItsShare(slot->id)) return false;
+  if (!loader_.IsDone(pending.load_ticket)) return false;
   return context_.MayCoordinate(slot->id) && slot->handed_over == 0 && runner_.CanRun(*slot) &&
          reads_.Check(slot, pending) && !context_.feed->IsBackedUp();
 }
 
 void Coordinator::RunQueue(CoordinatedSlot* slot) {
-  while (!slot->queue.empty()) {
+  while (!slot->queue.empty() && !share_.IsUsedUp(slot->id)) {
     PendingPtr pending = slot->queue.pop_front();
     // Nodes may have gone down while the command waited.
     if (!Admit(*slot, &pending) || TryHandOver(slot, &pending)) continue;
@@ -289,6 +290,7 @@ void Coordinator::Resume(SlotId id, LongCommands::Until until) {
 }
 
 void Coordinator::Complete(Execution* execution) {
+  if (execution->has_event) share_.OnApplied(execution->event);
   if (runner_.Complete(execution) && !blocked_.empty()) {
     const bool has_news =
         execution->packed != nullptr || HasNewsForReaders(execution->event, context_.observer);

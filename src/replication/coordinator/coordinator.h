@@ -11,6 +11,7 @@
 #include "replication/catch_up/catch_up.h"
 #include "replication/context/row_loader.h"
 #include "replication/context/shard_context.h"
+#include "replication/context/turn_share.h"
 #include "replication/coordinator/blocked_requests.h"
 #include "replication/coordinator/commit_tracker.h"
 #include "replication/coordinator/completions.h"
@@ -215,6 +216,7 @@ class Coordinator final {
   SlotPrefetcher prefetcher_{&context_, &slots_};
   RowLoader loader_{&context_, [this](SlotId id) { to_visit_.Insert(id); }};
   Guesser guesser_{&context_, &loader_};
+  TurnShare share_{&context_.options};
   BlockedRequests blocked_;
   std::map<SlotId, PendingQueue> parked_;   ///< until the hold on their slot ends
   SlotMap<storage::Transaction> in_place_;  ///< the changes of the transaction that runs in place

@@ -11,7 +11,7 @@ struct SliceSizes {
   size_t unsliced_bytes_max = 8 << 20;  ///< likewise for an event, if it has several steps
   size_t slice_bytes = 1 << 20;
   size_t index_edit_bytes = 16 << 20;  ///< that are sorted together (IndexAhead)
-  size_t bulk_min = 16;                ///< the changes of a bulk event (TurnShare)
+  size_t bulk_min = 16;                ///< the steps of a bulk event (TurnShare)
 
   bool NeedsSlices(size_t steps, size_t bytes) const {
     return steps > unsliced_max || (steps > 1 && bytes > unsliced_bytes_max);

@@ -74,7 +74,6 @@ void SlotTable::TouchFor(SlotId slot, const causality::Dot& dot, NodeId by) {
 
 Status SlotTable::Apply(const causality::Event& event, const causality::EventPtr& encoded, NodeId by) {
   TouchFor(event.slot, event.dot, by);
-  turn_share_.OnEvent(event.slot, event.changes.size(), slice_sizes_);
   Status status = At(event.slot).Apply(event, encoded);
   if (!status.ok()) At(event.slot).NoteHalfApplied(event);
   return status;
@@ -181,7 +180,6 @@ Status SlotTable::ApplyOwn(const causality::Event& event, const std::vector<stor
                            const causality::EventPtr& encoded) {
   if (!event.scopes.empty()) return Apply(event, encoded);
   Touch(event.slot);
-  turn_share_.OnEvent(event.slot, event.changes.size(), slice_sizes_);
   Status status = At(event.slot).ApplyOwn(event, rows, encoded);
   if (!status.ok()) At(event.slot).NoteHalfApplied(event);
   return status;

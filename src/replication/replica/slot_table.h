@@ -11,7 +11,6 @@
 
 #include "replication/replica/row_listener.h"
 #include "replication/replica/slot_replica.h"
-#include "replication/replica/turn_share.h"
 #include "replication/slots/old_incarnations.h"
 #include "replication/slots/remote_changes.h"
 #include "replication/slots/slot_rota.h"
@@ -90,7 +89,6 @@ class SlotTable {
   [[nodiscard]] Status ApplySlice(SlotId slot);
   /// Applies all slices that are left, if any, or stops at an error.
   [[nodiscard]] Status FinishSlices(SlotId slot);
-  TurnShare& turn_share() { return turn_share_; }
 
   /// Calls SlotReplica::Merge.
   [[nodiscard]] Status Merge(SlotId slot, const SlotImage& theirs, const std::vector<KeyedUpdate>& last,
@@ -162,7 +160,6 @@ class SlotTable {
   SlotSet touched_;
   SlotRota unfinished_;
   bool wrote_a_slice_ = false;
-  TurnShare turn_share_;
   SliceSizes slice_sizes_{.unsliced_max = SIZE_MAX, .unsliced_bytes_max = SIZE_MAX};
   RowListener* slice_listener_ = nullptr;
   RemoteChanges* remote_changes_ = nullptr;

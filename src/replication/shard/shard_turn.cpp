@@ -40,7 +40,6 @@ void Shard::EndTurn() {
   FlushNow();
   if (context_.view->roles.pause != Pause::kNone) ReportPause();
   context_.work.EndTurn();
-  for (const SlotId slot : slots_.turn_share().EndTurn()) coordinator_.Revisit(slot);
   if (context_.rests.has_stepped()) RestAfterStep();
 }
 

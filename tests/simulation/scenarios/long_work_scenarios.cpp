@@ -79,6 +79,8 @@ class BulkScenario : public LongWorkScenario {
     Options options = WithTinySteps();
     options.shard.slices = {.unsliced_max = 100, .slice = 2, .bulk_min = 2};
     options.shard.rows_between_breaks = 1000;
+    options.kinds += "v";
+    options.keys_per_slot = options.kinds.size();
     return options;
   }
 
@@ -106,6 +108,19 @@ TEST_F(BulkScenario, EachTurnTakesOneEventOfAPipeline) {
   cluster().node(home(2)).Resume();
   RunUntil([this] { return ReplicaOf(home(2)).row_count() == 220; });
   EXPECT_EQ(most_rows_, 2U);
+  Settle();
+}
+
+TEST_F(BulkScenario, WaitingReaderGetsTheEntriesThatTheNextCommandRemoves) {
+  const Call* read = Send(home(1), {"XREAD", "BLOCK", "3000", "STREAMS", Key('v'), "0"});
+  RunFor(100'000);
+  Send(home(0), WithMembers("SADD", set_, 200));
+  RunUntil([this] { return ReplicaOf(home(0)).is_unfinished(); });
+  const uint64_t used_up = Times("slot has used up its share of the turn");
+  Send(home(0), 'v', "XADD", {"1", "last", "words"});
+  EXPECT_EQ(Do(home(0), 'v', "DEL"), ":1\r\n");
+  EXPECT_GT(Times("slot has used up its share of the turn"), used_up);
+  EXPECT_NE(Await(read).find("words"), std::string::npos);
   Settle();
 }
 

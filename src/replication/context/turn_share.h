@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstddef>
+#include <vector>
+
+#include "orrery/base/marks.h"
+#include "orrery/causality/event.h"
+#include "replication/context/shard_options.h"
+#include "replication/slots/slot_set.h"
+
+namespace orrery::replication {
+
+/// Keeps a turn short when it meets a pipeline of *bulk* events, which have many steps but need no slices.
+/// Once these add up to a slice, a slot that applies one has used up its share, and its queue waits for the
+/// next turn. The Coordinator and CatchUp each have one, so that neither can starve the other.
+class TurnShare {
+ public:
+  explicit TurnShare(const ShardOptions* options) : options_(*options) {}
+
+  /// For an Event or an EncodedEvent.
+  template <typename AnyEvent>
+  void OnApplied(const AnyEvent& event) {
+    const size_t steps = causality::CountSteps(event, options_.slices.unsliced_max);
+    // If each turn waits for the disk, more turns would only take longer.
+    if (steps < options_.slices.bulk_min || options_.sync == SyncPolicy::kAlways) return;
+    bulk_steps_ += steps;
+    if (bulk_steps_ < options_.slices.slice || ORRERY_MUTATION("turns-take-all-bulk-events")) return;
+    ORRERY_MARK("slot has used up its share of the turn");
+    used_up_.Insert(event.slot);
+  }
+  bool IsUsedUp(SlotId slot) const { return !used_up_.empty() && used_up_.Contains(slot); }
+  /// Returns the slots that had used up their share.
+  const std::vector<SlotId>& EndTurn() {
+    bulk_steps_ = 0;
+    used_up_.TakeInto(&taken_);
+    return taken_;
+  }
+
+ private:
+  const ShardOptions& options_;
+  size_t bulk_steps_ = 0;
+  SlotSet used_up_;
+  std::vector<SlotId> taken_;
+};
+
+}  // namespace orrery::replication
