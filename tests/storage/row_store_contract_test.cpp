@@ -381,7 +381,7 @@ TEST_P(RowStoreContract, ReadSoonFindsCommittedKeysAndTheStartsOfRanges) {
 
 TEST_P(RowStoreContract, ReadSoonSkipsWhatAMissingParentRulesOut) {
   PutCommitted({{"a", ""}, {"a1", "1"}, {"c1", "2"}}, Durability::kMemory);
-  const auto parent = [](const char* key) { return DiskRead{.key = key, .is_parent = true}; };
+  const auto parent = [](const char* key) { return DiskRead{.key = key, .children = key}; };
   const auto results = harness_->ReadAhead(
       {parent("a"), {.key = "a1"}, parent("b"), {.key = "b1"}, {.key = "b2"}, {.key = "c1"}});
   EXPECT_EQ(results[1].value, "1");

@@ -26,8 +26,9 @@ struct DiskRead {
   std::string key;
   size_t rows_max = 0;                   ///< 0: only this key. Otherwise `key` is a prefix.
   size_t bytes_max = size_t{256} << 10;  ///< a walk ends once its keys and values have this size
-  /// If this key is missing, the reads right after it are not worth making, as long as they begin with it.
-  bool is_parent = false;
+  /// If this key is missing, the reads right after it that have this prefix are not worth making. Empty:
+  /// none.
+  std::string children = {};
 
   Outcome outcome = Outcome::kNothing;
   std::optional<std::string> value = std::nullopt;             ///< of a single key
@@ -50,9 +51,10 @@ template <typename Make>
 void MakeReads(std::vector<DiskRead>* reads, const Make& make) {
   const DiskRead* missing = nullptr;
   for (DiskRead& read : *reads) {
-    if (missing != nullptr && read.key.starts_with(missing->key)) continue;
+    if (missing != nullptr && read.key.starts_with(missing->children)) continue;
     make(&read);
-    missing = read.is_parent && read.outcome == DiskRead::Outcome::kAll && !read.value ? &read : nullptr;
+    const bool is_missing = read.outcome == DiskRead::Outcome::kAll && !read.value;
+    missing = is_missing && !read.children.empty() ? &read : nullptr;
   }
 }
 

@@ -74,9 +74,7 @@ class MissGuesser {
     for (CallKeyWalk walk(*spec, args); walk.valid() && guesses_ < kGuessesMax; walk.Next()) {
       if (spec->routing != RoutingPolicy::kOneKey && SlotOf(args[walk.position()]) != slot_) continue;
       prefix_ = storage::StoredTagPrefix(slot_, db, args[walk.position()], tag);
-      const bool lacks_summary =
-          has_collections_ &&
-          Want(storage::Table::kIndex, std::string_view(prefix_).substr(0, prefix_.size() - 1));
+      const bool lacks_summary = has_collections_ && Want(storage::Table::kIndex, SummaryKey());
       tag == RowTag::kString ? void(Want(storage::Table::kRows, prefix_))
                              : ForElements(*spec, args, tag, lacks_summary);
     }
@@ -88,6 +86,8 @@ class MissGuesser {
   }
 
  private:
+  static std::string_view SummaryKey() { return std::string_view(prefix_).substr(0, prefix_.size() - 1); }
+
   // Returns whether the store lacks the key.
   bool Want(storage::Table table, std::string_view key) {
     ++guesses_;
@@ -103,7 +103,13 @@ class MissGuesser {
 
   // Of a cold collection, other commands get the first rows. Most collections have no more.
   void ForElements(const CommandSpec& spec, Args args, RowTag tag, bool is_cold) {
-    if (is_cold) reads_.back().is_parent = true;  // without a summary, it has no elements
+    // A key without a summary has no elements.
+    if (is_cold) {
+      reads_.back().children = prefix_;
+    } else if (const auto summary = store_.View(storage::Table::kIndex, SummaryKey());
+               summary.ok() && !*summary) {
+      return;
+    }
     const ElementRange& elements = spec.elements;
     if (elements.is_whole_key) return WantFirstRows(kWholeKeyRows);
     if (elements.first == 0) {
