@@ -58,6 +58,7 @@ class ReplyWriter {
   void BulkString(size_t bytes, const Append& append) {
     if (!MakeRoomFor(bytes)) return;
     Header('$', static_cast<int64_t>(bytes));
+    out_->reserve(out_->size() + bytes + 2);  // or the line end would copy the string
     append(out_);
     out_->append("\r\n");
   }
