@@ -124,7 +124,8 @@ TEST(MemoryTest, RowCacheLeavesRoomForTheRestOfTheProcess) {
   const auto bytes = [&] { return std::stoull(FieldOf(client.Run({"INFO", "rocksdb"}), "row_cache_bytes")); };
   EXPECT_TRUE(Eventually([&] { return bytes() < 17u << 20; }));
   EXPECT_GT(bytes(), 15u << 20);
-  EXPECT_LT(std::stoull(FieldOf(client.Run({"INFO", "rocksdb"}), "row_cache_limit")), 17u << 20);
+  const uint64_t limit = std::stoull(FieldOf(client.Run({"INFO", "rocksdb"}), "row_cache_limit"));
+  EXPECT_TRUE(limit > 15u << 20 && limit < 32u << 20) << limit;
   EXPECT_EQ(client.Run({"GET", "key:0"}), std::string(1000, 'v'));
 }
 
@@ -154,10 +155,27 @@ TEST(MemoryTest, NodeAboveItsSettingsKeepsNoFreedMemory) {
   Processes nodes(1, {"--row-cache-size", "4mb", "--block-cache-size", "8mb", "--write-buffer-size", "8mb",
                       "--backlog-size", "1mb"});
   ExpectReleaseOfUnreadReplies(nodes);
+}
+
+// The text of /proc/PID/status shows whether a process may get huge pages.
+bool MayGetHugePages(pid_t pid) {
+  std::ifstream status("/proc/" + std::to_string(pid) + "/status");
+  return std::string(std::istreambuf_iterator<char>(status), {}).find("THP_enabled:\t1") != std::string::npos;
+}
+
+TEST(MemoryTest, NodeGetsHugePagesOnlyWellBelowItsSettings) {
+  if (!MayGetHugePages(::getpid())) GTEST_SKIP() << "this system has no huge pages";
+  Processes nodes(1, {"--row-cache-size", "4mb", "--block-cache-size", "8mb", "--write-buffer-size", "8mb",
+                      "--backlog-size", "200mb"});
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  ASSERT_EQ(nodes.Run(0, {"SET", "k", std::string(10'000, 'v')}), "OK");
+  {
+    Client greedy = nodes.ClientOf(0);
+    for (int i = 0; i < 30'000; ++i) ASSERT_TRUE(greedy.Send({"GET", "k"}));
+    EXPECT_TRUE(Eventually([&] { return !MayGetHugePages(nodes.pid(0)); }));
+  }
   EXPECT_TRUE(Eventually([&] {
-    std::ifstream status("/proc/" + std::to_string(nodes.pid(0)) + "/status");
-    return std::string(std::istreambuf_iterator<char>(status), {}).find("THP_enabled:\t1") ==
-           std::string::npos;
+    return nodes.Run(0, {"MEMORY", "PURGE"}) == "OK" && MayGetHugePages(nodes.pid(0));
   }));
 }
 

@@ -12,6 +12,7 @@ orrery_test(storage_test
     hint_store_test.cpp
     deleted_ranges_test.cpp
     log_checksum_test.cpp
+    log_files_test.cpp
     memory_row_store_test.cpp
     pending_batch_test.cpp
     range_deletion_cleaner_test.cpp

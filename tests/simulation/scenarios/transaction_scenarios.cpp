@@ -449,9 +449,11 @@ TEST(GuessScenario, LargeRepliesComeFromTheCoordinator) {
   Scenario s;
   s.Do(0, 'a', "SET", {"0"});
   s.RunFor(2'000'000);
-  const uint64_t wrong = Times("guess was wrong");
-  const char* const script = "redis.call('SETRANGE', ARGV[1], 99999, 'x') return #redis.call('GET', ARGV[1])";
+  const uint64_t guessed = Times("reply of a step guessed"), wrong = Times("guess was wrong");
+  const char* const script =
+      "local n = redis.call('SETRANGE', ARGV[1], 99999, 'x') return #redis.call('GET', ARGV[1])";
   EXPECT_EQ(s.Await(s.Send(s.home(1), {"EVAL", script, "0", s.Key('a') + ":large"})), ":100000\r\n");
+  EXPECT_EQ(Times("reply of a step guessed"), guessed + 1);
   EXPECT_EQ(Times("guess was wrong"), wrong);
   s.Settle();
 }

@@ -10,11 +10,11 @@
 
 namespace orrery::storage {
 
-/// A thread that makes committed writes durable, so that no loop has to wait for the disk. All requests that
-/// arrive during one sync share the next one. Owned by the database.
+/// A thread that takes the log to the disk, so that no loop has to wait for that. All requests that arrive
+/// during one sync share the next one. The database has one for full syncs, and LogFiles one for write-back.
 class WalSyncer {
  public:
-  /// sync: makes everything durable that was committed before the call. Called on the syncer's thread.
+  /// sync: writes everything that was committed before the call. Called on the syncer's thread.
   explicit WalSyncer(std::function<Status()> sync);
   /// Waits for a running sync. Requests that it does not include are dropped, and their
   /// callbacks never called.
