@@ -1,4 +1,4 @@
-// Commands that pause, and events and merges that are applied in slices (docs/internals/replication.md).
+// Commands that pause, and events that are applied in slices (docs/internals/replication.md).
 
 #include <algorithm>
 #include <functional>
@@ -6,45 +6,10 @@
 #include <utility>
 #include <vector>
 
-#include "simulation/scenarios/scenario.h"
+#include "simulation/scenarios/long_work_scenario.h"
 
 namespace orrery::simulation {
 namespace {
-
-// The command with `count` numbered arguments after the key.
-Command WithMembers(const std::string& name, const std::string& key, int count) {
-  Command command = {name, key};
-  for (int i = 0; i < count; ++i) command.push_back(std::to_string(i));
-  return command;
-}
-
-class LongWorkScenario : public testing::Test, protected Scenario {
- protected:
-  static Options WithTinySteps() {
-    Options options = Sizes();
-    options.nodes = 3;
-    options.loops = 1;
-    options.slots = 2;
-    options.shard.slices = {.unsliced_max = 1, .slice = 1};
-    options.shard.rows_between_breaks = 1;
-    return options;
-  }
-
-  explicit LongWorkScenario(const Options& options = WithTinySteps()) : Scenario(options) {
-    RunFor(kNoticedUs);
-  }
-  replication::Shard& ShardOf(size_t node) { return cluster().node(node).ShardOf(slot()); }
-  const replication::SlotReplica& ReplicaOf(size_t node) { return ShardOf(node).slots().At(slot()); }
-  void RunUntil(const std::function<bool()>& condition) {
-    const uint64_t until_us = cluster().scheduler().now_us() + kNoticedUs;
-    while (!condition()) ASSERT_TRUE(cluster().scheduler().now_us() < until_us && cluster().Step());
-  }
-  void MergeFromFirstHome() {
-    ShardOf(home(2)).OnMessage(cluster().node(home(0)).id(), replication::BehindMessage{slot()});
-  }
-
-  const std::string set_ = Key('m');
-};
 
 TEST_F(LongWorkScenario, EventSurvivesACrashBetweenItsSlicesWhole) {
   Send(home(0), WithMembers("SADD", set_, 100));
@@ -400,163 +365,6 @@ TEST_F(LongWorkScenario, ScopeThatIsRepeatedAfterACrashLosesNothing) {
   EXPECT_TRUE(ReplicaOf(home(0)).has_unfinished_event());
   Settle();
   EXPECT_EQ(ReplicaOf(home(0)).row_count(), 100u);
-}
-
-class LongMessageScenario : public LongWorkScenario {
- protected:
-  static Options WithTinyPieces() {
-    Options options = WithTinySteps();
-    options.shard.pieces = {.whole_bytes_max = 1000, .piece_bytes = 100, .unacknowledged_max = 2};
-    options.shard.pieces.backed_up_bytes = 8000;
-    options.shard.paused_bytes_max = 0;
-    return options;
-  }
-
-  LongMessageScenario() : LongWorkScenario(WithTinyPieces()) {}
-  void RunUntilAPieceIsSent() {
-    const uint64_t before = Times("piece of a long message sent");
-    RunUntil([&] { return Times("piece of a long message sent") > before; });
-  }
-
-  const std::string value_ = std::string(5000, 'v');
-};
-
-TEST_F(LongMessageScenario, OtherSlotsOvertakeALongEvent) {
-  const Call* slow = Send(home(0), 'a', "SET", {value_});
-  RunUntilAPieceIsSent();
-  const Call* quick = Send(home(1), {"SET", cluster().KeysOf(cluster().slots()[1])[0], "1"});
-  RunUntil([quick] { return quick->reply.has_value(); });
-  EXPECT_TRUE(ReplicaOf(home(1)).clock().empty());
-  EXPECT_EQ(Await(slow), "+OK\r\n");
-  Settle();
-}
-
-TEST_F(LongMessageScenario, LongRepliesAreNotBuiltFasterThanTheyTravel) {
-  EXPECT_EQ(Do(home(0), 'a', "SET", {value_}), "+OK\r\n");
-  RunFor(kNoticedUs);
-  std::vector<const Call*> reads;
-  for (int i = 0; i < 12; ++i) reads.push_back(Send(home(1), 'a', "GET"));
-  RunUntil([&] { return reads.front()->reply.has_value(); });
-  const auto has_run = [](const Call* read) { return !read->operations.front()->executions.empty(); };
-  EXPECT_LT(std::ranges::count_if(reads, has_run), 7);
-  for (const Call* read : reads) EXPECT_EQ(Await(read), "$5000\r\n" + value_ + "\r\n");
-  Settle();
-}
-
-TEST_F(LongMessageScenario, CommandsOfOneSlotKeepTheirOrder) {
-  Send(home(1), 'a', "SET", {value_});
-  EXPECT_EQ(Do(home(1), 'a', "GET"), "$5000\r\n" + value_ + "\r\n");
-  Settle();
-}
-
-TEST_F(LongMessageScenario, HomeThatCrashesAmongThePiecesCatchesUp) {
-  const Call* set = Send(home(0), 'a', "SET", {value_});
-  RunUntilAPieceIsSent();
-  RunUntilAPieceIsSent();
-  cluster().CrashNode(home(2), SIZE_MAX, 1000);
-  cluster().StartNode(home(2));
-  EXPECT_EQ(Await(set), "+OK\r\n");
-  Settle();
-  EXPECT_EQ(ReplicaOf(home(2)).row_count(), 1u);
-}
-
-TEST_F(LongMessageScenario, EventOnItsWayIsNotSentAgain) {
-  Send(home(0), 'a', "SET", {value_});
-  RunUntilAPieceIsSent();
-  ShardOf(home(0)).OnMessage(cluster().node(home(2)).id(), replication::ClockMessage{slot(), true, {}});
-  RunFor(kNoticedUs);
-  EXPECT_EQ(ShardOf(home(2)).stats().events_duplicate, 0u);
-  Settle();
-}
-
-// Regression: an MGET of large values built up to 2 GiB in each of its slots at once.
-TEST_F(LongMessageScenario, LargeCommandsRunOneAfterTheOther) {
-  std::string other = "other";
-  while (SlotOf(other) == slot() ||
-         ShardOf(home(0)).context().Homes(SlotOf(other)).front() != cluster().node(home(0)).id())
-    other += 'x';
-  const auto is_paused = [this](const std::string& key) {
-    return ShardOf(home(0)).context().IsPaused(SlotOf(key));
-  };
-  Command larger = WithMembers("RPUSH", Key('a'), 3000);
-  larger[2] = std::string(100'000, 'v');
-  Send(home(0), std::move(larger));
-  Send(home(0), WithMembers("RPUSH", other, 100));
-  RunUntil([&] { return is_paused(Key('a')) && is_paused(other); });
-  RunUntil([&] { return !is_paused(Key('a')) || !is_paused(other); });
-  EXPECT_TRUE(is_paused(other));
-}
-
-// The third home has missed a large set, and no backlog has it any more.
-class LongMergeScenario : public LongWorkScenario {
- protected:
-  static constexpr int kMembers = 2000;
-
-  LongMergeScenario() {
-    cluster().CrashNode(behind_, SIZE_MAX, 1000);
-    RunFor(kNoticedUs);
-    Await(Send(home(0), WithMembers("SADD", set_, kMembers)));
-    RunFor(kNoticedUs);
-    Restart(home(0));
-    Restart(home(1));
-    RunFor(kNoticedUs);
-    cluster().StartNode(behind_);
-    RunUntil([this] { return IsWalking() && HasSlices(); });
-  }
-  void Restart(size_t node) {
-    cluster().CrashNode(node, SIZE_MAX, 1000);
-    cluster().StartNode(node);
-  }
-  bool IsWalking() { return ShardOf(behind_).context().walked.Contains(slot()); }
-  bool HasSlices() {
-    const std::string prefix = storage::SlotPrefix(slot()) + 'm';
-    return ShardOf(behind_).context().store->Scan(storage::Table::kSlots, prefix)->Valid();
-  }
-  void ExpectAtRest(uint64_t rows) {
-    Settle();
-    EXPECT_EQ(ReplicaOf(behind_).row_count(), rows);
-    EXPECT_FALSE(HasSlices());
-  }
-
-  const size_t behind_ = home(2);
-};
-
-TEST_F(LongMergeScenario, LoopAnswersMeanwhile) {
-  const Call* call = Send(behind_, {"PING"});
-  RunUntil([call] { return call->reply.has_value(); });
-  EXPECT_EQ(Seen(*call), "+PONG\r\n");
-  EXPECT_TRUE(ShardOf(behind_).context().IsOccupied(slot()));
-  ExpectAtRest(kMembers);
-}
-
-TEST_F(LongMergeScenario, CrashDuringTheWalkLeavesNothing) {
-  Restart(behind_);
-  EXPECT_EQ(ReplicaOf(behind_).row_count(), 0u);
-  EXPECT_FALSE(HasSlices());
-  ExpectAtRest(kMembers);
-}
-
-TEST_F(LongMergeScenario, MergeSurvivesACrashBetweenItsSlicesWhole) {
-  RunUntil([this] { return ReplicaOf(behind_).row_count() >= 10; });
-  Restart(behind_);
-  EXPECT_TRUE(ReplicaOf(behind_).has_unfinished_merge());
-  ExpectAtRest(kMembers);
-  EXPECT_EQ(ShardOf(behind_).stats().merges_done, 0u);
-}
-
-// The coordinator is a new actor, so its event has no gap before it.
-TEST_F(LongMergeScenario, RemovalWaitsForTheWalk) {
-  const uint64_t waited = Times("event waited for an occupied slot");
-  cluster().PauseNode(behind_);
-  EXPECT_EQ(Do(home(0), 'm', "DEL"), ":1\r\n");
-  const auto events = ReplicaOf(home(0)).backlog().Of(cluster().node(home(0)).actor(), 0, 1);
-  ASSERT_TRUE(events);
-  cluster().ResumeNode(behind_);
-  ASSERT_TRUE(IsWalking());
-  // The coordinator's link may not be up yet.
-  ShardOf(behind_).OnMessage(cluster().node(home(0)).id(), replication::EventMessage{0, events->front()});
-  ExpectAtRest(0);
-  EXPECT_GT(Times("event waited for an occupied slot"), waited);
 }
 
 // Regression: each round over the slots purged only a thousand rows of a slot.

@@ -1,0 +1,83 @@
+// Merges that are applied in slices (docs/internals/replication.md).
+
+#include <string>
+
+#include "simulation/scenarios/long_work_scenario.h"
+
+namespace orrery::simulation {
+namespace {
+
+// The third home has missed a large set, and no backlog has it any more.
+class LongMergeScenario : public LongWorkScenario {
+ protected:
+  static constexpr int kMembers = 2000;
+
+  LongMergeScenario() {
+    cluster().CrashNode(behind_, SIZE_MAX, 1000);
+    RunFor(kNoticedUs);
+    Await(Send(home(0), WithMembers("SADD", set_, kMembers)));
+    RunFor(kNoticedUs);
+    Restart(home(0));
+    Restart(home(1));
+    RunFor(kNoticedUs);
+    cluster().StartNode(behind_);
+    RunUntil([this] { return IsWalking() && HasSlices(); });
+  }
+  void Restart(size_t node) {
+    cluster().CrashNode(node, SIZE_MAX, 1000);
+    cluster().StartNode(node);
+  }
+  bool IsWalking() { return ShardOf(behind_).context().walked.Contains(slot()); }
+  bool HasSlices() {
+    const std::string prefix = storage::SlotPrefix(slot()) + 'm';
+    return ShardOf(behind_).context().store->Scan(storage::Table::kSlots, prefix)->Valid();
+  }
+  void ExpectAtRest(uint64_t rows) {
+    Settle();
+    EXPECT_EQ(ReplicaOf(behind_).row_count(), rows);
+    EXPECT_FALSE(HasSlices());
+  }
+
+  const size_t behind_ = home(2);
+};
+
+TEST_F(LongMergeScenario, LoopAnswersMeanwhile) {
+  const Call* call = Send(behind_, {"PING"});
+  RunUntil([call] { return call->reply.has_value(); });
+  EXPECT_EQ(Seen(*call), "+PONG\r\n");
+  EXPECT_TRUE(ShardOf(behind_).context().IsOccupied(slot()));
+  ExpectAtRest(kMembers);
+}
+
+TEST_F(LongMergeScenario, CrashDuringTheWalkLeavesNothing) {
+  Restart(behind_);
+  EXPECT_EQ(ReplicaOf(behind_).row_count(), 0u);
+  EXPECT_FALSE(HasSlices());
+  ExpectAtRest(kMembers);
+}
+
+TEST_F(LongMergeScenario, MergeSurvivesACrashBetweenItsSlicesWhole) {
+  RunUntil([this] { return ReplicaOf(behind_).row_count() >= 10; });
+  Restart(behind_);
+  EXPECT_TRUE(ReplicaOf(behind_).has_unfinished_merge());
+  ExpectAtRest(kMembers);
+  EXPECT_EQ(ShardOf(behind_).stats().merges_done, 0u);
+}
+
+// The coordinator is a new actor, so its event has no gap before it.
+TEST_F(LongMergeScenario, RemovalWaitsForTheWalk) {
+  const uint64_t waited = Times("event waited for an occupied slot");
+  cluster().PauseNode(behind_);
+  EXPECT_EQ(Do(home(0), 'm', "DEL"), ":1\r\n");
+  const auto events = ReplicaOf(home(0)).backlog().Of(cluster().node(home(0)).actor(), 0, 1);
+  ASSERT_TRUE(events);
+  cluster().ResumeNode(behind_);
+  ASSERT_TRUE(IsWalking());
+  // The coordinator's link may not be up yet.
+  ShardOf(behind_).OnMessage(cluster().node(home(0)).id(), replication::EventMessage{0, events->front()});
+  ExpectAtRest(0);
+  EXPECT_GT(Times("event waited for an occupied slot"), waited);
+}
+
+}  // namespace
+}  // namespace orrery::simulation

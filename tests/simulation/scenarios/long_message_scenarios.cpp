@@ -1,0 +1,96 @@
+// Messages that travel in pieces (docs/internals/peer-protocol.md).
+
+#include <string>
+
+#include "simulation/scenarios/long_work_scenario.h"
+
+namespace orrery::simulation {
+namespace {
+
+class LongMessageScenario : public LongWorkScenario {
+ protected:
+  static Options WithTinyPieces() {
+    Options options = WithTinySteps();
+    options.shard.pieces = {.whole_bytes_max = 1000, .piece_bytes = 100, .unacknowledged_max = 2};
+    options.shard.pieces.backed_up_bytes = 8000;
+    options.shard.paused_bytes_max = 0;
+    return options;
+  }
+
+  LongMessageScenario() : LongWorkScenario(WithTinyPieces()) {}
+  void RunUntilAPieceIsSent() {
+    const uint64_t before = Times("piece of a long message sent");
+    RunUntil([&] { return Times("piece of a long message sent") > before; });
+  }
+
+  const std::string value_ = std::string(5000, 'v');
+};
+
+TEST_F(LongMessageScenario, OtherSlotsOvertakeALongEvent) {
+  const Call* slow = Send(home(0), 'a', "SET", {value_});
+  RunUntilAPieceIsSent();
+  const Call* quick = Send(home(1), {"SET", cluster().KeysOf(cluster().slots()[1])[0], "1"});
+  RunUntil([quick] { return quick->reply.has_value(); });
+  EXPECT_TRUE(ReplicaOf(home(1)).clock().empty());
+  EXPECT_EQ(Await(slow), "+OK\r\n");
+  Settle();
+}
+
+TEST_F(LongMessageScenario, LongRepliesAreNotBuiltFasterThanTheyTravel) {
+  EXPECT_EQ(Do(home(0), 'a', "SET", {value_}), "+OK\r\n");
+  RunFor(kNoticedUs);
+  std::vector<const Call*> reads;
+  for (int i = 0; i < 12; ++i) reads.push_back(Send(home(1), 'a', "GET"));
+  RunUntil([&] { return reads.front()->reply.has_value(); });
+  const auto has_run = [](const Call* read) { return !read->operations.front()->executions.empty(); };
+  EXPECT_LT(std::ranges::count_if(reads, has_run), 7);
+  for (const Call* read : reads) EXPECT_EQ(Await(read), "$5000\r\n" + value_ + "\r\n");
+  Settle();
+}
+
+TEST_F(LongMessageScenario, CommandsOfOneSlotKeepTheirOrder) {
+  Send(home(1), 'a', "SET", {value_});
+  EXPECT_EQ(Do(home(1), 'a', "GET"), "$5000\r\n" + value_ + "\r\n");
+  Settle();
+}
+
+TEST_F(LongMessageScenario, HomeThatCrashesAmongThePiecesCatchesUp) {
+  const Call* set = Send(home(0), 'a', "SET", {value_});
+  RunUntilAPieceIsSent();
+  RunUntilAPieceIsSent();
+  cluster().CrashNode(home(2), SIZE_MAX, 1000);
+  cluster().StartNode(home(2));
+  EXPECT_EQ(Await(set), "+OK\r\n");
+  Settle();
+  EXPECT_EQ(ReplicaOf(home(2)).row_count(), 1u);
+}
+
+TEST_F(LongMessageScenario, EventOnItsWayIsNotSentAgain) {
+  Send(home(0), 'a', "SET", {value_});
+  RunUntilAPieceIsSent();
+  ShardOf(home(0)).OnMessage(cluster().node(home(2)).id(), replication::ClockMessage{slot(), true, {}});
+  RunFor(kNoticedUs);
+  EXPECT_EQ(ShardOf(home(2)).stats().events_duplicate, 0u);
+  Settle();
+}
+
+// Regression: an MGET of large values built up to 2 GiB in each of its slots at once.
+TEST_F(LongMessageScenario, LargeCommandsRunOneAfterTheOther) {
+  std::string other = "other";
+  while (SlotOf(other) == slot() ||
+         ShardOf(home(0)).context().Homes(SlotOf(other)).front() != cluster().node(home(0)).id())
+    other += 'x';
+  const auto is_paused = [this](const std::string& key) {
+    return ShardOf(home(0)).context().IsPaused(SlotOf(key));
+  };
+  Command larger = WithMembers("RPUSH", Key('a'), 3000);
+  larger[2] = std::string(100'000, 'v');
+  Send(home(0), std::move(larger));
+  Send(home(0), WithMembers("RPUSH", other, 100));
+  RunUntil([&] { return is_paused(Key('a')) && is_paused(other); });
+  RunUntil([&] { return !is_paused(Key('a')) || !is_paused(other); });
+  EXPECT_TRUE(is_paused(other));
+}
+
+}  // namespace
+}  // namespace orrery::simulation

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "simulation/scenarios/scenario.h"
+
+namespace orrery::simulation {
+
+/// The command with `count` numbered arguments after the key.
+inline Command WithMembers(const std::string& name, const std::string& key, int count) {
+  Command command = {name, key};
+  for (int i = 0; i < count; ++i) command.push_back(std::to_string(i));
+  return command;
+}
+
+/// Three nodes on which even a small command or event is long work.
+class LongWorkScenario : public testing::Test, protected Scenario {
+ protected:
+  static Options WithTinySteps() {
+    Options options = Sizes();
+    options.nodes = 3;
+    options.loops = 1;
+    options.slots = 2;
+    options.shard.slices = {.unsliced_max = 1, .slice = 1};
+    options.shard.rows_between_breaks = 1;
+    return options;
+  }
+
+  explicit LongWorkScenario(const Options& options = WithTinySteps()) : Scenario(options) {
+    RunFor(kNoticedUs);
+  }
+  replication::Shard& ShardOf(size_t node) { return cluster().node(node).ShardOf(slot()); }
+  const replication::SlotReplica& ReplicaOf(size_t node) { return ShardOf(node).slots().At(slot()); }
+  void RunUntil(const std::function<bool()>& condition) {
+    const uint64_t until_us = cluster().scheduler().now_us() + kNoticedUs;
+    while (!condition()) ASSERT_TRUE(cluster().scheduler().now_us() < until_us && cluster().Step());
+  }
+  void MergeFromFirstHome() {
+    ShardOf(home(2)).OnMessage(cluster().node(home(0)).id(), replication::BehindMessage{slot()});
+  }
+
+  const std::string set_ = Key('m');
+};
+
+}  // namespace orrery::simulation
