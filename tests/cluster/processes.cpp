@@ -12,6 +12,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <deque>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
@@ -90,6 +91,16 @@ int FreePort() {
     if (IsFree(port) && IsFree(port + kPeerPortOffset) && Claim(port)) return port;
   }
   CheckFailed("a port is free", __FILE__, __LINE__);
+}
+
+void PrintLastLines(const std::string& path, const std::string& containing, size_t count) {
+  std::ifstream file(path);
+  std::deque<std::string> last;
+  for (std::string line; std::getline(file, line);) {
+    if (line.find(containing) != std::string::npos) last.push_back(line);
+    if (last.size() > count) last.pop_front();
+  }
+  for (const std::string& line : last) std::cout << "  " << line << '\n';
 }
 
 }  // namespace
@@ -187,10 +198,18 @@ Processes::~Processes() {
     Crash(i);
   }
   if (keep_data_ || testing::Test::HasFailure()) {
+    for (size_t i = 0; i < nodes_.size(); ++i) PrintComplaints(i);
     std::cout << "Data and logs of the nodes: " << root_ << std::endl;
     return;
   }
   std::filesystem::remove_all(root_);
+}
+
+// CI keeps only the output of a test. Failed checks and sanitizers write to the file "out".
+void Processes::PrintComplaints(size_t node) const {
+  std::cout << "Last warnings and output of node " << node << ":\n";
+  PrintLastLines(dir(node) + "/log", " # ", 8);
+  PrintLastLines(dir(node) + "/out", "", 100);
 }
 
 void Processes::Start(size_t index) {

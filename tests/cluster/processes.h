@@ -60,9 +60,9 @@ class Network {
 };
 
 /// The nodes of a cluster as child processes, each with its own directory and two or three loops. The
-/// directories are deleted with this object unless the test has failed; then their path is printed.
-/// Concurrent test runs use different ports. The environment variable ORRERY_SERVER selects a server program
-/// other than this build's.
+/// directories are deleted with this object unless the test has failed; then their path and the nodes' last
+/// warnings are printed. Concurrent test runs use different ports. The environment variable ORRERY_SERVER
+/// selects a server program other than this build's.
 class Processes {
  public:
   /// The network must outlive this object.
@@ -130,7 +130,8 @@ class Processes {
   int64_t ResidentBytes(size_t node) const;
   /// The addresses of the key's homes, according to the first running node.
   std::vector<std::string> HomesOf(const std::string& key);
-  std::string Run(size_t node, const std::vector<std::string>& args) { return ClientOf(node).Run(args); }
+  /// Waits long for the reply, because a busy machine's disk can stop all nodes for many seconds.
+  std::string Run(size_t node, const std::vector<std::string>& args) { return ClientOf(node, 30).Run(args); }
   /// Whether no node has hints, and the homes of each key's slot have equal digests.
   bool HaveConverged(const std::vector<std::string>& keys);
 
@@ -143,6 +144,7 @@ class Processes {
     std::map<std::string, std::string> environment;
     std::vector<std::string> settings;
   };
+  void PrintComplaints(size_t node) const;
   bool HasAllLinks(size_t node);
   std::string ClockFile(size_t node) const;
   void AddSeeds(size_t node, std::vector<std::string>* args);
