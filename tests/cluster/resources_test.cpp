@@ -129,14 +129,19 @@ TEST(MemoryTest, RowCacheLeavesRoomForTheRestOfTheProcess) {
   EXPECT_EQ(client.Run({"GET", "key:0"}), std::string(1000, 'v'));
 }
 
+// Until the client is gone, the node keeps 300 MB of replies for it.
+Client ClientThatReadsNoReplies(Processes& nodes) {
+  Client client = nodes.ClientOf(0);
+  EXPECT_EQ(client.Run({"SET", "k", std::string(10'000, 'v')}), "OK");
+  for (int i = 0; i < 30'000 && client.connected(); ++i) EXPECT_TRUE(client.Send({"GET", "k"}));
+  return client;
+}
+
 void ExpectReleaseOfUnreadReplies(Processes& nodes) {
   ASSERT_TRUE(nodes.WaitUntilServing());
-  Client client = nodes.ClientOf(0);
-  ASSERT_EQ(client.Run({"SET", "k", std::string(10'000, 'v')}), "OK");
   const int64_t before = nodes.ResidentBytes(0);
   {
-    Client greedy = nodes.ClientOf(0);
-    for (int i = 0; i < 30'000; ++i) ASSERT_TRUE(greedy.Send({"GET", "k"}));
+    const Client greedy = ClientThatReadsNoReplies(nodes);
     ASSERT_TRUE(Eventually([&] { return nodes.ResidentBytes(0) > before + (200 << 20); }));
   }
   // From here on the node is idle.
@@ -168,10 +173,8 @@ TEST(MemoryTest, NodeGetsHugePagesOnlyWellBelowItsSettings) {
   Processes nodes(1, {"--row-cache-size", "4mb", "--block-cache-size", "8mb", "--write-buffer-size", "8mb",
                       "--backlog-size", "200mb"});
   ASSERT_TRUE(nodes.WaitUntilServing());
-  ASSERT_EQ(nodes.Run(0, {"SET", "k", std::string(10'000, 'v')}), "OK");
   {
-    Client greedy = nodes.ClientOf(0);
-    for (int i = 0; i < 30'000; ++i) ASSERT_TRUE(greedy.Send({"GET", "k"}));
+    const Client greedy = ClientThatReadsNoReplies(nodes);
     EXPECT_TRUE(Eventually([&] { return !MayGetHugePages(nodes.pid(0)); }));
   }
   EXPECT_TRUE(Eventually([&] {

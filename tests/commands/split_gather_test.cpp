@@ -325,12 +325,16 @@ TEST(FirstOfTest, AnErrorEndsTheSearch) {
   EXPECT_EQ(cluster.Run({"zcard", "b"}), ":1\r\n");
 }
 
-size_t PartsOfARefusedRead(FakeCluster* cluster, size_t key_count) {
-  const std::vector<std::string> keys = KeysOfDistinctSlots("k", key_count);
+std::vector<std::string_view> MgetOf(const std::vector<std::string>& keys) {
   std::vector<std::string_view> args = {"mget"};
   args.insert(args.end(), keys.begin(), keys.end());
+  return args;
+}
+
+size_t PartsOfARefusedRead(FakeCluster* cluster, size_t key_count) {
+  const std::vector<std::string> keys = KeysOfDistinctSlots("k", key_count);
   cluster->dispatcher().environment().reply_bytes_max = 1000;
-  EXPECT_EQ(cluster->Run(args), "-ERR the reply is larger than 1000 bytes\r\n");
+  EXPECT_EQ(cluster->Run(MgetOf(keys)), "-ERR the reply is larger than 1000 bytes\r\n");
   return cluster->log().size();
 }
 
@@ -348,8 +352,7 @@ TEST(ReplyLimitTest, ReadInATransactionStopsAtTheLimitToo) {
 TEST(ReplyLimitTest, ReadIsRefusedBeforeItsOtherPartsAreAnswered) {
   FakeCluster cluster;
   const std::vector<std::string> keys = KeysOfDistinctSlots("k", 20);
-  std::vector<std::string_view> args = {"mget"};
-  args.insert(args.end(), keys.begin(), keys.end());
+  const std::vector<std::string_view> args = MgetOf(keys);
   for (const std::string& key : keys) cluster.Run({"set", key, std::string(600, 'v')});
   cluster.dispatcher().environment().reply_bytes_max = 1000;
   std::optional<std::string> reply;
@@ -378,9 +381,7 @@ class ReplyShareTest : public testing::Test, private replication::Transactions {
       if (request.reply_share == 0 || size < request.reply_share) copied_bytes_ += size;
     };
     cluster_.ClearLog();
-    std::vector<std::string_view> args = {"mget"};
-    args.insert(args.end(), keys.begin(), keys.end());
-    return cluster_.Run(args);
+    return cluster_.Run(MgetOf(keys));
   }
 
   FakeCluster cluster_;

@@ -33,6 +33,11 @@ class FaultyFile final : public rocksdb::FSWritableFileOwnerWrapper {
   // is much faster.
   IOStatus Sync(const IOOptions& /*options*/, IODebugContext* /*debug*/) override { return NoteSync(); }
   IOStatus Fsync(const IOOptions& /*options*/, IODebugContext* /*debug*/) override { return NoteSync(); }
+  IOStatus RangeSync(uint64_t /*offset*/, uint64_t bytes, const IOOptions& /*options*/,
+                     IODebugContext* /*debug*/) override {
+    disk_->on_write_back(bytes);
+    return IOStatus::OK();
+  }
 
  private:
   IOStatus NoteSync() {

@@ -4,6 +4,7 @@
 #include <rocksdb/file_system.h>
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -21,6 +22,8 @@ class FaultyDisk {
   void FailReadsOf(const std::string& path);
   /// Truncates every file that was written through this disk to its synced size. REQUIRES: no file is open.
   void ForgetUnsynced();
+  /// Gets the size of each write-back, and may block like a disk whose queue is full. Set it before any use.
+  std::function<void(uint64_t bytes)> on_write_back = [](uint64_t /*bytes*/) {};
 
   rocksdb::IOStatus error() const;
   bool IsReadable(const std::string& path) const;
