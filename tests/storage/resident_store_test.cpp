@@ -138,6 +138,47 @@ TEST_F(ResidentStoreTest, SnapshotCanBePreparedInSlices) {
   }
 }
 
+TEST_F(ResidentStoreTest, SlotThatNeedsManySlicesIsWrittenInKeyOrder) {
+  constexpr uint64_t kSlice = 1'000, kRows = 8 * kSlice;
+  for (const Table table : {Table::kRows, Table::kIndex}) {
+    for (uint64_t i = kRows; i > 0; --i) store_->Put(table, Key(i), "v");
+  }
+  const auto finishes_within = [this](int slices) {
+    bool is_done = false;
+    for (; slices > 0; --slices) is_done = store_->PrepareSnapshot(kSlot, kSlice);
+    Commit();
+    return is_done;
+  };
+  const auto rows = [](uint64_t last_of_walk, uint64_t oldest) {
+    Rows expected;
+    for (uint64_t i = 1; i <= kRows; ++i) {
+      if (i <= last_of_walk || i > kRows - oldest) expected.emplace_back(Key(i), "v");
+    }
+    return expected;
+  };
+  ASSERT_FALSE(finishes_within(6));
+  EXPECT_TRUE(OnDisk(Table::kRows) == rows(4 * kSlice, 2 * kSlice));
+  ASSERT_FALSE(finishes_within(3));
+  EXPECT_TRUE(OnDisk(Table::kIndex) == rows(kSlice, 0));
+
+  // The walk has passed one key, and loses the one at which it would go on.
+  store_->Put(Table::kIndex, Key(0), "v");
+  store_->Delete(Table::kIndex, Key(kSlice + 1));
+  EXPECT_TRUE(finishes_within(8));
+  EXPECT_TRUE(OnDisk(Table::kIndex) == ReadAll(*store_, Table::kIndex));
+}
+
+TEST_F(ResidentStoreTest, CheckpointDoesNotWalkFarThroughCleanEntries) {
+  constexpr uint64_t kRows = 10'000;
+  for (uint64_t i = 0; i < kRows; ++i) store_->Put(Table::kRows, Key(i), "v");
+  store_->PrepareSnapshot(kSlot, SIZE_MAX);
+  for (uint64_t i = 1; i <= 5; ++i) store_->Put(Table::kRows, Key(kRows - i), "new");
+  for (int i = 0; i < 3; ++i) ASSERT_FALSE(store_->PrepareSnapshot(kSlot, 1));
+  Commit();
+  EXPECT_EQ(*database_.OpenShard()->Get(Table::kRows, Key(kRows - 3)), "new");
+  EXPECT_EQ(*database_.OpenShard()->Get(Table::kRows, Key(kRows - 5)), "v");
+}
+
 TEST_F(ResidentStoreTest, CappedJournalShrinksInStepsAndMayGrowAgain) {
   limits_.slice_bytes = 100;
   ASSERT_TRUE(Start().ok());

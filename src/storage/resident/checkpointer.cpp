@@ -117,8 +117,28 @@ size_t Checkpointer::WriteSlot(SlotId slot, const Due& due, Carry carry) {
 }
 
 size_t Checkpointer::WriteEntries(SlotId slot, const Due& due, Carry carry) {
-  const size_t count = entries_.CollectDirty(slot, due, &due_);
-  for (Entry* const entry : due_) {
+  Due rest = due;
+  const auto walk = unfinished_.find(slot);
+  const bool is_resumed = walk != unfinished_.end();
+  if (is_resumed && walk->second) {
+    walk->second->Next(&entries_, slot, due, &found_);
+    rest.count_max -= found_.size();
+    WriteFound(carry);
+  }
+  rest.count_max -= entries_.CollectDirty(slot, rest, &found_);
+  WriteFound(carry);
+  if (!is_resumed) {
+    if (rest.count_max == 0) unfinished_.try_emplace(slot);
+  } else if (rest.count_max > 0) {
+    unfinished_.erase(walk);
+  } else if (!walk->second) {
+    walk->second.emplace();
+  }
+  return due.count_max - rest.count_max;
+}
+
+void Checkpointer::WriteFound(Carry carry) {
+  for (Entry* const entry : found_) {
     const bool is_count = entry->table() == Table::kCounts && entry->state() == Entry::State::kPresent;
     if (is_count && TryCarry({Change::Kind::kPut, Table::kCounts, entry->key(), entry->value()}, carry)) {
       entries_.MarkClean(entry);
@@ -127,7 +147,6 @@ size_t Checkpointer::WriteEntries(SlotId slot, const Due& due, Carry carry) {
       Write(entry);
     }
   }
-  return count;
 }
 
 bool Checkpointer::TryCarry(const Change& change, Carry carry) {

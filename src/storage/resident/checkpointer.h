@@ -3,11 +3,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
 #include <vector>
 
 #include "orrery/storage/resident_store.h"
 #include "storage/resident/dirty_states.h"
+#include "storage/resident/due_walk.h"
 #include "storage/resident/entries.h"
 #include "storage/resident/row_journal.h"
 #include "storage/resident/slot_writes.h"
@@ -59,7 +61,7 @@ class Checkpointer {
   bool has_idle_work() const;
   void DoIdleSlice();
 
-  /// Writes a slot's entries that are due. Returns how many it has looked at.
+  /// Writes a slot's entries that are due. Returns how much of due.count_max it has used.
   size_t WriteSlot(SlotId slot, const Due& due) { return WriteSlot(slot, due, Carry::kNothing); }
   void WriteAllSlots(const Due& due);
   /// Writes all entries and deletes all records. REQUIRES: the open record is empty.
@@ -83,6 +85,7 @@ class Checkpointer {
   void KeepPace(size_t logged_bytes);
   size_t WriteSlot(SlotId slot, const Due& due, Carry carry);
   size_t WriteEntries(SlotId slot, const Due& due, Carry carry);
+  void WriteFound(Carry carry);
   bool TryCarry(const Change& change, Carry carry);
   void Write(Entry* entry);
 
@@ -95,6 +98,8 @@ class Checkpointer {
 
   DirtyStates states_;
   std::optional<Sweep> sweep_;
+  // The slots in which a slice has ended. Once that has happened twice, the slot is large and gets a walk.
+  std::map<SlotId, std::optional<DueWalk>> unfinished_;
   size_t unpaced_bytes_ = 0;    // logged since the last call of KeepPace
   std::deque<uint64_t> ticks_;  // the number of the open record at each of the last ticks
   uint64_t old_records_end_ = 0;
@@ -102,7 +107,7 @@ class Checkpointer {
   size_t last_tick_bytes_ = 0;
   uint64_t rows_counted_ = 0;    // by the last tick, and by idle slices since
   size_t idle_slices_left_ = 0;  // until the next tick
-  std::vector<Entry*> due_;      // reused memory
+  std::vector<Entry*> found_;    // reused memory
 };
 
 }  // namespace orrery::storage::resident

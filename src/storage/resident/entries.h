@@ -69,7 +69,7 @@ struct Order {
   Table table = Table::kRows;
 };
 
-/// Selects dirty entries, oldest first.
+/// Selects dirty entries.
 struct Due {
   std::optional<uint64_t> before_record = std::nullopt;
   std::optional<Table> table = std::nullopt;
