@@ -9,12 +9,13 @@
 namespace orrery::commands {
 namespace {
 
-// Each home removes the keys of a slot in one step, and other clients wait for all slots in flight.
+// Each home removes the keys of a slot in one step, and other clients wait for all slots in flight. At
+// least two are, so that the homes can work during a round trip.
 size_t SlotsFlushedAtOnce(const KeySurvey& survey) {
-  constexpr size_t kKeysAtOnce = 2048;
+  constexpr size_t kKeysAtOnce = 512;
   constexpr size_t kIfNotCounted = 64;
   return survey.keys == 0 ? kIfNotCounted
-                          : 1 + kKeysAtOnce * (survey.counted & survey.may_have_keys).count() / survey.keys;
+                          : 2 + kKeysAtOnce * (survey.counted & survey.may_have_keys).count() / survey.keys;
 }
 
 }  // namespace
