@@ -103,9 +103,9 @@ void Checkers::RecordParts(size_t node) {
 }
 
 // If a turn makes an event and then finds the slot damaged, the frames that it sent are the only trace of the
-// event.
+// event. The same holds with W = 1, if a small backlog drops the event within its turn (seed 71543).
 void Checkers::OnSend(size_t node, NodeId to, std::string_view frame) {
-  if (!cluster_.options().DamagesRows()) return;
+  if (!cluster_.options().DamagesRows() && cluster_.options().w > 1) return;
   replication::FrameReader reader(frame);
   replication::Message message;
   while (reader.Next(&message)) {
