@@ -118,21 +118,17 @@ size_t Checkpointer::WriteSlot(SlotId slot, const Due& due, Carry carry) {
 
 size_t Checkpointer::WriteEntries(SlotId slot, const Due& due, Carry carry) {
   Due rest = due;
-  const auto walk = unfinished_.find(slot);
-  const bool is_resumed = walk != unfinished_.end();
-  if (is_resumed && walk->second) {
-    walk->second->Next(&entries_, slot, due, &found_);
+  if (const auto walk = walks_.find(slot); walk != walks_.end()) {
+    walk->second.Next(&entries_, slot, due, &found_);
     rest.count_max -= found_.size();
     WriteFound(carry);
   }
   rest.count_max -= entries_.CollectDirty(slot, rest, &found_);
   WriteFound(carry);
-  if (!is_resumed) {
-    if (rest.count_max == 0) unfinished_.try_emplace(slot);
-  } else if (rest.count_max > 0) {
-    unfinished_.erase(walk);
-  } else if (!walk->second) {
-    walk->second.emplace();
+  if (rest.count_max == 0) {
+    walks_.try_emplace(slot);
+  } else {
+    walks_.erase(slot);
   }
   return due.count_max - rest.count_max;
 }

@@ -98,10 +98,9 @@ class Checkpointer {
 
   DirtyStates states_;
   std::optional<Sweep> sweep_;
-  // The slots in which a slice has ended. Once that has happened twice, the slot is large and gets a walk.
-  std::map<SlotId, std::optional<DueWalk>> unfinished_;
-  size_t unpaced_bytes_ = 0;    // logged since the last call of KeepPace
-  std::deque<uint64_t> ticks_;  // the number of the open record at each of the last ticks
+  std::map<SlotId, DueWalk> walks_;  // of the slots in which a slice has ended
+  size_t unpaced_bytes_ = 0;         // logged since the last call of KeepPace
+  std::deque<uint64_t> ticks_;       // the number of the open record at each of the last ticks
   uint64_t old_records_end_ = 0;
   size_t tick_bytes_ = 0;  // logged since the last tick
   size_t last_tick_bytes_ = 0;

@@ -1,6 +1,7 @@
 #include "storage/resident/due_walk.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "orrery/base/prefetch.h"
 
@@ -8,6 +9,7 @@ namespace orrery::storage::resident {
 
 void DueWalk::Next(Entries* entries, SlotId slot, const Due& due, std::vector<Entry*>* found) {
   found->clear();
+  if (!std::exchange(has_begun_, true)) return;
   for (; table_number_ < kResidentTables.size(); ++table_number_) {
     const Table table = kResidentTables[table_number_];
     if (due.Covers(table) && GoOn(&entries->OrderOf(table, slot), due, found)) return;

@@ -15,7 +15,8 @@ namespace orrery::storage::resident {
 /// which few entries are due. It keeps no pointers, so the entries may change between two calls.
 class DueWalk {
  public:
-  /// Replaces *found with the next due entries. Finds fewer than due.count_max only at the end of the walk.
+  /// Replaces *found with the next due entries. The first call finds none, because a walk pays only in a slot
+  /// that takes many slices. Later ones find fewer than due.count_max only at the end of the walk.
   void Next(Entries* entries, SlotId slot, const Due& due, std::vector<Entry*>* found);
 
  private:
@@ -26,6 +27,7 @@ class DueWalk {
   /// Returns false if the walk of this table has ended.
   bool GoOn(Order* order, const Due& due, std::vector<Entry*>* found);
 
+  bool has_begun_ = false;
   size_t table_number_ = 0;  // in kResidentTables
   std::string next_key_;     // empty: the first
   size_t steps_left_ = kStepsLeftMax;
