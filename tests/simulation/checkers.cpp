@@ -30,6 +30,16 @@ std::string Checkers::At(size_t node, SlotId slot) {
 
 // ---- replicas ----
 
+// The commit trims the backlogs. With W = 1, a small one may then lose events of this very turn.
+void Checkers::BeforeCommit(Port port) {
+  if (!books_[port.node].started) return;
+  const replication::Shard& shard = cluster_.node(port.node).loop(port.loop).shard();
+  for (SlotId slot : cluster_.slots()) {
+    const SlotReplica* replica = shard.context().Owns(slot) ? shard.slots().Find(slot) : nullptr;
+    if (replica != nullptr) RecordOwn(port.node, slot, *replica);
+  }
+}
+
 void Checkers::AfterTurn(Port port) {
   const size_t node = port.node;
   if (!books_[node].started) return;  // AfterStart has to record the node first
@@ -103,9 +113,9 @@ void Checkers::RecordParts(size_t node) {
 }
 
 // If a turn makes an event and then finds the slot damaged, the frames that it sent are the only trace of the
-// event. The same holds with W = 1, if a small backlog drops the event within its turn (seed 71543).
+// event.
 void Checkers::OnSend(size_t node, NodeId to, std::string_view frame) {
-  if (!cluster_.options().DamagesRows() && cluster_.options().w > 1) return;
+  if (!cluster_.options().DamagesRows()) return;
   replication::FrameReader reader(frame);
   replication::Message message;
   while (reader.Next(&message)) {

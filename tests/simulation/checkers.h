@@ -25,6 +25,7 @@ class Checkers final : public ClusterWatcher {
   explicit Checkers(Cluster* cluster);
 
   // Events of the simulation.
+  void BeforeCommit(Port port) override;
   void AfterTurn(Port port) override;
   void OnExecution(size_t node, const Execution& execution) override;
   void OnSend(size_t node, NodeId to, std::string_view frame) override;

@@ -377,6 +377,10 @@ void Cluster::OnExecution(size_t node, const Execution& execution) {
   if (watcher_ != nullptr) watcher_->OnExecution(node, execution);
 }
 
+void Cluster::BeforeCommit(Port port) {
+  if (watcher_ != nullptr) watcher_->BeforeCommit(port);
+}
+
 void Cluster::AfterTurn(Port port) {
   if (watcher_ != nullptr) watcher_->AfterTurn(port);
 }

@@ -23,6 +23,8 @@ namespace orrery::simulation {
 class ClusterWatcher {
  public:
   virtual ~ClusterWatcher() = default;
+  /// Called at the end of a turn that has changed something.
+  virtual void BeforeCommit(Port port) = 0;
   virtual void AfterTurn(Port port) = 0;
   virtual void OnExecution(size_t node, const Execution& execution) = 0;
   virtual void OnSend(size_t node, NodeId to, std::string_view frame) = 0;
@@ -157,6 +159,7 @@ class Cluster final : private NetworkUser, private NodeHost {
   void OnEnded(size_t node) override;
   void OnView(size_t node, const replication::ClusterView& view) override;
   void OnExecution(size_t node, const Execution& execution) override;
+  void BeforeCommit(Port port) override;
   void AfterTurn(Port port) override;
   RequestListener* listener() override { return listener_; }
   void OnLog(size_t node, const std::string& text) override;

@@ -120,8 +120,6 @@ Options WithChunksForKinds(Options options) {
                           .run_chunks = 1 + options.seed % 3,
                           .patched_bytes_min = 21,
                           .whole_bytes_min = 32};
-  // The checkers take a turn's events from the backlog, and with W = 1 only its size keeps them there.
-  if (options.w == 1) options.shard.backlog_bytes_max += 64 << 10;
   return options;
 }
 

@@ -26,6 +26,11 @@ TEST(SeedsTest, EveryPromiseIsKeptUnderDrawnFaults) {
   RunSeeds(1, 300);
 }
 
+// Regression in the checkers: with W = 1, a tiny backlog dropped an event before they had seen it.
+TEST(SeedsTest, EventThatLeavesTheBacklogInItsOwnTurnIsKnownToTheCheckers) {
+  RunSeeds(71543, 71543);
+}
+
 TEST(SeedsTest, EveryPromiseIsKeptUnderAllFaultsTogether) {
   RunSeeds(301, 400, &AllFaults());
 }

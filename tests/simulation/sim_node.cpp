@@ -18,7 +18,11 @@ SimNode::SimNode(size_t index, NodeId id, const Options& options, Scheduler* sch
       disk_(storage::MemoryDatabase::SyncMode::kManual),
       clock_(scheduler),
       log_(server::Log::To([this](std::string_view line) { host_.OnLog(index_, std::string(line)); },
-                           server::LogLevel::kNotice)) {}
+                           server::LogLevel::kNotice)) {
+  disk_.WatchCommits([this] {
+    if (loop_ending_turn_) host_.BeforeCommit({index_, *loop_ending_turn_});
+  });
+}
 
 SimNode::~SimNode() {
   EndProcess();
@@ -121,7 +125,7 @@ void SimNode::RunQuietly(size_t index, std::function<void()> input) {
 void SimNode::Take(Input input) {
   if (!up() || input.loop >= loops()) return;
   if (paused_) return postponed_.push_back(std::move(input));
-  ORRERY_CHECK(!is_ending_turn_);
+  ORRERY_CHECK(!loop_ending_turn_);
   is_quiet_ = input.quiet;
   input.task();
   SimLoop& taker = machine().loop(input.loop);
@@ -147,9 +151,10 @@ void SimNode::PlanTurnEnd(size_t index) {
 
 void SimNode::EndTurn(size_t index) {
   is_quiet_ = std::exchange(machine().loop(index).turn_is_quiet, true);
-  is_ending_turn_ = true;
+  loop_ending_turn_ = index;
   machine().loop(index).EndTurn();
-  is_ending_turn_ = is_quiet_ = false;
+  loop_ending_turn_.reset();
+  is_quiet_ = false;
   PlanSync();
   host_.AfterTurn({index_, index});
   for (const auto& task : std::exchange(after_turn_, {})) task();

@@ -33,6 +33,7 @@ class NodeHost {
   virtual void OnEnded(size_t node) = 0;
   virtual void OnView(size_t node, const replication::ClusterView& view) = 0;
   virtual void OnExecution(size_t node, const Execution& execution) = 0;
+  virtual void BeforeCommit(Port port) = 0;
   virtual void AfterTurn(Port port) = 0;
   virtual RequestListener* listener() = 0;
   virtual void OnLog(size_t node, const std::string& text) = 0;
@@ -167,7 +168,7 @@ class SimNode {
   uint64_t read_delay_us_ = 0;
   bool syncs_stalled_ = false;  ///< the machine's state; survives restarts
   bool is_quiet_ = false;
-  bool is_ending_turn_ = false;
+  std::optional<size_t> loop_ending_turn_;
 };
 
 }  // namespace orrery::simulation

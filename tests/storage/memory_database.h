@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "orrery/base/status.h"
 #include "orrery/storage/row_store.h"
@@ -59,6 +60,8 @@ class MemoryDatabase {
 
   /// Makes every commit and sync fail with this error, until it is called with Status::Ok().
   void FailWrites(Status error);
+  /// The function is called before each commit.
+  void WatchCommits(std::function<void()> watcher) { commit_watcher_ = std::move(watcher); }
   /// See RowStore::IsBehind.
   void SetBehind(bool is_behind) { is_behind_ = is_behind; }
   bool takes_writes() const { return write_error_.ok(); }
@@ -88,6 +91,7 @@ class MemoryDatabase {
   std::unique_ptr<MemoryTables> tables_;
   const SyncMode sync_mode_;
   Status write_error_;
+  std::function<void()> commit_watcher_;
   std::deque<SyncRequest> sync_requests_;
   uint64_t last_sync_request_ = 0;
   size_t open_stores_ = 0;

@@ -117,6 +117,7 @@ std::unique_ptr<Snapshot> MemoryRowStore::SnapshotCommitted() const {
 }
 
 Status MemoryRowStore::Write(const PendingBatch& batch, Durability durability) {
+  if (database_->commit_watcher_) database_->commit_watcher_();
   if (!database_->write_error_.ok()) return database_->write_error_;
   MemoryTables& tables = *database_->tables_;
   if (!batch.empty()) tables.Apply(batch);
