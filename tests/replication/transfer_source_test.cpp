@@ -30,9 +30,15 @@ class TransferSourceTest : public testing::Test, private runtime::Transport {
     net_.clock.Advance(100'000);
     context_.pace.Tick(net_.clock.MonotonicUs(), true);
     source_.Tick(net_.clock.MonotonicUs());
+    EndTurn();
+    EndTurn();  // after the sync
+  }
+  void EndTurn() {
+    for (const SlotId slot : book_.TakeSynced()) source_.OnPrepared(slot);
     coordinator_.BeforeCommit();
     source_.BeforeCommit();
     coordinator_.AfterCommit();
+    book_.AfterCommit();
     source_.AfterCommit();
   }
 
@@ -41,7 +47,7 @@ class TransferSourceTest : public testing::Test, private runtime::Transport {
   causality::HybridClock hybrid_{300'000};
   Outbox outbox_{this};
   Coordinator coordinator_{&context_, &net_.node(1).catch_up, &net_.node(1).hints};
-  OwnershipSync book_{&context_, nullptr};
+  OwnershipSync book_{&context_, nullptr, [](const auto& done) { done(Status::Ok()); }};
   TransferSource source_{&context_, &net_.node(1).catch_up, &coordinator_, &book_};
   std::vector<std::string> frames_;
   /// A slot that node 1 must leave: it gives away its own placement and two new ones.

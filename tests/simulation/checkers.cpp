@@ -158,6 +158,14 @@ void Checkers::CheckPlacements(size_t node, SlotId slot, const SlotClock& clock)
   }
 }
 
+// Like any home, a source loses its unsynced events in a power failure.
+void Checkers::LowerPromises(size_t node, SlotId slot, const causality::VersionVector& kept) {
+  for (auto& [placement, promise] : given_placements_) {
+    if (std::get<0>(placement) == slot && promise.source == cluster_.node(node).id() && promise.clock)
+      promise.clock->Meet(kept);
+  }
+}
+
 // A node may drop a slot only if enough other nodes are responsible for its events.
 void Checkers::CheckDrop(size_t node, SlotId slot, const SlotClock& had) {
   copies_.RestartedWithClock(node, slot, {});
@@ -292,6 +300,7 @@ void Checkers::AfterStart(size_t node) {
     const SlotReplica* replica = cluster_.node(node).ShardOf(slot).slots().Find(slot);
     const SlotClock clock = replica == nullptr ? SlotClock() : replica->clock();
     copies_.RestartedWithClock(node, slot, history_.Applied(slot, clock));
+    LowerPromises(node, slot, history_.Applied(slot, clock));
     if (replica != nullptr) CheckReplica(node, slot, *replica);
   }
   std::vector<std::set<std::pair<SlotId, Dot>>> hints;

@@ -98,6 +98,7 @@ class Checkers final : public ClusterWatcher {
   bool MayLoseWrites() const;
   size_t CopiesNeeded(const Execution& execution) const;
   void CheckPlacements(size_t node, SlotId slot, const causality::SlotClock& clock);
+  void LowerPromises(size_t node, SlotId slot, const causality::VersionVector& kept);
   void CheckDrop(size_t node, SlotId slot, const causality::SlotClock& had);
   void CheckReplica(size_t node, SlotId slot, const replication::SlotReplica& replica);
   void NoteDamage(size_t node, SlotId slot, const replication::SlotReplica& replica);

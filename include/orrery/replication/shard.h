@@ -117,8 +117,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   /// other event soon.
   bool has_work() const {
     return router_.has_ended() || transactions_.has_work() || bus_.has_output() ||
-           (!failed_ &&
-            (coordinator_.has_work() || catch_up_.has_work() || evictor_.has_work() || syncer_.has_work()));
+           (!failed_ && (coordinator_.has_work() || catch_up_.has_work() || evictor_.has_work() ||
+                         syncer_.has_work() || ownership_sync_.has_work()));
   }
 
   /// For tests: whether expired rows are purged.
@@ -192,7 +192,8 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void OnHintWant(NodeId from, const HintWantMessage& want);
   void PlanPlacements(SlotId slot);
   void PlanAllPlacements();
-  void OnPlacementsWritten();
+  void AdvanceTransfers();
+  void AnnouncePlacements();
   void Deliver(NodeId from, Message* message);
   void DeliverToEveryLoop(NodeId from, Message* message);
   size_t LoopOf(const Message& message) const;

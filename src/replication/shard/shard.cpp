@@ -83,7 +83,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       survey_(&context_, &catch_up_, &hints_, parts.observer, parts.messenger),
       copies_(&context_, &hints_),
       pruner_(&context_, &hints_, &coordinator_),
-      ownership_sync_(&context_, parts.messenger),
+      ownership_sync_(&context_, parts.messenger, std::bind_front(&Shard::Sync, this)),
       transfer_target_(&context_, &catch_up_, &hints_, &ownership_sync_),
       transfer_source_(&context_, &catch_up_, &coordinator_, &ownership_sync_),
       syncer_(&context_, std::bind_front(&Shard::OnSyncFailed, this)),
@@ -377,8 +377,16 @@ void Shard::OnPlacements(NodeId from, const OwnershipMessage& message) {
   }
 }
 
-// Our placement records are on disk, together with all that this node has of the slots.
-void Shard::OnPlacementsWritten() {
+void Shard::AdvanceTransfers() {
+  for (const SlotId slot : ownership_sync_.TakeSynced()) {
+    transfer_target_.OnAdvanced(slot);
+    transfer_source_.OnPrepared(slot);
+  }
+  transfer_target_.BeforeCommit();
+  transfer_source_.BeforeCommit();
+}
+
+void Shard::AnnouncePlacements() {
   for (const SlotId slot : ownership_sync_.AfterCommit()) {
     OnPlacementsChanged(slot);
     if (!context_.InService(slot)) continue;

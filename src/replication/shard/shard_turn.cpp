@@ -18,8 +18,7 @@ void Shard::EndTurn() {
   catch_up_.TakeWaitingEvents();
   evictor_.BeforeCommit();
   coordinator_.BeforeCommit();
-  transfer_target_.BeforeCommit();
-  transfer_source_.BeforeCommit();
+  AdvanceTransfers();
   catch_up_.ApplyNextSlice();
   catch_up_.FlushAcks();
   hints_.FlushAcks();
@@ -32,7 +31,7 @@ void Shard::EndTurn() {
   FlushBus();
   coordinator_.AfterCommit();
   router_.AfterCommit(touched_);
-  OnPlacementsWritten();
+  AnnouncePlacements();
   catch_up_.AfterCommit();
   survey_.AfterCommit();
   copies_.AfterCommit();
@@ -74,8 +73,7 @@ void Shard::FlushDurable() {
 
 void Shard::CommitTurn() {
   slots_.SaveTouched(&touched_);
-  const bool to_disk = std::exchange(sync_turn_, false) || ownership_sync_.needs_sync() ||
-                       context_.options.sync == SyncPolicy::kAlways;
+  const bool to_disk = std::exchange(sync_turn_, false) || context_.options.sync == SyncPolicy::kAlways;
   if (!context_.store->HasPending()) return;
   context_.work.Add(context_.work.turn_bytes());
   const auto durability = to_disk ? storage::Durability::kDisk : storage::Durability::kMemory;

@@ -138,6 +138,13 @@ size_t OwnershipTable::InServiceCount(SlotId slot) const {
   return static_cast<size_t>(std::count(in_service.begin(), in_service.end(), true));
 }
 
+std::optional<uint8_t> OwnershipTable::PendingIndexOf(SlotId slot, NodeId node) const {
+  for (const PlacementRecord& record : slots_[slot].records) {
+    if (record.placement.owner == node && !record.placement.in_service) return record.index;
+  }
+  return std::nullopt;
+}
+
 uint8_t OwnershipTable::PlacementsEnd(SlotId slot) const {
   const auto& records = slots_[slot].records;
   const size_t recorded = records.empty() ? 0 : records.back().index + size_t{1};

@@ -84,6 +84,8 @@ class OwnershipTable {
   }
   /// Whether a placement of the slot is not in service yet.
   bool HasPending(SlotId slot) const { return InServiceCount(slot) < PlacementCount(slot); }
+  /// The first placement of the node that is not in service. The node may own another one that is.
+  std::optional<uint8_t> PendingIndexOf(SlotId slot, NodeId node) const;
   /// One more than the highest index of a placement with an owner.
   uint8_t PlacementsEnd(SlotId slot) const;
   Placement PlacementAt(SlotId slot, uint8_t index) const;

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <string>
 
+#include "orrery/base/check.h"
 #include "orrery/base/marks.h"
 
 namespace orrery::replication {
@@ -50,23 +51,19 @@ bool OwnershipSync::Merge(const PlacementRecord& record) {
   return true;
 }
 
-void OwnershipSync::Record(const PlacementRecord& record) {
-  if (!Merge(record)) return;
+void OwnershipSync::Store(const PlacementRecord& record) {
   std::string bytes;
   Encoder out(&bytes);
   EncodePlacementRecord(record, &out);
   context_.store->Put(storage::Table::kNode, KeyOf(record), bytes);
-  written_.push_back(record);
 }
 
 std::vector<SlotId> OwnershipSync::Learn(const std::vector<PlacementRecord>& records) {
   std::vector<SlotId> changed;
   for (const PlacementRecord& record : records) {
     if (!Merge(record) || !context_.Owns(record.slot)) continue;
-    std::string bytes;
-    Encoder out(&bytes);
-    EncodePlacementRecord(record, &out);
-    context_.store->Put(storage::Table::kNode, KeyOf(record), bytes);
+    const auto prepared = prepared_.find(record.slot);
+    if (prepared == prepared_.end() || prepared->second.record.index != record.index) Store(record);
     changed.push_back(record.slot);
   }
   std::sort(changed.begin(), changed.end());
@@ -74,11 +71,58 @@ std::vector<SlotId> OwnershipSync::Learn(const std::vector<PlacementRecord>& rec
   return changed;
 }
 
+// ---- our own records ----
+
+bool OwnershipSync::Prepare(const PlacementRecord& record) {
+  const auto known = prepared_.find(record.slot);
+  if (known != prepared_.end() && known->second.record == record) return known->second.sync <= syncs_taken_;
+  Withdraw(record.slot);
+  Store(record);
+  prepared_[record.slot] = {record, syncs_begun_ + 1};
+  needs_sync_ = true;
+  return false;
+}
+
+void OwnershipSync::Withdraw(SlotId slot) {
+  const auto prepared = prepared_.extract(slot);
+  if (!prepared || ORRERY_MUTATION("withdrawn-placements-stay-on-disk")) return;
+  ORRERY_MARK("a prepared placement is withdrawn");
+  PlacementRecord record = prepared.mapped().record;
+  record.placement = context_.placements.PlacementAt(slot, record.index);
+  record.placement.version == 0 ? context_.store->Delete(storage::Table::kNode, KeyOf(record))
+                                : Store(record);
+}
+
+void OwnershipSync::Enact(SlotId slot) {
+  const auto prepared = prepared_.extract(slot);
+  ORRERY_CHECK(prepared && prepared.mapped().sync <= syncs_taken_);
+  if (Merge(prepared.mapped().record)) enacted_.push_back(prepared.mapped().record);
+}
+
+void OwnershipSync::SyncPrepared() {
+  const uint64_t sync = ++syncs_begun_;
+  if (ORRERY_MUTATION("placements-enacted-before-the-sync")) syncs_ended_ = sync;
+  sync_([this, sync](const Status& status) {
+    if (status.ok()) syncs_ended_ = std::max(syncs_ended_, sync);
+  });
+}
+
+std::vector<SlotId> OwnershipSync::TakeSynced() {
+  std::vector<SlotId> slots;
+  if (!has_work()) return slots;
+  for (const auto& [slot, prepared] : prepared_) {
+    if (prepared.sync > syncs_taken_ && prepared.sync <= syncs_ended_) slots.push_back(slot);
+  }
+  syncs_taken_ = syncs_ended_;
+  return slots;
+}
+
 std::vector<SlotId> OwnershipSync::AfterCommit() {
+  if (std::exchange(needs_sync_, false)) SyncPrepared();
   std::vector<SlotId> changed;
-  if (written_.empty()) return changed;
-  for (const PlacementRecord& record : written_) changed.push_back(record.slot);
-  const OwnershipMessage message{std::exchange(written_, {})};
+  if (enacted_.empty()) return changed;
+  for (const PlacementRecord& record : enacted_) changed.push_back(record.slot);
+  const OwnershipMessage message{std::exchange(enacted_, {})};
   for (const NodeId peer : context_.linked) context_.outbox->SendDurable(peer, message);
   for (size_t loop = 0; loop < context_.options.loop_count; ++loop) {
     if (loop != context_.options.loop_index) messenger_->PostMessage(loop, context_.self.node, message);

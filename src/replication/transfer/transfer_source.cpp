@@ -48,7 +48,7 @@ std::optional<TransferAskMessage> TransferSource::Answer(NodeId from, const Tran
     context_.TellPlacements(from, slot);
     return std::nullopt;
   }
-  if (drains_.contains(slot) || catch_up_.Merging(slot)) return std::nullopt;
+  if (handovers_.contains(slot) || catch_up_.Merging(slot)) return std::nullopt;
   const Distance distance = DistanceOf(from, ask);
   if (distance == Distance::kOnItsWay) {
     ORRERY_MARK("a placement of a busy slot waits for what its target lacks");
@@ -57,15 +57,30 @@ std::optional<TransferAskMessage> TransferSource::Answer(NodeId from, const Tran
     return later;
   }
   if (distance == Distance::kFar) return std::nullopt;
-  const bool keeps = KeepsAPlacement(slot, ask.index);
-  drains_[slot] = {ask, from, keeps, context_.clock->MonotonicUs() + kDrainUs};
-  if (!keeps) context_.draining.Insert(slot);
+  handovers_[slot] = {ask, from, KeepsAPlacement(slot, ask.index)};
+  ownership_.Prepare({slot, ask.index, {ask.version + 1, from, false, context_.self.node}});
   return std::nullopt;
+}
+
+// The sync may have taken long.
+void TransferSource::OnPrepared(SlotId slot) {
+  const auto it = handovers_.find(slot);
+  if (it == handovers_.end()) return;
+  Handover& handover = it->second;
+  const bool is_still_near = context_.linked.contains(handover.target) &&
+                             !context_.slots->At(slot).is_aside() && !catch_up_.Merging(slot) &&
+                             DistanceOf(handover.target, handover.ask) != Distance::kFar;
+  if (!is_still_near) return Cancel(slot);
+  handover.drains_until_us = context_.clock->MonotonicUs() + kDrainUs;
+  if (!handover.keeps_a_placement) context_.draining.Insert(slot);
 }
 
 // Whether the handover is right in our view, too.
 bool TransferSource::Agrees(SlotId slot, NodeId target, const TransferAskMessage& ask) const {
   if (!context_.InService(slot) || context_.placements.HasPending(slot)) return false;
+  // Two sources may have chosen us at once. A slot has only one prepared record, so we finish taking first.
+  if (context_.placements.PendingIndexOf(slot, context_.self.node) && !ORRERY_MUTATION("given-while-taking"))
+    return false;
   const auto handovers = PlanTransfers(context_.placements, slot, context_.view->ring->Homes(slot));
   return std::any_of(handovers.begin(), handovers.end(), [&](const PlannedTransfer& h) {
     return h.index == ask.index && h.version == ask.version && h.source == context_.self.node &&
@@ -94,41 +109,44 @@ bool TransferSource::KeepsAPlacement(SlotId slot, uint8_t index) const {
   return false;
 }
 
-void TransferSource::CancelDrain(SlotId slot) {
-  if (drains_.erase(slot) == 0) return;
+void TransferSource::Cancel(SlotId slot) {
+  ORRERY_MARK("a placement was not given after all");
+  handovers_.erase(slot);
+  ownership_.Withdraw(slot);
   context_.draining.Erase(slot);
   coordinator_.Revisit(slot);
 }
 
 void TransferSource::BeforeCommit() {
-  const uint64_t now_us = drains_.empty() ? 0 : context_.clock->MonotonicUs();
-  for (auto it = drains_.begin(); it != drains_.end();) {
-    const auto& [slot, drain] = *it;
-    if (!Agrees(slot, drain.target, drain.ask) || now_us > drain.until_us) {
-      ORRERY_MARK("a placement was not given after all");
-      const SlotId stopped = (it++)->first;
-      CancelDrain(stopped);
-      continue;
+  const uint64_t now_us = handovers_.empty() ? 0 : context_.clock->MonotonicUs();
+  for (auto next = handovers_.begin(); next != handovers_.end();) {
+    const auto& [slot, handover] = *next++;
+    if (!handover.drains_until_us) continue;
+    if (now_us > *handover.drains_until_us) {
+      Cancel(slot);
+    } else if (!IsInUse(slot, handover) || ORRERY_MUTATION("ownership-given-while-commands-run")) {
+      Give(slot, handover);
     }
-    // A hold can go on if we stay the coordinator. A busy slot may never be without one.
-    const bool stays_coordinator = drain.keeps_a_placement && drain.ask.index != 0;
-    const bool is_in_use =
-        (!stays_coordinator && (coordinator_.holds().IsHeld(slot) || context_.IsPaused(slot))) ||
-        (!drain.keeps_a_placement && !coordinator_.IsIdle(slot));
-    if (is_in_use && !ORRERY_MUTATION("ownership-given-while-commands-run")) {
-      ++it;
-      continue;
-    }
-    const uint64_t version = drain.ask.version + 1;
-    catch_up_.SendMissing(drain.target, slot, drain.ask.clock);
-    // A target that no longer wants the slot drops these events, because they arrive before the placement.
-    catch_up_.ForgetSent(drain.target, slot);
-    ownership_.Record({slot, drain.ask.index, {version, drain.target, false, context_.self.node}});
-    given_.push_back({drain.target, {slot, drain.ask.index, version, context_.slots->At(slot).clock()}});
-    ++context_.stats.placements_given;
-    context_.draining.Erase(slot);
-    it = drains_.erase(it);
   }
+}
+
+// A hold can go on if we stay the coordinator. A busy slot may never be without one.
+bool TransferSource::IsInUse(SlotId slot, const Handover& handover) const {
+  const bool stays_coordinator = handover.keeps_a_placement && handover.ask.index != 0;
+  return (!stays_coordinator && (coordinator_.holds().IsHeld(slot) || context_.IsPaused(slot))) ||
+         (!handover.keeps_a_placement && !coordinator_.IsIdle(slot));
+}
+
+void TransferSource::Give(SlotId slot, const Handover& handover) {
+  const TransferAskMessage& ask = handover.ask;
+  catch_up_.SendMissing(handover.target, slot, ask.clock);
+  // A target that no longer wants the slot drops these events, because they arrive before the placement.
+  catch_up_.ForgetSent(handover.target, slot);
+  ownership_.Enact(slot);
+  given_.push_back({handover.target, {slot, ask.index, ask.version + 1, context_.slots->At(slot).clock()}});
+  ++context_.stats.placements_given;
+  context_.draining.Erase(slot);
+  handovers_.erase(slot);
 }
 
 // OwnershipSync has already sent the records.
@@ -137,7 +155,8 @@ void TransferSource::AfterCommit() {
   given_.clear();
 }
 
-// We add no events after giving a placement away, so our clock is still the final one.
+// We add no events after giving a placement away, so our clock still covers all that we have acknowledged,
+// except what a power failure has cost us.
 void TransferSource::SendGiven(NodeId target, SlotId slot, uint8_t index, uint64_t version) {
   ORRERY_MARK("a placement that was given is asked for again");
   context_.outbox->SendDurable(target, OwnershipMessage{context_.placements.RecordsOf(slot)});
@@ -148,6 +167,9 @@ void TransferSource::SendGiven(NodeId target, SlotId slot, uint8_t index, uint64
 // ---- leftover rows ----
 
 void TransferSource::PlanGiving(SlotId slot) {
+  if (const auto it = handovers_.find(slot);
+      it != handovers_.end() && !Agrees(slot, it->second.target, it->second.ask))
+    Cancel(slot);
   to_give_.Erase(slot);
   if (!context_.IsHome(slot)) return;
   for (const PlannedTransfer& handover :

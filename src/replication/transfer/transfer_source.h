@@ -33,6 +33,8 @@ class TransferSource {
   }
   /// A home has answered our HintOffer with its committed and synced clocks.
   void OnWant(NodeId from, const HintWantMessage& want);
+  /// The slot's prepared record is on disk.
+  void OnPrepared(SlotId slot);
   void Tick(uint64_t now_us);
   /// Gives away the placements of drained slots. This commit fixes our final clock.
   void BeforeCommit();
@@ -49,11 +51,12 @@ class TransferSource {
     NodeId from;
     TransferAskMessage message;
   };
-  struct Drain {
+  /// Its record is prepared first, while the slot serves as usual. Then the slot's commands drain.
+  struct Handover {
     TransferAskMessage ask;
     NodeId target;
     bool keeps_a_placement = false;  ///< we stay a home of the slot
-    uint64_t until_us = 0;
+    std::optional<uint64_t> drains_until_us = std::nullopt;
   };
   enum class Distance : uint8_t {
     kNear,
@@ -72,7 +75,9 @@ class TransferSource {
   Distance DistanceOf(NodeId target, const TransferAskMessage& ask);
   bool KeepsAPlacement(SlotId slot, uint8_t index) const;
   void SendGiven(NodeId target, SlotId slot, uint8_t index, uint64_t version);
-  void CancelDrain(SlotId slot);
+  bool IsInUse(SlotId slot, const Handover& handover) const;
+  void Give(SlotId slot, const Handover& handover);
+  void Cancel(SlotId slot);
   void Drop(SlotId slot);
 
   ShardContext& context_;
@@ -82,7 +87,7 @@ class TransferSource {
   /// Keyed by placement, so that two targets in the same slot cannot keep displacing each other.
   std::map<PlacementId, Ask> asks_;
   PlacementId next_ask_{};  ///< where the next tick resumes
-  std::map<SlotId, Drain> drains_;
+  std::map<SlotId, Handover> handovers_;
   SlotSet to_give_;
   std::vector<Given> given_;                      ///< in this turn
   std::map<SlotId, std::set<NodeId>> leftovers_;  ///< and the homes that have synced all their events

@@ -14,6 +14,9 @@ namespace {
 constexpr size_t kUnderWayMax = 512;
 // Unanswered requests are repeated after this time.
 constexpr uint64_t kAgainUs = 500'000;
+// After a power failure, the source may lack events of the last clock that it has reported. So we ask for
+// that clock again if we cannot reach it in this time.
+constexpr uint64_t kLastClockUs = 2'000'000;
 
 }  // namespace
 
@@ -43,18 +46,14 @@ void TransferTarget::Plan(SlotId slot) {
 
 // Returns whether we own a placement that is not in service yet, and resumes its transfer.
 bool TransferTarget::PlanOwn(SlotId slot) {
-  if (!context_.placements.HasRecords(slot)) return false;
-  for (uint8_t index = 0; index < context_.placements.PlacementsEnd(slot); ++index) {
-    const Placement placement = context_.placements.PlacementAt(slot, index);
-    if (placement.owner != context_.self.node || placement.in_service) continue;
-    const PlannedTransfer handover{index, placement.version, placement.source, context_.self.node, false};
-    const auto known = transfers_.find(slot);
-    if (known == transfers_.end() || !known->second.is_ours || known->second.handover != handover) {
-      Begin(slot, handover, true);
-    }
-    return true;
-  }
-  return false;
+  const auto index = context_.placements.PendingIndexOf(slot, context_.self.node);
+  if (!index) return false;
+  const Placement placement = context_.placements.PlacementAt(slot, *index);
+  const PlannedTransfer handover{*index, placement.version, placement.source, context_.self.node, false};
+  const auto known = transfers_.find(slot);
+  if (known == transfers_.end() || !known->second.is_ours || known->second.handover != handover)
+    Begin(slot, handover, true);
+  return true;
 }
 
 void TransferTarget::Cancel(SlotId slot) {
@@ -65,12 +64,13 @@ void TransferTarget::Cancel(SlotId slot) {
 }
 
 void TransferTarget::Forget(SlotId slot) {
-  transfers_.erase(slot);
+  if (transfers_.erase(slot) > 0) ownership_.Withdraw(slot);
   // A transfer that is put off still takes the rows that are on their way.
   if (!context_.taking.Contains(slot)) context_.transferring.Erase(slot);
 }
 
 void TransferTarget::Begin(SlotId slot, const PlannedTransfer& handover, bool is_ours) {
+  if (transfers_.contains(slot)) ownership_.Withdraw(slot);
   context_.transferring.Insert(slot);
   Transfer& transfer = transfers_[slot] = Transfer{};
   transfer.handover = handover;
@@ -122,9 +122,10 @@ void TransferTarget::Push(SlotId slot, Transfer* transfer, uint64_t now_us) {
   if (IsClaim(*transfer)) return PushClaim(slot, transfer);
   const PlannedTransfer& handover = transfer->handover;
   if (transfer->last) {
-    if (!ClockOf(slot).CoversEveryDotOf(*transfer->last)) catch_up_.AskFor(handover.source, slot);
     checks_.Insert(slot);
-    return;
+    if (ClockOf(slot).CoversEveryDotOf(*transfer->last)) return;
+    catch_up_.AskFor(handover.source, slot);
+    if (now_us < transfer->last_until_us || ORRERY_MUTATION("last-clock-never-asked-for-again")) return;
   }
   if (catch_up_.Merging(slot)) return;
   const uint64_t version = transfer->is_ours ? handover.version - 1 : handover.version;
@@ -139,8 +140,10 @@ void TransferTarget::OnGiven(NodeId from, const TransferGrantMessage& message) {
   const bool fits = transfer.handover.index == message.index &&
                     transfer.handover.version == message.version && transfer.handover.source == from;
   if (!fits) return;
+  const uint64_t now_us = context_.clock->MonotonicUs();
   transfer.last = message.clock;
-  Push(message.slot, &transfer, context_.clock->MonotonicUs());
+  transfer.last_until_us = now_us + kLastClockUs;
+  Push(message.slot, &transfer, now_us);
 }
 
 void TransferTarget::OnAdvanced(SlotId slot) {
@@ -150,6 +153,7 @@ void TransferTarget::OnAdvanced(SlotId slot) {
 void TransferTarget::OnSlotReset(SlotId slot) {
   const auto it = transfers_.find(slot);
   if (it == transfers_.end()) return;
+  ownership_.Withdraw(slot);
   it->second.homes_covered.clear();
   it->second.hints_covered.clear();
 }
@@ -240,13 +244,14 @@ void TransferTarget::BeforeCommit() {
     if (transfer.next_us == 0) Push(slot, &transfer, context_.clock->MonotonicUs());
     if (!IsReady(slot, transfer)) continue;
     const bool claims = IsClaim(transfer);
-    if (claims) ORRERY_MARK("the placement of a removed node is claimed");
     const uint64_t version = transfer.handover.version + (transfer.is_ours ? 0 : 1);
+    const Placement placement{version, context_.self.node, true,
+                              claims ? NodeId{} : transfer.handover.source};
+    if (!ownership_.Prepare({slot, transfer.handover.index, placement})) continue;
+    ownership_.Enact(slot);
+    if (claims) ORRERY_MARK("the placement of a removed node is claimed");
     ++context_.stats.placements_taken;
     context_.stats.placements_claimed += claims ? 1 : 0;
-    ownership_.Record({slot,
-                       transfer.handover.index,
-                       {version, context_.self.node, true, claims ? NodeId{} : transfer.handover.source}});
   }
 }
 

@@ -41,7 +41,7 @@ class TransferTarget {
   void OnWant(NodeId from, const HintWantMessage& want);
   /// A member's answer to our probe: its hints.
   void OnHints(NodeId from, const ProbeReplyMessage& reply);
-  /// The slot's clock moved.
+  /// The slot's clock moved, or its prepared record is on disk.
   void OnAdvanced(SlotId slot);
   /// The slot was emptied, so it no longer covers the clocks of other nodes.
   void OnSlotReset(SlotId slot);
@@ -50,7 +50,7 @@ class TransferTarget {
   void OnPeerUp(NodeId peer);
   void OnPeerDown(NodeId peer) { reach_.OnPeerDown(peer); }
   void Tick(uint64_t now_us);
-  /// Records the placements that enter service.
+  /// Prepares the records of complete transfers, and enacts those that are on disk.
   void BeforeCommit();
   /// Starts more transfers if there is room.
   void AfterCommit() {
@@ -69,6 +69,7 @@ class TransferTarget {
     PlannedTransfer handover;
     bool is_ours = false;                      ///< the placement is ours, but not in service yet
     std::optional<causality::SlotClock> last;  ///< covers every event that the source acknowledged
+    uint64_t last_until_us = 0;
     uint64_t next_us = 0;
     uint64_t first_probe = 0;        ///< of a claim; answers to this probe and later ones count
     std::set<NodeId> homes_covered;  ///< of a claim

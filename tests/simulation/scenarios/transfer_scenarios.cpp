@@ -269,15 +269,18 @@ TEST(TransferScenario, ClaimThatBeginsWithAHintedDeletionTrimsItsBacklogInTime) 
 }
 
 // The source leaves. The next owner of its placement crashes right after it became the owner, before it
-// learns that.
+// learns that. It loses the rows that it has copied.
 size_t StopTheTaker(Scenario* s, size_t transfer_source) {
+  const std::vector<size_t> takers = {s->away(0), s->away(1)};
+  for (const size_t taker : takers) s->cluster().node(taker).StallSyncs(true);
   s->cluster().Leave(transfer_source);
   SimNode& node = s->cluster().node(transfer_source);
   const replication::OwnershipTable& placements = node.ShardOf(s->slot()).context().placements;
   while (!placements.HasPending(s->slot()) && s->cluster().Step()) continue;
   const size_t transfer_target = s->cluster().IndexOf(placements.Owners(s->slot())[0]);
   EXPECT_NE(transfer_target, transfer_source);
-  s->cluster().CrashNode(transfer_target, SIZE_MAX, 1000);
+  s->cluster().CrashNode(transfer_target, 0, 1000);
+  for (const size_t taker : takers) s->cluster().node(taker).StallSyncs(false);
   return transfer_target;
 }
 
@@ -348,6 +351,7 @@ TEST(TransferScenario, RestartedTargetServesOnlyWithEverythingThatTheSourceHad) 
       s.cluster().SetBlocked(home, transfer_target, true);
       s.cluster().SetBlocked(transfer_target, home, true);
     }
+    s.cluster().network().SetSlow(transfer_target, transfer_source, 600'000);  // slower than a sync
     s.cluster().StartNode(transfer_target);
     s.RunFor(5'000'000);
     s.Isolate({transfer_target}, false);
