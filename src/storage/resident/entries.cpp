@@ -235,6 +235,12 @@ void Entries::Retire(Entry* entry) {
   table_.Erase(entry, HashEntry(entry->table(), entry->key()));
 }
 
+void Entries::PrefetchForRetiring(const Entry& entry) const {
+  table_.PrefetchBucket(HashEntry(entry.table(), entry.key()));
+  PrefetchBytes(entry.previous, sizeof(Link));
+  PrefetchBytes(entry.next, sizeof(Link));
+}
+
 bool Entries::RetireIfDoomed(Entry* entry) {
   const SlotId slot = LeadingSlot(entry->key());
   if (!entry->is_ordered || !may_have_doomed_.Has(slot)) return false;
@@ -320,9 +326,10 @@ void Entries::RefillDoomed() {
 
 // The newest come first.
 void Entries::FreeDoomed(size_t count_max) {
-  constexpr size_t kAhead = 8;
+  constexpr size_t kAhead = 6;
   for (; count_max > 0 && has_doomed(); --count_max) {
-    if (doomed_.size() > kAhead) PrefetchBytes(doomed_[doomed_.size() - kAhead], 2 * kCacheLineBytes);
+    if (doomed_.size() > 2 * kAhead) PrefetchBytes(doomed_[doomed_.size() - 2 * kAhead], 2 * kCacheLineBytes);
+    if (doomed_.size() > kAhead) PrefetchForRetiring(*doomed_[doomed_.size() - kAhead]);
     Entry* const entry = doomed_.back();
     doomed_.pop_back();
     if (entry->is_ordered) Retire(entry);

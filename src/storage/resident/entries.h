@@ -194,6 +194,7 @@ class Entries {
   void DoomWithTree(Order* order, Order::Position first, Order::Position last);
   void RefillDoomed();
   void Retire(Entry* entry);
+  void PrefetchForRetiring(const Entry& entry) const;
   bool RetireIfDoomed(Entry* entry);
   void Free(Entry* entry);
   bool IsPinned(const Entry* entry) const;
