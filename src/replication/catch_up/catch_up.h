@@ -205,6 +205,7 @@ class CatchUp {
   SlotSet large_values_;
   SlotSet hinted_;  ///< have got an event from a fallback since the last tick
   std::map<SlotId, WaitingEvents> waiting_;
+  size_t waiting_bytes_ = 0;  ///< of all slots
   std::map<SlotId, Merge> merges_;
   bool has_slice_failed_ = false;  ///< since the last tick
 };

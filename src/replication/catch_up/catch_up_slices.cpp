@@ -58,11 +58,16 @@ void CatchUp::KeepInLine(WaitingEvent event) {
   if (event.rows == 0) ORRERY_MARK("event waited for an occupied slot");
   const SlotId slot = event.message.event->slot;
   WaitingEvents& waiting = waiting_[slot];
-  waiting.bytes += WaitingBytesOf(*event.message.event);
+  const size_t bytes = WaitingBytesOf(*event.message.event);
+  waiting.bytes += bytes;
+  waiting_bytes_ += bytes;
   waiting.events.push_back(std::move(event));
   while (waiting_.contains(slot) && waiting_.at(slot).bytes > kWaitingBytesMax) {
-    if (!Vacate(slot)) return static_cast<void>(waiting_.erase(slot));  // catching up brings them again
-    TakeWaitingEvents(slot);
+    if (Vacate(slot)) {
+      TakeWaitingEvents(slot);
+    } else {
+      waiting_bytes_ -= waiting_.extract(slot).mapped().bytes;  // catching up brings them again
+    }
   }
 }
 
@@ -80,10 +85,12 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
   for (; !waiting.events.empty(); waiting.events.pop_front()) {
     if (context_.IsOccupied(slot)) return;
     const auto& [from, message, rows] = waiting.events.front();
-    const bool should_wait = !loader_.IsDone(rows) || share_.IsUsedUp(slot);
+    const bool should_wait = !loader_.IsDone(rows) || share_.PutsOff(slot, waiting_bytes_);
     if (should_wait && waiting.bytes <= kWaitingBytesMax) return;
     if (NeedsStoringAhead(*message.event) && !context_.slots->StoreAhead(message.event)) return;
-    waiting.bytes -= WaitingBytesOf(*message.event);
+    const size_t bytes = WaitingBytesOf(*message.event);
+    waiting.bytes -= bytes;
+    waiting_bytes_ -= bytes;
     TakeEvent(from, message);
     context_.slots->At(slot).DropStoredAhead();  // if it was not applied
   }

@@ -11,8 +11,9 @@
 namespace orrery::replication {
 
 /// Keeps a turn short when it meets a pipeline of *bulk* events, which have many steps but need no slices.
-/// Once these add up to a slice, a slot that applies one has used up its share, and its queue waits for the
-/// next turn. The Coordinator and CatchUp each have one, so that neither can starve the other.
+/// Once these add up to a slice, a slot that applies one has used up its share. Its queue then sits out the
+/// next turn, so that what has arrived meanwhile is answered before another bulk event. The Coordinator and
+/// CatchUp each have one, so that neither can starve the other.
 class TurnShare {
  public:
   explicit TurnShare(const ShardOptions* options) : options_(*options) {}
@@ -29,10 +30,20 @@ class TurnShare {
     used_up_.Insert(event.slot);
   }
   bool IsUsedUp(SlotId slot) const { return !used_up_.empty() && used_up_.Contains(slot); }
-  /// Returns the slots that had used up their share.
+  /// The same for events that wait in memory. A home that falls too far behind must take them, which slows
+  /// down their senders. waiting_bytes: of all slots.
+  bool PutsOff(SlotId slot, size_t waiting_bytes) const {
+    return IsUsedUp(slot) &&
+           (waiting_bytes <= options_.slices.put_off_bytes_max || ORRERY_MUTATION("bulk-events-pile-up"));
+  }
+  /// Whether slots wait for the end of another turn.
+  bool has_work() const { return !used_up_.empty(); }
+  /// Returns the slots that may go on.
   const std::vector<SlotId>& EndTurn() {
     bulk_steps_ = 0;
-    used_up_.TakeInto(&taken_);
+    taken_.clear();
+    is_sitting_out_ = !is_sitting_out_ && has_work() && !ORRERY_MUTATION("bulk-events-in-every-turn");
+    if (!is_sitting_out_) used_up_.TakeInto(&taken_);
     return taken_;
   }
 
@@ -40,6 +51,7 @@ class TurnShare {
   const ShardOptions& options_;
   size_t bulk_steps_ = 0;
   SlotSet used_up_;
+  bool is_sitting_out_ = false;
   std::vector<SlotId> taken_;
 };
 

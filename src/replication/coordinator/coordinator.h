@@ -139,7 +139,7 @@ class Coordinator final {
   const std::string& disk_error() const { return disk_error_; }
   bool has_work() const {
     return !to_visit_.empty() || completions_.has_finished() || !arrived_.empty() || guesser_.has_work() ||
-           (MayResume() && !context_.rests.is_resting());
+           share_.has_work() || (MayResume() && !context_.rests.is_resting());
   }
 
  private:

@@ -40,39 +40,60 @@ TEST_F(LongWorkScenario, OnlyACommandWithManyBreaksGoesOnAside) {
 
 class BulkScenario : public LongWorkScenario {
  protected:
-  static Options WithSmallShares() {
+  static Options WithSmallShares(size_t put_off_bytes_max) {
     Options options = WithTinySteps();
-    options.shard.slices = {.unsliced_max = 100, .slice = 2, .bulk_min = 2};
+    options.shard.slices = {
+        .unsliced_max = 100, .slice = 2, .bulk_min = 2, .put_off_bytes_max = put_off_bytes_max};
     options.shard.rows_between_breaks = 1000;
     options.kinds += "v";
     options.keys_per_slot = options.kinds.size();
     return options;
   }
 
-  BulkScenario() : LongWorkScenario(WithSmallShares()) {}
-  // Notes the most rows that one turn of the node adds.
-  void WatchTurns(size_t node) {
-    cluster().node(node).machine().loop(0).OnTurnEnd([this, node, before = uint64_t{0}]() mutable {
-      const uint64_t rows = ReplicaOf(node).row_count();
-      most_rows_ = std::max(most_rows_, rows - std::exchange(before, rows));
-    });
+  explicit BulkScenario(size_t put_off_bytes_max = SIZE_MAX)
+      : LongWorkScenario(WithSmallShares(put_off_bytes_max)) {}
+
+  // The small commands pile up behind the slices of a large one, and so do their events at a late home.
+  void RunPipeline() {
+    for (size_t node = 0; node < 3; ++node) WatchTurns(node);
+    cluster().node(home(2)).Pause();
+    Send(home(0), WithMembers("SADD", set_, kSlicedRows));
+    RunUntil([this] { return ReplicaOf(home(0)).is_unfinished(); });
+    for (int i = 0; i < 10; ++i)
+      Send(home(0), {"SADD", set_, "a" + std::to_string(i), "b" + std::to_string(i)});
+    RunUntil([this] { return ReplicaOf(home(1)).row_count() == kSlicedRows + 20; });
+    cluster().node(home(2)).Resume();
+    RunUntil([this] { return ReplicaOf(home(2)).row_count() == kSlicedRows + 20; });
   }
 
-  uint64_t most_rows_ = 0;
+  uint64_t most_rows_ = 0;  // that the small commands have added in two successive turns of a node
+
+ private:
+  static constexpr uint64_t kSlicedRows = 200;
+
+  void WatchTurns(size_t node) {
+    auto watch = [this, node, before = kSlicedRows, before_that = kSlicedRows]() mutable {
+      const uint64_t rows = std::max(ReplicaOf(node).row_count(), kSlicedRows);
+      most_rows_ = std::max(most_rows_, rows - std::exchange(before_that, std::exchange(before, rows)));
+    };
+    cluster().node(node).machine().loop(0).OnTurnEnd(watch);
+  }
 };
 
-// The small commands pile up behind the slices of a large one, and so do their events at a late home.
-TEST_F(BulkScenario, EachTurnTakesOneEventOfAPipeline) {
-  for (size_t node = 0; node < 3; ++node) WatchTurns(node);
-  cluster().node(home(2)).Pause();
-  Send(home(0), WithMembers("SADD", set_, 200));
-  RunUntil([this] { return ReplicaOf(home(0)).is_unfinished(); });
-  for (int i = 0; i < 10; ++i)
-    Send(home(0), {"SADD", set_, "a" + std::to_string(i), "b" + std::to_string(i)});
-  RunUntil([this] { return ReplicaOf(home(1)).row_count() == 220; });
-  cluster().node(home(2)).Resume();
-  RunUntil([this] { return ReplicaOf(home(2)).row_count() == 220; });
+TEST_F(BulkScenario, EveryOtherTurnTakesOneEventOfAPipeline) {
+  RunPipeline();
   EXPECT_EQ(most_rows_, 2U);
+  Settle();
+}
+
+class LaggingHomeScenario : public BulkScenario {
+ protected:
+  LaggingHomeScenario() : BulkScenario(1) {}
+};
+
+TEST_F(LaggingHomeScenario, TakesAllEventsThatExceedItsMemory) {
+  RunPipeline();
+  EXPECT_EQ(most_rows_, 20U);
   Settle();
 }
 
