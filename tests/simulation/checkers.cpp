@@ -144,7 +144,8 @@ void Checkers::CheckPlacements(size_t node, SlotId slot, const SlotClock& clock)
     const replication::Placement placement = placements.PlacementAt(slot, index);
     const GivenPlacement key{slot, index, placement.version, placement.owner};
     if (placement.source == self && !placement.in_service) {
-      given_placements_.try_emplace(key, Promise{self, history_.Applied(slot, clock)});
+      given_placements_.try_emplace(
+          key, Promise{self, cluster_.node(node).power_failures(), history_.Applied(slot, clock)});
     }
     if (placement.owner != self || !placement.in_service) continue;
     const auto given = given_placements_.find(key);
@@ -161,8 +162,10 @@ void Checkers::CheckPlacements(size_t node, SlotId slot, const SlotClock& clock)
 // Like any home, a source loses its unsynced events in a power failure.
 void Checkers::LowerPromises(size_t node, SlotId slot, const causality::VersionVector& kept) {
   for (auto& [placement, promise] : given_placements_) {
-    if (std::get<0>(placement) == slot && promise.source == cluster_.node(node).id() && promise.clock)
-      promise.clock->Meet(kept);
+    if (std::get<0>(placement) != slot || promise.source != cluster_.node(node).id() || !promise.clock)
+      continue;
+    const uint64_t failures = cluster_.node(node).power_failures();
+    if (std::exchange(promise.power_failures, failures) != failures) promise.clock->Meet(kept);
   }
 }
 

@@ -81,6 +81,8 @@ class SimNode {
   uint64_t incarnation() const { return incarnation_; }
   causality::Actor actor() const { return {id_, incarnation_}; }
   uint64_t run() const { return run_; }
+  /// The number of crashes that have cost commits.
+  uint64_t power_failures() const { return power_failures_; }
   storage::MemoryDatabase& disk() { return disk_; }
   /// Makes walks find all rows again, on the disk and in memory.
   void StopSkipping();
@@ -161,6 +163,7 @@ class SimNode {
   std::map<NodeId, uint64_t> deaf_until_us_;
   std::deque<Input> postponed_;
   uint64_t run_ = 0;
+  uint64_t power_failures_ = 0;
   uint64_t incarnation_ = 0;
   uint64_t syncs_planned_ = 0;
   std::optional<uint32_t> weight_;

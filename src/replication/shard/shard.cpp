@@ -83,7 +83,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       survey_(&context_, &catch_up_, &hints_, parts.observer, parts.messenger),
       copies_(&context_, &hints_),
       pruner_(&context_, &hints_, &coordinator_),
-      ownership_sync_(&context_, parts.messenger, std::bind_front(&Shard::Sync, this)),
+      ownership_sync_(&context_, parts.messenger, std::bind_front(&SlotSyncer::SyncLog, &syncer_)),
       transfer_target_(&context_, &catch_up_, &hints_, &ownership_sync_),
       transfer_source_(&context_, &catch_up_, &coordinator_, &ownership_sync_),
       syncer_(&context_, std::bind_front(&Shard::OnSyncFailed, this)),
@@ -384,6 +384,7 @@ void Shard::AdvanceTransfers() {
   }
   transfer_target_.BeforeCommit();
   transfer_source_.BeforeCommit();
+  if (transfer_source_.needs_sync()) SyncTurn();
 }
 
 void Shard::AnnouncePlacements() {

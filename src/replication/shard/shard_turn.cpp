@@ -73,8 +73,9 @@ void Shard::FlushDurable() {
 
 void Shard::CommitTurn() {
   slots_.SaveTouched(&touched_);
-  const bool to_disk = std::exchange(sync_turn_, false) || context_.options.sync == SyncPolicy::kAlways;
-  if (!context_.store->HasPending()) return;
+  const bool must_sync = std::exchange(sync_turn_, false);
+  if (!must_sync && !context_.store->HasPending()) return;
+  const bool to_disk = must_sync || context_.options.sync == SyncPolicy::kAlways;
   context_.work.Add(context_.work.turn_bytes());
   const auto durability = to_disk ? storage::Durability::kDisk : storage::Durability::kMemory;
   Status status;

@@ -42,6 +42,14 @@ void SlotSyncer::SyncAll(Done done) {
   SyncStore(std::move(done));
 }
 
+void SlotSyncer::SyncLog(Done done) {
+  context_.store->SyncSoon([this, alive = alive_, done = std::move(done)](const Status& status) {
+    if (!*alive) return;
+    if (!status.ok()) on_failure_(status);
+    done(status);
+  });
+}
+
 // A slot that this turn has touched waits for the next sync, because its latest changes are not committed.
 void SlotSyncer::CopyClocks(size_t count_max) {
   for (; count_max > 0 && !uncopied_.empty(); --count_max, uncopied_.pop_back()) {
@@ -57,12 +65,10 @@ void SlotSyncer::CopyClocks(size_t count_max) {
 
 void SlotSyncer::SyncStore(Done done) {
   is_syncing_ = true;
-  context_.store->SyncSoon([this, alive = alive_,
-                            clocks = std::make_shared<Clocks>(std::exchange(copied_, {})),
-                            done = std::move(done)](const Status& status) {
-    if (!*alive) return;
+  SyncLog([this, clocks = std::make_shared<Clocks>(std::exchange(copied_, {})),
+           done = std::move(done)](const Status& status) {
     is_syncing_ = false;
-    status.ok() ? synced_.push_back(std::move(*clocks)) : on_failure_(status);
+    if (status.ok()) synced_.push_back(std::move(*clocks));
     MarkSlice();
     done(status);
   });

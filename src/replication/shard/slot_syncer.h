@@ -30,6 +30,8 @@ class SlotSyncer {
   void DoSlice();
   /// Makes all commits so far durable, then calls done.
   void SyncAll(Done done);
+  /// The same, but cheaper, because it leaves SlotReplica::synced as it is.
+  void SyncLog(Done done);
   /// No callback runs after this.
   void Stop() { *alive_ = false; }
 

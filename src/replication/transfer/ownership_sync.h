@@ -34,7 +34,7 @@ class OwnershipSync {
 
   /// Our own record must be on disk before it takes effect, whatever the policy of syncs is. This stores it,
   /// in place of any other that is prepared for the slot. Returns whether it is synced. Call this before the
-  /// turn's commit. A crash from now on may put the record into effect.
+  /// turn's commit. From now on, a restart may put the record into effect.
   bool Prepare(const PlacementRecord& record);
   /// Takes back the slot's prepared record, if there is one.
   void Withdraw(SlotId slot);

@@ -10,6 +10,8 @@ namespace {
 
 // The target may lack this many bytes when it gets the placement. Commands wait while they are sent.
 constexpr size_t kNearBytes = size_t{256} << 10;
+// A busy slot may get more than that in each tick. After so many ticks, waiting will not help.
+constexpr int kRoundsBehindMax = 20;
 // The longest time that new commands wait for running ones to drain.
 constexpr uint64_t kDrainUs = 300'000;
 constexpr uint64_t kOfferUs = 300'000;
@@ -24,55 +26,75 @@ void TransferSource::AnswerAsks() {
   while (!asks_.empty() && context_.pace.TryTake()) {
     auto it = asks_.lower_bound(next_ask_);
     if (it == asks_.end()) it = asks_.begin();
-    const Ask ask = std::move(it->second);
+    Ask ask = std::move(it->second);
     it = asks_.erase(it);
     next_ask_ = it == asks_.end() ? PlacementId{} : it->first;
-    if (auto later = Answer(ask.from, ask.message))
-      again[{ask.message.slot, ask.message.index}] = {ask.from, *later};
+    if (!Answer(&ask)) again[{ask.message.slot, ask.message.index}] = std::move(ask);
   }
   asks_.merge(again);
 }
 
-// If a handover now would pause clients for too long, returns the request to retry at the next tick.
-std::optional<TransferAskMessage> TransferSource::Answer(NodeId from, const TransferAskMessage& ask) {
+// Sends what the target lacks. Returns false if the ask must be answered again, because a handover now would
+// pause clients for too long.
+bool TransferSource::Answer(Ask* ask) {
+  TransferAskMessage& message = ask->message;
+  if (!MayBegin(ask->from, message)) return true;
+  const Distance distance = DistanceOf(ask->from, message);
+  if (distance == Distance::kFar) return true;
+  if (distance == Distance::kOnItsWay &&
+      (++ask->rounds_behind <= kRoundsBehindMax || ORRERY_MUTATION("busy-slots-never-given"))) {
+    ORRERY_MARK("a placement of a busy slot waits for what its target lacks");
+  } else if (TryToDrain(ask->from, message)) {
+    return true;
+  }
+  message.clock = context_.slots->At(message.slot).clock();
+  return false;
+}
+
+// If the target's view is behind ours, tells it what it has missed.
+bool TransferSource::MayBegin(NodeId from, const TransferAskMessage& ask) {
   const SlotId slot = ask.slot;
   const Placement placement = context_.placements.PlacementAt(slot, ask.index);
-  if (context_.slots->At(slot).is_aside()) return std::nullopt;
+  if (context_.slots->At(slot).is_aside() || !context_.linked.contains(from)) return false;
   const bool given_before = placement.version == ask.version + 1 && placement.owner == from &&
                             placement.source == context_.self.node;
   if (given_before) {
     SendGiven(from, slot, ask.index, placement.version);
-    return std::nullopt;
+    return false;
   }
   if (!Agrees(slot, from, ask)) {
     context_.TellPlacements(from, slot);
-    return std::nullopt;
+    return false;
   }
-  if (handovers_.contains(slot) || catch_up_.Merging(slot)) return std::nullopt;
-  const Distance distance = DistanceOf(from, ask);
-  if (distance == Distance::kOnItsWay) {
-    ORRERY_MARK("a placement of a busy slot waits for what its target lacks");
-    TransferAskMessage later = ask;
-    later.clock = context_.slots->At(slot).clock();
-    return later;
-  }
-  if (distance == Distance::kFar) return std::nullopt;
-  handovers_[slot] = {ask, from, KeepsAPlacement(slot, ask.index)};
-  ownership_.Prepare({slot, ask.index, {ask.version + 1, from, false, context_.self.node}});
-  return std::nullopt;
+  const auto begun = handovers_.find(slot);
+  const bool is_free =
+      begun == handovers_.end() || (begun->second.ask.index == ask.index && !begun->second.drains_until_us);
+  return is_free && !catch_up_.Merging(slot);
 }
 
-// The sync may have taken long.
-void TransferSource::OnPrepared(SlotId slot) {
-  const auto it = handovers_.find(slot);
-  if (it == handovers_.end()) return;
-  Handover& handover = it->second;
-  const bool is_still_near = context_.linked.contains(handover.target) &&
-                             !context_.slots->At(slot).is_aside() && !catch_up_.Merging(slot) &&
-                             DistanceOf(handover.target, handover.ask) != Distance::kFar;
-  if (!is_still_near) return Cancel(slot);
+// Returns false while the record is not on disk.
+bool TransferSource::TryToDrain(NodeId target, const TransferAskMessage& ask) {
+  Handover& handover = handovers_[ask.slot] = {ask, target, KeepsAPlacement(ask.slot, ask.index)};
+  if (!ownership_.Prepare({ask.slot, ask.index, {ask.version + 1, target, false, context_.self.node}}))
+    return false;
   handover.drains_until_us = context_.clock->MonotonicUs() + kDrainUs;
-  if (!handover.keeps_a_placement) context_.draining.Insert(slot);
+  if (!handover.keeps_a_placement) context_.draining.Insert(ask.slot);
+  return true;
+}
+
+void TransferSource::OnPrepared(SlotId slot) {
+  const auto handover = handovers_.find(slot);
+  if (handover == handovers_.end()) return;
+  const auto ask = asks_.find({slot, handover->second.ask.index});
+  if (ask != asks_.end() && Answer(&ask->second)) asks_.erase(ask);
+}
+
+// For example, the target is gone, or has fallen far behind.
+void TransferSource::CancelUnwanted() {
+  for (auto next = handovers_.begin(); next != handovers_.end();) {
+    const auto& [slot, handover] = *next++;
+    if (!handover.drains_until_us && !asks_.contains({slot, handover.ask.index})) Cancel(slot);
+  }
 }
 
 // Whether the handover is right in our view, too.
@@ -155,8 +177,7 @@ void TransferSource::AfterCommit() {
   given_.clear();
 }
 
-// We add no events after giving a placement away, so our clock still covers all that we have acknowledged,
-// except what a power failure has cost us.
+// Our clock still covers all that we acknowledged as the owner, except what a power failure has cost us.
 void TransferSource::SendGiven(NodeId target, SlotId slot, uint8_t index, uint64_t version) {
   ORRERY_MARK("a placement that was given is asked for again");
   context_.outbox->SendDurable(target, OwnershipMessage{context_.placements.RecordsOf(slot)});
@@ -194,6 +215,7 @@ void TransferSource::Plan(SlotId slot, bool was_copied) {
 
 void TransferSource::Tick(uint64_t now_us) {
   AnswerAsks();
+  CancelUnwanted();
   if (now_us < next_us_ || leftovers_.empty()) return;
   next_us_ = now_us + kOfferUs;
   auto it = leftovers_.lower_bound(next_leftover_);

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "orrery/base/feature_level.h"
 #include "replication/catch_up/catch_up.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/coordinator.h"
@@ -29,7 +30,8 @@ class TransferSource {
 
   /// The next Tick answers, if the pace allows, so that many placements share one sync.
   void OnAsk(NodeId from, const TransferAskMessage& ask) {
-    asks_.insert_or_assign({ask.slot, ask.index}, Ask{from, ask});
+    Ask& known = asks_[{ask.slot, ask.index}];
+    known = {from, ask, known.from == from ? known.rounds_behind : 0};
   }
   /// A home has answered our HintOffer with its committed and synced clocks.
   void OnWant(NodeId from, const HintWantMessage& want);
@@ -38,6 +40,8 @@ class TransferSource {
   void Tick(uint64_t now_us);
   /// Gives away the placements of drained slots. This commit fixes our final clock.
   void BeforeCommit();
+  /// Whether this turn's commit must be synced, because a target would wait forever for a lost event.
+  bool needs_sync() const { return !given_.empty() && !context_.view->Supports(kUnsyncedGrantsLevel); }
   void AfterCommit();
 
   /// The number of slots that still have rows here although we are not a home.
@@ -50,8 +54,10 @@ class TransferSource {
   struct Ask {
     NodeId from;
     TransferAskMessage message;
+    int rounds_behind = 0;  ///< how often the target has lacked too much
   };
-  /// Its record is prepared first, while the slot serves as usual. Then the slot's commands drain.
+  /// Its record is prepared first, while the slot serves as usual and its ask stays in asks_. Then the slot's
+  /// commands drain.
   struct Handover {
     TransferAskMessage ask;
     NodeId target;
@@ -70,7 +76,10 @@ class TransferSource {
 
   void PlanGiving(SlotId slot);
   void AnswerAsks();
-  std::optional<TransferAskMessage> Answer(NodeId from, const TransferAskMessage& ask);
+  bool Answer(Ask* ask);
+  bool MayBegin(NodeId from, const TransferAskMessage& ask);
+  bool TryToDrain(NodeId target, const TransferAskMessage& ask);
+  void CancelUnwanted();
   bool Agrees(SlotId slot, NodeId target, const TransferAskMessage& ask) const;
   Distance DistanceOf(NodeId target, const TransferAskMessage& ask);
   bool KeepsAPlacement(SlotId slot, uint8_t index) const;

@@ -14,9 +14,6 @@ namespace {
 constexpr size_t kUnderWayMax = 512;
 // Unanswered requests are repeated after this time.
 constexpr uint64_t kAgainUs = 500'000;
-// After a power failure, the source may lack events of the last clock that it has reported. So we ask for
-// that clock again if we cannot reach it in this time.
-constexpr uint64_t kLastClockUs = 2'000'000;
 
 }  // namespace
 
@@ -122,10 +119,9 @@ void TransferTarget::Push(SlotId slot, Transfer* transfer, uint64_t now_us) {
   if (IsClaim(*transfer)) return PushClaim(slot, transfer);
   const PlannedTransfer& handover = transfer->handover;
   if (transfer->last) {
+    if (!ClockOf(slot).CoversEveryDotOf(*transfer->last)) catch_up_.AskFor(handover.source, slot);
     checks_.Insert(slot);
-    if (ClockOf(slot).CoversEveryDotOf(*transfer->last)) return;
-    catch_up_.AskFor(handover.source, slot);
-    if (now_us < transfer->last_until_us || ORRERY_MUTATION("last-clock-never-asked-for-again")) return;
+    return;
   }
   if (catch_up_.Merging(slot)) return;
   const uint64_t version = transfer->is_ours ? handover.version - 1 : handover.version;
@@ -140,10 +136,8 @@ void TransferTarget::OnGiven(NodeId from, const TransferGrantMessage& message) {
   const bool fits = transfer.handover.index == message.index &&
                     transfer.handover.version == message.version && transfer.handover.source == from;
   if (!fits) return;
-  const uint64_t now_us = context_.clock->MonotonicUs();
   transfer.last = message.clock;
-  transfer.last_until_us = now_us + kLastClockUs;
-  Push(message.slot, &transfer, now_us);
+  Push(message.slot, &transfer, context_.clock->MonotonicUs());
 }
 
 void TransferTarget::OnAdvanced(SlotId slot) {
@@ -260,6 +254,11 @@ void TransferTarget::OnPeerUp(NodeId peer) {
   may_begin_ = true;
   for (auto& [slot, transfer] : transfers_) {
     if (IsClaim(transfer) || transfer.handover.source == peer) transfer.next_us = 0;
+    // A power failure may have cost the source events of its last clock.
+    if (transfer.handover.source == peer && transfer.last &&
+        !ClockOf(slot).CoversEveryDotOf(*transfer.last) &&
+        !ORRERY_MUTATION("last-clock-never-asked-for-again"))
+      transfer.last.reset();
   }
 }
 

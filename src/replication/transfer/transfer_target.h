@@ -69,7 +69,6 @@ class TransferTarget {
     PlannedTransfer handover;
     bool is_ours = false;                      ///< the placement is ours, but not in service yet
     std::optional<causality::SlotClock> last;  ///< covers every event that the source acknowledged
-    uint64_t last_until_us = 0;
     uint64_t next_us = 0;
     uint64_t first_probe = 0;        ///< of a claim; answers to this probe and later ones count
     std::set<NodeId> homes_covered;  ///< of a claim

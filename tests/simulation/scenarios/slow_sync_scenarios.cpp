@@ -14,18 +14,23 @@ Options WithCopies(uint8_t n) {
   options.whole_ring = false;
   options.n = n;
   options.r = options.w = static_cast<uint8_t>(n / 2 + 1);
+  options.shard.backlog_bytes_max = 4 << 20;
   options.shard.anti_entropy_interval_us = 60'000'000;
   return options;
 }
 
-// The slot's first home has prepared to give its placement away, but its disk does not sync.
 class SlowSyncScenario : public testing::Test {
  protected:
-  void Begin(uint8_t n) {
-    Scenario& s = scenario_.emplace(WithCopies(n));
-    source_ = s.home(0);
+  void Start(const Options& options) {
+    scenario_.emplace(options);
+    source_ = scenario().home(0);
     EXPECT_EQ(Increment(source_), ":1\r\n");
-    s.RunFor(3'000'000);
+    scenario().RunFor(3'000'000);
+  }
+  // The slot's first home prepares to give its placement away, but its disk does not sync.
+  void Begin(const Options& options) {
+    Start(options);
+    Scenario& s = scenario();
     source().StallSyncs(true);
     source().SetWeight(0);
     s.RunFor(kLongUs);
@@ -38,6 +43,13 @@ class SlowSyncScenario : public testing::Test {
     cluster().CrashNode(node, unsynced_to_keep, 1000);
     scenario().RunFor(500'000);
     cluster().StartNode(node);
+  }
+  // Between two ticks, the slot gets more than a target may lack.
+  void WriteUntilGiven(int writes_max) {
+    for (int i = 0; i < writes_max && IsSourceTheOwner(); ++i) {
+      EXPECT_EQ(scenario().Do(source_, 'c', "SET", {std::string(300'000, 'x')}), "+OK\r\n");
+      scenario().RunFor(30'000);
+    }
   }
   void RunUntilGiven() {
     source().StallSyncs(false);
@@ -58,7 +70,7 @@ class SlowSyncScenario : public testing::Test {
 };
 
 TEST_F(SlowSyncScenario, SlotServesUntilTheHandoverIsOnDisk) {
-  Begin(3);
+  Begin(WithCopies(3));
   EXPECT_TRUE(IsSourceTheOwner());
   EXPECT_EQ(Increment(target_), ":2\r\n");
   cluster().node(target_).StallSyncs(true);
@@ -72,7 +84,7 @@ TEST_F(SlowSyncScenario, SlotServesUntilTheHandoverIsOnDisk) {
 }
 
 TEST_F(SlowSyncScenario, CrashEnactsAPreparedHandoverWithTheWritesThatCameAfterIt) {
-  Begin(1);
+  Begin(WithCopies(1));
   EXPECT_EQ(Increment(source_), ":2\r\n");
   Restart(source_, kKeepAll);
   EXPECT_FALSE(IsSourceTheOwner());
@@ -82,7 +94,7 @@ TEST_F(SlowSyncScenario, CrashEnactsAPreparedHandoverWithTheWritesThatCameAfterI
 }
 
 TEST_F(SlowSyncScenario, WithdrawnHandoverStaysWithdrawnAfterARestart) {
-  Begin(1);
+  Begin(WithCopies(1));
   cluster().CrashNode(target_, kKeepAll, 1000);
   scenario().RunFor(kNoticedUs);
   source().StallSyncs(false);
@@ -93,9 +105,47 @@ TEST_F(SlowSyncScenario, WithdrawnHandoverStaysWithdrawnAfterARestart) {
   EXPECT_EQ(Increment(target_), ":2\r\n");
 }
 
+// Regression: the source waited forever for a quiet moment.
+TEST_F(SlowSyncScenario, BusySlotIsGivenWhileItsWritesGoOn) {
+  Start(WithCopies(1));
+  WriteUntilGiven(3);
+  source().SetWeight(0);
+  WriteUntilGiven(200);
+  EXPECT_FALSE(IsSourceTheOwner());
+  scenario().Settle();
+}
+
+TEST_F(SlowSyncScenario, TargetKeepsUpWhileMoreThanTheBacklogIsWrittenDuringTheSync) {
+  Begin(WithCopies(1));
+  const uint64_t withdrawn = Times("a prepared placement is withdrawn");
+  WriteUntilGiven(40);
+  source().StallSyncs(false);
+  WriteUntilGiven(20);
+  EXPECT_FALSE(IsSourceTheOwner());
+  EXPECT_EQ(Times("a prepared placement is withdrawn"), withdrawn);
+  scenario().Settle();
+}
+
+// The owner is lost, and the ring soon stops to want the node that has prepared its claim.
+TEST_F(SlowSyncScenario, WithdrawnClaimStaysWithdrawnAfterARestart) {
+  Begin(WithCopies(3));
+  SimNode& target = cluster().node(target_);
+  target.StallSyncs(true);
+  cluster().Replace(source_, false);
+  scenario().RunFor(kLongUs);
+  const uint64_t withdrawn = Times("a prepared placement is withdrawn");
+  target.SetWeight(0);
+  scenario().RunFor(200'000);
+  EXPECT_GT(Times("a prepared placement is withdrawn"), withdrawn);
+  Restart(target_, kKeepAll);
+  EXPECT_FALSE(target.IsHome(scenario().slot()));
+  target.StallSyncs(false);
+  scenario().Settle();
+}
+
 // Regression: the source was given a second placement of the slot, whose record replaced the prepared one.
 TEST_F(SlowSyncScenario, SourceThatIsGivenASecondPlacementTakesItFirst) {
-  Begin(3);
+  Begin(WithCopies(3));
   const SlotId slot = scenario().slot();
   const NodeId other = placements().Owners(slot)[1];
   const replication::OwnershipMessage second{{{slot, 1, {1, source().id(), false, other}}}};
@@ -115,7 +165,9 @@ TEST_F(SlowSyncScenario, SourceThatIsGivenASecondPlacementTakesItFirst) {
 // The target restarts, and learns the last clock. The only copy of its newest event is then lost.
 TEST_F(SlowSyncScenario, TargetAsksAgainIfTheSourceHasLostEventsOfItsLastClock) {
   const std::string asked = "a placement that was given is asked for again";
-  Begin(1);
+  Options options = WithCopies(1);
+  options.shard.sync = replication::SyncPolicy::kNo;
+  Begin(options);
   EXPECT_EQ(Increment(source_), ":2\r\n");
   RunUntilGiven();
   source().StallSyncs(true);
