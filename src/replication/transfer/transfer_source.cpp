@@ -10,7 +10,7 @@ namespace {
 
 // The target may lack this many bytes when it gets the placement. Commands wait while they are sent.
 constexpr size_t kNearBytes = size_t{256} << 10;
-// A busy slot may get more than that in each tick. After so many ticks, waiting will not help.
+// A busy slot may get more than that in each tick. We wait for a quiet one only this many times.
 constexpr int kRoundsBehindMax = 20;
 // The longest time that new commands wait for running ones to drain.
 constexpr uint64_t kDrainUs = 300'000;
