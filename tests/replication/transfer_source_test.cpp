@@ -23,6 +23,11 @@ class TransferSourceTest : public testing::Test, private runtime::Transport {
   }
   void Send(NodeId, std::string frame) override { frames_.push_back(std::move(frame)); }
 
+  void SetFeatureLevel(uint32_t level) {
+    auto view = std::make_shared<ClusterView>(*context_.view);
+    view->feature_level = level;
+    context_.view = std::move(view);
+  }
   void Ask(NodeId target, uint8_t index, uint64_t version) {
     source_.OnAsk(target, TransferAskMessage{slot_, index, version, context_.slots->At(slot_).clock()});
   }
@@ -37,6 +42,7 @@ class TransferSourceTest : public testing::Test, private runtime::Transport {
     for (const SlotId slot : book_.TakeSynced()) source_.OnPrepared(slot);
     coordinator_.BeforeCommit();
     source_.BeforeCommit();
+    synced_turns_ += source_.needs_sync() ? 1 : 0;
     coordinator_.AfterCommit();
     book_.AfterCommit();
     source_.AfterCommit();
@@ -50,6 +56,7 @@ class TransferSourceTest : public testing::Test, private runtime::Transport {
   OwnershipSync book_{&context_, nullptr, [](const auto& done) { done(Status::Ok()); }};
   TransferSource source_{&context_, &net_.node(1).catch_up, &coordinator_, &book_};
   std::vector<std::string> frames_;
+  int synced_turns_ = 0;
   /// A slot that node 1 must leave: it gives away its own placement and two new ones.
   const SlotId slot_ = net_.SlotOf(1, false);
   const std::vector<NodeId> wanted_{net_.view->ring->Homes(slot_).begin(),
@@ -57,6 +64,7 @@ class TransferSourceTest : public testing::Test, private runtime::Transport {
 };
 
 TEST_F(TransferSourceTest, GivesItsPlacementToTheAssignedNode) {
+  SetFeatureLevel(kCurrentFeatureLevel);
   Ask(wanted_[0], 0, 0);
   Tick();
   const Placement placement = context_.placements.PlacementAt(slot_, 0);
@@ -64,6 +72,14 @@ TEST_F(TransferSourceTest, GivesItsPlacementToTheAssignedNode) {
   EXPECT_EQ(placement.version, 1u);
   EXPECT_EQ(placement.source, NodeId{1});
   EXPECT_FALSE(placement.in_service);
+  EXPECT_EQ(synced_turns_, 0);
+}
+
+TEST_F(TransferSourceTest, SyncsItsLastEventsWhileAMemberIsOfAnOlderRelease) {
+  SetFeatureLevel(kUnsyncedGrantsLevel - 1);
+  Ask(wanted_[0], 0, 0);
+  Tick();
+  EXPECT_EQ(synced_turns_, 1);
 }
 
 // Regression: the last request before each tick displaced a request for another placement of the slot.
