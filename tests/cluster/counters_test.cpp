@@ -80,6 +80,33 @@ class Links {
   std::vector<std::string> ids_;
 };
 
+// Regression: only the first such write of a slot got its reply. The others ended with UNKNOWN.
+TEST(CountersTest, LoneNodeServesClientsThatAskForOneCopyUntilItsBacklogIsFull) {
+  Processes nodes(3, {"--backlog-size", "1mb"});
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  ASSERT_EQ(nodes.Run(1, {"INCR", "visits"}), "1");
+  ASSERT_EQ(nodes.Run(0, {"GET", "visits"}), "1");
+  const auto id_of = [&](size_t node) { return nodes.Run(node, {"CLUSTER", "MYID"}); };
+  ASSERT_EQ(nodes.Run(0, {"DEBUG", "LINK", "DROP", id_of(1), id_of(2)}), "OK");
+  ASSERT_TRUE(Eventually([&] { return FieldOf(nodes.Run(0, {"INFO", "dynamo"}), "members_alive") == "1"; }));
+  Client lone = nodes.ClientOf(0);
+  ASSERT_EQ(lone.Run({"CLIENT", "QUORUM", "R", "1", "W", "1"}), "OK");
+  for (int i = 0; i < 3; ++i) EXPECT_FALSE(lone.Run({"INCR", "visits"}).starts_with("-"));
+  EXPECT_FALSE(lone.Run({"GET", "visits"}).starts_with("-"));
+  EXPECT_TRUE(nodes.Run(0, {"INCR", "visits"}).starts_with("-NOREPLICAS"));
+
+  int64_t pushed = 0;
+  std::string reply;
+  while (pushed < 1000 && !(reply = lone.Run({"RPUSH", "list", std::string(10'000, 'x')})).starts_with("-"))
+    ++pushed;
+  EXPECT_TRUE(reply.starts_with("-NOREPLICAS")) << reply;
+
+  ASSERT_EQ(nodes.Run(0, {"DEBUG", "LINK", "HEAL"}), "OK");
+  ASSERT_TRUE(Eventually([&] { return nodes.HaveConverged({"visits", "list"}); }));
+  EXPECT_EQ(nodes.Run(2, {"GET", "visits"}), "4");
+  EXPECT_EQ(nodes.Run(2, {"LLEN", "list"}), std::to_string(pushed));
+}
+
 // ORRERY_TEST_SEED repeats a run's partitions. ORRERY_LONG_TESTS=1 runs ten times as many.
 TEST(CountersTest, AddUpWhileLinksAreCutAndHealedAtRandom) {
   const char* given = std::getenv("ORRERY_TEST_SEED");

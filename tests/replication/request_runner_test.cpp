@@ -41,6 +41,17 @@ TEST_F(RequestRunnerTest, RequestMayLowerItsWriteQuorum) {
   EXPECT_EQ(Commit(), 1u);
 }
 
+TEST_F(RequestRunnerTest, LowerWriteQuorumWaitsForEarlierCopiesOnlyIfTheyCanCome) {
+  Write();
+  ExecuteWrite(1);
+  runner_.Complete(execution_.get());
+  EXPECT_EQ(Commit(), 0u);
+  slot_->participants.others.clear();
+  ExecuteWrite(1);
+  runner_.Complete(execution_.get());
+  EXPECT_EQ(Commit(), 1u);
+}
+
 TEST_F(RequestRunnerTest, OversizedEventChangesNothing) {
   context_.options.event_bytes_max = 4;
   ExecuteWrite();

@@ -204,6 +204,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void FlushDurable();
   void FlushBus();
   void CommitTurn();
+  void TrimBacklogs();
   void RestAfterStep();
   void OnRolesChanged(const Roles& before);
   void ReportPause();

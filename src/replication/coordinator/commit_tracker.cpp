@@ -122,6 +122,7 @@ void CommitTracker::AddReply(CoordinatedSlot* slot, PendingPtr reply, bool entry
     return completions_.Finish(std::move(reply));
   if (NeedsNoCopies(*slot) && reply->write_quorum == 0 && slot->commit.replies.empty())
     return AddEarlyReply(std::move(reply));
+  if (WaivesMissingCopies(*slot, reply->request)) return AddEarlyReply(std::move(reply));
   if (entry_is_home && MayReplyEarly(*slot, *reply)) {
     reply->response.after = context_.slots->At(id).clock().Get(context_.self);
     return AddEarlyReply(std::move(reply));
@@ -130,6 +131,13 @@ void CommitTracker::AddReply(CoordinatedSlot* slot, PendingPtr reply, bool entry
   const bool needs_others = !settled && reply->write_quorum == 0 && context_.W(id) > 1;
   if (!needs_others) MarkDue(id);
   slot->commit.replies.push_back(std::move(reply));
+}
+
+// A reply usually needs the slot's W copies of all earlier events, whatever its own W is. While too few nodes
+// are in reach, a client that asks for one copy would then get only errors.
+bool CommitTracker::WaivesMissingCopies(const CoordinatedSlot& slot, const Request& request) const {
+  return request.write_quorum == 1 && !request.step && slot.participants.count() < context_.W(slot.id) &&
+         (!request.traits.writes || SlotQuorum::SpansWriteZones(*context_.view, {}));
 }
 
 // With W = 2, an entry node that is a home makes the second copy itself, so it can hold the reply for us. It

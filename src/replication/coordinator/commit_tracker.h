@@ -73,6 +73,7 @@ class CommitTracker {
   bool NeedsNoCopies(const CoordinatedSlot& slot) const;
   uint64_t AssignSequence(CoordinatedSlot* slot, const causality::Dot& dot, uint64_t events = 1) const;
   uint64_t Settle(CoordinatedSlot* slot) const;
+  bool WaivesMissingCopies(const CoordinatedSlot& slot, const Request& request) const;
   bool MayReplyEarly(const CoordinatedSlot& slot, const PendingRequest& reply) const;
   bool HasEnoughCopies(const CoordinatedSlot& slot, const PendingRequest& reply, uint64_t settled) const;
   void Finish(PendingPtr reply);

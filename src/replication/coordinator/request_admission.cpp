@@ -32,6 +32,10 @@ std::optional<Refusal> FindRefusal(const ShardContext& context, const HintServic
   }
   if (request.traits.writes && participants.count() < context.W(slot.id, request.write_quorum))
     return kTooFewCopies;
+  // Whatever its own W is, a write stays in memory until it has the slot's W copies.
+  if (request.traits.writes && context.slots->is_backlog_overfull() &&
+      participants.count() < context.W(slot.id))
+    return kTooFewCopies;
   if (request.traits.writes && !SpansWriteZones(context, participants)) return kTooFewCopies;
   if (request.traits.reads && participants.count() < context.R(slot.id, request.read_quorum))
     return Refusal{Outcome::kClusterDown, kTooFewNodesToRead};

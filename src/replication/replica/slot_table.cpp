@@ -228,6 +228,7 @@ size_t SlotTable::backlog_bytes() const {
 }
 
 void SlotTable::TrimBacklogs(const causality::Actor& self, const std::function<void(SlotId)>& count_copies) {
+  is_backlog_overfull_ = false;
   if (backlog_bytes() <= backlog_bytes_max_) return;
   for (const SlotId slot : std::vector(keeping_.slots())) {
     count_copies(slot);
@@ -251,6 +252,7 @@ void SlotTable::TrimBacklogs(const causality::Actor& self, const std::function<v
     kept += backlog.kept_bytes();
     keeping_.Insert(oldest.slot);
   }
+  is_backlog_overfull_ = ring_.empty() && backlog_bytes() > backlog_bytes_max_;
 }
 
 // This memory has long left the cache. Only our own events need their slots.

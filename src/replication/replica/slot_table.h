@@ -118,6 +118,8 @@ class SlotTable {
   /// commit point.
   void TrimBacklogs(const causality::Actor& self, const std::function<void(SlotId)>& count_copies);
   size_t backlog_bytes() const;
+  /// Whether the events that had to stay at the last trim exceed the limit.
+  bool is_backlog_overfull() const { return is_backlog_overfull_; }
 
   /// Sets whether the replicas count their logical bytes. Until the first call, they do as they did before
   /// the start.
@@ -164,6 +166,7 @@ class SlotTable {
   RowListener* slice_listener_ = nullptr;
   RemoteChanges* remote_changes_ = nullptr;
   const size_t backlog_bytes_max_;
+  bool is_backlog_overfull_ = false;
   BacklogRing ring_;
   SlotSet keeping_;  ///< their backlogs may have events that the ring has dropped
   // Memory that SaveTouched reuses.

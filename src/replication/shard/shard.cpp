@@ -191,6 +191,8 @@ void Shard::Tick() {
   transfer_target_.Tick(now_us);
   transfer_source_.Tick(now_us);
   syncer_.Tick(now_us);
+  // The events may have got their copies since the last commit.
+  if (slots_.is_backlog_overfull() && !context_.store->HasPending()) TrimBacklogs();
 }
 
 // The delay of a tick shows how long commands have to wait for the loop.

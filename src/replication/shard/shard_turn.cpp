@@ -83,6 +83,10 @@ void Shard::CommitTurn() {
   if (!status.ok()) return Fail("commit", status);
   context_.work.Add(context_.work.turn_bytes());
   syncer_.OnCommitted(touched_, durability);
+  TrimBacklogs();
+}
+
+void Shard::TrimBacklogs() {
   slots_.TrimBacklogs(context_.self, [this](SlotId slot) { coordinator_.CountDeferred(slot); });
 }
 
