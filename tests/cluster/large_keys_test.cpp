@@ -26,6 +26,12 @@ class LargeKeysTest : public testing::Test {
   std::string Run(size_t node, const std::vector<std::string>& args) {
     return nodes_.ClientOf(node, kPatienceSeconds).Run(args);
   }
+  void KillAndStartAll() {
+    for (size_t node = 0; node < 3; ++node) nodes_.Kill(node, SIGKILL);
+    for (size_t node = 0; node < 3; ++node) nodes_.Reap(node);
+    for (size_t node = 0; node < 3; ++node) nodes_.Start(node);
+    ASSERT_TRUE(nodes_.WaitUntilServing());
+  }
 
   Processes nodes_{3, {}};
   const std::string all_ = std::to_string(kMembers);
@@ -48,13 +54,23 @@ TEST_F(LargeKeysTest, OtherClientsGetNoErrors) {
 // The reply comes before the last slice.
 TEST_F(LargeKeysTest, RenamedKeyIsWholeAfterAllNodesWereKilled) {
   ASSERT_EQ(Run(0, {"RENAME", "board", "archive"}), "OK");
-  for (size_t node = 0; node < 3; ++node) nodes_.Kill(node, SIGKILL);
-  for (size_t node = 0; node < 3; ++node) nodes_.Reap(node);
-  for (size_t node = 0; node < 3; ++node) nodes_.Start(node);
-  ASSERT_TRUE(nodes_.WaitUntilServing());
+  KillAndStartAll();
   EXPECT_EQ(Run(1, {"ZCOUNT", "archive", "-inf", "+inf"}), all_);
   EXPECT_EQ(Run(2, {"EXISTS", "board"}), "0");
   EXPECT_TRUE(Eventually([this] { return nodes_.HaveConverged({"board", "archive"}); }, 60));
+}
+
+// The keys share the set's slot. With another database there, they must go one by one.
+TEST_F(LargeKeysTest, FlushOfALargeSlotLeavesOtherDatabasesAfterAllNodesWereKilled) {
+  const std::string fill = "for i = 1, 3000 do redis.call('HSET', '{board}' .. i, 'f', 'v') end";
+  ASSERT_EQ(Run(0, {"EVAL", fill + " return 1", "1", "board"}), "1");
+  ASSERT_EQ(Run(0, {"COPY", "{board}1", "{board}kept", "DB", "1"}), "1");
+  ASSERT_EQ(Run(0, {"FLUSHDB"}), "OK");
+  KillAndStartAll();
+  EXPECT_EQ(Run(1, {"DBSIZE"}), "0");
+  Client other = nodes_.ClientOf(2, kPatienceSeconds);
+  ASSERT_EQ(other.Run({"SELECT", "1"}), "OK");
+  EXPECT_EQ(other.Run({"HGET", "{board}kept", "f"}), "v");
 }
 
 TEST(LargeBitmapTest, StaysWholeWhileEachNodeIsKilledInTurn) {

@@ -127,6 +127,30 @@ TEST(FlushTest, FlushDbOfALargeSlotLeavesOtherDatabases) {
   }
 }
 
+TEST(FlushTest, FlushDbReadsALargeSlotToWaitForItsSlices) {
+  FakeCluster cluster;
+  for (const size_t keys : {size_t{10}, size_t{1000}}) {
+    for (size_t i = 0; i < keys; ++i) cluster.Run({"hset", "{a}" + std::to_string(i), "f", "v"});
+    const size_t requests = cluster.log().size();
+    EXPECT_EQ(cluster.Run({"flushdb"}), "+OK\r\n");
+    EXPECT_EQ(cluster.log().size() - requests, keys == 10 ? 1u : 2u);
+  }
+}
+
+TEST(FlushTest, FlushDbOfManyCollectionsLeavesOtherDatabases) {
+  FakeCluster cluster;
+  for (const int flushed : {0, 2, 1}) {
+    cluster.session.db = 1;
+    cluster.Run({"set", "{a}kept", "v"});
+    cluster.session.db = static_cast<uint8_t>(flushed);
+    for (int i = 0; i < 2500; ++i) cluster.Run({"hset", "{a}" + std::to_string(i), "f", "v", "g", "w"});
+    EXPECT_EQ(cluster.Run({"flushdb"}), "+OK\r\n");
+    EXPECT_EQ(cluster.Run({"dbsize"}), ":0\r\n");
+    cluster.session.db = 1;
+    EXPECT_EQ(cluster.Run({"exists", "{a}kept"}), flushed == 1 ? ":0\r\n" : ":1\r\n");
+  }
+}
+
 TEST(FlushTest, FlushAllTakesEveryDatabase) {
   FakeCluster cluster;
   Fill(&cluster, 100);

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "orrery/runtime/random.h"
 #include "replication/seeds.h"
@@ -18,13 +19,13 @@ struct Walked {
   Status status;
 };
 
-Walked Walk(const storage::RowStore& store, bool go_on) {
+Walked Walk(const storage::RowStore& store, bool go_on, std::vector<KeyRange> unknown = {}) {
   ReadableRows rows(
       TestReplica::kSlot,
       [&](std::string_view prefix, std::string_view from) {
         return store.Scan(storage::Table::kRows, prefix, from);
       },
-      go_on);
+      go_on, std::nullopt, std::move(unknown));
   Walked walked;
   for (; rows.Valid(); rows.Next()) walked.row_keys.emplace(rows.row_key());
   walked.status = rows.status();
@@ -48,6 +49,22 @@ TEST(ReadableRowsTest, DamageEndsTheIterationUnlessToldToContinue) {
   EXPECT_TRUE(walked.holes[0].Contains(StringRow("b")));
   EXPECT_FALSE(walked.holes[0].Contains(StringRow("a")));
   EXPECT_FALSE(walked.holes[0].Contains(StringRow("c")));
+}
+
+TEST(ReadableRowsTest, GoesOnAfterALongUnknownRange) {
+  TestReplica replica({NodeId{1}, 1});
+  std::vector<std::string> keys(3000);
+  for (size_t i = 0; i < keys.size(); ++i) keys[i] = StringRow(std::to_string(i));
+  std::ranges::sort(keys);
+  replica.Run([&](storage::Transaction* t) {
+    for (const std::string& key : keys) t->AddValue(key, "v");
+  });
+  replica.Commit();
+  const Walked inner = Walk(replica.store(), true, {{keys[1], keys.back()}});
+  EXPECT_EQ(inner.row_keys, (std::set{keys.front(), keys.back()}));
+  const Walked to_the_end = Walk(replica.store(), true, {{keys[1], ""}});
+  EXPECT_EQ(to_the_end.row_keys, std::set{keys.front()});
+  EXPECT_EQ(to_the_end.holes, (std::vector<KeyRange>{{keys[1], ""}}));
 }
 
 // Every row must be either visited or inside a hole, and holes must contain only damaged rows.

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "replication/replica/remains_reader.h"
 #include "replication/test_constants.h"
 #include "replication/test_net.h"
 
@@ -10,6 +11,14 @@ namespace {
 
 using storage::LostRange;
 using storage::Table;
+
+SlotImage RemainsOf(const SlotReplica& replica) {
+  RemainsReader reader(&replica);
+  while (!reader.done() && reader.ReadOn({.steps = 1}).ok()) {
+  }
+  EXPECT_TRUE(reader.done());
+  return std::move(reader.image());
+}
 
 class SlotLossTest : public ::testing::Test {
  protected:
@@ -120,10 +129,9 @@ TEST_F(LossAtStartTest, LostRowsAreHolesUntilTheSlotIsReplaced) {
     EXPECT_EQ(corrupt[0].first, kSlot);
     slots.SetAside(kSlot);
     ASSERT_NE(slots.At(kSlot).aside(), nullptr);
-    const auto remains = slots.At(kSlot).Remains();
-    ASSERT_TRUE(remains.ok());
-    EXPECT_TRUE(remains->HasHoleAt(StringRow("b")));
-    EXPECT_EQ(remains->clock.Get({NodeId{1}, 1}), 3u);
+    const SlotImage remains = RemainsOf(slots.At(kSlot));
+    EXPECT_TRUE(remains.HasHoleAt(StringRow("b")));
+    EXPECT_EQ(remains.clock.Get({NodeId{1}, 1}), 3u);
   }
   SlotTable slots(store_.get(), &observer_, 1 << 20);
   Load(&slots);
@@ -188,12 +196,11 @@ TEST_F(LossAtStartTest, HalfAppliedEventIsStillAHoleAfterARestart) {
   SlotTable slots(store_.get(), &observer_, 1 << 20);
   ASSERT_EQ(Load(&slots).size(), 1u);
   slots.SetAside(kSlot);
-  const auto remains = slots.At(kSlot).Remains();
-  ASSERT_TRUE(remains.ok());
-  EXPECT_EQ(remains->clock.Get({NodeId{1}, 1}), 3u);
-  EXPECT_TRUE(remains->HasHoleAt(StringRow("x")));
-  EXPECT_TRUE(remains->HasHoleAt(StringRow("y")));
-  EXPECT_FALSE(remains->HasHoleAt(StringRow("a")));
+  const SlotImage remains = RemainsOf(slots.At(kSlot));
+  EXPECT_EQ(remains.clock.Get({NodeId{1}, 1}), 3u);
+  EXPECT_TRUE(remains.HasHoleAt(StringRow("x")));
+  EXPECT_TRUE(remains.HasHoleAt(StringRow("y")));
+  EXPECT_FALSE(remains.HasHoleAt(StringRow("a")));
 }
 
 // All rows are read before any is written. So an event that meets a damaged row has changed nothing, and no
@@ -211,10 +218,9 @@ TEST_F(LossAtStartTest, EventThatFailedBeforeAnyChangeLeavesNoHole) {
   ASSERT_EQ(slots.Apply(event, causality::MakeEventPtr(event)).code(), StatusCode::kCorruption);
   EXPECT_FALSE(slots.At(kSlot).is_half_done());
   slots.SetAside(kSlot);
-  const auto remains = slots.At(kSlot).Remains();
-  ASSERT_TRUE(remains.ok());
-  EXPECT_FALSE(remains->HasHoleAt(StringRow("a")));
-  EXPECT_TRUE(remains->HasHoleAt(StringRow("b")));
+  const SlotImage remains = RemainsOf(slots.At(kSlot));
+  EXPECT_FALSE(remains.HasHoleAt(StringRow("a")));
+  EXPECT_TRUE(remains.HasHoleAt(StringRow("b")));
   std::vector<SlotId> touched;
   slots.SaveTouched(&touched);
   ASSERT_TRUE(store_->Commit(storage::Durability::kDisk).ok());

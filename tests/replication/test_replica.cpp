@@ -34,7 +34,7 @@ void TestReplica::MergeFrom(TestReplica* source) {
   const Result<SlotImage> image = source->slot().Image();
   ASSERT_TRUE(image.ok());
   MergeWalk walk(&slot(), &store(), *image);
-  const auto updates = walk.Next(SIZE_MAX);
+  const auto updates = walk.Next(RowBudget());
   ASSERT_TRUE(updates.ok() && walk.done());
   ASSERT_TRUE(slots_.Merge(kSlot, walk.theirs(), *updates, 0).ok());
 }

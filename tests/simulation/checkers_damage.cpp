@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/storage/row_key.h"
+#include "replication/replica/remains_reader.h"
 #include "simulation/checkers.h"
 #include "simulation/describe.h"
 
@@ -37,8 +38,10 @@ void Checkers::NoteDamage(size_t node, SlotId slot, const SlotReplica& replica) 
     return;
   }
   if (aside.contains(slot)) return;
-  auto remains = replica.aside() == nullptr ? Result<SlotImage>(SlotImage()) : replica.Remains();
-  aside.emplace(slot, remains.ok() ? std::move(*remains) : SlotImage());
+  SlotImage& remains = aside[slot];
+  if (replica.aside() == nullptr) return;
+  replication::RemainsReader reader(&replica);
+  if (reader.ReadOn({}).ok()) remains = std::move(reader.image());
 }
 
 // Whether the event's effect on the row can still be recovered from any disk: from a hint, or from a replica

@@ -9,13 +9,18 @@
 namespace orrery::commands {
 namespace {
 
-// Each home removes the keys of a slot in one step, and other clients wait for all slots in flight. At
+// Each home removes the keys of a small slot in one step, and other clients wait for all slots in flight. At
 // least two are, so that the homes can work during a round trip.
 size_t SlotsFlushedAtOnce(const KeySurvey& survey) {
   constexpr size_t kKeysAtOnce = 512;
   constexpr size_t kIfNotCounted = 64;
   return survey.keys == 0 ? kIfNotCounted
                           : 2 + kKeysAtOnce * (survey.counted & survey.may_have_keys).count() / survey.keys;
+}
+
+bool MayHaveLargeSlots(const KeySurvey& survey) {
+  constexpr size_t kKeysOfASmallSlot = 128;
+  return survey.keys > kKeysOfASmallSlot * (survey.counted & survey.may_have_keys).count();
 }
 
 }  // namespace
@@ -119,6 +124,7 @@ void FlushOperation::Start(bool all_databases) {
   SurveyQuery query = VisibleSurveyOf(session(), environment().cluster);
   if (all_databases) query.db.reset();
   environment().cluster.SurveyKeys(query, [self = shared_from_this(), this](const KeySurvey& survey) {
+    awaits_slices_ = !all_databases_ && MayHaveLargeSlots(survey);
     VisitAll(SlotsWithKeys(survey), SlotsFlushedAtOnce(survey));
   });
 }
@@ -129,8 +135,19 @@ void FlushOperation::Visit(SlotId slot) {
   Submit(std::move(request), [this, slot](replication::Response response) {
     std::string reply = TakeReply(std::move(response));
     if (MayHaveWritten(reply)) NoteWrite();
-    IsError(reply) ? SlotFailed(slot, std::move(reply)) : SlotDone(slot);
+    if (IsError(reply)) return SlotFailed(slot, std::move(reply));
+    awaits_slices_ ? AwaitSlices(slot) : SlotDone(slot);
   });
+}
+
+// A large slot replies before its keys are gone, but a read waits for that. Without it, all slots would soon
+// be occupied at once. The flush has succeeded, whatever the read returns.
+void FlushOperation::AwaitSlices(SlotId slot) {
+  replication::Request request = NewRequest(slot);
+  ScanQuery one_key;
+  one_key.count = 1;
+  BuildScan(one_key, &request);
+  Submit(std::move(request), [this, slot](const replication::Response&) { SlotDone(slot); });
 }
 
 }  // namespace orrery::commands

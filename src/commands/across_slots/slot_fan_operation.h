@@ -83,7 +83,10 @@ class FlushOperation final : public SlotFanOperation {
   void AllDone() override { Finish("+OK\r\n"); }
 
  private:
+  void AwaitSlices(SlotId slot);
+
   bool all_databases_ = false;
+  bool awaits_slices_ = false;
 };
 
 /// The slots of a survey that may have keys, in order.

@@ -187,9 +187,19 @@ void CatchUp::OnSummary(NodeId from, const SummaryMessage& message) {
 
 // ---- merging ----
 
+std::optional<NodeId> CatchUp::Ahead(SlotId slot) const {
+  if (const auto merge = merges_.find(slot); merge != merges_.end()) return merge->second.source;
+  if (requester_.Has(slot) && !repair_.Has(slot)) return requester_.SourceOf(slot);
+  if (ORRERY_MUTATION("commands-wait-for-repairs")) return std::nullopt;
+  for (const NodeId home : context_.Homes(slot)) {
+    if (home != context_.self.node && context_.InReach(home) && context_.InService(slot, home)) return home;
+  }
+  return std::nullopt;
+}
+
 void CatchUp::OnBehind(NodeId from, const BehindMessage& message) {
   asked_us_.erase({from, message.slot});
-  if (!context_.Takes(message.slot) || Merging(message.slot)) return;
+  if (!context_.Takes(message.slot) || HasMergeOrRepair(message.slot)) return;
   ORRERY_MARK("behind the backlog: merge");
   requester_.Want(message.slot, from, MergeRequester::What::kDiffers);
 }
@@ -198,17 +208,29 @@ void CatchUp::OnMergeRequest(NodeId from, const MergeRequestMessage& message) {
   source_.OnRequest(from, message);
 }
 
+bool CatchUp::MustAnswerWait(SlotId slot) const {
+  if (!context_.IsOccupied(slot) || ORRERY_MUTATION("merge-into-an-occupied-slot")) return false;
+  ORRERY_MARK("answer of a merge waited for an occupied slot");
+  return true;
+}
+
 void CatchUp::OnMergePart(NodeId from, const MergePartMessage& message) {
-  if (!requester_.Has(message.slot)) return;
-  if (!ORRERY_MUTATION("merge-into-an-occupied-slot") && !Vacate(message.slot)) return;
+  if (requester_.SourceOf(message.slot) != from) return;
+  if (message.last && MustAnswerWait(message.slot)) {  // earlier parts touch no rows
+    waiting_answers_[message.slot] = [this, from, message] { OnMergePart(from, message); };
+    return;
+  }
   auto fetched = requester_.OnPart(from, message);
   if (fetched) TakeImage(message.slot, std::move(*fetched));
   Reask();
 }
 
 void CatchUp::OnMergeTree(NodeId from, const MergeTreeMessage& message) {
-  if (!requester_.Has(message.slot)) return;
-  if (!ORRERY_MUTATION("merge-into-an-occupied-slot") && !Vacate(message.slot)) return;
+  if (requester_.SourceOf(message.slot) != from) return;
+  if (MustAnswerWait(message.slot)) {
+    waiting_answers_[message.slot] = [this, from, message] { OnMergeTree(from, message); };
+    return;
+  }
   auto fetched = requester_.OnTree(from, message);
   if (fetched) TakeImage(message.slot, std::move(*fetched));
   for (const auto& [slot, status] : requester_.TakeDamaged()) OnCorruption(slot, status);
@@ -248,10 +270,16 @@ void CatchUp::Repair(SlotId slot) {
   if (const auto home = repair_.NextSource(slot)) {
     requester_.Want(slot, *home, MergeRequester::What::kWhole);
   } else if (repair_.TryFinish(slot)) {
-    context_.prune_candidates.Add(slot);
-    listener_.OnSlotAdvanced(slot);
-    AskHomes(slot);
+    OnRepaired(slot);
   }
+}
+
+void CatchUp::OnRepaired(SlotId slot) {
+  if (context_.slots->At(slot).is_half_done())
+    return OnHalfDone(slot, Status::Corruption("its repair has stopped halfway"));
+  context_.prune_candidates.Add(slot);
+  listener_.OnSlotAdvanced(slot);
+  AskHomes(slot);
 }
 
 // All slots may be damaged at once, so this must not run once for each of them.

@@ -3,6 +3,7 @@
 #include <bitset>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <optional>
 #include <utility>
@@ -89,14 +90,12 @@ class CatchUp {
   /// While this is true, this node must not coordinate the slot. A merging slot still answers probes. It
   /// takes events unless it is occupied.
   bool Merging(SlotId slot) const {
-    return requester_.Has(slot) || repair_.Has(slot) || merges_.contains(slot);
+    return HasMergeOrRepair(slot) ||
+           (context_.slots->IsUnfinished(slot) && context_.slots->At(slot).has_unfinished_merge());
   }
-  /// The home from which the slot is being merged, and which is thus ahead of this node. nullopt if there is
-  /// none, or while a damaged slot is repaired.
-  std::optional<NodeId> Ahead(SlotId slot) const {
-    if (const auto merge = merges_.find(slot); merge != merges_.end()) return merge->second.source;
-    return repair_.Has(slot) ? std::nullopt : requester_.SourceOf(slot);
-  }
+  /// A home that can run the slot's commands meanwhile: the source of the merge, or else the first in
+  /// service. REQUIRES: Merging(slot).
+  std::optional<NodeId> Ahead(SlotId slot) const;
   size_t merges() const { return requester_.size() + merges_.size(); }
   /// Whether slots are being merged or repaired, or events wait to be sent to a peer that is behind.
   bool is_busy() const { return merges() > 0 || repair_.has_any() || sender_.has_deferred(); }
@@ -115,13 +114,15 @@ class CatchUp {
   /// that it finishes can give an image.
   void ApplyNextSlice();
   bool has_work() const {
-    const bool has_slices =
-        !context_.walked.empty() || (!has_slice_failed_ && context_.slots->unfinished() > 0);
+    const bool has_slices = !context_.walked.empty() || !repair_.working().empty() ||
+                            (!has_slice_failed_ && context_.slots->unfinished() > 0);
     if ((has_slices && !context_.rests.is_resting()) || source_.is_preparing()) return true;
+    if (!waiting_answers_.empty() && HasAnswersToTake()) return true;
     return !has_slice_failed_ && !waiting_.empty() && HasEventsToTake();
   }
-  /// Returns the most ticks that a slot has seen while it stores events ahead.
-  uint64_t TickStoringAhead();
+  /// Returns the most ticks that a slot has seen while it stores events ahead, or joins the images of a
+  /// repair.
+  uint64_t TickLongWork();
   /// Queues the turn's acknowledgements. Call this after the last event of the turn and before the commit.
   void FlushAcks();
   /// Takes snapshots for the peers that merge from this node.
@@ -163,7 +164,7 @@ class CatchUp {
 
   // catch_up_merges.cpp
   void TakeImage(SlotId slot, MergeRequester::Fetched fetched);
-  void WalkOn(SlotId slot, size_t rows_max);
+  void WalkOn(SlotId slot, RowBudget budget);
   void FailMerge(SlotId slot, const Status& why);
   void CancelMerge(SlotId slot);
   void EndMerge(SlotId slot);
@@ -173,6 +174,8 @@ class CatchUp {
   bool IsReady(SlotId slot, const WaitingEvents& waiting) const;
   bool IsStoringAhead(SlotId slot, const WaitingEvents& waiting) const;
   bool HasEventsToTake() const;
+  bool HasAnswersToTake() const;
+  void TakeWaitingAnswers();
   void KeepInLine(WaitingEvent event);
   void TakeWaitingEvents(SlotId slot);
   bool Vacate(SlotId slot);
@@ -184,8 +187,14 @@ class CatchUp {
   void OnGap(NodeId from, SlotId slot, const causality::Actor& actor);
   void AskHomes(SlotId slot);
   void TellHomesOfHints();
+  bool MustAnswerWait(SlotId slot) const;
   void TakeForRepair(SlotId slot, MergeRequester::Fetched fetched);
+  /// False while the slices of a repair are written, or those of a merge from before the start.
+  bool HasMergeOrRepair(SlotId slot) const {
+    return requester_.Has(slot) || repair_.Has(slot) || merges_.contains(slot);
+  }
   void Repair(SlotId slot);
+  void OnRepaired(SlotId slot);
   void RepairAll();
   void Reask();
   void SendClock(NodeId peer, SlotId slot, bool answer);
@@ -206,6 +215,8 @@ class CatchUp {
   SlotSet hinted_;  ///< have got an event from a fallback since the last tick
   std::map<SlotId, WaitingEvents> waiting_;
   size_t waiting_bytes_ = 0;  ///< of all slots
+  /// Each handles the latest answer of a merge's source, which has found the slot occupied.
+  std::map<SlotId, std::function<void()>> waiting_answers_;
   std::map<SlotId, Merge> merges_;
   bool has_slice_failed_ = false;  ///< since the last tick
 };

@@ -18,12 +18,12 @@ void CatchUp::TakeImage(SlotId slot, MergeRequester::Fetched fetched) {
   MergeWalk walk(&replica, context_.store, std::move(fetched.image), std::move(fetched.where));
   merges_.emplace(slot, Merge{fetched.source, replica.clock(), std::move(walk)});
   context_.walked.Insert(slot);
-  WalkOn(slot, context_.options.slices.unsliced_max);
+  WalkOn(slot, context_.options.slices.WithoutSlices());
 }
 
-void CatchUp::WalkOn(SlotId slot, size_t rows_max) {
+void CatchUp::WalkOn(SlotId slot, RowBudget budget) {
   Merge& merge = merges_.at(slot);
-  SlotReplica& replica = context_.slots->At(slot);
+  const SlotReplica& replica = context_.slots->At(slot);
   if (!context_.Takes(slot)) return CancelMerge(slot);
   if (context_.frozen.Forbids(slot, merge.walk.theirs().clock)) {
     ORRERY_MARK("image with events of an incarnation that is being pruned");
@@ -34,11 +34,11 @@ void CatchUp::WalkOn(SlotId slot, size_t rows_max) {
     CancelMerge(slot);
     return AskHomes(slot);
   }
-  const auto updates = merge.walk.Next(rows_max);
+  const auto updates = merge.walk.Next(budget);
   if (!updates.ok()) return FailMerge(slot, updates.status());
   if (!merge.walk.done()) {
     ORRERY_MARK("walk of a merge takes a break");
-    if (!updates->empty()) replica.StoreMergeSlice(merge.slices++, *updates);
+    if (!updates->empty()) context_.slots->StoreMergeSlice(slot, merge.slices++, *updates);
     return;
   }
   if (Status s = context_.slots->Merge(slot, merge.walk.theirs(), *updates, merge.slices); !s.ok())

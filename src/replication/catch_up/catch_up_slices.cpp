@@ -45,8 +45,8 @@ bool CatchUp::HasEventsToTake() const {
   });
 }
 
-uint64_t CatchUp::TickStoringAhead() {
-  uint64_t most = 0;
+uint64_t CatchUp::TickLongWork() {
+  uint64_t most = repair_.working().Tick();
   for (auto& [slot, waiting] : waiting_) {
     waiting.storing_ticks = IsStoringAhead(slot, waiting) ? waiting.storing_ticks + 1 : 0;
     most = std::max(most, waiting.storing_ticks);
@@ -71,7 +71,21 @@ void CatchUp::KeepInLine(WaitingEvent event) {
   }
 }
 
+bool CatchUp::HasAnswersToTake() const {
+  return std::ranges::any_of(waiting_answers_,
+                             [this](const auto& entry) { return !context_.IsOccupied(entry.first); });
+}
+
+// These go before the waiting events, which may occupy the slot again.
+void CatchUp::TakeWaitingAnswers() {
+  for (auto next = waiting_answers_.begin(); next != waiting_answers_.end();) {
+    const auto entry = next++;
+    if (!context_.IsOccupied(entry->first)) waiting_answers_.extract(entry).mapped()();
+  }
+}
+
 void CatchUp::TakeWaitingEvents() {
+  TakeWaitingAnswers();
   loader_.Start();
   for (auto next = waiting_.begin(); next != waiting_.end();) {
     const auto& [slot, waiting] = *next++;
@@ -100,7 +114,10 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
 // Only one of each kind, so that a turn is short however many slots are unfinished.
 void CatchUp::ApplyNextSlice() {
   if (!context_.walked.empty() && context_.TryLongStep())
-    WalkOn(context_.walked.Next(), context_.options.slices.slice);
+    WalkOn(context_.walked.Next(), context_.options.slices.OfASlice());
+  if (!repair_.working().empty() && context_.TryLongStep()) {
+    if (const SlotId slot = repair_.working().Next(); repair_.WorkOn(slot)) OnRepaired(slot);
+  }
   if (context_.slots->unfinished() > 0 && !has_slice_failed_ && context_.TryLongStep()) {
     const SlotId slot = context_.slots->NextUnfinished();
     AfterSlice(slot, context_.slots->ApplySlice(slot));
@@ -111,7 +128,7 @@ void CatchUp::ApplyNextSlice() {
 // Ends the slot's long work at once, for rare changes that cannot wait. Returns false if the disk fails.
 bool CatchUp::Vacate(SlotId slot) {
   listener_.FinishCommand(slot);
-  while (context_.walked.Contains(slot)) WalkOn(slot, SIZE_MAX);
+  while (context_.walked.Contains(slot)) WalkOn(slot, RowBudget());
   if (!context_.slots->IsUnfinished(slot)) return true;
   ORRERY_MARK("event finished at once");
   AfterSlice(slot, context_.slots->FinishSlices(slot));

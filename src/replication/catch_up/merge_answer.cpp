@@ -1,5 +1,6 @@
 #include "replication/catch_up/merge_answer.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -39,7 +40,8 @@ Result<MergeAnswer::End> MergeAnswer::FillWant(const MergeAskMessage::Want& want
     }
     if (want.piece_rows > 0) {
       piece.Add(row_key, cursor->value());
-      looked_at_ += row_key.size() + cursor->value().size();
+      looked_at_ +=
+          std::max(row_key.size() + cursor->value().size(), bytes_max_ * kLookFactor / kHashedRowsMax);
     } else {
       causality::Row row;
       if (!causality::DecodeRow(cursor->value(), &row)) return Status::Corruption("row does not decode");

@@ -19,6 +19,8 @@ class MergeAnswer {
  public:
   /// An answer may read this many times more bytes than it may send.
   static constexpr size_t kLookFactor = 4;
+  /// The requester hashes as many of its own rows, in one step.
+  static constexpr size_t kHashedRowsMax = 4096;
 
   MergeAnswer(const storage::Snapshot& snapshot, SlotId slot, size_t bytes_max, MergeTreeMessage* answer)
       : snapshot_(snapshot), slot_(slot), bytes_max_(bytes_max), answer_(*answer) {}

@@ -151,7 +151,8 @@ void MergeRequester::OnPartOfFrame(NodeId peer) {
 
 void MergeRequester::Tick(uint64_t now_us) {
   std::vector<SlotId> silent;
-  for (const auto& [slot, merge] : under_way_) {
+  for (auto& [slot, merge] : under_way_) {
+    if (context_.IsOccupied(slot)) merge.heard_us = now_us;  // its answer may be waiting
     if (now_us > merge.heard_us + kPatienceUs) silent.push_back(slot);
   }
   for (const SlotId slot : silent) Stop(slot);

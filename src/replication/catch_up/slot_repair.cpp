@@ -67,7 +67,7 @@ std::vector<SlotId> SlotRepair::slots() const {
 
 std::optional<NodeId> SlotRepair::NextSource(SlotId slot) {
   Repair& repair = slots_.at(slot);
-  if (context_.clock->MonotonicUs() < repair.next_round_us) return std::nullopt;
+  if (context_.clock->MonotonicUs() < repair.next_round_us || working_.Contains(slot)) return std::nullopt;
   for (const NodeId home : context_.Homes(slot)) {
     if (home == context_.self.node || !context_.linked.contains(home)) continue;
     if (repair.asked.insert(home).second) return home;
@@ -118,30 +118,59 @@ size_t SlotRepair::SourcesNeeded(SlotId slot) const {
   return homes >= w ? std::min(homes - w + 1, others) : 1;
 }
 
-bool SlotRepair::ReadRemains(SlotId slot, Repair* repair) {
-  const SlotReplica& replica = context_.slots->At(slot);
-  if (repair->remains || replica.aside() == nullptr) return true;
-  auto remains = replica.Remains();
-  if (!remains.ok()) {
-    Log(slot, "cannot be read: " + remains.status().message());
-    return false;
-  }
-  repair->remains = std::move(*remains);
-  return true;
+bool SlotRepair::TryFinish(SlotId slot) {
+  if (context_.clock->MonotonicUs() < slots_.at(slot).next_round_us || working_.Contains(slot)) return false;
+  const Step step = TakeStep(
+      slot, ORRERY_MUTATION("repairs-in-one-step") ? RowBudget() : context_.options.slices.WithoutSlices());
+  if (step == Step::kGoesOn) working_.Insert(slot);
+  return step == Step::kFinished;
 }
 
-bool SlotRepair::TryFinish(SlotId slot) {
+bool SlotRepair::WorkOn(SlotId slot) {
+  ORRERY_MARK("repair goes on after a break");
+  const Step step = TakeStep(slot, context_.options.slices.OfASlice());
+  if (step != Step::kGoesOn) working_.Erase(slot);
+  return step == Step::kFinished;
+}
+
+// The joined rows are stored like those of a large merge. Until the last one, our own rows stay as they are.
+SlotRepair::Step SlotRepair::TakeStep(SlotId slot, RowBudget budget) {
   Repair& repair = slots_.at(slot);
-  const uint64_t now_us = context_.clock->MonotonicUs();
-  if (now_us < repair.next_round_us || !ReadRemains(slot, &repair)) return false;
-  const auto image = Join(slot, repair);
-  if (image) return Finish(slot, *image);
-  // Homes that were out of reach or damaged may have more next time.
-  repair.asked.clear();
-  AskForHints(slot, &repair);
-  repair.rounds = std::min(repair.rounds + 1, kRoundsMax);
-  repair.next_round_us = now_us + (kRoundUs << repair.rounds);
+  if (!repair.join) {
+    if (!ReadRemains(slot, &repair, budget)) return Step::kWaits;
+    if (repair.remains && !repair.remains->done()) return Step::kGoesOn;
+    if (!BeginJoin(slot, &repair)) {
+      EndRound(slot, &repair);
+      return Step::kWaits;
+    }
+  }
+  const std::vector<KeyedUpdate> rows = repair.join->Next(budget);
+  if (repair.join->done()) {
+    Finish(slot, rows);
+    return Step::kFinished;
+  }
+  if (!rows.empty()) context_.slots->StoreMergeSlice(slot, repair.slices++, rows);
+  return Step::kGoesOn;
+}
+
+// Returns false if the disk fails.
+bool SlotRepair::ReadRemains(SlotId slot, Repair* repair, RowBudget budget) {
+  const SlotReplica& replica = context_.slots->At(slot);
+  if (replica.aside() == nullptr || (repair->remains && repair->remains->done())) return true;
+  if (!repair->remains) repair->remains.emplace(&replica);
+  const Status status = repair->remains->ReadOn(budget);
+  if (status.ok()) return true;
+  Log(slot, "cannot be read: " + status.message());
+  repair->remains.reset();
   return false;
+}
+
+// Homes that were out of reach or damaged may have more next time.
+void SlotRepair::EndRound(SlotId slot, Repair* repair) {
+  repair->asked.clear();
+  AskForHints(slot, repair);
+  repair->rounds = std::min(repair->rounds + 1, kRoundsMax);
+  repair->next_round_us = context_.clock->MonotonicUs() + (kRoundUs << repair->rounds);
 }
 
 void SlotRepair::OnPeerUp(NodeId peer) {
@@ -152,30 +181,54 @@ void SlotRepair::OnPeerUp(NodeId peer) {
   }
 }
 
-std::optional<SlotImage> SlotRepair::Join(SlotId slot, const Repair& repair) const {
-  Images images;
-  if (repair.remains) images.push_back(&*repair.remains);
-  for (const auto& [home, image] : repair.images) images.push_back(&image);
-  // Sorted by dot, so that the events of each actor are in order.
-  std::map<causality::Dot, causality::EventPtr> by_dot = repair.late_events;
-  for (const auto& event : repair.kept_events) by_dot.insert_or_assign(event->dot, event);
+bool SlotRepair::BeginJoin(SlotId slot, Repair* repair) {
+  std::vector<SlotImage*> all;
+  if (repair->remains) all.push_back(&repair->remains->image());
+  for (auto& [home, image] : repair->images) all.push_back(&image);
+  const Images images(all.begin(), all.end());
+  std::vector<causality::Event> events = EventsThatMayHelp(*repair, images);
+  const auto chosen = ChooseImages(slot, images, repair->remains.has_value(), events);
+  if (!chosen) {
+    if (!HeardAll(slot, *repair) || repair->rounds < kRoundsMax) return false;
+    ORRERY_MARK("rows that no home can read are given up");
+    Log(slot, "has rows that no home can read; they are lost");
+  }
+  std::vector<ImageJoin::Input> inputs;
+  inputs.reserve(all.size());
+  for (SlotImage* image : all)
+    inputs.push_back({std::move(*image), chosen && std::ranges::find(*chosen, image) == chosen->end()});
+  using enum ImageJoin::DoubtfulRows;
+  repair->join.emplace(std::move(inputs), std::move(events), chosen ? kIgnored : kLastResort);
+  return true;
+}
+
+// Images without holes are always chosen, so their events add nothing. The result is sorted by dot, which
+// puts the events of each actor in order.
+std::vector<causality::Event> SlotRepair::EventsThatMayHelp(const Repair& repair, const Images& images) {
+  causality::SlotClock of_any, of_whole;
+  for (size_t i = 0; i < images.size(); ++i) {
+    of_any.Join(images[i]->clock);
+    if (images[i]->holes.empty() && i < kChoicesMax) of_whole.Join(images[i]->clock);
+  }
+  std::map<causality::Dot, const causality::EncodedEvent*> by_dot;
+  const auto consider = [&](const causality::EventPtr& event) {
+    if (of_any.Covers(event->dot) && !of_whole.Covers(event->dot)) by_dot[event->dot] = event.get();
+  };
+  for (const auto& [dot, event] : repair.late_events) consider(event);
+  for (const auto& event : repair.kept_events) consider(event);
   std::vector<causality::Event> events;
   events.reserve(by_dot.size());
   for (const auto& [dot, event] : by_dot) {
     if (!causality::DecodeEvent(event->bytes, &events.emplace_back())) events.pop_back();
   }
-  if (auto joined = JoinSome(slot, images, repair.remains.has_value(), events)) return joined;
-  if (!HeardAll(slot, repair) || repair.rounds < kRoundsMax) return std::nullopt;
-  ORRERY_MARK("rows that no home can read are given up");
-  Log(slot, "has rows that no home can read; they are lost");
-  return JoinWhatIsLeft(images, events);
+  return events;
 }
 
-// Joins as many images as possible that fill each other's holes. Our own image may be left out if those of
+// Chooses as many images as possible that fill each other's holes. Our own image may be left out if those of
 // enough homes remain. What only we had is then forgotten, as if our disk were new. But our image is never
 // used with rows missing.
-std::optional<SlotImage> SlotRepair::JoinSome(SlotId slot, const Images& images, bool with_own,
-                                              const std::vector<causality::Event>& events) const {
+std::optional<SlotRepair::Images> SlotRepair::ChooseImages(
+    SlotId slot, const Images& images, bool with_own, const std::vector<causality::Event>& events) const {
   const size_t count = std::min(images.size(), kChoicesMax);
   std::vector<uint32_t> choices;
   for (uint32_t choice = 1; choice < (uint32_t{1} << count); ++choice) {
@@ -193,17 +246,17 @@ std::optional<SlotImage> SlotRepair::JoinSome(SlotId slot, const Images& images,
     for (size_t i = 0; i < count; ++i) {
       if ((choice >> i & 1) != 0) chosen.push_back(images[i]);
     }
-    if (auto joined = JoinImages(chosen, events)) return joined;
+    if (FillEachOthersHoles(chosen, events)) return chosen;
   }
   return std::nullopt;
 }
 
-bool SlotRepair::Finish(SlotId slot, const SlotImage& image) {
-  const auto kept_events = std::move(slots_.at(slot).kept_events);
-  slots_.erase(slot);
-  context_.slots->Touch(slot);
-  Status status = context_.slots->At(slot).Replace(image);
-  if (status.ok()) status = context_.slots->Replay(slot, kept_events);
+void SlotRepair::Finish(SlotId slot, const std::vector<KeyedUpdate>& last_rows) {
+  const auto entry = slots_.extract(slot);
+  const Repair& repair = entry.mapped();
+  context_.slots->At(slot).Restore();
+  Status status = context_.slots->Merge(slot, repair.join->joined(), last_rows, repair.slices);
+  if (status.ok()) status = context_.slots->Replay(slot, repair.kept_events);
   if (status.ok()) {
     ++context_.stats.repaired_slots;
     LogOfMany(slot, "is whole again");
@@ -213,7 +266,6 @@ bool SlotRepair::Finish(SlotId slot, const SlotImage& image) {
   if (slots_.empty() && std::exchange(lines_, 0) > kLinesMax && context_.log) {
     context_.log("all damaged slots are whole again");
   }
-  return true;
 }
 
 }  // namespace orrery::replication

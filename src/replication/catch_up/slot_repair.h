@@ -7,6 +7,9 @@
 #include <vector>
 
 #include "replication/context/shard_context.h"
+#include "replication/replica/image_join.h"
+#include "replication/replica/remains_reader.h"
+#include "replication/slots/slot_rota.h"
 
 namespace orrery::replication {
 
@@ -41,8 +44,14 @@ class SlotRepair {
   void Keep(const causality::EventPtr& event);
   /// The member has sent all hints that it has for the slot.
   void OnHints(NodeId from, SlotId slot);
-  /// Returns whether the repair is over. The slot is then back in service, in the pending batch.
+  /// Call this when there is no source left. Returns whether the repair is over. The slot is then back in
+  /// service, in the pending batch, but its rows may still be an unfinished merge.
   bool TryFinish(SlotId slot);
+  /// The slots whose images are too large to read and join in one step.
+  SlotRota& working() { return working_; }
+  const SlotRota& working() const { return working_; }
+  /// Does a slice of that work. Returns like TryFinish. REQUIRES: the slot is in working().
+  bool WorkOn(SlotId slot);
 
  private:
   using Images = std::vector<const SlotImage*>;
@@ -54,29 +63,35 @@ class SlotRepair {
     /// keeping them.
     std::map<causality::Dot, causality::EventPtr> late_events;
     size_t late_bytes = 0;
-    std::set<NodeId> hints_heard;  ///< members that have answered in this round
-    /// What can be read of our own replica, once it has been read.
-    std::optional<SlotImage> remains;
+    std::set<NodeId> hints_heard;          ///< members that have answered in this round
+    std::optional<RemainsReader> remains;  ///< of our own replica
     std::map<NodeId, SlotImage> images;
     std::set<NodeId> asked;
     int rounds = 0;
     uint64_t next_round_us = 0;
+    std::optional<ImageJoin> join;  ///< has taken all images
+    uint64_t slices = 0;            ///< that it has stored
   };
+  enum class Step { kGoesOn, kWaits, kFinished };
 
   bool RebuildAlone(SlotId slot, const Status& damage);
   size_t SourcesNeeded(SlotId slot) const;
   void AskForHints(SlotId slot, Repair* repair);
   bool HeardAll(SlotId slot, const Repair& repair) const;
-  bool ReadRemains(SlotId slot, Repair* repair);
-  std::optional<SlotImage> Join(SlotId slot, const Repair& repair) const;
-  std::optional<SlotImage> JoinSome(SlotId slot, const Images& images, bool with_own,
-                                    const std::vector<causality::Event>& events) const;
-  bool Finish(SlotId slot, const SlotImage& image);
+  Step TakeStep(SlotId slot, RowBudget budget);
+  bool ReadRemains(SlotId slot, Repair* repair, RowBudget budget);
+  void EndRound(SlotId slot, Repair* repair);
+  bool BeginJoin(SlotId slot, Repair* repair);
+  static std::vector<causality::Event> EventsThatMayHelp(const Repair& repair, const Images& images);
+  std::optional<Images> ChooseImages(SlotId slot, const Images& images, bool with_own,
+                                     const std::vector<causality::Event>& events) const;
+  void Finish(SlotId slot, const std::vector<KeyedUpdate>& last_rows);
   void Log(SlotId slot, const std::string& text) const;
   void LogOfMany(SlotId slot, const std::string& text);
 
   ShardContext& context_;
   std::map<SlotId, Repair> slots_;
+  SlotRota working_;
   uint64_t lines_ = 0;         ///< of LogOfMany, since the last time that no slot was damaged
   std::set<SlotId> reported_;  ///< damaged slots of which no other node has a copy
 };

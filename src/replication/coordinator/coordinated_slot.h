@@ -91,6 +91,7 @@ struct CoordinatedSlot {
 
   causality::SlotClock full_probe_clock;  ///< the clock that ReadQuorum sent with read.full_probe
   FallbackState fallbacks;
+  NodeId handed_to;  ///< the peer that runs the handed-over commands
 };
 
 /// By slot id. Null until the first request for the slot arrives.

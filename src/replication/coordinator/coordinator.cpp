@@ -333,9 +333,9 @@ void Coordinator::PassOn(PendingPtr pending) {
   pass_on_(std::move(pending));
 }
 
-// While we merge a slot, the home that is ahead runs its commands. A command is handed over at most once, so
-// it cannot bounce between two merging nodes. Later commands follow it or wait for its reply, which keeps
-// them in order.
+// While we merge or repair a slot, the home that is ahead runs its commands. A command is handed over at most
+// once, so it cannot bounce between two merging nodes. Later commands follow it or wait for its reply, which
+// keeps them in order.
 bool Coordinator::TryHandOver(CoordinatedSlot* slot, PendingPtr* pending) {
   const SlotId id = slot->id;
   if (!catch_up_.Merging(id) || context_.IsPaused(id)) return false;
@@ -344,7 +344,10 @@ bool Coordinator::TryHandOver(CoordinatedSlot* slot, PendingPtr* pending) {
   if (!ahead || !hand_over_ || !(*pending)->may_hand_over || !request.place.empty()) return false;
   if (!context_.InReach(*ahead) || !context_.IsHome(id, *ahead) || context_.MustGiveBack(request))
     return false;
+  if (slot->handed_over > 0 && slot->handed_to != *ahead && !ORRERY_MUTATION("commands-handed-to-two-homes"))
+    return false;
   ORRERY_MARK("command handed to the home that is ahead");
+  slot->handed_to = *ahead;
   ++context_.stats.handed_over;
   ++slot->handed_over;
   runner_.holds().OnHandedOver(request);

@@ -6,12 +6,6 @@
 #include "orrery/storage/checked_cursor.h"
 
 namespace orrery::replication {
-namespace {
-
-// A few rows may be large.
-constexpr size_t kMergeStepBytes = size_t{2} << 20;
-
-}  // namespace
 
 MergeWalk::MergeWalk(const SlotReplica* ours, const storage::RowStore* store, SlotImage theirs,
                      std::vector<KeyRange> where)
@@ -21,8 +15,8 @@ MergeWalk::MergeWalk(const SlotReplica* ours, const storage::RowStore* store, Sl
       where_(std::move(where)),
       is_whole_slot_(where_ == std::vector{KeyRange()}) {}
 
-Result<std::vector<KeyedUpdate>> MergeWalk::Next(size_t rows_max) {
-  Step step{rows_max};
+Result<std::vector<KeyedUpdate>> MergeWalk::Next(RowBudget budget) {
+  Step step{budget};
   for (; !done(); ++range_) {
     const Result<bool> has_ended = WalkRange(&where_[range_], &step);
     if (!has_ended.ok()) return has_ended.status();
@@ -38,13 +32,13 @@ Result<bool> MergeWalk::WalkRange(KeyRange* range, Step* step) {
                                   storage::WithSlot(ours_.id(), range->begin));
   const auto our_key = [&] { return cursor->key().substr(storage::kSlotPrefixBytes); };
   const auto their_key = [&] { return std::string_view(theirs_.rows.begin()->first); };
-  for (; cursor->status().ok(); --step->rows_left) {
+  while (cursor->status().ok()) {
     const bool they_have_more = !theirs_.rows.empty() && range->IsBefore(their_key());
     const bool is_ours =
         cursor->Valid() && range->IsBefore(our_key()) && (!they_have_more || our_key() <= their_key());
     if (!is_ours && !they_have_more) return true;
     KeyedUpdate keyed{std::string(is_ours ? our_key() : their_key()), {}};
-    if (step->rows_left == 0 || step->bytes >= kMergeStepBytes) {
+    if (step->budget.is_spent()) {
       range->begin = std::move(keyed.row_key);
       return false;
     }
@@ -52,13 +46,13 @@ Result<bool> MergeWalk::WalkRange(KeyRange* range, Step* step) {
     if (is_ours) {
       if (Status s = storage::DecodeStoredRow(keyed.row_key, cursor->value(), &before); !s.ok()) return s;
       our_rows_.Add(before.hash);
-      step->bytes += cursor->value().size();
       cursor->Next();
     }
     after = causality::MergeRows(keyed.row_key, before.row, {ours_.clock(), ours_.voided()},
                                  TakeTheirs(keyed.row_key), {theirs_.clock, theirs_.voided});
-    for (const causality::Cell& cell : after.cells) step->bytes += cell.payload.size();
-    if (after != before.row) step->updates.push_back(std::move(keyed));
+    const bool changes = after != before.row;
+    step->budget.Spend(PayloadBytesOf(before.row) + PayloadBytesOf(after), changes ? kStepsPerChange : 1);
+    if (changes) step->updates.push_back(std::move(keyed));
   }
   return cursor->status();
 }

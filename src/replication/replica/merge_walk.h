@@ -21,7 +21,7 @@ class MergeWalk {
 
   /// Returns the changes of the next rows. kInvalid: the image's totals show that some of the other rows are
   /// not the same. No earlier result may be used then.
-  Result<std::vector<KeyedUpdate>> Next(size_t rows_max);
+  Result<std::vector<KeyedUpdate>> Next(RowBudget budget);
   /// The call that passes the last row makes this true.
   bool done() const { return range_ == where_.size(); }
   /// It loses its rows as the walk passes them.
@@ -29,8 +29,7 @@ class MergeWalk {
 
  private:
   struct Step {
-    size_t rows_left = 0;
-    size_t bytes = 0;
+    RowBudget budget;
     std::vector<KeyedUpdate> updates = {};
   };
 

@@ -15,6 +15,8 @@ namespace {
 // The keys at which damage ends are determined up to this many bytes. After a longer key, the hole becomes
 // larger than the damage.
 constexpr size_t kExactBytes = 256;
+// Reading more unknown rows at once, only to count them, would hold up the loop.
+constexpr size_t kUnknownRowsMax = 1024;
 
 bool IsReadable(std::string_view bytes) {
   causality::Row row;
@@ -31,8 +33,7 @@ ReadableRows::ReadableRows(SlotId slot, Scan scan, bool go_on, std::optional<sto
       totals_(totals),
       unknown_(std::move(unknown)),
       resume_at_(prefix_) {
-  cursor_ = scan_(prefix_, prefix_);
-  Settle();
+  Reopen();
 }
 
 std::string_view ReadableRows::row_key() const {
@@ -42,6 +43,17 @@ std::string_view ReadableRows::row_key() const {
 void ReadableRows::Next() {
   resume_at_ = std::string(cursor_->key()) + '\0';
   cursor_->Next();
+  Settle();
+}
+
+void ReadableRows::CloseAfterRow() {
+  resume_at_ = std::string(cursor_->key()) + '\0';
+  cursor_ = nullptr;
+  valid_ = false;
+}
+
+void ReadableRows::Reopen() {
+  cursor_ = scan_(prefix_, resume_at_);
   Settle();
 }
 
@@ -76,13 +88,17 @@ std::vector<KeyRange> ReadableRows::TakeHoles() {
 
 // Skips rows that do not decode, and those in unknown ranges.
 void ReadableRows::SkipUnreadable() {
-  for (; cursor_->Valid(); cursor_->Next()) {
+  size_t unknown_rows = 0;
+  while (cursor_->Valid()) {
     if (IsReadable(cursor_->value())) {
       seen_.Add(storage::RowHash(row_key(), bytes()));
-      valid_ =
-          std::ranges::none_of(unknown_, [&](const KeyRange& range) { return range.Contains(row_key()); });
+      const auto unknown =
+          std::ranges::find_if(unknown_, [&](const KeyRange& range) { return range.Contains(row_key()); });
+      valid_ = unknown == unknown_.end();
       if (valid_) return;
       resume_at_ = std::string(cursor_->key()) + '\0';
+      ++unknown_rows < kUnknownRowsMax ? cursor_->Next() : JumpOver(*unknown);
+      if (cursor_ == nullptr) return;
       continue;
     }
     if (!go_on_) {
@@ -93,7 +109,15 @@ void ReadableRows::SkipUnreadable() {
     std::string end = std::string(cursor_->key()) + '\0';
     holes_.push_back({std::string(row_key()), end.substr(prefix_.size())});
     resume_at_ = std::move(end);
+    cursor_->Next();
   }
+}
+
+// The rows in the range are not counted, so the walk can no longer add up.
+void ReadableRows::JumpOver(const KeyRange& range) {
+  totals_.reset();
+  resume_at_ = prefix_ + range.end;
+  cursor_ = range.end.empty() ? nullptr : scan_(prefix_, resume_at_);
 }
 
 // Whether a read of the keys with this prefix, from `from` on, meets damage before it finds a key. The prefix

@@ -35,6 +35,9 @@ class ReadableRows {
   std::string_view row_key() const;
   std::string_view bytes() const { return cursor_->value(); }
   void Next();
+  /// Next in two halves. The store may commit in between.
+  void CloseAfterRow();
+  void Reopen();
   /// If this is not ok, the iteration has ended before the last row.
   const Status& status() const { return status_; }
   /// The ranges that have been skipped, ascending, and then the unknown ones. REQUIRES: !Valid().
@@ -43,6 +46,7 @@ class ReadableRows {
  private:
   void Settle();
   void SkipUnreadable();
+  void JumpOver(const KeyRange& range);
   void CheckTotals();
   /// Skips the damage that is at `begin` or after it. If nothing after it can be read, the cursor is null.
   void SkipDamage(const std::string& begin);

@@ -10,7 +10,6 @@
 
 namespace orrery::replication {
 
-using causality::Row;
 using storage::Table;
 
 void SlotReplica::Forget() {
@@ -74,24 +73,20 @@ ReadableRows SlotReplica::RowsOfImage(ReadableRows::Scan scan) const {
   return {id_, std::move(scan), false, storage::RowTotals{row_count_, digest_}};
 }
 
-Result<SlotImage> SlotReplica::Remains() const {
-  SlotImage image = *aside_;
-  ReadableRows rows = RowsOfImage([this](std::string_view prefix, std::string_view from) {
+ReadableRows::Scan SlotReplica::ScanOfStore() const {
+  return [this](std::string_view prefix, std::string_view from) {
     return store_->Scan(Table::kRows, prefix, from);
-  });
-  for (; rows.Valid(); rows.Next()) {
-    Row row;
-    if (causality::DecodeRow(rows.bytes(), &row)) image.rows.emplace(rows.row_key(), std::move(row));
-  }
-  if (!rows.status().ok()) return rows.status();
-  image.holes = rows.TakeHoles();
-  return image;
+  };
 }
 
-Status SlotReplica::Replace(const SlotImage& image) {
+void SlotReplica::Restore() {
   Reset();
   is_aside_ = false;
   aside_.reset();
+}
+
+Status SlotReplica::Replace(const SlotImage& image) {
+  Restore();
   for (const auto& [row_key, row] : image.rows) {
     if (Status s = WriteRow(row_key, {}, row, /*is_repair=*/true); !s.ok()) return s;
     newest_ = std::max(newest_, row.MaxHlc());
@@ -108,12 +103,7 @@ Status SlotReplica::Rebuild() {
     image.clock = clock_;
     image.voided = voided_;
   }
-  ReadableRows rows(
-      id_,
-      [this](std::string_view prefix, std::string_view from) {
-        return store_->Scan(Table::kRows, prefix, from);
-      },
-      true);
+  ReadableRows rows(id_, ScanOfStore(), true);
   for (; rows.Valid(); rows.Next()) {
     storage::StoredRow stored;
     if (Status s = storage::DecodeStoredRow(rows.row_key(), rows.bytes(), &stored); !s.ok()) return s;

@@ -80,11 +80,10 @@ Result<bool> SlotReplica::ApplySliceOf(UnfinishedMerge* merge) {
 void SlotReplica::GiveUp(const UnfinishedMerge& merge) {
   ORRERY_MARK("unfinished merge given up");
   half_done_ = true;
-  for (uint64_t number = merge.next_slice; number < merge.slices; ++number) {
-    const auto updates = ReadMergeSlice(*store_, id_, number);
-    if (!updates.ok()) return Disbelieve();
-    for (const KeyedUpdate& keyed : *updates) unknown_rows_.push_back(KeyRange::Of(keyed.row_key));
-  }
+  const auto first = ReadMergeSlice(*store_, id_, merge.next_slice);
+  const auto last = ReadMergeSlice(*store_, id_, merge.slices - 1);
+  if (!first.ok() || !last.ok() || first->empty() || last->empty()) return Disbelieve();
+  unknown_rows_.push_back({first->front().row_key, KeyRange::Of(last->back().row_key).end});
 }
 
 }  // namespace orrery::replication

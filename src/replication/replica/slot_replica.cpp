@@ -177,7 +177,9 @@ Status SlotReplica::Apply(const Event& event, const causality::EventPtr& encoded
 
 Status SlotReplica::ApplyToRows(const Event& event) {
   has_written_ = false;
-  if (Status s = ApplyScopes(event); !s.ok()) return s;
+  for (const auto& scope : event.scopes) {
+    if (Status s = ApplyScope(scope); !s.ok()) return s;
+  }
   return ApplyChanges(event);
 }
 
@@ -229,157 +231,6 @@ void SlotReplica::NoteAdvanced(const causality::Dot& dot, causality::HybridTime 
 // The slices of an unfinished event still need to know which of their cells were removed early.
 void SlotReplica::PruneVoided() {
   if (!is_unfinished() || ORRERY_MUTATION("voided-set-pruned-before-the-last-slice")) voided_.Prune(clock_);
-}
-
-// Usually a removal covers all that this replica has. Then the cells need not be checked one by one.
-bool SlotReplica::TakesAll(const causality::ScopeRemoval& scope) const {
-  SlotClock covered = scope.covered;
-  if (const auto* event = std::get_if<UnfinishedEvent>(unfinished_.get()))
-    covered.Raise((*event)->encoded()->dot);  // the clock has it already
-  return covered.CoversEveryDotOf(clock_) ||
-         (!scope.spared.empty() && ORRERY_MUTATION("deep-trims-remove-unseen-elements"));
-}
-
-Status SlotReplica::ApplyScopes(const Event& event) {
-  for (const auto& scope : event.scopes) {
-    const bool takes_all = TakesAll(scope);
-    if (!takes_all) ORRERY_MARK("scope removal of less than all");
-    Status status;
-    if (scope.end.empty()) {
-      status = takes_all ? EraseScope(scope) : ApplyScope(scope);
-    } else {
-      status = takes_all && LeavesFewRows(scope) ? EraseRange(scope) : ApplyRange(scope);
-    }
-    if (!status.ok()) return status;
-  }
-  return Status::Ok();
-}
-
-std::unique_ptr<storage::Cursor> SlotReplica::ScanAllRows() const {
-  return std::make_unique<storage::CheckedCursor>(store_->Scan(Table::kRows, SlotKey(id_)),
-                                                  storage::ExpectedRows{row_count_, digest_});
-}
-
-// The rows of a database are counted only as part of the slot, and the chunks of a value as part of its key.
-std::unique_ptr<storage::Cursor> SlotReplica::ScanAround(std::string_view prefix) const {
-  const auto parts = storage::SplitRowKey(prefix);
-  if (parts && parts->tag == storage::RowTag::kChunk && !ORRERY_MUTATION("removed-chunks-not-added-up"))
-    prefix.remove_suffix(parts->element.size());
-  if (storage::KeyPrefixSize(prefix) == 0) return ScanAllRows();
-  const std::string stored = storage::WithSlot(id_, prefix);
-  return storage::ScanRows(*store_, observer_, id_, stored, stored);
-}
-
-Status SlotReplica::ApplyScope(const causality::ScopeRemoval& scope) {
-  const size_t slot_bytes = SlotKey(id_).size();
-  std::vector<KeyedUpdate> updates;
-  auto cursor = ScanAround(scope.prefix);
-  for (; cursor->Valid(); cursor->Next()) {
-    if (!scope.Contains(cursor->key().substr(slot_bytes))) continue;
-    KeyedUpdate keyed{std::string(cursor->key().substr(slot_bytes)), {}};
-    RowUpdate& update = keyed.update;
-    if (Status s = DecodeStoredRow(keyed.row_key, cursor->value(), &update.before); !s.ok()) return s;
-    update.after = update.before.row;
-    if (causality::ApplyScope(scope, &update.after)) updates.push_back(std::move(keyed));
-  }
-  if (!cursor->status().ok()) return cursor->status();
-  cursor.reset();
-  return WriteRows(updates);
-}
-
-// Whether the slot has many rows, and each is a key of the database with this prefix. A few keys go just as
-// fast one by one, which also notices skipped rows.
-bool SlotReplica::IsFilledBy(std::string_view prefix) const {
-  constexpr uint64_t kManyRows = 4096;
-  return prefix.size() == 1 && row_count_ >= kManyRows &&
-         observer_->CountKeys(id_, static_cast<uint8_t>(prefix[0]), *store_) == row_count_;
-}
-
-// Removes all rows with the prefix: those of the slot, of databases, of a key, or of one type of a key.
-Status SlotReplica::EraseUnder(std::string_view prefix) {
-  if (prefix.empty() || IsFilledBy(prefix)) {
-    EraseAllRows();
-    return Status::Ok();
-  }
-  const size_t key_prefix_size = storage::KeyPrefixSize(prefix);
-  if (key_prefix_size == 0) return EraseKeys(prefix);
-  if (key_prefix_size == prefix.size()) return EraseKey(prefix);
-  const auto parts = storage::SplitRowKey(prefix);
-  return parts && parts->element.empty() ? EraseTag(parts->key_prefix, parts->tag) : EraseRows(prefix);
-}
-
-// Removes strings row by row, and collections without reading them.
-Status SlotReplica::EraseKeys(std::string_view prefix) {
-  observer_->OnFlush(id_);
-  const std::string slot = SlotKey(id_);
-  std::string from;
-  while (true) {
-    std::vector<KeyedUpdate> strings;
-    std::optional<std::string> collection;
-    auto cursor = store_->Scan(Table::kRows, slot + std::string(prefix), from);
-    for (; cursor->Valid() && !collection; cursor->Next()) {
-      KeyedUpdate keyed{std::string(cursor->key().substr(slot.size())), {}};
-      if (storage::IsCollectionRow(keyed.row_key)) {
-        collection = keyed.row_key.substr(0, storage::KeyPrefixSize(keyed.row_key));
-      } else if (Status s = DecodeStoredRow(keyed.row_key, cursor->value(), &keyed.update.before); !s.ok()) {
-        return s;
-      } else {
-        strings.push_back(std::move(keyed));
-      }
-    }
-    if (!cursor->status().ok()) return cursor->status();
-    cursor.reset();
-    if (Status s = WriteRows(strings); !s.ok()) return s;
-    if (!collection) return CheckFlushed(prefix);
-    if (Status s = EraseKey(*collection); !s.ok()) return s;
-    from = slot + storage::AfterKey(*collection);
-  }
-}
-
-Status SlotReplica::CheckFlushed(std::string_view db_prefix) const {
-  if (db_prefix.size() != 1) return Status::Ok();
-  const uint64_t left = observer_->CountKeys(id_, static_cast<uint8_t>(db_prefix[0]), *store_).value_or(0);
-  return left == 0 ? Status::Ok()
-                   : Status::Corruption("a flush did not find " + std::to_string(left) + " keys");
-}
-
-Status SlotReplica::EraseKey(std::string_view key_prefix) {
-  for (const storage::RowTag tag : storage::kRowTags) {
-    if (Status s = EraseTag(key_prefix, tag); !s.ok()) return s;
-  }
-  return Status::Ok();
-}
-
-// Removes any number of elements at once, if their totals are known.
-Status SlotReplica::EraseTag(std::string_view key_prefix, storage::RowTag tag) {
-  std::string prefix(key_prefix);
-  prefix.push_back(static_cast<char>(tag));
-  if (tag == storage::RowTag::kHead || tag == storage::RowTag::kString) {
-    StoredRow stored;
-    if (Status s = ReadStoredRow(*store_, id_, prefix, &stored); !s.ok()) return s;
-    return stored.row.empty() ? Status::Ok() : WriteRow(prefix, stored, Row());
-  }
-  has_written_ = true;
-  const auto totals = observer_->OnElementsRemoved(id_, key_prefix, tag, store_);
-  if (!totals.ok()) return totals.status();
-  if (!*totals) return EraseRows(prefix);
-  if ((*totals)->rows == 0) return Status::Ok();
-  Uncount(prefix, **totals);
-  if (watch_ != nullptr) watch_->OnRangeErased(KeyRange::Under(prefix));
-  store_->DeletePrefix(Table::kRows, storage::WithSlot(id_, prefix));
-  return Status::Ok();
-}
-
-void SlotReplica::Uncount(std::string_view prefix, const storage::RowTotals& elements) {
-  if (bytes_ != nullptr) bytes_->BeforeErasing(prefix, elements.rows);
-  digest_ -= elements.digest;
-  row_count_ -= elements.rows;
-  collection_rows_ -= elements.rows;
-}
-
-Status SlotReplica::EraseRows(std::string_view prefix) {
-  causality::ScopeRemoval all{std::string(prefix), clock_};
-  return ApplyScope(all);
 }
 
 Status SlotReplica::WriteRows(const std::vector<KeyedUpdate>& updates) {

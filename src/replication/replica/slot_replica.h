@@ -22,6 +22,7 @@
 #include "orrery/storage/row_store.h"
 #include "orrery/storage/stored_row.h"
 #include "replication/replica/backlog.h"
+#include "replication/replica/keyed_update.h"
 #include "replication/replica/readable_rows.h"
 #include "replication/replica/slot_bytes.h"
 #include "replication/replica/slot_journal.h"
@@ -38,12 +39,6 @@ class RowWatch {
   virtual void OnRowChange(std::string_view row_key, const causality::Row& before) = 0;
   /// All rows in the range are erased, without being read.
   virtual void OnRangeErased(const KeyRange& range) = 0;
-};
-
-/// The change of one row. Changes are collected while a cursor is open and written afterwards.
-struct KeyedUpdate {
-  std::string row_key;
-  storage::RowUpdate update;
 };
 
 /// One replica of one slot. Its rows are in the store; its clock, voided set and digest are in memory, too.
@@ -96,6 +91,8 @@ class SlotReplica {
   // and the store keeps its bytes until the rows have all of it. Until then, the replica is *unfinished*:
   // its rows must not be shown, and it takes no other event and no merge.
 
+  /// Whether the event needs slices here, however short it is, because it removes many rows one by one.
+  bool RemovesManyRows(const causality::Event& event, const SliceSizes& sizes) const;
   /// Stores the next piece of an event that may come, so that BeginSlices need not store it all. Returns
   /// whether it was the last. The pieces of another event are dropped. REQUIRES: !is_unfinished().
   bool StoreAhead(const causality::EventPtr& encoded, const SliceSizes& sizes);
@@ -115,7 +112,7 @@ class SlotReplica {
 
   // A large merge is unfinished in the same way. Its slices are stored one by one, before the clock moves.
 
-  /// Keeps a result of MergeWalk::Next. It has no effect until Merge.
+  /// Keeps a result of MergeWalk::Next or ImageJoin::Next. It has no effect until Merge.
   void StoreMergeSlice(uint64_t number, const std::vector<KeyedUpdate>& updates);
   /// Takes the peer's clock and the walk's last result, in the pending batch. slices: how many are stored. If
   /// it fails after its first change, the replica is half done.
@@ -145,17 +142,18 @@ class SlotReplica {
   /// The rows for an image, checked against the slot's totals. They have holes only if the slot is set aside.
   /// `scan` must show the store as it is now.
   ReadableRows RowsOfImage(ReadableRows::Scan scan) const;
-  /// Takes a damaged replica out of service until Replace: its clock counts as empty, and it accepts nothing.
-  /// The stored rows and their clock stay in the store, for Remains and for a later start. If an event or a
-  /// merge was half done, this is noted in the pending batch.
+  ReadableRows RowsOfImage() const { return RowsOfImage(ScanOfStore()); }
+  /// Takes a damaged replica out of service until Restore: its clock counts as empty, and it accepts nothing.
+  /// The stored rows and their clock stay in the store, for the repair and for a later start. If an event or
+  /// a merge was half done, this is noted in the pending batch.
   void SetAside();
   bool is_aside() const { return is_aside_; }
   /// The clock and the voided set that were set aside. nullptr if the clock cannot be read or is wrong.
   const SlotImage* aside() const { return aside_ ? &*aside_ : nullptr; }
-  /// An image of everything that can still be read, with holes. REQUIRES: aside(). Errors are the disk's.
-  [[nodiscard]] Result<SlotImage> Remains() const;
-  /// Makes the image the whole contents of the slot, in the pending batch, and puts the replica back in
-  /// service. REQUIRES: the image has no holes.
+  /// Empties the slot, in the pending batch, and puts the replica back in service. Stored slices of a merge
+  /// stay.
+  void Restore();
+  /// Restores the slot with the image as its whole contents. REQUIRES: the image has no holes.
   [[nodiscard]] Status Replace(const SlotImage& image);
   /// Rebuilds the slot from the rows that can be read, in the pending batch. For the only home of a slot,
   /// which has no other replica to copy from. If the clock cannot be read, it is derived from the rows; the
@@ -217,6 +215,12 @@ class SlotReplica {
   /// Returns whether that was the last slice.
   Result<bool> ApplySliceOf(StoredEvent* event, const SliceSizes& sizes);
   Result<bool> ApplySliceOf(UnfinishedMerge* merge);
+  /// These return whether they have finished.
+  Result<bool> ApplyScopesOf(const causality::Event& slice, StoredEvent* event, const SliceSizes& sizes);
+  Result<bool> ApplyPartOf(const causality::ScopeRemoval& scope, ScopeProgress* progress, RowBudget* budget);
+  Result<bool> WalkOn(const causality::ScopeRemoval& scope, std::optional<ScopeWalk>* walk,
+                      RowBudget* budget);
+  Result<bool> EraseKeys(std::string_view prefix, std::string* done_to, RowBudget* budget);
   bool is_indexed_ahead() const {
     const auto* const event = std::get_if<UnfinishedEvent>(unfinished_.get());
     return event != nullptr && (*event)->index_ahead() != nullptr;
@@ -229,12 +233,10 @@ class SlotReplica {
   void PruneVoided();
   Status ApplyToRows(const causality::Event& event);
   void Forget();
-  std::unique_ptr<storage::Cursor> ScanAllRows() const;
-  /// At least the rows with this prefix, and more if the walk can then be checked against totals.
-  std::unique_ptr<storage::Cursor> ScanAround(std::string_view prefix) const;
+  ReadableRows::Scan ScanOfStore() const;
   Status CheckFlushed(std::string_view db_prefix) const;
-  Status ApplyScopes(const causality::Event& event);
   Status ApplyScope(const causality::ScopeRemoval& scope);
+  Status WalkWhole(const causality::ScopeRemoval& scope);
   Status ApplyRange(const causality::ScopeRemoval& scope);
   bool TakesAll(const causality::ScopeRemoval& scope) const;
   std::optional<causality::ScopeRemoval> FrontOfTrim(const causality::ScopeRemoval& scope,
@@ -245,14 +247,17 @@ class SlotReplica {
   Status CountAgain(std::string_view prefix);
   Status EraseScope(const causality::ScopeRemoval& scope);
   bool IsFilledBy(std::string_view prefix) const;
+  bool GoesKeyByKey(std::string_view prefix) const;
+  bool ErasesSlot(const causality::ScopeRemoval& scope) const {
+    return scope.prefix.empty() && TakesAll(scope);
+  }
   Status EraseUnder(std::string_view prefix);
-  Status EraseKeys(std::string_view prefix);
   Status EraseKey(std::string_view key_prefix);
   Status EraseTag(std::string_view key_prefix, storage::RowTag tag);
   void Uncount(std::string_view prefix, const storage::RowTotals& elements);
   void SetBytes(std::unique_ptr<SlotBytes> bytes);
   void TellWatchers(std::string_view row_key, const causality::Row& before, const causality::Row& after);
-  Status EraseRows(std::string_view prefix);
+  Status EraseRows(std::string_view prefix) { return WalkWhole({std::string(prefix), clock_}); }
   void EraseAllRows();
   /// Overwrites *updates with the row before and after each change.
   Status ReadUpdates(std::span<const causality::RowChange> changes,
@@ -302,7 +307,7 @@ class SlotReplica {
   std::vector<KeyRange> unknown_rows_;
   std::optional<SlotImage> aside_;
   std::optional<storage::RowTotals> aside_totals_;  ///< nullopt if rows are known to be lost
-  std::string aside_state_;  ///< the stored state when the slot was set aside; kept until Replace
+  std::string aside_state_;  ///< the stored state when the slot was set aside; kept until Restore
 };
 
 }  // namespace orrery::replication

@@ -36,7 +36,10 @@ Status SlotReplica::BeginSlices(const causality::EventPtr& encoded, const SliceS
     return Status::Invalid("malformed event");
   }
   for (const std::string& key_prefix : stored_ahead_->key_prefixes()) announce(key_prefix);
-  const Event& urgent = stored_ahead_->urgent();
+  Event urgent = stored_ahead_->urgent();
+  // In a slice, erasing the whole slot would take the event's commit record along.
+  if (std::erase_if(urgent.scopes, [this](const auto& flush) { return !ErasesSlot(flush); }) > 0)
+    observer_->OnFlush(id_);
   if (Status s = ApplyToRows(urgent); !s.ok()) {
     NoteHalfApplied(urgent);
     DropStoredAhead();
@@ -85,18 +88,36 @@ Result<bool> SlotReplica::ApplySliceOf(StoredEvent* event, const SliceSizes& siz
     event->BeginIndexAhead();
     return ApplySliceOf(event, sizes);
   }
-  // A long trim fills its slice, so it comes last. Removals have the same result in any order.
-  if (const auto front = slice->scopes.empty()
-                             ? std::nullopt
-                             : FrontOfTrim(slice->scopes.back(), event->trimmed_to(), sizes)) {
-    ORRERY_MARK("trim applied in slices");
-    if (Status s = ApplyRange(*front); !s.ok()) return s;
-    event->NoteTrimmedTo(front->end);
-    return ORRERY_MUTATION("trim-ends-after-a-slice") && event->EndSlice();
-  }
-  if (Status s = ApplyToRows(*slice); !s.ok()) return s;
+  if (Result<bool> are_applied = ApplyScopesOf(*slice, event, sizes); !are_applied.ok() || !*are_applied)
+    return are_applied;
+  if (Status s = ApplyChanges(*slice); !s.ok()) return s;
   causality::VoidUnseen(*slice, clock_, &voided_);
   return event->EndSlice();
+}
+
+Result<bool> SlotReplica::ApplyScopesOf(const Event& slice, StoredEvent* event, const SliceSizes& sizes) {
+  RowBudget budget = sizes.OfASlice();
+  for (; event->scopes_done() < slice.scopes.size(); event->EndScope()) {
+    const causality::ScopeRemoval& scope = slice.scopes[event->scopes_done()];
+    // BeginSlices has done that. Pruning may since have made this false, but a second removal does no harm.
+    if (ErasesSlot(scope)) continue;
+    ScopeProgress& progress = event->progress();
+    // A long trim fills its slice, so it comes last.
+    if (const auto front =
+            &scope == &slice.scopes.back() ? FrontOfTrim(scope, progress.done_to, sizes) : std::nullopt) {
+      ORRERY_MARK("trim applied in slices");
+      if (Status s = ApplyRange(*front); !s.ok()) return s;
+      progress.done_to = front->end;
+      if (ORRERY_MUTATION("trim-ends-after-a-slice")) continue;
+      return false;
+    }
+    const Result<bool> is_applied = ApplyPartOf(scope, &progress, &budget);
+    if (!is_applied.ok()) return is_applied.status();
+    if (*is_applied || ORRERY_MUTATION("removal-ends-after-a-slice")) continue;
+    ORRERY_MARK("removal applied in slices");
+    return false;
+  }
+  return true;
 }
 
 // The slot takes no other event meanwhile, so the changes will later have the same results.

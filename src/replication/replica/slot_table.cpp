@@ -73,6 +73,9 @@ void SlotTable::TouchFor(SlotId slot, const causality::Dot& dot, NodeId by) {
 }
 
 Status SlotTable::Apply(const causality::Event& event, const causality::EventPtr& encoded, NodeId by) {
+  if (!event.scopes.empty() && At(event.slot).RemovesManyRows(event, slice_sizes_) &&
+      !ORRERY_MUTATION("long-removals-in-one-step"))
+    return BeginSlices(encoded != nullptr ? encoded : causality::MakeEventPtr(event), by);
   TouchFor(event.slot, event.dot, by);
   Status status = At(event.slot).Apply(event, encoded);
   if (!status.ok()) At(event.slot).NoteHalfApplied(event);
@@ -163,15 +166,10 @@ Status SlotTable::Replay(SlotId slot, const std::vector<causality::EventPtr>& ev
   SlotReplica& replica = At(slot);
   for (const auto& encoded : events) {
     const SlotReplica::Fit fit = replica.Classify(encoded->dot);
-    if (fit == SlotReplica::Fit::kGap) continue;
-    if (fit == SlotReplica::Fit::kNext) {
-      if (Status s = Apply(encoded); !s.ok() && s.code() != StatusCode::kInvalid) return s;
-      if (Status s = FinishSlices(slot); !s.ok()) return s;
-      continue;
-    }
-    causality::Event event;
-    if (!causality::DecodeEvent(encoded->bytes, &event)) continue;
-    replica.backlog().Append(encoded);
+    if (fit == SlotReplica::Fit::kDuplicate) replica.backlog().Append(encoded);
+    if (fit != SlotReplica::Fit::kNext) continue;
+    if (Status s = FinishSlices(slot); !s.ok()) return s;
+    if (Status s = Apply(encoded); !s.ok()) return s;
   }
   return Status::Ok();
 }

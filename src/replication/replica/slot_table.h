@@ -65,7 +65,7 @@ class SlotTable {
   [[nodiscard]] Status ApplyOwn(const causality::Event& event, const std::vector<storage::RowUpdate>& rows,
                                 const causality::EventPtr& encoded);
 
-  /// From now on, Apply only begins an encoded event that is large (SlotReplica::BeginSlices). The
+  /// From now on, Apply only begins an event that is long work (SlotReplica::BeginSlices). The
   /// listener is not owned.
   void SliceEvents(const SliceSizes& sizes, RowListener* listener) {
     slice_sizes_ = sizes;
@@ -77,7 +77,12 @@ class SlotTable {
     wrote_a_slice_ = true;
     return At(event->slot).StoreAhead(event, slice_sizes_);
   }
-  /// Whether StoreAhead or ApplySlice has run since the last call.
+  /// Calls SlotReplica::StoreMergeSlice.
+  void StoreMergeSlice(SlotId slot, uint64_t number, const std::vector<KeyedUpdate>& updates) {
+    wrote_a_slice_ = true;
+    At(slot).StoreMergeSlice(number, updates);
+  }
+  /// Whether one of these two or ApplySlice has run since the last call.
   bool TakeWroteASlice() { return std::exchange(wrote_a_slice_, false); }
   bool IsUnfinished(SlotId slot) const { return unfinished_.Contains(slot); }
   size_t unfinished() const { return unfinished_.size(); }
@@ -99,7 +104,8 @@ class SlotTable {
   [[nodiscard]] Status Rebuild(SlotId slot);
   /// Empties the slot, in the pending batch, because it belongs to other nodes now.
   void Drop(SlotId slot);
-  /// Adds events from an earlier backlog to the current one, and applies those that the replica lacks.
+  /// Adds events from an earlier backlog to the current one, and applies those that the replica lacks. These
+  /// cannot wait, so all slices before them are applied at once.
   [[nodiscard]] Status Replay(SlotId slot, const std::vector<causality::EventPtr>& events);
   /// Calls SlotReplica::PruneIncarnations for each of the nodes.
   void PruneIncarnations(SlotId slot, const OldIncarnations& incarnations);

@@ -10,9 +10,6 @@
 namespace orrery::replication {
 namespace {
 
-// A change updates its key's index at a random place, so it takes longer than a removed or merged row.
-constexpr size_t kStepsPerChange = 4;
-
 bool IsWithinAKey(const causality::ScopeRemoval& scope) {
   return storage::KeyPrefixSize(scope.prefix) > 0;
 }
@@ -92,7 +89,7 @@ Result<causality::Event> StoredEvent::NextSlice(const SliceSizes& sizes) {
   size_t room = sizes.slice;
   while (auto scope = room > 0 ? reader.NextScope() : std::nullopt) {
     room -= std::min(room, scope->steps());
-    if (IsWithinAKey(*scope)) slice.scopes.push_back(*std::move(scope));
+    slice.scopes.push_back(*std::move(scope));
   }
   room = (room + kStepsPerChange - 1) / kStepsPerChange;
   if (index_ahead_ && !ORRERY_MUTATION("slices-pass-the-indexed-stretch"))
@@ -103,9 +100,15 @@ Result<causality::Event> StoredEvent::NextSlice(const SliceSizes& sizes) {
   return slice;
 }
 
+void StoredEvent::EndScope() {
+  ++scopes_done_;
+  progress_.done_to.clear();
+  progress_.walk.reset();
+}
+
 bool StoredEvent::EndSlice() {
   done_ = after_slice_;
-  trimmed_to_.clear();
+  scopes_done_ = 0;
   if (index_ahead_ && done_.changes_left() <= index_ahead_->changes_after()) index_ahead_.reset();
   return done_.is_at_end();
 }

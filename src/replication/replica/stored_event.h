@@ -10,9 +10,16 @@
 #include "orrery/causality/event.h"
 #include "orrery/storage/row_store.h"
 #include "replication/replica/index_ahead.h"
+#include "replication/replica/scope_walk.h"
 #include "replication/replica/slice_sizes.h"
 
 namespace orrery::replication {
+
+/// How far a scope is applied.
+struct ScopeProgress {
+  std::string done_to;  ///< a row key; empty at first
+  std::optional<ScopeWalk> walk;
+};
 
 /// An event that needs slices, with its copy in the store. The copy is written a piece at a time, and has no
 /// effect until the slot's state says so. A slot has at most one. Owned by the SlotReplica.
@@ -35,15 +42,15 @@ class StoredEvent {
   bool is_well_formed() const { return unstored_.done(); }
   /// The prefixes of the keys that the slices will change.
   const std::vector<std::string>& key_prefixes() const { return key_prefixes_; }
-  /// What cannot wait for a slice. Pruning relies on a node to know its commit records, and a flush concerns
-  /// all keys.
+  /// What concerns more than these keys: commit records, on which pruning relies, and flushes.
   const causality::Event& urgent() const { return urgent_; }
 
   /// The steps after those that are done. kCorruption: they do not decode.
   Result<causality::Event> NextSlice(const SliceSizes& sizes);
-  /// How far the last scope of that slice is applied already. Empty: not at all.
-  const std::string& trimmed_to() const { return trimmed_to_; }
-  void NoteTrimmedTo(std::string row_key) { trimmed_to_ = std::move(row_key); }
+  /// How many scopes of that slice are applied, and how far the next one is.
+  size_t scopes_done() const { return scopes_done_; }
+  ScopeProgress& progress() { return progress_; }
+  void EndScope();
   /// Marks the last result of NextSlice as done. Returns whether that was all.
   bool EndSlice();
 
@@ -68,7 +75,8 @@ class StoredEvent {
   uint64_t pieces_ = 0;
   causality::EventReader done_;
   causality::EventReader after_slice_;
-  std::string trimmed_to_;
+  size_t scopes_done_ = 0;
+  ScopeProgress progress_;
   std::optional<IndexAhead> index_ahead_;
 };
 

@@ -173,7 +173,7 @@ void Shard::Tick() {
   if (failed_) return;
   const uint64_t work_ticks =
       std::max({context_.paused.Tick(), context_.walked.Tick(), slots_.TickUnfinished(),
-                catch_up_.TickStoringAhead(), transactions_.work_ticks()});
+                catch_up_.TickLongWork(), transactions_.work_ticks()});
   context_.rests.Allow(work_ticks > 1);
   if (work_ticks * kTickUs > Patience::kLongWorkUs) ReportLongWork(now_us);
   PaceTransfers(now_us, due_us);

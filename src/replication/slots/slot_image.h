@@ -30,17 +30,13 @@ struct SlotImage {
   bool HasHoleAt(std::string_view row_key) const;
 };
 
-/// Merges images that may have holes. Each row is merged from the images that know it, and then updated with
-/// `events`, a former backlog in its original order. The result has the joined clock of all images.
-///
-/// Returns nullopt if the other images and the events do not fill every hole up to the clock of its image.
-/// The joined clock would then cover events whose rows are lost.
-std::optional<SlotImage> JoinImages(const std::vector<const SlotImage*>& images,
-                                    const std::vector<causality::Event>& events);
+inline bool IsNextEvent(const causality::Dot& dot, const causality::SlotClock& clock) {
+  return !clock.Covers(dot) && dot.counter == clock.Get(dot.actor) + 1;
+}
 
-/// Like JoinImages, but never refuses: where a hole cannot be filled, rows may be lost or out of date. It
-/// uses a doubtful row if the images that know this row are behind.
-SlotImage JoinWhatIsLeft(const std::vector<const SlotImage*>& images,
+/// Whether the other images and the events fill every hole up to the clock of its image. If not, the joined
+/// clock would cover events whose rows are lost. events: those of each actor are in order.
+bool FillEachOthersHoles(const std::vector<const SlotImage*>& images,
                          const std::vector<causality::Event>& events);
 
 }  // namespace orrery::replication

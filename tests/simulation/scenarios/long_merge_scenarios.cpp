@@ -21,21 +21,13 @@ class LongMergeScenario : public LongWorkScenario {
     Restart(home(1));
     RunFor(kNoticedUs);
     cluster().StartNode(behind_);
-    RunUntil([this] { return IsWalking() && HasSlices(); });
-  }
-  void Restart(size_t node) {
-    cluster().CrashNode(node, SIZE_MAX, 1000);
-    cluster().StartNode(node);
+    RunUntil([this] { return IsWalking() && HasMergeSlices(behind_); });
   }
   bool IsWalking() { return ShardOf(behind_).context().walked.Contains(slot()); }
-  bool HasSlices() {
-    const std::string prefix = storage::SlotPrefix(slot()) + 'm';
-    return ShardOf(behind_).context().store->Scan(storage::Table::kSlots, prefix)->Valid();
-  }
   void ExpectAtRest(uint64_t rows) {
     Settle();
     EXPECT_EQ(ReplicaOf(behind_).row_count(), rows);
-    EXPECT_FALSE(HasSlices());
+    EXPECT_FALSE(HasMergeSlices(behind_));
   }
 
   const size_t behind_ = home(2);
@@ -52,7 +44,7 @@ TEST_F(LongMergeScenario, LoopAnswersMeanwhile) {
 TEST_F(LongMergeScenario, CrashDuringTheWalkLeavesNothing) {
   Restart(behind_);
   EXPECT_EQ(ReplicaOf(behind_).row_count(), 0u);
-  EXPECT_FALSE(HasSlices());
+  EXPECT_FALSE(HasMergeSlices(behind_));
   ExpectAtRest(kMembers);
 }
 

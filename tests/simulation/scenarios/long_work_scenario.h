@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <functional>
 #include <string>
 
@@ -36,11 +37,28 @@ class LongWorkScenario : public testing::Test, protected Scenario {
     const uint64_t until_us = cluster().scheduler().now_us() + kNoticedUs;
     while (!condition()) ASSERT_TRUE(cluster().scheduler().now_us() < until_us && cluster().Step());
   }
+  void Restart(size_t node) {
+    cluster().CrashNode(node, SIZE_MAX, 1000);
+    cluster().StartNode(node);
+  }
+  bool HasMergeSlices(size_t node) {
+    const std::string prefix = storage::SlotPrefix(slot()) + 'm';
+    return ShardOf(node).context().store->Scan(storage::Table::kSlots, prefix)->Valid();
+  }
+  void WatchRowsPerTurn(size_t node) {
+    auto watch = [this, node, before = ReplicaOf(node).row_count()]() mutable {
+      const uint64_t rows = ReplicaOf(node).row_count();
+      most_rows_per_turn_ = std::max(most_rows_per_turn_, std::max(rows, before) - std::min(rows, before));
+      before = rows;
+    };
+    cluster().node(node).machine().loop(0).OnTurnEnd(watch);
+  }
   void MergeFromFirstHome() {
     ShardOf(home(2)).OnMessage(cluster().node(home(0)).id(), replication::BehindMessage{slot()});
   }
 
   const std::string set_ = Key('m');
+  uint64_t most_rows_per_turn_ = 0;  ///< that the slot has gained or lost on a watched node
 };
 
 }  // namespace orrery::simulation

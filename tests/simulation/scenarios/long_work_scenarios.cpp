@@ -66,15 +66,17 @@ class BulkScenario : public LongWorkScenario {
     RunUntil([this] { return ReplicaOf(home(2)).row_count() == kSlicedRows + 20; });
   }
 
-  uint64_t most_rows_ = 0;  // that the small commands have added in two successive turns of a node
+  uint64_t most_pipelined_rows_ = 0;  // that the small commands have added in two successive turns
 
  private:
   static constexpr uint64_t kSlicedRows = 200;
 
   void WatchTurns(size_t node) {
+    WatchRowsPerTurn(node);
     auto watch = [this, node, before = kSlicedRows, before_that = kSlicedRows]() mutable {
       const uint64_t rows = std::max(ReplicaOf(node).row_count(), kSlicedRows);
-      most_rows_ = std::max(most_rows_, rows - std::exchange(before_that, std::exchange(before, rows)));
+      most_pipelined_rows_ =
+          std::max(most_pipelined_rows_, rows - std::exchange(before_that, std::exchange(before, rows)));
     };
     cluster().node(node).machine().loop(0).OnTurnEnd(watch);
   }
@@ -82,7 +84,8 @@ class BulkScenario : public LongWorkScenario {
 
 TEST_F(BulkScenario, EveryOtherTurnTakesOneEventOfAPipeline) {
   RunPipeline();
-  EXPECT_EQ(most_rows_, 2U);
+  EXPECT_EQ(most_rows_per_turn_, 2U);
+  EXPECT_EQ(most_pipelined_rows_, 2U);
   Settle();
 }
 
@@ -93,7 +96,7 @@ class LaggingHomeScenario : public BulkScenario {
 
 TEST_F(LaggingHomeScenario, TakesAllEventsThatExceedItsMemory) {
   RunPipeline();
-  EXPECT_EQ(most_rows_, 20U);
+  EXPECT_EQ(most_pipelined_rows_, 20U);
   Settle();
 }
 
@@ -310,9 +313,11 @@ TEST_F(LongWorkScenario, LateSlicesDoNotBringBackWhatAMergeHasRemoved) {
   RunUntil([this] { return !ReplicaOf(home(0)).is_unfinished(); });
   cluster().ResumeNode(home(2));
   MergeFromFirstHome();
+  WatchRowsPerTurn(home(2));
   RunUntil([this] { return ShardOf(home(2)).stats().merges_done > 0; });
   RunFor(kNoticedUs);
   EXPECT_EQ(ReplicaOf(home(2)).row_count(), 10u);
+  EXPECT_LE(most_rows_per_turn_, 2U) << "the image has not waited for the slices";
   Settle();
 }
 

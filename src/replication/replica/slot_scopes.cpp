@@ -1,0 +1,192 @@
+// The part of SlotReplica that applies scopes: the removal of keys, of databases, or of the whole slot.
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "orrery/base/marks.h"
+#include "orrery/storage/row_key.h"
+#include "replication/replica/slot_replica.h"
+
+namespace orrery::replication {
+
+using causality::ScopeRemoval;
+using storage::Table;
+
+// Usually a removal covers all that this replica has. Then the cells need not be checked one by one.
+bool SlotReplica::TakesAll(const ScopeRemoval& scope) const {
+  causality::SlotClock covered = scope.covered;
+  if (const auto* event = std::get_if<UnfinishedEvent>(unfinished_.get()))
+    covered.Raise((*event)->encoded()->dot);  // the clock has it already
+  return covered.CoversEveryDotOf(clock_) ||
+         (!scope.spared.empty() && ORRERY_MUTATION("deep-trims-remove-unseen-elements"));
+}
+
+bool SlotReplica::RemovesManyRows(const causality::Event& event, const SliceSizes& sizes) const {
+  RowBudget budget = sizes.WithoutSlices();
+  return std::ranges::any_of(event.scopes, [&](const ScopeRemoval& scope) {
+    if (!scope.end.empty()) return false;  // a trim says itself how many rows it has
+    if (TakesAll(scope)) {
+      return row_count_ > sizes.unsliced_max && GoesKeyByKey(scope.prefix) &&
+             observer_->CountKeys(id_, static_cast<uint8_t>(scope.prefix[0]), *store_) > sizes.slice;
+    }
+    const std::string_view key =
+        std::string_view(scope.prefix).substr(0, storage::KeyPrefixSize(scope.prefix));
+    const auto cursor = store_->Scan(Table::kRows, storage::WithSlot(id_, key));
+    for (; cursor->Valid() && !budget.is_spent(); cursor->Next()) budget.Spend(cursor->value().size());
+    return cursor->Valid();
+  });
+}
+
+Status SlotReplica::ApplyScope(const ScopeRemoval& scope) {
+  const bool takes_all = TakesAll(scope);
+  if (!takes_all) ORRERY_MARK("scope removal of less than all");
+  if (scope.end.empty()) return takes_all ? EraseScope(scope) : WalkWhole(scope);
+  return takes_all && LeavesFewRows(scope) ? EraseRange(scope) : ApplyRange(scope);
+}
+
+Result<bool> SlotReplica::ApplyPartOf(const ScopeRemoval& scope, ScopeProgress* progress, RowBudget* budget) {
+  if (scope.end.empty() && (progress->walk || !TakesAll(scope)))
+    return WalkOn(scope, &progress->walk, budget);
+  if (scope.is_whole() && (!progress->done_to.empty() || GoesKeyByKey(scope.prefix)))
+    return EraseKeys(scope.prefix, &progress->done_to, budget);
+  if (Status s = ApplyScope(scope); !s.ok()) return s;
+  return true;
+}
+
+// ---- cell by cell ----
+
+Result<bool> SlotReplica::WalkOn(const ScopeRemoval& scope, std::optional<ScopeWalk>* walk,
+                                 RowBudget* budget) {
+  if (!*walk) walk->emplace(id_, storage::ExpectedRows{row_count_, digest_}, scope, store_, *observer_);
+  const auto updates = (*walk)->Next(budget);
+  if (Status s = updates.ok() ? WriteRows(*updates) : updates.status(); !s.ok()) {
+    walk->reset();
+    return s;
+  }
+  return (*walk)->done();
+}
+
+Status SlotReplica::WalkWhole(const ScopeRemoval& scope) {
+  std::optional<ScopeWalk> walk;
+  RowBudget unlimited;
+  return WalkOn(scope, &walk, &unlimited).status();
+}
+
+// ---- without a look at the cells ----
+
+// Whether the slot has many rows, and all are in the database with this prefix. A few keys go just as fast
+// one by one, which also notices skipped rows.
+bool SlotReplica::IsFilledBy(std::string_view prefix) const {
+  constexpr uint64_t kManyRows = 4096;
+  if (prefix.size() != 1 || row_count_ < kManyRows) return false;
+  const auto ours = static_cast<uint8_t>(prefix[0]);
+  if (observer_->CountKeys(id_, ours, *store_) == row_count_) return true;
+  // Hidden rows are not counted as keys, and a walk may skip rows. So both must agree.
+  const std::string slot = storage::SlotPrefix(id_), db = storage::WithSlot(id_, prefix);
+  const auto first = store_->Scan(Table::kRows, slot);
+  if (ours == UINT8_MAX || !first->Valid() || !first->key().starts_with(db)) return false;
+  const auto later = store_->Scan(Table::kRows, slot, slot + static_cast<char>(ours + 1));
+  if (later->Valid() || !later->status().ok()) return false;
+  for (unsigned other = 0; other <= UINT8_MAX; ++other) {
+    if (other != ours && observer_->CountKeys(id_, static_cast<uint8_t>(other), *store_) != 0U) return false;
+  }
+  return true;
+}
+
+bool SlotReplica::GoesKeyByKey(std::string_view prefix) const {
+  return !prefix.empty() && storage::KeyPrefixSize(prefix) == 0 && !IsFilledBy(prefix);
+}
+
+// Removes all rows with the prefix: those of the slot, of databases, of a key, or of one type of a key.
+Status SlotReplica::EraseUnder(std::string_view prefix) {
+  if (GoesKeyByKey(prefix)) {
+    std::string done_to;
+    RowBudget unlimited;
+    return EraseKeys(prefix, &done_to, &unlimited).status();
+  }
+  const size_t key_prefix_size = storage::KeyPrefixSize(prefix);
+  if (key_prefix_size == 0) {
+    EraseAllRows();
+    return Status::Ok();
+  }
+  if (key_prefix_size == prefix.size()) return EraseKey(prefix);
+  const auto parts = storage::SplitRowKey(prefix);
+  return parts && parts->element.empty() ? EraseTag(parts->key_prefix, parts->tag) : EraseRows(prefix);
+}
+
+// Removes strings row by row, and collections without reading them.
+Result<bool> SlotReplica::EraseKeys(std::string_view prefix, std::string* done_to, RowBudget* budget) {
+  if (!is_unfinished()) observer_->OnFlush(id_);  // otherwise BeginSlices has done that
+  while (!budget->is_spent()) {
+    std::vector<KeyedUpdate> strings;
+    std::optional<std::string> collection;
+    auto cursor = store_->Scan(Table::kRows, storage::WithSlot(id_, prefix),
+                               storage::WithSlot(id_, std::max<std::string_view>(prefix, *done_to)));
+    for (; cursor->Valid() && !collection && !budget->is_spent(); cursor->Next()) {
+      budget->Spend(cursor->value().size(), kStepsPerChange);
+      KeyedUpdate keyed{std::string(cursor->key().substr(storage::kSlotPrefixBytes)), {}};
+      if (storage::IsCollectionRow(keyed.row_key)) {
+        collection = keyed.row_key.substr(0, storage::KeyPrefixSize(keyed.row_key));
+        continue;
+      }
+      if (Status s = storage::DecodeStoredRow(keyed.row_key, cursor->value(), &keyed.update.before); !s.ok())
+        return s;
+      strings.push_back(std::move(keyed));
+    }
+    if (!cursor->status().ok()) return cursor->status();
+    const bool is_at_end = !cursor->Valid() && !collection;
+    cursor.reset();
+    Status status = WriteRows(strings);
+    if (status.ok() && collection) status = EraseKey(*collection);
+    if (status.ok() && is_at_end) status = CheckFlushed(prefix);
+    if (!status.ok()) return status;
+    if (is_at_end) return true;
+    *done_to = collection ? storage::AfterKey(*collection) : strings.back().row_key;
+  }
+  return false;
+}
+
+Status SlotReplica::CheckFlushed(std::string_view db_prefix) const {
+  if (db_prefix.size() != 1) return Status::Ok();
+  const uint64_t left = observer_->CountKeys(id_, static_cast<uint8_t>(db_prefix[0]), *store_).value_or(0);
+  return left == 0 ? Status::Ok()
+                   : Status::Corruption("a flush did not find " + std::to_string(left) + " keys");
+}
+
+Status SlotReplica::EraseKey(std::string_view key_prefix) {
+  for (const storage::RowTag tag : storage::kRowTags) {
+    if (Status s = EraseTag(key_prefix, tag); !s.ok()) return s;
+  }
+  return Status::Ok();
+}
+
+// Removes any number of elements at once, if their totals are known.
+Status SlotReplica::EraseTag(std::string_view key_prefix, storage::RowTag tag) {
+  std::string prefix(key_prefix);
+  prefix.push_back(static_cast<char>(tag));
+  if (tag == storage::RowTag::kHead || tag == storage::RowTag::kString) {
+    storage::StoredRow stored;
+    if (Status s = storage::ReadStoredRow(*store_, id_, prefix, &stored); !s.ok()) return s;
+    return stored.row.empty() ? Status::Ok() : WriteRow(prefix, stored, {});
+  }
+  has_written_ = true;
+  const auto totals = observer_->OnElementsRemoved(id_, key_prefix, tag, store_);
+  if (!totals.ok()) return totals.status();
+  if (!*totals) return EraseRows(prefix);
+  if ((*totals)->rows == 0) return Status::Ok();
+  Uncount(prefix, **totals);
+  if (watch_ != nullptr) watch_->OnRangeErased(KeyRange::Under(prefix));
+  store_->DeletePrefix(Table::kRows, storage::WithSlot(id_, prefix));
+  return Status::Ok();
+}
+
+void SlotReplica::Uncount(std::string_view prefix, const storage::RowTotals& elements) {
+  if (bytes_ != nullptr) bytes_->BeforeErasing(prefix, elements.rows);
+  digest_ -= elements.digest;
+  row_count_ -= elements.rows;
+  collection_rows_ -= elements.rows;
+}
+
+}  // namespace orrery::replication
