@@ -58,7 +58,6 @@ void Transaction::ForgetTouched() {
 }
 
 void Transaction::ForgetUnchanged() {
-  open_cursors_ = 0;
   has_attachments_ = false;
   for (auto next = touched_.begin(); next != touched_.end(); MayTakeBreak()) {
     if (const auto row = next++; !row->second.differs) Forget(row);
@@ -67,7 +66,6 @@ void Transaction::ForgetUnchanged() {
 
 void Transaction::NextCommand() {
   ++command_index_;
-  open_cursors_ = 0;
   last_loaded_ = nullptr;
   expired_keys_ = 0;
   if (has_attachments_) ForgetUnchanged();
@@ -116,7 +114,6 @@ size_t Transaction::ChangedBytes() const {
 }
 
 void Transaction::Discard() {
-  open_cursors_ = 0;
   key_events_.clear();
   store_ = &stored_;
   if (const auto staged = std::move(staged_)) staged->Discard([this] { MayTakeBreak(); });
@@ -281,11 +278,11 @@ std::optional<std::string_view> Transaction::ViewDerived(Table table, std::strin
   return std::nullopt;
 }
 
-std::unique_ptr<Cursor> Transaction::ScanDerived(Table table, std::string_view prefix,
-                                                 std::string_view from) {
+Transaction::DerivedCursor Transaction::ScanDerived(Table table, std::string_view prefix,
+                                                    std::string_view from) {
   ++open_cursors_;
   const std::string start = from.empty() ? std::string() : WithSlot(context_.slot, from);
-  return store_->Scan(table, WithSlot(context_.slot, prefix), start);
+  return {store_->Scan(table, WithSlot(context_.slot, prefix), start).release(), {&open_cursors_}};
 }
 
 void Transaction::AddValue(std::string_view row_key, std::string payload, causality::VersionVector past,
@@ -470,7 +467,6 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
   event->dot = context_.dot;
   event->hlc = context_.hlc;
   event->scopes.clear();
-  open_cursors_ = 0;
   if (staged_) {
     Stage();
     event->changes.clear();

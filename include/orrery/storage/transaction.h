@@ -199,8 +199,16 @@ class Transaction {
   /// An entry of this slot in a derived table (kCounts, kExpiry, kIndex), as it was before this command. key:
   /// without the slot. The view is valid until the next read.
   std::optional<std::string_view> ViewDerived(Table table, std::string_view key);
-  /// The command takes no more breaks.
-  std::unique_ptr<Cursor> ScanDerived(Table table, std::string_view prefix, std::string_view from);
+  struct CloseCursor {
+    uint32_t* open_cursors;
+    void operator()(Cursor* cursor) const {
+      --*open_cursors;
+      std::default_delete<Cursor>()(cursor);
+    }
+  };
+  using DerivedCursor = std::unique_ptr<Cursor, CloseCursor>;
+  /// The command takes no break while the cursor exists. It must not outlive the command.
+  DerivedCursor ScanDerived(Table table, std::string_view prefix, std::string_view from);
 
   /// Adds a Value cell and keeps all existing cells. past: what the writer had seen, except what
   /// the dot covers.
@@ -316,7 +324,7 @@ class Transaction {
   const RowStore* store_;                  // the view of staged_ if there is one, otherwise stored_
   uint64_t command_index_ = 0;
   uint64_t places_given_ = 0;
-  uint32_t open_cursors_ = 0;  // those of ScanDerived count until the command ends
+  uint32_t open_cursors_ = 0;
   Context context_;
   TouchedRows touched_;
   // A command usually reads, clears and writes one row in succession. Null after entries were erased.

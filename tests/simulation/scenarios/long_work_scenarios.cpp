@@ -113,6 +113,17 @@ TEST_F(BulkScenario, WaitingReaderGetsTheEntriesThatTheNextCommandRemoves) {
   Settle();
 }
 
+// Regression: a command took no breaks once it had scanned an index.
+TEST_F(BulkScenario, CommandOnManyPendingEntriesTakesBreaks) {
+  const std::string stream = Key('v');
+  Await(Send(home(0), {"XGROUP", "CREATE", stream, "g", "0", "MKSTREAM"}));
+  for (int i = 1; i <= 600; ++i) Await(Send(home(0), {"XADD", stream, std::to_string(i), "f", "v"}));
+  Await(Send(home(0), {"XREADGROUP", "GROUP", "g", "c", "STREAMS", stream, ">"}));
+  const Call* removal = Send(home(0), {"XGROUP", "DELCONSUMER", stream, "g", "c"});
+  RunUntil([this] { return ShardOf(home(0)).context().IsPaused(slot()); });
+  EXPECT_EQ(Await(removal), ":600\r\n");
+}
+
 class RestScenario : public LongWorkScenario {
  protected:
   static constexpr uint64_t kRestUs = 50'000;

@@ -95,7 +95,7 @@ bool NamesPart(std::string_view element, StreamPart part) {
   return element.size() == 1 && IsPart(element, part);
 }
 
-std::unique_ptr<storage::Cursor> ScanIndex(storage::Transaction* transaction, std::string_view prefix) {
+storage::Transaction::DerivedCursor ScanIndex(storage::Transaction* transaction, std::string_view prefix) {
   IndexOf(*transaction).WriteBytes();
   return transaction->ScanDerived(Table::kIndex, prefix, {});
 }
