@@ -44,6 +44,7 @@ class SimExecutor final : public replication::CommandExecutor {
                    const storage::RowStore& store, std::vector<storage::DiskRead>* reads) const override {
     real_.GuessMisses(request, slot_has_collections, store, reads);
   }
+  bool IsFast(const replication::Request& request) const override { return real_.IsFast(request); }
 
  private:
   replication::CommandExecutor& real_;

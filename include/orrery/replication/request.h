@@ -189,6 +189,8 @@ class CommandExecutor {
                            std::vector<storage::DiskRead>* /*reads*/) const {}
   /// Whether the request, however short, is likely to read the largest collection of its slot.
   virtual bool ReadsWholeKeys(const Request& /*request*/) const { return false; }
+  /// Whether the request takes little time however large its keys are.
+  virtual bool IsFast(const Request& /*request*/) const { return true; }
 };
 
 }  // namespace orrery::replication

@@ -165,6 +165,12 @@ void Executor::ReportReads(const replication::Request& request, const CommandSpe
   }
 }
 
+bool Executor::IsFast(const replication::Request& request) const {
+  const Runnable command = Find(request);
+  if (command.spec == nullptr) return command.handler != FetchRows;
+  return (command.spec->flags & kFast) != 0 || request.traits.blind;
+}
+
 bool Executor::ReadsWholeKeys(const replication::Request& request) const {
   return IsInternalRequest(InternalRequest::kExport, request);
 }

@@ -22,9 +22,9 @@ bool Coordinator::MayRunInPlace(CoordinatedSlot* slot, const PendingRequest& pen
   const bool is_alone = slot->participants.we_are_home && slot->participants.others.empty();
   const bool is_free = slot->queue.empty() && !blocked_.MayHaveNewEntries(id) &&
                        (!holds().IsHeld(id) || ORRERY_MUTATION("holds-ignored-in-place"));
-  return is_alone && is_free && slot->run.large_commands == 0 && pending.request.place.empty() &&
-         context_.W(id) == 1 && !FindRefusal(context_, hints_, *slot, pending.request) &&
-         CanRun(slot, pending);
+  const bool is_short = slot->run.large_commands == 0 && !runner_.MayReadManyRows(*slot, pending.request);
+  return is_alone && is_free && is_short && pending.request.place.empty() && context_.W(id) == 1 &&
+         !FindRefusal(context_, hints_, *slot, pending.request) && CanRun(slot, pending);
 }
 
 bool Coordinator::RunInPlace(const std::vector<PendingPtr>& requests, uint64_t instant_ms, int64_t* room) {

@@ -158,6 +158,11 @@ bool RequestRunner::MayTakeLong(const CoordinatedSlot& slot, const Request& requ
   return !request.step || request.step->kind != Step::Kind::kApply;
 }
 
+bool RequestRunner::MayReadManyRows(const CoordinatedSlot& slot, const Request& request) const {
+  return MayTakeLong(slot, request) && !context_.executor->IsFast(request) &&
+         !ORRERY_MUTATION("large-keys-read-in-place");
+}
+
 void RequestRunner::RunBody(Execution* execution, storage::Transaction* transaction) {
   execution->pending->request.step ? ExecuteStep(execution, std::move(*transaction))
                                    : ExecuteCommand(execution, transaction);

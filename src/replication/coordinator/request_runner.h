@@ -47,6 +47,8 @@ class RequestRunner final : private storage::FoldRule, private storage::ExpiryWi
 
   /// False while the slot is occupied or being merged, or lacks events that we made.
   bool CanRun(const CoordinatedSlot& slot) const;
+  /// Whether the request must be able to take breaks.
+  bool MayReadManyRows(const CoordinatedSlot& slot, const Request& request) const;
   /// Returns false if the request is malformed or too late for its instant, and thus answered already. Or if
   /// it has paused. Otherwise **result is ready for Complete.
   bool Execute(CoordinatedSlot* slot, PendingPtr pending, ExecutionPtr* result);

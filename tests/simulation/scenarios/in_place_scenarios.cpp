@@ -1,6 +1,6 @@
 // Transactions on a node without peers, which need no holds (docs/internals/features.md).
 
-#include "simulation/scenarios/scenario.h"
+#include "simulation/scenarios/long_work_scenario.h"
 #include "simulation/transactions/batches.h"
 
 namespace orrery::simulation {
@@ -36,6 +36,15 @@ TEST_F(InPlaceScenario, TransferSurvivesACrashWhole) {
   RunFor(kNoticedUs);
   EXPECT_EQ(Balances(), "*2\r\n:-5\r\n:5\r\n");
   Settle();
+}
+
+TEST_F(InPlaceScenario, OnlyFastCommandsRunInPlaceOnALargeKey) {
+  Await(Send(0, WithMembers("RPUSH", from_, 3000)));
+  const uint64_t before = InPlace();
+  EXPECT_EQ(Await(Send(0, Multi({{"LLEN", from_}, {"GET", to_}}))), "*2\r\n:3000\r\n$-1\r\n");
+  EXPECT_EQ(InPlace(), before + 1);
+  EXPECT_EQ(Await(Send(0, Multi({{"LPOS", from_, "2999"}, {"GET", to_}}))), "*2\r\n:2999\r\n$-1\r\n");
+  EXPECT_EQ(InPlace(), before + 1);
 }
 
 TEST_F(InPlaceScenario, LargeReplyGoesTheOrdinaryWay) {
