@@ -46,6 +46,17 @@ TEST_F(SortTest, PatternsFindKeysOfAllSlots) {
   }
 }
 
+TEST_F(SortTest, LargeSourceTakesSeveralTurnsAndLosesNoPatternKey) {
+  constexpr int kMembers = 2500;
+  const std::string padding(500, '.');
+  for (int i = 0; i < kMembers; ++i) {
+    Run({"sadd", "source", std::to_string(i) + padding});
+    Run({"set", "name_" + std::to_string(i) + padding, "x"});
+  }
+  EXPECT_EQ(Run({"sort", "source", "by", "nosort", "get", "name_*"}),
+            Bulks(std::vector<std::string>(kMembers, "x")));
+}
+
 TEST_F(SortTest, OneSlotAnswersAloneWhatItCan) {
   Run({"sadd", "{t}s", "2", "1"});
   Run({"set", "{t}w1", "9"});

@@ -82,10 +82,9 @@ void GatherOperation::OnFetched(size_t index, std::string reply) {
 }
 
 void GatherOperation::Parse(size_t index) {
-  constexpr size_t kBytesPerTurn = size_t{1} << 20;
   Fetched& fetched = fetched_[index];
-  if (!fetched.parser->ParseOn(kBytesPerTurn))
-    return environment().cluster.Post([self = shared_from_this(), this, index] { Parse(index); });
+  if (!fetched.parser->ParseOn(FetchReplyParser::kBytesPerTurn))
+    return InNextTurn([this, index] { Parse(index); });
   std::string reply = std::move(fetched.reply);
   if (auto rows = fetched.parser->TakeResult()) {
     fetched.rows = std::move(*rows);

@@ -42,6 +42,12 @@ class Operation : public std::enable_shared_from_this<Operation> {
     });
   }
 
+  /// For work that is too long for one turn.
+  template <typename Task>
+  void InNextTurn(Task task) {
+    environment_.cluster.Post([self = shared_from_this(), task] { task(); });
+  }
+
   /// REQUIRES: not finished.
   void Finish(std::string reply) { std::exchange(done_, nullptr)(std::move(reply)); }
   void FinishWithError(std::string_view text) {

@@ -68,12 +68,29 @@ void SortOperation::Start(const CommandSpec& spec, Args args) {
 }
 
 void SortOperation::OnSource(std::string reply) {
-  const auto rows = ParseFetchReply(reply);
+  source_reply_ = std::move(reply);
+  source_parser_.emplace(source_reply_);
+  ParseSource();
+}
+
+void SortOperation::ParseSource() {
+  if (!source_parser_->ParseOn(FetchReplyParser::kBytesPerTurn)) return InNextTurn([this] { ParseSource(); });
+  auto rows = source_parser_->TakeResult();
+  std::string reply = std::move(source_reply_);
   if (!rows) return Finish(IsError(reply) ? std::move(reply) : std::string(kMalformedRows));
-  for (const auto& [row_key, row] : *rows) {
+  source_rows_ = *std::move(rows);
+  next_row_ = source_rows_.begin();
+  NameKeys();
+}
+
+void SortOperation::NameKeys() {
+  constexpr size_t kRowsPerTurn = 1024;
+  for (size_t rows = 0; !patterns_.empty() && *next_row_ != FetchedRows::end(); ++*next_row_) {
+    if (++rows > kRowsPerTurn) return InNextTurn([this] { NameKeys(); });
+    const auto [row_key, row] = **next_row_;
     if (const auto element = ElementIn(row_key, row)) AddNamedBy(*element);
   }
-  if (source_slot_ != home_request_.slot) home_request_.attachments = *rows;
+  if (source_slot_ != home_request_.slot) home_request_.attachments = std::move(source_rows_);
   std::vector<SlotId> slots;
   for (const auto& [slot, named] : named_) slots.push_back(slot);
   slots.empty() ? AllDone() : VisitAll(std::move(slots));
@@ -89,7 +106,7 @@ void SortOperation::AddNamedBy(std::string_view element) {
 
 void SortOperation::Visit(SlotId slot) {
   replication::Request request = NewRequest(slot);
-  const Named& named = named_[slot];
+  const Named named = std::move(named_[slot]);
   BuildPick({named.begin(), named.end()}, &request);
   Submit(std::move(request), [this, slot](replication::Response response) {
     std::string error = Attach(TakeReply(std::move(response)));
