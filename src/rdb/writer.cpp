@@ -23,11 +23,13 @@ void PutProperty(std::string_view name, std::string_view value, Encoder* out) {
 }
 
 // In a file, the key stands between the type byte and the rest of a dump.
-void PutKey(std::string_view key, const DumpValue& value, const AfterElement& after_element, Encoder* out) {
+void PutKey(std::string_view key, const DumpValue& value, const AfterElement& after_element,
+            std::string* bytes) {
   const std::string body = types::WriteDumpBody(value, after_element);
-  out->PutU8(static_cast<uint8_t>(body[0]));
-  PutRdbString(key, out);
-  out->PutRaw(std::string_view(body).substr(1));
+  Encoder out(bytes);
+  out.PutU8(static_cast<uint8_t>(body[0]));
+  PutRdbString(key, &out);
+  types::AppendInPieces(std::string_view(body).substr(1), after_element, bytes);
 }
 
 void PutValkeyHash(std::string_view key, const DumpValue& hash, const AfterElement& after_element,
@@ -44,12 +46,13 @@ void PutValkeyHash(std::string_view key, const DumpValue& hash, const AfterEleme
 }
 
 void PutHashWithHiddenDeadlines(std::string_view key, DumpValue hash, const AfterElement& after_element,
-                                Encoder* out) {
+                                std::string* bytes) {
   const std::vector<uint64_t> deadlines_ms = std::exchange(hash.field_deadlines_ms, {});
-  PutKey(key, hash, after_element, out);
+  PutKey(key, hash, after_element, bytes);
+  Encoder out(bytes);
   for (size_t i = 0; i < deadlines_ms.size(); ++i) {
     if (deadlines_ms[i] == 0) continue;
-    PutProperty(kFieldDeadlineProperty, std::to_string(deadlines_ms[i]) + " " + hash.elements[2 * i], out);
+    PutProperty(kFieldDeadlineProperty, std::to_string(deadlines_ms[i]) + " " + hash.elements[2 * i], &out);
     after_element();
   }
 }
@@ -70,10 +73,10 @@ void EncodedKeys::Add(std::string_view key, DumpValue value, std::optional<uint6
     out.PutU64(*deadline_ms);
   }
   const auto expiring = std::ranges::count_if(value.field_deadlines_ms, [](uint64_t ms) { return ms != 0; });
-  if (expiring == 0 || format == ExportFormat::kRedis74) return PutKey(key, value, after_element, &out);
+  if (expiring == 0 || format == ExportFormat::kRedis74) return PutKey(key, value, after_element, &bytes);
   if (format == ExportFormat::kValkey9) return PutValkeyHash(key, value, after_element, &out);
   hidden_deadlines += static_cast<uint64_t>(expiring);
-  PutHashWithHiddenDeadlines(key, std::move(value), after_element, &out);
+  PutHashWithHiddenDeadlines(key, std::move(value), after_element, &bytes);
 }
 
 Writer::Writer(ExportFormat format) : bytes_(HeaderOf(format)) {}

@@ -2,6 +2,7 @@
 // dumps from a real Redis, including older encodings.
 
 #include "orrery/types/dump.h"
+#include "orrery/base/hash.h"
 
 #include <gtest/gtest.h>
 
@@ -100,6 +101,20 @@ TEST(DumpTest, TextsAreReadAsWritten) {
 
 TEST(DumpTest, LongUniformTextsAreCompressed) {
   EXPECT_LT(WriteDump(Text(std::string(1'000'000, 'x'))).size(), 20'000u);
+}
+
+TEST(DumpTest, VeryLongTextsAreWrittenWithBreaks) {
+  constexpr size_t kBytes = 3'000'001;
+  std::string noise(kBytes, '\0');
+  for (size_t i = 0; i < kBytes; ++i) noise[i] = static_cast<char>(Hash64(std::to_string(i)));
+  const std::string half_noise = noise.substr(0, kBytes / 2) + std::string(kBytes / 2, 'x');
+  for (const std::string& text : {noise, half_noise}) {
+    size_t breaks = 0;
+    const size_t bytes = WriteDump(Text(text), [&breaks] { ++breaks; }).size();
+    EXPECT_GT(breaks, kBytes / 1024);
+    EXPECT_LT(bytes, text == noise ? kBytes + 20 : kBytes * 6 / 10);
+    ExpectReadAsWritten(Text(text));
+  }
 }
 
 TEST(DumpTest, CollectionsAreReadAsWritten) {

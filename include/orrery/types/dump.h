@@ -1,11 +1,11 @@
 #pragma once
 
-#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "orrery/types/in_pieces.h"
 #include "orrery/types/key_view.h"
 #include "orrery/types/stream_value.h"
 #include "orrery/types/zset_type.h"
@@ -34,9 +34,6 @@ inline constexpr uint16_t kFieldExpiryDumpVersion = 12;
 inline constexpr uint64_t kDumpFieldDeadlineMaxMs = (uint64_t{1} << 46) - 1;
 inline constexpr size_t kDumpFooterBytes = 10;  ///< the version and the checksum
 
-/// Is called after each element of a collection. It may pause.
-using AfterElement = std::function<void()>;
-
 std::string WriteDump(
     const DumpValue& value, const AfterElement& after_element = [] {});
 /// A dump without the version and the checksum.
@@ -50,6 +47,7 @@ std::optional<DumpValue> ReadDump(
 std::optional<std::string> ForeignTypeIn(std::string_view dump);
 
 /// Appends the version and checksum to a serialized value.
-std::string SealDump(std::string body, uint16_t version = kDumpVersion);
+std::string SealDump(
+    std::string body, uint16_t version = kDumpVersion, const AfterElement& after_element = [] {});
 
 }  // namespace orrery::types

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "orrery/base/codec.h"
+#include "orrery/types/in_pieces.h"
 
 namespace orrery::types {
 
@@ -16,6 +17,8 @@ namespace orrery::types {
 void PutRdbLength(uint64_t length, Encoder* out);
 /// Writes 32-bit integers in binary. Compresses longer strings if that saves space.
 void PutRdbString(std::string_view text, Encoder* out);
+/// The same for a string that may be so long that it needs breaks.
+void AppendRdbString(std::string_view text, const AfterElement& after_element, std::string* bytes);
 void PutRdbScore(double score, Encoder* out);
 
 uint64_t GetRdbLength(Decoder* in);

@@ -76,8 +76,7 @@ uint64_t EncodePage(CommandContext& context, uint64_t order, rdb::ExportFormat f
       return storage::KeyOrder(name);
     const types::StringKey key(&context.transaction, context.db(), name);
     if (!key.exists()) continue;
-    encoded->Add(name, DumpValueOf(context, key, name), key.deadline(), format,
-                 [&] { context.transaction.MayTakeBreak(); });
+    encoded->Add(name, DumpValueOf(context, key, name), key.deadline(), format, BreaksOf(context));
   }
   if (order != 0 && page.next_order == 0) RecountKeys(&context.transaction, context.db());
   return page.next_order;
@@ -226,11 +225,13 @@ void ExportKeys(CommandContext& context) {
   } else {
     next_order = EncodePage(context, static_cast<uint64_t>(*order), format, &encoded);
   }
-  std::string bytes;
-  Encoder out(&bytes);
-  for (const uint64_t number : {next_order, encoded.keys, encoded.hidden_deadlines}) out.PutVarint(number);
-  out.PutBytes(encoded.bytes);
-  context.reply.BulkString(bytes);
+  std::string header;
+  Encoder out(&header);
+  for (const uint64_t number : {next_order, encoded.keys, encoded.hidden_deadlines, encoded.bytes.size()})
+    out.PutVarint(number);
+  context.reply.BulkString(header.size() + encoded.bytes.size(), [&](std::string* reply) {
+    types::AppendInPieces(encoded.bytes, BreaksOf(context), &reply->append(header));
+  });
 }
 
 void ListDatabases(CommandContext& context) {

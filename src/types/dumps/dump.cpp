@@ -80,16 +80,18 @@ bool MakesSense(const DumpValue& value, const AfterElement& after_element) {
 
 }  // namespace
 
-std::string SealDump(std::string body, uint16_t version) {
+std::string SealDump(std::string body, uint16_t version, const AfterElement& after_element) {
   Encoder out(&body);
   out.PutU16(version);
-  out.PutU64(Crc64Jones(body));
+  uint64_t crc = 0;
+  VisitInPieces(body, after_element, [&crc](std::string_view piece) { crc = Crc64Jones(piece, crc); });
+  out.PutU64(crc);
   return body;
 }
 
 std::string WriteDump(const DumpValue& value, const AfterElement& after_element) {
   const uint16_t version = EarliestFieldDeadline(value) != 0 ? kFieldExpiryDumpVersion : kDumpVersion;
-  return SealDump(WriteDumpBody(value, after_element), version);
+  return SealDump(WriteDumpBody(value, after_element), version, after_element);
 }
 
 std::string WriteDumpBody(const DumpValue& value, const AfterElement& after_element) {
@@ -99,7 +101,7 @@ std::string WriteDumpBody(const DumpValue& value, const AfterElement& after_elem
   Encoder out(&body);
   if (value.type == KeyType::kString) {
     PutForm(RdbForm::kString, &out);
-    PutRdbString(value.text, &out);
+    AppendRdbString(value.text, after_element, &body);
   } else if (value.type == KeyType::kStream) {
     PutForm(RdbForm::kStream2, &out);
     PutRdbStream(value.stream, after_element, &out);

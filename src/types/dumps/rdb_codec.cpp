@@ -4,6 +4,7 @@
 
 #include <bit>
 #include <limits>
+#include <utility>
 
 #include "orrery/base/numbers.h"
 
@@ -69,17 +70,39 @@ bool PutInteger(int64_t value, Encoder* out) {
   return true;
 }
 
+void PutCompressedHeader(size_t compressed_size, size_t size, Encoder* out) {
+  out->PutU8(kSpecial | kCompressed);
+  PutRdbLength(compressed_size, out);
+  PutRdbLength(size, out);
+}
+
 bool PutCompressed(std::string_view text, Encoder* out) {
   if (text.size() < kCompressedTextBytesMin || text.size() > kTextBytesMax) return false;
   std::string compressed(text.size() - 4, '\0');
   const unsigned size = lzf_compress(text.data(), static_cast<unsigned>(text.size()), compressed.data(),
                                      static_cast<unsigned>(compressed.size()));
   if (size == 0) return false;
-  out->PutU8(kSpecial | kCompressed);
-  PutRdbLength(size, out);
-  PutRdbLength(text.size(), out);
+  PutCompressedHeader(size, text.size(), out);
   out->PutRaw(std::string_view(compressed).substr(0, size));
   return true;
+}
+
+// LZF has no header, and refers only to bytes shortly before. So pieces that were compressed apart can be
+// joined. Returns nothing if that saves no space.
+std::optional<std::string> CompressInPieces(std::string_view text, const AfterElement& after_element) {
+  std::string compressed;
+  compressed.reserve(text.size());
+  std::string scratch;
+  bool fits = text.size() <= kTextBytesMax;
+  VisitInPieces(text, after_element, [&](std::string_view piece) {
+    if (!fits) return;
+    scratch.resize(piece.size() + piece.size() / 16 + 16);  // LZF adds less than 4%
+    const unsigned size = lzf_compress(piece.data(), static_cast<unsigned>(piece.size()), scratch.data(),
+                                       static_cast<unsigned>(scratch.size()));
+    fits = size > 0 && compressed.size() + size < text.size();
+    if (fits) compressed.append(scratch, 0, size);
+  });
+  return fits ? std::optional(std::move(compressed)) : std::nullopt;
 }
 
 std::string GetCompressed(Decoder* in) {
@@ -134,6 +157,15 @@ void PutRdbString(std::string_view text, Encoder* out) {
   if (PutCompressed(text, out)) return;
   PutRdbLength(text.size(), out);
   out->PutRaw(text);
+}
+
+void AppendRdbString(std::string_view text, const AfterElement& after_element, std::string* bytes) {
+  constexpr size_t kBytesAtOnceMax = 1 << 20;
+  Encoder out(bytes);
+  if (text.size() <= kBytesAtOnceMax) return PutRdbString(text, &out);
+  const std::optional<std::string> compressed = CompressInPieces(text, after_element);
+  compressed ? PutCompressedHeader(compressed->size(), text.size(), &out) : PutRdbLength(text.size(), &out);
+  AppendInPieces(compressed ? *compressed : text, after_element, bytes);
 }
 
 void PutRdbScore(double score, Encoder* out) {

@@ -25,7 +25,7 @@ uint64_t DigestOf(CommandContext& context, std::string_view name) {
   if (!key.exists()) return 0;
   types::DumpValue value = DumpValueOf(context, key, name, types::HashKey::Order::kStored);
   value.stream = {{}, std::move(value.stream.entries), {}};
-  return Hash64(types::WriteDump(value), key.deadline() ? 1 : 0);
+  return Hash64(types::WriteDump(value, BreaksOf(context)), key.deadline() ? 1 : 0);
 }
 
 void DigestValues(CommandContext& context) {
@@ -38,7 +38,7 @@ void DigestValues(CommandContext& context) {
 void DescribeObject(CommandContext& context) {
   const StringKey key = KeyAt(context, 1);
   if (!key.exists()) return context.reply.Error(kNoSuchKey);
-  const size_t bytes = types::WriteDump(DumpValueOf(context, key, context.arg(1))).size();
+  const size_t bytes = types::WriteDump(DumpValueOf(context, key, context.arg(1)), BreaksOf(context)).size();
   context.reply.SimpleString(
       "refcount:1 encoding:" + std::string(EncodingOf(context, key, context.arg(1), {})) +
       " serializedlength:" + std::to_string(bytes));

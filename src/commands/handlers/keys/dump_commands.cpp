@@ -63,7 +63,9 @@ void Dump(CommandContext& context) {
   const StringKey key = KeyAt(context, 1);
   if (!Finds(context, key)) return context.reply.Null();
   const DumpValue value = DumpValueOf(context, key, context.arg(1));
-  context.reply.BulkString(types::WriteDump(value, [&] { context.transaction.MayTakeBreak(); }));
+  const std::string dump = types::WriteDump(value, BreaksOf(context));
+  context.reply.BulkString(dump.size(),
+                           [&](std::string* out) { types::AppendInPieces(dump, BreaksOf(context), out); });
 }
 
 struct RestoreOptions {
@@ -184,7 +186,7 @@ void Restore(CommandContext& context) {
   if (!ttl) return;
   if (*ttl < 0) return context.reply.Error("ERR Invalid TTL value, must be >= 0");
   if (!types::DumpIsSound(context.arg(3))) return context.reply.Error(kUnsound);
-  auto value = types::ReadDump(context.arg(3), [&] { context.transaction.MayTakeBreak(); });
+  auto value = types::ReadDump(context.arg(3), BreaksOf(context));
   if (!value) return context.reply.Error(WhyUnreadable(context.arg(3)));
   if (options.adds_groups) return RestoreGroups(context, *value);
   if (value->type == KeyType::kStream && !MayCreateStream(context)) return;

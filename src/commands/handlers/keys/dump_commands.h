@@ -13,4 +13,8 @@ namespace orrery::commands {
 types::DumpValue DumpValueOf(CommandContext& context, const types::StringKey& key, std::string_view name,
                              types::HashKey::Order order = types::HashKey::Order::kShown);
 
+inline types::AfterElement BreaksOf(CommandContext& context) {
+  return [&context] { context.transaction.MayTakeBreak(); };
+}
+
 }  // namespace orrery::commands

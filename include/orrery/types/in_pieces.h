@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <string_view>
+
+namespace orrery::types {
+
+/// Is called after each element of a collection, and for each KB of a long string. It may pause.
+using AfterElement = std::function<void()>;
+
+/// Calls visit(piece) for all of the bytes, in order.
+template <typename Visit>
+void VisitInPieces(std::string_view bytes, const AfterElement& after_element, const Visit& visit) {
+  constexpr size_t kPieceBytes = 256 << 10, kBytesPerElement = 1024;
+  while (!bytes.empty()) {
+    const std::string_view piece = bytes.substr(0, kPieceBytes);
+    bytes.remove_prefix(piece.size());
+    visit(piece);
+    for (size_t i = 0; i < piece.size() / kBytesPerElement; ++i) after_element();
+  }
+}
+
+inline void AppendInPieces(std::string_view bytes, const AfterElement& after_element, std::string* out) {
+  constexpr size_t kTrailerBytes = 32;  // or a checksum or a line end would copy it all again
+  if (bytes.size() > out->capacity()) out->reserve(out->size() + bytes.size() + kTrailerBytes);
+  VisitInPieces(bytes, after_element, [out](std::string_view piece) { out->append(piece); });
+}
+
+}  // namespace orrery::types
