@@ -189,7 +189,7 @@ class CommandExecutor {
                            std::vector<storage::DiskRead>* /*reads*/) const {}
   /// Whether the request, however short, is likely to read the largest collection of its slot.
   virtual bool ReadsWholeKeys(const Request& /*request*/) const { return false; }
-  /// Whether the request takes little time however large its keys are.
+  /// Whether the request usually takes little time on a large key.
   virtual bool IsFast(const Request& /*request*/) const { return true; }
 };
 

@@ -124,7 +124,7 @@ void FlushOperation::Start(bool all_databases) {
   SurveyQuery query = VisibleSurveyOf(session(), environment().cluster);
   if (all_databases) query.db.reset();
   environment().cluster.SurveyKeys(query, [self = shared_from_this(), this](const KeySurvey& survey) {
-    awaits_slices_ = !all_databases_ && MayHaveLargeSlots(survey);
+    awaits_slices_ = !all_databases_ && !environment().is_in_transaction && MayHaveLargeSlots(survey);
     VisitAll(SlotsWithKeys(survey), SlotsFlushedAtOnce(survey));
   });
 }

@@ -159,8 +159,8 @@ bool RequestRunner::MayTakeLong(const CoordinatedSlot& slot, const Request& requ
 }
 
 bool RequestRunner::MayReadManyRows(const CoordinatedSlot& slot, const Request& request) const {
-  return MayTakeLong(slot, request) && !context_.executor->IsFast(request) &&
-         !ORRERY_MUTATION("large-keys-read-in-place");
+  return context_.slots->At(slot.id).row_count() >= context_.options.rows_between_breaks &&
+         !context_.executor->IsFast(request) && !ORRERY_MUTATION("large-keys-read-in-place");
 }
 
 void RequestRunner::RunBody(Execution* execution, storage::Transaction* transaction) {

@@ -30,6 +30,12 @@ void SlotReplica::NoteHalfApplied(const causality::Event& event) {
   for (const auto& scope : event.scopes)
     unknown_rows_.push_back(scope.end.empty() ? KeyRange::Under(scope.prefix)
                                               : KeyRange{scope.prefix, scope.end});
+  // Each row of an image is compared with each range, so many changes share one.
+  constexpr size_t kRangesMax = 256;
+  if (event.changes.size() > kRangesMax) {
+    const auto [first, last] = std::ranges::minmax_element(event.changes, {}, &causality::RowChange::row_key);
+    return unknown_rows_.push_back({first->row_key, KeyRange::Of(last->row_key).end});
+  }
   for (const auto& change : event.changes) unknown_rows_.push_back(KeyRange::Of(change.row_key));
 }
 
