@@ -49,6 +49,8 @@ class PendingRequest {
   uint8_t hops = 0;                    ///< between nodes
   bool may_be_applied = false;         ///< by a coordinator that was lost, so no error may deny that
   bool may_hand_over = true;           ///< false: it runs at this coordinator or not at all
+  bool is_coming_back = false;         ///< from the home to which it was handed over, until it is queued
+  bool has_come_back = false;
 
   // At the coordinator, until it runs.
   uint8_t answers_needed = 0;  ///< R - 1 if it reads

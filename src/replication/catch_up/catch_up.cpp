@@ -191,10 +191,12 @@ std::optional<NodeId> CatchUp::Ahead(SlotId slot) const {
   if (const auto merge = merges_.find(slot); merge != merges_.end()) return merge->second.source;
   if (requester_.Has(slot) && !repair_.Has(slot)) return requester_.SourceOf(slot);
   if (ORRERY_MUTATION("commands-wait-for-repairs")) return std::nullopt;
-  for (const NodeId home : context_.Homes(slot)) {
-    if (home != context_.self.node && context_.InReach(home) && context_.InService(slot, home)) return home;
-  }
-  return std::nullopt;
+  const auto serves = [&](NodeId home) {
+    return home != context_.self.node && context_.InReach(home) && context_.InService(slot, home);
+  };
+  const auto rank_of = [this](NodeId home) { return context_.view->roles.RankOf(home); };
+  const NodeId next = FirstOfLowestRank(context_.Homes(slot), serves, rank_of);
+  return next ? std::optional(next) : std::nullopt;
 }
 
 void CatchUp::OnBehind(NodeId from, const BehindMessage& message) {

@@ -93,8 +93,8 @@ class CatchUp {
     return HasMergeOrRepair(slot) ||
            (context_.slots->IsUnfinished(slot) && context_.slots->At(slot).has_unfinished_merge());
   }
-  /// A home that can run the slot's commands meanwhile: the source of the merge, or else the first in
-  /// service. REQUIRES: Merging(slot).
+  /// A home that can run the slot's commands meanwhile: the source of the merge, or else the next
+  /// coordinator. REQUIRES: Merging(slot).
   std::optional<NodeId> Ahead(SlotId slot) const;
   size_t merges() const { return requester_.size() + merges_.size(); }
   /// Whether slots are being merged or repaired, or events wait to be sent to a peer that is behind.

@@ -150,6 +150,8 @@ void Coordinator::Enqueue(PendingPtr pending) {
   const SlotId id = request.slot;
   CoordinatedSlot& slot = At(id);
   if (slot.has_unapplied && !ORRERY_MUTATION("commands-run-on-unapplied-rows")) CompleteBatch();
+  const bool is_back = std::exchange(pending->is_coming_back, false);
+  if (is_back) EndHandOver(&slot);
   if (!Admit(slot, &pending)) return;
   const uint64_t now_us = turn_.monotonic_us;
   pending->begun_us = request.sent_ms == 0 ? now_us : std::min(now_us, request.sent_ms * 1000);
@@ -173,7 +175,7 @@ void Coordinator::Enqueue(PendingPtr pending) {
     }
   }
   const bool only_needs_answers = pending->probe_id != 0 && slot.read.ready && !catch_up_.Merging(id);
-  slot.queue.push_back(std::move(pending));
+  is_back ? PutBack(&slot, std::move(pending)) : slot.queue.push_back(std::move(pending));
   if (only_needs_answers) {
     reads_.SendProbes(&slot);
   } else {
@@ -197,14 +199,23 @@ bool Coordinator::CanRun(CoordinatedSlot* slot, const PendingRequest& pending) {
          reads_.Check(slot, pending) && !context_.feed->IsBackedUp();
 }
 
+// A blocking request cannot be handed over, but the commands of other connections need not wait for it.
 void Coordinator::RunQueue(CoordinatedSlot* slot) {
+  PendingQueue passed;
   while (!slot->queue.empty() && !share_.IsUsedUp(slot->id)) {
     PendingPtr pending = slot->queue.pop_front();
     // Nodes may have gone down while the command waited.
     if (!Admit(*slot, &pending) || TryHandOver(slot, &pending)) continue;
-    if (!CanRun(slot, *pending)) return slot->queue.push_front(std::move(pending));
-    Run(slot, std::move(pending), Apply::kNow);
+    if (CanRun(slot, *pending)) {
+      Run(slot, std::move(pending), Apply::kNow);
+      continue;
+    }
+    const bool may_be_passed = !pending->request.place.empty() && catch_up_.Merging(slot->id) &&
+                               !ORRERY_MUTATION("blocking-requests-stop-hand-overs");
+    passed.push_back(std::move(pending));
+    if (!may_be_passed) break;
   }
+  slot->queue.Prepend(&passed);
 }
 
 // Runs reads as soon as their probe is answered, while the slot is in the cache.
@@ -333,6 +344,21 @@ void Coordinator::PassOn(PendingPtr pending) {
   pass_on_(std::move(pending));
 }
 
+void Coordinator::EndHandOver(CoordinatedSlot* slot) {
+  --slot->handed_over;
+  to_visit_.Insert(slot->id);
+}
+
+// It goes before the commands that have waited for it, but after those that came back earlier.
+void Coordinator::PutBack(CoordinatedSlot* slot, PendingPtr pending) {
+  pending->has_come_back = true;
+  PendingQueue first = slot->queue.TakeIf([](const PendingRequest& one) {
+    return one.has_come_back || ORRERY_MUTATION("returned-commands-queue-last");
+  });
+  first.push_back(std::move(pending));
+  slot->queue.Prepend(&first);
+}
+
 // While we merge or repair a slot, the home that is ahead runs its commands. A command is handed over at most
 // once, so it cannot bounce between two merging nodes. Later commands follow it or wait for its reply, which
 // keeps them in order.
@@ -355,14 +381,14 @@ bool Coordinator::TryHandOver(CoordinatedSlot* slot, PendingPtr* pending) {
   ReadQuorum::ResetReadiness(slot);
   const uint64_t deadline_us = (*pending)->deadline_us;
   auto on_response = [this, id, ours = std::move(*pending)](Response&& response) mutable {
-    --At(id).handed_over;
-    to_visit_.Insert(id);
     if (response.outcome == Outcome::kNotHere || ORRERY_MUTATION("handed-over-command-also-run-here")) {
       ORRERY_MARK("handed command comes back");
       completions_.Withdraw();
       ours->may_hand_over = false;
+      ours->is_coming_back = true;  // later commands wait until it is in the queue
       return Submit(std::move(ours));
     }
+    EndHandOver(&At(id));
     completions_.Finish(std::move(ours), std::move(response));
   };
   hand_over_(*ahead, MakePending(Request(request), std::move(on_response)), deadline_us);

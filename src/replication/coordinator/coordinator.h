@@ -181,6 +181,8 @@ class Coordinator final {
 
   // Requests that run on another node.
   bool TryRedirect(PendingPtr* pending);
+  void EndHandOver(CoordinatedSlot* slot);
+  static void PutBack(CoordinatedSlot* slot, PendingPtr pending);
   bool TryHandOver(CoordinatedSlot* slot, PendingPtr* pending);
   void PassOn(PendingPtr pending);
 

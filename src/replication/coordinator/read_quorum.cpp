@@ -37,9 +37,10 @@ void ReadQuorum::Plan(CoordinatedSlot* slot, PendingRequest* pending) {
   }
   pending->probe_id = read.next_probe;
   read.probe_wanted = true;
-  // The first home hands a command over while it repairs the slot. It then answers no probe.
-  if (request.entry_count == 0 && request.entry != context_.self.node &&
-      request.entry == context_.Homes(slot->id).front() && !ORRERY_MUTATION("reads-rely-on-a-damaged-home"))
+  // The slot's coordinator hands commands over while it repairs the slot. It then answers no probe.
+  if (request.entry_count == 0 && request.entry && request.entry != context_.self.node &&
+      request.entry == CoordinatorInReach(context_, slot->id) &&
+      !ORRERY_MUTATION("reads-rely-on-a-damaged-home"))
     read.full_probe_wanted = true;
 }
 

@@ -11,18 +11,19 @@ namespace {
 class LongRepairScenario : public LongWorkScenario {
  protected:
   static constexpr int kMembers = 500;
-  // With these, each phase lasts about half a second.
+  // With these, each phase lasts about a second and a half.
   static Options WithRests() {
     Options options = WithTinySteps();
-    options.shard.rest_us_min = 1000;
+    options.shard.rest_us_min = 3000;
     return options;
   }
 
   LongRepairScenario() : LongWorkScenario(WithRests()) {
-    Await(Send(damaged_, WithMembers("SADD", set_, kMembers)));
-    RunFor(kNoticedUs);
+    Send(damaged_, WithMembers("SADD", set_, kMembers));
+    RunFor(5 * kNoticedUs);
     storage::RowStore& store = *ShardOf(damaged_).context().store;
     const std::string prefix = storage::WithSlot(slot(), storage::KeyPrefix(0, set_));
+    EXPECT_EQ(ReplicaOf(damaged_).row_count(), uint64_t{kMembers});
     const std::string row(store.Scan(storage::Table::kRows, prefix)->key());
     cluster().node(damaged_).StoreOf(slot()).ForgetCachedRows();
     cluster().node(damaged_).disk().CorruptValue(storage::Table::kRows, row);
@@ -69,12 +70,16 @@ TEST_F(LongRepairScenario, LaterCommandDoesNotGoToAHomeThatHasReturned) {
   const size_t second = home(1), third = home(2);
   const replication::ShardContext& context = ShardOf(damaged_).context();
   const NodeId second_id = cluster().node(second).id();
-  cluster().CrashNode(second, SIZE_MAX, 1000);
+  const auto cut_link = [&](bool is_cut) {
+    cluster().SetBlocked(damaged_, second, is_cut);
+    cluster().SetBlocked(second, damaged_, is_cut);
+  };
+  cut_link(true);
   RunUntil([&] { return !context.InReach(second_id); });
   cluster().PauseNode(third);
   Send(damaged_, 'm', "SADD", {"first"});
   RunUntil([&] { return context.stats.handed_over == 1; });
-  cluster().StartNode(second);
+  cut_link(false);
   RunUntil([&] { return context.InReach(second_id); });
   Send(damaged_, 'm', "SADD", {"second"});
   RunFor(20'000);
@@ -82,6 +87,34 @@ TEST_F(LongRepairScenario, LaterCommandDoesNotGoToAHomeThatHasReturned) {
   EXPECT_EQ(context.stats.handed_over, 1U);
   cluster().ResumeNode(third);
   Settle();
+}
+
+// Regression: it went to the end of the queue.
+TEST_F(LongRepairScenario, CommandThatComesBackRunsBeforeThoseThatWaitedForIt) {
+  const size_t second = home(1);
+  const uint64_t came_back = Times("handed command comes back");
+  RunUntil([this] { return ReplicaOf(damaged_).row_count() > kMembers - 20; });
+  cluster().PauseNode(second);
+  const Call* earlier = Send(damaged_, 'a', "SET", {"earlier"});
+  RunUntil([this] { return !ReplicaOf(damaged_).is_unfinished(); });
+  ASSERT_EQ(ShardOf(damaged_).stats().handed_over, 1U);
+  const Call* later = Send(damaged_, 'a', "SET", {"later"});
+  RunFor(ShardOf(damaged_).context().options.forward_age_max_ms * 1000 + 20'000);
+  cluster().ResumeNode(second);
+  EXPECT_EQ(Await(earlier), "+OK\r\n");
+  EXPECT_EQ(Await(later), "+OK\r\n");
+  EXPECT_GT(Times("handed command comes back"), came_back);
+  EXPECT_EQ(Do(damaged_, 'a', "GET"), "$5\r\nlater\r\n");
+  Settle();
+}
+
+TEST_F(LongRepairScenario, BlockingClientDoesNotHoldUpTheOthers) {
+  Send(damaged_, {"BLPOP", Key('l'), "2"});
+  RunFor(20'000);
+  Send(damaged_, 'm', "SADD", {"new"});
+  RunFor(20'000);
+  EXPECT_EQ(ShardOf(damaged_).stats().handed_over, 1U);
+  ExpectAtRest(kMembers + 1);
 }
 
 TEST_F(LongRepairScenario, CrashDuringTheJoinLeavesTheOldRows) {
