@@ -116,6 +116,12 @@ class DamageTest : public ::testing::Test {
     text << file.rdbuf();
     return text.str();
   }
+  /// A read may find the damage first. The node then restarts, and takes no connection for a moment.
+  void ScrubEverySecond() {
+    EXPECT_TRUE(Eventually([&] {
+      return nodes_.Run(kVictim, {"CONFIG", "SET", "scrub-interval", "1"}) == "OK";
+    }));
+  }
   void ExpectRepaired() {
     EXPECT_TRUE(Eventually(
         [&] {
@@ -153,7 +159,7 @@ TEST_F(DamageTest, ScrubFindsAByteThatFlippedWhileTheNodeWasDown) {
   nodes_.Start(kVictim);
   ASSERT_TRUE(nodes_.WaitUntilServing());
   Load load(nodes_);
-  ASSERT_EQ(nodes_.Run(kVictim, {"CONFIG", "SET", "scrub-interval", "1"}), "OK");
+  ScrubEverySecond();
   EXPECT_TRUE(Eventually([&] { return Info("rocksdb", "damaged_files_kept") == 1; }, 60));
   WaitForWrites(load, 200);
   load.Stop();
@@ -166,7 +172,7 @@ TEST_F(DamageTest, ScrubFindsAByteThatFlippedWhileTheNodeRan) {
   Load load(nodes_);
   WaitForWrites(load, 100);
   FlipByte();
-  ASSERT_EQ(nodes_.Run(kVictim, {"CONFIG", "SET", "scrub-interval", "1"}), "OK");
+  ScrubEverySecond();
   EXPECT_TRUE(Eventually([&] { return Info("rocksdb", "damaged_files_kept") == 1; }, 60));
   WaitForWrites(load, 200);
   load.Stop();
