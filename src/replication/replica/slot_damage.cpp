@@ -30,7 +30,7 @@ void SlotReplica::NoteHalfApplied(const causality::Event& event) {
   for (const auto& scope : event.scopes)
     unknown_rows_.push_back(scope.end.empty() ? KeyRange::Under(scope.prefix)
                                               : KeyRange{scope.prefix, scope.end});
-  // Each row of an image is compared with each range, so many changes share one.
+  // Each row of an image is compared with each range. A large event therefore gets only one.
   constexpr size_t kRangesMax = 256;
   if (event.changes.size() > kRangesMax) {
     const auto [first, last] = std::ranges::minmax_element(event.changes, {}, &causality::RowChange::row_key);
