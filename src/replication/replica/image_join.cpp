@@ -59,7 +59,7 @@ std::vector<KeyedUpdate> ImageJoin::Next(RowBudget budget) {
     for (auto& [image, is_left_out] : inputs_) {
       if (FirstRowIfAt(image, keyed.row_key) != nullptr) image.rows.erase(image.rows.begin());
     }
-    budget.Spend(PayloadBytesOf(keyed.update.after), kStepsPerChange);
+    budget.Spend(keyed.update.after.PayloadBytes(), kStepsPerChange);
     if (!keyed.update.after.empty()) updates.push_back(std::move(keyed));
   }
   return updates;

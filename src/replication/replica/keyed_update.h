@@ -1,6 +1,5 @@
 #pragma once
 
-#include <cstddef>
 #include <string>
 
 #include "orrery/storage/stored_row.h"
@@ -12,11 +11,5 @@ struct KeyedUpdate {
   std::string row_key;
   storage::RowUpdate update;
 };
-
-inline size_t PayloadBytesOf(const causality::Row& row) {
-  size_t bytes = 0;
-  for (const causality::Cell& cell : row.cells) bytes += cell.payload.size();
-  return bytes;
-}
 
 }  // namespace orrery::replication

@@ -51,7 +51,7 @@ Result<bool> MergeWalk::WalkRange(KeyRange* range, Step* step) {
     after = causality::MergeRows(keyed.row_key, before.row, {ours_.clock(), ours_.voided()},
                                  TakeTheirs(keyed.row_key), {theirs_.clock, theirs_.voided});
     const bool changes = after != before.row;
-    step->budget.Spend(PayloadBytesOf(before.row) + PayloadBytesOf(after), changes ? kStepsPerChange : 1);
+    step->budget.Spend(before.row.PayloadBytes() + after.PayloadBytes(), changes ? kStepsPerChange : 1);
     if (changes) step->updates.push_back(std::move(keyed));
   }
   return cursor->status();
