@@ -10,7 +10,8 @@ orrery_module(storage
     resident/entries.cpp resident/entry.cpp resident/entry_table.cpp resident/read_ahead.cpp
     resident/resident_cursor.cpp resident/resident_store.cpp resident/row_journal.cpp resident/slot_load.cpp
     resident/warm_up.cpp
-    rocks/disk_readers.cpp rocks/rocks_cursor.cpp rocks/rocks_database.cpp rocks/rocks_engine.cpp
+    rocks/disk_readers.cpp rocks/large_entries.cpp rocks/rocks_cursor.cpp rocks/rocks_database.cpp
+    rocks/rocks_engine.cpp
     rocks/rocks_instance.cpp rocks/rocks_logger.cpp rocks/rocks_options.cpp rocks/rocks_properties.cpp
     rocks/rocks_row_store.cpp
     rocks/damage/guarded_iterator.cpp rocks/damage/rocks_rescue.cpp rocks/damage/rocks_scrubber.cpp

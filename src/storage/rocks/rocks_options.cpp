@@ -13,6 +13,7 @@
 
 #include "orrery/base/check.h"
 #include "orrery/storage/disk_space.h"
+#include "storage/rocks/large_entries.h"
 #include "storage/rocks/rocks_logger.h"
 
 namespace orrery::storage {
@@ -43,6 +44,7 @@ rocksdb::BlockBasedTableOptions MakeBlockOptions(const std::shared_ptr<rocksdb::
   // Rows are small, so blocks are small, too. Each has a hash index, so that reading one row needs no search.
   block.block_size = 4096;
   block.data_block_index_type = rocksdb::BlockBasedTableOptions::kDataBlockBinaryAndHash;
+  block.flush_block_policy_factory = NewBlockPerLargeEntry();
   block.filter_policy.reset(rocksdb::NewBloomFilterPolicy(10));
   block.whole_key_filtering = true;
   block.optimize_filters_for_memory = true;
@@ -196,6 +198,7 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(const RocksOptions& options, Tabl
   family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(MakeBlockOptions(block_cache)));
   family.level_compaction_dynamic_level_bytes = true;
   family.max_write_buffer_number = 4;
+  family.table_properties_collector_factories.push_back(NewSlotsOfLargeFiles());
 
   if (HasPrefixFilter(table)) {
     family.prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(kFilterPrefixBytes));
