@@ -30,34 +30,63 @@ std::vector<Transaction::TouchedRows::node_type>& Transaction::SpareEntries() {
   return spare;
 }
 
-Transaction::Touched& Transaction::AddTouched(TouchedRows::const_iterator next, std::string_view row_key) {
+Transaction::Touched& Transaction::BeginPeeked(std::string_view row_key) {
   if (context_.breaks != nullptr) context_.breaks->CountLookup();
-  std::vector<TouchedRows::node_type>& spare = SpareEntries();
-  if (spare.empty()) return (last_loaded_ = &*touched_.try_emplace(next, std::string(row_key)))->second;
-  spare.back().key().clear();
-  spare.back().key().append(row_key);
-  last_loaded_ = &*touched_.insert(next, std::move(spare.back()));
-  spare.pop_back();
-  Touched& touched = last_loaded_->second;
+  if (std::vector<TouchedRows::node_type>& spare = SpareEntries(); peeked_.empty() && !spare.empty()) {
+    peeked_ = std::move(spare.back());
+    spare.pop_back();
+  } else if (peeked_.empty()) {
+    TouchedRows maker;
+    peeked_ = maker.extract(maker.try_emplace(std::string(row_key)).first);
+    return peeked_.mapped();
+  }
+  peeked_.key().clear();
+  peeked_.key().append(row_key);
+  Touched& touched = peeked_.mapped();
   touched.differs = touched.attached = touched.stood = false;
   touched.removed.clear();
   return touched;
 }
 
-void Transaction::Forget(TouchedRows::const_iterator row) {
+void Transaction::ReadPeeked(std::string_view row_key) {
+  if (!peeked_.empty() && peeked_.key() == row_key) return;
+  StoredRow& stored = BeginPeeked(row_key).before;
+  const auto bytes = store_->View(Table::kRows, SlotRowKey(context_.slot, row_key).view());
+  if (!bytes.ok()) status_ = bytes.status();
+  const bool exists = bytes.ok() && *bytes && Decode(**bytes, &stored.row);
+  exists ? CountBytes((*bytes)->size()) : stored.row.cells.clear();
+  stored.hash = exists && context_.expects_changes ? RowHash(row_key, **bytes) : 0;
+}
+
+Transaction::Touched& Transaction::TouchPeeked(TouchedRows::const_iterator next) {
+  last_loaded_ = &*touched_.insert(next, std::move(peeked_));
+  peeked_ = {};
+  return last_loaded_->second;
+}
+
+void Transaction::Recycle(TouchedRows::node_type entry) {
   constexpr size_t kSpareMax = 64;
-  last_loaded_ = nullptr;
-  auto entry = touched_.extract(row);
   std::vector<TouchedRows::node_type>& spare = SpareEntries();
   if (spare.size() < kSpareMax && IsWorthReusing(entry.key(), entry.mapped().before.row, entry.mapped().now))
     spare.push_back(std::move(entry));
 }
 
+void Transaction::Forget(TouchedRows::const_iterator row) {
+  last_loaded_ = nullptr;
+  Recycle(touched_.extract(row));
+}
+
+void Transaction::ForgetPeeked() {
+  if (!peeked_.empty()) Recycle(std::exchange(peeked_, {}));
+}
+
 void Transaction::ForgetTouched() {
+  ForgetPeeked();
   for (; !touched_.empty(); MayTakeBreak()) Forget(touched_.begin());
 }
 
 void Transaction::ForgetUnchanged() {
+  ForgetPeeked();
   has_attachments_ = false;
   for (auto next = touched_.begin(); next != touched_.end(); MayTakeBreak()) {
     if (const auto row = next++; !row->second.differs) Forget(row);
@@ -132,17 +161,22 @@ const Row& Transaction::Get(std::string_view row_key) {
   return Load(row_key).row();
 }
 
+const Row& Transaction::Peek(std::string_view row_key, bool may_be_stored) {
+  static const Row kAbsent;
+  MayTakeBreak();
+  if (const auto own = touched_.find(row_key); own != touched_.end()) return own->second.row();
+  if (!may_be_stored || (!scopes_.empty() && IsInScope(row_key))) return kAbsent;
+  ReadPeeked(row_key);
+  return peeked_.mapped().before.row;
+}
+
 Transaction::Touched& Transaction::Load(std::string_view row_key) {
   if (last_loaded_ != nullptr && last_loaded_->first == row_key) return last_loaded_->second;
   MayTakeBreak();
   const auto it = touched_.lower_bound(row_key);
   if (it != touched_.end() && it->first == row_key) return (last_loaded_ = &*it)->second;
-  Touched& touched = AddTouched(it, row_key);
-  const auto bytes = store_->View(Table::kRows, SlotRowKey(context_.slot, row_key).view());
-  if (!bytes.ok()) status_ = bytes.status();
-  const bool exists = bytes.ok() && *bytes && Decode(**bytes, &touched.before.row);
-  exists ? CountBytes((*bytes)->size()) : touched.before.row.cells.clear();
-  touched.before.hash = exists && context_.expects_changes ? RowHash(row_key, **bytes) : 0;
+  ReadPeeked(row_key);
+  Touched& touched = TouchPeeked(it);
   // A scope removes everything that the clock before this event covers, which includes all stored cells.
   if (!scopes_.empty() && IsInScope(row_key)) touched.Modify().cells.clear();
   touched.stood = touched.row().HasValue();
@@ -156,7 +190,8 @@ void Transaction::NoteAbsent(std::string_view row_key) {
   if (!scopes_.empty() || (next != touched_.end() && next->first == row_key)) return;
   // The row is about to be added.
   store_->PrefetchKey(store_->HintFor(Table::kRows, SlotRowKey(context_.slot, row_key)));
-  AddTouched(next, row_key).before.Clear();
+  BeginPeeked(row_key).before.Clear();
+  TouchPeeked(next);
 }
 
 Row Transaction::GetBefore(std::string_view row_key) {
@@ -481,8 +516,10 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
   event->changes.reserve(touched_.size());
   rows->reserve(touched_.size());
   size_t count = 0;
-  for (auto& [row_key, touched] : touched_) {
+  // The changes of a large event reuse the memory of the entries before them.
+  for (; !touched_.empty(); Forget(touched_.begin())) {
     MayTakeBreak();
+    auto& [row_key, touched] = *touched_.begin();
     if (!touched.differs) continue;
     if (count == event->changes.size()) event->changes.emplace_back();
     if (count == rows->size()) rows->emplace_back();
@@ -490,7 +527,7 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
   }
   event->changes.resize(count);
   rows->resize(count);
-  ForgetTouched();
+  ForgetPeeked();
   has_changes_ = false;
 }
 

@@ -76,6 +76,19 @@ TEST(LargeCallsTest, DoWhatTheirElementsDoOneByOne) {
   }
 }
 
+// The members of so many sets are folded several times on the way.
+TEST(LargeCallsTest, UnionsOfRepeatedKeysCountEachOfThem) {
+  CommandHarness harness;
+  std::string add = "ZADD {t}z", keys;
+  for (int i = 0; i < 1000; ++i) add += " 1 m" + std::to_string(i);
+  for (int i = 0; i < 200; ++i) keys += " {t}z";
+  harness.Run(add);
+  harness.Run("ZADD {t}y 5 m7 1 other");
+  EXPECT_EQ(harness.Run("ZUNIONSTORE {t}out 201 {t}y" + keys), ":1001");
+  EXPECT_EQ(harness.Run("ZCOUNT {t}out 200 200"), ":999");
+  EXPECT_EQ(harness.Run("ZCOUNT {t}out 205 205"), ":1");
+}
+
 // Redis's default limits. The recorded transcripts cover the orders themselves.
 TEST(LargeCallsTest, CollectionsComeInOrderAndInOnePageUpToTheLimits) {
   const std::tuple<Form, int> kLimits[] = {{{"{m} v", "HSET k", "HSCAN k 0"}, 512},

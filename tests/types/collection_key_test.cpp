@@ -286,5 +286,35 @@ TEST_F(CollectionKeyTest, ASlotOfStringsAsksForNoSummary) {
   a_.Run([](Transaction& transaction) { EXPECT_TRUE(transaction.MayHaveCollections()); });
 }
 
+TEST_F(CollectionKeyTest, LookupsKeepNoRows) {
+  for (const char* field : {"f", "g"}) Put(a_, field, field);
+  a_.Run([](Transaction& transaction) {
+    const CollectionKey hash = Hash(transaction);
+    for (const char* field : {"f", "g", "f"}) EXPECT_EQ(hash.Find(field)->cells.front().payload, field);
+    EXPECT_FALSE(hash.Contains("absent"));
+    transaction.VisitOwn(storage::TagPrefix(0, "key", RowTag::kHash),
+                         [](std::string_view row_key, bool, const Row&) { ADD_FAILURE() << row_key; });
+  });
+}
+
+// The transaction remembers the last row that it has looked up.
+TEST_F(CollectionKeyTest, LookupSeesLaterChangesOfItsRow) {
+  for (const bool is_staged : {false, true}) {
+    Put(a_, "f", "old");
+    a_.Run([&](Transaction& transaction) {
+      EXPECT_TRUE(Hash(transaction).Contains("f"));
+      transaction.RemoveScope(storage::TagPrefix(0, "key", RowTag::kHash));
+      for (int i = 0; is_staged && i < 100; ++i)
+        transaction.RemoveScope(storage::KeyPrefix(1, std::to_string(i)));
+      transaction.NextCommand();
+      const std::string row_key =
+          storage::EncodeRowKey({0, "key", RowTag::kHash, ElementBytes(RowTag::kHash, "f")});
+      EXPECT_TRUE(transaction.Peek(row_key, /*may_be_stored=*/true).empty());
+      EXPECT_TRUE(Hash(transaction).Put("f", "new"));
+      EXPECT_EQ(Hash(transaction).Find("f")->cells.front().payload, "new");
+    });
+  }
+}
+
 }  // namespace
 }  // namespace orrery::types

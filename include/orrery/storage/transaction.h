@@ -157,6 +157,9 @@ class Transaction {
   /// The row as this command sees it; empty if it does not exist. The reference is valid until
   /// the row changes.
   const causality::Row& Get(std::string_view row_key);
+  /// Like Get, but the reference is valid only until the next read or change. Any number of such reads take
+  /// the memory of one. With may_be_stored = false, it REQUIRES what NoteAbsent does.
+  const causality::Row& Peek(std::string_view row_key, bool may_be_stored);
   /// Whether the command sees just what the store has.
   bool is_untouched() const { return touched_.empty() && scopes_.empty(); }
   /// Lets later calls skip reading this row. REQUIRES: it does not exist, or this command has touched it.
@@ -181,9 +184,9 @@ class Transaction {
   };
   void ScanShown(std::string_view prefix, std::string_view from, const ShownVisitor& visit,
                  Sieve* sieve = nullptr);
-  /// Calls visit for each row whose key begins with prefix and that this command has read, changed or
-  /// attached, in order. stood: the row showed a value before this command, and no scope of this
-  /// command removes it.
+  /// Calls visit for each row whose key begins with prefix and that this command has touched, in order. All
+  /// functions but Peek and the scans touch a row. stood: the row showed a value before this command, and no
+  /// scope of this command removes it.
   using OwnVisitor = std::function<void(std::string_view row_key, bool stood, const causality::Row& now)>;
   void VisitOwn(std::string_view prefix, const OwnVisitor& visit) const;
   /// Whether a scope of this command removes everything that the store has under the prefix.
@@ -292,9 +295,13 @@ class Transaction {
 
   /// Entries that earlier transactions of this thread have left, with the memory of their keys and rows.
   static std::vector<TouchedRows::node_type>& SpareEntries();
-  /// Adds an entry whose `before` is unspecified.
-  Touched& AddTouched(TouchedRows::const_iterator next, std::string_view row_key);
+  /// Makes `peeked_` an entry for this key. Its `before` is unspecified.
+  Touched& BeginPeeked(std::string_view row_key);
+  void ReadPeeked(std::string_view row_key);
+  Touched& TouchPeeked(TouchedRows::const_iterator next);
+  void Recycle(TouchedRows::node_type entry);
   void Forget(TouchedRows::const_iterator row);
+  void ForgetPeeked();
   void ForgetTouched();
   bool IsBreakDue() const { return context_.breaks != nullptr && context_.breaks->CountRow(); }
   bool IsBreakDueInWalk() const;
@@ -329,6 +336,8 @@ class Transaction {
   TouchedRows touched_;
   // A command usually reads, clears and writes one row in succession. Null after entries were erased.
   std::pair<const std::string, Touched>* last_loaded_ = nullptr;
+  // The last row that was read and is not touched. A change of it need not read it again.
+  TouchedRows::node_type peeked_;
   std::vector<causality::ScopeRemoval> scopes_;
   bool has_changes_ = false;
   bool has_attachments_ = false;

@@ -31,7 +31,7 @@ class CollectionKey : public KeyView {
   uint64_t Count() const { return Shows() ? Elements() : 0; }
   bool empty() const { return Count() == 0; }
 
-  /// The element's row, or nullptr if it is not visible. Valid until the element changes.
+  /// The element's row, or nullptr if it is not visible. Valid until the next read or change.
   const causality::Row* Find(std::string_view element) const;
   bool Contains(std::string_view element) const { return Find(element) != nullptr; }
 
@@ -60,8 +60,9 @@ class CollectionKey : public KeyView {
   /// Sample picks n random elements and may repeat some. SampleDistinct picks min(n, Count()) different
   /// elements, in no particular order. The choice is uniform for up to kSampleAllMax elements. For larger
   /// collections it is nearly uniform and reads O(n) rows: it picks a point in the hash order, then one of
-  /// the elements after it. REQUIRES: a type in hash order.
-  std::vector<std::string> Sample(uint64_t n, Chance* chance) const;
+  /// the elements after it. Sample ends early if may_take refuses an element. REQUIRES: a type in hash order.
+  using MayTake = std::function<bool(std::string_view element)>;
+  std::vector<std::string> Sample(uint64_t n, Chance* chance, const MayTake& may_take = nullptr) const;
   std::vector<std::string> SampleDistinct(uint64_t n, Chance* chance) const;
   static constexpr uint64_t kSampleAllMax = 512;
 
@@ -93,7 +94,6 @@ class CollectionKey : public KeyView {
   bool TryKeepOnly(std::vector<std::string> elements);
 
  private:
-  const causality::Row& RowOf(std::string_view element_key) const;
   std::string StartOfWalk(std::string_view from_bytes) const;
   bool ShowsJustStoredRows() const;
   std::string ElementAfter(uint64_t order, uint64_t steps) const;

@@ -19,9 +19,8 @@ namespace {
 
 using types::KeyType;
 
-/// For sampling with replacement: the most elements per reply, and the number between size checks.
+/// For sampling with replacement: the most elements per reply.
 constexpr uint64_t kRepeatedSamplesMax = uint64_t{1} << 20;
-constexpr uint64_t kSampleBatch = 1024;
 
 struct ScanOptions {
   uint64_t order = 0;
@@ -152,6 +151,7 @@ std::vector<std::string> SampleOf(CommandContext& context, const types::Collecti
     return key.SampleDistinct(static_cast<uint64_t>(count), &chance);
   }
   std::vector<std::string> all;
+  all.reserve(key.Count());
   VisitInShownOrder(context, key.own_type(),
                     [&](std::string_view element, auto) { all.emplace_back(element); });
   // Redis walks a sorted set from its end here.
@@ -163,20 +163,16 @@ std::optional<std::vector<std::string>> SampleToReply(
     CommandContext& context, const types::CollectionKey& key, int64_t count,
     const std::function<size_t(std::string_view element)>& bytes_beside) {
   if (count >= 0) return SampleOf(context, key, count);
-  std::vector<std::string> chosen;
-  if (key.empty()) return chosen;
-  types::Chance chance(context.transaction);
-  uint64_t left = static_cast<uint64_t>(-count);
-  uint64_t bytes = left > kRepeatedSamplesMax ? kValueBytesMax + 1 : 0;
-  while (left > 0 && bytes <= kValueBytesMax) {
-    const uint64_t part = std::min(left, kSampleBatch);
-    for (std::string& element : key.Sample(part, &chance)) {
+  if (key.empty()) return std::vector<std::string>();
+  if (const auto wanted = static_cast<uint64_t>(-count); wanted <= kRepeatedSamplesMax) {
+    types::Chance chance(context.transaction);
+    uint64_t bytes = 0;
+    std::vector<std::string> chosen = key.Sample(wanted, &chance, [&](std::string_view element) {
       bytes += element.size() + (bytes_beside ? bytes_beside(element) : 0);
-      chosen.push_back(std::move(element));
-    }
-    left -= part;
+      return bytes <= kValueBytesMax;
+    });
+    if (bytes <= kValueBytesMax) return chosen;
   }
-  if (bytes <= kValueBytesMax) return chosen;
   context.reply.Error("ERR the reply would be too large");
   return std::nullopt;
 }

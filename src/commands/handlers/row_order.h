@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <numeric>
 #include <string_view>
 #include <tuple>
 #include <utility>
@@ -56,6 +57,46 @@ void SortInRowOrder(const storage::Transaction& transaction, std::vector<Item>* 
     transaction.MayTakeBreak();
   }
   *items = std::move(sorted);
+}
+
+/// Returns the items of several collections in row order, with each name once. append(i, &items) adds the
+/// counts[i] items of a collection. join(&first, later) combines two items of one name. The memory is in
+/// proportion to the result, however often a name comes.
+template <typename Item, typename Append, typename NameOf, typename Join>
+std::vector<Item> UniteInRowOrder(const storage::Transaction& transaction,
+                                  const std::vector<uint64_t>& counts, const Append& append,
+                                  const NameOf& name_of, const Join& join) {
+  std::vector<Item> items;
+  const auto fold = [&] {
+    SortInRowOrder(transaction, &items, name_of);
+    size_t kept = 0;
+    for (size_t i = 1; i < items.size(); ++i, transaction.MayTakeBreak()) {
+      if (name_of(items[i]) == name_of(items[kept])) {
+        join(&items[kept], items[i]);
+      } else if (++kept != i) {
+        items[kept] = std::move(items[i]);
+      }
+    }
+    if (!items.empty()) items.resize(kept + 1);
+  };
+  constexpr uint64_t kRoomMin = 65536;
+  uint64_t left = std::reduce(counts.begin(), counts.end());
+  for (size_t i = 0; i < counts.size(); left -= counts[i++]) {
+    if (items.size() + counts[i] > items.capacity()) {
+      fold();
+      std::vector<Item> larger;
+      larger.reserve(items.size() +
+                     std::min(left, std::max<uint64_t>({items.size(), 3 * counts[i], kRoomMin})));
+      for (Item& item : items) {
+        larger.push_back(std::move(item));
+        transaction.MayTakeBreak();
+      }
+      items = std::move(larger);
+    }
+    append(i, &items);
+  }
+  fold();
+  return items;
 }
 
 /// Visits the keys or elements in arguments first, first + step, and so on. Uses row order if there are many.

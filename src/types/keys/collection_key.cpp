@@ -20,15 +20,9 @@ CollectionKey::CollectionKey(storage::Transaction* transaction, uint8_t db, std:
                              KeyType own_type)
     : KeyView(transaction, db, key), own_type_(own_type), elements_prefix_(TagPrefix(TagOfType(own_type))) {}
 
-// In a slot that is not in memory, each element of a new collection would cost a lookup in the table files.
-const Row& CollectionKey::RowOf(std::string_view element_key) const {
-  if (!HadRows(tag())) transaction().NoteAbsent(element_key);
-  return transaction().Get(element_key);
-}
-
 const Row* CollectionKey::Find(std::string_view element) const {
   if (!Shows()) return nullptr;
-  const Row& row = RowOf(ElementKey(element));
+  const Row& row = transaction().Peek(ElementKey(element), HadRows(tag()));
   return IsVisible(row, transaction().now_ms()) ? &row : nullptr;
 }
 
@@ -107,13 +101,18 @@ bool CollectionKey::SamplesAll(uint64_t n) const {
   return n > 1 && (Count() <= kSampleAllMax || n > Count() / kRowsPerSample);
 }
 
-std::vector<std::string> CollectionKey::Sample(uint64_t n, Chance* chance) const {
+std::vector<std::string> CollectionKey::Sample(uint64_t n, Chance* chance, const MayTake& may_take) const {
   std::vector<std::string> sample;
   if (empty()) return sample;
-  const bool walk_all = SamplesAll(n);
+  // The elements may be large, so all of them must not take much more memory than the sample.
+  const bool walk_all = SamplesAll(n) && (Count() <= kSampleAllMax || n >= Count() / 4);
   const std::vector<std::string> all = walk_all ? AllElements() : std::vector<std::string>();
-  for (; sample.size() < n && transaction().status().ok(); transaction().MayTakeBreak())
-    sample.push_back(walk_all ? all[chance->Below(all.size())] : SampleOne(chance));
+  sample.reserve(n);
+  for (; sample.size() < n && transaction().status().ok(); transaction().MayTakeBreak()) {
+    std::string element = walk_all ? all[chance->Below(all.size())] : SampleOne(chance);
+    if (may_take && !may_take(element)) break;
+    sample.push_back(std::move(element));
+  }
   return sample;
 }
 
@@ -148,7 +147,9 @@ void CollectionKey::PrepareKey() {
 
 bool CollectionKey::PrepareElement(std::string_view element_key) {
   PrepareKey();
-  const Row& stored = RowOf(element_key);
+  // In a slot that is not in memory, each element of a new collection would cost a lookup in the table files.
+  if (!HadRows(tag())) transaction().NoteAbsent(element_key);
+  const Row& stored = transaction().Get(element_key);
   if (IsVisible(stored, transaction().now_ms())) return true;
   // A new field must not inherit the increments or the expiry of an old one.
   if (stored.HasValue()) Notify(storage::KeyEventClass::kHash, "hexpired");

@@ -173,7 +173,9 @@ void HRandField(CommandContext& context) {
   if (!SampleCountArg(context, 2, with_values)) return;
   const HashKey key = HashAt(context);
   if (!IsHash(context, key)) return;
-  const auto value_bytes = [&](std::string_view field) { return with_values ? key.Get(field)->size() : 0; };
+  const auto value_bytes = [&](std::string_view field) {
+    return with_values ? key.Get(field).value_or("").size() : 0;
+  };
   const auto chosen = SampleToReply(context, key, *count, value_bytes);
   if (!chosen) return;
   const std::vector<std::string>& fields = *chosen;

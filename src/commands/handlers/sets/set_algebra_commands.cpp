@@ -31,36 +31,44 @@ void VisitMembers(const SetKey& set, const Visit& visit) {
   set.VisitShown({}, [&](std::string_view member, const auto&) { return visit(member); });
 }
 
-// Returns at most `limit` members; 0 means no limit. Iterates only over the smallest set.
-Members SetIntersection(const std::vector<SetKey>& sets, uint64_t limit) {
-  const auto smallest = std::min_element(
-      sets.begin(), sets.end(), [](const SetKey& a, const SetKey& b) { return a.Count() < b.Count(); });
-  Members members;
-  VisitMembers(*smallest, [&](std::string_view member) {
-    const bool in_all =
-        std::all_of(sets.begin(), sets.end(), [&](const SetKey& s) { return s.Contains(member); });
-    if (in_all) members.emplace_back(member);
-    return limit == 0 || members.size() < limit;
+// Visits at most `limit` members; 0 means no limit. Walks only the smallest set. Returns how many it visited.
+template <typename Visit>
+uint64_t VisitIntersection(const std::vector<SetKey>& sets, uint64_t limit, const Visit& visit) {
+  const SetKey& smallest = *std::ranges::min_element(sets, {}, &SetKey::Count);
+  uint64_t count = 0;
+  VisitMembers(smallest, [&](std::string_view member) {
+    const auto has_it = [&](const SetKey& set) { return &set == &smallest || set.Contains(member); };
+    if (!std::ranges::all_of(sets, has_it)) return true;
+    visit(member);
+    return ++count != limit;
   });
+  return count;
+}
+
+// This and SetDifference reserve what they may need, because a vector grows in steps that take no breaks.
+Members SetIntersection(const std::vector<SetKey>& sets) {
+  Members members;
+  members.reserve(std::ranges::min_element(sets, {}, &SetKey::Count)->Count());
+  VisitIntersection(sets, 0, [&](std::string_view member) { members.emplace_back(member); });
   return members;
 }
 
 Members SetUnion(const storage::Transaction& transaction, const std::vector<SetKey>& sets) {
-  Members members;
-  for (const SetKey& set : sets) {
-    VisitMembers(set, [&](std::string_view member) {
-      members.emplace_back(member);
+  std::vector<uint64_t> counts(sets.size());
+  std::ranges::transform(sets, counts.begin(), &SetKey::Count);
+  const auto append = [&](size_t i, Members* members) {
+    VisitMembers(sets[i], [&](std::string_view member) {
+      members->emplace_back(member);
       return true;
     });
-  }
-  // Sorting makes duplicates adjacent.
-  SortInRowOrder(transaction, &members, [](const std::string& member) { return std::string_view(member); });
-  members.erase(std::unique(members.begin(), members.end()), members.end());
-  return members;
+  };
+  const auto name_of = [](const std::string& member) { return std::string_view(member); };
+  return UniteInRowOrder<std::string>(transaction, counts, append, name_of, [](auto*, const auto&) {});
 }
 
 Members SetDifference(const std::vector<SetKey>& sets) {
   Members members;
+  members.reserve(sets.front().Count());
   VisitMembers(sets.front(), [&](std::string_view member) {
     const bool in_another =
         std::any_of(sets.begin() + 1, sets.end(), [&](const SetKey& s) { return s.Contains(member); });
@@ -74,7 +82,7 @@ enum class SetAlgebra : uint8_t { kInter, kUnion, kDiff };
 
 Members CombineSets(const storage::Transaction& transaction, SetAlgebra algebra,
                     const std::vector<SetKey>& sets) {
-  if (algebra == SetAlgebra::kInter) return SetIntersection(sets, 0);
+  if (algebra == SetAlgebra::kInter) return SetIntersection(sets);
   return algebra == SetAlgebra::kUnion ? SetUnion(transaction, sets) : SetDifference(sets);
 }
 
@@ -118,7 +126,8 @@ void SInterCard(CommandContext& context) {
     limit = static_cast<uint64_t>(*number);
   }
   const auto sets = SetsAt(context, 2, end);
-  if (sets) context.reply.Integer(static_cast<int64_t>(SetIntersection(*sets, limit).size()));
+  if (sets)
+    context.reply.Integer(static_cast<int64_t>(VisitIntersection(*sets, limit, [](std::string_view) {})));
 }
 
 }  // namespace

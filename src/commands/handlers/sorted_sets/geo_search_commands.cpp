@@ -2,6 +2,7 @@
 // ranges that cover the shape, and keeps the members that are inside it.
 
 #include <algorithm>
+#include <deque>
 #include <string>
 #include <vector>
 
@@ -21,8 +22,11 @@ struct Found {
   double distance = 0;  ///< metres
 };
 
-std::vector<Found> Search(const ZsetKey& key, const GeoQuery& query) {
-  std::vector<Found> found;
+// A vector would grow in steps that take no breaks.
+using FoundMembers = std::deque<Found>;
+
+FoundMembers Search(const ZsetKey& key, const GeoQuery& query) {
+  FoundMembers found;
   const bool stops_early = query.any && query.count > 0;
   types::ZsetOrder order(key);
   for (const auto& [begin, end] : query.shape.ScoresInside()) {
@@ -39,7 +43,7 @@ std::vector<Found> Search(const ZsetKey& key, const GeoQuery& query) {
   return found;
 }
 
-void SortAndCut(const storage::Transaction& transaction, const GeoQuery& query, std::vector<Found>* found) {
+void SortAndCut(const storage::Transaction& transaction, const GeoQuery& query, FoundMembers* found) {
   const bool down = query.sort == GeoQuery::Sort::kFarthestFirst;
   const auto is_before = [down](const Found& a, const Found& b) {
     if (a.distance != b.distance) return down ? a.distance > b.distance : a.distance < b.distance;
@@ -54,16 +58,17 @@ void SortAndCut(const storage::Transaction& transaction, const GeoQuery& query, 
   found->resize(wanted);
 }
 
-void Store(CommandContext& context, const GeoForm& form, const GeoQuery& query,
-           const std::vector<Found>& found) {
+void Store(CommandContext& context, const GeoForm& form, const GeoQuery& query, const FoundMembers& found) {
   std::vector<types::ScoredMember> members;
+  members.reserve(found.size());
   for (const Found& each : found) {
     members.push_back({each.member, query.stores_distance ? each.distance / query.unit : each.score});
+    context.transaction.MayTakeBreak();
   }
   StoreMembers(context, form.stores ? "geosearchstore" : "georadiusstore", *query.store_key, members);
 }
 
-void Reply(CommandContext& context, const GeoQuery& query, const std::vector<Found>& found) {
+void Reply(CommandContext& context, const GeoQuery& query, const FoundMembers& found) {
   const size_t shown = size_t{query.with_distance} + size_t{query.with_score} + size_t{query.with_point};
   context.reply.Array(found.size());
   for (const Found& each : found) {
@@ -81,8 +86,7 @@ void RunGeoSearch(CommandContext& context, const GeoForm& form) {
   if (!IsZset(context, key)) return;
   const auto query = ParseGeoQuery(context, form, key);
   if (!query) return;
-  std::vector<Found> found;
-  if (key.exists()) found = Search(key, *query);
+  FoundMembers found = key.exists() ? Search(key, *query) : FoundMembers();
   SortAndCut(context.transaction, *query, &found);
   query->store_key ? Store(context, form, *query, found) : Reply(context, *query, found);
 }

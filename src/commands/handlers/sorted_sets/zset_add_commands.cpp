@@ -69,7 +69,8 @@ void AddPairs(CommandContext& context, AddOptions options, size_t from) {
     return context.reply.Error("ERR INCR option supports a single increment-element pair");
   }
   std::vector<AddedScore> pairs;
-  for (size_t i = from; i < context.argc(); i += 2) {
+  pairs.reserve(count / 2);
+  for (size_t i = from; i < context.argc(); i += 2, context.transaction.MayTakeBreak()) {
     const auto score = ScoreArg(context, i);
     if (!score) return;
     pairs.push_back({*score, context.arg(i + 1)});

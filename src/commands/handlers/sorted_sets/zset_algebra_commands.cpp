@@ -138,26 +138,21 @@ void SortBySize(std::vector<Source>* sources) {
 
 ScoredMembers Union(const storage::Transaction& transaction, Call* call) {
   SortBySize(&call->sources);
-  ScoredMembers members;
-  for (const Source& source : call->sources) {
+  std::vector<uint64_t> counts(call->sources.size());
+  std::ranges::transform(call->sources, counts.begin(),
+                         [](const Source& source) { return source.key.Count(); });
+  const auto append = [&](size_t i, ScoredMembers* members) {
+    const Source& source = call->sources[i];
     source.key.Visit({}, [&](std::string_view member, const Row& row) {
-      members.push_back({std::string(member), NanToZero(source.WeightedIn(row))});
+      members->push_back({std::string(member), NanToZero(source.WeightedIn(row))});
       return true;
     });
-  }
-  // Sorting groups each member's scores, in source order.
-  SortInRowOrder(transaction, &members,
-                 [](const ScoredMember& each) { return std::string_view(each.member); });
-  size_t kept = 0;
-  for (size_t i = 1; i < members.size(); ++i) {
-    if (members[i].member == members[kept].member) {
-      members[kept].score = Aggregated(call->aggregate, members[kept].score, members[i].score);
-    } else if (++kept != i) {
-      members[kept] = std::move(members[i]);
-    }
-  }
-  if (!members.empty()) members.resize(kept + 1);
-  return members;
+  };
+  const auto name_of = [](const ScoredMember& each) { return std::string_view(each.member); };
+  const auto join = [&](ScoredMember* first, const ScoredMember& later) {
+    first->score = Aggregated(call->aggregate, first->score, later.score);
+  };
+  return UniteInRowOrder<ScoredMember>(transaction, counts, append, name_of, join);
 }
 
 // nullopt: another source lacks the member.
@@ -171,22 +166,24 @@ std::optional<double> ScoreInAll(const Call& call, std::string_view member, doub
   return score;
 }
 
-ScoredMembers Intersection(Call* call) {
+// Returns the number of members. Collects them unless `members` is null.
+uint64_t Intersect(Call* call, ScoredMembers* members) {
   SortBySize(&call->sources);
-  ScoredMembers members;
   const Source& smallest = call->sources.front();
+  if (members != nullptr) members->reserve(smallest.key.Count());  // growing would take no breaks
+  uint64_t count = 0;
   smallest.key.Visit({}, [&](std::string_view member, const Row& row) {
-    if (const auto score = ScoreInAll(*call, member, smallest.WeightedIn(row))) {
-      members.push_back({std::string(member), *score});
-    }
-    return call->limit == 0 || members.size() < call->limit;
+    const auto score = ScoreInAll(*call, member, smallest.WeightedIn(row));
+    if (score && members != nullptr) members->push_back({std::string(member), *score});
+    return !score || ++count != call->limit;
   });
-  return members;
+  return count;
 }
 
 ScoredMembers Difference(const Call& call) {
   ScoredMembers members;
   const auto& sources = call.sources;
+  members.reserve(sources.front().key.Count());
   sources.front().key.Visit({}, [&](std::string_view member, const Row& row) {
     const bool elsewhere = std::any_of(sources.begin() + 1, sources.end(),
                                        [&](const Source& source) { return source.key.Contains(member); });
@@ -198,7 +195,10 @@ ScoredMembers Difference(const Call& call) {
 
 ScoredMembers Combine(const storage::Transaction& transaction, Algebra algebra, Call* call) {
   if (algebra == Algebra::kUnion) return Union(transaction, call);
-  return algebra == Algebra::kInter ? Intersection(call) : Difference(*call);
+  if (algebra == Algebra::kDiff) return Difference(*call);
+  ScoredMembers members;
+  Intersect(call, &members);
+  return members;
 }
 
 void RunZsetAlgebra(CommandContext& context, std::string_view name, const Form& form) {
@@ -206,8 +206,8 @@ void RunZsetAlgebra(CommandContext& context, std::string_view name, const Form& 
   Call call;
   if (!ParseSources(context, name, count_arg, &call)) return;
   if (!ParseOptions(context, form, count_arg + 1 + call.sources.size(), &call)) return;
+  if (form.counts) return context.reply.Integer(static_cast<int64_t>(Intersect(&call, nullptr)));
   ScoredMembers members = Combine(context.transaction, form.algebra, &call);
-  if (form.counts) return context.reply.Integer(static_cast<int64_t>(members.size()));
   if (form.stores) return StoreMembers(context, name, context.arg(1), members);
   const auto is_before = [](const ScoredMember& a, const ScoredMember& b) {
     return a.score != b.score ? a.score < b.score : a.member < b.member;

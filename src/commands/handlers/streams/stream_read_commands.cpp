@@ -56,7 +56,7 @@ struct OneStreamRead {
   const StreamReadArguments& read;
   StreamKey& key;
   std::string_view name;
-  resp::ReplyWriter out;
+  resp::ReplyWriter& out;
 
   // Returns whether the stream belongs in the reply.
   bool Run(std::string_view id) {
@@ -71,10 +71,11 @@ struct OneStreamRead {
 
   bool Deliver() {
     ConsumerGroup group(&key, *read.group);
+    const size_t start = out.Position();
     uint64_t count = read.claim_idle_ms ? ClaimIdle(&group) : 0;
     if (count < read.count) count += DeliverDue(&group, read.count - count);
     TouchConsumer(context, name, &group, read.consumer, /*is_active=*/count > 0);
-    if (count > 0) out.InsertArray(0, count);
+    if (count > 0) out.InsertArray(start, count);
     return count > 0;
   }
 
@@ -147,12 +148,13 @@ void XRead(CommandContext& context) {
   const size_t start = reply.Position();
   size_t streams = 0;
   for (size_t i = 0; i < keys.size(); ++i) {
-    std::string entries;
-    OneStreamRead one{context, read, keys[i], name_of(i), resp::ReplyWriter(&entries, reply.protocol())};
-    if (!one.Run(id_of(i))) continue;
-    ++streams;
+    const size_t stream_start = reply.Position();
     BeginStreamReply(&reply, name_of(i));
-    reply.Raw(entries);
+    if (OneStreamRead{context, read, keys[i], name_of(i), reply}.Run(id_of(i))) {
+      ++streams;
+    } else {
+      reply.Rewind(stream_start);
+    }
   }
   if (streams == 0) return reply.NullArray();
   reply.resp3() ? reply.InsertMap(start, streams) : reply.InsertArray(start, streams);

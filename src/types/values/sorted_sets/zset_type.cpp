@@ -58,6 +58,7 @@ std::optional<uint64_t> ZsetKey::Rank(std::string_view member) const {
 
 std::vector<ScoredMember> ZsetKey::Slice(const RankRange& range, bool reverse) const {
   std::vector<ScoredMember> members;
+  members.reserve(std::min(range.size(), Count()));
   VisitRange(range, reverse, [&](std::string_view member, double score) {
     members.push_back({std::string(member), score});
     return true;

@@ -113,6 +113,7 @@ std::vector<PendingEntry> ConsumerGroup::PendingOf(std::string_view consumer, St
                                                    uint64_t count) const {
   count = std::min(count, PendingCounts()[std::string(consumer)]);
   std::vector<PendingEntry> owned;
+  owned.reserve(count);
   VisitPending(range, [&](const PendingEntry& pending) {
     if (pending.consumer == consumer) owned.push_back(pending);
     return owned.size() < count;
