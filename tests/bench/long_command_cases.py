@@ -14,13 +14,13 @@ SMISMEMBER set <members>
 SRANDMEMBER set <half>
 SRANDMEMBER set -<all>
 SSCAN set 0 COUNT <all>
-SINTER set set
-SINTERCARD 2 set set
+SINTER set {set}twin
+SINTERCARD 2 set {set}twin
 SDIFF set other-set
 SUNION set other-set
 SUNIONSTORE out set other-set
 SUNIONSTORE {set}out set none{set}
-SINTERSTORE out set set
+SINTERSTORE out set {set}twin
 SDIFFSTORE out set other-set
 COPY set {set}out
 SORT set ALPHA LIMIT 0 1
@@ -53,8 +53,8 @@ ZRANDMEMBER zset <half>
 ZRANDMEMBER zset -<all> WITHSCORES
 ZSCAN zset 0 COUNT <all>
 ZSCAN zset 0 MATCH none COUNT <all>
-ZINTER 2 zset zset
-ZINTERCARD 2 zset zset
+ZINTER 2 zset {zset}twin
+ZINTERCARD 2 zset {zset}twin
 ZDIFF 2 zset none
 ZUNIONSTORE out 2 zset other-set
 ZUNIONSTORE {zset}out 1 zset
@@ -165,10 +165,12 @@ ARGUMENTS = {
 # The commands that make each data set.
 DATA = {
     "set": lambda n: [["SADD", "set", *numbered("member", n)]],
+    "{set}twin": lambda n: [["SADD", "{set}twin", *numbered("member", n)]],
     "other-set": lambda n: [["SADD", "other-set", *numbered("other", n)]],
     "hash": lambda n: [["HSET", "hash", *ARGUMENTS["<fields>"](n)]],
     "list": lambda n: [["RPUSH", "list", *(str(i % 1000) for i in range(n))]],
     "zset": lambda n: [["ZADD", "zset", *scored(n)]],
+    "{zset}twin": lambda n: [["ZADD", "{zset}twin", *scored(n)]],
     "names": lambda n: [["ZADD", "names", *paired(["0"] * n, numbered("member", n))]],
     "places": lambda n: [["GEOADD", "places", *places(n)]],
     "stream": lambda n: stream("stream", n),

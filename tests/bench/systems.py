@@ -16,8 +16,11 @@ import redis_server  # noqa: E402
 
 SERVER = os.path.join(ROOT, "build/release/src/server/orrery-server")
 
-# The load goes to `port`, the first of `ports`. `pid` is its process.
-System = collections.namedtuple("System", "name port ports pid")
+
+# The load goes to `port`, the first of `ports`. `pid` is its process, the first of `pids`.
+class System(collections.namedtuple("System", "name ports pids")):
+    port = property(lambda self: self.ports[0])
+    pid = property(lambda self: self.pids[0])
 
 
 def folder_for_data(arguments):
@@ -37,7 +40,7 @@ def start_redis(arguments, *settings, port=None):
 @contextlib.contextmanager
 def redis(arguments, port=None):
     with start_redis(arguments, port=port) as server:
-        yield System("redis-server", server.port, [server.port], server.process.pid)
+        yield System("redis-server", [server.port], [server.process.pid])
 
 
 @contextlib.contextmanager
@@ -47,7 +50,7 @@ def redis_cluster(arguments):
         masters = [stack.enter_context(start_redis(arguments, "--cluster-enabled", "yes")) for _ in range(3)]
         redis_server.form_cluster(masters)
         redis_server.await_cluster(masters)
-        yield System("Redis Cluster", masters[0].port, [master.port for master in masters], masters[0].process.pid)
+        yield System("Redis Cluster", [master.port for master in masters], [master.process.pid for master in masters])
 
 
 @contextlib.contextmanager
@@ -60,7 +63,7 @@ def orrery(arguments, name, count, quorum, ports=()):
     nodes = cluster.Cluster.create(count, settings, ports=ports, program=arguments.server,
                                    below=folder_for_data(arguments), defaults=[])
     try:
-        yield System(name, nodes.ports[0], nodes.ports, nodes.pid(0))
+        yield System(name, nodes.ports, [nodes.pid(node) for node in range(count)])
     finally:
         nodes.close(keep=bool(arguments.dir))
 
