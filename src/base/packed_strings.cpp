@@ -3,10 +3,24 @@
 #include <algorithm>
 
 namespace orrery {
+namespace {
+
+size_t BytesOf(std::span<const std::string_view> strings) {
+  size_t bytes = 0;
+  for (const std::string_view text : strings) bytes += text.size();
+  return bytes;
+}
+
+}  // namespace
+
+SharedStringsPtr ShareStrings(std::vector<std::string_view> strings, BytesOwner owner) {
+  const size_t bytes = BytesOf(strings);
+  return std::make_shared<const SharedStrings>(SharedStrings{std::move(strings), bytes, std::move(owner)});
+}
 
 PackedStrings::PackedStrings(const PackedStrings& other) {
   if (other.borrowed_ != nullptr) {
-    Assign(other.borrowed_->strings, other.borrowed_->owner);
+    Assign(other.borrowed_->strings, other.borrowed_);
   } else {
     PackedStrings(other, WordsFor(other.size_, other.bytes())).Swap(*this);
   }
@@ -24,18 +38,16 @@ PackedStrings::PackedStrings(const PackedStrings& other, size_t capacity)
   std::copy_n(&other.words_[other.capacity_ - size_], size_, &words_[capacity_ - size_]);
 }
 
-void PackedStrings::Assign(std::span<const std::string_view> strings, const BytesOwner& owner) {
-  size_t total_bytes = 0;
-  for (const std::string_view text : strings) total_bytes += text.size();
-  if (owner != nullptr) {
-    PackedStrings().Swap(*this);
-    size_ = strings.size();
-    borrowed_ =
-        std::make_unique<const Borrowed>(Borrowed{{strings.begin(), strings.end()}, total_bytes, owner});
-    return;
+void PackedStrings::Assign(std::span<const std::string_view> strings, const SharedStringsPtr& shared) {
+  if (shared != nullptr) {
+    const bool are_all = strings.data() == shared->strings.data() && strings.size() == shared->strings.size();
+    PackedStrings borrower;
+    borrower.size_ = strings.size();
+    borrower.borrowed_ = are_all ? shared : ShareStrings({strings.begin(), strings.end()}, shared->owner);
+    return Swap(borrower);
   }
   Clear();
-  Reserve(strings.size(), total_bytes);
+  Reserve(strings.size(), BytesOf(strings));
   for (const std::string_view text : strings) AppendReserved(text);
 }
 

@@ -24,6 +24,10 @@ constexpr std::array<CrcTable, 4> MakeTables() {
 
 constexpr std::array<CrcTable, 4> kTables = MakeTables();
 
+SlotId SlotOfTag(std::string_view tag) {
+  return static_cast<SlotId>(Crc16(tag) % kSlotCount);
+}
+
 }  // namespace
 
 uint16_t Crc16(std::string_view bytes) {
@@ -46,7 +50,14 @@ std::string_view HashTag(std::string_view key) {
 }
 
 SlotId SlotOf(std::string_view key) {
-  return static_cast<SlotId>(Crc16(HashTag(key)) % kSlotCount);
+  return SlotOfTag(HashTag(key));
+}
+
+SlotId SlotFinder::Find(std::string_view key) {
+  const std::string_view tag = HashTag(key);
+  const auto tag_end = static_cast<size_t>(tag.data() - key.data()) + tag.size();
+  tagged_ = tag.size() == key.size() ? std::string_view() : key.substr(0, tag_end + 1);
+  return slot_ = SlotOfTag(tag);
 }
 
 }  // namespace orrery

@@ -33,7 +33,8 @@ orrery_module(commands
     handlers/strings/string_support.cpp handlers/strings/increx_command.cpp
     across_slots/blocking_operation.cpp across_slots/blocking_plan.cpp across_slots/digest_operation.cpp
     across_slots/dispatcher.cpp across_slots/export_commands.cpp across_slots/first_of_operation.cpp across_slots/gather_operation.cpp
-    across_slots/internal_requests.cpp across_slots/keyspace_commands.cpp across_slots/partial_write.cpp
+    across_slots/internal_requests.cpp across_slots/keyspace_commands.cpp across_slots/operation.cpp
+    across_slots/partial_write.cpp
     across_slots/random_key_operation.cpp across_slots/request_builder.cpp across_slots/scan_operation.cpp
     across_slots/slot_fan_operation.cpp across_slots/slot_split.cpp across_slots/sort_operation.cpp
     across_slots/split_operation.cpp across_slots/stream_read_operation.cpp across_slots/transaction_scope.cpp

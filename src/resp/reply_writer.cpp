@@ -87,8 +87,8 @@ bool ReplyWriter::Attribute(size_t pairs) {
   return resp3();
 }
 
-void ReplyWriter::InsertArray(size_t position, size_t n) {
-  InsertHeader(position, '*', n);
+void ReplyWriter::InsertArray(size_t position, size_t n, const AfterPiece& after_piece) {
+  InsertHeader(position, '*', n, after_piece);
 }
 
 void ReplyWriter::InsertMap(size_t position, size_t pairs) {
@@ -152,9 +152,9 @@ bool ReplyWriter::Grow(size_t bytes, size_t framing_bytes) {
   return true;
 }
 
-void ReplyWriter::InsertHeader(size_t position, char type, size_t n) {
+void ReplyWriter::InsertHeader(size_t position, char type, size_t n, const AfterPiece& after_piece) {
   char header[kHeaderMax];
-  out_->insert(position, header, FormatHeader(type, static_cast<int64_t>(n), header));
+  InsertInPieces(out_, position, {header, FormatHeader(type, static_cast<int64_t>(n), header)}, after_piece);
 }
 
 }  // namespace orrery::resp

@@ -9,7 +9,7 @@
 namespace orrery::resp {
 namespace {
 
-/// Tables with room for at most this many arguments are kept from command to command.
+/// A table with room for at most this many arguments is kept from command to command.
 constexpr size_t kKeptArguments = 1024;
 
 /// Reads a line such as "*3" or "$10" at p. Returns the position after the line. Returns nullptr if the line
@@ -38,10 +38,9 @@ RequestParser::Outcome RequestParser::Next(InputBuffer* input, Command* command)
     if (phase_ == Phase::kBroken) return failure_;
     if (phase_ == Phase::kStart) {
       if (input->empty()) return Outcome::kIncomplete;
-      DropLargeTables();
+      DropLargeTable();
       args_.clear();
-      pieces_.clear();
-      at_ = scanned_ = 0;
+      at_ = scanned_ = expected_bytes_ = 0;
       if (ParseUsual(input->view())) {
         *command = {args_, input->view().substr(0, at_), false};
         input->Consume(at_);
@@ -51,9 +50,12 @@ RequestParser::Outcome RequestParser::Next(InputBuffer* input, Command* command)
       phase_ = *input->data() == '*' ? Phase::kMultibulk : Phase::kInline;
     }
     const Step step = ParseRequest(input);
-    if (step == Step::kIncomplete) return Outcome::kIncomplete;
+    if (step == Step::kIncomplete) {
+      if (phase_ == Phase::kBulk || phase_ == Phase::kBody) ExpectTheRest(input->size());
+      return Outcome::kIncomplete;
+    }
     if (step == Step::kFailed) return failure_;
-    Fill(input->view(), command);
+    *command = {args_, input->view().substr(0, at_), phase_ == Phase::kInline};
     input->Consume(at_);
     phase_ = Phase::kStart;
     if (!command->args.empty()) return Outcome::kCommand;
@@ -61,25 +63,41 @@ RequestParser::Outcome RequestParser::Next(InputBuffer* input, Command* command)
 }
 
 size_t RequestParser::memory_bytes() const {
-  return pieces_.capacity() * sizeof(Piece) + args_.capacity() * sizeof(std::string_view);
+  return args_.capacity() * sizeof(std::string_view);
 }
 
 void RequestParser::ShrinkIfIdle() {
-  if (phase_ == Phase::kStart) DropLargeTables();
+  if (phase_ == Phase::kStart) DropLargeTable();
 }
 
-void RequestParser::DropLargeTables() {
+void RequestParser::DropLargeTable() {
   if (args_.capacity() > kKeptArguments) args_ = std::vector<std::string_view>();
-  if (pieces_.capacity() > kKeptArguments) pieces_ = std::vector<Piece>();
 }
 
-/// Fills in the complete command. Turns pieces into views; an inline request already has its views.
-void RequestParser::Fill(std::string_view in, Command* command) {
-  args_.reserve(pieces_.size());
-  for (const Piece& piece : pieces_) args_.emplace_back(in.data() + piece.offset, piece.size);
-  command->args = args_;
-  command->raw = in.substr(0, at_);
-  command->is_inline = phase_ == Phase::kInline;
+/// The buffer may move before a request is complete.
+void RequestParser::FollowBuffer(const char* start) {
+  const uintptr_t old_start = std::exchange(start_, reinterpret_cast<uintptr_t>(start));
+  if (old_start == start_) return;
+  for (std::string_view& arg : args_)
+    arg = {start + (reinterpret_cast<uintptr_t>(arg.data()) - old_start), arg.size()};
+}
+
+/// The buffer and the table grow by copying, and other clients wait for that. So both get their final size
+/// early, but only after the client has sent a part of what it announced.
+void RequestParser::ExpectTheRest(size_t received_bytes) {
+  constexpr size_t kSampleBytesMin = size_t{1} << 20, kSampleBytesMax = size_t{64} << 20;
+  constexpr size_t kSampleArgumentsMin = 16, kFactorMax = 16;
+  const size_t arrived = args_.size(), announced = arrived + static_cast<size_t>(arguments_left_);
+  const bool is_sample = arrived >= kSampleArgumentsMin && at_ >= kSampleBytesMin && at_ <= kSampleBytesMax;
+  if (expected_bytes_ == 0 && is_sample && announced >= 2 * arrived && announced <= kFactorMax * arrived) {
+    // One half of the sample may have an unusually large argument.
+    const auto first_half = static_cast<size_t>(args_[arrived / 2].data() - args_.front().data());
+    const size_t rest = 2 * std::min(first_half, at_ - first_half) * (announced - arrived) / arrived;
+    expected_bytes_ = std::min(at_ + rest + rest / 2, limits_->request_bytes_max);
+    args_.reserve(std::min(announced, limits_->request_bytes_max / TableBytes(1)));
+  }
+  if (expected_bytes_ > received_bytes)
+    bytes_wanted_ = std::max(bytes_wanted_, expected_bytes_ - received_bytes);
 }
 
 /// Takes a short multibulk request that is complete and within all limits, in one pass. Returns false for any
@@ -150,6 +168,7 @@ RequestParser::Step RequestParser::ParseMultibulk(std::string_view in) {
 }
 
 RequestParser::Step RequestParser::ParseArguments(std::string_view in) {
+  FollowBuffer(in.data());
   while (arguments_left_ > 0) {
     if (phase_ == Phase::kBulk) {
       const Step step = ParseBulkHeader(in);
@@ -161,7 +180,7 @@ RequestParser::Step RequestParser::ParseArguments(std::string_view in) {
       bytes_wanted_ = end - in.size();
       return Step::kIncomplete;
     }
-    pieces_.push_back({at_, bulk_bytes_});
+    args_.emplace_back(in.data() + at_, bulk_bytes_);
     at_ = end;
     --arguments_left_;
     phase_ = Phase::kBulk;
@@ -196,7 +215,7 @@ RequestParser::Step RequestParser::StartBulk(int64_t length) {
     return Fail("Protocol error: unauthenticated bulk length");
   }
   bulk_bytes_ = static_cast<size_t>(length);
-  if (at_ + bulk_bytes_ + 2 + TableBytes(pieces_.size() + 1) > limits_->request_bytes_max) {
+  if (at_ + bulk_bytes_ + 2 + TableBytes(args_.size() + 1) > limits_->request_bytes_max) {
     return Fail("request beyond client-query-buffer-limit", Outcome::kTooLarge);
   }
   return Step::kDone;

@@ -30,9 +30,11 @@ TEST(PackedStringsTest, BehavesLikeAVectorAsItGrowsAndIsCopied) {
     }
     if (random() % 7 == 0) {
       const auto owner = std::make_shared<const std::vector<std::string>>(model);
-      packed.Assign(std::vector<std::string_view>(owner->begin(), owner->end()), owner);
+      const SharedStringsPtr shared = ShareStrings({owner->begin(), owner->end()}, owner);
+      const std::vector<std::string_view> other_table = shared->strings;
+      packed.Assign(model.size() % 2 == 0 ? shared->strings : other_table, shared);
       packed = PackedStrings(packed);
-      ASSERT_EQ(packed.owner(), owner);
+      ASSERT_EQ(packed.shared()->owner, owner);
       packed.Reserve(random() % 2, 0);
     }
     ASSERT_EQ(Unpack(packed), model) << step;

@@ -23,5 +23,17 @@ TEST(SlotTest, HashesOnlyTheTag) {
   EXPECT_EQ(HashTag("foo{bar"), "foo{bar");
 }
 
+TEST(SlotTest, FinderAgreesWithSlotOfWhateverKeyCameBefore) {
+  const std::string_view keys[] = {"",   "a",    "ab",      "{a}", "{a}b",  "{ab}",
+                                   "{a", "x{a}", "x{a}{b}", "{}",  "{}{a}", "{{a}}"};
+  for (const std::string_view before : keys) {
+    for (const std::string_view key : keys) {
+      SlotFinder slots;
+      ASSERT_EQ(slots.Of(before), SlotOf(before));
+      ASSERT_EQ(slots.Of(key), SlotOf(key)) << key << " after " << before;
+    }
+  }
+}
+
 }  // namespace
 }  // namespace orrery

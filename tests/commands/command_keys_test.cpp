@@ -88,7 +88,7 @@ TEST(SlotSplitTest, KeysOfOneTagShareASlot) {
 TEST(SlotSplitTest, PartsKeepTheOrderOfKeysAndTheirValues) {
   const KeyRange pairs{1, -1, 2};
   const Texts args = {"MSET", "{b}1", "v1", "{a}1", "v2", "{b}2", "v3"};
-  const auto parts = SplitBySlot(pairs, args);
+  const auto parts = SplitBySlot(*CommandTable::Get().Find("mset"), args);
   ASSERT_EQ(parts.size(), 2u);
   EXPECT_EQ(parts[0].slot, SlotOf("b"));
   EXPECT_EQ(parts[0].keys, (decltype(SlotPart::keys){0, 2}));
@@ -109,7 +109,7 @@ TEST(SlotSplitTest, GivesEachSlotOnePartForAnyNumberOfKeys) {
     const Texts args(words.begin(), words.end());
     std::set<SlotId> slots;
     size_t keys = 0;
-    for (const SlotPart& part : SplitBySlot({1, -1, 1}, args)) {
+    for (const SlotPart& part : SplitBySlot(*CommandTable::Get().Find("mget"), args)) {
       ASSERT_TRUE(slots.insert(part.slot).second);
       for (const uint32_t key : part.keys) ASSERT_EQ(SlotOf(args[key + 1]), part.slot);
       keys += part.keys.size();

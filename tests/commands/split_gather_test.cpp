@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "commands/across_slots/slot_split.h"
 #include "commands/fake_cluster.h"
 #include "commands/reply_bytes.h"
 
@@ -39,6 +40,37 @@ TEST(SplitTest, ACommandWithManyKeysSendsAFewAtATime) {
   // Otherwise the client's next command could overtake the last keys.
   EXPECT_TRUE(
       Dispatcher::RunsAlone(*CommandTable::Get().Find("DEL"), Call("DEL", keys), AtomicCommands::kNone));
+}
+
+// Each of the three phases takes several turns. The caller's arguments are gone by then.
+TEST(SplitTest, GroupsAndJoinsInSlices) {
+  FakeCluster cluster;
+  const std::string large(size_t{9} << 20, 'v');
+  cluster.Run({"mset", "{7}", large, "{8}", "small"});
+  std::vector<std::string> keys = {"{7}"};
+  std::string values = "*40001\r\n" + Bulk(large);
+  for (int i = 0; i < 40'000; ++i) {
+    keys.push_back(i % 2 == 0 ? "{8}" : "{" + std::to_string(i % 100) + "}absent");
+    values += i % 2 == 0 ? Bulk("small") : "$-1\r\n";
+  }
+  cluster.ClearLog();
+  std::optional<std::string> reply;
+  cluster.Start(Call("MGET", keys), &reply);
+  for (std::string& key : keys) key.assign(key.size(), 'x');
+  for (int turn = 0; turn < 2; ++turn) ASSERT_TRUE(cluster.Step());
+  EXPECT_TRUE(cluster.log().empty());
+  cluster.Settle();
+  EXPECT_TRUE(reply == values);
+}
+
+TEST(SplitTest, PartsBorrowLongValues) {
+  const auto words = std::make_shared<const std::vector<std::string>>(
+      std::vector<std::string>{"MSET", "a", std::string(5000, 'a'), "b", "short"});
+  const SharedStringsPtr shared = ShareStrings({words->begin(), words->end()}, words);
+  const CommandSpec& mset = *CommandTable::Get().Find("mset");
+  const std::vector<SlotPart> parts = SplitBySlot(mset, shared->strings);
+  EXPECT_EQ(PartArguments(mset.keys, shared->strings, parts[0], shared)[2].data(), (*words)[2].data());
+  EXPECT_EQ(PartArguments(mset.keys, shared->strings, parts[1], shared).shared(), nullptr);
 }
 
 TEST(SplitTest, RepliesAreInTheOrderOfTheKeysWhateverTheOrderOfArrival) {

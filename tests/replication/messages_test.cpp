@@ -39,7 +39,7 @@ TEST(MessagesTest, LongRequestSurvivesPiecesOfAnySize) {
     const char* const end = value.data() + value.size();
     ASSERT_TRUE(JoinParcel(parcel.frame, std::move(value), &message));
     Request copy = std::get<ForwardMessage>(message).request;
-    EXPECT_NE(copy.args.owner(), nullptr);
+    EXPECT_NE(copy.args.shared(), nullptr);
     EXPECT_TRUE(copy.attachments.front().second.end() == end);
     copy.attachments.Add("only", "in the copy");
     EXPECT_EQ(FrameOf(message), FrameOf(forward));

@@ -80,19 +80,35 @@ TEST(ReplyWriterTest, AttributesAreLeftOutOfResp2) {
 }
 
 TEST(ReplyWriterTest, InsertsTheHeaderOfAnArrayCountedLate) {
-  const auto write = [](void (ReplyWriter::*insert)(size_t, size_t)) {
+  const auto write = [](auto insert) {
     return [insert](ReplyWriter& w) {
       w.Ok();
       const size_t position = w.Position();
       w.Integer(1);
       w.Integer(2);
-      (w.*insert)(position, insert == &ReplyWriter::InsertMap ? 1 : 2);
+      insert(w, position);
     };
   };
-  EXPECT_EQ(Written(Protocol::kResp2, write(&ReplyWriter::InsertArray)), "+OK\r\n*2\r\n:1\r\n:2\r\n");
-  EXPECT_EQ(Written(Protocol::kResp2, write(&ReplyWriter::InsertMap)), "+OK\r\n*2\r\n:1\r\n:2\r\n");
-  EXPECT_EQ(Written(Protocol::kResp3, write(&ReplyWriter::InsertMap)), "+OK\r\n%1\r\n:1\r\n:2\r\n");
-  EXPECT_EQ(Written(Protocol::kResp3, write(&ReplyWriter::InsertSet)), "+OK\r\n~2\r\n:1\r\n:2\r\n");
+  const auto array = write([](ReplyWriter& w, size_t position) { w.InsertArray(position, 2); });
+  const auto map = write([](ReplyWriter& w, size_t position) { w.InsertMap(position, 1); });
+  const auto set = write([](ReplyWriter& w, size_t position) { w.InsertSet(position, 2); });
+  EXPECT_EQ(Written(Protocol::kResp2, array), "+OK\r\n*2\r\n:1\r\n:2\r\n");
+  EXPECT_EQ(Written(Protocol::kResp2, map), "+OK\r\n*2\r\n:1\r\n:2\r\n");
+  EXPECT_EQ(Written(Protocol::kResp3, map), "+OK\r\n%1\r\n:1\r\n:2\r\n");
+  EXPECT_EQ(Written(Protocol::kResp3, set), "+OK\r\n~2\r\n:1\r\n:2\r\n");
+}
+
+TEST(ReplyWriterTest, MovesALongArrayInPieces) {
+  constexpr int kElements = 500'000;
+  std::string out, elements;
+  ReplyWriter writer(&elements);
+  for (int i = 0; i < kElements; ++i) writer.Integer(i);
+  out = "+OK\r\n" + elements;
+  std::vector<size_t> pieces;
+  ReplyWriter(&out).InsertArray(5, kElements, [&](size_t bytes) { pieces.push_back(bytes); });
+  EXPECT_TRUE(out == "+OK\r\n*500000\r\n" + elements);
+  ASSERT_GT(pieces.size(), 3U);
+  EXPECT_LE(std::ranges::max(pieces), size_t{1} << 20);
 }
 
 TEST(ReplyWriterTest, HugeReplyIsCopiedOnlyWhileItIsShort) {

@@ -166,6 +166,47 @@ TEST(RequestParserTest, ReceivesALargeArgumentInPlace) {
   EXPECT_LE(input.capacity(), kSize + 2 * InputBuffer::kReadBytes);
 }
 
+TEST(RequestParserTest, CopiesOnlyTheStartOfARequestWithManyArguments) {
+  Arguments words;
+  for (int i = 0; i < 1'000'000; ++i) words.push_back("member:" + std::to_string(i));
+  const std::string request = Multibulk(words);
+  const RequestLimits limits;
+  RequestParser parser(&limits);
+  InputBuffer input;
+  Command command;
+  size_t bytes_at_last_growth = 0;
+  for (std::string_view rest = request; parser.Next(&input, &command) != RequestParser::Outcome::kCommand;) {
+    const size_t capacity = input.capacity();
+    const auto room = input.Prepare(parser.bytes_wanted());
+    if (input.capacity() != capacity) bytes_at_last_growth = input.size();
+    ASSERT_LE(input.capacity(), 32 * input.size() + 2 * InputBuffer::kReadBytes);
+    const size_t n = rest.copy(room.data(), std::min<size_t>(room.size(), 65536));
+    ASSERT_GT(n, 0U);
+    input.Commit(n);
+    rest.remove_prefix(n);
+  }
+  EXPECT_LT(bytes_at_last_growth, request.size() / 8);
+  const std::vector<std::string_view> table = parser.GiveAwayArguments();
+  EXPECT_EQ(table.data(), command.args.data());
+  EXPECT_TRUE(std::ranges::equal(table, words));
+}
+
+TEST(RequestParserTest, OneLargeArgumentDoesNotInflateTheEstimate) {
+  for (const size_t place : {3, 400}) {
+    Arguments words(4000, "a small argument");
+    words[place] = std::string(size_t{8} << 20, 'v');
+    const std::string request = Multibulk(words);
+    const RequestLimits limits;
+    RequestParser parser(&limits);
+    InputBuffer input;
+    Command command;
+    input.Append(std::string_view(request).substr(0, words[place].size() + 12'000));
+    ASSERT_EQ(parser.Next(&input, &command), RequestParser::Outcome::kIncomplete);
+    EXPECT_GT(input.size() + parser.bytes_wanted(), request.size());
+    EXPECT_LT(input.size() + parser.bytes_wanted(), request.size() + 100'000);
+  }
+}
+
 TEST(RequestParserTest, KeepsSmallTablesAndDropsLargeOnes) {
   const RequestLimits limits;
   RequestParser parser(&limits);

@@ -12,6 +12,17 @@
 
 namespace orrery {
 
+/// Strings in a buffer that stays as it is. They would take too long to copy, and so may their table.
+struct SharedStrings {
+  std::vector<std::string_view> strings;
+  size_t bytes = 0;  ///< of all strings
+  BytesOwner owner;
+};
+using SharedStringsPtr = std::shared_ptr<const SharedStrings>;
+
+/// Views of the table stay valid.
+SharedStringsPtr ShareStrings(std::vector<std::string_view> strings, BytesOwner owner);
+
 /// A list of byte strings in a single allocation. The bytes fill it from the front, and the offsets of the
 /// strings' ends fill it from the back. Views stay valid until the list changes, even if it is moved.
 ///
@@ -28,9 +39,9 @@ class PackedStrings {
     return *this;
   }
 
-  /// Replaces the strings and reuses the memory. With their owner, it borrows them. REQUIRES: they do not
-  /// point into this list.
-  void Assign(std::span<const std::string_view> strings, const BytesOwner& owner = nullptr);
+  /// Replaces the strings and reuses the memory. It borrows them if `shared` is given, which must have all
+  /// of them. REQUIRES: they do not point into this list.
+  void Assign(std::span<const std::string_view> strings, const SharedStringsPtr& shared = nullptr);
   void Append(std::string_view text) {
     WordsFor(size_ + 1, bytes() + text.size()) <= capacity_ ? AppendReserved(text) : GrowAndAppend(text);
   }
@@ -45,7 +56,7 @@ class PackedStrings {
   /// The total length of the strings.
   size_t bytes() const { return borrowed_ != nullptr ? borrowed_->bytes : StartOf(size_); }
   /// Null unless the strings are borrowed.
-  BytesOwner owner() const { return borrowed_ != nullptr ? borrowed_->owner : nullptr; }
+  const SharedStringsPtr& shared() const { return borrowed_; }
   std::string_view operator[](size_t i) const {
     if (borrowed_ != nullptr) [[unlikely]]
       return borrowed_->strings[i];
@@ -54,12 +65,6 @@ class PackedStrings {
   }
 
  private:
-  struct Borrowed {
-    std::vector<std::string_view> strings;
-    size_t bytes = 0;
-    BytesOwner owner;
-  };
-
   PackedStrings(const PackedStrings& other, size_t capacity);
 
   static size_t WordsFor(size_t count, size_t total_bytes) {
@@ -82,7 +87,7 @@ class PackedStrings {
   std::unique_ptr<size_t[]> words_;
   size_t capacity_ = 0;  ///< in words
   size_t size_ = 0;
-  std::unique_ptr<const Borrowed> borrowed_;  ///< if set, the capacity is 0
+  SharedStringsPtr borrowed_;  ///< if set, the capacity is 0
 };
 
 }  // namespace orrery

@@ -19,4 +19,16 @@ std::string_view HashTag(std::string_view key);
 
 SlotId SlotOf(std::string_view key);
 
+/// SlotOf for a series of keys. It is faster if they begin with the same hash tag. The keys must outlive it.
+class SlotFinder {
+ public:
+  SlotId Of(std::string_view key) { return !tagged_.empty() && key.starts_with(tagged_) ? slot_ : Find(key); }
+
+ private:
+  SlotId Find(std::string_view key);
+
+  std::string_view tagged_;  ///< the last key, up to the end of its hash tag
+  SlotId slot_ = 0;
+};
+
 }  // namespace orrery

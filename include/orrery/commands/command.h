@@ -31,6 +31,23 @@ ArgViews ViewsOf(const Words& args) {
   return views;
 }
 
+/// Args for the arguments of a request. It copies no table that these have borrowed.
+class ViewsOfArguments : public Args {
+ public:
+  explicit ViewsOfArguments(const replication::Arguments& args)
+      : own_(args.shared() == nullptr ? ViewsOf<replication::Arguments>(args) : ArgViews()) {
+    Args::operator=(args.shared() == nullptr ? Args(own_) : Args(args.shared()->strings));
+  }
+  ViewsOfArguments(const ViewsOfArguments&) = delete;
+  ViewsOfArguments& operator=(const ViewsOfArguments&) = delete;
+
+ private:
+  ArgViews own_;
+};
+inline ViewsOfArguments ViewsOf(const replication::Arguments& args) {
+  return ViewsOfArguments(args);
+}
+
 class KeyUsage;
 struct ScriptHost;
 
@@ -222,6 +239,8 @@ struct CommandSpec {
   bool counts_lookups = false;
   /// Whether a call counts as a use of its keys, for eviction. If not, the handler may still note one.
   bool uses_keys = true;
+  /// For a kFast command: a call with at least so many arguments may touch any number of rows. 0: none does.
+  uint8_t long_call_argc = 0;
   TraitsOfCall traits_of_call = nullptr;     ///< set if the traits depend on the arguments
   LevelOfCall level_of_call = nullptr;       ///< set if earlier releases do not know all options
   RepliesOkOfCall replies_ok = nullptr;      ///< set if a script need not wait for some calls

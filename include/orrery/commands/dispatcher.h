@@ -62,10 +62,10 @@ class Dispatcher {
   /// Runs the command and later calls done exactly once, with a complete reply in the session's protocol.
   /// args must stay valid only until Dispatch returns. Requests for the same slot are submitted in call
   /// order, except for commands where RunsAlone() is true.
-  /// With the owner of args, a command for one key need not copy them.
+  /// shared: if given, it has the args. Most commands then do not copy them.
   /// REQUIRES: args resolve to spec, and its routing is not kServer (HELP subcommands are allowed).
   void Dispatch(const CommandSpec& spec, const SessionOptions& session, Args args, Done done,
-                const BytesOwner& owner = nullptr);
+                const SharedStringsPtr& shared = nullptr);
   /// Resolves the command first. A lookup error becomes the reply.
   void Dispatch(const SessionOptions& session, Args args, Done done);
 
@@ -88,8 +88,9 @@ class Dispatcher {
 
  private:
   void SubmitOne(const CommandSpec& spec, const SessionOptions& session, SlotId slot, Args args, Done&& done,
-                 const BytesOwner& owner = nullptr);
-  void DispatchKeys(const CommandSpec& spec, const SessionOptions& session, Args args, Done done);
+                 const SharedStringsPtr& shared = nullptr);
+  void DispatchKeys(const CommandSpec& spec, const SessionOptions& session, Args args, Done done,
+                    const SharedStringsPtr& shared = nullptr);
   void AnswerHelp(const SessionOptions& session, Args args, Done done);
   void AnswerError(std::string_view error, Done done);
   void AnswerLater(std::string reply, Done done);

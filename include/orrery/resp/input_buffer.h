@@ -21,8 +21,8 @@ namespace orrery::resp {
 /// Views into the buffer stay valid while bytes are parsed and consumed. Prepare and ShrinkIfIdle
 /// invalidate them.
 ///
-/// Memory: if bytes_wanted announces a large argument, the buffer grows once, to size() + bytes_wanted + 16
-/// KB. The argument is then received in place. Otherwise, the buffer has at most twice the size of the
+/// Memory: if bytes_wanted announces a large request, the buffer grows once, to size() + bytes_wanted + 16
+/// KB. The request is then received in place. Otherwise, the buffer has at most twice the size of the
 /// unconsumed bytes. Prepare and ShrinkIfIdle replace a buffer that has become much too large, and an idle
 /// buffer has no memory. The cost of moving bytes is amortised over the bytes received. Running out of
 /// memory aborts.

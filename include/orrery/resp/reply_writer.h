@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 
+#include "orrery/base/long_insert.h"
+
 namespace orrery::resp {
 
 enum class Protocol : uint8_t { kResp2 = 2, kResp3 = 3 };
@@ -86,7 +88,7 @@ class ReplyWriter {
   /// For an aggregate whose length is not known in advance: save Position() before the first element, and
   /// call one of the Insert functions with it after the last one.
   size_t Position() const { return out_->size(); }
-  void InsertArray(size_t position, size_t n);
+  void InsertArray(size_t position, size_t n, const AfterPiece& after_piece = nullptr);
   void InsertMap(size_t position, size_t pairs);
   void InsertSet(size_t position, size_t n);
   /// Takes back all that was written after this Position().
@@ -100,7 +102,7 @@ class ReplyWriter {
   void Header(char type, int64_t n);
   void Aggregate(char type, size_t n);
   void Blob(char type, std::string_view bytes);
-  void InsertHeader(size_t position, char type, size_t n);
+  void InsertHeader(size_t position, char type, size_t n, const AfterPiece& after_piece = nullptr);
 
   std::string* out_;
   Protocol protocol_;

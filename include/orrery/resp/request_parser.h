@@ -5,6 +5,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "orrery/resp/input_buffer.h"
@@ -34,7 +35,7 @@ struct Command {
 /// of any length, and input that is split anywhere.
 ///
 /// It does not copy arguments (quoted inline arguments are unquoted in place), and does not scan bytes again
-/// when more input arrives. Once its tables have grown, it allocates nothing. It is as lenient as Redis 7.0:
+/// when more input arrives. Once its table has grown, it allocates nothing. It is as lenient as Redis 7.0:
 /// it ignores the two bytes after an argument, and skips empty requests ("\r\n", "*0\r\n", "*-1\r\n").
 ///
 /// Owned by one connection and used on its loop's thread. The caller owns the limits, which must
@@ -59,30 +60,27 @@ class RequestParser {
   /// request stays in the buffer, and the next call continues where this one stopped.
   Outcome Next(InputBuffer* input, Command* command);
 
-  /// After kIncomplete: the request needs at least this many more bytes. For InputBuffer::Prepare.
+  /// Gives away the table of the last command, so that Command::args stays valid as long as the result.
+  std::vector<std::string_view> GiveAwayArguments() { return std::exchange(args_, {}); }
+
+  /// After kIncomplete: the request needs at least this many more bytes. For a request with many arguments,
+  /// it is a generous estimate of the rest. For InputBuffer::Prepare.
   size_t bytes_wanted() const { return bytes_wanted_; }
   /// After kError: the error text of Redis 7.0, without "ERR". After kTooLarge: a text for the log.
   const std::string& error() const { return error_; }
   /// The memory of the parser itself, without the input buffer.
   size_t memory_bytes() const;
-  /// Between two requests, frees the tables of an unusually long command. Call it together with
+  /// Between two requests, frees the table of an unusually long command. Call it together with
   /// InputBuffer::ShrinkIfIdle.
   void ShrinkIfIdle();
 
  private:
   enum class Phase : uint8_t { kStart, kInline, kMultibulk, kBulk, kBody, kBroken };
   enum class Step : uint8_t { kDone, kIncomplete, kFailed };
-  /// An argument, as an offset from the start of the request, because the buffer may move before the
-  /// request is complete.
-  struct Piece {
-    size_t offset;
-    size_t size;
-  };
 
-  /// Small arguments take more memory in the tables than in the buffer, so both count toward the limit.
-  static size_t TableBytes(size_t arguments) {
-    return arguments * (sizeof(Piece) + sizeof(std::string_view));
-  }
+  /// Small arguments take more memory in the table than in the buffer, so both count toward the limit. The
+  /// table may have room for twice as many.
+  static size_t TableBytes(size_t arguments) { return 2 * arguments * sizeof(std::string_view); }
   bool ParseUsual(std::string_view in);
   Step ParseRequest(InputBuffer* input);
   Step ParseInline(InputBuffer* input);
@@ -92,8 +90,9 @@ class RequestParser {
   Step StartBulk(int64_t length);
   Step FindLine(std::string_view in, const char* too_long, std::string_view* line);
   Step Fail(std::string error, Outcome outcome = Outcome::kError);
-  void DropLargeTables();
-  void Fill(std::string_view in, Command* command);
+  void DropLargeTable();
+  void FollowBuffer(const char* start);
+  void ExpectTheRest(size_t received_bytes);
 
   const RequestLimits* limits_;
   bool authenticated_ = true;
@@ -105,7 +104,8 @@ class RequestParser {
   int64_t arguments_left_ = 0;
   size_t bulk_bytes_ = 0;
   size_t bytes_wanted_ = 0;
-  std::vector<Piece> pieces_;
+  size_t expected_bytes_ = 0;  ///< of the whole request; 0 without an estimate
+  uintptr_t start_ = 0;        ///< where the request was when `args_` last changed
   std::vector<std::string_view> args_;
   std::string error_;
 };

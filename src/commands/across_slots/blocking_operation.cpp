@@ -58,13 +58,13 @@ void BlockingOperation::Take(const Part& part) {
 // Moves an element between two slots. A woken client keeps the source reserved through all three steps, so
 // that no other blocked client gets the same element.
 void BlockingOperation::Move(Args args) {
-  const auto start = [spec = spec_, own_place = has_waited() ? std::string() : place()](
-                         DispatchEnvironment* inside, const SessionOptions& options, Args words,
+  const auto start = [own_place = has_waited() ? std::string() : place()](
+                         DispatchEnvironment* inside, const CommandCall& call, const SessionOptions& options,
                          Dispatcher::Done done) {
     std::make_shared<GatherOperation>(inside, options, std::move(done))
-        ->Start(*spec, words, SplitBySlot(*spec, words), own_place);
+        ->Start(*call.spec, call.args, SplitBySlot(*call.spec, call.args), own_place);
   };
-  RunAcrossSlots(&environment(), *spec_, session(), args, start,
+  RunAcrossSlots(&environment(), {spec_, args}, session(), start,
                  [this, alive = shared_from_this()](std::string reply) {
                    if (finished()) return;
                    if (has_waited() && !IsNothing(reply)) Leave();

@@ -29,8 +29,10 @@ std::optional<SlotId> SlotOfAllKeys(const CommandSpec& spec, Args args) {
   return SortOperation::IsNeeded(spec, args) ? std::nullopt : std::optional(SlotOf(args[1]));
 }
 
-void StartAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec,
-                      const SessionOptions& session, Args args, Dispatcher::Done done) {
+void StartAcrossSlots(DispatchEnvironment* environment, const CommandCall& call,
+                      const SessionOptions& session, Dispatcher::Done done) {
+  const CommandSpec& spec = *call.spec;
+  const Args args = call.args;
   switch (spec.routing) {
     case RoutingPolicy::kPatterns:
       return std::make_shared<SortOperation>(environment, session, std::move(done))->Start(spec, args);
@@ -44,8 +46,7 @@ void StartAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec,
       return std::make_shared<GatherOperation>(environment, session, std::move(done))
           ->Start(spec, args, SplitBySlot(spec, args));
     default:
-      return std::make_shared<SplitOperation>(environment, session, std::move(done))
-          ->Start(spec, args, SplitBySlot(spec, args));
+      return std::make_shared<SplitOperation>(environment, session, std::move(done))->Start(call);
   }
 }
 
@@ -98,7 +99,7 @@ void Dispatcher::Dispatch(const SessionOptions& session, Args args, Done done) {
 }
 
 void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session, Args args, Done done,
-                          const BytesOwner& owner) {
+                          const SharedStringsPtr& shared) {
   if (spec.level_of_call != nullptr && NeedsHigherLevel(spec, args, environment_.cluster.FeatureLevel()))
     return AnswerError(kTooNewError, std::move(done));
   if (spec.names_database && session.databases == 0) {
@@ -113,7 +114,7 @@ void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session
       return RunKeyspaceCommand(&environment_, spec, session, args, std::move(done));
     case RoutingPolicy::kOneKey:
       return SubmitOne(spec, session, SlotOf(args[static_cast<size_t>(spec.keys.first)]), args,
-                       std::move(done), owner);
+                       std::move(done), shared);
     case RoutingPolicy::kStreams:
       if (!StreamReadOperation::IsNeeded(spec, args))
         return DispatchKeys(spec, session, args, std::move(done));
@@ -121,7 +122,7 @@ void Dispatcher::Dispatch(const CommandSpec& spec, const SessionOptions& session
     case RoutingPolicy::kBlocking:
       return Block(spec, session, args, nullptr, std::move(done));
     default:
-      return DispatchKeys(spec, session, args, std::move(done));
+      return DispatchKeys(spec, session, args, std::move(done), shared);
   }
 }
 
@@ -149,27 +150,26 @@ void Dispatcher::DispatchWithoutWaiting(const CommandSpec& spec, const SessionOp
   Block(spec, session, args, std::move(call), std::move(done));
 }
 
-void Dispatcher::DispatchKeys(const CommandSpec& spec, const SessionOptions& session, Args args, Done done) {
+void Dispatcher::DispatchKeys(const CommandSpec& spec, const SessionOptions& session, Args args, Done done,
+                              const SharedStringsPtr& shared) {
   if (LacksLastValue(spec, args.size())) return AnswerError(WrongArityText(spec.name), std::move(done));
   if (const auto slot = SlotOfAllKeys(spec, args))
-    return SubmitOne(spec, session, *slot, args, std::move(done));
-  const auto start = [&spec](DispatchEnvironment* inside, const SessionOptions& options, Args words,
-                             Done finished) {
-    StartAcrossSlots(inside, spec, options, words, std::move(finished));
-  };
-  RunAcrossSlots(&environment_, spec, session, args, start, std::move(done));
+    return SubmitOne(spec, session, *slot, args, std::move(done), shared);
+  RunAcrossSlots(&environment_, {&spec, args, shared}, session, StartAcrossSlots, std::move(done));
 }
 
 void Dispatcher::SubmitOne(const CommandSpec& spec, const SessionOptions& session, SlotId slot, Args args,
-                           Done&& done, const BytesOwner& owner) {
+                           Done&& done, const SharedStringsPtr& shared) {
   constexpr size_t kLongBytes = size_t{1} << 20;  // slow to copy
-  size_t bytes = 0;
-  for (const std::string_view arg : args) bytes += arg.size();
+  size_t copied_bytes = 0;
+  if (shared == nullptr) {
+    for (const std::string_view arg : args) copied_bytes += arg.size();
+  }
   replication::PendingPtr pending = replication::MakePending(
       {session, slot},
       [done = std::move(done)](replication::Response&& response) { done(TakeReply(std::move(response))); });
-  const auto fill = [&] { SetCommand(spec, args, &pending->request, owner); };
-  bytes < kLongBytes || owner != nullptr ? fill() : environment_.cluster.RunStep(bytes, fill);
+  const auto fill = [&] { SetCommand(spec, args, &pending->request, shared); };
+  copied_bytes < kLongBytes ? fill() : environment_.cluster.RunStep(copied_bytes, fill);
   if (spec.takes_encoding_limits) {
     for (const std::string& limits : environment_.encoding_limits) pending->request.args.Append(limits);
   }

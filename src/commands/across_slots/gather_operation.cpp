@@ -1,6 +1,7 @@
 #include "commands/across_slots/gather_operation.h"
 
-#include "commands/across_slots/malformed.h"
+#include <utility>
+
 #include "commands/across_slots/partial_write.h"
 #include "commands/across_slots/request_builder.h"
 #include "orrery/base/feature_level.h"
@@ -29,8 +30,7 @@ std::string_view SourceEventOf(MoveKind moves, Args args) {
 }  // namespace
 
 void GatherOperation::Start(const CommandSpec& spec, Args args, const std::vector<SlotPart>& parts,
-                            std::string place) {
-  place_ = std::move(place);
+                            const std::string& place) {
   std::vector<size_t> positions;
   for (CallKeyWalk walk(spec, args); walk.valid(); walk.Next()) positions.push_back(walk.position());
   source_event_ = SourceEventOf(spec.moves, args);
@@ -44,62 +44,34 @@ void GatherOperation::Start(const CommandSpec& spec, Args args, const std::vecto
   fetched_.reserve(missing_);
   for (const SlotPart& part : parts) {
     if (part.slot == home) continue;
+    replication::Request request = NewRequest(source_slot_ = part.slot);
     if (spec.moves == MoveKind::kListEnd || spec.moves == MoveKind::kListTail) {
-      FetchEnd(part.slot, TakesTail(spec.moves, args), args[1]);
-      continue;
+      BuildFetchEnd(TakesTail(spec.moves, args), args[1], &request);
+      request.place = place;
+    } else {
+      std::vector<std::string_view> keys;
+      for (uint32_t key : part.keys) keys.push_back(key_at(key));
+      BuildFetch(keys, &request);
     }
-    std::vector<std::string_view> keys;
-    for (uint32_t key : part.keys) keys.push_back(key_at(key));
-    Fetch(part.slot, keys);
+    FetchSource(std::move(request));
   }
 }
 
-void GatherOperation::Fetch(SlotId slot, const std::vector<std::string_view>& keys) {
-  replication::Request request = NewRequest(slot);
-  BuildFetch(keys, &request);
-  SubmitFetch(slot, std::move(request));
-}
-
-void GatherOperation::FetchEnd(SlotId slot, bool last, std::string_view key) {
-  replication::Request request = NewRequest(slot);
-  BuildFetchEnd(last, key, &request);
-  request.place = place_;
-  SubmitFetch(slot, std::move(request));
-}
-
-void GatherOperation::SubmitFetch(SlotId slot, replication::Request request) {
+void GatherOperation::FetchSource(replication::Request request) {
   const size_t index = fetched_.size();
-  fetched_.push_back({slot});
-  Submit(std::move(request),
-         [this, index](replication::Response response) { OnFetched(index, TakeReply(std::move(response))); });
-}
-
-void GatherOperation::OnFetched(size_t index, std::string reply) {
-  Fetched& fetched = fetched_[index];
-  fetched.reply = std::move(reply);
-  fetched.parser.emplace(fetched.reply);
-  Parse(index);
-}
-
-void GatherOperation::Parse(size_t index) {
-  Fetched& fetched = fetched_[index];
-  if (!fetched.parser->ParseOn(FetchReplyParser::kBytesPerTurn))
-    return InNextTurn([this, index] { Parse(index); });
-  std::string reply = std::move(fetched.reply);
-  if (auto rows = fetched.parser->TakeResult()) {
-    fetched.rows = std::move(*rows);
-  } else {
-    fetched.error = IsError(reply) ? std::move(reply) : std::string(kMalformedRows);
-  }
-  if (--missing_ == 0) Run();
+  fetched_.emplace_back();
+  Fetch(std::move(request), [this, index](Fetched fetched) {
+    fetched_[index] = std::move(fetched);
+    if (--missing_ == 0) Run();
+  });
 }
 
 void GatherOperation::Run() {
   for (const Fetched& fetched : fetched_) {
     if (!fetched.error.empty()) return Finish(fetched.error);
   }
-  if (!source_event_.empty()) PlanDrop(fetched_.front());
-  for (Fetched& fetched : fetched_) home_request_.attachments.AddAll(std::move(fetched.rows));
+  if (!source_event_.empty()) PlanDrop(fetched_.front().rows);
+  for (const Fetched& fetched : std::exchange(fetched_, {})) home_request_.attachments.AddAll(fetched.rows);
   Submit(std::move(home_request_),
          [this](replication::Response response) { OnRun(TakeReply(std::move(response))); });
 }
@@ -110,17 +82,17 @@ void GatherOperation::OnRun(std::string reply) {
   DropSource();
 }
 
-void GatherOperation::PlanDrop(const Fetched& source) {
-  drop_request_ = NewRequest(source.slot);
+void GatherOperation::PlanDrop(const FetchedRows& source) {
+  drop_request_ = NewRequest(source_slot_);
   FetchedRows dropped;
   // A transaction holds the source, so the key has just the rows that were fetched.
-  if (moves_whole_key_ && source.rows.size() > 1 && environment().is_in_transaction &&
+  if (moves_whole_key_ && source.size() > 1 && environment().is_in_transaction &&
       environment().cluster.FeatureLevel() >= kDropKeyLevel) {
-    dropped.Add(source.rows.front().first, "");
+    dropped.Add(source.front().first, "");
     return BuildDrop(dropped, source_event_, &drop_request_);
   }
-  if (!moved_element_) return BuildDrop(source.rows, source_event_, &drop_request_);
-  for (const auto& [row_key, row] : source.rows) {
+  if (!moved_element_) return BuildDrop(source, source_event_, &drop_request_);
+  for (const auto& [row_key, row] : source) {
     const auto key = storage::SplitRowKey(row_key);
     if (key && key->tag == storage::RowTag::kSet && key->element == *moved_element_)
       dropped.Add(row_key, row);

@@ -23,33 +23,21 @@ class GatherOperation final : public Operation {
   using Operation::Operation;
 
   /// A blocking move that has not waited yet passes its `place`, so that it skips keys reserved for others.
-  void Start(const CommandSpec& spec, Args args, const std::vector<SlotPart>& parts, std::string place = {});
+  void Start(const CommandSpec& spec, Args args, const std::vector<SlotPart>& parts,
+             const std::string& place = {});
 
  private:
-  void Fetch(SlotId slot, const std::vector<std::string_view>& keys);
-  void FetchEnd(SlotId slot, bool last, std::string_view key);
-  void SubmitFetch(SlotId slot, replication::Request request);
-  void OnFetched(size_t index, std::string reply);
-  void Parse(size_t index);
+  void FetchSource(replication::Request request);
   void Run();
   void OnRun(std::string reply);
   void DropSource();
+  void PlanDrop(const FetchedRows& source);
 
-  /// Rows of one other slot.
-  struct Fetched {
-    SlotId slot = 0;
-    std::string reply = {};  ///< while it is parsed
-    std::optional<FetchReplyParser> parser = {};
-    FetchedRows rows = {};
-    std::string error = {};
-  };
-  void PlanDrop(const Fetched& source);
-
-  std::vector<Fetched> fetched_;
+  std::vector<Fetched> fetched_;  ///< from each other slot
+  SlotId source_slot_ = 0;        ///< of a move
   size_t missing_ = 0;
   replication::Request home_request_;
   replication::Request drop_request_;  ///< for step 3
-  std::string place_;
   /// The keyspace notification for the source. Empty if the command moves nothing.
   std::string_view source_event_;
   bool moves_whole_key_ = false;

@@ -75,19 +75,20 @@ std::optional<FetchedRows> ParseFetchReply(std::string_view reply) {
 FetchReplyParser::FetchReplyParser(std::string_view reply) : rest_(reply) {
   const auto array = TakeToken(&rest_);
   if (array && array->type == '*' && array->is_aggregate) count_ = array->count;
-  rows_.Reserve(rest_.size());
 }
 
 bool FetchReplyParser::ParseOn(size_t bytes) {
-  for (const size_t left = rest_.size() - std::min(bytes, rest_.size()); count_ && rest_.size() > left;) {
+  bytes = std::min(bytes, rest_.size());
+  std::string piece;
+  piece.reserve(std::min(bytes + bytes / 8, rest_.size()));  // the last row goes beyond `bytes`
+  size_t rows = 0;
+  for (const size_t left = rest_.size() - bytes; count_ && rest_.size() > left; ++rows) {
     const auto row_key = TakeText(&rest_);
     const auto row = TakeText(&rest_);
-    if (row_key && row) {
-      rows_.Add(*row_key, *row);
-    } else {
-      count_.reset();
-    }
+    if (!row_key || !row) return count_.reset(), true;
+    FetchedRows::AppendToPiece(*row_key, *row, &piece);
   }
+  if (rows > 0) rows_.AddPiece(SharedBytes::Of(std::move(piece)), rows);
   return !count_ || rest_.empty();
 }
 

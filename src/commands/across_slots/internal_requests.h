@@ -26,8 +26,6 @@ std::optional<FetchedRows> ParseFetchReply(std::string_view reply);
 /// Does the same a part at a time, because the reply may have millions of rows. The reply must outlive it.
 class FetchReplyParser {
  public:
-  static constexpr size_t kBytesPerTurn = size_t{1} << 20;
-
   explicit FetchReplyParser(std::string_view reply);
   /// Parses about this many bytes. Returns whether the result is ready.
   bool ParseOn(size_t bytes);

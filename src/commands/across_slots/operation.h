@@ -1,10 +1,12 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "commands/across_slots/internal_requests.h"
 #include "orrery/commands/dispatcher.h"
 #include "orrery/resp/reply_writer.h"
 
@@ -21,6 +23,13 @@ inline SurveyQuery VisibleSurveyOf(const SessionOptions& session, ClusterAccess&
   if (session.own_slots_only) query.skipped = cluster.ForeignSlots();
   return query;
 }
+
+/// A command with its arguments. It owns them only if they are shared.
+struct CommandCall {
+  const CommandSpec* spec = nullptr;
+  Args args;
+  SharedStringsPtr shared = {};  ///< see Dispatcher::Dispatch
+};
 
 /// A command that takes more than one request. The callbacks of its requests keep it alive. It finishes
 /// exactly once and ignores any later responses.
@@ -42,10 +51,21 @@ class Operation : public std::enable_shared_from_this<Operation> {
     });
   }
 
+  /// The rows of a slot, or why there are none.
+  struct Fetched {
+    FetchedRows rows = {};
+    std::string error = {};  ///< a reply for the client
+  };
+  using OnFetched = std::function<void(Fetched fetched)>;
+  /// Submits a request that is answered with rows, and parses these in as many turns as they need.
+  void Fetch(replication::Request&& request, OnFetched on_fetched);
+
   /// For work that is too long for one turn.
   template <typename Task>
   void InNextTurn(Task task) {
-    environment_.cluster.Post([self = shared_from_this(), task] { task(); });
+    environment_.cluster.Post([self = shared_from_this(), task] {
+      if (!self->finished()) task();
+    });
   }
 
   /// REQUIRES: not finished.
@@ -64,6 +84,9 @@ class Operation : public std::enable_shared_from_this<Operation> {
   replication::Request NewRequest(SlotId slot) const { return {session_, slot}; }
 
  private:
+  struct Parsing;
+  void ParseOn(const std::shared_ptr<Parsing>& parsing);
+
   DispatchEnvironment& environment_;
   SessionOptions session_;
   Dispatcher::Done done_;

@@ -25,8 +25,9 @@ replication::Request WholeRequest(const CommandSpec& spec, const SessionOptions&
   return request;
 }
 
-void SetCommand(const CommandSpec& spec, Args args, replication::Request* request, const BytesOwner& owner) {
-  request->args.Assign(args, owner);
+void SetCommand(const CommandSpec& spec, Args args, replication::Request* request,
+                const SharedStringsPtr& shared) {
+  request->args.Assign(args, shared);
   request->traits = TraitsOf(spec, request->args);
   ApplyQuorumOptions(spec, request);
 }

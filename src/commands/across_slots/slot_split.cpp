@@ -10,33 +10,12 @@ namespace {
 template <typename Walk>
 std::optional<SlotId> CommonSlotOf(Walk walk, Args args) {
   std::optional<SlotId> common;
-  for (; walk.valid(); walk.Next()) {
-    const SlotId slot = SlotOf(args[walk.position()]);
+  for (SlotFinder slots; walk.valid(); walk.Next()) {
+    const SlotId slot = slots.Of(args[walk.position()]);
     if (common.value_or(slot) != slot) return std::nullopt;
     common = slot;
   }
   return common;
-}
-
-template <typename Walk>
-std::vector<SlotPart> PartsOf(Walk walk, Args args) {
-  const size_t parts_max = std::min<size_t>(args.size(), kSlotCount);
-  std::vector<SlotPart> parts;
-  parts.reserve(parts_max);
-  // A hash table with linear probing. An entry is the index of a slot's part, plus one.
-  absl::InlinedVector<uint16_t, 128> table(std::bit_ceil(2 * parts_max));
-  const size_t mask = table.size() - 1;
-  for (uint32_t key = 0; walk.valid(); walk.Next(), ++key) {
-    const SlotId slot = SlotOf(args[walk.position()]);
-    size_t at = slot & mask;
-    while (table[at] != 0 && parts[table[at] - 1].slot != slot) at = (at + 1) & mask;
-    if (table[at] == 0) {
-      parts.emplace_back().slot = slot;
-      table[at] = static_cast<uint16_t>(parts.size());
-    }
-    parts[table[at] - 1].keys.push_back(key);
-  }
-  return parts;
 }
 
 }  // namespace
@@ -48,14 +27,33 @@ std::optional<SlotId> CommonSlot(const CommandSpec& spec, Args args) {
   return CommonSlotOf(CallKeyWalk(spec, args), args);
 }
 
-std::vector<SlotPart> SplitBySlot(const KeyRange& range, Args args) {
-  return PartsOf(KeyWalk(range, args.size()), args);
-}
-std::vector<SlotPart> SplitBySlot(const CommandSpec& spec, Args args) {
-  return PartsOf(CallKeyWalk(spec, args), args);
+SlotSplitter::SlotSplitter(size_t keys_max) {
+  const size_t parts_max = std::min<size_t>(keys_max, kSlotCount);
+  parts_.reserve(parts_max);
+  table_.resize(std::bit_ceil(2 * parts_max));
 }
 
-replication::Arguments PartArguments(const KeyRange& range, Args args, const SlotPart& part) {
+void SlotSplitter::Add(std::string_view key) {
+  const SlotId slot = SlotOf(key);
+  const size_t mask = table_.size() - 1;
+  size_t at = slot & mask;
+  while (table_[at] != 0 && parts_[table_[at] - 1].slot != slot) at = (at + 1) & mask;
+  if (table_[at] == 0) {
+    parts_.emplace_back().slot = slot;
+    table_[at] = static_cast<uint16_t>(parts_.size());
+  }
+  parts_[table_[at] - 1].keys.push_back(keys_++);
+}
+
+std::vector<SlotPart> SplitBySlot(const CommandSpec& spec, Args args) {
+  SlotSplitter splitter(args.size());
+  for (CallKeyWalk walk(spec, args); walk.valid(); walk.Next()) splitter.Add(args[walk.position()]);
+  return splitter.TakeParts();
+}
+
+replication::Arguments PartArguments(const KeyRange& range, Args args, const SlotPart& part,
+                                     const SharedStringsPtr& shared) {
+  constexpr size_t kCopiedBytesMax = 1024;  // for each word
   const auto step = static_cast<size_t>(range.step);
   absl::InlinedVector<std::string_view, 8> words;
   words.reserve(1 + part.keys.size() * step);
@@ -66,7 +64,10 @@ replication::Arguments PartArguments(const KeyRange& range, Args args, const Slo
     words.insert(words.end(), args.begin() + static_cast<std::ptrdiff_t>(begin),
                  args.begin() + static_cast<std::ptrdiff_t>(end));
   }
-  return replication::Arguments(words);
+  const auto is_long = [](std::string_view word) { return word.size() > kCopiedBytesMax; };
+  replication::Arguments arguments;
+  arguments.Assign(words, shared != nullptr && std::ranges::any_of(words, is_long) ? shared : nullptr);
+  return arguments;
 }
 
 }  // namespace orrery::commands

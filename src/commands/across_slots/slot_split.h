@@ -2,6 +2,8 @@
 
 #include <cstdint>
 #include <optional>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "orrery/base/inlined_vector.h"
@@ -21,11 +23,25 @@ struct SlotPart {
 std::optional<SlotId> CommonSlot(const KeyRange& range, Args args);
 std::optional<SlotId> CommonSlot(const CommandSpec& spec, Args args);
 
-/// Groups the keys by slot. Parts are ordered by their first key.
-std::vector<SlotPart> SplitBySlot(const KeyRange& range, Args args);
+/// Groups keys by slot, one at a time. Parts are ordered by their first key.
+class SlotSplitter {
+ public:
+  explicit SlotSplitter(size_t keys_max);
+  void Add(std::string_view key);
+  std::vector<SlotPart> TakeParts() { return std::move(parts_); }
+
+ private:
+  std::vector<SlotPart> parts_;
+  /// A hash table with linear probing. An entry is the index of a slot's part, plus one.
+  absl::InlinedVector<uint16_t, 128> table_;
+  uint32_t keys_ = 0;
+};
+
 std::vector<SlotPart> SplitBySlot(const CommandSpec& spec, Args args);
 
-/// The arguments for one part: the command name, then each key with its values.
-replication::Arguments PartArguments(const KeyRange& range, Args args, const SlotPart& part);
+/// The arguments for one part: the command name, then each key with its values. They borrow from
+/// `shared` if they are long.
+replication::Arguments PartArguments(const KeyRange& range, Args args, const SlotPart& part,
+                                     const SharedStringsPtr& shared = nullptr);
 
 }  // namespace orrery::commands

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include "commands/across_slots/malformed.h"
 #include "commands/across_slots/request_builder.h"
 #include "commands/table/sort_arguments.h"
 #include "orrery/causality/row.h"
@@ -63,24 +62,12 @@ void SortOperation::Start(const CommandSpec& spec, Args args) {
   source_slot_ = SlotOf(args[1]);
   replication::Request request = NewRequest(source_slot_);
   BuildFetch({args[1]}, &request);
-  Submit(std::move(request),
-         [this](replication::Response response) { OnSource(TakeReply(std::move(response))); });
-}
-
-void SortOperation::OnSource(std::string reply) {
-  source_reply_ = std::move(reply);
-  source_parser_.emplace(source_reply_);
-  ParseSource();
-}
-
-void SortOperation::ParseSource() {
-  if (!source_parser_->ParseOn(FetchReplyParser::kBytesPerTurn)) return InNextTurn([this] { ParseSource(); });
-  auto rows = source_parser_->TakeResult();
-  std::string reply = std::move(source_reply_);
-  if (!rows) return Finish(IsError(reply) ? std::move(reply) : std::string(kMalformedRows));
-  source_rows_ = *std::move(rows);
-  next_row_ = source_rows_.begin();
-  NameKeys();
+  Fetch(std::move(request), [this](Fetched source) {
+    if (!source.error.empty()) return Finish(std::move(source.error));
+    source_rows_ = std::move(source.rows);
+    next_row_ = source_rows_.begin();
+    NameKeys();
+  });
 }
 
 void SortOperation::NameKeys() {
@@ -108,17 +95,10 @@ void SortOperation::Visit(SlotId slot) {
   replication::Request request = NewRequest(slot);
   const Named named = std::move(named_[slot]);
   BuildPick({named.begin(), named.end()}, &request);
-  Submit(std::move(request), [this, slot](replication::Response response) {
-    std::string error = Attach(TakeReply(std::move(response)));
-    error.empty() ? SlotDone(slot) : SlotFailed(slot, std::move(error));
+  Fetch(std::move(request), [this, slot](Fetched picked) {
+    home_request_.attachments.AddAll(picked.rows);
+    picked.error.empty() ? SlotDone(slot) : SlotFailed(slot, std::move(picked.error));
   });
-}
-
-std::string SortOperation::Attach(const std::string& reply) {
-  auto rows = ParseFetchReply(reply);
-  if (!rows) return IsError(reply) ? reply : std::string(kMalformedRows);
-  home_request_.attachments.AddAll(*std::move(rows));
-  return {};
 }
 
 void SortOperation::AllDone() {

@@ -36,17 +36,11 @@ class SortOperation final : public SlotFanOperation {
   /// (key, field), as BuildPick takes them.
   using Named = std::set<std::pair<std::string, std::string>>;
 
-  void OnSource(std::string reply);
-  void ParseSource();
   void NameKeys();
   void AddNamedBy(std::string_view element);
-  /// Attaches the fetched rows to the request. Returns an error, or an empty string on success.
-  std::string Attach(const std::string& reply);
 
   replication::Request home_request_;
   SlotId source_slot_ = 0;
-  std::string source_reply_;
-  std::optional<FetchReplyParser> source_parser_;
   FetchedRows source_rows_;
   std::optional<FetchedRows::Iterator> next_row_;  ///< whose keys are not named yet
   std::vector<std::string> patterns_;

@@ -34,28 +34,40 @@ std::optional<uint32_t> SplitOperation::NextShare(std::string_view reply, size_t
   return static_cast<uint32_t>(std::min<uint64_t>(*exceeded * kGrowth, reply_bytes_max));
 }
 
-void SplitOperation::Start(const CommandSpec& spec, Args args, std::vector<SlotPart> parts) {
-  routing_ = spec.routing;
-  writes_ = (spec.flags & kWrite) != 0;
-  parts_ = std::move(parts);
+void SplitOperation::Start(const CommandCall& call) {
+  call_ = call;
+  writes_ = (call.spec->flags & kWrite) != 0;
+  const KeyWalk walk(call.spec->keys, call.args.size());
+  if (call.spec->routing == RoutingPolicy::kEach) elements_.resize(walk.count());
+  splitter_.emplace(walk.count());
+  Split(walk);
+  const bool has_sent_all = !splitter_ && next_part_ == parts_.size();
+  has_sent_all ? void(call_.args = {}) : KeepArguments();
+}
+
+// A transaction relies on this: see Attempt::SubmitLast.
+bool SplitOperation::SendsAllAtOnce() {
+  return environment().is_in_transaction && call_.spec->routing != RoutingPolicy::kEach;
+}
+
+void SplitOperation::KeepArguments() {
+  kept_args_.Assign(call_.args, call_.shared);
+  call_.args = kept_views_.emplace(kept_args_);
+}
+
+void SplitOperation::Split(KeyWalk walk) {
+  constexpr size_t kKeysPerTurn = 16 * kKeysAtOnce;
+  for (size_t keys = 0; walk.valid(); walk.Next(), ++keys) {
+    if (keys == kKeysPerTurn && !SendsAllAtOnce()) return InNextTurn([this, walk] { Split(walk); });
+    splitter_->Add(call_.args[walk.position()]);
+  }
+  parts_ = splitter_->TakeParts();
+  splitter_.reset();
   replies_.resize(parts_.size());
-  missing_ = parts_.size();
-  key_count_ = KeyWalk(spec.keys, args.size()).count();
   if (session().reply_share != 0)
     share_ =
         std::max(session().reply_share, static_cast<uint32_t>(environment().reply_bytes_max / parts_.size()));
-  const bool takes_one_round = environment().is_in_transaction && routing_ != RoutingPolicy::kEach;
-  for (size_t i = 0; i < parts_.size(); ++i) {
-    replication::Request request = NewRequest(parts_[i].slot);
-    request.reply_share = share_;
-    request.args = PartArguments(spec.keys, args, parts_[i]);
-    request.traits = TraitsOf(spec, request.args);
-    if (HasRoomForPart() || takes_one_round) {
-      SubmitPart(i, std::move(request));
-    } else {
-      unsent_.push_back(std::move(request));
-    }
-  }
+  SubmitParts(SendsAllAtOnce());
 }
 
 bool SplitOperation::HasRoomForPart() {
@@ -63,11 +75,18 @@ bool SplitOperation::HasRoomForPart() {
   return parts_in_flight_ == 0 || (fits && keys_in_flight_ < kKeysAtOnce);
 }
 
-void SplitOperation::SubmitPart(size_t part, replication::Request&& request) {
-  ++parts_in_flight_;
-  keys_in_flight_ += parts_[part].keys.size();
-  Submit(std::move(request),
-         [this, part](replication::Response&& response) { OnReply(part, TakeReply(std::move(response))); });
+void SplitOperation::SubmitParts(bool all) {
+  while (next_part_ < parts_.size() && (all || HasRoomForPart())) {
+    const size_t part = next_part_++;
+    replication::Request request = NewRequest(parts_[part].slot);
+    request.reply_share = share_;
+    request.args = PartArguments(call_.spec->keys, call_.args, parts_[part], call_.shared);
+    request.traits = TraitsOf(*call_.spec, request.args);
+    ++parts_in_flight_;
+    keys_in_flight_ += parts_[part].keys.size();
+    Submit(std::move(request),
+           [this, part](replication::Response&& response) { OnReply(part, TakeReply(std::move(response))); });
+  }
 }
 
 void SplitOperation::OnReply(size_t part, std::string reply) {
@@ -82,26 +101,42 @@ void SplitOperation::OnReply(size_t part, std::string reply) {
       return Finish(std::move(reply));
     }
   }
+  replies_[part] = std::move(reply);
+  if (!elements_.empty() && !IsError(replies_[part]) && !FindElements(part)) replies_[part] = kMalformedReply;
   // After an error, the rest of a read is of no use. The rest of a write leaves at once, so that the client
   // does not wait for one time-out after the other.
-  if (IsError(reply) && !writes_) missing_ -= std::exchange(unsent_, {}).size();
-  for (; !unsent_.empty() && (HasRoomForPart() || IsError(reply)); unsent_.pop_front())
-    SubmitPart(parts_.size() - unsent_.size(), std::move(unsent_.front()));
-  replies_[part] = std::move(reply);
-  if (--missing_ > 0) return;
-  Finish(writes_ ? ReplyOfWrites(Join(), replies_) : Join());
+  const bool has_failed = IsError(replies_[part]);
+  if (has_failed && !writes_) next_part_ = parts_.size();
+  SubmitParts(/*all=*/has_failed);
+  if (parts_in_flight_ == 0) Join();
 }
 
-std::string SplitOperation::Join() const {
-  if (const std::string* error = FirstError(replies_)) return *error;
-  switch (routing_) {
-    case RoutingPolicy::kSum:
-      return JoinSum();
-    case RoutingPolicy::kEach:
-      return JoinElements();
-    default:
-      return replies_.front();
+// Returns false if the part's reply is malformed.
+bool SplitOperation::FindElements(size_t part) {
+  const std::string_view reply = replies_[part];
+  const auto& keys = parts_[part].keys;
+  // Most slots have only one of the keys.
+  if (constexpr std::string_view kOne = "*1\r\n"; keys.size() == 1 && reply.starts_with(kOne)) {
+    elements_[keys[0]] = reply.substr(kOne.size());
+    return true;
   }
+  resp::ElementWalker walker(reply);
+  if (!walker.is_aggregate() || walker.count() != keys.size()) return false;
+  for (const uint32_t key : keys) {
+    const auto element = walker.Next();
+    if (!element) return false;
+    elements_[key] = *element;
+  }
+  return true;
+}
+
+void SplitOperation::Join() {
+  if (const std::string* error = FirstError(replies_)) return End(*error);
+  if (call_.spec->routing == RoutingPolicy::kSum) return End(JoinSum());
+  if (call_.spec->routing != RoutingPolicy::kEach) return End(replies_.front());
+  joined_.reserve(reply_bytes_);
+  resp::ReplyWriter(&joined_).Array(elements_.size());
+  JoinElements(0);
 }
 
 std::string SplitOperation::JoinSum() const {
@@ -116,32 +151,23 @@ std::string SplitOperation::JoinSum() const {
   return joined;
 }
 
-std::string SplitOperation::JoinElements() const {
-  std::vector<std::string_view> elements(key_count_);
-  size_t bytes = 0;
-  for (size_t i = 0; i < parts_.size(); ++i) {
-    bytes += replies_[i].size();
-    // Most slots have only one of the keys.
-    if (constexpr std::string_view kOne = "*1\r\n";
-        parts_[i].keys.size() == 1 && replies_[i].starts_with(kOne)) {
-      elements[parts_[i].keys[0]] = std::string_view(replies_[i]).substr(kOne.size());
-      continue;
-    }
-    resp::ElementWalker walker(replies_[i]);
-    if (!walker.is_aggregate() || walker.count() != parts_[i].keys.size())
-      return std::string(kMalformedReply);
-    for (uint32_t key : parts_[i].keys) {
-      const auto element = walker.Next();
-      if (!element) return std::string(kMalformedReply);
-      elements[key] = *element;
-    }
+void SplitOperation::JoinElements(size_t first) {
+  constexpr size_t kBytesPerTurn = size_t{4} << 20;
+  constexpr size_t kBytesPerElement = 128;  // what it costs to reach one
+  size_t room = kBytesPerTurn;
+  for (size_t next = first; next < elements_.size(); ++next) {
+    std::string_view& element = elements_[next];
+    const std::string_view piece = element.substr(0, room);
+    joined_.append(piece);
+    element.remove_prefix(piece.size());
+    if (!element.empty()) return InNextTurn([this, next] { JoinElements(next); });
+    room -= std::min(room, piece.size() + kBytesPerElement);
   }
-  std::string joined;
-  joined.reserve(bytes);
-  resp::ReplyWriter writer(&joined);
-  writer.Array(elements.size());
-  for (std::string_view element : elements) writer.Raw(element);
-  return joined;
+  End(std::move(joined_));
+}
+
+void SplitOperation::End(std::string reply) {
+  Finish(writes_ ? ReplyOfWrites(std::move(reply), replies_) : std::move(reply));
 }
 
 }  // namespace orrery::commands

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <list>
 #include <optional>
 #include <string>
 #include <vector>
@@ -11,8 +10,8 @@
 namespace orrery::commands {
 
 /// Runs a RoutingPolicy::kSum, kEach or kAllOk command across slots. Sends one request per slot in parallel
-/// and combines the replies. A command with many keys sends them a few slots at a time, so that other clients
-/// get their turns.
+/// and combines the replies. A command with many keys groups them, sends them and joins their values a few at
+/// a time, so that other clients get their turns.
 ///
 /// If the session has a reply_share, each part may reply with at least that much. A part then starts only if
 /// the limit for replies has room for its share, or if no other part is in flight.
@@ -28,30 +27,38 @@ class SplitOperation final : public Operation {
   /// If the reply says that a part has exceeded its share: the larger one for the next try.
   static std::optional<uint32_t> NextShare(std::string_view reply, size_t reply_bytes_max);
 
-  void Start(const CommandSpec& spec, Args args, std::vector<SlotPart> parts);
+  void Start(const CommandCall& call);
 
  private:
   static constexpr size_t kKeysAtOnce = 1024;
 
+  bool SendsAllAtOnce();
+  void KeepArguments();
+  void Split(KeyWalk walk);
   bool HasRoomForPart();
-  void SubmitPart(size_t part, replication::Request&& request);
+  void SubmitParts(bool all);
   void OnReply(size_t part, std::string reply);
+  bool FindElements(size_t part);
   /// Combines the replies once all have arrived.
-  std::string Join() const;
+  void Join();
   std::string JoinSum() const;
-  std::string JoinElements() const;
+  void JoinElements(size_t first);
+  void End(std::string reply);
 
-  RoutingPolicy routing_ = RoutingPolicy::kSum;
+  CommandCall call_;
+  replication::Arguments kept_args_;  ///< only if they are needed after Start
+  std::optional<ViewsOfArguments> kept_views_;
+  std::optional<SlotSplitter> splitter_;
   bool writes_ = false;
   std::vector<SlotPart> parts_;
+  size_t next_part_ = 0;                    ///< the first that is not sent
   std::vector<std::string> replies_;        ///< by part
-  std::list<replication::Request> unsent_;  ///< of the last parts
-  size_t key_count_ = 0;
+  std::vector<std::string_view> elements_;  ///< by key, for kEach; they point into the replies
+  std::string joined_;
   size_t keys_in_flight_ = 0;
   size_t parts_in_flight_ = 0;
   uint32_t share_ = 0;  ///< of each part
   size_t reply_bytes_ = 0;
-  size_t missing_ = 0;
 };
 
 /// The error of the part with the earliest key, or nullptr.

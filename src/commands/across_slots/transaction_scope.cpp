@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "commands/across_slots/operation.h"
 #include "commands/across_slots/read_instants.h"
 #include "commands/across_slots/split_operation.h"
 #include "orrery/base/marks.h"
@@ -11,6 +10,10 @@ namespace orrery::commands {
 namespace {
 
 struct SavedCommand {
+  void Start(DispatchEnvironment* environment, const SessionOptions& options, Dispatcher::Done done) const {
+    start(environment, {spec, ViewsOf(args), args.shared()}, options, std::move(done));
+  }
+
   SessionOptions session;
   const CommandSpec* spec;
   replication::Arguments args;
@@ -33,10 +36,9 @@ class SingleCommandScope final : public TransactionScope {
 
  private:
   void Run() {
-    command_->start(&dispatcher().environment(), command_->session, ViewsOf(command_->args),
-                    [this](std::string reply) {
-                      IsError(reply) ? attempt().Abort(std::move(reply)) : attempt().Commit(std::move(reply));
-                    });
+    command_->Start(&dispatcher().environment(), command_->session, [this](std::string reply) {
+      IsError(reply) ? attempt().Abort(std::move(reply)) : attempt().Commit(std::move(reply));
+    });
   }
 
   std::shared_ptr<const SavedCommand> command_;
@@ -64,8 +66,7 @@ void RunAsTransaction(DispatchEnvironment* environment, const std::shared_ptr<co
     } else if (command->spec->traits.blind && CannotBeRead(response)) {
       // Only a home can hold a slot, but MSET must work on a side of a partition that has none.
       ORRERY_MARK("MSET without a transaction");
-      return command->start(environment, AtOneInstant(command->session, environment->cluster),
-                            ViewsOf(command->args), done);
+      return command->Start(environment, AtOneInstant(command->session, environment->cluster), done);
     }
     done(TakeReply(std::move(response)));
   };
@@ -85,7 +86,7 @@ void ReadAtOneInstant(DispatchEnvironment* environment, const std::shared_ptr<co
     if (next_share.value_or(0) <= reply_share && !instants.TakeIfLate(reply)) return done(std::move(reply));
     ReadAtOneInstant(environment, command, instants, next_share.value_or(reply_share), done);
   };
-  command->start(environment, session, ViewsOf(command->args), std::move(on_reply));
+  command->Start(environment, session, std::move(on_reply));
 }
 
 }  // namespace
@@ -122,17 +123,18 @@ SessionOptions AtOneInstant(SessionOptions session, ClusterAccess& cluster) {
   return session;
 }
 
-void RunAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec, const SessionOptions& session,
-                    Args args, const StartOperation& start, Dispatcher::Done done) {
+void RunAcrossSlots(DispatchEnvironment* environment, const CommandCall& call, const SessionOptions& session,
+                    const StartOperation& start, Dispatcher::Done done) {
+  const CommandSpec& spec = *call.spec;
   const bool is_atomic =
       environment->HasTransactions() && IsAtomicAcrossSlots(spec, environment->atomic_commands);
   // Inside a transaction, the attempt chooses the instant and starts again.
   const bool may_repeat =
       (spec.flags & kWrite) == 0 && !session.is_pipelined && environment->transactions != nullptr;
   if (!is_atomic && !may_repeat)
-    return start(environment, AtOneInstant(session, environment->cluster), args, std::move(done));
-  const auto command =
-      std::make_shared<const SavedCommand>(SavedCommand{session, &spec, replication::Arguments(args), start});
+    return start(environment, call, AtOneInstant(session, environment->cluster), std::move(done));
+  const auto command = std::make_shared<SavedCommand>(SavedCommand{session, &spec, {}, start});
+  command->args.Assign(call.args, call.shared);
   if (is_atomic) return RunAsTransaction(environment, command, /*is_retry=*/false, std::move(done));
   const bool gathers_values = spec.routing == RoutingPolicy::kEach;
   ReadAtOneInstant(environment, command, ReadInstants(),

@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "commands/across_slots/operation.h"
 #include "orrery/commands/dispatcher.h"
 #include "orrery/replication/transactions.h"
 
@@ -48,14 +49,14 @@ class TransactionScope : public replication::TransactionBody,
 };
 
 /// Starts one command with keys in several slots.
-using StartOperation = std::function<void(DispatchEnvironment* environment, const SessionOptions& session,
-                                          Args args, Dispatcher::Done done)>;
+using StartOperation = std::function<void(DispatchEnvironment* environment, const CommandCall& call,
+                                          const SessionOptions& session, Dispatcher::Done done)>;
 
 /// Runs the operation as a transaction if the settings ask for it and all nodes support it. `start` is then
 /// called once per attempt. Otherwise it runs directly, at one instant. A read that comes too late for its
 /// instant starts again.
-void RunAcrossSlots(DispatchEnvironment* environment, const CommandSpec& spec, const SessionOptions& session,
-                    Args args, const StartOperation& start, Dispatcher::Done done);
+void RunAcrossSlots(DispatchEnvironment* environment, const CommandCall& call, const SessionOptions& session,
+                    const StartOperation& start, Dispatcher::Done done);
 
 /// The session's options for requests that run at the present instant, and never a second time.
 SessionOptions AtOneInstant(SessionOptions session, ClusterAccess& cluster);

@@ -168,8 +168,7 @@ void Executor::ReportReads(const replication::Request& request, const CommandSpe
 bool Executor::IsFast(const replication::Request& request) const {
   const Runnable command = Find(request);
   if (command.spec == nullptr) return command.handler != FetchRows;
-  // Redis calls these fast, because it only moves a pointer.
-  if (command.spec->name == "move" || command.spec->name == "renamenx") return false;
+  if (command.spec->long_call_argc != 0 && request.args.size() >= command.spec->long_call_argc) return false;
   return (command.spec->flags & kFast) != 0 || request.traits.blind;
 }
 

@@ -113,18 +113,23 @@ class RowsReply {
       return true;
     });
   }
-  void End() { context_.reply.InsertArray(start_, elements_); }
+  void End() {
+    context_.reply.InsertArray(start_, elements_,
+                               [this](size_t bytes) { context_.transaction.MayTakeBreakAfter(bytes); });
+  }
 
  private:
   void Add(std::string_view row_key, const Row& row) {
     context_.reply.BulkString(row_key);
-    context_.reply.BulkString(causality::EncodeRow(row));
+    causality::EncodeRow(row, &encoded_);
+    context_.reply.BulkString(encoded_);
     elements_ += 2;
   }
 
   CommandContext& context_;
   const size_t start_;
   size_t elements_ = 0;
+  std::string encoded_;
 };
 
 }  // namespace

@@ -100,6 +100,10 @@ class Command {
     spec_.elements.is_whole_key = true;
     return *this;
   }
+  constexpr Command& MayTakeLongWith(uint8_t argc) {
+    spec_.long_call_argc = argc;
+    return *this;
+  }
   constexpr Command& KeyCountAt(uint8_t arg, uint8_t step = 1) {
     spec_.flags |= kMovableKeys;
     spec_.key_count_arg = arg;

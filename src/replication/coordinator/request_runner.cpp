@@ -228,7 +228,8 @@ void RequestRunner::ExecuteStep(Execution* execution, storage::Transaction&& fre
   execution->pending->needs_proof =
       (request.step->kind == Step::Kind::kReadRecords && !ORRERY_MUTATION("presumed-records-delivered")) ||
       (effect.brings_late_part && !ORRERY_MUTATION("presumed-parts-confirmed"));
-  execution->pending->response.reply = EncodeStepReply(std::move(effect.reply));
+  execution->pending->response.reply =
+      EncodeStepReply(std::move(effect.reply), [this](size_t bytes) { long_commands_.AfterRow(bytes); });
   execution->status = std::move(effect.status);
   execution->key_events = std::move(effect.key_events);
   execution->has_event = effect.event && execution->status.ok();

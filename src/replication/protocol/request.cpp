@@ -51,10 +51,10 @@ constexpr size_t kFewWords = 8;
 void DecodeArguments(Decoder* in, const BytesOwner& owner, Arguments* args) {
   const uint64_t count = in->GetCount();
   std::array<std::string_view, kFewWords> few;
-  std::vector<std::string_view> many(count > kFewWords ? count : 0);
+  std::vector<std::string_view> many(count > kFewWords || owner != nullptr ? count : 0);
   const std::span<std::string_view> words = many.empty() ? std::span(few).first(count) : std::span(many);
   for (std::string_view& word : words) word = in->GetBytes();
-  args->Assign(words, owner);
+  args->Assign(words, owner != nullptr ? ShareStrings(std::move(many), owner) : nullptr);
 }
 
 void EncodeTracker(const messaging::Tracker& tracker, Encoder* out) {
@@ -107,30 +107,31 @@ void EncodeRequest(const Request& request, Encoder* out) {
   EncodeUpToArguments(request, out);
   for (size_t i = 0; i < request.args.size(); ++i) out->PutBytes(request.args[i]);
   EncodeAfterArguments(request, out);
-  if (!request.attachments.empty()) out->PutRaw(request.attachments.encoded().view);
+  for (const SharedBytes& piece : request.attachments.pieces()) out->PutRaw(piece.view);
 }
 
 std::vector<SharedBytes> EncodeLongRequest(const Request& request) {
   constexpr size_t kCopiedBytesMax = 1024;
   constexpr size_t kOtherFieldsBytes = 1024;
   const Arguments& args = request.args;
-  const BytesOwner owner = args.owner();
+  const BytesOwner owner = args.shared();
   std::vector<SharedBytes> parts;
   std::string copied;
   if (owner == nullptr) copied.reserve(args.bytes() + args.size() * kVarintBytesMax + kOtherFieldsBytes);
   Encoder out(&copied);
-  const auto share = [&](SharedBytes bytes) {
-    parts.push_back(SharedBytes::Of(std::exchange(copied, {})));
-    parts.push_back(std::move(bytes));
+  const auto add = [&](std::string_view bytes, const BytesOwner& bytes_owner) {
+    if (bytes_owner == nullptr || bytes.size() <= kCopiedBytesMax) return out.PutRaw(bytes);
+    if (!copied.empty()) parts.push_back(SharedBytes::Of(std::exchange(copied, {})));
+    parts.push_back({bytes, bytes_owner});
   };
   EncodeUpToArguments(request, &out);
   for (size_t i = 0; i < args.size(); ++i) {
     out.PutVarint(args[i].size());
-    const bool is_shared = owner != nullptr && args[i].size() > kCopiedBytesMax;
-    is_shared ? share({args[i], owner}) : out.PutRaw(args[i]);
+    add(args[i], owner);
   }
   EncodeAfterArguments(request, &out);
-  share(request.attachments.encoded());
+  for (const SharedBytes& piece : request.attachments.pieces()) add(piece.view, piece.owner);
+  if (!copied.empty()) parts.push_back(SharedBytes::Of(std::move(copied)));
   return parts;
 }
 

@@ -93,13 +93,16 @@ Parts PartsOf(std::string_view record) {
   return parts;
 }
 
-std::string EncodeStepReply(StepReply reply) {
+std::string EncodeStepReply(StepReply reply, const AfterPiece& after_piece) {
   PieceEncoder<kStepReplyHeadBytes> head;
   head.PutU8(static_cast<uint8_t>(reply.verdict));
   head.PutU64(reply.token);
   head.PutVarint(reply.changed_bytes);
   head.PutVarint(reply.part.size());
-  if (reply.part.empty()) return std::move(reply.body.insert(0, head.bytes()));
+  if (reply.part.empty()) {
+    InsertInPieces(&reply.body, 0, head.bytes(), after_piece);
+    return std::move(reply.body);
+  }
   std::string bytes;
   bytes.reserve(head.bytes().size() + reply.part.size() + reply.body.size());
   bytes.append(head.bytes()).append(reply.part).append(reply.body);

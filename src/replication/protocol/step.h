@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "orrery/base/inlined_vector.h"
+#include "orrery/base/long_insert.h"
 #include "orrery/causality/hybrid_clock.h"
 #include "orrery/replication/request.h"
 
@@ -96,7 +97,7 @@ struct StepReply {
   bool ok() const { return verdict == Verdict::kDone || verdict == Verdict::kChanged; }
 };
 
-std::string EncodeStepReply(StepReply reply);
+std::string EncodeStepReply(StepReply reply, const AfterPiece& after_piece = nullptr);
 /// Returns nullopt, and leaves the response as it is, if the step has failed with an error for the client.
 std::optional<StepReply> TakeStepReply(Response* response);
 

@@ -210,7 +210,7 @@ void ClientConnection::Hand(const ClientCommand& command) {
   if (ended_) StopWaiting();
   if (command.request.size() >= std::max(kLentBytesMin, input_.capacity() / 4)) {
     replies_.KeepPreviews();
-    caller.args_owner = input_.GiveAway();
+    caller.shared_args = ShareStrings(parser_.GiveAwayArguments(), input_.GiveAway());
   }
   // Capture only two words, so that the callback does not allocate.
   context_.runner().Run(*entry.spec, args, caller,
@@ -219,8 +219,16 @@ void ClientConnection::Hand(const ClientCommand& command) {
 
 /// WAIT asks about the slots that the connection has written to.
 void ClientConnection::NoteWrites(const CommandEntry& entry, commands::Args args) {
+  // Unless so many keys share a slot, they are in nearly all slots. Hashing each would keep other clients
+  // waiting.
+  constexpr size_t kHashedKeysMax = 8 * size_t{kSlotCount};
+  if (args.size() > kHashedKeysMax && !commands::Dispatcher::SoleSlot(*entry.spec, args)) {
+    session_.written.All().set();
+    return;
+  }
+  SlotFinder slots;
   for (commands::CallKeyWalk walk(*entry.spec, args); walk.valid(); walk.Next()) {
-    session_.written.Add(SlotOf(args[walk.position()]));
+    session_.written.Add(slots.Of(args[walk.position()]));
   }
 }
 

@@ -80,7 +80,7 @@ void LoopCommands::Run(const commands::CommandSpec& command, std::span<const std
     waiting_calls_.Add(command, args, caller);
     return dispatcher_->Block(command, caller, args, caller.blocked, std::move(done));
   }
-  dispatcher_->Dispatch(command, caller, args, std::move(done), caller.args_owner);
+  dispatcher_->Dispatch(command, caller, args, std::move(done), caller.shared_args);
 }
 
 // The source's commands cannot be refused one by one, so they all wait.

@@ -24,7 +24,7 @@ struct Caller : commands::SessionOptions {
   uint64_t client_id = 0;
   /// Lets the connection interrupt a blocking command. Null for other commands.
   std::shared_ptr<commands::BlockedCall> blocked = {};
-  BytesOwner args_owner = {};  ///< see Dispatcher::Dispatch
+  SharedStringsPtr shared_args = {};  ///< see Dispatcher::Dispatch
 };
 
 /// Runs the commands that touch keys, which the server does not answer itself. One per loop, used on its

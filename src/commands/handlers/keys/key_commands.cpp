@@ -229,7 +229,7 @@ bool FindsObject(CommandContext& context, const KeyView& key) {
 void ObjectEncoding(CommandContext& context) {
   const StringKey key = KeyAt(context, 2);
   if (!FindsObject(context, key)) return context.reply.Null();
-  const ArgViews args = ViewsOf(context.request.args);
+  const auto args = ViewsOf(context.request.args);
   const auto limits = ParseEncodingLimits(Args(args).subspan(3));
   if (!limits) return context.reply.Error("ERR malformed limits");
   context.reply.BulkString(EncodingOf(context, key, context.arg(2), *limits));
@@ -340,6 +340,7 @@ std::span<const CommandSpec> KeyCommands() {
           .Docs("generic", "7.0.0", "O(1)", "A key's expiry, as a Unix time in seconds"),
       Command("move", 3, kWrite | kFast, MoveDatabase)
           .Keys(kFirstKey, "RW access update")
+          .MayTakeLongWith(3)
           .NamesDatabase()
           .Syntax("key db:i")
           .Docs("generic", "1.0.0", "O(1)", "Moves a key to another database"),
@@ -375,6 +376,7 @@ std::span<const CommandSpec> KeyCommands() {
           .Docs("generic", "1.0.0", "O(N) with N bytes of the value", "Renames a key"),
       Command("renamenx", 3, kWrite | kFast, RenameNx)
           .Keys(kTwoKeys, "RW access delete/OW insert")
+          .MayTakeLongWith(3)
           .Routing(RoutingPolicy::kGather)
           .Moves(MoveKind::kKey)
           .Syntax("key newkey:k1")

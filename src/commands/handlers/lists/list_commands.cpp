@@ -96,6 +96,7 @@ std::span<const CommandSpec> ListCommands() {
                 "Removes elements of the first list that has any"),
       Command("lpop", -2, kWrite | kFast, Pop<End::kHead>)
           .Keys(kFirstKey, "RW access delete")
+          .MayTakeLongWith(3)
           .Syntax("key [count:i]")
           .Docs("list", "1.0.0", kPopped, "Removes the first elements"),
       Command("lpush", -3, kWrite | kDenyOom | kFast, Push<End::kHead, Absent::kIsMade>)
@@ -108,6 +109,7 @@ std::span<const CommandSpec> ListCommands() {
           .Docs("list", "2.2.0", kPushed, "Prepends elements if the list exists"),
       Command("rpop", -2, kWrite | kFast, Pop<End::kTail>)
           .Keys(kFirstKey, "RW access delete")
+          .MayTakeLongWith(3)
           .Syntax("key [count:i]")
           .Docs("list", "1.0.0", kPopped, "Removes the last elements"),
       Command("rpoplpush", 3, kWrite | kDenyOom, RPopLPush)

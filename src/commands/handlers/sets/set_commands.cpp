@@ -170,6 +170,7 @@ std::span<const CommandSpec> SetCommands() {
                 "Moves a member to another set"),
       Command("spop", -2, kWrite | kFast, SPop)
           .Keys(kFirstKey, "RW access delete")
+          .MayTakeLongWith(3)
           .Syntax("key [count:i]")
           .Tips(kNondeterministic)
           .Docs("set", "1.0.0", "O(N) with N members returned", "Removes members chosen at random"),

@@ -146,11 +146,13 @@ std::span<const CommandSpec> ZsetCommands() {
           .Docs("sorted-set", "6.2.0", "O(N) with N members given", "The scores of members"),
       Command("zpopmax", -2, kWrite | kFast, ZPop<ZsetKey::End::kMax>)
           .Keys(kFirstKey, "RW access delete")
+          .MayTakeLongWith(3)
           .Syntax("key [count:i]")
           .Docs("sorted-set", "5.0.0", "O(M*log(N)) with N members, M of which are returned",
                 "Removes members with the highest scores"),
       Command("zpopmin", -2, kWrite | kFast, ZPop<ZsetKey::End::kMin>)
           .Keys(kFirstKey, "RW access delete")
+          .MayTakeLongWith(3)
           .Syntax("key [count:i]")
           .Docs("sorted-set", "5.0.0", "O(M*log(N)) with N members, M of which are returned",
                 "Removes members with the lowest scores"),

@@ -273,6 +273,7 @@ std::span<const CommandSpec> StreamPendingCommands() {
           .Docs("stream", "5.0.0", "O(1) for each ID", "Acknowledges pending entries"),
       Command("xautoclaim", -6, kWrite | kFast, XAutoClaim)
           .Keys(kFirstKey, "RW delete")
+          .MayTakeLongWith(8)
           .CountsLookups()
           .Syntax("key group consumer min-idle-time start [COUNT count:i] [JUSTID]")
           .Tips(kNondeterministic)
