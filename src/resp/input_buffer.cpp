@@ -12,7 +12,7 @@ constexpr size_t kSmallBytes = size_t{64} * 1024;
 
 }  // namespace
 
-std::span<char> InputBuffer::Prepare(size_t bytes_wanted) {
+std::span<char> InputBuffer::Prepare(size_t bytes_wanted, size_t bytes_guessed) {
   if (empty()) begin_ = end_ = 0;
   const size_t room = std::max(bytes_wanted, kReadBytesMin);
   // The additional kReadBytes are for the few bytes that usually follow a large argument.
@@ -28,6 +28,7 @@ std::span<char> InputBuffer::Prepare(size_t bytes_wanted) {
       Reallocate(std::max(needed, 2 * size()));
     }
   }
+  guessed_ = std::max(guessed_, bytes_guessed);
   return {bytes_.get() + end_, capacity_ - end_};
 }
 
@@ -40,7 +41,7 @@ void InputBuffer::Append(std::string_view bytes) {
 BytesOwner InputBuffer::GiveAway() {
   const std::string_view unconsumed = view();
   BytesOwner owner(bytes_.release(), Free());
-  begin_ = end_ = capacity_ = 0;
+  begin_ = end_ = capacity_ = guessed_ = 0;
   Append(unconsumed);
   return owner;
 }
@@ -48,7 +49,7 @@ BytesOwner InputBuffer::GiveAway() {
 void InputBuffer::ShrinkIfIdle(size_t bytes_wanted) {
   if (empty() && bytes_wanted == 0) {
     bytes_.reset();
-    begin_ = end_ = capacity_ = 0;
+    begin_ = end_ = capacity_ = guessed_ = 0;
     return;
   }
   const size_t needed = size() + bytes_wanted + kReadBytes;
@@ -81,6 +82,7 @@ void InputBuffer::Reallocate(size_t capacity) {
   begin_ = 0;
   end_ = used;
   capacity_ = capacity;
+  guessed_ = 0;
 }
 
 }  // namespace orrery::resp

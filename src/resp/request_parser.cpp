@@ -33,7 +33,7 @@ const char* QuickCount(const char* p, const char* end, int64_t* count) {
 }  // namespace
 
 RequestParser::Outcome RequestParser::Next(InputBuffer* input, Command* command) {
-  bytes_wanted_ = 0;
+  bytes_needed_ = bytes_guessed_ = 0;
   while (true) {
     if (phase_ == Phase::kBroken) return failure_;
     if (phase_ == Phase::kStart) {
@@ -82,7 +82,7 @@ void RequestParser::FollowBuffer(const char* start) {
     arg = {start + (reinterpret_cast<uintptr_t>(arg.data()) - old_start), arg.size()};
 }
 
-/// The buffer and the table grow by copying, and other clients wait for that. So both get their final size
+/// The buffer and the table grow by copying, and other clients wait for that. So both get room for the rest
 /// early, but only after the client has sent a part of what it announced.
 void RequestParser::ExpectTheRest(size_t received_bytes) {
   constexpr size_t kSampleBytesMin = size_t{1} << 20, kSampleBytesMax = size_t{64} << 20;
@@ -96,8 +96,7 @@ void RequestParser::ExpectTheRest(size_t received_bytes) {
     expected_bytes_ = std::min(at_ + rest + rest / 2, limits_->request_bytes_max);
     args_.reserve(std::min(announced, limits_->request_bytes_max / TableBytes(1)));
   }
-  if (expected_bytes_ > received_bytes)
-    bytes_wanted_ = std::max(bytes_wanted_, expected_bytes_ - received_bytes);
+  bytes_guessed_ = expected_bytes_ - std::min(expected_bytes_, received_bytes + bytes_needed_);
 }
 
 /// Takes a short multibulk request that is complete and within all limits, in one pass. Returns false for any
@@ -177,7 +176,7 @@ RequestParser::Step RequestParser::ParseArguments(std::string_view in) {
     }
     const size_t end = at_ + bulk_bytes_ + 2;
     if (in.size() < end) {
-      bytes_wanted_ = end - in.size();
+      bytes_needed_ = end - in.size();
       return Step::kIncomplete;
     }
     args_.emplace_back(in.data() + at_, bulk_bytes_);

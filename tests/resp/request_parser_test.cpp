@@ -177,7 +177,8 @@ TEST(RequestParserTest, CopiesOnlyTheStartOfARequestWithManyArguments) {
   size_t bytes_at_last_growth = 0;
   for (std::string_view rest = request; parser.Next(&input, &command) != RequestParser::Outcome::kCommand;) {
     const size_t capacity = input.capacity();
-    const auto room = input.Prepare(parser.bytes_wanted());
+    const auto room = input.Prepare(parser.bytes_wanted(), parser.bytes_guessed());
+    ASSERT_LE(input.memory_bytes(), 2 * input.size() + 2 * InputBuffer::kReadBytes);
     if (input.capacity() != capacity) bytes_at_last_growth = input.size();
     ASSERT_LE(input.capacity(), 32 * input.size() + 2 * InputBuffer::kReadBytes);
     const size_t n = rest.copy(room.data(), std::min<size_t>(room.size(), 65536));

@@ -35,9 +35,14 @@ class LargeEntriesTest : public testing::Test {
   void Put(const std::string& key, const std::string& value) {
     ASSERT_TRUE(db().Put({}, rows(), key, value).ok());
   }
-  Rows Walk(SlotId slot) {
+  void DeleteRange(const std::string& first, const std::string& end) {
+    instance_->BeginRangeDeletion();
+    ASSERT_TRUE(db().DeleteRange({}, rows(), first, end).ok());
+    instance_->EndRangeDeletion();
+  }
+  Rows Walk(SlotId slot, std::string_view start_of_keys = "") {
     Rows found;
-    const std::string prefix = WithSlot(slot, "");
+    const std::string prefix = WithSlot(slot, start_of_keys);
     RocksCursor cursor(instance_, Table::kRows, prefix, prefix, nullptr, nullptr, nullptr);
     for (; cursor.Valid(); cursor.Next()) found.emplace(cursor.key(), cursor.value());
     EXPECT_TRUE(cursor.status().ok());
@@ -62,12 +67,18 @@ class LargeEntriesTest : public testing::Test {
 TEST_F(LargeEntriesTest, OnlyItsOwnReadersReadALargeEntry) {
   constexpr size_t kLargeBytes = size_t{4} << 20;
   const std::string neighbour = WithSlot(1000, "a small neighbour");
+  Put(WithSlot(50, "a deleted row"), "v");
+  ASSERT_TRUE(instance_->Flush().ok());
+  DeleteRange(WithSlot(50, ""), WithSlot(51, ""));
   Put(WithSlot(3, "a small row far off"), "v");
+  Put(WithSlot(500, "the first large row"), RandomBytes(kLargeBytes));
   Put(neighbour, "v");
-  Put(WithSlot(1000, "the large row"), RandomBytes(kLargeBytes));
+  Put(WithSlot(1000, "the second large row"), RandomBytes(kLargeBytes));
   ASSERT_TRUE(instance_->Flush().ok());
   TakeBytesRead();
   for (SlotId slot = 0; slot < 100; ++slot) EXPECT_EQ(Walk(slot).size(), slot == 3 ? 1U : 0U);
+  // Hints need this, because their keys do not begin with a slot.
+  EXPECT_TRUE(Walk(1000, "m").empty());
   std::string value;
   EXPECT_TRUE(db().Get({}, rows(), neighbour, &value).ok());
   EXPECT_LT(TakeBytesRead(), kLargeBytes / 16);
@@ -80,8 +91,9 @@ TEST_F(LargeEntriesTest, WalksAgreeWithAModel) {
   constexpr SlotId kSlots = 24;
   ASSERT_TRUE(db().SetOptions(rows(), {{"target_file_size_base", "100000"}}).ok());
   const auto any_key = [&] {
-    return WithSlot(static_cast<SlotId>(random_() % kSlots),
-                    "a row with the number " + std::to_string(random_() % 2));
+    constexpr std::string_view kNames[] = {
+        "", {"\0", 1}, "a row with a long name", "a row with a long name, too"};
+    return WithSlot(static_cast<SlotId>(random_() % kSlots), kNames[random_() % std::size(kNames)]);
   };
   Rows model;
   for (int round = 0; round < 60; ++round) {
@@ -91,9 +103,7 @@ TEST_F(LargeEntriesTest, WalksAgreeWithAModel) {
     }
     const auto [first, last] = std::minmax({any_key(), any_key()});
     if (round % 7 == 6 && first != last) {
-      instance_->BeginRangeDeletion();
-      ASSERT_TRUE(db().DeleteRange({}, rows(), first, last).ok());
-      instance_->EndRangeDeletion();
+      DeleteRange(first, last);
       model.erase(model.lower_bound(first), model.lower_bound(last));
     } else {
       ASSERT_TRUE(db().Delete({}, rows(), first).ok());

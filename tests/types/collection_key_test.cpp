@@ -297,6 +297,24 @@ TEST_F(CollectionKeyTest, LookupsKeepNoRows) {
   });
 }
 
+TEST_F(CollectionKeyTest, SampleWithRepeatsIsMixedAndEndsAtARefusal) {
+  for (const char* field : {"f", "g", "h"}) Put(a_, field, "v");
+  a_.Run([](Transaction& transaction) {
+    Chance chance(transaction);
+    const std::vector<std::string> sample = Hash(transaction).Sample(9000, &chance);
+    std::map<std::string, int> pairs;
+    for (size_t i = 1; i < sample.size(); ++i) ++pairs[sample[i - 1] + sample[i]];
+    EXPECT_EQ(pairs.size(), 9U);
+    for (const auto& [pair, count] : pairs) EXPECT_NEAR(count, 1000, 250) << pair;
+    for (const size_t allowed : {2, 50}) {
+      size_t offered = 0;
+      const auto may_take = [&](std::string_view) { return ++offered <= allowed; };
+      EXPECT_EQ(Hash(transaction).Sample(9000, &chance, may_take).size(), allowed);
+      EXPECT_EQ(offered, allowed + 1);
+    }
+  });
+}
+
 // The transaction remembers the last row that it has looked up.
 TEST_F(CollectionKeyTest, LookupSeesLaterChangesOfItsRow) {
   for (const bool is_staged : {false, true}) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdlib>
 #include <memory>
@@ -31,8 +32,9 @@ class InputBuffer {
   /// How much one read can receive when no large argument is expected.
   static constexpr size_t kReadBytes = size_t{16} * 1024;
 
-  /// Room for the next read: at least bytes_wanted, and never less than a few KB.
-  std::span<char> Prepare(size_t bytes_wanted = 0);
+  /// Room for the next read: at least bytes_wanted, and never less than a few KB. bytes_guessed: how many of
+  /// these may never come.
+  std::span<char> Prepare(size_t bytes_wanted = 0, size_t bytes_guessed = 0);
   /// Adds the first n bytes of the prepared room, which the caller has filled.
   void Commit(size_t n) {
     ORRERY_CHECK(n <= capacity_ - end_);
@@ -59,6 +61,8 @@ class InputBuffer {
   /// parser's bytes_wanted.
   void ShrinkIfIdle(size_t bytes_wanted = 0);
   size_t capacity() const { return capacity_; }
+  /// The capacity without the room for a guess, which takes no memory until it is filled.
+  size_t memory_bytes() const { return std::max(capacity_ - guessed_, end_); }
 
  private:
   struct Free {
@@ -73,6 +77,7 @@ class InputBuffer {
   size_t begin_ = 0;
   size_t end_ = 0;
   size_t capacity_ = 0;
+  size_t guessed_ = 0;  ///< of the capacity
 };
 
 }  // namespace orrery::resp

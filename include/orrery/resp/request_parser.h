@@ -65,7 +65,9 @@ class RequestParser {
 
   /// After kIncomplete: the request needs at least this many more bytes. For a request with many arguments,
   /// it is a generous estimate of the rest. For InputBuffer::Prepare.
-  size_t bytes_wanted() const { return bytes_wanted_; }
+  size_t bytes_wanted() const { return bytes_needed_ + bytes_guessed_; }
+  /// The part of bytes_wanted that is only estimated.
+  size_t bytes_guessed() const { return bytes_guessed_; }
   /// After kError: the error text of Redis 7.0, without "ERR". After kTooLarge: a text for the log.
   const std::string& error() const { return error_; }
   /// The memory of the parser itself, without the input buffer.
@@ -103,7 +105,8 @@ class RequestParser {
   size_t scanned_ = 0;  ///< there is no line end between at_ and this
   int64_t arguments_left_ = 0;
   size_t bulk_bytes_ = 0;
-  size_t bytes_wanted_ = 0;
+  size_t bytes_needed_ = 0;
+  size_t bytes_guessed_ = 0;
   size_t expected_bytes_ = 0;  ///< of the whole request; 0 without an estimate
   uintptr_t start_ = 0;        ///< where the request was when `args_` last changed
   std::vector<std::string_view> args_;

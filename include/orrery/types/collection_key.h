@@ -99,6 +99,7 @@ class CollectionKey : public KeyView {
   std::string ElementAfter(uint64_t order, uint64_t steps) const;
   std::string SampleOne(Chance* chance) const;
   bool SamplesAll(uint64_t n) const;
+  void ShuffleFirst(uint64_t n, Chance* chance, std::vector<std::string>* elements) const;
   bool Shows() const { return type() == own_type_; }
   void PrepareKey();
   /// Prepares to write an element. Returns whether it already exists.

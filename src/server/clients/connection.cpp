@@ -125,7 +125,7 @@ size_t ClientConnection::output_bytes() const {
 }
 
 size_t ClientConnection::memory_bytes() const {
-  return sizeof(*this) + input_.capacity() + parser_.memory_bytes() + output_bytes() +
+  return sizeof(*this) + input_.memory_bytes() + parser_.memory_bytes() + output_bytes() +
          window_.request_bytes() + session_.multi.memory_bytes() + session_.subscriptions.memory_bytes +
          replies_.capacity() * sizeof(ReplyQueue::Place);
 }

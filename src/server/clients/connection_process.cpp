@@ -25,7 +25,7 @@ bool IsForeignProtocol(std::string_view command) {
 
 std::span<char> ClientConnection::PrepareRead(size_t) {
   replies_.KeepPreviews();
-  return input_.Prepare(parser_.bytes_wanted());
+  return input_.Prepare(parser_.bytes_wanted(), parser_.bytes_guessed());
 }
 
 void ClientConnection::OnRead(size_t n) {
@@ -208,7 +208,7 @@ void ClientConnection::Hand(const ClientCommand& command) {
     blocked_command_.Assign(args);
   }
   if (ended_) StopWaiting();
-  if (command.request.size() >= std::max(kLentBytesMin, input_.capacity() / 4)) {
+  if (command.request.size() >= std::max(kLentBytesMin, input_.memory_bytes() / 4)) {
     replies_.KeepPreviews();
     caller.shared_args = ShareStrings(parser_.GiveAwayArguments(), input_.GiveAway());
   }
@@ -219,16 +219,16 @@ void ClientConnection::Hand(const ClientCommand& command) {
 
 /// WAIT asks about the slots that the connection has written to.
 void ClientConnection::NoteWrites(const CommandEntry& entry, commands::Args args) {
-  // Unless so many keys share a slot, they are in nearly all slots. Hashing each would keep other clients
-  // waiting.
-  constexpr size_t kHashedKeysMax = 8 * size_t{kSlotCount};
-  if (args.size() > kHashedKeysMax && !commands::Dispatcher::SoleSlot(*entry.spec, args)) {
-    session_.written.All().set();
-    return;
-  }
+  constexpr size_t kKeysPerCheck = 4 * size_t{kSlotCount};
   SlotFinder slots;
+  size_t keys = 0;
   for (commands::CallKeyWalk walk(*entry.spec, args); walk.valid(); walk.Next()) {
     session_.written.Add(slots.Of(args[walk.position()]));
+    // Other clients wait while we hash a million keys. The rest would only fill the last few slots.
+    if (++keys % kKeysPerCheck == 0 && session_.written.All().count() > kSlotCount - kSlotCount / 16) {
+      session_.written.All().set();
+      return;
+    }
   }
 }
 

@@ -2,26 +2,43 @@
 
 #include <rocksdb/table.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
-#include "orrery/base/slot.h"
+#include "storage/rocks/rocks_status.h"
 
 namespace orrery::storage {
 namespace {
 
 constexpr size_t kLargeEntryBytes = size_t{32} << 10;
-// The value has one bit for each slot.
-constexpr char kSlotsProperty[] = "orrery.slots";
-constexpr size_t kSlotsBytes = kSlotCount / 8;
+// The gaps in order. Each is two bounds: the starts of the keys around it, filled up with zeros.
+constexpr char kGapsProperty[] = "orrery.gaps";
+constexpr size_t kBoundBytes = 16;
+constexpr size_t kGapBytes = 2 * kBoundBytes;
 
 bool IsLarge(const rocksdb::Slice& key, const rocksdb::Slice& value) {
   return key.size() + value.size() >= kLargeEntryBytes;
 }
 
-// Keys that do not begin with a slot count for some slot, too. REQUIRES: two bytes.
-size_t SlotAt(const char* key) {
-  return (size_t{static_cast<uint8_t>(key[0])} << 8 | static_cast<uint8_t>(key[1])) % kSlotCount;
+void SetBound(const rocksdb::Slice& key, std::string* bound) {
+  bound->assign(ToView(key).substr(0, kBoundBytes));
+  bound->resize(kBoundBytes);
+}
+
+bool IsInAGap(std::string_view prefix, std::string_view gaps) {
+  prefix = prefix.substr(0, kBoundBytes);
+  const auto bound = [&](size_t gap, size_t side) {
+    return gaps.substr(gap * kGapBytes + side * kBoundBytes, prefix.size());
+  };
+  // Finds the first gap that ends after all keys with the prefix.
+  const size_t count = gaps.size() / kGapBytes;
+  size_t first = 0;
+  for (size_t end = count; first < end;) {
+    const size_t middle = first + (end - first) / 2;
+    bound(middle, 1) > prefix ? end = middle : first = middle + 1;
+  }
+  return first < count && bound(first, 0) < prefix;
 }
 
 class BlockPerLargeEntry final : public rocksdb::FlushBlockPolicy {
@@ -51,35 +68,34 @@ class BlockPerLargeEntryFactory final : public rocksdb::FlushBlockPolicyFactory 
   rocksdb::FlushBlockBySizePolicyFactory by_size_;
 };
 
-class SlotsOfLargeFile final : public rocksdb::TablePropertiesCollector {
+class GapCollector final : public rocksdb::TablePropertiesCollector {
  public:
-  const char* Name() const override { return "orrery.SlotsOfLargeFile"; }
-  rocksdb::Status AddUserKey(const rocksdb::Slice& key, const rocksdb::Slice& value,
-                             rocksdb::EntryType /*type*/, rocksdb::SequenceNumber /*sequence*/,
-                             uint64_t /*file_size*/) override {
-    has_large_entry_ = has_large_entry_ || IsLarge(key, value);
-    if (key.size() >= sizeof(SlotId)) {
-      const size_t slot = SlotAt(key.data());
-      slots_[slot / 8] = static_cast<char>(slots_[slot / 8] | 1 << slot % 8);
-    }
+  const char* Name() const override { return "orrery.GapCollector"; }
+  rocksdb::Status AddUserKey(const rocksdb::Slice& key, const rocksdb::Slice& value, rocksdb::EntryType type,
+                             rocksdb::SequenceNumber /*sequence*/, uint64_t /*file_size*/) override {
+    if (type == rocksdb::kEntryRangeDeletion) return rocksdb::Status::OK();  // these come out of order
+    previous_.swap(current_);
+    SetBound(key, &current_);
+    if (IsLarge(key, value) && previous_ != current_) gaps_.append(previous_).append(current_);
     return rocksdb::Status::OK();
   }
   rocksdb::Status Finish(rocksdb::UserCollectedProperties* properties) override {
-    if (has_large_entry_) (*properties)[kSlotsProperty] = slots_;
+    if (!gaps_.empty()) (*properties)[kGapsProperty] = gaps_;
     return rocksdb::Status::OK();
   }
   rocksdb::UserCollectedProperties GetReadableProperties() const override { return {}; }
 
  private:
-  std::string slots_ = std::string(kSlotsBytes, '\0');
-  bool has_large_entry_ = false;
+  std::string previous_;
+  std::string current_ = std::string(kBoundBytes, '\0');
+  std::string gaps_;
 };
 
-class SlotsOfLargeFileFactory final : public rocksdb::TablePropertiesCollectorFactory {
+class GapCollectorFactory final : public rocksdb::TablePropertiesCollectorFactory {
  public:
-  const char* Name() const override { return "orrery.SlotsOfLargeFiles"; }
+  const char* Name() const override { return "orrery.GapsBeforeLargeEntries"; }
   rocksdb::TablePropertiesCollector* CreateTablePropertiesCollector(Context /*context*/) override {
-    return new SlotsOfLargeFile();
+    return new GapCollector();
   }
 };
 
@@ -89,17 +105,14 @@ std::shared_ptr<rocksdb::FlushBlockPolicyFactory> NewBlockPerLargeEntry() {
   return std::make_shared<BlockPerLargeEntryFactory>();
 }
 
-std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> NewSlotsOfLargeFiles() {
-  return std::make_shared<SlotsOfLargeFileFactory>();
+std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> NewGapsBeforeLargeEntries() {
+  return std::make_shared<GapCollectorFactory>();
 }
 
-std::function<bool(const rocksdb::TableProperties&)> FilterOfLargeFiles(std::string_view prefix) {
-  if (prefix.size() < sizeof(SlotId)) return nullptr;
-  return [slot = SlotAt(prefix.data())](const rocksdb::TableProperties& file) {
-    const auto slots = file.user_collected_properties.find(kSlotsProperty);
-    if (slots == file.user_collected_properties.end() || slots->second.size() != kSlotsBytes) return true;
-    // A range deletion may begin in an earlier slot.
-    return file.num_range_deletions > 0 || (slots->second[slot / 8] >> slot % 8 & 1) != 0;
+std::function<bool(const rocksdb::TableProperties&)> FilterByGaps(std::string_view prefix) {
+  return [prefix](const rocksdb::TableProperties& file) {
+    const auto gaps = file.user_collected_properties.find(kGapsProperty);
+    return gaps == file.user_collected_properties.end() || !IsInAGap(prefix, gaps->second);
   };
 }
 

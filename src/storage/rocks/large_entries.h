@@ -15,12 +15,13 @@ namespace orrery::storage {
 /// Gives each large entry a block of its own.
 std::shared_ptr<rocksdb::FlushBlockPolicyFactory> NewBlockPerLargeEntry();
 
-/// A file with a large entry notes which slots it has.
-std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> NewSlotsOfLargeFiles();
+/// Makes a file note the *gap* before each large entry: the keys between that entry and the one before it.
+std::shared_ptr<rocksdb::TablePropertiesCollectorFactory> NewGapsBeforeLargeEntries();
 
-/// For ReadOptions::table_filter: skips such a file if it lacks the prefix's slot. A seek reads the block of
-/// the next key, however far off that is. So the walks of thousands of slots could all read the same large
-/// entry.
-std::function<bool(const rocksdb::TableProperties&)> FilterOfLargeFiles(std::string_view prefix);
+/// For ReadOptions::table_filter: skips a file if all keys with the prefix are in such a gap. A seek reads
+/// the block of the next key, however far off that is. So the walks of thousands of slots could all read the
+/// same large entry. RocksDB still applies the range deletions of a skipped file. The prefix must outlive the
+/// result.
+std::function<bool(const rocksdb::TableProperties&)> FilterByGaps(std::string_view prefix);
 
 }  // namespace orrery::storage

@@ -58,7 +58,7 @@ void RocksCursor::Open(uint64_t skips_max) {
   options.snapshot = snapshot_;
   options.max_skippable_internal_keys = skips_max;
   if (!end_.empty()) options.iterate_upper_bound = &end_slice_;
-  options.table_filter = FilterOfLargeFiles(prefix_);
+  options.table_filter = FilterByGaps(prefix_);
   const bool is_wide = prefix_.size() < kFilterPrefixBytes;
   options.total_order_seek = is_wide || !HasPrefixFilter(table_);
   // A walk over a whole slot or table must not push frequently used blocks out of the cache.

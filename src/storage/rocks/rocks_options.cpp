@@ -198,7 +198,7 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(const RocksOptions& options, Tabl
   family.table_factory.reset(rocksdb::NewBlockBasedTableFactory(MakeBlockOptions(block_cache)));
   family.level_compaction_dynamic_level_bytes = true;
   family.max_write_buffer_number = 4;
-  family.table_properties_collector_factories.push_back(NewSlotsOfLargeFiles());
+  family.table_properties_collector_factories.push_back(NewGapsBeforeLargeEntries());
 
   if (HasPrefixFilter(table)) {
     family.prefix_extractor.reset(rocksdb::NewFixedPrefixTransform(kFilterPrefixBytes));

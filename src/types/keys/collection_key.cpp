@@ -104,16 +104,38 @@ bool CollectionKey::SamplesAll(uint64_t n) const {
 std::vector<std::string> CollectionKey::Sample(uint64_t n, Chance* chance, const MayTake& may_take) const {
   std::vector<std::string> sample;
   if (empty()) return sample;
-  // The elements may be large, so all of them must not take much more memory than the sample.
-  const bool walk_all = SamplesAll(n) && (Count() <= kSampleAllMax || n >= Count() / 4);
-  const std::vector<std::string> all = walk_all ? AllElements() : std::vector<std::string>();
   sample.reserve(n);
-  for (; sample.size() < n && transaction().status().ok(); transaction().MayTakeBreak()) {
-    std::string element = walk_all ? all[chance->Below(all.size())] : SampleOne(chance);
-    if (may_take && !may_take(element)) break;
-    sample.push_back(std::move(element));
+  const auto take = [&](std::string_view element) {
+    if (!transaction().status().ok() || (may_take && !may_take(element))) return false;
+    sample.emplace_back(element);
+    return true;
+  };
+  if (!SamplesAll(n)) {
+    while (sample.size() < n && take(SampleOne(chance))) transaction().MayTakeBreak();
+    return sample;
   }
+  // The elements may be large, so the walk keeps only those that were drawn. Their repeats follow.
+  std::vector<uint32_t> draws(Count());
+  for (uint64_t i = 0; i < n; ++i, transaction().MayTakeBreak()) ++draws[chance->Below(draws.size())];
+  auto next = draws.begin();
+  VisitShown({}, [&](std::string_view element, const auto&) {
+    return (*next == 0 || take(element)) && ++next != draws.end();
+  });
+  if (next != draws.end()) return sample;
+  std::erase(draws, 0);
+  for (size_t i = 0; i < draws.size(); ++i) {
+    for (; --draws[i] > 0; transaction().MayTakeBreak()) {
+      if (!take(sample[i])) return sample;
+    }
+  }
+  ShuffleFirst(n, chance, &sample);
   return sample;
+}
+
+// Moves n elements that are chosen at random to the front.
+void CollectionKey::ShuffleFirst(uint64_t n, Chance* chance, std::vector<std::string>* elements) const {
+  for (size_t i = 0; i < n; ++i, transaction().MayTakeBreak())
+    std::swap((*elements)[i], (*elements)[i + chance->Below(elements->size() - i)]);
 }
 
 std::vector<std::string> CollectionKey::SampleDistinct(uint64_t n, Chance* chance) const {
@@ -122,8 +144,7 @@ std::vector<std::string> CollectionKey::SampleDistinct(uint64_t n, Chance* chanc
   if (SamplesAll(n)) {
     std::vector<std::string> all = AllElements();
     if (!transaction().status().ok()) return {};
-    for (size_t i = 0; i < n; ++i, transaction().MayTakeBreak())
-      std::swap(all[i], all[i + chance->Below(all.size() - i)]);
+    ShuffleFirst(n, chance, &all);
     all.resize(n);
     return all;
   }
