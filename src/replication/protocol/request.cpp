@@ -54,7 +54,9 @@ void DecodeArguments(Decoder* in, const BytesOwner& owner, Arguments* args) {
   std::vector<std::string_view> many(count > kFewWords || owner != nullptr ? count : 0);
   const std::span<std::string_view> words = many.empty() ? std::span(few).first(count) : std::span(many);
   for (std::string_view& word : words) word = in->GetBytes();
-  args->Assign(words, owner != nullptr ? ShareStrings(std::move(many), owner) : nullptr);
+  if (owner == nullptr) return args->Assign(words);
+  const SharedStringsPtr shared = ShareStrings(std::move(many), owner);
+  args->Assign(shared->strings, shared);
 }
 
 void EncodeTracker(const messaging::Tracker& tracker, Encoder* out) {
