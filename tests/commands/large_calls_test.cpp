@@ -76,7 +76,7 @@ TEST(LargeCallsTest, DoWhatTheirElementsDoOneByOne) {
   }
 }
 
-// The members of so many sets are folded several times on the way.
+// The union has no room for 200,000 members, so it folds them several times on the way.
 TEST(LargeCallsTest, UnionsOfRepeatedKeysCountEachOfThem) {
   CommandHarness harness;
   std::string add = "ZADD {t}z", keys;

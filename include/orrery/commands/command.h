@@ -239,7 +239,7 @@ struct CommandSpec {
   bool counts_lookups = false;
   /// Whether a call counts as a use of its keys, for eviction. If not, the handler may still note one.
   bool uses_keys = true;
-  /// For a kFast command: a call with at least so many arguments may touch any number of rows. 0: none does.
+  /// For a kFast command: the number of arguments from which a call may touch any number of rows. 0: never.
   uint8_t long_call_argc = 0;
   TraitsOfCall traits_of_call = nullptr;     ///< set if the traits depend on the arguments
   LevelOfCall level_of_call = nullptr;       ///< set if earlier releases do not know all options

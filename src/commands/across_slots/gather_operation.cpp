@@ -44,7 +44,8 @@ void GatherOperation::Start(const CommandSpec& spec, Args args, const std::vecto
   fetched_.reserve(missing_);
   for (const SlotPart& part : parts) {
     if (part.slot == home) continue;
-    replication::Request request = NewRequest(source_slot_ = part.slot);
+    source_slot_ = part.slot;
+    replication::Request request = NewRequest(part.slot);
     if (spec.moves == MoveKind::kListEnd || spec.moves == MoveKind::kListTail) {
       BuildFetchEnd(TakesTail(spec.moves, args), args[1], &request);
       request.place = place;
