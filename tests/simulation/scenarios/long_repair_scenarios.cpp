@@ -80,7 +80,7 @@ TEST_F(LongRepairScenario, LaterCommandDoesNotGoToAHomeThatHasReturned) {
   Send(damaged_, 'm', "SADD", {"first"});
   RunUntil([&] { return context.stats.handed_over == 1; });
   cut_link(false);
-  RunUntil([&] { return context.InReach(second_id); });
+  RunUntil([&] { return ShardOf(damaged_).catch_up().Ahead(slot()) == second_id; });
   Send(damaged_, 'm', "SADD", {"second"});
   RunFor(20'000);
   ASSERT_TRUE(ShardOf(damaged_).catch_up().Merging(slot()));

@@ -335,7 +335,7 @@ TEST_F(LongWorkScenario, LateSlicesDoNotBringBackWhatAMergeHasRemoved) {
 TEST_F(LongWorkScenario, NoLimitEndsALongCommandOrThoseBehindIt) {
   EXPECT_EQ(Do(home(0), 'm', "SADD", {"0"}), ":1\r\n");
   const uint64_t begun_us = cluster().scheduler().now_us();
-  const Call* slow = Send(home(1), WithMembers("SMISMEMBER", set_, 8000));
+  const Call* slow = Send(home(1), WithMembers("SMISMEMBER", set_, 16000));
   const Call* behind = Send(home(1), 'm', "SADD", {"1"});
   // Turns take almost no time here, so the coordinator gets only a sliver of it.
   while (!slow->reply && !slow->given_up && cluster().failure().empty()) {
@@ -344,7 +344,7 @@ TEST_F(LongWorkScenario, NoLimitEndsALongCommandOrThoseBehindIt) {
     cluster().ResumeNode(home(0));
     RunFor(100);
   }
-  EXPECT_TRUE(Await(slow).starts_with("*8000\r\n:1\r\n:0\r\n"));
+  EXPECT_TRUE(Await(slow).starts_with("*16000\r\n:1\r\n:0\r\n"));
   EXPECT_EQ(Await(behind), ":1\r\n");
   EXPECT_GT(cluster().scheduler().now_us() - begun_us, 2 * cluster().options().shard.request_timeout_us);
   Settle();
