@@ -78,7 +78,7 @@ std::string EncodeEvent(const Event& event) {
 }
 
 // Reserves what the changes may need, because growing would copy them without a pause.
-std::string EncodeLargeEvent(const Event& event, const std::function<void(size_t bytes)>& after_step) {
+std::string EncodeLargeEvent(const Event& event, const AfterPiece& after_step) {
   std::string bytes;
   Encoder out(&bytes);
   EncodeHead(event, &out);

@@ -1,10 +1,7 @@
 #include "storage/staged_changes.h"
 
-#include <algorithm>
 #include <utility>
 
-#include "orrery/base/marks.h"
-#include "orrery/storage/checked_cursor.h"
 #include "orrery/storage/range_removal.h"
 #include "orrery/storage/row_key.h"
 #include "storage/rows/failed_reads.h"
@@ -15,8 +12,7 @@ namespace {
 // A pending batch on top of another store. It is never committed.
 class OverlayStore final : public BufferedRowStore {
  public:
-  OverlayStore(const RowStore& base, const RowObserver* observer, SlotId slot)
-      : base_(base), observer_(observer), slot_(slot) {}
+  explicit OverlayStore(const RowStore& base) : base_(base) {}
   void SyncSoon(std::function<void(Status)> done) override { done(NeverCommitted()); }
 
  private:
@@ -28,8 +24,7 @@ class OverlayStore final : public BufferedRowStore {
   }
   std::unique_ptr<Cursor> ScanCommitted(Table table, std::string_view prefix,
                                         std::string_view start) const override {
-    return table == Table::kRows ? ScanRows(base_, observer_, slot_, prefix, start)
-                                 : base_.Scan(table, prefix, start);
+    return base_.Scan(table, prefix, start);
   }
   std::unique_ptr<Snapshot> SnapshotCommitted() const override {
     return std::make_unique<FailedSnapshot>(NeverCommitted());
@@ -37,36 +32,22 @@ class OverlayStore final : public BufferedRowStore {
   Status Write(const PendingBatch& /*batch*/, Durability /*durability*/) override { return NeverCommitted(); }
 
   const RowStore& base_;
-  const RowObserver* const observer_;
-  const SlotId slot_;
 };
-
-// Makes *both remove what either scope does. REQUIRES: they have the same prefix and clock.
-void Join(const causality::ScopeRemoval& later, causality::ScopeRemoval* both) {
-  if (!both->end.empty()) both->end = later.end.empty() ? later.end : std::max(both->end, later.end);
-  std::erase_if(both->spared, [&](const std::string& row) {
-    return !std::ranges::binary_search(later.spared, row) &&
-           !ORRERY_MUTATION("second-trim-spares-the-same-rows");
-  });
-  both->rows = both->end.empty() ? 0 : both->rows + later.rows;
-}
 
 }  // namespace
 
 StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotId slot,
                              const causality::Dot& dot)
-    : view_(std::make_unique<OverlayStore>(store, observer, slot)),
-      observer_(*observer),
-      slot_(slot),
-      dot_(dot) {}
+    : view_(std::make_unique<OverlayStore>(store)), observer_(*observer), slot_(slot), dot_(dot) {}
 
 size_t StagedChanges::BytesOf(std::string_view row_key, const causality::Row& row) {
   constexpr size_t kBytesPerChange = 128;
   return kBytesPerChange + row_key.size() + row.PayloadBytes();
 }
 
-Status StagedChanges::RemoveScope(causality::ScopeRemoval scope) {
-  if (Status s = scope.end.empty() ? RemoveWithoutEnd(scope) : RemoveUpToEnd(scope); !s.ok()) return s;
+Status StagedChanges::RemoveScope(causality::ScopeRemoval scope, const std::function<void()>& pause) {
+  if (Status s = scope.end.empty() ? RemoveWithoutEnd(scope, pause) : RemoveUpToEnd(scope, pause); !s.ok())
+    return s;
   auto change = changes_.lower_bound(scope.prefix);
   while (change != changes_.end() && scope.Spans(change->first)) {
     if (!scope.Contains(change->first)) {
@@ -78,12 +59,14 @@ Status StagedChanges::RemoveScope(causality::ScopeRemoval scope) {
   }
   bytes_ += BytesOf(scope.prefix, {});
   for (const std::string& row : scope.spared) bytes_ += row.size();
-  if (const auto [entry, is_first] = scopes_.try_emplace(scope.prefix, scope); !is_first)
-    Join(scope, &entry->second);
+  scopes_.Add(std::move(scope));
   return Status::Ok();
 }
 
-Status StagedChanges::RemoveWithoutEnd(const causality::ScopeRemoval& scope) {
+Status StagedChanges::RemoveWithoutEnd(const causality::ScopeRemoval& scope,
+                                       const std::function<void()>& pause) {
+  if (const auto parts = SplitRowKey(scope.prefix); parts && !parts->element.empty())
+    return RemoveOneByOne(scope.prefix, pause);
   observer_.BeginEvent();
   Status status = RemoveAllButSpared(
       slot_, scope, *view_, [&] { return RemoveAllUnder(scope.prefix); },
@@ -92,9 +75,9 @@ Status StagedChanges::RemoveWithoutEnd(const causality::ScopeRemoval& scope) {
   return status;
 }
 
-// Commands read only kRows and kIndex, so the view's key counts and digests need not be exact.
+// Commands read only kRows and kIndex, so the view's key counts need not be exact.
 Status StagedChanges::RemoveAllUnder(std::string_view prefix) {
-  if (const auto one_type = SplitRowKey(prefix); one_type && one_type->element.empty()) {
+  if (const auto one_type = SplitRowKey(prefix)) {
     const auto removed = observer_.OnElementsRemoved(slot_, one_type->key_prefix, one_type->tag, view_.get());
     if (!removed.ok()) return removed.status();
   }
@@ -103,25 +86,56 @@ Status StagedChanges::RemoveAllUnder(std::string_view prefix) {
   return Status::Ok();
 }
 
-Status StagedChanges::RemoveUpToEnd(causality::ScopeRemoval scope) {
+// For the chunks of one sibling. The summary has no totals for them.
+Status StagedChanges::RemoveOneByOne(std::string_view prefix, const std::function<void()>& pause) {
+  constexpr size_t kRowsAtOnce = 32;
+  const std::string stored_prefix = WithSlot(slot_, prefix);
+  std::string key;
+  for (size_t rows = 1; true; ++rows) {
+    if (rows % kRowsAtOnce == 0) pause();
+    StoredRow before;
+    auto cursor = view_->Scan(Table::kRows, stored_prefix, key);
+    if (!cursor->Valid()) return cursor->status();
+    const std::string_view row_key = std::string_view(key = cursor->key()).substr(kSlotPrefixBytes);
+    if (Status s = DecodeStoredRow(row_key, cursor->value(), &before); !s.ok()) return s;
+    cursor.reset();
+    if (Status s = WriteRow(row_key, before, {}); !s.ok()) return s;
+  }
+}
+
+Status StagedChanges::RemoveUpToEnd(causality::ScopeRemoval scope, const std::function<void()>& pause) {
+  constexpr size_t kRowsAtOnce = 1024;
   scope.covered.Raise(dot_);  // the cells of earlier commands go, too
   const auto observe = [this](std::string_view row_key, const StoredRow& before,
                               const causality::Row& after) {
-    return observer_.OnRowChange({slot_, row_key, before.row, after}, view_.get());
+    return observer_.OnRowChange({slot_, row_key, before.row, after, -before.hash}, view_.get());
   };
-  observer_.BeginEvent();
-  Status status = RemoveRange(slot_, scope, view_.get(), observe);
-  observer_.EndEvent(view_.get());
-  return status;
+  const auto remove = [&](const causality::ScopeRemoval& range) {
+    observer_.BeginEvent();
+    Status status = RemoveRange(slot_, range, view_.get(), observe);
+    observer_.EndEvent(view_.get());
+    return status;
+  };
+  for (; scope.rows > kRowsAtOnce; scope.rows -= kRowsAtOnce, pause()) {
+    const auto front = FrontOfRange(slot_, scope, {}, kRowsAtOnce, *view_);
+    if (!front) break;
+    if (Status s = remove(*front); !s.ok()) return s;
+  }
+  return remove(scope);
 }
 
-Status StagedChanges::WriteRow(std::string_view row_key, const causality::Row& before,
+// Walks over the view are checked against its digests.
+Status StagedChanges::WriteRow(std::string_view row_key, const StoredRow& before,
                                const causality::Row& after) {
-  if (Status s = observer_.OnRowChange({slot_, row_key, before, after}, view_.get()); !s.ok()) return s;
+  std::string bytes = after.empty() ? std::string() : causality::EncodeRow(after);
+  const uint64_t digest_change = (after.empty() ? 0 : RowHash(row_key, bytes)) - before.hash;
+  if (Status s = observer_.OnRowChange({slot_, row_key, before.row, after, digest_change}, view_.get());
+      !s.ok())
+    return s;
   if (after.empty()) {
     view_->Delete(Table::kRows, WithSlot(slot_, row_key));
   } else {
-    view_->PutOwned(Table::kRows, WithSlot(slot_, row_key), causality::EncodeRow(after));
+    view_->PutOwned(Table::kRows, WithSlot(slot_, row_key), std::move(bytes));
   }
   return Status::Ok();
 }
@@ -131,7 +145,7 @@ Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<ca
   StoredRow before;
   if (Status s = ReadStoredRow(*view_, slot_, row_key, &before); !s.ok()) return s;
   if (before.row == after) return Status::Ok();
-  if (Status s = WriteRow(row_key, before.row, after); !s.ok()) return s;
+  if (Status s = WriteRow(row_key, before, after); !s.ok()) return s;
   const auto [entry, is_first] = changes_.try_emplace(row_key);
   Change& change = entry->second;
   if (is_first) change.update.before = std::move(before);
@@ -142,12 +156,11 @@ Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<ca
 }
 
 void StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* rows,
-                             const std::function<void(size_t bytes)>& after_row) {
+                             const AfterPiece& after_row) {
   event->scopes.reserve(scopes_.size());
   event->changes.reserve(changes_.size());
   rows->reserve(changes_.size());
-  for (; !scopes_.empty(); after_row(0))
-    event->scopes.push_back(std::move(scopes_.extract(scopes_.begin()).mapped()));
+  for (; !scopes_.empty(); after_row(0)) event->scopes.push_back(scopes_.TakeFirst());
   while (!changes_.empty()) {
     auto entry = changes_.extract(changes_.begin());
     Change& change = entry.mapped();
@@ -161,7 +174,7 @@ void StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* ro
 }
 
 void StagedChanges::Discard(const std::function<void()>& after_row) {
-  for (; !scopes_.empty(); after_row()) scopes_.erase(scopes_.begin());
+  for (; !scopes_.empty(); after_row()) scopes_.TakeFirst();
   for (; !changes_.empty(); after_row()) changes_.erase(changes_.begin());
   view_->DiscardSlowly(after_row);
   bytes_ = 0;

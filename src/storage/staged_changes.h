@@ -7,8 +7,10 @@
 #include <string_view>
 #include <vector>
 
+#include "orrery/base/long_insert.h"
 #include "orrery/causality/event.h"
 #include "orrery/storage/row_observer.h"
+#include "orrery/storage/scope_set.h"
 #include "orrery/storage/stored_row.h"
 #include "storage/batch/buffered_row_store.h"
 
@@ -28,15 +30,14 @@ class StagedChanges {
   /// Roughly the memory that one changed row takes.
   static size_t BytesOf(std::string_view row_key, const causality::Row& row);
 
-  /// REQUIRES: the scope covers everything that is stored.
-  [[nodiscard]] Status RemoveScope(causality::ScopeRemoval scope);
+  /// Calls `pause` between the parts of a long removal. REQUIRES: the scope covers everything that is stored.
+  [[nodiscard]] Status RemoveScope(causality::ScopeRemoval scope, const std::function<void()>& pause);
   /// `removed`: the cells of earlier events that the row has lost.
   [[nodiscard]] Status ChangeRow(const std::string& row_key, const std::vector<causality::CellId>& removed,
                                  causality::Row after);
 
-  /// Moves all changes into the event. See Transaction::TakeEvent for `rows`. after_row may pause.
-  void MoveInto(causality::Event* event, std::vector<RowUpdate>* rows,
-                const std::function<void(size_t bytes)>& after_row);
+  /// Moves all changes into the event. See Transaction::TakeEvent for `rows`.
+  void MoveInto(causality::Event* event, std::vector<RowUpdate>* rows, const AfterPiece& after_row);
   /// Drops all changes, one at a time. after_row may pause.
   void Discard(const std::function<void()>& after_row);
 
@@ -47,17 +48,18 @@ class StagedChanges {
   };
 
   Status RemoveAllUnder(std::string_view prefix);
-  Status RemoveWithoutEnd(const causality::ScopeRemoval& scope);
-  Status RemoveUpToEnd(causality::ScopeRemoval scope);
-  Status WriteRow(std::string_view row_key, const causality::Row& before, const causality::Row& after);
+  Status RemoveOneByOne(std::string_view prefix, const std::function<void()>& pause);
+  Status RemoveWithoutEnd(const causality::ScopeRemoval& scope, const std::function<void()>& pause);
+  Status RemoveUpToEnd(causality::ScopeRemoval scope, const std::function<void()>& pause);
+  Status WriteRow(std::string_view row_key, const StoredRow& before, const causality::Row& after);
 
   std::unique_ptr<BufferedRowStore> view_;
   RowObserver& observer_;
   SlotId slot_;
   causality::Dot dot_;
   size_t bytes_ = 0;
-  std::map<std::string, causality::ScopeRemoval> scopes_;  ///< by prefix
-  std::map<std::string, Change> changes_;                  ///< by row key
+  ScopeSet scopes_;
+  std::map<std::string, Change> changes_;  ///< by row key
 };
 
 }  // namespace orrery::storage

@@ -119,8 +119,9 @@ void Transaction::Stage() {
       staged_ = std::make_unique<StagedChanges>(stored_, context_.observer, context_.slot, context_.dot);
     store_ = &staged_->view();
     has_changes_ = true;
-    for (causality::ScopeRemoval& scope : scopes_) {
-      if (status_.ok()) status_ = staged_->RemoveScope(std::move(scope));
+    for (; !scopes_.empty(); MayTakeBreak()) {
+      causality::ScopeRemoval scope = scopes_.TakeFirst();
+      if (status_.ok()) status_ = staged_->RemoveScope(std::move(scope), [this] { TakeBreak(); });
     }
     for (auto& [row_key, touched] : touched_) {
       CountBytes(touched.row().PayloadBytes());
@@ -129,7 +130,6 @@ void Transaction::Stage() {
       MayTakeBreak();
     }
   }
-  scopes_.clear();
   ForgetTouched();
 }
 
@@ -146,7 +146,7 @@ void Transaction::Discard() {
   key_events_.clear();
   store_ = &stored_;
   if (const auto staged = std::move(staged_)) staged->Discard([this] { MayTakeBreak(); });
-  scopes_.clear();
+  for (; !scopes_.empty(); MayTakeBreak()) scopes_.TakeFirst();
   ForgetTouched();
   has_changes_ = false;
   expired_keys_ = 0;
@@ -165,7 +165,7 @@ const Row& Transaction::Peek(std::string_view row_key, bool may_be_stored) {
   static const Row kAbsent;
   MayTakeBreak();
   if (const auto own = touched_.find(row_key); own != touched_.end()) return own->second.row();
-  if (!may_be_stored || (!scopes_.empty() && IsInScope(row_key))) return kAbsent;
+  if (!may_be_stored || IsInScope(row_key)) return kAbsent;
   ReadPeeked(row_key);
   return peeked_.mapped().before.row;
 }
@@ -178,7 +178,7 @@ Transaction::Touched& Transaction::Load(std::string_view row_key) {
   ReadPeeked(row_key);
   Touched& touched = TouchPeeked(it);
   // A scope removes everything that the clock before this event covers, which includes all stored cells.
-  if (!scopes_.empty() && IsInScope(row_key)) touched.Modify().cells.clear();
+  if (IsInScope(row_key)) touched.Modify().cells.clear();
   touched.stood = touched.row().HasValue();
   return touched;
 }
@@ -207,9 +207,8 @@ void Transaction::VisitOwn(std::string_view prefix, const OwnVisitor& visit) con
   }
 }
 
-// The view of staged changes checks the rows beneath it by itself, and a new cursor would lose that check.
 bool Transaction::IsBreakDueInWalk() const {
-  return IsBreakDue() && open_cursors_ <= 1 && !staged_;
+  return IsBreakDue() && open_cursors_ <= 1;
 }
 
 void Transaction::MayTakeBreakInWalk(std::string_view prefix, CheckedCursor* cursor) const {
@@ -241,16 +240,13 @@ template <typename OnRow, typename OnBytes>
 void Transaction::Walk(std::string_view prefix, std::string_view from, const OnRow& on_row,
                        const OnBytes& on_bytes) {
   std::string_view first_stored = std::max(prefix, from);
-  bool meets_scope = false;
-  for (const causality::ScopeRemoval& scope : scopes_) {
-    meets_scope = meets_scope || scope.prefix.starts_with(prefix) || prefix.starts_with(scope.prefix);
-    if (scope.Contains(first_stored) && !scope.end.empty() && scope.end.starts_with(prefix))
-      first_stored = scope.end;
-  }
-  // The view of staged changes checks the stored rows beneath it.
-  const RowObserver* const checker = staged_ ? nullptr : context_.observer;
-  const auto cursor = ScanRows(*store_, checker, context_.slot, SlotRowKey(context_.slot, prefix).view(),
-                               SlotRowKey(context_.slot, first_stored).view());
+  const bool meets_scope = !scopes_.empty() && scopes_.Meets(prefix);
+  if (const std::string_view end = meets_scope ? scopes_.EndOfTrimAt(first_stored) : std::string_view();
+      !end.empty() && end.starts_with(prefix))
+    first_stored = end;
+  const auto cursor =
+      ScanRows(*store_, context_.observer, context_.slot, SlotRowKey(context_.slot, prefix).view(),
+               SlotRowKey(context_.slot, first_stored).view());
   auto own = touched_.lower_bound(std::max(prefix, from));
   const auto own_valid = [&] { return own != touched_.end() && own->first.starts_with(prefix); };
   const auto on_stored = [&](std::string_view row_key, std::string_view bytes) {
@@ -259,6 +255,7 @@ void Transaction::Walk(std::string_view prefix, std::string_view from, const OnR
   ++open_cursors_;
   for (bool goes_on = true; goes_on;) {
     MayTakeBreakInWalk(prefix, cursor.get());
+    if (!status_.ok()) break;
     const bool has_stored = cursor->Valid();
     const std::string_view stored = has_stored ? cursor->key().substr(kSlotPrefixBytes) : std::string_view();
     if (own_valid() && (!has_stored || own->first <= stored)) {
@@ -458,22 +455,7 @@ void Transaction::AddScope(causality::ScopeRemoval scope) {
     it->second.removed.clear();
     it->second.stood = false;
   }
-  scopes_.push_back(std::move(scope));
-}
-
-bool Transaction::IsInScope(std::string_view row_key) const {
-  return std::ranges::any_of(scopes_, [&](const auto& scope) { return scope.Contains(row_key); });
-}
-
-bool Transaction::IsRemoved(std::string_view prefix) const {
-  return std::ranges::any_of(scopes_,
-                             [&](const auto& scope) { return scope.is_whole() && scope.Contains(prefix); });
-}
-
-uint64_t Transaction::RowsRemovedUnder(std::string_view prefix) const {
-  uint64_t sum = 0;
-  for (const auto& scope : scopes_) sum += scope.prefix.starts_with(prefix) ? scope.rows : 0;
-  return sum;
+  scopes_.Add(std::move(scope));
 }
 
 void Transaction::NoteCollection(std::string_view row_key) {
@@ -512,7 +494,8 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
     key_events_ = std::move(kept);
     return;
   }
-  event->scopes.swap(scopes_);
+  event->scopes.reserve(scopes_.size());
+  for (; !scopes_.empty(); MayTakeBreak()) event->scopes.push_back(scopes_.TakeFirst());
   event->changes.reserve(touched_.size());
   rows->reserve(touched_.size());
   size_t count = 0;

@@ -119,6 +119,15 @@ TEST_F(SlotBatchTest, DoesWhatItsCommandsDoOneByOne) {
   EXPECT_TRUE(node_.DerivedTablesAreTrue());
 }
 
+// The ZADD makes the transaction stage its changes. The stream is then trimmed in several parts.
+TEST_F(SlotBatchTest, WalksAddUpAfterALongTrim) {
+  for (int i = 1; i <= 3000; ++i) node_.Run("xadd {t}s " + std::to_string(i) + " f v");
+  const std::string reply =
+      Exec({"xtrim {t}s maxlen 1", "zadd {t}z 1 a", "xrange {t}s - +", "copy {t}s {t}copy"});
+  EXPECT_EQ(RenderReply(reply), R"([:2999 :1 [["3000-0" ["f" "v"]]] :1])");
+  EXPECT_TRUE(node_.DerivedTablesAreTrue());
+}
+
 TEST_F(SlotBatchTest, ReplacesAnExpiredCollection) {
   Exec({"zadd {t} 1 old 2 older", "pexpire {t} 5"});
   node_.Advance(10);

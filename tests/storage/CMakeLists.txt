@@ -15,6 +15,7 @@ orrery_test(storage_test
     log_checksum_test.cpp
     log_files_test.cpp
     memory_row_store_test.cpp
+    merged_cursor_test.cpp
     pending_batch_test.cpp
     range_deletion_cleaner_test.cpp
     resident_model_test.cpp
@@ -25,6 +26,7 @@ orrery_test(storage_test
     row_key_test.cpp
     row_store_contract_test.cpp
     row_store_model_test.cpp
+    scope_set_test.cpp
     store_harness.cpp
     test_random.cpp
     wal_syncer_test.cpp

@@ -1,13 +1,13 @@
 #pragma once
 
 #include <algorithm>
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "orrery/base/long_insert.h"
 #include "orrery/base/slot.h"
 #include "orrery/causality/row.h"
 #include "orrery/causality/slot_clock.h"
@@ -97,8 +97,8 @@ class EventReader {
 };
 
 std::string EncodeEvent(const Event& event);
-/// The same bytes. after_step may pause, and other events may be encoded meanwhile.
-std::string EncodeLargeEvent(const Event& event, const std::function<void(size_t bytes)>& after_step);
+/// The same bytes. Other events may be encoded while it pauses.
+std::string EncodeLargeEvent(const Event& event, const AfterPiece& after_step);
 EventPtr MakeEventPtr(const Event& event);
 /// Overwrites *event and reuses its memory. Returns false if the bytes are malformed: the peer that sent them
 /// is broken or hostile, and *event is unspecified.

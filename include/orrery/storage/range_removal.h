@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string_view>
 
 #include "orrery/base/slot.h"
@@ -19,6 +20,12 @@ using OnRowRemoval =
 /// but on_removal may have been called.
 [[nodiscard]] Status RemoveRange(SlotId slot, const causality::ScopeRemoval& scope, RowStore* store,
                                  const OnRowRemoval& on_removal);
+
+/// The part of such a scope that ends this many rows after `from`, or nothing if no more rows are left. An
+/// empty `from` is the start of the scope.
+std::optional<causality::ScopeRemoval> FrontOfRange(SlotId slot, const causality::ScopeRemoval& scope,
+                                                    const std::string& from, size_t rows,
+                                                    const RowStore& store);
 
 /// Applies a scope that spares some rows, without reading the others. Calls remove_all() for the scope's
 /// prefix, and then restore(row_key, row) for each spared row. REQUIRES: the scope covers all stored cells.

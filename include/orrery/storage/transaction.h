@@ -17,6 +17,7 @@
 #include "orrery/storage/chunk_sizes.h"
 #include "orrery/storage/key_event.h"
 #include "orrery/storage/row_store.h"
+#include "orrery/storage/scope_set.h"
 #include "orrery/storage/stored_row.h"
 
 namespace orrery::storage {
@@ -190,10 +191,12 @@ class Transaction {
   using OwnVisitor = std::function<void(std::string_view row_key, bool stood, const causality::Row& now)>;
   void VisitOwn(std::string_view prefix, const OwnVisitor& visit) const;
   /// Whether a scope of this command removes everything that the store has under the prefix.
-  bool IsRemoved(std::string_view prefix) const;
+  bool IsRemoved(std::string_view prefix) const {
+    return !scopes_.empty() && scopes_.ContainsAllUnder(prefix);
+  }
   /// The number of rows under the prefix that the derived tables still count, but that RemoveUpTo has
   /// removed.
-  uint64_t RowsRemovedUnder(std::string_view prefix) const;
+  uint64_t RowsRemovedUnder(std::string_view prefix) const { return scopes_.RowsTrimmedUnder(prefix); }
   /// The row as it was before this command; empty if it did not exist. Only for rows of the
   /// command's own slot.
   causality::Row GetBefore(std::string_view row_key);
@@ -272,8 +275,10 @@ class Transaction {
   /// The key events of all commands so far, in order. TakeEvent leaves them in place.
   std::vector<KeyEvent>& key_events() { return key_events_; }
   /// Reports an error, for example a derived entry that does not decode. The coordinator then discards the
-  /// reply and the event.
+  /// reply and the event. Walks end early from now on.
   void Fail(Status status) { status_ = std::move(status); }
+  /// Lets later commands run. REQUIRES: the one that has failed has changed nothing.
+  void ForgetFailure() { status_ = Status::Ok(); }
   /// Overwrites *event, and leaves the transaction empty. *rows gets the row before and after each of the
   /// event's changes, in the same order. The coordinator can then apply the event without reading the rows
   /// again. Reuses the memory of both. May set status(). REQUIRES: changed().
@@ -317,7 +322,7 @@ class Transaction {
 
   Touched& Load(std::string_view row_key);
   void AddScope(causality::ScopeRemoval scope);
-  bool IsInScope(std::string_view row_key) const;
+  bool IsInScope(std::string_view row_key) const { return !scopes_.empty() && scopes_.Contains(row_key); }
   const causality::Cell* LatestOwnIncrement(const causality::Row& row) const;
   void AddCell(std::string_view row_key, causality::Cell&& cell);
   void NoteCollection(std::string_view row_key);
@@ -338,7 +343,7 @@ class Transaction {
   std::pair<const std::string, Touched>* last_loaded_ = nullptr;
   // The last row that was read and is not touched. A change of it need not read it again.
   TouchedRows::node_type peeked_;
-  std::vector<causality::ScopeRemoval> scopes_;
+  ScopeSet scopes_;
   bool has_changes_ = false;
   bool has_attachments_ = false;
   bool own_collections_ = false;

@@ -43,13 +43,7 @@ std::optional<causality::ScopeRemoval> SlotReplica::FrontOfTrim(const causality:
                                                                 const std::string& done_to,
                                                                 const SliceSizes& sizes) const {
   if (scope.end.empty() || (done_to.empty() && TakesAll(scope) && LeavesFewRows(scope))) return std::nullopt;
-  const auto cursor = store_->Scan(storage::Table::kRows, storage::WithSlot(id_, scope.prefix),
-                                   storage::WithSlot(id_, std::max(scope.prefix, done_to)));
-  cursor->Skip(sizes.slice);
-  if (!cursor->Valid()) return std::nullopt;
-  causality::ScopeRemoval front = scope;
-  front.end = cursor->key().substr(storage::kSlotPrefixBytes);
-  return front.end < scope.end ? std::optional(std::move(front)) : std::nullopt;
+  return storage::FrontOfRange(id_, scope, done_to, sizes.slice, *store_);
 }
 
 // The rows that are left would be counted again in one step.

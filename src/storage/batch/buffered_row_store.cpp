@@ -44,17 +44,12 @@ void BufferedRowStore::DeletePrefix(Table table, std::string_view prefix, std::s
 
 std::unique_ptr<Cursor> BufferedRowStore::Scan(Table table, std::string_view prefix,
                                                std::string_view from) const {
-  const std::string_view wanted = std::max(prefix, from);
-  const std::string* const gap_end = gaps_.EndOf(table, wanted);
-  const std::string_view start = gap_end != nullptr && gap_end->starts_with(prefix) ? *gap_end : wanted;
+  const std::string_view start = std::max(prefix, from);
   if (!pending_.Touches(table)) return ScanCommitted(table, prefix, start);
   const auto scan_committed = [this, table](std::string_view under, std::string_view at) {
     return ScanCommitted(table, under, at);
   };
-  auto merged = std::make_unique<MergedCursor>(scan_committed, pending_, table, prefix, start);
-  if (table == Table::kRows && merged->skipped() >= DeletedRanges::kWorthNoting && merged->Valid())
-    gaps_.Note(table, wanted, merged->key());
-  return merged;
+  return std::make_unique<MergedCursor>(scan_committed, pending_, &gaps_, table, prefix, start);
 }
 
 Status BufferedRowStore::Commit(Durability durability) {

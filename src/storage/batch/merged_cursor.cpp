@@ -4,9 +4,13 @@
 
 namespace orrery::storage {
 
-MergedCursor::MergedCursor(ScanCommitted scan_committed, const PendingBatch& pending, Table table,
-                           std::string_view prefix, std::string_view start)
-    : scan_committed_(std::move(scan_committed)), pending_(pending), table_(table), prefix_(prefix) {
+MergedCursor::MergedCursor(ScanCommitted scan_committed, const PendingBatch& pending, DeletedRanges* gaps,
+                           Table table, std::string_view prefix, std::string_view start)
+    : scan_committed_(std::move(scan_committed)),
+      pending_(pending),
+      gaps_(*gaps),
+      table_(table),
+      prefix_(prefix) {
   SeekCommitted(start);
   const PendingBatch::Ordered& order = pending_.InOrder(table_);
   next_pending_ = order.lower_bound(start);
@@ -52,26 +56,42 @@ void MergedCursor::SeekCommitted(std::string_view from) {
 // Moves both sides forward to the first visible key.
 void MergedCursor::Settle() {
   at_ = Source::kNowhere;
-  while (HasCommitted() || !AtPendingEnd()) {
+  std::string_view first_deleted;
+  size_t deletions = 0;
+  while (!Valid() && (HasCommitted() || !AtPendingEnd())) {
     // We cannot tell which committed keys follow an unreadable block. So the walk ends here, even if there
     // are more pending keys.
     if (!HasCommitted() && !status().ok()) return;
     const bool has_pending = !AtPendingEnd();
     if (has_pending && (!HasCommitted() || next_pending_->first <= committed_->key())) {
       if (HasCommitted() && committed_->key() == next_pending_->first) committed_->Next();
-      if (!pending_.change(next_pending_->second).deleted) {
+      if (pending_.change(next_pending_->second).deleted) {
+        if (deletions++ == 0) first_deleted = next_pending_->first;
+        PassDeletion();
+      } else {
         at_ = Source::kPending;
-        return;
       }
-      ++next_pending_;
-      ++skipped_;
     } else if (pending_.DeletedUntil(table_, committed_->key()) != nullptr) {
       SeekCommitted(committed_->key());
     } else {
       at_ = Source::kCommitted;
       unchanged_until_ = NextChangedKey();
-      return;
     }
+  }
+  if (table_ == Table::kRows && deletions >= DeletedRanges::kWorthNoting && status().ok())
+    gaps_.Note(table_, first_deleted, Valid() ? std::string(key()) : PrefixEnd(prefix_));
+}
+
+void MergedCursor::PassDeletion() {
+  const std::string* const gap_end = gaps_.EndOf(table_, next_pending_->first);
+  if (gap_end == nullptr || !status().ok()) {
+    ++next_pending_;
+  } else if (gap_end->starts_with(prefix_)) {
+    SeekCommitted(*gap_end);
+    next_pending_ = pending_.InOrder(table_).lower_bound(*gap_end);
+  } else {
+    committed_ = nullptr;
+    next_pending_ = pending_end_;
   }
 }
 

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "orrery/storage/row_store.h"
+#include "storage/batch/deleted_ranges.h"
 #include "storage/batch/pending_batch.h"
 
 namespace orrery::storage {
@@ -18,8 +19,9 @@ class MergedCursor final : public Cursor {
   /// Opens a cursor over the table's committed entries.
   using ScanCommitted =
       std::function<std::unique_ptr<Cursor>(std::string_view prefix, std::string_view start)>;
-  /// REQUIRES: start >= prefix.
-  MergedCursor(ScanCommitted scan_committed, const PendingBatch& pending, Table table,
+  /// gaps: the long runs of pending deletions. The cursor skips them, and notes new ones. REQUIRES: start >=
+  /// prefix.
+  MergedCursor(ScanCommitted scan_committed, const PendingBatch& pending, DeletedRanges* gaps, Table table,
                std::string_view prefix, std::string_view start);
 
   bool Valid() const override { return at_ != Source::kNowhere; }
@@ -28,14 +30,13 @@ class MergedCursor final : public Cursor {
   std::string_view key() const override;
   std::string_view value() const override;
   Status status() const override { return committed_ != nullptr ? committed_->status() : Status::Ok(); }
-  /// The number of pending deletions that the cursor has passed.
-  size_t skipped() const { return skipped_; }
 
  private:
   enum class Source : uint8_t { kNowhere, kCommitted, kPending };
 
   void SeekCommitted(std::string_view from);
   void Settle();
+  void PassDeletion();
   std::optional<std::string_view> NextChangedKey() const;
   bool HasCommitted() const { return committed_ != nullptr && committed_->Valid(); }
   bool IsAtUnchangedKey() const {
@@ -48,6 +49,7 @@ class MergedCursor final : public Cursor {
   const ScanCommitted scan_committed_;
   std::unique_ptr<Cursor> committed_;  // null if the batch deletes all the rest
   const PendingBatch& pending_;
+  DeletedRanges& gaps_;
   const Table table_;
   const std::string prefix_;
   PendingBatch::Ordered::const_iterator next_pending_;
@@ -55,7 +57,6 @@ class MergedCursor final : public Cursor {
   Source at_ = Source::kNowhere;
   // While at_ is kCommitted: the batch changes nothing between the current key and this one, or the end.
   std::optional<std::string_view> unchanged_until_;
-  size_t skipped_ = 0;
 };
 
 }  // namespace orrery::storage

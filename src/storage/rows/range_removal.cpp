@@ -1,5 +1,6 @@
 #include "orrery/storage/range_removal.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -36,6 +37,18 @@ Status RemoveRange(SlotId slot, const causality::ScopeRemoval& scope, RowStore* 
   store->DeletePrefix(Table::kRows, prefix, end);
   for (auto& [key, bytes] : survivors) store->PutOwned(Table::kRows, key, std::move(bytes));
   return Status::Ok();
+}
+
+std::optional<causality::ScopeRemoval> FrontOfRange(SlotId slot, const causality::ScopeRemoval& scope,
+                                                    const std::string& from, size_t rows,
+                                                    const RowStore& store) {
+  const auto cursor =
+      store.Scan(Table::kRows, WithSlot(slot, scope.prefix), WithSlot(slot, std::max(scope.prefix, from)));
+  cursor->Skip(rows);
+  if (!cursor->Valid()) return std::nullopt;
+  causality::ScopeRemoval front = scope;
+  front.end = cursor->key().substr(kSlotPrefixBytes);
+  return front.end < scope.end ? std::optional(std::move(front)) : std::nullopt;
 }
 
 Status RemoveAllButSpared(SlotId slot, const causality::ScopeRemoval& scope, const RowStore& store,

@@ -81,6 +81,7 @@ void CountedIndexReader::Visit(uint64_t rank, bool ascends, const Visitor& visit
     for (; position < copy.size(); ascends ? (++position, ++rank) : (--position, --rank)) {
       if (!visit(copy.key(position))) return;
       transaction_.MayTakeBreak();
+      if (!transaction_.status().ok()) return;
     }
   }
 }

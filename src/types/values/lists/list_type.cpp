@@ -70,7 +70,7 @@ void ListKey::VisitPlaces(const Walk& walk, const PlaceVisitor& visit) const {
     block.emplace_back(rank, position, value);
     return true;
   };
-  for (uint64_t end = walk.range.end; end > walk.range.begin;) {
+  for (uint64_t end = walk.range.end; end > walk.range.begin && transaction().status().ok();) {
     const uint64_t begin = end - std::min(end - walk.range.begin, kBlock);
     VisitUpwards({.range = {begin, end}, .only_value = walk.only_value}, keep);
     for (; !block.empty(); block.pop_back()) {

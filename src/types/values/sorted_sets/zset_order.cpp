@@ -97,7 +97,8 @@ void ZsetOrder::Visit(const RankRange& range, bool reverse, const MemberVisitor&
     return visit(order.substr(kScoreOrderBytes), ScoreOfOrder(order)) && --left > 0;
   };
   if (own_) {
-    for (uint64_t rank = first; step((*own_)[rank]);) reverse ? --rank : ++rank;
+    for (uint64_t rank = first; step((*own_)[rank]); key_.transaction().MayTakeBreak())
+      reverse ? --rank : ++rank;
   } else if (reverse) {
     index_.Descend(first, step);
   } else {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "orrery/base/pausing_less.h"
 #include "orrery/types/zset_score.h"
 
 namespace orrery::types {
@@ -42,11 +43,14 @@ std::optional<std::vector<std::string>> ZsetKey::OwnOrder() const {
   });
   if (same) return std::nullopt;
   std::vector<std::string> order;
+  order.reserve(Count());
   Visit({}, [&](std::string_view member, const Row& row) {
     order.push_back(MemberOrder(ShowScore(row), member));
     return true;
   });
-  std::sort(order.begin(), order.end());
+  size_t calls = 0;
+  std::sort(order.begin(), order.end(),
+            PausingLess([this] { transaction().MayTakeBreak(); }, &calls, std::less()));
   return order;
 }
 
