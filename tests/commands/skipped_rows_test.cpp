@@ -151,6 +151,20 @@ TEST(SkippedRowsTest, WalkAfterEarlierCommandsOfTheTransactionNotices) {
   EXPECT_TRUE(node.slot().has_found_damage());
 }
 
+// The summary says that there are elements, but the tree cannot name one.
+TEST(SkippedRowsTest, PopsSurviveATreeThatIsGone) {
+  for (const char* command : {"BLPOP {t} 0", "LMOVE {t} {t}2 LEFT LEFT", "BZPOPMIN {t}z 0"}) {
+    SkippingNode node({"RPUSH {t} a b", "ZADD {t}z 1 a"});
+    node.slot().database().NoteDamage();
+    for (const auto& [key, tag] :
+         {std::pair("{t}", storage::RowTag::kList), {"{t}z", storage::RowTag::kZset}}) {
+      const std::string root = storage::WithSlot(node.slot().slot(), storage::TagPrefix(0, key, tag));
+      node.slot().store().Put(storage::Table::kIndex, root, "\xff no node");
+    }
+    EXPECT_EQ(node.Run(command).front(), '-') << command;
+  }
+}
+
 TEST(SkippedRowsTest, OlderVersionOfARowIsNoticed) {
   SkippingNode node({"HSET {t} a old"});
   storage::RowStore& store = node.slot().store();

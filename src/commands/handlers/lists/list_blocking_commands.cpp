@@ -23,9 +23,11 @@ void BPop(CommandContext& context) {
     ListKey key = ListAt(context, i);
     if (!IsList(context, key)) return;
     if (key.empty() || !context.request.MayTake(context.arg(i))) continue;
+    const std::vector<std::string> popped = PopElements(context, &key, kEnd, 1);
+    if (popped.empty()) break;  // the list is damaged
     context.reply.Array(2);
     context.reply.BulkString(context.arg(i));
-    return context.reply.BulkString(PopElements(context, &key, kEnd, 1).front());
+    return context.reply.BulkString(popped.front());
   }
   context.reply.NullArray();
 }

@@ -47,12 +47,13 @@ void MoveElement(CommandContext& context, ListKey::End from, ListKey::End to) {
   if (source.empty()) return context.reply.Null();
   ListKey target = ListAt(context, 2);
   if (!IsList(context, target)) return;
+  // A damaged list gives no element. The reply is then dropped.
   if (SlotOf(context.arg(1)) == context.request.slot) {
-    context.reply.BulkString(*source.Move(from, &target, to));
+    context.reply.BulkString(source.Move(from, &target, to).value_or(""));
     NotifyPush(target, to);
     return NotifyPop(context, source, from);
   }
-  const std::string value = *source.At(ListKey::IndexOf(from));
+  const std::string value = source.At(ListKey::IndexOf(from)).value_or("");
   const std::string_view moved[] = {value};
   PushElements(&target, to, moved);
   context.reply.BulkString(value);

@@ -74,6 +74,7 @@ void BZPop(CommandContext& context) {
     if (!IsZset(context, key)) return;
     if (key.empty() || !context.request.MayTake(context.arg(i))) continue;
     const auto popped = PopMembers(context, &key, kEnd, 1);
+    if (popped.empty()) break;  // the sorted set is damaged
     context.reply.Array(3);
     context.reply.BulkString(context.arg(i));
     context.reply.BulkString(popped.front().member);
