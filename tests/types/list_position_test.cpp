@@ -48,6 +48,18 @@ TEST(ListPositionTest, RepeatedInsertsNextToOneElementStayShort) {
   EXPECT_LE(after_left.size(), 3 * left.size());
 }
 
+TEST(ListPositionTest, InsertsBetweenTheLastTwoAddAStepOnlyNowAndThen) {
+  std::string left = *PositionBetween({}, {}, DotOf(1, 1));
+  std::string right = *PositionBetween(left, {}, DotOf(1, 2));
+  const size_t step_bytes = left.size() + 6;
+  for (uint64_t i = 3; i < 3200; ++i) {
+    const std::string middle = *PositionBetween(left, right, DotOf(1, i));
+    ASSERT_TRUE(left < middle && middle < right);
+    (i % 2 == 0 ? left : right) = middle;
+  }
+  EXPECT_LE(left.size(), 100 * step_bytes);
+}
+
 TEST(ListPositionTest, TwoSidesNeverMakeTheSamePlaceAndTheirPushesInterleave) {
   const std::string shared = *PositionBetween({}, {}, DotOf(1, 1));
   std::string a = shared, b = shared;

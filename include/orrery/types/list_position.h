@@ -16,8 +16,8 @@ namespace orrery::types {
 /// a list, because numbers can grow in both directions, and between two neighbors, by appending a step to the
 /// left one. This is the Logoot identifier (Weiss, Urso, Molli, "Logoot: a scalable optimistic replication
 /// algorithm for collaborative editing on P2P networks", ICDCS 2009) with numbers that do not run out.
-/// Pushing at one end, or repeatedly inserting before or after the same element, never lengthens a path. Only
-/// inserting between two newly inserted elements does.
+/// Pushing at one end never lengthens a path. Repeatedly inserting before or after the same element adds one
+/// step at most. Always inserting between the last two new elements adds a step for every 32 of them.
 ///
 /// The dot makes a position unique. If both sides of a partition push at the same end, elements with equal
 /// numbers sort by dot, so they interleave the same way on every replica.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <limits>
+#include <numeric>
 
 #include "orrery/base/codec.h"
 
@@ -16,6 +17,12 @@ constexpr uint8_t kZero = 128;
 constexpr int64_t kGreatest = std::numeric_limits<int64_t>::max();
 // The absolute value of the next lower number would overflow.
 constexpr int64_t kLeast = -kGreatest;
+// Pushes take consecutive numbers. Later steps of a path leave room, so that 32 inserts fit between two.
+constexpr int64_t kInnerStride = int64_t{1} << 32;
+
+int64_t StrideAt(size_t offset_in_path) {
+  return offset_in_path == 0 ? 1 : kInnerStride;
+}
 
 void AppendNumber(int64_t number, std::string* out) {
   const auto amount = static_cast<uint64_t>(number < 0 ? -number : number);
@@ -73,18 +80,20 @@ std::string PathOf(std::string_view prefix, int64_t number, const Dot& dot) {
 std::optional<std::string> AfterWithin(std::string_view left, size_t shared, const Dot& dot) {
   bool ok = true;
   while (const auto step = FirstStep(left.substr(shared), &ok)) {
-    if (step->number < kGreatest) return PathOf(left.substr(0, shared), step->number + 1, dot);
+    const int64_t stride = StrideAt(shared);
+    if (step->number <= kGreatest - stride) return PathOf(left.substr(0, shared), step->number + stride, dot);
     shared += step->bytes.size();
   }
   if (!ok) return std::nullopt;
   return PathOf(left, 0, dot);
 }
 
-std::optional<std::string> BeforeFirst(std::string_view right, const Dot& dot) {
-  size_t shared = 0;
+/// The same for a position before `right`.
+std::optional<std::string> BeforeWithin(std::string_view right, size_t shared, const Dot& dot) {
   bool ok = true;
   while (const auto step = FirstStep(right.substr(shared), &ok)) {
-    if (step->number > kLeast) return PathOf(right.substr(0, shared), step->number - 1, dot);
+    const int64_t stride = step->number >= kLeast + StrideAt(shared) ? StrideAt(shared) : 1;
+    if (step->number > kLeast) return PathOf(right.substr(0, shared), step->number - stride, dot);
     shared += step->bytes.size();
   }
   return std::nullopt;
@@ -94,7 +103,7 @@ std::optional<std::string> BeforeFirst(std::string_view right, const Dot& dot) {
 
 std::optional<std::string> PositionBetween(std::optional<std::string_view> before,
                                            std::optional<std::string_view> after, const Dot& dot) {
-  if (!before) return after ? BeforeFirst(*after, dot) : PathOf({}, 0, dot);
+  if (!before) return after ? BeforeWithin(*after, 0, dot) : PathOf({}, 0, dot);
   if (!after) return AfterWithin(*before, 0, dot);
   size_t shared = 0;
   bool ok = true;
@@ -106,11 +115,9 @@ std::optional<std::string> PositionBetween(std::optional<std::string_view> befor
       shared += left->bytes.size();
       continue;
     }
-    if (!left) {
-      const auto below = BeforeFirst(after->substr(shared), dot);
-      return below ? std::optional(std::string(*before) + *below) : std::nullopt;
-    }
-    if (right->number - 1 > left->number) return PathOf(before->substr(0, shared), left->number + 1, dot);
+    if (!left) return BeforeWithin(*after, shared, dot);
+    if (right->number - 1 > left->number)
+      return PathOf(before->substr(0, shared), std::midpoint(left->number, right->number), dot);
     return AfterWithin(*before, shared + left->bytes.size(), dot);
   }
 }
