@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <optional>
@@ -45,8 +46,9 @@ class ConsumerGroup {
   /// Calls visit for each pending entry until it returns false. visit must not change the key.
   using Visitor = std::function<bool(const PendingEntry& pending)>;
   void VisitPending(StreamRange range, const Visitor& visit) const;
-  /// The first `count` of one consumer's pending entries in the range.
-  std::vector<PendingEntry> PendingOf(std::string_view consumer, StreamRange range, uint64_t count) const;
+  void VisitPendingOf(std::string_view consumer, StreamRange range, const Visitor& visit) const;
+  /// The first `count` of one consumer's pending entries in the range. REQUIRES: count > 0.
+  std::deque<PendingEntry> PendingOf(std::string_view consumer, StreamRange range, uint64_t count) const;
   /// The least and the greatest pending ID. REQUIRES: there is one.
   StreamRange PendingRange() const;
 

@@ -83,17 +83,18 @@ void XPending(CommandContext& context) {
   if (filter.count <= 0) return context.reply.Array(0);
   const size_t start = context.reply.Position();
   int64_t written = 0;
-  group.VisitPending(filter.range, [&](const PendingEntry& pending) {
+  const auto write = [&](const PendingEntry& pending) {
     const int64_t idle_ms = MsSince(context, pending.delivered_ms);
-    if (idle_ms < filter.min_idle_ms || (filter.consumer && *filter.consumer != pending.consumer))
-      return true;
+    if (idle_ms < filter.min_idle_ms) return true;
     context.reply.Array(4);
     context.reply.BulkString(pending.id.ToText());
     context.reply.BulkString(pending.consumer);
     context.reply.Integer(idle_ms);
     context.reply.Integer(static_cast<int64_t>(pending.deliveries));
     return ++written < filter.count;
-  });
+  };
+  filter.consumer ? group.VisitPendingOf(*filter.consumer, filter.range, write)
+                  : group.VisitPending(filter.range, write);
   context.reply.InsertArray(start, static_cast<size_t>(written));
 }
 

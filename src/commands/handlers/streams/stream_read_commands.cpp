@@ -116,7 +116,7 @@ struct OneStreamRead {
   void Redeliver(StreamRange range) {
     ConsumerGroup group(&key, *read.group);
     TouchConsumer(context, name, &group, read.consumer, /*is_active=*/false);
-    std::vector<PendingEntry> owned = group.PendingOf(read.consumer, range, read.count);
+    std::deque<PendingEntry> owned = group.PendingOf(read.consumer, range, read.count);
     if (group.cursor().MayLackDeliveredEntries())
       std::erase_if(owned, [&](const PendingEntry& pending) { return !key.Find(pending.id); });
     out.Array(owned.size());

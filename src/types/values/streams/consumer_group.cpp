@@ -77,7 +77,7 @@ void ConsumerGroup::SetActivity(std::string_view consumer, const Activity& activ
 }
 
 uint64_t ConsumerGroup::RemoveConsumer(std::string_view consumer) {
-  const std::vector<PendingEntry> owned = PendingOf(consumer, {}, UINT64_MAX);
+  const std::deque<PendingEntry> owned = PendingOf(consumer, {}, UINT64_MAX);
   for (const PendingEntry& pending : owned) Acknowledge(pending.id);
   transaction_.Clear(consumers_prefix_ + std::string(consumer));
   return owned.size();
@@ -109,13 +109,20 @@ void ConsumerGroup::VisitPending(StreamRange range, const Visitor& visit) const 
                     });
 }
 
-std::vector<PendingEntry> ConsumerGroup::PendingOf(std::string_view consumer, StreamRange range,
-                                                   uint64_t count) const {
-  count = std::min(count, PendingCounts()[std::string(consumer)]);
-  std::vector<PendingEntry> owned;
-  owned.reserve(count);
+// No index has the entries of one consumer. But the walk ends at the last one.
+void ConsumerGroup::VisitPendingOf(std::string_view consumer, StreamRange range, const Visitor& visit) const {
+  uint64_t left = CountPendingOf(&transaction_, pending_prefix_, consumer);
+  if (left == 0) return;
   VisitPending(range, [&](const PendingEntry& pending) {
-    if (pending.consumer == consumer) owned.push_back(pending);
+    return pending.consumer != consumer || (visit(pending) && --left > 0);
+  });
+}
+
+std::deque<PendingEntry> ConsumerGroup::PendingOf(std::string_view consumer, StreamRange range,
+                                                  uint64_t count) const {
+  std::deque<PendingEntry> owned;  // a vector would move them all between two breaks
+  VisitPendingOf(consumer, range, [&](const PendingEntry& pending) {
+    owned.push_back(pending);
     return owned.size() < count;
   });
   return owned;

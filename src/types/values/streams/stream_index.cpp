@@ -100,6 +100,28 @@ storage::Transaction::DerivedCursor ScanIndex(storage::Transaction* transaction,
   return transaction->ScanDerived(Table::kIndex, prefix, {});
 }
 
+// If `only` is given, the counts of other consumers have no meaning.
+std::map<std::string, uint64_t> CountPendingOfSome(storage::Transaction* transaction,
+                                                   std::string_view pending_prefix,
+                                                   std::optional<std::string_view> only) {
+  std::map<std::string, uint64_t> counts;
+  if (!transaction->IsRemoved(pending_prefix)) {
+    const auto cursor = ScanIndex(transaction, std::string(pending_prefix).append(only.value_or("")));
+    for (; cursor->Valid() && (!only || counts.empty()); cursor->Next()) {
+      counts.emplace(cursor->key().substr(storage::kSlotPrefixBytes + pending_prefix.size()),
+                     Decoder(cursor->value()).GetVarint());
+    }
+    if (!cursor->status().ok()) transaction->Fail(cursor->status());
+  }
+  transaction->VisitOwn(pending_prefix, [&](std::string_view key, bool stood, const Row& now) {
+    if (const auto pending = PendingOfRow(key, now)) ++counts[pending->consumer];
+    if (!stood) return;
+    if (const auto pending = PendingOfRow(key, transaction->GetBefore(key))) --counts[pending->consumer];
+  });
+  std::erase_if(counts, [](const auto& count) { return count.second == 0; });
+  return counts;
+}
+
 // True as long as the watermark's writer stays the slot's only coordinator.
 bool HasSeenWholeSlot(const Watermark& mark, const storage::Transaction::Context& context) {
   if (!mark.seen) return true;
@@ -177,22 +199,12 @@ uint64_t CountEntries(storage::Transaction* transaction, std::string_view stream
 
 std::map<std::string, uint64_t> CountPending(storage::Transaction* transaction,
                                              std::string_view pending_prefix) {
-  std::map<std::string, uint64_t> counts;
-  if (!transaction->IsRemoved(pending_prefix)) {
-    const auto cursor = ScanIndex(transaction, pending_prefix);
-    for (; cursor->Valid(); cursor->Next()) {
-      counts.emplace(cursor->key().substr(storage::kSlotPrefixBytes + pending_prefix.size()),
-                     Decoder(cursor->value()).GetVarint());
-    }
-    if (!cursor->status().ok()) transaction->Fail(cursor->status());
-  }
-  transaction->VisitOwn(pending_prefix, [&](std::string_view key, bool stood, const Row& now) {
-    if (const auto pending = PendingOfRow(key, now)) ++counts[pending->consumer];
-    if (!stood) return;
-    if (const auto pending = PendingOfRow(key, transaction->GetBefore(key))) --counts[pending->consumer];
-  });
-  std::erase_if(counts, [](const auto& count) { return count.second == 0; });
-  return counts;
+  return CountPendingOfSome(transaction, pending_prefix, std::nullopt);
+}
+
+uint64_t CountPendingOf(storage::Transaction* transaction, std::string_view pending_prefix,
+                        std::string_view consumer) {
+  return CountPendingOfSome(transaction, pending_prefix, consumer)[std::string(consumer)];
 }
 
 std::optional<StreamId> LeastUnseenId(storage::Transaction* transaction, std::string_view stream,

@@ -28,6 +28,8 @@ uint64_t CountEntries(storage::Transaction* transaction, std::string_view stream
 /// By consumer. `pending_prefix` is the prefix of one group's pending entries.
 std::map<std::string, uint64_t> CountPending(storage::Transaction* transaction,
                                              std::string_view pending_prefix);
+uint64_t CountPendingOf(storage::Transaction* transaction, std::string_view pending_prefix,
+                        std::string_view consumer);
 /// A lower bound on the IDs of the entries that the watermark's writer has not seen. nullopt if there are
 /// none.
 std::optional<StreamId> LeastUnseenId(storage::Transaction* transaction, std::string_view stream,
