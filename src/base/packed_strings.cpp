@@ -3,18 +3,15 @@
 #include <algorithm>
 
 namespace orrery {
-namespace {
 
-size_t BytesOf(std::span<const std::string_view> strings) {
+size_t TotalBytes(std::span<const std::string_view> strings) {
   size_t bytes = 0;
   for (const std::string_view text : strings) bytes += text.size();
   return bytes;
 }
 
-}  // namespace
-
 SharedStringsPtr ShareStrings(std::vector<std::string_view> strings, BytesOwner owner) {
-  const size_t bytes = BytesOf(strings);
+  const size_t bytes = TotalBytes(strings);
   return std::make_shared<const SharedStrings>(SharedStrings{std::move(strings), bytes, std::move(owner)});
 }
 
@@ -47,7 +44,7 @@ void PackedStrings::Assign(std::span<const std::string_view> strings, const Shar
     return Swap(borrower);
   }
   Clear();
-  Reserve(strings.size(), BytesOf(strings));
+  Reserve(strings.size(), TotalBytes(strings));
   for (const std::string_view text : strings) AppendReserved(text);
 }
 

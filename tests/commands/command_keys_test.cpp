@@ -78,11 +78,12 @@ TEST(CommandKeysTest, FlagsThatDependOnOptionsAreThoseOfTheCall) {
 }
 
 TEST(SlotSplitTest, KeysOfOneTagShareASlot) {
+  const CommandSpec& mget = *CommandTable::Get().Find("mget");
   const Texts args = {"mget", "{t}a", "{t}b", "x{t}c"};
-  EXPECT_EQ(CommonSlot({1, -1, 1}, args), SlotOf("t"));
+  EXPECT_EQ(CommonSlot(mget, args), SlotOf("t"));
   const Texts others = {"mget", "a", "b"};
-  EXPECT_EQ(CommonSlot({1, -1, 1}, others), std::nullopt);
-  EXPECT_EQ(CommonSlot({1, -1, 1}, Texts{"mget"}), std::nullopt);
+  EXPECT_EQ(CommonSlot(mget, others), std::nullopt);
+  EXPECT_EQ(CommonSlot(mget, Texts{"mget"}), std::nullopt);
 }
 
 TEST(SlotSplitTest, PartsKeepTheOrderOfKeysAndTheirValues) {

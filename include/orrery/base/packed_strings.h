@@ -12,6 +12,8 @@
 
 namespace orrery {
 
+size_t TotalBytes(std::span<const std::string_view> strings);
+
 /// Strings in a buffer that stays as it is. They would take too long to copy, and so may their table.
 struct SharedStrings {
   std::vector<std::string_view> strings;

@@ -161,10 +161,7 @@ void Dispatcher::DispatchKeys(const CommandSpec& spec, const SessionOptions& ses
 void Dispatcher::SubmitOne(const CommandSpec& spec, const SessionOptions& session, SlotId slot, Args args,
                            Done&& done, const SharedStringsPtr& shared) {
   constexpr size_t kLongBytes = size_t{1} << 20;  // slow to copy
-  size_t copied_bytes = 0;
-  if (shared == nullptr) {
-    for (const std::string_view arg : args) copied_bytes += arg.size();
-  }
+  const size_t copied_bytes = shared == nullptr ? TotalBytes(args) : 0;
   replication::PendingPtr pending = replication::MakePending(
       {session, slot},
       [done = std::move(done)](replication::Response&& response) { done(TakeReply(std::move(response))); });

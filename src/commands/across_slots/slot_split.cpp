@@ -5,26 +5,15 @@
 
 namespace orrery::commands {
 
-namespace {
-
-template <typename Walk>
-std::optional<SlotId> CommonSlotOf(Walk walk, Args args) {
+std::optional<SlotId> CommonSlot(const CommandSpec& spec, Args args) {
   std::optional<SlotId> common;
-  for (SlotFinder slots; walk.valid(); walk.Next()) {
+  SlotFinder slots;
+  for (CallKeyWalk walk(spec, args); walk.valid(); walk.Next()) {
     const SlotId slot = slots.Of(args[walk.position()]);
     if (common.value_or(slot) != slot) return std::nullopt;
     common = slot;
   }
   return common;
-}
-
-}  // namespace
-
-std::optional<SlotId> CommonSlot(const KeyRange& range, Args args) {
-  return CommonSlotOf(KeyWalk(range, args.size()), args);
-}
-std::optional<SlotId> CommonSlot(const CommandSpec& spec, Args args) {
-  return CommonSlotOf(CallKeyWalk(spec, args), args);
 }
 
 SlotSplitter::SlotSplitter(size_t keys_max) {

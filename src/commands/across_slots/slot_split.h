@@ -20,7 +20,6 @@ struct SlotPart {
 };
 
 /// The slot that all keys share, or nullopt if they differ or there are none. Does not allocate.
-std::optional<SlotId> CommonSlot(const KeyRange& range, Args args);
 std::optional<SlotId> CommonSlot(const CommandSpec& spec, Args args);
 
 /// Groups keys by slot, one at a time. Parts are ordered by their first key.

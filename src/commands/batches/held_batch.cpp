@@ -24,8 +24,7 @@ bool TakesOneRound(const CommandSpec& spec, Args args) {
 bool NeedsNoReply(const ScriptSession& script) {
   constexpr size_t kCopiedBytesMax = size_t{16} << 10;
   const CommandSpec& spec = script.spec();
-  size_t bytes = 0;
-  for (const std::string_view arg : script.args()) bytes += sizeof(size_t) + arg.size();
+  const size_t bytes = TotalBytes(script.args()) + script.args().size() * sizeof(size_t);
   if (bytes > kCopiedBytesMax || (spec.flags & kWrite) == 0) return false;
   if (spec.replies_ok != nullptr && spec.replies_ok(script.args())) return true;
   return script.IgnoresReply() && TakesOneRound(spec, script.args());

@@ -133,9 +133,7 @@ void ExecOperation::AddReply(std::string_view reply, uint64_t duration_us) {
     FeedMonitors(worker_, client_.session().db, client_.address(), queue_.entry(next_),
                  queue_.Arguments(next_));
   const commands::Args args = queue_.Arguments(next_);
-  size_t request_bytes = 0;
-  for (const std::string_view arg : args) request_bytes += arg.size();
-  RecordCommand(worker_, client_, {queue_.entry(next_), reply, duration_us, nullptr, args, request_bytes});
+  RecordCommand(worker_, client_, {queue_.entry(next_), reply, duration_us, nullptr, args, TotalBytes(args)});
   if (HotKeys& hot_keys = worker_.state().hot_keys; hot_keys.is_on())
     hot_keys.Record(worker_.index(), KeyedCallOf(queue_.entry(next_), args), duration_us, reply.size());
   Append(reply);
