@@ -9,7 +9,7 @@ orrery_module(commands
     table/acl_specs.cpp table/refusal_texts.cpp table/rights.cpp table/sentinel_table.cpp
     table/databases.cpp table/later_options.cpp table/migrate_arguments.cpp table/stream_read_arguments.cpp
     handlers/blocking_timeout.cpp handlers/bookmark.cpp handlers/collection_support.cpp
-    handlers/handler_support.cpp handlers/internal_commands.cpp
+    handlers/fetch_commands.cpp handlers/handler_support.cpp handlers/internal_commands.cpp
     handlers/hashes/hash_commands.cpp handlers/hashes/hash_expiry_commands.cpp handlers/hashes/hash_support.cpp
     handlers/keys/debug_commands.cpp handlers/keys/dump_commands.cpp handlers/keys/dynamo_commands.cpp
     handlers/keys/key_commands.cpp handlers/keys/key_walk.cpp handlers/keys/object_encoding.cpp
@@ -36,7 +36,8 @@ orrery_module(commands
     across_slots/internal_requests.cpp across_slots/keyspace_commands.cpp across_slots/operation.cpp
     across_slots/partial_write.cpp
     across_slots/random_key_operation.cpp across_slots/request_builder.cpp across_slots/scan_operation.cpp
-    across_slots/slot_fan_operation.cpp across_slots/slot_split.cpp across_slots/sort_operation.cpp
+    across_slots/slot_fan_operation.cpp across_slots/slot_split.cpp
+    across_slots/source_plan.cpp across_slots/sort_operation.cpp
     across_slots/split_operation.cpp across_slots/stream_read_operation.cpp across_slots/transaction_scope.cpp
     across_slots/set_all_operation.cpp across_slots/waiting_operation.cpp across_slots/string_row.cpp
     replay/replay.cpp replay/replay_request.cpp

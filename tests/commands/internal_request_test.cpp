@@ -29,6 +29,8 @@ TEST(InternalRequestTest, NamesAndTraitsStayAsReleased) {
       {kFetch, "orrery.fetch reads idempotent"},
       {kPick, "orrery.pick reads idempotent"},
       {kFetchEnd, "orrery.fetchend reads idempotent"},
+      {kMembers, "orrery.members reads idempotent"},
+      {kCount, "orrery.count reads idempotent"},
       {kDrop, "orrery.drop reads writes idempotent"},
       {kMaySet, "orrery.mayset reads idempotent"},
       {kReady, "orrery.ready reads idempotent blocks"},

@@ -14,6 +14,7 @@ inline constexpr uint32_t kEvictionLevel = 3;  ///< FillMessage, orrery.evict, a
 inline constexpr uint32_t kExportLevel = 2;
 inline constexpr uint32_t kFieldExpiryLevel = 2;
 inline constexpr uint32_t kFollowingLevel = 2;
+inline constexpr uint32_t kLookupsLevel = 3;  ///< orrery.members and orrery.count
 inline constexpr uint32_t kMessagingLevel = 2;
 inline constexpr uint32_t kNewerOptionsLevel = 2;    ///< options of Redis 7.2 to 8.8, such as WITHSCORE
 inline constexpr uint32_t kOrderedRetriesLevel = 3;  ///< ForwardMessage::resumes_after

@@ -123,6 +123,9 @@ enum class MoveKind : uint8_t {
   kListTail,   ///< the last element (RPOPLPUSH)
 };
 
+/// How a command combines the members of its sources.
+enum class Combination : uint8_t { kNone, kIntersection, kDifference };
+
 /// Redis's flags, as COMMAND INFO prints them (https://redis.io/commands/command/).
 enum CommandFlag : uint32_t {
   kWrite = 1 << 0,
@@ -225,6 +228,7 @@ struct CommandSpec {
   RoutingPolicy routing = RoutingPolicy::kServer;
   uint8_t home_key = 0;  ///< index of the key whose slot runs a gathered command
   MoveKind moves = MoveKind::kNone;
+  Combination combination = Combination::kNone;
   uint8_t timeout_arg = 0;        ///< for kBlocking: position of the timeout; 0 means last
   std::string_view awaited_type;  ///< for kBlocking: "list" or "zset"
 

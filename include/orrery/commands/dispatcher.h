@@ -30,6 +30,7 @@ struct DispatchEnvironment {
   std::vector<std::string> encoding_limits = {};  ///< encoded; empty for the defaults
   uint32_t databases = kDefaultDatabases;         ///< the setting
   bool is_in_transaction = false;
+  size_t request_bytes_max = replication::kRequestBytesMax;
   size_t reply_bytes_max = replication::kReplyBytesMax;
 
   bool HasTransactions() const { return transactions != nullptr && transactions->available(); }

@@ -19,6 +19,8 @@ enum class InternalRequest : uint8_t {
   kFetch,        ///< gives all rows of some keys, for a command that runs in another slot
   kPick,         ///< gives single strings or hash fields, for the patterns of SORT
   kFetchEnd,     ///< gives the first or last element of a list
+  kMembers,      ///< gives some members of a set or sorted set
+  kCount,        ///< gives the number of elements of some keys
   kDrop,         ///< removes the rows that a move has taken
   kMaySet,       ///< checks the condition of MSETNX or MSETEX
   kReady,        ///< waits until a list or sorted set has an element
@@ -60,6 +62,8 @@ inline constexpr InternalRequestSpec kInternalRequests[] = {
     {InternalRequest::kFetch, "orrery.fetch", InternalRequestSpec::kReads},
     {InternalRequest::kPick, "orrery.pick", InternalRequestSpec::kReads},
     {InternalRequest::kFetchEnd, "orrery.fetchend", InternalRequestSpec::kReads},
+    {InternalRequest::kMembers, "orrery.members", InternalRequestSpec::kReads},
+    {InternalRequest::kCount, "orrery.count", InternalRequestSpec::kReads},
     {InternalRequest::kDrop, "orrery.drop", InternalRequestSpec::kRemoves},
     {InternalRequest::kMaySet, "orrery.mayset", InternalRequestSpec::kReads},
     {InternalRequest::kReady, "orrery.ready", InternalRequestSpec::kWaits},

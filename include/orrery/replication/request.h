@@ -154,6 +154,9 @@ std::string ErrorText(const Response& response);
 
 /// The reply if `what` is larger than bytes_max, so that a command is not run or its reply is not passed on.
 Response TooLarge(std::string_view what, size_t bytes_max);
+inline constexpr size_t kRequestBytesMax = size_t{2} << 30;
+/// For a request that is too large, with the rows that it needs of other slots.
+Response RequestTooLarge(size_t bytes_max);
 inline constexpr size_t kReplyBytesMax = size_t{2} << 30;
 /// Replaces the reply of a command that has run.
 Response ReplyTooLarge(size_t bytes_max);

@@ -2,8 +2,10 @@
 
 #include <utility>
 
+#include "commands/across_slots/malformed.h"
 #include "commands/across_slots/partial_write.h"
 #include "commands/across_slots/request_builder.h"
+#include "commands/across_slots/split_operation.h"
 #include "orrery/base/feature_level.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/types/element.h"
@@ -27,52 +29,154 @@ std::string_view SourceEventOf(MoveKind moves, Args args) {
   return TakesTail(moves, args) ? "rpop" : "lpop";
 }
 
+// The views point into the rows.
+std::vector<std::string_view> MembersOf(const FetchedRows& rows, std::string_view key_prefix) {
+  std::vector<std::string_view> members;
+  for (const auto& [row_key, row] : rows) {
+    const auto parts = storage::SplitRowKey(row_key);
+    const bool is_member =
+        parts && (parts->tag == storage::RowTag::kSet || parts->tag == storage::RowTag::kZset);
+    if (is_member && parts->key_prefix == key_prefix)
+      members.push_back(types::ElementOf(parts->tag, parts->element));
+  }
+  return members;
+}
+
 }  // namespace
 
-void GatherOperation::Start(const CommandSpec& spec, Args args, const std::vector<SlotPart>& parts,
+void GatherOperation::Start(const CommandSpec& spec, Args args, std::vector<SlotPart> parts,
                             const std::string& place) {
-  std::vector<size_t> positions;
-  for (CallKeyWalk walk(spec, args); walk.valid(); walk.Next()) positions.push_back(walk.position());
+  for (CallKeyWalk walk(spec, args); walk.valid(); walk.Next()) positions_.push_back(walk.position());
+  parts_ = std::move(parts);
+  home_request_ = WholeRequest(spec, session(), SlotOf(args[positions_[spec.home_key]]), args);
+  if (spec.moves != MoveKind::kNone) {
+    Requests requests;
+    requests.push_back(FetchOfMove(spec, args, place));
+    return FetchAll(std::move(requests), &GatherOperation::Run);
+  }
+  if (spec.combination == Combination::kNone || environment().cluster.FeatureLevel() < kLookupsLevel)
+    return FetchAll(FetchesOfWholeKeys(), &GatherOperation::Run);
+  combination_ = spec.combination;
+  first_source_ = (spec.flags & kWrite) != 0 ? 1 : 0;
+  CountSources();
+}
+
+// ---- fetching ----
+
+replication::Request GatherOperation::FetchOfMove(const CommandSpec& spec, Args args,
+                                                  const std::string& place) {
   source_event_ = SourceEventOf(spec.moves, args);
   moves_whole_key_ = spec.moves == MoveKind::kKey;
   if (spec.moves == MoveKind::kSetMember)
     moved_element_ = types::ElementBytes(storage::RowTag::kSet, args[3]);
-  const auto key_at = [&](uint32_t key) { return args[positions[key]]; };
-  const SlotId home = SlotOf(key_at(spec.home_key));
-  home_request_ = WholeRequest(spec, session(), home, args);
-  missing_ = parts.size() - 1;
-  fetched_.reserve(missing_);
-  for (const SlotPart& part : parts) {
-    if (part.slot == home) continue;
-    source_slot_ = part.slot;
-    replication::Request request = NewRequest(part.slot);
-    if (spec.moves == MoveKind::kListEnd || spec.moves == MoveKind::kListTail) {
-      BuildFetchEnd(TakesTail(spec.moves, args), args[1], &request);
-      request.place = place;
-    } else {
-      std::vector<std::string_view> keys;
-      for (uint32_t key : part.keys) keys.push_back(key_at(key));
-      BuildFetch(keys, &request);
+  replication::Request request = NewRequest(SlotOf(args[1]));
+  if (spec.moves == MoveKind::kListEnd || spec.moves == MoveKind::kListTail) {
+    BuildFetchEnd(TakesTail(spec.moves, args), args[1], &request);
+    request.place = place;
+  } else if (moved_element_ && environment().cluster.FeatureLevel() >= kLookupsLevel) {
+    BuildFetchMembers(args[1], {args[3]}, /*rows_min=*/1, &request);
+  } else {
+    BuildFetch({args[1]}, &request);
+  }
+  return request;
+}
+
+GatherOperation::Requests GatherOperation::FetchesOfWholeKeys() const {
+  std::vector<bool> is_looked_up(positions_.size());
+  for (const SourcePlan::Lookup& lookup : plan_.lookups) is_looked_up[first_source_ + lookup.source] = true;
+  Requests requests;
+  for (const SlotPart& part : parts_) {
+    if (part.slot == home()) continue;
+    std::vector<std::string_view> keys;
+    for (const uint32_t key : part.keys) {
+      if (!is_looked_up[key]) keys.push_back(KeyAt(key));
     }
-    FetchSource(std::move(request));
+    if (!keys.empty()) BuildFetch(keys, &requests.emplace_back(NewRequest(part.slot)));
+  }
+  return requests;
+}
+
+// Waits for all replies even after an error, because a transaction must not go on while it has steps under
+// way.
+void GatherOperation::FetchAll(Requests requests, void (GatherOperation::*next)()) {
+  if (requests.empty()) return (this->*next)();
+  missing_ = requests.size();
+  fetched_.resize(requests.size());
+  for (size_t i = 0; i < requests.size(); ++i) {
+    Fetch(std::move(requests[i]), [this, i, next](Fetched fetched) {
+      const size_t bytes_max = environment().request_bytes_max;
+      fetched_bytes_ += fetched.rows.bytes();
+      if (fetched_bytes_ > bytes_max) fetched = {.error = replication::RequestTooLarge(bytes_max).reply};
+      fetched_[i] = std::move(fetched);
+      if (--missing_ > 0) return;
+      for (const Fetched& one : fetched_) {
+        if (!one.error.empty()) return Finish(one.error);
+      }
+      (this->*next)();
+    });
   }
 }
 
-void GatherOperation::FetchSource(replication::Request request) {
-  const size_t index = fetched_.size();
-  fetched_.emplace_back();
-  Fetch(std::move(request), [this, index](Fetched fetched) {
-    fetched_[index] = std::move(fetched);
-    if (--missing_ == 0) Run();
-  });
+void GatherOperation::AttachFetched() {
+  for (const Fetched& fetched : std::exchange(fetched_, {})) home_request_.attachments.AddAll(fetched.rows);
 }
+
+// ---- intersections and differences ----
+
+void GatherOperation::CountSources() {
+  missing_ = parts_.size();
+  count_replies_.resize(parts_.size());
+  for (size_t i = 0; i < parts_.size(); ++i) {
+    std::vector<std::string_view> keys;
+    for (const uint32_t key : parts_[i].keys) keys.push_back(KeyAt(key));
+    replication::Request request = NewRequest(parts_[i].slot);
+    BuildCount(keys, &request);
+    Submit(std::move(request), [this, i](replication::Response response) {
+      count_replies_[i] = TakeReply(std::move(response));
+      if (--missing_ == 0) OnCounted();
+    });
+  }
+}
+
+void GatherOperation::OnCounted() {
+  if (const std::string* error = FirstError(count_replies_)) return Finish(*error);
+  std::vector<CountedKey> keys(positions_.size());
+  for (size_t i = 0; i < parts_.size(); ++i) {
+    const std::vector<uint64_t> counts = ParseCountReply(count_replies_[i]);
+    if (counts.size() != parts_[i].keys.size()) return Finish(std::string(kMalformedReply));
+    for (size_t k = 0; k < counts.size(); ++k) keys[parts_[i].keys[k]] = {parts_[i].slot, counts[k]};
+  }
+  plan_ =
+      PlanSources(combination_, std::span(keys).subspan(first_source_),
+                  first_source_ > 0 ? std::optional(home()) : std::nullopt, environment().is_in_transaction);
+  home_request_.slot = plan_.home;
+  Requests requests = FetchesOfWholeKeys();
+  if (plan_.lookups.empty()) return FetchAll(std::move(requests), &GatherOperation::Run);
+  const std::string_view base = SourceAt(plan_.base);
+  if (SlotOf(base) == home()) BuildFetch({base}, &requests.emplace_back(NewRequest(home())));
+  FetchAll(std::move(requests), &GatherOperation::LookUpMembersOfBase);
+}
+
+void GatherOperation::LookUpMembersOfBase() {
+  FetchedRows all;
+  for (const Fetched& fetched : fetched_) all.AddAll(fetched.rows);
+  const std::string_view base = SourceAt(plan_.base);
+  const std::vector<std::string_view> members = MembersOf(all, storage::KeyPrefix(session().db, base));
+  if (SlotOf(base) == home()) fetched_.pop_back();
+  AttachFetched();
+  Requests requests;
+  for (const auto& [source, rows_min] : plan_.lookups) {
+    const std::string_view key = SourceAt(source);
+    BuildFetchMembers(key, members, rows_min, &requests.emplace_back(NewRequest(SlotOf(key))));
+  }
+  FetchAll(std::move(requests), &GatherOperation::Run);
+}
+
+// ---- running ----
 
 void GatherOperation::Run() {
-  for (const Fetched& fetched : fetched_) {
-    if (!fetched.error.empty()) return Finish(fetched.error);
-  }
-  if (!source_event_.empty()) PlanDrop(fetched_.front().rows);
-  for (const Fetched& fetched : std::exchange(fetched_, {})) home_request_.attachments.AddAll(fetched.rows);
+  AttachFetched();
+  if (!source_event_.empty()) PlanDrop(home_request_.attachments);
   Submit(std::move(home_request_),
          [this](replication::Response response) { OnRun(TakeReply(std::move(response))); });
 }
@@ -84,7 +188,7 @@ void GatherOperation::OnRun(std::string reply) {
 }
 
 void GatherOperation::PlanDrop(const FetchedRows& source) {
-  drop_request_ = NewRequest(source_slot_);
+  drop_request_ = NewRequest(SlotOf(KeyAt(0)));
   FetchedRows dropped;
   // A transaction holds the source, so the key has just the rows that were fetched.
   if (moves_whole_key_ && source.size() > 1 && environment().is_in_transaction &&

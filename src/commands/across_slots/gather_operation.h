@@ -8,12 +8,15 @@
 #include "commands/across_slots/internal_requests.h"
 #include "commands/across_slots/operation.h"
 #include "commands/across_slots/slot_split.h"
+#include "commands/across_slots/source_plan.h"
 
 namespace orrery::commands {
 
 /// Runs a RoutingPolicy::kGather command across slots:
-/// 1. Fetch the rows of the keys in other slots.
-/// 2. Run the command at the home key's slot, with those rows attached.
+/// 1. Fetch the rows that it needs from other slots. An intersection or a difference first counts the
+/// elements
+///    of its sources, and then follows a SourcePlan.
+/// 2. Run the command in its home slot, with those rows attached.
 /// 3. If the command moved a key or element, remove exactly the fetched versions of it from the source.
 ///
 /// Not atomic: concurrent writes to the source survive, and between steps 2 and 3 the data is visible under
@@ -23,20 +26,42 @@ class GatherOperation final : public Operation {
   using Operation::Operation;
 
   /// A blocking move that has not waited yet passes its `place`, so that it skips keys reserved for others.
-  void Start(const CommandSpec& spec, Args args, const std::vector<SlotPart>& parts,
-             const std::string& place = {});
+  void Start(const CommandSpec& spec, Args args, std::vector<SlotPart> parts, const std::string& place = {});
 
  private:
-  void FetchSource(replication::Request request);
+  using Requests = std::vector<replication::Request>;
+
+  std::string_view KeyAt(size_t key) const { return home_request_.args[positions_[key]]; }
+  std::string_view SourceAt(size_t source) const { return KeyAt(first_source_ + source); }
+  SlotId home() const { return home_request_.slot; }
+
+  replication::Request FetchOfMove(const CommandSpec& spec, Args args, const std::string& place);
+  Requests FetchesOfWholeKeys() const;
+  /// Fills fetched_ and calls `next`, or finishes with an error.
+  void FetchAll(Requests requests, void (GatherOperation::*next)());
+  void AttachFetched();
+
+  void CountSources();
+  void OnCounted();
+  void LookUpMembersOfBase();
+
   void Run();
   void OnRun(std::string reply);
   void DropSource();
   void PlanDrop(const FetchedRows& source);
 
-  std::vector<Fetched> fetched_;  ///< from each other slot
-  SlotId source_slot_ = 0;        ///< of a move
-  size_t missing_ = 0;
+  std::vector<size_t> positions_;  ///< of the keys, in the arguments
+  std::vector<SlotPart> parts_;
   replication::Request home_request_;
+  size_t missing_ = 0;            ///< replies of this round
+  std::vector<Fetched> fetched_;  ///< in this round
+  size_t fetched_bytes_ = 0;      ///< in all rounds
+
+  Combination combination_ = Combination::kNone;
+  size_t first_source_ = 0;                 ///< 1 if the first key is the destination
+  std::vector<std::string> count_replies_;  ///< by part
+  SourcePlan plan_;
+
   replication::Request drop_request_;  ///< for step 3
   /// The keyspace notification for the source. Empty if the command moves nothing.
   std::string_view source_event_;

@@ -66,6 +66,14 @@ void BuildFetchEnd(bool last, std::string_view key, Request* request) {
   request->args.Append(key);
 }
 
+void BuildFetchMembers(std::string_view key, const std::vector<std::string_view>& members, uint64_t rows_min,
+                       Request* request) {
+  BeginInternalRequest(InternalRequest::kMembers, request);
+  request->args.Append(key);
+  AppendNumber(rows_min, request);
+  for (const std::string_view member : members) request->args.Append(member);
+}
+
 std::optional<FetchedRows> ParseFetchReply(std::string_view reply) {
   FetchReplyParser parser(reply);
   parser.ParseOn(reply.size());
@@ -94,6 +102,17 @@ bool FetchReplyParser::ParseOn(size_t bytes) {
 
 std::optional<FetchedRows> FetchReplyParser::TakeResult() {
   return count_ == 2 * rows_.size() ? std::optional(std::move(rows_)) : std::nullopt;
+}
+
+void BuildCount(const std::vector<std::string_view>& keys, Request* request) {
+  BeginInternalRequest(InternalRequest::kCount, request);
+  for (const std::string_view key : keys) request->args.Append(key);
+}
+
+std::vector<uint64_t> ParseCountReply(std::string_view reply) {
+  std::vector<uint64_t> counts;
+  for (ElementWalker walker(reply); const auto count = NumberOf(walker.Next());) counts.push_back(*count);
+  return counts;
 }
 
 void BuildDrop(const FetchedRows& rows, std::string_view event, Request* request) {

@@ -20,6 +20,9 @@ using FetchedRows = replication::EncodedRows;
 void BuildFetch(const std::vector<std::string_view>& keys, replication::Request* request);
 /// Fetches only the first or last element of a list. For another type, fetches one row that reveals the type.
 void BuildFetchEnd(bool last, std::string_view key, replication::Request* request);
+/// Fetches only these members of a set or sorted set. Other rows of the key fill the reply up to rows_min.
+void BuildFetchMembers(std::string_view key, const std::vector<std::string_view>& members, uint64_t rows_min,
+                       replication::Request* request);
 /// nullopt if the reply is malformed.
 std::optional<FetchedRows> ParseFetchReply(std::string_view reply);
 
@@ -41,6 +44,11 @@ class FetchReplyParser {
 /// type yield no rows. Parse the reply with ParseFetchReply.
 void BuildPick(const std::vector<std::pair<std::string, std::string>>& keys_and_fields,
                replication::Request* request);
+
+/// Asks for the number of elements of each key.
+void BuildCount(const std::vector<std::string_view>& keys, replication::Request* request);
+/// Has fewer numbers if the reply is malformed.
+std::vector<uint64_t> ParseCountReply(std::string_view reply);
 
 /// Removes exactly the cells of these rows, and reports the event for their key. Older nodes ignore the
 /// event. From kDropKeyLevel on, a row without bytes means the whole key.

@@ -95,6 +95,7 @@ TransactionScope::TransactionScope(DispatchEnvironment* outside, replication::At
     : outside_(outside->cluster), attempt_(*attempt), dispatcher_(attempt, this, outside->NextRandom()) {
   dispatcher_.environment().encoding_limits = outside->encoding_limits;
   dispatcher_.environment().is_in_transaction = true;
+  dispatcher_.environment().request_bytes_max = outside->request_bytes_max;
   dispatcher_.environment().reply_bytes_max = outside->reply_bytes_max;
   dispatcher_.SetDatabases(outside->databases);
 }

@@ -6,6 +6,7 @@
 #include "commands/batches/batch_requests.h"
 #include "commands/batches/script_session.h"
 #include "commands/batches/slot_batch.h"
+#include "commands/handlers/fetch_commands.h"
 #include "commands/handlers/internal_commands.h"
 #include "commands/handlers/keys/eviction.h"
 #include "commands/handlers/keys/slot_digest.h"
@@ -41,6 +42,10 @@ Runnable RunnableOf(InternalRequest kind) {
       return {PickRows};
     case InternalRequest::kFetchEnd:
       return {FetchListEnd};
+    case InternalRequest::kMembers:
+      return {FetchMembers};
+    case InternalRequest::kCount:
+      return {CountElements};
     case InternalRequest::kDrop:
       return {DropRows};
     case InternalRequest::kMaySet:
@@ -102,6 +107,7 @@ bool IsTooNew(const CommandSpec& spec, const replication::Request& request, uint
   if (command.handler == FetchRows) {
     for (size_t i = 1; i < context.argc(); ++i) NoteUse(context, context.arg(i), is_write);
   }
+  if (command.handler == FetchMembers) NoteUse(context, context.arg(1), is_write);
   if (command.spec == nullptr || !command.spec->uses_keys) return;
   const auto args = ViewsOf(request.args);
   for (CallKeyWalk walk(*command.spec, args); walk.valid(); walk.Next()) {

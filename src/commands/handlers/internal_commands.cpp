@@ -13,9 +13,7 @@
 #include "orrery/commands/databases.h"
 #include "orrery/rdb/writer.h"
 #include "orrery/storage/row_key.h"
-#include "orrery/types/element.h"
 #include "orrery/types/expiry.h"
-#include "orrery/types/list_type.h"
 #include "orrery/types/string_type.h"
 
 namespace orrery::commands {
@@ -23,24 +21,12 @@ namespace {
 
 using causality::Row;
 using storage::RowTag;
-using types::ListKey;
 
-constexpr size_t kPurgeRowsMax = 1000;
+constexpr int64_t kUsualPurgeRows = 1000;
 constexpr uint64_t kExportPageKeys = 128;
 constexpr size_t kExportPageBytes = size_t{64} << 10;
 // KEYS and DBSIZE ask for pages of this size. For the small pages of a usual SCAN, a recount costs too much.
 constexpr int64_t kRecountedPageKeysMin = 1000;
-
-// Reports what a move has done to its source.
-void NotifyDropped(CommandContext& context, std::string_view row_key, std::string_view event) {
-  const auto parsed = storage::ParseRowKey(row_key);
-  if (!parsed) return;
-  const types::KeyView key(&context.transaction, parsed->db, parsed->key);
-  if (event == "rename_from") key.Notify(KeyEventClass::kGeneric, "rename_from");
-  if (event == "srem") NotifyRemoval(context, key, KeyEventClass::kSet, "srem");
-  if (event == "lpop") NotifyRemoval(context, key, KeyEventClass::kList, "lpop");
-  if (event == "rpop") NotifyRemoval(context, key, KeyEventClass::kList, "rpop");
-}
 
 struct KeyFilter {
   std::string_view pattern = "*";
@@ -96,104 +82,7 @@ void RemoveAroundHiddenRows(storage::Transaction* transaction, std::string_view 
   for (const std::string& scope : scopes) transaction->RemoveScope(scope);
 }
 
-// Writes an array of row keys and rows.
-class RowsReply {
- public:
-  explicit RowsReply(CommandContext& context) : context_(context), start_(context.reply.Position()) {}
-
-  const Row& Pick(std::string_view key, RowTag tag, std::string_view element = {}) {
-    const std::string row_key = storage::EncodeRowKey({context_.db(), key, tag, element});
-    const Row& row = context_.transaction.Get(row_key);
-    if (!row.empty()) Add(row_key, row);
-    return row;
-  }
-  void AddAllUnder(std::string_view prefix) {
-    context_.transaction.Scan(prefix, {}, [this](std::string_view row_key, const Row& row) {
-      Add(row_key, row);
-      return true;
-    });
-  }
-  void End() {
-    context_.reply.InsertArray(start_, elements_,
-                               [this](size_t bytes) { context_.transaction.MayTakeBreakAfter(bytes); });
-  }
-
- private:
-  void Add(std::string_view row_key, const Row& row) {
-    context_.reply.BulkString(row_key);
-    causality::EncodeRow(row, &encoded_);
-    context_.reply.BulkString(encoded_);
-    elements_ += 2;
-  }
-
-  CommandContext& context_;
-  const size_t start_;
-  size_t elements_ = 0;
-  std::string encoded_;
-};
-
 }  // namespace
-
-void FetchRows(CommandContext& context) {
-  RowsReply rows(context);
-  for (size_t i = 1; i < context.argc(); ++i)
-    rows.AddAllUnder(storage::KeyPrefix(context.db(), context.arg(i)));
-  rows.End();
-}
-
-void PickRows(CommandContext& context) {
-  RowsReply rows(context);
-  for (size_t i = 1; i + 1 < context.argc(); i += 2) {
-    const std::string_view key = context.arg(i), field = context.arg(i + 1);
-    const types::KeyType type = AnyKeyAt(context, i).type();
-    if (type == types::KeyType::kString && field.empty() && rows.Pick(key, RowTag::kString).HasChunkedValue())
-      rows.AddAllUnder(storage::TagPrefix(context.db(), key, RowTag::kChunk));
-    if (type != types::KeyType::kHash || field.empty()) continue;
-    rows.Pick(key, RowTag::kHead);
-    rows.Pick(key, RowTag::kHash, types::ElementBytes(RowTag::kHash, field));
-  }
-  rows.End();
-}
-
-void FetchListEnd(CommandContext& context) {
-  const types::ListKey list(&context.transaction, context.db(), context.arg(2));
-  const auto reply_row = [&](std::string_view row_key, const Row& row) {
-    context.reply.Array(2);
-    context.reply.BulkString(row_key);
-    context.reply.BulkString(causality::EncodeRow(row));
-  };
-  const RowTag tag = types::TagOfType(list.type());
-  if (!list.exists() || !context.request.MayTake(context.arg(2))) return context.reply.Array(0);
-  const std::string prefix = storage::TagPrefix(context.db(), context.arg(2), tag);
-  if (const auto end =
-          list.Outermost(Is(context.arg(1), "left") ? ListKey::End::kHead : ListKey::End::kTail)) {
-    // If an indexed row cannot be read, the command fails regardless of this reply.
-    const Row* row = list.Find(*end);
-    return row == nullptr ? context.reply.Array(0) : reply_row(prefix + *end, *row);
-  }
-  context.transaction.Scan(prefix, {}, [&](std::string_view row_key, const Row& row) {
-    if (!types::IsVisible(row, context.transaction.now_ms())) return true;
-    reply_row(row_key, row);
-    return false;
-  });
-}
-
-void DropRows(CommandContext& context) {
-  bool removed = false;
-  for (size_t i = 1; i + 1 < context.argc(); i += 2) {
-    if (const auto whole = context.arg(i + 1).empty() ? storage::ParseRowKey(context.arg(i)) : std::nullopt) {
-      types::KeyView(&context.transaction, whole->db, whole->key).Remove();
-      removed = true;
-      continue;
-    }
-    Row row;
-    if (!causality::DecodeRow(context.arg(i + 1), &row)) return context.reply.Error("ERR malformed row");
-    removed = types::RemoveSeen(&context.transaction, context.arg(i), row) || removed;
-  }
-  if (removed && context.argc() % 2 == 0 && context.transaction.context().wanted_key_events != 0)
-    NotifyDropped(context, context.arg(1), context.arg(context.argc() - 1));
-  context.reply.Ok();
-}
 
 void ScanSlot(CommandContext& context) {
   const auto order = IntegerArg(context, 1);
@@ -279,7 +168,9 @@ void PurgeSlot(CommandContext& context) {
   // A command that extends a key's life may still be on its way from the source.
   if (const auto bookmark = ReadBookmark(&context.transaction); bookmark && !bookmark->is_sealed())
     return context.reply.Error("ERR the slot follows another server");
-  context.reply.Integer(static_cast<int64_t>(types::PurgeExpired(&context.transaction, kPurgeRowsMax)));
+  const int64_t more = context.argc() > 1 ? ParseInteger(context.arg(1)).value_or(0) : 0;
+  const auto rows_max = static_cast<size_t>(kUsualPurgeRows + more);
+  context.reply.Integer(static_cast<int64_t>(types::PurgeExpired(&context.transaction, rows_max)));
 }
 
 void FindReadyKey(CommandContext& context) {

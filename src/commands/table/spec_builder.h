@@ -136,6 +136,12 @@ class Command {
     spec_.home_key = 1;
     return *this;
   }
+  /// All keys are sources, except the first one of a write.
+  constexpr Command& Combines(Combination combination) {
+    spec_.routing = RoutingPolicy::kGather;
+    spec_.combination = combination;
+    return *this;
+  }
   constexpr Command& WaitsFor(std::string_view type) {
     spec_.routing = RoutingPolicy::kBlocking;
     spec_.awaited_type = type;

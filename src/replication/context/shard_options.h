@@ -39,7 +39,7 @@ struct ShardOptions {
   /// sides of a partition have filled it.
   size_t event_bytes_max = size_t{1} << 30;
   size_t row_bytes_max = size_t{1} << 30;
-  size_t request_bytes_max = size_t{2} << 30;
+  size_t request_bytes_max = kRequestBytesMax;
   size_t reply_bytes_max = kReplyBytesMax;
   SliceSizes slices;
   PieceSizes pieces;

@@ -243,7 +243,7 @@ void Router::Forward(NodeId peer, Sent&& sent) {
   const size_t bytes = RequestBytes(request);
   if (bytes > context_.options.request_bytes_max) {
     ORRERY_MARK("request too large to be forwarded");
-    return End(std::move(sent), TooLarge("what the command needs", context_.options.request_bytes_max));
+    return End(std::move(sent), RequestTooLarge(context_.options.request_bytes_max));
   }
   if (request.instant.ms != 0 && request.sent_ms == 0)
     request.instant.entry_clock_ms = context_.clock->WallMs();

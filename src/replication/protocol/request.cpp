@@ -168,6 +168,10 @@ Response TooLarge(std::string_view what, size_t bytes_max) {
   return {Outcome::kReply, TooLargePrefix(what) + std::to_string(bytes_max) + " bytes\r\n"};
 }
 
+Response RequestTooLarge(size_t bytes_max) {
+  return TooLarge("what the command needs", bytes_max);
+}
+
 Response ReplyTooLarge(size_t bytes_max) {
   return TooLarge(kTheReply, bytes_max);
 }

@@ -31,10 +31,14 @@ void VisitMembers(const SetKey& set, const Visit& visit) {
   set.VisitShown({}, [&](std::string_view member, const auto&) { return visit(member); });
 }
 
+const SetKey& Smallest(const std::vector<SetKey>& sets) {
+  return *std::ranges::min_element(sets, {}, &SetKey::Count);
+}
+
 // Visits at most `limit` members; 0 means no limit. Walks only the smallest set. Returns how many it visited.
 template <typename Visit>
 uint64_t VisitIntersection(const std::vector<SetKey>& sets, uint64_t limit, const Visit& visit) {
-  const SetKey& smallest = *std::ranges::min_element(sets, {}, &SetKey::Count);
+  const SetKey& smallest = Smallest(sets);
   uint64_t count = 0;
   VisitMembers(smallest, [&](std::string_view member) {
     const auto has_it = [&](const SetKey& set) { return &set == &smallest || set.Contains(member); };
@@ -48,7 +52,7 @@ uint64_t VisitIntersection(const std::vector<SetKey>& sets, uint64_t limit, cons
 // This and SetDifference reserve what they may need, because a vector grows in steps that take no breaks.
 Members SetIntersection(const std::vector<SetKey>& sets) {
   Members members;
-  members.reserve(std::ranges::min_element(sets, {}, &SetKey::Count)->Count());
+  members.reserve(Smallest(sets).Count());
   VisitIntersection(sets, 0, [&](std::string_view member) { members.emplace_back(member); });
   return members;
 }
@@ -136,21 +140,21 @@ std::span<const CommandSpec> SetAlgebraCommands() {
   static constexpr CommandSpec kSpecs[] = {
       Command("sdiff", -2, kReadonly, ReplySet<SetAlgebra::kDiff>)
           .Keys(kAllKeys, "RO access")
-          .Routing(RoutingPolicy::kGather)
+          .Combines(Combination::kDifference)
           .Syntax("key...")
           .Tips(kUnordered)
           .Docs("set", "1.0.0", "O(N) with N members of all sets",
                 "Members of the first set that no other one has"),
       Command("sdiffstore", -3, kWrite | kDenyOom, StoreSet<SetAlgebra::kDiff>)
           .Keys(kAllKeys, "OW update/RO access")
-          .Routing(RoutingPolicy::kGather)
+          .Combines(Combination::kDifference)
           .CountsLookups()
           .Syntax("destination:k key:k1...")
           .Docs("set", "1.0.0", "O(N) with N members of all sets",
                 "Stores the members of the first set that no other one has"),
       Command("sinter", -2, kReadonly, ReplySet<SetAlgebra::kInter>)
           .Keys(kAllKeys, "RO access")
-          .Routing(RoutingPolicy::kGather)
+          .Combines(Combination::kIntersection)
           .Syntax("key...")
           .Tips(kUnordered)
           .Docs("set", "1.0.0", "O(N*M) with N members of the smallest of M sets",
@@ -158,13 +162,13 @@ std::span<const CommandSpec> SetAlgebraCommands() {
       Command("sintercard", -3, kReadonly, SInterCard)
           .Keys(kCountedKeysOnly, "RO access")
           .KeyCountAt(1)
-          .Routing(RoutingPolicy::kGather)
+          .Combines(Combination::kIntersection)
           .Syntax("numkeys:i key... [LIMIT limit:i]")
           .Docs("set", "7.0.0", "O(N*M) with N members of the smallest of M sets",
                 "How many members all sets have"),
       Command("sinterstore", -3, kWrite | kDenyOom, StoreSet<SetAlgebra::kInter>)
           .Keys(kAllKeys, "RW update/RO access")
-          .Routing(RoutingPolicy::kGather)
+          .Combines(Combination::kIntersection)
           .CountsLookups()
           .Syntax("destination:k key:k1...")
           .Docs("set", "1.0.0", "O(N*M) with N members of the smallest of M sets",

@@ -136,13 +136,12 @@ void SortBySize(std::vector<Source>* sources) {
                    [](const Source& a, const Source& b) { return a.key.Count() < b.key.Count(); });
 }
 
-ScoredMembers Union(const storage::Transaction& transaction, Call* call) {
-  SortBySize(&call->sources);
-  std::vector<uint64_t> counts(call->sources.size());
-  std::ranges::transform(call->sources, counts.begin(),
+ScoredMembers Union(const storage::Transaction& transaction, const Call& call) {
+  std::vector<uint64_t> counts(call.sources.size());
+  std::ranges::transform(call.sources, counts.begin(),
                          [](const Source& source) { return source.key.Count(); });
   const auto append = [&](size_t i, ScoredMembers* members) {
-    const Source& source = call->sources[i];
+    const Source& source = call.sources[i];
     source.key.Visit({}, [&](std::string_view member, const Row& row) {
       members->push_back({std::string(member), NanToZero(source.WeightedIn(row))});
       return true;
@@ -150,7 +149,7 @@ ScoredMembers Union(const storage::Transaction& transaction, Call* call) {
   };
   const auto name_of = [](const ScoredMember& each) { return std::string_view(each.member); };
   const auto join = [&](ScoredMember* first, const ScoredMember& later) {
-    first->score = Aggregated(call->aggregate, first->score, later.score);
+    first->score = Aggregated(call.aggregate, first->score, later.score);
   };
   return UniteInRowOrder<ScoredMember>(transaction, counts, append, name_of, join);
 }
@@ -166,18 +165,27 @@ std::optional<double> ScoreInAll(const Call& call, std::string_view member, doub
   return score;
 }
 
-// Returns the number of members. Collects them unless `members` is null.
-uint64_t Intersect(Call* call, ScoredMembers* members) {
-  SortBySize(&call->sources);
-  const Source& smallest = call->sources.front();
-  if (members != nullptr) members->reserve(smallest.key.Count());  // growing would take no breaks
+// Returns how many members it visited. REQUIRES: the sources are sorted by size.
+template <typename Visit>
+uint64_t VisitIntersection(const Call& call, const Visit& visit) {
+  const Source& smallest = call.sources.front();
   uint64_t count = 0;
   smallest.key.Visit({}, [&](std::string_view member, const Row& row) {
-    const auto score = ScoreInAll(*call, member, smallest.WeightedIn(row));
-    if (score && members != nullptr) members->push_back({std::string(member), *score});
-    return !score || ++count != call->limit;
+    const auto score = ScoreInAll(call, member, smallest.WeightedIn(row));
+    if (score) visit(member, *score);
+    return !score || ++count != call.limit;
   });
   return count;
+}
+
+// This and Difference reserve what they may need, because a vector grows in steps that take no breaks.
+ScoredMembers Intersection(const Call& call) {
+  ScoredMembers members;
+  members.reserve(call.sources.front().key.Count());
+  VisitIntersection(call, [&](std::string_view member, double score) {
+    members.push_back({std::string(member), score});
+  });
+  return members;
 }
 
 ScoredMembers Difference(const Call& call) {
@@ -193,12 +201,9 @@ ScoredMembers Difference(const Call& call) {
   return members;
 }
 
-ScoredMembers Combine(const storage::Transaction& transaction, Algebra algebra, Call* call) {
+ScoredMembers Combine(const storage::Transaction& transaction, Algebra algebra, const Call& call) {
   if (algebra == Algebra::kUnion) return Union(transaction, call);
-  if (algebra == Algebra::kDiff) return Difference(*call);
-  ScoredMembers members;
-  Intersect(call, &members);
-  return members;
+  return algebra == Algebra::kDiff ? Difference(call) : Intersection(call);
 }
 
 void RunZsetAlgebra(CommandContext& context, std::string_view name, const Form& form) {
@@ -206,8 +211,11 @@ void RunZsetAlgebra(CommandContext& context, std::string_view name, const Form& 
   Call call;
   if (!ParseSources(context, name, count_arg, &call)) return;
   if (!ParseOptions(context, form, count_arg + 1 + call.sources.size(), &call)) return;
-  if (form.counts) return context.reply.Integer(static_cast<int64_t>(Intersect(&call, nullptr)));
-  ScoredMembers members = Combine(context.transaction, form.algebra, &call);
+  if (form.algebra != Algebra::kDiff) SortBySize(&call.sources);
+  if (form.counts)
+    return context.reply.Integer(
+        static_cast<int64_t>(VisitIntersection(call, [](std::string_view, double) {})));
+  ScoredMembers members = Combine(context.transaction, form.algebra, call);
   if (form.stores) return StoreMembers(context, name, context.arg(1), members);
   const auto is_before = [](const ScoredMember& a, const ScoredMember& b) {
     return a.score != b.score ? a.score < b.score : a.member < b.member;
@@ -249,33 +257,33 @@ std::span<const CommandSpec> ZsetAlgebraCommands() {
       Command("zdiff", -3, kReadonly, ZDiff)
           .Keys(kCountedKeysOnly, "RO access")
           .KeyCountAt(1)
-          .Routing(RoutingPolicy::kGather)
+          .Combines(Combination::kDifference)
           .Syntax("numkeys:i key... [WITHSCORES]")
           .Docs("sorted-set", "6.2.0", kAllCost, "Members of the first set that no other one has"),
       Command("zdiffstore", -4, kWrite | kDenyOom, ZDiffStore)
           .Keys(kFirstKey, "OW update/RO access")
           .KeyCountAt(2)
-          .Routing(RoutingPolicy::kGather)
+          .Combines(Combination::kDifference)
           .CountsLookups()
           .Syntax("destination:k numkeys:i key:k1...")
           .Docs("sorted-set", "6.2.0", kAllCost, "Stores the members of the first set that no other one has"),
       Command("zinter", -3, kReadonly, ZInter)
           .Keys(kCountedKeysOnly, "RO access")
           .KeyCountAt(1)
-          .Routing(RoutingPolicy::kGather)
+          .Combines(Combination::kIntersection)
           .LevelFrom(LevelOfAggregateCall)
           .Syntax("numkeys:i key... [WEIGHTS weight:i...] [AGGREGATE (aggregate=SUM|MIN|MAX)] [WITHSCORES]")
           .Docs("sorted-set", "6.2.0", kSmallestCost, "Members that all sets have, their scores combined"),
       Command("zintercard", -3, kReadonly, ZInterCard)
           .Keys(kCountedKeysOnly, "RO access")
           .KeyCountAt(1)
-          .Routing(RoutingPolicy::kGather)
+          .Combines(Combination::kIntersection)
           .Syntax("numkeys:i key... [LIMIT limit:i]")
           .Docs("sorted-set", "7.0.0", kSmallestCost, "How many members all sets have"),
       Command("zinterstore", -4, kWrite | kDenyOom, ZInterStore)
           .Keys(kFirstKey, "OW update/RO access")
           .KeyCountAt(2)
-          .Routing(RoutingPolicy::kGather)
+          .Combines(Combination::kIntersection)
           .CountsLookups()
           .LevelFrom(LevelOfAggregateCall)
           .Syntax(

@@ -1,0 +1,42 @@
+#include "commands/across_slots/source_plan.h"
+
+#include <algorithm>
+#include <numeric>
+
+namespace orrery::commands {
+namespace {
+
+// Lookups take another round trip, in which this many elements could travel.
+constexpr uint64_t kElementsPerRound = 64;
+constexpr uint64_t kElementsPerLookup = 3;
+// The entry node lists the members of the base in one step.
+constexpr uint64_t kBaseElementsMax = 100'000;
+
+}  // namespace
+
+SourcePlan PlanSources(Combination combination, std::span<const CountedKey> sources,
+                       std::optional<SlotId> destination, bool is_held) {
+  const auto base = combination == Combination::kDifference
+                        ? sources.begin()
+                        : std::ranges::min_element(sources, {}, &CountedKey::elements);
+  const SlotId home =
+      destination.value_or(std::ranges::max_element(sources, {}, &CountedKey::elements)->slot);
+  SourcePlan plan{home, static_cast<size_t>(base - sources.begin()), {}};
+  // The command reads a base in its own slot again, and must not find members that were not looked up.
+  if (base->elements > kBaseElementsMax || (base->slot == home && !is_held)) return plan;
+  std::vector<size_t> by_size(sources.size());
+  std::iota(by_size.begin(), by_size.end(), 0);
+  std::ranges::stable_sort(by_size, {}, [&](size_t i) { return sources[i].elements; });
+  uint64_t rows = 0;  // that the command will see of the last source
+  for (const size_t i : by_size) {
+    const bool is_much_larger = sources[i].elements > kElementsPerLookup * base->elements + kElementsPerRound;
+    if (is_much_larger && sources[i].slot != home) {
+      plan.lookups.push_back({i, combination == Combination::kIntersection ? ++rows : 1});
+    } else {
+      rows = sources[i].elements;
+    }
+  }
+  return plan;
+}
+
+}  // namespace orrery::commands

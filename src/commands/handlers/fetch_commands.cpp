@@ -1,0 +1,155 @@
+#include "commands/handlers/fetch_commands.h"
+
+#include <set>
+#include <string>
+
+#include "commands/handlers/handler_support.h"
+#include "orrery/storage/row_key.h"
+#include "orrery/types/element.h"
+#include "orrery/types/list_type.h"
+
+namespace orrery::commands {
+namespace {
+
+using causality::Row;
+using storage::RowTag;
+using types::KeyType;
+using types::ListKey;
+using RowKeys = std::set<std::string, std::less<>>;
+
+// Reports what a move has done to its source.
+void NotifyDropped(CommandContext& context, std::string_view row_key, std::string_view event) {
+  const auto parsed = storage::ParseRowKey(row_key);
+  if (!parsed) return;
+  const types::KeyView key(&context.transaction, parsed->db, parsed->key);
+  if (event == "rename_from") key.Notify(KeyEventClass::kGeneric, "rename_from");
+  if (event == "srem") NotifyRemoval(context, key, KeyEventClass::kSet, "srem");
+  if (event == "lpop") NotifyRemoval(context, key, KeyEventClass::kList, "lpop");
+  if (event == "rpop") NotifyRemoval(context, key, KeyEventClass::kList, "rpop");
+}
+
+// Writes an array of row keys and rows.
+class RowsReply {
+ public:
+  explicit RowsReply(CommandContext& context) : context_(context), start_(context.reply.Position()) {}
+
+  void Add(std::string_view row_key, const Row& row) {
+    context_.reply.BulkString(row_key);
+    causality::EncodeRow(row, &encoded_);
+    context_.reply.BulkString(encoded_);
+    elements_ += 2;
+  }
+  const Row& Pick(std::string_view key, RowTag tag, std::string_view element = {}) {
+    const std::string row_key = storage::EncodeRowKey({context_.db(), key, tag, element});
+    const Row& row = context_.transaction.Get(row_key);
+    if (!row.empty()) Add(row_key, row);
+    return row;
+  }
+  void AddAllUnder(std::string_view prefix) {
+    context_.transaction.Scan(prefix, {}, [this](std::string_view row_key, const Row& row) {
+      Add(row_key, row);
+      return true;
+    });
+  }
+  // Adds visible rows with this prefix until the reply has that many rows. `added` has their keys so far.
+  void FillUp(std::string_view prefix, size_t rows, const RowKeys& added = {}) {
+    if (elements_ / 2 >= rows) return;
+    context_.transaction.Scan(prefix, {}, [&](std::string_view row_key, const Row& row) {
+      if (types::IsVisible(row, context_.transaction.now_ms()) && !added.contains(row_key)) Add(row_key, row);
+      return elements_ / 2 < rows;
+    });
+  }
+  void End() {
+    context_.reply.InsertArray(start_, elements_,
+                               [this](size_t bytes) { context_.transaction.MayTakeBreakAfter(bytes); });
+  }
+
+ private:
+  CommandContext& context_;
+  const size_t start_;
+  size_t elements_ = 0;
+  std::string encoded_;
+};
+
+}  // namespace
+
+void FetchRows(CommandContext& context) {
+  RowsReply rows(context);
+  for (size_t i = 1; i < context.argc(); ++i)
+    rows.AddAllUnder(storage::KeyPrefix(context.db(), context.arg(i)));
+  rows.End();
+}
+
+void PickRows(CommandContext& context) {
+  RowsReply rows(context);
+  for (size_t i = 1; i + 1 < context.argc(); i += 2) {
+    const std::string_view key = context.arg(i), field = context.arg(i + 1);
+    const KeyType type = AnyKeyAt(context, i).type();
+    if (type == KeyType::kString && field.empty() && rows.Pick(key, RowTag::kString).HasChunkedValue())
+      rows.AddAllUnder(storage::TagPrefix(context.db(), key, RowTag::kChunk));
+    if (type != KeyType::kHash || field.empty()) continue;
+    rows.Pick(key, RowTag::kHead);
+    rows.Pick(key, RowTag::kHash, types::ElementBytes(RowTag::kHash, field));
+  }
+  rows.End();
+}
+
+void FetchListEnd(CommandContext& context) {
+  const ListKey list(&context.transaction, context.db(), context.arg(2));
+  if (!list.exists() || !context.request.MayTake(context.arg(2))) return context.reply.Array(0);
+  RowsReply rows(context);
+  const std::string prefix = storage::TagPrefix(context.db(), context.arg(2), types::TagOfType(list.type()));
+  const auto end = list.Outermost(Is(context.arg(1), "left") ? ListKey::End::kHead : ListKey::End::kTail);
+  // If an indexed row cannot be read, the command fails regardless of this reply.
+  if (!end) {
+    rows.FillUp(prefix, 1);
+  } else if (const Row* row = list.Find(*end)) {
+    rows.Add(prefix + *end, *row);
+  }
+  rows.End();
+}
+
+void FetchMembers(CommandContext& context) {
+  const auto rows_min = IntegerArg(context, 2);
+  if (!rows_min) return;
+  const KeyType type = AnyKeyAt(context, 1).type();
+  if (type == KeyType::kNone) return context.reply.Array(0);
+  RowsReply rows(context);
+  const RowTag tag = types::TagOfType(type);
+  const std::string prefix = storage::TagPrefix(context.db(), context.arg(1), tag);
+  RowKeys added;
+  if (type == KeyType::kSet || type == KeyType::kZset) {
+    const types::CollectionKey key(&context.transaction, context.db(), context.arg(1), type);
+    for (size_t i = 3; i < context.argc(); ++i) {
+      if (const Row* row = key.Find(context.arg(i)))
+        rows.Add(*added.insert(prefix + types::ElementBytes(tag, context.arg(i))).first, *row);
+    }
+  }
+  rows.FillUp(prefix, static_cast<size_t>(*rows_min), added);
+  rows.End();
+}
+
+void CountElements(CommandContext& context) {
+  context.reply.Array(context.argc() - 1);
+  for (size_t i = 1; i < context.argc(); ++i)
+    context.reply.Integer(static_cast<int64_t>(AnyKeyAt(context, i).Elements()));
+}
+
+void DropRows(CommandContext& context) {
+  bool removed = false;
+  for (size_t i = 1; i + 1 < context.argc(); i += 2) {
+    if (const auto whole = context.arg(i + 1).empty() ? storage::ParseRowKey(context.arg(i)) : std::nullopt) {
+      types::KeyView(&context.transaction, whole->db, whole->key).Remove();
+      removed = true;
+      continue;
+    }
+    Row row;
+    if (!causality::DecodeRow(context.arg(i + 1), &row)) return context.reply.Error("ERR malformed row");
+    removed = types::RemoveSeen(&context.transaction, context.arg(i), row) || removed;
+  }
+  if (removed && context.argc() % 2 == 0 && context.transaction.context().wanted_key_events != 0)
+    NotifyDropped(context, context.arg(1), context.arg(context.argc() - 1));
+  context.reply.Ok();
+}
+
+}  // namespace orrery::commands

@@ -1,0 +1,139 @@
+// Commands across slots that need only a few members of a large key.
+
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <random>
+#include <string>
+#include <vector>
+
+#include "commands/fake_cluster.h"
+
+namespace orrery::commands {
+namespace {
+
+using Words = std::vector<std::string>;
+
+class NarrowFetchTest : public testing::Test {
+ protected:
+  NarrowFetchTest() {
+    cluster_.on_run = [this](const replication::Request& request) {
+      attached_ += request.attachments.size();
+    };
+  }
+
+  std::string Run(const Words& words) {
+    attached_ = 0;
+    return cluster_.Run({words.begin(), words.end()});
+  }
+  void Fill(const std::string& key, size_t members, bool is_sorted = false, size_t step = 1) {
+    Words words = {is_sorted ? "zadd" : "sadd", key};
+    for (size_t i = 0; i < members; ++i)
+      words.insert(words.end(), is_sorted ? 2 : 1, std::to_string(i * step));
+    Run({"del", key});
+    Run(words);
+  }
+  void PretendTransaction(bool is_in) { cluster_.dispatcher().environment().is_in_transaction = is_in; }
+
+  FakeCluster cluster_;
+  size_t attached_ = 0;  // rows that the last command has brought to its slot
+};
+
+TEST_F(NarrowFetchTest, MoveFetchesOneMember) {
+  Fill("large", 1000);
+  EXPECT_EQ(Run({"smove", "large", "to", "7"}), ":1\r\n");
+  EXPECT_EQ(attached_, 1U);
+  EXPECT_EQ(Run({"smove", "large", "to", "7"}), ":0\r\n");
+  EXPECT_EQ(attached_, 1U);
+  EXPECT_EQ(Run({"scard", "large"}), ":999\r\n");
+  Fill("ranking", 1000, /*is_sorted=*/true);
+  EXPECT_TRUE(Run({"smove", "ranking", "to", "8"}).starts_with("-WRONGTYPE"));
+}
+
+TEST_F(NarrowFetchTest, OnlyTheMembersOfTheSmallSetTravel) {
+  Fill("large", 1000);
+  Fill("small", 5, /*is_sorted=*/false, 400);
+  const std::pair<Words, std::string> cases[] = {{{"sintercard", "2", "small", "large"}, ":3\r\n"},
+                                                 {{"sintercard", "2", "large", "small"}, ":3\r\n"},
+                                                 {{"sinterstore", "to", "large", "small"}, ":3\r\n"},
+                                                 {{"zdiffstore", "to", "2", "small", "large"}, ":2\r\n"},
+                                                 {{"sinterstore", "to", "large", "missing"}, ":0\r\n"}};
+  for (const auto& [command, reply] : cases) {
+    EXPECT_EQ(Run(command), reply) << command[0];
+    EXPECT_LE(attached_, 11U) << command[0];
+  }
+}
+
+// ZINTER adds the scores in the order of the sizes, and the sum depends on that order.
+TEST_F(NarrowFetchTest, ScoresAreRoundedAsInOneSlot) {
+  Fill("c", 100, /*is_sorted=*/true);
+  Run({"zadd", "a", "0.3", "m", "0", "x"});
+  Run({"zadd", "b", "0.2", "m", "0", "x", "0", "y"});
+  Run({"zadd", "c", "0.1", "m"});
+  EXPECT_EQ(Run({"zinterstore", "to", "3", "c", "b", "a"}), ":1\r\n");
+  EXPECT_LT(attached_, 10U);
+  EXPECT_EQ(Run({"zcount", "to", "0.6", "0.6"}), ":1\r\n");
+}
+
+// A member that is added after the lookups would seem to be missing from the large set.
+TEST_F(NarrowFetchTest, BaseBesideTheDestinationNeedsATransaction) {
+  Fill("large", 1000);
+  Fill("{to}small", 5, /*is_sorted=*/false, 400);
+  for (const bool is_in_transaction : {false, true}) {
+    PretendTransaction(is_in_transaction);
+    EXPECT_EQ(Run({"sdiffstore", "to", "{to}small", "large"}), ":2\r\n");
+    EXPECT_EQ(attached_, is_in_transaction ? 3U : 1000U);
+  }
+}
+
+TEST_F(NarrowFetchTest, EarlierReleasesAreAskedForWholeKeys) {
+  Fill("large", 1000);
+  Fill("small", 5);
+  cluster_.feature_level = kLookupsLevel - 1;
+  cluster_.ClearLog();
+  EXPECT_EQ(Run({"sinterstore", "to", "large", "small"}), ":5\r\n");
+  EXPECT_EQ(Run({"smove", "large", "to", "7"}), ":1\r\n");
+  for (const std::string& request : cluster_.log())
+    EXPECT_FALSE(request.starts_with("orrery.count") || request.starts_with("orrery.members")) << request;
+}
+
+TEST_F(NarrowFetchTest, ResultsAreThoseOfOneSlot) {
+  const Words keys = {"{a}1", "{a}2", "{b}1", "{c}1", "{d}1"};
+  constexpr size_t kSizes[] = {0, 1, 4, 90, 300};
+  std::mt19937 random(1);
+  for (int round = 0; round < 150; ++round) {
+    PretendTransaction(round % 2 == 0);
+    for (const std::string& key : keys) {
+      const size_t members = kSizes[random() % std::size(kSizes)], step = 1 + random() % 3,
+                   type = random() % 20;
+      for (const std::string& name : {key, "{all}" + key}) {
+        Fill(name, members, /*is_sorted=*/type < 4, step);
+        if (type == 4) Run({"set", name, "string"});
+      }
+    }
+    const std::string name = Words{"sinter", "sdiff", "zinter", "zdiff"}[random() % 4];
+    const bool stores = random() % 2 == 0;
+    Words chosen(3 + random() % 2);
+    std::ranges::generate(chosen, [&] { return keys[random() % keys.size()]; });
+    const auto result_with = [&](const std::string& tag) {
+      Words words = {stores ? name + "store" : name};
+      if (stores) words.push_back(tag + chosen[0]);
+      if (name[0] == 'z') words.push_back(std::to_string(chosen.size() - 1));
+      for (size_t i = 1; i < chosen.size(); ++i) words.push_back(tag + chosen[i]);
+      const std::string reply = Run(words);
+      return reply + Run({"zunion", "1", tag + chosen[0], "withscores"});
+    };
+    ASSERT_EQ(result_with(""), result_with("{all}")) << round;
+  }
+}
+
+TEST_F(NarrowFetchTest, SourcesBeyondTheLimitAreRefused) {
+  cluster_.dispatcher().environment().request_bytes_max = 2500;
+  for (const char* key : {"a", "b", "c"}) Run({"set", key, std::string(1000, 'x')});
+  EXPECT_EQ(Run({"bitop", "or", "to", "a", "b"}), ":1000\r\n");
+  EXPECT_EQ(Run({"bitop", "or", "other", "a", "b", "c"}), replication::RequestTooLarge(2500).reply);
+  EXPECT_EQ(Run({"exists", "other"}), ":0\r\n");
+}
+
+}  // namespace
+}  // namespace orrery::commands
