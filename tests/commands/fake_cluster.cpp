@@ -131,7 +131,8 @@ void FakeCluster::RunRequest(Waiting waiting) {
 // Mirrors the coordinator.
 void FakeCluster::Block(Waiting waiting) {
   const uint64_t until_us = (now_ms_ + waiting.request.timeout_ms) * 1000;
-  blocked_.Block(replication::MakePending(std::move(waiting.request), std::move(waiting.done)), until_us);
+  blocked_.Block(replication::MakePending(std::move(waiting.request), std::move(waiting.done)), until_us,
+                 executor_);
 }
 
 void FakeCluster::CallBlocked(SlotId slot) {
@@ -193,7 +194,10 @@ Response FakeCluster::Execute(const Request& request) {
     }
     executor_.Execute(request, &transaction, &response.reply);
   });
-  if (event) ORRERY_CHECK(request.traits.writes);
+  if (event) {
+    ORRERY_CHECK(request.traits.writes);
+    blocked_.Touch(*event, nullptr);
+  }
   if (!event && !known) slots_.erase(request.slot);  // scans visit thousands of empty slots
   return response;
 }

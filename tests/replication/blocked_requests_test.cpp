@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "orrery/storage/row_key.h"
+
 namespace orrery::replication {
 namespace {
 
@@ -25,8 +27,13 @@ std::vector<std::string> PlacesOf(const std::vector<const Request*>& requests) {
   return places;
 }
 
-PendingPtr Blocking(Request request) {
-  return MakePending(std::move(request), [](const Response&) {});
+class NoExecutor final : public CommandExecutor {
+  void Execute(const Request& /*request*/, storage::Transaction* /*transaction*/,
+               std::string* /*reply*/) override {}
+};
+
+void Block(BlockedRequests* blocked, Request request, uint64_t until_us) {
+  blocked->Block(MakePending(std::move(request), [](const Response&) {}), until_us, NoExecutor());
 }
 
 bool IsNeverLost(NodeId /*entry*/) {
@@ -35,15 +42,15 @@ bool IsNeverLost(NodeId /*entry*/) {
 
 TEST(BlockedRequests, ChecksOnlyTheFirstRequestOfEachKey) {
   BlockedRequests blocked;
-  blocked.Block(Blocking(Waiting("2", {"a", "b"})), 100);
-  blocked.Block(Blocking(Waiting("1", {"a"})), 100);
-  blocked.Block(Blocking(Waiting("3", {"a", "b"})), 100);
+  Block(&blocked, Waiting("2", {"a", "b"}), 100);
+  Block(&blocked, Waiting("1", {"a"}), 100);
+  Block(&blocked, Waiting("3", {"a", "b"}), 100);
   EXPECT_EQ(PlacesOf(blocked.Candidates(7)), (std::vector<std::string>{"1", "2"}));
 }
 
 TEST(BlockedRequests, ChecksAgainOnlyAfterAChange) {
   BlockedRequests blocked;
-  blocked.Block(Blocking(Waiting("1", {"a"})), 100);
+  Block(&blocked, Waiting("1", {"a"}), 100);
   EXPECT_TRUE(blocked.IsTouched(7));
   blocked.Candidates(7);
   EXPECT_FALSE(blocked.IsTouched(7));
@@ -53,10 +60,30 @@ TEST(BlockedRequests, ChecksAgainOnlyAfterAChange) {
   EXPECT_FALSE(blocked.IsTouched(8));
 }
 
+TEST(BlockedRequests, ChecksOnlyNewRequestsAndThoseOfChangedKeys) {
+  using Places = std::vector<std::string>;
+  BlockedRequests blocked;
+  for (const char* name : {"a", "b", "c"}) {
+    Block(&blocked, Waiting(name, {name}), 100);
+    EXPECT_EQ(PlacesOf(blocked.Candidates(7)), Places{name});
+  }
+  const auto candidates_after = [&](const std::string& changed_key, const std::string& removed_prefix) {
+    causality::Event event;
+    event.slot = 7;
+    event.changes.push_back({storage::TagPrefix(0, changed_key, storage::RowTag::kString), {}, {}});
+    event.scopes.push_back({removed_prefix, {}});
+    blocked.Touch(event, nullptr);
+    return PlacesOf(blocked.Candidates(7));
+  };
+  EXPECT_EQ(candidates_after("x", storage::KeyPrefix(0, "y")), Places());
+  EXPECT_EQ(candidates_after("c", storage::KeyPrefix(0, "a")), (Places{"a", "c"}));
+  EXPECT_EQ(candidates_after("x", storage::DbPrefix(0)), (Places{"a", "b", "c"}));
+}
+
 TEST(BlockedRequests, WokenRequestReservesItsKeys) {
   BlockedRequests blocked;
-  blocked.Block(Blocking(Waiting("1", {"a"})), 100);
-  blocked.Block(Blocking(Waiting("2", {"a"})), 100);
+  Block(&blocked, Waiting("1", {"a"}), 100);
+  Block(&blocked, Waiting("2", {"a"}), 100);
   EXPECT_TRUE(blocked.Wake(7, "1", 0));
   blocked.Touch(7);
   EXPECT_TRUE(blocked.Candidates(7).empty());
@@ -73,8 +100,8 @@ TEST(BlockedRequests, WokenRequestReservesItsKeys) {
 
 TEST(BlockedRequests, UnusedReservationExpires) {
   BlockedRequests blocked;
-  blocked.Block(Blocking(Waiting("1", {"a"})), 100);
-  blocked.Block(Blocking(Waiting("2", {"a"})), 10'000'000);
+  Block(&blocked, Waiting("1", {"a"}), 100);
+  Block(&blocked, Waiting("2", {"a"}), 10'000'000);
   blocked.Wake(7, "1", 1'000);
   EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs - 1, IsNeverLost).empty());
   blocked.Candidates(7);
@@ -86,8 +113,8 @@ TEST(BlockedRequests, UnusedReservationExpires) {
 
 TEST(BlockedRequests, RequestsExpire) {
   BlockedRequests blocked;
-  blocked.Block(Blocking(Waiting("1", {"a"})), 100);
-  blocked.Block(Blocking(Waiting("2", {"b"}, 9)), 200);
+  Block(&blocked, Waiting("1", {"a"}), 100);
+  Block(&blocked, Waiting("2", {"b"}, 9), 200);
   EXPECT_EQ(blocked.TakeLate(99, IsNeverLost).size(), 0u);
   EXPECT_EQ(blocked.TakeLate(100, IsNeverLost).size(), 1u);
   EXPECT_EQ(blocked.slots(), std::vector<SlotId>{9});
@@ -97,7 +124,7 @@ TEST(BlockedRequests, RequestsExpire) {
 
 TEST(BlockedRequests, DuplicateKeyCountsOnce) {
   BlockedRequests blocked;
-  blocked.Block(Blocking(Waiting("1", {"a", "a"})), 100);
+  Block(&blocked, Waiting("1", {"a", "a"}), 100);
   EXPECT_EQ(PlacesOf(blocked.Candidates(7)), std::vector<std::string>{"1"});
   EXPECT_TRUE(blocked.Leave(7, "1"));
   EXPECT_TRUE(blocked.empty());
@@ -106,9 +133,9 @@ TEST(BlockedRequests, DuplicateKeyCountsOnce) {
 
 TEST(BlockedRequests, LeaveAllRemovesRequestsAndReservations) {
   BlockedRequests blocked;
-  blocked.Block(Blocking(Waiting("1", {"a"})), 100);
-  blocked.Block(Blocking(Waiting("2", {"a"})), 100);
-  blocked.Block(Blocking(Waiting("3", {"x"}, 8)), 100);
+  Block(&blocked, Waiting("1", {"a"}), 100);
+  Block(&blocked, Waiting("2", {"a"}), 100);
+  Block(&blocked, Waiting("3", {"x"}, 8), 100);
   blocked.Wake(7, "1", 0);
   EXPECT_EQ(blocked.LeaveAll(7).size(), 1u);
   EXPECT_FALSE(blocked.IsReserved(Waiting("9", {}), "a"));

@@ -194,6 +194,8 @@ class CommandExecutor {
   virtual bool ReadsWholeKeys(const Request& /*request*/) const { return false; }
   /// Whether the request usually takes little time on a large key.
   virtual bool IsFast(const Request& /*request*/) const { return true; }
+  /// The key whose changes matter to this argument of a request that blocks.
+  virtual std::string_view AwaitedKey(const Request& request, size_t arg) const { return request.args[arg]; }
 };
 
 }  // namespace orrery::replication

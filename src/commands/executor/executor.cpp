@@ -178,6 +178,11 @@ bool Executor::IsFast(const replication::Request& request) const {
   return (command.spec->flags & kFast) != 0 || request.traits.blind;
 }
 
+std::string_view Executor::AwaitedKey(const replication::Request& request, size_t arg) const {
+  const std::string_view awaited = request.args[arg];
+  return IsInternalRequest(InternalRequest::kStreamReady, request) ? KeyOfCondition(awaited) : awaited;
+}
+
 bool Executor::ReadsWholeKeys(const replication::Request& request) const {
   return IsInternalRequest(InternalRequest::kExport, request);
 }

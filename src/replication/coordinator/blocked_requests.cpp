@@ -1,34 +1,44 @@
 #include "replication/coordinator/blocked_requests.h"
 
+#include <algorithm>
+
 #include "orrery/base/check.h"
+#include "orrery/base/marks.h"
+#include "orrery/storage/row_key.h"
 
 namespace orrery::replication {
 
-void BlockedRequests::Block(PendingPtr pending, uint64_t until_us) {
-  Request request = std::move(pending->request);
-  Slot& slot = slots_[request.slot];
-  for (size_t i = Request::kBlockedKeys; i < request.args.size(); ++i) {
-    slot.places[{request.db, std::string(request.args[i])}].insert(request.place);
-  }
-  slot.touched = slot.may_have_new_entries = true;
-  std::string place = request.place;
-  const bool is_new =
-      slot.by_place.try_emplace(std::move(place), Blocked{std::move(request), std::move(pending), until_us})
-          .second;
+void BlockedRequests::Block(PendingPtr pending, uint64_t until_us, const CommandExecutor& executor) {
+  Slot& slot = slots_[pending->request.slot];
+  const auto [entry, is_new] = slot.by_place.try_emplace(pending->request.place);
   ORRERY_CHECK(is_new);
+  Blocked& blocked = entry->second;
+  blocked.request = std::move(pending->request);
+  blocked.pending = std::move(pending);
+  blocked.until_us = until_us;
+  const Request& request = blocked.request;
+  for (size_t i = Request::kBlockedKeys; i < request.args.size(); ++i) {
+    const uint64_t order = storage::KeyOrder(executor.AwaitedKey(request, i));
+    const auto queue = slot.queues.try_emplace({order, request.db, std::string(request.args[i])}).first;
+    if (queue->second.insert(request.place).second) blocked.queues.push_back(queue);
+  }
+  slot.changes.places.insert(request.place);
+  slot.new_entries.places.insert(request.place);
 }
 
 PendingPtr BlockedRequests::Erase(Slot* slot, std::map<std::string, Blocked, std::less<>>::iterator it) {
-  const Request& request = it->second.request;
-  for (size_t i = Request::kBlockedKeys; i < request.args.size(); ++i) {
-    const auto key = slot->places.find({request.db, std::string(request.args[i])});
-    if (key == slot->places.end()) continue;  // the same key, named twice
-    key->second.erase(request.place);
-    if (key->second.empty()) slot->places.erase(key);
+  for (const auto queue : it->second.queues) {
+    Places& places = queue->second;
+    const bool was_first = *places.begin() == it->first;
+    places.erase(it->first);
+    if (places.empty()) {
+      slot->queues.erase(queue);
+    } else if (was_first && !ORRERY_MUTATION("next-in-line-not-checked")) {
+      slot->changes.places.insert(*places.begin());
+    }
   }
   PendingPtr pending = std::move(it->second.pending);
   slot->by_place.erase(it);
-  slot->touched = true;
   return pending;
 }
 
@@ -53,35 +63,75 @@ std::vector<PendingPtr> BlockedRequests::LeaveAll(SlotId id) {
   return left;
 }
 
-void BlockedRequests::Touch(SlotId id, bool may_add_entries) {
+void BlockedRequests::Touch(SlotId id) {
   const auto slot = slots_.find(id);
-  if (slot == slots_.end()) return;
-  slot->second.touched = true;
-  slot->second.may_have_new_entries |= may_add_entries;
+  if (slot != slots_.end()) slot->second.changes.has_all = slot->second.new_entries.has_all = true;
+}
+
+void BlockedRequests::Touch(const causality::Event& event, const storage::RowObserver* observer) {
+  const auto found = slots_.find(event.slot);
+  if (found == slots_.end()) return;
+  Slot& slot = found->second;
+  const auto touch = [&slot](std::string_view row_key) {
+    const uint64_t order = storage::OrderOfRow(row_key);
+    const auto queue = slot.queues.lower_bound({order, 0, {}});
+    if (queue == slot.queues.end() || queue->first.order != order) return false;
+    slot.changes.orders.insert(order);
+    return true;
+  };
+  for (const causality::ScopeRemoval& scope : event.scopes) {
+    if (ORRERY_MUTATION("removals-wake-no-one")) break;
+    storage::KeyPrefixSize(scope.prefix) > 0 ? touch(scope.prefix) : slot.changes.has_all = true;
+  }
+  for (const causality::RowChange& change : event.changes) {
+    if (touch(change.row_key) && !change.added.empty() && observer != nullptr &&
+        observer->IsNewsForReaders(change.row_key))
+      slot.new_entries.orders.insert(storage::OrderOfRow(change.row_key));
+  }
 }
 
 bool BlockedRequests::MayHaveNewEntries(SlotId id) const {
   const auto slot = slots_.find(id);
-  return slot != slots_.end() && slot->second.may_have_new_entries;
+  return slot != slots_.end() && !slot->second.new_entries.empty();
 }
 
 bool BlockedRequests::IsTouched(SlotId id) const {
   const auto slot = slots_.find(id);
-  return slot != slots_.end() && slot->second.touched;
+  return slot != slots_.end() && !slot->second.changes.empty();
 }
 
 std::vector<const Request*> BlockedRequests::Candidates(SlotId id) {
-  std::vector<const Request*> candidates;
   const auto slot = slots_.find(id);
-  if (slot == slots_.end()) return candidates;
-  slot->second.touched = slot->second.may_have_new_entries = false;
-  std::set<std::string_view> firsts;
-  for (const auto& [key, places] : slot->second.places) firsts.insert(*places.begin());
-  for (std::string_view place : firsts) {
-    const Blocked& blocked = slot->second.by_place.find(place)->second;
-    if (blocked.pending) candidates.push_back(&blocked.request);
+  if (slot == slots_.end()) return {};
+  slot->second.new_entries = {};
+  return FirstInLine(slot->second, std::exchange(slot->second.changes, {}));
+}
+
+std::vector<const Request*> BlockedRequests::CandidatesForNewEntries(SlotId id) {
+  const auto slot = slots_.find(id);
+  if (slot == slots_.end()) return {};
+  return FirstInLine(slot->second, std::exchange(slot->second.new_entries, {}));
+}
+
+std::vector<const Request*> BlockedRequests::FirstInLine(const Slot& slot, const Unchecked& unchecked) {
+  std::set<std::string_view> places(unchecked.places.begin(), unchecked.places.end());
+  if (unchecked.has_all) {
+    for (const auto& [name, queue] : slot.queues) places.insert(*queue.begin());
   }
-  return candidates;
+  for (const uint64_t order : unchecked.orders) {
+    auto queue = slot.queues.lower_bound({order, 0, {}});
+    for (; queue != slot.queues.end() && queue->first.order == order; ++queue)
+      places.insert(*queue->second.begin());
+  }
+  std::vector<const Request*> requests;
+  for (const std::string_view place : places) {
+    const auto blocked = slot.by_place.find(place);
+    const auto is_first_in = [place](Queues::iterator queue) { return *queue->second.begin() == place; };
+    if (blocked != slot.by_place.end() && blocked->second.pending &&
+        std::ranges::any_of(blocked->second.queues, is_first_in))
+      requests.push_back(&blocked->second.request);
+  }
+  return requests;
 }
 
 PendingPtr BlockedRequests::Wake(SlotId id, std::string_view place, uint64_t now_us) {
@@ -125,8 +175,8 @@ std::vector<SlotId> BlockedRequests::slots() const {
 bool BlockedRequests::IsReserved(const Request& request, std::string_view key) const {
   const auto slot = slots_.find(request.slot);
   if (slot == slots_.end()) return false;
-  const auto places = slot->second.places.find({request.db, std::string(key)});
-  return places != slot->second.places.end() && *places->second.begin() < request.place;
+  const auto queue = slot->second.queues.find({storage::KeyOrder(key), request.db, std::string(key)});
+  return queue != slot->second.queues.end() && *queue->second.begin() < request.place;
 }
 
 }  // namespace orrery::replication

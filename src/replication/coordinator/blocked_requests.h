@@ -8,8 +8,11 @@
 #include <utility>
 #include <vector>
 
+#include "orrery/base/inlined_vector.h"
 #include "orrery/base/slot.h"
+#include "orrery/causality/event.h"
 #include "orrery/replication/pending_request.h"
+#include "orrery/storage/row_observer.h"
 
 namespace orrery::replication {
 
@@ -28,20 +31,24 @@ class BlockedRequests final : public KeyReservations {
 
   bool empty() const { return slots_.empty(); }
   /// REQUIRES: the slot has no blocked request with the same place.
-  void Block(PendingPtr pending, uint64_t until_us);
+  void Block(PendingPtr pending, uint64_t until_us, const CommandExecutor& executor);
   /// Removes the request with this place. Returns null if it is unknown or woken.
   PendingPtr Leave(SlotId slot, std::string_view place);
   /// Removes all requests of the slot.
   std::vector<PendingPtr> LeaveAll(SlotId slot);
 
-  /// The slot's rows have changed, so its requests must be checked again.
-  void Touch(SlotId slot, bool may_add_entries = true);
+  /// Any row of the slot may have changed, so its requests must be checked again.
+  void Touch(SlotId slot);
+  /// The same for the keys of one event. A slot may have thousands of requests that wait for other keys.
+  void Touch(const causality::Event& event, const storage::RowObserver* observer);
   bool IsTouched(SlotId slot) const;
   /// Whether a stream may have entries that its waiting readers have not been checked for.
   bool MayHaveNewEntries(SlotId slot) const;
-  /// Returns the first request for each key, unless it is woken already, and marks the slot as untouched. The
-  /// pointers are valid until their requests are removed.
+  /// Returns the requests to check, and marks the slot as untouched. Each is first in line for a key, and is
+  /// not woken yet. The pointers are valid until their requests are removed.
   std::vector<const Request*> Candidates(SlotId slot);
+  /// Only those that MayHaveNewEntries is about. The slot stays touched.
+  std::vector<const Request*> CandidatesForNewEntries(SlotId slot);
   /// Reserves the request's keys and returns it, to be answered.
   PendingPtr Wake(SlotId slot, std::string_view place, uint64_t now_us);
   /// Removes the request and returns it as an ordinary one (Request::kRunUnblocked).
@@ -55,20 +62,37 @@ class BlockedRequests final : public KeyReservations {
   bool IsReserved(const Request& request, std::string_view key) const override;
 
  private:
+  using Places = std::set<std::string, std::less<>>;
+  /// The queues of one key are neighbors.
+  struct QueueName {
+    uint64_t order = 0;  ///< storage::KeyOrder of the key
+    uint8_t db = 0;
+    std::string awaited;  ///< the key, or a condition on it
+    auto operator<=>(const QueueName&) const = default;
+  };
+  using Queues = std::map<QueueName, Places>;
   struct Blocked {
     Request request;     ///< taken out of `pending`
     PendingPtr pending;  ///< null once the request is woken and its keys are reserved
     uint64_t until_us = 0;
+    absl::InlinedVector<Queues::iterator, 2> queues;
   };
-  using Key = std::pair<uint8_t, std::string>;
+  struct Unchecked {
+    bool empty() const { return !has_all && orders.empty() && places.empty(); }
+
+    bool has_all = false;
+    std::set<uint64_t> orders;  ///< of keys
+    Places places;              ///< of requests that are new, or have moved to the front
+  };
   struct Slot {
     std::map<std::string, Blocked, std::less<>> by_place;
-    std::map<Key, std::set<std::string, std::less<>>> places;  ///< the queue of each key
-    bool touched = true;
-    bool may_have_new_entries = true;
+    Queues queues;
+    Unchecked changes;
+    Unchecked new_entries;  ///< a part of `changes`
   };
 
-  PendingPtr Erase(Slot* slot, std::map<std::string, Blocked, std::less<>>::iterator it);
+  static std::vector<const Request*> FirstInLine(const Slot& slot, const Unchecked& unchecked);
+  static PendingPtr Erase(Slot* slot, std::map<std::string, Blocked, std::less<>>::iterator it);
 
   std::map<SlotId, Slot> slots_;
 };

@@ -6,20 +6,10 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
-#include "orrery/storage/row_observer.h"
 #include "replication/coordinator/change_feed.h"
 #include "replication/coordinator/request_admission.h"
 
 namespace orrery::replication {
-namespace {
-
-bool HasNewsForReaders(const causality::Event& event, const storage::RowObserver* observer) {
-  return observer != nullptr && std::ranges::any_of(event.changes, [&](const causality::RowChange& change) {
-           return !change.added.empty() && observer->IsNewsForReaders(change.row_key);
-         });
-}
-
-}  // namespace
 
 CoordinatedSlot& Coordinator::At(SlotId id) {
   if (CoordinatedSlot* known = Find(id)) return *known;
@@ -207,7 +197,11 @@ void Coordinator::RunQueue(CoordinatedSlot* slot) {
     // Nodes may have gone down while the command waited.
     if (!Admit(*slot, &pending) || TryHandOver(slot, &pending)) continue;
     if (CanRun(slot, *pending)) {
+      const bool has_waited_long = turn_.monotonic_us > pending->begun_us + Patience::kLongWorkUs;
       Run(slot, std::move(pending), Apply::kNow);
+      if (has_waited_long && !slot->queue.empty() &&
+          (context_.IsOccupied(slot->id) || share_.IsUsedUp(slot->id)))
+        has_long_queue_ = !ORRERY_MUTATION("long-queues-not-reported");
       continue;
     }
     const bool may_be_passed = !pending->request.place.empty() && catch_up_.Merging(slot->id) &&
@@ -302,11 +296,7 @@ void Coordinator::Resume(SlotId id, LongCommands::Until until) {
 
 void Coordinator::Complete(Execution* execution) {
   if (execution->has_event) share_.OnApplied(execution->event);
-  if (runner_.Complete(execution) && !blocked_.empty()) {
-    const bool has_news =
-        execution->packed != nullptr || HasNewsForReaders(execution->event, context_.observer);
-    blocked_.Touch(execution->slot->id, has_news);
-  }
+  if (runner_.Complete(execution) && !blocked_.empty()) TouchBlocked(*execution);
   execution->FreeIfLarge();
 }
 
@@ -404,7 +394,12 @@ void Coordinator::Block(PendingPtr pending) {
   // Answer before the deadline, so that the sender does not time out.
   const uint64_t passed_us = std::min(context_.LimitClockUs(pending->request, now_us), pending->deadline_us);
   const uint64_t until_us = now_us + (pending->deadline_us - passed_us) * 5 / 6;
-  blocked_.Block(std::move(pending), until_us);
+  blocked_.Block(std::move(pending), until_us, *context_.executor);
+}
+
+void Coordinator::TouchBlocked(const Execution& applied) {
+  applied.packed != nullptr ? blocked_.Touch(applied.slot->id)
+                            : blocked_.Touch(applied.event, context_.observer);
 }
 
 void Coordinator::WakeBlocked(CoordinatedSlot* slot) {
@@ -425,12 +420,11 @@ void Coordinator::WakeBlocked(CoordinatedSlot* slot) {
 bool Coordinator::AnswerReaders(CoordinatedSlot* slot) {
   if (!blocked_.MayHaveNewEntries(slot->id) || ORRERY_MUTATION("readers-woken-after-a-removal")) return false;
   bool has_answered = false;
-  for (const Request* request : blocked_.Candidates(slot->id)) {
+  for (const Request* request : blocked_.CandidatesForNewEntries(slot->id)) {
     if (runner_.DryRun(*slot, *request) != Request::kRunUnblocked) continue;
     RunUnblocked(slot, blocked_.Unblock(slot->id, request->place));
     has_answered = true;
   }
-  blocked_.Touch(slot->id, /*may_add_entries=*/false);
   return has_answered;
 }
 

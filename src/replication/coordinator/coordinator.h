@@ -130,6 +130,8 @@ class Coordinator final {
   }
   /// Whether a command has not ended in a slot whose coordinator may change.
   bool IsBusyInChangingSlots() const;
+  /// Whether, since the last call, commands have waited long for others that each took several turns.
+  bool TakeLongQueueFlag() { return std::exchange(has_long_queue_, false); }
   const SlotHolds& holds() const { return runner_.holds(); }
   /// Whether events of other nodes are applied as they arrive. False during a merge or a repair.
   bool TakesEvents(SlotId id) const { return !catch_up_.Merging(id); }
@@ -196,6 +198,7 @@ class Coordinator final {
 
   // Blocking commands.
   void Block(PendingPtr pending);
+  void TouchBlocked(const Execution& applied);
   void WakeBlocked(CoordinatedSlot* slot);
   bool AnswerReaders(CoordinatedSlot* slot);
   void RunUnblocked(CoordinatedSlot* slot, PendingPtr pending);
@@ -209,6 +212,7 @@ class Coordinator final {
   CoordinatedSlots slots_;
   TurnTime turn_;
   bool turn_begun_ = false;
+  bool has_long_queue_ = false;
 
   Completions completions_;
   ReadQuorum reads_{&context_, &catch_up_, &turn_};

@@ -100,7 +100,7 @@ void Coordinator::ApplyInPlace(Execution* execution, PendingRequest* reply) {
       return;
     }
     if (!execution->slot->quorum.all_settled()) commits_.MarkDue(id);
-    blocked_.Touch(id);
+    TouchBlocked(*execution);
     if (blocked_.IsTouched(id)) to_visit_.Insert(id);
   }
   if (!execution->key_events.empty()) context_.feed->AddKeyEvents(std::exchange(execution->key_events, {}));

@@ -28,6 +28,8 @@ void ExpirySchedule::OnRowChange(const storage::ObservedChange& change) {
   for (const causality::Cell& cell : change.after.cells) {
     if (cell.kind == causality::CellKind::kChunk) known_.reset(change.slot);
     if (cell.kind != causality::CellKind::kExpiry) continue;
+    written_.resize(kSlotCount);
+    ++written_[change.slot];
     if (const auto deadline_ms = ParseInteger(cell.payload))
       Add(change.slot, static_cast<uint64_t>(*deadline_ms));
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "orrery/base/marks.h"
 #include "orrery/base/numbers.h"
 #include "orrery/replication/internal_request.h"
 #include "orrery/storage/row_key.h"
@@ -63,7 +64,7 @@ void ExpirySweeper::SweepDueSlots(uint64_t now_ms) {
   }
 }
 
-void ExpirySweeper::Sweep(SlotId slot, uint64_t now_ms) {
+void ExpirySweeper::Sweep(SlotId slot, uint64_t now_ms, uint64_t more_rows) {
   if (purging_.contains(slot) || CoordinatorInReach(context_, slot) != context_.self.node) return;
   if (MayChangeCoordinator(context_, slot)) return;
   const auto cursor = context_.store->Scan(storage::Table::kExpiry, storage::SlotPrefix(slot));
@@ -74,14 +75,16 @@ void ExpirySweeper::Sweep(SlotId slot, uint64_t now_ms) {
     schedule_.Add(slot, first->deadline_ms);
     return schedule_.MarkKnown(slot);
   }
-  MayRemoveByExpiry(context_, slot) ? Purge(slot) : InvalidateExpired(slot);
+  MayRemoveByExpiry(context_, slot) ? Purge(slot, more_rows) : InvalidateExpired(slot);
 }
 
-void ExpirySweeper::Purge(SlotId slot) {
+void ExpirySweeper::Purge(SlotId slot, uint64_t more_rows) {
   Request request;
   request.slot = slot;
   BeginInternalRequest(InternalRequest::kPurge, &request);
+  if (more_rows > 0) request.args.Append(std::to_string(more_rows));
   ReadFromAll(context_, &request);
+  schedule_.TakeWritten(slot);
   purging_.insert(slot);
   coordinator_.Submit(MakePending(std::move(request), [this, slot](const Response& response) {
     purging_.erase(slot);
@@ -90,8 +93,11 @@ void ExpirySweeper::Purge(SlotId slot) {
     invalidated_ms_.erase(slot);
     overdue_hashes_.erase(slot);
     const uint64_t now_ms = context_.clock->WallMs();
-    // One purge in each round would not keep up with a busy slot.
-    if (active_ && HasPurgedMany(response) && HasRowsInService(slot)) Sweep(slot, now_ms - kPurgeDelayMs);
+    // One purge in each round would not keep up with a busy slot. Nor would purges of a fixed size, because
+    // each waits in line behind the writers.
+    const uint64_t written = ORRERY_MUTATION("purges-of-a-fixed-size") ? 0 : schedule_.TakeWritten(slot);
+    if (active_ && HasPurgedMany(response) && HasRowsInService(slot))
+      Sweep(slot, now_ms - kPurgeDelayMs, 2 * written);
     schedule_.Add(slot, now_ms);  // to find the next deadline
     SweepDueSlots(now_ms);
   }));

@@ -31,8 +31,9 @@ class ExpirySweeper {
  private:
   bool HasRowsInService(SlotId slot) const;
   void SweepDueSlots(uint64_t now_ms);
-  void Sweep(SlotId slot, uint64_t now_ms);
-  void Purge(SlotId slot);
+  /// more_rows: than a usual purge removes.
+  void Sweep(SlotId slot, uint64_t now_ms, uint64_t more_rows = 0);
+  void Purge(SlotId slot, uint64_t more_rows);
   void InvalidateExpired(SlotId slot);
 
   ShardContext& context_;

@@ -175,7 +175,8 @@ void Shard::Tick() {
       std::max({context_.paused.Tick(), context_.walked.Tick(), slots_.TickUnfinished(),
                 catch_up_.TickLongWork(), transactions_.work_ticks()});
   context_.rests.Allow(work_ticks > 1);
-  if (work_ticks * kTickUs > Patience::kLongWorkUs) ReportLongWork(now_us);
+  if (coordinator_.TakeLongQueueFlag() || work_ticks * kTickUs > Patience::kLongWorkUs)
+    ReportLongWork(now_us);
   PaceTransfers(now_us, due_us);
   coordinator_.OnTick(now_us);
   if (now_us >= router_.compare_until_us()) ownership_sync_.StopComparing();

@@ -1,5 +1,6 @@
 #include "orrery/types/expiry.h"
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -87,31 +88,47 @@ void Purge(storage::Transaction* transaction, const std::string& row_key) {
   ClearString(transaction, row_key);
 }
 
-}  // namespace
-
-size_t PurgeExpired(storage::Transaction* transaction, size_t rows_max) {
-  // The index only supplies candidates. The row itself decides whether it has expired.
+// The keys of rows that the index lists as expired, from *from on. Moves *from past them.
+std::vector<std::string> NextDueRows(storage::Transaction* transaction, size_t count, std::string* from) {
   std::vector<std::string> due;
-  auto cursor = transaction->ScanDerived(storage::Table::kExpiry, "", "");
-  for (; cursor->Valid() && due.size() < rows_max; cursor->Next()) {
+  const auto cursor = transaction->ScanDerived(storage::Table::kExpiry, "", *from);
+  for (; cursor->Valid() && due.size() < count; cursor->Next()) {
     const auto entry = storage::ParseExpiryKey(cursor->key());
     if (!entry || entry->deadline_ms > transaction->now_ms()) break;
     due.emplace_back(entry->row_key);
+    from->assign(cursor->key().substr(storage::kSlotPrefixBytes)).push_back('\0');
   }
-  cursor.reset();
+  return due;
+}
+
+// The index only supplies candidates. The row itself decides whether it has expired.
+size_t PurgeIfExpired(storage::Transaction* transaction, const std::string& row_key, size_t rows_max) {
+  const auto parsed = storage::ParseRowKey(row_key);
+  if (parsed && parsed->tag == storage::RowTag::kHash)
+    return HashKey(transaction, parsed->db, parsed->key).PurgeFields(rows_max);
+  if (parsed && parsed->tag == storage::RowTag::kChunk) {
+    PurgeLeftoverChunks(transaction, row_key);
+    return 1;
+  }
+  if (!HasKeyExpired(*transaction, row_key, transaction->Get(row_key))) return 0;
+  Purge(transaction, row_key);
+  return 1;
+}
+
+}  // namespace
+
+size_t PurgeExpired(storage::Transaction* transaction, size_t rows_max) {
+  constexpr size_t kRowsAtOnce = 1024;  // the index is read without a break
   size_t purged = 0;
-  for (const std::string& row_key : due) {
-    if (purged >= rows_max) break;
-    const auto parsed = storage::ParseRowKey(row_key);
-    if (parsed && parsed->tag == storage::RowTag::kHash) {
-      purged += HashKey(transaction, parsed->db, parsed->key).PurgeFields(rows_max - purged);
-    } else if (parsed && parsed->tag == storage::RowTag::kChunk) {
-      PurgeLeftoverChunks(transaction, row_key);
-      ++purged;
-    } else if (HasKeyExpired(*transaction, row_key, transaction->Get(row_key))) {
-      Purge(transaction, row_key);
-      ++purged;
+  std::string from;
+  for (size_t left = rows_max; left > 0;) {
+    const size_t wanted = std::min(left, kRowsAtOnce);
+    const std::vector<std::string> due = NextDueRows(transaction, wanted, &from);
+    for (const std::string& row_key : due) {
+      purged += PurgeIfExpired(transaction, row_key, rows_max - purged);
+      if (purged >= rows_max) return purged;
     }
+    left = due.size() < wanted ? 0 : left - wanted;
   }
   return purged;
 }

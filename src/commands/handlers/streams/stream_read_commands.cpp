@@ -213,6 +213,12 @@ std::string ReaderCondition(std::string_view key, StreamId after, uint64_t count
   return condition.append(place);
 }
 
+std::string_view KeyOfCondition(std::string_view condition) {
+  Decoder in(condition);
+  in.GetRaw(kGroupConditionTag.size());
+  return in.GetBytes();
+}
+
 void StreamReady(CommandContext& context) {
   for (size_t i = replication::Request::kBlockedKeys; i < context.argc(); ++i) {
     Decoder in(context.arg(i));
