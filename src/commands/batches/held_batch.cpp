@@ -10,6 +10,7 @@ namespace {
 
 // A long MULTI is sent in rounds, so that the loops can serve other clients in between.
 constexpr size_t kStatementsPerRound = 1024;
+constexpr size_t kWordsPerRound = 8192;
 // A script that defers its calls keeps the loop from serving others.
 constexpr uint64_t kDeferringMsMax = 1;
 constexpr size_t kMessageBytesMax = size_t{1} << 30;
@@ -86,9 +87,11 @@ void HeldBatch::Continue() {
 // The end of the single-slot commands that can be sent together now.
 size_t HeldBatch::EndOfRound() const {
   size_t end = next_;
-  for (; end < replies_.size() && end - next_ < kStatementsPerRound; ++end) {
+  for (size_t words = 0; end < replies_.size() && end - next_ < kStatementsPerRound && words < kWordsPerRound;
+       ++end) {
     const Statement& statement = job_->batch.statements[end];
     if (statement.script || !Dispatcher::SoleSlot(*statement.spec, ViewsOf(statement.args))) break;
+    words += statement.args.size();
   }
   return end;
 }

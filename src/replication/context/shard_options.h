@@ -33,6 +33,9 @@ struct ShardOptions {
   /// The bundles of a script grow by one step for this many calls. A short script thus takes its slots at
   /// once.
   size_t calls_per_bundled_step = 32;
+  size_t guess_rows_max = 8192;  ///< a command that reads more gets no guess
+  /// A large transaction prepares and delivers its parts a few at a time, so that turns stay short.
+  size_t part_bytes_at_once = 128 << 10;
   size_t hint_bytes_max = size_t{1} << 30;
   /// Size limits. A command is refused if it would make a larger event or leave a larger row. Larger requests
   /// and replies are not forwarded. Links and stores take up to 4 GiB at once, so a row still fits if both

@@ -10,6 +10,7 @@ namespace orrery::replication {
 namespace {
 
 constexpr size_t kShadowBytesMax = size_t{16} << 20;
+constexpr size_t kAllShadowsBytesMax = size_t{64} << 20;
 constexpr size_t kGuessesPerTurn = 64;
 constexpr int kSilentTicksMax = 3;
 
@@ -17,12 +18,19 @@ constexpr int kSilentTicksMax = 3;
 
 // A script of this loop submits its next call from the callback. Its real steps then leave together.
 void Guesser::Run() {
-  for (size_t left = kGuessesPerTurn; left > 0 && !arrived_.empty(); --left) {
+  rows_in_turn_ = 0;
+  for (size_t left = kGuessesPerTurn;
+       left > 0 && !arrived_.empty() && rows_in_turn_ < context_.options.guess_rows_max; --left) {
     PendingPtr pending = arrived_.pop_front();
     pending->request.reply_share = kBytesMax;
     std::string reply = EncodeStepReply(Guess(pending->request));
     Deliver(std::move(pending), {Outcome::kReply, std::move(reply)});
   }
+}
+
+void Guesser::Forget(SlotId slot) {
+  if (const Shadow* const shadow = shadows_.Find(slot)) shadow_bytes_ -= shadow->bytes;
+  shadows_.Erase(slot);
 }
 
 // Returns null if the slot has changed since the attempt's first step, or if an earlier step is missing.
@@ -38,8 +46,9 @@ Guesser::Shadow* Guesser::ShadowFor(const Request& request) {
     const bool fits = shadow != nullptr && shadow->attempt == step.attempt && shadow->steps == step.sequence;
     return fits && shadow->clock == clock ? shadow : nullptr;
   }
-  const auto before = NextEventIn(context_, replica, slot, context_.self, context_.clock->WallMs());
-  shadows_.Erase(slot);
+  auto before = NextEventIn(context_, replica, slot, context_.self, context_.clock->WallMs());
+  before.breaks = this;
+  Forget(slot);
   return shadows_.Emplace(slot, storage::Transaction(*context_.store, before), step.attempt, clock);
 }
 
@@ -51,15 +60,38 @@ StepReply Guesser::Guess(const Request& request) {
   ++shadow->steps;
   storage::Transaction& changes = shadow->changes;
   StepReply reply;
-  const bool is_valid = RunNextCommand(context_, request, request.instant.ms, &changes, &reply.body);
-  if (!is_valid || !changes.status().ok() || changes.ChangedBytes() > kShadowBytesMax) {
-    shadows_.Erase(request.slot);
-    return {StepReply::Verdict::kLost};
-  }
+  const bool has_ended = RunWithinBudget(request, shadow, &reply.body);
+  shadow_bytes_ -= std::exchange(shadow->bytes, changes.ChangedBytes());
+  shadow_bytes_ += shadow->bytes;
+  // The next command may stage a trim, and would then read all its rows.
+  const bool is_of_use = changes.status().ok() &&
+                         changes.RowsRemovedUnder({}) <= context_.options.guess_rows_max &&
+                         (has_ended || !request.traits.writes) && shadow->bytes <= kShadowBytesMax &&
+                         shadow_bytes_ <= kAllShadowsBytesMax;
+  if (!is_of_use) Forget(request.slot);
+  if (!is_of_use || !has_ended) return {StepReply::Verdict::kLost};
   if (reply.body.size() > kBytesMax || LimitOfTooLargeReply(reply.body)) return {StepReply::Verdict::kLost};
   ORRERY_MARK("reply of a step guessed");
   if (changes.changed()) reply.verdict = StepReply::Verdict::kChanged;
   return reply;
+}
+
+// Returns whether the command has run to its end. After a read that has not, the shadow is as before.
+bool Guesser::RunWithinBudget(const Request& request, Shadow* shadow, std::string* reply) {
+  running_ = &shadow->changes;
+  running_->NextCommand();  // the budget must not cut the staging of earlier changes short
+  // A command on a large string works on much more than the rows that it reads.
+  const bool may_read_large_string =
+      context_.slots->At(request.slot).has_chunked_values() && !context_.executor->IsFast(request);
+  if (may_read_large_string || !running_->status().ok()) return false;
+  const size_t budget = ORRERY_MUTATION("guesses-have-no-budget") ? kNever : context_.options.guess_rows_max;
+  rows_left_ = budget;
+  const bool is_valid = RunNextCommand(context_, request, request.instant.ms, running_, reply);
+  rows_in_turn_ += budget - std::exchange(rows_left_, kNever);
+  if (running_->status().ok()) return is_valid;
+  ORRERY_MARK("guess given up");
+  running_->ForgetFailure();
+  return false;
 }
 
 // A long script comes back to a slot after seconds.
@@ -70,7 +102,7 @@ void Guesser::Tick() {
     if (std::ranges::binary_search(heard_, shadow.attempt.transaction)) {
       shadow.silent_ticks = 0;
     } else if (++shadow.silent_ticks == kSilentTicksMax) {
-      shadows_.Erase(slot);
+      Forget(slot);
     }
   }
   heard_.clear();

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "orrery/storage/breaks.h"
 #include "replication/context/row_loader.h"
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/pending_queue.h"
@@ -14,7 +15,7 @@ namespace orrery::replication {
 /// Guesses what the coordinator will reply to a step of a transaction, by running the step on this node's
 /// copy of the slot (docs/internals/features.md). It changes no stored row. A guess may be wrong, so the
 /// leader compares it with the real reply. Owned by the Coordinator; used on its loop.
-class Guesser {
+class Guesser final : private storage::Breaks {
  public:
   /// Larger requests and replies are not worth running twice.
   static constexpr size_t kBytesMax = size_t{64} << 10;
@@ -22,7 +23,7 @@ class Guesser {
   Guesser(ShardContext* context, RowLoader* loader) : context_(*context), loader_(*loader) {}
 
   /// The response is a StepReply, whose verdict is kLost if there is no guess. The step's sequence counts
-  /// only commands.
+  /// only commands, and its traits say whether the command writes.
   void Submit(PendingPtr pending) { arrived_.push_back(std::move(pending)); }
   /// Answers the first requests. REQUIRES: no slot is being changed.
   void Run();
@@ -37,16 +38,24 @@ class Guesser {
     AttemptId attempt;
     causality::SlotClock clock;  ///< the state on which the changes are based
     uint64_t steps = 0;
+    size_t bytes = 0;
     int silent_ticks = 0;
   };
 
+  void Forget(SlotId slot);
   Shadow* ShadowFor(const Request& request);
   StepReply Guess(const Request& request);
+  bool RunWithinBudget(const Request& request, Shadow* shadow, std::string* reply);
+  /// A guess cannot pause, because the slot may change. So it fails where a command would take a break.
+  void Take() override { running_->Fail(Status::Unavailable("too much work for a guess")); }
 
   ShardContext& context_;
   RowLoader& loader_;
   PendingQueue arrived_;
   SlotMap<Shadow> shadows_;
+  size_t shadow_bytes_ = 0;  ///< of all shadows
+  storage::Transaction* running_ = nullptr;
+  size_t rows_in_turn_ = 0;
   std::vector<TransactionId> heard_;  ///< since the last tick
 };
 

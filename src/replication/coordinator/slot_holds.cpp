@@ -112,6 +112,7 @@ SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold) {
     Effect effect{.reply = {verdict, hold->token}};
     // A hold that has only read may have missed keys.
     if (!hold->part && !hold->changes.changed()) effect.key_events = std::move(hold->changes.key_events());
+    hold->changes.Discard();  // unlike the destructor, this takes breaks
     holds_.Erase(request.slot);
     return effect;
   }

@@ -27,11 +27,13 @@ GuessPolicy::Trust AttemptLeader::TrustIn(const Request& request) const {
 
 // While a guess would come too early, our copy runs the command after the real reply, to be ready for the
 // next.
-void AttemptLeader::SendWithGuess(PendingPtr command, const Held& held, GuessPolicy::Trust trust) {
+void AttemptLeader::SendWithGuess(PendingPtr command, const Held& held, GuessPolicy::Trust trust,
+                                  bool writes) {
   Request request = std::move(command->request);
   Request copy = request;
   copy.is_guess = true;
   SetStep({Step::Kind::kRun, options_.id, held.commands - 1}, &copy);
+  copy.traits.writes = writes;
   const auto race = std::make_shared<Race>(Race{std::move(command), request.slot});
   PendingPtr guess = MakePending(std::move(copy), [self = shared_from_this(), race](Response&& response) {
     self->OnGuess(race.get(), std::move(response));

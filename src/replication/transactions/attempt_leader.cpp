@@ -5,7 +5,6 @@
 
 #include "orrery/base/marks.h"
 #include "replication/context/shard_context.h"
-#include "replication/transactions/commit_record.h"
 
 namespace orrery::replication {
 namespace {
@@ -126,13 +125,14 @@ void AttemptLeader::SendCommand(Step::Kind kind, Held* held, PendingPtr command)
   ++requests_;
   if (held->order == 0) held->order = requests_;
   largest_message_bytes_ = std::max(largest_message_bytes_, RequestBytes(request));
+  const bool writes = request.traits.writes;
   SetStep(StepIn(*held, kind), &request);
   request.traits.reads = request.traits.reads && may_read_;
   request.instant = instant_;
   ++held->steps;
   ++held->commands;
   const GuessPolicy::Trust trust = TrustIn(request);
-  if (trust != GuessPolicy::Trust::kNever) return SendWithGuess(std::move(command), *held, trust);
+  if (trust != GuessPolicy::Trust::kNever) return SendWithGuess(std::move(command), *held, trust, writes);
   Send(std::move(request), [this, command = std::move(command)](StepReply&& reply) mutable {
     Answer(std::move(command), std::move(reply.body));
   });
@@ -159,10 +159,14 @@ void AttemptLeader::Renew() {
   }
 }
 
-bool AttemptLeader::TakeProgress() {
+bool AttemptLeader::Tick() {
   constexpr uint64_t kManyRequests = 256;
-  const bool is_at_work = std::exchange(has_progressed_, false) || phase_ == Phase::kCommitting;
-  return is_at_work && requests_ >= kManyRequests && waiter_error_.empty();
+  constexpr size_t kManyBytes = size_t{4} << 20;
+  if (const auto delivery = delivery_.lock(); delivery != nullptr && delivery->Tick()) has_progressed_ = true;
+  const bool has_progressed = std::exchange(has_progressed_, false);
+  if (!waiter_error_.empty()) return false;
+  if (requests_ >= kManyRequests) return has_progressed || phase_ == Phase::kCommitting;
+  return has_progressed && written_bytes_ >= kManyBytes;
 }
 
 void AttemptLeader::RefuseWaiters(std::string error) {
@@ -197,13 +201,25 @@ void AttemptLeader::Commit(std::string reply) {
     if (slot == anchor_) continue;
     // If the attempt has had to wait, a slot that prepared early may have lost its hold since. Ask it again.
     if (!held.part.empty() && (!was_renewed_ || ORRERY_MUTATION("early-parts-never-confirmed"))) continue;
-    ++unprepared_;
-    // The attempt takes no more holds, so it may release a slot that it has only read (two-phase locking).
-    // The reply proves that the hold has lasted until now.
-    const Step step = StepIn(held, held.changed ? Step::Kind::kPrepare : Step::Kind::kRelease);
-    Send(StepRequest(options_.session, slot, step), [this, id = slot](const StepReply&) { OnPrepared(id); });
+    to_prepare_.push_back(slot);
   }
-  if (unprepared_ == 0) SendCommit();
+  std::ranges::reverse(to_prepare_);
+  unprepared_ = to_prepare_.size();
+  unprepared_ == 0 ? SendCommit() : SendPrepares();
+}
+
+// The attempt takes no more holds, so it may release a slot that it has only read (two-phase locking). The
+// reply proves that the hold has lasted until now.
+void AttemptLeader::SendPrepares() {
+  constexpr size_t kHeldBytesPerPartByte = 4;
+  while (!to_prepare_.empty() && preparing_bytes_ / kHeldBytesPerPartByte < options_.part_bytes_at_once) {
+    const SlotId slot = to_prepare_.back();
+    to_prepare_.pop_back();
+    const Held& held = held_.at(slot);
+    preparing_bytes_ += held.bytes;
+    const Step step = StepIn(held, held.changed ? Step::Kind::kPrepare : Step::Kind::kRelease);
+    Send(StepRequest(options_.session, slot, step), [this, slot](const StepReply&) { OnPrepared(slot); });
+  }
 }
 
 // The anchor's changes are not copied into the record, so a large part makes the best anchor. Otherwise it is
@@ -222,8 +238,10 @@ SlotId AttemptLeader::ChooseAnchor() const {
 }
 
 void AttemptLeader::OnPrepared(SlotId slot) {
-  if (!held_.at(slot).changed) held_.erase(slot);
-  if (--unprepared_ == 0) SendCommit();
+  const Held& held = held_.at(slot);
+  preparing_bytes_ -= held.bytes;
+  if (!held.changed) held_.erase(slot);
+  --unprepared_ == 0 ? SendCommit() : SendPrepares();
 }
 
 void AttemptLeader::SendCommit() {
@@ -255,10 +273,13 @@ void AttemptLeader::OnCommitted(Response response) {
   if (!reply) return ReleaseAndEnd({std::move(response)});
   if (!reply->ok()) return ReleaseAndEnd({});
   Decoder dot(reply->body);
-  DeliverParts(&router_, options_.session, anchor_, causality::DecodeDot(&dot), record_,
-               [self = shared_from_this()] {
-                 self->End({Response{Outcome::kReply, std::move(self->reply_)}});
-               });
+  const auto delivery = std::make_shared<PartDelivery>(
+      &router_, options_.session, CommitRecord{anchor_, causality::DecodeDot(&dot), std::move(record_)},
+      options_.part_bytes_at_once);
+  delivery_ = delivery;
+  delivery->Start([self = shared_from_this()] {
+    self->End({Response{Outcome::kReply, std::move(self->reply_)}});
+  });
 }
 
 // ---- ending ----

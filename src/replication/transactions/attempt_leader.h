@@ -13,6 +13,7 @@
 #include "replication/coordinator/pending_queue.h"
 #include "replication/protocol/step.h"
 #include "replication/slots/pending_parts.h"
+#include "replication/transactions/commit_record.h"
 #include "replication/transactions/guess_policy.h"
 
 namespace orrery::replication {
@@ -32,6 +33,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     bool is_strict = true;                 ///< see Instant
     const GuessPolicy* guesses = nullptr;  ///< null: the body gets only real replies
     size_t calls_per_bundled_step = 1;     ///< see ShardOptions
+    size_t part_bytes_at_once = SIZE_MAX;  ///< likewise
   };
   struct Ending {
     /// For the client. nullopt: nothing was applied, and another attempt may succeed.
@@ -56,9 +58,9 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   /// Renews the leases that need it. Call this every kRenewalMs.
   void Renew();
   static constexpr uint64_t kRenewalMs = 300;
-  /// Whether the attempt has many steps and has made progress since the last call, so that others should wait
-  /// for it.
-  bool TakeProgress();
+  /// Call this ten times a second. Returns whether the attempt is large and makes progress, so that others
+  /// should wait for it.
+  bool Tick();
   /// Ends the attempt without sending any message.
   void Drop();
 
@@ -124,12 +126,13 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   // attempt_guesses.cpp
   size_t BundleSize() const;
   GuessPolicy::Trust TrustIn(const Request& request) const;
-  void SendWithGuess(PendingPtr command, const Held& held, GuessPolicy::Trust trust);
+  void SendWithGuess(PendingPtr command, const Held& held, GuessPolicy::Trust trust, bool writes);
   void OnGuess(Race* race, Response&& response);
   void OnRealReply(Race* race, StepReply&& reply);
   bool WaitsForProof(void (AttemptLeader::*finish)(std::string), std::string* reply);
 
   SlotId ChooseAnchor() const;
+  void SendPrepares();
   void OnPrepared(SlotId slot);
   void SendCommit();
   void OnCommitted(Response response);
@@ -164,8 +167,11 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   // From Commit on.
   std::string reply_;
   SlotId anchor_ = 0;
+  std::vector<SlotId> to_prepare_;  ///< the next one is last
   size_t unprepared_ = 0;
+  size_t preparing_bytes_ = 0;
   std::string record_;
+  std::weak_ptr<PartDelivery> delivery_;
 };
 
 }  // namespace orrery::replication

@@ -1,38 +1,60 @@
 #include "replication/transactions/commit_record.h"
 
-#include <memory>
 #include <utility>
 
 #include "orrery/base/marks.h"
 
 namespace orrery::replication {
 
-void DeliverParts(RequestRouter* router, const SessionOptions& session, SlotId anchor,
-                  const causality::Dot& dot, std::string_view record, std::function<void()> done) {
-  struct Delivery {
-    Request forget;
-    std::function<void()> done;
-    size_t unanswered = 0;
-    bool all_applied = true;
-  };
-  const Parts parts = PartsOf(record);
-  if (parts.empty()) return done();
-  PieceEncoder<causality::kDotBytesMax> encoded;
-  causality::Encode(dot, &encoded);
-  const auto delivery = std::make_shared<Delivery>(Delivery{
-      StepRequest({}, anchor, {Step::Kind::kForget}, encoded.bytes()), std::move(done), parts.size()});
-  const auto on_answer = [router, delivery](Response response) {
-    const auto reply = TakeStepReply(&response);
-    delivery->all_applied = delivery->all_applied && reply && reply->ok();
-    if (--delivery->unanswered > 0) return;
-    if (delivery->all_applied || ORRERY_MUTATION("record-removed-before-parts-are-safe")) {
-      router->Submit(std::move(delivery->forget), [](const Response&) {});
-    }
-    delivery->done();
-  };
-  for (const std::string_view part : parts) {
-    router->Submit(StepRequest(session, IdOfPart(part).first, {Step::Kind::kApply}, part), on_answer);
+PartDelivery::PartDelivery(RequestRouter* router, const SessionOptions& session, CommitRecord record,
+                           size_t bytes_at_once)
+    : router_(*router),
+      session_(session),
+      record_(std::move(record)),
+      bytes_at_once_(ORRERY_MUTATION("all-parts-in-one-turn") ? SIZE_MAX : bytes_at_once) {}
+
+void PartDelivery::Start(std::function<void()> done) {
+  done_ = std::move(done);
+  parts_.empty() ? done_() : SendParts();
+}
+
+bool PartDelivery::Tick() {
+  constexpr int kSilentTicksMax = 3;
+  if (silent_ticks_ == kSilentTicksMax && !ORRERY_MUTATION("parts-wait-for-a-silent-slot")) SendTheRest();
+  return silent_ticks_++ == 0;
+}
+
+void PartDelivery::SendParts() {
+  while (sent_ < parts_.size() && bytes_under_way_ < bytes_at_once_) {
+    const std::string_view part = parts_[sent_++];
+    bytes_under_way_ += part.size();
+    router_.Submit(StepRequest(session_, IdOfPart(part).first, {Step::Kind::kApply}, part),
+                   [self = shared_from_this(), bytes = part.size()](Response response) {
+                     self->OnAnswer(bytes, std::move(response));
+                   });
   }
+}
+
+// The holds of healthy slots would end while their parts wait for one that has failed.
+void PartDelivery::SendTheRest() {
+  bytes_at_once_ = SIZE_MAX;
+  SendParts();
+}
+
+void PartDelivery::OnAnswer(size_t bytes, Response response) {
+  const auto reply = TakeStepReply(&response);
+  all_applied_ = all_applied_ && reply && reply->ok();
+  bytes_under_way_ -= bytes;
+  silent_ticks_ = 0;
+  if (++answered_ < parts_.size()) return all_applied_ ? SendParts() : SendTheRest();
+  if (all_applied_ || ORRERY_MUTATION("record-removed-before-parts-are-safe")) Forget();
+  done_();
+}
+
+void PartDelivery::Forget() {
+  PieceEncoder<causality::kDotBytesMax> dot;
+  causality::Encode(record_.dot, &dot);
+  router_.Submit(StepRequest({}, record_.anchor, {Step::Kind::kForget}, dot.bytes()), [](const Response&) {});
 }
 
 }  // namespace orrery::replication

@@ -12,6 +12,11 @@ Status RecordIndex::Reload(SlotId slot, const storage::RowStore& store) {
   return status;
 }
 
+RecordIndex::Record* RecordIndex::Find(SlotId slot, const causality::Dot& dot) {
+  const auto records = slots_.find(slot);
+  return records != slots_.end() && records->second.contains(dot) ? &records->second.at(dot) : nullptr;
+}
+
 void RecordIndex::OnRowChange(const storage::ObservedChange& change) {
   if (change.row_key == storage::kCommitRecordsRow) Update(change.slot, change.after);
 }

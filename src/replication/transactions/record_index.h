@@ -19,6 +19,7 @@ class RecordIndex final : public RowListener {
     // Set by RecordRecovery.
     uint64_t seen_us = 0;
     uint64_t due_us = 0;
+    uint64_t travels_until_us = 0;  ///< its last delivery may go on that long
   };
   using Records = std::map<causality::Dot, Record>;
 
@@ -28,6 +29,8 @@ class RecordIndex final : public RowListener {
   [[nodiscard]] Status Reload(SlotId slot, const storage::RowStore& store);
   /// Only slots with records.
   std::map<SlotId, Records>& slots() { return slots_; }
+  /// Returns null if the record is unknown.
+  Record* Find(SlotId slot, const causality::Dot& dot);
   size_t count() const { return count_; }
 
   void OnRowChange(const storage::ObservedChange& change) override;

@@ -7,7 +7,6 @@
 #include "orrery/base/marks.h"
 #include "replication/coordinator/preference_list.h"
 #include "replication/protocol/step.h"
-#include "replication/transactions/commit_record.h"
 
 namespace orrery::replication {
 namespace {
@@ -30,16 +29,22 @@ void RecordRecovery::Load() {
 }
 
 void RecordRecovery::Tick(uint64_t now_us) {
+  std::erase_if(deliveries_, [](const auto& delivery) { return delivery.expired(); });
+  for (const auto& delivery : deliveries_) delivery.lock()->Tick();
   std::vector<SlotId> due;
   for (auto& [slot, records] : index_.slots()) {
     bool is_due = false;
     for (auto& [dot, record] : records) {
       if (record.due_us > now_us) continue;
+      const uint64_t transport_us = ShardContext::TransportUs(record.bytes);
       is_due = is_due || record.due_us != 0;
-      if (record.due_us == 0) record.seen_us = now_us;
+      if (record.due_us == 0) {
+        record.seen_us = now_us;
+        record.travels_until_us = now_us + transport_us;
+      }
       const uint64_t pause_us =
           std::clamp((now_us - record.seen_us) / 32, kRecordPatienceUs, kRecordPauseUsMax);
-      record.due_us = now_us + pause_us + ShardContext::TransportUs(record.bytes);
+      record.due_us = now_us + pause_us + transport_us;
     }
     if (is_due && !under_way_.contains(slot)) due.push_back(slot);
   }
@@ -62,10 +67,21 @@ void RecordRecovery::OnRecords(SlotId slot, Response response) {
   const auto reply = TakeStepReply(&response);
   causality::Row row;
   if (!reply || !causality::DecodeRow(reply->body, &row)) return;
-  for (const causality::Cell& record : row.cells) {
+  const uint64_t now_us = context_.clock->MonotonicUs();
+  for (causality::Cell& cell : row.cells) {
+    // All records of a slot share one row, so another one may be the reason for this read.
+    if (RecordIndex::Record* const record = index_.Find(slot, cell.dot)) {
+      if (record->travels_until_us > now_us && !ORRERY_MUTATION("large-records-delivered-with-small-ones"))
+        continue;
+      record->travels_until_us = now_us + ShardContext::TransportUs(record->bytes);
+    }
     ORRERY_MARK("transaction finished from its commit record");
     under_way_.insert(slot);
-    DeliverParts(&router_, {}, slot, record.dot, record.payload, end_one);
+    const auto delivery = std::make_shared<PartDelivery>(
+        &router_, SessionOptions(), CommitRecord{slot, cell.dot, std::move(cell.payload)},
+        context_.options.part_bytes_at_once);
+    deliveries_.push_back(delivery);
+    delivery->Start(end_one);
   }
 }
 

@@ -50,6 +50,7 @@ void TransactionRunner::RunWithHolds(Waiting transaction) {
       {id, 0}, transaction.session, kLeaseMs, context_.options.event_bytes_max, context_.clock};
   if (context_.options.takes_guesses) running.options.guesses = &guesses_;
   running.options.calls_per_bundled_step = context_.options.calls_per_bundled_step;
+  running.options.part_bytes_at_once = context_.options.part_bytes_at_once;
   guesses_.OnTransaction();
   running.make_body = std::move(transaction.make_body);
   running.done = std::move(transaction.done);
@@ -119,7 +120,7 @@ void TransactionRunner::Tick() {
       continue;
     }
     if (++running.ticks % kTicksPerRenewal == 0) running.attempt->Renew();
-    if (running.attempt->TakeProgress() && running.ticks < kWorkTicksMax &&
+    if (running.attempt->Tick() && running.ticks < kWorkTicksMax &&
         !ORRERY_MUTATION("long-scripts-not-reported"))
       work_ticks_ = std::max(work_ticks_, running.ticks);
   }

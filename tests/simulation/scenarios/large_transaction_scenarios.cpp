@@ -1,0 +1,145 @@
+// Scripts and transactions that read or write much (docs/internals/features.md).
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "simulation/scenarios/long_work_scenario.h"
+
+namespace orrery::simulation {
+namespace {
+
+// Regression: a walk was one step once the script had changed a sorted set.
+TEST_F(LongWorkScenario, WalkOverTheChangesOfAScriptTakesBreaks) {
+  constexpr int kMembers = 1000;
+  Await(Send(home(0), WithMembers("SADD", set_, kMembers)));
+  RunFor(kNoticedUs);
+  int paused_turns = 0;
+  cluster().node(home(0)).machine().loop(0).OnTurnEnd(
+      [&] { paused_turns += ShardOf(home(0)).context().IsPaused(slot()) ? 1 : 0; });
+  const char* const script =
+      "redis.call('SREM', KEYS[1], 7) redis.call('ZADD', KEYS[2], 1, 'x') return #redis.call('SMEMBERS', "
+      "KEYS[1])";
+  EXPECT_EQ(Await(Send(home(0), {"EVAL", script, "2", set_, set_ + ":ranking"})), ":999\r\n");
+  EXPECT_GT(paused_turns, kMembers / 2);
+}
+
+class GuessBudgetScenario : public testing::Test, protected Scenario {
+ protected:
+  static Options WithSmallBudget() {
+    Options options = Sizes();
+    options.shard.guess_rows_max = 50;
+    return options;
+  }
+
+  GuessBudgetScenario() : Scenario(WithSmallBudget()) {
+    Await(Send(home(0), WithMembers("SADD", set_, 100)));
+    RunFor(2'000'000);
+  }
+  std::string Run(const std::string& script) { return Await(Send(home(1), {"EVAL", script, "0", set_})); }
+
+  const std::string set_ = Key('a') + ":set";
+};
+
+TEST_F(GuessBudgetScenario, GuessesGoOnAfterALongRead) {
+  const uint64_t given_up = Times("guess given up"), guessed = Times("reply of a step guessed");
+  EXPECT_EQ(Run("local all = redis.call('SMEMBERS', ARGV[1]) return #all + redis.call('SADD', ARGV[1], 'x')"),
+            ":101\r\n");
+  EXPECT_EQ(Times("guess given up"), given_up + 1);
+  EXPECT_EQ(Times("reply of a step guessed"), guessed + 1);
+}
+
+TEST_F(GuessBudgetScenario, GuessesEndWithALongWrite) {
+  const uint64_t guessed = Times("reply of a step guessed");
+  EXPECT_EQ(
+      Run("local n = redis.call('COPY', ARGV[1], ARGV[1] .. 2) return n + redis.call('SCARD', ARGV[1] .. 2)"),
+      ":101\r\n");
+  EXPECT_EQ(Times("reply of a step guessed"), guessed);
+}
+
+constexpr char kSetAll[] =
+    "for _, key in ipairs(KEYS) do redis.call('SET', key, string.rep('x', ARGV[1])) end return 1";
+
+std::string KeyIn(Scenario* s, SlotId slot) {
+  return s->cluster().KeysOf(slot)[0] + ":part";
+}
+
+/// The slots that the node coordinates, apart from the scenario's own.
+std::vector<SlotId> SlotsAt(Scenario* s, size_t node) {
+  std::vector<SlotId> slots = s->cluster().slots();
+  std::erase_if(slots, [&](SlotId slot) {
+    return slot == s->slot() || s->cluster().IndexOf(s->cluster().Homes(slot)[0]) != node;
+  });
+  return slots;
+}
+
+TEST(LargeTransactionScenario, PartsArriveAFewAtATime) {
+  Options options = Scenario::Sizes();
+  options.nodes = options.loops = 1;
+  options.slots = 20;
+  options.shard.part_bytes_at_once = 1;
+  Scenario s(options);
+  s.RunFor(kNoticedUs);
+  Command script = {"EVAL", kSetAll, "20"};
+  for (const SlotId slot : s.cluster().slots()) script.push_back(KeyIn(&s, slot));
+  script.emplace_back("1");
+  ptrdiff_t written = 0, most_per_turn = 0;
+  s.cluster().node(0).machine().loop(0).OnTurnEnd([&] {
+    const ptrdiff_t now = std::ranges::count_if(s.cluster().slots(), [&](SlotId slot) {
+      return s.cluster().node(0).ShardOf(slot).slots().At(slot).row_count() > 0;
+    });
+    most_per_turn = std::max(most_per_turn, now - std::exchange(written, now));
+  });
+  EXPECT_EQ(s.Await(s.Send(0, script)), ":1\r\n");
+  EXPECT_EQ(written, 20);
+  EXPECT_EQ(most_per_turn, 1);
+}
+
+// The first part goes to a node that answers nothing, and is not yet known to be down.
+TEST(LargeTransactionScenario, SilentSlotDoesNotHoldUpTheOtherParts) {
+  Options options = Scenario::Sizes();
+  options.slots = 40;
+  options.shard.part_bytes_at_once = 1;
+  Scenario s(options);
+  s.RunFor(kNoticedUs);
+  const size_t leader = s.away(0);
+  std::vector<SlotId> others = SlotsAt(&s, s.home(1));
+  const SlotId silent = *std::ranges::min_element(others);
+  others = SlotsAt(&s, leader);
+  const SlotId healthy = *std::ranges::max_element(others);
+  ASSERT_LT(silent, healthy);
+  s.Send(leader, {"EVAL", kSetAll, "3", s.Key('a') + ":part", KeyIn(&s, silent), KeyIn(&s, healthy), "1"});
+  s.RunUntilTraced(" Commit ");
+  for (const size_t sender : {leader, s.home(0)}) s.cluster().network().SetSlow(sender, s.home(1), 900'000);
+  s.RunFor(600'000);
+  EXPECT_EQ(s.cluster().node(leader).ShardOf(healthy).slots().At(healthy).row_count(), 1U);
+}
+
+// Both transactions have the same anchor, so their records share a row. Only the small one loses its leader.
+TEST(LargeTransactionScenario, RecoveryOfASmallRecordLeavesALargeOneToItsLeader) {
+  Options options = Scenario::Sizes();
+  options.slots = 40;
+  Scenario s(options);
+  s.RunFor(kNoticedUs);
+  const size_t anchor = s.home(0), leader = s.away(0), lost_leader = s.away(1);
+  const auto send = [&](size_t entry, size_t other, const std::string& bytes) {
+    return s.Send(entry,
+                  {"EVAL", kSetAll, "2", s.Key('a') + bytes, KeyIn(&s, SlotsAt(&s, other).at(0)), bytes});
+  };
+  const uint64_t recovered = Times("transaction finished from its commit record");
+  const Call* large = send(leader, s.home(1), "8000000");
+  while (s.cluster().node(anchor).ShardOf(s.slot()).slots().At(s.slot()).row_count() == 0)
+    ASSERT_TRUE(!large->succeeded() && s.cluster().Step());
+  s.cluster().network().SetSlow(leader, s.home(1), 400'000);
+  send(lost_leader, anchor, "1");
+  s.RunUntilTraced(" Commit ");
+  s.cluster().CrashNode(lost_leader, SIZE_MAX, 1000);
+  s.RunFor(300'000);
+  EXPECT_FALSE(large->succeeded());
+  EXPECT_EQ(Times("transaction finished from its commit record"), recovered + 1);
+  EXPECT_EQ(s.Await(large), ":1\r\n");
+}
+
+}  // namespace
+}  // namespace orrery::simulation
