@@ -90,7 +90,7 @@ TEST(SkippedRowsTest, CommandsOnSetsNotice) {
   ExpectNoticed({"SADD {t} 1 2 3"}, 3,
                 {"SMEMBERS {t}", "SSCAN {t} 0", "SPOP {t} 2", "SRANDMEMBER {t} 3", "SUNION {t} {t}2",
                  "SUNION {t} other", "SINTER {t} {t}", "SDIFFSTORE {t}2 {t} {t}3", "ZUNION 1 {t}", "SORT {t}",
-                 "SORT {t} STORE other"});
+                 "SORT {t} STORE other", "SORT {t} BY nosort"});
   ExpectNoticed({"SADD {t} 1"}, 1, {"SRANDMEMBER {t} -5", "SPOP {t}"});
 }
 

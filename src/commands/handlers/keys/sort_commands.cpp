@@ -76,6 +76,7 @@ Texts Unsorted(CommandContext& context, const CollectionKey& key, const Window& 
     });
   } else {
     Texts all = ElementsToSort(key);
+    if (!context.transaction.status().ok()) return wanted;  // some are missing; the reply is discarded
     wanted.assign(std::make_move_iterator(all.begin() + static_cast<ptrdiff_t>(window.begin)),
                   std::make_move_iterator(all.begin() + static_cast<ptrdiff_t>(window.end)));
   }

@@ -19,7 +19,11 @@ StreamReferences::StreamReferences(StreamKey* stream, ReferencePolicy policy)
     : stream_(*stream), policy_(policy) {
   if (policy_ == ReferencePolicy::kKeep) return;
   for (const std::string& name : stream_.GroupNames()) {
-    const StreamId delivered = groups_.emplace_back(stream, name).cursor().position().last_delivered;
+    if (!groups_.emplace_back(stream, name).exists()) {  // its row is unreadable
+      groups_.pop_back();
+      continue;
+    }
+    const StreamId delivered = groups_.back().cursor().position().last_delivered;
     if (policy_ == ReferencePolicy::kAcked) last_removable_ = std::min(last_removable_, delivered);
   }
 }
