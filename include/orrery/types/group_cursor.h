@@ -38,10 +38,10 @@ class GroupCursor {
   bool exists() const { return !marks_.empty(); }
   /// The furthest position that any coordinator has reached.
   const GroupPosition& position() const { return marks_.back().position; }
-  /// The position for a copy of the stream, which has no watermarks. It precedes all late entries. O(n).
+  /// The position for a copy of the stream, which has no watermarks. It precedes all late entries.
   GroupPosition PositionForCopy() const;
   bool HasDue() const;
-  bool IsDue(StreamId id) const { return FirstDue({id, id}).has_value(); }
+  bool IsDue(StreamId id) const;
   /// Events of different coordinators arrive in any order. While this is true, a pending entry that is not in
   /// the stream may be on its way, and must not be treated as deleted.
   bool MayLackDeliveredEntries() const;

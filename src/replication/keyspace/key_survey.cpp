@@ -128,8 +128,7 @@ void KeySurveyor::OnSurvey(NodeId from, const SurveyMessage& message) {
 }
 
 void KeySurveyor::AfterCommit() {
-  for (const Question& question : std::exchange(questions_, {}))
-    Reply(question.from, Describe(question.message));
+  if (!questions_.empty()) AnswerQuestions();
   for (auto it = surveys_.begin(); it != surveys_.end();) {
     if (!it->second.awaited.empty()) {
       ++it;
@@ -138,6 +137,17 @@ void KeySurveyor::AfterCommit() {
     const Survey survey = std::move(it->second);
     it = surveys_.erase(it);
     survey.done(Conclude(survey));
+  }
+}
+
+// A description visits all slots, so the questions about one database share it.
+void KeySurveyor::AnswerQuestions() {
+  std::map<uint8_t, SurveyReplyMessage> by_database;
+  for (const auto& [from, question] : std::exchange(questions_, {})) {
+    const auto [entry, is_new] = by_database.try_emplace(question.db);
+    if (is_new) entry->second = Describe(question);
+    entry->second.survey_id = question.survey_id;
+    Reply(from, entry->second);
   }
 }
 

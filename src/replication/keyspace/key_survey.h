@@ -92,6 +92,7 @@ class KeySurveyor {
 
   SurveyReplyMessage Describe(const SurveyMessage& question) const;
   void AddSlot(SlotId slot, uint8_t db, SurveyReplyMessage* reply) const;
+  void AnswerQuestions();
   void Reply(NodeId to, SurveyReplyMessage reply);
   KeySurvey Conclude(const Survey& survey) const;
 

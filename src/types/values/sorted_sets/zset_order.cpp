@@ -57,7 +57,8 @@ uint64_t ZsetOrder::LexPlace(const LexBound& bound, bool is_end, std::string_vie
 
 RankRange ZsetOrder::ByLex(const LexBound& min, const LexBound& max, bool reverse) {
   const uint64_t count = key_.Count();
-  if (count == 0) return {};
+  const bool is_all = min.kind == LexBound::Kind::kBeforeAll && max.kind == LexBound::Kind::kAfterAll;
+  if (count == 0 || is_all) return {0, count};
   const ScoredMember first = At(0), last = At(count - 1);
   if (first.score == last.score) {
     const std::string score_order = ScoreOrder(first.score);

@@ -52,6 +52,11 @@ bool GroupCursor::IsDue(StreamId id, const Cell& cell, const Row& row) const {
   return true;
 }
 
+bool GroupCursor::IsDue(StreamId id) const {
+  const Row& row = transaction_.Peek(EntryKey(stream_.prefix_, id), /*may_be_stored=*/true);
+  return std::ranges::any_of(row.cells, [&](const Cell& cell) { return IsDue(id, cell, row); });
+}
+
 // Each watermark gives a lower bound on the due entries. The greatest bound wins.
 StreamRange GroupCursor::DueRange() const {
   StreamId done;
@@ -89,7 +94,9 @@ bool GroupCursor::HasDue() const {
 }
 
 GroupPosition GroupCursor::PositionForCopy() const {
-  const auto late = FirstDue({{}, position().last_delivered});
+  // The clock and the index of this slot say nothing about a stream that is attached from another one.
+  const StreamId first = stream_.HadRows(storage::RowTag::kStream) ? DueRange().first : StreamId();
+  const auto late = FirstDue({first, position().last_delivered});
   return late ? GroupPosition{late->Previous().value_or(StreamId()), std::nullopt} : position();
 }
 
