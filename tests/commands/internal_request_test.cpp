@@ -30,6 +30,7 @@ TEST(InternalRequestTest, NamesAndTraitsStayAsReleased) {
       {kPick, "orrery.pick reads idempotent"},
       {kFetchEnd, "orrery.fetchend reads idempotent"},
       {kMembers, "orrery.members reads idempotent"},
+      {kRange, "orrery.range reads idempotent"},
       {kCount, "orrery.count reads idempotent"},
       {kDrop, "orrery.drop reads writes idempotent"},
       {kMaySet, "orrery.mayset reads idempotent"},

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "commands/fake_cluster.h"
+#include "commands/reply_bytes.h"
 
 namespace orrery::commands {
 namespace {
@@ -62,6 +63,20 @@ TEST_F(NarrowFetchTest, OnlyTheMembersOfTheSmallSetTravel) {
     EXPECT_EQ(Run(command), reply) << command[0];
     EXPECT_LE(attached_, 11U) << command[0];
   }
+}
+
+TEST_F(NarrowFetchTest, OnlyARangeTravels) {
+  Fill("ranking", 1000, /*is_sorted=*/true);
+  EXPECT_EQ(Run({"zrangestore", "top", "ranking", "(900", "0", "byscore", "rev", "limit", "1", "2"}),
+            ":2\r\n");
+  EXPECT_EQ(attached_, 2U);
+  EXPECT_EQ(Run({"zrange", "top", "0", "-1", "withscores"}), Array({"897", "897", "898", "898"}));
+  EXPECT_EQ(Run({"zrangestore", "top", "ranking", "0", "1", "withscores"}), "-ERR syntax error\r\n");
+  EXPECT_EQ(Run({"zcard", "top"}), ":2\r\n");
+  EXPECT_EQ(Run({"zrangestore", "top", "ranking", "5", "4"}), ":0\r\n");
+  EXPECT_EQ(Run({"exists", "top"}), ":0\r\n");
+  Fill("set", 3);
+  EXPECT_TRUE(Run({"zrangestore", "top", "set", "0", "-1"}).starts_with("-WRONGTYPE"));
 }
 
 // ZINTER adds the scores in the order of the sizes, and the sum depends on that order.

@@ -123,8 +123,8 @@ enum class MoveKind : uint8_t {
   kListTail,   ///< the last element (RPOPLPUSH)
 };
 
-/// How a command combines the members of its sources.
-enum class Combination : uint8_t { kNone, kIntersection, kDifference };
+/// How a command chooses from the members of its sources.
+enum class Combination : uint8_t { kNone, kIntersection, kDifference, kRange };
 
 /// Redis's flags, as COMMAND INFO prints them (https://redis.io/commands/command/).
 enum CommandFlag : uint32_t {

@@ -49,13 +49,14 @@ void GatherOperation::Start(const CommandSpec& spec, Args args, std::vector<Slot
   for (CallKeyWalk walk(spec, args); walk.valid(); walk.Next()) positions_.push_back(walk.position());
   parts_ = std::move(parts);
   home_request_ = WholeRequest(spec, session(), SlotOf(args[positions_[spec.home_key]]), args);
-  if (spec.moves != MoveKind::kNone) {
-    Requests requests;
-    requests.push_back(FetchOfMove(spec, args, place));
-    return FetchAll(std::move(requests), &GatherOperation::Run);
-  }
+  if (spec.moves != MoveKind::kNone) return FetchOne(FetchOfMove(spec, args, place), &GatherOperation::Run);
   if (spec.combination == Combination::kNone || environment().cluster.FeatureLevel() < kLookupsLevel)
     return FetchAll(FetchesOfWholeKeys(), &GatherOperation::Run);
+  if (spec.combination == Combination::kRange) {
+    replication::Request request = NewRequest(SlotOf(args[2]));
+    BuildFetchRange(args.subspan(1), &request);
+    return FetchOne(std::move(request), &GatherOperation::OnRangeFetched);
+  }
   combination_ = spec.combination;
   first_source_ = (spec.flags & kWrite) != 0 ? 1 : 0;
   CountSources();
@@ -117,8 +118,25 @@ void GatherOperation::FetchAll(Requests requests, void (GatherOperation::*next)(
   }
 }
 
+void GatherOperation::FetchOne(replication::Request request, void (GatherOperation::*next)()) {
+  Requests requests;
+  requests.push_back(std::move(request));
+  FetchAll(std::move(requests), next);
+}
+
 void GatherOperation::AttachFetched() {
   for (const Fetched& fetched : std::exchange(fetched_, {})) home_request_.attachments.AddAll(fetched.rows);
+}
+
+// The command stores all members that have come. If there are none, it still needs the source's type.
+void GatherOperation::OnRangeFetched() {
+  const bool is_empty = fetched_.front().rows.size() == 0;
+  home_request_.args = replication::Arguments{home_request_.args[0], KeyAt(0), KeyAt(1), is_empty ? "1" : "0",
+                                              is_empty ? "0" : "-1"};
+  if (!is_empty) return Run();
+  replication::Request request = NewRequest(SlotOf(KeyAt(1)));
+  BuildFetchMembers(KeyAt(1), {}, /*rows_min=*/1, &request);
+  FetchOne(std::move(request), &GatherOperation::Run);
 }
 
 // ---- intersections and differences ----

@@ -39,7 +39,9 @@ class GatherOperation final : public Operation {
   Requests FetchesOfWholeKeys() const;
   /// Fills fetched_ and calls `next`, or finishes with an error.
   void FetchAll(Requests requests, void (GatherOperation::*next)());
+  void FetchOne(replication::Request request, void (GatherOperation::*next)());
   void AttachFetched();
+  void OnRangeFetched();
 
   void CountSources();
   void OnCounted();

@@ -74,6 +74,11 @@ void BuildFetchMembers(std::string_view key, const std::vector<std::string_view>
   for (const std::string_view member : members) request->args.Append(member);
 }
 
+void BuildFetchRange(std::span<const std::string_view> args, Request* request) {
+  BeginInternalRequest(InternalRequest::kRange, request);
+  for (const std::string_view arg : args) request->args.Append(arg);
+}
+
 std::optional<FetchedRows> ParseFetchReply(std::string_view reply) {
   FetchReplyParser parser(reply);
   parser.ParseOn(reply.size());

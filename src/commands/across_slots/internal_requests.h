@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,6 +24,8 @@ void BuildFetchEnd(bool last, std::string_view key, replication::Request* reques
 /// Fetches only these members of a set or sorted set. Other rows of the key fill the reply up to rows_min.
 void BuildFetchMembers(std::string_view key, const std::vector<std::string_view>& members, uint64_t rows_min,
                        replication::Request* request);
+/// Fetches what ZRANGESTORE would store. args: those after its name.
+void BuildFetchRange(std::span<const std::string_view> args, replication::Request* request);
 /// nullopt if the reply is malformed.
 std::optional<FetchedRows> ParseFetchReply(std::string_view reply);
 

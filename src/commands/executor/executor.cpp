@@ -44,6 +44,8 @@ Runnable RunnableOf(InternalRequest kind) {
       return {FetchListEnd};
     case InternalRequest::kMembers:
       return {FetchMembers};
+    case InternalRequest::kRange:
+      return {FetchRange};
     case InternalRequest::kCount:
       return {CountElements};
     case InternalRequest::kDrop:
@@ -108,6 +110,7 @@ bool IsTooNew(const CommandSpec& spec, const replication::Request& request, uint
     for (size_t i = 1; i < context.argc(); ++i) NoteUse(context, context.arg(i), is_write);
   }
   if (command.handler == FetchMembers) NoteUse(context, context.arg(1), is_write);
+  if (command.handler == FetchRange) NoteUse(context, context.arg(2), is_write);
   if (command.spec == nullptr || !command.spec->uses_keys) return;
   const auto args = ViewsOf(request.args);
   for (CallKeyWalk walk(*command.spec, args); walk.valid(); walk.Next()) {
@@ -173,7 +176,7 @@ void Executor::ReportReads(const replication::Request& request, const CommandSpe
 
 bool Executor::IsFast(const replication::Request& request) const {
   const Runnable command = Find(request);
-  if (command.spec == nullptr) return command.handler != FetchRows;
+  if (command.spec == nullptr) return command.handler != FetchRows && command.handler != FetchRange;
   if (command.spec->long_call_argc != 0 && request.args.size() >= command.spec->long_call_argc) return false;
   return (command.spec->flags & kFast) != 0 || request.traits.blind;
 }

@@ -1,9 +1,9 @@
 #include "commands/handlers/fetch_commands.h"
 
-#include <set>
 #include <string>
 
 #include "commands/handlers/handler_support.h"
+#include "commands/handlers/rows_reply.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/types/element.h"
 #include "orrery/types/list_type.h"
@@ -15,7 +15,6 @@ using causality::Row;
 using storage::RowTag;
 using types::KeyType;
 using types::ListKey;
-using RowKeys = std::set<std::string, std::less<>>;
 
 // Reports what a move has done to its source.
 void NotifyDropped(CommandContext& context, std::string_view row_key, std::string_view event) {
@@ -27,49 +26,6 @@ void NotifyDropped(CommandContext& context, std::string_view row_key, std::strin
   if (event == "lpop") NotifyRemoval(context, key, KeyEventClass::kList, "lpop");
   if (event == "rpop") NotifyRemoval(context, key, KeyEventClass::kList, "rpop");
 }
-
-// Writes an array of row keys and rows.
-class RowsReply {
- public:
-  explicit RowsReply(CommandContext& context) : context_(context), start_(context.reply.Position()) {}
-
-  void Add(std::string_view row_key, const Row& row) {
-    context_.reply.BulkString(row_key);
-    causality::EncodeRow(row, &encoded_);
-    context_.reply.BulkString(encoded_);
-    elements_ += 2;
-  }
-  const Row& Pick(std::string_view key, RowTag tag, std::string_view element = {}) {
-    const std::string row_key = storage::EncodeRowKey({context_.db(), key, tag, element});
-    const Row& row = context_.transaction.Get(row_key);
-    if (!row.empty()) Add(row_key, row);
-    return row;
-  }
-  void AddAllUnder(std::string_view prefix) {
-    context_.transaction.Scan(prefix, {}, [this](std::string_view row_key, const Row& row) {
-      Add(row_key, row);
-      return true;
-    });
-  }
-  // Adds visible rows with this prefix until the reply has that many rows. `added` has their keys so far.
-  void FillUp(std::string_view prefix, size_t rows, const RowKeys& added = {}) {
-    if (elements_ / 2 >= rows) return;
-    context_.transaction.Scan(prefix, {}, [&](std::string_view row_key, const Row& row) {
-      if (types::IsVisible(row, context_.transaction.now_ms()) && !added.contains(row_key)) Add(row_key, row);
-      return elements_ / 2 < rows;
-    });
-  }
-  void End() {
-    context_.reply.InsertArray(start_, elements_,
-                               [this](size_t bytes) { context_.transaction.MayTakeBreakAfter(bytes); });
-  }
-
- private:
-  CommandContext& context_;
-  const size_t start_;
-  size_t elements_ = 0;
-  std::string encoded_;
-};
 
 }  // namespace
 
@@ -117,7 +73,7 @@ void FetchMembers(CommandContext& context) {
   RowsReply rows(context);
   const RowTag tag = types::TagOfType(type);
   const std::string prefix = storage::TagPrefix(context.db(), context.arg(1), tag);
-  RowKeys added;
+  RowsReply::RowKeys added;
   if (type == KeyType::kSet || type == KeyType::kZset) {
     const types::CollectionKey key(&context.transaction, context.db(), context.arg(1), type);
     for (size_t i = 3; i < context.argc(); ++i) {

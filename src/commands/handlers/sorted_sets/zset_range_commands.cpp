@@ -6,6 +6,8 @@
 #include <optional>
 #include <vector>
 
+#include "commands/handlers/fetch_commands.h"
+#include "commands/handlers/rows_reply.h"
 #include "commands/handlers/sorted_sets/zset_support.h"
 #include "commands/table/command_families.h"
 
@@ -23,6 +25,7 @@ struct RangeForm {
   std::optional<By> by;
   std::optional<bool> reverse;
   bool stores = false;
+  bool is_for_other_slot = false;  // which stores the members
 };
 
 struct RangeOptions {
@@ -128,6 +131,17 @@ void ReplyRange(CommandContext& context, const ZsetKey& key, const RankRange& ra
   });
 }
 
+void ReplyRows(CommandContext& context, const ZsetKey& key, std::string_view name, const RankRange& range) {
+  RowsReply rows(context);
+  const std::string prefix = storage::TagPrefix(context.db(), name, storage::RowTag::kZset);
+  key.VisitRange(range, /*reverse=*/false, [&](std::string_view member, double) {
+    if (const causality::Row* row = key.Find(member))
+      rows.Add(prefix + types::ElementBytes(storage::RowTag::kZset, member), *row);
+    return true;
+  });
+  rows.End();
+}
+
 void Range(CommandContext& context, const RangeForm& form) {
   const size_t key_arg = form.stores ? 2 : 1;
   RangeOptions options;
@@ -135,8 +149,9 @@ void Range(CommandContext& context, const RangeForm& form) {
   RangeBounds ends;
   if (!ends.Parse(context, options.by, key_arg + 1, options.reverse)) return;
   const ZsetKey key = ZsetAt(context, key_arg);
-  if (!IsZset(context, key)) return;
+  if (!form.is_for_other_slot && !IsZset(context, key)) return;
   const RankRange range = key.empty() ? RankRange() : Limited(ends.In(key, options.reverse), options);
+  if (form.is_for_other_slot) return ReplyRows(context, key, context.arg(key_arg), range);
   if (form.stores)
     return StoreMembers(context, "zrangestore", context.arg(1), key.Slice(range, options.reverse));
   ReplyRange(context, key, range, options);
@@ -184,6 +199,10 @@ constexpr std::string_view kRangeCost = "O(log(N)+M) with N members, M of which 
 
 }  // namespace
 
+void FetchRange(CommandContext& context) {
+  Range(context, {.by = std::nullopt, .reverse = std::nullopt, .stores = true, .is_for_other_slot = true});
+}
+
 std::span<const CommandSpec> ZsetRangeCommands() {
   static constexpr CommandSpec kSpecs[] = {
       Command("zrange", -4, kReadonly, ZRange)
@@ -203,7 +222,7 @@ std::span<const CommandSpec> ZsetRangeCommands() {
           .Docs("sorted-set", "1.0.5", kRangeCost, "Members in a range of scores"),
       Command("zrangestore", -5, kWrite | kDenyOom, ZRangeStore)
           .Keys(kTwoKeys, "OW update/RO access")
-          .Routing(RoutingPolicy::kGather)
+          .Combines(Combination::kRange)
           .CountsLookups()
           .Syntax("dst:k src:k1 min max [sortby=BYSCORE|BYLEX] [REV] [LIMIT (offset_count=offset:i count:i)]")
           .Docs("sorted-set", "6.2.0", kRangeCost, "Stores the members of a range"),

@@ -1,0 +1,60 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "orrery/commands/command.h"
+#include "orrery/storage/row_key.h"
+#include "orrery/types/element.h"
+
+namespace orrery::commands {
+
+/// Writes the reply of a fetch: an array of row keys and rows.
+class RowsReply {
+ public:
+  using RowKeys = std::set<std::string, std::less<>>;
+
+  explicit RowsReply(CommandContext& context) : context_(context), start_(context.reply.Position()) {}
+
+  void Add(std::string_view row_key, const causality::Row& row) {
+    context_.reply.BulkString(row_key);
+    causality::EncodeRow(row, &encoded_);
+    context_.reply.BulkString(encoded_);
+    elements_ += 2;
+  }
+  const causality::Row& Pick(std::string_view key, storage::RowTag tag, std::string_view element = {}) {
+    const std::string row_key = storage::EncodeRowKey({context_.db(), key, tag, element});
+    const causality::Row& row = context_.transaction.Get(row_key);
+    if (!row.empty()) Add(row_key, row);
+    return row;
+  }
+  void AddAllUnder(std::string_view prefix) {
+    context_.transaction.Scan(prefix, {}, [this](std::string_view row_key, const causality::Row& row) {
+      Add(row_key, row);
+      return true;
+    });
+  }
+  /// Adds visible rows with this prefix until the reply has that many rows. `added` has their keys so far.
+  void FillUp(std::string_view prefix, size_t rows, const RowKeys& added = {}) {
+    if (elements_ / 2 >= rows) return;
+    context_.transaction.Scan(prefix, {}, [&](std::string_view row_key, const causality::Row& row) {
+      if (types::IsVisible(row, context_.transaction.now_ms()) && !added.contains(row_key)) Add(row_key, row);
+      return elements_ / 2 < rows;
+    });
+  }
+  void End() {
+    context_.reply.InsertArray(start_, elements_,
+                               [this](size_t bytes) { context_.transaction.MayTakeBreakAfter(bytes); });
+  }
+
+ private:
+  CommandContext& context_;
+  const size_t start_;
+  size_t elements_ = 0;
+  std::string encoded_;
+};
+
+}  // namespace orrery::commands
