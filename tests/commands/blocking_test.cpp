@@ -37,6 +37,23 @@ TEST(Blocking, PopsImmediatelyIfNotEmpty) {
   EXPECT_EQ(cluster.Run({"BZPOPMAX", "z", "0"}), Popped("z", "b", "2"));
 }
 
+TEST(Blocking, ManyKeysAreProbedAtOnceAndTakenInOrder) {
+  for (uint64_t seed = 1; seed <= 20; ++seed) {
+    FakeCluster cluster(seed);
+    for (const char* key : {"e", "g"}) cluster.Run({"RPUSH", key, "job"});
+    const std::vector<std::string_view> pop = {"BLPOP", "a", "b", "c", "d", "e", "f", "g", "0"};
+    cluster.ClearLog();
+    EXPECT_EQ(cluster.Run(pop), Array({"e", "job"}));
+    EXPECT_EQ(std::ranges::count_if(cluster.log(),
+                                    [](const std::string& line) { return line.starts_with("BLPOP"); }),
+              2);
+    cluster.Run({"SET", "f", "string"});
+    EXPECT_TRUE(cluster.Run(pop).starts_with("-WRONGTYPE"));
+    cluster.Fail(SlotOf("c"), replication::Response{Outcome::kClusterDown, "gone"});
+    EXPECT_TRUE(cluster.Run(pop).starts_with("-CLUSTERDOWN"));
+  }
+}
+
 TEST(Blocking, PushWakesABlockedClient) {
   FakeCluster cluster;
   std::vector<Reply> replies(5);

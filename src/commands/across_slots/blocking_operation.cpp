@@ -8,6 +8,7 @@
 #include "commands/across_slots/request_builder.h"
 #include "commands/across_slots/slot_split.h"
 #include "commands/across_slots/transaction_scope.h"
+#include "orrery/base/feature_level.h"
 #include "orrery/base/marks.h"
 
 namespace orrery::commands {
@@ -15,41 +16,62 @@ namespace orrery::commands {
 void BlockingOperation::Start(const CommandSpec& spec, Args args, std::shared_ptr<BlockedCall> blocked) {
   spec_ = &spec;
   plan_ = PlanOf(spec, args);
-  SplitKeys();
-  std::vector<SlotId> slots;
-  for (const Part& part : parts_) slots.push_back(part.slot);
-  Enqueue(std::move(slots), plan_.timeout_ms, std::move(blocked));
-  Try(parts_);
-}
-
-void BlockingOperation::SplitKeys() {
   for (const std::string& key : plan_.keys) {
     const SlotId slot = SlotOf(key);
-    auto part = std::find_if(parts_.begin(), parts_.end(), [slot](const Part& p) { return p.slot == slot; });
-    if (part == parts_.end()) part = parts_.insert(parts_.end(), Part{slot, {}});
-    part->keys.push_back(key);
+    Keys& keys = keys_[slot];
+    if (keys.empty()) to_try_.push_back(slot);
+    keys.push_back(key);
   }
-}
-
-void BlockingOperation::Try(std::vector<Part> parts) {
-  to_try_ = std::move(parts);
-  std::reverse(to_try_.begin(), to_try_.end());
+  Enqueue(to_try_, plan_.timeout_ms, std::move(blocked));
+  std::ranges::reverse(to_try_);
   TryNext();
 }
 
 void BlockingOperation::TryNext() {
   if (is_abandoned()) return Conclude(NullReply());
-  if (to_try_.empty()) return Wait();
-  const Part part = std::move(to_try_.back());
-  to_try_.pop_back();
-  Take(part);
+  for (; !to_try_.empty(); to_try_.pop_back()) {
+    const SlotId slot = to_try_.back();
+    const Probe probe = probes_.empty() ? Probe::kWorthATry : probes_.at(slot);
+    awaits_probe_ = probe == Probe::kUnanswered;
+    if (awaits_probe_) return;
+    if (probe == Probe::kEmpty) continue;
+    to_try_.pop_back();
+    return Take(slot, keys_.at(slot));
+  }
+  Wait();
 }
 
-void BlockingOperation::Take(const Part& part) {
-  const std::vector<std::string> words = plan_.ArgumentsFor(part.keys);
+// A worker with many queues would otherwise pay a round trip for each empty one.
+void BlockingOperation::ProbeTheRest() {
+  constexpr size_t kSlotsMin = 3;
+  // A transaction must not go on while it has steps under way.
+  if (to_try_.size() < kSlotsMin || !probes_.empty() || environment().is_in_transaction ||
+      environment().cluster.FeatureLevel() < kLookupsLevel)
+    return;
+  for (const SlotId slot : to_try_) {
+    probes_[slot] = Probe::kUnanswered;
+    const Keys& keys = keys_.at(slot);
+    replication::Request request = NewRequest(slot);
+    BuildCount({keys.begin(), keys.end()}, &request);
+    Submit(std::move(request), [this, slot](replication::Response response) {
+      const std::vector<uint64_t> counts = ParseCountReply(TakeReply(std::move(response)));
+      const bool is_empty = !counts.empty() && std::ranges::max(counts) == 0;
+      probes_[slot] = is_empty ? Probe::kEmpty : Probe::kWorthATry;
+      if (awaits_probe_) TryNext();
+    });
+  }
+}
+
+void BlockingOperation::OnReady(SlotId slot, const std::string& key) {
+  to_try_.clear();
+  is_abandoned() ? Conclude(NullReply()) : Take(slot, {key});
+}
+
+void BlockingOperation::Take(SlotId slot, const Keys& keys) {
+  const std::vector<std::string> words = plan_.ArgumentsFor(keys);
   const std::vector<std::string_view> args(words.begin(), words.end());
   if (plan_.may_wait && !CommonSlot(*spec_, args)) return Move(args);
-  replication::Request request = WholeRequest(*spec_, session(), part.slot, args);
+  replication::Request request = WholeRequest(*spec_, session(), slot, args);
   request.place = place();
   Submit(std::move(request),
          [this](replication::Response response) { OnTried(TakeReply(std::move(response))); });
@@ -73,7 +95,10 @@ void BlockingOperation::Move(Args args) {
 }
 
 void BlockingOperation::OnTried(std::string reply) {
-  if (IsNothing(reply)) return TryNext();
+  if (IsNothing(reply)) {
+    ProbeTheRest();
+    return TryNext();
+  }
   if (has_waited() && !timed_out() && KeepsWaitingAfter(reply)) return WaitLater();
   Conclude(std::move(reply));
 }
@@ -86,9 +111,7 @@ bool BlockingOperation::KeepsWaitingAfter(std::string_view error) const {
 }
 
 void BlockingOperation::BuildBlocked(replication::Request* request) const {
-  const auto part =
-      std::find_if(parts_.begin(), parts_.end(), [&](const Part& p) { return p.slot == request->slot; });
-  BuildReady(plan_.type, part->keys, request);
+  BuildReady(plan_.type, keys_.at(request->slot), request);
 }
 
 }  // namespace orrery::commands

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -23,25 +24,24 @@ class BlockingOperation final : public WaitingOperation {
 
  private:
   /// The keys of one slot, in argument order.
-  struct Part {
-    SlotId slot = 0;
-    std::vector<std::string> keys;
-  };
+  using Keys = std::vector<std::string>;
+  enum class Probe : uint8_t { kUnanswered, kEmpty, kWorthATry };
 
-  void SplitKeys();
-  void Try(std::vector<Part> parts);
   void TryNext();
-  void Take(const Part& part);
+  void ProbeTheRest();
+  void Take(SlotId slot, const Keys& keys);
   void Move(Args args);
   void OnTried(std::string reply);
   bool KeepsWaitingAfter(std::string_view error) const;
   void BuildBlocked(replication::Request* request) const override;
-  void OnReady(SlotId slot, const std::string& key) override { Try({{slot, {key}}}); }
+  void OnReady(SlotId slot, const std::string& key) override;
 
   const CommandSpec* spec_ = nullptr;
   BlockingPlan plan_;
-  std::vector<Part> parts_;   ///< all keys, ordered by each part's first key
-  std::vector<Part> to_try_;  ///< parts left in this round, in reverse order
+  std::map<SlotId, Keys> keys_;
+  std::vector<SlotId> to_try_;  ///< before the first wait; the next one is last
+  std::map<SlotId, Probe> probes_;
+  bool awaits_probe_ = false;
 };
 
 }  // namespace orrery::commands

@@ -34,17 +34,17 @@ void StreamReadOperation::Start(const CommandSpec& spec, Args args, bool may_wai
   if (!read_.error.empty())
     return environment().cluster.Post([this, alive = shared_from_this()] { FinishWithError(read_.error); });
   if (!may_wait) read_.block_ms.reset();
-  std::set<SlotId> slots;
+  std::vector<SlotId> slots;
   bool has_dollar = false;
   for (size_t i = read_.first_key; i < read_.first_key + read_.key_count; ++i) {
     streams_.push_back({args_[i], SlotOf(args_[i]), std::string(args_[i + read_.key_count])});
-    slots.insert(streams_.back().slot);
+    by_slot_[streams_.back().slot].push_back(streams_.size() - 1);
     has_dollar = has_dollar || streams_.back().id == "$";
   }
-  has_one_slot_ = slots.size() == 1;
-  if (read_.block_ms) Enqueue({slots.begin(), slots.end()}, *read_.block_ms, std::move(blocked));
+  for (const auto& [slot, streams] : by_slot_) slots.push_back(slot);
+  if (read_.block_ms) Enqueue(std::move(slots), *read_.block_ms, std::move(blocked));
   if (read_.block_ms && read_.claim_idle_ms) PollEvery(ClaimPollMs(*read_.claim_idle_ms), [this] { Read(); });
-  const bool needs_check = read_.group ? !has_one_slot_ : read_.block_ms && has_dollar;
+  const bool needs_check = read_.group ? !has_one_slot() : read_.block_ms && has_dollar;
   needs_check ? Check() : Read();
 }
 
@@ -53,7 +53,7 @@ void StreamReadOperation::SubmitAll(std::vector<Request> requests, bool may_repe
   replies_.assign(requests.size(), {});
   unanswered_ = requests.size();
   replication::Instant now;
-  if (!has_one_slot_) now = instants_.Next(environment().cluster.WallMs());
+  if (!has_one_slot()) now = instants_.Next(environment().cluster.WallMs());
   now.is_strict = now.is_strict && may_repeat;
   for (size_t i = 0; i < requests.size(); ++i) {
     requests[i].instant = now;
@@ -104,7 +104,7 @@ Request StreamReadOperation::ReadRequest(std::span<const Stream> streams, bool h
 
 void StreamReadOperation::Read() {
   std::vector<Request> requests;
-  const size_t step = has_one_slot_ ? streams_.size() : 1;
+  const size_t step = has_one_slot() ? streams_.size() : 1;
   for (size_t i = 0; i < streams_.size(); i += step)
     requests.push_back(ReadRequest(std::span(streams_).subspan(i, step), /*has_waited=*/false));
   SubmitAll(std::move(requests), /*may_repeat=*/!read_.group && !session().is_pipelined,
@@ -145,8 +145,9 @@ void StreamReadOperation::BuildBlocked(Request* request) const {
   BeginInternalRequest(InternalRequest::kStreamReady, request);
   request->args.Append({});
   std::set<std::string_view> keys;  // as in Redis, a repeated key waits with its first ID
-  for (const Stream& stream : streams_) {
-    if (stream.slot != request->slot || !keys.insert(stream.key).second) continue;
+  for (const size_t index : by_slot_.at(request->slot)) {
+    const Stream& stream = streams_[index];
+    if (!keys.insert(stream.key).second) continue;
     // "+" waits only if the stream is empty, so any entry will do.
     const auto after = types::StreamId::Parse(stream.id).value_or(types::StreamId());
     request->args.Append(read_.group ? GroupCondition(stream.key, *read_.group)

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -36,6 +37,7 @@ class StreamReadOperation final : public WaitingOperation {
   void SubmitAll(std::vector<replication::Request> requests, bool may_repeat,
                  void (StreamReadOperation::*then)());
   replication::Request ReadRequest(std::span<const Stream> streams, bool has_waited) const;
+  bool has_one_slot() const { return by_slot_.size() == 1; }
   void Check();
   void OnChecked();
   void Read();
@@ -49,7 +51,7 @@ class StreamReadOperation final : public WaitingOperation {
   replication::Arguments args_;
   StreamReadArguments read_;  ///< points into args_
   std::vector<Stream> streams_;
-  bool has_one_slot_ = true;
+  std::map<SlotId, std::vector<size_t>> by_slot_;  ///< indexes of streams
   ReadInstants instants_;
   std::vector<std::string> replies_;
   size_t unanswered_ = 0;

@@ -87,8 +87,10 @@ void FetchMembers(CommandContext& context) {
 
 void CountElements(CommandContext& context) {
   context.reply.Array(context.argc() - 1);
-  for (size_t i = 1; i < context.argc(); ++i)
-    context.reply.Integer(static_cast<int64_t>(AnyKeyAt(context, i).Elements()));
+  for (size_t i = 1; i < context.argc(); ++i) {
+    const types::KeyView key = AnyKeyAt(context, i);
+    context.reply.Integer(key.type() == KeyType::kString ? 1 : static_cast<int64_t>(key.Elements()));
+  }
 }
 
 void DropRows(CommandContext& context) {

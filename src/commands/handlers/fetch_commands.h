@@ -20,7 +20,7 @@ void FetchMembers(CommandContext& context);
 /// orrery.range destination source min max [option...]: fetches the members that ZRANGESTORE would store with
 /// these arguments, or replies with the error for these. A key of another type has no members.
 void FetchRange(CommandContext& context);
-/// orrery.count key [key...]: replies with the number of elements of each key. It is 0 for a string.
+/// orrery.count key [key...]: replies with the number of elements of each key. A string counts as one.
 void CountElements(CommandContext& context);
 /// orrery.drop row-key row [row-key row...] [event]: removes exactly the cells in these rows of one key. A
 /// repeated request removes nothing, and so reports nothing.
