@@ -143,8 +143,12 @@ void AttemptLeader::Answer(PendingPtr command, std::string reply) {
 }
 
 // Not during the commit: if that takes long, something has failed, and the other slots must serve again.
+// But we renew while we keep parts back ourselves.
 void AttemptLeader::Renew() {
-  if (phase_ >= Phase::kCommitting) return;
+  const auto delivery = delivery_.lock();
+  const bool keeps_parts_back = delivery != nullptr && delivery->has_unsent_parts() &&
+                                !ORRERY_MUTATION("holds-lapse-during-a-delivery");
+  if (phase_ >= Phase::kCommitting && !keeps_parts_back) return;
   SendBundle();
   was_renewed_ = true;
   spared_renewals_ = std::max<uint64_t>(spared_renewals_, held_.size() / kRenewalsAtOnce);

@@ -25,7 +25,7 @@ bool PartDelivery::Tick() {
 }
 
 void PartDelivery::SendParts() {
-  while (sent_ < parts_.size() && bytes_under_way_ < bytes_at_once_) {
+  while (has_unsent_parts() && bytes_under_way_ < bytes_at_once_) {
     const std::string_view part = parts_[sent_++];
     bytes_under_way_ += part.size();
     router_.Submit(StepRequest(session_, IdOfPart(part).first, {Step::Kind::kApply}, part),

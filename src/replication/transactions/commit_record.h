@@ -28,8 +28,10 @@ class PartDelivery : public std::enable_shared_from_this<PartDelivery> {
 
   /// Calls done when all slots have answered.
   void Start(std::function<void()> done);
-  /// Call this ten times a second. Returns whether a slot has answered since the last call.
+  /// Call this ten times a second, while slots are held for the parts. Returns whether a slot has answered
+  /// since the last call.
   bool Tick();
+  bool has_unsent_parts() const { return sent_ < parts_.size(); }
 
  private:
   void SendParts();

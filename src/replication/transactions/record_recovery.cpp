@@ -1,12 +1,14 @@
 #include "replication/transactions/record_recovery.h"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 #include <vector>
 
 #include "orrery/base/marks.h"
 #include "replication/coordinator/preference_list.h"
 #include "replication/protocol/step.h"
+#include "replication/transactions/commit_record.h"
 
 namespace orrery::replication {
 namespace {
@@ -29,8 +31,6 @@ void RecordRecovery::Load() {
 }
 
 void RecordRecovery::Tick(uint64_t now_us) {
-  std::erase_if(deliveries_, [](const auto& delivery) { return delivery.expired(); });
-  for (const auto& delivery : deliveries_) delivery.lock()->Tick();
   std::vector<SlotId> due;
   for (auto& [slot, records] : index_.slots()) {
     bool is_due = false;
@@ -77,11 +77,12 @@ void RecordRecovery::OnRecords(SlotId slot, Response response) {
     }
     ORRERY_MARK("transaction finished from its commit record");
     under_way_.insert(slot);
-    const auto delivery = std::make_shared<PartDelivery>(
-        &router_, SessionOptions(), CommitRecord{slot, cell.dot, std::move(cell.payload)},
-        context_.options.part_bytes_at_once);
-    deliveries_.push_back(delivery);
-    delivery->Start(end_one);
+    // The parts must hurry, unless the record has waited so long that their holds have ended anyway.
+    const bool may_be_held = ShardContext::TransportUs(cell.payload.size()) < kInDoubtLeaseMs * 1000;
+    std::make_shared<PartDelivery>(&router_, SessionOptions(),
+                                   CommitRecord{slot, cell.dot, std::move(cell.payload)},
+                                   may_be_held ? SIZE_MAX : context_.options.part_bytes_at_once)
+        ->Start(end_one);
   }
 }
 

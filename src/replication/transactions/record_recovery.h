@@ -1,13 +1,10 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <set>
-#include <vector>
 
 #include "orrery/replication/pending_request.h"
 #include "replication/context/shard_context.h"
-#include "replication/transactions/commit_record.h"
 #include "replication/transactions/record_index.h"
 
 namespace orrery::replication {
@@ -31,7 +28,6 @@ class RecordRecovery {
   RecordIndex& index_;
   RequestRouter& router_;
   std::multiset<SlotId> under_way_;  ///< one entry for each read or delivery
-  std::vector<std::weak_ptr<PartDelivery>> deliveries_;
 };
 
 }  // namespace orrery::replication

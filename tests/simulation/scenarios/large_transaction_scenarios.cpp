@@ -74,6 +74,13 @@ std::vector<SlotId> SlotsAt(Scenario* s, size_t node) {
   return slots;
 }
 
+/// A large commit travels in pieces, which the trace does not name.
+void RunUntilAnchorHasRows(Scenario* s) {
+  const uint64_t until_us = s->cluster().scheduler().now_us() + kNoticedUs;
+  while (s->cluster().node(s->home(0)).ShardOf(s->slot()).slots().At(s->slot()).row_count() == 0)
+    ASSERT_TRUE(s->cluster().scheduler().now_us() < until_us && s->cluster().Step());
+}
+
 TEST(LargeTransactionScenario, PartsArriveAFewAtATime) {
   Options options = Scenario::Sizes();
   options.nodes = options.loops = 1;
@@ -96,11 +103,33 @@ TEST(LargeTransactionScenario, PartsArriveAFewAtATime) {
   EXPECT_EQ(most_per_turn, 1);
 }
 
-// The first part goes to a node that answers nothing, and is not yet known to be down.
+// The delivery takes several times as long as a lease. After a minute, the script no longer counts as long
+// work, for which leases would wait.
+TEST(LargeTransactionScenario, HoldsLastUntilTheirPartsHaveCome) {
+  Options options = Scenario::Sizes();
+  options.slots = 40;
+  options.shard.takes_guesses = false;
+  Scenario s(options);
+  s.RunFor(kNoticedUs);
+  for (const size_t from : s.cluster().members()) {
+    for (const size_t to : s.cluster().members()) s.cluster().network().SetSlow(from, to, 50'000);
+  }
+  const std::string wait = "for i = 1, 650 do local value = redis.call('GET', KEYS[1]) end ";
+  Command script = {"EVAL", wait + kSetAll, "40"};
+  for (const SlotId slot : s.cluster().slots()) script.push_back(KeyIn(&s, slot));
+  script.emplace_back("200000");
+  const uint64_t lapsed = Times("slot goes on under a new actor");
+  s.Send(s.away(0), script);
+  s.RunFor(90'000'000);
+  EXPECT_EQ(Times("slot goes on under a new actor"), lapsed);
+  EXPECT_EQ(s.Await(s.Send(0, {"STRLEN", script[42]})), ":200000\r\n");
+}
+
+// The first part goes to a node that counts as up, but answers nothing. The record is so large that
+// recovery does not hurry.
 TEST(LargeTransactionScenario, SilentSlotDoesNotHoldUpTheOtherParts) {
   Options options = Scenario::Sizes();
   options.slots = 40;
-  options.shard.part_bytes_at_once = 1;
   Scenario s(options);
   s.RunFor(kNoticedUs);
   const size_t leader = s.away(0);
@@ -109,11 +138,12 @@ TEST(LargeTransactionScenario, SilentSlotDoesNotHoldUpTheOtherParts) {
   others = SlotsAt(&s, leader);
   const SlotId healthy = *std::ranges::max_element(others);
   ASSERT_LT(silent, healthy);
-  s.Send(leader, {"EVAL", kSetAll, "3", s.Key('a') + ":part", KeyIn(&s, silent), KeyIn(&s, healthy), "1"});
-  s.RunUntilTraced(" Commit ");
+  s.Send(leader,
+         {"EVAL", kSetAll, "3", s.Key('a') + ":part", KeyIn(&s, silent), KeyIn(&s, healthy), "3500000"});
+  RunUntilAnchorHasRows(&s);
   for (const size_t sender : {leader, s.home(0)}) s.cluster().network().SetSlow(sender, s.home(1), 900'000);
   s.RunFor(600'000);
-  EXPECT_EQ(s.cluster().node(leader).ShardOf(healthy).slots().At(healthy).row_count(), 1U);
+  EXPECT_GT(s.cluster().node(leader).ShardOf(healthy).slots().At(healthy).row_count(), 0U);
 }
 
 // Both transactions have the same anchor, so their records share a row. Only the small one loses its leader.
@@ -129,8 +159,7 @@ TEST(LargeTransactionScenario, RecoveryOfASmallRecordLeavesALargeOneToItsLeader)
   };
   const uint64_t recovered = Times("transaction finished from its commit record");
   const Call* large = send(leader, s.home(1), "8000000");
-  while (s.cluster().node(anchor).ShardOf(s.slot()).slots().At(s.slot()).row_count() == 0)
-    ASSERT_TRUE(!large->succeeded() && s.cluster().Step());
+  RunUntilAnchorHasRows(&s);
   s.cluster().network().SetSlow(leader, s.home(1), 400'000);
   send(lost_leader, anchor, "1");
   s.RunUntilTraced(" Commit ");
