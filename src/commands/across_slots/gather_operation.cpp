@@ -130,7 +130,7 @@ void GatherOperation::AttachFetched() {
 
 // The command stores all members that have come. If there are none, it still needs the source's type.
 void GatherOperation::OnRangeFetched() {
-  const bool is_empty = fetched_.front().rows.size() == 0;
+  const bool is_empty = fetched_.front().rows.empty();
   home_request_.args = replication::Arguments{home_request_.args[0], KeyAt(0), KeyAt(1), is_empty ? "1" : "0",
                                               is_empty ? "0" : "-1"};
   if (!is_empty) return Run();

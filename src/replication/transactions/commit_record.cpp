@@ -19,8 +19,8 @@ void PartDelivery::Start(std::function<void()> done) {
 }
 
 bool PartDelivery::Tick() {
-  constexpr int kSilentTicksMax = 3;
-  if (silent_ticks_ == kSilentTicksMax && !ORRERY_MUTATION("parts-wait-for-a-silent-slot")) SendTheRest();
+  constexpr int kUnansweredTicksMax = 3;
+  if (silent_ticks_ == kUnansweredTicksMax && !ORRERY_MUTATION("parts-wait-for-a-silent-slot")) SendTheRest();
   return silent_ticks_++ == 0;
 }
 

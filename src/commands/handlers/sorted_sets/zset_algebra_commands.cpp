@@ -167,7 +167,7 @@ std::optional<double> ScoreInAll(const Call& call, std::string_view member, doub
 
 // Returns how many members it visited. REQUIRES: the sources are sorted by size.
 template <typename Visit>
-uint64_t VisitIntersection(const Call& call, const Visit& visit) {
+uint64_t VisitCommonMembers(const Call& call, const Visit& visit) {
   const Source& smallest = call.sources.front();
   uint64_t count = 0;
   smallest.key.Visit({}, [&](std::string_view member, const Row& row) {
@@ -182,7 +182,7 @@ uint64_t VisitIntersection(const Call& call, const Visit& visit) {
 ScoredMembers Intersection(const Call& call) {
   ScoredMembers members;
   members.reserve(call.sources.front().key.Count());
-  VisitIntersection(call, [&](std::string_view member, double score) {
+  VisitCommonMembers(call, [&](std::string_view member, double score) {
     members.push_back({std::string(member), score});
   });
   return members;
@@ -214,7 +214,7 @@ void RunZsetAlgebra(CommandContext& context, std::string_view name, const Form& 
   if (form.algebra != Algebra::kDiff) SortBySize(&call.sources);
   if (form.counts)
     return context.reply.Integer(
-        static_cast<int64_t>(VisitIntersection(call, [](std::string_view, double) {})));
+        static_cast<int64_t>(VisitCommonMembers(call, [](std::string_view, double) {})));
   ScoredMembers members = Combine(context.transaction, form.algebra, call);
   if (form.stores) return StoreMembers(context, name, context.arg(1), members);
   const auto is_before = [](const ScoredMember& a, const ScoredMember& b) {
