@@ -57,9 +57,8 @@ void GatherOperation::Start(const CommandSpec& spec, Args args, std::vector<Slot
     BuildFetchRange(args.subspan(1), &request);
     return FetchOne(std::move(request), &GatherOperation::OnRangeFetched);
   }
-  combination_ = spec.combination;
   first_source_ = (spec.flags & kWrite) != 0 ? 1 : 0;
-  CountSources();
+  CountSources(spec.combination);
 }
 
 // ---- fetching ----
@@ -141,7 +140,7 @@ void GatherOperation::OnRangeFetched() {
 
 // ---- intersections and differences ----
 
-void GatherOperation::CountSources() {
+void GatherOperation::CountSources(Combination combination) {
   missing_ = parts_.size();
   count_replies_.resize(parts_.size());
   for (size_t i = 0; i < parts_.size(); ++i) {
@@ -149,14 +148,14 @@ void GatherOperation::CountSources() {
     for (const uint32_t key : parts_[i].keys) keys.push_back(KeyAt(key));
     replication::Request request = NewRequest(parts_[i].slot);
     BuildCount(keys, &request);
-    Submit(std::move(request), [this, i](replication::Response response) {
+    Submit(std::move(request), [this, i, combination](replication::Response response) {
       count_replies_[i] = TakeReply(std::move(response));
-      if (--missing_ == 0) OnCounted();
+      if (--missing_ == 0) OnCounted(combination);
     });
   }
 }
 
-void GatherOperation::OnCounted() {
+void GatherOperation::OnCounted(Combination combination) {
   if (const std::string* error = FirstError(count_replies_)) return Finish(*error);
   std::vector<CountedKey> keys(positions_.size());
   for (size_t i = 0; i < parts_.size(); ++i) {
@@ -165,7 +164,7 @@ void GatherOperation::OnCounted() {
     for (size_t k = 0; k < counts.size(); ++k) keys[parts_[i].keys[k]] = {parts_[i].slot, counts[k]};
   }
   plan_ =
-      PlanSources(combination_, std::span(keys).subspan(first_source_),
+      PlanSources(combination, std::span(keys).subspan(first_source_),
                   first_source_ > 0 ? std::optional(home()) : std::nullopt, environment().is_in_transaction);
   home_request_.slot = plan_.home;
   Requests requests = FetchesOfWholeKeys();

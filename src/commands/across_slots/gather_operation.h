@@ -14,8 +14,7 @@ namespace orrery::commands {
 
 /// Runs a RoutingPolicy::kGather command across slots:
 /// 1. Fetch the rows that it needs from other slots. An intersection or a difference first counts the
-/// elements
-///    of its sources, and then follows a SourcePlan.
+///    elements of its sources, and then follows a SourcePlan.
 /// 2. Run the command in its home slot, with those rows attached.
 /// 3. If the command moved a key or element, remove exactly the fetched versions of it from the source.
 ///
@@ -43,8 +42,8 @@ class GatherOperation final : public Operation {
   void AttachFetched();
   void OnRangeFetched();
 
-  void CountSources();
-  void OnCounted();
+  void CountSources(Combination combination);
+  void OnCounted(Combination combination);
   void LookUpMembersOfBase();
 
   void Run();
@@ -59,7 +58,6 @@ class GatherOperation final : public Operation {
   std::vector<Fetched> fetched_;  ///< in this round
   size_t fetched_bytes_ = 0;      ///< in all rounds
 
-  Combination combination_ = Combination::kNone;
   size_t first_source_ = 0;                 ///< 1 if the first key is the destination
   std::vector<std::string> count_replies_;  ///< by part
   SourcePlan plan_;

@@ -19,6 +19,10 @@ void AppendNumber(uint64_t number, Request* request) {
   request->args.Append(std::to_string(number));
 }
 
+void AppendAll(std::span<const std::string_view> words, Request* request) {
+  for (const std::string_view word : words) request->args.Append(word);
+}
+
 std::optional<resp::ReplyToken> TakeToken(std::string_view* reply) {
   resp::ReplyTokenReader reader;
   resp::ReplyToken token;
@@ -49,7 +53,7 @@ std::optional<uint64_t> NumberOf(std::optional<std::string_view> reply) {
 
 void BuildFetch(const std::vector<std::string_view>& keys, Request* request) {
   BeginInternalRequest(InternalRequest::kFetch, request);
-  for (std::string_view key : keys) request->args.Append(key);
+  AppendAll(keys, request);
 }
 
 void BuildPick(const std::vector<std::pair<std::string, std::string>>& keys_and_fields, Request* request) {
@@ -71,12 +75,12 @@ void BuildFetchMembers(std::string_view key, const std::vector<std::string_view>
   BeginInternalRequest(InternalRequest::kMembers, request);
   request->args.Append(key);
   AppendNumber(rows_min, request);
-  for (const std::string_view member : members) request->args.Append(member);
+  AppendAll(members, request);
 }
 
 void BuildFetchRange(std::span<const std::string_view> args, Request* request) {
   BeginInternalRequest(InternalRequest::kRange, request);
-  for (const std::string_view arg : args) request->args.Append(arg);
+  AppendAll(args, request);
 }
 
 std::optional<FetchedRows> ParseFetchReply(std::string_view reply) {
@@ -111,7 +115,7 @@ std::optional<FetchedRows> FetchReplyParser::TakeResult() {
 
 void BuildCount(const std::vector<std::string_view>& keys, Request* request) {
   BeginInternalRequest(InternalRequest::kCount, request);
-  for (const std::string_view key : keys) request->args.Append(key);
+  AppendAll(keys, request);
 }
 
 std::vector<uint64_t> ParseCountReply(std::string_view reply) {

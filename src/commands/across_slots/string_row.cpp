@@ -1,7 +1,7 @@
 #include "orrery/commands/string_row.h"
 
 #include "commands/across_slots/internal_requests.h"
-#include "commands/handlers/internal_commands.h"
+#include "commands/handlers/fetch_commands.h"
 #include "commands/table/spec_builder.h"
 #include "orrery/replication/internal_request.h"
 

@@ -23,7 +23,7 @@ class RowsReply {
     context_.reply.BulkString(row_key);
     causality::EncodeRow(row, &encoded_);
     context_.reply.BulkString(encoded_);
-    elements_ += 2;
+    ++rows_;
   }
   const causality::Row& Pick(std::string_view key, storage::RowTag tag, std::string_view element = {}) {
     const std::string row_key = storage::EncodeRowKey({context_.db(), key, tag, element});
@@ -39,21 +39,21 @@ class RowsReply {
   }
   /// Adds visible rows with this prefix until the reply has that many rows. `added` has their keys so far.
   void FillUp(std::string_view prefix, size_t rows, const RowKeys& added = {}) {
-    if (elements_ / 2 >= rows) return;
+    if (rows_ >= rows) return;
     context_.transaction.Scan(prefix, {}, [&](std::string_view row_key, const causality::Row& row) {
       if (types::IsVisible(row, context_.transaction.now_ms()) && !added.contains(row_key)) Add(row_key, row);
-      return elements_ / 2 < rows;
+      return rows_ < rows;
     });
   }
   void End() {
-    context_.reply.InsertArray(start_, elements_,
+    context_.reply.InsertArray(start_, 2 * rows_,
                                [this](size_t bytes) { context_.transaction.MayTakeBreakAfter(bytes); });
   }
 
  private:
   CommandContext& context_;
   const size_t start_;
-  size_t elements_ = 0;
+  size_t rows_ = 0;
   std::string encoded_;
 };
 
