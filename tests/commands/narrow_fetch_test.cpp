@@ -79,6 +79,75 @@ TEST_F(NarrowFetchTest, OnlyARangeTravels) {
   EXPECT_TRUE(Run({"zrangestore", "top", "set", "0", "-1"}).starts_with("-WRONGTYPE"));
 }
 
+TEST_F(NarrowFetchTest, OnlyThePointsOfAnAreaTravel) {
+  for (const std::string key : {"map", "{to}map"}) {
+    for (int i = 0; i < 400; ++i)
+      Run({"geoadd", key, std::to_string(i % 20), std::to_string(i / 20), std::to_string(i)});
+  }
+  const std::vector<Words> searches = {
+      {"geosearchstore", "to", "?", "fromlonlat", "5", "5", "byradius", "120", "km"},
+      {"geosearchstore", "to", "?", "frommember", "105", "bybox", "400", "400", "km", "desc", "count", "2",
+       "storedist"},
+      {"geosearchstore", "to", "?", "frommember", "0", "frommember", "210", "byradius", "900", "km", "count",
+       "3", "any"},
+      {"geosearchstore", "to", "?", "frommember", "none", "byradius", "1", "km"},
+      {"geosearchstore", "to", "?", "fromlonlat", "-50", "5", "byradius", "1", "km"},
+      {"GeoSearchStore", "to", "?", "fromlonlat", "5", "5", "asc", "desc"},
+      {"georadius", "?", "5", "5", "120", "km", "storedist", "to"},
+      {"georadiusbymember", "?", "105", "120", "km", "store", "other", "store", "to"}};
+  for (const Words& search : searches) {
+    const auto result_of = [&](const std::string& source) {
+      Words words = search;
+      std::ranges::replace(words, "?", source);
+      const std::string reply = Run(words);
+      EXPECT_LE(attached_, 5U);
+      return reply + Run({"zpopmin", "to", "100"});
+    };
+    EXPECT_EQ(result_of("map"), result_of("{to}map")) << testing::PrintToString(search);
+  }
+}
+
+TEST_F(NarrowFetchTest, OnlyTheKeysOfASortedPageTravel) {
+  Fill("ranking", 300, /*is_sorted=*/true);
+  for (int i = 0; i < 300; ++i) Run({"set", "title:" + std::to_string(i), "t" + std::to_string(i)});
+  EXPECT_EQ(Run({"sort", "ranking", "by", "nosort", "desc", "limit", "1", "2", "get", "title:*"}),
+            Array({"t298", "t297"}));
+  EXPECT_EQ(attached_, 2U);
+  EXPECT_EQ(Run({"sort", "ranking", "limit", "7", "2", "store", "to"}), ":2\r\n");
+  EXPECT_EQ(attached_, 0U);
+  EXPECT_EQ(Run({"lrange", "to", "0", "-1"}), Array({"7", "8"}));
+}
+
+TEST_F(NarrowFetchTest, PagesAreThoseOfAWholeSort) {
+  std::mt19937 random(1);
+  for (int i = 0; i < 30; ++i) {
+    const std::string element = std::to_string(i * 7 % 30);
+    Run({"rpush", "list", element});
+    Run({"sadd", "set", element});
+    Run({"zadd", "zset", std::to_string(i), element});
+    if (i % 5 != 0) Run({"set", "w" + element, std::to_string(random() % 100)});
+    if (i % 3 != 0) Run({"hset", "h" + element, "f", "f" + element});
+  }
+  const std::vector<Words> options = {{"by", "w*"}, {"by", "nosort"}, {"by", "h*->f"},
+                                      {"get", "#"}, {"get", "w*"},    {"get", "h*->f"},
+                                      {"desc"},     {"alpha"},        {"store", "to"}};
+  for (int round = 0; round < 300; ++round) {
+    Words words = {"sort", Words{"list", "set", "zset", "none", "w7"}[random() % 5], "limit",
+                   std::to_string(static_cast<int>(random() % 35) - 2), std::to_string(random() % 6)};
+    for (int i = 0; i < 4; ++i) {
+      const Words& option = options[random() % options.size()];
+      words.insert(words.end(), option.begin(), option.end());
+    }
+    const auto result_at = [&](uint32_t level) {
+      cluster_.feature_level = level;
+      Run({"rpush", "to", "old"});
+      const std::string reply = Run(words);
+      return reply + Run({"lpop", "to", "100"});
+    };
+    ASSERT_EQ(result_at(kLookupsLevel), result_at(kLookupsLevel - 1)) << testing::PrintToString(words);
+  }
+}
+
 // ZINTER adds the scores in the order of the sizes, and the sum depends on that order.
 TEST_F(NarrowFetchTest, ScoresAreRoundedAsInOneSlot) {
   Fill("c", 100, /*is_sorted=*/true);

@@ -65,6 +65,9 @@ struct CommandContext {
   const ScriptHost* scripts = nullptr;
   /// nullptr unless a policy evicts.
   KeyUsage* usage = nullptr;
+  /// The command's destination is in another slot. It stores nothing, and replies with the rows of its source
+  /// that it needs there (FetchSources).
+  bool gives_sources = false;
 
   void CountLookup(bool found) {
     if (lookups != nullptr) ++(found ? lookups->hits : lookups->misses);
@@ -124,7 +127,7 @@ enum class MoveKind : uint8_t {
 };
 
 /// How a command chooses from the members of its sources.
-enum class Combination : uint8_t { kNone, kIntersection, kDifference, kRange };
+enum class Combination : uint8_t { kNone, kIntersection, kDifference, kRange, kArea };
 
 /// Redis's flags, as COMMAND INFO prints them (https://redis.io/commands/command/).
 enum CommandFlag : uint32_t {
@@ -267,6 +270,11 @@ struct CommandSpec {
   std::string_view deprecated_since;  ///< empty unless deprecated
   std::string_view replaced_by;
   bool is_system = false;  ///< meant for servers and developers, not for applications
+
+  /// Whether its handler knows CommandContext::gives_sources.
+  bool gives_sources() const {
+    return combination == Combination::kRange || combination == Combination::kArea;
+  }
 };
 
 /// The error for a call with an option that some member does not know. The entry node and the coordinator

@@ -20,7 +20,8 @@ enum class InternalRequest : uint8_t {
   kPick,         ///< gives single strings or hash fields, for the patterns of SORT
   kFetchEnd,     ///< gives the first or last element of a list
   kMembers,      ///< gives some members of a set or sorted set
-  kRange,        ///< gives a range of a sorted set
+  kSources,      ///< gives the members of a sorted set that a command would store
+  kSortPage,     ///< finishes a SORT whose elements are chosen
   kCount,        ///< gives the number of elements of some keys
   kDrop,         ///< removes the rows that a move has taken
   kMaySet,       ///< checks the condition of MSETNX or MSETEX
@@ -64,7 +65,8 @@ inline constexpr InternalRequestSpec kInternalRequests[] = {
     {InternalRequest::kPick, "orrery.pick", InternalRequestSpec::kReads},
     {InternalRequest::kFetchEnd, "orrery.fetchend", InternalRequestSpec::kReads},
     {InternalRequest::kMembers, "orrery.members", InternalRequestSpec::kReads},
-    {InternalRequest::kRange, "orrery.range", InternalRequestSpec::kReads},
+    {InternalRequest::kSources, "orrery.sources", InternalRequestSpec::kReads},
+    {InternalRequest::kSortPage, "orrery.sortpage", InternalRequestSpec::kVaries},
     {InternalRequest::kCount, "orrery.count", InternalRequestSpec::kReads},
     {InternalRequest::kDrop, "orrery.drop", InternalRequestSpec::kRemoves},
     {InternalRequest::kMaySet, "orrery.mayset", InternalRequestSpec::kReads},

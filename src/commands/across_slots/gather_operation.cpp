@@ -52,10 +52,13 @@ void GatherOperation::Start(const CommandSpec& spec, Args args, std::vector<Slot
   if (spec.moves != MoveKind::kNone) return FetchOne(FetchOfMove(spec, args, place), &GatherOperation::Run);
   if (spec.combination == Combination::kNone || environment().cluster.FeatureLevel() < kLookupsLevel)
     return FetchAll(FetchesOfWholeKeys(), &GatherOperation::Run);
-  if (spec.combination == Combination::kRange) {
-    replication::Request request = NewRequest(SlotOf(args[2]));
-    BuildFetchRange(args.subspan(1), &request);
-    return FetchOne(std::move(request), &GatherOperation::OnRangeFetched);
+  if (spec.gives_sources()) {
+    const std::string_view source = KeyAt(1 - spec.home_key);
+    replication::Request request = NewRequest(SlotOf(source));
+    BuildFetchSources(source, args, &request);
+    return FetchOne(std::move(request), spec.combination == Combination::kRange
+                                            ? &GatherOperation::OnRangeFetched
+                                            : &GatherOperation::Run);
   }
   first_source_ = (spec.flags & kWrite) != 0 ? 1 : 0;
   CountSources(spec.combination);

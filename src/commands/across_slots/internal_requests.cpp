@@ -78,9 +78,10 @@ void BuildFetchMembers(std::string_view key, const std::vector<std::string_view>
   AppendAll(members, request);
 }
 
-void BuildFetchRange(std::span<const std::string_view> args, Request* request) {
-  BeginInternalRequest(InternalRequest::kRange, request);
-  AppendAll(args, request);
+void BuildFetchSources(std::string_view source, std::span<const std::string_view> command, Request* request) {
+  BeginInternalRequest(InternalRequest::kSources, request);
+  request->args.Append(source);
+  AppendAll(command, request);
 }
 
 std::optional<FetchedRows> ParseFetchReply(std::string_view reply) {
@@ -111,6 +112,20 @@ bool FetchReplyParser::ParseOn(size_t bytes) {
 
 std::optional<FetchedRows> FetchReplyParser::TakeResult() {
   return count_ == 2 * rows_.size() ? std::optional(std::move(rows_)) : std::nullopt;
+}
+
+void BeginSortPage(std::span<const std::string_view> command, Request* request) {
+  BeginInternalRequest(InternalRequest::kSortPage, request);
+  AppendNumber(command.size(), request);
+  AppendAll(command, request);
+}
+
+std::optional<std::vector<std::string_view>> ParseTexts(std::string_view reply) {
+  const auto array = TakeToken(&reply);
+  if (!array || !array->is_aggregate) return std::nullopt;
+  std::vector<std::string_view> texts;
+  while (const auto text = TakeText(&reply)) texts.push_back(*text);
+  return texts.size() == array->count ? std::optional(std::move(texts)) : std::nullopt;
 }
 
 void BuildCount(const std::vector<std::string_view>& keys, Request* request) {

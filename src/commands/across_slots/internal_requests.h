@@ -24,8 +24,9 @@ void BuildFetchEnd(bool last, std::string_view key, replication::Request* reques
 /// Fetches only these members of a set or sorted set. Other rows of the key fill the reply up to rows_min.
 void BuildFetchMembers(std::string_view key, const std::vector<std::string_view>& members, uint64_t rows_min,
                        replication::Request* request);
-/// Fetches what ZRANGESTORE would store. args: those after its name.
-void BuildFetchRange(std::span<const std::string_view> args, replication::Request* request);
+/// Fetches what the command would store. REQUIRES: CommandSpec::gives_sources.
+void BuildFetchSources(std::string_view source, std::span<const std::string_view> command,
+                       replication::Request* request);
 /// nullopt if the reply is malformed.
 std::optional<FetchedRows> ParseFetchReply(std::string_view reply);
 
@@ -47,6 +48,11 @@ class FetchReplyParser {
 /// type yield no rows. Parse the reply with ParseFetchReply.
 void BuildPick(const std::vector<std::pair<std::string, std::string>>& keys_and_fields,
                replication::Request* request);
+
+/// Begins a request that finishes a SORT. The caller appends the chosen elements.
+void BeginSortPage(std::span<const std::string_view> command, replication::Request* request);
+/// The bulk strings of an array, or nullopt if the reply is anything else. The views point into it.
+std::optional<std::vector<std::string_view>> ParseTexts(std::string_view reply);
 
 /// Asks for the number of elements of each key.
 void BuildCount(const std::vector<std::string_view>& keys, replication::Request* request);

@@ -35,6 +35,7 @@ std::vector<SlotId> SlotsWithKeys(const KeySurvey& survey) {
 
 void SlotFanOperation::VisitAll(std::vector<SlotId> slots, size_t at_once) {
   slots_ = std::move(slots);
+  next_ = 0;
   at_once_ = std::min(at_once, kParallelMax);
   Continue();
 }

@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <iterator>
 
+#include "commands/across_slots/malformed.h"
 #include "commands/across_slots/request_builder.h"
 #include "commands/table/sort_arguments.h"
+#include "orrery/base/feature_level.h"
 #include "orrery/causality/row.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/types/element.h"
@@ -20,14 +22,43 @@ SlotId HomeOf(const SortArguments& sort, Args args) {
   return SlotOf(args[sort.store_arg != 0 ? sort.store_arg : 1]);
 }
 
-/// The patterns that refer to keys. Omits the BY pattern if nothing is sorted.
-std::vector<std::string> PatternsOf(const SortArguments& sort) {
+std::vector<std::string> GetPatternsOf(const SortArguments& sort) {
   std::vector<std::string> patterns;
-  if (sort.sorts && NamesKeys(sort.by)) patterns.emplace_back(sort.by);
   for (const std::string_view get : sort.gets) {
     if (NamesKeys(get)) patterns.emplace_back(get);
   }
   return patterns;
+}
+
+/// The patterns that refer to keys. Omits the BY pattern if nothing is sorted.
+std::vector<std::string> PatternsOf(const SortArguments& sort) {
+  std::vector<std::string> patterns = GetPatternsOf(sort);
+  if (sort.sorts && NamesKeys(sort.by)) patterns.emplace_back(sort.by);
+  return patterns;
+}
+
+// The entry node goes through a page in one step.
+bool IsPage(const SortArguments& sort) {
+  constexpr int64_t kElementsMax = 4096;
+  return sort.count >= 0 && sort.count <= kElementsMax &&
+         (sort.store_arg != 0 || !GetPatternsOf(sort).empty());
+}
+
+/// The command that replies with the same elements, in the same order.
+replication::Arguments ChoiceOf(const SortArguments& sort, std::string_view source) {
+  replication::Arguments words{"sort_ro",
+                               source,
+                               sort.descending ? "DESC" : "ASC",
+                               "LIMIT",
+                               std::to_string(sort.offset),
+                               std::to_string(sort.count)};
+  if (sort.alpha) words.Append("ALPHA");
+  if (sort.sorts && sort.by.empty()) return words;
+  words.Append("BY");
+  // What is stored must not depend on the order of a set, just like what a script gets.
+  const bool needs_fixed_order = sort.store_arg != 0 || sort.by == kUnsortedInScript;
+  words.Append(sort.sorts ? sort.by : needs_fixed_order ? kUnsortedInScript : "nosort");
+  return words;
 }
 
 /// The collection element that a row stores, if any.
@@ -57,6 +88,19 @@ bool SortOperation::IsNeeded(const CommandSpec& spec, Args args) {
 
 void SortOperation::Start(const CommandSpec& spec, Args args) {
   const SortArguments sort = Parse(spec, args);
+  if (!IsPage(sort) || environment().cluster.FeatureLevel() < kLookupsLevel) return FetchSource(spec, args);
+  page_.emplace(Page{NewRequest(HomeOf(sort, args)), GetPatternsOf(sort)});
+  BeginSortPage(args, &page_->request);
+  page_->request.traits = WholeRequest(spec, session(), 0, args).traits;
+  const replication::Arguments choice = ChoiceOf(sort, args[1]);
+  const CommandSpec& chooser = *CommandTable::Get().Find(choice[0]);
+  if (IsNeeded(chooser, ViewsOf(choice))) return FetchSource(chooser, ViewsOf(choice));
+  home_request_ = WholeRequest(chooser, session(), SlotOf(args[1]), ViewsOf(choice));
+  AllDone();
+}
+
+void SortOperation::FetchSource(const CommandSpec& spec, Args args) {
+  const SortArguments sort = Parse(spec, args);
   patterns_ = PatternsOf(sort);
   home_request_ = WholeRequest(spec, session(), HomeOf(sort, args), args);
   source_slot_ = SlotOf(args[1]);
@@ -78,6 +122,24 @@ void SortOperation::NameKeys() {
     if (const auto element = ElementIn(row_key, row)) AddNamedBy(*element);
   }
   if (source_slot_ != home_request_.slot) home_request_.attachments = std::move(source_rows_);
+  VisitNamed();
+}
+
+void SortOperation::OnPageChosen(std::string reply) {
+  const auto elements = ParseTexts(reply);
+  if (!elements) return Finish(IsError(reply) ? std::move(reply) : std::string(kMalformedReply));
+  home_request_ = std::move(page_->request);
+  patterns_ = std::move(page_->patterns);
+  page_.reset();
+  named_.clear();
+  for (const std::string_view element : *elements) {
+    home_request_.args.Append(element);
+    AddNamedBy(element);
+  }
+  VisitNamed();
+}
+
+void SortOperation::VisitNamed() {
   std::vector<SlotId> slots;
   for (const auto& [slot, named] : named_) slots.push_back(slot);
   slots.empty() ? AllDone() : VisitAll(std::move(slots));
@@ -102,8 +164,10 @@ void SortOperation::Visit(SlotId slot) {
 }
 
 void SortOperation::AllDone() {
-  Submit(std::move(home_request_),
-         [this](replication::Response response) { Finish(TakeReply(std::move(response))); });
+  Submit(std::move(home_request_), [this](replication::Response response) {
+    std::string reply = TakeReply(std::move(response));
+    page_ ? OnPageChosen(std::move(reply)) : Finish(std::move(reply));
+  });
 }
 
 }  // namespace orrery::commands

@@ -18,6 +18,9 @@ namespace orrery::commands {
 /// Then it fetches the resulting keys, a few hundred slots at a time. Finally it runs SORT at the
 /// destination's slot, or at the source's if there is no STORE.
 ///
+/// A *page* is a short LIMIT. Its elements are first chosen by a SORT without GET and STORE. Only these
+/// elements, and the keys that GET names for them, travel to the last slot.
+///
 /// Not atomic: it may miss concurrent changes. For an element added in the meantime, pattern keys in other
 /// slots appear to be missing.
 class SortOperation final : public SlotFanOperation {
@@ -36,8 +39,17 @@ class SortOperation final : public SlotFanOperation {
   /// (key, field), as BuildPick takes them.
   using Named = std::set<std::pair<std::string, std::string>>;
 
+  /// The last step of a page, while its elements are chosen.
+  struct Page {
+    replication::Request request;
+    std::vector<std::string> patterns;
+  };
+
+  void FetchSource(const CommandSpec& spec, Args args);
   void NameKeys();
+  void OnPageChosen(std::string reply);
   void AddNamedBy(std::string_view element);
+  void VisitNamed();
 
   replication::Request home_request_;
   SlotId source_slot_ = 0;
@@ -45,6 +57,7 @@ class SortOperation final : public SlotFanOperation {
   std::optional<FetchedRows::Iterator> next_row_;  ///< whose keys are not named yet
   std::vector<std::string> patterns_;
   std::map<SlotId, Named> named_;
+  std::optional<Page> page_;
 };
 
 }  // namespace orrery::commands

@@ -10,6 +10,7 @@
 #include "commands/handlers/internal_commands.h"
 #include "commands/handlers/keys/eviction.h"
 #include "commands/handlers/keys/slot_digest.h"
+#include "commands/handlers/keys/sort_commands.h"
 #include "commands/handlers/streams/stream_read_commands.h"
 #include "commands/handlers/strings/string_set_commands.h"
 #include "commands/replay/replay_request.h"
@@ -26,26 +27,34 @@ struct Runnable {
   const CommandSpec* spec = nullptr;  // nullptr for an internal request
   // The request carries or prepares other commands. Only those count as the client's reads.
   bool is_for_batch = false;
+  // For an internal request: the first of its arguments that a client uses as a key, and the most of them.
+  uint8_t first_used_key = 0;
+  uint32_t used_keys_max = 0;
+  bool is_fast = true;  // see CommandExecutor::IsFast
+  // Other replies are for nodes, and have their own limits.
+  bool replies_to_client = false;
 };
 
 Runnable RunnableOf(InternalRequest kind) {
   switch (kind) {
     case InternalRequest::kBatch:
-      return {.handler = RunSlotBatch, .is_for_batch = true};
+      return {.handler = RunSlotBatch, .is_for_batch = true, .replies_to_client = true};
     case InternalRequest::kWatch:
       return {.handler = WatchKey, .is_for_batch = true};
     case InternalRequest::kReplay:
       return {.handler = RunReplay, .is_for_batch = true};
     case InternalRequest::kFetch:
-      return {FetchRows};
+      return {.handler = FetchRows, .first_used_key = 1, .used_keys_max = UINT32_MAX, .is_fast = false};
     case InternalRequest::kPick:
       return {PickRows};
     case InternalRequest::kFetchEnd:
       return {FetchListEnd};
     case InternalRequest::kMembers:
-      return {FetchMembers};
-    case InternalRequest::kRange:
-      return {FetchRange};
+      return {.handler = FetchMembers, .first_used_key = 1, .used_keys_max = 1};
+    case InternalRequest::kSources:
+      return {.handler = FetchSources, .first_used_key = 1, .used_keys_max = 1, .is_fast = false};
+    case InternalRequest::kSortPage:
+      return {.handler = FinishSortPage, .is_fast = false, .replies_to_client = true};
     case InternalRequest::kCount:
       return {CountElements};
     case InternalRequest::kDrop:
@@ -57,7 +66,7 @@ Runnable RunnableOf(InternalRequest kind) {
     case InternalRequest::kStreamReady:
       return {StreamReady};
     case InternalRequest::kLeave:
-      return {LeaveQueue};
+      return {ConfirmArrival};
     case InternalRequest::kCheckStream:
       return {CheckStream};
     case InternalRequest::kScan:
@@ -89,7 +98,7 @@ Runnable Find(const replication::Request& request) {
   const CommandSpec* parent = nullptr;
   const CommandSpec* spec = CommandTable::Get().Lookup(Args(names, request.args.size() > 1 ? 2 : 1), &parent);
   if (spec == nullptr) return {};
-  return {spec->handler, spec};
+  return {.handler = spec->handler, .spec = spec, .replies_to_client = true};
 }
 
 bool IsTooNew(const CommandSpec& spec, const replication::Request& request, uint32_t feature_level) {
@@ -106,11 +115,8 @@ bool IsTooNew(const CommandSpec& spec, const replication::Request& request, uint
   const replication::Request& request = context.request;
   const bool is_write = command.spec != nullptr && (command.spec->flags & kWrite) != 0;
   if (request.no_touch && !is_write) return;
-  if (command.handler == FetchRows) {
-    for (size_t i = 1; i < context.argc(); ++i) NoteUse(context, context.arg(i), is_write);
-  }
-  if (command.handler == FetchMembers) NoteUse(context, context.arg(1), is_write);
-  if (command.handler == FetchRange) NoteUse(context, context.arg(2), is_write);
+  const size_t end = std::min(context.argc(), size_t{command.first_used_key} + command.used_keys_max);
+  for (size_t i = command.first_used_key; i < end; ++i) NoteUse(context, context.arg(i), is_write);
   if (command.spec == nullptr || !command.spec->uses_keys) return;
   const auto args = ViewsOf(request.args);
   for (CallKeyWalk walk(*command.spec, args); walk.valid(); walk.Next()) {
@@ -139,13 +145,14 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
 void Executor::Run(const replication::Request& request, storage::Transaction* transaction,
                    resp::ReplyWriter& writer) {
   const Runnable command = Find(request);
-  // Other replies are for nodes, and have their own limits.
-  if (command.spec != nullptr || command.handler == RunSlotBatch) writer.LimitTo(ReplyLimitOf(request));
+  if (command.replies_to_client) writer.LimitTo(ReplyLimitOf(request));
   // An unknown command can only come from a newer node.
   if (command.handler == nullptr) return writer.Error(kUnknownRequest);
   if (command.spec != nullptr && IsTooNew(*command.spec, request, transaction->context().feature_level))
     return writer.Error(kTooNewError);
-  const bool counts_lookups = command.spec != nullptr && command.spec->counts_lookups && !request.is_guess;
+  const bool counts_lookups =
+      (command.spec != nullptr ? command.spec->counts_lookups : command.replies_to_client) &&
+      !request.is_guess;
   CommandContext context{
       request, *transaction, writer, counts_lookups ? &counts_ : nullptr, DatabasesOf(request),
       this,    scripts_};
@@ -176,7 +183,7 @@ void Executor::ReportReads(const replication::Request& request, const CommandSpe
 
 bool Executor::IsFast(const replication::Request& request) const {
   const Runnable command = Find(request);
-  if (command.spec == nullptr) return command.handler != FetchRows && command.handler != FetchRange;
+  if (command.spec == nullptr) return command.is_fast;
   if (command.spec->long_call_argc != 0 && request.args.size() >= command.spec->long_call_argc) return false;
   return (command.spec->flags & kFast) != 0 || request.traits.blind;
 }

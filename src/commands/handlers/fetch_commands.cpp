@@ -4,6 +4,7 @@
 
 #include "commands/handlers/handler_support.h"
 #include "commands/handlers/rows_reply.h"
+#include "orrery/commands/command_table.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/types/element.h"
 #include "orrery/types/list_type.h"
@@ -83,6 +84,17 @@ void FetchMembers(CommandContext& context) {
   }
   rows.FillUp(prefix, static_cast<size_t>(*rows_min), added);
   rows.End();
+}
+
+void FetchSources(CommandContext& context) {
+  const CommandSpec* spec = context.argc() > 2 ? CommandTable::Get().Find(context.arg(2)) : nullptr;
+  if (spec == nullptr || !spec->gives_sources() || !ArityAllows(*spec, context.argc() - 2))
+    return context.reply.Error(kUnknownRequest);
+  replication::Request command(context.request, context.request.slot);
+  for (size_t i = 2; i < context.argc(); ++i) command.args.Append(context.arg(i));
+  CommandContext of_command{command, context.transaction, context.reply};
+  of_command.gives_sources = true;
+  spec->handler(of_command);
 }
 
 void CountElements(CommandContext& context) {

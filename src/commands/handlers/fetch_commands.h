@@ -17,9 +17,9 @@ void FetchListEnd(CommandContext& context);
 /// orrery.members key rows-min [member...]: fetches these members of a set or sorted set. Other visible rows
 /// of the key fill the reply up to rows-min, which also reveals the type.
 void FetchMembers(CommandContext& context);
-/// orrery.range destination source min max [option...]: fetches the members that ZRANGESTORE would store with
-/// these arguments, or replies with the error for these. A key of another type has no members.
-void FetchRange(CommandContext& context);
+/// orrery.sources source command...: fetches the members that a command with Combination::kRange or kArea
+/// would store, or replies with its error.
+void FetchSources(CommandContext& context);
 /// orrery.count key [key...]: replies with the number of elements of each key. A string counts as one.
 void CountElements(CommandContext& context);
 /// orrery.drop row-key row [row-key row...] [event]: removes exactly the cells in these rows of one key. A

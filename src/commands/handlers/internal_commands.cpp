@@ -182,7 +182,7 @@ void FindReadyKey(CommandContext& context) {
   }
 }
 
-void LeaveQueue(CommandContext& context) {
+void ConfirmArrival(CommandContext& context) {
   context.reply.Ok();
 }
 

@@ -19,8 +19,7 @@ void PurgeSlot(CommandContext& context);
 /// orrery.ready type key [key...]: replies with the first key that the client may pop from, given its place
 /// in the queue. The reply is empty if there is none.
 void FindReadyKey(CommandContext& context);
-/// orrery.leave: has nothing to do, because any request with a place cancels the one blocked under that
-/// place.
-void LeaveQueue(CommandContext& context);
+/// orrery.leave and orrery.recall: they have had their effect in the coordinator's queue.
+void ConfirmArrival(CommandContext& context);
 
 }  // namespace orrery::commands

@@ -1,6 +1,8 @@
 // SORT and SORT_RO (https://redis.io/commands/sort/). The entry node attaches the source and the pattern keys
 // if they are in other slots (SortOperation).
 
+#include "commands/handlers/keys/sort_commands.h"
+
 #include <algorithm>
 #include <cerrno>
 #include <cmath>
@@ -10,9 +12,11 @@
 #include <vector>
 
 #include "commands/handlers/handler_support.h"
+#include "commands/handlers/keys/eviction.h"
 #include "commands/handlers/row_order.h"
 #include "commands/table/command_families.h"
 #include "commands/table/sort_arguments.h"
+#include "orrery/base/numbers.h"
 #include "orrery/types/element.h"
 #include "orrery/types/hash_type.h"
 #include "orrery/types/list_type.h"
@@ -227,6 +231,21 @@ replication::Traits TraitsOfSort(const replication::Traits& traits, const replic
 }
 
 }  // namespace
+
+void FinishSortPage(CommandContext& context) {
+  constexpr size_t kFirstWord = 2;
+  const auto views = ViewsOf(context.request.args);
+  const auto words = views.size() > kFirstWord ? ParseInteger(views[1]) : std::nullopt;
+  if (!words || *words < 2 || static_cast<size_t>(*words) > views.size() - kFirstWord)
+    return context.reply.Error(kUnknownRequest);
+  const Args command = views.subspan(kFirstWord, static_cast<size_t>(*words));
+  SortArguments sort = ParseSort(command, /*may_store=*/true);
+  const Texts chosen(command.end(), views.end());
+  if (sort.store_arg == 0) return ReplyResults(context, sort, chosen);
+  sort.store_arg += kFirstWord;
+  StoreResults(context, sort, chosen);
+  if (context.usage != nullptr) NoteUse(context, context.arg(sort.store_arg), /*is_write=*/true);
+}
 
 std::span<const CommandSpec> SortCommands() {
   static constexpr CommandSpec kSpecs[] = {

@@ -51,6 +51,7 @@ class Parser {
     const auto point = PointOf(key_, context_.arg(arg));
     if (!point) return Fail("ERR could not decode requested zset member");
     query_.shape.center = *point;
+    query_.centers.push_back(context_.arg(arg));
     return true;
   }
   bool TakePoint(size_t arg) {

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "commands/handlers/sorted_sets/geo_support.h"
 #include "orrery/commands/command.h"
@@ -21,6 +22,7 @@ struct GeoForm {
 /// The parsed arguments of a search.
 struct GeoQuery {
   types::GeoShape shape;
+  std::vector<std::string_view> centers;  ///< the members that the call names; the last one counts
   double unit = 1;
   bool with_distance = false;
   bool with_score = false;

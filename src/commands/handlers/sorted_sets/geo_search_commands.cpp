@@ -3,10 +3,12 @@
 
 #include <algorithm>
 #include <deque>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "commands/handlers/row_order.h"
+#include "commands/handlers/rows_reply.h"
 #include "commands/handlers/sorted_sets/geo_search.h"
 #include "commands/table/command_families.h"
 
@@ -81,13 +83,30 @@ void Reply(CommandContext& context, const GeoQuery& query, const FoundMembers& f
   }
 }
 
+// A search among these rows finds the same members.
+void ReplyRows(CommandContext& context, std::string_view source, const GeoQuery& query,
+               const FoundMembers& found) {
+  constexpr storage::RowTag kTag = storage::RowTag::kZset;
+  std::set<std::string_view> centers(query.centers.begin(), query.centers.end());
+  RowsReply rows(context);
+  for (const Found& each : found) {
+    centers.erase(each.member);
+    rows.Pick(source, kTag, types::ElementBytes(kTag, each.member));
+  }
+  for (const std::string_view center : centers) rows.Pick(source, kTag, types::ElementBytes(kTag, center));
+  rows.FillUp(storage::TagPrefix(context.db(), source, kTag), 1);  // shows that the source exists
+  rows.End();
+}
+
 void RunGeoSearch(CommandContext& context, const GeoForm& form) {
-  const ZsetKey key = ZsetAt(context, form.stores ? 2 : 1);
+  const size_t source_arg = form.stores ? 2 : 1;
+  const ZsetKey key = ZsetAt(context, source_arg);
   if (!IsZset(context, key)) return;
   const auto query = ParseGeoQuery(context, form, key);
   if (!query) return;
   FoundMembers found = key.exists() ? Search(key, *query) : FoundMembers();
   SortAndCut(context.transaction, *query, &found);
+  if (context.gives_sources) return ReplyRows(context, context.arg(source_arg), *query, found);
   query->store_key ? Store(context, form, *query, found) : Reply(context, *query, found);
 }
 
@@ -119,7 +138,7 @@ std::span<const CommandSpec> GeoSearchCommands() {
   static constexpr CommandSpec kSpecs[] = {
       Command("georadius", -6, kWrite | kDenyOom, GeoRadius)
           .Keys(kFirstKey, "RO access/OW update")
-          .Routing(RoutingPolicy::kGather)
+          .Combines(Combination::kArea)
           .CountsLookups()
           .StoreOptionFrom(6)
           .RunsAtSecondKey()
@@ -136,7 +155,7 @@ std::span<const CommandSpec> GeoSearchCommands() {
           .Docs("geo", "3.2.10", kCost, "Members within a distance of a point"),
       Command("georadiusbymember", -5, kWrite | kDenyOom, GeoRadiusByMember)
           .Keys(kFirstKey, "RO access/OW update")
-          .Routing(RoutingPolicy::kGather)
+          .Combines(Combination::kArea)
           .CountsLookups()
           .StoreOptionFrom(5)
           .RunsAtSecondKey()
@@ -162,7 +181,7 @@ std::span<const CommandSpec> GeoSearchCommands() {
           .Docs("geo", "6.2.0", kCost, "Members in a circle or a box"),
       Command("geosearchstore", -8, kWrite | kDenyOom, GeoSearchStore)
           .Keys(kTwoKeys, "OW update/RO access")
-          .Routing(RoutingPolicy::kGather)
+          .Combines(Combination::kArea)
           .CountsLookups()
           .Syntax(
               "destination:k source:k1 (from=FROMMEMBER member|FROMLONLAT (longitude_latitude=longitude:d "

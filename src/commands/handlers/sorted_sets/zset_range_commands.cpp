@@ -6,7 +6,6 @@
 #include <optional>
 #include <vector>
 
-#include "commands/handlers/fetch_commands.h"
 #include "commands/handlers/rows_reply.h"
 #include "commands/handlers/sorted_sets/zset_support.h"
 #include "commands/table/command_families.h"
@@ -25,7 +24,6 @@ struct RangeForm {
   std::optional<By> by;
   std::optional<bool> reverse;
   bool stores = false;
-  bool is_for_other_slot = false;  // which stores the members
 };
 
 struct RangeOptions {
@@ -149,9 +147,9 @@ void Range(CommandContext& context, const RangeForm& form) {
   RangeBounds ends;
   if (!ends.Parse(context, options.by, key_arg + 1, options.reverse)) return;
   const ZsetKey key = ZsetAt(context, key_arg);
-  if (!form.is_for_other_slot && !IsZset(context, key)) return;
+  if (!context.gives_sources && !IsZset(context, key)) return;
   const RankRange range = key.empty() ? RankRange() : Limited(ends.In(key, options.reverse), options);
-  if (form.is_for_other_slot) return ReplyRows(context, key, context.arg(key_arg), range);
+  if (context.gives_sources) return ReplyRows(context, key, context.arg(key_arg), range);
   if (form.stores)
     return StoreMembers(context, "zrangestore", context.arg(1), key.Slice(range, options.reverse));
   ReplyRange(context, key, range, options);
@@ -198,10 +196,6 @@ void ZRemRange(CommandContext& context) {
 constexpr std::string_view kRangeCost = "O(log(N)+M) with N members, M of which are in the range";
 
 }  // namespace
-
-void FetchRange(CommandContext& context) {
-  Range(context, {.by = std::nullopt, .reverse = std::nullopt, .stores = true, .is_for_other_slot = true});
-}
 
 std::span<const CommandSpec> ZsetRangeCommands() {
   static constexpr CommandSpec kSpecs[] = {
