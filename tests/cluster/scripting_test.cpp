@@ -125,6 +125,18 @@ TEST_F(ScriptingTest, ANodeWithAnEndlessScriptShutsDown) {
   EXPECT_TRUE(SoonAnswers(1, {"GET", "a"}, "(nil)"));
 }
 
+// Each node coordinates some of these keys.
+TEST_F(ScriptingTest, AnEndlessScriptInOneSlotEndsWhereverItRuns) {
+  for (const std::string key : {"a", "b", "c", "d", "e", "f"}) {
+    ASSERT_EQ(client_.Run({"CONFIG", "SET", "busy-reply-threshold", "50"}), "OK");
+    ASSERT_TRUE(client_.Send({"EVAL", "while true do redis.call('incr', KEYS[1]) end", "1", key}));
+    ASSERT_TRUE(SoonAnswers(1, {"GET", key}, "-BUSY"));
+    EXPECT_EQ(nodes_.Run(0, {"SCRIPT", "KILL"}), "OK");
+    EXPECT_TRUE(client_.Receive().starts_with("-ERR Script killed by user"));
+    EXPECT_TRUE(SoonAnswers(1, {"GET", key}, "(nil)"));
+  }
+}
+
 TEST_F(ScriptingTest, WaitCoversUndeclaredKeys) {
   ASSERT_EQ(client_.Run({"EVAL", "return redis.call('incr', 'n')", "0"}), "1");
   ASSERT_TRUE(client_.Send({"WAIT", "3", "0"}));  // blocks only if the client has written something

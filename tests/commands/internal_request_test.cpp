@@ -24,6 +24,7 @@ TEST(InternalRequestTest, NamesAndTraitsStayAsReleased) {
   using enum InternalRequest;
   const std::vector<std::pair<InternalRequest, std::string>> released = {
       {kBatch, "orrery.batch"},
+      {kRecall, "orrery.recall idempotent"},
       {kWatch, "orrery.watch reads"},
       {kReplay, "orrery.replay"},
       {kFetch, "orrery.fetch reads idempotent"},

@@ -107,6 +107,13 @@ TEST_F(NarrowFetchTest, OnlyThePointsOfAnAreaTravel) {
   }
 }
 
+TEST_F(NarrowFetchTest, AnExpiredMapHasNoPoints) {
+  Run({"geoadd", "map", "5", "5", "a"});
+  Run({"pexpire", "map", "10"});
+  cluster_.Advance(11);
+  EXPECT_EQ(Run({"geosearchstore", "to", "map", "fromlonlat", "5", "5", "byradius", "10", "km"}), ":0\r\n");
+}
+
 TEST_F(NarrowFetchTest, OnlyTheKeysOfASortedPageTravel) {
   Fill("ranking", 300, /*is_sorted=*/true);
   for (int i = 0; i < 300; ++i) Run({"set", "title:" + std::to_string(i), "t" + std::to_string(i)});

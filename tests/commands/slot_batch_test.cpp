@@ -152,6 +152,45 @@ TEST_F(SlotBatchTest, ChangesNothingIfAScriptNeedsMore) {
   }
 }
 
+// Release 0.2 would take any flag for an EXEC, and reply with an array.
+TEST_F(SlotBatchTest, AScriptWithoutAThresholdHasNoFlags) {
+  Batch batch = BatchOf({R"(eval "return 1" 0)"});
+  batch.is_exec = false;
+  EXPECT_EQ(BatchRequest({.own_slots_only = true}, SlotOf("t"), batch).args[1][0], 0);
+}
+
+TEST_F(SlotBatchTest, MessagesTravelWithTheReply) {
+  host_.run_on_node = [](const auto&...) {};
+  host_.count_receivers = [](const SessionOptions&, Args args) { return args[1].size(); };
+  Batch batch = BatchOf(
+      {"incr {t}", R"x(eval "redis.call('publish', 'news', 1) return redis.call('spublish', 'c', '')" 0)x"});
+  EXPECT_EQ(Execute(BatchRequest({}, SlotOf("t"), batch)), "");
+  batch.busy_threshold_ms = 5000;
+  const std::string whole = Execute(BatchRequest({}, SlotOf("t"), batch));
+  std::string reply = whole;
+  std::vector<std::string> messages;
+  for (const auto& [statement, words] : TakeMessages(&reply))
+    messages.push_back(std::to_string(statement).append(words[0]).append(words[1]).append(words[2]));
+  EXPECT_EQ(messages, (std::vector<std::string>{"1publishnews1", "1spublishc"}));
+  EXPECT_EQ(RenderReply(reply), "[:1 :1]");
+
+  for (size_t bytes = 1; bytes < whole.size() - reply.size(); ++bytes) {
+    std::string cut = whole.substr(0, bytes);
+    EXPECT_TRUE(TakeMessages(&cut).empty() && cut.starts_with("-ERR")) << bytes;
+  }
+}
+
+TEST_F(SlotBatchTest, PublishingIsLeftToAnEntryNodeThatCountsItsOwnReceivers) {
+  host_.run_on_node = [](const auto&...) {};
+  host_.count_receivers = [](const auto&...) { return 0; };
+  Batch batch = BatchOf({R"x(eval "redis.call('publish', 'news', 1)" 0)x"});
+  batch.busy_threshold_ms = 5000;
+  replication::Request request = BatchRequest({.own_slots_only = true}, SlotOf("t"), batch);
+  EXPECT_NE(Execute(request), "");
+  request.sent_ms = 1;
+  EXPECT_EQ(Execute(request), "");
+}
+
 TEST_F(SlotBatchTest, AsksForASourceOnlyIfItIsNotCompiled) {
   const Batch batch = BatchOf({"incr {t}", R"(eval "return 7" 0)"});
   const replication::Request without_source = BatchRequest({}, SlotOf("t"), batch, 0);

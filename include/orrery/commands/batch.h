@@ -20,6 +20,13 @@ struct Restriction;
 /// Redis's error for a command that would add data when there is no room. Clients recognize its text.
 inline constexpr std::string_view kOutOfRoom = "OOM command not allowed when used memory > 'maxmemory'.";
 
+/// Redis's reply to the commands that wait behind a busy script or function.
+constexpr std::string_view BusyError(bool is_function) {
+  return is_function
+             ? "-BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE.\r\n"
+             : "-BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.\r\n";
+}
+
 /// The code that an EVAL, EVALSHA or FCALL runs.
 struct Script {
   std::string sha;                            ///< of the source
@@ -85,6 +92,8 @@ struct Batch {
   BatchFailure* failure = nullptr;
   /// When its only script began, if that has already run out of time in one slot.
   std::optional<uint64_t> started_ms = {};
+  /// The entry node's ScriptHost::busy_threshold_ms, if the coordinator can read it. Set by BatchRunner.
+  std::optional<uint64_t> busy_threshold_ms = {};
 };
 
 /// What scripts need from their node. One per loop.

@@ -1,10 +1,12 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "orrery/commands/batch.h"
@@ -18,8 +20,10 @@ struct RunningScript {
   uint64_t started_ms = 0;  ///< since the epoch
   /// Set this to end the script at its next call or pause. Its whole batch then changes nothing.
   bool killed = false;
-  /// It runs at a coordinator, and cannot be killed there. It comes back when it counts as busy.
+  /// It was sent to a coordinator, and cannot be killed there.
   bool is_away = false;
+  /// Makes it come back, once it has outlasted its budget there. Null unless it is still there.
+  std::function<void()> recall = nullptr;
 };
 
 /// Runs batches for the clients of one loop. If the keys seem to be in one slot, it sends the whole batch to
@@ -49,6 +53,7 @@ class BatchRunner {
   /// The batch's entry in running_scripts_, or their end if it has none.
   using Away = std::list<RunningScript>::iterator;
   Away NoteAway(const Batch& batch);
+  void Recall(SlotId slot);
   void ForgetAway(Away away);
   void RunInSlot(const SessionOptions& session, SlotId slot, size_t source_bytes_max, Batch batch, Away away,
                  Dispatcher::Done done);
@@ -57,6 +62,7 @@ class BatchRunner {
   DispatchEnvironment& environment_;
   const ScriptHost& host_;
   std::list<RunningScript> running_scripts_;
+  std::set<SlotId> recalled_slots_;  ///< those with a recall under way
   /// Scripts that did not fit one slot, by SHA1 and function: how many more runs go straight to holds.
   std::map<std::string, int> wide_scripts_;
 };

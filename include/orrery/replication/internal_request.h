@@ -14,6 +14,7 @@ namespace orrery::replication {
 /// describes its arguments and its reply.
 enum class InternalRequest : uint8_t {
   kBatch,        ///< runs a MULTI or a script whose keys are in one slot
+  kRecall,       ///< makes the long script that runs in the slot go back to its entry node
   kWatch,        ///< gives the version of a key
   kReplay,       ///< applies the commands of a followed server
   kFetch,        ///< gives all rows of some keys, for a command that runs in another slot
@@ -59,6 +60,7 @@ inline constexpr std::string_view kInternalRequestPrefix = "orrery.";
 /// In the order of the enum.
 inline constexpr InternalRequestSpec kInternalRequests[] = {
     {InternalRequest::kBatch, "orrery.batch", InternalRequestSpec::kVaries},
+    {InternalRequest::kRecall, "orrery.recall", {.idempotent = true}},
     {InternalRequest::kWatch, "orrery.watch", {.reads = true}},
     {InternalRequest::kReplay, "orrery.replay", InternalRequestSpec::kVaries},
     {InternalRequest::kFetch, "orrery.fetch", InternalRequestSpec::kReads},

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 namespace orrery::storage {
 
@@ -31,6 +32,12 @@ class Breaks {
     CountBytes(bytes);
     if (CountRow()) Take();
   }
+
+  /// Says that the command is a script that may never end. The requests that wait for its slot get this
+  /// error, unless it is empty. REQUIRES: the error outlives the command.
+  virtual void Overstay(std::string_view /*waiter_error*/) {}
+  /// Whether such a script must give up.
+  virtual bool IsRecalled() const { return true; }
 
  protected:
   static constexpr size_t kNever = SIZE_MAX;

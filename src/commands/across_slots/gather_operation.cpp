@@ -53,7 +53,7 @@ void GatherOperation::Start(const CommandSpec& spec, Args args, std::vector<Slot
   if (spec.combination == Combination::kNone || environment().cluster.FeatureLevel() < kLookupsLevel)
     return FetchAll(FetchesOfWholeKeys(), &GatherOperation::Run);
   if (spec.gives_sources()) {
-    const std::string_view source = KeyAt(1 - spec.home_key);
+    const std::string_view source = KeyAt(spec.home_key == 0 ? 1 : 0);  // the other key is the destination
     replication::Request request = NewRequest(SlotOf(source));
     BuildFetchSources(source, args, &request);
     return FetchOne(std::move(request), spec.combination == Combination::kRange

@@ -53,11 +53,13 @@ replication::Arguments ChoiceOf(const SortArguments& sort, std::string_view sour
                                std::to_string(sort.offset),
                                std::to_string(sort.count)};
   if (sort.alpha) words.Append("ALPHA");
-  if (sort.sorts && sort.by.empty()) return words;
-  words.Append("BY");
   // What is stored must not depend on the order of a set, just like what a script gets.
   const bool needs_fixed_order = sort.store_arg != 0 || sort.by == kUnsortedInScript;
-  words.Append(sort.sorts ? sort.by : needs_fixed_order ? kUnsortedInScript : "nosort");
+  const std::string_view unsorted = needs_fixed_order ? kUnsortedInScript : "nosort";
+  if (const std::string_view by = sort.sorts ? sort.by : unsorted; !by.empty()) {
+    words.Append("BY");
+    words.Append(by);
+  }
   return words;
 }
 
@@ -96,7 +98,7 @@ void SortOperation::Start(const CommandSpec& spec, Args args) {
   const CommandSpec& chooser = *CommandTable::Get().Find(choice[0]);
   if (IsNeeded(chooser, ViewsOf(choice))) return FetchSource(chooser, ViewsOf(choice));
   home_request_ = WholeRequest(chooser, session(), SlotOf(args[1]), ViewsOf(choice));
-  AllDone();
+  SubmitHomeRequest();
 }
 
 void SortOperation::FetchSource(const CommandSpec& spec, Args args) {
@@ -142,7 +144,7 @@ void SortOperation::OnPageChosen(std::string reply) {
 void SortOperation::VisitNamed() {
   std::vector<SlotId> slots;
   for (const auto& [slot, named] : named_) slots.push_back(slot);
-  slots.empty() ? AllDone() : VisitAll(std::move(slots));
+  slots.empty() ? SubmitHomeRequest() : VisitAll(std::move(slots));
 }
 
 void SortOperation::AddNamedBy(std::string_view element) {
@@ -163,7 +165,7 @@ void SortOperation::Visit(SlotId slot) {
   });
 }
 
-void SortOperation::AllDone() {
+void SortOperation::SubmitHomeRequest() {
   Submit(std::move(home_request_), [this](replication::Response response) {
     std::string reply = TakeReply(std::move(response));
     page_ ? OnPageChosen(std::move(reply)) : Finish(std::move(reply));

@@ -33,7 +33,7 @@ class SortOperation final : public SlotFanOperation {
 
  protected:
   void Visit(SlotId slot) override;
-  void AllDone() override;
+  void AllDone() override { SubmitHomeRequest(); }
 
  private:
   /// (key, field), as BuildPick takes them.
@@ -50,6 +50,7 @@ class SortOperation final : public SlotFanOperation {
   void OnPageChosen(std::string reply);
   void AddNamedBy(std::string_view element);
   void VisitNamed();
+  void SubmitHomeRequest();
 
   replication::Request home_request_;
   SlotId source_slot_ = 0;

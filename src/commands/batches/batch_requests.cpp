@@ -1,19 +1,31 @@
 #include "commands/batches/batch_requests.h"
 
+#include "commands/across_slots/malformed.h"
 #include "orrery/commands/rights.h"
 
 namespace orrery::commands {
 namespace {
 
+// Flags in the first byte of a batch. Release 0.2 takes any of them for the first.
+constexpr uint8_t kBatchIsExec = 1;
+constexpr uint8_t kBatchIsPipeline = 2;
+constexpr uint8_t kBatchHasThreshold = 4;
+constexpr uint8_t kBatchCountsOwnNode = 8;
 // Flags in the last byte of a script. Rights follow it, from kUsersLevel on.
 constexpr uint8_t kScriptIsReadOnly = 1;
 constexpr uint8_t kScriptHasRights = 2;
+// No RESP reply begins with it.
+constexpr char kMessagesMark = 'm';
+
+void EncodeArguments(const replication::Arguments& args, Encoder* out) {
+  out->PutVarint(args.size());
+  for (size_t i = 0; i < args.size(); ++i) out->PutBytes(args[i]);
+}
 
 void EncodeStatement(const Statement& statement, size_t source_bytes_max, Encoder* out) {
   out->PutU8(statement.db);
   out->PutU8(statement.resp);
-  out->PutVarint(statement.args.size());
-  for (size_t i = 0; i < statement.args.size(); ++i) out->PutBytes(statement.args[i]);
+  EncodeArguments(statement.args, out);
   if (!statement.script) return out->PutVarint(0);  // an empty SHA1
   out->PutBytes(statement.script->sha);
   const bool has_source = statement.script->source->size() <= source_bytes_max;
@@ -24,6 +36,16 @@ void EncodeStatement(const Statement& statement, size_t source_bytes_max, Encode
   out->PutU8(static_cast<uint8_t>((statement.script->read_only ? kScriptIsReadOnly : 0) |
                                   (restriction != nullptr ? kScriptHasRights : 0)));
   if (restriction != nullptr) out->PutBytes(restriction->description);
+}
+
+void EncodeBatchHeader(const SessionOptions& session, const Batch& batch, Encoder* out) {
+  uint8_t flags = 0;
+  if (batch.is_exec) flags |= kBatchIsExec;
+  if (batch.is_pipeline) flags |= kBatchIsPipeline;
+  if (!batch.busy_threshold_ms) return out->PutU8(flags);
+  if (session.own_slots_only) flags |= kBatchCountsOwnNode;
+  out->PutU8(flags | kBatchHasThreshold);
+  out->PutVarint(*batch.busy_threshold_ms);
 }
 
 replication::Traits TraitsOfBatch(const Batch& batch) {
@@ -55,8 +77,7 @@ replication::Request BatchRequest(const SessionOptions& session, SlotId slot, co
   std::string bytes;
   bytes.reserve(kUsualBytes);
   Encoder out(&bytes);
-  out.PutU8(
-      static_cast<uint8_t>((batch.is_exec ? kBatchIsExec : 0) | (batch.is_pipeline ? kBatchIsPipeline : 0)));
+  EncodeBatchHeader(session, batch, &out);
   out.PutVarint(batch.watched.size());
   for (const WatchedKey& watched : batch.watched) {
     out.PutU8(watched.db);
@@ -69,6 +90,46 @@ replication::Request BatchRequest(const SessionOptions& session, SlotId slot, co
   request.traits = TraitsOfBatch(batch);
   request.args = replication::Arguments{SpecOf(InternalRequest::kBatch).name, bytes};
   return request;
+}
+
+void PrependMessages(const ScriptMessages& messages, size_t start, resp::ReplyWriter* reply) {
+  if (messages.empty() || reply->has_overflowed()) return;
+  std::string bytes(1, kMessagesMark);
+  Encoder out(&bytes);
+  out.PutVarint(messages.size());
+  for (const auto& [statement, message] : messages) {
+    out.PutVarint(statement);
+    EncodeArguments(message, &out);
+  }
+  bytes.append(reply->out(), start);
+  reply->Rewind(start);
+  reply->Raw(bytes);
+}
+
+ScriptMessages TakeMessages(std::string* reply) {
+  constexpr size_t kWordsOfMessage = 3;
+  ScriptMessages messages;
+  if (!reply->starts_with(kMessagesMark)) return messages;
+  Decoder in(std::string_view(*reply).substr(1));
+  for (uint64_t left = in.GetCount(); left > 0 && in.ok(); --left) {
+    replication::Arguments& message = messages.emplace(in.GetVarint(), replication::Arguments())->second;
+    if (in.GetCount() != kWordsOfMessage) in.Fail();
+    while (message.size() < kWordsOfMessage) message.Append(in.GetBytes());
+  }
+  if (in.ok()) {
+    reply->erase(0, reply->size() - in.remaining());
+    return messages;
+  }
+  *reply = kMalformedReply;
+  return {};
+}
+
+BatchHeader DecodeBatchHeader(Decoder* in) {
+  const uint8_t flags = in->GetU8();
+  BatchHeader header{(flags & kBatchIsExec) != 0, (flags & kBatchIsPipeline) != 0};
+  if ((flags & kBatchHasThreshold) != 0) header.busy_threshold_ms = in->GetVarint();
+  header.counts_own_node = (flags & kBatchCountsOwnNode) != 0;
+  return header;
 }
 
 WatchedKey DecodeWatchedKey(Decoder* in) {

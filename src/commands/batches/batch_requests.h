@@ -1,5 +1,7 @@
 #pragma once
 
+#include <optional>
+#include <string>
 #include <string_view>
 
 #include "orrery/commands/batch.h"
@@ -7,22 +9,23 @@
 
 namespace orrery::commands {
 
-/// Flags in the first byte of a batch.
-inline constexpr uint8_t kBatchIsExec = 1;
-inline constexpr uint8_t kBatchIsPipeline = 2;
-
 // The requests that BatchRunner sends. slot_batch.h has their handlers.
 
 /// The reply to a batch that has changed nothing, because it lacks a source that the coordinator has not
 /// compiled. No RESP reply begins like this.
 inline constexpr std::string_view kSourceNeeded = "source needed";
-/// The same if a script has run until it counts as busy. Only if all members have kWorkingLevel.
+/// The same if a script has outlasted its budget, and was recalled. Only if all members have kWorkingLevel.
 inline constexpr std::string_view kOutOfTime = "busy";
 
 replication::Request WatchRequest(const SessionOptions& session, uint8_t db, std::string_view key);
 /// Leaves out the sources that are longer than source_bytes_max.
 replication::Request BatchRequest(const SessionOptions& session, SlotId slot, const Batch& batch,
                                   size_t source_bytes_max = SIZE_MAX);
+
+/// Puts the messages of a batch's scripts, if there are any, before its reply, which begins at `start`.
+void PrependMessages(const ScriptMessages& messages, size_t start, resp::ReplyWriter* reply);
+/// Takes them off again.
+ScriptMessages TakeMessages(std::string* reply);
 
 /// A Statement whose views point into a request.
 struct DecodedStatement {
@@ -35,6 +38,17 @@ struct DecodedStatement {
   std::string_view rights;  ///< Restriction::description, or empty
 };
 
+/// What a batch says before its watched keys.
+struct BatchHeader {
+  bool is_exec = false;
+  bool is_pipeline = false;
+  /// See Batch. If it is set, the sender also recalls scripts, and takes replies with messages.
+  std::optional<uint64_t> busy_threshold_ms = {};
+  /// The client is on a cluster port, where PUBLISH counts only the receivers of its node.
+  bool counts_own_node = false;
+};
+
+BatchHeader DecodeBatchHeader(Decoder* in);
 WatchedKey DecodeWatchedKey(Decoder* in);
 /// Overwrites *statement and reuses its memory.
 void DecodeStatement(Decoder* in, DecodedStatement* statement);

@@ -50,6 +50,10 @@ void BatchRunner::Run(const SessionOptions& session, Batch batch, Dispatcher::Do
   const std::optional<SlotId> slot = LikelySlot(batch);
   if (!slot) return RunWithHolds(session, std::move(batch), running_scripts_.end(), std::move(done));
   const Away away = NoteAway(batch);
+  if (away != running_scripts_.end() && environment_.cluster.FeatureLevel() >= kWorkingLevel) {
+    batch.busy_threshold_ms = host_.busy_threshold_ms;
+    away->recall = [this, slot = *slot] { Recall(slot); };
+  }
   RunInSlot(session, *slot, kShortSourceBytes, std::move(batch), away, std::move(done));
 }
 
@@ -60,6 +64,14 @@ BatchRunner::Away BatchRunner::NoteAway(const Batch& batch) {
   return running_scripts_.insert(
       running_scripts_.end(),
       {.statement = &*first, .started_ms = environment_.cluster.WallMs(), .is_away = true});
+}
+
+void BatchRunner::Recall(SlotId slot) {
+  if (!recalled_slots_.insert(slot).second) return;
+  replication::Request request({}, slot);
+  BeginInternalRequest(InternalRequest::kRecall, &request);
+  environment_.router.Submit(std::move(request),
+                             [this, slot](const replication::Response&) { recalled_slots_.erase(slot); });
 }
 
 void BatchRunner::ForgetAway(Away away) {
@@ -79,8 +91,10 @@ void BatchRunner::RunInSlot(const SessionOptions& session, SlotId slot, size_t s
           return RunInSlot(session, slot, SIZE_MAX, std::move(batch), away, std::move(done));
         if (!reply.empty() && reply != kOutOfTime) {
           ForgetAway(away);
+          PublishMessages(host_, batch, TakeMessages(&reply));
           return done(std::move(reply));
         }
+        if (away != running_scripts_.end()) away->recall = nullptr;
         RememberWideScripts(batch);
         // Of several scripts, it is not known which one has taken the time.
         if (reply == kOutOfTime && batch.statements.size() == 1 && away != running_scripts_.end())

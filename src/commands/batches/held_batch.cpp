@@ -14,7 +14,6 @@ constexpr size_t kWordsPerRound = 8192;
 // A script that defers its calls keeps the loop from serving others.
 constexpr uint64_t kDeferringMsMax = 1;
 constexpr size_t kMessageBytesMax = size_t{1} << 30;
-constexpr size_t kBytesPerMessage = 128;  // besides its text
 
 // Whether all requests of the command leave at once, so that later ones cannot overtake them.
 bool TakesOneRound(const CommandSpec& spec, Args args) {
@@ -34,9 +33,7 @@ bool NeedsNoReply(const ScriptSession& script) {
 }  // namespace
 
 void HeldBatch::Job::PublishIfCommitted(std::string_view reply) {
-  if (reply != reply_on_commit) return;
-  if (batch.messages != nullptr) return batch.messages->swap(messages);
-  for (const auto& [statement, message] : messages) host->publish(ViewsOf(message));
+  if (reply == reply_on_commit) PublishMessages(*host, batch, std::move(messages));
 }
 
 void HeldBatch::Start() {
@@ -168,7 +165,8 @@ void HeldBatch::StartScript(const Statement& statement, Args args) {
 void HeldBatch::ResumeScript(std::string_view reply) {
   if (running_->killed) {
     if (job_->batch.failure != nullptr) job_->batch.failure->killed = next_ - 1;
-    script_->Abort("ERR Script killed by user with " + KillCommand() + "...");
+    script_->Abort(RunsFunction() ? "ERR Script killed by user with FUNCTION KILL..."
+                                  : "ERR Script killed by user with SCRIPT KILL...");
     return attempt().Abort(std::string(script_->reply()));
   }
   RefuseWaitersIfBusy();
@@ -253,11 +251,10 @@ void HeldBatch::RunScriptCall() {
                 });
   }
   const auto resume = [this](std::string reply) { OnCallReply(std::move(reply)); };
-  const bool publishes = (spec.flags & kPubsub) != 0 && (spec.flags & kMayReplicate) != 0;
   SessionOptions session = job_->session;
   session.resp = script_->resp();
-  if (!publishes) return host.run_on_node(session, args, WhileAlive(resume));
-  message_bytes_ += job_->messages.emplace(next_ - 1, args)->second.bytes() + kBytesPerMessage;
+  if (!Publishes(spec)) return host.run_on_node(session, args, WhileAlive(resume));
+  message_bytes_ += BytesOfMessage(job_->messages.emplace(next_ - 1, args)->second);
   if (message_bytes_ > kMessageBytesMax)
     return attempt().Abort(replication::TooLarge("what the script publishes", kMessageBytesMax).reply);
   cluster().Post([resume, count = host.count_receivers(session, args)] {
@@ -276,12 +273,7 @@ void HeldBatch::RefuseWaitersIfBusy() {
   const uint64_t threshold_ms = job_->host->busy_threshold_ms;
   if (is_busy_ || threshold_ms == 0 || cluster().WallMs() < since_ms + threshold_ms) return;
   is_busy_ = true;
-  attempt().RefuseWaiters("-BUSY Redis is busy running a script. You can only call " + KillCommand() +
-                          " or SHUTDOWN NOSAVE.\r\n");
-}
-
-std::string HeldBatch::KillCommand() const {
-  return running_->statement->script->function.empty() ? "SCRIPT KILL" : "FUNCTION KILL";
+  attempt().RefuseWaiters(std::string(BusyError(RunsFunction())));
 }
 
 void HeldBatch::ForgetScript() {

@@ -69,7 +69,7 @@ class HeldBatch final : public TransactionScope {
   void CountWait(uint64_t since_ms);
   void RefuseWaitersIfBusy();
   void ForgetScript();
-  std::string KillCommand() const;
+  bool RunsFunction() const { return !running_->statement->script->function.empty(); }
 
   std::shared_ptr<Job> job_;
   std::vector<std::string> replies_;

@@ -22,6 +22,11 @@ Args KeysOfScript(Args args) {
   return args.subspan(kFirstScriptKey, std::min(count, args.size() - kFirstScriptKey));
 }
 
+void PublishMessages(const ScriptHost& host, const Batch& batch, ScriptMessages messages) {
+  if (batch.messages != nullptr) return batch.messages->swap(messages);
+  for (const auto& [statement, message] : messages) host.publish(ViewsOf(message));
+}
+
 ScriptSession::ScriptSession(const ScriptHost& host, Shared* shared, const scripting::Program& program,
                              bool read_only, Args args, uint8_t db, uint8_t resp)
     : host_(host), shared_(*shared), read_only_(read_only), db_(db) {

@@ -22,6 +22,20 @@ constexpr uint64_t ExcusedPartOf(uint64_t waited) {
 /// The position of the first key among the arguments of EVAL or FCALL.
 inline constexpr size_t kFirstScriptKey = 3;
 
+/// Whether the command is PUBLISH or SPUBLISH.
+inline bool Publishes(const CommandSpec& spec) {
+  return (spec.flags & kPubsub) != 0 && (spec.flags & kMayReplicate) != 0;
+}
+
+/// Roughly the memory that one of ScriptMessages takes.
+inline size_t BytesOfMessage(const replication::Arguments& message) {
+  constexpr size_t kBytesBesidesText = 128;
+  return message.bytes() + kBytesBesidesText;
+}
+
+/// Call this when the batch has committed.
+void PublishMessages(const ScriptHost& host, const Batch& batch, ScriptMessages messages);
+
 /// A running script, seen as a client that sends one command at a time. The session checks each call, and
 /// answers those that need neither keys nor the node.
 class ScriptSession {

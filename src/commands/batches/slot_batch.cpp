@@ -1,8 +1,7 @@
 #include "commands/batches/slot_batch.h"
 
-#include <algorithm>
-
 #include "commands/batches/batch_requests.h"
+#include "commands/batches/script_budget.h"
 #include "commands/batches/script_session.h"
 #include "commands/table/error_texts.h"
 #include "orrery/acl/user.h"
@@ -12,16 +11,10 @@
 namespace orrery::commands {
 namespace {
 
-// A script cannot be killed while it runs here, so it has a time limit. If it can take breaks, it may run
-// until it counts as busy: only then would SCRIPT KILL end it.
-constexpr uint64_t kScriptMsWithoutBreaks = 100;
-constexpr uint64_t kScriptMsMax = 5000;
-constexpr uint64_t kUsBetweenBreaks = 1000;
-// Most scripts end before the clock is read at all.
-constexpr uint64_t kCallsPerClockRead = 8;
 constexpr size_t kChangedBytesMax = size_t{1} << 30;
 // Replies that could travel one by one must not become too large for that together.
 constexpr size_t kPipelineReplyBytesMax = size_t{16} << 20;
+constexpr size_t kTravellingMessageBytesMax = size_t{64} << 20;
 constexpr size_t kKnownRestrictionsMax = 256;
 
 std::shared_ptr<const Restriction> RestrictionOf(std::string_view description, const ScriptHost& host) {
@@ -43,7 +36,8 @@ std::string VersionOfKey(storage::Transaction* transaction, uint8_t db, std::str
 class SlotBatch {
  public:
   explicit SlotBatch(const CommandContext& context)
-      : commands_(*context.executor),
+      : request_(context.request),
+        commands_(*context.executor),
         host_(*context.scripts),
         transaction_(context.transaction),
         shared_{{&host_, transaction_.wall_ms()}} {
@@ -56,7 +50,8 @@ class SlotBatch {
   // Returns false if the batch cannot run here.
   bool Run(std::string_view bytes, resp::ReplyWriter& writer) {
     Decoder in(bytes);
-    const uint8_t flags = in.GetU8();
+    header_ = DecodeBatchHeader(&in);
+    if (header_.busy_threshold_ms) budget_.AllowLongScripts(*header_.busy_threshold_ms);
     for (uint64_t left = in.GetCount(); left > 0; --left) {
       const WatchedKey watched = DecodeWatchedKey(&in);
       if (VersionOfKey(&transaction_, watched.db, watched.key) == watched.version) continue;
@@ -64,30 +59,30 @@ class SlotBatch {
       return in.ok();
     }
     const uint64_t count = in.GetCount();
-    if ((flags & kBatchIsPipeline) != 0) return RunPipeline(&in, count, &writer);
-    if ((flags & kBatchIsExec) != 0) writer.Array(count);
-    for (uint64_t i = 0; i < count; ++i) {
+    if (header_.is_pipeline) return RunPipeline(&in, count, &writer);
+    if (header_.is_exec) writer.Array(count);
+    for (; statements_run_ < count; ++statements_run_) {
       if (!RunStatement(&in, &writer)) return false;
       if (writer.has_overflowed()) return true;  // the executor drops the changes
     }
     return in.done();
   }
   /// What tells the entry node why.
-  std::string_view refusal() const { return refusal_; }
+  std::string_view refusal() const { return budget_.was_recalled() ? kOutOfTime : refusal_; }
+  const ScriptMessages& messages() const { return messages_; }
 
  private:
   bool RunPipeline(Decoder* in, uint64_t count, resp::ReplyWriter* writer) {
     const size_t start = writer->Position();
     const uint64_t until_us = host_.wall_us() + kPipelineMsMax * 1000;
-    uint64_t done = 0;
-    while (done < count) {
+    while (statements_run_ < count) {
       if (!RunStatement(in, writer)) return false;
-      ++done;
+      ++statements_run_;
       shared_.clock.Reset();
       if (writer->Position() > kPipelineReplyBytesMax) return false;
       if (host_.wall_us() > until_us) break;
     }
-    writer->InsertArray(start, done);
+    writer->InsertArray(start, statements_run_);
     return true;
   }
 
@@ -119,64 +114,50 @@ class SlotBatch {
     if (!statement.rights.empty())
       script.Restrict(RestrictionOf(statement.rights, host_), [&](const Refusal&) { was_refused = true; });
     std::string_view reply;
-    while (HasBudgetLeft()) {
+    budget_.BeginScript(BusyError(!statement.program.function.empty()));
+    // After a failed read, the last reply may be incomplete.
+    while (transaction_.status().ok() && budget_.MayGoOn()) {
       const ScriptSession::Step step = script.Resume(reply);
       if (was_refused) return false;
       switch (step) {
         case ScriptSession::Step::kDone:
+          budget_.EndScript();
           writer->Raw(script.reply());
           return true;
         case ScriptSession::Step::kPaused:
           reply = {};
-          ++slices_;
-          TakeBreak();
+          budget_.OnPaused();
           break;
         case ScriptSession::Step::kCall:
-          if (Dispatcher::SoleSlot(script.spec(), script.args()) != command_.slot) return false;
-          reply = RunCommand(script.db(), script.resp(), script.args());
-          if ((script.spec().flags & kReadonly) == 0 && HasChangedTooMuch()) return false;
+          if (!RunCall(script)) return false;
+          reply = command_reply_;
           break;
       }
     }
     return false;
   }
 
+  bool RunCall(const ScriptSession& script) {
+    if (Dispatcher::SoleSlot(script.spec(), script.args()) != command_.slot) return TryPublish(script);
+    RunCommand(script.db(), script.resp(), script.args());
+    return (script.spec().flags & kReadonly) != 0 || !HasChangedTooMuch();
+  }
+
   bool HasChangedTooMuch() const { return transaction_.ChangedBytes() > kChangedBytesMax; }
-  bool MayTakeLong() const { return can_pause_ && transaction_.context().feature_level >= kWorkingLevel; }
 
-  uint64_t BudgetMs() const {
-    if (!MayTakeLong()) return kScriptMsWithoutBreaks;
-    const uint64_t busy_ms = host_.busy_threshold_ms == 0 ? kScriptMsMax : host_.busy_threshold_ms;
-    return std::clamp(busy_ms, kScriptMsWithoutBreaks, kScriptMsMax);
+  // The entry node publishes the message after the commit.
+  bool TryPublish(const ScriptSession& script) {
+    if (!Publishes(script.spec()) || !header_.busy_threshold_ms) return false;
+    const bool is_forwarded = request_.sent_ms != 0;
+    if (is_forwarded && header_.counts_own_node) return false;
+    message_bytes_ += BytesOfMessage(messages_.emplace(statements_run_, script.args())->second);
+    command_reply_.clear();
+    resp::ReplyWriter(&command_reply_)
+        .Integer(static_cast<int64_t>(host_.count_receivers(request_, script.args())));
+    return message_bytes_ <= kTravellingMessageBytesMax;
   }
 
-  void TakeBreak() {
-    transaction_.NextCommand();
-    const uint64_t paused_us = host_.wall_us();
-    transaction_.TakeBreak();
-    can_pause_ = transaction_.can_take_break();  // a node that stops runs the script to its end
-    last_break_us_ = host_.wall_us();
-    if (last_break_us_ > paused_us && !ORRERY_MUTATION("breaks-count-as-script-time"))
-      begun_us_ += ExcusedPartOf(last_break_us_ - paused_us);
-  }
-
-  bool HasBudgetLeft() {
-    if (!transaction_.status().ok()) return false;  // the last reply may be incomplete
-    if (HasTimeLeft()) return true;
-    if (MayTakeLong()) refusal_ = kOutOfTime;
-    return false;
-  }
-
-  // The engine pauses a script after at most a millisecond, so slices count as milliseconds, too.
-  bool HasTimeLeft() {
-    if (slices_ >= BudgetMs()) return false;
-    if (++calls_ % kCallsPerClockRead != 0) return true;
-    const uint64_t now_us = host_.wall_us();
-    if (calls_ == kCallsPerClockRead) begun_us_ = last_break_us_ = now_us;
-    if (now_us - last_break_us_ >= kUsBetweenBreaks) TakeBreak();
-    return now_us < begun_us_ + BudgetMs() * 1000;
-  }
-
+  const replication::Request& request_;
   replication::CommandExecutor& commands_;
   const ScriptHost& host_;
   storage::Transaction& transaction_;
@@ -185,11 +166,11 @@ class SlotBatch {
   replication::Request command_;
   std::string command_reply_;
   std::string_view refusal_;
-  bool can_pause_ = transaction_.can_take_break();
-  uint64_t slices_ = 0;
-  uint64_t calls_ = 0;
-  uint64_t begun_us_ = 0;  // moves on with each break
-  uint64_t last_break_us_ = 0;
+  ScriptBudget budget_{host_, &transaction_};
+  BatchHeader header_;
+  size_t statements_run_ = 0;
+  ScriptMessages messages_;
+  size_t message_bytes_ = 0;
 };
 
 }  // namespace
@@ -203,7 +184,8 @@ void RunSlotBatch(CommandContext& context) {
   if (context.argc() != 2 || context.scripts == nullptr) return context.reply.Error(kUnknownRequest);
   const size_t start = context.reply.Position();
   SlotBatch batch(context);
-  if (batch.Run(context.arg(1), context.reply)) return;
+  if (batch.Run(context.arg(1), context.reply))
+    return PrependMessages(batch.messages(), start, &context.reply);
   ORRERY_MARK("batch does not fit one slot");
   context.transaction.Discard();
   context.reply.Rewind(start);

@@ -22,17 +22,19 @@
 namespace orrery::commands {
 namespace {
 
+// Which arguments of an internal request are keys that a client uses.
+enum class UsedKeys : uint8_t { kNone, kFirst, kEach };
+
 struct Runnable {
   Handler handler = nullptr;
   const CommandSpec* spec = nullptr;  // nullptr for an internal request
   // The request carries or prepares other commands. Only those count as the client's reads.
   bool is_for_batch = false;
-  // For an internal request: the first of its arguments that a client uses as a key, and the most of them.
-  uint8_t first_used_key = 0;
-  uint32_t used_keys_max = 0;
+  UsedKeys used_keys = UsedKeys::kNone;
   bool is_fast = true;  // see CommandExecutor::IsFast
   // Other replies are for nodes, and have their own limits.
   bool replies_to_client = false;
+  bool counts_lookups = false;
 };
 
 Runnable RunnableOf(InternalRequest kind) {
@@ -44,17 +46,17 @@ Runnable RunnableOf(InternalRequest kind) {
     case InternalRequest::kReplay:
       return {.handler = RunReplay, .is_for_batch = true};
     case InternalRequest::kFetch:
-      return {.handler = FetchRows, .first_used_key = 1, .used_keys_max = UINT32_MAX, .is_fast = false};
+      return {.handler = FetchRows, .used_keys = UsedKeys::kEach, .is_fast = false};
     case InternalRequest::kPick:
       return {PickRows};
     case InternalRequest::kFetchEnd:
       return {FetchListEnd};
     case InternalRequest::kMembers:
-      return {.handler = FetchMembers, .first_used_key = 1, .used_keys_max = 1};
+      return {.handler = FetchMembers, .used_keys = UsedKeys::kFirst};
     case InternalRequest::kSources:
-      return {.handler = FetchSources, .first_used_key = 1, .used_keys_max = 1, .is_fast = false};
+      return {.handler = FetchSources, .used_keys = UsedKeys::kFirst, .is_fast = false};
     case InternalRequest::kSortPage:
-      return {.handler = FinishSortPage, .is_fast = false, .replies_to_client = true};
+      return {.handler = FinishSortPage, .is_fast = false, .replies_to_client = true, .counts_lookups = true};
     case InternalRequest::kCount:
       return {CountElements};
     case InternalRequest::kDrop:
@@ -66,6 +68,7 @@ Runnable RunnableOf(InternalRequest kind) {
     case InternalRequest::kStreamReady:
       return {StreamReady};
     case InternalRequest::kLeave:
+    case InternalRequest::kRecall:
       return {ConfirmArrival};
     case InternalRequest::kCheckStream:
       return {CheckStream};
@@ -98,7 +101,10 @@ Runnable Find(const replication::Request& request) {
   const CommandSpec* parent = nullptr;
   const CommandSpec* spec = CommandTable::Get().Lookup(Args(names, request.args.size() > 1 ? 2 : 1), &parent);
   if (spec == nullptr) return {};
-  return {.handler = spec->handler, .spec = spec, .replies_to_client = true};
+  return {.handler = spec->handler,
+          .spec = spec,
+          .replies_to_client = true,
+          .counts_lookups = spec->counts_lookups};
 }
 
 bool IsTooNew(const CommandSpec& spec, const replication::Request& request, uint32_t feature_level) {
@@ -115,8 +121,9 @@ bool IsTooNew(const CommandSpec& spec, const replication::Request& request, uint
   const replication::Request& request = context.request;
   const bool is_write = command.spec != nullptr && (command.spec->flags & kWrite) != 0;
   if (request.no_touch && !is_write) return;
-  const size_t end = std::min(context.argc(), size_t{command.first_used_key} + command.used_keys_max);
-  for (size_t i = command.first_used_key; i < end; ++i) NoteUse(context, context.arg(i), is_write);
+  if (command.used_keys == UsedKeys::kFirst) NoteUse(context, context.arg(1), is_write);
+  for (size_t i = 1; command.used_keys == UsedKeys::kEach && i < context.argc(); ++i)
+    NoteUse(context, context.arg(i), is_write);
   if (command.spec == nullptr || !command.spec->uses_keys) return;
   const auto args = ViewsOf(request.args);
   for (CallKeyWalk walk(*command.spec, args); walk.valid(); walk.Next()) {
@@ -150,9 +157,7 @@ void Executor::Run(const replication::Request& request, storage::Transaction* tr
   if (command.handler == nullptr) return writer.Error(kUnknownRequest);
   if (command.spec != nullptr && IsTooNew(*command.spec, request, transaction->context().feature_level))
     return writer.Error(kTooNewError);
-  const bool counts_lookups =
-      (command.spec != nullptr ? command.spec->counts_lookups : command.replies_to_client) &&
-      !request.is_guess;
+  const bool counts_lookups = command.counts_lookups && !request.is_guess;
   CommandContext context{
       request, *transaction, writer, counts_lookups ? &counts_ : nullptr, DatabasesOf(request),
       this,    scripts_};
@@ -168,7 +173,7 @@ void Executor::Run(const replication::Request& request, storage::Transaction* tr
 }
 
 void Executor::ReportReads(const replication::Request& request, const CommandSpec* spec) const {
-  if (spec != nullptr && (spec->flags & kReadonly) == 0) return;
+  if (spec != nullptr ? (spec->flags & kReadonly) == 0 : request.traits.writes) return;
   const auto args = ViewsOf(request.args);
   const auto report = [&](std::string_view key) {
     if (SlotOf(key) == request.slot) on_cached_read_(request, key);

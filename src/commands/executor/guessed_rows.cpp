@@ -39,7 +39,7 @@ uint64_t HintForKey(SlotId slot, uint8_t db, std::string_view key, const storage
 template <typename Visit>
 void VisitStatements(std::string_view batch, uint64_t count_max, const Visit& visit) {
   Decoder in(batch);
-  in.GetU8();
+  DecodeBatchHeader(&in);
   if (in.GetCount() > 0) return;
   static thread_local DecodedStatement statement;
   for (uint64_t left = std::min(in.GetCount(), count_max); left > 0; --left) {

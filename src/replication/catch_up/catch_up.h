@@ -97,6 +97,8 @@ class CatchUp {
   /// coordinator. REQUIRES: Merging(slot).
   std::optional<NodeId> Ahead(SlotId slot) const;
   size_t merges() const { return requester_.size() + merges_.size(); }
+  /// Whether events of other nodes wait for the slot.
+  bool HasWaitingEvents(SlotId slot) const { return waiting_.contains(slot); }
   /// Whether slots are being merged or repaired, or events wait to be sent to a peer that is behind.
   bool is_busy() const { return merges() > 0 || repair_.has_any() || sender_.has_deferred(); }
 

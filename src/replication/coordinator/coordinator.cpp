@@ -103,6 +103,7 @@ void Coordinator::CommitFailed(const std::string& why) {
 
 void Coordinator::OnTick(uint64_t now_us) {
   ExpireHolds(now_us);
+  runner_.long_commands().VisitOverstaying([&](auto* script) { WatchScript(now_us, script); });
   ExpireBlocked(now_us);
   guesser_.Tick();
   for (const SlotId id : replicator_.SlotsWithRefusals()) {

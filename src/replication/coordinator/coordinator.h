@@ -188,9 +188,12 @@ class Coordinator final {
   bool TryHandOver(CoordinatedSlot* slot, PendingPtr* pending);
   void PassOn(PendingPtr pending);
 
-  // Requests that wait for a transaction.
+  // Requests that wait for a transaction or a long script.
   void Unpark(SlotId id);
   void ExpireHolds(uint64_t now_us);
+  void RefuseWaiters(std::string_view error, uint64_t now_us, PendingQueue* waiters);
+  void WatchScript(uint64_t now_us, LongCommands::OverstayingScript* script);
+  bool MustGoBack(const LongCommands::OverstayingScript& script, uint64_t now_us) const;
 
   // Transactions in place.
   bool MayRunInPlace(CoordinatedSlot* slot, const PendingRequest& pending);

@@ -1,9 +1,10 @@
-// Requests that wait while a transaction holds their slot.
+// Requests that wait while a transaction holds their slot, or while a script overstays in it.
 
 #include <set>
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "orrery/replication/internal_request.h"
 #include "replication/coordinator/coordinator.h"
 
 namespace orrery::replication {
@@ -44,14 +45,49 @@ void Coordinator::ExpireHolds(uint64_t now_us) {
     runner_.OnHoldLapsed(&At(id), in_doubt);
     Unpark(id);
   }
-  for (auto& [id, parked] : parked_) {
-    const std::string error(holds().ErrorForWaiters(id));
-    const auto ends = [&](const PendingRequest& one) {
-      return !error.empty() || context_.IsOverdue(one, now_us);
-    };
-    const char* const busy = "-BUSY A transaction or script holds the key's slot\r\n";
-    completions_.FinishAll(parked.TakeIf(ends), {Outcome::kReply, error.empty() ? busy : error});
-  }
+  for (auto& [id, parked] : parked_) RefuseWaiters(holds().ErrorForWaiters(id), now_us, &parked);
+}
+
+// Without an error, only those that are overdue.
+void Coordinator::RefuseWaiters(std::string_view error, uint64_t now_us, PendingQueue* waiters) {
+  constexpr std::string_view kHeld = "-BUSY A transaction or script holds the key's slot\r\n";
+  const auto ends = [&](const PendingRequest& one) {
+    return !error.empty() || context_.IsOverdue(one, now_us);
+  };
+  completions_.FinishAll(waiters->TakeIf(ends),
+                         {Outcome::kReply, std::string(error.empty() ? kHeld : error)});
+}
+
+void Coordinator::WatchScript(uint64_t now_us, LongCommands::OverstayingScript* script) {
+  const Request& running = script->pending->request;
+  PendingQueue& queue = At(running.slot).queue;
+  const auto needs_the_slot = [&](const PendingRequest& one) {
+    const Request& request = one.request;
+    // A transaction that has committed must not stay half applied.
+    if (request.step)
+      return request.step->kind == Step::Kind::kApply || request.step->kind == Step::Kind::kReadRecords;
+    return request.entry == running.entry && IsInternalRequest(InternalRequest::kRecall, request) &&
+           !ORRERY_MUTATION("recalls-ignored");
+  };
+  for (const PendingRequest& one : queue) script->is_recalled = script->is_recalled || needs_the_slot(one);
+  script->is_recalled = script->is_recalled || MustGoBack(*script, now_us);
+  if (!script->is_recalled && !ORRERY_MUTATION("waiters-of-busy-scripts-not-refused"))
+    RefuseWaiters(script->waiter_error, now_us, &queue);
+}
+
+// At its entry node, a script has no time limit, slows down none of others, and its slot can change under it.
+bool Coordinator::MustGoBack(const LongCommands::OverstayingScript& script, uint64_t now_us) const {
+  constexpr uint64_t kOverstayUsMax = 60'000'000;
+  const PendingRequest& pending = *script.pending;
+  const Request& request = pending.request;
+  const uint64_t half_time_us = pending.deadline_us - context_.TimeoutUs(request) / 2;
+  if (context_.LimitClockUs(request, now_us) >= half_time_us) return true;
+  if (now_us >= script.since_us + kOverstayUsMax && !ORRERY_MUTATION("scripts-overstay-for-minutes"))
+    return true;
+  const SlotId id = request.slot;
+  const bool recall_finds_it = pending.hops <= 1 && CoordinatorInReach(context_, id) == context_.self.node;
+  return !recall_finds_it || MayChangeCoordinator(context_, id) || !context_.MayCoordinate(id) ||
+         catch_up_.Merging(id) || catch_up_.HasWaitingEvents(id);
 }
 
 }  // namespace orrery::replication

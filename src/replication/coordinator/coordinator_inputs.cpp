@@ -165,6 +165,7 @@ bool Coordinator::IsBusyInChangingSlots() const {
 void Coordinator::OnPeerDown(NodeId peer) {
   reads_.OnPeerDown(peer);
   runner_.holds().OnPeerLost(peer);
+  if (!ORRERY_MUTATION("scripts-outlive-their-entry-nodes")) runner_.long_commands().RecallScriptsOf(peer);
   // This drops the peer's waiting steps, which would take holds that no leader releases. The others park
   // again.
   while (!parked_.empty()) Unpark(parked_.begin()->first);

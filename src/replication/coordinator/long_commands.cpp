@@ -37,6 +37,7 @@ bool LongCommands::Start(ExecutionPtr* execution, storage::Transaction&& transac
   }
   spare_->execution = std::move(*execution);
   spare_->bytes = spare_->breaks = 0;
+  spare_->script = {};
   spare_->transaction.emplace(std::move(transaction));
   if (context_.work.ResultOf(step_bytes, [&] { return Enter(spare_.get(), Until::kNextBreak); })) {
     *execution = std::move(spare_->execution);
@@ -50,12 +51,16 @@ bool LongCommands::Start(ExecutionPtr* execution, storage::Transaction&& transac
 }
 
 // Commands take turns. But large ones that grow side by side would need all their memory at once, so the
-// largest gets their turns.
+// largest gets their turns. A script that may never end neither gives nor gets any.
 SlotId LongCommands::NextPaused() {
   const SlotId next = context_.paused.Next();
   const size_t share = context_.options.paused_bytes_max / paused_.size();
-  if (paused_.at(next)->bytes <= share || ORRERY_MUTATION("large-commands-grow-side-by-side")) return next;
-  return std::ranges::max_element(paused_, {}, [](const auto& entry) { return entry.second->bytes; })->first;
+  const auto bytes_of = [](const auto& paused) {
+    return paused.second->script.pending == nullptr ? paused.second->bytes : 0;
+  };
+  if (bytes_of(*paused_.find(next)) <= share || ORRERY_MUTATION("large-commands-grow-side-by-side"))
+    return next;
+  return std::ranges::max_element(paused_, {}, bytes_of)->first;
 }
 
 // A long step runs on another thread, and that switch takes as long as a short step. So a step counts as long
@@ -71,6 +76,25 @@ ExecutionPtr LongCommands::Resume(SlotId slot, Until until) {
   paused_.erase(slot);
   context_.paused.Erase(slot);
   return ended;
+}
+
+void LongCommands::Overstay(std::string_view waiter_error) {
+  OverstayingScript& script = running_->script;
+  if (script.pending == nullptr) script.since_us = context_.clock->MonotonicUs();
+  script.pending = running_->execution->pending.get();
+  script.waiter_error = waiter_error;
+}
+
+void LongCommands::RecallScriptsOf(NodeId entry) {
+  for (const auto& [slot, job] : paused_) {
+    if (job->execution->pending->request.entry == entry) job->script.is_recalled = true;
+  }
+}
+
+void LongCommands::VisitOverstaying(const std::function<void(OverstayingScript* script)>& visit) {
+  for (const auto& [slot, job] : paused_) {
+    if (job->script.pending != nullptr) visit(&job->script);
+  }
 }
 
 // Returns whether the body has ended.

@@ -19,6 +19,13 @@ class LongCommands final : public storage::Breaks {
  public:
   using Body = std::function<void(Execution* execution, storage::Transaction* transaction)>;
   enum class Until : uint8_t { kNextBreak, kEnd };
+  /// See Breaks::Overstay.
+  struct OverstayingScript {
+    const PendingRequest* pending = nullptr;
+    uint64_t since_us = 0;
+    std::string_view waiter_error;
+    bool is_recalled = false;
+  };
 
   LongCommands(ShardContext* context, Body body) : context_(*context), body_(std::move(body)) {}
   ~LongCommands() override { DropAll(); }
@@ -34,6 +41,12 @@ class LongCommands final : public storage::Breaks {
   /// Drops the paused commands. It runs them to their ends first, because only that frees their stacks.
   void DropAll();
   void Take() override { running_->fiber->Leave(); }
+  void Overstay(std::string_view waiter_error) override;
+  bool IsRecalled() const override { return running_->script.is_recalled; }
+  /// Calls visit for each paused script that overstays.
+  void VisitOverstaying(const std::function<void(OverstayingScript* script)>& visit);
+  /// The node has lost its requests. Their scripts may not overstay, even if it comes back.
+  void RecallScriptsOf(NodeId entry);
 
  private:
   struct Job {
@@ -43,6 +56,7 @@ class LongCommands final : public storage::Breaks {
     std::optional<storage::Transaction> transaction;
     size_t bytes = 0;  ///< that it has read and written, and may thus keep in memory
     size_t breaks = 0;
+    OverstayingScript script;  ///< has no request unless the command overstays
   };
 
   std::unique_ptr<Job> NewJob();

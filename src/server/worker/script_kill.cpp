@@ -10,7 +10,7 @@ namespace {
 constexpr uint64_t kKillRetryUs = 10'000;
 
 /// The highest value among all scripts decides the reply.
-enum class KillOutcome : uint8_t { kNothingRuns, kNotBusyYet, kOtherKindIsBusy, kKilled };
+enum class KillOutcome : uint8_t { kNothingRuns, kNotYet, kOtherKindIsBusy, kKilled };
 
 struct KillRequest {
   bool kills_functions;
@@ -18,21 +18,27 @@ struct KillRequest {
 };
 
 bool IsBusy(Worker& worker, const commands::RunningScript& script) {
-  return !script.is_away &&
-         worker.loop().WallMs() >= script.started_ms + worker.config().busy_reply_threshold_ms;
+  return worker.loop().WallMs() >= script.started_ms + worker.config().busy_reply_threshold_ms;
+}
+
+KillOutcome KillOrRecall(commands::RunningScript* script) {
+  if (script->recall) script->recall();
+  if (script->is_away) return KillOutcome::kNotYet;
+  script->killed = true;
+  return KillOutcome::kKilled;
 }
 
 KillOutcome KillOnLoop(const KillRequest& request, Worker& worker) {
   KillOutcome outcome = KillOutcome::kNothingRuns;
   for (commands::RunningScript& script : worker.runner().running_scripts()) {
     const bool is_function = !script.statement->script->function.empty();
-    if (!IsBusy(worker, script)) {
-      if (script.started_ms <= request.received_ms) outcome = std::max(outcome, KillOutcome::kNotBusyYet);
+    const bool cannot_be_reached = script.is_away && !script.recall;
+    if (!IsBusy(worker, script) || cannot_be_reached) {
+      if (script.started_ms <= request.received_ms) outcome = std::max(outcome, KillOutcome::kNotYet);
     } else if (is_function != request.kills_functions) {
       outcome = std::max(outcome, KillOutcome::kOtherKindIsBusy);
     } else {
-      script.killed = true;
-      outcome = KillOutcome::kKilled;
+      outcome = std::max(outcome, KillOrRecall(&script));
     }
   }
   return outcome;
@@ -43,14 +49,12 @@ void KillOnAllLoops(Worker& worker, const KillRequest& request, const ReplyTicke
     switch (std::ranges::max(outcomes)) {
       case KillOutcome::kNothingRuns:
         return ticket.Answer("-NOTBUSY No scripts in execution right now.\r\n");
-      case KillOutcome::kNotBusyYet:
+      case KillOutcome::kNotYet:
         worker.loop().After(kKillRetryUs,
                             [&worker, request, ticket] { KillOnAllLoops(worker, request, ticket); });
         return;
       case KillOutcome::kOtherKindIsBusy:
-        return ticket.Answer(fmt::format(
-            "-BUSY Redis is busy running a script. You can only call {} KILL or SHUTDOWN NOSAVE.\r\n",
-            request.kills_functions ? "SCRIPT" : "FUNCTION"));
+        return ticket.Answer(std::string(commands::BusyError(!request.kills_functions)));
       case KillOutcome::kKilled:
         return ticket.Answer("+OK\r\n");
     }
@@ -70,7 +74,7 @@ void KillFunctions(ServerCall& call) {
 
 void KillAllBusy(Worker& worker) {
   for (commands::RunningScript& script : worker.runner().running_scripts()) {
-    if (IsBusy(worker, script)) script.killed = true;
+    if (IsBusy(worker, script)) KillOrRecall(&script);
   }
 }
 

@@ -106,7 +106,8 @@ void RunGeoSearch(CommandContext& context, const GeoForm& form) {
   if (!query) return;
   FoundMembers found = key.exists() ? Search(key, *query) : FoundMembers();
   SortAndCut(context.transaction, *query, &found);
-  if (context.gives_sources) return ReplyRows(context, context.arg(source_arg), *query, found);
+  if (context.gives_sources)
+    return key.exists() ? ReplyRows(context, context.arg(source_arg), *query, found) : context.reply.Array(0);
   query->store_key ? Store(context, form, *query, found) : Reply(context, *query, found);
 }
 
