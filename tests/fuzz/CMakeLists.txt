@@ -54,7 +54,9 @@ orrery_fuzz_part(orrery_rdb "." orrery_types_part orrery_resp)
 orrery_fuzz_part(orrery_scripting "call_sites|shebang|tokens" orrery_resp orrery_base)
 orrery_fuzz_part(orrery_importer "manifest" orrery_base)
 orrery_fuzz_part(orrery_server "^http/request" orrery_base PkgConfig::crypto)
-orrery_fuzz_part(orrery_replication "^protocol/(message|request|slow_lane|step)|old_incarnations|ownership_table" orrery_causality)
+orrery_fuzz_part(orrery_storage "^rows/row_key" orrery_base)
+orrery_fuzz_part(orrery_replication "^protocol/(message|record|request|slow_lane|step)|old_incarnations|ownership_table"
+  orrery_storage_part orrery_causality)
 
 add_compile_definitions(ORRERY_RDB_FILES="${PROJECT_SOURCE_DIR}/tests/rdb/files")
 orrery_fuzz(resp_request_fuzz SOURCES resp_request_fuzz.cpp DEPS orrery_resp orrery_base)

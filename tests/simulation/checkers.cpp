@@ -8,6 +8,7 @@
 #include "orrery/storage/hint_store.h"
 #include "orrery/storage/row_key.h"
 #include "replication/protocol/messages.h"
+#include "replication/protocol/record_format.h"
 #include "replication/protocol/step.h"
 #include "simulation/chunk_check.h"
 #include "simulation/describe.h"
@@ -97,9 +98,17 @@ void Checkers::RecordEvent(size_t node, const causality::EventPtr& event) {
   if (history_.Record(event) == History::Recorded::kClash) {
     return Fail("once", At(node, event->slot) + " used " + DescribeDot(event->dot) + " for two events");
   }
+  // The pieces of a record follow its outline.
   for (const causality::RowChange& change : history_.Find(event->slot, event->dot)->changes) {
-    if (change.row_key != storage::kCommitRecordsRow) continue;
-    for (const causality::Cell& record : change.added) new_records_.push_back(record.payload);
+    if (change.added.empty() || change.row_key == storage::kBookmarkRow ||
+        !storage::IsHiddenRow(change.row_key))
+      continue;
+    const std::string& value = change.added.front().payload;
+    if (change.row_key != storage::kCommitRecordsRow) {
+      new_records_.back() += value;
+    } else {
+      new_records_.push_back(replication::BytesInPieces(value) ? "" : value);
+    }
   }
 }
 

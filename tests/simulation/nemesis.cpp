@@ -63,7 +63,8 @@ void Nemesis::AimAtCommit(size_t from, size_t to, std::string_view frame) {
     const auto* control = std::get_if<replication::GossipMessage>(&message);
     const bool is_in_round = control != nullptr &&
                              control->bytes.starts_with(static_cast<char>(replication::ControlKind::kPaused));
-    if ((kind != kLastRun && kind != kPrepare && kind != kCommit && kind != kApply && !is_in_round) ||
+    if ((kind != kLastRun && kind != kPrepare && kind != kAddPiece && kind != kCommit && kind != kApply &&
+         !is_in_round) ||
         cluster_.random().Below(steps_per_strike_) != 0)
       continue;
     Later(cluster_.random().Below(1'500), [this, from, to] {

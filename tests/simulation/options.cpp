@@ -184,7 +184,10 @@ Options DrawOptions(uint64_t seed) {
   if (random.Below(2) == 0) shard.slices.index_edit_bytes = random.Below(100);
   if (random.Below(2) == 0) shard.pieces.backed_up_bytes = random.Below(2000);
   if (random.Below(4) == 0) shard.guess_rows_max = 1 + random.Below(30);
-  if (random.Below(3) == 0) shard.part_bytes_at_once = 1 + random.Below(100);
+  if (random.Below(3) == 0) {
+    shard.part_bytes_at_once = 1 + random.Below(100);
+    shard.record_piece_bytes = 8 + shard.part_bytes_at_once / 4;
+  }
   return options;
 }
 

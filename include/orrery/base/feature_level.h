@@ -22,6 +22,7 @@ inline constexpr uint32_t kOwnWritesLevel = 3;  ///< the jobs that look for writ
 inline constexpr uint32_t kPiecesLevel = 3;     ///< PieceMessage
 inline constexpr uint32_t kPlacesLevel = 3;     ///< the order of the fields of a small hash
 inline constexpr uint32_t kReceiptsLevel = 3;   ///< ReceiptMessage and its questions
+inline constexpr uint32_t kRecordPiecesLevel = 3;    ///< large commit records in pieces
 inline constexpr uint32_t kRequestContextLevel = 3;  ///< requests carry a time, `databases` and a share
 inline constexpr uint32_t kRolesLevel = 3;           ///< the ranks of the homes decide which one coordinates
 inline constexpr uint32_t kSentinelLevel = 3;        ///< members keep their Sentinel ports up to date

@@ -95,6 +95,9 @@ struct Request : SessionOptions {
   NodeId entry;
   uint64_t entry_request_id = 0;
   uint64_t entry_count = 0;
+  /// What the request makes its coordinator replicate, beyond its own bytes. The sender waits longer for
+  /// that. Not encoded.
+  size_t implied_bytes = 0;
   Arguments args;
   /// For a blocking command: the client's place in the queue. Places are compared as bytes, and the lowest is
   /// served first. A place stays valid when another node becomes the coordinator. A request with a place

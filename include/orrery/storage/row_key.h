@@ -83,6 +83,10 @@ inline constexpr std::string_view kCommitRecordsRow{"\xff\xff\xff\xff\xff\xff\xf
 /// The row that says how far a slot has followed another server (docs/internals/features.md). Hidden in the
 /// same way.
 inline constexpr std::string_view kBookmarkRow{"\xff\xff\xff\xff\xff\xff\xfe\x00\x01\x01", 10};
+/// The prefix of a hidden key whose chunks are the pieces of a large commit record.
+std::string RecordPiecesPrefix(std::string_view record);
+/// Whether the row, or the key with this prefix, is one of these.
+bool IsHiddenRow(std::string_view row_key);
 
 /// A key of Table::kExpiry: slot, expiration time in milliseconds (8, big-endian), row key. With an empty row
 /// key, it sorts before all rows that expire at that time.

@@ -46,6 +46,8 @@ struct BatchHeader {
   std::optional<uint64_t> busy_threshold_ms = {};
   /// The client is on a cluster port, where PUBLISH counts only the receivers of its node.
   bool counts_own_node = false;
+
+  bool takes_messages() const { return busy_threshold_ms.has_value(); }
 };
 
 BatchHeader DecodeBatchHeader(Decoder* in);

@@ -147,7 +147,7 @@ class SlotBatch {
 
   // The entry node publishes the message after the commit.
   bool TryPublish(const ScriptSession& script) {
-    if (!Publishes(script.spec()) || !header_.busy_threshold_ms) return false;
+    if (!Publishes(script.spec()) || !header_.takes_messages()) return false;
     const bool is_forwarded = request_.sent_ms != 0;
     if (is_forwarded && header_.counts_own_node) return false;
     message_bytes_ += BytesOfMessage(messages_.emplace(statements_run_, script.args())->second);

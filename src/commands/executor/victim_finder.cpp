@@ -21,7 +21,7 @@ std::string WalkAllKeys(const storage::RowStore& store, SlotId slot, std::string
     if (count == 0) return std::string(cursor->key());
     const std::string_view row_key = cursor->key().substr(storage::kSlotPrefixBytes);
     const auto parts = storage::SplitRowKey(row_key);
-    if (!parts || row_key == storage::kCommitRecordsRow || row_key == storage::kBookmarkRow) {
+    if (!parts || storage::IsHiddenRow(row_key)) {
       cursor->Next();
       continue;
     }

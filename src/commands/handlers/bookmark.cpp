@@ -34,7 +34,7 @@ void WriteBookmark(storage::Transaction* transaction, const Bookmark& bookmark) 
 bool SlotHasKeys(storage::Transaction* transaction) {
   bool has_keys = false;
   transaction->Scan({}, {}, [&](std::string_view row_key, const causality::Row&) {
-    has_keys = row_key != storage::kBookmarkRow && row_key != storage::kCommitRecordsRow;
+    has_keys = !storage::IsHiddenRow(row_key);
     return !has_keys;
   });
   return has_keys;

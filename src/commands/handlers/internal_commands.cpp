@@ -73,7 +73,7 @@ void RemoveAroundHiddenRows(storage::Transaction* transaction, std::string_view 
   const std::string_view near_hidden = storage::kCommitRecordsRow.substr(0, db_prefix.size() + 1);
   std::vector<std::string> scopes;
   transaction->Scan(db_prefix, {}, [&](std::string_view row_key, const Row&) {
-    if (row_key == storage::kCommitRecordsRow || row_key == storage::kBookmarkRow) return true;
+    if (storage::IsHiddenRow(row_key)) return true;
     const std::string_view scope = row_key.substr(
         0, row_key.starts_with(near_hidden) ? storage::KeyPrefixSize(row_key) : near_hidden.size());
     if (scopes.empty() || scopes.back() != scope) scopes.emplace_back(scope);

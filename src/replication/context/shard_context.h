@@ -87,7 +87,7 @@ struct ShardContext : ShardEnvironment {
   /// The time limit of the request: its own, or the configured one plus an allowance for its size.
   uint64_t TimeoutUs(const Request& request) const {
     if (request.timeout_ms != 0) return request.timeout_ms * uint64_t{1000};
-    return options.request_timeout_us + TransportUs(RequestBytes(request));
+    return options.request_timeout_us + TransportUs(RequestBytes(request) + request.implied_bytes);
   }
   /// The time to compare the request's deadline with. A limit that a client has chosen counts real time.
   uint64_t LimitClockUs(const Request& request, uint64_t now_us) const {

@@ -8,6 +8,26 @@
 #include "replication/coordinator/coordinator.h"
 
 namespace orrery::replication {
+namespace {
+
+bool FollowsACommit(const PendingRequest& pending) {
+  using enum Step::Kind;
+  const Step::Kind kind = pending.request.step ? pending.request.step->kind : kRun;
+  return kind == kApply || kind == kReadRecords || kind == kReadPiece || kind == kForget;
+}
+
+// Whether a transaction may be half applied while these steps wait. Recovery also reads a record whose
+// removal is just late.
+bool MayLackParts(const PendingQueue& steps) {
+  bool forgets = false;
+  for (const PendingRequest& one : steps) {
+    if (one.request.step->kind == Step::Kind::kApply) return true;
+    forgets = forgets || one.request.step->kind == Step::Kind::kForget;
+  }
+  return !steps.empty() && !forgets;
+}
+
+}  // namespace
 
 // Puts the requests back at the front of the slot's queue. Plain commands go first, so each waits for only
 // one hold. Transactions keep their order, however long the line is.
@@ -61,18 +81,16 @@ void Coordinator::RefuseWaiters(std::string_view error, uint64_t now_us, Pending
 void Coordinator::WatchScript(uint64_t now_us, LongCommands::OverstayingScript* script) {
   const Request& running = script->pending->request;
   PendingQueue& queue = At(running.slot).queue;
-  const auto needs_the_slot = [&](const PendingRequest& one) {
-    const Request& request = one.request;
-    // A transaction that has committed must not stay half applied.
-    if (request.step)
-      return request.step->kind == Step::Kind::kApply || request.step->kind == Step::Kind::kReadRecords;
-    return request.entry == running.entry && IsInternalRequest(InternalRequest::kRecall, request) &&
-           !ORRERY_MUTATION("recalls-ignored");
+  const auto recalls = [&](const PendingRequest& one) {
+    return !one.request.step && one.request.entry == running.entry &&
+           IsInternalRequest(InternalRequest::kRecall, one.request) && !ORRERY_MUTATION("recalls-ignored");
   };
-  for (const PendingRequest& one : queue) script->is_recalled = script->is_recalled || needs_the_slot(one);
-  script->is_recalled = script->is_recalled || MustGoBack(*script, now_us);
+  for (const PendingRequest& one : queue) script->is_recalled = script->is_recalled || recalls(one);
+  PendingQueue of_committed = queue.TakeIf(FollowsACommit);
+  script->is_recalled = script->is_recalled || MayLackParts(of_committed) || MustGoBack(*script, now_us);
   if (!script->is_recalled && !ORRERY_MUTATION("waiters-of-busy-scripts-not-refused"))
     RefuseWaiters(script->waiter_error, now_us, &queue);
+  queue.Prepend(&of_committed);
 }
 
 // At its entry node, a script has no time limit, slows down none of others, and its slot can change under it.

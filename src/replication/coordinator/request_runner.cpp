@@ -9,6 +9,7 @@
 #include "replication/coordinator/change_feed.h"
 #include "replication/coordinator/receipts.h"
 #include "replication/coordinator/request_rows.h"
+#include "replication/protocol/record_format.h"
 
 namespace orrery::replication {
 namespace {
@@ -120,8 +121,8 @@ bool RequestRunner::Execute(CoordinatedSlot* slot, PendingPtr pending, Execution
   if (catch_up_.TakeLargeValueFlag(slot->id)) slot->run.large_commands = kLargeCommands;
   execution->step_bytes = slot->run.large_commands > 0 ? WorkMeter::kLongStepBytes : 0;
   execution->step_bytes += RequestBytes(request);
-  // One more call of a long script does not touch what the earlier ones have changed.
-  if (request.step && request.step->kind != Step::Kind::kRun)
+  // One more call of a long script, or one more piece, does not touch what the earlier ones have changed.
+  if (request.step && request.step->kind != Step::Kind::kRun && request.step->kind != Step::Kind::kAddPiece)
     execution->step_bytes += holds_.BytesOf(slot->id);
   if (context_.executor->ReadsWholeKeys(request))
     execution->step_bytes += context_.slots->At(slot->id).collection_rows() * kUsualRowBytes;

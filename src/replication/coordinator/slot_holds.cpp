@@ -7,6 +7,7 @@
 #include "orrery/storage/row_key.h"
 #include "replication/context/tick.h"
 #include "replication/coordinator/request_rows.h"
+#include "replication/protocol/record_format.h"
 
 namespace orrery::replication {
 namespace {
@@ -21,6 +22,26 @@ SlotHolds::Effect EffectOf(storage::Transaction* transaction, std::string body =
   effect.status = transaction->status();
   effect.key_events = std::move(transaction->key_events());
   return effect;
+}
+
+// The body is empty after the last piece.
+SlotHolds::Effect ReadPiece(std::string_view payload, storage::Transaction* transaction) {
+  Decoder in(payload);
+  const causality::Dot record = causality::DecodeDot(&in);
+  if (transaction->Get(storage::kCommitRecordsRow).Find({record}) == nullptr)
+    return {.reply = {StepReply::Verdict::kLost}, .status = transaction->status()};
+  const causality::Row& piece = transaction->Get(RowOfPiece(record, in.GetVarint()));
+  return EffectOf(transaction, piece.empty() ? std::string() : piece.cells.front().payload);
+}
+
+SlotHolds::Effect ForgetRecord(std::string_view payload, storage::Transaction* transaction) {
+  Decoder in(payload);
+  const causality::Dot record = causality::DecodeDot(&in);
+  const causality::Cell* const value = transaction->Get(storage::kCommitRecordsRow).Find({record});
+  if (value != nullptr && BytesInPieces(value->payload) && !ORRERY_MUTATION("pieces-outlive-their-record"))
+    transaction->RemoveScope(PiecesPrefix(record));
+  transaction->Remove(storage::kCommitRecordsRow, {record});
+  return EffectOf(transaction);
 }
 
 }  // namespace
@@ -84,11 +105,8 @@ SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction&& 
   if (step.kind == Step::Kind::kReadRecords) {
     return EffectOf(&fresh, causality::EncodeRow(fresh.Get(storage::kCommitRecordsRow)));
   }
-  if (step.kind == Step::Kind::kForget) {
-    Decoder in(PayloadOf(request));
-    fresh.Remove(storage::kCommitRecordsRow, {causality::DecodeDot(&in)});
-    return EffectOf(&fresh);
-  }
+  if (step.kind == Step::Kind::kReadPiece) return ReadPiece(PayloadOf(request), &fresh);
+  if (step.kind == Step::Kind::kForget) return ForgetRecord(PayloadOf(request), &fresh);
   Hold* hold = holds_.Find(request.slot);
   if (hold == nullptr && step.takes_hold()) {
     const uint64_t token = context_.random->Next64() | 1;
@@ -134,6 +152,7 @@ SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold) {
     Prepare(hold, &effect);
     return effect;
   }
+  if (step.kind == Step::Kind::kAddPiece) return AddPiece(request, hold);
   return step.kind == Step::Kind::kCommit ? Commit(request, hold) : RunCommand(request, hold);
 }
 
@@ -167,6 +186,15 @@ void SlotHolds::Prepare(Hold* hold, Effect* effect) const {
   effect->status = hold->changes.status();
   if (effect->status.ok())
     effect->status = CheckSizes(context_.options, effect->reply.part.size(), hold->part_rows);
+}
+
+SlotHolds::Effect SlotHolds::AddPiece(const Request& request, Hold* hold) {
+  ++hold->steps;
+  hold->bytes += PayloadOf(request).size();
+  const std::string row_key = RowOfPiece(hold->changes.context().dot, hold->pieces++);
+  hold->changes.NoteAbsent(row_key);
+  hold->changes.AddChunk(row_key, std::string(PayloadOf(request)));
+  return {.reply = {.token = hold->token}, .status = hold->changes.status()};
 }
 
 SlotHolds::Effect SlotHolds::Commit(const Request& request, Hold* hold) {

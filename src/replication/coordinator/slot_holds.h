@@ -78,6 +78,7 @@ class SlotHolds {
     std::optional<causality::Event> part = {};  ///< set once prepared
     std::vector<storage::RowUpdate> part_rows = {};
     bool has_all_slots = false;  ///< the attempt waits for no other slot
+    uint64_t pieces = 0;         ///< of its commit record
   };
 
   static bool IsPartOf(const Hold& hold, const Request& request);
@@ -86,6 +87,7 @@ class SlotHolds {
   Effect RunAsHolder(const Request& request, Hold* hold);
   Effect RunCommand(const Request& request, Hold* hold);
   void Prepare(Hold* hold, Effect* effect) const;
+  static Effect AddPiece(const Request& request, Hold* hold);
   Effect Commit(const Request& request, Hold* hold);
   Effect Apply(const Request& request, Hold* hold);
 

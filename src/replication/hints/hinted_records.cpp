@@ -2,7 +2,7 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/storage/row_key.h"
-#include "replication/protocol/step.h"
+#include "replication/protocol/record_format.h"
 
 namespace orrery::replication {
 

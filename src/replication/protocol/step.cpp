@@ -26,6 +26,8 @@ Traits TraitsOfStep(const Step& step) {
     case Step::Kind::kRenew:
     case Step::Kind::kRelease:
     case Step::Kind::kReadRecords:
+    case Step::Kind::kAddPiece:
+    case Step::Kind::kReadPiece:
       break;
   }
   return {};
@@ -54,7 +56,7 @@ Step DecodeStep(Decoder* in) {
   step.sequence = in->GetVarint();
   step.token = in->GetU64();
   step.lease_ms = in->GetVarint();
-  if (step.kind > Step::Kind::kLastRun) in->Fail();
+  if (step.kind > Step::Kind::kReadPiece) in->Fail();
   return step;
 }
 
@@ -72,25 +74,6 @@ Request StepRequest(const SessionOptions& session, SlotId slot, const Step& step
 
 std::string_view PayloadOf(const Request& request) {
   return request.args[0];
-}
-
-std::pair<SlotId, causality::Dot> IdOfPart(std::string_view event) {
-  Decoder in(event);
-  const SlotId slot = in.GetU16();
-  return {slot, causality::DecodeDot(&in)};
-}
-
-void AppendPart(std::string_view event, std::string* record) {
-  Encoder(record).PutBytes(event);
-}
-
-Parts PartsOf(std::string_view record) {
-  Parts parts;
-  for (Decoder in(record); in.remaining() > 0;) {
-    const std::string_view part = in.GetBytes();
-    if (in.ok() && IdOfPart(part).first < kSlotCount) parts.push_back(part);
-  }
-  return parts;
 }
 
 std::string EncodeStepReply(StepReply reply, const AfterPiece& after_piece) {

@@ -6,7 +6,6 @@
 #include <string>
 #include <string_view>
 
-#include "orrery/base/inlined_vector.h"
 #include "orrery/base/long_insert.h"
 #include "orrery/causality/hybrid_clock.h"
 #include "orrery/replication/request.h"
@@ -41,11 +40,13 @@ struct Step {
     kReadRecords = 7,  ///< returns the slot's row of commit records
     kForget = 8,       ///< removes the commit record whose dot is the payload
     kLastRun = 9,      ///< like kRun, and also prepares the hold if it has small changes
+    kAddPiece = 10,    ///< adds the payload to the changes, as the next piece of a large commit record
+    kReadPiece = 11,   ///< returns a piece; payload: the dot of its record, and its number
   };
 
   Kind kind = Kind::kRun;
   AttemptId attempt = {};
-  /// The number of earlier kRun, kLastRun and kAwait steps of the attempt in this slot.
+  /// The number of earlier kRun, kLastRun, kAwait and kAddPiece steps of the attempt in this slot.
   uint64_t sequence = 0;
   /// The hold that answered the earlier steps; 0 if no answer has arrived yet.
   uint64_t token = 0;
@@ -73,20 +74,13 @@ void SetStep(const Step& step, Request* request);
 Request StepRequest(const SessionOptions& session, SlotId slot, const Step& step,
                     std::string_view payload = {});
 std::string_view PayloadOf(const Request& request);
-/// The slot and dot of an encoded event.
-std::pair<SlotId, causality::Dot> IdOfPart(std::string_view event);
-
-/// Write and read a commit record (transactions/commit_record.h).
-void AppendPart(std::string_view event, std::string* record);
-using Parts = absl::InlinedVector<std::string_view, 16>;
-Parts PartsOf(std::string_view record);
 
 struct StepReply {
   enum class Verdict : uint8_t {
     kDone = 0,
     kChanged = 1,  ///< done, and the hold has changes
     kYield = 2,    ///< an older transaction holds the slot
-    kLost = 3,     ///< the hold is gone, or the step does not fit the slot's state
+    kLost = 3,     ///< the hold or record is gone, or the step does not fit the slot's state
   };
   Verdict verdict = Verdict::kDone;
   uint64_t token = 0;

@@ -209,7 +209,7 @@ void AttemptLeader::Commit(std::string reply) {
   }
   std::ranges::reverse(to_prepare_);
   unprepared_ = to_prepare_.size();
-  unprepared_ == 0 ? SendCommit() : SendPrepares();
+  unprepared_ == 0 ? BuildRecord() : SendPrepares();
 }
 
 // The attempt takes no more holds, so it may release a slot that it has only read (two-phase locking). The
@@ -245,20 +245,56 @@ void AttemptLeader::OnPrepared(SlotId slot) {
   const Held& held = held_.at(slot);
   preparing_bytes_ -= held.bytes;
   if (!held.changed) held_.erase(slot);
-  --unprepared_ == 0 ? SendCommit() : SendPrepares();
+  --unprepared_ == 0 ? BuildRecord() : SendPrepares();
+}
+
+void AttemptLeader::BuildRecord() {
+  constexpr size_t kPiecesMin = 4;
+  size_t bytes = 0;
+  for (const auto& [slot, held] : held_) bytes += slot != anchor_ ? kVarintBytesMax + held.part.size() : 0;
+  if (bytes / kPiecesMin <= options_.record_piece_bytes || ORRERY_MUTATION("large-records-in-one-value")) {
+    record_.reserve(bytes);
+    for (auto& [slot, held] : held_) {
+      if (slot != anchor_) AppendPart(std::exchange(held.part, {}), &record_);
+    }
+    return SendCommit();
+  }
+  ORRERY_MARK("commit record in pieces");
+  std::vector<std::string> parts;
+  for (auto& [slot, held] : held_) {
+    if (slot != anchor_) parts.push_back(std::move(held.part));
+  }
+  cutter_.emplace(std::move(parts), bytes);
+  SendPieces();
+}
+
+// Until the commit, the pieces are changes of the anchor's hold like any others.
+void AttemptLeader::SendPieces() {
+  constexpr size_t kPiecesAtOnce = 4;
+  Held& anchor = held_.at(anchor_);
+  while (pieces_under_way_ < kPiecesAtOnce) {
+    const std::string_view piece = cutter_->NextPiece(options_.record_piece_bytes);
+    if (piece.empty()) break;
+    Request request = StepRequest(options_.session, anchor_, StepIn(anchor, Step::Kind::kAddPiece), piece);
+    ++anchor.steps;
+    ++pieces_under_way_;
+    Send(std::move(request), [this](const StepReply&) {
+      --pieces_under_way_;
+      SendPieces();
+    });
+  }
+  if (pieces_under_way_ > 0) return;
+  record_ = cutter_->TakeRecord();
+  SendCommit();
 }
 
 void AttemptLeader::SendCommit() {
   phase_ = Phase::kCommitting;
-  size_t bytes = 0;
-  for (const auto& [slot, held] : held_) bytes += kVarintBytesMax + held.part.size();
-  record_.reserve(bytes);
-  for (auto& [slot, held] : held_) {
-    if (slot != anchor_) AppendPart(std::exchange(held.part, {}), &record_);
-  }
-  router_.Submit(
-      StepRequest(options_.session, anchor_, StepIn(held_.at(anchor_), Step::Kind::kCommit), record_),
-      [self = shared_from_this()](Response response) { self->OnCommitted(std::move(response)); });
+  Request request = StepRequest(options_.session, anchor_, StepIn(held_.at(anchor_), Step::Kind::kCommit),
+                                cutter_ ? cutter_->outline() : record_);
+  if (!ORRERY_MUTATION("pieces-get-no-time")) request.implied_bytes = written_bytes_;
+  router_.Submit(std::move(request),
+                 [self = shared_from_this()](Response response) { self->OnCommitted(std::move(response)); });
   if (ORRERY_MUTATION("transaction-answered-before-its-commit")) End({Response{Outcome::kReply, reply_}});
 }
 
@@ -276,6 +312,7 @@ void AttemptLeader::OnCommitted(Response response) {
   const auto reply = TakeStepReply(&response);
   if (!reply) return ReleaseAndEnd({std::move(response)});
   if (!reply->ok()) return ReleaseAndEnd({});
+  if (record_.empty()) return End({Response{Outcome::kReply, std::move(reply_)}});
   Decoder dot(reply->body);
   const auto delivery = std::make_shared<PartDelivery>(
       &router_, options_.session, CommitRecord{anchor_, causality::DecodeDot(&dot), std::move(record_)},

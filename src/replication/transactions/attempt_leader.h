@@ -11,6 +11,7 @@
 #include "orrery/replication/transactions.h"
 #include "orrery/runtime/clock.h"
 #include "replication/coordinator/pending_queue.h"
+#include "replication/protocol/record_format.h"
 #include "replication/protocol/step.h"
 #include "replication/slots/pending_parts.h"
 #include "replication/transactions/commit_record.h"
@@ -34,6 +35,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     const GuessPolicy* guesses = nullptr;  ///< null: the body gets only real replies
     size_t calls_per_bundled_step = 1;     ///< see ShardOptions
     size_t part_bytes_at_once = SIZE_MAX;  ///< likewise
+    size_t record_piece_bytes = SIZE_MAX;  ///< likewise
   };
   struct Ending {
     /// For the client. nullopt: nothing was applied, and another attempt may succeed.
@@ -134,6 +136,8 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   SlotId ChooseAnchor() const;
   void SendPrepares();
   void OnPrepared(SlotId slot);
+  void BuildRecord();
+  void SendPieces();
   void SendCommit();
   void OnCommitted(Response response);
   void ReleaseAndEnd(Ending ending);
@@ -171,6 +175,8 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   size_t unprepared_ = 0;
   size_t preparing_bytes_ = 0;
   std::string record_;
+  std::optional<RecordCutter> cutter_;  ///< only for a large record
+  size_t pieces_under_way_ = 0;
   std::weak_ptr<PartDelivery> delivery_;
 };
 

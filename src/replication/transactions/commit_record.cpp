@@ -15,7 +15,9 @@ PartDelivery::PartDelivery(RequestRouter* router, const SessionOptions& session,
 
 void PartDelivery::Start(std::function<void()> done) {
   done_ = std::move(done);
-  parts_.empty() ? done_() : SendParts();
+  if (!parts_.empty()) return SendParts();
+  Forget();  // damage has taken all parts
+  done_();
 }
 
 bool PartDelivery::Tick() {

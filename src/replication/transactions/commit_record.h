@@ -5,12 +5,13 @@
 #include <string>
 
 #include "orrery/replication/pending_request.h"
+#include "replication/protocol/record_format.h"
 #include "replication/protocol/step.h"
 
 namespace orrery::replication {
 
 /// Says that a transaction has committed. It is one value in the row kCommitRecordsRow of the transaction's
-/// anchor slot.
+/// anchor slot, with pieces in other rows if it is large.
 struct CommitRecord {
   SlotId anchor = 0;
   causality::Dot dot;  ///< of its cell

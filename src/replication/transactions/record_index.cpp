@@ -1,7 +1,7 @@
 #include "replication/transactions/record_index.h"
 
 #include "orrery/storage/stored_row.h"
-#include "replication/transactions/commit_record.h"
+#include "replication/protocol/record_format.h"
 
 namespace orrery::replication {
 
@@ -32,7 +32,7 @@ void RecordIndex::Update(SlotId slot, const causality::Row& row) {
     const auto [entry, is_new] = records.try_emplace(cell.dot);
     if (!is_new) continue;
     ++count_;
-    entry->second.bytes = cell.payload.size();
+    entry->second.bytes = BytesInPieces(cell.payload).value_or(cell.payload.size());
     const Parts parts = PartsOf(cell.payload);
     entry->second.parts.reserve(parts.size());
     for (const std::string_view part : parts) entry->second.parts.emplace_back(&pending_, IdOfPart(part));

@@ -8,7 +8,6 @@
 #include "orrery/base/marks.h"
 #include "replication/coordinator/preference_list.h"
 #include "replication/protocol/step.h"
-#include "replication/transactions/commit_record.h"
 
 namespace orrery::replication {
 namespace {
@@ -62,8 +61,7 @@ void RecordRecovery::Recover(SlotId slot) {
 }
 
 void RecordRecovery::OnRecords(SlotId slot, Response response) {
-  const auto end_one = [this, slot] { under_way_.erase(under_way_.find(slot)); };
-  end_one();
+  EndOne(slot);
   const auto reply = TakeStepReply(&response);
   causality::Row row;
   if (!reply || !causality::DecodeRow(reply->body, &row)) return;
@@ -77,13 +75,48 @@ void RecordRecovery::OnRecords(SlotId slot, Response response) {
     }
     ORRERY_MARK("transaction finished from its commit record");
     under_way_.insert(slot);
-    // The parts must hurry, unless the record has waited so long that their holds have ended anyway.
-    const bool may_be_held = ShardContext::TransportUs(cell.payload.size()) < kInDoubtLeaseMs * 1000;
-    std::make_shared<PartDelivery>(&router_, SessionOptions(),
-                                   CommitRecord{slot, cell.dot, std::move(cell.payload)},
-                                   may_be_held ? SIZE_MAX : context_.options.part_bytes_at_once)
-        ->Start(end_one);
+    CommitRecord record{slot, cell.dot, {}};
+    if (const auto bytes = BytesInPieces(cell.payload)) {
+      record.parts.reserve(std::min<uint64_t>(*bytes, context_.options.request_bytes_max));
+      ReadPieces(std::move(record), PartsOf(cell.payload).size(), 0);
+    } else {
+      record.parts = std::move(cell.payload);
+      Deliver(std::move(record));
+    }
   }
+}
+
+// The pieces came in one event with the outline, so they are on W nodes, too. If a read fails, a later tick
+// starts again.
+void RecordRecovery::ReadPieces(CommitRecord record, size_t parts, uint64_t next_piece) {
+  std::string payload;
+  Encoder out(&payload);
+  causality::Encode(record.dot, &out);
+  out.PutVarint(next_piece);
+  Request request = StepRequest({}, record.anchor, {Step::Kind::kReadPiece}, payload);
+  auto on_piece = [this, record = std::move(record), parts, next_piece](Response response) mutable {
+    const auto reply = TakeStepReply(&response);
+    if (!reply || !reply->ok()) return EndOne(record.anchor);
+    if (!reply->body.empty()) {
+      ORRERY_MARK("piece of a commit record read");
+      record.parts += reply->body;
+      return ReadPieces(std::move(record), parts, next_piece + 1);
+    }
+    if (PartsOf(record.parts).size() < parts && context_.log)
+      context_.log("slot " + std::to_string(record.anchor) +
+                   " has lost a piece of a commit record: its transaction stays incomplete");
+    Deliver(std::move(record));
+  };
+  router_.Submit(std::move(request), std::move(on_piece));
+}
+
+void RecordRecovery::Deliver(CommitRecord record) {
+  // The parts must hurry, unless the record has waited so long that their holds have ended anyway.
+  const bool may_be_held = ShardContext::TransportUs(record.parts.size()) < kInDoubtLeaseMs * 1000;
+  const SlotId slot = record.anchor;
+  std::make_shared<PartDelivery>(&router_, SessionOptions(), std::move(record),
+                                 may_be_held ? SIZE_MAX : context_.options.part_bytes_at_once)
+      ->Start([this, slot] { EndOne(slot); });
 }
 
 }  // namespace orrery::replication

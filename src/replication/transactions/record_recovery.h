@@ -5,6 +5,7 @@
 
 #include "orrery/replication/pending_request.h"
 #include "replication/context/shard_context.h"
+#include "replication/transactions/commit_record.h"
 #include "replication/transactions/record_index.h"
 
 namespace orrery::replication {
@@ -23,6 +24,9 @@ class RecordRecovery {
  private:
   void Recover(SlotId slot);
   void OnRecords(SlotId slot, Response response);
+  void ReadPieces(CommitRecord record, size_t parts, uint64_t next_piece);
+  void Deliver(CommitRecord record);
+  void EndOne(SlotId slot) { under_way_.erase(under_way_.find(slot)); }
 
   ShardContext& context_;
   RecordIndex& index_;

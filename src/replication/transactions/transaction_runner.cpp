@@ -51,6 +51,8 @@ void TransactionRunner::RunWithHolds(Waiting transaction) {
   if (context_.options.takes_guesses) running.options.guesses = &guesses_;
   running.options.calls_per_bundled_step = context_.options.calls_per_bundled_step;
   running.options.part_bytes_at_once = context_.options.part_bytes_at_once;
+  if (context_.view->Supports(kRecordPiecesLevel))
+    running.options.record_piece_bytes = context_.options.record_piece_bytes;
   guesses_.OnTransaction();
   running.make_body = std::move(transaction.make_body);
   running.done = std::move(transaction.done);

@@ -21,24 +21,24 @@ bool IsBusy(Worker& worker, const commands::RunningScript& script) {
   return worker.loop().WallMs() >= script.started_ms + worker.config().busy_reply_threshold_ms;
 }
 
-KillOutcome KillOrRecall(commands::RunningScript* script) {
-  if (script->recall) script->recall();
-  if (script->is_away) return KillOutcome::kNotYet;
-  script->killed = true;
-  return KillOutcome::kKilled;
+// A busy script that is away must first come back. Only then is it known which script of its batch it is.
+bool RecallOrFindBusy(Worker& worker, const commands::RunningScript& script) {
+  if (!IsBusy(worker, script)) return false;
+  if (script.recall) script.recall();
+  return !script.is_away;
 }
 
 KillOutcome KillOnLoop(const KillRequest& request, Worker& worker) {
   KillOutcome outcome = KillOutcome::kNothingRuns;
   for (commands::RunningScript& script : worker.runner().running_scripts()) {
     const bool is_function = !script.statement->script->function.empty();
-    const bool cannot_be_reached = script.is_away && !script.recall;
-    if (!IsBusy(worker, script) || cannot_be_reached) {
+    if (!RecallOrFindBusy(worker, script)) {
       if (script.started_ms <= request.received_ms) outcome = std::max(outcome, KillOutcome::kNotYet);
     } else if (is_function != request.kills_functions) {
       outcome = std::max(outcome, KillOutcome::kOtherKindIsBusy);
     } else {
-      outcome = std::max(outcome, KillOrRecall(&script));
+      script.killed = true;
+      outcome = KillOutcome::kKilled;
     }
   }
   return outcome;
@@ -74,7 +74,7 @@ void KillFunctions(ServerCall& call) {
 
 void KillAllBusy(Worker& worker) {
   for (commands::RunningScript& script : worker.runner().running_scripts()) {
-    if (IsBusy(worker, script)) KillOrRecall(&script);
+    if (RecallOrFindBusy(worker, script)) script.killed = true;
   }
 }
 

@@ -21,6 +21,8 @@ namespace {
 constexpr size_t kSingleDeletionsMax = 1024;
 // The same for the first keys of a prefix. Streams are trimmed all the time, by up to 10,000 entries.
 constexpr size_t kSingleTrimmedKeysMax = 16 * 1024;
+// Finding the keys also reads their values.
+constexpr size_t kSingleDeletionsBytesMax = size_t{4} << 20;
 constexpr size_t kLargeBatchBytes = size_t{1} << 20;
 constexpr size_t kLargeReadBytes = 4096;
 constexpr size_t kLargeReadsMax = 4096;
@@ -138,16 +140,18 @@ Status RocksRowStore::GatherDeletedPrefixes(const PendingBatch& batch) {
 
 Status RocksRowStore::GatherDeletedPrefix(Table table, std::string_view prefix, std::string_view end) {
   rocksdb::ColumnFamilyHandle* const family = instance_->family(table);
-  size_t keys_max = end.starts_with(prefix) ? kSingleTrimmedKeysMax : kSingleDeletionsMax;
+  const size_t keys_max = end.starts_with(prefix) ? kSingleTrimmedKeysMax : kSingleDeletionsMax;
   // The journals of slots are deleted at every start. A range deletion would make walks slow from
   // the beginning.
-  if (end.empty() || table == Table::kSlots) keys_max = SIZE_MAX;
+  const bool has_no_limit = end.empty() || table == Table::kSlots;
   gathered_.SetSavePoint();
   RocksCursor cursor(instance_, table, prefix, prefix, nullptr, &deleted_ranges_, &scan_progress_);
   const auto has_more = [&] { return cursor.Valid() && (end.empty() || cursor.key() < end); };
   // Overlapping range deletions are slow in RocksDB, so each trim of a stream begins after the last one.
   const std::string begin(has_more() ? cursor.key() : prefix);
-  for (size_t keys = 0; has_more() && keys < keys_max; cursor.Next(), ++keys) {
+  for (size_t keys = 0, bytes = 0; has_more(); cursor.Next(), ++keys) {
+    if (!has_no_limit && (keys == keys_max || bytes > kSingleDeletionsBytesMax)) break;
+    bytes += cursor.value().size();
     gathered_.Delete(family, ToSlice(cursor.key())).PermitUncheckedError();  // has no size limit
     gathered_dead_.Add(table, cursor.key(), cursor.value().size());
   }

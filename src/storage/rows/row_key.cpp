@@ -15,6 +15,8 @@ constexpr int kOrderBits = 48;
 constexpr size_t kOrderBytes = kOrderBits / 8;
 constexpr size_t kDeadlineBytes = 8;
 constexpr size_t kFrameBytes = 1 + kOrderBytes + 2;  // of a key prefix, besides the key
+// The database, the hash and the start of the name.
+constexpr std::string_view kRecordPiecesStart = "\xff\xff\xff\xff\xff\xff\xffrecord";
 
 size_t KeyPrefixBytesFor(std::string_view key) {
   const bool has_nuls = key.find(kNul) != std::string_view::npos;
@@ -107,6 +109,15 @@ std::string WithTag(std::string_view tag_prefix, RowTag tag) {
   std::string prefix(tag_prefix);
   prefix.back() = static_cast<char>(tag);
   return prefix;
+}
+
+// KeyPrefix serves only to escape and end the name.
+std::string RecordPiecesPrefix(std::string_view record) {
+  return KeyPrefix(0, record).replace(0, 1 + kOrderBytes, kRecordPiecesStart);
+}
+
+bool IsHiddenRow(std::string_view row_key) {
+  return row_key == kCommitRecordsRow || row_key == kBookmarkRow || row_key.starts_with(kRecordPiecesStart);
 }
 
 std::string DbPrefix(uint8_t db) {

@@ -158,7 +158,7 @@ bool HasLeftoverChunks(const KeySummary& summary) {
 void ListLeftoverChunks(SlotId slot, std::string_view key_prefix, bool had, const KeySummary& summary,
                         storage::RowStore* store) {
   const bool has = HasLeftoverChunks(summary);
-  if (had == has || ORRERY_MUTATION("leftover-chunks-stay")) return;
+  if (had == has || storage::IsHiddenRow(key_prefix) || ORRERY_MUTATION("leftover-chunks-stay")) return;
   const auto listed = [](bool is_listed) { return is_listed ? std::optional<uint64_t>(0) : std::nullopt; };
   MoveExpiryEntry(slot, std::string(key_prefix) + static_cast<char>(RowTag::kChunk), listed(had), listed(has),
                   store);

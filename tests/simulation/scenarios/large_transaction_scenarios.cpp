@@ -146,6 +146,81 @@ TEST(LargeTransactionScenario, SilentSlotDoesNotHoldUpTheOtherParts) {
   EXPECT_GT(s.cluster().node(leader).ShardOf(healthy).slots().At(healthy).row_count(), 0U);
 }
 
+class RecordPiecesScenario : public LongWorkScenario {
+ protected:
+  static Options WithSmallPieces() {
+    Options options = Sizes();
+    options.slots = 20;
+    options.shard.record_piece_bytes = kPieceBytes;
+    options.shard.slices.unsliced_bytes_max = options.shard.slices.slice_bytes = 2 * kPieceBytes;
+    return options;
+  }
+
+  RecordPiecesScenario() : LongWorkScenario(WithSmallPieces()) {}
+  const Call* SetAll(size_t leader, const std::string& before = "") {
+    Command script = {"EVAL", before + kSetAll, "20"};
+    for (const SlotId slot : cluster().slots()) script.push_back(KeyIn(this, slot));
+    script.emplace_back("300");
+    return Send(leader, script);
+  }
+  uint64_t RowsOfAnchor() { return ReplicaOf(home(1)).row_count(); }
+  void ExpectAllPartsAndNoRecord() {
+    RunFor(2 * kNoticedUs);
+    for (const SlotId slot : cluster().slots())
+      EXPECT_EQ(Await(Send(home(1), {"STRLEN", KeyIn(this, slot)})), ":300\r\n") << slot;
+    EXPECT_EQ(RowsOfAnchor(), 1U);
+  }
+
+  static constexpr size_t kPieceBytes = 500;
+};
+
+TEST_F(RecordPiecesScenario, AreWrittenAFewInEachTurnAndGoWithTheRecord) {
+  uint64_t most_rows = 0, most_per_turn = 0;
+  cluster().node(home(1)).machine().loop(slot() % Sizes().loops).OnTurnEnd([&] {
+    if (RowsOfAnchor() > most_rows)
+      most_per_turn = std::max(most_per_turn, RowsOfAnchor() - std::exchange(most_rows, RowsOfAnchor()));
+  });
+  EXPECT_EQ(Await(SetAll(away(0))), ":1\r\n");
+  ExpectAllPartsAndNoRecord();
+  EXPECT_GT(most_rows, size_t{19} * 300 / kPieceBytes);
+  EXPECT_LE(most_per_turn, 4U);
+}
+
+TEST_F(RecordPiecesScenario, AreDeliveredAfterTheLossOfLeaderAndCoordinator) {
+  const uint64_t read = Times("piece of a commit record read");
+  SetAll(away(0));
+  RunUntilAnchorHasRows(this);
+  cluster().CrashNode(away(0), SIZE_MAX, 1000);
+  RunUntil([&] { return Times("piece of a commit record read") >= read + 2; });
+  cluster().CrashNode(home(0), SIZE_MAX, 1000);
+  ExpectAllPartsAndNoRecord();
+}
+
+TEST_F(RecordPiecesScenario, SurviveTheFlushOfTheirTransactionAndARestartOfAllNodes) {
+  EXPECT_EQ(Await(Send(home(0), {"SET", KeyIn(this, slot()) + ":old", "1"})), "+OK\r\n");
+  const uint64_t read = Times("piece of a commit record read");
+  SetAll(away(0), "redis.call('GET', KEYS[1]) redis.call('FLUSHALL') ");
+  RunUntil([this] { return ShardOf(home(1)).context().slots->IsUnfinished(slot()); });
+  for (const size_t node : cluster().members()) Restart(node);
+  ExpectAllPartsAndNoRecord();
+  EXPECT_GT(Times("piece of a commit record read"), read);
+}
+
+// The leader is no home of the anchor, so it sees nothing of the event that it waits for.
+TEST(LargeTransactionScenario, CommitGetsTimeForThePiecesOfItsRecord) {
+  Options options = Scenario::Sizes();
+  options.slots = 40;
+  options.shard.request_timeout_us = 20'000;
+  Scenario s(options);
+  s.RunFor(kNoticedUs);
+  const size_t leader = s.away(0);
+  const Call* call = s.Send(
+      leader, {"EVAL", kSetAll, "2", s.Key('a') + ":part", KeyIn(&s, SlotsAt(&s, leader).at(0)), "3000000"});
+  s.RunUntilTraced(" Commit ");
+  s.cluster().network().SetSlow(s.home(0), leader, 650'000);
+  EXPECT_EQ(s.Await(call), ":1\r\n");
+}
+
 // Both transactions have the same anchor, so their records share a row. Only the small one loses its leader.
 TEST(LargeTransactionScenario, RecoveryOfASmallRecordLeavesALargeOneToItsLeader) {
   Options options = Scenario::Sizes();
