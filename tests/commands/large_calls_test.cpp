@@ -89,6 +89,18 @@ TEST(LargeCallsTest, UnionsOfRepeatedKeysCountEachOfThem) {
   EXPECT_EQ(harness.Run("ZCOUNT {t}out 205 205"), ":1");
 }
 
+TEST(LargeCallsTest, DifferencesTakeAwaySmallAndLargeKeys) {
+  CommandHarness harness;
+  std::string all = "SADD {t}all", most = "SADD {t}most";
+  for (int i = 0; i < 40; ++i) all += " " + std::to_string(i);
+  for (int i = 5; i < 50; ++i) most += " " + std::to_string(i);
+  for (const std::string& command :
+       {all, most, std::string("SADD {t}few 0 2 99"), std::string("ZADD {t}one 7 4")})
+    harness.Run(command);
+  EXPECT_EQ(harness.Run("SDIFF {t}all {t}few {t}none {t}most"), R"(["1" "3" "4"])");
+  EXPECT_EQ(harness.Run("ZDIFF 4 {t}all {t}few {t}most {t}one"), R"(["1" "3"])");
+}
+
 // Redis's default limits. The recorded transcripts cover the orders themselves.
 TEST(LargeCallsTest, CollectionsComeInOrderAndInOnePageUpToTheLimits) {
   const std::tuple<Form, int> kLimits[] = {{{"{m} v", "HSET k", "HSCAN k 0"}, 512},

@@ -6,6 +6,7 @@
 
 #include "commands/handlers/handler_support.h"
 #include "commands/handlers/row_order.h"
+#include "commands/handlers/subtrahends.h"
 #include "commands/table/command_families.h"
 #include "orrery/types/set_type.h"
 
@@ -70,13 +71,13 @@ Members SetUnion(const storage::Transaction& transaction, const std::vector<SetK
   return UniteInRowOrder<std::string>(transaction, counts, append, name_of, [](auto*, const auto&) {});
 }
 
-Members SetDifference(const std::vector<SetKey>& sets) {
+Members SetDifference(const storage::Transaction& transaction, const std::vector<SetKey>& sets) {
+  Subtrahends others(transaction, sets.front());
+  for (size_t i = 1; i < sets.size(); ++i) others.Add(sets[i]);
   Members members;
   members.reserve(sets.front().Count());
   VisitMembers(sets.front(), [&](std::string_view member) {
-    const bool in_another =
-        std::any_of(sets.begin() + 1, sets.end(), [&](const SetKey& s) { return s.Contains(member); });
-    if (!in_another) members.emplace_back(member);
+    if (!others.Contains(member)) members.emplace_back(member);
     return true;
   });
   return members;
@@ -87,7 +88,7 @@ enum class SetAlgebra : uint8_t { kInter, kUnion, kDiff };
 Members CombineSets(const storage::Transaction& transaction, SetAlgebra algebra,
                     const std::vector<SetKey>& sets) {
   if (algebra == SetAlgebra::kInter) return SetIntersection(sets);
-  return algebra == SetAlgebra::kUnion ? SetUnion(transaction, sets) : SetDifference(sets);
+  return algebra == SetAlgebra::kUnion ? SetUnion(transaction, sets) : SetDifference(transaction, sets);
 }
 
 template <SetAlgebra kAlgebra>

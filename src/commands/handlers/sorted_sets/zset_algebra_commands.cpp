@@ -9,6 +9,7 @@
 
 #include "commands/handlers/row_order.h"
 #include "commands/handlers/sorted_sets/zset_support.h"
+#include "commands/handlers/subtrahends.h"
 #include "commands/table/command_families.h"
 #include "commands/table/later_options.h"
 #include "orrery/types/zset_score.h"
@@ -188,14 +189,14 @@ ScoredMembers Intersection(const Call& call) {
   return members;
 }
 
-ScoredMembers Difference(const Call& call) {
+ScoredMembers Difference(const storage::Transaction& transaction, const Call& call) {
+  const Source& first = call.sources.front();
+  Subtrahends others(transaction, first.key);
+  for (size_t i = 1; i < call.sources.size(); ++i) others.Add(call.sources[i].key);
   ScoredMembers members;
-  const auto& sources = call.sources;
-  members.reserve(sources.front().key.Count());
-  sources.front().key.Visit({}, [&](std::string_view member, const Row& row) {
-    const bool elsewhere = std::any_of(sources.begin() + 1, sources.end(),
-                                       [&](const Source& source) { return source.key.Contains(member); });
-    if (!elsewhere) members.push_back({std::string(member), sources.front().ScoreIn(row)});
+  members.reserve(first.key.Count());
+  first.key.Visit({}, [&](std::string_view member, const Row& row) {
+    if (!others.Contains(member)) members.push_back({std::string(member), first.ScoreIn(row)});
     return true;
   });
   return members;
@@ -203,7 +204,7 @@ ScoredMembers Difference(const Call& call) {
 
 ScoredMembers Combine(const storage::Transaction& transaction, Algebra algebra, const Call& call) {
   if (algebra == Algebra::kUnion) return Union(transaction, call);
-  return algebra == Algebra::kDiff ? Difference(call) : Intersection(call);
+  return algebra == Algebra::kDiff ? Difference(transaction, call) : Intersection(call);
 }
 
 void RunZsetAlgebra(CommandContext& context, std::string_view name, const Form& form) {
