@@ -95,6 +95,7 @@ void Transaction::ForgetUnchanged() {
 
 void Transaction::NextCommand() {
   ++command_index_;
+  bytes_until_check_ = context_.command_bytes_max;
   last_loaded_ = nullptr;
   expired_keys_ = 0;
   if (has_attachments_) ForgetUnchanged();
@@ -406,8 +407,34 @@ void Transaction::AddCell(std::string_view row_key, Cell&& cell) {
   ORRERY_CHECK(!touched.attached);
   has_changes_ = true;
   NoteCollection(row_key);
-  CountBytes(cell.payload.size());
+  const size_t payload_bytes = cell.payload.size();
   touched.Modify().Upsert(std::move(cell));
+  CountChange(row_key, payload_bytes);
+}
+
+void Transaction::CountChange(std::string_view row_key, size_t payload_bytes) {
+  const size_t bytes = row_key.size() + payload_bytes;
+  CountBytes(bytes);
+  bytes_until_check_ -= std::min(bytes_until_check_, bytes);
+  if (bytes_until_check_ == 0 && !is_overfull_) CheckSize();
+}
+
+// CountChange counts a row each time that it changes, so only this sum decides.
+void Transaction::CheckSize() {
+  constexpr size_t kChecksPerLimitMax = 8;
+  size_t bytes = 0;
+  for (const auto& [row_key, touched] : touched_) {
+    MayTakeBreak();
+    if (!touched.differs) continue;
+    const size_t before = bytes;
+    for (const Cell& cell : touched.now.cells)
+      bytes += cell.dot == context_.dot ? cell.payload.size() + 1 : 0;
+    if (bytes > before || !touched.removed.empty()) bytes += row_key.size();
+  }
+  const size_t limit = context_.command_bytes_max;
+  is_overfull_ = bytes > limit;
+  if (is_overfull_) status_ = Status::Refused(kOverfull);
+  bytes_until_check_ = std::max(limit - std::min(limit, bytes), limit / kChecksPerLimitMax);
 }
 
 void Transaction::Remove(std::string_view row_key, const CellId& id) {
@@ -429,6 +456,7 @@ void Transaction::Clear(std::string_view row_key) {
   has_changes_ = has_changes_ || !touched.removed.empty();
   touched.now.cells.clear();
   touched.differs = true;
+  CountChange(row_key, 0);
 }
 
 void Transaction::RemoveScope(std::string_view prefix) {

@@ -73,7 +73,7 @@ std::optional<Event> TestSlot::Run(const Command& command) {
   storage::Transaction transaction(
       *store_, {slot_, &clock(), dot, hlc_, now_ms_, birth_floor_, replica_->collection_rows() > 0, folding_,
                 observer_.get(), wanted_key_events_, false, feature_level_, nullptr, is_only_copy_, true,
-                storage::kUsualDeepTrimMin, nullptr, &chunk_sizes_});
+                storage::kUsualDeepTrimMin, nullptr, &chunk_sizes_, command_bytes_max_});
   command(transaction);
   if (!Accept(transaction.status())) return std::nullopt;
   std::optional<Event> event;
@@ -93,6 +93,7 @@ void TestSlot::Apply(const Event& event) {
 // Only a disk that the test has damaged may cause an error.
 bool TestSlot::Accept(const Status& status) {
   if (status.ok()) return true;
+  if (status.code() == StatusCode::kRefused) return false;
   ORRERY_CHECK(database_.was_damaged() && status.code() == StatusCode::kCorruption);
   has_found_damage_ = true;
   return false;

@@ -66,6 +66,7 @@ class TestSlot {
   void set_feature_level(uint32_t level) { feature_level_ = level; }
   void set_is_only_copy(bool is_only_copy) { is_only_copy_ = is_only_copy; }
   void set_chunk_sizes(const storage::ChunkSizes& sizes) { chunk_sizes_ = sizes; }
+  void set_command_bytes_max(size_t bytes) { command_bytes_max_ = bytes; }
   /// The key events of the latest Run.
   const std::vector<storage::KeyEvent>& key_events() const { return key_events_; }
   /// Called inside Apply, too.
@@ -86,6 +87,7 @@ class TestSlot {
   class Observer;
   bool Accept(const Status& status);
 
+  size_t command_bytes_max_ = SIZE_MAX;
   SlotId slot_;
   causality::Actor actor_;
   storage::MemoryDatabase database_;

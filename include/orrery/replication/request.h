@@ -157,6 +157,12 @@ std::string ErrorText(const Response& response);
 
 /// The reply if `what` is larger than bytes_max, so that a command is not run or its reply is not passed on.
 Response TooLarge(std::string_view what, size_t bytes_max);
+inline Response CommandTooLarge(size_t bytes_max) {
+  return TooLarge("what the command writes", bytes_max);
+}
+inline Response TransactionTooLarge(size_t bytes_max) {
+  return TooLarge("what the transaction writes", bytes_max);
+}
 inline constexpr size_t kRequestBytesMax = size_t{2} << 30;
 /// For a request that is too large, with the rows that it needs of other slots.
 Response RequestTooLarge(size_t bytes_max);

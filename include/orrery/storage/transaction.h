@@ -27,6 +27,8 @@ class RowObserver;
 class StagedChanges;
 
 inline constexpr uint16_t kUsualDeepTrimMin = 128;
+/// The message of the refusal in Transaction::status, if it is_overfull.
+inline constexpr char kOverfull[] = "too many changes";
 
 /// Decides which increments of this node may be folded into a later one (docs/internals/data-model.md). Owned
 /// by the coordinator.
@@ -99,6 +101,8 @@ class Transaction {
     /// If given, any function that reads or changes rows may take a break.
     Breaks* breaks = nullptr;
     const ChunkSizes* chunk_sizes = &kUsualChunkSizes;
+    /// For the row keys and payloads that one command changes. See is_overfull.
+    size_t command_bytes_max = SIZE_MAX;
   };
 
   Transaction(const RowStore& store, const Context& context);
@@ -262,6 +266,9 @@ class Transaction {
   /// Roughly the memory that the changes take.
   size_t ChangedBytes() const;
   const Status& status() const { return status_; }
+  /// Whether a command has changed too much, which also sets status(). Whatever changes many rows must then
+  /// stop, because each of them repeats the name of its key.
+  bool is_overfull() const { return is_overfull_; }
   /// Counts a key that this command removes because it has expired.
   void NoteExpiredKey() { ++expired_keys_; }
   uint64_t expired_keys() const { return expired_keys_; }
@@ -325,6 +332,8 @@ class Transaction {
   bool IsInScope(std::string_view row_key) const { return !scopes_.empty() && scopes_.Contains(row_key); }
   const causality::Cell* LatestOwnIncrement(const causality::Row& row) const;
   void AddCell(std::string_view row_key, causality::Cell&& cell);
+  void CountChange(std::string_view row_key, size_t payload_bytes);
+  void CheckSize();
   void NoteCollection(std::string_view row_key);
   bool SlowsDownReads() const;
   void Stage();
@@ -344,6 +353,8 @@ class Transaction {
   // The last row that was read and is not touched. A change of it need not read it again.
   TouchedRows::node_type peeked_;
   ScopeSet scopes_;
+  size_t bytes_until_check_ = context_.command_bytes_max;
+  bool is_overfull_ = false;
   bool has_changes_ = false;
   bool has_attachments_ = false;
   bool own_collections_ = false;

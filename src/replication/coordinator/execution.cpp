@@ -9,7 +9,7 @@ namespace orrery::replication {
 
 void Execution::TakeChanges(storage::Transaction* transaction) {
   key_events.swap(transaction->key_events());
-  const bool changed = transaction->changed();
+  const bool changed = transaction->changed() && !transaction->is_overfull();
   if (changed) transaction->TakeEvent(&event, &rows);
   status = transaction->status();
   has_event = changed && status.ok();

@@ -19,6 +19,7 @@ storage::Transaction::Context NextEventIn(const ShardContext& context, const Slo
   next.feature_level = context.view->feature_level;
   next.chunk_sizes = &context.options.chunks;
   next.deep_trim_min = context.options.deep_trim_min;
+  next.command_bytes_max = context.options.event_bytes_max;
   return next;
 }
 
@@ -61,7 +62,7 @@ bool NeedsSlices(const SliceSizes& sizes, const causality::Event& event) {
 Status CheckEventSize(const ShardOptions& options, size_t event_bytes) {
   if (event_bytes <= options.event_bytes_max) return Status::Ok();
   ORRERY_MARK("event too large");
-  return Status::Refused(TooLarge("what the command writes", options.event_bytes_max).reply);
+  return Status::Refused(CommandTooLarge(options.event_bytes_max).reply);
 }
 
 Status CheckRowSize(const ShardOptions& options, const causality::Row& row) {

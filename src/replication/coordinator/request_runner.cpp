@@ -340,7 +340,10 @@ AppliedEvent RequestRunner::ApplyEvent(const Execution& execution, const messagi
 void RequestRunner::Fail(Execution* execution, const Status& status) {
   PendingPtr pending = std::move(execution->pending);
   execution->key_events.clear();
-  if (status.code() == StatusCode::kRefused) {
+  if (status.code() == StatusCode::kRefused && status.message() == storage::kOverfull) {
+    const auto too_large = pending->request.step ? TransactionTooLarge : CommandTooLarge;
+    completions_.Finish(std::move(pending), too_large(context_.options.event_bytes_max));
+  } else if (status.code() == StatusCode::kRefused) {
     completions_.Finish(std::move(pending), {Outcome::kReply, status.message()});
   } else if (execution->has_event) {
     catch_up_.OnHalfDone(execution->slot->id, status);

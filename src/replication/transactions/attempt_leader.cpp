@@ -70,7 +70,7 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response)
       held.part = std::move(reply->part);
     }
     if (written_bytes_ <= options_.bytes_max) return reply;
-    ReleaseAndEnd({TooLarge("what the transaction writes", options_.bytes_max)});
+    ReleaseAndEnd({TransactionTooLarge(options_.bytes_max)});
     return std::nullopt;
   }
   Ending ending;

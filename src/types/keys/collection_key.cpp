@@ -194,6 +194,7 @@ bool CollectionKey::IsNeedless(std::string_view element_key, std::string_view pa
 }
 
 bool CollectionKey::Put(std::string_view element, std::string payload) {
+  if (transaction().is_overfull()) return false;
   const ElementRowKey element_key = ElementKey(element);
   const bool was = PrepareElement(element_key);
   if (was && IsNeedless(element_key, payload)) return false;
@@ -205,6 +206,7 @@ bool CollectionKey::Put(std::string_view element, std::string payload) {
 }
 
 void CollectionKey::PutNew(std::string_view element, std::string payload) {
+  if (transaction().is_overfull()) return;
   const ElementRowKey element_key = ElementKey(element);
   PrepareKey();
   transaction().NoteAbsent(element_key);
@@ -223,8 +225,10 @@ bool CollectionKey::Add(std::string_view element, const storage::Transaction::Co
 }
 
 bool CollectionKey::Erase(std::string_view element) {
+  if (!Shows() || transaction().is_overfull()) return false;
   const ElementRowKey element_key = ElementKey(element);
-  if (!Shows() || !IsVisible(transaction().Get(element_key), transaction().now_ms())) return false;
+  if (!IsVisible(transaction().Peek(element_key, /*may_be_stored=*/true), transaction().now_ms()))
+    return false;
   transaction().Clear(element_key);
   Recount(tag(), -1);
   if (HasOnlyExpiredFields()) {

@@ -307,6 +307,8 @@ void KeyView::CopyElementsOf(const KeyView& from) {
   const std::string target = TagPrefix(tag);
   for (; !copies.empty(); copies.pop_front()) {
     ElementCopy& copy = copies.front();
+    transaction_->MayTakeBreak();
+    if (transaction_->is_overfull()) continue;
     transaction_->AddValue(target + copy.element, std::move(copy.payload), {},
                            has_places ? transaction_->NextPlace() : causality::Place());
     if (copy.deadline_ms) AddDeadline(transaction_, target + copy.element, *copy.deadline_ms);

@@ -164,6 +164,7 @@ void ConsumerGroup::AddPending(const std::vector<StreamId>& ids, std::string_vie
   const std::string payload =
       EncodePending(PendingCell::kDelivery, {{}, std::string(consumer), transaction_.wall_ms(), 1});
   for (const StreamId id : ids) {
+    if (transaction_.is_overfull()) return;
     const std::string key = WithId(pending_prefix_, id);
     if (are_new) {
       transaction_.NoteAbsent(key);

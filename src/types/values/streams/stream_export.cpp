@@ -37,8 +37,10 @@ StreamValue StreamKey::Export() {
 void StreamKey::Import(StreamValue value) {
   Create();
   SetState(value.state);
-  for (StreamEntry& entry : value.entries)
+  for (StreamEntry& entry : value.entries) {
+    if (transaction().is_overfull()) return;
     transaction().AddValue(EntryKey(prefix_, entry.id), std::move(entry.fields));
+  }
   for (const auto& [name, copy] : value.groups) {
     ConsumerGroup group(this, name);
     group.cursor().MoveTo(copy.position);

@@ -41,6 +41,7 @@ StreamKey::StreamKey(KeyView key)
       state_key_(PartPrefix(prefix_, StreamPart::kState)) {}
 
 void StreamKey::Overwrite(const std::string& key, std::string payload) {
+  if (transaction().is_overfull()) return;
   transaction().Clear(key);
   transaction().AddValue(key, std::move(payload));
 }
