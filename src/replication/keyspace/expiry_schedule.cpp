@@ -6,17 +6,18 @@
 namespace orrery::replication {
 
 void ExpirySchedule::Add(SlotId slot, uint64_t deadline_ms) {
-  due_ms_.resize(kSlotCount, kNever);
-  if (due_ms_[slot] <= deadline_ms) return;
-  queue_.erase({due_ms_[slot], slot});
+  slots_.resize(kSlotCount);
+  uint64_t& due_ms = slots_[slot].due_ms;
+  if (due_ms <= deadline_ms) return;
+  queue_.erase({due_ms, slot});
   queue_.emplace(deadline_ms, slot);
-  due_ms_[slot] = deadline_ms;
+  due_ms = deadline_ms;
 }
 
 std::optional<SlotId> ExpirySchedule::TakeDue(uint64_t now_ms) {
   if (queue_.empty() || queue_.begin()->first >= now_ms) return std::nullopt;
   const SlotId slot = queue_.extract(queue_.begin()).value().second;
-  due_ms_[slot] = kNever;
+  slots_[slot].due_ms = kNever;
   if (!ORRERY_MUTATION("due-slots-stay-known")) known_.reset(slot);
   return slot;
 }
@@ -27,11 +28,11 @@ void ExpirySchedule::OnRowChange(const storage::ObservedChange& change) {
     known_.reset(change.slot);
   for (const causality::Cell& cell : change.after.cells) {
     if (cell.kind == causality::CellKind::kChunk) known_.reset(change.slot);
-    if (cell.kind != causality::CellKind::kExpiry) continue;
-    written_.resize(kSlotCount);
-    ++written_[change.slot];
-    if (const auto deadline_ms = ParseInteger(cell.payload))
-      Add(change.slot, static_cast<uint64_t>(*deadline_ms));
+    const auto deadline_ms =
+        cell.kind == causality::CellKind::kExpiry ? ParseInteger(cell.payload) : std::nullopt;
+    if (!deadline_ms) continue;
+    Add(change.slot, static_cast<uint64_t>(*deadline_ms));
+    ++slots_[change.slot].written;
   }
 }
 

@@ -23,20 +23,23 @@ class ExpirySchedule final : public RowListener {
   void MarkKnown(SlotId slot) { known_.set(slot); }
   /// False only if the slot has nothing to purge.
   bool MayBeDue(SlotId slot, uint64_t now_ms) const {
-    return !known_[slot] || (!due_ms_.empty() && due_ms_[slot] < now_ms);
+    return !known_[slot] || (!slots_.empty() && slots_[slot].due_ms < now_ms);
   }
   /// The number of deadlines that were written in the slot since the last call.
-  uint32_t TakeWritten(SlotId slot) { return written_.empty() ? 0 : std::exchange(written_[slot], 0); }
+  uint32_t TakeWritten(SlotId slot) { return slots_.empty() ? 0 : std::exchange(slots_[slot].written, 0); }
 
   void OnRowChange(const storage::ObservedChange& change) override;
 
  private:
   static constexpr uint64_t kNever = UINT64_MAX;
+  struct Slot {
+    uint64_t due_ms = kNever;
+    uint32_t written = 0;
+  };
 
-  std::vector<uint64_t> due_ms_;   ///< by slot; empty until the first deadline
-  std::vector<uint32_t> written_;  ///< likewise
+  std::vector<Slot> slots_;  ///< empty until the first deadline
   std::set<std::pair<uint64_t, SlotId>> queue_;
-  std::bitset<kSlotCount> known_;  ///< slots that have no deadline before their due_ms_
+  std::bitset<kSlotCount> known_;  ///< slots that have no deadline before their due_ms
 };
 
 }  // namespace orrery::replication
