@@ -163,10 +163,9 @@ const Row& Transaction::Get(std::string_view row_key) {
 }
 
 const Row& Transaction::Peek(std::string_view row_key, bool may_be_stored) {
-  static const Row kAbsent;
   MayTakeBreak();
   if (const auto own = touched_.find(row_key); own != touched_.end()) return own->second.row();
-  if (!may_be_stored || IsInScope(row_key)) return kAbsent;
+  if (!may_be_stored || IsInScope(row_key)) return kNoRow;
   ReadPeeked(row_key);
   return peeked_.mapped().before.row;
 }
@@ -426,14 +425,17 @@ void Transaction::CheckSize() {
   for (const auto& [row_key, touched] : touched_) {
     MayTakeBreak();
     if (!touched.differs) continue;
-    const size_t before = bytes;
-    for (const Cell& cell : touched.now.cells)
-      bytes += cell.dot == context_.dot ? cell.payload.size() + 1 : 0;
-    if (bytes > before || !touched.removed.empty()) bytes += row_key.size();
+    bool has_new_cell = false;
+    for (const Cell& cell : touched.now.cells) {
+      if (cell.dot != context_.dot) continue;
+      has_new_cell = true;
+      bytes += cell.payload.size();
+    }
+    if (has_new_cell || !touched.removed.empty()) bytes += row_key.size();
   }
   const size_t limit = context_.command_bytes_max;
   is_overfull_ = bytes > limit;
-  if (is_overfull_) status_ = Status::Refused(kOverfull);
+  if (is_overfull_ && status_.ok()) status_ = Status::Refused(kOverfull);
   bytes_until_check_ = std::max(limit - std::min(limit, bytes), limit / kChecksPerLimitMax);
 }
 

@@ -7,6 +7,7 @@
 #include "orrery/storage/row_key.h"
 #include "replication/cluster/control_messages.h"
 #include "replication/protocol/messages.h"
+#include "replication/protocol/record_format.h"
 #include "simulation/node_time.h"
 #include "simulation/operation.h"
 

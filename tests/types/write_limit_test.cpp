@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "orrery/types/derived_index.h"
+#include "orrery/types/hash_type.h"
 #include "orrery/types/list_type.h"
 #include "orrery/types/set_type.h"
 #include "types/test_slot.h"
@@ -48,6 +49,25 @@ TEST_F(WriteLimitTest, AddingStopsAtTheLimit) {
   EXPECT_TRUE(RunWithLimit([&](storage::Transaction& transaction) { Fill(transaction, name_); }));
   EXPECT_TRUE(RunWithLimit([&](storage::Transaction& transaction) {
     ListKey(&transaction, 0, name_).Push(ListKey::End::kTail, std::vector<std::string_view>(kElements, "x"));
+  }));
+}
+
+TEST_F(WriteLimitTest, FieldsGetNoDeadlinesBeyondTheLimit) {
+  EXPECT_TRUE(RunWithLimit([&](storage::Transaction& transaction) {
+    HashKey hash(&transaction, 0, name_);
+    for (int i = 0; i < kElements; ++i) {
+      hash.Put(std::to_string(i), "x");
+      hash.ExpireFieldAt(std::to_string(i), transaction.now_ms() + 1000);
+    }
+  }));
+}
+
+// Walks end early after the refusal, so they do not add up.
+TEST_F(WriteLimitTest, IsNotTakenForDamage) {
+  EXPECT_TRUE(RunWithLimit([&](storage::Transaction& transaction) {
+    Fill(transaction, name_);
+    transaction.Fail(Status::Corruption("rows are missing"));
+    EXPECT_EQ(transaction.status().code(), StatusCode::kRefused);
   }));
 }
 

@@ -165,6 +165,11 @@ class Transaction {
   /// Like Get, but the reference is valid only until the next read or change. Any number of such reads take
   /// the memory of one. With may_be_stored = false, it REQUIRES what NoteAbsent does.
   const causality::Row& Peek(std::string_view row_key, bool may_be_stored);
+  /// Like Get, but a row that does not exist takes no memory.
+  const causality::Row& GetIfAny(std::string_view row_key) {
+    const causality::Row& row = Peek(row_key, /*may_be_stored=*/true);
+    return row.empty() ? kNoRow : Get(row_key);
+  }
   /// Whether the command sees just what the store has.
   bool is_untouched() const { return touched_.empty() && scopes_.empty(); }
   /// Lets later calls skip reading this row. REQUIRES: it does not exist, or this command has touched it.
@@ -283,7 +288,9 @@ class Transaction {
   std::vector<KeyEvent>& key_events() { return key_events_; }
   /// Reports an error, for example a derived entry that does not decode. The coordinator then discards the
   /// reply and the event. Walks end early from now on.
-  void Fail(Status status) { status_ = std::move(status); }
+  void Fail(Status status) {
+    if (!is_overfull_) status_ = std::move(status);  // otherwise an early end was taken for damage
+  }
   /// Lets later commands run. REQUIRES: the one that has failed has changed nothing.
   void ForgetFailure() { status_ = Status::Ok(); }
   /// Overwrites *event, and leaves the transaction empty. *rows gets the row before and after each of the
@@ -293,6 +300,8 @@ class Transaction {
   causality::Event TakeEvent(std::vector<RowUpdate>* rows = nullptr);
 
  private:
+  static inline const causality::Row kNoRow;
+
   struct Touched {
     StoredRow before;
     causality::Row now;  // as the command sees it; used only if `differs`

@@ -24,7 +24,7 @@ class ScriptBudget {
   [[nodiscard]] bool MayGoOn();
   /// The engine has paused the script.
   void OnPaused();
-  /// Whether the scripts were allowed to take long, and have had to give up all the same.
+  /// Whether the scripts were allowed to take long, but still had to give up.
   bool was_recalled() const { return was_recalled_; }
 
  private:

@@ -5,6 +5,8 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/replication/internal_request.h"
+#include "orrery/storage/row_key.h"
+#include "orrery/storage/stored_row.h"
 #include "replication/coordinator/coordinator.h"
 
 namespace orrery::replication {
@@ -18,13 +20,17 @@ bool FollowsACommit(const PendingRequest& pending) {
 
 // Whether a transaction may be half applied while these steps wait. Recovery also reads a record whose
 // removal is just late.
-bool MayLackParts(const PendingQueue& steps) {
-  bool forgets = false;
+bool MayLackParts(const PendingQueue& steps, const storage::RowStore& store) {
+  if (steps.empty()) return false;
+  size_t forgets = 0;
   for (const PendingRequest& one : steps) {
     if (one.request.step->kind == Step::Kind::kApply) return true;
-    forgets = forgets || one.request.step->kind == Step::Kind::kForget;
+    if (one.request.step->kind == Step::Kind::kForget) ++forgets;
   }
-  return !steps.empty() && !forgets;
+  storage::StoredRow records;
+  const Status read =
+      storage::ReadStoredRow(store, steps.front().request.slot, storage::kCommitRecordsRow, &records);
+  return !read.ok() || records.row.cells.size() > forgets;
 }
 
 }  // namespace
@@ -87,13 +93,14 @@ void Coordinator::WatchScript(uint64_t now_us, LongCommands::OverstayingScript* 
   };
   for (const PendingRequest& one : queue) script->is_recalled = script->is_recalled || recalls(one);
   PendingQueue of_committed = queue.TakeIf(FollowsACommit);
-  script->is_recalled = script->is_recalled || MayLackParts(of_committed) || MustGoBack(*script, now_us);
+  script->is_recalled =
+      script->is_recalled || MayLackParts(of_committed, *context_.store) || MustGoBack(*script, now_us);
   if (!script->is_recalled && !ORRERY_MUTATION("waiters-of-busy-scripts-not-refused"))
     RefuseWaiters(script->waiter_error, now_us, &queue);
   queue.Prepend(&of_committed);
 }
 
-// At its entry node, a script has no time limit, slows down none of others, and its slot can change under it.
+// At its entry node, a script has no time limit, is no long work, and does not keep its slot from changing.
 bool Coordinator::MustGoBack(const LongCommands::OverstayingScript& script, uint64_t now_us) const {
   constexpr uint64_t kOverstayUsMax = 60'000'000;
   const PendingRequest& pending = *script.pending;

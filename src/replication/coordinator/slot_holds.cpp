@@ -160,6 +160,8 @@ SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold) {
   ++hold->steps;
   Effect effect{.reply = {.token = hold->token}};
   if (PayloadOf(request).empty()) return effect;  // it only takes the hold
+  effect.status = hold->changes.status();
+  if (!effect.status.ok()) return effect;  // an earlier step has failed, and this one was under way
   if (!RunNextCommand(context_, request, request.instant.ms, &hold->changes, &effect.reply.body)) {
     effect.reply.verdict = StepReply::Verdict::kLost;
     return effect;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "replication/protocol/record_format.h"
 #include "replication/protocol/step.h"
 
 namespace orrery::replication {

@@ -227,8 +227,7 @@ bool CollectionKey::Add(std::string_view element, const storage::Transaction::Co
 bool CollectionKey::Erase(std::string_view element) {
   if (!Shows() || transaction().is_overfull()) return false;
   const ElementRowKey element_key = ElementKey(element);
-  if (!IsVisible(transaction().Peek(element_key, /*may_be_stored=*/true), transaction().now_ms()))
-    return false;
+  if (!IsVisible(transaction().GetIfAny(element_key), transaction().now_ms())) return false;
   transaction().Clear(element_key);
   Recount(tag(), -1);
   if (HasOnlyExpiredFields()) {

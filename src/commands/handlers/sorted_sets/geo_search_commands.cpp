@@ -84,8 +84,8 @@ void Reply(CommandContext& context, const GeoQuery& query, const FoundMembers& f
 }
 
 // A search among these rows finds the same members.
-void ReplyRows(CommandContext& context, std::string_view source, const GeoQuery& query,
-               const FoundMembers& found) {
+void ReplySources(CommandContext& context, std::string_view source, const GeoQuery& query,
+                  const FoundMembers& found) {
   constexpr storage::RowTag kTag = storage::RowTag::kZset;
   std::set<std::string_view> centers(query.centers.begin(), query.centers.end());
   RowsReply rows(context);
@@ -107,7 +107,8 @@ void RunGeoSearch(CommandContext& context, const GeoForm& form) {
   FoundMembers found = key.exists() ? Search(key, *query) : FoundMembers();
   SortAndCut(context.transaction, *query, &found);
   if (context.gives_sources)
-    return key.exists() ? ReplyRows(context, context.arg(source_arg), *query, found) : context.reply.Array(0);
+    return key.exists() ? ReplySources(context, context.arg(source_arg), *query, found)
+                        : context.reply.Array(0);
   query->store_key ? Store(context, form, *query, found) : Reply(context, *query, found);
 }
 

@@ -52,7 +52,7 @@ std::optional<uint64_t> HashKey::FieldDeadline(std::string_view field) const {
 }
 
 void HashKey::ExpireFieldAt(std::string_view field, uint64_t deadline_ms) {
-  SetDeadline(&transaction(), ElementKey(field), deadline_ms);
+  if (!transaction().is_overfull()) SetDeadline(&transaction(), ElementKey(field), deadline_ms);
 }
 
 bool HashKey::PersistField(std::string_view field) {

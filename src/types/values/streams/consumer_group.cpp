@@ -97,7 +97,7 @@ uint64_t ConsumerGroup::PendingCount() const {
 
 std::optional<PendingEntry> ConsumerGroup::FindPending(StreamId id) const {
   const std::string key = WithId(pending_prefix_, id);
-  return PendingOfRow(key, transaction_.Get(key));
+  return PendingOfRow(key, transaction_.GetIfAny(key));
 }
 
 void ConsumerGroup::VisitPending(StreamRange range, const Visitor& visit) const {
@@ -190,7 +190,8 @@ void ConsumerGroup::UpdatePending(const PendingEntry& pending) {
 
 bool ConsumerGroup::Acknowledge(StreamId id) {
   const std::string key = WithId(pending_prefix_, id);
-  const auto& cells = transaction_.Get(key).cells;
+  const auto& cells = transaction_.GetIfAny(key).cells;
+  if (cells.empty()) return false;
   const bool was_pending = std::any_of(cells.begin(), cells.end(), IsDelivery);
   transaction_.Clear(key);
   return was_pending;

@@ -76,7 +76,7 @@ uint64_t StreamKey::Length() const {
 // ---- reading entries ----
 
 std::optional<std::string_view> StreamKey::Find(StreamId id) const {
-  const causality::Cell* newest = transaction().Get(EntryKey(prefix_, id)).NewestValue();
+  const causality::Cell* newest = transaction().GetIfAny(EntryKey(prefix_, id)).NewestValue();
   if (newest == nullptr) return std::nullopt;
   return newest->payload;
 }
