@@ -5,6 +5,7 @@
 #include <string>
 
 #include "commands/batches/batch_requests.h"
+#include "commands/batches/script_session.h"
 #include "orrery/commands/command_keys.h"
 #include "orrery/commands/command_table.h"
 #include "orrery/commands/executor.h"

@@ -9,6 +9,7 @@
 #include "orrery/commands/command.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/types/element.h"
+#include "orrery/types/expiry.h"
 
 namespace orrery::commands {
 
