@@ -41,7 +41,7 @@ std::vector<std::string> PatternsOf(const SortArguments& sort) {
 bool IsPage(const SortArguments& sort) {
   constexpr int64_t kElementsMax = 4096;
   return sort.count >= 0 && sort.count <= kElementsMax &&
-         (sort.store_arg != 0 || !GetPatternsOf(sort).empty());
+         (sort.store_arg != 0 || std::ranges::any_of(sort.gets, NamesKeys));
 }
 
 /// The command that replies with the same elements, in the same order.
@@ -93,7 +93,7 @@ void SortOperation::Start(const CommandSpec& spec, Args args) {
   if (!IsPage(sort) || environment().cluster.FeatureLevel() < kLookupsLevel) return FetchSource(spec, args);
   page_.emplace(Page{NewRequest(HomeOf(sort, args)), GetPatternsOf(sort)});
   BeginSortPage(args, &page_->request);
-  page_->request.traits = WholeRequest(spec, session(), 0, args).traits;
+  page_->request.traits = TraitsOf(spec, replication::Arguments(args));
   const replication::Arguments choice = ChoiceOf(sort, args[1]);
   const CommandSpec& chooser = *CommandTable::Get().Find(choice[0]);
   if (IsNeeded(chooser, ViewsOf(choice))) return FetchSource(chooser, ViewsOf(choice));
