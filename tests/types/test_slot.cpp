@@ -90,10 +90,10 @@ void TestSlot::Apply(const Event& event) {
   Accept(replica_->Apply(event, causality::MakeEventPtr(event)));
 }
 
-// Only a disk that the test has damaged may cause an error.
+// Only a disk that the test has damaged, or a limit that it has set, may cause an error.
 bool TestSlot::Accept(const Status& status) {
   if (status.ok()) return true;
-  if (status.code() == StatusCode::kRefused) return false;
+  if (status.code() == StatusCode::kRefused && command_bytes_max_ != SIZE_MAX) return false;
   ORRERY_CHECK(database_.was_damaged() && status.code() == StatusCode::kCorruption);
   has_found_damage_ = true;
   return false;

@@ -151,12 +151,15 @@ TEST_F(RestScenario, TurnsForOtherSlotsApplyNoSlices) {
 
 // The breaks add up to eight seconds. That is longer than a simulated client waits for its reply.
 TEST_F(RestScenario, ScriptIsNotTakenForBusyBecauseOfItsBreaks) {
+  const uint64_t returned = Times("batch does not fit one slot");
   const uint64_t overstayed = Times("script has ended after its budget");
   Send(home(0), {"EVAL", "for i = 1, 4e7 do end return redis.call('incr', KEYS[1])", "1", Key('a')});
   RunFor(6'000'000);
+  ASSERT_EQ(Times("batch does not fit one slot"), returned);
   ASSERT_TRUE(ShardOf(home(0)).context().IsPaused(slot()));
   RunFor(6'000'000);
   EXPECT_EQ(ReplicaOf(home(1)).row_count(), 1u);
+  EXPECT_EQ(Times("batch does not fit one slot"), returned);
   EXPECT_EQ(Times("script has ended after its budget"), overstayed);
 }
 
