@@ -4,6 +4,7 @@
 
 #include "orrery/storage/range_removal.h"
 #include "orrery/storage/row_key.h"
+#include "orrery/storage/slot_row_key.h"
 #include "storage/rows/failed_reads.h"
 
 namespace orrery::storage {
@@ -38,25 +39,55 @@ class OverlayStore final : public BufferedRowStore {
 
 StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotId slot,
                              const causality::Dot& dot)
-    : view_(std::make_unique<OverlayStore>(store)), observer_(*observer), slot_(slot), dot_(dot) {}
+    : view_(std::make_unique<OverlayStore>(store)), observer_(*observer), slot_(slot), dot_(dot) {
+  view_->pending().InOrder(Table::kRows);  // sorting the rows later would take one long step
+}
 
 size_t StagedChanges::BytesOf(std::string_view row_key, const causality::Row& row) {
   constexpr size_t kBytesPerChange = 128;
   return kBytesPerChange + row_key.size() + row.PayloadBytes();
 }
 
+// Calls visit(row key, row, past) for each changed row that the range contains, in order. Drops their pasts.
+template <typename Visit>
+Status StagedChanges::VisitChanged(const causality::ScopeRemoval& range, const Visit& visit) {
+  const PendingBatch::Ordered& written = view_->pending().InOrder(Table::kRows);
+  auto next_written = written.lower_bound(SlotRowKey(slot_, range.prefix).view());
+  auto next_past = pasts_.lower_bound(range.prefix);
+  while (next_written != written.end() || next_past != pasts_.end()) {
+    const bool has_written = next_written != written.end();
+    const std::string_view written_key = has_written ? next_written->first.substr(kSlotPrefixBytes) : "";
+    const bool has_past = next_past != pasts_.end() && (!has_written || next_past->first <= written_key);
+    const std::string_view row_key = has_past ? next_past->first : written_key;
+    if (!range.Spans(row_key)) break;
+    causality::Row row;
+    if (has_written && written_key == row_key) {
+      const PendingBatch::Change& change = view_->pending().change(next_written++->second);
+      if (!change.deleted && !causality::DecodeRow(change.value, &row))
+        return Status::Corruption("row does not decode");
+    }
+    if (!range.Contains(row_key)) {
+      if (has_past) ++next_past;
+    } else if (has_past) {
+      visit(row_key, std::move(row), std::move(next_past->second));
+      next_past = pasts_.erase(next_past);
+    } else if (IsAdded(row)) {
+      visit(row_key, std::move(row), Past());
+    }
+  }
+  return Status::Ok();
+}
+
 Status StagedChanges::RemoveScope(causality::ScopeRemoval scope, const std::function<void()>& pause) {
+  constexpr size_t kRowsAtOnce = 1024;
+  size_t rows = 0;
+  const auto uncount = [&](std::string_view row_key, const causality::Row& row, const Past&) {
+    bytes_ -= BytesOf(row_key, row);
+    if (++rows % kRowsAtOnce == 0) pause();
+  };
+  if (Status s = VisitChanged(scope, uncount); !s.ok()) return s;
   if (Status s = scope.end.empty() ? RemoveWithoutEnd(scope, pause) : RemoveUpToEnd(scope, pause); !s.ok())
     return s;
-  auto change = changes_.lower_bound(scope.prefix);
-  while (change != changes_.end() && scope.Spans(change->first)) {
-    if (!scope.Contains(change->first)) {
-      ++change;
-      continue;
-    }
-    bytes_ -= BytesOf(change->first, change->second.update.after);
-    change = changes_.erase(change);
-  }
   bytes_ += BytesOf(scope.prefix, {});
   for (const std::string& row : scope.spared) bytes_ += row.size();
   scopes_.Add(std::move(scope));
@@ -141,41 +172,44 @@ Status StagedChanges::WriteRow(std::string_view row_key, const StoredRow& before
 }
 
 Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<causality::CellId>& removed,
-                                causality::Row after) {
+                                const causality::Row& after) {
   StoredRow before;
   if (Status s = ReadStoredRow(*view_, slot_, row_key, &before); !s.ok()) return s;
   if (before.row == after) return Status::Ok();
   if (Status s = WriteRow(row_key, before, after); !s.ok()) return s;
-  const auto [entry, is_first] = changes_.try_emplace(row_key);
-  Change& change = entry->second;
-  if (is_first) change.update.before = std::move(before);
-  bytes_ += BytesOf(row_key, after) - (is_first ? 0 : BytesOf(row_key, change.update.after));
-  change.update.after = std::move(after);
-  change.removed.insert(change.removed.end(), removed.begin(), removed.end());
+  auto past = pasts_.lower_bound(row_key);
+  const bool has_past = past != pasts_.end() && past->first == row_key;
+  const bool is_first = !has_past && !IsAdded(before.row);
+  bytes_ += BytesOf(row_key, after) - (is_first ? 0 : BytesOf(row_key, before.row));
+  if (!has_past) {
+    if (!is_first) before.Clear();
+    if (before.row.empty() && removed.empty() && IsAdded(after)) return Status::Ok();
+    past = pasts_.emplace_hint(past, row_key, Past{std::move(before), {}});
+  }
+  past->second.removed.insert(past->second.removed.end(), removed.begin(), removed.end());
   return Status::Ok();
 }
 
-void StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* rows,
-                             const AfterPiece& after_row) {
+Status StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* rows,
+                               const AfterPiece& after_row) {
+  const size_t changes_max = view_->pending().InOrder(Table::kRows).size() + pasts_.size();
   event->scopes.reserve(scopes_.size());
-  event->changes.reserve(changes_.size());
-  rows->reserve(changes_.size());
+  event->changes.reserve(changes_max);
+  rows->reserve(changes_max);
   for (; !scopes_.empty(); after_row(0)) event->scopes.push_back(scopes_.TakeFirst());
-  while (!changes_.empty()) {
-    auto entry = changes_.extract(changes_.begin());
-    Change& change = entry.mapped();
+  return VisitChanged({}, [&](std::string_view row_key, causality::Row after, Past past) {
     std::vector<causality::Cell> added;
-    change.update.after.CopyCellsOf(dot_, &added);
-    after_row(change.update.after.PayloadBytes());
-    if (added.empty() && change.removed.empty()) continue;
-    event->changes.push_back({std::move(entry.key()), std::move(change.removed), std::move(added)});
-    rows->push_back(std::move(change.update));
-  }
+    after.CopyCellsOf(dot_, &added);
+    after_row(after.PayloadBytes());
+    if (added.empty() && past.removed.empty()) return;
+    event->changes.push_back({std::string(row_key), std::move(past.removed), std::move(added)});
+    rows->push_back({std::move(past.before), std::move(after)});
+  });
 }
 
 void StagedChanges::Discard(const std::function<void()>& after_row) {
   for (; !scopes_.empty(); after_row()) scopes_.TakeFirst();
-  for (; !changes_.empty(); after_row()) changes_.erase(changes_.begin());
+  for (; !pasts_.empty(); after_row()) pasts_.erase(pasts_.begin());
   view_->DiscardSlowly(after_row);
   bytes_ = 0;
 }

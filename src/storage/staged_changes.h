@@ -16,9 +16,8 @@
 
 namespace orrery::storage {
 
-/// The changes of the earlier commands of a Transaction. It keeps them twice: as a view of the store in which
-/// they are applied, derived tables included, and as the contents of one event. The real store does not
-/// change.
+/// The changes of the earlier commands of a Transaction, as a view of the store in which they are applied,
+/// derived tables included. The real store does not change. In the end, the view's rows become one event.
 class StagedChanges {
  public:
   /// `store` and `observer` must outlive this object. `dot` is that of the event.
@@ -34,19 +33,24 @@ class StagedChanges {
   [[nodiscard]] Status RemoveScope(causality::ScopeRemoval scope, const std::function<void()>& pause);
   /// `removed`: the cells of earlier events that the row has lost.
   [[nodiscard]] Status ChangeRow(const std::string& row_key, const std::vector<causality::CellId>& removed,
-                                 causality::Row after);
+                                 const causality::Row& after);
 
-  /// Moves all changes into the event. See Transaction::TakeEvent for `rows`.
-  void MoveInto(causality::Event* event, std::vector<RowUpdate>* rows, const AfterPiece& after_row);
+  /// Puts all changes into the event. See Transaction::TakeEvent for `rows`. Only Discard may follow.
+  [[nodiscard]] Status MoveInto(causality::Event* event, std::vector<RowUpdate>* rows,
+                                const AfterPiece& after_row);
   /// Drops all changes, one at a time. after_row may pause.
   void Discard(const std::function<void()>& after_row);
 
  private:
-  struct Change {
+  /// What the view does not show of a changed row.
+  struct Past {
+    StoredRow before;
     std::vector<causality::CellId> removed;
-    RowUpdate update;
   };
 
+  bool IsAdded(const causality::Row& row) const { return !row.empty() && row.cells.front().dot == dot_; }
+  template <typename Visit>
+  Status VisitChanged(const causality::ScopeRemoval& range, const Visit& visit);
   Status RemoveAllUnder(std::string_view prefix);
   Status RemoveOneByOne(std::string_view prefix, const std::function<void()>& pause);
   Status RemoveWithoutEnd(const causality::ScopeRemoval& scope, const std::function<void()>& pause);
@@ -59,7 +63,8 @@ class StagedChanges {
   causality::Dot dot_;
   size_t bytes_ = 0;
   ScopeSet scopes_;
-  std::map<std::string, Change> changes_;  ///< by row key
+  /// By row key. A changed row has no entry if it was absent before, and exists now.
+  std::map<std::string, Past, std::less<>> pasts_;
 };
 
 }  // namespace orrery::storage

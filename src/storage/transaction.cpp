@@ -127,7 +127,7 @@ void Transaction::Stage() {
     for (auto& [row_key, touched] : touched_) {
       CountBytes(touched.row().PayloadBytes());
       if (status_.ok() && touched.differs)
-        status_ = staged_->ChangeRow(row_key, touched.removed, std::move(touched.now));
+        status_ = staged_->ChangeRow(row_key, touched.removed, touched.now);
       MayTakeBreak();
     }
   }
@@ -170,17 +170,25 @@ const Row& Transaction::Peek(std::string_view row_key, bool may_be_stored) {
   return peeked_.mapped().before.row;
 }
 
-Transaction::Touched& Transaction::Load(std::string_view row_key) {
-  if (last_loaded_ != nullptr && last_loaded_->first == row_key) return last_loaded_->second;
+const Row& Transaction::GetIfAny(std::string_view row_key) {
+  const Touched* const touched = Find(row_key, IfAbsent::kReturnNull);
+  return touched != nullptr ? touched->row() : kNoRow;
+}
+
+Transaction::Touched* Transaction::Find(std::string_view row_key, IfAbsent if_absent) {
+  if (last_loaded_ != nullptr && last_loaded_->first == row_key) return &last_loaded_->second;
   MayTakeBreak();
   const auto it = touched_.lower_bound(row_key);
-  if (it != touched_.end() && it->first == row_key) return (last_loaded_ = &*it)->second;
-  ReadPeeked(row_key);
-  Touched& touched = TouchPeeked(it);
+  if (it != touched_.end() && it->first == row_key) return &(last_loaded_ = &*it)->second;
   // A scope removes everything that the clock before this event covers, which includes all stored cells.
-  if (IsInScope(row_key)) touched.Modify().cells.clear();
+  const bool is_removed = IsInScope(row_key);
+  if (is_removed && if_absent == IfAbsent::kReturnNull) return nullptr;
+  ReadPeeked(row_key);
+  if (peeked_.mapped().before.row.empty() && if_absent == IfAbsent::kReturnNull) return nullptr;
+  Touched& touched = TouchPeeked(it);
+  if (is_removed) touched.Modify().cells.clear();
   touched.stood = touched.row().HasValue();
-  return touched;
+  return &touched;
 }
 
 void Transaction::NoteAbsent(std::string_view row_key) {
@@ -518,7 +526,8 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
     Stage();
     event->changes.clear();
     rows->clear();
-    staged_->MoveInto(event, rows, std::bind_front(&Transaction::MayTakeBreakAfter, this));
+    if (status_.ok())
+      status_ = staged_->MoveInto(event, rows, std::bind_front(&Transaction::MayTakeBreakAfter, this));
     std::vector<KeyEvent> kept = std::move(key_events_);
     Discard();
     key_events_ = std::move(kept);

@@ -166,10 +166,7 @@ class Transaction {
   /// the memory of one. With may_be_stored = false, it REQUIRES what NoteAbsent does.
   const causality::Row& Peek(std::string_view row_key, bool may_be_stored);
   /// Like Get, but a row that does not exist takes no memory.
-  const causality::Row& GetIfAny(std::string_view row_key) {
-    const causality::Row& row = Peek(row_key, /*may_be_stored=*/true);
-    return row.empty() ? kNoRow : Get(row_key);
-  }
+  const causality::Row& GetIfAny(std::string_view row_key);
   /// Whether the command sees just what the store has.
   bool is_untouched() const { return touched_.empty() && scopes_.empty(); }
   /// Lets later calls skip reading this row. REQUIRES: it does not exist, or this command has touched it.
@@ -336,7 +333,9 @@ class Transaction {
   bool WalkStored(CheckedCursor* cursor, std::string_view end, const OnBytes& on_bytes);
   bool Decode(std::string_view bytes, causality::Row* row);
 
-  Touched& Load(std::string_view row_key);
+  enum class IfAbsent : uint8_t { kTouch, kReturnNull };
+  Touched* Find(std::string_view row_key, IfAbsent if_absent);
+  Touched& Load(std::string_view row_key) { return *Find(row_key, IfAbsent::kTouch); }
   void AddScope(causality::ScopeRemoval scope);
   bool IsInScope(std::string_view row_key) const { return !scopes_.empty() && scopes_.Contains(row_key); }
   const causality::Cell* LatestOwnIncrement(const causality::Row& row) const;

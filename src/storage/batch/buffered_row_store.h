@@ -25,6 +25,7 @@ class BufferedRowStore : public RowStore {
   bool HasPending() const final { return !pending_.empty(); }
   Status Commit(Durability durability) final;
   std::unique_ptr<Snapshot> TakeSnapshot(std::span<const SlotId> slots) final;
+  const PendingBatch& pending() const { return pending_; }
   /// Drops the pending changes. See PendingBatch::ClearSlowly.
   void DiscardSlowly(const std::function<void()>& after_each) {
     pending_.ClearSlowly(after_each);
