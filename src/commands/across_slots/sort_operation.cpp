@@ -5,7 +5,6 @@
 
 #include "commands/across_slots/malformed.h"
 #include "commands/across_slots/request_builder.h"
-#include "commands/table/sort_arguments.h"
 #include "orrery/base/feature_level.h"
 #include "orrery/causality/row.h"
 #include "orrery/storage/row_key.h"
@@ -35,6 +34,12 @@ std::vector<std::string> PatternsOf(const SortArguments& sort) {
   std::vector<std::string> patterns = GetPatternsOf(sort);
   if (sort.sorts && NamesKeys(sort.by)) patterns.emplace_back(sort.by);
   return patterns;
+}
+
+bool SpansSlots(const SortArguments& sort, Args args) {
+  const SlotId source = SlotOf(args[1]);
+  const auto is_elsewhere = [source](const std::string& pattern) { return SlotOfPattern(pattern) != source; };
+  return HomeOf(sort, args) != source || std::ranges::any_of(PatternsOf(sort), is_elsewhere);
 }
 
 // The entry node goes through a page in one step.
@@ -81,28 +86,26 @@ std::optional<std::string> ElementIn(std::string_view row_key, std::string_view 
 
 bool SortOperation::IsNeeded(const CommandSpec& spec, Args args) {
   const SortArguments sort = Parse(spec, args);
-  if (!sort.error.empty()) return false;
-  const SlotId home = SlotOf(args[1]);
-  const auto patterns = PatternsOf(sort);
-  return HomeOf(sort, args) != home || std::any_of(patterns.begin(), patterns.end(),
-                                                   [&](const auto& p) { return SlotOfPattern(p) != home; });
+  return sort.error.empty() && SpansSlots(sort, args);
 }
 
 void SortOperation::Start(const CommandSpec& spec, Args args) {
   const SortArguments sort = Parse(spec, args);
-  if (!IsPage(sort) || environment().cluster.FeatureLevel() < kLookupsLevel) return FetchSource(spec, args);
+  if (!IsPage(sort) || environment().cluster.FeatureLevel() < kLookupsLevel)
+    return FetchSource(spec, args, sort);
   page_.emplace(Page{NewRequest(HomeOf(sort, args)), GetPatternsOf(sort)});
   BeginSortPage(args, &page_->request);
   page_->request.traits = TraitsOf(spec, replication::Arguments(args));
   const replication::Arguments choice = ChoiceOf(sort, args[1]);
   const CommandSpec& chooser = *CommandTable::Get().Find(choice[0]);
-  if (IsNeeded(chooser, ViewsOf(choice))) return FetchSource(chooser, ViewsOf(choice));
-  home_request_ = WholeRequest(chooser, session(), SlotOf(args[1]), ViewsOf(choice));
+  const auto words = ViewsOf(choice);
+  if (const SortArguments chosen = Parse(chooser, words); SpansSlots(chosen, words))
+    return FetchSource(chooser, words, chosen);
+  home_request_ = WholeRequest(chooser, session(), SlotOf(args[1]), words);
   SubmitHomeRequest();
 }
 
-void SortOperation::FetchSource(const CommandSpec& spec, Args args) {
-  const SortArguments sort = Parse(spec, args);
+void SortOperation::FetchSource(const CommandSpec& spec, Args args, const SortArguments& sort) {
   patterns_ = PatternsOf(sort);
   home_request_ = WholeRequest(spec, session(), HomeOf(sort, args), args);
   source_slot_ = SlotOf(args[1]);

@@ -10,6 +10,7 @@
 
 #include "commands/across_slots/internal_requests.h"
 #include "commands/across_slots/slot_fan_operation.h"
+#include "commands/table/sort_arguments.h"
 #include "orrery/commands/command_table.h"
 
 namespace orrery::commands {
@@ -45,7 +46,7 @@ class SortOperation final : public SlotFanOperation {
     std::vector<std::string> patterns;
   };
 
-  void FetchSource(const CommandSpec& spec, Args args);
+  void FetchSource(const CommandSpec& spec, Args args, const SortArguments& sort);
   void NameKeys();
   void OnPageChosen(std::string reply);
   void AddNamedBy(std::string_view element);
