@@ -13,9 +13,9 @@ orrery_module(storage
     rocks/disk_readers.cpp rocks/large_entries.cpp rocks/rocks_cursor.cpp rocks/rocks_database.cpp
     rocks/rocks_engine.cpp
     rocks/rocks_instance.cpp rocks/rocks_logger.cpp rocks/rocks_options.cpp rocks/rocks_properties.cpp
-    rocks/rocks_row_store.cpp
+    rocks/rocks_row_store.cpp rocks/work_thread.cpp
     rocks/damage/guarded_iterator.cpp rocks/damage/rocks_rescue.cpp rocks/damage/rocks_scrubber.cpp
-    rocks/log/log_checksum.cpp rocks/log/log_files.cpp rocks/log/wal_syncer.cpp
+    rocks/log/log_checksum.cpp rocks/log/log_files.cpp
     rocks/space/compaction_guard.cpp rocks/space/disk_space.cpp rocks/space/range_deletion_cleaner.cpp
     rocks/space/rocks_compaction.cpp rocks/space/rocks_wipe.cpp rocks/space/space_reclaimer.cpp
     staged_changes.cpp

@@ -29,6 +29,6 @@ orrery_test(storage_test
     scope_set_test.cpp
     store_harness.cpp
     test_random.cpp
-    wal_syncer_test.cpp
+    work_thread_test.cpp
   DEPS orrery_memory_store orrery_runtime PkgConfig::rocksdb
   LABELS quick)

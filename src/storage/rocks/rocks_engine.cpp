@@ -38,7 +38,7 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(const RocksOptions& optio
                              raw->OnDamagedFile(file, status);
                            }});
   engine->instance_->OnCorruption([raw = engine.get()] { raw->scrubber_->Hurry(); });
-  engine->syncer_ = std::make_unique<WalSyncer>([raw = engine.get()] { return raw->instance_->SyncWal(); });
+  engine->syncer_ = std::make_unique<WorkThread>([raw = engine.get()] { return raw->instance_->SyncWal(); });
   engine->readers_ = std::make_unique<DiskReaders>(engine->instance_);
   engine->StartCompactors();
   return engine;

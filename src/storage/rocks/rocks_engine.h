@@ -17,10 +17,10 @@
 #include "storage/rocks/damage/rocks_rescue.h"
 #include "storage/rocks/damage/rocks_scrubber.h"
 #include "storage/rocks/disk_readers.h"
-#include "storage/rocks/log/wal_syncer.h"
 #include "storage/rocks/rocks_instance.h"
 #include "storage/rocks/space/range_deletion_cleaner.h"
 #include "storage/rocks/space/space_reclaimer.h"
+#include "storage/rocks/work_thread.h"
 
 namespace orrery::storage {
 
@@ -79,7 +79,7 @@ class RocksEngine {
   std::atomic<bool> is_short_of_room_ = false;
 
   // Last, because their threads use the members above.
-  std::unique_ptr<WalSyncer> syncer_;
+  std::unique_ptr<WorkThread> syncer_;
   std::unique_ptr<RocksScrubber> scrubber_;
   std::unique_ptr<DiskReaders> readers_;
   std::unique_ptr<RangeDeletionCleaner> cleaner_;

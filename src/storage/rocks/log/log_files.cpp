@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "storage/rocks/log/unseen_lifetime.h"
-#include "storage/rocks/log/wal_syncer.h"
+#include "storage/rocks/work_thread.h"
 
 namespace orrery::storage {
 namespace {
@@ -65,7 +65,7 @@ struct LogFiles::State {
   std::vector<std::shared_ptr<OpenLog>> open_logs;
   bool has_new_names = false;  // the names of new logs may not be on the disk yet
 
-  WalSyncer write_back{std::bind_front(&State::WriteBack, this)};  // last, because it uses the other members
+  WorkThread write_back{std::bind_front(&State::WriteBack, this)};  // last, because it uses the other members
 
   Status WriteBack() {
     std::unique_lock lock(mutex);

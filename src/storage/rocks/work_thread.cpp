@@ -1,12 +1,12 @@
-#include "storage/rocks/log/wal_syncer.h"
+#include "storage/rocks/work_thread.h"
 
 #include <utility>
 
 namespace orrery::storage {
 
-WalSyncer::WalSyncer(std::function<Status()> sync) : sync_(std::move(sync)), thread_([this] { Run(); }) {}
+WorkThread::WorkThread(std::function<Status()> work) : work_(std::move(work)), thread_([this] { Run(); }) {}
 
-WalSyncer::~WalSyncer() {
+WorkThread::~WorkThread() {
   {
     const std::lock_guard lock(mutex_);
     stopping_ = true;
@@ -15,7 +15,7 @@ WalSyncer::~WalSyncer() {
   thread_.join();
 }
 
-void WalSyncer::Request(std::function<void(Status)> done) {
+void WorkThread::Request(std::function<void(Status)> done) {
   {
     const std::lock_guard lock(mutex_);
     waiting_.push_back(std::move(done));
@@ -23,14 +23,14 @@ void WalSyncer::Request(std::function<void(Status)> done) {
   wake_.notify_one();
 }
 
-void WalSyncer::Run() {
+void WorkThread::Run() {
   for (Callbacks batch = WaitForRequests(); !batch.empty(); batch = WaitForRequests()) {
-    const Status outcome = sync_();
+    const Status outcome = work_();
     for (const auto& done : batch) done(outcome);
   }
 }
 
-WalSyncer::Callbacks WalSyncer::WaitForRequests() {
+WorkThread::Callbacks WorkThread::WaitForRequests() {
   std::unique_lock lock(mutex_);
   wake_.wait(lock, [this] { return stopping_ || !waiting_.empty(); });
   if (stopping_) return {};

@@ -1,4 +1,4 @@
-#include "storage/rocks/log/wal_syncer.h"
+#include "storage/rocks/work_thread.h"
 
 #include <gtest/gtest.h>
 
@@ -9,10 +9,10 @@
 namespace orrery::storage {
 namespace {
 
-TEST(WalSyncerTest, RequestsDuringASyncShareTheNextOne) {
+TEST(WorkThreadTest, RequestsDuringASyncShareTheNextOne) {
   std::atomic<int> syncs = 0;
   std::promise<void> first_begun, go_on;
-  WalSyncer syncer([&] {
+  WorkThread syncer([&] {
     if (++syncs == 1) {
       first_begun.set_value();
       go_on.get_future().wait();
@@ -31,18 +31,18 @@ TEST(WalSyncerTest, RequestsDuringASyncShareTheNextOne) {
   EXPECT_EQ(syncs, 2);
 }
 
-TEST(WalSyncerTest, ReportsTheOutcome) {
-  WalSyncer syncer([] { return Status::IoError("broken"); });
+TEST(WorkThreadTest, ReportsTheOutcome) {
+  WorkThread syncer([] { return Status::IoError("broken"); });
   std::promise<StatusCode> outcome;
   syncer.Request([&](const Status& s) { outcome.set_value(s.code()); });
   EXPECT_EQ(outcome.get_future().get(), StatusCode::kIoError);
 }
 
-TEST(WalSyncerTest, MayBeDestroyedAtAnyTime) {
+TEST(WorkThreadTest, MayBeDestroyedAtAnyTime) {
   for (int round = 0; round < 200; ++round) {
     int syncs = 0, done = 0;  // written only by the syncer's thread, which has ended before they are read
     {
-      WalSyncer syncer([&] {
+      WorkThread syncer([&] {
         ++syncs;
         return Status::Ok();
       });
