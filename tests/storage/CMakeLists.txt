@@ -11,6 +11,7 @@ orrery_test(storage_test
     guarded_iterator_test.cpp
     hint_store_test.cpp
     deleted_ranges_test.cpp
+    journal_cleaner_test.cpp
     large_entries_test.cpp
     log_checksum_test.cpp
     log_files_test.cpp

@@ -10,27 +10,14 @@
 #include "orrery/base/varint.h"
 #include "orrery/storage/row_key.h"
 #include "storage/resident/entries.h"
+#include "storage/rows/journal_keys.h"
 
 namespace orrery::storage {
-namespace {
-
-constexpr std::string_view kJournalFormat = "\x01";
-constexpr std::string_view kStartPrefix = "\xff\xfd";  // in Table::kSlots
-constexpr size_t kRecordNumberBytes = 8;
-
-std::string WithJournalId(std::string_view prefix, JournalId id) {
-  std::string key(prefix);
-  AppendBigEndian(id.loops, 2, &key);
-  AppendBigEndian(id.loop, 2, &key);
-  return key;
-}
-
-}  // namespace
 
 Status ListJournals(const RowStore& store, std::vector<JournalId>* ids) {
-  const auto start = store.Scan(Table::kSlots, kStartPrefix);
+  const auto start = store.Scan(Table::kSlots, kJournalStartPrefix);
   for (; start->Valid(); start->Next()) {
-    const uint64_t id = ReadBigEndian64(start->key().substr(kStartPrefix.size())) >> 32;
+    const uint64_t id = ReadBigEndian64(start->key().substr(kJournalStartPrefix.size())) >> 32;
     ids->push_back({.loop = id & 0xffff, .loops = id >> 16});
   }
   return start->status();
@@ -96,7 +83,7 @@ std::optional<Change> ReadChange(Decoder* in) {
 }  // namespace
 
 RowJournal::RowJournal(RowStore* disk, JournalId id)
-    : disk_(*disk), prefix_(WithJournalId(kJournalFormat, id)), start_key_(WithJournalId(kStartPrefix, id)) {}
+    : disk_(*disk), prefix_(JournalPrefix(id.loop, id.loops)), start_key_(JournalStartKey(prefix_)) {}
 
 std::string RowJournal::KeyOf(uint64_t number) const {
   std::string key = prefix_;

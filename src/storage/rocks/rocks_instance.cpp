@@ -93,10 +93,12 @@ Result<std::shared_ptr<RocksInstance>> RocksInstance::Open(
       std::make_unique<LogFiles>(instance->compaction_guard_->Wrap(env->GetFileSystem()), options.path);
   rocksdb::DBOptions db_options = MakeDbOptions(options, statistics);
   db_options.env = instance->logs_->env();
-  db_options.listeners = {instance->compaction_guard_, std::make_shared<DamageListener>(options)};
+  db_options.listeners = {instance->compaction_guard_, instance->journal_cleaner_,
+                          std::make_shared<DamageListener>(options)};
   auto families = MakeFamilies(options, block_cache);
   for (rocksdb::ColumnFamilyDescriptor& family : families)
     family.options.memtable_insert_with_hint_prefix_extractor = instance->insert_hint_;
+  JournalCleaner::Prepare(&families[static_cast<size_t>(Table::kJournal)].options);
   if (instance->flushes_wait_) {
     if (options.log) options.log("the disk has no room for a flush: the log stays as it is until there is");
     MakeFlushesWait(&db_options, &families);
@@ -110,11 +112,13 @@ Result<std::shared_ptr<RocksInstance>> RocksInstance::Open(
   // Without the logs, nothing could be synced.
   if (!instance->logs_->has_logs()) return Status::IoError("the write-ahead log is not in " + options.path);
   std::copy_n(instance->all_families_.begin(), kTableCount, instance->families_.begin());
+  instance->journal_cleaner_->Start(instance.get());
   return instance;
 }
 
 RocksInstance::~RocksInstance() {
   if (db_ == nullptr) return;
+  journal_cleaner_->Stop();
   // Errors are ignored: nobody can react to them, and commits that are not synced were not
   // promised to survive.
   if (SyncWal().ok()) DropEmptyJournal();

@@ -20,6 +20,7 @@
 #include "storage/rocks/rocks_status.h"
 #include "storage/rocks/space/compaction_guard.h"
 #include "storage/rocks/space/dead_bytes.h"
+#include "storage/rocks/space/journal_cleaner.h"
 
 namespace orrery::storage {
 
@@ -109,6 +110,7 @@ class RocksInstance {
   const StepSizes sizes_;
   const std::shared_ptr<CompactionGuard> compaction_guard_;
   const std::shared_ptr<InsertHint> insert_hint_ = std::make_shared<InsertHint>();
+  const std::shared_ptr<JournalCleaner> journal_cleaner_ = std::make_shared<JournalCleaner>();
   std::unique_ptr<LogFiles> logs_;
   std::unique_ptr<rocksdb::DB> db_;
   std::array<rocksdb::ColumnFamilyHandle*, kTableCount> families_{};

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstddef>
@@ -50,8 +51,12 @@ class DeadBytes {
     for (const Batch::Part& part : batch.parts_) Add(part.table, part.zone, part.bytes);
   }
   void Add(Table table, size_t zone, uint64_t bytes) { bytes_[static_cast<size_t>(table)][zone] += bytes; }
-  /// REQUIRES: Of() has shown at least this many bytes.
-  void Remove(Table table, size_t zone, uint64_t bytes) { bytes_[static_cast<size_t>(table)][zone] -= bytes; }
+  /// Stops at zero.
+  void Remove(Table table, size_t zone, uint64_t bytes) {
+    std::atomic<uint64_t>& dead = bytes_[static_cast<size_t>(table)][zone];
+    uint64_t before = dead;
+    while (!dead.compare_exchange_weak(before, before - std::min(before, bytes))) continue;
+  }
 
   Zones Of(Table table) const {
     Zones zones{};
