@@ -10,6 +10,8 @@
 namespace orrery::storage {
 namespace {
 
+constexpr size_t kBytesPerChange = 128;
+
 // A pending batch on top of another store. It is never committed.
 class OverlayStore final : public BufferedRowStore {
  public:
@@ -44,13 +46,13 @@ StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotI
 }
 
 size_t StagedChanges::BytesOf(std::string_view row_key, const causality::Row& row) {
-  constexpr size_t kBytesPerChange = 128;
   return kBytesPerChange + row_key.size() + row.PayloadBytes();
 }
 
 // Calls visit(row key, row, past) for each changed row that the range contains, in order. Drops their pasts.
 template <typename Visit>
-Status StagedChanges::VisitChanged(const causality::ScopeRemoval& range, const Visit& visit) {
+Status StagedChanges::VisitChanged(const causality::ScopeRemoval& range, const Visit& visit,
+                                   const AfterPiece& after_row) {
   const PendingBatch::Ordered& written = view_->pending().InOrder(Table::kRows);
   auto next_written = written.lower_bound(SlotRowKey(slot_, range.prefix).view());
   auto next_past = pasts_.lower_bound(range.prefix);
@@ -60,17 +62,17 @@ Status StagedChanges::VisitChanged(const causality::ScopeRemoval& range, const V
     const bool has_past = next_past != pasts_.end() && (!has_written || next_past->first <= written_key);
     const std::string_view row_key = has_past ? next_past->first : written_key;
     if (!range.Spans(row_key)) break;
+    const PendingBatch::Change* const change =
+        has_written && written_key == row_key ? &view_->pending().change(next_written++->second) : nullptr;
+    const auto past = has_past ? next_past++ : pasts_.end();
+    after_row(change != nullptr ? change->value.size() : 0);
+    if (!range.Contains(row_key)) continue;
     causality::Row row;
-    if (has_written && written_key == row_key) {
-      const PendingBatch::Change& change = view_->pending().change(next_written++->second);
-      if (!change.deleted && !causality::DecodeRow(change.value, &row))
-        return Status::Corruption("row does not decode");
-    }
-    if (!range.Contains(row_key)) {
-      if (has_past) ++next_past;
-    } else if (has_past) {
-      visit(row_key, std::move(row), std::move(next_past->second));
-      next_past = pasts_.erase(next_past);
+    if (change != nullptr && !change->deleted && !causality::DecodeRow(change->value, &row))
+      return Status::Corruption("row does not decode");
+    if (has_past) {
+      visit(row_key, std::move(row), std::move(past->second));
+      pasts_.erase(past);
     } else if (IsAdded(row)) {
       visit(row_key, std::move(row), Past());
     }
@@ -79,13 +81,17 @@ Status StagedChanges::VisitChanged(const causality::ScopeRemoval& range, const V
 }
 
 Status StagedChanges::RemoveScope(causality::ScopeRemoval scope, const std::function<void()>& pause) {
-  constexpr size_t kRowsAtOnce = 1024;
-  size_t rows = 0;
-  const auto uncount = [&](std::string_view row_key, const causality::Row& row, const Past&) {
+  const auto uncount = [this](std::string_view row_key, const causality::Row& row, const Past&) {
     bytes_ -= BytesOf(row_key, row);
-    if (++rows % kRowsAtOnce == 0) pause();
   };
-  if (Status s = VisitChanged(scope, uncount); !s.ok()) return s;
+  const auto after_row = [&pause, passed = size_t{0}](size_t bytes) mutable {
+    constexpr size_t kBytesAtOnce = size_t{256} << 10;
+    passed += kBytesPerChange + bytes;
+    if (passed < kBytesAtOnce) return;
+    passed = 0;
+    pause();
+  };
+  if (Status s = VisitChanged(scope, uncount, after_row); !s.ok()) return s;
   if (Status s = scope.end.empty() ? RemoveWithoutEnd(scope, pause) : RemoveUpToEnd(scope, pause); !s.ok())
     return s;
   bytes_ += BytesOf(scope.prefix, {});
@@ -197,14 +203,14 @@ Status StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* 
   event->changes.reserve(changes_max);
   rows->reserve(changes_max);
   for (; !scopes_.empty(); after_row(0)) event->scopes.push_back(scopes_.TakeFirst());
-  return VisitChanged({}, [&](std::string_view row_key, causality::Row after, Past past) {
+  const auto move = [&](std::string_view row_key, causality::Row after, Past past) {
     std::vector<causality::Cell> added;
     after.CopyCellsOf(dot_, &added);
-    after_row(after.PayloadBytes());
     if (added.empty() && past.removed.empty()) return;
     event->changes.push_back({std::string(row_key), std::move(past.removed), std::move(added)});
     rows->push_back({std::move(past.before), std::move(after)});
-  });
+  };
+  return VisitChanged({}, move, after_row);
 }
 
 void StagedChanges::Discard(const std::function<void()>& after_row) {

@@ -50,7 +50,7 @@ class StagedChanges {
 
   bool IsAdded(const causality::Row& row) const { return !row.empty() && row.cells.front().dot == dot_; }
   template <typename Visit>
-  Status VisitChanged(const causality::ScopeRemoval& range, const Visit& visit);
+  Status VisitChanged(const causality::ScopeRemoval& range, const Visit& visit, const AfterPiece& after_row);
   Status RemoveAllUnder(std::string_view prefix);
   Status RemoveOneByOne(std::string_view prefix, const std::function<void()>& pause);
   Status RemoveWithoutEnd(const causality::ScopeRemoval& scope, const std::function<void()>& pause);

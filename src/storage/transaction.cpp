@@ -171,6 +171,7 @@ const Row& Transaction::Peek(std::string_view row_key, bool may_be_stored) {
 }
 
 const Row& Transaction::GetIfAny(std::string_view row_key) {
+  last_loaded_ = nullptr;  // a command that names one element again and again must take breaks, too
   const Touched* const touched = Find(row_key, IfAbsent::kReturnNull);
   return touched != nullptr ? touched->row() : kNoRow;
 }

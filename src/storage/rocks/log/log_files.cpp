@@ -61,7 +61,8 @@ struct LogFiles::State {
   std::string directory;
   std::atomic<uint64_t> sync_count = 0;
 
-  std::mutex mutex;  // guards the two members below
+  std::mutex sync_mutex;  // one Sync at a time, or a second could end before the new names are on the disk
+  std::mutex mutex;       // guards the two members below
   std::vector<std::shared_ptr<OpenLog>> open_logs;
   bool has_new_names = false;  // the names of new logs may not be on the disk yet
 
@@ -207,6 +208,7 @@ LogFiles::LogFiles(std::shared_ptr<rocksdb::FileSystem> files, std::string direc
 LogFiles::~LogFiles() = default;
 
 IOStatus LogFiles::Sync() {
+  const std::lock_guard only_sync(state_->sync_mutex);
   std::vector<std::shared_ptr<OpenLog>> logs;
   bool has_new_names = false;
   {

@@ -90,10 +90,11 @@ void CompactionGuard::OnTableFileCreationStarted(const rocksdb::TableFileCreatio
   running_compaction.next_file = info.file_path;
 }
 
-// Also covers a disk that something else has filled between our check and the write.
+// Also covers a disk that something else has filled between our check and the write. CompactFiles gives the
+// same reason if it cannot write the MANIFEST. That error must stay, because the edit may be on the disk.
 void CompactionGuard::OnBackgroundError(rocksdb::BackgroundErrorReason reason, rocksdb::Status* status) {
-  if (reason == rocksdb::BackgroundErrorReason::kCompaction && status->IsNoSpace())
-    *status = rocksdb::Status::OK();
+  if (reason != rocksdb::BackgroundErrorReason::kCompaction || !status->IsNoSpace()) return;
+  if (status->ToString().find("MANIFEST-") == std::string::npos) *status = rocksdb::Status::OK();
 }
 
 }  // namespace orrery::storage
