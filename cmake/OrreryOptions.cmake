@@ -17,6 +17,12 @@ set(CMAKE_CXX_FLAGS_SANITIZE "-O0 -g1")
 set(ORRERY_TEST_FLAGS $<$<CONFIG:Release>:-O0>)
 set(ORRERY_HOT_TEST_FLAGS $<$<CONFIG:Release>:-O1>)
 
+# Our own checks always run. The assertions in the headers of libraries run only in tests: Abseil's B-tree would make
+# each comparison up to four times.
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT ORRERY_TESTS)
+  add_compile_definitions(NDEBUG)
+endif()
+
 # A command passes through many small functions in several modules, so a release inlines across them
 # (docs/operate/performance.md). Test builds do not, because each of their programs would take a minute to link.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND NOT ORRERY_TESTS)

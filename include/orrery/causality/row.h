@@ -130,7 +130,8 @@ inline bool HasOtherSoleValue(std::string_view bytes, std::string_view value) {
   constexpr char kStart[] = {1, static_cast<char>(CellKind::kValue)};
   if (!bytes.starts_with(std::string_view(kStart, sizeof(kStart))) || bytes.back() != 0) return false;
   bytes.remove_suffix(1);
-  return !bytes.ends_with(value);
+  // Values that differ mostly do so in their last byte, which spares the call of memcmp.
+  return (!value.empty() && bytes.back() != value.back()) || !bytes.ends_with(value);
 }
 
 struct ExpiringValue {
