@@ -25,6 +25,21 @@ TEST_F(LongWorkScenario, WalkOverTheChangesOfAScriptTakesBreaks) {
   EXPECT_GT(paused_turns, kMembers / 2);
 }
 
+TEST_F(LongWorkScenario, CommandThatNamesOneElementAgainAndAgainTakesBreaks) {
+  constexpr int kTimes = 1000;
+  Await(Send(home(0), {"XADD", set_, "1-1", "f", "v"}));
+  Await(Send(home(0), {"XGROUP", "CREATE", set_, "g", "0"}));
+  Await(Send(home(0), {"XREADGROUP", "GROUP", "g", "c", "STREAMS", set_, ">"}));
+  RunFor(kNoticedUs);
+  int paused_turns = 0;
+  cluster().node(home(0)).machine().loop(0).OnTurnEnd(
+      [&] { paused_turns += ShardOf(home(0)).context().IsPaused(slot()) ? 1 : 0; });
+  Command acknowledge = {"XACK", set_, "g"};
+  acknowledge.insert(acknowledge.end(), kTimes, "1-1");
+  EXPECT_EQ(Await(Send(home(0), acknowledge)), ":1\r\n");
+  EXPECT_GT(paused_turns, kTimes / 2);
+}
+
 class GuessBudgetScenario : public testing::Test, protected Scenario {
  protected:
   static Options WithSmallBudget() {

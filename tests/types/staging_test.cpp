@@ -1,0 +1,86 @@
+// A transaction stages its changes once it has touched many rows. That must not change its event.
+
+#include <gtest/gtest.h>
+
+#include <random>
+#include <string>
+
+#include "orrery/storage/row_key.h"
+#include "orrery/types/collection_key.h"
+#include "orrery/types/derived_index.h"
+#include "orrery/types/string_type.h"
+#include "types/test_slot.h"
+
+namespace orrery::types {
+namespace {
+
+using storage::Transaction;
+
+class StagingTest : public testing::Test {
+ protected:
+  StagingTest() {
+    plain_.set_observer(&index_);
+    staged_.set_observer(&index_);
+  }
+
+  static CollectionKey Hash(Transaction& transaction) { return {&transaction, 0, "key", KeyType::kHash}; }
+  static void Stage(Transaction& transaction) {
+    for (int i = 0; i < 40; ++i) StringKey(&transaction, 1, std::to_string(i)).exists();
+    transaction.NextCommand();
+  }
+  static void RandomCommand(Transaction& transaction, std::mt19937* random) {
+    const std::string field = std::to_string((*random)() % 4), value = std::to_string((*random)() % 100);
+    const uint64_t kind = (*random)() % 8;
+    if (kind < 3) {
+      Hash(transaction).Put(field, value);
+    } else if (kind < 6) {
+      Hash(transaction).Erase(field);
+    } else if (kind == 6) {
+      Hash(transaction).Add(field, [&](std::string_view /*old_sum*/) { return std::string(value); });
+    } else {
+      Hash(transaction).Remove();
+    }
+  }
+
+  DerivedIndex index_;
+  TestSlot plain_, staged_;
+};
+
+TEST_F(StagingTest, LeavesTheSameRowsAndTheSameEvent) {
+  for (uint32_t seed = 0; seed < 500; ++seed) {
+    const auto run = [seed](TestSlot& slot, bool stages) {
+      return slot.Run([&](Transaction& transaction) {
+        std::mt19937 random(seed);
+        Hash(transaction).Put("always", std::to_string(seed));
+        for (int i = 0; i < 12; ++i) {
+          stages ? Stage(transaction) : transaction.NextCommand();
+          RandomCommand(transaction, &random);
+        }
+      });
+    };
+    ASSERT_EQ(run(plain_, false), run(staged_, true)) << seed;
+    ASSERT_EQ(plain_.Dump(storage::Table::kRows), staged_.Dump(storage::Table::kRows)) << seed;
+    ASSERT_EQ(plain_.Dump(storage::Table::kIndex), staged_.Dump(storage::Table::kIndex)) << seed;
+  }
+}
+
+TEST_F(StagingTest, RowCountsOnceHoweverOftenItChanges) {
+  staged_.Run([](Transaction& transaction) {
+    const auto bytes_after = [&](const auto& change) {
+      change(Hash(transaction));
+      Stage(transaction);
+      return transaction.ChangedBytes();
+    };
+    const auto put = [](CollectionKey hash) { hash.Put("f", std::string(1000, 'v')); };
+    bytes_after([](CollectionKey hash) { hash.Put("other", "v"); });
+    const size_t once = bytes_after(put);
+    EXPECT_EQ(bytes_after(put), once);
+    EXPECT_EQ(bytes_after([](CollectionKey hash) { hash.Erase("f"); }), once - 1000);
+    EXPECT_EQ(bytes_after(put), once);
+    transaction.RemoveScope(storage::TagPrefix(0, "key", storage::RowTag::kHash));
+    EXPECT_LT(bytes_after([](const CollectionKey&) {}), once - 1000);
+  });
+}
+
+}  // namespace
+}  // namespace orrery::types
