@@ -89,6 +89,10 @@ void RocksEngine::OnDamagedFile(const TableFile& file, const Status& status) {
   if (options_.on_damage) options_.on_damage(file.path, status.message());
 }
 
+void RocksEngine::LimitBlockCache(size_t bytes) {
+  block_cache_->SetCapacity(bytes);
+}
+
 std::shared_ptr<ShardCounters> RocksEngine::AddShard() {
   const std::lock_guard lock(shards_mutex_);
   return shards_.emplace_back(std::make_shared<ShardCounters>());

@@ -51,7 +51,7 @@ class RocksEngine {
   RocksScrubber& scrubber() { return *scrubber_; }
   SpaceReclaimer& reclaimer() { return *reclaimer_; }
   void SetShortOfRoom(bool is_short) { is_short_of_room_ = is_short; }
-  void LimitBlockCache(size_t bytes) { block_cache_->SetCapacity(bytes); }
+  void LimitBlockCache(size_t bytes);
 
   std::shared_ptr<ShardCounters> AddShard();
   std::map<std::string, uint64_t> Properties() const;
