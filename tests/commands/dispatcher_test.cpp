@@ -135,16 +135,29 @@ TEST(DispatcherTest, CallersOfOneRequestMayDispatchAgainFromTheirCallback) {
   EXPECT_EQ(second, "$1\r\nv\r\n");
 }
 
+bool RunsAlone(std::string_view line) {
+  std::vector<std::string_view> args;
+  for (size_t at = 0; at < line.size(); at += args.back().size() + 1)
+    args.push_back(line.substr(at, line.find(' ', at) - at));
+  return Dispatcher::RunsAlone(*CommandTable::Get().Find(args[0]), args, AtomicCommands::kNone);
+}
+
 TEST(DispatcherTest, CommandsOfSeveralRoundsRunAlone) {
-  const auto alone = [](std::string_view name) {
-    return Dispatcher::RunsAlone(*CommandTable::Get().Find(name));
-  };
-  for (const char* name : {"scan", "keys", "dbsize", "flushall", "flushdb", "randomkey", "rename", "renamenx",
-                           "copy", "bitop", "lcs", "msetnx"}) {
-    EXPECT_TRUE(alone(name)) << name;
+  for (const char* line : {"scan 0", "keys *", "dbsize", "flushall", "flushdb", "randomkey", "rename a b",
+                           "renamenx a b", "copy a b", "bitop not a b", "lcs a b", "msetnx a 1 b 2",
+                           "lmpop 2 a b left", "sort a by w*", "blpop a 0"}) {
+    EXPECT_TRUE(RunsAlone(line)) << line;
   }
-  for (const char* name : {"get", "set", "mget", "mset", "del", "exists", "dget", "ping"}) {
-    EXPECT_FALSE(alone(name)) << name;
+  for (const char* line :
+       {"get a", "set a 1", "mget a b", "mset a 1 b 2", "del a b", "exists a b", "dget a", "ping"}) {
+    EXPECT_FALSE(RunsAlone(line)) << line;
+  }
+}
+
+TEST(DispatcherTest, KeysOfOneSlotNeedOnlyOneRound) {
+  for (const char* line :
+       {"rename {a}1 {a}2", "rpoplpush a a", "pfcount a", "msetnx a 1", "lmpop 1 a left", "sort a alpha"}) {
+    EXPECT_FALSE(RunsAlone(line)) << line;
   }
 }
 

@@ -76,10 +76,10 @@ class Dispatcher {
   /// Like Dispatch, but a blocking command replies at once if it finds nothing, as inside MULTI.
   void DispatchWithoutWaiting(const CommandSpec& spec, const SessionOptions& session, Args args, Done done);
 
-  /// Whether the command may take several rounds. To keep a client's commands in order, the caller must not
-  /// overlap such a command with any other from that client.
+  /// Whether every call of the command may take several rounds. To keep a client's commands in order, the
+  /// caller must not overlap such a command with any other from that client.
   static bool RunsAlone(const CommandSpec& spec);
-  /// The same for one call. MSET, for example, runs alone only if it becomes a transaction.
+  /// The same for one call. RENAME, for example, runs alone only if its keys are in two slots.
   static bool RunsAlone(const CommandSpec& spec, Args args, AtomicCommands setting);
   /// Whether the call is a read such as MGET with keys in several slots. It need not run alone. But if it
   /// does, it can start again when one of its keys expires under it (SessionOptions::is_pipelined).

@@ -69,16 +69,18 @@ void Dispatcher::SetEncodingLimits(const EncodingLimits& limits) {
 }
 
 bool Dispatcher::RunsAlone(const CommandSpec& spec) {
-  return spec.routing == RoutingPolicy::kCluster || spec.routing == RoutingPolicy::kGather ||
-         spec.routing == RoutingPolicy::kFirstOf || spec.routing == RoutingPolicy::kBlocking ||
-         spec.routing == RoutingPolicy::kPatterns || spec.routing == RoutingPolicy::kAllOrNone;
+  return spec.routing == RoutingPolicy::kCluster || spec.routing == RoutingPolicy::kBlocking;
 }
 
 bool Dispatcher::RunsAlone(const CommandSpec& spec, Args args, AtomicCommands setting) {
   if (spec.routing == RoutingPolicy::kOneKey || spec.routing == RoutingPolicy::kServer) return false;
   if (spec.routing == RoutingPolicy::kStreams) return StreamReadOperation::IsNeeded(spec, args);
-  const bool may_take_rounds = IsAtomicAcrossSlots(spec, setting) || SplitOperation::MayTakeRounds(args);
-  return RunsAlone(spec) || (may_take_rounds && !CommonSlot(spec, args));
+  if (RunsAlone(spec)) return true;
+  const bool may_take_rounds =
+      spec.routing == RoutingPolicy::kGather || spec.routing == RoutingPolicy::kFirstOf ||
+      spec.routing == RoutingPolicy::kPatterns || spec.routing == RoutingPolicy::kAllOrNone ||
+      IsAtomicAcrossSlots(spec, setting) || SplitOperation::MayTakeRounds(args);
+  return may_take_rounds && !SlotOfAllKeys(spec, args);
 }
 
 bool Dispatcher::ReadsSeveralSlots(const CommandSpec& spec, Args args) {
