@@ -10,6 +10,7 @@
 #include "commands/handlers/handler_support.h"
 #include "commands/table/command_families.h"
 #include "commands/table/later_options.h"
+#include "orrery/base/varint.h"
 
 namespace orrery::commands {
 namespace {
@@ -120,17 +121,34 @@ std::optional<uint64_t> WordInRange(std::string_view value, const BitRange& rang
   return WordAt(value, static_cast<size_t>(bit / 8));
 }
 
-int64_t CountBits(std::string_view value, const BitRange& range) {
+[[gnu::always_inline]] inline int64_t CountWordByWord(std::string_view bytes) {
   int64_t count = 0;
-  for (int64_t bit = range.first; bit <= range.last;) {
-    if (const auto word = WordInRange(value, range, bit)) {
-      count += std::popcount(*word);
-      bit += 64;
-    } else {
-      count += BitAt(value, static_cast<uint64_t>(bit++)) ? 1 : 0;
-    }
-  }
-  return count;
+  for (; bytes.size() >= sizeof(uint64_t); bytes.remove_prefix(sizeof(uint64_t)))
+    count += std::popcount(LoadLittle<uint64_t>(bytes.data()));
+  return count + std::popcount(WordAt(bytes, 0));
+}
+
+#ifdef __x86_64__
+// The compiler may not assume this instruction, and would call a function for each word.
+[[gnu::target("popcnt")]] int64_t CountByInstruction(std::string_view bytes) {
+  return CountWordByWord(bytes);
+}
+#endif
+
+int64_t CountAllBits(std::string_view bytes) {
+#ifdef __x86_64__
+  if (__builtin_cpu_supports("popcnt")) return CountByInstruction(bytes);
+#endif
+  return CountWordByWord(bytes);
+}
+
+int64_t CountBits(std::string_view value, const BitRange& range) {
+  if (range.first > range.last) return 0;
+  const auto first = static_cast<size_t>(range.first), last = static_cast<size_t>(range.last);
+  const std::string_view bytes = value.substr(first / 8, last / 8 + 1 - first / 8);
+  const auto before = static_cast<uint8_t>(static_cast<uint8_t>(bytes.front()) >> (8 - first % 8));
+  const auto after = static_cast<uint8_t>(static_cast<uint8_t>(bytes.back()) << (last % 8 + 1));
+  return CountAllBits(bytes) - std::popcount(before) - std::popcount(after);
 }
 
 // Returns false if it has already replied, with an error or with 0 for an empty range.
