@@ -99,6 +99,17 @@ TEST(HyperLogLogTest, HoldsValuesThatOnlyDenseRegistersCan) {
   EXPECT_EQ(sparse.Count(), 1u);
 }
 
+TEST(HyperLogLogTest, ADenseTextShowsWhetherAnElementWouldChangeIt) {
+  const HyperLogLog counting = Counting(1, 20'000);
+  const std::string text = counting.Text();
+  for (int i = 19'000; i < 22'000; ++i) {
+    const std::string element = "element " + std::to_string(i);
+    ASSERT_EQ(HyperLogLog::IsKnownToHave(text, element), !HyperLogLog(counting).Add(element)) << element;
+  }
+  EXPECT_FALSE(HyperLogLog::IsKnownToHave(text.substr(0, text.size() - 1), "element 1"));
+  EXPECT_FALSE(HyperLogLog::IsKnownToHave(Counting(1, 3).Text(), "element 4"));
+}
+
 TEST(HyperLogLogTest, RefusesWhatIsNone) {
   const std::string text = Counting(1, 3).Text();
   for (const std::string& wrong : {std::string(), std::string("HYLL"), "hyll" + text.substr(4),

@@ -31,6 +31,9 @@ class HyperLogLog {
   static bool LooksLikeOne(std::string_view text);
   /// nullopt: the registers are corrupt. REQUIRES: LooksLikeOne().
   static std::optional<HyperLogLog> Parse(std::string_view text);
+  /// True only if the text is a HyperLogLog that the element would not change. Reads a single register, which
+  /// only the dense encoding allows.
+  static bool IsKnownToHave(std::string_view text, std::string_view element);
 
   /// Returns whether a register changed.
   bool Add(std::string_view element);

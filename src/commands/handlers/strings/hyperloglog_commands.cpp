@@ -42,8 +42,19 @@ void WriteRegisters(StringKey* key, const HyperLogLog& registers) {
   key->Set(registers.Text(), Lifetime::Keep());
 }
 
+// Once a HyperLogLog has many elements, few new ones change it.
+bool AddsNothing(const CommandContext& context, const StringKey& key) {
+  constexpr size_t kArgumentsMax = 256;  // more would probably change it
+  const auto text = context.argc() > 2 && context.argc() <= kArgumentsMax ? key.Peek() : std::nullopt;
+  for (size_t i = 2; text && i < context.argc(); ++i) {
+    if (!HyperLogLog::IsKnownToHave(*text, context.arg(i))) return false;
+  }
+  return text.has_value();
+}
+
 void PfAdd(CommandContext& context) {
   StringKey key = KeyAt(context, 1);
+  if (AddsNothing(context, key)) return context.reply.Integer(0);
   auto registers = ReadJoined(context, key);
   if (!registers) return;
   bool changed = !key.exists();

@@ -6,6 +6,7 @@
 #include <limits>
 
 #include "orrery/base/codec.h"
+#include "orrery/base/varint.h"
 
 namespace orrery::types {
 namespace {
@@ -34,6 +35,44 @@ uint64_t LittleEndian(std::string_view bytes) {
   uint64_t value = 0;
   for (size_t i = bytes.size(); i-- > 0;) value = (value << 8) | static_cast<uint8_t>(bytes[i]);
   return value;
+}
+
+// Long loops take eight registers at once. They have six bytes in the dense encoding.
+constexpr size_t kGroupRegisters = 8;
+constexpr size_t kGroupBytes = 6;
+
+uint64_t GroupAt(const uint8_t* registers) {
+  return LoadLittle<uint64_t>(reinterpret_cast<const char*>(registers));
+}
+
+/// Gives each register a byte. Each step cuts all runs of bits in half, and moves the upper halves up.
+uint64_t SpreadGroup(uint64_t bits) {
+  bits = (bits & 0xffffff) | (bits & 0xffffff000000) << 8;
+  bits = (bits & 0x00000fff00000fff) | (bits & 0x00fff00000fff000) << 4;
+  return (bits & 0x003f003f003f003f) | (bits & 0x0fc00fc00fc00fc0) << 2;
+}
+
+uint64_t PackGroup(uint64_t bytes) {
+  bytes = (bytes & 0x003f003f003f003f) | (bytes >> 2 & 0x0fc00fc00fc00fc0);
+  bytes = (bytes & 0x00000fff00000fff) | (bytes >> 4 & 0x00fff00000fff000);
+  return (bytes & 0xffffff) | (bytes >> 8 & 0xffffff000000);
+}
+
+uint64_t ReadGroup(const char* bytes) {
+  return SpreadGroup(LoadLittle<uint32_t>(bytes) | uint64_t{LoadLittle<uint16_t>(bytes + 4)} << 32);
+}
+
+/// The register of an element, and the value that it gets at least.
+struct Mark {
+  size_t index;
+  uint8_t value;
+};
+
+Mark MarkOf(std::string_view element) {
+  const uint64_t hash = MurmurHash64A(element, kHashSeed);
+  // A sentinel bit ends the run if all other bits are zero.
+  const uint64_t rest = (hash >> kIndexBits) | uint64_t{1} << kRunBits;
+  return {hash % HyperLogLog::kRegisters, static_cast<uint8_t>(std::countr_zero(rest) + 1)};
 }
 
 /// Ertl's sigma: the correction for registers that are still zero.
@@ -97,16 +136,18 @@ std::optional<HyperLogLog> HyperLogLog::Parse(std::string_view text) {
   return whole ? std::optional(parsed) : std::nullopt;
 }
 
-// Four registers fit in three bytes.
+bool HyperLogLog::IsKnownToHave(std::string_view text, std::string_view element) {
+  if (!LooksLikeOne(text) || text[kMagic.size()] != kDenseMark) return false;
+  const auto [index, value] = MarkOf(element);
+  const uint64_t group = ReadGroup(&text[kHeaderBytes + index / kGroupRegisters * kGroupBytes]);
+  return static_cast<uint8_t>(group >> (index % kGroupRegisters * 8)) >= value;
+}
+
 bool HyperLogLog::ReadDense(std::string_view bytes) {
   if (bytes.size() != kDenseBytes) return false;
-  const auto* in = reinterpret_cast<const uint8_t*>(bytes.data());
-  for (uint8_t* out = registers_.data(); out != registers_.data() + kRegisters; out += 4, in += 3) {
-    out[0] = in[0] & 0x3f;
-    out[1] = static_cast<uint8_t>(in[0] >> 6 | (in[1] & 0x0f) << 2);
-    out[2] = static_cast<uint8_t>(in[1] >> 4 | (in[2] & 0x03) << 4);
-    out[3] = in[2] >> 2;
-  }
+  const char* in = bytes.data();
+  for (size_t i = 0; i < kRegisters; i += kGroupRegisters, in += kGroupBytes)
+    StoreLittle(ReadGroup(in), reinterpret_cast<char*>(&registers_[i]));
   return true;
 }
 
@@ -114,10 +155,10 @@ void HyperLogLog::WriteDense(std::string* text) const {
   const size_t start = text->size();
   text->resize(start + kDenseBytes);
   char* out = text->data() + start;
-  for (const uint8_t* in = registers_.data(); in != registers_.data() + kRegisters; in += 4, out += 3) {
-    out[0] = static_cast<char>(in[0] | in[1] << 6);
-    out[1] = static_cast<char>(in[1] >> 2 | in[2] << 4);
-    out[2] = static_cast<char>(in[2] >> 4 | in[3] << 2);
+  for (size_t i = 0; i < kRegisters; i += kGroupRegisters, out += kGroupBytes) {
+    const uint64_t bits = PackGroup(GroupAt(&registers_[i]));
+    StoreLittle(static_cast<uint32_t>(bits), out);
+    StoreLittle(static_cast<uint16_t>(bits >> 32), out + 4);
   }
 }
 
@@ -135,7 +176,7 @@ bool HyperLogLog::ReadSparse(std::string_view bytes) {
       run = ((head & size_t{0x3f}) << 8 | in.GetU8()) + 1;
     }
     if (!in.ok() || run > kRegisters - at) return false;
-    std::fill_n(registers_.begin() + static_cast<ptrdiff_t>(at), run, value);
+    if (value != 0) std::fill_n(registers_.begin() + static_cast<ptrdiff_t>(at), run, value);
     at += run;
   }
   return at == kRegisters;
@@ -148,6 +189,8 @@ bool HyperLogLog::WriteSparse(std::string* out) const {
     if (value > kSparseValueMax || out->size() - start > kSparseBytesMax) return false;
     const size_t longest = value == 0 ? kRegisters : kValueRunMax;
     size_t run = 1;
+    while (value == 0 && i + run + kGroupRegisters <= kRegisters && GroupAt(&registers_[i + run]) == 0)
+      run += kGroupRegisters;
     while (run < longest && i + run < kRegisters && registers_[i + run] == value) ++run;
     if (value != 0) {
       out->push_back(static_cast<char>(kValueBit | (value - 1u) << 2 | (run - 1)));
@@ -176,13 +219,9 @@ std::string HyperLogLog::Text() const {
 }
 
 bool HyperLogLog::Add(std::string_view element) {
-  const uint64_t hash = MurmurHash64A(element, kHashSeed);
-  // A sentinel bit ends the run if all other bits are zero.
-  const uint64_t rest = (hash >> kIndexBits) | uint64_t{1} << kRunBits;
-  const auto run = static_cast<uint8_t>(std::countr_zero(rest) + 1);
-  uint8_t& held = registers_[hash % kRegisters];
-  if (held >= run) return false;
-  held = run;
+  const auto [index, value] = MarkOf(element);
+  if (registers_[index] >= value) return false;
+  registers_[index] = value;
   return true;
 }
 
@@ -196,10 +235,15 @@ uint64_t HyperLogLog::Count() const {
   constexpr auto kM = static_cast<double>(kRegisters);
   // Adjacent registers are often equal. With a single histogram, their increments would stall on each other.
   std::array<std::array<uint32_t, 64>, 4> quarters{};
-  for (size_t i = 0; i < kRegisters; i += 4) {
-    for (size_t k = 0; k < 4; ++k) ++quarters[k][registers_[i + k]];
-  }
   std::array<uint32_t, 64> having{};
+  for (size_t i = 0; i < kRegisters; i += kGroupRegisters) {
+    if (GroupAt(&registers_[i]) == 0) {
+      having[0] += kGroupRegisters;
+      continue;
+    }
+#pragma GCC unroll 8
+    for (size_t k = 0; k < kGroupRegisters; ++k) ++quarters[k % 4][registers_[i + k]];
+  }
   for (const auto& quarter : quarters) {
     for (size_t value = 0; value < having.size(); ++value) having[value] += quarter[value];
   }
