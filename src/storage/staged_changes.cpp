@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "orrery/base/marks.h"
 #include "orrery/storage/range_removal.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/slot_row_key.h"
@@ -17,6 +18,7 @@ class OverlayStore final : public BufferedRowStore {
  public:
   explicit OverlayStore(const RowStore& base) : base_(base) {}
   void SyncSoon(std::function<void(Status)> done) override { done(NeverCommitted()); }
+  bool is_overlay() const override { return true; }
 
  private:
   static Status NeverCommitted() { return Status::Invalid("an overlay is never committed"); }
@@ -43,6 +45,14 @@ StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotI
                              const causality::Dot& dot)
     : view_(std::make_unique<OverlayStore>(store)), observer_(*observer), slot_(slot), dot_(dot) {
   view_->pending().InOrder(Table::kRows);  // sorting the rows later would take one long step
+}
+
+StagedChanges::~StagedChanges() {
+  CloseDerivedEntries();
+}
+
+void StagedChanges::CloseDerivedEntries() {
+  if (DeferredEntries* const deferred = observer_.deferred()) deferred->Close(*view_);
 }
 
 size_t StagedChanges::BytesOf(std::string_view row_key, const causality::Row& row) {
@@ -118,6 +128,7 @@ Status StagedChanges::RemoveAllUnder(std::string_view prefix) {
     const auto removed = observer_.OnElementsRemoved(slot_, one_type->key_prefix, one_type->tag, view_.get());
     if (!removed.ok()) return removed.status();
   }
+  if (!ORRERY_MUTATION("staged-entries-outlive-their-key")) CloseDerivedEntries();
   for (const Table table : {Table::kRows, Table::kIndex})
     view_->DeletePrefix(table, WithSlot(slot_, prefix), {});
   return Status::Ok();
@@ -214,6 +225,7 @@ Status StagedChanges::MoveInto(causality::Event* event, std::vector<RowUpdate>* 
 }
 
 void StagedChanges::Discard(const std::function<void()>& after_row) {
+  CloseDerivedEntries();
   for (; !scopes_.empty(); after_row()) scopes_.TakeFirst();
   for (; !pasts_.empty(); after_row()) pasts_.erase(pasts_.begin());
   view_->DiscardSlowly(after_row);

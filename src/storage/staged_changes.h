@@ -22,6 +22,7 @@ class StagedChanges {
  public:
   /// `store` and `observer` must outlive this object. `dot` is that of the event.
   StagedChanges(const RowStore& store, RowObserver* observer, SlotId slot, const causality::Dot& dot);
+  ~StagedChanges();
 
   const RowStore& view() const { return *view_; }
   /// The sum of BytesOf for all rows and scopes.
@@ -51,6 +52,7 @@ class StagedChanges {
   bool IsAdded(const causality::Row& row) const { return !row.empty() && row.cells.front().dot == dot_; }
   template <typename Visit>
   Status VisitChanged(const causality::ScopeRemoval& range, const Visit& visit, const AfterPiece& after_row);
+  void CloseDerivedEntries();
   Status RemoveAllUnder(std::string_view prefix);
   Status RemoveOneByOne(std::string_view prefix, const std::function<void()>& pause);
   Status RemoveWithoutEnd(const causality::ScopeRemoval& scope, const std::function<void()>& pause);

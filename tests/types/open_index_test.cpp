@@ -109,12 +109,41 @@ TEST_F(OpenIndexTypeTest, StagedChangesBuildOnThoseOfTheTurn) {
   EndTurn();
 }
 
+TEST_F(OpenIndexTypeTest, StagedKeyIsDeletedAndMadeAgain) {
+  AddMember("z", 1);
+  RunOnBoth([](Transaction& transaction) {
+    ZsetKey(&transaction, 0, "z").Set("2", 2);
+    transaction.NextCommand();
+    ZsetKey(&transaction, 0, "z").Remove();
+    ZsetKey(&transaction, 0, "z").Set("3", 3);
+    transaction.NextCommand();
+    const ZsetKey key(&transaction, 0, "z");
+    return std::to_string(key.Count()) + " " + std::to_string(key.Rank("3").value_or(9));
+  });
+  EndTurn();
+}
+
+TEST_F(OpenIndexTypeTest, DiscardedChangesLeaveNothingOpen) {
+  AddMember("z", 1);
+  RunOnBoth([](Transaction& transaction) {
+    std::string ranks;
+    for (const char* member : {"2", "3", "4"}) {
+      transaction.Discard();
+      ZsetKey(&transaction, 0, "z").Set(member, 2);
+      transaction.NextCommand();
+      ranks += std::to_string(ZsetKey(&transaction, 0, "z").Rank(member).value_or(9));
+    }
+    return ranks;
+  });
+  EndTurn();
+}
+
 TEST_F(OpenIndexTypeTest, RandomCommandsGiveTheSameResults) {
   const auto seed = std::random_device()();
   SCOPED_TRACE("seed " + std::to_string(seed));
   std::mt19937_64 random(seed);
   for (int i = 0; i < 12'000 && !HasFailure(); ++i) {
-    const uint64_t first = random(), commands = random() % 50 == 0 ? 5 : 1;
+    const uint64_t first = random(), commands = random() % 50 == 0 ? random() % 100 : 1;
     RunOnBoth([&](Transaction& transaction) {
       std::string replies;
       for (uint64_t k = 0; k < commands; ++k, transaction.NextCommand())

@@ -57,6 +57,9 @@ class DeferredEntries {
   virtual void DeferFor(RowStore* store) = 0;
   /// Puts the changes into the pending batch. Call this before each commit of that store.
   virtual void Write() = 0;
+  /// Writes to an overlay (RowStore::is_overlay) are put off, too. Call this before you change its derived
+  /// tables yourself, and before it ends.
+  virtual void Close(const RowStore& overlay) = 0;
 };
 
 /// Keeps the derived tables (kCounts, kExpiry, kIndex) up to date. These are never replicated.

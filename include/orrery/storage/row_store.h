@@ -154,6 +154,9 @@ class RowStore {
   /// Whether the store will soon make all commits wait, unless the writers slow down.
   virtual bool IsBehind() const { return false; }
 
+  /// Whether this is the view of a transaction's staged changes, on top of another store.
+  virtual bool is_overlay() const { return false; }
+
   virtual bool HasPending() const = 0;
   /// kDisk also makes this store's earlier kMemory commits durable, even if nothing is pending.
   [[nodiscard]] virtual Status Commit(Durability durability) = 0;

@@ -191,19 +191,23 @@ void OpenIndex::WriteBytes() {
 
 // ---- several stores ----
 
-// The other store may lie on top of the shard's. Entries that have no changes may be out of date.
+// The other store may lie on top of the shard's. Unless it is an overlay, entries that have no changes may be
+// out of date.
 OpenIndex& OpenIndexes::OfOther(const storage::RowStore& store) {
+  if (is_overlay_open_ && &store == of_other_.store()) return of_other_;
   if (!ORRERY_MUTATION("staged-changes-miss-open-entries")) of_shard_.Write();
   if (&store == of_other_.store() && of_other_.has_changes()) return of_other_;
   of_other_.Write();
   // Only the observer changes entries, and it may write to the store.
   of_other_.Reset(const_cast<storage::RowStore*>(&store));
+  is_overlay_open_ = store.is_overlay() && IsBesideTheShard(of_other_);
   return of_other_;
 }
 
 void OpenIndexes::CloseOther() {
   of_other_.Write();
   of_other_.Reset(nullptr);
+  is_overlay_open_ = false;
 }
 
 OpenIndex& IndexOf(const storage::Transaction& transaction) {

@@ -88,22 +88,34 @@ class OpenIndex {
   std::string node_key_;
 };
 
-/// The open entries of a DerivedIndex. Those of the shard's store stay open until the end of the turn. Those
-/// of any other store, such as the staged changes of a transaction, stay open for one event or one read.
+/// The open entries of a DerivedIndex. Those of the shard's store stay open until the end of the turn. So do
+/// those of an overlay, but only until another store is used, because that may change what lies below. Those
+/// of any other store stay open for one event or one read.
 class OpenIndexes final : public storage::DeferredEntries {
  public:
-  void DeferFor(storage::RowStore* store) override { of_shard_.Reset(store); }
-  void Write() override { of_shard_.Close(); }
+  void DeferFor(storage::RowStore* store) override {
+    CloseOther();
+    of_shard_.Reset(store);
+  }
+  void Write() override {
+    CloseOther();
+    of_shard_.Close();
+  }
+  void Close(const storage::RowStore& overlay) override {
+    if (&overlay == of_other_.store()) CloseOther();
+  }
 
   /// Valid until the next call.
   OpenIndex& Of(const storage::RowStore& store) {
-    return &store == of_shard_.store() ? of_shard_ : OfOther(store);
+    if (&store != of_shard_.store()) return OfOther(store);
+    if (is_overlay_open_) CloseOther();
+    return of_shard_;
   }
   bool IsBesideTheShard(const OpenIndex& index) const {
     return &index != &of_shard_ && of_shard_.store() != nullptr;
   }
   void EndEvent() {
-    if (of_other_.store() != nullptr) CloseOther();
+    if (!is_overlay_open_ && of_other_.store() != nullptr) CloseOther();
   }
 
  private:
@@ -112,6 +124,7 @@ class OpenIndexes final : public storage::DeferredEntries {
 
   OpenIndex of_shard_;
   OpenIndex of_other_;
+  bool is_overlay_open_ = false;  // in of_other_
 };
 
 /// The index as it was before the transaction's command. Valid until the next call.
