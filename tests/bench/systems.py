@@ -4,6 +4,7 @@ Each function starts a system for a with block. `arguments` are the options of t
 """
 import collections
 import contextlib
+import glob
 import os
 import sys
 import tempfile
@@ -21,6 +22,14 @@ SERVER = os.path.join(ROOT, "build/release/src/server/orrery-server")
 class System(collections.namedtuple("System", "name ports pids")):
     port = property(lambda self: self.ports[0])
     pid = property(lambda self: self.pids[0])
+
+
+def processor_seconds(pids):
+    nanoseconds = 0
+    for path in (path for pid in pids for path in glob.glob(f"/proc/{pid}/task/*/schedstat")):
+        with open(path) as file:
+            nanoseconds += int(file.read().split()[0])
+    return nanoseconds / 1e9
 
 
 def folder_for_data(arguments):
