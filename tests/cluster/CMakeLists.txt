@@ -44,7 +44,7 @@ orrery_test_program(cluster_test
     reset_alone_test.cpp
     reset_test.cpp
     resources_test.cpp
-    script_pipeline_test.cpp
+    batch_pipeline_test.cpp
     scripting_test.cpp
     skipped_rows_test.cpp
     startup_test.cpp

@@ -77,7 +77,7 @@ class ClientList {
   bool IsPaused(const MayWrite& may_write) const {
     return pause_.active() && pause_.holds_back(loop().MonotonicUs(), may_write());
   }
-  /// For commands that were accepted earlier. See ScriptPipeline::AwaitPause.
+  /// For commands that were accepted earlier. See BatchPipeline::AwaitPause.
   bool AwaitPause(bool may_write, std::function<void()> retry);
   /// Checks again all commands that wait.
   void ResumePostponed();

@@ -187,8 +187,7 @@ void ClientConnection::RunHere(const ClientCommand& command) {
 
 uint64_t ClientConnection::Defer(const ClientCommand& command, bool silent) {
   const uint64_t number = AddPlace(command, silent);
-  // The host decides what may follow a script.
-  if (command.entry.alone && command.entry.script == ScriptKind::kNone) alone_ = number;
+  if (command.entry.alone) alone_ = number;
   return number;
 }
 

@@ -18,12 +18,20 @@ namespace orrery::server {
 class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
  public:
   ExecOperation(Worker* worker, ClientConnection* client, CommandQueue queue, ReplyTicket ticket)
-      : worker_(*worker), client_(*client), queue_(std::move(queue)), ticket_(std::move(ticket)) {}
+      : worker_(*worker),
+        client_(*client),
+        queue_(std::move(queue)),
+        ticket_(std::move(ticket)),
+        started_us_(client->started_us()) {}
 
-  void Start(const WatchList& watched, uint64_t started_us);
+  void Start(const WatchList& watched);
+  /// REQUIRES: MultiState::IsPlain(). No command then runs on the node, so the EXEC ends with its batch.
+  void StartInPipeline();
 
  private:
   std::vector<commands::Statement> MakeStatements();
+  std::string Recheck();
+  void HoldOutput();
   bool RefuseWithoutRights(size_t index, commands::Args args, uint8_t db);
   void OnBatchReply(std::string reply);
   void Continue();
@@ -40,7 +48,7 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   commands::ScriptMessages messages_;
   std::string batch_reply_;
   std::optional<resp::ElementWalker> statement_replies_;
-  uint64_t started_us_ = 0;    ///< of the batch, then of the current node command
+  uint64_t started_us_;        ///< of the batch, then of the current node command
   uint64_t statement_us_ = 0;  ///< each statement's share of the batch's time
   size_t next_ = 0;            ///< the first command without a reply in reply_
   size_t next_statement_ = 0;

@@ -3,7 +3,7 @@
 #include "orrery/base/text.h"
 #include "server/commands/handler_tools.h"
 #include "server/follow/following.h"
-#include "server/scripts/script_pipeline.h"
+#include "server/scripts/batch_pipeline.h"
 #include "server/scripts/script_resolver.h"
 #include "server/worker/script_kill.h"
 
@@ -18,15 +18,11 @@ void CallScript(ServerCall& call) {
                        .Resolve(call.entry, call.args, session.options());
   if (!statement.ok()) return call.reply.Error(statement.status().message());
   session.PassRightsTo(&*statement);
-  if (session.scripts == nullptr) {
-    session.scripts =
-        std::make_shared<ScriptPipeline>(&call.worker.runner(), &session.written.All(),
-                                         std::bind_front(&ClientList::AwaitPause, &call.worker.clients()));
-  }
   // With `rename-command`, a name in the source may mean another command.
   const bool is_confined = call.worker.config().command_names.empty() &&
                            call.worker.scripts().confined().Contains(*statement->script);
-  session.scripts->Add(std::move(*statement), is_confined, session.caller(), call.Defer().deliver);
+  PipelineOf(&call.worker, &session)
+      .AddScript(std::move(*statement), is_confined, session.caller(), call.DeferToPipeline().deliver);
 }
 
 void ScriptLoad(ServerCall& call) {

@@ -39,8 +39,12 @@ void Exec(ServerCall& call) {
   if (multi.watch_failed) return call.reply.NullArray();
   // A queued CLIENT REPLY ON may turn replies back on, so the operation decides which ones to send.
   if (call.session().replies_off) call.AnswerAnyway();
-  std::make_shared<ExecOperation>(&call.worker, &call.client(), std::move(multi.queue), call.Defer())
-      ->Start(multi.watched, call.client().started_us());
+  const auto operation = [&](ReplyTicket ticket) {
+    return std::make_shared<ExecOperation>(&call.worker, &call.client(), std::move(multi.queue),
+                                           std::move(ticket));
+  };
+  if (multi.IsPlain()) return operation(call.DeferToPipeline())->StartInPipeline();
+  operation(call.Defer())->Start(multi.watched);
 }
 
 /// A WATCH that waits for the versions of its keys.

@@ -35,4 +35,17 @@ std::vector<commands::WatchedKey> WatchList::Keys() const {
   return keys;
 }
 
+bool MultiState::IsPlain() const {
+  constexpr size_t kCommandsMax = 32, kBytesMax = size_t{64} << 10;
+  if (queue.size() == 0 || queue.size() > kCommandsMax || queue.memory_bytes() > kBytesMax ||
+      watched.size() > 0)
+    return false;
+  for (size_t i = 0; i < queue.size(); ++i) {
+    const commands::RoutingPolicy routing = queue.entry(i).spec->routing;
+    if (routing == commands::RoutingPolicy::kServer || routing == commands::RoutingPolicy::kCluster)
+      return false;
+  }
+  return true;
+}
+
 }  // namespace orrery::server

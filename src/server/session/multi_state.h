@@ -59,6 +59,8 @@ struct MultiState {
   CommandQueue queue;
   WatchList watched;
 
+  /// Whether it has just a few commands on keys, and watches none. It may then join a BatchPipeline.
+  bool IsPlain() const;
   size_t memory_bytes() const { return queue.memory_bytes() + watched.memory_bytes(); }
 };
 

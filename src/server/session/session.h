@@ -18,7 +18,7 @@
 
 namespace orrery::server {
 
-class ScriptPipeline;
+class BatchPipeline;
 
 /// What REPLCONF has asked for.
 struct SyncOptions {
@@ -57,7 +57,7 @@ struct Session {
   /// Redirector::lost_members() when the client connected or last got MOVED.
   uint32_t known_lost_members = 0;
   WrittenSlots written;
-  std::shared_ptr<ScriptPipeline> scripts;  ///< made for the first script
+  std::shared_ptr<BatchPipeline> batches;  ///< made for the first script or EXEC
   SyncOptions sync;
   MultiState multi;
   TrackingState tracking;

@@ -4,7 +4,7 @@
 #include "orrery/commands/databases.h"
 #include "server/clients/monitor_feed.h"
 #include "server/clients/refusal_record.h"
-#include "server/scripts/script_pipeline.h"
+#include "server/scripts/batch_pipeline.h"
 #include "server/scripts/script_resolver.h"
 #include "server/worker/worker.h"
 
@@ -79,14 +79,15 @@ CheckResult RestrictSubscribers(const Candidate& c) {
       "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context");
 }
 
-// MONITOR shows a script together with its calls, and tracking may differ from script to script.
-bool MayJoinScripts(const Candidate& c) {
-  return c.entry.script != ScriptKind::kNone && !c.session.scripts->is_full() && !c.session.tracking.is_on &&
-         !IsMonitored(c.worker);
+// MONITOR shows a batch together with its commands, and tracking may differ from batch to batch.
+bool MayJoinBatches(const Candidate& c) {
+  if (c.session.batches->is_full() || c.session.tracking.is_on || IsMonitored(c.worker)) return false;
+  if (c.entry.Is(Role::kExec)) return c.session.multi.IsPlain();
+  return c.entry.script != ScriptKind::kNone || c.is_queued() || c.entry.full_name == "multi";
 }
 
 CheckResult AwaitEarlierCommands(const Candidate& c) {
-  if (c.session.scripts != nullptr && !c.session.scripts->empty()) return WaitIf(!MayJoinScripts(c));
+  if (c.session.batches != nullptr && !c.session.batches->empty()) return WaitIf(!MayJoinBatches(c));
   return WaitIf(c.client.has_pending_replies() && c.client.RunsAlone(c.entry, c.args) && !c.is_queued());
 }
 

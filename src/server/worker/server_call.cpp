@@ -1,6 +1,7 @@
 #include "server/worker/server_call.h"
 
 #include "orrery/commands/command_command.h"
+#include "server/scripts/batch_pipeline.h"
 #include "server/worker/worker.h"
 
 namespace orrery::server {
@@ -12,8 +13,23 @@ ReplyTicket ServerCall::Defer() {
   return {[to = connection, number](std::string bytes) { to->Answer(number, std::move(bytes)); }};
 }
 
+ReplyTicket ServerCall::DeferToPipeline() {
+  ReplyTicket ticket = Defer();
+  connection->LetNextCommandIn();
+  return ticket;
+}
+
 const std::shared_ptr<commands::BlockedCall>& ServerCall::Unblockable() {
   return connection->MakeBlockedCall();
+}
+
+BatchPipeline& PipelineOf(Worker* worker, Session* session) {
+  if (session->batches == nullptr) {
+    session->batches =
+        std::make_shared<BatchPipeline>(&worker->runner(), &session->written.All(),
+                                        std::bind_front(&ClientList::AwaitPause, &worker->clients()));
+  }
+  return *session->batches;
 }
 
 void Help(ServerCall& call) {

@@ -35,6 +35,9 @@ struct ServerCall {
 
   /// Call this instead of writing to `reply` to answer later, through the returned ticket.
   ReplyTicket Defer();
+  /// The same for a command that joins the client's BatchPipeline. The next command need not wait for its
+  /// reply. REQUIRES: !is_nested().
+  ReplyTicket DeferToPipeline();
   /// Call this after Defer. Returns the handle through which CLIENT UNBLOCK or a disconnect ends the wait.
   /// REQUIRES: !is_nested().
   const std::shared_ptr<commands::BlockedCall>& Unblockable();
@@ -52,6 +55,9 @@ struct ServerCall {
   size_t argc() const { return args.size(); }
   bool ArgIs(size_t i, std::string_view word) const { return commands::EqualsIgnoringCase(args[i], word); }
 };
+
+/// Makes the pipeline if the session has none yet.
+BatchPipeline& PipelineOf(Worker* worker, Session* session);
 
 /// Implements a HELP subcommand from the descriptions in the command table.
 void Help(ServerCall& call);

@@ -7,7 +7,7 @@
 #include "orrery/base/words.h"
 #include "server/metrics/processor_time.h"
 #include "server/process/memory_facts.h"
-#include "server/scripts/script_pipeline.h"
+#include "server/scripts/batch_pipeline.h"
 #include "server/worker/client_review.h"
 #include "server/worker/command_checks.h"
 #include "server/worker/script_hooks.h"
@@ -119,7 +119,7 @@ std::optional<std::string> Worker::RunHandler(const ClientCommand& command, bool
 
 void Worker::StopListening(ClientConnection& client) {
   subscribers_.RemoveAll(client);
-  if (client.session().scripts != nullptr) client.session().scripts->Abandon();
+  if (client.session().batches != nullptr) client.session().batches->Abandon();
 }
 
 void Worker::Drain(std::function<void()> done) {

@@ -1,4 +1,4 @@
-#include "server/scripts/script_pipeline.h"
+#include "server/scripts/batch_pipeline.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -10,7 +10,7 @@ namespace {
 
 using testing::ElementsAre;
 
-class ScriptPipelineTest : public testing::Test, private CommandRunner {
+class BatchPipelineTest : public testing::Test, private CommandRunner {
  protected:
   struct Started {
     commands::Batch batch;
@@ -21,10 +21,21 @@ class ScriptPipelineTest : public testing::Test, private CommandRunner {
     commands::Statement statement{.args = replication::Arguments{"EVAL", "", std::to_string(keys.size())}};
     statement.script.emplace();
     for (const std::string& key : keys) statement.args.Append(key);
-    pipeline_->Add(std::move(statement), is_confined, {},
-                   [this](std::string reply) { replies_.push_back(std::move(reply)); });
+    pipeline_->AddScript(std::move(statement), is_confined, {},
+                         [this](std::string reply) { replies_.push_back(std::move(reply)); });
   }
-  /// Ends the only running batch, and returns how many scripts it had.
+  void AddTransaction(const std::vector<std::string>& keys, std::string_view command = "INCR",
+                      const std::string& refusal = "") {
+    std::vector<commands::Statement> statements;
+    statements.reserve(keys.size());
+    for (const std::string& key : keys)
+      statements.push_back({.spec = commands::CommandTable::Get().Find(command),
+                            .args = replication::Arguments{command, key}});
+    pipeline_->AddTransaction(
+        std::move(statements), {}, [refusal] { return refusal; },
+        [this](std::string reply) { replies_.push_back(std::move(reply)); });
+  }
+  /// Ends the only running batch, and returns how many statements it had.
   size_t Answer(const std::string& reply) {
     EXPECT_EQ(started_.size(), 1u);
     return AnswerOldest(reply);
@@ -46,7 +57,7 @@ class ScriptPipelineTest : public testing::Test, private CommandRunner {
   std::vector<std::string> replies_;
   bool writes_are_paused_ = false;
   std::function<void()> after_pause_;
-  std::shared_ptr<ScriptPipeline> pipeline_ = std::make_shared<ScriptPipeline>(
+  std::shared_ptr<BatchPipeline> pipeline_ = std::make_shared<BatchPipeline>(
       static_cast<CommandRunner*>(this), nullptr, [this](bool may_write, std::function<void()> retry) {
         after_pause_ = std::move(retry);
         return may_write && writes_are_paused_;
@@ -68,7 +79,7 @@ class ScriptPipelineTest : public testing::Test, private CommandRunner {
   std::list<commands::RunningScript> running_;
 };
 
-TEST_F(ScriptPipelineTest, OnlyNeighboursWithTheSameSlotsShareATransaction) {
+TEST_F(BatchPipelineTest, OnlyNeighboursWithTheSameSlotsShareATransaction) {
   const std::vector<std::vector<std::string>> scripts = {
       {"a"}, {"a"}, {"{a}1", "{a}2"}, {"b"}, {"b", "c"}, {"c", "d"}, {"e", "f"}, {}, {}};
   for (const auto& keys : scripts) Add(keys);
@@ -81,7 +92,7 @@ TEST_F(ScriptPipelineTest, OnlyNeighboursWithTheSameSlotsShareATransaction) {
   EXPECT_TRUE(pipeline_->empty());
 }
 
-TEST_F(ScriptPipelineTest, ConfinedScriptsRunSideBySideUntilOneRepeatsASlot) {
+TEST_F(BatchPipelineTest, ConfinedScriptsRunSideBySideUntilOneRepeatsASlot) {
   for (const char* key : {"a", "b", "{a}1", "c"}) Add({key}, /*is_confined=*/true);
   EXPECT_EQ(started_.size(), 2u);
   AnswerOldest(":1\r\n");
@@ -91,7 +102,7 @@ TEST_F(ScriptPipelineTest, ConfinedScriptsRunSideBySideUntilOneRepeatsASlot) {
   EXPECT_TRUE(pipeline_->empty());
 }
 
-TEST_F(ScriptPipelineTest, AScriptThatMayTouchAnyKeyRunsAlone) {
+TEST_F(BatchPipelineTest, AScriptThatMayTouchAnyKeyRunsAlone) {
   Add({"a"}, /*is_confined=*/true);
   Add({"b"});
   Add({"c"}, /*is_confined=*/true);
@@ -99,14 +110,14 @@ TEST_F(ScriptPipelineTest, AScriptThatMayTouchAnyKeyRunsAlone) {
   EXPECT_TRUE(pipeline_->empty());
 }
 
-TEST_F(ScriptPipelineTest, TheRestOfAGroupThatEndedEarlyRunsNext) {
+TEST_F(BatchPipelineTest, TheRestOfAGroupThatEndedEarlyRunsNext) {
   StartGroupOfThree();
   EXPECT_EQ(Answer("*1\r\n:1\r\n"), 3u);
   EXPECT_EQ(Answer("*2\r\n:2\r\n:3\r\n"), 2u);
   EXPECT_THAT(replies_, ElementsAre(":1\r\n", ":2\r\n", ":3\r\n"));
 }
 
-TEST_F(ScriptPipelineTest, AGroupThatMayHaveRunNeverRunsAgain) {
+TEST_F(BatchPipelineTest, AGroupThatMayHaveRunNeverRunsAgain) {
   StartGroupOfThree();
   started_.at(0).batch.failure->may_be_applied = true;
   Answer("-UNKNOWN x\r\n");
@@ -114,21 +125,21 @@ TEST_F(ScriptPipelineTest, AGroupThatMayHaveRunNeverRunsAgain) {
   EXPECT_TRUE(started_.empty());
 }
 
-TEST_F(ScriptPipelineTest, AfterARefusalEachScriptGetsItsOwnReply) {
+TEST_F(BatchPipelineTest, AfterARefusalEachScriptGetsItsOwnReply) {
   StartGroupOfThree();
   EXPECT_EQ(Answer("-NOREPLICAS x\r\n"), 3u);
   for (const char* reply : {":1\r\n", "-NOREPLICAS x\r\n", ":3\r\n"}) EXPECT_EQ(Answer(reply), 1u);
   EXPECT_THAT(replies_, ElementsAre(":1\r\n", "-NOREPLICAS x\r\n", ":3\r\n"));
 }
 
-TEST_F(ScriptPipelineTest, AKilledScriptDoesNotStartAgain) {
+TEST_F(BatchPipelineTest, AKilledScriptDoesNotStartAgain) {
   StartGroupOfThree();
   started_.at(0).batch.failure->killed = 1;
   for (const char* reply : {"-ERR killed\r\n", ":1\r\n", ":3\r\n"}) Answer(reply);
   EXPECT_THAT(replies_, ElementsAre(":1\r\n", "-ERR killed\r\n", ":3\r\n"));
 }
 
-TEST_F(ScriptPipelineTest, QueuedScriptsWaitForTheEndOfAPause) {
+TEST_F(BatchPipelineTest, QueuedScriptsWaitForTheEndOfAPause) {
   for (int i = 0; i < 3; ++i) Add({"a"});
   writes_are_paused_ = true;
   Answer(":1\r\n");
@@ -138,7 +149,57 @@ TEST_F(ScriptPipelineTest, QueuedScriptsWaitForTheEndOfAPause) {
   EXPECT_EQ(Answer("*2\r\n:2\r\n:3\r\n"), 2u);
 }
 
-TEST_F(ScriptPipelineTest, ScriptsOfAClosedClientDoNotStart) {
+TEST_F(BatchPipelineTest, TransactionsShareABatchThatCannotEndEarly) {
+  for (const auto& keys : std::vector<std::vector<std::string>>{{"a"}, {"a", "{a}1"}, {"a"}, {"b"}})
+    AddTransaction(keys);
+  Add({"b"});
+  EXPECT_TRUE(started_.at(0).batch.is_exec);
+  Answer("*1\r\n:1\r\n");
+  EXPECT_FALSE(started_.at(0).batch.is_pipeline);
+  EXPECT_EQ(Answer("*3\r\n:2\r\n-ERR 3\r\n:4\r\n"), 3u);
+  EXPECT_THAT(replies_, ElementsAre("*1\r\n:1\r\n", "*2\r\n:2\r\n-ERR 3\r\n", "*1\r\n:4\r\n"));
+  EXPECT_EQ(Answer("*1\r\n:5\r\n"), 1u);
+  EXPECT_FALSE(started_.at(0).batch.is_exec);
+}
+
+TEST_F(BatchPipelineTest, AfterARefusalEachTransactionRunsWhole) {
+  for (int i = 0; i < 3; ++i) AddTransaction({"a", "b"});
+  Answer("*2\r\n:1\r\n:1\r\n");
+  EXPECT_EQ(Answer("-NOREPLICAS x\r\n"), 4u);
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(Answer("-NOREPLICAS x\r\n"), 2u);
+  EXPECT_TRUE(pipeline_->empty());
+}
+
+TEST_F(BatchPipelineTest, OnlyTransactionsThatWriteWaitForAPause) {
+  AddTransaction({"a"});
+  AddTransaction({"b"}, "GET");
+  AddTransaction({"c"});
+  writes_are_paused_ = true;
+  for (int i = 0; i < 2; ++i) Answer("*1\r\n:1\r\n");
+  EXPECT_TRUE(started_.empty());
+  EXPECT_FALSE(pipeline_->empty());
+}
+
+TEST_F(BatchPipelineTest, TransactionsAreCheckedAgainAfterAPause) {
+  for (const char* refusal : {"", "", "-EXECABORT x\r\n", ""}) AddTransaction({"a"}, "INCR", refusal);
+  writes_are_paused_ = true;
+  Answer("*1\r\n:1\r\n");
+  writes_are_paused_ = false;
+  std::exchange(after_pause_, nullptr)();
+  for (const char* reply : {"*1\r\n:2\r\n", "*1\r\n:3\r\n"}) EXPECT_EQ(Answer(reply), 1u);
+  EXPECT_THAT(replies_, ElementsAre("*1\r\n:1\r\n", "*1\r\n:2\r\n", "-EXECABORT x\r\n", "*1\r\n:3\r\n"));
+}
+
+TEST_F(BatchPipelineTest, ReadsWhoseRepliesAreTooLargeTogetherRunOneByOne) {
+  for (int i = 0; i < 3; ++i) AddTransaction({"a"}, "GET");
+  Answer("*1\r\n:1\r\n");
+  started_.at(0).batch.failure->may_be_applied = true;
+  EXPECT_EQ(Answer("-ERR too large\r\n"), 2u);
+  for (int i = 0; i < 2; ++i) EXPECT_EQ(Answer("*1\r\n:1\r\n"), 1u);
+  EXPECT_THAT(replies_, testing::Each("*1\r\n:1\r\n"));
+}
+
+TEST_F(BatchPipelineTest, ScriptsOfAClosedClientDoNotStart) {
   Add({"a"});
   Add({"a"});
   pipeline_->Abandon();

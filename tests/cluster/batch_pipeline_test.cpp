@@ -1,4 +1,4 @@
-// Scripts that a client sends in one piece, and that therefore share transactions.
+// Scripts and transactions that a client sends in one piece, and that therefore share batches.
 
 #include <gtest/gtest.h>
 
@@ -51,6 +51,36 @@ TEST_P(PipelinedScriptsTest, RunInOrderWithTheCommandsBetweenThem) {
   EXPECT_EQ(nodes_.Run(1, {"LINDEX", Key("list"), "-1"}), std::to_string(pushed));
 }
 
+TEST_P(PipelinedScriptsTest, TransactionsJoinThemInOrder) {
+  std::vector<std::vector<std::string>> commands;
+  std::vector<std::string> expected;
+  const auto add = [&](std::vector<std::string> command, std::string reply) {
+    commands.push_back(std::move(command));
+    expected.push_back(std::move(reply));
+  };
+  for (int count = 1; count <= kScripts; ++count) {
+    const std::string number = std::to_string(count);
+    if (count % 45 == 0) {
+      add(push_, number);
+      add({"GET", Key("count")}, number);
+      continue;
+    }
+    const bool watches = count % 70 == 0, pings = count % 80 == 0;
+    if (watches) add({"WATCH", Key("count")}, "OK");
+    add({"MULTI"}, "OK");
+    add({"INCR", Key("count")}, "QUEUED");
+    add({"RPUSH", Key("list"), number}, "QUEUED");
+    if (pings) add({"PING"}, "QUEUED");
+    add({"EXEC"}, std::string(number).append("|").append(number).append(pings ? "|PONG" : ""));
+  }
+  const auto events = [&] { return std::stoi(FieldOf(nodes_.Run(0, {"INFO", "dynamo"}), "events_applied")); };
+  const int events_before = events();
+  SendAll(commands);
+  for (size_t i = 0; i < expected.size(); ++i) ASSERT_EQ(client_.Receive(), expected[i]) << i;
+  EXPECT_EQ(nodes_.Run(1, {"LINDEX", Key("list"), "-1"}), std::to_string(kScripts));
+  EXPECT_LT(events() - events_before, kScripts) << "each transaction has had its own events";
+}
+
 TEST_P(PipelinedScriptsTest, DoNotStartDuringAPauseOfWrites) {
   // The first script runs until it is killed, so the others are queued when the pause begins.
   ASSERT_TRUE(client_.Send({"EVAL", "while true do end", "0"}));
@@ -63,6 +93,23 @@ TEST_P(PipelinedScriptsTest, DoNotStartDuringAPauseOfWrites) {
   for (int i = 0; i < 20; ++i) ASSERT_EQ(nodes_.Run(0, {"LLEN", Key("list")}), "0");
   ASSERT_EQ(nodes_.Run(0, {"CLIENT", "UNPAUSE"}), "OK");
   for (int i = 1; i <= 10; ++i) EXPECT_EQ(client_.Receive(), std::to_string(i));
+}
+
+TEST_P(PipelinedScriptsTest, AQueuedTransactionLosesItsRightsDuringAPause) {
+  ASSERT_TRUE(client_.Send({"EVAL", "while true do end", "0"}));
+  for (const auto& command :
+       std::vector<std::vector<std::string>>{{"MULTI"}, {"INCR", Key("count")}, {"EXEC"}})
+    ASSERT_TRUE(client_.Send(command));
+  ASSERT_TRUE(
+      Eventually([&] { return std::stoi(FieldOf(nodes_.Run(0, {"INFO"}), "pending_replies")) >= 2; }));
+  ASSERT_EQ(nodes_.Run(0, {"CLIENT", "PAUSE", "600000", "WRITE"}), "OK");
+  ASSERT_EQ(nodes_.Run(0, {"SCRIPT", "KILL"}), "OK");
+  ASSERT_TRUE(client_.Receive().starts_with("-ERR Script killed"));
+  ASSERT_EQ(nodes_.Run(0, {"ACL", "SETUSER", "default", "-incr"}), "OK");
+  ASSERT_EQ(nodes_.Run(0, {"CLIENT", "UNPAUSE"}), "OK");
+  for (const char* reply : {"OK", "QUEUED", "-EXECABORT"})
+    EXPECT_TRUE(client_.Receive().starts_with(reply)) << reply;
+  EXPECT_EQ(client_.Run({"EXISTS", Key("count")}), "0");
 }
 
 TEST_P(PipelinedScriptsTest, EachHasItsOwnTime) {

@@ -1,0 +1,182 @@
+#include "server/scripts/batch_pipeline.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "orrery/commands/command_keys.h"
+#include "orrery/resp/reply_writer.h"
+
+namespace orrery::server {
+namespace {
+
+constexpr size_t kGroupBytesMax = size_t{256} << 10;
+
+using Slots = absl::InlinedVector<SlotId, 16>;
+
+/// Sorted, and without repetitions.
+Slots DeclaredSlots(const std::vector<commands::Statement>& statements) {
+  Slots slots;
+  for (const commands::Statement& statement : statements) {
+    const auto args = commands::ViewsOf(statement.args);
+    if (statement.script) {
+      for (const std::string_view key : commands::KeysOfScript(args)) slots.push_back(SlotOf(key));
+      continue;
+    }
+    for (commands::CallKeyWalk walk(*statement.spec, args); walk.valid(); walk.Next())
+      slots.push_back(SlotOf(args[walk.position()]));
+  }
+  std::ranges::sort(slots);
+  slots.erase(std::unique(slots.begin(), slots.end()), slots.end());
+  return slots;
+}
+
+// A batch in one slot needs no holds, so it joins only others of that slot.
+bool BelongTogether(const Slots& a, const Slots& b) {
+  return (a.size() == 1) == (b.size() == 1) && std::ranges::find_first_of(a, b) != a.end();
+}
+
+size_t BytesOfAll(const std::vector<commands::Statement>& statements) {
+  size_t bytes = 0;
+  for (const commands::Statement& statement : statements) bytes += statement.args.bytes();
+  return bytes;
+}
+
+bool MayWrite(const commands::Statement& statement) {
+  if (statement.script) return !statement.script->read_only;
+  return (statement.spec->flags & (commands::kWrite | commands::kMayReplicate)) != 0;
+}
+
+}  // namespace
+
+void BatchPipeline::AddScript(commands::Statement statement, bool is_confined, const Caller& caller,
+                              CommandRunner::Done done) {
+  Member script{{}, std::move(done)};
+  script.statements.push_back(std::move(statement));
+  if (is_confined && queue_.empty()) {
+    const Slots slots = DeclaredSlots(script.statements);
+    if (slots.size() == 1 && std::ranges::count(side_by_side_, slots[0]) == 0)
+      return RunBesideOthers(slots[0], std::move(script), caller);
+  }
+  Enqueue(std::move(script), caller);
+}
+
+void BatchPipeline::AddTransaction(std::vector<commands::Statement> statements, const Caller& caller,
+                                   Recheck recheck, CommandRunner::Done done) {
+  Enqueue({std::move(statements), std::move(done), /*is_exec=*/true, std::move(recheck)}, caller);
+}
+
+void BatchPipeline::Enqueue(Member member, const Caller& caller) {
+  if (queue_.empty()) caller_ = caller;
+  queue_.push_back(std::move(member));
+  if (!is_running_) RunNext();
+}
+
+void BatchPipeline::RunBesideOthers(SlotId slot, Member script, const Caller& caller) {
+  side_by_side_.push_back(slot);
+  commands::Batch batch;
+  batch.written = written_;
+  batch.statements = std::move(script.statements);
+  runner_.RunBatch(std::move(batch), caller,
+                   [self = shared_from_this(), slot, done = std::move(script.done)](std::string reply) {
+                     std::erase(self->side_by_side_, slot);
+                     done(std::move(reply));
+                     if (!self->is_running_) self->RunNext();
+                   });
+}
+
+size_t BatchPipeline::GroupSize() const {
+  if (singles_ > 0 || queue_.size() == 1) return 1;
+  const Slots first = DeclaredSlots(queue_[0].statements);
+  size_t bytes = BytesOfAll(queue_[0].statements);
+  size_t count = 1;
+  for (; count < std::min(queue_.size(), kGroupMax); ++count) {
+    const Member& next = queue_[count];
+    if (!next.error.empty()) break;
+    bytes += BytesOfAll(next.statements);
+    if (next.is_exec != queue_[0].is_exec || bytes > kGroupBytesMax ||
+        !BelongTogether(first, DeclaredSlots(next.statements)))
+      break;
+  }
+  return count;
+}
+
+bool BatchPipeline::GroupMayWrite(size_t count) const {
+  return std::any_of(queue_.begin(), queue_.begin() + static_cast<ptrdiff_t>(count),
+                     [](const Member& one) { return std::ranges::any_of(one.statements, MayWrite); });
+}
+
+void BatchPipeline::ResumeAfterPause() {
+  for (Member& member : queue_) {
+    if (member.recheck && !is_abandoned_) member.error = member.recheck();
+  }
+  RunNext();
+}
+
+// An answer may make the connection add the next member, or end it.
+void BatchPipeline::RunNext() {
+  is_running_ = true;
+  while (!queue_.empty() && (is_abandoned_ || !queue_.front().error.empty()))
+    AnswerFirst(std::move(queue_.front().error));
+  is_running_ = !queue_.empty() && side_by_side_.empty();
+  if (!is_running_) return;
+  const size_t count = GroupSize();
+  // The connection has checked each member when it arrived, but a pause may have begun since. A client with
+  // unanswered commands stays in its list, and so does its pipeline.
+  if (await_pause_(GroupMayWrite(count), [this] { ResumeAfterPause(); })) return;
+  commands::Batch batch;
+  batch.is_exec = count > 1 || queue_.front().is_exec;
+  batch.is_pipeline = count > 1 && !queue_.front().is_exec;  // which may end after any statement
+  batch.written = written_;
+  batch.failure = &failure_;
+  if (count == 1) {
+    batch.statements = std::move(queue_.front().statements);
+  } else {
+    batch.statements.reserve(count * queue_.front().statements.size());
+    for (size_t i = 0; i < count; ++i)
+      std::ranges::copy(queue_[i].statements, std::back_inserter(batch.statements));
+  }
+  failure_ = {};
+  runner_.RunBatch(std::move(batch), caller_, [self = shared_from_this(), count](std::string reply) {
+    self->OnReply(count, std::move(reply));
+  });
+}
+
+void BatchPipeline::OnReply(size_t count, std::string reply) {
+  if (count == 1) {
+    AnswerFirst(std::move(reply));
+  } else if (resp::ElementWalker replies(reply, resp::kNoReplyLimits); replies.is_aggregate()) {
+    for (size_t i = 0; i < std::min<uint64_t>(count, replies.count()); ++i)
+      AnswerFirst(TakeReplyOf(queue_.front(), &replies));
+  } else {
+    OnGroupFailed(count, reply);
+  }
+  RunNext();
+}
+
+std::string BatchPipeline::TakeReplyOf(const Member& member, resp::ElementWalker* replies) {
+  std::string reply;
+  if (member.is_exec) resp::ReplyWriter(&reply).Array(member.statements.size());
+  for (size_t i = 0; i < member.statements.size(); ++i)
+    reply += replies->Next().value_or("-ERR the command's reply is malformed\r\n");
+  return reply;
+}
+
+// If nothing was applied, each member gets its own chance, and so its own error.
+void BatchPipeline::OnGroupFailed(size_t count, const std::string& error) {
+  if (failure_.may_be_applied && GroupMayWrite(count)) {
+    for (size_t i = 0; i < count; ++i) AnswerFirst(error);
+    return;
+  }
+  singles_ = count;
+  if (failure_.killed) queue_[*failure_.killed].error = error;
+}
+
+void BatchPipeline::AnswerFirst(std::string reply) {
+  const CommandRunner::Done done = std::move(queue_.front().done);
+  queue_.pop_front();
+  singles_ -= std::min<size_t>(singles_, 1);
+  done(std::move(reply));
+}
+
+}  // namespace orrery::server

@@ -1,0 +1,83 @@
+#pragma once
+
+#include <bitset>
+#include <cstddef>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "orrery/resp/reply_scanner.h"
+#include "server/ports/command_runner.h"
+
+namespace orrery::server {
+
+/// The scripts and transactions that one client has sent in a row, and that have no reply yet. Each sees what
+/// the earlier ones did. Confined scripts of different slots cannot affect each other, so they run side by
+/// side. All others queue up. Neighbours of one kind that use the same slots run as one batch, so that they
+/// share its round trips and its commit. Owned by the client's session, and by the callback of the running
+/// batch.
+class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
+ public:
+  /// Returns true if CLIENT PAUSE holds such a batch back now. It then calls `retry` when the pause ends.
+  using AwaitPause = std::function<bool(bool may_write, std::function<void()> retry)>;
+
+  /// Returns the reply for a transaction that may no longer run, or else an empty string. A pause may last
+  /// long, so the pipeline asks this after one.
+  using Recheck = std::function<std::string()>;
+
+  /// written: see Batch.
+  BatchPipeline(CommandRunner* runner, std::bitset<kSlotCount>* written, AwaitPause await_pause)
+      : runner_(*runner), written_(written), await_pause_(std::move(await_pause)) {}
+
+  bool empty() const { return queue_.empty() && side_by_side_.empty(); }
+  bool is_full() const { return queue_.size() + side_by_side_.size() >= 2 * kGroupMax; }
+  /// Calls done as CommandRunner::RunBatch does. is_confined: see ConfinedScripts.
+  /// REQUIRES: all in the pipeline have the same caller.
+  void AddScript(commands::Statement statement, bool is_confined, const Caller& caller,
+                 CommandRunner::Done done);
+  /// The same for the commands of an EXEC. REQUIRES: none of them is a script.
+  void AddTransaction(std::vector<commands::Statement> statements, const Caller& caller, Recheck recheck,
+                      CommandRunner::Done done);
+  /// The client is gone, so what has not started gets an empty reply instead.
+  void Abandon() { is_abandoned_ = !empty(); }
+
+ private:
+  /// A longer batch would keep other clients from its slots for too long.
+  static constexpr size_t kGroupMax = 32;
+
+  /// A script or a transaction.
+  struct Member {
+    std::vector<commands::Statement> statements;
+    CommandRunner::Done done;
+    bool is_exec = false;
+    Recheck recheck = {};
+    std::string error = {};  ///< the reply, if it was killed with its group or refused after a pause
+  };
+
+  void Enqueue(Member member, const Caller& caller);
+  void RunBesideOthers(SlotId slot, Member script, const Caller& caller);
+  size_t GroupSize() const;
+  bool GroupMayWrite(size_t count) const;
+  void ResumeAfterPause();
+  void RunNext();
+  void OnReply(size_t count, std::string reply);
+  static std::string TakeReplyOf(const Member& member, resp::ElementWalker* replies);
+  void OnGroupFailed(size_t count, const std::string& error);
+  void AnswerFirst(std::string reply);
+
+  CommandRunner& runner_;
+  std::bitset<kSlotCount>* const written_;
+  const AwaitPause await_pause_;
+  Caller caller_;
+  std::vector<SlotId> side_by_side_;  ///< the slots of the running scripts that have skipped the queue
+  std::deque<Member> queue_;          ///< waits until those have ended
+  size_t singles_ = 0;  ///< how many of the first members run one by one, because their group has failed
+  commands::BatchFailure failure_;
+  bool is_running_ = false;
+  bool is_abandoned_ = false;
+};
+
+}  // namespace orrery::server
