@@ -42,7 +42,7 @@ size_t BytesOfAll(const std::vector<commands::Statement>& statements) {
   return bytes;
 }
 
-bool MayWrite(const commands::Statement& statement) {
+bool MayChangeData(const commands::Statement& statement) {
   if (statement.script) return !statement.script->read_only;
   return (statement.spec->flags & (commands::kWrite | commands::kMayReplicate)) != 0;
 }
@@ -103,7 +103,7 @@ size_t BatchPipeline::GroupSize() const {
 
 bool BatchPipeline::GroupMayWrite(size_t count) const {
   return std::any_of(queue_.begin(), queue_.begin() + static_cast<ptrdiff_t>(count),
-                     [](const Member& one) { return std::ranges::any_of(one.statements, MayWrite); });
+                     [](const Member& one) { return std::ranges::any_of(one.statements, MayChangeData); });
 }
 
 void BatchPipeline::ResumeAfterPause() {
