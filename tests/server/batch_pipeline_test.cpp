@@ -24,16 +24,14 @@ class BatchPipelineTest : public testing::Test, private CommandRunner {
     pipeline_->AddScript(std::move(statement), is_confined, {},
                          [this](std::string reply) { replies_.push_back(std::move(reply)); });
   }
-  void AddTransaction(const std::vector<std::string>& keys, std::string_view command = "INCR",
-                      const std::string& refusal = "") {
+  void AddTransaction(const std::vector<std::string>& keys, std::string_view command = "INCR") {
     std::vector<commands::Statement> statements;
     statements.reserve(keys.size());
     for (const std::string& key : keys)
       statements.push_back({.spec = commands::CommandTable::Get().Find(command),
                             .args = replication::Arguments{command, key}});
-    pipeline_->AddTransaction(
-        std::move(statements), {}, [refusal] { return refusal; },
-        [this](std::string reply) { replies_.push_back(std::move(reply)); });
+    pipeline_->AddTransaction(std::move(statements), {},
+                              [this](std::string reply) { replies_.push_back(std::move(reply)); });
   }
   /// Ends the only running batch, and returns how many statements it had.
   size_t Answer(const std::string& reply) {
@@ -58,9 +56,14 @@ class BatchPipelineTest : public testing::Test, private CommandRunner {
   bool writes_are_paused_ = false;
   std::function<void()> after_pause_;
   std::shared_ptr<BatchPipeline> pipeline_ = std::make_shared<BatchPipeline>(
-      static_cast<CommandRunner*>(this), nullptr, [this](bool may_write, std::function<void()> retry) {
+      static_cast<CommandRunner*>(this), nullptr,
+      [this](bool may_write, std::function<void()> retry) {
         after_pause_ = std::move(retry);
         return may_write && writes_are_paused_;
+      },
+      [](std::vector<commands::Statement>* statements, bool is_exec) -> std::string {
+        if (!statements->front().args[statements->front().args.size() - 1].ends_with("refused")) return "";
+        return is_exec ? "-EXECABORT x\r\n" : "-NOPERM x\r\n";
       });
 
  private:
@@ -180,14 +183,16 @@ TEST_F(BatchPipelineTest, OnlyTransactionsThatWriteWaitForAPause) {
   EXPECT_FALSE(pipeline_->empty());
 }
 
-TEST_F(BatchPipelineTest, TransactionsAreCheckedAgainAfterAPause) {
-  for (const char* refusal : {"", "", "-EXECABORT x\r\n", ""}) AddTransaction({"a"}, "INCR", refusal);
+TEST_F(BatchPipelineTest, TransactionsAndScriptsAreCheckedAgainAfterAPause) {
+  for (const char* key : {"a", "a", "{a}refused", "a"}) AddTransaction({key});
+  Add({"refused"});
   writes_are_paused_ = true;
   Answer("*1\r\n:1\r\n");
   writes_are_paused_ = false;
   std::exchange(after_pause_, nullptr)();
   for (const char* reply : {"*1\r\n:2\r\n", "*1\r\n:3\r\n"}) EXPECT_EQ(Answer(reply), 1u);
-  EXPECT_THAT(replies_, ElementsAre("*1\r\n:1\r\n", "*1\r\n:2\r\n", "-EXECABORT x\r\n", "*1\r\n:3\r\n"));
+  EXPECT_THAT(replies_, ElementsAre("*1\r\n:1\r\n", "*1\r\n:2\r\n", "-EXECABORT x\r\n", "*1\r\n:3\r\n",
+                                    "-NOPERM x\r\n"));
 }
 
 TEST_F(BatchPipelineTest, ReadsWhoseRepliesAreTooLargeTogetherRunOneByOne) {

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <bitset>
 #include <cstdint>
 #include <functional>
@@ -50,6 +52,8 @@ struct Statement {
   /// For a script: the command's name, any word, a valid number of keys, the keys, and the other arguments.
   replication::Arguments args = {};
   std::optional<Script> script = {};
+
+  bool MayWrite() const { return script ? !script->read_only : (spec->flags & kWrite) != 0; }
 };
 
 /// The keys among the arguments of a script's Statement.
@@ -94,6 +98,8 @@ struct Batch {
   std::optional<uint64_t> started_ms = {};
   /// The entry node's ScriptHost::busy_threshold_ms, if the coordinator can read it. Set by BatchRunner.
   std::optional<uint64_t> busy_threshold_ms = {};
+
+  bool MayWrite() const { return std::ranges::any_of(statements, &Statement::MayWrite); }
 };
 
 /// What scripts need from their node. One per loop.
@@ -102,9 +108,12 @@ struct ScriptHost {
   uint64_t busy_threshold_ms = 5000;  ///< 0: a script never counts as busy
   /// Microseconds since the epoch, for TIME and for time limits.
   std::function<uint64_t()> wall_us = {};
-  /// The last TIME that a script has got, and the instant of its batch. For BatchClock.
-  mutable uint64_t last_time_us = 0;
-  mutable uint64_t last_instant_ms = 0;
+  /// The last TIME that a script has got at each recent instant. For BatchClock.
+  struct LastTime {
+    uint64_t instant_ms = 0;
+    uint64_t time_us = 0;
+  };
+  mutable std::array<LastTime, 2 * kPipelineMsMax> last_times = {};
   /// Whether the cluster follows another server. A script that may not write then gets -READONLY. Optional.
   std::function<bool()> is_replica = {};
   /// Translates a name by `rename-command`; an empty result means that there is no such command. Optional.

@@ -170,6 +170,7 @@ enum HandlingFlag : uint16_t {
 /// Marks the few commands that other code must recognize, mostly inside a MULTI or a script.
 enum class Role : uint8_t {
   kNone,
+  kMulti,
   kExec,
   kSelect,
   kHello,
@@ -271,6 +272,9 @@ struct CommandSpec {
   std::string_view replaced_by;
   bool is_system = false;  ///< meant for servers and developers, not for applications
 
+  /// Whether Redis may replicate it, as it does PUBLISH and PFCOUNT. CLIENT PAUSE WRITE holds such a command
+  /// back, and a read-only script must not call it.
+  bool counts_as_write() const { return (flags & (kWrite | kMayReplicate)) != 0; }
   /// Whether its handler knows CommandContext::gives_sources.
   bool gives_sources() const {
     return combination == Combination::kRange || combination == Combination::kArea;

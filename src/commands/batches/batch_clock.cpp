@@ -15,10 +15,10 @@ uint64_t BatchClock::Read() {
     return last_read_us_ = time_us_ + (std::max(host_.wall_us(), started_us_) - started_us_);
   if (reads_ > 1) return time_us_;
   // Scripts make unique names from the time, so two batches in the same millisecond get different times.
-  if (host_.last_instant_ms == instant_ms_) time_us_ = std::max(time_us_, host_.last_time_us + 1);
+  ScriptHost::LastTime& last = host_.last_times[instant_ms_ % host_.last_times.size()];
+  if (last.instant_ms == instant_ms_) time_us_ = std::max(time_us_, last.time_us + 1);
   time_us_ = last_read_us_ = std::max(time_us_, last_read_us_ + 1);
-  host_.last_instant_ms = instant_ms_;
-  host_.last_time_us = time_us_;
+  last = {instant_ms_, time_us_};
   return time_us_;
 }
 

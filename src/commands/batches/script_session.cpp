@@ -81,7 +81,7 @@ std::string_view ScriptSession::Resolve() {
   if (refusal && !refusal->is_commands_own_error()) return Refuse(*refusal);
   if ((found->flags & kWrite) != 0 && read_only_ && host_.is_replica && host_.is_replica())
     return "READONLY You can't write against a read only replica.";
-  if ((found->flags & (kWrite | kMayReplicate)) != 0 && read_only_)
+  if (found->counts_as_write() && read_only_)
     return "ERR Write commands are not allowed from read-only scripts.";
   if ((found->flags & kDenyOom) != 0 && refuses_growth_) return kOutOfRoom;
   if (refusal) return Refuse(*refusal);

@@ -17,6 +17,7 @@ std::span<const CommandSpec> TransactionCommands() {
                 "Runs the commands queued since MULTI as one transaction"),
       Command("multi", 1, kControl)
           .Handling(kNeverQueued | kKeepsCachingChoice)
+          .Is(Role::kMulti)
           .Docs("transactions", "1.2.0", "O(1)", "Starts to queue commands for EXEC"),
       Command("unwatch", 1, kControl).Docs("transactions", "2.2.0", "O(1)", "Stops watching all keys"),
       Command("watch", -2, kControl)

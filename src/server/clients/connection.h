@@ -70,10 +70,8 @@ class ClientConnection final : public runtime::StreamHandler {
   uint64_t started_us() const { return batch_us_; }
 
   /// Reserves the place for the reply to a command whose handler answers later. Returns the number for
-  /// Answer.
-  uint64_t Defer(const ClientCommand& command, bool silent);
-  /// The command that was just deferred no longer runs alone. The host decides what may follow it.
-  void LetNextCommandIn() { alone_.reset(); }
+  /// Answer. runs_alone: the next command waits for that reply, whatever the host says.
+  uint64_t Defer(const ClientCommand& command, bool silent, bool runs_alone);
   /// Returns the handle through which CLIENT UNBLOCK or a disconnect ends the current command's wait.
   const std::shared_ptr<commands::BlockedCall>& MakeBlockedCall();
   /// Answers a deferred command. May be called at any later time, even after the connection is closed.

@@ -185,9 +185,9 @@ void ClientConnection::RunHere(const ClientCommand& command) {
   ReplyNow(*reply, silent);
 }
 
-uint64_t ClientConnection::Defer(const ClientCommand& command, bool silent) {
+uint64_t ClientConnection::Defer(const ClientCommand& command, bool silent, bool runs_alone) {
   const uint64_t number = AddPlace(command, silent);
-  if (command.entry.alone) alone_ = number;
+  if (runs_alone) alone_ = number;
   return number;
 }
 

@@ -44,33 +44,13 @@ void ExecOperation::Start(const WatchList& watched) {
 }
 
 void ExecOperation::StartInPipeline() {
-  BatchPipeline& pipeline = PipelineOf(&worker_, &client_.session());
+  BatchPipeline& pipeline = PipelineOf(&worker_, &client_);
   std::vector<commands::Statement> statements = MakeStatements();
   if (statements.empty()) return OnBatchReply("*0\r\n");
   if (pipeline.empty()) HoldOutput();
   pipeline.AddTransaction(
-      std::move(statements), client_.session().caller(), [this] { return Recheck(); },
+      std::move(statements), client_.session().caller(),
       [self = shared_from_this()](std::string reply) { self->OnBatchReply(std::move(reply)); });
-}
-
-// Repeats the checks of an EXEC whose results an operator can change.
-std::string ExecOperation::Recheck() {
-  const Session& session = client_.session();
-  std::string why, reply;
-  for (size_t i = 0; i < queue_.size() && why.empty(); ++i) {
-    const CommandEntry& entry = queue_.entry(i);
-    if (errors_.contains(i)) continue;
-    if (const auto refusal = session.CheckRights(*entry.spec, queue_.Arguments(i), session.db)) {
-      RecordRefusal(worker_, &client_, "multi", *session.restriction(), *refusal);
-      why = refusal->ErrorForClient(session.account->name);
-    } else if (entry.Has(commands::kDenyOom) && worker_.node().IsOutOfRoom()) {
-      why = commands::kOutOfRoom;
-    } else if (entry.Has(commands::kWrite) && worker_.following().RefusesWrites()) {
-      why = kReadOnlyReplica;
-    }
-  }
-  if (!why.empty()) resp::ReplyWriter(&reply).Error("EXECABORT Transaction discarded because of: " + why);
-  return reply;
 }
 
 // If the client has sent the whole transaction at once, it gets all replies in one packet. Replies to

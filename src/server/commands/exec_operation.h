@@ -30,7 +30,6 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
 
  private:
   std::vector<commands::Statement> MakeStatements();
-  std::string Recheck();
   void HoldOutput();
   bool RefuseWithoutRights(size_t index, commands::Args args, uint8_t db);
   void OnBatchReply(std::string reply);

@@ -21,7 +21,7 @@ void CallScript(ServerCall& call) {
   // With `rename-command`, a name in the source may mean another command.
   const bool is_confined = call.worker.config().command_names.empty() &&
                            call.worker.scripts().confined().Contains(*statement->script);
-  PipelineOf(&call.worker, &session)
+  PipelineOf(&call.worker, &call.client())
       .AddScript(std::move(*statement), is_confined, session.caller(), call.DeferToPipeline().deliver);
 }
 

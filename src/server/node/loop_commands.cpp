@@ -1,20 +1,10 @@
 #include "server/node/loop_commands.h"
 
-#include <algorithm>
 #include <utility>
 
 #include "server/node/node_loop.h"
 
 namespace orrery::server {
-namespace {
-
-bool BatchMayWrite(const commands::Batch& batch) {
-  return std::ranges::any_of(batch.statements, [](const commands::Statement& statement) {
-    return statement.script ? !statement.script->read_only : (statement.spec->flags & commands::kWrite) != 0;
-  });
-}
-
-}  // namespace
 
 LoopCommands::LoopCommands(NodeLoop* loop, commands::ScriptHost* script_host)
     : loop_(*loop), shard_(loop->shard()), script_host_(*script_host) {
@@ -57,7 +47,7 @@ void LoopCommands::RunBatch(commands::Batch batch, const Caller& caller, Done do
   const auto redirection = [&] {
     return ErrorInstead(loop_.access(), *loop_.shared().config->Get(), batch, caller);
   };
-  if (Refuse(BatchMayWrite(batch), redirection, &done)) return;
+  if (Refuse(batch.MayWrite(), redirection, &done)) return;
   batches_->Run(caller, std::move(batch), std::move(done));
 }
 

@@ -42,9 +42,8 @@ size_t BytesOfAll(const std::vector<commands::Statement>& statements) {
   return bytes;
 }
 
-bool MayChangeData(const commands::Statement& statement) {
-  if (statement.script) return !statement.script->read_only;
-  return (statement.spec->flags & (commands::kWrite | commands::kMayReplicate)) != 0;
+bool CountsAsWrite(const commands::Statement& statement) {
+  return statement.script ? statement.MayWrite() : statement.spec->counts_as_write();
 }
 
 }  // namespace
@@ -62,8 +61,8 @@ void BatchPipeline::AddScript(commands::Statement statement, bool is_confined, c
 }
 
 void BatchPipeline::AddTransaction(std::vector<commands::Statement> statements, const Caller& caller,
-                                   Recheck recheck, CommandRunner::Done done) {
-  Enqueue({std::move(statements), std::move(done), /*is_exec=*/true, std::move(recheck)}, caller);
+                                   CommandRunner::Done done) {
+  Enqueue({std::move(statements), std::move(done), /*is_exec=*/true}, caller);
 }
 
 void BatchPipeline::Enqueue(Member member, const Caller& caller) {
@@ -103,12 +102,12 @@ size_t BatchPipeline::GroupSize() const {
 
 bool BatchPipeline::GroupMayWrite(size_t count) const {
   return std::any_of(queue_.begin(), queue_.begin() + static_cast<ptrdiff_t>(count),
-                     [](const Member& one) { return std::ranges::any_of(one.statements, MayChangeData); });
+                     [](const Member& one) { return std::ranges::any_of(one.statements, CountsAsWrite); });
 }
 
 void BatchPipeline::ResumeAfterPause() {
   for (Member& member : queue_) {
-    if (member.recheck && !is_abandoned_) member.error = member.recheck();
+    if (!is_abandoned_ && member.error.empty()) member.error = recheck_(&member.statements, member.is_exec);
   }
   RunNext();
 }

@@ -24,13 +24,17 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   /// Returns true if CLIENT PAUSE holds such a batch back now. It then calls `retry` when the pause ends.
   using AwaitPause = std::function<bool(bool may_write, std::function<void()> retry)>;
 
-  /// Returns the reply for a transaction that may no longer run, or else an empty string. A pause may last
-  /// long, so the pipeline asks this after one.
-  using Recheck = std::function<std::string()>;
+  /// Returns the reply for a script or transaction that may no longer run, or else an empty string. A pause
+  /// may last long, so the pipeline asks this after one.
+  using Recheck = std::function<std::string(std::vector<commands::Statement>* statements, bool is_exec)>;
 
   /// written: see Batch.
-  BatchPipeline(CommandRunner* runner, std::bitset<kSlotCount>* written, AwaitPause await_pause)
-      : runner_(*runner), written_(written), await_pause_(std::move(await_pause)) {}
+  BatchPipeline(CommandRunner* runner, std::bitset<kSlotCount>* written, AwaitPause await_pause,
+                Recheck recheck)
+      : runner_(*runner),
+        written_(written),
+        await_pause_(std::move(await_pause)),
+        recheck_(std::move(recheck)) {}
 
   bool empty() const { return queue_.empty() && side_by_side_.empty(); }
   bool is_full() const { return queue_.size() + side_by_side_.size() >= 2 * kGroupMax; }
@@ -39,7 +43,7 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   void AddScript(commands::Statement statement, bool is_confined, const Caller& caller,
                  CommandRunner::Done done);
   /// The same for the commands of an EXEC. REQUIRES: none of them is a script.
-  void AddTransaction(std::vector<commands::Statement> statements, const Caller& caller, Recheck recheck,
+  void AddTransaction(std::vector<commands::Statement> statements, const Caller& caller,
                       CommandRunner::Done done);
   /// The client is gone, so what has not started gets an empty reply instead.
   void Abandon() { is_abandoned_ = !empty(); }
@@ -53,7 +57,6 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
     std::vector<commands::Statement> statements;
     CommandRunner::Done done;
     bool is_exec = false;
-    Recheck recheck = {};
     std::string error = {};  ///< the reply, if it was killed with its group or refused after a pause
   };
 
@@ -71,6 +74,7 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
   CommandRunner& runner_;
   std::bitset<kSlotCount>* const written_;
   const AwaitPause await_pause_;
+  const Recheck recheck_;
   Caller caller_;
   std::vector<SlotId> side_by_side_;  ///< the slots of the running scripts that have skipped the queue
   std::deque<Member> queue_;          ///< waits until those have ended

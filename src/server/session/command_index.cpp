@@ -51,8 +51,6 @@ void CommandIndex::Add(const commands::CommandSpec& spec, const commands::Comman
   entry.id = id_end();
   // These take several steps over several slots, which later commands of the same client must not overtake.
   entry.alone = commands::Dispatcher::RunsAlone(spec);
-  // Redis caches the result of PFCOUNT in the key, so CLIENT PAUSE WRITE blocks it too.
-  entry.may_write = (spec.flags & (commands::kWrite | commands::kMayReplicate)) != 0;
   entry.handling = parent == nullptr ? spec.handling : spec.handling | parent->handling;
   by_spec_.emplace(&spec, entries_.size());
   entries_.push_back(std::move(entry));

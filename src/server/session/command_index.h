@@ -34,7 +34,6 @@ struct CommandEntry {
   ServerHandler handler = nullptr;     ///< nullptr: the CommandRunner runs it
   SecretHider hide_secrets = nullptr;  ///< nullptr: the command has no secrets
   bool alone = false;                  ///< never overlaps with earlier or later commands of the same client
-  bool may_write = false;              ///< blocked by CLIENT PAUSE WRITE
   ScriptKind script = ScriptKind::kNone;
   uint16_t handling = 0;  ///< the spec's and its container's
 

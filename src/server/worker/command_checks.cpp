@@ -83,7 +83,7 @@ CheckResult RestrictSubscribers(const Candidate& c) {
 bool MayJoinBatches(const Candidate& c) {
   if (c.session.batches->is_full() || c.session.tracking.is_on || IsMonitored(c.worker)) return false;
   if (c.entry.Is(Role::kExec)) return c.session.multi.IsPlain();
-  return c.entry.script != ScriptKind::kNone || c.is_queued() || c.entry.full_name == "multi";
+  return c.entry.script != ScriptKind::kNone || c.is_queued() || c.entry.Is(Role::kMulti);
 }
 
 CheckResult AwaitEarlierCommands(const Candidate& c) {
@@ -109,9 +109,9 @@ CheckResult AwaitSubscriptions(const Candidate& c) {
 }
 
 bool MayWrite(const Candidate& c, const CommandEntry& entry, commands::Args args) {
-  if (entry.script == ScriptKind::kNone) return entry.may_write;
+  if (entry.script == ScriptKind::kNone) return entry.spec->counts_as_write();
   const auto statement = ScriptResolver(&c.worker.scripts()).Resolve(entry, args, c.session.options());
-  return statement.ok() ? !statement->script->read_only : entry.may_write;
+  return statement.ok() ? !statement->script->read_only : entry.spec->counts_as_write();
 }
 
 CheckResult AwaitEndOfPause(const Candidate& c) {
@@ -183,7 +183,49 @@ CheckResult FirstObjection(const Candidate& candidate) {
   return result == kRun ? WaitIf(c.client.has_pending_replies()) : result;
 }
 
+// Its flags decide what a full disk, or following another server, means for a script.
+std::string ResolveAgain(Worker& worker, const Session& session, const CommandEntry& entry,
+                         commands::Statement* statement) {
+  const auto args = commands::ViewsOf(statement->args);
+  std::vector<std::string_view> words(args.begin(), args.end());
+  if (entry.script == ScriptKind::kSource) words[1] = *statement->script->source;
+  ScriptResolver resolver(&worker.scripts(), worker.following().RefusesWrites(), worker.node().IsOutOfRoom());
+  auto resolved = resolver.Resolve(entry, words, session.options());
+  if (!resolved.ok()) return std::string(resolved.status().message());
+  statement->script = std::move(resolved->script);
+  session.PassRightsTo(statement);
+  return {};
+}
+
+std::string RefusalAfterPause(Worker& worker, ClientConnection& client, commands::Statement* statement) {
+  const Session& session = client.session();
+  const auto args = commands::ViewsOf(statement->args);
+  if (const auto refusal = session.CheckRights(*statement->spec, args, statement->db)) {
+    RecordRefusal(worker, &client, statement->script ? "toplevel" : "multi", *session.restriction(),
+                  *refusal);
+    return refusal->ErrorForClient(session.account->name);
+  }
+  const CommandEntry& entry = worker.commands().EntryOf(*statement->spec);
+  if (statement->script) return ResolveAgain(worker, session, entry, statement);
+  std::string error;
+  const ClientCommand command{client, entry, args};
+  FirstObjection<RequireDiskSpace, RefuseWritesWhileFollowing>({command, worker, client.session(), &error});
+  return error;
+}
+
 }  // namespace
+
+std::string CheckAfterPause(Worker* worker, ClientConnection* client,
+                            std::vector<commands::Statement>* statements, bool is_exec) {
+  std::string reply;
+  for (commands::Statement& statement : *statements) {
+    const std::string error = RefusalAfterPause(*worker, *client, &statement);
+    if (error.empty()) continue;
+    resp::ReplyWriter(&reply).Error(is_exec ? "EXECABORT Transaction discarded because of: " + error : error);
+    break;
+  }
+  return reply;
+}
 
 CheckResult CheckCommand(Worker& worker, const ClientCommand& command, std::string* error) {
   if (command.client.session().face == Face::kSentinel) [[unlikely]]

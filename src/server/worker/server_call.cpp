@@ -2,34 +2,36 @@
 
 #include "orrery/commands/command_command.h"
 #include "server/scripts/batch_pipeline.h"
+#include "server/worker/command_checks.h"
 #include "server/worker/worker.h"
 
 namespace orrery::server {
 
 ReplyTicket ServerCall::Defer() {
+  if (!is_nested()) return DeferAtConnection(entry.alone);
   deferred = true;
-  if (is_nested()) return *nested_ticket;
-  const uint64_t number = connection->Defer({*connection, entry, args, request_bytes}, silent);
-  return {[to = connection, number](std::string bytes) { to->Answer(number, std::move(bytes)); }};
+  return *nested_ticket;
 }
 
-ReplyTicket ServerCall::DeferToPipeline() {
-  ReplyTicket ticket = Defer();
-  connection->LetNextCommandIn();
-  return ticket;
+ReplyTicket ServerCall::DeferAtConnection(bool runs_alone) {
+  deferred = true;
+  const uint64_t number = connection->Defer({*connection, entry, args, request_bytes}, silent, runs_alone);
+  return {[to = connection, number](std::string bytes) { to->Answer(number, std::move(bytes)); }};
 }
 
 const std::shared_ptr<commands::BlockedCall>& ServerCall::Unblockable() {
   return connection->MakeBlockedCall();
 }
 
-BatchPipeline& PipelineOf(Worker* worker, Session* session) {
-  if (session->batches == nullptr) {
-    session->batches =
-        std::make_shared<BatchPipeline>(&worker->runner(), &session->written.All(),
-                                        std::bind_front(&ClientList::AwaitPause, &worker->clients()));
+BatchPipeline& PipelineOf(Worker* worker, ClientConnection* client) {
+  Session& session = client->session();
+  if (session.batches == nullptr) {
+    session.batches =
+        std::make_shared<BatchPipeline>(&worker->runner(), &session.written.All(),
+                                        std::bind_front(&ClientList::AwaitPause, &worker->clients()),
+                                        std::bind_front(CheckAfterPause, worker, client));
   }
-  return *session->batches;
+  return *session.batches;
 }
 
 void Help(ServerCall& call) {

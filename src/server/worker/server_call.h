@@ -37,7 +37,7 @@ struct ServerCall {
   ReplyTicket Defer();
   /// The same for a command that joins the client's BatchPipeline. The next command need not wait for its
   /// reply. REQUIRES: !is_nested().
-  ReplyTicket DeferToPipeline();
+  ReplyTicket DeferToPipeline() { return DeferAtConnection(/*runs_alone=*/false); }
   /// Call this after Defer. Returns the handle through which CLIENT UNBLOCK or a disconnect ends the wait.
   /// REQUIRES: !is_nested().
   const std::shared_ptr<commands::BlockedCall>& Unblockable();
@@ -54,10 +54,13 @@ struct ServerCall {
   std::string_view arg(size_t i) const { return args[i]; }
   size_t argc() const { return args.size(); }
   bool ArgIs(size_t i, std::string_view word) const { return commands::EqualsIgnoringCase(args[i], word); }
+
+ private:
+  ReplyTicket DeferAtConnection(bool runs_alone);
 };
 
 /// Makes the pipeline if the session has none yet.
-BatchPipeline& PipelineOf(Worker* worker, Session* session);
+BatchPipeline& PipelineOf(Worker* worker, ClientConnection* client);
 
 /// Implements a HELP subcommand from the descriptions in the command table.
 void Help(ServerCall& call);
