@@ -102,7 +102,8 @@ SlotClock SlotClock::Decode(Decoder* in) {
 }
 
 uint64_t SlotClock::Hash() const {
-  std::string bytes;
+  static thread_local std::string bytes;  // a survey hashes the clocks of all slots
+  bytes.clear();
   Encoder out(&bytes);
   Encode(&out);
   return Hash64(bytes);

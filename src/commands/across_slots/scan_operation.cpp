@@ -31,7 +31,7 @@ bool ScanOperation::CursorAdvanced() const {
 
 void ScanOperation::NextRound() {
   if (EnoughDone()) return FinishScan();
-  if (visited_ >= kFirstRound && !survey_ && SlotsExpected() > kWorthASurvey) {
+  if (visited_ >= kVisitedBeforeSurvey && !survey_ && SlotsExpected() > kWorthASurvey) {
     environment().cluster.SurveyKeys(survey_query_,
                                      [self = shared_from_this(), this](const KeySurvey& survey) {
                                        survey_ = survey;
@@ -65,11 +65,14 @@ std::vector<SlotId> ScanOperation::SlotsOfRound() const {
   }
   wanted = std::clamp<size_t>(wanted, 1, kRoundMax);
   std::vector<SlotId> slots;
+  uint64_t certain = examined_;  // keys
   for (uint32_t slot = position_.slot; slot < kSlotCount && slots.size() < wanted; ++slot) {
     if (survey_query_.skipped[slot]) continue;
     // A cursor inside a slot means that the slot had keys.
     const bool inside = slot == position_.slot && position_.order > 0;
-    if (inside || !survey_ || survey_->may_have_keys[slot]) slots.push_back(static_cast<SlotId>(slot));
+    if (!inside && survey_ && !survey_->may_have_keys[slot]) continue;
+    slots.push_back(static_cast<SlotId>(slot));
+    if (survey_ && survey_->counted[slot] && ++certain >= query_.count) break;
   }
   return slots;
 }

@@ -28,8 +28,9 @@ class ScanOperation final : public Operation {
   static constexpr size_t kRoundMax = 256;
   /// The most slots to visit in one call, when it is unknown which are empty.
   static constexpr size_t kVisitedMax = 4096;
-  /// The number of slots to visit before a survey.
   static constexpr size_t kFirstRound = 4;
+  /// The number of slots to visit before a survey. Fewer may be empty by chance.
+  static constexpr size_t kVisitedBeforeSurvey = 12;
   /// A survey costs about as much as visiting this many slots.
   static constexpr size_t kWorthASurvey = 1024;
 

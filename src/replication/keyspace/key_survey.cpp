@@ -10,47 +10,82 @@ namespace orrery::replication {
 
 // ---- the tally ----
 
-void SurveyTally::Add(NodeId from, const SurveyReplyMessage& reply) {
-  Node& node = nodes_[from];
-  if (node.entries.empty()) {
-    node.entries.resize(kSlotCount, SurveyReplyMessage::Entry{0, causality::SlotClock().Hash(), 0});
+/// Reads the replies of one node, in ascending order of slots.
+class SurveyTally::Reader {
+ public:
+  using Entry = SurveyReplyMessage::Entry;
+
+  /// REQUIRES: there is a reply.
+  Reader(NodeId node, std::span<const SurveyReplyMessage> replies)
+      : node_(node), loops_(replies.back().loops) {
+    for (const SurveyReplyMessage& reply : replies) {
+      if (reply.loops == loops_.size()) loops_[reply.loop] = {&reply.in_service, reply.entries};
+    }
   }
-  for (uint32_t slot = reply.loop; slot < kSlotCount; slot += reply.loops) {
-    node.heard.set(slot);
-    if (reply.in_service[slot]) node.in_service.set(slot);
+
+  NodeId node() const { return node_; }
+  /// Returns whether the slot's loop has answered. The functions below need that.
+  bool GoTo(SlotId slot) {
+    loop_ = slot % static_cast<uint32_t>(loops_.size());
+    return loops_[loop_].in_service != nullptr;
   }
-  for (const auto& entry : reply.entries) node.entries[entry.slot] = entry;
-  for (SlotId slot : reply.hinted) hinted_.set(slot);
+  bool InService(SlotId slot) const { return (*loops_[loop_].in_service)[slot]; }
+  const Entry& EntryOf(SlotId slot) {
+    std::span<const Entry>& rest = loops_[loop_].entries;
+    while (!rest.empty() && rest.front().slot < slot) rest = rest.subspan(1);
+    return !rest.empty() && rest.front().slot == slot ? rest.front() : never_used_;
+  }
+
+ private:
+  struct Loop {
+    const std::bitset<kSlotCount>* in_service = nullptr;
+    std::span<const Entry> entries = {};  ///< from the current slot on
+  };
+
+  NodeId node_;
+  std::vector<Loop> loops_;
+  size_t loop_ = 0;
+  Entry never_used_{0, causality::SlotClock().Hash(), 0};
+};
+
+void SurveyTally::Add(NodeId from, SurveyReplyMessage reply) {
+  for (const SlotId slot : reply.hinted) hinted_.set(slot);
+  replies_[from].push_back(std::move(reply));
 }
 
 KeySurvey SurveyTally::Result(const ShardContext& context, const SurveyQuery& query) const {
+  std::vector<Reader> readers;
+  readers.reserve(replies_.size());
+  for (const auto& [node, replies] : replies_) readers.emplace_back(node, replies);
   KeySurvey survey;
-  for (uint32_t slot = 0; slot < kSlotCount; ++slot)
-    Judge(static_cast<SlotId>(slot), context, query, &survey);
+  survey.may_have_keys = ~query.skipped;
+  for (SlotId slot = 0; slot < kSlotCount; ++slot) {
+    if (!query.skipped[slot] && !hinted_[slot]) Judge(slot, context, query, readers, &survey);
+  }
   return survey;
 }
 
 void SurveyTally::Judge(SlotId slot, const ShardContext& context, const SurveyQuery& query,
-                        KeySurvey* survey) const {
-  if (query.skipped[slot]) return;
-  survey->may_have_keys.set(slot);
-  if (hinted_[slot]) return;
+                        std::span<Reader> readers, KeySurvey* survey) {
   const SurveyReplyMessage::Entry* said = nullptr;
   size_t answers = 0;
-  for (NodeId home : context.Homes(slot)) {
-    const auto it = nodes_.find(home);
-    if (it == nodes_.end() || !it->second.heard[slot]) continue;
+  const std::span<const NodeId> homes = context.Homes(slot);
+  for (const NodeId home : homes) {
+    const auto reader = std::ranges::lower_bound(readers, home, {}, &Reader::node);
+    if (reader == readers.end() || reader->node() != home || !reader->GoTo(slot)) continue;
     // The home is merging, was damaged, or knows other homes: it may still learn of keys.
-    if (!it->second.in_service[slot]) return;
-    const SurveyReplyMessage::Entry& entry = it->second.entries[slot];
+    if (!reader->InService(slot)) return;
+    const SurveyReplyMessage::Entry& entry = reader->EntryOf(slot);
     if (said != nullptr && (said->clock_hash != entry.clock_hash || said->keys != entry.keys)) return;
     said = &entry;
     ++answers;
   }
-  const size_t agreeing = std::max(context.R(slot, query.read_quorum), context.W(slot, query.write_quorum));
-  if (said == nullptr || answers < agreeing) return;
+  if (said == nullptr) return;
+  if (answers < homes.size() &&
+      answers < std::max(context.R(slot, query.read_quorum), context.W(slot, query.write_quorum)))
+    return;
   survey->may_have_keys[slot] = said->keys > 0;
-  survey->counted.set(slot);
+  survey->counted[slot] = true;
   survey->keys += said->keys;
 }
 

@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <span>
 #include <vector>
 
 #include "orrery/replication/survey_result.h"
@@ -28,19 +29,16 @@ class LoopMessenger;
 /// wait until W nodes have what these clocks cover.
 class SurveyTally {
  public:
-  void Add(NodeId from, const SurveyReplyMessage& reply);
+  void Add(NodeId from, SurveyReplyMessage reply);
   /// Takes the homes and the quorums of each slot from the context.
   KeySurvey Result(const ShardContext& context, const SurveyQuery& query) const;
 
  private:
-  struct Node {
-    std::bitset<kSlotCount> heard;       ///< slots of the loops that have answered
-    std::bitset<kSlotCount> in_service;  ///< of these, the slots of which the node is a home in service
-    std::vector<SurveyReplyMessage::Entry> entries;  ///< by slot; with the empty clock if the node sent none
-  };
-  void Judge(SlotId slot, const ShardContext& context, const SurveyQuery& query, KeySurvey* survey) const;
+  class Reader;
+  static void Judge(SlotId slot, const ShardContext& context, const SurveyQuery& query,
+                    std::span<Reader> readers, KeySurvey* survey);
 
-  std::map<NodeId, Node> nodes_;
+  std::map<NodeId, std::vector<SurveyReplyMessage>> replies_;
   std::bitset<kSlotCount> hinted_;
 };
 

@@ -72,6 +72,7 @@ void Read(Decoder* in, SurveyReplyMessage* m) {
   const uint64_t entries = in->GetCount(11);
   for (uint64_t i = 0; i < entries && in->ok(); ++i) {
     const SlotId slot = ReadSlot(in);
+    if (i > 0 && slot <= m->entries.back().slot) in->Fail();
     const uint64_t clock_hash = in->GetU64();
     m->entries.push_back({slot, clock_hash, in->GetVarint()});
   }
