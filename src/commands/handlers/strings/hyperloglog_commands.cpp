@@ -1,11 +1,13 @@
 // https://redis.io/commands/?group=hyperloglog. A HyperLogLog is a string, so concurrent writes leave
 // siblings. These commands merge the siblings register by register; other commands see only the newest.
 
+#include <array>
 #include <string>
 #include <vector>
 
 #include "commands/handlers/handler_support.h"
 #include "commands/table/command_families.h"
+#include "orrery/base/hash.h"
 #include "orrery/base/marks.h"
 #include "orrery/types/hyperloglog.h"
 
@@ -77,7 +79,29 @@ std::optional<HyperLogLog> JoinFrom(CommandContext& context, size_t first) {
   return joined;
 }
 
+// Redis keeps the last count in the value. Here that would turn a read into a write, so each thread remembers
+// recent counts by the hash of the value. Returns nullopt if the value is no HyperLogLog.
+std::optional<uint64_t> CountOfSketch(std::string_view value) {
+  struct Recent {
+    uint64_t hash = 0;
+    std::optional<uint64_t> count;
+  };
+  static thread_local std::array<Recent, 1024> recent_counts;
+  if (!HyperLogLog::LooksLikeOne(value)) return std::nullopt;
+  const uint64_t hash = Hash64(value);
+  Recent& recent = recent_counts[hash % recent_counts.size()];
+  if (recent.count && recent.hash == hash) return recent.count;
+  const auto parsed = HyperLogLog::Parse(value);
+  recent = {hash, parsed ? std::optional(parsed->Count()) : std::nullopt};
+  return recent.count;
+}
+
 void PfCount(CommandContext& context) {
+  const auto value = context.argc() == 2 ? KeyAt(context, 1).Peek() : std::nullopt;
+  if (const auto count = value ? CountOfSketch(*value) : std::nullopt) {
+    context.CountLookup(true);
+    return context.reply.Integer(static_cast<int64_t>(*count));
+  }
   if (const auto joined = JoinFrom(context, 1)) context.reply.Integer(static_cast<int64_t>(joined->Count()));
 }
 
