@@ -95,15 +95,22 @@ void StreamKey::Ascend(StreamRange range, const Visitor& visit) const {
   transaction().ScanShown(PartPrefix(prefix_, StreamPart::kEntry), from, visit_row);
 }
 
-// Most callers want only the last entry, which usually has the last ID.
+// Most callers want only the last few entries, and the last one usually has the last ID. So this goes back
+// from there, in ever longer spans of time.
 void StreamKey::Descend(StreamRange range, const Visitor& visit) const {
   if (range.empty()) return;
-  const StreamId guess = std::clamp(State().last_id, range.first, range.last);
+  constexpr uint64_t kFewEntries = 64, kGrowth = 8;
+  StreamRange span = {std::clamp(State().last_id, range.first, range.last), range.last};
   storage::RowTotals seen;
   const Visitor count = [&](StreamId id, std::string_view fields) { return ++seen.rows, visit(id, fields); };
-  const bool has_ended = Bisect({guess, range.last}, count) &&
-                         (guess == range.first || Bisect({range.first, *guess.Previous()}, count));
-  if (!has_ended || range.first != StreamId() || range.last != StreamId::Max()) return;
+  for (uint64_t span_ms = 1;; span_ms = std::min(span_ms, UINT64_MAX / kGrowth) * kGrowth) {
+    if (!Bisect(span, count)) return;
+    if (span.first == range.first) break;
+    span.last = *span.first.Previous();
+    const bool takes_all = span_ms > span.last.ms || Length() <= seen.rows + kFewEntries;
+    span.first = takes_all ? range.first : std::max(range.first, StreamId{span.last.ms + 1 - span_ms, 0});
+  }
+  if (range.first != StreamId() || range.last != StreamId::Max()) return;
   if (Status s = storage::CheckWalk(seen, {Length()}); !s.ok()) transaction().Fail(std::move(s));
 }
 
