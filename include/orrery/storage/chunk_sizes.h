@@ -11,7 +11,7 @@ struct ChunkSizes {
   /// This many chunks share a row until one of them changes.
   size_t run_chunks = 16;
   /// For a command that changes a part of the value. More such commands will probably follow.
-  size_t patched_bytes_min = 16 << 10;
+  size_t patched_bytes_min = 8 << 10;
   /// For a command that writes the whole value. One row is cheaper for that than many.
   size_t whole_bytes_min = 256 << 10;
 };
