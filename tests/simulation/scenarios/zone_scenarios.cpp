@@ -20,7 +20,7 @@ Options InZones(size_t nodes, uint8_t zones) {
 /// 2 + 2 nodes. `near` and `neighbour` are the two homes in one zone, and `far` is the third.
 class ZoneScenario : public testing::Test, protected Scenario {
  protected:
-  ZoneScenario() : Scenario(InZones(4, 2)) {
+  explicit ZoneScenario(Options options = InZones(4, 2)) : Scenario(std::move(options)) {
     for (size_t i = 0; i < 3; ++i) {
       if (home(i) % 2 == away(0) % 2) far_ = home(i);
     }
@@ -69,6 +69,33 @@ TEST_F(ZoneScenario, FallbackMakesTheCopyInTheOtherZone) {
   cluster().CrashNode(far_, SIZE_MAX, 1'000);
   RunFor(100'000);
   EXPECT_EQ(Do(near_, 'b', "INCR"), ":2\r\n");
+  Settle();
+}
+
+class SyncingZoneScenario : public ZoneScenario {
+ protected:
+  static Options Syncing() {
+    Options options = InZones(4, 2);
+    options.shard.sync = replication::SyncPolicy::kAlways;
+    return options;
+  }
+  SyncingZoneScenario() : ZoneScenario(Syncing()) {}
+};
+
+// The neighbour returns, tells the fallback that it has the new writes, and crashes again.
+TEST_F(SyncingZoneScenario, FallbackKeepsWhatOnlyAHomeInTheOtherZoneHas) {
+  cluster().CrashNode(neighbour_, SIZE_MAX, 1'000);
+  RunFor(kNoticedUs);
+  EXPECT_EQ(Do(near_, 'b', "INCR"), ":2\r\n");
+  cluster().network().SetSlow(away(0), neighbour_, 200'000);
+  for (const size_t sender : {near_, neighbour_}) cluster().network().SetSlow(sender, far_, 900'000);
+  cluster().StartNode(neighbour_);
+  RunFor(100'000);
+  const Call* call = Send(near_, 'b', "INCR");
+  RunUntilTraced("hints! ");
+  EXPECT_FALSE(call->reply);
+  cluster().CrashNode(neighbour_, SIZE_MAX, 1'000);
+  EXPECT_EQ(Await(call), ":3\r\n");
   Settle();
 }
 
