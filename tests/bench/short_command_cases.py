@@ -89,6 +89,7 @@ LINDEX list <r>
 LSET list <r> v
 RPOPLPUSH list list
 RPOPLPUSH list out
+BLMOVE list out:<s> LEFT RIGHT 1
 BRPOP list 1
 BRPOP empty also-empty list 1
 LPOS small-list m<s>
@@ -111,7 +112,9 @@ MULTI; LPUSH out <i>; LTRIM out 0 99; EXEC
 MULTI; SADD queues out; LPUSH out v; EXEC
 MULTI; ZREMRANGEBYSCORE out 0 <s>; ZADD out <i> m<i>; ZCARD out; EXPIRE out 100; EXEC
 WATCH key:<i>; GET key:<i>; MULTI; SET key:<i> v; EXEC
+MULTI; HSET new:<i> a 1; LPUSH out <i>; EXEC
 EVAL return(1) 0
+EVAL redis.call('zadd',KEYS[2],1,redis.call('lpop',KEYS[1])) 2 list out
 PUBLISH channel message
 INFO
 """.strip().splitlines()

@@ -50,6 +50,7 @@ orrery_test_program(cluster_test
     startup_test.cpp
     stored_data_test.cpp
     time_test.cpp
+    transaction_group_test.cpp
     turn_probes_test.cpp
     upgrade_test.cpp
     users_test.cpp

@@ -85,7 +85,8 @@ class ModelCluster final : private replication::Transactions, private replicatio
 
  private:
   bool available() const override { return true; }
-  void Run(const commands::SessionOptions&, MakeBody make_body, replication::Callback done) override {
+  void Run(const commands::SessionOptions&, replication::Grouping, MakeBody make_body,
+           replication::Callback done) override {
     done_ = std::move(done);
     body_ = make_body(this);
     body_->Start();

@@ -132,6 +132,7 @@ void DrawTransactions(Options* options) {
   options->kinds = kMixes[random.Below(std::size(kMixes))];
   options->keys_per_slot = options->kinds.size();
   options->steps = 8000;
+  if (random.Below(2) == 0) options->crowd = 4 + random.Below(12);
 }
 
 Options DrawOptions(uint64_t seed) {

@@ -17,6 +17,7 @@ struct Options {
   size_t nodes = 5;
   uint8_t n = 3, r = 2, w = 2;
   size_t clients = 4;
+  size_t crowd = 0;  ///< up to so many more connections send a command like a client's, to the same node
   size_t slots = 2;
   size_t keys_per_slot = 15;
   /// Scheduler steps with clients and faults. After them everything heals and must come to rest.

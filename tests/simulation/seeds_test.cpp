@@ -47,6 +47,7 @@ TEST(SeedsTest, WithoutFaultsReadsAreFresh) {
 
 TEST(SeedsTest, TransactionsAreAllOrNothingUnderDrawnFaults) {
   RunSeeds(1, 25, nullptr, true);
+  EXPECT_GT(Mark::All().at("group of transactions committed"), 0u);
 }
 
 TEST(SeedsTest, TransactionsAreIsolatedWhileMembersComeAndGo) {

@@ -50,6 +50,10 @@ std::string RunElementCommand(const Request& request, Transaction* t) {
 }  // namespace
 
 void SimExecutor::Execute(const Request& request, Transaction* transaction, std::string* reply) {
+  const auto changes = [&] {
+    return std::pair(transaction->changed(), request.step ? transaction->ChangedBytes() : 0);
+  };
+  const auto changes_before = changes();
   if (IsElementCommand(request.args[0])) {
     *reply = RunElementCommand(request, transaction);
   } else {
@@ -64,6 +68,7 @@ void SimExecutor::Execute(const Request& request, Transaction* transaction, std:
   if ((TagOf(request) & kAttemptTag) != 0)
     execution.holder = request.step ? request.step->attempt : replication::AttemptId();
   execution.hlc = transaction->context().hlc;
+  execution.has_changed_rows = changes() != changes_before;
   observer_(execution);
 }
 

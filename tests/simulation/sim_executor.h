@@ -23,6 +23,7 @@ struct Execution {
   /// event only if that commits.
   std::optional<replication::AttemptId> holder;
   causality::HybridTime hlc = 0;  ///< of the event
+  bool has_changed_rows = false;  ///< itself, and not an earlier command of its hold
   size_t node = 0;                ///< the coordinator
 };
 

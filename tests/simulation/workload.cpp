@@ -62,6 +62,10 @@ void Workload::Next(size_t client) {
   const std::string& key = keys[random.Below(keys.size())];
   const size_t entry = ChooseEntry(slot);
   Send(Make(client, entry, Choose(key)));
+  const size_t crowd = cluster_.options().crowd;
+  // One crowd at a time, or the clients would send more than the cluster can answer.
+  if (crowd == 0 || under_way_ > cluster_.options().clients || random.Below(3) != 0) return;
+  for (uint64_t left = 1 + random.Below(crowd); left > 0; --left) Submit(entry, Choose(key));
 }
 
 // Chooses as clients do: some know the slots, some do not, and some have outdated knowledge.

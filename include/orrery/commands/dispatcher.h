@@ -32,6 +32,8 @@ struct DispatchEnvironment {
   bool is_in_transaction = false;
   size_t request_bytes_max = replication::kRequestBytesMax;
   size_t reply_bytes_max = replication::kReplyBytesMax;
+  /// Set if the transaction consists of one command. It aborts if that command replies with an error.
+  replication::Attempt* own_attempt = nullptr;
 
   bool HasTransactions() const { return transactions != nullptr && transactions->available(); }
   /// A pseudorandom number (splitmix64). The same seed gives the same sequence.

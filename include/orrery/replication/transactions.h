@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "orrery/base/inlined_vector.h"
 #include "orrery/replication/pending_request.h"
 
 namespace orrery::replication {
@@ -23,11 +24,12 @@ class Attempt : public RequestRouter {
   virtual void Commit(std::string reply) = 0;
   /// Drops all changes.
   virtual void Abort(std::string reply) = 0;
-  /// Drops all changes, and makes another attempt.
+  /// Drops all changes, and makes another attempt. Does nothing once the commit is under way.
   virtual void Restart() = 0;
   /// From now on, commands that need one of the held slots get this RESP error instead of waiting. Empty:
   /// they wait again.
   virtual void RefuseWaiters(std::string error) = 0;
+  /// Includes those of others that share the attempt.
   virtual std::vector<SlotId> ChangedSlots() const = 0;
   /// The time at which all requests of the attempt run, in milliseconds since the epoch. Valid once the body
   /// has started.
@@ -49,6 +51,24 @@ class TransactionBody {
   virtual bool TakesGuesses() const { return false; }
 };
 
+/// Lets a short transaction share its attempts with those of other clients that need one of its slots. Its
+/// body must not mind that the attempt has changed keys before, and has the instant of the others.
+struct Grouping {
+  static constexpr size_t kUsualSlots = 12;
+  using Slots = absl::InlinedVector<SlotId, kUsualSlots>;
+
+  /// Only transactions of one kind share.
+  enum class Kind : uint8_t {
+    kOneRound,  ///< submits all its requests at the start
+    kRounds,    ///< waits for replies before it submits the last ones
+    kMove,      ///< the same, and its only declared slot should become the anchor
+    kGuessing,  ///< the same as kRounds, and TakesGuesses
+  };
+
+  Slots slots = {};  ///< empty: it always runs alone
+  Kind kind = Kind::kOneRound;
+};
+
 /// Runs the transactions of one loop's clients.
 class Transactions {
  public:
@@ -59,7 +79,7 @@ class Transactions {
   virtual bool available() const = 0;
   /// Makes attempts until one commits, aborts or fails. Calls done exactly once, possibly before Run returns.
   /// After Outcome::kUnknown, all changes will be applied or none. After other failures, none is.
-  virtual void Run(const SessionOptions& session, MakeBody make_body, Callback done) = 0;
+  virtual void Run(const SessionOptions& session, Grouping grouping, MakeBody make_body, Callback done) = 0;
 };
 
 }  // namespace orrery::replication

@@ -7,6 +7,7 @@
 #include "commands/across_slots/request_builder.h"
 #include "commands/across_slots/split_operation.h"
 #include "orrery/base/feature_level.h"
+#include "orrery/base/marks.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/types/element.h"
 
@@ -40,6 +41,15 @@ std::vector<std::string_view> MembersOf(const FetchedRows& rows, std::string_vie
       members.push_back(types::ElementOf(parts->tag, parts->element));
   }
   return members;
+}
+
+FetchedRows RowsOfMember(const FetchedRows& set, std::string_view element) {
+  FetchedRows rows;
+  for (const auto& [row_key, row] : set) {
+    const auto key = storage::SplitRowKey(row_key);
+    if (key && key->tag == storage::RowTag::kSet && key->element == element) rows.Add(row_key, row);
+  }
+  return rows;
 }
 
 }  // namespace
@@ -197,36 +207,54 @@ void GatherOperation::LookUpMembersOfBase() {
 void GatherOperation::Run() {
   AttachFetched();
   if (!source_event_.empty()) PlanDrop(home_request_.attachments);
+  if (environment().own_attempt != nullptr)
+    return environment().own_attempt->SubmitLast([this] { RunAndDropAtOnce(); });
   Submit(std::move(home_request_),
          [this](replication::Response response) { OnRun(TakeReply(std::move(response))); });
 }
 
 void GatherOperation::OnRun(std::string reply) {
-  if (source_event_.empty() || !Moved(reply)) return Finish(std::move(reply));
+  if (!drop_request_ || !Moved(reply)) return Finish(std::move(reply));
   reply_ = std::move(reply);
   DropSource();
 }
 
+// The drop goes first, so that the source becomes the anchor.
+void GatherOperation::RunAndDropAtOnce() {
+  missing_ = drop_request_ ? 2 : 1;
+  if (drop_request_) {
+    Submit(std::move(*drop_request_), [this](replication::Response response) {
+      drop_reply_ = TakeReply(std::move(response));
+      if (--missing_ == 0) OnRunAndDropped();
+    });
+  }
+  Submit(std::move(home_request_), [this](replication::Response response) {
+    reply_ = TakeReply(std::move(response));
+    if (--missing_ == 0) OnRunAndDropped();
+  });
+}
+
+void GatherOperation::OnRunAndDropped() {
+  if (!drop_reply_ || IsError(reply_)) return Finish(std::move(reply_));
+  if (IsError(*drop_reply_)) return Finish(std::move(*drop_reply_));
+  if (Moved(reply_) || ORRERY_MUTATION("source-dropped-without-a-move")) return Finish(std::move(reply_));
+  environment().own_attempt->Abort(std::move(reply_));
+}
+
 void GatherOperation::PlanDrop(const FetchedRows& source) {
-  drop_request_ = NewRequest(SlotOf(KeyAt(0)));
-  FetchedRows dropped;
+  FetchedRows some;
   // A transaction holds the source, so the key has just the rows that were fetched.
-  if (moves_whole_key_ && source.size() > 1 && environment().is_in_transaction &&
-      environment().cluster.FeatureLevel() >= kDropKeyLevel) {
-    dropped.Add(source.front().first, "");
-    return BuildDrop(dropped, source_event_, &drop_request_);
-  }
-  if (!moved_element_) return BuildDrop(source, source_event_, &drop_request_);
-  for (const auto& [row_key, row] : source) {
-    const auto key = storage::SplitRowKey(row_key);
-    if (key && key->tag == storage::RowTag::kSet && key->element == *moved_element_)
-      dropped.Add(row_key, row);
-  }
-  BuildDrop(dropped, source_event_, &drop_request_);
+  const bool names_key = moves_whole_key_ && source.size() > 1 && environment().is_in_transaction &&
+                         environment().cluster.FeatureLevel() >= kDropKeyLevel;
+  if (names_key) some.Add(source.front().first, "");
+  if (moved_element_) some = RowsOfMember(source, *moved_element_);
+  const FetchedRows& dropped = names_key || moved_element_ ? some : source;
+  if (!dropped.empty())
+    BuildDrop(dropped, source_event_, &drop_request_.emplace(NewRequest(SlotOf(KeyAt(0)))));
 }
 
 void GatherOperation::DropSource() {
-  Submit(std::move(drop_request_), [this](replication::Response response) {
+  Submit(std::move(*drop_request_), [this](replication::Response response) {
     std::string dropped = TakeReply(std::move(response));
     Finish(IsError(dropped) ? UnknownAfterAWrite(dropped) : std::move(reply_));
   });

@@ -18,8 +18,9 @@ namespace orrery::commands {
 /// 2. Run the command in its home slot, with those rows attached.
 /// 3. If the command moved a key or element, remove exactly the fetched versions of it from the source.
 ///
-/// Not atomic: concurrent writes to the source survive, and between steps 2 and 3 the data is visible under
-/// both keys.
+/// Outside a transaction, concurrent writes to the source survive, and between steps 2 and 3 the data is
+/// visible under both keys. A transaction of this command alone takes these steps at once, and aborts if
+/// nothing has moved.
 class GatherOperation final : public Operation {
  public:
   using Operation::Operation;
@@ -49,6 +50,8 @@ class GatherOperation final : public Operation {
   void Run();
   void OnRun(std::string reply);
   void DropSource();
+  void RunAndDropAtOnce();
+  void OnRunAndDropped();
   void PlanDrop(const FetchedRows& source);
 
   std::vector<size_t> positions_;  ///< of the keys, in the arguments
@@ -62,7 +65,8 @@ class GatherOperation final : public Operation {
   std::vector<std::string> count_replies_;  ///< by part
   SourcePlan plan_;
 
-  replication::Request drop_request_;  ///< for step 3
+  std::optional<replication::Request> drop_request_;  ///< for step 3, if there is something to move
+  std::optional<std::string> drop_reply_;
   /// The keyspace notification for the source. Empty if the command moves nothing.
   std::string_view source_event_;
   bool moves_whole_key_ = false;

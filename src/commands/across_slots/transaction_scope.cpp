@@ -5,9 +5,33 @@
 #include "commands/across_slots/read_instants.h"
 #include "commands/across_slots/split_operation.h"
 #include "orrery/base/marks.h"
+#include "orrery/commands/command_keys.h"
 
 namespace orrery::commands {
 namespace {
+
+// SplitOperation sends all its requests at once.
+bool SendsAllAtOnce(const CommandSpec& spec) {
+  return spec.routing == RoutingPolicy::kAllOk || spec.routing == RoutingPolicy::kSum;
+}
+
+replication::Grouping::Kind GroupingKindOf(const CommandSpec& spec) {
+  using enum replication::Grouping::Kind;
+  if (SendsAllAtOnce(spec)) return kOneRound;
+  return spec.moves == MoveKind::kNone ? kRounds : kMove;
+}
+
+replication::Grouping GroupingOf(const CommandSpec& spec, const replication::Arguments& args) {
+  if ((spec.flags & kWrite) == 0 || args.size() > kGroupedWordsMax || args.bytes() > kGroupedBytesMax)
+    return {};
+  replication::Grouping grouping{.kind = GroupingKindOf(spec)};
+  const auto views = ViewsOf(args);
+  for (CallKeyWalk walk(spec, views); walk.valid(); walk.Next()) {
+    grouping.slots.push_back(SlotOf(args[walk.position()]));
+    if (spec.moves != MoveKind::kNone) break;  // the first key is the source
+  }
+  return grouping;
+}
 
 struct SavedCommand {
   void Start(DispatchEnvironment* environment, const SessionOptions& options, Dispatcher::Done done) const {
@@ -24,12 +48,12 @@ class SingleCommandScope final : public TransactionScope {
  public:
   SingleCommandScope(DispatchEnvironment* outside, replication::Attempt* own_attempt,
                      std::shared_ptr<const SavedCommand> command)
-      : TransactionScope(outside, own_attempt), command_(std::move(command)) {}
+      : TransactionScope(outside, own_attempt), command_(std::move(command)) {
+    dispatcher().environment().own_attempt = own_attempt;
+  }
 
   void Start() override {
-    // SplitOperation sends all its requests at once.
-    const RoutingPolicy routing = command_->spec->routing;
-    if (routing != RoutingPolicy::kAllOk && routing != RoutingPolicy::kSum) return Run();
+    if (!SendsAllAtOnce(*command_->spec)) return Run();
     attempt().SubmitLast([this] { Run(); });
   }
   bool MayRunInPlace() const override { return true; }
@@ -70,7 +94,8 @@ void RunAsTransaction(DispatchEnvironment* environment, const std::shared_ptr<co
     }
     done(TakeReply(std::move(response)));
   };
-  environment->transactions->Run(command->session, make_body, std::move(on_response));
+  environment->transactions->Run(command->session, GroupingOf(*command->spec, command->args), make_body,
+                                 std::move(on_response));
 }
 
 // Starts again if a part is late, or has exceeded its share of the reply.

@@ -10,6 +10,10 @@
 
 namespace orrery::commands {
 
+/// A larger transaction gets no replication::Grouping.
+inline constexpr size_t kGroupedWordsMax = 512;
+inline constexpr size_t kGroupedBytesMax = size_t{64} << 10;
+
 /// The body of a transaction, with a Dispatcher of its own. That dispatcher sends all requests through the
 /// attempt, so every operation becomes part of the transaction without knowing it.
 class TransactionScope : public replication::TransactionBody,

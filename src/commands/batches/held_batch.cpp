@@ -36,7 +36,38 @@ void HeldBatch::Job::PublishIfCommitted(std::string_view reply) {
   if (reply == reply_on_commit) PublishMessages(*host, batch, std::move(messages));
 }
 
+// MONITOR would show the calls that follow a wrong guess.
+bool HeldBatch::Job::TakesGuesses() const {
+  const bool has_script =
+      std::ranges::any_of(batch.statements, [](const Statement& one) { return one.script.has_value(); });
+  return has_script && !(host->is_monitored && host->is_monitored());
+}
+
+// WATCH cannot judge a key that the attempt has changed. A batch that only reads must not get UNKNOWN.
+replication::Grouping HeldBatch::Job::Grouping() const {
+  if (!batch.watched.empty() || !batch.MayWrite() || batch.started_ms) return {};
+  using enum replication::Grouping::Kind;
+  replication::Grouping grouping{.kind = TakesGuesses() ? kGuessing : kOneRound};
+  size_t words = 0, bytes = 0;
+  for (const Statement& statement : batch.statements) {
+    words += statement.args.size();
+    bytes += statement.args.bytes();
+    if (words > kGroupedWordsMax || bytes > kGroupedBytesMax) return {};
+    const auto args = ViewsOf(statement.args);
+    if (statement.script && grouping.kind == kGuessing) {
+      for (const std::string_view key : KeysOfScript(args)) grouping.slots.push_back(SlotOf(key));
+      continue;
+    }
+    const auto slot = statement.script ? std::nullopt : Dispatcher::SoleSlot(*statement.spec, args);
+    if (!slot) return {};
+    grouping.slots.push_back(*slot);
+  }
+  return grouping;
+}
+
 void HeldBatch::Start() {
+  if (job_->kill_reply && !ORRERY_MUTATION("killed-members-start-again"))
+    return attempt().Abort(*job_->kill_reply);
   job_->messages.clear();
   shared_.emplace(
       ScriptSession::Shared{{job_->host, attempt().instant_ms()}, dispatcher().environment().databases});
@@ -61,14 +92,6 @@ bool HeldBatch::MayRunInPlace() const {
   return std::ranges::none_of(job_->batch.statements, [](const Statement& statement) {
     return statement.script || statement.spec->routing == RoutingPolicy::kCluster;
   });
-}
-
-// MONITOR would show the calls that follow a wrong guess.
-bool HeldBatch::TakesGuesses() const {
-  const ScriptHost& host = *job_->host;
-  const bool has_script = std::ranges::any_of(job_->batch.statements,
-                                              [](const Statement& one) { return one.script.has_value(); });
-  return has_script && !(host.is_monitored && host.is_monitored());
 }
 
 void HeldBatch::Continue() {
@@ -167,7 +190,7 @@ void HeldBatch::ResumeScript(std::string_view reply) {
     if (job_->batch.failure != nullptr) job_->batch.failure->killed = next_ - 1;
     script_->Abort(RunsFunction() ? "ERR Script killed by user with FUNCTION KILL..."
                                   : "ERR Script killed by user with SCRIPT KILL...");
-    return attempt().Abort(std::string(script_->reply()));
+    return attempt().Abort(job_->kill_reply.emplace(script_->reply()));
   }
   RefuseWaitersIfBusy();
   const uint64_t begun_ms = cluster().WallMs();

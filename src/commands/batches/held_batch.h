@@ -29,7 +29,11 @@ class HeldBatch final : public TransactionScope {
     ScriptMessages messages = {};
     std::string reply_on_commit = {};
     bool defers_calls = true;
+    /// Set by SCRIPT KILL, because a group starts its members again after an abort.
+    std::optional<std::string> kill_reply = {};
 
+    bool TakesGuesses() const;
+    replication::Grouping Grouping() const;
     /// Sends the messages, unless the final reply shows that the batch has failed.
     void PublishIfCommitted(std::string_view reply);
   };
@@ -42,7 +46,7 @@ class HeldBatch final : public TransactionScope {
 
   void Start() override;
   bool MayRunInPlace() const override;
-  bool TakesGuesses() const override;
+  bool TakesGuesses() const override { return job_->TakesGuesses(); }
 
  private:
   void Continue();

@@ -190,7 +190,9 @@ bool Executor::IsFast(const replication::Request& request) const {
   const Runnable command = Find(request);
   if (command.spec == nullptr) return command.is_fast;
   if (command.spec->long_call_argc != 0 && request.args.size() >= command.spec->long_call_argc) return false;
-  return (command.spec->flags & kFast) != 0 || request.traits.blind;
+  const MoveKind moves = command.spec->moves;
+  return (command.spec->flags & kFast) != 0 || request.traits.blind || moves == MoveKind::kListEnd ||
+         moves == MoveKind::kListTail;
 }
 
 std::string_view Executor::AwaitedKey(const replication::Request& request, size_t arg) const {

@@ -109,7 +109,7 @@ void Replay(DispatchEnvironment* environment, const ReplayOptions& options, Repl
         });
   }
   environment->transactions->Run(
-      options,
+      options, replication::Grouping(),
       [environment, options, job](replication::Attempt* attempt) {
         return std::make_shared<HeldReplay>(environment, attempt, options, job);
       },

@@ -37,6 +37,7 @@ struct ShardStats {
   uint64_t handed_over = 0;   ///< commands that a home ahead of this node ran while this node merged
   uint64_t transactions = 0;  ///< with holds, led by this loop
   uint64_t transaction_restarts = 0;
+  uint64_t transactions_grouped = 0;
   uint64_t holds_abandoned = 0;  ///< prepared holds that ended in doubt
   uint64_t unknown_outcomes = 0;
   uint64_t no_replicas = 0;

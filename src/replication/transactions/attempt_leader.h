@@ -70,7 +70,9 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   void SubmitLast(const std::function<void()>& submit) override;
   void Commit(std::string reply) override;
   void Abort(std::string reply) override;
-  void Restart() override { ReleaseAndEnd({.is_restart = true}); }
+  void Restart() override {
+    if (phase_ == Phase::kRunning) ReleaseAndEnd({.is_restart = true});
+  }
   void RefuseWaiters(std::string error) override;
   std::vector<SlotId> ChangedSlots() const override;
   uint64_t instant_ms() const override { return instant_.ms; }

@@ -21,10 +21,11 @@ constexpr uint64_t kWorkTicksMax = 60'000 / kTickMs;
 
 }  // namespace
 
-void TransactionRunner::Run(const SessionOptions& session, MakeBody make_body, Callback done) {
+void TransactionRunner::Run(const SessionOptions& session, Grouping grouping, MakeBody make_body,
+                            Callback done) {
   ++context_.stats.transactions;
-  Waiting transaction{session, std::move(make_body), std::move(done)};
-  MayRunInPlace() ? waiting_.push_back(std::move(transaction)) : RunWithHolds(std::move(transaction));
+  WaitingTransaction transaction{session, std::move(make_body), std::move(done), std::move(grouping)};
+  MayRunInPlace() ? waiting_.push_back(std::move(transaction)) : lines_.Add(std::move(transaction));
 }
 
 bool TransactionRunner::MayRunInPlace() const {
@@ -32,17 +33,17 @@ bool TransactionRunner::MayRunInPlace() const {
 }
 
 void TransactionRunner::RunInPlace() {
-  for (Waiting& one : std::exchange(waiting_, {})) {
+  for (WaitingTransaction& one : std::exchange(waiting_, {})) {
     InPlaceAttempt attempt(&coordinator_, context_.clock->WallMs());
-    if (!MayRunInPlace() || !attempt.Run(one.session, one.make_body, &one.done)) RunWithHolds(std::move(one));
+    if (!MayRunInPlace() || !attempt.Run(one.session, one.make_body, &one.done)) lines_.Add(std::move(one));
   }
 }
 
 void TransactionRunner::OnRolesChanged() {
-  for (Waiting& one : std::exchange(paused_, {})) RunWithHolds(std::move(one));
+  for (WaitingTransaction& one : std::exchange(paused_, {})) RunWithHolds(std::move(one));
 }
 
-void TransactionRunner::RunWithHolds(Waiting transaction) {
+void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   if (context_.view->roles.pause != Pause::kNone) return paused_.push_back(std::move(transaction));
   const TransactionId id{context_.hybrid->Next(context_.clock->WallMs()), context_.random->Next64()};
   Running& running = running_[id];
@@ -114,6 +115,7 @@ void TransactionRunner::Finish(Running* running, Response response) {
 
 void TransactionRunner::Tick() {
   guesses_.Tick();
+  lines_.Tick();
   work_ticks_ = 0;
   std::vector<Running*> resting;
   for (auto& [id, running] : running_) {
@@ -132,6 +134,7 @@ void TransactionRunner::Tick() {
 void TransactionRunner::Stop() {
   waiting_.clear();
   paused_.clear();
+  lines_.Clear();
   for (auto& [id, running] : std::exchange(running_, {})) {
     if (running.attempt != nullptr) running.attempt->Drop();
   }

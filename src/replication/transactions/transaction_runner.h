@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -11,6 +12,7 @@
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/router.h"
 #include "replication/transactions/attempt_leader.h"
+#include "replication/transactions/transaction_lines.h"
 
 namespace orrery::replication {
 
@@ -22,7 +24,7 @@ class TransactionRunner final : public Transactions {
       : context_(*context), router_(*router), coordinator_(*coordinator) {}
 
   bool available() const override { return context_.view->Supports(kTransactionsLevel); }
-  void Run(const SessionOptions& session, MakeBody make_body, Callback done) override;
+  void Run(const SessionOptions& session, Grouping grouping, MakeBody make_body, Callback done) override;
 
   /// Runs the transactions that have waited for the end of the turn, as InPlaceAttempts if possible.
   void RunInPlace();
@@ -38,11 +40,6 @@ class TransactionRunner final : public Transactions {
   void Stop();
 
  private:
-  struct Waiting {
-    SessionOptions session;
-    MakeBody make_body;
-    Callback done;
-  };
   struct Running {
     AttemptLeader::Options options;
     MakeBody make_body;
@@ -56,7 +53,7 @@ class TransactionRunner final : public Transactions {
   };
 
   bool MayRunInPlace() const;
-  void RunWithHolds(Waiting transaction);
+  void RunWithHolds(WaitingTransaction transaction);
   void StartAttempt(Running* running, std::optional<SlotId> contended);
   void OnAttemptEnded(Running* running, AttemptLeader::Ending ending);
   void OnWrongGuess(Running* running, SlotId slot);
@@ -67,8 +64,9 @@ class TransactionRunner final : public Transactions {
   Router& router_;
   Coordinator& coordinator_;
   GuessPolicy guesses_{&context_};
-  std::vector<Waiting> waiting_;
-  std::vector<Waiting> paused_;
+  TransactionLines lines_{&context_, std::bind_front(&TransactionRunner::RunWithHolds, this)};
+  std::vector<WaitingTransaction> waiting_;
+  std::vector<WaitingTransaction> paused_;
   std::map<TransactionId, Running> running_;
   uint64_t work_ticks_ = 0;
 };

@@ -47,6 +47,7 @@ void WriteCounters(NodeLoop& loop, LoopFacts* facts) {
                      {"unknown_outcomes", stats.unknown_outcomes},
                      {"transactions", stats.transactions},
                      {"transaction_restarts", stats.transaction_restarts},
+                     {"transactions_grouped", stats.transactions_grouped},
                      {"holds_abandoned", stats.holds_abandoned},
                      {"no_replicas", stats.no_replicas},
                      {"cluster_down", stats.cluster_down},

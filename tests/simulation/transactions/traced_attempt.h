@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -33,11 +34,13 @@ class TracedAttempt final : public replication::Attempt {
  private:
   void Route(replication::PendingPtr command) override {
     TagRequest(id_ | kAttemptTag, &command->request);
+    if (command->request.traits.writes) written_.insert(command->request.slot);
     real_.Route(std::move(command));
   }
   void SubmitLast(const std::function<void()>& submit) override { real_.SubmitLast(submit); }
   void Commit(std::string reply) override {
     slots_to_commit_ = real_.ChangedSlots();
+    std::erase_if(slots_to_commit_, [this](SlotId slot) { return !written_.contains(slot); });
     real_.Commit(std::move(reply));
   }
   void Abort(std::string reply) override { real_.Abort(std::move(reply)); }
@@ -49,6 +52,7 @@ class TracedAttempt final : public replication::Attempt {
   const uint64_t id_;
   replication::Attempt& real_;
   std::weak_ptr<replication::TransactionBody> body_;
+  std::set<SlotId> written_;  ///< other members of a group may change more
   std::vector<SlotId> slots_to_commit_;
   std::vector<Execution> executions_;
 };

@@ -15,6 +15,17 @@ namespace {
 constexpr uint64_t kHoldPromiseUs = 1'500'000;
 constexpr uint64_t kShardTickUs = 100'000;
 
+// A later member of its group may have changed the slot.
+bool HasRunWithoutEffect(const TracedAttempt& attempt, SlotId slot) {
+  bool has_run = false;
+  for (const Execution& execution : attempt.executions()) {
+    if (execution.slot != slot) continue;
+    if (execution.made.counter != 0) return false;
+    has_run = true;
+  }
+  return has_run;
+}
+
 }  // namespace
 
 void TransactionCheckers::FailIf(const std::string& checker, const std::string& violation) {
@@ -69,20 +80,24 @@ void TransactionCheckers::CheckAtRest(bool isolated) {
 }
 
 // After an abort, another event gets the hold's dot. But it has a later time.
+bool TransactionCheckers::HasBecomeEvent(const Execution& execution) const {
+  const causality::Event* event = rows_.history().Find(execution.slot, execution.made);
+  return event != nullptr && event->hlc == execution.hlc;
+}
+
 std::map<SlotId, const Execution*> TransactionCheckers::EventsOf(const TracedAttempt& attempt) const {
   std::map<SlotId, const Execution*> events;
   for (const Execution& execution : attempt.executions()) {
-    const causality::Event* event = rows_.history().Find(execution.slot, execution.made);
-    if (event != nullptr && event->hlc == execution.hlc) events[execution.slot] = &execution;
+    if (HasBecomeEvent(execution)) events[execution.slot] = &execution;
   }
   return events;
 }
 
 void TransactionCheckers::CheckAtomic(const Call& call) {
   for (const TracedAttempt* attempt : call.attempts) {
-    const auto events = EventsOf(*attempt);
-    const bool is_visible = std::any_of(events.begin(), events.end(), [this](const auto& event) {
-      return rows_.HasSurvived(event.first, event.second->made);
+    // In a group, the event of a slot may be the work of other members alone.
+    const bool is_visible = std::ranges::any_of(attempt->executions(), [this](const Execution& one) {
+      return one.has_changed_rows && HasBecomeEvent(one) && rows_.HasSurvived(one.slot, one.made);
     });
     const bool is_last = attempt == call.attempts.back();
     // A blocked move goes on waiting if its commit is refused, and may then time out.
@@ -102,6 +117,7 @@ void TransactionCheckers::CheckAllApplied(const Call& call, const TracedAttempt&
   const auto events = EventsOf(attempt);
   std::string missing;
   for (const SlotId slot : attempt.slots_to_commit()) {
+    if (HasRunWithoutEffect(attempt, slot)) continue;
     const Execution* part = events.contains(slot) ? events.at(slot) : nullptr;
     if (part != nullptr && rows_.HasSurvived(slot, part->made)) continue;
     if (part != nullptr && rows_.IsLostWithAllCopies(*part)) {

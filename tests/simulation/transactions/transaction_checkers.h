@@ -40,6 +40,7 @@ class TransactionCheckers {
 
   void CheckAtomic(const Call& call);
   void CheckAllApplied(const Call& call, const TracedAttempt& attempt);
+  bool HasBecomeEvent(const Execution& execution) const;
   /// The executions of the attempt whose changes became events, by slot.
   std::map<SlotId, const Execution*> EventsOf(const TracedAttempt& attempt) const;
   /// The reply from the rows of the key's first home. Empty if a row is damaged and no command has met it

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "orrery/replication/transactions.h"
+#include "orrery/runtime/clock.h"
+
+namespace orrery::replication {
+
+/// A transaction that has not begun, or will begin again.
+struct WaitingTransaction {
+  SessionOptions session;
+  Transactions::MakeBody make_body;
+  Callback done;
+  Grouping grouping = {};
+};
+
+/// Transactions of several clients that run as one, each after the other. They share the holds and the
+/// commit. No member's changes can be dropped alone, so the group *dissolves* if one of them aborts.
+class TransactionGroup : public std::enable_shared_from_this<TransactionGroup> {
+ public:
+  struct Ending {
+    std::vector<WaitingTransaction> unanswered;
+    size_t committed = 0;     ///< members
+    bool has_failed = false;  ///< false: the group has had no room for the unanswered
+  };
+
+  TransactionGroup(std::vector<WaitingTransaction> members, const runtime::Clock* clock)
+      : clock_(*clock), members_(std::move(members)) {}
+
+  std::shared_ptr<TransactionBody> MakeBody(Attempt* attempt);
+  /// Ends the group without effect, unless it is committing. May end the transaction before it returns.
+  void Dissolve();
+  /// Takes the response to the whole group, and calls the callbacks of the members that it concerns.
+  Ending Conclude(const Response& response);
+
+ private:
+  class Body;
+  class MemberAttempt;
+
+  const runtime::Clock& clock_;
+  std::vector<WaitingTransaction> members_;
+  /// One for each member that the latest attempt has started. Empty until that member commits.
+  std::vector<std::string> replies_;
+  std::weak_ptr<Body> body_;
+  bool is_dissolved_ = false;
+};
+
+}  // namespace orrery::replication

@@ -1,0 +1,120 @@
+#include "replication/transactions/transaction_lines.h"
+
+#include <iterator>
+
+#include "orrery/base/marks.h"
+
+namespace orrery::replication {
+namespace {
+
+constexpr size_t kGroupMembersMax = 32;
+// What runs may be waiting for a slot that those behind it, or the other members, do not need.
+constexpr uint64_t kLinePatienceTicks = 3;
+
+// The steps that commit a group have the options of its first member.
+bool CommitAlike(const SessionOptions& a, const SessionOptions& b) {
+  return a.read_quorum == b.read_quorum && a.write_quorum == b.write_quorum && a.timeout_ms == b.timeout_ms;
+}
+
+std::vector<WaitingTransaction> TakeGroup(std::list<WaitingTransaction>* waiting) {
+  std::vector<WaitingTransaction> members;
+  for (; !waiting->empty() && members.size() < kGroupMembersMax; waiting->pop_front())
+    members.push_back(std::move(waiting->front()));
+  return members;
+}
+
+}  // namespace
+
+TransactionLines::Claim TransactionLines::ClaimOf(const Grouping& grouping, SlotId slot) {
+  return static_cast<Claim>(grouping.kind) * kSlotCount + slot;
+}
+
+// A commit names one client, which CLIENT TRACKING may then spare an invalidation.
+void TransactionLines::Add(WaitingTransaction transaction) {
+  if (transaction.grouping.slots.empty() || transaction.session.tracker.client != 0)
+    return lead_(std::move(transaction));
+  if (Line* const line = FindLineFor(transaction)) return line->waiting.push_back(std::move(transaction));
+  std::vector<WaitingTransaction> members;
+  members.push_back(std::move(transaction));
+  StartLine(std::move(members), {});
+}
+
+TransactionLines::Line* TransactionLines::FindLineFor(const WaitingTransaction& transaction) {
+  for (const SlotId slot : transaction.grouping.slots) {
+    const auto claim = claims_.find(ClaimOf(transaction.grouping, slot));
+    if (claim != claims_.end() && CommitAlike(claim->second->session, transaction.session))
+      return claim->second;
+  }
+  return nullptr;
+}
+
+void TransactionLines::StartLine(std::vector<WaitingTransaction> members, Queue waiting) {
+  const uint64_t id = next_id_++;
+  Line& line = lines_[id];
+  line.session = members.front().session;
+  line.waiting = std::move(waiting);
+  for (const WaitingTransaction& member : members) {
+    for (const SlotId slot : member.grouping.slots) {
+      const Claim claim = ClaimOf(member.grouping, slot);
+      if (claims_.try_emplace(claim, &line).second) line.claims.push_back(claim);
+    }
+  }
+  if (members.size() == 1) {
+    members[0].done = [this, id, done = std::move(members[0].done)](Response response) {
+      done(std::move(response));
+      GoOnWith(EndLine(id));
+    };
+    return lead_(std::move(members[0]));
+  }
+  const auto group = line.group = std::make_shared<TransactionGroup>(std::move(members), context_.clock);
+  lead_({line.session, std::bind_front(&TransactionGroup::MakeBody, group),
+         [this, id, group](const Response& response) { OnGroupEnded(id, group.get(), response); }});
+}
+
+// Returns those that wait in it.
+TransactionLines::Queue TransactionLines::EndLine(uint64_t id) {
+  auto line = lines_.extract(id);
+  if (line.empty()) return {};
+  for (const Claim claim : line.mapped().claims) claims_.erase(claim);
+  return std::move(line.mapped().waiting);
+}
+
+void TransactionLines::GoOnWith(Queue waiting) {
+  if (waiting.empty()) return;
+  std::vector<WaitingTransaction> members = TakeGroup(&waiting);
+  StartLine(std::move(members), std::move(waiting));
+}
+
+// After a failure, each member gets its own chance, and so its own error.
+void TransactionLines::OnGroupEnded(uint64_t id, TransactionGroup* group, const Response& response) {
+  TransactionGroup::Ending ending = group->Conclude(response);
+  context_.stats.transactions_grouped += ending.committed;
+  Queue waiting = EndLine(id);
+  if (ending.has_failed) {
+    for (WaitingTransaction& member : ending.unanswered) lead_(std::move(member));
+  } else {
+    waiting.insert(waiting.begin(), std::move_iterator(ending.unanswered.begin()),
+                   std::move_iterator(ending.unanswered.end()));
+  }
+  GoOnWith(std::move(waiting));
+}
+
+void TransactionLines::Tick() {
+  std::vector<std::pair<uint64_t, std::shared_ptr<TransactionGroup>>> stuck;
+  for (auto& [id, line] : lines_) {
+    if (++line.ticks == kLinePatienceTicks && !ORRERY_MUTATION("lines-wait-for-a-stuck-transaction"))
+      stuck.emplace_back(id, line.group);
+  }
+  for (const auto& [id, group] : stuck) {
+    Queue waiting = EndLine(id);
+    if (group != nullptr) group->Dissolve();
+    while (!waiting.empty()) StartLine(TakeGroup(&waiting), {});
+  }
+}
+
+void TransactionLines::Clear() {
+  claims_.clear();
+  lines_.clear();
+}
+
+}  // namespace orrery::replication

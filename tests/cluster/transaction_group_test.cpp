@@ -1,0 +1,61 @@
+// Many clients that use one queue without a hash tag, so that their transactions share commits.
+
+#include <gtest/gtest.h>
+
+#include <deque>
+#include <set>
+
+#include "cluster/processes.h"
+
+namespace orrery::cluster {
+namespace {
+
+class BusyQueueTest : public testing::Test {
+ protected:
+  static constexpr size_t kClients = 24, kRounds = 20;
+
+  void SetUp() override {
+    ASSERT_TRUE(nodes_.WaitUntilServing());
+    while (clients_.size() < kClients) clients_.push_back(nodes_.ClientOf(clients_.size() % nodes_.size()));
+  }
+  /// All clients send the commands at once, in each round. Returns the distinct replies to the last one.
+  std::set<std::string> RunRounds(const std::vector<std::vector<std::string>>& commands) {
+    std::set<std::string> replies;
+    for (size_t round = 0; round < kRounds; ++round) {
+      for (Client& client : clients_) {
+        for (const auto& command : commands) EXPECT_TRUE(client.Send(command));
+      }
+      for (Client& client : clients_) {
+        for (size_t i = 1; i < commands.size(); ++i) client.Receive();
+        replies.insert(client.Receive());
+      }
+    }
+    return replies;
+  }
+  uint64_t Grouped() {
+    return std::stoull(FieldOf(nodes_.Run(0, {"INFO", "dynamo"}), "transactions_grouped"));
+  }
+
+  Processes nodes_{3, {}};
+  std::deque<Client> clients_;
+};
+
+TEST_F(BusyQueueTest, EachJobIsAddedCountedAndTakenOnce) {
+  constexpr size_t kJobs = kClients * kRounds;
+  const std::vector<std::vector<std::string>> stages[] = {
+      {{"EVAL", "return redis.call('rpush', KEYS[2], redis.call('incr', KEYS[1]))", "2", "ids", "queue"}},
+      {{"MULTI"}, {"INCR", "seen"}, {"DECR", "ids"}, {"EXEC"}},
+      {{"BLMOVE", "queue", "taken", "LEFT", "RIGHT", "0"}},
+  };
+  for (const auto& commands : stages) {
+    const uint64_t grouped = Grouped();
+    EXPECT_EQ(RunRounds(commands).size(), kJobs) << commands[0][0];
+    EXPECT_GT(Grouped(), grouped) << commands[0][0];
+  }
+  EXPECT_EQ(nodes_.Run(1, {"MGET", "ids", "seen"}), "0|" + std::to_string(kJobs));
+  EXPECT_EQ(nodes_.Run(1, {"EXISTS", "queue"}), "0");
+  EXPECT_EQ(nodes_.Run(2, {"LPOS", "taken", std::to_string(kJobs)}), std::to_string(kJobs - 1));
+}
+
+}  // namespace
+}  // namespace orrery::cluster

@@ -1,0 +1,168 @@
+// Transactions of several clients that need the same slot, and run as one (docs/internals/features.md).
+
+#include <algorithm>
+
+#include "simulation/scenarios/scenario.h"
+#include "simulation/transactions/batches.h"
+
+namespace orrery::simulation {
+namespace {
+
+using Calls = std::vector<const Call*>;
+
+class GroupScenario : public testing::Test, protected Scenario {
+ protected:
+  static Options ThreeNodes() {
+    Options options = Sizes();
+    options.nodes = 3;
+    options.loops = 1;
+    options.slots = 4;
+    options.kinds = "rs";
+    options.keys_per_slot = 2;
+    options.shard.request_timeout_us = 3'000'000;
+    options.shard.rest_us_min = 5000;  // so that time passes during a script
+    return options;
+  }
+
+  GroupScenario() : Scenario(ThreeNodes()) { RunFor(kNoticedUs); }
+
+  std::string KeyOf(char kind, size_t slot) {
+    const auto& keys = cluster().KeysOf(cluster().slots()[slot]);
+    return *std::ranges::find(keys, kind, [](const std::string& key) { return key[0]; });
+  }
+  const Call* Transfer(size_t to = 1) {
+    return Send(entry_, Multi({{"DECRBY", KeyOf('r', 0), "1"}, {"INCRBY", KeyOf('r', to), "1"}}));
+  }
+  const Call* Move(const std::string& to) {
+    return Send(entry_, {"LMOVE", KeyOf('s', 0), to, "LEFT", "RIGHT"});
+  }
+  const Call* Script(const std::string& rest) {
+    return Send(entry_, {"EVAL", "redis.call('DECR', KEYS[1]) redis.call('INCR', KEYS[2]) " + rest, "2",
+                         KeyOf('r', 0), KeyOf('r', 1)});
+  }
+  void OccupyLastSlot() {
+    Send(home(2), {"EVAL", "while true do end", "1", KeyOf('s', 3)});
+    RunFor(20'000);
+  }
+  void Push(int count) {
+    for (int i = 1; i <= count; ++i) Await(Send(entry_, {"RPUSH", KeyOf('s', 0), std::to_string(i)}));
+  }
+  int64_t Number(Command command) { return NumberInReply(Await(Send(entry_, std::move(command)))); }
+  static uint64_t Groups() { return Times("group of transactions committed"); }
+
+  const size_t entry_ = home(1);
+  const uint64_t groups_before_ = Groups();
+};
+
+TEST_F(GroupScenario, TransfersShareAFewCommits) {
+  Calls calls;
+  while (calls.size() < 50) calls.push_back(Transfer(1 + calls.size() % 2));
+  std::set<int64_t> balances;
+  for (const Call* call : calls) balances.insert(NumberInReply(ElementsOfReply(Await(call)).at(0)));
+  EXPECT_EQ(balances.size(), 50u);
+  EXPECT_EQ(*balances.begin(), -50);
+  EXPECT_GE(Groups(), groups_before_ + 2);
+  EXPECT_LE(Groups(), groups_before_ + 4);
+  Settle();
+}
+
+TEST_F(GroupScenario, EachMoveGetsAnElementOfItsOwn) {
+  Push(8);
+  Calls calls;
+  while (calls.size() < 10) calls.push_back(Move(KeyOf('s', 1 + calls.size() % 2)));
+  std::multiset<int64_t> moved;
+  for (const Call* call : calls) moved.insert(NumberInReply(Await(call)));
+  EXPECT_EQ(moved, (std::multiset<int64_t>{0, 0, 1, 2, 3, 4, 5, 6, 7, 8}));
+  EXPECT_GT(Groups(), groups_before_);
+  Settle();
+}
+
+TEST_F(GroupScenario, ErrorOfOneMemberSparesTheOthers) {
+  Push(4);
+  Await(Transfer());
+  const uint64_t dissolved = Times("group of transactions dissolves");
+  const Calls calls = {Move(KeyOf('s', 1)), Move(KeyOf('s', 1)), Move(KeyOf('r', 1)), Move(KeyOf('s', 1))};
+  for (const Call* call : calls) EXPECT_EQ(Await(call)[0], call == calls[2] ? '-' : '$') << Seen(*call);
+  EXPECT_EQ(Times("group of transactions dissolves"), dissolved + 1);
+  EXPECT_EQ(Number({"LLEN", KeyOf('s', 0)}), 1);
+  EXPECT_EQ(Number({"LLEN", KeyOf('s', 1)}), 3);
+  Settle();
+}
+
+TEST_F(GroupScenario, RenameThatFindsItsTargetKeepsTheSource) {
+  Await(Transfer());
+  const Command rename = {"RENAMENX", KeyOf('r', 0), KeyOf('r', 1)};
+  for (const Call* call : {Send(entry_, rename), Send(entry_, rename), Send(entry_, rename)})
+    EXPECT_EQ(Await(call), ":0\r\n");
+  EXPECT_EQ(Number({"GET", KeyOf('r', 0)}), -1);
+  Settle();
+}
+
+TEST_F(GroupScenario, MembersAreNotRepeatedAfterACommitInDoubt) {
+  const Call* first = Transfer();
+  const Calls calls = {Transfer(), Transfer()};
+  EXPECT_EQ(Await(first)[0], '*');
+  RunUntilTraced(" Commit ");
+  cluster().SetBlocked(home(0), entry_, true);
+  cluster().SetBlocked(home(2), entry_, true);
+  RunFor(1'000'000);
+  cluster().CrashNode(home(0), SIZE_MAX, 1000);
+  cluster().SetBlocked(home(2), entry_, false);
+  for (const Call* call : calls) ASSERT_TRUE(Await(call).starts_with("-UNKNOWN")) << Seen(*call);
+  for (const Call* call : calls) EXPECT_EQ(call->attempts.size(), 1u);
+  Settle();
+  EXPECT_EQ(Number({"GET", KeyOf('r', 0)}), -3);
+}
+
+TEST_F(GroupScenario, ScriptsGetTimesOfTheirOwn) {
+  Calls calls;
+  while (calls.size() < 10) calls.push_back(Script("return redis.call('TIME')"));
+  std::set<std::string> times;
+  for (const Call* call : calls) times.insert(Await(call));
+  EXPECT_EQ(times.size(), calls.size());
+  EXPECT_GT(Groups(), groups_before_);
+  Settle();
+}
+
+TEST_F(GroupScenario, ScriptFindsTheKeysOfEarlierMembers) {
+  const std::string added = KeyOf('r', 2) + ":new";
+  Script("");
+  Script("redis.call('SET', '" + added + "', 1)");
+  const Call* count = Script("return #redis.call('KEYS', '*:new')");
+  EXPECT_EQ(Await(count), ":1\r\n");
+  EXPECT_GT(Groups(), groups_before_);
+}
+
+TEST_F(GroupScenario, KilledScriptStaysKilledAndSparesTheOthers) {
+  EXPECT_EQ(Await(Send(entry_, {"CONFIG", "SET", "busy-reply-threshold", "20"})), "+OK\r\n");
+  const Calls calls = {Script(""), Script(""), Script("while true do redis.call('GET', KEYS[1]) end")};
+  RunFor(60'000);
+  EXPECT_EQ(Await(Send(entry_, {"SCRIPT", "KILL"})), "+OK\r\n");
+  RunFor(100'000);
+  EXPECT_TRUE(Seen(*calls[2]).starts_with("-ERR Script killed by user")) << Seen(*calls[2]);
+  EXPECT_TRUE(calls[1]->succeeded()) << Seen(*calls[1]);
+}
+
+// An older transaction holds the third slot, so a transfer that needs it gives the first slot up.
+TEST_F(GroupScenario, TransfersDoNotWaitForASlotThatOnlyAnotherOneNeeds) {
+  OccupyLastSlot();
+  const Call* holder = Send(home(2), Multi({{"LLEN", KeyOf('s', 2)}, {"LLEN", KeyOf('s', 3)}}));
+  RunFor(20'000);
+  const Calls calls = {Transfer(), Transfer(2), Transfer(), Transfer()};
+  RunFor(50'000);
+  const Call* late = Transfer();
+  RunFor(700'000);
+  EXPECT_FALSE(holder->reply || calls[1]->reply);
+  EXPECT_TRUE(calls[2]->succeeded() && calls[3]->succeeded() && late->succeeded());
+}
+
+TEST_F(GroupScenario, ScriptsDoNotWaitForTheProofOfAnotherOnesGuess) {
+  OccupyLastSlot();
+  const Calls calls = {Script(""), Script(""), Script("return redis.call('LLEN', '" + KeyOf('s', 3) + "')")};
+  RunFor(700'000);
+  EXPECT_TRUE(calls[1]->succeeded()) << Seen(*calls[1]);
+  EXPECT_FALSE(calls[2]->reply);
+}
+
+}  // namespace
+}  // namespace orrery::simulation
