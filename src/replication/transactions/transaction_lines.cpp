@@ -8,7 +8,7 @@ namespace orrery::replication {
 namespace {
 
 constexpr size_t kGroupMembersMax = 32;
-// What runs may be waiting for a slot that those behind it, or the other members, do not need.
+// A running transaction may wait for a slot that the rest of its line or group does not need.
 constexpr uint64_t kLinePatienceTicks = 3;
 
 // The steps that commit a group have the options of its first member.

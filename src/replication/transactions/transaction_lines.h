@@ -15,8 +15,8 @@
 namespace orrery::replication {
 
 /// Transactions that need the same slot must take turns, and each turn costs several round trips. So a
-/// transaction waits in a *line* behind one of this loop that uses one of its slots. When that has ended,
-/// those that wait run as one TransactionGroup. Owned by the TransactionRunner.
+/// transaction waits in a *line* while this loop leads another that uses one of its slots. When that has
+/// ended, those that wait run as one TransactionGroup. Owned by the TransactionRunner.
 class TransactionLines {
  public:
   /// Makes attempts until the transaction has ended.
