@@ -19,7 +19,7 @@ constexpr std::string_view kDataPatterns[] = {
     "SET @s %v ; COPY @s @s REPLACE ; MOVE @s 1 ; TYPE @s ; OBJECT ENCODING @s ; DUMP @h",
     "SET renamed %v ; RENAME renamed @s",
     "HSET @h %m %v %m %v ; HGETALL @h ; HDEL @h %m ; HSCAN @h 0 ; HRANDFIELD @h",
-    "HSET @h %m %v ; HPEXPIRE @h %n FIELDS 1 %m ; HINCRBY @h count 1",
+    "HSET @h %m %v ; HPEXPIRE ^1 %n FIELDS 1 ^2 ; HINCRBY @h count 1",
     "RPUSH @l %v %v ; LPUSH @l %m ; LRANGE @l 0 9 ; LPOP @l ; LTRIM @l 0 20",
     "LMOVE @l @l LEFT RIGHT ; BLPOP @l @l 0.01 ; SORT @l ALPHA LIMIT 0 3",
     "SADD @t %m %m %n ; SMEMBERS @t ; SPOP @t ; SINTER @t @t ; SUNIONSTORE @t @t @t",
@@ -100,6 +100,8 @@ Pipeline Draw(std::string_view pattern, std::mt19937_64* random) {
   for (const std::string& word : SplitReply(std::string(pattern), ' ')) {
     if (word == ";") {
       pipeline.emplace_back();
+    } else if (word.starts_with('^')) {
+      pipeline.back().push_back(pipeline.front().at(std::stoul(word.substr(1))));
     } else {
       DrawWord(word, random, &pipeline.back());
     }

@@ -16,6 +16,7 @@ namespace orrery::cluster {
 ///     %m      a member or field       %n   a small number       %v   a value, now and then a large one
 ///     %many   some thousand pairs of a number and a member
 ///     %absent some hundred keys of one slot that nobody writes
+///     ^1, ^2  that argument of the pattern's first command
 
 /// What applications send all the time.
 std::span<const std::string_view> DataPatterns();
