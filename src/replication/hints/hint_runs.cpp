@@ -2,14 +2,21 @@
 
 #include <algorithm>
 
+#include "orrery/base/marks.h"
+
 namespace orrery::replication {
 
 using causality::Actor;
 using causality::Dot;
 using causality::SlotClock;
 
-uint64_t HintRuns::SafeThrough(NodeId home, SlotId slot, const Actor& actor, uint64_t from) const {
-  if (const SlotClock* synced = Synced(home, slot)) from = std::max(from, synced->Get(actor));
+uint64_t HintRuns::SafeThrough(NodeId home, SlotId slot, const Dot& offered, uint64_t from) const {
+  const Actor& actor = offered.actor;
+  if (const SlotClock* synced = Synced(home, slot)) {
+    const uint64_t last_earlier =
+        ORRERY_MUTATION("events-of-the-home-not-kept") ? UINT64_MAX : offered.counter - 1;
+    from = std::max(from, std::min(synced->Get(actor), last_earlier));
+  }
   const auto range = store_.FindRange(home, slot, actor);
   if (!range || range->last <= from || range->first > from + 1) return from;
   if (!range->has_gaps()) return range->last;

@@ -40,12 +40,7 @@ void HintService::OnHint(NodeId from, const HintMessage& message) {
     ORRERY_MARK("hint of an incarnation that is being pruned");
     return Refuse(from, message);
   }
-  uint64_t safe = runs_.SafeThrough(message.home, slot, dot.actor, message.since);
-  // The home's copy may be in the coordinator's zone, and the acknowledgement counts as one in ours.
-  const SlotClock* const synced = runs_.Synced(message.home, slot);
-  if (synced != nullptr && synced->Get(dot.actor) >= dot.counter &&
-      !ORRERY_MUTATION("events-of-the-home-not-kept"))
-    safe = dot.counter - 1;
+  uint64_t safe = runs_.SafeThrough(message.home, slot, dot, message.since);
   const bool follows = safe + 1 == dot.counter || ORRERY_MUTATION("fallback-acks-over-gap");
   if (safe < dot.counter && !ORRERY_MUTATION("hints-acknowledged-and-forgotten")) {
     if (!follows) {
