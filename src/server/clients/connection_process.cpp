@@ -238,7 +238,7 @@ void ClientConnection::Reject(const CommandEntry* entry, std::string_view error)
   if (entry != nullptr && entry->Is(commands::Role::kExec)) {
     session_.TakeMulti();
     if (error.starts_with("ERR ")) error.remove_prefix(4);
-    resp::ReplyWriter(&bytes).Error("EXECABORT Transaction discarded because of: " + std::string(error));
+    resp::ReplyWriter(&bytes).Error(ExecAbortBecauseOf(error));
   } else {
     session_.multi.has_errors = session_.multi.is_open;
     resp::ReplyWriter(&bytes).Error(error);

@@ -33,9 +33,9 @@ void Exec(ServerCall& call) {
   if (multi.has_errors)
     return call.reply.Error("EXECABORT Transaction discarded because of previous errors.");
   if (call.worker.following().RefusesWrites() && HasWrites(multi.queue))
-    return call.reply.Error("EXECABORT Transaction discarded because of: " + std::string(kReadOnlyReplica));
+    return call.reply.Error(ExecAbortBecauseOf(kReadOnlyReplica));
   if (const std::string why = RefuseSentinel(call.worker, multi.queue); !why.empty())
-    return call.reply.Error("EXECABORT Transaction discarded because of: ERR " + why);
+    return call.reply.Error(ExecAbortBecauseOf("ERR " + why));
   if (multi.watch_failed) return call.reply.NullArray();
   // A queued CLIENT REPLY ON may turn replies back on, so the operation decides which ones to send.
   if (call.session().replies_off) call.AnswerAnyway();

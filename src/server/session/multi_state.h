@@ -50,6 +50,10 @@ class WatchList {
   size_t bytes_ = 0;
 };
 
+inline std::string ExecAbortBecauseOf(std::string_view error) {
+  return "EXECABORT Transaction discarded because of: " + std::string(error);
+}
+
 /// What a client has prepared for its next EXEC.
 struct MultiState {
   bool is_open = false;       ///< between MULTI and EXEC

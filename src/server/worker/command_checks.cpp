@@ -221,7 +221,7 @@ std::string CheckAfterPause(Worker* worker, ClientConnection* client,
   for (commands::Statement& statement : *statements) {
     const std::string error = RefusalAfterPause(*worker, *client, &statement);
     if (error.empty()) continue;
-    resp::ReplyWriter(&reply).Error(is_exec ? "EXECABORT Transaction discarded because of: " + error : error);
+    resp::ReplyWriter(&reply).Error(is_exec ? ExecAbortBecauseOf(error) : error);
     break;
   }
   return reply;
