@@ -421,7 +421,7 @@ class ReplyShareTest : public testing::Test, private replication::Transactions {
 
  private:
   bool available() const override { return false; }
-  void Run(const SessionOptions& /*session*/, replication::Grouping /*grouping*/, MakeBody /*make_body*/,
+  void Run(const SessionOptions& /*session*/, FindGrouping /*find_grouping*/, MakeBody /*make_body*/,
            replication::Callback /*done*/) override {
     ADD_FAILURE() << "a read needs no transaction";
   }

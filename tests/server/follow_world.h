@@ -85,7 +85,7 @@ class ModelCluster final : private replication::Transactions, private replicatio
 
  private:
   bool available() const override { return true; }
-  void Run(const commands::SessionOptions&, replication::Grouping, MakeBody make_body,
+  void Run(const commands::SessionOptions&, FindGrouping, MakeBody make_body,
            replication::Callback done) override {
     done_ = std::move(done);
     body_ = make_body(this);

@@ -67,12 +67,12 @@ void ClientGate::Route(replication::PendingPtr pending) {
                        });
 }
 
-void ClientGate::Run(const replication::SessionOptions& session, replication::Grouping grouping,
+void ClientGate::Run(const replication::SessionOptions& session, FindGrouping find_grouping,
                      MakeBody make_body, replication::Callback done) {
   const auto make_traced = [this, call = current_call_, make_body](replication::Attempt* real) {
     return listener_.OnAttempt(call, real)->MakeBody(make_body);
   };
-  real_.transactions->Run(session, std::move(grouping), make_traced, InThisCall(std::move(done)));
+  real_.transactions->Run(session, std::move(find_grouping), make_traced, InThisCall(std::move(done)));
 }
 
 }  // namespace orrery::simulation

@@ -58,7 +58,7 @@ class ClientGate final : private server::CommandRunner,
   // What the dispatcher calls.
   void Route(replication::PendingPtr pending) override;
   bool available() const override { return real_.transactions->available(); }
-  void Run(const replication::SessionOptions& session, replication::Grouping grouping, MakeBody make_body,
+  void Run(const replication::SessionOptions& session, FindGrouping find_grouping, MakeBody make_body,
            replication::Callback done) override;
   void SurveyKeys(const commands::SurveyQuery& query,
                   std::function<void(const commands::KeySurvey&)> done) override {

@@ -73,13 +73,16 @@ struct Grouping {
 class Transactions {
  public:
   using MakeBody = std::function<std::shared_ptr<TransactionBody>(Attempt* attempt)>;
+  /// Is called at most once, and only while the MakeBody exists. Null: the transaction always runs alone.
+  using FindGrouping = std::function<Grouping()>;
 
   virtual ~Transactions() = default;
   /// False while a member runs a version without transactions.
   virtual bool available() const = 0;
   /// Makes attempts until one commits, aborts or fails. Calls done exactly once, possibly before Run returns.
   /// After Outcome::kUnknown, all changes will be applied or none. After other failures, none is.
-  virtual void Run(const SessionOptions& session, Grouping grouping, MakeBody make_body, Callback done) = 0;
+  virtual void Run(const SessionOptions& session, FindGrouping find_grouping, MakeBody make_body,
+                   Callback done) = 0;
 };
 
 }  // namespace orrery::replication

@@ -94,8 +94,8 @@ void RunAsTransaction(DispatchEnvironment* environment, const std::shared_ptr<co
     }
     done(TakeReply(std::move(response)));
   };
-  environment->transactions->Run(command->session, GroupingOf(*command->spec, command->args), make_body,
-                                 std::move(on_response));
+  const auto find_grouping = [saved = command.get()] { return GroupingOf(*saved->spec, saved->args); };
+  environment->transactions->Run(command->session, find_grouping, make_body, std::move(on_response));
 }
 
 // Starts again if a part is late, or has exceeded its share of the reply.

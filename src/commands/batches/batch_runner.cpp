@@ -149,7 +149,7 @@ void BatchRunner::RunWithHolds(const SessionOptions& session, Batch batch, Away 
   const auto job =
       std::make_shared<HeldBatch::Job>(HeldBatch::Job{session, std::move(batch), &host_, &running_scripts_});
   environment_.transactions->Run(
-      session, job->Grouping(),
+      session, [shared = job.get()] { return shared->Grouping(); },
       [this, job](replication::Attempt* attempt) {
         return std::make_shared<HeldBatch>(&environment_, attempt, job);
       },

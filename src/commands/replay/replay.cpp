@@ -109,7 +109,7 @@ void Replay(DispatchEnvironment* environment, const ReplayOptions& options, Repl
         });
   }
   environment->transactions->Run(
-      options, replication::Grouping(),
+      options, /*find_grouping=*/nullptr,
       [environment, options, job](replication::Attempt* attempt) {
         return std::make_shared<HeldReplay>(environment, attempt, options, job);
       },

@@ -21,11 +21,16 @@ constexpr uint64_t kWorkTicksMax = 60'000 / kTickMs;
 
 }  // namespace
 
-void TransactionRunner::Run(const SessionOptions& session, Grouping grouping, MakeBody make_body,
+void TransactionRunner::Run(const SessionOptions& session, FindGrouping find_grouping, MakeBody make_body,
                             Callback done) {
   ++context_.stats.transactions;
-  WaitingTransaction transaction{session, std::move(make_body), std::move(done), std::move(grouping)};
-  MayRunInPlace() ? waiting_.push_back(std::move(transaction)) : lines_.Add(std::move(transaction));
+  Arrival arrival{{session, std::move(make_body), std::move(done)}, std::move(find_grouping)};
+  MayRunInPlace() ? waiting_.push_back(std::move(arrival)) : AddToLines(std::move(arrival));
+}
+
+void TransactionRunner::AddToLines(Arrival arrival) {
+  if (arrival.find_grouping) arrival.transaction.grouping = arrival.find_grouping();
+  lines_.Add(std::move(arrival.transaction));
 }
 
 bool TransactionRunner::MayRunInPlace() const {
@@ -33,9 +38,11 @@ bool TransactionRunner::MayRunInPlace() const {
 }
 
 void TransactionRunner::RunInPlace() {
-  for (WaitingTransaction& one : std::exchange(waiting_, {})) {
+  for (Arrival& arrival : std::exchange(waiting_, {})) {
+    WaitingTransaction& one = arrival.transaction;
     InPlaceAttempt attempt(&coordinator_, context_.clock->WallMs());
-    if (!MayRunInPlace() || !attempt.Run(one.session, one.make_body, &one.done)) lines_.Add(std::move(one));
+    if (!MayRunInPlace() || !attempt.Run(one.session, one.make_body, &one.done))
+      AddToLines(std::move(arrival));
   }
 }
 

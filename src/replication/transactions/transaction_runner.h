@@ -24,7 +24,8 @@ class TransactionRunner final : public Transactions {
       : context_(*context), router_(*router), coordinator_(*coordinator) {}
 
   bool available() const override { return context_.view->Supports(kTransactionsLevel); }
-  void Run(const SessionOptions& session, Grouping grouping, MakeBody make_body, Callback done) override;
+  void Run(const SessionOptions& session, FindGrouping find_grouping, MakeBody make_body,
+           Callback done) override;
 
   /// Runs the transactions that have waited for the end of the turn, as InPlaceAttempts if possible.
   void RunInPlace();
@@ -52,6 +53,12 @@ class TransactionRunner final : public Transactions {
     int wrong_guesses = 0;
   };
 
+  struct Arrival {
+    WaitingTransaction transaction;
+    FindGrouping find_grouping;
+  };
+
+  void AddToLines(Arrival arrival);
   bool MayRunInPlace() const;
   void RunWithHolds(WaitingTransaction transaction);
   void StartAttempt(Running* running, std::optional<SlotId> contended);
@@ -65,7 +72,7 @@ class TransactionRunner final : public Transactions {
   Coordinator& coordinator_;
   GuessPolicy guesses_{&context_};
   TransactionLines lines_{&context_, std::bind_front(&TransactionRunner::RunWithHolds, this)};
-  std::vector<WaitingTransaction> waiting_;
+  std::vector<Arrival> waiting_;
   std::vector<WaitingTransaction> paused_;
   std::map<TransactionId, Running> running_;
   uint64_t work_ticks_ = 0;
