@@ -1,4 +1,5 @@
-// Many clients that use one queue without a hash tag, so that their transactions share commits.
+// Many clients that use the same keys without a hash tag, so that their transactions share commits or take
+// turns.
 
 #include <gtest/gtest.h>
 
@@ -6,6 +7,7 @@
 #include <set>
 
 #include "cluster/processes.h"
+#include "cluster/workload.h"
 
 namespace orrery::cluster {
 namespace {
@@ -32,8 +34,8 @@ class BusyQueueTest : public testing::Test {
     }
     return replies;
   }
-  uint64_t Grouped() {
-    return std::stoull(FieldOf(nodes_.Run(0, {"INFO", "dynamo"}), "transactions_grouped"));
+  uint64_t Count(const std::string& field) {
+    return std::stoull(FieldOf(nodes_.Run(0, {"INFO", "dynamo"}), field));
   }
 
   Processes nodes_{3, {}};
@@ -48,13 +50,28 @@ TEST_F(BusyQueueTest, EachJobIsAddedCountedAndTakenOnce) {
       {{"BLMOVE", "queue", "taken", "LEFT", "RIGHT", "0"}},
   };
   for (const auto& commands : stages) {
-    const uint64_t grouped = Grouped();
+    const uint64_t grouped = Count("transactions_grouped");
     EXPECT_EQ(RunRounds(commands).size(), kJobs) << commands[0][0];
-    EXPECT_GT(Grouped(), grouped) << commands[0][0];
+    EXPECT_GT(Count("transactions_grouped"), grouped) << commands[0][0];
   }
   EXPECT_EQ(nodes_.Run(1, {"MGET", "ids", "seen"}), "0|" + std::to_string(kJobs));
   EXPECT_EQ(nodes_.Run(1, {"EXISTS", "queue"}), "0");
   EXPECT_EQ(nodes_.Run(2, {"LPOS", "taken", std::to_string(kJobs)}), std::to_string(kJobs - 1));
+}
+
+TEST_F(BusyQueueTest, CrowdOfWideTransactionsTakesTurns) {
+  constexpr size_t kWriters = 90, kKeys = 400;
+  while (clients_.size() < kWriters) clients_.push_back(nodes_.ClientOf(clients_.size() % nodes_.size()));
+  std::vector<std::string> read = {"MGET"};
+  while (read.size() <= kKeys) read.push_back("key:" + std::to_string(read.size()));
+  for (size_t writer = 0; writer < kWriters; ++writer) {
+    std::vector<std::string> write = {"MSET"};
+    for (size_t i = 1; i <= kKeys; ++i) write.insert(write.end(), {read[i], std::to_string(writer)});
+    EXPECT_TRUE(clients_[writer].Send(write));
+  }
+  for (Client& client : clients_) EXPECT_EQ(client.Receive(), "OK");
+  EXPECT_EQ(std::ranges::count(SplitReply(nodes_.Run(0, read), '|'), nodes_.Run(0, {"GET", "key:1"})), kKeys);
+  EXPECT_GT(Count("transaction_restarts"), 0u);
 }
 
 }  // namespace

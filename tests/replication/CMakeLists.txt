@@ -15,6 +15,7 @@ orrery_test(replication_test
     key_range_test.cpp
     key_survey_test.cpp
     large_values_test.cpp
+    load_control_test.cpp
     merge_test.cpp
     merge_tree_test.cpp
     messages_test.cpp

@@ -166,6 +166,8 @@ Options DrawOptions(uint64_t seed) {
   shard.takes_guesses = seed % 5 != 0;
   if (seed % 7 == 3) shard.rest_us_min = 200;
   if (seed % 3 != 0) shard.calls_per_bundled_step = 1;
+  if (seed % 11 < 5) shard.wide_slots_min = 2;
+  if (seed % 13 < 6) shard.contenders_at_once = 1;
   // Without a limit, the nodes only count their bytes.
   if (seed % 9 == 0) shard.eviction.policy.order = replication::EvictionPolicy::Order::kLru;
   DrawTree(&random, &shard);

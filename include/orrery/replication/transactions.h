@@ -51,29 +51,33 @@ class TransactionBody {
   virtual bool TakesGuesses() const { return false; }
 };
 
-/// Lets a short transaction share its attempts with those of other clients that need one of its slots. Its
-/// body must not mind that the attempt has changed keys before, and has the instant of the others.
+/// The slots that a transaction declares. A short one may share its attempts with those of other clients that
+/// need one of them. Its body must then not mind that the attempt has changed keys before, and has the
+/// instant of the others.
 struct Grouping {
   static constexpr size_t kUsualSlots = 12;
+  /// The slots of further keys may be left out.
+  static constexpr size_t kSlotsMax = 4096;
   using Slots = absl::InlinedVector<SlotId, kUsualSlots>;
 
   /// Only transactions of one kind share.
   enum class Kind : uint8_t {
+    kAlone,     ///< never shares
     kOneRound,  ///< submits all its requests at the start
     kRounds,    ///< waits for replies before it submits the last ones
     kMove,      ///< the same, and its only declared slot should become the anchor
     kGuessing,  ///< the same as kRounds, and TakesGuesses
   };
 
-  Slots slots = {};  ///< empty: it always runs alone
-  Kind kind = Kind::kOneRound;
+  Slots slots = {};
+  Kind kind = Kind::kAlone;
 };
 
 /// Runs the transactions of one loop's clients.
 class Transactions {
  public:
   using MakeBody = std::function<std::shared_ptr<TransactionBody>(Attempt* attempt)>;
-  /// Is called at most once, and only while the MakeBody exists. Null: the transaction always runs alone.
+  /// Is called at most once, and only while the MakeBody exists. Null: the transaction declares no slot.
   using FindGrouping = std::function<Grouping()>;
 
   virtual ~Transactions() = default;

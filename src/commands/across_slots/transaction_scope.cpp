@@ -15,21 +15,18 @@ bool SendsAllAtOnce(const CommandSpec& spec) {
   return spec.routing == RoutingPolicy::kAllOk || spec.routing == RoutingPolicy::kSum;
 }
 
-replication::Grouping::Kind GroupingKindOf(const CommandSpec& spec) {
+replication::Grouping::Kind GroupingKindOf(const CommandSpec& spec, const replication::Arguments& args) {
   using enum replication::Grouping::Kind;
+  if ((spec.flags & kWrite) == 0 || args.size() > kGroupedWordsMax || args.bytes() > kGroupedBytesMax)
+    return kAlone;
   if (SendsAllAtOnce(spec)) return kOneRound;
   return spec.moves == MoveKind::kNone ? kRounds : kMove;
 }
 
 replication::Grouping GroupingOf(const CommandSpec& spec, const replication::Arguments& args) {
-  if ((spec.flags & kWrite) == 0 || args.size() > kGroupedWordsMax || args.bytes() > kGroupedBytesMax)
-    return {};
-  replication::Grouping grouping{.kind = GroupingKindOf(spec)};
-  const auto views = ViewsOf(args);
-  for (CallKeyWalk walk(spec, views); walk.valid(); walk.Next()) {
-    grouping.slots.push_back(SlotOf(args[walk.position()]));
-    if (spec.moves != MoveKind::kNone) break;  // the first key is the source
-  }
+  replication::Grouping grouping{.kind = GroupingKindOf(spec, args)};
+  DeclareSlots(spec, ViewsOf(args), &grouping);
+  if (spec.moves != MoveKind::kNone) grouping.slots.resize(1);  // the first key is the source
   return grouping;
 }
 
@@ -115,6 +112,12 @@ void ReadAtOneInstant(DispatchEnvironment* environment, const std::shared_ptr<co
 }
 
 }  // namespace
+
+void DeclareSlots(const CommandSpec& spec, Args args, replication::Grouping* grouping) {
+  for (CallKeyWalk walk(spec, args);
+       walk.valid() && grouping->slots.size() < replication::Grouping::kSlotsMax; walk.Next())
+    grouping->slots.push_back(SlotOf(args[walk.position()]));
+}
 
 TransactionScope::TransactionScope(DispatchEnvironment* outside, replication::Attempt* attempt)
     : outside_(outside->cluster), attempt_(*attempt), dispatcher_(attempt, this, outside->NextRandom()) {

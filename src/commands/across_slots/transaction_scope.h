@@ -10,9 +10,12 @@
 
 namespace orrery::commands {
 
-/// A larger transaction gets no replication::Grouping.
+/// A larger transaction joins no group.
 inline constexpr size_t kGroupedWordsMax = 512;
 inline constexpr size_t kGroupedBytesMax = size_t{64} << 10;
+
+/// Adds the slots of the command's keys.
+void DeclareSlots(const CommandSpec& spec, Args args, replication::Grouping* grouping);
 
 /// The body of a transaction, with a Dispatcher of its own. That dispatcher sends all requests through the
 /// attempt, so every operation becomes part of the transaction without knowing it.

@@ -45,23 +45,27 @@ bool HeldBatch::Job::TakesGuesses() const {
 
 // WATCH cannot judge a key that the attempt has changed. A batch that only reads must not get UNKNOWN.
 replication::Grouping HeldBatch::Job::Grouping() const {
-  if (!batch.watched.empty() || !batch.MayWrite() || batch.started_ms) return {};
   using enum replication::Grouping::Kind;
   replication::Grouping grouping{.kind = TakesGuesses() ? kGuessing : kOneRound};
+  bool may_share = batch.watched.empty() && batch.MayWrite() && !batch.started_ms;
   size_t words = 0, bytes = 0;
   for (const Statement& statement : batch.statements) {
     words += statement.args.size();
     bytes += statement.args.bytes();
-    if (words > kGroupedWordsMax || bytes > kGroupedBytesMax) return {};
+    may_share = may_share && words <= kGroupedWordsMax && bytes <= kGroupedBytesMax;
+    if (grouping.slots.size() >= replication::Grouping::kSlotsMax) break;
     const auto args = ViewsOf(statement.args);
-    if (statement.script && grouping.kind == kGuessing) {
+    if (statement.script) {
+      may_share = may_share && grouping.kind == kGuessing;
       for (const std::string_view key : KeysOfScript(args)) grouping.slots.push_back(SlotOf(key));
-      continue;
+    } else if (const auto slot = Dispatcher::SoleSlot(*statement.spec, args)) {
+      grouping.slots.push_back(*slot);
+    } else {
+      may_share = false;
+      DeclareSlots(*statement.spec, args, &grouping);
     }
-    const auto slot = statement.script ? std::nullopt : Dispatcher::SoleSlot(*statement.spec, args);
-    if (!slot) return {};
-    grouping.slots.push_back(*slot);
   }
+  if (!may_share) grouping.kind = kAlone;
   return grouping;
 }
 

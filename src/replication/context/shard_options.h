@@ -34,6 +34,9 @@ struct ShardOptions {
   /// once.
   size_t calls_per_bundled_step = 32;
   size_t guess_rows_max = 8192;  ///< a command that reads more gets no guess
+  /// A transaction with so many slots is *wide*. See LoadControl for both.
+  size_t wide_slots_min = 32;
+  size_t contenders_at_once = 8;
   /// A large transaction prepares and delivers its parts a few at a time, so that turns stay short.
   size_t part_bytes_at_once = 128 << 10;
   /// A commit record of more than four times this size is stored in such pieces.

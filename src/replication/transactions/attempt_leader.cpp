@@ -18,22 +18,26 @@ void AttemptLeader::Start(std::shared_ptr<TransactionBody> body, std::vector<Slo
   body_ = std::move(body);
   takes_guesses_ = options_.guesses != nullptr && body_->TakesGuesses();
   first_ = std::move(first);
-  AcquireNext();
+  first_.empty() ? StartBody() : Acquire(first_.front(), Step::Kind::kAwait);
 }
 
-// The instant comes last, so that nothing can expire in the first slots after it.
-void AttemptLeader::AcquireNext() {
-  if (held_.size() == first_.size()) {
-    if (body_->NeedsOneInstant())
-      instant_ = {options_.clock->WallMs() + options_.lead_ms, options_.is_strict};
-    return std::shared_ptr(body_)->Start();
-  }
-  const Step::Kind kind = held_.empty() ? Step::Kind::kAwait : Step::Kind::kRun;
-  const SlotId slot = first_[held_.size()];
+void AttemptLeader::Acquire(SlotId slot, Step::Kind kind) {
   Held& held = held_[slot];
   Request request = StepRequest(options_.session, slot, StepIn(held, kind));
   ++held.steps;
-  Send(std::move(request), [this](const StepReply&) { AcquireNext(); });
+  Send(std::move(request), [this](const StepReply&) { OnAcquired(); });
+}
+
+void AttemptLeader::OnAcquired() {
+  if (++acquired_ == first_.size()) return StartBody();
+  if (acquired_ > 1) return;
+  for (size_t i = 1; i < first_.size(); ++i) Acquire(first_[i], Step::Kind::kRun);
+}
+
+// The instant comes last, so that nothing can expire in the first slots after it.
+void AttemptLeader::StartBody() {
+  if (body_->NeedsOneInstant()) instant_ = {options_.clock->WallMs() + options_.lead_ms, options_.is_strict};
+  std::shared_ptr(body_)->Start();
 }
 
 // ---- steps ----
@@ -74,7 +78,10 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response)
     return std::nullopt;
   }
   Ending ending;
-  if (reply && reply->verdict == StepReply::Verdict::kYield) ending.contended = slot;
+  if (reply && reply->verdict == StepReply::Verdict::kYield) {
+    ending.contended = slot;
+    for (const auto& each : held_) ending.slots.push_back(each.first);
+  }
   if (const auto clock_ms = reply ? std::nullopt : ClockOfLateReply(response.reply)) {
     ending.late = slot;
     ending.late_clock_ms = *clock_ms;

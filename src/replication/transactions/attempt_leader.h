@@ -42,6 +42,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     std::optional<Response> response = {};
     /// The slot that an older transaction holds, if that was the reason.
     std::optional<SlotId> contended = {};
+    std::vector<SlotId> slots = {};  ///< with that, all that the attempt has asked for
     /// The slot that the attempt has reached too late for its instant, if that was the reason.
     std::optional<SlotId> late = {};
     uint64_t late_clock_ms = 0;  ///< of that slot's coordinator
@@ -103,7 +104,9 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     StepReply guess = {};  ///< if the body has got it
   };
 
-  void AcquireNext();
+  void Acquire(SlotId slot, Step::Kind kind);
+  void OnAcquired();
+  void StartBody();
   Step StepIn(const Held& held, Step::Kind kind) const;
   void Notify(SlotId slot, const Step& step, std::string_view payload = {});
   /// Adds a step to the bundle. Calls on_reply with the StepReply, but only if the step succeeds while the
@@ -151,6 +154,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   std::function<void(Ending)> on_end_;
   std::shared_ptr<TransactionBody> body_;
   std::vector<SlotId> first_;
+  size_t acquired_ = 0;  ///< of these
   Instant instant_;
   Phase phase_ = Phase::kRunning;
   std::map<SlotId, Held> held_;

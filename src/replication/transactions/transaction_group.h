@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -16,6 +17,8 @@ struct WaitingTransaction {
   Transactions::MakeBody make_body;
   Callback done;
   Grouping grouping = {};
+  /// Is called if one attempt takes so long that it probably waits for something. Optional.
+  std::function<void()> on_stuck = nullptr;
 };
 
 /// Transactions of several clients that run as one, each after the other. They share the holds and the

@@ -8,8 +8,8 @@ namespace orrery::replication {
 namespace {
 
 constexpr size_t kGroupMembersMax = 32;
-// A running transaction may wait for a slot that the rest of its line or group does not need.
-constexpr uint64_t kLinePatienceTicks = 3;
+// A group is usually full before it has used more.
+constexpr size_t kGroupSlotsMax = 256;
 
 // The steps that commit a group have the options of its first member.
 bool CommitAlike(const SessionOptions& a, const SessionOptions& b) {
@@ -23,6 +23,15 @@ std::vector<WaitingTransaction> TakeGroup(std::list<WaitingTransaction>* waiting
   return members;
 }
 
+Grouping JointGrouping(const std::vector<WaitingTransaction>& members) {
+  Grouping joint;
+  for (const WaitingTransaction& member : members) {
+    if (joint.slots.size() >= kGroupSlotsMax) break;
+    joint.slots.insert(joint.slots.end(), member.grouping.slots.begin(), member.grouping.slots.end());
+  }
+  return joint;
+}
+
 }  // namespace
 
 TransactionLines::Claim TransactionLines::ClaimOf(const Grouping& grouping, SlotId slot) {
@@ -31,7 +40,9 @@ TransactionLines::Claim TransactionLines::ClaimOf(const Grouping& grouping, Slot
 
 // A commit names one client, which CLIENT TRACKING may then spare an invalidation.
 void TransactionLines::Add(WaitingTransaction transaction) {
-  if (transaction.grouping.slots.empty() || transaction.session.tracker.client != 0)
+  const Grouping& grouping = transaction.grouping;
+  if (grouping.kind == Grouping::Kind::kAlone || grouping.slots.empty() ||
+      transaction.session.tracker.client != 0)
     return lead_(std::move(transaction));
   if (Line* const line = FindLineFor(transaction)) return line->waiting.push_back(std::move(transaction));
   std::vector<WaitingTransaction> members;
@@ -59,16 +70,20 @@ void TransactionLines::StartLine(std::vector<WaitingTransaction> members, Queue 
       if (claims_.try_emplace(claim, &line).second) line.claims.push_back(claim);
     }
   }
+  const auto on_stuck = [this, id] { OnStuck(id); };
   if (members.size() == 1) {
+    members[0].on_stuck = on_stuck;
     members[0].done = [this, id, done = std::move(members[0].done)](Response response) {
       done(std::move(response));
       GoOnWith(EndLine(id));
     };
     return lead_(std::move(members[0]));
   }
+  Grouping joint = JointGrouping(members);
   const auto group = line.group = std::make_shared<TransactionGroup>(std::move(members), context_.clock);
   lead_({line.session, std::bind_front(&TransactionGroup::MakeBody, group),
-         [this, id, group](const Response& response) { OnGroupEnded(id, group.get(), response); }});
+         [this, id, group](const Response& response) { OnGroupEnded(id, group.get(), response); },
+         std::move(joint), on_stuck});
 }
 
 // Returns those that wait in it.
@@ -99,17 +114,14 @@ void TransactionLines::OnGroupEnded(uint64_t id, TransactionGroup* group, const 
   GoOnWith(std::move(waiting));
 }
 
-void TransactionLines::Tick() {
-  std::vector<std::pair<uint64_t, std::shared_ptr<TransactionGroup>>> stuck;
-  for (auto& [id, line] : lines_) {
-    if (++line.ticks == kLinePatienceTicks && !ORRERY_MUTATION("lines-wait-for-a-stuck-transaction"))
-      stuck.emplace_back(id, line.group);
-  }
-  for (const auto& [id, group] : stuck) {
-    Queue waiting = EndLine(id);
-    if (group != nullptr) group->Dissolve();
-    while (!waiting.empty()) StartLine(TakeGroup(&waiting), {});
-  }
+// What runs may wait for a slot that the rest of its line or group does not need.
+void TransactionLines::OnStuck(uint64_t id) {
+  const auto line = lines_.find(id);
+  if (line == lines_.end() || ORRERY_MUTATION("lines-wait-for-a-stuck-transaction")) return;
+  const std::shared_ptr<TransactionGroup> group = line->second.group;
+  Queue waiting = EndLine(id);
+  if (group != nullptr) group->Dissolve();
+  while (!waiting.empty()) StartLine(TakeGroup(&waiting), {});
 }
 
 void TransactionLines::Clear() {

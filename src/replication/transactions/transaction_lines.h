@@ -25,8 +25,6 @@ class TransactionLines {
   TransactionLines(ShardContext* context, Lead lead) : context_(*context), lead_(std::move(lead)) {}
 
   void Add(WaitingTransaction transaction);
-  /// Call this ten times a second.
-  void Tick();
   /// Drops all that wait.
   void Clear();
 
@@ -39,7 +37,6 @@ class TransactionLines {
     std::shared_ptr<TransactionGroup> group;  ///< what runs, unless that is a single transaction
     absl::InlinedVector<Claim, Grouping::kUsualSlots> claims;
     Queue waiting;
-    uint64_t ticks = 0;
   };
 
   static Claim ClaimOf(const Grouping& grouping, SlotId slot);
@@ -48,6 +45,7 @@ class TransactionLines {
   Queue EndLine(uint64_t id);
   void GoOnWith(Queue waiting);
   void OnGroupEnded(uint64_t id, TransactionGroup* group, const Response& response);
+  void OnStuck(uint64_t id);
 
   ShardContext& context_;
   const Lead lead_;

@@ -13,11 +13,19 @@ namespace {
 
 constexpr uint64_t kLeaseMs = 1'500;
 constexpr uint64_t kTicksPerRenewal = AttemptLeader::kRenewalMs / kTickMs;
+constexpr uint64_t kStuckTicks = 3;
 // Keys may expire faster than a long script runs, but the script must end.
 constexpr int kLateAttemptsMax = 4;
 constexpr int kWrongGuessesMax = 2;
 // A script may never end, and never count as busy.
 constexpr uint64_t kWorkTicksMax = 60'000 / kTickMs;
+
+template <typename Slots>
+void AddNew(const Slots& more, std::vector<SlotId>* slots) {
+  for (const SlotId slot : more) {
+    if (std::ranges::find(*slots, slot) == slots->end()) slots->push_back(slot);
+  }
+}
 
 }  // namespace
 
@@ -48,6 +56,7 @@ void TransactionRunner::RunInPlace() {
 
 void TransactionRunner::OnRolesChanged() {
   for (WaitingTransaction& one : std::exchange(paused_, {})) RunWithHolds(std::move(one));
+  StartAdmitted();
 }
 
 void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
@@ -64,35 +73,63 @@ void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   guesses_.OnTransaction();
   running.make_body = std::move(transaction.make_body);
   running.done = std::move(transaction.done);
-  StartAttempt(&running, std::nullopt);
+  running.on_stuck = std::move(transaction.on_stuck);
+  const Grouping::Slots& slots = transaction.grouping.slots;
+  if (slots.empty()) running.later_kind = transaction.grouping.kind;
+  const size_t wide_min = context_.options.wide_slots_min;
+  if (slots.size() >= wide_min) running.footprint = Footprint::Of({slots.begin(), slots.end()}, wide_min);
+  if (running.footprint.width < wide_min) return StartAttempt(&running);
+  AwaitTurn(&running);
+  if (const auto waiting = running_.find(id); waiting != running_.end() && waiting->second.awaits_turn)
+    waiting->second.has_rivals = true;
 }
 
-void TransactionRunner::StartAttempt(Running* running, std::optional<SlotId> contended) {
+// May end the transaction.
+void TransactionRunner::AwaitTurn(Running* running) {
+  running->attempt = nullptr;
+  running->awaits_turn = true;
+  load_.Add(running->options.id.transaction, running->footprint.width);
+  StartAdmitted();
+}
+
+// A transaction that is going to yield again should do so before it has sent all its commands.
+void TransactionRunner::StartAdmitted() {
+  if (context_.view->roles.pause != Pause::kNone || std::exchange(is_admitting_, true)) return;
+  while (const std::optional<TransactionId> id = load_.Admit()) {
+    Running& running = running_.at(*id);
+    running.awaits_turn = false;
+    running.ticks_at_turn = running.ticks;
+    std::vector<SlotId> first;
+    if (running.contended) first.push_back(*running.contended);
+    if (running.has_rivals && !ORRERY_MUTATION("wide-transactions-do-not-probe"))
+      AddNew(running.footprint.probes, &first);
+    StartAttempt(&running, std::move(first));
+  }
+  is_admitting_ = false;
+}
+
+void TransactionRunner::StartAttempt(Running* running, std::vector<SlotId> first) {
   ++running->options.id.number;
   const auto attempt = std::make_shared<AttemptLeader>(
       running->options, &router_, context_.pending_parts,
       [this, running](AttemptLeader::Ending ending) { OnAttemptEnded(running, std::move(ending)); });
   running->attempt = attempt;
-  std::vector<SlotId> first;
-  if (contended) first.push_back(*contended);
-  for (const SlotId slot : running->late_slots) {
-    if (slot != contended) first.push_back(slot);
-  }
+  AddNew(running->late_slots, &first);
   attempt->Start(running->make_body(attempt.get()), std::move(first));
 }
 
 void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending ending) {
   if (ending.response) return Finish(running, std::move(*ending.response));
   ++context_.stats.transaction_restarts;
-  // The transaction keeps its age. Sooner or later it is the oldest one, and then it never yields.
-  if (ending.contended || ending.is_restart) return StartAttempt(running, ending.contended);
+  if (ending.contended) return OnYield(running, *ending.contended, std::move(ending.slots));
+  if (ending.is_restart) return StartAttempt(running);
   if (ending.misguessed) return OnWrongGuess(running, *ending.misguessed);
   if (ending.late) return OnLate(running, *ending.late, ending.late_clock_ms);
   ORRERY_MARK("transaction lost a hold");
   const uint64_t now_us = context_.PatientNowUs();
   if (running->deadline_us == 0) {
     running->deadline_us = now_us + context_.options.request_timeout_us;
-    return StartAttempt(running, std::nullopt);
+    return StartAttempt(running);
   }
   if (now_us >= running->deadline_us) {
     return Finish(running, {Outcome::kClusterDown, "the transaction keeps losing its slots"});
@@ -100,10 +137,28 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
   running->attempt = nullptr;
 }
 
+// The transaction keeps its age. Sooner or later it is the oldest one, and then it never yields.
+void TransactionRunner::OnYield(Running* running, SlotId contended, std::vector<SlotId> slots) {
+  if (running->later_kind != Grouping::Kind::kAlone && !ORRERY_MUTATION("undeclared-slots-get-no-line"))
+    return MoveToLine(running, contended);
+  running->contended = contended;
+  running->has_rivals = true;
+  if (slots.size() > running->footprint.width)
+    running->footprint = Footprint::Of(std::move(slots), context_.options.wide_slots_min);
+  AwaitTurn(running);
+}
+
+void TransactionRunner::MoveToLine(Running* running, SlotId slot) {
+  const auto entry = running_.extract(running->options.id.transaction);
+  Running& moved = entry.mapped();
+  lines_.Add(
+      {moved.options.session, std::move(moved.make_body), std::move(moved.done), {{slot}, moved.later_kind}});
+}
+
 void TransactionRunner::OnWrongGuess(Running* running, SlotId slot) {
   guesses_.OnWrongGuess(slot);
   if (++running->wrong_guesses == kWrongGuessesMax) running->options.guesses = nullptr;
-  StartAttempt(running, std::nullopt);
+  StartAttempt(running);
 }
 
 // The next instant must not be behind the clock of the slot's coordinator, which may be ahead of ours.
@@ -112,20 +167,24 @@ void TransactionRunner::OnLate(Running* running, SlotId slot, uint64_t clock_ms)
   options.lead_ms = std::max(options.lead_ms, clock_ms - std::min(clock_ms, context_.clock->WallMs()));
   options.is_strict = ++running->late_attempts < kLateAttemptsMax;
   running->late_slots.insert(slot);
-  StartAttempt(running, std::nullopt);
+  StartAttempt(running);
 }
 
 void TransactionRunner::Finish(Running* running, Response response) {
   const auto finished = running_.extract(running->options.id.transaction);
+  load_.Remove(finished.key());
   finished.mapped().done(std::move(response));
+  StartAdmitted();
 }
 
 void TransactionRunner::Tick() {
   guesses_.Tick();
-  lines_.Tick();
+  if (context_.view->roles.pause == Pause::kNone) load_.Tick();
   work_ticks_ = 0;
   std::vector<Running*> resting;
+  std::vector<std::function<void()>> stuck;
   for (auto& [id, running] : running_) {
+    if (running.awaits_turn) continue;
     if (running.attempt == nullptr) {
       resting.push_back(&running);
       continue;
@@ -134,14 +193,19 @@ void TransactionRunner::Tick() {
     if (running.attempt->Tick() && running.ticks < kWorkTicksMax &&
         !ORRERY_MUTATION("long-scripts-not-reported"))
       work_ticks_ = std::max(work_ticks_, running.ticks);
+    if (running.ticks == running.ticks_at_turn + kStuckTicks && running.on_stuck)
+      stuck.push_back(running.on_stuck);
   }
-  for (Running* running : resting) StartAttempt(running, std::nullopt);
+  for (Running* running : resting) StartAttempt(running);
+  for (const auto& on_stuck : stuck) on_stuck();
+  StartAdmitted();
 }
 
 void TransactionRunner::Stop() {
   waiting_.clear();
   paused_.clear();
   lines_.Clear();
+  load_.Clear();
   for (auto& [id, running] : std::exchange(running_, {})) {
     if (running.attempt != nullptr) running.attempt->Drop();
   }

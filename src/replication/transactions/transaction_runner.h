@@ -12,6 +12,7 @@
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/router.h"
 #include "replication/transactions/attempt_leader.h"
+#include "replication/transactions/load_control.h"
 #include "replication/transactions/transaction_lines.h"
 
 namespace orrery::replication {
@@ -30,8 +31,8 @@ class TransactionRunner final : public Transactions {
   /// Runs the transactions that have waited for the end of the turn, as InPlaceAttempts if possible.
   void RunInPlace();
   bool has_work() const { return !waiting_.empty(); }
-  /// Whether a transaction has begun and not ended.
-  bool is_leading() const { return !running_.empty(); }
+  /// Whether a transaction has begun and not ended, and does not wait for its turn.
+  bool is_leading() const { return running_.size() > load_.waiting(); }
   /// Starts the transactions that Roles::pause has held back, if it is over.
   void OnRolesChanged();
   void Tick();
@@ -45,9 +46,18 @@ class TransactionRunner final : public Transactions {
     AttemptLeader::Options options;
     MakeBody make_body;
     Callback done;
-    std::shared_ptr<AttemptLeader> attempt;  ///< nullptr: the next tick starts one
-    uint64_t deadline_us = 0;                ///< for starting again; set when the first hold is lost
+    std::function<void()> on_stuck;
+    /// If it has declared no slot: what it may share once it has found a contended one.
+    Grouping::Kind later_kind = Grouping::Kind::kAlone;
+    Footprint footprint;
+    /// nullptr: it waits for its turn, or else the next tick starts one.
+    std::shared_ptr<AttemptLeader> attempt;
+    bool awaits_turn = false;
+    bool has_rivals = false;          ///< it has had to wait for its turn, or has yielded
+    std::optional<SlotId> contended;  ///< where it has yielded last
+    uint64_t deadline_us = 0;         ///< for starting again; set when the first hold is lost
     uint64_t ticks = 0;
+    uint64_t ticks_at_turn = 0;
     std::set<SlotId> late_slots;  ///< later attempts hold them before they choose their instant
     int late_attempts = 0;
     int wrong_guesses = 0;
@@ -61,8 +71,12 @@ class TransactionRunner final : public Transactions {
   void AddToLines(Arrival arrival);
   bool MayRunInPlace() const;
   void RunWithHolds(WaitingTransaction transaction);
-  void StartAttempt(Running* running, std::optional<SlotId> contended);
+  void AwaitTurn(Running* running);
+  void StartAdmitted();
+  void StartAttempt(Running* running, std::vector<SlotId> first = {});
   void OnAttemptEnded(Running* running, AttemptLeader::Ending ending);
+  void OnYield(Running* running, SlotId contended, std::vector<SlotId> slots);
+  void MoveToLine(Running* running, SlotId slot);
   void OnWrongGuess(Running* running, SlotId slot);
   void OnLate(Running* running, SlotId slot, uint64_t clock_ms);
   void Finish(Running* running, Response response);
@@ -72,6 +86,8 @@ class TransactionRunner final : public Transactions {
   Coordinator& coordinator_;
   GuessPolicy guesses_{&context_};
   TransactionLines lines_{&context_, std::bind_front(&TransactionRunner::RunWithHolds, this)};
+  LoadControl load_{context_.options.wide_slots_min, context_.options.contenders_at_once};
+  bool is_admitting_ = false;
   std::vector<Arrival> waiting_;
   std::vector<WaitingTransaction> paused_;
   std::map<TransactionId, Running> running_;

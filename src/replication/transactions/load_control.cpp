@@ -1,0 +1,80 @@
+#include "replication/transactions/load_control.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "orrery/base/marks.h"
+
+namespace orrery::replication {
+
+Footprint Footprint::Of(std::vector<SlotId> slots, size_t wide_min) {
+  constexpr size_t kSlotsPerProbe = 8, kProbesMax = 128;
+  std::ranges::sort(slots);
+  const auto width = static_cast<size_t>(std::unique(slots.begin(), slots.end()) - slots.begin());
+  if (width < wide_min) return {width};
+  const size_t probes = std::min(1 + (width - 1) / kSlotsPerProbe, kProbesMax);
+  return {width, {slots.begin(), slots.begin() + static_cast<ptrdiff_t>(probes)}};
+}
+
+bool LoadControl::Lane::Release(const TransactionId& id) {
+  const auto entry = admitted.extract(id);
+  if (!entry.empty()) weight -= entry.mapped();
+  return !entry.empty();
+}
+
+LoadControl::Lane& LoadControl::LaneFor(size_t width) {
+  constexpr size_t kGrowth = 8;
+  size_t index = 0;
+  for (size_t limit = wide_min_; width >= limit && index + 1 < lanes_.size(); limit *= kGrowth) ++index;
+  return lanes_[ORRERY_MUTATION("all-transactions-share-a-lane") ? 0 : index];
+}
+
+void LoadControl::Add(const TransactionId& id, size_t width) {
+  for (Lane& lane : lanes_) {
+    if (lane.Release(id)) lane.doublings = 0;
+  }
+  const size_t counted = std::max(width, wide_min_);
+  LaneFor(width).waiting.emplace(id, std::min(counted * counted, budget()));
+}
+
+std::optional<TransactionId> LoadControl::Admit() {
+  for (Lane& lane : lanes_) {
+    if (lane.waiting.empty()) continue;
+    const auto [id, weight] = *lane.waiting.begin();
+    if (lane.weight + weight > budget() << lane.doublings && !ORRERY_MUTATION("all-transactions-compete"))
+      continue;
+    lane.admitted.insert(lane.waiting.extract(lane.waiting.begin()));
+    lane.weight += weight;
+    lane.has_moved = true;
+    return id;
+  }
+  return std::nullopt;
+}
+
+void LoadControl::Remove(const TransactionId& id) {
+  for (Lane& lane : lanes_) lane.Release(id);
+}
+
+// If a lane stands still, its transactions wait for something that those behind them may not need.
+void LoadControl::Tick() {
+  constexpr size_t kDoublingsMax = 16;
+  for (Lane& lane : lanes_) {
+    const bool has_moved = std::exchange(lane.has_moved, false);
+    if (lane.waiting.empty()) {
+      lane.doublings = 0;
+    } else if (!has_moved && !ORRERY_MUTATION("lanes-wait-for-stuck-transactions")) {
+      ORRERY_MARK("lane of transactions stands still");
+      lane.admitted.clear();
+      lane.weight = 0;
+      lane.doublings = std::min(lane.doublings + 1, kDoublingsMax);
+    }
+  }
+}
+
+size_t LoadControl::waiting() const {
+  size_t count = 0;
+  for (const Lane& lane : lanes_) count += lane.waiting.size();
+  return count;
+}
+
+}  // namespace orrery::replication

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "replication/protocol/step.h"
+
+namespace orrery::replication {
+
+/// What is known about the slots that a transaction needs.
+struct Footprint {
+  /// slots: in any order, with repetitions.
+  static Footprint Of(std::vector<SlotId> slots, size_t wide_min);
+
+  size_t width = 0;  ///< the number of slots
+  /// The lowest slots of a wide transaction. Two such transactions that conflict probably meet there.
+  std::vector<SlotId> probes = {};
+};
+
+/// Limits how many transactions of one loop compete for slots. Without a limit, each commit makes all others
+/// start again, until hardly any ends (docs/internals/features.md). Pure.
+///
+/// The chance of a conflict grows with the square of the width (Tay, Goodman and Suri, "Locking Performance
+/// in Centralized Databases"), so that is a transaction's weight. Transactions of about the same width share
+/// a *lane*, in which the oldest goes first.
+class LoadControl {
+ public:
+  /// A lane admits `at_once` transactions of up to `wide_min` slots, or fewer wider ones.
+  LoadControl(size_t wide_min, size_t at_once) : wide_min_(wide_min), at_once_(at_once) {}
+
+  /// Lets the transaction wait for its turn. If it has had one, it has lost a conflict.
+  void Add(const TransactionId& id, size_t width);
+  /// A transaction whose turn has come.
+  std::optional<TransactionId> Admit();
+  /// Call this when a transaction that does not wait has ended.
+  void Remove(const TransactionId& id);
+  /// Call this ten times a second.
+  void Tick();
+  void Clear() { lanes_ = {}; }
+
+  size_t waiting() const;
+
+ private:
+  using Weights = std::map<TransactionId, size_t>;
+  struct Lane {
+    bool Release(const TransactionId& id);
+
+    Weights waiting, admitted;
+    size_t weight = 0;      ///< of the admitted ones
+    size_t doublings = 0;   ///< of its budget
+    bool has_moved = true;  ///< since the last tick
+  };
+
+  size_t budget() const { return at_once_ * wide_min_ * wide_min_; }
+  Lane& LaneFor(size_t width);
+
+  const size_t wide_min_;
+  const size_t at_once_;
+  std::array<Lane, 4> lanes_;
+};
+
+}  // namespace orrery::replication

@@ -1,0 +1,70 @@
+#include "replication/transactions/load_control.h"
+
+#include <gtest/gtest.h>
+
+#include <numeric>
+
+namespace orrery::replication {
+namespace {
+
+class LoadControlTest : public testing::Test {
+ protected:
+  using Ages = std::vector<uint64_t>;
+
+  void Add(uint64_t first, uint64_t last, size_t width) {
+    for (uint64_t begun = first; begun <= last; ++begun) load_.Add({begun}, width);
+  }
+  Ages Admitted() {
+    Ages ages;
+    while (const auto id = load_.Admit()) ages.push_back(id->begun);
+    return ages;
+  }
+
+  LoadControl load_{/*wide_min=*/10, /*at_once=*/4};
+};
+
+TEST_F(LoadControlTest, WeightGrowsWithTheSquareOfTheWidth) {
+  Add(1, 9, 2);
+  EXPECT_EQ(Admitted(), (Ages{1, 2, 3, 4}));
+  Add(11, 19, 14);
+  EXPECT_EQ(Admitted(), (Ages{11, 12}));
+  Add(21, 29, kSlotCount);
+  EXPECT_EQ(Admitted(), (Ages{21}));
+  EXPECT_EQ(load_.waiting(), 20u);
+}
+
+TEST_F(LoadControlTest, LoserKeepsItsPlaceUntilItEnds) {
+  Add(1, 3, 20);
+  EXPECT_EQ(Admitted(), (Ages{1}));
+  Add(1, 1, 20);
+  EXPECT_EQ(Admitted(), (Ages{1}));
+  load_.Remove({1});
+  EXPECT_EQ(Admitted(), (Ages{2}));
+}
+
+TEST_F(LoadControlTest, LaneThatStandsStillAdmitsMoreUntilOneOfThemLoses) {
+  Add(1, 20, 20);
+  EXPECT_EQ(Admitted(), (Ages{1}));
+  load_.Tick();
+  EXPECT_EQ(Admitted(), Ages());
+  load_.Tick();
+  EXPECT_EQ(Admitted(), (Ages{2, 3}));
+  load_.Remove({1});
+  EXPECT_EQ(Admitted(), Ages());
+  Add(3, 3, 20);
+  EXPECT_EQ(Admitted(), Ages());
+  load_.Remove({2});
+  EXPECT_EQ(Admitted(), (Ages{3}));
+}
+
+TEST(FootprintTest, ProbesAreTheLowestSlotsOfAWideTransaction) {
+  EXPECT_EQ(Footprint::Of({7, 7, 7, 3}, 3).width, 2u);
+  EXPECT_TRUE(Footprint::Of({7, 7, 7, 3}, 3).probes.empty());
+  EXPECT_EQ(Footprint::Of({9, 8, 7, 6, 5, 4, 3, 2, 1, 1}, 3).probes, (std::vector<SlotId>{1, 2}));
+  std::vector<SlotId> all(kSlotCount);
+  std::iota(all.begin(), all.end(), SlotId{0});
+  EXPECT_EQ(Footprint::Of(all, 3).probes.size(), 128u);
+}
+
+}  // namespace
+}  // namespace orrery::replication

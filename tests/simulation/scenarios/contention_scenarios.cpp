@@ -1,0 +1,106 @@
+// Many transactions that compete for the same slots (LoadControl).
+
+#include <algorithm>
+
+#include "simulation/scenarios/scenario.h"
+#include "simulation/transactions/batches.h"
+#include "simulation/transactions/traced_attempt.h"
+
+namespace orrery::simulation {
+namespace {
+
+class ContentionScenario : public testing::Test, protected Scenario {
+ protected:
+  static constexpr size_t kNodes = 3, kSlots = 24, kWide = 16;
+
+  static Options ManySlots() {
+    Options options = Sizes();
+    options.nodes = kNodes;
+    options.loops = 1;
+    options.slots = kSlots;
+    options.kinds = "r";
+    options.keys_per_slot = 1;
+    options.shard.request_timeout_us = 3'000'000;
+    options.shard.rest_us_min = 5000;  // so that time passes during a script
+    options.shard.wide_slots_min = kWide;
+    options.shard.contenders_at_once = 1;
+    return options;
+  }
+
+  ContentionScenario() : Scenario(ManySlots()) { RunFor(kNoticedUs); }
+
+  std::string Account(size_t slot) { return cluster().KeysOf(cluster().slots()[slot]).front(); }
+  /// Moves money around in so many slots. It has too many commands to join a group.
+  const Call* Circulate(size_t entry, size_t first, size_t slots) {
+    constexpr size_t kTransfers = 96;
+    std::vector<Command> commands;
+    for (size_t i = 0; i < kTransfers; ++i) {
+      commands.push_back({"DECRBY", Account(first + i % slots), "1"});
+      commands.push_back({"INCRBY", Account(first + (i + 1) % slots), "1"});
+    }
+    return Send(entry, Multi(commands));
+  }
+  std::vector<const Call*> Crowd(size_t count) {
+    std::vector<const Call*> calls;
+    while (calls.size() < count) calls.push_back(Circulate(calls.size() % kNodes, 0, kWide));
+    return calls;
+  }
+  /// Sends two transactions that use none of the crowd's slots. Returns the younger one, which must yield.
+  const Call* NarrowLoser() {
+    Circulate(0, kWide, 2);
+    return Circulate(0, kWide, 2);
+  }
+};
+
+TEST_F(ContentionScenario, WideTransactionsWasteLittleWork) {
+  const std::vector<const Call*> calls = Crowd(45);
+  for (const Call* call : calls) EXPECT_EQ(Await(call)[0], '*') << Seen(*call);
+  size_t attempts = 0, executions = 0;
+  for (const Call* call : calls) {
+    attempts += call->attempts.size();
+    for (const TracedAttempt* attempt : call->attempts) executions += attempt->executions().size();
+  }
+  EXPECT_LE(attempts, kNodes * calls.size());
+  EXPECT_LE(executions, calls.size() * calls[0]->attempts.back()->executions().size() * 3 / 2);
+  Settle();
+}
+
+TEST_F(ContentionScenario, NarrowTransactionDoesNotWaitBehindWideOnes) {
+  const std::vector<const Call*> calls = Crowd(45);
+  const Call* narrow = NarrowLoser();
+  EXPECT_EQ(Await(narrow)[0], '*');
+  EXPECT_GT(narrow->attempts.size(), 1u);
+  EXPECT_LT(std::ranges::count_if(calls, &Call::succeeded), 15);
+  Settle();
+}
+
+TEST_F(ContentionScenario, TransactionsThatWaitForAScriptLetOthersPass) {
+  Send(1, {"EVAL", "while true do end", "1", Account(3)});
+  RunFor(20'000);
+  Circulate(1, 2, 2);  // holds the first of its slots, and waits for the second
+  RunFor(20'000);
+  std::vector<const Call*> stuck;
+  while (stuck.size() < 20) stuck.push_back(Circulate(0, 1, 2));
+  RunFor(20'000);
+  const Call* other = NarrowLoser();
+  RunFor(1'000'000);
+  EXPECT_GT(other->attempts.size(), 1u);
+  EXPECT_TRUE(other->succeeded()) << Seen(*other);
+  EXPECT_FALSE(stuck.front()->reply);
+}
+
+TEST_F(ContentionScenario, ScriptsWithoutDeclaredKeysFindEachOther) {
+  const uint64_t groups = Times("group of transactions committed");
+  const Command script = {"EVAL", "redis.call('DECR', ARGV[1]) return redis.call('INCR', ARGV[2])", "0",
+                          Account(0), Account(1)};
+  std::vector<const Call*> calls;
+  while (calls.size() < 30) calls.push_back(Send(calls.size() % kNodes, script));
+  std::set<std::string> balances;
+  for (const Call* call : calls) balances.insert(Await(call));
+  EXPECT_EQ(balances.size(), calls.size());
+  EXPECT_GT(Times("group of transactions committed"), groups);
+  Settle();
+}
+
+}  // namespace
+}  // namespace orrery::simulation
