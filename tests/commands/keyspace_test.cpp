@@ -40,6 +40,20 @@ TEST(KeysTest, FindsEveryMatchingKeyThroughAllPages) {
   EXPECT_LE(cluster.in_flight_max(), 256u);
 }
 
+TEST(KeysTest, ConcurrentCommandsShareTheirRequestsInFlight) {
+  FakeCluster cluster;
+  Fill(&cluster, 500);
+  std::vector<std::optional<std::string>> keys(40), scans(keys.size());
+  for (size_t i = 0; i < keys.size(); ++i) {
+    cluster.Start({"keys", "key1?"}, &keys[i]);
+    cluster.Start({"scan", "0", "count", "1000", "match", "key499"}, &scans[i]);
+  }
+  cluster.Settle();
+  for (const auto& reply : keys) EXPECT_EQ(SetOf(reply.value_or("*0\r\n")).size(), 10u);
+  for (const auto& reply : scans) EXPECT_EQ(reply, "*2\r\n$1\r\n0\r\n*1\r\n$6\r\nkey499\r\n");
+  EXPECT_LE(cluster.in_flight_max(), 512u);
+}
+
 TEST(KeysTest, ErrorOfTheEarliestSlotIsTheReply) {
   FakeCluster cluster;
   Fill(&cluster, 100);

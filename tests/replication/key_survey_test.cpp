@@ -53,6 +53,33 @@ TEST_F(KeySurveyTest, CountsSlotsWhoseHomesAgreeEvenIfTheyAreEmpty) {
   }
 }
 
+TEST_F(KeySurveyTest, ThoseWhoAskDuringASurveyShareTheNextOne) {
+  net_.LinkAll();
+  Ask(1);
+  net_.node(1).EndTurn();  // its own answer lacks the key
+  const auto event = net_.node(1).Set(slot_, "a", "value");
+  for (const uint64_t home : net_.Homes(slot_)) {
+    if (home != 1) net_.node(1).Send(NodeId{home}, EventMessage{0, event});
+  }
+  std::vector<uint64_t> counts;
+  for (int i = 0; i < 100; ++i)
+    net_.node(1).survey.Ask({0, 0, 0}, [&](const KeySurvey& survey) { counts.push_back(survey.keys); });
+  EXPECT_EQ(net_.node(1).survey.pending(), 1u);
+  for (int i = 0; i < 2; ++i) net_.Settle();
+  EXPECT_EQ(result_.value_or(KeySurvey{{}, {}, 9}).keys, 0u);
+  EXPECT_EQ(counts, std::vector<uint64_t>(100, 1));
+}
+
+TEST_F(KeySurveyTest, AllWhoAskAreAnsweredAfterAFailure) {
+  net_.LinkAll();
+  size_t in_doubt = 0;
+  for (int i = 0; i < 3; ++i)
+    net_.node(1).survey.Ask({0, 0, 0},
+                            [&](const KeySurvey& survey) { in_doubt += survey.may_have_keys.count(); });
+  net_.node(1).survey.GiveUp();
+  EXPECT_EQ(in_doubt, 3 * size_t{kSlotCount});
+}
+
 TEST_F(KeySurveyTest, CountsASingleDatabaseOnly) {
   net_.LinkAll();
   Set(slot_, "a");

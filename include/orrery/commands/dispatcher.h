@@ -34,6 +34,7 @@ struct DispatchEnvironment {
   size_t reply_bytes_max = replication::kReplyBytesMax;
   /// Set if the transaction consists of one command. It aborts if that command replies with an error.
   replication::Attempt* own_attempt = nullptr;
+  std::weak_ptr<void> fan_sharers = {};  ///< see FanShare
 
   bool HasTransactions() const { return transactions != nullptr && transactions->available(); }
   /// A pseudorandom number (splitmix64). The same seed gives the same sequence.

@@ -15,6 +15,8 @@ struct SurveyQuery {
   uint8_t read_quorum = 0;               ///< 0: the cluster's R
   uint8_t write_quorum = 0;              ///< 0: the cluster's W
   std::bitset<kSlotCount> skipped = {};  ///< slots to report as empty
+
+  bool operator==(const SurveyQuery&) const = default;
 };
 
 /// The result of a survey: which slots may hold keys, according to the nodes that have answered.

@@ -11,7 +11,6 @@ namespace orrery::commands {
 namespace {
 
 constexpr uint64_t kOrderMask = (uint64_t{1} << 48) - 1;
-constexpr size_t kRoundMax = 256;
 
 }  // namespace
 
@@ -46,7 +45,7 @@ void RandomKeyOperation::NextRound() {
   }
   missing_ = std::min(round_size_, candidates_.size());
   tried_ += missing_;
-  round_size_ = std::min(4 * round_size_, kRoundMax);
+  round_size_ = std::min(4 * round_size_, share_.requests_max());
   for (size_t i = 0; i < missing_; ++i) {
     std::swap(candidates_[environment().NextRandom() % candidates_.size()], candidates_.back());
     const SlotId slot = candidates_.back();

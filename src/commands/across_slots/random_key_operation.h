@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "commands/across_slots/fan_share.h"
 #include "commands/across_slots/internal_requests.h"
 #include "commands/across_slots/operation.h"
 
@@ -29,6 +30,7 @@ class RandomKeyOperation final : public Operation {
   void Ask(SlotId slot, uint64_t order, Lap lap);
   void OnPage(SlotId slot, Lap lap, const std::string& reply);
 
+  FanShare share_{&environment()};
   std::vector<SlotId> candidates_;  ///< not asked yet
   size_t round_size_ = 1;
   size_t missing_ = 0;

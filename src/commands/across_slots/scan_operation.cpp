@@ -63,7 +63,7 @@ std::vector<SlotId> ScanOperation::SlotsOfRound() const {
   } else if (visited_ > 0) {
     wanted = examined_ == 0 ? 2 * visited_ : SlotsExpected();
   }
-  wanted = std::clamp<size_t>(wanted, 1, kRoundMax);
+  wanted = std::clamp<size_t>(wanted, 1, share_.requests_max());
   std::vector<SlotId> slots;
   uint64_t certain = examined_;  // keys
   for (uint32_t slot = position_.slot; slot < kSlotCount && slots.size() < wanted; ++slot) {

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "commands/across_slots/fan_share.h"
 #include "commands/across_slots/internal_requests.h"
 #include "commands/across_slots/operation.h"
 #include "commands/handlers/keys/scan_cursor.h"
@@ -24,8 +25,6 @@ class ScanOperation final : public Operation {
   void Start(ScanPosition position, ScanQuery query, std::optional<SlotId> only_slot = {});
 
  private:
-  /// The most slots to visit in parallel.
-  static constexpr size_t kRoundMax = 256;
   /// The most slots to visit in one call, when it is unknown which are empty.
   static constexpr size_t kVisitedMax = 4096;
   static constexpr size_t kFirstRound = 4;
@@ -46,6 +45,7 @@ class ScanOperation final : public Operation {
   bool TakePage(const std::string& reply, SlotId slot);
   void FinishScan();
 
+  FanShare share_{&environment()};
   ScanPosition start_;
   ScanPosition position_;
   std::optional<SlotId> only_slot_;

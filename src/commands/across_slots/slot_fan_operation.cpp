@@ -36,12 +36,12 @@ std::vector<SlotId> SlotsWithKeys(const KeySurvey& survey) {
 void SlotFanOperation::VisitAll(std::vector<SlotId> slots, size_t at_once) {
   slots_ = std::move(slots);
   next_ = 0;
-  at_once_ = std::min(at_once, kParallelMax);
+  at_once_ = at_once;
   Continue();
 }
 
 void SlotFanOperation::Continue() {
-  while (in_flight_ < at_once_ && next_ < slots_.size()) {
+  while (in_flight_ < std::min(at_once_, share_.requests_max()) && next_ < slots_.size()) {
     ++in_flight_;
     Visit(slots_[next_++]);
   }

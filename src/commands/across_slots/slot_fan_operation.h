@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "commands/across_slots/fan_share.h"
 #include "commands/across_slots/internal_requests.h"
 #include "commands/across_slots/operation.h"
 
@@ -15,9 +16,7 @@ class SlotFanOperation : public Operation {
   using Operation::Operation;
 
  protected:
-  static constexpr size_t kParallelMax = 256;
-
-  void VisitAll(std::vector<SlotId> slots, size_t at_once = kParallelMax);
+  void VisitAll(std::vector<SlotId> slots, size_t at_once = FanShare::kRequestsMax);
   /// Sends the slot's request. Calls SlotDone or SlotFailed once, later.
   virtual void Visit(SlotId slot) = 0;
   void SlotDone(SlotId slot);
@@ -32,6 +31,7 @@ class SlotFanOperation : public Operation {
  private:
   void Continue();
 
+  FanShare share_{&environment()};
   std::vector<SlotId> slots_;
   size_t next_ = 0;
   size_t at_once_ = 0;

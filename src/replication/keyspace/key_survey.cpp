@@ -96,10 +96,17 @@ KeySurveyor::KeySurveyor(ShardContext* context, const CatchUp* catch_up, const H
     : context_(*context), catch_up_(*catch_up), hints_(*hints), observer_(observer), messenger_(messenger) {}
 
 void KeySurveyor::Ask(const SurveyQuery& query, Done done) {
+  const auto same =
+      std::ranges::find_if(surveys_, [&](const auto& one) { return one.second.query == query; });
+  if (same == surveys_.end()) return Begin(query, {std::move(done)});
+  same->second.later_askers.push_back(std::move(done));
+}
+
+void KeySurveyor::Begin(const SurveyQuery& query, std::vector<Done> askers) {
   const uint64_t id = (uint64_t{context_.options.loop_index} << 48) | next_id_++;
   Survey survey;
   survey.query = query;
-  survey.done = std::move(done);
+  survey.askers = std::move(askers);
   survey.deadline_us = context_.PatientNowUs() + kPatienceUs;
   survey.placements = context_.placements.Hash();
   survey.founders = context_.view->founders ? context_.view->founders : context_.view->ring;
@@ -139,6 +146,16 @@ void KeySurveyor::OnTick(uint64_t now_us) {
   }
 }
 
+void KeySurveyor::GiveUp() {
+  questions_.clear();
+  for (const auto& [id, survey] : std::exchange(surveys_, {})) {
+    KeySurvey in_doubt;
+    in_doubt.may_have_keys = ~survey.query.skipped;
+    for (const Done& done : survey.askers) done(in_doubt);
+    for (const Done& done : survey.later_askers) done(in_doubt);
+  }
+}
+
 KeySurvey KeySurveyor::Conclude(const Survey& survey) const {
   KeySurvey result;
   const auto& founders = context_.view->founders ? context_.view->founders : context_.view->ring;
@@ -169,9 +186,11 @@ void KeySurveyor::AfterCommit() {
       ++it;
       continue;
     }
-    const Survey survey = std::move(it->second);
+    Survey survey = std::move(it->second);
     it = surveys_.erase(it);
-    survey.done(Conclude(survey));
+    if (!survey.later_askers.empty()) Begin(survey.query, std::move(survey.later_askers));
+    const KeySurvey result = Conclude(survey);
+    for (const Done& done : survey.askers) done(result);
   }
 }
 

@@ -54,7 +54,8 @@ class KeySurveyor {
               storage::RowObserver* observer, LoopMessenger* messenger);
 
   /// Calls done once, on this loop and after Ask has returned: when all nodes have answered, or after
-  /// kPatienceUs.
+  /// kPatienceUs. If the same survey is under way, its answers may be too old. All who ask meanwhile share
+  /// the next one.
   void Ask(const SurveyQuery& query, Done done);
 
   void OnSurvey(NodeId from, const SurveyMessage& message);
@@ -64,6 +65,10 @@ class KeySurveyor {
   /// surveys that are complete.
   void AfterCommit();
   void OnTick(uint64_t now_us);
+  /// Whether questions wait for a commit.
+  bool has_work() const { return !questions_.empty(); }
+  /// No commit will follow. Ends all surveys with all slots in doubt.
+  void GiveUp();
 
   static size_t LoopOfSurvey(uint64_t survey_id) { return survey_id >> 48; }
   size_t pending() const { return surveys_.size(); }
@@ -75,7 +80,8 @@ class KeySurveyor {
 
   struct Survey {
     SurveyQuery query;
-    Done done;
+    std::vector<Done> askers;
+    std::vector<Done> later_askers;
     uint64_t deadline_us = 0;
     std::shared_ptr<const ring::Ring> founders;
     uint64_t placements = 0;                      ///< hash of the ownership table at the start of the survey
@@ -88,6 +94,7 @@ class KeySurveyor {
     SurveyMessage message;
   };
 
+  void Begin(const SurveyQuery& query, std::vector<Done> askers);
   SurveyReplyMessage Describe(const SurveyMessage& question) const;
   void AddSlot(SlotId slot, uint8_t db, SurveyReplyMessage* reply) const;
   void AnswerQuestions();

@@ -96,6 +96,7 @@ void Shard::Fail(const std::string& what, const Status& status) {
   if (context_.log) context_.log(what + " failed, this shard stops acknowledging: " + status.message());
   coordinator_.CommitFailed(status.message());
   router_.Fail(status.message());
+  survey_.GiveUp();
 }
 
 void Shard::ForwardReadsOnly(const std::string& disk_error) {
