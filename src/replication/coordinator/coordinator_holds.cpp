@@ -26,7 +26,9 @@ void Coordinator::Unpark(SlotId id) {
                          sent_back.contains(request.entry))) {
       // The entry node sends it again. That node's later requests must not overtake it.
       sent_back.insert(request.entry);
-      completions_.Finish(std::move(pending), {Outcome::kNotHere, ""});
+      const bool is_noted = context_.InReach(request.entry) && !ORRERY_MUTATION("waiters-given-back-unnoted");
+      Response response = is_noted ? context_.GiveBack(request) : Response{Outcome::kNotHere, ""};
+      completions_.Finish(std::move(pending), std::move(response));
     } else if (!request.step || request.step->kind == Step::Kind::kForget) {
       commands.push_back(std::move(pending));
     } else {

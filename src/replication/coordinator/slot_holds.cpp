@@ -247,10 +247,15 @@ std::vector<SlotHolds::Lapsed> SlotHolds::Tick() {
     if (context_.IsPaused(slot)) continue;  // the step is using the hold
     Hold& hold = *holds_.Find(slot);
     if (hold.via && !context_.InReach(hold.via)) ShortenLease(&hold);
+    // Another node has taken our place for a while, and has probably got the release.
+    const causality::SlotClock& clock = context_.slots->At(slot).clock();
+    if (!hold.clock.CoversAll(clock) && !ORRERY_MUTATION("outdated-holds-keep-their-lease") &&
+        !ORRERY_MUTATION("holds-survive-foreign-events"))
+      ShortenLease(&hold);
     // A leader that is at long work cannot renew. A short lease says that it is gone.
     const bool may_be_working = context_.patience.is_slow() && hold.lease_ms > kInDoubtLeaseMs;
     hold.lease_ms -= std::min(hold.lease_ms, kTickMs / (may_be_working ? Patience::kSlowdown : 1));
-    const bool has_arrived = hold.part && context_.slots->At(slot).clock().Covers(hold.part->dot);
+    const bool has_arrived = hold.part && clock.Covers(hold.part->dot);
     if (hold.lease_ms == 0 || has_arrived) lapsed.push_back({slot, hold.part && !has_arrived});
   }
   for (const Lapsed& one : lapsed) holds_.Erase(one.slot);

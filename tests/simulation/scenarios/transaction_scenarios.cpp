@@ -234,6 +234,34 @@ TEST_F(TransactionScenario, HoldEndsIfAMergeSendsItsStepsToAnotherHome) {
   EXPECT_EQ(BalancesAtRest(), "-5 5");
 }
 
+TEST_F(TransactionScenario, HoldEndsIfItsCoordinatorWasReplacedMeanwhile) {
+  const Call* call = Transfer();
+  RunUntilTraced("run " + NodeName(anchor_) + " attempt");
+  cluster().PauseNode(anchor_);
+  Await(call);
+  EXPECT_EQ(Do(leader_, 'b', "INCR"), ":1\r\n");
+  const replication::SlotHolds& holds = node(anchor_).ShardOf(slot()).coordinator().holds();
+  ASSERT_TRUE(holds.IsHeld(slot()));
+  cluster().ResumeNode(anchor_);
+  RunFor(500'000);
+  EXPECT_FALSE(holds.IsHeld(slot()));
+  Settle();
+}
+
+// Regression: a command that had waited too long for a hold went back to its entry node, while the next one
+// of its pipeline was on the way, and ran first.
+TEST_F(TransactionScenario, CommandsDoNotOvertakeOneThatHasWaitedForAHold) {
+  Transfer();
+  RunUntilTraced("run " + NodeName(anchor_) + " attempt");
+  cluster().PauseNode(leader_);
+  std::vector<const Call*> calls = {Send(home(1), 'b', "INCR")};
+  RunFor(550'000);
+  cluster().ResumeNode(leader_);
+  for (; calls.size() < 200; RunFor(100)) calls.push_back(Send(home(1), 'b', "INCR"));
+  for (size_t i = 0; i < calls.size(); ++i) ASSERT_EQ(Await(calls[i]), ":" + std::to_string(i + 1) + "\r\n");
+  Settle();
+}
+
 TEST_F(TransactionScenario, NextCoordinatorAppliesThePartOfALostOne) {
   const Call* call = TransferUntil("Commit");
   Kill(other_);
