@@ -33,6 +33,12 @@ TEST_F(LoadControlTest, WeightGrowsWithTheSquareOfTheWidth) {
   EXPECT_EQ(load_.waiting(), 20u);
 }
 
+TEST_F(LoadControlTest, GroupOfNarrowTransactionsDoesNotWaitForWideOnes) {
+  Add(1, 3, 20);
+  load_.Add({4}, 20, /*member_width=*/2);
+  EXPECT_EQ(Admitted(), (Ages{4, 1}));
+}
+
 TEST_F(LoadControlTest, LoserKeepsItsPlaceUntilItEnds) {
   Add(1, 3, 20);
   EXPECT_EQ(Admitted(), (Ages{1}));
@@ -42,7 +48,7 @@ TEST_F(LoadControlTest, LoserKeepsItsPlaceUntilItEnds) {
   EXPECT_EQ(Admitted(), (Ages{2}));
 }
 
-TEST_F(LoadControlTest, LaneThatStandsStillAdmitsMoreUntilOneOfThemLoses) {
+TEST_F(LoadControlTest, LaneThatStandsStillAdmitsMoreUntilOneOfThemLosesAgain) {
   Add(1, 20, 20);
   EXPECT_EQ(Admitted(), (Ages{1}));
   load_.Tick();
@@ -51,6 +57,9 @@ TEST_F(LoadControlTest, LaneThatStandsStillAdmitsMoreUntilOneOfThemLoses) {
   EXPECT_EQ(Admitted(), (Ages{2, 3}));
   load_.Remove({1});
   EXPECT_EQ(Admitted(), Ages());
+  Add(3, 3, 20);
+  EXPECT_EQ(Admitted(), (Ages{3}));
+  load_.OnLostAgain({3});
   Add(3, 3, 20);
   EXPECT_EQ(Admitted(), Ages());
   load_.Remove({2});

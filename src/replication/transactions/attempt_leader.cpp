@@ -86,6 +86,7 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response)
     ending.late = slot;
     ending.late_clock_ms = *clock_ms;
   } else if (!reply && response.outcome != Outcome::kUnknown) {
+    ending.is_refused_before_body = acquired_ < first_.size() && response.outcome != Outcome::kReply;
     ending.response = std::move(response);
   }
   ReleaseAndEnd(std::move(ending));

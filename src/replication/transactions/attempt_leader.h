@@ -48,7 +48,8 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     uint64_t late_clock_ms = 0;  ///< of that slot's coordinator
     /// The slot in which a guess was wrong, if that was the reason.
     std::optional<SlotId> misguessed = {};
-    bool is_restart = false;  ///< the body has asked for it
+    bool is_restart = false;              ///< the body has asked for it
+    bool is_refused_before_body = false;  ///< one of the first slots cannot be served
   };
 
   AttemptLeader(const Options& options, RequestRouter* router, PendingParts* pending,

@@ -16,12 +16,6 @@ Footprint Footprint::Of(std::vector<SlotId> slots, size_t wide_min) {
   return {width, {slots.begin(), slots.begin() + static_cast<ptrdiff_t>(probes)}};
 }
 
-bool LoadControl::Lane::Release(const TransactionId& id) {
-  const auto entry = admitted.extract(id);
-  if (!entry.empty()) weight -= entry.mapped();
-  return !entry.empty();
-}
-
 LoadControl::Lane& LoadControl::LaneFor(size_t width) {
   constexpr size_t kGrowth = 8;
   size_t index = 0;
@@ -29,12 +23,18 @@ LoadControl::Lane& LoadControl::LaneFor(size_t width) {
   return lanes_[ORRERY_MUTATION("all-transactions-share-a-lane") ? 0 : index];
 }
 
-void LoadControl::Add(const TransactionId& id, size_t width) {
-  for (Lane& lane : lanes_) {
-    if (lane.Release(id)) lane.doublings = 0;
-  }
+void LoadControl::Add(const TransactionId& id, size_t width, std::optional<size_t> member_width) {
+  Remove(id);
   const size_t counted = std::max(width, wide_min_);
-  LaneFor(width).waiting.emplace(id, std::min(counted * counted, budget()));
+  const size_t weight_max = member_width ? budget() / 2 : budget();
+  LaneFor(member_width.value_or(width)).waiting.emplace(id, std::min(counted * counted, weight_max));
+}
+
+// A first loss says little, because that is also how a transaction finds a long holder.
+void LoadControl::OnLostAgain(const TransactionId& id) {
+  for (Lane& lane : lanes_) {
+    if (lane.admitted.contains(id)) lane.doublings = 0;
+  }
 }
 
 std::optional<TransactionId> LoadControl::Admit() {
@@ -52,7 +52,9 @@ std::optional<TransactionId> LoadControl::Admit() {
 }
 
 void LoadControl::Remove(const TransactionId& id) {
-  for (Lane& lane : lanes_) lane.Release(id);
+  for (Lane& lane : lanes_) {
+    if (const auto entry = lane.admitted.extract(id)) lane.weight -= entry.mapped();
+  }
 }
 
 // If a lane stands still, its transactions wait for something that those behind them may not need.

@@ -31,8 +31,10 @@ class LoadControl {
   /// A lane admits `at_once` transactions of up to `wide_min` slots, or fewer wider ones.
   LoadControl(size_t wide_min, size_t at_once) : wide_min_(wide_min), at_once_(at_once) {}
 
-  /// Lets the transaction wait for its turn. If it has had one, it has lost a conflict.
-  void Add(const TransactionId& id, size_t width);
+  /// Lets the transaction wait for its turn. A group takes the lane of its members.
+  void Add(const TransactionId& id, size_t width, std::optional<size_t> member_width = {});
+  /// Call this before Add if the transaction has lost a conflict, and not for the first time.
+  void OnLostAgain(const TransactionId& id);
   /// A transaction whose turn has come.
   std::optional<TransactionId> Admit();
   /// Call this when a transaction that does not wait has ended.
@@ -46,8 +48,6 @@ class LoadControl {
  private:
   using Weights = std::map<TransactionId, size_t>;
   struct Lane {
-    bool Release(const TransactionId& id);
-
     Weights waiting, admitted;
     size_t weight = 0;      ///< of the admitted ones
     size_t doublings = 0;   ///< of its budget

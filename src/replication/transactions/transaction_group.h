@@ -2,10 +2,12 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "orrery/causality/hybrid_clock.h"
 #include "orrery/replication/transactions.h"
 #include "orrery/runtime/clock.h"
 
@@ -16,9 +18,12 @@ struct WaitingTransaction {
   SessionOptions session;
   Transactions::MakeBody make_body;
   Callback done;
+  causality::HybridTime begun = 0;  ///< its age in conflicts and lanes
   Grouping grouping = {};
   /// Is called if one attempt takes so long that it probably waits for something. Optional.
   std::function<void()> on_stuck = nullptr;
+  std::optional<size_t> member_width =
+      {};  ///< for a group: the number of slots that its first member declares
 };
 
 /// Transactions of several clients that run as one, each after the other. They share the holds and the

@@ -34,16 +34,14 @@ Grouping JointGrouping(const std::vector<WaitingTransaction>& members) {
 
 }  // namespace
 
-TransactionLines::Claim TransactionLines::ClaimOf(const Grouping& grouping, SlotId slot) {
-  return static_cast<Claim>(grouping.kind) * kSlotCount + slot;
+TransactionLines::Claim TransactionLines::ClaimOf(const Grouping& grouping, SlotId slot) const {
+  const Claim is_wide = grouping.slots.size() >= context_.options.wide_slots_min ? 1 : 0;
+  return (2 * static_cast<Claim>(grouping.kind) + is_wide) * kSlotCount + slot;
 }
 
-// A commit names one client, which CLIENT TRACKING may then spare an invalidation.
 void TransactionLines::Add(WaitingTransaction transaction) {
   const Grouping& grouping = transaction.grouping;
-  if (grouping.kind == Grouping::Kind::kAlone || grouping.slots.empty() ||
-      transaction.session.tracker.client != 0)
-    return lead_(std::move(transaction));
+  if (grouping.kind == Grouping::Kind::kAlone || grouping.slots.empty()) return lead_(std::move(transaction));
   if (Line* const line = FindLineFor(transaction)) return line->waiting.push_back(std::move(transaction));
   std::vector<WaitingTransaction> members;
   members.push_back(std::move(transaction));
@@ -79,11 +77,13 @@ void TransactionLines::StartLine(std::vector<WaitingTransaction> members, Queue 
     };
     return lead_(std::move(members[0]));
   }
+  const size_t member_width = members.front().grouping.slots.size();
+  const causality::HybridTime begun = members.front().begun;
   Grouping joint = JointGrouping(members);
   const auto group = line.group = std::make_shared<TransactionGroup>(std::move(members), context_.clock);
   lead_({line.session, std::bind_front(&TransactionGroup::MakeBody, group),
-         [this, id, group](const Response& response) { OnGroupEnded(id, group.get(), response); },
-         std::move(joint), on_stuck});
+         [this, id, group](const Response& response) { OnGroupEnded(id, group.get(), response); }, begun,
+         std::move(joint), on_stuck, member_width});
 }
 
 // Returns those that wait in it.

@@ -30,7 +30,7 @@ class TransactionLines {
 
  private:
   using Queue = std::list<WaitingTransaction>;
-  /// A slot and a Grouping::Kind.
+  /// A slot, a Grouping::Kind, and whether the transaction is wide.
   using Claim = uint32_t;
   struct Line {
     SessionOptions session;
@@ -39,7 +39,7 @@ class TransactionLines {
     Queue waiting;
   };
 
-  static Claim ClaimOf(const Grouping& grouping, SlotId slot);
+  Claim ClaimOf(const Grouping& grouping, SlotId slot) const;
   Line* FindLineFor(const WaitingTransaction& transaction);
   void StartLine(std::vector<WaitingTransaction> members, Queue waiting);
   Queue EndLine(uint64_t id);

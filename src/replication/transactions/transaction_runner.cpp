@@ -36,9 +36,16 @@ void TransactionRunner::Run(const SessionOptions& session, FindGrouping find_gro
   MayRunInPlace() ? waiting_.push_back(std::move(arrival)) : AddToLines(std::move(arrival));
 }
 
+// A commit names one client, which CLIENT TRACKING may then spare an invalidation.
 void TransactionRunner::AddToLines(Arrival arrival) {
-  if (arrival.find_grouping) arrival.transaction.grouping = arrival.find_grouping();
-  lines_.Add(std::move(arrival.transaction));
+  WaitingTransaction& transaction = arrival.transaction;
+  transaction.begun = context_.hybrid->Next(context_.clock->WallMs());
+  if (arrival.find_grouping) transaction.grouping = arrival.find_grouping();
+  Grouping::Slots& slots = transaction.grouping.slots;
+  std::ranges::sort(slots);
+  slots.erase(std::unique(slots.begin(), slots.end()), slots.end());
+  if (transaction.session.tracker.client != 0) transaction.grouping.kind = Grouping::Kind::kAlone;
+  lines_.Add(std::move(transaction));
 }
 
 bool TransactionRunner::MayRunInPlace() const {
@@ -61,7 +68,7 @@ void TransactionRunner::OnRolesChanged() {
 
 void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   if (context_.view->roles.pause != Pause::kNone) return paused_.push_back(std::move(transaction));
-  const TransactionId id{context_.hybrid->Next(context_.clock->WallMs()), context_.random->Next64()};
+  const TransactionId id{transaction.begun, context_.random->Next64()};
   Running& running = running_[id];
   running.options = {
       {id, 0}, transaction.session, kLeaseMs, context_.options.event_bytes_max, context_.clock};
@@ -74,6 +81,7 @@ void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   running.make_body = std::move(transaction.make_body);
   running.done = std::move(transaction.done);
   running.on_stuck = std::move(transaction.on_stuck);
+  running.member_width = transaction.member_width;
   const Grouping::Slots& slots = transaction.grouping.slots;
   if (slots.empty()) running.later_kind = transaction.grouping.kind;
   const size_t wide_min = context_.options.wide_slots_min;
@@ -88,7 +96,7 @@ void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
 void TransactionRunner::AwaitTurn(Running* running) {
   running->attempt = nullptr;
   running->awaits_turn = true;
-  load_.Add(running->options.id.transaction, running->footprint.width);
+  load_.Add(running->options.id.transaction, running->footprint.width, running->member_width);
   StartAdmitted();
 }
 
@@ -119,6 +127,10 @@ void TransactionRunner::StartAttempt(Running* running, std::vector<SlotId> first
 }
 
 void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending ending) {
+  // The body may not need the slot, or may need no read quorum there.
+  if (ending.is_refused_before_body && !std::exchange(running->footprint.probes, {}).empty() &&
+      !ORRERY_MUTATION("refused-probes-end-the-transaction"))
+    return StartAttempt(running);
   if (ending.response) return Finish(running, std::move(*ending.response));
   ++context_.stats.transaction_restarts;
   if (ending.contended) return OnYield(running, *ending.contended, std::move(ending.slots));
@@ -141,6 +153,7 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
 void TransactionRunner::OnYield(Running* running, SlotId contended, std::vector<SlotId> slots) {
   if (running->later_kind != Grouping::Kind::kAlone && !ORRERY_MUTATION("undeclared-slots-get-no-line"))
     return MoveToLine(running, contended);
+  if (running->contended) load_.OnLostAgain(running->options.id.transaction);
   running->contended = contended;
   running->has_rivals = true;
   if (slots.size() > running->footprint.width)
@@ -151,8 +164,11 @@ void TransactionRunner::OnYield(Running* running, SlotId contended, std::vector<
 void TransactionRunner::MoveToLine(Running* running, SlotId slot) {
   const auto entry = running_.extract(running->options.id.transaction);
   Running& moved = entry.mapped();
-  lines_.Add(
-      {moved.options.session, std::move(moved.make_body), std::move(moved.done), {{slot}, moved.later_kind}});
+  lines_.Add({moved.options.session,
+              std::move(moved.make_body),
+              std::move(moved.done),
+              entry.key().begun,
+              {{slot}, moved.later_kind}});
 }
 
 void TransactionRunner::OnWrongGuess(Running* running, SlotId slot) {

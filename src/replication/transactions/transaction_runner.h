@@ -50,6 +50,7 @@ class TransactionRunner final : public Transactions {
     /// If it has declared no slot: what it may share once it has found a contended one.
     Grouping::Kind later_kind = Grouping::Kind::kAlone;
     Footprint footprint;
+    std::optional<size_t> member_width;
     /// nullptr: it waits for its turn, or else the next tick starts one.
     std::shared_ptr<AttemptLeader> attempt;
     bool awaits_turn = false;

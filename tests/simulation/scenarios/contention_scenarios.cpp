@@ -12,9 +12,11 @@ namespace {
 class ContentionScenario : public testing::Test, protected Scenario {
  protected:
   static constexpr size_t kNodes = 3, kSlots = 24, kWide = 16;
+  static constexpr size_t kTransfers = 96;  ///< too many commands for a group
 
-  static Options ManySlots() {
+  static Options ManySlots(uint8_t read_quorum) {
     Options options = Sizes();
+    options.r = read_quorum;
     options.nodes = kNodes;
     options.loops = 1;
     options.slots = kSlots;
@@ -27,12 +29,13 @@ class ContentionScenario : public testing::Test, protected Scenario {
     return options;
   }
 
-  ContentionScenario() : Scenario(ManySlots()) { RunFor(kNoticedUs); }
+  explicit ContentionScenario(uint8_t read_quorum = 2) : Scenario(ManySlots(read_quorum)) {
+    RunFor(kNoticedUs);
+  }
 
   std::string Account(size_t slot) { return cluster().KeysOf(cluster().slots()[slot]).front(); }
-  /// Moves money around in so many slots. It has too many commands to join a group.
+  /// Moves money around in so many slots.
   const Call* Circulate(size_t entry, size_t first, size_t slots) {
-    constexpr size_t kTransfers = 96;
     std::vector<Command> commands;
     for (size_t i = 0; i < kTransfers; ++i) {
       commands.push_back({"DECRBY", Account(first + i % slots), "1"});
@@ -89,6 +92,20 @@ TEST_F(ContentionScenario, TransactionsThatWaitForAScriptLetOthersPass) {
   EXPECT_FALSE(stuck.front()->reply);
 }
 
+TEST_F(ContentionScenario, WideTransactionsThatWaitForAScriptLetOthersPass) {
+  constexpr size_t kLast = kWide + 2;
+  Send(1, {"EVAL", "while true do end", "1", Account(kLast + 1)});
+  RunFor(20'000);
+  Circulate(1, kLast, 2);
+  RunFor(20'000);
+  std::vector<const Call*> stuck;
+  while (stuck.size() < 20) stuck.push_back(Circulate(0, kLast + 1 - kWide, kWide));
+  const Call* other = Circulate(0, 0, kWide);
+  RunFor(1'800'000);
+  EXPECT_TRUE(other->succeeded()) << Seen(*other);
+  EXPECT_FALSE(stuck.front()->reply);
+}
+
 TEST_F(ContentionScenario, ScriptsWithoutDeclaredKeysFindEachOther) {
   const uint64_t groups = Times("group of transactions committed");
   const Command script = {"EVAL", "redis.call('DECR', ARGV[1]) return redis.call('INCR', ARGV[2])", "0",
@@ -100,6 +117,21 @@ TEST_F(ContentionScenario, ScriptsWithoutDeclaredKeysFindEachOther) {
   EXPECT_EQ(balances.size(), calls.size());
   EXPECT_GT(Times("group of transactions committed"), groups);
   Settle();
+}
+
+class ReadAllContentionScenario : public ContentionScenario {
+ protected:
+  ReadAllContentionScenario() : ContentionScenario(/*read_quorum=*/kNodes) {}
+};
+
+TEST_F(ReadAllContentionScenario, BlindWritesGoOnWithoutTheirProbes) {
+  Isolate({2});
+  RunFor(kNoticedUs);
+  std::vector<Command> writes;
+  while (writes.size() < 2 * kTransfers)
+    writes.push_back({"SET", Account(writes.size() % kWide) + ":note", "v"});
+  for (const Call* call : {Send(0, Multi(writes)), Send(0, Multi(writes)), Send(0, Multi(writes))})
+    EXPECT_EQ(Await(call)[0], '*') << Seen(*call);
 }
 
 }  // namespace
