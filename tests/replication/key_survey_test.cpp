@@ -160,6 +160,20 @@ TEST_F(KeySurveyTest, SurveyEndsAfterATimeoutOrWhenAllPeersAreGone) {
   EXPECT_TRUE(result_.has_value());
 }
 
+TEST_F(KeySurveyTest, OnlyASlotThatChangesHandsMeanwhileIsNotCounted) {
+  net_.LinkAll();
+  Ask(1);
+  OwnershipTable& placements = net_.node(1).context.placements;
+  Placement next = placements.PlacementAt(slot_, 0);
+  ++next.version;
+  ASSERT_TRUE(placements.Merge({slot_, 0, next}));
+  net_.Settle();
+  ASSERT_TRUE(result_.has_value());
+  EXPECT_EQ(result_->counted.count(), kSlotCount - 1);
+  EXPECT_EQ(result_->may_have_keys, ~result_->counted);
+  EXPECT_TRUE(result_->may_have_keys[slot_]);
+}
+
 TEST_F(KeySurveyTest, NothingIsCountedIfTheRingChangesMeanwhile) {
   net_.LinkAll();
   Ask(1);

@@ -108,7 +108,7 @@ void KeySurveyor::Begin(const SurveyQuery& query, std::vector<Done> askers) {
   survey.query = query;
   survey.askers = std::move(askers);
   survey.deadline_us = context_.PatientNowUs() + kPatienceUs;
-  survey.placements = context_.placements.Hash();
+  survey.placement_changes = context_.placements.changes();
   survey.founders = context_.view->founders ? context_.view->founders : context_.view->ring;
   const SurveyMessage message{id, query.db.value_or(SurveyMessage::kAllDatabases)};
   for (NodeId peer : context_.linked) {
@@ -159,12 +159,15 @@ void KeySurveyor::GiveUp() {
 KeySurvey KeySurveyor::Conclude(const Survey& survey) const {
   KeySurvey result;
   const auto& founders = context_.view->founders ? context_.view->founders : context_.view->ring;
-  if (survey.founders != founders || survey.placements != context_.placements.Hash()) {
+  if (survey.founders != founders) {
     ORRERY_MARK("homes changed during a survey");
     result.may_have_keys = ~survey.query.skipped;
     return result;
   }
-  result = survey.tally.Result(context_, survey.query);
+  SurveyQuery unchanged = survey.query;
+  unchanged.skipped |= context_.placements.ChangedSince(survey.placement_changes);
+  result = survey.tally.Result(context_, unchanged);
+  result.may_have_keys |= unchanged.skipped & ~survey.query.skipped;
   // The last database has no number of its own in a question, so its keys are not counted either.
   if (survey.query.db.value_or(SurveyMessage::kAllDatabases) == SurveyMessage::kAllDatabases) {
     result.counted.reset();

@@ -84,7 +84,7 @@ class KeySurveyor {
     std::vector<Done> later_askers;
     uint64_t deadline_us = 0;
     std::shared_ptr<const ring::Ring> founders;
-    uint64_t placements = 0;                      ///< hash of the ownership table at the start of the survey
+    uint64_t placement_changes = 0;               ///< at the start of the survey
     std::map<NodeId, std::set<size_t>> answered;  ///< the loops of each node that have answered
     std::set<NodeId> awaited;
     SurveyTally tally;

@@ -66,6 +66,13 @@ void OwnershipTable::SetFounders(std::shared_ptr<const ring::Ring> founders) {
   }
 }
 
+std::bitset<kSlotCount> OwnershipTable::ChangedSince(uint64_t changes) const {
+  std::bitset<kSlotCount> changed;
+  for (size_t slot = 0; slot < kSlotCount && changes != changes_; ++slot)
+    changed[slot] = slots_[slot].last_change > changes;
+  return changed;
+}
+
 bool OwnershipTable::Merge(const PlacementRecord& record) {
   auto& records = slots_[record.slot].records;
   auto at = std::find_if(records.begin(), records.end(),
@@ -79,7 +86,7 @@ bool OwnershipTable::Merge(const PlacementRecord& record) {
     hash_ -= HashOf(*at);
     *at = record;
   }
-  ++changes_;
+  slots_[record.slot].last_change = ++changes_;
   recorded_.set(record.slot);
   digest += HashOf(record);
   hash_ += HashOf(record);

@@ -95,6 +95,8 @@ class OwnershipTable {
   bool empty() const { return hash_ == 0; }
   /// The number of changes to this table so far.
   uint64_t changes() const { return changes_; }
+  /// The slots that have changed since `changes` had this value.
+  std::bitset<kSlotCount> ChangedSince(uint64_t changes) const;
 
   /// The hash of all records; 0 if there are none. Constant time.
   uint64_t Hash() const { return hash_; }
@@ -107,6 +109,7 @@ class OwnershipTable {
     std::vector<NodeId> owners;            ///< distinct; empty while there are no records
     std::vector<bool> in_service;          ///< by position in `owners`
     size_t read_placements = 0;
+    uint64_t last_change = 0;
   };
 
   void Refresh(SlotId slot);
