@@ -7,6 +7,18 @@
 #include "replication/coordinator/coordinator.h"
 
 namespace orrery::replication {
+namespace {
+
+// A late step can do no harm, so it does not age while it waits. But if this node has stood still, the leader
+// may have gone elsewhere, and would never release the hold.
+void KeepYoung(const ShardContext& context, Request* request) {
+  if (!request->step || request->sent_ms == 0 || ORRERY_MUTATION("waiting-steps-age")) return;
+  if (context.AgeMs(*request) * 1000 <= context.AgeMaxUs(*request) ||
+      ORRERY_MUTATION("waiting-steps-outlive-a-pause"))
+    request->sent_ms = context.NowMs();
+}
+
+}  // namespace
 
 // Puts the requests back at the front of the slot's queue. Plain commands go first, so each waits for only
 // one hold. Transactions keep their order, however long the line is.
@@ -19,9 +31,7 @@ void Coordinator::Unpark(SlotId id) {
     PendingPtr pending = entry.mapped().pop_front();
     Request& request = pending->request;
     const bool is_forwarded = request.sent_ms != 0;
-    // A late step can do no harm, so it does not age while it waits.
-    if (request.step && is_forwarded && !ORRERY_MUTATION("waiting-steps-age"))
-      request.sent_ms = context_.NowMs();
+    KeepYoung(context_, &request);
     if (is_forwarded && (context_.MustGiveBack(request) || !context_.InReach(request.entry) ||
                          sent_back.contains(request.entry))) {
       // The entry node sends it again. That node's later requests must not overtake it.
@@ -46,7 +56,10 @@ void Coordinator::ExpireHolds(uint64_t now_us) {
     runner_.OnHoldLapsed(&At(id), in_doubt);
     Unpark(id);
   }
-  for (auto& [id, parked] : parked_) RefuseWaiters(holds().ErrorForWaiters(id), now_us, &parked);
+  for (auto& [id, parked] : parked_) {
+    RefuseWaiters(holds().ErrorForWaiters(id), now_us, &parked);
+    for (PendingRequest& waiter : parked) KeepYoung(context_, &waiter.request);
+  }
 }
 
 // Without an error, only those that are overdue.

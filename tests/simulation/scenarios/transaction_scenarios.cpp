@@ -21,6 +21,7 @@ class TransactionScenario : public testing::Test, protected Scenario {
     options.keys_per_slot = 2;
     options.shard.request_timeout_us = 3'000'000;
     options.shard.event_bytes_max = 10'000;
+    options.shard.contenders_at_once = 1000;  // so that one loop can make the line of a large cluster
     return options;
   }
 
@@ -246,6 +247,27 @@ TEST_F(TransactionScenario, HoldEndsIfItsCoordinatorWasReplacedMeanwhile) {
   RunFor(500'000);
   EXPECT_FALSE(holds.IsHeld(slot()));
   Settle();
+}
+
+// Regression: each step that had waited before the pause took the slot for a whole lease after it.
+TEST_F(TransactionScenario, WaitingStepsDoNotOutliveAPauseOfTheirCoordinator) {
+  const std::set<size_t> entries = {home(1), away(0), away(1)};
+  Send(leader_, Multi({{"GET", from_}, {"GET", to_}}));
+  RunUntilTraced("run " + NodeName(anchor_) + " attempt");
+  cluster().PauseNode(leader_);
+  std::vector<const Call*> readers;
+  const Command read = {"EVAL", "return {redis.call('GET', KEYS[1])}", "2", from_, to_};
+  for (const size_t entry : entries) readers.push_back(Send(entry, read));
+  RunFor(100'000);
+  cluster().PauseNode(anchor_);
+  cluster().ResumeNode(leader_);
+  for (const Call* call : readers) EXPECT_EQ(Await(call)[0], '*') << Seen(*call);
+  RunFor(500'000);  // so that the holder's release goes to the next coordinator, too
+  cluster().ResumeNode(anchor_);
+  RunFor(300'000);
+  for (const size_t entry : entries) readers.push_back(Send(entry, read));
+  RunFor(2'000'000);
+  for (const Call* call : readers) EXPECT_TRUE(call->succeeded()) << Seen(*call);
 }
 
 // Regression: a command that had waited too long for a hold went back to its entry node, while the next one
