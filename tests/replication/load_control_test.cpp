@@ -44,8 +44,24 @@ TEST_F(LoadControlTest, LoserKeepsItsPlaceUntilItEnds) {
   EXPECT_EQ(Admitted(), (Ages{1}));
   Add(1, 1, 20);
   EXPECT_EQ(Admitted(), (Ages{1}));
-  load_.Remove({1});
+  load_.OnEnded({1});
   EXPECT_EQ(Admitted(), (Ages{2}));
+}
+
+TEST_F(LoadControlTest, RepeatedLossesLeaveRoomForOneUntilManyHaveEnded) {
+  Add(1, 99, 2);
+  EXPECT_EQ(Admitted(), (Ages{1, 2, 3, 4}));
+  for (uint64_t loser = 1; loser <= 4; ++loser) {
+    load_.OnLostAgain({loser});
+    Add(loser, loser, 2);
+  }
+  EXPECT_EQ(Admitted(), (Ages{1}));
+  size_t admitted = 1;
+  for (uint64_t ended = 1; ended <= 40; ++ended) {
+    load_.OnEnded({ended});
+    admitted += Admitted().size();
+  }
+  EXPECT_EQ(admitted, 44u);
 }
 
 TEST_F(LoadControlTest, LaneThatStandsStillAdmitsMoreUntilOneOfThemLosesAgain) {
@@ -55,14 +71,14 @@ TEST_F(LoadControlTest, LaneThatStandsStillAdmitsMoreUntilOneOfThemLosesAgain) {
   EXPECT_EQ(Admitted(), Ages());
   load_.Tick();
   EXPECT_EQ(Admitted(), (Ages{2, 3}));
-  load_.Remove({1});
+  load_.OnEnded({1});
   EXPECT_EQ(Admitted(), Ages());
   Add(3, 3, 20);
   EXPECT_EQ(Admitted(), (Ages{3}));
   load_.OnLostAgain({3});
   Add(3, 3, 20);
   EXPECT_EQ(Admitted(), Ages());
-  load_.Remove({2});
+  load_.OnEnded({2});
   EXPECT_EQ(Admitted(), (Ages{3}));
 }
 

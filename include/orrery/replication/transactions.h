@@ -63,6 +63,7 @@ struct Grouping {
   /// Only transactions of one kind share.
   enum class Kind : uint8_t {
     kAlone,     ///< never shares
+    kReads,     ///< writes nothing, and so cannot get the Outcome::kUnknown of a writer
     kOneRound,  ///< submits all its requests at the start
     kRounds,    ///< waits for replies before it submits the last ones
     kMove,      ///< the same, and its only declared slot should become the anchor

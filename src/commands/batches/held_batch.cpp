@@ -43,11 +43,13 @@ bool HeldBatch::Job::TakesGuesses() const {
   return has_script && !(host->is_monitored && host->is_monitored());
 }
 
-// WATCH cannot judge a key that the attempt has changed. A batch that only reads must not get UNKNOWN.
+// WATCH cannot judge a key that the attempt has changed.
 replication::Grouping HeldBatch::Job::Grouping() const {
   using enum replication::Grouping::Kind;
+  const bool may_write = batch.MayWrite();
   replication::Grouping grouping{.kind = TakesGuesses() ? kGuessing : kOneRound};
-  bool may_share = batch.watched.empty() && batch.MayWrite() && !batch.started_ms;
+  if (!may_write) grouping.kind = kReads;
+  bool may_share = batch.watched.empty() && !batch.started_ms;
   size_t words = 0, bytes = 0;
   for (const Statement& statement : batch.statements) {
     words += statement.args.size();
@@ -61,7 +63,7 @@ replication::Grouping HeldBatch::Job::Grouping() const {
     } else if (const auto slot = Dispatcher::SoleSlot(*statement.spec, args)) {
       grouping.slots.push_back(*slot);
     } else {
-      may_share = false;
+      may_share = may_share && !may_write && statement.spec->routing == RoutingPolicy::kEach;
       DeclareSlots(*statement.spec, args, &grouping);
     }
   }

@@ -24,7 +24,7 @@ LoadControl::Lane& LoadControl::LaneFor(size_t width) {
 }
 
 void LoadControl::Add(const TransactionId& id, size_t width, std::optional<size_t> member_width) {
-  Remove(id);
+  Release(id);
   const size_t counted = std::max(width, wide_min_);
   const size_t weight_max = member_width ? budget() / 2 : budget();
   LaneFor(member_width.value_or(width)).waiting.emplace(id, std::min(counted * counted, weight_max));
@@ -33,7 +33,7 @@ void LoadControl::Add(const TransactionId& id, size_t width, std::optional<size_
 // A first loss says little, because that is also how a transaction finds a long holder.
 void LoadControl::OnLostAgain(const TransactionId& id) {
   for (Lane& lane : lanes_) {
-    if (lane.admitted.contains(id)) lane.doublings = 0;
+    if (lane.admitted.contains(id)) lane.limit = std::min(lane.limit, budget()) / 2;
   }
 }
 
@@ -41,7 +41,7 @@ std::optional<TransactionId> LoadControl::Admit() {
   for (Lane& lane : lanes_) {
     if (lane.waiting.empty()) continue;
     const auto [id, weight] = *lane.waiting.begin();
-    if (lane.weight + weight > budget() << lane.doublings && !ORRERY_MUTATION("all-transactions-compete"))
+    if (lane.weight > 0 && lane.weight + weight > lane.limit && !ORRERY_MUTATION("all-transactions-compete"))
       continue;
     lane.admitted.insert(lane.waiting.extract(lane.waiting.begin()));
     lane.weight += weight;
@@ -51,24 +51,35 @@ std::optional<TransactionId> LoadControl::Admit() {
   return std::nullopt;
 }
 
-void LoadControl::Remove(const TransactionId& id) {
+// Returns null if the transaction does not count in any lane.
+LoadControl::Lane* LoadControl::Release(const TransactionId& id) {
   for (Lane& lane : lanes_) {
-    if (const auto entry = lane.admitted.extract(id)) lane.weight -= entry.mapped();
+    const auto entry = lane.admitted.extract(id);
+    if (entry.empty()) continue;
+    lane.weight -= entry.mapped();
+    return &lane;
   }
+  return nullptr;
+}
+
+void LoadControl::OnEnded(const TransactionId& id) {
+  constexpr size_t kEndsToRecover = 32;
+  if (Lane* const lane = Release(id); lane != nullptr && lane->limit < budget())
+    lane->limit = std::min(lane->limit + 1 + budget() / kEndsToRecover, budget());
 }
 
 // If a lane stands still, its transactions wait for something that those behind them may not need.
 void LoadControl::Tick() {
-  constexpr size_t kDoublingsMax = 16;
+  constexpr size_t kBudgetsMax = size_t{1} << 16;
   for (Lane& lane : lanes_) {
     const bool has_moved = std::exchange(lane.has_moved, false);
     if (lane.waiting.empty()) {
-      lane.doublings = 0;
+      lane.limit = budget();
     } else if (!has_moved && !ORRERY_MUTATION("lanes-wait-for-stuck-transactions")) {
       ORRERY_MARK("lane of transactions stands still");
+      lane.limit = std::min(2 * std::max(lane.limit, lane.weight), kBudgetsMax * budget());
       lane.admitted.clear();
       lane.weight = 0;
-      lane.doublings = std::min(lane.doublings + 1, kDoublingsMax);
     }
   }
 }

@@ -28,8 +28,8 @@ struct Footprint {
 /// a *lane*, in which the oldest goes first.
 class LoadControl {
  public:
-  /// A lane admits `at_once` transactions of up to `wide_min` slots, or fewer wider ones.
-  LoadControl(size_t wide_min, size_t at_once) : wide_min_(wide_min), at_once_(at_once) {}
+  /// A lane usually admits `at_once` transactions of up to `wide_min` slots, or fewer wider ones.
+  LoadControl(size_t wide_min, size_t at_once) : wide_min_(wide_min), at_once_(at_once) { Clear(); }
 
   /// Lets the transaction wait for its turn. A group takes the lane of its members.
   void Add(const TransactionId& id, size_t width, std::optional<size_t> member_width = {});
@@ -37,25 +37,26 @@ class LoadControl {
   void OnLostAgain(const TransactionId& id);
   /// A transaction whose turn has come.
   std::optional<TransactionId> Admit();
-  /// Call this when a transaction that does not wait has ended.
-  void Remove(const TransactionId& id);
+  /// REQUIRES: the transaction does not wait.
+  void OnEnded(const TransactionId& id);
   /// Call this ten times a second.
   void Tick();
-  void Clear() { lanes_ = {}; }
+  void Clear() { lanes_.fill({.limit = budget()}); }
 
   size_t waiting() const;
 
  private:
   using Weights = std::map<TransactionId, size_t>;
   struct Lane {
-    Weights waiting, admitted;
+    Weights waiting = {}, admitted = {};
     size_t weight = 0;      ///< of the admitted ones
-    size_t doublings = 0;   ///< of its budget
+    size_t limit = 0;       ///< for that weight; one transaction may always run
     bool has_moved = true;  ///< since the last tick
   };
 
   size_t budget() const { return at_once_ * wide_min_ * wide_min_; }
   Lane& LaneFor(size_t width);
+  Lane* Release(const TransactionId& id);
 
   const size_t wide_min_;
   const size_t at_once_;

@@ -188,7 +188,7 @@ void TransactionRunner::OnLate(Running* running, SlotId slot, uint64_t clock_ms)
 
 void TransactionRunner::Finish(Running* running, Response response) {
   const auto finished = running_.extract(running->options.id.transaction);
-  load_.Remove(finished.key());
+  load_.OnEnded(finished.key());
   finished.mapped().done(std::move(response));
   StartAdmitted();
 }

@@ -66,6 +66,19 @@ TEST_F(GroupScenario, TransfersShareAFewCommits) {
   Settle();
 }
 
+TEST_F(GroupScenario, ReadersShareTheirHoldsAndSeeWholeTransfers) {
+  Calls readers;
+  while (readers.size() < 20)
+    readers.push_back(Send(entry_, Multi({{"MGET", KeyOf('r', 0), KeyOf('r', 1)}})));
+  Await(Transfer());
+  for (const Call* call : readers) {
+    const auto balances = ElementsOfReply(ElementsOfReply(Await(call)).at(0));
+    EXPECT_EQ(NumberInReply(balances.at(0)) + NumberInReply(balances.at(1)), 0);
+  }
+  EXPECT_GT(Groups(), groups_before_);
+  Settle();
+}
+
 TEST_F(GroupScenario, EachMoveGetsAnElementOfItsOwn) {
   Push(8);
   Calls calls;
