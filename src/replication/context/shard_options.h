@@ -34,7 +34,7 @@ struct ShardOptions {
   /// once.
   size_t calls_per_bundled_step = 32;
   size_t guess_rows_max = 8192;  ///< a command that reads more gets no guess
-  /// A transaction with so many slots is *wide*. See LoadControl for both.
+  /// The two limits of LoadControl. A transaction is *wide* if it has at least wide_slots_min slots.
   size_t wide_slots_min = 32;
   size_t contenders_at_once = 8;
   /// A large transaction prepares and delivers its parts a few at a time, so that turns stay short.

@@ -18,8 +18,8 @@ class HintRuns {
   explicit HintRuns(storage::HintStore* store) : store_(*store) {}
 
   /// The greatest n such that all events of the offered dot's actor in (from, n] are safe; `from` if the next
-  /// one is not. The home's disk counts only for events before the offered one. The acknowledgement stands
-  /// for a copy in our zone, and the home may be in another.
+  /// one is not. The home's disk counts only for events before the offered one. The acknowledgement counts
+  /// as a copy in our zone, and the home may be in another.
   uint64_t SafeThrough(NodeId home, SlotId slot, const causality::Dot& offered, uint64_t from) const;
   /// Call this before a hint is added.
   void WillAdd(NodeId home, SlotId slot, const causality::Dot& dot);

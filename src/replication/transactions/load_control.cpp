@@ -68,7 +68,7 @@ void LoadControl::OnEnded(const TransactionId& id) {
     lane->limit = std::min(lane->limit + 1 + budget() / kEndsToRecover, budget());
 }
 
-// If a lane stands still, its transactions wait for something that those behind them may not need.
+// If a lane stands still, its transactions wait for something that the later ones may not need.
 void LoadControl::Tick() {
   constexpr size_t kBudgetsMax = size_t{1} << 16;
   for (Lane& lane : lanes_) {

@@ -34,7 +34,7 @@ class ContentionScenario : public testing::Test, protected Scenario {
   }
 
   std::string Account(size_t slot) { return cluster().KeysOf(cluster().slots()[slot]).front(); }
-  /// Moves money around in so many slots.
+  /// Moves money around in neighboring slots.
   const Call* Circulate(size_t entry, size_t first, size_t slots) {
     std::vector<Command> commands;
     for (size_t i = 0; i < kTransfers; ++i) {
