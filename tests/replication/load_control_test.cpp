@@ -64,6 +64,17 @@ TEST_F(LoadControlTest, RepeatedLossesLeaveRoomForOneUntilManyHaveEnded) {
   EXPECT_EQ(admitted, 44u);
 }
 
+TEST_F(LoadControlTest, LaneDoesNotStandStillWhileItsTransactionsEnd) {
+  Add(1, 9, 2);
+  EXPECT_EQ(Admitted(), (Ages{1, 2, 3, 4}));
+  for (int i = 0; i < 3; ++i) load_.OnLostAgain({4});
+  for (uint64_t ended = 1; ended <= 3; ++ended) {
+    load_.OnEnded({ended});
+    load_.Tick();
+    EXPECT_EQ(Admitted(), Ages());
+  }
+}
+
 TEST_F(LoadControlTest, LaneThatStandsStillAdmitsMoreUntilOneOfThemLosesAgain) {
   Add(1, 20, 20);
   EXPECT_EQ(Admitted(), (Ages{1}));

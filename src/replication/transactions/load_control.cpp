@@ -57,6 +57,7 @@ LoadControl::Lane* LoadControl::Release(const TransactionId& id) {
     const auto entry = lane.admitted.extract(id);
     if (entry.empty()) continue;
     lane.weight -= entry.mapped();
+    lane.has_moved = true;
     return &lane;
   }
   return nullptr;
@@ -77,7 +78,8 @@ void LoadControl::Tick() {
       lane.limit = budget();
     } else if (!has_moved && !ORRERY_MUTATION("lanes-wait-for-stuck-transactions")) {
       ORRERY_MARK("lane of transactions stands still");
-      lane.limit = std::min(2 * std::max(lane.limit, lane.weight), kBudgetsMax * budget());
+      lane.limit =
+          std::min(2 * std::max(lane.limit, std::min(lane.weight, budget())), kBudgetsMax * budget());
       lane.admitted.clear();
       lane.weight = 0;
     }

@@ -9,7 +9,8 @@ namespace orrery::replication {
 namespace {
 
 constexpr char kGroupCommitted[] = "+OK\r\n";
-// After this time, or with requests of this size, a group takes no further member. Others wait for its slots.
+// After this time, or with requests and replies of this size, a group takes no further member. Others wait
+// for its slots.
 constexpr uint64_t kGroupUsMax = 20'000;
 constexpr size_t kGroupBytesMax = kLargePartBytes;  // a larger part would become the anchor
 constexpr size_t kBytesPerGroupRequest = 256;       // besides its arguments
@@ -55,9 +56,7 @@ class TransactionGroup::Body final : public TransactionBody {
     has_ended_ = true;
     attempt_.Abort({});
   }
-  bool TakesGuesses() const override {
-    return group_->members_.front().grouping.kind == Grouping::Kind::kGuessing;
-  }
+  bool TakesGuesses() const override { return kind() == Grouping::Kind::kGuessing; }
   // Unlike an abort, this does not wait for the proof of guesses.
   void Restart() {
     if (std::exchange(has_ended_, true) && ORRERY_MUTATION("groups-wait-for-proof")) return;
@@ -67,6 +66,7 @@ class TransactionGroup::Body final : public TransactionBody {
  private:
   friend class MemberAttempt;
 
+  Grouping::Kind kind() const { return group_->members_.front().grouping.kind; }
   /// Once false, it stays so.
   bool TakesAnotherMember();
   bool MayStartAnotherMember() const {
@@ -111,14 +111,16 @@ void TransactionGroup::MemberAttempt::Route(PendingPtr command) {
   group_.attempt_.Route(std::move(command));
 }
 
-// A script may ask for the ChangedSlots, which are known only after the replies.
+// A script may ask for the ChangedSlots, which are known only after the replies. Only the replies show what a
+// reader costs.
 void TransactionGroup::MemberAttempt::SubmitLast(const std::function<void()>& submit) {
   group_.TakesAnotherMember() ? submit() : group_.attempt_.SubmitLast(submit);
-  has_submitted_all_ = !group_.TakesGuesses();
+  has_submitted_all_ = !group_.TakesGuesses() && group_.kind() != Grouping::Kind::kReads;
   group_.Continue();
 }
 
 void TransactionGroup::MemberAttempt::Commit(std::string reply) {
+  group_.bytes_ += reply.size();
   group_.group_->replies_[index_] = std::move(reply);
   has_submitted_all_ = true;
   ++group_.committed_;
