@@ -70,7 +70,7 @@ TEST_F(LoadControlTest, LaneDoesNotStandStillWhileItsTransactionsEnd) {
   for (int i = 0; i < 3; ++i) load_.OnLostAgain({4});
   for (uint64_t ended = 1; ended <= 3; ++ended) {
     load_.OnEnded({ended});
-    load_.Tick();
+    load_.Tick(/*turn_ticks=*/1);
     EXPECT_EQ(Admitted(), Ages());
   }
 }
@@ -78,9 +78,9 @@ TEST_F(LoadControlTest, LaneDoesNotStandStillWhileItsTransactionsEnd) {
 TEST_F(LoadControlTest, LaneThatStandsStillAdmitsMoreUntilOneOfThemLosesAgain) {
   Add(1, 20, 20);
   EXPECT_EQ(Admitted(), (Ages{1}));
-  load_.Tick();
+  load_.Tick(/*turn_ticks=*/1);
   EXPECT_EQ(Admitted(), Ages());
-  load_.Tick();
+  load_.Tick(/*turn_ticks=*/1);
   EXPECT_EQ(Admitted(), (Ages{2, 3}));
   load_.OnEnded({1});
   EXPECT_EQ(Admitted(), Ages());
@@ -94,11 +94,10 @@ TEST_F(LoadControlTest, LaneThatStandsStillAdmitsMoreUntilOneOfThemLosesAgain) {
 }
 
 TEST(FootprintTest, ProbesAreTheLowestSlotsOfAWideTransaction) {
-  EXPECT_EQ(Footprint::Of({7, 7, 7, 3}, 3).width, 2u);
-  EXPECT_TRUE(Footprint::Of({7, 7, 7, 3}, 3).probes.empty());
-  EXPECT_EQ(Footprint::Of({9, 8, 7, 6, 5, 4, 3, 2, 1, 1}, 3).probes, (std::vector<SlotId>{1, 2}));
   std::vector<SlotId> all(kSlotCount);
   std::iota(all.begin(), all.end(), SlotId{0});
+  EXPECT_FALSE(Footprint::Of(std::span(all).first(2), 3).is_wide());
+  EXPECT_EQ(Footprint::Of(std::span(all).first(9), 3).probes, (std::vector<SlotId>{0, 1}));
   EXPECT_EQ(Footprint::Of(all, 3).probes.size(), 128u);
 }
 

@@ -298,6 +298,7 @@ void AttemptLeader::SendPieces() {
 
 void AttemptLeader::SendCommit() {
   phase_ = Phase::kCommitting;
+  commit_sent_us_ = options_.clock->MonotonicUs();
   Request request = StepRequest(options_.session, anchor_, StepIn(held_.at(anchor_), Step::Kind::kCommit),
                                 cutter_ ? cutter_->outline() : record_);
   if (!ORRERY_MUTATION("pieces-get-no-time")) request.implied_bytes = written_bytes_;
@@ -320,15 +321,18 @@ void AttemptLeader::OnCommitted(Response response) {
   const auto reply = TakeStepReply(&response);
   if (!reply) return ReleaseAndEnd({std::move(response)});
   if (!reply->ok()) return ReleaseAndEnd({});
-  if (record_.empty()) return End({Response{Outcome::kReply, std::move(reply_)}});
+  if (record_.empty()) return OnDelivered();
   Decoder dot(reply->body);
   const auto delivery = std::make_shared<PartDelivery>(
       &router_, options_.session, CommitRecord{anchor_, causality::DecodeDot(&dot), std::move(record_)},
       options_.part_bytes_at_once);
   delivery_ = delivery;
-  delivery->Start([self = shared_from_this()] {
-    self->End({Response{Outcome::kReply, std::move(self->reply_)}});
-  });
+  delivery->Start([self = shared_from_this()] { self->OnDelivered(); });
+}
+
+void AttemptLeader::OnDelivered() {
+  End({.response = Response{Outcome::kReply, std::move(reply_)},
+       .commit_us = options_.clock->MonotonicUs() - commit_sent_us_});
 }
 
 // ---- ending ----

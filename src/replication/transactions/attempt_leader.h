@@ -48,8 +48,9 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     uint64_t late_clock_ms = 0;  ///< of that slot's coordinator
     /// The slot in which a guess was wrong, if that was the reason.
     std::optional<SlotId> misguessed = {};
-    bool is_restart = false;              ///< the body has asked for it
-    bool is_refused_before_body = false;  ///< one of the first slots cannot be served
+    bool is_restart = false;                 ///< the body has asked for it
+    bool is_refused_before_body = false;     ///< one of the first slots cannot be served
+    std::optional<uint64_t> commit_us = {};  ///< how long the commit has taken, if it has succeeded
   };
 
   AttemptLeader(const Options& options, RequestRouter* router, PendingParts* pending,
@@ -146,6 +147,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   void SendPieces();
   void SendCommit();
   void OnCommitted(Response response);
+  void OnDelivered();
   void ReleaseAndEnd(Ending ending);
   void End(Ending ending);
 
@@ -178,6 +180,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   // From Commit on.
   std::string reply_;
   SlotId anchor_ = 0;
+  uint64_t commit_sent_us_ = 0;
   std::vector<SlotId> to_prepare_;  ///< the next one is last
   size_t unprepared_ = 0;
   size_t preparing_bytes_ = 0;

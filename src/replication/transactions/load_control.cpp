@@ -1,16 +1,14 @@
 #include "replication/transactions/load_control.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "orrery/base/marks.h"
 
 namespace orrery::replication {
 
-Footprint Footprint::Of(std::vector<SlotId> slots, size_t wide_min) {
+Footprint Footprint::Of(std::span<const SlotId> slots, size_t wide_min) {
   constexpr size_t kSlotsPerProbe = 8, kProbesMax = 128;
-  std::ranges::sort(slots);
-  const auto width = static_cast<size_t>(std::unique(slots.begin(), slots.end()) - slots.begin());
+  const size_t width = slots.size();
   if (width < wide_min) return {width};
   const size_t probes = std::min(1 + (width - 1) / kSlotsPerProbe, kProbesMax);
   return {width, {slots.begin(), slots.begin() + static_cast<ptrdiff_t>(probes)}};
@@ -23,11 +21,13 @@ LoadControl::Lane& LoadControl::LaneFor(size_t width) {
   return lanes_[ORRERY_MUTATION("all-transactions-share-a-lane") ? 0 : index];
 }
 
-void LoadControl::Add(const TransactionId& id, size_t width, std::optional<size_t> member_width) {
+bool LoadControl::Add(const TransactionId& id, size_t width, std::optional<size_t> member_width) {
   Release(id);
   const size_t counted = std::max(width, wide_min_);
-  const size_t weight_max = member_width ? budget() / 2 : budget();
-  LaneFor(member_width.value_or(width)).waiting.emplace(id, std::min(counted * counted, weight_max));
+  const size_t weight = std::min(counted * counted, member_width ? budget() / 2 : budget());
+  Lane& lane = LaneFor(member_width.value_or(width));
+  lane.waiting.emplace(id, weight);
+  return lane.waiting.size() > 1 || !lane.HasRoomFor(weight);
 }
 
 // A first loss says little, because that is also how a transaction finds a long holder.
@@ -41,11 +41,10 @@ std::optional<TransactionId> LoadControl::Admit() {
   for (Lane& lane : lanes_) {
     if (lane.waiting.empty()) continue;
     const auto [id, weight] = *lane.waiting.begin();
-    if (lane.weight > 0 && lane.weight + weight > lane.limit && !ORRERY_MUTATION("all-transactions-compete"))
-      continue;
+    if (!lane.HasRoomFor(weight) && !ORRERY_MUTATION("all-transactions-compete")) continue;
     lane.admitted.insert(lane.waiting.extract(lane.waiting.begin()));
     lane.weight += weight;
-    lane.has_moved = true;
+    lane.ticks = 0;
     return id;
   }
   return std::nullopt;
@@ -57,7 +56,7 @@ LoadControl::Lane* LoadControl::Release(const TransactionId& id) {
     const auto entry = lane.admitted.extract(id);
     if (entry.empty()) continue;
     lane.weight -= entry.mapped();
-    lane.has_moved = true;
+    lane.ticks = 0;
     return &lane;
   }
   return nullptr;
@@ -70,13 +69,13 @@ void LoadControl::OnEnded(const TransactionId& id) {
 }
 
 // If a lane stands still, its transactions wait for something that the later ones may not need.
-void LoadControl::Tick() {
+void LoadControl::Tick(uint64_t turn_ticks) {
   constexpr size_t kBudgetsMax = size_t{1} << 16;
   for (Lane& lane : lanes_) {
-    const bool has_moved = std::exchange(lane.has_moved, false);
+    ++lane.ticks;
     if (lane.waiting.empty()) {
       lane.limit = budget();
-    } else if (!has_moved && !ORRERY_MUTATION("lanes-wait-for-stuck-transactions")) {
+    } else if (lane.ticks > turn_ticks && !ORRERY_MUTATION("lanes-wait-for-stuck-transactions")) {
       ORRERY_MARK("lane of transactions stands still");
       lane.limit =
           std::min(2 * std::max(lane.limit, std::min(lane.weight, budget())), kBudgetsMax * budget());
@@ -84,6 +83,10 @@ void LoadControl::Tick() {
       lane.weight = 0;
     }
   }
+}
+
+bool LoadControl::IsWaiting(const TransactionId& id) const {
+  return std::ranges::any_of(lanes_, [&](const Lane& lane) { return lane.waiting.contains(id); });
 }
 
 size_t LoadControl::waiting() const {

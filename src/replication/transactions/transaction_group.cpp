@@ -1,5 +1,6 @@
 #include "replication/transactions/transaction_group.h"
 
+#include <algorithm>
 #include <deque>
 
 #include "orrery/base/marks.h"
@@ -16,6 +17,12 @@ constexpr size_t kGroupBytesMax = kLargePartBytes;  // a larger part would becom
 constexpr size_t kBytesPerGroupRequest = 256;       // besides its arguments
 
 }  // namespace
+
+void SortSlots(Grouping* grouping) {
+  Grouping::Slots& slots = grouping->slots;
+  std::ranges::sort(slots);
+  slots.erase(std::unique(slots.begin(), slots.end()), slots.end());
+}
 
 /// What a member takes for an attempt of its own.
 class TransactionGroup::MemberAttempt final : public Attempt {

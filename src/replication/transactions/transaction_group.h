@@ -22,9 +22,12 @@ struct WaitingTransaction {
   Grouping grouping = {};
   /// Is called if one attempt takes so long that it probably waits for something. Optional.
   std::function<void()> on_stuck = nullptr;
-  std::optional<size_t> member_width =
-      {};  ///< for a group: the number of slots that its first member declares
+  /// For a group: the number of slots that its first member declares.
+  std::optional<size_t> member_width = {};
 };
+
+/// Also removes repetitions.
+void SortSlots(Grouping* grouping);
 
 /// Transactions of several clients that run as one, each after the other. They share the holds and the
 /// commit. No member's changes can be dropped alone, so the group *dissolves* if one of them aborts.

@@ -29,6 +29,7 @@ Grouping JointGrouping(const std::vector<WaitingTransaction>& members) {
     if (joint.slots.size() >= kGroupSlotsMax) break;
     joint.slots.insert(joint.slots.end(), member.grouping.slots.begin(), member.grouping.slots.end());
   }
+  SortSlots(&joint);
   return joint;
 }
 

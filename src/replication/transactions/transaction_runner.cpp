@@ -13,7 +13,8 @@ namespace {
 
 constexpr uint64_t kLeaseMs = 1'500;
 constexpr uint64_t kTicksPerRenewal = AttemptLeader::kRenewalMs / kTickMs;
-constexpr uint64_t kStuckTicks = 3;
+// A group that dissolves loses its work, so it gets more time than a lane.
+constexpr uint64_t kStuckTicksMin = 3;
 // Keys may expire faster than a long script runs, but the script must end.
 constexpr int kLateAttemptsMax = 4;
 constexpr int kWrongGuessesMax = 2;
@@ -41,9 +42,7 @@ void TransactionRunner::AddToLines(Arrival arrival) {
   WaitingTransaction& transaction = arrival.transaction;
   transaction.begun = context_.hybrid->Next(context_.clock->WallMs());
   if (arrival.find_grouping) transaction.grouping = arrival.find_grouping();
-  Grouping::Slots& slots = transaction.grouping.slots;
-  std::ranges::sort(slots);
-  slots.erase(std::unique(slots.begin(), slots.end()), slots.end());
+  SortSlots(&transaction.grouping);
   if (transaction.session.tracker.client != 0) transaction.grouping.kind = Grouping::Kind::kAlone;
   lines_.Add(std::move(transaction));
 }
@@ -61,13 +60,7 @@ void TransactionRunner::RunInPlace() {
   }
 }
 
-void TransactionRunner::OnRolesChanged() {
-  for (WaitingTransaction& one : std::exchange(paused_, {})) RunWithHolds(std::move(one));
-  StartAdmitted();
-}
-
 void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
-  if (context_.view->roles.pause != Pause::kNone) return paused_.push_back(std::move(transaction));
   const TransactionId id{transaction.begun, context_.random->Next64()};
   Running& running = running_[id];
   running.options = {
@@ -84,29 +77,24 @@ void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   running.member_width = transaction.member_width;
   const Grouping::Slots& slots = transaction.grouping.slots;
   if (slots.empty()) running.later_kind = transaction.grouping.kind;
-  const size_t wide_min = context_.options.wide_slots_min;
-  if (slots.size() >= wide_min) running.footprint = Footprint::Of({slots.begin(), slots.end()}, wide_min);
-  if (running.footprint.width < wide_min) return StartAttempt(&running);
-  AwaitTurn(&running);
-  if (const auto waiting = running_.find(id); waiting != running_.end() && waiting->second.awaits_turn)
-    waiting->second.has_rivals = true;
+  running.footprint = Footprint::Of(slots, context_.options.wide_slots_min);
+  running.footprint.is_wide() || is_paused() ? AwaitTurn(&running) : StartAttempt(&running);
 }
 
 // May end the transaction.
 void TransactionRunner::AwaitTurn(Running* running) {
   running->attempt = nullptr;
-  running->awaits_turn = true;
-  load_.Add(running->options.id.transaction, running->footprint.width, running->member_width);
+  if (load_.Add(running->options.id.transaction, running->footprint.width, running->member_width))
+    running->has_rivals = true;
   StartAdmitted();
 }
 
 // A transaction that is going to yield again should do so before it has sent all its commands.
 void TransactionRunner::StartAdmitted() {
-  if (context_.view->roles.pause != Pause::kNone || std::exchange(is_admitting_, true)) return;
+  if (is_paused() || std::exchange(is_admitting_, true)) return;
   while (const std::optional<TransactionId> id = load_.Admit()) {
     Running& running = running_.at(*id);
-    running.awaits_turn = false;
-    running.ticks_at_turn = running.ticks;
+    running.turn_ticks = 0;
     std::vector<SlotId> first;
     if (running.contended) first.push_back(*running.contended);
     if (running.has_rivals && !ORRERY_MUTATION("wide-transactions-do-not-probe"))
@@ -131,9 +119,10 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
   if (ending.is_refused_before_body && !std::exchange(running->footprint.probes, {}).empty() &&
       !ORRERY_MUTATION("refused-probes-end-the-transaction"))
     return StartAttempt(running);
+  if (ending.commit_us) pace_.OnCommit(*ending.commit_us);
   if (ending.response) return Finish(running, std::move(*ending.response));
   ++context_.stats.transaction_restarts;
-  if (ending.contended) return OnYield(running, *ending.contended, std::move(ending.slots));
+  if (ending.contended) return OnYield(running, *ending.contended, ending.slots);
   if (ending.is_restart) return StartAttempt(running);
   if (ending.misguessed) return OnWrongGuess(running, *ending.misguessed);
   if (ending.late) return OnLate(running, *ending.late, ending.late_clock_ms);
@@ -150,14 +139,14 @@ void TransactionRunner::OnAttemptEnded(Running* running, AttemptLeader::Ending e
 }
 
 // The transaction keeps its age. Sooner or later it is the oldest one, and then it never yields.
-void TransactionRunner::OnYield(Running* running, SlotId contended, std::vector<SlotId> slots) {
+void TransactionRunner::OnYield(Running* running, SlotId contended, const std::vector<SlotId>& slots) {
   if (running->later_kind != Grouping::Kind::kAlone && !ORRERY_MUTATION("undeclared-slots-get-no-line"))
     return MoveToLine(running, contended);
   if (running->contended) load_.OnLostAgain(running->options.id.transaction);
   running->contended = contended;
   running->has_rivals = true;
   if (slots.size() > running->footprint.width)
-    running->footprint = Footprint::Of(std::move(slots), context_.options.wide_slots_min);
+    running->footprint = Footprint::Of(slots, context_.options.wide_slots_min);
   AwaitTurn(running);
 }
 
@@ -195,22 +184,22 @@ void TransactionRunner::Finish(Running* running, Response response) {
 
 void TransactionRunner::Tick() {
   guesses_.Tick();
-  if (context_.view->roles.pause == Pause::kNone) load_.Tick();
+  if (!is_paused()) load_.Tick(pace_.turn_ticks());
+  const uint64_t stuck_ticks = std::max(pace_.turn_ticks(), kStuckTicksMin);
   work_ticks_ = 0;
   std::vector<Running*> resting;
   std::vector<std::function<void()>> stuck;
   for (auto& [id, running] : running_) {
-    if (running.awaits_turn) continue;
     if (running.attempt == nullptr) {
-      resting.push_back(&running);
+      if (!load_.IsWaiting(id)) resting.push_back(&running);
       continue;
     }
     if (++running.ticks % kTicksPerRenewal == 0) running.attempt->Renew();
     if (running.attempt->Tick() && running.ticks < kWorkTicksMax &&
         !ORRERY_MUTATION("long-scripts-not-reported"))
       work_ticks_ = std::max(work_ticks_, running.ticks);
-    if (running.ticks == running.ticks_at_turn + kStuckTicks && running.on_stuck)
-      stuck.push_back(running.on_stuck);
+    if (++running.turn_ticks >= stuck_ticks && running.on_stuck)
+      stuck.push_back(std::exchange(running.on_stuck, nullptr));
   }
   for (Running* running : resting) StartAttempt(running);
   for (const auto& on_stuck : stuck) on_stuck();
@@ -219,7 +208,6 @@ void TransactionRunner::Tick() {
 
 void TransactionRunner::Stop() {
   waiting_.clear();
-  paused_.clear();
   lines_.Clear();
   load_.Clear();
   for (auto& [id, running] : std::exchange(running_, {})) {

@@ -12,6 +12,7 @@
 #include "replication/context/shard_context.h"
 #include "replication/coordinator/router.h"
 #include "replication/transactions/attempt_leader.h"
+#include "replication/transactions/commit_pace.h"
 #include "replication/transactions/load_control.h"
 #include "replication/transactions/transaction_lines.h"
 
@@ -34,7 +35,7 @@ class TransactionRunner final : public Transactions {
   /// Whether a transaction has begun and not ended, and does not wait for its turn.
   bool is_leading() const { return running_.size() > load_.waiting(); }
   /// Starts the transactions that Roles::pause has held back, if it is over.
-  void OnRolesChanged();
+  void OnRolesChanged() { StartAdmitted(); }
   void Tick();
   /// The age of the oldest transaction that counts as long work, or 0. As of the last tick.
   uint64_t work_ticks() const { return work_ticks_; }
@@ -53,12 +54,11 @@ class TransactionRunner final : public Transactions {
     std::optional<size_t> member_width;
     /// nullptr: it waits for its turn, or else the next tick starts one.
     std::shared_ptr<AttemptLeader> attempt;
-    bool awaits_turn = false;
     bool has_rivals = false;          ///< it has had to wait for its turn, or has yielded
     std::optional<SlotId> contended;  ///< where it has yielded last
     uint64_t deadline_us = 0;         ///< for starting again; set when the first hold is lost
     uint64_t ticks = 0;
-    uint64_t ticks_at_turn = 0;
+    uint64_t turn_ticks = 0;      ///< of these, since its latest turn began
     std::set<SlotId> late_slots;  ///< later attempts hold them before they choose their instant
     int late_attempts = 0;
     int wrong_guesses = 0;
@@ -71,12 +71,13 @@ class TransactionRunner final : public Transactions {
 
   void AddToLines(Arrival arrival);
   bool MayRunInPlace() const;
+  bool is_paused() const { return context_.view->roles.pause != Pause::kNone; }
   void RunWithHolds(WaitingTransaction transaction);
   void AwaitTurn(Running* running);
   void StartAdmitted();
   void StartAttempt(Running* running, std::vector<SlotId> first = {});
   void OnAttemptEnded(Running* running, AttemptLeader::Ending ending);
-  void OnYield(Running* running, SlotId contended, std::vector<SlotId> slots);
+  void OnYield(Running* running, SlotId contended, const std::vector<SlotId>& slots);
   void MoveToLine(Running* running, SlotId slot);
   void OnWrongGuess(Running* running, SlotId slot);
   void OnLate(Running* running, SlotId slot, uint64_t clock_ms);
@@ -88,9 +89,9 @@ class TransactionRunner final : public Transactions {
   GuessPolicy guesses_{&context_};
   TransactionLines lines_{&context_, std::bind_front(&TransactionRunner::RunWithHolds, this)};
   LoadControl load_{context_.options.wide_slots_min, context_.options.contenders_at_once};
+  CommitPace pace_;
   bool is_admitting_ = false;
   std::vector<Arrival> waiting_;
-  std::vector<WaitingTransaction> paused_;
   std::map<TransactionId, Running> running_;
   uint64_t work_ticks_ = 0;
 };

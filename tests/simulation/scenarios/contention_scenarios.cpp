@@ -119,6 +119,20 @@ TEST_F(ContentionScenario, ScriptsWithoutDeclaredKeysFindEachOther) {
   Settle();
 }
 
+TEST_F(ContentionScenario, SlowLinksDoNotBreakUpGroups) {
+  for (size_t from = 0; from < kNodes; ++from) {
+    for (size_t to = 0; to < kNodes; ++to) cluster().network().SetSlow(from, to, 30'000);
+  }
+  const Command transfer = Multi({{"DECRBY", Account(0), "1"}, {"INCRBY", Account(1), "1"}});
+  for (size_t entry = 0; entry < kNodes; ++entry) Await(Send(entry, transfer));
+  const uint64_t dissolved = Times("group of transactions dissolves");
+  std::vector<const Call*> calls;
+  while (calls.size() < 90) calls.push_back(Send(calls.size() % kNodes, transfer));
+  for (const Call* call : calls) ASSERT_EQ(Await(call)[0], '*') << Seen(*call);
+  EXPECT_EQ(Times("group of transactions dissolves"), dissolved);
+  Settle();
+}
+
 class ReadAllContentionScenario : public ContentionScenario {
  protected:
   ReadAllContentionScenario() : ContentionScenario(/*read_quorum=*/kNodes) {}

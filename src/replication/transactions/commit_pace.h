@@ -1,0 +1,33 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+
+#include "orrery/base/marks.h"
+#include "replication/context/tick.h"
+
+namespace orrery::replication {
+
+/// Tells a slow transaction from one that waits for a long holder. A commit waits for no other transaction,
+/// so its duration shows how slow the nodes and the network are. Pure.
+class CommitPace {
+ public:
+  /// The first commit sets the pace, because a group forms right after it. A later one changes little.
+  void OnCommit(uint64_t duration_us) {
+    constexpr uint64_t kSmoothing = 8, kStepUs = 50'000;
+    if (usual_us_ == 0) usual_us_ = duration_us;
+    usual_us_ = (usual_us_ * (kSmoothing - 1) + std::min(duration_us, 2 * usual_us_ + kStepUs)) / kSmoothing;
+  }
+
+  /// How long a transaction may take if it waits only for others like it. Less than the usual time limit.
+  uint64_t turn_ticks() const {
+    constexpr uint64_t kCommitsPerTurn = 24, kTicksMax = 30;
+    if (ORRERY_MUTATION("slow-transactions-count-as-stuck")) return 1;
+    return std::clamp<uint64_t>(kCommitsPerTurn * usual_us_ / kTickUs, 1, kTicksMax);
+  }
+
+ private:
+  uint64_t usual_us_ = 0;
+};
+
+}  // namespace orrery::replication
