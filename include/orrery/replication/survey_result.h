@@ -21,6 +21,9 @@ struct SurveyQuery {
 
 /// The result of a survey: which slots may hold keys, according to the nodes that have answered.
 struct KeySurvey {
+  /// The result if no node has answered.
+  static KeySurvey InDoubt(const SurveyQuery& query) { return {~query.skipped, {}}; }
+
   /// A bit is clear only if a quorum read would certainly find no key: a quorum of homes in service reported
   /// none at the same slot clock, no home disagreed, and no node keeps a hint for the slot. In doubt, the bit
   /// is set. Needless doubt costs one request; false certainty would hide keys.

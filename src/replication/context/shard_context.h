@@ -115,11 +115,14 @@ struct ShardContext : ShardEnvironment {
     const uint64_t now_ms = NowMs();
     return request.sent_ms > now_ms ? 0 : now_ms - request.sent_ms;
   }
+  bool IsTooOld(const Request& request, uint64_t grace_us = 0) const {
+    return AgeMs(request) * 1000 > AgeMaxUs(request) + grace_us;
+  }
   /// Whether the request must go back to its sender, because it would overtake one that did, or because it is
   /// too old. The sender of an old request may have turned to another coordinator, so no node may run it.
   bool MustGiveBack(const Request& request) const {
     if (request.sent_ms == 0) return false;
-    return AgeMs(request) * 1000 > AgeMaxUs(request) || given_back.Has(request.entry, request.slot);
+    return IsTooOld(request) || given_back.Has(request.entry, request.slot);
   }
   /// The response for a forwarded request that this node does not run. The sender will try again.
   Response GiveBack(const Request& request);

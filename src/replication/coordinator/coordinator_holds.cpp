@@ -14,8 +14,7 @@ namespace {
 // may have gone elsewhere, and would never release the hold.
 void KeepYoung(const ShardContext& context, Request* request) {
   if (!request->step || request->sent_ms == 0 || ORRERY_MUTATION("waiting-steps-age")) return;
-  if (context.AgeMs(*request) * 1000 <= context.AgeMaxUs(*request) + kTickUs ||
-      ORRERY_MUTATION("waiting-steps-outlive-a-pause"))
+  if (!context.IsTooOld(*request, /*grace_us=*/kTickUs) || ORRERY_MUTATION("waiting-steps-outlive-a-pause"))
     request->sent_ms = context.NowMs();
 }
 

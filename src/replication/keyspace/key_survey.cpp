@@ -57,8 +57,7 @@ KeySurvey SurveyTally::Result(const ShardContext& context, const SurveyQuery& qu
   std::vector<Reader> readers;
   readers.reserve(replies_.size());
   for (const auto& [node, replies] : replies_) readers.emplace_back(node, replies);
-  KeySurvey survey;
-  survey.may_have_keys = ~query.skipped;
+  KeySurvey survey = KeySurvey::InDoubt(query);
   for (SlotId slot = 0; slot < kSlotCount; ++slot) {
     if (!query.skipped[slot] && !hinted_[slot]) Judge(slot, context, query, readers, &survey);
   }
@@ -149,24 +148,21 @@ void KeySurveyor::OnTick(uint64_t now_us) {
 void KeySurveyor::GiveUp() {
   questions_.clear();
   for (const auto& [id, survey] : std::exchange(surveys_, {})) {
-    KeySurvey in_doubt;
-    in_doubt.may_have_keys = ~survey.query.skipped;
+    const KeySurvey in_doubt = KeySurvey::InDoubt(survey.query);
     for (const Done& done : survey.askers) done(in_doubt);
     for (const Done& done : survey.later_askers) done(in_doubt);
   }
 }
 
 KeySurvey KeySurveyor::Conclude(const Survey& survey) const {
-  KeySurvey result;
   const auto& founders = context_.view->founders ? context_.view->founders : context_.view->ring;
   if (survey.founders != founders) {
     ORRERY_MARK("homes changed during a survey");
-    result.may_have_keys = ~survey.query.skipped;
-    return result;
+    return KeySurvey::InDoubt(survey.query);
   }
   SurveyQuery unchanged = survey.query;
   unchanged.skipped |= context_.placements.ChangedSince(survey.placement_changes);
-  result = survey.tally.Result(context_, unchanged);
+  KeySurvey result = survey.tally.Result(context_, unchanged);
   result.may_have_keys |= unchanged.skipped & ~survey.query.skipped;
   // The last database has no number of its own in a question, so its keys are not counted either.
   if (survey.query.db.value_or(SurveyMessage::kAllDatabases) == SurveyMessage::kAllDatabases) {

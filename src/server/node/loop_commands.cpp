@@ -87,14 +87,10 @@ void LoopCommands::Replay(commands::ReplayJobPtr job, const commands::ReplayOpti
 // The survey finishes after a turn's commit, so the command must continue in the next turn.
 void LoopCommands::SurveyKeys(const commands::SurveyQuery& query,
                               std::function<void(const commands::KeySurvey&)> done) {
-  if (shard_.failed()) {
-    commands::KeySurvey unknown;
-    unknown.may_have_keys = ~query.skipped;
-    return Post([unknown, done = std::move(done)] { done(unknown); });
-  }
-  shard_.survey().Ask(query, [this, done = std::move(done)](const commands::KeySurvey& survey) {
+  auto post = [this, done = std::move(done)](const commands::KeySurvey& survey) {
     Post([survey, done] { done(survey); });
-  });
+  };
+  shard_.failed() ? post(commands::KeySurvey::InDoubt(query)) : shard_.survey().Ask(query, std::move(post));
 }
 
 std::bitset<kSlotCount> LoopCommands::ForeignSlots() {
