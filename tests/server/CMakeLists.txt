@@ -9,7 +9,7 @@ target_compile_definitions(server_config_test PRIVATE
 orrery_test(server_metrics_test
   SOURCES container_limits_test.cpp enter_directory_test.cpp import_export_test.cpp loop_watch_test.cpp metrics_test.cpp
           disk_watch_test.cpp flow_control_test.cpp process_test.cpp batch_pipeline_test.cpp sentinel_map_test.cpp
-          confined_scripts_test.cpp memory_budget_test.cpp
+          confined_scripts_test.cpp loop_window_test.cpp memory_budget_test.cpp
   DEPS orrery_server
   LABELS quick)
 
@@ -32,6 +32,6 @@ orrery_test(server_user_seeds_test
 orrery_test(server_test
   SOURCES bad_input_test.cpp client_commands_test.cpp cluster_commands_test.cpp info_test.cpp limits_test.cpp pipeline_test.cpp
           multi_test.cpp push_test.cpp redirection_test.cpp script_cache_test.cpp
-          faces_test.cpp server_commands_test.cpp session_test.cpp shutdown_test.cpp
+          faces_test.cpp server_commands_test.cpp session_test.cpp shutdown_test.cpp turns_test.cpp
   DEPS orrery_server orrery_resp_values PkgConfig::hiredis
   LABELS quick)

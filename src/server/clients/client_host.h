@@ -5,6 +5,8 @@
 #include <optional>
 #include <string>
 
+#include "orrery/base/packed_strings.h"
+#include "server/clients/loop_window.h"
 #include "server/session/command_index.h"
 
 namespace orrery::server {
@@ -19,12 +21,15 @@ struct ClientCommand {
   size_t request_bytes = 0;
   /// The multibulk request in the input buffer, if it still is there and has exactly these arguments.
   std::string_view request = {};
+  /// Owns the arguments, if they are large and the command has had to wait.
+  const SharedStringsPtr* shared_args = nullptr;
+  LoopWindow::Load load = {};
 };
 
 /// What becomes of a command.
 enum class CheckResult : uint8_t {
   kRun,
-  kWait,    ///< until its earlier replies are done, or until ClientList::ResumePostponed
+  kWait,    ///< until its earlier replies are done, its turn has come, or ClientList::ResumePostponed
   kQueued,  ///< for EXEC
   kRefused,
 };

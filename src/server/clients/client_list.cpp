@@ -27,6 +27,7 @@ ClientList::ClientList(LoopContext* context, AllClients* all, ClientHost* host)
 ClientList::~ClientList() {
   *self_ = nullptr;
   loop().Cancel(unpause_timer_);
+  loop().Cancel(line_timer_);
   all_.count.fetch_sub(static_cast<uint32_t>(clients_.size()));
 }
 
@@ -131,6 +132,29 @@ void ClientList::CallLater(ClientConnection& client, uint64_t delay_us, void (Cl
   delay_us == 0 ? loop().Post(std::move(task)) : void(loop().After(delay_us, std::move(task)));
 }
 
+void ClientList::JoinLine(SlotId slot, ClientConnection& client) {
+  window_.JoinLine(slot, client.id());
+  WatchLines();
+}
+
+void ClientList::GiveTurns() {
+  window_.Age(loop().MonotonicUs());
+  while (const std::optional<uint64_t> id = window_.NextTurn()) {
+    if (ClientConnection* const client = Find(*id)) client->OnTurn();
+  }
+}
+
+// Commands that do not end stop counting after a while.
+void ClientList::WatchLines() {
+  constexpr uint64_t kWatchUs = 50'000;
+  if (!window_.has_lines() || line_timer_ != runtime::kNoTimer) return;
+  line_timer_ = loop().After(kWatchUs, [this] {
+    line_timer_ = runtime::kNoTimer;
+    GiveTurns();
+    WatchLines();
+  });
+}
+
 void ClientList::OnClosed(ClientConnection& client) {
   const auto found = clients_.find(client.id());
   if (found == clients_.end()) return;
@@ -144,16 +168,16 @@ void ClientList::OnAnswerForClosed(ClientConnection& client) {
   if (client.in_flight() == 0) ScheduleBurial();
 }
 
-void ClientList::ScheduleBurial() {
-  if (std::exchange(burial_scheduled_, true)) return;
-  // Use a separate task, because the connection may be in the middle of a call.
-  loop().Post([self = self_] {
-    if (*self != nullptr) (*self)->Bury();
+void ClientList::PostOnce(bool ClientList::*is_posted, void (ClientList::*call)()) {
+  if (std::exchange(this->*is_posted, true)) return;
+  loop().Post([self = self_, is_posted, call] {
+    if (*self == nullptr) return;
+    (*self)->*is_posted = false;
+    ((*self)->*call)();
   });
 }
 
 void ClientList::Bury() {
-  burial_scheduled_ = false;
   for (const auto& [id, client] : dead_) host_.StopListening(*client);
   std::erase_if(dead_, [](const auto& entry) { return entry.second->in_flight() == 0; });
   if (on_drained_ && clients_.empty()) std::exchange(on_drained_, nullptr)();

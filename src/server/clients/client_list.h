@@ -12,6 +12,7 @@
 #include "server/clients/client_host.h"
 #include "server/clients/client_memory.h"
 #include "server/clients/connection.h"
+#include "server/clients/loop_window.h"
 #include "server/context/loop_context.h"
 
 namespace orrery::server {
@@ -97,9 +98,18 @@ class ClientList {
 
   /// Calls the function after the delay, always in a later turn, if the client is still connected.
   void CallLater(ClientConnection& client, uint64_t delay_us, void (ClientConnection::*call)());
+  void JoinLine(SlotId slot, ClientConnection& client);
+  void OnCommandEnded(LoopWindow::Load load, uint64_t started_us, uint64_t now_us) {
+    window_.OnEnd(load, started_us, now_us);
+    if (window_.is_turn_due()) PostOnce(&ClientList::turns_scheduled_, &ClientList::GiveTurns);
+  }
+  void GiveTurns();
+  void WatchLines();
+  /// Calls the function in a task of its own, because a connection may be in the middle of a call.
+  void PostOnce(bool ClientList::*is_posted, void (ClientList::*call)());
   void OnClosed(ClientConnection& client);
   void OnAnswerForClosed(ClientConnection& client);
-  void ScheduleBurial();
+  void ScheduleBurial() { PostOnce(&ClientList::burial_scheduled_, &ClientList::Bury); }
   void Bury();
 
   LoopContext& context_;
@@ -110,6 +120,9 @@ class ClientList {
   PauseState pause_;
   runtime::TimerId unpause_timer_ = runtime::kNoTimer;
   std::vector<std::function<void()>> after_pause_;
+  LoopWindow window_;
+  runtime::TimerId line_timer_ = runtime::kNoTimer;
+  bool turns_scheduled_ = false;
 
   std::map<uint64_t, std::unique_ptr<ClientConnection>> clients_;
   /// Closed connections that still have commands in flight.

@@ -109,7 +109,7 @@ std::string ClientConnection::Describe() const {
       topics.of(TopicKind::kChannel).size(), topics.of(TopicKind::kPattern).size(),
       topics.of(TopicKind::kShardChannel).size(),
       multi.is_open ? static_cast<int64_t>(multi.queue.size()) : -1,
-      input_.size() + window_.request_bytes() + running_bytes_,
+      input_.size() + postponed_.bytes() + window_.request_bytes() + running_bytes_,
       input_.capacity() - std::min(input_.capacity(), input_.size()), parser_.memory_bytes(),
       multi.memory_bytes(), replies_.capacity() * sizeof(ReplyQueue::Place), window_.typical_reply_bytes(),
       std::min(stream_->queued_bytes(), kFixedBufferBytes),
@@ -126,8 +126,8 @@ size_t ClientConnection::output_bytes() const {
 
 size_t ClientConnection::memory_bytes() const {
   return sizeof(*this) + input_.memory_bytes() + parser_.memory_bytes() + output_bytes() +
-         window_.request_bytes() + session_.multi.memory_bytes() + session_.subscriptions.memory_bytes +
-         replies_.capacity() * sizeof(ReplyQueue::Place);
+         window_.request_bytes() + postponed_.bytes() + session_.multi.memory_bytes() +
+         session_.subscriptions.memory_bytes + replies_.capacity() * sizeof(ReplyQueue::Place);
 }
 
 void ClientConnection::Close() {
@@ -158,7 +158,7 @@ void ClientConnection::AbandonBlocked() {
 
 void ClientConnection::CloseAfterReplies() {
   closing_ = true;
-  postponed_.clear();
+  postponed_ = {};
   NoteBlocked();
   UpdateReading();
   FinishIfDone();

@@ -66,6 +66,10 @@ class ClientConnection final : public runtime::StreamHandler {
   bool is_pipelined() const { return !replies_.empty() || !input_.empty(); }
   /// Whether the command must not overlap with the client's earlier and later ones.
   bool RunsAlone(const CommandEntry& entry, commands::Args args) const;
+  /// For a large command: whether it may run now. If not, the client waits in a line of the LoopWindow.
+  bool TakeTurn(SlotId slot);
+  /// The client is first in that line.
+  void OnTurn();
   /// When the connection began to take the current commands.
   uint64_t started_us() const { return batch_us_; }
 
@@ -110,7 +114,7 @@ class ClientConnection final : public runtime::StreamHandler {
 
   /// Resumes the command that has waited for the end of CLIENT PAUSE, or for a starting node to catch up.
   void ResumePostponed();
-  bool is_postponed() const { return !postponed_.empty(); }
+  bool is_postponed() const { return postponed_.size() > 0; }
   /// For INFO's blocked_clients: in BLPOP and the like, in WAIT, or until CLIENT PAUSE is over.
   bool is_blocked() const { return is_waiting() || is_paused(); }
   bool is_waiting() const { return blocked_ != nullptr && blocked_->waits(); }
@@ -142,6 +146,8 @@ class ClientConnection final : public runtime::StreamHandler {
   size_t memory_bytes() const;
 
  private:
+  enum class Turn : uint8_t { kNone, kAwaited, kCome };
+
   std::span<char> PrepareRead(size_t hint) override;
   void OnRead(size_t n) override;
   void OnDrained() override;
@@ -156,11 +162,13 @@ class ClientConnection final : public runtime::StreamHandler {
 
   // connection_process.cpp: from bytes to commands.
   void Process();
+  bool HasRoom() const;
   bool MayTakeCommand();
   bool TakeNext();
   void Take(const resp::Command& command);
   void TakeNamed(commands::Args args, size_t request_bytes, std::string_view request);
-  bool Offer(const ClientCommand& command);
+  bool Offer(ClientCommand* command);
+  SharedStringsPtr ShareIfLarge(const ClientCommand& command);
   bool RunPostponed();
   bool TakeSilence() { return std::exchange(session_.skip_next, false) || session_.replies_off; }
   void RunHere(const ClientCommand& command);
@@ -170,6 +178,9 @@ class ClientConnection final : public runtime::StreamHandler {
   void CloseForeign();
   void NoteWrites(const CommandEntry& entry, commands::Args args);
   void UpdateReading();
+
+  // connection_turns.cpp
+  LoopWindow::Load LoadOf(const ClientCommand& command);
 
   // connection_unread.cpp: replies that the client has not read.
   bool MayOweMore();
@@ -189,6 +200,7 @@ class ClientConnection final : public runtime::StreamHandler {
   void SendReady();
   void AwaitMoreReplies();
   void Send(std::string reply);
+  /// REQUIRES: last_active_us_ is the time at which the command has ended.
   void Account(const CommandEntry& entry, std::string_view reply, uint64_t started_us,
                const ArgumentPreview* preview, commands::Args args, size_t request_bytes);
   void FinishIfDone();
@@ -215,18 +227,21 @@ class ClientConnection final : public runtime::StreamHandler {
 
   ReplyQueue replies_;
   ReplyWindow window_;
+  LargeReplyGuess large_reply_;
   OutputThrottle throttle_;
   OutputLimitWatch output_limit_;
+  size_t own_weight_ = 0;     ///< in the LoopWindow, however old
   size_t running_bytes_ = 0;  ///< size of the request that a handler is running
   size_t held_bytes_ = 0;     ///< size of finished replies that wait for earlier ones
   size_t noted_bytes_ = 0;    ///< usage last reported to ClientMemory
 
-  std::vector<std::string> postponed_;  ///< a command that cannot run yet; empty if none
+  replication::Arguments postponed_;  ///< a command that cannot run yet; empty if none
   size_t postponed_bytes_ = 0;
   std::optional<uint64_t> alone_;                   ///< reply number of the command that runs alone
   std::shared_ptr<commands::BlockedCall> blocked_;  ///< set if that command is a blocking one
   replication::Arguments blocked_command_;          ///< its arguments, if it waits for keys
   std::function<void()> drain_listener_;
+  Turn turn_ = Turn::kNone;
   bool awaits_certificate_ = false;  ///< until the first bytes after the handshake
   bool processing_ = false;
   bool stalled_ = false;  ///< commands may be waiting in the input

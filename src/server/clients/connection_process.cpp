@@ -55,8 +55,12 @@ void ClientConnection::Process() {
   FinishIfDone();
 }
 
+bool ClientConnection::HasRoom() const {
+  return window_.HasRoom(replies_.size()) && list_.window_.HasRoom(own_weight_);
+}
+
 bool ClientConnection::MayTakeCommand() {
-  return !closing_ && !alone_ && window_.HasRoom(replies_.size()) && MayOweMore();
+  return !closing_ && !alone_ && HasRoom() && MayOweMore();
 }
 
 /// False when there is nothing more to do for now.
@@ -110,8 +114,9 @@ void ClientConnection::TakeNamed(commands::Args args, size_t request_bytes, std:
     if (entry == nullptr && IsForeignProtocol(args[0])) return CloseForeign();
     return Reject(entry, error);
   }
-  if (Offer({*this, *entry, args, request_bytes, request})) return;
-  postponed_.assign(args.begin(), args.end());
+  ClientCommand command{*this, *entry, args, request_bytes, request};
+  if (Offer(&command)) return;
+  postponed_.Assign(args, ShareIfLarge(command));
   postponed_bytes_ = request_bytes;
   NoteBlocked();
   UpdateReading();
@@ -141,31 +146,41 @@ bool ClientConnection::FitsTransaction(size_t request_bytes) const {
 }
 
 /// Runs, queues or refuses the command. False if it must wait.
-bool ClientConnection::Offer(const ClientCommand& command) {
+bool ClientConnection::Offer(ClientCommand* command) {
   std::string error;
-  last_command_ = &command.entry;
-  const CheckResult result = host_.Check(command, &error);
+  last_command_ = &command->entry;
+  command->load = LoadOf(*command);
+  const CheckResult result = host_.Check(*command, &error);
   if (result == CheckResult::kWait) return false;
-  if (is_postponed()) {
-    postponed_.clear();
-    NoteBlocked();
-  }
   if (result == CheckResult::kRefused) {
-    Reject(&command.entry, error);
+    Reject(&command->entry, error);
   } else if (result == CheckResult::kQueued) {
     ReplyNow("+QUEUED\r\n", TakeSilence());
   } else {
     ++context_.metrics().commands;
-    command.entry.handler != nullptr ? RunHere(command) : Hand(command);
+    command->entry.handler != nullptr ? RunHere(*command) : Hand(*command);
   }
   return true;
 }
 
 bool ClientConnection::RunPostponed() {
-  const std::vector<std::string> words = postponed_;
-  const std::vector<std::string_view> args(words.begin(), words.end());
+  replication::Arguments words = std::exchange(postponed_, {});
+  NoteBlocked();
+  const auto views = commands::ViewsOf(words);
   std::string error;
-  return Offer({*this, *commands_.Find(args, &error), args, postponed_bytes_});
+  ClientCommand command{*this, *commands_.Find(views, &error), views, postponed_bytes_, {}, &words.shared()};
+  if (Offer(&command)) return true;
+  postponed_ = std::move(words);
+  NoteBlocked();
+  return false;
+}
+
+/// Returns the owner of the command's arguments, or null if a copy is cheap.
+SharedStringsPtr ClientConnection::ShareIfLarge(const ClientCommand& command) {
+  if (command.shared_args != nullptr) return *command.shared_args;
+  if (command.request.size() < std::max(kLentBytesMin, input_.memory_bytes() / 4)) return nullptr;
+  replies_.KeepPreviews();
+  return ShareStrings(parser_.GiveAwayArguments(), input_.GiveAway());
 }
 
 void ClientConnection::ResumePostponed() {
@@ -181,6 +196,7 @@ void ClientConnection::RunHere(const ClientCommand& command) {
     if (ended_) StopWaiting();
     return;
   }
+  last_active_us_ = context_.loop().MonotonicUs();
   Account(command.entry, *reply, batch_us_, nullptr, command.args, command.request_bytes);
   ReplyNow(*reply, silent);
 }
@@ -207,10 +223,7 @@ void ClientConnection::Hand(const ClientCommand& command) {
     blocked_command_.Assign(args);
   }
   if (ended_) StopWaiting();
-  if (command.request.size() >= std::max(kLentBytesMin, input_.memory_bytes() / 4)) {
-    replies_.KeepPreviews();
-    caller.shared_args = ShareStrings(parser_.GiveAwayArguments(), input_.GiveAway());
-  }
+  caller.shared_args = ShareIfLarge(command);
   // Capture only two words, so that the callback does not allocate.
   context_.runner().Run(*entry.spec, args, caller,
                         [this, number](std::string&& reply) { Answer(number, std::move(reply)); });
@@ -249,7 +262,7 @@ void ClientConnection::Reject(const CommandEntry* entry, std::string_view error)
 
 void ClientConnection::UpdateReading() {
   if (closed_) return;
-  const bool room = window_.HasRoom(replies_.size()) && HasOutputRoom();
+  const bool room = HasRoom() && HasOutputRoom();
   // Keep reading for a while when a command waits. Otherwise we would miss a disconnect.
   const bool waits = is_postponed() || alone_.has_value();
   const bool wanted = !closing_ && !ended_ && (waits ? input_.size() < kReadAheadBytes : room);

@@ -22,6 +22,7 @@ uint64_t ClientConnection::AddPlace(const ClientCommand& command, bool silent) {
   place.command = &entry;
   place.started_us = batch_us_;
   place.request = {command.request_bytes, command.args.size()};
+  place.load = command.load;
   place.silent = silent;
   // A server command may turn a log on.
   if (LogsCommands(context_.config()) || entry.handler != nullptr) {
@@ -32,6 +33,8 @@ uint64_t ClientConnection::AddPlace(const ClientCommand& command, bool silent) {
   if (context_.server().hot_keys.is_on())
     place.keyed = std::make_unique<KeyedCall>(KeyedCallOf(entry, command.args));
   window_.OnStart(place.request);
+  own_weight_ += place.load.weight;
+  list_.window_.OnStart(place.load, place.started_us);
   ++context_.metrics().pending_replies;
   return number;
 }
@@ -51,6 +54,9 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   ORRERY_CHECK(!place.done);
   place.done = true;
   window_.OnEnd(place.request);
+  own_weight_ -= place.load.weight;
+  last_active_us_ = context_.loop().MonotonicUs();
+  list_.OnCommandEnded(place.load, place.started_us, last_active_us_);
   --context_.metrics().pending_replies;
   if (alone_ == number) alone_.reset();
   const std::unique_ptr<KeyedCall> keyed = std::move(place.keyed);
@@ -67,7 +73,7 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
     CloseAfterReplies();
   }
   // Time spent blocked does not count toward the command's duration.
-  if (blocked != nullptr && blocked->has_waited()) place.started_us = context_.loop().MonotonicUs();
+  if (blocked != nullptr && blocked->has_waited()) place.started_us = last_active_us_;
   Account(*place.command, reply, place.started_us, &place.preview, {}, place.request.bytes);
   if (keyed != nullptr)
     context_.server().hot_keys.Record(context_.index(), *keyed, last_active_us_ - place.started_us,
@@ -78,6 +84,7 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
     return Close();
   }
   window_.AdaptTo(reply.size());
+  large_reply_.OnReply(place.command->id, reply.size());
   if (!place.silent && replies_.IsFront(number)) {
     Send(std::move(reply));
   } else if (!place.silent) {
@@ -87,7 +94,7 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   SendReady();
   if (closed_) return;
   // Resume only when half the window is free, so that the next batch is worthwhile.
-  if (stalled_ && window_.IsHalfFree(replies_.size())) Process();
+  if (stalled_ && window_.IsHalfFree(replies_.size()) && list_.window_.IsHalfFree(own_weight_)) Process();
 }
 
 void ClientConnection::SendReady() {
@@ -129,7 +136,6 @@ void ClientConnection::SendPart(std::string bytes) {
 
 void ClientConnection::Account(const CommandEntry& entry, std::string_view reply, uint64_t started_us,
                                const ArgumentPreview* preview, commands::Args args, size_t request_bytes) {
-  last_active_us_ = context_.loop().MonotonicUs();
   if (entry.Has(commands::kMonitoredAtItsEnd) && IsMonitored(context_))
     FeedMonitors(context_, session_.db, address_, entry, {&entry.spec->name, 1});
   RecordCommand(context_, *this, {entry, reply, last_active_us_ - started_us, preview, args, request_bytes});

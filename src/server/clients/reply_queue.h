@@ -9,6 +9,7 @@
 
 #include "orrery/base/check.h"
 #include "server/clients/flow_control.h"
+#include "server/clients/loop_window.h"
 #include "server/metrics/hot_keys.h"
 #include "server/metrics/slowlog.h"
 #include "server/session/command_index.h"
@@ -27,6 +28,7 @@ class ReplyQueue {
     const CommandEntry* command = nullptr;
     uint64_t started_us = 0;
     RequestSize request;
+    LoopWindow::Load load;
     bool done = false;
     bool silent = false;  ///< CLIENT REPLY OFF or SKIP: the reply is dropped
   };

@@ -118,6 +118,10 @@ CheckResult AwaitEndOfPause(const Candidate& c) {
   return WaitIf(c.worker.clients().IsPaused([&c] { return c.AnyStatement(MayWrite); }));
 }
 
+CheckResult AwaitTurn(const Candidate& c) {
+  return WaitIf(c.load.turn_weight > 0 && !c.is_queued() && !c.client.TakeTurn(c.load.slot));
+}
+
 // A script without flags is not refused as a whole: its commands are checked one by one.
 bool NeedsRoom(const Candidate& c, const CommandEntry& entry, commands::Args args) {
   if (entry.script == ScriptKind::kNone) return entry.Has(commands::kDenyOom);
@@ -234,7 +238,7 @@ CheckResult CheckCommand(Worker& worker, const ClientCommand& command, std::stri
       // Who may send it?
       RequirePassword, AwaitUsers, RequireRights, RestrictSubscribers,
       // Must it wait? A command that waits is checked again, so all up to here must be safe to repeat.
-      AwaitEarlierCommands, AwaitCatalog, AwaitBus, AwaitSubscriptions, AwaitEndOfPause,
+      AwaitEarlierCommands, AwaitCatalog, AwaitBus, AwaitSubscriptions, AwaitEndOfPause, AwaitTurn,
       // These refusals also make a later EXEC fail.
       RequireDiskSpace, RefuseWritesWhileFollowing, QueueAfterMulti,
       // Is this the right server?

@@ -1,0 +1,63 @@
+// A connection's share of the LoopWindow.
+
+#include "orrery/commands/command_keys.h"
+#include "server/clients/client_list.h"
+#include "server/clients/connection.h"
+
+namespace orrery::server {
+namespace {
+
+std::optional<SlotId> SlotOfFirstKey(const CommandEntry& entry, commands::Args args) {
+  const commands::CallKeyWalk walk(*entry.spec, args);
+  return walk.valid() ? std::optional(SlotOf(args[walk.position()])) : std::nullopt;
+}
+
+std::optional<SlotId> SlotOfFirstQueuedKey(CommandQueue* queue) {
+  std::optional<SlotId> slot;
+  for (size_t i = 0; i < queue->size() && !slot; ++i)
+    slot = SlotOfFirstKey(queue->entry(i), queue->Arguments(i));
+  return slot;
+}
+
+}  // namespace
+
+LoopWindow::Load ClientConnection::LoadOf(const ClientCommand& command) {
+  constexpr size_t kWordsPerQueuedCommand = 3;
+  const CommandEntry& entry = command.entry;
+  const bool is_exec = entry.Is(commands::Role::kExec);
+  const bool stays_here = entry.handler != nullptr && entry.script == ScriptKind::kNone && !is_exec;
+  if (stays_here || entry.Has(commands::kBlocking)) return {};
+  CommandQueue& queue = session_.multi.queue;
+  const RequestSize request = is_exec
+                                  ? RequestSize{queue.memory_bytes(), queue.size() * kWordsPerQueuedCommand}
+                                  : RequestSize{command.request_bytes, command.args.size()};
+  auto load = LoopWindow::Load::Of(request, large_reply_.BytesFor(entry.id), own_weight_);
+  if (load.turn_weight > 0)
+    load.slot = (is_exec ? SlotOfFirstQueuedKey(&queue) : SlotOfFirstKey(entry, command.args)).value_or(0);
+  return load;
+}
+
+bool ClientConnection::TakeTurn(SlotId slot) {
+  if (list_.is_draining()) return true;
+  if (turn_ == Turn::kAwaited) return false;
+  if (std::exchange(turn_, Turn::kNone) == Turn::kCome || list_.window_.IsTurnFree(slot)) return true;
+  turn_ = Turn::kAwaited;
+  list_.JoinLine(slot, *this);
+  return false;
+}
+
+// Clients that time out and try again would make the lines grow without end.
+void ClientConnection::OnTurn() {
+  constexpr uint64_t kEndedWaitUsMax = 1'000'000;
+  if (ended_ && is_postponed() && context_.loop().MonotonicUs() - last_active_us_ > kEndedWaitUsMax) {
+    Reject(last_command_,
+           "BUSY The node is overloaded, and the client has closed its side of the connection");
+    return CloseAfterReplies();
+  }
+  turn_ = Turn::kCome;
+  Process();
+  // The command may have to wait for something else by now. It then loses the turn.
+  if (turn_ == Turn::kCome) turn_ = Turn::kNone;
+}
+
+}  // namespace orrery::server

@@ -1,0 +1,111 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <list>
+#include <optional>
+#include <unordered_map>
+
+#include "orrery/base/slot.h"
+#include "server/clients/flow_control.h"
+
+namespace orrery::server {
+
+/// Limits the work that all clients of one loop have in flight. More would not make the cluster faster. It
+/// would only fill the queues between the nodes, in which every client's next command has to wait. Pure.
+///
+/// * While the loop is *crowded*, pipelines get shorter.
+/// * *Large* commands wait for a *turn*, in one line for each slot. The lines alternate. No slot gets more
+///   than half of the turns, because a long script may hold it.
+/// * A command that takes much longer than usual stops counting. It probably waits for a slot or a node that
+///   the others do not need.
+class LoopWindow {
+ public:
+  /// What a command adds.
+  struct Load {
+    size_t weight = 0;
+    uint32_t turn_weight = 0;  ///< not 0 if it needs a turn
+    SlotId slot = 0;           ///< of its first key, if it needs a turn
+
+    /// own_weight: of the client's commands in flight. One turn serves them all.
+    static Load Of(RequestSize request, size_t reply_bytes, size_t own_weight) {
+      const size_t weight = request.bytes + request.words * kBytesPerWord + reply_bytes;
+      const bool needs_turn = weight >= kLargeWeight && own_weight < kLargeWeight;
+      return {weight, static_cast<uint32_t>(needs_turn ? std::min(weight, kWeightMax / kTurnsMin) : 0)};
+    }
+  };
+
+  static constexpr size_t kLargeWeight = size_t{32} << 10;
+
+  /// Whether a client with this weight in flight may send more.
+  bool HasRoom(size_t own_weight) const { return own_weight < kOwnWeight || weight() < kWeightMax; }
+  bool IsHalfFree(size_t own_weight) const {
+    return own_weight <= kOwnWeight / 2 || weight() <= kWeightMax / 2;
+  }
+
+  void OnStart(Load load, uint64_t started_us);
+  void OnEnd(Load load, uint64_t started_us, uint64_t now_us);
+  /// Stops counting old commands. OnStart does that, too.
+  void Age(uint64_t now_us);
+
+  /// Whether a command that needs a turn may run without waiting.
+  bool IsTurnFree(SlotId slot) const { return HasTurnFor(slot) && !is_turn_due(); }
+  void JoinLine(SlotId slot, uint64_t client_id);
+  bool has_lines() const { return !rota_.empty(); }
+  bool is_turn_due() const { return has_lines() && FirstDue() != rota_.end(); }
+  /// Takes the client whose turn has come out of its line.
+  std::optional<uint64_t> NextTurn();
+
+ private:
+  /// Each word makes about as much work as this many bytes of a value.
+  static constexpr size_t kBytesPerWord = 128;
+  static constexpr size_t kWeightMax = size_t{2} << 20;
+  /// What each client may always have in flight: about sixteen small writes.
+  static constexpr size_t kOwnWeight = size_t{8} << 10;
+  static constexpr size_t kTurnsMin = 4;
+  /// A command counts until the end of the period after its own. A period is twice the usual duration.
+  static constexpr uint64_t kPeriodUsMin = 250'000, kPeriodUsMax = 4'000'000;
+
+  /// The commands that began in one period, and have not ended.
+  struct Period {
+    uint64_t begun_us = 0;
+    size_t weight = 0;
+    size_t turn_weight = 0;
+    std::unordered_map<SlotId, size_t> turn_weights = {};
+
+    size_t TurnWeightOf(SlotId slot) const;
+  };
+
+  size_t weight() const { return current_.weight + previous_.weight; }
+  bool has_turns() const { return current_.turn_weight + previous_.turn_weight < kWeightMax; }
+  bool HasTurnFor(SlotId slot) const;
+  std::list<SlotId>::const_iterator FirstDue() const;
+  Period* PeriodAt(uint64_t started_us);
+
+  Period current_, previous_;
+  uint64_t period_us_ = kPeriodUsMin;
+  // Of the commands that have ended in this period.
+  uint64_t ended_weight_ = 0;
+  uint64_t weighted_us_ = 0;
+  std::unordered_map<SlotId, std::deque<uint64_t>> lines_;  ///< of clients; none is empty
+  std::list<SlotId> rota_;                                  ///< of the lines
+};
+
+/// Remembers which of a client's commands had the latest large reply. That command's next reply will probably
+/// be as large as its last one.
+class LargeReplyGuess {
+ public:
+  void OnReply(size_t command_id, size_t bytes) {
+    if (bytes >= LoopWindow::kLargeWeight) command_id_ = command_id;
+    if (command_id == command_id_) bytes_ = bytes;
+  }
+  size_t BytesFor(size_t command_id) const { return command_id == command_id_ ? bytes_ : 0; }
+
+ private:
+  size_t command_id_ = SIZE_MAX;
+  size_t bytes_ = 0;
+};
+
+}  // namespace orrery::server

@@ -1,0 +1,65 @@
+// Large commands of many clients take turns (LoopWindow).
+
+#include <gtest/gtest.h>
+
+#include <deque>
+
+#include "server/test_server.h"
+
+namespace orrery::server {
+namespace {
+
+/// A crowd of clients writes large values to one slot, and these commands do not end.
+class TurnsTest : public testing::Test {
+ protected:
+  static constexpr size_t kCrowd = 80;
+
+  static std::string KeyOf(size_t client) { return "{held}" + std::to_string(client); }
+  /// Some are so large that they keep their input buffer.
+  static std::string ValueOf(size_t client) {
+    return std::string(client % 8 == 0 ? 1'500'000 : 550'000, static_cast<char>('0' + client));
+  }
+
+  void SetUp() override {
+    server_.Hold("set");
+    for (size_t i = 0; i < kCrowd; ++i)
+      crowd_.emplace_back(server_.port()).Send(TestClient::Encode({"set", KeyOf(i), ValueOf(i)}));
+    ASSERT_TRUE(TestServer::Until([&] { return !Has(other_.Ask("client list"), "cmd=NULL"); }));
+  }
+
+  TestServer server_{"", 1};
+  std::deque<TestClient> crowd_;
+  TestClient other_{server_.port()};
+};
+
+TEST_F(TurnsTest, OthersPassTheCrowd) {
+  EXPECT_EQ(other_.Ask("get small"), "(nil)");
+  EXPECT_EQ(other_.Ask("get " + std::string(50'000, 'k')), "(nil)");
+  EXPECT_LT(server_.runners[0]->waiting, kCrowd);
+  server_.Release();
+  for (size_t i = 0; i < kCrowd; ++i) {
+    EXPECT_EQ(crowd_[i].Reply(), "OK");
+    EXPECT_TRUE(other_.Ask("get " + KeyOf(i)) == ValueOf(i)) << i;
+  }
+}
+
+TEST_F(TurnsTest, ShutdownRunsTheCommandsThatWait) {
+  server_.server->BeginShutdown();
+  EXPECT_TRUE(other_.IsClosedByServer());
+  server_.Release();
+  for (TestClient& client : crowd_) EXPECT_EQ(client.ReadToEnd(), "+OK\r\n");
+}
+
+TEST_F(TurnsTest, ClientsThatHaveLeftDoNotWaitForLong) {
+  for (TestClient& client : crowd_) client.EndInput();
+  ASSERT_TRUE(TestServer::Until([&] { return Has(other_.Ask("info errorstats"), "errorstat_BUSY"); }));
+  server_.Release();
+  for (size_t i = 0; i < kCrowd; ++i) {
+    const std::string reply = crowd_[i].ReadToEnd();
+    const bool has_run = other_.Ask("get " + KeyOf(i)) == ValueOf(i);
+    EXPECT_TRUE(reply.starts_with(has_run ? "+OK" : "-BUSY The node is overloaded")) << reply;
+  }
+}
+
+}  // namespace
+}  // namespace orrery::server
