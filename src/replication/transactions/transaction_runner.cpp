@@ -60,7 +60,13 @@ void TransactionRunner::RunInPlace() {
   }
 }
 
+void TransactionRunner::OnRolesChanged() {
+  for (WaitingTransaction& one : std::exchange(paused_, {})) RunWithHolds(std::move(one));
+  StartAdmitted();
+}
+
 void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
+  if (is_paused()) return paused_.push_back(std::move(transaction));
   const TransactionId id{transaction.begun, context_.random->Next64()};
   Running& running = running_[id];
   running.options = {
@@ -78,7 +84,7 @@ void TransactionRunner::RunWithHolds(WaitingTransaction transaction) {
   const Grouping::Slots& slots = transaction.grouping.slots;
   if (slots.empty()) running.later_kind = transaction.grouping.kind;
   running.footprint = Footprint::Of(slots, context_.options.wide_slots_min);
-  running.footprint.is_wide() || is_paused() ? AwaitTurn(&running) : StartAttempt(&running);
+  running.footprint.is_wide() ? AwaitTurn(&running) : StartAttempt(&running);
 }
 
 // May end the transaction.
@@ -208,6 +214,7 @@ void TransactionRunner::Tick() {
 
 void TransactionRunner::Stop() {
   waiting_.clear();
+  paused_.clear();
   lines_.Clear();
   load_.Clear();
   for (auto& [id, running] : std::exchange(running_, {})) {

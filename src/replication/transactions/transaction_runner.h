@@ -35,7 +35,7 @@ class TransactionRunner final : public Transactions {
   /// Whether a transaction has begun and not ended, and does not wait for its turn.
   bool is_leading() const { return running_.size() > load_.waiting(); }
   /// Starts the transactions that Roles::pause has held back, if it is over.
-  void OnRolesChanged() { StartAdmitted(); }
+  void OnRolesChanged();
   void Tick();
   /// The age of the oldest transaction that counts as long work, or 0. As of the last tick.
   uint64_t work_ticks() const { return work_ticks_; }
@@ -92,6 +92,8 @@ class TransactionRunner final : public Transactions {
   CommitPace pace_;
   bool is_admitting_ = false;
   std::vector<Arrival> waiting_;
+  /// Not in the lanes, because all of them may start when the pause ends.
+  std::vector<WaitingTransaction> paused_;
   std::map<TransactionId, Running> running_;
   uint64_t work_ticks_ = 0;
 };
