@@ -29,7 +29,7 @@ orrery_module(server
     clients/client_eviction.cpp clients/client_list.cpp clients/client_memory.cpp clients/command_record.cpp
     clients/connection.cpp clients/connection_process.cpp clients/connection_pushes.cpp clients/connection_replies.cpp
     clients/connection_turns.cpp clients/connection_unread.cpp clients/flow_control.cpp clients/loop_window.cpp
-    clients/connection_login.cpp clients/monitor_feed.cpp clients/refusal_record.cpp
+    clients/connection_login.cpp clients/monitor_feed.cpp clients/refusal_record.cpp clients/turn_lines.cpp
     pushes/invalidation.cpp pushes/subscribers.cpp pushes/tracking_table.cpp
     sentinel/sentinel_map.cpp sentinel/sentinel_replies.cpp sentinel/sentinel_watch.cpp
     worker/command_checks.cpp worker/sampler.cpp worker/script_hooks.cpp worker/script_kill.cpp worker/server.cpp

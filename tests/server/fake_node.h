@@ -61,6 +61,9 @@ class FakeKeys {
 /// Answers in the next turn. For held commands, the test controls the time and order of the replies.
 class FakeRunner final : public CommandRunner {
  public:
+  /// The name under which scripts and transactions are held.
+  static constexpr char kBatches[] = "batches";
+
   FakeRunner(runtime::UvLoop* loop, FakeKeys* keys) : loop_(loop), keys_(keys) {}
 
   void Run(const commands::CommandSpec& command, std::span<const std::string_view> args, const Caller& caller,
@@ -82,7 +85,8 @@ class FakeRunner final : public CommandRunner {
 
   /// Acts like a node that cannot reach a quorum. tests/cluster covers batches that succeed.
   void RunBatch(commands::Batch /*batch*/, const Caller& /*caller*/, Done done) override {
-    Fail(std::move(done));
+    if (!held.contains(kBatches)) return Fail(std::move(done));
+    held_tasks.emplace_back([this, done = std::move(done)] { Fail(done); });
   }
   void Watch(std::string_view /*key*/, const Caller& /*caller*/, Done done) override {
     Fail(std::move(done));

@@ -17,12 +17,13 @@ class LoopWindowTest : public testing::Test {
   int TakeAllTurns(uint64_t now_us) {
     window_.Age(now_us);
     SlotId count = 0;
-    while (window_.IsTurnFree(count + 1)) window_.OnStart(HugeIn(++count), now_us);
+    while (lines_.IsTurnFree(count + 1)) window_.OnStart(HugeIn(++count), now_us);
     return count;
   }
 
   const Load huge_ = Load::Of(kHuge, 0, 0);
   LoopWindow window_;
+  TurnLines& lines_ = window_.LinesFor(huge_);
 };
 
 TEST_F(LoopWindowTest, BytesWordsAndRepliesMakeACommandLarge) {
@@ -50,20 +51,26 @@ TEST_F(LoopWindowTest, CrowdedLoopLeavesEachClientAShortPipeline) {
 
 TEST_F(LoopWindowTest, LinesAlternateAndNobodyPassesThem) {
   EXPECT_EQ(TakeAllTurns(kSecond), 4);
-  window_.JoinLine(10, 7);
-  window_.JoinLine(10, 5);
-  window_.JoinLine(20, 6);
+  lines_.Join(10, 7);
+  lines_.Join(10, 5);
+  lines_.Join(20, 6);
   EXPECT_EQ(window_.NextTurn(), std::nullopt);
   window_.OnEnd(HugeIn(1), kSecond, kSecond);
-  EXPECT_FALSE(window_.IsTurnFree(30));
+  EXPECT_FALSE(lines_.IsTurnFree(30));
   for (const uint64_t client : {7, 6, 5}) EXPECT_EQ(window_.NextTurn(), client);
-  EXPECT_TRUE(window_.IsTurnFree(30));
+  EXPECT_TRUE(lines_.IsTurnFree(30));
+}
+
+TEST_F(LoopWindowTest, SmallerCommandsDoNotWaitBehindHugeOnes) {
+  EXPECT_EQ(TakeAllTurns(kSecond), 4);
+  for (const size_t bytes : {40'000, 200'000})
+    EXPECT_TRUE(window_.LinesFor(Load::Of({bytes, 3}, 0, 0)).IsTurnFree(1));
 }
 
 TEST_F(LoopWindowTest, HeldSlotLeavesTurnsToOthers) {
   constexpr SlotId kHeld = 99;
-  while (window_.IsTurnFree(kHeld)) window_.OnStart(HugeIn(kHeld), kSecond);
-  window_.JoinLine(kHeld, 7);
+  while (lines_.IsTurnFree(kHeld)) window_.OnStart(HugeIn(kHeld), kSecond);
+  lines_.Join(kHeld, 7);
   EXPECT_EQ(window_.NextTurn(), std::nullopt);
   EXPECT_EQ(TakeAllTurns(kSecond), 2);
 }
@@ -73,7 +80,7 @@ TEST_F(LoopWindowTest, StuckCommandsStopCountingAndFreeNoTurnAtTheirEnd) {
   EXPECT_EQ(TakeAllTurns(kSecond * 13 / 10), 0);
   EXPECT_EQ(TakeAllTurns(kSecond * 16 / 10), 4);
   window_.OnEnd(HugeIn(1), kSecond, kSecond * 17 / 10);
-  EXPECT_FALSE(window_.IsTurnFree(1));
+  EXPECT_FALSE(lines_.IsTurnFree(1));
 }
 
 TEST_F(LoopWindowTest, SlowCommandsGoOnCountingOnceThatIsUsual) {

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <deque>
 
 #include "server/test_server.h"
@@ -24,7 +25,10 @@ class TurnsTest : public testing::Test {
     server_.Hold("set");
     for (size_t i = 0; i < kCrowd; ++i)
       crowd_.emplace_back(server_.port()).Send(TestClient::Encode({"set", KeyOf(i), ValueOf(i)}));
-    ASSERT_TRUE(TestServer::Until([&] { return !Has(other_.Ask("client list"), "cmd=NULL"); }));
+    ASSERT_TRUE(TestServer::Until([&] {
+      const std::string list = other_.Ask("client list");
+      return std::ranges::count(list, '\n') == kCrowd + 1 && !Has(list, "cmd=NULL");
+    }));
   }
 
   TestServer server_{"", 1};
@@ -34,7 +38,7 @@ class TurnsTest : public testing::Test {
 
 TEST_F(TurnsTest, OthersPassTheCrowd) {
   EXPECT_EQ(other_.Ask("get small"), "(nil)");
-  EXPECT_EQ(other_.Ask("get " + std::string(50'000, 'k')), "(nil)");
+  EXPECT_EQ(other_.Ask("get " + std::string(600'000, 'k')), "(nil)");
   EXPECT_LT(server_.runners[0]->waiting, kCrowd);
   server_.Release();
   for (size_t i = 0; i < kCrowd; ++i) {
@@ -58,6 +62,30 @@ TEST_F(TurnsTest, ClientsThatHaveLeftDoNotWaitForLong) {
     const std::string reply = crowd_[i].ReadToEnd();
     const bool has_run = other_.Ask("get " + KeyOf(i)) == ValueOf(i);
     EXPECT_TRUE(reply.starts_with(has_run ? "+OK" : "-BUSY The node is overloaded")) << reply;
+  }
+}
+
+TEST(TurnsOfBatchesTest, ScriptsAndTransactionsTakeTurnsToo) {
+  constexpr size_t kCrowd = 80;
+  const std::string value(550'000, 'v');
+  for (const std::string& request :
+       {TestClient::Encode({"eval", "return 1", "1", "k", value}),
+        TestClient::Encode("multi") + TestClient::Encode({"set", "k", value}) + TestClient::Encode("exec")}) {
+    TestServer server("", 1);
+    server.Hold(FakeRunner::kBatches);
+    std::deque<TestClient> crowd;
+    for (size_t i = 0; i < kCrowd; ++i) crowd.emplace_back(server.port()).Send(request);
+    TestClient other(server.port());
+    ASSERT_TRUE(TestServer::Until([&] {
+      const std::string list = other.Ask("client list");
+      return std::ranges::count(list, '\n') == kCrowd + 1 && !Has(list, "cmd=NULL") &&
+             !Has(list, "cmd=multi") && !Has(list, "cmd=set");
+    }));
+    server.OnEveryLoop([&](size_t) {
+      EXPECT_GT(server.runners[0]->held_tasks.size(), 0);
+      EXPECT_LT(server.runners[0]->held_tasks.size(), kCrowd);
+    });
+    server.Release();
   }
 }
 

@@ -132,11 +132,6 @@ void ClientList::CallLater(ClientConnection& client, uint64_t delay_us, void (Cl
   delay_us == 0 ? loop().Post(std::move(task)) : void(loop().After(delay_us, std::move(task)));
 }
 
-void ClientList::JoinLine(SlotId slot, ClientConnection& client) {
-  window_.JoinLine(slot, client.id());
-  WatchLines();
-}
-
 void ClientList::GiveTurns() {
   window_.Age(loop().MonotonicUs());
   while (const std::optional<uint64_t> id = window_.NextTurn()) {

@@ -98,10 +98,10 @@ class ClientList {
 
   /// Calls the function after the delay, always in a later turn, if the client is still connected.
   void CallLater(ClientConnection& client, uint64_t delay_us, void (ClientConnection::*call)());
-  void JoinLine(SlotId slot, ClientConnection& client);
   void OnCommandEnded(LoopWindow::Load load, uint64_t started_us, uint64_t now_us) {
     window_.OnEnd(load, started_us, now_us);
-    if (window_.is_turn_due()) PostOnce(&ClientList::turns_scheduled_, &ClientList::GiveTurns);
+    if (load.needs_turn() && window_.LinesFor(load).is_turn_due())
+      PostOnce(&ClientList::turns_scheduled_, &ClientList::GiveTurns);
   }
   void GiveTurns();
   void WatchLines();

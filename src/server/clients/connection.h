@@ -67,7 +67,7 @@ class ClientConnection final : public runtime::StreamHandler {
   /// Whether the command must not overlap with the client's earlier and later ones.
   bool RunsAlone(const CommandEntry& entry, commands::Args args) const;
   /// For a large command: whether it may run now. If not, the client waits in a line of the LoopWindow.
-  bool TakeTurn(SlotId slot);
+  bool TakeTurn(LoopWindow::Load load);
   /// The client is first in that line.
   void OnTurn();
   /// When the connection began to take the current commands.

@@ -32,17 +32,19 @@ LoopWindow::Load ClientConnection::LoadOf(const ClientCommand& command) {
                                   ? RequestSize{queue.memory_bytes(), queue.size() * kWordsPerQueuedCommand}
                                   : RequestSize{command.request_bytes, command.args.size()};
   auto load = LoopWindow::Load::Of(request, large_reply_.BytesFor(entry.id), own_weight_);
-  if (load.turn_weight > 0)
+  if (load.needs_turn())
     load.slot = (is_exec ? SlotOfFirstQueuedKey(&queue) : SlotOfFirstKey(entry, command.args)).value_or(0);
   return load;
 }
 
-bool ClientConnection::TakeTurn(SlotId slot) {
+bool ClientConnection::TakeTurn(LoopWindow::Load load) {
   if (list_.is_draining()) return true;
   if (turn_ == Turn::kAwaited) return false;
-  if (std::exchange(turn_, Turn::kNone) == Turn::kCome || list_.window_.IsTurnFree(slot)) return true;
+  TurnLines& lines = list_.window_.LinesFor(load);
+  if (std::exchange(turn_, Turn::kNone) == Turn::kCome || lines.IsTurnFree(load.slot)) return true;
   turn_ = Turn::kAwaited;
-  list_.JoinLine(slot, *this);
+  lines.Join(load.slot, id());
+  list_.WatchLines();
   return false;
 }
 

@@ -1,15 +1,14 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
-#include <list>
 #include <optional>
-#include <unordered_map>
 
 #include "orrery/base/slot.h"
 #include "server/clients/flow_control.h"
+#include "server/clients/turn_lines.h"
 
 namespace orrery::server {
 
@@ -17,8 +16,7 @@ namespace orrery::server {
 /// would only fill the queues between the nodes, in which every client's next command has to wait. Pure.
 ///
 /// * While the loop is *crowded*, pipelines get shorter.
-/// * *Large* commands wait for a *turn*, in one line for each slot. The lines alternate. No slot gets more
-///   than half of the turns, because a long script may hold it.
+/// * *Large* commands wait for a *turn*, but only behind those of about their size.
 /// * A command that takes much longer than usual stops counting. It probably waits for a slot or a node that
 ///   the others do not need.
 class LoopWindow {
@@ -26,14 +24,15 @@ class LoopWindow {
   /// What a command adds.
   struct Load {
     size_t weight = 0;
-    uint32_t turn_weight = 0;  ///< not 0 if it needs a turn
-    SlotId slot = 0;           ///< of its first key, if it needs a turn
+    uint32_t turn_weight = 0;
+    SlotId slot = 0;  ///< of its first key, if it needs a turn
 
+    bool needs_turn() const { return turn_weight > 0; }
     /// own_weight: of the client's commands in flight. One turn serves them all.
     static Load Of(RequestSize request, size_t reply_bytes, size_t own_weight) {
       const size_t weight = request.bytes + request.words * kBytesPerWord + reply_bytes;
       const bool needs_turn = weight >= kLargeWeight && own_weight < kLargeWeight;
-      return {weight, static_cast<uint32_t>(needs_turn ? std::min(weight, kWeightMax / kTurnsMin) : 0)};
+      return {weight, static_cast<uint32_t>(needs_turn ? std::min(weight, kTurnWeightMax) : 0)};
     }
   };
 
@@ -50,11 +49,9 @@ class LoopWindow {
   /// Stops counting old commands. OnStart does that, too.
   void Age(uint64_t now_us);
 
-  /// Whether a command that needs a turn may run without waiting.
-  bool IsTurnFree(SlotId slot) const { return HasTurnFor(slot) && !is_turn_due(); }
-  void JoinLine(SlotId slot, uint64_t client_id);
-  bool has_lines() const { return !rota_.empty(); }
-  bool is_turn_due() const { return has_lines() && FirstDue() != rota_.end(); }
+  /// REQUIRES: load.needs_turn().
+  TurnLines& LinesFor(Load load);
+  bool has_lines() const { return !std::ranges::all_of(lines_, &TurnLines::empty); }
   /// Takes the client whose turn has come out of its line.
   std::optional<uint64_t> NextTurn();
 
@@ -64,33 +61,24 @@ class LoopWindow {
   static constexpr size_t kWeightMax = size_t{2} << 20;
   /// What each client may always have in flight: about sixteen small writes.
   static constexpr size_t kOwnWeight = size_t{8} << 10;
-  static constexpr size_t kTurnsMin = 4;
+  static constexpr size_t kTurnWeightMax = TurnLines::kWeightMax / 4;
   /// A command counts until the end of the period after its own. A period is twice the usual duration.
   static constexpr uint64_t kPeriodUsMin = 250'000, kPeriodUsMax = 4'000'000;
 
-  /// The commands that began in one period, and have not ended.
   struct Period {
     uint64_t begun_us = 0;
-    size_t weight = 0;
-    size_t turn_weight = 0;
-    std::unordered_map<SlotId, size_t> turn_weights = {};
-
-    size_t TurnWeightOf(SlotId slot) const;
+    size_t weight = 0;  ///< of the commands that began in it, and have not ended
   };
 
-  size_t weight() const { return current_.weight + previous_.weight; }
-  bool has_turns() const { return current_.turn_weight + previous_.turn_weight < kWeightMax; }
-  bool HasTurnFor(SlotId slot) const;
-  std::list<SlotId>::const_iterator FirstDue() const;
-  Period* PeriodAt(uint64_t started_us);
+  size_t weight() const { return periods_[0].weight + periods_[1].weight; }
+  std::optional<size_t> AgeOf(uint64_t started_us) const;
 
-  Period current_, previous_;
+  std::array<Period, TurnLines::kPeriods> periods_;  ///< by age
   uint64_t period_us_ = kPeriodUsMin;
   // Of the commands that have ended in this period.
   uint64_t ended_weight_ = 0;
   uint64_t weighted_us_ = 0;
-  std::unordered_map<SlotId, std::deque<uint64_t>> lines_;  ///< of clients; none is empty
-  std::list<SlotId> rota_;                                  ///< of the lines
+  std::array<TurnLines, 3> lines_;
 };
 
 /// Remembers which of a client's commands had the latest large reply. That command's next reply will probably

@@ -68,7 +68,7 @@ struct PendingWatch {
 void Watch(ServerCall& call) {
   Session& session = call.session();
   if (session.multi.is_open) return call.reply.Error("ERR WATCH inside MULTI is not allowed");
-  if (!call.client().FitsTransaction(call.request_bytes)) {
+  if (!call.client().FitsTransaction(call.command->request_bytes)) {
     session.multi.watch_failed = true;
     return call.reply.Error(kTransactionTooLarge);
   }

@@ -15,7 +15,7 @@ ReplyTicket ServerCall::Defer() {
 
 ReplyTicket ServerCall::DeferAtConnection(bool runs_alone) {
   deferred = true;
-  const uint64_t number = connection->Defer({*connection, entry, args, request_bytes}, silent, runs_alone);
+  const uint64_t number = connection->Defer(*command, silent, runs_alone);
   return {[to = connection, number](std::string bytes) { to->Answer(number, std::move(bytes)); }};
 }
 

@@ -12,6 +12,7 @@
 
 namespace orrery::server {
 
+struct ClientCommand;
 class Worker;
 
 /// Where a deferred answer goes.
@@ -28,7 +29,7 @@ struct ServerCall {
   const CommandEntry& entry;
   commands::Args args;
   resp::ReplyWriter& reply;
-  size_t request_bytes = 0;
+  const ClientCommand* command = nullptr;      ///< as the client has sent it, unless the call is nested
   const ReplyTicket* nested_ticket = nullptr;  ///< set inside EXEC or a script
   bool deferred = false;
   bool silent = false;  ///< drop the reply, even a deferred one

@@ -108,8 +108,7 @@ std::optional<std::string> Worker::RunHandler(const ClientCommand& command, bool
   ClientConnection& client = command.client;
   std::string reply;
   resp::ReplyWriter writer(&reply, client.session().protocol);
-  ServerCall call{&client, client.session(),     *this, command.entry, command.args,
-                  writer,  command.request_bytes};
+  ServerCall call{&client, client.session(), *this, command.entry, command.args, writer, &command};
   call.silent = *silent;
   command.entry.handler(call);
   *silent = call.silent;
