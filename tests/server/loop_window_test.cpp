@@ -67,6 +67,12 @@ TEST_F(LoopWindowTest, SmallerCommandsDoNotWaitBehindHugeOnes) {
     EXPECT_TRUE(window_.LinesFor(Load::Of({bytes, 3}, 0, 0)).IsTurnFree(1));
 }
 
+TEST_F(LoopWindowTest, TransactionsHaveTheirOwnTurnsAndNeedThemOnlyForBytes) {
+  EXPECT_EQ(TakeAllTurns(kSecond), 4);
+  EXPECT_TRUE(window_.LinesFor(Load::Of(kHuge, 0, 0, /*is_transaction=*/true)).IsTurnFree(1));
+  EXPECT_FALSE(Load::Of({.bytes = 5000, .words = 500}, 0, 0, /*is_transaction=*/true).needs_turn());
+}
+
 TEST_F(LoopWindowTest, HeldSlotLeavesTurnsToOthers) {
   constexpr SlotId kHeld = 99;
   while (lines_.IsTurnFree(kHeld)) window_.OnStart(HugeIn(kHeld), kSecond);

@@ -31,7 +31,10 @@ LoopWindow::Load ClientConnection::LoadOf(const ClientCommand& command) {
   const RequestSize request = is_exec
                                   ? RequestSize{queue.memory_bytes(), queue.size() * kWordsPerQueuedCommand}
                                   : RequestSize{command.request_bytes, command.args.size()};
-  auto load = LoopWindow::Load::Of(request, large_reply_.BytesFor(entry.id), own_weight_);
+  const bool writes_several_keys =
+      entry.Has(commands::kWrite) && entry.spec->routing != commands::RoutingPolicy::kOneKey;
+  const bool is_transaction = entry.handler != nullptr || writes_several_keys;
+  auto load = LoopWindow::Load::Of(request, large_reply_.BytesFor(entry.id), own_weight_, is_transaction);
   if (load.needs_turn())
     load.slot = (is_exec ? SlotOfFirstQueuedKey(&queue) : SlotOfFirstKey(entry, command.args)).value_or(0);
   return load;

@@ -37,8 +37,10 @@ void LoopWindow::OnEnd(Load load, uint64_t started_us, uint64_t now_us) {
 }
 
 TurnLines& LoopWindow::LinesFor(Load load) {
-  if (load.turn_weight < 4 * kLargeWeight) return lines_[0];
-  return lines_[load.turn_weight < kTurnWeightMax ? 1 : 2];
+  size_t index = load.is_transaction ? kSizes : 0;
+  if (load.turn_weight >= 4 * kLargeWeight) ++index;
+  if (load.turn_weight == kTurnWeightMax) ++index;
+  return lines_[index];
 }
 
 std::optional<uint64_t> LoopWindow::NextTurn() {

@@ -16,7 +16,8 @@ namespace orrery::server {
 /// would only fill the queues between the nodes, in which every client's next command has to wait. Pure.
 ///
 /// * While the loop is *crowded*, pipelines get shorter.
-/// * *Large* commands wait for a *turn*, but only behind those of about their size.
+/// * *Large* commands wait for a *turn*, but only behind those of about their size. Transactions have turns
+///   of their own, because they often just wait for each other.
 /// * A command that takes much longer than usual stops counting. It probably waits for a slot or a node that
 ///   the others do not need.
 class LoopWindow {
@@ -26,13 +27,17 @@ class LoopWindow {
     size_t weight = 0;
     uint32_t turn_weight = 0;
     SlotId slot = 0;  ///< of its first key, if it needs a turn
+    bool is_transaction = false;
 
     bool needs_turn() const { return turn_weight > 0; }
     /// own_weight: of the client's commands in flight. One turn serves them all.
-    static Load Of(RequestSize request, size_t reply_bytes, size_t own_weight) {
-      const size_t weight = request.bytes + request.words * kBytesPerWord + reply_bytes;
-      const bool needs_turn = weight >= kLargeWeight && own_weight < kLargeWeight;
-      return {weight, static_cast<uint32_t>(needs_turn ? std::min(weight, kTurnWeightMax) : 0)};
+    static Load Of(RequestSize request, size_t reply_bytes, size_t own_weight, bool is_transaction = false) {
+      const size_t bytes = request.bytes + reply_bytes;
+      const size_t weight = bytes + request.words * kBytesPerWord;
+      const size_t size = is_transaction ? bytes : weight;  // LoadControl limits those with many keys
+      const bool needs_turn = size >= kLargeWeight && own_weight < kLargeWeight;
+      return {weight, static_cast<uint32_t>(needs_turn ? std::min(size, kTurnWeightMax) : 0), 0,
+              is_transaction};
     }
   };
 
@@ -62,6 +67,7 @@ class LoopWindow {
   /// What each client may always have in flight: about sixteen small writes.
   static constexpr size_t kOwnWeight = size_t{8} << 10;
   static constexpr size_t kTurnWeightMax = TurnLines::kWeightMax / 4;
+  static constexpr size_t kSizes = 3;
   /// A command counts until the end of the period after its own. A period is twice the usual duration.
   static constexpr uint64_t kPeriodUsMin = 250'000, kPeriodUsMax = 4'000'000;
 
@@ -78,7 +84,7 @@ class LoopWindow {
   // Of the commands that have ended in this period.
   uint64_t ended_weight_ = 0;
   uint64_t weighted_us_ = 0;
-  std::array<TurnLines, 3> lines_;
+  std::array<TurnLines, 2 * kSizes> lines_;
 };
 
 /// Remembers which of a client's commands had the latest large reply. That command's next reply will probably
