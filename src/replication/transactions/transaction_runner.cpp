@@ -13,7 +13,7 @@ namespace {
 
 constexpr uint64_t kLeaseMs = 1'500;
 constexpr uint64_t kTicksPerRenewal = AttemptLeader::kRenewalMs / kTickMs;
-// A group that dissolves loses its work, so it gets more time than a lane.
+// Even on fast nodes, because a group that dissolves loses its work.
 constexpr uint64_t kStuckTicksMin = 3;
 // Keys may expire faster than a long script runs, but the script must end.
 constexpr int kLateAttemptsMax = 4;

@@ -16,7 +16,7 @@ namespace orrery::server {
 /// lines alternate. No slot gets more than half of the turns, because a long script may hold it. Pure.
 class TurnLines {
  public:
-  /// Commands count in so many periods. The current one has the age 0.
+  /// The periods whose commands count. The current one has the age 0.
   static constexpr size_t kPeriods = 2;
   static constexpr size_t kWeightMax = size_t{2} << 20;
 
