@@ -4,6 +4,8 @@
 
 #include <numeric>
 
+#include "replication/transactions/transaction_group.h"
+
 namespace orrery::replication {
 namespace {
 
@@ -94,6 +96,13 @@ TEST_F(LoadControlTest, LaneThatStandsStillAdmitsMoreUntilOneOfThemLosesAgain) {
 }
 
 TEST(FootprintTest, ProbesAreTheLowestSlotsOfAWideTransaction) {
+  const auto of_declared = [](Grouping grouping) {
+    SortSlots(&grouping);
+    return Footprint::Of(grouping.slots, 3);
+  };
+  EXPECT_EQ(of_declared({{7, 7, 7, 3}}).width, 2u);
+  EXPECT_TRUE(of_declared({{7, 7, 7, 3}}).probes.empty());
+  EXPECT_EQ(of_declared({{9, 8, 7, 6, 5, 4, 3, 2, 1, 1}}).probes, (std::vector<SlotId>{1, 2}));
   std::vector<SlotId> all(kSlotCount);
   std::iota(all.begin(), all.end(), SlotId{0});
   EXPECT_FALSE(Footprint::Of(std::span(all).first(2), 3).is_wide());

@@ -2,19 +2,30 @@
 
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <deque>
+#include <map>
+#include <sstream>
 
 #include "server/test_server.h"
 
 namespace orrery::server {
 namespace {
 
+constexpr size_t kCrowd = 80;
+
+/// Waits until the server has read this command from each client of the crowd.
+bool CrowdHasSent(const std::string& command, TestClient* other) {
+  return TestServer::Until([&] {
+    std::istringstream list(other->Ask("client list"));
+    size_t count = 0;
+    for (std::string line; std::getline(list, line);) count += Has(line, " cmd=" + command + " ") ? 1 : 0;
+    return count == kCrowd;
+  });
+}
+
 /// A crowd of clients writes large values to one slot, and these commands do not end.
 class TurnsTest : public testing::Test {
  protected:
-  static constexpr size_t kCrowd = 80;
-
   static std::string KeyOf(size_t client) { return "{held}" + std::to_string(client); }
   /// Some are so large that they keep their input buffer.
   static std::string ValueOf(size_t client) {
@@ -25,10 +36,7 @@ class TurnsTest : public testing::Test {
     server_.Hold("set");
     for (size_t i = 0; i < kCrowd; ++i)
       crowd_.emplace_back(server_.port()).Send(TestClient::Encode({"set", KeyOf(i), ValueOf(i)}));
-    ASSERT_TRUE(TestServer::Until([&] {
-      const std::string list = other_.Ask("client list");
-      return std::ranges::count(list, '\n') == kCrowd + 1 && !Has(list, "cmd=NULL");
-    }));
+    ASSERT_TRUE(CrowdHasSent("set", &other_));
   }
 
   TestServer server_{"", 1};
@@ -66,21 +74,18 @@ TEST_F(TurnsTest, ClientsThatHaveLeftDoNotWaitForLong) {
 }
 
 TEST(TurnsOfBatchesTest, ScriptsAndTransactionsTakeTurnsToo) {
-  constexpr size_t kCrowd = 80;
   const std::string value(550'000, 'v');
-  for (const std::string& request :
-       {TestClient::Encode({"eval", "return 1", "1", "k", value}),
-        TestClient::Encode("multi") + TestClient::Encode({"set", "k", value}) + TestClient::Encode("exec")}) {
+  const std::map<std::string, std::string> requests = {
+      {"eval", TestClient::Encode({"eval", "return 1", "1", "k", value})},
+      {"exec",
+       TestClient::Encode("multi") + TestClient::Encode({"set", "k", value}) + TestClient::Encode("exec")}};
+  for (const auto& [last_command, request] : requests) {
     TestServer server("", 1);
     server.Hold(FakeRunner::kBatches);
     std::deque<TestClient> crowd;
     for (size_t i = 0; i < kCrowd; ++i) crowd.emplace_back(server.port()).Send(request);
     TestClient other(server.port());
-    ASSERT_TRUE(TestServer::Until([&] {
-      const std::string list = other.Ask("client list");
-      return std::ranges::count(list, '\n') == kCrowd + 1 && !Has(list, "cmd=NULL") &&
-             !Has(list, "cmd=multi") && !Has(list, "cmd=set");
-    }));
+    ASSERT_TRUE(CrowdHasSent(last_command, &other));
     server.OnEveryLoop([&](size_t) {
       EXPECT_GT(server.runners[0]->held_tasks.size(), 0);
       EXPECT_LT(server.runners[0]->held_tasks.size(), kCrowd);
