@@ -4,6 +4,7 @@
 
 #include <numeric>
 
+#include "orrery/base/sort_unique.h"
 #include "replication/transactions/transaction_group.h"
 
 namespace orrery::replication {
@@ -97,7 +98,7 @@ TEST_F(LoadControlTest, LaneThatStandsStillAdmitsMoreUntilOneOfThemLosesAgain) {
 
 TEST(FootprintTest, ProbesAreTheLowestSlotsOfAWideTransaction) {
   const auto of_declared = [](Grouping grouping) {
-    SortSlots(&grouping);
+    SortUnique(&grouping.slots);
     return Footprint::Of(grouping.slots, 3);
   };
   EXPECT_EQ(of_declared({{7, 7, 7, 3}}).width, 2u);

@@ -18,12 +18,6 @@ constexpr size_t kBytesPerGroupRequest = 256;       // besides its arguments
 
 }  // namespace
 
-void SortSlots(Grouping* grouping) {
-  Grouping::Slots& slots = grouping->slots;
-  std::ranges::sort(slots);
-  slots.erase(std::unique(slots.begin(), slots.end()), slots.end());
-}
-
 /// What a member takes for an attempt of its own.
 class TransactionGroup::MemberAttempt final : public Attempt {
  public:

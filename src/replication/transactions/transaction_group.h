@@ -26,9 +26,6 @@ struct WaitingTransaction {
   std::optional<size_t> member_width = {};
 };
 
-/// Also removes repetitions.
-void SortSlots(Grouping* grouping);
-
 /// Transactions of several clients that run as one, each after the other. They share the holds and the
 /// commit. No member's changes can be dropped alone, so the group *dissolves* if one of them aborts.
 class TransactionGroup : public std::enable_shared_from_this<TransactionGroup> {

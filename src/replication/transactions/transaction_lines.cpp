@@ -3,6 +3,7 @@
 #include <iterator>
 
 #include "orrery/base/marks.h"
+#include "orrery/base/sort_unique.h"
 
 namespace orrery::replication {
 namespace {
@@ -29,7 +30,7 @@ Grouping JointGrouping(const std::vector<WaitingTransaction>& members) {
     if (joint.slots.size() >= kGroupSlotsMax) break;
     joint.slots.insert(joint.slots.end(), member.grouping.slots.begin(), member.grouping.slots.end());
   }
-  SortSlots(&joint);
+  SortUnique(&joint.slots);
   return joint;
 }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "orrery/base/marks.h"
+#include "orrery/base/sort_unique.h"
 #include "replication/context/tick.h"
 #include "replication/transactions/in_place_attempt.h"
 
@@ -42,7 +43,7 @@ void TransactionRunner::AddToLines(Arrival arrival) {
   WaitingTransaction& transaction = arrival.transaction;
   transaction.begun = context_.hybrid->Next(context_.clock->WallMs());
   if (arrival.find_grouping) transaction.grouping = arrival.find_grouping();
-  SortSlots(&transaction.grouping);
+  SortUnique(&transaction.grouping.slots);
   if (transaction.session.tracker.client != 0) transaction.grouping.kind = Grouping::Kind::kAlone;
   lines_.Add(std::move(transaction));
 }

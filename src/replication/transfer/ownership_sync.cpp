@@ -6,6 +6,7 @@
 
 #include "orrery/base/check.h"
 #include "orrery/base/marks.h"
+#include "orrery/base/sort_unique.h"
 
 namespace orrery::replication {
 namespace {
@@ -66,8 +67,7 @@ std::vector<SlotId> OwnershipSync::Learn(const std::vector<PlacementRecord>& rec
     if (prepared == prepared_.end() || prepared->second.record.index != record.index) Store(record);
     changed.push_back(record.slot);
   }
-  std::sort(changed.begin(), changed.end());
-  changed.erase(std::unique(changed.begin(), changed.end()), changed.end());
+  SortUnique(&changed);
   return changed;
 }
 

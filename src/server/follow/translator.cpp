@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "orrery/base/numbers.h"
+#include "orrery/base/sort_unique.h"
 #include "orrery/base/text.h"
 #include "orrery/commands/command_keys.h"
 #include "orrery/commands/databases.h"
@@ -163,8 +164,7 @@ void Translator::TranslateCode(std::string_view name, commands::Args args) {
 void Translator::Deliver() {
   for (Task& task : tasks_) {
     std::vector<SlotId>& slots = task.unit.slots;
-    std::ranges::sort(slots);
-    slots.erase(std::unique(slots.begin(), slots.end()), slots.end());
+    SortUnique(&slots);
     if (slots.size() > 1) task.unit.needs_holds = true;
     applier_.Add(std::move(task));
   }

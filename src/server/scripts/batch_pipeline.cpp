@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "orrery/base/sort_unique.h"
 #include "orrery/commands/command_keys.h"
 #include "orrery/resp/reply_writer.h"
 
@@ -26,8 +27,7 @@ Slots DeclaredSlots(const std::vector<commands::Statement>& statements) {
     for (commands::CallKeyWalk walk(*statement.spec, args); walk.valid(); walk.Next())
       slots.push_back(SlotOf(args[walk.position()]));
   }
-  std::ranges::sort(slots);
-  slots.erase(std::unique(slots.begin(), slots.end()), slots.end());
+  SortUnique(&slots);
   return slots;
 }
 

@@ -4,6 +4,7 @@
 
 #include "orrery/base/codec.h"
 #include "orrery/base/numbers.h"
+#include "orrery/base/sort_unique.h"
 
 namespace orrery::types {
 namespace {
@@ -214,8 +215,7 @@ std::optional<Entries> ReadIntset(std::string_view bytes) {
   std::vector<int64_t> values(count);
   for (int64_t& value : values) value = GetInteger(&in, width);
   // Redis does not check the order.
-  std::ranges::sort(values);
-  values.erase(std::unique(values.begin(), values.end()), values.end());
+  SortUnique(&values);
   Entries entries;
   entries.reserve(values.size());
   for (const int64_t value : values) AddInteger(value, &entries);
