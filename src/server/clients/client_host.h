@@ -6,7 +6,6 @@
 #include <string>
 
 #include "orrery/base/packed_strings.h"
-#include "server/clients/loop_window.h"
 #include "server/session/command_index.h"
 
 namespace orrery::server {
@@ -23,7 +22,6 @@ struct ClientCommand {
   std::string_view request = {};
   /// Owns the arguments, if they are large and the command has had to wait.
   const SharedStringsPtr* shared_args = nullptr;
-  LoopWindow::Load load = {};
 };
 
 /// What becomes of a command.

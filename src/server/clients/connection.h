@@ -66,8 +66,9 @@ class ClientConnection final : public runtime::StreamHandler {
   bool is_pipelined() const { return !replies_.empty() || !input_.empty(); }
   /// Whether the command must not overlap with the client's earlier and later ones.
   bool RunsAlone(const CommandEntry& entry, commands::Args args) const;
-  /// For a large command: whether it may run now. If not, the client waits in a line of the LoopWindow.
-  bool TakeTurn(LoopWindow::Load load);
+  /// Weighs the command, and returns whether it may run now. If not, the client waits in a line of the
+  /// LoopWindow.
+  bool TakeTurn(const ClientCommand& command);
   /// The client is first in that line.
   void OnTurn();
   /// When the connection began to take the current commands.
@@ -167,7 +168,7 @@ class ClientConnection final : public runtime::StreamHandler {
   bool TakeNext();
   void Take(const resp::Command& command);
   void TakeNamed(commands::Args args, size_t request_bytes, std::string_view request);
-  bool Offer(ClientCommand* command);
+  bool Offer(const ClientCommand& command);
   SharedStringsPtr ShareIfLarge(const ClientCommand& command);
   bool RunPostponed();
   bool TakeSilence() { return std::exchange(session_.skip_next, false) || session_.replies_off; }
@@ -230,6 +231,7 @@ class ClientConnection final : public runtime::StreamHandler {
   LargeReplyGuess large_reply_;
   OutputThrottle throttle_;
   OutputLimitWatch output_limit_;
+  LoopWindow::Load load_;     ///< of the current command
   size_t own_weight_ = 0;     ///< in the LoopWindow, however old
   size_t running_bytes_ = 0;  ///< size of the request that a handler is running
   size_t held_bytes_ = 0;     ///< size of finished replies that wait for earlier ones

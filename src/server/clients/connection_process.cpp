@@ -114,8 +114,8 @@ void ClientConnection::TakeNamed(commands::Args args, size_t request_bytes, std:
     if (entry == nullptr && IsForeignProtocol(args[0])) return CloseForeign();
     return Reject(entry, error);
   }
-  ClientCommand command{*this, *entry, args, request_bytes, request};
-  if (Offer(&command)) return;
+  const ClientCommand command{*this, *entry, args, request_bytes, request};
+  if (Offer(command)) return;
   postponed_.Assign(args, ShareIfLarge(command));
   postponed_bytes_ = request_bytes;
   NoteBlocked();
@@ -146,19 +146,18 @@ bool ClientConnection::FitsTransaction(size_t request_bytes) const {
 }
 
 /// Runs, queues or refuses the command. False if it must wait.
-bool ClientConnection::Offer(ClientCommand* command) {
+bool ClientConnection::Offer(const ClientCommand& command) {
   std::string error;
-  last_command_ = &command->entry;
-  command->load = LoadOf(*command);
-  const CheckResult result = host_.Check(*command, &error);
+  last_command_ = &command.entry;
+  const CheckResult result = host_.Check(command, &error);
   if (result == CheckResult::kWait) return false;
   if (result == CheckResult::kRefused) {
-    Reject(&command->entry, error);
+    Reject(&command.entry, error);
   } else if (result == CheckResult::kQueued) {
     ReplyNow("+QUEUED\r\n", TakeSilence());
   } else {
     ++context_.metrics().commands;
-    command->entry.handler != nullptr ? RunHere(*command) : Hand(*command);
+    command.entry.handler != nullptr ? RunHere(command) : Hand(command);
   }
   return true;
 }
@@ -168,8 +167,9 @@ bool ClientConnection::RunPostponed() {
   NoteBlocked();
   const auto views = commands::ViewsOf(words);
   std::string error;
-  ClientCommand command{*this, *commands_.Find(views, &error), views, postponed_bytes_, {}, &words.shared()};
-  if (Offer(&command)) return true;
+  const ClientCommand command{*this,          *commands_.Find(views, &error), views, postponed_bytes_, {},
+                              &words.shared()};
+  if (Offer(command)) return true;
   postponed_ = std::move(words);
   NoteBlocked();
   return false;

@@ -22,7 +22,7 @@ uint64_t ClientConnection::AddPlace(const ClientCommand& command, bool silent) {
   place.command = &entry;
   place.started_us = batch_us_;
   place.request = {command.request_bytes, command.args.size()};
-  place.load = command.load;
+  place.load = load_;
   place.silent = silent;
   // A server command may turn a log on.
   if (LogsCommands(context_.config()) || entry.handler != nullptr) {

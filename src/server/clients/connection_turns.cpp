@@ -40,13 +40,14 @@ LoopWindow::Load ClientConnection::LoadOf(const ClientCommand& command) {
   return load;
 }
 
-bool ClientConnection::TakeTurn(LoopWindow::Load load) {
-  if (list_.is_draining()) return true;
-  if (turn_ == Turn::kAwaited) return false;
-  TurnLines& lines = list_.window_.LinesFor(load);
-  if (std::exchange(turn_, Turn::kNone) == Turn::kCome || lines.IsTurnFree(load.slot)) return true;
+bool ClientConnection::TakeTurn(const ClientCommand& command) {
+  if (turn_ == Turn::kAwaited && !list_.is_draining()) return false;
+  load_ = LoadOf(command);
+  if (!load_.needs_turn() || list_.is_draining()) return true;
+  TurnLines& lines = list_.window_.LinesFor(load_);
+  if (std::exchange(turn_, Turn::kNone) == Turn::kCome || lines.IsTurnFree(load_.slot)) return true;
   turn_ = Turn::kAwaited;
-  lines.Join(load.slot, id());
+  lines.Join(load_.slot, id());
   list_.WatchLines();
   return false;
 }

@@ -119,7 +119,7 @@ CheckResult AwaitEndOfPause(const Candidate& c) {
 }
 
 CheckResult AwaitTurn(const Candidate& c) {
-  return WaitIf(c.load.needs_turn() && !c.is_queued() && !c.client.TakeTurn(c.load));
+  return WaitIf(!c.is_queued() && !c.client.TakeTurn(c));
 }
 
 // A script without flags is not refused as a whole: its commands are checked one by one.
