@@ -125,6 +125,31 @@ TEST_P(CountedIndexTest, HoldsKeysLargerThanANode) {
   ExpectSame();
 }
 
+// Regression: nodes had several long keys or separators each, and merged until they had a megabyte.
+TEST_P(CountedIndexTest, AQueueOfLongKeysHasSmallNodes) {
+  constexpr size_t kKeyBytes = 10'000;
+  const auto key = [](int number) { return std::to_string(number) + std::string(kKeyBytes, 'x'); };
+  for (int i = 1000; i < 1600; ++i) {
+    Insert(key(i));
+    if (i % 2 == 1) Erase(key(500 + i / 2));
+  }
+  ExpectSame();
+  for (auto node = slot_.store().Scan(Table::kIndex, ""); node->Valid(); node->Next())
+    EXPECT_LT(node->key().size() + node->value().size(), 2 * kKeyBytes);
+}
+
+TEST_P(CountedIndexTest, HoldsKeysOfAllLengthsThatBeginWithEachOther) {
+  SCOPED_TRACE("seed " + std::to_string(seed_));
+  for (int i = 0; i < 2000; ++i) {
+    const size_t number = random_() % 150;
+    const std::string key(number * number, 'x');
+    random_() % 2 == 0 ? Insert(key) : Erase(key);
+    if (i % 250 == 0) ExpectSame();
+  }
+  for (const std::string& key : std::set(model_)) Erase(key);
+  EXPECT_EQ(0u, Nodes());
+}
+
 TEST_P(CountedIndexTest, RandomChangesKeepItTrue) {
   SCOPED_TRACE("seed " + std::to_string(seed_));
   for (int phase = 0; phase < 6; ++phase) {

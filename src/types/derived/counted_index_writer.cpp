@@ -1,14 +1,19 @@
 #include "types/derived/counted_index_writer.h"
 
+#include <algorithm>
 #include <string>
 #include <utility>
+
+#include "orrery/storage/slot_row_key.h"
 
 namespace orrery::types {
 namespace {
 
-// A node with fewer entries is merged with its neighbor, if the result still has room to grow.
-constexpr size_t kMergeBelow = kIndexNodeEntriesMax / 4;
-constexpr size_t kMergedMax = kIndexNodeEntriesMax * 3 / 4;
+// The shortest string that is greater than `below`, but not than `key`. Long separators would make the tree
+// deep.
+std::string_view SeparatorBetween(std::string_view below, std::string_view key) {
+  return key.substr(0, static_cast<size_t>(std::ranges::mismatch(below, key).in2 - key.begin()) + 1);
+}
 
 }  // namespace
 
@@ -73,7 +78,8 @@ void CountedIndexWriter::SplitUp() {
     IndexNode& full = path_[depth].node->Change();
     const uint8_t level = full.level();
     IndexNode right = full.SplitAt(full.size() / 2);
-    const std::string separator(right.key(0));
+    const std::string separator(full.is_leaf() ? SeparatorBetween(full.key(full.size() - 1), right.key(0))
+                                               : right.key(0));
     const uint64_t right_count = right.Total();
     index_.NewNode(tree_, level, separator) = std::move(right);
     if (depth > 0) {
@@ -95,12 +101,15 @@ Status CountedIndexWriter::Erase(std::string_view key) {
   if (!exists.ok() || !*exists) return exists.status();
   path_[leaf_].node->Change().EraseAt(path_[leaf_].child);
   CountAbove(-1);
-  return MergeUp();
+  if (leaf_ == 0 || path_.front().node->value().Total() > 0) return MergeUp();
+  // Empty leaves that could not merge would stay for ever.
+  index_.DeletePrefix(storage::SlotRowKey(tree_.slot, tree_.prefix).view());
+  return Status::Ok();
 }
 
 // Merges undersized nodes with an adjacent sibling, from the leaf up.
 Status CountedIndexWriter::MergeUp() {
-  for (size_t depth = leaf_; depth > 0 && path_[depth].node->value().size() < kMergeBelow; --depth) {
+  for (size_t depth = leaf_; depth > 0 && path_[depth].node->value().IsTooSmall(); --depth) {
     const auto merged = MergeWithSibling(path_[depth - 1], path_[depth].node);
     if (!merged.ok()) return merged.status();
     if (!*merged) break;
@@ -117,10 +126,11 @@ Result<bool> CountedIndexWriter::MergeWithSibling(const Step& parent, OpenNode* 
   const size_t sibling_at = child_is_left ? left_at + 1 : left_at;
   const size_t size = child->value().size();
   // The parent knows a leaf's size, which can save a read.
-  if (child->value().is_leaf() && size > 0 && size + above.count(sibling_at) > kMergedMax) return false;
+  if (child->value().is_leaf() && size > 0 && size + above.count(sibling_at) > IndexNode::kMergedMax)
+    return false;
   const auto sibling = EnterChild(&index_, tree_, above, sibling_at);
   if (!sibling.ok()) return sibling.status();
-  if (size > 0 && size + (*sibling)->value().size() > kMergedMax) return false;
+  if (size > 0 && !child->value().MayMergeWith((*sibling)->value())) return false;
 
   IndexNode& left = (child_is_left ? child : *sibling)->Change();
   IndexNode& right = (child_is_left ? *sibling : child)->Change();

@@ -11,7 +11,6 @@ namespace {
 
 // Nodes with long keys hold fewer entries.
 constexpr size_t kNodeBytesMax = 8192;
-constexpr size_t kEntriesMin = 4;
 // Room for one more entry of the usual size.
 constexpr size_t kSpareBytes = 64;
 
@@ -72,7 +71,17 @@ uint64_t IndexNode::CountBefore(size_t position) const {
 }
 
 bool IndexNode::IsTooLarge() const {
-  return size() > kIndexNodeEntriesMax || (bytes_.size() > kNodeBytesMax && size() > kEntriesMin);
+  return size() > kIndexNodeEntriesMax || (bytes_.size() > kNodeBytesMax && size() > UnsplitMax());
+}
+
+bool IndexNode::IsTooSmall() const {
+  return size() < kIndexNodeEntriesMax / 4 &&
+         (bytes_.size() < kNodeBytesMax / 4 || size() < UnsplitMax() / 2);
+}
+
+bool IndexNode::MayMergeWith(const IndexNode& neighbor) const {
+  const size_t entries = size() + neighbor.size(), bytes = bytes_.size() + neighbor.bytes_.size();
+  return entries <= UnsplitMax() || (entries <= kMergedMax && bytes <= kNodeBytesMax * 3 / 4);
 }
 
 // Lists and sets that are ordered by time change at their ends, so these are tried first.

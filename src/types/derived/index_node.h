@@ -23,6 +23,8 @@ Status DamagedNode();
 /// bytes, so changing one key does not decode or rebuild the node.
 class IndexNode {
  public:
+  static constexpr size_t kMergedMax = kIndexNodeEntriesMax * 3 / 4;
+
   /// An empty node.
   explicit IndexNode(uint8_t level = 0) : bytes_(1, static_cast<char>(level)) {}
   void Clear(uint8_t level);
@@ -50,6 +52,10 @@ class IndexNode {
   uint64_t CountBefore(size_t position) const;
   /// Whether the node should be split.
   bool IsTooLarge() const;
+  /// Whether it should be merged with a neighbor.
+  bool IsTooSmall() const;
+  /// Whether the result would still have room to grow.
+  bool MayMergeWith(const IndexNode& neighbor) const;
 
   /// The first entry that is greater than the key.
   size_t UpperBound(std::string_view key) const;
@@ -72,6 +78,8 @@ class IndexNode {
   /// A node may hold one extra entry until it is split.
   static constexpr size_t kEntriesMax = kIndexNodeEntriesMax + 1;
 
+  /// A node with at most this many entries is never split, however long they are.
+  size_t UnsplitMax() const { return is_leaf() ? 1 : 4; }
   bool FindEntries();
   /// Its data() is null if it does not decode.
   std::string_view LongKeyAt(size_t begin) const;
