@@ -176,6 +176,16 @@ const Row& Transaction::GetIfAny(std::string_view row_key) {
   return touched != nullptr ? touched->row() : kNoRow;
 }
 
+bool Transaction::HasValue(std::string_view row_key) {
+  MayTakeBreak();
+  if (!touched_.contains(row_key) && !IsInScope(row_key)) {
+    if (context_.breaks != nullptr) context_.breaks->CountLookup();
+    const auto bytes = store_->View(Table::kRows, SlotRowKey(context_.slot, row_key).view());
+    if (bytes.ok() && (!*bytes || causality::SoleValue(**bytes))) return bytes->has_value();
+  }
+  return Peek(row_key, /*may_be_stored=*/true).HasValue();
+}
+
 Transaction::Touched* Transaction::Find(std::string_view row_key, IfAbsent if_absent) {
   if (last_loaded_ != nullptr && last_loaded_->first == row_key) return &last_loaded_->second;
   MayTakeBreak();

@@ -167,6 +167,8 @@ class Transaction {
   const causality::Row& Peek(std::string_view row_key, bool may_be_stored);
   /// Like Get, but a row that does not exist takes no memory.
   const causality::Row& GetIfAny(std::string_view row_key);
+  /// Whether the row shows a value. It usually copies nothing.
+  bool HasValue(std::string_view row_key);
   /// Whether the command sees just what the store has.
   bool is_untouched() const { return touched_.empty() && scopes_.empty(); }
   /// Lets later calls skip reading this row. REQUIRES: it does not exist, or this command has touched it.

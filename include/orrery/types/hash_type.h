@@ -53,9 +53,11 @@ class HashKey : public CollectionKey {
   /// Calls visit for each field. visit must not change the key.
   using FieldVisitor = std::function<void(const Field& field)>;
   void VisitFields(const FieldVisitor& visit, Order order = Order::kShown) const;
+  /// Like VisitFields, but the values may be empty.
+  void VisitNames(const FieldVisitor& visit) const;
 
  private:
-  void VisitByPlace(const FieldVisitor& visit) const;
+  void VisitByPlace(const FieldVisitor& visit, bool with_values) const;
 };
 
 }  // namespace orrery::types

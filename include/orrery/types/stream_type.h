@@ -42,6 +42,7 @@ class StreamKey : public KeyView {
 
   /// The entry's fields (see StreamEntry). Valid until the entry changes.
   std::optional<std::string_view> Find(StreamId id) const;
+  bool Contains(StreamId id) const;
   /// These call visit for each entry until it returns false. visit must not change the key.
   using Visitor = std::function<bool(StreamId id, std::string_view fields)>;
   void Ascend(StreamRange range, const Visitor& visit) const;

@@ -29,6 +29,8 @@ std::string AddToScoreSum(std::string_view sum, std::string_view now, std::strin
 /// The newest Value plus the Increments, in the order of their cells. Never NaN: increments are finite, and
 /// invalid payloads count as 0. REQUIRES: row.HasValue().
 double ShowScore(const causality::Row& row);
+/// The same for a row that consists of a single value.
+double ShowScore(std::string_view sole_value);
 
 /// 8 bytes that sort as scores do.
 std::string ScoreOrder(double score);

@@ -18,6 +18,7 @@ namespace orrery::commands {
 namespace {
 
 using types::KeyType;
+using ShownRow = storage::Transaction::ShownRow;
 
 /// For sampling with replacement: the most elements per reply.
 constexpr uint64_t kRepeatedSamplesMax = uint64_t{1} << 20;
@@ -70,29 +71,28 @@ void VisitInShownOrder(CommandContext& context, KeyType type,
 
 // Visits one page in hash order. Returns the cursor of the next page, or 0.
 uint64_t VisitPage(const types::CollectionKey& key, const ScanOptions& options,
-                   const std::function<void(std::string_view element, const causality::Row& row)>& visit) {
+                   const std::function<void(std::string_view element, const ShownRow& row)>& visit) {
   if (options.order >> types::kElementOrderBits != 0) return 0;
   uint64_t looked_at = 0, next_order = 0, last_order = 0;
-  key.Visit(types::ElementOrderBytes(options.order),
-            [&](std::string_view element, const causality::Row& row) {
-              // A cursor stores only the hash order, so elements with the same order must share a page.
-              const uint64_t order = types::ElementOrder(element);
-              if (looked_at >= options.count && order != last_order) {
-                next_order = order;
-                return false;
-              }
-              ++looked_at;
-              last_order = order;
-              visit(element, row);
-              return true;
-            });
+  key.VisitShown(types::ElementOrderBytes(options.order), [&](std::string_view element, const ShownRow& row) {
+    // A cursor stores only the hash order, so elements with the same order must share a page.
+    const uint64_t order = types::ElementOrder(element);
+    if (looked_at >= options.count && order != last_order) {
+      next_order = order;
+      return false;
+    }
+    ++looked_at;
+    last_order = order;
+    visit(element, row);
+    return true;
+  });
   return next_order;
 }
 
 // The result points into the row or into *scratch.
-std::string_view ValueOrScore(KeyType type, const causality::Row& row, std::string* scratch) {
+std::string_view ValueOrScore(KeyType type, const ShownRow& row, std::string* scratch) {
   if (type != KeyType::kZset) return types::ShowValue(row, scratch);
-  return *scratch = DoubleToText(types::ShowScore(row));
+  return *scratch = DoubleToText(row.value ? types::ShowScore(*row.value) : types::ShowScore(*row.row));
 }
 
 }  // namespace
@@ -121,7 +121,7 @@ void ReplyScan(CommandContext& context, const types::CollectionKey& key) {
       if (matches(element)) show(element, value);
     });
   } else {
-    next_cursor = VisitPage(key, options, [&](std::string_view element, const causality::Row& row) {
+    next_cursor = VisitPage(key, options, [&](std::string_view element, const ShownRow& row) {
       if (matches(element)) show(element, ValueOrScore(type, row, &scratch));
     });
   }

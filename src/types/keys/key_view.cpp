@@ -23,8 +23,8 @@ using storage::RowTag;
 
 namespace {
 
-// How many rows to sample when estimating the total size.
-constexpr size_t kSampledRows = 100;
+// How much to sample when estimating the total size. Redis samples five elements.
+constexpr size_t kSampledRowsMin = 5, kSampledRowsMax = 100, kSampledBytes = size_t{64} << 10;
 
 struct ElementCopy {
   std::string element;  // as in the row key
@@ -35,11 +35,13 @@ struct ElementCopy {
 
 size_t BytesOfRows(storage::Transaction* transaction, std::string_view prefix, uint64_t count) {
   size_t rows = 0, bytes = 0;
+  const auto has_enough = [&] { return rows >= (bytes < kSampledBytes ? kSampledRowsMax : kSampledRowsMin); };
   transaction->Scan(prefix, {}, [&](std::string_view row_key, const Row& row) {
     bytes += row_key.size() + causality::EncodeRow(row).size();
-    return ++rows < kSampledRows;
+    ++rows;
+    return !has_enough();
   });
-  return rows < kSampledRows ? bytes : bytes * std::max<uint64_t>(count, rows) / rows;
+  return has_enough() ? bytes * std::max<uint64_t>(count, rows) / rows : bytes;
 }
 
 }  // namespace

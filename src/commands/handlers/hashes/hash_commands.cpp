@@ -122,21 +122,18 @@ void HGetAll(CommandContext& context) {
   });
 }
 
-enum class Half : uint8_t { kFields, kValues };
-
-void ReplyHalf(CommandContext& context, Half half) {
+void HKeys(CommandContext& context) {
   const HashKey key = HashAt(context);
   if (!IsHash(context, key)) return;
   context.reply.Array(key.Count());
-  key.VisitFields([&](const types::Field& field) {
-    context.reply.BulkString(half == Half::kFields ? field.name : field.value);
-  });
+  key.VisitNames([&](const types::Field& field) { context.reply.BulkString(field.name); });
 }
-void HKeys(CommandContext& context) {
-  ReplyHalf(context, Half::kFields);
-}
+
 void HVals(CommandContext& context) {
-  ReplyHalf(context, Half::kValues);
+  const HashKey key = HashAt(context);
+  if (!IsHash(context, key)) return;
+  context.reply.Array(key.Count());
+  key.VisitFields([&](const types::Field& field) { context.reply.BulkString(field.value); });
 }
 
 void HExists(CommandContext& context) {

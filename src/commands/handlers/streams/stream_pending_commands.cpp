@@ -1,5 +1,6 @@
 // Commands on the pending entries of a consumer group: XACK, XPENDING, XCLAIM and XAUTOCLAIM.
 
+#include <deque>
 #include <string>
 #include <utility>
 #include <vector>
@@ -163,9 +164,9 @@ class Claimer {
   Claimer(CommandContext* context, const StreamKey* key, ConsumerGroup* group, const ClaimOptions& options)
       : context_(*context), key_(*key), group_(*group), options_(options) {}
 
-  void Claim(StreamId id) {
-    const auto old = group_.FindPending(id);
-    if (!key_.Find(id)) {
+  // old: nullopt if the entry is not pending.
+  void Claim(StreamId id, const std::optional<PendingEntry>& old) {
+    if (!key_.Contains(id)) {
       if (!group_.cursor().MayLackDeliveredEntries() && group_.Acknowledge(id)) deleted_.push_back(id);
       return;
     }
@@ -216,7 +217,7 @@ void XClaim(CommandContext& context) {
   if (options.last_id > position.last_delivered)
     group.cursor().MoveTo({options.last_id, position.entries_read});
   Claimer claimer(&context, &key, &group, options);
-  for (const StreamId id : ids) claimer.Claim(id);
+  for (const StreamId id : ids) claimer.Claim(id, group.FindPending(id));
   claimer.Finish();
   claimer.ReplyClaimed();
 }
@@ -248,17 +249,18 @@ void XAutoClaim(CommandContext& context) {
   ConsumerGroup group(&key, context.arg(2));
   if (!GroupExists(context, key, group)) return;
   const uint64_t attempts = 10 * count;
-  std::vector<StreamId> ids;
+  std::deque<PendingEntry> entries;  // a vector would move them all between two breaks
   group.VisitPending({*start}, [&](const PendingEntry& pending) {
-    ids.push_back(pending.id);
-    return ids.size() <= attempts;
+    entries.push_back(pending);
+    return entries.size() <= attempts;
   });
   Claimer claimer(&context, &key, &group, options);
   size_t next = 0;
-  while (next < ids.size() && next < attempts && claimer.changed() < count) claimer.Claim(ids[next++]);
+  for (; next < entries.size() && next < attempts && claimer.changed() < count; ++next)
+    claimer.Claim(entries[next].id, entries[next]);
   claimer.Finish();
   context.reply.Array(3);
-  context.reply.BulkString((next < ids.size() ? ids[next] : StreamId()).ToText());
+  context.reply.BulkString((next < entries.size() ? entries[next].id : StreamId()).ToText());
   claimer.ReplyClaimed();
   claimer.ReplyDeleted();
 }

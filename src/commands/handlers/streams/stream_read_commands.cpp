@@ -118,7 +118,7 @@ struct OneStreamRead {
     TouchConsumer(context, name, &group, read.consumer, /*is_active=*/false);
     std::deque<PendingEntry> owned = group.PendingOf(read.consumer, range, read.count);
     if (group.cursor().MayLackDeliveredEntries())
-      std::erase_if(owned, [&](const PendingEntry& pending) { return !key.Find(pending.id); });
+      std::erase_if(owned, [&](const PendingEntry& pending) { return !key.Contains(pending.id); });
     out.Array(owned.size());
     for (PendingEntry& pending : owned) {
       const auto fields = key.Find(pending.id);

@@ -155,7 +155,7 @@ void XNack(CommandContext& context) {
   int64_t released = 0;
   for (const StreamId id : *ids) {
     const auto old = group.FindPending(id);
-    if (!old && !(options.force && key.Find(id))) continue;
+    if (!old && !(options.force && key.Contains(id))) continue;
     const PendingEntry pending{id, "", 0, options.DeliveriesAfter(old ? old->deliveries : 0)};
     old ? group.UpdatePending(pending) : group.AddPending(pending);
     ++released;

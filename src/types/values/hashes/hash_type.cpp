@@ -82,7 +82,8 @@ size_t HashKey::PurgeFields(size_t rows_max) {
 }
 
 void HashKey::VisitFields(const FieldVisitor& visit, Order order) const {
-  if (order == Order::kShown && Count() <= kOrderedFieldsMax) return VisitByPlace(visit);
+  if (order == Order::kShown && Count() <= kOrderedFieldsMax)
+    return VisitByPlace(visit, /*with_values=*/true);
   std::string scratch;
   VisitShown({}, [&](std::string_view name, const ShownRow& shown) {
     visit({name, ShowValue(shown, &scratch), DeadlineOfShown(shown)});
@@ -90,8 +91,12 @@ void HashKey::VisitFields(const FieldVisitor& visit, Order order) const {
   });
 }
 
+void HashKey::VisitNames(const FieldVisitor& visit) const {
+  Count() <= kOrderedFieldsMax ? VisitByPlace(visit, /*with_values=*/false) : VisitFields(visit);
+}
+
 // Fields with equal places, or with none, stay in the order of their rows.
-void HashKey::VisitByPlace(const FieldVisitor& visit) const {
+void HashKey::VisitByPlace(const FieldVisitor& visit, bool with_values) const {
   struct Placed {
     causality::Place place;
     size_t name_at;  // in `texts`; the value follows
@@ -107,7 +112,7 @@ void HashKey::VisitByPlace(const FieldVisitor& visit) const {
   VisitShown({}, [&](std::string_view name, const ShownRow& shown) {
     fields.push_back({shown.place, texts.size(), DeadlineOfShown(shown)});
     texts.Append(name);
-    texts.Append(ShowValue(shown, &scratch));
+    texts.Append(with_values ? ShowValue(shown, &scratch) : std::string_view());
     return true;
   });
   std::sort(fields.begin(), fields.end());

@@ -94,6 +94,11 @@ double ShowScore(const causality::Row& row) {
   return std::isnan(score) ? 0 : Unsigned(score);
 }
 
+double ShowScore(std::string_view sole_value) {
+  const double score = DoubleAt(sole_value, 0);
+  return std::isnan(score) ? 0 : Unsigned(score);
+}
+
 std::string ScoreOrder(double score) {
   const uint64_t bits = std::bit_cast<uint64_t>(Unsigned(score));
   std::string order;

@@ -81,6 +81,10 @@ std::optional<std::string_view> StreamKey::Find(StreamId id) const {
   return newest->payload;
 }
 
+bool StreamKey::Contains(StreamId id) const {
+  return transaction().HasValue(EntryKey(prefix_, id));
+}
+
 void StreamKey::Ascend(StreamRange range, const Visitor& visit) const {
   if (range.empty()) return;
   const auto visit_row = [&](std::string_view key, const storage::Transaction::ShownRow& shown) {
