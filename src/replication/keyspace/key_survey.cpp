@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "orrery/base/prefetch.h"
 #include "replication/coordinator/router.h"
 
 namespace orrery::replication {
@@ -212,12 +213,15 @@ void KeySurveyor::Reply(NodeId to, SurveyReplyMessage reply) {
 }
 
 SurveyReplyMessage KeySurveyor::Describe(const SurveyMessage& question) const {
+  constexpr uint32_t kSlotsAhead = 8;
   SurveyReplyMessage reply;
   reply.survey_id = question.survey_id;
   reply.loop = static_cast<uint16_t>(context_.options.loop_index);
   reply.loops = static_cast<uint16_t>(context_.options.loop_count);
   for (uint32_t slot = reply.loop; slot < kSlotCount; slot += reply.loops) {
     const auto id = static_cast<SlotId>(slot);
+    if (const uint32_t later = slot + kSlotsAhead * reply.loops; later < kSlotCount)
+      PrefetchBytes(context_.slots->Find(static_cast<SlotId>(later)), SlotReplica::kHotBytes);
     if (context_.InService(id)) AddSlot(id, question.db, &reply);
   }
   reply.hinted = hints_.HintedSlots();
