@@ -48,8 +48,8 @@ void DecodeChange(Decoder* in, RowChange* change) {
   for (uint64_t i = 0; i < added && in->ok(); ++i) DecodeCell(in, &change->added[i]);
 }
 
-Decoder AtScopes(const EncodedEvent& event) {
-  Decoder in(event.bytes);
+Decoder AtScopes(std::string_view event_bytes) {
+  Decoder in(event_bytes);
   in.GetU16();
   DecodeDot(&in);
   in.GetU64();
@@ -148,9 +148,13 @@ bool DecodeEvent(std::string_view bytes, Event* event) {
 }
 
 std::string_view FirstRowKeyOf(const EncodedEvent& event) {
-  Decoder in = AtScopes(event);
+  Decoder in = AtScopes(event.bytes);
   const bool has_scopes = in.GetVarint() > 0;
   return has_scopes || in.GetVarint() == 0 ? std::string_view() : in.GetBytes();
+}
+
+bool HasScopes(std::string_view event_bytes) {
+  return AtScopes(event_bytes).GetVarint() > 0;
 }
 
 size_t CountSteps(const Event& event, size_t enough) {
@@ -160,7 +164,7 @@ size_t CountSteps(const Event& event, size_t enough) {
 }
 
 size_t CountSteps(const EncodedEvent& event, size_t enough) {
-  Decoder in = AtScopes(event);
+  Decoder in = AtScopes(event.bytes);
   size_t steps = 0;
   for (uint64_t left = in.GetCount(); left > 0 && steps < enough; --left) steps += DecodeScope(&in).steps();
   return steps < enough ? steps + in.GetCount() : steps;

@@ -362,6 +362,7 @@ TEST(MergeTreeRandomTest, EqualsAReplicaThatAppliedAllEvents) {
         calm.node(1).Handle(NodeId{number}, EventMessage{0, made[number][next[number]++]});
       }
     }
+    calm.Settle();  // heavy events wait for later turns
     EXPECT_TRUE(rows == calm.node(1).Rows(kSlot));
   }
 }

@@ -106,6 +106,7 @@ EventPtr MakeEventPtr(const Event& event);
 /// The key of the first row that the event changes. Empty if the event has scopes, changes no row,
 /// or is malformed.
 std::string_view FirstRowKeyOf(const EncodedEvent& event);
+bool HasScopes(std::string_view event_bytes);
 /// The event's changes and the steps of its scopes. May stop counting at `enough`.
 size_t CountSteps(const Event& event, size_t enough);
 size_t CountSteps(const EncodedEvent& event, size_t enough);

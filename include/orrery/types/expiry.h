@@ -34,7 +34,9 @@ void RemoveDeadline(storage::Transaction* transaction, std::string_view row_key)
 /// Counts and reports the removal of the expired key that the row belongs to.
 void NoteExpired(storage::Transaction* transaction, std::string_view row_key);
 
-/// Removes up to rows_max expired rows from the transaction's slot. Returns how many it removed.
-size_t PurgeExpired(storage::Transaction* transaction, size_t rows_max);
+/// Removes up to rows_max expired rows from the transaction's slot. Returns how many it removed. A whole
+/// collection counts as a quarter of its rows. But first it removes up to more_keys keys or fields, which
+/// count as one each.
+size_t PurgeExpired(storage::Transaction* transaction, size_t rows_max, size_t more_keys = 0);
 
 }  // namespace orrery::types

@@ -22,7 +22,7 @@ namespace {
 using causality::Row;
 using storage::RowTag;
 
-constexpr int64_t kUsualPurgeRows = 1000;
+constexpr size_t kUsualPurgeRows = 1000;
 constexpr uint64_t kExportPageKeys = 128;
 constexpr size_t kExportPageBytes = size_t{64} << 10;
 // KEYS and DBSIZE ask for pages of this size. For the small pages of a usual SCAN, a recount costs too much.
@@ -169,8 +169,8 @@ void PurgeSlot(CommandContext& context) {
   if (const auto bookmark = ReadBookmark(&context.transaction); bookmark && !bookmark->is_sealed())
     return context.reply.Error("ERR the slot follows another server");
   const int64_t more = context.argc() > 1 ? ParseInteger(context.arg(1)).value_or(0) : 0;
-  const auto rows_max = static_cast<size_t>(kUsualPurgeRows + more);
-  context.reply.Integer(static_cast<int64_t>(types::PurgeExpired(&context.transaction, rows_max)));
+  const size_t purged = types::PurgeExpired(&context.transaction, kUsualPurgeRows, static_cast<size_t>(more));
+  context.reply.Integer(static_cast<int64_t>(purged));
 }
 
 void FindReadyKey(CommandContext& context) {

@@ -29,9 +29,10 @@ void CatchUp::OnEvent(NodeId from, const EventMessage& message) {
   const bool is_remote = from != context_.self.node;
   const RowLoader::Ticket rows =
       is_remote && !ORRERY_MUTATION("events-read-on-the-loop") ? loader_.Ask(*message.event) : 0;
-  const bool must_wait = rows != 0 || context_.IsOccupied(slot) ||
-                         (!waiting_.empty() && waiting_.contains(slot)) ||
-                         (is_remote && (share_.IsUsedUp(slot) || NeedsStoringAhead(*message.event)));
+  const bool must_wait =
+      rows != 0 || context_.IsOccupied(slot) || (!waiting_.empty() && waiting_.contains(slot)) ||
+      (is_remote &&
+       (share_.IsUsedUp(slot) || MustPutOff(*message.event) || NeedsStoringAhead(*message.event)));
   must_wait ? KeepInLine({from, message, rows}) : TakeEvent(from, message);
 }
 
@@ -80,6 +81,8 @@ void CatchUp::AddAck(const Ack& ack) {
 
 void CatchUp::Apply(NodeId from, const EventMessage& message) {
   const causality::EncodedEvent& event = *message.event;
+  const SlotReplica& replica = context_.slots->At(event.slot);
+  const uint64_t rows_before = replica.collection_rows();
   Status applied;
   context_.work.RunStep(event.bytes.size(), [&] { applied = context_.slots->Apply(message.event, from); });
   if (applied.code() == StatusCode::kInvalid) {
@@ -92,7 +95,12 @@ void CatchUp::Apply(NodeId from, const EventMessage& message) {
   if (event.bytes.size() >= WorkMeter::kLongStepBytes) large_values_.Insert(event.slot);
   if (!context_.IsHome(event.slot, from)) hinted_.Insert(event.slot);
   sender_.OnApplied(event);
-  share_.OnApplied(event);
+  const size_t steps = causality::CountSteps(event, context_.options.slices.unsliced_max);
+  share_.OnApplied(event.slot, steps);
+  const size_t work =
+      EventWork{steps, event.bytes.size(), rows_before - std::min(rows_before, replica.collection_rows())}
+          .steps();
+  heavy_share_.OnApplied(work, heavy_share_.IsHeavy(work));
   ++context_.stats.events_applied;
   if (!asked_us_.empty()) asked_us_.erase({from, event.slot});
   if (context_.incarnations.IsOver(event.dot.actor)) context_.prune_candidates.Add(event.slot);

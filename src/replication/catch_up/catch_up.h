@@ -14,6 +14,7 @@
 #include "replication/catch_up/merge_source.h"
 #include "replication/catch_up/missing_events_sender.h"
 #include "replication/catch_up/slot_repair.h"
+#include "replication/context/heavy_share.h"
 #include "replication/context/row_loader.h"
 #include "replication/context/shard_context.h"
 #include "replication/context/turn_share.h"
@@ -122,8 +123,8 @@ class CatchUp {
     if (!waiting_answers_.empty() && HasAnswersToTake()) return true;
     return !has_slice_failed_ && !waiting_.empty() && HasEventsToTake();
   }
-  /// Returns the most ticks that a slot has seen while it stores events ahead, or joins the images of a
-  /// repair.
+  /// Returns the most ticks that a slot has seen while it stores events ahead, puts off a heavy one, or joins
+  /// the images of a repair.
   uint64_t TickLongWork();
   /// Queues the turn's acknowledgements. Call this after the last event of the turn and before the commit.
   void FlushAcks();
@@ -153,7 +154,7 @@ class CatchUp {
   struct WaitingEvents {
     std::deque<WaitingEvent> events;
     size_t bytes = 0;
-    uint64_t storing_ticks = 0;  ///< since it began to store events ahead
+    uint64_t working_ticks = 0;  ///< for which IsAtLongWork has held
   };
 
   /// A merge from the arrival of its image to its last slice.
@@ -172,13 +173,17 @@ class CatchUp {
   void EndMerge(SlotId slot);
 
   // catch_up_slices.cpp
+  bool MustPutOff(const causality::EncodedEvent& event) const;
   bool NeedsStoringAhead(const causality::EncodedEvent& event) const;
   bool IsReady(SlotId slot, const WaitingEvents& waiting) const;
+  bool IsAtLongWork(SlotId slot, const WaitingEvents& waiting) const;
   bool IsStoringAhead(SlotId slot, const WaitingEvents& waiting) const;
   bool HasEventsToTake() const;
   bool HasAnswersToTake() const;
   void TakeWaitingAnswers();
   void KeepInLine(WaitingEvent event);
+  void RenewHeavyShare();
+  void TakeWaitingEventsIn(SlotId first, size_t end);
   void TakeWaitingEvents(SlotId slot);
   bool Vacate(SlotId slot);
   void AfterSlice(SlotId slot, const Status& status);
@@ -209,7 +214,11 @@ class CatchUp {
   AntiEntropy anti_entropy_;
   SlotRepair repair_;
   RowLoader loader_{&context_};
+  std::optional<SlotId> first_put_off_;  ///< the slot whose heavy event is next
   TurnShare share_{&context_.options};
+  HeavyShare heavy_share_{&context_};
+  size_t share_growth_ = 1;
+  size_t waiting_bytes_before_ = 0;  ///< when the share was renewed
   std::vector<Ack> acks_;
   std::bitset<kSlotCount> acked_;  ///< at least the slots in acks_
   std::map<std::pair<NodeId, SlotId>, uint64_t> asked_us_;

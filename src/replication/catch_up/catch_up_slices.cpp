@@ -29,6 +29,18 @@ bool CatchUp::NeedsStoringAhead(const causality::EncodedEvent& event) const {
   return !replica.is_aside() && replica.Classify(event.dot) == SlotReplica::Fit::kNext;
 }
 
+bool CatchUp::MustPutOff(const causality::EncodedEvent& event) const {
+  const SliceSizes& sizes = context_.options.slices;
+  if (!heavy_share_.is_used_up() || waiting_bytes_ > sizes.put_off_bytes_max) return false;
+  if (causality::HasScopes(event.bytes) && heavy_share_.HasManyElements(event.slot)) return true;
+  return heavy_share_.IsHeavy(
+      EventWork{causality::CountSteps(event, sizes.bulk_min), event.bytes.size()}.steps());
+}
+
+bool CatchUp::IsAtLongWork(SlotId slot, const WaitingEvents& waiting) const {
+  return IsStoringAhead(slot, waiting) || MustPutOff(*waiting.events.front().message.event);
+}
+
 bool CatchUp::IsReady(SlotId slot, const WaitingEvents& waiting) const {
   return !context_.IsOccupied(slot) && !loader_.IsRunning(waiting.events.front().rows);
 }
@@ -41,15 +53,15 @@ bool CatchUp::IsStoringAhead(SlotId slot, const WaitingEvents& waiting) const {
 bool CatchUp::HasEventsToTake() const {
   return std::ranges::any_of(waiting_, [this](const auto& entry) {
     const auto& [slot, waiting] = entry;
-    return IsReady(slot, waiting) && !(context_.rests.is_resting() && IsStoringAhead(slot, waiting));
+    return IsReady(slot, waiting) && !(context_.rests.is_resting() && IsAtLongWork(slot, waiting));
   });
 }
 
 uint64_t CatchUp::TickLongWork() {
   uint64_t most = repair_.working().Tick();
   for (auto& [slot, waiting] : waiting_) {
-    waiting.storing_ticks = IsStoringAhead(slot, waiting) ? waiting.storing_ticks + 1 : 0;
-    most = std::max(most, waiting.storing_ticks);
+    waiting.working_ticks = IsAtLongWork(slot, waiting) ? waiting.working_ticks + 1 : 0;
+    most = std::max(most, waiting.working_ticks);
   }
   return most;
 }
@@ -84,14 +96,35 @@ void CatchUp::TakeWaitingAnswers() {
   }
 }
 
+// Writers need not wait for the slowest home. So its share grows until it keeps up with them.
+void CatchUp::RenewHeavyShare() {
+  constexpr size_t kSlicesPerTurn = 4, kGrowthMax = 16;
+  const bool is_behind = first_put_off_.has_value();
+  const size_t growth =
+      !is_behind ? std::max<size_t>(share_growth_ / 2, 1)
+                 : std::min(share_growth_ * (waiting_bytes_ > waiting_bytes_before_ ? 2 : 1), kGrowthMax);
+  if (!heavy_share_.Renew(kSlicesPerTurn * growth, !waiting_.empty())) return;
+  share_growth_ = growth;
+  waiting_bytes_before_ = waiting_bytes_;
+}
+
 void CatchUp::TakeWaitingEvents() {
   TakeWaitingAnswers();
   loader_.Start();
-  for (auto next = waiting_.begin(); next != waiting_.end();) {
+  RenewHeavyShare();
+  // Heavy events take turns. Otherwise the lowest slots would always get the share.
+  const SlotId middle = std::exchange(first_put_off_, std::nullopt).value_or(0);
+  TakeWaitingEventsIn(middle, kSlotCount);
+  TakeWaitingEventsIn(0, middle);
+  share_.EndTurn();
+}
+
+void CatchUp::TakeWaitingEventsIn(SlotId first, size_t end) {
+  for (auto next = waiting_.lower_bound(first); next != waiting_.end() && next->first < end;) {
     const auto& [slot, waiting] = *next++;
+    if (!first_put_off_ && MustPutOff(*waiting.events.front().message.event)) first_put_off_ = slot;
     if (!IsStoringAhead(slot, waiting) || context_.TryLongStep()) TakeWaitingEvents(slot);
   }
-  share_.EndTurn();
 }
 
 void CatchUp::TakeWaitingEvents(SlotId slot) {
@@ -99,7 +132,8 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
   for (; !waiting.events.empty(); waiting.events.pop_front()) {
     if (context_.IsOccupied(slot)) return;
     const auto& [from, message, rows] = waiting.events.front();
-    const bool should_wait = !loader_.IsDone(rows) || share_.PutsOff(slot, waiting_bytes_);
+    const bool should_wait =
+        !loader_.IsDone(rows) || share_.PutsOff(slot, waiting_bytes_) || MustPutOff(*message.event);
     if (should_wait && waiting.bytes <= kWaitingBytesMax) return;
     if (NeedsStoringAhead(*message.event) && !context_.slots->StoreAhead(message.event)) return;
     const size_t bytes = WaitingBytesOf(*message.event);

@@ -4,7 +4,6 @@
 #include <vector>
 
 #include "orrery/base/marks.h"
-#include "orrery/causality/event.h"
 #include "replication/context/shard_options.h"
 #include "replication/slots/slot_set.h"
 
@@ -18,16 +17,14 @@ class TurnShare {
  public:
   explicit TurnShare(const ShardOptions* options) : options_(*options) {}
 
-  /// For an Event or an EncodedEvent.
-  template <typename AnyEvent>
-  void OnApplied(const AnyEvent& event) {
-    const size_t steps = causality::CountSteps(event, options_.slices.unsliced_max);
+  /// steps: see causality::CountSteps.
+  void OnApplied(SlotId slot, size_t steps) {
     // If each turn waits for the disk, more turns would only take longer.
     if (steps < options_.slices.bulk_min || options_.sync == SyncPolicy::kAlways) return;
     bulk_steps_ += steps;
     if (bulk_steps_ < options_.slices.slice || ORRERY_MUTATION("turns-take-all-bulk-events")) return;
     ORRERY_MARK("slot has used up its share of the turn");
-    used_up_.Insert(event.slot);
+    used_up_.Insert(slot);
   }
   bool IsUsedUp(SlotId slot) const { return !used_up_.empty() && used_up_.Contains(slot); }
   /// The same for events that wait in memory. A home that falls too far behind must take them, which slows

@@ -39,17 +39,13 @@ void Coordinator::BeginTurn() {
 void Coordinator::BeforeCommit() {
   BeginTurn();
   guesser_.Run();
+  heavy_.BeginTurn();
+  while (const auto id = heavy_.TakeNext()) Visit(&At(*id));
   EnqueueArrived();
   // By index, because running a command may add slots.
   for (size_t i = 0; i < to_visit_.size(); ++i) {
     prefetcher_.AheadOf(to_visit_, i);
-    CoordinatedSlot& slot = At(to_visit_[i]);
-    slot.quorum.Recheck(context_.slots->At(slot.id).clock());
-    RunQueue(&slot);
-    if (replicator_.ReliesOnFallbacks(slot)) replicator_.HintRemoteEvents(&slot);
-    WakeBlocked(&slot);
-    reads_.SendProbes(&slot);
-    UpdateBusy(slot);
+    Visit(&At(to_visit_[i]));
   }
   to_visit_.Clear();
   // Last, so that the events that have waited for the command come before the slot's next one.
@@ -60,6 +56,15 @@ void Coordinator::BeforeCommit() {
   turn_begun_ = false;
   ++turn_.number;
   while (!redirected_.empty()) PassOn(redirected_.pop_front());
+}
+
+void Coordinator::Visit(CoordinatedSlot* slot) {
+  slot->quorum.Recheck(context_.slots->At(slot->id).clock());
+  RunQueue(slot);
+  if (replicator_.ReliesOnFallbacks(*slot)) replicator_.HintRemoteEvents(slot);
+  WakeBlocked(slot);
+  reads_.SendProbes(slot);
+  UpdateBusy(*slot);
 }
 
 void Coordinator::AfterCommit() {
@@ -159,7 +164,7 @@ void Coordinator::Enqueue(PendingPtr pending) {
     // Skip the queue and run the command while its slot is in the cache.
     if (!blocked_.empty() || !request.place.empty()) to_visit_.Insert(id);
     if (TryHandOver(&slot, &pending)) return UpdateBusy(slot);
-    if (!share_.IsUsedUp(id) && CanRun(&slot, *pending)) {
+    if (!share_.IsUsedUp(id) && !heavy_.MustWait(request) && CanRun(&slot, *pending)) {
       Run(&slot, std::move(pending), Apply::kInBatch);
       if (!slot.has_unapplied) UpdateBusy(slot);
       return;
@@ -194,11 +199,17 @@ bool Coordinator::CanRun(CoordinatedSlot* slot, const PendingRequest& pending) {
 void Coordinator::RunQueue(CoordinatedSlot* slot) {
   PendingQueue passed;
   while (!slot->queue.empty() && !share_.IsUsedUp(slot->id)) {
+    const bool has_waited_long = turn_.monotonic_us > slot->queue.front().begun_us + Patience::kLongWorkUs;
+    if (heavy_.MustWait(slot->queue.front().request)) {
+      ORRERY_MARK("heavy command put off");
+      heavy_.PutOff(slot->queue.front().request);
+      has_long_queue_ = has_long_queue_ || has_waited_long;
+      break;
+    }
     PendingPtr pending = slot->queue.pop_front();
     // Nodes may have gone down while the command waited.
     if (!Admit(*slot, &pending) || TryHandOver(slot, &pending)) continue;
     if (CanRun(slot, *pending)) {
-      const bool has_waited_long = turn_.monotonic_us > pending->begun_us + Patience::kLongWorkUs;
       Run(slot, std::move(pending), Apply::kNow);
       if (has_waited_long && !slot->queue.empty() &&
           (context_.IsOccupied(slot->id) || share_.IsUsedUp(slot->id)))
@@ -242,8 +253,13 @@ void Coordinator::Run(CoordinatedSlot* slot, PendingPtr pending, Apply apply) {
     return slot->queue.push_front(std::move(pending));
   }
   if (!Prepare(&pending)) return;
-  if (!runner_.Execute(slot, std::move(pending), &batch_[batch_size_])) return;
+  const Request& request = pending->request;
+  if (!runner_.Execute(slot, std::move(pending), &batch_[batch_size_])) {
+    if (context_.IsPaused(slot->id)) heavy_.OnPaused(request);
+    return;
+  }
   Execution& execution = *batch_[batch_size_];
+  if (execution.has_event) heavy_.OnEvent(execution, &request);
   if (!parked_.empty() && !holds().IsHeld(slot->id)) Unpark(slot->id);
   const bool may_wait = apply == Apply::kInBatch && execution.has_event && !slot->participants.we_replace &&
                         execution.step_bytes < WorkMeter::kLongStepBytes;
@@ -289,6 +305,7 @@ void Coordinator::FinishCommand(SlotId id) {
 void Coordinator::Resume(SlotId id, LongCommands::Until until) {
   if (const ExecutionPtr ended = runner_.Resume(id, until)) {
     busy_.Insert(id);
+    if (ended->has_event) heavy_.OnEvent(*ended, &ended->pending->request);
     if (!parked_.empty() && !holds().IsHeld(id)) Unpark(id);
     Complete(ended.get());
   }
@@ -296,7 +313,9 @@ void Coordinator::Resume(SlotId id, LongCommands::Until until) {
 }
 
 void Coordinator::Complete(Execution* execution) {
-  if (execution->has_event) share_.OnApplied(execution->event);
+  const causality::Event& event = execution->event;
+  if (execution->has_event)
+    share_.OnApplied(event.slot, causality::CountSteps(event, context_.options.slices.unsliced_max));
   if (runner_.Complete(execution) && !blocked_.empty()) TouchBlocked(*execution);
   execution->FreeIfLarge();
 }

@@ -17,6 +17,7 @@
 #include "replication/coordinator/completions.h"
 #include "replication/coordinator/coordinated_slot.h"
 #include "replication/coordinator/guesser.h"
+#include "replication/coordinator/heavy_commands.h"
 #include "replication/coordinator/read_quorum.h"
 #include "replication/coordinator/replicator.h"
 #include "replication/coordinator/request_runner.h"
@@ -141,7 +142,7 @@ class Coordinator final {
   const std::string& disk_error() const { return disk_error_; }
   bool has_work() const {
     return !to_visit_.empty() || completions_.has_finished() || !arrived_.empty() || guesser_.has_work() ||
-           share_.has_work() || (MayResume() && !context_.rests.is_resting());
+           share_.has_work() || ((MayResume() || heavy_.has_put_off()) && !context_.rests.is_resting());
   }
 
  private:
@@ -163,6 +164,7 @@ class Coordinator final {
 
   // The queue. A function that takes a PendingPtr* may take the request away.
   void BeginTurn();
+  void Visit(CoordinatedSlot* slot);
   void EnqueueArrived();
   void Enqueue(PendingPtr pending);
   bool Admit(const CoordinatedSlot& slot, PendingPtr* pending);
@@ -226,6 +228,7 @@ class Coordinator final {
   RowLoader loader_{&context_, [this](SlotId id) { to_visit_.Insert(id); }};
   Guesser guesser_{&context_, &loader_};
   TurnShare share_{&context_.options};
+  HeavyCommands heavy_{&context_};
   BlockedRequests blocked_;
   std::map<SlotId, PendingQueue> parked_;   ///< until the hold on their slot ends
   SlotMap<storage::Transaction> in_place_;  ///< the changes of the transaction that runs in place

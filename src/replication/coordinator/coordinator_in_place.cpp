@@ -62,6 +62,8 @@ void Coordinator::UndoInPlace() {
 bool Coordinator::PrepareInPlace() {
   const std::vector<SlotId> slots = in_place_.slots();
   if (in_place_events_.size() < slots.size()) in_place_events_.resize(slots.size());
+  const SliceSizes& sizes = context_.options.slices;
+  size_t erased_rows = 0;
   for (size_t i = 0; i < slots.size(); ++i) {
     Execution& execution = in_place_events_[i];
     execution.slot = slots_[slots[i]].get();
@@ -73,8 +75,9 @@ bool Coordinator::PrepareInPlace() {
       return false;
     runner_.PackIfLarge(&execution);
     if (!execution.status.ok()) return false;
+    if (execution.has_event) erased_rows += context_.slots->At(slots[i]).StepsToErase(execution.event, sizes);
   }
-  return true;
+  return erased_rows < sizes.bulk_min || (erased_rows <= sizes.unsliced_max && !heavy_.is_share_used_up());
 }
 
 void Coordinator::CommitInPlace(PendingPtr reply) {
@@ -93,6 +96,7 @@ void Coordinator::ApplyInPlace(Execution* execution, PendingRequest* reply) {
   if (execution->has_event) {
     reply->request.slot = id;
     reply->event = execution->event.dot;
+    heavy_.OnEvent(*execution, nullptr);
     const Status status = runner_.ApplyEvent(*execution, reply->request.tracker).status;
     if (!status.ok()) {
       catch_up_.OnHalfDone(id, status);

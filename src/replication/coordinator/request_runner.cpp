@@ -6,6 +6,7 @@
 #include "orrery/base/marks.h"
 #include "orrery/replication/internal_request.h"
 #include "orrery/storage/row_key.h"
+#include "replication/context/heavy_share.h"
 #include "replication/coordinator/change_feed.h"
 #include "replication/coordinator/receipts.h"
 #include "replication/coordinator/request_rows.h"
@@ -202,8 +203,11 @@ bool RequestRunner::Conclude(Execution* execution) {
   pending.sequence = slot.quorum.last_seen();
   if (execution->has_event && request.write_quorum != 0)
     pending.write_quorum = static_cast<uint8_t>(context_.W(slot.id, request.write_quorum));
-  if (RequestBytes(request) > kKeptRequestBytes) {
-    request.args = {};
+  const size_t request_bytes = RequestBytes(request);
+  execution->shown_steps = EventWork{request.args.size(), request_bytes}.steps();
+  if (request_bytes > kKeptRequestBytes) {
+    const Arguments all = std::exchange(request.args, {});
+    if (!request.step) request.args.Append(all[0]);  // for HeavyCommands
     request.attachments.Clear();
   }
   return true;

@@ -218,6 +218,9 @@ SlotHolds::Effect SlotHolds::Apply(const Request& request, Hold* hold) {
     return {.brings_late_part = true};
   }
   Effect effect{.event = std::move(hold->part), .rows = std::move(hold->part_rows)};
+  effect.reply.changed_bytes =
+      kBytesPerErasedRow *
+      context_.slots->At(request.slot).StepsToErase(*effect.event, context_.options.slices);
   effect.key_events = std::move(hold->changes.key_events());
   holds_.Erase(request.slot);
   return effect;

@@ -33,6 +33,7 @@ void ExpirySchedule::OnRowChange(const storage::ObservedChange& change) {
     if (!deadline_ms) continue;
     Add(change.slot, static_cast<uint64_t>(*deadline_ms));
     ++slots_[change.slot].written;
+    ++written_;
   }
 }
 

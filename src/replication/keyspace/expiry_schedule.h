@@ -27,6 +27,8 @@ class ExpirySchedule final : public RowListener {
   }
   /// The number of deadlines that were written in the slot since the last call.
   uint32_t TakeWritten(SlotId slot) { return slots_.empty() ? 0 : std::exchange(slots_[slot].written, 0); }
+  /// The same for all slots.
+  uint64_t TakeWrittenInAll() { return std::exchange(written_, 0); }
 
   void OnRowChange(const storage::ObservedChange& change) override;
 
@@ -39,6 +41,7 @@ class ExpirySchedule final : public RowListener {
 
   std::vector<Slot> slots_;  ///< empty until the first deadline
   std::set<std::pair<uint64_t, SlotId>> queue_;
+  uint64_t written_ = 0;
   std::bitset<kSlotCount> known_;  ///< slots that have no deadline before their due_ms
 };
 

@@ -21,10 +21,11 @@ constexpr int kDueSlotsPerTick = 2048;
 constexpr uint64_t kOverdueHashIntervalMs = 1000;
 // On a busy node, more purges at once would only time out and be repeated.
 constexpr size_t kPurgesInFlightMax = 256;
+constexpr size_t kSlicesInFlight = 2;
 // Requests with an instant before the deadline may still be on their way. A purge would make them late.
 constexpr uint64_t kPurgeDelayMs = 50;
 
-// The reply is the number of rows.
+// The reply is the result of types::PurgeExpired.
 bool HasPurgedMany(const Response& response) {
   constexpr int64_t kManyRows = 100;
   const std::string_view reply = response.reply;
@@ -34,17 +35,36 @@ bool HasPurgedMany(const Response& response) {
 
 }  // namespace
 
+// The slots of the purges in flight wait for all of them, so these must be quickly done. But they must also
+// outrun the writers. Those of earlier ticks no longer count, because they may be stuck.
 void ExpirySweeper::Tick() {
-  if (!active_) return;
-  const uint64_t now_ms = context_.clock->WallMs();
+  steps_max_ =
+      kSlicesInFlight * context_.options.slices.slice + 2 * kStepsPerChange * schedule_.TakeWrittenInAll();
+  if (!ORRERY_MUTATION("stuck-purges-keep-their-room")) {
+    for (auto& [slot, steps] : purging_) steps_in_flight_ -= std::exchange(steps, 0);
+  }
   due_slots_left_ = kDueSlotsPerTick;
+  passes_left_ = kSlotsPassedPerTick;
+  looks_left_ = kSlotsLookedAtPerTick;
+  SweepOn();
+}
+
+bool ExpirySweeper::HasRoom() const {
+  return active_ && purging_.size() < kPurgesInFlightMax &&
+         (steps_in_flight_ <= steps_max_ || ORRERY_MUTATION("purges-in-flight-not-weighed"));
+}
+
+void ExpirySweeper::SweepOn() {
+  const uint64_t now_ms = context_.clock->WallMs();
   SweepDueSlots(now_ms);
-  for (int passed = 0, looked_at = 0; passed < kSlotsPassedPerTick && looked_at < kSlotsLookedAtPerTick;
-       ++passed) {
-    if (purging_.size() >= kPurgesInFlightMax) return;
+  GoOnWithRound(now_ms);
+}
+
+void ExpirySweeper::GoOnWithRound(uint64_t now_ms) {
+  for (; passes_left_ > 0 && looks_left_ > 0 && HasRoom(); --passes_left_) {
     const SlotId slot = std::exchange(next_, static_cast<SlotId>((next_ + 1) % kSlotCount));
     if (!schedule_.MayBeDue(slot, now_ms) || !HasRowsInService(slot)) continue;
-    ++looked_at;
+    --looks_left_;
     Sweep(slot, now_ms - std::min(now_ms, kPurgeDelayMs));
   }
 }
@@ -55,7 +75,7 @@ bool ExpirySweeper::HasRowsInService(SlotId slot) const {
 }
 
 void ExpirySweeper::SweepDueSlots(uint64_t now_ms) {
-  while (active_ && due_slots_left_ > 0 && purging_.size() < kPurgesInFlightMax) {
+  while (due_slots_left_ > 0 && HasRoom()) {
     const std::optional<SlotId> slot = schedule_.TakeDue(now_ms);
     if (!slot) return;
     if (!context_.feed->ReportsExpiry(*slot) || !HasRowsInService(*slot)) continue;
@@ -64,42 +84,68 @@ void ExpirySweeper::SweepDueSlots(uint64_t now_ms) {
   }
 }
 
-void ExpirySweeper::Sweep(SlotId slot, uint64_t now_ms, uint64_t more_rows) {
-  if (purging_.contains(slot) || CoordinatorInReach(context_, slot) != context_.self.node) return;
-  if (MayChangeCoordinator(context_, slot)) return;
-  const auto cursor = context_.store->Scan(storage::Table::kExpiry, storage::SlotPrefix(slot));
-  if (!cursor->Valid() && cursor->status().ok()) return schedule_.MarkKnown(slot);
-  const auto first = cursor->Valid() ? storage::ParseExpiryKey(cursor->key()) : std::nullopt;
-  if (!first) return;
-  if (first->deadline_ms >= now_ms) {
-    schedule_.Add(slot, first->deadline_ms);
-    return schedule_.MarkKnown(slot);
-  }
-  MayRemoveByExpiry(context_, slot) ? Purge(slot, more_rows) : InvalidateExpired(slot);
+void ExpirySweeper::Sweep(SlotId slot, uint64_t now_ms) {
+  if (IsReadyForPurge(slot, now_ms)) Purge(slot, StepsOfPurge(slot, now_ms), 0);
 }
 
-void ExpirySweeper::Purge(SlotId slot, uint64_t more_rows) {
+// If not, it notes the slot's next deadline, or tells clients which keys have expired.
+bool ExpirySweeper::IsReadyForPurge(SlotId slot, uint64_t now_ms) {
+  if (purging_.contains(slot) || CoordinatorInReach(context_, slot) != context_.self.node) return false;
+  if (MayChangeCoordinator(context_, slot)) return false;
+  const auto cursor = context_.store->Scan(storage::Table::kExpiry, storage::SlotPrefix(slot));
+  if (!cursor->Valid() && cursor->status().ok()) schedule_.MarkKnown(slot);
+  const auto first = cursor->Valid() ? storage::ParseExpiryKey(cursor->key()) : std::nullopt;
+  if (!first) return false;
+  if (first->deadline_ms >= now_ms) {
+    schedule_.Add(slot, first->deadline_ms);
+    schedule_.MarkKnown(slot);
+    return false;
+  }
+  const bool may_remove = MayRemoveByExpiry(context_, slot);
+  if (!may_remove) InvalidateExpired(slot);
+  return may_remove;
+}
+
+size_t ExpirySweeper::StepsOfPurge(SlotId slot, uint64_t now_ms) const {
+  const SliceSizes& sizes = context_.options.slices;
+  size_t steps = 0;
+  const auto cursor = context_.store->Scan(storage::Table::kExpiry, storage::SlotPrefix(slot));
+  for (; cursor->Valid() && steps <= sizes.unsliced_max; cursor->Next()) {
+    const auto entry = storage::ParseExpiryKey(cursor->key());
+    if (!entry || entry->deadline_ms >= now_ms) break;
+    steps += kStepsPerChange;
+    const auto parts = storage::SplitRowKey(entry->row_key);
+    if (parts && parts->tag == storage::RowTag::kHead)
+      steps += context_.slots->At(slot).StepsToErase(parts->key_prefix, sizes);
+  }
+  return steps;
+}
+
+void ExpirySweeper::Purge(SlotId slot, size_t steps, uint64_t more_keys) {
   Request request;
   request.slot = slot;
   BeginInternalRequest(InternalRequest::kPurge, &request);
-  if (more_rows > 0) request.args.Append(std::to_string(more_rows));
+  if (more_keys > 0) request.args.Append(std::to_string(more_keys));
   ReadFromAll(context_, &request);
   schedule_.TakeWritten(slot);
-  purging_.insert(slot);
+  purging_.emplace(slot, steps);
+  steps_in_flight_ += steps;
   coordinator_.Submit(MakePending(std::move(request), [this, slot](const Response& response) {
-    purging_.erase(slot);
+    steps_in_flight_ -= purging_.extract(slot).mapped();
     if (response.outcome != Outcome::kReply || response.reply.starts_with('-'))
       return InvalidateExpired(slot);
     invalidated_ms_.erase(slot);
     overdue_hashes_.erase(slot);
     const uint64_t now_ms = context_.clock->WallMs();
     // One purge in each round would not keep up with a busy slot. Nor would purges of a fixed size, because
-    // each waits in line behind the writers.
+    // each waits in line behind the writers. The steps of these purges do not count, so that the round goes
+    // on.
     const uint64_t written = ORRERY_MUTATION("purges-of-a-fixed-size") ? 0 : schedule_.TakeWritten(slot);
-    if (active_ && HasPurgedMany(response) && HasRowsInService(slot))
-      Sweep(slot, now_ms - kPurgeDelayMs, 2 * written);
+    if (active_ && HasPurgedMany(response) && HasRowsInService(slot) &&
+        IsReadyForPurge(slot, now_ms - kPurgeDelayMs))
+      Purge(slot, 0, 2 * written);
     schedule_.Add(slot, now_ms);  // to find the next deadline
-    SweepDueSlots(now_ms);
+    SweepOn();
   }));
 }
 

@@ -30,10 +30,15 @@ class ExpirySweeper {
 
  private:
   bool HasRowsInService(SlotId slot) const;
+  bool HasRoom() const;
+  void SweepOn();
   void SweepDueSlots(uint64_t now_ms);
-  /// more_rows: than a usual purge removes.
-  void Sweep(SlotId slot, uint64_t now_ms, uint64_t more_rows = 0);
-  void Purge(SlotId slot, uint64_t more_rows);
+  void GoOnWithRound(uint64_t now_ms);
+  void Sweep(SlotId slot, uint64_t now_ms);
+  bool IsReadyForPurge(SlotId slot, uint64_t now_ms);
+  size_t StepsOfPurge(SlotId slot, uint64_t now_ms) const;
+  /// It removes more_keys besides the usual rows.
+  void Purge(SlotId slot, size_t steps, uint64_t more_keys);
   void InvalidateExpired(SlotId slot);
 
   ShardContext& context_;
@@ -43,8 +48,14 @@ class ExpirySweeper {
   std::map<SlotId, uint64_t> invalidated_ms_;
   /// Table::kExpiry shows only a hash's first deadline. More of its fields may expire while the purge waits.
   std::map<SlotId, std::set<std::string>> overdue_hashes_;
-  std::set<SlotId> purging_;  ///< the slots with a purge in flight
-  int due_slots_left_ = 0;    ///< in this tick
+  std::map<SlotId, size_t> purging_;  ///< the slots with a purge in flight, and its steps
+  size_t steps_in_flight_ = 0;
+  // For this tick.
+  size_t steps_max_ = 0;
+  int due_slots_left_ = 0;
+  int passes_left_ = 0;
+  int looks_left_ = 0;
+
   SlotId next_ = 0;
   bool active_ = true;
 };

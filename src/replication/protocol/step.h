@@ -65,6 +65,9 @@ inline constexpr uint64_t kInDoubtLeaseMs = 400;
 /// Smaller parts cost little in a commit record.
 inline constexpr size_t kLargePartBytes = size_t{64} << 10;
 
+/// Erasing a row takes about as long as applying this many bytes of a part.
+inline constexpr size_t kBytesPerErasedRow = 16;
+
 void EncodeStep(const Step& step, Encoder* out);
 Step DecodeStep(Decoder* in);
 
@@ -84,7 +87,9 @@ struct StepReply {
   };
   Verdict verdict = Verdict::kDone;
   uint64_t token = 0;
-  uint64_t changed_bytes = 0;  ///< after a command: the size of all changes of the hold
+  /// After a command: the size of all changes of the hold. After kApply: kBytesPerErasedRow for each row that
+  /// the part's scopes erase one by one.
+  uint64_t changed_bytes = 0;
   std::string body = {};
   std::string part = {};  ///< set if the step has prepared the hold
 

@@ -31,6 +31,8 @@ struct SliceSizes {
   size_t bulk_min = 16;                  ///< the steps of a bulk event (TurnShare)
   size_t put_off_bytes_max = 256 << 20;  ///< of the events that a loop leaves to later turns
 
+  /// The store erases up to this many rows of a collection one by one. More take no longer.
+  size_t ErasedRowsMax() const { return 2 * slice; }
   RowBudget WithoutSlices() const { return {unsliced_max, unsliced_bytes_max}; }
   RowBudget OfASlice() const { return {slice, slice_bytes}; }
   bool NeedsSlices(size_t steps, size_t bytes) const {

@@ -93,6 +93,11 @@ class SlotReplica {
 
   /// Whether the event needs slices here, however short it is, because it removes many rows one by one.
   bool RemovesManyRows(const causality::Event& event, const SliceSizes& sizes) const;
+  /// Roughly what it takes to erase all rows with this prefix: those of a database, a key or one of its
+  /// types.
+  size_t StepsToErase(std::string_view prefix, const SliceSizes& sizes) const;
+  /// The same for all scopes of the event, except trims.
+  size_t StepsToErase(const causality::Event& event, const SliceSizes& sizes) const;
   /// Stores the next piece of an event that may come, so that BeginSlices need not store it all. Returns
   /// whether it was the last. The pieces of another event are dropped. REQUIRES: !is_unfinished().
   bool StoreAhead(const causality::EventPtr& encoded, const SliceSizes& sizes);

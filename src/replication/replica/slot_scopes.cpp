@@ -23,13 +23,32 @@ bool SlotReplica::TakesAll(const ScopeRemoval& scope) const {
          (!scope.spared.empty() && ORRERY_MUTATION("deep-trims-remove-unseen-elements"));
 }
 
+size_t SlotReplica::StepsToErase(std::string_view prefix, const SliceSizes& sizes) const {
+  if (storage::KeyPrefixSize(prefix) == 0) {
+    if (!GoesKeyByKey(prefix)) return 0;
+    const uint64_t keys = observer_->CountKeys(id_, static_cast<uint8_t>(prefix[0]), *store_).value_or(0);
+    return std::min(keys * sizes.ErasedRowsMax(), row_count_);
+  }
+  const auto totals = observer_->RowsOfWalk(id_, prefix, {}, *store_);
+  return totals.ok() && *totals ? std::min<uint64_t>((*totals)->rows, sizes.ErasedRowsMax()) : 1;
+}
+
+size_t SlotReplica::StepsToErase(const causality::Event& event, const SliceSizes& sizes) const {
+  size_t steps = 0;
+  for (size_t i = 0; i < event.scopes.size() && steps <= sizes.unsliced_max; ++i) {
+    if (event.scopes[i].end.empty()) steps += StepsToErase(event.scopes[i].prefix, sizes);
+  }
+  return steps;
+}
+
 bool SlotReplica::RemovesManyRows(const causality::Event& event, const SliceSizes& sizes) const {
   RowBudget budget = sizes.WithoutSlices();
   return std::ranges::any_of(event.scopes, [&](const ScopeRemoval& scope) {
     if (!scope.end.empty()) return false;  // a trim says itself how many rows it has
     if (TakesAll(scope)) {
-      return row_count_ > sizes.unsliced_max && GoesKeyByKey(scope.prefix) &&
-             observer_->CountKeys(id_, static_cast<uint8_t>(scope.prefix[0]), *store_) > sizes.slice;
+      if (row_count_ <= sizes.unsliced_max || ORRERY_MUTATION("erased-keys-count-as-one-step")) return false;
+      budget.Spend(0, StepsToErase(scope.prefix, sizes));
+      return budget.is_spent();
     }
     const std::string_view key =
         std::string_view(scope.prefix).substr(0, storage::KeyPrefixSize(scope.prefix));
@@ -51,7 +70,9 @@ Result<bool> SlotReplica::ApplyPartOf(const ScopeRemoval& scope, ScopeProgress* 
     return WalkOn(scope, &progress->walk, budget);
   if (scope.is_whole() && (!progress->done_to.empty() || GoesKeyByKey(scope.prefix)))
     return EraseKeys(scope.prefix, &progress->done_to, budget);
+  const uint64_t rows_before = row_count_;
   if (Status s = ApplyScope(scope); !s.ok()) return s;
+  budget->Spend(0, rows_before - row_count_);
   return true;
 }
 
@@ -139,7 +160,9 @@ Result<bool> SlotReplica::EraseKeys(std::string_view prefix, std::string* done_t
     const bool is_at_end = !cursor->Valid() && !collection;
     cursor.reset();
     Status status = WriteRows(strings);
+    const uint64_t rows_before = row_count_;
     if (status.ok() && collection) status = EraseKey(*collection);
+    budget->Spend(0, rows_before - row_count_);
     if (status.ok() && is_at_end) status = CheckFlushed(prefix);
     if (!status.ok()) return status;
     if (is_at_end) return true;

@@ -98,6 +98,7 @@ Result<bool> SlotReplica::ApplySliceOf(StoredEvent* event, const SliceSizes& siz
 Result<bool> SlotReplica::ApplyScopesOf(const Event& slice, StoredEvent* event, const SliceSizes& sizes) {
   RowBudget budget = sizes.OfASlice();
   for (; event->scopes_done() < slice.scopes.size(); event->EndScope()) {
+    if (budget.is_spent() && !ORRERY_MUTATION("slices-erase-all-their-keys")) return false;
     const causality::ScopeRemoval& scope = slice.scopes[event->scopes_done()];
     // BeginSlices has done that. Pruning may since have made this false, but a second removal does no harm.
     if (ErasesSlot(scope)) continue;

@@ -174,9 +174,9 @@ void Shard::Tick() {
   const uint64_t work_ticks =
       std::max({context_.paused.Tick(), context_.walked.Tick(), slots_.TickUnfinished(),
                 catch_up_.TickLongWork(), transactions_.work_ticks()});
-  context_.rests.Allow(work_ticks > 1);
-  if (coordinator_.TakeLongQueueFlag() || work_ticks * kTickUs > Patience::kLongWorkUs)
-    ReportLongWork(now_us);
+  const bool has_long_queue = coordinator_.TakeLongQueueFlag();
+  context_.rests.Allow(work_ticks > 1 || has_long_queue);
+  if (has_long_queue || work_ticks * kTickUs > Patience::kLongWorkUs) ReportLongWork(now_us);
   PaceTransfers(now_us, due_us);
   coordinator_.OnTick(now_us);
   if (now_us >= router_.compare_until_us()) ownership_sync_.StopComparing();

@@ -1,5 +1,6 @@
 #include "replication/transactions/commit_record.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -29,10 +30,12 @@ bool PartDelivery::Tick() {
 void PartDelivery::SendParts() {
   while (has_unsent_parts() && bytes_under_way_ < bytes_at_once_) {
     const std::string_view part = parts_[sent_++];
-    bytes_under_way_ += part.size();
+    const bool erases = causality::HasScopes(part) && !ORRERY_MUTATION("parts-erase-for-free");
+    const size_t bytes = part.size() + (erases ? erased_bytes_ : 0);
+    bytes_under_way_ += bytes;
     router_.Submit(StepRequest(session_, IdOfPart(part).first, {Step::Kind::kApply}, part),
-                   [self = shared_from_this(), bytes = part.size()](Response response) {
-                     self->OnAnswer(bytes, std::move(response));
+                   [self = shared_from_this(), bytes, erases](Response response) {
+                     self->OnAnswer(bytes, erases, std::move(response));
                    });
   }
 }
@@ -43,9 +46,11 @@ void PartDelivery::SendTheRest() {
   SendParts();
 }
 
-void PartDelivery::OnAnswer(size_t bytes, Response response) {
+void PartDelivery::OnAnswer(size_t bytes, bool erases, Response response) {
   const auto reply = TakeStepReply(&response);
   all_applied_ = all_applied_ && reply && reply->ok();
+  if (erases && reply)
+    erased_bytes_ = std::max<size_t>(reply->changed_bytes, erased_bytes_ - erased_bytes_ / 8);
   bytes_under_way_ -= bytes;
   silent_ticks_ = 0;
   if (++answered_ < parts_.size()) return all_applied_ ? SendParts() : SendTheRest();

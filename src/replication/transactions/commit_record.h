@@ -37,7 +37,7 @@ class PartDelivery : public std::enable_shared_from_this<PartDelivery> {
  private:
   void SendParts();
   void SendTheRest();
-  void OnAnswer(size_t bytes, Response response);
+  void OnAnswer(size_t bytes, bool erases, Response response);
   void Forget();
 
   RequestRouter& router_;
@@ -49,6 +49,8 @@ class PartDelivery : public std::enable_shared_from_this<PartDelivery> {
   size_t sent_ = 0;
   size_t answered_ = 0;
   size_t bytes_under_way_ = 0;
+  /// A part does not show how many rows its scopes erase. We expect as many as in the latest parts.
+  size_t erased_bytes_ = bytes_at_once_ / 8;
   int silent_ticks_ = 0;
   bool all_applied_ = true;
 };

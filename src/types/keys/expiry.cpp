@@ -71,9 +71,11 @@ void NoteExpired(storage::Transaction* transaction, std::string_view row_key) {
 
 namespace {
 
-// A head row's expiry applies to all of the key's collections. A string has its own.
-void Purge(storage::Transaction* transaction, const std::string& row_key) {
+// A head row's expiry applies to all of the key's collections. A string has its own. Returns how many rows
+// the collections had.
+uint64_t Purge(storage::Transaction* transaction, const std::string& row_key) {
   const auto parts = storage::SplitRowKey(row_key);
+  uint64_t rows = 0;
   if (parts && parts->tag == storage::RowTag::kHead) {
     const KeySummary summary = ReadSummary(transaction, parts->key_prefix);
     if (summary.elements() > 0) NoteExpired(transaction, row_key);
@@ -82,10 +84,12 @@ void Purge(storage::Transaction* transaction, const std::string& row_key) {
       std::string prefix(parts->key_prefix);
       prefix.push_back(static_cast<char>(tag));
       transaction->RemoveScope(prefix);
+      rows += summary.of(tag).rows;
     }
   }
   if (transaction->Get(row_key).HasValue()) NoteExpired(transaction, row_key);
   ClearString(transaction, row_key);
+  return rows;
 }
 
 // The keys of rows that the index lists as expired, from *from on. Moves *from past them.
@@ -102,7 +106,8 @@ std::vector<std::string> NextDueRows(storage::Transaction* transaction, size_t c
 }
 
 // The index only supplies candidates. The row itself decides whether it has expired.
-size_t PurgeIfExpired(storage::Transaction* transaction, const std::string& row_key, size_t rows_max) {
+size_t PurgeIfExpired(storage::Transaction* transaction, const std::string& row_key, size_t rows_max,
+                      bool counts_elements) {
   const auto parsed = storage::ParseRowKey(row_key);
   if (parsed && parsed->tag == storage::RowTag::kHash)
     return HashKey(transaction, parsed->db, parsed->key).PurgeFields(rows_max);
@@ -111,21 +116,24 @@ size_t PurgeIfExpired(storage::Transaction* transaction, const std::string& row_
     return 1;
   }
   if (!HasKeyExpired(*transaction, row_key, transaction->Get(row_key))) return 0;
-  Purge(transaction, row_key);
-  return 1;
+  constexpr uint64_t kElementsAsCostlyAsARow = 4;
+  const uint64_t elements = Purge(transaction, row_key);
+  return 1 + (counts_elements ? elements / kElementsAsCostlyAsARow : 0);
 }
 
 }  // namespace
 
-size_t PurgeExpired(storage::Transaction* transaction, size_t rows_max) {
+size_t PurgeExpired(storage::Transaction* transaction, size_t rows_max, size_t more_keys) {
   constexpr size_t kRowsAtOnce = 1024;  // the index is read without a break
+  rows_max += more_keys;
   size_t purged = 0;
   std::string from;
   for (size_t left = rows_max; left > 0;) {
     const size_t wanted = std::min(left, kRowsAtOnce);
     const std::vector<std::string> due = NextDueRows(transaction, wanted, &from);
     for (const std::string& row_key : due) {
-      purged += PurgeIfExpired(transaction, row_key, rows_max - purged);
+      purged +=
+          PurgeIfExpired(transaction, row_key, rows_max - purged, /*counts_elements=*/purged >= more_keys);
       if (purged >= rows_max) return purged;
     }
     left = due.size() < wanted ? 0 : left - wanted;
