@@ -1,5 +1,7 @@
 """Sends the workloads' calls through redis-py."""
 import redis
+from redis.backoff import NoBackoff
+from redis.retry import Retry
 
 from adapter import CallError
 
@@ -8,7 +10,9 @@ class RedisPy:
     """Has the interface of an Adapter, but runs in the test's own process."""
 
     def __init__(self, port):
-        self.client = redis.Redis("127.0.0.1", port, decode_responses=True, socket_timeout=120)
+        # By default, redis-py 6 sends a command again after a broken connection, so it may run twice.
+        self.client = redis.Redis("127.0.0.1", port, decode_responses=True, socket_timeout=120,
+                                  retry=Retry(NoBackoff(), 0))
         self.pipeline = self.client.pipeline()
 
     def call(self, method, argument):
