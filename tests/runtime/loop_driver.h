@@ -2,17 +2,20 @@
 
 #include <gtest/gtest.h>
 
+#include <cstdint>
 #include <functional>
 
 #include "orrery/runtime/uv/loop.h"
 
 namespace orrery::runtime {
 
-/// Runs turns of the loop until the condition holds. Returns false if this takes so long that
-/// something must hang.
+/// If a test waits this long, something hangs.
+inline constexpr uint64_t kHangUs = 30'000'000;
+
+/// Runs turns of the loop until the condition holds. Returns false if something hangs.
 inline bool RunUntil(UvLoop& loop, const std::function<bool()>& condition) {
   bool hangs = false;
-  const TimerId watchdog = loop.After(30'000'000, [&] { hangs = true; });
+  const TimerId watchdog = loop.After(kHangUs, [&] { hangs = true; });
   while (!condition() && !hangs) loop.RunTurn();
   loop.Cancel(watchdog);
   return !hangs;

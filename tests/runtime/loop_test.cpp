@@ -159,11 +159,15 @@ TEST(UvLoopTest, CallsTurnEndCallbacksInOrderAndAllowsTheirRemoval) {
 
 struct CountedOutput final : Flushable {
   explicit CountedOutput(bool waits) : may_wait(waits) {}
-  void Flush() override { ++flushes; }
+  void Flush() override {
+    ++flushes;
+    if (after_flush) after_flush();
+  }
   int TurnsToWait() const override { return may_wait ? 3 : 0; }
 
   const bool may_wait;
   int flushes = 0;
+  std::function<void()> after_flush;
 };
 
 TEST(UvLoopTest, OutputThatMayWaitLeavesOnceEveryFewTurns) {
@@ -188,12 +192,12 @@ TEST(UvLoopTest, OutputThatMayWaitLeavesOnceEveryFewTurns) {
 TEST(UvLoopTest, WaitingOutputLeavesBeforeTheLoopSleeps) {
   UvLoop loop;
   CountedOutput output(true);
+  output.after_flush = [&] { loop.Stop(); };
   bool has_slept = false;
   loop.Post([&] { loop.impl().FlushLater(output); });
-  loop.After(2'000, [&] { has_slept = true; });
-  ASSERT_REACHED(loop, output.flushes == 1);
+  loop.After(kHangUs, [&] { has_slept = true; });  // nothing else would wake the loop
+  loop.Run();
   EXPECT_FALSE(has_slept);
-  ASSERT_REACHED(loop, has_slept);
   EXPECT_EQ(output.flushes, 1);
 }
 
