@@ -37,7 +37,9 @@ TEST(WaitTest, CountsTheCopiesThroughAnyNode) {
     Client client = nodes.ClientOf(node);
     for (const std::string& key : AwaitedKeys()) {
       ASSERT_EQ(client.Run({"SET", key, "w"}), "OK");
-      EXPECT_EQ(client.Run({"WAIT", "2", "50"}), "1") << key << " through node " << node;
+      std::string copies;  // 0 if the other node has not answered in time
+      EXPECT_TRUE(Eventually([&] { return (copies = client.Run({"WAIT", "2", "50"})) != "0"; }));
+      EXPECT_EQ(copies, "1") << key << " through node " << node;
     }
   }
   Client waiting = nodes.ClientOf(0);

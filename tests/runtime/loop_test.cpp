@@ -89,12 +89,24 @@ TEST(UvLoopTest, FiresTimersByDeadlineAndNeverEarly) {
     fired.push_back(9);
     elapsed = loop.MonotonicUs() - start;
   });
-  loop.After(3'500, [&] { fired.push_back(3); });
-  loop.After(0, [&] { fired.push_back(0); });
+  // Unlike After, this does not read the clock again, so a stall cannot change the order.
+  loop.impl().timers.Add(start + 3'500, [&] { fired.push_back(3); });
+  loop.impl().timers.Add(start, [&] { fired.push_back(0); });
   EXPECT_TRUE(fired.empty());
   ASSERT_REACHED(loop, fired.size() == 3);
   EXPECT_EQ(fired, (std::vector<int>{0, 3, 9}));
   EXPECT_GE(elapsed, 9'000u);
+}
+
+TEST(UvLoopTest, OneTurnDoesNotSleepAfterATimerThatWasDueBeforeIt) {
+  UvLoop loop;
+  bool fired = false;
+  loop.After(1'000, [&] { fired = true; });
+  const uint64_t late_us = loop.MonotonicUs() + 5'000;
+  loop.Post([&] {
+    while (loop.MonotonicUs() < late_us) std::this_thread::yield();
+  });
+  ASSERT_REACHED(loop, fired);
 }
 
 TEST(UvLoopTest, CancelledTimersNeverFireEvenIfTheyAreDue) {

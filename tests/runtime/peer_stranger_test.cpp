@@ -94,11 +94,12 @@ TEST(PeerStrangerTest, DoesNotWaitForeverForAGreeting) {
   EXPECT_TRUE(a.Noted("refused a peer at 127.0.0.1: no greeting within 20 ms"));
   // This peer falls silent after a correct first message. By then, the transport has taken over
   // from the listener.
-  HandMadePeer half(loop, a, 2);
+  TestNode b(loop, options, {.greeting_timeout_ms = 60'000});
+  HandMadePeer half(loop, b, 2);
   ASSERT_REACHED(loop, half.closed);
   EXPECT_FALSE(half.received.empty());
-  EXPECT_EQ(a.transport->stats().refused, 1u);
-  EXPECT_EQ(a.listener->unproven_count(), 0);
+  EXPECT_EQ(b.transport->stats().refused, 1u);
+  for (const TestNode* node : {&a, &b}) EXPECT_EQ(node->listener->unproven_count(), 0);
 }
 
 TEST(PeerStrangerTest, GivesUpOnAnAddressThatNeverAnswers) {

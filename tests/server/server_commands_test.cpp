@@ -137,7 +137,7 @@ TEST(ConfigSetTest, ALoopTakesOverWhatIsInForceWhenItComesToIt) {
 }
 
 TEST(SlowlogTest, HidesPasswordsHoweverTheyAreSent) {
-  TestServer server("requirepass hidden0\n", 1);
+  TestServer server("requirepass hidden0\nslowlog-log-slower-than -1\n", 1);
   TestClient client(server.port());
   EXPECT_EQ(client.Ask("auth hidden0"), "OK");
   EXPECT_EQ(client.Ask("config set slowlog-log-slower-than 0"), "OK");
@@ -199,16 +199,23 @@ TEST(LatencyTest, WatchesSlowMoments) {
   TestServer server("enable-debug-command yes\n", 2);
   TestClient client(server.port());
   EXPECT_TRUE(client.Ask("latency doctor").starts_with("Latency is not being watched"));
-  EXPECT_EQ(client.Ask("config set latency-monitor-threshold 10"), "OK");
+  const std::string see_no_spikes = "config set latency-monitor-threshold 600000";
+  EXPECT_EQ(client.Ask(see_no_spikes), "OK");
   EXPECT_EQ(client.Ask("latency latest"), "[]");
-  EXPECT_EQ(client.Ask("debug sleep 0.03"), "OK");
+  // On a busy machine, CONFIG SET may be a spike of its own.
+  EXPECT_TRUE(TestServer::Until([&] {
+    client.Ask("latency reset");
+    EXPECT_EQ(client.Ask("config set latency-monitor-threshold 10"), "OK");
+    EXPECT_EQ(client.Ask("debug sleep 0.03"), "OK");
+    EXPECT_EQ(client.Ask(see_no_spikes), "OK");
+    return Has(client.Ask("latency doctor"), "1. command: 1 spikes");
+  }));
   // An invalid number means no sleep, as in Redis.
   for (const char* none : {"debug sleep abc", "debug sleep -1", "debug sleep nan", "debug sleep 0x"}) {
     EXPECT_EQ(client.Ask(none), "OK") << none;
   }
   EXPECT_EQ(client.Ask("debug sleep 1e9"), "ERR value is not a valid float");
   EXPECT_TRUE(client.Ask("latency latest").starts_with("[[command "));
-  EXPECT_TRUE(Has(client.Ask("latency doctor"), "1. command: 1 spikes"));
   EXPECT_TRUE(Has(client.Ask("latency graph command"), "all time high"));
   EXPECT_EQ(client.Ask("latency graph x"), "ERR No samples available for event 'x'");
   EXPECT_NE(client.Ask("latency history command"), "[]");

@@ -196,8 +196,9 @@ def later(act):
 
 
 def expiry(c):
+    c.set("short", "v", px=600_000)
+    equal((c.get("short"), 0 < c.pttl("short") <= 600_000), ("v", True))
     c.set("short", "v", px=150)
-    equal(c.get("short"), "v")
     deadline = time.monotonic() + 10
     while c.exists("short") and time.monotonic() < deadline:
         time.sleep(0.02)

@@ -277,6 +277,9 @@ void UvLoop::Run() {
 }
 
 void UvLoop::RunTurn() {
+  // Before version 1.45, libuv would run a due timer first, and then sleep. EndTurn sets the timer again.
+  uv_timer_stop(&impl_->timer);
+  impl_->armed_ms = 0;
   uv_run(&impl_->uv, UV_RUN_ONCE);
   impl_->EndTurn();
 }
