@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "server/clients/reply_guess.h"
+
 namespace orrery::server {
 namespace {
 
@@ -96,14 +98,31 @@ TEST_F(LoopWindowTest, SlowCommandsGoOnCountingOnceThatIsUsual) {
   for (uint64_t tenths = 21; tenths < 40; ++tenths) EXPECT_EQ(TakeAllTurns(kSecond * tenths / 10), 0);
 }
 
-TEST(LargeReplyGuessTest, OutlastsSmallRepliesOfOtherCommands) {
-  LargeReplyGuess guess;
-  guess.OnReply(1, 90'000);
+TEST(ReplyGuessTest, FollowsTheRecentRepliesOfEachCommand) {
+  ReplySizes first_replies;
+  ReplyGuess guess(&first_replies);
+  guess.OnReply(1, 80'000);
   guess.OnReply(2, 10);
-  EXPECT_EQ(guess.BytesFor(1), 90'000);
-  EXPECT_EQ(guess.BytesFor(2), 0);
-  guess.OnReply(1, 10);
-  EXPECT_EQ(guess.BytesFor(1), 10);
+  EXPECT_EQ(guess.BytesFor(1), 80'000);
+  EXPECT_EQ(guess.BytesFor(2), 10);
+  EXPECT_EQ(guess.BytesFor(3), 0);
+  guess.OnReply(1, 0);
+  EXPECT_EQ(guess.BytesFor(1), 70'000);
+  guess.OnReply(2, 500'000'000);
+  EXPECT_GT(guess.BytesFor(2), 100'000);
+  for (int i = 0; i < 12; ++i) guess.OnReply(2, 10);
+  EXPECT_LT(guess.BytesFor(2), LoopWindow::kLargeWeight);
+}
+
+TEST(ReplyGuessTest, NewClientIsLikeOtherNewClients) {
+  ReplySizes first_replies;
+  ReplyGuess old_client(&first_replies);
+  old_client.OnReply(1, 0);
+  old_client.OnReply(1, 80'000);
+  EXPECT_EQ(ReplyGuess(&first_replies).BytesFor(1), 0);
+  ReplyGuess(&first_replies).OnReply(1, 800'000);
+  EXPECT_EQ(ReplyGuess(&first_replies).BytesFor(1), 100'000);
+  EXPECT_EQ(old_client.BytesFor(1), 10'000);
 }
 
 }  // namespace

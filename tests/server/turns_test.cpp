@@ -73,6 +73,51 @@ TEST_F(TurnsTest, ClientsThatHaveLeftDoNotWaitForLong) {
   }
 }
 
+/// The crowd will read one key, and these commands do not end.
+class TurnsOfReadsTest : public testing::Test {
+ protected:
+  void SetUp() override {
+    for (size_t i = 0; i < kCrowd; ++i) crowd_.emplace_back(server_.port());
+  }
+  /// Returns how many of the reads have begun.
+  size_t ReadAtOnce(size_t pipelined) {
+    server_.Hold("get");
+    std::string requests;
+    for (size_t i = 0; i < pipelined; ++i) requests += TestClient::Encode("get k");
+    for (TestClient& client : crowd_) client.Send(requests);
+    EXPECT_TRUE(CrowdHasSent("get", &other_));
+    const size_t begun = server_.runners[0]->waiting;
+    server_.Release();
+    return begun;
+  }
+
+  TestServer server_{"", 1};
+  std::deque<TestClient> crowd_;
+  TestClient other_{server_.port()};
+};
+
+TEST_F(TurnsOfReadsTest, NewClientsTakeTurnsIfAnotherHasHadALargeReply) {
+  const std::string value(550'000, 'v');
+  EXPECT_EQ(other_.Ask("set k " + value), "OK");
+  EXPECT_TRUE(other_.Ask("get k") == value);
+  EXPECT_LT(ReadAtOnce(1), kCrowd);
+  for (TestClient& client : crowd_) EXPECT_TRUE(client.Reply() == value);
+}
+
+TEST_F(TurnsOfReadsTest, PipelinesWithRepliesOfMediumSizeGetShorter) {
+  constexpr size_t kPipelined = 16;
+  const std::string value(25'000, 'v');
+  EXPECT_EQ(other_.Ask("set k " + value), "OK");
+  for (TestClient& client : crowd_) {
+    EXPECT_TRUE(client.Ask("get k") == value);
+    EXPECT_EQ(client.Ask("ping"), "PONG");  // so that its next GET shows in CLIENT LIST
+  }
+  EXPECT_LT(ReadAtOnce(kPipelined), kCrowd * kPipelined);
+  for (TestClient& client : crowd_) {
+    for (size_t i = 0; i < kPipelined; ++i) EXPECT_TRUE(client.Reply() == value);
+  }
+}
+
 TEST(TurnsOfBatchesTest, ScriptsAndTransactionsTakeTurnsToo) {
   const std::string value(550'000, 'v');
   const std::map<std::string, std::string> requests = {

@@ -121,6 +121,7 @@ class ClientList {
   runtime::TimerId unpause_timer_ = runtime::kNoTimer;
   std::vector<std::function<void()>> after_pause_;
   LoopWindow window_;
+  ReplySizes first_replies_;  ///< see ReplyGuess
   runtime::TimerId line_timer_ = runtime::kNoTimer;
   bool turns_scheduled_ = false;
 

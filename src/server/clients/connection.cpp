@@ -34,7 +34,8 @@ ClientConnection::ClientConnection(ClientList* list, uint64_t id, const NewClien
       local_address_(stream_->LocalAddress()),
       connected_us_(context_.loop().MonotonicUs()),
       last_active_us_(connected_us_),
-      parser_(&list->request_limits_) {
+      parser_(&list->request_limits_),
+      reply_guess_(&list->first_replies_) {
   session_.client_id = id;
   session_.face = client.face;
   session_.uses_tls = awaits_certificate_ = client.uses_tls;

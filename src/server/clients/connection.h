@@ -15,6 +15,7 @@
 #include "orrery/runtime/stream.h"
 #include "server/clients/client_host.h"
 #include "server/clients/flow_control.h"
+#include "server/clients/reply_guess.h"
 #include "server/clients/reply_queue.h"
 #include "server/context/loop_context.h"
 #include "server/session/session.h"
@@ -228,7 +229,7 @@ class ClientConnection final : public runtime::StreamHandler {
 
   ReplyQueue replies_;
   ReplyWindow window_;
-  LargeReplyGuess large_reply_;
+  ReplyGuess reply_guess_;
   OutputThrottle throttle_;
   OutputLimitWatch output_limit_;
   LoopWindow::Load load_;     ///< of the current command

@@ -55,6 +55,7 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
   place.done = true;
   window_.OnEnd(place.request);
   own_weight_ -= place.load.weight;
+  reply_guess_.OnReply(place.command->id, reply.size());  // a client that has left may soon try again
   last_active_us_ = context_.loop().MonotonicUs();
   list_.OnCommandEnded(place.load, place.started_us, last_active_us_);
   --context_.metrics().pending_replies;
@@ -84,7 +85,6 @@ void ClientConnection::Answer(uint64_t number, std::string reply) {
     return Close();
   }
   window_.AdaptTo(reply.size());
-  large_reply_.OnReply(place.command->id, reply.size());
   if (!place.silent && replies_.IsFront(number)) {
     Send(std::move(reply));
   } else if (!place.silent) {

@@ -34,7 +34,7 @@ LoopWindow::Load ClientConnection::LoadOf(const ClientCommand& command) {
   const bool writes_several_keys =
       entry.Has(commands::kWrite) && entry.spec->routing != commands::RoutingPolicy::kOneKey;
   const bool is_transaction = entry.handler != nullptr || writes_several_keys;
-  auto load = LoopWindow::Load::Of(request, large_reply_.BytesFor(entry.id), own_weight_, is_transaction);
+  auto load = LoopWindow::Load::Of(request, reply_guess_.BytesFor(entry.id), own_weight_, is_transaction);
   if (load.needs_turn())
     load.slot = (is_exec ? SlotOfFirstQueuedKey(&queue) : SlotOfFirstKey(entry, command.args)).value_or(0);
   return load;

@@ -87,19 +87,4 @@ class LoopWindow {
   std::array<TurnLines, 2 * kSizes> lines_;
 };
 
-/// Remembers which of a client's commands had the latest large reply. That command's next reply will probably
-/// be as large as its last one.
-class LargeReplyGuess {
- public:
-  void OnReply(size_t command_id, size_t bytes) {
-    if (bytes >= LoopWindow::kLargeWeight) command_id_ = command_id;
-    if (command_id == command_id_) bytes_ = bytes;
-  }
-  size_t BytesFor(size_t command_id) const { return command_id == command_id_ ? bytes_ : 0; }
-
- private:
-  size_t command_id_ = SIZE_MAX;
-  size_t bytes_ = 0;
-};
-
 }  // namespace orrery::server
