@@ -99,15 +99,44 @@ TEST(HyperLogLogTest, HoldsValuesThatOnlyDenseRegistersCan) {
   EXPECT_EQ(sparse.Count(), 1u);
 }
 
-TEST(HyperLogLogTest, ADenseTextShowsWhetherAnElementWouldChangeIt) {
-  const HyperLogLog counting = Counting(1, 20'000);
-  const std::string text = counting.Text();
-  for (int i = 19'000; i < 22'000; ++i) {
-    const std::string element = "element " + std::to_string(i);
-    ASSERT_EQ(HyperLogLog::IsKnownToHave(text, element), !HyperLogLog(counting).Add(element)) << element;
+TEST(HyperLogLogEditorTest, GivesTheTextOfTheRegistersWhileSparseAndDense) {
+  HyperLogLog counting;
+  std::string text = counting.Text();
+  int refused = 0;
+  for (int i = 0; i < 3'000; ++i) {
+    HyperLogLogEditor editor(text);
+    bool is_edited = true, changed = false;
+    for (const int number : {i, i / 2, -i / 7}) {
+      const std::string element = "element " + std::to_string(number);
+      is_edited = is_edited && editor.TryAdd(element);
+      changed = counting.Add(element) || changed;
+    }
+    std::string expected = counting.Text();
+    if (is_edited) {
+      ASSERT_EQ(editor.changed(), changed) << i;
+      ASSERT_TRUE(editor.text() == expected) << i;
+    }
+    refused += is_edited ? 0 : 1;
+    text = std::move(expected);
   }
-  EXPECT_FALSE(HyperLogLog::IsKnownToHave(text.substr(0, text.size() - 1), "element 1"));
-  EXPECT_FALSE(HyperLogLog::IsKnownToHave(Counting(1, 3).Text(), "element 4"));
+  EXPECT_EQ(text.size(), 12'304u);
+  EXPECT_LT(refused, 300);
+}
+
+TEST(HyperLogLogEditorTest, LeavesACorruptTextAlone) {
+  const std::string text = Counting(1, 3).Text();
+  for (const std::string& broken : {text.substr(0, 16), text.substr(0, text.size() - 1), text + '\0'}) {
+    for (const char* element : {"element 1", "element 4"})
+      EXPECT_FALSE(HyperLogLogEditor(broken).TryAdd(element));
+  }
+}
+
+TEST(HyperLogLogEditorTest, MarksTheCountThatRedisHasCachedAsStale) {
+  std::string text = Counting(1, 3).Text();
+  text.replace(8, 8, "\x03\0\0\0\0\0\0\0", 8);
+  HyperLogLogEditor editor(text);
+  ASSERT_TRUE(editor.TryAdd("element 4"));
+  EXPECT_EQ(editor.text(), Counting(1, 4).Text());
 }
 
 TEST(HyperLogLogTest, RefusesWhatIsNone) {

@@ -31,9 +31,6 @@ class HyperLogLog {
   static bool LooksLikeOne(std::string_view text);
   /// nullopt: the registers are corrupt. REQUIRES: LooksLikeOne().
   static std::optional<HyperLogLog> Parse(std::string_view text);
-  /// True only if the text is a HyperLogLog that the element would not change. Reads a single register, which
-  /// only the dense encoding allows.
-  static bool IsKnownToHave(std::string_view text, std::string_view element);
 
   /// Returns whether a register changed.
   bool Add(std::string_view element);
@@ -59,6 +56,28 @@ class HyperLogLog {
 
   std::array<uint8_t, kRegisters> registers_{};
   bool dense_ = false;
+};
+
+/// Adds elements to the text of a HyperLogLog. For a few, that is much quicker than unpacking all registers.
+/// It gives the same text, except that it does not join sparse runs that were apart before.
+class HyperLogLogEditor {
+ public:
+  /// The text must outlive the editor. REQUIRES: HyperLogLog::LooksLikeOne(text).
+  explicit HyperLogLogEditor(std::string_view text) : original_(text) {}
+
+  /// False if this takes a HyperLogLog after all: the text is corrupt, or too much of it would change.
+  [[nodiscard]] bool TryAdd(std::string_view element);
+  bool changed() const { return !edited_.empty(); }
+  std::string_view text() const { return changed() ? edited_ : original_; }
+
+ private:
+  void RaiseDense(size_t index, uint8_t value);
+  bool TryRaiseSparse(size_t index, uint8_t value);
+  void Replace(size_t offset, size_t length, std::string_view bytes);
+
+  std::string_view original_;
+  std::string edited_;
+  size_t walked_bytes_ = 0;
 };
 
 /// MurmurHash64A (Austin Appleby; public domain), which Redis uses for its registers.

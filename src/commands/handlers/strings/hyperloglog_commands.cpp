@@ -44,28 +44,38 @@ void WriteRegisters(StringKey* key, const HyperLogLog& registers) {
   key->Set(registers.Text(), Lifetime::Keep());
 }
 
-// Once a HyperLogLog has many elements, few new ones change it.
-bool AddsNothing(const CommandContext& context, const StringKey& key) {
-  constexpr size_t kArgumentsMax = 256;  // more would probably change it
-  const auto text = context.argc() > 2 && context.argc() <= kArgumentsMax ? key.Peek() : std::nullopt;
-  for (size_t i = 2; text && i < context.argc(); ++i) {
-    if (!HyperLogLog::IsKnownToHave(*text, context.arg(i))) return false;
+// Returns whether the key has changed, or nullopt if it takes AddToRegisters.
+std::optional<bool> AddToText(const CommandContext& context, StringKey* key) {
+  std::optional<std::string_view> text = key->Peek();
+  const std::vector<std::string> siblings =
+      !text && key->type() == KeyType::kString ? key->Siblings() : std::vector<std::string>();
+  if (siblings.size() == 1) text = siblings.front();
+  if (!text || !HyperLogLog::LooksLikeOne(*text) || context.argc() == 2) return std::nullopt;
+  types::HyperLogLogEditor editor(*text);
+  for (size_t i = 2; i < context.argc(); ++i) {
+    if (!editor.TryAdd(context.arg(i))) return std::nullopt;
   }
-  return text.has_value();
+  if (editor.changed()) key->Set(editor.text(), Lifetime::Keep());
+  return editor.changed();
+}
+
+// Returns whether the key has changed, or nullopt after an error reply.
+std::optional<bool> AddToRegisters(CommandContext& context, StringKey* key) {
+  auto registers = ReadJoined(context, *key);
+  if (!registers) return std::nullopt;
+  bool changed = !key->exists();
+  for (size_t i = 2; i < context.argc(); ++i) changed = registers->Add(context.arg(i)) || changed;
+  if (changed) WriteRegisters(key, *registers);
+  return changed;
 }
 
 void PfAdd(CommandContext& context) {
   StringKey key = KeyAt(context, 1);
-  if (AddsNothing(context, key)) return context.reply.Integer(0);
-  auto registers = ReadJoined(context, key);
-  if (!registers) return;
-  bool changed = !key.exists();
-  for (size_t i = 2; i < context.argc(); ++i) changed = registers->Add(context.arg(i)) || changed;
-  if (changed) {
-    WriteRegisters(&key, *registers);
-    context.Notify(KeyEventClass::kString, "pfadd", context.arg(1));
-  }
-  context.reply.Integer(changed ? 1 : 0);
+  std::optional<bool> changed = AddToText(context, &key);
+  if (!changed.has_value()) changed = AddToRegisters(context, &key);
+  if (!changed.has_value()) return;
+  if (*changed) context.Notify(KeyEventClass::kString, "pfadd", context.arg(1));
+  context.reply.Integer(*changed ? 1 : 0);
 }
 
 // Merges the keys from argument `first` on into `joined`, or replies with an error.

@@ -4,6 +4,7 @@
 #include <bit>
 #include <cmath>
 #include <limits>
+#include <utility>
 
 #include "orrery/base/codec.h"
 #include "orrery/base/varint.h"
@@ -60,6 +61,48 @@ uint64_t PackGroup(uint64_t bytes) {
 
 uint64_t ReadGroup(const char* bytes) {
   return SpreadGroup(LoadLittle<uint32_t>(bytes) | uint64_t{LoadLittle<uint16_t>(bytes + 4)} << 32);
+}
+
+void WriteGroup(uint64_t registers, char* bytes) {
+  const uint64_t bits = PackGroup(registers);
+  StoreLittle(static_cast<uint32_t>(bits), bytes);
+  StoreLittle(static_cast<uint16_t>(bits >> 32), bytes + 4);
+}
+
+/// Equal registers in the sparse encoding.
+struct Run {
+  uint8_t value = 0;
+  size_t length = 0;
+};
+
+/// A run that is cut off seems too long. REQUIRES: there are bytes.
+Run TakeRun(std::string_view* bytes) {
+  const auto take = [bytes] { return static_cast<uint8_t>(std::exchange(*bytes, bytes->substr(1)).front()); };
+  const size_t head = take();
+  if ((head & kValueBit) != 0) return {static_cast<uint8_t>((head >> 2 & 0x1f) + 1), (head & 3) + 1};
+  if ((head & kLongZerosBit) == 0) return {0, head + 1};
+  return {0, bytes->empty() ? HyperLogLog::kRegisters + 1 : ((head & 0x3f) << 8 | take()) + 1};
+}
+
+void AppendRun(Run run, std::string* out) {
+  if (run.length == 0) return;
+  if (run.value != 0) {
+    out->push_back(static_cast<char>(kValueBit | (run.value - 1u) << 2 | (run.length - 1)));
+  } else if (run.length <= kShortZerosMax) {
+    out->push_back(static_cast<char>(run.length - 1));
+  } else {
+    out->push_back(static_cast<char>(kLongZerosBit | (run.length - 1) >> 8));
+    out->push_back(static_cast<char>(run.length - 1));
+  }
+}
+
+/// With a stale count.
+std::string HeaderOf(char encoding) {
+  std::string header(kMagic);
+  header.resize(kHeaderBytes);
+  header[kMagic.size()] = encoding;
+  header.back() = kOutdated;
+  return header;
 }
 
 /// The register of an element, and the value that it gets at least.
@@ -136,13 +179,6 @@ std::optional<HyperLogLog> HyperLogLog::Parse(std::string_view text) {
   return whole ? std::optional(parsed) : std::nullopt;
 }
 
-bool HyperLogLog::IsKnownToHave(std::string_view text, std::string_view element) {
-  if (!LooksLikeOne(text) || text[kMagic.size()] != kDenseMark) return false;
-  const auto [index, value] = MarkOf(element);
-  const uint64_t group = ReadGroup(&text[kHeaderBytes + index / kGroupRegisters * kGroupBytes]);
-  return static_cast<uint8_t>(group >> (index % kGroupRegisters * 8)) >= value;
-}
-
 bool HyperLogLog::ReadDense(std::string_view bytes) {
   if (bytes.size() != kDenseBytes) return false;
   const char* in = bytes.data();
@@ -155,29 +191,17 @@ void HyperLogLog::WriteDense(std::string* text) const {
   const size_t start = text->size();
   text->resize(start + kDenseBytes);
   char* out = text->data() + start;
-  for (size_t i = 0; i < kRegisters; i += kGroupRegisters, out += kGroupBytes) {
-    const uint64_t bits = PackGroup(GroupAt(&registers_[i]));
-    StoreLittle(static_cast<uint32_t>(bits), out);
-    StoreLittle(static_cast<uint16_t>(bits >> 32), out + 4);
-  }
+  for (size_t i = 0; i < kRegisters; i += kGroupRegisters, out += kGroupBytes)
+    WriteGroup(GroupAt(&registers_[i]), out);
 }
 
 bool HyperLogLog::ReadSparse(std::string_view bytes) {
   size_t at = 0;
-  Decoder in(bytes);
-  while (in.remaining() > 0) {
-    const uint8_t head = in.GetU8();
-    size_t run = (head & 0x3f) + size_t{1};
-    uint8_t value = 0;
-    if ((head & kValueBit) != 0) {
-      value = static_cast<uint8_t>(((head >> 2) & 0x1f) + 1);
-      run = (head & 3) + size_t{1};
-    } else if ((head & kLongZerosBit) != 0) {
-      run = ((head & size_t{0x3f}) << 8 | in.GetU8()) + 1;
-    }
-    if (!in.ok() || run > kRegisters - at) return false;
-    if (value != 0) std::fill_n(registers_.begin() + static_cast<ptrdiff_t>(at), run, value);
-    at += run;
+  while (!bytes.empty()) {
+    const Run run = TakeRun(&bytes);
+    if (run.length > kRegisters - at) return false;
+    if (run.value != 0) std::fill_n(registers_.begin() + static_cast<ptrdiff_t>(at), run.length, run.value);
+    at += run.length;
   }
   return at == kRegisters;
 }
@@ -192,28 +216,16 @@ bool HyperLogLog::WriteSparse(std::string* out) const {
     while (value == 0 && i + run + kGroupRegisters <= kRegisters && GroupAt(&registers_[i + run]) == 0)
       run += kGroupRegisters;
     while (run < longest && i + run < kRegisters && registers_[i + run] == value) ++run;
-    if (value != 0) {
-      out->push_back(static_cast<char>(kValueBit | (value - 1u) << 2 | (run - 1)));
-    } else if (run <= kShortZerosMax) {
-      out->push_back(static_cast<char>(run - 1));
-    } else {
-      out->push_back(static_cast<char>(kLongZerosBit | (run - 1) >> 8));
-      out->push_back(static_cast<char>(run - 1));
-    }
+    AppendRun({value, run}, out);
     i += run;
   }
   return out->size() - start <= kSparseBytesMax;
 }
 
 std::string HyperLogLog::Text() const {
-  std::string text(kMagic);
-  text.resize(kHeaderBytes);
-  text[kMagic.size()] = kSparseMark;
-  text[kHeaderBytes - 1] = kOutdated;
+  std::string text = HeaderOf(kSparseMark);
   if (!dense_ && WriteSparse(&text)) return text;
-  text.resize(kHeaderBytes);
-  text.reserve(kHeaderBytes + kDenseBytes);
-  text[kMagic.size()] = kDenseMark;
+  text = HeaderOf(kDenseMark);
   WriteDense(&text);
   return text;
 }
@@ -251,6 +263,59 @@ uint64_t HyperLogLog::Count() const {
   for (size_t value = kRunBits; value >= 1; --value) sum = (sum + having[value]) * 0.5;
   sum += kM * ZerosTerm(having[0] / kM);
   return static_cast<uint64_t>(std::llround(kAlpha * kM * kM / sum));
+}
+
+bool HyperLogLogEditor::TryAdd(std::string_view element) {
+  const auto [index, value] = MarkOf(element);
+  if (original_[kMagic.size()] == kSparseMark) return TryRaiseSparse(index, value);
+  RaiseDense(index, value);
+  return true;
+}
+
+void HyperLogLogEditor::RaiseDense(size_t index, uint8_t value) {
+  const size_t offset = kHeaderBytes + index / kGroupRegisters * kGroupBytes;
+  const size_t shift = index % kGroupRegisters * 8;
+  const uint64_t group = ReadGroup(&text()[offset]);
+  const auto old_value = static_cast<uint8_t>(group >> shift);
+  if (old_value >= value) return;
+  std::array<char, kGroupBytes> bytes{};
+  WriteGroup(group + ((uint64_t{value} - old_value) << shift), bytes.data());
+  Replace(offset, kGroupBytes, {bytes.data(), bytes.size()});
+}
+
+bool HyperLogLogEditor::TryRaiseSparse(size_t index, uint8_t value) {
+  constexpr size_t kWalkedBytesMax = 8192;  // that takes about as long as unpacking and packing
+  walked_bytes_ += text().size();
+  if (walked_bytes_ > kWalkedBytesMax) return false;
+  std::string_view rest = text().substr(kHeaderBytes), from_run;
+  Run before, run;
+  size_t end = 0;
+  for (; end <= index && !rest.empty(); end += run.length) {
+    from_run = rest;
+    before = std::exchange(run, TakeRun(&rest));
+  }
+  const size_t run_bytes = from_run.size() - rest.size();
+  const Run after = rest.empty() ? Run() : TakeRun(&rest);
+  size_t registers = end + after.length;
+  while (!rest.empty()) registers += TakeRun(&rest).length;
+  if (registers != HyperLogLog::kRegisters) return false;
+  if (run.value >= value) return true;
+  const Run left{run.value, index - (end - run.length)}, right{run.value, end - index - 1};
+  // Equal registers of two runs would have to be divided anew.
+  const auto touches = [&](Run part, Run other) {
+    return other.length > 0 && (other.value == run.value || (part.length == 0 && other.value == value));
+  };
+  if (value > kSparseValueMax || touches(left, before) || touches(right, after)) return false;
+  std::string runs;
+  for (const Run part : {left, Run{value, 1}, right}) AppendRun(part, &runs);
+  if (text().size() - run_bytes + runs.size() > kHeaderBytes + HyperLogLog::kSparseBytesMax) return false;
+  Replace(text().size() - from_run.size(), run_bytes, runs);
+  return true;
+}
+
+void HyperLogLogEditor::Replace(size_t offset, size_t length, std::string_view bytes) {
+  if (!changed()) edited_.assign(original_).replace(0, kHeaderBytes, HeaderOf(original_[kMagic.size()]));
+  edited_.replace(offset, length, bytes);
 }
 
 }  // namespace orrery::types
