@@ -11,6 +11,7 @@ orrery_test(replication_test
     preference_list_test.cpp
     client_drain_test.cpp
     remote_changes_test.cpp
+    heavy_commands_test.cpp
     hint_service_test.cpp
     key_range_test.cpp
     key_survey_test.cpp

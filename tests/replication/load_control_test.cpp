@@ -5,7 +5,6 @@
 #include <numeric>
 
 #include "orrery/base/sort_unique.h"
-#include "replication/transactions/transaction_group.h"
 
 namespace orrery::replication {
 namespace {

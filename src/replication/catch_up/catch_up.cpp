@@ -97,9 +97,9 @@ void CatchUp::Apply(NodeId from, const EventMessage& message) {
   sender_.OnApplied(event);
   const size_t steps = causality::CountSteps(event, context_.options.slices.unsliced_max);
   share_.OnApplied(event.slot, steps);
-  const size_t work =
-      EventWork{steps, event.bytes.size(), rows_before - std::min(rows_before, replica.collection_rows())}
-          .steps();
+  // The steps include the rows that the event names or trims.
+  const uint64_t erased_rows = rows_before - std::min(rows_before, replica.collection_rows() + steps);
+  const size_t work = EventWork{steps, event.bytes.size(), erased_rows}.steps();
   heavy_share_.OnApplied(work, heavy_share_.IsHeavy(work));
   ++context_.stats.events_applied;
   if (!asked_us_.empty()) asked_us_.erase({from, event.slot});

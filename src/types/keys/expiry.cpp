@@ -105,26 +105,29 @@ std::vector<std::string> NextDueRows(storage::Transaction* transaction, size_t c
   return due;
 }
 
+struct Purged {
+  size_t rows = 0;
+  uint64_t elements = 0;  // that went with their key
+};
+
 // The index only supplies candidates. The row itself decides whether it has expired.
-size_t PurgeIfExpired(storage::Transaction* transaction, const std::string& row_key, size_t rows_max,
-                      bool counts_elements) {
+Purged PurgeIfExpired(storage::Transaction* transaction, const std::string& row_key, size_t rows_max) {
   const auto parsed = storage::ParseRowKey(row_key);
   if (parsed && parsed->tag == storage::RowTag::kHash)
-    return HashKey(transaction, parsed->db, parsed->key).PurgeFields(rows_max);
+    return {HashKey(transaction, parsed->db, parsed->key).PurgeFields(rows_max)};
   if (parsed && parsed->tag == storage::RowTag::kChunk) {
     PurgeLeftoverChunks(transaction, row_key);
-    return 1;
+    return {1};
   }
-  if (!HasKeyExpired(*transaction, row_key, transaction->Get(row_key))) return 0;
-  constexpr uint64_t kElementsAsCostlyAsARow = 4;
-  const uint64_t elements = Purge(transaction, row_key);
-  return 1 + (counts_elements ? elements / kElementsAsCostlyAsARow : 0);
+  if (!HasKeyExpired(*transaction, row_key, transaction->Get(row_key))) return {};
+  return {1, Purge(transaction, row_key)};
 }
 
 }  // namespace
 
 size_t PurgeExpired(storage::Transaction* transaction, size_t rows_max, size_t more_keys) {
   constexpr size_t kRowsAtOnce = 1024;  // the index is read without a break
+  constexpr uint64_t kElementsAsCostlyAsARow = 4;
   rows_max += more_keys;
   size_t purged = 0;
   std::string from;
@@ -132,8 +135,8 @@ size_t PurgeExpired(storage::Transaction* transaction, size_t rows_max, size_t m
     const size_t wanted = std::min(left, kRowsAtOnce);
     const std::vector<std::string> due = NextDueRows(transaction, wanted, &from);
     for (const std::string& row_key : due) {
-      purged +=
-          PurgeIfExpired(transaction, row_key, rows_max - purged, /*counts_elements=*/purged >= more_keys);
+      const auto [rows, elements] = PurgeIfExpired(transaction, row_key, rows_max - purged);
+      purged += rows + (purged >= more_keys ? elements / kElementsAsCostlyAsARow : 0);
       if (purged >= rows_max) return purged;
     }
     left = due.size() < wanted ? 0 : left - wanted;

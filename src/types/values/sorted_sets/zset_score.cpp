@@ -63,6 +63,10 @@ std::string Payload(const Sum& sum) {
   return payload;
 }
 
+double Shown(double score) {
+  return std::isnan(score) ? 0 : Unsigned(score);
+}
+
 }  // namespace
 
 std::string ScorePayload(double score) {
@@ -90,13 +94,11 @@ double ShowScore(const causality::Row& row) {
     total = first ? SumAt(cell.payload) : total + SumAt(cell.payload);
     first = false;
   }
-  const double score = total.high;
-  return std::isnan(score) ? 0 : Unsigned(score);
+  return Shown(total.high);
 }
 
 double ShowScore(std::string_view sole_value) {
-  const double score = DoubleAt(sole_value, 0);
-  return std::isnan(score) ? 0 : Unsigned(score);
+  return Shown(DoubleAt(sole_value, 0));
 }
 
 std::string ScoreOrder(double score) {
