@@ -84,6 +84,7 @@ void DrawStore(runtime::Random* random, storage::ResidentLimits* store) {
   store->single_deletions = random->Below(10);
   store->freed_per_turn = 1 + store->single_deletions / 2;
   store->slice_bytes = 1 + random->Below(1'000);
+  store->edited_bytes_min = 0;
 }
 
 void DrawLargeStrings(Options* options) {

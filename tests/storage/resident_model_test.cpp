@@ -37,6 +37,7 @@ class ResidentModel {
     if (OneIn(2)) limits_.busy_tick_bytes = random_.Below(2'000);
     if (OneIn(2)) limits_.warmed_bytes_per_tick = 1 + random_.Below(20'000);
     if (OneIn(2)) limits_.small_slot_rows = random_.Below(8);
+    if (!OneIn(4)) limits_.edited_bytes_min = 0;
     Open();
     if (OneIn(2)) store_->NoteEmptySlot(0);
   }
@@ -89,8 +90,9 @@ class ResidentModel {
     std::string piece(random_.Below(OneIn(3) ? 200 : 20), static_cast<char>('a' + random_.Below(26)));
     if (OneIn(3) || old.size() > 600) return piece;
     if (old.size() > 150 && OneIn(2)) {
-      for (uint64_t n = random_.Below(5); n > 0; --n) ++old[random_.Below(old.size())];
-      return old;
+      // Some of these changes undo earlier ones.
+      for (uint64_t n = random_.Below(5); n > 0; --n) old[random_.Below(OneIn(2) ? old.size() : 1)] ^= 1;
+      if (OneIn(2)) return old;
     }
     return old.replace(random_.Below(old.size() + 1), random_.Below(10), piece);
   }
@@ -287,13 +289,13 @@ TEST_P(ResidentMutationDeathTest, ModelCatchesIt) {
 
 INSTANTIATE_TEST_SUITE_P(All, ResidentMutationDeathTest,
                          testing::Values("carried-change-not-journaled", "checkpoint-omits-deletions",
-                                         "doomed-entry-checkpointed", "gap-stays-known-after-eviction",
-                                         "late-entry-never-ordered", "image-before-checkpoint",
-                                         "journal-overrides-a-stored-value", "patch-without-a-base",
-                                         "range-deletion-not-journaled", "record-deleted-early",
-                                         "read-replaces-a-dirty-entry", "slot-state-not-journaled",
-                                         "runs-jump-over-gaps", "stale-read-kept", "stale-slot-warmed",
-                                         "walk-loads-deleted-keys"));
+                                         "doomed-entry-checkpointed", "edit-of-another-value",
+                                         "gap-stays-known-after-eviction", "late-entry-never-ordered",
+                                         "image-before-checkpoint", "journal-overrides-a-stored-value",
+                                         "patch-without-a-base", "range-deletion-not-journaled",
+                                         "record-deleted-early", "read-replaces-a-dirty-entry",
+                                         "slot-state-not-journaled", "runs-jump-over-gaps", "stale-read-kept",
+                                         "stale-slot-warmed", "walk-loads-deleted-keys"));
 #endif
 
 }  // namespace

@@ -189,8 +189,8 @@ TEST_F(ResidentStoreTest, CappedJournalShrinksInStepsAndMayGrowAgain) {
     PutRows(rows);
     return Number("row_journal_bytes");
   };
-  EXPECT_GT(bytes_with_cap(full / 10, 1), full / 2);
-  for (int i = 0; i < 10; ++i) bytes_with_cap(full / 10, 1);
+  for (int i = 0; i < 10; ++i) EXPECT_GT(bytes_with_cap(full / 10, 1), full / 10 * 9);
+  for (int i = 0; i < 600; ++i) bytes_with_cap(full / 10, 5);
   EXPECT_LE(bytes_with_cap(full / 10, 1'000), full / 10);
   EXPECT_GE(bytes_with_cap(SIZE_MAX, 1'000), full);
 }
@@ -261,6 +261,55 @@ TEST_F(ResidentStoreTest, RecoveryReportsAnyRecordThatIsUnreadableOrSkipped) {
   EXPECT_EQ(ReadOne(*store_, Table::kRows, Key(0)), "v");
 }
 
+/// A long row is in its table, and then gets three small changes.
+class EditedRowTest : public ResidentStoreTest {
+ protected:
+  static std::string Version(char number) {
+    return number + std::string(100'000, 'v') + std::string(number, 'x');
+  }
+  void SetUp() override {
+    for (char number = 0; number <= 3; ++number) {
+      store_->PutOwned(Table::kRows, Key(0), Version(number));
+      ASSERT_TRUE(store_->Commit(Durability::kDisk).ok());
+    }
+  }
+  bool HasVersion(char number) { return ReadOne(*store_, Table::kRows, Key(0)) == Version(number); }
+};
+
+TEST_F(EditedRowTest, ChangesAreSmallButCountAsOneWriteOfTheRow) {
+  EXPECT_TRUE(OnDisk(Table::kRows) == (Rows{{Key(0), Version(0)}}));
+  EXPECT_LT(OnDisk(Table::kJournal).back().second.size(), 100U);
+  const uint64_t journal_bytes = Number("row_journal_bytes");
+  EXPECT_GT(journal_bytes, 100'000U);
+  EXPECT_LT(journal_bytes, 110'000U);
+  ASSERT_TRUE(Start().ok());
+  EXPECT_TRUE(HasVersion(3));
+  EXPECT_EQ(Number("row_journal_bytes"), journal_bytes);
+}
+
+TEST_F(EditedRowTest, LostRecordLeavesAnEarlierVersion) {
+  const Rows records = OnDisk(Table::kJournal);
+  database_.SkipInWalks(Table::kJournal, records[records.size() - 2].first);
+  EXPECT_EQ(Start().code(), StatusCode::kCorruption);
+  EXPECT_TRUE(HasVersion(1));
+}
+
+TEST_F(EditedRowTest, UnreadableRowIsReportedOnce) {
+  database_.CorruptValue(Table::kRows, Key(0));
+  EXPECT_TRUE(Start().ok());
+  EXPECT_EQ(store_->TakeRowsLostInRecovery(), (std::vector<LostRange>{{Table::kRows, Key(0), Key(0)}}));
+}
+
+TEST_F(ResidentStoreTest, SliceOfACheckpointHasFewLongRows) {
+  for (uint64_t i = 0; i < 40; ++i) store_->Put(Table::kRows, Key(i), std::string(60'000, 'v'));
+  Commit();
+  for (const size_t rows : {2U, 4U, 6U}) {
+    EXPECT_FALSE(store_->PrepareSnapshot(kSlot, 16));
+    Commit();
+    EXPECT_EQ(OnDisk(Table::kRows).size(), rows);
+  }
+}
+
 TEST_F(ResidentStoreTest, RecoveryIgnoresADeletedRecordThatHasComeBack) {
   PutRows(1);
   const auto [key, record] = OnDisk(Table::kJournal).at(0);
@@ -274,9 +323,13 @@ TEST_F(ResidentStoreTest, RecoveryIgnoresADeletedRecordThatHasComeBack) {
 }
 
 TEST_F(ResidentStoreTest, RecoveryOfGarbledRecordsDoesNotCrash) {
+  limits_.edited_bytes_min = 0;
+  ASSERT_TRUE(Start().ok());
   store_->Put(Table::kIndex, Key(1), std::string(64, 'a'));
   store_->Put(Table::kIndex, Key(1), std::string(32, 'a') + 'b' + std::string(32, 'a'));
   store_->DeletePrefix(Table::kRows, Key(2));
+  store_->Put(Table::kRows, Key(3), std::string(64, 'a'));
+  store_->Put(Table::kRows, Key(3), std::string(65, 'a'));
   Commit();
   const auto [key, record] = OnDisk(Table::kJournal).at(0);
   int refused = 0;

@@ -8,9 +8,11 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "orrery/storage/disk_read.h"
+#include "orrery/storage/lost_range.h"
 #include "orrery/storage/row_observer.h"
 #include "orrery/storage/row_store.h"
 
@@ -44,10 +46,14 @@ struct ResidentLimits {
   size_t busy_tick_rows = 500;
   /// A step of a checkpoint makes up for about this much of the journal.
   size_t slice_bytes = size_t{16} << 10;
-  /// A value of this size goes straight to its table, because the journal would double the cost.
+  /// A value of this size goes straight to its table, because the journal would double the cost. But see
+  /// edited_bytes_min.
   size_t large_value_bytes = size_t{64} << 10;
   /// So do all further changes of a turn whose record has this size.
   size_t large_record_bytes = size_t{4} << 20;
+  /// If a row of this size changes only a little, the journal gets an edit instead of the row. A recovery may
+  /// have to read each such row from its table, so there must not be too many.
+  size_t edited_bytes_min = size_t{8} << 10;
   /// A range with at most this many keys, all in memory, is deleted key by key.
   size_t single_deletions = 1024;
   /// The entries of a larger range are freed later, this many in each turn.
@@ -100,6 +106,8 @@ class ResidentStore final : public RowStore {
   /// Call this first. It loads the changes of the journal as dirty entries. It writes nothing, so it works on
   /// a full disk. kCorruption: changes of any slot may be missing.
   [[nodiscard]] Status Recover();
+  /// The rows that Recover could not read, so that they lack their last changes. The caller must note that.
+  std::vector<LostRange> TakeRowsLostInRecovery() { return std::exchange(lost_rows_, {}); }
 
   /// The current totals of a slot's rows; nullopt if the slot is not worth loading.
   using TotalsOf = std::function<std::optional<RowTotals>(SlotId slot)>;
@@ -109,8 +117,8 @@ class ResidentStore final : public RowStore {
   /// Makes the records older, and goes on with the warm-up. The default limits expect ten calls a second.
   /// needs_space: checkpoints do not yield to reads, because a deletion frees no space before its checkpoint.
   void Tick(bool needs_space = false);
-  /// Keeps the journal below this size, too. Call it regularly: a long journal shrinks by a quarter at each
-  /// call, so that no commit has to checkpoint all of it.
+  /// Keeps the journal below this size, too. Call it regularly: a long journal shrinks only as its records
+  /// are checkpointed, so that no commit has to do much of that.
   void CapJournal(size_t bytes);
   /// The same for the entries in memory. Each call frees at most half a megabyte.
   void CapMemory(size_t bytes);
@@ -173,10 +181,13 @@ class ResidentStore final : public RowStore {
   bool GoesToJournal(size_t value_bytes) const;
   void BypassJournal(Entry* entry);
   void NoteStored(Entry* entry, std::optional<std::string_view> value);
-  void MakeDirty(Entry* entry, bool may_be_stored);
+  bool TryEdit(Entry* entry, std::string_view value);
+  void SetEditedValue(Entry* entry, std::string_view value);
+  void MakeDirty(Entry* entry, bool may_be_stored, size_t value_bytes = 0);
   void SetDirtyValue(Entry* entry, std::string_view value);
   void SetAbsent(Entry* entry);
   void Redo(const resident::Change& change);
+  [[nodiscard]] Status RedoEdit(const resident::Change& change);
   void NewJournal();
   void Fail(const Status& cause);
   void Publish();
@@ -192,6 +203,7 @@ class ResidentStore final : public RowStore {
   std::unique_ptr<resident::Checkpointer> checkpointer_;
   std::unique_ptr<resident::WarmUp> warm_up_;
   Status failure_;
+  std::vector<LostRange> lost_rows_;
 
   mutable uint64_t hits_ = 0;
   mutable uint64_t misses_ = 0;

@@ -19,6 +19,11 @@ Status EmptyJournal(ResidentStore* store) {
   return store->Commit(Durability::kDisk);
 }
 
+Status NoteLossesOnDisk(const std::vector<storage::LostRange>& ranges, ResidentStore* store) {
+  const Status noted = replication::NoteLosses(ranges, store);
+  return noted.ok() ? store->Commit(Durability::kDisk) : noted;
+}
+
 // What is left of the journals must not be applied again once rows have changed.
 Status GiveUpJournals(NodeShared* shared) {
   for (const auto& loop : shared->loops) {
@@ -38,8 +43,15 @@ Status RecoverRows(NodeShared* shared) {
     if (status.code() != StatusCode::kCorruption) return status;
     shared->log->Warning("Recent changes cannot be read ({}): all slots are made anew", status.message());
     is_damaged = true;
-    const Status noted = replication::NoteLosses({{storage::Table::kJournal, "", ""}}, &first);
-    return noted.ok() ? first.Commit(Durability::kDisk) : noted;
+    return NoteLossesOnDisk({{storage::Table::kJournal, "", ""}}, &first);
+  };
+  // A row may be readable again later, and would then seem to be current.
+  const auto recover = [&](ResidentStore* store) {
+    const Status recovered = note_damage(store->Recover());
+    const std::vector<storage::LostRange> lost = store->TakeRowsLostInRecovery();
+    if (!recovered.ok() || lost.empty() || ORRERY_MUTATION("skipped-edits-not-noted")) return recovered;
+    shared->log->Warning("{} recently changed rows cannot be read: their slots are repaired", lost.size());
+    return NoteLossesOnDisk(lost, &first);
   };
 
   std::vector<storage::JournalId> journals;
@@ -48,11 +60,11 @@ Status RecoverRows(NodeShared* shared) {
     if (id.loops == shared->loops.size()) continue;
     ORRERY_MARK("journal of another number of loops");
     ResidentStore earlier(shared->machine->disk().OpenStore({}), id, {});
-    if (Status s = note_damage(earlier.Recover()); !s.ok()) return s;
+    if (Status s = recover(&earlier); !s.ok()) return s;
     if (Status s = EmptyJournal(&earlier); !s.ok()) return s;
   }
   for (const auto& loop : shared->loops) {
-    if (Status s = note_damage(loop->store().Recover()); !s.ok()) return s;
+    if (Status s = recover(&loop->store()); !s.ok()) return s;
   }
   return is_damaged ? GiveUpJournals(shared) : Status::Ok();
 }

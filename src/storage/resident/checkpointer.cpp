@@ -119,8 +119,7 @@ size_t Checkpointer::WriteSlot(SlotId slot, const Due& due, Carry carry) {
 size_t Checkpointer::WriteEntries(SlotId slot, const Due& due, Carry carry) {
   Due rest = due;
   if (const auto walk = walks_.find(slot); walk != walks_.end()) {
-    walk->second.Next(&entries_, slot, due, &found_);
-    rest.count_max -= found_.size();
+    walk->second.Next(&entries_, slot, &rest, &found_);
     WriteFound(carry);
   }
   rest.count_max -= entries_.CollectDirty(slot, rest, &found_);

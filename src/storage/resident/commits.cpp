@@ -8,6 +8,7 @@
 #include "orrery/storage/resident_store.h"
 #include "storage/resident/checkpointer.h"
 #include "storage/resident/entries.h"
+#include "storage/resident/patches.h"
 #include "storage/resident/row_journal.h"
 #include "storage/resident/warm_up.h"
 #include "storage/rows/failed_reads.h"
@@ -59,8 +60,11 @@ void ResidentStore::Tick(bool needs_space) {
   if (!spares_warm_up) checkpointer_->Tick(needs_space);
 }
 
+// A journal that is seven eighths full is still swept in slices. A much fuller one would be swept in one
+// step.
 void ResidentStore::CapJournal(size_t bytes) {
-  limits_.journal_bytes = std::min(uncapped_.journal_bytes, std::max(bytes, journal_->bytes() / 4 * 3));
+  const size_t after_step = std::min(limits_.journal_bytes, journal_->bytes() / 7 * 8);
+  limits_.journal_bytes = std::min(uncapped_.journal_bytes, std::max(bytes, after_step));
 }
 
 void ResidentStore::CapMemory(size_t bytes) {
@@ -111,9 +115,30 @@ void ResidentStore::ForgetCachedRows() {
 // ---- recovery ----
 
 Status ResidentStore::Recover() {
-  Status replayed = journal_->Replay([this](const resident::Change& change) { Redo(change); });
+  Status read;
+  Status replayed = journal_->Replay([&](const resident::Change& change) {
+    if (change.kind != resident::Change::Kind::kEdit) return Redo(change);
+    if (read.ok()) read = RedoEdit(change);
+  });
   Publish();
-  return replayed;
+  return read.ok() ? replayed : read;
+}
+
+// An edit does not apply if the table has a later value already.
+Status ResidentStore::RedoEdit(const resident::Change& change) {
+  const auto before = View(change.table, change.key);
+  if (before.status().code() == StatusCode::kCorruption) {
+    const std::string key(change.key);
+    if (std::ranges::count(lost_rows_, key, &LostRange::first) == 0)
+      lost_rows_.push_back({change.table, key, key});
+    return Status::Ok();
+  }
+  if (!before.ok()) return before.status();
+  if (const auto value = *before ? resident::Edited(**before, change.value) : std::nullopt) {
+    ORRERY_MARK("edit recovered from the journal");
+    SetEditedValue(FindOrAdd(change.table, change.key, value->size()), *value);
+  }
+  return Status::Ok();
 }
 
 // The tables may already have this change, or later ones. That does not matter, because the journal has all
@@ -131,9 +156,8 @@ void ResidentStore::Redo(const resident::Change& change) {
     MakeDirty(entry, true);
     SetAbsent(entry);
   } else if (change.kind == Kind::kPatch && entry->state() == Entry::State::kPresent) {
-    const std::string_view base = entry->value();
-    std::string value(base.substr(0, change.kept_front));
-    value.append(change.value).append(base.substr(base.size() - std::min(base.size(), change.kept_back)));
+    std::string value(entry->value());
+    resident::Patch{change.value, change.kept_front, change.kept_back}.ApplyTo(&value);
     SetDirtyValue(entry, value);
   } else {
     // The table has the key's value. This holds for a patch without a base, too: the record with the base was

@@ -15,9 +15,10 @@ namespace orrery::storage::resident {
 /// which few entries are due. It keeps no pointers, so the entries may change between two calls.
 class DueWalk {
  public:
-  /// Replaces *found with the next due entries. The first call finds none, because a walk pays only in a slot
-  /// that takes many slices. Later ones find fewer than due.count_max only at the end of the walk.
-  void Next(Entries* entries, SlotId slot, const Due& due, std::vector<Entry*>* found);
+  /// Replaces *found with the next due entries, and counts them off due->count_max. The first call finds
+  /// none, because a walk pays only in a slot that takes many slices. Later ones stop short only at the end
+  /// of the walk.
+  void Next(Entries* entries, SlotId slot, Due* due, std::vector<Entry*>* found);
 
  private:
   /// RocksDB takes about as long for a key out of order as the walk for this many entries.
@@ -25,7 +26,7 @@ class DueWalk {
   static constexpr size_t kStepsLeftMax = 64 * kStepsPerFind;
 
   /// Returns false if the walk of this table has ended.
-  bool GoOn(Order* order, const Due& due, std::vector<Entry*>* found);
+  bool GoOn(Order* order, Due* due, std::vector<Entry*>* found);
 
   bool has_begun_ = false;
   size_t table_number_ = 0;  // in kResidentTables

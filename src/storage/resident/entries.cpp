@@ -202,9 +202,10 @@ size_t Entries::CollectDirty(SlotId slot, const Due& due, std::vector<Entry*>* f
   if (!dirty_slots_.Has(slot)) return 0;
   const Link* const head = &dirty_[slot];
   size_t count = 0;
-  for (Link* at = head->next; at != head && count < due.count_max; ++count) {
+  for (Link* at = head->next; at != head && count < due.count_max;) {
     auto* const entry = static_cast<Entry*>(std::exchange(at, at->next));
     if (!due.IsOldEnough(entry->dirty_since)) break;
+    count += std::min(WeightOf(*entry), due.count_max - count);
     if (has_doomed() && !ORRERY_MUTATION("doomed-entry-checkpointed") && RetireIfDoomed(entry)) continue;
     PrefetchBytes(entry, 4 * kCacheLineBytes);
     if (due.Covers(entry->table())) found->push_back(entry);

@@ -69,11 +69,20 @@ struct Order {
   Table table = Table::kRows;
 };
 
+/// In a checkpoint, a long value counts as several entries.
+inline size_t WeightOf(size_t value_bytes) {
+  constexpr size_t kBytesPerEntry = 8192;
+  return 1 + value_bytes / kBytesPerEntry;
+}
+inline size_t WeightOf(const Entry& entry) {
+  return WeightOf(entry.state() == Entry::State::kPresent ? entry.value_size() : 0);
+}
+
 /// Selects dirty entries.
 struct Due {
   std::optional<uint64_t> before_record = std::nullopt;
   std::optional<Table> table = std::nullopt;
-  size_t count_max = SIZE_MAX;
+  size_t count_max = SIZE_MAX;  ///< see WeightOf
 
   bool IsOldEnough(uint32_t dirty_since) const {
     return !before_record || static_cast<int32_t>(dirty_since - static_cast<uint32_t>(*before_record)) < 0;
@@ -149,8 +158,8 @@ class Entries {
   void MarkDirty(Entry* entry, uint64_t record);
   void MarkClean(Entry* entry);
   const SlotBits& dirty_slots() const { return dirty_slots_; }
-  /// Replaces *found with the slot's entries that are due, sorted by table and key. Returns how many entries
-  /// it has looked at.
+  /// Replaces *found with the slot's entries that are due, sorted by table and key. Returns the weight of the
+  /// entries that it has looked at, at most due.count_max.
   size_t CollectDirty(SlotId slot, const Due& due, std::vector<Entry*>* found);
   /// For a slot that is likely to get a new key.
   void PrefetchDirtyList(SlotId slot) const {

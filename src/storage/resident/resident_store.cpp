@@ -10,6 +10,7 @@
 #include "orrery/storage/slot_row_key.h"
 #include "storage/resident/checkpointer.h"
 #include "storage/resident/entries.h"
+#include "storage/resident/patches.h"
 #include "storage/resident/resident_cursor.h"
 #include "storage/resident/row_journal.h"
 #include "storage/resident/slot_writes.h"
@@ -152,12 +153,13 @@ bool ResidentStore::GoesToJournal(size_t value_bytes) const {
 void ResidentStore::Put(Table table, std::string_view key, std::string_view value) {
   if (!IsResident(table) || !failure_.ok()) return disk_->Put(table, key, value);
   Entry* const entry = FindOrAdd(table, key, value.size());
+  if (TryEdit(entry, value)) return;
   if (!GoesToJournal(value.size())) {
     disk_->Put(table, key, value);
     return NoteStored(entry, value);
   }
   // Tree nodes are long and change a little at a time. A patch needs the whole value earlier in the journal,
-  // which a dirty entry has. Rows get no patches, so that damage to a record cannot garble them.
+  // which a dirty entry has.
   const bool has_base = entry->is_dirty || ORRERY_MUTATION("patch-without-a-base");
   const Change put{Change::Kind::kPut, table, key, value};
   if (table == Table::kIndex && has_base && entry->state() == Entry::State::kPresent) {
@@ -171,9 +173,34 @@ void ResidentStore::Put(Table table, std::string_view key, std::string_view valu
 void ResidentStore::PutOwned(Table table, std::string_view key, std::string value) {
   if (IsResident(table) && failure_.ok()) {
     if (GoesToJournal(value.size())) return Put(table, key, value);
-    NoteStored(FindOrAdd(table, key, value.size()), value);
+    Entry* const entry = FindOrAdd(table, key, value.size());
+    if (TryEdit(entry, value)) return;
+    NoteStored(entry, value);
   }
   disk_->PutOwned(table, key, std::move(value));
+}
+
+// For an EXPIRE of a long string, for example. Rows get no bare patches, because these would garble them
+// after the loss of a record.
+bool ResidentStore::TryEdit(Entry* entry, std::string_view value) {
+  if (value.size() < limits_.edited_bytes_min || value.size() > limits_.ValueBytesMax()) return false;
+  if (entry->table() != Table::kRows || entry->state() != Entry::State::kPresent ||
+      journal_->open_bytes() >= limits_.large_record_bytes)
+    return false;
+  const std::optional<std::string> edit = resident::EditBetween(entry->value(), value);
+  if (!edit) return false;
+  ORRERY_MARK("row journaled as an edit");
+  journal_->Add({Change::Kind::kEdit, Table::kRows, entry->key(), *edit});
+  SetEditedValue(entry, value);
+  return true;
+}
+
+// The journal's size also limits the work of a checkpoint, which writes the row once, and of a recovery,
+// which copies it for each edit.
+void ResidentStore::SetEditedValue(Entry* entry, std::string_view value) {
+  constexpr size_t kCopiesPerWrite = 32;
+  journal_->open().bytes += entry->is_dirty ? value.size() / kCopiesPerWrite : value.size();
+  SetDirtyValue(entry, value);
 }
 
 void ResidentStore::PutUncached(Table table, std::string_view key, std::string value) {
@@ -245,22 +272,24 @@ void ResidentStore::NoteStored(Entry* entry, std::optional<std::string_view> val
   entries_->MakeRoom(limits_.BytesWithinATurn(entries_->dirty_bytes()));
 }
 
-void ResidentStore::MakeDirty(Entry* entry, bool may_be_stored) {
+void ResidentStore::MakeDirty(Entry* entry, bool may_be_stored, size_t value_bytes) {
   entry->may_be_journaled = true;
   if (entry->is_dirty) return;
   entry->may_be_stored = may_be_stored;
   entries_->MarkDirty(entry, journal_->open().number);
-  ++journal_->open().entries;
+  journal_->open().entries += resident::WeightOf(value_bytes);
 }
 
 void ResidentStore::SetDirtyValue(Entry* entry, std::string_view value) {
   if (entry->state() == Entry::State::kPresent) {
-    MakeDirty(entry, /*may_be_stored=*/true);
+    MakeDirty(entry, /*may_be_stored=*/true, value.size());
   } else if (entries_->MayBeLate(*entry)) {
-    MakeDirty(entry, /*may_be_stored=*/false);
+    MakeDirty(entry, /*may_be_stored=*/false, value.size());
     entries_->NoteLate(*entry);
   } else {
-    MakeDirty(entry, entries_->AddToOrder(entry) != Gap::kEmpty && entry->state() != Entry::State::kAbsent);
+    const bool may_be_stored =
+        entries_->AddToOrder(entry) != Gap::kEmpty && entry->state() != Entry::State::kAbsent;
+    MakeDirty(entry, may_be_stored, value.size());
   }
   entries_->SetValue(entry, value);
 }

@@ -1,7 +1,6 @@
 #include "storage/resident/row_journal.h"
 
 #include <algorithm>
-#include <cstring>
 #include <optional>
 #include <utility>
 
@@ -10,6 +9,7 @@
 #include "orrery/base/varint.h"
 #include "orrery/storage/row_key.h"
 #include "storage/resident/entries.h"
+#include "storage/resident/patches.h"
 #include "storage/rows/journal_keys.h"
 
 namespace orrery::storage {
@@ -37,30 +37,13 @@ constexpr size_t kPatchedBytesMin = 32;
 // A larger buffer is not kept for the next record.
 constexpr size_t kKeptBufferBytes = size_t{1} << 20;
 
-// The number of equal bytes at the fronts, rounded down to a multiple of kStep, beginning with `known`.
-template <size_t kStep>
-size_t EqualAtFront(std::string_view a, std::string_view b, size_t known) {
-  const size_t size = std::min(a.size(), b.size());
-  while (known + kStep <= size && std::memcmp(&a[known], &b[known], kStep) == 0) known += kStep;
-  return known;
-}
-
-template <size_t kStep>
-size_t EqualAtBack(std::string_view a, std::string_view b, size_t known) {
-  const size_t size = std::min(a.size(), b.size());
-  while (known + kStep <= size &&
-         std::memcmp(&a[a.size() - known - kStep], &b[b.size() - known - kStep], kStep) == 0)
-    known += kStep;
-  return known;
-}
-
 char* WriteSized(std::string_view bytes, char* out) {
   out += varint::Write(bytes.size(), out);
   return out + bytes.copy(out, bytes.size());
 }
 
 bool HasValue(Kind kind) {
-  return kind == Kind::kPut || kind == Kind::kPatch || kind == Kind::kRangeDeleted;
+  return kind != Kind::kDelete && kind != Kind::kStored;
 }
 
 std::optional<Change> ReadChange(Decoder* in) {
@@ -74,8 +57,8 @@ std::optional<Change> ReadChange(Decoder* in) {
   }
   const bool is_state =
       change.table == Table::kSlots && change.kind == Kind::kPut && change.key.size() == kSlotPrefixBytes;
-  const bool is_known = is_state || (change.kind >= Kind::kPut && change.kind <= Kind::kRangeDeleted &&
-                                     IsResident(change.table));
+  const bool is_known =
+      is_state || (change.kind >= Kind::kPut && change.kind <= Kind::kEdit && IsResident(change.table));
   const bool has_slot = change.key.size() >= kSlotPrefixBytes && LeadingSlot(change.key) < kSlotCount;
   return in->ok() && is_known && has_slot ? std::optional(change) : std::nullopt;
 }
@@ -135,28 +118,13 @@ void RowJournal::Add(const Change& change) {
   size_ = static_cast<size_t>(out - buffer_.data());
 }
 
-// Compares whole words, so a patch may be a few bytes longer than it must be. Inner nodes of trees keep their
-// size, and change in a few places that are far apart. Each of these gets its own patch.
+// Inner nodes of trees change in a few places that are far apart. Each of these gets its own patch.
 void RowJournal::AddDifference(const Change& put, std::string_view before) {
-  constexpr size_t kWord = sizeof(uint64_t);
-  constexpr size_t kBlock = 128;
-  const std::string_view after = put.value;
-  if (std::min(before.size(), after.size()) < kPatchedBytesMin) return Add(put);
-  const auto next_difference = [&](size_t from) {
-    return EqualAtFront<kWord>(before, after, EqualAtFront<kBlock>(before, after, from));
-  };
-  const auto add_patch = [&](size_t begin, size_t end) {
-    Add({Kind::kPatch, put.table, put.key, after.substr(begin, end - begin), begin, after.size() - end});
-  };
-  size_t begin = next_difference(0);
-  const std::string_view old_rest = before.substr(begin), new_rest = after.substr(begin);
-  const size_t end =
-      after.size() - EqualAtBack<kWord>(old_rest, new_rest, EqualAtBack<kBlock>(old_rest, new_rest, 0));
-  for (size_t at = begin + 2 * kWord; before.size() == after.size() && at + kBlock < end; at += 2 * kWord) {
-    const size_t equal_from = std::exchange(at, std::min(next_difference(at), end));
-    if (at - equal_from > 2 * put.key.size()) add_patch(std::exchange(begin, at), equal_from);
+  if (std::min(before.size(), put.value.size()) < kPatchedBytesMin) return Add(put);
+  for (PatchFinder finder(before, put.value, 2 * put.key.size()); !finder.is_done();) {
+    const auto [middle, front, back] = finder.Next();
+    Add(front + back == 0 ? put : Change{Kind::kPatch, put.table, put.key, middle, front, back});
   }
-  end - begin == after.size() ? Add(put) : add_patch(begin, end);
 }
 
 void RowJournal::Close() {
@@ -170,10 +138,11 @@ void RowJournal::Close() {
   }
 }
 
-void RowJournal::Keep(size_t bytes) {
-  open_.bytes = bytes;
+void RowJournal::Keep(size_t stored_bytes) {
+  open_.stored_bytes = stored_bytes;
+  open_.bytes += stored_bytes;
+  needed_bytes_ += open_.bytes;
   needed_.push_back(std::exchange(open_, {.number = open_.number + 1}));
-  needed_bytes_ += bytes;
 }
 
 void RowJournal::ReleaseBefore(uint64_t number) {
@@ -188,7 +157,7 @@ void RowJournal::DeleteReleased(size_t bytes) {
   if (released_.empty()) return;
   for (size_t deleted = 0; !released_.empty() && deleted < bytes; released_.pop_front()) {
     const Record& oldest = released_.front();
-    disk_.DeleteOfSize(Table::kJournal, KeyOf(oldest.number), oldest.bytes);
+    disk_.DeleteOfSize(Table::kJournal, KeyOf(oldest.number), oldest.stored_bytes);
     released_bytes_ -= oldest.bytes;
     deleted += oldest.bytes;
   }

@@ -20,6 +20,7 @@ struct Change {
     kDelete = 3,
     kStored = 4,        ///< the same commit has written the key itself, so earlier changes are void
     kRangeDeleted = 5,  ///< the same for all keys that begin with `key` and sort before `value`, if given
+    kEdit = 6,          ///< `value` is from EditBetween. The table may have the value that it applies to.
   };
   Kind kind;
   Table table;
@@ -36,8 +37,9 @@ class RowJournal {
  public:
   struct Record {
     uint64_t number = 0;
-    size_t bytes = 0;
-    size_t entries = 0;  ///< that it has made dirty
+    size_t stored_bytes = 0;
+    size_t bytes = 0;    ///< for the limits: the stored ones, and what its edits count for
+    size_t entries = 0;  ///< that it has made dirty; see WeightOf
   };
 
   RowJournal(RowStore* disk, JournalId id);
@@ -48,14 +50,14 @@ class RowJournal {
 
   /// The record of the next commit.
   Record& open() { return open_; }
-  size_t open_bytes() const { return size_; }
+  size_t open_bytes() const { return size_ + open_.bytes; }
   void Add(const Change& change);
   /// Adds a kPut, or patches if they are smaller. REQUIRES: the journal has `before` as the key's value.
   void AddDifference(const Change& put, std::string_view before);
   /// Puts the open record into the disk's pending batch, unless it is empty.
   void Close();
 
-  /// Of all closed records.
+  /// Of all closed records. See Record::bytes.
   size_t bytes() const { return needed_bytes_ + released_bytes_; }
   size_t needed_bytes() const { return needed_bytes_; }
   /// Oldest first.
@@ -69,7 +71,7 @@ class RowJournal {
 
  private:
   std::string KeyOf(uint64_t number) const;
-  void Keep(size_t bytes);
+  void Keep(size_t stored_bytes);
   void PutStart();
 
   RowStore& disk_;

@@ -53,6 +53,23 @@ TEST(DamageScenario, ReadThatSkipsARowSetsTheSlotAside) {
   s.Settle();
 }
 
+// The row might be readable at the next try, without its edit.
+TEST(DamageScenario, RowThatARecoveryCannotEditIsRepairedBeforeAnyRead) {
+  Scenario s;
+  const size_t node = s.home(1);
+  s.Do(s.home(0), 'e', "SET", {std::string(10'000, '7'), "EX", "1000"});
+  s.RunFor(kNoticedUs);
+  const std::string row = StoredRowsOf(&s, node, 'e').at(0);
+  EXPECT_EQ(s.Do(s.home(0), 'e', "PERSIST"), ":1\r\n");
+  s.RunFor(2'000'000);
+  s.cluster().CrashNode(node, SIZE_MAX, 1000);
+  s.cluster().node(node).disk().CorruptValue(storage::Table::kRows, row);
+  s.cluster().StartNode(node);
+  s.RunFor(kNoticedUs);
+  EXPECT_EQ(RepairedSlots(&s, node), 1u);
+  s.Settle();
+}
+
 // Regression: the count of a slot's bytes lacked a skipped row, and passed for exact.
 TEST(DamageScenario, CountThatSkipsARowStaysAnEstimate) {
   Scenario s;
