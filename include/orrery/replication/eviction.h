@@ -53,6 +53,8 @@ class VictimSource {
 struct NodeFill {
   std::atomic<uint64_t> bytes = 0;  ///< the logical bytes of all rows
   std::atomic<uint64_t> grown = 0;  ///< all bytes that were ever added
+  /// What counting has added to `bytes`, modulo 2^64.
+  std::atomic<uint64_t> counted = 0;
   std::atomic<uint64_t> keys = 0;
   std::atomic<uint64_t> evictable_keys = 0;
   std::atomic<uint64_t> uncounted_slots = 0;

@@ -70,6 +70,7 @@ struct ShardOptions {
   uint64_t start_grace_us = 1'000'000;
   uint64_t probe_patience_us = 50'000;  ///< after this, all homes are asked, not just R - 1
   EvictionSettings eviction;
+  uint64_t counted_bytes_per_tick = 16 << 20;  ///< of rows that were there before an evicting policy
   storage::KeyEventSettings key_events;
   size_t tracked_keys_max = 0;     ///< see Invalidator
   uint64_t bus_patience_ms = 700;  ///< how long the message bus waits for a silent node

@@ -9,6 +9,7 @@
 #include "orrery/base/numbers.h"
 #include "orrery/base/reply_line.h"
 #include "orrery/replication/internal_request.h"
+#include "replication/context/heavy_share.h"
 #include "replication/keyspace/removal_rule.h"
 
 namespace orrery::replication {
@@ -99,13 +100,17 @@ void Evictor::Learn(NodeId node, const FillMessage& fill) {
   const double urgency = fill.excess() > fill.limit / 32 ? 2 : 1;
   const double debt_max =
       fill.excess() == 0 ? 0 : std::max(static_cast<double>(fill.excess()), home.KeyBytes());
-  home.debt = std::min(home.debt + urgency * home.share * static_cast<double>(growth), debt_max);
+  const double new_debt = urgency * home.share * static_cast<double>(growth);
+  home.debt = std::min(home.debt + new_debt, debt_max);
+  if (fill.excess() > 0) bytes_ahead_ -= new_debt;
 }
 
 // Growth does not explain all excess: the limit may have been lowered.
 void Evictor::TakeOnStandingExcess(Home* home) {
   const uint64_t excess = std::exchange(home->least_excess, home->fill.excess());
-  if (excess == 0) return;
+  const bool is_falling = excess < std::exchange(home->least_excess_before, excess);
+  // Slower loops may still be paying their parts. We would pay these, too.
+  if (excess == 0 || (is_falling && !ORRERY_MUTATION("quick-loops-evict-for-slow-ones"))) return;
   SurveyIfStale();
   double part = home->share * static_cast<double>(excess);
   // Of the last bytes, each loop's part is less than a key. Chance decides who evicts one.
@@ -122,7 +127,14 @@ void Evictor::UpdateVerdicts() {
   }
   // A starting node may not know the settings yet, nor that its cluster must not evict.
   has_work_ = is_any_owed && is_on() && !is_resting_ && evicting_.size() < kEvictionsInFlightMax &&
-              context_.view->is_compared;
+              RoomInFlight() > 0 && context_.view->is_compared;
+}
+
+// Evictions must keep up with the writers. But after a limit was lowered, all the rest at once would hold up
+// the clients. Evictions of earlier ticks do not count, because they may be stuck.
+double Evictor::RoomInFlight() const {
+  if (ORRERY_MUTATION("all-excess-evicted-at-once")) return HUGE_VAL;
+  return static_cast<double>(context_.options.slices.slice * EventWork::kBytesPerStep) - bytes_ahead_;
 }
 
 void Evictor::Tick() {
@@ -131,6 +143,7 @@ void Evictor::Tick() {
   meter_.Tick();
   FindOwnSlots();
   is_resting_ = false;
+  bytes_ahead_ = 0;
   if (++ticks_ % kTicksPerStandingPeriod == 0) {
     for (auto& [node, home] : homes_) TakeOnStandingExcess(&home);
   }
@@ -252,18 +265,19 @@ std::vector<Victim> Evictor::Choose(NodeId node, Home* home) {
                              ? 1
                              : std::min<size_t>(settings_.samples, kSamplesPerTurnMax);
   const auto count_max = static_cast<double>(std::min(kVictimsPerTurnMax, kSamplesPerTurnMax / samples));
-  const auto count =
-      static_cast<size_t>(std::clamp(std::round(home->debt / home->KeyBytes()), 1.0, count_max));
+  const double bytes = std::min(home->debt, RoomInFlight());
+  const auto count = static_cast<size_t>(std::clamp(std::round(bytes / home->KeyBytes()), 1.0, count_max));
   Sample(*home, count * samples);
   const auto rank = [](const Victim& v) { return std::tie(v.worth, v.slot, v.key_prefix); };
   std::ranges::sort(pool_, {}, rank);
   pool_.erase(std::ranges::unique(pool_, {}, rank).begin(), pool_.end());
 
   std::vector<Victim> victims;
-  while (victims.size() < std::min(count, pool_.size()) && home->IsOwed()) {
+  while (victims.size() < std::min(count, pool_.size()) && home->IsOwed() && RoomInFlight() > 0) {
     Victim& victim = victims.emplace_back(std::move(pool_[victims.size()]));
     storage::Transaction transaction = Look(victim.slot);
     victim.bytes = parts_.victims->BytesOf(&transaction, victim);
+    bytes_ahead_ += static_cast<double>(victim.bytes);
     ForHomes(context_.Homes(victim.slot),
              [&](Home* each) { each->debt -= static_cast<double>(victim.bytes); });
   }
@@ -291,8 +305,9 @@ void Evictor::Evict(std::span<const Victim> victims) {
     request.write_quorum = static_cast<uint8_t>(copies);
   evicting_.insert(slot);
   ForHomes(context_.Homes(slot), [&](Home* home) { home->bytes_in_flight += bytes; });
-  auto on_response = [this, slot, bytes, count = victims.size()](const Response& response) {
+  auto on_response = [this, slot, bytes, count = victims.size(), tick = ticks_](const Response& response) {
     evicting_.erase(slot);
+    if (tick == ticks_) bytes_ahead_ -= static_cast<double>(bytes);
     const std::optional<int64_t> spared = VictimsSpared(response);
     const double not_freed =
         static_cast<double>(bytes) * static_cast<double>(spared.value_or(0)) / static_cast<double>(count);

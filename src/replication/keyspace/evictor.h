@@ -62,7 +62,8 @@ class Evictor {
   struct Home {
     FillMessage fill;
     uint64_t least_excess = 0;  ///< in this period
-    double debt = 0;            ///< bytes; negative if we have freed more than we had to
+    uint64_t least_excess_before = 0;
+    double debt = 0;  ///< bytes; negative if we have freed more than we had to
     uint64_t bytes_in_flight = 0;
     // As of the last survey.
     std::vector<WeightedSlot> slots;  ///< those that we coordinate
@@ -82,6 +83,8 @@ class Evictor {
   bool MayEvictIn(SlotId slot) const;
   storage::Transaction Look(SlotId slot) const;
 
+  /// In bytes.
+  double RoomInFlight() const;
   void PayDebts();
   void Sample(const Home& home, size_t count);
   std::vector<Victim> Choose(NodeId node, Home* home);
@@ -99,6 +102,8 @@ class Evictor {
   bool is_out_of_room_ = false;
   bool is_resting_ = false;  ///< until the next tick
   int ticks_ = 0;
+  /// The bytes of the evictions in flight that began in this tick, less the debts that growth has made in it.
+  double bytes_ahead_ = 0;
 
   std::bitset<kSlotCount> own_slots_;  ///< those that we coordinate as a home
   bool are_own_slots_stale_ = true;

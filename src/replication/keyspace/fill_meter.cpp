@@ -8,7 +8,6 @@
 namespace orrery::replication {
 namespace {
 
-constexpr uint64_t kCountedBytesPerTick = uint64_t{16} << 20;
 // Catching up has gaps in which a node knows of no work.
 constexpr uint64_t kBehindUs = 2'000'000;
 // A full node reports whenever this share of its limit has come or gone.
@@ -52,7 +51,7 @@ FillMessage FillMeter::Measure() const {
 // Returns whether anything has changed.
 bool FillMeter::AddShare(const KeyTally& keys) {
   const ByteTotals& totals = context_.slots->byte_totals();
-  const Share now{totals.bytes, totals.grown, keys.all, keys.evictable, totals.uncounted.size()};
+  const Share now{totals.bytes, totals.grown, counted_, keys.all, keys.evictable, totals.uncounted.size()};
   const Share before = std::exchange(added_, now);
   if (now == before) return false;
   // In this order, no other loop sees the bytes of keys without the keys, which would mean OOM.
@@ -60,6 +59,7 @@ bool FillMeter::AddShare(const KeyTally& keys) {
   node_.grown += now.grown - before.grown;
   node_.bytes += now.bytes - before.bytes;
   node_.evictable_keys -= before.evictable_keys;
+  node_.counted += now.counted - before.counted;
   node_.keys += now.keys - before.keys;
   node_.uncounted_slots += now.uncounted_slots - before.uncounted_slots;
   return true;
@@ -73,7 +73,9 @@ void FillMeter::AfterCommit(const KeyTally& keys) {
 }
 
 void FillMeter::Tick() {
-  context_.slots->CountOn(kCountedBytesPerTick);
+  const uint64_t bytes_before = context_.slots->byte_totals().bytes;
+  context_.slots->CountOn(context_.options.counted_bytes_per_tick);
+  counted_ += context_.slots->byte_totals().bytes - bytes_before;
   if (!is_first_loop()) return;
   UpdateLimit();
   WatchProgress();
@@ -99,19 +101,20 @@ void FillMeter::UpdateLimit() {
 }
 
 // Coordinators may be unable to evict although we have keys for it, as in a partition. We notice that when we
-// stay far above the limit and do not shrink.
+// stay far above the limit and do not shrink. Rows that counting finds were there before.
 void FillMeter::WatchProgress() {
+  const uint64_t counted = ORRERY_MUTATION("counting-taken-for-growth") ? 0 : node_.counted.load();
   const FillMessage fill = Measure();
   if (fill.excess() <= fill.limit / 10) {
     node_.is_stalled = false;
-    least_bytes_ = least_bytes_before_ = UINT64_MAX;
+    least_bytes_ = least_bytes_before_ = INT64_MAX;
     ticks_ = 0;
     return;
   }
-  least_bytes_ = std::min(least_bytes_, fill.bytes);
+  least_bytes_ = std::min(least_bytes_, static_cast<int64_t>(fill.bytes - counted));
   if (++ticks_ % kTicksPerPeriod != 0) return;
   node_.is_stalled = least_bytes_ >= least_bytes_before_ && !ORRERY_MUTATION("stalled-eviction-not-noticed");
-  least_bytes_before_ = std::exchange(least_bytes_, UINT64_MAX);
+  least_bytes_before_ = std::exchange(least_bytes_, INT64_MAX);
 }
 
 void FillMeter::Report(FillMessage fill) {

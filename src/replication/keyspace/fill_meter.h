@@ -30,6 +30,7 @@ class FillMeter {
   struct Share {
     uint64_t bytes = 0;
     uint64_t grown = 0;
+    uint64_t counted = 0;
     uint64_t keys = 0;
     uint64_t evictable_keys = 0;
     uint64_t uncounted_slots = 0;
@@ -46,14 +47,15 @@ class FillMeter {
   NodeFill& node_;
   LoopMessenger* messenger_;
   Share added_;  ///< to the node's figures
+  uint64_t counted_ = 0;
 
   // Only on the first loop.
   uint64_t bytes_max_ = 0;
   uint64_t bytes_when_behind_ = 0;  ///< 0 unless the node is behind
   bool was_nearly_full_ = false;
   int ticks_ = 0;
-  uint64_t least_bytes_ = UINT64_MAX;  ///< in this period
-  uint64_t least_bytes_before_ = UINT64_MAX;
+  int64_t least_bytes_ = INT64_MAX;  ///< in this period, without NodeFill::counted
+  int64_t least_bytes_before_ = INT64_MAX;
 };
 
 }  // namespace orrery::replication

@@ -2,6 +2,9 @@
 
 #include <gmock/gmock.h>
 
+#include <algorithm>
+#include <utility>
+
 #include "simulation/scenarios/scenario.h"
 
 namespace orrery::simulation {
@@ -155,6 +158,61 @@ TEST(EvictionScenario, CollectionsAreCountedAndEvictedWhole) {
   EXPECT_EQ(Times("bytes of an erased collection estimated"), before + 3);
   s.Do(0, 'g', "DEL");
   s.Settle();
+}
+
+// Regression: all victims went at once, and other clients waited for seconds.
+TEST(EvictionScenario, LoweredLimitIsReachedInSteps) {
+  Options options = Cache::ThreeNodes();
+  options.shard.slices.slice = 8;  // room for two values
+  Cache s(options);
+  s.Configure("allkeys-lru", "0");
+  s.Fill(0, 0, 100);
+  s.RunFor(kNoticedUs);
+  uint64_t keys = s.KeysAt(s.home(0)), most_per_turn = 0;
+  s.cluster().node(s.home(0)).machine().loop(0).OnTurnEnd([&] {
+    const uint64_t before = std::exchange(keys, s.KeysAt(s.home(0)));
+    most_per_turn = std::max(most_per_turn, before - keys);
+  });
+  s.Configure("allkeys-lru", "10000");
+  s.RunFor(1'000'000);
+  EXPECT_LT(keys, 10u);
+  EXPECT_EQ(most_per_turn, 2u);
+}
+
+TEST(EvictionScenario, QuickCoordinatorDoesNotEvictForASlowOne) {
+  Options options = Cache::ThreeNodes();
+  options.slots = 12;
+  options.shard.slices.slice = 1;  // room for one value
+  Cache s(options);
+  const size_t quick = s.home(0);
+  const auto coordinator_of = [&](SlotId id) { return s.cluster().IndexOf(s.cluster().Homes(id)[0]); };
+  const SlotId far =
+      *std::ranges::find_if(s.cluster().slots(), [&](SlotId id) { return coordinator_of(id) != quick; });
+  const size_t slow = coordinator_of(far);
+  s.Configure("allkeys-random", "0");
+  s.Fill(0, 0, 60);
+  for (int i = 0; i < 60; ++i) s.At(0, {"SET", s.cluster().KeysOf(far)[0] + std::to_string(i), kCachedValue});
+  for (const size_t other : {quick, 3 - quick - slow}) s.cluster().network().SetSlow(slow, other, 60'000);
+  s.RunFor(kNoticedUs);
+  s.Configure("allkeys-random", std::to_string(s.BytesAt(quick) / 2));
+  s.RunFor(kNoticedUs);
+  EXPECT_NEAR(static_cast<double>(s.KeysAt(quick)), 30, 4);
+}
+
+// Regression: the count rose faster than keys went, so the node seemed unable to evict.
+TEST(EvictionScenario, NodeThatIsStillCountingTakesWrites) {
+  Options options = Cache::ThreeNodes();
+  options.shard.counted_bytes_per_tick = 3000;
+  options.shard.slices.slice = 1;
+  Cache s(options);
+  s.Fill(0, 0, 300);
+  for (const size_t other : {1U, 2U}) s.cluster().network().SetSlow(s.home(0), s.home(other), 150'000);
+  s.Configure("allkeys-lru", "10000");
+  for (int i = 0; i < 16; ++i) {
+    s.RunFor(300'000);
+    ASSERT_EQ(s.At(s.home(0), {"SET", s.Key('e'), "7"}), "+OK\r\n") << i;
+  }
+  EXPECT_GT(s.BytesAt(s.home(0)), 20'000u);
 }
 
 TEST(EvictionScenario, OneDiskOfAnEarlierReleaseKeepsAllNodesFromEvicting) {
