@@ -47,7 +47,7 @@ Status RecoverRows(NodeShared* shared) {
   };
   // A row may be readable again later, and would then seem to be current.
   const auto recover = [&](ResidentStore* store) {
-    const Status recovered = note_damage(store->Recover());
+    Status recovered = note_damage(store->Recover());
     const std::vector<storage::LostRange> lost = store->TakeRowsLostInRecovery();
     if (!recovered.ok() || lost.empty() || ORRERY_MUTATION("skipped-edits-not-noted")) return recovered;
     shared->log->Warning("{} recently changed rows cannot be read: their slots are repaired", lost.size());

@@ -301,7 +301,7 @@ bool HyperLogLogEditor::TryRaiseSparse(size_t index, uint8_t value) {
   if (registers != HyperLogLog::kRegisters) return false;
   if (run.value >= value) return true;
   const Run left{run.value, index - (end - run.length)}, right{run.value, end - index - 1};
-  // Equal registers of two runs would have to be divided anew.
+  // Equal registers of two runs would have to be joined.
   const auto touches = [&](Run part, Run other) {
     return other.length > 0 && (other.value == run.value || (part.length == 0 && other.value == value));
   };
