@@ -94,6 +94,7 @@ void Evictor::Learn(NodeId node, const FillMessage& fill) {
   Home& home = entry->second;
   const uint64_t growth = is_new ? 0 : fill.grown - std::min(fill.grown, home.fill.grown);
   home.fill = fill;
+  home.growth += growth;
   home.least_excess = std::min(home.least_excess, fill.excess());
   if (fill.excess() > 0 && growth > 0 && is_on()) SurveyIfStale();
   // If the home is well above its limit, some other coordinator does not do its part.
@@ -108,7 +109,9 @@ void Evictor::Learn(NodeId node, const FillMessage& fill) {
 // Growth does not explain all excess: the limit may have been lowered.
 void Evictor::TakeOnStandingExcess(Home* home) {
   const uint64_t excess = std::exchange(home->least_excess, home->fill.excess());
-  const bool is_falling = excess < std::exchange(home->least_excess_before, excess);
+  // Urgent debts alone make it fall, but only as fast as the writers write.
+  const bool is_falling =
+      excess + 2 * std::exchange(home->growth, 0) < std::exchange(home->least_excess_before, excess);
   // Slower loops may still be paying their parts. We would pay these, too.
   if (excess == 0 || (is_falling && !ORRERY_MUTATION("quick-loops-evict-for-slow-ones"))) return;
   SurveyIfStale();

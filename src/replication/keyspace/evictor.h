@@ -61,6 +61,7 @@ class Evictor {
   };
   struct Home {
     FillMessage fill;
+    uint64_t growth = 0;        ///< in this period
     uint64_t least_excess = 0;  ///< in this period
     uint64_t least_excess_before = 0;
     double debt = 0;  ///< bytes; negative if we have freed more than we had to
