@@ -103,9 +103,9 @@ TEST(UvLoopTest, OneTurnDoesNotSleepAfterATimerThatWasDueBeforeIt) {
   bool fired = false;
   loop.After(1'000, [&] { fired = true; });
   const uint64_t late_us = loop.MonotonicUs() + 5'000;
-  loop.Post([&] {
-    while (loop.MonotonicUs() < late_us) std::this_thread::yield();
-  });
+  loop.Post([] {});
+  loop.RunTurn();  // sets libuv's timer
+  while (loop.MonotonicUs() < late_us) std::this_thread::yield();
   ASSERT_REACHED(loop, fired);
 }
 
