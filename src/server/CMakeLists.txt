@@ -52,7 +52,7 @@ orrery_module(server
     http/metrics_page.cpp http/metrics_storage.cpp http/probes.cpp http/request.cpp http/response.cpp http/site.cpp
     http/console_pages.cpp
     node/access.cpp node/database_warnings.cpp node/disk_watch.cpp node/facts.cpp node/long_steps.cpp node/loop_commands.cpp
-    node/disk_limit.cpp node/eviction_gate.cpp
+    node/data_limit.cpp node/disk_limit.cpp node/eviction_gate.cpp
     node/loop_gauges.cpp node/loop_watch.cpp node/node.cpp node/node_loop.cpp node/node_reset.cpp node/part_options.cpp
     node/row_recovery.cpp node/loop_mail.cpp node/health_watch.cpp
     program/client_ports.cpp program/later_version.cpp program/node_main.cpp program/real_machine.cpp program/rocks_disk.cpp

@@ -9,7 +9,7 @@ target_compile_definitions(server_config_test PRIVATE
 orrery_test(server_metrics_test
   SOURCES container_limits_test.cpp enter_directory_test.cpp import_export_test.cpp loop_watch_test.cpp metrics_test.cpp
           disk_watch_test.cpp flow_control_test.cpp process_test.cpp batch_pipeline_test.cpp sentinel_map_test.cpp
-          confined_scripts_test.cpp loop_window_test.cpp memory_budget_test.cpp
+          confined_scripts_test.cpp loop_window_test.cpp memory_budget_test.cpp data_limit_test.cpp
   DEPS orrery_server
   LABELS quick)
 

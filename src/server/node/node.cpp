@@ -244,10 +244,22 @@ void Node::WatchDisk() {
   const ConfigPtr config = shared_.config->Get();
   shared_.first_loop().After(disk_watch_.Look(*config), [this] { WatchDisk(); });
   LimitToDisk(*config);
-  shared_.machine->disk().SetDataLimit(shared_.DataLimit());
+  LimitFiles(*config);
   shared_.machine->disk().SetShortOfRoom(disk_watch_.state() != replication::DiskState::kOk ||
                                          disk_limit_.is_pressed());
   control_->SetDiskState(disk_watch_.state());
+}
+
+void Node::LimitFiles(const Config& config) {
+  data_limit_.Look(shared_.eviction.SettingsOf(config).bytes_max, shared_.fill.bytes,
+                   shared_.first_loop().MonotonicUs());
+  shared_.data_limit = data_limit_.bytes();
+  shared_.machine->disk().SetDataLimit(data_limit_.bytes());
+}
+
+uint64_t Node::MeasureFiles() const {
+  std::map<std::string, uint64_t> sizes = shared_.machine->disk().Properties();
+  return sizes["sst_bytes"] + sizes["wal_bytes"];
 }
 
 void Node::LimitToDisk(const Config& config) {

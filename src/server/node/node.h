@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "server/config/cluster_settings.h"
+#include "server/node/data_limit.h"
 #include "server/node/disk_limit.h"
 #include "server/node/node_loop.h"
 #include "server/node/node_reset.h"
@@ -68,6 +69,8 @@ class Node {
   void Heartbeat();
   void UpdateEvictionGate();
   void WatchDisk();
+  void LimitFiles(const Config& config);
+  uint64_t MeasureFiles() const;
   void LimitToDisk(const Config& config);
   void OnDiskFailed(const std::string& why);
   void AwaitDisk();
@@ -78,6 +81,7 @@ class Node {
 
   DiskWatch disk_watch_;
   DiskLimit disk_limit_;
+  DataLimit data_limit_{[this] { return MeasureFiles(); }};
   NodeShared shared_;
   SettingAdopter settings_;
   HealthWatch health_{&shared_};

@@ -28,10 +28,6 @@ LoopLoad NodeShared::Load() const {
   return sum;
 }
 
-uint64_t NodeShared::DataLimit() const {
-  return DataLimitOf(eviction.SettingsOf(*config->Get()).bytes_max, fill.bytes);
-}
-
 void NodeShared::OnEachLoop(const std::function<void(NodeLoop&)>& task) const {
   for (const auto& entry : loops) {
     NodeLoop* each = entry.get();
@@ -330,7 +326,7 @@ void NodeLoop::MeasureFacts() {
 
 void NodeLoop::MeasureLoad() {
   gauges_.Measure(*shard_);
-  store_->CapJournal(JournalCapOf(shared_.DataLimit(), shared_.loops.size()));
+  store_->CapJournal(JournalCapOf(shared_.data_limit, shared_.loops.size()));
   loop_.After(kMeasureLoadUs, [this] { MeasureLoad(); });
   if (index_ != 0) return;
   const LoopLoad load = shared_.Load();

@@ -47,6 +47,8 @@ struct NodeShared {
   std::atomic<uint64_t> computed_us = 0;
   /// For all loops together; see NodeAccess::LimitCaches.
   std::atomic<uint64_t> row_cache_limit = UINT64_MAX;
+  /// See DataLimit.
+  std::atomic<uint64_t> data_limit = 0;
   /// Whether the current hang has been logged.
   std::atomic<bool> hang_is_told = false;
   /// Makes the node start a new incarnation. Thread-safe.
@@ -59,8 +61,6 @@ struct NodeShared {
   runtime::EventLoop& first_loop() const { return machine->loop(0); }
   /// The sum of what the loops have last measured.
   LoopLoad Load() const;
-  /// See DataLimitOf. Thread-safe.
-  uint64_t DataLimit() const;
   /// Posts the task to every open loop.
   void OnEachLoop(const std::function<void(NodeLoop&)>& task) const;
 };

@@ -1,7 +1,6 @@
 #include "server/node/part_options.h"
 
 #include <algorithm>
-#include <bit>
 
 #include "server/config/announced_host.h"
 #include "server/process/memory_budget.h"
@@ -94,13 +93,6 @@ storage::ResidentLimits ResidentLimitsOf(const Config& config, size_t count,
   limits.memory_bytes = RowCacheBytesOf(config) / count;
   limits.journal_bytes = journal_bytes / count;
   return limits;
-}
-
-// Far above a lowered maxmemory, small steps would slow down the evictions. The limit then follows the data.
-uint64_t DataLimitOf(uint64_t maxmemory, uint64_t data_bytes) {
-  // Below this, smaller steps would save little space, and would slow down all writes.
-  constexpr uint64_t kLimitMin = uint64_t{16} << 20;
-  return maxmemory == 0 ? 0 : std::max({maxmemory, std::bit_floor(data_bytes / 2), kLimitMin});
 }
 
 size_t JournalCapOf(uint64_t data_limit, size_t count) {

@@ -26,9 +26,7 @@ replication::ShardOptions ShardOptionsOf(const Config& config, size_t index, siz
                                          replication::ShardOptions options);
 storage::ResidentLimits ResidentLimitsOf(const Config& config, size_t count,
                                          const std::optional<storage::DiskSpace>& disk);
-/// The amount of data for which a cache sizes its files. 0 if maxmemory is 0, as on a node that is no cache.
-uint64_t DataLimitOf(uint64_t maxmemory, uint64_t data_bytes);
-/// How long a loop's journal may be. data_limit: from DataLimitOf.
+/// How long a loop's journal may be. data_limit: see DataLimit.
 size_t JournalCapOf(uint64_t data_limit, size_t count);
 runtime::LinkSecurity LinkSecurityOf(const Config& config);
 runtime::PeerTransportOptions LinkOptionsOf(const Config& config, size_t index, size_t count,

@@ -37,13 +37,6 @@ uint64_t DeadIn(const DeadBytes::Zones& dead, ZoneSpan span) {
   return std::accumulate(dead.begin() + span.first, dead.begin() + span.end, uint64_t{0});
 }
 
-uint64_t BytesInFilesAndMemTables(RocksInstance* instance) {
-  uint64_t files = 0, memtables = 0;
-  instance->db().GetAggregatedIntProperty(rocksdb::DB::Properties::kLiveSstFilesSize, &files);
-  instance->db().GetAggregatedIntProperty(rocksdb::DB::Properties::kCurSizeAllMemTables, &memtables);
-  return files + memtables;
-}
-
 std::vector<ZoneSpan> FindDueZones(RocksInstance* instance, Table table, const DeadBytes::Zones& dead,
                                    uint64_t stored_per_dead) {
   std::vector<ZoneSpan> due;
@@ -183,20 +176,8 @@ void SpaceReclaimer::Look(RocksInstance* instance) {
   }
 }
 
-// A lower limit brings a flood of evictions and checkpoints, while the files are still large. Small steps
-// would stall all writes then, so they shrink over time.
 void SpaceReclaimer::FitDataLimit(RocksInstance* instance) {
-  constexpr int kIntervalsPerHalving = 5;
-  constexpr uint64_t kUsualStoredPerByte = 3;
-  uint64_t limit = data_limit_;
-  const uint64_t fitted = fitted_data_limit_ == 0 ? UINT64_MAX : fitted_data_limit_;
-  if (limit != 0 && limit < fitted) {
-    if (Clock::now() < next_halving_) return;
-    next_halving_ = Clock::now() + kIntervalsPerHalving * interval_;
-    const uint64_t stored = BytesInFilesAndMemTables(instance);
-    const uint64_t surplus = stored / kUsualStoredPerByte > limit ? stored - kUsualStoredPerByte * limit : 0;
-    limit = std::max(limit, std::min(fitted / 2, 2 * surplus));
-  }
+  const uint64_t limit = data_limit_;
   if (std::exchange(fitted_data_limit_, limit) != limit) instance->Resize(instance->sizes().ForDataOf(limit));
 }
 

@@ -75,7 +75,6 @@ class SpaceReclaimer {
   bool has_counted_files_ = false;
   uint64_t last_sequence_ = 0;
   uint64_t fitted_data_limit_ = 0;
-  Clock::time_point next_halving_;
   std::map<Table, Clock::time_point> paused_until_;
   std::map<Table, Retry> retries_;
 

@@ -1,0 +1,33 @@
+#include "server/node/data_limit.h"
+
+#include <algorithm>
+#include <bit>
+
+namespace orrery::server {
+namespace {
+
+// The files of a cache that has had its limit for a while are smaller than this.
+constexpr uint64_t kFileBytesPerByteMax = 4;
+
+}  // namespace
+
+void DataLimit::Look(uint64_t maxmemory, uint64_t data_bytes, uint64_t now_us) {
+  if (maxmemory == 0) {
+    bytes_ = 0;
+    return;
+  }
+  const uint64_t target = std::max(maxmemory, kBytesMin);
+  if (bytes_ == 0) {
+    // Only the files can tell how much data there is, because the node has not counted it yet.
+    const uint64_t file_bytes = measure_files_();
+    if (file_bytes / kFileBytesPerByteMax > target) bytes_ = 2 * file_bytes;
+    next_halving_us_ = now_us + kHalvingUs;
+  } else if (now_us >= next_halving_us_) {
+    bytes_ /= 2;
+    next_halving_us_ = now_us + kHalvingUs;
+  }
+  const uint64_t excess = data_bytes - std::min(data_bytes, maxmemory);
+  bytes_ = std::max({bytes_, target, 2 * std::bit_floor(excess)});
+}
+
+}  // namespace orrery::server
