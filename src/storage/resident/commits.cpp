@@ -157,7 +157,7 @@ void ResidentStore::Redo(const resident::Change& change) {
     SetAbsent(entry);
   } else if (change.kind == Kind::kPatch && entry->state() == Entry::State::kPresent) {
     std::string value(entry->value());
-    resident::Patch{change.value, change.kept_front, change.kept_back}.ApplyTo(&value);
+    change.patch.ApplyTo(&value);
     SetDirtyValue(entry, value);
   } else {
     // The table has the key's value. This holds for a patch without a base, too: the record with the base was

@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <cstring>
 
-#include "orrery/base/codec.h"
 #include "orrery/base/hash.h"
 #include "orrery/base/marks.h"
 
@@ -32,6 +31,13 @@ size_t EqualAtBack(std::string_view a, std::string_view b, size_t known) {
 }
 
 }  // namespace
+
+char* Patch::Write(char* out) const {
+  out += varint::Write(middle.size(), out);
+  out += middle.copy(out, middle.size());
+  out += varint::Write(kept_front, out);
+  return out + varint::Write(kept_back, out);
+}
 
 void Patch::ApplyTo(std::string* value) const {
   const size_t front = std::min(kept_front, value->size());
@@ -67,14 +73,13 @@ Patch PatchFinder::Next() {
 std::optional<std::string> EditBetween(std::string_view before, std::string_view after) {
   constexpr size_t kGapMin = 16;
   std::string edit;
-  Encoder out(&edit);
   for (PatchFinder finder(before, after, kGapMin); !finder.is_done();) {
     const Patch patch = finder.Next();
     if (edit.size() + patch.middle.size() > after.size() / 4) return std::nullopt;
-    if (edit.empty()) out.PutU64(Hash64(before));
-    out.PutBytes(patch.middle);
-    out.PutVarint(patch.kept_front);
-    out.PutVarint(patch.kept_back);
+    if (edit.empty()) Encoder(&edit).PutU64(Hash64(before));
+    const size_t size = edit.size();
+    edit.resize(size + patch.BytesMax());
+    edit.resize(static_cast<size_t>(patch.Write(&edit[size]) - edit.data()));
   }
   return edit;
 }
@@ -83,7 +88,7 @@ std::optional<std::string> Edited(std::string_view before, std::string_view edit
   Decoder in(edit);
   if (in.GetU64() != Hash64(before) && !ORRERY_MUTATION("edit-of-another-value")) return std::nullopt;
   std::string value(before);
-  while (in.ok() && in.remaining() > 0) Patch{in.GetBytes(), in.GetVarint(), in.GetVarint()}.ApplyTo(&value);
+  while (in.ok() && in.remaining() > 0) Patch::Read(&in).ApplyTo(&value);
   return in.ok() ? std::optional(std::move(value)) : std::nullopt;
 }
 

@@ -5,6 +5,9 @@
 #include <string>
 #include <string_view>
 
+#include "orrery/base/codec.h"
+#include "orrery/base/varint.h"
+
 namespace orrery::storage::resident {
 
 /// Replaces all but the ends of a value.
@@ -12,6 +15,11 @@ struct Patch {
   std::string_view middle;
   size_t kept_front = 0;
   size_t kept_back = 0;
+
+  static Patch Read(Decoder* in) { return {in->GetBytes(), in->GetVarint(), in->GetVarint()}; }
+  /// Returns the end of the bytes. REQUIRES: there is room for BytesMax().
+  char* Write(char* out) const;
+  size_t BytesMax() const { return middle.size() + 3 * kVarintBytesMax; }
 
   void ApplyTo(std::string* value) const;
 };

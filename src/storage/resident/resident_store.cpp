@@ -158,8 +158,8 @@ void ResidentStore::Put(Table table, std::string_view key, std::string_view valu
     disk_->Put(table, key, value);
     return NoteStored(entry, value);
   }
-  // Tree nodes are long and change a little at a time. A patch needs the whole value earlier in the journal,
-  // which a dirty entry has.
+  // Tree nodes are long and change a little at a time. Unlike an edit, a patch costs no hash. But it needs
+  // the whole value earlier in the journal, which a dirty entry has.
   const bool has_base = entry->is_dirty || ORRERY_MUTATION("patch-without-a-base");
   const Change put{Change::Kind::kPut, table, key, value};
   if (table == Table::kIndex && has_base && entry->state() == Entry::State::kPresent) {
@@ -184,8 +184,7 @@ void ResidentStore::PutOwned(Table table, std::string_view key, std::string valu
 // after the loss of a record.
 bool ResidentStore::TryEdit(Entry* entry, std::string_view value) {
   if (value.size() < limits_.edited_bytes_min || value.size() > limits_.ValueBytesMax()) return false;
-  if (entry->table() != Table::kRows || entry->state() != Entry::State::kPresent ||
-      journal_->open_bytes() >= limits_.large_record_bytes)
+  if (entry->table() != Table::kRows || entry->state() != Entry::State::kPresent || !GoesToJournal(0))
     return false;
   const std::optional<std::string> edit = resident::EditBetween(entry->value(), value);
   if (!edit) return false;

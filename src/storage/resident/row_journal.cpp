@@ -9,7 +9,6 @@
 #include "orrery/base/varint.h"
 #include "orrery/storage/row_key.h"
 #include "storage/resident/entries.h"
-#include "storage/resident/patches.h"
 #include "storage/rows/journal_keys.h"
 
 namespace orrery::storage {
@@ -43,7 +42,7 @@ char* WriteSized(std::string_view bytes, char* out) {
 }
 
 bool HasValue(Kind kind) {
-  return kind != Kind::kDelete && kind != Kind::kStored;
+  return kind != Kind::kDelete && kind != Kind::kStored && kind != Kind::kPatch;
 }
 
 std::optional<Change> ReadChange(Decoder* in) {
@@ -51,10 +50,7 @@ std::optional<Change> ReadChange(Decoder* in) {
   Change change{static_cast<Kind>(kind_and_table >> 4), static_cast<Table>(kind_and_table & 0xf),
                 in->GetBytes()};
   if (HasValue(change.kind)) change.value = in->GetBytes();
-  if (change.kind == Kind::kPatch) {
-    change.kept_front = in->GetVarint();
-    change.kept_back = in->GetVarint();
-  }
+  if (change.kind == Kind::kPatch) change.patch = Patch::Read(in);
   const bool is_state =
       change.table == Table::kSlots && change.kind == Kind::kPut && change.key.size() == kSlotPrefixBytes;
   const bool is_known =
@@ -105,16 +101,14 @@ Status RowJournal::Replay(const std::function<void(const Change&)>& apply) {
 }
 
 void RowJournal::Add(const Change& change) {
-  const size_t needed = size_ + 1 + change.key.size() + change.value.size() + 4 * kVarintBytesMax;
+  const size_t needed =
+      size_ + 1 + change.key.size() + change.value.size() + 2 * kVarintBytesMax + change.patch.BytesMax();
   if (needed > buffer_.size()) buffer_.resize(std::max(needed, 2 * buffer_.size()));
   char* out = &buffer_[size_];
   *out++ = static_cast<char>(static_cast<uint8_t>(change.kind) << 4 | static_cast<uint8_t>(change.table));
   out = WriteSized(change.key, out);
   if (HasValue(change.kind)) out = WriteSized(change.value, out);
-  if (change.kind == Kind::kPatch) {
-    out += varint::Write(change.kept_front, out);
-    out += varint::Write(change.kept_back, out);
-  }
+  if (change.kind == Kind::kPatch) out = change.patch.Write(out);
   size_ = static_cast<size_t>(out - buffer_.data());
 }
 
@@ -122,8 +116,8 @@ void RowJournal::Add(const Change& change) {
 void RowJournal::AddDifference(const Change& put, std::string_view before) {
   if (std::min(before.size(), put.value.size()) < kPatchedBytesMin) return Add(put);
   for (PatchFinder finder(before, put.value, 2 * put.key.size()); !finder.is_done();) {
-    const auto [middle, front, back] = finder.Next();
-    Add(front + back == 0 ? put : Change{Kind::kPatch, put.table, put.key, middle, front, back});
+    const Patch patch = finder.Next();
+    Add(patch.kept_front + patch.kept_back == 0 ? put : Change{Kind::kPatch, put.table, put.key, {}, patch});
   }
 }
 

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "orrery/storage/resident_store.h"
+#include "storage/resident/patches.h"
 
 namespace orrery::storage::resident {
 
@@ -16,7 +17,7 @@ struct Change {
   /// These numbers are stored.
   enum class Kind : uint8_t {
     kPut = 1,
-    kPatch = 2,  ///< `value` replaces all but the ends of the value that earlier changes have made
+    kPatch = 2,  ///< `patch` applies to the value that earlier changes have made
     kDelete = 3,
     kStored = 4,        ///< the same commit has written the key itself, so earlier changes are void
     kRangeDeleted = 5,  ///< the same for all keys that begin with `key` and sort before `value`, if given
@@ -26,8 +27,7 @@ struct Change {
   Table table;
   std::string_view key;
   std::string_view value = {};
-  size_t kept_front = 0;  ///< for kPatch
-  size_t kept_back = 0;
+  Patch patch = {};
 };
 
 /// The changes of one loop that its tables on disk may lack: one record of Table::kJournal per commit
