@@ -25,7 +25,7 @@ class SlotLossTest : public ::testing::Test {
   SlotLossTest() : store_(database_.OpenShard()) {}
   std::map<SlotId, SlotLoss> Note(const std::vector<LostRange>& ranges) {
     EXPECT_TRUE(NoteLosses(ranges, store_.get()).ok());
-    EXPECT_TRUE(store_->Commit(storage::Durability::kDisk).ok());
+    EXPECT_FALSE(store_->HasPending());
     auto losses = LoadLosses(*store_);
     EXPECT_TRUE(losses.ok());
     return *losses;

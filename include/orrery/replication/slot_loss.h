@@ -20,7 +20,7 @@ struct SlotLoss {
   std::vector<KeyRange> rows;  ///< ranges whose rows are unknown
 };
 
-/// Adds the meaning of the ranges for each slot to the slots' notes, in the pending batch.
+/// Adds the meaning of the ranges for each slot to the slots' notes, and commits them to the disk.
 [[nodiscard]] Status NoteLosses(const std::vector<storage::LostRange>& ranges, storage::RowStore* store);
 /// Replaces the slot's note, in the pending batch.
 void NoteLoss(SlotId slot, const SlotLoss& loss, storage::RowStore* store);

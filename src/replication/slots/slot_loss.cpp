@@ -91,7 +91,7 @@ Status NoteLosses(const std::vector<LostRange>& ranges, storage::RowStore* store
     }
   }
   for (const auto& [slot, loss] : *losses) NoteLoss(slot, loss, store);
-  return Status::Ok();
+  return store->Commit(storage::Durability::kDisk);
 }
 
 void NoteLoss(SlotId slot, const SlotLoss& loss, storage::RowStore* store) {

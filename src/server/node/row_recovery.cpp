@@ -19,11 +19,6 @@ Status EmptyJournal(ResidentStore* store) {
   return store->Commit(Durability::kDisk);
 }
 
-Status NoteLossesOnDisk(const std::vector<storage::LostRange>& ranges, ResidentStore* store) {
-  const Status noted = replication::NoteLosses(ranges, store);
-  return noted.ok() ? store->Commit(Durability::kDisk) : noted;
-}
-
 // What is left of the journals must not be applied again once rows have changed.
 Status GiveUpJournals(NodeShared* shared) {
   for (const auto& loop : shared->loops) {
@@ -43,7 +38,7 @@ Status RecoverRows(NodeShared* shared) {
     if (status.code() != StatusCode::kCorruption) return status;
     shared->log->Warning("Recent changes cannot be read ({}): all slots are made anew", status.message());
     is_damaged = true;
-    return NoteLossesOnDisk({{storage::Table::kJournal, "", ""}}, &first);
+    return replication::NoteLosses({{storage::Table::kJournal, "", ""}}, &first);
   };
   // A row may be readable again later, and would then seem to be current.
   const auto recover = [&](ResidentStore* store) {
@@ -51,7 +46,7 @@ Status RecoverRows(NodeShared* shared) {
     const std::vector<storage::LostRange> lost = store->TakeRowsLostInRecovery();
     if (!recovered.ok() || lost.empty() || ORRERY_MUTATION("skipped-edits-not-noted")) return recovered;
     shared->log->Warning("{} recently changed rows cannot be read: their slots are repaired", lost.size());
-    return NoteLossesOnDisk(lost, &first);
+    return replication::NoteLosses(lost, &first);
   };
 
   std::vector<storage::JournalId> journals;

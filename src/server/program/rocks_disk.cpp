@@ -44,7 +44,6 @@ Status RocksDisk::NoteLosses() {
   log_->Warning("Table files were damaged or missing: what they had is made anew from other nodes");
   const std::unique_ptr<storage::RowStore> store = database_->OpenShard();
   if (Status s = replication::NoteLosses(database_->lost_ranges(), store.get()); !s.ok()) return s;
-  if (Status s = store->Commit(storage::Durability::kDisk); !s.ok()) return s;
   return database_->ForgetLostRanges();
 }
 
