@@ -51,7 +51,8 @@ FillMessage FillMeter::Measure() const {
 // Returns whether anything has changed.
 bool FillMeter::AddShare(const KeyTally& keys) {
   const ByteTotals& totals = context_.slots->byte_totals();
-  const Share now{totals.bytes, totals.grown, counted_, keys.all, keys.evictable, totals.uncounted.size()};
+  const Share now{totals.bytes, totals.grown,   totals.counted,
+                  keys.all,     keys.evictable, totals.uncounted.size()};
   const Share before = std::exchange(added_, now);
   if (now == before) return false;
   // In this order, no other loop sees the bytes of keys without the keys, which would mean OOM.
@@ -73,9 +74,7 @@ void FillMeter::AfterCommit(const KeyTally& keys) {
 }
 
 void FillMeter::Tick() {
-  const uint64_t bytes_before = context_.slots->byte_totals().bytes;
   context_.slots->CountOn(context_.options.counted_bytes_per_tick);
-  counted_ += context_.slots->byte_totals().bytes - bytes_before;
   if (!is_first_loop()) return;
   UpdateLimit();
   WatchProgress();

@@ -47,7 +47,6 @@ class FillMeter {
   NodeFill& node_;
   LoopMessenger* messenger_;
   Share added_;  ///< to the node's figures
-  uint64_t counted_ = 0;
 
   // Only on the first loop.
   uint64_t bytes_max_ = 0;

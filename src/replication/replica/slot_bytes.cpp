@@ -28,6 +28,11 @@ void SlotBytes::Set(uint64_t bytes) {
   bytes_ = bytes;
 }
 
+void SlotBytes::SetByWalk(uint64_t bytes) {
+  totals_.counted += bytes - bytes_;
+  Set(bytes);
+}
+
 void SlotBytes::BeginWalk() {
   walk_ = Walk();
   totals_.uncounted.insert(slot_);
@@ -72,7 +77,7 @@ void SlotBytes::CountOn(uint64_t rows, uint64_t* budget_bytes) {
     const std::string_view row_key = cursor->key().substr(storage::kSlotPrefixBytes);
     if (*budget_bytes == 0) {
       walk_->next = row_key;
-      return Set(std::max(bytes_, walk_->bytes));
+      return SetByWalk(std::max(bytes_, walk_->bytes));
     }
     walk_->bytes += storage::LogicalBytes(row_key, cursor->value());
     ++walk_->rows;
@@ -82,7 +87,7 @@ void SlotBytes::CountOn(uint64_t rows, uint64_t* budget_bytes) {
   totals_.uncounted.erase(slot_);
   // A slot that cannot be read whole keeps its estimate until its repair, or until the next start.
   if (!cursor->status().ok() || (walk_->rows != rows && !ORRERY_MUTATION("counting-walks-believed"))) return;
-  Set(walk_->bytes);
+  SetByWalk(walk_->bytes);
   walk_.reset();
 }
 

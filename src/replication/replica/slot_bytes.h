@@ -15,6 +15,7 @@ namespace orrery::replication {
 struct ByteTotals {
   uint64_t bytes = 0;
   uint64_t grown = 0;          ///< all bytes that changes of rows have added
+  uint64_t counted = 0;        ///< what walks have added to `bytes`, modulo 2^64
   std::set<SlotId> uncounted;  ///< the slots whose figure is an estimate
 };
 
@@ -51,6 +52,7 @@ class SlotBytes {
   };
 
   void Set(uint64_t bytes);
+  void SetByWalk(uint64_t bytes);
   void BeginWalk();
 
   const SlotId slot_;
