@@ -42,6 +42,7 @@ class Evictor {
   void Tick();
   /// Submits the evictions of this turn.
   void BeforeCommit() {
+    if (meter_.is_counting()) meter_.CountOn();
     if (has_work_) PayDebts();
   }
   void AfterCommit() {
@@ -49,7 +50,7 @@ class Evictor {
   }
 
   bool is_on() const { return settings_.policy.evicts(); }
-  bool has_work() const { return has_work_; }
+  bool has_work() const { return has_work_ || meter_.is_counting(); }
   /// Whether clients may not add data now, because a disk is full or a home finds nothing to evict.
   bool is_out_of_room() const { return is_out_of_room_; }
 

@@ -13,6 +13,7 @@ constexpr uint64_t kBehindUs = 2'000'000;
 // A full node reports whenever this share of its limit has come or gone.
 constexpr uint64_t kReportsPerLimit = 256;
 constexpr int kTicksPerPeriod = 20;
+constexpr uint64_t kCountedBytesPerTurn = uint64_t{1} << 20;
 
 bool IsNearlyFull(const FillMessage& fill) {
   return fill.limit != 0 && fill.bytes > fill.limit - fill.limit / 16;
@@ -73,8 +74,15 @@ void FillMeter::AfterCommit(const KeyTally& keys) {
   if ((has_moved && IsNearlyFull(fill)) || fill.is_stuck != node_.reported_stuck) Report(fill);
 }
 
+void FillMeter::CountOn() {
+  const uint64_t bytes = std::min(count_budget_, kCountedBytesPerTurn);
+  context_.slots->CountOn(bytes);
+  count_budget_ = context_.slots->byte_totals().uncounted.empty() ? 0 : count_budget_ - bytes;
+}
+
 void FillMeter::Tick() {
-  context_.slots->CountOn(context_.options.counted_bytes_per_tick);
+  if (!context_.slots->byte_totals().uncounted.empty())
+    count_budget_ = context_.options.counted_bytes_per_tick;
   if (!is_first_loop()) return;
   UpdateLimit();
   WatchProgress();

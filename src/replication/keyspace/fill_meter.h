@@ -19,6 +19,9 @@ class FillMeter {
 
   /// Starts or stops counting bytes.
   void Configure(const EvictionSettings& settings);
+  /// Counts some of the rows whose bytes are not known.
+  void CountOn();
+  bool is_counting() const { return count_budget_ > 0; }
   void AfterCommit(const KeyTally& keys);
   void Tick();
   /// This loop may lack events of other nodes.
@@ -46,7 +49,8 @@ class FillMeter {
   ShardContext& context_;
   NodeFill& node_;
   LoopMessenger* messenger_;
-  Share added_;  ///< to the node's figures
+  Share added_;                ///< to the node's figures
+  uint64_t count_budget_ = 0;  ///< the bytes that CountOn may still read in this tick
 
   // Only on the first loop.
   uint64_t bytes_max_ = 0;
