@@ -62,5 +62,23 @@ TEST_F(PreferenceListTest, IsShortWhenTooFewAreInReach) {
   EXPECT_EQ(CoordinatorInReach(context_, slot_), context_.self.node);
 }
 
+TEST(ParticipantsTest, OnlyAReturningHomeMayReplaceAnotherNodeWithoutALoss) {
+  const Participant home{NodeId{1}, NodeId{1}}, other_home{NodeId{2}, NodeId{2}};
+  const Participant fallback{NodeId{3}, home.node}, next_fallback{NodeId{4}, home.node};
+  const auto loses = [](std::initializer_list<Participant> before, std::initializer_list<Participant> after) {
+    Participants earlier, later;
+    earlier.others = before;
+    later.others = after;
+    return !later.HasLostNoneOf(earlier);
+  };
+  EXPECT_FALSE(loses({other_home}, {home, other_home}));
+  EXPECT_FALSE(loses({other_home}, {other_home, fallback}));
+  EXPECT_FALSE(loses({other_home, fallback}, {home, other_home}));
+  EXPECT_TRUE(loses({home, other_home}, {other_home}));
+  EXPECT_TRUE(loses({home, other_home}, {other_home, fallback}));
+  EXPECT_TRUE(loses({other_home}, {home}));
+  EXPECT_TRUE(loses({other_home, fallback}, {other_home, next_fallback}));
+}
+
 }  // namespace
 }  // namespace orrery::replication

@@ -76,8 +76,8 @@ class Transaction {
     /// The command's time: the coordinator's wall clock, or the request's instant. It decides which keys have
     /// expired.
     uint64_t now_ms = 0;
-    /// Cells whose birth is at or below this counter are not continued, because the set of reachable
-    /// homes has changed since.
+    /// Cells whose birth is at or below this counter are not continued, because a node that may have
+    /// them has gone out of reach since.
     uint64_t birth_floor = 0;
     /// False only if the slot has no rows of collections. Commands on strings then need not look for any.
     bool slot_has_collections = true;

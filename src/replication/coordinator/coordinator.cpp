@@ -18,6 +18,7 @@ CoordinatedSlot& Coordinator::At(SlotId id) {
   commits_.Open(slot);
   replicator_.UpdateParticipants(slot);
   runner_.OnParticipantsChanged(slot);
+  runner_.BeginNewBirths(slot);
   if (replicator_.ReliesOnFallbacks(*slot)) Revisit(id);
   return *slot;
 }

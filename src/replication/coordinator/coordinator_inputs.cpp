@@ -124,8 +124,12 @@ void Coordinator::OnSlotReset(SlotId id) {
 // ---- changes of the cluster ----
 
 void Coordinator::UpdateParticipants(CoordinatedSlot* slot) {
+  const Participants before = slot->participants;
   if (!replicator_.UpdateParticipants(slot)) return;
   runner_.OnParticipantsChanged(slot);
+  // A home that returns has not seen the births since it was lost. And a new birth copies a large string.
+  if (!slot->participants.HasLostNoneOf(before) || ORRERY_MUTATION("new-births-when-a-home-returns"))
+    runner_.BeginNewBirths(slot);
   ReadQuorum::ResetReadiness(slot);
   commits_.TrackPresumedEvents(slot);
   if (slot->is_busy()) ReadQuorum::ProbeAgain(slot);
@@ -150,6 +154,7 @@ void Coordinator::OnRanksChanged(const Roles& before) {
       continue;
     CoordinatedSlot* const slot = Find(id);
     runner_.OnParticipantsChanged(slot);
+    runner_.BeginNewBirths(slot);
     ReadQuorum::ResetReadiness(slot);
   }
   RedirectBlocked();

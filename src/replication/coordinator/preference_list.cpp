@@ -40,6 +40,16 @@ const Participant* Participants::FindOther(NodeId node) const {
   return at == others.end() ? nullptr : &*at;
 }
 
+bool Participants::HasLostNoneOf(const Participants& before) const {
+  const auto is_kept = [this](const Participant& earlier) {
+    return std::ranges::any_of(others, [&](const Participant& now) {
+      return now.home == earlier.home && (now.node == earlier.node || !now.is_fallback());
+    });
+  };
+  return we_are_home == before.we_are_home && we_replace == before.we_replace &&
+         std::ranges::all_of(before.others, is_kept);
+}
+
 Participants ChooseParticipants(const ShardContext& context, SlotId slot, const std::set<NodeId>& refused) {
   Participants participants;
   std::vector<NodeId> absent;

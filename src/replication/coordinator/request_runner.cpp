@@ -41,10 +41,12 @@ bool RequestRunner::CanRun(const CoordinatedSlot& slot) const {
          replica.clock().Get(slot.run.ActorOf(context_.self)) >= slot.run.last_counter;
 }
 
+void RequestRunner::BeginNewBirths(CoordinatedSlot* slot) {
+  slot->run.birth_floor = context_.slots->At(slot->id).clock().Get(slot->run.ActorOf(context_.self));
+}
+
 void RequestRunner::OnParticipantsChanged(CoordinatedSlot* slot) {
   const SlotReplica& replica = context_.slots->At(slot->id);
-  // Later increments and changes of large strings must survive a removal by a node that cannot see them.
-  slot->run.birth_floor = replica.clock().Get(slot->run.ActorOf(context_.self));
   // We do not know what earlier coordinators have purged.
   expiries_.AddAll(slot->id, std::min(causality::PhysicalMs(replica.newest()), context_.clock->WallMs()));
   const auto homes = context_.Homes(slot->id);

@@ -68,6 +68,8 @@ class RequestRunner final : private storage::FoldRule, private storage::ExpiryWi
   [[nodiscard]] AppliedEvent ApplyEvent(const Execution& execution, const messaging::Tracker& writer);
 
   void OnParticipantsChanged(CoordinatedSlot* slot);
+  /// Makes later increments and changes of large strings survive a removal by a node that cannot see them.
+  void BeginNewBirths(CoordinatedSlot* slot);
   /// See SlotHolds::Lapsed.
   void OnHoldLapsed(CoordinatedSlot* slot, bool in_doubt) const;
   LongCommands& long_commands() { return long_commands_; }

@@ -35,6 +35,27 @@ TEST_F(LargeStringScenario, ChangeDuringAPartitionSurvivesADeletionOnTheOtherSid
   EXPECT_EQ(Do(home(2), 'i', "GET"), "$41\r\n" + old_ + "a\r\n");
 }
 
+TEST_F(LargeStringScenario, HomeThatReturnsCausesNoCopyUntilItIsLostAgain) {
+  const auto is_appended_in_place = [&](const std::string& size) {
+    const uint64_t before = Times("large string changed in place");
+    EXPECT_EQ(Do(home(0), 'i', "APPEND", {"a"}), ":" + size + "\r\n");
+    return Times("large string changed in place") > before;
+  };
+  const auto set_cut = [&](bool is_cut) {
+    Isolate({home(1), away(1)}, is_cut);
+    RunFor(kNoticedUs);
+  };
+  set_cut(true);
+  EXPECT_FALSE(is_appended_in_place("41"));
+  set_cut(false);
+  EXPECT_TRUE(is_appended_in_place("42"));
+  set_cut(true);
+  EXPECT_FALSE(is_appended_in_place("43"));
+  EXPECT_EQ(Do(home(1), 'i', "DEL"), ":1\r\n");
+  Settle();
+  EXPECT_EQ(Do(home(2), 'i', "GET"), "$43\r\n" + old_ + "aaa\r\n");
+}
+
 TEST_F(LargeStringScenario, ChunksOfAChangeThatMetADeletionArePurged) {
   // The second home is cut off, but the first has not noticed yet.
   Isolate({home(1), away(0), away(1)});
