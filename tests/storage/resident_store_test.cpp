@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -190,9 +191,55 @@ TEST_F(ResidentStoreTest, CappedJournalShrinksInStepsAndMayGrowAgain) {
     return Number("row_journal_bytes");
   };
   for (int i = 0; i < 10; ++i) EXPECT_GT(bytes_with_cap(full / 10, 1), full / 10 * 9);
-  for (int i = 0; i < 600; ++i) bytes_with_cap(full / 10, 5);
-  EXPECT_LE(bytes_with_cap(full / 10, 1'000), full / 10);
+  EXPECT_LE(bytes_with_cap(full / 10, 2'000), full / 10);
   EXPECT_GE(bytes_with_cap(SIZE_MAX, 1'000), full);
+}
+
+class SweepPaceTest : public ResidentStoreTest {
+ protected:
+  static constexpr size_t kJournalBytes = 20'000;
+
+  SweepPaceTest() {
+    limits_.slice_bytes = 100;
+    limits_.idle_slices_per_tick = 1;
+    EXPECT_TRUE(Start().ok());
+    store_->CapJournal(kJournalBytes);
+    usual_ = MostWrittenAtOnce(300);
+    store_->CheckpointAll();
+  }
+  /// Commits new rows. Returns the most dirty bytes that one commit has written to the tables.
+  uint64_t MostWrittenAtOnce(int commits) {
+    uint64_t most = 0;
+    for (int commit = 0; commit < commits; ++commit) {
+      for (int i = 0; i < 15; ++i) store_->Put(Table::kRows, Key(rows_++), "v");
+      const uint64_t before = Number("row_cache_dirty_bytes");
+      Commit();
+      most = std::max(most, before - Number("row_cache_dirty_bytes"));
+    }
+    return most;
+  }
+
+  uint64_t usual_ = 0;
+
+ private:
+  uint64_t rows_ = 0;
+};
+
+TEST_F(SweepPaceTest, ShrinkingJournalMakesNoCommitMuchLarger) {
+  store_->CapJournal(SIZE_MAX);
+  EXPECT_EQ(MostWrittenAtOnce(300), 0U);
+  store_->CapJournal(kJournalBytes);
+  EXPECT_LE(MostWrittenAtOnce(1'000), 2 * usual_);
+  EXPECT_LE(Number("row_journal_bytes"), kJournalBytes);
+}
+
+// Regression: the short sweep took all the room, so the next one had to be done in a few commits.
+TEST_F(SweepPaceTest, LoadThatInterruptsAnIdleSweepMakesNoCommitMuchLarger) {
+  MostWrittenAtOnce(6);
+  for (size_t i = 0; i <= limits_.record_ticks; ++i) store_->Tick();
+  ASSERT_TRUE(store_->has_chores());
+  store_->DoChores();
+  EXPECT_LE(MostWrittenAtOnce(300), 2 * usual_);
 }
 
 TEST_F(ResidentStoreTest, OldRecordsWaitWhileTheStoreIsBusy) {

@@ -117,10 +117,10 @@ class ResidentStore final : public RowStore {
   /// Makes the records older, and goes on with the warm-up. The default limits expect ten calls a second.
   /// needs_space: checkpoints do not yield to reads, because a deletion frees no space before its checkpoint.
   void Tick(bool needs_space = false);
-  /// Keeps the journal below this size, too. Call it regularly: a long journal shrinks only as its records
-  /// are checkpointed, so that no commit has to do much of that.
+  /// Keeps the journal below this size, too. A long journal shrinks only as its records are checkpointed, so
+  /// that no commit has to do much of that.
   void CapJournal(size_t bytes);
-  /// The same for the entries in memory. Each call frees at most half a megabyte.
+  /// The same for the entries in memory. Call it regularly: each call frees at most half a megabyte.
   void CapMemory(size_t bytes);
   /// Call this before each turn's commit. Does a slice of the work that can wait:
   /// checkpoints of old records, and freeing the entries of deleted ranges.
@@ -189,12 +189,14 @@ class ResidentStore final : public RowStore {
   void Redo(const resident::Change& change);
   [[nodiscard]] Status RedoEdit(const resident::Change& change);
   void NewJournal();
+  void FitJournalToCap();
   void Fail(const Status& cause);
   void Publish();
 
   const std::unique_ptr<RowStore> disk_;
   const JournalId id_;
   const ResidentLimits uncapped_;
+  size_t journal_cap_ = uncapped_.journal_bytes;
   ResidentLimits limits_;
   const std::unique_ptr<resident::Entries> entries_;
   const std::unique_ptr<ScanProgress> progress_;

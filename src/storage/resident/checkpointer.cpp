@@ -19,14 +19,22 @@ void Checkpointer::CloseRecord() {
     journal_.has_released() ? journal_.DeleteReleased(limits_.slice_bytes) : SweepOn(SliceEntries());
 }
 
-// A sweep begins when three quarters of the journal are needed, and ends shortly before it is full.
+// A sweep begins when three quarters of the journal are needed, and ends shortly before it is full. One
+// that began earlier frees less, so it must end sooner. Otherwise the next one would have no room.
 void Checkpointer::KeepPace(size_t logged_bytes) {
   journal_.DeleteReleased(2 * logged_bytes);
   const size_t sixteenth = limits_.journal_bytes / 16;
   if (journal_.needed_bytes() <= 12 * sixteenth) return;
   if (!sweep_) BeginSweep(UINT64_MAX);
-  const size_t room = 15 * sixteenth - std::min(15 * sixteenth, journal_.needed_bytes());
+  const size_t room =
+      std::min(15 * sixteenth - std::min(15 * sixteenth, journal_.needed_bytes()), sweep_->room_bytes_left);
+  sweep_->room_bytes_left = room - std::min(room, logged_bytes);
   SweepOn(1 + sweep_->entries_left * logged_bytes / (1 + room + logged_bytes), Carry::kStatesAndCounts);
+}
+
+// At twelve sixteenths, a sweep would free little more than is logged meanwhile.
+size_t Checkpointer::CalmLimit() const {
+  return std::max(journal_.bytes(), journal_.needed_bytes() / 13 * 16);
 }
 
 size_t Checkpointer::SliceEntries() const {
@@ -47,6 +55,7 @@ void Checkpointer::BeginSweep(uint64_t records_end_max) {
     bytes += record.bytes;
   }
   sweep_->carry_bytes_left = bytes / 4;
+  sweep_->room_bytes_left = bytes / 4 * 3;
 }
 
 // REQUIRES: a record is needed.

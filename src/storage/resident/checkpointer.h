@@ -54,6 +54,8 @@ class Checkpointer {
   /// Closes the journal's open record. Keeps the journal and the dirty entries within their limits, with
   /// about the same work for each byte that is logged.
   void CloseRecord();
+  /// The lowest limit of the journal at which sweeps would need less than twice their usual pace.
+  size_t CalmLimit() const;
 
   /// Makes the records older. See ResidentStore::Tick.
   void Tick(bool needs_space);
@@ -75,6 +77,7 @@ class Checkpointer {
     size_t entries_left = 0;  ///< at most
     size_t slot = 0;
     size_t carry_bytes_left = 0;
+    size_t room_bytes_left = 0;  ///< what may be logged until it ends
   };
 
   bool has_old_records() const;

@@ -22,6 +22,7 @@ bool ResidentStore::HasPending() const {
 
 Status ResidentStore::Commit(Durability durability) {
   checkpointer_->CloseRecord();
+  if (limits_.journal_bytes > journal_cap_) FitJournalToCap();
   Status committed = disk_->Commit(durability);
   writes_->OnCommit();
   if (!committed.ok()) Fail(committed);
@@ -60,11 +61,13 @@ void ResidentStore::Tick(bool needs_space) {
   if (!spares_warm_up) checkpointer_->Tick(needs_space);
 }
 
-// A journal that is seven eighths full is still swept in slices. A much fuller one would be swept in one
-// step.
 void ResidentStore::CapJournal(size_t bytes) {
-  const size_t after_step = std::min(limits_.journal_bytes, journal_->bytes() / 7 * 8);
-  limits_.journal_bytes = std::min(uncapped_.journal_bytes, std::max(bytes, after_step));
+  journal_cap_ = std::min(uncapped_.journal_bytes, bytes);
+  FitJournalToCap();
+}
+
+void ResidentStore::FitJournalToCap() {
+  limits_.journal_bytes = std::max(journal_cap_, std::min(limits_.journal_bytes, checkpointer_->CalmLimit()));
 }
 
 void ResidentStore::CapMemory(size_t bytes) {
