@@ -38,8 +38,7 @@ bool HasPurgedMany(const Response& response) {
 // The slots of the purges in flight wait for all of them, so these must be quickly done. But they must also
 // outrun the writers. Those of earlier ticks no longer count, because they may be stuck.
 void ExpirySweeper::Tick() {
-  steps_max_ =
-      kSlicesInFlight * context_.options.slices.slice + 2 * kStepsPerChange * schedule_.TakeWrittenInAll();
+  steps_max_ = StepsToOutrun(std::exchange(deadlines_written_, 0));
   if (!ORRERY_MUTATION("stuck-purges-keep-their-room")) {
     for (auto& [slot, steps] : purging_) steps_in_flight_ -= std::exchange(steps, 0);
   }
@@ -49,8 +48,26 @@ void ExpirySweeper::Tick() {
   SweepOn();
 }
 
+// The same holds for each turn. Otherwise the first turn of a tick would run all its purges.
+void ExpirySweeper::EndTurn() {
+  const bool was_used_up = IsTurnUsedUp();
+  const uint64_t written = schedule_.TakeWrittenInAll();
+  deadlines_written_ += written;
+  turn_steps_max_ = StepsToOutrun(written);
+  turn_steps_ = 0;
+  if (was_used_up) SweepOn();
+}
+
+size_t ExpirySweeper::StepsToOutrun(uint64_t deadlines) const {
+  return kSlicesInFlight * context_.options.slices.slice + 2 * kStepsPerChange * deadlines;
+}
+
+bool ExpirySweeper::IsTurnUsedUp() const {
+  return turn_steps_ > turn_steps_max_ && !ORRERY_MUTATION("purges-of-a-tick-begun-at-once");
+}
+
 bool ExpirySweeper::HasRoom() const {
-  return active_ && purging_.size() < kPurgesInFlightMax &&
+  return active_ && !IsTurnUsedUp() && purging_.size() < kPurgesInFlightMax &&
          (steps_in_flight_ <= steps_max_ || ORRERY_MUTATION("purges-in-flight-not-weighed"));
 }
 
@@ -130,6 +147,7 @@ void ExpirySweeper::Purge(SlotId slot, size_t steps, uint64_t more_keys) {
   schedule_.TakeWritten(slot);
   purging_.emplace(slot, steps);
   steps_in_flight_ += steps;
+  turn_steps_ += steps;
   coordinator_.Submit(MakePending(std::move(request), [this, slot](const Response& response) {
     steps_in_flight_ -= purging_.extract(slot).mapped();
     if (response.outcome != Outcome::kReply || response.reply.starts_with('-'))

@@ -25,11 +25,15 @@ class ExpirySweeper {
       : context_(*context), coordinator_(*coordinator), schedule_(*schedule) {}
 
   void Tick();
+  /// Goes on if the turn had no room for more purges.
+  void EndTurn();
   /// For tests: whether expired rows are purged.
   void SetActive(bool active) { active_ = active; }
 
  private:
   bool HasRowsInService(SlotId slot) const;
+  size_t StepsToOutrun(uint64_t deadlines) const;
+  bool IsTurnUsedUp() const;
   bool HasRoom() const;
   void SweepOn();
   void SweepDueSlots(uint64_t now_ms);
@@ -50,7 +54,11 @@ class ExpirySweeper {
   std::map<SlotId, std::set<std::string>> overdue_hashes_;
   std::map<SlotId, size_t> purging_;  ///< the slots with a purge in flight, and its steps
   size_t steps_in_flight_ = 0;
+  // For this turn.
+  size_t turn_steps_ = 0;  ///< of the purges that it has begun
+  size_t turn_steps_max_ = 0;
   // For this tick.
+  uint64_t deadlines_written_ = 0;
   size_t steps_max_ = 0;
   int due_slots_left_ = 0;
   int passes_left_ = 0;

@@ -28,6 +28,7 @@ void Shard::EndTurn() {
   if (!failed_) syncer_.DoSlice();
   if (failed_) return;
   evictor_.AfterCommit();
+  expiry_.EndTurn();
   FlushBus();
   coordinator_.AfterCommit();
   router_.AfterCommit(touched_);

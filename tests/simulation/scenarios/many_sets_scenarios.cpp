@@ -16,9 +16,9 @@ class ManySetsScenario : public LongWorkScenario {
   static constexpr uint16_t kMembers = 15;
   // A share is two sets for the node's own commands, and three for events. It is renewed within a turn.
   static constexpr uint64_t kRowsPerTurnMax = uint64_t{2} * 5 * (kMembers + 1);
-  static Options WithManySlots() {
+  static Options WithSlots(size_t slots) {
     Options options = WithTinySteps();
-    options.slots = 96;
+    options.slots = slots;
     options.atomic_commands = commands::AtomicCommands::kAll;
     options.shard.slices = {.unsliced_max = 20, .slice = 10, .bulk_min = 4};
     options.shard.rows_between_breaks = 1000;
@@ -27,7 +27,7 @@ class ManySetsScenario : public LongWorkScenario {
     return options;
   }
 
-  ManySetsScenario() : LongWorkScenario(WithManySlots()) {}
+  explicit ManySetsScenario(size_t slots = 96) : LongWorkScenario(WithSlots(slots)) {}
   void AddSet(const std::string& key) {
     Await(Send(home(0), WithMembers("SADD", key, kMembers)));
     keys_.push_back(key);
@@ -115,6 +115,26 @@ TEST_F(ManySetsScenario, FewPurgesAreInFlight) {
       [this] { most_purges_ = std::max(most_purges_, ShardOf(0).coordinator().pending()); });
   ExpectAllGoneInShortTurns();
   EXPECT_EQ(most_purges_, 2U);
+}
+
+// Each tick of the sweeper's round meets many of these slots.
+class VeryManySetsScenario : public ManySetsScenario {
+ protected:
+  VeryManySetsScenario() : ManySetsScenario(400) {}
+};
+
+// Regression: under many writes with an expiry, every tick had one long turn.
+TEST_F(VeryManySetsScenario, PurgesThatOutrunAWriterBeginInManyTurns) {
+  FillAllSlots();
+  for (const std::string& key : keys_) Send(home(0), {"PEXPIRE", key, "1000"});
+  RunFor(500'000);
+  cluster().node(home(0)).machine().loop(0).OnTurnEnd([this, before = size_t{0}]() mutable {
+    const size_t pending = ShardOf(home(0)).coordinator().pending();
+    most_purges_ = std::max(most_purges_, pending - std::min(pending, std::exchange(before, pending)));
+  });
+  for (int i = 0; i < 1000; ++i, RunFor(2000)) Send(home(0), {"SET", set_ + "other", "v", "EX", "1000"});
+  ExpectAllGoneInShortTurns();
+  EXPECT_LE(most_purges_, 6U);
 }
 
 TEST_F(ManySetsScenario, OtherCommandsOvertakeTheHeavyOnes) {
