@@ -12,8 +12,8 @@ class DataLimitTest : public testing::Test {
     limit_.Look(maxmemory << 20, data << 20, now_us_);
     return limit_.bytes() >> 20;
   }
-  uint64_t LookLater(uint64_t maxmemory, uint64_t data) {
-    now_us_ += DataLimit::kHalvingUs;
+  uint64_t LookLater(uint64_t maxmemory, uint64_t data, uint64_t after_us = DataLimit::kHalvingUs) {
+    now_us_ += after_us;
     return Look(maxmemory, data);
   }
 
@@ -42,6 +42,13 @@ TEST_F(DataLimitTest, WaitsForSlowEvictions) {
   EXPECT_EQ(Look(1024, 1024), 1024u);
   for (int i = 0; i < 5; ++i) EXPECT_EQ(LookLater(20, 300), 512u);
   EXPECT_EQ(LookLater(20, 20), 256u);
+}
+
+TEST_F(DataLimitTest, StaysForAWhileAfterItWasLowered) {
+  EXPECT_EQ(Look(100, 0), 100u);
+  EXPECT_EQ(LookLater(100, 0, DataLimit::kHalvingUs - 1), 100u);
+  EXPECT_EQ(LookLater(20, 0, 1), 100u);
+  EXPECT_EQ(LookLater(20, 0), 50u);
 }
 
 TEST_F(DataLimitTest, RisesAndEndsAtOnce) {

@@ -28,6 +28,7 @@ void DataLimit::Look(uint64_t maxmemory, uint64_t data_bytes, uint64_t now_us) {
   }
   const uint64_t excess = data_bytes - std::min(data_bytes, maxmemory);
   bytes_ = std::max({bytes_, target, 2 * std::bit_floor(excess)});
+  if (bytes_ == target) next_halving_us_ = now_us + kHalvingUs;
 }
 
 }  // namespace orrery::server
