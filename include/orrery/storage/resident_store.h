@@ -117,8 +117,8 @@ class ResidentStore final : public RowStore {
   /// Makes the records older, and goes on with the warm-up. The default limits expect ten calls a second.
   /// needs_space: checkpoints do not yield to reads, because a deletion frees no space before its checkpoint.
   void Tick(bool needs_space = false);
-  /// Keeps the journal below this size, too. A long journal shrinks only as its records are checkpointed, so
-  /// that no commit has to do much of that.
+  /// Lowers the limit of the journal. A longer journal shrinks only as its records are checkpointed, and not
+  /// below about sixteen records, so that no commit has to do much of that.
   void CapJournal(size_t bytes);
   /// The same for the entries in memory. Call it regularly: each call frees at most half a megabyte.
   void CapMemory(size_t bytes);

@@ -32,7 +32,8 @@ void Checkpointer::KeepPace(size_t logged_bytes) {
   SweepOn(1 + sweep_->entries_left * logged_bytes / (1 + room + logged_bytes), Carry::kStatesAndCounts);
 }
 
-// At twelve sixteenths, a sweep would free little more than is logged meanwhile.
+// Sweeps usually begin at twelve sixteenths. Then they free little more than is logged meanwhile, and the
+// journal would hardly shrink.
 size_t Checkpointer::CalmLimit() const {
   return std::max(journal_.bytes(), journal_.needed_bytes() / 13 * 16);
 }
