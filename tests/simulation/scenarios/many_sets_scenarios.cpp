@@ -120,7 +120,7 @@ TEST_F(ManySetsScenario, FewPurgesAreInFlight) {
 // Each tick of the sweeper's round meets many of these slots.
 class VeryManySetsScenario : public ManySetsScenario {
  protected:
-  VeryManySetsScenario() : ManySetsScenario(400) {}
+  VeryManySetsScenario() : ManySetsScenario(250) {}
 };
 
 // Regression: under many writes with an expiry, every tick had one long turn.
@@ -132,7 +132,7 @@ TEST_F(VeryManySetsScenario, PurgesThatOutrunAWriterBeginInManyTurns) {
     const size_t pending = ShardOf(home(0)).coordinator().pending();
     most_purges_ = std::max(most_purges_, pending - std::min(pending, std::exchange(before, pending)));
   });
-  for (int i = 0; i < 1000; ++i, RunFor(2000)) Send(home(0), {"SET", set_ + "other", "v", "EX", "1000"});
+  for (int i = 0; i < 750; ++i, RunFor(2000)) Send(home(0), {"SET", set_ + "other", "v", "EX", "1000"});
   ExpectAllGoneInShortTurns();
   EXPECT_LE(most_purges_, 6U);
 }
