@@ -62,22 +62,27 @@ TEST_F(PreferenceListTest, IsShortWhenTooFewAreInReach) {
   EXPECT_EQ(CoordinatorInReach(context_, slot_), context_.self.node);
 }
 
-TEST(ParticipantsTest, OnlyAReturningHomeMayReplaceAnotherNodeWithoutALoss) {
-  const Participant home{NodeId{1}, NodeId{1}}, other_home{NodeId{2}, NodeId{2}};
-  const Participant fallback{NodeId{3}, home.node}, next_fallback{NodeId{4}, home.node};
+TEST(ParticipantsTest, AnyNodeThatLeavesItsPartIsALoss) {
+  const Participant home{NodeId{1}, NodeId{1}}, other{NodeId{2}, NodeId{2}};
+  const Participant fallback{NodeId{3}, home.node}, pending{home.node, home.node, true};
   const auto loses = [](std::initializer_list<Participant> before, std::initializer_list<Participant> after) {
     Participants earlier, later;
     earlier.others = before;
     later.others = after;
     return !later.HasLostNoneOf(earlier);
   };
-  EXPECT_FALSE(loses({other_home}, {home, other_home}));
-  EXPECT_FALSE(loses({other_home}, {other_home, fallback}));
-  EXPECT_FALSE(loses({other_home, fallback}, {home, other_home}));
-  EXPECT_TRUE(loses({home, other_home}, {other_home}));
-  EXPECT_TRUE(loses({home, other_home}, {other_home, fallback}));
-  EXPECT_TRUE(loses({other_home}, {home}));
-  EXPECT_TRUE(loses({other_home, fallback}, {other_home, next_fallback}));
+  EXPECT_FALSE(loses({other}, {home, other}));
+  EXPECT_FALSE(loses({other}, {other, fallback}));
+  EXPECT_FALSE(loses({pending}, {home}));
+  EXPECT_TRUE(loses({home}, {pending}));
+  EXPECT_TRUE(loses({home, other}, {other}));
+  EXPECT_TRUE(loses({other}, {home}));
+  // The fallback may still have hints, and may take them to another side of a partition.
+  EXPECT_TRUE(loses({other, fallback}, {home, other}));
+
+  Participants as_a_home;
+  as_a_home.we_are_home = true;
+  EXPECT_FALSE(as_a_home.HasLostNoneOf({}));
 }
 
 }  // namespace

@@ -77,7 +77,7 @@ class Transaction {
     /// expired.
     uint64_t now_ms = 0;
     /// Cells whose birth is at or below this counter are not continued, because a node that may have
-    /// them has gone out of reach since.
+    /// them no longer gets our events.
     uint64_t birth_floor = 0;
     /// False only if the slot has no rows of collections. Commands on strings then need not look for any.
     bool slot_has_collections = true;

@@ -127,7 +127,8 @@ void Coordinator::UpdateParticipants(CoordinatedSlot* slot) {
   const Participants before = slot->participants;
   if (!replicator_.UpdateParticipants(slot)) return;
   runner_.OnParticipantsChanged(slot);
-  // A home that returns has not seen the births since it was lost. And a new birth copies a large string.
+  // A new birth copies a large string. It guards only against a node that has the old birth, and no longer
+  // gets our events. A fallback that makes room for its home is such a node.
   if (!slot->participants.HasLostNoneOf(before) || ORRERY_MUTATION("new-births-when-a-home-returns"))
     runner_.BeginNewBirths(slot);
   ReadQuorum::ResetReadiness(slot);

@@ -42,9 +42,8 @@ const Participant* Participants::FindOther(NodeId node) const {
 
 bool Participants::HasLostNoneOf(const Participants& before) const {
   const auto is_kept = [this](const Participant& earlier) {
-    return std::ranges::any_of(others, [&](const Participant& now) {
-      return now.home == earlier.home && (now.node == earlier.node || !now.is_fallback());
-    });
+    const Participant* const now = FindOther(earlier.node);
+    return now != nullptr && now->home == earlier.home && (earlier.pending || !now->pending);
   };
   return we_are_home == before.we_are_home && we_replace == before.we_replace &&
          std::ranges::all_of(before.others, is_kept);

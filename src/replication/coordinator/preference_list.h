@@ -35,8 +35,7 @@ struct Participants {
     const Participant* entry = FindOther(request.entry);
     return entry != nullptr && !entry->pending && !entry->is_fallback();
   }
-  /// Whether we are the same as before, and each earlier participant has stayed or has made room for its
-  /// home.
+  /// Whether we and all earlier participants have kept our parts, and no home has gone out of service.
   bool HasLostNoneOf(const Participants& before) const;
   size_t count() const { return others.size() + (we_are_home || we_replace ? 1 : 0); }
   bool operator==(const Participants&) const = default;

@@ -1,5 +1,6 @@
 // Strings in chunks (docs/internals/data-model.md).
 
+#include <set>
 #include <string>
 
 #include "simulation/scenarios/scenario.h"
@@ -41,15 +42,17 @@ TEST_F(LargeStringScenario, HomeThatReturnsCausesNoCopyUntilItIsLostAgain) {
     EXPECT_EQ(Do(home(0), 'i', "APPEND", {"a"}), ":" + size + "\r\n");
     return Times("large string changed in place") > before;
   };
-  const auto set_cut = [&](bool is_cut) {
-    Isolate({home(1), away(1)}, is_cut);
+  const auto isolate = [&](const std::set<size_t>& nodes, bool cut) {
+    Isolate(nodes, cut);
     RunFor(kNoticedUs);
   };
-  set_cut(true);
+  // The coordinator has no fallback, as in a cluster of three.
+  const std::set<size_t> other_side = {home(1), away(0), away(1)};
+  isolate(other_side, true);
   EXPECT_FALSE(is_appended_in_place("41"));
-  set_cut(false);
+  isolate({home(1)}, false);
   EXPECT_TRUE(is_appended_in_place("42"));
-  set_cut(true);
+  isolate(other_side, true);
   EXPECT_FALSE(is_appended_in_place("43"));
   EXPECT_EQ(Do(home(1), 'i', "DEL"), ":1\r\n");
   Settle();
