@@ -137,9 +137,7 @@ TEST_P(StressTest, NodesSurviveEverythingAtOnce) {
   const auto is_done = [&] {
     return HasFailure() || (HasCoveredAll() && std::chrono::steady_clock::now() >= end);
   };
-  // Under a sanitizer, each node needs much of a core just for its rounds over all slots.
-  const int patience_seconds = static_cast<int>(nodes_.size()) * kPatienceSeconds;
-  EXPECT_TRUE(Eventually(is_done, seconds + patience_seconds)) << "not covered:\n" << Uncovered();
+  EXPECT_TRUE(Eventually(is_done, seconds + kPatienceSeconds)) << "not covered:\n" << Uncovered();
   StopClients();
   std::cout << replies_ << " replies" << std::endl;
   for (size_t node = 0; node < nodes_.size(); ++node) EndNode(node);
