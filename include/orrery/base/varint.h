@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <string_view>
 
 namespace orrery {
 
@@ -66,6 +67,13 @@ inline size_t Write(uint64_t v, char* to) {
   const size_t bytes = (static_cast<size_t>(std::bit_width(v)) + 6) / 7;
   to[bytes - 1] = static_cast<char>(to[bytes - 1] & 0x7f);
   return bytes;
+}
+
+/// Writes the size of the bytes, and then the bytes. Returns their end.
+/// REQUIRES: room for kVarintBytesMax bytes more than these.
+inline char* WriteSized(std::string_view bytes, char* to) {
+  to += Write(bytes.size(), to);
+  return to + bytes.copy(to, bytes.size());
 }
 
 /// Reads a value into *v and returns its length, or 0 if the bytes do not begin with a value in its

@@ -124,12 +124,12 @@ void Coordinator::OnSlotReset(SlotId id) {
 // ---- changes of the cluster ----
 
 void Coordinator::UpdateParticipants(CoordinatedSlot* slot) {
-  const Participants before = slot->participants;
-  if (!replicator_.UpdateParticipants(slot)) return;
+  const std::optional<Participants> before = replicator_.UpdateParticipants(slot);
+  if (!before) return;
   runner_.OnParticipantsChanged(slot);
   // A new birth copies a large string. It guards only against a node that has the old birth, and no longer
   // gets our events. A fallback that makes room for its home is such a node.
-  if (!slot->participants.HasLostNoneOf(before) || ORRERY_MUTATION("new-births-when-a-home-returns"))
+  if (!slot->participants.HasLostNoneOf(*before) || ORRERY_MUTATION("new-births-when-a-home-returns"))
     runner_.BeginNewBirths(slot);
   ReadQuorum::ResetReadiness(slot);
   commits_.TrackPresumedEvents(slot);

@@ -38,10 +38,10 @@ void Replicator::Send(const CoordinatedSlot& slot, const EventPtr& event) {
   if (!kept.ok() && context_.log) context_.log("cannot store a local hint: " + kept.message());
 }
 
-bool Replicator::UpdateParticipants(CoordinatedSlot* slot) {
+std::optional<Participants> Replicator::UpdateParticipants(CoordinatedSlot* slot) {
   Participants participants = ChooseParticipants(context_, slot->id, slot->fallbacks.refused);
-  if (participants == slot->participants) return false;
-  const Participants before = std::exchange(slot->participants, std::move(participants));
+  if (participants == slot->participants) return std::nullopt;
+  Participants before = std::exchange(slot->participants, std::move(participants));
   slot->fallbacks.hinted = {};
   for (const Participant& target : before.others) {
     // A former home's copies no longer count. Its successor must acknowledge them again.
@@ -51,7 +51,7 @@ bool Replicator::UpdateParticipants(CoordinatedSlot* slot) {
     const bool is_new = std::find(before.others.begin(), before.others.end(), target) == before.others.end();
     if (is_new && target.is_fallback()) SendUnsettled(*slot, target);
   }
-  return true;
+  return before;
 }
 
 // ---- hints ----

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "replication/context/shard_context.h"
@@ -23,9 +24,9 @@ class Replicator {
 
   /// Sends an event that was just applied here.
   void Send(const CoordinatedSlot& slot, const causality::EventPtr& event);
-  /// Chooses the participants again, and returns whether they changed. A new fallback gets the events that
-  /// are still in flight.
-  bool UpdateParticipants(CoordinatedSlot* slot);
+  /// Chooses the participants again, and returns the old ones if they changed. A new fallback gets the events
+  /// that are still in flight.
+  std::optional<Participants> UpdateParticipants(CoordinatedSlot* slot);
 
   /// Whether W nodes are in reach only if the fallbacks are counted.
   bool ReliesOnFallbacks(const CoordinatedSlot& slot) const;

@@ -17,18 +17,15 @@ void DataLimit::Look(uint64_t maxmemory, uint64_t data_bytes, uint64_t now_us) {
     return;
   }
   const uint64_t target = std::max(maxmemory, kBytesMin);
-  if (bytes_ == 0) {
-    // Only the files can tell how much data there is, because the node has not counted it yet.
-    const uint64_t file_bytes = measure_files_();
-    if (file_bytes / kFileBytesPerByteMax > target) bytes_ = 2 * file_bytes;
-    next_halving_us_ = now_us + kHalvingUs;
-  } else if (now_us >= next_halving_us_) {
-    bytes_ /= 2;
-    next_halving_us_ = now_us + kHalvingUs;
-  }
+  const bool begins = bytes_ == 0;
+  const bool halves = now_us >= next_halving_us_;
+  if (halves) bytes_ /= 2;
+  // Only the files can tell how much data there is, because the node has not counted it yet.
+  const uint64_t file_bytes = begins ? measure_files_() : 0;
+  if (file_bytes / kFileBytesPerByteMax > target) bytes_ = 2 * file_bytes;
   const uint64_t excess = data_bytes - std::min(data_bytes, maxmemory);
   bytes_ = std::max({bytes_, target, 2 * std::bit_floor(excess)});
-  if (bytes_ == target) next_halving_us_ = now_us + kHalvingUs;
+  if (begins || halves || bytes_ == target) next_halving_us_ = now_us + kHalvingUs;
 }
 
 }  // namespace orrery::server

@@ -33,8 +33,7 @@ size_t EqualAtBack(std::string_view a, std::string_view b, size_t known) {
 }  // namespace
 
 char* Patch::Write(char* out) const {
-  out += varint::Write(middle.size(), out);
-  out += middle.copy(out, middle.size());
+  out = varint::WriteSized(middle, out);
   out += varint::Write(kept_front, out);
   return out + varint::Write(kept_back, out);
 }
