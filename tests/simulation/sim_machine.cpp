@@ -67,6 +67,7 @@ bool SimMachine::TakesWrites() {
 
 // Most reads ahead are fast. Some take long enough for other nodes to change the slot meanwhile.
 std::unique_ptr<storage::RowStore> SimMachine::OpenStore(storage::RowStoreOptions options) {
+  if (!options.post) return node_.disk().OpenShard();
   return node_.disk().OpenShard([this, post = std::move(options.post)](std::function<void()> task) {
     const uint64_t delay_us = 1 + node_.chance().Below(node_.chance().Below(8) == 0 ? 20'000 : 300);
     loop(0).After(delay_us + node_.read_delay_us(), [post, task = std::move(task)] { post(task); });

@@ -347,6 +347,23 @@ TEST_F(EditedRowTest, UnreadableRowIsReportedOnce) {
   EXPECT_EQ(store_->TakeRowsLostInRecovery(), (std::vector<LostRange>{{Table::kRows, Key(0), Key(0)}}));
 }
 
+TEST_F(ResidentStoreTest, RecoveryReadsEditedRowsAheadInGroups) {
+  const std::string before(10'000, 'v');
+  for (uint64_t i = 0; i < 40; ++i) store_->Put(Table::kRows, Key(i), before);
+  Commit();
+  store_->CheckpointAll();
+  for (const char* suffix : {"1", "2"}) {
+    for (uint64_t i = 0; i < 40; ++i) store_->Put(Table::kRows, Key(i), before + suffix);
+    Commit();
+  }
+  int groups = 0;
+  const auto count_and_never_report = [&groups](const auto& /*report*/) { ++groups; };
+  ResidentStore recovered(database_.OpenShard(count_and_never_report), JournalId{1, 2}, limits_);
+  ASSERT_TRUE(recovered.Recover().ok());
+  EXPECT_EQ(groups, 3);
+  EXPECT_TRUE(ReadOne(recovered, Table::kRows, Key(39)) == before + "2");
+}
+
 TEST_F(ResidentStoreTest, SliceOfACheckpointHasFewLongRows) {
   for (uint64_t i = 0; i < 40; ++i) store_->Put(Table::kRows, Key(i), std::string(60'000, 'v'));
   Commit();

@@ -29,6 +29,7 @@ struct DiskRead {
   /// If this key is missing, the reads right after it that have this prefix are not worth making. Empty:
   /// none.
   std::string children = {};
+  bool only_fills_caches = false;  ///< the outcome does not matter
 
   Outcome outcome = Outcome::kNothing;
   std::optional<std::string> value = std::nullopt;             ///< of a single key

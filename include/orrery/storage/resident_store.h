@@ -188,6 +188,7 @@ class ResidentStore final : public RowStore {
   void SetAbsent(Entry* entry);
   void Redo(const resident::Change& change);
   [[nodiscard]] Status RedoEdit(const resident::Change& change);
+  void ReadEditedRowsAhead();
   void NewJournal();
   void FitJournalToCap();
   void Fail(const Status& cause);

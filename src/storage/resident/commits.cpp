@@ -119,8 +119,10 @@ void ResidentStore::ForgetCachedRows() {
 
 Status ResidentStore::Recover() {
   Status read;
+  bool reads_ahead = false;
   Status replayed = journal_->Replay([&](const resident::Change& change) {
     if (change.kind != resident::Change::Kind::kEdit) return Redo(change);
+    if (Lacks(change.table, change.key) && !std::exchange(reads_ahead, true)) ReadEditedRowsAhead();
     if (read.ok()) read = RedoEdit(change);
   });
   Publish();

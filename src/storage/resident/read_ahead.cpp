@@ -1,12 +1,16 @@
 // How a ResidentStore loads entries without waiting for the disk.
 
+#include <set>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "orrery/base/marks.h"
 #include "orrery/storage/disk_read.h"
 #include "orrery/storage/resident_store.h"
 #include "storage/resident/entries.h"
 #include "storage/resident/resident_cursor.h"
+#include "storage/resident/row_journal.h"
 #include "storage/resident/slot_writes.h"
 #include "storage/resident/warm_up.h"
 
@@ -56,6 +60,23 @@ void ResidentStore::ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) {
     done(std::move(results));
   };
   disk_->ReadSoon(std::move(reads), std::move(keep));
+}
+
+// A recovery cannot wait for the results. It reads each row itself, and then finds it in the disk's caches.
+void ResidentStore::ReadEditedRowsAhead() {
+  constexpr size_t kReadsPerGroup = 16;
+  std::set<std::string, std::less<>> listed;
+  std::vector<DiskRead> reads;
+  const auto start_reads = [&] {
+    disk_->ReadSoon(std::exchange(reads, {}), [](const std::vector<DiskRead>& /*results*/) {});
+  };
+  journal_->LookAhead([&](const resident::Change& change) {
+    if (change.kind != resident::Change::Kind::kEdit || !Lacks(change.table, change.key)) return;
+    if (listed.emplace(change.key).second)
+      reads.push_back({.table = change.table, .key = std::string(change.key), .only_fills_caches = true});
+    if (reads.size() == kReadsPerGroup) start_reads();
+  });
+  if (!reads.empty()) start_reads();
 }
 
 void ResidentStore::Keep(const DiskRead& read) {

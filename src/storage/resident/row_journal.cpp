@@ -36,11 +36,6 @@ constexpr size_t kPatchedBytesMin = 32;
 // A larger buffer is not kept for the next record.
 constexpr size_t kKeptBufferBytes = size_t{1} << 20;
 
-char* WriteSized(std::string_view bytes, char* out) {
-  out += varint::Write(bytes.size(), out);
-  return out + bytes.copy(out, bytes.size());
-}
-
 bool HasValue(Kind kind) {
   return kind != Kind::kDelete && kind != Kind::kStored && kind != Kind::kPatch;
 }
@@ -57,6 +52,16 @@ std::optional<Change> ReadChange(Decoder* in) {
       is_state || (change.kind >= Kind::kPut && change.kind <= Kind::kEdit && IsResident(change.table));
   const bool has_slot = change.key.size() >= kSlotPrefixBytes && LeadingSlot(change.key) < kSlotCount;
   return in->ok() && is_known && has_slot ? std::optional(change) : std::nullopt;
+}
+
+// Returns false if the record has a change that does not decode.
+bool VisitChanges(std::string_view record, const std::function<void(const Change&)>& visit) {
+  for (Decoder in(record); in.remaining() > 0;) {
+    const std::optional<Change> change = ReadChange(&in);
+    if (!change) return false;
+    visit(*change);
+  }
+  return true;
 }
 
 }  // namespace
@@ -83,13 +88,7 @@ Status RowJournal::Replay(const std::function<void(const Change&)>& apply) {
     const uint64_t number = ReadBigEndian64(cursor->key().substr(prefix_.size()));
     is_whole = is_whole && number == open_.number;
     open_.number = number;
-    Decoder in(cursor->value());
-    while (in.remaining() > 0) {
-      const std::optional<Change> change = ReadChange(&in);
-      is_whole = is_whole && change;
-      if (!change) break;
-      apply(*change);
-    }
+    is_whole = VisitChanges(cursor->value(), apply) && is_whole;
     Keep(cursor->value().size());
   }
   if (!cursor->status().ok()) return cursor->status();
@@ -100,14 +99,19 @@ Status RowJournal::Replay(const std::function<void(const Change&)>& apply) {
   return is_whole ? Status::Ok() : Status::Corruption("row journal: a record is missing or does not decode");
 }
 
+void RowJournal::LookAhead(const std::function<void(const Change&)>& visit) const {
+  const auto cursor = disk_.Scan(Table::kJournal, prefix_, KeyOf(open_.number));
+  while (cursor->Valid() && VisitChanges(cursor->value(), visit)) cursor->Next();
+}
+
 void RowJournal::Add(const Change& change) {
   const size_t needed =
       size_ + 1 + change.key.size() + change.value.size() + 2 * kVarintBytesMax + change.patch.BytesMax();
   if (needed > buffer_.size()) buffer_.resize(std::max(needed, 2 * buffer_.size()));
   char* out = &buffer_[size_];
   *out++ = static_cast<char>(static_cast<uint8_t>(change.kind) << 4 | static_cast<uint8_t>(change.table));
-  out = WriteSized(change.key, out);
-  if (HasValue(change.kind)) out = WriteSized(change.value, out);
+  out = varint::WriteSized(change.key, out);
+  if (HasValue(change.kind)) out = varint::WriteSized(change.value, out);
   if (change.kind == Kind::kPatch) out = change.patch.Write(out);
   size_ = static_cast<size_t>(out - buffer_.data());
 }

@@ -47,6 +47,9 @@ class RowJournal {
   /// Reads the stored records, and calls apply for each change. Meanwhile, open() is the change's record.
   /// kCorruption: some records are missing or unreadable; the others were applied.
   [[nodiscard]] Status Replay(const std::function<void(const Change&)>& apply);
+  /// During Replay: calls visit for the changes of the current record and all later ones, as far as they can
+  /// be read.
+  void LookAhead(const std::function<void(const Change&)>& visit) const;
 
   /// The record of the next commit.
   Record& open() { return open_; }

@@ -79,7 +79,7 @@ void DiskReaders::Read(DiskRead* read, size_t* room) const {
   rocksdb::PinnableSlice value;
   const rocksdb::Status status =
       instance_->db().Get(rocksdb::ReadOptions(), instance_->family(read->table), ToSlice(read->key), &value);
-  if (value.size() > *room) return;
+  if (value.size() > *room || read->only_fills_caches) return;
   *room -= value.size();
   if (status.ok()) read->value = value.ToString();
   if (status.ok() || status.IsNotFound()) read->outcome = DiskRead::Outcome::kAll;
