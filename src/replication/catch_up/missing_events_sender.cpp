@@ -15,7 +15,7 @@ void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_c
   const Key key{peer, slot};
   const SlotReplica* replica = context_.slots->Find(slot);
   if (replica == nullptr || peer_clock.CoversEveryDotOf(replica->clock())) {
-    in_flight_.erase(key);
+    ForgetSent(peer, slot);
     deferred_.erase(key);
     return;
   }
@@ -63,10 +63,23 @@ void MissingEventsSender::SendEvents(const Key& key, const std::vector<EventPtr>
     bytes += event->bytes.size();
   }
   in_flight->until_us += ShardContext::TransportUs(bytes);
+  in_flight->place_in_lane = context_.outbox->PlaceInLane(peer, slot);
   bytes_[peer] += bytes;
   if (context_.IsHome(slot, peer)) return;
   context_.stats.given_bytes += bytes;
   context_.pace.Spend(bytes);
+}
+
+bool MissingEventsSender::WaitsInLane(NodeId peer, const InFlight& in_flight) const {
+  return context_.outbox->IsStillInLane(peer, in_flight.place_in_lane) &&
+         !ORRERY_MUTATION("events-in-the-lane-count-as-lost");
+}
+
+void MissingEventsSender::ForgetSent(NodeId peer, SlotId slot) {
+  const auto sent = in_flight_.find({peer, slot});
+  if (sent != in_flight_.end() &&
+      (!WaitsInLane(peer, sent->second) || ORRERY_MUTATION("events-in-the-lane-forgotten")))
+    in_flight_.erase(sent);
 }
 
 void MissingEventsSender::NoteLongEvent(const causality::EncodedEvent& event) {
@@ -92,6 +105,10 @@ void MissingEventsSender::OnPeerDown(NodeId peer) {
 void MissingEventsSender::Tick(uint64_t now_us) {
   bytes_.clear();
   std::erase_if(long_until_us_, [&](const auto& entry) { return now_us > entry.second; });
+  for (auto& [key, in_flight] : in_flight_) {
+    if (WaitsInLane(key.first, in_flight))
+      in_flight.until_us = std::max(in_flight.until_us, now_us + kPatienceUs);
+  }
   std::erase_if(in_flight_, [&](const auto& entry) { return now_us > entry.second.until_us; });
   for (const auto& [key, clock] : std::exchange(deferred_, {})) Send(key.first, key.second, clock);
 }

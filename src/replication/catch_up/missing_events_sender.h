@@ -31,8 +31,9 @@ class MissingEventsSender {
   }
   /// Whether the next event that the peer lacks is a long one that is probably still on its way.
   bool IsAboutToCatchUp(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock) const;
-  /// The peer may have dropped what was sent. If it asks again, it gets the events at once.
-  void ForgetSent(NodeId peer, SlotId slot) { in_flight_.erase({peer, slot}); }
+  /// The peer may have dropped what was sent. If it asks again, it gets the events at once, unless some have
+  /// yet to leave.
+  void ForgetSent(NodeId peer, SlotId slot);
   /// A link has come or gone, so they may not be on their way.
   void ForgetLongEvents() { long_until_us_.clear(); }
   bool has_deferred() const { return !deferred_.empty(); }
@@ -46,9 +47,11 @@ class MissingEventsSender {
     causality::SlotClock upto;  ///< the peer's clock once everything sent has arrived
     /// The peer's clock when it was told to merge. It is told again only after it has reported a newer one.
     std::optional<causality::SlotClock> told_behind;
-    uint64_t until_us = 0;  ///< from then on, the events count as lost
+    uint64_t until_us = 0;       ///< from then on, the events count as lost
+    uint64_t place_in_lane = 0;  ///< of the last one; their time begins when it has left
   };
 
+  bool WaitsInLane(NodeId peer, const InFlight& in_flight) const;
   void NoteLongEvent(const causality::EncodedEvent& event);
   void SendEvents(const Key& key, const std::vector<causality::EventPtr>& events, InFlight* in_flight);
 

@@ -48,7 +48,7 @@ Router::Router(ShardContext* context, Coordinator* coordinator, LoopMessenger* m
 // Uses up the request's hops, so that the peer does not forward it.
 void Router::HandOver(NodeId peer, PendingPtr pending, uint64_t deadline_us) {
   pending->hops = kHopsMax - 1;
-  Forward(peer, {std::move(pending), peer, /*handed_over=*/true, deadline_us + kGraceUs});
+  Forward(peer, {.pending = std::move(pending), .handed_over = true, .deadline_us = deadline_us + kGraceUs});
 }
 
 void Router::SetOrderAndDeadline(Sent* sent, uint64_t now_us) {
@@ -266,6 +266,7 @@ void Router::Forward(NodeId peer, Sent&& sent) {
   context_.work.Add(bytes);
   context_.outbox->Send(peer, message);
   request = std::move(std::get<ForwardMessage>(message).request);
+  sent.takes_lane = context_.outbox->PlaceInLane(peer, request.slot) != 0;
   sent_.push_back(std::move(sent));
   ++unanswered_;
 }
@@ -457,10 +458,18 @@ void Router::DispatchWaiting(uint64_t now_us) {
   }
 }
 
+// Stops waiting for these requests. One that has taken the lane may have left just now, or may leave later.
 std::vector<Router::Sent> Router::TakeSentIf(const std::function<bool(const Sent&)>& condition) {
   std::vector<Sent> taken;
+  std::set<std::pair<NodeId, SlotId>> aging;
   for (Sent& sent : sent_) {
-    if (sent.pending && condition(sent)) taken.push_back(TakeSent(&sent));
+    if (!sent.pending || !condition(sent)) continue;
+    if (sent.takes_lane && !ORRERY_MUTATION("lost-requests-stay-young")) {
+      if (aging.emplace(sent.peer, sent.request().slot).second)
+        context_.outbox->LetRequestsAge(sent.peer, sent.request().slot);
+      sent.sent_us = context_.clock->MonotonicUs();
+    }
+    taken.push_back(TakeSent(&sent));
   }
   TrimSent();
   return taken;

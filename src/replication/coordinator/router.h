@@ -90,6 +90,7 @@ class Router final : public RequestRouter {
     PendingPtr pending;  ///< null once it is answered
     NodeId peer = {};
     bool handed_over = false;  ///< by our coordinator, which gets it back if the peer does not run it
+    bool takes_lane = false;   ///< so it may leave long after sent_us
     uint64_t deadline_us = 0;  ///< 0 until the request is forwarded or has to wait
     uint64_t sent_us = 0;      ///< to the peer
     uint64_t request_id = 0;

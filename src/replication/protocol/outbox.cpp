@@ -25,6 +25,12 @@ bool IsClaim(const Message& message, SlotId slot) {
   return shows_clock && SlotOfMessage(message) == slot;
 }
 
+// Only its entry node knows whether a request is still awaited.
+bool IsOwnRequest(const Message& message) {
+  const auto* const forward = std::get_if<ForwardMessage>(&message);
+  return forward != nullptr && forward->request.sent_ms == 0;
+}
+
 void DropSummary(SlotId slot, Message* message) {
   auto* summary = std::get_if<SummaryMessage>(message);
   if (summary == nullptr) return;
@@ -68,8 +74,19 @@ void Outbox::OnPieceAck(NodeId peer, uint64_t number) {
   if (const auto lane = lanes_.find(peer); lane != lanes_.end()) lane->second.OnAck(number);
 }
 
-void Outbox::Tick() {
-  for (auto& [peer, lane] : lanes_) lane.Tick();
+bool Outbox::IsStillInLane(NodeId peer, uint64_t place) const {
+  const auto lane = lanes_.find(peer);
+  return lane != lanes_.end() && lane->second.gone() < place && !lane->second.empty();
+}
+
+void Outbox::LetRequestsAge(NodeId peer, SlotId slot) {
+  if (const auto lane = lanes_.find(peer); lane != lanes_.end()) lane->second.LetRequestsAge(slot);
+}
+
+uint64_t Outbox::Tick() {
+  uint64_t longest = 0;
+  for (auto& [peer, lane] : lanes_) longest = std::max(longest, lane.Tick());
+  return longest;
 }
 
 bool Outbox::is_backed_up() const {
@@ -97,6 +114,7 @@ void Outbox::Add(NodeId peer, const Message& message, Queue* queue) {
   Parcel parcel;
   const auto pack = [&] { parcel = is_long ? Parcel::Split(*slot, message) : Parcel::Whole(*slot, message); };
   IsLongStep(bytes) ? run_step_(bytes, pack) : pack();
+  parcel.stays_young = IsOwnRequest(message) && !ORRERY_MUTATION("requests-age-in-the-lane");
   lane->Add(std::move(parcel), queue == &durable_);
   has_parcels_ = true;
 }

@@ -49,7 +49,16 @@ class Outbox {
   /// From now on, larger values travel in pieces. SIZE_MAX: none does.
   void SplitAbove(size_t bytes) { whole_bytes_max_ = bytes; }
   void OnPieceAck(NodeId peer, uint64_t number);
-  void Tick();
+  /// The place in the peer's lane of the message that was just sent for this slot; 0 if it does not wait
+  /// there.
+  uint64_t PlaceInLane(NodeId peer, SlotId slot) {
+    const SlowLane* const lane = has_parcels_ ? LaneFor(peer, slot, /*is_long=*/false) : nullptr;
+    return lane != nullptr ? lane->added() : 0;
+  }
+  bool IsStillInLane(NodeId peer, uint64_t place) const;
+  /// See SlowLane for these two. Tick returns the longest wait.
+  void LetRequestsAge(NodeId peer, SlotId slot);
+  uint64_t Tick();
   bool has_parcels() const { return has_parcels_; }
   /// Whether any lane is.
   bool is_backed_up() const;

@@ -21,11 +21,25 @@ Parcel SplitRequest(const ForwardMessage& forward) {
   const Request& request = forward.request;
   Request stub({}, request.slot);
   stub.args.Append("");
+  stub.instant = request.instant;  // for Renew
   Parcel parcel =
       Parcel::Whole(request.slot, ForwardMessage{forward.request_id, forward.hops, forward.age_ms,
                                                  forward.count, std::move(stub), forward.resumes_after});
   parcel.value = LongValue(EncodeLongRequest(request));
   return parcel;
+}
+
+// Makes a request look as if it were sent only now. The receiver would take an old entry clock for a wrong
+// one.
+void Renew(const std::string& frame_start, std::string* frame) {
+  FrameReader old(*frame);
+  const uint64_t waited_ms = FrameReader(frame_start).sent_ms() - old.sent_ms();
+  Message message;
+  if (waited_ms == 0 || !old.Next(&message)) return;
+  std::get<ForwardMessage>(message).request.instant.entry_clock_ms += waited_ms;
+  std::string renewed = frame_start;
+  AppendMessage(message, &renewed);
+  *frame = std::move(renewed);
 }
 
 size_t BytesOf(const Parcel& parcel) {
@@ -87,7 +101,9 @@ bool JoinParcel(std::string_view frame, std::string value, Message* message) {
   if (auto* const forward = std::get_if<ForwardMessage>(message)) {
     const auto input = std::make_shared<std::string>(std::move(value));
     Decoder in(*input);
+    const Instant renewed = forward->request.instant;
     forward->request = DecodeRequest(&in, input);
+    if (renewed.ms != 0) forward->request.instant = renewed;
     return in.done();
   }
   if (auto* const reply = std::get_if<ForwardReplyMessage>(message)) {
@@ -104,6 +120,7 @@ bool JoinParcel(std::string_view frame, std::string value, Message* message) {
 // ---- sending ----
 
 void SlowLane::Add(Parcel parcel, bool is_durable) {
+  ++added_;
   ++counts_[parcel.slot];
   bytes_ += BytesOf(parcel);
   reply_bytes_ += parcel.reply_bytes;
@@ -115,6 +132,7 @@ bool SlowLane::is_backed_up() const {
 }
 
 void SlowLane::Uncount(const Parcel& parcel) {
+  ++gone_;
   if (--counts_[parcel.slot] == 0) counts_.erase(parcel.slot);
   bytes_ -= BytesOf(parcel);
   reply_bytes_ -= parcel.reply_bytes;
@@ -129,6 +147,7 @@ void SlowLane::DropDurableIf(const std::function<bool(const Parcel&)>& condition
 void SlowLane::Release(bool durable_ones, const std::string& frame_start, const SendFrame& send) {
   for (Parcel& parcel : std::exchange(durable_ones ? durable_ : now_, {})) {
     parcel.frame.replace(0, frame_start.size(), frame_start);
+    parcel.lined_up_tick = ticks_;
     line_.push_back(std::move(parcel));
   }
   while (!line_.empty()) {
@@ -136,6 +155,7 @@ void SlowLane::Release(bool durable_ones, const std::string& frame_start, const 
     if (!first.value.empty() && !MaySendPiece()) return;
     if (!first.value.empty() && !SendPiece(frame_start, send)) continue;
     Uncount(first);
+    if (first.value.empty() && first.stays_young) Renew(frame_start, &first.frame);
     if (first.value.empty()) send(std::move(first.frame));
     line_.pop_front();
   }
@@ -154,16 +174,37 @@ bool SlowLane::SendPiece(const std::string& frame_start, const SendFrame& send) 
   PieceMessage piece{loop_, ++sent_, value.size(), value.taken(), {}, {}};
   piece.bytes = value.Take(sizes_.piece_bytes, &buffer);
   const bool is_last = value.taken() == value.size();
-  if (is_last) piece.rest = line_.front().frame;
+  std::string rest = is_last ? line_.front().frame : "";
+  if (is_last && line_.front().stays_young) Renew(frame_start, &rest);
+  piece.rest = rest;
   std::string frame = frame_start;
   AppendMessage(piece, &frame);
   send(std::move(frame));
   return is_last;
 }
 
+void SlowLane::LetRequestsAge(SlotId slot) {
+  const auto let_age = [slot](Parcel& parcel) { parcel.stays_young &= parcel.slot != slot; };
+  std::ranges::for_each(now_, let_age);
+  std::ranges::for_each(line_, let_age);
+}
+
 // The number may be one of an earlier link.
 void SlowLane::OnAck(uint64_t number) {
   acknowledged_ = std::clamp(number, acknowledged_, sent_);
+  silent_ticks_ = 0;
+}
+
+// Acknowledgements may take another link, and get lost there. So after a long silence, each tick lets a piece
+// leave. On a link that is merely slow, these pieces would pile up before all other messages.
+uint64_t SlowLane::Tick() {
+  constexpr uint64_t kSilentTicksMax = 10;
+  ++ticks_;
+  if (acknowledged_ == sent_) return 0;
+  const bool has_moved = silent_ticks_++ == 0;
+  if (silent_ticks_ > kSilentTicksMax || ORRERY_MUTATION("pieces-outrun-a-slow-link")) ++acknowledged_;
+  if (!has_moved || line_.empty() || ORRERY_MUTATION("moving-lanes-not-reported")) return 0;
+  return ticks_ - line_.front().lined_up_tick;
 }
 
 // ---- receiving ----

@@ -55,6 +55,10 @@ struct Parcel {
   std::string frame;
   LongValue value = {};    ///< empty if the frame has all of the message
   size_t reply_bytes = 0;  ///< the size of that value, if it is a reply
+  /// A request whose age begins only when its last byte leaves. Otherwise the peer would give back all that
+  /// have waited in a long line, and they would make the line just as long again.
+  bool stays_young = false;
+  uint64_t lined_up_tick = 0;
 };
 
 /// True for requests, events and hints.
@@ -75,6 +79,9 @@ class SlowLane {
   bool is_backed_up() const;
   /// Whether the slot's next message must take this lane.
   bool Has(SlotId slot) const { return counts_.contains(slot); }
+  /// How many parcels have come, and how many of them have gone.
+  uint64_t added() const { return added_; }
+  uint64_t gone() const { return gone_; }
   /// The parcel waits for Release.
   void Add(Parcel parcel, bool is_durable);
   /// Drops unreleased parcels that wait for the commit.
@@ -82,9 +89,12 @@ class SlowLane {
   /// Puts parcels in line, and sends what may leave. frame_start: from BeginFrame.
   void Release(bool durable_ones, const std::string& frame_start, const SendFrame& send);
 
+  /// The slot's requests are no longer awaited, so their time in line counts.
+  void LetRequestsAge(SlotId slot);
+
   void OnAck(uint64_t number);
-  /// Lets one more piece leave, because acknowledgements may take another link, and get lost there.
-  void Tick() { OnAck(acknowledged_ + 1); }
+  /// Returns for how many ticks the first parcel has waited, or 0 if the line has not moved since the last.
+  uint64_t Tick();
 
  private:
   bool MaySendPiece() const;
@@ -100,8 +110,12 @@ class SlowLane {
   std::map<SlotId, size_t> counts_;  ///< of all these parcels
   size_t bytes_ = 0;                 ///< likewise
   size_t reply_bytes_ = 0;           ///< likewise
-  uint64_t sent_ = 0;
+  uint64_t added_ = 0;
+  uint64_t gone_ = 0;
+  uint64_t sent_ = 0;  ///< pieces
   uint64_t acknowledged_ = 0;
+  uint64_t ticks_ = 0;
+  uint64_t silent_ticks_ = 0;  ///< that pieces have waited since the last acknowledgement
 };
 
 /// Puts the pieces from one loop of a peer together.

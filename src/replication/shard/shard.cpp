@@ -163,7 +163,7 @@ void Shard::Tick() {
   context_.patience.Tick(now_us);
   if (!bus_.is_ready()) feed_.OnReachChanged();  // a lone node sees no other event
   bus_.Tick();
-  outbox_.Tick();
+  const uint64_t lane_ticks = outbox_.Tick();
   std::erase_if(pieces_, [this](const auto& of_peer) {
     return !context_.linked.contains(of_peer.first) && !context_.view->IsAlive(of_peer.first);
   });
@@ -176,7 +176,8 @@ void Shard::Tick() {
                 catch_up_.TickLongWork(), transactions_.work_ticks()});
   const bool has_long_queue = coordinator_.TakeLongQueueFlag();
   context_.rests.Allow(work_ticks > 1 || has_long_queue);
-  if (has_long_queue || work_ticks * kTickUs > Patience::kLongWorkUs) ReportLongWork(now_us);
+  if (has_long_queue || std::max(work_ticks, lane_ticks) * kTickUs > Patience::kLongWorkUs)
+    ReportLongWork(now_us);
   PaceTransfers(now_us, due_us);
   coordinator_.OnTick(now_us);
   if (now_us >= router_.compare_until_us()) ownership_sync_.StopComparing();

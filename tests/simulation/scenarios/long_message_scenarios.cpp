@@ -17,7 +17,7 @@ class LongMessageScenario : public LongWorkScenario {
     return options;
   }
 
-  LongMessageScenario() : LongWorkScenario(WithTinyPieces()) {}
+  explicit LongMessageScenario(const Options& options = WithTinyPieces()) : LongWorkScenario(options) {}
   void RunUntilAPieceIsSent() {
     const uint64_t before = Times("piece of a long message sent");
     RunUntil([&] { return Times("piece of a long message sent") > before; });
@@ -90,6 +90,82 @@ TEST_F(LongMessageScenario, LargeCommandsRunOneAfterTheOther) {
   RunUntil([&] { return is_paused(Key('a')) && is_paused(other); });
   RunUntil([&] { return !is_paused(Key('a')) || !is_paused(other); });
   EXPECT_TRUE(is_paused(other));
+}
+
+// A long value takes twice the time limit of its request.
+class SlowLinkScenario : public LongMessageScenario {
+ protected:
+  SlowLinkScenario() { SlowDownLinks(40'000); }
+  void SlowDownLinks(uint64_t extra_us) {
+    for (size_t from = 0; from < 3; ++from) {
+      for (size_t to = 0; to < 3; ++to) cluster().network().SetSlow(from, to, extra_us);
+    }
+  }
+};
+
+// Regression: a piece left at each tick, so the link's queue grew, and other slots waited for seconds.
+TEST_F(SlowLinkScenario, PiecesWaitForTheirAcknowledgements) {
+  SlowDownLinks(250'000);
+  const uint64_t before = Times("piece of a long message sent");
+  Send(home(1), 'a', "SET", {value_});
+  RunFor(400'000);
+  EXPECT_EQ(Times("piece of a long message sent") - before, 2u);
+  Settle();
+}
+
+// Regression: the time limits ran on, so writes ended with UNKNOWN, and those behind a transaction with BUSY.
+TEST_F(SlowLinkScenario, WritesWaitForAsLongAsTheirEventsTravel) {
+  const Call* first = Send(home(0), 'a', "SET", {value_});
+  const Call* second = Send(home(0), 'b', "INCR");
+  EXPECT_EQ(Await(first), "+OK\r\n");
+  EXPECT_EQ(Await(second), ":1\r\n");
+  Settle();
+}
+
+// Regression: the coordinator gave them back as too old, again and again.
+TEST_F(SlowLinkScenario, RequestsThatWaitInLineTravelOnlyOnce) {
+  const uint64_t before = ShardOf(home(1)).stats().forwarded;
+  const Call* first = Send(home(1), 'a', "SET", {value_.substr(0, 3000)});
+  const Call* second = Send(home(1), 'b', "INCR");
+  EXPECT_EQ(Await(first), "+OK\r\n");
+  EXPECT_EQ(Await(second), ":1\r\n");
+  EXPECT_EQ(ShardOf(home(1)).stats().forwarded - before, 2u);
+  Settle();
+}
+
+// Regression: each question of the home made the line longer.
+TEST_F(SlowLinkScenario, MissingEventThatWaitsInLineIsNotSentAgain) {
+  EXPECT_EQ(Do(home(0), 'a', "SET", {value_}), "+OK\r\n");
+  RunFor(3 * kNoticedUs);
+  const uint64_t before = ShardOf(home(2)).stats().events_duplicate;
+  for (const uint64_t pause_us : {uint64_t{1'500'000}, kNoticedUs}) {
+    ShardOf(home(0)).OnMessage(cluster().node(home(2)).id(), replication::ClockMessage{slot(), true, {}});
+    RunFor(pause_us);
+  }
+  EXPECT_EQ(ShardOf(home(2)).stats().events_duplicate - before, 1u);
+}
+
+class LostPiecesScenario : public LongMessageScenario {
+ protected:
+  static Options WithTimeForARetry() {
+    Options options = WithTinyPieces();
+    options.shard.request_timeout_us = 3'000'000;
+    return options;
+  }
+
+  LostPiecesScenario() : LongMessageScenario(WithTimeForARetry()) {}
+};
+
+TEST_F(LostPiecesScenario, RequestThatWasRepeatedElsewhereIsNotRunLate) {
+  const Call* first = Send(home(1), 'a', "SET", {value_});
+  RunUntilAPieceIsSent();
+  cluster().PauseNode(home(0));
+  EXPECT_EQ(Await(first), "+OK\r\n");
+  EXPECT_EQ(Do(home(1), 'a', "SET", {"second"}), "+OK\r\n");
+  cluster().ResumeNode(home(0));
+  RunFor(kNoticedUs);
+  EXPECT_EQ(Do(home(1), 'a', "GET"), "$6\r\nsecond\r\n");
+  Settle();
 }
 
 }  // namespace

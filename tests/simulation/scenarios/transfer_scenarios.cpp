@@ -67,6 +67,20 @@ TEST(TransferScenario, OldEventsNeedTwoCopiesWhenTheSlotGetsASecondPlacement) {
   s.Settle();
 }
 
+// Regression: the source forgot the events that were waiting in its lane, and sent them all again.
+TEST(TransferScenario, NewHomeOnASlowLinkGetsEachLongEventOnce) {
+  Options options = GrowingFrom(1);
+  options.shard.pieces = {.whole_bytes_max = 1000, .piece_bytes = 100, .unacknowledged_max = 2};
+  Scenario s(options);
+  for (int i = 0; i < 4; ++i) EXPECT_EQ(s.Do(0, 'a', "SET", {std::string(5000, 'v')}), "+OK\r\n");
+  const size_t newcomer = JoinOne(&s);
+  s.cluster().network().SetSlow(0, newcomer, 20'000);
+  s.RunFor(3 * kNoticedUs);
+  EXPECT_EQ(s.cluster().Homes(s.slot()).size(), 2u);
+  EXPECT_EQ(s.cluster().node(newcomer).ShardOf(s.slot()).stats().events_duplicate, 0u);
+  s.Settle();
+}
+
 // A leaving node hands over its data and also its role as the coordinator.
 TEST(TransferScenario, CountContinuesAfterTheCoordinatorHasLeft) {
   Scenario s(GrowingFrom(5));
