@@ -31,7 +31,7 @@ std::vector<Transaction::TouchedRows::node_type>& Transaction::SpareEntries() {
 }
 
 Transaction::Touched& Transaction::BeginPeeked(std::string_view row_key) {
-  if (context_.breaks != nullptr) context_.breaks->CountLookup();
+  if (context_.breaks != nullptr) context_.breaks->CountLookup(row_key);
   if (std::vector<TouchedRows::node_type>& spare = SpareEntries(); peeked_.empty() && !spare.empty()) {
     peeked_ = std::move(spare.back());
     spare.pop_back();
@@ -125,7 +125,7 @@ void Transaction::Stage() {
       if (status_.ok()) status_ = staged_->RemoveScope(std::move(scope), [this] { TakeBreak(); });
     }
     for (auto& [row_key, touched] : touched_) {
-      CountBytes(touched.row().PayloadBytes());
+      CountBytes(row_key.size() + touched.row().PayloadBytes());
       if (status_.ok() && touched.differs)
         status_ = staged_->ChangeRow(row_key, touched.removed, touched.now);
       MayTakeBreak();
@@ -179,7 +179,7 @@ const Row& Transaction::GetIfAny(std::string_view row_key) {
 bool Transaction::HasValue(std::string_view row_key) {
   MayTakeBreak();
   if (!touched_.contains(row_key) && !IsInScope(row_key)) {
-    if (context_.breaks != nullptr) context_.breaks->CountLookup();
+    if (context_.breaks != nullptr) context_.breaks->CountLookup(row_key);
     const auto bytes = store_->View(Table::kRows, SlotRowKey(context_.slot, row_key).view());
     if (bytes.ok() && (!*bytes || causality::SoleValue(**bytes))) return bytes->has_value();
   }
@@ -246,7 +246,7 @@ bool Transaction::WalkStored(CheckedCursor* cursor, std::string_view end, const 
   bool is_first = true, goes_on = true;
   const auto visit = [&](std::string_view key, std::string_view bytes) {
     if (!std::exchange(is_first, false) && IsBreakDueInWalk()) return false;
-    CountBytes(bytes.size());
+    CountBytes(key.size() + bytes.size());
     key.remove_prefix(kSlotPrefixBytes);
     goes_on = on_bytes(key, bytes);
     return goes_on;
@@ -281,7 +281,7 @@ void Transaction::Walk(std::string_view prefix, std::string_view from, const OnR
       if (has_stored && own->first == stored) cursor->Next();
       const auto current = own++;
       const Row& row = current->second.row();
-      CountBytes(row.PayloadBytes());
+      CountBytes(current->first.size() + row.PayloadBytes());
       goes_on = row.empty() || on_row(current->first, row);
     } else if (has_stored) {
       goes_on = WalkStored(cursor.get(), own_valid() ? own->first : std::string_view(), on_stored);
@@ -514,7 +514,7 @@ void Transaction::NoteCollection(std::string_view row_key) {
 void Transaction::Attach(std::string row_key, Row row) {
   MayTakeBreak();
   NoteCollection(row_key);
-  CountBytes(row.PayloadBytes());
+  CountBytes(row_key.size() + row.PayloadBytes());
   Touched touched;
   touched.before.row = std::move(row);
   touched.attached = has_attachments_ = true;
@@ -567,7 +567,7 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
 // Returns false if the row ends as it began. *touched gets the old memory of *change and *update.
 bool Transaction::TakeChange(std::string_view row_key, Touched* touched, causality::RowChange* change,
                              RowUpdate* update) const {
-  CountBytes(touched->now.PayloadBytes());
+  CountBytes(row_key.size() + touched->now.PayloadBytes());
   touched->now.CopyCellsOf(context_.dot, &change->added);
   if (change->added.empty() && touched->removed.empty()) return false;
   change->row_key.clear();

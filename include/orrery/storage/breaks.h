@@ -23,7 +23,9 @@ class Breaks {
     bytes_ += bytes;
   }
   /// A lookup counts as four rows, because the command usually goes on to change that row.
-  void CountLookup() { rows_left_ -= std::min(rows_left_, kRowsPerLookup - 1); }
+  void CountLookup(std::string_view row_key) {
+    rows_left_ -= std::min(rows_left_, kRowsPerLookup - 1 + row_key.size() / kBytesPerRow);
+  }
   bool can_pause() const { return rows_left_ < kNever / 2; }
   /// Returns in a later turn. REQUIRES: can_pause().
   virtual void Take() = 0;
@@ -32,6 +34,10 @@ class Breaks {
     CountBytes(bytes);
     if (CountRow()) Take();
   }
+
+  /// Call this before you open a large string, whose zeros are work but no rows. If it returns false, the
+  /// command has failed, and the string must seem empty.
+  virtual bool AdmitLargeString() { return true; }
 
   /// Says that the command is a script that may never end. The requests that wait for its slot get this
   /// error, unless it is empty. REQUIRES: the error outlives the command.

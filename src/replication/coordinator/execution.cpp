@@ -32,7 +32,8 @@ void Execution::Pack(const ShardOptions& options, storage::Breaks* breaks) {
         causality::EncodeLargeEvent(event, std::bind_front(&storage::Breaks::AfterRow, breaks))});
     status = CheckEventSize(options, packed->bytes.size());
   }
-  for (; !event.changes.empty(); breaks->AfterRow()) event.changes.pop_back();
+  for (; !event.changes.empty(); event.changes.pop_back())
+    breaks->AfterRow(ContentBytesOf(event.changes.back()));
   for (; !event.scopes.empty(); breaks->AfterRow()) event.scopes.pop_back();
 }
 

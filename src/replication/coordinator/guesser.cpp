@@ -80,10 +80,8 @@ StepReply Guesser::Guess(const Request& request) {
 bool Guesser::RunWithinBudget(const Request& request, Shadow* shadow, std::string* reply) {
   running_ = &shadow->changes;
   running_->NextCommand();  // the budget must not cut the staging of earlier changes short
-  // A command on a large string works on much more than the rows that it reads.
-  const bool may_read_large_string =
-      context_.slots->At(request.slot).has_chunked_values() && !context_.executor->IsFast(request);
-  if (may_read_large_string || !running_->status().ok()) return false;
+  if (!running_->status().ok()) return false;
+  running_request_ = &request;
   const size_t budget = ORRERY_MUTATION("guesses-have-no-budget") ? kNever : context_.options.guess_rows_max;
   rows_left_ = budget;
   const bool is_valid = RunNextCommand(context_, request, request.instant.ms, running_, reply);
@@ -91,6 +89,13 @@ bool Guesser::RunWithinBudget(const Request& request, Shadow* shadow, std::strin
   if (running_->status().ok()) return is_valid;
   ORRERY_MARK("guess given up");
   running_->ForgetFailure();
+  return false;
+}
+
+bool Guesser::AdmitLargeString() {
+  if (context_.executor->IsFast(*running_request_) || ORRERY_MUTATION("guesses-read-large-strings"))
+    return true;
+  Take();
   return false;
 }
 

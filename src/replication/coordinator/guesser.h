@@ -48,6 +48,7 @@ class Guesser final : private storage::Breaks {
   bool RunWithinBudget(const Request& request, Shadow* shadow, std::string* reply);
   /// A guess cannot pause, because the slot may change. So it fails where a command would take a break.
   void Take() override { running_->Fail(Status::Unavailable("too much work for a guess")); }
+  bool AdmitLargeString() override;
 
   ShardContext& context_;
   RowLoader& loader_;
@@ -55,6 +56,7 @@ class Guesser final : private storage::Breaks {
   SlotMap<Shadow> shadows_;
   size_t shadow_bytes_ = 0;  ///< of all shadows
   storage::Transaction* running_ = nullptr;
+  const Request* running_request_ = nullptr;
   size_t rows_in_turn_ = 0;
   std::vector<TransactionId> heard_;  ///< since the last tick
 };

@@ -152,8 +152,8 @@ bool RequestRunner::MayTakeLong(const CoordinatedSlot& slot, const Request& requ
   constexpr size_t kRowBytesMin = 4;
   const SlotReplica& replica = context_.slots->At(slot.id);
   const size_t bytes = RequestBytes(request) + (request.step ? holds_.BytesOf(slot.id) : 0);
-  const bool has_much_data = replica.has_chunked_values() || replica.row_count() + bytes / kRowBytesMin >=
-                                                                 context_.options.rows_between_breaks;
+  const bool has_much_data = replica.has_large_values() || replica.row_count() + bytes / kRowBytesMin >=
+                                                               context_.options.rows_between_breaks;
   const bool is_batch = request.args.size() > 1 && IsInternalRequest(InternalRequest::kBatch, request);
   if (!has_much_data && !is_batch) return false;
   if (!slot.participants.we_are_home) return false;

@@ -33,8 +33,10 @@ constexpr uint8_t kHasUnfinishedEvent = 1;
 constexpr uint8_t kHasBytes = 2;  // the logical bytes follow
 constexpr uint8_t kBytesAreExact = 4;
 constexpr uint8_t kHasUnfinishedMerge = 8;  // its next slice and its number of slices follow
-// The state does not tell chunks from elements. 32 rows of chunks have 2 MB, and need a break.
-constexpr uint64_t kRowsOfALongString = 32;
+// The state does not say how large the rows are. 32 rows of chunks have 2 MB, and need a break.
+constexpr uint64_t kRowsOfALargeValue = 32;
+// With its row key, which repeats the name of the collection.
+constexpr size_t kLargeElementBytes = 4096;
 // Larger rows are not copied into the batch; they take the buffer with them.
 constexpr size_t kRowBytesKept = 4096;
 
@@ -89,7 +91,7 @@ bool SlotReplica::DecodeOwn(std::string_view bytes) {
   collection_rows_ = in.GetVarint();
   newest_ = in.GetU64();
   synced_ = clock_;
-  has_chunked_values_ = collection_rows_ >= kRowsOfALongString;
+  has_large_values_ = collection_rows_ >= kRowsOfALargeValue;
   if (format != kFormat) return false;
   if (in.done()) return true;
   const uint8_t flags = in.GetU8();
@@ -301,7 +303,8 @@ Status SlotReplica::NoteRowChange(std::string_view row_key, const StoredRow& bef
   Status observed = observer_->OnRowChange(
       {id_, row_key, before.row, after, digest_change, has_collections, is_indexed_ahead()}, store_);
   if (!observed.ok()) return observed;
-  has_chunked_values_ = has_chunked_values_ || after.HasChunkedValue();
+  const bool is_large_element = in_collection && row_key.size() + after_bytes.size() >= kLargeElementBytes;
+  has_large_values_ = has_large_values_ || is_large_element || after.HasChunkedValue();
   digest_ += digest_change;
   row_count_ += row_change;
   if (in_collection) collection_rows_ += row_change;

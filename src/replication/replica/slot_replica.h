@@ -196,8 +196,8 @@ class SlotReplica {
   uint64_t row_count() const { return row_count_; }
   /// The number of rows that belong to collections. If it is 0, every key consists of one string row.
   uint64_t collection_rows() const { return collection_rows_; }
-  /// Whether the slot seems to have a chunked value. Few rows may then mean many bytes.
-  bool has_chunked_values() const { return has_chunked_values_; }
+  /// Whether the slot may have a chunked value or large elements. Few rows may then mean many bytes.
+  bool has_large_values() const { return has_large_values_; }
   causality::HybridTime newest() const { return newest_; }
 
   Backlog& backlog() { return backlog_; }
@@ -292,7 +292,7 @@ class SlotReplica {
   causality::HybridTime newest_ = 0;
   bool dirty_ = false;
   bool has_written_ = false;  ///< whether the current event or merge has changed anything
-  bool has_chunked_values_ = false;
+  bool has_large_values_ = false;
   bool is_watched_ = false;  ///< by watch_ or bytes_
   bool is_aside_ = false;
   bool loaded_ = true;  ///< false if the stored clock could not be read

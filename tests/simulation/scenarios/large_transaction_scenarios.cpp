@@ -73,6 +73,30 @@ TEST_F(GuessBudgetScenario, GuessesEndWithALongWrite) {
   EXPECT_EQ(Times("reply of a step guessed"), guessed);
 }
 
+TEST_F(GuessBudgetScenario, OnlyFastCommandsAreGuessedOnALargeString) {
+  Await(Send(home(0), {"SETBIT", set_ + "2", "8000000", "1"}));
+  RunFor(2'000'000);
+  const uint64_t given_up = Times("guess given up"), guessed = Times("reply of a step guessed");
+  EXPECT_EQ(Run("local key = ARGV[1] .. 2 return redis.call('BITCOUNT', key) + redis.call('STRLEN', key)"),
+            ":1000002\r\n");
+  EXPECT_EQ(Times("guess given up"), given_up + 1);
+  EXPECT_EQ(Times("reply of a step guessed"), guessed + 1);
+}
+
+// Regression: after a restart, the set counted as a large string. So scripts waited for each such command.
+TEST_F(GuessBudgetScenario, ShortReadsOfACollectionAreGuessedAfterARestart) {
+  Await(Send(home(0), WithMembers("RPUSH", set_ + "2", 5)));
+  RunFor(kNoticedUs);
+  cluster().CrashNode(home(1), SIZE_MAX, 1000);
+  cluster().StartNode(home(1));
+  RunFor(kNoticedUs);
+  const std::string script = "return #redis.call('LRANGE', ARGV[1] .. 2, 0, 1)";
+  EXPECT_EQ(Run(script), ":2\r\n");  // loads the rows
+  const uint64_t guessed = Times("reply of a step guessed");
+  EXPECT_EQ(Run(script), ":2\r\n");
+  EXPECT_EQ(Times("reply of a step guessed"), guessed + 1);
+}
+
 constexpr char kSetAll[] =
     "for _, key in ipairs(KEYS) do redis.call('SET', key, string.rep('x', ARGV[1])) end return 1";
 

@@ -24,6 +24,23 @@ TEST_F(LongWorkScenario, EventSurvivesACrashBetweenItsSlicesWhole) {
   Settle();
 }
 
+// Regression: only the number of rows decided whether a command could pause.
+TEST(LargeElementsScenario, ReadOfAFewLargeRowsPauses) {
+  Scenario s;
+  s.RunFor(kNoticedUs);
+  const auto pauses = [&s](const Command& read) {
+    s.RunFor(kNoticedUs);
+    const uint64_t before = Times("command paused");
+    EXPECT_TRUE(s.Await(s.Send(s.home(0), read)).starts_with("*40\r\n"));
+    return Times("command paused") > before;
+  };
+  const std::string large(60'000, 'x'), list = s.Key('a') + ":list", set = s.Key('a') + large;
+  for (int i = 0; i < 40; ++i) s.Await(s.Send(s.home(0), {"RPUSH", list, large}));
+  EXPECT_TRUE(pauses({"LRANGE", list, "0", "-1"}));
+  s.Await(s.Send(s.home(0), WithMembers("SADD", set, 40)));
+  EXPECT_TRUE(pauses({"SMEMBERS", set}));
+}
+
 TEST_F(LongWorkScenario, OnlyACommandWithManyBreaksGoesOnAside) {
   const auto add_and_read = [this](int members) {
     Send(home(0), WithMembers("SADD", set_, members));

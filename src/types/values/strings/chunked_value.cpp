@@ -23,6 +23,8 @@ constexpr uint64_t kSingleReadsMax = 4;
 constexpr size_t kKeyBytesOfUsualChunks = 512;
 // A sparse value has few rows and many zeros. A read takes a break after it has made this many.
 constexpr uint64_t kClearedBytes = 2 << 20;
+// Such a value is no more work than one without chunks.
+constexpr uint64_t kAlwaysAdmittedBytesMax = 256 << 10;
 
 std::string PrefixOfChunks(std::string_view row_key, const causality::Dot& birth) {
   std::string prefix = WithTag(row_key, RowTag::kChunk);
@@ -101,6 +103,9 @@ ChunkedValue::ChunkedValue(storage::Transaction* transaction, std::string_view r
   if (in.done() && std::min(read.chunk_bytes, read.run_chunks) > 0 &&
       std::max(read.size, read.chunk_bytes) <= UINT32_MAX) {
     layout_ = read;
+    storage::Breaks* const breaks = transaction_.context().breaks;
+    if (size() > kAlwaysAdmittedBytesMax && breaks != nullptr && !breaks->AdmitLargeString())
+      layout_.size = 0;
   } else {
     transaction_.Fail(Status::Corruption("a chunked value does not decode"));
   }
