@@ -46,8 +46,8 @@ class SimExecutor final : public replication::CommandExecutor {
     real_.GuessMisses(request, slot_has_collections, store, reads);
   }
   bool IsFast(const replication::Request& request) const override { return real_.IsFast(request); }
-  std::string_view AwaitedKey(const replication::Request& request, size_t arg) const override {
-    return real_.AwaitedKey(request, arg);
+  replication::Awaited AwaitedBy(const replication::Request& request, size_t arg) const override {
+    return real_.AwaitedBy(request, arg);
   }
 
  private:

@@ -48,12 +48,14 @@ class StreamTypeTest : public TwoReplicas<StreamKey, 's'> {
   }
 };
 
-TEST(StreamRowsTest, OnlyEntriesAreNewsForReaders) {
+TEST(StreamRowsTest, OnlyEntriesAndGroupsConcernBlockedRequests) {
   const std::string stream = storage::TagPrefix(0, "s", storage::RowTag::kStream);
-  EXPECT_TRUE(DerivedIndex().IsNewsForReaders(EntryKey(stream, {5, 7})));
-  EXPECT_FALSE(DerivedIndex().IsNewsForReaders(PartPrefix(stream, StreamPart::kState)));
-  EXPECT_FALSE(
-      DerivedIndex().IsNewsForReaders(WithId(GroupPrefix(stream, StreamPart::kPending, "g"), {5, 7})));
+  using enum storage::Audience::Kind;
+  const DerivedIndex index;
+  EXPECT_EQ(index.AudienceOf(EntryKey(stream, {5, 7})).kind, kAtOnce);
+  EXPECT_EQ(index.AudienceOf(PartPrefix(stream, StreamPart::kState)).kind, kNobody);
+  EXPECT_EQ(index.AudienceOf(GroupPrefix(stream, StreamPart::kGroup, "g")).part, "g");
+  EXPECT_EQ(index.AudienceOf(WithId(GroupPrefix(stream, StreamPart::kPending, "g"), {5, 7})).kind, kNobody);
 }
 
 TEST_F(StreamTypeTest, LateEntriesAreDeliveredOnceByEitherCoordinator) {

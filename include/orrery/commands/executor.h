@@ -27,7 +27,7 @@ class Executor final : public replication::CommandExecutor {
                    const storage::RowStore& store, std::vector<storage::DiskRead>* reads) const override;
   bool ReadsWholeKeys(const replication::Request& request) const override;
   bool IsFast(const replication::Request& request) const override;
-  std::string_view AwaitedKey(const replication::Request& request, size_t arg) const override;
+  replication::Awaited AwaitedBy(const replication::Request& request, size_t arg) const override;
 
   /// The hook is told of each key that a request reads for a client's cache.
   using ReadHook = std::function<void(const replication::Request& request, std::string_view key)>;

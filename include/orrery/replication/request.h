@@ -184,6 +184,11 @@ std::optional<uint64_t> ClockOfLateReply(std::string_view reply);
 
 using Callback = std::function<void(Response)>;
 
+struct Awaited {
+  std::string_view key;
+  std::string_view part = {};  ///< see storage::Audience
+};
+
 /// Runs commands and internal requests for one slot against a transaction. Implemented by `commands`; one per
 /// loop, called by the coordinator. The result depends only on the request and the transaction.
 class CommandExecutor {
@@ -203,8 +208,8 @@ class CommandExecutor {
   virtual bool ReadsWholeKeys(const Request& /*request*/) const { return false; }
   /// Whether the request usually takes little time on a large key.
   virtual bool IsFast(const Request& /*request*/) const { return true; }
-  /// The key whose changes matter to this argument of a request that blocks.
-  virtual std::string_view AwaitedKey(const Request& request, size_t arg) const { return request.args[arg]; }
+  /// What this argument of a request that blocks waits for.
+  virtual Awaited AwaitedBy(const Request& request, size_t arg) const { return {request.args[arg]}; }
 };
 
 }  // namespace orrery::replication

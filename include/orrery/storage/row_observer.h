@@ -47,6 +47,18 @@ struct ExpectedRows {
   std::optional<uint64_t> digest = std::nullopt;
 };
 
+/// The blocked requests that a change of a row concerns.
+struct Audience {
+  enum class Kind : uint8_t {
+    kNobody,
+    kPart,    ///< those that wait for this part of the key, such as a consumer group
+    kKey,     ///< all that wait for the key
+    kAtOnce,  ///< the same, and readers must get a new cell before the next command can remove it
+  };
+  Kind kind = Kind::kKey;
+  std::string_view part = {};
+};
+
 /// Derived entries that an observer keeps decoded during a turn, so that many changes cost one write. The
 /// store lacks these changes until Write. Only `types` reads such entries, and it reads them through this
 /// object.
@@ -98,8 +110,7 @@ class RowObserver {
   virtual bool IsKnownAbsent(SlotId /*slot*/, std::string_view /*row_key*/, const RowStore& /*store*/) const {
     return false;
   }
-  /// Whether a blocked reader must get a new cell of this row before the next command can remove it.
-  virtual bool IsNewsForReaders(std::string_view /*row_key*/) const { return false; }
+  virtual Audience AudienceOf(std::string_view /*row_key*/) const { return {}; }
   /// Whether reads of the key are slow while the derived tables lack a change of this row.
   virtual bool IsSlowUntilIndexed(std::string_view /*row_key*/) const { return false; }
 

@@ -36,7 +36,7 @@ class DerivedIndex final : public storage::RowObserver {
                                                               storage::RowStore* store) override;
   void OnSlotErased(SlotId slot) override;
   bool IsKnownAbsent(SlotId slot, std::string_view row_key, const storage::RowStore& store) const override;
-  bool IsNewsForReaders(std::string_view row_key) const override;
+  storage::Audience AudienceOf(std::string_view row_key) const override;
   bool IsSlowUntilIndexed(std::string_view row_key) const override;
   bool IsWorthIndexingAhead(std::string_view row_key) const override;
   void ListIndexEdits(std::string_view row_key, const causality::Row& before, const causality::Row& after,

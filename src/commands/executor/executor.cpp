@@ -195,9 +195,10 @@ bool Executor::IsFast(const replication::Request& request) const {
          moves == MoveKind::kListTail;
 }
 
-std::string_view Executor::AwaitedKey(const replication::Request& request, size_t arg) const {
+replication::Awaited Executor::AwaitedBy(const replication::Request& request, size_t arg) const {
   const std::string_view awaited = request.args[arg];
-  return IsInternalRequest(InternalRequest::kStreamReady, request) ? KeyOfCondition(awaited) : awaited;
+  return IsInternalRequest(InternalRequest::kStreamReady, request) ? AwaitedInCondition(awaited)
+                                                                   : replication::Awaited{awaited};
 }
 
 bool Executor::ReadsWholeKeys(const replication::Request& request) const {

@@ -18,8 +18,9 @@ void BlockedRequests::Block(PendingPtr pending, uint64_t until_us, const Command
   blocked.until_us = until_us;
   const Request& request = blocked.request;
   for (size_t i = Request::kBlockedKeys; i < request.args.size(); ++i) {
-    const uint64_t order = storage::KeyOrder(executor.AwaitedKey(request, i));
-    const auto queue = slot.queues.try_emplace({order, request.db, std::string(request.args[i])}).first;
+    const auto [key, part] = executor.AwaitedBy(request, i);
+    QueueName name{storage::KeyOrder(key), std::string(part), request.db, std::string(request.args[i])};
+    const auto queue = slot.queues.try_emplace(std::move(name)).first;
     if (queue->second.insert(request.place).second) blocked.queues.push_back(queue);
   }
   slot.changes.places.insert(request.place);
@@ -72,21 +73,25 @@ void BlockedRequests::Touch(const causality::Event& event, const storage::RowObs
   const auto found = slots_.find(event.slot);
   if (found == slots_.end()) return;
   Slot& slot = found->second;
-  const auto touch = [&slot](std::string_view row_key) {
-    const uint64_t order = storage::OrderOfRow(row_key);
-    const auto queue = slot.queues.lower_bound({order, 0, {}});
-    if (queue == slot.queues.end() || queue->first.order != order) return false;
-    slot.changes.orders.insert(order);
-    return true;
-  };
   for (const causality::ScopeRemoval& scope : event.scopes) {
     if (ORRERY_MUTATION("removals-wake-no-one")) break;
-    storage::KeyPrefixSize(scope.prefix) > 0 ? touch(scope.prefix) : slot.changes.has_all = true;
+    if (storage::KeyPrefixSize(scope.prefix) == 0) {
+      slot.changes.has_all = true;
+    } else {
+      slot.changes.orders.insert(storage::OrderOfRow(scope.prefix));
+    }
   }
   for (const causality::RowChange& change : event.changes) {
-    if (touch(change.row_key) && !change.added.empty() && observer != nullptr &&
-        observer->IsNewsForReaders(change.row_key))
-      slot.new_entries.orders.insert(storage::OrderOfRow(change.row_key));
+    const uint64_t order = storage::OrderOfRow(change.row_key);
+    const auto queue = slot.queues.lower_bound({.order = order});
+    if (queue == slot.queues.end() || queue->first.order != order) continue;
+    const bool knows = observer != nullptr && !ORRERY_MUTATION("all-readers-of-a-stream-checked");
+    const auto [kind, part] = knows ? observer->AudienceOf(change.row_key) : storage::Audience();
+    using enum storage::Audience::Kind;
+    if (kind == kPart && !ORRERY_MUTATION("changed-groups-wake-no-one"))
+      slot.changes.parts.emplace(order, part);
+    if (kind == kKey || kind == kAtOnce) slot.changes.orders.insert(order);
+    if (kind == kAtOnce && !change.added.empty()) slot.new_entries.orders.insert(order);
   }
 }
 
@@ -119,8 +124,13 @@ std::vector<const Request*> BlockedRequests::FirstInLine(const Slot& slot, const
     for (const auto& [name, queue] : slot.queues) places.insert(*queue.begin());
   }
   for (const uint64_t order : unchecked.orders) {
-    auto queue = slot.queues.lower_bound({order, 0, {}});
+    auto queue = slot.queues.lower_bound({.order = order});
     for (; queue != slot.queues.end() && queue->first.order == order; ++queue)
+      places.insert(*queue->second.begin());
+  }
+  for (const auto& [order, part] : unchecked.parts) {
+    auto queue = slot.queues.lower_bound({order, part});
+    for (; queue != slot.queues.end() && queue->first.order == order && queue->first.part == part; ++queue)
       places.insert(*queue->second.begin());
   }
   std::vector<const Request*> requests;
@@ -175,7 +185,7 @@ std::vector<SlotId> BlockedRequests::slots() const {
 bool BlockedRequests::IsReserved(const Request& request, std::string_view key) const {
   const auto slot = slots_.find(request.slot);
   if (slot == slots_.end()) return false;
-  const auto queue = slot->second.queues.find({storage::KeyOrder(key), request.db, std::string(key)});
+  const auto queue = slot->second.queues.find({storage::KeyOrder(key), {}, request.db, std::string(key)});
   return queue != slot->second.queues.end() && *queue->second.begin() < request.place;
 }
 

@@ -63,11 +63,12 @@ class BlockedRequests final : public KeyReservations {
 
  private:
   using Places = std::set<std::string, std::less<>>;
-  /// The queues of one key are neighbors.
+  /// The queues of one key are neighbors, and so are those of one of its parts.
   struct QueueName {
     uint64_t order = 0;  ///< storage::KeyOrder of the key
+    std::string part = {};
     uint8_t db = 0;
-    std::string awaited;  ///< the key, or a condition on it
+    std::string awaited = {};  ///< the key, or a condition on it
     auto operator<=>(const QueueName&) const = default;
   };
   using Queues = std::map<QueueName, Places>;
@@ -78,11 +79,12 @@ class BlockedRequests final : public KeyReservations {
     absl::InlinedVector<Queues::iterator, 2> queues;
   };
   struct Unchecked {
-    bool empty() const { return !has_all && orders.empty() && places.empty(); }
+    bool empty() const { return !has_all && orders.empty() && parts.empty() && places.empty(); }
 
     bool has_all = false;
     std::set<uint64_t> orders;  ///< of keys
-    Places places;              ///< of requests that are new, or have moved to the front
+    std::set<std::pair<uint64_t, std::string>> parts;
+    Places places;  ///< of requests that are new, or have moved to the front
   };
   struct Slot {
     std::map<std::string, Blocked, std::less<>> by_place;

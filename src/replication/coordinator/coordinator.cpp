@@ -426,6 +426,7 @@ void Coordinator::TouchBlocked(const Execution& applied) {
 void Coordinator::WakeBlocked(CoordinatedSlot* slot) {
   if (!blocked_.IsTouched(slot->id) || context_.IsOccupied(slot->id)) return;
   for (const Request* request : blocked_.Candidates(slot->id)) {
+    ORRERY_MARK("blocked request checked");
     std::string reply = runner_.DryRun(*slot, *request);
     if (reply.empty()) continue;
     ORRERY_MARK("blocked request called");

@@ -57,7 +57,9 @@ class RowBroadcast final : public storage::RowObserver {
   bool IsKnownAbsent(SlotId slot, std::string_view row_key, const storage::RowStore& store) const override {
     return tables_.IsKnownAbsent(slot, row_key, store);
   }
-  bool IsNewsForReaders(std::string_view row_key) const override { return tables_.IsNewsForReaders(row_key); }
+  storage::Audience AudienceOf(std::string_view row_key) const override {
+    return tables_.AudienceOf(row_key);
+  }
   bool IsSlowUntilIndexed(std::string_view row_key) const override {
     return tables_.IsSlowUntilIndexed(row_key);
   }

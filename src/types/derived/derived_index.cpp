@@ -404,10 +404,10 @@ bool DerivedIndex::IsKnownAbsent(SlotId slot, std::string_view row_key,
   return is_known_absent != nullptr && is_known_absent(parts->element, **summary);
 }
 
-bool DerivedIndex::IsNewsForReaders(std::string_view row_key) const {
+storage::Audience DerivedIndex::AudienceOf(std::string_view row_key) const {
   const auto parts = storage::SplitRowKey(row_key);
-  const auto is_news = parts ? InfoOf(parts->tag).is_news_for_readers : nullptr;
-  return is_news != nullptr && is_news(parts->element);
+  const auto audience_of = parts ? InfoOf(parts->tag).audience_of : nullptr;
+  return audience_of != nullptr ? audience_of(parts->element) : storage::Audience();
 }
 
 bool DerivedIndex::IsSlowUntilIndexed(std::string_view row_key) const {

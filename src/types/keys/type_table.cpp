@@ -48,7 +48,7 @@ constinit const std::array<TypeInfo, std::size(storage::kRowTags)> kTypeTable = 
      .index_element = IndexStreamRow,
      .is_known_absent = IsAboveAllEntries,
      .rows_of_part = RowsOfStreamPart,
-     .is_news_for_readers = IsStreamEntry},
+     .audience_of = AudienceOfStreamRow},
     {.name = "chunk"},
 }};
 

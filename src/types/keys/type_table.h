@@ -55,8 +55,8 @@ struct TypeInfo {
   /// See RowObserver::RowsOfWalk. For walks over a part of the elements. `part` and `from` follow the tag.
   std::optional<uint64_t> (*rows_of_part)(std::string_view part, std::string_view from,
                                           const TagSummary& totals) = nullptr;
-  /// See RowObserver::IsNewsForReaders.
-  bool (*is_news_for_readers)(std::string_view element) = nullptr;
+  /// Without it, each change concerns all requests that wait for the key.
+  storage::Audience (*audience_of)(std::string_view element) = nullptr;
 };
 
 /// Indexed by RowTag and by KeyType.

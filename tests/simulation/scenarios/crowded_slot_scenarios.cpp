@@ -69,6 +69,22 @@ TEST_F(CrowdedSlotScenario, ConsumerIsWokenIfItsStreamIsRemoved) {
   EXPECT_LT(read->replied_us - removal->invoked_us, kSoonUs);
 }
 
+// Regression: each read and each XACK checked the waiting clients of all groups.
+TEST_F(CrowdedSlotScenario, WorkOfOneGroupConcernsOnlyItsOwnConsumers) {
+  const auto run = [this](Command command) { return Await(Send(home(0), std::move(command))); };
+  run({"XADD", first_, "1-1", "f", "v"});
+  run({"XGROUP", "CREATE", first_, "busy", "0"});
+  run({"XGROUP", "CREATE", first_, "idle", "$"});
+  const Call* idle = Block({"XREADGROUP", "GROUP", "idle", "c", "BLOCK", "0", "STREAMS", first_, ">"});
+  const uint64_t checked = Times("blocked request checked");
+  EXPECT_TRUE(run({"XREADGROUP", "GROUP", "busy", "c", "STREAMS", first_, ">"}).starts_with("*1"));
+  EXPECT_EQ(run({"XACK", first_, "busy", "1-1"}), ":1\r\n");
+  EXPECT_EQ(Times("blocked request checked"), checked);
+  run({"XGROUP", "SETID", first_, "idle", "0"});
+  RunFor(kSoonUs);
+  EXPECT_TRUE(idle->succeeded());
+}
+
 // Regression: each purge removed a thousand rows, however many were written while it waited.
 TEST_F(CrowdedSlotScenario, PurgesKeepUpWithWriters) {
   constexpr int kRounds = 60, kKeysPerRound = 600;

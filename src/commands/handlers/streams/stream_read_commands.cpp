@@ -167,7 +167,7 @@ std::optional<StreamNews> NewsForGroup(StreamKey* key, std::string_view group) {
   return cursor.HasDue() ? std::optional(StreamNews::kEntries) : std::nullopt;
 }
 
-// This runs for every waiting reader whenever the slot changes, so it avoids a scan if it can.
+// This runs for every waiting reader whenever the stream changes, so it avoids a scan if it can.
 bool HasEntriesAfter(const StreamKey& key, StreamId after) {
   if (key.type() != types::KeyType::kStream || key.State().last_id <= after) return false;
   return key.FirstId(StreamRange::After(after)) != StreamId();
@@ -213,10 +213,10 @@ std::string ReaderCondition(std::string_view key, StreamId after, uint64_t count
   return condition.append(place);
 }
 
-std::string_view KeyOfCondition(std::string_view condition) {
+replication::Awaited AwaitedInCondition(std::string_view condition) {
   Decoder in(condition);
-  in.GetRaw(kGroupConditionTag.size());
-  return in.GetBytes();
+  const bool is_group = in.GetRaw(kGroupConditionTag.size()) == kGroupConditionTag;
+  return {in.GetBytes(), is_group ? in.GetBytes() : std::string_view()};
 }
 
 void StreamReady(CommandContext& context) {

@@ -25,6 +25,6 @@ enum class StreamNews : char { kEntries = 'e', kKeyGone = 'k', kGroupGone = 'g' 
 std::string GroupCondition(std::string_view key, std::string_view group);
 std::string ReaderCondition(std::string_view key, types::StreamId after, uint64_t count,
                             std::string_view place);
-std::string_view KeyOfCondition(std::string_view condition);
+replication::Awaited AwaitedInCondition(std::string_view condition);
 
 }  // namespace orrery::commands

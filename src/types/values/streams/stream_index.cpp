@@ -156,7 +156,7 @@ void VisitUnseenRuns(storage::Transaction* transaction, const std::string& prefi
 Status IndexStreamRow(const ElementChange& change) {
   const storage::ObservedChange& row = change.row;
   const std::string_view element = change.parts.element;
-  const bool is_entry = IsStreamEntry(element);
+  const bool is_entry = IsPart(element, StreamPart::kEntry);
   if (!is_entry && !IsPart(element, StreamPart::kPending)) return Status::Ok();
   if (element.size() <= StreamId::kBytes) return Status::Corruption("stream row has no ID");
   const std::string_view prefix = row.row_key.substr(0, row.row_key.size() - StreamId::kBytes);
@@ -167,13 +167,16 @@ Status IndexStreamRow(const ElementChange& change) {
   return IndexEntry(row, prefix, change.index);
 }
 
-bool IsStreamEntry(std::string_view element) {
-  return IsPart(element, StreamPart::kEntry);
+storage::Audience AudienceOfStreamRow(std::string_view element) {
+  using enum storage::Audience::Kind;
+  if (IsPart(element, StreamPart::kEntry)) return {kAtOnce};
+  if (IsPart(element, StreamPart::kGroup)) return {kPart, Decoder(element.substr(1)).GetBytes()};
+  return {kNobody};
 }
 
 // Looking for a new entry in the table files would make XADD slower as the stream grows.
 bool IsAboveAllEntries(std::string_view element, const KeySummary& summary) {
-  return IsStreamEntry(element) &&
+  return IsPart(element, StreamPart::kEntry) &&
          (IdOfRow(element) > summary.stream_id_bound || ORRERY_MUTATION("homes-presume-new-ids-unused"));
 }
 

@@ -18,7 +18,7 @@ namespace orrery::types {
 
 /// For the table of types.
 [[nodiscard]] Status IndexStreamRow(const ElementChange& change);
-bool IsStreamEntry(std::string_view element);
+storage::Audience AudienceOfStreamRow(std::string_view element);
 bool IsAboveAllEntries(std::string_view element, const KeySummary& summary);
 /// Knows the entries, and all that follows them.
 std::optional<uint64_t> RowsOfStreamPart(std::string_view part, std::string_view from,
