@@ -53,6 +53,12 @@ SlotId SlotOf(std::string_view key) {
   return SlotOfTag(HashTag(key));
 }
 
+std::optional<SlotId> SlotOfPattern(std::string_view pattern) {
+  const std::string_view start = pattern.substr(0, pattern.find_first_of("*?[\\"));
+  const std::string_view tag = HashTag(start);
+  return tag.size() < start.size() ? std::optional(SlotOfTag(tag)) : std::nullopt;
+}
+
 SlotId SlotFinder::Find(std::string_view key) {
   const std::string_view tag = HashTag(key);
   const auto tag_end = static_cast<size_t>(tag.data() - key.data()) + tag.size();

@@ -23,6 +23,13 @@ TEST(SlotTest, HashesOnlyTheTag) {
   EXPECT_EQ(HashTag("foo{bar"), "foo{bar");
 }
 
+TEST(SlotTest, PatternHasASlotOnlyIfAllItsKeysHaveOneTag) {
+  for (const char* pattern : {"{a}", "{a}*", "app:{a}:[0-9]?", "}{a}{b}*"})
+    EXPECT_EQ(SlotOfPattern(pattern), SlotOf("a")) << pattern;
+  for (const char* pattern : {"", "a*", "*{a}", "?{a}", "{a*}", "{[ab]}", "{\\a}", "{}{a}*", "{a"})
+    EXPECT_EQ(SlotOfPattern(pattern), std::nullopt) << pattern;
+}
+
 TEST(SlotTest, FinderAgreesWithSlotOfWhateverKeyCameBefore) {
   const std::string_view keys[] = {"",   "a",    "ab",      "{a}", "{a}b",  "{ab}",
                                    "{a", "x{a}", "x{a}{b}", "{}",  "{}{a}", "{{a}}"};

@@ -40,6 +40,7 @@ class FakeCluster final : public replication::RequestRouter, public ClusterAcces
   void StopTimer(uint64_t id) override { timers_.Stop(id); }
   uint32_t FeatureLevel() override { return feature_level; }
   uint64_t WallMs() override { return now_ms_; }
+  std::bitset<kSlotCount> ForeignSlots() override { return foreign; }
 
   /// Starts a command, which later sets *reply. Use `blocked` to interrupt a blocking command.
   void Start(const std::vector<std::string_view>& args, std::optional<std::string>* reply,
@@ -80,6 +81,7 @@ class FakeCluster final : public replication::RequestRouter, public ClusterAcces
   /// Make the survey inconclusive for all slots, or leave some slots uncounted.
   bool in_doubt = false;
   std::bitset<kSlotCount> uncounted;
+  std::bitset<kSlotCount> foreign;
 
  private:
   struct Waiting {

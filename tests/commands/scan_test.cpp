@@ -153,6 +153,29 @@ TEST(ScanTest, LargeSlotsAreCutIntoPages) {
   EXPECT_GE(walk.calls, 12u);
 }
 
+TEST(ScanTest, PatternWithAHashTagAsksOnlyItsSlot) {
+  FakeCluster cluster;
+  for (int i = 0; i < 100; ++i) {
+    for (const char* prefix : {"key", "{a}"}) cluster.Run({"set", prefix + std::to_string(i), "v"});
+  }
+  cluster.ClearLog();
+  EXPECT_EQ(ScanAll(&cluster, {"MATCH", "{a}*"}).keys.size(), 100u);
+  EXPECT_EQ(cluster.Run({"keys", "{a}99*"}), "*1\r\n$5\r\n{a}99\r\n");
+  for (const std::string& request : cluster.log()) EXPECT_TRUE(request.ends_with(" 15495")) << request;
+  EXPECT_EQ(cluster.surveys(), 0u);
+  const std::string past_the_slot = std::to_string(CursorOf({15496, 0}));
+  EXPECT_EQ(ParsePage(cluster.Run({"scan", past_the_slot, "MATCH", "{a}*"})).cursor, "0");
+}
+
+TEST(ScanTest, ClusterPortShowsNoKeysOfAForeignHashTag) {
+  FakeCluster cluster;
+  cluster.Run({"set", "{a}", "v"});
+  cluster.session.own_slots_only = true;
+  cluster.foreign.set(SlotOf("a"));
+  EXPECT_TRUE(ScanAll(&cluster, {"MATCH", "{a}*"}).keys.empty());
+  EXPECT_EQ(cluster.Run({"keys", "{a}*"}), "*0\r\n");
+}
+
 // Keys in one slot whose hashes share the 24 bits that a cursor stores.
 std::vector<std::string> KeysOfOneCursor() {
   std::vector<std::string> keys;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string_view>
 
 namespace orrery {
@@ -18,6 +19,8 @@ uint16_t Crc16(std::string_view bytes);
 std::string_view HashTag(std::string_view key);
 
 SlotId SlotOf(std::string_view key);
+/// The slot of all keys that match the pattern, if it has a hash tag before its first special character.
+std::optional<SlotId> SlotOfPattern(std::string_view pattern);
 
 /// SlotOf for a series of keys. It is faster if they begin with the same hash tag. The keys must outlive it.
 class SlotFinder {

@@ -87,19 +87,27 @@ void ScanCluster(ClusterCall& call) {
       ->Start(*position, std::move(query), slot);
 }
 
+bool SeesSlot(const ClusterCall& call, SlotId slot) {
+  return !call.session.own_slots_only || !call.environment->cluster.ForeignSlots()[slot];
+}
+
 // KEYS pattern
 void MatchKeys(ClusterCall& call) {
   ClusterAccess& cluster = call.environment->cluster;
-  const SurveyQuery survey_query = VisibleSurveyOf(call.session, cluster);
   WalkOperation::Plan plan;
   plan.query.pattern = call.args[1];
   plan.query.count = kWalkPageKeys;
   const auto operation = std::make_shared<WalkOperation>(
       call.environment, AtOneInstant(call.session, cluster), std::move(call.done));
-  cluster.SurveyKeys(survey_query, [operation, plan](const KeySurvey& survey) mutable {
-    plan.slots = SlotsWithKeys(survey);
-    operation->Start(std::move(plan));
-  });
+  if (const auto slot = SlotOfPattern(call.args[1])) {
+    if (SeesSlot(call, *slot)) plan.slots = {*slot};
+    return operation->Start(std::move(plan));
+  }
+  cluster.SurveyKeys(VisibleSurveyOf(call.session, cluster),
+                     [operation, plan](const KeySurvey& survey) mutable {
+                       plan.slots = SlotsWithKeys(survey);
+                       operation->Start(std::move(plan));
+                     });
 }
 
 // DBSIZE adds up the coordinators' counts, and scans the slots that have no count.
@@ -135,10 +143,6 @@ void FlushAll(ClusterCall& call) {
 
 void RandomKey(ClusterCall& call) {
   call.Make<RandomKeyOperation>()->Start();
-}
-
-bool SeesSlot(const ClusterCall& call, SlotId slot) {
-  return !call.session.own_slots_only || !call.environment->cluster.ForeignSlots()[slot];
 }
 
 }  // namespace

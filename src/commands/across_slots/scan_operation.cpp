@@ -2,18 +2,18 @@
 #include "commands/across_slots/malformed.h"
 
 #include <algorithm>
+#include <bitset>
 
 namespace orrery::commands {
 
 void ScanOperation::Start(ScanPosition position, ScanQuery query, std::optional<SlotId> only_slot) {
-  if (only_slot) position.slot = *only_slot;
-  only_slot_ = only_slot;
+  only_slot_ = only_slot ? only_slot : SlotOfPattern(query.pattern);
   start_ = position_ = position;
   query_ = std::move(query);
   survey_query_ = VisibleSurveyOf(session(), environment().cluster);
-  if (only_slot) survey_query_.skipped.set().reset(*only_slot);
+  if (only_slot_) survey_query_.skipped |= std::bitset<kSlotCount>().set().reset(*only_slot_);
   // Even if no slot is left to ask, the reply must come after Start has returned.
-  if (session().own_slots_only && SlotsOfRound().empty())
+  if ((session().own_slots_only || only_slot_) && SlotsOfRound().empty())
     return environment().cluster.Post([self = shared_from_this(), this] { NextRound(); });
   NextRound();
 }

@@ -67,6 +67,8 @@ void SlotFanOperation::SlotFailed(SlotId slot, std::string error) {
 void WalkOperation::Start(Plan plan) {
   plan_ = std::move(plan);
   key_count_ = plan_.answer == Answer::kCount ? plan_.counted_before : 0;
+  // The reply must come after Start has returned.
+  if (plan_.slots.empty()) return InNextTurn([this] { AllDone(); });
   VisitAll(std::move(plan_.slots));
 }
 
