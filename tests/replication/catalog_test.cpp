@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <set>
+
 #include "orrery/runtime/random.h"
 #include "replication/catalog/catalog_format.h"
 #include "storage/memory_database.h"
@@ -30,6 +32,19 @@ TEST(CatalogTest, AppliesStepsInOrderAndLeavesOldSnapshotsAlone) {
   EXPECT_EQ(after->Find("g"), nullptr);
   EXPECT_GT(after->generation(), before->generation());
   EXPECT_EQ(after->Merge(before->AllEntries())->generation(), after->generation());
+}
+
+TEST(CatalogTest, EditsSinceAnotherCatalogAreThoseOfItsList) {
+  const auto before = Changed({}, {CatalogChange::Put("f/same", "1"), CatalogChange::Put("f/changed", "2"),
+                                   CatalogChange::Put("f/deleted", "3")});
+  const auto after =
+      Changed(*before, {CatalogChange::Put("f/changed", "4"), CatalogChange::Delete("f/deleted"),
+                        CatalogChange::Put("f/new", "5"), CatalogChange::Put("g", "6")});
+  std::multiset<std::string> edits;
+  for (const auto& [entry, added] : after->EditsSince(*before, "f/"))
+    edits.insert((added ? "+" : "-") + entry->value);
+  EXPECT_EQ(edits, (std::multiset<std::string>{"-2", "+4", "-3", "+5"}));
+  EXPECT_TRUE(Catalog().Merge(after->AllEntries())->EditsSince(*after, "").empty());
 }
 
 // Few names and versions, so that prefixes nest and versions tie.

@@ -63,6 +63,14 @@ class Catalog {
   CatalogEntryPtr Find(std::string_view name) const;
   /// The entries whose names begin with the prefix, sorted by name.
   CatalogEntries List(std::string_view prefix) const;
+  /// An entry that was added or dropped.
+  struct Edit {
+    CatalogEntryPtr entry;
+    bool added = false;
+  };
+  /// What turns the List of another catalog into ours. An entry is dropped before its successor is added. It
+  /// is cheap if the two share most of their memory.
+  std::vector<Edit> EditsSince(const Catalog& before, std::string_view prefix) const;
   /// Grows with every change. Comparable only within one incarnation of one node.
   uint64_t generation() const { return generation_; }
   /// The size that counts toward the limit: names, values, and a fixed overhead for each entry.
@@ -77,11 +85,6 @@ class Catalog {
   /// Gives the changes ascending versions that are greater than all versions in this catalog.
   CatalogEntries Stamp(std::vector<CatalogChange> changes, NodeId node, uint64_t wall_ms) const;
 
-  /// An entry that a merge has added or dropped.
-  struct Edit {
-    CatalogEntryPtr entry;
-    bool added = false;
-  };
   /// Returns this catalog merged with the entries. Their order does not matter, nor do repetitions.
   /// edits, if given, receives the steps that lead from this catalog to the result.
   CatalogPtr Merge(const CatalogEntries& entries, std::vector<Edit>* edits = nullptr) const;

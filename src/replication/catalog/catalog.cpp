@@ -1,6 +1,7 @@
 #include "orrery/replication/catalog.h"
 
 #include <algorithm>
+#include <iterator>
 #include <span>
 #include <tuple>
 
@@ -129,6 +130,25 @@ CatalogEntries Catalog::List(std::string_view prefix) const {
   }
   std::sort(entries.begin(), entries.end(), [](const auto& a, const auto& b) { return a->name < b->name; });
   return entries;
+}
+
+std::vector<Catalog::Edit> Catalog::EditsSince(const Catalog& before, std::string_view prefix) const {
+  std::vector<Edit> edits;
+  const auto note_extra = [&](const CatalogEntries* bucket, const CatalogEntries* other, bool added) {
+    CatalogEntries extra;
+    std::ranges::set_difference(
+        EntriesUnder(bucket, prefix), EntriesUnder(other, prefix), std::back_inserter(extra),
+        [](const auto& a, const auto& b) { return std::tie(a->name, a->hash) < std::tie(b->name, b->hash); });
+    for (CatalogEntryPtr& entry : extra) {
+      if (entry->kind == CatalogChange::Kind::kPut) edits.push_back({std::move(entry), added});
+    }
+  };
+  for (size_t i = 0; i < kBuckets; ++i) {
+    if (buckets_[i] == before.buckets_[i]) continue;
+    note_extra(before.buckets_[i].get(), buckets_[i].get(), /*added=*/false);
+    note_extra(buckets_[i].get(), before.buckets_[i].get(), /*added=*/true);
+  }
+  return edits;
 }
 
 CatalogEntries Catalog::AllEntries() const {

@@ -1,5 +1,7 @@
 #include "server/users/user_table.h"
 
+#include <algorithm>
+#include <set>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -12,12 +14,6 @@ using replication::kUserEntryPrefix;
 std::string_view UserOfEntry(const replication::CatalogEntry& entry) {
   const std::string_view rest = std::string_view(entry.name).substr(kUserEntryPrefix.size());
   return rest.substr(0, rest.find(' '));
-}
-
-uint64_t DigestOfEntries(const replication::CatalogEntries& entries) {
-  uint64_t digest = 0;
-  for (const auto& entry : entries) digest += entry->hash;
-  return digest;
 }
 
 DeclaredUsers DeclaredWithDefault(const Config& config) {
@@ -41,29 +37,38 @@ UserTable UserTable::OfPassword(const std::string& password) {
 }
 
 bool UserTable::Refresh(const replication::Catalog& catalog, const ConfigPtr& config) {
-  const replication::CatalogEntries entries = catalog.List(kUserEntryPrefix);
-  if (config == config_ && DigestOfEntries(entries) == digest_) return false;
-  digest_ = DigestOfEntries(entries);
-  if (std::exchange(config_, config) != config) {
-    DeclaredUsers declared = DeclaredWithDefault(*config);
-    if (declared != declared_) rows_.clear();
-    declared_ = std::move(declared);
+  std::set<std::string, std::less<>> changed;
+  for (const replication::Catalog::Edit& edit : catalog.EditsSince(catalog_, kUserEntryPrefix)) {
+    Apply(edit);
+    changed.emplace(UserOfEntry(*edit.entry));
   }
-  std::map<std::string_view, replication::CatalogEntries> by_user;
-  for (const auto& [name, user] : declared_) by_user[name];
-  for (const auto& entry : entries) by_user[UserOfEntry(*entry)].push_back(entry);
-  decltype(rows_) rows;
-  for (const auto& [name, own] : by_user) rows.emplace(name, MakeRow(name, own));
-  rows_ = std::move(rows);
+  catalog_ = catalog;
+  if (config == config_ && changed.empty()) return false;
+  if (std::exchange(config_, config) != config) {
+    const DeclaredUsers before = std::exchange(declared_, DeclaredWithDefault(*config));
+    if (before != declared_) {
+      for (const auto& [name, user] : before) changed.insert(name);
+      for (const auto& [name, user] : declared_) changed.insert(name);
+    }
+  }
+  for (const std::string& name : changed) {
+    Row& row = rows_[name];
+    row.account = MakeAccount(name, row.entries);
+    if (row.entries.empty() && !declared_.contains(name)) rows_.erase(name);
+  }
   default_ = Find(acl::kDefaultUser);
   asks_for_password_ = !default_->user().is_enabled || !default_->user().passwords.accepts_any();
   return true;
 }
 
-UserTable::Row UserTable::MakeRow(std::string_view name, const replication::CatalogEntries& entries) const {
-  const uint64_t digest = DigestOfEntries(entries);
-  if (const auto known = rows_.find(name); known != rows_.end() && known->second.digest == digest)
-    return known->second;
+void UserTable::Apply(const replication::Catalog::Edit& edit) {
+  replication::CatalogEntries& entries = rows_[std::string(UserOfEntry(*edit.entry))].entries;
+  const auto at = std::ranges::lower_bound(entries, edit.entry->name, {}, &replication::CatalogEntry::name);
+  edit.added ? entries.insert(at, edit.entry) : entries.erase(at);
+  edit.added ? ++entry_count_ : --entry_count_;
+}
+
+AccountPtr UserTable::MakeAccount(std::string_view name, const replication::CatalogEntries& entries) const {
   const acl::Vocabulary& vocabulary = commands::AclVocabulary();
   std::vector<acl::Revision> revisions;
   for (const auto& entry : entries) revisions.push_back(acl::Revision::Decode(entry->value, vocabulary));
@@ -75,7 +80,7 @@ UserTable::Row UserTable::MakeRow(std::string_view name, const replication::Cata
   if (!account.exists() && name == acl::kDefaultUser) account.revision.user.emplace();
   if (account.exists() && !account.user().rights.allows_all())
     account.restriction = std::make_shared<const commands::Restriction>(account.user().rights, account.name);
-  return {std::make_shared<const Account>(std::move(account)), digest};
+  return std::make_shared<const Account>(std::move(account));
 }
 
 AccountPtr UserTable::Find(std::string_view name) const {

@@ -24,7 +24,7 @@ class UserTable {
   /// A table with only the user "default", which has this password. An empty one means none.
   static UserTable OfPassword(const std::string& password);
 
-  /// Returns false if no user can have changed. Costs little then.
+  /// Returns false if no user can have changed. It works only on those that have.
   bool Refresh(const replication::Catalog& catalog, const ConfigPtr& config);
 
   /// Null if there is no such user.
@@ -40,21 +40,23 @@ class UserTable {
   const AccountPtr& default_account() const { return default_; }
   /// False if a client is "default" without logging in.
   bool asks_for_password() const { return asks_for_password_; }
-  bool has_catalog_users() const { return digest_ != 0; }
+  bool has_catalog_users() const { return entry_count_ != 0; }
   /// The declared users that the catalog has in another form.
   std::vector<std::string> OverriddenDeclarations() const;
 
  private:
   struct Row {
     AccountPtr account;
-    uint64_t digest = 0;  ///< of its entries
+    replication::CatalogEntries entries;  ///< sorted by name
   };
 
-  Row MakeRow(std::string_view name, const replication::CatalogEntries& entries) const;
+  void Apply(const replication::Catalog::Edit& edit);
+  AccountPtr MakeAccount(std::string_view name, const replication::CatalogEntries& entries) const;
 
   ConfigPtr config_;
   DeclaredUsers declared_;  ///< always with "default"
-  uint64_t digest_ = 0;     ///< of all entries
+  replication::Catalog catalog_;
+  size_t entry_count_ = 0;
   std::map<std::string, Row, std::less<>> rows_;
   AccountPtr default_;
   bool asks_for_password_ = true;
