@@ -145,6 +145,20 @@ TEST_F(ScriptingTest, WaitCoversUndeclaredKeys) {
   }));
 }
 
+// The first run does not wait for the reply of INCR, and so goes on past its error.
+TEST_F(ScriptingTest, MonitorShowsOnlyTheLastRunOfAScript) {
+  Client monitor = nodes_.ClientOf(0);
+  ASSERT_EQ(monitor.Run({"MONITOR"}), "OK");
+  const std::string script =
+      "redis.call('set', 'a', 'x') redis.call('incr', 'a') "
+      "redis.log(redis.LOG_WARNING, 'past the error') redis.call('set', 'b', 'y')";
+  EXPECT_TRUE(client_.Run({"eval", script, "0"}).starts_with("-ERR value is not an integer"));
+  EXPECT_TRUE(Eventually([&] { return nodes_.Log(0).find("past the error") != std::string::npos; }));
+  client_.Run({"ping"});
+  for (const char* end : {R"( "0")", R"(lua] "set" "a" "x")", R"(lua] "incr" "a")", R"(] "ping")"})
+    EXPECT_TRUE(monitor.Receive().ends_with(end)) << end;
+}
+
 TEST_F(ScriptingTest, ScriptsUseTheNodesCommandsLogAndMemoryLimit) {
   EXPECT_EQ(
       FieldOf(client_.Run({"EVAL", "return redis.call('info', 'memory')", "0"}), "number_of_cached_scripts"),

@@ -156,6 +156,7 @@ void BatchRunner::RunWithHolds(const SessionOptions& session, Batch batch, Away 
       [this, job, away, done = std::move(done)](replication::Response response) {
         ForgetAway(away);
         std::string reply = TakeReplyOf(job->batch, std::move(response));
+        job->ShowCalls();
         job->PublishIfCommitted(reply);
         done(std::move(reply));
       });

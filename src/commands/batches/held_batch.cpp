@@ -14,6 +14,7 @@ constexpr size_t kWordsPerRound = 8192;
 // A script that defers its calls keeps the loop from serving others.
 constexpr uint64_t kDeferringMsMax = 1;
 constexpr size_t kMessageBytesMax = size_t{1} << 30;
+constexpr size_t kUnshownBytesMax = size_t{256} << 10;
 
 // Whether all requests of the command leave at once, so that later ones cannot overtake them.
 bool TakesOneRound(const CommandSpec& spec, Args args) {
@@ -36,11 +37,14 @@ void HeldBatch::Job::PublishIfCommitted(std::string_view reply) {
   if (reply == reply_on_commit) PublishMessages(*host, batch, std::move(messages));
 }
 
-// MONITOR would show the calls that follow a wrong guess.
+void HeldBatch::Job::ShowCalls() {
+  unshown_bytes = 0;
+  for (const Statement& call : std::exchange(unshown_calls, {}))
+    host->monitor(*call.spec, call.db, ViewsOf(call.args));
+}
+
 bool HeldBatch::Job::TakesGuesses() const {
-  const bool has_script =
-      std::ranges::any_of(batch.statements, [](const Statement& one) { return one.script.has_value(); });
-  return has_script && !(host->is_monitored && host->is_monitored());
+  return std::ranges::any_of(batch.statements, [](const Statement& one) { return one.script.has_value(); });
 }
 
 // WATCH cannot judge a key that the attempt has changed.
@@ -75,6 +79,8 @@ void HeldBatch::Start() {
   if (job_->kill_reply && !ORRERY_MUTATION("killed-members-start-again"))
     return attempt().Abort(*job_->kill_reply);
   job_->messages.clear();
+  job_->unshown_calls.clear();
+  job_->unshown_bytes = 0;
   shared_.emplace(
       ScriptSession::Shared{{job_->host, attempt().instant_ms()}, dispatcher().environment().databases});
   shared_->clock.Start();
@@ -229,13 +235,21 @@ void HeldBatch::OnScriptDone() {
 }
 
 bool HeldBatch::TryDeferCall(uint64_t begun_ms) {
-  const ScriptHost& host = *job_->host;
-  if (deferred_.size() == kStatementsPerRound || (host.is_monitored && host.is_monitored())) return false;
-  if (!job_->defers_calls || !NeedsNoReply(*script_)) return false;
+  if (deferred_.size() == kStatementsPerRound || !job_->defers_calls || !NeedsNoReply(*script_)) return false;
   if (cluster().WallMs() - begun_ms > kDeferringMsMax) return false;
+  NoteCallForMonitor();
   deferred_.push_back(
       {&script_->spec(), script_->db(), script_->resp(), replication::Arguments(script_->args())});
   return true;
+}
+
+void HeldBatch::NoteCallForMonitor() {
+  if (!job_->host->is_monitored || !job_->host->is_monitored()) return;
+  const Args args = script_->written_args();
+  job_->unshown_calls.push_back(
+      {&script_->spec(), script_->db(), script_->resp(), replication::Arguments(args)});
+  job_->unshown_bytes += sizeof(Statement) + TotalBytes(args);
+  if (job_->unshown_bytes > kUnshownBytesMax) job_->ShowCalls();
 }
 
 void HeldBatch::SendDeferred() {
@@ -271,7 +285,7 @@ void HeldBatch::RunScriptCall() {
   const ScriptHost& host = *job_->host;
   const CommandSpec& spec = script_->spec();
   const Args args = script_->args();
-  if (host.is_monitored && host.is_monitored()) host.monitor(spec, script_->db(), script_->written_args());
+  NoteCallForMonitor();
   if (spec.routing != RoutingPolicy::kServer) {
     return Send(spec, script_->db(), script_->resp(), args,
                 [this, sent_ms = cluster().WallMs()](std::string reply) {

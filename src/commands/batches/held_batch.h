@@ -28,6 +28,9 @@ class HeldBatch final : public TransactionScope {
     /// What the scripts of the latest attempt have published, and the reply if that attempt commits.
     ScriptMessages messages = {};
     std::string reply_on_commit = {};
+    /// The calls of the latest attempt that MONITOR has not shown yet. They may follow a wrong guess.
+    std::vector<Statement> unshown_calls = {};
+    size_t unshown_bytes = 0;
     bool defers_calls = true;
     /// Set by SCRIPT KILL, because a group starts its members again after an abort.
     std::optional<std::string> kill_reply = {};
@@ -36,6 +39,7 @@ class HeldBatch final : public TransactionScope {
     replication::Grouping Grouping() const;
     /// Sends the messages, unless the final reply shows that the batch has failed.
     void PublishIfCommitted(std::string_view reply);
+    void ShowCalls();
   };
 
   HeldBatch(DispatchEnvironment* outside, replication::Attempt* own_attempt, std::shared_ptr<Job> job)
@@ -64,6 +68,7 @@ class HeldBatch final : public TransactionScope {
   void OnScriptDone();
   /// Returns false if the script must wait for its call's reply. begun_ms: when it last stopped waiting.
   bool TryDeferCall(uint64_t begun_ms);
+  void NoteCallForMonitor();
   void SendDeferred();
   void OnDeferredReply(std::string_view reply);
   void RunScriptCall();
