@@ -66,7 +66,7 @@ struct EngineOptions {
   size_t memory_bytes_max = size_t{1} << 30;
   size_t reply_bytes_max = size_t{1} << 30;
   size_t scripts_max = 1000;  ///< compiled scripts; the engine drops the least recently used one
-  size_t libraries_max = 256;
+  size_t libraries_max = 4096;
   /// How many slices a library may use while it loads. It cannot pause then.
   int unpaused_slices_max = 500;
   uint64_t random_seed = 0;  ///< for math.random; give each engine a different one
