@@ -215,6 +215,21 @@ TEST(EvictionScenario, NodeThatIsStillCountingTakesWrites) {
   EXPECT_GT(s.BytesAt(s.home(0)), 20'000u);
 }
 
+TEST(EvictionScenario, OneTurnCountsOnlyAMegabyteOfOldRows) {
+  Cache s(Cache::ThreeNodes());
+  for (int i = 0; i < 60; ++i) EXPECT_EQ(s.At(0, {"SET", s.Name(i), std::string(100'000, 'v')}), "+OK\r\n");
+  uint64_t counted = 0, most_per_turn = 0;
+  SimNode& node = s.cluster().node(0);
+  node.machine().loop(0).OnTurnEnd([&] {
+    const uint64_t now = node.ShardOf(s.slot()).slots().byte_totals().bytes;
+    most_per_turn = std::max(most_per_turn, now - std::min(now, std::exchange(counted, now)));
+  });
+  s.Configure("allkeys-lru", "100mb");
+  s.RunFor(kNoticedUs);
+  EXPECT_GT(counted, 6'000'000u);
+  EXPECT_LT(most_per_turn, 1'300'000u);
+}
+
 TEST(EvictionScenario, OneDiskOfAnEarlierReleaseKeepsAllNodesFromEvicting) {
   Cache s(Cache::ThreeNodes());
   s.Fill(0, 0, 20);
