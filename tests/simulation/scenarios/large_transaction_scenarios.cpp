@@ -53,16 +53,20 @@ class GuessBudgetScenario : public testing::Test, protected Scenario {
     RunFor(2'000'000);
   }
   std::string Run(const std::string& script) { return Await(Send(home(1), {"EVAL", script, "0", set_})); }
+  void ExpectOneGuessAndOneGivenUp(const std::string& script, const std::string& reply) {
+    const uint64_t given_up = Times("guess given up"), guessed = Times("reply of a step guessed");
+    EXPECT_EQ(Run(script), reply);
+    EXPECT_EQ(Times("guess given up"), given_up + 1);
+    EXPECT_EQ(Times("reply of a step guessed"), guessed + 1);
+  }
 
   const std::string set_ = Key('a') + ":set";
 };
 
 TEST_F(GuessBudgetScenario, GuessesGoOnAfterALongRead) {
-  const uint64_t given_up = Times("guess given up"), guessed = Times("reply of a step guessed");
-  EXPECT_EQ(Run("local all = redis.call('SMEMBERS', ARGV[1]) return #all + redis.call('SADD', ARGV[1], 'x')"),
-            ":101\r\n");
-  EXPECT_EQ(Times("guess given up"), given_up + 1);
-  EXPECT_EQ(Times("reply of a step guessed"), guessed + 1);
+  ExpectOneGuessAndOneGivenUp(
+      "local all = redis.call('SMEMBERS', ARGV[1]) return #all + redis.call('SADD', ARGV[1], 'x')",
+      ":101\r\n");
 }
 
 TEST_F(GuessBudgetScenario, GuessesEndWithALongWrite) {
@@ -76,11 +80,9 @@ TEST_F(GuessBudgetScenario, GuessesEndWithALongWrite) {
 TEST_F(GuessBudgetScenario, OnlyFastCommandsAreGuessedOnALargeString) {
   Await(Send(home(0), {"SETBIT", set_ + "2", "8000000", "1"}));
   RunFor(2'000'000);
-  const uint64_t given_up = Times("guess given up"), guessed = Times("reply of a step guessed");
-  EXPECT_EQ(Run("local key = ARGV[1] .. 2 return redis.call('BITCOUNT', key) + redis.call('STRLEN', key)"),
-            ":1000002\r\n");
-  EXPECT_EQ(Times("guess given up"), given_up + 1);
-  EXPECT_EQ(Times("reply of a step guessed"), guessed + 1);
+  ExpectOneGuessAndOneGivenUp(
+      "local key = ARGV[1] .. 2 return redis.call('BITCOUNT', key) + redis.call('STRLEN', key)",
+      ":1000002\r\n");
 }
 
 // Regression: after a restart, the set counted as a large string. So scripts waited for each such command.
