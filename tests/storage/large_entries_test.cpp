@@ -86,6 +86,17 @@ TEST_F(LargeEntriesTest, OnlyItsOwnReadersReadALargeEntry) {
   EXPECT_GE(TakeBytesRead(), kLargeBytes);
 }
 
+TEST_F(LargeEntriesTest, RowsShareTheLongNameOfTheirKey) {
+  constexpr size_t kRows = 64;
+  const std::string name = RandomBytes(50'000);
+  for (size_t i = 0; i < kRows; ++i) Put(WithSlot(7, name + std::to_string(i)), "v");
+  ASSERT_TRUE(instance_->Flush().ok());
+  uint64_t file_bytes = 0;
+  ASSERT_TRUE(db().GetIntProperty(rows(), rocksdb::DB::Properties::kTotalSstFilesSize, &file_bytes));
+  EXPECT_LT(file_bytes, kRows * name.size() / 2);
+  EXPECT_EQ(Walk(7).size(), kRows);
+}
+
 // The files that a walk skips may hide neither rows nor deletions, in any level.
 TEST_F(LargeEntriesTest, WalksAgreeWithAModel) {
   constexpr SlotId kSlots = 24;

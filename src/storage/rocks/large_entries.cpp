@@ -43,17 +43,42 @@ bool IsInAGap(std::string_view prefix, std::string_view gaps) {
 
 class BlockPerLargeEntry final : public rocksdb::FlushBlockPolicy {
  public:
-  explicit BlockPerLargeEntry(rocksdb::FlushBlockPolicy* by_size) : by_size_(by_size) {}
+  BlockPerLargeEntry(const rocksdb::BlockBasedTableOptions& options, rocksdb::FlushBlockPolicy* by_size)
+      : block_bytes_(options.block_size),
+        restart_interval_(options.block_restart_interval),
+        by_size_(by_size) {}
 
   // Whether the block ends before this entry. A block must not be empty.
   bool Update(const rocksdb::Slice& key, const rocksdb::Slice& value) override {
     const bool is_first = std::exchange(is_first_, false);
-    return by_size_->Update(key, value) || (!is_first && IsLarge(key, value));
+    if (TryToShareLongKey(key, value)) return false;
+    const bool ends = by_size_->Update(key, value) || (!is_first && IsLarge(key, value));
+    if (ends || is_first) BeginBlock(key, value);
+    return ends;
   }
 
  private:
+  void BeginBlock(const rocksdb::Slice& key, const rocksdb::Slice& value) {
+    long_key_.assign(key.size() >= block_bytes_ / 2 ? ToView(key) : "");
+    entries_ = 1;
+    own_bytes_ = value.size();
+  }
+
+  // Up to the next restart point, a key takes only the bytes in which it differs from the one before.
+  bool TryToShareLongKey(const rocksdb::Slice& key, const rocksdb::Slice& value) {
+    if (long_key_.empty() || ++entries_ > restart_interval_) return false;
+    const size_t shared_bytes = key.difference_offset(long_key_);
+    own_bytes_ += key.size() - shared_bytes + value.size();
+    return shared_bytes >= block_bytes_ / 2 && own_bytes_ < block_bytes_;
+  }
+
+  const size_t block_bytes_;
+  const int restart_interval_;
   std::unique_ptr<rocksdb::FlushBlockPolicy> by_size_;
   bool is_first_ = true;
+  std::string long_key_;  ///< the block's first key, unless that is short
+  int entries_ = 0;       ///< of such a block
+  size_t own_bytes_ = 0;  ///< of these entries, without what they share with that key
 };
 
 class BlockPerLargeEntryFactory final : public rocksdb::FlushBlockPolicyFactory {
@@ -61,7 +86,7 @@ class BlockPerLargeEntryFactory final : public rocksdb::FlushBlockPolicyFactory 
   const char* Name() const override { return "orrery.BlockPerLargeEntry"; }
   rocksdb::FlushBlockPolicy* NewFlushBlockPolicy(const rocksdb::BlockBasedTableOptions& options,
                                                  const rocksdb::BlockBuilder& block) const override {
-    return new BlockPerLargeEntry(by_size_.NewFlushBlockPolicy(options, block));
+    return new BlockPerLargeEntry(options, by_size_.NewFlushBlockPolicy(options, block));
   }
 
  private:

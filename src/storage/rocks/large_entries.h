@@ -12,7 +12,8 @@ namespace orrery::storage {
 /// Keeps a large entry of a table file from slowing down the reads of other keys. RocksDB reads and
 /// decompresses whole blocks, and a block ends only after an entry, which may have hundreds of megabytes.
 
-/// Gives each large entry a block of its own.
+/// Gives each large entry a block of its own. But the rows of a key with a long name share their blocks, and
+/// so the name. Otherwise each of them would repeat it, also in the file's index and in that of its filter.
 std::shared_ptr<rocksdb::FlushBlockPolicyFactory> NewBlockPerLargeEntry();
 
 /// Makes a file note the *gap* before each large entry: the keys between that entry and the one before it.
