@@ -54,6 +54,14 @@ TEST(Blocking, ManyKeysAreProbedAtOnceAndTakenInOrder) {
   }
 }
 
+// Regression: all keys of the first key's slot came first.
+TEST(Blocking, KeysOfOneSlotKeepTheirPlacesAmongTheOthers) {
+  FakeCluster cluster;
+  for (const char* key : {"middle", "{q}low"}) cluster.Run({"RPUSH", key, "job"});
+  EXPECT_EQ(cluster.Run({"BLPOP", "{q}high", "middle", "{q}low", "0"}), Array({"middle", "job"}));
+  EXPECT_EQ(cluster.Run({"BLPOP", "{q}high", "middle", "{q}low", "0"}), Array({"{q}low", "job"}));
+}
+
 TEST(Blocking, PushWakesABlockedClient) {
   FakeCluster cluster;
   std::vector<Reply> replies(5);

@@ -1,76 +1,47 @@
 #include "commands/across_slots/blocking_operation.h"
 
-#include <algorithm>
 #include <utility>
 
+#include "commands/across_slots/first_of_operation.h"
 #include "commands/across_slots/gather_operation.h"
 #include "commands/across_slots/internal_requests.h"
 #include "commands/across_slots/request_builder.h"
 #include "commands/across_slots/slot_split.h"
 #include "commands/across_slots/transaction_scope.h"
-#include "orrery/base/feature_level.h"
+#include "commands/handlers/blocking_timeout.h"
 #include "orrery/base/marks.h"
 
 namespace orrery::commands {
 
 void BlockingOperation::Start(const CommandSpec& spec, Args args, std::shared_ptr<BlockedCall> blocked) {
   spec_ = &spec;
-  plan_ = PlanOf(spec, args);
-  for (const std::string& key : plan_.keys) {
+  call_ = PopCall(spec, args);
+  const BlockingTimeout timeout =
+      ParseBlockingTimeout(args[spec.timeout_arg != 0 ? spec.timeout_arg : args.size() - 1]);
+  may_wait_ = timeout.error.empty();
+  std::vector<SlotId> slots;
+  for (const std::string& key : call_.keys()) {
     const SlotId slot = SlotOf(key);
     Keys& keys = keys_[slot];
-    if (keys.empty()) to_try_.push_back(slot);
+    if (keys.empty()) slots.push_back(slot);
     keys.push_back(key);
   }
-  Enqueue(to_try_, plan_.timeout_ms, std::move(blocked));
-  std::ranges::reverse(to_try_);
-  TryNext();
-}
-
-void BlockingOperation::TryNext() {
+  Enqueue(std::move(slots), timeout.ms, blocked);
   if (is_abandoned()) return Conclude(NullReply());
-  for (; !to_try_.empty(); to_try_.pop_back()) {
-    const SlotId slot = to_try_.back();
-    const Probe probe = probes_.empty() ? Probe::kWorthATry : probes_.at(slot);
-    awaits_probe_ = probe == Probe::kUnanswered;
-    if (awaits_probe_) return;
-    if (probe == Probe::kEmpty) continue;
-    to_try_.pop_back();
-    return Take(slot, keys_.at(slot));
-  }
-  Wait();
-}
-
-// A worker with many queues would otherwise pay a round trip for each empty one.
-void BlockingOperation::ProbeTheRest() {
-  constexpr size_t kSlotsMin = 3;
-  // A transaction must not go on while it has steps under way.
-  if (to_try_.size() < kSlotsMin || !probes_.empty() || environment().is_in_transaction ||
-      environment().cluster.FeatureLevel() < kLookupsLevel)
-    return;
-  for (const SlotId slot : to_try_) {
-    probes_[slot] = Probe::kUnanswered;
-    const Keys& keys = keys_.at(slot);
-    replication::Request request = NewRequest(slot);
-    BuildCount({keys.begin(), keys.end()}, &request);
-    Submit(std::move(request), [this, slot](replication::Response response) {
-      const std::vector<uint64_t> counts = ParseCountReply(TakeReply(std::move(response)));
-      const bool is_empty = !counts.empty() && std::ranges::max(counts) == 0;
-      probes_[slot] = is_empty ? Probe::kEmpty : Probe::kWorthATry;
-      if (awaits_probe_) TryNext();
-    });
-  }
+  if (keys_.size() == 1) return Take(keys_.begin()->first, call_.keys());
+  const auto on_tried = [this, alive = shared_from_this()](std::string reply) { OnTried(std::move(reply)); };
+  std::make_shared<FirstOfOperation>(&environment(), session(), on_tried)
+      ->Start(spec, call_, place(), std::move(blocked));
 }
 
 void BlockingOperation::OnReady(SlotId slot, const std::string& key) {
-  to_try_.clear();
   is_abandoned() ? Conclude(NullReply()) : Take(slot, {key});
 }
 
 void BlockingOperation::Take(SlotId slot, const Keys& keys) {
-  const std::vector<std::string> words = plan_.ArgumentsFor(keys);
+  const std::vector<std::string> words = call_.ArgumentsFor(keys);
   const std::vector<std::string_view> args(words.begin(), words.end());
-  if (plan_.may_wait && !CommonSlot(*spec_, args)) return Move(args);
+  if (may_wait_ && !CommonSlot(*spec_, args)) return Move(args);
   replication::Request request = WholeRequest(*spec_, session(), slot, args);
   request.place = place();
   Submit(std::move(request),
@@ -89,16 +60,13 @@ void BlockingOperation::Move(Args args) {
   RunAcrossSlots(&environment(), {spec_, args}, session(), start,
                  [this, alive = shared_from_this()](std::string reply) {
                    if (finished()) return;
-                   if (has_waited() && !IsNothing(reply)) Leave();
+                   if (has_waited() && !IsNull(reply)) Leave();
                    OnTried(std::move(reply));
                  });
 }
 
 void BlockingOperation::OnTried(std::string reply) {
-  if (IsNothing(reply)) {
-    ProbeTheRest();
-    return TryNext();
-  }
+  if (IsNull(reply)) return is_abandoned() ? Conclude(NullReply()) : Wait();
   if (has_waited() && !timed_out() && KeepsWaitingAfter(reply)) return WaitLater();
   Conclude(std::move(reply));
 }
@@ -107,11 +75,11 @@ void BlockingOperation::OnTried(std::string reply) {
 /// type has changed.
 bool BlockingOperation::KeepsWaitingAfter(std::string_view error) const {
   if (ORRERY_MUTATION("keeps-waiting-after-an-unknown-outcome") && error.starts_with("-UNKNOWN")) return true;
-  return IsTransient(error) || (error.starts_with("-WRONGTYPE") && !plan_.moves);
+  return IsTransient(error) || (error.starts_with("-WRONGTYPE") && spec_->moves == MoveKind::kNone);
 }
 
 void BlockingOperation::BuildBlocked(replication::Request* request) const {
-  BuildReady(plan_.type, keys_.at(request->slot), request);
+  BuildReady(spec_->awaited_type, keys_.at(request->slot), request);
 }
 
 }  // namespace orrery::commands

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "commands/across_slots/blocking_plan.h"
+#include "commands/across_slots/pop_call.h"
 #include "commands/across_slots/waiting_operation.h"
 
 namespace orrery::commands {
@@ -23,12 +23,8 @@ class BlockingOperation final : public WaitingOperation {
   void Start(const CommandSpec& spec, Args args, std::shared_ptr<BlockedCall> blocked);
 
  private:
-  /// The keys of one slot, in argument order.
-  using Keys = std::vector<std::string>;
-  enum class Probe : uint8_t { kUnanswered, kEmpty, kWorthATry };
+  using Keys = PopCall::Keys;
 
-  void TryNext();
-  void ProbeTheRest();
   void Take(SlotId slot, const Keys& keys);
   void Move(Args args);
   void OnTried(std::string reply);
@@ -37,11 +33,10 @@ class BlockingOperation final : public WaitingOperation {
   void OnReady(SlotId slot, const std::string& key) override;
 
   const CommandSpec* spec_ = nullptr;
-  BlockingPlan plan_;
-  std::map<SlotId, Keys> keys_;
-  std::vector<SlotId> to_try_;  ///< before the first wait; the next one is last
-  std::map<SlotId, Probe> probes_;
-  bool awaits_probe_ = false;
+  PopCall call_;
+  /// False if the timeout is invalid. The handler reports that, so errors come in the same order as in Redis.
+  bool may_wait_ = true;
+  std::map<SlotId, Keys> keys_;  ///< in the order of the arguments
 };
 
 }  // namespace orrery::commands

@@ -33,16 +33,20 @@ void StartAcrossSlots(DispatchEnvironment* environment, const CommandCall& call,
                       const SessionOptions& session, Dispatcher::Done done) {
   const CommandSpec& spec = *call.spec;
   const Args args = call.args;
-  switch (spec.routing) {
+  RoutingPolicy routing = spec.routing;
+  // It does not wait.
+  if (routing == RoutingPolicy::kBlocking)
+    routing = spec.moves == MoveKind::kNone ? RoutingPolicy::kFirstOf : RoutingPolicy::kGather;
+  switch (routing) {
     case RoutingPolicy::kPatterns:
       return std::make_shared<SortOperation>(environment, session, std::move(done))->Start(spec, args);
     case RoutingPolicy::kFirstOf:
-      return std::make_shared<FirstOfOperation>(environment, session, std::move(done))->Start(spec, args);
+      return std::make_shared<FirstOfOperation>(environment, session, std::move(done))
+          ->Start(spec, {spec, args});
     case RoutingPolicy::kAllOrNone:
       return std::make_shared<SetAllOperation>(environment, session, std::move(done))
           ->Start(spec, args, SplitBySlot(spec, args));
     case RoutingPolicy::kGather:
-    case RoutingPolicy::kBlocking:  // a move that does not wait
       return std::make_shared<GatherOperation>(environment, session, std::move(done))
           ->Start(spec, args, SplitBySlot(spec, args));
     default:
@@ -145,11 +149,7 @@ void Dispatcher::DispatchWithoutWaiting(const CommandSpec& spec, const SessionOp
         ->Start(spec, args, /*may_wait=*/false, nullptr);
   }
   if (spec.routing != RoutingPolicy::kBlocking) return Dispatch(spec, session, args, std::move(done));
-  if (spec.moves != MoveKind::kNone || CommonSlot(spec, args))
-    return DispatchKeys(spec, session, args, std::move(done));
-  auto call = std::make_shared<BlockedCall>();
-  call->StopWaiting();
-  Block(spec, session, args, std::move(call), std::move(done));
+  DispatchKeys(spec, session, args, std::move(done));
 }
 
 void Dispatcher::DispatchKeys(const CommandSpec& spec, const SessionOptions& session, Args args, Done done,

@@ -3,51 +3,75 @@
 #include <algorithm>
 #include <utility>
 
+#include "commands/across_slots/fan_share.h"
 #include "commands/across_slots/request_builder.h"
+#include "orrery/base/feature_level.h"
 
 namespace orrery::commands {
-namespace {
 
-bool IsNull(std::string_view reply) {
-  return reply == "*-1\r\n" || reply == "$-1\r\n" || reply == "_\r\n";
-}
-
-/// Builds the same call with only the keys in [first, end).
-std::vector<std::string> CallFor(const CommandSpec& spec, Args args, size_t first, size_t end,
-                                 size_t keys_end) {
-  std::vector<std::string> call(args.begin(), args.begin() + spec.key_count_arg);
-  call.push_back(std::to_string(end - first));
-  for (size_t i = first; i < end; ++i) call.emplace_back(args[i]);
-  for (size_t i = keys_end; i < args.size(); ++i) call.emplace_back(args[i]);
-  return call;
-}
-
-}  // namespace
-
-void FirstOfOperation::Start(const CommandSpec& spec, Args args) {
-  const KeyRange range = RangeOfCall(spec, args);
-  const auto keys_end = static_cast<size_t>(range.last) + 1;
-  for (auto first = static_cast<size_t>(range.first); first < keys_end;) {
-    const SlotId slot = SlotOf(args[first]);
-    size_t end = first + 1;
-    while (end < keys_end && SlotOf(args[end]) == slot) ++end;
-    const std::vector<std::string> call = CallFor(spec, args, first, end, keys_end);
-    const std::vector<std::string_view> views(call.begin(), call.end());
-    requests_.push_back(WholeRequest(spec, session(), slot, views));
-    first = end;
+void FirstOfOperation::Start(const CommandSpec& spec, PopCall call, std::string place,
+                             std::shared_ptr<const BlockedCall> blocked) {
+  spec_ = &spec;
+  call_ = std::move(call);
+  place_ = std::move(place);
+  blocked_ = std::move(blocked);
+  for (const std::string& key : call_.keys()) {
+    const SlotId slot = SlotOf(key);
+    if (runs_.empty() || runs_.back().slot != slot) runs_.push_back({slot});
+    runs_.back().keys.push_back(key);
   }
-  std::reverse(requests_.begin(), requests_.end());
-  AskNext();
+  Pop();
 }
 
-void FirstOfOperation::AskNext() {
-  replication::Request request = std::move(requests_.back());
-  requests_.pop_back();
+void FirstOfOperation::Continue() {
+  // A transaction must not go on while it has steps under way.
+  if (is_popping_ || (unanswered_probes_ > 0 && environment().is_in_transaction)) return;
+  while (next_ < runs_.size() && runs_[next_].state == Run::State::kEmpty) ++next_;
+  if (next_ == runs_.size() || (blocked_ != nullptr && blocked_->abandoned()))
+    return Finish(std::move(null_reply_));
+  if (runs_[next_].state == Run::State::kProbing) return;
+  runs_[next_].state == Run::State::kUnknown&& IsWorthProbing() ? Probe() : Pop();
+}
+
+void FirstOfOperation::Pop() {
+  const Run& run = runs_[next_++];
+  const std::vector<std::string> words = call_.ArgumentsFor(run.keys);
+  const std::vector<std::string_view> args(words.begin(), words.end());
+  replication::Request request = WholeRequest(*spec_, session(), run.slot, args);
+  request.place = place_;
+  is_popping_ = true;
   Submit(std::move(request), [this](replication::Response response) {
     std::string reply = TakeReply(std::move(response));
-    if (!IsNull(reply) || requests_.empty()) return Finish(std::move(reply));
-    AskNext();
+    if (!IsNull(reply)) return Finish(std::move(reply));
+    null_reply_ = std::move(reply);
+    is_popping_ = false;
+    Continue();
   });
+}
+
+// A transaction holds each slot that it probes, and fails if one is down. It may not have needed that slot.
+bool FirstOfOperation::IsWorthProbing() {
+  const size_t runs_min = environment().is_in_transaction ? 16 : 3;
+  return runs_.size() - next_ >= runs_min && environment().cluster.FeatureLevel() >= kLookupsLevel;
+}
+
+// A worker with many queues would otherwise pay a round trip for each empty one.
+void FirstOfOperation::Probe() {
+  const size_t end = std::min(runs_.size(), next_ + FanShare::kRequestsMax);
+  for (size_t i = next_; i < end; ++i) {
+    Run& run = runs_[i];
+    run.state = Run::State::kProbing;
+    ++unanswered_probes_;
+    replication::Request request = NewRequest(run.slot);
+    BuildCount({run.keys.begin(), run.keys.end()}, &request);
+    Submit(std::move(request), [this, &run](replication::Response response) {
+      const std::vector<uint64_t> counts = ParseCountReply(TakeReply(std::move(response)));
+      const bool is_empty = !counts.empty() && std::ranges::max(counts) == 0;
+      run.state = is_empty ? Run::State::kEmpty : Run::State::kWorthATry;
+      --unanswered_probes_;
+      Continue();
+    });
+  }
 }
 
 }  // namespace orrery::commands

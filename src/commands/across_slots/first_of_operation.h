@@ -1,30 +1,50 @@
 #pragma once
 
+#include <memory>
 #include <string>
-#include <string_view>
 #include <vector>
 
 #include "commands/across_slots/operation.h"
-#include "orrery/commands/command_keys.h"
+#include "commands/across_slots/pop_call.h"
+#include "orrery/commands/blocked_call.h"
 
 namespace orrery::commands {
 
-/// Runs a RoutingPolicy::kFirstOf command (ZMPOP) across slots: pops from the first nonempty key. Adjacent
-/// keys of the same slot share a request, and requests go out one at a time. The client gets the first
-/// non-null reply, which may be an error. Not atomic: an earlier key may gain elements before a later one is
-/// popped.
-///
-/// REQUIRES: key_count_arg covers all keys of the command.
+/// Pops from the first key that is not empty, across slots: ZMPOP, and BLPOP until it waits. Only one pop is
+/// under way at a time. The client gets the first reply that is not null, which may be an error. Not atomic
+/// by itself: an earlier key may gain elements before a later one is popped.
 class FirstOfOperation final : public Operation {
  public:
   using Operation::Operation;
 
-  void Start(const CommandSpec& spec, Args args);
+  /// A client that may block has a place in the queue. Nothing is taken for it after it has disconnected.
+  void Start(const CommandSpec& spec, PopCall call, std::string place = {},
+             std::shared_ptr<const BlockedCall> blocked = nullptr);
 
  private:
-  void AskNext();
+  /// Adjacent keys of one slot. They share a request.
+  struct Run {
+    enum class State : uint8_t { kUnknown, kProbing, kEmpty, kWorthATry };
 
-  std::vector<replication::Request> requests_;  ///< not yet sent, in reverse order
+    SlotId slot = 0;
+    PopCall::Keys keys = {};
+    State state = State::kUnknown;
+  };
+
+  void Continue();
+  void Pop();
+  bool IsWorthProbing();
+  void Probe();
+
+  const CommandSpec* spec_ = nullptr;
+  PopCall call_;
+  std::string place_;
+  std::shared_ptr<const BlockedCall> blocked_;
+  std::vector<Run> runs_;
+  size_t next_ = 0;
+  size_t unanswered_probes_ = 0;
+  bool is_popping_ = false;
+  std::string null_reply_;
 };
 
 }  // namespace orrery::commands

@@ -100,5 +100,8 @@ inline std::string TakeReply(replication::Response&& response) {
 inline bool IsError(std::string_view reply) {
   return reply.empty() || reply[0] == '-' || reply[0] == '!';
 }
+inline bool IsNull(std::string_view reply) {
+  return reply == "*-1\r\n" || reply == "$-1\r\n" || reply == "_\r\n";
+}
 
 }  // namespace orrery::commands

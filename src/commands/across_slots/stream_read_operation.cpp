@@ -115,7 +115,7 @@ void StreamReadOperation::OnRead() {
   for (const std::string& reply : replies_) {
     if (instants_.TakeIfLate(reply)) return Read();
   }
-  std::erase_if(replies_, IsNothing);
+  std::erase_if(replies_, IsNull);
   if (replies_.empty()) return read_.block_ms ? Wait() : Conclude(NullReply());
   // Entries that a group has delivered must reach the consumer, even if another slot has failed.
   if (read_.group && !std::all_of(replies_.begin(), replies_.end(), IsError))
@@ -172,7 +172,7 @@ void StreamReadOperation::OnReady(SlotId /*slot*/, const std::string& news) {
 void StreamReadOperation::OnReadAfterWaiting(std::string reply, bool was_group_gone) {
   if (IsTransient(reply)) return WaitLater();
   const bool is_gone = reply.starts_with("-WRONGTYPE") || reply.starts_with("-NOGROUP");
-  if (IsNothing(reply) || (is_gone && !read_.group)) return Wait();
+  if (IsNull(reply) || (is_gone && !read_.group)) return Wait();
   if (!is_gone) return Conclude(std::move(reply));
   Conclude(was_group_gone ? "-NOGROUP the consumer group this client was blocked on no longer exists\r\n"
                           : "-UNBLOCKED the stream key no longer exists\r\n");

@@ -145,10 +145,6 @@ std::string WaitingOperation::NullReply() const {
   return reply;
 }
 
-bool WaitingOperation::IsNothing(std::string_view reply) {
-  return reply == "*-1\r\n" || reply == "$-1\r\n" || reply == "_\r\n";
-}
-
 bool WaitingOperation::IsTransient(std::string_view error) {
   return error.starts_with("-CLUSTERDOWN") || error.starts_with("-NOREPLICAS") ||
          error.starts_with("-MISCONF");

@@ -41,7 +41,6 @@ class WaitingOperation : public Operation {
   void Conclude(std::string reply);
 
   std::string NullReply() const;
-  static bool IsNothing(std::string_view reply);
   /// True for transient errors that applied nothing.
   static bool IsTransient(std::string_view error);
   const std::string& place() const { return place_; }

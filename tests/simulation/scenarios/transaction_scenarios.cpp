@@ -145,6 +145,22 @@ TEST_F(TransactionScenario, ScriptDoesNotWaitForEachSet) {
   Settle();
 }
 
+// Regression: it held its slots for a round trip for each empty key.
+TEST_F(TransactionScenario, PopOverManyKeysProbesThemTogether) {
+  constexpr int kKeys = 600;
+  const auto key = [&](int i) { return (i % 2 == 0 ? from_ : to_) + ":" + std::to_string(i); };
+  Command pop = {"LMPOP", std::to_string(kKeys), "LEFT"};
+  for (int i = 0; i < kKeys; ++i) pop.insert(pop.end() - 1, key(i));
+  for (const int i : {501, 502}) EXPECT_EQ(Await(Send(leader_, {"RPUSH", key(i), "job"})), ":1\r\n");
+  cluster().network().SetSlow(leader_, other_, 10'000);
+  for (const int i : {501, 502}) {
+    const Call* call = Send(leader_, pop);
+    EXPECT_NE(Await(call).find(key(i)), std::string::npos);
+    EXPECT_LT(call->replied_us - call->invoked_us, 200'000U);
+  }
+  EXPECT_EQ(Await(Send(leader_, pop)), "*-1\r\n");
+}
+
 TEST_F(TransactionScenario, ScriptDoesNotWaitForRepliesThatItIgnores) {
   cluster().network().SetSlow(anchor_, other_, 10'000);
   const Call* call =
