@@ -13,6 +13,9 @@ namespace orrery::storage {
 
 /// A larger value never stays in memory, whatever the ResidentLimits are.
 inline constexpr size_t kResidentValueBytesMax = size_t{16} << 20;
+/// The usual size of a RowStore::ReadSoon. One thread reads a group, so its slots wait for each other.
+/// Smaller groups wake more threads.
+inline constexpr size_t kReadsPerGroup = 16;
 
 /// One read of RowStore::ReadSoon: a key, or the first keys with a prefix.
 struct DiskRead {

@@ -37,7 +37,8 @@ void SlotFanOperation::VisitAll(std::vector<SlotId> slots, size_t at_once) {
   slots_ = std::move(slots);
   next_ = 0;
   at_once_ = at_once;
-  Continue();
+  // The reply must come after this has returned.
+  slots_.empty() ? InNextTurn([this] { Continue(); }) : Continue();
 }
 
 void SlotFanOperation::Continue() {
@@ -67,8 +68,6 @@ void SlotFanOperation::SlotFailed(SlotId slot, std::string error) {
 void WalkOperation::Start(Plan plan) {
   plan_ = std::move(plan);
   key_count_ = plan_.answer == Answer::kCount ? plan_.counted_before : 0;
-  // The reply must come after Start has returned.
-  if (plan_.slots.empty()) return InNextTurn([this] { AllDone(); });
   VisitAll(std::move(plan_.slots));
 }
 

@@ -10,8 +10,6 @@
 namespace orrery::replication {
 namespace {
 
-// One thread reads a group, so its slots wait for each other. Smaller groups wake more threads.
-constexpr size_t kReadsPerGroup = 16;
 constexpr size_t kReadsForEventsMax = 1024;
 constexpr size_t kEventBytesMax = size_t{64} << 10;  // a longer one is not worth decoding twice
 
@@ -28,7 +26,7 @@ uint64_t IdOfRead(const storage::DiskRead& read) {
 }  // namespace
 
 RowLoader::Ticket RowLoader::AskFor(const Request& request) {
-  if (reads_.size() >= kReadsPerGroup) Start();
+  if (reads_.size() >= storage::kReadsPerGroup) Start();
   const size_t before = reads_.size();
   const bool has_collections = context_.slots->At(request.slot).collection_rows() > 0;
   context_.executor->GuessMisses(request, has_collections, *context_.store, &reads_);
@@ -45,7 +43,7 @@ RowLoader::Ticket RowLoader::AskFor(const causality::EncodedEvent& event) {
   if (!first_row.empty() && causality::CountSteps(event, /*enough=*/2) == 1 &&
       !context_.store->Lacks(storage::Table::kRows, storage::SlotRowKey(event.slot, first_row)))
     return 0;
-  if (reads_.size() >= kReadsPerGroup) Start();
+  if (reads_.size() >= storage::kReadsPerGroup) Start();
   const size_t before = reads_.size();
   const auto add_summary = [&](std::string_view row_key) {
     const size_t size = storage::KeyPrefixSize(row_key);
@@ -94,7 +92,7 @@ void RowLoader::Start() {
     }
   };
   context_.store->ReadSoon(std::exchange(reads_, {}), std::move(done));
-  reads_.reserve(kReadsPerGroup);
+  reads_.reserve(storage::kReadsPerGroup);
 }
 
 }  // namespace orrery::replication

@@ -64,7 +64,6 @@ void ResidentStore::ReadSoon(std::vector<DiskRead>&& reads, ReadsDone done) {
 
 // A recovery cannot wait for the results. It reads each row itself, and then finds it in the disk's caches.
 void ResidentStore::ReadEditedRowsAhead() {
-  constexpr size_t kReadsPerGroup = 16;
   std::set<std::string, std::less<>> listed;
   std::vector<DiskRead> reads;
   const auto start_reads = [&] {

@@ -24,7 +24,7 @@ constexpr size_t kKeyBytesOfUsualChunks = 512;
 // A sparse value has few rows and many zeros. A read takes a break after it has made this many.
 constexpr uint64_t kClearedBytes = 2 << 20;
 // Such a value is no more work than one without chunks.
-constexpr uint64_t kAlwaysAdmittedBytesMax = 256 << 10;
+constexpr uint64_t kAlwaysAdmittedBytesMax = storage::kUsualChunkSizes.whole_bytes_min;
 
 std::string PrefixOfChunks(std::string_view row_key, const causality::Dot& birth) {
   std::string prefix = WithTag(row_key, RowTag::kChunk);
