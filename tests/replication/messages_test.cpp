@@ -252,21 +252,25 @@ TEST(MessagesTest, RequestThatStaysYoungLeavesItsLaneWithTheTimeOfItsLastPiece) 
   request.instant = {.ms = 50, .entry_clock_ms = 60};
   Parcel parcel = Parcel::Split(7, ForwardMessage{.request = request});
   parcel.stays_young = true;
-  SlowLane lane({.piece_bytes = parcel.value.size() - 1, .unacknowledged_max = 1}, 0);
+  struct Link final : runtime::Transport {
+    void Send(NodeId /*peer*/, std::string frame) override { frames.push_back(std::move(frame)); }
+    std::vector<std::string> frames;
+  } link;
+  SlowLane lane({.piece_bytes = parcel.value.size() - 1, .unacknowledged_max = 1}, 0, &link, NodeId{2});
   lane.Add(std::move(parcel), /*is_durable=*/false);
+  lane.Release(/*durable_ones=*/false, BeginFrame(0, 1000));
+  lane.OnAck(1);
+  lane.Release(/*durable_ones=*/false, BeginFrame(0, 9000));
   PieceCollector collector;
   Message joined;
   uint64_t left_ms = 0;
-  const auto receive = [&](const std::string& frame) {
+  for (const std::string& frame : link.frames) {
     Message message;
     ASSERT_TRUE(FrameReader(frame).Next(&message));
     const auto& piece = std::get<PieceMessage>(message);
     const auto value = collector.Add(piece);
     if (value && JoinParcel(piece.rest, *value, &joined)) left_ms = FrameReader(piece.rest).sent_ms();
-  };
-  lane.Release(/*durable_ones=*/false, BeginFrame(0, 1000), receive);
-  lane.OnAck(1);
-  lane.Release(/*durable_ones=*/false, BeginFrame(0, 9000), receive);
+  }
   ASSERT_EQ(left_ms, 9000U);
   EXPECT_EQ(std::get<ForwardMessage>(joined).request.instant.entry_clock_ms, 8060U);
 }

@@ -115,6 +115,21 @@ TEST(PeerTransportTest, PushOutputContinuesALongFrameAsThePeerReads) {
   other.Stop();
 }
 
+TEST(PeerTransportTest, BytesAreUnsentOnlyWhileTheSocketHoldsThemUp) {
+  UvLoop loop;
+  TestNode a(loop, TestOptions(1)), b(loop, TestOptions(2));
+  b.transport->SetPeers({a.address()});
+  ASSERT_REACHED(loop, a.is_up[b.id]);
+  loop.Post([&] {
+    a.transport->Send(b.id, std::string(48 << 20, 'x'));
+    EXPECT_LT(a.transport->UnsentBytes(b.id), 1000U);
+    a.transport->PushOutput();  // b cannot read meanwhile
+    EXPECT_GT(a.transport->UnsentBytes(b.id), size_t{24} << 20);
+  });
+  ASSERT_REACHED(loop, b.frames[a.id].size() == 1);
+  EXPECT_LT(a.transport->UnsentBytes(b.id), 1000U);
+}
+
 TEST(PeerTransportTest, AFrameThatIsTooLongOnlyBreaksTheLink) {
   UvLoop loop;
   PeerTransportOptions options = TestOptions(1);

@@ -348,6 +348,11 @@ void Cluster::Send(Port from, NodeId to, std::string frame, bool quiet) {
   network_.Send(from, {peer, from.loop % nodes_[peer]->loops()}, std::move(frame), quiet);
 }
 
+size_t Cluster::UnsentBytes(Port from, NodeId to) {
+  const size_t peer = IndexOf(to);
+  return nodes_[peer]->up() ? network_.UnsentBytes(from, {peer, from.loop % nodes_[peer]->loops()}) : 0;
+}
+
 // Before clients arrive, the rings of partial memberships have no effect. There are many, so skip building
 // them.
 std::shared_ptr<const ring::Ring> Cluster::RingOf(const std::vector<ring::RingMember>& members, uint8_t n) {

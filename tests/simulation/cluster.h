@@ -154,6 +154,7 @@ class Cluster final : private NetworkUser, private NodeHost {
   // NodeHost
   std::shared_ptr<const ring::Ring> RingOf(const std::vector<ring::RingMember>& members, uint8_t n) override;
   void Send(Port from, NodeId to, std::string frame, bool quiet) override;
+  size_t UnsentBytes(Port from, NodeId to) override;
   void OnPeersChanged(size_t node) override;
   void OnLinksCut(Port port) override { network_.PortGone(port); }
   void OnEnded(size_t node) override;

@@ -36,14 +36,21 @@ void Network::Send(Port from, Port to, std::string frame, bool quiet) {
   const uint64_t epoch = EndOf(from, to).epoch;
   if (epoch == 0 || epoch != link.epoch || !link.whole) return;
   Direction& direction = DirectionOf(from, to);
+  direction.last_departure_us = std::max(direction.last_departure_us, scheduler_.now_us());
+  if (bytes_per_ms_ != 0) direction.last_departure_us += frame.size() * 1000 / bytes_per_ms_;
   direction.last_arrival_us =
-      std::max(direction.last_arrival_us, scheduler_.now_us() + Delay(from.node, to.node));
+      std::max(direction.last_arrival_us, direction.last_departure_us + Delay(from.node, to.node));
   scheduler_.At(
       direction.last_arrival_us,
       [this, from, to, f = Frame{epoch, std::move(frame), quiet}]() mutable {
         Arrive(from, to, std::move(f));
       },
       quiet);
+}
+
+size_t Network::UnsentBytes(Port from, Port to) {
+  const uint64_t now_us = scheduler_.now_us();
+  return (std::max(DirectionOf(from, to).last_departure_us, now_us) - now_us) * bytes_per_ms_ / 1000;
 }
 
 void Network::Arrive(Port from, Port to, Frame frame) {
@@ -187,10 +194,11 @@ void Network::SetBlocked(size_t from, size_t to, bool blocked) {
 }
 
 void Network::Heal() {
+  bytes_per_ms_ = 0;
+  SetAllSlow(0);
   for (size_t from = 0; from < nodes_; ++from) {
     for (size_t to = 0; to < nodes_; ++to) {
       if (from == to) continue;
-      obstacles_[from * nodes_ + to].extra_us = 0;
       SetBlocked(from, to, false);
       if (from < to) PlanConnect(from, to);
     }

@@ -51,6 +51,7 @@ class Network {
 
   /// quiet: the delivery does not count as a step of the scheduler.
   void Send(Port from, Port to, std::string frame, bool quiet = false);
+  size_t UnsentBytes(Port from, Port to);
   /// Connects the two nodes soon, if either dials the other.
   void PlanConnect(size_t a, size_t b);
 
@@ -60,6 +61,11 @@ class Network {
   void SetSlow(size_t from, size_t to, uint64_t extra_us) {
     obstacles_[from * nodes_ + to].extra_us = extra_us;
   }
+  void SetAllSlow(uint64_t extra_us) {
+    for (Obstacle& obstacle : obstacles_) obstacle.extra_us = extra_us;
+  }
+  /// Each direction of each link then carries only this much. 0: no limit.
+  void SetBytesPerMs(uint64_t bytes) { bytes_per_ms_ = bytes; }
   /// Breaks all links between the two nodes, or one of them.
   void Break(size_t a, size_t b);
   void BreakOne(size_t a, size_t b);
@@ -84,6 +90,7 @@ class Network {
     uint64_t extra_us = 0;
   };
   struct Direction {
+    uint64_t last_departure_us = 0;
     uint64_t last_arrival_us = 0;
     std::vector<Frame> held;  ///< frames queued until the obstacle is removed, in order
   };
@@ -133,6 +140,7 @@ class Network {
   std::vector<Link> links_;
   std::vector<Direction> directions_;
   std::vector<Obstacle> obstacles_;
+  uint64_t bytes_per_ms_ = 0;
   uint64_t frames_delivered_ = 0;
 };
 

@@ -11,6 +11,10 @@ void SimLinks::Send(NodeId peer, std::string frame) {
   node_.host().Send({node_.index(), loop_}, peer, std::move(frame), node_.is_quiet());
 }
 
+size_t SimLinks::UnsentBytes(NodeId peer) const {
+  return node_.host().UnsentBytes({node_.index(), loop_}, peer);
+}
+
 void SimLinks::SetPeers(const std::vector<runtime::PeerAddress>& peers) {
   std::set<NodeId> ids;
   for (const runtime::PeerAddress& peer : peers) ids.insert(peer.id);

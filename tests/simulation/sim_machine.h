@@ -21,6 +21,7 @@ class SimLinks final : public runtime::PeerLinks {
       : node_(*node), loop_(loop), events_(*events), hooks_(std::move(hooks)) {}
 
   void Send(NodeId peer, std::string frame) override;
+  size_t UnsentBytes(NodeId peer) const override;
   void SetPeers(const std::vector<runtime::PeerAddress>& peers) override;
   void Dial(const std::string& /*host*/, uint16_t /*port*/) override {}
   void StopDialing(const std::string& /*host*/, uint16_t /*port*/) override {}

@@ -23,6 +23,7 @@ class NodeHost {
  public:
   virtual ~NodeHost() = default;
   virtual void Send(Port from, NodeId to, std::string frame, bool quiet) = 0;
+  virtual size_t UnsentBytes(Port from, NodeId to) = 0;
   virtual std::shared_ptr<const ring::Ring> RingOf(const std::vector<ring::RingMember>& members,
                                                    uint8_t n) = 0;
   /// The set of peers that the node keeps links to has changed.

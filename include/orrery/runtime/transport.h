@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -33,6 +34,8 @@ class Transport {
   /// Sends the frame if the link is up. Otherwise drops it: callers must react to OnPeerDown. Never blocks.
   /// If too many bytes wait for a peer that reads slowly, its link is broken.
   virtual void Send(NodeId peer, std::string frame) = 0;
+  /// The bytes that wait at this end because the link cannot carry them yet. Takes a system call.
+  virtual size_t UnsentBytes(NodeId /*peer*/) const { return 0; }
 };
 
 }  // namespace orrery::runtime

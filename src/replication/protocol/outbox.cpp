@@ -67,7 +67,7 @@ void Outbox::DropClaims(SlotId slot) {
 
 void Outbox::OpenLane(NodeId peer, const PieceSizes& sizes, uint16_t loop) {
   CloseLane(peer);
-  lanes_.try_emplace(peer, sizes, loop);
+  lanes_.try_emplace(peer, sizes, loop, transport_, peer);
 }
 
 void Outbox::OnPieceAck(NodeId peer, uint64_t number) {
@@ -157,7 +157,7 @@ void Outbox::Flush(Queue* queue, causality::HybridTime time, uint64_t now_ms) {
   }
   if (!std::exchange(has_parcels_, false)) return;
   for (auto& [peer, lane] : lanes_) {
-    lane.Release(queue == &durable_, begin, std::bind_front(&runtime::Transport::Send, transport_, peer));
+    lane.Release(queue == &durable_, begin);
     has_parcels_ = has_parcels_ || !lane.empty();
   }
 }

@@ -132,7 +132,6 @@ bool SlowLane::is_backed_up() const {
 }
 
 void SlowLane::Uncount(const Parcel& parcel) {
-  ++gone_;
   if (--counts_[parcel.slot] == 0) counts_.erase(parcel.slot);
   bytes_ -= BytesOf(parcel);
   reply_bytes_ -= parcel.reply_bytes;
@@ -144,21 +143,36 @@ void SlowLane::DropDurableIf(const std::function<bool(const Parcel&)>& condition
 }
 
 // A parcel has the time at which it got in line, so that the receiver knows the true age of a request.
-void SlowLane::Release(bool durable_ones, const std::string& frame_start, const SendFrame& send) {
+void SlowLane::Release(bool durable_ones, const std::string& frame_start) {
   for (Parcel& parcel : std::exchange(durable_ones ? durable_ : now_, {})) {
     parcel.frame.replace(0, frame_start.size(), frame_start);
     parcel.lined_up_tick = ticks_;
     line_.push_back(std::move(parcel));
   }
+  if (!line_.empty() && acknowledged_ > sent_before_fit_) FitPiecesToLink();
   while (!line_.empty()) {
     Parcel& first = line_.front();
     if (!first.value.empty() && !MaySendPiece()) return;
-    if (!first.value.empty() && !SendPiece(frame_start, send)) continue;
+    if (!first.value.empty() && !SendPiece(frame_start)) continue;
     Uncount(first);
     if (first.value.empty() && first.stays_young) Renew(frame_start, &first.frame);
-    if (first.value.empty()) send(std::move(first.frame));
+    if (first.value.empty()) transport_.Send(peer_, std::move(first.frame));
     line_.pop_front();
   }
+}
+
+// Runs once in each round trip. All other messages wait behind the pieces that the link has not yet carried.
+// A long round trip is no reason for small pieces: the link may be long, or the peer busy. Nor is a queue of
+// other messages, because they would starve the lane.
+void SlowLane::FitPiecesToLink() {
+  sent_before_fit_ = sent_;
+  const size_t smallest = std::min(sizes_.piece_bytes_min, sizes_.piece_bytes);
+  const size_t unsent = transport_.UnsentBytes(peer_);
+  const bool is_own_queue =
+      unsent <= 2 * sizes_.unacknowledged_max * piece_bytes_ || ORRERY_MUTATION("pieces-yield-to-a-flood");
+  const bool shrinks = unsent > sizes_.unacknowledged_max * smallest && is_own_queue &&
+                       !ORRERY_MUTATION("pieces-never-shrink");
+  piece_bytes_ = std::clamp(shrinks ? piece_bytes_ / 2 : piece_bytes_ * 3 / 2, smallest, sizes_.piece_bytes);
 }
 
 bool SlowLane::MaySendPiece() const {
@@ -167,19 +181,19 @@ bool SlowLane::MaySendPiece() const {
          ORRERY_MUTATION("pieces-sent-at-once");
 }
 
-bool SlowLane::SendPiece(const std::string& frame_start, const SendFrame& send) {
+bool SlowLane::SendPiece(const std::string& frame_start) {
   ORRERY_MARK("piece of a long message sent");
   LongValue& value = line_.front().value;
   std::string buffer;
   PieceMessage piece{loop_, ++sent_, value.size(), value.taken(), {}, {}};
-  piece.bytes = value.Take(sizes_.piece_bytes, &buffer);
+  piece.bytes = value.Take(piece_bytes_, &buffer);
   const bool is_last = value.taken() == value.size();
   std::string rest = is_last ? line_.front().frame : "";
   if (is_last && line_.front().stays_young) Renew(frame_start, &rest);
   piece.rest = rest;
   std::string frame = frame_start;
   AppendMessage(piece, &frame);
-  send(std::move(frame));
+  transport_.Send(peer_, std::move(frame));
   return is_last;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
 #include <functional>
@@ -9,18 +10,20 @@
 #include <string>
 #include <vector>
 
+#include "orrery/runtime/transport.h"
 #include "replication/protocol/messages.h"
 
 namespace orrery::replication {
 
 struct PieceSizes {
   size_t whole_bytes_max = 4 << 20;  ///< a larger value travels in pieces
-  size_t piece_bytes = 512 << 10;
+  size_t piece_bytes = 512 << 10;    ///< on a link that keeps up
   size_t unacknowledged_max = 8;
   /// If more waits, pieces leave without acknowledgements. The link then applies its own limit.
   size_t waiting_bytes_max = size_t{2} << 30;
   /// If more replies wait behind the message that is on its way, the lane is backed up.
   size_t backed_up_bytes = 256 << 20;
+  size_t piece_bytes_min = 8 << 10;  ///< at first, and on a slow link
 };
 
 /// The bytes that travel in pieces. They may lie in several places.
@@ -71,9 +74,8 @@ bool HasSeparableValue(const Message& message);
 /// message. Owned by the Outbox; it ends with its link.
 class SlowLane {
  public:
-  using SendFrame = std::function<void(std::string frame)>;
-
-  SlowLane(const PieceSizes& sizes, uint16_t loop) : sizes_(sizes), loop_(loop) {}
+  SlowLane(const PieceSizes& sizes, uint16_t loop, runtime::Transport* transport, NodeId peer)
+      : sizes_(sizes), loop_(loop), transport_(*transport), peer_(peer) {}
 
   bool empty() const { return counts_.empty(); }
   bool is_backed_up() const;
@@ -81,13 +83,13 @@ class SlowLane {
   bool Has(SlotId slot) const { return counts_.contains(slot); }
   /// How many parcels have come, and how many of them have gone.
   uint64_t added() const { return added_; }
-  uint64_t gone() const { return gone_; }
+  uint64_t gone() const { return added_ - now_.size() - durable_.size() - line_.size(); }
   /// The parcel waits for Release.
   void Add(Parcel parcel, bool is_durable);
   /// Drops unreleased parcels that wait for the commit.
   void DropDurableIf(const std::function<bool(const Parcel&)>& condition);
   /// Puts parcels in line, and sends what may leave. frame_start: from BeginFrame.
-  void Release(bool durable_ones, const std::string& frame_start, const SendFrame& send);
+  void Release(bool durable_ones, const std::string& frame_start);
 
   /// The slot's requests are no longer awaited, so their time in line counts.
   void LetRequestsAge(SlotId slot);
@@ -97,13 +99,16 @@ class SlowLane {
   uint64_t Tick();
 
  private:
+  void FitPiecesToLink();
   bool MaySendPiece() const;
   /// Returns whether it was the last of the first parcel.
-  bool SendPiece(const std::string& frame_start, const SendFrame& send);
+  bool SendPiece(const std::string& frame_start);
   void Uncount(const Parcel& parcel);
 
   const PieceSizes sizes_;
   const uint16_t loop_;
+  runtime::Transport& transport_;
+  const NodeId peer_;
   std::vector<Parcel> now_;
   std::vector<Parcel> durable_;
   std::deque<Parcel> line_;
@@ -111,9 +116,10 @@ class SlowLane {
   size_t bytes_ = 0;                 ///< likewise
   size_t reply_bytes_ = 0;           ///< likewise
   uint64_t added_ = 0;
-  uint64_t gone_ = 0;
   uint64_t sent_ = 0;  ///< pieces
   uint64_t acknowledged_ = 0;
+  size_t piece_bytes_ = std::min(sizes_.piece_bytes_min, sizes_.piece_bytes);
+  uint64_t sent_before_fit_ = 0;
   uint64_t ticks_ = 0;
   uint64_t silent_ticks_ = 0;  ///< that pieces have waited since the last acknowledgement
 };

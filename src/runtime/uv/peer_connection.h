@@ -101,6 +101,7 @@ class PeerConnection final : private StreamHandler, public std::enable_shared_fr
   const GreetedPeer& peer() const { return dial_ ? dial_->peer() : accept_->peer(); }
   uint64_t link_id() const { return dial_ ? dial_->link_id() : accept_->link_id(); }
   size_t queued_bytes() const { return tcp_ ? tcp_->queued_bytes() : 0; }
+  size_t UnsentBytes() const { return tcp_ ? tcp_->UnsentBytes() : 0; }
   /// The address of the other side, with the port and without it.
   std::string address() const { return tcp_ ? tcp_->PeerAddress() : "?:0"; }
   const std::string& host() const { return host_; }

@@ -306,6 +306,10 @@ PeerTransport::~PeerTransport() = default;
 void PeerTransport::Send(NodeId peer, std::string frame) {
   impl_->Send(peer, std::move(frame));
 }
+size_t PeerTransport::UnsentBytes(NodeId peer) const {
+  const Impl::Peer* const found = impl_->Find(peer);
+  return found != nullptr && found->link != nullptr ? found->link->UnsentBytes() : 0;
+}
 void PeerTransport::SetPeers(const std::vector<PeerAddress>& peers) {
   impl_->SetPeers(peers);
 }

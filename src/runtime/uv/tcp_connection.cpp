@@ -23,9 +23,9 @@ constexpr size_t kReadMax = size_t{1} << 20;
 /// After this many bytes, other connections get their turn, even if the socket accepts more.
 constexpr size_t kSentPerTurnMax = size_t{1} << 20;
 
-bool HasUnsentBytes(int fd) {
+size_t UnsentBytesOf(int fd) {
   int bytes = 0;
-  return ioctl(fd, SIOCOUTQNSD, &bytes) == 0 && bytes > 0;
+  return ioctl(fd, SIOCOUTQNSD, &bytes) == 0 ? static_cast<size_t>(bytes) : 0;
 }
 
 }  // namespace
@@ -223,7 +223,7 @@ void TcpConnection::Impl::Flush() {
     if (before - out.bytes() >= kSentPerTurnMax) return WaitForSocket();
     if (!SendSome()) return;
   }
-  if (close_when_flushed && HasUnsentBytes(fd)) {
+  if (close_when_flushed && UnsentBytesOf(fd) > 0) {
     // Closing resets a connection with unread input, and the system then drops what it has not sent.
     SetOption(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, 1);
     return WaitForSocket();
@@ -341,6 +341,11 @@ std::string& TcpConnection::Buffer() {
 
 size_t TcpConnection::queued_bytes() const {
   return impl_->out.bytes();
+}
+
+size_t TcpConnection::UnsentBytes() const {
+  if (impl_->state != Impl::State::kOpen) return 0;
+  return UnsentBytesOf(impl_->fd) + (impl_->blocked ? queued_bytes() : 0);
 }
 
 uint64_t TcpConnection::sent_bytes() const {

@@ -120,9 +120,7 @@ TEST_F(ContentionScenario, ScriptsWithoutDeclaredKeysFindEachOther) {
 }
 
 TEST_F(ContentionScenario, SlowLinksDoNotBreakUpGroups) {
-  for (size_t from = 0; from < kNodes; ++from) {
-    for (size_t to = 0; to < kNodes; ++to) cluster().network().SetSlow(from, to, 30'000);
-  }
+  cluster().network().SetAllSlow(30'000);
   const Command transfer = Multi({{"DECRBY", Account(0), "1"}, {"INCRBY", Account(1), "1"}});
   for (size_t entry = 0; entry < kNodes; ++entry) Await(Send(entry, transfer));
   const uint64_t dissolved = Times("group of transactions dissolves");

@@ -152,9 +152,7 @@ TEST(LargeTransactionScenario, HoldsLastUntilTheirPartsHaveCome) {
   options.shard.takes_guesses = false;
   Scenario s(options);
   s.RunFor(kNoticedUs);
-  for (const size_t from : s.cluster().members()) {
-    for (const size_t to : s.cluster().members()) s.cluster().network().SetSlow(from, to, 50'000);
-  }
+  s.cluster().network().SetAllSlow(50'000);
   const std::string wait = "for i = 1, 650 do local value = redis.call('GET', KEYS[1]) end ";
   Command script = {"EVAL", wait + kSetAll, "40"};
   for (const SlotId slot : s.cluster().slots()) script.push_back(KeyIn(&s, slot));

@@ -1,5 +1,6 @@
 // Messages that travel in pieces (docs/internals/peer-protocol.md).
 
+#include <deque>
 #include <string>
 
 #include "simulation/scenarios/long_work_scenario.h"
@@ -95,17 +96,12 @@ TEST_F(LongMessageScenario, LargeCommandsRunOneAfterTheOther) {
 // A long value takes twice the time limit of its request.
 class SlowLinkScenario : public LongMessageScenario {
  protected:
-  SlowLinkScenario() { SlowDownLinks(40'000); }
-  void SlowDownLinks(uint64_t extra_us) {
-    for (size_t from = 0; from < 3; ++from) {
-      for (size_t to = 0; to < 3; ++to) cluster().network().SetSlow(from, to, extra_us);
-    }
-  }
+  SlowLinkScenario() { cluster().network().SetAllSlow(40'000); }
 };
 
 // Regression: a piece left at each tick, so the link's queue grew, and other slots waited for seconds.
 TEST_F(SlowLinkScenario, PiecesWaitForTheirAcknowledgements) {
-  SlowDownLinks(250'000);
+  cluster().network().SetAllSlow(250'000);
   const uint64_t before = Times("piece of a long message sent");
   Send(home(1), 'a', "SET", {value_});
   RunFor(400'000);
@@ -143,6 +139,62 @@ TEST_F(SlowLinkScenario, MissingEventThatWaitsInLineIsNotSentAgain) {
     RunFor(pause_us);
   }
   EXPECT_EQ(ShardOf(home(2)).stats().events_duplicate - before, 1u);
+}
+
+// Eight of the largest pieces take 0.8 seconds.
+class NarrowLinkScenario : public LongMessageScenario {
+ protected:
+  static Options WithPiecesThatGrow() {
+    Options options = WithTinyPieces();
+    options.shard.pieces = {.whole_bytes_max = 50'000, .piece_bytes = 50'000, .piece_bytes_min = 1000};
+    options.slots = 12;
+    return options;
+  }
+
+  NarrowLinkScenario() : LongMessageScenario(WithPiecesThatGrow()) {}
+  const Call* SendLongValue(size_t bytes) { return Send(home(0), 'a', "SET", {std::string(bytes, 'v')}); }
+  const Call* SendToOtherSlot(size_t bytes) {
+    const auto shares_links = [this](SlotId other) {
+      return other != slot() && cluster().Homes(other)[0] == cluster().Homes(slot())[0];
+    };
+    const SlotId other = *std::ranges::find_if(cluster().slots(), shares_links);
+    return Send(home(0), {"SET", cluster().KeysOf(other)[0], std::string(bytes, 'v')});
+  }
+  uint64_t MicrosecondsOf(const Call* call) {
+    EXPECT_EQ(Await(call), "+OK\r\n");
+    return call->replied_us - call->invoked_us;
+  }
+
+  static constexpr uint64_t kBytesPerMs = 500;
+};
+
+TEST_F(NarrowLinkScenario, OtherSlotsWaitLittleAndTheLinkStaysFull) {
+  cluster().network().SetBytesPerMs(kBytesPerMs);
+  const Call* slow = SendLongValue(2000 * kBytesPerMs);
+  uint64_t longest_us = 0;
+  while (!slow->reply && !HasFailure()) longest_us = std::max(longest_us, MicrosecondsOf(SendToOtherSlot(1)));
+  EXPECT_LT(longest_us, 100'000U);
+  EXPECT_LT(MicrosecondsOf(slow), 2'300'000U);
+  Settle();
+}
+
+TEST_F(NarrowLinkScenario, PiecesGrowOnALinkThatIsOnlyLong) {
+  cluster().network().SetAllSlow(50'000);
+  EXPECT_LT(MicrosecondsOf(SendLongValue(2'000'000)), 2'000'000U);
+  Settle();
+}
+
+TEST_F(NarrowLinkScenario, FloodOfShorterValuesDoesNotStarveALongOne) {
+  cluster().network().SetBytesPerMs(kBytesPerMs);
+  const Call* slow = SendLongValue(300'000);
+  std::deque<const Call*> flood;
+  while (!slow->reply && !HasFailure()) {
+    while (flood.size() < 6) flood.push_back(SendToOtherSlot(10'000));
+    MicrosecondsOf(flood.front());
+    flood.pop_front();
+  }
+  EXPECT_LT(MicrosecondsOf(slow), 2'500'000U);
+  Settle();
 }
 
 class LostPiecesScenario : public LongMessageScenario {

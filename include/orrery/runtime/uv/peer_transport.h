@@ -39,6 +39,7 @@ class PeerTransport final : public PeerLinks {
   /// The frames of a turn leave together at its end. A frame longer than frame_max_bytes is dropped and
   /// breaks the link.
   void Send(NodeId peer, std::string frame) override;
+  size_t UnsentBytes(NodeId peer) const override;
 
   void SetPeers(const std::vector<PeerAddress>& peers) override;
   void Dial(const std::string& host, uint16_t port) override;
