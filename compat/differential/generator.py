@@ -223,7 +223,7 @@ class Generator:
             (1, lambda: ["LMOVE", k(), k(), side(), side()]),
             (1, lambda: ["RPOPLPUSH", k(), k()]),
             (1, lambda: ["LMPOP", 2, k(), k(), side(), *self.maybe([["COUNT", self.number(0, 4)]])]),
-            (1, lambda: [self.one(["BLPOP", "BRPOP"]), k(), k(), "0.001"]),
+            (1, lambda: [self.one(["BLPOP", "BRPOP"]), *[k() for _ in range(self.number(2, 5))], "0.001"]),
             (1, lambda: ["BLMPOP", "0.001", 2, k(), k(), side(), *self.maybe([["COUNT", 2]])]),
             (1, lambda: ["BLMOVE", k(), k(), side(), side(), "0.001"]),
             (1, lambda: ["BRPOPLPUSH", k(), k(), "0.001"]),

@@ -36,7 +36,7 @@ class BlockingOperation final : public WaitingOperation {
   PopCall call_;
   /// False if the timeout is invalid. The handler reports that, so errors come in the same order as in Redis.
   bool may_wait_ = true;
-  std::map<SlotId, Keys> keys_;  ///< in the order of the arguments
+  std::map<SlotId, Keys> keys_;  ///< each slot has them in the order of the arguments
 };
 
 }  // namespace orrery::commands

@@ -34,7 +34,7 @@ void StartAcrossSlots(DispatchEnvironment* environment, const CommandCall& call,
   const CommandSpec& spec = *call.spec;
   const Args args = call.args;
   RoutingPolicy routing = spec.routing;
-  // It does not wait.
+  // A blocking command comes here only if it must not wait.
   if (routing == RoutingPolicy::kBlocking)
     routing = spec.moves == MoveKind::kNone ? RoutingPolicy::kFirstOf : RoutingPolicy::kGather;
   switch (routing) {

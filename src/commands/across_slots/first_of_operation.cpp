@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "commands/across_slots/fan_share.h"
 #include "commands/across_slots/request_builder.h"
 #include "orrery/base/feature_level.h"
 
@@ -30,7 +29,8 @@ void FirstOfOperation::Continue() {
   if (next_ == runs_.size() || (blocked_ != nullptr && blocked_->abandoned()))
     return Finish(std::move(null_reply_));
   if (runs_[next_].state == Run::State::kProbing) return;
-  runs_[next_].state == Run::State::kUnknown&& IsWorthProbing() ? Probe() : Pop();
+  const size_t runs = runs_[next_].state == Run::State::kUnknown ? RunsToProbe() : 0;
+  runs > 0 ? Probe(runs) : Pop();
 }
 
 void FirstOfOperation::Pop() {
@@ -49,16 +49,17 @@ void FirstOfOperation::Pop() {
   });
 }
 
-// A transaction holds each slot that it probes, and fails if one is down. It may not have needed that slot.
-bool FirstOfOperation::IsWorthProbing() {
-  const size_t runs_min = environment().is_in_transaction ? 16 : 3;
-  return runs_.size() - next_ >= runs_min && environment().cluster.FeatureLevel() >= kLookupsLevel;
+// A worker with many queues would otherwise pay a round trip for each empty one. But a transaction holds each
+// slot that it probes, and fails if one is down. So it looks ahead only as far as it has come.
+size_t FirstOfOperation::RunsToProbe() {
+  constexpr size_t kRunsMin = 3, kRunsMax = 256, kTriedInTransaction = 16;
+  size_t runs = std::min(runs_.size() - next_, kRunsMax);
+  if (environment().is_in_transaction) runs = next_ < kTriedInTransaction ? 0 : std::min(runs, next_);
+  return runs >= kRunsMin && environment().cluster.FeatureLevel() >= kLookupsLevel ? runs : 0;
 }
 
-// A worker with many queues would otherwise pay a round trip for each empty one.
-void FirstOfOperation::Probe() {
-  const size_t end = std::min(runs_.size(), next_ + FanShare::kRequestsMax);
-  for (size_t i = next_; i < end; ++i) {
+void FirstOfOperation::Probe(size_t runs) {
+  for (size_t i = next_, end = next_ + runs; i < end; ++i) {
     Run& run = runs_[i];
     run.state = Run::State::kProbing;
     ++unanswered_probes_;

@@ -33,8 +33,9 @@ class FirstOfOperation final : public Operation {
 
   void Continue();
   void Pop();
-  bool IsWorthProbing();
-  void Probe();
+  /// How many of the next runs are worth probing together. May be 0.
+  size_t RunsToProbe();
+  void Probe(size_t runs);
 
   const CommandSpec* spec_ = nullptr;
   PopCall call_;

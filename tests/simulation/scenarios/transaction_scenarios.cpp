@@ -149,16 +149,23 @@ TEST_F(TransactionScenario, ScriptDoesNotWaitForEachSet) {
 TEST_F(TransactionScenario, PopOverManyKeysProbesThemTogether) {
   constexpr int kKeys = 600;
   const auto key = [&](int i) { return (i % 2 == 0 ? from_ : to_) + ":" + std::to_string(i); };
-  Command pop = {"LMPOP", std::to_string(kKeys), "LEFT"};
-  for (int i = 0; i < kKeys; ++i) pop.insert(pop.end() - 1, key(i));
-  for (const int i : {501, 502}) EXPECT_EQ(Await(Send(leader_, {"RPUSH", key(i), "job"})), ":1\r\n");
+  const auto with_keys = [&](Command command, const std::string& last) {
+    for (int i = 0; i < kKeys; ++i) command.push_back(key(i));
+    command.push_back(last);
+    return command;
+  };
+  const Command pops[] = {with_keys({"LMPOP", std::to_string(kKeys)}, "LEFT"),
+                          Multi({with_keys({"BLPOP"}, "0")}),
+                          with_keys({"EVAL", "return redis.call('BRPOP', unpack(ARGV))", "0"}, "0")};
+  int next = 501;
+  for (const int i : {501, 502, 503}) EXPECT_EQ(Await(Send(leader_, {"RPUSH", key(i), "job"})), ":1\r\n");
   cluster().network().SetSlow(leader_, other_, 10'000);
-  for (const int i : {501, 502}) {
+  for (const Command& pop : pops) {
     const Call* call = Send(leader_, pop);
-    EXPECT_NE(Await(call).find(key(i)), std::string::npos);
-    EXPECT_LT(call->replied_us - call->invoked_us, 200'000U);
+    EXPECT_NE(Await(call).find(key(next++)), std::string::npos);
+    EXPECT_LT(call->replied_us - call->invoked_us, 500'000U);
   }
-  EXPECT_EQ(Await(Send(leader_, pop)), "*-1\r\n");
+  EXPECT_EQ(Await(Send(leader_, pops[1])), "*1\r\n*-1\r\n");
 }
 
 TEST_F(TransactionScenario, ScriptDoesNotWaitForRepliesThatItIgnores) {
