@@ -246,16 +246,27 @@ TEST(MessagesTest, KnowsTheSlotOfEachMessage) {
   EXPECT_EQ(with_slot, SampleMessages().size() - 18);  // without those for several slots or none
 }
 
+struct RecordingLink final : runtime::Transport {
+  void Send(NodeId /*peer*/, std::string frame) override { frames.push_back(std::move(frame)); }
+  std::vector<std::string> frames;
+};
+
+TEST(MessagesTest, LaneLeavesALongLineOfShortValuesToTheLimitOfItsLink) {
+  RecordingLink link;
+  SlowLane lane({}, 0, &link, NodeId{2});
+  const Parcel parcel = Parcel::SplitReply(7, {.response = {Outcome::kReply, std::string(10'000, 'v')}});
+  for (int i = 0; i < 600; ++i) lane.Add(parcel, /*is_durable=*/false);
+  lane.Release(/*durable_ones=*/false, BeginFrame(0, 0));
+  EXPECT_EQ(lane.added() - lane.gone(), 512U);
+}
+
 TEST(MessagesTest, RequestThatStaysYoungLeavesItsLaneWithTheTimeOfItsLastPiece) {
   Request request({}, 7);
   request.args.Append("get");
   request.instant = {.ms = 50, .entry_clock_ms = 60};
   Parcel parcel = Parcel::Split(7, ForwardMessage{.request = request});
   parcel.stays_young = true;
-  struct Link final : runtime::Transport {
-    void Send(NodeId /*peer*/, std::string frame) override { frames.push_back(std::move(frame)); }
-    std::vector<std::string> frames;
-  } link;
+  RecordingLink link;
   SlowLane lane({.piece_bytes = parcel.value.size() - 1, .unacknowledged_max = 1}, 0, &link, NodeId{2});
   lane.Add(std::move(parcel), /*is_durable=*/false);
   lane.Release(/*durable_ones=*/false, BeginFrame(0, 1000));

@@ -458,7 +458,8 @@ void Router::DispatchWaiting(uint64_t now_us) {
   }
 }
 
-// Stops waiting for these requests. One that has taken the lane may have left just now, or may leave later.
+// Stops waiting for these requests. One that has taken the lane may have left long after it was sent, or may
+// still leave.
 std::vector<Router::Sent> Router::TakeSentIf(const std::function<bool(const Sent&)>& condition) {
   std::vector<Sent> taken;
   std::set<std::pair<NodeId, SlotId>> aging;
@@ -467,7 +468,9 @@ std::vector<Router::Sent> Router::TakeSentIf(const std::function<bool(const Sent
     if (sent.takes_lane && !ORRERY_MUTATION("lost-requests-stay-young")) {
       if (aging.emplace(sent.peer, sent.request().slot).second)
         context_.outbox->LetRequestsAge(sent.peer, sent.request().slot);
-      sent.sent_us = context_.clock->MonotonicUs();
+      const auto left_ms = context_.outbox->RenewedMs(sent.peer);
+      const bool is_known = left_ms && !ORRERY_MUTATION("lost-requests-count-as-just-sent");
+      sent.sent_us = is_known ? std::max(sent.sent_us, *left_ms * 1000) : context_.clock->MonotonicUs();
     }
     taken.push_back(TakeSent(&sent));
   }

@@ -83,6 +83,11 @@ void Outbox::LetRequestsAge(NodeId peer, SlotId slot) {
   if (const auto lane = lanes_.find(peer); lane != lanes_.end()) lane->second.LetRequestsAge(slot);
 }
 
+std::optional<uint64_t> Outbox::RenewedMs(NodeId peer) const {
+  const auto lane = lanes_.find(peer);
+  return lane != lanes_.end() ? lane->second.renewed_ms() : std::nullopt;
+}
+
 uint64_t Outbox::Tick() {
   uint64_t longest = 0;
   for (auto& [peer, lane] : lanes_) longest = std::max(longest, lane.Tick());

@@ -56,8 +56,9 @@ class Outbox {
     return lane != nullptr ? lane->added() : 0;
   }
   bool IsStillInLane(NodeId peer, uint64_t place) const;
-  /// See SlowLane for these two. Tick returns the longest wait.
+  /// See SlowLane for these three. Tick returns the longest wait.
   void LetRequestsAge(NodeId peer, SlotId slot);
+  std::optional<uint64_t> RenewedMs(NodeId peer) const;
   uint64_t Tick();
   bool has_parcels() const { return has_parcels_; }
   /// Whether any lane is.

@@ -29,19 +29,6 @@ Parcel SplitRequest(const ForwardMessage& forward) {
   return parcel;
 }
 
-// Makes a request look as if it were sent only now. The receiver would take an old entry clock for a wrong
-// one.
-void Renew(const std::string& frame_start, std::string* frame) {
-  FrameReader old(*frame);
-  const uint64_t waited_ms = FrameReader(frame_start).sent_ms() - old.sent_ms();
-  Message message;
-  if (waited_ms == 0 || !old.Next(&message)) return;
-  std::get<ForwardMessage>(message).request.instant.entry_clock_ms += waited_ms;
-  std::string renewed = frame_start;
-  AppendMessage(message, &renewed);
-  *frame = std::move(renewed);
-}
-
 size_t BytesOf(const Parcel& parcel) {
   return sizeof(parcel) + parcel.frame.size() + parcel.value.size();
 }
@@ -149,11 +136,14 @@ void SlowLane::Release(bool durable_ones, const std::string& frame_start) {
     parcel.lined_up_tick = ticks_;
     line_.push_back(std::move(parcel));
   }
-  if (!line_.empty() && acknowledged_ > sent_before_fit_) FitPiecesToLink();
+  if (!line_.empty() && acknowledged() > sent_before_fit_) FitPiecesToLink();
   while (!line_.empty()) {
     Parcel& first = line_.front();
-    if (!first.value.empty() && !MaySendPiece()) return;
-    if (!first.value.empty() && !SendPiece(frame_start)) continue;
+    if (!first.value.empty()) {
+      const size_t room = RoomForPiece();
+      if (room == 0) return;
+      if (!SendPiece(frame_start, room)) continue;
+    }
     Uncount(first);
     if (first.value.empty() && first.stays_young) Renew(frame_start, &first.frame);
     if (first.value.empty()) transport_.Send(peer_, std::move(first.frame));
@@ -166,27 +156,34 @@ void SlowLane::Release(bool durable_ones, const std::string& frame_start) {
 // other messages, because they would starve the lane.
 void SlowLane::FitPiecesToLink() {
   sent_before_fit_ = sent_;
-  const size_t smallest = std::min(sizes_.piece_bytes_min, sizes_.piece_bytes);
   const size_t unsent = transport_.UnsentBytes(peer_);
-  const bool is_own_queue =
-      unsent <= 2 * sizes_.unacknowledged_max * piece_bytes_ || ORRERY_MUTATION("pieces-yield-to-a-flood");
-  const bool shrinks = unsent > sizes_.unacknowledged_max * smallest && is_own_queue &&
-                       !ORRERY_MUTATION("pieces-never-shrink");
-  piece_bytes_ = std::clamp(shrinks ? piece_bytes_ / 2 : piece_bytes_ * 3 / 2, smallest, sizes_.piece_bytes);
+  const bool is_flooded = unsent > 2 * WindowOf(piece_bytes_) && !ORRERY_MUTATION("pieces-yield-to-a-flood");
+  if (unsent == 0 || is_flooded || ORRERY_MUTATION("pieces-never-shrink")) {
+    piece_bytes_ += has_shrunk_ ? piece_bytes_ / 4 : piece_bytes_;
+  } else if (IsLongQueue(unsent)) {
+    piece_bytes_ /= 2;
+    has_shrunk_ = true;
+  }
+  piece_bytes_ = std::clamp(piece_bytes_, smallest_piece(), sizes_.piece_bytes);
 }
 
-bool SlowLane::MaySendPiece() const {
-  return sent_ - acknowledged_ < sizes_.unacknowledged_max ||
-         bytes_ - line_.front().value.taken() > sizes_.waiting_bytes_max ||
-         ORRERY_MUTATION("pieces-sent-at-once");
+size_t SlowLane::RoomForPiece() const {
+  // What waits here does not count for the link's own limit. Only the longest messages need that much room.
+  constexpr size_t kLikeTheFirstMax = 512;
+  const LongValue& first = line_.front().value;
+  const size_t waiting_max = std::min(sizes_.waiting_bytes_max, kLikeTheFirstMax * BytesOf(line_.front()));
+  if (bytes_ - first.taken() > waiting_max || ORRERY_MUTATION("pieces-sent-at-once"))
+    return sizes_.piece_bytes;
+  return unacknowledged_bytes_ < WindowOf(piece_bytes_) ? piece_bytes_ : 0;
 }
 
-bool SlowLane::SendPiece(const std::string& frame_start) {
+bool SlowLane::SendPiece(const std::string& frame_start, size_t bytes_max) {
   ORRERY_MARK("piece of a long message sent");
   LongValue& value = line_.front().value;
   std::string buffer;
   PieceMessage piece{loop_, ++sent_, value.size(), value.taken(), {}, {}};
-  piece.bytes = value.Take(piece_bytes_, &buffer);
+  piece.bytes = value.Take(bytes_max, &buffer);
+  unacknowledged_bytes_ += unacknowledged_.emplace_back(piece.bytes.size());
   const bool is_last = value.taken() == value.size();
   std::string rest = is_last ? line_.front().frame : "";
   if (is_last && line_.front().stays_young) Renew(frame_start, &rest);
@@ -197,26 +194,48 @@ bool SlowLane::SendPiece(const std::string& frame_start) {
   return is_last;
 }
 
+// Makes a request look as if it were sent only now. The receiver would take an old entry clock for a wrong
+// one.
+void SlowLane::Renew(const std::string& frame_start, std::string* frame) {
+  FrameReader old(*frame);
+  renewed_ms_ = FrameReader(frame_start).sent_ms();
+  const uint64_t waited_ms = *renewed_ms_ - old.sent_ms();
+  Message message;
+  if (waited_ms == 0 || !old.Next(&message)) return;
+  std::get<ForwardMessage>(message).request.instant.entry_clock_ms += waited_ms;
+  std::string renewed = frame_start;
+  AppendMessage(message, &renewed);
+  *frame = std::move(renewed);
+}
+
 void SlowLane::LetRequestsAge(SlotId slot) {
   const auto let_age = [slot](Parcel& parcel) { parcel.stays_young &= parcel.slot != slot; };
   std::ranges::for_each(now_, let_age);
   std::ranges::for_each(line_, let_age);
 }
 
-// The number may be one of an earlier link.
 void SlowLane::OnAck(uint64_t number) {
-  acknowledged_ = std::clamp(number, acknowledged_, sent_);
+  Acknowledge(number);
   silent_ticks_ = 0;
 }
 
-// Acknowledgements may take another link, and get lost there. So after a long silence, each tick lets a piece
-// leave. On a link that is merely slow, these pieces would pile up before all other messages.
+// The number may be one of an earlier link.
+void SlowLane::Acknowledge(uint64_t number) {
+  for (; !unacknowledged_.empty() && acknowledged() < number; unacknowledged_.pop_front())
+    unacknowledged_bytes_ -= unacknowledged_.front();
+}
+
+// Acknowledgements may take another link, and get lost there. So after a long silence, each tick stands in
+// for them. But if the link is merely slow, more pieces would pile up before all other messages.
 uint64_t SlowLane::Tick() {
   constexpr uint64_t kSilentTicksMax = 10;
   ++ticks_;
-  if (acknowledged_ == sent_) return 0;
+  if (unacknowledged_.empty()) return 0;
   const bool has_moved = silent_ticks_++ == 0;
-  if (silent_ticks_ > kSilentTicksMax || ORRERY_MUTATION("pieces-outrun-a-slow-link")) ++acknowledged_;
+  const bool is_silent = silent_ticks_ > kSilentTicksMax || ORRERY_MUTATION("pieces-outrun-a-slow-link");
+  if (is_silent &&
+      (!IsLongQueue(transport_.UnsentBytes(peer_)) || ORRERY_MUTATION("full-links-taken-for-silent")))
+    Acknowledge(sent_);
   if (!has_moved || line_.empty() || ORRERY_MUTATION("moving-lanes-not-reported")) return 0;
   return ticks_ - line_.front().lined_up_tick;
 }

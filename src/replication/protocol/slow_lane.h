@@ -16,9 +16,9 @@
 namespace orrery::replication {
 
 struct PieceSizes {
-  size_t whole_bytes_max = 4 << 20;  ///< a larger value travels in pieces
-  size_t piece_bytes = 512 << 10;    ///< on a link that keeps up
-  size_t unacknowledged_max = 8;
+  size_t whole_bytes_max = 128 << 10;  ///< a larger value travels in pieces
+  size_t piece_bytes = 512 << 10;      ///< on a link that keeps up
+  size_t unacknowledged_max = 8;       ///< the window, in whole pieces
   /// If more waits, pieces leave without acknowledgements. The link then applies its own limit.
   size_t waiting_bytes_max = size_t{2} << 30;
   /// If more replies wait behind the message that is on its way, the lane is backed up.
@@ -93,16 +93,25 @@ class SlowLane {
 
   /// The slot's requests are no longer awaited, so their time in line counts.
   void LetRequestsAge(SlotId slot);
+  /// When the last request has left that stayed young, if one has.
+  std::optional<uint64_t> renewed_ms() const { return renewed_ms_; }
 
   void OnAck(uint64_t number);
   /// Returns for how many ticks the first parcel has waited, or 0 if the line has not moved since the last.
   uint64_t Tick();
 
  private:
+  size_t smallest_piece() const { return std::min(sizes_.piece_bytes_min, sizes_.piece_bytes); }
+  size_t WindowOf(size_t piece_bytes) const { return sizes_.unacknowledged_max * piece_bytes; }
+  bool IsLongQueue(size_t unsent_bytes) const { return unsent_bytes > WindowOf(smallest_piece()); }
   void FitPiecesToLink();
-  bool MaySendPiece() const;
+  /// The size of the next piece, or 0 if it must wait.
+  size_t RoomForPiece() const;
+  void Acknowledge(uint64_t number);
+  uint64_t acknowledged() const { return sent_ - unacknowledged_.size(); }
   /// Returns whether it was the last of the first parcel.
-  bool SendPiece(const std::string& frame_start);
+  bool SendPiece(const std::string& frame_start, size_t bytes_max);
+  void Renew(const std::string& frame_start, std::string* frame);
   void Uncount(const Parcel& parcel);
 
   const PieceSizes sizes_;
@@ -116,10 +125,13 @@ class SlowLane {
   size_t bytes_ = 0;                 ///< likewise
   size_t reply_bytes_ = 0;           ///< likewise
   uint64_t added_ = 0;
-  uint64_t sent_ = 0;  ///< pieces
-  uint64_t acknowledged_ = 0;
-  size_t piece_bytes_ = std::min(sizes_.piece_bytes_min, sizes_.piece_bytes);
+  uint64_t sent_ = 0;                  ///< pieces
+  std::deque<size_t> unacknowledged_;  ///< their sizes
+  size_t unacknowledged_bytes_ = 0;
+  size_t piece_bytes_ = smallest_piece();
+  bool has_shrunk_ = false;
   uint64_t sent_before_fit_ = 0;
+  std::optional<uint64_t> renewed_ms_;
   uint64_t ticks_ = 0;
   uint64_t silent_ticks_ = 0;  ///< that pieces have waited since the last acknowledgement
 };

@@ -19,6 +19,7 @@ class UnknownMessageTransport final : public runtime::Transport {
     out.PutBytes("of a later version");
     transport_.Send(peer, std::move(frame));
   }
+  size_t UnsentBytes(NodeId peer) const override { return transport_.UnsentBytes(peer); }
 
  private:
   runtime::Transport& transport_;

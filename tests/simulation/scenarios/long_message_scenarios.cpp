@@ -184,6 +184,25 @@ TEST_F(NarrowLinkScenario, PiecesGrowOnALinkThatIsOnlyLong) {
   Settle();
 }
 
+TEST_F(NarrowLinkScenario, PiecesDoNotPileUpOnALinkThatSlowsDown) {
+  EXPECT_EQ(Await(SendLongValue(2'000'000)), "+OK\r\n");
+  RunFor(kNoticedUs);
+  cluster().network().SetBytesPerMs(kBytesPerMs / 20);
+  const uint64_t before = Times("piece of a long message sent");
+  SendLongValue(2'000'000);
+  RunFor(1'500'000);
+  EXPECT_EQ(Times("piece of a long message sent") - before, 2U * 8);
+}
+
+// Their pieces are not whole, so more than eight fit the window.
+TEST_F(NarrowLinkScenario, ValuesOfMiddleSizeFillTheWindow) {
+  EXPECT_EQ(Await(SendLongValue(2'000'000)), "+OK\r\n");
+  cluster().network().SetAllSlow(50'000);
+  const Call* last = nullptr;
+  for (int i = 0; i < 7; ++i) last = SendLongValue(51'000);
+  EXPECT_LT(MicrosecondsOf(last), 150'000U);
+}
+
 TEST_F(NarrowLinkScenario, FloodOfShorterValuesDoesNotStarveALongOne) {
   cluster().network().SetBytesPerMs(kBytesPerMs);
   const Call* slow = SendLongValue(300'000);
@@ -217,6 +236,21 @@ TEST_F(LostPiecesScenario, RequestThatWasRepeatedElsewhereIsNotRunLate) {
   cluster().ResumeNode(home(0));
   RunFor(kNoticedUs);
   EXPECT_EQ(Do(home(1), 'a', "GET"), "$6\r\nsecond\r\n");
+  Settle();
+}
+
+TEST_F(LostPiecesScenario, RequestThatLeftLongAgoIsRepeatedAsSoonAsAShortOne) {
+  const auto repeated_after_us = [this](const std::string& value) {
+    const uint64_t pieces = Times("piece of a long message sent");
+    const Call* set = Send(home(1), 'a', "SET", {value});
+    if (value.size() > 1000) RunUntil([&] { return Times("piece of a long message sent") > pieces + 10; });
+    cluster().PauseNode(home(0));
+    EXPECT_EQ(Await(set), "+OK\r\n");
+    cluster().ResumeNode(home(0));
+    RunFor(kNoticedUs);
+    return set->replied_us - set->invoked_us;
+  };
+  EXPECT_LT(repeated_after_us(value_.substr(0, 1150)), repeated_after_us("short") + 300'000);
   Settle();
 }
 

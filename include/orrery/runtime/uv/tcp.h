@@ -44,7 +44,7 @@ class TcpConnection final : public Stream {
   void Write(std::string bytes) override;
   std::string& Buffer() override;
   size_t queued_bytes() const override;
-  /// The bytes that wait for the network: in the socket, and in the queue if the socket takes no more.
+  /// The bytes that the socket has not sent yet. The queue counts, too, if a flush has had to leave it.
   size_t UnsentBytes() const;
   uint64_t sent_bytes() const override;
   size_t queued_pieces() const override;
