@@ -225,8 +225,8 @@ void SlowLane::Acknowledge(uint64_t number) {
     unacknowledged_bytes_ -= unacknowledged_.front();
 }
 
-// Acknowledgements may take another link, and get lost there. So after a long silence, each tick stands in
-// for them. But if the link is merely slow, more pieces would pile up before all other messages.
+// Acknowledgements may take another link, and get lost there. So after a long silence, the lane goes on
+// without them. But if the link is merely slow, more pieces would pile up before all other messages.
 uint64_t SlowLane::Tick() {
   constexpr uint64_t kSilentTicksMax = 10;
   ++ticks_;
