@@ -204,6 +204,8 @@ class Comparison:
         whole = {"SRANDMEMBER": ["SMEMBERS"], "HRANDFIELD": ["HGETALL"], "ZRANDMEMBER": ["ZRANGE", command[1], "0", "-1", "WITHSCORES"]}
         whole = whole[command[0]]
         flat = self.theirs.run(*(whole if len(whole) > 1 else [whole[0], command[1]]))
+        if command[0] == "ZRANDMEMBER":
+            flat[1::2] = without_minus_zero(flat[1::2])
         known = set(flat) if command[0] == "SRANDMEMBER" else set(flat[0::2])
         known_pairs = set(pairs(flat)) if command[0] != "SRANDMEMBER" else set()
         given = our if isinstance(our, list) else [our]
