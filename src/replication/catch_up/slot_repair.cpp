@@ -19,6 +19,16 @@ constexpr size_t kLateBytesMax = size_t{8} << 20;
 // The number of log lines about slots that are damaged at the same time.
 constexpr uint64_t kLinesMax = 20;
 
+// Whether we were the only home, and the second one may still lack some of our acknowledged events.
+bool IsOnlyFullCopy(const ShardContext& context, SlotId slot) {
+  for (uint8_t index = 0; index < context.placements.PlacementsEnd(slot); ++index) {
+    const Placement placement = context.placements.PlacementAt(slot, index);
+    const bool waits_for_us = !placement.in_service && placement.source == context.self.node;
+    if (placement.owner != context.self.node && !waits_for_us) return false;
+  }
+  return !ORRERY_MUTATION("newcomer-replaces-the-only-copy");
+}
+
 }  // namespace
 
 void SlotRepair::Log(SlotId slot, const std::string& text) const {
@@ -230,10 +240,11 @@ std::vector<causality::Event> SlotRepair::EventsThatMayHelp(const Repair& repair
 std::optional<SlotRepair::Images> SlotRepair::ChooseImages(
     SlotId slot, const Images& images, bool with_own, const std::vector<causality::Event>& events) const {
   const size_t count = std::min(images.size(), kChoicesMax);
+  const bool needs_own = with_own && IsOnlyFullCopy(context_, slot);
   std::vector<uint32_t> choices;
   for (uint32_t choice = 1; choice < (uint32_t{1} << count); ++choice) {
     const bool has_own = with_own && (choice & 1) != 0;
-    if (has_own || static_cast<size_t>(std::popcount(choice)) >= SourcesNeeded(slot))
+    if (has_own || (!needs_own && static_cast<size_t>(std::popcount(choice)) >= SourcesNeeded(slot)))
       choices.push_back(choice);
   }
   std::stable_sort(choices.begin(), choices.end(), [&](uint32_t a, uint32_t b) {

@@ -313,5 +313,30 @@ TEST(DamageScenario, OnlyTheRowGoneFromEveryDiskIsLost) {
   EXPECT_TRUE(s.cluster().finished());
 }
 
+// Regression: the repair took the newcomer's older image, and so undid writes to rows that were intact.
+TEST(DamageScenario, LoneNodeKeepsWritesThatItsFirstNewcomerLacks) {
+  Options options = Scenario::Sizes();
+  options.nodes = 1;
+  options.transfer = true;
+  options.whole_ring = false;
+  Scenario s(options);
+  for (const char key : {'a', 'b'}) EXPECT_EQ(s.Do(0, key, "INCR"), ":1\r\n");
+  s.RunFor(2'000'000);
+  ASSERT_TRUE(s.cluster().Join());
+  s.cluster().network().SetSlow(0, 1, 300'000);
+  for (int i = 0; i < 4000 && s.cluster().Homes(s.slot()).size() < 2; ++i) s.RunFor(5'000);
+  ASSERT_EQ(s.cluster().Homes(s.slot()).size(), 2u);
+  s.Isolate({1});
+  s.cluster().CrashNode(0, SIZE_MAX, 1000);
+  s.cluster().StartNode(0);
+  Damage(&s, 0, 'a');
+  s.RunFor(kNoticedUs);
+  s.cluster().network().Heal();
+  s.RunFor(60'000'000);
+  EXPECT_EQ(RepairedSlots(&s, 0), 1u);
+  EXPECT_TRUE(s.cluster().finished());  // because the damaged row had no other copy
+  EXPECT_EQ(StoredRowsOf(&s, 0, 'b').size(), 1u);
+}
+
 }  // namespace
 }  // namespace orrery::simulation
