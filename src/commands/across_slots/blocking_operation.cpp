@@ -5,7 +5,6 @@
 #include "commands/across_slots/first_of_operation.h"
 #include "commands/across_slots/gather_operation.h"
 #include "commands/across_slots/internal_requests.h"
-#include "commands/across_slots/request_builder.h"
 #include "commands/across_slots/slot_split.h"
 #include "commands/across_slots/transaction_scope.h"
 #include "commands/handlers/blocking_timeout.h"
@@ -14,13 +13,12 @@
 namespace orrery::commands {
 
 void BlockingOperation::Start(const CommandSpec& spec, Args args, std::shared_ptr<BlockedCall> blocked) {
-  spec_ = &spec;
-  call_ = PopCall(spec, args);
+  call_ = std::make_shared<PopCall>(spec, args);
   const BlockingTimeout timeout =
       ParseBlockingTimeout(args[spec.timeout_arg != 0 ? spec.timeout_arg : args.size() - 1]);
   may_wait_ = timeout.error.empty();
   std::vector<SlotId> slots;
-  for (const std::string& key : call_.keys()) {
+  for (const std::string& key : call_->keys()) {
     const SlotId slot = SlotOf(key);
     Keys& keys = keys_[slot];
     if (keys.empty()) slots.push_back(slot);
@@ -28,10 +26,10 @@ void BlockingOperation::Start(const CommandSpec& spec, Args args, std::shared_pt
   }
   Enqueue(std::move(slots), timeout.ms, blocked);
   if (is_abandoned()) return Conclude(NullReply());
-  if (keys_.size() == 1) return Take(keys_.begin()->first, call_.keys());
+  if (keys_.size() == 1) return Take(keys_.begin()->first, call_->keys());
   const auto on_tried = [this, alive = shared_from_this()](std::string reply) { OnTried(std::move(reply)); };
   std::make_shared<FirstOfOperation>(&environment(), session(), on_tried)
-      ->Start(spec, call_, place(), std::move(blocked));
+      ->Start(call_, place(), std::move(blocked));
 }
 
 void BlockingOperation::OnReady(SlotId slot, const std::string& key) {
@@ -39,25 +37,22 @@ void BlockingOperation::OnReady(SlotId slot, const std::string& key) {
 }
 
 void BlockingOperation::Take(SlotId slot, const Keys& keys) {
-  const std::vector<std::string> words = call_.ArgumentsFor(keys);
-  const std::vector<std::string_view> args(words.begin(), words.end());
-  if (may_wait_ && !CommonSlot(*spec_, args)) return Move(args);
-  replication::Request request = WholeRequest(*spec_, session(), slot, args);
-  request.place = place();
-  Submit(std::move(request),
+  if (may_wait_ && call_->moves_across_slots()) return Move();
+  Submit(call_->RequestFor(session(), slot, keys, place()),
          [this](replication::Response response) { OnTried(TakeReply(std::move(response))); });
 }
 
 // Moves an element between two slots. A woken client keeps the source reserved through all three steps, so
 // that no other blocked client gets the same element.
-void BlockingOperation::Move(Args args) {
+void BlockingOperation::Move() {
+  const std::vector<std::string_view> args = call_->Arguments();
   const auto start = [own_place = has_waited() ? std::string() : place()](
                          DispatchEnvironment* inside, const CommandCall& call, const SessionOptions& options,
                          Dispatcher::Done done) {
     std::make_shared<GatherOperation>(inside, options, std::move(done))
         ->Start(*call.spec, call.args, SplitBySlot(*call.spec, call.args), own_place);
   };
-  RunAcrossSlots(&environment(), {spec_, args}, session(), start,
+  RunAcrossSlots(&environment(), {&call_->spec(), args}, session(), start,
                  [this, alive = shared_from_this()](std::string reply) {
                    if (finished()) return;
                    if (has_waited() && !IsNull(reply)) Leave();
@@ -75,11 +70,11 @@ void BlockingOperation::OnTried(std::string reply) {
 /// type has changed.
 bool BlockingOperation::KeepsWaitingAfter(std::string_view error) const {
   if (ORRERY_MUTATION("keeps-waiting-after-an-unknown-outcome") && error.starts_with("-UNKNOWN")) return true;
-  return IsTransient(error) || (error.starts_with("-WRONGTYPE") && spec_->moves == MoveKind::kNone);
+  return IsTransient(error) || (error.starts_with("-WRONGTYPE") && !call_->is_move());
 }
 
 void BlockingOperation::BuildBlocked(replication::Request* request) const {
-  BuildReady(spec_->awaited_type, keys_.at(request->slot), request);
+  BuildReady(call_->spec().awaited_type, keys_.at(request->slot), request);
 }
 
 }  // namespace orrery::commands

@@ -26,14 +26,13 @@ class BlockingOperation final : public WaitingOperation {
   using Keys = PopCall::Keys;
 
   void Take(SlotId slot, const Keys& keys);
-  void Move(Args args);
+  void Move();
   void OnTried(std::string reply);
   bool KeepsWaitingAfter(std::string_view error) const;
   void BuildBlocked(replication::Request* request) const override;
   void OnReady(SlotId slot, const std::string& key) override;
 
-  const CommandSpec* spec_ = nullptr;
-  PopCall call_;
+  std::shared_ptr<const PopCall> call_;
   /// False if the timeout is invalid. The handler reports that, so errors come in the same order as in Redis.
   bool may_wait_ = true;
   std::map<SlotId, Keys> keys_;  ///< each slot has them in the order of the arguments

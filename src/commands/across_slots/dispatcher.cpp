@@ -42,7 +42,7 @@ void StartAcrossSlots(DispatchEnvironment* environment, const CommandCall& call,
       return std::make_shared<SortOperation>(environment, session, std::move(done))->Start(spec, args);
     case RoutingPolicy::kFirstOf:
       return std::make_shared<FirstOfOperation>(environment, session, std::move(done))
-          ->Start(spec, {spec, args});
+          ->Start(std::make_shared<PopCall>(spec, args));
     case RoutingPolicy::kAllOrNone:
       return std::make_shared<SetAllOperation>(environment, session, std::move(done))
           ->Start(spec, args, SplitBySlot(spec, args));

@@ -3,18 +3,16 @@
 #include <algorithm>
 #include <utility>
 
-#include "commands/across_slots/request_builder.h"
 #include "orrery/base/feature_level.h"
 
 namespace orrery::commands {
 
-void FirstOfOperation::Start(const CommandSpec& spec, PopCall call, std::string place,
+void FirstOfOperation::Start(std::shared_ptr<const PopCall> call, std::string place,
                              std::shared_ptr<const BlockedCall> blocked) {
-  spec_ = &spec;
   call_ = std::move(call);
   place_ = std::move(place);
   blocked_ = std::move(blocked);
-  for (const std::string& key : call_.keys()) {
+  for (const std::string& key : call_->keys()) {
     const SlotId slot = SlotOf(key);
     if (runs_.empty() || runs_.back().slot != slot) runs_.push_back({slot});
     runs_.back().keys.push_back(key);
@@ -35,12 +33,8 @@ void FirstOfOperation::Continue() {
 
 void FirstOfOperation::Pop() {
   const Run& run = runs_[next_++];
-  const std::vector<std::string> words = call_.ArgumentsFor(run.keys);
-  const std::vector<std::string_view> args(words.begin(), words.end());
-  replication::Request request = WholeRequest(*spec_, session(), run.slot, args);
-  request.place = place_;
   is_popping_ = true;
-  Submit(std::move(request), [this](replication::Response response) {
+  Submit(call_->RequestFor(session(), run.slot, run.keys, place_), [this](replication::Response response) {
     std::string reply = TakeReply(std::move(response));
     if (!IsNull(reply)) return Finish(std::move(reply));
     null_reply_ = std::move(reply);

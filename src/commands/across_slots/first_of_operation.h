@@ -18,7 +18,7 @@ class FirstOfOperation final : public Operation {
   using Operation::Operation;
 
   /// A client that may block has a place in the queue. Nothing is taken for it after it has disconnected.
-  void Start(const CommandSpec& spec, PopCall call, std::string place = {},
+  void Start(std::shared_ptr<const PopCall> call, std::string place = {},
              std::shared_ptr<const BlockedCall> blocked = nullptr);
 
  private:
@@ -37,8 +37,7 @@ class FirstOfOperation final : public Operation {
   size_t RunsToProbe();
   void Probe(size_t runs);
 
-  const CommandSpec* spec_ = nullptr;
-  PopCall call_;
+  std::shared_ptr<const PopCall> call_;
   std::string place_;
   std::shared_ptr<const BlockedCall> blocked_;
   std::vector<Run> runs_;
