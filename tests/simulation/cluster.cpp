@@ -343,14 +343,19 @@ void Cluster::Deliver(Port port, Port peer, std::string_view frame) {
 
 void Cluster::Send(Port from, NodeId to, std::string frame, bool quiet) {
   if (watcher_ != nullptr) watcher_->OnSend(from.node, to, frame);
-  const size_t peer = IndexOf(to);
-  if (!nodes_[peer]->up()) return;
-  network_.Send(from, {peer, from.loop % nodes_[peer]->loops()}, std::move(frame), quiet);
+  if (const std::optional<Port> port = PortFacing(from, to))
+    network_.Send(from, *port, std::move(frame), quiet);
 }
 
 size_t Cluster::UnsentBytes(Port from, NodeId to) {
+  const std::optional<Port> port = PortFacing(from, to);
+  return port ? network_.UnsentBytes(from, *port) : 0;
+}
+
+std::optional<Port> Cluster::PortFacing(Port from, NodeId to) const {
   const size_t peer = IndexOf(to);
-  return nodes_[peer]->up() ? network_.UnsentBytes(from, {peer, from.loop % nodes_[peer]->loops()}) : 0;
+  if (!nodes_[peer]->up()) return std::nullopt;
+  return Port{peer, from.loop % nodes_[peer]->loops()};
 }
 
 // Before clients arrive, the rings of partial memberships have no effect. There are many, so skip building

@@ -165,6 +165,8 @@ class Cluster final : private NetworkUser, private NodeHost {
   RequestListener* listener() override { return listener_; }
   void OnLog(size_t node, const std::string& text) override;
 
+  /// The port of the node that gets what `from` sends. None if the node is down.
+  std::optional<Port> PortFacing(Port from, NodeId to) const;
   void Mix(uint64_t value);
   void Trace(const char* kind, const std::string& text);
   void ChooseSlots();

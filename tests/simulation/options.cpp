@@ -183,10 +183,12 @@ Options DrawOptions(uint64_t seed) {
   if (random.Below(2) == 0)
     shard.slices = {.unsliced_max = random.Below(3), .slice = 1 + random.Below(2), .bulk_min = 1};
   if (random.Below(3) == 0) shard.rows_between_breaks = 1 + random.Below(8);
-  if (random.Below(3) == 0) shard.pieces = {random.Below(120), 20 + random.Below(100), 1 + random.Below(8)};
+  if (random.Below(3) == 0) {
+    shard.pieces = {random.Below(120), 20 + random.Below(100), 1 + random.Below(8)};
+    shard.pieces.piece_bytes_min = shard.pieces.piece_bytes / 4;
+  }
   if (random.Below(2) == 0) shard.paused_bytes_max = random.Below(200);
   if (random.Below(2) == 0) shard.slices.index_edit_bytes = random.Below(100);
-  shard.pieces.piece_bytes_min = shard.pieces.piece_bytes / 4;
   if (random.Below(2) == 0) shard.pieces.backed_up_bytes = random.Below(2000);
   if (random.Below(4) == 0) shard.guess_rows_max = 1 + random.Below(30);
   if (random.Below(3) == 0) {

@@ -147,7 +147,7 @@ void SortOperation::OnPageChosen(std::string reply) {
 void SortOperation::VisitNamed() {
   std::vector<SlotId> slots;
   for (const auto& [slot, named] : named_) slots.push_back(slot);
-  slots.empty() ? SubmitHomeRequest() : VisitAll(std::move(slots));
+  VisitAll(std::move(slots));
 }
 
 void SortOperation::AddNamedBy(std::string_view element) {

@@ -139,14 +139,16 @@ void SlowLane::Release(bool durable_ones, const std::string& frame_start) {
   if (!line_.empty() && acknowledged() > sent_before_fit_) FitPiecesToLink();
   while (!line_.empty()) {
     Parcel& first = line_.front();
-    if (!first.value.empty()) {
+    if (first.value.empty()) {
+      Uncount(first);
+      if (first.stays_young) Renew(frame_start, &first.frame);
+      transport_.Send(peer_, std::move(first.frame));
+    } else {
       const size_t room = RoomForPiece();
       if (room == 0) return;
       if (!SendPiece(frame_start, room)) continue;
+      Uncount(first);
     }
-    Uncount(first);
-    if (first.value.empty() && first.stays_young) Renew(frame_start, &first.frame);
-    if (first.value.empty()) transport_.Send(peer_, std::move(first.frame));
     line_.pop_front();
   }
 }
