@@ -172,8 +172,14 @@ void Nemesis::Flap() {
 void Nemesis::Slow() {
   const size_t from = AnyNode();
   const size_t to = AnyOther(from);
-  cluster_.network().SetSlow(from, to, cluster_.random().Below(700'000));
-  Later(Duration(), [this, from, to] { cluster_.network().SetSlow(from, to, 0); });
+  const uint64_t extra_us = cluster_.random().Below(700'000);
+  cluster_.network().SetSlow(from, to, extra_us);
+  // Sometimes all links also become narrow, so that frames wait in line.
+  if (extra_us % 4 == 0) cluster_.network().SetBytesPerMs(10 + extra_us % 500);
+  Later(Duration(), [this, from, to] {
+    cluster_.network().SetSlow(from, to, 0);
+    cluster_.network().SetBytesPerMs(0);
+  });
 }
 
 // A killed process keeps what it has committed. A power failure erases some or all of the unsynced commits,
