@@ -8,7 +8,11 @@ namespace {
 /// The length of the prefix of [0, n) for which the predicate holds. REQUIRES: once false, it stays false.
 template <typename Predicate>
 size_t CountWhile(size_t n, const Predicate& holds) {
-  size_t least = 0;
+  // Lists mostly change at their ends, and are read there.
+  if (n == 0 || !holds(0)) return 0;
+  if (n == 1 || holds(n - 1)) return n;
+  size_t least = 1;
+  --n;
   while (least < n) {
     const size_t middle = least + (n - least) / 2;
     if (holds(middle)) {
@@ -56,8 +60,8 @@ uint64_t ListOrder::CountBefore(std::string_view position) {
 
 std::optional<std::string> ListOrder::At(uint64_t rank) {
   const auto rank_of_made = [&](size_t i) { return BaseBefore(made_[i]) + i; };
-  const size_t made = CountWhile(made_.size(), [&](size_t i) { return rank_of_made(i) < rank; });
-  if (made < made_.size() && rank_of_made(made) == rank) return std::string(made_[made]);
+  const size_t made = CountWhile(made_.size(), [&](size_t i) { return rank_of_made(i) <= rank; });
+  if (made > 0 && rank_of_made(made - 1) == rank) return std::string(made_[made - 1]);
   return BaseAt(rank - made);
 }
 
