@@ -6,6 +6,7 @@
 #include "orrery/storage/range_removal.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/slot_row_key.h"
+#include "storage/batch/buffered_row_store.h"
 #include "storage/rows/failed_reads.h"
 
 namespace orrery::storage {
@@ -13,10 +14,25 @@ namespace {
 
 constexpr size_t kBytesPerChange = 128;
 
+}  // namespace
+
 // A pending batch on top of another store. It is never committed.
-class OverlayStore final : public BufferedRowStore {
+class StagedChanges::Overlay final : public BufferedRowStore {
  public:
-  explicit OverlayStore(const RowStore& base) : base_(base) {}
+  explicit Overlay(const RowStore& base) : base_(base) {}
+
+  void Delete(Table table, std::string_view key) override {
+    if (pending().Find(table, key, HashRow(table, key)) != nullptr) passed_.emplace_back(table, key);
+    BufferedRowStore::Delete(table, key);
+  }
+
+  // Entries that came and went would take memory, and each walk would have to pass them. REQUIRES: no cursor
+  // is open.
+  void ForgetPassed() {
+    for (; !passed_.empty(); passed_.pop_back())
+      RetractIfNeedless(passed_.back().first, passed_.back().second);
+  }
+
   void SyncSoon(std::function<void(Status)> done) override { done(NeverCommitted()); }
   bool is_overlay() const override { return true; }
 
@@ -37,18 +53,21 @@ class OverlayStore final : public BufferedRowStore {
   Status Write(const PendingBatch& /*batch*/, Durability /*durability*/) override { return NeverCommitted(); }
 
   const RowStore& base_;
+  std::vector<std::pair<Table, std::string>> passed_;
 };
-
-}  // namespace
 
 StagedChanges::StagedChanges(const RowStore& store, RowObserver* observer, SlotId slot,
                              const causality::Dot& dot)
-    : view_(std::make_unique<OverlayStore>(store)), observer_(*observer), slot_(slot), dot_(dot) {
+    : view_(std::make_unique<Overlay>(store)), observer_(*observer), slot_(slot), dot_(dot) {
   view_->pending().InOrder(Table::kRows);  // sorting the rows later would take one long step
 }
 
 StagedChanges::~StagedChanges() {
   CloseDerivedEntries();
+}
+
+const RowStore& StagedChanges::view() const {
+  return *view_;
 }
 
 void StagedChanges::CloseDerivedEntries() {
@@ -73,7 +92,7 @@ Status StagedChanges::VisitChanged(const causality::ScopeRemoval& range, const V
     const std::string_view row_key = has_past ? next_past->first : written_key;
     if (!range.Spans(row_key)) break;
     const PendingBatch::Change* const change =
-        has_written && written_key == row_key ? &view_->pending().change(next_written++->second) : nullptr;
+        has_written && written_key == row_key ? next_written++->second : nullptr;
     const auto past = has_past ? next_past++ : pasts_.end();
     after_row(change != nullptr ? change->value.size() : 0);
     if (!range.Contains(row_key)) continue;
@@ -194,10 +213,14 @@ Status StagedChanges::ChangeRow(const std::string& row_key, const std::vector<ca
   if (Status s = ReadStoredRow(*view_, slot_, row_key, &before); !s.ok()) return s;
   if (before.row == after) return Status::Ok();
   if (Status s = WriteRow(row_key, before, after); !s.ok()) return s;
+  view_->ForgetPassed();
   auto past = pasts_.lower_bound(row_key);
   const bool has_past = past != pasts_.end() && past->first == row_key;
   const bool is_first = !has_past && !IsAdded(before.row);
-  bytes_ += BytesOf(row_key, after) - (is_first ? 0 : BytesOf(row_key, before.row));
+  if (!is_first) bytes_ -= BytesOf(row_key, before.row);
+  const bool came_and_went = !has_past && !is_first && after.empty() && removed.empty();
+  if (came_and_went) return Status::Ok();
+  bytes_ += BytesOf(row_key, after);
   if (!has_past) {
     if (!is_first) before.Clear();
     if (before.row.empty() && removed.empty() && IsAdded(after)) return Status::Ok();

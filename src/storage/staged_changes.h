@@ -12,7 +12,6 @@
 #include "orrery/storage/row_observer.h"
 #include "orrery/storage/scope_set.h"
 #include "orrery/storage/stored_row.h"
-#include "storage/batch/buffered_row_store.h"
 
 namespace orrery::storage {
 
@@ -24,7 +23,7 @@ class StagedChanges {
   StagedChanges(const RowStore& store, RowObserver* observer, SlotId slot, const causality::Dot& dot);
   ~StagedChanges();
 
-  const RowStore& view() const { return *view_; }
+  const RowStore& view() const;
   /// The sum of BytesOf for all rows and scopes.
   size_t bytes() const { return bytes_; }
   /// Roughly the memory that one changed row takes.
@@ -43,6 +42,7 @@ class StagedChanges {
   void Discard(const std::function<void()>& after_row);
 
  private:
+  class Overlay;
   /// What the view does not show of a changed row.
   struct Past {
     StoredRow before;
@@ -59,13 +59,13 @@ class StagedChanges {
   Status RemoveUpToEnd(causality::ScopeRemoval scope, const std::function<void()>& pause);
   Status WriteRow(std::string_view row_key, const StoredRow& before, const causality::Row& after);
 
-  std::unique_ptr<BufferedRowStore> view_;
+  std::unique_ptr<Overlay> view_;
   RowObserver& observer_;
   SlotId slot_;
   causality::Dot dot_;
   size_t bytes_ = 0;
   ScopeSet scopes_;
-  /// By row key. A changed row has no entry if it was absent before, and exists now.
+  /// By row key. A changed row has no entry if it was absent before.
   std::map<std::string, Past, std::less<>> pasts_;
 };
 

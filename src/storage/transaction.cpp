@@ -103,10 +103,11 @@ void Transaction::NextCommand() {
 }
 
 // A read corrects the derived tables for each touched row, or even builds an order from scratch.
-// Staging ends that, but costs as much as applying the changes.
+// Staging ends that, but costs as much as applying the changes. Most scripts end before it pays. The rest
+// will stage most of their rows anyway, so they do it early.
 bool Transaction::SlowsDownReads() const {
-  constexpr size_t kTouchedMax = 32;
-  if (touched_.size() + scopes_.size() > kTouchedMax) return true;
+  constexpr size_t kTouchedMax = 32, kTouchedMaxOnceStaged = 8;
+  if (touched_.size() + scopes_.size() > (staged_ ? kTouchedMaxOnceStaged : kTouchedMax)) return true;
   if (!MayHaveCollections() || context_.observer == nullptr) return false;
   return std::ranges::any_of(touched_, [this](const auto& entry) {
     return entry.second.differs && context_.observer->IsSlowUntilIndexed(entry.first);

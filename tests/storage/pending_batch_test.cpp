@@ -52,6 +52,30 @@ TEST(PendingBatchTest, ClearFreesTheMemoryOfLargeValues) {
   EXPECT_LE(batch.Find(Table::kRows, "k", hash)->value.capacity(), 512u);
 }
 
+TEST(PendingBatchTest, RetractLeavesTheOtherChanges) {
+  PendingBatch batch;
+  std::map<std::string, std::string> expected;
+  for (int i = 0; i < 2000; ++i) {
+    const std::string key = std::to_string(i * i % 101), value = std::to_string(i);
+    const uint64_t hash = HashRow(Table::kRows, key);
+    const PendingBatch::Change* const change = batch.Find(Table::kRows, key, hash);
+    ASSERT_EQ(change != nullptr ? change->value : "none", expected.contains(key) ? expected[key] : "none");
+    if (i % 3 == 0 && expected.erase(key) > 0) {
+      batch.Retract(Table::kRows, key, hash);
+    } else {
+      batch.Put(Table::kRows, key, hash, expected[key] = value);
+    }
+    std::map<std::string, std::string> ordered, unordered;
+    for (const auto& [name, each] : batch.InOrder(Table::kRows)) ordered.emplace(name, each->value);
+    batch.ForEachChange([&](const PendingBatch::Change& each) { unordered.emplace(each.key, each.value); });
+    ASSERT_EQ(ordered, expected);
+    ASSERT_EQ(unordered, expected);
+  }
+  for (const auto& [key, value] : expected) batch.Retract(Table::kRows, key, HashRow(Table::kRows, key));
+  EXPECT_TRUE(batch.empty());
+  EXPECT_FALSE(batch.Touches(Table::kRows));
+}
+
 TEST(PendingBatchTest, DeletedPrefixesNeverOverlap) {
   PendingBatch batch;
   for (const char* prefix : {"ab", "abc", "b", "a", "ba", "dd", "df"})

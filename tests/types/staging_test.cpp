@@ -16,9 +16,9 @@ namespace {
 
 using storage::Transaction;
 
-class StagingTest : public testing::Test {
+class StagingTypeTest : public testing::Test {
  protected:
-  StagingTest() {
+  StagingTypeTest() {
     plain_.set_observer(&index_);
     staged_.set_observer(&index_);
   }
@@ -46,7 +46,7 @@ class StagingTest : public testing::Test {
   TestSlot plain_, staged_;
 };
 
-TEST_F(StagingTest, LeavesTheSameRowsAndTheSameEvent) {
+TEST_F(StagingTypeTest, LeavesTheSameRowsAndTheSameEvent) {
   for (uint32_t seed = 0; seed < 500; ++seed) {
     const auto run = [seed](TestSlot& slot, bool stages) {
       return slot.Run([&](Transaction& transaction) {
@@ -64,7 +64,7 @@ TEST_F(StagingTest, LeavesTheSameRowsAndTheSameEvent) {
   }
 }
 
-TEST_F(StagingTest, RowCountsOnceHoweverOftenItChanges) {
+TEST_F(StagingTypeTest, RowCountsOnceHoweverOftenItChanges) {
   staged_.Run([](Transaction& transaction) {
     const auto bytes_after = [&](const auto& change) {
       change(Hash(transaction));
@@ -72,13 +72,28 @@ TEST_F(StagingTest, RowCountsOnceHoweverOftenItChanges) {
       return transaction.ChangedBytes();
     };
     const auto put = [](CollectionKey hash) { hash.Put("f", std::string(1000, 'v')); };
-    bytes_after([](CollectionKey hash) { hash.Put("other", "v"); });
+    const size_t without = bytes_after([](CollectionKey hash) { hash.Put("other", "v"); });
     const size_t once = bytes_after(put);
     EXPECT_EQ(bytes_after(put), once);
-    EXPECT_EQ(bytes_after([](CollectionKey hash) { hash.Erase("f"); }), once - 1000);
+    EXPECT_EQ(bytes_after([](CollectionKey hash) { hash.Erase("f"); }), without);
     EXPECT_EQ(bytes_after(put), once);
     transaction.RemoveScope(storage::TagPrefix(0, "key", storage::RowTag::kHash));
     EXPECT_LT(bytes_after([](const CollectionKey&) {}), once - 1000);
+  });
+}
+
+TEST_F(StagingTypeTest, KeysThatCameAndWentLeaveNothing) {
+  staged_.Run([](Transaction& transaction) {
+    for (int i = 0; i < 100; ++i) {
+      const std::string key = std::to_string(i);
+      StringKey(&transaction, 0, key).Set("v", {});
+      Stage(transaction);
+      ASSERT_TRUE(transaction.store_before().HasPending());
+      StringKey(&transaction, 0, key).Remove();
+      Stage(transaction);
+    }
+    EXPECT_EQ(transaction.ChangedBytes(), 0u);
+    EXPECT_FALSE(transaction.store_before().HasPending());
   });
 }
 

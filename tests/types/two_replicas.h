@@ -2,12 +2,10 @@
 
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <functional>
 #include <optional>
 #include <string>
 
-#include "orrery/base/marks.h"
 #include "orrery/types/derived_index.h"
 #include "types/test_slot.h"
 
@@ -20,9 +18,6 @@ class TwoReplicas : public testing::Test {
   using KeyCommand = std::function<void(Key& key)>;
 
   TwoReplicas() {
-#ifdef ORRERY_MUTATIONS
-    if (const char* mutation = std::getenv("ORRERY_SIMULATION_MUTATION")) EnableMutation(mutation);
-#endif
     a_.set_observer(&index_);
     b_.set_observer(&index_);
   }
@@ -33,9 +28,7 @@ class TwoReplicas : public testing::Test {
       command(key);
     });
   }
-  void RunEverywhere(const KeyCommand& command) {
-    b_.Apply(*Run(a_, command));
-  }
+  void RunEverywhere(const KeyCommand& command) { b_.Apply(*Run(a_, command)); }
   /// Runs the commands concurrently, so neither side sees the other's.
   void RunApart(const KeyCommand& on_a, const KeyCommand& on_b) {
     const auto event_a = Run(a_, on_a);

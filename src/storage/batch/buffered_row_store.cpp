@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "orrery/base/check.h"
+#include "orrery/base/marks.h"
 #include "storage/batch/merged_cursor.h"
 
 namespace orrery::storage {
@@ -40,6 +41,17 @@ void BufferedRowStore::DeleteOfSize(Table table, std::string_view key, size_t va
 
 void BufferedRowStore::DeletePrefix(Table table, std::string_view prefix, std::string_view end) {
   pending_.DeletePrefix(table, prefix, end);
+}
+
+void BufferedRowStore::RetractIfNeedless(Table table, std::string_view key) {
+  const uint64_t hash = HashRow(table, key);
+  const PendingBatch::Change* const change = pending_.Find(table, key, hash);
+  if (change == nullptr || !change->deleted) return;
+  if (pending_.DeletedUntil(table, key) == nullptr && !ORRERY_MUTATION("needed-deletions-retracted")) {
+    const auto committed = ReadCommitted(table, key, hash);
+    if (!committed.ok() || *committed) return;
+  }
+  pending_.Retract(table, key, hash);
 }
 
 std::unique_ptr<Cursor> BufferedRowStore::Scan(Table table, std::string_view prefix,

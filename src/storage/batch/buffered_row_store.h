@@ -18,7 +18,7 @@ class BufferedRowStore : public RowStore {
   Result<std::optional<std::string_view>> View(Table table, std::string_view key) const final;
   void Put(Table table, std::string_view key, std::string_view value) final;
   void PutOwned(Table table, std::string_view key, std::string value) final;
-  void Delete(Table table, std::string_view key) final;
+  void Delete(Table table, std::string_view key) override;
   void DeleteOfSize(Table table, std::string_view key, size_t value_bytes) final;
   void DeletePrefix(Table table, std::string_view prefix, std::string_view end) final;
   std::unique_ptr<Cursor> Scan(Table table, std::string_view prefix, std::string_view from) const final;
@@ -43,6 +43,9 @@ class BufferedRowStore : public RowStore {
   /// Writes the whole batch atomically. Also called with an empty batch, so that a shard without changes
   /// finds out that the commit of another shard has failed.
   virtual Status Write(const PendingBatch& batch, Durability durability) = 0;
+
+  /// Takes back the pending deletion of this key, if it has nothing to delete. REQUIRES: no cursor is open.
+  void RetractIfNeedless(Table table, std::string_view key);
 
   /// Puts the store into the failed state, like a failed Commit. The first cause is kept.
   void Fail(const Status& cause);

@@ -65,7 +65,7 @@ void MergedCursor::Settle() {
     const bool has_pending = !AtPendingEnd();
     if (has_pending && (!HasCommitted() || next_pending_->first <= committed_->key())) {
       if (HasCommitted() && committed_->key() == next_pending_->first) committed_->Next();
-      if (pending_.change(next_pending_->second).deleted) {
+      if (next_pending_->second->deleted) {
         if (deletions++ == 0) first_deleted = next_pending_->first;
         PassDeletion();
       } else {
@@ -100,8 +100,7 @@ std::string_view MergedCursor::key() const {
 }
 
 std::string_view MergedCursor::value() const {
-  return at_ == Source::kPending ? std::string_view(pending_.change(next_pending_->second).value)
-                                 : committed_->value();
+  return at_ == Source::kPending ? std::string_view(next_pending_->second->value) : committed_->value();
 }
 
 }  // namespace orrery::storage

@@ -55,13 +55,31 @@ void PendingBatch::Delete(Table table, std::string_view key, uint64_t hash, size
   change.value.clear();
 }
 
+// The last entry in use fills the hole.
+void PendingBatch::Retract(Table table, std::string_view key, uint64_t hash) {
+  const uint32_t id = IdOf(table, key, hash);
+  const auto last = static_cast<uint32_t>(--used_);
+  --Of(table).changes;
+  Of(table).order.erase(key);
+  index_.Erase(hash, id);
+  Recycle(&entries_[id]->value);
+  if (id == last) return;
+  std::swap(entries_[id], entries_[last]);
+  index_.Erase(entries_[id]->hash, last);
+  index_.Insert(entries_[id]->hash, id);
+}
+
+inline uint32_t PendingBatch::IdOf(Table table, std::string_view key, uint64_t hash) const {
+  return index_.Find(hash,
+                     [&](uint32_t id) { return entries_[id]->table == table && entries_[id]->key == key; });
+}
+
 PendingBatch::Change& PendingBatch::Obtain(Table table, std::string_view key, uint64_t hash) {
-  const auto is_match = [&](uint32_t id) { return entries_[id]->table == table && entries_[id]->key == key; };
-  const uint32_t found = index_.Find(hash, is_match);
+  const uint32_t found = IdOf(table, key, hash);
   PerTable& of = Of(table);
   if (found != HashIndex::kNone) {
     Change& change = *entries_[found];
-    if (change.deleted && !of.prefixes.empty()) of.order.emplace(change.key, found);
+    if (change.deleted && !of.prefixes.empty()) of.order.emplace(change.key, &change);
     return change;
   }
 
@@ -71,16 +89,14 @@ PendingBatch::Change& PendingBatch::Obtain(Table table, std::string_view key, ui
   change.hash = hash;
   change.deleted_bytes = 0;
   change.table = table;
-  const auto id = static_cast<uint32_t>(used_++);
-  index_.Insert(hash, id);
+  index_.Insert(hash, static_cast<uint32_t>(used_++));
   ++of.changes;
-  if (of.is_ordered) of.order.emplace(change.key, id);
+  if (of.is_ordered) of.order.emplace(change.key, &change);
   return change;
 }
 
 const PendingBatch::Change* PendingBatch::Find(Table table, std::string_view key, uint64_t hash) const {
-  const auto is_match = [&](uint32_t id) { return entries_[id]->table == table && entries_[id]->key == key; };
-  const uint32_t found = index_.Find(hash, is_match);
+  const uint32_t found = IdOf(table, key, hash);
   return found == HashIndex::kNone ? nullptr : entries_[found].get();
 }
 
@@ -88,7 +104,7 @@ const PendingBatch::Ordered& PendingBatch::InOrder(Table table) const {
   PerTable& of = tables_[static_cast<size_t>(table)];
   if (!of.is_ordered) {
     for (uint32_t id = 0; id < used_; ++id) {
-      if (entries_[id]->table == table) of.order.emplace(entries_[id]->key, id);
+      if (entries_[id]->table == table) of.order.emplace(entries_[id]->key, entries_[id].get());
     }
     of.is_ordered = true;
   }
@@ -101,8 +117,8 @@ void PendingBatch::DeletePrefix(Table table, std::string_view prefix, std::strin
   PerTable& of = Of(table);
   auto change = InOrder(table).lower_bound(prefix);
   for (; change != of.order.end() && IsBeforeEnd(change->first, until); change = of.order.erase(change)) {
-    entries_[change->second]->deleted = true;
-    entries_[change->second]->value.clear();
+    change->second->deleted = true;
+    change->second->value.clear();
   }
   // Joins all ranges that overlap with the new one.
   std::string begin(prefix);

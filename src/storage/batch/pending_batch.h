@@ -41,8 +41,7 @@ class PendingBatch {
     Table table = Table::kRows;
     bool deleted = false;
   };
-  /// Maps each changed key to the id of its change (see change()).
-  using Ordered = std::map<std::string_view, uint32_t>;
+  using Ordered = std::map<std::string_view, Change*>;
   /// Maps each prefix to the end of its deleted keys (empty: the end of the table). These ranges do not
   /// overlap, and none goes beyond its prefix.
   using Prefixes = std::map<std::string, std::string, std::less<>>;
@@ -54,6 +53,8 @@ class PendingBatch {
   void Delete(Table table, std::string_view key, uint64_t hash, size_t value_bytes = 0);
   /// See RowStore::DeletePrefix.
   void DeletePrefix(Table table, std::string_view prefix, std::string_view end = {});
+  /// Takes back the change of a key. REQUIRES: there is one.
+  void Retract(Table table, std::string_view key, uint64_t hash);
   void Clear();
   /// Like Clear, for a batch that may be huge. It frees one thing at a time, and after_each may pause.
   void ClearSlowly(const std::function<void()>& after_each);
@@ -71,11 +72,11 @@ class PendingBatch {
 
   const Prefixes& deleted_prefixes(Table table) const { return Of(table).prefixes; }
   /// The table's changes, sorted by key, except those that DeletePrefix has undone. Iterators are valid until
-  /// the next DeletePrefix or Clear.
+  /// the next DeletePrefix, Retract or Clear.
   const Ordered& InOrder(Table table) const;
-  const Change& change(uint32_t id) const { return *entries_[id]; }
 
-  /// Calls visit(const Change&) for each changed key, in the order in which the keys were first changed.
+  /// Calls visit(const Change&) for each changed key. Without Retract, the keys come in the order of their
+  /// first changes.
   template <typename Visit>
   void ForEachChange(const Visit& visit) const {
     for (size_t i = 0; i < used_; ++i) visit(*entries_[i]);
@@ -92,6 +93,7 @@ class PendingBatch {
   PerTable& Of(Table table) { return tables_[static_cast<size_t>(table)]; }
   const PerTable& Of(Table table) const { return tables_[static_cast<size_t>(table)]; }
   bool SharesHeadWithAPrefix(Table table, std::string_view key) const;
+  uint32_t IdOf(Table table, std::string_view key, uint64_t hash) const;
   Change& Obtain(Table table, std::string_view key, uint64_t hash);
 
   std::vector<std::unique_ptr<Change>> entries_;  // the first used_ are in use; views of them stay valid
