@@ -206,6 +206,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   void CommitTurn();
   void TrimBacklogs();
   void RestAfterStep();
+  void Rest(uint64_t rest_us, bool is_for_store);
   void OnRolesChanged(const Roles& before);
   void ReportPause();
   void OnSyncFailed(const Status& status);

@@ -5,6 +5,8 @@
 #include <optional>
 #include <utility>
 
+#include "orrery/base/marks.h"
+
 namespace orrery::replication {
 
 /// Lets long work rest after a slow step. A step is meant to be short, but it may wait for the disk, or for a
@@ -37,6 +39,13 @@ class Rests {
     is_resting_ = rest_us > 0;
     return rest_us;
   }
+  /// Call this when a rest for the store is over. Returns whether another one follows. If a second of rest
+  /// does not help, long work is not the cause, and must go on.
+  bool WaitsForStore(bool is_behind) {
+    constexpr uint64_t kRestsMax = 1'000'000 / kRestUsMax;
+    rests_for_store_ = is_behind ? rests_for_store_ + 1 : 0;
+    return is_behind && rests_for_store_ < kRestsMax && !ORRERY_MUTATION("long-work-rests-only-once");
+  }
   void EndRest() { is_resting_ = false; }
 
  private:
@@ -44,6 +53,7 @@ class Rests {
   bool is_resting_ = false;
   std::optional<uint64_t> stepped_us_;  ///< when this turn's first step began
   uint64_t owed_us_ = 0;
+  uint64_t rests_for_store_ = 0;  ///< since the last one that helped
 };
 
 }  // namespace orrery::replication

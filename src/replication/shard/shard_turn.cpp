@@ -48,11 +48,15 @@ void Shard::RestAfterStep() {
                              !ORRERY_MUTATION("long-work-outruns-the-store");
   const uint64_t rest_us = context_.rests.EndTurn(
       context_.clock->MonotonicUs(), outruns_store ? Rests::kRestUsMax : context_.options.rest_us_min);
-  if (rest_us == 0) return;
+  if (rest_us > 0) Rest(rest_us, outruns_store);
+}
+
+void Shard::Rest(uint64_t rest_us, bool is_for_store) {
   ORRERY_MARK("long work rests");
-  rest_timer_ = context_.timers->After(rest_us, [this] {
+  rest_timer_ = context_.timers->After(rest_us, [this, rest_us, is_for_store] {
     rest_timer_ = runtime::kNoTimer;
-    context_.rests.EndRest();
+    const bool waits = is_for_store && context_.rests.WaitsForStore(context_.store->IsBehind());
+    waits ? Rest(rest_us, is_for_store) : context_.rests.EndRest();
   });
 }
 

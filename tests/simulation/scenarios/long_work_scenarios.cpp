@@ -392,6 +392,22 @@ TEST_F(SlowStoreScenario, HomesTakeALargeEventSlowlyAndItsTimeLimitWaits) {
   Settle();
 }
 
+TEST_F(SlowStoreScenario, LongWorkWaitsForEachShortBacklogOfTheStore) {
+  const Call* add = Send(home(0), WithMembers("SADD", set_, 1000));
+  const auto rows = [this] { return ReplicaOf(home(1)).row_count(); };
+  RunUntil([&] { return rows() > 0; });
+  for (int backlog = 0; backlog < 3; ++backlog) {
+    const uint64_t before = rows();
+    cluster().node(home(1)).disk().SetBehind(true);
+    RunFor(kTimeoutUs / 2);
+    EXPECT_LE(rows(), before + 1);
+    cluster().node(home(1)).disk().SetBehind(false);
+    RunUntil([&] { return rows() > before + 10; });
+  }
+  EXPECT_EQ(Await(add), ":1000\r\n");
+  Settle();
+}
+
 TEST_F(LongWorkScenario, CrashWhileAnEventIsStoredAheadLeavesNothing) {
   const auto has_pieces = [this] {
     const std::string prefix = storage::SlotPrefix(slot()) + replication::StoredEvent::kMark;
