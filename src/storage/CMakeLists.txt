@@ -14,7 +14,8 @@ orrery_module(storage
     rocks/rocks_engine.cpp
     rocks/rocks_instance.cpp rocks/rocks_logger.cpp rocks/rocks_options.cpp rocks/rocks_properties.cpp
     rocks/rocks_row_store.cpp rocks/work_thread.cpp
-    rocks/damage/guarded_iterator.cpp rocks/damage/rocks_rescue.cpp rocks/damage/rocks_scrubber.cpp
+    rocks/damage/guarded_iterator.cpp rocks/damage/read_only_database.cpp rocks/damage/rocks_rescue.cpp
+    rocks/damage/rocks_salvage.cpp rocks/damage/rocks_scrubber.cpp
     rocks/log/log_checksum.cpp rocks/log/log_files.cpp
     rocks/space/compaction_guard.cpp rocks/space/disk_space.cpp rocks/space/journal_cleaner.cpp
     rocks/space/range_deletion_cleaner.cpp

@@ -22,8 +22,9 @@ constexpr int kKeysOnDisk = 1'000;
 
 class DamageTest : public ::testing::Test {
  protected:
-  explicit DamageTest(std::vector<std::string> settings = {"--appendfsync", "always"})
-      : nodes_(3, std::move(settings)) {}
+  explicit DamageTest(std::vector<std::string> settings = {"--appendfsync", "always"},
+                      const Processes::How& how = {})
+      : nodes_(3, std::move(settings), how) {}
 
   std::string Key(int i) const { return "kept:" + std::to_string(i); }
   // A value that LZ4 cannot compress, so that the file with the rows is the largest.
@@ -39,7 +40,7 @@ class DamageTest : public ::testing::Test {
   /// Writes rows and restarts the victim, which puts them into table files.
   void Fill() {
     ASSERT_TRUE(nodes_.WaitUntilServing());
-    Client client = nodes_.ClientOf(0);
+    Client client = nodes_.ClientOf(*nodes_.running().begin());
     for (int i = 0; i < kKeysOnDisk; ++i) {
       // On a busy machine the outcome of a write may be unknown.
       ASSERT_TRUE(Eventually([&] { return client.Run({"SET", Key(i), Value(i)}) == "OK"; })) << Key(i);
@@ -275,6 +276,42 @@ TEST_F(DamagedMergeTest, FlippedByteInTheSourceOfAMergeLosesNothing) {
       EXPECT_EQ(shown, Value(i)) << "through node " << node;
     }
   }
+}
+
+/// The victim founds a cluster alone.
+class DamagedLoneNodeTest : public DamageTest {
+ protected:
+  DamagedLoneNodeTest() : DamageTest({}, {.started = 0}) {
+    nodes_.SetOwnSettings(kVictim, {"--expected-founders", "1"});
+    nodes_.Start(kVictim);
+  }
+};
+
+// Regression: with a second member, the node gave up the whole file, although that member had no rows yet.
+TEST_F(DamagedLoneNodeTest, ItsFirstNewcomerGetsAllRowsButThoseOfTheDamagedBlock) {
+  Fill();
+  Stop(SIGTERM);
+  FlipByte();
+  nodes_.Start(kVictim);
+  ASSERT_TRUE(nodes_.WaitUntilServing());
+  nodes_.Start(0);
+  ScrubEverySecond();
+  ASSERT_TRUE(Eventually([&] { return Info("rocksdb", "damaged_files_kept") == 1; }, 60));
+  ASSERT_TRUE(Eventually([&] { return nodes_.AllServe() && nodes_.AllSettled(); }, 180));
+  Client client = nodes_.ClientOf(0);
+  std::vector<std::string> keys;
+  int lost = 0;
+  for (int i = 0; i < kKeysOnDisk; ++i) {
+    std::string shown;
+    ASSERT_TRUE(Eventually([&] {
+      shown = client.Run({"GET", Key(i)});
+      return shown == Value(i) || shown == "(nil)";
+    })) << shown;
+    if (shown != Value(i)) ++lost;
+    keys.push_back(Key(i));
+  }
+  EXPECT_TRUE(Eventually([&] { return nodes_.HaveConverged(keys); }, 60));
+  EXPECT_LE(lost, 20) << "a block has 4 KB";
 }
 
 TEST_F(DamageTest, NodeWithoutItsManifestSaysWhatToDo) {

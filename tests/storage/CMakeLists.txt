@@ -22,6 +22,7 @@ orrery_test(storage_test
     resident_model_test.cpp
     resident_store_test.cpp warm_up_test.cpp
     rocks_rescue_test.cpp
+    rocks_salvage_test.cpp
     rocks_wipe_test.cpp
     rocks_database_test.cpp
     row_key_test.cpp

@@ -41,7 +41,7 @@ Status RocksDisk::Open(const Config& config, Log* log, OnDamage on_damage) {
 
 Status RocksDisk::NoteLosses() {
   if (database_->lost_ranges().empty()) return Status::Ok();
-  log_->Warning("Table files were damaged or missing: what they had is made anew from other nodes");
+  log_->Warning("Table files were damaged or missing: what was lost is made anew from other nodes");
   const std::unique_ptr<storage::RowStore> store = database_->OpenShard();
   if (Status s = replication::NoteLosses(database_->lost_ranges(), store.get()); !s.ok()) return s;
   return database_->ForgetLostRanges();

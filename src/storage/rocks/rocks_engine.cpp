@@ -31,6 +31,7 @@ Result<std::unique_ptr<RocksEngine>> RocksEngine::Open(const RocksOptions& optio
   auto instance = engine->OpenWithRescue();
   if (!instance.ok()) return instance.status();
   engine->instance_ = std::move(*instance);
+  if (Status s = engine->rescue_.Restore(engine->instance_.get()); !s.ok()) return s;
   engine->scrubber_ = std::make_unique<RocksScrubber>(
       RocksScrubber::Hooks{[raw = engine.get()] { return raw->ListFiles(); },
                            [raw = engine.get()](const TableFile& file) { return raw->CheckFile(file); },

@@ -21,6 +21,7 @@ std::vector<rocksdb::ColumnFamilyDescriptor> MakeFamilies(
     const auto table = static_cast<Table>(i);
     families.emplace_back(std::string(FamilyName(table)), MakeFamilyOptions(options, table, block_cache));
   }
+  JournalCleaner::Prepare(&families[static_cast<size_t>(Table::kJournal)].options);
   families.emplace_back(rocksdb::kDefaultColumnFamilyName, rocksdb::ColumnFamilyOptions());
   return families;
 }
@@ -98,7 +99,6 @@ Result<std::shared_ptr<RocksInstance>> RocksInstance::Open(
   auto families = MakeFamilies(options, block_cache);
   for (rocksdb::ColumnFamilyDescriptor& family : families)
     family.options.memtable_insert_with_hint_prefix_extractor = instance->insert_hint_;
-  JournalCleaner::Prepare(&families[static_cast<size_t>(Table::kJournal)].options);
   if (instance->flushes_wait_) {
     if (options.log) options.log("the disk has no room for a flush: the log stays as it is until there is");
     MakeFlushesWait(&db_options, &families);

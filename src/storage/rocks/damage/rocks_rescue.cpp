@@ -3,7 +3,6 @@
 #include <rocksdb/env.h>
 #include <rocksdb/ldb_tool.h>
 #include <rocksdb/sst_file_reader.h>
-#include <rocksdb/table.h>
 #include <rocksdb/utilities/ldb_cmd.h>
 
 #include <algorithm>
@@ -14,6 +13,8 @@
 #include <utility>
 
 #include "orrery/base/codec.h"
+#include "storage/rocks/damage/read_only_database.h"
+#include "storage/rocks/damage/rocks_salvage.h"
 #include "storage/rocks/rocks_instance.h"
 #include "storage/rocks/rocks_options.h"
 #include "storage/rocks/rocks_status.h"
@@ -23,6 +24,7 @@ namespace {
 
 constexpr std::string_view kSuspect = "/orrery-suspect";
 constexpr std::string_view kLost = "/orrery-lost";
+constexpr std::string_view kSalvage = "/orrery-salvage-";
 constexpr std::string_view kDamaged = "/damaged";
 constexpr uint8_t kFormat = 1;
 
@@ -75,12 +77,9 @@ std::vector<TableFile> ListTableFiles(rocksdb::DB* db) {
   return files;
 }
 
+// VerifyChecksum misses the partitions of the filter. The reader checks them when it loads them into a cache.
 Status CheckTableFile(const RocksOptions& options, const TableFile& file) {
-  rocksdb::BlockBasedTableOptions block;
-  block.no_block_cache = true;
-  rocksdb::Options reading;
-  if (options.env != nullptr) reading.env = options.env;
-  reading.table_factory.reset(rocksdb::NewBlockBasedTableFactory(block));
+  const rocksdb::Options reading = OptionsOfLooseFile(options, file.range.table);
   uint64_t bytes = 0;
   Status status = FromRead(reading.env->GetFileSize(file.path, &bytes), file.path);
   if (status.ok() && bytes != file.bytes) {
@@ -110,10 +109,13 @@ Status RocksRescue::WriteFile(const std::string& name, std::string_view bytes) c
   rocksdb::Status written =
       rocksdb::WriteStringToFile(env(), rocksdb::Slice(bytes.data(), bytes.size()), path + ".new", true);
   if (written.ok()) written = env()->RenameFile(path + ".new", path);
+  return FromRocks(written.ok() ? SyncFolder() : written, "write " + path);
+}
+
+rocksdb::Status RocksRescue::SyncFolder() const {
   std::unique_ptr<rocksdb::Directory> directory;
-  if (written.ok()) written = env()->NewDirectory(options_.path, &directory);
-  if (written.ok()) written = directory->Fsync();
-  return FromRocks(written, "write " + path);
+  const rocksdb::Status opened = env()->NewDirectory(options_.path, &directory);
+  return opened.ok() ? directory->Fsync() : opened;
 }
 
 Status RocksRescue::Suspect(std::string_view why) const {
@@ -150,7 +152,7 @@ Result<size_t> RocksRescue::RunLocked(std::string_view why) {
                                 std::string(kAdvice));
     }
   }
-  if (Status s = Remember(damaged); !s.ok()) return s;
+  if (Status s = Salvage(damaged); !s.ok()) return s;
   for (const TableFile& file : damaged) {
     if (Status s = TakeOut(file); !s.ok()) return s;
   }
@@ -160,27 +162,11 @@ Result<size_t> RocksRescue::RunLocked(std::string_view why) {
 
 // The table files according to the MANIFEST, whether they exist or not.
 Result<std::vector<TableFile>> RocksRescue::List() const {
-  rocksdb::DBOptions db_options = MakeDbOptions(options_, nullptr);
-  db_options.env = env();
-  db_options.paranoid_checks = false;
-  // The database of an earlier version lacks some of today's families.
-  auto families = MakeFamilies(options_, rocksdb::NewLRUCache(size_t{1} << 20));
-  if (std::vector<std::string> names; rocksdb::DB::ListColumnFamilies(db_options, options_.path, &names).ok())
-    std::erase_if(families, [&](const auto& family) { return std::ranges::count(names, family.name) == 0; });
-  std::vector<rocksdb::ColumnFamilyHandle*> handles;
-  rocksdb::DB* raw = nullptr;
-  const rocksdb::Status opened =
-      rocksdb::DB::OpenForReadOnly(db_options, options_.path, families, &handles, &raw);
-  if (!opened.ok()) {
-    return Status::Corruption("The database in " + options_.path + " cannot be read at all (" +
-                              opened.ToString() + "): its CURRENT or MANIFEST file is damaged. " +
-                              std::string(kAdvice));
-  }
-  const std::unique_ptr<rocksdb::DB> db(raw);
-  std::vector<TableFile> files = ListTableFiles(db.get());
-  for (rocksdb::ColumnFamilyHandle* handle : handles)
-    db->DestroyColumnFamilyHandle(handle).PermitUncheckedError();
-  return files;
+  const auto database = ReadOnlyDatabase::Open(options_, ReadOnlyDatabase::Use::kListFiles);
+  if (database.ok()) return ListTableFiles(&(*database)->db());
+  return Status::Corruption("The database in " + options_.path + " cannot be read at all (" +
+                            database.status().message() + "): its CURRENT or MANIFEST file is damaged. " +
+                            std::string(kAdvice));
 }
 
 // First checks the files that `why` names, and those that are missing or have the wrong size. Reads the
@@ -205,20 +191,82 @@ std::vector<TableFile> RocksRescue::FindDamaged(const std::vector<TableFile>& fi
   return damaged.empty() ? find(true) : damaged;
 }
 
-Status RocksRescue::Remember(const std::vector<TableFile>& files) const {
+// The whole ranges count as lost until Restore() is done, so a crash or a full disk leaves nothing unnoticed.
+Status RocksRescue::Salvage(const std::vector<TableFile>& files) {
   if (files.empty()) return Status::Ok();
-  auto lost = Lost();
-  if (!lost.ok()) return lost.status();
+  const auto earlier = Lost();
+  if (!earlier.ok()) return earlier.status();
+  std::vector<LostRange> whole = *earlier;
+  std::vector<std::string> paths;
   for (const TableFile& file : files) {
-    if (file.is_known_table && std::find(lost->begin(), lost->end(), file.range) == lost->end()) {
-      lost->push_back(file.range);
+    if (file.is_known_table && std::ranges::count(whole, file.range) == 0) whole.push_back(file.range);
+    paths.push_back(file.path);
+  }
+  if (Status s = Remember(whole); !s.ok()) return s;
+
+  holes_.reset();
+  const auto salvage = RocksSalvage::Open(options_, paths);
+  if (!salvage.ok()) {
+    Log("cannot save anything of the damaged files: " + salvage.status().message());
+    return Status::Ok();
+  }
+  std::vector<LostRange>& holes = holes_.emplace(*earlier);
+  for (const TableFile& file : files) {
+    if (!file.is_known_table) continue;
+    Log("saving the readable part of " + file.path);
+    const auto hole =
+        (*salvage)->Save(file.range, SalvagePrefix(file.range.table) + std::to_string(file.number));
+    if (!hole.ok()) Log("cannot " + hole.status().message());
+    if (!hole.ok() || *hole) holes.push_back(hole.ok() ? **hole : file.range);
+  }
+  return Status::Ok();
+}
+
+std::string RocksRescue::SalvagePrefix(Table table) const {
+  return options_.path + std::string(kSalvage) + std::string(FamilyName(table)) + "-";
+}
+
+// A saved file would undo later writes, so none may be left when this returns. For the same reason, the files
+// are useless without `orrery-lost`: an earlier version has then run on the database.
+Status RocksRescue::Restore(RocksInstance* instance) {
+  std::vector<std::string> names;
+  if (const rocksdb::Status listed = env()->GetChildren(options_.path, &names); !listed.ok())
+    return FromRocks(listed, "list " + options_.path);
+  const bool is_current = env()->FileExists(options_.path + std::string(kLost)).ok();
+  for (const std::string& name : names) {
+    const std::string path = options_.path + "/" + name;
+    for (size_t i = 0; i < kTableCount; ++i) {
+      const auto table = static_cast<Table>(i);
+      if (!path.starts_with(SalvagePrefix(table))) continue;
+      if (is_current && IsDigit(path.back())) Ingest(instance, table, path);
+      if (const rocksdb::Status deleted = env()->DeleteFile(path); !deleted.ok() && !deleted.IsPathNotFound())
+        return FromRocks(deleted, "delete " + path);
+      if (const rocksdb::Status synced = SyncFolder(); !synced.ok()) return FromRocks(synced, "sync " + path);
     }
   }
+  return holes_ ? Remember(*std::exchange(holes_, std::nullopt)) : Status::Ok();
+}
+
+// RocksDB first flushes the memtable. If that failed, so would the whole database.
+void RocksRescue::Ingest(RocksInstance* instance, Table table, const std::string& path) {
+  rocksdb::IngestExternalFileOptions options;
+  options.move_files = true;
+  options.write_global_seqno = false;
+  options.allow_blocking_flush = !instance->flushes_wait();
+  const rocksdb::Status ingested =
+      instance->db().IngestExternalFile(instance->family(table), {path}, options);
+  if (ingested.ok()) return;
+  Log("cannot put " + path + " into the database: " + ingested.ToString());
+  holes_.reset();
+}
+
+Status RocksRescue::Remember(const std::vector<LostRange>& lost) const {
+  if (lost.empty()) return ForgetLost();
   std::string bytes;
   Encoder out(&bytes);
   out.PutU8(kFormat);
-  out.PutVarint(lost->size());
-  for (const LostRange& range : *lost) EncodeRange(range, &out);
+  out.PutVarint(lost.size());
+  for (const LostRange& range : lost) EncodeRange(range, &out);
   return WriteFile(std::string(kLost), bytes);
 }
 
@@ -238,7 +286,7 @@ Status RocksRescue::TakeOut(const TableFile& file) {
                                                          tool_options, rocksdb::LDBOptions(), nullptr);
   if (code != 0) return Status::IoError("cannot remove " + file.path + " from the database");
   Log("took the damaged table file " + file.path +
-      " out of the database; its keys must be restored from other nodes");
+      " out of the database; what could not be read must come from other nodes");
   return Status::Ok();
 }
 

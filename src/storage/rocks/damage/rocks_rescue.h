@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -13,6 +14,8 @@
 #include "orrery/storage/rocks_database.h"
 
 namespace orrery::storage {
+
+class RocksInstance;
 
 /// A table file of a database, as listed in the MANIFEST.
 struct TableFile {
@@ -29,12 +32,12 @@ std::vector<TableFile> ListTableFiles(rocksdb::DB* db);
 /// database need not be open.
 Status CheckTableFile(const RocksOptions& options, const TableFile& file);
 
-/// Removes damaged or missing table files from a database. It records the ranges of their keys on disk, until
-/// ForgetLost() is called. Without this, the database would not open, or would fail for good when a
-/// compaction reads such a file.
+/// Removes damaged or missing table files from a database, and puts back what can be read of them. It records
+/// the ranges of the lost keys on disk, until ForgetLost() is called. Without this, the database would not
+/// open, or would fail for good when a compaction reads such a file.
 ///
-/// In the database's folder, it uses the files `orrery-suspect` (damage was reported) and `orrery-lost` (the
-/// lost ranges), and the folder `damaged` (the removed files).
+/// In the database's folder, it uses the files `orrery-suspect` (damage was reported), `orrery-lost` (the
+/// lost ranges) and `orrery-salvage-*` (what must be put back), and the folder `damaged` (the removed files).
 class RocksRescue {
  public:
   explicit RocksRescue(const RocksOptions& options) : options_(options) {}
@@ -47,6 +50,9 @@ class RocksRescue {
   /// that not all have to be read. Fails with kCorruption if the damage cannot be repaired; the message says
   /// what to do. Fails with kIoError if the database is open, perhaps in another process.
   Result<size_t> Run(std::string_view why);
+  /// Puts back what Run() has saved, perhaps in an earlier process. Call this after every opening of the
+  /// database, before any write.
+  Status Restore(RocksInstance* instance);
 
   /// All recorded ranges.
   Result<std::vector<LostRange>> Lost() const;
@@ -59,12 +65,17 @@ class RocksRescue {
   std::vector<TableFile> FindDamaged(const std::vector<TableFile>& files, std::string_view why) const;
   Result<size_t> RunLocked(std::string_view why);
   Status TakeOut(const TableFile& file);
-  Status Remember(const std::vector<TableFile>& files) const;
+  Status Salvage(const std::vector<TableFile>& files);
+  std::string SalvagePrefix(Table table) const;
+  void Ingest(RocksInstance* instance, Table table, const std::string& path);
+  Status Remember(const std::vector<LostRange>& lost) const;
   Status WriteFile(const std::string& name, std::string_view bytes) const;
+  rocksdb::Status SyncFolder() const;
   void Log(const std::string& line) const;
   rocksdb::Env* env() const;
 
   const RocksOptions options_;
+  std::optional<std::vector<LostRange>> holes_;  // all that is still lost once the saved files are put back
 };
 
 }  // namespace orrery::storage
