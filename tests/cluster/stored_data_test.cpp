@@ -47,6 +47,7 @@ const std::vector<Check> kStreamChecks = {
     {{"XLEN", "stream"}, "3"},
     {{"XRANGE", "stream", "-", "3"}, "1-1|first|entry|3-1|claimed|entry"},
     {{"XPENDING", "stream", "group"}, "2|1-1|3-1|ann|1|bob|1"},
+    {{"XREADGROUP", "GROUP", "group", "bob", "STREAMS", "stream", "0"}, "stream|3-1|claimed|entry"},
     {{"XREADGROUP", "GROUP", "group", "ann", "NOACK", "STREAMS", "stream", ">"},
      "stream|4-1|undelivered|entry"},
     {{"XGROUP", "SETID", "stream", "group", "3-1"}, "OK"},

@@ -9,6 +9,7 @@
 #include "orrery/types/consumer_group.h"
 #include "orrery/types/dump.h"
 #include "types/two_replicas.h"
+#include "types/values/streams/stream_index.h"
 #include "types/values/streams/stream_rows.h"
 
 namespace orrery::types {
@@ -226,6 +227,38 @@ TEST_F(StreamTypeTest, DeliveringManyEntriesAgainReplacesTheirPendingRows) {
     });
   }
   EXPECT_EQ(a_.replica().digest(), b_.replica().digest());
+}
+
+TEST_F(StreamTypeTest, TheWalkForOneConsumerSkipsTheBacklogOfOthers) {
+  const auto expect_of_bob = [](const std::vector<uint64_t>& all_ms) {
+    return [=](StreamKey& key) {
+      std::vector<uint64_t> found;
+      for (const PendingEntry& pending : ConsumerGroup(&key, "g").PendingOf("bob", {}, 9))
+        found.push_back(pending.id.ms);
+      EXPECT_EQ(found, all_ms);
+    };
+  };
+  const auto expect_start = [&](const std::vector<uint64_t>& all_ms) {
+    Run(b_, expect_of_bob(all_ms));
+    b_.Run([&](storage::Transaction& transaction) {
+      const std::string stream = storage::TagPrefix(0, "s", storage::RowTag::kStream);
+      const std::string prefix = GroupPrefix(stream, StreamPart::kPending, "g");
+      EXPECT_EQ(CountPendingOf(&transaction, prefix, "bob").least_id, StreamId{all_ms.front()});
+    });
+  };
+  RunEverywhere([](StreamKey& key) { ConsumerGroup(&key, "g").AddPending({{1}, {2}, {3}}, "ann"); });
+  RunEverywhere([](StreamKey& key) { ConsumerGroup(&key, "g").AddPending({{4}, {5}}, "bob"); });
+  expect_start({4, 5});
+  RunEverywhere([&](StreamKey& key) {
+    ConsumerGroup(&key, "g").UpdatePending({{2}, "bob", 0, 2});
+    expect_of_bob({2, 4, 5})(key);
+  });
+  expect_start({2, 4, 5});
+  RunEverywhere([](StreamKey& key) {
+    for (const uint64_t ms : {2U, 4U, 5U}) ConsumerGroup(&key, "g").Acknowledge({ms});
+  });
+  RunEverywhere([](StreamKey& key) { ConsumerGroup(&key, "g").AddPending({{6}, "bob", 0, 1}); });
+  expect_start({6});
 }
 
 TEST_F(StreamTypeTest, AcknowledgementWinsOverAConcurrentClaim) {

@@ -72,17 +72,21 @@ std::optional<uint64_t> ActiveTime(const ConsumerGroup& group, std::string_view 
 void ReplyFullGroup(ReplyWriter* reply, std::string_view name, const ConsumerGroup& group, uint64_t count) {
   std::vector<PendingEntry> first;
   std::map<std::string, std::vector<PendingEntry>> first_by_owner;
+  auto counts = group.PendingCounts();
+  uint64_t wanted = 0;
+  for (const auto& [consumer, owned] : counts) wanted += std::min(owned, count);
+  // The first entries of the group are among the first ones of their owners.
   group.VisitPending({}, [&](const PendingEntry& pending) {
-    for (auto* list : {&first, &first_by_owner[pending.consumer]}) {
-      if (list->size() < count) list->push_back(pending);
-    }
-    return true;
+    std::vector<PendingEntry>& of_owner = first_by_owner[pending.consumer];
+    if (first.size() < count) first.push_back(pending);
+    if (of_owner.size() == count) return true;
+    of_owner.push_back(pending);
+    return --wanted > 0;
   });
   reply->Map(7);
   InfoText(reply, "name", name);
   InfoPosition(reply, group.cursor());
   InfoPending(reply, group.PendingCount(), first, /*with_owners=*/true);
-  auto counts = group.PendingCounts();
   const types::ConsumerTimes consumers = group.Consumers();
   reply->BulkString("consumers");
   reply->Array(consumers.size());

@@ -109,10 +109,13 @@ void ConsumerGroup::VisitPending(StreamRange range, const Visitor& visit) const 
                     });
 }
 
-// No index has the entries of one consumer. But the walk ends at the last one.
+// No index has the entries of one consumer. But the walk skips those that others got earlier, such as the
+// backlog of a dead consumer, and ends at the consumer's last one.
 void ConsumerGroup::VisitPendingOf(std::string_view consumer, StreamRange range, const Visitor& visit) const {
-  uint64_t left = CountPendingOf(&transaction_, pending_prefix_, consumer);
-  if (left == 0) return;
+  const OwnedPending owned = CountPendingOf(&transaction_, pending_prefix_, consumer);
+  range.first = std::max(range.first, owned.least_id);
+  uint64_t left = owned.count;
+  if (left == 0 || range.last < range.first) return;
   VisitPending(range, [&](const PendingEntry& pending) {
     return pending.consumer != consumer || (visit(pending) && --left > 0);
   });

@@ -77,6 +77,13 @@ Status IndexEntry(const storage::ObservedChange& change, std::string_view prefix
   return Status::Ok();
 }
 
+// Earlier versions wrote no bound.
+OwnedPending DecodeOwned(std::string_view bytes) {
+  Decoder in(bytes);
+  const uint64_t count = in.GetVarint();
+  return {count, in.done() ? StreamId() : StreamId::FromBytes(in.GetRaw(StreamId::kBytes))};
+}
+
 Status IndexPending(const storage::ObservedChange& change, std::string_view prefix, OpenIndex* index) {
   for (const bool is_added : {false, true}) {
     const auto pending = PendingOfRow(change.row_key, is_added ? change.after : change.before);
@@ -84,9 +91,13 @@ Status IndexPending(const storage::ObservedChange& change, std::string_view pref
     const auto entry = index->ChangeBytes(storage::SlotRowKey(change.slot, prefix, pending->consumer).view());
     if (!entry.ok()) return entry.status();
     std::string& bytes = **entry;
-    const uint64_t count = bytes.empty() ? 0 : Decoder(bytes).GetVarint();
+    OwnedPending owned = bytes.empty() ? OwnedPending() : DecodeOwned(bytes);
     bytes.clear();
-    if (is_added || count > 1) Encoder(&bytes).PutVarint(is_added ? count + 1 : count - 1);
+    if (!is_added && owned.count <= 1) continue;
+    is_added ? owned.Add(pending->id) : owned.RemoveOne();
+    Encoder out(&bytes);
+    out.PutVarint(owned.count);
+    out.PutRaw({owned.least_id.ToBytes().data(), StreamId::kBytes});
   }
   return Status::Ok();
 }
@@ -101,24 +112,24 @@ storage::Transaction::DerivedCursor ScanIndex(storage::Transaction* transaction,
 }
 
 // If `only` is given, the counts of other consumers have no meaning.
-std::map<std::string, uint64_t> CountPendingOfSome(storage::Transaction* transaction,
-                                                   std::string_view pending_prefix,
-                                                   std::optional<std::string_view> only) {
-  std::map<std::string, uint64_t> counts;
+std::map<std::string, OwnedPending> CountPendingOfSome(storage::Transaction* transaction,
+                                                       std::string_view pending_prefix,
+                                                       std::optional<std::string_view> only) {
+  std::map<std::string, OwnedPending> counts;
   if (!transaction->IsRemoved(pending_prefix)) {
     const auto cursor = ScanIndex(transaction, std::string(pending_prefix).append(only.value_or("")));
     for (; cursor->Valid() && (!only || counts.empty()); cursor->Next()) {
       counts.emplace(cursor->key().substr(storage::kSlotPrefixBytes + pending_prefix.size()),
-                     Decoder(cursor->value()).GetVarint());
+                     DecodeOwned(cursor->value()));
     }
     if (!cursor->status().ok()) transaction->Fail(cursor->status());
   }
   transaction->VisitOwn(pending_prefix, [&](std::string_view key, bool stood, const Row& now) {
-    if (const auto pending = PendingOfRow(key, now)) ++counts[pending->consumer];
+    if (const auto pending = PendingOfRow(key, now)) counts[pending->consumer].Add(pending->id);
     if (!stood) return;
-    if (const auto pending = PendingOfRow(key, transaction->GetBefore(key))) --counts[pending->consumer];
+    if (const auto pending = PendingOfRow(key, transaction->GetBefore(key)))
+      counts[pending->consumer].RemoveOne();
   });
-  std::erase_if(counts, [](const auto& count) { return count.second == 0; });
   return counts;
 }
 
@@ -202,11 +213,15 @@ uint64_t CountEntries(storage::Transaction* transaction, std::string_view stream
 
 std::map<std::string, uint64_t> CountPending(storage::Transaction* transaction,
                                              std::string_view pending_prefix) {
-  return CountPendingOfSome(transaction, pending_prefix, std::nullopt);
+  std::map<std::string, uint64_t> counts;
+  for (const auto& [consumer, owned] : CountPendingOfSome(transaction, pending_prefix, std::nullopt)) {
+    if (owned.count > 0) counts.emplace_hint(counts.end(), consumer, owned.count);
+  }
+  return counts;
 }
 
-uint64_t CountPendingOf(storage::Transaction* transaction, std::string_view pending_prefix,
-                        std::string_view consumer) {
+OwnedPending CountPendingOf(storage::Transaction* transaction, std::string_view pending_prefix,
+                            std::string_view consumer) {
   return CountPendingOfSome(transaction, pending_prefix, consumer)[std::string(consumer)];
 }
 

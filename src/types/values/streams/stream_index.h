@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <string>
@@ -24,12 +25,24 @@ bool IsAboveAllEntries(std::string_view element, const KeySummary& summary);
 std::optional<uint64_t> RowsOfStreamPart(std::string_view part, std::string_view from,
                                          const TagSummary& totals);
 
+/// The pending entries of one consumer.
+struct OwnedPending {
+  void Add(StreamId id) {
+    ++count;
+    least_id = std::min(least_id, id);
+  }
+  void RemoveOne() { --count; }
+
+  uint64_t count = 0;
+  StreamId least_id = StreamId::Max();  ///< a lower bound: it rises only when the consumer has no entry left
+};
+
 uint64_t CountEntries(storage::Transaction* transaction, std::string_view stream);
 /// By consumer. `pending_prefix` is the prefix of one group's pending entries.
 std::map<std::string, uint64_t> CountPending(storage::Transaction* transaction,
                                              std::string_view pending_prefix);
-uint64_t CountPendingOf(storage::Transaction* transaction, std::string_view pending_prefix,
-                        std::string_view consumer);
+OwnedPending CountPendingOf(storage::Transaction* transaction, std::string_view pending_prefix,
+                            std::string_view consumer);
 /// A lower bound on the IDs of the entries that the watermark's writer has not seen. nullopt if there are
 /// none.
 std::optional<StreamId> LeastUnseenId(storage::Transaction* transaction, std::string_view stream,
