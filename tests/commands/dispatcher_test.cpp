@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "commands/across_slots/transaction_scope.h"
 #include "commands/fake_cluster.h"
 
 namespace orrery::commands {
@@ -140,6 +141,16 @@ bool RunsAlone(std::string_view line) {
   for (size_t at = 0; at < line.size(); at += args.back().size() + 1)
     args.push_back(line.substr(at, line.find(' ', at) - at));
   return Dispatcher::RunsAlone(*CommandTable::Get().Find(args[0]), args, AtomicCommands::kNone);
+}
+
+// Regression: it locked the slots of all keys that its patterns name.
+TEST(DispatcherTest, SortWithoutStoreIsARead) {
+  const CommandSpec& sort = *CommandTable::Get().Find("sort");
+  const std::vector<std::string_view> reads = {"sort", "a", "by", "w*", "get", "store"};
+  const std::vector<std::string_view> stores = {"sort", "a", "by", "w*", "store", "b"};
+  EXPECT_FALSE(IsAtomicAcrossSlots(sort, reads, AtomicCommands::kWrites));
+  EXPECT_TRUE(IsAtomicAcrossSlots(sort, reads, AtomicCommands::kAll));
+  EXPECT_TRUE(IsAtomicAcrossSlots(sort, stores, AtomicCommands::kWrites));
 }
 
 TEST(DispatcherTest, CommandsOfSeveralRoundsRunAlone) {

@@ -83,7 +83,7 @@ bool Dispatcher::RunsAlone(const CommandSpec& spec, Args args, AtomicCommands se
   const bool may_take_rounds =
       spec.routing == RoutingPolicy::kGather || spec.routing == RoutingPolicy::kFirstOf ||
       spec.routing == RoutingPolicy::kPatterns || spec.routing == RoutingPolicy::kAllOrNone ||
-      IsAtomicAcrossSlots(spec, setting) || SplitOperation::MayTakeRounds(args);
+      IsAtomicAcrossSlots(spec, args, setting) || SplitOperation::MayTakeRounds(args);
   return may_take_rounds && !SlotOfAllKeys(spec, args);
 }
 

@@ -15,6 +15,12 @@ bool SendsAllAtOnce(const CommandSpec& spec) {
   return spec.routing == RoutingPolicy::kAllOk || spec.routing == RoutingPolicy::kSum;
 }
 
+// SORT has the flag even without STORE.
+bool Writes(const CommandSpec& spec, Args args) {
+  if ((spec.flags & kWrite) == 0) return false;
+  return spec.traits_of_call == nullptr || TraitsOf(spec, replication::Arguments(args)).writes;
+}
+
 replication::Grouping::Kind GroupingKindOf(const CommandSpec& spec, const replication::Arguments& args) {
   using enum replication::Grouping::Kind;
   if ((spec.flags & kWrite) == 0 || args.size() > kGroupedWordsMax || args.bytes() > kGroupedBytesMax)
@@ -142,9 +148,9 @@ void TransactionScope::SurveyKeys(const SurveyQuery& query, std::function<void(c
                       }));
 }
 
-bool IsAtomicAcrossSlots(const CommandSpec& spec, AtomicCommands setting) {
+bool IsAtomicAcrossSlots(const CommandSpec& spec, Args args, AtomicCommands setting) {
   if (setting != AtomicCommands::kWrites) return setting == AtomicCommands::kAll;
-  return (spec.flags & kWrite) != 0 && spec.routing != RoutingPolicy::kSum;
+  return Writes(spec, args) && spec.routing != RoutingPolicy::kSum;
 }
 
 SessionOptions AtOneInstant(SessionOptions session, ClusterAccess& cluster) {
@@ -156,10 +162,10 @@ void RunAcrossSlots(DispatchEnvironment* environment, const CommandCall& call, c
                     const StartOperation& start, Dispatcher::Done done) {
   const CommandSpec& spec = *call.spec;
   const bool is_atomic =
-      environment->HasTransactions() && IsAtomicAcrossSlots(spec, environment->atomic_commands);
+      environment->HasTransactions() && IsAtomicAcrossSlots(spec, call.args, environment->atomic_commands);
   // Inside a transaction, the attempt chooses the instant and starts again.
   const bool may_repeat =
-      (spec.flags & kWrite) == 0 && !session.is_pipelined && environment->transactions != nullptr;
+      !Writes(spec, call.args) && !session.is_pipelined && environment->transactions != nullptr;
   if (!is_atomic && !may_repeat)
     return start(environment, call, AtOneInstant(session, environment->cluster), std::move(done));
   const auto command = std::make_shared<SavedCommand>(SavedCommand{session, &spec, {}, start});

@@ -69,6 +69,6 @@ void RunAcrossSlots(DispatchEnvironment* environment, const CommandCall& call, c
 SessionOptions AtOneInstant(SessionOptions session, ClusterAccess& cluster);
 
 /// Whether RunAcrossSlots makes this command a transaction.
-bool IsAtomicAcrossSlots(const CommandSpec& spec, AtomicCommands setting);
+bool IsAtomicAcrossSlots(const CommandSpec& spec, Args args, AtomicCommands setting);
 
 }  // namespace orrery::commands
