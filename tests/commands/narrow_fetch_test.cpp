@@ -65,6 +65,18 @@ TEST_F(NarrowFetchTest, OnlyTheMembersOfTheSmallSetTravel) {
   }
 }
 
+// Regression: a large source in the command's slot made the next one travel whole.
+TEST_F(NarrowFetchTest, OnlyTheMembersOfTheSmallSetTravelFromSeveralLargeOnes) {
+  Fill("small", 5, /*is_sorted=*/false, 400);
+  for (const std::string key : {"large", "as-large", "{to}large"}) Fill(key, 1000);
+  const std::vector<Words> commands = {{"zinter", "3", "small", "large", "as-large"},
+                                       {"sinterstore", "to", "small", "{to}large", "large"}};
+  for (const Words& command : commands) {
+    EXPECT_EQ(Run(command).substr(1, 3), "3\r\n") << command[0];
+    EXPECT_LE(attached_, 11U) << command[0];
+  }
+}
+
 TEST_F(NarrowFetchTest, OnlyARangeTravels) {
   Fill("ranking", 1000, /*is_sorted=*/true);
   EXPECT_EQ(Run({"zrangestore", "top", "ranking", "(900", "0", "byscore", "rev", "limit", "1", "2"}),

@@ -126,8 +126,8 @@ enum class MoveKind : uint8_t {
   kListTail,   ///< the last element (RPOPLPUSH)
 };
 
-/// How a command chooses from the members of its sources.
-enum class Combination : uint8_t { kNone, kIntersection, kDifference, kRange, kArea };
+/// How a command chooses from the members of its sources. kScoredIntersection adds up their scores.
+enum class Combination : uint8_t { kNone, kIntersection, kScoredIntersection, kDifference, kRange, kArea };
 
 /// Redis's flags, as COMMAND INFO prints them (https://redis.io/commands/command/).
 enum CommandFlag : uint32_t {

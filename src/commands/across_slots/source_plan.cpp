@@ -19,20 +19,19 @@ SourcePlan PlanSources(Combination combination, std::span<const CountedKey> sour
   const auto base = combination == Combination::kDifference
                         ? sources.begin()
                         : std::ranges::min_element(sources, {}, &CountedKey::elements);
-  const SlotId home =
-      destination.value_or(std::ranges::max_element(sources, {}, &CountedKey::elements)->slot);
-  SourcePlan plan{home, static_cast<size_t>(base - sources.begin()), {}};
-  // The command reads a base in its own slot again, and must not find members that were not looked up.
-  if (base->elements > kBaseElementsMax || (base->slot == home && !is_held)) return plan;
   std::vector<size_t> by_size(sources.size());
   std::iota(by_size.begin(), by_size.end(), 0);
   std::ranges::stable_sort(by_size, {}, [&](size_t i) { return sources[i].elements; });
-  uint64_t rows = 0;  // that the command will see of the last source
+  const SlotId home = destination.value_or(sources[by_size.back()].slot);
+  SourcePlan plan{home, static_cast<size_t>(base - sources.begin()), {}};
+  // The command reads a base in its own slot again, and must not find members that were not looked up.
+  if (base->elements > kBaseElementsMax || (base->slot == home && !is_held)) return plan;
+  uint64_t rows = base->elements;  // the command must see more of the next source that is looked up
   for (const size_t i : by_size) {
     const bool is_much_larger = sources[i].elements > kElementsPerLookup * base->elements + kElementsPerRound;
     if (is_much_larger && sources[i].slot != home) {
-      plan.lookups.push_back({i, combination == Combination::kIntersection ? ++rows : 1});
-    } else {
+      plan.lookups.push_back({i, combination == Combination::kDifference ? 1 : ++rows});
+    } else if (combination == Combination::kScoredIntersection) {
       rows = sources[i].elements;
     }
   }

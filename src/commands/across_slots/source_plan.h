@@ -22,8 +22,8 @@ struct CountedKey {
 struct SourcePlan {
   struct Lookup {
     size_t source = 0;
-    /// Other members fill the reply up to this number. The sources thus keep their order by size, in which
-    /// ZINTER adds their scores.
+    /// Other members fill the reply up to this number. The base thus stays the smallest source, and the
+    /// sources of ZINTER keep their order by size, in which it adds their scores.
     uint64_t rows_min = 1;
   };
 

@@ -271,7 +271,7 @@ std::span<const CommandSpec> ZsetAlgebraCommands() {
       Command("zinter", -3, kReadonly, ZInter)
           .Keys(kCountedKeysOnly, "RO access")
           .KeyCountAt(1)
-          .Combines(Combination::kIntersection)
+          .Combines(Combination::kScoredIntersection)
           .LevelFrom(LevelOfAggregateCall)
           .Syntax("numkeys:i key... [WEIGHTS weight:i...] [AGGREGATE (aggregate=SUM|MIN|MAX)] [WITHSCORES]")
           .Docs("sorted-set", "6.2.0", kSmallestCost, "Members that all sets have, their scores combined"),
@@ -284,7 +284,7 @@ std::span<const CommandSpec> ZsetAlgebraCommands() {
       Command("zinterstore", -4, kWrite | kDenyOom, ZInterStore)
           .Keys(kFirstKey, "OW update/RO access")
           .KeyCountAt(2)
-          .Combines(Combination::kIntersection)
+          .Combines(Combination::kScoredIntersection)
           .CountsLookups()
           .LevelFrom(LevelOfAggregateCall)
           .Syntax(
