@@ -14,7 +14,7 @@ target_compile_definitions(command_transcript_test PRIVATE
 orrery_test(command_slot_test
   SOURCES dynamo_commands_test.cpp executor_test.cpp hyperloglog_commands_test.cpp internal_request_test.cpp
           key_events_test.cpp large_calls_test.cpp large_strings_test.cpp lookup_counts_test.cpp skipped_rows_test.cpp
-          key_usage_test.cpp
+          key_usage_test.cpp store_in_place_test.cpp
   DEPS orrery_command_harness
   LABELS quick)
 target_compile_definitions(command_slot_test PRIVATE ORRERY_LOOKUPS="${CMAKE_CURRENT_SOURCE_DIR}/lookups.txt"

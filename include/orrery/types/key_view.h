@@ -55,6 +55,8 @@ class KeyView {
   uint64_t Elements() const {
     return type() > KeyType::kString ? collections().elements[static_cast<size_t>(type())] : 0;
   }
+  /// Whether the key has rows of another type than the visible collection.
+  bool HidesOtherRows() const;
   /// The uncompressed size of the rows and their keys. Estimated for large collections.
   size_t StoredBytes() const;
   /// A hash of the key's stored cells, dots included, for WATCH. Every write changes it, and replicas with

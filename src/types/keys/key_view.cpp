@@ -224,6 +224,13 @@ bool KeyView::HasExpiredElements() const {
          std::any_of(elements.begin(), elements.end(), [](uint64_t n) { return n > 0; });
 }
 
+bool KeyView::HidesOtherRows() const {
+  return !row().empty() || std::ranges::any_of(storage::kRowTags, [this](RowTag tag) {
+    return collections().has_rows[static_cast<size_t>(tag)] && tag != RowTag::kHead &&
+           tag != TagOfType(type());
+  });
+}
+
 void KeyView::Remove() {
   NoteIfExpired();
   if (HasCollectionRows()) {

@@ -1,11 +1,13 @@
 // Commands over several sets. Sets of other slots are attached by the entry node (GatherOperation).
 
 #include <algorithm>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "commands/handlers/handler_support.h"
 #include "commands/handlers/row_order.h"
+#include "commands/handlers/store_in_place.h"
 #include "commands/handlers/subtrahends.h"
 #include "commands/table/command_families.h"
 #include "orrery/types/set_type.h"
@@ -110,9 +112,14 @@ void StoreSet(CommandContext& context) {
   constexpr std::string_view kEvent = kAlgebra == SetAlgebra::kInter   ? "sinterstore"
                                       : kAlgebra == SetAlgebra::kUnion ? "sunionstore"
                                                                        : "sdiffstore";
-  StoreResult(context, &target, members.size(), KeyEventClass::kSet, kEvent, [&] {
-    for (const std::string& member : members) target.Insert(member);
-  });
+  const auto insert = [&](const std::string& member) { target.Insert(member); };
+  const auto is_stored = [](const std::string&, const causality::Row&) { return true; };
+  if (StoresOntoASource(context, 2, context.argc()) &&
+      TryStoreInPlace(context, &target, members, KeyEventClass::kSet, kEvent, std::identity(), is_stored,
+                      insert))
+    return;
+  StoreResult(context, &target, members.size(), KeyEventClass::kSet, kEvent,
+              [&] { std::ranges::for_each(members, insert); });
 }
 
 // SINTERCARD numkeys key [key...] [LIMIT limit]

@@ -9,6 +9,7 @@
 
 #include "commands/handlers/row_order.h"
 #include "commands/handlers/sorted_sets/zset_support.h"
+#include "commands/handlers/store_in_place.h"
 #include "commands/handlers/subtrahends.h"
 #include "commands/table/command_families.h"
 #include "commands/table/later_options.h"
@@ -207,6 +208,19 @@ ScoredMembers Combine(const storage::Transaction& transaction, Algebra algebra, 
   return algebra == Algebra::kDiff ? Difference(transaction, call) : Intersection(call);
 }
 
+void StoreCombined(CommandContext& context, std::string_view name, const Call& call,
+                   const ScoredMembers& members) {
+  types::ZsetKey target(&context.transaction, context.db(), context.arg(1));
+  const auto name_of = [](const ScoredMember& each) { return std::string_view(each.member); };
+  const auto is_stored = [](const ScoredMember& each, const Row& row) {
+    return types::ShowScore(row) == each.score;
+  };
+  const auto write = [&](const ScoredMember& each) { target.Set(each.member, each.score); };
+  if (!StoresOntoASource(context, 3, 3 + call.sources.size()) ||
+      !TryStoreInPlace(context, &target, members, KeyEventClass::kSortedSet, name, name_of, is_stored, write))
+    StoreMembers(context, name, context.arg(1), members);
+}
+
 void RunZsetAlgebra(CommandContext& context, std::string_view name, const Form& form) {
   const size_t count_arg = form.stores ? 2 : 1;
   Call call;
@@ -217,7 +231,7 @@ void RunZsetAlgebra(CommandContext& context, std::string_view name, const Form& 
     return context.reply.Integer(
         static_cast<int64_t>(VisitCommonMembers(call, [](std::string_view, double) {})));
   ScoredMembers members = Combine(context.transaction, form.algebra, call);
-  if (form.stores) return StoreMembers(context, name, context.arg(1), members);
+  if (form.stores) return StoreCombined(context, name, call, members);
   const auto is_before = [](const ScoredMember& a, const ScoredMember& b) {
     return a.score != b.score ? a.score < b.score : a.member < b.member;
   };
