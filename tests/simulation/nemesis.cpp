@@ -278,8 +278,8 @@ void Nemesis::Stall() {
   });
 }
 
-// The minimum number of nodes that have each acknowledged event. Below W while the cluster has fewer than N
-// nodes.
+// The minimum number of homes that are to have each acknowledged event. Below W while the cluster has fewer
+// than N nodes. It counts a home that is not in service yet, so that faults also strike during a transfer.
 size_t Nemesis::Copies() {
   size_t copies = cluster_.options().w;
   if (!cluster_.founded()) return std::min(copies, cluster_.options().nodes);

@@ -315,11 +315,7 @@ TEST(DamageScenario, OnlyTheRowGoneFromEveryDiskIsLost) {
 
 // Regression: the repair took the newcomer's older image, and so undid writes to rows that were intact.
 TEST(DamageScenario, LoneNodeKeepsWritesThatItsFirstNewcomerLacks) {
-  Options options = Scenario::Sizes();
-  options.nodes = 1;
-  options.transfer = true;
-  options.whole_ring = false;
-  Scenario s(options);
+  Scenario s(Scenario::GrowingFrom(1));
   for (const char key : {'a', 'b'}) EXPECT_EQ(s.Do(0, key, "INCR"), ":1\r\n");
   s.RunFor(2'000'000);
   ASSERT_TRUE(s.cluster().Join());

@@ -44,6 +44,15 @@ Options Scenario::Sizes() {
   return options;
 }
 
+Options Scenario::GrowingFrom(size_t nodes) {
+  Options options = Sizes();
+  options.nodes = nodes;
+  options.transfer = true;
+  options.whole_ring = false;
+  options.spares = 4;
+  return options;
+}
+
 Scenario::Scenario(Options options, uint64_t seed)
     : cluster_(WithSeed(options, seed)), checkers_(&cluster_), workload_(&cluster_, &checkers_) {
   cluster_.Start();

@@ -25,6 +25,8 @@ class Scenario {
 
   /// Five nodes, N = 3, R = W = 2, one slot, no random clients or faults.
   static Options Sizes();
+  /// Like Sizes(), for a cluster that four more nodes can join.
+  static Options GrowingFrom(size_t nodes);
 
   Cluster& cluster() { return cluster_; }
   Checkers& checkers() { return checkers_; }

@@ -8,15 +8,6 @@
 namespace orrery::simulation {
 namespace {
 
-Options GrowingFrom(size_t nodes) {
-  Options options = Scenario::Sizes();
-  options.nodes = nodes;
-  options.transfer = true;
-  options.whole_ring = false;
-  options.spares = 4;
-  return options;
-}
-
 size_t JoinOne(Scenario* s) {
   EXPECT_TRUE(s->cluster().Join());
   return s->cluster().members().back();
@@ -33,7 +24,7 @@ void LetJoin(Scenario* s, size_t node) {
 }
 
 TEST(TransferScenario, ClusterGrowsFromOneNodeToFourWithoutLoss) {
-  Scenario s(GrowingFrom(1));
+  Scenario s(Scenario::GrowingFrom(1));
   for (int i = 1; i <= 4; ++i) {
     EXPECT_EQ(s.Do(0, 'b', "INCR"), ":" + std::to_string(i) + "\r\n");
     s.RunFor(2'000'000);
@@ -47,7 +38,7 @@ TEST(TransferScenario, ClusterGrowsFromOneNodeToFourWithoutLoss) {
 // A single node's write needs one copy. When the slot gets a second placement, replies that depend on that
 // write need both copies. Here the link to the second node is slow.
 TEST(TransferScenario, OldEventsNeedTwoCopiesWhenTheSlotGetsASecondPlacement) {
-  Scenario s(GrowingFrom(1));
+  Scenario s(Scenario::GrowingFrom(1));
   EXPECT_EQ(s.Do(0, 'b', "INCR"), ":1\r\n");
   s.RunFor(2'000'000);
   const uint64_t counted = Times("a slot with more placements needs more copies of what it has");
@@ -69,7 +60,7 @@ TEST(TransferScenario, OldEventsNeedTwoCopiesWhenTheSlotGetsASecondPlacement) {
 
 // Regression: the source forgot the events that were waiting in its lane, and sent them all again.
 TEST(TransferScenario, NewHomeOnASlowLinkGetsEachLongEventOnce) {
-  Options options = GrowingFrom(1);
+  Options options = Scenario::GrowingFrom(1);
   options.shard.pieces = {.whole_bytes_max = 1000, .piece_bytes = 100, .unacknowledged_max = 2};
   Scenario s(options);
   for (int i = 0; i < 4; ++i) EXPECT_EQ(s.Do(0, 'a', "SET", {std::string(5000, 'v')}), "+OK\r\n");
@@ -83,7 +74,7 @@ TEST(TransferScenario, NewHomeOnASlowLinkGetsEachLongEventOnce) {
 
 // A leaving node hands over its data and also its role as the coordinator.
 TEST(TransferScenario, CountContinuesAfterTheCoordinatorHasLeft) {
-  Scenario s(GrowingFrom(5));
+  Scenario s(Scenario::GrowingFrom(5));
   const size_t leaver = s.home(0);
   EXPECT_EQ(s.Do(leaver, 'b', "INCR"), ":1\r\n");
   s.RunFor(2'000'000);
@@ -101,7 +92,7 @@ TEST(TransferScenario, CountContinuesAfterTheCoordinatorHasLeft) {
 // listed the newcomer as a home, so it was not a fallback. Two nodes were up, but writes that need two copies
 // were refused.
 TEST(TransferScenario, NewcomerWithoutAPlacementIsAFallbackForADeadHome) {
-  Scenario s(GrowingFrom(2));
+  Scenario s(Scenario::GrowingFrom(2));
   EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
   s.RunFor(2'000'000);
   const size_t survivor = s.home(1);
@@ -118,7 +109,7 @@ TEST(TransferScenario, NewcomerWithoutAPlacementIsAFallbackForADeadHome) {
 // Regression: a newcomer knew only one member and mistook the other homes for removed nodes. It ran a blind
 // write itself and acknowledged it, but no home had the event.
 TEST(TransferScenario, WritesThroughANewcomerWaitUntilItReachesAHome) {
-  Options options = GrowingFrom(5);
+  Options options = Scenario::GrowingFrom(5);
   options.w = 1;
   options.r = 3;
   for (uint64_t seed = 1; seed <= 10; ++seed) {
@@ -138,7 +129,7 @@ TEST(TransferScenario, WritesThroughANewcomerWaitUntilItReachesAHome) {
 // learned it later saw no further change of the ring, and never took over the node's placements.
 TEST(TransferScenario, NodeCanLeaveRightAfterTheFirstWrite) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
-    Options options = GrowingFrom(4);
+    Options options = Scenario::GrowingFrom(4);
     options.w = 1;
     Scenario s(options, seed);
     const Call* set = s.Send(s.home(0), 'a', "SET", {"v"});
@@ -152,7 +143,7 @@ TEST(TransferScenario, NodeCanLeaveRightAfterTheFirstWrite) {
 // Each of the two agreed to leave before it knew about the other. They keep the last placements and serve
 // until a new node can take them.
 TEST(TransferScenario, TwoNodesThatLeaveAtOnceServeUntilANodeIsAdded) {
-  Scenario s(GrowingFrom(4));
+  Scenario s(Scenario::GrowingFrom(4));
   EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
   s.RunFor(2'000'000);
   const std::vector<size_t> leavers = {s.home(1), s.home(2)};
@@ -177,7 +168,7 @@ TEST(TransferScenario, TwoNodesThatLeaveAtOnceServeUntilANodeIsAdded) {
 // their placements at once.
 TEST(TransferScenario, NewcomerIsGivenPlacementsAndClaimsNone) {
   for (uint64_t seed = 1; seed <= 5; ++seed) {
-    Scenario s(GrowingFrom(5), seed);
+    Scenario s(Scenario::GrowingFrom(5), seed);
     EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
     s.RunFor(2'000'000);
     const uint64_t claimed = Times("the placement of a removed node is claimed");
@@ -193,7 +184,7 @@ TEST(TransferScenario, NewcomerIsGivenPlacementsAndClaimsNone) {
 // held data, and the two never joined.
 TEST(TransferScenario, EmptyNewcomerJoinsAMemberThatHasData) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
-    Scenario s(GrowingFrom(3), seed);
+    Scenario s(Scenario::GrowingFrom(3), seed);
     EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
     s.RunFor(2'000'000);
     const size_t newcomer = JoinOne(&s);
@@ -210,7 +201,7 @@ TEST(TransferScenario, EmptyNewcomerJoinsAMemberThatHasData) {
 TEST(TransferScenario, NewcomerTakesNoPlacementBeforeTheOtherHomesReachIt) {
   size_t placed = 0;
   for (uint64_t seed = 1; seed <= 10; ++seed) {
-    Scenario s(GrowingFrom(3), seed);
+    Scenario s(Scenario::GrowingFrom(3), seed);
     EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
     s.RunFor(2'000'000);
     const std::vector<NodeId> homes = s.cluster().Homes(s.slot());
@@ -230,7 +221,7 @@ TEST(TransferScenario, NewcomerTakesNoPlacementBeforeTheOtherHomesReachIt) {
 // Regression: the reply to a node with more loops was dropped if the sender had no link to it yet, and the
 // client never got it.
 TEST(TransferScenario, NewcomerWithMoreLoopsGetsItsReplies) {
-  Options options = GrowingFrom(3);
+  Options options = Scenario::GrowingFrom(3);
   options.loops = 3;
   options.loops_vary = true;
   const uint64_t before = Times("answer waited for a link to who asked");
@@ -249,7 +240,7 @@ TEST(TransferScenario, NewcomerWithMoreLoopsGetsItsReplies) {
 // incarnations were never pruned.
 TEST(TransferScenario, IncarnationsOfAReplacedNodeArePrunedByTheNextOwner) {
   for (size_t i = 0; i < 3; ++i) {
-    Scenario s(GrowingFrom(4));
+    Scenario s(Scenario::GrowingFrom(4));
     EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
     s.RunFor(3'000'000);
     EXPECT_TRUE(s.cluster().Replace(s.home(i), false));
@@ -263,7 +254,7 @@ TEST(TransferScenario, IncarnationsOfAReplacedNodeArePrunedByTheNextOwner) {
 // turn's commit. The deleted row was not there, so no row changed, and the checker reported a backlog that
 // had not been trimmed.
 TEST(TransferScenario, ClaimThatBeginsWithAHintedDeletionTrimsItsBacklogInTime) {
-  Options options = GrowingFrom(4);
+  Options options = Scenario::GrowingFrom(4);
   options.shard.backlog_bytes_max = 1;
   for (uint64_t seed = 1; seed <= 5; ++seed) {
     Scenario s(options, seed);
@@ -304,7 +295,7 @@ size_t StopTheTaker(Scenario* s, size_t transfer_source) {
 TEST(TransferScenario, NewOwnerOfALostNodesPlacementHasWhatOnlyAHintHad) {
   size_t told = 0;
   for (uint64_t seed = 1; seed <= 6; ++seed) {
-    Scenario s(GrowingFrom(5), seed);
+    Scenario s(Scenario::GrowingFrom(5), seed);
     const size_t lost = s.home(0), keeper = s.away(0);
     const std::vector<size_t> others = {s.home(1), s.home(2)};
     EXPECT_EQ(s.Do(lost, 'b', "INCR"), ":1\r\n");
@@ -334,7 +325,7 @@ TEST(TransferScenario, NewOwnerOfALostNodesPlacementHasWhatOnlyAHintHad) {
 // The new owner crashes before it has any row, and later all other homes crash. The source must still have
 // its rows.
 TEST(TransferScenario, SourceKeepsItsRowsUntilTheTargetIsInService) {
-  Scenario s(GrowingFrom(5));
+  Scenario s(Scenario::GrowingFrom(5));
   const size_t transfer_source = s.home(0);
   const std::vector<size_t> others = {s.home(1), s.home(2)};
   EXPECT_EQ(s.Do(transfer_source, 'b', "INCR"), ":1\r\n");
@@ -352,7 +343,7 @@ TEST(TransferScenario, SourceKeepsItsRowsUntilTheTargetIsInService) {
 // The new owner crashes before it has any row. After its restart it learns only the source's final clock, and
 // gets the missing events later. It must not serve before that (checker: transferred).
 TEST(TransferScenario, RestartedTargetServesOnlyWithEverythingThatTheSourceHad) {
-  Options options = GrowingFrom(5);
+  Options options = Scenario::GrowingFrom(5);
   options.shard.anti_entropy_interval_us = 60'000'000;
   for (uint64_t seed = 1; seed <= 4; ++seed) {
     Scenario s(options, seed);
@@ -377,7 +368,7 @@ TEST(TransferScenario, RestartedTargetServesOnlyWithEverythingThatTheSourceHad) 
 
 // A node is removed while it is down. It comes back with all its data but must not serve.
 TEST(TransferScenario, RemovedNodeThatComesBackServesNothing) {
-  Scenario s(GrowingFrom(4));
+  Scenario s(Scenario::GrowingFrom(4));
   const size_t removed = s.home(0);
   EXPECT_EQ(s.Do(removed, 'b', "INCR"), ":1\r\n");
   s.RunFor(3'000'000);
@@ -392,7 +383,7 @@ TEST(TransferScenario, RemovedNodeThatComesBackServesNothing) {
 // Regression: two clusters that both hold data are linked for a moment, until one refuses the other. The
 // ownership records that arrived before the refusal had higher versions and replaced the cluster's own.
 TEST(TransferScenario, PlacementsOfAnotherClusterAreIgnored) {
-  Scenario s(GrowingFrom(3));
+  Scenario s(Scenario::GrowingFrom(3));
   EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":1\r\n");
   s.RunFor(2'000'000);
   const std::vector<NodeId> homes = s.cluster().Homes(s.slot());
@@ -415,7 +406,7 @@ TEST(TransferScenario, PlacementsOfAnotherClusterAreIgnored) {
 // Regression: a node came back with a disk image from when it was alone. It believed that one copy was
 // enough, and served outdated data without asking the others.
 TEST(TransferScenario, NodeWithADiskFromWhenItWasAloneAsksTheOthersFirst) {
-  Scenario s(GrowingFrom(1));
+  Scenario s(Scenario::GrowingFrom(1));
   EXPECT_EQ(s.Do(0, 'b', "INCR"), ":1\r\n");
   s.RunFor(2'000'000);
   const auto image = s.cluster().node(0).disk().CopyImage();
@@ -433,7 +424,7 @@ TEST(TransferScenario, NodeWithADiskFromWhenItWasAloneAsksTheOthersFirst) {
 // The target lacks more data than can be sent while clients wait. So the data is sent first, and the
 // placement is given afterwards.
 TEST(TransferScenario, PlacementOfABusySlotIsGivenWhenTheTargetHasAlmostEverything) {
-  Scenario s(GrowingFrom(5));
+  Scenario s(Scenario::GrowingFrom(5));
   const size_t transfer_source = s.home(0);
   for (char c = 'a'; c < 'e'; ++c)
     EXPECT_EQ(s.Do(transfer_source, 'c', "SET", {std::string(150'000, c)}), "+OK\r\n");
@@ -449,7 +440,7 @@ TEST(TransferScenario, PlacementOfABusySlotIsGivenWhenTheTargetHasAlmostEverythi
 // A node has given away its placement, together with the events that it made there, and is then cut off from
 // all homes. As a fallback it would continue its old sequence of events without having the earlier ones.
 TEST(TransferScenario, FormerOwnerIsNotAFallbackForItsOldPlacement) {
-  Scenario s(GrowingFrom(5));
+  Scenario s(Scenario::GrowingFrom(5));
   const size_t transfer_source = s.home(0);
   EXPECT_EQ(s.Do(transfer_source, 'c', "SET", {"v"}), "+OK\r\n");
   s.RunFor(3'000'000);
@@ -469,7 +460,7 @@ TEST(TransferScenario, FormerOwnerIsNotAFallbackForItsOldPlacement) {
 TEST(TransferScenario, NothingIsPrunedWhileMembersDiffer) {
   const uint64_t before = Times("incarnations not pruned: members or homes differ");
   for (uint64_t moment = 0; moment < 16; ++moment) {
-    Scenario s(GrowingFrom(4));
+    Scenario s(Scenario::GrowingFrom(4));
     const size_t ended = s.home(0);
     EXPECT_EQ(s.Do(ended, 'b', "INCR"), ":1\r\n");
     s.RunFor(3'000'000);
