@@ -11,6 +11,7 @@
 #include <sstream>
 #include <utility>
 
+#include "orrery/base/folder_sync.h"
 #include "orrery/base/system_error.h"
 #include "orrery/base/words.h"
 #include "orrery/commands/command_table.h"
@@ -162,12 +163,7 @@ Status ReplaceFile(const std::string& path, std::string_view text) {
     unlink(temporary.c_str());
     return written;
   }
-  const std::string folder = path.find('/') == std::string::npos ? "." : path.substr(0, path.rfind('/') + 1);
-  const int folder_fd = open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (folder_fd < 0) return FileError("can't open", folder);
-  const bool synced = fsync(folder_fd) == 0;
-  close(folder_fd);
-  return synced ? Status::Ok() : FileError("can't sync", folder);
+  return SyncFolderOf(path);
 }
 
 }  // namespace orrery::server

@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "orrery/base/folder_sync.h"
 #include "orrery/base/system_error.h"
 #include "orrery/rdb/reader.h"
 
@@ -34,13 +35,6 @@ std::vector<std::filesystem::path> FilesNamed(const std::filesystem::path& folde
   }
   std::ranges::sort(paths);
   return paths;
-}
-
-Status SyncBackupFolder(const std::filesystem::path& folder) {
-  const int fd = open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  Status status = fd >= 0 && fsync(fd) == 0 ? Status::Ok() : SystemError("cannot sync " + folder.string());
-  if (fd >= 0) close(fd);
-  return status;
 }
 
 }  // namespace
@@ -89,7 +83,7 @@ Status BackupFile::Complete(uint64_t keys, const std::atomic<bool>& stop) {
   if (const Status s = Verify(keys, stop); !s.ok())
     return Status::Corruption("the file did not pass its check: " + s.message());
   if (rename(hidden_path_.c_str(), path_.c_str()) != 0) return SystemError("cannot name " + path());
-  return SyncBackupFolder(folder_);
+  return SyncFolder(folder_);
 }
 
 Status BackupFile::Verify(uint64_t keys, const std::atomic<bool>& stop) const {

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "orrery/base/folder_sync.h"
 #include "storage/rocks/rocks_engine.h"
 #include "storage/rocks/rocks_row_store.h"
 #include "storage/rocks/rocks_status.h"
@@ -23,10 +24,7 @@ Status ClearLocked(const std::string& path) {
   }
   for (size_t i = 0; i < entries.size() && !error; ++i) std::filesystem::remove_all(entries[i], error);
   if (error) return Status::IoError("clear " + path + ": " + error.message());
-  std::unique_ptr<rocksdb::Directory> folder;
-  rocksdb::Status synced = rocksdb::Env::Default()->NewDirectory(path, &folder);
-  if (synced.ok()) synced = folder->Fsync();
-  return FromRocks(synced, "sync " + path);
+  return SyncFolder(path);
 }
 
 }  // namespace

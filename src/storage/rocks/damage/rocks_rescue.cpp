@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "orrery/base/codec.h"
+#include "orrery/base/folder_sync.h"
 #include "storage/rocks/damage/read_only_database.h"
 #include "storage/rocks/damage/rocks_salvage.h"
 #include "storage/rocks/rocks_instance.h"
@@ -109,13 +110,7 @@ Status RocksRescue::WriteFile(const std::string& name, std::string_view bytes) c
   rocksdb::Status written =
       rocksdb::WriteStringToFile(env(), rocksdb::Slice(bytes.data(), bytes.size()), path + ".new", true);
   if (written.ok()) written = env()->RenameFile(path + ".new", path);
-  return FromRocks(written.ok() ? SyncFolder() : written, "write " + path);
-}
-
-rocksdb::Status RocksRescue::SyncFolder() const {
-  std::unique_ptr<rocksdb::Directory> directory;
-  const rocksdb::Status opened = env()->NewDirectory(options_.path, &directory);
-  return opened.ok() ? directory->Fsync() : opened;
+  return written.ok() ? SyncFolder(options_.path) : FromRocks(written, "write " + path);
 }
 
 Status RocksRescue::Suspect(std::string_view why) const {
@@ -241,7 +236,7 @@ Status RocksRescue::Restore(RocksInstance* instance) {
       if (is_current && IsDigit(path.back())) Ingest(instance, table, path);
       if (const rocksdb::Status deleted = env()->DeleteFile(path); !deleted.ok() && !deleted.IsPathNotFound())
         return FromRocks(deleted, "delete " + path);
-      if (const rocksdb::Status synced = SyncFolder(); !synced.ok()) return FromRocks(synced, "sync " + path);
+      if (Status s = SyncFolder(options_.path); !s.ok()) return s;
     }
   }
   return holes_ ? Remember(*std::exchange(holes_, std::nullopt)) : Status::Ok();

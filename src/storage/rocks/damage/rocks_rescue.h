@@ -70,7 +70,6 @@ class RocksRescue {
   void Ingest(RocksInstance* instance, Table table, const std::string& path);
   Status Remember(const std::vector<LostRange>& lost) const;
   Status WriteFile(const std::string& name, std::string_view bytes) const;
-  rocksdb::Status SyncFolder() const;
   void Log(const std::string& line) const;
   rocksdb::Env* env() const;
 

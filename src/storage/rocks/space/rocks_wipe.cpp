@@ -4,25 +4,12 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <filesystem>
 
+#include "orrery/base/folder_sync.h"
 #include "orrery/base/system_error.h"
 #include "orrery/storage/rocks_database.h"
 
 namespace orrery::storage {
-namespace {
-
-/// Makes the creation or deletion of the file durable.
-Status SyncFolderOf(const std::string& file) {
-  const std::string folder = std::filesystem::path(file).parent_path();
-  const int fd = ::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return SystemError("open " + folder);
-  const Status synced = ::fsync(fd) == 0 ? Status::Ok() : SystemError("sync " + folder);
-  ::close(fd);
-  return synced;
-}
-
-}  // namespace
 
 // The mark is an empty file, which can be created even on a full disk.
 Status MarkForWipe(const std::string& mark) {
