@@ -1,6 +1,8 @@
 // What a database keeps of a damaged table file that it removes.
 
 #include <gtest/gtest.h>
+#include <rocksdb/perf_context.h>
+#include <rocksdb/perf_level.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -41,11 +43,13 @@ class RocksSalvageTest : public testing::Test {
     FillAndKeepOpen(seed);
     instance_.reset();
   }
-  /// Makes a new database of three table files and a log. Even seeds use three levels.
+  /// Makes a new database of three table files and a log. Even seeds use three levels. Seeds from 6
+  /// to 11 delete no ranges.
   void FillAndKeepOpen(uint32_t seed) {
     instance_.reset();
     std::filesystem::remove_all(options_.path);
     rows_.clear();
+    deletes_ranges_ = seed / 6 != 1;
     std::mt19937 random(seed);
     Open();
     ASSERT_TRUE(instance_->db()
@@ -73,7 +77,7 @@ class RocksSalvageTest : public testing::Test {
       const uint64_t number = (*random)() % kKeys;
       const std::string key = NumberedKey(number);
       const uint64_t kind = (*random)() % 200;
-      if (kind == 0) {
+      if (kind == 0 && deletes_ranges_) {
         const std::string end = NumberedKey(number + 30);
         ASSERT_TRUE(batch.DeleteRange(family, key, end).ok());
         rows_.erase(rows_.lower_bound(key), rows_.lower_bound(end));
@@ -136,14 +140,15 @@ class RocksSalvageTest : public testing::Test {
   std::optional<RocksRescue> rescue_;
   std::vector<TableFile> files_;
   Rows rows_;
+  bool deletes_ranges_ = true;
 };
 
 // Regression: a node without other copies lost all rows of the file, and deleted rows came back.
 TEST_F(RocksSalvageTest, AFlippedByteCostsOnlyItsBlock) {
-  for (uint32_t seed = 0; seed < 6; ++seed) {
+  for (uint32_t seed = 0; seed < 12; ++seed) {
     SCOPED_TRACE(seed);
     Fill(seed);
-    Damage(seed % 3, seed * 16);
+    Damage(seed % 3, seed % 6 * 16);
     TakeOut(1);
     Restore();
     EXPECT_LT(KeysThatCountAsLost(), kKeysOfAHoleMax);
@@ -151,12 +156,39 @@ TEST_F(RocksSalvageTest, AFlippedByteCostsOnlyItsBlock) {
   }
 }
 
+TEST_F(RocksSalvageTest, ReadsOnlyAroundTheKeysOfARecentFile) {
+  Open();
+  rocksdb::ColumnFamilyHandle* const family = instance_->family(Table::kRows);
+  for (const uint64_t step : {1, 100}) {
+    rocksdb::WriteBatch batch;
+    for (uint64_t i = 0; i < kKeys; i += step) {
+      rows_[NumberedKey(i)] = std::to_string(i * step) + std::string(200, 'v');
+      ASSERT_TRUE(batch.Put(family, NumberedKey(i), rows_[NumberedKey(i)]).ok());
+    }
+    ASSERT_TRUE(batch.Delete(family, NumberedKey(step + 50)).ok());
+    rows_.erase(NumberedKey(step + 50));
+    ASSERT_TRUE(instance_->Write(/*sync=*/false, &batch).ok());
+    ASSERT_TRUE(instance_->Flush().ok());
+  }
+  files_ = ListTableFiles(&instance_->db());
+  std::ranges::sort(files_, {}, &TableFile::bytes);
+  instance_.reset();
+  Damage(0, 30);
+  rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
+  rocksdb::get_perf_context()->Reset();
+  TakeOut(1);
+  EXPECT_GT(rocksdb::get_perf_context()->iter_read_bytes, 0u);
+  EXPECT_LT(rocksdb::get_perf_context()->iter_read_bytes, kKeys * 200 / 5);
+  Restore();
+  ExpectNoSilentLoss(25);
+}
+
 // A row that both files have deleted must not come back from the third.
 TEST_F(RocksSalvageTest, SavesSeveralFilesAtOnce) {
-  for (uint32_t intact = 0; intact < 3; ++intact) {
-    Fill(intact);
-    Damage((intact + 1) % 3, 20);
-    Damage((intact + 2) % 3, 70);
+  for (const uint32_t seed : {0, 1, 2, 6, 7, 8}) {
+    Fill(seed);
+    Damage((seed + 1) % 3, 20);
+    Damage((seed + 2) % 3, 70);
     TakeOut(2);
     Restore();
     ExpectNoSilentLoss(kKeys / 2);

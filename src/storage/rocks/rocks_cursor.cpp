@@ -1,8 +1,5 @@
 #include "storage/rocks/rocks_cursor.h"
 
-#include <rocksdb/perf_context.h>
-#include <rocksdb/perf_level.h>
-
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -11,30 +8,9 @@
 #include "storage/rocks/large_entries.h"
 #include "storage/rocks/rocks_options.h"
 #include "storage/rocks/rocks_status.h"
+#include "storage/rocks/skip_count.h"
 
 namespace orrery::storage {
-namespace {
-
-/// Counts the deleted entries that RocksDB has skipped on this thread since the object was created.
-class SkipCount {
- public:
-  SkipCount() {
-    rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
-    before_ = Now();
-  }
-  ~SkipCount() { rocksdb::SetPerfLevel(rocksdb::PerfLevel::kDisable); }
-  SkipCount(const SkipCount&) = delete;
-  SkipCount& operator=(const SkipCount&) = delete;
-
-  uint64_t Get() const { return Now() - before_; }
-
- private:
-  static uint64_t Now() { return rocksdb::get_perf_context()->internal_delete_skipped_count; }
-
-  uint64_t before_ = 0;
-};
-
-}  // namespace
 
 RocksCursor::RocksCursor(std::shared_ptr<RocksInstance> instance, Table table, std::string_view prefix,
                          std::string_view start, const rocksdb::Snapshot* snapshot,

@@ -21,7 +21,6 @@ std::vector<rocksdb::ColumnFamilyDescriptor> MakeFamilies(
     const auto table = static_cast<Table>(i);
     families.emplace_back(std::string(FamilyName(table)), MakeFamilyOptions(options, table, block_cache));
   }
-  JournalCleaner::Prepare(&families[static_cast<size_t>(Table::kJournal)].options);
   families.emplace_back(rocksdb::kDefaultColumnFamilyName, rocksdb::ColumnFamilyOptions());
   return families;
 }

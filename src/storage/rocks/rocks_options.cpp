@@ -15,6 +15,7 @@
 #include "orrery/storage/disk_space.h"
 #include "storage/rocks/large_entries.h"
 #include "storage/rocks/rocks_logger.h"
+#include "storage/rocks/space/journal_cleaner.h"
 
 namespace orrery::storage {
 namespace {
@@ -214,7 +215,15 @@ rocksdb::ColumnFamilyOptions MakeFamilyOptions(const RocksOptions& options, Tabl
         rocksdb::NewCompactOnDeletionCollectorFactory(/*sliding_window_size=*/8192, /*deletion_trigger=*/4096,
                                                       /*deletion_ratio=*/0.5));
   }
+  if (table == Table::kJournal) JournalCleaner::Prepare(&family);
   return family;
+}
+
+rocksdb::Options OptionsOfLooseFile(const RocksOptions& options, Table table) {
+  rocksdb::Options loose(rocksdb::DBOptions(),
+                         MakeFamilyOptions(options, table, rocksdb::NewLRUCache(size_t{1} << 20)));
+  if (options.env != nullptr) loose.env = options.env;
+  return loose;
 }
 
 }  // namespace orrery::storage

@@ -53,5 +53,7 @@ rocksdb::DBOptions MakeDbOptions(const RocksOptions& options,
                                  std::shared_ptr<rocksdb::Statistics> statistics);
 rocksdb::ColumnFamilyOptions MakeFamilyOptions(const RocksOptions& options, Table table,
                                                const std::shared_ptr<rocksdb::Cache>& block_cache);
+/// For a table file outside of the database. It has its own cache.
+rocksdb::Options OptionsOfLooseFile(const RocksOptions& options, Table table);
 
 }  // namespace orrery::storage

@@ -10,13 +10,6 @@
 
 namespace orrery::storage {
 
-rocksdb::Options OptionsOfLooseFile(const RocksOptions& options, Table table) {
-  const auto families = MakeFamilies(options, rocksdb::NewLRUCache(size_t{1} << 20));
-  rocksdb::Options loose(rocksdb::DBOptions(), families[static_cast<size_t>(table)].options);
-  if (options.env != nullptr) loose.env = options.env;
-  return loose;
-}
-
 Result<std::unique_ptr<ReadOnlyDatabase>> ReadOnlyDatabase::Open(const RocksOptions& options, Use use) {
   rocksdb::DBOptions db_options = MakeDbOptions(options, nullptr);
   if (options.env != nullptr) db_options.env = options.env;

@@ -11,9 +11,6 @@
 
 namespace orrery::storage {
 
-/// For a table file outside of the database. It has its own cache.
-rocksdb::Options OptionsOfLooseFile(const RocksOptions& options, Table table);
-
 /// A damaged database that is open for reading.
 class ReadOnlyDatabase {
  public:

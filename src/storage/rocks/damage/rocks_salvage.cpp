@@ -6,20 +6,26 @@
 
 #include "orrery/storage/disk_space.h"
 #include "storage/rocks/damage/guarded_iterator.h"
+#include "storage/rocks/rocks_options.h"
 #include "storage/rocks/rocks_status.h"
+#include "storage/rocks/skip_count.h"
 
 namespace orrery::storage {
 namespace {
 
-// Walks backward from the upper bound, and returns the last key that it can read. Stops at `first`.
-std::string StartOfReadableEnd(rocksdb::DB* db, rocksdb::ColumnFamilyHandle* family,
-                               rocksdb::ReadOptions options, const std::string& first) {
-  options.ignore_range_deletions = true;
-  std::string start = options.iterate_upper_bound->ToString();
-  const std::unique_ptr<rocksdb::Iterator> entry(db->NewIterator(options, family));
-  for (entry->SeekToLast(); entry->Valid() && ToView(entry->key()) >= first; entry->Prev())
-    start = ToView(entry->key());
-  return start;
+// Walks backward from *start, and leaves there the last key that it can read. Stops at `first`.
+void WalkBack(rocksdb::Iterator* entry, const std::string& first, std::string* start) {
+  for (entry->SeekForPrev(*start); entry->Valid() && ToView(entry->key()) >= first; entry->Prev())
+    *start = ToView(entry->key());
+}
+
+// Moves forward to the key or the next one. Returns whether the key is there.
+template <typename Iterator>
+bool SkipTo(Iterator* entry, const rocksdb::Slice& key) {
+  const auto is_behind = [&] { return entry->Valid() && entry->key().compare(key) < 0; };
+  if (is_behind()) entry->Next();
+  if (is_behind()) entry->Seek(key);
+  return entry->Valid() && entry->key() == key;
 }
 
 }  // namespace
@@ -80,6 +86,7 @@ Result<std::unique_ptr<RocksSalvage>> RocksSalvage::Open(const RocksOptions& opt
       return FromRead(opened, "open " + path);
     const auto properties = reader.GetTableProperties();
     salvage->damaged_.emplace(properties->db_session_id, properties->orig_file_number);
+    salvage->deletes_ranges_ |= properties->num_range_deletions > 0;
   }
   return salvage;
 }
@@ -98,7 +105,11 @@ Result<std::optional<LostRange>> RocksSalvage::Save(const LostRange& range, cons
   std::string from = range.first;
   if (!SaveUntilDamage(family, options, &from, &output).ok()) {
     hole = {range.table, from, range.last};
-    const std::string resumed = from = StartOfReadableEnd(&database_->db(), family, options, from);
+    std::string resumed = end;
+    // The first walk is quick. The keys of the other files then narrow the hole.
+    for (const Files files : {Files::kDamaged, Files::kAll})
+      WalkBack(Walk(family, options, files).get(), from, &resumed);
+    from = resumed;
     if (resumed != end && SaveUntilDamage(family, options, &from, &output).ok()) hole->last = resumed;
   }
   if (Status s = output.Finish(); !s.ok()) return s;
@@ -106,43 +117,55 @@ Result<std::optional<LostRange>> RocksSalvage::Save(const LostRange& range, cons
 }
 
 // Moves *from past the keys that are done. Fails if a read fails.
+//
+// A recent file has few keys, which are spread over the whole table. So this reads the rows between them only
+// where the file may delete some. RocksDB does not show the keys of deletions, but it counts those it passes.
 Status RocksSalvage::SaveUntilDamage(rocksdb::ColumnFamilyHandle* family, const rocksdb::ReadOptions& options,
                                      std::string* from, Output* output) const {
-  const auto leaving = Walk(family, options, /*damaged_files=*/true);
-  const auto staying = Walk(family, options, /*damaged_files=*/false);
-  leaving->Seek(*from);
+  const auto leaving = Walk(family, options, Files::kDamaged);
+  const auto staying = Walk(family, options, Files::kIntact);
   staying->Seek(*from);
   // If a file of level 0 does not open, a walk with range deletions frees those of another file twice
   // (Version::AddIteratorsForLevel in RocksDB 7.8).
   if (!staying->status().ok()) return FromRead(staying->status(), "salvage");
   GuardedIterator current(&database_->db(), family, options, /*guarded=*/true);
   current.Seek(*from);
-  const auto pass = [from](const rocksdb::Slice& key) { from->assign(ToView(key)).push_back('\0'); };
-  for (; current.status().ok() && output->ok(); current.Next()) {
-    const rocksdb::Slice next = current.Valid() ? current.key() : *options.iterate_upper_bound;
-    for (; staying->Valid() && staying->key().compare(next) < 0; staying->Next()) {
-      output->Delete(staying->key());
-      pass(staying->key());
+  const auto save = [&](const rocksdb::Slice& key, bool is_leaving) {
+    const bool exists = SkipTo(&current, key);
+    if (!current.status().ok()) return;
+    if (!exists) output->Delete(key);
+    if (exists && is_leaving) output->Put(key, current.value());
+    from->assign(ToView(key)).push_back('\0');
+  };
+  const auto goes_on = [&] { return current.status().ok() && staying->status().ok() && output->ok(); };
+
+  const SkipCount deletions;
+  uint64_t deletions_before = 0;
+  for (leaving->Seek(*from); leaving->status().ok(); leaving->Next()) {
+    const rocksdb::Slice next = leaving->Valid() ? leaving->key() : *options.iterate_upper_bound;
+    if (deletes_ranges_ || deletions.Get() > deletions_before) {
+      SkipTo(staying.get(), *from);
+      for (; goes_on() && staying->Valid() && staying->key().compare(next) < 0; staying->Next())
+        save(staying->key(), /*is_leaving=*/false);
     }
-    if (!staying->status().ok()) return FromRead(staying->status(), "salvage");
-    if (!current.Valid()) break;
-    while (leaving->Valid() && leaving->key().compare(next) < 0) leaving->Next();
-    if (!leaving->status().ok()) return FromRead(leaving->status(), "salvage");
-    if (leaving->Valid() && leaving->key() == next) output->Put(next, current.value());
-    pass(next);
-    if (staying->Valid() && staying->key() == next) staying->Next();
+    if (!goes_on() || !leaving->Valid()) break;
+    save(next, /*is_leaving=*/true);
+    deletions_before = deletions.Get();
   }
-  return FromRead(current.status(), "salvage");
+  for (const rocksdb::Status& read : {leaving->status(), staying->status(), current.status()}) {
+    if (!read.ok()) return FromRead(read, "salvage");
+  }
+  return Status::Ok();
 }
 
-// Walks the memtables, and either the damaged files or the others. RocksDB would apply the range deletions of
-// all files, so the walk ignores them. It may thus show too many keys, but never too few.
+// Walks the memtables and some files. RocksDB would apply the range deletions of all files, so the walk
+// ignores them. It may thus show too many keys, but never too few.
 std::unique_ptr<rocksdb::Iterator> RocksSalvage::Walk(rocksdb::ColumnFamilyHandle* family,
-                                                      rocksdb::ReadOptions options,
-                                                      bool damaged_files) const {
+                                                      rocksdb::ReadOptions options, Files files) const {
   options.ignore_range_deletions = true;
-  options.table_filter = [this, damaged_files](const rocksdb::TableProperties& file) {
-    return damaged_.contains({file.db_session_id, file.orig_file_number}) == damaged_files;
+  options.table_filter = [this, files](const rocksdb::TableProperties& file) {
+    const bool is_damaged = damaged_.contains({file.db_session_id, file.orig_file_number});
+    return files != (is_damaged ? Files::kIntact : Files::kDamaged);
   };
   return std::unique_ptr<rocksdb::Iterator>(database_->db().NewIterator(options, family));
 }

@@ -33,6 +33,7 @@ class RocksSalvage {
 
  private:
   class Output;
+  enum class Files : uint8_t { kDamaged, kIntact, kAll };
   /// RocksDB shows a filter only the properties of a file: the session that wrote it, and its number there.
   using FileId = std::pair<std::string, uint64_t>;
 
@@ -42,11 +43,12 @@ class RocksSalvage {
   Status SaveUntilDamage(rocksdb::ColumnFamilyHandle* family, const rocksdb::ReadOptions& options,
                          std::string* from, Output* output) const;
   std::unique_ptr<rocksdb::Iterator> Walk(rocksdb::ColumnFamilyHandle* family, rocksdb::ReadOptions options,
-                                          bool damaged_files) const;
+                                          Files files) const;
 
   const RocksOptions options_;
   const std::unique_ptr<ReadOnlyDatabase> database_;
   std::set<FileId> damaged_;
+  bool deletes_ranges_ = false;  ///< whether a damaged file has range deletions
 };
 
 }  // namespace orrery::storage
