@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <random>
 #include <string>
 #include <vector>
@@ -103,6 +104,55 @@ TEST(LargeStringsTest, RandomCommandsAnswerAsWithoutChunks) {
     chunked.Run("DEL {a}1 {a}2 b");
     chunked.Purge();
     for (const char* key : {"a", "b"}) EXPECT_EQ(chunked.SlotOfKey(key).replica().row_count(), 0u);
+  }
+}
+
+// The result of BITOP for one bit. others: how many of the sources after the first have it.
+bool ExpectedBit(std::string_view operation, bool first, size_t others, size_t sources) {
+  const size_t all = others + first;
+  if (operation == "AND") return all == sources;
+  if (operation == "OR") return all > 0;
+  if (operation == "XOR") return all % 2 == 1;
+  if (operation == "ONE") return all == 1;
+  if (operation == "NOT") return !first;
+  if (operation == "DIFF") return first && others == 0;
+  return others > 0 && first == (operation == "ANDOR");
+}
+
+std::string ExpectedBitmap(std::string_view operation, const std::vector<std::string>& sources) {
+  std::string bitmap(std::ranges::max(sources, {}, &std::string::size).size(), '\0');
+  for (size_t bit = 0; bit < 8 * bitmap.size(); ++bit) {
+    const auto has = [bit](const std::string& in) {
+      return bit / 8 < in.size() && (in[bit / 8] >> bit % 8 & 1) != 0;
+    };
+    const auto others = static_cast<size_t>(std::count_if(sources.begin() + 1, sources.end(), has));
+    if (ExpectedBit(operation, has(sources.front()), others, sources.size()))
+      bitmap[bit / 8] = static_cast<char>(bitmap[bit / 8] | 1 << bit % 8);
+  }
+  return bitmap;
+}
+
+TEST(LargeStringsTest, BitOpCombinesSourcesOfAnyLengths) {
+  const std::vector<std::string_view> keys = {"{a}1", "b", "{a}2", "c", "{a}3"};
+  const std::vector<std::string_view> operations = {"AND", "OR",   "XOR",   "ONE",
+                                                    "NOT", "DIFF", "DIFF1", "ANDOR"};
+  std::mt19937 random(1);
+  CommandHarness harness;
+  harness.set_chunk_sizes(types::kTinyChunks);
+  for (size_t round = 0; round < 160; ++round) {
+    const std::string_view operation = operations[round % operations.size()];
+    std::vector<std::string> sources(operation == "NOT" ? 1 : 2 + random() % 4);
+    std::vector<std::string_view> command = {"BITOP", operation, "{a}1"};
+    for (size_t i = 0; i < sources.size(); ++i) {
+      sources[i].resize(1 + random() % 3000);
+      std::ranges::generate(sources[i], [&] { return static_cast<char>(random()); });
+      harness.RunArgs(std::vector<std::string_view>{"SET", keys[i], sources[i]});
+      command.push_back(keys[i]);
+    }
+    harness.RunArgs(command);
+    const std::string expected = ExpectedBitmap(operation, sources);
+    harness.RunArgs(std::vector<std::string_view>{"SET", "expected", expected});
+    ASSERT_EQ(harness.Run("GET {a}1"), harness.Run("GET expected")) << operation << ", round " << round;
   }
 }
 

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
+#include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -239,55 +241,89 @@ void BitPos(CommandContext& context) {
 
 // ---- BITOP ----
 
-// The same eight bytes of all sources.
-struct BitColumn {
-  uint64_t first = 0;    // the bits of the first source
-  uint64_t others = 0;   // bits that any other source has
-  uint64_t all = 0;      // bits that all sources have
-  uint64_t odd = 0;      // bits that an odd number of sources has
-  uint64_t several = 0;  // bits that at least two sources have
+// The sources are read one after the other into the same buffer, however many there are.
+struct Bitmaps {
+  // Combines each word of the target with the operand's. Both are padded with zeros.
+  template <typename Combine>
+  void Merge(std::string* target, std::string_view operand, const Combine& combine) const {
+    constexpr size_t kBytesPerStep = 1024;
+    const size_t padded = (size + sizeof(uint64_t) - 1) / sizeof(uint64_t) * sizeof(uint64_t);
+    target->reserve(padded);
+    for (size_t offset = 0; offset < padded; transaction.MayTakeBreak()) {
+      const size_t end = std::min(padded, offset + kBytesPerStep);
+      if (target->size() < end) target->resize(end);
+      for (char* const bytes = target->data(); offset < end; offset += sizeof(uint64_t)) {
+        uint64_t word = 0;
+        std::memcpy(&word, bytes + offset, sizeof word);
+        word = combine(word, WordAt(operand, offset));
+        std::memcpy(bytes + offset, &word, sizeof word);
+      }
+    }
+  }
+
+  const storage::Transaction& transaction;
+  const size_t size;        // of the longest source
+  std::string result = {};  // begins as the first source
+  std::string source = {};  // one of the others
+  std::string others = {};  // what an operation must remember of them
 };
+
+using Without = decltype([](uint64_t bits, uint64_t unwanted) { return bits & ~unwanted; });
+using Missing = decltype([](uint64_t bits, uint64_t wanted) { return ~bits & wanted; });
+using Inverse = decltype([](uint64_t bits, uint64_t /*unused*/) { return ~bits; });
+
+template <typename Combine>
+void AddToResult(Bitmaps* maps) {
+  maps->Merge(&maps->result, maps->source, Combine());
+}
+
+void AddToOthers(Bitmaps* maps) {
+  maps->Merge(&maps->others, maps->source, std::bit_or());
+}
+
+// `others` gets the bits that at least two sources have.
+void AddAndNoteRepeats(Bitmaps* maps) {
+  AddToResult<std::bit_xor<>>(maps);
+  maps->Merge(&maps->source, maps->result, Without());
+  AddToOthers(maps);
+}
+
+template <typename Combine>
+void FinishWithOthers(Bitmaps* maps) {
+  maps->Merge(&maps->result, maps->others, Combine());
+}
 
 struct BitOperation {
   std::string_view name;
   size_t sources_min;
-  uint64_t (*combine)(const BitColumn& bits);
+  void (*add)(Bitmaps* maps);  // for each source after the first
+  void (*finish)(Bitmaps* maps) = nullptr;
 };
 
 constexpr BitOperation kBitOperations[] = {
-    {"AND", 1, [](const BitColumn& bits) { return bits.all; }},
-    {"OR", 1, [](const BitColumn& bits) { return bits.first | bits.others; }},
-    {"XOR", 1, [](const BitColumn& bits) { return bits.odd; }},
-    {"NOT", 1, [](const BitColumn& bits) { return ~bits.first; }},
-    {"DIFF", 2, [](const BitColumn& bits) { return bits.first & ~bits.others; }},
-    {"DIFF1", 2, [](const BitColumn& bits) { return ~bits.first & bits.others; }},
-    {"ANDOR", 2, [](const BitColumn& bits) { return bits.first & bits.others; }},
-    {"ONE", 1, [](const BitColumn& bits) { return bits.odd & ~bits.several; }},
+    {"AND", 1, AddToResult<std::bit_and<>>},
+    {"OR", 1, AddToResult<std::bit_or<>>},
+    {"XOR", 1, AddToResult<std::bit_xor<>>},
+    {"NOT", 1, nullptr, FinishWithOthers<Inverse>},
+    {"DIFF", 2, AddToResult<Without>},
+    {"DIFF1", 2, AddToOthers, FinishWithOthers<Missing>},
+    {"ANDOR", 2, AddToOthers, FinishWithOthers<std::bit_and<>>},
+    {"ONE", 1, AddAndNoteRepeats, FinishWithOthers<Without>},
 };
 
-std::string Combined(const BitOperation& operation, const std::vector<std::string>& values, size_t size,
+std::string Combined(const BitOperation& operation, const std::vector<StringKey>& sources, size_t size,
                      const storage::Transaction& transaction) {
-  constexpr size_t kBytesPerStep = 1024;
-  std::string result;
-  result.reserve(size);
-  for (size_t offset = 0; offset < size; offset += sizeof(uint64_t)) {
-    if (offset % kBytesPerStep == 0) {
-      transaction.MayTakeBreak();
-      result.resize(std::min(size, offset + kBytesPerStep));
-    }
-    BitColumn bits;
-    bits.first = bits.all = bits.odd = WordAt(values[0], offset);
-    for (size_t k = 1; k < values.size(); ++k) {
-      const uint64_t word = WordAt(values[k], offset);
-      bits.several |= (bits.first | bits.others) & word;
-      bits.others |= word;
-      bits.all &= word;
-      bits.odd ^= word;
-    }
-    const uint64_t combined = operation.combine(bits);
-    std::memcpy(result.data() + offset, &combined, std::min(sizeof combined, size - offset));
+  Bitmaps maps{transaction, size};
+  maps.result.reserve(size + sizeof(uint64_t));
+  sources.front().AppendTo(0, size, &maps.result);
+  for (const StringKey& source : std::span(sources).subspan(1)) {
+    maps.source.clear();
+    source.AppendTo(0, size, &maps.source);
+    operation.add(&maps);
   }
-  return result;
+  if (operation.finish != nullptr) operation.finish(&maps);
+  maps.result.resize(size);
+  return std::move(maps.result);
 }
 
 void BitOp(CommandContext& context) {
@@ -301,19 +337,18 @@ void BitOp(CommandContext& context) {
     return context.reply.Error("ERR BITOP " + std::string(operation->name) +
                                " must be called with at least two source keys.");
   }
-  std::vector<std::string> values;
+  std::vector<StringKey> sources;
   size_t size = 0;
   for (size_t i = 3; i < context.argc(); ++i) {
-    const StringKey key = KeyAt(context, i);
+    const StringKey& key = sources.emplace_back(KeyAt(context, i));
     if (!TypeFits(context, key, KeyType::kString)) return;
-    values.push_back(key.Value());
-    size = std::max(size, values.back().size());
+    size = std::max(size, key.Length());
   }
   StringKey target = KeyAt(context, 2);
   if (size == 0) {
     DeleteKey(&target);
   } else {
-    target.Set(Combined(*operation, values, size, context.transaction), Lifetime::Forever());
+    target.Set(Combined(*operation, sources, size, context.transaction), Lifetime::Forever());
     target.Notify(KeyEventClass::kString, "set");
   }
   context.reply.Integer(static_cast<int64_t>(size));
