@@ -6,6 +6,7 @@ for many arguments.
 import random
 
 BYTES_PER_MEMBER = 100  # the size of the large strings
+DAYS = 30  # so many bitmaps have that size together
 
 # These leave their data as it is. They write only to keys with "out" in their names.
 KEEPING = """
@@ -81,6 +82,8 @@ GETRANGE string 0 -1
 BITCOUNT string
 BITOP NOT {string}out string
 BITOP XOR out string other-string
+BITOP OR {day}out <bitmaps>
+PFCOUNT <sketches>
 COPY string out
 DUMP string
 EVAL <length-script> 1 string
@@ -156,6 +159,8 @@ ARGUMENTS = {
     "<tagged-keys>": lambda n: numbered("{tag}key", n),
     "<needs-keys>": lambda n: [],
     "<needs-tagged-keys>": lambda n: [],
+    "<bitmaps>": lambda n: numbered("{day}bitmap", DAYS),
+    "<sketches>": lambda n: numbered("sketch", n // 100),
     "<key-values>": lambda n: paired(numbered("key", n), numbered("value", n)),
     "<tagged-key-values>": lambda n: paired(numbered("{tag}key", n), numbered("value", n)),
     "<length-script>": lambda n: ["return #redis.call('GET', KEYS[1])"],
@@ -178,6 +183,9 @@ DATA = {
                               "XREADGROUP GROUP group consumer STREAMS read-stream >".split()],
     "string": lambda n: [["SET", "string", random.randbytes(n * BYTES_PER_MEMBER)]],
     "other-string": lambda n: [["SET", "other-string", random.randbytes(n * BYTES_PER_MEMBER)]],
+    "<bitmaps>": lambda n: [["SET", key, random.randbytes(n * BYTES_PER_MEMBER // DAYS)]
+                            for key in ARGUMENTS["<bitmaps>"](n)],
+    "<sketches>": lambda n: [["PFADD", key, *numbered(key, 100)] for key in ARGUMENTS["<sketches>"](n)],
     "<keys>": lambda n: [["MSET", *ARGUMENTS["<key-values>"](n)]],
     "<tagged-keys>": lambda n: [["MSET", *ARGUMENTS["<tagged-key-values>"](n)]],
 }

@@ -13,11 +13,7 @@ using types::HyperLogLog;
 /// False if the cell does not hold a HyperLogLog.
 bool Join(const Cell& cell, HyperLogLog* joined) {
   if (cell.kind != CellKind::kValue) return true;
-  if (!HyperLogLog::LooksLikeOne(cell.payload)) return false;
-  const auto registers = HyperLogLog::Parse(cell.payload);
-  if (!registers) return false;
-  joined->Join(*registers);
-  return true;
+  return HyperLogLog::LooksLikeOne(cell.payload) && joined->Join(cell.payload);
 }
 
 size_t DifferentRegisters(const HyperLogLog& a, const HyperLogLog& b) {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -48,12 +49,28 @@ TEST(HyperLogLogTest, JoiningIsAddingAllWhateverTheOrder) {
   const HyperLogLog all = Counting(1, 5'000);
   HyperLogLog ab = Counting(1, 3'000);
   HyperLogLog ba = Counting(2'000, 5'000);
-  ab.Join(ba);
-  ba.Join(Counting(1, 3'000));
+  ASSERT_TRUE(ab.Join(ba.Text()));
+  ASSERT_TRUE(ba.Join(Counting(1, 3'000).Text()));
   EXPECT_EQ(Registers(ab), Registers(all));
   EXPECT_EQ(Registers(ba), Registers(all));
-  ab.Join(ba);
+  ASSERT_TRUE(ab.Join(ba.Text()));
   EXPECT_EQ(ab.Count(), all.Count());
+}
+
+TEST(HyperLogLogTest, JoiningKeepsTheGreaterOfAnyTwoRegisters) {
+  std::mt19937 random(1);
+  const auto any_dense = [&] {
+    std::string text = Counting(1, 20'000).Text();
+    std::generate(text.begin() + 16, text.end(), [&] { return static_cast<char>(random()); });
+    return text;
+  };
+  for (const std::string& text : {any_dense(), Counting(1, 900).Text()}) {
+    const HyperLogLog a = *HyperLogLog::Parse(any_dense()), b = *HyperLogLog::Parse(text);
+    HyperLogLog joined = a;
+    ASSERT_TRUE(joined.Join(text));
+    for (size_t i = 0; i < HyperLogLog::kRegisters; ++i)
+      ASSERT_EQ(joined.at(i), std::max(a.at(i), b.at(i))) << i;
+  }
 }
 
 TEST(HyperLogLogTest, TextsAreReadAsTheyWereWritten) {
@@ -72,7 +89,7 @@ TEST(HyperLogLogTest, TextsAreReadAsTheyWereWritten) {
 TEST(HyperLogLogTest, GetsDenseWhenSparseWouldBeLongerAndStaysSo) {
   HyperLogLog counting = Counting(1, 100);
   EXPECT_LT(counting.Text().size(), 1'000u);
-  counting.Join(Counting(1, 20'000));
+  ASSERT_TRUE(counting.Join(Counting(1, 20'000).Text()));
   EXPECT_EQ(counting.Text().size(), 12'304u);
   HyperLogLog small;
   small.MakeDense();
@@ -80,7 +97,7 @@ TEST(HyperLogLogTest, GetsDenseWhenSparseWouldBeLongerAndStaysSo) {
   ASSERT_TRUE(parsed);
   EXPECT_TRUE(parsed->is_dense());
   HyperLogLog other;
-  other.Join(*parsed);
+  ASSERT_TRUE(other.Join(parsed->Text()));
   EXPECT_EQ(other.Text().size(), 12'304u);
 }
 
@@ -94,7 +111,7 @@ TEST(HyperLogLogTest, HoldsValuesThatOnlyDenseRegistersCan) {
   ASSERT_TRUE(parsed);
   EXPECT_EQ(parsed->at(0), 51);
   HyperLogLog sparse;
-  sparse.Join(*parsed);
+  ASSERT_TRUE(sparse.Join(text));
   EXPECT_EQ(sparse.Text(), text.substr(0, 15) + "\x80" + text.substr(16));
   EXPECT_EQ(sparse.Count(), 1u);
 }
@@ -150,6 +167,9 @@ TEST(HyperLogLogTest, RefusesWhatIsNone) {
        {text + "x", text.substr(0, text.size() - 1), text.substr(0, 16), text + text}) {
     ASSERT_TRUE(HyperLogLog::LooksLikeOne(broken));
     EXPECT_FALSE(HyperLogLog::Parse(broken));
+    HyperLogLog joined;
+    EXPECT_FALSE(joined.Join(broken));
+    EXPECT_EQ(joined.Count(), 0u);
   }
 }
 

@@ -34,7 +34,9 @@ class HyperLogLog {
 
   /// Returns whether a register changed.
   bool Add(std::string_view element);
-  void Join(const HyperLogLog& other);
+  /// Joins another one without unpacking it. Changes nothing and returns false if its registers are corrupt.
+  /// REQUIRES: LooksLikeOne().
+  [[nodiscard]] bool Join(std::string_view text);
   /// The estimate of O. Ertl, "New cardinality estimation algorithms for HyperLogLog sketches" (2017),
   /// algorithm 6: the number that Redis returns for the same registers.
   uint64_t Count() const;
@@ -48,8 +50,8 @@ class HyperLogLog {
   std::string Text() const;
 
  private:
-  bool ReadDense(std::string_view bytes);
-  bool ReadSparse(std::string_view bytes);
+  void JoinDense(const char* bytes);
+  bool JoinSparse(std::string_view bytes);
   /// Returns false if a value is too large for the sparse encoding or the result would be too long.
   bool WriteSparse(std::string* out) const;
   void WriteDense(std::string* text) const;

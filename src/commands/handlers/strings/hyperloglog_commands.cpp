@@ -22,22 +22,20 @@ using types::StringKey;
 constexpr std::string_view kNotHyperLogLog = "WRONGTYPE Key is not a valid HyperLogLog string value.";
 constexpr std::string_view kBroken = "INVALIDOBJ Corrupted HLL object detected";
 
-// Merges the key's siblings. A missing key yields an empty sketch. If the newest sibling is not a
-// HyperLogLog, replies with an error and returns nullopt. Invalid older siblings are ignored.
-std::optional<HyperLogLog> ReadJoined(CommandContext& context, const StringKey& key) {
-  if (!TypeFits(context, key, KeyType::kString)) return std::nullopt;
-  std::optional<HyperLogLog> joined;
+// Joins the key's siblings. If the newest one is not a HyperLogLog, replies with an error and returns false.
+// Invalid older siblings are ignored.
+bool JoinKey(CommandContext& context, const StringKey& key, HyperLogLog* joined) {
+  if (!TypeFits(context, key, KeyType::kString)) return false;
+  bool is_newest = true;
   for (const std::string& sibling : key.Siblings()) {
     const bool looks = HyperLogLog::LooksLikeOne(sibling);
-    const auto parsed = looks ? HyperLogLog::Parse(sibling) : std::nullopt;
-    if (!joined && !parsed) return context.reply.Error(looks ? kBroken : kNotHyperLogLog), std::nullopt;
-    if (!joined) {
-      joined = parsed;
-    } else if (parsed && !ORRERY_MUTATION("hyperloglog-of-the-newest-sibling-only")) {
-      joined->Join(*parsed);
-    }
+    const bool is_valid = looks && joined->Join(sibling);
+    if (is_newest && !is_valid) return context.reply.Error(looks ? kBroken : kNotHyperLogLog), false;
+    if (ORRERY_MUTATION("hyperloglog-of-the-newest-sibling-only")) break;
+    is_newest = false;
+    context.transaction.MayTakeBreakAfter(sibling.size());
   }
-  return joined ? joined : HyperLogLog();
+  return true;
 }
 
 void WriteRegisters(StringKey* key, const HyperLogLog& registers) {
@@ -61,11 +59,11 @@ std::optional<bool> AddToText(const CommandContext& context, StringKey* key) {
 
 // Returns whether the key has changed, or nullopt after an error reply.
 std::optional<bool> AddToRegisters(CommandContext& context, StringKey* key) {
-  auto registers = ReadJoined(context, *key);
-  if (!registers) return std::nullopt;
+  HyperLogLog registers;
+  if (!JoinKey(context, *key, &registers)) return std::nullopt;
   bool changed = !key->exists();
-  for (size_t i = 2; i < context.argc(); ++i) changed = registers->Add(context.arg(i)) || changed;
-  if (changed) WriteRegisters(key, *registers);
+  for (size_t i = 2; i < context.argc(); ++i) changed = registers.Add(context.arg(i)) || changed;
+  if (changed) WriteRegisters(key, registers);
   return changed;
 }
 
@@ -78,15 +76,12 @@ void PfAdd(CommandContext& context) {
   context.reply.Integer(*changed ? 1 : 0);
 }
 
-// Merges the keys from argument `first` on into `joined`, or replies with an error.
-std::optional<HyperLogLog> JoinFrom(CommandContext& context, size_t first) {
-  auto joined = ReadJoined(context, KeyAt(context, first));
-  for (size_t i = first + 1; joined && i < context.argc(); ++i) {
-    const auto registers = ReadJoined(context, KeyAt(context, i));
-    if (!registers) return std::nullopt;
-    joined->Join(*registers);
+// Joins all keys of the command, or replies with an error and returns false.
+bool JoinAllKeys(CommandContext& context, HyperLogLog* joined) {
+  for (size_t i = 1; i < context.argc(); ++i) {
+    if (!JoinKey(context, KeyAt(context, i), joined)) return false;
   }
-  return joined;
+  return true;
 }
 
 // Redis keeps the last count in the value. Here that would turn a read into a write, so each thread remembers
@@ -112,15 +107,16 @@ void PfCount(CommandContext& context) {
     context.CountLookup(true);
     return context.reply.Integer(static_cast<int64_t>(*count));
   }
-  if (const auto joined = JoinFrom(context, 1)) context.reply.Integer(static_cast<int64_t>(joined->Count()));
+  if (HyperLogLog joined; JoinAllKeys(context, &joined))
+    context.reply.Integer(static_cast<int64_t>(joined.Count()));
 }
 
 // The target is one of the sources.
 void PfMerge(CommandContext& context) {
-  const auto joined = JoinFrom(context, 1);
-  if (!joined) return;
+  HyperLogLog joined;
+  if (!JoinAllKeys(context, &joined)) return;
   StringKey target = KeyAt(context, 1);
-  WriteRegisters(&target, *joined);
+  WriteRegisters(&target, joined);
   context.Notify(KeyEventClass::kString, "pfadd", context.arg(1));
   context.reply.Ok();
 }
@@ -129,20 +125,20 @@ void PfMerge(CommandContext& context) {
 void PfDebug(CommandContext& context) {
   StringKey key = KeyAt(context, 2);
   if (!key.exists()) return context.reply.Error("ERR The specified key does not exist");
-  auto registers = ReadJoined(context, key);
-  if (!registers) return;
+  HyperLogLog registers;
+  if (!JoinKey(context, key, &registers)) return;
   if (Is(context.arg(1), "encoding"))
-    return context.reply.SimpleString(registers->is_dense() ? "dense" : "sparse");
+    return context.reply.SimpleString(registers.is_dense() ? "dense" : "sparse");
   const bool wants_registers = Is(context.arg(1), "getreg");
   if (!wants_registers && !Is(context.arg(1), "todense")) {
     return context.reply.Error("ERR Unknown PFDEBUG subcommand '" + std::string(context.arg(1)) + "'");
   }
-  const bool was_sparse = !registers->is_dense();
-  registers->MakeDense();
-  if (was_sparse) WriteRegisters(&key, *registers);
+  const bool was_sparse = !registers.is_dense();
+  registers.MakeDense();
+  if (was_sparse) WriteRegisters(&key, registers);
   if (!wants_registers) return context.reply.Integer(was_sparse ? 1 : 0);
   context.reply.Array(HyperLogLog::kRegisters);
-  for (size_t i = 0; i < HyperLogLog::kRegisters; ++i) context.reply.Integer(registers->at(i));
+  for (size_t i = 0; i < HyperLogLog::kRegisters; ++i) context.reply.Integer(registers.at(i));
 }
 
 }  // namespace

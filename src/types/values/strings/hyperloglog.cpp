@@ -69,6 +69,14 @@ void WriteGroup(uint64_t registers, char* bytes) {
   StoreLittle(static_cast<uint16_t>(bits >> 32), bytes + 4);
 }
 
+/// The greater register in each byte. The highest bit of a byte is free, and shows whether it had to borrow.
+uint64_t MaxOfGroups(uint64_t a, uint64_t b) {
+  constexpr uint64_t kHighBits = 0x8080808080808080;
+  const uint64_t differences = (a | kHighBits) - b;
+  const uint64_t not_less = differences & kHighBits;
+  return b + (differences & (not_less - (not_less >> 7)));
+}
+
 /// Equal registers in the sparse encoding.
 struct Run {
   uint8_t value = 0;
@@ -82,6 +90,12 @@ Run TakeRun(std::string_view* bytes) {
   if ((head & kValueBit) != 0) return {static_cast<uint8_t>((head >> 2 & 0x1f) + 1), (head & 3) + 1};
   if ((head & kLongZerosBit) == 0) return {0, head + 1};
   return {0, bytes->empty() ? HyperLogLog::kRegisters + 1 : ((head & 0x3f) << 8 | take()) + 1};
+}
+
+size_t CountRegisters(std::string_view runs) {
+  size_t registers = 0;
+  while (!runs.empty()) registers += TakeRun(&runs).length;
+  return registers;
 }
 
 void AppendRun(Run run, std::string* out) {
@@ -172,19 +186,22 @@ bool HyperLogLog::LooksLikeOne(std::string_view text) {
 }
 
 std::optional<HyperLogLog> HyperLogLog::Parse(std::string_view text) {
-  HyperLogLog parsed;
-  parsed.dense_ = text[kMagic.size()] == kDenseMark;
-  text.remove_prefix(kHeaderBytes);
-  const bool whole = parsed.dense_ ? parsed.ReadDense(text) : parsed.ReadSparse(text);
-  return whole ? std::optional(parsed) : std::nullopt;
+  std::optional<HyperLogLog> parsed(std::in_place);
+  if (!parsed->Join(text)) parsed.reset();
+  return parsed;
 }
 
-bool HyperLogLog::ReadDense(std::string_view bytes) {
-  if (bytes.size() != kDenseBytes) return false;
-  const char* in = bytes.data();
-  for (size_t i = 0; i < kRegisters; i += kGroupRegisters, in += kGroupBytes)
-    StoreLittle(ReadGroup(in), reinterpret_cast<char*>(&registers_[i]));
+bool HyperLogLog::Join(std::string_view text) {
+  if (text[kMagic.size()] == kSparseMark) return JoinSparse(text.substr(kHeaderBytes));
+  JoinDense(&text[kHeaderBytes]);
   return true;
+}
+
+void HyperLogLog::JoinDense(const char* bytes) {
+  for (size_t i = 0; i < kRegisters; i += kGroupRegisters, bytes += kGroupBytes)
+    StoreLittle(MaxOfGroups(GroupAt(&registers_[i]), ReadGroup(bytes)),
+                reinterpret_cast<char*>(&registers_[i]));
+  dense_ = true;
 }
 
 void HyperLogLog::WriteDense(std::string* text) const {
@@ -195,15 +212,15 @@ void HyperLogLog::WriteDense(std::string* text) const {
     WriteGroup(GroupAt(&registers_[i]), out);
 }
 
-bool HyperLogLog::ReadSparse(std::string_view bytes) {
-  size_t at = 0;
-  while (!bytes.empty()) {
+bool HyperLogLog::JoinSparse(std::string_view bytes) {
+  if (CountRegisters(bytes) != kRegisters) return false;
+  for (size_t at = 0; !bytes.empty();) {
     const Run run = TakeRun(&bytes);
-    if (run.length > kRegisters - at) return false;
-    if (run.value != 0) std::fill_n(registers_.begin() + static_cast<ptrdiff_t>(at), run.length, run.value);
+    for (size_t i = at; run.value != 0 && i < at + run.length; ++i)
+      registers_[i] = std::max(registers_[i], run.value);
     at += run.length;
   }
-  return at == kRegisters;
+  return true;
 }
 
 bool HyperLogLog::WriteSparse(std::string* out) const {
@@ -235,11 +252,6 @@ bool HyperLogLog::Add(std::string_view element) {
   if (registers_[index] >= value) return false;
   registers_[index] = value;
   return true;
-}
-
-void HyperLogLog::Join(const HyperLogLog& other) {
-  for (size_t i = 0; i < kRegisters; ++i) registers_[i] = std::max(registers_[i], other.registers_[i]);
-  dense_ = dense_ || other.dense_;
 }
 
 uint64_t HyperLogLog::Count() const {
@@ -296,9 +308,7 @@ bool HyperLogLogEditor::TryRaiseSparse(size_t index, uint8_t value) {
   }
   const size_t run_bytes = from_run.size() - rest.size();
   const Run after = rest.empty() ? Run() : TakeRun(&rest);
-  size_t registers = end + after.length;
-  while (!rest.empty()) registers += TakeRun(&rest).length;
-  if (registers != HyperLogLog::kRegisters) return false;
+  if (end + after.length + CountRegisters(rest) != HyperLogLog::kRegisters) return false;
   if (run.value >= value) return true;
   const Run left{run.value, index - (end - run.length)}, right{run.value, end - index - 1};
   // Equal registers of two runs would have to be joined.
