@@ -1,5 +1,7 @@
 // How messages share a connection with replies.
 
+#include <chrono>
+
 #include "server/test_server.h"
 
 namespace orrery::server {
@@ -28,6 +30,21 @@ TEST_F(PushTest, ASubscriberThatDoesNotReadIsClosed) {
   while (sent < 1000 && other_.Ask(publish) == "1") ++sent;
   EXPECT_GT(sent, 10);
   EXPECT_LT(sent, 1000);
+}
+
+// They end over several turns.
+TEST_F(PushTest, AllSubscriptionsOfAClosedClientEnd) {
+  constexpr int kNames = 3000;
+  for (int i = 0; i < kNames; ++i) {
+    listener_.Ask("subscribe c" + std::to_string(i));
+    listener_.Ask("psubscribe p" + std::to_string(i));
+  }
+  ASSERT_EQ(other_.Ask("pubsub numpat"), std::to_string(kNames));
+  listener_.Close();
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  while (other_.Ask("pubsub numpat") != "0") ASSERT_LT(std::chrono::steady_clock::now(), deadline);
+  EXPECT_EQ(other_.Ask("pubsub channels"), "[]");
+  EXPECT_EQ(other_.Ask("publish c999 x"), "0");
 }
 
 TEST_F(PushTest, MonitorQuotesTextAndHidesPasswords) {

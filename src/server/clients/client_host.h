@@ -45,8 +45,9 @@ class ClientHost {
   virtual std::optional<std::string> RunHandler(const ClientCommand& command, bool* silent) = 0;
   /// The connection has taken all commands that it can take for now.
   virtual void AfterCommands(ClientConnection& client) = 0;
-  /// Ends all subscriptions and waiting scripts of a client that is reset or has been closed.
-  virtual void StopListening(ClientConnection& client) = 0;
+  /// Ends the waiting scripts of a client that is reset or has been closed, and at most this many of its
+  /// subscriptions. Returns how many these were.
+  virtual size_t StopListening(ClientConnection& client, size_t subscriptions_max) = 0;
 };
 
 }  // namespace orrery::server

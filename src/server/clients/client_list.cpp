@@ -172,9 +172,15 @@ void ClientList::PostOnce(bool ClientList::*is_posted, void (ClientList::*call)(
   });
 }
 
+// Each subscription that ends is work for every loop of every node, and a client may have a million.
 void ClientList::Bury() {
-  for (const auto& [id, client] : dead_) host_.StopListening(*client);
-  std::erase_if(dead_, [](const auto& entry) { return entry.second->in_flight() == 0; });
+  constexpr size_t kSubscriptionsPerTurn = 1024;
+  size_t left = kSubscriptionsPerTurn;
+  for (const auto& [id, client] : dead_) left -= host_.StopListening(*client, left);
+  if (left == 0) ScheduleBurial();
+  std::erase_if(dead_, [](const auto& entry) {
+    return entry.second->in_flight() == 0 && entry.second->session().subscriptions.empty();
+  });
   if (on_drained_ && clients_.empty()) std::exchange(on_drained_, nullptr)();
 }
 

@@ -126,7 +126,7 @@ class ClientList {
   bool turns_scheduled_ = false;
 
   std::map<uint64_t, std::unique_ptr<ClientConnection>> clients_;
-  /// Closed connections that still have commands in flight.
+  /// Closed connections that still have commands in flight, or subscriptions.
   std::map<uint64_t, std::unique_ptr<ClientConnection>> dead_;
   bool burial_scheduled_ = false;
   bool is_draining_ = false;

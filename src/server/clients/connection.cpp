@@ -57,7 +57,7 @@ uint64_t ClientConnection::AgeSeconds() const {
 
 void ClientConnection::ResetSession() {
   session_.TakeMulti();
-  host_.StopListening(*this);
+  host_.StopListening(*this, SIZE_MAX);
   Session fresh;
   fresh.client_id = session_.client_id;
   fresh.face = session_.face;

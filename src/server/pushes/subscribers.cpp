@@ -61,9 +61,14 @@ void Subscribers::RemoveAll(ClientConnection& client, TopicKind kind) {
   while (!names.empty()) Remove(client, kind, *names.begin());
 }
 
-void Subscribers::RemoveAll(ClientConnection& client) {
-  for (size_t kind = 0; kind < messaging::kTopicKinds; ++kind)
-    RemoveAll(client, static_cast<TopicKind>(kind));
+size_t Subscribers::RemoveSome(ClientConnection& client, size_t count_max) {
+  size_t count = 0;
+  for (size_t kind = 0; kind < messaging::kTopicKinds; ++kind) {
+    const Subscriptions::Names& names = client.session().subscriptions.names[kind];
+    for (; count < count_max && !names.empty(); ++count)
+      Remove(client, static_cast<TopicKind>(kind), *names.begin());
+  }
+  return count;
 }
 
 const Subscribers::Clients& Subscribers::Find(TopicKind kind, std::string_view name) const {

@@ -23,8 +23,8 @@ class Subscribers {
   void Add(ClientConnection& client, TopicKind kind, std::string_view name);
   void Remove(ClientConnection& client, TopicKind kind, std::string_view name);
   void RemoveAll(ClientConnection& client, TopicKind kind);
-  /// Must be called before the client is destroyed.
-  void RemoveAll(ClientConnection& client);
+  /// Removes at most count_max, and returns their number. A client must have none left when it is destroyed.
+  size_t RemoveSome(ClientConnection& client, size_t count_max);
 
   const Topics& topics(TopicKind kind) const { return topics_[static_cast<size_t>(kind)]; }
   const Clients& Find(TopicKind kind, std::string_view name) const;

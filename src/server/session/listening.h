@@ -20,7 +20,8 @@ struct Subscriptions {
 
   Names& of(TopicKind kind) { return names[static_cast<size_t>(kind)]; }
   const Names& of(TopicKind kind) const { return names[static_cast<size_t>(kind)]; }
-  bool Has(TopicKind kind) const { return memory_bytes > 0 && !of(kind).empty(); }
+  bool empty() const { return memory_bytes == 0; }
+  bool Has(TopicKind kind) const { return !empty() && !of(kind).empty(); }
   bool is_subscriber() const {
     return Has(TopicKind::kChannel) || Has(TopicKind::kPattern) || Has(TopicKind::kShardChannel);
   }

@@ -116,9 +116,10 @@ std::optional<std::string> Worker::RunHandler(const ClientCommand& command, bool
   return reply;
 }
 
-void Worker::StopListening(ClientConnection& client) {
-  subscribers_.RemoveAll(client);
+size_t Worker::StopListening(ClientConnection& client, size_t subscriptions_max) {
+  const size_t ended = subscribers_.RemoveSome(client, subscriptions_max);
   if (client.session().batches != nullptr) client.session().batches->Abandon();
+  return ended;
 }
 
 void Worker::Drain(std::function<void()> done) {

@@ -59,7 +59,7 @@ class Worker final : public LoopContext, private ClientHost, private messaging::
   void AfterCommands(ClientConnection& client) override {
     if (client.session().tracking.is_on) tracking_.Trim();
   }
-  void StopListening(ClientConnection& client) override;
+  size_t StopListening(ClientConnection& client, size_t subscriptions_max) override;
 
   // messaging::BusListener
   void OnMessage(TopicKind kind, std::string_view name, std::string_view payload,
