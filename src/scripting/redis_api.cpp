@@ -18,7 +18,9 @@ const char* ReadCommand(lua_State* lua, std::vector<std::string_view>* command) 
   for (int i = 1; i <= count; ++i) {
     const int type = lua_type(lua, i);
     if (type == LUA_TNUMBER) {
-      PushText(lua, DoubleToText(lua_tonumber(lua, i)));  // Lua's own conversion keeps only 14 digits
+      // Lua's own conversion keeps only 14 digits. A negated zero must still pass as an integer.
+      const double number = lua_tonumber(lua, i);
+      PushText(lua, DoubleToText(number == 0 ? 0 : number));
       lua_replace(lua, i);
     } else if (type != LUA_TSTRING) {
       return "ERR Lua redis lib command arguments must be strings or integers";

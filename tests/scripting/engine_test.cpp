@@ -56,6 +56,14 @@ TEST(EngineTest, SuspendedRunsKeepTheirOwnState) {
   EXPECT_NE(Eval(engine, "return math.random(1e9)"), Eval(engine, "return math.random(1e9)"));
 }
 
+// As in Redis 8. Redis 7.0 sends "-0", which no command takes as an integer.
+TEST(EngineTest, ANegatedZeroIsSentAsZero) {
+  Engine engine;
+  auto run = StartRun(engine, "return redis.call('incrby', 'k', -tonumber(ARGV[1]))", "0");
+  ASSERT_EQ(run.Resume(), Step::kCall);
+  EXPECT_EQ(run.call()[2], "0");
+}
+
 // Each call's command says whether it counts as ignored.
 TEST(EngineTest, KnowsWhichRepliesAScriptIgnores) {
   Engine engine;
