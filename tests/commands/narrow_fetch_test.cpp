@@ -178,6 +178,17 @@ TEST_F(NarrowFetchTest, ScoresAreRoundedAsInOneSlot) {
   EXPECT_EQ(Run({"zcount", "to", "0.6", "0.6"}), ":1\r\n");
 }
 
+// Regression: the repeated members counted as rows of the large source, so that it seemed smaller than the
+// others.
+TEST_F(NarrowFetchTest, ScoresAreRoundedAsInOneSlotIfTheSmallSourceIsRepeated) {
+  Fill("c", 200, /*is_sorted=*/true);
+  Run({"zadd", "a", "1", "m", "1", "x"});
+  Run({"zadd", "c", "1e16", "m"});
+  EXPECT_EQ(Run({"zinterstore", "to", "3", "c", "a", "a"}), ":1\r\n");
+  EXPECT_LT(attached_, 20U);
+  EXPECT_EQ(Run({"zcount", "to", "(1e16", "inf"}), ":1\r\n");
+}
+
 // A member that is added after the lookups would seem to be missing from the large set.
 TEST_F(NarrowFetchTest, BaseBesideTheDestinationNeedsATransaction) {
   Fill("large", 1000);

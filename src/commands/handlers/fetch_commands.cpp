@@ -78,8 +78,10 @@ void FetchMembers(CommandContext& context) {
   if (type == KeyType::kSet || type == KeyType::kZset) {
     const types::CollectionKey key(&context.transaction, context.db(), context.arg(1), type);
     for (size_t i = 3; i < context.argc(); ++i) {
-      if (const Row* row = key.Find(context.arg(i)))
-        rows.Add(*added.insert(prefix + types::ElementBytes(tag, context.arg(i))).first, *row);
+      const Row* const row = key.Find(context.arg(i));
+      if (row == nullptr) continue;
+      const auto [row_key, is_new] = added.insert(prefix + types::ElementBytes(tag, context.arg(i)));
+      if (is_new) rows.Add(*row_key, *row);
     }
   }
   rows.FillUp(prefix, static_cast<size_t>(*rows_min), added);
