@@ -26,10 +26,11 @@ class StagedChanges::Overlay final : public BufferedRowStore {
     BufferedRowStore::Delete(table, key);
   }
 
-  // Entries that came and went would take memory, and each walk would have to pass them. REQUIRES: no cursor
-  // is open.
+  // Entries that came and went would take memory, and each walk would have to pass them. A removal may leave
+  // a million, so later calls take the rest. REQUIRES: no cursor is open.
   void ForgetPassed() {
-    for (; !passed_.empty(); passed_.pop_back())
+    constexpr size_t kEntriesAtOnce = 256;
+    for (size_t count = 0; count < kEntriesAtOnce && !passed_.empty(); ++count, passed_.pop_back())
       RetractIfNeedless(passed_.back().first, passed_.back().second);
   }
 
