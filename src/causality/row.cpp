@@ -50,6 +50,17 @@ inline std::string_view SkimCell(CellKind kind, Decoder* in, Place* place) {
   return payload;
 }
 
+template <CellKind kKind>
+std::optional<std::string_view> SolePayload(std::string_view bytes, Place* place) {
+  Decoder in(bytes);
+  if (in.GetU8() != 1) return std::nullopt;
+  Place found;
+  const std::string_view payload = SkimCell(kKind, &in, &found);
+  if (!in.done()) return std::nullopt;
+  if (place != nullptr) *place = found;
+  return payload;
+}
+
 }  // namespace
 
 Cell* Row::Find(const CellId& id) {
@@ -180,13 +191,11 @@ void EncodeRow(const Row& row, std::string* bytes) {
 }
 
 std::optional<std::string_view> SoleValue(std::string_view bytes, Place* place) {
-  Decoder in(bytes);
-  if (in.GetU8() != 1) return std::nullopt;
-  Place found;
-  const std::string_view payload = SkimCell(CellKind::kValue, &in, &found);
-  if (!in.done()) return std::nullopt;
-  if (place != nullptr) *place = found;
-  return payload;
+  return SolePayload<CellKind::kValue>(bytes, place);
+}
+
+std::optional<std::string_view> SoleChunk(std::string_view bytes) {
+  return SolePayload<CellKind::kChunk>(bytes, nullptr);
 }
 
 std::optional<ExpiringValue> SoleExpiringValue(std::string_view bytes) {

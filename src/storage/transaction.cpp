@@ -323,6 +323,17 @@ void Transaction::ScanShown(std::string_view prefix, std::string_view from, cons
   });
 }
 
+void Transaction::ScanChunks(std::string_view prefix, std::string_view from, const ChunkVisitor& visit) {
+  const auto visit_row = [&](std::string_view row_key, const Row& row) {
+    return row.empty() || visit(row_key, row.cells.front().payload);
+  };
+  Walk(prefix, from, visit_row, [&](std::string_view row_key, std::string_view bytes) {
+    if (const auto payload = causality::SoleChunk(bytes)) return visit(row_key, *payload);
+    Row decoded;
+    return !Decode(bytes, &decoded) || visit_row(row_key, decoded);
+  });
+}
+
 std::optional<std::string_view> Transaction::ViewDerived(Table table, std::string_view key) {
   const auto bytes = store_->View(table, SlotRowKey(context_.slot, key).view());
   if (bytes.ok()) return *bytes;

@@ -72,6 +72,13 @@ TEST(RowTest, SoleValueFindsAnOnlyValue) {
   }
 }
 
+TEST(RowTest, SoleChunkFindsOnlyAChunk) {
+  Cell cell = Value(D(1, 300), 10, "bytes");
+  EXPECT_EQ(SoleChunk(EncodeRow(MakeRow({cell}))), std::nullopt);
+  cell.kind = CellKind::kChunk;
+  EXPECT_EQ(SoleChunk(EncodeRow(MakeRow({cell}))), "bytes");
+}
+
 TEST(RowTest, SoleValuesMayHaveAPast) {
   Cell value = Value(D(1, 4), 10, "v");
   value.past.Raise(D(2, 8));

@@ -134,6 +134,9 @@ inline bool HasOtherSoleValue(std::string_view bytes, std::string_view value) {
   return (!value.empty() && bytes.back() != value.back()) || !bytes.ends_with(value);
 }
 
+/// Like SoleValue, for a row of a large string.
+std::optional<std::string_view> SoleChunk(std::string_view bytes);
+
 struct ExpiringValue {
   std::string_view value;
   std::string_view deadline;

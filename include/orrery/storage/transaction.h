@@ -193,6 +193,9 @@ class Transaction {
   };
   void ScanShown(std::string_view prefix, std::string_view from, const ShownVisitor& visit,
                  Sieve* sieve = nullptr);
+  /// Like Scan, for the rows of large strings. It does not copy their chunks.
+  using ChunkVisitor = std::function<bool(std::string_view row_key, std::string_view payload)>;
+  void ScanChunks(std::string_view prefix, std::string_view from, const ChunkVisitor& visit);
   /// Calls visit for each row whose key begins with prefix and that this command has touched, in order. All
   /// functions but Peek and the scans touch a row. stood: the row showed a value before this command, and no
   /// scope of this command removes it.

@@ -159,10 +159,10 @@ void ChunkedValue::VisitRows(uint64_t first, uint64_t end, const OnRow& on_row) 
   const bool is_all = first == 0 && end == ChunksFor(size());
   const std::string prefix = is_all ? WithTag(row_key_, RowTag::kChunk) : prefix_;
   const std::string from = is_all ? std::string() : ChunkKey(RowOfChunk(first));
-  transaction_.Scan(prefix, from, [&](std::string_view chunk_key, const Row& row) {
+  transaction_.ScanChunks(prefix, from, [&](std::string_view chunk_key, std::string_view payload) {
     if (!chunk_key.starts_with(prefix_)) return true;
     const uint64_t index = ReadBigEndian64(chunk_key.substr(prefix_.size())) >> (64 - 8 * kChunkIndexBytes);
-    return index < end && on_row(index, row.cells.front().payload);
+    return index < end && on_row(index, payload);
   });
 }
 
