@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -52,9 +53,7 @@ class RocksSalvageTest : public testing::Test {
     deletes_ranges_ = seed / 6 != 1;
     std::mt19937 random(seed);
     Open();
-    ASSERT_TRUE(instance_->db()
-                    .SetOptions(instance_->family(Table::kRows), {{"disable_auto_compactions", "true"}})
-                    .ok());
+    StopCompactions();
     for (int i = 0; i < 3; ++i) {
       Change(kKeys / 4, &random);
       ASSERT_TRUE(instance_->Flush().ok());
@@ -63,6 +62,37 @@ class RocksSalvageTest : public testing::Test {
     Change(100, &random);
     files_ = ListTableFiles(&instance_->db());
     ASSERT_EQ(files_.size(), 3u);
+  }
+  enum class Edit : uint8_t { kNone, kPut, kDelete };
+  /// Makes a database of two files. files_[1] has all keys, and files_[0] has later edits.
+  void FillAndChange(Edit (*edit_of)(uint64_t key)) {
+    Open();
+    StopCompactions();
+    rocksdb::ColumnFamilyHandle* const family = instance_->family(Table::kRows);
+    for (const bool is_later : {false, true}) {
+      rocksdb::WriteBatch batch;
+      for (uint64_t i = 0; i < kKeys; ++i) {
+        const std::string key = NumberedKey(i);
+        const Edit edit = is_later ? edit_of(i) : Edit::kPut;
+        if (edit == Edit::kPut) {
+          ASSERT_TRUE(batch.Put(family, key, rows_[key] = key + std::string(200, is_later ? 'b' : 'a')).ok());
+        } else if (edit == Edit::kDelete) {
+          ASSERT_TRUE(batch.Delete(family, key).ok());
+          rows_.erase(key);
+        }
+      }
+      ASSERT_TRUE(instance_->Write(/*sync=*/false, &batch).ok());
+      ASSERT_TRUE(instance_->Flush().ok());
+    }
+    files_ = ListTableFiles(&instance_->db());
+    ASSERT_EQ(files_.size(), 2u);
+    std::ranges::sort(files_, std::greater(), &TableFile::number);
+    instance_.reset();
+  }
+  void StopCompactions() {
+    ASSERT_TRUE(instance_->db()
+                    .SetOptions(instance_->family(Table::kRows), {{"disable_auto_compactions", "true"}})
+                    .ok());
   }
   void MoveNewFileTo(int level) {
     rocksdb::ColumnFamilyHandle* const family = instance_->family(Table::kRows);
@@ -157,22 +187,9 @@ TEST_F(RocksSalvageTest, AFlippedByteCostsOnlyItsBlock) {
 }
 
 TEST_F(RocksSalvageTest, ReadsOnlyAroundTheKeysOfARecentFile) {
-  Open();
-  rocksdb::ColumnFamilyHandle* const family = instance_->family(Table::kRows);
-  for (const uint64_t step : {1, 100}) {
-    rocksdb::WriteBatch batch;
-    for (uint64_t i = 0; i < kKeys; i += step) {
-      rows_[NumberedKey(i)] = std::to_string(i * step) + std::string(200, 'v');
-      ASSERT_TRUE(batch.Put(family, NumberedKey(i), rows_[NumberedKey(i)]).ok());
-    }
-    ASSERT_TRUE(batch.Delete(family, NumberedKey(step + 50)).ok());
-    rows_.erase(NumberedKey(step + 50));
-    ASSERT_TRUE(instance_->Write(/*sync=*/false, &batch).ok());
-    ASSERT_TRUE(instance_->Flush().ok());
-  }
-  files_ = ListTableFiles(&instance_->db());
-  std::ranges::sort(files_, {}, &TableFile::bytes);
-  instance_.reset();
+  FillAndChange([](uint64_t i) {
+    return i == 150 ? Edit::kDelete : i % 100 == 0 ? Edit::kPut : Edit::kNone;
+  });
   Damage(0, 30);
   rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
   rocksdb::get_perf_context()->Reset();
@@ -181,6 +198,16 @@ TEST_F(RocksSalvageTest, ReadsOnlyAroundTheKeysOfARecentFile) {
   EXPECT_LT(rocksdb::get_perf_context()->iter_read_bytes, kKeys * 200 / 5);
   Restore();
   ExpectNoSilentLoss(25);
+}
+
+// Regression: the hole reached to the next values of the file, so all its deleted rows came back.
+TEST_F(RocksSalvageTest, AFlippedByteAmongDeletionsCostsOnlyItsBlock) {
+  FillAndChange([](uint64_t) { return Edit::kDelete; });
+  Damage(0, 40);
+  TakeOut(1);
+  Restore();
+  EXPECT_LT(KeysThatCountAsLost(), kKeysOfAHoleMax);
+  ExpectNoSilentLoss(kKeysOfAHoleMax);
 }
 
 // A row that both files have deleted must not come back from the third.

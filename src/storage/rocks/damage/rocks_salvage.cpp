@@ -4,6 +4,8 @@
 #include <rocksdb/sst_file_writer.h>
 #include <rocksdb/table_properties.h>
 
+#include <algorithm>
+
 #include "orrery/storage/disk_space.h"
 #include "storage/rocks/damage/guarded_iterator.h"
 #include "storage/rocks/rocks_options.h"
@@ -12,12 +14,6 @@
 
 namespace orrery::storage {
 namespace {
-
-// Walks backward from *start, and leaves there the last key that it can read. Stops at `first`.
-void WalkBack(rocksdb::Iterator* entry, const std::string& first, std::string* start) {
-  for (entry->SeekForPrev(*start); entry->Valid() && ToView(entry->key()) >= first; entry->Prev())
-    *start = ToView(entry->key());
-}
 
 // Moves forward to the key or the next one. Returns whether the key is there.
 template <typename Iterator>
@@ -104,16 +100,38 @@ Result<std::optional<LostRange>> RocksSalvage::Save(const LostRange& range, cons
   std::optional<LostRange> hole;
   std::string from = range.first;
   if (!SaveUntilDamage(family, options, &from, &output).ok()) {
+    // The file may have only deletions between its last value and the damage.
+    const std::string reached = Reach(family, options, from, Direction::kForward);
+    const rocksdb::Slice before_damage(reached);
+    rocksdb::ReadOptions up_to_damage = options;
+    up_to_damage.iterate_upper_bound = &before_damage;
+    if (from < reached && SaveUntilDamage(family, up_to_damage, &from, &output).ok()) from = reached;
+
     hole = {range.table, from, range.last};
-    std::string resumed = end;
-    // The first walk is quick. The keys of the other files then narrow the hole.
-    for (const Files files : {Files::kDamaged, Files::kAll})
-      WalkBack(Walk(family, options, files).get(), from, &resumed);
-    from = resumed;
+    const std::string resumed = from = std::max(from, Reach(family, options, end, Direction::kBackward));
     if (resumed != end && SaveUntilDamage(family, options, &from, &output).ok()) hole->last = resumed;
   }
   if (Status s = output.Finish(); !s.ok()) return s;
   return hole;
+}
+
+// Walks the damaged files from `key` until a read fails, and returns about the last key that it has passed.
+// That may be the key of a deletion: RocksDB tells it when a move has skipped too many entries.
+std::string RocksSalvage::Reach(rocksdb::ColumnFamilyHandle* family, rocksdb::ReadOptions options,
+                                std::string key, Direction direction) const {
+  options.max_skippable_internal_keys = 64;
+  const auto entry = Walk(family, options, Files::kDamaged);
+  const bool is_forward = direction == Direction::kForward;
+  while (true) {
+    const std::string start = key;
+    is_forward ? entry->Seek(start) : entry->SeekForPrev(start);
+    for (; entry->Valid(); is_forward ? entry->Next() : entry->Prev()) key = ToView(entry->key());
+    std::string stop;
+    if (!entry->status().IsIncomplete() || !entry->GetProperty("rocksdb.iterator.internal-key", &stop).ok())
+      return key;
+    if (is_forward ? stop <= start : stop >= start) return key;
+    key = stop;
+  }
 }
 
 // Moves *from past the keys that are done. Fails if a read fails.
@@ -158,14 +176,14 @@ Status RocksSalvage::SaveUntilDamage(rocksdb::ColumnFamilyHandle* family, const 
   return Status::Ok();
 }
 
-// Walks the memtables and some files. RocksDB would apply the range deletions of all files, so the walk
-// ignores them. It may thus show too many keys, but never too few.
+// Walks the memtables, and either the damaged files or the others. RocksDB would apply the range deletions of
+// all files, so the walk ignores them. It may thus show too many keys, but never too few.
 std::unique_ptr<rocksdb::Iterator> RocksSalvage::Walk(rocksdb::ColumnFamilyHandle* family,
                                                       rocksdb::ReadOptions options, Files files) const {
   options.ignore_range_deletions = true;
   options.table_filter = [this, files](const rocksdb::TableProperties& file) {
     const bool is_damaged = damaged_.contains({file.db_session_id, file.orig_file_number});
-    return files != (is_damaged ? Files::kIntact : Files::kDamaged);
+    return is_damaged == (files == Files::kDamaged);
   };
   return std::unique_ptr<rocksdb::Iterator>(database_->db().NewIterator(options, family));
 }

@@ -33,13 +33,16 @@ class RocksSalvage {
 
  private:
   class Output;
-  enum class Files : uint8_t { kDamaged, kIntact, kAll };
+  enum class Files : uint8_t { kDamaged, kIntact };
+  enum class Direction : uint8_t { kForward, kBackward };
   /// RocksDB shows a filter only the properties of a file: the session that wrote it, and its number there.
   using FileId = std::pair<std::string, uint64_t>;
 
   RocksSalvage(RocksOptions options, std::unique_ptr<ReadOnlyDatabase> database)
       : options_(std::move(options)), database_(std::move(database)) {}
 
+  std::string Reach(rocksdb::ColumnFamilyHandle* family, rocksdb::ReadOptions options, std::string key,
+                    Direction direction) const;
   Status SaveUntilDamage(rocksdb::ColumnFamilyHandle* family, const rocksdb::ReadOptions& options,
                          std::string* from, Output* output) const;
   std::unique_ptr<rocksdb::Iterator> Walk(rocksdb::ColumnFamilyHandle* family, rocksdb::ReadOptions options,
