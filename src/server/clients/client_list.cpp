@@ -175,8 +175,10 @@ void ClientList::PostOnce(bool ClientList::*is_posted, void (ClientList::*call)(
 // Each subscription that ends is work for every loop of every node, and a client may have a million.
 void ClientList::Bury() {
   constexpr size_t kSubscriptionsPerTurn = 1024;
+  constexpr size_t kPerClientMin = 8;  // a usual client must not wait behind such a one
   size_t left = kSubscriptionsPerTurn;
-  for (const auto& [id, client] : dead_) left -= host_.StopListening(*client, left);
+  for (const auto& [id, client] : dead_)
+    left -= std::min(left, host_.StopListening(*client, std::max(left, kPerClientMin)));
   if (left == 0) ScheduleBurial();
   std::erase_if(dead_, [](const auto& entry) {
     return entry.second->in_flight() == 0 && entry.second->session().subscriptions.empty();
