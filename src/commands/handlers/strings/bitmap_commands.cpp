@@ -284,7 +284,7 @@ void AddToOthers(Bitmaps* maps) {
 // `others` gets the bits that at least two sources have.
 void AddAndNoteRepeats(Bitmaps* maps) {
   AddToResult<std::bit_xor<>>(maps);
-  maps->Merge(&maps->source, maps->result, Without());
+  maps->Merge(&maps->source, maps->result, Without());  // leaves the bits that the XOR has cleared
   AddToOthers(maps);
 }
 
@@ -318,6 +318,7 @@ std::string Combined(const BitOperation& operation, const std::vector<StringKey>
   sources.front().AppendTo(0, size, &maps.result);
   for (const StringKey& source : std::span(sources).subspan(1)) {
     maps.source.clear();
+    maps.source.reserve(size + sizeof(uint64_t));  // so that Merge need not move it
     source.AppendTo(0, size, &maps.source);
     operation.add(&maps);
   }
