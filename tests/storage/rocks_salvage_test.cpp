@@ -194,8 +194,9 @@ TEST_F(RocksSalvageTest, ReadsOnlyAroundTheKeysOfARecentFile) {
   rocksdb::SetPerfLevel(rocksdb::PerfLevel::kEnableCount);
   rocksdb::get_perf_context()->Reset();
   TakeOut(1);
-  EXPECT_GT(rocksdb::get_perf_context()->iter_read_bytes, 0u);
-  EXPECT_LT(rocksdb::get_perf_context()->iter_read_bytes, kKeys * 200 / 5);
+  const uint64_t steps = rocksdb::get_perf_context()->internal_key_skipped_count;  // one for each Next
+  EXPECT_GT(steps, 0u);
+  EXPECT_LT(steps, kKeys / 10);
   Restore();
   ExpectNoSilentLoss(25);
 }
