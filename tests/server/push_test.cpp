@@ -1,7 +1,5 @@
 // How messages share a connection with replies.
 
-#include <chrono>
-
 #include "server/test_server.h"
 
 namespace orrery::server {
@@ -41,8 +39,7 @@ TEST_F(PushTest, AllSubscriptionsOfAClosedClientEnd) {
   }
   ASSERT_EQ(other_.Ask("pubsub numpat"), std::to_string(kNames));
   listener_.Close();
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-  while (other_.Ask("pubsub numpat") != "0") ASSERT_LT(std::chrono::steady_clock::now(), deadline);
+  ASSERT_TRUE(TestServer::Until([&] { return other_.Ask("pubsub numpat") == "0"; }));
   EXPECT_EQ(other_.Ask("pubsub channels"), "[]");
   EXPECT_EQ(other_.Ask("publish c999 x"), "0");
 }
