@@ -98,8 +98,8 @@ void StartTracking(Worker& worker, ClientConnection& client, const TrackingReque
 void StopTracking(ServerCall& call) {
   call.session().tracking = {};
   call.session().tracker = {};
-  call.worker.subscribers().RemoveAll(call.client(), TopicKind::kCaches);
-  call.worker.subscribers().RemoveAll(call.client(), TopicKind::kKeyPrefix);
+  call.worker.subscribers().RemoveOfKind(call.client(), TopicKind::kCaches);
+  call.worker.subscribers().RemoveOfKind(call.client(), TopicKind::kKeyPrefix);
   call.worker.tracking().Trim();
   call.reply.Ok();
 }

@@ -1,5 +1,6 @@
 #include "server/pushes/subscribers.h"
 
+#include <algorithm>
 #include <initializer_list>
 
 #include "orrery/base/glob.h"
@@ -56,18 +57,17 @@ void Subscribers::Remove(ClientConnection& client, TopicKind kind, std::string_v
   own.of(kind).erase(subscription);  // last, because `name` may point into it
 }
 
-void Subscribers::RemoveAll(ClientConnection& client, TopicKind kind) {
+size_t Subscribers::RemoveOfKind(ClientConnection& client, TopicKind kind, size_t count_max) {
   const Subscriptions::Names& names = client.session().subscriptions.of(kind);
-  while (!names.empty()) Remove(client, kind, *names.begin());
+  const size_t count = std::min(names.size(), count_max);
+  for (size_t i = 0; i < count; ++i) Remove(client, kind, *names.begin());
+  return count;
 }
 
 size_t Subscribers::RemoveSome(ClientConnection& client, size_t count_max) {
   size_t count = 0;
-  for (size_t kind = 0; kind < messaging::kTopicKinds; ++kind) {
-    const Subscriptions::Names& names = client.session().subscriptions.names[kind];
-    for (; count < count_max && !names.empty(); ++count)
-      Remove(client, static_cast<TopicKind>(kind), *names.begin());
-  }
+  for (size_t kind = 0; kind < messaging::kTopicKinds; ++kind)
+    count += RemoveOfKind(client, static_cast<TopicKind>(kind), count_max - count);
   return count;
 }
 

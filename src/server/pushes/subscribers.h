@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <map>
 #include <string>
 #include <string_view>
@@ -22,8 +23,9 @@ class Subscribers {
 
   void Add(ClientConnection& client, TopicKind kind, std::string_view name);
   void Remove(ClientConnection& client, TopicKind kind, std::string_view name);
-  void RemoveAll(ClientConnection& client, TopicKind kind);
-  /// Removes at most count_max, and returns their number. A client must have none left when it is destroyed.
+  /// These remove at most count_max, and return their number. A client must have none left when it is
+  /// destroyed.
+  size_t RemoveOfKind(ClientConnection& client, TopicKind kind, size_t count_max = SIZE_MAX);
   size_t RemoveSome(ClientConnection& client, size_t count_max);
 
   const Topics& topics(TopicKind kind) const { return topics_[static_cast<size_t>(kind)]; }
