@@ -17,6 +17,7 @@ SRANDMEMBER set -<all>
 SSCAN set 0 COUNT <all>
 SINTER set {set}twin
 SINTERCARD 2 set {set}twin
+SINTERCARD 2 set other-set LIMIT 1
 SDIFF set other-set
 SUNION set other-set
 SUNIONSTORE out set other-set

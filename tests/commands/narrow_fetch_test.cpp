@@ -77,6 +77,43 @@ TEST_F(NarrowFetchTest, OnlyTheMembersOfTheSmallSetTravelFromSeveralLargeOnes) {
   }
 }
 
+TEST_F(NarrowFetchTest, OnlyASampleTravelsIfItReachesTheLimit) {
+  for (const std::string key : {"a", "{a}2", "b", "c"}) Fill(key, 2000);
+  const std::vector<Words> commands = {{"sintercard", "2", "a", "b", "limit", "5"},
+                                       {"zintercard", "3", "a", "b", "c", "limit", "0", "limit", "5"},
+                                       {"sintercard", "3", "a", "b", "{a}2", "limit", "5"},
+                                       {"sintercard", "3", "a", "a", "b", "limit", "5"}};
+  for (const Words& command : commands) {
+    EXPECT_EQ(Run(command), ":5\r\n") << testing::PrintToString(command);
+    EXPECT_LT(attached_, 200U) << testing::PrintToString(command);
+  }
+}
+
+TEST_F(NarrowFetchTest, CountsGoOnIfASampleMissesTheLimit) {
+  Fill("all", 11'000);
+  Fill("each-50th", 11'000, /*is_sorted=*/false, 50);
+  EXPECT_EQ(Run({"sintercard", "2", "all", "each-50th", "limit", "5"}), ":5\r\n");
+  EXPECT_EQ(attached_, 84U + 16 * 84) << "two samples";
+  EXPECT_EQ(Run({"sintercard", "2", "all", "each-50th", "limit", "220"}), ":220\r\n");
+  EXPECT_EQ(Run({"sintercard", "2", "all", "each-50th", "limit", "221"}), ":220\r\n");
+  EXPECT_EQ(Run({"sintercard", "2", "all", "each-50th", "limit", "4611686018427387904"}), ":220\r\n");
+}
+
+TEST_F(NarrowFetchTest, SamplesShowErrors) {
+  Fill("set", 1000);
+  Fill("other", 1000);
+  Fill("ranking", 1000, /*is_sorted=*/true);
+  EXPECT_TRUE(Run({"sintercard", "2", "ranking", "set", "limit", "1"}).starts_with("-WRONGTYPE"));
+  EXPECT_TRUE(Run({"sintercard", "3", "set", "ranking", "other", "limit", "1"}).starts_with("-WRONGTYPE"));
+  EXPECT_EQ(Run({"sintercard", "2", "set", "other", "count", "1"}), "-ERR syntax error\r\n");
+}
+
+TEST_F(NarrowFetchTest, ARepeatedSourceTravelsOnce) {
+  Fill("set", 100);
+  EXPECT_EQ(Run({"sunionstore", "to", "set", "{set}none", "set"}), ":100\r\n");
+  EXPECT_EQ(attached_, 100U);
+}
+
 TEST_F(NarrowFetchTest, OnlyARangeTravels) {
   Fill("ranking", 1000, /*is_sorted=*/true);
   EXPECT_EQ(Run({"zrangestore", "top", "ranking", "(900", "0", "byscore", "rev", "limit", "1", "2"}),

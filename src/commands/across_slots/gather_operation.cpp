@@ -1,5 +1,6 @@
 #include "commands/across_slots/gather_operation.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "commands/across_slots/malformed.h"
@@ -8,6 +9,7 @@
 #include "commands/across_slots/split_operation.h"
 #include "orrery/base/feature_level.h"
 #include "orrery/base/marks.h"
+#include "orrery/resp/numbers.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/types/element.h"
 
@@ -28,6 +30,13 @@ std::string_view SourceEventOf(MoveKind moves, Args args) {
   if (moves == MoveKind::kKey) return "rename_from";
   if (moves == MoveKind::kSetMember) return "srem";
   return TakesTail(moves, args) ? "rpop" : "lpop";
+}
+
+// Of the plain intersections, only SINTERCARD and ZINTERCARD have options, and LIMIT is their only one.
+uint64_t LimitOf(Combination combination, Args options) {
+  if (combination != Combination::kIntersection || options.empty()) return 0;
+  const int64_t limit = resp::ParseInteger(options.back()).value_or(0);
+  return limit > 0 && limit <= INT32_MAX ? static_cast<uint64_t>(limit) : 0;
 }
 
 // The views point into the rows.
@@ -71,7 +80,9 @@ void GatherOperation::Start(const CommandSpec& spec, Args args, std::vector<Slot
                                             : &GatherOperation::Run);
   }
   first_source_ = (spec.flags & kWrite) != 0 ? 1 : 0;
-  CountSources(spec.combination);
+  combination_ = spec.combination;
+  limit_ = LimitOf(combination_, args.subspan(positions_.back() + 1));
+  CountSources();
 }
 
 // ---- fetching ----
@@ -104,6 +115,8 @@ GatherOperation::Requests GatherOperation::FetchesOfWholeKeys() const {
     for (const uint32_t key : part.keys) {
       if (!is_looked_up[key]) keys.push_back(KeyAt(key));
     }
+    std::ranges::sort(keys);
+    keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
     if (!keys.empty()) BuildFetch(keys, &requests.emplace_back(NewRequest(part.slot)));
   }
   return requests;
@@ -153,7 +166,7 @@ void GatherOperation::OnRangeFetched() {
 
 // ---- intersections and differences ----
 
-void GatherOperation::CountSources(Combination combination) {
+void GatherOperation::CountSources() {
   missing_ = parts_.size();
   count_replies_.resize(parts_.size());
   for (size_t i = 0; i < parts_.size(); ++i) {
@@ -161,14 +174,14 @@ void GatherOperation::CountSources(Combination combination) {
     for (const uint32_t key : parts_[i].keys) keys.push_back(KeyAt(key));
     replication::Request request = NewRequest(parts_[i].slot);
     BuildCount(keys, &request);
-    Submit(std::move(request), [this, i, combination](replication::Response response) {
+    Submit(std::move(request), [this, i](replication::Response response) {
       count_replies_[i] = TakeReply(std::move(response));
-      if (--missing_ == 0) OnCounted(combination);
+      if (--missing_ == 0) OnCounted();
     });
   }
 }
 
-void GatherOperation::OnCounted(Combination combination) {
+void GatherOperation::OnCounted() {
   if (const std::string* error = FirstError(count_replies_)) return Finish(*error);
   std::vector<CountedKey> keys(positions_.size());
   for (size_t i = 0; i < parts_.size(); ++i) {
@@ -176,13 +189,27 @@ void GatherOperation::OnCounted(Combination combination) {
     if (counts.size() != parts_[i].keys.size()) return Finish(std::string(kMalformedReply));
     for (size_t k = 0; k < counts.size(); ++k) keys[parts_[i].keys[k]] = {parts_[i].slot, counts[k]};
   }
-  plan_ =
-      PlanSources(combination, std::span(keys).subspan(first_source_),
-                  first_source_ > 0 ? std::optional(home()) : std::nullopt, environment().is_in_transaction);
+  sources_.assign(keys.begin() + static_cast<ptrdiff_t>(first_source_), keys.end());
+  FetchSources();
+}
+
+// The first sample is enough if about a quarter of the base is in all sources.
+void GatherOperation::FetchSources() {
+  constexpr uint64_t kSampleMin = 64, kSampledPerFound = 4, kSampleGrowth = 16;
+  const uint64_t sample = std::max(kSampleMin + kSampledPerFound * limit_, kSampleGrowth * plan_.sample);
+  const std::optional<SourcePlan> sampling = limit_ > 0 ? PlanSample(sources_, sample) : std::nullopt;
+  const std::optional<SlotId> destination = first_source_ > 0 ? std::optional(home()) : std::nullopt;
+  plan_ = sampling ? *sampling
+                   : PlanSources(combination_, sources_, destination, environment().is_in_transaction);
   home_request_.slot = plan_.home;
+  const std::string_view base = SourceAt(plan_.base);
+  if (sampling) {
+    replication::Request request = NewRequest(SlotOf(base));
+    BuildFetchMembers(base, {}, plan_.sample, &request);
+    return FetchOne(std::move(request), &GatherOperation::LookUpMembersOfBase);
+  }
   Requests requests = FetchesOfWholeKeys();
   if (plan_.lookups.empty()) return FetchAll(std::move(requests), &GatherOperation::Run);
-  const std::string_view base = SourceAt(plan_.base);
   if (SlotOf(base) == home()) BuildFetch({base}, &requests.emplace_back(NewRequest(home())));
   FetchAll(std::move(requests), &GatherOperation::LookUpMembersOfBase);
 }
@@ -199,7 +226,20 @@ void GatherOperation::LookUpMembersOfBase() {
     const std::string_view key = SourceAt(source);
     BuildFetchMembers(key, members, rows_min, &requests.emplace_back(NewRequest(SlotOf(key))));
   }
-  FetchAll(std::move(requests), &GatherOperation::Run);
+  FetchAll(std::move(requests), plan_.sample > 0 ? &GatherOperation::RunOnSample : &GatherOperation::Run);
+}
+
+// The whole sources have at least the common members of a sample.
+void GatherOperation::RunOnSample() {
+  AttachFetched();
+  replication::Request request = home_request_;
+  home_request_.attachments.Clear();
+  fetched_bytes_ = 0;
+  Submit(std::move(request), [this](replication::Response response) {
+    std::string reply = TakeReply(std::move(response));
+    IsError(reply) || reply == ":" + std::to_string(limit_) + "\r\n" ? Finish(std::move(reply))
+                                                                     : FetchSources();
+  });
 }
 
 // ---- running ----

@@ -14,7 +14,7 @@ namespace orrery::commands {
 
 /// Runs a RoutingPolicy::kGather command across slots:
 /// 1. Fetch the rows that it needs from other slots. An intersection or a difference first counts the
-///    elements of its sources, and then follows a SourcePlan.
+///    elements of its sources, and then follows a SourcePlan. A count with a LIMIT first tries samples.
 /// 2. Run the command in its home slot, with those rows attached.
 /// 3. If the command moved a key or element, remove exactly the fetched versions of it from the source.
 ///
@@ -43,9 +43,11 @@ class GatherOperation final : public Operation {
   void AttachFetched();
   void OnRangeFetched();
 
-  void CountSources(Combination combination);
-  void OnCounted(Combination combination);
+  void CountSources();
+  void OnCounted();
+  void FetchSources();
   void LookUpMembersOfBase();
+  void RunOnSample();
 
   void Run();
   void OnRun(std::string reply);
@@ -61,8 +63,11 @@ class GatherOperation final : public Operation {
   std::vector<Fetched> fetched_;  ///< in this round
   size_t fetched_bytes_ = 0;      ///< in all rounds
 
+  Combination combination_ = Combination::kNone;
+  uint64_t limit_ = 0;                      ///< where a count stops; 0 if it does not
   size_t first_source_ = 0;                 ///< 1 if the first key is the destination
   std::vector<std::string> count_replies_;  ///< by part
+  std::vector<CountedKey> sources_;
   SourcePlan plan_;
 
   std::optional<replication::Request> drop_request_;  ///< for step 3, if there is something to move

@@ -38,4 +38,16 @@ SourcePlan PlanSources(Combination combination, std::span<const CountedKey> sour
   return plan;
 }
 
+std::optional<SourcePlan> PlanSample(std::vector<CountedKey> sources, uint64_t members) {
+  constexpr uint64_t kElementsPerSampled = 8;
+  CountedKey& base = *std::ranges::min_element(sources, {}, &CountedKey::elements);
+  if (members > std::min(base.elements / kElementsPerSampled, kBaseElementsMax)) return std::nullopt;
+  base.elements = members;
+  // A part of the result is enough, so the base may have members that are not looked up.
+  SourcePlan plan = PlanSources(Combination::kIntersection, sources, std::nullopt, /*is_held=*/true);
+  for (SourcePlan::Lookup& lookup : plan.lookups) lookup.rows_min = 1;
+  plan.sample = members;
+  return plan;
+}
+
 }  // namespace orrery::commands

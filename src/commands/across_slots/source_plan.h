@@ -30,11 +30,16 @@ struct SourcePlan {
   SlotId home = 0;  ///< where the command runs
   size_t base = 0;
   std::vector<Lookup> lookups;  ///< the other sources outside the home travel whole
+  uint64_t sample = 0;          ///< if not 0, only this many members of the base travel
 };
 
 /// destination: the slot that the command writes to, if any. is_held: no source can change until the command
 /// has run. REQUIRES: there is a source.
 SourcePlan PlanSources(Combination combination, std::span<const CountedKey> sources,
                        std::optional<SlotId> destination, bool is_held);
+
+/// Plans to intersect only some members of the base with the other sources. That finds a part of the result.
+/// nullopt if this would save little. REQUIRES: there is a source.
+std::optional<SourcePlan> PlanSample(std::vector<CountedKey> sources, uint64_t members);
 
 }  // namespace orrery::commands
