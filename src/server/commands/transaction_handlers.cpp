@@ -47,22 +47,46 @@ void Exec(ServerCall& call) {
   operation(call.Defer())->Start(multi.watched);
 }
 
-/// A WATCH that waits for the versions of its keys.
-struct PendingWatch {
-  ReplyTicket ticket;
-  Session* session;
-  size_t missing;
-  std::string reply = "+OK\r\n";
+/// Asks for the versions of the keys. It limits its requests in flight, because the commands of other clients
+/// queue up behind them. After an error, EXEC fails anyway, so it asks no more.
+class WatchOperation : public std::enable_shared_from_this<WatchOperation> {
+ public:
+  explicit WatchOperation(ServerCall* call)
+      : runner_(call->worker.runner()),
+        session_(call->session()),
+        ticket_(call->Defer()),
+        keys_(call->args.subspan(1)) {}
 
-  void OnVersion(const std::string& key, const std::string& version) {
-    if (version.starts_with('-')) {
-      session->multi.watch_failed = true;
-      reply = version;
-    } else {
-      session->multi.watched.Add(session->db, key, version);
+  void Continue() {
+    constexpr size_t kKeysAtOnce = 256;
+    for (; next_ < keys_.size() && in_flight_ < kKeysAtOnce && error_.empty(); ++next_, ++in_flight_) {
+      runner_.Watch(keys_[next_], session_.caller(),
+                    [self = shared_from_this(), key = next_](const std::string& version) {
+                      self->OnVersion(key, version);
+                    });
     }
-    if (--missing == 0) ticket.Answer(std::move(reply));
+    if (in_flight_ == 0) ticket_.Answer(error_.empty() ? "+OK\r\n" : std::move(error_));
   }
+
+ private:
+  void OnVersion(size_t key, const std::string& version) {
+    --in_flight_;
+    if (version.starts_with('-')) {
+      session_.multi.watch_failed = true;
+      error_ = version;
+    } else {
+      session_.multi.watched.Add(session_.db, std::string(keys_[key]), version);
+    }
+    Continue();
+  }
+
+  CommandRunner& runner_;
+  Session& session_;
+  const ReplyTicket ticket_;
+  const replication::Arguments keys_;
+  size_t next_ = 0;
+  size_t in_flight_ = 0;
+  std::string error_;
 };
 
 void Watch(ServerCall& call) {
@@ -72,13 +96,7 @@ void Watch(ServerCall& call) {
     session.multi.watch_failed = true;
     return call.reply.Error(kTransactionTooLarge);
   }
-  const auto pending = std::make_shared<PendingWatch>(PendingWatch{call.Defer(), &session, call.argc() - 1});
-  for (const std::string_view key : call.args.subspan(1)) {
-    call.worker.runner().Watch(key, session.caller(),
-                               [pending, name = std::string(key)](const std::string& version) {
-                                 pending->OnVersion(name, version);
-                               });
-  }
+  std::make_shared<WatchOperation>(&call)->Continue();
 }
 
 void Unwatch(ServerCall& call) {
