@@ -41,7 +41,7 @@ orrery_module(commands
     across_slots/split_operation.cpp across_slots/stream_read_operation.cpp across_slots/transaction_scope.cpp
     across_slots/set_all_operation.cpp across_slots/waiting_operation.cpp across_slots/string_row.cpp
     replay/replay.cpp replay/replay_request.cpp
-    batches/batch_requests.cpp batches/batch_runner.cpp batches/held_batch.cpp
+    batches/batch_requests.cpp batches/batch_runner.cpp batches/held_batch.cpp batches/key_version.cpp
     batches/batch_clock.cpp batches/script_budget.cpp batches/script_session.cpp batches/slot_batch.cpp
     executor/executor.cpp executor/guessed_rows.cpp executor/victim_finder.cpp
   DEPS orrery_acl orrery_replication orrery_scripting orrery_rdb orrery_types orrery_resp orrery_storage orrery_causality orrery_base)

@@ -55,5 +55,35 @@ TEST_F(ExecTest, WatchSeesAWriteThroughAnotherNode) {
   EXPECT_EQ(Exec({{"INCR", "c"}}), "1");
 }
 
+// Regression: a client that had read the job in between could claim it a second time.
+TEST_F(ExecTest, WatchSeesAWriteThatIsUndone) {
+  using Words = std::vector<std::string>;
+  ASSERT_EQ(client_.Run({"RPUSH", "queue", "old"}), "1");
+  const std::pair<Words, Words> cases[] = {{{"LPUSH", "queue", "job"}, {"LPOP", "queue"}},
+                                           {{"EXPIRE", "queue", "100"}, {"PERSIST", "queue"}},
+                                           {{"ZADD", "missing", "1", "job"}, {"ZREM", "missing", "job"}},
+                                           {{"SET", "missing", "1"}, {"DEL", "missing"}}};
+  for (const auto& [write, undo] : cases) {
+    for (const std::string& target : {"{" + write[1] + "}count", std::string("other-slot")}) {
+      ASSERT_EQ(client_.Run({"WATCH", write[1]}), "OK");
+      nodes_.Run(1, write);
+      nodes_.Run(2, undo);
+      EXPECT_EQ(Exec({{"SET", target, "1"}}), "(nil)") << write[0] << " " << target;
+      ASSERT_EQ(client_.Run({"WATCH", write[1]}), "OK");
+      EXPECT_EQ(Exec({{"SET", target, "1"}}), "OK") << write[0] << " " << target;
+    }
+  }
+}
+
+TEST_F(ExecTest, WatchChecksEachOfManyKeys) {
+  std::vector<std::string> watch = {"WATCH"};
+  for (int i = 1000; i < 4000; ++i) watch.push_back("key" + std::to_string(i));
+  ASSERT_EQ(client_.Run(watch), "OK");
+  ASSERT_EQ(nodes_.Run(1, {"SET", watch.back(), "1"}), "OK");
+  EXPECT_EQ(Exec({{"INCR", "c"}}), "(nil)");
+  ASSERT_EQ(client_.Run(watch), "OK");
+  EXPECT_EQ(Exec({{"INCR", "c"}}), "1");
+}
+
 }  // namespace
 }  // namespace orrery::cluster

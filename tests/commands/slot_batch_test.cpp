@@ -6,6 +6,7 @@
 #include <set>
 
 #include "commands/batches/batch_requests.h"
+#include "commands/batches/key_version.h"
 #include "commands/command_harness.h"
 #include "orrery/resp/inline_splitter.h"
 #include "orrery/resp/reply_scanner.h"
@@ -44,6 +45,7 @@ class SlotBatchTest : public testing::Test {
     return Execute(BatchRequest({}, SlotOf("t"), BatchOf(lines)));
   }
   std::string Version() { return Execute(WatchRequest({}, 0, "{t}")); }
+  std::string Hash() { return std::string(HashOfVersion(Version())); }
 
   CommandHarness node_;
   scripting::Engine engine_;
@@ -210,14 +212,14 @@ TEST_F(SlotBatchTest, GivesUpAScriptWhoseCommandsAreSlow) {
 }
 
 TEST_F(SlotBatchTest, EveryWriteChangesAKeysVersion) {
-  std::set<std::string> versions{Version()};
+  std::set<std::string> versions{Hash()};
   for (const char* write : {"set {t} 1", "set {t} 1", "incrby {t} 0", "expire {t} 9",
                             "sunionstore {t} {t}set", "sadd {t} b c", "srem {t} b", "pexpire {t} 5"}) {
-    const std::string before = Version();
+    const std::string before = Hash();
     node_.Run("sadd {t}set a");
-    EXPECT_EQ(Version(), before);
+    EXPECT_EQ(Hash(), before);
     node_.Run(write);
-    EXPECT_TRUE(versions.insert(Version()).second) << write;
+    EXPECT_TRUE(versions.insert(Hash()).second) << write;
   }
   Batch batch = BatchOf({"set {t}other 1"});
   batch.watched.push_back({0, "{t}", Version()});
@@ -225,6 +227,18 @@ TEST_F(SlotBatchTest, EveryWriteChangesAKeysVersion) {
   node_.Advance(10);
   EXPECT_EQ(Execute(BatchRequest({}, SlotOf("t"), batch)), "*-1\r\n");
   EXPECT_FALSE(event_.has_value());
+}
+
+TEST_F(SlotBatchTest, VersionOfAnEarlierReleaseIsCheckedInItsWay) {
+  node_.Run("set {t} 1");
+  const WatchedKey watched{0, "{t}", Hash()};
+  const replication::Request check = WatchCheckRequest({}, watched);
+  EXPECT_EQ(check.args.size(), 2U);
+  EXPECT_EQ(HashOfVersion(Execute(check)), watched.version);
+  Batch batch = BatchOf({"set {t} 2"});
+  batch.watched.push_back(watched);
+  EXPECT_EQ(Execute(BatchRequest({}, SlotOf("t"), batch)), "*1\r\n+OK\r\n");
+  EXPECT_EQ(Execute(BatchRequest({}, SlotOf("t"), batch)), "*-1\r\n");
 }
 
 TEST_F(SlotBatchTest, BatchesDoNotNest) {

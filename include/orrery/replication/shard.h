@@ -222,7 +222,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   ExpirySchedule deadlines_;
   messaging::Bus bus_;
   ChangeFeed feed_;
-  RowBroadcast<ChangeFeed, ExpirySchedule, RecordIndex> observer_;
+  RowBroadcast<ChangeFeed, ExpirySchedule, RecordIndex, WatchedKeys> observer_;
   SlotTable slots_;
   std::unique_ptr<storage::HintStore> hint_store_;
   ShardContext context_;

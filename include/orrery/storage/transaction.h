@@ -54,6 +54,16 @@ class ExpiryWitness {
   virtual void OnExpired(SlotId slot, std::string_view row_key, uint64_t deadline_ms) = 0;
 };
 
+/// Notices the writes to watched keys. The rows do not show a write that was undone, such as a push and a
+/// pop. Owned by the coordinator.
+class WriteWitness {
+ public:
+  virtual ~WriteWitness() = default;
+  /// Watches the key for a while. Returns the time of the newest cell that it has got while it was watched
+  /// here, or 0.
+  virtual causality::HybridTime Watch(std::string_view key_prefix) = 0;
+};
+
 /// What one command reads and changes. It reads rows of one slot, collects cells to remove and to add, and
 /// finally becomes one event. Reads include the command's own changes, but the store does not change. The
 /// coordinator applies the event afterwards, by the same rules as every replica.
@@ -92,6 +102,7 @@ class Transaction {
     /// The lowest feature level among the members. The event must hold nothing that this level cannot read.
     uint32_t feature_level = UINT32_MAX;
     ExpiryWitness* expiry_witness = nullptr;  ///< optional
+    WriteWitness* write_witness = nullptr;    ///< optional
     /// We are the slot's only home, and no other node is getting its rows. No removal can be concurrent.
     bool is_only_copy = false;
     /// False saves work that only changes need, and makes changes slower.

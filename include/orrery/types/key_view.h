@@ -59,9 +59,9 @@ class KeyView {
   bool HidesOtherRows() const;
   /// The uncompressed size of the rows and their keys. Estimated for large collections.
   size_t StoredBytes() const;
-  /// A hash of the key's stored cells, dots included, for WATCH. Every write changes it, and replicas with
-  /// the same rows agree on it. 0 if the key does not exist. O(1) for a collection. REQUIRES: the transaction
-  /// has not changed the key.
+  /// A hash of the key's stored cells, dots included, for WATCH. Replicas with the same rows agree on it, so
+  /// it returns if a new cell is removed again. 0 if the key does not exist. O(1) for a collection. REQUIRES:
+  /// the transaction has not changed the key.
   uint64_t Version() const;
   /// No value of the key is newer. O(1).
   causality::HybridTime WrittenAt() const;

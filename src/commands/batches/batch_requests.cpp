@@ -1,6 +1,7 @@
 #include "commands/batches/batch_requests.h"
 
 #include "commands/across_slots/malformed.h"
+#include "commands/batches/key_version.h"
 #include "orrery/commands/rights.h"
 
 namespace orrery::commands {
@@ -68,6 +69,13 @@ replication::Request WatchRequest(const SessionOptions& session, uint8_t db, std
   request.db = db;
   BeginInternalRequest(InternalRequest::kWatch, &request);
   request.args.Append(key);
+  return request;
+}
+
+// Earlier releases do not take the version, but then it has no time.
+replication::Request WatchCheckRequest(const SessionOptions& session, const WatchedKey& watched) {
+  replication::Request request = WatchRequest(session, watched.db, watched.key);
+  if (HasTime(watched.version)) request.args.Append(watched.version);
   return request;
 }
 

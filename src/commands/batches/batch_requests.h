@@ -9,7 +9,7 @@
 
 namespace orrery::commands {
 
-// The requests that BatchRunner sends. slot_batch.h has their handlers.
+// The requests that BatchRunner sends. key_version.h and slot_batch.h have their handlers.
 
 /// The reply to a batch that has changed nothing, because it lacks a source that the coordinator has not
 /// compiled. No RESP reply begins like this.
@@ -18,6 +18,8 @@ inline constexpr std::string_view kSourceNeeded = "source needed";
 inline constexpr std::string_view kOutOfTime = "busy";
 
 replication::Request WatchRequest(const SessionOptions& session, uint8_t db, std::string_view key);
+/// The key is unchanged if the reply has the same HashOfVersion.
+replication::Request WatchCheckRequest(const SessionOptions& session, const WatchedKey& watched);
 /// Leaves out the sources that are longer than source_bytes_max.
 replication::Request BatchRequest(const SessionOptions& session, SlotId slot, const Batch& batch,
                                   size_t source_bytes_max = SIZE_MAX);

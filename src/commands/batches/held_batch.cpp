@@ -1,8 +1,10 @@
 #include "commands/batches/held_batch.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "commands/batches/batch_requests.h"
+#include "commands/batches/key_version.h"
 #include "orrery/base/marks.h"
 
 namespace orrery::commands {
@@ -84,12 +86,17 @@ void HeldBatch::Start() {
   shared_.emplace(
       ScriptSession::Shared{{job_->host, attempt().instant_ms()}, dispatcher().environment().databases});
   shared_->clock.Start();
-  for (const WatchedKey& watched : job_->batch.watched) {
+  Continue();
+}
+
+bool HeldBatch::CheckWatchedKeys() {
+  const std::vector<WatchedKey>& keys = job_->batch.watched;
+  for (const size_t end = std::min(next_watched_ + kStatementsPerRound, keys.size()); next_watched_ < end;) {
+    const WatchedKey& watched = keys[next_watched_++];
     ++unanswered_;
     attempt().Submit(
-        WatchRequest(job_->session, watched.db, watched.key),
-        [this, &watched](const replication::Response& response) {
-          if (response.reply != watched.version) {
+        WatchCheckRequest(job_->session, watched), [this, &watched](const replication::Response& response) {
+          if (HashOfVersion(response.reply) != HashOfVersion(watched.version)) {
             std::string null;
             resp::ReplyWriter(&null, static_cast<resp::Protocol>(job_->session.resp)).NullArray();
             return attempt().Abort(std::move(null));
@@ -97,7 +104,7 @@ void HeldBatch::Start() {
           CountAnswer();
         });
   }
-  Continue();
+  return next_watched_ == keys.size();
 }
 
 bool HeldBatch::MayRunInPlace() const {
@@ -107,6 +114,7 @@ bool HeldBatch::MayRunInPlace() const {
 }
 
 void HeldBatch::Continue() {
+  if (!CheckWatchedKeys()) return;
   const size_t end = EndOfRound();
   if (end > next_) {
     if (end < replies_.size()) return StartStatements(end);

@@ -54,6 +54,8 @@ class HeldBatch final : public TransactionScope {
 
  private:
   void Continue();
+  /// Sends the next round of checks. Returns whether all have left.
+  bool CheckWatchedKeys();
   size_t EndOfRound() const;
   void StartStatements(size_t end);
   void OnReply(size_t index, std::string reply);
@@ -82,7 +84,8 @@ class HeldBatch final : public TransactionScope {
 
   std::shared_ptr<Job> job_;
   std::vector<std::string> replies_;
-  size_t next_ = 0;  ///< the first statement that has not started
+  size_t next_watched_ = 0;  ///< the first watched key whose check has not left
+  size_t next_ = 0;          ///< the first statement that has not started
   size_t unanswered_ = 0;
   size_t reply_bytes_ = 0;
   size_t message_bytes_ = 0;

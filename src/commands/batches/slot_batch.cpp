@@ -1,12 +1,12 @@
 #include "commands/batches/slot_batch.h"
 
 #include "commands/batches/batch_requests.h"
+#include "commands/batches/key_version.h"
 #include "commands/batches/script_budget.h"
 #include "commands/batches/script_session.h"
 #include "commands/table/error_texts.h"
 #include "orrery/acl/user.h"
 #include "orrery/base/marks.h"
-#include "orrery/types/key_view.h"
 
 namespace orrery::commands {
 namespace {
@@ -23,13 +23,6 @@ std::shared_ptr<const Restriction> RestrictionOf(std::string_view description, c
   if (host.restrictions.size() >= kKnownRestrictionsMax) host.restrictions.clear();
   return host.restrictions[std::string(description)] =
              std::make_shared<const Restriction>(acl::UserOfDescription(description, AclVocabulary()).rights);
-}
-
-std::string VersionOfKey(storage::Transaction* transaction, uint8_t db, std::string_view key) {
-  const types::KeyView view(transaction, db, key);
-  if (ORRERY_MUTATION("watch-compares-a-local-counter"))
-    return std::to_string(transaction->context().dot.counter);
-  return std::to_string(view.Version());
 }
 
 // One batch in one slot's transaction.
@@ -54,7 +47,7 @@ class SlotBatch {
     if (header_.busy_threshold_ms) budget_.AllowLongScripts(*header_.busy_threshold_ms);
     for (uint64_t left = in.GetCount(); left > 0; --left) {
       const WatchedKey watched = DecodeWatchedKey(&in);
-      if (VersionOfKey(&transaction_, watched.db, watched.key) == watched.version) continue;
+      if (!HasChangedSince(&transaction_, watched.db, watched.key, watched.version)) continue;
       writer.NullArray();
       return in.ok();
     }
@@ -174,11 +167,6 @@ class SlotBatch {
 };
 
 }  // namespace
-
-void WatchKey(CommandContext& context) {
-  if (context.argc() != 2) return context.reply.Error(kUnknownRequest);
-  context.reply.Raw(VersionOfKey(&context.transaction, context.db(), context.arg(1)));
-}
 
 void RunSlotBatch(CommandContext& context) {
   if (context.argc() != 2 || context.scripts == nullptr) return context.reply.Error(kUnknownRequest);

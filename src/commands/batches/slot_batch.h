@@ -4,9 +4,6 @@
 
 namespace orrery::commands {
 
-/// orrery.watch key: replies with the key's version.
-void WatchKey(CommandContext& context);
-
 /// orrery.batch bytes: runs a whole batch, and gives its reply. A batch whose keys are in one slot thus costs
 /// what one command costs: one request, one event, and no hold. An empty reply means that the batch has
 /// changed nothing, because it needs more than this slot, or more time. The bytes are is_exec, the number of

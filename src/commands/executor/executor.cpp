@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "commands/batches/batch_requests.h"
+#include "commands/batches/key_version.h"
 #include "commands/batches/script_session.h"
 #include "commands/batches/slot_batch.h"
 #include "commands/handlers/fetch_commands.h"

@@ -87,6 +87,7 @@ storage::Transaction RequestRunner::Begin(const CoordinatedSlot& slot, bool expe
   next.birth_floor = ORRERY_MUTATION("birth-continued-after-a-partition") ? 0 : slot.run.birth_floor;
   next.folding = this;
   next.expiry_witness = this;
+  next.write_witness = &context_.watched_keys;
   next.wanted_key_events = context_.feed->WantedKeyEvents();
   next.may_have_rival = slot.run.may_have_rival;
   next.is_only_copy = slot.run.is_only_copy;

@@ -67,7 +67,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       records_(&pending_parts_),
       bus_(BusOptions(options, self.node, &outbox_, parts.messenger)),
       feed_(&context_, &bus_),
-      observer_(parts.observer, &feed_, &deadlines_, &records_),
+      observer_(parts.observer, &feed_, &deadlines_, &records_, &context_.watched_keys),
       slots_(parts.store, &observer_, options.backlog_bytes_max),
       hint_store_(std::move(hint_store)),
       context_(MakeContext(options, parts, self, std::move(view))),

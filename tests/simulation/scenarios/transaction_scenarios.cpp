@@ -578,5 +578,15 @@ TEST(GrowthScenario, UnwantedPlacementDoesNotStallItsSlot) {
   EXPECT_GT(Times(rare_moment), 0U);
 }
 
+TEST(WatchScenario, NoticesAWriteThatIsUndone) {
+  Scenario s;
+  s.cluster().network().SetSlow(s.home(0), s.away(0), 100'000);
+  const Call* watching = s.Send(s.away(0), Command{"CAS", s.Key('a'), s.Key('a')});
+  s.RunFor(50'000);  // the reply to WATCH is on its way
+  EXPECT_EQ(s.Do(s.home(0), 'a', "SET", {"1"}), "+OK\r\n");
+  EXPECT_EQ(s.Do(s.home(0), 'a', "DEL"), ":1\r\n");
+  EXPECT_EQ(s.Await(watching), "*-1\r\n");
+}
+
 }  // namespace
 }  // namespace orrery::simulation
