@@ -157,6 +157,20 @@ TEST_F(BlockingTest, NothingIsPoppedForADisconnectedClient) {
   EXPECT_EQ(nodes_.Run(Other(0), {"LLEN", "queue"}), "1");
 }
 
+// Regression: the node had stopped reading, so the dead client took the next job.
+TEST_F(BlockingTest, NoticesTheEndOfAClientThatHasSentMuchMore) {
+  {
+    Client leaves = nodes_.ClientOf(Other(0));
+    leaves.Send({"BLPOP", "queue", "0"});
+    leaves.Send({"SET", "later", std::string(200'000, 'x')});
+    ASSERT_TRUE(Eventually([&] { return BlockedAt(Other(0)) == "1"; }));
+  }
+  ASSERT_TRUE(Eventually([&] { return BlockedAt(Other(0)) == "0"; }));
+  EXPECT_EQ(nodes_.Run(Other(0), {"RPUSH", "queue", "job"}), "1");
+  EXPECT_EQ(nodes_.Run(Other(0), {"LPOP", "queue"}), "job");
+  EXPECT_EQ(nodes_.Run(Other(0), {"EXISTS", "later"}), "0");
+}
+
 TEST_F(BlockingTest, BlocksInAPipelineAndIsUnblocked) {
   Client client = nodes_.ClientOf(Other(0));
   const std::string id = client.Run({"CLIENT", "ID"});

@@ -85,6 +85,7 @@ class FakeRunner final : public CommandRunner {
 
   /// Acts like a node that cannot reach a quorum. tests/cluster covers batches that succeed.
   void RunBatch(commands::Batch /*batch*/, const Caller& /*caller*/, Done done) override {
+    ++batches_started;
     if (!held.contains(kBatches)) return Fail(std::move(done));
     held_tasks.emplace_back([this, done = std::move(done)] { Fail(done); });
   }
@@ -114,6 +115,7 @@ class FakeRunner final : public CommandRunner {
   std::deque<Task> held_tasks;
   Caller last_caller;
   std::atomic<size_t> started{0};
+  std::atomic<size_t> batches_started{0};
   std::atomic<size_t> waiting{0};
   std::atomic<size_t> max_waiting{0};
 

@@ -256,6 +256,10 @@ TEST(PipelineTest, WaitSaysWhatItHasWhenTheClientEnds) {
   EXPECT_EQ(client.ReadToEnd(), "+OK\r\n:1\r\n+PONG\r\n");
 }
 
+bool InfoComesToShow(TestClient* client, const std::string& line) {
+  return TestServer::Until([&] { return Has(client->Ask("info clients"), line + "\r\n"); });
+}
+
 TEST(PipelineTest, ClientThatVanishesLeavesNothingBehind) {
   TestServer server("", 1);
   server.Hold("get");
@@ -263,13 +267,92 @@ TEST(PipelineTest, ClientThatVanishesLeavesNothingBehind) {
     TestClient client(server.port());
     client.Send(TestClient::Encode("get k"));
     ASSERT_TRUE(TestServer::Until([&] { return server.Started() == 1; }));
-    const linger reset{1, 0};
-    setsockopt(client.fd(), SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+    client.Reset();
   }
   TestClient other(server.port());
   server.Release();
-  EXPECT_TRUE(TestServer::Until(
-      [&] { return other.Ask("info clients").find("connected_clients:1\r\n") != std::string::npos; }));
+  EXPECT_TRUE(InfoComesToShow(&other, "connected_clients:1"));
+}
+
+// Regression: a client that closed without reading lost the commands that had not started yet.
+TEST(PipelineTest, RunsWhatAVanishedClientHasSent) {
+  TestServer server("", 1);
+  server.Hold("dbsize");
+  TestClient client(server.port());
+  std::string commands =
+      TestClient::Encode("dbsize") + TestClient::Encode("incr n") + TestClient::Encode("dbsize");
+  for (int i = 0; i < 100; ++i) commands += TestClient::Encode("ping");
+  client.Send(commands + TestClient::Encode("incr n"));
+  ASSERT_TRUE(TestServer::Until([&] { return server.Started() == 1; }));
+  client.Reset();
+  TestClient other(server.port());
+  ASSERT_EQ(other.Ask("ping"), "PONG");  // the reset came first
+  server.Release();
+  EXPECT_TRUE(InfoComesToShow(&other, "connected_clients:1"));
+  EXPECT_EQ(other.Ask("get n"), "2");
+}
+
+TEST(PipelineTest, ReadsAheadOfAFullWindow) {
+  TestServer server("", 1);
+  server.Hold("incr");
+  std::string commands;
+  for (int i = 0; i < 2000; ++i) commands += TestClient::Encode("incr n");
+  TestClient client(server.port());
+  client.Send(commands);
+  TestClient other(server.port());
+  const std::string all_read = " qbuf=" + std::to_string(commands.size()) + " ";
+  ASSERT_TRUE(TestServer::Until([&] { return Has(other.Ask("client list id 1"), all_read); }));
+  server.Release();
+  for (int i = 1; i <= 2000; ++i) ASSERT_EQ(client.Reply(), std::to_string(i));
+}
+
+TEST(PipelineTest, RunsTheQueuedScriptsOfAVanishedClient) {
+  TestServer server("", 1);
+  server.Hold(FakeRunner::kBatches);
+  const std::atomic<size_t>& batches = server.runners[0]->batches_started;
+  const std::string script = TestClient::Encode({"eval", "return 1", "2", "a", "b"});
+  TestClient client(server.port());
+  client.Send(script);
+  ASSERT_TRUE(TestServer::Until([&] { return batches == 1; }));
+  client.Send(script);
+  client.Reset();
+  TestClient other(server.port());
+  for (int turn = 0; turn < 3; ++turn) ASSERT_EQ(other.Ask("ping"), "PONG");  // the reset came first
+  ASSERT_EQ(batches, 1U);
+  server.Release();
+  EXPECT_TRUE(InfoComesToShow(&other, "connected_clients:1"));
+  EXPECT_EQ(batches, 2U);
+}
+
+TEST(PipelineTest, CommandsOfAVanishedClientDoNotWaitForLong) {
+  TestServer server("", 1);
+  server.Hold("dbsize");
+  TestClient client(server.port());
+  client.Send(TestClient::Encode("dbsize") + TestClient::Encode("incr n"));
+  ASSERT_TRUE(TestServer::Until([&] { return server.Started() == 1; }));
+  client.Reset();
+  TestClient other(server.port());
+  EXPECT_TRUE(InfoComesToShow(&other, "connected_clients:1"));
+  server.Release();
+  EXPECT_EQ(other.Ask("get n"), "(nil)");
+}
+
+// Regression: the command ran after the pause, also if the client had repeated it by then. And the node did
+// not notice the end of a blocked client that had sent much more.
+TEST(PipelineTest, PausedCommandEndsWithItsClient) {
+  for (const size_t bytes_behind : {1U, 200'000U}) {
+    TestServer server("", 1);
+    TestClient other(server.port());
+    ASSERT_EQ(other.Ask("client pause 600000 write"), "OK");
+    TestClient client(server.port());
+    client.Send(TestClient::Encode("incr n") +
+                TestClient::Encode({"set", "k", std::string(bytes_behind, 'x')}));
+    ASSERT_TRUE(InfoComesToShow(&other, "blocked_clients:1"));
+    client.Close();
+    EXPECT_TRUE(InfoComesToShow(&other, "connected_clients:1"));
+    ASSERT_EQ(other.Ask("client unpause"), "OK");
+    EXPECT_EQ(other.Ask("dbsize"), "0");
+  }
 }
 
 TEST(PipelineTest, ServesManyClientsOnAllLoops) {

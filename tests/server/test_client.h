@@ -41,6 +41,12 @@ class TestClient {
   void Close() {
     if (fd_ >= 0) close(std::exchange(fd_, -1));
   }
+  /// Breaks the connection, as the system does when a reply reaches a closed socket.
+  void Reset() {
+    const linger at_once{1, 0};
+    setsockopt(fd_, SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once));
+    Close();
+  }
   void EndInput() { shutdown(fd_, SHUT_WR); }
 
   /// False when the server has closed.

@@ -143,7 +143,10 @@ void ClientConnection::Close() {
 
 const std::shared_ptr<commands::BlockedCall>& ClientConnection::MakeBlockedCall() {
   blocked_ = std::make_shared<commands::BlockedCall>();
-  blocked_->Observe([this] { NoteBlocked(); });
+  blocked_->Observe([this] {
+    NoteBlocked();
+    UpdateReading();
+  });
   return blocked_;
 }
 
@@ -166,7 +169,8 @@ void ClientConnection::CloseAfterReplies() {
 }
 
 void ClientConnection::FinishIfDone() {
-  if (closing_ && !closed_ && replies_.empty()) stream_->CloseWhenFlushed();
+  if (!closing_ || closed_ || !replies_.empty()) return;
+  lost_ ? list_.CallLater(*this, 0, &ClientConnection::Close) : stream_->CloseWhenFlushed();
 }
 
 void ClientConnection::Refuse(std::string_view error) {
@@ -199,13 +203,16 @@ void ClientConnection::StopWaiting() {
   is_wait ? void(blocked_->Unblock(commands::BlockedCall::End::kTimeout)) : blocked_->StopWaiting();
 }
 
+// A client may send commands and close at once. Our first reply then breaks the connection. Redis would have
+// run all that it has read by then, so the rest of the input still runs.
 void ClientConnection::OnClosed(const Status& reason) {
   if (closed_) return;
-  closed_ = closing_ = true;
-  AbandonBlocked();
-  NoteMemory(true);
   if (!reason.ok()) context_.log().Verbose("Client {} at {}: {}", id(), address_, reason.message());
-  list_.OnClosed(*this);
+  const bool has_input = !closing_ && (!input_.empty() || is_postponed());
+  // Scripts and transactions may have a place among the replies before they start.
+  if (blocked_ != nullptr || (!has_input && replies_.empty())) return Close();
+  lost_ = ended_ = true;
+  list_.CallLater(*this, 0, &ClientConnection::Process);
 }
 
 /// Called when the client becomes active again.
@@ -216,6 +223,7 @@ void ClientConnection::WakeUp() {
 }
 
 void ClientConnection::OnTick(uint64_t now_us) {
+  if (lost_ && now_us > last_active_us_ + kEndedWaitUsMax) Close();
   if (closed_) return;
   NoteBlocked();  // a pause may have begun while a command was postponed for another reason
   const uint64_t timeout_us = uint64_t{context_.config().timeout_s} * 1'000'000;

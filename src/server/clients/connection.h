@@ -149,6 +149,8 @@ class ClientConnection final : public runtime::StreamHandler {
 
  private:
   enum class Turn : uint8_t { kNone, kAwaited, kCome };
+  /// How long the commands of a client that has left may wait. It may be repeating them elsewhere.
+  static constexpr uint64_t kEndedWaitUsMax = 1'000'000;
 
   std::span<char> PrepareRead(size_t hint) override;
   void OnRead(size_t n) override;
@@ -251,6 +253,7 @@ class ClientConnection final : public runtime::StreamHandler {
   bool counts_as_blocked_ = false;
   bool reading_ = true;
   bool ended_ = false;    ///< the client has sent EOF
+  bool lost_ = false;     ///< the stream is closed, but commands are left
   bool closing_ = false;  ///< no more commands are accepted
   bool closed_ = false;
 };

@@ -8,8 +8,12 @@ namespace {
 
 /// A command fills a turn like this much more input. Turns of about 250 small commands are the fastest.
 constexpr size_t kTurnBytesPerCommand = 192;
-/// How far to read ahead while a command waits.
+/// How far to read ahead while commands wait.
 constexpr size_t kReadAheadBytes = size_t{64} << 10;
+/// The same for a blocked client, which may wait for ever.
+constexpr size_t kBlockedReadAheadBytes = size_t{4} << 20;
+/// Output no longer slows down a client whose connection is lost.
+constexpr size_t kLostCommandsPerTurn = 16;
 /// A request of this size takes the input buffer with it, unless that is much larger.
 constexpr size_t kLentBytesMin = size_t{1} << 20;
 /// The minimum interval between warnings about HTTP connections.
@@ -44,11 +48,15 @@ void ClientConnection::Process() {
   throttle_.BeginCommands(output_bytes());
   batch_us_ = context_.loop().MonotonicUs();  // once per batch, because reading the clock is not free
   size_t taken = 0;
-  while (MayTakeCommand() && TakeNext()) ++taken;
+  const auto must_yield = [&] { return lost_ && taken >= kLostCommandsPerTurn; };
+  while (!must_yield() && MayTakeCommand() && TakeNext()) ++taken;
+  if (must_yield()) list_.CallLater(*this, 0, &ClientConnection::Process);
   context_.loop().AddToTurn(taken * kTurnBytesPerCommand);
   processing_ = false;
   host_.AfterCommands(*this);
   if (closed_) return;
+  // As in Redis, a paused command ends with its client, which may have timed out and be repeating it.
+  if (ended_ && replies_.empty() && is_paused()) CloseAfterReplies();
   AwaitMoreReplies();
   UpdateReading();
   NoteMemory();
@@ -262,10 +270,13 @@ void ClientConnection::Reject(const CommandEntry* entry, std::string_view error)
 
 void ClientConnection::UpdateReading() {
   if (closed_) return;
-  const bool room = HasRoom() && HasOutputRoom();
-  // Keep reading for a while when a command waits. Otherwise we would miss a disconnect.
+  // Keep reading for a while when commands wait. Otherwise we would miss a disconnect, and lose what the
+  // client has sent before it.
   const bool waits = is_postponed() || alone_.has_value();
-  const bool wanted = !closing_ && !ended_ && (waits ? input_.size() < kReadAheadBytes : room);
+  const bool reads_far = waits && is_blocked() && may_run_commands() && list_.all().memory.has_room();
+  const bool reads_ahead = input_.size() < (reads_far ? kBlockedReadAheadBytes : kReadAheadBytes);
+  const bool wanted =
+      !closing_ && !ended_ && (waits ? reads_ahead : (reads_ahead || HasRoom()) && HasOutputRoom());
   if (wanted == reading_) return;
   reading_ = wanted;
   wanted ? stream_->ResumeRead() : stream_->PauseRead();

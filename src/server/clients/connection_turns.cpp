@@ -54,7 +54,6 @@ bool ClientConnection::TakeTurn(const ClientCommand& command) {
 
 // Clients that time out and try again would make the lines grow without end.
 void ClientConnection::OnTurn() {
-  constexpr uint64_t kEndedWaitUsMax = 1'000'000;
   if (ended_ && is_postponed() && context_.loop().MonotonicUs() - last_active_us_ > kEndedWaitUsMax) {
     Reject(last_command_,
            "BUSY The node is overloaded, and the client has closed its side of the connection");
