@@ -176,6 +176,17 @@ TEST(ClientKillTest, RefusesBadFilters) {
   EXPECT_EQ(client.Ask("client kill id 1 skipme"), "ERR syntax error");
 }
 
+// Regression: the choice passed to the next read, whose key was then cached but not tracked.
+TEST(ClientCachingTest, RejectedCommandUsesUpTheChoice) {
+  TestServer server("", 1);
+  TestClient client(server.port());
+  ASSERT_EQ(client.Ask("client tracking on optout"), "OK");
+  ASSERT_EQ(client.Ask("client caching no"), "OK");
+  ASSERT_TRUE(Has(client.Ask("client trackinginfo"), "caching-no"));
+  ASSERT_TRUE(client.Ask("get").starts_with("ERR wrong number"));
+  EXPECT_FALSE(Has(client.Ask("client trackinginfo"), "caching-no"));
+}
+
 TEST(ClientPauseTest, HoldsEverythingBackUntilItsEnd) {
   TestServer server("", 2);
   TestClient client(server.port());

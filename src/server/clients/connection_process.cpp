@@ -264,6 +264,7 @@ void ClientConnection::Reject(const CommandEntry* entry, std::string_view error)
     session_.multi.has_errors = session_.multi.is_open;
     resp::ReplyWriter(&bytes).Error(error);
   }
+  if (!session_.multi.is_open) session_.tracking.has_opted = false;  // CLIENT CACHING was for this command
   context_.metrics().CountError(bytes);
   ReplyNow(bytes, TakeSilence());
 }

@@ -47,8 +47,8 @@ void Exec(ServerCall& call) {
   operation(call.Defer())->Start(multi.watched);
 }
 
-/// Asks for the versions of the keys. It limits its requests in flight, because the commands of other clients
-/// queue up behind them. After an error, EXEC fails anyway, so it asks no more.
+/// Asks for the versions of the keys, a few at a time, so that other clients need not wait for all of them.
+/// After an error, EXEC fails anyway, so it asks no more.
 class WatchOperation : public std::enable_shared_from_this<WatchOperation> {
  public:
   explicit WatchOperation(ServerCall* call)
