@@ -1,4 +1,4 @@
-#include "replication/context/watched_keys.h"
+#include "replication/coordinator/watched_keys.h"
 
 #include <gtest/gtest.h>
 

@@ -16,6 +16,7 @@
 #include "replication/coordinator/coordinator.h"
 #include "replication/coordinator/copy_counter.h"
 #include "replication/coordinator/router.h"
+#include "replication/coordinator/watched_keys.h"
 #include "replication/hints/hint_service.h"
 #include "replication/incarnations/incarnation_pruner.h"
 #include "replication/keyspace/evictor.h"
@@ -222,6 +223,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   ExpirySchedule deadlines_;
   messaging::Bus bus_;
   ChangeFeed feed_;
+  WatchedKeys watched_keys_;
   RowBroadcast<ChangeFeed, ExpirySchedule, RecordIndex, WatchedKeys> observer_;
   SlotTable slots_;
   std::unique_ptr<storage::HintStore> hint_store_;

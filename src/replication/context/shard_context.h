@@ -16,7 +16,6 @@
 #include "replication/context/shard_options.h"
 #include "replication/context/shard_stats.h"
 #include "replication/context/transfer_pace.h"
-#include "replication/context/watched_keys.h"
 #include "replication/context/work_meter.h"
 #include "replication/slots/frozen_incarnations.h"
 #include "replication/slots/given_back.h"
@@ -73,7 +72,6 @@ struct ShardContext : ShardEnvironment {
   ShardStats stats;
   WorkMeter work;
   TransferPace pace{50'000};
-  WatchedKeys watched_keys;
   PruneCandidates prune_candidates;
   GivenBack given_back;  ///< by this node; see GiveBack
 

@@ -16,6 +16,7 @@
 namespace orrery::replication {
 
 class ChangeFeed;
+class WatchedKeys;
 
 /// A shard's identity and the services that its parts use. Constant once the Shard is constructed. The
 /// services outlive the parts.
@@ -38,6 +39,7 @@ struct ShardEnvironment {
   SlotTable* slots = nullptr;
   const RemoteChanges* remote_changes = nullptr;
   ChangeFeed* feed = nullptr;
+  WatchedKeys* watched_keys = nullptr;
 };
 
 }  // namespace orrery::replication

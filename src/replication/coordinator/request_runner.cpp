@@ -10,6 +10,7 @@
 #include "replication/coordinator/change_feed.h"
 #include "replication/coordinator/receipts.h"
 #include "replication/coordinator/request_rows.h"
+#include "replication/coordinator/watched_keys.h"
 #include "replication/protocol/record_format.h"
 
 namespace orrery::replication {
@@ -87,7 +88,7 @@ storage::Transaction RequestRunner::Begin(const CoordinatedSlot& slot, bool expe
   next.birth_floor = ORRERY_MUTATION("birth-continued-after-a-partition") ? 0 : slot.run.birth_floor;
   next.folding = this;
   next.expiry_witness = this;
-  next.write_witness = &context_.watched_keys;
+  next.write_witness = context_.watched_keys;
   next.wanted_key_events = context_.feed->WantedKeyEvents();
   next.may_have_rival = slot.run.may_have_rival;
   next.is_only_copy = slot.run.is_only_copy;

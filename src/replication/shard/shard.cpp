@@ -67,7 +67,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
       records_(&pending_parts_),
       bus_(BusOptions(options, self.node, &outbox_, parts.messenger)),
       feed_(&context_, &bus_),
-      observer_(parts.observer, &feed_, &deadlines_, &records_, &context_.watched_keys),
+      observer_(parts.observer, &feed_, &deadlines_, &records_, &watched_keys_),
       slots_(parts.store, &observer_, options.backlog_bytes_max),
       hint_store_(std::move(hint_store)),
       context_(MakeContext(options, parts, self, std::move(view))),
@@ -96,6 +96,7 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
   context_.outbox = &outbox_;
   context_.slots = &slots_;
   context_.feed = &feed_;
+  context_.watched_keys = &watched_keys_;
   context_.remote_changes = &remote_changes_;
   ownership_sync_.UpdateFounders();
   ownership_sync_.StartComparing();
