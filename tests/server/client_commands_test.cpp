@@ -206,8 +206,7 @@ TEST(ClientPauseTest, OfWritesLetsReadsThroughAndIsEndedByUnpause) {
   EXPECT_EQ(client.Ask("client pause 600000 write"), "OK");
   writer.Send(TestClient::Encode("get k") + TestClient::Encode("set k v") + TestClient::Encode("get k"));
   EXPECT_EQ(writer.Reply(), "(nil)");
-  EXPECT_TRUE(TestServer::Until(
-      [&] { return client.Ask("info clients").find("blocked_clients:1\r\n") != std::string::npos; }));
+  EXPECT_TRUE(InfoComesToShow(&client, "blocked_clients:1"));
   EXPECT_EQ(client.Ask("get k"), "(nil)");
   EXPECT_EQ(client.Ask("client unpause"), "OK");
   EXPECT_EQ(writer.Reply(), "OK");
@@ -220,8 +219,7 @@ TEST(ClientPauseTest, OfWritesHoldsWhatMayWriteInRedis) {
   TestClient counter(server.port());
   EXPECT_EQ(client.Ask("client pause 600000 write"), "OK");
   counter.Send(TestClient::Encode("pfcount h"));
-  EXPECT_TRUE(TestServer::Until(
-      [&] { return client.Ask("info clients").find("blocked_clients:1\r\n") != std::string::npos; }));
+  EXPECT_TRUE(InfoComesToShow(&client, "blocked_clients:1"));
   EXPECT_EQ(server.Started(), 0u);
   EXPECT_EQ(client.Ask("client unpause"), "OK");
   EXPECT_EQ(counter.Reply(), "ERR the fake does not know 'pfcount'");

@@ -70,7 +70,7 @@ TEST_F(MultiTest, PauseHoldsBackOnlyAnExecThatWrites) {
   Queue({"set k v"});
   other.Ask("client pause 600000 write");
   client_.Send("exec\r\n");
-  EXPECT_TRUE(TestServer::Until([&] { return Has(other.Ask("info clients"), "blocked_clients:1"); }));
+  EXPECT_TRUE(InfoComesToShow(&other, "blocked_clients:1"));
   other.Ask("multi");
   other.Ask("client unpause");
   other.Ask("exec");

@@ -142,8 +142,7 @@ TEST(PipelineOrderTest, APauseHoldsTheNextCommandBack) {
   client.Send(TestClient::Encode("client pause 600000 write") + TestClient::Encode("set k v") +
               TestClient::Encode("get k"));
   EXPECT_EQ(client.Reply(), "OK");
-  EXPECT_TRUE(TestServer::Until(
-      [&] { return other.Ask("info clients").find("blocked_clients:1\r\n") != std::string::npos; }));
+  EXPECT_TRUE(InfoComesToShow(&other, "blocked_clients:1"));
   EXPECT_EQ(other.Ask("get k"), "(nil)");
   other.Send(TestClient::Encode("client unpause") + TestClient::Encode("set other v"));
   EXPECT_EQ(other.Reply(), "OK");
@@ -254,10 +253,6 @@ TEST(PipelineTest, WaitSaysWhatItHasWhenTheClientEnds) {
   client.Send(TestClient::Encode("set k v") + TestClient::Encode("wait 2 0") + TestClient::Encode("ping"));
   client.EndInput();
   EXPECT_EQ(client.ReadToEnd(), "+OK\r\n:1\r\n+PONG\r\n");
-}
-
-bool InfoComesToShow(TestClient* client, const std::string& line) {
-  return TestServer::Until([&] { return Has(client->Ask("info clients"), line + "\r\n"); });
 }
 
 TEST(PipelineTest, ClientThatVanishesLeavesNothingBehind) {

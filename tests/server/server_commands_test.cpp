@@ -301,7 +301,7 @@ TEST(WaitTest, HoldsBackLaterCommandsAndEndsWithItsClient) {
     }));
   }
   TestClient other(server.port());
-  EXPECT_TRUE(TestServer::Until([&] { return Has(other.Ask("info clients"), "connected_clients:1\r\n"); }));
+  EXPECT_TRUE(InfoComesToShow(&other, "connected_clients:1"));
   server.threads[0]->Call([&] {
     EXPECT_TRUE(*server.nodes[0]->wait_given_up);
     server.nodes[0]->waits[0](0);

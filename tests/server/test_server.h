@@ -121,4 +121,9 @@ inline bool Has(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
+/// Waits until INFO clients has this line.
+inline bool InfoComesToShow(TestClient* client, const std::string& line) {
+  return TestServer::Until([&] { return Has(client->Ask("info clients"), line + "\r\n"); });
+}
+
 }  // namespace orrery::server
