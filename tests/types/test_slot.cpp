@@ -76,26 +76,20 @@ void TestSlot::set_observer(storage::RowObserver* observer) {
 std::optional<Event> TestSlot::Run(const Command& command) {
   hlc_ = std::max(hlc_ + 1, now_ms_ << causality::kLogicalBits);
   const causality::Dot dot{actor_, clock().Get(actor_) + 1};
-  storage::Transaction transaction(*store_, {slot_,
-                                             &clock(),
-                                             dot,
-                                             hlc_,
-                                             now_ms_,
-                                             birth_floor_,
-                                             replica_->collection_rows() > 0,
-                                             folding_,
-                                             observer_.get(),
-                                             wanted_key_events_,
-                                             false,
-                                             feature_level_,
-                                             nullptr,
-                                             nullptr,
-                                             is_only_copy_,
-                                             true,
-                                             storage::kUsualDeepTrimMin,
-                                             nullptr,
-                                             &chunk_sizes_,
-                                             command_bytes_max_});
+  storage::Transaction transaction(*store_, {.slot = slot_,
+                                             .clock = &clock(),
+                                             .dot = dot,
+                                             .hlc = hlc_,
+                                             .now_ms = now_ms_,
+                                             .birth_floor = birth_floor_,
+                                             .slot_has_collections = replica_->collection_rows() > 0,
+                                             .folding = folding_,
+                                             .observer = observer_.get(),
+                                             .wanted_key_events = wanted_key_events_,
+                                             .feature_level = feature_level_,
+                                             .is_only_copy = is_only_copy_,
+                                             .chunk_sizes = &chunk_sizes_,
+                                             .command_bytes_max = command_bytes_max_});
   command(transaction);
   if (!Accept(transaction.status())) return std::nullopt;
   std::optional<Event> event;
