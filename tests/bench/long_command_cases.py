@@ -57,6 +57,7 @@ ZSCAN zset 0 COUNT <all>
 ZSCAN zset 0 MATCH none COUNT <all>
 ZINTER 2 zset {zset}twin
 ZINTERCARD 2 zset {zset}twin
+ZINTERCARD 2 set zset LIMIT 1
 ZDIFF 2 zset none
 ZUNIONSTORE out 2 zset other-set
 ZUNIONSTORE {zset}out 1 zset

@@ -43,6 +43,7 @@ class GatherOperation final : public Operation {
   void AttachFetched();
   void OnRangeFetched();
 
+  // gather_sources.cpp
   void CountSources();
   void OnCounted();
   void FetchSources();

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "commands/handlers/count_limit.h"
 #include "commands/handlers/handler_support.h"
 #include "commands/handlers/row_order.h"
 #include "commands/handlers/store_in_place.h"
@@ -130,13 +131,8 @@ void SInterCard(CommandContext& context) {
     return context.reply.Error("ERR Number of keys can't be greater than number of args");
   }
   const size_t end = 2 + static_cast<size_t>(*keys);
-  uint64_t limit = 0;
-  for (size_t i = end; i < context.argc(); i += 2) {
-    if (!Is(context.arg(i), "limit") || i + 1 == context.argc()) return context.reply.Error(kSyntaxError);
-    const auto number = ParseInteger(context.arg(i + 1));
-    if (!number || *number < 0) return context.reply.Error(kNegativeLimit);
-    limit = static_cast<uint64_t>(*number);
-  }
+  const auto [limit, error] = ParseCountLimit(ViewsOf(context.request.args).subspan(end));
+  if (!error.empty()) return context.reply.Error(error);
   const auto sets = SetsAt(context, 2, end);
   if (sets)
     context.reply.Integer(static_cast<int64_t>(VisitIntersection(*sets, limit, [](std::string_view) {})));

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "commands/handlers/count_limit.h"
 #include "commands/handlers/row_order.h"
 #include "commands/handlers/sorted_sets/zset_support.h"
 #include "commands/handlers/store_in_place.h"
@@ -104,15 +105,16 @@ bool ParseAggregate(std::string_view arg, Call* call) {
   return false;
 }
 
-bool ParseLimit(CommandContext& context, size_t arg, Call* call) {
-  const auto limit = ParseInteger(context.arg(arg));
-  if (!limit || *limit < 0) return context.reply.Error(kNegativeLimit), false;
-  call->limit = static_cast<uint64_t>(*limit);
+bool ParseLimit(CommandContext& context, size_t from, Call* call) {
+  const auto [limit, error] = ParseCountLimit(ViewsOf(context.request.args).subspan(from));
+  if (!error.empty()) return context.reply.Error(error), false;
+  call->limit = limit;
   return true;
 }
 
 bool ParseOptions(CommandContext& context, const Form& form, size_t from, Call* call) {
-  const bool combines = form.algebra != Algebra::kDiff && !form.counts;
+  if (form.counts) return ParseLimit(context, from, call);
+  const bool combines = form.algebra != Algebra::kDiff;
   for (size_t i = from; i < context.argc(); ++i) {
     const std::string_view arg = context.arg(i);
     const size_t args_left = context.argc() - i - 1;
@@ -121,10 +123,8 @@ bool ParseOptions(CommandContext& context, const Form& form, size_t from, Call* 
       i += call->sources.size();
     } else if (combines && args_left >= 1 && Is(arg, "aggregate")) {
       if (!ParseAggregate(context.arg(++i), call)) return context.reply.Error(kSyntaxError), false;
-    } else if (!form.stores && !form.counts && Is(arg, "withscores")) {
+    } else if (!form.stores && Is(arg, "withscores")) {
       call->scores = Scores::kShown;
-    } else if (form.counts && args_left >= 1 && Is(arg, "limit")) {
-      if (!ParseLimit(context, ++i, call)) return false;
     } else {
       return context.reply.Error(kSyntaxError), false;
     }
