@@ -108,7 +108,8 @@ TEST_F(TcpTest, QueuesOutputUntilTheOtherSideReads) {
     sent += piece;
     server.tcp->Write(piece);
     server.tcp->Buffer() += "small";
-    sent += "small";
+    server.tcp->WriteCopy(piece);
+    sent += "small" + piece;
   }
   EXPECT_EQ(server.tcp->queued_bytes(), sent.size());
   bool turned = false;

@@ -34,7 +34,7 @@ class SimClient::Socket final : public runtime::Stream {
   void PauseRead() override {}
   void ResumeRead() override {}
   void Write(std::string bytes) override { output_ += bytes; }
-  std::string& Buffer() override { return output_; }
+  void WriteCopy(std::string_view bytes) override { output_ += bytes; }
   size_t queued_bytes() const override { return output_.size(); }
   uint64_t sent_bytes() const override { return sent_bytes_; }
   size_t queued_pieces() const override { return 1; }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "orrery/base/status.h"
@@ -51,9 +52,8 @@ class Stream {
 
   /// Queues bytes, which leave at the end of the turn. Does nothing if the connection is closed.
   virtual void Write(std::string bytes) = 0;
-  /// The last buffer of the queue. Appending to it avoids a copy. Valid until the next call on this
-  /// connection or the end of the turn.
-  virtual std::string& Buffer() = 0;
+  /// The same for bytes that the caller keeps.
+  virtual void WriteCopy(std::string_view bytes) = 0;
   /// The number of bytes that were written but that the kernel has not accepted yet.
   virtual size_t queued_bytes() const = 0;
   /// The total number of bytes that the kernel has accepted so far.

@@ -23,6 +23,7 @@ class OutputQueue {
   OutputQueue& operator=(const OutputQueue&) = delete;
 
   void Append(std::string bytes);
+  void AppendCopy(std::string_view bytes);
   /// The last chunk, to which the caller may append. Valid until the next call of a non-const function.
   std::string& Tail();
 
@@ -38,7 +39,6 @@ class OutputQueue {
   void Clear();
 
  private:
-  void AppendCopy(std::string_view bytes);
   void Seal();
 
   ChunkPool& pool_;

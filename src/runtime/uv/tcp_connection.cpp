@@ -334,6 +334,12 @@ void TcpConnection::Write(std::string bytes) {
   impl_->out.Append(std::move(bytes));
 }
 
+void TcpConnection::WriteCopy(std::string_view bytes) {
+  if (impl_->state == Impl::State::kClosed) return;
+  impl_->loop.FlushLater(*impl_);
+  impl_->out.AppendCopy(bytes);
+}
+
 std::string& TcpConnection::Buffer() {
   if (impl_->state != Impl::State::kClosed) impl_->loop.FlushLater(*impl_);
   return impl_->out.Tail();

@@ -18,10 +18,10 @@ constexpr size_t kSlowListenerBytes = size_t{1} << 20;
 }  // namespace
 
 void ClientConnection::Push(std::string_view bytes) {
-  if (closing_ || lost_ || bytes.empty()) return;
+  if (closing_ || bytes.empty()) return;
   if (replies_.empty()) {
     context_.metrics().net_output_bytes += bytes.size();
-    stream_->Buffer().append(bytes);
+    stream_->WriteCopy(bytes);
   } else {
     std::string& held = replies_.Back().pushes;
     if (blocked_ != nullptr && held.empty())

@@ -42,7 +42,10 @@ class TcpConnection final : public Stream {
   void PauseRead() override;
   void ResumeRead() override;
   void Write(std::string bytes) override;
-  std::string& Buffer() override;
+  void WriteCopy(std::string_view bytes) override;
+  /// The last buffer of the queue. Appending to it avoids a copy. Valid until the next call on this
+  /// connection or the end of the turn.
+  std::string& Buffer();
   size_t queued_bytes() const override;
   /// The bytes that the socket has not sent yet. The queue counts, too, if a flush has had to leave it.
   size_t UnsentBytes() const;
