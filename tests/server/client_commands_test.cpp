@@ -182,6 +182,7 @@ TEST(ClientCachingTest, RejectedCommandUsesUpTheChoice) {
   TestClient client(server.port());
   ASSERT_EQ(client.Ask("client tracking on optout"), "OK");
   ASSERT_EQ(client.Ask("client caching no"), "OK");
+  ASSERT_TRUE(client.Ask("client id 1").starts_with("ERR wrong number"));
   ASSERT_TRUE(Has(client.Ask("client trackinginfo"), "caching-no"));
   ASSERT_TRUE(client.Ask("get").starts_with("ERR wrong number"));
   EXPECT_FALSE(Has(client.Ask("client trackinginfo"), "caching-no"));

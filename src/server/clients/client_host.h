@@ -43,6 +43,8 @@ class ClientHost {
   /// Runs a command that has a handler. Returns its reply, unless the handler has deferred it. The handler
   /// may change *silent, which says that the client does not get the reply.
   virtual std::optional<std::string> RunHandler(const ClientCommand& command, bool* silent) = 0;
+  /// The connection answers a command with an error and does not run it. entry is null if it is unknown.
+  virtual void OnRejected(ClientConnection& client, const CommandEntry* entry) = 0;
   /// The connection has taken all commands that it can take for now.
   virtual void AfterCommands(ClientConnection& client) = 0;
   /// Ends the waiting scripts of a client that is reset or has been closed, and at most this many of its

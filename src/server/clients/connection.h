@@ -181,6 +181,7 @@ class ClientConnection final : public runtime::StreamHandler {
   void RejectProtocol();
   void CloseForeign();
   void NoteWrites(const CommandEntry& entry, commands::Args args);
+  bool WantsInput() const;
   void UpdateReading();
 
   // connection_turns.cpp

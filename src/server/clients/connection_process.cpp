@@ -264,20 +264,24 @@ void ClientConnection::Reject(const CommandEntry* entry, std::string_view error)
     session_.multi.has_errors = session_.multi.is_open;
     resp::ReplyWriter(&bytes).Error(error);
   }
-  if (!session_.multi.is_open) session_.tracking.has_opted = false;  // CLIENT CACHING was for this command
+  host_.OnRejected(*this, entry);
   context_.metrics().CountError(bytes);
   ReplyNow(bytes, TakeSilence());
 }
 
+// We keep reading for a while when commands wait. Otherwise we would miss a disconnect, and lose what the
+// client has sent before it.
+bool ClientConnection::WantsInput() const {
+  if (closing_ || ended_) return false;
+  const bool has_little = input_.size() < kReadAheadBytes;
+  if (!is_postponed() && !alone_) return (has_little || HasRoom()) && HasOutputRoom();
+  return has_little || (input_.size() < kBlockedReadAheadBytes && is_blocked() && may_run_commands() &&
+                        list_.all().memory.has_room());
+}
+
 void ClientConnection::UpdateReading() {
   if (closed_) return;
-  // Keep reading for a while when commands wait. Otherwise we would miss a disconnect, and lose what the
-  // client has sent before it.
-  const bool waits = is_postponed() || alone_.has_value();
-  const bool reads_far = waits && is_blocked() && may_run_commands() && list_.all().memory.has_room();
-  const bool reads_ahead = input_.size() < (reads_far ? kBlockedReadAheadBytes : kReadAheadBytes);
-  const bool wanted =
-      !closing_ && !ended_ && (waits ? reads_ahead : (reads_ahead || HasRoom()) && HasOutputRoom());
+  const bool wanted = WantsInput();
   if (wanted == reading_) return;
   reading_ = wanted;
   wanted ? stream_->ResumeRead() : stream_->PauseRead();

@@ -42,6 +42,11 @@ void TrackingTable::BeforeCommand(ClientConnection& client, const CommandEntry& 
   }
 }
 
+void TrackingTable::AfterRejection(Session* session, const CommandEntry* entry) {
+  const bool keeps_choice = entry != nullptr && entry->Has(commands::kKeepsCachingChoice);
+  if (!keeps_choice && !session->multi.is_open) session->tracking.has_opted = false;
+}
+
 void TrackingTable::AddKeys(ClientConnection& client, const CommandEntry& entry, commands::Args args) {
   if (!MayFillCache(entry)) return;
   client.session().tracker.caches = client.session().tracking.may_have_cache = true;

@@ -35,6 +35,8 @@ class TrackingTable {
 
   /// Call this before each command of a tracking client runs.
   void BeforeCommand(ClientConnection& client, const CommandEntry& entry, commands::Args args);
+  /// A rejected command uses up CLIENT CACHING, too. entry is null if the command is unknown.
+  static void AfterRejection(Session* session, const CommandEntry* entry);
   /// Call this before each command of the cluster face runs. See ReadSlots.
   void NoteReadSlots(ClientConnection& client, const CommandEntry& entry, commands::Args args);
   void OnKeyChanges(std::span<const messaging::KeyChange> changes);

@@ -56,6 +56,9 @@ class Worker final : public LoopContext, private ClientHost, private messaging::
   // ClientHost
   CheckResult Check(const ClientCommand& command, std::string* error) override;
   std::optional<std::string> RunHandler(const ClientCommand& command, bool* silent) override;
+  void OnRejected(ClientConnection& client, const CommandEntry* entry) override {
+    TrackingTable::AfterRejection(&client.session(), entry);
+  }
   void AfterCommands(ClientConnection& client) override {
     if (client.session().tracking.is_on) tracking_.Trim();
   }
