@@ -48,18 +48,20 @@ void Exec(ServerCall& call) {
 }
 
 /// Asks for the versions of the keys, a few at a time, so that other clients need not wait for all of them.
-/// After an error, EXEC fails anyway, so it asks no more.
+/// It asks no more after an error, because EXEC then fails anyway, or after the client has been closed.
 class WatchOperation : public std::enable_shared_from_this<WatchOperation> {
  public:
   explicit WatchOperation(ServerCall* call)
       : runner_(call->worker.runner()),
+        client_(call->client()),
         session_(call->session()),
         ticket_(call->Defer()),
         keys_(call->args.subspan(1)) {}
 
   void Continue() {
     constexpr size_t kKeysAtOnce = 256;
-    for (; next_ < keys_.size() && in_flight_ < kKeysAtOnce && error_.empty(); ++next_, ++in_flight_) {
+    if (!error_.empty() || client_.closed()) next_ = keys_.size();
+    for (; next_ < keys_.size() && in_flight_ < kKeysAtOnce; ++next_, ++in_flight_) {
       runner_.Watch(keys_[next_], session_.caller(),
                     [self = shared_from_this(), key = next_](const std::string& version) {
                       self->OnVersion(key, version);
@@ -81,6 +83,7 @@ class WatchOperation : public std::enable_shared_from_this<WatchOperation> {
   }
 
   CommandRunner& runner_;
+  const ClientConnection& client_;
   Session& session_;
   const ReplyTicket ticket_;
   const replication::Arguments keys_;
