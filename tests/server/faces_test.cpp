@@ -48,10 +48,26 @@ TEST_F(RedirectorTest, RedirectsWhatAClusterClientCanRepeatElsewhere) {
   EXPECT_EQ(Target({"eval", "return 1", "9", key}), "");
   EXPECT_EQ(Target({"get", KeyAt(1, 2)}), "");
   EXPECT_EQ(Target({"mget", key, KeyAt(3, 2)}), "");
-  EXPECT_EQ(Target({"watch", key}), "");
   EXPECT_EQ(Target({"spublish", key, "news"}), "");
   session_.db = 1;
   EXPECT_EQ(Target({"get", key}), "");
+}
+
+// Regression: WATCH stayed and GET moved, so the client ran its MULTI where it watched nothing.
+TEST_F(RedirectorTest, MovesAClientAtItsFirstWatchAndNotAfterIt) {
+  const std::string key = KeyAt(2, 3);
+  EXPECT_EQ(Target({"watch", key}), "127.0.0.1:7002");
+  EXPECT_EQ(Target({"watch", key, KeyAt(3, 2)}), "");
+  session_.multi.watched.Add(0, "other", "version");
+  EXPECT_EQ(Target({"watch", key}), "");
+  EXPECT_EQ(Target({"get", key}), "");
+  session_.TakeMulti();
+  EXPECT_EQ(Target({"get", key}), "127.0.0.1:7002");
+  session_.multi.watch_failed = true;
+  EXPECT_EQ(Target({"get", key}), "");
+  session_.TakeMulti();
+  session_.multi.is_open = true;
+  EXPECT_EQ(Target({"watch", key}), "");
 }
 
 TEST_F(RedirectorTest, ForwardsUntilAFailoverHasSettled) {

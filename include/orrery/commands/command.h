@@ -172,6 +172,7 @@ enum class Role : uint8_t {
   kNone,
   kMulti,
   kExec,
+  kWatch,
   kSelect,
   kHello,
   kTime,

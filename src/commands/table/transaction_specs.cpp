@@ -22,6 +22,7 @@ std::span<const CommandSpec> TransactionCommands() {
       Command("unwatch", 1, kControl).Docs("transactions", "2.2.0", "O(1)", "Stops watching all keys"),
       Command("watch", -2, kControl)
           .Handling(kNeverQueued)
+          .Is(Role::kWatch)
           .Keys(kAllKeys, "RO")
           .Syntax("key...")
           .Docs("transactions", "2.2.0", "O(N) with N keys",

@@ -5,6 +5,16 @@
 #include "server/faces/redirection.h"
 
 namespace orrery::server {
+namespace {
+
+// A client sends its MULTI to where MOVED has led it, and that connection must have the watched keys. So it
+// must move at its first WATCH, and then stay.
+bool MayMove(const CommandEntry& entry, const MultiState& multi) {
+  if (multi.is_open || multi.watch_failed || multi.watched.size() > 0) return false;
+  return entry.handler == nullptr || entry.script != ScriptKind::kNone || entry.Is(commands::Role::kWatch);
+}
+
+}  // namespace
 
 void Redirector::Tick() {
   ++tick_;
@@ -39,7 +49,7 @@ bool Redirector::NeedsNewMap(const CommandEntry& entry, const Session& session) 
 
 std::string Redirector::Redirect(const Config& config, const CommandEntry& entry, commands::Args args,
                                  bool is_pipelined, Session* session) const {
-  if (slots_.empty() || (entry.handler != nullptr && entry.script == ScriptKind::kNone)) return "";
+  if (slots_.empty() || !MayMove(entry, session->multi)) return "";
   const auto slot = SlotToMove(*entry.spec, args, session->db);
   if (!slot) return "";
   const bool is_own = slots_[*slot].coordinator == view_->self;
