@@ -222,6 +222,61 @@ TEST(PipelineTest, CommandsOverTheKeyspaceWaitForEarlierOnesAndHoldBackLaterOnes
   EXPECT_EQ(client.Reply(), "2");
 }
 
+/// How many of the commands start before the first one ends. All must be answered afterwards.
+size_t StartedAtOnce(const std::string& setting, const std::vector<std::string>& pipeline) {
+  TestServer server("ordered-pipelines " + setting, 1);
+  for (const char* name : {"set", "get", "mget", "del"}) server.Hold(name);
+  TestClient client(server.port());
+  std::string bytes;
+  for (const std::string& command : pipeline) bytes += TestClient::Encode(command);
+  client.Send(bytes);
+  EXPECT_TRUE(TestServer::Until([&] { return server.Started() > 0; }));
+  size_t started = 0;
+  server.threads[0]->Call([&] { started = server.runners[0]->started; });
+  server.Release();
+  for (size_t i = 0; i < pipeline.size(); ++i) EXPECT_NE(client.Reply(), "(closed)");
+  return started;
+}
+
+TEST(PipelineOrderTest, TheSettingSaysWhichSlotsWorkSideBySide) {
+  EXPECT_EQ(StartedAtOnce("none", {"set count 8", "del lock"}), 2U);
+  EXPECT_EQ(StartedAtOnce("writes", {"set count 8", "del lock"}), 1U);
+  EXPECT_EQ(StartedAtOnce("writes", {"set lock 1", "get lock", "get count"}), 2U);
+  EXPECT_EQ(StartedAtOnce("writes", {"get a", "mget b c", "get d", "set d 1"}), 3U);
+  EXPECT_EQ(StartedAtOnce("writes", {"set a 1", "ping", "reset", "get b"}), 1U);
+  EXPECT_EQ(StartedAtOnce("all", {"set {a}1 1", "get a", "mget a {a}2", "get b"}), 3U);
+  EXPECT_EQ(StartedAtOnce("all", {"get a", "get b"}), 1U);
+  EXPECT_EQ(StartedAtOnce("all", {"mget a b", "mget a b"}), 1U);
+}
+
+TEST(PipelineOrderTest, TheSettingAlsoOrdersConfinedScripts) {
+  for (const std::string setting : {"none", "writes"}) {
+    TestServer server("ordered-pipelines " + setting, 1);
+    server.Hold(FakeRunner::kBatches);
+    const std::atomic<size_t>& batches = server.runners[0]->batches_started;
+    const std::string source = "return redis.call('incr', KEYS[1])";
+    TestClient client(server.port());
+    client.Send(TestClient::Encode({"eval", source, "1", "a"}) +
+                TestClient::Encode({"eval", source, "1", "b"}));
+    ASSERT_TRUE(TestServer::Until([&] { return batches > 0; }));
+    server.threads[0]->Call([&] { EXPECT_EQ(batches, setting == "none" ? 2U : 1U); });
+    server.Release();
+  }
+}
+
+TEST(PipelineOrderTest, SubscribeWaitsForEarlierWrites) {
+  TestServer server("", 1);
+  server.Hold("set");
+  TestClient client(server.port());
+  TestClient other(server.port());
+  client.Send(TestClient::Encode("set a 1") + TestClient::Encode("ping") +
+              TestClient::Encode("subscribe news"));
+  ASSERT_TRUE(TestServer::Until([&] { return server.Started() == 1; }));
+  EXPECT_EQ(other.Ask("publish news early"), "0");
+  server.Release();
+  EXPECT_TRUE(TestServer::Until([&] { return other.Ask("publish news late") == "1"; }));
+}
+
 TEST(PipelineTest, AnswersWhatWasSentBeforeTheClientEnded) {
   TestServer server;
   TestClient client(server.port());

@@ -64,6 +64,7 @@ void ClientConnection::ResetSession() {
   fresh.uses_tls = session_.uses_tls;
   fresh.known_lost_members = session_.known_lost_members;
   fresh.takes_redirects = session_.takes_redirects;
+  fresh.running = session_.running;
   // Redis keeps these through RESET.
   fresh.no_evict = session_.no_evict;
   fresh.lib_name = std::move(session_.lib_name);

@@ -19,10 +19,12 @@ void CallScript(ServerCall& call) {
   if (!statement.ok()) return call.reply.Error(statement.status().message());
   session.PassRightsTo(&*statement);
   // With `rename-command`, a name in the source may mean another command.
-  const bool is_confined = call.worker.config().command_names.empty() &&
+  const Config& config = call.worker.config();
+  const bool may_overlap = config.ordered_pipelines == OrderedPipelines::kNone &&
+                           config.command_names.empty() &&
                            call.worker.scripts().confined().Contains(*statement->script);
   PipelineOf(&call.worker, &call.client())
-      .AddScript(std::move(*statement), is_confined, session.caller(), call.DeferToPipeline().deliver);
+      .AddScript(std::move(*statement), may_overlap, session.caller(), call.DeferToPipeline().deliver);
 }
 
 void ScriptLoad(ServerCall& call) {

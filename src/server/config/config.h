@@ -23,6 +23,7 @@
 #include "orrery/runtime/stream.h"
 #include "orrery/runtime/tls_context.h"
 #include "orrery/storage/key_event.h"
+#include "server/config/ordered_pipelines.h"
 #include "server/config/version.h"
 
 namespace orrery::server {
@@ -173,6 +174,7 @@ struct Config {
 
   // Transactions and scripts.
   commands::AtomicCommands atomic_commands = commands::AtomicCommands::kWrites;
+  OrderedPipelines ordered_pipelines = OrderedPipelines::kNone;
   uint64_t busy_reply_threshold_ms = 5000;           ///< 0: a script never counts as busy
   uint64_t script_memory_bytes = uint64_t{1} << 30;  ///< per loop; 0: no limit
   storage::KeyEventSettings key_events;

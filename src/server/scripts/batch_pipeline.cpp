@@ -48,11 +48,11 @@ bool CountsAsWrite(const commands::Statement& statement) {
 
 }  // namespace
 
-void BatchPipeline::AddScript(commands::Statement statement, bool is_confined, const Caller& caller,
+void BatchPipeline::AddScript(commands::Statement statement, bool may_overlap, const Caller& caller,
                               CommandRunner::Done done) {
   Member script{{}, std::move(done)};
   script.statements.push_back(std::move(statement));
-  if (is_confined && queue_.empty()) {
+  if (may_overlap && queue_.empty()) {
     const Slots slots = DeclaredSlots(script.statements);
     if (slots.size() == 1 && std::ranges::count(side_by_side_, slots[0]) == 0)
       return RunBesideOthers(slots[0], std::move(script), caller);

@@ -38,9 +38,9 @@ class BatchPipeline : public std::enable_shared_from_this<BatchPipeline> {
 
   bool empty() const { return queue_.empty() && side_by_side_.empty(); }
   bool is_full() const { return queue_.size() + side_by_side_.size() >= 2 * kGroupMax; }
-  /// Calls done as CommandRunner::RunBatch does. is_confined: see ConfinedScripts.
+  /// Calls done as CommandRunner::RunBatch does. may_overlap is only for ConfinedScripts.
   /// REQUIRES: all in the pipeline have the same caller.
-  void AddScript(commands::Statement statement, bool is_confined, const Caller& caller,
+  void AddScript(commands::Statement statement, bool may_overlap, const Caller& caller,
                  CommandRunner::Done done);
   /// The same for the commands of an EXEC. REQUIRES: none of them is a script.
   void AddTransaction(std::vector<commands::Statement> statements, const Caller& caller,

@@ -13,6 +13,7 @@
 #include "server/ports/command_runner.h"
 #include "server/session/listening.h"
 #include "server/session/multi_state.h"
+#include "server/session/running_commands.h"
 #include "server/session/written_slots.h"
 #include "server/users/account.h"
 
@@ -57,6 +58,7 @@ struct Session {
   /// Redirector::lost_members() when the client connected or last got MOVED.
   uint32_t known_lost_members = 0;
   WrittenSlots written;
+  RunningCommands running;                 ///< kept only for `ordered-pipelines`
   std::shared_ptr<BatchPipeline> batches;  ///< made for the first script or EXEC
   SyncOptions sync;
   MultiState multi;

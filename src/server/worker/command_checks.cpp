@@ -2,6 +2,7 @@
 
 #include "orrery/base/marks.h"
 #include "orrery/commands/databases.h"
+#include "orrery/commands/dispatcher.h"
 #include "server/clients/monitor_feed.h"
 #include "server/clients/refusal_record.h"
 #include "server/scripts/batch_pipeline.h"
@@ -91,6 +92,23 @@ CheckResult AwaitEarlierCommands(const Candidate& c) {
   return WaitIf(c.client.has_pending_replies() && c.client.RunsAlone(c.entry, c.args) && !c.is_queued());
 }
 
+[[gnu::noinline]] CheckResult JoinRunningCommands(const Candidate& c, OrderedPipelines setting) {
+  if (c.entry.handler != nullptr || c.is_queued()) return kRun;
+  RunningCommands running{commands::Dispatcher::SoleSlot(*c.entry.spec, c.args),
+                          c.entry.Has(commands::kWrite)};
+  if (c.client.has_pending_replies()) {
+    running = running.With(c.session.running);
+    if (!running.MayOverlap(setting)) return kWait;
+  }
+  c.session.running = running;
+  return kRun;
+}
+
+CheckResult AwaitOtherSlots(const Candidate& c) {
+  const OrderedPipelines setting = c.worker.config().ordered_pipelines;
+  return setting == OrderedPipelines::kNone ? kRun : JoinRunningCommands(c, setting);
+}
+
 CheckResult AwaitCatalog(const Candidate& c) {
   return WaitIf(c.entry.Has(commands::kNeedsCatalog) && c.worker.AwaitsCatalog());
 }
@@ -101,11 +119,13 @@ CheckResult AwaitBus(const Candidate& c) {
   return WaitIf(!bus.is_ready() || (c.entry.script != ScriptKind::kNone && bus.is_flooded()));
 }
 
-// A client that subscribes and then reads must learn of every change that the read does not show.
+// A client that subscribes and then reads must learn of every change that the read does not show. One that
+// writes and then subscribes must not hear of that write.
 CheckResult AwaitSubscriptions(const Candidate& c) {
+  if (!c.client.has_pending_replies()) return kRun;
   const CommandEntry* last = c.client.last_pending();
-  return WaitIf(last != nullptr && last->Has(commands::kChangesSubscriptions) &&
-                !c.entry.Has(commands::kChangesSubscriptions));
+  const bool follows_change = last != nullptr && last->Has(commands::kChangesSubscriptions);
+  return WaitIf(follows_change != c.entry.Has(commands::kChangesSubscriptions));
 }
 
 bool MayWrite(const Candidate& c, const CommandEntry& entry, commands::Args args) {
@@ -238,7 +258,8 @@ CheckResult CheckCommand(Worker& worker, const ClientCommand& command, std::stri
       // Who may send it?
       RequirePassword, AwaitUsers, RequireRights, RestrictSubscribers,
       // Must it wait? A command that waits is checked again, so all up to here must be safe to repeat.
-      AwaitEarlierCommands, AwaitCatalog, AwaitBus, AwaitSubscriptions, AwaitEndOfPause, AwaitTurn,
+      AwaitEarlierCommands, AwaitOtherSlots, AwaitCatalog, AwaitBus, AwaitSubscriptions, AwaitEndOfPause,
+      AwaitTurn,
       // These refusals also make a later EXEC fail.
       RequireDiskSpace, RefuseWritesWhileFollowing, QueueAfterMulti,
       // Is this the right server?

@@ -1,0 +1,14 @@
+#pragma once
+
+#include <cstdint>
+
+namespace orrery::server {
+
+/// Which commands of a pipeline wait for earlier ones in other slots (`ordered-pipelines`).
+enum class OrderedPipelines : uint8_t {
+  kNone,
+  kWrites,  ///< all, except a read that follows only reads
+  kAll,
+};
+
+}  // namespace orrery::server
