@@ -120,7 +120,7 @@ CheckResult AwaitBus(const Candidate& c) {
 }
 
 // A client that subscribes and then reads must learn of every change that the read does not show. One that
-// writes and then subscribes must not hear of that write.
+// writes and then subscribes must not be told about that write.
 CheckResult AwaitSubscriptions(const Candidate& c) {
   if (!c.client.has_pending_replies()) return kRun;
   const CommandEntry* last = c.client.last_pending();
