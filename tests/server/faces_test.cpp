@@ -70,6 +70,17 @@ TEST_F(RedirectorTest, MovesAClientAtItsFirstWatchAndNotAfterIt) {
   EXPECT_EQ(Target({"watch", key}), "");
 }
 
+TEST_F(RedirectorTest, MovesATransactionOnlyIfItsWatchHasMoved) {
+  const std::string key = KeyAt(2, 3);
+  ASSERT_EQ(Target({"watch", key}), "127.0.0.1:7002");
+  session_.multi.is_open = true;
+  EXPECT_EQ(Target({"incr", key}), "127.0.0.1:7002");
+  EXPECT_EQ(Target({"incr", KeyAt(3, 2)}), "");
+  session_.TakeMulti();
+  session_.multi.is_open = true;
+  EXPECT_EQ(Target({"incr", key}), "");
+}
+
 TEST_F(RedirectorTest, ForwardsUntilAFailoverHasSettled) {
   SetAlive({NodeId{1}, NodeId{3}});
   EXPECT_EQ(Target({"get", KeyAt(2, 3)}), "");

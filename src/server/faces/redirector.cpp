@@ -8,10 +8,14 @@ namespace orrery::server {
 namespace {
 
 // A client sends its MULTI to where MOVED has led it, and that connection must have the watched keys. So it
-// must move at its first WATCH, and then stay.
-bool MayMove(const CommandEntry& entry, const MultiState& multi) {
-  if (multi.is_open || multi.watch_failed || multi.watched.size() > 0) return false;
-  return entry.handler == nullptr || entry.script != ScriptKind::kNone || entry.Is(commands::Role::kWatch);
+// must move at its first WATCH, and then stay. If it comes back with its MULTI, it must move again.
+std::optional<SlotId> MovableSlot(const CommandEntry& entry, commands::Args args, const Session& session) {
+  const MultiState& multi = session.multi;
+  if (multi.watch_failed || multi.watched.size() > 0) return std::nullopt;
+  if (entry.handler != nullptr && entry.script == ScriptKind::kNone && !entry.Is(commands::Role::kWatch))
+    return std::nullopt;
+  const auto slot = SlotToMove(*entry.spec, args, session.db);
+  return !multi.is_open || slot == multi.moved_watch_slot ? slot : std::nullopt;
 }
 
 }  // namespace
@@ -49,16 +53,17 @@ bool Redirector::NeedsNewMap(const CommandEntry& entry, const Session& session) 
 
 std::string Redirector::Redirect(const Config& config, const CommandEntry& entry, commands::Args args,
                                  bool is_pipelined, Session* session) const {
-  if (slots_.empty() || !MayMove(entry, session->multi)) return "";
-  const auto slot = SlotToMove(*entry.spec, args, session->db);
+  if (slots_.empty()) return "";
+  const auto slot = MovableSlot(entry, args, *session);
   if (!slot) return "";
   const bool is_own = slots_[*slot].coordinator == view_->self;
-  if (is_own && (is_pipelined || !NeedsNewMap(entry, *session))) return "";
+  if (is_own && (is_pipelined || session->multi.is_open || !NeedsNewMap(entry, *session))) return "";
   const auto view = node_.View();
   const membership::Member* target = view->Find(CoordinatorOf(node_, *view, *slot));
   // A node that finds the target down hands out a different map, which may have sent the client here.
   if (target == nullptr || !IsSettled(*slot, target->id) || view->OthersFindDown(target->id) > 0) return "";
   session->known_lost_members = lost_members_;
+  if (entry.Is(commands::Role::kWatch)) session->multi.moved_watch_slot = slot;
   return MovedTo(node_, config, *slot, *target, session->uses_tls);
 }
 

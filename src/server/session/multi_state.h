@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "orrery/base/slot.h"
 #include "orrery/commands/batch.h"
 #include "server/session/command_index.h"
 
@@ -56,10 +57,11 @@ inline std::string ExecAbortBecauseOf(std::string_view error) {
 
 /// What a client has prepared for its next EXEC.
 struct MultiState {
-  bool is_open = false;       ///< between MULTI and EXEC
-  bool has_errors = false;    ///< a command could not be queued, so EXEC aborts
-  bool watch_failed = false;  ///< a key could not be watched, so EXEC acts as if it had changed
-  std::optional<uint8_t> db;  ///< of the last queued SELECT, if the client has a restriction
+  bool is_open = false;                    ///< between MULTI and EXEC
+  bool has_errors = false;                 ///< a command could not be queued, so EXEC aborts
+  bool watch_failed = false;               ///< a key could not be watched, so EXEC acts as if it had changed
+  std::optional<uint8_t> db;               ///< of the last queued SELECT, if the client has a restriction
+  std::optional<SlotId> moved_watch_slot;  ///< of a WATCH that got MOVED
   CommandQueue queue;
   WatchList watched;
 

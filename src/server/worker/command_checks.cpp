@@ -261,9 +261,9 @@ CheckResult CheckCommand(Worker& worker, const ClientCommand& command, std::stri
       AwaitEarlierCommands, AwaitOtherSlots, AwaitCatalog, AwaitBus, AwaitSubscriptions, AwaitEndOfPause,
       AwaitTurn,
       // These refusals also make a later EXEC fail.
-      RequireDiskSpace, RefuseWritesWhileFollowing, QueueAfterMulti,
+      RequireDiskSpace, RefuseWritesWhileFollowing, RedirectClusterClients, QueueAfterMulti,
       // Is this the right server?
-      RequireClusterSupport, RedirectClusterClients,
+      RequireClusterSupport,
       // It runs. Who must know?
       ShowToMonitors, TrackReads>({command, worker, command.client.session(), error});
 }
