@@ -18,7 +18,7 @@ constexpr size_t kSlowListenerBytes = size_t{1} << 20;
 }  // namespace
 
 void ClientConnection::Push(std::string_view bytes) {
-  if (closing_ || bytes.empty()) return;
+  if (closing_ || lost_ || bytes.empty()) return;
   if (replies_.empty()) {
     context_.metrics().net_output_bytes += bytes.size();
     stream_->WriteCopy(bytes);
