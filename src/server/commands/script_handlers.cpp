@@ -18,8 +18,8 @@ void CallScript(ServerCall& call) {
                        .Resolve(call.entry, call.args, session.options());
   if (!statement.ok()) return call.reply.Error(statement.status().message());
   session.PassRightsTo(&*statement);
-  // With `rename-command`, a name in the source may mean another command.
   const Config& config = call.worker.config();
+  // With `rename-command`, a name in the source may mean another command.
   const bool may_overlap = config.ordered_pipelines == OrderedPipelines::kNone &&
                            config.command_names.empty() &&
                            call.worker.scripts().confined().Contains(*statement->script);

@@ -12,6 +12,7 @@ namespace {
 std::optional<SlotId> MovableSlot(const CommandEntry& entry, commands::Args args, const Session& session) {
   const MultiState& multi = session.multi;
   if (multi.watch_failed || multi.watched.size() > 0) return std::nullopt;
+  if (multi.is_open && !multi.moved_watch_slot) return std::nullopt;
   if (entry.handler != nullptr && entry.script == ScriptKind::kNone && !entry.Is(commands::Role::kWatch))
     return std::nullopt;
   const auto slot = SlotToMove(*entry.spec, args, session.db);

@@ -16,9 +16,9 @@ struct RunningCommands {
   RunningCommands With(const RunningCommands& more) const {
     return {slot == more.slot ? slot : std::nullopt, has_write || more.has_write};
   }
-  /// Whether the setting lets them run together. REQUIRES: there are several.
+  /// Whether the setting lets them run together. REQUIRES: there are several, and it is not kNone.
   bool MayOverlap(OrderedPipelines setting) const {
-    return slot || setting == OrderedPipelines::kNone || (setting == OrderedPipelines::kWrites && !has_write);
+    return slot || (setting == OrderedPipelines::kWrites && !has_write);
   }
 };
 
