@@ -182,7 +182,7 @@ TEST(MemoryTest, NodeGetsHugePagesOnlyWellBelowItsSettings) {
   }));
 }
 
-TEST(MemoryTest, RestartedNodeLoadsALargeSet) {
+void ExpectLoadOfALargeSetAfter(int signal) {
   constexpr int kSetSize = 20'000;
   Processes nodes(1, {});
   const auto add = [&](int first) {
@@ -195,8 +195,9 @@ TEST(MemoryTest, RestartedNodeLoadsALargeSet) {
   };
   ASSERT_TRUE(nodes.WaitUntilServing());
   ASSERT_EQ(add(0), std::to_string(kSetSize));
-  nodes.Kill(0, SIGTERM);
-  ASSERT_EQ(nodes.Reap(0), 0);
+  if (signal == SIGKILL) nodes.Run(0, {"SCARD", "set"});  // waits until all members are applied
+  nodes.Kill(0, signal);
+  ASSERT_EQ(nodes.Reap(0) == 0, signal == SIGTERM);
   nodes.Start(0);
   ASSERT_TRUE(nodes.WaitUntilServing());
   ASSERT_TRUE(Eventually([&] { return std::stoi(number("row_cache_rows")) > kSetSize; }));
@@ -206,6 +207,16 @@ TEST(MemoryTest, RestartedNodeLoadsALargeSet) {
   EXPECT_EQ(add(kSetSize / 2), std::to_string(kSetSize / 2));
   ASSERT_TRUE(Eventually([&] { return std::stoi(number("row_cache_hits")) > hits + kSetSize; }));
   EXPECT_LT(std::stoi(number("row_cache_misses")), misses + 100);
+}
+
+// The new process usually has to apply the rest of the members.
+TEST(MemoryTest, RestartedNodeLoadsALargeSet) {
+  ExpectLoadOfALargeSetAfter(SIGTERM);
+}
+
+// The set's rows then come from the journal, and are dirty.
+TEST(MemoryTest, KilledNodeLoadsALargeSet) {
+  ExpectLoadOfALargeSetAfter(SIGKILL);
 }
 
 TEST(MemoryTest, ElementsOfANewKeyAreNotLookedUpInTheFiles) {

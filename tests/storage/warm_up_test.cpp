@@ -157,6 +157,23 @@ TEST_F(WarmUpTest, ALargeSlotIsLoadedUnderSteadyWrites) {
   EXPECT_EQ(WarmSlots(), kSlots);
 }
 
+TEST_F(WarmUpTest, ASlotWithManyRecoveredRowsIsLoaded) {
+  limits_.record_ticks = SIZE_MAX;  // no other checkpoint helps
+  Start();
+  for (int i = 0; i < 2 * kLargeRows; ++i) {
+    store_->Put(Table::kRows, Root(0) + std::to_string(i), "v");
+    Count(Root(0) + std::to_string(i));
+  }
+  ASSERT_TRUE(store_->Commit(Durability::kDisk).ok());
+  Start();
+  TickUntil([this] {
+    EXPECT_TRUE(store_->Commit(Durability::kMemory).ok());
+    return Numbers()["row_cache_slots_to_load"] == 0;
+  });
+  EXPECT_EQ(WarmSlots(), kSlots);
+  EXPECT_EQ(ReadOne(*store_, Table::kRows, Root(0) + "0"), "v");
+}
+
 TEST_F(WarmUpTest, ARowDeletedBetweenTwoStepsStaysDeleted) {
   StartWithALargeSlot();
   store_->Delete(Table::kRows, Root(0) + "0");

@@ -8,6 +8,7 @@
 #include "orrery/base/marks.h"
 #include "orrery/storage/disk_read.h"
 #include "orrery/storage/resident_store.h"
+#include "storage/resident/checkpointer.h"
 #include "storage/resident/entries.h"
 #include "storage/resident/resident_cursor.h"
 #include "storage/resident/row_journal.h"
@@ -17,7 +18,10 @@
 namespace orrery::storage {
 
 void ResidentStore::BeginWarmUp(TotalsOf totals_of) {
-  const resident::WarmUp::Parts parts{entries_.get(), disk_.get(), writes_.get(), &limits_};
+  const auto write_slot = [this](SlotId slot, const resident::Due& due) {
+    return checkpointer_->WriteSlot(slot, due);
+  };
+  const resident::WarmUp::Parts parts{entries_.get(), disk_.get(), writes_.get(), &limits_, write_slot};
   if (failure_.ok() && warm_up_ == nullptr)
     warm_up_ = std::make_unique<resident::WarmUp>(parts, std::move(totals_of));
 }

@@ -85,7 +85,8 @@ bool SlotLoad::AddsUpTo(RowTotals totals) {
   RowTotals found = checked_;
   std::vector<Entry*> dirty;
   const Due due{.table = Table::kRows, .count_max = kDirtyEntriesMax};
-  if (entries_.CollectDirty(slot_, due, &dirty) == kDirtyEntriesMax) return false;
+  needs_checkpoint_ = entries_.CollectDirty(slot_, due, &dirty) == kDirtyEntriesMax;
+  if (needs_checkpoint_) return false;
   for (const Entry* entry : dirty) {
     if (const std::string* stored = ValueIn(tables_.rows, entry->key()))
       totals.Add(HashOfRow(entry->key(), *stored));

@@ -32,6 +32,8 @@ class SlotLoad {
   /// ones.
   size_t Advance(size_t cost_max, const RowTotals& totals);
   bool has_ended() const { return phase_ == Phase::kEnded; }
+  /// Whether it has ended because the slot has too many dirty entries for the check.
+  bool needs_checkpoint() const { return needs_checkpoint_; }
 
  private:
   enum class Phase : uint8_t { kChecking, kKeeping, kEnded };
@@ -49,6 +51,7 @@ class SlotLoad {
   const SlotId slot_;
   const uint64_t evictions_;  // before the first step
   Phase phase_ = Phase::kChecking;
+  bool needs_checkpoint_ = false;
   RowTotals checked_;
   size_t cost_ = 0;   // of the current call of Advance
   std::string root_;  // of the last collection checked

@@ -20,6 +20,7 @@ constexpr size_t kLargeSlotBytesMax = size_t{64} << 20;
 // The walks of a slot take about as long as loading this much.
 constexpr size_t kBytesPerSlot = size_t{8} << 10;
 constexpr uint8_t kWarmTriesMax = 8;
+constexpr size_t kWrittenEntriesPerTick = 2048;
 
 }  // namespace
 
@@ -28,6 +29,7 @@ WarmUp::WarmUp(const Parts& parts, ResidentStore::TotalsOf totals_of)
       disk_(*parts.disk),
       writes_(*parts.writes),
       limits_(*parts.limits),
+      write_slot_(parts.write_slot),
       totals_of_(std::move(totals_of)) {
   for (SlotId slot = 0; slot < kSlotCount; ++slot) {
     if (totals_of_(slot)) cold_.push_back({slot});
@@ -37,12 +39,14 @@ WarmUp::WarmUp(const Parts& parts, ResidentStore::TotalsOf totals_of)
 void WarmUp::Tick() {
   tick_bytes_ = 0;
   GoOn();
+  if (!dirty_.empty()) CheckpointDirtySlot();  // last, so that the turn commits it before the slot is read
 }
 
 void WarmUp::Stop() {
   cold_.clear();
   reading_.clear();
   read_.clear();
+  dirty_.clear();
 }
 
 bool WarmUp::is_at_large_slot() const {
@@ -72,7 +76,18 @@ bool WarmUp::GoOnWith(ReadSlot* read) {
     return false;
   }
   tick_bytes_ += read->load.Advance(limits_.warmed_bytes_per_tick - tick_bytes_, *totals);
+  if (read->load.needs_checkpoint() && ++read->cold.tries < kWarmTriesMax) dirty_.push_back({read->cold});
   return !read->load.has_ended();
+}
+
+// Clients may change entries as fast as this writes them, so it does not always wait for the last one.
+void WarmUp::CheckpointDirtySlot() {
+  DirtySlot& slot = dirty_.front();
+  const size_t written = write_slot_(slot.cold.slot, {.count_max = kWrittenEntriesPerTick});
+  slot.written += written;
+  if (written == kWrittenEntriesPerTick && slot.written < 2 * kLargeSlotRowsMax) return;
+  cold_.push_back(slot.cold);
+  dirty_.pop_front();
 }
 
 // The disk may have more rows than the totals say, because deletions wait for their checkpoint.

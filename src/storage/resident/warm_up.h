@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <vector>
 
 #include "orrery/storage/disk_read.h"
@@ -23,6 +24,8 @@ class WarmUp {
     RowStore* disk;
     const SlotWrites* writes;
     const ResidentLimits* limits;
+    /// Like Checkpointer::WriteSlot.
+    std::function<size_t(SlotId slot, const Due& due)> write_slot;
   };
   WarmUp(const Parts& parts, ResidentStore::TotalsOf totals_of);
 
@@ -31,7 +34,7 @@ class WarmUp {
   void Stop();
   /// A large slot takes many ticks, and a checkpoint of it spoils the try.
   bool is_at_large_slot() const;
-  size_t slots_left() const { return cold_.size() + reading_.size() + read_.size(); }
+  size_t slots_left() const { return cold_.size() + reading_.size() + read_.size() + dirty_.size(); }
 
  private:
   struct ColdSlot {
@@ -44,11 +47,16 @@ class WarmUp {
     uint64_t batch = 0;  ///< that was pending when the read began
     SlotLoad load;
   };
+  struct DirtySlot {
+    ColdSlot cold;
+    size_t written = 0;  ///< entries
+  };
 
   bool HasRoom() const;
   bool HasTime() const { return tick_bytes_ < limits_.warmed_bytes_per_tick; }
   void GoOn();
   bool GoOnWith(ReadSlot* read);
+  void CheckpointDirtySlot();
   DiskRead WalkOf(Table table, const ColdSlot& cold) const;
   void ReadNextGroup();
   void OnRead(uint64_t batch, std::vector<DiskRead> reads);
@@ -57,13 +65,15 @@ class WarmUp {
   RowStore& disk_;
   const SlotWrites& writes_;
   const ResidentLimits& limits_;
+  const std::function<size_t(SlotId, const Due&)> write_slot_;
   const ResidentStore::TotalsOf totals_of_;
   // A slot goes through these three in turn.
   std::deque<ColdSlot> cold_;
   std::vector<ColdSlot> reading_;
   std::deque<ReadSlot> read_;
-  size_t read_bytes_ = 0;  // of first tries, including those that were of no use
-  size_t tick_bytes_ = 0;  // since the last tick
+  std::deque<DirtySlot> dirty_;  // need a checkpoint before their next try
+  size_t read_bytes_ = 0;        // of first tries, including those that were of no use
+  size_t tick_bytes_ = 0;        // since the last tick
 };
 
 }  // namespace orrery::storage::resident
