@@ -109,6 +109,12 @@ void Bus::SendKeyChange(std::vector<Endpoint>* to, std::string_view key, const T
   });
 }
 
+void Bus::DropAllCachesThen(std::function<void()> done) {
+  if (interests_.Find(TopicKind::kCaches, {}).empty()) return done();
+  DropAllCaches();
+  Sync([done = std::move(done)](bool) { done(); });
+}
+
 void Bus::SendSnapshot(NodeId to) {
   Send(to, kAllLoops, {Type::kSnapshot});
   for (size_t i = 0; i < kTopicKinds; ++i) {

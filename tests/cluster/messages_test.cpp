@@ -161,6 +161,19 @@ TEST_F(MessagesTest, AChangeInvalidatesWhateverCommandReadTheKey) {
   }
 }
 
+// The key is missing, so the flush itself does not touch its slot.
+TEST_F(MessagesTest, AFlushRepliesWhenAllLoopsHaveDroppedTheirCaches) {
+  Track();
+  for (int round = 0; round < 200; ++round) {
+    ASSERT_EQ(reader_.Run({"GET", "missing"}), "(nil)");
+    const bool is_queued = round % 2 == 1;
+    if (is_queued) writer_.Run({"MULTI"});
+    ASSERT_EQ(writer_.Run({"FLUSHALL"}), is_queued ? "QUEUED" : "OK");
+    if (is_queued) writer_.Run({"EXEC"});
+    ASSERT_EQ(FieldOf(reader_.Run({"INFO", "stats"}), "tracking_total_keys"), "0") << round;
+  }
+}
+
 TEST_F(MessagesTest, CachesAreDroppedWhenACoordinatorFallsSilent) {
   Track();
   const std::string key = KeyAt(2);

@@ -104,6 +104,9 @@ class Bus {
   void SendKeyChange(std::vector<Endpoint>* to, std::string_view key, const Tracker& writer, bool by_prefix);
   /// Tells every tracking client in the cluster to drop its cache, after a flush.
   void DropAllCaches() { drops_all_caches_ = true; }
+  /// The same, and calls done when all loops in reach have done so. Calls it at once if no client has a
+  /// cache.
+  void DropAllCachesThen(std::function<void()> done);
   bool drops_all_caches() const { return drops_all_caches_; }
   /// The same for the clients of one loop, after a failure.
   void DropCachesAt(Endpoint loop) {

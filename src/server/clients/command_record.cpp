@@ -63,7 +63,6 @@ void RecordCommand(LoopContext& context, const ClientConnection& client, const F
     ++stats.failed;
     context.metrics().CountError(command.reply);
   }
-  if (command.entry.Has(commands::kDropsClientCaches)) context.bus().DropAllCaches();
   if (config.latency_monitor_threshold_ms != 0 && usec >= config.latency_monitor_threshold_ms * 1000) {
     context.server().latency.Add(command.entry.Has(commands::kFast) ? "fast-command" : "command",
                                  context.loop().WallMs() / 1000, usec / 1000);

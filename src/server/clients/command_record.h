@@ -29,7 +29,6 @@ void Preview(const CommandEntry& entry, commands::Args args, ArgumentPreview* pr
 KeyedCall KeyedCallOf(const CommandEntry& entry, commands::Args args);
 
 /// Adds the command to the statistics and, if it was slow or large, to the latency monitor and the logs.
-/// After a flush, it also tells tracking clients to drop their caches.
 void RecordCommand(LoopContext& context, const ClientConnection& client, const FinishedCommand& command);
 
 }  // namespace orrery::server

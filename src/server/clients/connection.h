@@ -177,6 +177,7 @@ class ClientConnection final : public runtime::StreamHandler {
   bool TakeSilence() { return std::exchange(session_.skip_next, false) || session_.replies_off; }
   void RunHere(const ClientCommand& command);
   void Hand(const ClientCommand& command);
+  void RunFlush(const ClientCommand& command, const Caller& caller, uint64_t number);
   void Reject(const CommandEntry* entry, std::string_view error);
   void RejectProtocol();
   void CloseForeign();

@@ -232,9 +232,16 @@ void ClientConnection::Hand(const ClientCommand& command) {
   }
   if (ended_) StopWaiting();
   caller.shared_args = ShareIfLarge(command);
+  if (entry.Has(commands::kDropsClientCaches)) return RunFlush(command, caller, number);
   // Capture only two words, so that the callback does not allocate.
   context_.runner().Run(*entry.spec, args, caller,
                         [this, number](std::string&& reply) { Answer(number, std::move(reply)); });
+}
+
+void ClientConnection::RunFlush(const ClientCommand& command, const Caller& caller, uint64_t number) {
+  context_.runner().Run(*command.entry.spec, command.args, caller, [this, number](std::string&& reply) {
+    context_.bus().DropAllCachesThen([this, number, reply = std::move(reply)] { Answer(number, reply); });
+  });
 }
 
 /// WAIT asks about the slots that the connection has written to.

@@ -123,7 +123,8 @@ void ExecOperation::Continue() {
                statement_us_);
     }
   }
-  ticket_.Answer(std::move(reply_));
+  if (!std::exchange(has_flushed_, false)) return ticket_.Answer(std::move(reply_));
+  worker_.bus().DropAllCachesThen([self = shared_from_this()] { self->Continue(); });
 }
 
 void ExecOperation::PublishMessagesOf(size_t statement) {
@@ -150,6 +151,7 @@ void ExecOperation::AddReply(std::string_view reply, uint64_t duration_us) {
   RecordCommand(worker_, client_, {queue_.entry(next_), reply, duration_us, nullptr, args, TotalBytes(args)});
   if (HotKeys& hot_keys = worker_.state().hot_keys; hot_keys.is_on())
     hot_keys.Record(worker_.index(), KeyedCallOf(queue_.entry(next_), args), duration_us, reply.size());
+  if (queue_.entry(next_).Has(commands::kDropsClientCaches)) has_flushed_ = true;
   Append(reply);
   ++next_;
 }

@@ -51,7 +51,8 @@ class ExecOperation : public std::enable_shared_from_this<ExecOperation> {
   uint64_t statement_us_ = 0;  ///< each statement's share of the batch's time
   size_t next_ = 0;            ///< the first command without a reply in reply_
   size_t next_statement_ = 0;
-  std::string time_reply_;  ///< of the first TIME, which all later ones repeat
+  bool has_flushed_ = false;  ///< and tracking clients do not know yet
+  std::string time_reply_;    ///< of the first TIME, which all later ones repeat
   std::string reply_;
 };
 

@@ -150,13 +150,23 @@ void Worker::MeasureThread() {
   metrics().user_seconds = SecondsOf(usage.ru_utime);
 }
 
+// The loop that has flushed may reply before our turn ends.
+void Worker::OnDropCaches(messaging::DropCause cause) {
+  tracking_.DropCaches(cause);
+  UpdateTrackingGauges();
+}
+
+void Worker::UpdateTrackingGauges() {
+  metrics().tracking_clients = subscribers_.Find(TopicKind::kCaches, {}).size();
+  metrics().tracked_keys = tracking_.keys();
+  metrics().tracked_items = tracking_.items();
+}
+
 // Runs at the end of every turn, before the replies leave. So it must be cheap.
 void Worker::UpdateGauges() {
   ++metrics().turns;
   scripts_.Refresh();
-  metrics().tracking_clients = subscribers_.Find(TopicKind::kCaches, {}).size();
-  metrics().tracked_keys = tracking_.keys();
-  metrics().tracked_items = tracking_.items();
+  UpdateTrackingGauges();
   const scripting::EngineStats lua = scripts_.engine().stats();
   metrics().script_vm_bytes = lua.script_memory_bytes;
   metrics().function_vm_bytes = lua.function_memory_bytes;

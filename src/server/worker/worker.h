@@ -72,7 +72,7 @@ class Worker final : public LoopContext, private ClientHost, private messaging::
   void OnKeyChanges(std::span<const messaging::KeyChange> changes) override {
     tracking_.OnKeyChanges(changes);
   }
-  void OnDropCaches(messaging::DropCause cause) override { tracking_.DropCaches(cause); }
+  void OnDropCaches(messaging::DropCause cause) override;
   void OnReady() override { clients_.ResumePostponed(); }
 
   Following::Hooks FollowingHooks();
@@ -84,6 +84,7 @@ class Worker final : public LoopContext, private ClientHost, private messaging::
   void UpdateRates(uint64_t now_us);
   void MeasureThread();
   void UpdateGauges();
+  void UpdateTrackingGauges();
 
   ServerState& state_;
   Redirector redirector_{&node()};
