@@ -217,8 +217,6 @@ class CatchUp {
   std::optional<SlotId> first_put_off_;  ///< the slot whose heavy event is next
   TurnShare share_{&context_.options};
   HeavyShare heavy_share_{&context_};
-  size_t share_growth_ = 1;
-  size_t waiting_bytes_before_ = 0;  ///< when the share was renewed
   std::vector<Ack> acks_;
   std::bitset<kSlotCount> acked_;  ///< at least the slots in acks_
   std::map<std::pair<NodeId, SlotId>, uint64_t> asked_us_;
@@ -226,6 +224,7 @@ class CatchUp {
   SlotSet hinted_;  ///< have got an event from a fallback since the last tick
   std::map<SlotId, WaitingEvents> waiting_;
   size_t waiting_bytes_ = 0;  ///< of all slots
+  size_t waiting_events_ = 0;
   /// Each handles the latest answer of a merge's source, which has found the slot occupied.
   std::map<SlotId, std::function<void()>> waiting_answers_;
   std::map<SlotId, Merge> merges_;

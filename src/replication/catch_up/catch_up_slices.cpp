@@ -73,12 +73,15 @@ void CatchUp::KeepInLine(WaitingEvent event) {
   const size_t bytes = WaitingBytesOf(*event.message.event);
   waiting.bytes += bytes;
   waiting_bytes_ += bytes;
+  ++waiting_events_;
   waiting.events.push_back(std::move(event));
   while (waiting_.contains(slot) && waiting_.at(slot).bytes > kWaitingBytesMax) {
     if (Vacate(slot)) {
       TakeWaitingEvents(slot);
     } else {
-      waiting_bytes_ -= waiting_.extract(slot).mapped().bytes;  // catching up brings them again
+      const auto dropped = waiting_.extract(slot);  // catching up brings them again
+      waiting_bytes_ -= dropped.mapped().bytes;
+      waiting_events_ -= dropped.mapped().events.size();
     }
   }
 }
@@ -96,16 +99,15 @@ void CatchUp::TakeWaitingAnswers() {
   }
 }
 
-// Writers need not wait for the slowest home. So its share grows until it keeps up with them.
+// Writers need not wait for the slowest home. So its share grows with its lag, until it keeps up with them.
+// A short burst does not make it grow, because longer turns would delay the other clients.
 void CatchUp::RenewHeavyShare() {
   constexpr size_t kSlicesPerTurn = 4, kGrowthMax = 16;
-  const bool is_behind = first_put_off_.has_value();
-  const size_t growth =
-      !is_behind ? std::max<size_t>(share_growth_ / 2, 1)
-                 : std::min(share_growth_ * (waiting_bytes_ > waiting_bytes_before_ ? 2 : 1), kGrowthMax);
-  if (!heavy_share_.Renew(kSlicesPerTurn * growth, !waiting_.empty())) return;
-  share_growth_ = growth;
-  waiting_bytes_before_ = waiting_bytes_;
+  constexpr size_t kEventsPerGrowth = 256, kBytesPerGrowth = size_t{16} << 20;
+  const size_t lag = waiting_events_ / kEventsPerGrowth + waiting_bytes_ / kBytesPerGrowth;
+  const bool is_behind = first_put_off_ && !ORRERY_MUTATION("share-of-a-late-home-never-grows");
+  const size_t growth = is_behind ? std::min(1 + lag, kGrowthMax) : 1;
+  heavy_share_.Renew(kSlicesPerTurn * growth, !waiting_.empty());
 }
 
 void CatchUp::TakeWaitingEvents() {
@@ -139,6 +141,7 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
     const size_t bytes = WaitingBytesOf(*message.event);
     waiting.bytes -= bytes;
     waiting_bytes_ -= bytes;
+    --waiting_events_;
     TakeEvent(from, message);
     context_.slots->At(slot).DropStoredAhead();  // if it was not applied
   }

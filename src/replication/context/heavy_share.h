@@ -40,7 +40,7 @@ class HeavyShare {
     // If each turn waits for the disk, short turns and rests would take too long in all.
     constexpr size_t kGrowthIfSynced = 8;
     const bool syncs = context_.options.sync == SyncPolicy::kAlways;
-    if (has_waiting && is_used_up() && !syncs && !context_.TryLongStep()) return false;
+    if (has_waiting && !syncs && MustRest()) return false;
     size_ = slices * (syncs ? kGrowthIfSynced : 1) * context_.options.slices.slice;
     if (!ORRERY_MUTATION("heavy-events-fall-behind")) size_ += 2 * light_steps_;
     heavy_steps_ = light_steps_ = 0;
@@ -48,6 +48,13 @@ class HeavyShare {
   }
 
  private:
+  // Heavy work may rest from the start. It moves from slot to slot, so no tick would notice that it lasts.
+  // The turn counts as a step even if the share is unused: a TurnShare may have skipped the last turn.
+  bool MustRest() {
+    if (is_used_up() && !ORRERY_MUTATION("heavy-events-never-rest")) context_.rests.Allow(true);
+    return !context_.TryLongStep() && is_used_up();
+  }
+
   ShardContext& context_;
   size_t size_ = 0;
   size_t light_steps_ = 0;

@@ -165,6 +165,45 @@ TEST_F(ManySetsScenario, ShareGrowsWithTheLightEvents) {
   EXPECT_FALSE(takes(2000));
 }
 
+// Regression: only work that lasted in one slot was allowed to rest.
+TEST_F(ManySetsScenario, HeavyEventsRestAfterASlowTurn) {
+  replication::ShardContext context;
+  context.clock = ShardOf(0).context().clock;
+  replication::HeavyShare share(&context);
+  const auto rest_after_turn = [&](size_t steps, uint64_t turn_us) {
+    EXPECT_TRUE(share.Renew(1, /*has_waiting=*/true));
+    share.OnApplied(steps, /*is_heavy=*/true);
+    return context.rests.EndTurn(context.clock->MonotonicUs() + turn_us);
+  };
+  EXPECT_EQ(rest_after_turn(1000, 10'000), 0U) << "nothing was put off yet";
+  EXPECT_EQ(rest_after_turn(0, 100), 0U) << "the slot sits out this turn";
+  EXPECT_GT(rest_after_turn(1000, 10'000), 0U);
+  EXPECT_FALSE(share.Renew(1, /*has_waiting=*/true));
+}
+
+TEST_F(ManySetsScenario, ShareGrowsOnAHomeThatIsFarBehind) {
+  FillAllSlots();
+  cluster().node(home(2)).Pause();
+  const Call* last = nullptr;
+  for (int round = 0; round < 4; ++round) {
+    for (const std::string& key : keys_) {
+      Send(home(0), WithMembers("SADD", key, kMembers));
+      last = Send(home(0), {"UNLINK", key});
+    }
+  }
+  Await(last);
+  cluster().node(home(2)).Resume();
+  uint64_t most_events = 0;
+  const auto applied = [this] { return ShardOf(home(2)).stats().events_applied; };
+  runtime::EventLoop& loop = cluster().node(home(2)).machine().loop(0);
+  const auto watch = loop.OnTurnEnd([&, before = applied()]() mutable {
+    most_events = std::max(most_events, applied() - std::exchange(before, applied()));
+  });
+  RunFor(kNoticedUs);
+  loop.RemoveTurnEnd(watch);
+  EXPECT_GT(most_events, 5U) << "one share makes it three";
+}
+
 // Regression: one large purge that waited for a home took all the room for purges.
 TEST_F(ManySetsScenario, PurgesBeginWhileOthersAreStuck) {
   FillAllSlots();
