@@ -3,10 +3,13 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <cstdlib>
 #include <map>
 #include <memory>
 #include <utility>
 #include <vector>
+
+#include "orrery/base/marks.h"
 
 namespace orrery::replication {
 namespace {
@@ -40,6 +43,12 @@ class AttemptLeaderTest : public testing::Test {
  protected:
   static constexpr uint64_t kLeaseMs = 1500;
 
+  AttemptLeaderTest() {
+#ifdef ORRERY_MUTATIONS
+    if (const char* mutation = std::getenv("ORRERY_SIMULATION_MUTATION")) EnableMutation(mutation);
+#endif
+  }
+
   void Hold(size_t first, size_t count) {
     for (size_t slot = first; slot < first + count; ++slot) {
       Request request({}, static_cast<SlotId>(slot));
@@ -55,6 +64,24 @@ class AttemptLeaderTest : public testing::Test {
     leader_->Renew();
     keepers_.AnswerAll();
     return std::exchange(keepers_.renewals, 0);
+  }
+
+  // Ends the attempt before its step has a reply. Returns the number of requests that follow the replies.
+  size_t RequestsAfterReplies(const StepReply& to_release, bool is_release_answered_first) {
+    Request request({}, 0);
+    request.args.Append("GET");
+    leader_->Submit(std::move(request), [](const Response&) {});
+    leader_->Restart();
+    std::vector<PendingPtr> sent = std::exchange(keepers_.unanswered, {});
+    const auto answer = [&](size_t index, const StepReply& reply) {
+      Deliver(std::move(sent.at(index)), {Outcome::kReply, EncodeStepReply(reply)});
+    };
+    if (is_release_answered_first) answer(1, to_release);
+    answer(0, {.token = 1});
+    if (!is_release_answered_first) answer(1, to_release);
+    for (const PendingPtr& pending : keepers_.unanswered)
+      EXPECT_EQ(pending->request.step->kind, Step::Kind::kRelease);
+    return keepers_.unanswered.size();
   }
 
   LeaseKeepers keepers_;
@@ -84,6 +111,19 @@ TEST_F(AttemptLeaderTest, AllSlotsHearAtOnceThatWaitersAreRefused) {
   PassOnePeriod();
   leader_->RefuseWaiters("-BUSY\r\n");
   EXPECT_EQ(keepers_.renewals, 2000u);
+}
+
+TEST_F(AttemptLeaderTest, ReleaseThatFollowedItsStepIsSentOnce) {
+  EXPECT_EQ(RequestsAfterReplies({.token = 1}, /*is_release_answered_first=*/false), 0u);
+}
+
+// Regression: after a join, the hold blocked its slot until the lease ended.
+TEST_F(AttemptLeaderTest, ReleaseThatOvertookItsStepIsSentAgain) {
+  EXPECT_EQ(RequestsAfterReplies({StepReply::Verdict::kLost}, /*is_release_answered_first=*/true), 1u);
+}
+
+TEST_F(AttemptLeaderTest, ReleaseThatOvertookItsStepIsSentAgainIfItsReplyComesLast) {
+  EXPECT_EQ(RequestsAfterReplies({StepReply::Verdict::kLost}, /*is_release_answered_first=*/false), 1u);
 }
 
 }  // namespace

@@ -59,9 +59,16 @@ void AttemptLeader::Notify(SlotId slot, const Step& step, std::string_view paylo
 // Ends the attempt if the step has failed. Nothing is committed yet, so even an unknown outcome is harmless.
 std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response) {
   const auto entry = held_.find(slot);
-  if (phase_ >= Phase::kCommitting || entry == held_.end()) return std::nullopt;
+  if (entry == held_.end()) return std::nullopt;
   Held& held = entry->second;
   auto reply = TakeStepReply(&response);
+  if (phase_ >= Phase::kCommitting) {
+    if (reply && reply->ok() && held.token == 0) {
+      held.token = reply->token;
+      ReleaseAgainIfOvertaken(slot);
+    }
+    return std::nullopt;
+  }
   if (reply && reply->ok() && (held.token == 0 || held.token == reply->token)) {
     has_progressed_ = true;
     held.token = reply->token;
@@ -338,8 +345,29 @@ void AttemptLeader::OnDelivered() {
 // ---- ending ----
 
 void AttemptLeader::ReleaseAndEnd(Ending ending) {
-  for (const auto& [slot, held] : held_) Notify(slot, StepIn(held, Step::Kind::kRelease));
+  for (const auto& [slot, held] : held_) Release(slot, held);
   End(std::move(ending));
+}
+
+void AttemptLeader::Release(SlotId slot, const Held& held) {
+  const Step step = StepIn(held, Step::Kind::kRelease);
+  if (held.token != 0) return Notify(slot, step);
+  router_.Submit(StepRequest(options_.session, slot, step),
+                 [self = shared_from_this(), slot](Response response) {
+                   const auto reply = TakeStepReply(&response);
+                   self->held_.at(slot).was_missed_by_release = reply && reply->token == 0;
+                   self->ReleaseAgainIfOvertaken(slot);
+                 });
+}
+
+// While a slot gets a new coordinator, the old one passes steps on. A release that goes straight to the new
+// one can then overtake the step that takes the hold. That hold would block the slot until its lease ends.
+void AttemptLeader::ReleaseAgainIfOvertaken(SlotId slot) {
+  const Held& held = held_.at(slot);
+  if (held.token == 0 || !held.was_missed_by_release || ORRERY_MUTATION("overtaken-steps-keep-their-hold"))
+    return;
+  ORRERY_MARK("release overtook the step that took the hold");
+  Release(slot, held);
 }
 
 void AttemptLeader::End(Ending ending) {

@@ -91,6 +91,7 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
     size_t bytes = 0;              ///< of its changes
     bool changed = false;
     bool is_guessed_to_change = false;
+    bool was_missed_by_release = false;
     std::string part;  ///< set once prepared
     std::optional<PendingParts::Entry> pending_part;
     const Request* prepared_by = nullptr;  ///< used only during SubmitLast
@@ -149,6 +150,8 @@ class AttemptLeader final : public Attempt, public std::enable_shared_from_this<
   void OnCommitted(Response response);
   void OnDelivered();
   void ReleaseAndEnd(Ending ending);
+  void Release(SlotId slot, const Held& held);
+  void ReleaseAgainIfOvertaken(SlotId slot);
   void End(Ending ending);
 
   const Options options_;
