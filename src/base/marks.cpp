@@ -1,5 +1,6 @@
 #include "orrery/base/marks.h"
 
+#include <cstdlib>
 #include <set>
 #include <vector>
 
@@ -30,7 +31,10 @@ void Mark::ResetAll() {
 #ifdef ORRERY_MUTATIONS
 namespace {
 std::set<std::string>& Enabled() {
-  static std::set<std::string> names;
+  static std::set<std::string> names = [] {
+    const char* const name = std::getenv("ORRERY_SIMULATION_MUTATION");
+    return name != nullptr ? std::set<std::string>{name} : std::set<std::string>();
+  }();
   return names;
 }
 }  // namespace

@@ -3,13 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <cstdlib>
 #include <map>
 #include <memory>
 #include <utility>
 #include <vector>
-
-#include "orrery/base/marks.h"
 
 namespace orrery::replication {
 namespace {
@@ -42,12 +39,6 @@ class LeaseKeepers final : public RequestRouter {
 class AttemptLeaderTest : public testing::Test {
  protected:
   static constexpr uint64_t kLeaseMs = 1500;
-
-  AttemptLeaderTest() {
-#ifdef ORRERY_MUTATIONS
-    if (const char* mutation = std::getenv("ORRERY_SIMULATION_MUTATION")) EnableMutation(mutation);
-#endif
-  }
 
   void Hold(size_t first, size_t count) {
     for (size_t slot = first; slot < first + count; ++slot) {

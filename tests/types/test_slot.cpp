@@ -1,12 +1,10 @@
 #include "types/test_slot.h"
 
 #include <algorithm>
-#include <cstdlib>
 #include <utility>
 #include <vector>
 
 #include "orrery/base/check.h"
-#include "orrery/base/marks.h"
 #include "orrery/storage/row_key.h"
 
 namespace orrery::types {
@@ -61,11 +59,7 @@ TestSlot::TestSlot(uint64_t node, SlotId slot)
       actor_{NodeId{node}, 100 + node},
       store_(database_.OpenShard()),
       observer_(std::make_unique<Observer>()),
-      replica_(std::make_unique<replication::SlotReplica>(slot, store_.get(), observer_.get())) {
-#ifdef ORRERY_MUTATIONS
-  if (const char* mutation = std::getenv("ORRERY_SIMULATION_MUTATION")) EnableMutation(mutation);
-#endif
-}
+      replica_(std::make_unique<replication::SlotReplica>(slot, store_.get(), observer_.get())) {}
 
 TestSlot::~TestSlot() = default;
 

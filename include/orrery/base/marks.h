@@ -28,8 +28,8 @@ class Mark {
 };
 
 /// ORRERY_MUTATION("name") is the condition of a deliberate bug that the simulation's checkers must catch. It
-/// is true only in builds with ORRERY_MUTATIONS, after EnableMutation("name"). In production builds it is the
-/// constant false.
+/// is true only in builds with ORRERY_MUTATIONS, after EnableMutation("name") or with
+/// ORRERY_SIMULATION_MUTATION=name in the environment. In production builds it is the constant false.
 #ifdef ORRERY_MUTATIONS
 bool MutationEnabled(const char* name);
 void EnableMutation(const std::string& name);

@@ -24,8 +24,6 @@ class Marks final : public testing::Environment {
 [[maybe_unused]] const testing::Environment* const kMarks = testing::AddGlobalTestEnvironment(new Marks);
 
 Options WithSeed(Options options, uint64_t seed) {
-  // tests/simulation/mutations selects a mutation here.
-  if (const char* mutation = std::getenv("ORRERY_SIMULATION_MUTATION")) EnableMutation(mutation);
   options.seed = seed;
   options.trace = true;
   return options;
