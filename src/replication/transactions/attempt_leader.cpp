@@ -61,9 +61,11 @@ std::optional<StepReply> AttemptLeader::Accept(SlotId slot, Response&& response)
   const auto entry = held_.find(slot);
   if (entry == held_.end()) return std::nullopt;
   Held& held = entry->second;
+  const bool is_late = phase_ >= Phase::kCommitting;
+  if (is_late && held.token != 0) return std::nullopt;
   auto reply = TakeStepReply(&response);
-  if (phase_ >= Phase::kCommitting) {
-    if (reply && reply->ok() && held.token == 0) {
+  if (is_late) {
+    if (reply && reply->ok()) {
       held.token = reply->token;
       ReleaseAgainIfOvertaken(slot);
     }

@@ -71,13 +71,14 @@ bool WarmUp::GoOnWith(ReadSlot* read) {
   const std::optional<RowTotals> totals = totals_of_(slot);
   const bool is_stale =
       writes_.IsWrittenSince(read->batch, SlotPrefix(slot)) && !ORRERY_MUTATION("stale-slot-warmed");
-  if (is_stale || !totals) {
-    if (++read->cold.tries < kWarmTriesMax) cold_.push_back(read->cold);
-    return false;
+  const bool is_usable = totals && !is_stale;
+  if (is_usable) {
+    tick_bytes_ += read->load.Advance(limits_.warmed_bytes_per_tick - tick_bytes_, *totals);
+    if (!read->load.needs_checkpoint()) return !read->load.has_ended();
   }
-  tick_bytes_ += read->load.Advance(limits_.warmed_bytes_per_tick - tick_bytes_, *totals);
-  if (read->load.needs_checkpoint() && ++read->cold.tries < kWarmTriesMax) dirty_.push_back({read->cold});
-  return !read->load.has_ended();
+  if (++read->cold.tries < kWarmTriesMax)
+    is_usable ? dirty_.push_back({read->cold}) : cold_.push_back(read->cold);
+  return false;
 }
 
 // Clients may change entries as fast as this writes them, so it does not always wait for the last one.
