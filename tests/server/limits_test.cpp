@@ -303,6 +303,22 @@ TEST(LimitsTest, ClientThatWaitsForItsReplyIsNotIdle) {
   EXPECT_EQ(waiting.Reply(), "(nil)");
 }
 
+TEST(LimitsTest, ClientThatReadsALongReplyIsNotIdle) {
+  TestServer server("timeout 2\n", 1);
+  TestClient reader(server.port(), /*receive_buffer=*/64 << 10);
+  const size_t size = size_t{64} << 20;
+  reader.Send(TestClient::Encode({"echo", std::string(size, 'x')}));
+  size_t received = reader.ReadSome().size();
+  // The reader is slow until two timeouts have passed.
+  for (int timeouts = 0; timeouts < 2; ++timeouts) {
+    const TestClient idle(server.port());
+    for (pollfd closed{idle.fd(), POLLIN, 0}; received < size && poll(&closed, 1, 10) == 0;)
+      received += reader.ReadSome().size();
+  }
+  for (size_t more = 1; received < size && more > 0; received += more) more = reader.ReadSome().size();
+  EXPECT_GE(received, size);
+}
+
 TEST(LimitsTest, ProtectedModeLetsLoopbackIn) {
   TestServer server("protected-mode yes\n");
   TestClient client(server.port());

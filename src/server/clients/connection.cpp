@@ -227,6 +227,8 @@ void ClientConnection::OnTick(uint64_t now_us) {
   if (lost_ && now_us > last_active_us_ + kEndedWaitUsMax) Close();
   if (closed_) return;
   NoteBlocked();  // a pause may have begun while a command was postponed for another reason
+  const uint64_t sent_before = std::exchange(sent_at_tick_, stream_->sent_bytes());
+  if (output_bytes() > 0 && sent_at_tick_ != sent_before) last_active_us_ = now_us;  // it reads a long reply
   const uint64_t timeout_us = uint64_t{context_.config().timeout_s} * 1'000'000;
   const bool is_subscriber = session_.subscriptions.is_subscriber();
   // No more messages will come, so the client should try another node.

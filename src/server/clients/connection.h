@@ -224,6 +224,7 @@ class ClientConnection final : public runtime::StreamHandler {
   std::string local_address_;
   const uint64_t connected_us_;
   uint64_t last_active_us_;
+  uint64_t sent_at_tick_ = 0;
   uint64_t batch_us_ = 0;  ///< when Process() began
 
   resp::InputBuffer input_;
