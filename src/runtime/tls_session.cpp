@@ -161,10 +161,11 @@ std::vector<std::string> TlsSession::PeerUris() const {
 }
 
 bool TlsSession::has_input() const {
-  return !ended_ && (!buffers_->in.view().empty() || SSL_pending(native_) > 0);
+  return !ended_ && (!failure_.ok() || !buffers_->in.view().empty() || SSL_pending(native_) > 0);
 }
 
 Result<size_t> TlsSession::Decrypt(std::span<char> region) {
+  if (!failure_.ok()) return failure_;
   size_t filled = 0;
   while (filled < region.size() && has_input()) {
     size_t n = 0;
@@ -174,7 +175,11 @@ Result<size_t> TlsSession::Decrypt(std::span<char> region) {
     }
     const int error = SSL_get_error(native_, 0);
     ended_ = error == SSL_ERROR_ZERO_RETURN;
-    if (!ended_ && error != SSL_ERROR_WANT_READ) return Failure("TLS failed");
+    if (!ended_ && error != SSL_ERROR_WANT_READ) {
+      Status failure = Failure("TLS failed");
+      if (filled == 0) return failure;
+      break;
+    }
   }
   return filled;
 }
@@ -186,15 +191,15 @@ Status TlsSession::Encrypt(std::string_view bytes) {
 }
 
 void TlsSession::End() {
-  if (established_ && !failed_ && SSL_shutdown(native_) < 0) ERR_clear_error();
+  if (established_ && failure_.ok() && SSL_shutdown(native_) < 0) ERR_clear_error();
 }
 
 Status TlsSession::Failure(const std::string& what) {
-  failed_ = true;
   std::string text = what + ": " + TakeTlsError();
   if (const long verdict = SSL_get_verify_result(native_); verdict != X509_V_OK)
     text += std::string(" (") + X509_verify_cert_error_string(verdict) + ")";
-  return Status::IoError(text);
+  failure_ = Status::IoError(text);
+  return failure_;
 }
 
 }  // namespace orrery::runtime

@@ -3,7 +3,9 @@
 #include <array>
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 #include <optional>
+#include <sstream>
 
 #include "orrery/runtime/uv/tcp.h"
 #include "runtime/greeting.h"
@@ -88,6 +90,42 @@ TEST_F(TlsTest, ResumingDeliversWhatTheSocketNoLongerHas) {
   ASSERT_REACHED(loop_, server_.received.size() == 1000);
   server_.tcp->ResumeRead();
   ASSERT_REACHED(loop_, server_.received.size() == 1500);
+}
+
+TEST_F(TlsTest, DecryptsWhatCameBeforeABadRecord) {
+  TlsSession client(*dialling_), server(*accepting_);
+  const auto pass = [](TlsSession* from, TlsSession* to) {
+    to->Receive(from->output());
+    from->OnSent(from->output().size());
+  };
+  while (!server.established()) {
+    ASSERT_TRUE(client.Shake().ok());
+    pass(&client, &server);
+    ASSERT_TRUE(server.Shake().ok());
+    pass(&server, &client);
+  }
+  ASSERT_TRUE(client.Encrypt("good").ok());
+  pass(&client, &server);
+  server.Receive("this is no record");
+  std::array<char, 100> room{};
+  const Result<size_t> filled = server.Decrypt(room);
+  ASSERT_TRUE(filled.ok());
+  EXPECT_EQ(std::string_view(room.data(), *filled), "good");
+  EXPECT_TRUE(server.has_input());
+  EXPECT_FALSE(server.Decrypt(room).ok());
+}
+
+// The line "R" makes this client ask for one. It ends when it gets the refusal.
+TEST_F(TlsTest, RefusesARenegotiationAtOnce) {
+  const std::string command =
+      "(echo R; while echo 2>&-; do sleep 0.1; done) | timeout 60 openssl s_client -tls1_2 -cert " + folder_ +
+      "/cert -key " + folder_ + "/key -connect 127.0.0.1:" + std::to_string(listener_->port()) + " >" +
+      folder_ + "/log 2>&1 &";
+  ASSERT_EQ(std::system(command.c_str()), 0);
+  ASSERT_REACHED(loop_, server_.closed.has_value());
+  std::ostringstream log;
+  log << std::ifstream(folder_ + "/log").rdbuf();
+  EXPECT_NE(log.str().find("no renegotiation"), std::string::npos) << log.str();
 }
 
 TEST_F(TlsTest, DropsASilentConnection) {

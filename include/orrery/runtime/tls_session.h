@@ -44,7 +44,8 @@ class TlsSession {
 
   /// Whether Decrypt() has anything left to work on.
   bool has_input() const;
-  /// Returns how much of the region it has filled. That may be nothing, if a record is incomplete.
+  /// Returns how much of the region it has filled. That may be nothing, if a record is incomplete. The
+  /// bytes before a bad record come first, and the error with the next call.
   Result<size_t> Decrypt(std::span<char> region);
   /// Decrypt() has found that the other side will send nothing more.
   bool ended() const { return ended_; }
@@ -61,7 +62,7 @@ class TlsSession {
   ssl_st* native_;
   bool established_ = false;
   bool ended_ = false;
-  bool failed_ = false;
+  Status failure_;
 };
 
 }  // namespace orrery::runtime

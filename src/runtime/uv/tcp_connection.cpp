@@ -219,7 +219,7 @@ void TcpConnection::Impl::Flush() {
   const std::shared_ptr<Impl> keep = shared_from_this();
   const bool waited = (interest & UV_WRITABLE) != 0;
   const size_t before = out.bytes();
-  while (!out.empty()) {
+  while (has_output()) {
     if (before - out.bytes() >= kSentPerTurnMax) return WaitForSocket();
     if (!SendSome()) return;
   }

@@ -49,6 +49,7 @@ struct TcpConnection::Impl final : Flushable, std::enable_shared_from_this<TcpCo
   void Open(int socket);
   void BecomeOpen();
   bool is_outgoing() const { return !target.empty(); }
+  bool has_output() const { return !out.empty() || (tls != nullptr && !tls->session->output().empty()); }
 
   void WatchSocket();
   void UnwatchSocket();
