@@ -126,6 +126,32 @@ TEST_F(SetTypeTest, MembersOfALargeSetHaveNearlyEqualChances) {
   EXPECT_LT(std::sqrt(squares / kMembers), 0.17 * kPicksEach);
 }
 
+TEST_F(SetTypeTest, DrawsInOneTransactionFollowItsChanges) {
+  constexpr int kMembers = 600;
+  Members left;
+  Run(0, [&](SetKey& key) {
+    for (int i = 0; i < kMembers; ++i) key.Insert(*left.insert(std::to_string(i)).first);
+  });
+  sides_[0].Run([&](Transaction& transaction) {
+    Chance chance(1);
+    const auto next_command = [&] {
+      transaction.NextCommand();
+      return SetKey(&transaction, 0, "key");
+    };
+    while (left.size() > 3) {
+      SetKey key = next_command();
+      const std::string member = key.Sample(1, &chance).front();
+      ASSERT_EQ(left.erase(member), 1U) << member;
+      key.Erase(member);
+    }
+    next_command().Insert(*left.insert("new").first);
+    Members drawn;
+    for (int i = 0; i < 200; ++i) drawn.insert(next_command().Sample(1, &chance).front());
+    EXPECT_EQ(drawn, left);
+  });
+  EXPECT_EQ(Show(0), left);
+}
+
 TEST_F(SetTypeTest, RandomCommandsOnBothSidesConverge) {
   const auto seed = std::random_device()();
   SCOPED_TRACE("seed " + std::to_string(seed));

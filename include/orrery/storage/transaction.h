@@ -15,6 +15,7 @@
 #include "orrery/causality/slot_clock.h"
 #include "orrery/storage/breaks.h"
 #include "orrery/storage/chunk_sizes.h"
+#include "orrery/storage/decks.h"
 #include "orrery/storage/key_event.h"
 #include "orrery/storage/row_store.h"
 #include "orrery/storage/scope_set.h"
@@ -127,6 +128,13 @@ class Transaction {
   void ForgetUnchanged();
   /// The number of calls of NextCommand.
   uint64_t command_index() const { return command_index_; }
+  /// For the command's random choices. Unless it is set, it comes from the event's dot and time.
+  uint64_t seed() const {
+    return seed_.value_or(context_.hlc ^ (context_.dot.counter << 48) ^ (command_index_ << 24));
+  }
+  void SetSeed(uint64_t seed) { seed_ = seed; }
+  /// Valid until the next change.
+  Deck& DeckOf(std::string_view prefix);
   /// Drops the changes of all commands.
   void Discard();
 
@@ -368,6 +376,8 @@ class Transaction {
   std::unique_ptr<StagedChanges> staged_;  // nullptr until Stage has something to keep
   const RowStore* store_;                  // the view of staged_ if there is one, otherwise stored_
   uint64_t command_index_ = 0;
+  std::optional<uint64_t> seed_;
+  std::unique_ptr<Decks> decks_;  // nullptr until one is needed
   uint64_t places_given_ = 0;
   uint32_t open_cursors_ = 0;
   Context context_;

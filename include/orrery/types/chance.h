@@ -6,15 +6,13 @@
 
 namespace orrery::types {
 
-/// Random numbers for one command, such as HRANDFIELD or SPOP. The generator (splitmix64) is seeded with the
-/// event's dot and time, so simulations are reproducible. Not cryptographically secure. Lives on a command's
+/// Random numbers for one command, such as HRANDFIELD or SPOP. The generator (splitmix64) takes its seed from
+/// the transaction, so simulations are reproducible. Not cryptographically secure. Lives on a command's
 /// stack.
 class Chance {
  public:
   explicit Chance(uint64_t seed) : state_(seed) {}
-  explicit Chance(const storage::Transaction& transaction)
-      : state_(transaction.context().hlc ^ (transaction.context().dot.counter << 48) ^
-               (transaction.command_index() << 24)) {}
+  explicit Chance(const storage::Transaction& transaction) : state_(transaction.seed()) {}
 
   uint64_t Next() {
     uint64_t z = state_ += 0x9e3779b97f4a7c15;

@@ -12,6 +12,7 @@ namespace {
 constexpr size_t kShadowBytesMax = size_t{16} << 20;
 constexpr size_t kAllShadowsBytesMax = size_t{64} << 20;
 constexpr size_t kGuessesPerTurn = 64;
+constexpr size_t kLateWritesPerGuess = 64;
 constexpr int kSilentTicksMax = 3;
 
 }  // namespace
@@ -23,7 +24,7 @@ void Guesser::Run() {
        left > 0 && !arrived_.empty() && rows_in_turn_ < context_.options.guess_rows_max; --left) {
     PendingPtr pending = arrived_.pop_front();
     pending->request.reply_share = kBytesMax;
-    std::string reply = EncodeStepReply(Guess(pending->request));
+    std::string reply = EncodeStepReply(Guess(std::move(pending->request)));
     Deliver(std::move(pending), {Outcome::kReply, std::move(reply)});
   }
 }
@@ -33,55 +34,111 @@ void Guesser::Forget(SlotId slot) {
   shadows_.Erase(slot);
 }
 
-// Returns null if the slot has changed since the attempt's first step, or if an earlier step is missing.
+// Returns null if an earlier step is missing.
 Guesser::Shadow* Guesser::ShadowFor(const Request& request) {
-  const SlotId slot = request.slot;
   const Step& step = *request.step;
-  if (!context_.InService(slot)) return nullptr;
-  const SlotReplica& replica = context_.slots->At(slot);
-  if (replica.is_aside() || replica.is_unfinished()) return nullptr;
-  const causality::SlotClock& clock = replica.clock();
-  if (step.sequence != 0) {
-    Shadow* const shadow = shadows_.Find(slot);
-    const bool fits = shadow != nullptr && shadow->attempt == step.attempt && shadow->steps == step.sequence;
-    return fits && shadow->clock == clock ? shadow : nullptr;
+  if (!context_.InService(request.slot)) return nullptr;
+  if (step.sequence == 0) {
+    Forget(request.slot);
+    shadows_.Emplace(request.slot)->attempt = step.attempt;
   }
-  auto before = NextEventIn(context_, replica, slot, context_.self, context_.clock->WallMs());
-  before.breaks = this;
-  Forget(slot);
-  return shadows_.Emplace(slot, storage::Transaction(*context_.store, before), step.attempt, clock);
+  Shadow* const shadow = shadows_.Find(request.slot);
+  const bool fits = shadow != nullptr && shadow->attempt == step.attempt && shadow->steps == step.sequence;
+  return fits ? shadow : nullptr;
 }
 
-StepReply Guesser::Guess(const Request& request) {
+StepReply Guesser::Guess(Request&& request) {
+  const SlotId slot = request.slot;
   const TransactionId& transaction = request.step->attempt.transaction;
   if (heard_.empty() || heard_.back() != transaction) heard_.push_back(transaction);
-  Shadow* const shadow = loader_.Ask(request) == 0 ? ShadowFor(request) : nullptr;
+  Shadow* const shadow = ShadowFor(request);
   if (shadow == nullptr) return {StepReply::Verdict::kLost};
   ++shadow->steps;
-  storage::Transaction& changes = shadow->changes;
   StepReply reply;
-  const bool has_ended = RunWithinBudget(request, shadow, &reply.body);
-  shadow_bytes_ -= std::exchange(shadow->bytes, changes.ChangedBytes());
-  shadow_bytes_ += shadow->bytes;
-  // The next command may stage a trim, and would then read all its rows.
-  const bool is_of_use = changes.status().ok() &&
-                         changes.RowsRemovedUnder({}) <= context_.options.guess_rows_max &&
-                         (has_ended || !request.traits.writes) && shadow->bytes <= kShadowBytesMax &&
-                         shadow_bytes_ <= kAllShadowsBytesMax;
-  if (!is_of_use) Forget(request.slot);
-  if (!is_of_use || !has_ended) return {StepReply::Verdict::kLost};
-  if (reply.body.size() > kBytesMax || LimitOfTooLargeReply(reply.body)) return {StepReply::Verdict::kLost};
+  Progress progress = CatchUp(request, shadow);
+  if (progress == Progress::kDone) progress = RunIn(shadow, request, &reply.body);
+  if (progress == Progress::kDone && request.step->token != 0) {
+    shadow->writes.clear();
+    shadow->writes_run = shadow->writes_bytes = 0;
+    shadow->has_all_writes = !shadow->changes->changed();
+  } else if (request.traits.writes) {
+    shadow->writes_bytes += sizeof(Request) + RequestBytes(request);
+    shadow->writes.push_back(std::move(request));
+    if (progress == Progress::kDone) ++shadow->writes_run;
+  }
+  if (ORRERY_MUTATION("shadows-never-catch-up") && progress == Progress::kSkipped)
+    progress = Progress::kShadowLost;
+  if (progress == Progress::kShadowLost || !Recount(shadow)) {
+    Forget(slot);
+    return {StepReply::Verdict::kLost};
+  }
+  if (progress != Progress::kDone || reply.body.size() > kBytesMax || LimitOfTooLargeReply(reply.body))
+    return {StepReply::Verdict::kLost};
   ORRERY_MARK("reply of a step guessed");
-  if (changes.changed()) reply.verdict = StepReply::Verdict::kChanged;
+  if (shadow->changes->changed()) reply.verdict = StepReply::Verdict::kChanged;
   return reply;
 }
 
+// Brings the shadow to the state in which the request runs. A long script would otherwise wait for all its
+// further calls, just because one has come at a bad time.
+Guesser::Progress Guesser::CatchUp(const Request& request, Shadow* shadow) {
+  const SlotReplica& replica = context_.slots->At(request.slot);
+  if (replica.is_aside() || replica.is_unfinished()) return Progress::kSkipped;
+  if (!shadow->changes || shadow->clock != replica.clock()) {
+    if (!shadow->has_all_writes) return Progress::kShadowLost;
+    // Others change the slot, so a guess would probably be wrong until it is held.
+    if (request.step->sequence > 0 && request.step->token == 0) return Progress::kSkipped;
+    if (ORRERY_MUTATION("shadows-never-catch-up") && shadow->changes) return Progress::kShadowLost;
+    Begin(request.slot, shadow);
+  }
+  for (size_t count = 0; shadow->writes_run < shadow->writes.size(); ++count, ++shadow->writes_run) {
+    if (count == kLateWritesPerGuess || rows_in_turn_ >= context_.options.guess_rows_max)
+      return Progress::kSkipped;
+    std::string reply;
+    const Progress progress = RunIn(shadow, shadow->writes[shadow->writes_run], &reply);
+    if (progress != Progress::kDone) return progress;
+    ORRERY_MARK("shadow has caught up with a write");
+  }
+  return Progress::kDone;
+}
+
+void Guesser::Begin(SlotId slot, Shadow* shadow) {
+  const SlotReplica& replica = context_.slots->At(slot);
+  auto before = NextEventIn(context_, replica, slot, context_.self, context_.clock->WallMs());
+  before.breaks = this;
+  shadow->changes.emplace(*context_.store, before);
+  shadow->clock = replica.clock();
+  shadow->writes_run = shadow->changes_bytes = 0;
+}
+
+Guesser::Progress Guesser::RunIn(Shadow* shadow, const Request& request, std::string* reply) {
+  if (loader_.Ask(request) != 0) return Progress::kSkipped;
+  storage::Transaction& changes = *shadow->changes;
+  const bool has_ended = RunWithinBudget(request, &changes, reply);
+  shadow->changes_bytes = changes.ChangedBytes();
+  // The next command may stage a trim, and would then read all its rows.
+  const bool is_of_use = changes.status().ok() &&
+                         changes.RowsRemovedUnder({}) <= context_.options.guess_rows_max &&
+                         (has_ended || !request.traits.writes);
+  if (!is_of_use) return Progress::kShadowLost;
+  return has_ended ? Progress::kDone : Progress::kSkipped;
+}
+
+// Returns whether the shadow is within the limits.
+bool Guesser::Recount(Shadow* shadow) {
+  shadow_bytes_ -= std::exchange(shadow->bytes, shadow->changes_bytes + shadow->writes_bytes);
+  shadow_bytes_ += shadow->bytes;
+  return shadow->bytes <= kShadowBytesMax && shadow_bytes_ <= kAllShadowsBytesMax;
+}
+
 // Returns whether the command has run to its end. After a read that has not, the shadow is as before.
-bool Guesser::RunWithinBudget(const Request& request, Shadow* shadow, std::string* reply) {
-  running_ = &shadow->changes;
+bool Guesser::RunWithinBudget(const Request& request, storage::Transaction* changes, std::string* reply) {
+  running_ = changes;
   running_->NextCommand();  // the budget must not cut the staging of earlier changes short
   if (!running_->status().ok()) return false;
   running_request_ = &request;
+  if (!ORRERY_MUTATION("guesses-draw-by-themselves"))
+    running_->SetSeed(SeedOfCommand(request, request.step->sequence));
   const size_t budget = ORRERY_MUTATION("guesses-have-no-budget") ? kNever : context_.options.guess_rows_max;
   rows_left_ = budget;
   const bool is_valid = RunNextCommand(context_, request, request.instant.ms, running_, reply);

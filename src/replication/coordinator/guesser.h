@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "orrery/storage/breaks.h"
@@ -23,7 +24,7 @@ class Guesser final : private storage::Breaks {
   Guesser(ShardContext* context, RowLoader* loader) : context_(*context), loader_(*loader) {}
 
   /// The response is a StepReply, whose verdict is kLost if there is no guess. The step's sequence counts
-  /// only commands, and its traits say whether the command writes.
+  /// only commands, and its traits say whether the command writes. It has a token once the slot is held.
   void Submit(PendingPtr pending) { arrived_.push_back(std::move(pending)); }
   /// Answers the first requests. REQUIRES: no slot is being changed.
   void Run();
@@ -34,18 +35,30 @@ class Guesser final : private storage::Breaks {
  private:
   /// What one attempt has changed in a slot so far.
   struct Shadow {
-    storage::Transaction changes;
     AttemptId attempt;
-    causality::SlotClock clock;  ///< the state on which the changes are based
     uint64_t steps = 0;
-    size_t bytes = 0;
+    std::optional<storage::Transaction> changes;
+    causality::SlotClock clock;  ///< the state on which the changes are based
+    /// The writes that `changes` lacks. Until the slot is held, its state may change, so the others stay,
+    /// too.
+    std::vector<Request> writes;
+    size_t writes_run = 0;  ///< of these
+    bool has_all_writes = true;
+    size_t writes_bytes = 0;
+    size_t changes_bytes = 0;
+    size_t bytes = 0;  ///< its part of shadow_bytes_
     int silent_ticks = 0;
   };
+  enum class Progress : uint8_t { kDone, kSkipped, kShadowLost };
 
   void Forget(SlotId slot);
   Shadow* ShadowFor(const Request& request);
-  StepReply Guess(const Request& request);
-  bool RunWithinBudget(const Request& request, Shadow* shadow, std::string* reply);
+  StepReply Guess(Request&& request);
+  Progress CatchUp(const Request& request, Shadow* shadow);
+  void Begin(SlotId slot, Shadow* shadow);
+  Progress RunIn(Shadow* shadow, const Request& request, std::string* reply);
+  bool Recount(Shadow* shadow);
+  bool RunWithinBudget(const Request& request, storage::Transaction* changes, std::string* reply);
   /// A guess cannot pause, because the slot may change. So it fails where a command would take a break.
   void Take() override { running_->Fail(Status::Unavailable("too much work for a guess")); }
   bool AdmitLargeString() override;

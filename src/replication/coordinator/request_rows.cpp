@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "orrery/base/marks.h"
+#include "replication/protocol/step.h"
 
 namespace orrery::replication {
 
@@ -31,6 +32,10 @@ bool RunNextCommand(const ShardContext& context, const Request& request, uint64_
   context.executor->Execute(request, transaction, reply);
   transaction->ForgetUnchanged();  // the next command of this slot may be far off
   return true;
+}
+
+uint64_t SeedOfCommand(const Request& request, uint64_t commands_before) {
+  return request.step->attempt.transaction.nonce ^ (uint64_t{request.slot} << 48) ^ commands_before;
 }
 
 bool AttachRows(const Request& request, storage::Transaction* transaction) {

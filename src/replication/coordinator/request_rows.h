@@ -16,6 +16,9 @@ storage::Transaction::Context NextEventIn(const ShardContext& context, const Slo
 /// if the request's rows of other slots are malformed.
 bool RunNextCommand(const ShardContext& context, const Request& request, uint64_t instant_ms,
                     storage::Transaction* transaction, std::string* reply);
+/// The seed for a command of a transaction over several slots. A guess and the coordinator thus draw the same
+/// elements. commands_before: those of the attempt in this slot.
+uint64_t SeedOfCommand(const Request& request, uint64_t commands_before);
 /// Adds the request's rows of other slots to the transaction. Returns false if they are malformed.
 bool AttachRows(const Request& request, storage::Transaction* transaction);
 /// The bytes of the keys and values that the event writes. Its encoding is a little larger.

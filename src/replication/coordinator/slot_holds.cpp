@@ -162,6 +162,7 @@ SlotHolds::Effect SlotHolds::RunCommand(const Request& request, Hold* hold) {
   if (PayloadOf(request).empty()) return effect;  // it only takes the hold
   effect.status = hold->changes.status();
   if (!effect.status.ok()) return effect;  // an earlier step has failed, and this one was under way
+  hold->changes.SetSeed(SeedOfCommand(request, hold->changes.command_index()));
   if (!RunNextCommand(context_, request, request.instant.ms, &hold->changes, &effect.reply.body)) {
     effect.reply.verdict = StepReply::Verdict::kLost;
     return effect;

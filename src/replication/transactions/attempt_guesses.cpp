@@ -32,7 +32,7 @@ void AttemptLeader::SendWithGuess(PendingPtr command, const Held& held, GuessPol
   Request request = std::move(command->request);
   Request copy = request;
   copy.is_guess = true;
-  SetStep({Step::Kind::kRun, options_.id, held.commands - 1}, &copy);
+  SetStep({Step::Kind::kRun, options_.id, held.commands - 1, held.token}, &copy);
   copy.traits.writes = writes;
   const auto race = std::make_shared<Race>(Race{std::move(command), request.slot});
   PendingPtr guess = MakePending(std::move(copy), [self = shared_from_this(), race](Response&& response) {

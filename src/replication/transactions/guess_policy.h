@@ -17,7 +17,7 @@ class GuessPolicy {
   enum class Trust : uint8_t {
     kAtOnce,
     kOnceHeld,  ///< others change the slot, so our copy is current only after the first real reply
-    kNever,     ///< for example because of SPOP
+    kNever,     ///< for example because a reply names the coordinator's dot
   };
 
   explicit GuessPolicy(const ShardContext* context) : context_(*context), trust_(kSlotCount) {}

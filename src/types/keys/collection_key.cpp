@@ -86,6 +86,8 @@ std::string CollectionKey::SampleOne(Chance* chance) const {
   constexpr uint64_t kOrders = uint64_t{1} << kElementOrderBits;
   // Elements may fill only a small part of the order, for example after a scan has removed the others.
   constexpr int kTriesMax = 32;
+  if (auto element = transaction().changed() ? DrawFromDeck(chance) : std::nullopt)
+    return std::move(*element);
   if (Count() <= kSampleAllMax) return ElementAfter(0, chance->Below(Count()));
   for (int tries = 1;; ++tries) {
     const uint64_t point = chance->Below(kOrders);
@@ -93,6 +95,28 @@ std::string CollectionKey::SampleOne(Chance* chance) const {
     const bool is_near = (ElementOrder(element) - point) % kOrders < kOrders / Count() * kMeanGapsMax;
     if (is_near || tries == kTriesMax || !transaction().status().ok()) return element;
   }
+}
+
+// Returns nullopt until the transaction has drawn so often that a list of all elements pays.
+std::optional<std::string> CollectionKey::DrawFromDeck(Chance* chance) const {
+  storage::Deck& deck = transaction().DeckOf(elements_prefix_);
+  if (deck.left.empty() && SamplesAll(++deck.draws)) {
+    deck = {};
+    VisitShown({}, [&](std::string_view element, const auto&) {
+      deck.left.push_back(static_cast<uint32_t>(deck.elements.size()));
+      deck.elements.Append(element);
+      return true;
+    });
+    if (!transaction().status().ok()) deck = {};
+  }
+  while (!deck.left.empty()) {
+    uint32_t& index = deck.left[chance->Below(deck.left.size())];
+    if (Contains(deck.elements[index])) return std::string(deck.elements[index]);
+    if (!transaction().status().ok()) break;
+    index = deck.left.back();
+    deck.left.pop_back();
+  }
+  return std::nullopt;
 }
 
 // Whether one full scan is cheaper than a scan per sample.

@@ -534,18 +534,50 @@ TEST(GuessScenario, LargeRepliesComeFromTheCoordinator) {
   s.Settle();
 }
 
-TEST(GuessScenario, RandomRepliesComeFromTheCoordinator) {
+TEST(GuessScenario, GuessesDrawTheSameElements) {
   Scenario s;
   s.Do(0, 'a', "SET", {"0"});
   s.RunFor(2'000'000);
   const std::string set = s.Key('a') + ":set";
-  const uint64_t wrong = Times("guess was wrong");
+  const uint64_t guessed = Times("reply of a step guessed"), wrong = Times("guess was wrong");
   const char* const script =
       "for i = 1, 50 do redis.call('SADD', ARGV[1], i) end local kept = 0 "
       "for i = 1, 40 do kept = kept + redis.call('SISMEMBER', ARGV[1], redis.call('SPOP', ARGV[1])) end "
       "return kept + redis.call('SCARD', ARGV[1])";
   EXPECT_EQ(s.Await(s.Send(s.home(1), {"EVAL", script, "0", set})), ":10\r\n");
+  EXPECT_GT(Times("reply of a step guessed"), guessed + 80);
+  EXPECT_EQ(Times("guess was wrong"), wrong);
+  s.Settle();
+}
+
+// Its reply names the coordinator's dot.
+TEST(GuessScenario, ScriptStartsAgainAfterAWrongGuess) {
+  Scenario s;
+  s.Do(0, 'a', "SET", {"0"});
+  s.RunFor(2'000'000);
+  const uint64_t wrong = Times("guess was wrong");
+  const char* const script =
+      "local n = redis.call('INCR', ARGV[1]) local seen = redis.call('DGET', ARGV[1]) return n";
+  EXPECT_EQ(s.Await(s.Send(s.home(1), {"EVAL", script, "0", s.Key('a')})), ":1\r\n");
   EXPECT_GT(Times("guess was wrong"), wrong);
+  s.Settle();
+}
+
+TEST(GuessScenario, GuessesGoOnAfterAnEventThatCameBeforeTheHold) {
+  Scenario s;
+  s.Do(0, 'a', "SET", {"0"});
+  s.RunFor(2'000'000);
+  s.cluster().network().SetSlow(s.home(0), s.home(1), 5000);
+  s.Send(s.home(0), {"SET", s.Key('a') + ":other", "v"});
+  const uint64_t guessed = Times("reply of a step guessed"),
+                 late = Times("shadow has caught up with a write");
+  const Call* call = s.Send(
+      s.home(1),
+      {"EVAL", "local n for i = 1, 4000 do n = redis.call('INCR', ARGV[1]) end return n", "0", s.Key('a')});
+  EXPECT_EQ(s.Await(call), ":4000\r\n");
+  EXPECT_EQ(call->attempts.size(), 1U);
+  EXPECT_GT(Times("shadow has caught up with a write"), late);
+  EXPECT_GT(Times("reply of a step guessed"), guessed + 3800);
   s.Settle();
 }
 
