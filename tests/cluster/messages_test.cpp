@@ -174,6 +174,24 @@ TEST_F(MessagesTest, AFlushRepliesWhenAllLoopsHaveDroppedTheirCaches) {
   }
 }
 
+TEST_F(MessagesTest, AClientThatGetsInvalidationsIsNotIdle) {
+  const auto is_connected = [&](const std::string& id) {
+    return nodes_.Run(0, {"CLIENT", "LIST", "ID", id}).starts_with("id=");
+  };
+  const std::string reader = reader_.Run({"CLIENT", "ID"});
+  // It reads nothing more, because an old hiredis cannot parse RESP3.
+  ASSERT_TRUE(reader_.Send({"HELLO", "3"}) && reader_.Send({"CLIENT", "TRACKING", "ON", "BCAST"}));
+  ASSERT_EQ(FirstReply(1, {"SET", "k", "0"}), "OK");
+  ASSERT_EQ(nodes_.Run(0, {"CONFIG", "SET", "timeout", "3"}), "OK");
+  Client idle = nodes_.ClientOf(0);
+  const std::string id = idle.Run({"CLIENT", "ID"});
+  ASSERT_TRUE(Eventually([&] {
+    writer_.Run({"INCR", "k"});
+    return !is_connected(id);
+  }));
+  EXPECT_TRUE(is_connected(reader));
+}
+
 TEST_F(MessagesTest, CachesAreDroppedWhenACoordinatorFallsSilent) {
   Track();
   const std::string key = KeyAt(2);

@@ -2,6 +2,7 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <deque>
 
 #include "server/test_server.h"
 
@@ -77,6 +78,16 @@ TEST(LimitsTest, ClientsBeyondMaxmemoryClientsGoLargestFirst) {
       [&] { return writer.Ask("info stats").find("evicted_clients:1\r\n") != std::string::npos; }));
   for (int i = 0; i < 100; ++i) ASSERT_EQ(small.ReadReply()->text().size(), 100'000u);
   EXPECT_LT(large.ReadToEnd().size(), 50'000'000u);
+}
+
+TEST(LimitsTest, SpareBuffersOfAPoolGoBeforeAnyClient) {
+  TestServer server("maxmemory-clients 4mb\n", 2);
+  std::deque<TestClient> pool;
+  for (int i = 0; i < 100; ++i) {
+    TestClient& client = pool.emplace_back(server.port());
+    ASSERT_EQ(client.Ask({"set", "k", std::string(200'000, 'x')}), "OK") << i;
+  }
+  for (TestClient& client : pool) ASSERT_EQ(client.Ask("ping"), "PONG");
 }
 
 TEST(LimitsTest, MaxmemoryClientsSparesWhoAskedForIt) {

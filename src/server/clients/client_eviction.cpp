@@ -17,9 +17,11 @@ struct LargeClient {
   uint64_t id = 0;
 };
 
-std::vector<LargeClient> LargestClients(const ClientList& list) {
+// Spare buffers go first. Otherwise a pool of idle connections would push out the one that is at work.
+std::vector<LargeClient> LargestClients(ClientList& list) {
   std::vector<LargeClient> all;
   for (const auto& [id, client] : list.connected()) {
+    client->FreeSpareMemory(/*keeps_reply_places=*/false);
     if (!client->session().no_evict) all.push_back({client->memory_bytes(), id});
   }
   const size_t count = std::min(all.size(), kCandidatesMax);

@@ -227,15 +227,15 @@ void ClientConnection::OnTick(uint64_t now_us) {
   if (lost_ && now_us > last_active_us_ + kEndedWaitUsMax) Close();
   if (closed_) return;
   NoteBlocked();  // a pause may have begun while a command was postponed for another reason
-  const uint64_t sent_before = std::exchange(sent_at_tick_, stream_->sent_bytes());
-  if (output_bytes() > 0 && sent_at_tick_ != sent_before) last_active_us_ = now_us;  // it reads a long reply
+  // As in Redis, a client is not idle while it takes a long reply or gets pushes.
+  if (std::exchange(sent_at_tick_, stream_->sent_bytes()) != stream_->sent_bytes()) last_sent_us_ = now_us;
   const uint64_t timeout_us = uint64_t{context_.config().timeout_s} * 1'000'000;
   const bool is_subscriber = session_.subscriptions.is_subscriber();
   // No more messages will come, so the client should try another node.
   if ((is_subscriber || session_.tracking.is_on) && context_.node().View()->is_removed) return Close();
   const bool is_idle = in_flight() == 0 && !is_postponed() && !is_subscriber &&
                        !session_.subscriptions.Has(TopicKind::kMonitor);
-  if (timeout_us != 0 && is_idle && now_us - last_active_us_ > timeout_us) {
+  if (timeout_us != 0 && is_idle && now_us - std::max(last_active_us_, last_sent_us_) > timeout_us) {
     context_.log().Verbose("Closing idle client {} at {}", id(), address_);
     ++context_.metrics().timed_out;
     return Close();
@@ -243,11 +243,15 @@ void ClientConnection::OnTick(uint64_t now_us) {
   if (!CheckOutputLimit(now_us)) return;
   if (processing_) return;
   if (!reading_) Process();  // other clients may have freed memory meanwhile
-  if (closed_) return;
+  FreeSpareMemory(/*keeps_reply_places=*/now_us - last_active_us_ <= 1'000'000);
+}
+
+void ClientConnection::FreeSpareMemory(bool keeps_reply_places) {
+  if (closed_ || processing_) return;
   replies_.KeepPreviews();
   input_.ShrinkIfIdle(parser_.bytes_wanted());
   if (input_.empty()) parser_.ShrinkIfIdle();
-  if (replies_.empty() && replies_.capacity() > 0 && now_us - last_active_us_ > 1'000'000) replies_.Shrink();
+  if (replies_.empty() && replies_.capacity() > 0 && !keeps_reply_places) replies_.Shrink();
   NoteMemory(true);
 }
 

@@ -128,6 +128,8 @@ class ClientConnection final : public runtime::StreamHandler {
   }
   /// Called once a second to check the timeout, the soft output limit and memory usage.
   void OnTick(uint64_t now_us);
+  /// Frees what the buffers keep for later commands.
+  void FreeSpareMemory(bool keeps_reply_places);
   /// Restores the session's initial state, for RESET.
   void ResetSession();
 
@@ -224,8 +226,9 @@ class ClientConnection final : public runtime::StreamHandler {
   std::string local_address_;
   const uint64_t connected_us_;
   uint64_t last_active_us_;
-  uint64_t sent_at_tick_ = 0;
-  uint64_t batch_us_ = 0;  ///< when Process() began
+  uint64_t sent_at_tick_ = 0;  ///< the stream's sent_bytes
+  uint64_t last_sent_us_ = 0;  ///< the last tick that has found more of these
+  uint64_t batch_us_ = 0;      ///< when Process() began
 
   resp::InputBuffer input_;
   resp::RequestParser parser_;
