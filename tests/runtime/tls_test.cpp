@@ -1,11 +1,10 @@
 #include <gtest/gtest.h>
 
 #include <array>
+#include <cstdio>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <optional>
-#include <sstream>
 
 #include "orrery/runtime/uv/tcp.h"
 #include "runtime/greeting.h"
@@ -119,13 +118,12 @@ TEST_F(TlsTest, DecryptsWhatCameBeforeABadRecord) {
 TEST_F(TlsTest, RefusesARenegotiationAtOnce) {
   const std::string command =
       "(echo R; while echo 2>&-; do sleep 0.1; done) | timeout 60 openssl s_client -tls1_2 -cert " + folder_ +
-      "/cert -key " + folder_ + "/key -connect 127.0.0.1:" + std::to_string(listener_->port()) + " >" +
-      folder_ + "/log 2>&1 &";
-  ASSERT_EQ(std::system(command.c_str()), 0);
+      "/cert -key " + folder_ + "/key -connect 127.0.0.1:" + std::to_string(listener_->port()) +
+      " 2>&1 | grep -c 'no renegotiation'";
+  const std::unique_ptr<FILE, int (*)(FILE*)> client(popen(command.c_str(), "r"), pclose);
+  ASSERT_NE(client, nullptr);
   ASSERT_REACHED(loop_, server_.closed.has_value());
-  std::ostringstream log;
-  log << std::ifstream(folder_ + "/log").rdbuf();
-  EXPECT_NE(log.str().find("no renegotiation"), std::string::npos) << log.str();
+  EXPECT_EQ(std::fgetc(client.get()), '1');
 }
 
 TEST_F(TlsTest, DropsASilentConnection) {

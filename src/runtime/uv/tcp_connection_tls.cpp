@@ -12,12 +12,6 @@
 #include "runtime/uv/tcp_connection.h"
 
 namespace orrery::runtime {
-namespace {
-
-// One batch with its headers is always less.
-constexpr size_t kUnsentRecordBytesMax = 4 * TlsSession::kBatchBytes;
-
-}  // namespace
 
 void TcpConnection::Impl::BeginHandshake() {
   state = State::kShaking;
@@ -107,8 +101,6 @@ bool TcpConnection::Impl::DeliverDecrypted() {
     const Result<size_t> n = tls->session->Decrypt(region);
     if (!n.ok()) {
       Fail(n.status());
-    } else if (tls->session->output().size() > kUnsentRecordBytesMax) {
-      Fail(Status::Refused("the other side does not read our TLS alerts"));
     } else if (*n > 0) {
       loop.read_bytes += *n;
       handler->OnRead(*n);
