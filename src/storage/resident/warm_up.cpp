@@ -71,13 +71,16 @@ bool WarmUp::GoOnWith(ReadSlot* read) {
   const std::optional<RowTotals> totals = totals_of_(slot);
   const bool is_stale =
       writes_.IsWrittenSince(read->batch, SlotPrefix(slot)) && !ORRERY_MUTATION("stale-slot-warmed");
-  const bool is_usable = totals && !is_stale;
-  if (is_usable) {
+  if (totals && !is_stale) {
     tick_bytes_ += read->load.Advance(limits_.warmed_bytes_per_tick - tick_bytes_, *totals);
     if (!read->load.needs_checkpoint()) return !read->load.has_ended();
   }
-  if (++read->cold.tries < kWarmTriesMax)
-    is_usable ? dirty_.push_back({read->cold}) : cold_.push_back(read->cold);
+  if (++read->cold.tries >= kWarmTriesMax) return false;
+  if (read->load.needs_checkpoint()) {
+    dirty_.push_back({read->cold});
+  } else {
+    cold_.push_back(read->cold);
+  }
   return false;
 }
 
