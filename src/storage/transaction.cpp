@@ -144,13 +144,14 @@ size_t Transaction::ChangedBytes() const {
   return bytes;
 }
 
-Deck& Transaction::DeckOf(std::string_view prefix) {
-  if (decks_ == nullptr) decks_ = std::make_unique<Decks>();
-  return decks_->Of(prefix);
+Deck* Transaction::DeckOf(std::string_view prefix) {
+  if (seed_ && !ORRERY_MUTATION("guessed-draws-use-a-deck")) return nullptr;
+  if (deck_ == nullptr || deck_->prefix != prefix) deck_ = std::make_unique<Deck>(Deck{std::string(prefix)});
+  return deck_.get();
 }
 
 void Transaction::Discard() {
-  decks_.reset();
+  deck_.reset();
   key_events_.clear();
   store_ = &stored_;
   if (const auto staged = std::move(staged_)) staged->Discard([this] { MayTakeBreak(); });
@@ -443,7 +444,8 @@ void Transaction::AddCell(std::string_view row_key, Cell&& cell) {
   ORRERY_CHECK(!touched.attached);
   has_changes_ = true;
   NoteCollection(row_key);
-  if (decks_ != nullptr && !ORRERY_MUTATION("decks-lack-new-elements")) decks_->OnWritten(row_key);
+  if (deck_ != nullptr && row_key.starts_with(deck_->prefix) && !ORRERY_MUTATION("decks-lack-new-elements"))
+    deck_.reset();
   const size_t payload_bytes = cell.payload.size();
   touched.Modify().Upsert(std::move(cell));
   CountChange(row_key, payload_bytes);
@@ -552,7 +554,7 @@ void Transaction::TakeEvent(causality::Event* event, std::vector<RowUpdate>* row
   event->dot = context_.dot;
   event->hlc = context_.hlc;
   event->scopes.clear();
-  decks_.reset();
+  deck_.reset();
   if (staged_) {
     Stage();
     event->changes.clear();

@@ -15,7 +15,7 @@
 #include "orrery/causality/slot_clock.h"
 #include "orrery/storage/breaks.h"
 #include "orrery/storage/chunk_sizes.h"
-#include "orrery/storage/decks.h"
+#include "orrery/storage/deck.h"
 #include "orrery/storage/key_event.h"
 #include "orrery/storage/row_store.h"
 #include "orrery/storage/scope_set.h"
@@ -132,9 +132,11 @@ class Transaction {
   uint64_t seed() const {
     return seed_.value_or(context_.hlc ^ (context_.dot.counter << 48) ^ (command_index_ << 24));
   }
+  /// Call this before each command, if a copy of the slot must draw the same elements.
   void SetSeed(uint64_t seed) { seed_ = seed; }
-  /// Valid until the next change.
-  Deck& DeckOf(std::string_view prefix);
+  /// The deck for the rows under the prefix, which replaces any other. A new cell there ends it. Null if a
+  /// seed is set, because a draw from a deck also depends on earlier reads.
+  Deck* DeckOf(std::string_view prefix);
   /// Drops the changes of all commands.
   void Discard();
 
@@ -377,7 +379,7 @@ class Transaction {
   const RowStore* store_;                  // the view of staged_ if there is one, otherwise stored_
   uint64_t command_index_ = 0;
   std::optional<uint64_t> seed_;
-  std::unique_ptr<Decks> decks_;  // nullptr until one is needed
+  std::unique_ptr<Deck> deck_;
   uint64_t places_given_ = 0;
   uint32_t open_cursors_ = 0;
   Context context_;

@@ -60,7 +60,8 @@ class CollectionKey : public KeyView {
   /// Sample picks n random elements and may repeat some. SampleDistinct picks min(n, Count()) different
   /// elements, in no particular order. The choice is uniform for up to kSampleAllMax elements. For larger
   /// collections it is nearly uniform and reads O(n) rows: it picks a point in the hash order, then one of
-  /// the elements after it. Sample ends early if may_take refuses an element. REQUIRES: a type in hash order.
+  /// the elements after it. A transaction that draws often uses a storage::Deck instead. Sample ends early if
+  /// may_take refuses an element. REQUIRES: a type in hash order.
   using MayTake = std::function<bool(std::string_view element)>;
   std::vector<std::string> Sample(uint64_t n, Chance* chance, const MayTake& may_take = nullptr) const;
   std::vector<std::string> SampleDistinct(uint64_t n, Chance* chance) const;
@@ -99,6 +100,7 @@ class CollectionKey : public KeyView {
   std::string ElementAfter(uint64_t order, uint64_t steps) const;
   std::string SampleOne(Chance* chance) const;
   std::optional<std::string> DrawFromDeck(Chance* chance) const;
+  void Fill(storage::Deck* deck) const;
   bool SamplesAll(uint64_t n) const;
   void ShuffleFirst(uint64_t n, Chance* chance, std::vector<std::string>* elements) const;
   bool Shows() const { return type() == own_type_; }

@@ -15,7 +15,23 @@ constexpr size_t kGuessesPerTurn = 64;
 constexpr size_t kLateWritesPerGuess = 64;
 constexpr int kSilentTicksMax = 3;
 
+bool IsHeld(const Request& request) {
+  return request.step->token != 0;
+}
+
 }  // namespace
+
+void Guesser::Shadow::KeepWrite(Request&& request, bool has_run) {
+  writes_bytes += sizeof(Request) + RequestBytes(request);
+  writes.push_back(std::move(request));
+  if (has_run) ++writes_run;
+}
+
+void Guesser::Shadow::DropWrites() {
+  writes.clear();
+  writes_run = writes_bytes = 0;
+  has_all_writes = !changes->changed();
+}
 
 // A script of this loop submits its next call from the callback. Its real steps then leave together.
 void Guesser::Run() {
@@ -57,14 +73,10 @@ StepReply Guesser::Guess(Request&& request) {
   StepReply reply;
   Progress progress = CatchUp(request, shadow);
   if (progress == Progress::kDone) progress = RunIn(shadow, request, &reply.body);
-  if (progress == Progress::kDone && request.step->token != 0) {
-    shadow->writes.clear();
-    shadow->writes_run = shadow->writes_bytes = 0;
-    shadow->has_all_writes = !shadow->changes->changed();
+  if (progress == Progress::kDone && IsHeld(request)) {
+    shadow->DropWrites();
   } else if (request.traits.writes) {
-    shadow->writes_bytes += sizeof(Request) + RequestBytes(request);
-    shadow->writes.push_back(std::move(request));
-    if (progress == Progress::kDone) ++shadow->writes_run;
+    shadow->KeepWrite(std::move(request), /*has_run=*/progress == Progress::kDone);
   }
   if (ORRERY_MUTATION("shadows-never-catch-up") && progress == Progress::kSkipped)
     progress = Progress::kShadowLost;
@@ -87,7 +99,7 @@ Guesser::Progress Guesser::CatchUp(const Request& request, Shadow* shadow) {
   if (!shadow->changes || shadow->clock != replica.clock()) {
     if (!shadow->has_all_writes) return Progress::kShadowLost;
     // Others change the slot, so a guess would probably be wrong until it is held.
-    if (request.step->sequence > 0 && request.step->token == 0) return Progress::kSkipped;
+    if (request.step->sequence > 0 && !IsHeld(request)) return Progress::kSkipped;
     if (ORRERY_MUTATION("shadows-never-catch-up") && shadow->changes) return Progress::kShadowLost;
     Begin(request.slot, shadow);
   }

@@ -42,12 +42,16 @@ class Guesser final : private storage::Breaks {
     /// The writes that `changes` lacks. Until the slot is held, its state may change, so the others stay,
     /// too.
     std::vector<Request> writes;
-    size_t writes_run = 0;  ///< of these
-    bool has_all_writes = true;
+    size_t writes_run = 0;       ///< of these
+    bool has_all_writes = true;  ///< otherwise it cannot begin again from a new state
     size_t writes_bytes = 0;
     size_t changes_bytes = 0;
     size_t bytes = 0;  ///< its part of shadow_bytes_
     int silent_ticks = 0;
+
+    void KeepWrite(Request&& request, bool has_run);
+    /// REQUIRES: all have run.
+    void DropWrites();
   };
   enum class Progress : uint8_t { kDone, kSkipped, kShadowLost };
 

@@ -17,7 +17,7 @@ storage::Transaction::Context NextEventIn(const ShardContext& context, const Slo
 bool RunNextCommand(const ShardContext& context, const Request& request, uint64_t instant_ms,
                     storage::Transaction* transaction, std::string* reply);
 /// The seed for a command of a transaction over several slots. A guess and the coordinator thus draw the same
-/// elements. commands_before: those of the attempt in this slot.
+/// elements. commands_before: those of the attempt in this slot; both must count them alike.
 uint64_t SeedOfCommand(const Request& request, uint64_t commands_before);
 /// Adds the request's rows of other slots to the transaction. Returns false if they are malformed.
 bool AttachRows(const Request& request, storage::Transaction* transaction);

@@ -1,6 +1,7 @@
 #include "orrery/types/collection_key.h"
 
 #include <algorithm>
+#include <numeric>
 #include <optional>
 #include <set>
 #include <utility>
@@ -86,8 +87,7 @@ std::string CollectionKey::SampleOne(Chance* chance) const {
   constexpr uint64_t kOrders = uint64_t{1} << kElementOrderBits;
   // Elements may fill only a small part of the order, for example after a scan has removed the others.
   constexpr int kTriesMax = 32;
-  if (auto element = transaction().changed() ? DrawFromDeck(chance) : std::nullopt)
-    return std::move(*element);
+  if (auto element = DrawFromDeck(chance)) return std::move(*element);
   if (Count() <= kSampleAllMax) return ElementAfter(0, chance->Below(Count()));
   for (int tries = 1;; ++tries) {
     const uint64_t point = chance->Below(kOrders);
@@ -99,24 +99,33 @@ std::string CollectionKey::SampleOne(Chance* chance) const {
 
 // Returns nullopt until the transaction has drawn so often that a list of all elements pays.
 std::optional<std::string> CollectionKey::DrawFromDeck(Chance* chance) const {
-  storage::Deck& deck = transaction().DeckOf(elements_prefix_);
-  if (deck.left.empty() && SamplesAll(++deck.draws)) {
-    deck = {};
-    VisitShown({}, [&](std::string_view element, const auto&) {
-      deck.left.push_back(static_cast<uint32_t>(deck.elements.size()));
-      deck.elements.Append(element);
-      return true;
-    });
-    if (!transaction().status().ok()) deck = {};
-  }
-  while (!deck.left.empty()) {
-    uint32_t& index = deck.left[chance->Below(deck.left.size())];
-    if (Contains(deck.elements[index])) return std::string(deck.elements[index]);
-    if (!transaction().status().ok()) break;
-    index = deck.left.back();
-    deck.left.pop_back();
+  constexpr uint64_t kDrawsMin = 32, kElementsPerDraw = 16;
+  storage::Deck* const deck = transaction().changed() ? transaction().DeckOf(elements_prefix_) : nullptr;
+  if (deck == nullptr) return std::nullopt;
+  if (deck->left.empty() && ++deck->draws > std::max(kDrawsMin, Count() / kElementsPerDraw)) Fill(deck);
+  while (!deck->left.empty() && transaction().status().ok()) {
+    uint32_t& index = deck->left[chance->Below(deck->left.size())];
+    if (Contains(deck->elements[index])) return std::string(deck->elements[index]);
+    index = deck->left.back();
+    deck->left.pop_back();
   }
   return std::nullopt;
+}
+
+// Leaves the deck empty if the elements are too large.
+void CollectionKey::Fill(storage::Deck* deck) const {
+  constexpr size_t kBytesMax = size_t{64} << 20;
+  PackedStrings elements;
+  VisitShown({}, [&](std::string_view element, const auto&) {
+    if (elements.bytes() + element.size() > kBytesMax) return false;
+    elements.Append(element);
+    return true;
+  });
+  deck->draws = 0;
+  if (elements.size() != Count()) return;
+  deck->elements = std::move(elements);
+  deck->left.resize(Count());
+  std::iota(deck->left.begin(), deck->left.end(), 0);
 }
 
 // Whether one full scan is cheaper than a scan per sample.

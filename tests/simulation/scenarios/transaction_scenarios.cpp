@@ -550,6 +550,26 @@ TEST(GuessScenario, GuessesDrawTheSameElements) {
   s.Settle();
 }
 
+// A list of all members would take more than the budget of a guess.
+TEST(GuessScenario, ManyDrawsFromALargeSetAreGuessed) {
+  Options options = Scenario::Sizes();
+  options.shard.guess_rows_max = 500;
+  Scenario s(options);
+  s.Do(0, 'a', "SET", {"0"});
+  const std::string set = s.Key('a') + ":set";
+  Command add = {"SADD", set};
+  for (int i = 0; i < 600; ++i) add.push_back(std::to_string(i));
+  ASSERT_EQ(s.Await(s.Send(s.home(0), add)), ":600\r\n");
+  s.RunFor(2'000'000);
+  const uint64_t wrong = Times("guess was wrong");
+  const char* const script =
+      "local one = redis.call('SPOP', ARGV[1]) "
+      "for i = 1, 100 do one = redis.call('SRANDMEMBER', ARGV[1]) end return 1";
+  EXPECT_EQ(s.Await(s.Send(s.home(1), {"EVAL", script, "0", set})), ":1\r\n");
+  EXPECT_EQ(Times("guess was wrong"), wrong);
+  s.Settle();
+}
+
 // Its reply names the coordinator's dot.
 TEST(GuessScenario, ScriptStartsAgainAfterAWrongGuess) {
   Scenario s;
