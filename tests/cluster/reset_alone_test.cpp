@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <signal.h>
 
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <filesystem>
@@ -94,9 +95,9 @@ TEST_F(ResetOfOneTest, ResetIsRefusedWithKeysAndDropsEverythingElse) {
 /// Writes until its connection ends, and does not reconnect to the new node.
 class Writer {
  public:
-  explicit Writer(Client client) : client_(std::move(client)) {
+  Writer(Client client, int pause_us) : client_(std::move(client)) {
     EXPECT_EQ(client_.Run({"PING"}), "PONG");
-    thread_ = std::thread([this] { Write(); });
+    thread_ = std::thread([this, pause_us] { Write(pause_us); });
   }
   ~Writer() { Stop(); }
   void Stop() {
@@ -106,10 +107,10 @@ class Writer {
   int acknowledged() const { return acknowledged_; }
 
  private:
-  void Write() {
+  void Write(int pause_us) {
     for (int i = 0; !stopped_ && client_.connected(); ++i) {
       if (client_.Run({"SET", "key" + std::to_string(i), "v"}) == "OK") ++acknowledged_;
-      std::this_thread::sleep_for(std::chrono::microseconds(i * 37 % 2000));
+      std::this_thread::sleep_for(std::chrono::microseconds(pause_us + i * 37 % 2000));
     }
   }
   Client client_;
@@ -120,9 +121,10 @@ class Writer {
 
 TEST_F(ResetOfOneTest, WriteAcknowledgedDuringAResetIsNotLost) {
   int resets = 0, refusals = 0;
+  int pause_us = 0;  // follows the speed of the machine, so that either side may win the race
   for (int round = 0; round < 200 && (resets < 8 || refusals < 8); ++round) {
     const std::string old_id = Id(nodes_, 0);
-    Writer writer(nodes_.ClientOf(0));
+    Writer writer(nodes_.ClientOf(0), pause_us);
     ASSERT_EQ(Run({"FLUSHALL"}), "OK");
     // One more write may have been applied before FLUSHALL and acknowledged only now.
     const int flushed = writer.acknowledged() + 1;
@@ -130,10 +132,12 @@ TEST_F(ResetOfOneTest, WriteAcknowledgedDuringAResetIsNotLost) {
     writer.Stop();
     if (reply == "OK") {
       ++resets;
+      pause_us /= 4;
       EXPECT_LE(writer.acknowledged(), flushed) << "acknowledged after FLUSHALL, then wiped";
       ASSERT_TRUE(Eventually([&] { return IsNewAndServes(nodes_, 0, old_id); }));
     } else {
       ++refusals;
+      pause_us = std::min(2 * pause_us + 100, 200'000);
       EXPECT_EQ(reply, kHasKeys);
       EXPECT_EQ(Id(nodes_, 0), old_id);
       EXPECT_EQ(Run({"SET", "k", "v"}), "OK");
