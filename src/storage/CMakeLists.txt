@@ -23,6 +23,7 @@ orrery_module(storage
     staged_changes.cpp
     stored_row.cpp
     transaction.cpp
+    transaction_walks.cpp
   DEPS orrery_causality orrery_base Threads::Threads)
 # PRIVATE, so that modules that link storage do not see RocksDB's headers.
 target_link_libraries(orrery_storage PRIVATE PkgConfig::rocksdb PkgConfig::isal PkgConfig::absl_btree)

@@ -5,7 +5,6 @@
 
 #include "orrery/base/feature_level.h"
 #include "orrery/base/marks.h"
-#include "orrery/storage/checked_cursor.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/storage/slot_row_key.h"
 #include "storage/staged_changes.h"
@@ -46,6 +45,12 @@ Transaction::Touched& Transaction::BeginPeeked(std::string_view row_key) {
   touched.differs = touched.attached = touched.stood = false;
   touched.removed.clear();
   return touched;
+}
+
+bool Transaction::Decode(std::string_view bytes, Row* row) {
+  if (causality::DecodeRow(bytes, row)) return true;
+  status_ = Status::Corruption("row does not decode");
+  return false;
 }
 
 void Transaction::ReadPeeked(std::string_view row_key) {
@@ -232,127 +237,6 @@ void Transaction::VisitOwn(std::string_view prefix, const OwnVisitor& visit) con
     visit(it->first, it->second.stood, it->second.row());
     MayTakeBreak();
   }
-}
-
-bool Transaction::IsBreakDueInWalk() const {
-  return IsBreakDue() && open_cursors_ <= 1;
-}
-
-void Transaction::MayTakeBreakInWalk(std::string_view prefix, CheckedCursor* cursor) const {
-  if (!IsBreakDueInWalk() || !cursor->status().ok()) return;
-  const std::string stored_prefix = WithSlot(context_.slot, prefix);
-  const std::optional<std::string> next =
-      cursor->Valid() ? std::optional<std::string>(cursor->key()) : std::nullopt;
-  cursor->Close();
-  context_.breaks->Take();
-  if (next) cursor->GoOnWith(store_->Scan(Table::kRows, stored_prefix, *next));
-}
-
-// Passes one or more stored rows before `end`, which may be empty. Returns whether on_bytes wants more.
-template <typename OnBytes>
-bool Transaction::WalkStored(CheckedCursor* cursor, std::string_view end, const OnBytes& on_bytes) {
-  bool is_first = true, goes_on = true;
-  const auto visit = [&](std::string_view key, std::string_view bytes) {
-    if (!std::exchange(is_first, false) && IsBreakDueInWalk()) return false;
-    CountBytes(key.size() + bytes.size());
-    key.remove_prefix(kSlotPrefixBytes);
-    goes_on = on_bytes(key, bytes);
-    return goes_on;
-  };
-  cursor->VisitRun(end.empty() ? end : SlotRowKey(context_.slot, end).view(), std::cref(visit));
-  return goes_on;
-}
-
-template <typename OnRow, typename OnBytes>
-void Transaction::Walk(std::string_view prefix, std::string_view from, const OnRow& on_row,
-                       const OnBytes& on_bytes) {
-  std::string_view first_stored = std::max(prefix, from);
-  const bool meets_scope = !scopes_.empty() && scopes_.Meets(prefix);
-  if (const std::string_view end = meets_scope ? scopes_.EndOfTrimAt(first_stored) : std::string_view();
-      !end.empty() && end.starts_with(prefix))
-    first_stored = end;
-  const auto cursor =
-      ScanRows(*store_, context_.observer, context_.slot, SlotRowKey(context_.slot, prefix).view(),
-               SlotRowKey(context_.slot, first_stored).view());
-  auto own = touched_.lower_bound(std::max(prefix, from));
-  const auto own_valid = [&] { return own != touched_.end() && own->first.starts_with(prefix); };
-  const auto on_stored = [&](std::string_view row_key, std::string_view bytes) {
-    return (meets_scope && IsInScope(row_key)) || on_bytes(row_key, bytes);
-  };
-  ++open_cursors_;
-  for (bool goes_on = true; goes_on;) {
-    MayTakeBreakInWalk(prefix, cursor.get());
-    if (!status_.ok()) break;
-    const bool has_stored = cursor->Valid();
-    const std::string_view stored = has_stored ? cursor->key().substr(kSlotPrefixBytes) : std::string_view();
-    if (own_valid() && (!has_stored || own->first <= stored)) {
-      if (has_stored && own->first == stored) cursor->Next();
-      const auto current = own++;
-      const Row& row = current->second.row();
-      CountBytes(current->first.size() + row.PayloadBytes());
-      goes_on = row.empty() || on_row(current->first, row);
-    } else if (has_stored) {
-      goes_on = WalkStored(cursor.get(), own_valid() ? own->first : std::string_view(), on_stored);
-    } else {
-      if (!cursor->status().ok()) status_ = cursor->status();
-      goes_on = false;
-    }
-  }
-  --open_cursors_;
-}
-
-bool Transaction::Decode(std::string_view bytes, Row* row) {
-  if (causality::DecodeRow(bytes, row)) return true;
-  status_ = Status::Corruption("row does not decode");
-  return false;
-}
-
-void Transaction::Scan(std::string_view prefix, std::string_view from, const Visitor& visit) {
-  Row decoded;  // used for all rows, so that its memory is reused
-  Walk(prefix, from, visit, [&](std::string_view row_key, std::string_view bytes) {
-    return !Decode(bytes, &decoded) || decoded.empty() || visit(row_key, decoded);
-  });
-}
-
-void Transaction::ScanShown(std::string_view prefix, std::string_view from, const ShownVisitor& visit,
-                            Sieve* sieve) {
-  Row decoded;
-  const auto visit_row = [&](std::string_view row_key, const Row& row) {
-    return !row.HasValue() || visit(row_key, {std::nullopt, &row, row.FirstPlace()});
-  };
-  Walk(prefix, from, visit_row, [&](std::string_view row_key, std::string_view bytes) {
-    if (sieve != nullptr && sieve->rows_left > 0 && causality::HasOtherSoleValue(bytes, sieve->value))
-      return --sieve->rows_left, true;
-    ShownRow sole;
-    sole.value = causality::SoleValue(bytes, &sole.place);
-    if (sole.value) return visit(row_key, sole);
-    return !Decode(bytes, &decoded) || visit_row(row_key, decoded);
-  });
-}
-
-void Transaction::ScanChunks(std::string_view prefix, std::string_view from, const ChunkVisitor& visit) {
-  const auto visit_row = [&](std::string_view row_key, const Row& row) {
-    return row.empty() || visit(row_key, row.cells.front().payload);
-  };
-  Walk(prefix, from, visit_row, [&](std::string_view row_key, std::string_view bytes) {
-    if (const auto payload = causality::SoleChunk(bytes)) return visit(row_key, *payload);
-    Row decoded;
-    return !Decode(bytes, &decoded) || visit_row(row_key, decoded);
-  });
-}
-
-std::optional<std::string_view> Transaction::ViewDerived(Table table, std::string_view key) {
-  const auto bytes = store_->View(table, SlotRowKey(context_.slot, key).view());
-  if (bytes.ok()) return *bytes;
-  status_ = bytes.status();
-  return std::nullopt;
-}
-
-Transaction::DerivedCursor Transaction::ScanDerived(Table table, std::string_view prefix,
-                                                    std::string_view from) {
-  ++open_cursors_;
-  const std::string start = from.empty() ? std::string() : WithSlot(context_.slot, from);
-  return {store_->Scan(table, WithSlot(context_.slot, prefix), start).release(), {&open_cursors_}};
 }
 
 void Transaction::AddValue(std::string_view row_key, std::string payload, causality::VersionVector past,
