@@ -1,11 +1,13 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <set>
 #include <string>
 #include <string_view>
 
+#include "orrery/base/marks.h"
 #include "orrery/commands/command.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/types/element.h"
@@ -21,6 +23,8 @@ class RowsReply {
   explicit RowsReply(CommandContext& context) : context_(context), start_(context.reply.Position()) {}
 
   void Add(std::string_view row_key, const causality::Row& row) {
+    if (context_.request.is_guess && HasOwnCell(row) && !ORRERY_MUTATION("own-cells-guessed"))
+      return context_.transaction.Fail(Status::Unavailable("a guess lacks the coordinator's dot"));
     context_.reply.BulkString(row_key);
     causality::EncodeRow(row, &encoded_);
     context_.reply.BulkString(encoded_);
@@ -52,6 +56,11 @@ class RowsReply {
   }
 
  private:
+  bool HasOwnCell(const causality::Row& row) const {
+    const causality::Dot& own = context_.transaction.context().dot;
+    return std::ranges::find(row.cells, own, &causality::Cell::dot) != row.cells.end();
+  }
+
   CommandContext& context_;
   const size_t start_;
   size_t rows_ = 0;

@@ -78,8 +78,6 @@ StepReply Guesser::Guess(Request&& request) {
   } else if (request.traits.writes) {
     shadow->KeepWrite(std::move(request), /*has_run=*/progress == Progress::kDone);
   }
-  if (ORRERY_MUTATION("shadows-never-catch-up") && progress == Progress::kSkipped)
-    progress = Progress::kShadowLost;
   if (progress == Progress::kShadowLost || !Recount(shadow)) {
     Forget(slot);
     return {StepReply::Verdict::kLost};
@@ -100,10 +98,10 @@ Guesser::Progress Guesser::CatchUp(const Request& request, Shadow* shadow) {
     if (!shadow->has_all_writes) return Progress::kShadowLost;
     // Others change the slot, so a guess would probably be wrong until it is held.
     if (request.step->sequence > 0 && !IsHeld(request)) return Progress::kSkipped;
-    if (ORRERY_MUTATION("shadows-never-catch-up") && shadow->changes) return Progress::kShadowLost;
     Begin(request.slot, shadow);
   }
   for (size_t count = 0; shadow->writes_run < shadow->writes.size(); ++count, ++shadow->writes_run) {
+    if (ORRERY_MUTATION("shadows-never-catch-up")) return Progress::kShadowLost;
     if (count == kLateWritesPerGuess || rows_in_turn_ >= context_.options.guess_rows_max)
       return Progress::kSkipped;
     std::string reply;
@@ -120,14 +118,13 @@ void Guesser::Begin(SlotId slot, Shadow* shadow) {
   before.breaks = this;
   shadow->changes.emplace(*context_.store, before);
   shadow->clock = replica.clock();
-  shadow->writes_run = shadow->changes_bytes = 0;
+  shadow->writes_run = 0;
 }
 
 Guesser::Progress Guesser::RunIn(Shadow* shadow, const Request& request, std::string* reply) {
   if (loader_.Ask(request) != 0) return Progress::kSkipped;
   storage::Transaction& changes = *shadow->changes;
   const bool has_ended = RunWithinBudget(request, &changes, reply);
-  shadow->changes_bytes = changes.ChangedBytes();
   // The next command may stage a trim, and would then read all its rows.
   const bool is_of_use = changes.status().ok() &&
                          changes.RowsRemovedUnder({}) <= context_.options.guess_rows_max &&
@@ -138,7 +135,8 @@ Guesser::Progress Guesser::RunIn(Shadow* shadow, const Request& request, std::st
 
 // Returns whether the shadow is within the limits.
 bool Guesser::Recount(Shadow* shadow) {
-  shadow_bytes_ -= std::exchange(shadow->bytes, shadow->changes_bytes + shadow->writes_bytes);
+  const size_t changed_bytes = shadow->changes ? shadow->changes->ChangedBytes() : 0;
+  shadow_bytes_ -= std::exchange(shadow->bytes, changed_bytes + shadow->writes_bytes);
   shadow_bytes_ += shadow->bytes;
   return shadow->bytes <= kShadowBytesMax && shadow_bytes_ <= kAllShadowsBytesMax;
 }

@@ -45,7 +45,6 @@ class Guesser final : private storage::Breaks {
     size_t writes_run = 0;       ///< of these
     bool has_all_writes = true;  ///< otherwise it cannot begin again from a new state
     size_t writes_bytes = 0;
-    size_t changes_bytes = 0;
     size_t bytes = 0;  ///< its part of shadow_bytes_
     int silent_ticks = 0;
 

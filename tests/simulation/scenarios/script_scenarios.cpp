@@ -113,6 +113,19 @@ TEST(GuessScenario, ScriptStartsAgainAfterAWrongGuess) {
   s.Settle();
 }
 
+TEST(GuessScenario, FetchOfRowsThatTheScriptHasWrittenIsNotGuessed) {
+  Scenario s;
+  s.Do(0, 'a', "SET", {"0"});
+  s.RunFor(2'000'000);
+  const uint64_t wrong = Times("guess was wrong"), given_up = Times("guess given up");
+  const char* const script =
+      "local n = redis.call('SADD', ARGV[1], 'x', 'y') return #redis.call('SUNION', ARGV[2], ARGV[1])";
+  EXPECT_EQ(s.Await(s.Send(s.home(1), {"EVAL", script, "0", s.Key('a') + ":set", "absent"})), ":2\r\n");
+  EXPECT_EQ(Times("guess was wrong"), wrong);
+  EXPECT_GT(Times("guess given up"), given_up);
+  s.Settle();
+}
+
 TEST(GuessScenario, GuessesGoOnAfterAnEventThatCameBeforeTheHold) {
   Scenario s;
   s.Do(0, 'a', "SET", {"0"});
