@@ -29,11 +29,14 @@ class TaskQueue {
   bool Push(std::function<void()> run) {
     Task* head = head_.load(std::memory_order_relaxed);
     Task* task = new Task{std::move(run), head};
-    while (!head_.compare_exchange_weak(head, task, std::memory_order_release, std::memory_order_relaxed)) {
+    while (!head_.compare_exchange_weak(head, task, std::memory_order_seq_cst, std::memory_order_relaxed)) {
       task->next = head;
     }
     return head == nullptr;
   }
+
+  /// Like Push, this is sequentially consistent, so a flag can tell producers not to wake the consumer.
+  bool empty() const { return head_.load() == nullptr; }
 
   /// For the consumer. Returns all tasks, oldest first, as a list linked by `next`. The caller
   /// must delete them.

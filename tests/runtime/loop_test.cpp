@@ -64,6 +64,27 @@ TEST(UvLoopTest, ATaskThatPostsItselfLetsTurnsEndAndOtherThreadsIn) {
   EXPECT_GE(turns, tasks / 2);
 }
 
+// Some answers come while the other loop polls, some while it sleeps, and some just in between.
+TEST(UvLoopTest, NoExpectedTaskIsMissed) {
+  constexpr int kTrips = 4000;
+  UvLoop here, there;
+  std::jthread thread([&] { there.Run(); });
+  int trips = 0;
+  const std::function<void()> ask = [&] {
+    there.Post([&, delay_us = trips % 100] {
+      for (const uint64_t end_us = there.MonotonicUs() + delay_us; there.MonotonicUs() < end_us;) continue;
+      here.Post([&] { ++trips < kTrips ? ask() : here.Stop(); });
+      there.ExpectTask();
+    });
+    here.ExpectTask();
+  };
+  here.Post(ask);
+  here.After(60'000'000, [&] { here.Stop(); });
+  here.Run();
+  there.Stop();
+  EXPECT_EQ(trips, kTrips);
+}
+
 TEST(UvLoopTest, StopsFromAnotherThreadAndRunsAgain) {
   UvLoop loop;
   for (int round = 0; round < 3; ++round) {

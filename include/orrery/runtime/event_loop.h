@@ -27,6 +27,9 @@ class EventLoop : public Clock, public Timers {
   /// Runs the task on the loop, later. May be called on any thread. Tasks from the same thread run in order.
   /// Tasks that still wait when the loop is destroyed do not run.
   virtual void Post(std::function<void()> task) = 0;
+  /// Says that another thread will probably post a task within microseconds. The loop then waits for it a
+  /// moment before it sleeps, because waking a thread takes longer than that.
+  virtual void ExpectTask() = 0;
 
   /// Runs the callback at the end of every turn in which something happened. Callbacks run in the order in
   /// which they were registered.

@@ -1,5 +1,6 @@
 #include "orrery/runtime/uv/loop.h"
 
+#include <sched.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -21,6 +22,9 @@ UvLoop::Impl& ImplOf(void* data) {
 
 /// If flushing causes new activity, the end of a turn is repeated, up to this many passes.
 constexpr int kEndPassesMax = 4;
+
+/// About what it costs to sleep and be woken in a virtual machine.
+constexpr uint64_t kPollUsMax = 50;
 
 /// The loop whose Run() this thread is in, if any.
 thread_local const UvLoop* running_loop = nullptr;
@@ -48,7 +52,10 @@ UvLoop::Impl::Impl(UvLoop& loop) : owner(loop), wake_fd(eventfd(0, EFD_CLOEXEC |
   ORRERY_CHECK(uv_idle_init(&uv, &own_wake) == 0);
   wake.data = own_wake.data = timer.data = before_poll.data = this;
   // A turn ends just before the loop sleeps, so that it includes the timers.
-  const auto end_turn = [](uv_prepare_t* handle) { ImplOf(handle->data).EndTurn(); };
+  const auto end_turn = [](uv_prepare_t* handle) {
+    ImplOf(handle->data).EndTurn();
+    ImplOf(handle->data).PollForExpectedTask();
+  };
   ORRERY_CHECK(uv_prepare_start(&before_poll, end_turn) == 0);
 }
 
@@ -97,9 +104,22 @@ void UvLoop::Impl::Interrupt() const {
 void UvLoop::Impl::Wake() {
   if (running_loop == &owner) {
     has_own_tasks = true;
-  } else {
+  } else if (!is_polling.load()) {
     Interrupt();
   }
+}
+
+// A thread that posts while is_polling is set does not wake the loop, so the last look comes after that.
+void UvLoop::Impl::PollForExpectedTask() {
+  if (!to_flush.empty() || !std::exchange(expects_task, false)) return;
+  is_polling.store(true);
+  // The other thread may need this core.
+  for (const uint64_t end_us = owner.MonotonicUs() + kPollUsMax;
+       tasks.empty() && owner.MonotonicUs() < end_us;)
+    sched_yield();
+  is_polling.store(false);
+  has_own_tasks = !tasks.empty();
+  ScheduleOwnTasks();
 }
 
 void UvLoop::Impl::ScheduleOwnTasks() {
@@ -232,6 +252,10 @@ void UvLoop::Cancel(TimerId id) {
 
 void UvLoop::Post(std::function<void()> task) {
   if (impl_->tasks.Push(std::move(task))) impl_->Wake();
+}
+
+void UvLoop::ExpectTask() {
+  impl_->expects_task = true;
 }
 
 TurnEndId UvLoop::OnTurnEnd(std::function<void()> callback) {

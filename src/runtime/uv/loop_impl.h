@@ -32,7 +32,7 @@ class Flushable {
 };
 
 /// The parts of a loop that the sources in runtime/uv share. Used on the loop's thread only, except for
-/// tasks, stop and wake_fd.
+/// tasks, is_polling, stop and wake_fd.
 struct UvLoop::Impl {
   explicit Impl(UvLoop& loop);
   ~Impl();
@@ -47,6 +47,7 @@ struct UvLoop::Impl {
   void Wake();
   /// The same, with a system call even on the loop's own thread.
   void Interrupt() const;
+  void PollForExpectedTask();
   void ScheduleOwnTasks();
   void RunTasks();
   void RunDueTimers();
@@ -72,6 +73,8 @@ struct UvLoop::Impl {
 
   TaskQueue tasks;
   bool has_own_tasks = false;  ///< the loop's own thread has posted some in this turn
+  bool expects_task = false;
+  std::atomic<bool> is_polling{false};
   std::atomic<bool> stop{false};
   TimerHeap timers;
   uint64_t armed_ms = 0;  ///< the deadline for which `timer` is set, or 0

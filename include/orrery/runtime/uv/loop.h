@@ -35,6 +35,7 @@ class UvLoop final : public EventLoop {
 
   /// Tasks that are posted between two turns cause only one wake-up.
   void Post(std::function<void()> task) override;
+  void ExpectTask() override;
 
   TurnEndId OnTurnEnd(std::function<void()> callback) override;
   void RemoveTurnEnd(TurnEndId id) override;
