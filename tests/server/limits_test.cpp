@@ -2,7 +2,9 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <chrono>
 #include <deque>
+#include <thread>
 
 #include "server/test_server.h"
 
@@ -312,6 +314,17 @@ TEST(LimitsTest, ClientThatWaitsForItsReplyIsNotIdle) {
   EXPECT_TRUE(idle.IsClosedByServer());
   server.Release();
   EXPECT_EQ(waiting.Reply(), "(nil)");
+}
+
+TEST(LimitsTest, ClientWhoseCommandArrivesDuringAStallIsNotIdle) {
+  TestServer server("timeout 1\n", 1);
+  TestClient client(server.port());
+  ASSERT_EQ(client.Ask("ping"), "PONG");
+  server.OnEveryLoop([&](size_t /*loop*/) {
+    client.Send(TestClient::Encode("ping"));
+    std::this_thread::sleep_for(std::chrono::milliseconds(1200));  // the stall
+  });
+  EXPECT_EQ(client.Reply(), "PONG");
 }
 
 TEST(LimitsTest, ClientThatReadsALongReplyIsNotIdle) {

@@ -37,6 +37,7 @@ class SimClient::Socket final : public runtime::Stream {
   void WriteCopy(std::string_view bytes) override { output_ += bytes; }
   size_t queued_bytes() const override { return output_.size(); }
   uint64_t sent_bytes() const override { return sent_bytes_; }
+  bool HasUnreadInput() const override { return false; }
   size_t queued_pieces() const override { return 1; }
   // The checkers must have seen the turn before they see its replies.
   void Flush() override {

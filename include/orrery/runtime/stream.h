@@ -58,6 +58,8 @@ class Stream {
   virtual size_t queued_bytes() const = 0;
   /// The total number of bytes that the kernel has accepted so far.
   virtual uint64_t sent_bytes() const = 0;
+  /// Whether bytes have arrived that the handler has not got yet. Costs a system call.
+  virtual bool HasUnreadInput() const = 0;
   /// The number of memory blocks that hold the queued bytes.
   virtual size_t queued_pieces() const = 0;
 

@@ -358,6 +358,11 @@ uint64_t TcpConnection::sent_bytes() const {
   return impl_->sent_bytes;
 }
 
+bool TcpConnection::HasUnreadInput() const {
+  int bytes = 0;
+  return ioctl(impl_->fd, SIOCINQ, &bytes) == 0 && bytes > 0;
+}
+
 size_t TcpConnection::queued_pieces() const {
   return impl_->out.pieces();
 }

@@ -21,7 +21,7 @@ struct LargeClient {
 std::vector<LargeClient> LargestClients(ClientList& list) {
   std::vector<LargeClient> all;
   for (const auto& [id, client] : list.connected()) {
-    client->FreeSpareMemory(/*keeps_reply_places=*/false);
+    client->FreeSpareMemory();
     if (!client->session().no_evict) all.push_back({client->memory_bytes(), id});
   }
   const size_t count = std::min(all.size(), kCandidatesMax);

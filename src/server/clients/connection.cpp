@@ -235,7 +235,9 @@ void ClientConnection::OnTick(uint64_t now_us) {
   if ((is_subscriber || session_.tracking.is_on) && context_.node().View()->is_removed) return Close();
   const bool is_idle = in_flight() == 0 && !is_postponed() && !is_subscriber &&
                        !session_.subscriptions.Has(TopicKind::kMonitor);
-  if (timeout_us != 0 && is_idle && now_us - std::max(last_active_us_, last_sent_us_) > timeout_us) {
+  const bool is_overdue = timeout_us != 0 && now_us - std::max(last_active_us_, last_sent_us_) > timeout_us;
+  // After a stall, the tick comes before the loop reads.
+  if (is_idle && is_overdue && !(reading_ && stream_->HasUnreadInput())) {
     context_.log().Verbose("Closing idle client {} at {}", id(), address_);
     ++context_.metrics().timed_out;
     return Close();
@@ -243,15 +245,19 @@ void ClientConnection::OnTick(uint64_t now_us) {
   if (!CheckOutputLimit(now_us)) return;
   if (processing_) return;
   if (!reading_) Process();  // other clients may have freed memory meanwhile
-  FreeSpareMemory(/*keeps_reply_places=*/now_us - last_active_us_ <= 1'000'000);
+  now_us - last_active_us_ > 1'000'000 ? FreeSpareMemory() : ShrinkIdleBuffers();
 }
 
-void ClientConnection::FreeSpareMemory(bool keeps_reply_places) {
+void ClientConnection::FreeSpareMemory() {
+  if (!closed_ && !processing_ && replies_.empty() && replies_.capacity() > 0) replies_.Shrink();
+  ShrinkIdleBuffers();
+}
+
+void ClientConnection::ShrinkIdleBuffers() {
   if (closed_ || processing_) return;
   replies_.KeepPreviews();
   input_.ShrinkIfIdle(parser_.bytes_wanted());
   if (input_.empty()) parser_.ShrinkIfIdle();
-  if (replies_.empty() && replies_.capacity() > 0 && !keeps_reply_places) replies_.Shrink();
   NoteMemory(true);
 }
 

@@ -129,7 +129,7 @@ class ClientConnection final : public runtime::StreamHandler {
   /// Called once a second to check the timeout, the soft output limit and memory usage.
   void OnTick(uint64_t now_us);
   /// Frees what the buffers keep for later commands.
-  void FreeSpareMemory(bool keeps_reply_places);
+  void FreeSpareMemory();
   /// Restores the session's initial state, for RESET.
   void ResetSession();
 
@@ -164,6 +164,7 @@ class ClientConnection final : public runtime::StreamHandler {
   void LogOut();
   void LogInByCertificate();
   void WakeUp();
+  void ShrinkIdleBuffers();
   void StopWaiting();
 
   // connection_process.cpp: from bytes to commands.

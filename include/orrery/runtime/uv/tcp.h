@@ -50,6 +50,7 @@ class TcpConnection final : public Stream {
   /// The bytes that the socket has not sent yet. The queue counts, too, if a flush has had to leave it.
   size_t UnsentBytes() const;
   uint64_t sent_bytes() const override;
+  bool HasUnreadInput() const override;
   size_t queued_pieces() const override;
   void Flush() override;
   void AwaitNextWrite() override;
