@@ -55,6 +55,8 @@ int RunWith(Startup startup) {
   if (const Status status = EnterDirectory(&config.dir, {&config.logfile, &config.pidfile}); !status.ok())
     return Fail(status.message());
   if (const Status status = DeclareUsersOfAclFile(&config); !status.ok()) return Fail(status.message());
+  auto log = Log::Open(config.logfile, config.loglevel);  // while a failure still reaches the terminal
+  if (!log.ok()) return Fail(log.status().message());
   if (config.daemonize) {
     const std::string_view reason = ReasonToStay(config.supervised);
     if (!reason.empty()) {
@@ -64,8 +66,6 @@ int RunWith(Startup startup) {
     }
   }
   IgnoreHangUps();
-  auto log = Log::Open(config.logfile, config.loglevel);
-  if (!log.ok()) return Fail(log.status().message());
   (*log)->Configure(config);
   (*log)->Notice("Orrery {} is starting, {} loops, configuration {}", kReleaseVersion, LoopCount(config),
                  startup.file.empty() ? "by command line" : startup.file);

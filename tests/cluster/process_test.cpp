@@ -20,29 +20,20 @@ pid_t PidIn(const std::string& path) {
   return pid;
 }
 
-/// Starts another process with the first node's settings and waits for it to exit. Returns the exit code, or
-/// -1 if a signal ended it.
-int StartRival(const Processes& nodes, const std::string& pidfile) {
+/// Starts a process and waits for it to exit. Returns the exit code, or -1 if a signal ended it.
+int RunServer(std::vector<std::string> args) {
   const char* server = std::getenv("ORRERY_SERVER");
-  std::vector<std::string> args = {server != nullptr ? server : ORRERY_SERVER,
-                                   "--port",
-                                   std::to_string(nodes.port(0)),
-                                   "--dir",
-                                   nodes.dir(0),
-                                   "--logfile",
-                                   nodes.dir(0) + "/rival.log",
-                                   "--pidfile",
-                                   pidfile};
+  args.insert(args.begin(), server != nullptr ? server : ORRERY_SERVER);
   std::vector<char*> pointers;
   for (std::string& arg : args) pointers.push_back(arg.data());
   pointers.push_back(nullptr);
-  const pid_t rival = ::fork();
-  if (rival == 0) {
+  const pid_t child = ::fork();
+  if (child == 0) {
     ::execv(pointers[0], pointers.data());
     ::_exit(127);
   }
   int status = 0;
-  ::waitpid(rival, &status, 0);
+  ::waitpid(child, &status, 0);
   return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
@@ -53,12 +44,18 @@ TEST(ProcessTest, PidFileBelongsToTheServingNode) {
     ASSERT_TRUE(nodes.WaitUntilServing());
     EXPECT_EQ(PidIn(pidfile), nodes.pid(0));
     // An accidental second start fails and changes nothing.
-    EXPECT_EQ(StartRival(nodes, pidfile), 1);
+    EXPECT_EQ(RunServer({"--port", std::to_string(nodes.port(0)), "--dir", nodes.dir(0), "--logfile",
+                         nodes.dir(0) + "/rival.log", "--pidfile", pidfile}),
+              1);
     EXPECT_EQ(PidIn(pidfile), nodes.pid(0));
     nodes.Kill(0, SIGTERM);
     EXPECT_EQ(nodes.Reap(0), 0);
   }
   EXPECT_NE(::access(pidfile.c_str(), F_OK), 0);
+}
+
+TEST(ProcessTest, DaemonThatCannotOpenItsLogFailsInTheForeground) {
+  EXPECT_EQ(RunServer({"--daemonize", "yes", "--dir", testing::TempDir(), "--logfile", "."}), 1);
 }
 
 TEST(ProcessTest, HangUpSignalDoesNotEndANode) {

@@ -176,7 +176,8 @@ TEST(ConfigFileTest, RefusesBadLinesInRedisWords) {
       {"maxmemory-policy foo",
        "argument(s) must be one of the following: volatile-lru, volatile-lfu, volatile-random, volatile-ttl, "
        "allkeys-lru, allkeys-lfu, allkeys-random, noeviction"},
-      {"repl-diskless-load foo", "argument(s) must be one of the following: disabled, on-empty-db, swapdb"},
+      {"repl-diskless-load foo",
+       "argument(s) must be one of the following: disabled, on-empty-db, swapdb, flushdb"},
       {"oom-score-adj foo", "argument(s) must be one of the following: no, yes, relative, absolute"},
       {"oom-score-adj-values 1 2", "wrong number of arguments"},
       {"oom-score-adj-values 1 2 2001",
@@ -214,6 +215,18 @@ TEST(ConfigFileTest, RefusesBadLinesInRedisWords) {
                                              "Reading the configuration file, at line 2\n>>> '" +
                                              c.line + "'\n" + c.reason + "\n");
   }
+}
+
+TEST(ConfigFileTest, TakesTheRareFormsThatRedisTakes) {
+  const Config config = Parse(
+      "client-output-buffer-limit PUBSUB 1 2 3\nrepl-diskless-load flushdb\nsave 60 1\nsave\n"
+      "latency-tracking-info-percentiles\nmaxmemory 1gb\nmaxmemory \"\"\n");
+  EXPECT_TRUE(Value(config, "client-output-buffer-limit").ends_with(" pubsub 1 2 3"));
+  EXPECT_EQ(Value(config, "repl-diskless-load"), "flushdb");
+  EXPECT_EQ(Value(config, "save"), "");
+  EXPECT_EQ(Value(config, "latency-tracking-info-percentiles"), "");
+  EXPECT_EQ(Value(config, "maxmemory"), "0");
+  EXPECT_FALSE(ParseConfig("seeds\n").ok());
 }
 
 TEST(ConfigFileTest, IncludesFilesInPlace) {

@@ -9,9 +9,11 @@
 
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <fstream>
 #include <functional>
 
+#include "server/config/config_file.h"
 #include "server/process/file_limit.h"
 #include "server/process/log.h"
 
@@ -148,6 +150,24 @@ TEST(LogTest, WritesRedisLikeLinesFromItsLevelOn) {
   EXPECT_TRUE(second.ends_with(" . debug")) << second;
   EXPECT_TRUE(third.ends_with(" # careful")) << third;
   unlink(path.c_str());
+}
+
+TEST(LogTest, BeginsANewFileAfterTheOldOneWasMoved) {
+  const std::string path = TemporaryPath("log"), rotated = path + ".1";
+  const std::unique_ptr<Log> log = std::move(*Log::Open(path, LogLevel::kNotice));
+  log->Configure(*ParseConfig("log-format json\n"));
+  log->Notice("first");
+  std::filesystem::rename(path, rotated);
+  log->Notice("second");
+  EXPECT_EQ(ReadWholeFile(rotated)->find("second"), std::string::npos);
+  EXPECT_TRUE(ReadWholeFile(path)->ends_with("\"second\"}\n"));
+
+  std::filesystem::rename(path, rotated);
+  std::filesystem::create_directory(path);  // so that no new file can be made
+  log->Notice("third");
+  EXPECT_TRUE(ReadWholeFile(rotated)->ends_with("\"third\"}\n"));
+  std::filesystem::remove(path);
+  std::filesystem::remove(rotated);
 }
 
 TEST(LogTest, ReportsAFileThatCannotBeOpened) {

@@ -235,6 +235,16 @@ TEST(ConfigRewriteTest, ANewPasswordReplacesTheDefaultUsersLine) {
   EXPECT_EQ(text.str(), "rename-command DEBUG \"\"\nrequirepass new\nport 7001\n");
 }
 
+TEST(ConfigRewriteTest, ANewDefaultForChannelsGivesDeclaredUsersNoMoreRights) {
+  const std::string text = "user bob on >pw ~* +@all\nuser eve on >pw resetchannels &news\n";
+  ConfigStore store(*ParseConfig(text));
+  const std::vector<std::pair<std::string, std::string>> change = {{"acl-pubsub-default", "allchannels"}};
+  ASSERT_TRUE(store.Set(change).ok());
+  const std::string rewritten = *RewriteConfigText(text, *store.Get());
+  EXPECT_EQ(*ParseConfig(rewritten), *store.Get());
+  EXPECT_NE(rewritten.find("\nuser eve on >pw resetchannels &news\n"), std::string::npos) << rewritten;
+}
+
 TEST(ConfigRewriteTest, ANewPasswordKeepsTheDefaultUsersRestrictions) {
   const std::string text = "user default on >old ~a* +@all -flushall (+get ~b)\nuser bob on >pw\n";
   ConfigStore store(*ParseConfig(text));

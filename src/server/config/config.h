@@ -141,7 +141,8 @@ struct Config {
 
   // Process.
   std::string dir = "./";
-  uint32_t threads = 0;  ///< 0: one per core
+  std::string start_folder;  ///< not a setting: the working directory at the start. Empty: the current one
+  uint32_t threads = 0;      ///< 0: one per core
   bool daemonize = false;
   std::string pidfile;
   Supervised supervised = Supervised::kNo;

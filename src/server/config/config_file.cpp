@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <filesystem>
 #include <fstream>
 #include <sstream>
 #include <utility>
@@ -24,6 +25,7 @@ namespace orrery::server {
 namespace {
 
 constexpr int kIncludeDepthMax = 16;
+constexpr std::string_view kWildcards = "*?[";
 /// Windows editors put this at the start of UTF-8 files.
 constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
@@ -35,6 +37,11 @@ std::string_view Trim(std::string_view line) {
 }
 
 constexpr auto Is = commands::EqualsIgnoringCase;
+
+/// Other lists need a value, because an unset variable must not leave a node without its `seeds`.
+bool MayLackValue(std::string_view setting) {
+  return setting == "save" || setting == "latency-tracking-info-percentiles";
+}
 
 Status LineError(int number, std::string_view line, std::string_view reason) {
   return Status::Invalid("\n*** FATAL CONFIG FILE ERROR (Orrery " + std::string(kReleaseVersion) +
@@ -54,6 +61,20 @@ Status WriteAndSync(int fd, std::string_view text, const std::string& path) {
     text.remove_prefix(static_cast<size_t>(n));
   }
   return fsync(fd) == 0 ? Status::Ok() : FileError("can't sync", path);
+}
+
+std::vector<std::string> FindFiles(const std::filesystem::path& folder, const std::string& pattern) {
+  std::string escaped;
+  for (const char c : folder.string()) {
+    if (c == '\\' || kWildcards.find(c) != std::string_view::npos) escaped += '\\';
+    escaped += c;
+  }
+  glob_t found{};
+  std::vector<std::string> paths;
+  if (glob((std::filesystem::path(escaped) / pattern).c_str(), 0, nullptr, &found) == 0)
+    paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
+  globfree(&found);
+  return paths;
 }
 
 mode_t ModeOf(const std::string& path) {
@@ -108,6 +129,7 @@ Status ConfigReader::ReadLine(std::string_view line, int number) {
   }
   const Setting* setting = FindSetting(words[0]);
   if (setting == nullptr) return LineError(number, line, "Bad directive or wrong number of arguments");
+  if (words.size() == 1 && MayLackValue(setting->name)) words.emplace_back();
   const std::string error = ApplySetting(*setting, std::span(words).subspan(1), &config_);
   if (!error.empty()) return LineError(number, line, error);
   seen_.emplace_back(setting->name);
@@ -116,12 +138,12 @@ Status ConfigReader::ReadLine(std::string_view line, int number) {
 
 Status ConfigReader::ReadIncludes(const std::string& pattern) {
   if (depth_ >= kIncludeDepthMax) return Status::IoError("files include each other too deeply");
-  glob_t found{};
-  const bool is_pattern = pattern.find_first_of("*?[") != std::string::npos;
-  const int error = glob(pattern.c_str(), is_pattern ? 0 : GLOB_NOCHECK, nullptr, &found);
-  std::vector<std::string> paths;
-  if (error == 0) paths.assign(found.gl_pathv, found.gl_pathv + found.gl_pathc);
-  globfree(&found);
+  // Redis enters `dir` when it reads that line. Orrery 0.2 has looked only where the process started.
+  const std::filesystem::path start = config_.start_folder;
+  std::vector<std::string> paths = FindFiles(start / config_.dir, pattern);
+  if (paths.empty()) paths = FindFiles(start, pattern);
+  // Reading a missing file gives the reason.
+  if (paths.empty() && pattern.find_first_of(kWildcards) == std::string::npos) paths.push_back(pattern);
   for (const std::string& path : paths) {
     ++depth_;
     Status s = ReadFile(path);

@@ -2,6 +2,7 @@
 
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "orrery/base/status.h"
@@ -13,6 +14,8 @@ namespace orrery::server {
 /// redis-server's fatal configuration errors. Used once, at start, by one thread.
 class ConfigReader {
  public:
+  explicit ConfigReader(std::string start_folder = {}) { config_.start_folder = std::move(start_folder); }
+
   /// As in Redis, `user ...` lines are applied last, wherever they appear.
   Status ReadText(std::string_view text);
   Status ReadFile(const std::string& path);
@@ -42,7 +45,8 @@ Result<std::string> ReadWholeFile(const std::string& path);
 Status ReplaceFile(const std::string& path, std::string_view text);
 
 /// Returns the text, updated to match `config`. Preserves comments, order and unchanged lines.
-/// defaults: the lines that the next start will read before the text.
+/// defaults: the lines that the next start will read before the text. Fails if an included file would undo a
+/// change of the users.
 Result<std::string> RewriteConfigText(std::string_view text, const Config& config,
                                       std::string_view defaults = {});
 

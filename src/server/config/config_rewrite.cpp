@@ -34,10 +34,20 @@ std::vector<std::string> DirectivesOf(const Setting& setting, const Config& conf
   return lines;
 }
 
-bool IsDefaultUsersLine(const std::string& line) {
-  std::vector<std::string> words;
-  return SplitWords(line, &words) && words.size() > 1 && commands::EqualsIgnoringCase(words[0], "user") &&
-         words[1] == acl::kDefaultUser;
+/// A predicate for the lines that declare the user.
+auto Declares(std::string_view name) {
+  return [name](const std::string& line) {
+    std::vector<std::string> words;
+    return SplitWords(line, &words) && words.size() > 1 && commands::EqualsIgnoringCase(words[0], "user") &&
+           words[1] == name;
+  };
+}
+
+void ReplaceUser(std::string_view name, const acl::User& user, std::vector<std::string>* lines) {
+  const std::string description = user.Describe();
+  std::string line = "user " + QuoteWord(name);
+  for (const std::string_view rule : acl::SplitRules(description)) line += " " + QuoteWord(rule);
+  std::ranges::replace_if(*lines, Declares(name), line);
 }
 
 /// The setting that a line sets; nullptr for comments, blank lines, includes and users.
@@ -53,13 +63,26 @@ void UpdateDefaultUser(const Config& before, const Config& config, std::vector<s
   if (old == before.users.end()) return;
   if (HasPlainDefaultUser(before) && before.requirepass == config.requirepass) return;
   if (HasPlainDefaultUser(before) || now == config.users.end()) {
-    std::erase_if(*lines, IsDefaultUsersLine);
+    std::erase_if(*lines, Declares(acl::kDefaultUser));
   } else if (old->second != now->second) {
-    const std::string description = now->second.Describe();
-    std::string line = "user default";
-    for (const std::string_view rule : acl::SplitRules(description)) line += " " + QuoteWord(rule);
-    std::ranges::replace_if(*lines, IsDefaultUsersLine, line);
+    ReplaceUser(acl::kDefaultUser, now->second, lines);
   }
+}
+
+/// The users whose lines give other rights after the rewrite, because acl-pubsub-default has changed.
+std::vector<std::string> UsersWithOtherRights(const Config& before, const Config& after) {
+  std::vector<std::string> names;
+  for (const auto& [name, user] : after.users) {
+    if (user.rights != before.users.at(name).rights) names.push_back(name);
+  }
+  return names;
+}
+
+acl::Passwords PasswordsOfDefaultUser(const Config& config) {
+  const auto declared = config.users.find(acl::kDefaultUser);
+  if (declared == config.users.end() || !config.aclfile.empty())
+    return acl::Passwords::Only(config.requirepass);
+  return declared->second.passwords;
 }
 
 /// Settings for which the two configurations differ.
@@ -71,12 +94,17 @@ std::set<const Setting*> Differences(const Config& a, const Config& b) {
   return different;
 }
 
-Result<Config> Read(std::string_view defaults, const std::vector<std::string>& lines) {
-  ConfigReader reader;
-  if (Status s = reader.ReadText(defaults); !s.ok()) return s;
+std::string JoinLines(const std::vector<std::string>& lines) {
   std::string text;
   for (const std::string& line : lines) text += line + "\n";
-  if (Status s = reader.ReadText(text); !s.ok()) return s;
+  return text;
+}
+
+Result<Config> Read(const std::string& start_folder, std::string_view defaults,
+                    const std::vector<std::string>& lines) {
+  ConfigReader reader(start_folder);
+  if (Status s = reader.ReadText(defaults); !s.ok()) return s;
+  if (Status s = reader.ReadText(JoinLines(lines)); !s.ok()) return s;
   return reader.config();
 }
 
@@ -112,17 +140,26 @@ void AppendSettings(const std::set<const Setting*>& missing, const Config& confi
 Result<std::string> RewriteConfigText(std::string_view text, const Config& config,
                                       std::string_view defaults) {
   std::vector<std::string> lines = SplitLines(text);
-  const Result<Config> before = Read(defaults, lines);
+  const auto read = [&] { return Read(config.start_folder, defaults, lines); };
+  const Result<Config> before = read();
   if (!before.ok()) return before.status();
   UpdateDefaultUser(*before, config, &lines);
+  const Result<Config> with_users = read();
+  if (!with_users.ok()) return with_users.status();
   lines = ReplaceInPlace(lines, config, Differences(*before, config));
   // Append settings that the file lacks or that a later include overrides. The last line wins.
-  const Result<Config> after = Read(defaults, lines);
+  Result<Config> after = read();
   if (!after.ok()) return after.status();
   AppendSettings(Differences(*after, config), config, &lines);
-  std::string out;
-  for (const std::string& line : lines) out += line + "\n";
-  return out;
+  if (after = read(); !after.ok()) return after.status();
+  for (const std::string& name : UsersWithOtherRights(*with_users, *after))
+    ReplaceUser(name, with_users->users.at(name), &lines);
+  if (after = read(); !after.ok()) return after.status();
+  std::vector<std::string> wrong = UsersWithOtherRights(*with_users, *after);
+  if (PasswordsOfDefaultUser(*after) != PasswordsOfDefaultUser(config)) wrong.emplace_back(acl::kDefaultUser);
+  if (!wrong.empty())
+    return Status::Invalid("the user '" + wrong.front() + "' is declared in another file. Change it there");
+  return JoinLines(lines);
 }
 
 }  // namespace orrery::server

@@ -40,7 +40,7 @@ constexpr InertValue Choices(std::span<const InertChoice> choices) {
 
 constexpr InertChoice kPropagationErrors[] = {{"ignore"}, {"panic"}, {"panic-on-replicas"}};
 constexpr InertChoice kSanitizing[] = {{"no"}, {"yes"}, {"clients"}};
-constexpr InertChoice kDisklessLoads[] = {{"disabled"}, {"on-empty-db"}, {"swapdb"}};
+constexpr InertChoice kDisklessLoads[] = {{"disabled"}, {"on-empty-db"}, {"swapdb"}, {"flushdb"}};
 constexpr InertChoice kOomScoreKinds[] = {{"no"}, {"yes"}, {"relative", "yes"}, {"absolute"}};
 
 constexpr InertChoice kAllowed[] = {{"no"}, {"yes"}, {"local"}};

@@ -12,7 +12,7 @@ bool ParseMemory(std::string_view text, uint64_t* bytes) {
     if (__builtin_mul_overflow(value, uint64_t{10}, &value) || __builtin_add_overflow(value, digit, &value))
       return false;
   }
-  if (digits == 0) return false;
+  if (digits == 0 && !text.empty()) return false;
   std::string unit;
   for (char c : text.substr(digits)) unit += static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
   static constexpr std::pair<std::string_view, uint64_t> kUnits[] = {{"", 1},

@@ -57,7 +57,7 @@ std::string ApplySetting(const Setting& setting, std::span<const std::string> wo
 /// The part of AllSettings() that is accepted without effect.
 std::vector<Setting> InertSettings();
 
-/// Parses a size such as "64mb", "1GB" or "100". Returns false if it is invalid.
+/// Parses a size such as "64mb", "1GB" or "100". As in Redis, "" is 0. Returns false if it is invalid.
 bool ParseMemory(std::string_view text, uint64_t* bytes);
 /// The shortest exact form: 67108864 is "64mb".
 std::string FormatMemory(uint64_t bytes);

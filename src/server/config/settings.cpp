@@ -69,9 +69,9 @@ Setting Seeds() {
 }
 
 std::optional<size_t> ClassIndex(std::string_view name) {
-  if (name == "replica") return 1;
+  if (commands::EqualsIgnoringCase(name, "replica")) return 1;
   for (size_t i = 0; i < std::size(kClassNames); ++i) {
-    if (name == kClassNames[i]) return i;
+    if (commands::EqualsIgnoringCase(name, kClassNames[i])) return i;
   }
   return std::nullopt;
 }

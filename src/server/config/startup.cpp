@@ -1,6 +1,4 @@
-#include <unistd.h>
-
-#include <cstdlib>
+#include <filesystem>
 #include <istream>
 #include <iterator>
 #include <set>
@@ -14,14 +12,6 @@
 
 namespace orrery::server {
 namespace {
-
-std::string AbsolutePath(const std::string& path) {
-  if (path.starts_with('/')) return path;
-  char* folder = getcwd(nullptr, 0);
-  std::string absolute = (folder == nullptr ? std::string(".") : std::string(folder)) + "/" + path;
-  std::free(folder);
-  return absolute;
-}
 
 /// Whether the value matches Redis's stock files and therefore needs no note.
 bool IsStock(const Setting& setting, const Config& config) {
@@ -71,11 +61,13 @@ Result<Startup> LoadStartup(std::span<const std::string> args, std::istream& sta
                             std::string_view defaults) {
   Startup startup;
   if (!args.empty() && ReadAction(args, &startup)) return startup;
+  std::error_code ignored;
+  const std::filesystem::path start_folder = std::filesystem::current_path(ignored);
   std::string text;
   if (!args.empty() && !args[0].starts_with('-')) {
     // An unset variable in a container's command leaves an empty argument.
     if (!args[0].empty()) {
-      startup.file = AbsolutePath(args[0]);
+      startup.file = start_folder / args[0];
       Result<std::string> file = ReadWholeFile(args[0]);
       if (!file.ok()) return Status::Invalid(file.status().message());
       text = *file;
@@ -90,7 +82,7 @@ Result<Startup> LoadStartup(std::span<const std::string> args, std::istream& sta
     text += "\n" + std::string(std::istreambuf_iterator<char>(standard_input), {});
   const std::string lines = OptionLines(args);
   text += (lines.starts_with('\n') ? "" : "\n") + lines;
-  ConfigReader reader;
+  ConfigReader reader(start_folder);
   if (Status s = reader.ReadText(defaults); !s.ok()) return Status::Invalid(s.message());
   if (Status s = reader.ReadText(text); !s.ok()) return Status::Invalid(s.message());
   startup.config = reader.config();

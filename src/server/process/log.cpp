@@ -5,6 +5,7 @@
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/sinks/basic_file_sink.h>
 #include <spdlog/sinks/stdout_sinks.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <chrono>
@@ -54,6 +55,44 @@ class FunctionSink final : public spdlog::sinks::base_sink<std::mutex> {
   std::function<void(std::string_view)> receive_;
 };
 
+/// Appends to a file, and opens the path again when logrotate has moved the file away.
+class FileSink final : public spdlog::sinks::base_sink<std::mutex> {
+ public:
+  explicit FileSink(std::string path)
+      : path_(std::move(path)), file_(std::make_unique<File>(path_)), inode_(InodeAtPath()) {}
+
+ private:
+  using File = spdlog::sinks::basic_file_sink_st;
+
+  ino_t InodeAtPath() const {
+    struct stat facts {};
+    return stat(path_.c_str(), &facts) == 0 ? facts.st_ino : 0;
+  }
+  // After a failure, the old file serves until the path changes again.
+  void Reopen() {
+    try {
+      file_ = std::make_unique<File>(path_);
+    } catch (const spdlog::spdlog_ex& error) {
+      file_->log({{}, spdlog::level::err, error.what()});
+    }
+    file_->set_formatter(formatter_->clone());
+    inode_ = InodeAtPath();
+  }
+  void sink_it_(const spdlog::details::log_msg& message) override {
+    if (InodeAtPath() != inode_) Reopen();
+    file_->log(message);
+  }
+  void flush_() override { file_->flush(); }
+  void set_formatter_(std::unique_ptr<spdlog::formatter> formatter) override {
+    file_->set_formatter(formatter->clone());
+    formatter_ = std::move(formatter);
+  }
+
+  const std::string path_;
+  std::unique_ptr<File> file_;
+  ino_t inode_;
+};
+
 spdlog::level::level_enum ToSpdlog(LogLevel level) {
   switch (level) {
     case LogLevel::kDebug:
@@ -87,7 +126,7 @@ Result<std::unique_ptr<Log>> Log::Open(const std::string& file, LogLevel level) 
     if (file.empty()) {
       sink = std::make_shared<spdlog::sinks::stdout_sink_mt>();
     } else {
-      sink = std::make_shared<spdlog::sinks::basic_file_sink_mt>(file, false);
+      sink = std::make_shared<FileSink>(file);
     }
     return std::unique_ptr<Log>(new Log(std::make_unique<Impl>(std::move(sink)), level));
   } catch (const spdlog::spdlog_ex& error) {

@@ -15,7 +15,7 @@
 namespace orrery::server {
 
 /// The node's log: one line per message (log_line.h), on standard output or in a file that is opened for
-/// appending (so it can be copied and truncated by logrotate). Created once by main; outlives all loops.
+/// appending. logrotate may truncate or move that file. Created once by main; outlives all loops.
 /// Thread-safe. A message that cannot be written is lost; logging never fails its caller.
 class Log {
  public:
