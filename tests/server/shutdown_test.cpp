@@ -92,6 +92,20 @@ TEST(ShutdownTest, SaveThatFailsPreventsItUnlessForced) {
   EXPECT_TRUE(TestServer::Until([&] { return server.stopped.load(); }));
 }
 
+TEST(ShutdownTest, SaveWaitsForOneThatIsInProgress) {
+  TestServer server("", 1);
+  server.OnEveryLoop([&](size_t i) { server.nodes[i]->hold_checkpoint = true; });
+  TestClient client(server.port());
+  client.Send(TestClient::Encode("bgsave") + TestClient::Encode("shutdown save"));
+  EXPECT_EQ(client.Reply(), "Background saving started");
+  server.OnEveryLoop([&](size_t i) {
+    server.nodes[i]->hold_checkpoint = false;
+    server.nodes[i]->checkpoint(Status::Ok());
+  });
+  EXPECT_EQ(client.Reply(), "(closed)");
+  EXPECT_TRUE(TestServer::Until([&] { return server.stopped.load(); }));
+}
+
 TEST(ShutdownTest, IsAbortedWhileItSaves) {
   TestServer server("", 1);
   server.OnEveryLoop([&](size_t i) { server.nodes[i]->hold_checkpoint = true; });

@@ -77,6 +77,8 @@ class Stream {
   virtual void Close() = 0;
   /// Stops reading, and closes the connection once the queue is empty. OnClosed(Ok) follows.
   virtual void CloseWhenFlushed() = 0;
+  /// The other side will see the end of the connection only when this process ends.
+  virtual void KeepSocketUntilExit() {}
 
   /// Probes a connection that has been idle for this many seconds. Gives it up after three unanswered probes,
   /// which are a third of this time apart (Redis's tcp-keepalive). 0 turns this off.

@@ -1,5 +1,6 @@
 #include "runtime/uv/tcp_connection.h"
 
+#include <fcntl.h>
 #include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -356,6 +357,10 @@ size_t TcpConnection::UnsentBytes() const {
 
 uint64_t TcpConnection::sent_bytes() const {
   return impl_->sent_bytes;
+}
+
+void TcpConnection::KeepSocketUntilExit() {
+  fcntl(impl_->fd, F_DUPFD_CLOEXEC, 0);  // nobody closes this copy
 }
 
 bool TcpConnection::HasUnreadInput() const {

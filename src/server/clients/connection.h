@@ -84,6 +84,7 @@ class ClientConnection final : public runtime::StreamHandler {
   void Answer(uint64_t number, std::string reply);
   /// Sends the beginning of a long answer at once. REQUIRES: its command runs alone and is deferred.
   void SendPart(std::string bytes);
+  void KeepSocketUntilExit() { stream_->KeepSocketUntilExit(); }
   bool has_unsent_output() const { return stream_->queued_bytes() > 0; }
   /// Calls the listener whenever output that had to wait has left.
   void SetDrainListener(std::function<void()> listener) { drain_listener_ = std::move(listener); }

@@ -3,6 +3,7 @@
 
 #include "orrery/commands/command_command.h"
 #include "server/commands/handler_tools.h"
+#include "server/config/redis_data.h"
 
 namespace orrery::server {
 namespace {
@@ -45,10 +46,17 @@ void EndCheckpoint(Worker& worker, const Status& status) {
   worker.log().Notice("Checkpoint made in {} ms", took_us / 1000);
 }
 
+// A backup script that was written for Redis would copy that file, and report success.
+void WarnOfOldSnapshot(Worker& worker) {
+  if (const auto path = FindRedisSnapshot(worker.config()))
+    worker.log().Warning("SAVE and BGSAVE do not update {}. For backups, set backup-interval", *path);
+}
+
 /// Makes a checkpoint, records the result, and calls done(). REQUIRES: BeginCheckpoint().
 void RunCheckpoint(Worker& worker, std::function<void(const Status&)> done) {
   worker.node().Checkpoint([&worker, done = std::move(done)](const Status& status) {
     EndCheckpoint(worker, status);
+    WarnOfOldSnapshot(worker);
     if (done) done(status);
   });
 }
@@ -126,29 +134,44 @@ void AbortShutdown(ServerCall& call) {
   call.reply.Ok();
 }
 
+// Scripts start a new server as soon as redis-cli returns, so the caller must not see the end too early.
+void BeginShutdown(Worker& worker, uint64_t caller_id, const ShutdownOptions& options) {
+  ServerState& state = worker.state();
+  ClientConnection* const caller = worker.clients().Find(caller_id);
+  if (caller != nullptr && state.stop_ends_process) caller->KeepSocketUntilExit();
+  state.begin_shutdown(options.now ? ServerState::Shutdown::kNow : ServerState::Shutdown::kGraceful);
+}
+
+void SaveAndShutDown(Worker& worker, uint64_t caller_id, const ShutdownOptions& options,
+                     const ReplyTicket& ticket) {
+  constexpr uint64_t kRetryUs = 10'000;
+  if (!BeginCheckpoint(worker)) {
+    worker.loop().After(kRetryUs, [=, &worker] { SaveAndShutDown(worker, caller_id, options, ticket); });
+    return;
+  }
+  RunCheckpoint(worker, [=, &worker](const Status& status) {
+    const bool goes_on = TakeShutdown(worker.state()) && (status.ok() || options.force);
+    if (goes_on) BeginShutdown(worker, caller_id, options);
+    ticket.Answer(goes_on ? std::string() : std::string(kShutdownFailed));
+  });
+}
+
 /// Always syncs the write-ahead log. With SAVE, makes a checkpoint first. Any client may abort the shutdown
 /// during the checkpoint. After that it is too late, because the connections are closed.
 void Shutdown(ServerCall& call) {
   ShutdownOptions options;
   if (!ParseShutdown(call, &options)) return SyntaxError(call);
   if (options.abort) return AbortShutdown(call);
-  ServerState& state = call.worker.state();
-  const auto how = options.now ? ServerState::Shutdown::kNow : ServerState::Shutdown::kGraceful;
   if (!options.save) {
     call.SuppressReply();
-    return state.begin_shutdown(how);
+    return BeginShutdown(call.worker, call.client().id(), options);
   }
-  if (!BeginCheckpoint(call.worker)) return call.reply.Error(kSaveRunning);
   {
-    const std::lock_guard lock(state.checkpoint.mutex);
-    state.checkpoint.shutdown_follows = true;
+    CheckpointState& state = call.worker.state().checkpoint;
+    const std::lock_guard lock(state.mutex);
+    state.shutdown_follows = true;
   }
-  const ReplyTicket ticket = call.Defer();
-  RunCheckpoint(call.worker, [ticket, how, &state, force = options.force](const Status& status) {
-    const bool goes_on = TakeShutdown(state) && (status.ok() || force);
-    ticket.Answer(goes_on ? std::string() : std::string(kShutdownFailed));
-    if (goes_on) state.begin_shutdown(how);
-  });
+  SaveAndShutDown(call.worker, call.client().id(), options, call.Defer());
 }
 
 void ListModules(ServerCall& call) {

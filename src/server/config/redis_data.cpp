@@ -5,16 +5,27 @@
 #include "server/config/setting.h"
 
 namespace orrery::server {
+namespace {
+
+std::optional<std::string> FindFileOf(std::string_view setting, const Config& config) {
+  const std::string name = FindSetting(setting)->format(config);
+  std::string path = config.dir + "/" + name;
+  if (!name.empty() && access(path.c_str(), F_OK) == 0) return path;
+  return std::nullopt;
+}
+
+}  // namespace
 
 std::optional<std::string> FindRedisData(const Config& config) {
-  const auto value_of = [&](std::string_view setting) { return FindSetting(setting)->format(config); };
-  for (const std::string_view setting : {"appenddirname", "appendfilename", "dbfilename"}) {
-    if (setting.starts_with("append") && value_of("appendonly") == "no") continue;
-    const std::string name = value_of(setting);
-    std::string path = config.dir + "/" + name;
-    if (!name.empty() && access(path.c_str(), F_OK) == 0) return path;
+  if (FindSetting("appendonly")->format(config) == "no") return FindRedisSnapshot(config);
+  for (const std::string_view setting : {"appenddirname", "appendfilename"}) {
+    if (auto path = FindFileOf(setting, config)) return path;
   }
-  return std::nullopt;
+  return FindRedisSnapshot(config);
+}
+
+std::optional<std::string> FindRedisSnapshot(const Config& config) {
+  return FindFileOf("dbfilename", config);
 }
 
 }  // namespace orrery::server

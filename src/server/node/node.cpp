@@ -181,6 +181,7 @@ void Node::MakeServer() {
   };
   options.hand_over = [this](std::function<void()> done) { control_->Resign(std::move(done)); };
   options.on_stopped = [this] { SyncAndStop(); };
+  options.stop_ends_process = true;
   shared_.instruments->AdjustServer(&options);
   server_ = std::make_unique<Server>(std::move(options));
   health_.Describe(&server_->state());

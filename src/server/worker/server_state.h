@@ -65,6 +65,7 @@ struct ServerState : ServerContext {
   /// Any thread; see Server::BeginShutdown. kNow does not wait for commands in flight.
   enum class Shutdown : uint8_t { kGraceful, kNow };
   std::function<void(Shutdown)> begin_shutdown;
+  bool stop_ends_process = false;
 
   /// Runs the function on the loop of the worker with this index, later.
   void Post(size_t index, std::function<void(Worker&)> task);

@@ -57,6 +57,7 @@ class TcpConnection final : public Stream {
   void LetOutputWait(int turns) override;
   void Close() override;
   void CloseWhenFlushed() override;
+  void KeepSocketUntilExit() override;
   void SetKeepAlive(uint32_t seconds) override;
   std::string PeerAddress() const override;
   std::string LocalAddress() const override;
