@@ -12,7 +12,7 @@ orrery_module(server
     config/user_settings.cpp config/sentinel_settings.cpp
     process/container_limits.cpp process/file_limit.cpp process/log.cpp
     process/memory_budget.cpp process/memory_facts.cpp process/process.cpp
-    process/escapes.cpp process/log_line.cpp
+    process/daemon.cpp process/escapes.cpp process/log_line.cpp process/signals.cpp
     metrics/histogram.cpp metrics/latency_monitor.cpp metrics/metrics.cpp metrics/slowlog.cpp
     metrics/hot_keys.cpp metrics/top_keys.cpp metrics/traffic_history.cpp
     health/member_report.cpp health/node_health.cpp health/stop_safety.cpp

@@ -18,9 +18,11 @@
 #include "server/config/system_check.h"
 #include "server/config/tls_contexts.h"
 #include "server/config/version.h"
+#include "server/process/daemon.h"
 #include "server/process/file_limit.h"
 #include "server/process/log.h"
 #include "server/process/process.h"
+#include "server/process/signals.h"
 #include "server/program/node_main.h"
 
 namespace orrery::server {
@@ -57,15 +59,17 @@ int RunWith(Startup startup) {
   if (const Status status = DeclareUsersOfAclFile(&config); !status.ok()) return Fail(status.message());
   auto log = Log::Open(config.logfile, config.loglevel);  // while a failure still reaches the terminal
   if (!log.ok()) return Fail(log.status().message());
+  Daemon daemon;
   if (config.daemonize) {
     const std::string_view reason = ReasonToStay(config.supervised);
     if (!reason.empty()) {
       startup.notes.push_back("'daemonize' has no effect: " + std::string(reason));
-    } else if (const Status status = Daemonize(); !status.ok()) {
+    } else if (const Status status = daemon.Start(); !status.ok()) {
       return Fail(status.message());
     }
   }
-  IgnoreHangUps();
+  IgnoreHarmlessSignals();
+  ReportCrashesTo(config.logfile);
   (*log)->Configure(config);
   (*log)->Notice("Orrery {} is starting, {} loops, configuration {}", kReleaseVersion, LoopCount(config),
                  startup.file.empty() ? "by command line" : startup.file);
@@ -90,6 +94,7 @@ int RunWith(Startup startup) {
     start.reset();
     pid_file.emplace(config.pidfile);
     if (!pid_file->status().ok()) (*log)->Warning("{}", pid_file->status().message());
+    daemon.OnReady();
     NotifyReady(config.supervised);
   });
   (*log)->Warning("Orrery is now ready to exit, bye bye...");
@@ -103,6 +108,7 @@ int Report(bool well, const std::string& report) {
 }
 
 int Main(int argc, char** argv) {
+  OpenClosedStandardStreams();
   std::setlocale(LC_ALL, "C");
   const std::vector<std::string> args(argv + 1, argv + argc);
   if (importer::AsksForImport(args)) return importer::RunImport(args);

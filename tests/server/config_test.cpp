@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <fstream>
@@ -11,6 +12,7 @@
 #include "orrery/base/words.h"
 #include "orrery/runtime/uv/listen_address.h"
 #include "server/config/announced_host.h"
+#include "server/config/config_file.h"
 #include "server/config/setting.h"
 #include "server/config/version.h"
 
@@ -227,6 +229,16 @@ TEST(ConfigFileTest, TakesTheRareFormsThatRedisTakes) {
   EXPECT_EQ(Value(config, "latency-tracking-info-percentiles"), "");
   EXPECT_EQ(Value(config, "maxmemory"), "0");
   EXPECT_FALSE(ParseConfig("seeds\n").ok());
+}
+
+TEST(ConfigFileTest, ReplacementKeepsTheOwner) {
+  const TemporaryFile file("old");
+  if (chown(file.path.c_str(), 1, 2) != 0) GTEST_SKIP() << "only root may give a file away";
+  ASSERT_TRUE(ReplaceFile(file.path, "new").ok());
+  struct stat facts {};
+  ASSERT_EQ(stat(file.path.c_str(), &facts), 0);
+  EXPECT_EQ(facts.st_uid, 1U);
+  EXPECT_EQ(facts.st_gid, 2U);
 }
 
 TEST(ConfigFileTest, IncludesFilesInPlace) {

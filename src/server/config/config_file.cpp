@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <fstream>
 #include <sstream>
+#include <tuple>
 #include <utility>
 
 #include "orrery/base/folder_sync.h"
@@ -77,9 +78,12 @@ std::vector<std::string> FindFiles(const std::filesystem::path& folder, const st
   return paths;
 }
 
-mode_t ModeOf(const std::string& path) {
-  struct stat facts {};
-  return stat(path.c_str(), &facts) == 0 ? facts.st_mode & 0777 : 0600;
+/// Only root may give a file away, so a failure to do that does not count.
+Status TakePermissions(int fd, const std::string& from_path) {
+  struct stat old {};
+  if (stat(from_path.c_str(), &old) != 0) return Status::Ok();  // mkostemp has allowed only the owner
+  if (fchown(fd, old.st_uid, old.st_gid) != 0) std::ignore = fchown(fd, static_cast<uid_t>(-1), old.st_gid);
+  return fchmod(fd, old.st_mode & 0777) == 0 ? Status::Ok() : FileError("can't keep the mode of", from_path);
 }
 
 }  // namespace
@@ -177,7 +181,7 @@ Status ReplaceFile(const std::string& path, std::string_view text) {
   const int fd = mkostemp(temporary.data(), O_CLOEXEC);
   if (fd < 0) return FileError("can't create", temporary);
   Status written = WriteAndSync(fd, text, temporary);
-  if (written.ok() && fchmod(fd, ModeOf(path)) != 0) written = FileError("can't set the mode of", temporary);
+  if (written.ok()) written = TakePermissions(fd, path);
   close(fd);
   if (written.ok() && rename(temporary.c_str(), path.c_str()) != 0)
     written = FileError("can't replace", path);

@@ -79,18 +79,6 @@ std::string_view ReasonToStay(Supervised supervised) {
   return {};
 }
 
-Status Daemonize() {
-  const pid_t child = fork();
-  if (child < 0) return SystemError("cannot go into the background");
-  if (child > 0) std::_Exit(0);
-  setsid();
-  const int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-  if (null < 0) return SystemError("cannot open /dev/null");
-  for (int fd : {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO}) dup2(null, fd);
-  if (null > STDERR_FILENO) close(null);
-  return Status::Ok();
-}
-
 PidFile::PidFile(std::string path) : path_(std::move(path)) {
   if (path_.empty()) return;
   const int fd = open(path_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
@@ -110,10 +98,6 @@ PidFile::~PidFile() {
   // Another process may have overwritten the file.
   pid_t written = 0;
   if (!path_.empty() && std::ifstream(path_) >> written && written == getpid()) unlink(path_.c_str());
-}
-
-void IgnoreHangUps() {
-  std::signal(SIGHUP, SIG_IGN);
 }
 
 StartInProgress::StartInProgress(Supervised supervised) {

@@ -25,10 +25,6 @@ Status EnterDirectory(std::string* dir, std::initializer_list<std::string*> file
 /// systemd unit with Type=forking expects the fork and does not set NOTIFY_SOCKET.
 std::string_view ReasonToStay(Supervised supervised);
 
-/// Goes into the background: forks, lets the parent exit, leaves the terminal. kIoError if the system
-/// refuses.
-Status Daemonize();
-
 /// Writes the pid file. The destructor removes it if it still contains our pid. A write error is reported by
 /// status() but is not fatal, as in Redis. REQUIRES: the node is serving, so that a failed start does not
 /// touch a running node's file.
@@ -45,9 +41,6 @@ class PidFile {
   std::string path_;
   Status status_;
 };
-
-/// Ignores SIGHUP, so that the node survives a closed terminal or a logrotate that signals every daemon.
-void IgnoreHangUps();
 
 /// While this object exists, it tells systemd every few seconds that the node is still starting. This keeps a
 /// long repair from hitting the unit's TimeoutStartSec. Does nothing without `supervised`.
