@@ -83,9 +83,26 @@ TEST(ManifestTest, ListsOneBaseAndThenEachIncrementOnce) {
   EXPECT_EQ(parse(R"(file "log\x00" type i)").status().message(), "line 3 is invalid");
 }
 
+TEST(ExportWalkTest, ReadsOnlyTheDatabasesThatHaveKeys) {
+  using std::string_view_literals::operator""sv;
+  rdb::Writer writer(rdb::ExportFormat::kRedis70);
+  ExportWalk walk(16, &writer);
+  const ExportWalk::Read search = walk.Next().value();
+  ASSERT_TRUE(search.is_search);
+  ASSERT_TRUE(walk.OnReply(search, "$3\r\n\0\5\x20\r\n"sv).ok());
+  std::vector<uint32_t> databases;
+  while (const auto read = walk.Next()) {
+    databases.push_back(read->database);
+    ASSERT_TRUE(walk.OnReply(*read, "$1\r\n\0\r\n"sv).ok());  // no slots
+  }
+  EXPECT_EQ(databases, (std::vector<uint32_t>{0, 5, 32}));
+  EXPECT_TRUE(walk.done());
+}
+
 TEST(ExportWalkTest, RepeatsAReadAfterEachTickAndNeverFinishesWithoutIt) {
   rdb::Writer writer(rdb::ExportFormat::kRedis70);
   ExportWalk walk(1, &writer);
+  ASSERT_TRUE(walk.OnReply(walk.Next().value(), "$1\r\n\1\r\n").ok());
   Status status = walk.OnReply(walk.Next().value(), "$3\r\n\1\1\1\r\n");
   int attempts = 0;
   for (; status.ok(); ++attempts) {

@@ -18,9 +18,7 @@ constexpr int kExportFailuresMax = 10;
 
 ExportWalk::ExportWalk(uint32_t databases, rdb::Writer* writer)
     : databases_(commands::UsableDatabases(databases)), writer_(writer) {
-  for (uint32_t database = 0; database < databases_; ++database) rounds_.push_back({database});
-  if (databases_ > 0 && databases_ < commands::kDatabasesMax)
-    rounds_.push_back({.database = databases_, .is_search = true});
+  if (databases_ > 0) rounds_.push_back({.is_search = true});
 }
 
 std::optional<ExportWalk::Read> ExportWalk::Next() {

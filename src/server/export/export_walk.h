@@ -12,11 +12,12 @@
 
 namespace orrery::server {
 
-/// Decides what to read next to visit every key of the cluster once. For each database, it asks which slots
-/// have keys, and then reads these slots page by page, several at a time.
+/// Decides what to read next to visit every key of the cluster once. It first searches for the databases that
+/// have keys. For each of them, it asks which slots have keys, and then reads these slots page by page,
+/// several at a time. A round for an empty database would wait for every slot that is at long work.
 ///
 /// Databases beyond this node's setting may have keys, too: other nodes may allow more, or it was higher
-/// before. The walk searches for such databases at its end, and reads them like the others. Pure.
+/// before. The walk reads them like the others. Pure.
 class ExportWalk {
  public:
   struct Read {
@@ -24,7 +25,7 @@ class ExportWalk {
     std::optional<SlotId> slot = {};  ///< nullopt: asks for the slots
     uint64_t order = 0;               ///< where the page starts
     int failures = 0;
-    bool is_search = false;  ///< asks for the databases with keys, from `database` on
+    bool is_search = false;  ///< asks for the databases with keys
   };
 
   /// databases: the setting, or 0 for no keys at all. The keys go to `writer`, which must outlive the walk.
