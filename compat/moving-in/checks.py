@@ -214,9 +214,9 @@ def faults():
 
 def main():
     report = tap.Report()
-    checks = [sentinel, failover]
+    checks = [commands, sentinel, failover]
     if os.environ.get("COMPAT_QUICK") != "1":
-        checks += [mistakes, commands, own_writes, leftover_directive, halt, reused_address, redis_cluster, resharding,
+        checks += [mistakes, own_writes, leftover_directive, halt, reused_address, redis_cluster, resharding,
                    late_node, lost_member, faults, tools]
         if os.geteuid() == 0:
             checks.append(full_disk)
