@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <deque>
 #include <sstream>
 
 #include "importer/importer.h"
@@ -87,15 +88,14 @@ TEST(ExportWalkTest, ReadsOnlyTheDatabasesThatHaveKeys) {
   using std::string_view_literals::operator""sv;
   rdb::Writer writer(rdb::ExportFormat::kRedis70);
   ExportWalk walk(16, &writer);
-  const ExportWalk::Read search = walk.Next().value();
-  ASSERT_TRUE(search.is_search);
-  ASSERT_TRUE(walk.OnReply(search, "$3\r\n\0\5\x20\r\n"sv).ok());
+  std::deque<std::string_view> found = {"$3\r\n\0\5\x20\r\n"sv, "$2\r\n\3\5\r\n"sv};
   std::vector<uint32_t> databases;
   while (const auto read = walk.Next()) {
-    databases.push_back(read->database);
-    ASSERT_TRUE(walk.OnReply(*read, "$1\r\n\0\r\n"sv).ok());  // no slots
+    const std::string_view no_slots = "$1\r\n\0\r\n"sv;
+    ASSERT_TRUE(walk.OnReply(*read, read->is_search ? found.at(0) : no_slots).ok());
+    read->is_search ? found.pop_front() : databases.push_back(read->database);
   }
-  EXPECT_EQ(databases, (std::vector<uint32_t>{0, 5, 32}));
+  EXPECT_EQ(databases, (std::vector<uint32_t>{0, 5, 32, 3}));
   EXPECT_TRUE(walk.done());
 }
 

@@ -18,7 +18,7 @@ constexpr int kExportFailuresMax = 10;
 
 ExportWalk::ExportWalk(uint32_t databases, rdb::Writer* writer)
     : databases_(commands::UsableDatabases(databases)), writer_(writer) {
-  if (databases_ > 0) rounds_.push_back({.is_search = true});
+  if (databases_ > 0) rounds_.assign(2, {.is_search = true});
 }
 
 std::optional<ExportWalk::Read> ExportWalk::Next() {
@@ -55,7 +55,10 @@ bool ExportWalk::Take(const Read& read, std::string_view reply) {
 bool ExportWalk::TakeDatabases(std::string_view reply) {
   const auto databases = commands::ParseExportDatabases(reply);
   if (!databases) return false;
-  for (const uint8_t database : *databases) rounds_.push_back({database});
+  auto next = rounds_.begin();
+  for (const uint8_t database : *databases) {
+    if (databases_found_.insert(database).second) next = rounds_.insert(next, {database}) + 1;
+  }
   return true;
 }
 

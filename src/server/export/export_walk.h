@@ -14,7 +14,8 @@ namespace orrery::server {
 
 /// Decides what to read next to visit every key of the cluster once. It first searches for the databases that
 /// have keys. For each of them, it asks which slots have keys, and then reads these slots page by page,
-/// several at a time. A round for an empty database would wait for every slot that is at long work.
+/// several at a time. A round for an empty database would wait for every slot that is at long work. At its
+/// end, it searches again, because MOVE may have taken keys to another database.
 ///
 /// Databases beyond this node's setting may have keys, too: other nodes may allow more, or it was higher
 /// before. The walk reads them like the others. Pure.
@@ -59,6 +60,7 @@ class ExportWalk {
   bool is_paused_ = false;
   uint64_t keys_ = 0;
   uint64_t hidden_deadlines_ = 0;
+  std::set<uint32_t> databases_found_;
   std::set<uint32_t> databases_beyond_;
 };
 
