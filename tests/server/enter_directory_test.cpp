@@ -94,5 +94,14 @@ TEST_F(IncludeTest, RewriteFailsIfAnIncludedUserWouldUndoAChange) {
   EXPECT_EQ(*ReadWholeFile("main.conf"), text);
 }
 
+TEST_F(IncludeTest, RewriteFailsIfAnotherDirWouldIncludeOtherUsers) {
+  std::ofstream("data/a.users") << "user bob on >pw ~* +@all\n";
+  for (const auto& [of_file, of_command_line] : {std::pair("data", "logs"), std::pair("logs", "data")}) {
+    Config config = Start(std::string("dir ") + of_file + "\ninclude *.users\n");
+    config.dir = of_command_line;
+    EXPECT_NE(ConfigStore(config, start_ / "main.conf").Rewrite().message().find("'bob'"), std::string::npos);
+  }
+}
+
 }  // namespace
 }  // namespace orrery::server

@@ -245,6 +245,15 @@ TEST(ConfigRewriteTest, ANewDefaultForChannelsGivesDeclaredUsersNoMoreRights) {
   EXPECT_NE(rewritten.find("\nuser eve on >pw resetchannels &news\n"), std::string::npos) << rewritten;
 }
 
+TEST(ConfigRewriteTest, UsersKeepWhatTheCommandLineHasGivenThem) {
+  const std::string text = "acl-pubsub-default allchannels\nuser bob on >pw ~* +@all\n";
+  const std::string flags = "acl-pubsub-default resetchannels\nuser default on >a >b ~* &* +@all\n";
+  const Config running = *ParseConfig(text + flags);
+  const Result<std::string> rewritten = RewriteConfigText(text, running);
+  ASSERT_TRUE(rewritten.ok()) << rewritten.status().message();
+  EXPECT_EQ(*ParseConfig(*rewritten + flags), running);
+}
+
 TEST(ConfigRewriteTest, ANewPasswordKeepsTheDefaultUsersRestrictions) {
   const std::string text = "user default on >old ~a* +@all -flushall (+get ~b)\nuser bob on >pw\n";
   ConfigStore store(*ParseConfig(text));

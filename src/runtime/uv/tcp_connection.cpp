@@ -360,7 +360,7 @@ uint64_t TcpConnection::sent_bytes() const {
 }
 
 void TcpConnection::KeepSocketUntilExit() {
-  fcntl(impl_->fd, F_DUPFD_CLOEXEC, 0);  // nobody closes this copy
+  impl_->is_kept_until_exit = fcntl(impl_->fd, F_DUPFD_CLOEXEC, 0) >= 0;  // nobody closes this copy
 }
 
 bool TcpConnection::HasUnreadInput() const {

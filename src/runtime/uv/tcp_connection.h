@@ -108,6 +108,7 @@ struct TcpConnection::Impl final : Flushable, std::enable_shared_from_this<TcpCo
   bool ended = false;    ///< the other side will send nothing more
   bool blocked = false;  ///< output waits until the socket is writable again
   bool close_when_flushed = false;
+  bool is_kept_until_exit = false;
   int turns_to_wait = 0;  ///< set by LetOutputWait
   OutputQueue out;
   uint64_t sent_bytes = 0;

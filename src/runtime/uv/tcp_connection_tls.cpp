@@ -158,7 +158,7 @@ void TcpConnection::Impl::CloseTls() {
     uv_cancel(reinterpret_cast<uv_req_t*>(&tls->step));
   } else if (fd >= 0) {
     // The notice of the end, or the alert that says what went wrong, leaves if the socket has room.
-    if (out.empty()) tls->session->End();
+    if (out.empty() && !is_kept_until_exit) tls->session->End();
     SendRecords();
   }
 }

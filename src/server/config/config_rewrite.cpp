@@ -69,20 +69,26 @@ void UpdateDefaultUser(const Config& before, const Config& config, std::vector<s
   }
 }
 
-/// The users whose lines give other rights after the rewrite, because acl-pubsub-default has changed.
-std::vector<std::string> UsersWithOtherRights(const Config& before, const Config& after) {
-  std::vector<std::string> names;
-  for (const auto& [name, user] : after.users) {
-    if (user.rights != before.users.at(name).rights) names.push_back(name);
-  }
-  return names;
+const acl::User* FindUser(const Config& config, const std::string& name) {
+  const auto found = config.users.find(name);
+  return found == config.users.end() ? nullptr : &found->second;
 }
 
-acl::Passwords PasswordsOfDefaultUser(const Config& config) {
-  const auto declared = config.users.find(acl::kDefaultUser);
-  if (declared == config.users.end() || !config.aclfile.empty())
-    return acl::Passwords::Only(config.requirepass);
-  return declared->second.passwords;
+bool HaveSameUser(const Config& a, const Config& b, const std::string& name) {
+  const acl::User *const of_a = FindUser(a, name), *const of_b = FindUser(b, name);
+  return of_a == nullptr || of_b == nullptr ? of_a == of_b : of_a->rights == of_b->rights;
+}
+
+/// The users that the rewrite has changed, but not to their current rights. The same lines give other rights
+/// after acl-pubsub-default has changed, and `dir` decides which files are included.
+std::set<std::string> SpoiledUsers(const Config& before, const Config& after, const Config& current) {
+  std::set<std::string> names;
+  for (const Config* config : {&before, &after}) {
+    for (const auto& [name, user] : config->users) {
+      if (!HaveSameUser(before, after, name) && !HaveSameUser(current, after, name)) names.insert(name);
+    }
+  }
+  return names;
 }
 
 /// Settings for which the two configurations differ.
@@ -152,13 +158,15 @@ Result<std::string> RewriteConfigText(std::string_view text, const Config& confi
   if (!after.ok()) return after.status();
   AppendSettings(Differences(*after, config), config, &lines);
   if (after = read(); !after.ok()) return after.status();
-  for (const std::string& name : UsersWithOtherRights(*with_users, *after))
-    ReplaceUser(name, with_users->users.at(name), &lines);
+  for (const std::string& name : SpoiledUsers(*with_users, *after, config)) {
+    if (const acl::User* user = FindUser(config, name)) ReplaceUser(name, *user, &lines);
+  }
   if (after = read(); !after.ok()) return after.status();
-  std::vector<std::string> wrong = UsersWithOtherRights(*with_users, *after);
-  if (PasswordsOfDefaultUser(*after) != PasswordsOfDefaultUser(config)) wrong.emplace_back(acl::kDefaultUser);
-  if (!wrong.empty())
-    return Status::Invalid("the user '" + wrong.front() + "' is declared in another file. Change it there");
+  std::set<std::string> spoiled = SpoiledUsers(*with_users, *after, config);
+  if (after->requirepass != config.requirepass) spoiled.emplace(acl::kDefaultUser);
+  if (!spoiled.empty())
+    return Status::Invalid("the user '" + *spoiled.begin() +
+                           "' is declared in another file. Change it there");
   return JoinLines(lines);
 }
 

@@ -17,13 +17,15 @@ namespace orrery::server {
 namespace {
 
 constexpr int kFramesMax = 64;
+constexpr unsigned kReportSecondsMax = 5;
 
 char crash_file[PATH_MAX];
 
 // Memory may be damaged, and the log's lock may be held. So this takes neither.
 void ReportCrash(int number) {
+  alarm(kReportSecondsMax);  // the loader's lock may be held, too
   const int file = open(crash_file, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
-  const int fd = file >= 0 ? file : STDERR_FILENO;
+  const int fd = file >= 0 ? file : STDOUT_FILENO;
   const auto write_text = [fd](std::string_view text) { std::ignore = write(fd, text.data(), text.size()); };
   write_text("Orrery ");
   write_text(kReleaseVersion);
