@@ -159,7 +159,12 @@ def redis_cluster():
             writer.rpush(f"list:{number}", number)
         follow(copy, port_of(first))
         expect_equal(first, second, third)
+        # Redis drops a failover until the replica has its data, and the masters know that it is one.
+        await_field(replica, "master_link_status", "up")
+        cluster.expect_soon(lambda: all("slave" in str(master.execute_command("CLUSTER NODES"))
+                                        for master in (first, second, third)), "the masters know the replica")
         run(replica, "CLUSTER FAILOVER")
+        await_field(replica, "role", "master")
         await_field(copy, "follow_link0", f"'port': {port_of(replica)}")
         second.flushall()
         expect_equal(replica, second, third)
