@@ -1,6 +1,5 @@
 #include "orrery/runtime/uv/loop.h"
 
-#include <sched.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
 
@@ -25,6 +24,7 @@ constexpr int kEndPassesMax = 4;
 
 /// About what it costs to sleep and be woken in a virtual machine.
 constexpr uint64_t kPollUsMax = 50;
+constexpr int kPollsSkippedMax = 31;
 
 /// The loop whose Run() this thread is in, if any.
 thread_local const UvLoop* running_loop = nullptr;
@@ -110,15 +110,20 @@ void UvLoop::Impl::Wake() {
 }
 
 // A thread that posts while is_polling is set does not wake the loop, so the last look comes after that.
+// The loop does not yield meanwhile: a compaction would then keep the core for milliseconds.
 void UvLoop::Impl::PollForExpectedTask() {
   if (!to_flush.empty() || !std::exchange(expects_task, false)) return;
+  if (polls_to_skip > 0) {
+    --polls_to_skip;
+    return;
+  }
   is_polling.store(true);
-  // The other thread may need this core.
-  for (const uint64_t end_us = owner.MonotonicUs() + kPollUsMax;
-       tasks.empty() && owner.MonotonicUs() < end_us;)
-    sched_yield();
+  const uint64_t end_us = owner.MonotonicUs() + kPollUsMax;
+  while (tasks.empty() && owner.MonotonicUs() < end_us) continue;
   is_polling.store(false);
   has_own_tasks = !tasks.empty();
+  // If nothing has come, the other thread may be waiting for this very core.
+  polls_to_skip = poll_backoff = has_own_tasks ? 0 : std::min(2 * poll_backoff + 1, kPollsSkippedMax);
   ScheduleOwnTasks();
 }
 

@@ -74,6 +74,8 @@ struct UvLoop::Impl {
   TaskQueue tasks;
   bool has_own_tasks = false;  ///< the loop's own thread has posted some in this turn
   bool expects_task = false;
+  int polls_to_skip = 0;
+  int poll_backoff = 0;  ///< how many were skipped after the last poll
   std::atomic<bool> is_polling{false};
   std::atomic<bool> stop{false};
   TimerHeap timers;
