@@ -18,7 +18,7 @@ constexpr int kExportFailuresMax = 10;
 
 ExportWalk::ExportWalk(uint32_t databases, rdb::Writer* writer)
     : databases_(commands::UsableDatabases(databases)), writer_(writer) {
-  if (databases_ > 0) rounds_.assign(2, {.is_search = true});
+  if (databases_ > 0) rounds_.assign(2, {.is_search = true});  // the databases go in between
 }
 
 std::optional<ExportWalk::Read> ExportWalk::Next() {

@@ -13,8 +13,8 @@
 namespace orrery::server {
 
 /// Decides what to read next to visit every key of the cluster once. It first searches for the databases that
-/// have keys. For each of them, it asks which slots have keys, and then reads these slots page by page,
-/// several at a time. A round for an empty database would wait for every slot that is at long work. At its
+/// have keys, because even a round for an empty one would wait for every slot that is at long work. For each
+/// of them, it asks which slots have keys, and then reads these slots page by page, several at a time. At its
 /// end, it searches again, because MOVE may have taken keys to another database.
 ///
 /// Databases beyond this node's setting may have keys, too: other nodes may allow more, or it was higher

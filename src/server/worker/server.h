@@ -28,7 +28,7 @@ struct ServerOptions {
   /// Called once, on the first loop, when every client has been answered after SHUTDOWN, BeginShutdown() or
   /// CloseClients(). The owner must still sync the store, notify the peers and stop the loops.
   std::function<void()> on_stopped;
-  bool stop_ends_process = false;
+  bool stop_ends_process = false;  ///< if so, the caller of SHUTDOWN stays connected until then
   /// See ClientMemory. 0: half of the memory that the process may use.
   uint64_t unread_bytes_max = 0;
 };
