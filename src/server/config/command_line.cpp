@@ -31,12 +31,9 @@ std::string OptionLines(std::span<const std::string> args) {
       continue;
     }
     lines += "\n" + args[i].substr(2);
-    lacks_value = !HasValue(args[i]);
     const bool is_last = i + 1 == args.size() || IsOption(args[i + 1]);
-    if (lacks_value && is_last && commands::EqualsIgnoringCase(args[i], "--save")) {
-      lines += " \"\"";
-      lacks_value = false;
-    }
+    const bool is_bare_save = is_last && commands::EqualsIgnoringCase(args[i], "--save");
+    lacks_value = !HasValue(args[i]) && !is_bare_save;
   }
   return lines;
 }
