@@ -4,6 +4,7 @@
 #include "commands/batches/key_version.h"
 #include "commands/batches/script_budget.h"
 #include "commands/batches/script_session.h"
+#include "commands/handlers/internal_commands.h"
 #include "commands/table/error_texts.h"
 #include "orrery/acl/user.h"
 #include "orrery/base/marks.h"
@@ -92,8 +93,7 @@ class SlotBatch {
     command_.resp = protocol;
     command_.args.Assign(args);
     command_reply_.clear();
-    transaction_.NextCommand();
-    commands_.Execute(command_, &transaction_, &command_reply_);
+    RunInnerCommand(&commands_, command_, &transaction_, &command_reply_);
     return command_reply_;
   }
 

@@ -162,12 +162,7 @@ void Executor::Run(const replication::Request& request, storage::Transaction* tr
   CommandContext context{
       request, *transaction, writer, counts_lookups ? &counts_ : nullptr, DatabasesOf(request),
       this,    scripts_};
-  if (command.is_for_batch) {
-    // Batches do not nest. The commands within one are never the first of their transaction, nor steps.
-    const bool nests = command.handler != WatchKey && transaction->command_index() > 0 && !request.step;
-    return nests ? writer.Error(kUnknownRequest) : command.handler(context);
-  }
-  if (request.is_guess) return command.handler(context);
+  if (command.is_for_batch || request.is_guess) return command.handler(context);
   if (request.tracker.caches && on_cached_read_) ReportReads(request, command.spec);
   usage_ == nullptr ? command.handler(context) : RunAndNoteUses(command, usage_, context);
   counts_.expired += transaction->expired_keys();

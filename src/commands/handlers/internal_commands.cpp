@@ -186,4 +186,13 @@ void ConfirmArrival(CommandContext& context) {
   context.reply.Ok();
 }
 
+void RunInnerCommand(replication::CommandExecutor* executor, const replication::Request& command,
+                     storage::Transaction* transaction, std::string* reply) {
+  if (IsInternalRequest(InternalRequest::kBatch, command) ||
+      IsInternalRequest(InternalRequest::kReplay, command))
+    return resp::ReplyWriter(reply).Error(kUnknownRequest);
+  transaction->NextCommand();
+  executor->Execute(command, transaction, reply);
+}
+
 }  // namespace orrery::commands

@@ -22,4 +22,9 @@ void FindReadyKey(CommandContext& context);
 /// orrery.leave and orrery.recall: they have had their effect in the coordinator's queue.
 void ConfirmArrival(CommandContext& context);
 
+/// Runs the next command of a batch or a replay. It refuses another batch or replay, because these do not
+/// nest.
+void RunInnerCommand(replication::CommandExecutor* executor, const replication::Request& command,
+                     storage::Transaction* transaction, std::string* reply);
+
 }  // namespace orrery::commands

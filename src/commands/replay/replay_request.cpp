@@ -4,6 +4,7 @@
 
 #include "commands/across_slots/operation.h"
 #include "commands/handlers/bookmark.h"
+#include "commands/handlers/internal_commands.h"
 
 namespace orrery::commands {
 namespace {
@@ -93,8 +94,7 @@ class SlotReplay {
     for (uint64_t i = 0; i < words; ++i) command.args.Append(request_.args[word_++]);
     if (position <= found_.position) return {};
     std::string reply;
-    transaction_.NextCommand();
-    commands_.Execute(command, &transaction_, &reply);
+    RunInnerCommand(&commands_, command, &transaction_, &reply);
     return reply.starts_with('-') ? ReplayFailure(command.args, reply) : std::string();
   }
 
