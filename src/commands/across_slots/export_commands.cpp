@@ -44,7 +44,7 @@ class DatabasesOperation final : public SlotFanOperation {
       found_.insert(databases->begin(), databases->end());
     } else if (reply.find(kUnknownRequest) == 1) {
       // A node of an earlier release cannot tell, so any database may have keys.
-      for (uint32_t db = session().db; db < kDatabasesMax; ++db) found_.insert(static_cast<uint8_t>(db));
+      for (uint32_t db = 0; db < kDatabasesMax; ++db) found_.insert(static_cast<uint8_t>(db));
       SkipRest();
     } else {
       return SlotFailed(slot, std::move(reply));

@@ -130,7 +130,7 @@ void ExportKeys(CommandContext& context) {
 
 void ListDatabases(CommandContext& context) {
   std::string found;
-  for (uint32_t next = context.db(); next < kDatabasesMax;) {
+  for (uint32_t next = 0; next < kDatabasesMax;) {
     const std::string from = storage::DbPrefix(static_cast<uint8_t>(std::exchange(next, kDatabasesMax)));
     context.transaction.Scan({}, from, [&](std::string_view row_key, const Row&) {
       const auto parsed = storage::ParseRowKey(row_key);

@@ -10,7 +10,7 @@ namespace orrery::commands {
 void ScanSlot(CommandContext& context);
 /// orrery.export order format: replies with an ExportPage.
 void ExportKeys(CommandContext& context);
-/// orrery.databases: replies with one byte for each database that has rows, from the request's database on.
+/// orrery.databases: replies with one byte for each database that has rows.
 void ListDatabases(CommandContext& context);
 /// orrery.flush [ALL]: removes the slot's keys of the database, or of all.
 void FlushSlot(CommandContext& context);
