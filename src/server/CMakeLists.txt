@@ -36,13 +36,14 @@ orrery_module(server
     worker/server_call.cpp worker/worker.cpp worker/client_review.cpp worker/user_editor.cpp worker/node_totals.cpp
     export/export_operation.cpp export/export_walk.cpp export/spool_file.cpp
     export/backup_file.cpp export/backup_rule.cpp export/backups.cpp export/cluster_export.cpp
+    export/dump_file.cpp export/file_exporter.cpp export/rdb_file.cpp
     export/migrate_operation.cpp export/migrate_target.cpp
     commands/acl_change_handlers.cpp commands/acl_handlers.cpp commands/migrate_handler.cpp
     commands/client_filter.cpp commands/client_handlers.cpp commands/cluster_handlers.cpp commands/config_handlers.cpp
     commands/connection_handlers.cpp commands/debug_handler.cpp commands/debug_protocol.cpp commands/exec_operation.cpp
     commands/function_handlers.cpp commands/handler_tools.cpp commands/info_activity_sections.cpp commands/info_handlers.cpp
     commands/info_process_sections.cpp commands/lolwut_handler.cpp commands/memory_handlers.cpp
-    commands/observation_handlers.cpp commands/process_handlers.cpp commands/pubsub_handlers.cpp
+    commands/observation_handlers.cpp commands/process_handlers.cpp commands/pubsub_handlers.cpp commands/saves.cpp
     commands/replica_handlers.cpp commands/ring_handlers.cpp commands/script_handlers.cpp commands/server_commands.cpp
     commands/slot_stats_handler.cpp commands/sync_handlers.cpp commands/tracking_handlers.cpp
     commands/transaction_handlers.cpp commands/wait_handler.cpp commands/sentinel_handlers.cpp

@@ -18,6 +18,7 @@
 #include "server/config/system_check.h"
 #include "server/config/tls_contexts.h"
 #include "server/config/version.h"
+#include "server/export/dump_file.h"
 #include "server/process/daemon.h"
 #include "server/process/file_limit.h"
 #include "server/process/log.h"
@@ -84,8 +85,13 @@ int RunWith(Startup startup) {
         "No address of this machine but loopback was found: clients and other nodes are told 127.0.0.1. If "
         "they are on other machines, set cluster-announce-ip");
   }
-  if (const auto path = FindRedisData(config))
-    (*log)->Warning("{} holds the data of a Redis server. Only 'orrery-server --import' loads it", *path);
+  if (const auto path = FindRedisData(config)) {
+    if (IsExportOfOrrery(*path)) {
+      (*log)->Notice("{} is an export. The node does not load it; 'orrery-server --import' does", *path);
+    } else {
+      (*log)->Warning("{} holds the data of a Redis server. Only 'orrery-server --import' loads it", *path);
+    }
+  }
   ConfigStore store(config, startup.file, DefaultSettings());
   std::optional<PidFile> pid_file;
   std::optional<StartInProgress> start(std::in_place, config.supervised);

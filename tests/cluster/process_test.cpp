@@ -121,14 +121,6 @@ TEST(ProcessTest, CrashIsLogged) {
   EXPECT_NE(nodes.Log(0).find(" crashed by SIGABRT. The stack:\n"), std::string::npos);
 }
 
-TEST(ProcessTest, SaveWarnsOfASnapshotThatItDoesNotUpdate) {
-  Processes nodes(1, {});
-  ASSERT_TRUE(nodes.WaitUntilServing());
-  std::ofstream(nodes.dir(0) + "/dump.rdb") << "REDIS0010";
-  EXPECT_EQ(nodes.Run(0, {"SAVE"}), "OK");
-  EXPECT_NE(nodes.Log(0).find("SAVE and BGSAVE do not update "), std::string::npos);
-}
-
 TEST(ProcessTest, HarmlessSignalsDoNotEndANode) {
   Processes nodes(1, {});
   ASSERT_TRUE(nodes.WaitUntilServing());

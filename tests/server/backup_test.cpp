@@ -70,12 +70,13 @@ class BackupFileTest : public testing::Test {
   ~BackupFileTest() override { std::filesystem::remove_all(folder_); }
 
   Status Make(const std::string& bytes, uint64_t keys) {
-    BackupFile file(folder_, 1, 0, 0);
+    BackupFile file({folder_, 1}, 0, 0, log_.get());
     const Status written = file.Append(bytes);
     return written.ok() ? file.Complete(keys, false) : written;
   }
 
   std::string folder_ = testing::TempDir() + "backups-XXXXXX";
+  std::unique_ptr<Log> log_ = Log::To([](std::string_view) {}, LogLevel::kWarning);
 };
 
 TEST_F(BackupFileTest, OnlyAVerifiedFileStays) {
@@ -93,7 +94,7 @@ TEST_F(BackupFileTest, OnlyAVerifiedFileStays) {
 }
 
 TEST_F(BackupFileTest, LeavesTheReserveOfTheNodesDisk) {
-  EXPECT_EQ(BackupFile(".", 1, 0, UINT64_MAX / 2).Append("bytes").code(), StatusCode::kFull);
+  EXPECT_EQ(BackupFile({".", 1}, 0, UINT64_MAX / 2, log_.get()).Append("bytes").code(), StatusCode::kFull);
 }
 
 }  // namespace

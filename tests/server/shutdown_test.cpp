@@ -106,6 +106,26 @@ TEST(ShutdownTest, SaveWaitsForOneThatIsInProgress) {
   EXPECT_TRUE(TestServer::Until([&] { return server.stopped.load(); }));
 }
 
+TEST(ShutdownTest, TwoClientsSaveAtOnce) {
+  TestServer server("", 1);
+  server.OnEveryLoop([&](size_t i) { server.nodes[i]->hold_checkpoint = true; });
+  TestClient first(server.port());
+  TestClient second(server.port());
+  TestClient watching(server.port());
+  first.Send(TestClient::Encode("shutdown save"));
+  second.Send(TestClient::Encode("shutdown save"));
+  ASSERT_TRUE(TestServer::Until([&] {
+    const std::string clients = watching.Ask("client list");
+    return clients.find("cmd=shutdown") != clients.rfind("cmd=shutdown");
+  }));
+  server.OnEveryLoop([&](size_t i) {
+    server.nodes[i]->hold_checkpoint = false;
+    server.nodes[i]->checkpoint(Status::Ok());
+  });
+  EXPECT_EQ(first.Reply(), "(closed)");
+  EXPECT_EQ(second.Reply(), "(closed)");
+}
+
 TEST(ShutdownTest, IsAbortedWhileItSaves) {
   TestServer server("", 1);
   server.OnEveryLoop([&](size_t i) { server.nodes[i]->hold_checkpoint = true; });

@@ -192,11 +192,11 @@ std::string InfoMemory(const InfoData& data) {
 }
 
 std::string InfoPersistence(const InfoData& data) {
-  CheckpointState& checkpoint = data.worker.state().checkpoint;
-  const std::lock_guard lock(checkpoint.mutex);
+  SaveState& save = data.worker.state().save;
+  const std::lock_guard lock(save.mutex);
   const uint64_t now_us = data.worker.loop().MonotonicUs();
   const int64_t running_s =
-      checkpoint.in_progress ? static_cast<int64_t>((now_us - checkpoint.started_us) / 1'000'000) : -1;
+      save.in_progress ? static_cast<int64_t>((now_us - save.started_us) / 1'000'000) : -1;
   const auto wal = data.files.store.find("wal_bytes");
   std::string text = fmt::format(
       "loading:0\r\nasync_loading:0\r\ncurrent_cow_peak:0\r\ncurrent_cow_size:0\r\ncurrent_cow_size_age:0\r\n"
@@ -205,8 +205,8 @@ std::string InfoPersistence(const InfoData& data) {
       "rdb_last_bgsave_status:{}\r\nrdb_last_bgsave_time_sec:{}\r\nrdb_current_bgsave_time_sec:{}\r\nrdb_"
       "saves:{}\r\n"
       "rdb_last_cow_size:0\r\nrdb_last_load_keys_expired:0\r\nrdb_last_load_keys_loaded:0\r\n",
-      checkpoint.in_progress ? 1 : 0, checkpoint.last_save_s, checkpoint.last_ok ? "ok" : "err",
-      checkpoint.last_duration_s, running_s, checkpoint.saves);
+      save.in_progress ? 1 : 0, save.last_save_s, save.last_ok ? "ok" : "err", save.last_duration_s,
+      running_s, save.saves);
   // The write-ahead log serves as the append-only file, and a requested compaction as its rewrite.
   const storage::CompactionRequests rewrites = data.worker.node().Compactions();
   text += fmt::format(

@@ -3,7 +3,7 @@
 
 #include "orrery/commands/command_command.h"
 #include "server/commands/handler_tools.h"
-#include "server/config/redis_data.h"
+#include "server/commands/saves.h"
 
 namespace orrery::server {
 namespace {
@@ -19,64 +19,22 @@ void Command(ServerCall& call) {
   commands::RunCommandCommand(call.args, &call.reply);
 }
 
-/// Returns false if a checkpoint is already in progress.
-bool BeginCheckpoint(Worker& worker) {
-  CheckpointState& state = worker.state().checkpoint;
-  const std::lock_guard lock(state.mutex);
-  if (state.in_progress) return false;
-  state.in_progress = true;
-  state.started_us = worker.loop().MonotonicUs();
-  return true;
-}
-
-void EndCheckpoint(Worker& worker, const Status& status) {
-  CheckpointState& state = worker.state().checkpoint;
-  const std::lock_guard lock(state.mutex);
-  const uint64_t took_us = worker.loop().MonotonicUs() - state.started_us;
-  const uint64_t now_s = worker.loop().WallMs() / 1000;
-  state.in_progress = false;
-  state.last_ok = status.ok();
-  state.last_duration_s = static_cast<int64_t>(took_us / 1'000'000);
-  const uint64_t threshold_ms = worker.config().latency_monitor_threshold_ms;
-  if (threshold_ms != 0 && took_us >= threshold_ms * 1000)
-    worker.state().latency.Add("checkpoint", now_s, took_us / 1000);
-  if (!status.ok()) return worker.log().Warning("The checkpoint failed: {}", status.message());
-  state.last_save_s = now_s;
-  ++state.saves;
-  worker.log().Notice("Checkpoint made in {} ms", took_us / 1000);
-}
-
-// A backup script that was written for Redis would copy that file, and report success.
-void WarnOfOldSnapshot(Worker& worker) {
-  if (const auto path = FindRedisSnapshot(worker.config()))
-    worker.log().Warning("SAVE and BGSAVE do not update {}. For backups, set backup-interval", *path);
-}
-
-/// Makes a checkpoint, records the result, and calls done(). REQUIRES: BeginCheckpoint().
-void RunCheckpoint(Worker& worker, std::function<void(const Status&)> done) {
-  worker.node().Checkpoint([&worker, done = std::move(done)](const Status& status) {
-    EndCheckpoint(worker, status);
-    WarnOfOldSnapshot(worker);
-    if (done) done(status);
-  });
-}
-
 constexpr std::string_view kSaveRunning = "ERR Background save already in progress";
 
 void Save(ServerCall& call) {
-  if (!BeginCheckpoint(call.worker)) return call.reply.Error(kSaveRunning);
+  if (!BeginSave(call.worker)) return call.reply.Error(kSaveRunning);
   const ReplyTicket ticket = call.Defer();
-  RunCheckpoint(call.worker, [ticket](const Status& status) {
+  RunSave(call.worker, [ticket](const Saved& saved) {
     ticket.Answer(MakeReply(resp::Protocol::kResp2, [&](resp::ReplyWriter& reply) {
-      status.ok() ? reply.Ok() : reply.Error("ERR " + status.message());
+      saved.status.ok() ? reply.Ok() : reply.Error("ERR " + saved.status.message());
     }));
   });
 }
 
 void BgSave(ServerCall& call) {
   if (call.argc() > 2 || (call.argc() == 2 && !call.ArgIs(1, "schedule"))) return SyntaxError(call);
-  if (!BeginCheckpoint(call.worker)) return call.reply.Error(kSaveRunning);
-  RunCheckpoint(call.worker, nullptr);
+  if (!BeginSave(call.worker)) return call.reply.Error(kSaveRunning);
+  RunSave(call.worker, [](const Saved&) {});
   call.reply.SimpleString("Background saving started");
 }
 
@@ -88,7 +46,7 @@ void BgRewriteAof(ServerCall& call) {
 }
 
 void LastSave(ServerCall& call) {
-  CheckpointState& state = call.worker.state().checkpoint;
+  SaveState& state = call.worker.state().save;
   const std::lock_guard lock(state.mutex);
   call.reply.Integer(static_cast<int64_t>(state.last_save_s));
 }
@@ -122,14 +80,18 @@ bool ParseShutdown(ServerCall& call, ShutdownOptions* options) {
 
 constexpr std::string_view kShutdownFailed = "-ERR Errors trying to SHUTDOWN. Check logs.\r\n";
 
-/// Clears a pending SHUTDOWN SAVE. Returns false if none is pending.
-bool TakeShutdown(ServerState& state) {
-  const std::lock_guard lock(state.checkpoint.mutex);
-  return std::exchange(state.checkpoint.shutdown_follows, false);
+using ShutdownPhase = SaveState::Shutdown;
+
+/// Changes the phase of a SHUTDOWN SAVE only if it is `from`. Returns the old phase.
+ShutdownPhase MoveShutdown(Worker& worker, ShutdownPhase from, ShutdownPhase to) {
+  SaveState& state = worker.state().save;
+  const std::lock_guard lock(state.mutex);
+  return state.shutdown == from ? std::exchange(state.shutdown, to) : state.shutdown;
 }
 
 void AbortShutdown(ServerCall& call) {
-  if (!TakeShutdown(call.worker.state())) return call.reply.Error("ERR No shutdown in progress.");
+  if (MoveShutdown(call.worker, ShutdownPhase::kWaiting, ShutdownPhase::kNone) != ShutdownPhase::kWaiting)
+    return call.reply.Error("ERR No shutdown in progress.");
   call.worker.log().Notice("Shutdown manually aborted");
   call.reply.Ok();
 }
@@ -145,19 +107,23 @@ void BeginShutdown(Worker& worker, uint64_t caller_id, const ShutdownOptions& op
 void SaveAndShutDown(Worker& worker, uint64_t caller_id, const ShutdownOptions& options,
                      const ReplyTicket& ticket) {
   constexpr uint64_t kRetryUs = 10'000;
-  if (!BeginCheckpoint(worker)) {
+  if (!BeginSave(worker)) {
     worker.loop().After(kRetryUs, [=, &worker] { SaveAndShutDown(worker, caller_id, options, ticket); });
     return;
   }
-  RunCheckpoint(worker, [=, &worker](const Status& status) {
-    const bool goes_on = TakeShutdown(worker.state()) && (status.ok() || options.force);
+  RunSave(worker, [=, &worker](const Saved& saved) {
+    // A checkpoint is enough, because the last nodes to stop cannot read the whole cluster.
+    const bool may_stop = saved.status.ok() || saved.has_checkpoint || options.force;
+    const ShutdownPhase before = MoveShutdown(worker, ShutdownPhase::kWaiting,
+                                              may_stop ? ShutdownPhase::kBegun : ShutdownPhase::kNone);
+    const bool goes_on = before == ShutdownPhase::kBegun || (before == ShutdownPhase::kWaiting && may_stop);
     if (goes_on) BeginShutdown(worker, caller_id, options);
     ticket.Answer(goes_on ? std::string() : std::string(kShutdownFailed));
   });
 }
 
-/// Always syncs the write-ahead log. With SAVE, makes a checkpoint first. Any client may abort the shutdown
-/// during the checkpoint. After that it is too late, because the connections are closed.
+/// Always syncs the write-ahead log. With SAVE, saves first. Any client may abort the shutdown
+/// during the save. After that it is too late, because the connections are closed.
 void Shutdown(ServerCall& call) {
   ShutdownOptions options;
   if (!ParseShutdown(call, &options)) return SyntaxError(call);
@@ -166,11 +132,7 @@ void Shutdown(ServerCall& call) {
     call.SuppressReply();
     return BeginShutdown(call.worker, call.client().id(), options);
   }
-  {
-    CheckpointState& state = call.worker.state().checkpoint;
-    const std::lock_guard lock(state.mutex);
-    state.shutdown_follows = true;
-  }
+  MoveShutdown(call.worker, ShutdownPhase::kNone, ShutdownPhase::kWaiting);
   SaveAndShutDown(call.worker, call.client().id(), options, call.Defer());
 }
 

@@ -36,6 +36,8 @@ enum class AppendFsync : uint8_t { kAlways, kEverySecond, kNo };
 enum class DebugCommand : uint8_t { kNo, kYes, kLocal };
 /// Which nodes CONFIG SET changes.
 enum class ConfigScope : uint8_t { kNode, kCluster };
+/// What SAVE makes. kAuto: a checkpoint, and also the RDB file if one exists.
+enum class SaveFormat : uint8_t { kAuto, kCheckpoint, kRdb };
 enum class Supervised : uint8_t { kNo, kAuto, kSystemd, kUpstart };
 /// How the slot map and MOVED name a host.
 enum class EndpointType : uint8_t { kIp, kHostname, kUnknown };
@@ -252,6 +254,8 @@ struct Config {
   std::string backup_dir = "backups";
   uint64_t backup_interval_s = 0;  ///< 0: this node makes none
   uint32_t backup_keep = 7;
+  SaveFormat save_format = SaveFormat::kAuto;
+  std::string dbfilename = "dump.rdb";
 
   // Eviction.
   /// None: `auto`, which is yes unless an earlier release has made the cluster.

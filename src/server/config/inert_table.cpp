@@ -48,7 +48,8 @@ constexpr InertChoice kFacilities[] = {{"user"},   {"local0"}, {"local1"}, {"loc
                                        {"local4"}, {"local5"}, {"local6"}, {"local7"}};
 constexpr InertChoice kShutdowns[] = {{"default"}, {"save"}, {"nosave"}, {"now"}, {"force"}};
 
-constexpr std::string_view kNoSnapshots = "every write goes to the write-ahead log, there are no RDB files";
+constexpr std::string_view kNoSnapshots =
+    "every write goes to the write-ahead log; backup-interval schedules RDB files";
 constexpr std::string_view kNoAof = "the write-ahead log is always on; appendfsync says when it is synced";
 constexpr std::string_view kNoEncodings = "rows on disk have one encoding";
 constexpr std::string_view kNoReplicaOf = "all nodes are equal; replication-factor says how many hold a key";
@@ -71,7 +72,6 @@ constexpr std::string_view kFailureTimeout = "failure-detection-timeout is the s
 
 constexpr Inert kInert[] = {
     {"save", Of(Kind::kSavePoints), "", kNoSnapshots, {}, 0, "900 1 300 10 60 10000|3600 1 300 100 60 10000"},
-    {"dbfilename", Of(Kind::kFileOrEmpty), "dump.rdb", kNoSnapshots, {}, Setting::kProtected},
     {"rdbcompression", kYesNo, "yes", kNoSnapshots},
     {"rdbchecksum", kYesNo, "yes", kNoSnapshots, {}, Setting::kImmutable},
     {"rdb-del-sync-files", kYesNo, "no", kNoSnapshots},

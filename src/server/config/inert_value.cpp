@@ -89,7 +89,7 @@ std::string CheckHostName(std::string_view word) {
 }
 
 std::string CheckFileName(Kind kind, std::string_view name, std::string_view word) {
-  if (word.empty() && kind != Kind::kFileOrEmpty) return std::string(name) + " can't be empty";
+  if (word.empty()) return std::string(name) + " can't be empty";
   if (word.find('/') == std::string_view::npos) return {};
   return std::string(name) + " can't be a path, just a " +
          (kind == Kind::kDirectoryName ? "dirname" : "filename");
@@ -128,7 +128,6 @@ std::string CheckInert(const InertValue& value, std::string_view name, std::span
     case Kind::kWords:
       return {};
     case Kind::kFileName:
-    case Kind::kFileOrEmpty:
     case Kind::kDirectoryName:
       return CheckFileName(value.kind, name, word);
     case Kind::kYesNo:

@@ -19,7 +19,6 @@ struct InertValue {
     kText,
     kWords,
     kFileName,       ///< no path, not empty
-    kFileOrEmpty,    ///< no path
     kDirectoryName,  ///< no path, not empty
     kHostName,
     kYesNo,

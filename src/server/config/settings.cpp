@@ -316,6 +316,15 @@ std::vector<Setting> FaceSettings() {
   };
 }
 
+Setting DbFileName() {
+  Setting setting = Text("dbfilename", &Config::dbfilename, Setting::kProtected);
+  setting.parse = [store = setting.parse](std::span<const std::string> words, Config* config) -> std::string {
+    const bool is_path = words[0].find('/') != std::string::npos;
+    return is_path ? "dbfilename can't be a path, just a filename" : store(words, config);
+  };
+  return setting;
+}
+
 std::vector<Setting> ProcessSettings() {
   return {
       Text("dir", &Config::dir, Setting::kProtected),
@@ -460,6 +469,10 @@ std::vector<Setting> StorageSettings() {
       Text("backup-dir", &Config::backup_dir, Setting::kProtected),
       Number("backup-interval", &Config::backup_interval_s, 0, kInt32Max),
       Number("backup-keep", &Config::backup_keep, 1, 100'000),
+      DbFileName(),
+      OneOf<SaveFormat>(
+          "save-format", &Config::save_format,
+          {{"auto", SaveFormat::kAuto}, {"checkpoint", SaveFormat::kCheckpoint}, {"rdb", SaveFormat::kRdb}}),
   };
 }
 

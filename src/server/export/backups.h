@@ -1,9 +1,6 @@
 #pragma once
 
-#include <atomic>
-#include <memory>
-
-#include "orrery/runtime/task_thread.h"
+#include "server/export/file_exporter.h"
 #include "server/health/backup_record.h"
 #include "server/worker/worker.h"
 
@@ -20,21 +17,17 @@ class Backups {
   Backups& operator=(const Backups&) = delete;
 
  private:
-  class Job;
-
   void Tick();
   bool MayBegin() const;
   void Claim(BackupRecord record);
   void OnClaimed(const BackupRecord& claim, const Status& status);
-  void OnEnded(const Result<FinishedBackup>& result);
+  void OnEnded(const Result<FileExporter::Written>& result);
 
   Worker& worker_;
   runtime::TimerId timer_ = runtime::kNoTimer;
   bool is_busy_ = false;
   BackupRecord claim_;
-  std::weak_ptr<Job> job_;
-  std::atomic<bool> is_stopping_ = false;
-  runtime::TaskThread files_;  ///< its own, because the folder may be on a slow or hanging file server
+  FileExporter exporter_;
 };
 
 }  // namespace orrery::server

@@ -46,7 +46,7 @@ void ClusterExport::BeginFile(rdb::ExportFormat chosen) {
   format_ = chosen;
   writer_ = rdb::Writer(chosen);
   walk_ = ExportWalk(databases_, &writer_);
-  writer_.AddProperty("orrery-ver", kReleaseVersion);
+  writer_.AddProperty(kVersionProperty, kReleaseVersion);
   writer_.AddProperty("ctime", std::to_string(worker_.loop().WallMs() / 1000));
   if (contents_.has_functions) {
     for (const auto& [name, library] : worker_.scripts().Libraries().by_name())

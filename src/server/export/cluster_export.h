@@ -13,6 +13,9 @@ bool HasPartialCopy(Worker& worker);
 inline constexpr std::string_view kPartialCopy =
     "the cluster has not loaded the snapshot of its own master yet";
 
+/// The first auxiliary field of each export.
+inline constexpr std::string_view kVersionProperty = "orrery-ver";
+
 /// Makes one RDB file of the whole cluster, no faster than a subclass takes it. Owned by its callbacks, on
 /// the worker's loop.
 class ClusterExport : public std::enable_shared_from_this<ClusterExport> {

@@ -17,6 +17,7 @@ RealMachine::RealMachine(ConfigStore* config, Log* log)
 
 RealMachine::~RealMachine() {
   for (Threads& each : threads_) each.main.Stop();
+  dump_exporter_.reset();
   backups_.reset();
   name_keeper_.reset();
   tls_reloader_.reset();
@@ -75,6 +76,7 @@ NodeEnd RealMachine::Run() {
   Worker* first_worker = server().state().workers.front().get();
   if (!config_.Get()->node_name.empty()) name_keeper_.emplace(first_worker);
   backups_.emplace(first_worker);
+  server().state().dump_exporter = &dump_exporter_.emplace(first_worker);
   for (size_t i = 1; i < threads_.size(); ++i) threads_[i].main.Start();
   WarnAboutOpenPorts(*config_.Get(), node_->server().AsksForPassword(), client_ports_->port(),
                      peer_port_->port(), &log_);

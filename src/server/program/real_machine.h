@@ -78,6 +78,7 @@ class RealMachine final : private Machine {
   std::optional<TlsReloader> tls_reloader_;
   std::optional<NameKeeper> name_keeper_;
   std::optional<Backups> backups_;
+  std::optional<FileExporter> dump_exporter_;
 };
 
 }  // namespace orrery::server

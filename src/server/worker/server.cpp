@@ -75,7 +75,7 @@ Server::Impl::Impl(ServerOptions o)
   state.started_wall_ms = clock.WallMs();
   state.executable = ExecutablePath();
   state.run_id = MakeRunId(options.random_seed);
-  state.checkpoint.last_save_s = state.started_wall_ms / 1000;
+  state.save.last_save_s = state.started_wall_ms / 1000;
   state.stop_ends_process = options.stop_ends_process;
   state.begin_shutdown = [this](ServerState::Shutdown how) { BeginShutdown(how); };
   for (size_t i = 0; i < options.loops.size(); ++i) {

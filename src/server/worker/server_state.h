@@ -21,13 +21,17 @@
 
 namespace orrery::server {
 
+class FileExporter;
 class Worker;
 
-/// Checkpoint status for SAVE, BGSAVE, LASTSAVE and INFO.
-struct CheckpointState {
+/// For SAVE, BGSAVE, LASTSAVE and INFO.
+struct SaveState {
+  /// What has become of the last SHUTDOWN SAVE.
+  enum class Shutdown : uint8_t { kNone, kWaiting, kBegun };
+
   std::mutex mutex;
   bool in_progress = false;
-  bool shutdown_follows = false;  ///< a SHUTDOWN SAVE is waiting and has not been aborted
+  Shutdown shutdown = Shutdown::kNone;
   bool last_ok = true;
   uint64_t last_save_s = 0;
   uint64_t started_us = 0;
@@ -51,7 +55,8 @@ struct ServerState : ServerContext {
   AllClients clients;
   AllTracking tracking;
   Sampler sampler;
-  CheckpointState checkpoint;
+  SaveState save;
+  FileExporter* dump_exporter = nullptr;  ///< used on the first loop; null on a simulated machine
   ScriptCache script_cache;
 
   // For the console.
