@@ -11,7 +11,7 @@ orrery_module(replication
     replica/backlog.cpp replica/backlog_ring.cpp replica/index_ahead.cpp
     replica/readable_rows.cpp replica/slot_damage.cpp replica/slot_journal.cpp
     replica/slot_replica.cpp replica/slot_slices.cpp replica/slot_table.cpp replica/slot_trimming.cpp
-    replica/merge_walk.cpp replica/slot_bytes.cpp replica/slot_merging.cpp replica/stored_event.cpp
+    replica/merge_walk.cpp replica/slot_bytes.cpp replica/slot_merging.cpp replica/stored_event.cpp replica/survivors.cpp
     replica/image_join.cpp replica/remains_reader.cpp replica/scope_walk.cpp replica/slot_scopes.cpp
     catalog/catalog.cpp catalog/catalog_format.cpp catalog/catalog_replica.cpp
     cluster/node_admission.cpp cluster/client_drain.cpp cluster/cluster_control.cpp cluster/departure.cpp

@@ -173,10 +173,8 @@ Status StagedChanges::RemoveOneByOne(std::string_view prefix, const std::functio
 
 Status StagedChanges::RemoveUpToEnd(causality::ScopeRemoval scope, const std::function<void()>& pause) {
   constexpr size_t kRowsAtOnce = 1024;
-  scope.covered.Raise(dot_);  // the cells of earlier commands go, too
-  const auto observe = [this](std::string_view row_key, const StoredRow& before,
-                              const causality::Row& after) {
-    return observer_.OnRowChange({slot_, row_key, before.row, after, -before.hash}, view_.get());
+  const auto observe = [this](std::string_view row_key, const StoredRow& before) {
+    return observer_.OnRowChange({slot_, row_key, before.row, {}, -before.hash}, view_.get());
   };
   const auto remove = [&](const causality::ScopeRemoval& range) {
     observer_.BeginEvent();

@@ -11,13 +11,12 @@
 
 namespace orrery::storage {
 
-/// Is told of a row's change before the store has it. Must not change Table::kRows.
-using OnRowRemoval =
-    std::function<Status(std::string_view row_key, const StoredRow& before, const causality::Row& after)>;
+/// Is told of a row's removal before the store has it. Must not change Table::kRows.
+using OnRowRemoval = std::function<Status(std::string_view row_key, const StoredRow& before)>;
 
 /// Applies a scope that has an end, in the store's pending batch. Reads each row once and deletes them all as
-/// one range. Memory grows only with the rows that have cells left. After an error, the rows are unchanged,
-/// but on_removal may have been called.
+/// one range. After an error, the rows are unchanged, but on_removal may have been called. REQUIRES: the
+/// scope covers all stored cells.
 [[nodiscard]] Status RemoveRange(SlotId slot, const causality::ScopeRemoval& scope, RowStore* store,
                                  const OnRowRemoval& on_removal);
 

@@ -186,7 +186,8 @@ Status SlotReplica::ApplyToRows(const Event& event) {
 }
 
 bool SlotReplica::TryReplace(const causality::Replacement& event, const causality::EventPtr& encoded) {
-  const bool is_row_alone = watch_ == nullptr && voided_.empty() && collection_rows_ == 0;
+  const bool needs_cells = is_watched_ && (watch_ != nullptr || !survivors_.empty());
+  const bool is_row_alone = !needs_cells && voided_.empty() && collection_rows_ == 0;
   if (!is_row_alone || !clock_.Covers(event.removed.dot)) return false;
   const storage::SlotRowKey key(id_, event.row_key);
   const auto stored = store_->View(Table::kRows, key.view());
@@ -283,6 +284,7 @@ Status SlotReplica::WriteChanges(const Event& event, std::span<const RowUpdate> 
 
 void SlotReplica::TellWatchers(std::string_view row_key, const Row& before, const Row& after) {
   if (watch_ != nullptr) watch_->OnRowChange(row_key, before);
+  TellSurvivors(row_key, after);
   if (bytes_ != nullptr)
     bytes_->OnRowChange(row_key, storage::LogicalBytes(row_key, before),
                         storage::LogicalBytes(row_key, after));
@@ -350,6 +352,7 @@ void SlotReplica::EraseAllRows() {
   has_written_ = true;
   if (watch_ != nullptr) watch_->OnRangeErased(KeyRange());
   if (bytes_ != nullptr) bytes_->OnAllErased();
+  survivors_.clear();
   for (const Table table : {Table::kRows, Table::kCounts, Table::kExpiry, Table::kIndex}) {
     store_->DeletePrefix(table, SlotKey(id_));
   }

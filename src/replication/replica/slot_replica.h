@@ -134,7 +134,7 @@ class SlotReplica {
   /// Reports row changes to this object from now on. nullptr: to none.
   void Watch(RowWatch* watch) {
     watch_ = watch;
-    is_watched_ = watch_ != nullptr || bytes_ != nullptr;
+    is_watched_ = watch_ != nullptr || bytes_ != nullptr || !survivors_.empty();
   }
   /// Starts or stops counting the slot's logical bytes. Returns whether its state should be saved again.
   bool CountBytes(bool counts);
@@ -225,6 +225,9 @@ class SlotReplica {
   Result<bool> ApplyPartOf(const causality::ScopeRemoval& scope, ScopeProgress* progress, RowBudget* budget);
   Result<bool> WalkOn(const causality::ScopeRemoval& scope, std::optional<ScopeWalk>* walk,
                       RowBudget* budget);
+  Survivors TakeSurvivors(const causality::ScopeRemoval& scope);
+  void KeepSurvivors(Survivors survivors);
+  void TellSurvivors(std::string_view row_key, const causality::Row& after);
   Result<bool> EraseKeys(std::string_view prefix, std::string* done_to, RowBudget* budget);
   bool is_indexed_ahead() const {
     const auto* const event = std::get_if<UnfinishedEvent>(unfinished_.get());
@@ -245,7 +248,7 @@ class SlotReplica {
   Status ApplyRange(const causality::ScopeRemoval& scope);
   bool TakesAll(const causality::ScopeRemoval& scope) const;
   std::optional<causality::ScopeRemoval> FrontOfTrim(const causality::ScopeRemoval& scope,
-                                                     const std::string& done_to,
+                                                     const ScopeProgress& progress,
                                                      const SliceSizes& sizes) const;
   bool LeavesFewRows(const causality::ScopeRemoval& scope) const;
   Status EraseRange(const causality::ScopeRemoval& scope);
@@ -293,7 +296,7 @@ class SlotReplica {
   bool dirty_ = false;
   bool has_written_ = false;  ///< whether the current event or merge has changed anything
   bool has_large_values_ = false;
-  bool is_watched_ = false;  ///< by watch_ or bytes_
+  bool is_watched_ = false;  ///< by watch_, bytes_ or survivors_
   bool is_aside_ = false;
   bool loaded_ = true;  ///< false if the stored clock could not be read
   bool half_merged_ = false;
@@ -306,6 +309,7 @@ class SlotReplica {
 
   ByteTotals* byte_totals_;
   std::unique_ptr<StoredEvent> stored_ahead_;
+  std::vector<Survivors> survivors_;  ///< of recent walks, each with another prefix
   causality::SlotClock synced_;
   /// Ranges of rows that are lost or were changed by half an event. The clock says nothing about what the
   /// store has there, so they are holes in every image of the replica.

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "orrery/base/marks.h"
+#include "orrery/storage/logical_bytes.h"
 #include "orrery/storage/row_key.h"
 #include "replication/replica/slot_replica.h"
 
@@ -20,6 +21,7 @@ bool SlotReplica::TakesAll(const ScopeRemoval& scope) const {
   if (const auto* event = std::get_if<UnfinishedEvent>(unfinished_.get()))
     covered.Raise((*event)->encoded()->dot);  // the clock has it already
   return covered.CoversEveryDotOf(clock_) ||
+         (!scope.end.empty() && ORRERY_MUTATION("trimming-removes-unseen-entries")) ||
          (!scope.spared.empty() && ORRERY_MUTATION("deep-trims-remove-unseen-elements"));
 }
 
@@ -44,30 +46,30 @@ size_t SlotReplica::StepsToErase(const causality::Event& event, const SliceSizes
 bool SlotReplica::RemovesManyRows(const causality::Event& event, const SliceSizes& sizes) const {
   RowBudget budget = sizes.WithoutSlices();
   return std::ranges::any_of(event.scopes, [&](const ScopeRemoval& scope) {
-    if (!scope.end.empty()) return false;  // a trim says itself how many rows it has
-    if (TakesAll(scope)) {
-      if (row_count_ <= sizes.unsliced_max || ORRERY_MUTATION("erased-keys-count-as-one-step")) return false;
-      budget.Spend(0, StepsToErase(scope.prefix, sizes));
-      return budget.is_spent();
+    if (!TakesAll(scope)) {
+      const Survivors none{std::string(ScopeWalk::PrefixOf(scope))};
+      const auto known = std::ranges::find(survivors_, none.prefix(), &Survivors::prefix);
+      const bool helps = known != survivors_.end() && known->Outlast(scope);
+      return ScopeWalk::Exceeds(&budget, id_, scope, helps ? *known : none, *store_);
     }
-    const std::string_view key =
-        std::string_view(scope.prefix).substr(0, storage::KeyPrefixSize(scope.prefix));
-    const auto cursor = store_->Scan(Table::kRows, storage::WithSlot(id_, key));
-    for (; cursor->Valid() && !budget.is_spent(); cursor->Next()) budget.Spend(cursor->value().size());
-    return cursor->Valid();
+    if (!scope.end.empty()) return false;  // a trim says itself how many rows it has
+    if (row_count_ <= sizes.unsliced_max || ORRERY_MUTATION("erased-keys-count-as-one-step")) return false;
+    budget.Spend(0, StepsToErase(scope.prefix, sizes));
+    return budget.is_spent();
   });
 }
 
 Status SlotReplica::ApplyScope(const ScopeRemoval& scope) {
-  const bool takes_all = TakesAll(scope);
-  if (!takes_all) ORRERY_MARK("scope removal of less than all");
-  if (scope.end.empty()) return takes_all ? EraseScope(scope) : WalkWhole(scope);
-  return takes_all && LeavesFewRows(scope) ? EraseRange(scope) : ApplyRange(scope);
+  if (!TakesAll(scope)) {
+    ORRERY_MARK("scope removal of less than all");
+    return WalkWhole(scope);
+  }
+  if (scope.end.empty()) return EraseScope(scope);
+  return LeavesFewRows(scope) ? EraseRange(scope) : ApplyRange(scope);
 }
 
 Result<bool> SlotReplica::ApplyPartOf(const ScopeRemoval& scope, ScopeProgress* progress, RowBudget* budget) {
-  if (scope.end.empty() && (progress->walk || !TakesAll(scope)))
-    return WalkOn(scope, &progress->walk, budget);
+  if (progress->walk || !TakesAll(scope)) return WalkOn(scope, &progress->walk, budget);
   if (scope.is_whole() && (!progress->done_to.empty() || GoesKeyByKey(scope.prefix)))
     return EraseKeys(scope.prefix, &progress->done_to, budget);
   const uint64_t rows_before = row_count_;
@@ -80,13 +82,38 @@ Result<bool> SlotReplica::ApplyPartOf(const ScopeRemoval& scope, ScopeProgress* 
 
 Result<bool> SlotReplica::WalkOn(const ScopeRemoval& scope, std::optional<ScopeWalk>* walk,
                                  RowBudget* budget) {
-  if (!*walk) walk->emplace(id_, storage::ExpectedRows{row_count_, digest_}, scope, store_, *observer_);
+  if (!*walk)
+    walk->emplace(id_, storage::ExpectedRows{row_count_, digest_}, scope, TakeSurvivors(scope), store_,
+                  observer_);
   const auto updates = (*walk)->Next(budget);
   if (Status s = updates.ok() ? WriteRows(*updates) : updates.status(); !s.ok()) {
     walk->reset();
     return s;
   }
+  if ((*walk)->done()) KeepSurvivors((*walk)->TakeSurvivors());
   return (*walk)->done();
+}
+
+Survivors SlotReplica::TakeSurvivors(const ScopeRemoval& scope) {
+  const auto found = std::ranges::find(survivors_, ScopeWalk::PrefixOf(scope), &Survivors::prefix);
+  Survivors known{std::string(ScopeWalk::PrefixOf(scope))};
+  if (found == survivors_.end()) return known;
+  if (found->Outlast(scope) && !ORRERY_MUTATION("survivors-walked-again")) known = std::move(*found);
+  survivors_.erase(found);
+  return known;
+}
+
+void SlotReplica::KeepSurvivors(Survivors survivors) {
+  constexpr size_t kPrefixesMax = 8;
+  if (survivors.credit() > 0) survivors_.push_back(std::move(survivors));
+  if (survivors_.size() > kPrefixesMax)
+    survivors_.erase(std::ranges::min_element(survivors_, {}, &Survivors::credit));
+  Watch(watch_);
+}
+
+void SlotReplica::TellSurvivors(std::string_view row_key, const causality::Row& after) {
+  for (Survivors& each : survivors_) each.OnRowChange(row_key, storage::LogicalBytes(row_key, after));
+  if (std::erase_if(survivors_, [](const Survivors& each) { return each.credit() == 0; }) > 0) Watch(watch_);
 }
 
 Status SlotReplica::WalkWhole(const ScopeRemoval& scope) {

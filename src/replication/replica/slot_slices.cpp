@@ -105,7 +105,7 @@ Result<bool> SlotReplica::ApplyScopesOf(const Event& slice, StoredEvent* event, 
     ScopeProgress& progress = event->progress();
     // A long trim fills its slice, so it comes last.
     if (const auto front =
-            &scope == &slice.scopes.back() ? FrontOfTrim(scope, progress.done_to, sizes) : std::nullopt) {
+            &scope == &slice.scopes.back() ? FrontOfTrim(scope, progress, sizes) : std::nullopt) {
       ORRERY_MARK("trim applied in slices");
       if (Status s = ApplyRange(*front); !s.ok()) return s;
       progress.done_to = front->end;

@@ -26,10 +26,10 @@ Status SlotReplica::EraseScope(const causality::ScopeRemoval& scope) {
       [this](std::string_view row_key, const causality::Row& row) { return WriteRow(row_key, {}, row); });
 }
 
+// REQUIRES: the scope covers everything that is stored.
 Status SlotReplica::ApplyRange(const causality::ScopeRemoval& scope) {
-  const auto note = [this](std::string_view row_key, const storage::StoredRow& before,
-                           const causality::Row& after) {
-    return NoteRowChange(row_key, before, after, after.empty() ? std::string() : causality::EncodeRow(after));
+  const auto note = [this](std::string_view row_key, const storage::StoredRow& before) {
+    return NoteRowChange(row_key, before, {}, {});
   };
   observer_->BeginEvent();
   Status status = storage::RemoveRange(id_, scope, store_, note);
@@ -37,13 +37,13 @@ Status SlotReplica::ApplyRange(const causality::ScopeRemoval& scope) {
   return status;
 }
 
-// The part of a trim for the next turn, or nothing if the rest takes only one. done_to: the end of the last
-// part.
+// The part of a trim for the next turn. Nothing if the rest takes only one, or if the trim needs a walk.
 std::optional<causality::ScopeRemoval> SlotReplica::FrontOfTrim(const causality::ScopeRemoval& scope,
-                                                                const std::string& done_to,
+                                                                const ScopeProgress& progress,
                                                                 const SliceSizes& sizes) const {
-  if (scope.end.empty() || (done_to.empty() && TakesAll(scope) && LeavesFewRows(scope))) return std::nullopt;
-  return storage::FrontOfRange(id_, scope, done_to, sizes.slice, *store_);
+  if (scope.end.empty() || progress.walk || !TakesAll(scope)) return std::nullopt;
+  if (progress.done_to.empty() && LeavesFewRows(scope)) return std::nullopt;
+  return storage::FrontOfRange(id_, scope, progress.done_to, sizes.slice, *store_);
 }
 
 // The rows that are left would be counted again in one step.

@@ -13,29 +13,16 @@ namespace orrery::storage {
 Status RemoveRange(SlotId slot, const causality::ScopeRemoval& scope, RowStore* store,
                    const OnRowRemoval& on_removal) {
   const std::string prefix = WithSlot(slot, scope.prefix), end = WithSlot(slot, scope.end);
-  std::vector<std::pair<std::string, std::string>> survivors;
   StoredRow before;
-  causality::Row after;
   auto cursor = store->Scan(Table::kRows, prefix);
   for (; cursor->Valid() && cursor->key() < end; cursor->Next()) {
     const std::string_view row_key = cursor->key().substr(kSlotPrefixBytes);
     if (Status s = DecodeStoredRow(row_key, cursor->value(), &before); !s.ok()) return s;
-    after.cells.clear();
-    for (const causality::Cell& cell : before.row.cells) {
-      if (!scope.covered.Covers(cell.id().dot) && !ORRERY_MUTATION("trimming-removes-unseen-entries"))
-        after.cells.push_back(cell);
-    }
-    if (!after.empty()) {
-      ORRERY_MARK("row survived a range removal");
-      survivors.emplace_back(cursor->key(), causality::EncodeRow(after));
-    }
-    if (after.cells.size() == before.row.cells.size()) continue;
-    if (Status s = on_removal(row_key, before, after); !s.ok()) return s;
+    if (Status s = on_removal(row_key, before); !s.ok()) return s;
   }
   if (!cursor->status().ok()) return cursor->status();
   cursor.reset();
   store->DeletePrefix(Table::kRows, prefix, end);
-  for (auto& [key, bytes] : survivors) store->PutOwned(Table::kRows, key, std::move(bytes));
   return Status::Ok();
 }
 

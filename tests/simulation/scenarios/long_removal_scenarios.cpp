@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "orrery/base/marks.h"
 #include "simulation/scenarios/long_work_scenario.h"
 
 namespace orrery::simulation {
@@ -68,6 +69,69 @@ TEST_F(LongRemovalScenario, FlushOfManyKeysTakesOneInEachTurn) {
   Settle();
   EXPECT_EQ(ReplicaOf(home(0)).row_count(), 0U);
   EXPECT_EQ(most_rows_per_turn_, 1U);
+}
+
+// One home has many elements that the removals of the other side have not seen.
+class UnseenRowsScenario : public LongWorkScenario {
+ protected:
+  static constexpr int kUnseen = 100, kRemovals = 20;
+  static Options WithStreams() {
+    Options options = WithTinySteps();
+    options.r = options.w = 1;
+    options.kinds = "mx";
+    options.shard.slices = {.unsliced_max = 40, .slice = 10};
+    return options;
+  }
+
+  UnseenRowsScenario() : LongWorkScenario(WithStreams()) { Part(); }
+  void Part() {
+    Isolate({adder_});
+    RunFor(kNoticedUs);
+  }
+  // Returns how many rows the removals have read, also in the replay of the checkers.
+  uint64_t Heal() {
+    Mark::ResetAll();
+    Isolate({adder_}, false);
+    Settle();
+    return Times("row read for a scope");
+  }
+
+  const size_t adder_ = home(2);
+};
+
+TEST_F(UnseenRowsScenario, ManyDelsReadThemOnce) {
+  Await(Send(adder_, WithMembers("SADD", set_, kUnseen)));
+  for (int i = 0; i < kRemovals; ++i) {
+    Do(home(0), 'm', "SADD", {"own"});
+    EXPECT_EQ(Do(home(0), 'm', "DEL"), ":1\r\n");
+  }
+  EXPECT_LT(Heal(), kUnseen * kRemovals / 2);
+  EXPECT_EQ(Do(adder_, 'm', "SCARD"), ":100\r\n");
+}
+
+TEST_F(UnseenRowsScenario, ManyTrimsReadThemOnceAndInSlices) {
+  constexpr int kTrimmed = 10;
+  for (int i = 0; i < kUnseen; ++i) Do(adder_, 'x', "XADD", {"*", "f", "v"});
+  for (int i = 0; i < kRemovals; ++i) {
+    for (int entry = 0; entry < kTrimmed; ++entry) Do(home(0), 'x', "XADD", {"*", "f", "v"});
+    EXPECT_EQ(Do(home(0), 'x', "XTRIM", {"MAXLEN", "0"}), ":10\r\n");
+  }
+  EXPECT_LT(Heal(), kUnseen * kRemovals / 2);
+  EXPECT_GT(Times("removal applied in slices"), 0U);
+  EXPECT_EQ(Do(adder_, 'x', "XLEN"), ":100\r\n");
+}
+
+TEST_F(UnseenRowsScenario, ADelThatHasSeenThemRemovesThem) {
+  Await(Send(adder_, WithMembers("SADD", set_, kUnseen)));
+  Do(home(0), 'm', "SADD", {"own"});
+  Do(home(0), 'm', "DEL");
+  Isolate({adder_}, false);
+  RunFor(kNoticedUs);
+  Part();
+  Do(adder_, 'x', "XADD", {"*", "f", "v"});
+  EXPECT_EQ(Do(home(0), 'm', "DEL"), ":1\r\n");
+  Heal();
+  EXPECT_EQ(Do(adder_, 'm', "SCARD"), ":0\r\n");
 }
 
 }  // namespace
