@@ -1,6 +1,7 @@
 #include "orrery/causality/voided_set.h"
 
 #include <algorithm>
+#include <optional>
 
 #include "orrery/base/marks.h"
 
@@ -18,53 +19,128 @@ std::string Bytes(const ScopeRemoval& scope) {
   return bytes;
 }
 
-template <typename Cells>
-bool ContainsDot(const Cells& cells, const Dot& dot) {
-  return std::any_of(cells.begin(), cells.end(), [&](const auto& entry) { return entry.second.dot == dot; });
+bool Includes(const ScopeRemoval& larger, const ScopeRemoval& smaller) {
+  const bool ends_later = larger.end.empty() || (!smaller.end.empty() && smaller.end < larger.end);
+  const bool has_its_rows =
+      (larger.spared.empty() && ends_later) ||
+      (larger.spared == smaller.spared && larger.end == smaller.end && larger.rows == smaller.rows);
+  return has_its_rows && larger.covered.CoversEveryDotOf(smaller.covered);
+}
+
+bool Voids(const ScopeRemoval& scope, std::string_view row_key, const Dot& dot) {
+  return (scope.Contains(row_key) || ORRERY_MUTATION("voided-scopes-have-no-end")) &&
+         scope.covered.Covers(dot);
+}
+
+// A dot that `covered` covers and the clock does not. Only a floor covers the greatest counter.
+std::optional<Dot> FindLacking(const SlotClock& clock, const SlotClock& covered) {
+  for (const auto& [actor, counter] : covered.counters().entries()) {
+    if (!clock.Covers({actor, counter})) return Dot{actor, counter};
+  }
+  for (const auto& [node, incarnation] : covered.floors()) {
+    if (clock.FloorOf(node) < incarnation) return Dot{{node, incarnation - 1}, UINT64_MAX};
+  }
+  return std::nullopt;
+}
+
+// Removes the entries whose dots the clock covers, and returns their names. They are the first of each actor.
+std::vector<std::string> TakeCovered(std::set<std::pair<CellId, std::string>>* entries,
+                                     const SlotClock& clock) {
+  std::vector<std::string> names;
+  for (auto entry = entries->begin(); entry != entries->end();) {
+    const Dot dot = entry->first.dot;
+    if (clock.Covers(dot)) {
+      names.push_back(std::move(entries->extract(entry++).value().second));
+    } else {
+      entry = entries->upper_bound({{{dot.actor, UINT64_MAX}, CellKind{UINT8_MAX}}, {}});
+    }
+  }
+  return names;
 }
 
 }  // namespace
 
 bool VoidedSet::Contains(std::string_view row_key, const CellId& id) const {
   if (empty()) return false;
-  if (cells_.contains(std::pair<std::string, CellId>(row_key, id))) return true;
-  if (ORRERY_MUTATION("voided-by-bare-dot") && ContainsDot(cells_, id.dot)) return true;
-  return std::any_of(scopes_.begin(), scopes_.end(), [&](const ScopeRemoval& scope) {
-    const bool contains = ORRERY_MUTATION("voided-scopes-have-no-end") ? row_key.starts_with(scope.prefix)
-                                                                       : scope.Contains(row_key);
-    return contains && scope.covered.Covers(id.dot);
-  });
+  if (cells_.contains({id, std::string(row_key)})) return true;
+  if (ORRERY_MUTATION("voided-by-bare-dot") &&
+      std::ranges::any_of(cells_, [&](const auto& entry) { return entry.first.dot == id.dot; }))
+    return true;
+  // Any further prefix of the row key sorts before this entry, so the two have it in common.
+  for (auto group = scopes_.upper_bound(row_key); group != scopes_.begin();) {
+    const auto& [prefix, scopes] = *--group;
+    const std::string_view common(row_key.begin(), std::ranges::mismatch(row_key, prefix).in1);
+    if (common.size() < prefix.size()) {
+      group = scopes_.upper_bound(common);
+    } else if (std::ranges::any_of(scopes,
+                                   [&](const auto& scope) { return Voids(scope, row_key, id.dot); })) {
+      return true;
+    }
+  }
+  return false;
 }
 
 void VoidedSet::Add(std::string_view row_key, const CellId& id) {
-  cells_.emplace(row_key, id);
+  if (cells_.emplace(id, row_key).second) ++size_;
 }
 
 void VoidedSet::Add(ScopeRemoval scope) {
-  const auto it = std::lower_bound(scopes_.begin(), scopes_.end(), Bytes(scope),
-                                   [](const ScopeRemoval& s, const std::string& b) { return Bytes(s) < b; });
-  if (it == scopes_.end() || *it != scope) scopes_.insert(it, std::move(scope));
+  std::vector<ScopeRemoval>& scopes = scopes_[scope.prefix];
+  if (std::ranges::any_of(scopes, [&](const auto& old) { return Includes(old, scope); })) return;
+  size_ -= std::erase_if(scopes, [&](const auto& old) { return Includes(scope, old); });
+  ++size_;
+  awaited_.emplace(CellId(),
+                   scope.prefix);  // every clock covers this, so the next pruning looks at the scope
+  const auto place = std::ranges::lower_bound(scopes, Bytes(scope), {}, Bytes);
+  scopes.insert(place, std::move(scope));
 }
 
 void VoidedSet::Join(const VoidedSet& other) {
-  cells_.insert(other.cells_.begin(), other.cells_.end());
-  for (const ScopeRemoval& scope : other.scopes_) Add(scope);
+  for (const auto& [id, row_key] : other.cells_) Add(row_key, id);
+  for (const auto& [prefix, scopes] : other.scopes_) {
+    for (const ScopeRemoval& scope : scopes) Add(scope);
+  }
 }
 
 void VoidedSet::Prune(const SlotClock& clock) {
   if (empty()) return;
-  std::erase_if(cells_, [&](const auto& entry) { return clock.Covers(entry.second.dot); });
-  std::erase_if(scopes_, [&](const ScopeRemoval& scope) { return clock.CoversEveryDotOf(scope.covered); });
+  size_ -= TakeCovered(&cells_, clock).size();
+  for (const std::string& prefix : TakeCovered(&awaited_, clock)) PruneScopes(prefix, clock);
+}
+
+void VoidedSet::PruneScopes(const std::string& prefix, const SlotClock& clock) {
+  const auto group = scopes_.find(prefix);
+  if (group == scopes_.end()) return;
+  size_ -= std::erase_if(group->second, [&](const ScopeRemoval& scope) {
+    const std::optional<Dot> lacking = FindLacking(clock, scope.covered);
+    if (lacking) awaited_.emplace(CellId{*lacking}, prefix);
+    return !lacking;
+  });
+  if (group->second.empty()) scopes_.erase(group);
+}
+
+std::set<Actor> VoidedSet::Actors() const {
+  std::set<Actor> actors;
+  for (const auto& [id, row_key] : cells_) actors.insert(id.dot.actor);
+  for (const auto& [prefix, scopes] : scopes_) {
+    for (const ScopeRemoval& scope : scopes) {
+      for (const auto& entry : scope.covered.counters().entries()) actors.insert(entry.actor);
+    }
+  }
+  return actors;
 }
 
 void VoidedSet::Encode(Encoder* out) const {
+  if (empty()) return out->PutRaw({"\0\0", 2});
   out->PutVarint(cells_.size());
-  for (const auto& [row_key, id] : cells_) {
+  for (const auto& [id, row_key] : cells_) {
     out->PutBytes(row_key);
     EncodeCellId(id, out);
   }
-  out->PutVarint(scopes_.size());
-  for (const ScopeRemoval& scope : scopes_) EncodeScope(scope, out);
+  out->PutVarint(size_ - cells_.size());
+  for (const auto& [prefix, scopes] : scopes_) {
+    for (const ScopeRemoval& scope : scopes) EncodeScope(scope, out);
+  }
 }
 
 VoidedSet VoidedSet::Decode(Decoder* in) {

@@ -54,10 +54,7 @@ OldIncarnations NodeIncarnations::FindEnded(const SlotClock& clock, const causal
   EndedFinder finder(*this, clock);
   for (const Actor& actor : heard_of) finder.Look(actor);
   for (const auto& entry : clock.counters().entries()) finder.Look(entry.actor);
-  for (const auto& [row_key, id] : voided.cells()) finder.Look(id.dot.actor);
-  for (const auto& scope : voided.scopes()) {
-    for (const auto& entry : scope.covered.counters().entries()) finder.Look(entry.actor);
-  }
+  for (const Actor& actor : voided.Actors()) finder.Look(actor);
   OldIncarnations ended;
   for (const auto& [node, last] : finder.last()) {
     const auto current = current_.find(node);
