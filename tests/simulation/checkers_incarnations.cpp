@@ -94,7 +94,7 @@ void Checkers::CheckBounds(Port port) {
 // what a write replaces.
 void Checkers::CheckSiblings() {
   for (SlotId slot : cluster_.slots()) {
-    const auto expected = history_.At(slot, history_.Everything(slot));
+    const auto expected = history_.At(slot, history_.AllEvents(slot));
     for (const auto& [row_key, row] : expected->rows) {
       if (row_key == storage::kCommitRecordsRow) continue;  // one value for each transaction
       const std::string name = DescribeRow(row_key, causality::EncodeRow(row));

@@ -73,11 +73,16 @@ const Event* History::Find(SlotId slot, const Dot& dot) const {
   return &it->second[dot.counter - 1];
 }
 
-SlotClock History::Everything(SlotId slot) const {
+SlotClock History::AllEvents(SlotId slot) const {
   causality::VersionVector counters;
   for (const auto& [actor, events] : actors(slot)) counters.Raise(actor, events.size());
   SlotClock clock;
   clock.JoinCounters(counters);
+  return clock;
+}
+
+SlotClock History::Everything(SlotId slot) const {
+  SlotClock clock = AllEvents(slot);
   const auto known = slots_.find(slot);
   if (known == slots_.end()) return clock;
   for (const auto& [node, floor] : known->second.floors) clock.RaiseFloor(node, floor);

@@ -52,6 +52,8 @@ class History {
   using Actors = std::map<causality::Actor, std::vector<causality::Event>>;
   const Actors& actors(SlotId slot) const;
   std::set<SlotId> slots() const;
+  /// Includes the events that were lost before a floor rose over them.
+  causality::SlotClock AllEvents(SlotId slot) const;
   /// The clock of a replica that has all floors and every event of the slot.
   causality::SlotClock Everything(SlotId slot) const;
   uint64_t events() const { return events_; }
