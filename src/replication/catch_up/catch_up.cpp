@@ -59,7 +59,7 @@ void CatchUp::TakeEvent(NodeId from, const EventMessage& message) {
       ++context_.stats.events_duplicate;
       break;
     case SlotReplica::Fit::kGap:
-      return OnGap(from, slot, dot.actor);
+      return OnGap(from, message);
     case SlotReplica::Fit::kNext:
       Apply(from, message);
       if (!replica.clock().Covers(dot)) return;
@@ -107,13 +107,15 @@ void CatchUp::Apply(NodeId from, const EventMessage& message) {
   listener_.OnSlotAdvanced(event.slot);
 }
 
-void CatchUp::OnGap(NodeId from, SlotId slot, const causality::Actor& actor) {
+void CatchUp::OnGap(NodeId from, const EventMessage& message) {
+  const SlotId slot = message.event->slot;
+  const causality::Actor& actor = message.event->dot.actor;
   ORRERY_MARK("early event");
   ++context_.stats.events_early;
   if (context_.incarnations.IsOver(actor)) {
     context_.prune_candidates.AddUnapplied(slot, actor);
   }
-  if (Merging(slot)) return;
+  if (Merging(slot)) return requester_.Keep(from, message);
   if (from != context_.self.node && context_.IsHome(slot, from)) return AskFor(from, slot);
   // A fallback has only the events that it kept. The homes have the earlier ones.
   AskHomes(slot);
@@ -207,9 +209,19 @@ std::optional<NodeId> CatchUp::Ahead(SlotId slot) const {
   return next ? std::optional(next) : std::nullopt;
 }
 
+bool CatchUp::is_busy() const {
+  const auto follows_a_merge = [](const auto& entry) { return static_cast<bool>(entry.second.merged_from); };
+  return merges() > 0 || repair_.has_any() || sender_.has_deferred() ||
+         std::ranges::any_of(waiting_, follows_a_merge);
+}
+
 void CatchUp::OnBehind(NodeId from, const BehindMessage& message) {
   asked_us_.erase({from, message.slot});
   if (!context_.Takes(message.slot) || HasMergeOrRepair(message.slot)) return;
+  // The peer does not know of the events that we have kept.
+  if (const auto waiting = waiting_.find(message.slot);
+      waiting != waiting_.end() && waiting->second.merged_from)
+    return;
   ORRERY_MARK("behind the backlog: merge");
   requester_.Want(message.slot, from, MergeRequester::What::kDiffers);
 }

@@ -100,8 +100,9 @@ class CatchUp {
   size_t merges() const { return requester_.size() + merges_.size(); }
   /// Whether events of other nodes wait for the slot.
   bool HasWaitingEvents(SlotId slot) const { return waiting_.contains(slot); }
-  /// Whether slots are being merged or repaired, or events wait to be sent to a peer that is behind.
-  bool is_busy() const { return merges() > 0 || repair_.has_any() || sender_.has_deferred(); }
+  /// Whether slots are being merged or repaired, or have yet to apply the events that came meanwhile. Also
+  /// true while events wait to be sent to a peer that is behind.
+  bool is_busy() const;
 
   void OnPeerUp(NodeId peer);
   void OnPeerDown(NodeId peer);
@@ -155,6 +156,8 @@ class CatchUp {
     std::deque<WaitingEvent> events;
     size_t bytes = 0;
     uint64_t working_ticks = 0;  ///< for which IsAtLongWork has held
+    size_t arrived = 0;          ///< since events were last taken
+    NodeId merged_from;  ///< the source of a merge that has ended. It gets our clock after these events.
   };
 
   /// A merge from the arrival of its image to its last slice.
@@ -182,6 +185,8 @@ class CatchUp {
   bool HasAnswersToTake() const;
   void TakeWaitingAnswers();
   void KeepInLine(WaitingEvent event);
+  void PutFirstInLine(SlotId slot, std::vector<MergeRequester::EarlyEvent> events);
+  void CountWaiting(const causality::EncodedEvent& event, WaitingEvents* waiting);
   void RenewHeavyShare();
   void TakeWaitingEventsIn(SlotId first, size_t end);
   void TakeWaitingEvents(SlotId slot);
@@ -191,7 +196,7 @@ class CatchUp {
   void TakeEvent(NodeId from, const EventMessage& message);
   void Apply(NodeId from, const EventMessage& message);
   void AddAck(const Ack& ack);
-  void OnGap(NodeId from, SlotId slot, const causality::Actor& actor);
+  void OnGap(NodeId from, const EventMessage& message);
   void AskHomes(SlotId slot);
   void TellHomesOfHints();
   bool MustAnswerWait(SlotId slot) const;

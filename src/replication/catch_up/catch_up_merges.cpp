@@ -18,6 +18,7 @@ void CatchUp::TakeImage(SlotId slot, MergeRequester::Fetched fetched) {
   MergeWalk walk(&replica, context_.store, std::move(fetched.image), std::move(fetched.where));
   merges_.emplace(slot, Merge{fetched.source, replica.clock(), std::move(walk)});
   context_.walked.Insert(slot);
+  PutFirstInLine(slot, std::move(fetched.early));
   WalkOn(slot, context_.options.slices.WithoutSlices());
 }
 
@@ -78,7 +79,10 @@ void CatchUp::EndMerge(SlotId slot) {
   listener_.OnCopied(slot);
   // With our clock, the source can send the events that it has applied since it took the image, and can ask
   // for events that only we have.
-  SendClock(merge.mapped().source, slot, false);
+  const auto waiting = waiting_.find(slot);
+  if (waiting == waiting_.end() || ORRERY_MUTATION("clock-sent-before-the-kept-events"))
+    return SendClock(merge.mapped().source, slot, false);
+  waiting->second.merged_from = merge.mapped().source;
 }
 
 }  // namespace orrery::replication

@@ -66,14 +66,28 @@ uint64_t CatchUp::TickLongWork() {
   return most;
 }
 
+void CatchUp::CountWaiting(const causality::EncodedEvent& event, WaitingEvents* waiting) {
+  const size_t bytes = WaitingBytesOf(event);
+  waiting->bytes += bytes;
+  waiting_bytes_ += bytes;
+  ++waiting_events_;
+}
+
+void CatchUp::PutFirstInLine(SlotId slot, std::vector<MergeRequester::EarlyEvent> events) {
+  for (; !events.empty(); events.pop_back()) {
+    ORRERY_MARK("event kept during a merge");
+    WaitingEvents& waiting = waiting_[slot];
+    CountWaiting(*events.back().message.event, &waiting);
+    waiting.events.push_front({events.back().from, std::move(events.back().message)});
+  }
+}
+
 void CatchUp::KeepInLine(WaitingEvent event) {
   if (event.rows == 0) ORRERY_MARK("event waited for an occupied slot");
   const SlotId slot = event.message.event->slot;
   WaitingEvents& waiting = waiting_[slot];
-  const size_t bytes = WaitingBytesOf(*event.message.event);
-  waiting.bytes += bytes;
-  waiting_bytes_ += bytes;
-  ++waiting_events_;
+  CountWaiting(*event.message.event, &waiting);
+  if (!context_.IsOccupied(slot)) ++waiting.arrived;
   waiting.events.push_back(std::move(event));
   while (waiting_.contains(slot) && waiting_.at(slot).bytes > kWaitingBytesMax) {
     if (Vacate(slot)) {
@@ -131,20 +145,26 @@ void CatchUp::TakeWaitingEventsIn(SlotId first, size_t end) {
 
 void CatchUp::TakeWaitingEvents(SlotId slot) {
   WaitingEvents& waiting = waiting_.at(slot);
-  for (; !waiting.events.empty(); waiting.events.pop_front()) {
+  // A long line takes several turns, but it shrinks however fast events arrive.
+  const SliceSizes& sizes = context_.options.slices;
+  const size_t events_max =
+      waiting_bytes_ > sizes.put_off_bytes_max ? SIZE_MAX : sizes.slice + 2 * waiting.arrived;
+  for (size_t taken = 0; !waiting.events.empty(); waiting.events.pop_front(), ++taken) {
     if (context_.IsOccupied(slot)) return;
     const auto& [from, message, rows] = waiting.events.front();
-    const bool should_wait =
-        !loader_.IsDone(rows) || share_.PutsOff(slot, waiting_bytes_) || MustPutOff(*message.event);
+    const bool should_wait = taken >= events_max || !loader_.IsDone(rows) ||
+                             share_.PutsOff(slot, waiting_bytes_) || MustPutOff(*message.event);
     if (should_wait && waiting.bytes <= kWaitingBytesMax) return;
     if (NeedsStoringAhead(*message.event) && !context_.slots->StoreAhead(message.event)) return;
     const size_t bytes = WaitingBytesOf(*message.event);
     waiting.bytes -= bytes;
     waiting_bytes_ -= bytes;
     --waiting_events_;
+    waiting.arrived = 0;
     TakeEvent(from, message);
     context_.slots->At(slot).DropStoredAhead();  // if it was not applied
   }
+  if (waiting.merged_from) SendClock(waiting.merged_from, slot, false);
   waiting_.erase(slot);
 }
 

@@ -20,6 +20,14 @@ std::optional<NodeId> MergeRequester::SourceOf(SlotId slot) const {
   return std::nullopt;
 }
 
+void MergeRequester::Keep(NodeId from, const EventMessage& message) {
+  const auto it = under_way_.find(message.event->slot);
+  if (it == under_way_.end() || ORRERY_MUTATION("merges-keep-no-events")) return;
+  UnderWay& merge = it->second;
+  merge.early_bytes += BacklogRing::CostOf(message.event->bytes.size());
+  if (merge.early_bytes <= kEarlyBytesMax) merge.early.push_back({from, message});
+}
+
 void MergeRequester::StartWaiting() {
   while (!waiting_.empty() && under_way_.size() < kUnderWayMax) {
     const auto [slot, wanted] = *waiting_.begin();
@@ -67,7 +75,7 @@ std::optional<MergeRequester::Fetched> MergeRequester::OnPart(NodeId from, const
     case MergeStaging::Step::kComplete:
       break;
   }
-  Fetched fetched{from, std::move(it->second.staging.image()), {KeyRange()}};
+  Fetched fetched{from, std::move(it->second.staging.image()), {KeyRange()}, std::move(it->second.early)};
   Cancel(part.slot);
   return fetched;
 }
@@ -120,7 +128,7 @@ MergeTree& MergeRequester::TreeOf(SlotId slot, UnderWay* merge) {
 
 MergeRequester::Fetched MergeRequester::Finish(SlotId slot, NodeId source, UnderWay* merge) {
   context_.stats.merge_rows_equal += merge->tree->rows_equal();
-  Fetched fetched{source, std::move(merge->tree->image()), merge->tree->where()};
+  Fetched fetched{source, std::move(merge->tree->image()), merge->tree->where(), std::move(merge->early)};
   Cancel(slot);
   return fetched;
 }

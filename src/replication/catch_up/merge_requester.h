@@ -20,6 +20,7 @@ class MergeRequester {
  public:
   /// The number of images that are collected in memory at the same time.
   static constexpr size_t kUnderWayMax = 8;
+  static constexpr size_t kEarlyBytesMax = size_t{64} << 20;  ///< of the events that one merge keeps
   static constexpr uint64_t kPatienceUs = 5'000'000;
 
   explicit MergeRequester(ShardContext* context) : context_(*context) {}
@@ -36,10 +37,19 @@ class MergeRequester {
   std::optional<NodeId> SourceOf(SlotId slot) const;
   bool Has(SlotId slot) const { return under_way_.contains(slot) || waiting_.contains(slot); }
 
+  struct EarlyEvent {
+    NodeId from;
+    EventMessage message;
+  };
+  /// Keeps an event that may follow the image, if one is being fetched. By the end of a long merge, no
+  /// backlog may have it any more.
+  void Keep(NodeId from, const EventMessage& message);
+
   struct Fetched {
     NodeId source;
     SlotImage image;
     std::vector<KeyRange> where{KeyRange{}};  ///< the ranges that `image` has, for SlotReplica::Merge
+    std::vector<EarlyEvent> early = {};
   };
   /// Returns the image if this was its last part. If the merge ends without an image, the slot is in
   /// TakeStopped.
@@ -64,6 +74,8 @@ class MergeRequester {
     What what = What::kWhole;
     uint64_t heard_us = 0;
     std::unique_ptr<MergeTree> tree;  ///< set once the source compares; watches our replica
+    std::vector<EarlyEvent> early = {};
+    size_t early_bytes = 0;
   };
   struct Waiting {
     NodeId source;

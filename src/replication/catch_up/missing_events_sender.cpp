@@ -35,6 +35,7 @@ void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_c
   in_flight.until_us = std::max(in_flight.until_us, now_us + kPatienceUs);
   const auto events = replica->backlog().Since(from, replica->clock(), kSlotBytesMax);
   if (!events) {
+    if (MustCatchUpFirst(peer, *replica, peer_clock)) return;
     ORRERY_MARK("backlog no longer has what a peer lacks");
     in_flight.told_behind = peer_clock;
     context_.outbox->Send(peer, BehindMessage{slot});
@@ -42,6 +43,15 @@ void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_c
   }
   in_flight.upto = std::move(from);
   SendEvents(key, *events, &in_flight);
+}
+
+// A peer that merges from us hands us its commands. If we are merging, too, then neither node runs them.
+bool MissingEventsSender::MustCatchUpFirst(NodeId peer, const SlotReplica& replica,
+                                           const SlotClock& peer_clock) const {
+  const Roles& roles = context_.view->roles;
+  return roles.RankOf(context_.self.node) == Rank::kReturning && roles.RankOf(peer) < Rank::kReturning &&
+         context_.Takes(replica.id()) && !replica.clock().CoversAll(peer_clock) &&
+         !ORRERY_MUTATION("homes-merge-from-each-other-at-once");
 }
 
 void MissingEventsSender::SendEvents(const Key& key, const std::vector<EventPtr>& events,

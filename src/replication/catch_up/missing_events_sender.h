@@ -53,6 +53,8 @@ class MissingEventsSender {
 
   bool WaitsInLane(NodeId peer, const InFlight& in_flight) const;
   void NoteLongEvent(const causality::EncodedEvent& event);
+  bool MustCatchUpFirst(NodeId peer, const SlotReplica& replica,
+                        const causality::SlotClock& peer_clock) const;
   void SendEvents(const Key& key, const std::vector<causality::EventPtr>& events, InFlight* in_flight);
 
   ShardContext& context_;

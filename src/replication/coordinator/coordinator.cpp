@@ -279,11 +279,7 @@ bool Coordinator::Prepare(PendingPtr* pending) {
     completions_.Finish(std::move(*pending), {Outcome::kDiskError, disk_error_});
     return false;
   }
-  if (context_.MustGiveBack(request)) {
-    ORRERY_MARK("forwarded request given back instead of run");
-    completions_.Finish(std::move(*pending), context_.GiveBack(request));
-    return false;
-  }
+  if (TryGiveBack(pending)) return false;
   if (!holds().empty() && holds().MustWait(request)) {
     parked_[request.slot].push_back(std::move(*pending));
     return false;
@@ -332,6 +328,14 @@ void Coordinator::CompleteBatch() {
 
 // ---- requests that run on another node ----
 
+bool Coordinator::TryGiveBack(PendingPtr* pending) {
+  const Request& request = (*pending)->request;
+  if (!context_.MustGiveBack(request)) return false;
+  ORRERY_MARK("forwarded request given back instead of run");
+  completions_.Finish(std::move(*pending), context_.GiveBack(request));
+  return true;
+}
+
 // Our placement went to another node before the command could run. A forwarded request goes back to its
 // sender, so that two nodes with different views cannot bounce it between them.
 bool Coordinator::TryRedirect(PendingPtr* pending) {
@@ -376,6 +380,9 @@ void Coordinator::PutBack(CoordinatedSlot* slot, PendingPtr pending) {
 bool Coordinator::TryHandOver(CoordinatedSlot* slot, PendingPtr* pending) {
   const SlotId id = slot->id;
   if (!catch_up_.Merging(id) || context_.IsPaused(id)) return false;
+  // Otherwise it would hold up the commands behind it until the merge ends.
+  if (slot->handed_over == 0 && !ORRERY_MUTATION("old-requests-wait-for-the-merge") && TryGiveBack(pending))
+    return true;
   const auto ahead = catch_up_.Ahead(id);
   const Request& request = (*pending)->request;
   if (!ahead || !hand_over_ || !(*pending)->may_hand_over || !request.place.empty()) return false;

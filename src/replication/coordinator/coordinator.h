@@ -184,6 +184,7 @@ class Coordinator final {
   void ExpireQueue(CoordinatedSlot* slot, uint64_t now_us);
 
   // Requests that run on another node.
+  bool TryGiveBack(PendingPtr* pending);
   bool TryRedirect(PendingPtr* pending);
   void EndHandOver(CoordinatedSlot* slot);
   static void PutBack(CoordinatedSlot* slot, PendingPtr pending);

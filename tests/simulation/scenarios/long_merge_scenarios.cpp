@@ -71,5 +71,64 @@ TEST_F(LongMergeScenario, RemovalWaitsForTheWalk) {
   EXPECT_GT(Times("event waited for an occupied slot"), waited);
 }
 
+// The image of a slot takes many round trips, and the backlogs have only the last few events.
+class SlowImageScenario : public LongWorkScenario {
+ protected:
+  static Options WithShortBacklogs() {
+    Options options = WithTinySteps();
+    options.shard.slices = {.unsliced_max = 16, .slice = 16};
+    options.shard.backlog_bytes_max = 600;
+    options.shard.merge_part_bytes = 64;
+    return options;
+  }
+
+  SlowImageScenario() : LongWorkScenario(WithShortBacklogs()) {}
+  void WriteWithoutTheFirstHome() {
+    RunFor(kNoticedUs);
+    EXPECT_EQ(Await(Send(home(1), WithMembers("SADD", set_, 1000))), ":1000\r\n");
+    for (int i = 0; i < 20; ++i) Count();
+    RunFor(kNoticedUs);
+  }
+  void WriteDuringAMerge() {
+    RunUntil([this] { return StatsOf(home(0)).merge_bytes > 0; });
+    while (StatsOf(home(0)).merges_done == 0 && !HasFailure()) Count();
+  }
+  void Count() { EXPECT_TRUE(Do(home(1), 'b', "INCR").starts_with(':')); }
+  const replication::ShardStats& StatsOf(size_t node) { return ShardOf(node).stats(); }
+};
+
+TEST_F(SlowImageScenario, OneMergeIsEnoughWhileWritesGoOn) {
+  cluster().CrashNode(home(0), SIZE_MAX, 1000);
+  WriteWithoutTheFirstHome();
+  cluster().StartNode(home(0));
+  WriteDuringAMerge();
+  Settle();
+  EXPECT_EQ(StatsOf(home(0)).merges_done, 1U);
+}
+
+TEST_F(SlowImageScenario, AnOldRequestDoesNotStopTheHandOver) {
+  cluster().PauseNode(home(0));
+  Send(home(1), 'b', "INCR");
+  WriteWithoutTheFirstHome();
+  cluster().ResumeNode(home(0));
+  WriteDuringAMerge();
+  EXPECT_GT(StatsOf(home(0)).handed_over, 0U);
+  Settle();
+}
+
+TEST_F(SlowImageScenario, AReturningHomeCatchesUpBeforeOthersMergeFromIt) {
+  Do(home(0), 'a', "SET", {"everywhere"});
+  Isolate({home(0)});
+  Send(home(0), 'a', "SET", {"only here"});
+  RunFor(5'000);
+  cluster().CrashNode(home(0), SIZE_MAX, 1000);
+  Isolate({home(0)}, false);
+  WriteWithoutTheFirstHome();
+  cluster().StartNode(home(0));
+  RunUntil([this] { return StatsOf(home(1)).merge_bytes > 0; });
+  EXPECT_EQ(StatsOf(home(0)).merges_done, 1U);
+  Settle();
+}
+
 }  // namespace
 }  // namespace orrery::simulation
