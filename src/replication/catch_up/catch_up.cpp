@@ -210,7 +210,7 @@ std::optional<NodeId> CatchUp::Ahead(SlotId slot) const {
 }
 
 bool CatchUp::is_busy() const {
-  const auto follows_a_merge = [](const auto& entry) { return static_cast<bool>(entry.second.merged_from); };
+  const auto follows_a_merge = [](const auto& entry) { return entry.second.after_merge.has_value(); };
   return merges() > 0 || repair_.has_any() || sender_.has_deferred() ||
          std::ranges::any_of(waiting_, follows_a_merge);
 }
@@ -220,7 +220,7 @@ void CatchUp::OnBehind(NodeId from, const BehindMessage& message) {
   if (!context_.Takes(message.slot) || HasMergeOrRepair(message.slot)) return;
   // The peer does not know of the events that we have kept.
   if (const auto waiting = waiting_.find(message.slot);
-      waiting != waiting_.end() && waiting->second.merged_from)
+      waiting != waiting_.end() && waiting->second.after_merge)
     return;
   ORRERY_MARK("behind the backlog: merge");
   requester_.Want(message.slot, from, MergeRequester::What::kDiffers);

@@ -152,12 +152,18 @@ class CatchUp {
     EventMessage message;
     RowLoader::Ticket rows = 0;
   };
+  /// The source of a merge gets our clock only after the events that have arrived meanwhile.
+  struct AfterMerge {
+    NodeId source;
+    size_t events = 0;  ///< that were in line at the last look
+    size_t taken = 0;   ///< since then
+  };
   struct WaitingEvents {
     std::deque<WaitingEvent> events;
     size_t bytes = 0;
     uint64_t working_ticks = 0;  ///< for which IsAtLongWork has held
     size_t arrived = 0;          ///< since events were last taken
-    NodeId merged_from;  ///< the source of a merge that has ended. It gets our clock after these events.
+    std::optional<AfterMerge> after_merge;
   };
 
   /// A merge from the arrival of its image to its last slice.
@@ -190,6 +196,7 @@ class CatchUp {
   void RenewHeavyShare();
   void TakeWaitingEventsIn(SlotId first, size_t end);
   void TakeWaitingEvents(SlotId slot);
+  void CountAfterMerge(SlotId slot, WaitingEvents* waiting);
   bool Vacate(SlotId slot);
   void AfterSlice(SlotId slot, const Status& status);
 

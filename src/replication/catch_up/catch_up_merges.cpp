@@ -82,7 +82,7 @@ void CatchUp::EndMerge(SlotId slot) {
   const auto waiting = waiting_.find(slot);
   if (waiting == waiting_.end() || ORRERY_MUTATION("clock-sent-before-the-kept-events"))
     return SendClock(merge.mapped().source, slot, false);
-  waiting->second.merged_from = merge.mapped().source;
+  waiting->second.after_merge = {merge.mapped().source, waiting->second.events.size()};
 }
 
 }  // namespace orrery::replication

@@ -163,9 +163,23 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
     waiting.arrived = 0;
     TakeEvent(from, message);
     context_.slots->At(slot).DropStoredAhead();  // if it was not applied
+    if (waiting.after_merge) CountAfterMerge(slot, &waiting);
   }
-  if (waiting.merged_from) SendClock(waiting.merged_from, slot, false);
   waiting_.erase(slot);
+}
+
+// For the first event in line, which has been taken. Under steady writes the line may never end. So the clock
+// waits only while the line shrinks.
+void CatchUp::CountAfterMerge(SlotId slot, WaitingEvents* waiting) {
+  AfterMerge& merge = *waiting->after_merge;
+  if (++merge.taken < merge.events) return;
+  const size_t left = waiting->events.size() - 1;
+  if (left > 0 && left < merge.events) {
+    merge = {merge.source, left};
+    return;
+  }
+  SendClock(merge.source, slot, false);
+  waiting->after_merge.reset();
 }
 
 // Only one of each kind, so that a turn is short however many slots are unfinished.

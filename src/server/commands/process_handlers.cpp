@@ -80,17 +80,16 @@ bool ParseShutdown(ServerCall& call, ShutdownOptions* options) {
 
 constexpr std::string_view kShutdownFailed = "-ERR Errors trying to SHUTDOWN. Check logs.\r\n";
 
-using ShutdownPhase = SaveState::Shutdown;
-
-/// Changes the phase of a SHUTDOWN SAVE only if it is `from`. Returns the old phase.
-ShutdownPhase MoveShutdown(Worker& worker, ShutdownPhase from, ShutdownPhase to) {
-  SaveState& state = worker.state().save;
+/// Returns false if the client's SHUTDOWN SAVE has been aborted.
+bool EndWaitingShutdown(SaveState& state, uint64_t caller_id) {
   const std::lock_guard lock(state.mutex);
-  return state.shutdown == from ? std::exchange(state.shutdown, to) : state.shutdown;
+  return state.waiting_shutdowns.erase(caller_id) > 0;
 }
 
 void AbortShutdown(ServerCall& call) {
-  if (MoveShutdown(call.worker, ShutdownPhase::kWaiting, ShutdownPhase::kNone) != ShutdownPhase::kWaiting)
+  SaveState& state = call.worker.state().save;
+  const std::lock_guard lock(state.mutex);
+  if (std::exchange(state.waiting_shutdowns, {}).empty())
     return call.reply.Error("ERR No shutdown in progress.");
   call.worker.log().Notice("Shutdown manually aborted");
   call.reply.Ok();
@@ -114,9 +113,7 @@ void SaveAndShutDown(Worker& worker, uint64_t caller_id, const ShutdownOptions& 
   RunSave(worker, [=, &worker](const Saved& saved) {
     // A checkpoint is enough, because the last nodes to stop cannot read the whole cluster.
     const bool may_stop = saved.status.ok() || saved.has_checkpoint || options.force;
-    const ShutdownPhase before = MoveShutdown(worker, ShutdownPhase::kWaiting,
-                                              may_stop ? ShutdownPhase::kBegun : ShutdownPhase::kNone);
-    const bool goes_on = before == ShutdownPhase::kBegun || (before == ShutdownPhase::kWaiting && may_stop);
+    const bool goes_on = EndWaitingShutdown(worker.state().save, caller_id) && may_stop;
     if (goes_on) BeginShutdown(worker, caller_id, options);
     ticket.Answer(goes_on ? std::string() : std::string(kShutdownFailed));
   });
@@ -132,7 +129,11 @@ void Shutdown(ServerCall& call) {
     call.SuppressReply();
     return BeginShutdown(call.worker, call.client().id(), options);
   }
-  MoveShutdown(call.worker, ShutdownPhase::kNone, ShutdownPhase::kWaiting);
+  {
+    SaveState& state = call.worker.state().save;
+    const std::lock_guard lock(state.mutex);
+    state.waiting_shutdowns.insert(call.client().id());
+  }
   SaveAndShutDown(call.worker, call.client().id(), options, call.Defer());
 }
 

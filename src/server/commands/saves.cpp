@@ -28,14 +28,18 @@ void MakeCheckpoint(Worker& worker, StepDone done) {
 // On the first loop.
 void ExportToDump(Worker& worker, StepDone done) {
   const std::string path = worker.config().dir + "/" + worker.config().dbfilename;
+  const auto end = [&worker, path, done = std::move(done)](const Result<FileExporter::Written>& written) {
+    written.ok() ? worker.log().Notice("Saved {} keys to {}", written->keys, path)
+                 : worker.log().Warning("Cannot save to {}: {}", path, written.status().message());
+    done(written.status());
+  };
+  // The export would try for ten seconds, and hold up a shutdown.
+  if (WhyNotReady(*worker.node().Health(), worker.loop().MonotonicUs()) == "no_quorum")
+    return end(Status::Unavailable("too few nodes are in reach to read all keys"));
   worker.state().dump_exporter->Export(
-      std::make_unique<DumpFile>(path, worker.node().DiskSpace().reserve_bytes, &worker.log()),
-      worker.config().export_format,
-      [&worker, path, done = std::move(done)](const Result<FileExporter::Written>& written) {
-        written.ok() ? worker.log().Notice("Saved {} keys to {}", written->keys, path)
-                     : worker.log().Warning("Cannot save to {}: {}", path, written.status().message());
-        done(written.status());
-      });
+      std::make_unique<DumpFile>(path, worker.node().View()->self, worker.node().DiskSpace().reserve_bytes,
+                                 &worker.log()),
+      worker.config().export_format, end);
 }
 
 void WriteDump(Worker& worker, StepDone done) {

@@ -47,6 +47,7 @@ void ClusterExport::BeginFile(rdb::ExportFormat chosen) {
   writer_ = rdb::Writer(chosen);
   walk_ = ExportWalk(databases_, &writer_);
   writer_.AddProperty(kVersionProperty, kReleaseVersion);
+  writer_.AddProperty("orrery-node", worker_.node().View()->self.ToHex());
   writer_.AddProperty("ctime", std::to_string(worker_.loop().WallMs() / 1000));
   if (contents_.has_functions) {
     for (const auto& [name, library] : worker_.scripts().Libraries().by_name())

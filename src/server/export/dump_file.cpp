@@ -9,20 +9,28 @@
 #include "server/export/cluster_export.h"
 
 namespace orrery::server {
+namespace {
 
-bool IsExportOfOrrery(const std::filesystem::path& path) {
-  constexpr size_t kHeaderBytes = 32;
+bool HeaderHas(const std::filesystem::path& path, std::string_view text) {
+  constexpr size_t kHeaderBytes = 96;
   std::string header(kHeaderBytes, '\0');
   std::ifstream(path, std::ios::binary).read(header.data(), kHeaderBytes);
-  return header.find(kVersionProperty) != std::string::npos;
+  return header.find(text) != std::string::npos;
 }
 
-DumpFile::DumpFile(const std::filesystem::path& path, uint64_t reserve_bytes, Log* log)
+}  // namespace
+
+bool IsExportOfOrrery(const std::filesystem::path& path) {
+  return HeaderHas(path, kVersionProperty);
+}
+
+DumpFile::DumpFile(const std::filesystem::path& path, NodeId self, uint64_t reserve_bytes, Log* log)
     : RdbFile({.folder = path.parent_path(),
                .name = path.filename(),
                .hidden_name = ".partial-dump.rdb",
                .mode = DEFFILEMODE,
                .reserve_bytes = reserve_bytes}),
+      self_(self),
       log_(*log) {}
 
 void DumpFile::BeforeCreation() {
@@ -32,8 +40,11 @@ void DumpFile::BeforeCreation() {
 Status DumpFile::BeforeNaming() {
   struct stat old = {};
   if (stat(path().c_str(), &old) != 0 || !S_ISREG(old.st_mode)) return Status::Ok();
-  if (old.st_size == 0 || IsExportOfOrrery(path())) return Status::Ok();
-  const std::string kept = fmt::format("{}.redis-{}", path().string(), old.st_mtime);
+  chmod(hidden_path().c_str(), old.st_mode & DEFFILEMODE);
+  if (old.st_size == 0 || HeaderHas(path(), self_.ToHex())) return Status::Ok();
+  std::string kept;
+  for (time_t stamp = old.st_mtime; kept.empty() || access(kept.c_str(), F_OK) == 0; ++stamp)
+    kept = fmt::format("{}.kept-{}", path().string(), stamp);
   if (rename(path().c_str(), kept.c_str()) != 0) return SystemError("cannot rename " + path().string());
   log_.Warning("Another server wrote {}. That file is now {}", path().string(), kept);
   return Status::Ok();

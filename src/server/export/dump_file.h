@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <filesystem>
 
+#include "orrery/base/node_id.h"
 #include "server/export/rdb_file.h"
 #include "server/process/log.h"
 
@@ -11,16 +12,17 @@ namespace orrery::server {
 /// Reads the first bytes of the file.
 bool IsExportOfOrrery(const std::filesystem::path& path);
 
-/// The file that SAVE writes, usually dump.rdb. It replaces an earlier export. A file that Redis has written
-/// may hold data that nobody has imported, so it only gets another name.
+/// The file that SAVE writes, usually dump.rdb. It replaces an earlier export of this node. A file of Redis
+/// or of another node may hold data that nobody has imported, so it only gets another name.
 class DumpFile final : public RdbFile {
  public:
-  DumpFile(const std::filesystem::path& path, uint64_t reserve_bytes, Log* log);
+  DumpFile(const std::filesystem::path& path, NodeId self, uint64_t reserve_bytes, Log* log);
 
  private:
   void BeforeCreation() override;
   Status BeforeNaming() override;
 
+  const NodeId self_;
   Log& log_;
 };
 

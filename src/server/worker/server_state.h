@@ -26,12 +26,9 @@ class Worker;
 
 /// For SAVE, BGSAVE, LASTSAVE and INFO.
 struct SaveState {
-  /// What has become of the last SHUTDOWN SAVE.
-  enum class Shutdown : uint8_t { kNone, kWaiting, kBegun };
-
   std::mutex mutex;
   bool in_progress = false;
-  Shutdown shutdown = Shutdown::kNone;
+  std::set<uint64_t> waiting_shutdowns;  ///< the clients whose SHUTDOWN SAVE has not been aborted
   bool last_ok = true;
   uint64_t last_save_s = 0;
   uint64_t started_us = 0;
