@@ -94,7 +94,8 @@ class HintStore {
   /// node may have yet.
   Status AddOwn(NodeId home, SlotId slot, const causality::Dot& dot, std::string_view event);
   bool full() const { return bytes_ >= options_.bytes_max; }
-  /// Removes the hints of the dot's actor, up to and including the dot.
+  /// Removes the hints of the dot's actor, up to and including the dot. If later ones must stay, it removes
+  /// only a few thousand, so that the call is short.
   Status Remove(NodeId home, SlotId slot, const causality::Dot& up_to);
 
   HintCursor Scan(NodeId home) const;

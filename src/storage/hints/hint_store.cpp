@@ -13,6 +13,7 @@ using causality::Dot;
 //   home (8) | slot (2) | actor's node (8) | actor's incarnation (8) | counter (8)
 constexpr size_t kKeyBytes = 34;
 constexpr uint64_t kFirstCounter = 0;
+constexpr uint64_t kRemovedOneByOneMax = 4096;
 
 template <typename T>
 void Append(T value, std::string* out) {
@@ -164,7 +165,8 @@ Status HintStore::Keep(const Stream& stream, uint64_t counter, std::string_view 
 Status HintStore::Remove(NodeId home, SlotId slot, const Dot& up_to) {
   const auto range = ranges_.find({home, slot, up_to.actor});
   if (range == ranges_.end() || up_to.counter < range->second.first) return Status::Ok();
-  if (up_to.counter < range->second.last) return RemoveFirst(range, up_to.counter);
+  if (up_to.counter < range->second.last)
+    return RemoveFirst(range, std::min(up_to.counter, range->second.first + kRemovedOneByOneMax - 1));
   store_->DeletePrefix(Table::kHints, ActorPrefix(home, slot, up_to.actor));
   Discount(range->first, range->second.count, range->second.bytes);
   ranges_.erase(range);
