@@ -227,6 +227,7 @@ void CatchUp::OnBehind(NodeId from, const BehindMessage& message) {
 }
 
 void CatchUp::OnMergeRequest(NodeId from, const MergeRequestMessage& message) {
+  if (message.part == 0) sender_.OnMergeBegun(from, message.slot);
   source_.OnRequest(from, message);
 }
 
@@ -322,6 +323,7 @@ void CatchUp::Reask() {
 
 void CatchUp::AfterCommit() {
   source_.AfterCommit();
+  sender_.Relay();
   for (const auto& [slot, status] : source_.TakeDamaged()) OnCorruption(slot, status);
 }
 

@@ -35,7 +35,7 @@ void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_c
   in_flight.until_us = std::max(in_flight.until_us, now_us + kPatienceUs);
   const auto events = replica->backlog().Since(from, replica->clock(), kSlotBytesMax);
   if (!events) {
-    if (MustCatchUpFirst(peer, *replica, peer_clock)) return;
+    if (MustCatchUpFirst(peer, *replica, peer_clock) || MayPruneSoon(*replica, peer_clock)) return;
     ORRERY_MARK("backlog no longer has what a peer lacks");
     in_flight.told_behind = peer_clock;
     context_.outbox->Send(peer, BehindMessage{slot});
@@ -52,6 +52,38 @@ bool MissingEventsSender::MustCatchUpFirst(NodeId peer, const SlotReplica& repli
   return roles.RankOf(context_.self.node) == Rank::kReturning && roles.RankOf(peer) < Rank::kReturning &&
          context_.Takes(replica.id()) && !replica.clock().CoversAll(peer_clock) &&
          !ORRERY_MUTATION("homes-merge-from-each-other-at-once");
+}
+
+// The homes raise their floors one after the other, so the peer's clock may be from just before its turn.
+bool MissingEventsSender::MayPruneSoon(const SlotReplica& replica, const SlotClock& peer_clock) const {
+  const auto is_lacking = [&](const auto& floor) {
+    return peer_clock.FloorOf(floor.node) < floor.incarnation;
+  };
+  return context_.frozen.WasJustPruned(replica.id()) &&
+         std::ranges::any_of(replica.clock().floors(), is_lacking) &&
+         !ORRERY_MUTATION("a-late-floor-causes-a-merge");
+}
+
+void MissingEventsSender::OnMergeBegun(NodeId peer, SlotId slot) {
+  const SlotReplica* replica = context_.slots->Find(slot);
+  if (replica == nullptr || context_.IsHome(slot, peer) || ORRERY_MUTATION("no-events-relayed")) return;
+  relayed_[{peer, slot}] = {replica->clock(), {}, context_.clock->MonotonicUs() + kRelayUs};
+}
+
+void MissingEventsSender::Relay() {
+  for (auto entry = relayed_.begin(); entry != relayed_.end();)
+    entry = RelayMore(entry->first, &entry->second) ? std::next(entry) : relayed_.erase(entry);
+}
+
+// Returns false if the relay has ended.
+bool MissingEventsSender::RelayMore(const Key& key, InFlight* relay) {
+  const auto [peer, slot] = key;
+  const SlotReplica* replica = context_.slots->Find(slot);
+  if (replica == nullptr || context_.IsHome(slot, peer) || !context_.linked.contains(peer)) return false;
+  if (relay->upto.CoversAll(replica->clock()) || bytes_[peer] >= kPeerBytesMax) return true;
+  const auto events = replica->backlog().Since(relay->upto, replica->clock(), kSlotBytesMax);
+  if (events) SendEvents(key, *events, relay);
+  return events.has_value();
 }
 
 void MissingEventsSender::SendEvents(const Key& key, const std::vector<EventPtr>& events,
@@ -120,6 +152,7 @@ void MissingEventsSender::Tick(uint64_t now_us) {
       in_flight.until_us = std::max(in_flight.until_us, now_us + kPatienceUs);
   }
   std::erase_if(in_flight_, [&](const auto& entry) { return now_us > entry.second.until_us; });
+  std::erase_if(relayed_, [&](const auto& entry) { return now_us > entry.second.until_us; });
   for (const auto& [key, clock] : std::exchange(deferred_, {})) Send(key.first, key.second, clock);
 }
 

@@ -21,10 +21,16 @@ class MissingEventsSender {
   static constexpr size_t kPeerBytesMax = size_t{8} << 20;
   /// If the peer's clock does not cover an event this long after it was sent, the event counts as lost.
   static constexpr uint64_t kPatienceUs = 1'000'000;
+  static constexpr uint64_t kRelayUs = 120'000'000;
 
   explicit MissingEventsSender(ShardContext* context) : context_(*context) {}
 
   void Send(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock);
+  /// The peer begins to merge the slot from us. If it is no home yet, no coordinator sends it the events of
+  /// that time, and the backlog may drop them. So we relay them until it is a home, or for kRelayUs.
+  void OnMergeBegun(NodeId peer, SlotId slot);
+  /// Call this after each commit.
+  void Relay();
   /// This node has applied the event. If it is long, the other homes need time to receive and store it.
   void OnApplied(const causality::EncodedEvent& event) {
     if (event.bytes.size() > context_.options.pieces.whole_bytes_max) NoteLongEvent(event);
@@ -55,10 +61,13 @@ class MissingEventsSender {
   void NoteLongEvent(const causality::EncodedEvent& event);
   bool MustCatchUpFirst(NodeId peer, const SlotReplica& replica,
                         const causality::SlotClock& peer_clock) const;
+  bool MayPruneSoon(const SlotReplica& replica, const causality::SlotClock& peer_clock) const;
+  bool RelayMore(const Key& key, InFlight* relay);
   void SendEvents(const Key& key, const std::vector<causality::EventPtr>& events, InFlight* in_flight);
 
   ShardContext& context_;
   std::map<Key, InFlight> in_flight_;
+  std::map<Key, InFlight> relayed_;
   std::map<Key, causality::SlotClock> deferred_;
   std::map<NodeId, size_t> bytes_;                                       ///< sent since the last tick
   std::map<std::pair<SlotId, causality::Dot>, uint64_t> long_until_us_;  ///< then an event counts as lost

@@ -218,7 +218,7 @@ void IncarnationPruner::Prune(SlotId slot, const OldIncarnations& incarnations) 
   context_.prune_candidates.OnPruned(slot);
   ORRERY_MARK("incarnations pruned");
   context_.slots->PruneIncarnations(slot, incarnations);
-  context_.frozen.Drop(slot);
+  context_.frozen.OnPruned(slot);
   ++context_.stats.incarnations_pruned;
   coordinator_.OnIncarnationsPruned(slot, incarnations);
 }

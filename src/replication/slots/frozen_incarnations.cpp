@@ -45,7 +45,14 @@ bool FrozenIncarnations::Forbids(SlotId slot, const causality::SlotClock& clock)
   });
 }
 
+void FrozenIncarnations::OnPruned(SlotId slot) {
+  Drop(slot);
+  ticks_since_pruning_[slot] = 0;
+}
+
 void FrozenIncarnations::Tick() {
+  for (auto& [slot, ticks] : ticks_since_pruning_) ++ticks;
+  std::erase_if(ticks_since_pruning_, [](const auto& entry) { return entry.second > kJustPrunedTicks; });
   for (auto it = frozen_.begin(); it != frozen_.end();) {
     std::erase_if(it->second, [](One& freeze) { return ++freeze.ticks > kTicks; });
     it = it->second.empty() ? frozen_.erase(it) : std::next(it);

@@ -18,6 +18,7 @@ class FrozenIncarnations {
   /// A freeze expires after this many ticks if its round was neither finished nor given up. It counts ticks
   /// of the loop, not time, because a process that was stopped has not read its links meanwhile.
   static constexpr unsigned kTicks = 600;
+  static constexpr unsigned kJustPrunedTicks = 10;
 
   /// Replaces an earlier freeze by the same asker.
   void Freeze(SlotId slot, NodeId asker, uint64_t round, const OldIncarnations& incarnations);
@@ -25,6 +26,10 @@ class FrozenIncarnations {
   void Thaw(SlotId slot, NodeId asker, uint64_t round);
   /// Lifts all freezes of the slot, because its data is no longer what they were about.
   void Drop(SlotId slot) { frozen_.erase(slot); }
+  /// Like Drop, because the round has raised our floors.
+  void OnPruned(SlotId slot);
+  /// Within kJustPrunedTicks.
+  bool WasJustPruned(SlotId slot) const { return ticks_since_pruning_.contains(slot); }
   bool IsFrozen(SlotId slot) const { return !frozen_.empty() && frozen_.contains(slot); }
   /// Whether the event belongs to a frozen incarnation and is newer than the events that were agreed on.
   bool Forbids(SlotId slot, const causality::Dot& dot) const;
@@ -41,6 +46,7 @@ class FrozenIncarnations {
     unsigned ticks = 0;
   };
   std::map<SlotId, std::vector<One>> frozen_;
+  std::map<SlotId, unsigned> ticks_since_pruning_;
 };
 
 }  // namespace orrery::replication

@@ -164,6 +164,7 @@ void TransferTarget::OnCopied(SlotId slot) {
 // Every acknowledged event is on W homes or in hints. At least W - 1 of those homes remain, and any N - W + 1
 // of the remaining homes include one of them.
 void TransferTarget::PushClaim(SlotId slot, Transfer* transfer) {
+  if (catch_up_.Merging(slot)) return;
   const uint64_t probe = ++next_probe_;
   if (transfer->first_probe == 0) transfer->first_probe = probe;
   for (const auto& event : hints_.Missing(slot, ClockOf(slot))) {

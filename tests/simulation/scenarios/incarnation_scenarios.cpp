@@ -62,6 +62,19 @@ TEST(IncarnationScenario, CounterOfManyIncarnationsKeepsOneEntryAndOneCell) {
   EXPECT_EQ(s.Do(s.home(2), 'b', "GET"), "$2\r\n10\r\n");
 }
 
+TEST(IncarnationScenario, AClockFromJustBeforeThePruningCausesNoMerge) {
+  Scenario s;
+  s.Do(s.home(0), 'b', "INCR");
+  s.cluster().CrashNode(s.home(0), SIZE_MAX, 1000);
+  s.RunFor(kNoticedUs);
+  s.cluster().StartNode(s.home(0));
+  const replication::ClockMessage late{s.slot(), false, ClockAt(&s, s.home(1))};
+  while (!HasPruned(&s, s.home(2), s.home(0))) ASSERT_TRUE(s.cluster().Step());
+  s.cluster().node(s.home(2)).ShardOf(s.slot()).OnMessage(s.cluster().node(s.home(1)).id(), late);
+  s.Settle();
+  EXPECT_EQ(s.cluster().node(s.home(1)).ShardOf(s.slot()).stats().merges_done, 0U);
+}
+
 // An absent member may have a hint that no other node has, so nothing is pruned until it is back.
 TEST(IncarnationScenario, NothingIsPrunedWhileAMemberIsAway) {
   Scenario s;

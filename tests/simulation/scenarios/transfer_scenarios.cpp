@@ -437,6 +437,26 @@ TEST(TransferScenario, PlacementOfABusySlotIsGivenWhenTheTargetHasAlmostEverythi
   EXPECT_EQ(s.Do(s.home(0), 'c', "STRLEN"), ":150000\r\n");
 }
 
+// The image takes seconds, and the backlogs have the events of less than one.
+TEST(TransferScenario, TargetMergesABusySlotOnce) {
+  Options options = Scenario::GrowingFrom(4);
+  options.shard.backlog_bytes_max = 3'000;
+  options.shard.merge_part_bytes = 1;
+  Scenario s(options);
+  std::vector<std::string> members(1500);
+  for (size_t i = 0; i < members.size(); ++i) members[i] = std::to_string(i);
+  EXPECT_EQ(s.Do(s.home(0), 'm', "SADD", members), ":1500\r\n");
+  s.RunFor(3'000'000);
+  const replication::ShardStats& target = s.cluster().node(s.away(0)).ShardOf(s.slot()).stats();
+  s.cluster().Leave(s.home(2));
+  for (int i = 0; i < 300; ++i) {
+    s.Do(s.home(0), 'b', "INCR");
+    s.RunFor(20'000);
+  }
+  s.Settle();
+  EXPECT_EQ(target.merges_done, 1U);
+}
+
 // A node has given away its placement, together with the events that it made there, and is then cut off from
 // all homes. As a fallback it would continue its old sequence of events without having the earlier ones.
 TEST(TransferScenario, FormerOwnerIsNotAFallbackForItsOldPlacement) {
