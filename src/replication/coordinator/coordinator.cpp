@@ -380,7 +380,7 @@ void Coordinator::PutBack(CoordinatedSlot* slot, PendingPtr pending) {
 bool Coordinator::TryHandOver(CoordinatedSlot* slot, PendingPtr* pending) {
   const SlotId id = slot->id;
   if (!catch_up_.Merging(id) || context_.IsPaused(id)) return false;
-  // Otherwise it would hold up the commands behind it until the merge ends.
+  // Otherwise it would hold up the following commands until the merge ends.
   if (slot->handed_over == 0 && !ORRERY_MUTATION("old-requests-wait-for-the-merge") && TryGiveBack(pending))
     return true;
   const auto ahead = catch_up_.Ahead(id);

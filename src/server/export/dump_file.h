@@ -13,7 +13,7 @@ namespace orrery::server {
 bool IsExportOfOrrery(const std::filesystem::path& path);
 
 /// The file that SAVE writes, usually dump.rdb. It replaces an earlier export of this node. A file of Redis
-/// or of another node may hold data that nobody has imported, so it only gets another name.
+/// or of another node may hold data that was never imported, so it only gets another name.
 class DumpFile final : public RdbFile {
  public:
   DumpFile(const std::filesystem::path& path, NodeId self, uint64_t reserve_bytes, Log* log);
