@@ -89,8 +89,8 @@ void VoidedSet::Add(ScopeRemoval scope) {
   if (std::ranges::any_of(scopes, [&](const auto& old) { return Includes(old, scope); })) return;
   size_ -= std::erase_if(scopes, [&](const auto& old) { return Includes(scope, old); });
   ++size_;
-  awaited_.emplace(CellId(),
-                   scope.prefix);  // every clock covers this, so the next pruning looks at the scope
+  // Every clock covers this dot, so the next pruning looks at the scope.
+  awaited_.emplace(CellId(), scope.prefix);
   const auto place = std::ranges::lower_bound(scopes, Bytes(scope), {}, Bytes);
   scopes.insert(place, std::move(scope));
 }
@@ -131,7 +131,7 @@ std::set<Actor> VoidedSet::Actors() const {
 }
 
 void VoidedSet::Encode(Encoder* out) const {
-  if (empty()) return out->PutRaw({"\0\0", 2});
+  if (empty()) return out->PutRaw({"\0\0", 2});  // both counts, without a look at the containers
   out->PutVarint(cells_.size());
   for (const auto& [id, row_key] : cells_) {
     out->PutBytes(row_key);
