@@ -18,9 +18,15 @@ namespace orrery::types {
 std::optional<uint64_t> DeadlineOf(const causality::Row& row);
 /// An expired row is hidden on every node, whether or not it has been purged.
 bool IsExpired(const causality::Row& row, uint64_t now_ms);
-/// Like IsExpired at the transaction's time, for a string or a head row. The coordinator learns of it if so.
+/// Like DeadlineOf, for a string or a head row. But a key that was written well after its deadline has none:
+/// it has *outlived* an expiry that the writer had not seen. newest_element: for a head row,
+/// KeySummary::newest.
+std::optional<uint64_t> DeadlineOfKey(const causality::Row& row, causality::HybridTime newest_element = 0);
+/// Whether a key's deadline has passed at the transaction's time. The coordinator learns of it if so.
 bool HasKeyExpired(const storage::Transaction& transaction, std::string_view row_key,
-                   const causality::Row& row);
+                   std::optional<uint64_t> deadline_ms);
+/// Whether the transaction's writes would make a key outlive this deadline.
+bool WouldOutlive(const storage::Transaction& transaction, uint64_t deadline_ms);
 /// Whether the row has a value that has not expired.
 inline bool IsVisible(const causality::Row& row, uint64_t now_ms) {
   return row.HasValue() && (row.cells.size() == 1 || !IsExpired(row, now_ms));

@@ -45,6 +45,8 @@ struct KeySummary {
   TagSummary& of(storage::RowTag tag) { return tags[static_cast<size_t>(tag)]; }
   const TagSummary& of(storage::RowTag tag) const { return tags[static_cast<size_t>(tag)]; }
   uint64_t elements() const;
+  /// No element is newer.
+  causality::HybridTime newest() const;
   /// Nothing is left that needs a summary.
   bool empty() const;
   bool operator==(const KeySummary&) const = default;

@@ -100,6 +100,10 @@ class KeyView {
   StreamId StreamIdBound() const { return collections().stream_id_bound; }
   /// Call this before a write that keeps existing data. Removes expired data in the same event.
   void PrepareWrite();
+  /// Call this with each write that keeps the key's Expiry cell. The event's hybrid time may be past the
+  /// deadline while the command's time is not, for example if another node's clock is ahead. The cell is then
+  /// written again, which shows that the writer has seen it.
+  void KeepDeadline();
   /// Removes all of the key's collections and their expiry. Keeps the string, if there is one.
   void RemoveCollections();
   /// Counts the key if it has expired and is now being removed.
@@ -129,6 +133,7 @@ class KeyView {
     ByTag<bool> newest_is_exact{};
     StreamId stream_id_bound;  // as in KeySummary
     bool may_have_string = true;
+    std::optional<uint64_t> deadline_ms;
     bool expired = false;
     uint64_t expired_fields = 0;  // stored, but not counted in `elements`
     KeyType shown = KeyType::kNone;
@@ -136,6 +141,7 @@ class KeyView {
   const Collections& collections() const { return collections_ ? *collections_ : FindCollections(); }
   const Collections& FindCollections() const;
   KeyType TypeOfString() const;
+  bool HasStringExpired() const;
   void CountStoredRows(Collections* found) const;
   void CountOwnRows(Collections* found) const;
   uint64_t CountStoredExpiredFields() const;

@@ -66,6 +66,10 @@ uint64_t KeySummary::elements() const {
   return sum;
 }
 
+causality::HybridTime KeySummary::newest() const {
+  return std::ranges::max(tags, {}, &TagSummary::newest).newest;
+}
+
 bool KeySummary::empty() const {
   return !has_head &&
          std::all_of(tags.begin(), tags.end(), [](const TagSummary& tag) { return tag.rows == 0; });

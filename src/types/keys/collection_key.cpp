@@ -197,6 +197,7 @@ void CollectionKey::PrepareKey() {
     transaction().Clear(TagPrefix(RowTag::kHead));
     Changed();
   }
+  KeepDeadline();
 }
 
 bool CollectionKey::PrepareElement(std::string_view element_key) {

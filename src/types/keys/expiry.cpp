@@ -4,11 +4,13 @@
 #include <string>
 #include <vector>
 
+#include "orrery/base/marks.h"
 #include "orrery/base/numbers.h"
 #include "orrery/storage/row_key.h"
 #include "orrery/types/hash_type.h"
 #include "orrery/types/key_summary.h"
 #include "orrery/types/key_view.h"
+#include "types/keys/value_time.h"
 #include "types/values/strings/chunked_value.h"
 
 namespace orrery::types {
@@ -18,12 +20,27 @@ using causality::CellId;
 using causality::CellKind;
 using causality::Row;
 
-std::optional<uint64_t> DeadlineOf(const Row& row) {
-  const Cell* governing = nullptr;
+namespace {
+
+// A write this close to a deadline counts as made before it, because clocks differ.
+constexpr uint64_t kLateAfterMs = 1000;
+
+const Cell* NewestExpiry(const Row& row) {
+  const Cell* newest = nullptr;
   for (const Cell& cell : row.cells) {
-    if (cell.kind == CellKind::kExpiry && (governing == nullptr || IsNewer(cell, *governing)))
-      governing = &cell;
+    if (cell.kind == CellKind::kExpiry && (newest == nullptr || IsNewer(cell, *newest))) newest = &cell;
   }
+  return newest;
+}
+
+bool IsLate(causality::HybridTime write, uint64_t deadline_ms) {
+  return causality::PhysicalMs(write) > deadline_ms + kLateAfterMs;
+}
+
+}  // namespace
+
+std::optional<uint64_t> DeadlineOf(const Row& row) {
+  const Cell* governing = NewestExpiry(row);
   if (governing == nullptr) return std::nullopt;
   for (const Cell& cell : row.cells) {
     if (cell.kind == CellKind::kValue && cell.hlc > governing->hlc) return std::nullopt;
@@ -38,11 +55,23 @@ bool IsExpired(const Row& row, uint64_t now_ms) {
   return deadline && *deadline <= now_ms;
 }
 
-bool HasKeyExpired(const storage::Transaction& transaction, std::string_view row_key, const Row& row) {
+std::optional<uint64_t> DeadlineOfKey(const Row& row, causality::HybridTime newest_element) {
   const std::optional<uint64_t> deadline = DeadlineOf(row);
-  if (!deadline || *deadline > transaction.now_ms()) return false;
-  transaction.NoteDeadlinePassed(row_key, *deadline);
+  if (!deadline) return std::nullopt;
+  const causality::HybridTime written = std::max(newest_element, NewestValueTime(row));
+  const bool is_outlived = IsLate(written, *deadline) && written > NewestExpiry(row)->hlc;
+  return is_outlived && !ORRERY_MUTATION("late-writes-expire") ? std::nullopt : deadline;
+}
+
+bool HasKeyExpired(const storage::Transaction& transaction, std::string_view row_key,
+                   std::optional<uint64_t> deadline_ms) {
+  if (!deadline_ms || *deadline_ms > transaction.now_ms()) return false;
+  transaction.NoteDeadlinePassed(row_key, *deadline_ms);
   return true;
+}
+
+bool WouldOutlive(const storage::Transaction& transaction, uint64_t deadline_ms) {
+  return IsLate(transaction.context().hlc, deadline_ms) && !ORRERY_MUTATION("fast-clocks-cancel-deadlines");
 }
 
 void RemoveDeadline(storage::Transaction* transaction, std::string_view row_key) {
@@ -119,8 +148,16 @@ Purged PurgeIfExpired(storage::Transaction* transaction, const std::string& row_
     PurgeLeftoverChunks(transaction, row_key);
     return {1};
   }
-  if (!HasKeyExpired(*transaction, row_key, transaction->Get(row_key))) return {};
-  return {1, Purge(transaction, row_key)};
+  const Row& row = transaction->Get(row_key);
+  if (!IsExpired(row, transaction->now_ms())) return {};
+  const auto parts = storage::SplitRowKey(row_key);
+  const bool is_head = parts && parts->tag == storage::RowTag::kHead;
+  const causality::HybridTime newest = is_head ? ReadSummary(transaction, parts->key_prefix).newest() : 0;
+  if (HasKeyExpired(*transaction, row_key, DeadlineOfKey(row, newest)))
+    return {1, Purge(transaction, row_key)};
+  ORRERY_MARK("outlived deadline is dropped");
+  RemoveDeadline(transaction, row_key);
+  return {1};
 }
 
 }  // namespace

@@ -75,9 +75,12 @@ void KeyView::Changed() {
   collections_.reset();
 }
 
+bool KeyView::HasStringExpired() const {
+  return HasKeyExpired(*transaction_, row_key(), DeadlineOfKey(row()));
+}
+
 KeyType KeyView::TypeOfString() const {
-  return row().HasValue() && !HasKeyExpired(*transaction_, row_key(), row()) ? KeyType::kString
-                                                                             : KeyType::kNone;
+  return row().HasValue() && !HasStringExpired() ? KeyType::kString : KeyType::kNone;
 }
 
 const KeyView::Collections& KeyView::FindCollections() const {
@@ -85,8 +88,11 @@ const KeyView::Collections& KeyView::FindCollections() const {
   CountStoredRows(&found);
   CountOwnRows(&found);
   found.elements[static_cast<size_t>(RowTag::kHash)] -= found.expired_fields;
-  found.expired = found.has_rows[static_cast<size_t>(RowTag::kHead)] &&
-                  HasKeyExpired(*transaction_, row_key(), transaction_->Get(TagPrefix(RowTag::kHead)));
+  if (found.has_rows[static_cast<size_t>(RowTag::kHead)]) {
+    const HybridTime newest = ReadSummary(transaction_, key_prefix()).newest();
+    found.deadline_ms = DeadlineOfKey(transaction_->Get(TagPrefix(RowTag::kHead)), newest);
+    found.expired = HasKeyExpired(*transaction_, row_key(), found.deadline_ms);
+  }
   if (found.expired_fields > 0) transaction_->NoteDeadlinePassed(row_key(), transaction_->now_ms());
   found.shown = Resolve(found);
   return found;
@@ -166,9 +172,7 @@ HybridTime KeyView::NewestOf(RowTag tag, const Collections& found) const {
 std::optional<uint64_t> KeyView::deadline() const {
   const KeyType shown = type();
   if (shown == KeyType::kNone) return std::nullopt;
-  if (shown == KeyType::kString) return DeadlineOf(row());
-  const bool has_head = collections().has_rows[static_cast<size_t>(RowTag::kHead)];
-  return has_head ? DeadlineOf(transaction_->Get(TagPrefix(RowTag::kHead))) : std::nullopt;
+  return shown == KeyType::kString ? DeadlineOfKey(row()) : collections().deadline_ms;
 }
 
 size_t KeyView::StoredBytes() const {
@@ -203,8 +207,7 @@ bool KeyView::HasCollectionRows() const {
 // Counts the key only if the expiry hides a value. A head row alone does not count.
 void KeyView::NoteIfExpired() const {
   // A value with an expiry takes at least two cells.
-  const bool is_expired =
-      row().cells.size() > 1 && row().HasValue() && HasKeyExpired(*transaction_, row_key(), row());
+  const bool is_expired = row().cells.size() > 1 && row().HasValue() && HasStringExpired();
   if (is_expired || (transaction_->MayHaveCollections() && HasExpiredElements())) {
     NoteExpired(transaction_, row_key());
   } else if (HasOnlyExpiredFields()) {
@@ -274,7 +277,7 @@ void KeyView::PrepareWrite() {
   // If the summary rules out a string, its row has at most an expiry, which a collection leaves to the purge.
   const bool is_only_collection =
       transaction_->MayHaveCollections() && !collections().may_have_string && exists();
-  const bool string_expired = !is_only_collection && HasKeyExpired(*transaction_, row_key(), row());
+  const bool string_expired = !is_only_collection && HasStringExpired();
   const bool collections_expired = transaction_->MayHaveCollections() && collections().expired;
   const bool fields_expired = HasOnlyExpiredFields();
   if (string_expired || collections_expired || fields_expired) NoteIfExpired();
@@ -288,6 +291,13 @@ void KeyView::PrepareWrite() {
     transaction_->RemoveScope(TagPrefix(RowTag::kHash));
     Changed();
   }
+}
+
+void KeyView::KeepDeadline() {
+  const std::optional<uint64_t> kept = deadline();
+  if (!kept || !WouldOutlive(*transaction_, *kept)) return;
+  SetDeadline(transaction_, TagPrefix(type() == KeyType::kString ? RowTag::kString : RowTag::kHead), *kept);
+  row_ = nullptr;
 }
 
 void KeyView::Recount(RowTag tag, int64_t difference) {

@@ -188,6 +188,7 @@ void ConsumerGroup::UpdatePending(const PendingEntry& pending) {
     if (!IsDelivery(cell)) updates.push_back(cell.id());
   }
   for (const causality::CellId& update : updates) transaction_.Remove(key, update);
+  stream_.KeepDeadline();
   transaction_.AddValue(key, EncodePending(PendingCell::kUpdate, pending));
 }
 

@@ -42,6 +42,7 @@ StreamKey::StreamKey(KeyView key)
 
 void StreamKey::Overwrite(const std::string& key, std::string payload) {
   if (transaction().is_overfull()) return;
+  KeepDeadline();
   transaction().Clear(key);
   transaction().AddValue(key, std::move(payload));
 }

@@ -194,6 +194,7 @@ void StringKey::Write(std::span<const Patch> patches) {
 void StringKey::Increment(int64_t delta) {
   PrepareWrite();
   NoteIfNew();
+  KeepDeadline();
   FoldIncrements(&transaction(), storage::RowTag::kString, row_key());
   transaction().AddIncrement(
       row_key(), [delta](std::string_view old_sum) { return WideToText(WideFromText(old_sum) + delta); });
