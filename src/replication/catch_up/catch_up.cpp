@@ -48,7 +48,7 @@ void CatchUp::TakeEvent(NodeId from, const EventMessage& message) {
     context_.stats.copied_bytes += message.event->bytes.size();
   }
   SlotReplica& replica = context_.slots->At(slot);
-  if (replica.is_aside()) return repair_.Keep(message.event);
+  if (replica.is_aside()) return repair_.Keep(from, message);
   const causality::Dot& dot = message.event->dot;
   if (context_.frozen.Forbids(slot, dot)) {
     ORRERY_MARK("event of an incarnation that is being pruned");
@@ -211,8 +211,8 @@ std::optional<NodeId> CatchUp::Ahead(SlotId slot) const {
 
 bool CatchUp::is_busy() const {
   const auto follows_a_merge = [](const auto& entry) { return entry.second.after_merge.has_value(); };
-  return merges() > 0 || repair_.has_any() || sender_.has_deferred() ||
-         std::ranges::any_of(waiting_, follows_a_merge);
+  return merges() > 0 || repair_.has_any() || context_.slots->HasUnfinishedMerge() ||
+         sender_.has_deferred() || std::ranges::any_of(waiting_, follows_a_merge);
 }
 
 void CatchUp::OnBehind(NodeId from, const BehindMessage& message) {
@@ -278,7 +278,7 @@ void CatchUp::OnCorruption(SlotId slot, const Status& status) {
   requester_.Cancel(slot);
   if (repair_.Begin(slot, status)) {
     listener_.OnSlotReset(slot);
-    for (const auto& event : listener_.HintsOf(slot)) repair_.Keep(event);
+    for (const auto& event : listener_.HintsOf(slot)) repair_.Keep(context_.self.node, {.event = event});
   }
   Repair(slot);
 }
@@ -298,11 +298,12 @@ void CatchUp::Repair(SlotId slot) {
 }
 
 void CatchUp::OnRepaired(SlotId slot) {
+  PutFirstInLine(slot, repair_.TakeEarlyEvents());
   if (context_.slots->At(slot).is_half_done())
     return OnHalfDone(slot, Status::Corruption("its repair has stopped halfway"));
   context_.prune_candidates.Add(slot);
   listener_.OnSlotAdvanced(slot);
-  AskHomes(slot);
+  TellClockAfterLine(slot, std::nullopt);
 }
 
 // All slots may be damaged at once, so this must not run once for each of them.

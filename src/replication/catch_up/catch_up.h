@@ -154,9 +154,9 @@ class CatchUp {
   };
   /// The source of a merge gets our clock only after the events that have arrived meanwhile.
   struct AfterMerge {
-    NodeId source;
-    size_t events = 0;  ///< that were in line at the last look
-    size_t taken = 0;   ///< since then
+    std::optional<NodeId> source;  ///< none after a repair, which asks all homes
+    size_t events = 0;             ///< that were in line at the last look
+    size_t taken = 0;              ///< since then
   };
   struct WaitingEvents {
     std::deque<WaitingEvent> events;
@@ -191,11 +191,13 @@ class CatchUp {
   bool HasAnswersToTake() const;
   void TakeWaitingAnswers();
   void KeepInLine(WaitingEvent event);
-  void PutFirstInLine(SlotId slot, std::vector<MergeRequester::EarlyEvent> events);
+  void PutFirstInLine(SlotId slot, std::vector<EarlyEvent> events);
   void CountWaiting(const causality::EncodedEvent& event, WaitingEvents* waiting);
   void RenewHeavyShare();
   void TakeWaitingEventsIn(SlotId first, size_t end);
   void TakeWaitingEvents(SlotId slot);
+  void TellClock(SlotId slot, std::optional<NodeId> source);
+  void TellClockAfterLine(SlotId slot, std::optional<NodeId> source);
   void CountAfterMerge(SlotId slot, WaitingEvents* waiting);
   bool Vacate(SlotId slot);
   void AfterSlice(SlotId slot, const Status& status);

@@ -79,10 +79,7 @@ void CatchUp::EndMerge(SlotId slot) {
   listener_.OnCopied(slot);
   // With our clock, the source can send the events that it has applied since it took the image, and can ask
   // for events that only we have.
-  const auto waiting = waiting_.find(slot);
-  if (waiting == waiting_.end() || ORRERY_MUTATION("clock-sent-before-the-kept-events"))
-    return SendClock(merge.mapped().source, slot, false);
-  waiting->second.after_merge = {merge.mapped().source, waiting->second.events.size()};
+  TellClockAfterLine(slot, merge.mapped().source);
 }
 
 }  // namespace orrery::replication

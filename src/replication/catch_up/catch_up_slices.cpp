@@ -73,7 +73,7 @@ void CatchUp::CountWaiting(const causality::EncodedEvent& event, WaitingEvents* 
   ++waiting_events_;
 }
 
-void CatchUp::PutFirstInLine(SlotId slot, std::vector<MergeRequester::EarlyEvent> events) {
+void CatchUp::PutFirstInLine(SlotId slot, std::vector<EarlyEvent> events) {
   for (; !events.empty(); events.pop_back()) {
     ORRERY_MARK("event kept during a merge");
     WaitingEvents& waiting = waiting_[slot];
@@ -168,6 +168,17 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
   waiting_.erase(slot);
 }
 
+void CatchUp::TellClock(SlotId slot, std::optional<NodeId> source) {
+  source ? SendClock(*source, slot, false) : AskHomes(slot);
+}
+
+void CatchUp::TellClockAfterLine(SlotId slot, std::optional<NodeId> source) {
+  const auto waiting = waiting_.find(slot);
+  if (waiting == waiting_.end() || ORRERY_MUTATION("clock-sent-before-the-kept-events"))
+    return TellClock(slot, source);
+  waiting->second.after_merge = {source, waiting->second.events.size()};
+}
+
 // For the first event in line, which has been taken. Under steady writes the line may never end. So the clock
 // waits only while the line shrinks.
 void CatchUp::CountAfterMerge(SlotId slot, WaitingEvents* waiting) {
@@ -178,7 +189,7 @@ void CatchUp::CountAfterMerge(SlotId slot, WaitingEvents* waiting) {
     merge = {merge.source, left};
     return;
   }
-  SendClock(merge.source, slot, false);
+  TellClock(slot, merge.source);
   waiting->after_merge.reset();
 }
 

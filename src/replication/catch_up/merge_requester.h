@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "replication/catch_up/early_event.h"
 #include "replication/catch_up/merge_staging.h"
 #include "replication/catch_up/merge_tree.h"
 #include "replication/context/shard_context.h"
@@ -20,7 +21,6 @@ class MergeRequester {
  public:
   /// The number of images that are collected in memory at the same time.
   static constexpr size_t kUnderWayMax = 8;
-  static constexpr size_t kEarlyBytesMax = size_t{64} << 20;  ///< of the events that one merge keeps
   static constexpr uint64_t kPatienceUs = 5'000'000;
 
   explicit MergeRequester(ShardContext* context) : context_(*context) {}
@@ -37,10 +37,6 @@ class MergeRequester {
   std::optional<NodeId> SourceOf(SlotId slot) const;
   bool Has(SlotId slot) const { return under_way_.contains(slot) || waiting_.contains(slot); }
 
-  struct EarlyEvent {
-    NodeId from;
-    EventMessage message;
-  };
   /// Keeps an event that may follow the image, if one is being fetched. By the end of a long merge, no
   /// backlog may have it any more.
   void Keep(NodeId from, const EventMessage& message);

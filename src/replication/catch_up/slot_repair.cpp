@@ -14,8 +14,8 @@ namespace {
 constexpr uint64_t kRoundUs = 500'000;
 // If there are more images than this, only combinations of the first ones are tried.
 constexpr size_t kChoicesMax = 8;
-// For each slot: the size limit of the events that are kept while it is repaired.
-constexpr size_t kLateBytesMax = size_t{8} << 20;
+// Each slot may keep this much of the events that arrive, even if other repairs have used up kEarlyBytesMax.
+constexpr size_t kLateBytesMin = size_t{8} << 20;
 // The number of log lines about slots that are damaged at the same time.
 constexpr uint64_t kLinesMax = 20;
 
@@ -89,12 +89,15 @@ void SlotRepair::Fetched(SlotId slot, NodeId source, SlotImage image) {
   slots_.at(slot).images.insert_or_assign(source, std::move(image));
 }
 
-void SlotRepair::Keep(const causality::EventPtr& event) {
-  if (ORRERY_MUTATION("hints-of-damaged-rows-ignored")) return;
-  const auto repair = slots_.find(event->slot);
-  if (repair == slots_.end() || repair->second.late_bytes + event->bytes.size() > kLateBytesMax) return;
-  if (repair->second.late_events.emplace(event->dot, event).second)
-    repair->second.late_bytes += event->bytes.size();
+void SlotRepair::Keep(NodeId from, const EventMessage& message) {
+  const auto found = slots_.find(message.event->slot);
+  if (found == slots_.end() || ORRERY_MUTATION("hints-of-damaged-rows-ignored")) return;
+  Repair& repair = found->second;
+  const size_t bytes = BacklogRing::CostOf(message.event->bytes.size());
+  if (repair.late_bytes + bytes > kLateBytesMin && late_bytes_ + bytes > kEarlyBytesMax) return;
+  if (!repair.late_events.try_emplace(message.event->dot, EarlyEvent{from, message}).second) return;
+  repair.late_bytes += bytes;
+  late_bytes_ += bytes;
 }
 
 void SlotRepair::OnHints(NodeId from, SlotId slot) {
@@ -224,7 +227,7 @@ std::vector<causality::Event> SlotRepair::EventsThatMayHelp(const Repair& repair
   const auto consider = [&](const causality::EventPtr& event) {
     if (of_any.Covers(event->dot) && !of_whole.Covers(event->dot)) by_dot[event->dot] = event.get();
   };
-  for (const auto& [dot, event] : repair.late_events) consider(event);
+  for (const auto& [dot, late] : repair.late_events) consider(late.message.event);
   for (const auto& event : repair.kept_events) consider(event);
   std::vector<causality::Event> events;
   events.reserve(by_dot.size());
@@ -268,7 +271,13 @@ void SlotRepair::Finish(SlotId slot, const std::vector<KeyedUpdate>& last_rows) 
   context_.slots->At(slot).Restore();
   Status status = context_.slots->Merge(slot, repair.join->joined(), last_rows, repair.slices);
   if (status.ok()) status = context_.slots->Replay(slot, repair.kept_events);
+  late_bytes_ -= repair.late_bytes;
   if (status.ok()) {
+    for (const auto& [dot, late] : repair.late_events) {
+      const bool is_own_hint = late.from == context_.self.node;  // it is delivered in any case
+      if (is_own_hint || ORRERY_MUTATION("repairs-keep-no-events")) continue;
+      if (!context_.slots->At(slot).clock().Covers(dot)) early_.push_back(late);
+    }
     ++context_.stats.repaired_slots;
     LogOfMany(slot, "is whole again");
   } else {

@@ -4,8 +4,10 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <utility>
 #include <vector>
 
+#include "replication/catch_up/early_event.h"
 #include "replication/context/shard_context.h"
 #include "replication/replica/image_join.h"
 #include "replication/replica/remains_reader.h"
@@ -41,7 +43,7 @@ class SlotRepair {
   void Fetched(SlotId slot, NodeId source, SlotImage image);
   /// Keeps an event that arrives during the slot's repair, until the repair is done: a member's hint, or a
   /// new event. Drops it if there are too many.
-  void Keep(const causality::EventPtr& event);
+  void Keep(NodeId from, const EventMessage& message);
   /// The member has sent all hints that it has for the slot.
   void OnHints(NodeId from, SlotId slot);
   /// Call this when there is no source left. Returns whether the repair is over. The slot is then back in
@@ -52,6 +54,8 @@ class SlotRepair {
   const SlotRota& working() const { return working_; }
   /// Does a slice of that work. Returns like TryFinish. REQUIRES: the slot is in working().
   bool WorkOn(SlotId slot);
+  /// The kept events that the slot still lacks, for the repair that has just ended.
+  std::vector<EarlyEvent> TakeEarlyEvents() { return std::exchange(early_, {}); }
 
  private:
   using Images = std::vector<const SlotImage*>;
@@ -61,7 +65,7 @@ class SlotRepair {
     std::vector<causality::EventPtr> kept_events;
     /// Events that have arrived since. They are not acknowledged, so nodes that keep them as hints go on
     /// keeping them.
-    std::map<causality::Dot, causality::EventPtr> late_events;
+    std::map<causality::Dot, EarlyEvent> late_events;
     size_t late_bytes = 0;
     std::set<NodeId> hints_heard;          ///< members that have answered in this round
     std::optional<RemainsReader> remains;  ///< of our own replica
@@ -91,6 +95,8 @@ class SlotRepair {
 
   ShardContext& context_;
   std::map<SlotId, Repair> slots_;
+  size_t late_bytes_ = 0;  ///< of all repairs
+  std::vector<EarlyEvent> early_;
   SlotRota working_;
   uint64_t lines_ = 0;         ///< of LogOfMany, since the last time that no slot was damaged
   std::set<SlotId> reported_;  ///< damaged slots of which no other node has a copy

@@ -162,6 +162,10 @@ void SlotTable::Drop(SlotId slot) {
   unfinished_.Erase(slot);
 }
 
+bool SlotTable::HasUnfinishedMerge() const {
+  return unfinished_.HasAny([this](SlotId slot) { return Find(slot)->has_unfinished_merge(); });
+}
+
 Status SlotTable::Replay(SlotId slot, const std::vector<causality::EventPtr>& events) {
   SlotReplica& replica = At(slot);
   for (const auto& encoded : events) {

@@ -86,6 +86,7 @@ class SlotTable {
   bool TakeWroteASlice() { return std::exchange(wrote_a_slice_, false); }
   bool IsUnfinished(SlotId slot) const { return unfinished_.Contains(slot); }
   size_t unfinished() const { return unfinished_.size(); }
+  bool HasUnfinishedMerge() const;
   /// The unfinished slots take turns. REQUIRES: there is one.
   SlotId NextUnfinished() { return unfinished_.Next(); }
   /// Returns the most ticks that an unfinished slot has seen.

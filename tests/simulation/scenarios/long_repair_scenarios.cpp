@@ -15,6 +15,7 @@ class LongRepairScenario : public LongWorkScenario {
   static Options WithRests() {
     Options options = WithTinySteps();
     options.shard.rest_us_min = 3000;
+    options.shard.backlog_bytes_max = 600;  // only the last few events
     return options;
   }
 
@@ -52,6 +53,20 @@ TEST_F(LongRepairScenario, AnotherHomeServesTheSlotMeanwhile) {
   EXPECT_EQ(Do(damaged_, 'm', "SADD", {"during the slices"}), ":1\r\n");
   EXPECT_EQ(ShardOf(damaged_).stats().handed_over, 2U);
   ExpectAtRest(kMembers + 2);
+}
+
+TEST_F(LongRepairScenario, NodeIsBusyUntilTheLastSlice) {
+  RunUntil([this] { return ReplicaOf(damaged_).has_unfinished_merge(); });
+  EXPECT_TRUE(ShardOf(damaged_).catch_up().is_busy());
+  ExpectAtRest(kMembers);
+}
+
+TEST_F(LongRepairScenario, NoMergeFollowsThoughWritesGoOn) {
+  const uint64_t merges = ShardOf(damaged_).stats().merges_done;
+  for (int i = 0; i < 40; ++i) EXPECT_TRUE(Do(home(1), 'b', "INCR").starts_with(':'));
+  ASSERT_TRUE(ReplicaOf(damaged_).is_aside());
+  ExpectAtRest(kMembers + 1);
+  EXPECT_EQ(ShardOf(damaged_).stats().merges_done, merges);
 }
 
 // A probe that only the damaged home gets would be repeated after a tick.
