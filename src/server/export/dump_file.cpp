@@ -18,6 +18,12 @@ bool HeaderHas(const std::filesystem::path& path, std::string_view text) {
   return header.find(text) != std::string::npos;
 }
 
+// A new dump is as private as the old one, also while it is written.
+mode_t ModeOfOld(const std::filesystem::path& path) {
+  struct stat old = {};
+  return stat(path.c_str(), &old) == 0 && S_ISREG(old.st_mode) ? old.st_mode & DEFFILEMODE : DEFFILEMODE;
+}
+
 }  // namespace
 
 bool IsExportOfOrrery(const std::filesystem::path& path) {
@@ -28,7 +34,7 @@ DumpFile::DumpFile(const std::filesystem::path& path, NodeId self, uint64_t rese
     : RdbFile({.folder = path.parent_path(),
                .name = path.filename(),
                .hidden_name = ".partial-dump.rdb",
-               .mode = DEFFILEMODE,
+               .mode = ModeOfOld(path),
                .reserve_bytes = reserve_bytes}),
       self_(self),
       log_(*log) {}
