@@ -24,10 +24,15 @@ bool SlotClock::CoversAll(const SlotClock& other) const {
   });
 }
 
-bool SlotClock::CoversEveryDotOf(const SlotClock& other) const {
-  return CoversAll(other) &&
-         std::all_of(other.floors_.begin(), other.floors_.end(),
-                     [this](const Floor& floor) { return FloorOf(floor.node) >= floor.incarnation; });
+// Only a floor covers the greatest counter.
+std::optional<Dot> SlotClock::FindLacking(const SlotClock& other) const {
+  for (const auto& [actor, counter] : other.counters_.entries()) {
+    if (!Covers({actor, counter})) return Dot{actor, counter};
+  }
+  for (const auto& [node, incarnation] : other.floors_) {
+    if (FloorOf(node) < incarnation) return Dot{{node, incarnation - 1}, UINT64_MAX};
+  }
+  return std::nullopt;
 }
 
 void SlotClock::Advance(const Dot& dot) {

@@ -32,17 +32,6 @@ bool Voids(const ScopeRemoval& scope, std::string_view row_key, const Dot& dot) 
          scope.covered.Covers(dot);
 }
 
-// A dot that `covered` covers and the clock does not. Only a floor covers the greatest counter.
-std::optional<Dot> FindLacking(const SlotClock& clock, const SlotClock& covered) {
-  for (const auto& [actor, counter] : covered.counters().entries()) {
-    if (!clock.Covers({actor, counter})) return Dot{actor, counter};
-  }
-  for (const auto& [node, incarnation] : covered.floors()) {
-    if (clock.FloorOf(node) < incarnation) return Dot{{node, incarnation - 1}, UINT64_MAX};
-  }
-  return std::nullopt;
-}
-
 // Removes the entries whose dots the clock covers, and returns their names. They are the first of each actor.
 std::vector<std::string> TakeCovered(std::set<std::pair<CellId, std::string>>* entries,
                                      const SlotClock& clock) {
@@ -112,7 +101,7 @@ void VoidedSet::PruneScopes(const std::string& prefix, const SlotClock& clock) {
   const auto group = scopes_.find(prefix);
   if (group == scopes_.end()) return;
   size_ -= std::erase_if(group->second, [&](const ScopeRemoval& scope) {
-    const std::optional<Dot> lacking = FindLacking(clock, scope.covered);
+    const std::optional<Dot> lacking = clock.FindLacking(scope.covered);
     if (lacking) awaited_.emplace(CellId{*lacking}, prefix);
     return !lacking;
   });

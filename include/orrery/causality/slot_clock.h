@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "orrery/causality/version_vector.h"
@@ -25,7 +26,9 @@ class SlotClock {
   /// Whether this clock covers all counters of the other one. Ignores the other's floors.
   bool CoversAll(const SlotClock& other) const;
   /// Whether this clock covers every dot that the other one covers, including those below its floors.
-  bool CoversEveryDotOf(const SlotClock& other) const;
+  bool CoversEveryDotOf(const SlotClock& other) const { return !FindLacking(other); }
+  /// A dot that the other clock covers and this one does not.
+  std::optional<Dot> FindLacking(const SlotClock& other) const;
   uint64_t Get(const Actor& actor) const { return counters_.Get(actor); }
   /// Records that the replica has applied this event. REQUIRES: it is the next event of its actor.
   void Advance(const Dot& dot);
