@@ -12,7 +12,6 @@ using causality::Dot;
 // (docs/internals/storage.md):
 //   home (8) | slot (2) | actor's node (8) | actor's incarnation (8) | counter (8)
 constexpr size_t kKeyBytes = 34;
-constexpr uint64_t kFirstCounter = 0;
 constexpr uint64_t kRemovedOneByOneMax = 4096;
 
 template <typename T>
@@ -180,7 +179,8 @@ Status HintStore::RemoveFirst(RangeMap::iterator it, uint64_t up_to) {
   Range& range = it->second;
   std::vector<uint64_t> counters;
   uint64_t bytes = 0;
-  HintCursor cursor = Scan(stream.home, stream.slot, {stream.actor, kFirstCounter});
+  // An earlier start would pass the tombstones of all hints that were removed before.
+  HintCursor cursor = Scan(stream.home, stream.slot, {stream.actor, range.first});
   for (; cursor.Valid() && cursor.hint().dot.counter <= up_to; cursor.Next()) {
     counters.push_back(cursor.hint().dot.counter);
     bytes += CostOf(cursor.hint().event);
