@@ -151,6 +151,7 @@ std::vector<Message> SampleMessages() {
           WorkingMessage{},
           PieceMessage{3, 300, 1000, 995, "piece", "rest"},
           PieceAckMessage{3, 300},
+          EchoMessage{kSampleSlot, true, 300},
           PruneAskMessage{0xfeedfacecafebeef,
                           PruneAskMessage::Step::kConfirm,
                           77,

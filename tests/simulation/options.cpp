@@ -165,6 +165,7 @@ Options DrawOptions(uint64_t seed) {
   shard.backlog_bytes_max = random.Below(2) == 0 ? 200 + random.Below(2'000) : 64 << 20;
   shard.merge_part_bytes = random.Below(2) == 0 ? 1 + random.Below(200) : 256 << 10;
   shard.takes_guesses = seed % 5 != 0;
+  if (seed % 17 < 8) shard.unread_events_max = 1 + seed % 17;
   if (seed % 7 == 3) shard.rest_us_min = 200;
   if (seed % 3 != 0) shard.calls_per_bundled_step = 1;
   if (seed % 11 < 5) shard.wide_slots_min = 2;

@@ -10,6 +10,7 @@ namespace orrery {
 inline constexpr uint32_t kCatalogLevel = 2;
 inline constexpr uint32_t kChunksLevel = 3;    ///< large strings in chunks
 inline constexpr uint32_t kDropKeyLevel = 3;   ///< orrery.drop can remove a whole key
+inline constexpr uint32_t kEchoLevel = 3;      ///< EchoMessage
 inline constexpr uint32_t kEvictionLevel = 3;  ///< FillMessage, orrery.evict, and bytes in slot states
 inline constexpr uint32_t kExportLevel = 2;
 inline constexpr uint32_t kFieldExpiryLevel = 2;

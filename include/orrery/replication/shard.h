@@ -182,7 +182,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
   uint64_t WhenLeftMs(NodeId peer, const FrameReader& frame);
   void OnPiece(NodeId from, const PieceMessage& piece);
   void NoteMalformedFrame(NodeId peer);
-  void ChoosePieces();
+  void FitOutboxToMembers();
   size_t ReadAhead(FrameReader* reader, uint64_t left_ms);
   void DeliverAhead(NodeId from, size_t count);
   void Answer(NodeId from, const ProbeMessage& probe);

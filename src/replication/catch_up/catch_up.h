@@ -55,12 +55,14 @@ class CatchUp {
 
   /// Sends the events that the peer lacks, or tells it to merge. Does not repeat what is already on its way.
   void SendMissing(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock) {
-    sender_.Send(peer, slot, peer_clock);
+    sender_.Send(peer, slot, peer_clock, MissingEventsSender::Haste::kUrgent);
   }
   /// The same for a peer that does not wait for an answer. A long event gets time to arrive first.
   void SendOverdue(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock) {
-    if (!sender_.IsAboutToCatchUp(peer, slot, peer_clock)) sender_.Send(peer, slot, peer_clock);
+    if (!sender_.IsAboutToCatchUp(peer, slot, peer_clock))
+      sender_.Send(peer, slot, peer_clock, MissingEventsSender::Haste::kUsual);
   }
+  const MissingEventsSender& sender() const { return sender_; }
   void OnOwnEvent(const causality::EncodedEvent& event) { sender_.OnApplied(event); }
   void ForgetSent(NodeId peer, SlotId slot) { sender_.ForgetSent(peer, slot); }
   /// Asks the peer for events that this node lacks.

@@ -11,16 +11,19 @@ namespace orrery::replication {
 using causality::EventPtr;
 using causality::SlotClock;
 
-void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_clock) {
+void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_clock, Haste haste) {
   const Key key{peer, slot};
   const SlotReplica* replica = context_.slots->Find(slot);
   if (replica == nullptr || peer_clock.CoversEveryDotOf(replica->clock())) {
     ForgetSent(peer, slot);
     deferred_.erase(key);
+    paced_.erase(key);
     return;
   }
   // Frames may arrive through another loop's link while ours is down. Nothing can be sent then.
   if (!context_.linked.contains(peer)) return;
+  const bool is_urgent = haste == Haste::kUrgent && !ORRERY_MUTATION("urgent-events-wait-their-turn");
+  if (is_urgent ? pacer().Has(peer, slot) : pacer().IsBusy(peer)) return SendWhenIdle(key, peer_clock);
   const uint64_t now_us = context_.clock->MonotonicUs();
   InFlight& in_flight = in_flight_[key];
   const bool moved_on = in_flight.told_behind && !in_flight.told_behind->CoversEveryDotOf(peer_clock);
@@ -43,6 +46,24 @@ void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_c
   }
   in_flight.upto = std::move(from);
   SendEvents(key, *events, &in_flight);
+}
+
+void MissingEventsSender::SendWhenIdle(const Key& key, const SlotClock& peer_clock) {
+  if (!paced_.insert_or_assign(key, peer_clock).second) return;
+  pacer().WhenIdle(key.first, [this, key] {
+    if (const auto paced = paced_.extract(key)) Send(key.first, key.second, paced.mapped(), Haste::kUsual);
+  });
+}
+
+SlotClock MissingEventsSender::AfterArrival(NodeId peer, SlotId slot, SlotClock peer_clock) const {
+  if (const auto sent = in_flight_.find({peer, slot}); sent != in_flight_.end())
+    peer_clock.Join(sent->second.upto);
+  return peer_clock;
+}
+
+bool MissingEventsSender::IsSending(NodeId peer, SlotId slot) const {
+  const auto sent = in_flight_.find({peer, slot});
+  return sent != in_flight_.end() && HasYetToLeave(sent->first, sent->second);
 }
 
 // A peer that merges from us hands us its commands. If we are merging, too, then neither node runs them.
@@ -80,7 +101,8 @@ bool MissingEventsSender::RelayMore(const Key& key, InFlight* relay) {
   const auto [peer, slot] = key;
   const SlotReplica* replica = context_.slots->Find(slot);
   if (replica == nullptr || context_.IsHome(slot, peer) || !context_.linked.contains(peer)) return false;
-  if (relay->upto.CoversAll(replica->clock()) || bytes_[peer] >= kPeerBytesMax) return true;
+  if (relay->upto.CoversAll(replica->clock()) || bytes_[peer] >= kPeerBytesMax || pacer().Has(peer, slot))
+    return true;
   const auto events = replica->backlog().Since(relay->upto, replica->clock(), kSlotBytesMax);
   if (events) SendEvents(key, *events, relay);
   return events.has_value();
@@ -90,38 +112,41 @@ void MissingEventsSender::SendEvents(const Key& key, const std::vector<EventPtr>
                                      InFlight* in_flight) {
   const auto [peer, slot] = key;
   SlotReplica& replica = context_.slots->At(slot);
+  std::vector<EventMessage> messages;
   size_t bytes = 0;
   for (const EventPtr& event : events) {
-    if (bytes >= kSlotBytesMax) {
-      ORRERY_MARK("what a peer lacks goes in several rounds");
-      // When the peer has applied these events, this clock shows it what else it lacks.
-      context_.outbox->SendDurable(peer, ClockMessage{slot, false, replica.clock()});
-      break;
-    }
-    context_.outbox->Send(peer, EventMessage{replica.committed().Get(event->dot.actor), event});
+    if (bytes >= kSlotBytesMax) break;
+    messages.push_back({replica.committed().Get(event->dot.actor), event});
     causality::VersionVector reached;
     reached.Raise(event->dot);
     in_flight->upto.JoinCounters(reached);
     bytes += event->bytes.size();
   }
+  const bool has_more = messages.size() < events.size();
+  if (has_more) ORRERY_MARK("what a peer lacks goes in several rounds");
   in_flight->until_us += ShardContext::TransportUs(bytes);
-  in_flight->place_in_lane = context_.outbox->PlaceInLane(peer, slot);
+  pacer().Send(peer, slot, std::move(messages),
+               [this, key, has_more](bool has_waited) { OnSent(key, has_more || has_waited); });
   bytes_[peer] += bytes;
   if (context_.IsHome(slot, peer)) return;
   context_.stats.given_bytes += bytes;
   context_.pace.Spend(bytes);
 }
 
-bool MissingEventsSender::WaitsInLane(NodeId peer, const InFlight& in_flight) const {
-  return context_.outbox->IsStillInLane(peer, in_flight.place_in_lane) &&
-         !ORRERY_MUTATION("events-in-the-lane-count-as-lost");
+void MissingEventsSender::OnSent(const Key& key, bool may_lack_more) {
+  const auto [peer, slot] = key;
+  if (const auto sent = in_flight_.find(key); sent != in_flight_.end())
+    sent->second.place_in_lane = context_.outbox->PlaceInLane(peer, slot);
+  // When the peer has applied the events, this clock shows it what else it lacks.
+  const SlotReplica* replica = context_.slots->Find(slot);
+  if (may_lack_more && replica != nullptr && !replica->is_aside())
+    context_.outbox->SendDurable(peer, ClockMessage{slot, false, replica->clock()});
 }
 
-void MissingEventsSender::ForgetSent(NodeId peer, SlotId slot) {
-  const auto sent = in_flight_.find({peer, slot});
-  if (sent != in_flight_.end() &&
-      (!WaitsInLane(peer, sent->second) || ORRERY_MUTATION("events-in-the-lane-forgotten")))
-    in_flight_.erase(sent);
+bool MissingEventsSender::HasYetToLeave(const Key& key, const InFlight& in_flight) const {
+  return pacer().Has(key.first, key.second) ||
+         (context_.outbox->IsStillInLane(key.first, in_flight.place_in_lane) &&
+          !ORRERY_MUTATION("events-in-the-lane-count-as-lost"));
 }
 
 void MissingEventsSender::NoteLongEvent(const causality::EncodedEvent& event) {
@@ -141,6 +166,7 @@ void MissingEventsSender::OnPeerDown(NodeId peer) {
   ForgetLongEvents();
   std::erase_if(in_flight_, [&](const auto& entry) { return entry.first.first == peer; });
   std::erase_if(deferred_, [&](const auto& entry) { return entry.first.first == peer; });
+  std::erase_if(paced_, [&](const auto& entry) { return entry.first.first == peer; });
   bytes_.erase(peer);
 }
 
@@ -148,12 +174,13 @@ void MissingEventsSender::Tick(uint64_t now_us) {
   bytes_.clear();
   std::erase_if(long_until_us_, [&](const auto& entry) { return now_us > entry.second; });
   for (auto& [key, in_flight] : in_flight_) {
-    if (WaitsInLane(key.first, in_flight))
+    if (HasYetToLeave(key, in_flight))
       in_flight.until_us = std::max(in_flight.until_us, now_us + kPatienceUs);
   }
   std::erase_if(in_flight_, [&](const auto& entry) { return now_us > entry.second.until_us; });
   std::erase_if(relayed_, [&](const auto& entry) { return now_us > entry.second.until_us; });
-  for (const auto& [key, clock] : std::exchange(deferred_, {})) Send(key.first, key.second, clock);
+  for (const auto& [key, clock] : std::exchange(deferred_, {}))
+    Send(key.first, key.second, clock, Haste::kUsual);
 }
 
 }  // namespace orrery::replication

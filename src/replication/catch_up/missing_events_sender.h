@@ -25,7 +25,14 @@ class MissingEventsSender {
 
   explicit MissingEventsSender(ShardContext* context) : context_(*context) {}
 
-  void Send(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock);
+  /// Urgent events are those that a client or a transfer waits for. They do not wait for those of other
+  /// slots.
+  enum class Haste : uint8_t { kUsual, kUrgent };
+  void Send(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock, Haste haste);
+  /// The clock that the peer will have when all that was sent has arrived.
+  causality::SlotClock AfterArrival(NodeId peer, SlotId slot, causality::SlotClock peer_clock) const;
+  /// Whether some of that has yet to leave.
+  bool IsSending(NodeId peer, SlotId slot) const;
   /// The peer begins to merge the slot from us. If it is no home yet, no coordinator sends it the events of
   /// that time, and the backlog may drop them. So we relay them until it is a home, or for kRelayUs.
   void OnMergeBegun(NodeId peer, SlotId slot);
@@ -37,12 +44,11 @@ class MissingEventsSender {
   }
   /// Whether the next event that the peer lacks is a long one that is probably still on its way.
   bool IsAboutToCatchUp(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock) const;
-  /// The peer may have dropped what was sent. If it asks again, it gets the events at once, unless some have
-  /// yet to leave.
-  void ForgetSent(NodeId peer, SlotId slot);
+  /// The peer may have dropped what was sent. If it asks again, it gets the events at once.
+  void ForgetSent(NodeId peer, SlotId slot) { in_flight_.erase({peer, slot}); }
   /// A link has come or gone, so they may not be on their way.
   void ForgetLongEvents() { long_until_us_.clear(); }
-  bool has_deferred() const { return !deferred_.empty(); }
+  bool has_deferred() const { return !deferred_.empty() || !pacer().empty(); }
   void OnPeerDown(NodeId peer);
   /// Sends what had to wait, and forgets what counts as lost.
   void Tick(uint64_t now_us);
@@ -57,18 +63,22 @@ class MissingEventsSender {
     uint64_t place_in_lane = 0;  ///< of the last one; their time begins when it has left
   };
 
-  bool WaitsInLane(NodeId peer, const InFlight& in_flight) const;
+  EventPacer& pacer() const { return context_.outbox->pacer(); }
+  bool HasYetToLeave(const Key& key, const InFlight& in_flight) const;
   void NoteLongEvent(const causality::EncodedEvent& event);
   bool MustCatchUpFirst(NodeId peer, const SlotReplica& replica,
                         const causality::SlotClock& peer_clock) const;
   bool MayPruneSoon(const SlotReplica& replica, const causality::SlotClock& peer_clock) const;
+  void SendWhenIdle(const Key& key, const causality::SlotClock& peer_clock);
   bool RelayMore(const Key& key, InFlight* relay);
   void SendEvents(const Key& key, const std::vector<causality::EventPtr>& events, InFlight* in_flight);
+  void OnSent(const Key& key, bool may_lack_more);
 
   ShardContext& context_;
   std::map<Key, InFlight> in_flight_;
   std::map<Key, InFlight> relayed_;
-  std::map<Key, causality::SlotClock> deferred_;
+  std::map<Key, causality::SlotClock> deferred_;                         ///< until the next tick
+  std::map<Key, causality::SlotClock> paced_;                            ///< until the pacer is idle
   std::map<NodeId, size_t> bytes_;                                       ///< sent since the last tick
   std::map<std::pair<SlotId, causality::Dot>, uint64_t> long_until_us_;  ///< then an event counts as lost
 };

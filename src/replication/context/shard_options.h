@@ -41,6 +41,7 @@ struct ShardOptions {
   size_t part_bytes_at_once = 128 << 10;
   /// A commit record of more than four times this size is stored in such pieces.
   size_t record_piece_bytes = 256 << 10;
+  size_t unread_events_max = 1024;  ///< see EventPacer
   size_t hint_bytes_max = size_t{1} << 30;
   /// Size limits. A command is refused if it would make a larger event or leave a larger row. Larger requests
   /// and replies are not forwarded. Links and stores take up to 4 GiB at once, so a row still fits if both

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 
 #include "orrery/base/marks.h"
 
@@ -17,6 +18,12 @@ namespace {
 
 uint64_t CoveredOf(const SlotClock& clock, const Range& range) {
   return clock.IsPruned(range.actor) ? range.last : std::min(clock.Get(range.actor), range.last);
+}
+
+// A long range is removed when it has been delivered. That takes one step, and parts would take one per hint.
+bool IsBeingDelivered(const Range& range, const SlotClock& clock) {
+  constexpr uint64_t kManyHints = 4096;
+  return !range.has_gaps() && range.last - CoveredOf(clock, range) > kManyHints;
 }
 
 }  // namespace
@@ -110,6 +117,7 @@ void HintDelivery::Refill(NodeId peer, std::set<SlotId> due, uint64_t now_us) {
 }
 
 void HintDelivery::OfferMore(NodeId peer, uint64_t now_us) {
+  if (context_.outbox->pacer().IsBusy(peer)) return;
   std::set<SlotId>& due = due_[peer];
   while (!due.empty() && under_way_[peer] < kOffersMax && bytes_[peer] < kPeerBytesMax) {
     MakeOffer(peer, *due.begin(), now_us);
@@ -118,8 +126,9 @@ void HintDelivery::OfferMore(NodeId peer, uint64_t now_us) {
 }
 
 void HintDelivery::MakeOffer(NodeId peer, SlotId slot, uint64_t now_us) {
-  ++under_way_[peer];
-  offers_[{peer, slot}] = {true, now_us};
+  Offer& offer = offers_[{peer, slot}];
+  if (!offer.under_way) ++under_way_[peer];
+  offer = {true, now_us};
   context_.outbox->Send(peer, HintOfferMessage{slot});
 }
 
@@ -135,15 +144,7 @@ void HintDelivery::OnWant(NodeId from, const HintWantMessage& want) {
   }
   runs_.LearnSynced(from, want.slot, want.synced);
   Drop(from, want);
-  if (asked && HasHints(from, want.slot)) {
-    if (SendFollowing(from, want) > 0) {
-      MakeOffer(from, want.slot, now_us);
-    } else {
-      // The home has all events, but not on disk yet. Or it lacks an earlier event, which other homes have.
-      offers_[{from, want.slot}] = {false, now_us + kAgainUs};
-      TellOfOldIncarnations(from, want);
-    }
-  }
+  if (asked && HasHints(from, want.slot)) Deliver(from, want);
   OfferMore(from, now_us);
 }
 
@@ -151,7 +152,7 @@ void HintDelivery::Drop(NodeId from, const HintWantMessage& want) {
   for (const NodeId home : FiledUnder(from, want.slot)) {
     for (const Range& range : store_.Ranges(home, want.slot)) {
       const uint64_t upto = SafeAt(home, want.slot, range);
-      if (upto < range.first) continue;
+      if (upto < range.first || IsBeingDelivered(range, want.clock)) continue;
       const Status removed = store_.Remove(home, want.slot, {range.actor, upto});
       if (!removed.ok()) {
         if (context_.log) context_.log("cannot drop hints: " + removed.message());
@@ -189,19 +190,35 @@ uint64_t HintDelivery::OnCurrentHomes(SlotId slot, const Range& range) const {
 
 // ---- sending ----
 
-size_t HintDelivery::SendFollowing(NodeId to, const HintWantMessage& want) {
+void HintDelivery::Deliver(NodeId to, const HintWantMessage& want) {
+  EventPacer& pacer = context_.outbox->pacer();
+  if (pacer.IsBusy(to)) return pacer.WhenIdle(to, [this, to, want] { Deliver(to, want); });
+  if (SendFollowing(to, want)) return;
+  // The home has all events, but not on disk yet. Or it lacks an earlier event, which other homes have.
+  offers_.try_emplace({to, want.slot}, Offer{false, context_.clock->MonotonicUs() + kAgainUs});
+  TellOfOldIncarnations(to, want);
+}
+
+// The next offer follows the events. Returns false if it has sent none.
+bool HintDelivery::SendFollowing(NodeId to, const HintWantMessage& want) {
+  const SlotId slot = want.slot;
+  std::vector<EventMessage> events;
   size_t bytes = 0;
-  for (const NodeId home : FiledUnder(to, want.slot)) {
-    for (const Range& range : store_.Ranges(home, want.slot)) {
-      if (bytes >= kSlotBytesMax || bytes_[to] >= kPeerBytesMax) return bytes;
+  for (const NodeId home : FiledUnder(to, slot)) {
+    for (const Range& range : store_.Ranges(home, slot)) {
       const uint64_t has = CoveredOf(want.clock, range);
-      if (has >= range.last) continue;
-      const size_t sent = SendStream(to, home, want.slot, {range.actor, has + 1});
-      bytes += sent;
-      bytes_[to] += sent;
+      if (has >= range.last || has + 1 < range.first) continue;
+      if (bytes >= kSlotBytesMax || bytes_[to] >= kPeerBytesMax) break;
+      const size_t read = ReadStream(home, slot, {range.actor, has + 1}, &events);
+      bytes += read;
+      bytes_[to] += read;
     }
   }
-  return bytes;
+  if (events.empty()) return false;
+  context_.outbox->pacer().Send(to, slot, std::move(events), [this, to, slot](bool /*has_waited*/) {
+    MakeOffer(to, slot, context_.clock->MonotonicUs());
+  });
+  return true;
 }
 
 // Power cuts may have taken all events of an ended incarnation from all homes. The homes then do not know
@@ -223,7 +240,8 @@ void HintDelivery::TellOfOldIncarnations(NodeId to, const HintWantMessage& want)
 }
 
 // Stops at a gap, because the home could not apply the events after it.
-size_t HintDelivery::SendStream(NodeId to, NodeId home, SlotId slot, const Dot& first) {
+size_t HintDelivery::ReadStream(NodeId home, SlotId slot, const Dot& first,
+                                std::vector<EventMessage>* events) const {
   size_t bytes = 0;
   uint64_t next = first.counter;
   auto cursor = store_.Scan(home, slot, first);
@@ -234,7 +252,7 @@ size_t HintDelivery::SendStream(NodeId to, NodeId home, SlotId slot, const Dot& 
       if (context_.log) context_.log("a stored hint does not decode");
       return bytes;
     }
-    context_.outbox->Send(to, EventMessage{0, event});
+    events->push_back({0, event});
     bytes += event->bytes.size();
   }
   if (!cursor.status().ok() && context_.log) context_.log("cannot read hints: " + cursor.status().message());

@@ -57,8 +57,10 @@ class HintDelivery {
   uint64_t SafeAt(NodeId home, SlotId slot, const storage::HintStore::Range& range) const;
   uint64_t OnCurrentHomes(SlotId slot, const storage::HintStore::Range& range) const;
   void TellOfOldIncarnations(NodeId to, const HintWantMessage& want);
-  size_t SendFollowing(NodeId to, const HintWantMessage& want);
-  size_t SendStream(NodeId to, NodeId home, SlotId slot, const causality::Dot& first);
+  void Deliver(NodeId to, const HintWantMessage& want);
+  bool SendFollowing(NodeId to, const HintWantMessage& want);
+  size_t ReadStream(NodeId home, SlotId slot, const causality::Dot& first,
+                    std::vector<EventMessage>* events) const;
 
   ShardContext& context_;
   storage::HintStore& store_;

@@ -114,7 +114,7 @@ std::vector<EventPtr> HintService::Missing(SlotId slot, const SlotClock& clock) 
   for (const auto& [home, totals] : store_.totals()) {
     for (const auto& range : store_.Ranges(home, slot)) {
       if (clock.Covers({range.actor, range.last})) continue;
-      auto cursor = store_.Scan(home, slot, {range.actor, clock.Get(range.actor) + 1});
+      auto cursor = store_.Scan(home, slot, {range.actor, std::max(clock.Get(range.actor) + 1, range.first)});
       for (; cursor.Valid() && bytes < kMissingBytesMax; cursor.Next()) {
         EventPtr event = causality::EventPtrFromBytes(cursor.hint().event);
         if (!event) break;
@@ -147,6 +147,47 @@ SlotClock HintService::ReachableFrom(SlotId slot, const SlotClock& clock,
     if (counter > 0) reachable.Raise({actor, counter});
   }
   return reachable;
+}
+
+// The asker repeats its probe until it has the events. They may be large, so they go only once.
+void HintService::OnProbe(NodeId from, const ProbeMessage& probe) {
+  ORRERY_MARK("fallback asked in place of a home");
+  if (has_lost_) return;
+  const Answered* earlier = FindOnItsWay(from, probe);
+  std::vector<EventPtr> missing;
+  if (earlier == nullptr || earlier->has_gap) missing = Missing(probe.slot, probe.clock);
+  ProbeReplyMessage reply{probe.slot, probe.probe_id, false, ReachableFrom(probe.slot, probe.clock, missing)};
+  if (earlier != nullptr || missing.empty()) return context_.outbox->SendDurable(from, reply);
+
+  const PeerAndSlot to{from, probe.slot};
+  answered_[to] = {probe.clock, missing.back()->dot, reply.clock != HintClock(probe.slot)};
+  std::vector<EventMessage> events;
+  size_t bytes = 0;
+  for (EventPtr& event : missing) {
+    bytes += event->bytes.size();
+    events.push_back({0, std::move(event)});
+  }
+  const auto on_sent = [this, to, bytes, reply = std::move(reply)](bool /*has_waited*/) {
+    answered_[to].place_in_lane = context_.outbox->PlaceInLane(to.first, to.second);
+    answered_[to].until_us = context_.clock->MonotonicUs() + ShardContext::TransportUs(bytes);
+    context_.outbox->SendDurable(to.first, reply);
+  };
+  context_.outbox->pacer().Send(from, probe.slot, std::move(events), on_sent);
+}
+
+// A clock that has gone back is that of a repair, which needs all events again.
+const HintService::Answered* HintService::FindOnItsWay(NodeId from, const ProbeMessage& probe) const {
+  const auto found = answered_.find({from, probe.slot});
+  if (found == answered_.end() || ORRERY_MUTATION("hints-sent-for-each-probe")) return nullptr;
+  const Answered& answered = found->second;
+  const bool is_repeated = probe.clock.CoversAll(answered.asked_with) && !probe.clock.Covers(answered.last);
+  return is_repeated && IsOnItsWay(found->first, answered) ? &answered : nullptr;
+}
+
+bool HintService::IsOnItsWay(const PeerAndSlot& to, const Answered& answered) const {
+  return context_.outbox->pacer().Has(to.first, to.second) ||
+         context_.outbox->IsStillInLane(to.first, answered.place_in_lane) ||
+         context_.clock->MonotonicUs() < answered.until_us;
 }
 
 std::vector<SlotId> HintService::HintedSlots() const {
@@ -188,6 +229,7 @@ void HintService::OnHintOffer(NodeId from, const HintOfferMessage& message) {
 void HintService::Tick(uint64_t now_us) {
   delivery_.Tick(now_us);
   records_.Sweep();
+  std::erase_if(answered_, [this](const auto& entry) { return !IsOnItsWay(entry.first, entry.second); });
   if (!has_lost_) return;
   const auto& members = context_.view->members;
   const bool together = std::all_of(members.begin(), members.end(),
@@ -204,6 +246,7 @@ void HintService::Tick(uint64_t now_us) {
 
 void HintService::OnPeerDown(NodeId peer) {
   delivery_.OnPeerDown(peer);
+  std::erase_if(answered_, [&](const auto& entry) { return entry.first.first == peer; });
   std::erase_if(acks_, [&](const auto& entry) { return entry.first.peer == peer; });
 }
 

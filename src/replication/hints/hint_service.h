@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <utility>
 #include <vector>
 
 #include "orrery/storage/hint_store.h"
@@ -55,7 +56,9 @@ class HintService {
 
   /// Called if this node is a home.
   void OnHintOffer(NodeId from, const HintOfferMessage& message);
-  /// Called if this node is a fallback.
+  /// These two are called if this node is a fallback. The answer to a probe follows the events that the asker
+  /// lacks.
+  void OnProbe(NodeId from, const ProbeMessage& probe);
   void OnHintWant(NodeId from, const HintWantMessage& message) { delivery_.OnWant(from, message); }
 
   void OnPeerUp(NodeId peer) { delivery_.OnPeerUp(peer); }
@@ -65,7 +68,6 @@ class HintService {
   /// Hints have been lost with table files. As a fallback, this node must then not answer quorum reads, until
   /// all members have been in reach together for long enough to compare their slots.
   void NoteLost() { has_lost_ = true; }
-  bool has_lost() const { return has_lost_; }
   /// Queues the turn's acknowledgements. Call this after the last hint of the turn and before the commit.
   void FlushAcks();
 
@@ -85,6 +87,18 @@ class HintService {
     uint64_t refused = 0;  ///< the counter of the first event that was refused; 0: none
   };
 
+  /// The events that went with the answer to a probe.
+  struct Answered {
+    causality::SlotClock asked_with;
+    causality::Dot last;
+    bool has_gap = false;
+    uint64_t place_in_lane = 0;
+    uint64_t until_us = 0;  ///< the asker may need this long to apply them
+  };
+  using PeerAndSlot = std::pair<NodeId, SlotId>;
+
+  const Answered* FindOnItsWay(NodeId from, const ProbeMessage& probe) const;
+  bool IsOnItsWay(const PeerAndSlot& to, const Answered& answered) const;
   Status Add(NodeId home, const causality::EventPtr& event);
   Status Added(NodeId home, const causality::EncodedEvent& event, Status status);
   void Refuse(NodeId from, const HintMessage& message);
@@ -95,6 +109,7 @@ class HintService {
   HintDelivery delivery_;
   HintedRecords records_;
   std::map<AckKey, Ack> acks_;
+  std::map<PeerAndSlot, Answered> answered_;
   bool has_lost_ = false;
   uint64_t together_since_us_ = 0;  ///< since when all members have been in reach; 0: they are not
 };

@@ -56,6 +56,8 @@ void Body(const CountedReplyMessage& m, Encoder* out);
 void Read(Decoder* in, CountedReplyMessage* m);
 void Body(const ClockMessage& m, Encoder* out);
 void Read(Decoder* in, ClockMessage* m);
+void Body(const EchoMessage& m, Encoder* out);
+void Read(Decoder* in, EchoMessage* m);
 void Body(const BehindMessage& m, Encoder* out);
 void Read(Decoder* in, BehindMessage* m);
 void Body(const MergeRequestMessage& m, Encoder* out);

@@ -244,6 +244,17 @@ void Read(Decoder* in, ClockMessage* m) {
   m->clock = SlotClock::Decode(in);
 }
 
+void Body(const EchoMessage& m, Encoder* out) {
+  out->PutU16(m.slot);
+  out->PutU8(m.answer ? 1 : 0);
+  out->PutVarint(m.number);
+}
+void Read(Decoder* in, EchoMessage* m) {
+  m->slot = ReadSlot(in);
+  m->answer = in->GetU8() != 0;
+  m->number = in->GetVarint();
+}
+
 void Body(const BehindMessage& m, Encoder* out) {
   out->PutU16(m.slot);
 }

@@ -434,6 +434,14 @@ struct PieceAckMessage {
   uint64_t number = 0;
 };
 
+/// "Send this back when you have read it" (EventPacer).
+struct EchoMessage {
+  static constexpr uint8_t kType = 46;
+  SlotId slot = 0;  ///< of the event before it, so that it takes the same way
+  bool answer = false;
+  uint64_t number = 0;
+};
+
 /// "This is how full I am." For every loop of the receiver.
 struct FillMessage {
   static constexpr uint8_t kType = 55;
@@ -448,16 +456,15 @@ struct FillMessage {
   uint64_t excess() const { return limit != 0 && bytes > limit ? bytes - limit : 0; }
 };
 
-using Message =
-    std::variant<ForwardMessage, ForwardReplyMessage, EventMessage, AckMessage, ProbeMessage,
-                 ProbeReplyMessage, TurnProbeMessage, TurnProbeReplyMessage, CountedReplyMessage,
-                 ClockMessage, ClockAskMessage, ClockTellMessage, BehindMessage, CommitAskMessage,
-                 CommitTellMessage, MergeRequestMessage, MergePartMessage, HintMessage, HintAckMessage,
-                 HintOfferMessage, HintWantMessage, SummaryMessage, FillMessage, GossipMessage, SurveyMessage,
-                 SurveyReplyMessage, OwnershipMessage, OwnershipHashMessage, OwnershipDigestsMessage,
-                 TransferAskMessage, TransferGrantMessage, ReachCheckMessage, PruneAskMessage,
-                 PruneAnswerMessage, MergeAskMessage, MergeTreeMessage, BusMessage, WorkingMessage,
-                 ReceiptMessage, ReceiptAskMessage, ReceiptTellMessage, PieceMessage, PieceAckMessage>;
+using Message = std::variant<
+    ForwardMessage, ForwardReplyMessage, EventMessage, AckMessage, ProbeMessage, ProbeReplyMessage,
+    TurnProbeMessage, TurnProbeReplyMessage, CountedReplyMessage, ClockMessage, ClockAskMessage,
+    ClockTellMessage, BehindMessage, CommitAskMessage, CommitTellMessage, MergeRequestMessage,
+    MergePartMessage, HintMessage, HintAckMessage, HintOfferMessage, HintWantMessage, SummaryMessage,
+    FillMessage, GossipMessage, SurveyMessage, SurveyReplyMessage, OwnershipMessage, OwnershipHashMessage,
+    OwnershipDigestsMessage, TransferAskMessage, TransferGrantMessage, ReachCheckMessage, PruneAskMessage,
+    PruneAnswerMessage, MergeAskMessage, MergeTreeMessage, BusMessage, WorkingMessage, ReceiptMessage,
+    ReceiptAskMessage, ReceiptTellMessage, PieceMessage, PieceAckMessage, EchoMessage>;
 
 /// The size of the values in the message; 0 for types without values. All other parts of a message are small.
 size_t ValueBytes(const Message& message);

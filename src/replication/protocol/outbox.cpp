@@ -66,8 +66,13 @@ void Outbox::DropClaims(SlotId slot) {
 }
 
 void Outbox::OpenLane(NodeId peer, const PieceSizes& sizes, uint16_t loop) {
-  CloseLane(peer);
+  lanes_.erase(peer);
   lanes_.try_emplace(peer, sizes, loop, transport_, peer);
+}
+
+void Outbox::CloseLane(NodeId peer) {
+  lanes_.erase(peer);
+  pacer_.OnPeerDown(peer);
 }
 
 void Outbox::OnPieceAck(NodeId peer, uint64_t number) {
@@ -89,6 +94,7 @@ std::optional<uint64_t> Outbox::RenewedMs(NodeId peer) const {
 }
 
 uint64_t Outbox::Tick() {
+  pacer_.Tick();
   uint64_t longest = 0;
   for (auto& [peer, lane] : lanes_) longest = std::max(longest, lane.Tick());
   return longest;

@@ -8,6 +8,7 @@
 
 #include "orrery/causality/hybrid_clock.h"
 #include "orrery/runtime/transport.h"
+#include "replication/protocol/event_pacer.h"
 #include "replication/protocol/messages.h"
 #include "replication/protocol/slow_lane.h"
 
@@ -24,6 +25,8 @@ class Outbox {
   /// run_step: runs the copying of large messages; may be empty.
   explicit Outbox(runtime::Transport* transport, RunStep run_step = {})
       : transport_(transport), run_step_(std::move(run_step)) {}
+  Outbox(const Outbox&) = delete;
+  Outbox& operator=(const Outbox&) = delete;
 
   /// For events, probes and requests. The message leaves with the next FlushNow, whether or not the turn is
   /// committed.
@@ -32,6 +35,9 @@ class Outbox {
   void SendDurable(NodeId peer, const Message& message) { Add(peer, message, &durable_); }
   /// Like SendDurable. slot: that of the request.
   void SendReply(NodeId peer, SlotId slot, ForwardReplyMessage&& reply);
+
+  /// For events that a peer has missed.
+  EventPacer& pacer() { return pacer_; }
 
   /// The times go into the frames: the hybrid clock, and the monotonic clock in milliseconds.
   void FlushNow(causality::HybridTime time, uint64_t now_ms) { Flush(&now_, time, now_ms); }
@@ -45,7 +51,7 @@ class Outbox {
 
   /// A peer has a SlowLane while its link is up.
   void OpenLane(NodeId peer, const PieceSizes& sizes, uint16_t loop);
-  void CloseLane(NodeId peer) { lanes_.erase(peer); }
+  void CloseLane(NodeId peer);
   /// From now on, larger values travel in pieces. SIZE_MAX: none does.
   void SplitAbove(size_t bytes) { whole_bytes_max_ = bytes; }
   void OnPieceAck(NodeId peer, uint64_t number);
@@ -80,6 +86,7 @@ class Outbox {
   Queue now_;
   Queue durable_;
   std::map<NodeId, SlowLane> lanes_;
+  EventPacer pacer_{this};
   size_t whole_bytes_max_ = SIZE_MAX;
   bool has_parcels_ = false;  ///< true if a lane has any
 };

@@ -1,7 +1,6 @@
 #include "replication/replica/backlog.h"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "orrery/base/marks.h"
@@ -55,22 +54,24 @@ std::optional<std::vector<EventPtr>> Backlog::Since(const SlotClock& from, const
     if (from.FloorOf(floor.node) < floor.incarnation && !ORRERY_MUTATION("floors-do-not-count"))
       return std::nullopt;
   }
-  std::map<Actor, uint64_t> reached;
+  std::vector<Dot> reached;
   for (const auto& entry : have.counters().entries()) {
-    if (!from.Covers({entry.actor, entry.counter})) reached[entry.actor] = from.Get(entry.actor);
+    if (!from.Covers({entry.actor, entry.counter})) reached.push_back({entry.actor, from.Get(entry.actor)});
   }
+  const auto find_before = [&](const Dot& dot) {
+    return std::ranges::find(reached, Dot{dot.actor, dot.counter - 1});
+  };
   size_t actors_left = reached.size();
   const auto is_first = [&](const Dot& dot) {
-    const auto it = reached.find(dot.actor);
-    if (it != reached.end() && dot.counter == it->second + 1) --actors_left;
+    if (find_before(dot) != reached.end()) --actors_left;
     return actors_left == 0;
   };
   std::vector<EventPtr> missing;
   size_t bytes_before_last = 0;
   for (const Record* event : Records(is_first)) {
-    const auto it = reached.find(event->dot.actor);
-    if (it == reached.end() || event->dot.counter != it->second + 1) continue;
-    it->second = event->dot.counter;
+    const auto before = find_before(event->dot);
+    if (before == reached.end()) continue;
+    *before = event->dot;
     if (bytes_before_last >= bytes_max) continue;
     if (!missing.empty()) bytes_before_last += missing.back()->bytes.size();
     missing.push_back(event->Event());

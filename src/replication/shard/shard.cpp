@@ -103,12 +103,14 @@ Shard::Shard(const ShardOptions& options, const Parts& parts, causality::Actor s
   slots_.CountRemote(&remote_changes_);
   slots_.SliceEvents(options.slices, &feed_);
   coordinator_.SetPassOn(std::bind_front(&Router::Route, &router_));
-  ChoosePieces();
+  FitOutboxToMembers();
 }
 
-void Shard::ChoosePieces() {
+void Shard::FitOutboxToMembers() {
   outbox_.SplitAbove(context_.view->Supports(kPiecesLevel) ? context_.options.pieces.whole_bytes_max
                                                            : SIZE_MAX);
+  outbox_.pacer().SetWindow(context_.view->Supports(kEchoLevel) ? context_.options.unread_events_max
+                                                                : SIZE_MAX);
 }
 
 Shard::~Shard() {
@@ -228,7 +230,7 @@ void Shard::ReportLongWork(uint64_t now_us) {
 void Shard::SetView(ClusterViewPtr view) {
   const ClusterViewPtr before = std::exchange(context_.view, std::move(view));
   feed_.OnReachChanged();
-  ChoosePieces();
+  FitOutboxToMembers();
   ownership_sync_.UpdateFounders();
   const bool wants_others = before->ring != context_.view->ring ||
                             before->founders != context_.view->founders ||

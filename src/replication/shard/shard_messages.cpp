@@ -240,6 +240,7 @@ void Shard::Handle(NodeId from, Message& message) {
     void operator()(ReachCheckMessage& m) { shard.transfer_target_.OnReach(from, m); }
     void operator()(PieceMessage& m) { shard.OnPiece(from, m); }
     void operator()(PieceAckMessage& m) { shard.outbox_.OnPieceAck(from, m.number); }
+    void operator()(EchoMessage& m) { shard.outbox_.pacer().OnEcho(from, m); }
     void operator()(WorkingMessage& /*m*/) {
       shard.context_.patience.NoteLongWork(shard.context_.clock->MonotonicUs());
     }
@@ -250,22 +251,13 @@ void Shard::Handle(NodeId from, Message& message) {
 // Answers the probe of a quorum read. The events that the asker lacks go out first, then the clock that was
 // compared with the asker's.
 void Shard::Answer(NodeId from, const ProbeMessage& probe) {
-  ProbeReplyMessage reply{probe.slot, probe.probe_id, false, {}};
-  if (probe.as_fallback) {
-    ORRERY_MARK("fallback asked in place of a home");
-    if (hints_.has_lost()) return;
-    const auto missing = hints_.Missing(probe.slot, probe.clock);
-    for (const auto& event : missing) outbox_.SendDurable(from, EventMessage{0, event});
-    reply.clock = hints_.ReachableFrom(probe.slot, probe.clock, missing);
-    outbox_.SendDurable(from, reply);
-    return;
-  }
+  if (probe.as_fallback) return hints_.OnProbe(from, probe);
   // A node does not answer if it owns no placement, or if it still lacks events that its source acknowledged.
   if (!context_.InService(probe.slot)) return context_.TellPlacements(from, probe.slot);
   const SlotReplica& replica = slots_.At(probe.slot);
   // The replica may have lost events that it had. It counts for nothing until they are back.
   if (replica.is_aside()) return;
-  reply.equal = replica.clock() == probe.clock;
+  ProbeReplyMessage reply{probe.slot, probe.probe_id, replica.clock() == probe.clock, {}};
   if (!reply.equal) {
     reply.clock = replica.clock();
     if (!probe.clock.CoversEveryDotOf(replica.clock())) catch_up_.SendMissing(from, probe.slot, probe.clock);

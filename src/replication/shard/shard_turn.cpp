@@ -98,6 +98,7 @@ void Shard::TrimBacklogs() {
 void Shard::Fail(const std::string& what, const Status& status) {
   failed_ = true;
   outbox_.DropDurable();
+  outbox_.pacer().Clear();
   if (context_.log) context_.log(what + " failed, this shard stops acknowledging: " + status.message());
   coordinator_.CommitFailed(status.message());
   router_.Fail(status.message());

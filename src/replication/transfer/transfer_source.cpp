@@ -1,6 +1,7 @@
 #include "replication/transfer/transfer_source.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "orrery/base/marks.h"
 
@@ -39,16 +40,32 @@ void TransferSource::AnswerAsks() {
 bool TransferSource::Answer(Ask* ask) {
   TransferAskMessage& message = ask->message;
   if (!MayBegin(ask->from, message)) return true;
+  message.clock = catch_up_.sender().AfterArrival(ask->from, message.slot, message.clock);
+  const bool is_sending = catch_up_.sender().IsSending(ask->from, message.slot);
   const Distance distance = DistanceOf(ask->from, message);
   if (distance == Distance::kFar) return true;
-  if (distance == Distance::kOnItsWay &&
-      (++ask->rounds_behind <= kRoundsBehindMax || ORRERY_MUTATION("busy-slots-never-given"))) {
+  const bool is_gaining = is_sending || (distance == Distance::kOnItsWay && IsGaining(ask));
+  const bool is_worth_waiting =
+      (is_gaining && !ORRERY_MUTATION("given-to-a-target-that-is-far-behind")) ||
+      (distance == Distance::kOnItsWay &&
+       (++ask->rounds_behind <= kRoundsBehindMax || ORRERY_MUTATION("busy-slots-never-given")));
+  if (is_worth_waiting) {
     ORRERY_MARK("a placement of a busy slot waits for what its target lacks");
   } else if (TryToDrain(ask->from, message)) {
     return true;
   }
-  message.clock = context_.slots->At(message.slot).clock();
+  message.clock = catch_up_.sender().AfterArrival(ask->from, message.slot, message.clock);
   return false;
+}
+
+// Whether the target lacks more than one round can send, but less than in the last round.
+bool TransferSource::IsGaining(Ask* ask) const {
+  const SlotId slot = ask->message.slot;
+  const causality::SlotClock sent = catch_up_.sender().AfterArrival(ask->from, slot, ask->message.clock);
+  uint64_t unsent = 0;
+  for (const auto& [actor, counter] : context_.slots->At(slot).clock().counters().entries())
+    unsent += counter - std::min(counter, sent.Get(actor));
+  return unsent < std::exchange(ask->events_unsent, unsent) && unsent > 0;
 }
 
 // If the target's view is behind ours, tells it what it has missed.

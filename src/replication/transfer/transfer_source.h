@@ -31,7 +31,8 @@ class TransferSource {
   /// The next Tick answers, if the pace allows, so that many placements share one sync.
   void OnAsk(NodeId from, const TransferAskMessage& ask) {
     Ask& known = asks_[{ask.slot, ask.index}];
-    known = {from, ask, known.from == from ? known.rounds_behind : 0};
+    if (known.from != from) known = {from, {}};
+    known.message = ask;
   }
   /// A home has answered our HintOffer with its committed and synced clocks.
   void OnWant(NodeId from, const HintWantMessage& want);
@@ -54,7 +55,8 @@ class TransferSource {
   struct Ask {
     NodeId from;
     TransferAskMessage message;
-    int rounds_behind = 0;  ///< how often the target has lacked too much
+    int rounds_behind = 0;                ///< how often the target has lacked too much, and has not gained
+    uint64_t events_unsent = UINT64_MAX;  ///< after the last round
   };
   /// Its record is prepared first, while the slot serves as usual and its ask stays in asks_. Then the slot's
   /// commands drain.
@@ -77,6 +79,7 @@ class TransferSource {
   void PlanGiving(SlotId slot);
   void AnswerAsks();
   bool Answer(Ask* ask);
+  bool IsGaining(Ask* ask) const;
   bool MayBegin(NodeId from, const TransferAskMessage& ask);
   bool TryToDrain(NodeId target, const TransferAskMessage& ask);
   void CancelUnwanted();
