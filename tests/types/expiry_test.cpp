@@ -118,6 +118,16 @@ TEST_F(ExpiryTest, AValueSetLaterOnTheOtherSideOutlivesTheExpiry) {
   EXPECT_TRUE(Exists(a_, "key"));
 }
 
+TEST_F(ExpiryTest, ALateIncrementOutlivesTheExpiryOnceAllMembersKnowTheRule) {
+  Set(a_, "key", Now() + 100);
+  b_.Advance(5000);
+  a_.Apply(*b_.Run([](Transaction& transaction) { StringKey(&transaction, 0, "key").Increment(1); }));
+  a_.Advance(5000);
+  EXPECT_TRUE(Exists(a_, "key"));
+  a_.set_feature_level(kOutlivingLevel - 1);
+  EXPECT_FALSE(Exists(a_, "key"));
+}
+
 TEST_F(ExpiryTest, PersistRemovesEveryExpiry) {
   Set(a_, "key", Now() + 100);
   a_.Run([&](Transaction& transaction) { StringKey(&transaction, 0, "key").Persist(); });

@@ -19,6 +19,7 @@ inline constexpr uint32_t kLookupsLevel = 3;  ///< orrery.members, .sources, .so
 inline constexpr uint32_t kMessagingLevel = 2;
 inline constexpr uint32_t kNewerOptionsLevel = 2;    ///< options of Redis 7.2 to 8.8, such as WITHSCORE
 inline constexpr uint32_t kOrderedRetriesLevel = 3;  ///< ForwardMessage::resumes_after
+inline constexpr uint32_t kOutlivingLevel = 3;       ///< writers renew an expiry that they would outlive
 inline constexpr uint32_t kOwnWritesLevel = 3;  ///< the jobs that look for writes of a cluster's own clients
 inline constexpr uint32_t kPiecesLevel = 3;     ///< PieceMessage
 inline constexpr uint32_t kPlacesLevel = 3;     ///< the order of the fields of a small hash

@@ -164,6 +164,7 @@ class Shard final : public runtime::PeerEvents, private CatchUpListener {
     coordinator_.OnSlotAdvanced(slot);
     transfer_target_.OnAdvanced(slot);
   }
+  bool HasCommands(SlotId slot) const override { return !coordinator_.IsIdle(slot); }
   void FinishCommand(SlotId slot) override { coordinator_.FinishCommand(slot); }
   void OnCopied(SlotId slot) override { transfer_target_.OnCopied(slot); }
   std::vector<causality::EventPtr> HintsOf(SlotId slot) override { return hints_.Missing(slot, {}); }

@@ -21,7 +21,8 @@ bool IsExpired(const causality::Row& row, uint64_t now_ms);
 /// Like DeadlineOf, for a string or a head row. But a key that was written well after its deadline has none:
 /// it has *outlived* an expiry that the writer had not seen. newest_element: for a head row,
 /// KeySummary::newest.
-std::optional<uint64_t> DeadlineOfKey(const causality::Row& row, causality::HybridTime newest_element = 0);
+std::optional<uint64_t> DeadlineOfKey(const storage::Transaction& transaction, const causality::Row& row,
+                                      causality::HybridTime newest_element = 0);
 /// Whether a key's deadline has passed at the transaction's time. The coordinator learns of it if so.
 bool HasKeyExpired(const storage::Transaction& transaction, std::string_view row_key,
                    std::optional<uint64_t> deadline_ms);

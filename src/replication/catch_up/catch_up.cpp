@@ -144,6 +144,14 @@ void CatchUp::SendClock(NodeId peer, SlotId slot, bool answer) {
   context_.outbox->SendDurable(peer, ClockMessage{slot, answer, context_.slots->At(slot).clock()});
 }
 
+void CatchUp::SendOverdue(NodeId peer, SlotId slot, const SlotClock& peer_clock) {
+  if (sender_.IsAboutToCatchUp(peer, slot, peer_clock)) return;
+  const bool is_awaited = listener_.HasCommands(slot) || context_.placements.HasPending(slot);
+  using enum MissingEventsSender::Haste;
+  sender_.Send(peer, slot, peer_clock,
+               is_awaited && !ORRERY_MUTATION("writes-wait-for-old-events") ? kUrgent : kUsual);
+}
+
 void CatchUp::AskFor(NodeId peer, SlotId slot) {
   const uint64_t now_us = context_.clock->MonotonicUs();
   const auto [it, is_new] = asked_us_.try_emplace({peer, slot}, now_us);

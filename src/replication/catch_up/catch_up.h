@@ -35,6 +35,8 @@ class CatchUpListener {
   virtual void OnCopied(SlotId /*slot*/) {}
   /// The slot is about to change, so its paused command, if any, must end now.
   virtual void FinishCommand(SlotId /*slot*/) {}
+  /// Whether commands of the slot are under way here. They may wait for any home.
+  virtual bool HasCommands(SlotId /*slot*/) const { return false; }
   /// Returns the hints that this node keeps for the slot, in the order of each actor's counters.
   virtual std::vector<causality::EventPtr> HintsOf(SlotId /*slot*/) { return {}; }
   /// The peer has reported what it has committed.
@@ -58,10 +60,7 @@ class CatchUp {
     sender_.Send(peer, slot, peer_clock, MissingEventsSender::Haste::kUrgent);
   }
   /// The same for a peer that does not wait for an answer. A long event gets time to arrive first.
-  void SendOverdue(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock) {
-    if (!sender_.IsAboutToCatchUp(peer, slot, peer_clock))
-      sender_.Send(peer, slot, peer_clock, MissingEventsSender::Haste::kUsual);
-  }
+  void SendOverdue(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock);
   const MissingEventsSender& sender() const { return sender_; }
   void OnOwnEvent(const causality::EncodedEvent& event) { sender_.OnApplied(event); }
   void ForgetSent(NodeId peer, SlotId slot) { sender_.ForgetSent(peer, slot); }

@@ -24,6 +24,7 @@ void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_c
   if (!context_.linked.contains(peer)) return;
   const bool is_urgent = haste == Haste::kUrgent && !ORRERY_MUTATION("urgent-events-wait-their-turn");
   if (is_urgent ? pacer().Has(peer, slot) : pacer().IsBusy(peer)) return SendWhenIdle(key, peer_clock);
+  paced_.erase(key);
   const uint64_t now_us = context_.clock->MonotonicUs();
   InFlight& in_flight = in_flight_[key];
   const bool moved_on = in_flight.told_behind && !in_flight.told_behind->CoversEveryDotOf(peer_clock);
@@ -38,6 +39,7 @@ void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_c
   in_flight.until_us = std::max(in_flight.until_us, now_us + kPatienceUs);
   const auto events = replica->backlog().Since(from, replica->clock(), kSlotBytesMax);
   if (!events) {
+    if (haste == Haste::kHasWaited) return SendClock(key);
     if (MustCatchUpFirst(peer, *replica, peer_clock) || MayPruneSoon(*replica, peer_clock)) return;
     ORRERY_MARK("backlog no longer has what a peer lacks");
     in_flight.told_behind = peer_clock;
@@ -51,7 +53,8 @@ void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_c
 void MissingEventsSender::SendWhenIdle(const Key& key, const SlotClock& peer_clock) {
   if (!paced_.insert_or_assign(key, peer_clock).second) return;
   pacer().WhenIdle(key.first, [this, key] {
-    if (const auto paced = paced_.extract(key)) Send(key.first, key.second, paced.mapped(), Haste::kUsual);
+    if (const auto paced = paced_.extract(key))
+      Send(key.first, key.second, paced.mapped(), Haste::kHasWaited);
   });
 }
 
@@ -137,9 +140,14 @@ void MissingEventsSender::OnSent(const Key& key, bool may_lack_more) {
   const auto [peer, slot] = key;
   if (const auto sent = in_flight_.find(key); sent != in_flight_.end())
     sent->second.place_in_lane = context_.outbox->PlaceInLane(peer, slot);
-  // When the peer has applied the events, this clock shows it what else it lacks.
+  if (may_lack_more) SendClock(key);
+}
+
+// If the peer still lacks something, it answers with its own clock.
+void MissingEventsSender::SendClock(const Key& key) {
+  const auto [peer, slot] = key;
   const SlotReplica* replica = context_.slots->Find(slot);
-  if (may_lack_more && replica != nullptr && !replica->is_aside())
+  if (replica != nullptr && !replica->is_aside())
     context_.outbox->SendDurable(peer, ClockMessage{slot, false, replica->clock()});
 }
 

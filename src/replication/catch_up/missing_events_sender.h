@@ -25,9 +25,12 @@ class MissingEventsSender {
 
   explicit MissingEventsSender(ShardContext* context) : context_(*context) {}
 
-  /// Urgent events are those that a client or a transfer waits for. They do not wait for those of other
-  /// slots.
-  enum class Haste : uint8_t { kUsual, kUrgent };
+  enum class Haste : uint8_t {
+    kUrgent,  ///< a client or a transfer may wait for the events, so they do not wait for those of other
+              ///< slots
+    kUsual,
+    kHasWaited,  ///< the peer's clock may be outdated by now
+  };
   void Send(NodeId peer, SlotId slot, const causality::SlotClock& peer_clock, Haste haste);
   /// The clock that the peer will have when all that was sent has arrived.
   causality::SlotClock AfterArrival(NodeId peer, SlotId slot, causality::SlotClock peer_clock) const;
@@ -72,6 +75,7 @@ class MissingEventsSender {
   void SendWhenIdle(const Key& key, const causality::SlotClock& peer_clock);
   bool RelayMore(const Key& key, InFlight* relay);
   void SendEvents(const Key& key, const std::vector<causality::EventPtr>& events, InFlight* in_flight);
+  void SendClock(const Key& key);
   void OnSent(const Key& key, bool may_lack_more);
 
   ShardContext& context_;

@@ -157,7 +157,12 @@ void HintService::OnProbe(NodeId from, const ProbeMessage& probe) {
   std::vector<EventPtr> missing;
   if (earlier == nullptr || earlier->has_gap) missing = Missing(probe.slot, probe.clock);
   ProbeReplyMessage reply{probe.slot, probe.probe_id, false, ReachableFrom(probe.slot, probe.clock, missing)};
-  if (earlier != nullptr || missing.empty()) return context_.outbox->SendDurable(from, reply);
+  EventPacer& pacer = context_.outbox->pacer();
+  if (earlier != nullptr || missing.empty()) {
+    return pacer.Send(from, probe.slot, {}, [this, from, reply = std::move(reply)](bool /*has_waited*/) {
+      context_.outbox->SendDurable(from, reply);
+    });
+  }
 
   const PeerAndSlot to{from, probe.slot};
   answered_[to] = {probe.clock, missing.back()->dot, reply.clock != HintClock(probe.slot)};
@@ -172,7 +177,7 @@ void HintService::OnProbe(NodeId from, const ProbeMessage& probe) {
     answered_[to].until_us = context_.clock->MonotonicUs() + ShardContext::TransportUs(bytes);
     context_.outbox->SendDurable(to.first, reply);
   };
-  context_.outbox->pacer().Send(from, probe.slot, std::move(events), on_sent);
+  pacer.Send(from, probe.slot, std::move(events), on_sent);
 }
 
 // A clock that has gone back is that of a repair, which needs all events again.

@@ -22,6 +22,16 @@ constexpr size_t kOffersPerTick = 1024;
 
 // ---- giving ----
 
+void TransferSource::OnAsk(NodeId from, const TransferAskMessage& ask) {
+  Ask& known = asks_[{ask.slot, ask.index}];
+  if (known.from != from) known = {from, {}};
+  known.message = ask;
+  uint64_t behind = 0;
+  for (const auto& [actor, counter] : context_.slots->At(ask.slot).clock().counters().entries())
+    behind += counter - std::min(counter, ask.clock.Get(actor));
+  known.is_gaining = behind < std::exchange(known.events_behind, behind);
+}
+
 void TransferSource::AnswerAsks() {
   std::map<PlacementId, Ask> again;
   while (!asks_.empty() && context_.pace.TryTake()) {
@@ -40,32 +50,21 @@ void TransferSource::AnswerAsks() {
 bool TransferSource::Answer(Ask* ask) {
   TransferAskMessage& message = ask->message;
   if (!MayBegin(ask->from, message)) return true;
-  message.clock = catch_up_.sender().AfterArrival(ask->from, message.slot, message.clock);
-  const bool is_sending = catch_up_.sender().IsSending(ask->from, message.slot);
+  const MissingEventsSender& sender = catch_up_.sender();
+  message.clock = sender.AfterArrival(ask->from, message.slot, message.clock);
+  const bool was_sending = sender.IsSending(ask->from, message.slot);
   const Distance distance = DistanceOf(ask->from, message);
   if (distance == Distance::kFar) return true;
-  const bool is_gaining = is_sending || (distance == Distance::kOnItsWay && IsGaining(ask));
-  const bool is_worth_waiting =
-      (is_gaining && !ORRERY_MUTATION("given-to-a-target-that-is-far-behind")) ||
-      (distance == Distance::kOnItsWay &&
-       (++ask->rounds_behind <= kRoundsBehindMax || ORRERY_MUTATION("busy-slots-never-given")));
-  if (is_worth_waiting) {
-    ORRERY_MARK("a placement of a busy slot waits for what its target lacks");
-  } else if (TryToDrain(ask->from, message)) {
-    return true;
-  }
-  message.clock = catch_up_.sender().AfterArrival(ask->from, message.slot, message.clock);
+  message.clock = sender.AfterArrival(ask->from, message.slot, message.clock);
+  if (!was_sending && distance == Distance::kNear) return TryToDrain(ask->from, message);
+  const bool takes_more_rounds =
+      was_sending || !message.clock.CoversAll(context_.slots->At(message.slot).clock());
+  if (!takes_more_rounds || !ask->is_gaining || ORRERY_MUTATION("given-to-a-target-that-is-far-behind"))
+    ++ask->rounds_behind;
+  if (ask->rounds_behind > kRoundsBehindMax && !ORRERY_MUTATION("busy-slots-never-given"))
+    return TryToDrain(ask->from, message);
+  ORRERY_MARK("a placement of a busy slot waits for what its target lacks");
   return false;
-}
-
-// Whether the target lacks more than one round can send, but less than in the last round.
-bool TransferSource::IsGaining(Ask* ask) const {
-  const SlotId slot = ask->message.slot;
-  const causality::SlotClock sent = catch_up_.sender().AfterArrival(ask->from, slot, ask->message.clock);
-  uint64_t unsent = 0;
-  for (const auto& [actor, counter] : context_.slots->At(slot).clock().counters().entries())
-    unsent += counter - std::min(counter, sent.Get(actor));
-  return unsent < std::exchange(ask->events_unsent, unsent) && unsent > 0;
 }
 
 // If the target's view is behind ours, tells it what it has missed.

@@ -29,11 +29,7 @@ class TransferSource {
   void Plan(SlotId slot, bool was_copied);
 
   /// The next Tick answers, if the pace allows, so that many placements share one sync.
-  void OnAsk(NodeId from, const TransferAskMessage& ask) {
-    Ask& known = asks_[{ask.slot, ask.index}];
-    if (known.from != from) known = {from, {}};
-    known.message = ask;
-  }
+  void OnAsk(NodeId from, const TransferAskMessage& ask);
   /// A home has answered our HintOffer with its committed and synced clocks.
   void OnWant(NodeId from, const HintWantMessage& want);
   /// The slot's prepared record is on disk.
@@ -56,7 +52,8 @@ class TransferSource {
     NodeId from;
     TransferAskMessage message;
     int rounds_behind = 0;                ///< how often the target has lacked too much, and has not gained
-    uint64_t events_unsent = UINT64_MAX;  ///< after the last round
+    uint64_t events_behind = UINT64_MAX;  ///< by its latest ask
+    bool is_gaining = false;              ///< since the ask before that
   };
   /// Its record is prepared first, while the slot serves as usual and its ask stays in asks_. Then the slot's
   /// commands drain.
@@ -79,7 +76,6 @@ class TransferSource {
   void PlanGiving(SlotId slot);
   void AnswerAsks();
   bool Answer(Ask* ask);
-  bool IsGaining(Ask* ask) const;
   bool MayBegin(NodeId from, const TransferAskMessage& ask);
   bool TryToDrain(NodeId target, const TransferAskMessage& ask);
   void CancelUnwanted();

@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "orrery/base/feature_level.h"
 #include "orrery/base/marks.h"
 #include "orrery/base/numbers.h"
 #include "orrery/storage/row_key.h"
@@ -55,9 +56,10 @@ bool IsExpired(const Row& row, uint64_t now_ms) {
   return deadline && *deadline <= now_ms;
 }
 
-std::optional<uint64_t> DeadlineOfKey(const Row& row, causality::HybridTime newest_element) {
+std::optional<uint64_t> DeadlineOfKey(const storage::Transaction& transaction, const Row& row,
+                                      causality::HybridTime newest_element) {
   const std::optional<uint64_t> deadline = DeadlineOf(row);
-  if (!deadline) return std::nullopt;
+  if (!deadline || transaction.context().feature_level < kOutlivingLevel) return deadline;
   const causality::HybridTime written = std::max(newest_element, NewestValueTime(row));
   const bool is_outlived = IsLate(written, *deadline) && written > NewestExpiry(row)->hlc;
   return is_outlived && !ORRERY_MUTATION("late-writes-expire") ? std::nullopt : deadline;
@@ -153,7 +155,7 @@ Purged PurgeIfExpired(storage::Transaction* transaction, const std::string& row_
   const auto parts = storage::SplitRowKey(row_key);
   const bool is_head = parts && parts->tag == storage::RowTag::kHead;
   const causality::HybridTime newest = is_head ? ReadSummary(transaction, parts->key_prefix).newest() : 0;
-  if (HasKeyExpired(*transaction, row_key, DeadlineOfKey(row, newest)))
+  if (HasKeyExpired(*transaction, row_key, DeadlineOfKey(*transaction, row, newest)))
     return {1, Purge(transaction, row_key)};
   ORRERY_MARK("outlived deadline is dropped");
   RemoveDeadline(transaction, row_key);

@@ -76,7 +76,7 @@ void KeyView::Changed() {
 }
 
 bool KeyView::HasStringExpired() const {
-  return HasKeyExpired(*transaction_, row_key(), DeadlineOfKey(row()));
+  return HasKeyExpired(*transaction_, row_key(), DeadlineOfKey(*transaction_, row()));
 }
 
 KeyType KeyView::TypeOfString() const {
@@ -90,7 +90,7 @@ const KeyView::Collections& KeyView::FindCollections() const {
   found.elements[static_cast<size_t>(RowTag::kHash)] -= found.expired_fields;
   if (found.has_rows[static_cast<size_t>(RowTag::kHead)]) {
     const HybridTime newest = ReadSummary(transaction_, key_prefix()).newest();
-    found.deadline_ms = DeadlineOfKey(transaction_->Get(TagPrefix(RowTag::kHead)), newest);
+    found.deadline_ms = DeadlineOfKey(*transaction_, transaction_->Get(TagPrefix(RowTag::kHead)), newest);
     found.expired = HasKeyExpired(*transaction_, row_key(), found.deadline_ms);
   }
   if (found.expired_fields > 0) transaction_->NoteDeadlinePassed(row_key(), transaction_->now_ms());
@@ -172,7 +172,7 @@ HybridTime KeyView::NewestOf(RowTag tag, const Collections& found) const {
 std::optional<uint64_t> KeyView::deadline() const {
   const KeyType shown = type();
   if (shown == KeyType::kNone) return std::nullopt;
-  return shown == KeyType::kString ? DeadlineOfKey(row()) : collections().deadline_ms;
+  return shown == KeyType::kString ? DeadlineOfKey(*transaction_, row()) : collections().deadline_ms;
 }
 
 size_t KeyView::StoredBytes() const {

@@ -17,8 +17,8 @@ class OldEventScenario : public LongWorkScenario {
     options.nodes = 3;
     options.loops = 1;
     options.slots = kSlots;
-    options.kinds = "bm";
-    options.keys_per_slot = 2;
+    options.kinds = "bmc";
+    options.keys_per_slot = 3;
     options.shard.unread_events_max = 16;
     return options;
   }
@@ -36,6 +36,15 @@ class OldEventScenario : public LongWorkScenario {
         [this] { return Applied() > 100 && ShardOf(other_).context().InReach(cluster().node(late_).id()); });
   }
   uint64_t Applied() { return ShardOf(late_).stats().events_applied; }
+  // In the last slot of this coordinator. The late node has got none of its events yet.
+  std::string LastKeyOf(size_t coordinator, size_t index = 0) {
+    SlotId last = 0;
+    for (const SlotId candidate : cluster().slots()) {
+      if (cluster().IndexOf(cluster().Homes(candidate)[0]) == coordinator) last = std::max(last, candidate);
+    }
+    EXPECT_TRUE(ShardOf(late_).slots().At(last).clock().empty());
+    return cluster().KeysOf(last)[index];
+  }
   void SettleOnFastLinks() {
     cluster().network().SetBytesPerMs(0);
     Settle();
@@ -53,13 +62,14 @@ TEST_F(OldEventScenario, RequestsDoNotWaitBehindThem) {
 }
 
 TEST_F(OldEventScenario, ThoseThatAReadNeedsGoFirst) {
-  SlotId last = slot();
-  for (const SlotId candidate : cluster().slots()) {
-    if (cluster().IndexOf(cluster().Homes(candidate)[0]) == late_) last = std::max(last, candidate);
-  }
-  ASSERT_TRUE(ShardOf(late_).slots().At(last).clock().empty());
-  EXPECT_EQ(Await(Send(late_, {"GET", cluster().KeysOf(last)[0]})), "$2\r\n40\r\n");
+  EXPECT_EQ(Await(Send(late_, {"GET", LastKeyOf(late_)})), "$2\r\n40\r\n");
   EXPECT_LT(Applied(), kSlots * kEventsOfASlot / 4);
+  SettleOnFastLinks();
+}
+
+TEST_F(OldEventScenario, ThoseThatAWriteNeedsGoFirst) {
+  EXPECT_TRUE(Await(Send(other_, {"DPUT", LastKeyOf(other_, 2), "", "v", "W", "3"})).starts_with('$'));
+  EXPECT_LT(Applied(), kSlots * kEventsOfASlot / 2);
   SettleOnFastLinks();
 }
 
