@@ -176,13 +176,14 @@ void CatchUp::TellClockAfterLine(SlotId slot, std::optional<NodeId> source) {
   const auto waiting = waiting_.find(slot);
   if (waiting == waiting_.end() || ORRERY_MUTATION("clock-sent-before-the-kept-events"))
     return TellClock(slot, source);
-  waiting->second.after_merge = {source, waiting->second.events.size()};
+  waiting->second.after_merge = {source};
 }
 
 // For the first event in line, which has been taken. Under steady writes the line may never end. So the clock
 // waits only while the line shrinks.
 void CatchUp::CountAfterMerge(SlotId slot, WaitingEvents* waiting) {
   AfterMerge& merge = *waiting->after_merge;
+  if (merge.events == 0) merge.events = waiting->events.size();  // it grows until the last slice
   if (++merge.taken < merge.events) return;
   const size_t left = waiting->events.size() - 1;
   if (left > 0 && left < merge.events) {

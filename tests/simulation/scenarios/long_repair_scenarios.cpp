@@ -63,8 +63,14 @@ TEST_F(LongRepairScenario, NodeIsBusyUntilTheLastSlice) {
 
 TEST_F(LongRepairScenario, NoMergeFollowsThoughWritesGoOn) {
   const uint64_t merges = ShardOf(damaged_).stats().merges_done;
-  for (int i = 0; i < 40; ++i) EXPECT_TRUE(Do(home(1), 'b', "INCR").starts_with(':'));
+  const auto write = [this](int times) {
+    for (int i = 0; i < times; ++i) EXPECT_TRUE(Do(home(1), 'b', "INCR").starts_with(':'));
+  };
+  write(20);
   ASSERT_TRUE(ReplicaOf(damaged_).is_aside());
+  RunUntil([this] { return ReplicaOf(damaged_).has_unfinished_merge(); });
+  write(100);
+  ASSERT_TRUE(ReplicaOf(damaged_).has_unfinished_merge());
   ExpectAtRest(kMembers + 1);
   EXPECT_EQ(ShardOf(damaged_).stats().merges_done, merges);
 }
