@@ -26,8 +26,7 @@ class MissingEventsSender {
   explicit MissingEventsSender(ShardContext* context) : context_(*context) {}
 
   enum class Haste : uint8_t {
-    kUrgent,  ///< a client or a transfer may wait for the events, so they do not wait for those of other
-              ///< slots
+    kUrgent,  ///< a command or a transfer may need the events, so they pass those of other slots
     kUsual,
     kHasWaited,  ///< the peer's clock may be outdated by now
   };

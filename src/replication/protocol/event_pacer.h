@@ -16,7 +16,7 @@ namespace orrery::replication {
 class Outbox;
 
 /// Sends old events, from backlogs and hints, only as fast as a peer reads them. Otherwise they would fill
-/// the link, and the requests of all slots would wait behind them. An EchoMessage follows some events, and
+/// the link, and delay the requests of all slots. An EchoMessage follows some events, and
 /// its answer makes room for more. The slots take turns. Owned by the Outbox.
 class EventPacer {
  public:
