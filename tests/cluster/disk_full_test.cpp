@@ -131,6 +131,8 @@ TEST(DiskFullTest, NodeWithAFullDiskRefusesWritesAndTheOthersKeepServing) {
   EXPECT_TRUE(Eventually([&] { return nodes.Run(2, {"GET", "other"}) == "v"; }));
   EXPECT_EQ(nodes.Run(2, {"MGET", "a", "b", "c"}), "1|2|3");
   EXPECT_EQ(DiskField(nodes, 2, "disk_state"), "failed");
+  const std::string unstored = nodes.Run(2, {"RING", "WEIGHT", "2"});
+  EXPECT_TRUE(unstored.starts_with("-ERR the disk of this node has failed")) << unstored;
   WaitForWrites(load, 200);
   disk.Free();
   ASSERT_TRUE(nodes.WaitUntilServing()) << "the node should recover once there is room again";

@@ -146,8 +146,10 @@ void Cluster::RemoveGone(size_t index, bool comes_back) {
   scheduler_.After(kAgainUs, [this, index, comes_back] {
     const NodeId node = nodes_[index]->id();
     const auto all = [&](const auto& says) {
-      return std::all_of(members_.begin(), members_.end(),
-                         [&](size_t i) { return nodes_[i]->up() && says(nodes_[i]->view()); });
+      return std::ranges::all_of(members_, [&](size_t i) {
+        return nodes_[i]->up() && !nodes_[i]->view().HasDiskFailed(nodes_[i]->id()) &&
+               says(nodes_[i]->view());
+      });
     };
     const bool all_know =
         all([&](const replication::ClusterView& view) { return view.removed.contains(node); });

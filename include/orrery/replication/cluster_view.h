@@ -93,6 +93,7 @@ struct ClusterView {
   /// Empty if the node has none, or is no member.
   std::string_view ZoneOf(NodeId node) const;
   bool HasRoom(NodeId node) const { return !disks.contains(node); }
+  bool HasDiskFailed(NodeId node) const { return !HasRoom(node) && disks.at(node) == DiskState::kFailed; }
   /// Whether a live member with a share is full, or too few are left without the crowded ones. A full node
   /// must stay in the cluster to get the deletions. Deletions would not help a crowded one, so the others go
   /// on until it fails.

@@ -5,8 +5,7 @@
 namespace orrery::server {
 
 bool NodeHealth::HasDiskFailed() const {
-  const auto disk = view->disks.find(view->self);
-  return disk != view->disks.end() && disk->second == replication::DiskState::kFailed;
+  return view->HasDiskFailed(view->self);
 }
 
 bool IsServing(const replication::ClusterView& view) {

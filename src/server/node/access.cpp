@@ -146,6 +146,8 @@ class Access final : public NodeAccess {
       return Status::Invalid("slot-transfer is off: members join before the first write, and stay");
     }
     replication::ClusterControl& control = *shared->control;
+    if (control.view()->HasDiskFailed(control.self()))
+      return Status::Invalid("the disk of this node has failed, so it cannot store the change");
     const membership::Member& own = *control.members().Find(control.self());
     switch (request.operation) {
       case Operation::kLeave:

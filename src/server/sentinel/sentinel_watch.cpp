@@ -21,9 +21,8 @@ uint64_t EpochOf(const replication::Catalog& catalog, std::string_view master_na
 
 bool TakesClients(const replication::ClusterView& view, const membership::Member& member) {
   if (member.id == view.self && view.WhyNothingIsServed() != nullptr) return false;
-  const bool has_failed =
-      !view.HasRoom(member.id) && view.disks.at(member.id) == replication::DiskState::kFailed;
-  return view.Serves(member.id) && member.state != membership::MemberState::kLeaving && !has_failed;
+  return view.Serves(member.id) && member.state != membership::MemberState::kLeaving &&
+         !view.HasDiskFailed(member.id);
 }
 
 }  // namespace
