@@ -1,9 +1,11 @@
 #include <gtest/gtest.h>
 
+#include <array>
 #include <atomic>
 #include <cstdlib>
 #include <iostream>
 #include <random>
+#include <set>
 #include <string>
 #include <thread>
 #include <vector>
@@ -105,6 +107,39 @@ TEST(CountersTest, LoneNodeServesClientsThatAskForOneCopyUntilItsBacklogIsFull) 
   ASSERT_TRUE(Eventually([&] { return nodes.HaveConverged({"visits", "list"}); }));
   EXPECT_EQ(nodes.Run(2, {"GET", "visits"}), "4");
   EXPECT_EQ(nodes.Run(2, {"LLEN", "list"}), std::to_string(pushed));
+}
+
+TEST(CountersTest, StayExactWhileOneLinkIsBroken) {
+  constexpr int kKeys = 12, kRounds = 20;
+  Processes nodes(3, {});
+  ASSERT_TRUE(nodes.WaitUntilServing());
+  const auto have_rank = [&](const std::string& rank) {
+    const auto has_it = [&](size_t node) {
+      return FieldOf(nodes.Run(node, {"INFO", "dynamo"}), "coordinator_rank") == rank;
+    };
+    return Eventually([&] { return has_it(0) && has_it(1); });
+  };
+  ASSERT_EQ(nodes.Run(0, {"DEBUG", "LINK", "DROP", nodes.Run(1, {"CLUSTER", "MYID"})}), "OK");
+  ASSERT_TRUE(have_rank("half-linked"));
+
+  std::array<std::vector<std::string>, 3> tickets;
+  std::vector<std::jthread> clients;
+  for (size_t node = 0; node < tickets.size(); ++node) {
+    clients.emplace_back([&, node] {
+      Client client = nodes.ClientOf(node);
+      for (int i = 0; i < kKeys * kRounds; ++i) {
+        const std::string key = "counter" + std::to_string(i / kRounds);
+        tickets[node].push_back(key + " " + client.Run({"INCR", key}));
+      }
+    });
+  }
+  clients.clear();
+  std::set<std::string> distinct;
+  for (const auto& some : tickets) distinct.insert(some.begin(), some.end());
+  EXPECT_EQ(distinct.size(), tickets.size() * kKeys * kRounds);
+
+  ASSERT_EQ(nodes.Run(0, {"DEBUG", "LINK", "HEAL"}), "OK");
+  EXPECT_TRUE(have_rank("ready"));
 }
 
 // ORRERY_TEST_SEED repeats a run's partitions. ORRERY_LONG_TESTS=1 runs ten times as many.

@@ -14,7 +14,8 @@ NodeProbes::NodeProbes(SimNode* node) : node_(*node) {
   keeps_facts = false;
 }
 
-void NodeProbes::AdjustCluster(replication::ClusterHooks* hooks) {
+void NodeProbes::AdjustCluster(replication::ClusterOptions* options, replication::ClusterHooks* hooks) {
+  options->heeds_broken_links = node_.options().heeds_broken_links;
   hooks->on_view = [this, publish = std::move(hooks->on_view)](const replication::ClusterViewPtr& view) {
     publish(view);
     node_.host().OnView(node_.index(), *view);

@@ -23,7 +23,7 @@ class NodeProbes final : public server::Instruments {
   void SetCallOf(uint64_t client_id, uint64_t call) { calls_[client_id] = call; }
 
  private:
-  void AdjustCluster(replication::ClusterHooks* hooks) override;
+  void AdjustCluster(replication::ClusterOptions* options, replication::ClusterHooks* hooks) override;
   void AdjustStore(storage::ResidentLimits* limits) override;
   void AdjustShard(size_t loop, replication::Shard::Parts* parts) override;
   void AdjustCommandPath(size_t loop, server::CommandPath* path) override;

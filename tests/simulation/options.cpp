@@ -164,6 +164,7 @@ Options DrawOptions(uint64_t seed) {
   shard.deep_trim_min = options.seed % 4 == 0 ? storage::kUsualDeepTrimMin : 1;
   shard.backlog_bytes_max = random.Below(2) == 0 ? 200 + random.Below(2'000) : 64 << 20;
   shard.merge_part_bytes = random.Below(2) == 0 ? 1 + random.Below(200) : 256 << 10;
+  options.heeds_broken_links = seed % 19 < 12;
   shard.takes_guesses = seed % 5 != 0;
   if (seed % 17 < 8) shard.unread_events_max = 1 + seed % 17;
   if (seed % 7 == 3) shard.rest_us_min = 200;

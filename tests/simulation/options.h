@@ -31,12 +31,13 @@ struct Options {
   bool loops_vary = false;     ///< each start of a node draws a new number of loops
   size_t zones = 0;            ///< 0: each node is its own zone
   uint8_t write_zones = 1;
-  std::vector<uint32_t> weights;  ///< assigned to the nodes round-robin; empty: all equal
-  size_t spares = 1;              ///< machines that can join
-  bool whole_ring = true;         ///< false: only the used slots and a few others have homes
-  bool transfer = false;          ///< members can join and leave while there is data
-  bool faulty_founding = false;   ///< faults already strike while the nodes meet
-  double batching = 0.3;          ///< chance that a turn waits for more input
+  std::vector<uint32_t> weights;   ///< assigned to the nodes round-robin; empty: all equal
+  size_t spares = 1;               ///< machines that can join
+  bool whole_ring = true;          ///< false: only the used slots and a few others have homes
+  bool transfer = false;           ///< members can join and leave while there is data
+  bool faulty_founding = false;    ///< faults already strike while the nodes meet
+  bool heeds_broken_links = true;  ///< false: two homes without a link both go on coordinating
+  double batching = 0.3;           ///< chance that a turn waits for more input
   commands::AtomicCommands atomic_commands = commands::AtomicCommands::kWrites;
   size_t long_step_bytes = replication::WorkMeter::kLongStepBytes;
   storage::ResidentLimits store;

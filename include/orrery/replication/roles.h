@@ -13,13 +13,14 @@ namespace orrery::replication {
 /// it (docs/internals/cluster.md#changing-coordinators). These numbers are sent.
 enum class Rank : uint8_t {
   kReady = 0,
-  kStandby = 1,    ///< it is outside the zone that should coordinate
-  kReturning = 2,  ///< it has started again, and has not caught up yet
-  kStopping = 3,
+  kStandby = 1,     ///< it is outside the zone that should coordinate
+  kHalfLinked = 2,  ///< it does not reach a member that one of its peers reaches
+  kReturning = 3,   ///< it has started again, and has not caught up yet
+  kStopping = 4,
 };
 
 inline std::string_view NameOf(Rank rank) {
-  constexpr std::string_view kNames[] = {"ready", "standby", "returning", "stopping"};
+  constexpr std::string_view kNames[] = {"ready", "standby", "half-linked", "returning", "stopping"};
   return kNames[static_cast<uint8_t>(rank)];
 }
 

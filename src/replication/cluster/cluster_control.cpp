@@ -138,8 +138,7 @@ void ClusterControl::OnMessage(NodeId from, std::string_view bytes) {
   if (bytes.empty() || context_.state.reset == ResetPhase::kEnded) return;
   const auto kind = static_cast<ControlKind>(bytes.front());
   // A node that can store nothing admits no other node, and vouches for nothing.
-  const bool has_failed = roster_.DiskOf(self()) == DiskState::kFailed;
-  if (has_failed && kind != ControlKind::kHeartbeat && kind != ControlKind::kGossip) return;
+  if (roster_.has_disk_failed() && kind != ControlKind::kHeartbeat && kind != ControlKind::kGossip) return;
   Dispatch(from, kind, bytes.substr(1));
   admission_.TryFounding();
 }

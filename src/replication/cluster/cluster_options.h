@@ -32,6 +32,8 @@ struct ClusterOptions {
   uint8_t write_quorum = 2;
   uint8_t write_zones = 1;
   std::string coordinator_zone;  ///< nodes of other zones stand by; empty: none do
+  /// Whether the node takes Rank::kHalfLinked. Tests turn it off, so that two coordinators overlap for long.
+  bool heeds_broken_links = true;
   membership::FailureDetectorOptions failure_detector;
   /// A new node with seeds serves nothing until it has joined their cluster or has founded one with them.
   std::vector<Seed> seeds;

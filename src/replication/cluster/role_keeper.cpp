@@ -19,6 +19,8 @@ constexpr int kRoundDoublingsMax = 4;
 constexpr uint64_t kRestPerRound = 10;
 // A node may hang in its round without seeming dead.
 constexpr uint64_t kPauseUsMax = 1'500'000;
+// A link that has come back may break again, so it has to last this long.
+constexpr uint64_t kProbationUs = 5'000'000;
 
 uint64_t RoundUs(int failed_rounds) {
   return kFirstRoundUs << std::min(failed_rounds, kRoundDoublingsMax);
@@ -32,9 +34,42 @@ Rank GetRank(Decoder* in) {
 
 }  // namespace
 
+// ---- our links ----
+
+std::set<NodeId> RoleKeeper::DownMembers() const {
+  std::set<NodeId> down;
+  for (const auto& [id, member] : roster_.members().entries()) {
+    if (id != roster_.self() && roster_.IsMember(id) && !roster_.IsAlive(id)) down.insert(id);
+  }
+  return down;
+}
+
+bool RoleKeeper::DoesAPeerReach(NodeId member) const {
+  return std::ranges::any_of(peers_, [&](const auto& peer) {
+    return roster_.IsMember(peer.first) && roster_.IsAlive(peer.first) && !peer.second.down.contains(member);
+  });
+}
+
+// Nodes notice a failure or a return one after the other. So a broken link is only assumed when all of them
+// have had the time.
+void RoleKeeper::WatchLinks() {
+  if (std::set<NodeId> down = DownMembers(); down != announced_down_) {
+    announced_down_ = std::move(down);
+    if (!ORRERY_MUTATION("failures-not-announced")) AnnounceToAll();
+  }
+  const bool lacks_a_link =
+      !roster_.is_removed() && !roster_.has_disk_failed() &&
+      std::ranges::any_of(announced_down_, [this](NodeId member) { return DoesAPeerReach(member); });
+  const uint64_t now_us = context_.NowUs();
+  const uint64_t wait_us = is_half_linked_ ? kProbationUs : context_.options.failure_detector.silence_max_us;
+  if (now_us >= links_as_judged_us_ + wait_us) is_half_linked_ = lacks_a_link;
+  if (lacks_a_link == is_half_linked_) links_as_judged_us_ = now_us;
+}
+
 // ---- our own rank ----
 
 void RoleKeeper::Start() {
+  links_as_judged_us_ = context_.NowUs();
   const bool returns = roster_.members().Present().size() > 1;
   if (returns && !ORRERY_MUTATION("returning-nodes-coordinate-at-once"))
     own_ = {Rank::kReturning, Rank::kReturning};
@@ -45,11 +80,15 @@ Rank RoleKeeper::WantedRank() const {
   const bool is_behind = context_.state.phase != StartPhase::kReady || context_.hooks.is_catching_up();
   if (own_.rank == Rank::kReturning && is_behind && !ORRERY_MUTATION("roles-taken-before-catching-up"))
     return Rank::kReturning;
+  if (is_half_linked_ && context_.options.heeds_broken_links &&
+      !ORRERY_MUTATION("half-linked-nodes-coordinate"))
+    return Rank::kHalfLinked;
   const std::string& preferred = context_.options.coordinator_zone;
   return preferred.empty() || preferred == context_.options.zone ? Rank::kReady : Rank::kStandby;
 }
 
 bool RoleKeeper::Tick() {
+  WatchLinks();
   if (context_.NowUs() >= due_us_ && roster_.feature_level() >= kRolesLevel) {
     if (own_.is_changing()) {
       CallOffRound();
@@ -83,17 +122,17 @@ void RoleKeeper::CallOffRound() {
 }
 
 void RoleKeeper::SetStanding(Standing standing) {
-  if (std::exchange(own_, standing) == standing) return;
-  for (const NodeId peer : roster_.linked()) Announce(peer);
+  if (std::exchange(own_, standing) != standing) AnnounceToAll();
 }
 
 // ---- messages ----
 
+void RoleKeeper::AnnounceToAll() const {
+  for (const NodeId peer : roster_.linked()) Announce(peer);
+}
+
 void RoleKeeper::Announce(NodeId peer) const {
-  std::vector<NodeId> down;
-  for (const auto& [id, member] : roster_.members().entries()) {
-    if (id != roster_.self() && roster_.IsMember(id) && !roster_.IsAlive(id)) down.push_back(id);
-  }
+  const std::set<NodeId> down = DownMembers();
   std::string body;
   Encoder out(&body);
   out.PutU8(static_cast<uint8_t>(own_.rank));
@@ -208,8 +247,8 @@ bool RoleKeeper::KnowsAllRanks(const ClusterView& view) const {
 }
 
 bool RoleKeeper::MayStop(const ClusterView& view) const {
-  const bool coordinates = view.WhyNothingIsServed() == nullptr && !view.awaits_meeting &&
-                           roster_.DiskOf(view.self) != DiskState::kFailed;
+  const bool coordinates =
+      view.WhyNothingIsServed() == nullptr && !view.awaits_meeting && !roster_.has_disk_failed();
   const bool has_heirs = view.alive.size() > 1 && view.Supports(kRolesLevel);
   return own_.rank == Rank::kStopping || !coordinates || !has_heirs;
 }

@@ -18,6 +18,9 @@ namespace orrery::replication {
 /// to what it has begun, and says so. When all live members have, the node announces the rank as its own, and
 /// they go on. A round that takes too long is called off, and tried again later.
 ///
+/// If the link between two homes breaks, each would coordinate. So both take a worse rank, and leave their
+/// slots to a home that reaches both.
+///
 /// Part of ClusterControl, which must publish a view after each event. The work is done in Update.
 class RoleKeeper {
  public:
@@ -42,17 +45,21 @@ class RoleKeeper {
  private:
   struct Peer {
     Standing standing;
-    std::set<NodeId> down;        ///< the members that it did not reach
+    std::set<NodeId> down;        ///< the members that it does not reach
     uint64_t round = 0;           ///< its latest
     uint64_t round_until_us = 0;  ///< we pause no longer for that round
     uint64_t our_answer = 0;      ///< the last of its rounds for which we have paused
     uint64_t its_answer = 0;      ///< the last of our rounds for which it has paused
   };
 
+  std::set<NodeId> DownMembers() const;
+  bool DoesAPeerReach(NodeId member) const;
+  void WatchLinks();
   Rank WantedRank() const;
   void BeginRound(Rank next);
   void CallOffRound();
   void SetStanding(Standing standing);
+  void AnnounceToAll() const;
   void Announce(NodeId peer) const;
   Standing StandingOf(NodeId member) const;
   void UpdatePause(const ClusterView& view);
@@ -67,6 +74,11 @@ class RoleKeeper {
   const ControlContext& context_;
   const Roster& roster_;
   std::map<NodeId, Peer> peers_;  ///< the linked nodes that have announced their standing
+
+  // Our links.
+  std::set<NodeId> announced_down_;
+  bool is_half_linked_ = false;
+  uint64_t links_as_judged_us_ = 0;  ///< when they last agreed with is_half_linked_
 
   // Our own changes.
   Standing own_;

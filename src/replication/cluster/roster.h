@@ -88,6 +88,7 @@ class Roster {
   /// Whether we hear from the peer, and its disk has not failed.
   bool IsAlive(NodeId peer) const { return detector_.IsAlive(peer) && DiskOf(peer) != DiskState::kFailed; }
   DiskState DiskOf(NodeId node) const;
+  bool has_disk_failed() const { return DiskOf(self()) == DiskState::kFailed; }
   /// Notes the state of our own disk, or what a linked peer says of its disk. Returns whether it has changed.
   bool SetDisk(NodeId node, DiskState state);
 

@@ -24,7 +24,8 @@ class Instruments {
  public:
   virtual ~Instruments() = default;
 
-  virtual void AdjustCluster(replication::ClusterHooks* /*hooks*/) {}
+  virtual void AdjustCluster(replication::ClusterOptions* /*options*/, replication::ClusterHooks* /*hooks*/) {
+  }
   virtual void AdjustStore(storage::ResidentLimits* /*limits*/) {}
   virtual void AdjustShard(size_t /*loop*/, replication::Shard::Parts* /*parts*/) {}
   virtual void AdjustCommandPath(size_t /*loop*/, CommandPath* /*path*/) {}

@@ -130,7 +130,7 @@ void Node::MakeControl(replication::NodeState state) {
   options.machine_name = shared_.machine->Name();
   options.loop_count = shared_.loops.size();
   replication::ClusterHooks hooks = ControlHooks();
-  shared_.instruments->AdjustCluster(&hooks);
+  shared_.instruments->AdjustCluster(&options, &hooks);
   heartbeat_us_ = options.failure_detector.heartbeat_interval_us;
   control_ = std::make_unique<replication::ClusterControl>(options, std::move(state), &first().store(),
                                                            &shared_.first_loop(), &first().random(),

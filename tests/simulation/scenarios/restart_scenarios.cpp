@@ -20,6 +20,7 @@ class RestartScenario : public testing::Test, protected Scenario {
     Options options = Sizes();
     options.whole_ring = false;
     options.slots = 2;
+    options.heeds_broken_links = true;
     options.kinds = "br";
     options.keys_per_slot = 120;
     options.shard.request_timeout_us = 3'000'000;
@@ -39,6 +40,11 @@ class RestartScenario : public testing::Test, protected Scenario {
   Rank RankOf(size_t index) { return node(index).view().roles.RankOf(node(index).id()); }
   void SetStandby(size_t index, bool stands_by) {
     node(index).Run(0, [=, this] { node(index).control().SetZoneRules(1, stands_by ? "elsewhere" : ""); });
+  }
+
+  void SetCut(size_t a, size_t b, bool cut) {
+    cluster().SetBlocked(a, b, cut);
+    cluster().SetBlocked(b, a, cut);
   }
 
   /// Sends increments through these nodes, without waiting for the replies.
@@ -105,6 +111,32 @@ TEST_F(RestartScenario, CommandsKeepTheirOrderWhileTheRoleGoesBackAndForth) {
     EXPECT_EQ(RankOf(first_), stands_by ? Rank::kStandby : Rank::kReady);
   }
   ExpectExact(30'000);
+  Settle();
+}
+
+TEST_F(RestartScenario, HomesWithoutALinkLeaveTheirSlotToTheThird) {
+  SetCut(first_, second_, true);
+  RunFor(kNoticedUs);
+  EXPECT_EQ(RankOf(first_), Rank::kHalfLinked);
+  EXPECT_EQ(RankOf(second_), Rank::kHalfLinked);
+  EXPECT_EQ(RankOf(third_), Rank::kReady);
+  const std::vector<size_t> entries = {first_, second_, third_, outsider_};
+  Load(entries, 200'000, 4'000);
+  SetCut(first_, second_, false);
+  Load(entries, 3'000'000, 40'000);
+  EXPECT_EQ(RankOf(first_), Rank::kHalfLinked);
+  Load(entries, kNoticedUs, 40'000);
+  EXPECT_EQ(RankOf(first_), Rank::kReady);
+  ExpectExact(200'000);
+  Settle();
+}
+
+TEST_F(RestartScenario, NoRankChangesWhenAllLoseTheSameNode) {
+  Isolate({first_});
+  RunFor(kNoticedUs);
+  cluster().CrashNode(second_, SIZE_MAX, 1000);
+  RunFor(kNoticedUs);
+  EXPECT_EQ(Times("coordinators changed in order"), 0U);
   Settle();
 }
 

@@ -33,6 +33,7 @@ Options WithSeed(Options options, uint64_t seed) {
 
 Options Scenario::Sizes() {
   Options options;
+  options.heeds_broken_links = false;  // a test that cuts a link decides who coordinates
   options.nodes = 5;
   options.clients = 0;
   options.slots = 1;
