@@ -131,6 +131,7 @@ void TestNode::EndTurn() {
 }
 
 void TestNode::Tick() {
+  outbox_.Tick();
   catch_up.Tick(context.clock->MonotonicUs());
   hints.Tick(context.clock->MonotonicUs());
   survey.OnTick(context.clock->MonotonicUs());

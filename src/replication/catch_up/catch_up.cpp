@@ -138,12 +138,6 @@ void CatchUp::FlushAcks() {
 
 // ---- clocks ----
 
-// A clock tells other nodes what this node has committed, so it always leaves after the commit.
-void CatchUp::SendClock(NodeId peer, SlotId slot, bool answer) {
-  if (context_.slots->At(slot).is_aside()) return;
-  context_.outbox->SendDurable(peer, ClockMessage{slot, answer, context_.slots->At(slot).clock()});
-}
-
 void CatchUp::SendOverdue(NodeId peer, SlotId slot, const SlotClock& peer_clock) {
   if (sender_.IsAboutToCatchUp(peer, slot, peer_clock)) return;
   const bool is_awaited = listener_.HasCommands(slot) || context_.placements.HasPending(slot);
@@ -157,7 +151,7 @@ void CatchUp::AskFor(NodeId peer, SlotId slot) {
   const auto [it, is_new] = asked_us_.try_emplace({peer, slot}, now_us);
   if (!is_new && now_us <= it->second + kAskPatienceUs) return;
   it->second = now_us;
-  SendClock(peer, slot, false);
+  sender_.SendClock(peer, slot);
 }
 
 void CatchUp::AskHomes(SlotId slot) {
@@ -172,7 +166,7 @@ void CatchUp::TellHomesOfHints() {
   for (const SlotId slot : hinted_.slots()) {
     if (!context_.IsHome(slot) || ORRERY_MUTATION("hints-not-passed-on")) continue;
     for (const NodeId home : context_.Homes(slot)) {
-      if (home != context_.self.node && context_.linked.contains(home)) SendClock(home, slot, false);
+      if (home != context_.self.node && context_.linked.contains(home)) sender_.SendClock(home, slot);
     }
   }
   hinted_.Clear();
@@ -184,7 +178,8 @@ void CatchUp::OnClock(NodeId from, const ClockMessage& message) {
   SendOverdue(from, slot, message.clock);
   if (!context_.Takes(slot)) return context_.TellPlacements(from, slot);
   const SlotClock& ours = context_.slots->At(slot).clock();
-  if (!message.answer && !ours.CoversEveryDotOf(message.clock)) SendClock(from, slot, true);
+  if (!message.answer && !ours.CoversEveryDotOf(message.clock))
+    sender_.SendClock(from, slot, /*answer=*/true);
 }
 
 void CatchUp::OnSummary(NodeId from, const SummaryMessage& message) {
@@ -220,7 +215,7 @@ std::optional<NodeId> CatchUp::Ahead(SlotId slot) const {
 bool CatchUp::is_busy() const {
   const auto follows_a_merge = [](const auto& entry) { return entry.second.after_merge.has_value(); };
   return merges() > 0 || repair_.has_any() || context_.slots->HasUnfinishedMerge() ||
-         sender_.has_deferred() || std::ranges::any_of(waiting_, follows_a_merge);
+         !context_.outbox->pacer().empty() || std::ranges::any_of(waiting_, follows_a_merge);
 }
 
 void CatchUp::OnBehind(NodeId from, const BehindMessage& message) {

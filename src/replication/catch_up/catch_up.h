@@ -219,7 +219,6 @@ class CatchUp {
   void OnRepaired(SlotId slot);
   void RepairAll();
   void Reask();
-  void SendClock(NodeId peer, SlotId slot, bool answer);
 
   ShardContext& context_;
   CatchUpListener& listener_;

@@ -169,7 +169,7 @@ void CatchUp::TakeWaitingEvents(SlotId slot) {
 }
 
 void CatchUp::TellClock(SlotId slot, std::optional<NodeId> source) {
-  source ? SendClock(*source, slot, false) : AskHomes(slot);
+  source ? sender_.SendClock(*source, slot) : AskHomes(slot);
 }
 
 void CatchUp::TellClockAfterLine(SlotId slot, std::optional<NodeId> source) {

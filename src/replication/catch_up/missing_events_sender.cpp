@@ -16,14 +16,14 @@ void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_c
   const SlotReplica* replica = context_.slots->Find(slot);
   if (replica == nullptr || peer_clock.CoversEveryDotOf(replica->clock())) {
     ForgetSent(peer, slot);
-    deferred_.erase(key);
     paced_.erase(key);
     return;
   }
   // Frames may arrive through another loop's link while ours is down. Nothing can be sent then.
   if (!context_.linked.contains(peer)) return;
   const bool is_urgent = haste == Haste::kUrgent && !ORRERY_MUTATION("urgent-events-wait-their-turn");
-  if (is_urgent ? pacer().Has(peer, slot) : pacer().IsBusy(peer)) return SendWhenIdle(key, peer_clock);
+  if (is_urgent ? MustWait(peer, slot) : pacer().IsBusy(peer))
+    return SendWhenIdle(key, peer_clock, is_urgent);
   paced_.erase(key);
   const uint64_t now_us = context_.clock->MonotonicUs();
   InFlight& in_flight = in_flight_[key];
@@ -32,14 +32,10 @@ void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_c
   SlotClock from = peer_clock;
   from.Join(in_flight.upto);
   if (in_flight.told_behind || from.CoversEveryDotOf(replica->clock())) return;
-  if (bytes_[peer] >= kPeerBytesMax) {
-    deferred_[key] = peer_clock;
-    return;
-  }
   in_flight.until_us = std::max(in_flight.until_us, now_us + kPatienceUs);
   const auto events = replica->backlog().Since(from, replica->clock(), kSlotBytesMax);
   if (!events) {
-    if (haste == Haste::kHasWaited) return SendClock(key);
+    if (haste == Haste::kHasWaited) return SendClock(peer, slot);
     if (MustCatchUpFirst(peer, *replica, peer_clock) || MayPruneSoon(*replica, peer_clock)) return;
     ORRERY_MARK("backlog no longer has what a peer lacks");
     in_flight.told_behind = peer_clock;
@@ -50,23 +46,18 @@ void MissingEventsSender::Send(NodeId peer, SlotId slot, const SlotClock& peer_c
   SendEvents(key, *events, &in_flight);
 }
 
-void MissingEventsSender::SendWhenIdle(const Key& key, const SlotClock& peer_clock) {
-  if (!paced_.insert_or_assign(key, peer_clock).second) return;
-  pacer().WhenIdle(key.first, [this, key] {
+void MissingEventsSender::SendWhenIdle(const Key& key, const SlotClock& peer_clock, bool is_urgent) {
+  const auto send = [this, key] {
     if (const auto paced = paced_.extract(key))
       Send(key.first, key.second, paced.mapped(), Haste::kHasWaited);
-  });
+  };
+  if (paced_.insert_or_assign(key, peer_clock).second) pacer().WhenIdle(key.first, send, is_urgent);
 }
 
 SlotClock MissingEventsSender::AfterArrival(NodeId peer, SlotId slot, SlotClock peer_clock) const {
   if (const auto sent = in_flight_.find({peer, slot}); sent != in_flight_.end())
     peer_clock.Join(sent->second.upto);
   return peer_clock;
-}
-
-bool MissingEventsSender::IsSending(NodeId peer, SlotId slot) const {
-  const auto sent = in_flight_.find({peer, slot});
-  return sent != in_flight_.end() && HasYetToLeave(sent->first, sent->second);
 }
 
 // A peer that merges from us hands us its commands. If we are merging, too, then neither node runs them.
@@ -104,8 +95,7 @@ bool MissingEventsSender::RelayMore(const Key& key, InFlight* relay) {
   const auto [peer, slot] = key;
   const SlotReplica* replica = context_.slots->Find(slot);
   if (replica == nullptr || context_.IsHome(slot, peer) || !context_.linked.contains(peer)) return false;
-  if (relay->upto.CoversAll(replica->clock()) || bytes_[peer] >= kPeerBytesMax || pacer().Has(peer, slot))
-    return true;
+  if (relay->upto.CoversAll(replica->clock()) || MustWait(peer, slot)) return true;
   const auto events = replica->backlog().Since(relay->upto, replica->clock(), kSlotBytesMax);
   if (events) SendEvents(key, *events, relay);
   return events.has_value();
@@ -128,33 +118,18 @@ void MissingEventsSender::SendEvents(const Key& key, const std::vector<EventPtr>
   const bool has_more = messages.size() < events.size();
   if (has_more) ORRERY_MARK("what a peer lacks goes in several rounds");
   in_flight->until_us += ShardContext::TransportUs(bytes);
-  pacer().Send(peer, slot, std::move(messages),
-               [this, key, has_more](bool has_waited) { OnSent(key, has_more || has_waited); });
-  bytes_[peer] += bytes;
+  pacer().Send(peer, slot, std::move(messages), [this, key, has_more](bool has_waited) {
+    if (has_more || has_waited) SendClock(key.first, key.second);
+  });
   if (context_.IsHome(slot, peer)) return;
   context_.stats.given_bytes += bytes;
   context_.pace.Spend(bytes);
 }
 
-void MissingEventsSender::OnSent(const Key& key, bool may_lack_more) {
-  const auto [peer, slot] = key;
-  if (const auto sent = in_flight_.find(key); sent != in_flight_.end())
-    sent->second.place_in_lane = context_.outbox->PlaceInLane(peer, slot);
-  if (may_lack_more) SendClock(key);
-}
-
-// If the peer still lacks something, it answers with its own clock.
-void MissingEventsSender::SendClock(const Key& key) {
-  const auto [peer, slot] = key;
-  const SlotReplica* replica = context_.slots->Find(slot);
-  if (replica != nullptr && !replica->is_aside())
-    context_.outbox->SendDurable(peer, ClockMessage{slot, false, replica->clock()});
-}
-
-bool MissingEventsSender::HasYetToLeave(const Key& key, const InFlight& in_flight) const {
-  return pacer().Has(key.first, key.second) ||
-         (context_.outbox->IsStillInLane(key.first, in_flight.place_in_lane) &&
-          !ORRERY_MUTATION("events-in-the-lane-count-as-lost"));
+// A clock tells other nodes what this node has committed, so it always leaves after the commit.
+void MissingEventsSender::SendClock(NodeId peer, SlotId slot, bool answer) {
+  const SlotReplica& replica = context_.slots->At(slot);
+  if (!replica.is_aside()) context_.outbox->SendDurable(peer, ClockMessage{slot, answer, replica.clock()});
 }
 
 void MissingEventsSender::NoteLongEvent(const causality::EncodedEvent& event) {
@@ -173,22 +148,17 @@ bool MissingEventsSender::IsAboutToCatchUp(NodeId peer, SlotId slot, const SlotC
 void MissingEventsSender::OnPeerDown(NodeId peer) {
   ForgetLongEvents();
   std::erase_if(in_flight_, [&](const auto& entry) { return entry.first.first == peer; });
-  std::erase_if(deferred_, [&](const auto& entry) { return entry.first.first == peer; });
   std::erase_if(paced_, [&](const auto& entry) { return entry.first.first == peer; });
-  bytes_.erase(peer);
 }
 
 void MissingEventsSender::Tick(uint64_t now_us) {
-  bytes_.clear();
   std::erase_if(long_until_us_, [&](const auto& entry) { return now_us > entry.second; });
   for (auto& [key, in_flight] : in_flight_) {
-    if (HasYetToLeave(key, in_flight))
+    if (pacer().HasYetToSend(key.first, key.second))
       in_flight.until_us = std::max(in_flight.until_us, now_us + kPatienceUs);
   }
   std::erase_if(in_flight_, [&](const auto& entry) { return now_us > entry.second.until_us; });
   std::erase_if(relayed_, [&](const auto& entry) { return now_us > entry.second.until_us; });
-  for (const auto& [key, clock] : std::exchange(deferred_, {}))
-    Send(key.first, key.second, clock, Haste::kUsual);
 }
 
 }  // namespace orrery::replication

@@ -11,14 +11,11 @@ namespace orrery::replication {
 
 /// Sends peers the events that they lack in our slots, from the backlogs, or tells them to merge if they lack
 /// too much. Remembers what is on its way, so that a peer that reports the same clock twice does not get its
-/// events twice. Limits the bytes that a peer gets between two ticks; the rest follows later. Owned by
-/// CatchUp; used on the shard's loop.
+/// events twice. Owned by CatchUp; used on the shard's loop.
 class MissingEventsSender {
  public:
   /// Events of one slot that are sent to a peer at once. The peer asks for more when it has applied them.
   static constexpr size_t kSlotBytesMax = size_t{1} << 20;
-  /// For one peer between two ticks, in all slots together.
-  static constexpr size_t kPeerBytesMax = size_t{8} << 20;
   /// If the peer's clock does not cover an event this long after it was sent, the event counts as lost.
   static constexpr uint64_t kPatienceUs = 1'000'000;
   static constexpr uint64_t kRelayUs = 120'000'000;
@@ -34,7 +31,11 @@ class MissingEventsSender {
   /// The clock that the peer will have when all that was sent has arrived.
   causality::SlotClock AfterArrival(NodeId peer, SlotId slot, causality::SlotClock peer_clock) const;
   /// Whether some of that has yet to leave.
-  bool IsSending(NodeId peer, SlotId slot) const;
+  bool IsSending(NodeId peer, SlotId slot) const {
+    return in_flight_.contains({peer, slot}) && pacer().HasYetToSend(peer, slot);
+  }
+  /// A peer that is behind this clock answers with its own, unless this one is an answer.
+  void SendClock(NodeId peer, SlotId slot, bool answer = false);
   /// The peer begins to merge the slot from us. If it is no home yet, no coordinator sends it the events of
   /// that time, and the backlog may drop them. So we relay them until it is a home, or for kRelayUs.
   void OnMergeBegun(NodeId peer, SlotId slot);
@@ -50,9 +51,8 @@ class MissingEventsSender {
   void ForgetSent(NodeId peer, SlotId slot) { in_flight_.erase({peer, slot}); }
   /// A link has come or gone, so they may not be on their way.
   void ForgetLongEvents() { long_until_us_.clear(); }
-  bool has_deferred() const { return !deferred_.empty() || !pacer().empty(); }
   void OnPeerDown(NodeId peer);
-  /// Sends what had to wait, and forgets what counts as lost.
+  /// Forgets what counts as lost.
   void Tick(uint64_t now_us);
 
  private:
@@ -61,28 +61,23 @@ class MissingEventsSender {
     causality::SlotClock upto;  ///< the peer's clock once everything sent has arrived
     /// The peer's clock when it was told to merge. It is told again only after it has reported a newer one.
     std::optional<causality::SlotClock> told_behind;
-    uint64_t until_us = 0;       ///< from then on, the events count as lost
-    uint64_t place_in_lane = 0;  ///< of the last one; their time begins when it has left
+    uint64_t until_us = 0;  ///< from then on, the events count as lost
   };
 
   EventPacer& pacer() const { return context_.outbox->pacer(); }
-  bool HasYetToLeave(const Key& key, const InFlight& in_flight) const;
+  bool MustWait(NodeId peer, SlotId slot) const { return pacer().IsSated(peer) || pacer().Has(peer, slot); }
   void NoteLongEvent(const causality::EncodedEvent& event);
   bool MustCatchUpFirst(NodeId peer, const SlotReplica& replica,
                         const causality::SlotClock& peer_clock) const;
   bool MayPruneSoon(const SlotReplica& replica, const causality::SlotClock& peer_clock) const;
-  void SendWhenIdle(const Key& key, const causality::SlotClock& peer_clock);
+  void SendWhenIdle(const Key& key, const causality::SlotClock& peer_clock, bool is_urgent);
   bool RelayMore(const Key& key, InFlight* relay);
   void SendEvents(const Key& key, const std::vector<causality::EventPtr>& events, InFlight* in_flight);
-  void SendClock(const Key& key);
-  void OnSent(const Key& key, bool may_lack_more);
 
   ShardContext& context_;
   std::map<Key, InFlight> in_flight_;
   std::map<Key, InFlight> relayed_;
-  std::map<Key, causality::SlotClock> deferred_;                         ///< until the next tick
   std::map<Key, causality::SlotClock> paced_;                            ///< until the pacer is idle
-  std::map<NodeId, size_t> bytes_;                                       ///< sent since the last tick
   std::map<std::pair<SlotId, causality::Dot>, uint64_t> long_until_us_;  ///< then an event counts as lost
 };
 

@@ -72,11 +72,9 @@ void HintDelivery::OnPeerDown(NodeId peer) {
   std::erase_if(offers_, [&](const auto& entry) { return entry.first.first == peer; });
   due_.erase(peer);
   under_way_.erase(peer);
-  bytes_.erase(peer);
 }
 
 void HintDelivery::Tick(uint64_t now_us) {
-  bytes_.clear();
   if (store_.totals().empty()) {
     offers_.clear();
     due_.clear();
@@ -89,7 +87,7 @@ void HintDelivery::Tick(uint64_t now_us) {
   for (const NodeId peer : context_.linked) Refill(peer, std::move(due[peer]), now_us);
 }
 
-// Continues with the peers that had used up their bytes before this tick.
+// Continues with the peers for which the pacer was busy.
 void HintDelivery::ResumeAll(uint64_t now_us) {
   for (const NodeId peer : context_.linked) {
     if (due_.contains(peer)) OfferMore(peer, now_us);
@@ -119,7 +117,7 @@ void HintDelivery::Refill(NodeId peer, std::set<SlotId> due, uint64_t now_us) {
 void HintDelivery::OfferMore(NodeId peer, uint64_t now_us) {
   if (context_.outbox->pacer().IsBusy(peer)) return;
   std::set<SlotId>& due = due_[peer];
-  while (!due.empty() && under_way_[peer] < kOffersMax && bytes_[peer] < kPeerBytesMax) {
+  while (!due.empty() && under_way_[peer] < kOffersMax) {
     MakeOffer(peer, *due.begin(), now_us);
     due.erase(due.begin());
   }
@@ -193,8 +191,9 @@ uint64_t HintDelivery::OnCurrentHomes(SlotId slot, const Range& range) const {
 void HintDelivery::Deliver(NodeId to, const HintWantMessage& want) {
   EventPacer& pacer = context_.outbox->pacer();
   if (pacer.IsBusy(to)) return pacer.WhenIdle(to, [this, to, want] { Deliver(to, want); });
-  if (SendFollowing(to, want)) return;
-  // The home has all events, but not on disk yet. Or it lacks an earlier event, which other homes have.
+  if (!pacer.HasYetToSend(to, want.slot) && SendFollowing(to, want)) return;
+  // The events are on their way, or not on the home's disk yet. Or it lacks an earlier one, which other homes
+  // have.
   offers_.try_emplace({to, want.slot}, Offer{false, context_.clock->MonotonicUs() + kAgainUs});
   TellOfOldIncarnations(to, want);
 }
@@ -208,10 +207,8 @@ bool HintDelivery::SendFollowing(NodeId to, const HintWantMessage& want) {
     for (const Range& range : store_.Ranges(home, slot)) {
       const uint64_t has = CoveredOf(want.clock, range);
       if (has >= range.last || has + 1 < range.first) continue;
-      if (bytes >= kSlotBytesMax || bytes_[to] >= kPeerBytesMax) break;
-      const size_t read = ReadStream(home, slot, {range.actor, has + 1}, &events);
-      bytes += read;
-      bytes_[to] += read;
+      if (bytes >= kSlotBytesMax) break;
+      bytes += ReadStream(home, slot, {range.actor, has + 1}, &events);
     }
   }
   if (events.empty()) return false;

@@ -23,7 +23,6 @@ class HintDelivery {
  public:
   static constexpr size_t kOffersMax = 1024;                ///< unanswered, to one home
   static constexpr size_t kSlotBytesMax = size_t{1} << 20;  ///< sent for one HintWantMessage
-  static constexpr size_t kPeerBytesMax = size_t{4} << 20;  ///< sent to one home between two ticks
   static constexpr uint64_t kAgainUs = 200'000;             ///< until an offer without progress is repeated
   static constexpr uint64_t kPatienceUs = 1'000'000;        ///< until an unanswered offer is given up
 
@@ -68,7 +67,6 @@ class HintDelivery {
   std::map<Key, Offer> offers_;
   std::map<NodeId, std::set<SlotId>> due_;
   std::map<NodeId, size_t> under_way_;
-  std::map<NodeId, size_t> bytes_;  ///< sent since the last tick
   uint64_t next_walk_us_ = 0;
 };
 

@@ -173,7 +173,6 @@ void HintService::OnProbe(NodeId from, const ProbeMessage& probe) {
     events.push_back({0, std::move(event)});
   }
   const auto on_sent = [this, to, bytes, reply = std::move(reply)](bool /*has_waited*/) {
-    answered_[to].place_in_lane = context_.outbox->PlaceInLane(to.first, to.second);
     answered_[to].until_us = context_.clock->MonotonicUs() + ShardContext::TransportUs(bytes);
     context_.outbox->SendDurable(to.first, reply);
   };
@@ -190,8 +189,7 @@ const HintService::Answered* HintService::FindOnItsWay(NodeId from, const ProbeM
 }
 
 bool HintService::IsOnItsWay(const PeerAndSlot& to, const Answered& answered) const {
-  return context_.outbox->pacer().Has(to.first, to.second) ||
-         context_.outbox->IsStillInLane(to.first, answered.place_in_lane) ||
+  return context_.outbox->pacer().HasYetToSend(to.first, to.second) ||
          context_.clock->MonotonicUs() < answered.until_us;
 }
 

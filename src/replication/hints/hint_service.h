@@ -92,7 +92,6 @@ class HintService {
     causality::SlotClock asked_with;
     causality::Dot last;
     bool has_gap = false;
-    uint64_t place_in_lane = 0;
     uint64_t until_us = 0;  ///< the asker may need this long to apply them
   };
   using PeerAndSlot = std::pair<NodeId, SlotId>;

@@ -29,6 +29,7 @@ bool EventPacer::HasRoom(const Peer& peer) const {
 
 void EventPacer::Send(NodeId peer, SlotId slot, std::vector<EventMessage> events, OnSent on_sent) {
   Peer& to = peers_[peer];
+  for (const EventMessage& message : events) to.bytes += message.event->bytes.size();
   auto next = events.begin();
   if (!to.lines.contains(slot)) {
     for (; next != events.end() && HasRoom(to); ++next) SendOne(peer, *next, &to);
@@ -45,7 +46,9 @@ void EventPacer::Send(NodeId peer, SlotId slot, std::vector<EventMessage> events
 void EventPacer::SendOne(NodeId id, const EventMessage& message, Peer* peer) {
   const SlotId slot = message.event->slot;
   outbox_.Send(id, message);
-  if (window_ == SIZE_MAX || outbox_.PlaceInLane(id, slot) != 0) return;
+  const uint64_t place = outbox_.PlaceInLane(id, slot);
+  if (place != 0) peer->places_in_lane[slot] = place;
+  if (place != 0 || window_ == SIZE_MAX) return;
   peer->sent += 1 + message.event->bytes.size() / kBytesPerEvent;
   if (peer->sent - peer->asked < PartOf(window_)) return;
   peer->asked = peer->sent;
@@ -65,7 +68,11 @@ void EventPacer::SendOfNextSlot(NodeId id, Peer* peer) {
 
 void EventPacer::SendMore(NodeId id, Peer* peer) {
   while (!peer->lines.empty() && HasRoom(*peer)) SendOfNextSlot(id, peer);
-  for (; peer->lines.empty() && !peer->fetches.empty(); peer->fetches.pop_front()) peer->fetches.front()();
+  while (!peer->is_busy() && !peer->fetches.empty()) {
+    const std::function<void()> fetch = std::move(peer->fetches.front());
+    peer->fetches.pop_front();
+    fetch();
+  }
 }
 
 bool EventPacer::Has(NodeId peer, SlotId slot) const {
@@ -73,13 +80,34 @@ bool EventPacer::Has(NodeId peer, SlotId slot) const {
   return to != peers_.end() && to->second.lines.contains(slot);
 }
 
+bool EventPacer::HasYetToSend(NodeId peer, SlotId slot) const {
+  const auto to = peers_.find(peer);
+  if (to == peers_.end()) return false;
+  const auto place = to->second.places_in_lane.find(slot);
+  const bool is_in_lane =
+      place != to->second.places_in_lane.end() && outbox_.IsStillInLane(peer, place->second);
+  return to->second.lines.contains(slot) ||
+         (is_in_lane && !ORRERY_MUTATION("events-in-the-lane-count-as-lost"));
+}
+
+bool EventPacer::IsSated(NodeId peer) const {
+  const auto to = peers_.find(peer);
+  return to != peers_.end() && to->second.is_sated();
+}
+
 bool EventPacer::IsBusy(NodeId peer) const {
   const auto to = peers_.find(peer);
-  return to != peers_.end() && !to->second.lines.empty();
+  return to != peers_.end() && to->second.is_busy();
+}
+
+void EventPacer::WhenIdle(NodeId peer, std::function<void()> fetch, bool goes_first) {
+  auto& fetches = peers_[peer].fetches;
+  fetches.insert(goes_first ? fetches.begin() : fetches.end(), std::move(fetch));
 }
 
 bool EventPacer::empty() const {
-  return std::ranges::all_of(peers_, [](const auto& entry) { return entry.second.lines.empty(); });
+  const auto is_idle = [](const auto& to) { return to.second.lines.empty() && to.second.fetches.empty(); };
+  return std::ranges::all_of(peers_, is_idle);
 }
 
 void EventPacer::OnEcho(NodeId from, const EchoMessage& echo) {
@@ -94,6 +122,11 @@ void EventPacer::OnEcho(NodeId from, const EchoMessage& echo) {
 
 void EventPacer::Tick() {
   for (auto& [id, peer] : peers_) {
+    peer.bytes = 0;
+    const auto has_left = [this, to = id](const auto& place) {
+      return !outbox_.IsStillInLane(to, place.second);
+    };
+    std::erase_if(peer.places_in_lane, has_left);
     peer.silent_ticks = peer.lines.empty() ? 0 : peer.silent_ticks + 1;
     if (peer.silent_ticks > kEchoTicksMax) {
       peer.read = peer.sent;

@@ -16,10 +16,13 @@ namespace orrery::replication {
 class Outbox;
 
 /// Sends old events, from backlogs and hints, only as fast as a peer reads them. Otherwise they would fill
-/// the link, and delay the requests of all slots. An EchoMessage follows some events, and
-/// its answer makes room for more. The slots take turns. Owned by the Outbox.
+/// the link, and delay the requests of all slots. An EchoMessage follows some events, and its answer makes
+/// room for more. The slots take turns. Owned by the Outbox.
 class EventPacer {
  public:
+  /// For one peer between two ticks. Half of it is kept for events that a client waits for.
+  static constexpr size_t kBytesPerTickMax = size_t{16} << 20;
+
   /// has_waited: newer events of the slot may have overtaken these.
   using OnSent = std::function<void(bool has_waited)>;
 
@@ -33,12 +36,16 @@ class EventPacer {
   void Send(NodeId peer, SlotId slot, std::vector<EventMessage> events, OnSent on_sent);
   /// Whether events of the slot wait here.
   bool Has(NodeId peer, SlotId slot) const;
-  /// Whether events of any slot wait. It is then too early to fetch more, unless a client waits for them.
+  /// Also true while they wait in the slow lane.
+  bool HasYetToSend(NodeId peer, SlotId slot) const;
+  /// Whether the peer has had kBytesPerTickMax. It is then too early to fetch more events.
+  bool IsSated(NodeId peer) const;
+  /// Whether it has had half of that, or events of any slot wait. Then only fetch those that a client waits
+  /// for.
   bool IsBusy(NodeId peer) const;
-  /// Calls fetch when none wait any more, one such call after the other. REQUIRES: IsBusy(peer).
-  void WhenIdle(NodeId peer, std::function<void()> fetch) {
-    peers_[peer].fetches.push_back(std::move(fetch));
-  }
+  /// Calls fetch when the peer is no longer busy, one such call after the other. REQUIRES: IsBusy(peer).
+  void WhenIdle(NodeId peer, std::function<void()> fetch, bool goes_first = false);
+  /// Whether no events and no calls wait here.
   bool empty() const;
 
   void OnEcho(NodeId from, const EchoMessage& echo);
@@ -54,9 +61,14 @@ class EventPacer {
     std::vector<OnSent> on_sent;
   };
   struct Peer {
+    bool is_sated() const { return bytes >= kBytesPerTickMax; }
+    bool is_busy() const { return !lines.empty() || bytes >= kBytesPerTickMax / 2; }
+
     std::map<SlotId, Line> lines;
     SlotRota rota;  ///< of the lines
     std::deque<std::function<void()>> fetches;
+    std::map<SlotId, uint64_t> places_in_lane;  ///< of each slot's last event there
+    size_t bytes = 0;                           ///< given to Send since the last tick
     // Numbers of events.
     uint64_t sent = 0;
     uint64_t asked = 0;  ///< were sent before the last echo
