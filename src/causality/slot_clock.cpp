@@ -11,6 +11,13 @@ namespace {
 
 constexpr size_t kFloorBytesMin = 9;
 
+std::optional<Dot> FirstUncovered(const SlotClock& clock, const VersionVector& counters) {
+  for (const auto& [actor, counter] : counters.entries()) {
+    if (!clock.Covers({actor, counter})) return Dot{actor, counter};
+  }
+  return std::nullopt;
+}
+
 }  // namespace
 
 bool SlotClock::Covers(const Dot& dot) const {
@@ -18,17 +25,12 @@ bool SlotClock::Covers(const Dot& dot) const {
 }
 
 bool SlotClock::CoversAll(const SlotClock& other) const {
-  const auto& entries = other.counters_.entries();
-  return std::all_of(entries.begin(), entries.end(), [this](const VersionVector::Entry& entry) {
-    return Covers({entry.actor, entry.counter});
-  });
+  return !FirstUncovered(*this, other.counters_);
 }
 
 // Only a floor covers the greatest counter.
 std::optional<Dot> SlotClock::FindLacking(const SlotClock& other) const {
-  for (const auto& [actor, counter] : other.counters_.entries()) {
-    if (!Covers({actor, counter})) return Dot{actor, counter};
-  }
+  if (const auto dot = FirstUncovered(*this, other.counters_)) return dot;
   for (const auto& [node, incarnation] : other.floors_) {
     if (FloorOf(node) < incarnation) return Dot{{node, incarnation - 1}, UINT64_MAX};
   }

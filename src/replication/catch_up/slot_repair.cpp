@@ -15,7 +15,7 @@ constexpr uint64_t kRoundUs = 500'000;
 // If there are more images than this, only combinations of the first ones are tried.
 constexpr size_t kChoicesMax = 8;
 // Each slot may keep this much of the events that arrive, even if other repairs have used up kEarlyBytesMax.
-constexpr size_t kLateBytesMin = size_t{8} << 20;
+constexpr size_t kEarlyBytesMin = size_t{8} << 20;
 // The number of log lines about slots that are damaged at the same time.
 constexpr uint64_t kLinesMax = 20;
 
@@ -94,10 +94,10 @@ void SlotRepair::Keep(NodeId from, const EventMessage& message) {
   if (found == slots_.end() || ORRERY_MUTATION("hints-of-damaged-rows-ignored")) return;
   Repair& repair = found->second;
   const size_t bytes = BacklogRing::CostOf(message.event->bytes.size());
-  if (repair.late_bytes + bytes > kLateBytesMin && late_bytes_ + bytes > kEarlyBytesMax) return;
-  if (!repair.late_events.try_emplace(message.event->dot, EarlyEvent{from, message}).second) return;
-  repair.late_bytes += bytes;
-  late_bytes_ += bytes;
+  if (repair.early_bytes + bytes > kEarlyBytesMin && early_bytes_ + bytes > kEarlyBytesMax) return;
+  if (!repair.early_events.try_emplace(message.event->dot, EarlyEvent{from, message}).second) return;
+  repair.early_bytes += bytes;
+  early_bytes_ += bytes;
 }
 
 void SlotRepair::OnHints(NodeId from, SlotId slot) {
@@ -227,7 +227,7 @@ std::vector<causality::Event> SlotRepair::EventsThatMayHelp(const Repair& repair
   const auto consider = [&](const causality::EventPtr& event) {
     if (of_any.Covers(event->dot) && !of_whole.Covers(event->dot)) by_dot[event->dot] = event.get();
   };
-  for (const auto& [dot, late] : repair.late_events) consider(late.message.event);
+  for (const auto& [dot, early] : repair.early_events) consider(early.message.event);
   for (const auto& event : repair.kept_events) consider(event);
   std::vector<causality::Event> events;
   events.reserve(by_dot.size());
@@ -271,12 +271,12 @@ void SlotRepair::Finish(SlotId slot, const std::vector<KeyedUpdate>& last_rows) 
   context_.slots->At(slot).Restore();
   Status status = context_.slots->Merge(slot, repair.join->joined(), last_rows, repair.slices);
   if (status.ok()) status = context_.slots->Replay(slot, repair.kept_events);
-  late_bytes_ -= repair.late_bytes;
+  early_bytes_ -= repair.early_bytes;
   if (status.ok()) {
-    for (const auto& [dot, late] : repair.late_events) {
-      const bool is_own_hint = late.from == context_.self.node;  // it is delivered in any case
+    for (const auto& [dot, early] : repair.early_events) {
+      const bool is_own_hint = early.from == context_.self.node;  // it is delivered in any case
       if (is_own_hint || ORRERY_MUTATION("repairs-keep-no-events")) continue;
-      if (!context_.slots->At(slot).clock().Covers(dot)) early_.push_back(late);
+      if (!context_.slots->At(slot).clock().Covers(dot)) still_lacked_.push_back(early);
     }
     ++context_.stats.repaired_slots;
     LogOfMany(slot, "is whole again");

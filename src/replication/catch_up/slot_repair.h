@@ -55,7 +55,7 @@ class SlotRepair {
   /// Does a slice of that work. Returns like TryFinish. REQUIRES: the slot is in working().
   bool WorkOn(SlotId slot);
   /// The kept events that the slot still lacks, for the repair that has just ended.
-  std::vector<EarlyEvent> TakeEarlyEvents() { return std::exchange(early_, {}); }
+  std::vector<EarlyEvent> TakeEarlyEvents() { return std::exchange(still_lacked_, {}); }
 
  private:
   using Images = std::vector<const SlotImage*>;
@@ -65,8 +65,8 @@ class SlotRepair {
     std::vector<causality::EventPtr> kept_events;
     /// Events that have arrived since. They are not acknowledged, so nodes that keep them as hints go on
     /// keeping them.
-    std::map<causality::Dot, EarlyEvent> late_events;
-    size_t late_bytes = 0;
+    std::map<causality::Dot, EarlyEvent> early_events;
+    size_t early_bytes = 0;
     std::set<NodeId> hints_heard;          ///< members that have answered in this round
     std::optional<RemainsReader> remains;  ///< of our own replica
     std::map<NodeId, SlotImage> images;
@@ -95,8 +95,8 @@ class SlotRepair {
 
   ShardContext& context_;
   std::map<SlotId, Repair> slots_;
-  size_t late_bytes_ = 0;  ///< of all repairs
-  std::vector<EarlyEvent> early_;
+  size_t early_bytes_ = 0;  ///< of all repairs
+  std::vector<EarlyEvent> still_lacked_;
   SlotRota working_;
   uint64_t lines_ = 0;         ///< of LogOfMany, since the last time that no slot was damaged
   std::set<SlotId> reported_;  ///< damaged slots of which no other node has a copy

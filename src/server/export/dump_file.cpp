@@ -4,6 +4,7 @@
 #include <unistd.h>
 
 #include <fstream>
+#include <optional>
 
 #include "orrery/base/system_error.h"
 #include "server/export/cluster_export.h"
@@ -18,10 +19,14 @@ bool HeaderHas(const std::filesystem::path& path, std::string_view text) {
   return header.find(text) != std::string::npos;
 }
 
+std::optional<struct stat> StatOfFile(const std::filesystem::path& path) {
+  struct stat facts = {};
+  return stat(path.c_str(), &facts) == 0 && S_ISREG(facts.st_mode) ? std::optional(facts) : std::nullopt;
+}
+
 // A new dump is as private as the old one, also while it is written.
-mode_t ModeOfOld(const std::filesystem::path& path) {
-  struct stat old = {};
-  return stat(path.c_str(), &old) == 0 && S_ISREG(old.st_mode) ? old.st_mode & DEFFILEMODE : DEFFILEMODE;
+mode_t ModeAfter(const std::optional<struct stat>& old) {
+  return old ? old->st_mode & DEFFILEMODE : DEFFILEMODE;
 }
 
 }  // namespace
@@ -34,7 +39,7 @@ DumpFile::DumpFile(const std::filesystem::path& path, NodeId self, uint64_t rese
     : RdbFile({.folder = path.parent_path(),
                .name = path.filename(),
                .hidden_name = ".partial-dump.rdb",
-               .mode = ModeOfOld(path),
+               .mode = ModeAfter(StatOfFile(path)),
                .reserve_bytes = reserve_bytes}),
       self_(self),
       log_(*log) {}
@@ -44,12 +49,12 @@ void DumpFile::BeforeCreation() {
 }
 
 Status DumpFile::BeforeNaming() {
-  struct stat old = {};
-  if (stat(path().c_str(), &old) != 0 || !S_ISREG(old.st_mode)) return Status::Ok();
-  chmod(hidden_path().c_str(), old.st_mode & DEFFILEMODE);
-  if (old.st_size == 0 || HeaderHas(path(), self_.ToHex())) return Status::Ok();
+  const auto old = StatOfFile(path());
+  if (!old) return Status::Ok();
+  chmod(hidden_path().c_str(), ModeAfter(old));
+  if (old->st_size == 0 || HeaderHas(path(), self_.ToHex())) return Status::Ok();
   std::string kept;
-  for (time_t stamp = old.st_mtime; kept.empty() || access(kept.c_str(), F_OK) == 0; ++stamp)
+  for (time_t stamp = old->st_mtime; kept.empty() || access(kept.c_str(), F_OK) == 0; ++stamp)
     kept = fmt::format("{}.kept-{}", path().string(), stamp);
   if (rename(path().c_str(), kept.c_str()) != 0) return SystemError("cannot rename " + path().string());
   log_.Warning("Another server wrote {}. That file is now {}", path().string(), kept);

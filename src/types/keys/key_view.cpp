@@ -294,6 +294,8 @@ void KeyView::PrepareWrite() {
 }
 
 void KeyView::KeepDeadline() {
+  // The key has not expired, so its deadline is not in the past.
+  if (!WouldOutlive(*transaction_, transaction_->now_ms())) return;
   const std::optional<uint64_t> kept = deadline();
   if (!kept || !WouldOutlive(*transaction_, *kept)) return;
   SetDeadline(transaction_, TagPrefix(type() == KeyType::kString ? RowTag::kString : RowTag::kHead), *kept);
