@@ -332,6 +332,65 @@ TEST(Blocking, UnclaimedReservationExpires) {
   EXPECT_FALSE(behind);
 }
 
+class WideBlocking : public testing::Test {
+ protected:
+  static constexpr size_t kKeys = 320;
+
+  WideBlocking() {
+    for (size_t i = 0; i < kKeys; ++i) keys_.push_back("k" + std::to_string(i));
+  }
+  void Start(Reply* reply, const std::shared_ptr<BlockedCall>& blocked = nullptr) {
+    std::vector<std::string_view> args = {"BLPOP"};
+    args.insert(args.end(), keys_.begin(), keys_.end());
+    args.emplace_back("0");
+    cluster_.Start(args, reply, blocked);
+    cluster_.Settle();
+  }
+
+  std::vector<std::string> keys_;
+  FakeCluster cluster_;
+};
+
+TEST_F(WideBlocking, IdleClientRenewsItsRequestsLessOften) {
+  Reply reply;
+  Start(&reply);
+  cluster_.ClearLog();
+  cluster_.Advance(40'000);
+  EXPECT_TRUE(cluster_.log().empty());
+  cluster_.ForgetBlocked(SlotOf(keys_.back()));
+  cluster_.Run({"RPUSH", keys_.back(), "job"});
+  cluster_.Advance(21'000);
+  EXPECT_EQ(reply, Array({keys_.back(), "job"}));
+}
+
+TEST_F(WideBlocking, ClientThatHasLeftReservesNoKey) {
+  Reply gone;
+  const auto call = std::make_shared<BlockedCall>();
+  Start(&gone, call);
+  call->Abandon();
+  cluster_.Settle();
+  for (const std::string& key : keys_) {
+    Reply next;
+    cluster_.Start({"BLPOP", key, "0"}, &next);
+    cluster_.Settle();
+    cluster_.Run({"RPUSH", key, "job"});
+    ASSERT_EQ(next, Array({key, "job"}));
+  }
+}
+
+TEST_F(WideBlocking, SlotThatFailsKeepsNoOtherFromBeingWatched) {
+  Reply reply;
+  Start(&reply);
+  for (size_t i = 1; i < kKeys; i += 20)
+    cluster_.Fail(SlotOf(keys_[i]), replication::Response{Outcome::kClusterDown, "gone"});
+  cluster_.SendBlockedAway(SlotOf(keys_[1]));
+  cluster_.Settle();
+  cluster_.ForgetBlocked(SlotOf(keys_.front()));
+  cluster_.Run({"RPUSH", keys_.front(), "job"});
+  for (int i = 0; i < 400 && !reply; ++i) cluster_.Advance(250);
+  EXPECT_EQ(reply, Array({keys_.front(), "job"}));
+}
+
 TEST(Blocking, BlockedClientIgnoresAWrongType) {
   FakeCluster cluster;
   Reply reply;

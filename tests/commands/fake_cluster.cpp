@@ -176,8 +176,7 @@ void FakeCluster::Advance(uint64_t ms) {
     Settle();
   }
   now_ms_ = end_ms;
-  for (replication::PendingPtr& done : blocked_.TakeLate(now_ms_ * 1000, [](NodeId) { return false; }))
-    Answer(std::move(done), {});
+  for (replication::PendingPtr& done : blocked_.TakeLate(now_ms_ * 1000)) Answer(std::move(done), {});
   Settle();
   for (SlotId slot : blocked_.slots()) CallBlocked(slot);
   Settle();

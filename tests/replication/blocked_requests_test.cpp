@@ -36,10 +36,6 @@ void Block(BlockedRequests* blocked, Request request, uint64_t until_us) {
   blocked->Block(MakePending(std::move(request), [](const Response&) {}), until_us, NoExecutor());
 }
 
-bool IsNeverLost(NodeId /*entry*/) {
-  return false;
-}
-
 TEST(BlockedRequests, ChecksOnlyTheFirstRequestOfEachKey) {
   BlockedRequests blocked;
   Block(&blocked, Waiting("2", {"a", "b"}), 100);
@@ -103,9 +99,9 @@ TEST(BlockedRequests, UnusedReservationExpires) {
   Block(&blocked, Waiting("1", {"a"}), 100);
   Block(&blocked, Waiting("2", {"a"}), 10'000'000);
   blocked.Wake(7, "1", 1'000);
-  EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs - 1, IsNeverLost).empty());
+  EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs - 1).empty());
   blocked.Candidates(7);
-  EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs, IsNeverLost).empty())
+  EXPECT_TRUE(blocked.TakeLate(1'000 + BlockedRequests::kPatienceUs).empty())
       << "a woken request has no callback";
   EXPECT_TRUE(blocked.IsTouched(7));
   EXPECT_EQ(PlacesOf(blocked.Candidates(7)), std::vector<std::string>{"2"});
@@ -115,11 +111,23 @@ TEST(BlockedRequests, RequestsExpire) {
   BlockedRequests blocked;
   Block(&blocked, Waiting("1", {"a"}), 100);
   Block(&blocked, Waiting("2", {"b"}, 9), 200);
-  EXPECT_EQ(blocked.TakeLate(99, IsNeverLost).size(), 0u);
-  EXPECT_EQ(blocked.TakeLate(100, IsNeverLost).size(), 1u);
+  EXPECT_EQ(blocked.TakeLate(99).size(), 0u);
+  EXPECT_EQ(blocked.TakeLate(100).size(), 1u);
   EXPECT_EQ(blocked.slots(), std::vector<SlotId>{9});
-  EXPECT_EQ(blocked.TakeLate(200, IsNeverLost).size(), 1u);
+  EXPECT_EQ(blocked.TakeLate(200).size(), 1u);
   EXPECT_TRUE(blocked.empty());
+}
+
+TEST(BlockedRequests, RequestsOfALostNodeExpireFirst) {
+  BlockedRequests blocked;
+  Request forwarded = Waiting("1", {"a"}, 9);
+  forwarded.entry = NodeId{5};
+  Block(&blocked, std::move(forwarded), 200);
+  Block(&blocked, Waiting("2", {"b"}), 100);
+  blocked.ExpireLost([](NodeId entry) { return entry == NodeId{5}; });
+  EXPECT_EQ(blocked.TakeLate(1).size(), 1u);
+  EXPECT_EQ(blocked.LeaveAll(7).size(), 1u);
+  EXPECT_TRUE(blocked.TakeLate(200).empty());
 }
 
 TEST(BlockedRequests, DuplicateKeyCountsOnce) {

@@ -1,5 +1,6 @@
 #include "commands/across_slots/waiting_operation.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "commands/across_slots/internal_requests.h"
@@ -9,6 +10,10 @@ namespace {
 
 /// A blocked client renews its request at this interval, which bounds the delay from a lost wake-up.
 constexpr uint32_t kRenewMs = 6'000;
+/// With more slots than this, the interval grows in proportion. Otherwise idle clients could overload a node.
+constexpr size_t kSlotsPerRenewal = 32;
+constexpr size_t kRenewMsMax = 120'000;
+constexpr size_t kSlotsAtOnce = 32;
 /// The delay after a transient error.
 constexpr uint64_t kRetryMs = 250;
 
@@ -51,16 +56,54 @@ void WaitingOperation::SchedulePoll() {
 }
 
 void WaitingOperation::Wait() {
-  if (!BeginWaiting()) return;
-  for (const SlotId slot : slots_) {
-    replication::Request request = NewRequest(slot);
-    BuildBlocked(&request);
-    request.place = place_;
-    request.timeout_ms = kRenewMs;
-    Submit(std::move(request), [this, round = round_, slot](const replication::Response& response) {
-      OnWoken(round, slot, response);
-    });
+  if (BeginWaiting()) BeginPass({slots_.size()});
+}
+
+void WaitingOperation::Leave(SlotId except) {
+  BeginPass({slots_.size(), /*leaves=*/true, except});
+}
+
+// The new requests replace those that the last pass has sent, and those that it has not.
+void WaitingOperation::BeginPass(Pass pass) {
+  pass_ = pass;
+  GoOnWithPass(kSlotsAtOnce);
+}
+
+// A request that withdraws the client is followed by the next one when it is answered. Blocked requests get
+// no such answer, so the next ones follow in the next turn.
+void WaitingOperation::GoOnWithPass(size_t slots_max) {
+  for (size_t count = 0; count < slots_max && pass_.slots_left > 0; ++count) {
+    const SlotId slot = slots_[next_slot_];
+    next_slot_ = (next_slot_ + 1) % slots_.size();
+    --pass_.slots_left;
+    if (slot != pass_.except) pass_.leaves ? SubmitLeave(slot) : SubmitBlocked(slot);
   }
+  if (pass_.leaves || pass_.slots_left == 0 || std::exchange(is_pass_posted_, true)) return;
+  InNextTurn([this] {
+    is_pass_posted_ = false;
+    if (!pass_.leaves) GoOnWithPass(kSlotsAtOnce);
+  });
+}
+
+void WaitingOperation::SubmitBlocked(SlotId slot) {
+  replication::Request request = NewRequest(slot);
+  BuildBlocked(&request);
+  request.place = place_;
+  const size_t renew_ms = kRenewMs * slots_.size() / kSlotsPerRenewal;
+  request.timeout_ms = static_cast<uint32_t>(std::clamp<size_t>(renew_ms, kRenewMs, kRenewMsMax));
+  Submit(std::move(request), [this, round = round_, slot](const replication::Response& response) {
+    OnWoken(round, slot, response);
+  });
+}
+
+void WaitingOperation::SubmitLeave(SlotId slot) {
+  replication::Request request = NewRequest(slot);
+  BuildLeave(&request);
+  request.place = place_;
+  // Unlike Operation::Submit, this goes on after the client's reply.
+  environment().router.Submit(std::move(request), [self = self()](const replication::Response&) {
+    if (self->pass_.leaves) self->GoOnWithPass(1);
+  });
 }
 
 void WaitingOperation::OnWoken(uint64_t round, SlotId slot, const replication::Response& response) {
@@ -80,21 +123,12 @@ void WaitingOperation::OnWoken(uint64_t round, SlotId slot, const replication::R
 
 /// No request is in flight, so the timer keeps the operation alive.
 void WaitingOperation::WaitLater() {
+  if (!pass_.leaves) pass_ = {};
   if (!BeginWaiting()) return;
   retry_timer_ = environment().cluster.StartTimer(kRetryMs, [self = self()] {
     self->retry_timer_ = 0;
     self->Wait();
   });
-}
-
-void WaitingOperation::Leave(SlotId except) {
-  for (const SlotId slot : slots_) {
-    if (slot == except) continue;
-    replication::Request request = NewRequest(slot);
-    BuildLeave(&request);
-    request.place = place_;
-    Submit(std::move(request), [](const replication::Response&) {});
-  }
 }
 
 /// Starts a round of waiting, which a disconnect or timeout can interrupt. Returns false if the operation

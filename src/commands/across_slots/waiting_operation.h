@@ -15,7 +15,8 @@ namespace orrery::commands {
 /// coordinator of every slot until one reports news. The subclass then tries to take the data.
 ///
 /// Waiting only reads, so it is safe to repeat after a change of coordinator, and every few seconds anyway.
-/// The client gets its place in the queue at the start and keeps it throughout.
+/// The client gets its place in the queue at the start and keeps it throughout. A client may wait in
+/// thousands of slots, so its requests leave over several turns.
 class WaitingOperation : public Operation {
  public:
   using Operation::Operation;
@@ -50,6 +51,17 @@ class WaitingOperation : public Operation {
   bool is_abandoned() const { return blocked_ != nullptr && blocked_->abandoned(); }
 
  private:
+  /// One request for each slot.
+  struct Pass {
+    size_t slots_left = 0;
+    bool leaves = false;
+    SlotId except = kSlotCount;
+  };
+
+  void BeginPass(Pass pass);
+  void GoOnWithPass(size_t slots_max);
+  void SubmitBlocked(SlotId slot);
+  void SubmitLeave(SlotId slot);
   void OnWoken(uint64_t round, SlotId slot, const replication::Response& response);
   void SchedulePoll();
   bool BeginWaiting();
@@ -60,6 +72,9 @@ class WaitingOperation : public Operation {
   }
 
   std::vector<SlotId> slots_;
+  Pass pass_;
+  size_t next_slot_ = 0;  ///< a pass begins where the last one stopped, so that no slot is always too late
+  bool is_pass_posted_ = false;
   std::string place_;
   std::shared_ptr<BlockedCall> blocked_;
   std::function<void()> poll_;

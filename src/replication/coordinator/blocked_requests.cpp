@@ -15,7 +15,7 @@ void BlockedRequests::Block(PendingPtr pending, uint64_t until_us, const Command
   Blocked& blocked = entry->second;
   blocked.request = std::move(pending->request);
   blocked.pending = std::move(pending);
-  blocked.until_us = until_us;
+  blocked.deadline = deadlines_.emplace(until_us, &blocked);
   const Request& request = blocked.request;
   for (size_t i = Request::kBlockedKeys; i < request.args.size(); ++i) {
     const auto [key, part] = executor.AwaitedBy(request, i);
@@ -25,6 +25,10 @@ void BlockedRequests::Block(PendingPtr pending, uint64_t until_us, const Command
   }
   slot.changes.places.insert(request.place);
   slot.new_entries.places.insert(request.place);
+}
+
+void BlockedRequests::SetDeadline(Blocked* blocked, uint64_t until_us) {
+  deadlines_.erase(std::exchange(blocked->deadline, deadlines_.emplace(until_us, blocked)));
 }
 
 PendingPtr BlockedRequests::Erase(Slot* slot, std::map<std::string, Blocked, std::less<>>::iterator it) {
@@ -39,6 +43,7 @@ PendingPtr BlockedRequests::Erase(Slot* slot, std::map<std::string, Blocked, std
     }
   }
   PendingPtr pending = std::move(it->second.pending);
+  deadlines_.erase(it->second.deadline);
   slot->by_place.erase(it);
   return pending;
 }
@@ -58,6 +63,7 @@ std::vector<PendingPtr> BlockedRequests::LeaveAll(SlotId id) {
   const auto slot = slots_.find(id);
   if (slot == slots_.end()) return left;
   for (auto& [place, blocked] : slot->second.by_place) {
+    deadlines_.erase(blocked.deadline);
     if (blocked.pending) left.push_back(std::move(blocked.pending));
   }
   slots_.erase(slot);
@@ -146,7 +152,7 @@ std::vector<const Request*> BlockedRequests::FirstInLine(const Slot& slot, const
 
 PendingPtr BlockedRequests::Wake(SlotId id, std::string_view place, uint64_t now_us) {
   Blocked& blocked = slots_.at(id).by_place.find(place)->second;
-  blocked.until_us = now_us + kPatienceUs;
+  SetDeadline(&blocked, now_us + kPatienceUs);
   return std::exchange(blocked.pending, nullptr);
 }
 
@@ -159,18 +165,19 @@ PendingPtr BlockedRequests::Unblock(SlotId id, std::string_view place) {
   return pending;
 }
 
-std::vector<PendingPtr> BlockedRequests::TakeLate(uint64_t now_us,
-                                                  const std::function<bool(NodeId)>& is_lost) {
-  std::vector<PendingPtr> late;
-  for (auto slot = slots_.begin(); slot != slots_.end();) {
-    auto& by_place = slot->second.by_place;
-    for (auto it = by_place.begin(); it != by_place.end();) {
-      const auto blocked = it++;
-      const NodeId entry = blocked->second.request.entry;
-      if (blocked->second.until_us > now_us && !(entry && is_lost(entry))) continue;
-      if (PendingPtr pending = Erase(&slot->second, blocked)) late.push_back(std::move(pending));
+void BlockedRequests::ExpireLost(const std::function<bool(NodeId)>& is_lost) {
+  for (auto& [id, slot] : slots_) {
+    for (auto& [place, blocked] : slot.by_place) {
+      if (is_lost(blocked.request.entry)) SetDeadline(&blocked, 0);
     }
-    slot = by_place.empty() ? slots_.erase(slot) : std::next(slot);
+  }
+}
+
+std::vector<PendingPtr> BlockedRequests::TakeLate(uint64_t now_us) {
+  std::vector<PendingPtr> late;
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now_us) {
+    const Request& request = deadlines_.begin()->second->request;
+    if (PendingPtr pending = Leave(request.slot, request.place)) late.push_back(std::move(pending));
   }
   return late;
 }

@@ -54,9 +54,10 @@ class BlockedRequests final : public KeyReservations {
   /// Removes the request and returns it as an ordinary one (Request::kRunUnblocked).
   PendingPtr Unblock(SlotId slot, std::string_view place);
 
+  /// Makes requests and reservations late if their entry nodes are lost.
+  void ExpireLost(const std::function<bool(NodeId)>& is_lost);
   /// Removes expired requests and reservations, and touches their slots.
-  /// A request whose entry node is lost counts as late.
-  std::vector<PendingPtr> TakeLate(uint64_t now_us, const std::function<bool(NodeId)>& is_lost);
+  std::vector<PendingPtr> TakeLate(uint64_t now_us);
   std::vector<SlotId> slots() const;
 
   bool IsReserved(const Request& request, std::string_view key) const override;
@@ -72,10 +73,12 @@ class BlockedRequests final : public KeyReservations {
     auto operator<=>(const QueueName&) const = default;
   };
   using Queues = std::map<QueueName, Places>;
+  struct Blocked;
+  using Deadlines = std::multimap<uint64_t, const Blocked*>;
   struct Blocked {
     Request request;     ///< taken out of `pending`
     PendingPtr pending;  ///< null once the request is woken and its keys are reserved
-    uint64_t until_us = 0;
+    Deadlines::iterator deadline;
     absl::InlinedVector<Queues::iterator, 2> queues;
   };
   struct Unchecked {
@@ -94,9 +97,11 @@ class BlockedRequests final : public KeyReservations {
   };
 
   static std::vector<const Request*> FirstInLine(const Slot& slot, const Unchecked& unchecked);
-  static PendingPtr Erase(Slot* slot, std::map<std::string, Blocked, std::less<>>::iterator it);
+  void SetDeadline(Blocked* blocked, uint64_t until_us);
+  PendingPtr Erase(Slot* slot, std::map<std::string, Blocked, std::less<>>::iterator it);
 
   std::map<SlotId, Slot> slots_;
+  Deadlines deadlines_;
 };
 
 }  // namespace orrery::replication

@@ -422,7 +422,13 @@ void Coordinator::Block(PendingPtr pending) {
   // Answer before the deadline, so that the sender does not time out.
   const uint64_t passed_us = std::min(context_.LimitClockUs(pending->request, now_us), pending->deadline_us);
   const uint64_t until_us = now_us + (pending->deadline_us - passed_us) * 5 / 6;
-  blocked_.Block(std::move(pending), until_us, *context_.executor);
+  const bool is_lost = IsLostEntry(pending->request.entry);
+  blocked_.Block(std::move(pending), is_lost ? 0 : until_us, *context_.executor);
+}
+
+// Each client of a dead node would otherwise be woken in turn, and hold up its queue.
+bool Coordinator::IsLostEntry(NodeId entry) const {
+  return entry && !context_.InReach(entry) && !ORRERY_MUTATION("clients-of-dead-nodes-stay-in-line");
 }
 
 void Coordinator::TouchBlocked(const Execution& applied) {
@@ -480,12 +486,7 @@ void Coordinator::RedirectBlocked() {
 }
 
 void Coordinator::ExpireBlocked(uint64_t now_us) {
-  if (blocked_.empty()) return;
-  // Each client of a dead node would otherwise be woken in turn, and hold up its queue.
-  const auto is_lost = [this](NodeId entry) {
-    return !context_.InReach(entry) && !ORRERY_MUTATION("clients-of-dead-nodes-stay-in-line");
-  };
-  for (PendingPtr& pending : blocked_.TakeLate(now_us, is_lost)) FinishBlocked(std::move(pending), {});
+  for (PendingPtr& pending : blocked_.TakeLate(now_us)) FinishBlocked(std::move(pending), {});
   for (const SlotId id : blocked_.slots()) {
     if (blocked_.IsTouched(id)) to_visit_.Insert(id);
   }

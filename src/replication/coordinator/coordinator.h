@@ -208,6 +208,7 @@ class Coordinator final {
   void WakeBlocked(CoordinatedSlot* slot);
   bool AnswerReaders(CoordinatedSlot* slot);
   void RunUnblocked(CoordinatedSlot* slot, PendingPtr pending);
+  bool IsLostEntry(NodeId entry) const;
   void RedirectBlocked();
   void ExpireBlocked(uint64_t now_us);
   void FinishBlocked(PendingPtr pending, std::string reply);

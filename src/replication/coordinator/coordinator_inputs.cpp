@@ -145,6 +145,7 @@ void Coordinator::OnReachChanged() {
     UpdateParticipants(slot);
   }
   RedirectBlocked();
+  blocked_.ExpireLost(std::bind_front(&Coordinator::IsLostEntry, this));
 }
 
 void Coordinator::OnRanksChanged(const Roles& before) {
@@ -181,6 +182,7 @@ void Coordinator::OnPeerDown(NodeId peer) {
     Replicator::OnPeerDown(slot, peer);
     UpdateParticipants(slot);
   }
+  blocked_.ExpireLost(std::bind_front(&Coordinator::IsLostEntry, this));
 }
 
 void Coordinator::OnPlacementsChanged(SlotId id) {

@@ -267,6 +267,7 @@ void Router::Forward(NodeId peer, Sent&& sent) {
   context_.outbox->Send(peer, message);
   request = std::move(std::get<ForwardMessage>(message).request);
   sent.takes_lane = context_.outbox->PlaceInLane(peer, request.slot) != 0;
+  WatchDeadline(sent, sent.sent_us);
   sent_.push_back(std::move(sent));
   ++unanswered_;
 }
@@ -499,8 +500,21 @@ void Router::OnTick(uint64_t now_us) {
   reply_search_.Tick();
   held_replies_.OnTick([this](uint64_t request_id) { return FindSent(request_id) != nullptr; });
   std::erase_if(last_part_us_, [now_us](const auto& part) { return now_us > part.second + kPartsApartUs; });
+  if (now_us >= first_overdue_us_) EndOverdue(now_us);
+}
+
+// The clock of the limits never runs faster than the monotonic one.
+void Router::WatchDeadline(const Sent& sent, uint64_t now_us) {
+  const uint64_t passed_us = std::min(context_.LimitClockUs(sent.request(), now_us), sent.deadline_us);
+  first_overdue_us_ = std::min(first_overdue_us_, now_us + (sent.deadline_us - passed_us));
+}
+
+void Router::EndOverdue(uint64_t now_us) {
+  first_overdue_us_ = UINT64_MAX;
   const auto is_overdue = [&](const Sent& sent) {
-    return IsOverdue(sent, now_us, last_part_us_.contains(sent.peer) ? kReplyUsMax : 0);
+    if (IsOverdue(sent, now_us, last_part_us_.contains(sent.peer) ? kReplyUsMax : 0)) return true;
+    WatchDeadline(sent, now_us);
+    return false;
   };
   for (Sent& sent : TakeSentIf(is_overdue)) {
     const bool wrote = sent.request().traits.writes;

@@ -131,6 +131,8 @@ class Router final : public RequestRouter {
   void Release(uint64_t request_id, Response response);
   void TrimSent();
   bool IsOverdue(const Sent& sent, uint64_t now_us, uint64_t overrun_us = 0) const;
+  void WatchDeadline(const Sent& sent, uint64_t now_us);
+  void EndOverdue(uint64_t now_us);
   std::vector<Sent> TakeSentIf(const std::function<bool(const Sent&)>& condition);
   /// A request keeps both when it is retried.
   void SetOrderAndDeadline(Sent* sent, uint64_t now_us);
@@ -146,6 +148,8 @@ class Router final : public RequestRouter {
   std::deque<Sent> sent_;
   uint64_t first_sent_ = 0;
   size_t unanswered_ = 0;
+  /// None of them is overdue before then. A blocked request keeps sent_ long, so not every tick may walk it.
+  uint64_t first_overdue_us_ = UINT64_MAX;
   uint64_t last_order_ = 0;
   GivenBack got_back_;
   std::vector<Sent> waiting_;      ///< retried in order at the next tick, or when the reach changes
