@@ -229,6 +229,33 @@ TEST_F(StreamTypeTest, DeliveringManyEntriesAgainReplacesTheirPendingRows) {
   EXPECT_EQ(a_.replica().digest(), b_.replica().digest());
 }
 
+TEST_F(StreamTypeTest, CountsOfManyConsumersIncludeTheChangesOfTheCommand) {
+  constexpr uint64_t kConsumers = 512;
+  const auto name_of = [](uint64_t ms) { return "c" + std::to_string(ms); };
+  std::map<std::string, uint64_t> expected;
+  Run(a_, [&](StreamKey& key) {
+    for (uint64_t ms = 1; ms <= kConsumers; ++ms) {
+      ConsumerGroup(&key, "g").AddPending({{ms}, name_of(ms), 0, 1});
+      expected[name_of(ms)] = 1;
+    }
+  });
+  Run(a_, [&](StreamKey& key) {
+    ConsumerGroup group(&key, "g");
+    const std::array<std::string, 4> heirs = {"a", "c3a", "c99", "z"};
+    for (uint64_t ms = 2; ms <= kConsumers; ms += 2) {
+      group.UpdatePending({{ms}, heirs[ms / 2 % heirs.size()], 0, 2});
+      ++expected[heirs[ms / 2 % heirs.size()]];
+      expected.erase(name_of(ms));
+    }
+    using Counts = std::vector<std::pair<std::string, uint64_t>>;
+    Counts visited;
+    group.VisitPendingCounts(
+        [&](const std::string& name, uint64_t count) { visited.emplace_back(name, count); });
+    EXPECT_EQ(visited, Counts(expected.begin(), expected.end()));
+    EXPECT_EQ(group.PendingCount(), kConsumers);
+  });
+}
+
 TEST_F(StreamTypeTest, TheWalkForOneConsumerSkipsTheBacklogOfOthers) {
   const auto expect_of_bob = [](const std::vector<uint64_t>& all_ms) {
     return [=](StreamKey& key) {

@@ -27,6 +27,7 @@ class ConsumerGroup {
   void Destroy();
 
   ConsumerTimes Consumers() const;
+  uint64_t ConsumerCount() const;
   bool HasConsumer(std::string_view consumer) const;
   struct Activity {
     uint64_t seen_ms = 0;               ///< when the consumer last asked for entries
@@ -39,7 +40,9 @@ class ConsumerGroup {
   /// Also drops the consumer's pending entries, and returns their number.
   uint64_t RemoveConsumer(std::string_view consumer);
 
-  /// The number of pending entries of each consumer that has any. Does not read these entries.
+  /// Visits each consumer that has pending entries, in order, with their number. Does not read these entries.
+  using CountVisitor = std::function<void(const std::string& consumer, uint64_t count)>;
+  void VisitPendingCounts(const CountVisitor& visit) const;
   std::map<std::string, uint64_t> PendingCounts() const;
   uint64_t PendingCount() const;
   std::optional<PendingEntry> FindPending(StreamId id) const;

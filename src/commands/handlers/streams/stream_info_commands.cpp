@@ -102,7 +102,7 @@ void ReplyFullGroup(ReplyWriter* reply, std::string_view name, const ConsumerGro
 void ReplyGroup(ReplyWriter* reply, std::string_view name, const ConsumerGroup& group) {
   reply->Map(6);
   InfoText(reply, "name", name);
-  InfoNumber(reply, "consumers", group.Consumers().size());
+  InfoNumber(reply, "consumers", group.ConsumerCount());
   InfoNumber(reply, "pending", group.PendingCount());
   InfoPosition(reply, group.cursor());
 }

@@ -54,10 +54,10 @@ bool ParsePendingFilter(CommandContext& context, PendingFilter* filter) {
 }
 
 void ReplyPendingSummary(resp::ReplyWriter* reply, const ConsumerGroup& group) {
-  const auto counts = group.PendingCounts();
+  const uint64_t total = group.PendingCount();
   reply->Array(4);
-  reply->Integer(static_cast<int64_t>(group.PendingCount()));
-  if (counts.empty()) {
+  reply->Integer(static_cast<int64_t>(total));
+  if (total == 0) {
     reply->Null();
     reply->Null();
     return reply->NullArray();
@@ -65,12 +65,15 @@ void ReplyPendingSummary(resp::ReplyWriter* reply, const ConsumerGroup& group) {
   const StreamRange range = group.PendingRange();
   reply->BulkString(range.first.ToText());
   reply->BulkString(range.last.ToText());
-  reply->Array(counts.size());
-  for (const auto& [consumer, count] : counts) {
+  const size_t start = reply->Position();
+  size_t owners = 0;
+  group.VisitPendingCounts([&](const std::string& consumer, uint64_t count) {
     reply->Array(2);
     reply->BulkString(consumer);
     reply->BulkInteger(static_cast<int64_t>(count));
-  }
+    ++owners;
+  });
+  reply->InsertArray(start, owners);
 }
 
 // XPENDING key group [[IDLE min-idle-time] start end count [consumer]]

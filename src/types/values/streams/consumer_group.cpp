@@ -53,6 +53,15 @@ ConsumerTimes ConsumerGroup::Consumers() const {
   return consumers;
 }
 
+uint64_t ConsumerGroup::ConsumerCount() const {
+  uint64_t count = 0;
+  transaction_.Scan(consumers_prefix_, {}, [&](std::string_view /*key*/, const Row& row) {
+    count += row.HasValue() ? 1 : 0;
+    return true;
+  });
+  return count;
+}
+
 bool ConsumerGroup::HasConsumer(std::string_view consumer) const {
   return !transaction_.Get(consumers_prefix_ + std::string(consumer)).empty();
 }
@@ -85,13 +94,21 @@ uint64_t ConsumerGroup::RemoveConsumer(std::string_view consumer) {
 
 // ---- pending entries ----
 
+void ConsumerGroup::VisitPendingCounts(const CountVisitor& visit) const {
+  types::VisitPendingCounts(&transaction_, pending_prefix_, visit);
+}
+
 std::map<std::string, uint64_t> ConsumerGroup::PendingCounts() const {
-  return CountPending(&transaction_, pending_prefix_);
+  std::map<std::string, uint64_t> counts;
+  VisitPendingCounts([&](const std::string& consumer, uint64_t count) {
+    counts.emplace_hint(counts.end(), consumer, count);
+  });
+  return counts;
 }
 
 uint64_t ConsumerGroup::PendingCount() const {
   uint64_t total = 0;
-  for (const auto& [consumer, count] : PendingCounts()) total += count;
+  VisitPendingCounts([&](const std::string& /*consumer*/, uint64_t count) { total += count; });
   return total;
 }
 

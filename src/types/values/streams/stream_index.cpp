@@ -1,7 +1,9 @@
 #include "types/values/streams/stream_index.h"
 
 #include <algorithm>
+#include <map>
 #include <utility>
+#include <vector>
 
 #include "orrery/base/codec.h"
 #include "orrery/base/marks.h"
@@ -106,24 +108,32 @@ bool NamesPart(std::string_view element, StreamPart part) {
   return element.size() == 1 && IsPart(element, part);
 }
 
-storage::Transaction::DerivedCursor ScanIndex(storage::Transaction* transaction, std::string_view prefix) {
+storage::Transaction::DerivedCursor ScanIndex(storage::Transaction* transaction, std::string_view prefix,
+                                              std::string_view from = {}) {
   IndexOf(*transaction).WriteBytes();
-  return transaction->ScanDerived(Table::kIndex, prefix, {});
+  return transaction->ScanDerived(Table::kIndex, prefix, from);
 }
 
-// If `only` is given, the counts of other consumers have no meaning.
-std::map<std::string, OwnedPending> CountPendingOfSome(storage::Transaction* transaction,
-                                                       std::string_view pending_prefix,
-                                                       std::optional<std::string_view> only) {
-  std::map<std::string, OwnedPending> counts;
-  if (!transaction->IsRemoved(pending_prefix)) {
-    const auto cursor = ScanIndex(transaction, std::string(pending_prefix).append(only.value_or("")));
-    for (; cursor->Valid() && (!only || counts.empty()); cursor->Next()) {
-      counts.emplace(cursor->key().substr(storage::kSlotPrefixBytes + pending_prefix.size()),
-                     DecodeOwned(cursor->value()));
-    }
-    if (!cursor->status().ok()) transaction->Fail(cursor->status());
+using StoredOwners = std::vector<std::pair<std::string, OwnedPending>>;
+
+// As they were before this command. from: a consumer.
+StoredOwners ReadOwners(storage::Transaction* transaction, std::string_view pending_prefix,
+                        std::string_view from, size_t count) {
+  StoredOwners owners;
+  if (transaction->IsRemoved(pending_prefix)) return owners;
+  const auto cursor = ScanIndex(transaction, pending_prefix, std::string(pending_prefix).append(from));
+  for (; cursor->Valid() && owners.size() < count; cursor->Next()) {
+    owners.emplace_back(cursor->key().substr(storage::kSlotPrefixBytes + pending_prefix.size()),
+                        DecodeOwned(cursor->value()));
   }
+  if (!cursor->status().ok()) transaction->Fail(cursor->status());
+  return owners;
+}
+
+// What this command has changed. A count wraps around if it has removed more than it has added.
+std::map<std::string, OwnedPending> OwnChanges(storage::Transaction* transaction,
+                                               std::string_view pending_prefix) {
+  std::map<std::string, OwnedPending> counts;
   transaction->VisitOwn(pending_prefix, [&](std::string_view key, bool stood, const Row& now) {
     if (const auto pending = PendingOfRow(key, now)) counts[pending->consumer].Add(pending->id);
     if (!stood) return;
@@ -211,18 +221,29 @@ uint64_t CountEntries(storage::Transaction* transaction, std::string_view stream
   return count;
 }
 
-std::map<std::string, uint64_t> CountPending(storage::Transaction* transaction,
-                                             std::string_view pending_prefix) {
-  std::map<std::string, uint64_t> counts;
-  for (const auto& [consumer, owned] : CountPendingOfSome(transaction, pending_prefix, std::nullopt)) {
-    if (owned.count > 0) counts.emplace_hint(counts.end(), consumer, owned.count);
+// Reads some consumers at a time, because a cursor prevents breaks.
+void VisitPendingCounts(storage::Transaction* transaction, std::string_view pending_prefix,
+                        const ConsumerGroup::CountVisitor& visit) {
+  constexpr size_t kOwnersAtOnce = 256;
+  auto owners = OwnChanges(transaction, pending_prefix);
+  for (std::optional<std::string> from = ""; from;) {
+    const StoredOwners stored = ReadOwners(transaction, pending_prefix, *from, kOwnersAtOnce);
+    for (const auto& [consumer, owned] : stored) owners[consumer].count += owned.count;
+    from = stored.size() < kOwnersAtOnce ? std::nullopt : std::optional(stored.back().first + '\0');
+    for (auto it = owners.begin(); it != owners.end() && (!from || it->first < *from);
+         it = owners.erase(it)) {
+      if (it->second.count > 0) visit(it->first, it->second.count);
+      transaction->MayTakeBreak();
+    }
   }
-  return counts;
 }
 
 OwnedPending CountPendingOf(storage::Transaction* transaction, std::string_view pending_prefix,
                             std::string_view consumer) {
-  return CountPendingOfSome(transaction, pending_prefix, consumer)[std::string(consumer)];
+  const OwnedPending own = OwnChanges(transaction, pending_prefix)[std::string(consumer)];
+  const StoredOwners stored = ReadOwners(transaction, pending_prefix, consumer, 1);
+  if (stored.empty() || stored[0].first != consumer) return own;
+  return {stored[0].second.count + own.count, std::min(stored[0].second.least_id, own.least_id)};
 }
 
 std::optional<StreamId> LeastUnseenId(storage::Transaction* transaction, std::string_view stream,

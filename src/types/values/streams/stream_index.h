@@ -1,13 +1,12 @@
 #pragma once
 
 #include <algorithm>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "orrery/storage/row_observer.h"
-#include "orrery/types/group_cursor.h"
+#include "orrery/types/consumer_group.h"
 #include "orrery/types/key_summary.h"
 #include "types/keys/type_table.h"
 
@@ -38,9 +37,9 @@ struct OwnedPending {
 };
 
 uint64_t CountEntries(storage::Transaction* transaction, std::string_view stream);
-/// By consumer. `pending_prefix` is the prefix of one group's pending entries.
-std::map<std::string, uint64_t> CountPending(storage::Transaction* transaction,
-                                             std::string_view pending_prefix);
+/// See ConsumerGroup. `pending_prefix` is the prefix of one group's pending entries.
+void VisitPendingCounts(storage::Transaction* transaction, std::string_view pending_prefix,
+                        const ConsumerGroup::CountVisitor& visit);
 OwnedPending CountPendingOf(storage::Transaction* transaction, std::string_view pending_prefix,
                             std::string_view consumer);
 /// A lower bound on the IDs of the entries that the watermark's writer has not seen. nullopt if there are
