@@ -25,7 +25,8 @@ orrery_module(replication
     coordinator/request_admission.cpp coordinator/blocked_requests.cpp coordinator/request_runner.cpp
     coordinator/commit_tracker.cpp coordinator/coordinator.cpp coordinator/coordinator_inputs.cpp
     coordinator/copy_counter.cpp coordinator/held_replies.cpp coordinator/preference_list.cpp
-    coordinator/read_quorum.cpp coordinator/replicator.cpp coordinator/router.cpp coordinator/slot_prefetcher.cpp
+    coordinator/read_quorum.cpp coordinator/replicator.cpp coordinator/router.cpp coordinator/sent_requests.cpp
+    coordinator/slot_prefetcher.cpp
     coordinator/slot_quorum.cpp coordinator/turn_probes.cpp coordinator/coordinator_holds.cpp
     coordinator/coordinator_scripts.cpp coordinator/heavy_commands.cpp
     coordinator/change_feed.cpp coordinator/request_rows.cpp coordinator/slot_holds.cpp

@@ -21,7 +21,7 @@ orrery_test(replication_test
     merge_tree_test.cpp
     messages_test.cpp
     node_state_test.cpp
-    blocked_requests_test.cpp
+    blocked_requests_test.cpp sent_requests_test.cpp
     random_history.cpp
     readable_rows_test.cpp
     replacement_test.cpp

@@ -37,7 +37,7 @@ Router::Router(ShardContext* context, Coordinator* coordinator, LoopMessenger* m
     : context_(*context),
       coordinator_(*coordinator),
       messenger_(messenger),
-      next_id_(Hash64({}, context->self.incarnation) & kIdMask),
+      sent_(context->options.loop_index, Hash64({}, context->self.incarnation)),
       held_replies_(context),
       started_until_us_(context->clock->MonotonicUs() + context->options.start_grace_us),
       was_alone_(context->view->members.size() == 1),
@@ -175,9 +175,8 @@ bool Router::AwaitsNewCoordinator(const Sent& sent) {
 
 // A blocked request changes nothing, and its coordinator sends it back after the change.
 bool Router::AwaitsOldCoordinator() const {
-  return std::ranges::any_of(sent_, [this](const Sent& sent) {
-    return sent.pending && !sent.request().traits.blocks &&
-           MayChangeCoordinator(context_, sent.request().slot);
+  return sent_.AnyOf([this](const Sent& sent) {
+    return !sent.request().traits.blocks && MayChangeCoordinator(context_, sent.request().slot);
   });
 }
 
@@ -252,8 +251,7 @@ void Router::Forward(NodeId peer, Sent&& sent) {
     request.databases = request.reply_share = 0;
     request.no_touch = false;
   }
-  if (sent_.empty()) first_sent_ = next_id_;
-  const uint64_t id = (uint64_t{context_.options.loop_index} << 48) | (next_id_++ & kIdMask);
+  const uint64_t id = sent_.NextId();
   ++context_.stats.forwarded;
   sent.peer = peer;
   sent.request_id = id;
@@ -268,8 +266,7 @@ void Router::Forward(NodeId peer, Sent&& sent) {
   request = std::move(std::get<ForwardMessage>(message).request);
   sent.takes_lane = context_.outbox->PlaceInLane(peer, request.slot) != 0;
   WatchDeadline(sent, sent.sent_us);
-  sent_.push_back(std::move(sent));
-  ++unanswered_;
+  sent_.Add(std::move(sent));
 }
 
 // The change count that we would report to the peer's probe. 0 if we would not answer, or could not apply the
@@ -278,22 +275,6 @@ uint64_t Router::CountFor(NodeId peer, const Sent& sent) const {
   const SlotId slot = sent.request().slot;
   if (sent.handed_over || disk_error_ || !context_.InService(slot)) return 0;
   return coordinator_.TakesEvents(slot) ? context_.remote_changes->CountOf(peer) : 0;
-}
-
-// Returns null if the request has ended.
-Router::Sent* Router::FindSent(uint64_t request_id) {
-  if (LoopOfRequest(request_id) != context_.options.loop_index) return nullptr;
-  const uint64_t place = (request_id - first_sent_) & kIdMask;
-  return place < sent_.size() && sent_[place].pending ? &sent_[place] : nullptr;
-}
-
-Router::Sent Router::TakeSent(Sent* sent) {
-  --unanswered_;
-  return std::move(*sent);
-}
-
-void Router::TrimSent() {
-  for (; !sent_.empty() && !sent_.front().pending; ++first_sent_) sent_.pop_front();
 }
 
 void Router::OnForward(NodeId from, ForwardMessage&& message) {
@@ -338,14 +319,13 @@ void Router::SendAnswers() {
 }
 
 void Router::OnForwardReply(NodeId from, ForwardReplyMessage&& message) {
-  Sent* const found = FindSent(message.request_id);
+  Sent* const found = sent_.Find(message.request_id);
   if (found == nullptr || found->peer != from) return;
   if (message.after.counter != 0) {
     return held_replies_.Add(found->request().slot, message.request_id, from, message.after,
                              std::move(message.response));
   }
-  Sent sent = TakeSent(found);
-  TrimSent();
+  Sent sent = sent_.Take(found);
   if (message.response.outcome == Outcome::kNotHere) {
     if (context_.view->Supports(kOrderedRetriesLevel))
       got_back_.Note(from, sent.request().slot, message.request_id, context_.PatientNowUs());
@@ -355,10 +335,9 @@ void Router::OnForwardReply(NodeId from, ForwardReplyMessage&& message) {
 }
 
 void Router::Release(uint64_t request_id, Response response) {
-  Sent* const found = FindSent(request_id);
+  Sent* const found = sent_.Find(request_id);
   if (found == nullptr) return;
-  Sent sent = TakeSent(found);
-  TrimSent();
+  Sent sent = sent_.Take(found);
   Deliver(std::move(sent.pending), std::move(response));
 }
 
@@ -433,12 +412,11 @@ std::set<SlotId> Router::SlotsWithMoreComingBack() const {
   std::map<SlotId, uint64_t> first_waiting;
   for (const Sent& sent : waiting_) first_waiting.emplace(sent.request().slot, sent.order);
   std::set<SlotId> slots;
-  for (const Sent& sent : sent_) {
-    if (!sent.pending || sent.request().traits.blocks || !got_back_.Has(sent.peer, sent.request().slot))
-      continue;
+  sent_.ForEach([&](const Sent& sent) {
+    if (sent.request().traits.blocks || !got_back_.Has(sent.peer, sent.request().slot)) return;
     const auto first = first_waiting.find(sent.request().slot);
     if (first != first_waiting.end() && first->second < sent.order) slots.insert(first->first);
-  }
+  });
   return slots;
 }
 
@@ -461,21 +439,17 @@ void Router::DispatchWaiting(uint64_t now_us) {
 
 // Stops waiting for these requests. One that has taken the lane may have left long after it was sent, or may
 // still leave.
-std::vector<Router::Sent> Router::TakeSentIf(const std::function<bool(const Sent&)>& condition) {
-  std::vector<Sent> taken;
+std::vector<Router::Sent> Router::TakeSentIf(const SentRequests::Condition& condition) {
+  std::vector<Sent> taken = sent_.TakeIf(condition);
   std::set<std::pair<NodeId, SlotId>> aging;
-  for (Sent& sent : sent_) {
-    if (!sent.pending || !condition(sent)) continue;
-    if (sent.takes_lane && !ORRERY_MUTATION("lost-requests-stay-young")) {
-      if (aging.emplace(sent.peer, sent.request().slot).second)
-        context_.outbox->LetRequestsAge(sent.peer, sent.request().slot);
-      const auto left_ms = context_.outbox->RenewedMs(sent.peer);
-      const bool is_known = left_ms && !ORRERY_MUTATION("lost-requests-count-as-just-sent");
-      sent.sent_us = is_known ? std::max(sent.sent_us, *left_ms * 1000) : context_.clock->MonotonicUs();
-    }
-    taken.push_back(TakeSent(&sent));
+  for (Sent& sent : taken) {
+    if (!sent.takes_lane || ORRERY_MUTATION("lost-requests-stay-young")) continue;
+    if (aging.emplace(sent.peer, sent.request().slot).second)
+      context_.outbox->LetRequestsAge(sent.peer, sent.request().slot);
+    const auto left_ms = context_.outbox->RenewedMs(sent.peer);
+    const bool is_known = left_ms && !ORRERY_MUTATION("lost-requests-count-as-just-sent");
+    sent.sent_us = is_known ? std::max(sent.sent_us, *left_ms * 1000) : context_.clock->MonotonicUs();
   }
-  TrimSent();
   return taken;
 }
 
@@ -493,12 +467,12 @@ void Router::OnTick(uint64_t now_us) {
   SendAnswers();
   DispatchStarting();
   DispatchWaiting(now_us);
-  const uint64_t retried_for_us = context_.options.request_timeout_us + kGraceUs + kExtensionMaxUs;
+  const uint64_t retried_for_us = context_.options.request_timeout_us + kGraceUs + Sent::kExtensionMaxUs;
   for (GivenBack* list : {&got_back_, &context_.given_back})
     list->ForgetOlderThan(retried_for_us, context_.patience.ClockUs(now_us));
   receipts_.Tick();
   reply_search_.Tick();
-  held_replies_.OnTick([this](uint64_t request_id) { return FindSent(request_id) != nullptr; });
+  held_replies_.OnTick([this](uint64_t request_id) { return sent_.Find(request_id) != nullptr; });
   std::erase_if(last_part_us_, [now_us](const auto& part) { return now_us > part.second + kPartsApartUs; });
   if (now_us >= first_overdue_us_) EndOverdue(now_us);
 }

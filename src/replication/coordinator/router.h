@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
@@ -17,6 +16,7 @@
 #include "replication/coordinator/held_replies.h"
 #include "replication/coordinator/receipts.h"
 #include "replication/coordinator/reply_search.h"
+#include "replication/coordinator/sent_requests.h"
 #include "replication/protocol/messages.h"
 
 namespace orrery::replication {
@@ -80,25 +80,11 @@ class Router final : public RequestRouter {
 
   /// Requests wait until this time at most for placements to be compared with another member.
   uint64_t compare_until_us() const { return compare_until_us_; }
-  static size_t LoopOfRequest(uint64_t request_id) { return request_id >> 48; }
-  size_t pending() const { return unanswered_ + waiting_.size() + starting_.size() + reply_search_.size(); }
+  static size_t LoopOfRequest(uint64_t request_id) { return SentRequests::LoopOf(request_id); }
+  size_t pending() const { return sent_.size() + waiting_.size() + starting_.size() + reply_search_.size(); }
 
  private:
-  struct Sent {
-    Request& request() const { return pending->request; }
-
-    PendingPtr pending;  ///< null once it is answered
-    NodeId peer = {};
-    bool handed_over = false;  ///< by our coordinator, which gets it back if the peer does not run it
-    bool takes_lane = false;   ///< so it may leave long after sent_us
-    uint64_t deadline_us = 0;  ///< 0 until the request is forwarded or has to wait
-    uint64_t sent_us = 0;      ///< to the peer
-    uint64_t request_id = 0;
-    uint64_t not_before_us = 0;
-    uint64_t order = 0;                       ///< in which this router got the requests
-    uint64_t extension_us = kExtensionMaxUs;  ///< how far busy receivers may still extend the deadline
-  };
-  static constexpr uint64_t kExtensionMaxUs = 25'000'000;
+  using Sent = RoutedRequest;
 
   /// A reply that waits for a link to its peer.
   struct Unsent {
@@ -126,30 +112,19 @@ class Router final : public RequestRouter {
   void TryAgain(Sent&& sent);
   void End(Sent&& sent, Response response);
   void GiveBack(Sent&& sent);
-  Sent* FindSent(uint64_t request_id);
-  Sent TakeSent(Sent* sent);
   void Release(uint64_t request_id, Response response);
-  void TrimSent();
   bool IsOverdue(const Sent& sent, uint64_t now_us, uint64_t overrun_us = 0) const;
   void WatchDeadline(const Sent& sent, uint64_t now_us);
   void EndOverdue(uint64_t now_us);
-  std::vector<Sent> TakeSentIf(const std::function<bool(const Sent&)>& condition);
+  std::vector<Sent> TakeSentIf(const SentRequests::Condition& condition);
   /// A request keeps both when it is retried.
   void SetOrderAndDeadline(Sent* sent, uint64_t now_us);
-
-  static constexpr uint64_t kIdMask = (uint64_t{1} << 48) - 1;
 
   ShardContext& context_;
   Coordinator& coordinator_;
   LoopMessenger* messenger_;  ///< null if there is only one loop
-  /// Starts at a different value in each incarnation, because a peer may still answer the previous one.
-  uint64_t next_id_;
-  /// Indexed by request id minus first_sent_.
-  std::deque<Sent> sent_;
-  uint64_t first_sent_ = 0;
-  size_t unanswered_ = 0;
-  /// None of them is overdue before then. A blocked request keeps sent_ long, so not every tick may walk it.
-  uint64_t first_overdue_us_ = UINT64_MAX;
+  SentRequests sent_;
+  uint64_t first_overdue_us_ = UINT64_MAX;  ///< none of them is overdue before then
   uint64_t last_order_ = 0;
   GivenBack got_back_;
   std::vector<Sent> waiting_;      ///< retried in order at the next tick, or when the reach changes
