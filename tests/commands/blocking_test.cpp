@@ -381,14 +381,16 @@ TEST_F(WideBlocking, ClientThatHasLeftReservesNoKey) {
 TEST_F(WideBlocking, SlotThatFailsKeepsNoOtherFromBeingWatched) {
   Reply reply;
   Start(&reply);
-  for (size_t i = 1; i < kKeys; i += 20)
+  std::ranges::sort(keys_, {}, [](const std::string& key) { return SlotOf(key); });
+  const std::string& last = keys_.back();
+  for (size_t i = 0; i < kKeys / 10; ++i)
     cluster_.Fail(SlotOf(keys_[i]), replication::Response{Outcome::kClusterDown, "gone"});
-  cluster_.SendBlockedAway(SlotOf(keys_[1]));
+  cluster_.SendBlockedAway(SlotOf(keys_.front()));
   cluster_.Settle();
-  cluster_.ForgetBlocked(SlotOf(keys_.front()));
-  cluster_.Run({"RPUSH", keys_.front(), "job"});
+  cluster_.ForgetBlocked(SlotOf(last));
+  cluster_.Run({"RPUSH", last, "job"});
   for (int i = 0; i < 400 && !reply; ++i) cluster_.Advance(250);
-  EXPECT_EQ(reply, Array({keys_.front(), "job"}));
+  EXPECT_EQ(reply, Array({last, "job"}));
 }
 
 TEST(Blocking, BlockedClientIgnoresAWrongType) {

@@ -47,6 +47,9 @@ struct Roles {
   uint64_t pause_id = 0;
   /// False while a node that has just started again may not know all coordinators.
   bool are_known = true;
+  /// How often each peer has taken this node for down, although their link stayed up. It has then given up
+  /// the requests that wait here.
+  std::map<NodeId, uint64_t> suspicions;
 
   Standing StandingOf(NodeId node) const {
     const auto found = standings.find(node);

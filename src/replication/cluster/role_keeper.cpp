@@ -53,13 +53,12 @@ bool RoleKeeper::DoesAPeerReach(NodeId member) const {
 // Nodes notice a failure or a return one after the other. So a broken link is only assumed when all of them
 // have had the time.
 void RoleKeeper::WatchLinks() {
-  if (std::set<NodeId> down = DownMembers(); down != announced_down_) {
-    announced_down_ = std::move(down);
-    if (!ORRERY_MUTATION("failures-not-announced")) AnnounceToAll();
-  }
+  const std::set<NodeId> down = DownMembers();
+  if (std::exchange(announced_down_, down) != down && !ORRERY_MUTATION("failures-not-announced"))
+    AnnounceToAll();
   const bool lacks_a_link =
       !roster_.is_removed() && !roster_.has_disk_failed() &&
-      std::ranges::any_of(announced_down_, [this](NodeId member) { return DoesAPeerReach(member); });
+      std::ranges::any_of(down, [this](NodeId member) { return DoesAPeerReach(member); });
   const uint64_t now_us = context_.NowUs();
   const uint64_t wait_us = is_half_linked_ ? kProbationUs : context_.options.failure_detector.silence_max_us;
   if (now_us >= links_as_judged_us_ + wait_us) is_half_linked_ = lacks_a_link;
@@ -127,12 +126,13 @@ void RoleKeeper::SetStanding(Standing standing) {
 
 // ---- messages ----
 
-void RoleKeeper::AnnounceToAll() const {
+void RoleKeeper::AnnounceToAll() {
   for (const NodeId peer : roster_.linked()) Announce(peer);
 }
 
-void RoleKeeper::Announce(NodeId peer) const {
+void RoleKeeper::Announce(NodeId peer) {
   const std::set<NodeId> down = DownMembers();
+  if (down != announced_down_) announced_down_.reset();
   std::string body;
   Encoder out(&body);
   out.PutU8(static_cast<uint8_t>(own_.rank));
@@ -151,7 +151,9 @@ void RoleKeeper::OnStanding(NodeId from, std::string_view body) {
   for (uint64_t left = in.GetCount(sizeof(uint64_t)); left > 0 && in.ok(); --left)
     down.insert(NodeId{in.GetU64()});
   if (!in.ok()) return;
+  const bool is_new = !peers_.contains(from);
   Peer& peer = peers_[from];
+  if (!is_new && down.contains(roster_.self()) && !peer.down.contains(roster_.self())) ++peer.suspicions;
   peer.standing = standing;
   peer.down = std::move(down);
   if (std::exchange(peer.round, round) != round) peer.round_until_us = context_.NowUs() + kPauseUsMax;
@@ -167,6 +169,9 @@ void RoleKeeper::OnPaused(NodeId from, std::string_view body) {
 // ---- views ----
 
 void RoleKeeper::Update(ClusterView* view) {
+  for (const auto& [id, peer] : peers_) {
+    if (peer.suspicions > 0) view->roles.suspicions[id] = peer.suspicions;
+  }
   if (view->Supports(kRolesLevel)) {
     UpdatePause(*view);
     if (HasPaused()) AnswerRounds();

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string_view>
 
@@ -32,7 +33,7 @@ class RoleKeeper {
   /// Gives up all roles for good. Calls done when others have them, or at once if no node can take them.
   void Resign(std::function<void()> done);
 
-  void OnPeerUp(NodeId peer) const { Announce(peer); }
+  void OnPeerUp(NodeId peer) { Announce(peer); }
   void OnPeerDown(NodeId peer) { peers_.erase(peer); }
   void OnStanding(NodeId from, std::string_view body);
   void OnPaused(NodeId from, std::string_view body);
@@ -46,6 +47,7 @@ class RoleKeeper {
   struct Peer {
     Standing standing;
     std::set<NodeId> down;        ///< the members that it does not reach
+    uint64_t suspicions = 0;      ///< how often we have come to be among them
     uint64_t round = 0;           ///< its latest
     uint64_t round_until_us = 0;  ///< we pause no longer for that round
     uint64_t our_answer = 0;      ///< the last of its rounds for which we have paused
@@ -59,8 +61,8 @@ class RoleKeeper {
   void BeginRound(Rank next);
   void CallOffRound();
   void SetStanding(Standing standing);
-  void AnnounceToAll() const;
-  void Announce(NodeId peer) const;
+  void AnnounceToAll();
+  void Announce(NodeId peer);
   Standing StandingOf(NodeId member) const;
   void UpdatePause(const ClusterView& view);
   bool HasPaused() const {
@@ -76,7 +78,7 @@ class RoleKeeper {
   std::map<NodeId, Peer> peers_;  ///< the linked nodes that have announced their standing
 
   // Our links.
-  std::set<NodeId> announced_down_;
+  std::optional<std::set<NodeId>> announced_down_;  ///< none: our peers may have got different lists
   bool is_half_linked_ = false;
   uint64_t links_as_judged_us_ = 0;  ///< when they last agreed with is_half_linked_
 

@@ -152,7 +152,7 @@ std::vector<const Request*> BlockedRequests::FirstInLine(const Slot& slot, const
 
 PendingPtr BlockedRequests::Wake(SlotId id, std::string_view place, uint64_t now_us) {
   Blocked& blocked = slots_.at(id).by_place.find(place)->second;
-  SetDeadline(&blocked, now_us + kPatienceUs);
+  if (blocked.deadline->first != kLost) SetDeadline(&blocked, now_us + kPatienceUs);
   return std::exchange(blocked.pending, nullptr);
 }
 
@@ -168,7 +168,7 @@ PendingPtr BlockedRequests::Unblock(SlotId id, std::string_view place) {
 void BlockedRequests::ExpireLost(const std::function<bool(NodeId)>& is_lost) {
   for (auto& [id, slot] : slots_) {
     for (auto& [place, blocked] : slot.by_place) {
-      if (is_lost(blocked.request.entry)) SetDeadline(&blocked, 0);
+      if (is_lost(blocked.request.entry)) SetDeadline(&blocked, kLost);
     }
   }
 }

@@ -28,6 +28,8 @@ class BlockedRequests final : public KeyReservations {
  public:
   /// How long a key stays reserved: many round trips, but only a short delay if the client's node has died.
   static constexpr uint64_t kPatienceUs = 500'000;
+  /// The deadline of a request whose entry node is lost.
+  static constexpr uint64_t kLost = 0;
 
   bool empty() const { return slots_.empty(); }
   /// REQUIRES: the slot has no blocked request with the same place.

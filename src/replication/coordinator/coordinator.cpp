@@ -423,7 +423,7 @@ void Coordinator::Block(PendingPtr pending) {
   const uint64_t passed_us = std::min(context_.LimitClockUs(pending->request, now_us), pending->deadline_us);
   const uint64_t until_us = now_us + (pending->deadline_us - passed_us) * 5 / 6;
   const bool is_lost = IsLostEntry(pending->request.entry);
-  blocked_.Block(std::move(pending), is_lost ? 0 : until_us, *context_.executor);
+  blocked_.Block(std::move(pending), is_lost ? BlockedRequests::kLost : until_us, *context_.executor);
 }
 
 // Each client of a dead node would otherwise be woken in turn, and hold up its queue.

@@ -105,6 +105,8 @@ class Coordinator final {
   /// A link or the view has changed. Events in flight to a lost home go to a fallback.
   void OnReachChanged();
   void OnPeerDown(NodeId peer);
+  /// The peer has taken us for down, so it may have withdrawn its blocked requests at another node.
+  void OnSuspectedBy(NodeId peer);
   /// The view has other ranks. A slot that comes to us is first compared with the other homes.
   void OnRanksChanged(const Roles& before);
 

@@ -185,6 +185,11 @@ void Coordinator::OnPeerDown(NodeId peer) {
   blocked_.ExpireLost(std::bind_front(&Coordinator::IsLostEntry, this));
 }
 
+void Coordinator::OnSuspectedBy(NodeId peer) {
+  if (ORRERY_MUTATION("requests-outlive-a-suspicion")) return;
+  blocked_.ExpireLost([peer](NodeId entry) { return entry == peer; });
+}
+
 void Coordinator::OnPlacementsChanged(SlotId id) {
   CoordinatedSlot* slot = Find(id);
   if (slot == nullptr) return;

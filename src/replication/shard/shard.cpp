@@ -262,6 +262,10 @@ void Shard::OnRolesChanged(const Roles& before) {
     coordinator_.OnRanksChanged(before);
     evictor_.OnViewChanged();
   }
+  for (const auto& [peer, count] : context_.view->roles.suspicions) {
+    const auto earlier = before.suspicions.find(peer);
+    if (earlier == before.suspicions.end() || earlier->second != count) coordinator_.OnSuspectedBy(peer);
+  }
   router_.OnReachChanged();
   transactions_.OnRolesChanged();
 }

@@ -50,6 +50,21 @@ TEST(CrashScenario, HintsStayUntilTheHomeHasThemOnDisk) {
   s.Settle();
 }
 
+// The entry node withdraws the requests at the second home, so they stay at the first one.
+TEST(QueueScenario, WorkersThatLeaveWhileTheirCoordinatorHangsDoNotHoldUpTheOthers) {
+  Scenario s;
+  s.RunFor(2'000'000);
+  for (int i = 0; i < 10; ++i) s.Send(s.away(0), 'k', "BRPOP", {"1.5"});
+  s.RunFor(100'000);
+  s.cluster().PauseNode(s.home(0));
+  s.RunFor(2'000'000);
+  s.cluster().ResumeNode(s.home(0));
+  s.RunFor(500'000);
+  ASSERT_EQ(s.Do(s.away(1), 'k', "LPUSH", {"job"}), ":1\r\n");
+  EXPECT_TRUE(s.Do(s.away(1), 'k', "BRPOP", {"0.3"}).ends_with("job\r\n"));
+  s.Settle();
+}
+
 TEST(QueueScenario, WorkersOfADeadNodeDoNotHoldUpTheOthers) {
   Scenario s;
   s.RunFor(2'000'000);
