@@ -381,7 +381,6 @@ TEST_F(WideBlocking, ClientThatHasLeftReservesNoKey) {
 TEST_F(WideBlocking, SlotThatFailsKeepsNoOtherFromBeingWatched) {
   Reply reply;
   Start(&reply);
-  std::ranges::sort(keys_, {}, [](const std::string& key) { return SlotOf(key); });
   const std::string& last = keys_.back();
   for (size_t i = 0; i < kKeys / 10; ++i)
     cluster_.Fail(SlotOf(keys_[i]), replication::Response{Outcome::kClusterDown, "gone"});
