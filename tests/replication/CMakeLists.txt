@@ -48,6 +48,7 @@ orrery_test(replication_test
     transfer_pace_test.cpp
     transfer_progress_test.cpp
     turn_probes_test.cpp
+    event_pacer_test.cpp
     watched_keys_test.cpp
   DEPS orrery_replication orrery_memory_store
   LABELS quick)

@@ -130,6 +130,14 @@ TEST(BlockedRequests, RequestsOfALostNodeExpireFirst) {
   EXPECT_TRUE(blocked.TakeLate(200).empty());
 }
 
+TEST(BlockedRequests, WakingGivesALostRequestNoMoreTime) {
+  BlockedRequests blocked;
+  Block(&blocked, Waiting("1", {"a"}), BlockedRequests::kLost);
+  EXPECT_TRUE(blocked.Wake(7, "1", 10));
+  blocked.TakeLate(10);
+  EXPECT_TRUE(blocked.empty());
+}
+
 TEST(BlockedRequests, DuplicateKeyCountsOnce) {
   BlockedRequests blocked;
   Block(&blocked, Waiting("1", {"a", "a"}), 100);

@@ -112,7 +112,7 @@ class ClusterControl {
   void PublishIfChanged() { Publish(false); }
   void Publish(bool always);
   void UpdateCatalogPeers(const ClusterView& next);
-  bool UpdateDownList(const ClusterView& next);
+  bool UpdateDownList();
 
   ControlContext context_;
   CatalogReplica catalog_;
@@ -124,7 +124,7 @@ class ClusterControl {
   ClusterViewPtr view_;
   uint64_t last_gossip_us_ = 0;
   uint64_t last_heartbeat_us_ = 0;
-  std::vector<NodeId> reported_down_;
+  std::set<NodeId> reported_down_;
   /// Catalog changes that wait until the node has started.
   std::vector<std::pair<std::vector<CatalogChange>, CatalogReplica::Done>> held_changes_;
 };

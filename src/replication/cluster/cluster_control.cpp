@@ -316,7 +316,7 @@ void ClusterControl::Publish(bool always) {
   next->write_zones = context_.options.write_zones;
   next->is_out_of_room = next->FindLackOfRoom();
   roles_.Update(next.get());
-  const bool down_list_changed = UpdateDownList(*next);
+  const bool down_list_changed = UpdateDownList();
   next->found_down = roster_.gossip().FoundDown();
   if (always || next->alive != view_->alive || next->serving != view_->serving ||
       next->is_compared != view_->is_compared || next->foreign_nodes != view_->foreign_nodes ||
@@ -336,14 +336,10 @@ void ClusterControl::Publish(bool always) {
 }
 
 // Tells gossip which members we find down, for display on other nodes. Returns whether the list has changed.
-bool ClusterControl::UpdateDownList(const ClusterView& next) {
-  std::vector<NodeId> down;
-  for (const membership::Member& member : next.members) {
-    if (!next.IsAlive(member.id)) down.push_back(member.id);
-  }
-  if (down == reported_down_) return false;
-  reported_down_ = down;
-  roster_.gossip().SetDown(std::move(down));
+bool ClusterControl::UpdateDownList() {
+  const std::set<NodeId> down = roster_.DownMembers();
+  if (std::exchange(reported_down_, down) == down) return false;
+  roster_.gossip().SetDown({down.begin(), down.end()});
   return true;
 }
 

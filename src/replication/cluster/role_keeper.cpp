@@ -36,14 +36,6 @@ Rank GetRank(Decoder* in) {
 
 // ---- our links ----
 
-std::set<NodeId> RoleKeeper::DownMembers() const {
-  std::set<NodeId> down;
-  for (const auto& [id, member] : roster_.members().entries()) {
-    if (id != roster_.self() && roster_.IsMember(id) && !roster_.IsAlive(id)) down.insert(id);
-  }
-  return down;
-}
-
 bool RoleKeeper::DoesAPeerReach(NodeId member) const {
   return std::ranges::any_of(peers_, [&](const auto& peer) {
     return roster_.IsMember(peer.first) && roster_.IsAlive(peer.first) && !peer.second.down.contains(member);
@@ -53,9 +45,9 @@ bool RoleKeeper::DoesAPeerReach(NodeId member) const {
 // Nodes notice a failure or a return one after the other. So a broken link is only assumed when all of them
 // have had the time.
 void RoleKeeper::WatchLinks() {
-  const std::set<NodeId> down = DownMembers();
+  const std::set<NodeId> down = roster_.DownMembers();
   if (std::exchange(announced_down_, down) != down && !ORRERY_MUTATION("failures-not-announced"))
-    AnnounceToAll();
+    AnnounceTo(roster_.linked());
   const bool lacks_a_link =
       !roster_.is_removed() && !roster_.has_disk_failed() &&
       std::ranges::any_of(down, [this](NodeId member) { return DoesAPeerReach(member); });
@@ -121,17 +113,13 @@ void RoleKeeper::CallOffRound() {
 }
 
 void RoleKeeper::SetStanding(Standing standing) {
-  if (std::exchange(own_, standing) != standing) AnnounceToAll();
+  if (std::exchange(own_, standing) != standing) AnnounceTo(roster_.linked());
 }
 
 // ---- messages ----
 
-void RoleKeeper::AnnounceToAll() {
-  for (const NodeId peer : roster_.linked()) Announce(peer);
-}
-
-void RoleKeeper::Announce(NodeId peer) {
-  const std::set<NodeId> down = DownMembers();
+void RoleKeeper::AnnounceTo(const std::set<NodeId>& peers) {
+  const std::set<NodeId> down = roster_.DownMembers();
   if (down != announced_down_) announced_down_.reset();
   std::string body;
   Encoder out(&body);
@@ -140,7 +128,7 @@ void RoleKeeper::Announce(NodeId peer) {
   out.PutVarint(round_);
   out.PutVarint(down.size());
   for (const NodeId node : down) out.PutU64(node.value);
-  context_.Send(peer, ControlKind::kStanding, body);
+  for (const NodeId peer : peers) context_.Send(peer, ControlKind::kStanding, body);
 }
 
 void RoleKeeper::OnStanding(NodeId from, std::string_view body) {

@@ -33,7 +33,7 @@ class RoleKeeper {
   /// Gives up all roles for good. Calls done when others have them, or at once if no node can take them.
   void Resign(std::function<void()> done);
 
-  void OnPeerUp(NodeId peer) { Announce(peer); }
+  void OnPeerUp(NodeId peer) { AnnounceTo({peer}); }
   void OnPeerDown(NodeId peer) { peers_.erase(peer); }
   void OnStanding(NodeId from, std::string_view body);
   void OnPaused(NodeId from, std::string_view body);
@@ -54,15 +54,13 @@ class RoleKeeper {
     uint64_t its_answer = 0;      ///< the last of our rounds for which it has paused
   };
 
-  std::set<NodeId> DownMembers() const;
   bool DoesAPeerReach(NodeId member) const;
   void WatchLinks();
   Rank WantedRank() const;
   void BeginRound(Rank next);
   void CallOffRound();
   void SetStanding(Standing standing);
-  void AnnounceToAll();
-  void Announce(NodeId peer);
+  void AnnounceTo(const std::set<NodeId>& peers);
   Standing StandingOf(NodeId member) const;
   void UpdatePause(const ClusterView& view);
   bool HasPaused() const {

@@ -190,6 +190,14 @@ void Roster::Describe(ClusterView* view) const {
   view->feature_level = feature_level_;
 }
 
+std::set<NodeId> Roster::DownMembers() const {
+  std::set<NodeId> down;
+  for (const auto& [id, member] : members().entries()) {
+    if (id != self() && member.state != MemberState::kRemoved && !IsAlive(id)) down.insert(id);
+  }
+  return down;
+}
+
 // ---- disks ----
 
 DiskState Roster::DiskOf(NodeId node) const {

@@ -87,6 +87,8 @@ class Roster {
 
   /// Whether we hear from the peer, and its disk has not failed.
   bool IsAlive(NodeId peer) const { return detector_.IsAlive(peer) && DiskOf(peer) != DiskState::kFailed; }
+  /// The other members that are not alive.
+  std::set<NodeId> DownMembers() const;
   DiskState DiskOf(NodeId node) const;
   bool has_disk_failed() const { return DiskOf(self()) == DiskState::kFailed; }
   /// Notes the state of our own disk, or what a linked peer says of its disk. Returns whether it has changed.

@@ -96,6 +96,10 @@ struct ShardContext : ShardEnvironment {
   uint64_t DeadlineUs(const Request& request, uint64_t now_us) const {
     return LimitClockUs(request, now_us) + TimeoutUs(request);
   }
+  /// At least this much real time passes until the deadline, because its clock never runs faster.
+  uint64_t TimeLeftUs(const Request& request, uint64_t deadline_us, uint64_t now_us) const {
+    return deadline_us - std::min(LimitClockUs(request, now_us), deadline_us);
+  }
   bool IsOverdue(const PendingRequest& pending, uint64_t now_us) const {
     return LimitClockUs(pending.request, now_us) >= pending.deadline_us;
   }

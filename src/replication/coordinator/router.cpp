@@ -51,7 +51,7 @@ void Router::HandOver(NodeId peer, PendingPtr pending, uint64_t deadline_us) {
   Forward(peer, {.pending = std::move(pending), .handed_over = true, .deadline_us = deadline_us + kGraceUs});
 }
 
-void Router::SetOrderAndDeadline(Sent* sent, uint64_t now_us) {
+void Router::SetOrderAndDeadline(RoutedRequest* sent, uint64_t now_us) {
   if (sent->order == 0) sent->order = ++last_order_;
   if (sent->deadline_us == 0) sent->deadline_us = context_.DeadlineUs(sent->request(), now_us) + kGraceUs;
 }
@@ -80,12 +80,12 @@ void Router::RunHere(PendingPtr pending) {
 }
 
 // Defers the callback. It may submit another request, and it must not run inside Submit.
-void Router::End(Sent&& sent, Response response) {
+void Router::End(RoutedRequest&& sent, Response response) {
   sent.pending->response = std::move(response);
   ended_.push_back(std::move(sent.pending));
 }
 
-void Router::GiveBack(Sent&& sent) {
+void Router::GiveBack(RoutedRequest&& sent) {
   Response response = context_.GiveBack(sent.request());
   End(std::move(sent), std::move(response));
 }
@@ -96,11 +96,11 @@ void Router::DeliverEnded() {
 
 void Router::Fail(const std::string& why) {
   disk_error_ = why;
-  for (std::vector<Sent>* waiting : {&starting_, &waiting_}) {
-    for (Sent& sent : std::exchange(*waiting, {})) End(std::move(sent), {Outcome::kDiskError, why});
+  for (std::vector<RoutedRequest>* waiting : {&starting_, &waiting_}) {
+    for (RoutedRequest& sent : std::exchange(*waiting, {})) End(std::move(sent), {Outcome::kDiskError, why});
   }
   held_slots_.clear();
-  for (Sent& sent : TakeSentIf([](const Sent&) { return true; })) {
+  for (RoutedRequest& sent : TakeSentIf([](const RoutedRequest&) { return true; })) {
     const bool wrote = sent.request().traits.writes;
     End(std::move(sent), wrote ? Response{Outcome::kUnknown, ""} : Response{Outcome::kDiskError, why});
   }
@@ -120,7 +120,7 @@ bool Router::Reaches(NodeId peer) const {
 
 // Our placements may be out of date, but the receiver then relays the request. A client that caches the reply
 // is refused, because no coordinator sends invalidations to a node that counts as down.
-void Router::DispatchAfterFailure(Sent&& sent) {
+void Router::DispatchAfterFailure(RoutedRequest&& sent) {
   const Request& request = sent.request();
   const auto homes = context_.Homes(request.slot);
   const auto home = std::ranges::find_if(homes, [this](NodeId node) { return Reaches(node); });
@@ -154,7 +154,7 @@ bool Router::LacksLinks(const Request& request) const {
 
 // If so, the slot's later requests wait as well. A forwarded request that is not for us comes from a node
 // that already knows of the change.
-bool Router::AwaitsNewCoordinator(const Sent& sent) {
+bool Router::AwaitsNewCoordinator(const RoutedRequest& sent) {
   const Request& request = sent.request();
   const SlotId slot = request.slot;
   if (request.sent_ms != 0) {
@@ -175,7 +175,7 @@ bool Router::AwaitsNewCoordinator(const Sent& sent) {
 
 // A blocked request changes nothing, and its coordinator sends it back after the change.
 bool Router::AwaitsOldCoordinator() const {
-  return sent_.AnyOf([this](const Sent& sent) {
+  return sent_.AnyOf([this](const RoutedRequest& sent) {
     return !sent.request().traits.blocks && MayChangeCoordinator(context_, sent.request().slot);
   });
 }
@@ -189,7 +189,7 @@ bool Router::MustCompare() const {
 void Router::DispatchStarting() {
   if (starting_.empty()) return;
   const uint64_t now_us = context_.clock->MonotonicUs();
-  for (Sent& sent : std::exchange(starting_, {})) {
+  for (RoutedRequest& sent : std::exchange(starting_, {})) {
     if (!IsOverdue(sent, now_us)) {
       Dispatch(std::move(sent));
     } else {
@@ -198,7 +198,7 @@ void Router::DispatchStarting() {
   }
 }
 
-void Router::Dispatch(Sent&& sent) {
+void Router::Dispatch(RoutedRequest&& sent) {
   if (disk_error_) return DispatchAfterFailure(std::move(sent));
   // A leaving node refuses new commands earlier, so a local request belongs to a command in progress.
   const bool has_begun = sent.request().sent_ms == 0 && !context_.view->is_removed &&
@@ -237,7 +237,7 @@ void Router::Dispatch(Sent&& sent) {
   RunHere(std::move(sent.pending));
 }
 
-void Router::Forward(NodeId peer, Sent&& sent) {
+void Router::Forward(NodeId peer, RoutedRequest&& sent) {
   Request& request = sent.request();
   const size_t bytes = RequestBytes(request);
   if (bytes > context_.options.request_bytes_max) {
@@ -271,7 +271,7 @@ void Router::Forward(NodeId peer, Sent&& sent) {
 
 // The change count that we would report to the peer's probe. 0 if we would not answer, or could not apply the
 // request's event right away, as during a merge.
-uint64_t Router::CountFor(NodeId peer, const Sent& sent) const {
+uint64_t Router::CountFor(NodeId peer, const RoutedRequest& sent) const {
   const SlotId slot = sent.request().slot;
   if (sent.handed_over || disk_error_ || !context_.InService(slot)) return 0;
   return coordinator_.TakesEvents(slot) ? context_.remote_changes->CountOf(peer) : 0;
@@ -319,13 +319,13 @@ void Router::SendAnswers() {
 }
 
 void Router::OnForwardReply(NodeId from, ForwardReplyMessage&& message) {
-  Sent* const found = sent_.Find(message.request_id);
+  RoutedRequest* const found = sent_.Find(message.request_id);
   if (found == nullptr || found->peer != from) return;
   if (message.after.counter != 0) {
     return held_replies_.Add(found->request().slot, message.request_id, from, message.after,
                              std::move(message.response));
   }
-  Sent sent = sent_.Take(found);
+  RoutedRequest sent = sent_.Take(found);
   if (message.response.outcome == Outcome::kNotHere) {
     if (context_.view->Supports(kOrderedRetriesLevel))
       got_back_.Note(from, sent.request().slot, message.request_id, context_.PatientNowUs());
@@ -335,9 +335,9 @@ void Router::OnForwardReply(NodeId from, ForwardReplyMessage&& message) {
 }
 
 void Router::Release(uint64_t request_id, Response response) {
-  Sent* const found = sent_.Find(request_id);
+  RoutedRequest* const found = sent_.Find(request_id);
   if (found == nullptr) return;
-  Sent sent = sent_.Take(found);
+  RoutedRequest sent = sent_.Take(found);
   Deliver(std::move(sent.pending), std::move(response));
 }
 
@@ -351,7 +351,7 @@ void Router::AfterCommit(const std::vector<SlotId>& changed) {
 }
 
 // Queues the request for a retry, ahead of later requests for its slot.
-void Router::TryAgain(Sent&& sent) {
+void Router::TryAgain(RoutedRequest&& sent) {
   // A receiver that is busy with large values may find every request too old. It is alive and has not run the
   // request, so the lost time does not count toward the deadline.
   const uint64_t took_us = context_.clock->MonotonicUs() - sent.sent_us;
@@ -366,7 +366,7 @@ void Router::TryAgain(Sent&& sent) {
 }
 
 // repeating: the slots in which an earlier lost request will run again.
-void Router::Lost(Sent sent, std::set<SlotId>* repeating) {
+void Router::Lost(RoutedRequest sent, std::set<SlotId>* repeating) {
   const bool again = !sent.request().traits.writes || sent.request().traits.idempotent;
   if (again && !sent.request().traits.blocks) repeating->insert(sent.request().slot);
   if (sent.handed_over && !sent.request().traits.writes) return End(std::move(sent), {Outcome::kNotHere, ""});
@@ -401,7 +401,7 @@ void Router::OnReachChanged() {
   SendAnswers();
   DispatchStarting();
   std::set<SlotId> repeating;
-  for (Sent& sent : TakeSentIf([this](const Sent& s) { return !Reaches(s.peer); }))
+  for (RoutedRequest& sent : TakeSentIf([this](const RoutedRequest& s) { return !Reaches(s.peer); }))
     Lost(std::move(sent), &repeating);
   DispatchWaiting(context_.clock->MonotonicUs());
 }
@@ -410,9 +410,9 @@ void Router::OnReachChanged() {
 // back again. REQUIRES: waiting_ is in order.
 std::set<SlotId> Router::SlotsWithMoreComingBack() const {
   std::map<SlotId, uint64_t> first_waiting;
-  for (const Sent& sent : waiting_) first_waiting.emplace(sent.request().slot, sent.order);
+  for (const RoutedRequest& sent : waiting_) first_waiting.emplace(sent.request().slot, sent.order);
   std::set<SlotId> slots;
-  sent_.ForEach([&](const Sent& sent) {
+  sent_.ForEach([&](const RoutedRequest& sent) {
     if (sent.request().traits.blocks || !got_back_.Has(sent.peer, sent.request().slot)) return;
     const auto first = first_waiting.find(sent.request().slot);
     if (first != first_waiting.end() && first->second < sent.order) slots.insert(first->first);
@@ -423,9 +423,9 @@ std::set<SlotId> Router::SlotsWithMoreComingBack() const {
 void Router::DispatchWaiting(uint64_t now_us) {
   paused_slots_.clear();
   if (waiting_.empty()) return held_slots_.clear();
-  std::ranges::sort(waiting_, {}, &Sent::order);
+  std::ranges::sort(waiting_, {}, &RoutedRequest::order);
   held_slots_ = SlotsWithMoreComingBack();
-  for (Sent& sent : std::exchange(waiting_, {})) {
+  for (RoutedRequest& sent : std::exchange(waiting_, {})) {
     if (IsOverdue(sent, now_us)) {
       End(std::move(sent), {Outcome::kClusterDown, "no coordinator in reach"});
     } else if (sent.not_before_us > now_us) {
@@ -439,10 +439,10 @@ void Router::DispatchWaiting(uint64_t now_us) {
 
 // Stops waiting for these requests. One that has taken the lane may have left long after it was sent, or may
 // still leave.
-std::vector<Router::Sent> Router::TakeSentIf(const SentRequests::Condition& condition) {
-  std::vector<Sent> taken = sent_.TakeIf(condition);
+std::vector<RoutedRequest> Router::TakeSentIf(const SentRequests::Condition& condition) {
+  std::vector<RoutedRequest> taken = sent_.TakeIf(condition);
   std::set<std::pair<NodeId, SlotId>> aging;
-  for (Sent& sent : taken) {
+  for (RoutedRequest& sent : taken) {
     if (!sent.takes_lane || ORRERY_MUTATION("lost-requests-stay-young")) continue;
     if (aging.emplace(sent.peer, sent.request().slot).second)
       context_.outbox->LetRequestsAge(sent.peer, sent.request().slot);
@@ -453,7 +453,7 @@ std::vector<Router::Sent> Router::TakeSentIf(const SentRequests::Condition& cond
   return taken;
 }
 
-bool Router::IsOverdue(const Sent& sent, uint64_t now_us, uint64_t overrun_us) const {
+bool Router::IsOverdue(const RoutedRequest& sent, uint64_t now_us, uint64_t overrun_us) const {
   return context_.LimitClockUs(sent.request(), now_us) >= sent.deadline_us + overrun_us;
 }
 
@@ -467,7 +467,8 @@ void Router::OnTick(uint64_t now_us) {
   SendAnswers();
   DispatchStarting();
   DispatchWaiting(now_us);
-  const uint64_t retried_for_us = context_.options.request_timeout_us + kGraceUs + Sent::kExtensionMaxUs;
+  const uint64_t retried_for_us =
+      context_.options.request_timeout_us + kGraceUs + RoutedRequest::kExtensionMaxUs;
   for (GivenBack* list : {&got_back_, &context_.given_back})
     list->ForgetOlderThan(retried_for_us, context_.patience.ClockUs(now_us));
   receipts_.Tick();
@@ -477,20 +478,19 @@ void Router::OnTick(uint64_t now_us) {
   if (now_us >= first_overdue_us_) EndOverdue(now_us);
 }
 
-// The clock of the limits never runs faster than the monotonic one.
-void Router::WatchDeadline(const Sent& sent, uint64_t now_us) {
-  const uint64_t passed_us = std::min(context_.LimitClockUs(sent.request(), now_us), sent.deadline_us);
-  first_overdue_us_ = std::min(first_overdue_us_, now_us + (sent.deadline_us - passed_us));
+void Router::WatchDeadline(const RoutedRequest& sent, uint64_t now_us) {
+  const uint64_t left_us = context_.TimeLeftUs(sent.request(), sent.deadline_us, now_us);
+  first_overdue_us_ = std::min(first_overdue_us_, now_us + left_us);
 }
 
 void Router::EndOverdue(uint64_t now_us) {
   first_overdue_us_ = UINT64_MAX;
-  const auto is_overdue = [&](const Sent& sent) {
+  const auto is_overdue = [&](const RoutedRequest& sent) {
     if (IsOverdue(sent, now_us, last_part_us_.contains(sent.peer) ? kReplyUsMax : 0)) return true;
     WatchDeadline(sent, now_us);
     return false;
   };
-  for (Sent& sent : TakeSentIf(is_overdue)) {
+  for (RoutedRequest& sent : TakeSentIf(is_overdue)) {
     const bool wrote = sent.request().traits.writes;
     End(std::move(sent), {wrote ? Outcome::kUnknown : Outcome::kClusterDown, ""});
   }

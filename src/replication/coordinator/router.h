@@ -84,8 +84,6 @@ class Router final : public RequestRouter {
   size_t pending() const { return sent_.size() + waiting_.size() + starting_.size() + reply_search_.size(); }
 
  private:
-  using Sent = RoutedRequest;
-
   /// A reply that waits for a link to its peer.
   struct Unsent {
     NodeId to;
@@ -95,30 +93,30 @@ class Router final : public RequestRouter {
   };
 
   void RunHere(PendingPtr pending);
-  void Dispatch(Sent&& sent);
-  void DispatchAfterFailure(Sent&& sent);
+  void Dispatch(RoutedRequest&& sent);
+  void DispatchAfterFailure(RoutedRequest&& sent);
   bool Reaches(NodeId peer) const;
-  void Forward(NodeId peer, Sent&& sent);
-  uint64_t CountFor(NodeId peer, const Sent& sent) const;
+  void Forward(NodeId peer, RoutedRequest&& sent);
+  uint64_t CountFor(NodeId peer, const RoutedRequest& sent) const;
   void HandOver(NodeId peer, PendingPtr pending, uint64_t deadline_us);
   bool MustCompare() const;
   bool LacksLinks(const Request& request) const;
-  bool AwaitsNewCoordinator(const Sent& sent);
+  bool AwaitsNewCoordinator(const RoutedRequest& sent);
   std::set<SlotId> SlotsWithMoreComingBack() const;
   void DispatchWaiting(uint64_t now_us);
   void Answer(NodeId to, SlotId slot, ForwardReplyMessage&& message);
   void SendAnswers();
-  void Lost(Sent sent, std::set<SlotId>* repeating);
-  void TryAgain(Sent&& sent);
-  void End(Sent&& sent, Response response);
-  void GiveBack(Sent&& sent);
+  void Lost(RoutedRequest sent, std::set<SlotId>* repeating);
+  void TryAgain(RoutedRequest&& sent);
+  void End(RoutedRequest&& sent, Response response);
+  void GiveBack(RoutedRequest&& sent);
   void Release(uint64_t request_id, Response response);
-  bool IsOverdue(const Sent& sent, uint64_t now_us, uint64_t overrun_us = 0) const;
-  void WatchDeadline(const Sent& sent, uint64_t now_us);
+  bool IsOverdue(const RoutedRequest& sent, uint64_t now_us, uint64_t overrun_us = 0) const;
+  void WatchDeadline(const RoutedRequest& sent, uint64_t now_us);
   void EndOverdue(uint64_t now_us);
-  std::vector<Sent> TakeSentIf(const SentRequests::Condition& condition);
+  std::vector<RoutedRequest> TakeSentIf(const SentRequests::Condition& condition);
   /// A request keeps both when it is retried.
-  void SetOrderAndDeadline(Sent* sent, uint64_t now_us);
+  void SetOrderAndDeadline(RoutedRequest* sent, uint64_t now_us);
 
   ShardContext& context_;
   Coordinator& coordinator_;
@@ -127,13 +125,13 @@ class Router final : public RequestRouter {
   uint64_t first_overdue_us_ = UINT64_MAX;  ///< none of them is overdue before then
   uint64_t last_order_ = 0;
   GivenBack got_back_;
-  std::vector<Sent> waiting_;      ///< retried in order at the next tick, or when the reach changes
-  std::set<SlotId> held_slots_;    ///< slots with a request in waiting_ that may not be retried yet
+  std::vector<RoutedRequest> waiting_;  ///< retried in order at the next tick, or when the reach changes
+  std::set<SlotId> held_slots_;         ///< slots with a request in waiting_ that may not be retried yet
   std::set<SlotId> paused_slots_;  ///< slots whose next coordinator our own requests in waiting_ wait for
   PendingQueue ended_;             ///< in this turn
   std::optional<std::string> disk_error_;
   std::set<NodeId> links_after_failure_;
-  std::vector<Sent> starting_;  ///< requests that wait for links, in order of arrival
+  std::vector<RoutedRequest> starting_;  ///< requests that wait for links, in order of arrival
   std::vector<Unsent> unsent_;
   FirstHomeSlots first_home_slots_{&context_};
   Receipts receipts_;

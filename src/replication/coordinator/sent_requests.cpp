@@ -48,10 +48,10 @@ bool SentRequests::AnyOf(const Condition& condition) const {
 }
 
 void SentRequests::ForEach(const std::function<void(const RoutedRequest&)>& visit) const {
-  for (const auto& [number, sent] : lingering_) visit(sent);
-  for (const RoutedRequest& sent : queue_) {
-    if (sent.pending) visit(sent);
-  }
+  AnyOf([&](const RoutedRequest& sent) {
+    visit(sent);
+    return false;
+  });
 }
 
 void SentRequests::Trim() {

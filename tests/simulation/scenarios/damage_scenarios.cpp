@@ -122,8 +122,7 @@ TEST(DamageScenario, MergeThatSkipsARowDeletesNothing) {
       s.Do(s.home(0), 'm', "SADD", {"g"});
       s.RunFor(3'000'000);
       SkipRow(&s, s.home(skipping), 'c', 0);
-      s.cluster().SetBlocked(source, late, false);
-      s.cluster().SetBlocked(late, source, false);
+      s.Cut(source, late, false);
       s.RunFor(kNoticedUs);
       s.Settle();
       EXPECT_EQ(RepairedSlots(&s, s.home(skipping)), 1u);
@@ -272,10 +271,7 @@ TEST(DamageScenario, RowThatNoHomeCanReadIsRestoredFromAHint) {
     Damage(&s, homes[1], 'a');
     s.Isolate({homes[0], keepers[0]}, false);
     for (const size_t keeper : keepers) {
-      for (const size_t home : {homes[1], homes[2]}) {
-        s.cluster().SetBlocked(keeper, home, true);
-        s.cluster().SetBlocked(home, keeper, true);
-      }
+      for (const size_t home : {homes[1], homes[2]}) s.Cut(keeper, home);
     }
     s.cluster().StartNode(homes[2]);
     s.RunFor(60'000'000);

@@ -125,10 +125,7 @@ TEST(IncarnationScenario, NothingIsPrunedWhileAHintHasTheNextEvent) {
   s.RunFor(1'000'000);
   s.Isolate(side, false);
   const auto block_hints = [&](bool blocked) {
-    for (const size_t home : {s.home(1), s.home(2)}) {
-      s.cluster().SetBlocked(s.away(0), home, blocked);
-      s.cluster().SetBlocked(home, s.away(0), blocked);
-    }
+    for (const size_t home : {s.home(1), s.home(2)}) s.Cut(s.away(0), home, blocked);
   };
   block_hints(true);
   s.RunFor(kNoticedUs);
@@ -198,10 +195,7 @@ void DeliverTheHintBetweenTheQuestions(uint64_t seed) {
   s.RunFor(1'000'000);
   s.Isolate(side, false);
   const auto block_hints = [&](bool blocked) {
-    for (const size_t home : others) {
-      s.cluster().SetBlocked(keeper, home, blocked);
-      s.cluster().SetBlocked(home, keeper, blocked);
-    }
+    for (const size_t home : others) s.Cut(keeper, home, blocked);
   };
   block_hints(true);
   s.RunFor(kNoticedUs);
@@ -316,10 +310,7 @@ TEST(IncarnationScenario, CellOfAnIncarnationThatIsNotPrunedIsNotFolded) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     Scenario s(Scenario::Sizes(), seed);
     const size_t coordinator = s.home(0), absent = s.home(1), other = s.home(2), keeper = s.away(0);
-    const auto block = [&](size_t a, size_t b, bool blocked) {
-      s.cluster().SetBlocked(a, b, blocked);
-      s.cluster().SetBlocked(b, a, blocked);
-    };
+    const auto block = [&](size_t a, size_t b, bool blocked) { s.Cut(a, b, blocked); };
     EXPECT_EQ(s.Do(coordinator, 'b', "INCR"), ":1\r\n");
     s.RunFor(3'000'000);
     s.cluster().CrashNode(absent, SIZE_MAX, 1000);

@@ -34,8 +34,7 @@ TEST(LoneHomeScenario, HintsTheEventsInItsBacklogBeforeItShowsThem) {
   EXPECT_EQ(s.Do(s.home(0), 'b', "INCR"), ":2\r\n");
   s.cluster().CrashNode(s.home(0), 0, 1000);
   s.Isolate({s.home(1), s.away(0)});
-  s.cluster().SetBlocked(s.home(1), s.away(0), false);
-  s.cluster().SetBlocked(s.away(0), s.home(1), false);
+  s.Cut(s.home(1), s.away(0), false);
   s.RunFor(kNoticedUs);
   EXPECT_EQ(s.Do(s.home(1), 'b', "GET"), "$1\r\n2\r\n");
   EXPECT_EQ(s.cluster().node(s.away(0)).ShardOf(s.slot()).stats().hints_stored, 2U);

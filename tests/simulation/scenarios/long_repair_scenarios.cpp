@@ -91,10 +91,7 @@ TEST_F(LongRepairScenario, LaterCommandDoesNotGoToAHomeThatHasReturned) {
   const size_t second = home(1), third = home(2);
   const replication::ShardContext& context = ShardOf(damaged_).context();
   const NodeId second_id = cluster().node(second).id();
-  const auto cut_link = [&](bool is_cut) {
-    cluster().SetBlocked(damaged_, second, is_cut);
-    cluster().SetBlocked(second, damaged_, is_cut);
-  };
+  const auto cut_link = [&](bool is_cut) { Cut(damaged_, second, is_cut); };
   cut_link(true);
   RunUntil([&] { return !context.InReach(second_id); });
   cluster().PauseNode(third);

@@ -153,8 +153,7 @@ TEST(MembershipScenario, NewcomerKnownOnlyToALostMemberIsAccepted) {
   Scenario& s = lonely.scenario();
   const size_t knows = lonely.seed();
   s.Isolate({lonely.node(), knows});
-  lonely.cluster().SetBlocked(lonely.node(), knows, false);
-  lonely.cluster().SetBlocked(knows, lonely.node(), false);
+  lonely.scenario().Cut(lonely.node(), knows, false);
   s.RunFor(2'000'000);
   ASSERT_TRUE(lonely.cluster().Replace(knows, false));
   s.RunFor(2'000'000);

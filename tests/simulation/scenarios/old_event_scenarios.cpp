@@ -102,8 +102,7 @@ TEST(CrowdedLinkScenario, RepeatedProbesGetALongHintOnce) {
   EXPECT_EQ(s.Do(writer, 'c', "SET", {value}), "+OK\r\n");
   s.cluster().CrashNode(writer, SIZE_MAX, 1000);
   s.cluster().network().SetBytesPerMs(500);
-  s.cluster().SetBlocked(reader, s.away(0), false);
-  s.cluster().SetBlocked(s.away(0), reader, false);
+  s.Cut(reader, s.away(0), false);
   const auto& shard = s.cluster().node(reader).ShardOf(s.slot());
   while (!shard.context().InReach(s.cluster().node(s.away(0)).id())) ASSERT_TRUE(s.cluster().Step());
   EXPECT_EQ(s.Do(reader, 'c', "STRLEN"), ":500000\r\n");

@@ -106,8 +106,7 @@ void ExpectReadSeesWhatCameToTheOtherHome(size_t entry, uint64_t replication::Sh
   EXPECT_EQ(stats.*spared, before + 1);
 
   EXPECT_EQ(s.Do(s.home(2), 'c', "SET", {"new"}), "+OK\r\n");
-  s.cluster().SetBlocked(s.home(1), s.home(2), false);
-  s.cluster().SetBlocked(s.home(2), s.home(1), false);
+  s.Cut(s.home(1), s.home(2), false);
   const auto& at_second = s.cluster().node(s.home(1)).ShardOf(s.slot()).slots();
   const causality::SlotClock old = at_second.Find(s.slot())->clock();
   for (int i = 0; i < 200'000 && at_second.Find(s.slot())->clock() == old; ++i) s.RunFor(50);
@@ -165,8 +164,7 @@ TEST(PartitionScenario, MergeAlsoDeletesALaterVersionOfADeletedCount) {
   for (const size_t home : {s.home(0), s.home(1)}) {
     for (const char* value : {"v", "w"}) EXPECT_EQ(s.Do(home, 'c', "SET", {value}), "+OK\r\n");
   }
-  s.cluster().SetBlocked(s.home(0), s.home(1), false);
-  s.cluster().SetBlocked(s.home(1), s.home(0), false);
+  s.Cut(s.home(0), s.home(1), false);
   s.RunFor(kNoticedUs);
   s.Settle();
   EXPECT_EQ(s.Do(s.home(1), 'a', "GET"), "$-1\r\n");
@@ -217,8 +215,7 @@ TEST(PartitionScenario, FallbackThatHadNoRoomIsAskedAgainAfterAWhile) {
   for (int i = 0; i < 20 && last == "+OK\r\n"; ++i)
     last = s.Do(s.home(0), 'c', "SET", {std::string(100, 'x')});
   EXPECT_NE(last, "+OK\r\n") << "the hint store should be full";
-  s.cluster().SetBlocked(s.home(2), s.away(0), false);
-  s.cluster().SetBlocked(s.away(0), s.home(2), false);
+  s.Cut(s.home(2), s.away(0), false);
   s.RunFor(100'000'000);
   EXPECT_EQ(s.Do(s.home(0), 'c', "SET", {"later"}), "+OK\r\n");
   s.Settle();
@@ -320,8 +317,7 @@ TEST(PartitionScenario, AdditionThatArrivesDuringAMergeIsRemovedAsInTheImage) {
     ASSERT_NE(event, nullptr);
     const replication::EventMessage message{0, causality::MakeEventPtr(*event)};
 
-    s.cluster().SetBlocked(s.home(1), late, false);
-    s.cluster().SetBlocked(late, s.home(1), false);
+    s.Cut(s.home(1), late, false);
     SimNode& node = s.cluster().node(late);
     replication::Shard& shard = node.ShardOf(s.slot());
     const auto merging = [&] { return shard.catch_up().Merging(s.slot()); };

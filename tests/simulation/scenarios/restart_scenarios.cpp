@@ -42,11 +42,6 @@ class RestartScenario : public testing::Test, protected Scenario {
     node(index).Run(0, [=, this] { node(index).control().SetZoneRules(1, stands_by ? "elsewhere" : ""); });
   }
 
-  void SetCut(size_t a, size_t b, bool cut) {
-    cluster().SetBlocked(a, b, cut);
-    cluster().SetBlocked(b, a, cut);
-  }
-
   /// Sends increments through these nodes, without waiting for the replies.
   void Load(const std::vector<size_t>& entries, uint64_t duration_us, uint64_t pause_us = 1'000) {
     for (const uint64_t until_us = now_us() + duration_us; now_us() < until_us;) {
@@ -115,14 +110,14 @@ TEST_F(RestartScenario, CommandsKeepTheirOrderWhileTheRoleGoesBackAndForth) {
 }
 
 TEST_F(RestartScenario, HomesWithoutALinkLeaveTheirSlotToTheThird) {
-  SetCut(first_, second_, true);
+  Cut(first_, second_);
   RunFor(kNoticedUs);
   EXPECT_EQ(RankOf(first_), Rank::kHalfLinked);
   EXPECT_EQ(RankOf(second_), Rank::kHalfLinked);
   EXPECT_EQ(RankOf(third_), Rank::kReady);
   const std::vector<size_t> entries = {first_, second_, third_, outsider_};
   Load(entries, 200'000, 4'000);
-  SetCut(first_, second_, false);
+  Cut(first_, second_, false);
   Load(entries, 3'000'000, 40'000);
   EXPECT_EQ(RankOf(first_), Rank::kHalfLinked);
   Load(entries, kNoticedUs, 40'000);

@@ -94,6 +94,11 @@ void Scenario::RunUntilTraced(const std::string& text) {
   }
 }
 
+void Scenario::Cut(size_t a, size_t b, bool cut) {
+  cluster_.SetBlocked(a, b, cut);
+  cluster_.SetBlocked(b, a, cut);
+}
+
 void Scenario::Isolate(const std::set<size_t>& nodes, bool cut) {
   for (size_t a = 0; a < cluster_.size(); ++a) {
     for (size_t b = 0; b < cluster_.size(); ++b) {

@@ -39,6 +39,8 @@ class Scenario {
   void RunFor(uint64_t duration_us);
   /// Steps until a new line of the trace contains the text. Fails after a virtual minute.
   void RunUntilTraced(const std::string& text);
+  /// Cuts the link between two nodes in both directions, or mends it.
+  void Cut(size_t a, size_t b, bool cut = true);
   /// Cuts these nodes off from all others, or reconnects them.
   void Isolate(const std::set<size_t>& nodes, bool cut = true);
   /// Sends a command without waiting for the reply.

@@ -50,10 +50,6 @@ class TransactionScenario : public testing::Test, protected Scenario {
 
   SimNode& node(size_t index) { return cluster().node(index); }
   void Kill(size_t index) { cluster().CrashNode(index, SIZE_MAX, 1000); }
-  void Cut(size_t a, size_t b, bool cut = true) {
-    cluster().SetBlocked(a, b, cut);
-    cluster().SetBlocked(b, a, cut);
-  }
   static uint64_t Hits(const char* mark) { return Mark::All().at(mark); }
 
   Call* Transfer() { return Send(leader_, Multi({{"DECRBY", from_, "5"}, {"INCRBY", to_, "5"}})); }

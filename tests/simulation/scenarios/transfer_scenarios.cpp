@@ -305,10 +305,7 @@ TEST(TransferScenario, NewOwnerOfALostNodesPlacementHasWhatOnlyAHintHad) {
     EXPECT_EQ(s.Do(lost, 'b', "INCR"), ":2\r\n");
     EXPECT_TRUE(s.cluster().Replace(lost, false));
     s.Isolate({lost, keeper}, false);
-    for (const size_t home : others) {
-      s.cluster().SetBlocked(keeper, home, true);
-      s.cluster().SetBlocked(home, keeper, true);
-    }
+    for (const size_t home : others) s.Cut(keeper, home);
     for (const size_t member : s.cluster().members()) s.cluster().network().SetSlow(keeper, member, 700'000);
     const NodeId lost_id = s.cluster().node(lost).id();
     const auto owner = [&] { return s.cluster().Homes(s.slot())[0]; };
@@ -352,10 +349,7 @@ TEST(TransferScenario, RestartedTargetServesOnlyWithEverythingThatTheSourceHad) 
     s.RunFor(3'000'000);
     const size_t transfer_target = StopTheTaker(&s, transfer_source);
     s.RunFor(3'000'000);
-    for (const size_t home : {s.home(1), s.home(2)}) {
-      s.cluster().SetBlocked(home, transfer_target, true);
-      s.cluster().SetBlocked(transfer_target, home, true);
-    }
+    for (const size_t home : {s.home(1), s.home(2)}) s.Cut(home, transfer_target);
     s.cluster().network().SetSlow(transfer_target, transfer_source, 600'000);  // slower than a sync
     s.cluster().StartNode(transfer_target);
     s.RunFor(5'000'000);

@@ -73,8 +73,11 @@ void ReplyFullGroup(ReplyWriter* reply, std::string_view name, const ConsumerGro
   std::vector<PendingEntry> first;
   std::map<std::string, std::vector<PendingEntry>> first_by_owner;
   auto counts = group.PendingCounts();
-  uint64_t wanted = 0;
-  for (const auto& [consumer, owned] : counts) wanted += std::min(owned, count);
+  uint64_t total = 0, wanted = 0;
+  for (const auto& [consumer, owned] : counts) {
+    total += owned;
+    wanted += std::min(owned, count);
+  }
   // The first entries of the group are among the first ones of their owners.
   group.VisitPending({}, [&](const PendingEntry& pending) {
     std::vector<PendingEntry>& of_owner = first_by_owner[pending.consumer];
@@ -86,7 +89,7 @@ void ReplyFullGroup(ReplyWriter* reply, std::string_view name, const ConsumerGro
   reply->Map(7);
   InfoText(reply, "name", name);
   InfoPosition(reply, group.cursor());
-  InfoPending(reply, group.PendingCount(), first, /*with_owners=*/true);
+  InfoPending(reply, total, first, /*with_owners=*/true);
   const types::ConsumerTimes consumers = group.Consumers();
   reply->BulkString("consumers");
   reply->Array(consumers.size());
