@@ -96,6 +96,14 @@ TEST(SentinelMapTest, AClientOnANodesMachineStaysInItsZoneWhileItCan) {
   }
 }
 
+TEST(SentinelMapTest, AHalfLinkedNodeIsNamedOnlyIfNoOtherIsUp) {
+  SentinelMap map = MapOfNodes(3);
+  const SentinelClient client = ClientOfFirstNode(map);
+  map.nodes[0].is_half_linked = map.nodes[1].is_half_linked = true;
+  EXPECT_EQ(MasterNumber(map, client), 3U);
+  EXPECT_EQ(MasterNumber(WithNodeDown(map, 3), client), 1U);
+}
+
 TEST(SentinelMapTest, AFailoverMovesEveryClient) {
   const SentinelMap map = MapOfNodes(3);
   SentinelMap next = map;

@@ -118,10 +118,13 @@ size_t SentinelMap::CountUp() const {
 
 const SentinelNode* SentinelMap::MasterFor(const MasterName& name, const SentinelClient& client) const {
   if (!is_informed) return nullptr;
+  const SentinelNode* half_linked = nullptr;
   for (const SentinelNode* node : Ranking(nodes, name, client)) {
-    if (node->is_up) return node;
+    if (!node->is_up) continue;
+    if (!node->is_half_linked) return node;
+    if (half_linked == nullptr) half_linked = node;
   }
-  return nullptr;
+  return half_linked;
 }
 
 const SentinelNode* SentinelMap::ShownMasterFor(const MasterName& name, const SentinelClient& client) const {

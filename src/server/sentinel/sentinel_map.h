@@ -21,6 +21,8 @@ struct SentinelNode {
   PortPair sentinel;
   PortPair master;
   bool is_up = true;  ///< in reach, and neither stopping nor leaving
+  /// Its clients may miss messages and invalidations, so it is named only if no better node is up.
+  bool is_half_linked = false;
 
   bool operator==(const SentinelNode&) const = default;
 };

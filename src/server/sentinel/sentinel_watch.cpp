@@ -43,9 +43,11 @@ SentinelMap SentinelWatch::ReadMap() const {
     const Endpoint endpoint = EndpointOf(node, config, *member);
     if (endpoint.sentinel_master.empty()) continue;
     const std::string host = endpoint.Host(config.endpoint_type);
+    const replication::Rank rank = view->roles.RankOf(member->id);
+    const bool stops = member->id == view->self ? is_stopping_ : rank == replication::Rank::kStopping;
     map.nodes.push_back({member->id, host.empty() ? endpoint.ip : host, member->host, member->zone,
-                         endpoint.sentinel, endpoint.sentinel_master,
-                         TakesClients(*view, *member) && !(is_stopping_ && member->id == view->self)});
+                         endpoint.sentinel, endpoint.sentinel_master, TakesClients(*view, *member) && !stops,
+                         rank == replication::Rank::kHalfLinked});
   }
   return map;
 }
