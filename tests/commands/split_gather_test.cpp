@@ -413,7 +413,9 @@ class ReplyShareTest : public testing::Test, private replication::Transactions {
       if (request.reply_share == 0 || size < request.reply_share) copied_bytes_ += size;
     };
     cluster_.ClearLog();
-    return cluster_.Run(MgetOf(keys));
+    std::string reply = cluster_.Run(MgetOf(keys));
+    cluster_.on_run = nullptr;
+    return reply;
   }
 
   FakeCluster cluster_;
@@ -443,6 +445,25 @@ TEST_F(ReplyShareTest, OneValueMayTakeNearlyAllOfTheReply) {
 TEST_F(ReplyShareTest, ARefusedReadHasCopiedLittleMoreThanTheLimit) {
   EXPECT_EQ(SetAndRead(std::vector<size_t>(50, 30'000)), "-ERR the reply is larger than 100000 bytes\r\n");
   EXPECT_LE(copied_bytes_, kLimit + 30'000);
+}
+
+TEST_F(ReplyShareTest, LargeReadsGiveWayToEachOther) {
+  constexpr size_t kKeys = 20, kValueBytes = 1000, kGatheredMax = 10'000;
+  GatheredReplies& gathered = cluster_.dispatcher().environment().gathered_replies;
+  gathered.bytes_max = kGatheredMax;
+  const std::string expected = SetAndRead(std::vector<size_t>(kKeys, kValueBytes));
+  EXPECT_EQ(cluster_.log().size(), kKeys) << "a read that is alone never gives way";
+
+  const std::vector<std::string> keys = KeysOfDistinctSlots("k", kKeys);
+  std::vector<std::optional<std::string>> replies(30);
+  cluster_.ClearLog();
+  for (auto& reply : replies) cluster_.Start(MgetOf(keys), &reply);
+  size_t most_bytes = 0;
+  while (cluster_.Step()) most_bytes = std::max(most_bytes, gathered.bytes);
+  for (const auto& reply : replies) EXPECT_EQ(reply, expected);
+  EXPECT_LE(most_bytes, kGatheredMax + 2 * expected.size());
+  EXPECT_LE(cluster_.log().size(), 2 * replies.size() * kKeys);
+  EXPECT_EQ(gathered.bytes, 0U);
 }
 
 }  // namespace

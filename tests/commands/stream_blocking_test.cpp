@@ -139,5 +139,52 @@ TEST_F(StreamBlocking, DeliveredEntriesArriveAlthoughAnotherSlotFails) {
   EXPECT_TRUE(Consume("g").value_or("").starts_with("-NOREPLICAS"));
 }
 
+// Regression: the consumer got the other entries, and never looked for those that had become pending.
+TEST_F(StreamBlocking, ConsumerLearnsOfAnUnknownDeliveryIfItCanRecoverIt) {
+  cluster_.on_run = [&](const replication::Request& request) {
+    const replication::Response unknown{replication::Outcome::kUnknown, ""};
+    cluster_.Fail(SlotOf("a"), request.args[0] == "XREADGROUP" ? std::optional(unknown) : std::nullopt);
+  };
+  Add("b", "1");
+  EXPECT_TRUE(Consume("g").value_or("").starts_with("-UNKNOWN"));
+  const std::string entry = Add("b", "2");
+  EXPECT_EQ(Block({"XREADGROUP", "GROUP", "g", "c", "NOACK", "STREAMS", "a", "b", ">", ">"}), entry);
+}
+
+TEST_F(StreamBlocking, ReadersGiveWayButConsumersDoNot) {
+  GatheredReplies& gathered = cluster_.dispatcher().environment().gathered_replies;
+  for (const char* key : {"a", "b"}) Add(key, "1");
+  const std::vector<std::string_view> read = {"XREAD", "STREAMS", "a", "b", "0", "0"};
+  const std::string expected = cluster_.Run(read);
+  gathered.bytes_max = 0;
+  gathered.bytes = 1;  // of another client
+  cluster_.ClearLog();
+  for (int i = 0; i < 10; ++i) cluster_.Start(read, &replies_.emplace_back());
+  cluster_.Settle();
+  EXPECT_EQ(cluster_.log().size(), 2U * 2 * 10);
+  Consume("g");
+  for (const auto& reply : replies_) EXPECT_EQ(reply, expected);
+  EXPECT_EQ(gathered.bytes, 1U);
+}
+
+TEST_F(StreamBlocking, ReadOfSeveralSlotsStopsAtTheLimitOrAnError) {
+  constexpr size_t kNames = 2000;
+  for (const char* key : {"a", "b"}) Add(key, "1");
+  std::vector<std::string_view> args = {"XREAD", "STREAMS"};
+  for (size_t i = 0; i < kNames; ++i) args.emplace_back(i % 2 == 0 ? "a" : "b");
+  args.insert(args.end(), kNames, "0");
+  EXPECT_TRUE(cluster_.Run(args).starts_with("*2000\r\n"));
+  cluster_.dispatcher().environment().reply_bytes_max = 1000;
+  cluster_.ClearLog();
+  EXPECT_EQ(cluster_.Run(args), "-ERR the reply is larger than 1000 bytes\r\n");
+  EXPECT_LT(cluster_.log().size(), kNames / 4);
+
+  cluster_.dispatcher().environment().reply_bytes_max = SIZE_MAX;
+  cluster_.Fail(SlotOf("b"), replication::Response{replication::Outcome::kClusterDown, ""});
+  cluster_.ClearLog();
+  EXPECT_TRUE(cluster_.Run(args).starts_with("-CLUSTERDOWN"));
+  EXPECT_LT(cluster_.log().size(), kNames / 4);
+}
+
 }  // namespace
 }  // namespace orrery::commands

@@ -13,6 +13,7 @@
 #include "orrery/commands/command_table.h"
 #include "orrery/commands/databases.h"
 #include "orrery/commands/encoding_limits.h"
+#include "orrery/commands/gathered_replies.h"
 #include "orrery/replication/pending_request.h"
 #include "orrery/replication/transactions.h"
 
@@ -35,6 +36,7 @@ struct DispatchEnvironment {
   /// Set if the transaction consists of one command. It aborts if that command replies with an error.
   replication::Attempt* own_attempt = nullptr;
   std::weak_ptr<void> fan_sharers = {};  ///< see FanShare
+  GatheredReplies gathered_replies = {};
 
   bool HasTransactions() const { return transactions != nullptr && transactions->available(); }
   /// A pseudorandom number (splitmix64). The same seed gives the same sequence.

@@ -18,12 +18,16 @@ std::string_view TextOfError(std::string_view error) {
 
 }  // namespace
 
+bool IsUnknown(std::string_view reply) {
+  return reply.starts_with(kUnknown);
+}
+
 bool MayHaveWritten(std::string_view reply) {
-  return IsError(reply) ? reply.starts_with(kUnknown) : reply != ":0\r\n";
+  return IsError(reply) ? IsUnknown(reply) : reply != ":0\r\n";
 }
 
 std::string UnknownAfterAWrite(std::string_view error) {
-  if (error.starts_with(kUnknown) || ORRERY_MUTATION("plain-error-after-a-write")) return std::string(error);
+  if (IsUnknown(error) || ORRERY_MUTATION("plain-error-after-a-write")) return std::string(error);
   ORRERY_MARK("a step failed after another had written");
   return std::string(kUnknown) +
          "A part of the command may have been applied, and another part failed: its outcome is unknown (" +

@@ -17,6 +17,7 @@ std::string UnknownAfterAWrite(std::string_view error);
 /// reply from each slot.
 std::string ReplyOfWrites(std::string reply, const std::vector<std::string>& parts);
 
+bool IsUnknown(std::string_view reply);
 /// Whether a write that got this reply may have changed anything.
 bool MayHaveWritten(std::string_view reply);
 

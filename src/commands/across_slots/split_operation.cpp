@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <utility>
 
 #include "commands/across_slots/malformed.h"
 #include "commands/across_slots/partial_write.h"
@@ -41,8 +42,8 @@ void SplitOperation::Start(const CommandCall& call) {
   if (call.spec->routing == RoutingPolicy::kEach) elements_.resize(walk.count());
   splitter_.emplace(walk.count());
   Split(walk);
-  const bool has_sent_all = !splitter_ && next_part_ == parts_.size();
-  has_sent_all ? void(call_.args = {}) : KeepArguments();
+  const bool may_send_later = splitter_ || next_part_ < parts_.size() || share_ != 0;
+  may_send_later ? KeepArguments() : void(call_.args = {});
 }
 
 // A transaction relies on this: see Attempt::SubmitLast.
@@ -71,7 +72,7 @@ void SplitOperation::Split(KeyWalk walk) {
 }
 
 bool SplitOperation::HasRoomForPart() {
-  const bool fits = reply_bytes_ + (parts_in_flight_ + 1) * share_ <= environment().reply_bytes_max;
+  const bool fits = gathering_.bytes() + (parts_in_flight_ + 1) * share_ <= environment().reply_bytes_max;
   return parts_in_flight_ == 0 || (fits && keys_in_flight_ < kKeysAtOnce);
 }
 
@@ -92,15 +93,14 @@ void SplitOperation::SubmitParts(bool all) {
 void SplitOperation::OnReply(size_t part, std::string reply) {
   --parts_in_flight_;
   keys_in_flight_ -= parts_[part].keys.size();
-  reply_bytes_ += reply.size();
-  if (reply_bytes_ > environment().reply_bytes_max) {
+  if (gathering_.gives_way()) return GiveWay();
+  gathering_.Add(reply.size());
+  if (gathering_.bytes() > environment().reply_bytes_max) {
     replication::ReplyTooLarge(environment().reply_bytes_max).reply.swap(reply);  // frees the memory
     // A transaction must not go on while it has steps under way.
-    if (!writes_ && !environment().is_in_transaction) {
-      replies_.clear();
-      return Finish(std::move(reply));
-    }
+    if (!writes_ && !environment().is_in_transaction) return End(std::move(reply));
   }
+  if (share_ != 0 && gathering_.GiveWayIfCrowded()) return GiveWay();
   replies_[part] = std::move(reply);
   if (!elements_.empty() && !IsError(replies_[part]) && !FindElements(part)) replies_[part] = kMalformedReply;
   // After an error, the rest of a read is of no use. The rest of a write leaves at once, so that the client
@@ -109,6 +109,16 @@ void SplitOperation::OnReply(size_t part, std::string reply) {
   if (has_failed && !writes_) next_part_ = parts_.size();
   SubmitParts(/*all=*/has_failed);
   if (parts_in_flight_ == 0) Join();
+}
+
+void SplitOperation::GiveWay() {
+  replies_.clear();
+  if (parts_in_flight_ > 0) return;
+  gathering_.AwaitTurn([this, alive = shared_from_this()] {
+    next_part_ = 0;
+    replies_.resize(parts_.size());
+    SubmitParts(/*all=*/false);
+  });
 }
 
 // Returns false if the part's reply is malformed.
@@ -134,7 +144,7 @@ void SplitOperation::Join() {
   if (const std::string* error = FirstError(replies_)) return End(*error);
   if (call_.spec->routing == RoutingPolicy::kSum) return End(JoinSum());
   if (call_.spec->routing != RoutingPolicy::kEach) return End(replies_.front());
-  joined_.reserve(reply_bytes_);
+  joined_.reserve(gathering_.bytes());
   resp::ReplyWriter(&joined_).Array(elements_.size());
   JoinElements(0);
 }
@@ -167,7 +177,10 @@ void SplitOperation::JoinElements(size_t first) {
 }
 
 void SplitOperation::End(std::string reply) {
-  Finish(writes_ ? ReplyOfWrites(std::move(reply), replies_) : std::move(reply));
+  if (writes_) reply = ReplyOfWrites(std::move(reply), replies_);
+  replies_.clear();
+  gathering_.End();
+  Finish(std::move(reply));
 }
 
 }  // namespace orrery::commands

@@ -14,7 +14,8 @@ namespace orrery::commands {
 /// a time, so that other clients get their turns.
 ///
 /// If the session has a reply_share, each part may reply with at least that much. A part then starts only if
-/// the limit for replies has room for its share, or if no other part is in flight.
+/// the limit for replies has room for its share, or if no other part is in flight. Such a read may also have
+/// to give way to others (Gathering).
 class SplitOperation final : public Operation {
  public:
   using Operation::Operation;
@@ -38,6 +39,7 @@ class SplitOperation final : public Operation {
   bool HasRoomForPart();
   void SubmitParts(bool all);
   void OnReply(size_t part, std::string reply);
+  void GiveWay();
   bool FindElements(size_t part);
   /// Combines the replies once all have arrived.
   void Join();
@@ -58,7 +60,7 @@ class SplitOperation final : public Operation {
   size_t keys_in_flight_ = 0;
   size_t parts_in_flight_ = 0;
   uint32_t share_ = 0;  ///< of each part
-  size_t reply_bytes_ = 0;
+  Gathering gathering_{&environment().gathered_replies};
 };
 
 /// The error of the part with the earliest key, or nullptr.

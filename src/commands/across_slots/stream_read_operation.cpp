@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "commands/across_slots/internal_requests.h"
+#include "commands/across_slots/partial_write.h"
 #include "commands/across_slots/request_builder.h"
 #include "commands/across_slots/slot_split.h"
 #include "commands/handlers/streams/stream_read_commands.h"
@@ -51,17 +52,49 @@ void StreamReadOperation::Start(const CommandSpec& spec, Args args, bool may_wai
 void StreamReadOperation::SubmitAll(std::vector<Request> requests, bool may_repeat,
                                     void (StreamReadOperation::*then)()) {
   replies_.assign(requests.size(), {});
-  unanswered_ = requests.size();
   replication::Instant now;
   if (!has_one_slot()) now = instants_.Next(environment().cluster.WallMs());
   now.is_strict = now.is_strict && may_repeat;
-  for (size_t i = 0; i < requests.size(); ++i) {
-    requests[i].instant = now;
-    Submit(std::move(requests[i]), [this, i, then](replication::Response response) {
-      replies_[i] = TakeReply(std::move(response));
-      if (--unanswered_ == 0) (this->*then)();
+  for (Request& request : requests) request.instant = now;
+  round_ = {std::move(requests), then, /*may_give_way=*/may_repeat && !has_one_slot()};
+  SubmitMore();
+}
+
+void StreamReadOperation::SubmitMore() {
+  for (; round_.next < round_.requests.size() && round_.unanswered < round_.unanswered_max; ++round_.next) {
+    ++round_.unanswered;
+    Submit(std::move(round_.requests[round_.next]), [this, i = round_.next](replication::Response response) {
+      OnReply(i, TakeReply(std::move(response)));
     });
   }
+}
+
+// Waits for all replies even above the limit, because a transaction must not go on while it has steps under
+// way.
+void StreamReadOperation::OnReply(size_t index, std::string reply) {
+  --round_.unanswered;
+  if (gathering_.gives_way()) return GiveWay();
+  gathering_.Add(reply.size());
+  const size_t bytes_max = environment().reply_bytes_max;
+  if (gathering_.bytes() <= bytes_max) {
+    if (round_.may_give_way && gathering_.GiveWayIfCrowded()) return GiveWay();
+    // The client must not wait for one time-out after the other. Only a group has a use for the rest.
+    if (IsError(reply)) round_.unanswered_max = read_.group ? SIZE_MAX : 0;
+    replies_[index] = std::move(reply);
+    SubmitMore();
+  } else {
+    const std::string error = replication::ReplyTooLarge(bytes_max).reply;
+    replies_ = std::vector{read_.group ? UnknownAfterAWrite(error) : error};
+  }
+  if (round_.unanswered > 0) return;
+  round_.requests.clear();
+  gathering_.End();
+  (this->*round_.then)();
+}
+
+void StreamReadOperation::GiveWay() {
+  replies_.clear();
+  if (round_.unanswered == 0) gathering_.AwaitTurn([this, alive = shared_from_this()] { Read(); });
 }
 
 // ---- checking ----
@@ -117,20 +150,23 @@ void StreamReadOperation::OnRead() {
   }
   std::erase_if(replies_, IsNull);
   if (replies_.empty()) return read_.block_ms ? Wait() : Conclude(NullReply());
-  // Entries that a group has delivered must reach the consumer, even if another slot has failed.
-  if (read_.group && !std::all_of(replies_.begin(), replies_.end(), IsError))
+  // Entries that a group has delivered should reach the consumer, even if another slot has failed. But if
+  // that one may have delivered some too, the consumer must learn that it has to look for pending entries.
+  const bool may_be_pending = !read_.no_ack && std::ranges::any_of(replies_, IsUnknown);
+  if (read_.group && !may_be_pending && !std::ranges::all_of(replies_, IsError))
     std::erase_if(replies_, IsError);
   // An error must not claim that nothing was delivered if that is unknown.
-  std::stable_partition(replies_.begin(), replies_.end(),
-                        [](const std::string& reply) { return reply.starts_with("-UNKNOWN"); });
+  std::stable_partition(replies_.begin(), replies_.end(), IsUnknown);
   const auto error = std::find_if(replies_.begin(), replies_.end(), IsError);
   if (error != replies_.end())
     return has_waited() && IsTransient(*error) ? WaitLater() : Conclude(std::move(*error));
   if (replies_.size() == 1) return Conclude(std::move(replies_.front()));
   std::string joined;
+  joined.reserve(TotalBytes(ViewsOf(replies_)));
   resp::ReplyWriter writer(&joined, protocol());
   writer.resp3() ? writer.Map(replies_.size()) : writer.Array(replies_.size());
-  for (const std::string_view reply : replies_) writer.Raw(reply.substr(reply.find('\n') + 1));
+  for (const std::string_view reply : std::exchange(replies_, {}))
+    writer.Raw(reply.substr(reply.find('\n') + 1));
   Conclude(std::move(joined));
 }
 

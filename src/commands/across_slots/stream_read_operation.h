@@ -33,9 +33,23 @@ class StreamReadOperation final : public WaitingOperation {
     std::string id;
   };
 
-  /// Sends the requests in parallel, and calls `then` once replies_ has all their replies.
+  /// The requests of one step.
+  struct Round {
+    std::vector<replication::Request> requests = {};
+    void (StreamReadOperation::*then)() = nullptr;
+    bool may_give_way = false;
+    size_t next = 0;  ///< the first that is not sent
+    size_t unanswered = 0;
+    size_t unanswered_max = 256;
+  };
+
+  /// Sends the requests, many at a time. Calls `then` once replies_ has all their replies, or only the error
+  /// that they are too large.
   void SubmitAll(std::vector<replication::Request> requests, bool may_repeat,
                  void (StreamReadOperation::*then)());
+  void SubmitMore();
+  void OnReply(size_t index, std::string reply);
+  void GiveWay();
   replication::Request ReadRequest(std::span<const Stream> streams, bool has_waited) const;
   bool has_one_slot() const { return by_slot_.size() == 1; }
   void Check();
@@ -54,7 +68,8 @@ class StreamReadOperation final : public WaitingOperation {
   std::map<SlotId, std::vector<size_t>> by_slot_;  ///< indexes of streams
   ReadInstants instants_;
   std::vector<std::string> replies_;
-  size_t unanswered_ = 0;
+  Round round_;
+  Gathering gathering_{&environment().gathered_replies};
 };
 
 }  // namespace orrery::commands
