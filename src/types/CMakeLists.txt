@@ -13,6 +13,7 @@ orrery_module(types
     values/streams/stream_index.cpp values/streams/stream_rows.cpp values/streams/stream_trimming.cpp
     values/streams/stream_type.cpp values/streams/stream_value.cpp values/streams/stream_export.cpp
     values/strings/causal_context.cpp values/strings/chunked_value.cpp values/strings/hyperloglog.cpp
+    values/strings/sparse_bytes.cpp
     values/strings/string_type.cpp
     dumps/crc64.cpp dumps/dump.cpp dumps/library_dump.cpp dumps/packed_list.cpp dumps/rdb_codec.cpp
     dumps/rdb_value.cpp dumps/stream_dump.cpp

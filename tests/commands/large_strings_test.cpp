@@ -156,10 +156,44 @@ TEST(LargeStringsTest, BitOpCombinesSourcesOfAnyLengths) {
   }
 }
 
+// These take several blocks of SparseBytes, some of them empty.
+TEST(LargeStringsTest, BitOpCombinesSparseSources) {
+  std::mt19937 random(1);
+  for (const std::string operation : {"AND", "OR", "XOR", "ONE", "NOT", "DIFF", "DIFF1", "ANDOR"}) {
+    CommandHarness harness;
+    std::vector<std::string> sources(operation == "NOT" ? 1 : 3);
+    std::string command = "BITOP " + operation + " k0";
+    for (size_t i = 0; i < sources.size(); ++i) {
+      const std::string key = "k" + std::to_string(i);
+      for (const size_t near : {65'500 + 70'000 * i, size_t{65'500}, 150'000 * (i + 1)}) {
+        const size_t offset = near + random() % 20;
+        const std::string bytes(50, static_cast<char>(1 + random() % 255));
+        sources[i].resize(std::max(sources[i].size(), offset + bytes.size()));
+        sources[i].replace(offset, bytes.size(), bytes);
+        harness.RunArgs(std::vector<std::string_view>{"SETRANGE", key, std::to_string(offset), bytes});
+      }
+      command += " " + key;
+    }
+    harness.Run(command);
+    harness.RunArgs(std::vector<std::string_view>{"SET", "expected", ExpectedBitmap(operation, sources)});
+    EXPECT_TRUE(harness.Run("GET k0") == harness.Run("GET expected")) << operation;
+  }
+}
+
+TEST(LargeStringsTest, ZerosWithinARunTakeNoSpace) {
+  CommandHarness harness;
+  std::string value(1'000'000, '\0');
+  for (size_t at = 0; at < value.size(); at += 20'000) value[at] = 'x';
+  harness.RunArgs(std::vector<std::string_view>{"SET", "k", value});
+  EXPECT_EQ(harness.Run("BITCOUNT k"), ":200");
+  EXPECT_LT(harness.SlotOfKey("k").Dump(storage::Table::kRows).size(), 10'000u);
+}
+
 TEST(LargeStringsTest, ASparseBitmapTakesLittleSpace) {
   CommandHarness harness;
   EXPECT_EQ(harness.Run("SETBIT k 4294967295 1"), ":0");
   EXPECT_EQ(harness.Run("SETBIT k 7 1"), ":0");
+  EXPECT_EQ(harness.Run("BITOP OR k k missing k"), ":536870912");
   EXPECT_EQ(harness.Run("RENAME k other"), "+OK");
   EXPECT_EQ(harness.Run("STRLEN other"), ":536870912");
   EXPECT_EQ(harness.Run("BITCOUNT other"), ":2");

@@ -10,6 +10,7 @@
 
 #include "orrery/types/causal_context.h"
 #include "orrery/types/key_view.h"
+#include "orrery/types/sparse_bytes.h"
 
 namespace orrery::types {
 
@@ -54,6 +55,8 @@ class StringKey : public KeyView {
 
   /// Replaces every cell that this coordinator sees.
   void Set(std::string_view value, const Lifetime& lifetime);
+  /// The same, but the zeros of a large value cost nothing.
+  void Set(const SparseBytes& value, const Lifetime& lifetime);
   /// The same with the value of `from`, which may be this key. REQUIRES: `from` holds a string.
   void SetFrom(const StringKey& from, const Lifetime& lifetime);
   struct Patch {

@@ -19,6 +19,7 @@ namespace {
 
 using types::KeyType;
 using types::Lifetime;
+using types::SparseBytes;
 using types::StringKey;
 
 std::optional<uint64_t> BitOffsetArg(CommandContext& context, size_t arg) {
@@ -243,29 +244,41 @@ void BitPos(CommandContext& context) {
 
 // The sources are read one after the other into the same buffer, however many there are.
 struct Bitmaps {
-  // Combines each word of the target with the operand's. Both are padded with zeros.
+  void Load(const StringKey& key, SparseBytes* bitmap) const {
+    for (std::string& block : bitmap->blocks) block.clear();
+    key.VisitBytes(0, size, [&](uint64_t offset, std::string_view bytes) {
+      bitmap->Write(offset, bytes);
+      return true;
+    });
+  }
+
+  // Combines each word of the target with the operand's. A block may then end a few bytes after the string.
   template <typename Combine>
-  void Merge(std::string* target, std::string_view operand, const Combine& combine) const {
-    constexpr size_t kBytesPerStep = 1024;
-    const size_t padded = (size + sizeof(uint64_t) - 1) / sizeof(uint64_t) * sizeof(uint64_t);
-    target->reserve(padded);
-    for (size_t offset = 0; offset < padded; transaction.MayTakeBreak()) {
-      const size_t end = std::min(padded, offset + kBytesPerStep);
-      if (target->size() < end) target->resize(end);
-      for (char* const bytes = target->data(); offset < end; offset += sizeof(uint64_t)) {
+  void Merge(SparseBytes* target, const SparseBytes& operand, const Combine& combine) const {
+    const bool keeps_zeros = combine(uint64_t{0}, uint64_t{0}) == 0;
+    for (size_t i = 0; i < target->blocks.size(); ++i) {
+      std::string& block = target->blocks[i];
+      const std::string_view other = operand.blocks[i];
+      const size_t length = keeps_zeros
+                                ? std::max(block.size(), other.size())
+                                : std::min(SparseBytes::kBlockBytes, size - i * SparseBytes::kBlockBytes);
+      block.resize((length + sizeof(uint64_t) - 1) / sizeof(uint64_t) * sizeof(uint64_t));
+      char* const bytes = block.data();
+      for (size_t offset = 0; offset < length; offset += sizeof(uint64_t)) {
         uint64_t word = 0;
         std::memcpy(&word, bytes + offset, sizeof word);
-        word = combine(word, WordAt(operand, offset));
+        word = combine(word, WordAt(other, offset));
         std::memcpy(bytes + offset, &word, sizeof word);
       }
+      transaction.MayTakeBreakAfter(length);
     }
   }
 
   const storage::Transaction& transaction;
-  const size_t size;        // of the longest source
-  std::string result = {};  // begins as the first source
-  std::string source = {};  // one of the others
-  std::string others = {};  // what an operation must remember of them
+  const size_t size;         // of the longest source
+  SparseBytes result{size};  // begins as the first source
+  SparseBytes source{size};  // one of the others
+  SparseBytes others{size};  // what an operation must remember of them
 };
 
 using Without = decltype([](uint64_t bits, uint64_t unwanted) { return bits & ~unwanted; });
@@ -311,19 +324,15 @@ constexpr BitOperation kBitOperations[] = {
     {"ONE", 1, AddAndNoteRepeats, FinishWithOthers<Without>},
 };
 
-std::string Combined(const BitOperation& operation, const std::vector<StringKey>& sources, size_t size,
+SparseBytes Combined(const BitOperation& operation, const std::vector<StringKey>& sources, size_t size,
                      const storage::Transaction& transaction) {
   Bitmaps maps{transaction, size};
-  maps.result.reserve(size + sizeof(uint64_t));
-  sources.front().AppendTo(0, size, &maps.result);
+  maps.Load(sources.front(), &maps.result);
   for (const StringKey& source : std::span(sources).subspan(1)) {
-    maps.source.clear();
-    maps.source.reserve(size + sizeof(uint64_t));  // so that Merge need not move it
-    source.AppendTo(0, size, &maps.source);
+    maps.Load(source, &maps.source);
     operation.add(&maps);
   }
   if (operation.finish != nullptr) operation.finish(&maps);
-  maps.result.resize(size);
   return std::move(maps.result);
 }
 

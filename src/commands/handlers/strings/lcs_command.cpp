@@ -120,12 +120,12 @@ void Lcs(CommandContext& context) {
   }
   Options options;
   if (!ParseLcsOptions(context, &options)) return;
-  const std::string a = has_first ? first.Value() : std::string();
-  const std::string b = has_second ? second.Value() : std::string();
-  if ((a.size() + 1) * (b.size() + 1) > kValueBytesMax / sizeof(uint32_t)) {
+  if ((first.Length() + 1) * (second.Length() + 1) > kValueBytesMax / sizeof(uint32_t)) {
     return context.reply.Error(
         "ERR Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
   }
+  const std::string a = has_first ? first.Value() : std::string();
+  const std::string b = has_second ? second.Value() : std::string();
   std::string common;
   const std::vector<Match> matches = Walk(Table(a, b), a, b, &common);
   if (options.indexes) return ReplyMatches(context, options, matches, common.size());

@@ -46,7 +46,8 @@ std::optional<ValueCondition> ValueCondition::Parse(std::string_view option) {
 
 std::optional<bool> ValueCondition::IsMet(CommandContext& context, const StringKey& key,
                                           std::string_view operand) const {
-  if (!key.exists()) return !wants_equal;
+  if (!key.exists() || (!compares_digest && key.is_chunked() && key.Length() != operand.size()))
+    return !wants_equal;
   std::string scratch;
   const std::string_view value = key.Show(&scratch);
   if (!compares_digest) return (value == operand) == wants_equal;

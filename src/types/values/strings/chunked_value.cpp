@@ -1,6 +1,7 @@
 #include "types/values/strings/chunked_value.h"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "orrery/base/big_endian.h"
@@ -25,6 +26,9 @@ constexpr size_t kKeyBytesOfUsualChunks = 512;
 constexpr uint64_t kClearedBytes = 2 << 20;
 // Such a value is no more work than one without chunks.
 constexpr uint64_t kAlwaysAdmittedBytesMax = storage::kUsualChunkSizes.whole_bytes_min;
+// Comparing with these is much faster than looking at each byte.
+constexpr std::array<char, 256> kZeroBytes = {};
+constexpr std::string_view kZeros(kZeroBytes.data(), kZeroBytes.size());
 
 std::string PrefixOfChunks(std::string_view row_key, const causality::Dot& birth) {
   std::string prefix = WithTag(row_key, RowTag::kChunk);
@@ -39,15 +43,31 @@ struct ChunkContents {
   std::string_view bytes;
 };
 
+ChunkContents Trimmed(ChunkContents chunk) {
+  auto [offset, bytes] = chunk;
+  for (; bytes.starts_with(kZeros); offset += kZeros.size()) bytes.remove_prefix(kZeros.size());
+  while (bytes.ends_with(kZeros)) bytes.remove_suffix(kZeros.size());
+  const size_t first = bytes.find_first_not_of('\0');
+  if (first == std::string_view::npos) return {};
+  return {offset + first, bytes.substr(first, bytes.find_last_not_of('\0') + 1 - first)};
+}
+
+// Whether the run takes less than half the room if each of its chunks has a row.
+bool IsSparse(std::string_view run, size_t chunk_bytes) {
+  size_t bytes = 0;
+  for (size_t at = 0; at < run.size(); at += chunk_bytes)
+    bytes += Trimmed({0, run.substr(at, chunk_bytes)}).bytes.size();
+  return 2 * bytes < Trimmed({0, run}).bytes.size();
+}
+
 // offset (varint) | bytes. Empty if all bytes are zero.
 std::string EncodeChunk(ChunkContents chunk) {
-  const size_t first = chunk.bytes.find_first_not_of('\0');
-  if (first == std::string_view::npos) return {};
-  const std::string_view bytes = chunk.bytes.substr(first, chunk.bytes.find_last_not_of('\0') + 1 - first);
+  const auto [offset, bytes] = Trimmed(chunk);
+  if (bytes.empty()) return {};
   std::string payload;
   payload.reserve(Encoder::kVarintBytesMax + bytes.size());
   Encoder out(&payload);
-  out.PutVarint(chunk.offset + first);
+  out.PutVarint(offset);
   out.PutRaw(bytes);
   return payload;
 }
@@ -82,12 +102,28 @@ ChunkedValue::ChunkedValue(storage::Transaction* transaction, std::string_view r
 ChunkedValue::ChunkedValue(storage::Transaction* transaction, std::string_view row_key,
                            std::string_view bytes)
     : ChunkedValue(transaction, row_key, transaction->context().dot) {
-  const storage::ChunkSizes& sizes = *transaction->context().chunk_sizes;
-  layout_ = {bytes.size(), sizes.chunk_bytes * (1 + row_key.size() / kKeyBytesOfUsualChunks),
-             sizes.run_chunks};
-  for (uint64_t index = 0; index < ChunksFor(size()); index += layout_.run_chunks)
-    AddRow(index, EncodeChunk({0, bytes.substr(index * layout_.chunk_bytes,
-                                               layout_.run_chunks * layout_.chunk_bytes)}));
+  Fill(bytes.size(), [&](uint64_t offset, uint64_t length) { return bytes.substr(offset, length); });
+}
+
+ChunkedValue::ChunkedValue(storage::Transaction* transaction, std::string_view row_key,
+                           const SparseBytes& bytes)
+    : ChunkedValue(transaction, row_key, transaction->context().dot) {
+  Fill(bytes.size, [&](uint64_t offset, uint64_t length) { return bytes.Read(offset, length); });
+}
+
+// read(offset, length) returns a part of the new value, perhaps without the zeros at its end.
+template <typename Read>
+void ChunkedValue::Fill(uint64_t length, const Read& read) {
+  const storage::ChunkSizes& sizes = *transaction_.context().chunk_sizes;
+  layout_ = {length, sizes.chunk_bytes * (1 + row_key_.size() / kKeyBytesOfUsualChunks), sizes.run_chunks};
+  for (uint64_t index = 0; index < ChunksFor(length); index += layout_.run_chunks) {
+    const auto run = read(index * layout_.chunk_bytes, layout_.run_chunks * layout_.chunk_bytes);
+    if (Trimmed({0, run}).bytes.empty()) {
+      transaction_.MayTakeBreakAfter(run.size());  // zeros are work, too
+    } else {
+      IsSparse(run, layout_.chunk_bytes) ? AddSingleRows(index, run) : AddRow(index, EncodeChunk({0, run}));
+    }
+  }
 }
 
 ChunkedValue::ChunkedValue(storage::Transaction* transaction, std::string_view row_key, Contents contents)
@@ -228,6 +264,11 @@ void ChunkedValue::AddRow(uint64_t index, std::string payload) {
   transaction_.AddChunk(ChunkKey(index), std::move(payload));
 }
 
+void ChunkedValue::AddSingleRows(uint64_t index, std::string_view bytes) {
+  for (uint64_t at = 0; at < bytes.size(); at += layout_.chunk_bytes)
+    AddRow(index++, EncodeChunk({0, bytes.substr(at, layout_.chunk_bytes)}));
+}
+
 void ChunkedValue::RemoveRow(uint64_t index) {
   layout_.stored_chunks -= ChunksIn(PayloadAt(index));
   transaction_.Clear(ChunkKey(index));
@@ -238,8 +279,7 @@ void ChunkedValue::SplitRun(uint64_t index) {
   const ChunkContents contents = DecodeChunk(PayloadAt(index));
   const std::string bytes = std::string(contents.offset, '\0').append(contents.bytes);
   RemoveRow(index);
-  for (uint64_t at = 0; at < bytes.size(); at += layout_.chunk_bytes)
-    AddRow(index++, EncodeChunk({0, std::string_view(bytes).substr(at, layout_.chunk_bytes)}));
+  AddSingleRows(index, bytes);
 }
 
 void ChunkedValue::WriteChunk(uint64_t index, uint64_t offset, std::string_view bytes) {

@@ -32,6 +32,7 @@ class ChunkedValue {
 
   /// A new value. REQUIRES: the row has no value that this event has begun.
   ChunkedValue(storage::Transaction* transaction, std::string_view row_key, std::string_view bytes);
+  ChunkedValue(storage::Transaction* transaction, std::string_view row_key, const SparseBytes& bytes);
   ChunkedValue(storage::Transaction* transaction, std::string_view row_key, Contents contents);
   /// An existing value. REQUIRES: cell.is_chunked.
   ChunkedValue(storage::Transaction* transaction, std::string_view row_key, const causality::Cell& cell);
@@ -49,6 +50,8 @@ class ChunkedValue {
 
  private:
   ChunkedValue(storage::Transaction* transaction, std::string_view row_key, const causality::Dot& birth);
+  template <typename Read>
+  void Fill(uint64_t length, const Read& read);
   uint64_t ChunksFor(uint64_t bytes) const { return (bytes + layout_.chunk_bytes - 1) / layout_.chunk_bytes; }
   uint64_t LengthWithin(uint64_t offset, uint64_t length) const;
   uint64_t ChunksIn(std::string_view payload) const;
@@ -58,6 +61,7 @@ class ChunkedValue {
   template <typename OnRow>
   void VisitRows(uint64_t first, uint64_t end, const OnRow& on_row) const;
   void AddRow(uint64_t index, std::string payload);
+  void AddSingleRows(uint64_t index, std::string_view bytes);
   void RemoveRow(uint64_t index);
   void SplitRun(uint64_t index);
   void WriteChunk(uint64_t index, uint64_t offset, std::string_view bytes);

@@ -141,6 +141,17 @@ void StringKey::Set(std::string_view value, const Lifetime& lifetime) {
   Replace(lifetime, [&](VersionVector&& past) { AddValue(value, std::move(past)); });
 }
 
+void StringKey::Set(const SparseBytes& value, const Lifetime& lifetime) {
+  if (!WantsChunks(value.size, transaction().context().chunk_sizes->whole_bytes_min)) {
+    std::string whole = value.Read(0, value.size);
+    whole.resize(value.size);
+    return Set(whole, lifetime);
+  }
+  Replace(lifetime, [&](VersionVector&& past) {
+    ChunkedValue(&transaction(), row_key(), value).Store(std::move(past));
+  });
+}
+
 void StringKey::SetFrom(const StringKey& from, const Lifetime& lifetime) {
   from.ChunkedCell() != nullptr ? SetInChunks(from, lifetime) : Set(from.Value(), lifetime);
 }
