@@ -31,6 +31,9 @@ constexpr std::string_view BusyError(bool is_function) {
 
 /// The code that an EVAL, EVALSHA or FCALL runs.
 struct Script {
+  /// The same for all calls of one script or function.
+  std::string Name() const { return sha + function; }
+
   std::string sha;                            ///< of the source
   std::shared_ptr<const std::string> source;  ///< a script or a library
   std::string function;                       ///< empty for a script

@@ -20,7 +20,8 @@ struct RunningScript {
   uint64_t started_ms = 0;  ///< since the epoch
   /// Set this to end the script at its next call or pause. Its whole batch then changes nothing.
   bool killed = false;
-  /// It was sent to a coordinator, and cannot be killed there.
+  /// Each batch has one such entry, for its first script, even while it is at a coordinator or waits for its
+  /// slots. A script that runs on this loop has a second entry, and `killed` ends only such a script.
   bool is_away = false;
   /// Makes it come back, once it has outlasted its budget there. Null unless it is still there.
   std::function<void()> recall = nullptr;
@@ -63,7 +64,7 @@ class BatchRunner {
   const ScriptHost& host_;
   std::list<RunningScript> running_scripts_;
   std::set<SlotId> recalled_slots_;  ///< those with a recall under way
-  /// Scripts that did not fit one slot, by SHA1 and function: how many more runs go straight to holds.
+  /// Scripts that did not fit one slot, by name: how many more runs go straight to holds.
   std::map<std::string, int> wide_scripts_;
 };
 

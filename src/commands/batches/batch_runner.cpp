@@ -48,8 +48,8 @@ void BatchRunner::Run(const SessionOptions& session, Batch batch, Dispatcher::Do
     return environment_.cluster.Post([done = std::move(done)] { done("*0\r\n"); });
   }
   const std::optional<SlotId> slot = LikelySlot(batch);
-  if (!slot) return RunWithHolds(session, std::move(batch), running_scripts_.end(), std::move(done));
   const Away away = NoteAway(batch);
+  if (!slot) return RunWithHolds(session, std::move(batch), away, std::move(done));
   if (away != running_scripts_.end() && environment_.cluster.FeatureLevel() >= kWorkingLevel) {
     batch.busy_threshold_ms = host_.busy_threshold_ms;
     away->recall = [this, slot = *slot] { Recall(slot); };
@@ -129,7 +129,7 @@ std::optional<SlotId> BatchRunner::LikelySlot(const Batch& batch) {
     if (MustStayHere(*statement.script)) return std::nullopt;
     for (const std::string_view key : KeysOfScript(args)) use(SlotOf(key));
     if (wide_scripts_.empty()) continue;
-    const auto wide = wide_scripts_.find(statement.script->sha + statement.script->function);
+    const auto wide = wide_scripts_.find(statement.script->Name());
     if (wide == wide_scripts_.end()) continue;
     fits = false;
     if (--wide->second == 0) wide_scripts_.erase(wide);
@@ -140,14 +140,14 @@ std::optional<SlotId> BatchRunner::LikelySlot(const Batch& batch) {
 void BatchRunner::RememberWideScripts(const Batch& batch) {
   if (wide_scripts_.size() >= kWideScriptsMax) wide_scripts_.clear();
   for (const Statement& statement : batch.statements) {
-    if (statement.script)
-      wide_scripts_[statement.script->sha + statement.script->function] = kRunsUntilNextTry;
+    if (statement.script) wide_scripts_[statement.script->Name()] = kRunsUntilNextTry;
   }
 }
 
 void BatchRunner::RunWithHolds(const SessionOptions& session, Batch batch, Away away, Dispatcher::Done done) {
   const auto job =
       std::make_shared<HeldBatch::Job>(HeldBatch::Job{session, std::move(batch), &host_, &running_scripts_});
+  if (away != running_scripts_.end()) job->away = &*away;
   environment_.transactions->Run(
       session, [shared = job.get()] { return shared->Grouping(); },
       [this, job](replication::Attempt* attempt) {

@@ -78,8 +78,6 @@ replication::Grouping HeldBatch::Job::Grouping() const {
 }
 
 void HeldBatch::Start() {
-  if (job_->kill_reply && !ORRERY_MUTATION("killed-members-start-again"))
-    return attempt().Abort(*job_->kill_reply);
   job_->messages.clear();
   job_->unshown_calls.clear();
   job_->unshown_bytes = 0;
@@ -206,11 +204,17 @@ void HeldBatch::StartScript(const Statement& statement, Args args) {
 }
 
 void HeldBatch::ResumeScript(std::string_view reply) {
-  if (running_->killed) {
+  RunningScript& away = *job_->away;
+  const bool was_killed =
+      away.killed && away.statement == running_->statement && !ORRERY_MUTATION("killed-members-start-again");
+  if (running_->killed || was_killed) {
+    // A group starts its members again after an abort.
+    away.killed = true;
+    away.statement = running_->statement;
     if (job_->batch.failure != nullptr) job_->batch.failure->killed = next_ - 1;
     script_->Abort(RunsFunction() ? "ERR Script killed by user with FUNCTION KILL..."
                                   : "ERR Script killed by user with SCRIPT KILL...");
-    return attempt().Abort(job_->kill_reply.emplace(script_->reply()));
+    return attempt().Abort(std::string(script_->reply()));
   }
   RefuseWaitersIfBusy();
   const uint64_t begun_ms = cluster().WallMs();

@@ -25,6 +25,7 @@ class HeldBatch final : public TransactionScope {
     Batch batch;
     const ScriptHost* host = nullptr;
     std::list<RunningScript>* running_scripts = nullptr;
+    RunningScript* away = nullptr;  ///< the entry for the whole batch, if it has a script
     /// What the scripts of the latest attempt have published, and the reply if that attempt commits.
     ScriptMessages messages = {};
     std::string reply_on_commit = {};
@@ -32,8 +33,6 @@ class HeldBatch final : public TransactionScope {
     std::vector<Statement> unshown_calls = {};
     size_t unshown_bytes = 0;
     bool defers_calls = true;
-    /// Set by SCRIPT KILL, because a group starts its members again after an abort.
-    std::optional<std::string> kill_reply = {};
 
     bool TakesGuesses() const;
     replication::Grouping Grouping() const;

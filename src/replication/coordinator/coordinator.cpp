@@ -159,6 +159,7 @@ void Coordinator::Enqueue(PendingPtr pending) {
     Run(&slot, std::move(pending), Apply::kNow);
     return UpdateBusy(slot);
   }
+  if (request.step) runner_.holds().OnArrived(request);
   pending->load_ticket = loader_.Ask(request);
   reads_.Plan(&slot, pending.get());
   if (slot.queue.empty() && pending->probe_id == 0 && disk_error_.empty()) {
@@ -420,8 +421,8 @@ void Coordinator::Block(PendingPtr pending) {
   completions_.Withdraw();
   const uint64_t now_us = context_.clock->MonotonicUs();
   // Answer before the deadline, so that the sender does not time out.
-  const uint64_t passed_us = std::min(context_.LimitClockUs(pending->request, now_us), pending->deadline_us);
-  const uint64_t until_us = now_us + (pending->deadline_us - passed_us) * 5 / 6;
+  const uint64_t until_us =
+      now_us + context_.TimeLeftUs(pending->request, pending->deadline_us, now_us) * 5 / 6;
   const bool is_lost = IsLostEntry(pending->request.entry);
   blocked_.Block(std::move(pending), is_lost ? BlockedRequests::kLost : until_us, *context_.executor);
 }

@@ -39,12 +39,16 @@ void Coordinator::WatchScript(uint64_t now_us, LongCommands::OverstayingScript* 
     return !one.request.step && one.request.entry == running.entry &&
            IsInternalRequest(InternalRequest::kRecall, one.request) && !ORRERY_MUTATION("recalls-ignored");
   };
-  for (const PendingRequest& one : queue) script->is_recalled = script->is_recalled || recalls(one);
+  bool is_asked_back = false;
+  for (const PendingRequest& one : queue) is_asked_back = is_asked_back || recalls(one);
   PendingQueue of_committed = queue.TakeIf(FollowsACommit);
   script->is_recalled =
       script->is_recalled || MayLackParts(of_committed, *context_.store) || MustGoBack(*script, now_us);
-  if (!script->is_recalled && !ORRERY_MUTATION("waiters-of-busy-scripts-not-refused"))
-    RefuseWaiters(script->waiter_error, now_us, &queue);
+  // A kill does not spare the waiters, because repeats of the script may be among them.
+  const bool spares_waiters = script->is_recalled || ORRERY_MUTATION("waiters-of-busy-scripts-not-refused") ||
+                              (is_asked_back && ORRERY_MUTATION("recalls-spare-the-waiters"));
+  if (!spares_waiters) RefuseWaiters(script->waiter_error, now_us, &queue);
+  script->is_recalled = script->is_recalled || is_asked_back;
   queue.Prepend(&of_committed);
 }
 

@@ -149,7 +149,8 @@ ExecutionPtr RequestRunner::Resume(SlotId slot, LongCommands::Until until) {
   return ended != nullptr && Conclude(ended.get()) ? std::move(ended) : nullptr;
 }
 
-// Apart from scripts, a command can meet much data only in its slot, in its request or in its hold.
+// Apart from scripts, a command can meet much data only in its slot, in its request or in its hold. A few
+// attached rows may be a huge string of zeros.
 bool RequestRunner::MayTakeLong(const CoordinatedSlot& slot, const Request& request) const {
   constexpr size_t kRowBytesMin = 4;
   const SlotReplica& replica = context_.slots->At(slot.id);
@@ -157,7 +158,9 @@ bool RequestRunner::MayTakeLong(const CoordinatedSlot& slot, const Request& requ
   const bool has_much_data = replica.has_large_values() || replica.row_count() + bytes / kRowBytesMin >=
                                                                context_.options.rows_between_breaks;
   const bool is_batch = request.args.size() > 1 && IsInternalRequest(InternalRequest::kBatch, request);
-  if (!has_much_data && !is_batch) return false;
+  const bool has_attachments =
+      !request.attachments.empty() && !ORRERY_MUTATION("attached-zeros-take-no-breaks");
+  if (!has_much_data && !is_batch && !has_attachments) return false;
   if (!slot.participants.we_are_home) return false;
   // A replayed command must not be applied late, and a part must be applied whatever happens to its hold.
   if (IsInternalRequest(InternalRequest::kReplay, request)) return false;
@@ -165,7 +168,8 @@ bool RequestRunner::MayTakeLong(const CoordinatedSlot& slot, const Request& requ
 }
 
 bool RequestRunner::MayReadManyRows(const CoordinatedSlot& slot, const Request& request) const {
-  return context_.slots->At(slot.id).row_count() >= context_.options.rows_between_breaks &&
+  const SlotReplica& replica = context_.slots->At(slot.id);
+  return (replica.row_count() >= context_.options.rows_between_breaks || replica.has_chunked_values()) &&
          !context_.executor->IsFast(request) && !ORRERY_MUTATION("large-keys-read-in-place");
 }
 

@@ -100,6 +100,11 @@ size_t SlotHolds::BytesOf(SlotId slot) const {
 
 // ---- steps ----
 
+void SlotHolds::OnArrived(const Request& request) {
+  if (request.step->kind != Step::Kind::kRelease || !IsHeldBy(request.slot, request.step->attempt)) return;
+  holds_.Find(request.slot)->is_given_up = !ORRERY_MUTATION("steps-run-after-their-release");
+}
+
 SlotHolds::Effect SlotHolds::Run(const Request& request, storage::Transaction&& fresh) {
   const Step& step = *request.step;
   if (step.kind == Step::Kind::kReadRecords) {
@@ -139,7 +144,7 @@ SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold) {
     return {};
   }
   const bool is_next = step.sequence == hold->steps && (step.token == 0 || step.token == hold->token);
-  if (!is_next || (hold->part && step.kind != Step::Kind::kPrepare) ||
+  if (!is_next || hold->is_given_up || (hold->part && step.kind != Step::Kind::kPrepare) ||
       hold->bytes > context_.options.request_bytes_max)
     return OnlyVerdict(StepReply::Verdict::kLost);
   if (!IsCurrent(request.slot, *hold) && !ORRERY_MUTATION("holds-survive-foreign-events")) {

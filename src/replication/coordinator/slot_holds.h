@@ -57,6 +57,8 @@ class SlotHolds {
   /// fresh: a new transaction for the slot's next event. REQUIRES: request.step, and !MustWait(request).
   Effect Run(const Request& request, storage::Transaction&& fresh);
 
+  /// Call this before a step waits in line. After a release, the holder's earlier steps need not run.
+  void OnArrived(const Request& request);
   /// Shortens the leases of the holds whose steps came through this node.
   void OnPeerLost(NodeId peer);
   /// Shortens the lease if the holder's step goes to another node, because its release may go there too.
@@ -78,6 +80,7 @@ class SlotHolds {
     std::optional<causality::Event> part = {};  ///< set once prepared
     std::vector<storage::RowUpdate> part_rows = {};
     bool has_all_slots = false;  ///< the attempt waits for no other slot
+    bool is_given_up = false;    ///< its release waits in line
     uint64_t pieces = 0;         ///< of its commit record
   };
 

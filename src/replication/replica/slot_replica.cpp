@@ -306,7 +306,8 @@ Status SlotReplica::NoteRowChange(std::string_view row_key, const StoredRow& bef
       {id_, row_key, before.row, after, digest_change, has_collections, is_indexed_ahead()}, store_);
   if (!observed.ok()) return observed;
   const bool is_large_element = in_collection && row_key.size() + after_bytes.size() >= kLargeElementBytes;
-  has_large_values_ = has_large_values_ || is_large_element || after.HasChunkedValue();
+  has_large_values_ = has_large_values_ || is_large_element;
+  has_chunked_values_ = has_chunked_values_ || after.HasChunkedValue();
   digest_ += digest_change;
   row_count_ += row_change;
   if (in_collection) collection_rows_ += row_change;

@@ -197,7 +197,9 @@ class SlotReplica {
   /// The number of rows that belong to collections. If it is 0, every key consists of one string row.
   uint64_t collection_rows() const { return collection_rows_; }
   /// Whether the slot may have a chunked value or large elements. Few rows may then mean many bytes.
-  bool has_large_values() const { return has_large_values_; }
+  bool has_large_values() const { return has_large_values_ || has_chunked_values_; }
+  /// Whether a chunked value has been written since the start.
+  bool has_chunked_values() const { return has_chunked_values_; }
   causality::HybridTime newest() const { return newest_; }
 
   Backlog& backlog() { return backlog_; }
@@ -296,6 +298,7 @@ class SlotReplica {
   bool dirty_ = false;
   bool has_written_ = false;  ///< whether the current event or merge has changed anything
   bool has_large_values_ = false;
+  bool has_chunked_values_ = false;
   bool is_watched_ = false;  ///< by watch_, bytes_ or survivors_
   bool is_aside_ = false;
   bool loaded_ = true;  ///< false if the stored clock could not be read

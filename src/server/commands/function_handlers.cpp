@@ -151,9 +151,12 @@ struct RunningFunction {
 };
 
 RunningFunction OldestFunction(Worker& worker) {
-  for (const commands::RunningScript& running : worker.runner().running_scripts()) {
-    const std::string& name = running.statement->script->function;
-    if (!name.empty()) return {running.started_ms, name, running.statement->args};
+  for (const bool is_away : {false, true}) {  // one that is away may only be waiting
+    for (const commands::RunningScript& running : worker.runner().running_scripts()) {
+      const std::string& name = running.statement->script->function;
+      if (running.is_away == is_away && !name.empty())
+        return {running.started_ms, name, running.statement->args};
+    }
   }
   return {};
 }

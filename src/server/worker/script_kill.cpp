@@ -1,7 +1,11 @@
 #include "server/worker/script_kill.h"
 
 #include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
 
+#include "orrery/base/marks.h"
 #include "server/worker/worker.h"
 
 namespace orrery::server {
@@ -17,6 +21,11 @@ struct KillRequest {
   uint64_t received_ms;
 };
 
+struct KillResult {
+  KillOutcome outcome = KillOutcome::kNothingRuns;
+  std::set<std::string> killed = {};  ///< their names
+};
+
 bool IsBusy(Worker& worker, const commands::RunningScript& script) {
   return worker.loop().WallMs() >= script.started_ms + worker.config().busy_reply_threshold_ms;
 }
@@ -28,9 +37,11 @@ bool RecallOrFindBusy(Worker& worker, const commands::RunningScript& script) {
   return !script.is_away;
 }
 
-KillOutcome KillOnLoop(const KillRequest& request, Worker& worker) {
-  KillOutcome outcome = KillOutcome::kNothingRuns;
+KillResult KillOnLoop(const KillRequest& request, Worker& worker) {
+  KillResult result;
+  KillOutcome& outcome = result.outcome;
   for (commands::RunningScript& script : worker.runner().running_scripts()) {
+    if (script.killed) continue;
     const bool is_function = !script.statement->script->function.empty();
     if (!RecallOrFindBusy(worker, script)) {
       if (script.started_ms <= request.received_ms) outcome = std::max(outcome, KillOutcome::kNotYet);
@@ -39,14 +50,33 @@ KillOutcome KillOnLoop(const KillRequest& request, Worker& worker) {
     } else {
       script.killed = true;
       outcome = KillOutcome::kKilled;
+      result.killed.insert(script.statement->script->Name());
     }
   }
-  return outcome;
+  return result;
+}
+
+// Clients that time out send an endless script again. Redis refuses these calls with BUSY. Here they may be
+// waiting for its slots, and each would need a kill of its own.
+void KillRepeats(Worker& worker, const std::vector<KillResult>& results, const ReplyTicket& ticket) {
+  std::set<std::string> names;
+  for (const KillResult& result : results) names.insert(result.killed.begin(), result.killed.end());
+  const auto kill = [names](Worker& each) {
+    for (commands::RunningScript& script : each.runner().running_scripts()) {
+      const bool is_repeat = IsBusy(each, script) && names.contains(script.statement->script->Name());
+      if (!is_repeat || ORRERY_MUTATION("repeats-outlive-a-kill")) continue;
+      script.killed = true;
+      if (script.recall) script.recall();
+    }
+    return KillOutcome::kKilled;
+  };
+  worker.state().Gather<KillOutcome>(worker, kill,
+                                     [ticket](const auto& /*outcomes*/) { ticket.Answer("+OK\r\n"); });
 }
 
 void KillOnAllLoops(Worker& worker, const KillRequest& request, const ReplyTicket& ticket) {
-  const auto done = [&worker, request, ticket](const std::vector<KillOutcome>& outcomes) {
-    switch (std::ranges::max(outcomes)) {
+  const auto done = [&worker, request, ticket](const std::vector<KillResult>& results) {
+    switch (std::ranges::max(results, {}, &KillResult::outcome).outcome) {
       case KillOutcome::kNothingRuns:
         return ticket.Answer("-NOTBUSY No scripts in execution right now.\r\n");
       case KillOutcome::kNotYet:
@@ -56,10 +86,10 @@ void KillOnAllLoops(Worker& worker, const KillRequest& request, const ReplyTicke
       case KillOutcome::kOtherKindIsBusy:
         return ticket.Answer(std::string(commands::BusyError(!request.kills_functions)));
       case KillOutcome::kKilled:
-        return ticket.Answer("+OK\r\n");
+        return KillRepeats(worker, results, ticket);
     }
   };
-  worker.state().Gather<KillOutcome>(worker, std::bind_front(KillOnLoop, request), done);
+  worker.state().Gather<KillResult>(worker, std::bind_front(KillOnLoop, request), done);
 }
 
 }  // namespace

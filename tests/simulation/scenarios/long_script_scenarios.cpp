@@ -60,6 +60,17 @@ TEST_F(BusyScriptScenario, IsKilledThroughItsEntryNodeAndChangesNothing) {
   EXPECT_EQ(Await(Send(home(2), {"GET", key_})), "$-1\r\n");
 }
 
+// Regression: each of them ran until it was busy, and the kills of other nodes waited for that.
+TEST_F(BusyScriptScenario, RepeatsInItsSlotAreRefusedEvenIfTheKillComesEarly) {
+  const Command endless = {"EVAL", kEndless, "1", key_};
+  const Call* first = Send(home(1), endless);
+  RunUntil([this] { return IsPaused(); });
+  const Call* repeat = Send(home(1), endless);
+  EXPECT_EQ(Await(Send(home(1), {"SCRIPT", "KILL"})), "+OK\r\n");
+  EXPECT_TRUE(Await(first).starts_with("-ERR Script killed by user"));
+  EXPECT_TRUE(Await(repeat).starts_with("-BUSY")) << Seen(*repeat);
+}
+
 TEST_F(BusyScriptScenario, EndsWithItsEntryNode) {
   Start(kEndless);
   Restart(home(1));

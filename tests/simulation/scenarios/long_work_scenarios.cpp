@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "simulation/scenarios/long_work_scenario.h"
+#include "simulation/transactions/batches.h"
 
 namespace orrery::simulation {
 namespace {
@@ -369,6 +370,28 @@ TEST_F(LongWorkScenario, NoLimitEndsALongCommandOrThoseBehindIt) {
   Settle();
 }
 
+class RefusedTransactionScenario : public LongWorkScenario {
+ protected:
+  static Options WithSmallEvents() {
+    Options options = WithTinySteps();
+    options.shard.event_bytes_max = 10'000;
+    return options;
+  }
+  RefusedTransactionScenario() : LongWorkScenario(WithSmallEvents()) {}
+};
+
+// Regression: they held the slot for a minute after the client had got the error.
+TEST_F(RefusedTransactionScenario, ItsWaitingStepsDoNotRun) {
+  constexpr size_t kReads = 100;
+  EXPECT_EQ(Await(Send(home(0), WithMembers("SADD", set_, 100))), ":100\r\n");
+  std::vector<Command> commands(kReads, {"SMEMBERS", set_});
+  commands.push_back({"SET", cluster().KeysOf(cluster().slots()[1])[0] + ":large", std::string(11'000, 'x')});
+  const uint64_t paused_before = Times("command paused");
+  EXPECT_TRUE(Await(Send(home(1), Multi(commands))).starts_with("-ERR"));
+  EXPECT_EQ(Do(home(0), 'm', "SCARD"), ":100\r\n");
+  EXPECT_LT(Times("command paused") - paused_before, kReads / 2);
+}
+
 class SlowStoreScenario : public LongWorkScenario {
  protected:
   static constexpr uint64_t kTimeoutUs = 1'000'000;
@@ -477,6 +500,19 @@ TEST_F(UsualStepsScenario, ReadOfFewButLargeRowsPauses) {
   EXPECT_EQ(Do(home(0), 'a', "SET", {std::string(3'000'000, '\x01')}), "+OK\r\n");
   const uint64_t paused = Times("command paused");
   EXPECT_EQ(Do(home(0), 'a', "BITCOUNT"), ":3000000\r\n");
+  EXPECT_GT(Times("command paused"), paused);
+}
+
+// Regression: the loop stood still, and the node was taken for dead.
+TEST(SparseStringScenario, SourceInAnotherSlotMakesACommandPause) {
+  Options options = Scenario::Sizes();
+  options.slots = 2;
+  Scenario s(options);
+  s.RunFor(kNoticedUs);
+  const std::string sparse = s.cluster().KeysOf(s.cluster().slots()[1])[0] + ":sparse";
+  EXPECT_EQ(s.Await(s.Send(s.home(0), {"SETRANGE", sparse, "30000000", "x"})), ":30000001\r\n");
+  const uint64_t paused = Times("command paused");
+  EXPECT_EQ(s.Await(s.Send(s.home(0), {"BITOP", "XOR", s.Key('a'), sparse, sparse})), ":30000001\r\n");
   EXPECT_GT(Times("command paused"), paused);
 }
 

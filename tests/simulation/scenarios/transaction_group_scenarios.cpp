@@ -156,6 +156,17 @@ TEST_F(GroupScenario, KilledScriptStaysKilledAndSparesTheOthers) {
   EXPECT_TRUE(calls[1]->succeeded()) << Seen(*calls[1]);
 }
 
+// Regression: clients had timed out and tried again, and each call needed a kill of its own.
+TEST_F(GroupScenario, OneKillEndsTheRepeatsOfAScript) {
+  EXPECT_EQ(Await(Send(entry_, {"CONFIG", "SET", "busy-reply-threshold", "20"})), "+OK\r\n");
+  Calls calls;
+  for (int i = 0; i < 6; ++i) calls.push_back(Script("while true do redis.call('GET', KEYS[1]) end"));
+  RunFor(30'000);
+  EXPECT_EQ(Await(Send(entry_, {"SCRIPT", "KILL"})), "+OK\r\n");
+  RunFor(100'000);
+  for (const Call* call : calls) EXPECT_TRUE(Seen(*call).starts_with("-ERR Script killed")) << Seen(*call);
+}
+
 // An older transaction holds the third slot, so a transfer that needs it gives the first slot up.
 TEST_F(GroupScenario, TransfersDoNotWaitForASlotThatOnlyAnotherOneNeeds) {
   OccupyLastSlot();
