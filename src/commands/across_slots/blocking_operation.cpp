@@ -5,6 +5,7 @@
 #include "commands/across_slots/first_of_operation.h"
 #include "commands/across_slots/gather_operation.h"
 #include "commands/across_slots/internal_requests.h"
+#include "commands/across_slots/partial_write.h"
 #include "commands/across_slots/slot_split.h"
 #include "commands/across_slots/transaction_scope.h"
 #include "commands/handlers/blocking_timeout.h"
@@ -69,7 +70,7 @@ void BlockingOperation::OnTried(std::string reply) {
 /// True for transient errors that applied nothing. A client that is already blocked also ignores a key whose
 /// type has changed.
 bool BlockingOperation::KeepsWaitingAfter(std::string_view error) const {
-  if (ORRERY_MUTATION("keeps-waiting-after-an-unknown-outcome") && error.starts_with("-UNKNOWN")) return true;
+  if (ORRERY_MUTATION("keeps-waiting-after-an-unknown-outcome") && IsUnknown(error)) return true;
   return IsTransient(error) || (error.starts_with("-WRONGTYPE") && !call_->is_move());
 }
 

@@ -337,9 +337,10 @@ void ClusterControl::Publish(bool always) {
 
 // Tells gossip which members we find down, for display on other nodes. Returns whether the list has changed.
 bool ClusterControl::UpdateDownList() {
-  const std::set<NodeId> down = roster_.DownMembers();
-  if (std::exchange(reported_down_, down) == down) return false;
+  std::set<NodeId> down = roster_.DownMembers();
+  if (down == reported_down_) return false;
   roster_.gossip().SetDown({down.begin(), down.end()});
+  reported_down_ = std::move(down);
   return true;
 }
 

@@ -310,22 +310,21 @@ TEST(IncarnationScenario, CellOfAnIncarnationThatIsNotPrunedIsNotFolded) {
   for (uint64_t seed = 1; seed <= 10; ++seed) {
     Scenario s(Scenario::Sizes(), seed);
     const size_t coordinator = s.home(0), absent = s.home(1), other = s.home(2), keeper = s.away(0);
-    const auto block = [&](size_t a, size_t b, bool blocked) { s.Cut(a, b, blocked); };
     EXPECT_EQ(s.Do(coordinator, 'b', "INCR"), ":1\r\n");
     s.RunFor(3'000'000);
     s.cluster().CrashNode(absent, SIZE_MAX, 1000);
     s.RunFor(kNoticedUs);
     EXPECT_EQ(s.Do(coordinator, 'b', "INCR"), ":2\r\n");
     s.RunFor(3'000'000);
-    block(coordinator, other, true);
+    s.Cut(coordinator, other);
     s.cluster().node(coordinator).StallSyncs(true);
     EXPECT_EQ(s.Do(coordinator, 'b', "INCR"), ":3\r\n");
     const causality::Dot lost{s.cluster().node(coordinator).actor(), 3};
     s.cluster().CrashNode(coordinator, 0, 1000);
     s.cluster().node(coordinator).StallSyncs(false);
-    block(absent, keeper, true);
+    s.Cut(absent, keeper);
     s.RunFor(kNoticedUs);
-    block(coordinator, other, false);
+    s.Cut(coordinator, other, false);
     s.cluster().StartNode(absent);
     s.cluster().StartNode(coordinator);
     s.RunFor(kNoticedUs);
@@ -336,7 +335,7 @@ TEST(IncarnationScenario, CellOfAnIncarnationThatIsNotPrunedIsNotFolded) {
     s.RunFor(kNoticedUs);
     EXPECT_EQ(s.Do(coordinator, 'b', "INCR"), ":4\r\n");
     s.RunFor(kNoticedUs);
-    block(absent, keeper, false);
+    s.Cut(absent, keeper, false);
     s.RunFor(kNoticedUs);
     s.Settle();
     EXPECT_EQ(s.Do(coordinator, 'b', "GET"), "$1\r\n5\r\n");

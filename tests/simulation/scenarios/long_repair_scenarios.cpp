@@ -91,13 +91,12 @@ TEST_F(LongRepairScenario, LaterCommandDoesNotGoToAHomeThatHasReturned) {
   const size_t second = home(1), third = home(2);
   const replication::ShardContext& context = ShardOf(damaged_).context();
   const NodeId second_id = cluster().node(second).id();
-  const auto cut_link = [&](bool is_cut) { Cut(damaged_, second, is_cut); };
-  cut_link(true);
+  Cut(damaged_, second);
   RunUntil([&] { return !context.InReach(second_id); });
   cluster().PauseNode(third);
   Send(damaged_, 'm', "SADD", {"first"});
   RunUntil([&] { return context.stats.handed_over == 1; });
-  cut_link(false);
+  Cut(damaged_, second, false);
   RunUntil([&] { return ShardOf(damaged_).catch_up().Ahead(slot()) == second_id; });
   Send(damaged_, 'm', "SADD", {"second"});
   RunFor(20'000);

@@ -53,11 +53,11 @@ ChunkContents Trimmed(ChunkContents chunk) {
 }
 
 // Whether the run takes less than half the room if each of its chunks has a row.
-bool IsSparse(std::string_view run, size_t chunk_bytes) {
+bool IsSparse(std::string_view run, size_t trimmed_bytes, size_t chunk_bytes) {
   size_t bytes = 0;
   for (size_t at = 0; at < run.size(); at += chunk_bytes)
     bytes += Trimmed({0, run.substr(at, chunk_bytes)}).bytes.size();
-  return 2 * bytes < Trimmed({0, run}).bytes.size();
+  return 2 * bytes < trimmed_bytes;
 }
 
 // offset (varint) | bytes. Empty if all bytes are zero.
@@ -118,10 +118,13 @@ void ChunkedValue::Fill(uint64_t length, const Read& read) {
   layout_ = {length, sizes.chunk_bytes * (1 + row_key_.size() / kKeyBytesOfUsualChunks), sizes.run_chunks};
   for (uint64_t index = 0; index < ChunksFor(length); index += layout_.run_chunks) {
     const auto run = read(index * layout_.chunk_bytes, layout_.run_chunks * layout_.chunk_bytes);
-    if (Trimmed({0, run}).bytes.empty()) {
+    const ChunkContents trimmed = Trimmed({0, run});
+    if (trimmed.bytes.empty()) {
       transaction_.MayTakeBreakAfter(run.size());  // zeros are work, too
+    } else if (IsSparse(run, trimmed.bytes.size(), layout_.chunk_bytes)) {
+      AddSingleRows(index, run);
     } else {
-      IsSparse(run, layout_.chunk_bytes) ? AddSingleRows(index, run) : AddRow(index, EncodeChunk({0, run}));
+      AddRow(index, EncodeChunk(trimmed));
     }
   }
 }
