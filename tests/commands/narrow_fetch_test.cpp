@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <map>
 #include <random>
 #include <string>
 #include <vector>
@@ -284,6 +285,48 @@ TEST_F(NarrowFetchTest, SourcesBeyondTheLimitAreRefused) {
   EXPECT_EQ(Run({"bitop", "or", "to", "a", "b"}), ":1000\r\n");
   EXPECT_EQ(Run({"bitop", "or", "other", "a", "b", "c"}), replication::RequestTooLarge(2500).reply);
   EXPECT_EQ(Run({"exists", "other"}), ":0\r\n");
+}
+
+// Thirty strings in as many slots. A list has their names.
+class FetchLimitTest : public NarrowFetchTest {
+ protected:
+  static constexpr size_t kLimit = 100'000;
+
+  void Store(size_t first_bytes, size_t other_bytes) {
+    cluster_.dispatcher().environment().request_bytes_max = kLimit;
+    for (int i = 0; i < 30; ++i) {
+      const std::string key = "s" + std::to_string(i);
+      Run({"set", key, std::string(sizes_[key] = i == 0 ? first_bytes : other_bytes, 'x')});
+      Run({"rpush", "names", key});
+      bitop_.push_back(key);
+    }
+    cluster_.on_run = [this](const replication::Request& request) {
+      const auto size = sizes_.find(std::string(request.args[1]));
+      if (size != sizes_.end() && (request.reply_share == 0 || size->second < request.reply_share))
+        copied_bytes_ += size->second;
+    };
+  }
+
+  std::vector<std::string> bitop_ = {"bitop", "or", "to"};
+  const std::vector<std::string> sort_ = {"sort", "names", "by", "nosort", "get", "*", "store", "to"};
+  std::map<std::string, size_t> sizes_;
+  size_t copied_bytes_ = 0;
+};
+
+TEST_F(FetchLimitTest, RefusalComesBeforeMoreThanTheLimitIsFetched) {
+  Store(30'000, 30'000);
+  for (const auto& command : {bitop_, sort_}) {
+    copied_bytes_ = 0;
+    EXPECT_EQ(Run(command), replication::RequestTooLarge(kLimit).reply);
+    EXPECT_EQ(copied_bytes_, 90'000U);
+  }
+}
+
+TEST_F(FetchLimitTest, OneSourceMayTakeNearlyAllOfTheLimit) {
+  Store(90'000, 1);
+  EXPECT_EQ(Run(bitop_), ":90000\r\n");
+  EXPECT_EQ(Run(sort_), ":30\r\n");
+  EXPECT_EQ(Run({"lindex", "to", "0"}).size(), 90'010U);
 }
 
 }  // namespace

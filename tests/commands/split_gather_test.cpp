@@ -381,8 +381,9 @@ TEST(ReplyLimitTest, ReadInATransactionStopsAtTheLimitToo) {
   EXPECT_LT(PartsOfARefusedRead(&cluster, 3000), 1500U);
 }
 
-TEST(ReplyLimitTest, ReadIsRefusedBeforeItsOtherPartsAreAnswered) {
+TEST(ReplyLimitTest, PipelinedReadIsRefusedBeforeItsOtherPartsAreAnswered) {
   FakeCluster cluster;
+  cluster.session.is_pipelined = true;
   const std::vector<std::string> keys = KeysOfDistinctSlots("k", 20);
   const std::vector<std::string_view> args = MgetOf(keys);
   for (const std::string& key : keys) cluster.Run({"set", key, std::string(600, 'v')});
@@ -395,15 +396,11 @@ TEST(ReplyLimitTest, ReadIsRefusedBeforeItsOtherPartsAreAnswered) {
   cluster.Settle();
 }
 
-// A dispatcher starts a read again only outside of a transaction, where it could begin one.
-class ReplyShareTest : public testing::Test, private replication::Transactions {
+class ReplyShareTest : public testing::Test {
  protected:
   static constexpr size_t kLimit = 100'000;
 
-  ReplyShareTest() {
-    cluster_.dispatcher().environment().transactions = this;
-    cluster_.dispatcher().environment().reply_bytes_max = kLimit;
-  }
+  ReplyShareTest() { cluster_.dispatcher().environment().reply_bytes_max = kLimit; }
   // Stores values of these sizes in as many slots, and reads them with one MGET.
   std::string SetAndRead(const std::vector<size_t>& sizes) {
     const std::vector<std::string> keys = KeysOfDistinctSlots("k", sizes.size());
@@ -420,13 +417,6 @@ class ReplyShareTest : public testing::Test, private replication::Transactions {
 
   FakeCluster cluster_;
   size_t copied_bytes_ = 0;
-
- private:
-  bool available() const override { return false; }
-  void Run(const SessionOptions& /*session*/, FindGrouping /*find_grouping*/, MakeBody /*make_body*/,
-           replication::Callback /*done*/) override {
-    ADD_FAILURE() << "a read needs no transaction";
-  }
 };
 
 TEST_F(ReplyShareTest, ValuesWithinTheirSharesAreReadOnce) {
@@ -442,9 +432,16 @@ TEST_F(ReplyShareTest, OneValueMayTakeNearlyAllOfTheReply) {
   EXPECT_EQ(SetAndRead(sizes), expected);
 }
 
-TEST_F(ReplyShareTest, ARefusedReadHasCopiedLittleMoreThanTheLimit) {
+TEST_F(ReplyShareTest, OnlyThePartThatExceedsItsShareIsSentAgain) {
+  std::vector<size_t> sizes(50, 1);
+  sizes[30] = 3000;
+  EXPECT_TRUE(SetAndRead(sizes).starts_with("*50\r\n"));
+  EXPECT_EQ(cluster_.log().size(), 51U);
+}
+
+TEST_F(ReplyShareTest, ARefusedReadHasCopiedNoMoreThanTheLimit) {
   EXPECT_EQ(SetAndRead(std::vector<size_t>(50, 30'000)), "-ERR the reply is larger than 100000 bytes\r\n");
-  EXPECT_LE(copied_bytes_, kLimit + 30'000);
+  EXPECT_LE(copied_bytes_, kLimit);
 }
 
 TEST_F(ReplyShareTest, LargeReadsGiveWayToEachOther) {

@@ -49,7 +49,7 @@ void GatherOperation::Start(const CommandSpec& spec, Args args, std::vector<Slot
   home_request_ = WholeRequest(spec, session(), SlotOf(args[positions_[spec.home_key]]), args);
   if (spec.moves != MoveKind::kNone) return FetchOne(FetchOfMove(spec, args, place), &GatherOperation::Run);
   if (spec.combination == Combination::kNone || environment().cluster.FeatureLevel() < kLookupsLevel)
-    return FetchAll(FetchesOfWholeKeys(), &GatherOperation::Run);
+    return FetchEach(FetchesOfWholeKeys(), &GatherOperation::Run);
   if (spec.gives_sources()) {
     const std::string_view source = KeyAt(spec.home_key == 0 ? 1 : 0);  // the other key is the destination
     replication::Request request = NewRequest(SlotOf(source));
@@ -102,40 +102,35 @@ GatherOperation::Requests GatherOperation::FetchesOfWholeKeys() const {
   return requests;
 }
 
-// Waits for all replies even after an error, because a transaction must not go on while it has steps under
-// way.
-void GatherOperation::FetchAll(Requests requests, void (GatherOperation::*next)()) {
-  if (requests.empty()) return (this->*next)();
-  missing_ = requests.size();
-  fetched_.resize(requests.size());
-  for (size_t i = 0; i < requests.size(); ++i) {
-    Fetch(std::move(requests[i]), [this, i, next](Fetched fetched) {
-      const size_t bytes_max = environment().request_bytes_max;
-      fetched_bytes_ += fetched.rows.bytes();
-      if (fetched_bytes_ > bytes_max) fetched = {.error = replication::RequestTooLarge(bytes_max).reply};
-      fetched_[i] = std::move(fetched);
-      if (--missing_ > 0) return;
-      for (const Fetched& one : fetched_) {
-        if (!one.error.empty()) return Finish(one.error);
-      }
-      (this->*next)();
-    });
-  }
+void GatherOperation::FetchEach(Requests requests, void (GatherOperation::*next)()) {
+  requests_ = std::move(requests);
+  fetched_.resize(requests_.size());
+  FetchAll({.count = requests_.size(),
+            .build =
+                [this](size_t i) {
+                  return requests_.size() == 1 ? std::move(requests_[i]) : replication::Request(requests_[i]);
+                },
+            .take =
+                [this](size_t i, FetchedRows rows) {
+                  requests_[i] = {};
+                  fetched_[i] = std::move(rows);
+                },
+            .then = [this, next] { (this->*next)(); }});
 }
 
 void GatherOperation::FetchOne(replication::Request request, void (GatherOperation::*next)()) {
   Requests requests;
   requests.push_back(std::move(request));
-  FetchAll(std::move(requests), next);
+  FetchEach(std::move(requests), next);
 }
 
 void GatherOperation::AttachFetched() {
-  for (const Fetched& fetched : std::exchange(fetched_, {})) home_request_.attachments.AddAll(fetched.rows);
+  for (const FetchedRows& rows : std::exchange(fetched_, {})) home_request_.attachments.AddAll(rows);
 }
 
 // The command stores all members that have come. If there are none, it still needs the source's type.
 void GatherOperation::OnRangeFetched() {
-  const bool is_empty = fetched_.front().rows.empty();
+  const bool is_empty = fetched_.front().empty();
   home_request_.args = replication::Arguments{home_request_.args[0], KeyAt(0), KeyAt(1), is_empty ? "1" : "0",
                                               is_empty ? "0" : "-1"};
   if (!is_empty) return Run();

@@ -5,8 +5,7 @@
 #include <string_view>
 #include <vector>
 
-#include "commands/across_slots/internal_requests.h"
-#include "commands/across_slots/operation.h"
+#include "commands/across_slots/fetching_operation.h"
 #include "commands/across_slots/slot_split.h"
 #include "commands/across_slots/source_plan.h"
 
@@ -21,9 +20,9 @@ namespace orrery::commands {
 /// Outside a transaction, concurrent writes to the source survive, and between steps 2 and 3 the data is
 /// visible under both keys. A transaction of this command alone takes these steps at once, and aborts if
 /// nothing has moved.
-class GatherOperation final : public Operation {
+class GatherOperation final : public FetchingOperation {
  public:
-  using Operation::Operation;
+  using FetchingOperation::FetchingOperation;
 
   /// A blocking move that has not waited yet passes its `place`, so that it skips keys reserved for others.
   void Start(const CommandSpec& spec, Args args, std::vector<SlotPart> parts, const std::string& place = {});
@@ -38,7 +37,7 @@ class GatherOperation final : public Operation {
   replication::Request FetchOfMove(const CommandSpec& spec, Args args, const std::string& place);
   Requests FetchesOfWholeKeys() const;
   /// Fills fetched_ and calls `next`, or finishes with an error.
-  void FetchAll(Requests requests, void (GatherOperation::*next)());
+  void FetchEach(Requests requests, void (GatherOperation::*next)());
   void FetchOne(replication::Request request, void (GatherOperation::*next)());
   void AttachFetched();
   void OnRangeFetched();
@@ -60,9 +59,9 @@ class GatherOperation final : public Operation {
   std::vector<size_t> positions_;  ///< of the keys, in the arguments
   std::vector<SlotPart> parts_;
   replication::Request home_request_;
-  size_t missing_ = 0;            ///< replies of this round
-  std::vector<Fetched> fetched_;  ///< in this round
-  size_t fetched_bytes_ = 0;      ///< in all rounds
+  size_t missing_ = 0;                ///< replies of this round
+  Requests requests_;                 ///< the fetches of this round
+  std::vector<FetchedRows> fetched_;  ///< in this round
 
   Combination combination_ = Combination::kNone;
   uint64_t limit_ = 0;                      ///< where a count stops; 0 if it does not

@@ -71,14 +71,14 @@ void GatherOperation::FetchSources() {
     return FetchOne(std::move(request), &GatherOperation::LookUpMembersOfBase);
   }
   Requests requests = FetchesOfWholeKeys();
-  if (plan_.lookups.empty()) return FetchAll(std::move(requests), &GatherOperation::Run);
+  if (plan_.lookups.empty()) return FetchEach(std::move(requests), &GatherOperation::Run);
   if (SlotOf(base) == home()) BuildFetch({base}, &requests.emplace_back(NewRequest(home())));
-  FetchAll(std::move(requests), &GatherOperation::LookUpMembersOfBase);
+  FetchEach(std::move(requests), &GatherOperation::LookUpMembersOfBase);
 }
 
 void GatherOperation::LookUpMembersOfBase() {
   FetchedRows all;
-  for (const Fetched& fetched : fetched_) all.AddAll(fetched.rows);
+  for (const FetchedRows& rows : fetched_) all.AddAll(rows);
   const std::string_view base = SourceAt(plan_.base);
   const std::vector<std::string_view> members = MembersOf(all, storage::KeyPrefix(session().db, base));
   if (SlotOf(base) == home()) fetched_.pop_back();
@@ -88,7 +88,7 @@ void GatherOperation::LookUpMembersOfBase() {
     const std::string_view key = SourceAt(source);
     BuildFetchMembers(key, members, rows_min, &requests.emplace_back(NewRequest(SlotOf(key))));
   }
-  FetchAll(std::move(requests), plan_.sample > 0 ? &GatherOperation::RunOnSample : &GatherOperation::Run);
+  FetchEach(std::move(requests), plan_.sample > 0 ? &GatherOperation::RunOnSample : &GatherOperation::Run);
 }
 
 // The whole sources have at least the common members of a sample.
@@ -96,7 +96,7 @@ void GatherOperation::RunOnSample() {
   AttachFetched();
   replication::Request request = home_request_;
   home_request_.attachments.Clear();
-  fetched_bytes_ = 0;
+  ForgetFetchedBytes();
   Submit(std::move(request), [this](replication::Response response) {
     std::string reply = TakeReply(std::move(response));
     IsError(reply) || reply == ":" + std::to_string(limit_) + "\r\n" ? Finish(std::move(reply))

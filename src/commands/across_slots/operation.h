@@ -6,7 +6,6 @@
 #include <string_view>
 #include <utility>
 
-#include "commands/across_slots/internal_requests.h"
 #include "orrery/commands/dispatcher.h"
 #include "orrery/resp/reply_writer.h"
 
@@ -29,6 +28,8 @@ struct CommandCall {
   const CommandSpec* spec = nullptr;
   Args args;
   SharedStringsPtr shared = {};  ///< see Dispatcher::Dispatch
+  /// If set, it has the arguments, and lasts until the operation finishes.
+  const replication::Arguments* saved = nullptr;
 };
 
 /// A command that takes more than one request. The callbacks of its requests keep it alive. It finishes
@@ -50,15 +51,6 @@ class Operation : public std::enable_shared_from_this<Operation> {
       if (done_) handler(std::move(response));
     });
   }
-
-  /// The rows of a slot, or why there are none.
-  struct Fetched {
-    FetchedRows rows = {};
-    std::string error = {};  ///< a reply for the client
-  };
-  using OnFetched = std::function<void(Fetched fetched)>;
-  /// Submits a request that is answered with rows, and parses these in as many turns as they need.
-  void Fetch(replication::Request&& request, OnFetched on_fetched);
 
   /// For work that is too long for one turn.
   template <typename Task>
@@ -84,9 +76,6 @@ class Operation : public std::enable_shared_from_this<Operation> {
   replication::Request NewRequest(SlotId slot) const { return {session_, slot}; }
 
  private:
-  struct Parsing;
-  void ParseOn(const std::shared_ptr<Parsing>& parsing);
-
   DispatchEnvironment& environment_;
   SessionOptions session_;
   Dispatcher::Done done_;

@@ -109,14 +109,16 @@ void SortOperation::FetchSource(const CommandSpec& spec, Args args, const SortAr
   patterns_ = PatternsOf(sort);
   home_request_ = WholeRequest(spec, session(), HomeOf(sort, args), args);
   source_slot_ = SlotOf(args[1]);
-  replication::Request request = NewRequest(source_slot_);
-  BuildFetch({args[1]}, &request);
-  Fetch(std::move(request), [this](Fetched source) {
-    if (!source.error.empty()) return Finish(std::move(source.error));
-    source_rows_ = std::move(source.rows);
+  const auto build = [this](size_t /*index*/) {
+    replication::Request request = NewRequest(source_slot_);
+    BuildFetch({home_request_.args[1]}, &request);
+    return request;
+  };
+  const auto take = [this](size_t /*index*/, FetchedRows rows) {
+    source_rows_ = std::move(rows);
     next_row_ = source_rows_.begin();
-    NameKeys();
-  });
+  };
+  FetchAll({1, build, take, [this] { NameKeys(); }});
 }
 
 void SortOperation::NameKeys() {
@@ -127,7 +129,7 @@ void SortOperation::NameKeys() {
     if (const auto element = ElementIn(row_key, row)) AddNamedBy(*element);
   }
   if (source_slot_ != home_request_.slot) home_request_.attachments = std::move(source_rows_);
-  VisitNamed();
+  FetchNamed();
 }
 
 void SortOperation::OnPageChosen(std::string reply) {
@@ -136,18 +138,12 @@ void SortOperation::OnPageChosen(std::string reply) {
   home_request_ = std::move(page_->request);
   patterns_ = std::move(page_->patterns);
   page_.reset();
-  named_.clear();
+  ForgetFetchedBytes();
   for (const std::string_view element : *elements) {
     home_request_.args.Append(element);
     AddNamedBy(element);
   }
-  VisitNamed();
-}
-
-void SortOperation::VisitNamed() {
-  std::vector<SlotId> slots;
-  for (const auto& [slot, named] : named_) slots.push_back(slot);
-  VisitAll(std::move(slots));
+  FetchNamed();
 }
 
 void SortOperation::AddNamedBy(std::string_view element) {
@@ -158,14 +154,20 @@ void SortOperation::AddNamedBy(std::string_view element) {
   }
 }
 
-void SortOperation::Visit(SlotId slot) {
-  replication::Request request = NewRequest(slot);
-  const Named named = std::move(named_[slot]);
-  BuildPick({named.begin(), named.end()}, &request);
-  Fetch(std::move(request), [this, slot](Fetched picked) {
-    home_request_.attachments.AddAll(picked.rows);
-    picked.error.empty() ? SlotDone(slot) : SlotFailed(slot, std::move(picked.error));
-  });
+void SortOperation::FetchNamed() {
+  named_slots_.clear();
+  for (const auto& [slot, named] : named_) named_slots_.push_back(slot);
+  const auto build = [this](size_t index) {
+    replication::Request request = NewRequest(named_slots_[index]);
+    const Named& named = named_[request.slot];
+    BuildPick({named.begin(), named.end()}, &request);
+    return request;
+  };
+  const auto take = [this](size_t index, const FetchedRows& rows) {
+    named_.erase(named_slots_[index]);
+    home_request_.attachments.AddAll(rows);
+  };
+  FetchAll({named_slots_.size(), build, take, [this] { SubmitHomeRequest(); }});
 }
 
 void SortOperation::SubmitHomeRequest() {

@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "commands/across_slots/internal_requests.h"
-#include "commands/across_slots/slot_fan_operation.h"
+#include "commands/across_slots/fan_share.h"
+#include "commands/across_slots/fetching_operation.h"
 #include "commands/table/sort_arguments.h"
 #include "orrery/commands/command_table.h"
 
@@ -24,17 +24,13 @@ namespace orrery::commands {
 ///
 /// Not atomic: it may miss concurrent changes. For an element added in the meantime, pattern keys in other
 /// slots appear to be missing.
-class SortOperation final : public SlotFanOperation {
+class SortOperation final : public FetchingOperation {
  public:
-  using SlotFanOperation::SlotFanOperation;
+  using FetchingOperation::FetchingOperation;
 
   /// Whether the call spans slots. False for invalid arguments, which the handler reports.
   static bool IsNeeded(const CommandSpec& spec, Args args);
   void Start(const CommandSpec& spec, Args args);
-
- protected:
-  void Visit(SlotId slot) override;
-  void AllDone() override { SubmitHomeRequest(); }
 
  private:
   /// (key, field), as BuildPick takes them.
@@ -46,19 +42,22 @@ class SortOperation final : public SlotFanOperation {
     std::vector<std::string> patterns;
   };
 
+  size_t FetchesAtOnce() const override { return share_.requests_max(); }
   void FetchSource(const CommandSpec& spec, Args args, const SortArguments& sort);
   void NameKeys();
   void OnPageChosen(std::string reply);
   void AddNamedBy(std::string_view element);
-  void VisitNamed();
+  void FetchNamed();
   void SubmitHomeRequest();
 
+  FanShare share_{&environment()};
   replication::Request home_request_;
   SlotId source_slot_ = 0;
   FetchedRows source_rows_;
   std::optional<FetchedRows::Iterator> next_row_;  ///< whose keys are not named yet
   std::vector<std::string> patterns_;
   std::map<SlotId, Named> named_;
+  std::vector<SlotId> named_slots_;  ///< of the fetches
   std::optional<Page> page_;
 };
 

@@ -24,17 +24,6 @@ std::optional<int64_t> IntegerOfReply(std::string_view reply) {
   return resp::ParseInteger(ReplyLine(reply));
 }
 
-uint32_t SplitOperation::FirstShare(size_t reply_bytes_max) {
-  return static_cast<uint32_t>(std::max<size_t>(reply_bytes_max / kKeysAtOnce, 1));
-}
-
-std::optional<uint32_t> SplitOperation::NextShare(std::string_view reply, size_t reply_bytes_max) {
-  constexpr uint64_t kGrowth = 4;
-  const std::optional<uint64_t> exceeded = replication::LimitOfTooLargeReply(reply);
-  if (!exceeded || *exceeded >= reply_bytes_max) return std::nullopt;
-  return static_cast<uint32_t>(std::min<uint64_t>(*exceeded * kGrowth, reply_bytes_max));
-}
-
 void SplitOperation::Start(const CommandCall& call) {
   call_ = call;
   writes_ = (call.spec->flags & kWrite) != 0;
@@ -42,7 +31,7 @@ void SplitOperation::Start(const CommandCall& call) {
   if (call.spec->routing == RoutingPolicy::kEach) elements_.resize(walk.count());
   splitter_.emplace(walk.count());
   Split(walk);
-  const bool may_send_later = splitter_ || next_part_ < parts_.size() || share_ != 0;
+  const bool may_send_later = splitter_ || window_.has_unsent() || window_.has_shares();
   may_send_later ? KeepArguments() : void(call_.args = {});
 }
 
@@ -52,8 +41,8 @@ bool SplitOperation::SendsAllAtOnce() {
 }
 
 void SplitOperation::KeepArguments() {
-  kept_args_.Assign(call_.args, call_.shared);
-  call_.args = kept_views_.emplace(kept_args_);
+  if (call_.saved == nullptr) kept_args_.Assign(call_.args, call_.shared);
+  call_.args = kept_views_.emplace(call_.saved != nullptr ? *call_.saved : kept_args_);
 }
 
 void SplitOperation::Split(KeyWalk walk) {
@@ -64,61 +53,59 @@ void SplitOperation::Split(KeyWalk walk) {
   }
   parts_ = splitter_->TakeParts();
   splitter_.reset();
+  BeginParts();
+}
+
+void SplitOperation::BeginParts() {
+  using enum PartWindow::Repeats;
+  const bool may_repeat = call_.spec->routing == RoutingPolicy::kEach && !session().is_pipelined;
   replies_.resize(parts_.size());
-  if (session().reply_share != 0)
-    share_ =
-        std::max(session().reply_share, static_cast<uint32_t>(environment().reply_bytes_max / parts_.size()));
+  window_ = PartWindow(parts_.size(), environment().reply_bytes_max, may_repeat ? kAllowed : kNever);
   SubmitParts(SendsAllAtOnce());
 }
 
-bool SplitOperation::HasRoomForPart() {
-  const bool fits = gathering_.bytes() + (parts_in_flight_ + 1) * share_ <= environment().reply_bytes_max;
-  return parts_in_flight_ == 0 || (fits && keys_in_flight_ < kKeysAtOnce);
-}
-
 void SplitOperation::SubmitParts(bool all) {
-  while (next_part_ < parts_.size() && (all || HasRoomForPart())) {
-    const size_t part = next_part_++;
-    replication::Request request = NewRequest(parts_[part].slot);
-    request.reply_share = share_;
-    request.args = PartArguments(call_.spec->keys, call_.args, parts_[part], call_.shared);
+  while (all || keys_in_flight_ < kKeysAtOnce) {
+    const auto next = window_.TakeNext();
+    if (!next) return;
+    const SlotPart& part = parts_[next->index];
+    replication::Request request = NewRequest(part.slot);
+    request.reply_share = next->share;
+    request.args = PartArguments(call_.spec->keys, call_.args, part, call_.shared);
     request.traits = TraitsOf(*call_.spec, request.args);
-    ++parts_in_flight_;
-    keys_in_flight_ += parts_[part].keys.size();
-    Submit(std::move(request),
-           [this, part](replication::Response&& response) { OnReply(part, TakeReply(std::move(response))); });
+    keys_in_flight_ += part.keys.size();
+    Submit(std::move(request), [this, sent = *next](replication::Response&& response) {
+      OnReply(sent, TakeReply(std::move(response)));
+    });
   }
 }
 
-void SplitOperation::OnReply(size_t part, std::string reply) {
-  --parts_in_flight_;
-  keys_in_flight_ -= parts_[part].keys.size();
+void SplitOperation::OnReply(PartWindow::Part part, std::string reply) {
+  keys_in_flight_ -= parts_[part.index].keys.size();
+  const bool is_answered = window_.OnReply(part, reply);
   if (gathering_.gives_way()) return GiveWay();
-  gathering_.Add(reply.size());
-  if (gathering_.bytes() > environment().reply_bytes_max) {
+  if (!is_answered) return SubmitParts(/*all=*/false);
+  if (window_.is_over_limit()) {
     replication::ReplyTooLarge(environment().reply_bytes_max).reply.swap(reply);  // frees the memory
     // A transaction must not go on while it has steps under way.
-    if (!writes_ && !environment().is_in_transaction) return End(std::move(reply));
+    if (!writes_ && (!environment().is_in_transaction || window_.in_flight() == 0))
+      return End(std::move(reply));
   }
-  if (share_ != 0 && gathering_.GiveWayIfCrowded()) return GiveWay();
-  replies_[part] = std::move(reply);
-  if (!elements_.empty() && !IsError(replies_[part]) && !FindElements(part)) replies_[part] = kMalformedReply;
+  gathering_.Add(reply.size());
+  if (window_.has_shares() && gathering_.GiveWayIfCrowded()) return GiveWay();
+  std::string& kept = replies_[part.index] = std::move(reply);
+  if (!elements_.empty() && !IsError(kept) && !FindElements(part.index)) kept = kMalformedReply;
   // After an error, the rest of a read is of no use. The rest of a write leaves at once, so that the client
   // does not wait for one time-out after the other.
-  const bool has_failed = IsError(replies_[part]);
-  if (has_failed && !writes_) next_part_ = parts_.size();
+  const bool has_failed = IsError(kept);
+  if (has_failed && !writes_) window_.SkipRest();
   SubmitParts(/*all=*/has_failed);
-  if (parts_in_flight_ == 0) Join();
+  if (window_.in_flight() == 0) Join();
 }
 
 void SplitOperation::GiveWay() {
   replies_.clear();
-  if (parts_in_flight_ > 0) return;
-  gathering_.AwaitTurn([this, alive = shared_from_this()] {
-    next_part_ = 0;
-    replies_.resize(parts_.size());
-    SubmitParts(/*all=*/false);
-  });
+  if (window_.in_flight() == 0) gathering_.AwaitTurn([this, alive = shared_from_this()] { BeginParts(); });
 }
 
 // Returns false if the part's reply is malformed.

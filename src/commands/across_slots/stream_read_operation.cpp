@@ -49,66 +49,74 @@ void StreamReadOperation::Start(const CommandSpec& spec, Args args, bool may_wai
   needs_check ? Check() : Read();
 }
 
-void StreamReadOperation::SubmitAll(std::vector<Request> requests, bool may_repeat,
-                                    void (StreamReadOperation::*then)()) {
-  replies_.assign(requests.size(), {});
-  replication::Instant now;
-  if (!has_one_slot()) now = instants_.Next(environment().cluster.WallMs());
-  now.is_strict = now.is_strict && may_repeat;
-  for (Request& request : requests) request.instant = now;
-  round_ = {std::move(requests), then, /*may_give_way=*/may_repeat && !has_one_slot()};
+void StreamReadOperation::SubmitAll(Round round, size_t count, bool may_repeat) {
+  using enum PartWindow::Repeats;
+  replies_.assign(count, {});
+  round_ = std::move(round);
+  may_repeat = may_repeat && !has_one_slot();
+  if (!has_one_slot()) round_.instant = instants_.Next(environment().cluster.WallMs());
+  round_.instant.is_strict = round_.instant.is_strict && may_repeat;
+  round_.window = PartWindow(count, environment().reply_bytes_max, may_repeat ? kAllowed : kNever);
   SubmitMore();
 }
 
 void StreamReadOperation::SubmitMore() {
-  for (; round_.next < round_.requests.size() && round_.unanswered < round_.unanswered_max; ++round_.next) {
-    ++round_.unanswered;
-    Submit(std::move(round_.requests[round_.next]), [this, i = round_.next](replication::Response response) {
-      OnReply(i, TakeReply(std::move(response)));
+  constexpr size_t kRequestsAtOnce = 256;
+  while (round_.sends_all || round_.window.in_flight() < kRequestsAtOnce) {
+    const auto part = round_.window.TakeNext();
+    if (!part) return;
+    Request request = (this->*round_.build)(part->index);
+    request.instant = round_.instant;
+    request.reply_share = part->share;
+    Submit(std::move(request), [this, part = *part](replication::Response&& response) {
+      OnReply(part, TakeReply(std::move(response)));
     });
   }
 }
 
 // Waits for all replies even above the limit, because a transaction must not go on while it has steps under
 // way.
-void StreamReadOperation::OnReply(size_t index, std::string reply) {
-  --round_.unanswered;
+void StreamReadOperation::OnReply(PartWindow::Part part, std::string reply) {
+  PartWindow& window = round_.window;
+  const bool is_answered = window.OnReply(part, reply);
   if (gathering_.gives_way()) return GiveWay();
-  gathering_.Add(reply.size());
-  const size_t bytes_max = environment().reply_bytes_max;
-  if (gathering_.bytes() <= bytes_max) {
-    if (round_.may_give_way && gathering_.GiveWayIfCrowded()) return GiveWay();
-    // The client must not wait for one time-out after the other. Only a group has a use for the rest.
-    if (IsError(reply)) round_.unanswered_max = read_.group ? SIZE_MAX : 0;
-    replies_[index] = std::move(reply);
-    SubmitMore();
-  } else {
-    const std::string error = replication::ReplyTooLarge(bytes_max).reply;
+  if (window.is_over_limit()) {
+    const std::string error = replication::ReplyTooLarge(environment().reply_bytes_max).reply;
     replies_ = std::vector{read_.group ? UnknownAfterAWrite(error) : error};
+    window.SkipRest();
+  } else if (is_answered) {
+    gathering_.Add(reply.size());
+    if (window.has_shares() && gathering_.GiveWayIfCrowded()) return GiveWay();
+    // The client must not wait for one time-out after the other. Only a group has a use for the rest.
+    if (IsError(reply)) read_.group ? void(round_.sends_all = true) : window.SkipRest();
+    replies_[part.index] = std::move(reply);
   }
-  if (round_.unanswered > 0) return;
-  round_.requests.clear();
+  SubmitMore();
+  if (window.in_flight() > 0) return;
   gathering_.End();
   (this->*round_.then)();
 }
 
 void StreamReadOperation::GiveWay() {
   replies_.clear();
-  if (round_.unanswered == 0) gathering_.AwaitTurn([this, alive = shared_from_this()] { Read(); });
+  if (round_.window.in_flight() == 0) gathering_.AwaitTurn([this, alive = shared_from_this()] { Read(); });
 }
 
 // ---- checking ----
 
 void StreamReadOperation::Check() {
-  std::vector<Request> requests;
-  for (const Stream& stream : streams_) {
-    Request& request = requests.emplace_back(NewRequest(stream.slot));
-    BeginInternalRequest(InternalRequest::kCheckStream, &request);
-    request.args.Append(stream.key);
-    request.args.Append(stream.id);
-    if (read_.group) request.args.Append(*read_.group);
-  }
-  SubmitAll(std::move(requests), /*may_repeat=*/false, &StreamReadOperation::OnChecked);
+  SubmitAll({&StreamReadOperation::BuildCheck, &StreamReadOperation::OnChecked}, streams_.size(),
+            /*may_repeat=*/false);
+}
+
+Request StreamReadOperation::BuildCheck(size_t index) const {
+  const Stream& stream = streams_[index];
+  Request request = NewRequest(stream.slot);
+  BeginInternalRequest(InternalRequest::kCheckStream, &request);
+  request.args.Append(stream.key);
+  request.args.Append(stream.id);
+  if (read_.group) request.args.Append(*read_.group);
+  return request;
 }
 
 void StreamReadOperation::OnChecked() {
@@ -136,12 +144,14 @@ Request StreamReadOperation::ReadRequest(std::span<const Stream> streams, bool h
 }
 
 void StreamReadOperation::Read() {
-  std::vector<Request> requests;
-  const size_t step = has_one_slot() ? streams_.size() : 1;
-  for (size_t i = 0; i < streams_.size(); i += step)
-    requests.push_back(ReadRequest(std::span(streams_).subspan(i, step), /*has_waited=*/false));
-  SubmitAll(std::move(requests), /*may_repeat=*/!read_.group && !session().is_pipelined,
-            &StreamReadOperation::OnRead);
+  SubmitAll({&StreamReadOperation::BuildRead, &StreamReadOperation::OnRead},
+            has_one_slot() ? 1 : streams_.size(),
+            /*may_repeat=*/!read_.group && !session().is_pipelined);
+}
+
+Request StreamReadOperation::BuildRead(size_t index) const {
+  return ReadRequest(std::span(streams_).subspan(index, has_one_slot() ? streams_.size() : 1),
+                     /*has_waited=*/false);
 }
 
 void StreamReadOperation::OnRead() {

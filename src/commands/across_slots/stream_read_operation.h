@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "commands/across_slots/part_window.h"
 #include "commands/across_slots/read_instants.h"
 #include "commands/across_slots/waiting_operation.h"
 #include "commands/table/stream_read_arguments.h"
@@ -35,26 +36,26 @@ class StreamReadOperation final : public WaitingOperation {
 
   /// The requests of one step.
   struct Round {
-    std::vector<replication::Request> requests = {};
+    replication::Request (StreamReadOperation::*build)(size_t index) const = nullptr;
     void (StreamReadOperation::*then)() = nullptr;
-    bool may_give_way = false;
-    size_t next = 0;  ///< the first that is not sent
-    size_t unanswered = 0;
-    size_t unanswered_max = 256;
+    replication::Instant instant = {};
+    PartWindow window = {};
+    bool sends_all = false;  ///< after an error
   };
 
-  /// Sends the requests, many at a time. Calls `then` once replies_ has all their replies, or only the error
-  /// that they are too large.
-  void SubmitAll(std::vector<replication::Request> requests, bool may_repeat,
-                 void (StreamReadOperation::*then)());
+  /// Sends so many requests, many at a time. Calls `then` once replies_ has all their replies, or only the
+  /// error that they are too large.
+  void SubmitAll(Round round, size_t count, bool may_repeat);
   void SubmitMore();
-  void OnReply(size_t index, std::string reply);
+  void OnReply(PartWindow::Part part, std::string reply);
   void GiveWay();
   replication::Request ReadRequest(std::span<const Stream> streams, bool has_waited) const;
   bool has_one_slot() const { return by_slot_.size() == 1; }
   void Check();
+  replication::Request BuildCheck(size_t index) const;
   void OnChecked();
   void Read();
+  replication::Request BuildRead(size_t index) const;
   void OnRead();
   uint64_t CountAfterWaiting() const;
   void BuildBlocked(replication::Request* request) const override;

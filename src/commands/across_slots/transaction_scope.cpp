@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "commands/across_slots/read_instants.h"
-#include "commands/across_slots/split_operation.h"
 #include "orrery/base/marks.h"
 #include "orrery/commands/command_keys.h"
 
@@ -37,8 +36,9 @@ replication::Grouping GroupingOf(const CommandSpec& spec, const replication::Arg
 }
 
 struct SavedCommand {
+  /// REQUIRES: this object lasts until the operation finishes.
   void Start(DispatchEnvironment* environment, const SessionOptions& options, Dispatcher::Done done) const {
-    start(environment, {spec, ViewsOf(args), args.shared()}, options, std::move(done));
+    start(environment, {spec, ViewsOf(args), args.shared(), &args}, options, std::move(done));
   }
 
   SessionOptions session;
@@ -93,7 +93,8 @@ void RunAsTransaction(DispatchEnvironment* environment, const std::shared_ptr<co
     } else if (command->spec->traits.blind && CannotBeRead(response)) {
       // Only a home can hold a slot, but MSET must work on a side of a partition that has none.
       ORRERY_MARK("MSET without a transaction");
-      return command->Start(environment, AtOneInstant(command->session, environment->cluster), done);
+      return command->Start(environment, AtOneInstant(command->session, environment->cluster),
+                            [command, done](std::string reply) { done(std::move(reply)); });
     }
     done(TakeReply(std::move(response)));
   };
@@ -101,18 +102,14 @@ void RunAsTransaction(DispatchEnvironment* environment, const std::shared_ptr<co
   environment->transactions->Run(command->session, find_grouping, make_body, std::move(on_response));
 }
 
-// Starts again if a part is late, or has exceeded its share of the reply.
+// Starts again if a part is late.
 void ReadAtOneInstant(DispatchEnvironment* environment, const std::shared_ptr<const SavedCommand>& command,
-                      ReadInstants instants, uint32_t reply_share, Dispatcher::Done done) {
+                      ReadInstants instants, Dispatcher::Done done) {
   SessionOptions session = command->session;
   session.instant = instants.Next(environment->cluster.WallMs());
-  session.reply_share = reply_share;
-  auto on_reply = [environment, command, instants, reply_share,
-                   done = std::move(done)](std::string reply) mutable {
-    const auto next_share =
-        reply_share != 0 ? SplitOperation::NextShare(reply, environment->reply_bytes_max) : std::nullopt;
-    if (next_share.value_or(0) <= reply_share && !instants.TakeIfLate(reply)) return done(std::move(reply));
-    ReadAtOneInstant(environment, command, instants, next_share.value_or(reply_share), done);
+  auto on_reply = [environment, command, instants, done = std::move(done)](std::string reply) mutable {
+    instants.TakeIfLate(reply) ? ReadAtOneInstant(environment, command, instants, done)
+                               : done(std::move(reply));
   };
   command->Start(environment, session, std::move(on_reply));
 }
@@ -171,10 +168,7 @@ void RunAcrossSlots(DispatchEnvironment* environment, const CommandCall& call, c
   const auto command = std::make_shared<SavedCommand>(SavedCommand{session, &spec, {}, start});
   command->args.Assign(call.args, call.shared);
   if (is_atomic) return RunAsTransaction(environment, command, /*is_retry=*/false, std::move(done));
-  const bool gathers_values = spec.routing == RoutingPolicy::kEach;
-  ReadAtOneInstant(environment, command, ReadInstants(),
-                   gathers_values ? SplitOperation::FirstShare(environment->reply_bytes_max) : 0,
-                   std::move(done));
+  ReadAtOneInstant(environment, command, ReadInstants(), std::move(done));
 }
 
 }  // namespace orrery::commands

@@ -33,31 +33,31 @@ struct Runnable {
   bool is_for_batch = false;
   UsedKeys used_keys = UsedKeys::kNone;
   bool is_fast = true;  // see CommandExecutor::IsFast
-  // Other replies are for nodes, and have their own limits.
-  bool replies_to_client = false;
+  // Other replies have their own limits.
+  bool limits_reply = false;
   bool counts_lookups = false;
 };
 
 Runnable RunnableOf(InternalRequest kind) {
   switch (kind) {
     case InternalRequest::kBatch:
-      return {.handler = RunSlotBatch, .is_for_batch = true, .replies_to_client = true};
+      return {.handler = RunSlotBatch, .is_for_batch = true, .limits_reply = true};
     case InternalRequest::kWatch:
       return {.handler = WatchKey, .is_for_batch = true};
     case InternalRequest::kReplay:
       return {.handler = RunReplay, .is_for_batch = true};
     case InternalRequest::kFetch:
-      return {.handler = FetchRows, .used_keys = UsedKeys::kEach, .is_fast = false};
+      return {.handler = FetchRows, .used_keys = UsedKeys::kEach, .is_fast = false, .limits_reply = true};
     case InternalRequest::kPick:
-      return {PickRows};
+      return {.handler = PickRows, .limits_reply = true};
     case InternalRequest::kFetchEnd:
       return {FetchListEnd};
     case InternalRequest::kMembers:
-      return {.handler = FetchMembers, .used_keys = UsedKeys::kFirst};
+      return {.handler = FetchMembers, .used_keys = UsedKeys::kFirst, .limits_reply = true};
     case InternalRequest::kSources:
-      return {.handler = FetchSources, .used_keys = UsedKeys::kFirst, .is_fast = false};
+      return {.handler = FetchSources, .used_keys = UsedKeys::kFirst, .is_fast = false, .limits_reply = true};
     case InternalRequest::kSortPage:
-      return {.handler = FinishSortPage, .is_fast = false, .replies_to_client = true, .counts_lookups = true};
+      return {.handler = FinishSortPage, .is_fast = false, .limits_reply = true, .counts_lookups = true};
     case InternalRequest::kCount:
       return {CountElements};
     case InternalRequest::kDrop:
@@ -102,10 +102,8 @@ Runnable Find(const replication::Request& request) {
   const CommandSpec* parent = nullptr;
   const CommandSpec* spec = CommandTable::Get().Lookup(Args(names, request.args.size() > 1 ? 2 : 1), &parent);
   if (spec == nullptr) return {};
-  return {.handler = spec->handler,
-          .spec = spec,
-          .replies_to_client = true,
-          .counts_lookups = spec->counts_lookups};
+  return {
+      .handler = spec->handler, .spec = spec, .limits_reply = true, .counts_lookups = spec->counts_lookups};
 }
 
 bool IsTooNew(const CommandSpec& spec, const replication::Request& request, uint32_t feature_level) {
@@ -153,7 +151,7 @@ void Executor::Execute(const replication::Request& request, storage::Transaction
 void Executor::Run(const replication::Request& request, storage::Transaction* transaction,
                    resp::ReplyWriter& writer) {
   const Runnable command = Find(request);
-  if (command.replies_to_client) writer.LimitTo(ReplyLimitOf(request));
+  if (command.limits_reply) writer.LimitTo(ReplyLimitOf(request));
   // An unknown command can only come from a newer node.
   if (command.handler == nullptr) return writer.Error(kUnknownRequest);
   if (command.spec != nullptr && IsTooNew(*command.spec, request, transaction->context().feature_level))

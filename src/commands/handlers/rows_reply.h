@@ -39,7 +39,7 @@ class RowsReply {
   void AddAllUnder(std::string_view prefix) {
     context_.transaction.Scan(prefix, {}, [this](std::string_view row_key, const causality::Row& row) {
       Add(row_key, row);
-      return true;
+      return !context_.reply.has_overflowed();
     });
   }
   /// Adds visible rows with this prefix until the reply has that many rows. `added` has their keys so far.
