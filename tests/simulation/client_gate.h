@@ -64,6 +64,9 @@ class ClientGate final : private server::CommandRunner,
                   std::function<void(const commands::KeySurvey&)> done) override {
     real_.cluster->SurveyKeys(query, InThisCall(std::move(done)));
   }
+  std::shared_ptr<const commands::RunningFlush> BeginFlush(std::optional<uint8_t> db) override {
+    return real_.cluster->BeginFlush(db);
+  }
   std::bitset<kSlotCount> ForeignSlots() override { return real_.cluster->ForeignSlots(); }
   uint32_t FeatureLevel() override { return real_.cluster->FeatureLevel(); }
   void RunStep(size_t bytes, const std::function<void()>& step) override {

@@ -14,6 +14,7 @@ inline constexpr uint32_t kEchoLevel = 3;      ///< EchoMessage
 inline constexpr uint32_t kEvictionLevel = 3;  ///< FillMessage, orrery.evict, and bytes in slot states
 inline constexpr uint32_t kExportLevel = 2;
 inline constexpr uint32_t kFieldExpiryLevel = 2;
+inline constexpr uint32_t kFlushOrderLevel = 3;  ///< surveys report running flushes
 inline constexpr uint32_t kFollowingLevel = 2;
 inline constexpr uint32_t kLookupsLevel = 3;  ///< orrery.members, .sources, .sortpage and .count
 inline constexpr uint32_t kMessagingLevel = 2;

@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <optional>
 
 #include "orrery/base/feature_level.h"
 #include "orrery/replication/survey_result.h"
@@ -11,6 +13,7 @@
 namespace orrery::commands {
 
 using replication::KeySurvey;
+using replication::RunningFlush;
 using replication::SurveyQuery;
 
 /// The node services that multi-slot commands need besides single-slot requests. One per loop, used on its
@@ -23,6 +26,10 @@ class ClusterAccess {
   /// has returned and within the cluster's timeout. A node that does not answer makes the result less
   /// certain, but causes no error.
   virtual void SurveyKeys(const SurveyQuery& query, std::function<void(const KeySurvey&)> done) = 0;
+
+  /// Makes surveys report a flush, until the caller drops the result. Null in a transaction, which must not
+  /// wait for a flush that may need its slots.
+  virtual std::shared_ptr<const RunningFlush> BeginFlush(std::optional<uint8_t> /*db*/) { return nullptr; }
 
   /// The slots that this node does not coordinate now.
   virtual std::bitset<kSlotCount> ForeignSlots() { return {}; }

@@ -5,6 +5,7 @@
 #include <optional>
 
 #include "orrery/base/slot.h"
+#include "orrery/causality/hybrid_clock.h"
 
 namespace orrery::replication {
 
@@ -32,6 +33,14 @@ struct KeySurvey {
   std::bitset<kSlotCount> counted;
   /// Keys in the counted slots. As with DBSIZE in Redis, this includes expired keys that are not purged yet.
   uint64_t keys = 0;
+  /// The oldest flush of the database that has not ended, on any node that has answered. 0: none.
+  causality::HybridTime oldest_flush = 0;
+};
+
+/// A FLUSHDB or FLUSHALL. Surveys report it for as long as this object exists.
+struct RunningFlush {
+  causality::HybridTime begun = 0;
+  std::optional<uint8_t> db;  ///< nullopt: all
 };
 
 }  // namespace orrery::replication

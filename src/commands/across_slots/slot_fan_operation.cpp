@@ -4,6 +4,7 @@
 
 #include "commands/across_slots/malformed.h"
 #include "commands/across_slots/partial_write.h"
+#include "orrery/base/marks.h"
 #include "orrery/resp/reply_scanner.h"
 
 namespace orrery::commands {
@@ -123,11 +124,37 @@ void WalkOperation::AllDone() {
 
 void FlushOperation::Start(bool all_databases) {
   all_databases_ = all_databases;
-  SurveyQuery query = VisibleSurveyOf(session(), environment().cluster);
-  if (all_databases) query.db.reset();
-  environment().cluster.SurveyKeys(query, [self = shared_from_this(), this](const KeySurvey& survey) {
+  running_ = environment().cluster.BeginFlush(all_databases ? std::nullopt : std::optional(session().db));
+  if (running_ != nullptr) begun_ = running_->begun;
+  environment().cluster.SurveyKeys(Query(), [self = shared_from_this(), this](const KeySurvey& survey) {
+    NoteOlderFlush(survey);
     awaits_slices_ = !all_databases_ && !environment().is_in_transaction && MayHaveLargeSlots(survey);
     VisitAll(SlotsWithKeys(survey), SlotsFlushedAtOnce(survey));
+  });
+}
+
+SurveyQuery FlushOperation::Query() {
+  SurveyQuery query = VisibleSurveyOf(session(), environment().cluster);
+  if (all_databases_) query.db.reset();
+  return query;
+}
+
+void FlushOperation::NoteOlderFlush(const KeySurvey& survey) {
+  has_older_flush_ = survey.oldest_flush != 0 && survey.oldest_flush < begun_ &&
+                     !ORRERY_MUTATION("flushes-overtake-older-ones");
+}
+
+void FlushOperation::AllDone() {
+  constexpr uint64_t kAskAgainMs = 5;
+  running_.reset();  // later flushes need not wait for our reply
+  if (!has_older_flush_) return Finish("+OK\r\n");
+  ORRERY_MARK("flush waited for an older one");
+  SurveyQuery only_flushes = Query();
+  only_flushes.skipped.set();
+  environment().cluster.SurveyKeys(only_flushes, [self = shared_from_this(), this](const KeySurvey& survey) {
+    NoteOlderFlush(survey);
+    if (!has_older_flush_) return AllDone();
+    environment().cluster.StartTimer(kAskAgainMs, [self, this] { AllDone(); });
   });
 }
 

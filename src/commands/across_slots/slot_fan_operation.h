@@ -1,5 +1,6 @@
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -71,7 +72,8 @@ class WalkOperation final : public SlotFanOperation {
   uint64_t key_count_ = 0;
 };
 
-/// FLUSHDB and FLUSHALL.
+/// FLUSHDB and FLUSHALL. The reply also waits for older flushes of the same database, on any node. The client
+/// of such a flush may have given up, and must not lose what it writes after ours.
 class FlushOperation final : public SlotFanOperation {
  public:
   using SlotFanOperation::SlotFanOperation;
@@ -80,11 +82,16 @@ class FlushOperation final : public SlotFanOperation {
 
  protected:
   void Visit(SlotId slot) override;
-  void AllDone() override { Finish("+OK\r\n"); }
+  void AllDone() override;
 
  private:
+  SurveyQuery Query();
+  void NoteOlderFlush(const KeySurvey& survey);
   void AwaitSlices(SlotId slot);
 
+  std::shared_ptr<const RunningFlush> running_;
+  causality::HybridTime begun_ = 0;
+  bool has_older_flush_ = false;
   bool all_databases_ = false;
   bool awaits_slices_ = false;
 };

@@ -51,6 +51,8 @@ class SurveyTally::Reader {
 
 void SurveyTally::Add(NodeId from, SurveyReplyMessage reply) {
   for (const SlotId slot : reply.hinted) hinted_.set(slot);
+  if (reply.oldest_flush != 0 && (oldest_flush_ == 0 || reply.oldest_flush < oldest_flush_))
+    oldest_flush_ = reply.oldest_flush;
   replies_[from].push_back(std::move(reply));
 }
 
@@ -59,6 +61,7 @@ KeySurvey SurveyTally::Result(const ShardContext& context, const SurveyQuery& qu
   readers.reserve(replies_.size());
   for (const auto& [node, replies] : replies_) readers.emplace_back(node, replies);
   KeySurvey survey = KeySurvey::InDoubt(query);
+  survey.oldest_flush = oldest_flush_;
   for (SlotId slot = 0; slot < kSlotCount; ++slot) {
     if (!query.skipped[slot] && !hinted_[slot]) Judge(slot, context, query, readers, &survey);
   }
@@ -110,7 +113,8 @@ void KeySurveyor::Begin(const SurveyQuery& query, std::vector<Done> askers) {
   survey.deadline_us = context_.PatientNowUs() + kPatienceUs;
   survey.placement_changes = context_.placements.changes();
   survey.founders = context_.view->founders ? context_.view->founders : context_.view->ring;
-  const SurveyMessage message{id, query.db.value_or(SurveyMessage::kAllDatabases)};
+  const SurveyMessage message{id, query.db.value_or(SurveyMessage::kAllDatabases),
+                              query.skipped.all() && context_.view->Supports(kFlushOrderLevel)};
   for (NodeId peer : context_.linked) {
     if (!context_.InReach(peer)) continue;
     survey.awaited.insert(peer);
@@ -173,6 +177,25 @@ KeySurvey KeySurveyor::Conclude(const Survey& survey) const {
   return result;
 }
 
+// ---- flushes ----
+
+std::shared_ptr<const RunningFlush> KeySurveyor::BeginFlush(std::optional<uint8_t> db) {
+  std::erase_if(flushes_, [](const auto& flush) { return flush.expired(); });
+  auto flush =
+      std::make_shared<const RunningFlush>(RunningFlush{context_.hybrid->Next(context_.clock->WallMs()), db});
+  flushes_.push_back(flush);
+  return flush;
+}
+
+causality::HybridTime KeySurveyor::OldestFlush(uint8_t db) const {
+  for (const auto& entry : flushes_) {
+    const auto flush = entry.lock();
+    if (flush != nullptr && (db == SurveyMessage::kAllDatabases || flush->db.value_or(db) == db))
+      return flush->begun;
+  }
+  return 0;
+}
+
 // ---- answering ----
 
 void KeySurveyor::OnSurvey(NodeId from, const SurveyMessage& message) {
@@ -196,9 +219,9 @@ void KeySurveyor::AfterCommit() {
 
 // A description visits all slots, so the questions about one database share it.
 void KeySurveyor::AnswerQuestions() {
-  std::map<uint8_t, SurveyReplyMessage> by_database;
+  std::map<std::pair<uint8_t, bool>, SurveyReplyMessage> descriptions;
   for (const auto& [from, question] : std::exchange(questions_, {})) {
-    const auto [entry, is_new] = by_database.try_emplace(question.db);
+    const auto [entry, is_new] = descriptions.try_emplace({question.db, question.skips_slots});
     if (is_new) entry->second = Describe(question);
     entry->second.survey_id = question.survey_id;
     Reply(from, entry->second);
@@ -218,6 +241,8 @@ SurveyReplyMessage KeySurveyor::Describe(const SurveyMessage& question) const {
   reply.survey_id = question.survey_id;
   reply.loop = static_cast<uint16_t>(context_.options.loop_index);
   reply.loops = static_cast<uint16_t>(context_.options.loop_count);
+  if (context_.view->Supports(kFlushOrderLevel)) reply.oldest_flush = OldestFlush(question.db);
+  if (question.skips_slots) return reply;
   for (uint32_t slot = reply.loop; slot < kSlotCount; slot += reply.loops) {
     const auto id = static_cast<SlotId>(slot);
     if (const uint32_t later = slot + kSlotsAhead * reply.loops; later < kSlotCount)

@@ -40,6 +40,7 @@ class SurveyTally {
 
   std::map<NodeId, std::vector<SurveyReplyMessage>> replies_;
   std::bitset<kSlotCount> hinted_;
+  causality::HybridTime oldest_flush_ = 0;
 };
 
 /// Asks every node in reach how many keys its slots have: one question for each node instead of one for each
@@ -57,6 +58,9 @@ class KeySurveyor {
   /// kPatienceUs. If the same survey is under way, its answers may be too old. All who ask meanwhile share
   /// the next one.
   void Ask(const SurveyQuery& query, Done done);
+
+  /// All surveys of the database report the flush until the caller drops the result.
+  std::shared_ptr<const RunningFlush> BeginFlush(std::optional<uint8_t> db);
 
   void OnSurvey(NodeId from, const SurveyMessage& message);
   void OnReply(NodeId from, const SurveyReplyMessage& message);
@@ -97,6 +101,7 @@ class KeySurveyor {
   void Begin(const SurveyQuery& query, std::vector<Done> askers);
   SurveyReplyMessage Describe(const SurveyMessage& question) const;
   void AddSlot(SlotId slot, uint8_t db, SurveyReplyMessage* reply) const;
+  causality::HybridTime OldestFlush(uint8_t db) const;
   void AnswerQuestions();
   void Reply(NodeId to, SurveyReplyMessage reply);
   KeySurvey Conclude(const Survey& survey) const;
@@ -108,7 +113,8 @@ class KeySurveyor {
   LoopMessenger* messenger_;
   uint64_t next_id_ = 1;
   std::map<uint64_t, Survey> surveys_;
-  std::vector<Question> questions_;  ///< that arrived in this turn
+  std::vector<Question> questions_;                         ///< that arrived in this turn
+  std::vector<std::weak_ptr<const RunningFlush>> flushes_;  ///< the oldest first
 };
 
 }  // namespace orrery::replication

@@ -43,10 +43,13 @@ void Read(Decoder* in, FillMessage* m) {
 void Body(const SurveyMessage& m, Encoder* out) {
   out->PutU64(m.survey_id);
   out->PutU8(m.db);
+  if (m.skips_slots) out->PutU8(1);
 }
 void Read(Decoder* in, SurveyMessage* m) {
   m->survey_id = in->GetU64();
   m->db = in->GetU8();
+  m->skips_slots = in->remaining() > 0;
+  if (m->skips_slots && in->GetU8() != 1) in->Fail();
 }
 
 void Body(const SurveyReplyMessage& m, Encoder* out) {
@@ -62,6 +65,7 @@ void Body(const SurveyReplyMessage& m, Encoder* out) {
   }
   out->PutVarint(m.hinted.size());
   for (SlotId slot : m.hinted) out->PutU16(slot);
+  if (m.oldest_flush != 0) out->PutU64(m.oldest_flush);
 }
 void Read(Decoder* in, SurveyReplyMessage* m) {
   m->survey_id = in->GetU64();
@@ -78,6 +82,7 @@ void Read(Decoder* in, SurveyReplyMessage* m) {
   }
   const uint64_t hinted = in->GetCount(2);
   for (uint64_t i = 0; i < hinted && in->ok(); ++i) m->hinted.push_back(ReadSlot(in));
+  if (in->remaining() > 0) m->oldest_flush = in->GetU64();
 }
 
 void Body(const PruneAskMessage& m, Encoder* out) {

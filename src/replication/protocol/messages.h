@@ -306,8 +306,9 @@ struct BusMessage {
 struct SurveyMessage {
   static constexpr uint8_t kType = 17;
   static constexpr uint8_t kAllDatabases = 255;
-  uint64_t survey_id = 0;  ///< chosen by the asker; the upper 16 bits are its loop
-  uint8_t db = 0;          ///< or kAllDatabases, which counts rows instead of keys
+  uint64_t survey_id = 0;    ///< chosen by the asker; the upper 16 bits are its loop
+  uint8_t db = 0;            ///< or kAllDatabases, which counts rows instead of keys
+  bool skips_slots = false;  ///< the asker wants only the oldest flush
 };
 
 /// The answer of one loop, as of its last commit.
@@ -325,8 +326,9 @@ struct SurveyReplyMessage {
   /// The loop's slots of which its node is a home in service. If a slot has no entry, it has never held
   /// anything.
   std::bitset<kSlotCount> in_service;
-  std::vector<Entry> entries;  ///< ascending
-  std::vector<SlotId> hinted;  ///< slots for which the loop keeps hints, for any home
+  std::vector<Entry> entries;              ///< ascending
+  std::vector<SlotId> hinted;              ///< slots for which the loop keeps hints, for any home
+  causality::HybridTime oldest_flush = 0;  ///< of the database, among those that the loop runs; 0: none
 };
 
 /// One step of pruning old incarnations, for many slots (docs/internals/replication.md). For every loop that

@@ -93,6 +93,10 @@ void LoopCommands::SurveyKeys(const commands::SurveyQuery& query,
   shard_.failed() ? post(commands::KeySurvey::InDoubt(query)) : shard_.survey().Ask(query, std::move(post));
 }
 
+std::shared_ptr<const commands::RunningFlush> LoopCommands::BeginFlush(std::optional<uint8_t> db) {
+  return shard_.survey().BeginFlush(db);
+}
+
 std::bitset<kSlotCount> LoopCommands::ForeignSlots() {
   return ~own_slots_.Get(loop_.access());
 }

@@ -41,6 +41,7 @@ class LoopCommands final : public CommandRunner, private commands::ClusterAccess
   // commands::ClusterAccess
   void SurveyKeys(const commands::SurveyQuery& query,
                   std::function<void(const commands::KeySurvey&)> done) override;
+  std::shared_ptr<const commands::RunningFlush> BeginFlush(std::optional<uint8_t> db) override;
   std::bitset<kSlotCount> ForeignSlots() override;
   uint32_t FeatureLevel() override;
   void RunStep(size_t bytes, const std::function<void()>& step) override;

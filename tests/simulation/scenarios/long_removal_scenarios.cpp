@@ -71,6 +71,23 @@ TEST_F(LongRemovalScenario, FlushOfManyKeysTakesOneInEachTurn) {
   EXPECT_EQ(most_rows_per_turn_, 1U);
 }
 
+// The older flush has found the key, but its node then stalls.
+TEST(FlushOrderScenario, WriteAfterAFlushSurvivesAnOlderFlush) {
+  Scenario s;
+  s.RunFor(kNoticedUs);
+  const std::string key = s.Key('a') + ":kept";
+  const size_t slow = s.away(0);
+  s.Await(s.Send(s.home(0), {"SET", key, "old"}));
+  s.RunFor(kNoticedUs);
+  s.cluster().network().SetSlow(slow, s.home(0), 300'000);
+  const Call* older = s.Send(slow, {"FLUSHDB"});
+  s.RunFor(50'000);
+  EXPECT_EQ(s.Await(s.Send(s.home(1), {"FLUSHDB"})), "+OK\r\n");
+  EXPECT_EQ(s.Await(s.Send(s.home(1), {"SET", key, "new"})), "+OK\r\n");
+  EXPECT_EQ(s.Await(older), "+OK\r\n");
+  EXPECT_EQ(s.Await(s.Send(s.home(1), {"GET", key})), "$3\r\nnew\r\n");
+}
+
 // One home has many elements that the removals of the other side have not seen.
 class UnseenRowsScenario : public LongWorkScenario {
  protected:
