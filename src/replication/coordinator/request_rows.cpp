@@ -47,6 +47,15 @@ bool AttachRows(const Request& request, storage::Transaction* transaction) {
   return true;
 }
 
+bool BringsChunkedValue(const Request& request) {
+  causality::Row row;
+  for (const auto& [row_key, bytes] : request.attachments) {
+    if (!storage::IsCollectionRow(row_key) && causality::DecodeRow(bytes, &row) && row.HasChunkedValue())
+      return true;
+  }
+  return false;
+}
+
 size_t ContentBytesOf(const causality::RowChange& change) {
   size_t bytes = change.row_key.size();
   for (const causality::Cell& cell : change.added) bytes += cell.payload.size();

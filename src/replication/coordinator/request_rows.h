@@ -21,6 +21,8 @@ bool RunNextCommand(const ShardContext& context, const Request& request, uint64_
 uint64_t SeedOfCommand(const Request& request, uint64_t commands_before);
 /// Adds the request's rows of other slots to the transaction. Returns false if they are malformed.
 bool AttachRows(const Request& request, storage::Transaction* transaction);
+/// Whether an attached row is that of a string in chunks.
+bool BringsChunkedValue(const Request& request);
 /// The bytes of the keys and values that the event writes. Its encoding is a little larger.
 size_t ContentBytesOf(const causality::Event& event);
 size_t ContentBytesOf(const causality::RowChange& change);

@@ -158,9 +158,9 @@ bool RequestRunner::MayTakeLong(const CoordinatedSlot& slot, const Request& requ
   const bool has_much_data = replica.has_large_values() || replica.row_count() + bytes / kRowBytesMin >=
                                                                context_.options.rows_between_breaks;
   const bool is_batch = request.args.size() > 1 && IsInternalRequest(InternalRequest::kBatch, request);
-  const bool has_attachments =
-      !request.attachments.empty() && !ORRERY_MUTATION("attached-zeros-take-no-breaks");
-  if (!has_much_data && !is_batch && !has_attachments) return false;
+  if (!has_much_data && !is_batch &&
+      (!BringsChunkedValue(request) || ORRERY_MUTATION("attached-zeros-take-no-breaks")))
+    return false;
   if (!slot.participants.we_are_home) return false;
   // A replayed command must not be applied late, and a part must be applied whatever happens to its hold.
   if (IsInternalRequest(InternalRequest::kReplay, request)) return false;

@@ -33,6 +33,7 @@ constexpr uint8_t kHasUnfinishedEvent = 1;
 constexpr uint8_t kHasBytes = 2;  // the logical bytes follow
 constexpr uint8_t kBytesAreExact = 4;
 constexpr uint8_t kHasUnfinishedMerge = 8;  // its next slice and its number of slices follow
+constexpr uint8_t kHasChunkedValues = 16;   // a sparse string may be huge, and have only one row
 // The state does not say how large the rows are. 32 rows of chunks have 2 MB, and need a break.
 constexpr uint64_t kRowsOfALargeValue = 32;
 // With its row key, which repeats the name of the collection.
@@ -101,7 +102,8 @@ bool SlotReplica::DecodeOwn(std::string_view bytes) {
     const UnfinishedMerge merge{in.GetVarint(), in.GetVarint()};
     if (!ORRERY_MUTATION("unfinished-merges-forgotten")) unfinished_ = std::make_unique<Unfinished>(merge);
   }
-  if (!in.done() || flags == 0 || flags >= 2 * kHasUnfinishedMerge) return false;
+  if (!in.done() || flags == 0 || flags >= 2 * kHasChunkedValues) return false;
+  has_chunked_values_ = (flags & kHasChunkedValues) != 0 && !ORRERY_MUTATION("sparse-strings-forgotten");
   if ((flags & kHasBytes) != 0 && byte_totals_ != nullptr)
     SetBytes(std::make_unique<SlotBytes>(id_, store_, byte_totals_, count, (flags & kBytesAreExact) != 0));
   return (flags & kHasUnfinishedEvent) == 0 || ResumeSlices();
@@ -128,7 +130,7 @@ void SlotReplica::AppendState(std::string* bytes) const {
   tail.PutVarint(collection_rows_);
   tail.PutU64(newest_);
   out.PutRaw(tail.bytes());
-  if (bytes_ != nullptr || is_unfinished()) [[unlikely]]
+  if (bytes_ != nullptr || is_unfinished() || has_chunked_values()) [[unlikely]]
     AppendFlags(&out);
 }
 
@@ -138,6 +140,7 @@ void SlotReplica::AppendFlags(Encoder* out) const {
   if (is_unfinished()) flags |= merge != nullptr ? kHasUnfinishedMerge : kHasUnfinishedEvent;
   if (bytes_ != nullptr) flags |= kHasBytes;
   if (bytes_ != nullptr && bytes_->is_exact()) flags |= kBytesAreExact;
+  if (has_chunked_values()) flags |= kHasChunkedValues;
   out->PutU8(flags);
   if (bytes_ != nullptr) out->PutVarint(bytes_->bytes());
   if (merge == nullptr) return;
@@ -307,7 +310,7 @@ Status SlotReplica::NoteRowChange(std::string_view row_key, const StoredRow& bef
   if (!observed.ok()) return observed;
   const bool is_large_element = in_collection && row_key.size() + after_bytes.size() >= kLargeElementBytes;
   has_large_values_ = has_large_values_ || is_large_element;
-  has_chunked_values_ = has_chunked_values_ || after.HasChunkedValue();
+  has_chunked_values_ = has_chunked_values() || after.HasChunkedValue();
   digest_ += digest_change;
   row_count_ += row_change;
   if (in_collection) collection_rows_ += row_change;

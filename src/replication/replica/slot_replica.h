@@ -197,9 +197,9 @@ class SlotReplica {
   /// The number of rows that belong to collections. If it is 0, every key consists of one string row.
   uint64_t collection_rows() const { return collection_rows_; }
   /// Whether the slot may have a chunked value or large elements. Few rows may then mean many bytes.
-  bool has_large_values() const { return has_large_values_ || has_chunked_values_; }
-  /// Whether a chunked value has been written since the start.
-  bool has_chunked_values() const { return has_chunked_values_; }
+  bool has_large_values() const { return has_large_values_ || has_chunked_values(); }
+  /// Whether a chunked value has been written since the slot was last empty.
+  bool has_chunked_values() const { return has_chunked_values_ && row_count_ > 0; }
   causality::HybridTime newest() const { return newest_; }
 
   Backlog& backlog() { return backlog_; }

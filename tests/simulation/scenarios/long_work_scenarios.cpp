@@ -516,6 +516,23 @@ TEST(SparseStringScenario, SourceInAnotherSlotMakesACommandPause) {
   EXPECT_GT(Times("command paused"), paused);
 }
 
+TEST(SparseStringScenario, ReadOfItPausesAfterARestart) {
+  Scenario s;
+  s.RunFor(kNoticedUs);
+  const std::string sparse = s.Key('a') + ":sparse";
+  EXPECT_EQ(s.Await(s.Send(s.home(0), {"SETRANGE", sparse, "30000000", "x"})), ":30000001\r\n");
+  s.RunFor(kNoticedUs);
+  for (size_t home = 0; home < 3; ++home) {
+    s.cluster().CrashNode(s.home(home), SIZE_MAX, 1000);
+    s.RunFor(kNoticedUs);
+    s.cluster().StartNode(s.home(home));
+    s.RunFor(kNoticedUs);
+  }
+  const uint64_t paused = Times("command paused");
+  EXPECT_EQ(s.Await(s.Send(s.home(0), {"GET", sparse})).size(), 30'000'014U);
+  EXPECT_GT(Times("command paused"), paused);
+}
+
 TEST_F(UsualStepsScenario, LargeStringTravelsInPiecesAndIsAppliedInSlices) {
   RunFor(kNoticedUs);
   const uint64_t pieces = Times("piece of a long message sent"), sliced = Times("event applied in slices");
