@@ -2,8 +2,8 @@
 
 #include <random>
 
+#include "scripting/library.h"
 #include "scripting/program_cache.h"
-#include "scripting/registration.h"
 #include "scripting/shebang.h"
 
 namespace orrery::scripting {
@@ -57,16 +57,22 @@ std::unique_ptr<RunState> StartScript(ProgramCache<Script>* cache, const Program
   return run;
 }
 
-std::unique_ptr<RunState> StartFunction(ProgramCache<Library>* cache, const Program& program, Arguments keys,
+using LibraryCache = ProgramCache<std::shared_ptr<Library>>;
+
+std::unique_ptr<RunState> StartFunction(LibraryCache* cache, const Program& program, Arguments keys,
                                         Arguments args) {
-  const Result<const Library*> library = cache->Get(program.sha, program.source);
+  const auto cached = cache->Get(program.sha, program.source);
   Interpreter& interpreter = cache->interpreter();
-  if (!library.ok()) return FailedRun(&interpreter, library.status().message());
-  const auto callback = (*library)->callbacks.find(program.function);
-  if (callback == (*library)->callbacks.end()) return FailedRun(&interpreter, "ERR Function not found");
+  if (!cached.ok()) return FailedRun(&interpreter, cached.status().message());
+  Library& library = ***cached;
+  Result<BorrowedCopy> copy = library.Borrow();
+  if (!copy.ok()) return FailedRun(&interpreter, copy.status().message());
+  const auto callback = (*copy)->callbacks.find(program.function);
+  if (callback == (*copy)->callbacks.end()) return FailedRun(&interpreter, "ERR Function not found");
   std::unique_ptr<RunState> run = interpreter.NewRun();
   run->name = program.function;
-  run->statements = (*library)->statements;
+  run->statements = library.statements();
+  run->library = std::move(*copy);
   lua_State* lua = run->lua;
   callback->second.Push(lua);
   PushArguments(lua, keys);
@@ -82,7 +88,7 @@ struct Engine::Parts {
   EngineOptions options;
   std::mt19937_64 seeds{options.random_seed};
   ProgramCache<Script> scripts{options, Purpose::kScripts, options.scripts_max, LoadScript};
-  ProgramCache<Library> libraries{options, Purpose::kFunctions, options.libraries_max, LoadLibrary};
+  LibraryCache libraries{options, Purpose::kFunctions, options.libraries_max, Library::Load};
 };
 
 Engine::Engine(EngineOptions options) : parts_(std::make_unique<Parts>(std::move(options))) {}
@@ -95,9 +101,9 @@ Result<Flags> Engine::CheckScript(std::string_view sha, std::string_view source)
 }
 
 Result<LibraryInfo> Engine::InspectLibrary(std::string_view source) {
-  const Result<const Library*> library = parts_->libraries.Get(Sha1Hex(source), source);
+  const auto library = parts_->libraries.Get(Sha1Hex(source), source);
   if (!library.ok()) return library.status();
-  return (*library)->info;
+  return (**library)->info();
 }
 
 bool Engine::IsCached(const Program& program) const {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "scripting/cjson_settings.h"
+
 namespace orrery::scripting {
 namespace {
 
@@ -98,9 +100,14 @@ Run::Step Interpreter::Execute(RunState* run) {
   }
   if (NeedsCollection(memory_bytes_)) SetHook(run->current, 1);
   run->clock_us = -1;
+  // A run that is abandoned leaves no settings behind.
+  if (run->other_json_settings && run->fatal_error.empty())
+    SwapJsonSettings(main(), &*run->other_json_settings);
   running_ = run;
   run->fiber->Enter();
   running_ = nullptr;
+  if (run->other_json_settings && run->step != Run::Step::kDone)
+    SwapJsonSettings(main(), &*run->other_json_settings);
   return run->step;
 }
 
@@ -123,6 +130,11 @@ void Interpreter::Suspend(lua_State* lua, Run::Step step) {
 void Interpreter::Charge(lua_State* lua, int64_t instructions) {
   running_->instructions += instructions;
   if (running_->instructions >= kSliceInstructions) CheckLimits(lua);
+}
+
+bool Interpreter::HasRoomForSpares() const {
+  constexpr size_t kBytesMax = size_t{128} << 20;
+  return memory_bytes_ < std::min(limit() / 8, kBytesMax);
 }
 
 bool Interpreter::HasRoomFor(size_t bytes) const {

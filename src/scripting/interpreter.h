@@ -49,6 +49,9 @@ class Interpreter {
   /// Whether a run has hit the memory limit, and most of that memory has outlived it.
   bool exhausted() const { return exhausted_; }
 
+  /// Whether memory may be kept only to save time later.
+  bool HasRoomForSpares() const;
+
   /// Returns a run whose thread awaits a function and its arguments. Give it back with Recycle.
   std::unique_ptr<RunState> NewRun();
   /// Unwinds the run if it is suspended.

@@ -85,25 +85,12 @@ Status RunToEnd(RunState* run) {
   return Status::Invalid("ERR FUNCTION LOAD timeout");
 }
 
-/// Pops the compiled library from the main thread and runs it.
-Status CollectFunctions(Interpreter* interpreter, Library* library) {
-  std::unique_ptr<RunState> run = interpreter->NewRun();
-  run->loading = library;
-  lua_xmove(interpreter->main(), run->lua, 1);
-  interpreter->sandbox().SetLoading(true);
-  Status status = RunToEnd(run.get());
-  interpreter->sandbox().SetLoading(false);
-  if (!status.ok()) library->callbacks.clear();  // so that Recycle can free what they hold
-  interpreter->Recycle(std::move(run));
-  return status;
-}
-
 }  // namespace
 
 int RegisterFunction(lua_State* lua) {
   Interpreter& interpreter = Interpreter::Of(lua);
   const Interpreter::Unmetered unmetered(interpreter);  // releasing a Reference may allocate
-  Library* library = interpreter.running().loading;
+  LibraryCopy* library = interpreter.running().loading;
   Require(lua, library != nullptr, "redis.register_function can only be called on FUNCTION LOAD command");
   Registration registration = lua_gettop(lua) == 1 ? ReadNamedArguments(lua) : ReadPositionalArguments(lua);
   FunctionInfo& info = registration.info;
@@ -113,24 +100,21 @@ int RegisterFunction(lua_State* lua) {
   const bool added = library->callbacks.emplace(info.name, std::move(*registration.callback)).second;
   Require(lua, added, "Function already exists in the library");
   info.flags.declared = true;
-  library->info.functions.push_back(std::move(info));
+  library->functions.push_back(std::move(info));
   return 0;
 }
 
-Result<Library> LoadLibrary(Interpreter* interpreter, std::string_view source) {
-  const Result<std::string> name = ParseLibraryName(source);
-  if (!name.ok()) return name.status();
-  lua_State* main = interpreter->main();
-  if (!Compile(main, WithoutShebang(source), "@user_function")) {
-    return Status::Invalid("ERR Error compiling function: " + PopText(main));
-  }
-  Library library;
-  library.info.name = *name;
-  library.statements = std::make_shared<const CallStatements>(main);
-  const Status status = CollectFunctions(interpreter, &library);
+Status CollectFunctions(Interpreter* interpreter, const Reference& code, LibraryCopy* copy) {
+  std::unique_ptr<RunState> run = interpreter->NewRun();
+  run->loading = copy;
+  code.Push(run->lua);
+  interpreter->sandbox().SetLoading(true);
+  const Status status = RunToEnd(run.get());
+  interpreter->sandbox().SetLoading(false);
+  if (!status.ok()) copy->callbacks.clear();  // so that Recycle can free what they hold
+  interpreter->Recycle(std::move(run));
   if (!status.ok()) return Status::Invalid("ERR Error registering functions: " + status.message());
-  if (library.callbacks.empty()) return Status::Invalid("ERR No functions registered");
-  return library;
+  return copy->callbacks.empty() ? Status::Invalid("ERR No functions registered") : Status::Ok();
 }
 
 }  // namespace orrery::scripting

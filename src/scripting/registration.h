@@ -6,15 +6,15 @@
 
 namespace orrery::scripting {
 
-struct Library {
-  LibraryInfo info;
+/// What one run of a library's code has registered.
+struct LibraryCopy {
+  std::vector<FunctionInfo> functions;
   size_t info_bytes = 0;
-  std::shared_ptr<const CallStatements> statements;
   std::map<std::string, Reference, std::less<>> callbacks;
 };
 
-/// Runs a library's code and collects the functions that it registers.
-Result<Library> LoadLibrary(Interpreter* interpreter, std::string_view source);
+/// Runs a library's compiled code.
+Status CollectFunctions(Interpreter* interpreter, const Reference& code, LibraryCopy* copy);
 
 /// redis.register_function
 int RegisterFunction(lua_State* lua);

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -11,7 +13,14 @@
 namespace orrery::scripting {
 
 class Interpreter;
-struct Library;
+class Library;
+struct LibraryCopy;
+
+struct GiveCopyBack {
+  std::weak_ptr<Library> library;
+  void operator()(LibraryCopy* borrowed) const;
+};
+using BorrowedCopy = std::unique_ptr<LibraryCopy, GiveCopyBack>;
 
 /// The part of a run that is reset when the interpreter reuses a RunState.
 struct RunProgress {
@@ -25,11 +34,13 @@ struct RunProgress {
   int64_t instructions = 0;      ///< since the last pause
   int64_t clock_us = -1;         ///< when the engine began to time the slice; -1 before that
   uint64_t random = 0;
-  std::string_view call_reply;   ///< valid until the run stops again
-  std::string_view fatal_error;  ///< a constant; ends the run, and pcall cannot catch it
-  Library* loading = nullptr;    ///< set if the run loads a library
+  std::string_view call_reply;     ///< valid until the run stops again
+  std::string_view fatal_error;    ///< a constant; ends the run, and pcall cannot catch it
+  LibraryCopy* loading = nullptr;  ///< set if the run loads a library
   std::string error_place;
   std::shared_ptr<const CallStatements> statements;
+  BorrowedCopy library;                          ///< set if the run calls a function
+  std::optional<Reference> other_json_settings;  ///< set once it has changed one (cjson_settings.h)
   Reference keys;
   Reference args;
   std::function<Permission(Arguments command)> check_permission;

@@ -1,5 +1,6 @@
 #include "scripting/sandbox.h"
 
+#include "scripting/cjson_settings.h"
 #include "scripting/interpreter.h"
 #include "scripting/libraries.h"
 #include "scripting/long_brackets.h"
@@ -38,6 +39,7 @@ void OpenLibraries(lua_State* lua) {
     lua_setglobal(lua, name);
   }
   GuardControlFunctions(lua);
+  GuardJsonSettings(lua);
   GuardLibraryFunctions(lua);
   GuardTableFunctions(lua);
 }

@@ -56,6 +56,46 @@ TEST(EngineTest, SuspendedRunsKeepTheirOwnState) {
   EXPECT_NE(Eval(engine, "return math.random(1e9)"), Eval(engine, "return math.random(1e9)"));
 }
 
+TEST(EngineTest, OverlappingCallsDoNotShareALibrarysVariables) {
+  constexpr std::string_view kLibrary = R"(#!lua name=a
+    local calls, state = 0, {}
+    redis.register_function('f', function(keys, args)
+      calls, state.arg = calls + 1, args[1]
+      redis.call('ping')
+      return state.arg .. calls
+    end))";
+  Engine engine;
+  EXPECT_EQ(Finish(StartRun(engine, kLibrary, "a", "f")), "$2\r\na1\r\n");
+  auto first = StartRun(engine, kLibrary, "b", "f");
+  auto second = StartRun(engine, kLibrary, "c", "f");
+  ASSERT_EQ(first.Resume(), Step::kCall);
+  ASSERT_EQ(second.Resume(), Step::kCall);
+  engine.FlushLibraries();
+  ASSERT_EQ(first.Resume(":1\r\n"), Step::kDone);
+  ASSERT_EQ(second.Resume(":1\r\n"), Step::kDone);
+  EXPECT_EQ(first.reply(), "$2\r\nb2\r\n");
+  EXPECT_EQ(second.reply(), "$2\r\nc1\r\n");
+}
+
+TEST(EngineTest, JsonSettingsOfARunReachOthersOnlyWhenItEnds) {
+  constexpr std::string_view kScript = R"(
+    cjson.encode_number_precision(ARGV[1]) cjson.encode_sparse_array(true) cjson.encode_invalid_numbers('null')
+    redis.call('ping')
+    return cjson.encode({1.23456, 0/0, {[99] = 1}}))";
+  Engine engine;
+  auto first = StartRun(engine, kScript, "2");
+  auto second = StartRun(engine, kScript, "3");
+  auto abandoned = StartRun(engine, kScript, "4");
+  for (auto* run : {&first, &second, &abandoned}) ASSERT_EQ(run->Resume(), Step::kCall);
+  EXPECT_EQ(Eval(engine, "return cjson.encode_number_precision()"), ":14\r\n");
+  ASSERT_EQ(first.Resume(":1\r\n"), Step::kDone);
+  ASSERT_EQ(second.Resume(":1\r\n"), Step::kDone);
+  EXPECT_EQ(first.reply(), "$19\r\n[1.2,null,{\"99\":1}]\r\n");
+  EXPECT_EQ(second.reply(), "$20\r\n[1.23,null,{\"99\":1}]\r\n");
+  abandoned = {};
+  EXPECT_EQ(Eval(engine, "return cjson.encode_number_precision()"), ":3\r\n");
+}
+
 // As in Redis 8. Redis 7.0 sends "-0", which no command takes as an integer.
 TEST(EngineTest, ANegatedZeroIsSentAsZero) {
   Engine engine;
