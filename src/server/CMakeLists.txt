@@ -23,7 +23,7 @@ orrery_module(server
     session/command_index.cpp session/multi_state.cpp
     faces/cluster_map.cpp faces/endpoint.cpp faces/redirection.cpp faces/redirector.cpp faces/slot_map_replies.cpp
     scripts/library_set.cpp scripts/script_cache.cpp scripts/script_registry.cpp scripts/script_resolver.cpp
-    scripts/confined_scripts.cpp scripts/batch_pipeline.cpp
+    scripts/confined_scripts.cpp scripts/library_changes.cpp scripts/batch_pipeline.cpp
     follow/applier.cpp follow/cut_over.cpp follow/discovery.cpp follow/follower.cpp follow/following.cpp follow/link.cpp
     follow/node_environment.cpp follow/psync_parser.cpp follow/records.cpp follow/sweeps.cpp follow/translator.cpp
     clients/client_eviction.cpp clients/client_list.cpp clients/client_memory.cpp clients/command_record.cpp

@@ -97,6 +97,21 @@ TEST_F(ScriptingTest, AClusterClientMaySendEachChangeToEveryNode) {
   EXPECT_EQ(nodes_.Run(2, {"FCALL", "count", "0"}), "1");
 }
 
+TEST_F(ScriptingTest, CallsInATransactionSeeItsChangesOfLibraries) {
+  ASSERT_EQ(client_.Run({"FUNCTION", "LOAD", kLibrary}), "lib");
+  const std::string dump = client_.Run({"FUNCTION", "DUMP"});
+  const auto call_after = [&](const std::vector<std::string>& change) {
+    EXPECT_EQ(client_.Run({"MULTI"}), "OK");
+    EXPECT_EQ(client_.Run(change), "QUEUED");
+    EXPECT_EQ(client_.Run({"FCALL", "count", "0"}), "QUEUED");
+    return client_.Run({"EXEC"});
+  };
+  EXPECT_EQ(call_after({"FUNCTION", "DELETE", "lib"}), "OK|-ERR Function not found");
+  EXPECT_EQ(call_after({"FUNCTION", "RESTORE", dump}), "OK|1");
+  EXPECT_EQ(call_after({"FUNCTION", "RESTORE", dump}), "-ERR Library lib already exists|2");
+  EXPECT_EQ(call_after({"FUNCTION", "FLUSH"}), "OK|-ERR Function not found");
+}
+
 TEST_F(ScriptingTest, ABusyScriptBlocksOnlyItsSlotsAndAKilledOneChangesNothing) {
   StartBusy({"EVAL", kEndless, "0"});
   EXPECT_EQ(nodes_.Run(0, {"INCR", "b"}), "1");

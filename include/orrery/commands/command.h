@@ -180,7 +180,7 @@ enum class Role : uint8_t {
   kClientCaching,
   kClientKill,
   kScriptLoad,
-  kFunctionLoad,
+  kLibraryChange,
   kMigrate,
 };
 

@@ -34,6 +34,7 @@ constexpr CommandSpec kScriptSubcommands[] = {
 
 constexpr CommandSpec kFunctionSubcommands[] = {
     Command("delete", 3, kWrite | kNoscript)
+        .Is(Role::kLibraryChange)
         .Syntax("library-name")
         .Tips(kToAllShards)
         .Docs("scripting", "7.0.0", "O(N) with N functions", "Removes a library from all nodes"),
@@ -41,6 +42,7 @@ constexpr CommandSpec kFunctionSubcommands[] = {
         .Docs("scripting", "7.0.0", "O(N) with N bytes of source",
               "Serializes all libraries for FUNCTION RESTORE"),
     Command("flush", -2, kWrite | kNoscript)
+        .Is(Role::kLibraryChange)
         .Syntax("[async=ASYNC|SYNC]")
         .Tips(kToAllShards)
         .Docs("scripting", "7.0.0", "O(N) with N functions", "Removes all libraries from all nodes"),
@@ -53,11 +55,12 @@ constexpr CommandSpec kFunctionSubcommands[] = {
         .Tips(kUnordered)
         .Docs("scripting", "7.0.0", "O(N) with N functions", "Lists the libraries and their functions"),
     Command("load", -3, kWrite | kDenyOom | kNoscript)
-        .Is(Role::kFunctionLoad)
+        .Is(Role::kLibraryChange)
         .Syntax("[REPLACE] function-code")
         .Tips(kToAllShards)
         .Docs("scripting", "7.0.0", "O(N) with N bytes of source", "Stores a library on all nodes"),
     Command("restore", -3, kWrite | kDenyOom | kNoscript)
+        .Is(Role::kLibraryChange)
         .Syntax("serialized-value [policy=FLUSH|APPEND|REPLACE]")
         .Tips(kToAllShards)
         .Docs("scripting", "7.0.0", "O(N) with N bytes of source", "Loads the libraries of a FUNCTION DUMP"),

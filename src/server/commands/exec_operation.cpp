@@ -71,7 +71,7 @@ std::vector<commands::Statement> ExecOperation::MakeStatements() {
     if (RefuseWithoutRights(i, args, options.db)) continue;
     if (IsNodeCommand(entry, client_.session().face)) {
       AnticipateOptions(entry, args, worker_.config().databases, &options);
-      scripts.Anticipate(entry, args);
+      scripts.Anticipate(entry, args, worker_.loop().WallMs());
     } else if (entry.script == ScriptKind::kNone) {
       statements.push_back({entry.spec, options.db, options.resp, replication::Arguments(args)});
     } else if (auto statement = scripts.Resolve(entry, args, options); statement.ok()) {

@@ -4,6 +4,7 @@
 #include "orrery/base/glob.h"
 #include "orrery/types/library_dump.h"
 #include "server/commands/handler_tools.h"
+#include "server/scripts/library_changes.h"
 #include "server/worker/script_kill.h"
 
 namespace orrery::server {
@@ -11,84 +12,32 @@ namespace {
 
 // ---- changes ----
 
-bool IsRepetition(ServerCall& call, std::string_view name, std::optional<std::string_view> source) {
-  return call.worker.scripts().RepeatsPeerChange(name, source, call.worker.loop().WallMs());
+LibraryChanges BeginChanges(ServerCall& call) {
+  return {&call.worker.scripts(), call.worker.loop().WallMs()};
 }
 
 void FunctionLoad(ServerCall& call) {
-  for (size_t i = 2; i + 1 < call.argc(); ++i) {
-    if (call.ArgIs(i, "replace")) continue;
-    return call.reply.Error("ERR Unknown option given: " + std::string(call.arg(i).substr(0, 128)));
-  }
-  ScriptRegistry& scripts = call.worker.scripts();
-  const auto library = scripts.CompileLibrary(call.args.back());
-  if (!library.ok()) return call.reply.Error(library.status().message());
-  const std::string& name = (*library)->info.name;
-  const bool may_replace = call.argc() > 3 || IsRepetition(call, name, call.args.back());
-  LibrarySet next = scripts.Libraries();
-  if (Status s = next.Add(*library, may_replace); !s.ok()) return call.reply.Error(s.message());
-  scripts.StoreLibraries(next, DeferStatus(call, name));
+  LibraryChanges changes = BeginChanges(call);
+  const auto name = changes.Load(call.args);
+  name.ok() ? changes.Store(DeferStatus(call, *name)) : call.reply.Error(name.status().message());
 }
 
-void FunctionDelete(ServerCall& call) {
-  ScriptRegistry& scripts = call.worker.scripts();
-  if (IsRepetition(call, call.arg(2), std::nullopt)) return call.reply.Ok();
-  LibrarySet next = scripts.Libraries();
-  if (!next.Remove(call.arg(2))) return call.reply.Error("ERR Library not found");
-  scripts.StoreLibraries(next, DeferStatus(call));
+// DELETE, FLUSH and RESTORE.
+template <size_t kWordsMax>
+void ChangeLibraries(ServerCall& call) {
+  if (call.argc() > kWordsMax) return SubcommandSyntaxError(call);
+  LibraryChanges changes = BeginChanges(call);
+  const Status status = changes.Apply(call.args);
+  status.ok() ? changes.Store(DeferStatus(call)) : call.reply.Error(status.message());
 }
 
-void FunctionFlush(ServerCall& call) {
-  if (call.argc() > 3) return SubcommandSyntaxError(call);
-  if (call.argc() == 3 && !call.ArgIs(2, "sync") && !call.ArgIs(2, "async")) {
-    return call.reply.Error("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
-  }
-  call.worker.scripts().FlushLibraries(DeferStatus(call));
-}
-
-// ---- DUMP and RESTORE ----
+// ---- DUMP ----
 
 void FunctionDump(ServerCall& call) {
   std::vector<std::string_view> sources;
   for (const auto& [name, library] : call.worker.scripts().Libraries().by_name())
     sources.emplace_back(*library->source);
   call.reply.BulkString(types::WriteLibraryDump(sources));
-}
-
-Result<LibrarySet> CompileDump(ScriptRegistry& scripts, std::string_view dump) {
-  const auto sources = types::ReadLibraryDump(dump);
-  if (!sources.ok()) return sources.status();
-  LibrarySet libraries;
-  for (const std::string& source : *sources) {
-    const auto library = scripts.CompileLibrary(source);
-    if (!library.ok()) return library.status();
-    if (Status s = libraries.Add(*library, false); !s.ok()) return s;
-  }
-  return libraries;
-}
-
-void FunctionRestore(ServerCall& call) {
-  if (call.argc() > 4) return SubcommandSyntaxError(call);
-  const bool appends = call.argc() == 3 || call.ArgIs(3, "append");
-  const bool flushes = !appends && call.ArgIs(3, "flush");
-  if (!appends && !flushes && !call.ArgIs(3, "replace")) {
-    return call.reply.Error(
-        "ERR Wrong restore policy given, value should be either FLUSH, APPEND or REPLACE.");
-  }
-  ScriptRegistry& scripts = call.worker.scripts();
-  const auto restored = CompileDump(scripts, call.arg(2));
-  if (!restored.ok()) return call.reply.Error(restored.status().message());
-  LibrarySet next = flushes ? LibrarySet() : scripts.Libraries();
-  // Remove all old versions first, because a function may have moved between libraries.
-  for (const auto& [name, library] : restored->by_name()) {
-    if (next.Remove(name) && appends && !IsRepetition(call, name, *library->source)) {
-      return call.reply.Error("ERR Library " + name + " already exists");
-    }
-  }
-  for (const auto& [name, library] : restored->by_name()) {
-    if (Status s = next.Add(library, false); !s.ok()) return call.reply.Error(s.message());
-  }
-  scripts.StoreLibraries(next, DeferStatus(call));
 }
 
 // ---- LIST ----
@@ -203,10 +152,10 @@ void FunctionStats(ServerCall& call) {
 std::span<const ServerCommand> FunctionHandlers() {
   static constexpr ServerCommand kCommands[] = {
       {"function|load", FunctionLoad, true},
-      {"function|delete", FunctionDelete, true},
-      {"function|flush", FunctionFlush, true},
+      {"function|delete", ChangeLibraries<3>, true},
+      {"function|flush", ChangeLibraries<3>, true},
       {"function|dump", FunctionDump},
-      {"function|restore", FunctionRestore, true},
+      {"function|restore", ChangeLibraries<4>, true},
       {"function|list", FunctionList},
       {"function|stats", FunctionStats, true},
       {"function|kill", KillFunctions, true},

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "orrery/base/marks.h"
+
 namespace orrery::server {
 namespace {
 
@@ -16,6 +18,8 @@ constexpr const char* kFlushMark = "scripts-flushed";
 
 /// How long a cluster client may take to send one change to all nodes.
 constexpr uint64_t kRepetitionMs = 10'000;
+/// Some applications load their library before each call. The same source is stored at most this often.
+constexpr uint64_t kSameLoadMs = 100;
 
 std::string CatalogName(std::string prefix, std::string_view name) {
   prefix += name;
@@ -121,7 +125,9 @@ Result<LibraryPtr> ScriptRegistry::CompileLibrary(std::string_view source) {
       Library{scripting::Sha1Hex(source), std::make_shared<const std::string>(source), std::move(*info)});
 }
 
-void ScriptRegistry::StoreLibraries(const LibrarySet& next, Done done) {
+// Our catalog may be out of date, so even the source that it has must be stored again. Otherwise a rollback
+// could lose to the change that it undoes.
+void ScriptRegistry::StoreLibraries(const LibrarySet& next, uint64_t now_ms, Done done) {
   const LibrarySet& current = Libraries();
   std::vector<CatalogChange> changes;
   for (const auto& [name, library] : current.by_name()) {
@@ -130,14 +136,23 @@ void ScriptRegistry::StoreLibraries(const LibrarySet& next, Done done) {
   }
   for (const auto& [name, library] : next.by_name()) {
     const LibraryPtr old = current.Find(name);
-    if (old != nullptr && old->sha == library->sha) continue;
-    changes.push_back(CatalogChange::Put(CatalogName(kLibraryPrefix, name), *library->source));
+    if (old == library) continue;
+    std::string catalog_name = CatalogName(kLibraryPrefix, name);
+    const bool is_same = old != nullptr && old->sha == library->sha;
+    if (is_same &&
+        (now_ms < causality::PhysicalMs(catalog_->Find(catalog_name)->version.time) + kSameLoadMs ||
+         ORRERY_MUTATION("same-libraries-not-stored")))
+      continue;
+    changes.push_back(CatalogChange::Put(std::move(catalog_name), *library->source));
   }
   node_.ChangeCatalog(std::move(changes), std::move(done));
 }
 
-void ScriptRegistry::FlushLibraries(Done done) {
-  node_.ChangeCatalog({CatalogChange::DeletePrefix(kLibraryPrefix)}, std::move(done));
+void ScriptRegistry::ReplaceLibraries(const LibrarySet& next, Done done) {
+  std::vector<CatalogChange> changes = {CatalogChange::DeletePrefix(kLibraryPrefix)};
+  for (const auto& [name, library] : next.by_name())
+    changes.push_back(CatalogChange::Put(CatalogName(kLibraryPrefix, name), *library->source));
+  node_.ChangeCatalog(std::move(changes), std::move(done));
 }
 
 bool ScriptRegistry::RepeatsPeerChange(std::string_view name, std::optional<std::string_view> source,

@@ -54,9 +54,10 @@ class ScriptRegistry {
   const LibrarySet& Libraries();
   /// The message of a failure is the client's error line.
   Result<LibraryPtr> CompileLibrary(std::string_view source);
-  /// Writes the differences from Libraries() to the catalog.
-  void StoreLibraries(const LibrarySet& next, Done done);
-  void FlushLibraries(Done done);
+  /// Writes the differences from Libraries() to the catalog. A library that was compiled again is one.
+  void StoreLibraries(const LibrarySet& next, uint64_t now_ms, Done done);
+  /// Also removes the libraries that this node has not heard of.
+  void ReplaceLibraries(const LibrarySet& next, Done done);
   /// Whether another node has just given the library this source, or has just deleted it (nullopt). Cluster
   /// clients send each change to every node, and expect all of them to accept it.
   bool RepeatsPeerChange(std::string_view name, std::optional<std::string_view> source,

@@ -70,7 +70,7 @@ Result<scripting::Flags> ScriptResolver::FindScript(ScriptKind kind, commands::A
 }
 
 Result<scripting::Flags> ScriptResolver::FindFunction(commands::Args args, commands::Script* script) {
-  const LibrarySet& libraries = expected_libraries_ ? *expected_libraries_ : registry_.Libraries();
+  const LibrarySet& libraries = expected_changes_ ? expected_changes_->libraries() : registry_.Libraries();
   const LibrarySet::Function* function = libraries.FindFunction(args[1]);
   if (function == nullptr) return Status::Invalid("ERR Function not found");
   if (Status s = CheckKeyCount(args, "ERR Bad number of keys provided"); !s.ok()) return s;
@@ -79,17 +79,14 @@ Result<scripting::Flags> ScriptResolver::FindFunction(commands::Args args, comma
 }
 
 // The commands report their own errors when they run.
-void ScriptResolver::Anticipate(const CommandEntry& entry, commands::Args args) {
+void ScriptResolver::Anticipate(const CommandEntry& entry, commands::Args args, uint64_t now_ms) {
   if (entry.Is(commands::Role::kScriptLoad)) {
     const std::string sha = scripting::Sha1Hex(args[2]);
     if (!registry_.engine().CheckScript(sha, args[2]).ok()) return;
     expected_scripts_[sha] = std::make_shared<const std::string>(args[2]);
-  } else if (entry.Is(commands::Role::kFunctionLoad)) {
-    const bool may_replace = args.size() == 4 && commands::EqualsIgnoringCase(args[2], "replace");
-    const auto library = registry_.CompileLibrary(args.back());
-    if (!library.ok() || (args.size() > 3 && !may_replace)) return;
-    if (!expected_libraries_) expected_libraries_ = registry_.Libraries();
-    std::ignore = expected_libraries_->Add(*library, may_replace);
+  } else if (entry.Is(commands::Role::kLibraryChange)) {
+    if (!expected_changes_) expected_changes_.emplace(&registry_, now_ms);
+    std::ignore = expected_changes_->Apply(args);
   }
 }
 

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "orrery/commands/batch.h"
+#include "server/scripts/library_changes.h"
 #include "server/scripts/script_registry.h"
 #include "server/session/command_index.h"
 
@@ -21,9 +22,9 @@ class ScriptResolver {
   /// line.
   Result<commands::Statement> Resolve(const CommandEntry& entry, commands::Args args,
                                       const commands::SessionOptions& options);
-  /// Inside MULTI, SCRIPT LOAD and FUNCTION LOAD run only after the batch. This lets the statements that
-  /// follow them find their code. Ignores other commands.
-  void Anticipate(const CommandEntry& entry, commands::Args args);
+  /// Inside MULTI, SCRIPT LOAD and changes of libraries run only after the batch. This lets the statements
+  /// that follow them find the right code. Ignores other commands.
+  void Anticipate(const CommandEntry& entry, commands::Args args, uint64_t now_ms);
 
  private:
   Result<scripting::Flags> FindScript(ScriptKind kind, commands::Args args, commands::Script* script);
@@ -33,7 +34,7 @@ class ScriptResolver {
   bool refuses_writes_;
   bool is_out_of_room_;
   std::map<std::string, ScriptSource> expected_scripts_;  ///< by SHA1
-  std::optional<LibrarySet> expected_libraries_;
+  std::optional<LibraryChanges> expected_changes_;
 };
 
 }  // namespace orrery::server

@@ -144,5 +144,24 @@ TEST(GuessScenario, GuessesGoOnAfterAnEventThatCameBeforeTheHold) {
   s.Settle();
 }
 
+TEST(LibraryScenario, RollbackOnANodeThatHasMissedTheChangeWins) {
+  Scenario s;
+  const auto load = [&](size_t node, const std::string& version) {
+    const std::string source =
+        "#!lua name=app\nredis.register_function('f', function() return " + version + " end)";
+    EXPECT_EQ(s.Await(s.Send(node, {"FUNCTION", "LOAD", "REPLACE", source})), "$3\r\napp\r\n");
+  };
+  load(0, "1");
+  s.Isolate({4});
+  s.RunFor(kNoticedUs);
+  load(0, "2");
+  s.RunFor(1'000'000);
+  load(4, "1");
+  s.Isolate({4}, false);
+  s.RunFor(kNoticedUs);
+  for (const size_t node : {size_t{0}, size_t{4}})
+    EXPECT_EQ(s.Await(s.Send(node, {"FCALL", "f", "0"})), ":1\r\n");
+}
+
 }  // namespace
 }  // namespace orrery::simulation
