@@ -139,6 +139,21 @@ TEST_F(MessagesTest, EachChangeMakesOneEventInTheWholeCluster) {
   EXPECT_EQ(FirstReply(0, {"CONFIG", "GET", "notify-keyspace-events"}), "notify-keyspace-events|AE");
 }
 
+TEST_F(MessagesTest, OnlyATransactionThatCommitsMakesEvents) {
+  const std::string list = KeyAt(1), watched = KeyAt(2);
+  ASSERT_EQ(writer_.Run({"RPUSH", list, "a"}), "1");
+  ASSERT_EQ(writer_.Run({"CONFIG", "SET", "notify-keyspace-events", "El"}), "OK");
+  listener_.Run({"PSUBSCRIBE", "__keyevent@0__:*"});
+  for (const bool aborts : {true, false}) {
+    writer_.Run({"WATCH", watched});
+    if (aborts) nodes_.Run(0, {"SET", watched, "1"});
+    writer_.Run({"MULTI"});
+    writer_.Run({"LTRIM", list, "0", "99"});
+    EXPECT_EQ(writer_.Run({"EXEC"}) == "OK", !aborts);
+  }
+  ExpectEvents({"ltrim|" + list});
+}
+
 TEST_F(MessagesTest, AChangeInvalidatesWhateverCommandReadTheKey) {
   Track();
   const std::string other = KeyAt(1);

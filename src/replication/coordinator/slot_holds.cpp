@@ -133,8 +133,10 @@ SlotHolds::Effect SlotHolds::RunAsHolder(const Request& request, Hold* hold) {
     const auto verdict =
         IsCurrent(request.slot, *hold) ? StepReply::Verdict::kDone : StepReply::Verdict::kLost;
     Effect effect{.reply = {verdict, hold->token}};
-    // A hold that has only read may have missed keys.
-    if (!hold->part && !hold->changes.changed()) effect.key_events = std::move(hold->changes.key_events());
+    // Even a command that changes nothing may have an event, such as `keymiss`.
+    const bool is_dropped = PayloadOf(request) == kDroppedAttempt;
+    if (!is_dropped && !hold->part && !hold->changes.changed())
+      effect.key_events = std::move(hold->changes.key_events());
     hold->changes.Discard();  // unlike the destructor, this takes breaks
     holds_.Erase(request.slot);
     return effect;

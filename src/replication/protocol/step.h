@@ -36,7 +36,7 @@ struct Step {
     kPrepare = 3,      ///< turns the changes into an event, the part, and returns it without applying it
     kCommit = 4,       ///< applies the changes; payload: the commit record, if any; returns the record's dot
     kApply = 5,        ///< applies the part in the payload, unless the slot has it already
-    kRelease = 6,      ///< drops the changes: the attempt will never commit them
+    kRelease = 6,      ///< drops the changes: the attempt will never commit them; payload: see below
     kReadRecords = 7,  ///< returns the slot's row of commit records
     kForget = 8,       ///< removes the commit record whose dot is the payload
     kLastRun = 9,      ///< like kRun, and also prepares the hold if it has small changes
@@ -58,6 +58,9 @@ struct Step {
   }
   bool operator==(const Step&) const = default;
 };
+
+/// The payload of a kRelease if the attempt's commands do not count as run, and so must notify nobody.
+inline constexpr std::string_view kDroppedAttempt = "d";
 
 /// How long a prepared hold stays after its leader is gone, so that recovery can bring the part first.
 inline constexpr uint64_t kInDoubtLeaseMs = 400;

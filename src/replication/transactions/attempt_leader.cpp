@@ -214,7 +214,10 @@ void AttemptLeader::Abort(std::string reply) {
 void AttemptLeader::Commit(std::string reply) {
   if (WaitsForProof(&AttemptLeader::Commit, &reply)) return;
   const auto is_changed = [](const auto& entry) { return entry.second.changed; };
-  if (std::none_of(held_.begin(), held_.end(), is_changed)) return Abort(std::move(reply));
+  if (std::none_of(held_.begin(), held_.end(), is_changed)) {
+    is_confirmed_ = true;
+    return Abort(std::move(reply));
+  }
   phase_ = Phase::kPreparing;
   reply_ = std::move(reply);
   anchor_ = ChooseAnchor();
@@ -353,8 +356,9 @@ void AttemptLeader::ReleaseAndEnd(Ending ending) {
 
 void AttemptLeader::Release(SlotId slot, const Held& held) {
   const Step step = StepIn(held, Step::Kind::kRelease);
-  if (held.token != 0) return Notify(slot, step);
-  router_.Submit(StepRequest(options_.session, slot, step),
+  const std::string_view payload = is_confirmed_ ? std::string_view() : kDroppedAttempt;
+  if (held.token != 0) return Notify(slot, step, payload);
+  router_.Submit(StepRequest(options_.session, slot, step, payload),
                  [self = shared_from_this(), slot](Response response) {
                    const auto reply = TakeStepReply(&response);
                    self->held_.at(slot).was_missed_by_release = reply && reply->token == 0;
