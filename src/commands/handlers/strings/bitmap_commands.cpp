@@ -255,14 +255,17 @@ struct Bitmaps {
   // Combines each word of the target with the operand's. A block may then end a few bytes after the string.
   template <typename Combine>
   void Merge(SparseBytes* target, const SparseBytes& operand, const Combine& combine) const {
-    const bool keeps_zeros = combine(uint64_t{0}, uint64_t{0}) == 0;
+    // What the operation does beyond the end of one block, or of both.
+    const bool fills_zeros = combine(uint64_t{0}, uint64_t{0}) != 0;
+    const bool keeps_target = combine(uint64_t{1}, uint64_t{0}) != 0;
+    const bool takes_operand = combine(uint64_t{0}, uint64_t{1}) != 0;
     for (size_t i = 0; i < target->blocks.size(); ++i) {
       std::string& block = target->blocks[i];
       const std::string_view other = operand.blocks[i];
-      const size_t length = keeps_zeros
-                                ? std::max(block.size(), other.size())
-                                : std::min(SparseBytes::kBlockBytes, size - i * SparseBytes::kBlockBytes);
-      block.resize((length + sizeof(uint64_t) - 1) / sizeof(uint64_t) * sizeof(uint64_t));
+      size_t length = takes_operand ? other.size() : std::min(block.size(), other.size());
+      if (fills_zeros) length = std::min(SparseBytes::kBlockBytes, size - i * SparseBytes::kBlockBytes);
+      const size_t kept = keeps_target ? std::max(block.size(), length) : length;
+      block.resize((kept + sizeof(uint64_t) - 1) / sizeof(uint64_t) * sizeof(uint64_t));
       char* const bytes = block.data();
       for (size_t offset = 0; offset < length; offset += sizeof(uint64_t)) {
         uint64_t word = 0;
