@@ -8,9 +8,9 @@
 
 namespace orrery::scripting {
 
-/// Makes the setters of the global `cjson` save the settings, when a run first changes one.
+/// Makes the setters of the global `cjson` save a setting before a run first changes it.
 void GuardJsonSettings(lua_State* lua);
 /// Puts the saved settings in force, and saves those that they replace.
-void SwapJsonSettings(lua_State* main, Reference* saved);
+void SwapJsonSettings(lua_State* main, const Reference& saved);
 
 }  // namespace orrery::scripting

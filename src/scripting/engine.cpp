@@ -43,7 +43,7 @@ std::unique_ptr<RunState> FailedRun(Interpreter* interpreter, std::string_view e
 
 std::unique_ptr<RunState> StartScript(ProgramCache<Script>* cache, const Program& program, Arguments keys,
                                       Arguments args) {
-  const Result<const Script*> script = cache->Get(program.sha, program.source);
+  const Result<Script*> script = cache->Get(program.sha, program.source);
   Interpreter& interpreter = cache->interpreter();
   if (!script.ok()) return FailedRun(&interpreter, script.status().message());
   std::unique_ptr<RunState> run = interpreter.NewRun();
@@ -57,21 +57,18 @@ std::unique_ptr<RunState> StartScript(ProgramCache<Script>* cache, const Program
   return run;
 }
 
-using LibraryCache = ProgramCache<std::shared_ptr<Library>>;
-
-std::unique_ptr<RunState> StartFunction(LibraryCache* cache, const Program& program, Arguments keys,
+std::unique_ptr<RunState> StartFunction(ProgramCache<Library>* cache, const Program& program, Arguments keys,
                                         Arguments args) {
-  const auto cached = cache->Get(program.sha, program.source);
+  const Result<Library*> library = cache->Get(program.sha, program.source);
   Interpreter& interpreter = cache->interpreter();
-  if (!cached.ok()) return FailedRun(&interpreter, cached.status().message());
-  Library& library = ***cached;
-  Result<BorrowedCopy> copy = library.Borrow();
+  if (!library.ok()) return FailedRun(&interpreter, library.status().message());
+  Result<Library::CopyPtr> copy = (*library)->Borrow();
   if (!copy.ok()) return FailedRun(&interpreter, copy.status().message());
   const auto callback = (*copy)->callbacks.find(program.function);
   if (callback == (*copy)->callbacks.end()) return FailedRun(&interpreter, "ERR Function not found");
   std::unique_ptr<RunState> run = interpreter.NewRun();
   run->name = program.function;
-  run->statements = library.statements();
+  run->statements = (*library)->statements();
   run->library = std::move(*copy);
   lua_State* lua = run->lua;
   callback->second.Push(lua);
@@ -88,22 +85,22 @@ struct Engine::Parts {
   EngineOptions options;
   std::mt19937_64 seeds{options.random_seed};
   ProgramCache<Script> scripts{options, Purpose::kScripts, options.scripts_max, LoadScript};
-  LibraryCache libraries{options, Purpose::kFunctions, options.libraries_max, Library::Load};
+  ProgramCache<Library> libraries{options, Purpose::kFunctions, options.libraries_max, Library::Load};
 };
 
 Engine::Engine(EngineOptions options) : parts_(std::make_unique<Parts>(std::move(options))) {}
 Engine::~Engine() = default;
 
 Result<Flags> Engine::CheckScript(std::string_view sha, std::string_view source) {
-  const Result<const Script*> script = parts_->scripts.Get(sha, source);
+  const Result<Script*> script = parts_->scripts.Get(sha, source);
   if (!script.ok()) return script.status();
   return (*script)->flags;
 }
 
 Result<LibraryInfo> Engine::InspectLibrary(std::string_view source) {
-  const auto library = parts_->libraries.Get(Sha1Hex(source), source);
+  const Result<Library*> library = parts_->libraries.Get(Sha1Hex(source), source);
   if (!library.ok()) return library.status();
-  return (**library)->info();
+  return (*library)->info();
 }
 
 bool Engine::IsCached(const Program& program) const {

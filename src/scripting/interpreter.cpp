@@ -102,12 +102,12 @@ Run::Step Interpreter::Execute(RunState* run) {
   run->clock_us = -1;
   // A run that is abandoned leaves no settings behind.
   if (run->other_json_settings && run->fatal_error.empty())
-    SwapJsonSettings(main(), &*run->other_json_settings);
+    SwapJsonSettings(main(), *run->other_json_settings);
   running_ = run;
   run->fiber->Enter();
   running_ = nullptr;
   if (run->other_json_settings && run->step != Run::Step::kDone)
-    SwapJsonSettings(main(), &*run->other_json_settings);
+    SwapJsonSettings(main(), *run->other_json_settings);
   return run->step;
 }
 
@@ -130,11 +130,6 @@ void Interpreter::Suspend(lua_State* lua, Run::Step step) {
 void Interpreter::Charge(lua_State* lua, int64_t instructions) {
   running_->instructions += instructions;
   if (running_->instructions >= kSliceInstructions) CheckLimits(lua);
-}
-
-bool Interpreter::HasRoomForSpares() const {
-  constexpr size_t kBytesMax = size_t{128} << 20;
-  return memory_bytes_ < std::min(limit() / 8, kBytesMax);
 }
 
 bool Interpreter::HasRoomFor(size_t bytes) const {
@@ -195,6 +190,7 @@ void* Interpreter::Allocate(void* self, void* block, size_t old_size, size_t new
   auto& interpreter = *static_cast<Interpreter*>(self);
   if (new_size > old_size && !interpreter.MayGrow(old_size, new_size)) return nullptr;
   interpreter.memory_bytes_ += new_size - old_size;
+  interpreter.allocated_bytes_ += new_size;
   if (new_size == 0) {
     std::free(block);
     return nullptr;

@@ -45,12 +45,14 @@ class Interpreter {
   const EngineOptions& options() const { return options_; }
   const Sandbox& sandbox() const { return sandbox_; }
   size_t memory_bytes() const { return memory_bytes_; }
+  /// Including what has been freed since.
+  size_t allocated_bytes() const { return allocated_bytes_; }
   bool has_runs() const { return runs_ > 0; }
   /// Whether a run has hit the memory limit, and most of that memory has outlived it.
   bool exhausted() const { return exhausted_; }
 
-  /// Whether memory may be kept only to save time later.
-  bool HasRoomForSpares() const;
+  /// Whether these bytes would leave half of the memory limit free.
+  bool HasMuchRoomFor(size_t bytes) const { return memory_bytes_ + bytes <= limit() / 2; }
 
   /// Returns a run whose thread awaits a function and its arguments. Give it back with Recycle.
   std::unique_ptr<RunState> NewRun();
@@ -92,6 +94,7 @@ class Interpreter {
   const EngineOptions& options_;
   const Purpose purpose_;
   size_t memory_bytes_ = 0;
+  size_t allocated_bytes_ = 0;
   size_t live_bytes_ = 0;
   size_t runs_ = 0;
   bool exhausted_ = false;

@@ -27,7 +27,7 @@ class ProgramCache {
   bool Contains(std::string_view sha) const { return index_.contains(sha) && !interpreter_->exhausted(); }
 
   /// The result is valid until the next call.
-  Result<const Loaded*> Get(std::string_view sha, std::string_view source) {
+  Result<Loaded*> Get(std::string_view sha, std::string_view source) {
     // If the cached programs themselves hold the memory, no script could ever run again.
     if (interpreter_ && interpreter_->exhausted()) Flush();
     if (const auto found = index_.find(sha); found != index_.end()) {

@@ -77,7 +77,9 @@ Registration ReadPositionalArguments(lua_State* lua) {
 }
 
 Status RunToEnd(RunState* run) {
+  constexpr size_t kCostOfASlice = size_t{1} << 20;
   for (int slice = 0; slice < run->interpreter->options().unpaused_slices_max; ++slice) {
+    if (slice > 0) run->loading->cost += kCostOfASlice;
     if (run->interpreter->Execute(run) != Run::Step::kDone) continue;
     if (!run->fatal_error.empty()) return Status::Invalid(std::string(run->fatal_error));
     return run->failed ? Status::Invalid(ErrorLine(run->lua)) : Status::Ok();
@@ -109,7 +111,9 @@ Status CollectFunctions(Interpreter* interpreter, const Reference& code, Library
   run->loading = copy;
   code.Push(run->lua);
   interpreter->sandbox().SetLoading(true);
+  const size_t allocated_before = interpreter->allocated_bytes();
   const Status status = RunToEnd(run.get());
+  copy->cost += interpreter->allocated_bytes() - allocated_before + copy->info_bytes;
   interpreter->sandbox().SetLoading(false);
   if (!status.ok()) copy->callbacks.clear();  // so that Recycle can free what they hold
   interpreter->Recycle(std::move(run));

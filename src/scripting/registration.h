@@ -10,6 +10,7 @@ namespace orrery::scripting {
 struct LibraryCopy {
   std::vector<FunctionInfo> functions;
   size_t info_bytes = 0;
+  size_t cost = 0;  ///< the bytes that the run has allocated; a slice of its time counts as a megabyte
   std::map<std::string, Reference, std::less<>> callbacks;
 };
 

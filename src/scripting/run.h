@@ -13,14 +13,7 @@
 namespace orrery::scripting {
 
 class Interpreter;
-class Library;
 struct LibraryCopy;
-
-struct GiveCopyBack {
-  std::weak_ptr<Library> library;
-  void operator()(LibraryCopy* borrowed) const;
-};
-using BorrowedCopy = std::unique_ptr<LibraryCopy, GiveCopyBack>;
 
 /// The part of a run that is reset when the interpreter reuses a RunState.
 struct RunProgress {
@@ -39,7 +32,7 @@ struct RunProgress {
   LibraryCopy* loading = nullptr;  ///< set if the run loads a library
   std::string error_place;
   std::shared_ptr<const CallStatements> statements;
-  BorrowedCopy library;                          ///< set if the run calls a function
+  std::shared_ptr<const LibraryCopy> library;    ///< set if the run calls a function
   std::optional<Reference> other_json_settings;  ///< set once it has changed one (cjson_settings.h)
   Reference keys;
   Reference args;

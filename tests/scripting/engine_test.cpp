@@ -77,6 +77,24 @@ TEST(EngineTest, OverlappingCallsDoNotShareALibrarysVariables) {
   EXPECT_EQ(second.reply(), "$2\r\nc1\r\n");
 }
 
+TEST(EngineTest, CopiesOfALargeLibraryAreBounded) {
+  constexpr std::string_view kLibrary = R"(#!lua name=a
+    local rows = {}
+    for i = 1, 50000 do rows[i] = {i} end
+    redis.register_function('f', function() redis.call('ping') return #rows end))";
+  Engine engine;
+  std::vector<scripting::Run> runs(100);
+  for (auto& run : runs) {
+    run = StartRun(engine, kLibrary, "", "f");
+    ASSERT_EQ(run.Resume(), Step::kCall);
+  }
+  EXPECT_LT(engine.stats().function_memory_bytes, size_t{64} << 20);
+  for (auto& run : runs) {
+    ASSERT_EQ(run.Resume(":1\r\n"), Step::kDone);
+    EXPECT_EQ(run.reply(), ":50000\r\n");
+  }
+}
+
 TEST(EngineTest, JsonSettingsOfARunReachOthersOnlyWhenItEnds) {
   constexpr std::string_view kScript = R"(
     cjson.encode_number_precision(ARGV[1]) cjson.encode_sparse_array(true) cjson.encode_invalid_numbers('null')
@@ -87,13 +105,14 @@ TEST(EngineTest, JsonSettingsOfARunReachOthersOnlyWhenItEnds) {
   auto second = StartRun(engine, kScript, "3");
   auto abandoned = StartRun(engine, kScript, "4");
   for (auto* run : {&first, &second, &abandoned}) ASSERT_EQ(run->Resume(), Step::kCall);
-  EXPECT_EQ(Eval(engine, "return cjson.encode_number_precision()"), ":14\r\n");
+  EXPECT_EQ(Eval(engine, "cjson.decode_max_depth(7) return cjson.encode_number_precision()"), ":14\r\n");
   ASSERT_EQ(first.Resume(":1\r\n"), Step::kDone);
   ASSERT_EQ(second.Resume(":1\r\n"), Step::kDone);
   EXPECT_EQ(first.reply(), "$19\r\n[1.2,null,{\"99\":1}]\r\n");
   EXPECT_EQ(second.reply(), "$20\r\n[1.23,null,{\"99\":1}]\r\n");
   abandoned = {};
   EXPECT_EQ(Eval(engine, "return cjson.encode_number_precision()"), ":3\r\n");
+  EXPECT_EQ(Eval(engine, "return cjson.decode_max_depth()"), ":7\r\n");
 }
 
 // As in Redis 8. Redis 7.0 sends "-0", which no command takes as an integer.
