@@ -22,7 +22,10 @@ Result<std::string> LibraryChanges::Load(commands::Args args) {
   const auto library = registry_.CompileLibrary(args.back());
   if (!library.ok()) return library.status();
   const std::string& name = (*library)->info.name;
-  const bool may_replace = args.size() > 3 || registry_.RepeatsPeerChange(name, args.back(), now_ms_);
+  const bool may_replace = args.size() > 3;
+  if (!may_replace && libraries_.Find(name) != nullptr &&
+      registry_.RepeatsPeerChange(name, args.back(), now_ms_))
+    return name;
   if (Status s = libraries_.Add(*library, may_replace); !s.ok()) return s;
   return name;
 }
@@ -72,7 +75,8 @@ Status LibraryChanges::Restore(commands::Args args) {
       return Status::Invalid("ERR Library " + name + " already exists");
   }
   for (const auto& [name, library] : restored->by_name()) {
-    if (Status s = next.Add(library, false); !s.ok()) return s;
+    const LibraryPtr repeated = appends ? libraries_.Find(name) : nullptr;
+    if (Status s = next.Add(repeated != nullptr ? repeated : library, false); !s.ok()) return s;
   }
   libraries_ = std::move(next);
   has_flushed_ = has_flushed_ || has_policy("flush");

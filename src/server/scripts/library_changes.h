@@ -16,18 +16,18 @@ class LibraryChanges {
   LibraryChanges(ScriptRegistry* registry, uint64_t now_ms)
       : registry_(*registry), now_ms_(now_ms), libraries_(registry->Libraries()) {}
 
-  /// Each takes the whole command. Load returns the library's name.
-  Result<std::string> Load(commands::Args args);
-  Status Delete(commands::Args args);
-  Status Flush(commands::Args args);
-  Status Restore(commands::Args args);
-  /// Calls one of these.
+  /// Takes any of these commands.
   Status Apply(commands::Args args);
+  /// The same for FUNCTION LOAD. Returns the library's name.
+  Result<std::string> Load(commands::Args args);
 
   const LibrarySet& libraries() const { return libraries_; }
   void Store(ScriptRegistry::Done done);
 
  private:
+  Status Delete(commands::Args args);
+  Status Flush(commands::Args args);
+  Status Restore(commands::Args args);
   Result<LibrarySet> CompileDump(std::string_view dump);
 
   ScriptRegistry& registry_;

@@ -39,7 +39,8 @@ void ScriptRegistry::Refresh() {
   // A library that is loaded again must not find the Lua state of its deleted predecessor.
   const bool lost_library = std::ranges::any_of(libraries_.by_name(), [&](const auto& named) {
     const CatalogEntryPtr entry = catalog_->Find(CatalogName(kLibraryPrefix, named.first));
-    return entry == nullptr || SourceOf(entry) != named.second->source;
+    const ScriptSource& source = named.second->source;
+    return entry == nullptr || (SourceOf(entry) != source && entry->value != *source);
   });
   if (lost_library) {
     engine_.FlushLibraries();

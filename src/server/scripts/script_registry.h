@@ -54,7 +54,8 @@ class ScriptRegistry {
   const LibrarySet& Libraries();
   /// The message of a failure is the client's error line.
   Result<LibraryPtr> CompileLibrary(std::string_view source);
-  /// Writes the differences from Libraries() to the catalog. A library that was compiled again is one.
+  /// Writes the differences from Libraries() to the catalog. A library that was compiled again counts as
+  /// changed.
   void StoreLibraries(const LibrarySet& next, uint64_t now_ms, Done done);
   /// Also removes the libraries that this node has not heard of.
   void ReplaceLibraries(const LibrarySet& next, Done done);
