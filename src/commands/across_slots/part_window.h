@@ -15,7 +15,7 @@ namespace orrery::commands {
 /// the limit has room for that. A part that exceeds its share is sent again, and all shares grow.
 class PartWindow {
  public:
-  /// So many parts always fit into the limit with their first shares.
+  /// This many parts always fit into the limit with their first shares.
   static constexpr size_t kPartsAtOnce = 1024;
 
   struct Part {

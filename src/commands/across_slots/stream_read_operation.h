@@ -43,7 +43,7 @@ class StreamReadOperation final : public WaitingOperation {
     bool sends_all = false;  ///< after an error
   };
 
-  /// Sends so many requests, many at a time. Calls `then` once replies_ has all their replies, or only the
+  /// Sends `count` requests, many at a time. Calls `then` once replies_ has all their replies, or only the
   /// error that they are too large.
   void SubmitAll(Round round, size_t count, bool may_repeat);
   void SubmitMore();

@@ -36,7 +36,7 @@ struct Step {
     kPrepare = 3,      ///< turns the changes into an event, the part, and returns it without applying it
     kCommit = 4,       ///< applies the changes; payload: the commit record, if any; returns the record's dot
     kApply = 5,        ///< applies the part in the payload, unless the slot has it already
-    kRelease = 6,      ///< drops the changes: the attempt will never commit them; payload: see below
+    kRelease = 6,      ///< drops the changes, which will never commit; payload: empty or kDroppedAttempt
     kReadRecords = 7,  ///< returns the slot's row of commit records
     kForget = 8,       ///< removes the commit record whose dot is the payload
     kLastRun = 9,      ///< like kRun, and also prepares the hold if it has small changes
