@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 #include "commands/handlers/streams/stream_support.h"
 
@@ -15,11 +16,11 @@ bool ParseReferencePolicy(std::string_view word, std::optional<ReferencePolicy>*
   return policy->has_value();
 }
 
-StreamReferences::StreamReferences(StreamKey* stream, ReferencePolicy policy)
-    : stream_(*stream), policy_(policy) {
-  if (policy_ == ReferencePolicy::kKeep) return;
+// Most calls of XADD trim nothing, and a stream may have many groups.
+void StreamReferences::OpenGroups() {
+  if (std::exchange(has_opened_groups_, true) || policy_ == ReferencePolicy::kKeep) return;
   for (const std::string& name : stream_.GroupNames()) {
-    if (!groups_.emplace_back(stream, name).exists()) {  // its row is unreadable
+    if (!groups_.emplace_back(&stream_, name).exists()) {  // its row is unreadable
       groups_.pop_back();
       continue;
     }
@@ -29,6 +30,7 @@ StreamReferences::StreamReferences(StreamKey* stream, ReferencePolicy policy)
 }
 
 bool StreamReferences::Release(StreamId id) {
+  OpenGroups();
   if (policy_ == ReferencePolicy::kDelete) {
     for (ConsumerGroup& group : groups_) group.Acknowledge(id);
     return true;

@@ -21,7 +21,7 @@ bool ParseReferencePolicy(std::string_view word, std::optional<ReferencePolicy>*
 /// Applies a policy to all groups of a stream. Lives on a command's stack; the stream must outlive it.
 class StreamReferences {
  public:
-  StreamReferences(types::StreamKey* stream, ReferencePolicy policy);
+  StreamReferences(types::StreamKey* stream, ReferencePolicy policy) : stream_(*stream), policy_(policy) {}
 
   /// Drops the references to the entry if the policy says so. Returns whether the entry may be removed.
   bool Release(types::StreamId id);
@@ -29,10 +29,12 @@ class StreamReferences {
   uint64_t Trim(const types::TrimRule& rule);
 
  private:
+  void OpenGroups();
   std::vector<types::StreamId> NextToTrim(types::StreamId after, const types::TrimRule& rule) const;
 
   types::StreamKey& stream_;
   const ReferencePolicy policy_;
+  bool has_opened_groups_ = false;
   std::vector<types::ConsumerGroup> groups_;
   types::StreamId last_removable_ = types::StreamId::Max();
 };
