@@ -37,6 +37,12 @@ TEST_F(ExecTest, MixesDataCommandsScriptsAndNodeCommands) {
   EXPECT_EQ(Exec({{"WAIT", "9", "0"}}).size(), 1U) << "a count, without blocking";
 }
 
+TEST_F(ExecTest, DbsizeCountsChangedSlotsOnce) {
+  ASSERT_EQ(client_.Run({"MSET", "a", "1", "{a}2", "1", "b", "1", "c", "1"}), "OK");
+  EXPECT_EQ(Exec({{"SET", "{a}3", "1"}, {"DBSIZE"}, {"DEL", "b"}, {"DBSIZE"}, {"SET", "d", "1"}, {"DBSIZE"}}),
+            "OK|5|1|4|OK|5");
+}
+
 TEST_F(ExecTest, RunsCodeThatTheSameTransactionLoads) {
   const std::string sha = "e0e1f9fabfc9d4800c877a703b823ac0578ff8db";
   EXPECT_EQ(Exec({{"SCRIPT", "LOAD", "return 1"}, {"EVALSHA", sha, "0"}}), sha + "|1");

@@ -133,14 +133,12 @@ TransactionScope::TransactionScope(DispatchEnvironment* outside, replication::At
 
 // Nodes answer a survey from their stored rows, which lack the changes of this attempt.
 void TransactionScope::SurveyKeys(const SurveyQuery& query, std::function<void(const KeySurvey&)> done) {
-  outside_.SurveyKeys(query,
-                      WhileAlive([this, skipped = query.skipped, done = std::move(done)](KeySurvey survey) {
-                        const std::vector<SlotId> changed = attempt_.ChangedSlots();
-                        for (const SlotId slot : changed) survey.may_have_keys[slot] = !skipped[slot];
-                        if (!changed.empty()) {
-                          survey.counted.reset();
-                          survey.keys = 0;
-                        }
+  std::bitset<kSlotCount> changed;
+  for (const SlotId slot : attempt_.ChangedSlots()) changed[slot] = !query.skipped[slot];
+  SurveyQuery of_others = query;
+  of_others.skipped |= changed;
+  outside_.SurveyKeys(of_others, WhileAlive([changed, done = std::move(done)](KeySurvey survey) {
+                        survey.may_have_keys |= changed;
                         done(survey);
                       }));
 }
