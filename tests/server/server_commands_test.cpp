@@ -278,6 +278,41 @@ TEST(WaitTest, AsksAboutTheSlotsThatTheClientWrote) {
   EXPECT_EQ(client.Ask("wait 0 -1"), "ERR timeout is negative");
 }
 
+TEST(WaitTest, AsksAboutEarlierSlotsOnlyIfTheirCountIsTooLow) {
+  constexpr size_t kKeys = 100;  // in as many slots
+  TestServer server("", 1);
+  TestClient client(server.port());
+  FakeNode& node = *server.nodes[0];
+  // Returns the number of slots in the question.
+  const auto answer_with = [&](uint64_t copies) {
+    size_t slots = 0;
+    EXPECT_TRUE(TestServer::Until([&] {
+      server.threads[0]->Call([&] {
+        if (node.waits.empty()) return;
+        slots = node.awaited.size();
+        std::exchange(node.waits, {})[0](copies);
+      });
+      return slots > 0;
+    }));
+    return slots;
+  };
+  for (size_t i = 0; i < kKeys; ++i) client.Ask("set key" + std::to_string(i) + " 1");
+  EXPECT_EQ(client.Ask("wait 1 0"), "1");
+  client.Ask("set foo 1");
+  EXPECT_EQ(client.Ask("wait 1 0"), "1");
+  server.threads[0]->Call([&] { EXPECT_EQ(node.awaited, std::vector{SlotOf("foo")}); });
+
+  client.Ask("set bar 1");
+  client.Send(TestClient::Encode("wait 2 0"));
+  EXPECT_EQ(answer_with(2), 1U);
+  EXPECT_EQ(answer_with(2), kKeys + 1);
+  EXPECT_EQ(client.Reply(), "2");
+  EXPECT_EQ(client.Ask("wait 2 0"), "2");
+
+  client.Send(TestClient::Encode("waitaof 1 1 0"));
+  EXPECT_EQ(answer_with(2), kKeys + 2);
+}
+
 TEST(WaitTest, HoldsBackLaterCommandsAndEndsWithItsClient) {
   TestServer server("", 1);
   {

@@ -70,6 +70,7 @@ void ClientConnection::ResetSession() {
   fresh.lib_name = std::move(session_.lib_name);
   fresh.lib_version = std::move(session_.lib_version);
   fresh.written = std::move(session_.written);
+  fresh.counted = std::move(session_.counted);
   session_ = std::move(fresh);
   LogOut();
 }

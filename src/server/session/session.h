@@ -58,6 +58,7 @@ struct Session {
   /// Redirector::lost_members() when the client connected or last got MOVED.
   uint32_t known_lost_members = 0;
   WrittenSlots written;
+  std::unique_ptr<CountedSlots> counted;   ///< null until the first WAIT
   RunningCommands running;                 ///< kept only for `ordered-pipelines`
   std::shared_ptr<BatchPipeline> batches;  ///< made for the first script or EXEC
   SyncOptions sync;
