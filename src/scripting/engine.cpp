@@ -125,6 +125,9 @@ void Engine::FlushScripts() {
 void Engine::FlushLibraries() {
   parts_->libraries.Flush();
 }
+void Engine::ForgetLibrary(std::string_view sha) {
+  parts_->libraries.Erase(sha);
+}
 void Engine::set_memory_bytes_max(size_t bytes) {
   parts_->options.memory_bytes_max = bytes;
 }

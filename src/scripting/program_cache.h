@@ -45,6 +45,10 @@ class ProgramCache {
     return &entries_.front().second;
   }
 
+  void Erase(std::string_view sha) {
+    if (const auto found = index_.extract(sha)) entries_.erase(found.mapped());
+  }
+
   void Flush() {
     index_.clear();
     entries_.clear();

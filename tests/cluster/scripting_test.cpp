@@ -97,6 +97,19 @@ TEST_F(ScriptingTest, AClusterClientMaySendEachChangeToEveryNode) {
   EXPECT_EQ(nodes_.Run(2, {"FCALL", "count", "0"}), "1");
 }
 
+TEST_F(ScriptingTest, OnlyAChangedLibraryLosesItsVariables) {
+  const auto load = [&](const std::string& name, const std::string& comment) {
+    const std::string source = "#!lua name=" + name + "\nlocal n = 0 redis.register_function('" + name +
+                               "', function() n = n + 1 return n end) --" + comment;
+    EXPECT_EQ(client_.Run({"FUNCTION", "LOAD", "REPLACE", source}), name);
+  };
+  for (const char* name : {"a", "b"}) load(name, "");
+  for (const char* name : {"a", "b"}) EXPECT_EQ(client_.Run({"FCALL", name, "0"}), "1");
+  for (const char* comment : {"changed", ""}) load("b", comment);
+  EXPECT_EQ(client_.Run({"FCALL", "a", "0"}), "2");
+  EXPECT_EQ(client_.Run({"FCALL", "b", "0"}), "1");
+}
+
 TEST_F(ScriptingTest, CallsInATransactionSeeItsChangesOfLibraries) {
   ASSERT_EQ(client_.Run({"FUNCTION", "LOAD", kLibrary}), "lib");
   const std::string dump = client_.Run({"FUNCTION", "DUMP"});

@@ -228,10 +228,12 @@ TEST(ClusterCatalogTest, TheSizeLimitRefusesOnlyGrowth) {
             StatusCode::kOk);
 }
 
-TEST(ClusterCatalogTest, UsersHaveRoomInAFullCatalog) {
+TEST(ClusterCatalogTest, UsersAndSettingsHaveRoomInAFullCatalog) {
   CatalogNet net(1, 0, 4000);
-  EXPECT_EQ(*net.Put(1, "script", std::string(3800, 'x')), StatusCode::kOk);
-  EXPECT_EQ(*net.Put(1, "other", "x"), StatusCode::kFull);
+  EXPECT_EQ(*net.Put(1, "script/a", std::string(3800, 'x')), StatusCode::kOk);
+  EXPECT_EQ(*net.Put(1, "script/b", "x"), StatusCode::kFull);
+  EXPECT_EQ(*net.Put(1, "library/b", "x"), StatusCode::kFull);
+  EXPECT_EQ(*net.Put(1, "setting/a", "x"), StatusCode::kOk);
   EXPECT_EQ(*net.Put(1, "user/a", "x"), StatusCode::kOk);
   EXPECT_EQ(*net.Put(1, "user/b", std::string(1000, 'x')), StatusCode::kFull);
 }

@@ -14,8 +14,9 @@
 
 namespace orrery::replication {
 
-/// Entries with this prefix hold users. They have some room beyond the catalog's size limit.
-inline constexpr std::string_view kUserEntryPrefix = "user/";
+/// Code is stored under these prefixes. It gets less room than other entries.
+inline constexpr const char* kScriptPrefix = "script/";
+inline constexpr const char* kLibraryPrefix = "library/";
 
 /// One step of a change to the catalog. Names and values are arbitrary bytes.
 struct CatalogChange {

@@ -149,6 +149,7 @@ class Engine {
   /// These empty a cache and free its memory. Suspended runs continue unharmed.
   void FlushScripts();
   void FlushLibraries();
+  void ForgetLibrary(std::string_view sha);
 
   void set_memory_bytes_max(size_t bytes);
   EngineStats stats() const;

@@ -17,10 +17,13 @@ bool OnlyDeletes(const CatalogEntries& entries) {
                       [](const CatalogEntryPtr& entry) { return entry->kind == CatalogChange::Kind::kPut; });
 }
 
-// Scripts that have filled the catalog must not keep an operator from taking rights away.
+// Scripts that have filled the catalog must not keep an operator from taking rights away, or from changing a
+// setting.
 size_t LimitFor(const CatalogEntries& entries, size_t bytes_max) {
-  const auto is_user = [](const CatalogEntryPtr& entry) { return entry->name.starts_with(kUserEntryPrefix); };
-  return std::all_of(entries.begin(), entries.end(), is_user) ? bytes_max + bytes_max / 4 : bytes_max;
+  const auto is_code = [](const CatalogEntryPtr& entry) {
+    return entry->name.starts_with(kScriptPrefix) || entry->name.starts_with(kLibraryPrefix);
+  };
+  return std::ranges::any_of(entries, is_code) ? bytes_max : bytes_max + bytes_max / 4;
 }
 
 }  // namespace

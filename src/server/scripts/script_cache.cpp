@@ -41,7 +41,7 @@ void ScriptCache::Flush(const replication::CatalogVersion& version) {
 }
 
 void ScriptCache::Tally(const Entry& entry, int sign) {
-  if (catalog_ == nullptr || catalog_->Find(kScriptPrefix + entry.sha) != nullptr) return;
+  if (catalog_ == nullptr || catalog_->Find(replication::kScriptPrefix + entry.sha) != nullptr) return;
   usage_.scripts += sign;
   usage_.bytes += sign * static_cast<int64_t>(entry.source->size());
 }
@@ -51,7 +51,7 @@ ScriptCache::Usage ScriptCache::Count(const replication::CatalogPtr& catalog) {
   if (catalog == catalog_) return usage_;
   catalog_ = catalog;
   usage_ = {};
-  for (const replication::CatalogEntryPtr& stored : catalog->List(kScriptPrefix)) {
+  for (const replication::CatalogEntryPtr& stored : catalog->List(replication::kScriptPrefix)) {
     ++usage_.scripts;
     usage_.bytes += static_cast<int64_t>(stored->value.size());
   }

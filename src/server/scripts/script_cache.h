@@ -13,9 +13,6 @@ namespace orrery::server {
 
 using ScriptSource = std::shared_ptr<const std::string>;
 
-/// The name of a stored script in the catalog is this and its SHA1. It is part of the stored data.
-inline constexpr const char* kScriptPrefix = "script/";
-
 /// The sources of the scripts that this node's clients have run, by SHA1. When it is full, it drops the least
 /// recently used ones, but never the newest. Shared by all loops; thread-safe.
 class ScriptCache {

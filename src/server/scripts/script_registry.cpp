@@ -10,10 +10,10 @@ namespace {
 
 using replication::CatalogChange;
 using replication::CatalogEntryPtr;
+using replication::kLibraryPrefix;
+using replication::kScriptPrefix;
 
-// Names in the catalog. They are part of the stored data.
-constexpr const char* kLibraryPrefix = "library/";
-/// An empty entry. Each new version tells all nodes to empty their caches.
+/// The name of an empty entry in the catalog. Each new version tells all nodes to empty their caches.
 constexpr const char* kFlushMark = "scripts-flushed";
 
 /// How long a cluster client may take to send one change to all nodes.
@@ -36,21 +36,27 @@ void ScriptRegistry::Refresh() {
   if (catalog_ == node_.Catalog()) return;
   catalog_ = node_.Catalog();
   libraries_are_stale_ = true;
-  // A library that is loaded again must not find the Lua state of its deleted predecessor.
-  const bool lost_library = std::ranges::any_of(libraries_.by_name(), [&](const auto& named) {
-    const CatalogEntryPtr entry = catalog_->Find(CatalogName(kLibraryPrefix, named.first));
-    const ScriptSource& source = named.second->source;
-    return entry == nullptr || (SourceOf(entry) != source && entry->value != *source);
-  });
-  if (lost_library) {
-    engine_.FlushLibraries();
-    libraries_ = {};
-  }
+  ForgetLostLibraries();
   const CatalogEntryPtr mark = catalog_->Find(kFlushMark);
   if (mark == nullptr || mark->version == last_flush_) return;
   last_flush_ = mark->version;
   cache_.Flush(last_flush_);
   engine_.FlushScripts();
+}
+
+// A library that is loaded again must not find the Lua state of its deleted predecessor.
+void ScriptRegistry::ForgetLostLibraries() {
+  std::vector<LibraryPtr> lost;
+  for (const auto& [name, library] : libraries_.by_name()) {
+    const CatalogEntryPtr entry = catalog_->Find(CatalogName(kLibraryPrefix, name));
+    if (entry == nullptr || (SourceOf(entry) != library->source && entry->value != *library->source))
+      lost.push_back(library);
+  }
+  for (const LibraryPtr& library : lost) {
+    engine_.ForgetLibrary(library->sha);
+    libraries_.Remove(library->info.name);
+  }
+  if (!lost.empty() && libraries_.by_name().empty()) engine_.FlushLibraries();  // frees the memory at once
 }
 
 ScriptRegistry::Totals ScriptRegistry::Count() {

@@ -70,6 +70,7 @@ class ScriptRegistry {
     std::string sha;
   };
 
+  void ForgetLostLibraries();
   LibraryPtr LibraryOf(const replication::CatalogEntryPtr& entry);
 
   NodeAccess& node_;

@@ -9,7 +9,7 @@
 namespace orrery::server {
 namespace {
 
-using replication::kUserEntryPrefix;
+constexpr std::string_view kUserEntryPrefix = "user/";
 
 std::string_view UserOfEntry(const replication::CatalogEntry& entry) {
   const std::string_view rest = std::string_view(entry.name).substr(kUserEntryPrefix.size());
