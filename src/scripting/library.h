@@ -20,7 +20,7 @@ class Library {
 
   const LibraryInfo& info() const { return info_; }
   const std::shared_ptr<const CallStatements>& statements() const { return statements_; }
-  /// Returns the first copy that nobody else holds. If there is none, it runs the library's code again. If
+  /// Returns the first copy that no run holds. If there is none, it runs the library's code again. If
   /// that would cost too much, the caller must share a copy.
   Result<CopyPtr> Borrow();
 

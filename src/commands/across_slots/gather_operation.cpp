@@ -105,17 +105,14 @@ GatherOperation::Requests GatherOperation::FetchesOfWholeKeys() const {
 void GatherOperation::FetchEach(Requests requests, void (GatherOperation::*next)()) {
   requests_ = std::move(requests);
   fetched_.resize(requests_.size());
-  FetchAll({.count = requests_.size(),
-            .build =
-                [this](size_t i) {
-                  return requests_.size() == 1 ? std::move(requests_[i]) : replication::Request(requests_[i]);
-                },
-            .take =
-                [this](size_t i, FetchedRows rows) {
-                  requests_[i] = {};
-                  fetched_[i] = std::move(rows);
-                },
-            .then = [this, next] { (this->*next)(); }});
+  const auto build = [this](size_t i) {
+    return requests_.size() == 1 ? std::move(requests_[i]) : replication::Request(requests_[i]);
+  };
+  const auto take = [this](size_t i, FetchedRows rows) {
+    requests_[i] = {};
+    fetched_[i] = std::move(rows);
+  };
+  FetchAll({requests_.size(), build, take, [this, next] { (this->*next)(); }});
 }
 
 void GatherOperation::FetchOne(replication::Request request, void (GatherOperation::*next)()) {

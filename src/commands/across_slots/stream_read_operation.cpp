@@ -88,7 +88,8 @@ void StreamReadOperation::OnReply(PartWindow::Part part, std::string reply) {
     gathering_.Add(reply.size());
     if (window.has_shares() && gathering_.GiveWayIfCrowded()) return GiveWay();
     // The client must not wait for one time-out after the other. Only a group has a use for the rest.
-    if (IsError(reply)) read_.group ? void(round_.sends_all = true) : window.SkipRest();
+    if (IsError(reply) && read_.group) round_.sends_all = true;
+    if (IsError(reply) && !read_.group) window.SkipRest();
     replies_[part.index] = std::move(reply);
   }
   SubmitMore();

@@ -59,7 +59,8 @@ struct Step {
   bool operator==(const Step&) const = default;
 };
 
-/// The payload of a kRelease if the attempt's commands do not count as run, and so must notify nobody.
+/// The payload of a kRelease if the attempt's commands do not count as run, and so must send no
+/// notifications.
 inline constexpr std::string_view kDroppedAttempt = "d";
 
 /// How long a prepared hold stays after its leader is gone, so that recovery can bring the part first.

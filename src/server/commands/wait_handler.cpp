@@ -30,8 +30,8 @@ uint64_t ReachableReplicas(const replication::ClusterView& view) {
 using SlotBits = std::bitset<kSlotCount>;
 
 /// One WAIT or WAITAOF. A connection of a pool soon has written to all slots, and asking about these each
-/// time would cost far more than its writes. So the count of earlier calls stands for their slots, unless it
-/// is too low or the cluster has changed.
+/// time would cost far more than its writes. So it reuses the count of earlier calls for their slots, unless
+/// it is too low or the cluster has changed.
 class CopyWait : public std::enable_shared_from_this<CopyWait> {
  public:
   CopyWait(ServerCall& call, uint64_t wanted, bool on_disk)
