@@ -1,5 +1,8 @@
 #include <dlfcn.h>
 #include <gtest/gtest.h>
+#ifdef __x86_64__
+#include <cpuid.h>
+#endif
 
 #include <cstdint>
 #include <random>
@@ -29,6 +32,22 @@ TEST(LogChecksumTest, ReplacesThatOfRocksDbAndGivesTheSameResults) {
     crc = next;
   }
 }
+
+#ifdef __x86_64__
+TEST(LogChecksumTest, LeavesTheUpperHalvesOfTheVectorRegistersUnused) {
+  constexpr unsigned kHasXgetbv1 = 1U << 2;
+  constexpr unsigned kUpperYmmAndZmm = 1U << 2 | 1U << 6;
+  unsigned eax = 0, ebx = 0, ecx = 0, edx = 0;
+  // Others need not show cleared registers as unused.
+  if (!__builtin_cpu_is("intel") || !__builtin_cpu_supports("avx") ||
+      __get_cpuid_count(0xd, 1, &eax, &ebx, &ecx, &edx) == 0 || (eax & kHasXgetbv1) == 0)
+    GTEST_SKIP() << "this processor does not say which registers are in use";
+  const std::string bytes(40'000, 'x');
+  FindChecksum(RTLD_DEFAULT)(0, bytes.data(), bytes.size());
+  asm volatile("xgetbv" : "=a"(eax), "=d"(edx) : "c"(1));
+  EXPECT_EQ(eax & kUpperYmmAndZmm, 0U);
+}
+#endif
 
 }  // namespace
 }  // namespace orrery::storage
