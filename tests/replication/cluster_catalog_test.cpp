@@ -124,6 +124,26 @@ TEST(ClusterCatalogTest, AStartingNodeCatchesUpBeforeItsFirstChange) {
   });
 }
 
+void ExpectAnEmptyChangeToCatchUp() {
+  CatalogNet net(3);
+  net.loses = [](const ControlNet::Sent&) { return true; };
+  net.Put(2, "a", "2");
+  net.Put(3, "b", "3");
+  net.loses = nullptr;
+  net.node(1).loops_busy = true;
+  std::string seen;
+  net.control(1).ChangeCatalog({}, [&](const Status&) { seen = net.Get(1, "a") + net.Get(1, "b"); });
+  net.Settle();
+  net.node(1).loops_busy = false;
+  net.Settle();
+  EXPECT_EQ(seen, "23");
+}
+
+TEST(ClusterCatalogTest, AnEmptyChangeEndsWhenAllLoopsSeeWhatTheMembersHave) {
+  CheckRule("catalog-caught-up-before-fetching", ExpectAnEmptyChangeToCatchUp);
+  CheckRule("catalog-caught-up-before-visible", ExpectAnEmptyChangeToCatchUp);
+}
+
 TEST(ClusterCatalogTest, TheNewestChangeWinsAfterAPartition) {
   CheckRule("catalog-last-arrival-wins", [] {
     CatalogNet net(2);
@@ -185,6 +205,7 @@ TEST(ClusterCatalogTest, ARestartedNodeWaitsForTheCatalogButNotForever) {
   EXPECT_FALSE(caught_up->has_value());
   net.Pass(3'000'000);
   EXPECT_TRUE(net.Serves(2));
+  net.Pass(1'000'000);
   EXPECT_EQ(*caught_up, StatusCode::kOk);
 }
 

@@ -165,6 +165,7 @@ enum HandlingFlag : uint16_t {
   kMonitoredAtItsEnd = 1 << 6,      ///< monitors see EXEC after its commands, and never their own RESET
   kKeepsCachingChoice = 1 << 7,     ///< CLIENT CACHING applies to the command after this one
   kDropsClientCaches = 1 << 8,
+  kPlansFromCatalog = 1 << 9,  ///< what it changes depends on the catalog, so the node catches up first
 };
 
 /// Marks the few commands that other code must recognize, mostly inside a MULTI or a script.

@@ -85,6 +85,7 @@ class ClusterControl {
 
   /// Applies the changes atomically and in order. Calls done when they are on our disk and all loops of all
   /// reachable members see them. Waits at most a second for other members. A starting node catches up first.
+  /// Without changes, it waits until all our loops see what the reachable members have.
   /// Errors: kFull (size limit), kUnavailable (this node serves nothing), or that of a failed commit.
   void ChangeCatalog(std::vector<CatalogChange> changes, CatalogReplica::Done done);
   /// Includes the uncommitted changes of this turn.

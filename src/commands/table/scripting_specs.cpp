@@ -35,6 +35,7 @@ constexpr CommandSpec kScriptSubcommands[] = {
 constexpr CommandSpec kFunctionSubcommands[] = {
     Command("delete", 3, kWrite | kNoscript)
         .Is(Role::kLibraryChange)
+        .Handling(kPlansFromCatalog)
         .Syntax("library-name")
         .Tips(kToAllShards)
         .Docs("scripting", "7.0.0", "O(N) with N functions", "Removes a library from all nodes"),
@@ -43,6 +44,7 @@ constexpr CommandSpec kFunctionSubcommands[] = {
               "Serializes all libraries for FUNCTION RESTORE"),
     Command("flush", -2, kWrite | kNoscript)
         .Is(Role::kLibraryChange)
+        .Handling(kPlansFromCatalog)
         .Syntax("[async=ASYNC|SYNC]")
         .Tips(kToAllShards)
         .Docs("scripting", "7.0.0", "O(N) with N functions", "Removes all libraries from all nodes"),
@@ -56,11 +58,13 @@ constexpr CommandSpec kFunctionSubcommands[] = {
         .Docs("scripting", "7.0.0", "O(N) with N functions", "Lists the libraries and their functions"),
     Command("load", -3, kWrite | kDenyOom | kNoscript)
         .Is(Role::kLibraryChange)
+        .Handling(kPlansFromCatalog)
         .Syntax("[REPLACE] function-code")
         .Tips(kToAllShards)
         .Docs("scripting", "7.0.0", "O(N) with N bytes of source", "Stores a library on all nodes"),
     Command("restore", -3, kWrite | kDenyOom | kNoscript)
         .Is(Role::kLibraryChange)
+        .Handling(kPlansFromCatalog)
         .Syntax("serialized-value [policy=FLUSH|APPEND|REPLACE]")
         .Tips(kToAllShards)
         .Docs("scripting", "7.0.0", "O(N) with N bytes of source", "Loads the libraries of a FUNCTION DUMP"),

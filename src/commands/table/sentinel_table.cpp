@@ -16,7 +16,8 @@ constexpr Command SentinelSubcommand(std::string_view name, std::string_view arg
 
 constexpr CommandSpec kSentinelSubcommands[] = {
     SentinelSubcommand("ckquorum", "master-name", "Whether this node reaches enough others to name a master"),
-    SentinelSubcommand("failover", "master-name", "Gives the clients of this name other masters"),
+    SentinelSubcommand("failover", "master-name", "Gives the clients of this name other masters")
+        .Handling(kPlansFromCatalog),
     SentinelSubcommand("get-master-addr-by-name", "master-name", "The host and port of your master"),
     SentinelSubcommand("get-primary-addr-by-name", "master-name", "The same as GET-MASTER-ADDR-BY-NAME"),
     Command::Help().Docs("sentinel", "6.2.0", "O(1)", "Lists the subcommands of SENTINEL"),

@@ -50,6 +50,7 @@ constexpr CommandSpec kConfigSubcommands[] = {
         .Tips(kToAllNodes)
         .Docs("server", "2.8.0", "O(1)", "Writes the settings into their file"),
     Command("set", -4, kOperator)
+        .Handling(kPlansFromCatalog)
         .Syntax("(parameter_value=parameter value)...")
         .Tips(kToAllNodes)
         .Docs("server", "2.0.0", "O(N) with N settings", "Changes settings, all or none"),

@@ -83,7 +83,7 @@ void CatalogReplica::OnMessage(NodeId from, std::string_view bytes) {
 // ---- changes ----
 
 void CatalogReplica::Change(std::vector<CatalogChange> changes, Done done) {
-  if (changes.empty()) return hooks_.publish(catalog_, std::move(done));
+  if (changes.empty()) return CatchUp(std::move(done));
   const CatalogEntries entries = catalog_->Stamp(std::move(changes), self_, clock_.WallMs());
   std::vector<Catalog::Edit> edits;
   CatalogPtr merged = catalog_->Merge(entries, &edits);
@@ -92,16 +92,32 @@ void CatalogReplica::Change(std::vector<CatalogChange> changes, Done done) {
     return done(Status::Full("the catalog of scripts and functions would exceed its limit of " +
                              std::to_string(limit) + " bytes"));
   }
-  const uint64_t id = entries.back()->version.time;
+  const uint64_t id = Push(entries, std::move(done));
+  Install(std::move(merged), edits, [this, id](const Status& status) {
+    pending_.at(id).local = status;
+    FinishIfDone(id);
+  });
+}
+
+// A peer answers an empty push with its digest, and then acknowledges it. By then we have the peer's earlier
+// pushes, and know whether to fetch more.
+void CatalogReplica::CatchUp(Done done) {
+  const uint64_t id = Push({}, [this, done = std::move(done)](const Status& status) {
+    ORRERY_MUTATION("catalog-caught-up-before-visible") ? done(status) : hooks_.publish(catalog_, done);
+  });
+  pending_.at(id).local = Status::Ok();
+  pending_.at(id).awaits_fetches = !ORRERY_MUTATION("catalog-caught-up-before-fetching");
+  FinishIfDone(id);
+}
+
+uint64_t CatalogReplica::Push(const CatalogEntries& entries, Done done) {
+  const uint64_t id = last_push_id_ = std::max(last_push_id_ + 1, clock_.WallMs() << causality::kLogicalBits);
   pending_[id] = {std::move(done), peers_, clock_.MonotonicUs() + kCatalogAckTimeoutUs, std::nullopt};
   std::string push = Message(Kind::kPush, id);
   Encoder out(&push);
   EncodeCatalogEntries(entries, &out);
   for (NodeId peer : peers_) hooks_.send(peer, push);
-  Install(std::move(merged), edits, [this, id](const Status& status) {
-    pending_.at(id).local = status;
-    FinishIfDone(id);
-  });
+  return id;
 }
 
 void CatalogReplica::OnPush(NodeId from, Decoder* in) {
@@ -113,6 +129,7 @@ void CatalogReplica::OnPush(NodeId from, Decoder* in) {
     announced_[from] = std::nullopt;
     return;
   }
+  if (entries.empty()) Announce(from);
   if (ORRERY_MUTATION("catalog-acknowledged-before-visible")) hooks_.send(from, Message(Kind::kAck, id));
   Accept(entries, [this, from, id](const Status& status) {
     if (status.ok()) hooks_.send(from, Message(Kind::kAck, id));
@@ -149,7 +166,8 @@ void CatalogReplica::FinishIfDone(uint64_t id) {
   PendingChange& change = at->second;
   if (!change.local) return;
   const Status status = *change.local;
-  if (status.ok() && !change.unconfirmed.empty() && clock_.MonotonicUs() < change.deadline_us) return;
+  const bool awaits_peers = !change.unconfirmed.empty() || (change.awaits_fetches && is_fetching());
+  if (status.ok() && awaits_peers && clock_.MonotonicUs() < change.deadline_us) return;
   const Done done = std::move(change.done);
   pending_.erase(at);
   done(status);
@@ -216,6 +234,7 @@ void CatalogReplica::OnEntries(NodeId from, Decoder* in) {
   announced_.erase(from);
   if (from == source_) source_ = {};
   FetchNext();
+  FinishChanges();
 }
 
 }  // namespace orrery::replication

@@ -56,9 +56,13 @@ class CatalogReplica {
     std::set<NodeId> unconfirmed;
     uint64_t deadline_us = 0;
     std::optional<Status> local;  ///< set when our own commit and publication have ended
+    bool awaits_fetches = false;
   };
 
   static std::string Message(Kind kind, std::optional<uint64_t> number = std::nullopt);
+  void CatchUp(Done done);
+  /// Returns the id of a new PendingChange.
+  uint64_t Push(const CatalogEntries& entries, Done done);
   void OnDigest(NodeId from, Decoder* in);
   void OnFetch(NodeId from, Decoder* in);
   void OnEntries(NodeId from, Decoder* in);
@@ -77,7 +81,8 @@ class CatalogReplica {
   const Hooks hooks_;
   CatalogPtr catalog_;
   std::set<NodeId> peers_;
-  std::map<uint64_t, PendingChange> pending_;  ///< by id: the time of the change
+  std::map<uint64_t, PendingChange> pending_;  ///< by id
+  uint64_t last_push_id_ = 0;  ///< ids follow the wall clock, so a restart does not repeat them
   /// The nodes to compare with, and their digests if we know them.
   std::map<NodeId, std::optional<uint64_t>> announced_;
   NodeId source_;  ///< the peer that we are fetching from, if any

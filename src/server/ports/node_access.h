@@ -145,15 +145,15 @@ class NodeAccess {
   virtual void BlockLinks(const std::set<NodeId>& peers) = 0;
 
   // The catalog (docs/internals/features.md).
-  /// This loop's snapshot; never null. Copy the pointer to keep it. While View()->is_compared is false, the
-  /// node is starting and the snapshot may be out of date: call AwaitCatalog first.
+  /// This loop's snapshot; never null. Copy the pointer to keep it. It may be out of date if the node is
+  /// starting or was paused, so call AwaitCatalog before you plan a change from it.
   virtual const replication::CatalogPtr& Catalog() const = 0;
   /// Applies the changes atomically and in order. Calls done when they are on this node's disk, and all loops
   /// of all reachable members see them. Waits at most a second for other members.
   /// Errors: kFull (size limit), kUnavailable (this node serves nothing), kIoError (the disk has failed).
   virtual void ChangeCatalog(std::vector<replication::CatalogChange> changes,
                              std::function<void(Status)> done) = 0;
-  /// Calls done when a starting node has caught up, or has given up waiting. Errors are as above.
+  /// Calls done when all loops see what the reachable members have. Time limit and errors are as above.
   void AwaitCatalog(std::function<void(Status)> done) { ChangeCatalog({}, std::move(done)); }
   /// Calls the function whenever Catalog() or View() has changed, before anybody else learns of it.
   virtual void Observe(std::function<void()> observer) = 0;

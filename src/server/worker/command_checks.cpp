@@ -46,8 +46,8 @@ CheckResult RequirePassword(const Candidate& c) {
   return c.Refuse("NOAUTH Authentication required.");
 }
 
-// The users on a starting node's disk may be out of date. If it has none, it still answers for itself.
-CheckResult AwaitUsers(const Candidate& c) {
+// The catalog on a starting node's disk may be out of date. Without users, it still answers for itself.
+CheckResult AwaitStart(const Candidate& c) {
   if (!c.worker.is_starting() || ORRERY_MUTATION("rights-checked-before-catching-up")) return kRun;
   const bool reaches_cluster = c.entry.handler == nullptr || c.entry.Is(Role::kExec) ||
                                c.entry.Has(commands::kNeedsCatalog) || c.entry.Has(commands::kNeedsBus);
@@ -109,8 +109,17 @@ CheckResult AwaitOtherSlots(const Candidate& c) {
   return setting == OrderedPipelines::kNone ? kRun : JoinRunningCommands(c, setting);
 }
 
+bool PlansFromCatalog(const Candidate&, const CommandEntry& entry, commands::Args) {
+  return entry.Has(commands::kPlansFromCatalog);
+}
+
+// A node that was paused may lack the change that this command is meant to undo. A starting node catches up
+// anyway before it makes a change.
 CheckResult AwaitCatalog(const Candidate& c) {
-  return WaitIf(c.entry.Has(commands::kNeedsCatalog) && c.worker.AwaitsCatalog());
+  if (c.entry.handler == nullptr || c.is_queued()) return kRun;
+  if (!c.AnyStatement(PlansFromCatalog) || ORRERY_MUTATION("changes-planned-from-an-old-catalog"))
+    return kRun;
+  return WaitIf(!c.worker.is_starting() && !c.worker.catalog_catch_up().Admits(c.client.id()));
 }
 
 CheckResult AwaitBus(const Candidate& c) {
@@ -204,7 +213,8 @@ CheckResult FirstObjection(const Candidate& candidate) {
                                                std::string* error) {
   const Candidate c{command, worker, command.client.session(), error};
   const CheckResult result = FirstObjection<RequirePassword, RestrictSubscribers>(c);
-  return result == kRun ? WaitIf(c.client.has_pending_replies()) : result;
+  if (result != kRun) return result;
+  return c.client.has_pending_replies() ? kWait : AwaitCatalog(c);
 }
 
 // Its flags decide what a full disk, or following another server, means for a script.
@@ -256,9 +266,9 @@ CheckResult CheckCommand(Worker& worker, const ClientCommand& command, std::stri
     return CheckForSentinel(worker, command, error);
   return FirstObjection<
       // Who may send it?
-      RequirePassword, AwaitUsers, RequireRights, RestrictSubscribers,
+      RequirePassword, AwaitStart, RequireRights, RestrictSubscribers,
       // Must it wait? A command that waits is checked again, so all up to here must be safe to repeat.
-      AwaitEarlierCommands, AwaitOtherSlots, AwaitCatalog, AwaitBus, AwaitSubscriptions, AwaitEndOfPause,
+      AwaitEarlierCommands, AwaitOtherSlots, AwaitBus, AwaitSubscriptions, AwaitEndOfPause, AwaitCatalog,
       AwaitTurn,
       // These refusals also make a later EXEC fail.
       RequireDiskSpace, RefuseWritesWhileFollowing, RedirectClusterClients, QueueAfterMulti,

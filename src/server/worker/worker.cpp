@@ -128,18 +128,6 @@ void Worker::Drain(std::function<void()> done) {
   KillAllBusy(*this);
 }
 
-bool Worker::AwaitsCatalog() {
-  if (catalog_wait_ != CatalogWait::kNotAsked) return catalog_wait_ == CatalogWait::kAsked;
-  catalog_wait_ = node().View()->is_compared ? CatalogWait::kOver : CatalogWait::kAsked;
-  if (catalog_wait_ == CatalogWait::kOver) return false;
-  node().AwaitCatalog([this](const Status& status) {
-    catalog_wait_ = CatalogWait::kOver;
-    clients_.ResumePostponed();
-    if (!status.ok()) catalog_wait_ = CatalogWait::kNotAsked;
-  });
-  return true;
-}
-
 void Worker::MeasureThread() {
   rusage usage{};
   getrusage(RUSAGE_THREAD, &usage);

@@ -16,6 +16,7 @@
 #include "server/pushes/tracking_table.h"
 #include "server/scripts/script_registry.h"
 #include "server/sentinel/sentinel_watch.h"
+#include "server/worker/catalog_catch_up.h"
 #include "server/worker/server_state.h"
 #include "server/worker/user_editor.h"
 
@@ -39,6 +40,7 @@ class Worker final : public LoopContext, private ClientHost, private messaging::
   Following& following() { return following_; }
   const SentinelMap& sentinel_map() const { return sentinel_.map(); }
   UserEditor& user_editor() { return user_editor_; }
+  CatalogCatchUp& catalog_catch_up() { return catalog_catch_up_; }
   /// True until the node has compared its catalog with the cluster's. Postponed commands resume then.
   bool is_starting() const { return is_starting_; }
 
@@ -47,8 +49,6 @@ class Worker final : public LoopContext, private ClientHost, private messaging::
   void SetConfig(ConfigPtr next);
   /// Puts the current settings in force on this loop, in the server and in the node.
   void LoadConfig();
-  /// True while a starting node's catalog may be out of date. Postponed commands resume when that ends.
-  bool AwaitsCatalog();
   /// Lets every client finish, and calls done() when none is left.
   void Drain(std::function<void()> done);
 
@@ -98,9 +98,8 @@ class Worker final : public LoopContext, private ClientHost, private messaging::
   TrackingTable tracking_{this, &clients_, &subscribers_, &state_.tracking};
   SentinelWatch sentinel_{this, &clients_};
   UserEditor user_editor_{this};  ///< used on the first loop only
+  CatalogCatchUp catalog_catch_up_{&node(), &clients_};
   bool is_starting_ = true;
-  enum class CatalogWait : uint8_t { kNotAsked, kAsked, kOver };
-  CatalogWait catalog_wait_ = CatalogWait::kNotAsked;
 
   runtime::TimerId tick_timer_ = runtime::kNoTimer;
   runtime::TurnEndId turn_end_ = 0;

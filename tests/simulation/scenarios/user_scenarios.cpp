@@ -39,6 +39,23 @@ TEST_F(UserScenario, BothSidesOfAPartitionTakeRightsAway) {
   Settle();
 }
 
+// Two concurrent changes of a password would leave the user without one.
+TEST_F(UserScenario, PausedNodeCatchesUpBeforeItPlansAChange) {
+  for (const uint64_t pause_us : {0, 3'000'000, 60'000'000}) {
+    SCOPED_TRACE(pause_us);
+    const std::string password = std::to_string(pause_us);
+    cluster().PauseNode(4);
+    RunFor(pause_us);
+    const Call* later = Send(4, {"ACL", "SETUSER", "app", "resetpass", ">" + password});
+    EXPECT_EQ(At(0, {"ACL", "SETUSER", "app", "on", "resetpass", ">earlier"}), "+OK\r\n");
+    cluster().ResumeNode(4);
+    EXPECT_EQ(Await(later), "+OK\r\n");
+    RunFor(kNoticedUs);
+    EXPECT_EQ(At(1, {"AUTH", "app", password}), "+OK\r\n");
+  }
+  Settle();
+}
+
 TEST_F(UserScenario, NodeWithAnOldDiskDoesNotUndoItsOwnChange) {
   EXPECT_EQ(At(4, {"ACL", "SETUSER", "app", "~*", "+@all"}), "+OK\r\n");
   const auto image = cluster().node(4).disk().CopyImage();
