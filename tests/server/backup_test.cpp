@@ -2,6 +2,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 
 #include "orrery/rdb/writer.h"
 #include "server/export/backup_file.h"
@@ -59,6 +60,23 @@ TEST_F(BackupRuleTest, ARunningBackupCountsOnlyWhileItsProcessIsThere) {
   EXPECT_EQ(TurnOf(2), 10U);
 }
 
+TEST_F(BackupRuleTest, ABackupRunsOnlyAsLongAsItsNode) {
+  record_.is_running = true;
+  EXPECT_TRUE(IsBackupRunning(record_, view_));
+  ++view_.members[0].incarnation;
+  EXPECT_FALSE(IsBackupRunning(record_, view_));
+  --view_.members[0].incarnation;
+  view_.alive.erase(NodeId{1});
+  EXPECT_FALSE(IsBackupRunning(record_, view_));
+}
+
+TEST_F(BackupRuleTest, ALoneNodeWaitsForItsFirstData) {
+  view_.members.pop_back();
+  EXPECT_EQ(TurnOf(1), 0U);
+  view_.members[0].has_data = true;
+  EXPECT_EQ(TurnOf(1), 3600U);
+}
+
 TEST_F(BackupRuleTest, AClockThatWasAheadPutsNothingOff) {
   record_.latest.started_ms = record_.changed_ms = 2 * kBeganS * 1000;
   EXPECT_EQ(TurnOf(2), 10U);
@@ -91,6 +109,17 @@ TEST_F(BackupFileTest, OnlyAVerifiedFileStays) {
   EXPECT_TRUE(std::filesystem::is_empty(folder_));
   EXPECT_EQ(Make(good, 1).message(), "");
   EXPECT_EQ(std::filesystem::file_size(folder_ + "/orrery-19700101T000000Z-00000000.rdb"), good.size());
+}
+
+TEST_F(BackupFileTest, DeletesAHiddenFileOnlyIfNobodyWritesIt) {
+  const std::string empty = rdb::Writer(rdb::ExportFormat::kRedis70).Finish();
+  const std::string left_by_crash = folder_ + "/.partial-orrery-5-00000000.rdb";
+  std::ofstream(left_by_crash) << "REDIS";
+  BackupFile of_another_node({folder_, 1}, 7000, 0, log_.get());
+  ASSERT_EQ(of_another_node.Append(empty).message(), "");
+  EXPECT_EQ(Make(empty, 0).message(), "");
+  EXPECT_EQ(of_another_node.Complete(0, false).message(), "");
+  EXPECT_FALSE(std::filesystem::exists(left_by_crash));
 }
 
 TEST_F(BackupFileTest, LeavesTheReserveOfTheNodesDisk) {

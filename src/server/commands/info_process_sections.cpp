@@ -10,7 +10,7 @@
 #include "server/commands/info_data.h"
 #include "server/config/eviction_settings.h"
 #include "server/config/version.h"
-#include "server/health/backup_record.h"
+#include "server/export/backup_rule.h"
 #include "server/metrics/processor_time.h"
 
 namespace orrery::server {
@@ -77,7 +77,8 @@ uint16_t PortOfFace(const InfoData& data) {
   }
 }
 
-std::string BackupLines(const BackupRecord& record) {
+std::string BackupLines(const NodeAccess& node) {
+  const BackupRecord record = ReadBackupRecord(*node.Catalog());
   const auto one_line = [](std::string text) {
     std::ranges::replace_if(
         text, [](char c) { return c == '\r' || c == '\n'; }, ' ');
@@ -88,7 +89,7 @@ std::string BackupLines(const BackupRecord& record) {
   return fmt::format(
       "backup_in_progress:{:d}\r\nbackup_last_status:{}\r\nbackup_last_error:{}\r\nbackup_last_time:{}\r\n"
       "backup_last_node:{}\r\nbackup_last_file:{}\r\nbackup_last_keys:{}\r\nbackup_last_bytes:{}\r\n",
-      record.is_running, status, one_line(record.error), latest.started_ms / 1000,
+      IsBackupRunning(record, *node.View()), status, one_line(record.error), latest.started_ms / 1000,
       latest.node ? latest.node.ToName() : "", one_line(latest.path), latest.keys, latest.bytes);
 }
 
@@ -228,7 +229,7 @@ std::string InfoPersistence(const InfoData& data) {
       "disk_refuses_growth:{:d}\r\n",
       NameOf(disk.state), disk.total_bytes, disk.free_bytes, disk.reserve_bytes,
       data.worker.node().View()->is_out_of_room);
-  return text + BackupLines(ReadBackupRecord(*data.worker.node().Catalog()));
+  return text + BackupLines(data.worker.node());
 }
 
 std::string InfoCpu(const InfoData& data) {

@@ -50,8 +50,9 @@ BackupFile::BackupFile(const Series& series, uint64_t unix_ms, uint64_t reserve_
 
 void BackupFile::BeforeCreation() {
   mkdir(folder().c_str(), S_IRWXU | S_IRGRP | S_IXGRP);  // if it is still missing, the creation says so
-  for (const auto& leftover : FilesNamed(folder(), kHiddenBackupPrefix, SuffixOf(series_)))
-    unlink(leftover.c_str());
+  for (const auto& hidden : FilesNamed(folder(), kHiddenBackupPrefix, SuffixOf(series_))) {
+    if (!IsBeingWritten(hidden)) unlink(hidden.c_str());
+  }
 }
 
 void BackupFile::AfterNaming() {

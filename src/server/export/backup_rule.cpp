@@ -11,12 +11,19 @@ constexpr uint64_t kBackupGraceMs = 5'000;
 
 }  // namespace
 
+bool IsBackupRunning(const BackupRecord& record, const replication::ClusterView& view) {
+  const membership::Member* maker = view.Find(record.node);
+  return record.is_running && maker != nullptr && view.IsAlive(record.node) &&
+         maker->incarnation == record.incarnation;
+}
+
 bool IsBackupDue(const BackupRecord& record, const replication::ClusterView& view, uint64_t interval_s,
                  uint64_t now_ms) {
-  const membership::Member* last = view.Find(record.node);
+  // Such a node may yet join a cluster. The record of its empty backup would replace that of a real one.
+  if (view.members.size() == 1 && !view.members.front().has_data) return false;
   const bool is_ours = record.node == view.self;
-  const bool is_present = last != nullptr && view.IsAlive(record.node);
-  if (record.is_running && !is_ours && is_present && last->incarnation == record.incarnation) return false;
+  const bool is_present = view.Find(record.node) != nullptr && view.IsAlive(record.node);
+  if (!is_ours && IsBackupRunning(record, view)) return false;
   const uint64_t interval_ms = interval_s * 1000;
   // A time in the future came from a wrong clock, and must not put off all backups.
   const auto has_passed = [&](uint64_t since_ms, uint64_t wait_ms) {

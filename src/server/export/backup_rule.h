@@ -7,6 +7,9 @@
 
 namespace orrery::server {
 
+/// False also if the node that began the last attempt is down, or has restarted since.
+bool IsBackupRunning(const BackupRecord& record, const replication::ClusterView& view);
+
 /// Whether this node should begin a backup now. The node that made the last one goes first, so that the files
 /// stay in one folder. If it is away or has failed, another one does. Pure.
 /// REQUIRES: this node makes no backup at the moment, and interval_s > 0.

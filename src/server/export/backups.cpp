@@ -1,5 +1,6 @@
 #include "server/export/backups.h"
 
+#include <functional>
 #include <utility>
 
 #include "server/export/backup_file.h"
@@ -28,31 +29,37 @@ Backups::~Backups() {
 
 void Backups::Tick() {
   timer_ = worker_.loop().After(kBackupTickUs, [this] { Tick(); });
-  if (!MayBegin()) return;
+  if (is_busy_ || !IsDue()) return;
+  // After a pause, this node may not know yet that another one has taken over.
+  is_busy_ = true;
+  worker_.node().AwaitCatalog([this](const Status&) {
+    is_busy_ = IsDue();
+    if (is_busy_) Claim();
+  });
+}
+
+bool Backups::IsDue() const {
+  const NodeAccess& node = worker_.node();
+  const uint64_t interval_s = worker_.config().backup_interval_s;
+  return interval_s > 0 && node.View()->Supports(kExportLevel) &&
+         WhyNotReady(*node.Health(), worker_.loop().MonotonicUs()).empty() &&
+         IsBackupDue(ReadBackupRecord(*node.Catalog()), *node.View(), interval_s, worker_.loop().WallMs());
+}
+
+void Backups::Claim() {
   BackupRecord record = ReadBackupRecord(*worker_.node().Catalog());
-  if (IsBackupDue(record, *worker_.node().View(), worker_.config().backup_interval_s,
-                  worker_.loop().WallMs()))
-    Claim(std::move(record));
-}
-
-bool Backups::MayBegin() const {
-  return !is_busy_ && worker_.config().backup_interval_s > 0 &&
-         worker_.node().View()->Supports(kExportLevel) &&
-         WhyNotReady(*worker_.node().Health(), worker_.loop().MonotonicUs()).empty();
-}
-
-void Backups::Claim(BackupRecord record) {
   record.node = worker_.node().View()->self;
   record.incarnation = worker_.node().Incarnation();
   record.changed_ms = worker_.loop().WallMs();
   record.is_running = true;
   if (record.series == 0) record.series = record.node.value;
-  is_busy_ = true;
-  worker_.node().ChangeCatalog({PutBackupRecord(record)},
-                               [this, record](const Status& status) { OnClaimed(record, status); });
+  const auto on_claimed = std::bind_front(&Backups::OnClaimed, this, record);
+  worker_.node().ChangeCatalog({PutBackupRecord(record)}, [this, on_claimed](const Status& status) {
+    status.ok() ? worker_.node().AwaitCatalog(on_claimed) : on_claimed(status);
+  });
 }
 
-// All members in reach have our claim by now. If another one has claimed at the same time, the later one
+// All members in reach have our claim by now, and we have theirs. Of claims at the same time, the later one
 // counts.
 void Backups::OnClaimed(const BackupRecord& claim, const Status& status) {
   if (!status.ok()) worker_.log().Warning("backup: cannot begin: {}", status.message());
@@ -76,9 +83,15 @@ void Backups::OnEnded(const Result<FileExporter::Written>& result) {
     record.latest = {claim_.changed_ms, claim_.node, result->path, result->keys, result->bytes};
     worker_.log().Notice("backup: {} has {} keys, and is verified", result->path, result->keys);
   } else {
-    record.latest = ReadBackupRecord(*worker_.node().Catalog()).latest;
     worker_.log().Warning("backup: failed: {}", record.error);
   }
+  worker_.node().AwaitCatalog([this, record](const Status&) { Report(record); });
+}
+
+// Another node takes over if this one is paused or cut off. The record then belongs to that later attempt.
+void Backups::Report(const BackupRecord& record) {
+  is_busy_ = ReadBackupRecord(*worker_.node().Catalog()) == claim_;
+  if (!is_busy_) return;
   worker_.node().ChangeCatalog({PutBackupRecord(record)}, [this](const Status& status) {
     if (!status.ok()) worker_.log().Warning("backup: cannot tell the other members: {}", status.message());
     is_busy_ = false;

@@ -18,10 +18,11 @@ class Backups {
 
  private:
   void Tick();
-  bool MayBegin() const;
-  void Claim(BackupRecord record);
+  bool IsDue() const;
+  void Claim();
   void OnClaimed(const BackupRecord& claim, const Status& status);
   void OnEnded(const Result<FileExporter::Written>& result);
+  void Report(const BackupRecord& record);
 
   Worker& worker_;
   runtime::TimerId timer_ = runtime::kNoTimer;

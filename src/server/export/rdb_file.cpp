@@ -2,9 +2,12 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
+
+#include <cerrno>
 
 #include "orrery/base/folder_sync.h"
 #include "orrery/base/system_error.h"
@@ -18,10 +21,19 @@ RdbFile::~RdbFile() {
   unlink(hidden_path().c_str());
 }
 
+bool RdbFile::IsBeingWritten(const std::filesystem::path& hidden) {
+  const int fd = open(hidden.c_str(), O_RDONLY | O_CLOEXEC);
+  if (fd < 0) return false;
+  const bool is_locked = flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+  close(fd);
+  return is_locked;
+}
+
 Status RdbFile::Create() {
   BeforeCreation();
   fd_ = open(hidden_path().c_str(), O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, place_.mode);
   if (fd_ < 0) return SystemError("cannot create a file in " + folder().string());
+  flock(fd_, LOCK_EX | LOCK_NB);  // see IsBeingWritten
   struct stat ours = {}, store = {};
   if (fstat(fd_, &ours) == 0 && stat(".", &store) == 0 && ours.st_dev != store.st_dev)
     place_.reserve_bytes = 0;

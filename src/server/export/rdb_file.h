@@ -39,6 +39,9 @@ class RdbFile {
  protected:
   const std::filesystem::path& folder() const { return place_.folder; }
   std::filesystem::path hidden_path() const { return place_.folder / place_.hidden_name; }
+  /// Whether a living process, such as another node, has this hidden file. False on a file system without
+  /// locks.
+  static bool IsBeingWritten(const std::filesystem::path& hidden);
 
   /// Must remove the hidden files that a crash has left.
   virtual void BeforeCreation() = 0;
