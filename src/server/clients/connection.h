@@ -86,6 +86,8 @@ class ClientConnection final : public runtime::StreamHandler {
   void SendPart(std::string bytes);
   void KeepSocketUntilExit() { stream_->KeepSocketUntilExit(); }
   bool has_unsent_output() const { return stream_->queued_bytes() > 0; }
+  /// About when the client last took some output.
+  uint64_t last_sent_us() const { return last_sent_us_; }
   /// Calls the listener whenever output that had to wait has left.
   void SetDrainListener(std::function<void()> listener) { drain_listener_ = std::move(listener); }
   /// Sends a message that is not a reply. It follows the replies that are pending now, unless the client is

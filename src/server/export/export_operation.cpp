@@ -1,9 +1,13 @@
 #include "server/export/export_operation.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace orrery::server {
 namespace {
+
+// The default of Redis's repl-timeout.
+constexpr uint64_t kStalledReaderUsMax = 60'000'000;
 
 ClusterExport::Contents ContentsFor(const Session& session, const Config& config) {
   return {config.export_format, session.sync.wants_keys, session.sync.wants_functions, session.read_quorum,
@@ -26,6 +30,7 @@ void ExportOperation::Start() {
     end_mark_ = scripting::Sha1Hex(client_.address() + " " + std::to_string(worker().loop().MonotonicUs()));
     client_.SendPart("$EOF:" + end_mark_ + "\r\n");
   }
+  drained_us_ = worker().loop().MonotonicUs();
   client_.SetDrainListener([self = weak_from_this(), this] {
     if (!self.expired()) ContinueSoon();
   });
@@ -34,7 +39,13 @@ void ExportOperation::Start() {
 
 void ExportOperation::Continue() {
   if (client_.closed()) return Fail("the connection was closed");
-  if (client_.has_unsent_output()) return;
+  const uint64_t now_us = worker().loop().MonotonicUs();
+  if (client_.has_unsent_output()) {
+    if (now_us > std::max(drained_us_, client_.last_sent_us()) + kStalledReaderUsMax)
+      Fail("the client has stopped reading");
+    return;
+  }
+  drained_us_ = now_us;
   is_spool_complete_ ? SendSpooled() : Produce();
 }
 

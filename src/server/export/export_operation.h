@@ -37,6 +37,7 @@ class ExportOperation final : public ClusterExport {
   std::string end_mark_;
   SpoolFile spool_;
   bool is_spool_complete_ = false;
+  uint64_t drained_us_ = 0;  ///< when the client last had taken all of its output
 };
 
 }  // namespace orrery::server

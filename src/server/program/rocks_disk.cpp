@@ -18,6 +18,20 @@ namespace {
 
 constexpr size_t kDiskProbeBytes = size_t{1} << 20;
 
+std::string CheckpointsPath(const std::string& dir) {
+  return dir + "/checkpoints";
+}
+
+// RocksDB builds a checkpoint as NAME.tmp. After a crash, the links in that folder would keep deleted table
+// files on the disk.
+void RemoveUnfinishedCheckpoints(const std::string& dir) {
+  std::error_code error, ignored;
+  for (std::filesystem::directory_iterator it(CheckpointsPath(dir), error), end; !error && it != end;
+       it.increment(error)) {
+    if (it->path().extension() == ".tmp") std::filesystem::remove_all(it->path(), ignored);
+  }
+}
+
 }  // namespace
 
 Status RocksDisk::Open(const Config& config, Log* log, OnDamage on_damage) {
@@ -36,6 +50,7 @@ Status RocksDisk::Open(const Config& config, Log* log, OnDamage on_damage) {
   auto opened = storage::RocksDatabase::Open(options);
   if (!opened.ok()) return opened.status();
   database_ = std::move(*opened);
+  RemoveUnfinishedCheckpoints(dir_);
   return NoteLosses();
 }
 
@@ -86,7 +101,7 @@ bool RocksDisk::TakesWrites() {
 
 void RocksDisk::Checkpoint(const std::string& name, std::function<void(const Status&)> done) {
   checkpoints_.Post([this, name, done = std::move(done)] {
-    const std::string folder = dir_ + "/checkpoints";
+    const std::string folder = CheckpointsPath(dir_);
     std::error_code ignored;  // if the folder cannot be made, the checkpoint says why
     std::filesystem::create_directories(folder, ignored);
     done(database_->Checkpoint(folder + "/" + name));
